@@ -11,11 +11,12 @@ from distlab import _core
 from distlab._base import units
 from distlab._base.checks import text_table
 from distlab._inputs.choices import Choices
+from distlab._studies.search_coverage import Coverage
+from distlab._studies.search_settings import EVERYTHING
 from distlab._traces.steps import StepTrace
 from distlab._traces.trace import Trace
 
 SHOWN = 60  # steps in the summary
-EVERYTHING = ("breadth_first", "depth_first")
 REPLAY = "replay"  # the strategy of a schedule that was given
 
 
@@ -30,7 +31,15 @@ class ScheduleSearch:
     broken, limit : str or None
     target, strategy : str
     scope : dict
-        Every setting that was not at its default, as text.
+        Every setting that applied and was not at its default, as text.
+    tried : dict
+        What could happen in one schedule, defaults included, as text: timeouts, crashes, and so on.
+    requests : str
+        Which requests the clients make, in a sentence; empty if there are no clients.
+    ignored : dict
+        The settings that were given and had no effect, each with the reason.
+    caveats : list of str
+        What else the search has left out, in sentences.
     states, generated, longest : int
         Different states; states reached, repetitions included; states on the longest of the shortest ways.
     runs, failures, first_failure : int
@@ -56,8 +65,12 @@ class ScheduleSearch:
         scope: dict[str, str],
         found: dict[str, Any],
         seconds: float,
+        coverage: Coverage | None = None,
     ) -> None:
-        self.target, self.model, self.strategy, self.scope = target, model, strategy, scope
+        self._coverage = coverage or Coverage()
+        self.target, self.model, self.strategy = target, model, strategy
+        self.scope = {name: text for name, text in scope.items() if name not in self.ignored}
+        self.caveats = list(self._coverage.caveats)
         self.holds = {"yes": True, "no": False}.get(found["verdict"])
         self.broken: str | None = found["broken"]
         self.limit: str | None = found["limit"] if self.holds is None else None
@@ -77,6 +90,22 @@ class ScheduleSearch:
     failures: int
     first_failure: int
     found_length: int
+    _coverage = Coverage()  # for results that were pickled without one
+
+    @property
+    def tried(self) -> dict[str, str]:
+        """What could happen in one schedule, defaults included, as text."""
+        return dict(self._coverage.tried)
+
+    @property
+    def requests(self) -> str:
+        """Which requests the clients make, in a sentence."""
+        return self._coverage.requests
+
+    @property
+    def ignored(self) -> dict[str, str]:
+        """The settings that were given and had no effect, each with the reason."""
+        return dict(self._coverage.ignored)
 
     @property
     def steps(self) -> list[str]:
@@ -159,7 +188,11 @@ class ScheduleSearch:
 
     @property
     def verdict(self) -> str:
-        """The answer as a sentence."""
+        """The answer in its first sentence; then what was tried, left out and ignored."""
+        claims = self.holds is not False and self.strategy != REPLAY  # a failure speaks for itself
+        return " ".join([self._answer(), *self._coverage.sentences(with_scope=claims)])
+
+    def _answer(self) -> str:
         if self.holds:
             lost = " Messages beyond in_flight were lost: a larger one may show more." if self.crowded else ""
             return f"Every promise holds in every schedule of this scope.{lost}"

@@ -14,7 +14,14 @@ from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model, find, models
 from distlab._outputs.job import check_token
 from distlab._studies.schedule_search import REPLAY, ScheduleSearch
-from distlab._studies.search_settings import EXPLORER, SCOPE, setting_text, settings_of_a_search
+from distlab._studies.search_coverage import Coverage
+from distlab._studies.search_settings import (
+    EXPLORER,
+    SCOPE,
+    ignored_options,
+    setting_text,
+    settings_of_a_search,
+)
 
 PROTOCOL = "raft"  # the one small system that needs a scope; the others end by themselves
 
@@ -198,4 +205,6 @@ def search_schedules(
         **more,
     )
     chosen, seconds = wanted.texts["strategy"] if schedule is None else REPLAY, time.perf_counter() - started
-    return ScheduleSearch(wanted.name, wanted.model.name, chosen, wanted.said(bug), found, seconds)
+    coverage = Coverage(ignored=ignored_options(wanted.texts["strategy"], _given(scope, settings)))
+    coverage.warn()
+    return ScheduleSearch(wanted.name, wanted.model.name, chosen, wanted.said(bug), found, seconds, coverage)

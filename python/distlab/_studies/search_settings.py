@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from distlab._inputs.model import find
@@ -9,6 +10,30 @@ from distlab._inputs.model import find
 EXPLORER = "lab.schedule_explorer"
 SCOPE = "Scope"
 GROUPS = ("Search", SCOPE)  # settings that belong to the search, not to what is searched
+
+EVERYTHING = ("breadth_first", "depth_first")
+ONE_BY_ONE = ("random", "pct", "delay_bounded", "causal", "guided", "lineage")
+USED_BY = {  # the options that only some strategies read
+    "runs_max": ONE_BY_ONE,
+    "all_failures": ONE_BY_ONE,
+    "depth": ("pct",),
+    "delays": ("delay_bounded",),
+    "states_max": EVERYTHING,
+    "sleep_sets": ("depth_first",),
+    "shrink": ("depth_first", *ONE_BY_ONE),
+    "threads": ("breadth_first",),
+}
+
+
+def ignored_options(strategy: str, given: Mapping[str, object]) -> dict[str, str]:
+    """The options among those given that this strategy does not read, each with the reason.
+
+    A switch that is off asks for nothing, and neither does one thread.
+    """
+    idle = [name for name in given if strategy not in USED_BY.get(name, (strategy,))]
+    nothing = {name: ("none", "false", "1" if name == "threads" else "0") for name in idle}
+    asked = [name for name in idle if setting_text(given[name]).lower() not in nothing[name]]
+    return dict.fromkeys(asked, f"not used by the strategy {strategy}")
 
 
 def settings_of_a_search() -> dict[str, dict[str, Any]]:

@@ -24,7 +24,7 @@ EXAMPLE = f"{PROG} search-schedules consensus.raft --bug vote_not_persisted cras
 OPTIONS = ("bug", "strategy", "schedule", "seed", "threads", "memory")
 JSON = (
     "holds broken limit crowded states generated longest runs failures first_failure found_length collision "
-    "seconds memory steps"
+    "seconds memory steps verdict tried requests ignored caveats"
 )
 
 

@@ -1,0 +1,49 @@
+"""What a search of schedules tried and what it left out: the part of the verdict that limits its claim."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from distlab._base.checks import warn
+
+
+@dataclass(frozen=True)
+class Coverage:
+    """What a search tried and what it left out.
+
+    Attributes
+    ----------
+    tried : mapping
+        The entries of the scope that applied, defaults included, as text.
+    requests : str
+        Which requests the clients make, in whole sentences.
+    ignored : mapping
+        The settings that the user gave and that had no effect, each with the reason as a phrase.
+    caveats : sequence of str
+        What else was left out, in whole sentences.
+    """
+
+    tried: Mapping[str, str] = field(default_factory=dict)
+    requests: str = ""
+    ignored: Mapping[str, str] = field(default_factory=dict)
+    caveats: Sequence[str] = ()
+
+    def sentences(self, with_scope: bool = True) -> list[str]:
+        """What follows the answer in a verdict; with_scope: the scope and the requests too."""
+        scope = ", ".join(f"{name} {text}" for name, text in self.tried.items())
+        found = [f"Scope: {scope}." if scope else "", self.requests] if with_scope else []
+        found += [*self.caveats, f"Ignored: {self._ignored()}." if self.ignored else ""]
+        return [sentence for sentence in found if sentence]
+
+    def warn(self) -> None:
+        """Issue one warning that names every ignored setting, if there is any."""
+        if self.ignored:
+            warn(f"search_schedules ignores {self._ignored()}")
+
+    def _ignored(self) -> str:
+        """The names, grouped by their reason."""
+        names: dict[str, list[str]] = {}
+        for name, reason in self.ignored.items():
+            names.setdefault(reason, []).append(name)
+        return "; ".join(f"{', '.join(group)} ({reason})" for reason, group in names.items())
