@@ -70,11 +70,13 @@ typedef struct metrics {
     dlab_ratio linearizable, undecided, false_alarms, missed;
     int64_t states, dead_states, peak_memory, open_ops, planted;
     double window_ops, shrunk_ops;
-    dlab_ratio misread;
+    dlab_ratio misread, is_linearizable;
 } metrics;
 
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, linearizable, DLAB_MEASURED_SHARE, .doc = "Share of decided histories that pass."),
+    DLAB_FIELD(metrics, is_linearizable, DLAB_MEASURED_SHARE,
+               .doc = "The same share, under the name that it has in the models of stores."),
     DLAB_FIELD(metrics, undecided, DLAB_MEASURED_SHARE,
                .doc = "Share of histories whose verdict is unknown."),
     DLAB_FIELD(metrics, false_alarms, DLAB_MEASURED_SHARE,
@@ -192,7 +194,7 @@ static int read_by_eye(const params *p, dlab_history *h, metrics *out, dlab_ctx 
 static void write_metrics(const dlab_check_result *r, uint64_t planted, bool bad, metrics *out)
 {
     const bool yes = r->verdict == DLAB_VERDICT_YES, no = r->verdict == DLAB_VERDICT_NO;
-    out->linearizable = (dlab_ratio){ yes, yes || no };
+    out->linearizable = out->is_linearizable = (dlab_ratio){ yes, yes || no };
     out->undecided = (dlab_ratio){ !yes && !no, 1 };
     out->false_alarms = (dlab_ratio){ no && planted == 0, planted == 0 };
     out->missed = (dlab_ratio){ yes && bad, bad };

@@ -59,10 +59,14 @@ typedef struct metrics {
     dlab_finding first;
     dlab_ratio significant, refuted, aborted, gate_score, gate_passed;
     double total_harmed;
+    dlab_ratio is_confirmed;
 } metrics;
 
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, first, dlab_finding_fields),
+    DLAB_FIELD(metrics, is_confirmed, DLAB_MEASURED_SHARE,
+               .doc = "1 if the hypothesis of the first experiment holds, 0 if it was refuted or the "
+                      "experiment aborted; NaN if it is inconclusive or untested."),
     DLAB_FIELD(metrics, significant, DLAB_MEASURED_SHARE,
                .doc = "Share of the experiments with a significant effect: the power, or in an A/A test the "
                       "false alarms."),
@@ -237,7 +241,11 @@ static void run_cell(dlab_experiment *x, void *arg)
     campaign *c = arg;
     const dlab_finding *f = &x->finding;
     if (dlab_experiment_run(x, c->ctx)) return;
-    if (x->design == 0 && x->number == 0) c->m->first = *f;
+    if (x->design == 0 && x->number == 0) {
+        const bool open = f->verdict == DLAB_FINDING_INCONCLUSIVE || f->verdict == DLAB_FINDING_UNTESTED;
+        c->m->first = *f;
+        c->m->is_confirmed = (dlab_ratio){ f->verdict == DLAB_FINDING_HOLDS, !open };
+    }
     dlab_ratio_add(&c->m->significant, x->significant, 1);
     dlab_ratio_add(&c->m->refuted, f->verdict == DLAB_FINDING_REFUTED, 1);
     dlab_ratio_add(&c->m->aborted, f->verdict == DLAB_FINDING_ABORTED, 1);

@@ -53,6 +53,7 @@ typedef struct metrics {
     double runs_to_failure, schedule_length, found_length, coverage, collision;
     dlab_ratio failure_ratio;
     dlab_violations invariants;
+    dlab_ratio is_safe;
 } metrics;
 
 #define NAME(code, name) name,
@@ -60,8 +61,11 @@ static const char *const verdicts[] = { DLAB_VERDICTS(NAME) NULL };
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, runs_to_failure, .min = 1, .max = INFINITY, .may_be_nan = true,
                .doc = "Number of schedules up to the first one that breaks a promise; NaN if none does."),
+    DLAB_FIELD(metrics, is_safe, DLAB_MEASURED_SHARE,
+               .doc = "1 if no schedule violates an invariant, 0 if one does; NaN if none was found but not "
+                      "every schedule was tried."),
     DLAB_FIELD(metrics, verdict, .choices = verdicts,
-               .doc = "Do all promises hold in every schedule? Unknown if not every schedule was tried."),
+               .doc = "The verdict of `is_safe` as a code: 0 yes, 1 no, 2 unknown."),
     DLAB_FIELD(metrics, states, DLAB_COUNTED, .doc = "Number of different states that were reached."),
     DLAB_FIELD(metrics, generated, DLAB_COUNTED,
                .doc = "Number of states that were reached, repetitions included."),
@@ -157,6 +161,7 @@ static void measure(const dlab_exploration *x, metrics *m, dlab_ctx *ctx)
 {
     const bool found = x->verdict == DLAB_VERDICT_NO, by_runs = x->strategy >= DLAB_STRATEGY_RANDOM;
     m->verdict = x->verdict;
+    m->is_safe = (dlab_ratio){ x->verdict == DLAB_VERDICT_YES, x->verdict != DLAB_VERDICT_UNKNOWN };
     m->states = (int64_t)x->distinct;
     m->generated = (int64_t)x->generated;
     m->runs = (int64_t)x->runs;

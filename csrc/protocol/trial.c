@@ -36,10 +36,11 @@ const dlab_field dlab_trial_metric_fields[] = {
                .doc = "Fraction of operations that were completed."),
     DLAB_FIELD(dlab_trial_metrics, messages, DLAB_COUNTED, .doc = "Messages sent, including lost ones."),
     DLAB_FIELD(dlab_trial_metrics, bytes, .unit = "byte", .max = INFINITY, .doc = "Bytes sent."),
+    DLAB_FIELD(dlab_trial_metrics, is_linearizable, DLAB_MEASURED_SHARE,
+               .doc = "1 if the history that clients saw is linearizable, 0 if not; NaN if it was not "
+                      "checked, or was too hard to check."),
     DLAB_FIELD(dlab_trial_metrics, linearizable, .choices = DLAB_NAMES(DLAB_VERDICTS),
-               .doc =
-                   "Whether the history that clients saw is linearizable; unknown if it was not checked, or "
-                   "was too hard to check."),
+               .doc = "The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown."),
     DLAB_FIELD(dlab_trial_metrics, stuck, .max = 1,
                .doc = "1 if there was no progress within heal_time after all faults had ended."),
     DLAB_FIELD(dlab_trial_metrics, broken_at, .unit = "s", .max = INFINITY, .may_be_nan = true,
@@ -154,7 +155,11 @@ static int judge(dlab_trial *t, bool stuck)
     if (verdict == DLAB_VERDICT_NO && t->linearizable >= 0)
         dlab_world_break(&t->world, (unsigned)t->linearizable);
     if (stuck && t->progress >= 0) dlab_world_break(&t->world, (unsigned)t->progress);
-    if (t->metrics != NULL) t->metrics->linearizable = verdict;
+    if (t->metrics != NULL) {
+        t->metrics->linearizable = verdict;
+        t->metrics->is_linearizable =
+            (dlab_ratio){ verdict == DLAB_VERDICT_YES, verdict != DLAB_VERDICT_UNKNOWN };
+    }
     return 0;
 }
 

@@ -54,6 +54,7 @@ typedef struct dlab_trial_metrics {
     int64_t messages, stuck;
     double bytes, broken_at;
     int32_t linearizable;
+    dlab_ratio is_linearizable;
 } dlab_trial_metrics;
 extern const dlab_field dlab_trial_metric_fields[];
 

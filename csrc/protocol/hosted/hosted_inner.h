@@ -43,6 +43,7 @@ typedef struct hosted_metrics {
     int64_t stuck;
     double broken_at;
     dlab_violations invariants;
+    dlab_ratio is_valid;
 } hosted_metrics;
 
 typedef struct history_row {

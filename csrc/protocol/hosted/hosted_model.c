@@ -56,10 +56,11 @@ static const dlab_field violation_fields[] = {
 
 #define PER_OPERATION .max = INFINITY, .may_be_nan = true
 static const dlab_field metric_fields[] = {
+    DLAB_FIELD(hosted_metrics, is_valid, DLAB_MEASURED_SHARE,
+               .doc = "1 if all invariants held and the workload accepts what clients saw, 0 if not; NaN if "
+                      "they saw too little."),
     DLAB_FIELD(hosted_metrics, valid, .choices = DLAB_NAMES(DLAB_VERDICTS),
-               .doc =
-                   "Whether all invariants held and the workload accepts what clients saw; unknown if they "
-                   "saw too little."),
+               .doc = "The verdict of `is_valid` as a code: 0 yes, 1 no, 2 unknown."),
     DLAB_FIELD(hosted_metrics, violated, .max = 1,
                .doc = "1 if the run is not valid, so its mean is the fraction of such runs."),
     DLAB_FIELD(hosted_metrics, availability, DLAB_MEASURED_SHARE,

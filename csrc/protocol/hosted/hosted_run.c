@@ -209,6 +209,7 @@ static void measure(dlab_hosted *h, const dlab_world *w)
         unanswered |= client->state != 0 && run->clients[i].final;
     }
     m->valid = h->outcome.valid;
+    m->is_valid = (dlab_ratio){ m->valid == DLAB_VERDICT_YES, m->valid != DLAB_VERDICT_UNKNOWN };
     m->violated = m->valid == DLAB_VERDICT_NO;
     m->throughput = seconds > 0 ? m->availability.num / seconds : 0;
     m->messages = (int64_t)w->net.sent;
