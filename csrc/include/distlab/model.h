@@ -11,7 +11,8 @@
 #include <distlab/memory.h>
 #include <distlab/random.h>
 
-enum { DLAB_ABI = 3, DLAB_ABI_OLDEST = 1 }; /* 2: headline, leaves_out; 3: target, small, recipes */
+/* 2: headline, leaves_out; 3: target, small, recipes; 4: the context's reasons */
+enum { DLAB_ABI = 4, DLAB_ABI_OLDEST = 1 };
 
 /* A planted bug: a choice of the parameter `bug`. Row 0 is none. The registry walk runs each in its scope and
  * demands the violation: "theory.COLUMN" (the simulated column leaves the closed form's) or the name of an
@@ -51,6 +52,7 @@ typedef struct dlab_ctx {
     size_t own_tables;           /* the last so many tables of the pool are filled: see dlab_table_rows */
     struct dlab_packer *packers; /* of output tables, for the histograms in their rows */
     const struct dlab_catalogue *catalogue; /* models that a run can start, see setup.h; NULL: none */
+    const char **reasons; /* in theory(), one for each column: see dlab_assume; NULL: nobody asks */
 } dlab_ctx;
 
 /* How an explorer finds a planted bug: settings as text, those of the search, its scope and the model. In
@@ -84,7 +86,8 @@ typedef struct dlab_model {
     double (*steps)(const void *params, const dlab_pool *pool);
     /* One row: metrics come zeroed, their histograms open. */
     int (*run)(const void *params, void *metrics, dlab_ctx *ctx);
-    /* Closed form: values[i] for theory_columns[i], NaN where none holds; optional. */
+    /* Closed form: values[i] for theory_columns[i], NaN where none holds (say why with dlab_assume);
+     * optional. */
     int (*theory)(const void *params, double *values, dlab_ctx *ctx);
     /* What to look at first: an axis, with its range where the typical one will not do, a column, and
      * parameters that make it interesting: "x=arrival_rate:20:95 y=latency_p99 servers=1". NULL: the first
@@ -116,6 +119,19 @@ static inline int dlab_step(dlab_ctx *ctx, uint64_t units)
 {
     ctx->steps += units;
     return __builtin_expect(ctx->steps >= ctx->poll_at, 0) ? dlab_step_slow(ctx) : DLAB_OK;
+}
+
+/* State an assumption in theory(), and return `holds`. If it does not hold, the caller leaves `columns` NaN,
+ * and the user reads "The closed form assumes " and `assumption`, a string literal such as "loss = 0".
+ * `columns` are names with spaces between them, where "latency" also stands for latency_mean and the other
+ * columns of that metric; NULL: every column that remains NaN. The first reason for a column counts. ctx may
+ * be NULL. */
+bool dlab_assume(dlab_ctx *ctx, bool holds, const char *columns, const char *assumption);
+
+/* The same for an assumption that is tested elsewhere: the reason for those of `columns` that remain NaN. */
+static inline void dlab_explain_nan(dlab_ctx *ctx, const char *columns, const char *assumption)
+{
+    (void)dlab_assume(ctx, false, columns, assumption);
 }
 
 /* A zeroed array that lives until the run ends; NULL with the error set. */
