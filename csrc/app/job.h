@@ -32,6 +32,7 @@ typedef struct job {
     dlab_sweep *sweep;
     const dlab_model *model;
     dlab_layout params, metrics;
+    dlab_padding padding; /* of the metrics */
     int histograms[DLAB_FIELDS_MAX], n_histograms, n_tables;
     unsigned n_workers;
     worker *workers;

@@ -138,6 +138,7 @@ int dlab_job_row(job *j, worker *w, size_t row)
     const int code =
         open_histograms(j, ctx, metrics) ? ctx->err.code : j->model->run(w->ready.row, metrics, ctx);
     if (code != DLAB_OK || ctx->err.code != DLAB_OK) return name_model(ctx, code ? code : DLAB_EBROKEN);
+    dlab_padding_clear(&j->padding, metrics);
     if (s->fingerprints != NULL) s->fingerprints[row] = ctx->fingerprint;
     mark_tables(j, w, row, false);
     if (count_kept(j, w, row)) return ctx->err.code;
@@ -313,7 +314,9 @@ int dlab_job_open(job *j, dlab_sweep *s, dlab_error *err)
     if (DLAB_CHECK(err, j->n_tables <= DLAB_TABLES_MAX) ||
         DLAB_CHECK(err, s->reps >= 1 && rows % s->reps == 0) ||
         dlab_layout_init(&j->params, j->model->params, err) ||
-        dlab_layout_init(&j->metrics, j->model->metrics, err) || open_chooser(j, err))
+        dlab_layout_init(&j->metrics, j->model->metrics, err) ||
+        dlab_padding_open(&j->padding, j->model->metrics, j->model->metrics_size, err) ||
+        open_chooser(j, err))
         return err->code;
     for (int i = 0; i < j->metrics.count; i++)
         if (j->metrics.fields[i].type == DLAB_HISTOGRAM) j->histograms[j->n_histograms++] = i;

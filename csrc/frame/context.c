@@ -32,13 +32,14 @@ int dlab_step_slow(dlab_ctx *ctx)
 
 int dlab_packer_open(struct dlab_packer *packer, const dlab_table *table, dlab_error *err)
 {
-    *packer = (struct dlab_packer){ .cells = { .row_size = sizeof(uint64_t) } };
+    packer->count = 0;
+    packer->cells = (dlab_buffer){ .row_size = sizeof(uint64_t) };
     for (const dlab_field *c = table->columns; c->name != NULL; c++) {
         if (c->type != DLAB_HISTOGRAM) continue;
         if (DLAB_CHECK(err, packer->count < DLAB_PACKED_MAX)) return err->code;
         packer->offsets[packer->count++] = c->offset;
     }
-    return DLAB_OK;
+    return dlab_padding_open(&packer->padding, table->columns, table->row_size, err);
 }
 
 /* Bytes that are kept; a row that passes the limit ends, and all of its own are given back. */
@@ -51,12 +52,13 @@ static int charge(dlab_ctx *ctx, int k, size_t bytes)
                      ctx->model->outputs[k].name, ctx->output_max);
 }
 
-/* The last row still points at histograms that go on recording: copy their cells. */
+/* Finish the last row: clear its padding, and copy the cells of its histograms, which go on recording. */
 static int pack(dlab_ctx *ctx, int k)
 {
     struct dlab_packer *p = &ctx->packers[k];
     const dlab_buffer *rows = &ctx->outputs[k];
     char *row = rows->rows + (rows->count - 1) * rows->row_size;
+    dlab_padding_clear(&p->padding, row);
     for (int i = 0; i < p->count; i++) {
         dlab_histogram *h = (dlab_histogram *)(void *)(row + p->offsets[i]);
         const uint64_t before = p->cells.count;
@@ -73,7 +75,7 @@ int dlab_emit(dlab_ctx *ctx, int k, const void *row)
     if (charge(ctx, k, ctx->model->outputs[k].row_size) ||
         dlab_buffer_push(&ctx->outputs[k], ctx->output_memory, row, 1, &ctx->err))
         return ctx->err.code;
-    return ctx->packers != NULL && ctx->packers[k].count > 0 ? pack(ctx, k) : DLAB_OK;
+    return ctx->packers != NULL ? pack(ctx, k) : DLAB_OK;
 }
 
 int dlab_open_rows(dlab_ctx *ctx, int k, void *rows, size_t count)

@@ -82,12 +82,27 @@ char *dlab_unwrap(char *text);
 /* A copy that may be cut up; *size is what to give back. */
 char *dlab_copy_text(const char *text, dlab_memory *memory, size_t *size, dlab_error *err);
 
-/* The histograms in rows of one output table: where they lie in a row, and the cells of those emitted. */
+/* Where a row has bytes that belong to no value. Of a text, these are the bytes behind its end. */
+typedef struct dlab_padding {
+    int count;
+    struct dlab_gap {
+        uint32_t offset;
+        uint8_t size;
+        bool text;
+    } gaps[DLAB_FIELDS_MAX];
+} dlab_padding;
+
+/* Find them in a table of fields, and set them to zero in one row. */
+int dlab_padding_open(dlab_padding *padding, const dlab_field *fields, size_t row_size, dlab_error *err);
+void dlab_padding_clear(const dlab_padding *padding, void *row);
+
+/* The rows of one output table: where their histograms lie, the cells of those emitted, and their padding. */
 enum { DLAB_PACKED_MAX = 16 };
 struct dlab_packer {
     int count;
     size_t offsets[DLAB_PACKED_MAX];
     dlab_buffer cells;
+    dlab_padding padding;
 };
 int dlab_packer_open(struct dlab_packer *packer, const dlab_table *table, dlab_error *err);
 

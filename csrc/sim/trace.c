@@ -7,6 +7,7 @@
 #include <distlab/trace.h>
 
 #include <inttypes.h>
+#include <string.h>
 
 #define X(code, name) name,
 const char *const dlab_trace_types[] = { DLAB_TRACE_TYPES(X) NULL };
@@ -40,16 +41,15 @@ static int64_t node_to_row(uint16_t node) { return node == DLAB_NO_NODE ? -1 : n
 
 void dlab_record_to_row(const dlab_record *record, dlab_trace_row *row)
 {
-    *row = (dlab_trace_row){
-        .time = (double)record->time / 1e9,
-        .type = record->type,
-        .label = record->label,
-        .node = node_to_row(record->node),
-        .peer = node_to_row(record->peer),
-        .id = record->id,
-        .a = record->a,
-        .b = (int64_t)record->b,
-    };
+    memset(row, 0, sizeof *row); /* the padding, too: not all of these rows pass through dlab_emit */
+    row->time = (double)record->time / 1e9;
+    row->type = record->type;
+    row->label = record->label;
+    row->node = node_to_row(record->node);
+    row->peer = node_to_row(record->peer);
+    row->id = record->id;
+    row->a = record->a;
+    row->b = (int64_t)record->b;
 }
 
 static int check_range(const char *name, int64_t value, int64_t least, int64_t most, dlab_error *err)

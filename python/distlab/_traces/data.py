@@ -29,6 +29,12 @@ ROW = np.dtype(
     [("time", np.float64), ("type", np.int32), *((name, np.int64) for name in COLUMNS[2:])], align=True
 )  # dlab_trace_row
 NS = 1e-9
+PADDING = np.dtype({"names": ["padding"], "formats": ["i4"], "offsets": [12], "itemsize": ROW.itemsize})
+
+
+def has_dirty_padding(rows: np.ndarray) -> bool:
+    """Whether any of the bytes between the columns type and label is not zero."""
+    return bool(rows.view(PADDING)["padding"].any())
 
 
 class Names:

@@ -68,8 +68,9 @@ class Trace:
         missing = set(data.COLUMNS) - set(getattr(getattr(rows, "dtype", None), "names", None) or ())
         if missing or rows.ndim != 1:
             raise TypeError(f"a trace must have the columns {', '.join(data.COLUMNS)}, not {short(rows)}")
-        if rows.dtype != data.ROW:  # read from a file, or part of the table of a sweep
-            same = np.empty(len(rows), data.ROW)
+        # Rows from a file or a sweep have another layout, and NumPy's copies leave the padding uninitialised.
+        if rows.dtype != data.ROW or data.has_dirty_padding(rows):
+            same = np.zeros(len(rows), data.ROW)
             for name in data.COLUMNS:
                 same[name] = rows[name]
             rows = same
