@@ -87,6 +87,16 @@ def test_lpbcast_sends_each_node_s_copies_once():
     assert copies[1] < 4 < copies[0] / 2  # three, and those that somebody had to ask for
 
 
+@pytest.mark.parametrize("mode", ["push", "pull", "push_pull", "lpbcast"])
+def test_every_way_to_spread_a_rumour_ends(mode):
+    rules = {"stop": ["never", "counter", "coin"], "timing": ["rounds", "random"]}
+    sweep = rumour(
+        mode=mode, nodes=[2, 3, 40], fanout=[1, 10], stop_after=[1, 5], loss=[0, 0.5], partition=[None, 5],
+        reps=2, budget={"steps": 10**5}, **({} if mode == "lpbcast" else rules),
+    )  # fmt: skip
+    assert sweep.array["rounds_max"].max() < 1000
+
+
 def test_a_rumour_waits_for_the_end_of_a_partition():
     run = dl.run(MODEL, simulate="rumour", nodes=100, partition="4s", period="100ms", keep="informed", seed=1)
     share = run.series["informed"]["informed"][run.series["informed"]["time"] <= 4]
@@ -198,6 +208,8 @@ def test_one_run_of_ten_thousand_nodes_is_ordinary():
         ({"warmup": 60}, "warmup"),
         ({"nodes": 4, "crashes": 4}, "crashes"),
         ({"mode": "lpbcast", "timing": "random"}, "works in rounds"),
+        ({"mode": "lpbcast", "stop": "counter"}, "stop = counter does not apply"),
+        ({"mode": "lpbcast", "stop": "coin", "simulate": "rumour"}, "stop = coin does not apply"),
     ],
 )
 def test_what_cannot_be_is_refused(setting, message):

@@ -27,7 +27,8 @@ const dlab_field dlab_gossip_fields[] = {
     PARAM(stop, .choices = DLAB_NAMES(DLAB_GOSSIP_STOPS),
           .doc = "When a node stops spreading a rumour. counter: after `stop_after` useless contacts in a "
                  "row, with nodes that knew it; coin: after each useless contact with probability 1 / "
-                 "`stop_after`. Membership news has a limit of its own, `retransmit_mult`."),
+                 "`stop_after`. Not with mode=lpbcast. Membership news has a limit of its own, "
+                 "`retransmit_mult`."),
     PARAM(stop_after, .dflt = 2, .min = 1, .max = 200, .low = 1, .high = 5,
           .doc = "Useless contacts that make a node stop; see `stop`."),
     PARAM(probe_interval, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 10, .group = "Membership",
@@ -92,6 +93,12 @@ int dlab_gossip_check(const dlab_gossip_params *p, dlab_error *err)
         return dlab_fail(err, DLAB_EINVAL, "with loss = 1 no rumour spreads");
     if (p->mode == DLAB_GOSSIP_LPBCAST && p->timing != DLAB_GOSSIP_TIMING_ROUNDS)
         return dlab_fail(err, DLAB_EINVAL, "mode = lpbcast works in rounds: use timing = rounds");
+    if (p->mode == DLAB_GOSSIP_LPBCAST && p->stop != DLAB_GOSSIP_STOP_NEVER &&
+        p->simulate != DLAB_GOSSIP_PART_MEMBERSHIP)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "with mode = lpbcast a node sends the rumour in one round only, so stop = %s does "
+                         "not apply: use stop = never, or mode = push, pull or push_pull",
+                         p->stop == DLAB_GOSSIP_STOP_COUNTER ? "counter" : "coin");
     if (!membership) return DLAB_OK;
     if (p->nodes > DLAB_SWIM_NODES_MAX)
         return dlab_fail(err, DLAB_EINVAL,
