@@ -15,3 +15,13 @@ def formula_alone():
 
 
 ANSWERS = {"decide": (one_round_trip_for_each, formula_alone)}
+
+# The duel is endless only with eager proposers and equal delays.
+endless = dl.sweep("consensus.paxos", **TWO, **up_to(0.5), duration="2s", reps=5, seed=1)
+assert endless.mean("livelock") == 1
+assert 1 > uneven[0] > uneven[1] > uneven[2] > uneven[4] and patient.max() == 0
+
+# Any reported value is not enough: it must be the one with the highest ballot.
+for bug, safe in (("none", True), ("adopt_first_not_highest", False)):
+    lossy = dl.sweep("consensus.paxos", proposers=3, acceptors=3, loss=0.3, bug=bug, reps=1000, seed=1)
+    assert (lossy.array["violations"].sum() == 0) == safe, bug

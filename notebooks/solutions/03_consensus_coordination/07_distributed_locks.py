@@ -18,3 +18,12 @@ def formula_alone():
 
 
 ANSWERS = {"decide": (work_and_pause, formula_alone)}
+
+# Each late write costs one booking or two, and no other write costs any.
+assert 1 < counted.mean("corrupted") / counted.mean("overruns") < 2
+longer = WORKERS | dict(pause="lognormal(median=500ms, sigma=1.5)", duration=2000, seed=2, trace=True)
+events = dl.run("consensus.lease_lock", **longer).trace.frame()
+writes = events[(events.type == "deliver") & (events.label == "write")]
+blind = writes.a.to_numpy() != range(len(writes))  # based on another version than the one that it replaces
+overtaken = (writes.b < writes.b.cummax()).to_numpy()  # a later holder has already written
+assert overtaken.any() and blind[overtaken].all() and blind[1:][overtaken[:-1]].any()

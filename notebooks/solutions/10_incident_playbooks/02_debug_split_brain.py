@@ -15,3 +15,12 @@ def writes_alone():
 
 
 ANSWERS = {"decide": (timeout_and_a_heartbeat, writes_alone)}
+
+# The moment of the script, as the text tells it.
+events = runs["forced"].trace.frame()
+moment = events[events.time.between(1.396, 1.4025)]
+own = moment[moment.node == "server 0"]
+assert [says for says in own.says[own.label == "steps down"]] == ["term 1"]
+assert list(own.a[(own.type == "state") & (own.label == "leader")]) == [3]
+assert not (own.type == "deliver").any() and "leader completeness" in set(moment.label)
+assert verdicts == [True, False]

@@ -15,3 +15,8 @@ def as_hard_as_possible():
 
 
 ANSWERS = {"decide": (enough_for_retries, as_hard_as_possible)}
+
+# As in the story, the old value goes to another client than the one that replaced it.
+*_, wrote, stale = sorted(witness, key=lambda op: op.call)
+assert (wrote.f, stale.f) == ("write", "read") and wrote.process != stale.process
+assert len(one_key.keys) == 1 and not dl.check_linearizable(one_key)
