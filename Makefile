@@ -33,7 +33,7 @@ RUNS   = $(patsubst $(OUT)/%,run-%,$(filter-out $(OUT)/test_registry,$(C_TESTS))
 # How many tests run at once, and where the seconds of stages and C tests are noted.
 JOBS  ?= 2
 TIMES  = $(CURDIR)/build/times.txt
-VERSION = $(shell sed -n 's/^\#define DLAB_VERSION "\(.*\)"/\1/p' csrc/include/distlab/version.h)
+VERSION = $(shell sed -n 's/^\#define DLAB_VERSION "\(.*\)".*/\1/p' csrc/include/distlab/version.h)
 
 # Python compiles a module when it is first imported, and keeps the result: most that pip installs never are.
 unexport PYTHONDONTWRITEBYTECODE

@@ -304,7 +304,9 @@ static void models_are_checked_before_they_run(void **state)
     char version[40];
     (void)snprintf(version, sizeof version, "%d.%d.%d", DLAB_VERSION_MAJOR, DLAB_VERSION_MINOR,
                    DLAB_VERSION_PATCH);
-    assert_string_equal(version, DLAB_VERSION);
+    const size_t length = strlen(version);
+    assert_memory_equal(version, DLAB_VERSION, length);
+    assert_true(DLAB_VERSION[length] == '\0' || strncmp(&DLAB_VERSION[length], ".dev", 4) == 0);
     assert_string_equal(dlab_version(), DLAB_VERSION);
 #if !DLAB_VERSION_AT_LEAST(0, 1, 0) || DLAB_VERSION_AT_LEAST(1000, 0, 0)
     fail();
