@@ -1,5 +1,6 @@
 # The two commands: `make run` (first lessons as pages) and `make test` (everything CI runs).
-# Further: make lab, book, playground, bench, soak, install PREFIX=..., uninstall PREFIX=..., generate, format, clean.
+# Further: make lab, book, playground, bench, soak, properties, install PREFIX=..., uninstall PREFIX=..., generate,
+# fingerprints, format, clean.
 PYTHON ?= python3
 VENV   ?= .venv
 BIN     = $(VENV)/bin
@@ -39,7 +40,7 @@ VERSION = $(shell sed -n 's/^\#define DLAB_VERSION "\(.*\)".*/\1/p' csrc/include
 unexport PYTHONDONTWRITEBYTECODE
 
 .DELETE_ON_ERROR:
-.PHONY: run test lab bench bugs soak book playground page-core lib install uninstall generate generate-check format clean check-c check-threads check-python c-tests stage-python stage-c $(WALKS) $(RUNS)
+.PHONY: run test lab bench bugs soak book playground page-core lib install uninstall generate generate-check fingerprints properties format clean check-c check-threads check-python c-tests stage-python stage-c $(WALKS) $(RUNS)
 
 run: $(VENV)/.notebooks
 	$(BIN)/python tools/pages.py build/pages
@@ -96,6 +97,14 @@ generate: $(VENV)/.test
 
 generate-check: $(VENV)/.test
 	$(BIN)/python tools/generate.py --check
+
+# Record what the models compute, after a change that is meant; `make test` compares with this record.
+fingerprints: $(VENV)/.test
+	$(BIN)/python tools/fingerprints.py --record
+
+# Random settings of every model, more than `make test` tries: PROPERTIES="--seed 7 --settings 1000 consensus.raft".
+properties: $(VENV)/.test
+	$(BIN)/python tests/properties $(PROPERTIES)
 
 format: $(VENV)/.test
 	$(BIN)/clang-format -i $(shell find csrc page tests/c benchmarks examples -name '*.[ch]')

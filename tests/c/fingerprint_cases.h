@@ -1,0 +1,96 @@
+/* The settings of fingerprints.c that cannot be derived from a model's descriptor. */
+#ifndef TESTS_FINGERPRINT_CASES_H
+#define TESTS_FINGERPRINT_CASES_H
+#include <stdio.h>
+#include <string.h>
+
+/* Each model with the parameter `faults` runs those that it accepts. */
+static const char *const fault_plans[] = {
+    "kind=crash,target=random,rate=2,duration=400ms",
+    "kind=pause,target=random,rate=2,duration=400ms",
+    "kind=slow,target=random,rate=2,duration=400ms,amount=5",
+    "kind=isolate,target=random,rate=2,duration=400ms",
+    "kind=partition,rate=2,duration=400ms",
+    "kind=crash,node=0,time=2ms,duration=400ms",
+};
+
+#define TWO_SERVICES "topology=name=api,calls=db;name=db,workers=2"
+#define TWO_CLASSES "classes=share=1;share=2"
+
+/* Values that a model refuses unless other parameters are set as well. `setting` is a parameter, or a
+ * parameter with one value; the first row that fits counts. NULL: the value cannot be given as text. */
+static const struct {
+    const char *model, *setting, *with;
+} companions[] = {
+    { "check.linearizability", "specification=set", "generator=set" },
+    { "check.linearizability", "specification=queue", "generator=queue" },
+    { "check.linearizability", "specification=stack", "generator=stack" },
+    { "check.linearizability", "specification=counter", "generator=counter" },
+    { "check.linearizability", "specification=mutex", "generator=mutex" },
+    { "check.linearizability", "specification=list_append", "generator=list_append" },
+    { "check.linearizability", "specification=user", NULL }, /* a function of the caller */
+    { "consensus.coordination_service", "read=linearizable", "system=etcd" },
+    { "lab.fault_campaign", "test=requests", "control=equal" },
+    { "lab.fault_campaign", "gate=cluster", "subject=consensus.raft(duration=2) duration=none runs=3" },
+    { "lab.schedule_explorer", "system=raft", "timeouts=1" },
+    { "lab.schedule_explorer", "system_bug=promise_forgotten", "system=paxos" },
+    { "lab.schedule_explorer", "system_bug=votes_ignored", "system=paxos" },
+    { "lab.schedule_explorer", "system_bug=quorums_apart", "system=paxos" },
+    { "lab.schedule_explorer", "system_bug=left_first", "system=philosophers" },
+    { "lab.schedule_explorer", "system_bug=polite", "system=philosophers liveness=true" },
+    { "lab.schedule_explorer", "system_bug=stays_white", "system=token_ring" },
+    { "lab.schedule_explorer", "system_bug=stays_black", "system=token_ring liveness=true" },
+    { "lab.schedule_explorer", "system_bug=single_notify", "system=bounded_buffer" },
+    { "lab.schedule_explorer", "system_bug=order", "system=threads" },
+    { "lab.schedule_explorer", "system_bug", "system=raft timeouts=1 crashes=1 states_max=10000" },
+    { "lab.schedule_explorer", "strategy", "runs_max=200" },
+    { "lab.schedule_explorer", "liveness", "system=philosophers" },
+    { "messaging.outbox_relay", "snapshot_mode", "pattern=log_tailing" },
+    { "messaging.outbox_relay", "on_purge=snapshot", "pattern=log_tailing snapshot_mode=initial" },
+    { "messaging.partitioned_log", "sink", "scenario=processor" },
+    { "messaging.partitioned_log", "crash_point", "scenario=processor" },
+    { "messaging.partitioned_log", "zombie", "scenario=processor" },
+    { "messaging.schema_evolution", "schema_change=reuse_name",
+      "changes=schema_change=remove_field;schema_change=reuse_name" },
+    { "messaging.stream_processor", "idle_partition", "partitions=2" },
+    { "observability.alert_policy", "direction=below", "policy=threshold" },
+    { "observability.alert_policy", "signal=gauge", "policy=threshold" },
+    { "observability.trace_pipeline", "load", TWO_SERVICES },
+    { "observability.trace_pipeline", "faults", TWO_SERVICES },
+    { "queueing.network", "load=skipping", "method=simulation" },
+    { "queueing.station", "discipline=priority", TWO_CLASSES },
+    { "queueing.station", "discipline=priority_preemptive", TWO_CLASSES },
+    { "queueing.station", "drop_late", "deadline=30ms" },
+    { "services.graph", "faults", TWO_SERVICES " timeout=200ms" },
+    { "services.load_balancer", "faults", "timeout=200ms" },
+    { "sharding.hash_placement", "failure_domain=zone", "zones=4" },
+    { "transactions.saga", "isolation=reread", "update=overwrite" },
+};
+
+/* Cases with a table or a text as a parameter. */
+static const struct {
+    const char *model, *name, *value;
+} written_cases[] = {
+    { "batch.dag", "graph", "name=extract,tasks=20;name=load,after=extract,tasks=5" },
+    { "consensus.raft", "changes", "time=1s,ask=campaign,node=1" },
+    { "consensus.raft", "links", "from=0,to=1,delay=20ms,loss=0.1" },
+    { "queueing.network", "stations", "name=cpu,service=5ms,servers=2;name=disk,service=8ms,visits=2" },
+    { "services.graph", "interventions", "time=1s,setting=queue,value=1" },
+    { "services.graph", "topology", "name=api,calls=cache|db;name=cache;name=db,workers=2" },
+    { "sharding.hash_placement", "weights", "weight=1;weight=2;weight=4;weight=1" },
+    { "transactions.engine", "script", "r1[x]w1[x]c1r2[x]w2[x]c2" },
+};
+
+/* What else has to be set for this value; "" for nothing, NULL if the value cannot run. */
+static const char *companions_of(const char *model, const char *name, const char *value)
+{
+    char setting[256];
+    (void)snprintf(setting, sizeof setting, "%s=%s", name, value);
+    for (size_t i = 0; i < sizeof companions / sizeof *companions; i++)
+        if (strcmp(companions[i].model, model) == 0 &&
+            (strcmp(companions[i].setting, name) == 0 || strcmp(companions[i].setting, setting) == 0))
+            return companions[i].with;
+    return "";
+}
+
+#endif

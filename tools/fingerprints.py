@@ -1,0 +1,106 @@
+"""Compares what the installed distlab computes with the record in tests/fingerprints, or records it again.
+
+    python tools/fingerprints.py [MODEL ...]              lists the differences; the exit code is 1 if any
+    python tools/fingerprints.py --record [MODEL ...]     `make fingerprints`
+
+The record has a file for each model, with the lines that tests/c/fingerprints.c prints. A recorded result may
+change only if it was wrong, so --record refuses to change one unless CHANGELOG.md names the model under
+"Different results". New models, cases and columns need no such line.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import distlab as dl
+from ports.compare import cases_of, compare
+
+ROOT = Path(__file__).resolve().parents[1]
+RECORD = ROOT / "tests" / "fingerprints"
+
+
+def build(folder: Path) -> Path:
+    """The program that prints the cases, linked with the library in the installed package."""
+    package, program = Path(dl.__file__).parent, folder / "fingerprints"
+    sources = [ROOT / "tests/c/fingerprints.c", package / "lib/libdistlab.a"]
+    flags = ["-std=gnu11", "-O2", "-ffp-contract=off", f"-I{package / 'include'}"]
+    subprocess.run(
+        [os.environ.get("CC", "cc"), *flags, *sources, "-lm", "-pthread", "-o", program], check=True
+    )
+    return program
+
+
+def computed(program: Path, model: str) -> str:
+    """The cases of a model as they are today."""
+    return subprocess.check_output([program, model], encoding="utf-8")
+
+
+def recorded(model: str, folder: Path = RECORD) -> str:
+    """The cases of a model as they were recorded; empty if they never were."""
+    path = folder / f"{model}.tsv"
+    lines = path.read_text(encoding="utf-8").splitlines() if path.exists() else []
+    return "".join(f"{model}\t{line}\n" for line in lines)
+
+
+def errors(output: str) -> list[str]:
+    """The cases that ended in an error, and so hold nothing in place."""
+    return [
+        f"{' '.join(case)}: {cells['error']}" for case, cells in cases_of(output).items() if "error" in cells
+    ]
+
+
+def explained(changelog: str) -> set[str]:
+    """The models that are named under "Different results" in the first section of a changelog."""
+    first = changelog.split("\n## ")[1]
+    section = first.partition("**Different results**")[2].partition("\n**")[0]
+    return set(re.findall(r"`([a-z]+\.[a-z_]+)`", section))
+
+
+def record(model: str, output: str, changelog: str, folder: Path = RECORD) -> list[str]:
+    """Write the file of a model if it differs by more than rounding; or return why that is refused."""
+    found = compare(recorded(model, folder), output)
+    if failed := errors(output):
+        return [*failed, "tests/c/fingerprint_cases.h has to say what else such a value needs"]
+    if found.changed and model not in explained(changelog):
+        return [
+            str(found),
+            f'results of `{model}` changed: say why under "Different results" in CHANGELOG.md',
+        ]
+    if found.wrong:
+        lines = [line.partition("\t")[2] + "\n" for line in output.splitlines()]
+        (folder / f"{model}.tsv").write_text("".join(lines), encoding="utf-8", newline="\n")
+        print(f"{model}: recorded {len(found.changed)} changed cases and {len(found.added)} with additions")
+    return []
+
+
+def main() -> int:
+    """Parse the arguments and compare or record."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    parser.add_argument("--record", action="store_true", help="write the record again")
+    parser.add_argument("models", nargs="*", metavar="MODEL", help="default: all")
+    args = parser.parse_args()
+    known = [model.name for model in dl.models()]
+    if unknown := [name for name in args.models if name not in known]:
+        parser.error(f"no such model: {', '.join(unknown)}")
+    names, complaints = args.models or known, []
+    changelog = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
+    with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(os.cpu_count()) as pool:
+        program = build(Path(folder))
+        for name, output in zip(names, pool.map(lambda name: computed(program, name), names), strict=True):
+            if args.record:
+                complaints += record(name, output, changelog)
+            elif (found := compare(recorded(name), output)).wrong:
+                complaints.append(str(found))
+    print("\n".join(complaints) or f"the record of {len(names)} models is up to date")
+    return int(bool(complaints))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
