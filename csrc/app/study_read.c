@@ -105,27 +105,32 @@ dlab_interval dlab_study_quantile(dlab_study *s, size_t point, const char *metri
 }
 
 /* theory() in a context of its own, with memory but without randomness. */
-static double theory(dlab_study *s, const dlab_ready *ready, int column, int count)
+static double theory(dlab_study *s, const dlab_ready *ready, int column, int count, const char **why)
 {
     double values[DLAB_COLUMNS_MAX];
+    const char *reasons[DLAB_COLUMNS_MAX] = { NULL };
     dlab_ctx ctx = { .arena = { .memory = ready->memory },
                      .pool = &ready->pool,
                      .own_tables = ready->own,
                      .model = s->model,
                      .params = ready->row,
                      .catalogue = &ready->catalogue,
+                     .reasons = reasons,
                      .steps_max = UINT64_MAX,
                      .poll_at = UINT64_MAX };
     for (int i = 0; i < count; i++) values[i] = NAN;
     const int code = s->model->theory(ready->row, values, &ctx);
     dlab_arena_free(&ctx.arena);
-    if (code == DLAB_OK && ctx.err.code == DLAB_OK) return values[column];
+    if (code == DLAB_OK && ctx.err.code == DLAB_OK) {
+        if (isnan(values[column])) *why = reasons[column];
+        return values[column];
+    }
     (void)dlab_fail(&s->err, code != DLAB_OK ? code : ctx.err.code, "%s: theory: %s", s->model->name,
                     ctx.err.text);
     return NAN;
 }
 
-double dlab_study_theory(dlab_study *s, size_t point, const char *column)
+static double theory_at(dlab_study *s, size_t point, const char *column, const char **why)
 {
     const dlab_study_plan *p = dlab_study_ran(s, point, 0);
     dlab_column c;
@@ -141,9 +146,22 @@ double dlab_study_theory(dlab_study *s, size_t point, const char *column)
     if (dlab_ready_open(&ready, s->model, &p->params, &s->sweep.pool, dlab_catalogue_with(s->sweep.models),
                         &memory, NULL) == DLAB_OK &&
         dlab_ready_row(&ready, params, NULL, NULL) == DLAB_OK)
-        value = theory(s, &ready, at, n);
+        value = theory(s, &ready, at, n, why);
     dlab_ready_close(&ready);
     return value;
+}
+
+double dlab_study_theory(dlab_study *s, size_t point, const char *column)
+{
+    const char *why = NULL;
+    return theory_at(s, point, column, &why);
+}
+
+const char *dlab_study_why_no_theory(dlab_study *s, size_t point, const char *column)
+{
+    const char *why = NULL;
+    (void)theory_at(s, point, column, &why);
+    return why;
 }
 
 bool dlab_study_warning(dlab_study *s, size_t point, char *text, size_t size)

@@ -149,6 +149,7 @@ typedef struct theory_call {
     dlab_ctx ctx;
     dlab_memory memory;
     double *out;
+    const char **reasons; /* like out; NULL: not wanted */
 } theory_call;
 
 static int visit_theory(rows_call *call, size_t index, void *data)
@@ -164,13 +165,14 @@ static int visit_theory(rows_call *call, size_t index, void *data)
     t->ctx.own_tables = call->ready.own;
     t->ctx.catalogue = &call->ready.catalogue;
     t->ctx.params = call->ready.row;
+    t->ctx.reasons = t->reasons != NULL ? t->reasons + index * (size_t)call->card->theory_count : NULL;
     const int code = model->theory(call->ready.row, values, &t->ctx);
     if (code == DLAB_OK && t->ctx.err.code == DLAB_OK) return 0;
     call->err = t->ctx.err;
     return dlab_fail(&call->err, code != DLAB_OK ? code : DLAB_EBROKEN, "%s: theory failed", model->name);
 }
 
-static int theory_rows(rows_call *call, double *out)
+static int theory_rows(rows_call *call, double *out, const char **reasons)
 {
     const dlab_model *model = call->card->model;
     if (call->card->theory_count == 0) return 0;
@@ -180,6 +182,7 @@ static int theory_rows(rows_call *call, double *out)
         return -1;
     }
     t->out = out;
+    t->reasons = reasons;
     t->memory.budget = (size_t)1 << 30;
     t->ctx = (dlab_ctx){
         .arena = { .memory = &t->memory }, .model = model, .steps_max = UINT64_MAX, .watch = &call->watch
@@ -196,9 +199,43 @@ static PyObject *core_theory(PyObject *module, PyObject *args)
     if (rows_open(&call, module, args) < 0) return NULL;
     const npy_intp dims[] = { (npy_intp)call.count, call.card->theory_count };
     PyArrayObject *result = (PyArrayObject *)PyArray_SimpleNew(2, dims, NPY_DOUBLE);
-    if (result != NULL && theory_rows(&call, (double *)PyArray_DATA(result)) < 0) Py_CLEAR(result);
+    if (result != NULL && theory_rows(&call, (double *)PyArray_DATA(result), NULL) < 0) Py_CLEAR(result);
     rows_close(&call);
     return (PyObject *)result;
+}
+
+/* {column: reason} of the values of one row that are NaN. */
+static PyObject *reasons_of(const dlab_py_card *card, const double *values, const char **reasons)
+{
+    PyObject *dict = PyDict_New();
+    for (int i = 0; dict != NULL && i < card->theory_count; i++) {
+        if (!isnan(values[i])) continue;
+        PyObject *text = dlab_py_text(reasons[i] != NULL ? reasons[i] : "");
+        if (text == NULL || PyDict_SetItemString(dict, card->model->theory_columns[i], text) < 0)
+            Py_CLEAR(dict);
+        Py_XDECREF(text);
+    }
+    return dict;
+}
+
+static PyObject *core_theory_reasons(PyObject *module, PyObject *args)
+{
+    rows_call call;
+    if (rows_open(&call, module, args) < 0) return NULL;
+    const size_t width = (size_t)call.card->theory_count;
+    double *values = PyMem_Calloc(call.count * width + 1, sizeof *values);
+    const char **reasons = PyMem_Calloc(call.count * width + 1, sizeof *reasons);
+    PyObject *result = NULL;
+    if (values == NULL || reasons == NULL) PyErr_NoMemory();
+    else if (theory_rows(&call, values, reasons) == 0) result = PyList_New((Py_ssize_t)call.count);
+    for (size_t i = 0; result != NULL && i < call.count; i++) {
+        PyObject *row = reasons_of(call.card, values + i * width, reasons + i * width);
+        if (row == NULL || PyList_SetItem(result, (Py_ssize_t)i, row) < 0) Py_CLEAR(result);
+    }
+    PyMem_Free(values);
+    PyMem_Free(reasons);
+    rows_close(&call);
+    return result;
 }
 
 PyMethodDef dlab_py_rows_methods[] = {
@@ -215,5 +252,9 @@ PyMethodDef dlab_py_rows_methods[] = {
     { "theory", core_theory, METH_VARARGS,
       PyDoc_STR("theory(model, params, pool=(), /)\n--\n\n"
                 "(rows, len(theory_columns)); NaN where no closed form holds.") },
+    { "theory_reasons", core_theory_reasons, METH_VARARGS,
+      PyDoc_STR(
+          "theory_reasons(model, params, pool=(), /)\n--\n\n"
+          "For each row, {column: the assumption that fails, or \"\"} of the closed forms that are NaN.") },
     { NULL, NULL, 0, NULL },
 };

@@ -272,6 +272,9 @@ def fault_check(row: NDArray[Any], names: dict[str, str], pool: Pool = (), /) ->
 def theory(model: str, params: NDArray[Any], pool: Pool = (), /) -> NDArray[np.float64]:
     """(rows, len(theory_columns)); NaN where no closed form holds."""
 
+def theory_reasons(model: str, params: NDArray[Any], pool: Pool = (), /) -> list[dict[str, str]]:
+    """For each row, {column: the assumption that fails, or ""} of the closed forms that are NaN."""
+
 def parse_distribution(text: str, unit: str | None = "s", /) -> tuple[NDArray[Any], NDArray[Any] | None]: ...
 def format_distribution(record: NDArray[Any], pool: Pool = (), /) -> str: ...
 def distribution_moments(record: NDArray[Any], pool: Pool = (), /) -> tuple[float, float]:

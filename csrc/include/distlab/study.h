@@ -83,6 +83,10 @@ dlab_interval dlab_study_quantile(dlab_study *study, size_t point, const char *m
 /* The closed form of a column at a point; NaN if there is none. */
 double dlab_study_theory(dlab_study *study, size_t point, const char *column);
 
+/* Why that is NaN: the assumption that does not hold, such as "loss = 0". NULL if there is a value, if the
+ * column never has one, or if the model does not say. */
+const char *dlab_study_why_no_theory(dlab_study *study, size_t point, const char *column);
+
 /* What the model says about the parameters of a point, such as "the queue never settles": true and a
  * sentence, or false. */
 bool dlab_study_warning(dlab_study *study, size_t point, char *text, size_t size);

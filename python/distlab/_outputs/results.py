@@ -11,6 +11,7 @@ from distlab._base.checks import Named, is_nan, short, unknown
 from distlab._base.late import public
 from distlab._inputs import params as _params
 from distlab._outputs import merged, parts
+from distlab._outputs import theory as _theory
 from distlab._outputs.layout import Stored
 from distlab._outputs.merged import STATS
 from distlab._outputs.parts import indices as _select
@@ -240,9 +241,9 @@ class Sweep(Stored):
         return _core.buckets(self.model.name, self._metrics.reshape(-1), self._buckets, name, index)
 
     def theory(self, column):
-        """The closed form of a column in the shape ``shape``: NaN at points where none is known.
+        """The closed form of a column in the shape ``shape``: NaN where it does not hold.
 
-        Returns None if the model has no closed form for this column.
+        Returns None if the model has no closed form for this column. ``why_no_theory`` gives the reasons.
         """
         name = self.model.column(column)["name"]
         if name not in self.model.theory_columns:
@@ -257,6 +258,10 @@ class Sweep(Stored):
                     out[alive] = _core.theory(self.model.name, self._rows[alive], self._pool)
             self._cache["theory"] = out
         return self._cache["theory"][:, self.model.theory_columns.index(name)].reshape(self.shape).copy()
+
+    def why_no_theory(self, column: str) -> np.ndarray:
+        """Why ``theory`` has no value for a column: sentences in the shape ``shape``, empty where it has one."""
+        return _theory.of_sweep(self, self.model.column(column)["name"])
 
     @property
     def series(self):

@@ -20,6 +20,7 @@ from distlab._inputs.choices import Choices
 from distlab._inputs.distribution import _numbers
 from distlab._outputs import bits
 from distlab._outputs import block as _block
+from distlab._outputs import theory as _theory
 from distlab._outputs.job import Job, check_token
 from distlab._outputs.layout import Stored
 
@@ -154,13 +155,12 @@ class Run(OneRow):
 
     @property
     def theory(self):
-        """The closed forms known for these parameters: a dict of column and value, possibly empty."""
-        if not self.model.theory_columns:
-            return {}
-        values = np.asarray(_core.theory(self.model.name, self._row.reshape(1), self._pool)).reshape(-1)
-        return {
-            c: float(v) for c, v in zip(self.model.theory_columns, values, strict=True) if not np.isnan(v)
-        }
+        """The closed forms that hold for these parameters: a dict of column and value, possibly empty."""
+        return _theory.ClosedForms(self.model, self._row, self._pool)
+
+    def why_no_theory(self, column: str) -> str:
+        """Why ``theory`` has no value for a column: a sentence, which is empty if it has one."""
+        return _theory.sentence(self.model, self.theory.missing(), self.model.column(column)["name"])
 
     @property
     def provenance(self):
@@ -399,7 +399,7 @@ def _summary(run):
         rows.append((name, text, units.value_text(theory[name], column) if name in theory else ""))
     header = ("column", "value", "closed form" if theory else "")
     head = f"{run.model.name}: {short(head, 80)[1:-1] if len(head) > 80 else head}"
-    return "\n".join([head, text_table(rows, header), *run.remarks])
+    return "\n".join([head, text_table(rows, header), *theory.reasons(), *run.remarks])
 
 
 AnyRun = TypeVar("AnyRun", bound=Run)

@@ -26,6 +26,8 @@ def summary(sweep: Any) -> str:
                 (at or "one point", text, closed if closed == "" else units.value_text(closed, column))
             )
         lines.append(text_table(rows, ("point", name, "closed form" if known is not None else "")))
+        if known is not None:
+            lines += dict.fromkeys(filter(None, sweep._at(spots).why_no_theory(name)))
     others = len(sweep.model.columns) - len(names)
     if sweep.points > len(spots) or others:
         lines.append(

@@ -17,6 +17,7 @@ from distlab._pages.spark import curve, lines
 ROWS_SHOWN = 8
 COLUMNS_SHOWN = 4
 SPARK_LINES = 6
+REASONS_SHOWN = 2
 PARTS = ("mean", "p50", "p90", "p95", "p99", "p999", "max")
 
 
@@ -66,6 +67,7 @@ def run_html(run: Any) -> str:
     """A run: its parameters, its metrics with units, and closed forms."""
     model, values, theory = run.model, dict(run.metrics), dict(run.theory or {})
     closed = any(math.isfinite(v) for v in theory.values())
+    why = run.theory.reasons()
 
     def build(docs: int) -> str:
         """docs: characters of each description. Below 0, metrics that are 0 or NaN are only listed."""
@@ -102,6 +104,7 @@ def run_html(run: Any) -> str:
             _histograms(model, values, theory),
             _table(head, rows),
             *(_quiet(f"{kind}: {_text(', '.join(names))}") for kind, names in listed.items() if names),
+            _quiet("<br>".join(map(_text, why[:REASONS_SHOWN] if brief else why))),
             _quiet(f"kept: {kept}" if kept else ""),
         )
 

@@ -221,7 +221,8 @@ def runs(
     known = None if truth is None else np.asarray(truth, dtype=float).reshape(-1) * scale
     if relative:
         if known is None or not np.isfinite(known).all():
-            raise ValueError(f"{name} has no closed form at every point to be relative to")
+            why = max(sweep.why_no_theory(name).flat)
+            raise ValueError(f"{name} has no closed form at every point to be relative to. {why}".strip())
         rows, known = 100 * rows / known[:, None], np.full(known.shape, 100.0)
     step = 0.012 * float(np.ptp(plan.at)) or 0.1
     for place, row in zip(plan.at, rows[:, :shown], strict=True):

@@ -271,12 +271,24 @@ def _note(sweep: Any, plan: Plan, lines: list[Line], drawn: bool, infinite: int)
     if infinite:
         parts.append(f"△ {infinite} infinite point{'s' if infinite != 1 else ''}")
     missing = sum(int(np.isnan(line.mean).sum()) for line in lines)
+    parts += _gaps_in_theory(sweep, plan, lines)
     if missing:
         parts.append(f"{missing} point{'s' if missing != 1 else ''} without a value")
     failed = len(sweep.failures or ())
     if failed:
         parts.append(f"{failed} failed run{'s' if failed != 1 else ''} left out")
     return " · ".join(parts)
+
+
+def _gaps_in_theory(sweep: Any, plan: Plan, lines: list[Line]) -> list[str]:
+    """Why the dashed lines have gaps: the reason at the first point without a closed form."""
+    gaps = [(line.column, np.isnan(line.theory)) for line in lines if line.theory is not None]
+    names = [plan.columns[k]["name"] for k, gap in gaps if gap.any()]
+    if not names or all(gap.all() for _, gap in gaps):
+        return []
+    first = int(np.isnan(sweep.theory(names[0])).argmax())
+    sentence = str(sweep._at([first]).why_no_theory(names[0])[0])
+    return [sentence[0].lower() + sentence[1:-1]]
 
 
 def _caption(sweep: Any, plan: Plan) -> str:

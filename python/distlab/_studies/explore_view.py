@@ -18,6 +18,7 @@ import numpy as np
 
 from distlab._base import style, units
 from distlab._inputs.literal import literal
+from distlab._outputs.theory import reasons, sentences
 from distlab._pages.markup import _block, _code, _Number, _quiet, _table, _text
 
 PIXELS = 760  # width of the picture
@@ -114,7 +115,8 @@ def numbers_html(sweep: Any) -> str:
     level = units.number(100 * sweep.confidence)
     how = "exact" if model.exact else f"{sweep.reps} repetitions, ± half the width of the {level} % interval"
     more = f" · {missing} metric{'s' if missing != 1 else ''} without a value here" if missing else ""
-    return _block(_table(head, rows), _quiet(how + more))
+    why = sentences(reasons(model, sweep._rows, sweep._pool)[0], theory) if closed else []
+    return _block(_table(head, rows), _quiet("<br>".join([how + more, *map(_text, why)])))
 
 
 def picture(sweep: Any, y: str, here: Any) -> style.Picture:

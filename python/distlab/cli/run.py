@@ -257,6 +257,7 @@ def _run(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
         said = {
             n: _units.value_text(run.metrics[n], run.column(n)) for n in names if run.column(n)["choices"]
         }
+        why = {n: run.why_no_theory(n) for n in names if n in model.theory_columns and n not in theory}
         write_json(
             {
                 "model": model.name,
@@ -266,6 +267,7 @@ def _run(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
                 "theory": {n: float(v) for n, v in theory.items() if n in names},
             }
             | ({"names": said} if said else {})
+            | ({"why_no_theory": why} if why else {})
         )
     else:
         print_run(run, names, args.format)
@@ -307,6 +309,8 @@ def print_run(run: Any, names: list[str], form: str) -> None:
     if form == "table":
         rows = [_display(model, row) for row in rows]
     write_rows(form, ["column", "value", "unit", "closed_form"], rows)
+    for sentence in run.theory.reasons(names) if form == "table" else ():
+        print(sentence)
 
 
 def _display(model: Any, row: list[Any]) -> list[Any]:

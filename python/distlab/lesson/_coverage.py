@@ -28,7 +28,8 @@ def coverage(
         known = sweep.theory(column)
         truth = math.nan if known is None else float(np.asarray(known).reshape(-1)[0])
     if not math.isfinite(truth):
-        raise ValueError(f"{column} has no closed form here: give the true mean as truth=")
+        why = sweep.why_no_theory(column).flat[0]
+        raise ValueError(f"{column} has no closed form here: give the true mean as truth=. {why}".strip())
     shares, reach = [], []
     for size in runs:
         if not 2 <= size <= rows.size:

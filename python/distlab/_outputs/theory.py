@@ -1,0 +1,90 @@
+"""Closed forms of a result, and why a column has none."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+from numpy.typing import NDArray
+
+from distlab import _core
+
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
+
+NO_REASON = "does not hold for these parameters"  # a model need not say why
+NO_COLUMN = "The model has no closed form for this column."
+NAMES_SHOWN = 4
+
+
+def reasons(model: Model, rows: NDArray[Any], pool: _core.Pool) -> list[dict[str, str]]:
+    """For each row, the columns whose closed form is NaN, with words that complete "The closed form"."""
+    found = _core.theory_reasons(model.name, np.ascontiguousarray(rows).reshape(-1), pool)
+    return [{name: f"assumes {text}" if text else NO_REASON for name, text in row.items()} for row in found]
+
+
+def sentence(model: Model, missing: Mapping[str, str], name: str) -> str:
+    """Why this column has no closed form; empty if it has one."""
+    if name not in model.theory_columns:
+        return NO_COLUMN
+    return f"The closed form {missing[name]}." if name in missing else ""
+
+
+def sentences(missing: Mapping[str, str], names: Iterable[str] | None = None) -> list[str]:
+    """One sentence for each reason, with the columns (of `names`) that it applies to."""
+    columns: dict[str, list[str]] = {}
+    for name in missing if names is None else names:
+        if name in missing:
+            columns.setdefault(missing[name], []).append(name)
+    return [f"The closed form of {_listed(names)} {reason}." for reason, names in columns.items()]
+
+
+def _listed(names: list[str]) -> str:
+    if len(names) > NAMES_SHOWN:
+        names = [*names[: NAMES_SHOWN - 1], f"{len(names) - NAMES_SHOWN + 1} more"]
+    return " and ".join(filter(None, [", ".join(names[:-1]), names[-1]]))
+
+
+def of_sweep(sweep: Any, name: str) -> NDArray[np.object_]:
+    """The sentence of a column for each point of a sweep."""
+    model = sweep.model
+    out = np.full(sweep.points, sentence(model, {}, name), object)
+    if name in model.theory_columns:
+        failed = sweep._mask.all(axis=1)
+        out[failed] = "All runs of this point failed."
+        asked = np.flatnonzero(np.isnan(sweep.theory(name)).reshape(-1) & ~failed)
+        if asked.size:
+            out[asked] = [sentence(model, row, name) for row in reasons(model, sweep._rows[asked], sweep._pool)]
+    return out.reshape(sweep.shape)
+
+
+class ClosedForms(dict[str, float]):
+    """The closed forms that hold for a run. Its text, and the KeyError for another column, say why not more."""
+
+    def __init__(self, model: Model, row: NDArray[Any], pool: _core.Pool) -> None:
+        values = _core.theory(model.name, row.reshape(1), pool)[0] if model.theory_columns else ()
+        known = zip(model.theory_columns, values, strict=True)
+        super().__init__({name: float(value) for name, value in known if not np.isnan(value)})
+        self._model, self._row, self._pool = model, row, pool
+
+    def missing(self) -> dict[str, str]:
+        """The columns whose closed form does not hold, as from `reasons`."""
+        if all(name in self for name in self._model.theory_columns):
+            return {}
+        return reasons(self._model, self._row, self._pool)[0]
+
+    def reasons(self, names: Iterable[str] | None = None) -> list[str]:
+        """Why the other columns (of `names`) have no closed form, in sentences."""
+        return sentences(self.missing(), names)
+
+    def __missing__(self, name: str) -> float:
+        if name not in self._model.columns:
+            raise KeyError(name)
+        raise KeyError(f"{name}: {sentence(self._model, self.missing(), name)}")
+
+    def __repr__(self) -> str:
+        return "\n# ".join([super().__repr__(), *self.reasons()])
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return dict, (dict(self),)
