@@ -88,13 +88,47 @@ static const char *const theory_columns[] = { "makespan_mean",
                                               "top_key_records",
                                               NULL };
 
+static void explain(const dlab_dag_params *p, dlab_ctx *ctx)
+{
+    const char *timed = "makespan work expired_fraction", *even = "makespan expired_fraction";
+    dlab_assume(ctx, p->graph.count + p->task_list.count == 0, timed,
+                "a job of one stage, without graph or task_list");
+    dlab_assume(ctx, p->stage.error_probability == 0, timed, "error_probability = 0");
+    dlab_explain_nan(ctx, "work", "that the job waits for all tasks");
+    dlab_assume(ctx,
+                p->slow_hosts == 0 &&
+                    (p->slowdown.kind == DLAB_DIST_CONSTANT || p->stage.task_time.kind == DLAB_DIST_CONSTANT),
+                even, "slow_hosts = 0, and that task_time or slowdown is constant");
+    dlab_explain_nan(ctx, "expired_fraction",
+                     "leases that are not renewed, no crashes, checkpoints or speculation, and that the job "
+                     "waits for all tasks");
+    dlab_assume(ctx, p->arrival_rate == 0 && p->dispatch_time == 0 && (p->lease == 0 || p->renew_lease),
+                "makespan", "that all tasks are there at the start, dispatch_time = 0, and no lease expires");
+    dlab_assume(
+        ctx, p->crash_rate == 0 && p->checkpoint_interval == 0, "makespan",
+        "no crashes or checkpoints (the mean also holds for one constant task on one worker that crashes)");
+    dlab_assume(ctx, p->workers >= p->stage.tasks, "makespan",
+                "a worker for each task (the mean also holds for exponential tasks in one FIFO queue, "
+                "without speculation)");
+    dlab_assume(ctx, p->speculate_at < 0, "makespan",
+                "that speculation copies at once the few last tasks of a continuous distribution, each to "
+                "its own host (for the mean: exponential durations)");
+    dlab_explain_nan(ctx, "makespan",
+                     "tasks that take time (for the mean: a constant, or a continuous distribution with a "
+                     "finite variance)");
+}
+
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
     const dlab_dag_law law = dlab_dag_expect(&p->job, ctx->pool);
     const double known[] = { law.mean, law.p50, law.p90, law.p99, law.work, law.expired_fraction };
-    for (size_t k = 0; k < sizeof known / sizeof known[0]; k++)
-        values[k] = p->shuffle.records > 0 ? NAN : known[k];
+    const bool timed =
+        dlab_assume(ctx, p->shuffle.records == 0, "makespan work expired_fraction", "records = 0");
+    for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) values[k] = timed ? known[k] : NAN;
+    explain(&p->job, ctx);
+    dlab_explain_nan(ctx, "shuffle_bytes top_key_records",
+                     "a shuffle (records above 0) whose combiner, if any, has no limit");
     values += sizeof known / sizeof known[0];
     return dlab_shuffle_expect(&p->shuffle, &values[0], &values[1], ctx);
 }

@@ -350,13 +350,21 @@ static double steps(const void *params_, const dlab_pool *pool)
 
 static const char *const theory_columns[] = { "hit_ratio", "miss_ratio", "eviction_age", NULL };
 
-static dlab_cache_law expect(const params *p)
+static dlab_cache_law expect(const params *p, dlab_ctx *ctx)
 {
     const dlab_demand_params *d = &p->demand;
     const bool lru = p->policy == DLAB_EVICT_LRU, expires = isfinite(p->ttl);
     const double ttl = p->ttl * d->arrival_rate;
     dlab_cache_law law = { NAN, NAN };
-    if (d->requests.count > 0 || d->scan_fraction > 0 || p->memory > 0) return law;
+    if (!dlab_assume(ctx, d->requests.count == 0 && d->scan_fraction == 0, NULL,
+                     "independent requests: no recorded requests, and scan_fraction = 0") ||
+        !dlab_assume(ctx, p->memory == 0, NULL, "a capacity in entries, not a limit on memory"))
+        return law;
+    dlab_explain_nan(ctx, "eviction_age", "policy = lru, and more keys than 12 and than the capacity");
+    dlab_explain_nan(ctx, "hit_ratio miss_ratio",
+                     expires ? "with a ttl that all keys fit, or that entries expire before LRU evicts them "
+                               "(among more than 12 keys)"
+                             : "the policy lru, fifo, random or popular, or that all keys fit");
     if (p->capacity >= d->keys) law.hit_ratio = expires ? dlab_cache_expect_expiry(d->keys, d->zipf, ttl) : 1;
     else if (p->policy == POPULAR && !expires)
         law.hit_ratio = dlab_cache_expect_top(d->keys, d->zipf, p->capacity);
@@ -371,7 +379,7 @@ static dlab_cache_law expect(const params *p)
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_cache_law law = expect(params_);
+    const dlab_cache_law law = expect(params_, ctx);
     values[0] = law.hit_ratio;
     values[1] = 1 - law.hit_ratio;
     values[2] = law.lifetime;

@@ -425,8 +425,19 @@ static const char *const theory_columns[] = { "false_alarms", "missed", "disagre
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    (void)ctx;
-    values[0] = kept(p) ? 0 : NAN, values[1] = broken(p) ? 0 : NAN, values[2] = is_small(p) ? 0 : NAN;
+    values[0] = dlab_assume(ctx, kept(p), "false_alarms",
+                            "a generated history without planted anomalies, from a store that provides one "
+                            "of the checked levels")
+                    ? 0
+                    : NAN;
+    values[1] =
+        dlab_assume(ctx, broken(p), "missed", "a planted anomaly that one of the checked levels forbids")
+            ? 0
+            : NAN;
+    values[2] = dlab_assume(ctx, is_small(p), "disagreements",
+                            "a generated history of at most 6 short transactions, without planted anomalies")
+                    ? 0
+                    : NAN;
     return DLAB_OK;
 }
 

@@ -121,8 +121,27 @@ static const char *const theory_columns[] = { DLAB_ID_LAW_COLUMNS, NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    (void)ctx;
     dlab_ids_law(&((const params *)params_)->ids, values);
+    dlab_explain_nan(ctx, "duplicates",
+                     "ids that are wholly random, one generator, a sequence, or snowflake ids (if workers "
+                     "share ids: perfect clocks and a sequence that is never used up)");
+    dlab_explain_nan(ctx, "collision", "ids that are wholly random, or cannot repeat");
+    dlab_explain_nan(ctx, "first_duplicate",
+                     "snowflake generators with one worker id and perfect clocks, a sequence that is never "
+                     "used up, and a run that surely has a duplicate");
+    dlab_explain_nan(ctx, "inversions",
+                     "ids that do not repeat, perfect clocks, a sequence that is never used up, and one "
+                     "generator if ids are monotonic or cached");
+    dlab_explain_nan(ctx, "tick_overflow", "scheme = snowflake");
+    dlab_explain_nan(ctx, "throughput", "that no request waits for a clock, a tick or a central sequence");
+    dlab_explain_nan(ctx, "latency",
+                     "for snowflake perfect clocks and a sequence that is never used up; for a central "
+                     "sequence 100 fetches for each generator");
+    dlab_explain_nan(
+        ctx, "pages_dirtied",
+        "ids that only grow, or random ids in a table with 100 times as many rows and whole flushes");
+    dlab_explain_nan(ctx, "page_fill", "ids that only grow");
+    dlab_explain_nan(ctx, "pages_read", "ids that are wholly random, in a table with 100 times as many rows");
     return DLAB_OK;
 }
 

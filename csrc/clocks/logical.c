@@ -415,8 +415,15 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                vector = p->scheme == DLAB_SCHEME_VECTOR;
     const bool right = vector ? is_exact(p) : p->scheme != DLAB_SCHEME_WALL;
     const bool pairs = p->computation.events > 1;
-    (void)ctx;
     for (int i = 0; i < 5; i++) values[i] = NAN;
+    dlab_explain_nan(ctx, "bytes_per_message", "that messages are sent, with stamps of a fixed size");
+    dlab_assume(ctx, pairs, NULL, "at least two events");
+    dlab_explain_nan(ctx, "false_order",
+                     "vector clocks that lose no information, or Lamport clocks without messages");
+    dlab_explain_nan(ctx, "false_concurrency reversed",
+                     "logical clocks that lose no information: no wall clocks, no pruning, and changes only "
+                     "over ordered links");
+    dlab_explain_nan(ctx, "concurrent", "that no messages are sent");
     if (vector && right && pairs) values[0] = 0;
     if (p->scheme == DLAB_SCHEME_LAMPORT && alone && pairs)
         values[0] = processes < 2 ? 0 : false_order_alone(processes, p->computation.events);

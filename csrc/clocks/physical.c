@@ -295,13 +295,26 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const bool settled = isinf(interval) || p->warmup > 1.1 * interval; /* all clocks have been set */
     const bool many = (p->duration - p->warmup) / p->duration * work_of(p, ctx->pool).writes > 100;
     for (int i = 0; i < 7; i++) values[i] = NAN;
-    if (settled) {
+    if (dlab_assume(ctx, settled, NULL, "a warmup longer than 1.1 times sync_interval")) {
+        dlab_explain_nan(ctx, "sync_error offset error_bound",
+                         "regular synchronisations without loss, jumps, leap seconds or rate correction, "
+                         "whose queueing is constant, or exponential with one sample");
         const dlab_discipline_law law = dlab_discipline_theory(&p->discipline, p->nodes, ctx->pool);
         values[0] = law.sync_error;
         values[1] = law.offset;
         values[2] = law.error_bound;
     }
-    if (settled && many) {
+    if (settled && dlab_assume(ctx, many, NULL, "more than 100 measured writes")) {
+        dlab_explain_nan(
+            ctx, "latency throughput",
+            "with commit_wait a known error bound, and that either replication always outlasts the wait, or "
+            "both are steady: a constant replication, and waits far shorter than sync_interval");
+        dlab_explain_nan(ctx, "inversions",
+                         "several clocks with constant offsets (no drift, jumps, loss or random queueing), "
+                         "and writes that take a constant time");
+        dlab_explain_nan(ctx, "lost_updates",
+                         "clocks with constant offsets (no drift, jumps, loss, random queueing or GPS), an "
+                         "exponential write_gap, and writes that take no time");
         const dlab_order_law law = dlab_order_theory(&p->order, &p->discipline, p->nodes, ctx->pool);
         values[3] = law.inversions;
         values[4] = law.lost_updates;

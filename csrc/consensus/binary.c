@@ -380,9 +380,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const int64_t ones = p->ones >= 0 ? p->ones : majority, rarer = ones < n - ones ? ones : n - ones;
     const double most = (double)p->rounds_max;
     double before = 0, fails = 1; /* rounds that begin undecided; how likely the adversary fails in each */
-    (void)ctx;
     values[0] = values[1] = NAN;
-    if (p->method == EXACT || p->adversary != DLAB_SCHEDULE_BIVALENT || p->timeout > 0 || p->crashed > 0)
+    if (!dlab_assume(ctx, p->method != EXACT && p->adversary == DLAB_SCHEDULE_BIVALENT, NULL,
+                     "a simulation with adversary = bivalent") ||
+        !dlab_assume(ctx, p->timeout == 0 && p->crashed == 0, NULL, "no timeout and no crashed process"))
         return DLAB_OK;
     if (p->protocol != DLAB_BINARY_LEADER && rarer > s) {
         const bool herald = n - rarer >= majority;

@@ -180,7 +180,16 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         delay->kind == DLAB_DIST_CONSTANT && dlab_trial_is_quiet(&p->trial) && p->trial.clocks.drift == 0;
     const dlab_paxos_law l = dlab_paxos_theory(&p->paxos, p->stagger, even ? delay->p[0] : NAN,
                                                p->trial.duration + p->trial.heal_time);
-    (void)ctx;
+    dlab_assume(ctx, even, NULL, "a constant delay, and no faults, loss or drift");
+    dlab_assume(ctx, p->paxos.timeout > 4 * delay->p[0] && delay->p[0] > 0, NULL,
+                "a delay above 0 and a timeout of more than two round trips");
+    dlab_explain_nan(ctx, "latency",
+                     "a run in which every proposer finishes, and either Multi-Paxos without a lease or "
+                     "single-decree proposers that do not meet");
+    dlab_explain_nan(ctx, NULL,
+                     "single-decree Paxos in a long run, with proposers that do not meet, or start within a "
+                     "round trip and retry on a nack, or are two with a constant, uniform or exponential "
+                     "backoff (for rounds: one that can exceed the delay)");
     values[0] = l.rounds;
     values[1] = l.livelock;
     values[2] = l.latency;

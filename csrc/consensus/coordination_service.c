@@ -303,6 +303,18 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                       trip < k->election_timeout / 2 && p->warmup + (n + 1) * round < length_of(p, ctx->pool);
     const double pairs = n * (n - 1) / 2;
     values[0] = values[1] = values[2] = NAN;
+    dlab_assume(ctx, calm, NULL,
+                "no faults, pauses or drift, constant times, and a warmup of several timeouts");
+    dlab_explain_nan(ctx, "update_lag",
+                     "recipe = config with watchers that are spread evenly, do not poll and finish before "
+                     "the next change (with etcd: one node)");
+    dlab_explain_nan(
+        ctx, "attempts",
+        "the recipe herd_lock or cas, and one round that is slow against a round trip and ends in time");
+    dlab_explain_nan(
+        ctx, "notifications",
+        "a lock with one round that is slow against a round trip and ends in time, or recipe = config with "
+        "watchers that do not poll and finish before the next change (with etcd: one node)");
     if (calm && k->recipe == DLAB_KEEPER_RECIPE_CONFIG) theory_of_watchers(p, values, ctx);
     if (!calm || !fits) return DLAB_OK;
     if (k->recipe == DLAB_KEEPER_RECIPE_LOCK) values[0] = n - 1;

@@ -203,6 +203,25 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                                    .undisturbed =
                                        p->loss == 0 && p->faults.count == 0 && p->clocks.drift == 0 };
     const dlab_election_law l = dlab_election_theory(&c);
+    dlab_assume(ctx, c.undisturbed, NULL, "no faults, loss or drift");
+    dlab_explain_nan(
+        ctx, "overlap",
+        "a known number of messages, or static priorities with exponential mistakes and no failure");
+    dlab_assume(ctx, c.constant_delay && p->drive.detection.kind == DLAB_DIST_CONSTANT, NULL,
+                "that delay and detection are constant");
+    dlab_assume(ctx, p->drive.false_suspicion == 0 && p->drive.outage.kind < 0, NULL,
+                "no false suspicions, and that a failed node stays down");
+    dlab_assume(ctx,
+                p->drive.failure == DLAB_ELECTION_FAILURE_CRASH ||
+                    p->drive.failure == DLAB_ELECTION_FAILURE_COLD_START,
+                NULL, "a crash or a cold start");
+    dlab_explain_nan(
+        ctx, "announcements",
+        "an election among the nodes themselves that ends within the run, with delays below its timeout");
+    dlab_explain_nan(ctx, NULL,
+                     "an election that ends within the run, with delays below its timers, by an algorithm "
+                     "other than hirschberg_sinclair; for a lease or lock, a crash (for unavailability: at "
+                     "any moment between two renewals)");
     values[0] = l.messages;
     values[1] = l.announcements;
     values[2] = l.unavailability;

@@ -201,6 +201,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const bool known = p->delay.kind == DLAB_DIST_CONSTANT && p->resource_delay.kind == DLAB_DIST_CONSTANT &&
                        4 * fmax(c.delay, c.resource_delay) < p->lock.timeout && p->loss == 0 &&
                        p->faults.count == 0 && p->clocks.drift == 0;
+    dlab_assume(ctx, known, NULL,
+                "constant delays below a quarter of the timeout, and no faults, loss or drift");
+    dlab_explain_nan(ctx, NULL,
+                     "that some holders write: here all of them notice in time that their lease is over");
     values[0] = values[1] = known ? dlab_lock_overruns(&c) : NAN;
     return DLAB_OK;
 }

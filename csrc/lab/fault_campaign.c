@@ -318,11 +318,16 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const params *p = params_;
     const dlab_procedure *how = &p->procedure;
     const double planned = how->planned_baseline + how->planned_effect;
-    (void)ctx;
     values[0] = values[1] = NAN;
-    if (p->experiments.count > 0 || p->gate != DLAB_GATE_NONE || how->looks > 1 ||
-        isfinite(p->hypothesis.abort_effect))
+    if (!dlab_assume(ctx,
+                     p->experiments.count == 0 && p->gate == DLAB_GATE_NONE && how->looks <= 1 &&
+                         !isfinite(p->hypothesis.abort_effect),
+                     NULL, "one experiment with one look, without a gate or abort_effect"))
         return DLAB_OK;
+    dlab_explain_nan(ctx, "effect", "an experiment without a fault");
+    dlab_explain_nan(
+        ctx, "significant",
+        "no fault, or a test of requests in one design with a planned effect, a duration and no leakage");
     if (p->hypothesis.fault.count == 0) {
         values[0] = 0;
         values[1] = how->control == DLAB_CONTROL_TWIN ? 0 : how->alpha;

@@ -278,7 +278,7 @@ static const char *const theory_columns[] = { "cause_correct", NULL };
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    (void)ctx;
+    dlab_explain_nan(ctx, NULL, "the policy random, oracle or idle");
     values[0] = p->policy == DLAB_DRILL_RANDOM   ? 1.0 / dlab_drill_offers(p->playbook)
                 : p->policy == DLAB_DRILL_ORACLE ? 1
                 : p->policy == DLAB_DRILL_IDLE   ? 0

@@ -235,8 +235,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const double n = p->system.processes < 0 ? 3 : (double)p->system.processes;
     const bool everything = s->strategy <= DLAB_STRATEGY_DEPTH_FIRST && s->states_max == 0 &&
                             s->steps_max == 0 && !s->symmetry && !s->liveness;
-    (void)ctx;
     values[0] = NAN;
+    dlab_explain_nan(
+        ctx, NULL,
+        "system = threads without a bug, and a complete search without limits, symmetry or liveness");
     if (p->system.system == DLAB_SYSTEM_THREADS && p->system.system_bug == 0 && everything)
         values[0] = pow((double)p->system.steps + 1, n);
     return DLAB_OK;

@@ -427,6 +427,12 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         return ctx->err.code;
     const double mistakes = qos.mistake_rate * (p->duration - p->warmup) * (double)p->observers;
     const bool seen = quiet && mistakes >= 1 && p->warmup >= p->detector.timeout + p->heartbeat_interval;
+    dlab_assume(ctx, !isnan(qos.accuracy), NULL,
+                "detector = fixed with timer_from = send, and a timeout of not too many heartbeats");
+    dlab_assume(ctx, quiet, NULL, "no pauses, cut links or gray failures");
+    dlab_explain_nan(
+        ctx, NULL,
+        "a warmup longer than the timeout and a heartbeat, and a run in which a mistake is expected");
     values[0] = seen ? qos.false_suspicion : NAN;
     values[1] = seen ? qos.mistake_rate : NAN;
     values[2] = seen ? qos.mistake_duration : NAN;

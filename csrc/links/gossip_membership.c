@@ -119,6 +119,21 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const bool calm =
         fair && p->loss == 0 && p->crashes == 1 && (p->duration - p->warmup) / 2 > 20 * p->probe_interval;
     for (int i = 0; theory_columns[i] != NULL; i++) values[i] = NAN;
+    dlab_assume(ctx, p->simulate != DLAB_GOSSIP_PART_RUMOUR, "first_probe failed_probes",
+                "that membership is simulated");
+    dlab_assume(ctx, p->simulate != DLAB_GOSSIP_PART_MEMBERSHIP, "rounds residue",
+                "that the rumour is simulated");
+    dlab_assume(ctx, !dlab_gossip_is_cut(p), NULL, "no partition");
+    dlab_assume(ctx, fair, "first_probe failed_probes",
+                "no churn or slow nodes, and an rtt below probe_timeout");
+    dlab_explain_nan(ctx, "failed_probes", "no crashes, more than two nodes and no lifeguard");
+    dlab_explain_nan(ctx, "first_probe", "one crash, no loss and more than 40 measured probe intervals");
+    dlab_explain_nan(ctx, "residue",
+                     "no stop rule, or Demers' setting: stop = coin, timing = random, mode = push, fanout = "
+                     "1 and no loss");
+    dlab_explain_nan(ctx, "rounds",
+                     "timing = rounds without a stop rule, messages that can arrive (with lpbcast: no loss), "
+                     "and few enough nodes for the Markov chain");
     if (p->simulate != DLAB_GOSSIP_PART_RUMOUR && fair && p->crashes == 0 && p->nodes > 2 && !p->lifeguard)
         values[3] = dlab_probe_failure(p);
     if (p->simulate != DLAB_GOSSIP_PART_RUMOUR && calm) values[1] = dlab_probe_law(p->nodes, p->probe_order);

@@ -358,6 +358,16 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     for (int i = 0; theory_columns[i] != NULL; i++) values[i] = NAN;
     values[2] = 1 - r * (r - 1) / (n * (n - 1));
     theory_of_verdicts(p, &values[0], &values[1], &values[3]);
+    dlab_assume(ctx, dlab_cut_stops(&p->cut, p->cut.message_size), NULL, "a cut that stops the messages");
+    dlab_assume(ctx, p->cut.kind != DLAB_CUT_FLAPPING, "false_cut missed_cut time_to_verdict",
+                "links that do not flap");
+    dlab_explain_nan(ctx, "false_cut",
+                     "working links, and a run in which a false verdict is expected or impossible");
+    dlab_explain_nan(ctx, "missed_cut", "cut links, and a run that is long enough for their verdicts");
+    dlab_explain_nan(ctx, "time_to_verdict",
+                     "cut links that stop the probes, and a run that is long enough for a verdict");
+    dlab_explain_nan(ctx, NULL,
+                     "that each link between two nodes is cut independently, with cut_probability");
     const bool all_alike =
         cuts.zones == cuts.nodes && p->cut.kind != DLAB_CUT_COMPLETE && p->cut.cut_links < 0;
     if (!all_alike || !dlab_cut_stops(&p->cut, p->cut.message_size)) return DLAB_OK;

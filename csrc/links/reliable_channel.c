@@ -305,10 +305,13 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
     const double n = packets_of(p), q = 1 - (1 - p->loss) * (1 - loss_of_acks(p));
-    (void)ctx;
     for (int i = 0; i < 4; i++) values[i] = NAN;
-    if (p->protocol != DLAB_CHANNEL_STOP_AND_WAIT || p->reorder > 0 || timeout_of(p) < round_trip(p) ||
-        q == 0)
+    if (!dlab_assume(ctx, p->protocol == DLAB_CHANNEL_STOP_AND_WAIT, NULL, "protocol = stop_and_wait") ||
+        !dlab_assume(ctx, p->reorder == 0 && timeout_of(p) >= round_trip(p), NULL,
+                     "reorder = 0 and a timeout of at least a round trip") ||
+        !dlab_assume(ctx, p->duplicate == 0 || loss_of_acks(p) == 0, NULL,
+                     "duplicate = 0: a duplicate is a second chance for a lost acknowledgement") ||
+        !dlab_assume(ctx, q > 0, NULL, "some loss"))
         return DLAB_OK;
     const double served = n * (p->rtt + 2 * wire(p, 0)) + p->payload / p->bandwidth;
     const double time = (double)p->handshake_rtts * p->rtt + served + n * timeout_of(p) * q / (1 - q);

@@ -267,6 +267,12 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_rpc_law law;
     const bool exact =
         p->faults.count == 0 && dlab_rpc_exact(&p->rpc, p->calls, &p->think_time, ctx->pool, &law);
+    dlab_assume(ctx, p->faults.count == 0, NULL, "no faults");
+    dlab_assume(ctx, exact, NULL,
+                "attempts that do not overlap: each is answered, and a crashed server is back, before the "
+                "next; and keys that last for a whole call or never until a retry");
+    dlab_explain_nan(ctx, "executed_given_timeout", "that calls can time out");
+    dlab_explain_nan(ctx, "executed_given_error", "that calls can end in an error");
     const double known[] = { law.executed_given_timeout,
                              law.executed_given_error,
                              law.executions,

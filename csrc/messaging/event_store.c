@@ -83,6 +83,7 @@ static const char *const theory_columns[] = { SOURCING_LAWS, NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
+    dlab_explain_nan(ctx, "wasted_fraction lost_work", "crashes above 0");
     return dlab_sourcing_law(&((const params *)params_)->store, values, ctx);
 }
 

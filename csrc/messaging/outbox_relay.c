@@ -105,6 +105,18 @@ static const char *const theory_columns[] = { "divergent_fraction", "publish_lat
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const dlab_outbox_law law = dlab_outbox_expect(&((const params *)params_)->outbox, ctx->pool);
+    dlab_explain_nan(ctx, "divergent_fraction",
+                     "dual writes by two writers to a new key each time, with exponential delays, that "
+                     "finish in time without errors, crashes, deletions or versions");
+    dlab_explain_nan(ctx, "publish_latency",
+                     "a relay that is ready for every poll and never fills a batch, without errors, crashes, "
+                     "snapshots or log_retention");
+    dlab_explain_nan(ctx, "lost_events ghost_events",
+                     "a relay that skips nothing, or writers that finish in time without crashes, "
+                     "client_retry or fault_limit");
+    dlab_explain_nan(
+        ctx, "snapshot_time",
+        "one initial snapshot that ends well within drain_limit, disturbed only by a crash_rate");
     const double known[] = { law.divergent_fraction, law.publish_latency, law.lost_events, law.ghost_events,
                              law.snapshot_time };
     for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) values[k] = known[k];

@@ -162,10 +162,27 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     values[1] = dlab_log_batch_records(&p->log);
     dlab_consumers_theory(&p->group, &p->log, ctx->pool, values + 2);
     /* The closed forms are those of a cluster that holds nothing back and removes nothing. */
-    if (p->scenario == SCENARIO_PROCESSOR || p->group.group_plan.count > 0 ||
-        p->txn.transaction_interval > 0 || p->storage.cleanup != DLAB_RETENTION_DELETE ||
-        p->storage.retention < p->log.duration || isfinite(p->storage.retention_bytes))
+    const bool plain = p->scenario != SCENARIO_PROCESSOR && p->group.group_plan.count == 0 &&
+                       p->txn.transaction_interval == 0;
+    const bool keeps = p->storage.cleanup == DLAB_RETENTION_DELETE &&
+                       p->storage.retention >= p->log.duration && !isfinite(p->storage.retention_bytes);
+    if (!dlab_assume(ctx, plain, NULL, "no processor, transactions or group_plan") ||
+        !dlab_assume(ctx, keeps, NULL, "that neither retention nor compaction removes a record"))
         for (size_t k = 0; theory_columns[k] != NULL; k++) values[k] = NAN;
+    dlab_explain_nan(ctx, "throughput",
+                     "Poisson arrivals that fit into one request at a time, constant delays far below the "
+                     "timeouts and the duration, and no faults, costs, flushes or limit on bandwidth");
+    dlab_explain_nan(ctx, "batch_records",
+                     "a known throughput, one producer, one partition, and a linger that exceeds the round "
+                     "trip and gathers at most 500 records");
+    dlab_explain_nan(ctx, "partitions_moved",
+                     "one consumer that joins or leaves an undisturbed group, with time to rebalance");
+    dlab_explain_nan(ctx, "duplicates_per_crash",
+                     "one crash of a random consumer in an undisturbed group, automatic commits that are "
+                     "rare against batches, and time to catch up");
+    dlab_explain_nan(
+        ctx, "drain_time",
+        "an outage of the only consumer, with automatic commits, a large backlog and time to work it off");
     return DLAB_OK;
 }
 

@@ -175,7 +175,20 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const dlab_mq *p = &((const params *)params_)->queue;
     values[0] = values[1] = values[2] = values[3] = NAN;
-    if (!undisturbed(p) || (p->arrival_rate == 0 && p->initial_messages == 0)) return DLAB_OK;
+    if (!dlab_assume(
+            ctx, undisturbed(p), NULL,
+            "a steady, unlimited queue without faults, delays, sessions, retention or retries of callers") ||
+        !dlab_assume(ctx, p->arrival_rate > 0 || p->initial_messages > 0, NULL, "messages"))
+        return DLAB_OK;
+    dlab_explain_nan(ctx, "wait latency",
+                     "a stable M/M/c queue with time to drain: Poisson arrivals, exponential service, one "
+                     "message at a time, and no errors or redeliveries");
+    dlab_explain_nan(ctx, "duplicated",
+                     "messages that succeed and are acknowledged afterwards, prefetch = 1 or one full batch, "
+                     "redelivery without late_ack or lock_renewal, and time to drain");
+    dlab_explain_nan(ctx, "dead_letter_share",
+                     "a dead-letter queue with max_deliveries, failures that are rejected before the "
+                     "visibility_timeout, no lost acknowledgements, and time to drain");
     const double mean = dlab_distribution_mean(&p->service, ctx->pool),
                  expiry = expiry_probability(p, mean, ctx);
     const bool succeeds = p->poison == 0 && p->error_probability == 0,

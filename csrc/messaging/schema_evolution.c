@@ -94,7 +94,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const dlab_avro_params *p = &((const params *)params_)->avro;
     values[0] = values[1] = values[2] = NAN;
-    if (dlab_avro_is_random(p) || p->upgrade_order == AVRO_ANY_ORDER || p->registry_outage > 0)
+    if (!dlab_assume(ctx, !dlab_avro_is_random(p) && p->upgrade_order != AVRO_ANY_ORDER, NULL,
+                     "that neither schema_change nor upgrade_order is random") ||
+        !dlab_assume(ctx, p->registry_outage == 0, NULL, "registry_outage = 0"))
         return DLAB_OK;
     const dlab_avro_history *h = dlab_avro_register(p, false, ctx);
     return h != NULL ? dlab_avro_expect(p, h, values, ctx) : ctx->err.code;

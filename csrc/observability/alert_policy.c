@@ -137,6 +137,22 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const dlab_alerting setup = setup_of(params_);
     dlab_alerting_law(&setup, ctx->pool, values);
+    dlab_assume(ctx, setup.feed->stream.count == 0 && !setup.rule->alert_on_absent, NULL,
+                "a generated metric, and no alert_on_absent");
+    dlab_explain_nan(ctx, "incident_share", "random incidents in a run of 200 times their length, or none");
+    dlab_explain_nan(ctx, "check_precision true_positive_rate",
+                     "policy = classifier, and random incidents in a run of 200 times their length");
+    dlab_explain_nan(ctx, "metric_mean", "no incidents or blips, and no bad_above for a gauge");
+    dlab_explain_nan(ctx, "false_positive_rate",
+                     "policy = classifier, or a threshold on single, independent readings of equal services "
+                     "without incidents or blips");
+    dlab_explain_nan(ctx, "alerted", "no incidents, a known false_positive_rate and for_duration = 0");
+    dlab_explain_nan(
+        ctx, "false_pages_per_day",
+        "no incidents, a known false_positive_rate, and no grouping, inhibition, repeats or keep_firing");
+    dlab_explain_nan(ctx, "detection_time reset_time",
+                     "policy = burn_rate and signal = expected, with one constant incident at incident_start "
+                     "whose alert fires (and clears) within the run");
     return DLAB_OK;
 }
 

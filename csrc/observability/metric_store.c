@@ -129,6 +129,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                         p->rate_window >= 2 * p->scrape_interval &&
                         p->rate_window <= (double)p->scrapes * p->scrape_interval && p->counter_rate >= 0.01;
     const bool even = p->request_latencies.count == 0 && p->load_zipf == 0;
+    dlab_assume(ctx, steady, "shown_rate",
+                "a steady generated counter without resets, lost or late scrapes, and a rate_window between "
+                "two scrapes and the whole run");
+    dlab_assume(ctx, even, "true_quantile averaged_quantile", "generated latencies and load_zipf = 0");
     values[0] = dlab_tsdb_occupancy(p, ctx);
     values[1] = steady ? p->counter_rate : NAN;
     values[2] = even ? dlab_traffic_quantile(&traffic, p->quantile, DLAB_AGGREGATE_MERGE, ctx) : NAN;

@@ -173,15 +173,22 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const double q =
         p->propagate +
         (isfinite(p->async_propagate) ? p->async_share * (p->async_propagate - p->propagate) : 0);
-    (void)ctx;
     for (int k = 0; k < 4; k++) values[k] = NAN;
-    if (s->topology.count > 0 || p->old_services > 0 || p->traceparent.count > 0) return DLAB_OK;
+    if (!dlab_assume(ctx, s->topology.count == 0 && p->old_services == 0 && p->traceparent.count == 0, NULL,
+                     "a synthetic call tree without old_services or a given traceparent"))
+        return DLAB_OK;
+    dlab_explain_nan(ctx, "any_id_collision",
+                     "that every hop propagates the context, and ids of at most 64 bits with 50 times as "
+                     "many values as traces");
     values[0] = dlab_pow(q, hops);
     const double ids = dlab_pow(2, (double)p->id_bits) - 1;
     /* The birthday problem, with two terms of the series of the logarithm. */
     if (q == 1 && p->id_bits <= 64 && n < ids / 50)
         values[3] = 1 - dlab_exp(-n * (n - 1) / (2 * ids) * (1 + (2 * n - 1) / (6 * ids)));
-    if (!drops_nothing(p, s)) return DLAB_OK;
+    if (!dlab_assume(ctx, drops_nothing(p, s), NULL, "an export_queue that is too large to overflow"))
+        return DLAB_OK;
+    dlab_explain_nan(ctx, "complete_ratio", "head, consistent or independent sampling");
+    dlab_explain_nan(ctx, "any_error_kept", "head sampling whose decision reaches every hop");
     if (p->sampling == TRACING_HEAD) values[1] = values[0] * rate * dlab_pow(1 - p->flag_loss, hops);
     if (p->sampling == TRACING_CONSISTENT) values[1] = values[0] * fmin(rate, inner);
     if (p->sampling == TRACING_INDEPENDENT) values[1] = values[0] * rate * dlab_pow(inner, hops);

@@ -251,6 +251,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const dlab_system s = ((const params *)params_)->setup;
     dlab_queue q;
     if (dlab_system_witness(&s, &q, ctx)) return ctx->err.code;
+    dlab_explain_nan(ctx, NULL,
+                     "a stable system, not close to saturation, for which a second method of computing this "
+                     "column is known");
     const double all[] = { q.wait,      q.latency,    q.wait_probability, q.queue_length,
                            q.in_system, q.throughput, q.utilisation };
     for (int i = 0; i < 7; i++) values[i] = all[i];

@@ -279,7 +279,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         up *= availability;
         rate += 1 / first;
     }
-    values[0] = 1 - pow(1 - up, (double)p->sites);
+    dlab_assume(ctx, !isnan(up), NULL, "at most 24 units in a block");
+    dlab_explain_nan(ctx, "simulated_availability",
+                     "one site, and a duration in which at least 3 outages are expected");
+    values[0] = p->sites == 1 ? up : -expm1((double)p->sites * log1p(-up));
     values[1] = 1 / rate;
     values[2] = p->sites == 1 && p->duration * rate >= OUTAGES_LEAST ? values[0] : NAN;
     return ctx->err.code;

@@ -290,6 +290,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_capacity_risk risk;
     if (dlab_capacity_miss(c, c->servers > 0 ? c->servers : enough, &risk, ctx)) return ctx->err.code;
     values[0] = (double)(enough * c->pools);
+    dlab_explain_nan(ctx, NULL, "enough futures to expect at least 3 with a miss and 3 without");
     values[1] = if_visible(c, risk.at_peak);
     values[2] = if_visible(c, risk.any_time);
     return DLAB_OK;

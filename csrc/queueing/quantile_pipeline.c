@@ -369,6 +369,12 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_traffic users = p->traffic;
     users.load = DLAB_SEND_OPEN;
     users.measure = DLAB_MEASURE_INTENDED_START;
+    dlab_assume(ctx, p->traffic.load == DLAB_SEND_OPEN && !p->corrected, "shown_quantile latency_mean",
+                "load = open, without correction");
+    dlab_assume(ctx, p->traffic.stall == 0, "shown_quantile true_quantile", "no stall");
+    dlab_assume(ctx, known, "shown_quantile", "sketch = exact, and aggregation = merge or a single scrape");
+    dlab_explain_nan(ctx, "latency_mean true_latency_mean",
+                     "requests that are short against the time between stalls");
     values[0] = known ? dlab_traffic_quantile(&p->traffic, p->quantile, p->aggregation, ctx) : NAN;
     values[1] = dlab_traffic_quantile(&users, p->quantile, merge, ctx);
     values[2] = p->corrected ? NAN : dlab_traffic_mean(&p->traffic, ctx);

@@ -349,11 +349,19 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_error none = { .code = DLAB_OK };
     for (int i = 0; i < 4; i++) values[i] = NAN;
     if (dlab_visits_read(&p->net, &net, ctx) || dlab_visits_means_open(&net, &is, ctx)) return ctx->err.code;
-    if (p->pause.kind >= 0 || dlab_visits_check_product_form(&net, &none) || dlab_visits_is_overloaded(&net))
+    const bool simulated = p->method == METHOD_SIMULATION;
+    if (!dlab_assume(ctx, p->pause.kind < 0 && net.load != DLAB_VISITS_SKIPPING, NULL,
+                     "no pauses, and an open or closed load") ||
+        !dlab_assume(ctx, dlab_visits_check_product_form(&net, &none) == DLAB_OK, NULL,
+                     "that service at a fifo station is exponential, with one mean for all classes") ||
+        !dlab_assume(ctx, !dlab_visits_is_overloaded(&net), NULL, "a utilisation below 1") ||
+        !dlab_assume(ctx, !simulated || !dlab_visits_falls_into_step(&net, ctx->pool), NULL,
+                     "some randomness: clients whose times are all constant keep their rhythm") ||
+        !dlab_assume(
+            ctx, simulated || (net.load != DLAB_VISITS_OPEN && dlab_visits_fits_mva(&net)), NULL,
+            "with method = exact a closed network of single servers, for which a second method is known"))
         return DLAB_OK;
-    if (p->method == METHOD_SIMULATION && dlab_visits_falls_into_step(&net, ctx->pool)) return DLAB_OK;
-    if (p->method == METHOD_EXACT && (net.load == DLAB_VISITS_OPEN || !dlab_visits_fits_mva(&net)))
-        return DLAB_OK;
+    dlab_explain_nan(ctx, "utilisation", "a station with a limited number of servers");
     if (solve(&net, -1, true, &is, ctx)) return ctx->err.code;
     const int k = dlab_visits_bound(&net).bottleneck;
     double busy = 0;

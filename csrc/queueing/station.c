@@ -108,6 +108,7 @@ static const char *const theory_columns[] = { DLAB_STATION_EXACT_COLUMNS, NULL }
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     dlab_station_exact(&((const params *)params_)->station, ctx->pool, values);
+    dlab_station_explain(&((const params *)params_)->station, ctx);
     return DLAB_OK;
 }
 

@@ -70,6 +70,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_partial_law law;
     dlab_partial_expect(&((const params *)params_)->quorum, ctx->pool, &law);
     memcpy(values, &law, sizeof law);
+    dlab_assume(ctx, ((const params *)params_)->quorum.region_delay == 0, NULL, "region_delay = 0");
+    dlab_explain_nan(ctx, "read_latency write_latency",
+                     "that the ways there and back are exponential, or are given as one round trip");
+    dlab_explain_nan(ctx, NULL, "exponential delays, or quorums that overlap");
     return DLAB_OK;
 }
 

@@ -231,6 +231,16 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     values[1] = NAN;
     values[2] = NAN;
     values[3] = eventual && quiet && p->ordering == DLAB_ORDERING_NONE ? mean : NAN;
+    dlab_explain_nan(ctx, "visibility", "mode = eventual over a network without faults or ordering");
+    dlab_assume(ctx, waits && p->talk.next_writer != DLAB_CS_BY_TRAVELLER, "held_back",
+                "explicit dependencies of users who do not travel");
+    dlab_assume(ctx, p->talk.page == DLAB_CS_NOTIFIED && p->store.partial_factor == 1, "orphans",
+                "page = notified and partial_factor = 1");
+    dlab_assume(ctx, eventual || keeps_order(p), "overtaken orphans",
+                "mode = eventual, or dependencies that include the answered message");
+    dlab_explain_nan(ctx, NULL,
+                     "more than two sites and one reply, an exponential delay without faults or ordering, "
+                     "and constant or exponential times of users");
     if (waits && p->talk.next_writer != DLAB_CS_BY_TRAVELLER) values[1] = first;
     if (p->talk.page == DLAB_CS_NOTIFIED && p->store.partial_factor == 1)
         values[2] = eventual ? first * decay(&p->talk.read_gap, mean, ctx->pool) : values[0];

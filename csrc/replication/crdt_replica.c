@@ -176,7 +176,14 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const bool settles = p->delay.kind == DLAB_DIST_CONSTANT && p->heal_time > settling;
     double entries = NAN, each = NAN;
     values[0] = values[1] = NAN;
-    if (!dlab_trial_is_quiet(&around) || !settles || p->data.gc || p->bug != BUG_NONE) return DLAB_OK;
+    if (!dlab_assume(ctx, dlab_trial_is_quiet(&around) && !p->data.gc && p->bug == BUG_NONE, NULL,
+                     "no faults, garbage collection or bug") ||
+        !dlab_assume(ctx, settles, NULL, "a constant delay, and a heal_time in which the replicas converge"))
+        return DLAB_OK;
+    dlab_explain_nan(
+        ctx, NULL,
+        "a counter whose stock cannot run out, a last-writer-wins register, a grow-only set (for entries "
+        "also a two-phase set) with zipf = 0, an observed-remove set that does not send operations, or RGA");
     switch (p->data.type) {
     case DLAB_CRDT_G_COUNTER: entries = taken(n, adds, ops), each = 16; break;
     case DLAB_CRDT_PN_COUNTER: /* a stock that may run out has no formula */

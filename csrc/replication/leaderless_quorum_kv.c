@@ -285,6 +285,12 @@ static void count_round_trips(const params *p, const dlab_pool *pool, double *re
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
+    dlab_explain_nan(ctx, "stale_fraction",
+                     "last-writer-wins by perfect clocks without faults, deletes or sloppy quorums, and "
+                     "quorums that overlap, or one client that asks random replicas and repairs nothing");
+    dlab_explain_nan(ctx, NULL,
+                     "last-writer-wins, a constant delay far below the timeouts, no faults or disks, r and w "
+                     "of at least 2 if a server coordinates, and for reads no blocking repair");
     values[0] = stale_by_chance(params_, ctx->pool);
     count_round_trips(params_, ctx->pool, &values[1], &values[2]);
     return DLAB_OK;

@@ -185,6 +185,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const params *p = params_;
     dlab_reconciled r;
     if (dlab_reconcile_expect(&p->sync, &r, ctx)) return ctx->err.code;
+    dlab_explain_nan(ctx, "still_different", "differences above 0");
+    dlab_explain_nan(ctx, "keys_sent", "that the tables of the IBLT stay much smaller than the data");
+    dlab_explain_nan(ctx, NULL, "a method other than iblt, whose number of attempts is random");
     const double known[] = { r.bytes,
                              r.round_trips,
                              r.keys_sent,

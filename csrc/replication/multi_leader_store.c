@@ -350,7 +350,13 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_zipf popularity;
     (void)dlab_ml_core(&store);
     values[0] = values[1] = NAN;
-    if (!has_law(p, &around)) return DLAB_OK;
+    if (!dlab_assume(ctx, has_law(p, &around), NULL,
+                     "a full mesh with constant delays, no faults or merging, and no partition that ends "
+                     "before the writes do"))
+        return DLAB_OK;
+    dlab_explain_nan(ctx, "conflict_keys",
+                     "that all writes are local, and a heal_time in which the sites hear of each other");
+    dlab_explain_nan(ctx, "write_latency", "that all writes are local, or no partition");
     if (dlab_zipf_init(&popularity, p->keys, p->zipf, &ctx->err)) return ctx->err.code;
     const double delay = p->delay.p[0] + p->delay.shift,
                  reply = 2 * (p->client_delay.p[0] + p->client_delay.shift);

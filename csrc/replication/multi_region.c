@@ -337,7 +337,14 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const dlab_trial_params around = around_of(p);
     dlab_mr store;
     values[0] = values[1] = values[2] = NAN;
-    if (!dlab_trial_is_quiet(&around) || !is_constant(&p->delay)) return DLAB_OK;
+    if (!dlab_assume(ctx, dlab_trial_is_quiet(&around) && is_constant(&p->delay), NULL,
+                     "a constant delay, and no faults or loss"))
+        return DLAB_OK;
+    dlab_explain_nan(ctx, "lost",
+                     "a crash of one given region for a constant time that outlasts the failover, after a "
+                     "steady start, with sync_copies = 0");
+    dlab_assume(ctx, !is_lost(p), NULL, "that no region is lost");
+    dlab_explain_nan(ctx, NULL, "a write_fraction that leaves operations of this kind");
     if (open_store(p, ctx->pool, &store, &ctx->err)) return ctx->err.code;
     (void)set_pace(p, ctx->pool, &store);
     const double delay = dlab_distribution_mean(&p->delay, ctx->pool);

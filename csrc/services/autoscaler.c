@@ -97,6 +97,13 @@ static const char *const theory_columns[] = { "backlog_max", "drain_time", "repl
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const dlab_fleet_spike law = dlab_fleet_law(fleet_of(params_), ctx->pool);
+    dlab_assume(ctx, !isnan(law.backlog_max), NULL,
+                "method = fluid with one pulse that overloads a fleet at rest, no limit on queue or "
+                "dependency, and no autoscaler or one step of target tracking on CPU that suffices");
+    dlab_explain_nan(ctx, "drain_time",
+                     "that the backlog is gone before the run ends and, with an autoscaler, before the pulse "
+                     "does and before a second step");
+    dlab_explain_nan(ctx, "replicas_max", "no autoscaler, or a run that ends before its second step");
     values[0] = law.backlog_max;
     values[1] = law.drain_time;
     values[2] = law.replicas_max;

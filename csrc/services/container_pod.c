@@ -155,6 +155,15 @@ static const char *const theory_columns[] = { "latency_mean",     "proxy_share",
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const dlab_pod_law law = dlab_pod_expect(&((const params *)params_)->pod, ctx->pool);
+    dlab_explain_nan(ctx, "latency",
+                     "stable M/M/c containers: Poisson arrivals, exponential CPU times, no limits on CPU or "
+                     "memory that act, and no ambassador");
+    dlab_explain_nan(ctx, "proxy_share", "a pattern other than adapter, and memory for all requests");
+    dlab_explain_nan(ctx, "availability pod_availability", "leak_rate = 0");
+    dlab_explain_nan(ctx, "measured_effect crossed_fraction", "pattern = ambassador");
+    dlab_explain_nan(
+        ctx, "significant",
+        "pattern = ambassador, affected_share = 1, and at least 5 expected errors and successes in each arm");
     const double known[] = { law.latency,     law.proxy_share,     law.availability,    law.pod_availability,
                              law.significant, law.measured_effect, law.crossed_fraction };
     for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) values[k] = known[k];

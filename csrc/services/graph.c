@@ -169,11 +169,22 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const double mu = 1 / dlab_distribution_mean(&s->service, ctx->pool);
     const int64_t room = s->workers + s->queue;
     for (int i = 0; i < 4; i++) values[i] = NAN;
-    if (p->topology.count > 0 || p->faults.count > 0 || p->workload.profile != DLAB_PROFILE_STEADY ||
-        !isinf(s->timeout) || !is_exponential(&s->service) || !is_exponential(&p->workload.interarrival) ||
-        p->workload.arrival_times.count > 0 || p->workload.load != DLAB_LOAD_OPEN || p->requests.crowd > 0 ||
-        p->interventions.count > 0 || !is_plain(&p->options))
+    const dlab_workload *w = &p->workload;
+    const bool poisson = w->profile == DLAB_PROFILE_STEADY && is_exponential(&w->interarrival) &&
+                         w->arrival_times.count == 0 && w->load == DLAB_LOAD_OPEN && p->requests.crowd == 0;
+    if (!dlab_assume(ctx, p->topology.count == 0, NULL, "a single service, not a topology") ||
+        !dlab_assume(ctx, p->faults.count == 0 && p->interventions.count == 0, NULL,
+                     "no faults or interventions") ||
+        !dlab_assume(ctx, poisson && is_exponential(&s->service), NULL,
+                     "steady Poisson arrivals and exponential service") ||
+        !dlab_assume(ctx, isinf(s->timeout), NULL, "no timeout") ||
+        !dlab_assume(
+            ctx, is_plain(&p->options), NULL,
+            "one plain call to a random replica: no delay, errors, hedging, limits, shedding or scaling"))
         return DLAB_OK;
+    dlab_explain_nan(ctx, NULL,
+                     s->queue == 0 ? "a utilisation below 1"
+                                   : "that a limited queue has no retries or circuit breaker");
     if (s->queue == 0) {
         values[0] = dlab_mmc(rate, mu, s->workers).latency;
         values[1] = dlab_mmc_latency_quantile(rate, mu, s->workers, 0.5);

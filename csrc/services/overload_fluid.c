@@ -256,10 +256,11 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const double n = dlab_pow((double)f->max_attempts, (double)f->layers),
                  most = capped ? 1 + f->retry_share : n;
     const double capacity = dlab_feedback_capacity(f), correct = 1 - f->error_probability;
-    (void)ctx;
     values[0] = values[1] = NAN;
-    if (f->overload_law != DLAB_OVERLOAD_CLIFF || f->repeated_failure ||
-        (f->retry_budget != DLAB_RETRY_BUDGET_NONE && !capped))
+    if (!dlab_assume(ctx, f->overload_law == DLAB_OVERLOAD_CLIFF && !f->repeated_failure, NULL,
+                     "overload_law = cliff, without repeated_failure") ||
+        !dlab_assume(ctx, f->retry_budget == DLAB_RETRY_BUDGET_NONE || capped, NULL,
+                     "no retry_budget, or one by rate in a single layer"))
         return DLAB_OK;
     values[0] = capacity / fmin(most, geometric(correct * f->overload_goodput, n));
     values[1] = capacity / fmin(most, geometric(correct, n));

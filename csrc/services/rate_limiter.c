@@ -416,10 +416,15 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const dlab_rate_limit rule = dlab_quota_node_rule(&p->quota);
     const int32_t how = p->quota.coordination;
     values[0] = values[1] = NAN;
-    if (how == DLAB_QUOTA_GOSSIP || how == DLAB_QUOTA_LEASED || w->profile != DLAB_PROFILE_STEADY ||
-        w->arrival_times.count > 0 || w->interarrival.kind != DLAB_DIST_EXPONENTIAL ||
-        w->interarrival.shift != 0)
+    const bool poisson = w->profile == DLAB_PROFILE_STEADY && w->arrival_times.count == 0 &&
+                         w->interarrival.kind == DLAB_DIST_EXPONENTIAL && w->interarrival.shift == 0;
+    if (!dlab_assume(ctx, how != DLAB_QUOTA_GOSSIP && how != DLAB_QUOTA_LEASED, NULL,
+                     "limiters that neither gossip nor lease") ||
+        !dlab_assume(ctx, poisson, NULL, "steady Poisson arrivals"))
         return DLAB_OK;
+    dlab_explain_nan(ctx, NULL,
+                     "a limiter other than sliding_window, whole windows or a whole rate_burst, and a warmup "
+                     "and duration in which it settles");
     dlab_zipf nodes, tenants;
     if (dlab_zipf_init(&nodes, how == DLAB_QUOTA_CENTRAL ? 1 : p->quota.nodes, p->node_zipf, &ctx->err) ||
         dlab_zipf_init(&tenants, limit_count(p), p->tenant_zipf, &ctx->err))

@@ -393,6 +393,25 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         law = (dlab_placement_law){ NAN,           NAN, dlab_change_expect_moved(&c), steps_known, NAN,
                                     law.keys_lost, NAN };
     }
+    dlab_assume(ctx, p->cluster.count == 0, "load_max load_scv data_loss copysets",
+                "equal nodes, not a cluster table");
+    dlab_explain_nan(
+        ctx, "load_max",
+        "modulo, ring, jump or rendezvous without weights, zipf = 0, and 1000 keys for each node");
+    dlab_explain_nan(ctx, "load_scv",
+                     "no weights, and a placement that ignores the load and has the usual slots");
+    dlab_explain_nan(ctx, "moved",
+                     "ring, rendezvous, jump or modulo (without weights); with a cluster table, ring or "
+                     "rendezvous whose nodes keep their weights");
+    dlab_explain_nan(ctx, "lookup_steps",
+                     "modulo, maglev, slots, rendezvous, or jump without a cluster table");
+    dlab_assume(ctx, p->zone_aware || !zones_fail, "keys_lost data_loss",
+                "zone_aware where whole zones fail");
+    dlab_explain_nan(ctx, "data_loss",
+                     "no weights, and jump or rendezvous over equal failure domains, or modulo with many "
+                     "keys and as many failed nodes as replicas");
+    dlab_explain_nan(ctx, "copysets",
+                     "no zones or weights, and modulo, jump, rendezvous or a ring with vnodes = 1");
     const double known[] = { law.load_max,  law.load_scv,  law.moved,   law.lookup_steps, 0,
                              law.data_loss, law.keys_lost, law.copysets };
     memcpy(values, known, sizeof known);

@@ -198,6 +198,15 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const bool counted = commits && (p->protocol != COMMIT_PAXOS || p->thrifty || even);
     double all_yes = 1;
     for (int64_t i = 0; i < p->participants; i++) all_yes *= 1 - p->vote_no;
+    dlab_explain_nan(ctx, "blocked_transactions",
+                     "one transaction of two-phase commit with constant times, whose only fault is a "
+                     "coordinator that crashes for several timeouts");
+    dlab_assume(ctx, calm, NULL,
+                "no faults, conflicts or limit on bandwidth, a disk load of at most 0.5, and a timeout far "
+                "above the delays");
+    dlab_assume(ctx, commits, NULL, "vote_no = 0");
+    dlab_explain_nan(ctx, NULL,
+                     "a constant delay and fsync, and no queue at the disks: one transaction, or fsync = 0");
     values[0] = calm ? all_yes : NAN;
     values[1] = counted ? c.messages * (double)p->transaction_count : NAN;
     values[2] = counted ? c.writes * (double)p->transaction_count : NAN;

@@ -204,7 +204,18 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const bool clocks_differ = p->db.isolation == DB_SSI && p->db.timestamps == DB_CLOCK && p->db.shards > 1;
     values[0] = values[1] = NAN;
     values[2] = p->db.isolation >= DB_SSI && !clocks_differ && p->check_history ? 0 : NAN;
-    if (p->script.count > 0 || p->db.shards > 1 || w->workers > 0 || w->long_fraction > 0) return DLAB_OK;
+    dlab_explain_nan(ctx, "anomalies",
+                     "check_history and a serializable level that does not depend on clocks");
+    if (!dlab_assume(ctx,
+                     p->script.count == 0 && p->db.shards <= 1 && w->workers == 0 && w->long_fraction == 0,
+                     NULL, "one shard, and no script, long transactions or limit on workers"))
+        return DLAB_OK;
+    dlab_explain_nan(
+        ctx, "latency",
+        "transactions that never wait or abort: one client, only reads, or no concurrency control");
+    dlab_explain_nan(ctx, "wait_fraction",
+                     "two-phase locking with deadlock detection, only writes to equally popular keys, "
+                     "exponential service, rare conflicts and 100 transactions for each client");
 
     const double service = dlab_distribution_mean(&w->service, ctx->pool), k = (double)w->ops;
     const double fsync = dlab_distribution_mean(&w->fsync, ctx->pool);

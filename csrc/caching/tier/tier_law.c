@@ -64,25 +64,51 @@ static double lost_per_crash(const dlab_tier_params *p, const dlab_pool *pool)
            (way * fading(c * way) + dlab_exp(-c * way) * p->flush_interval * falling);
 }
 
+/* Does every entry go through the plain cycle of miss, fetch and expiry? */
+static bool has_cycles(const dlab_tier_params *p, double fetch, dlab_ctx *ctx)
+{
+    const bool expires =
+        p->ttl > 0 && p->ttl_jitter == 0 && p->stale_while_revalidate == 0 && p->revalidation.kind < 0;
+    const bool stays = p->capacity == 0 && p->change == 0 && p->crash_rate == 0 && p->purge_at < 0;
+    const bool simple = p->absent_share == 0 && p->replicas == 1 && !p->sticky && p->cache_service.kind < 0;
+    const bool patient = p->timeout == 0 && p->lock_timeout == 0 && (p->lease == 0 || p->lease > fetch);
+    const bool unwritten = p->write_rate == 0 || p->invalidate == TIER_SILENT;
+    return dlab_assume(ctx, p->pattern <= TIER_READ_THROUGH && p->read_rate > 0, NULL,
+                       "reads, with pattern = cache_aside or read_through") &&
+           dlab_assume(ctx, expires, NULL, "a ttl without jitter, stale_while_revalidate or revalidation") &&
+           dlab_assume(ctx, stays, NULL,
+                       "that no entry is lost to a capacity, crash, purge or change of shards") &&
+           dlab_assume(ctx, simple, NULL, "one replica, and no absent_share, sticky or cache_service") &&
+           dlab_assume(ctx, 2 * fetch <= p->ttl, NULL,
+                       "that a fetch takes a constant time of at most half the ttl") &&
+           dlab_assume(ctx, patient, NULL, "no timeout or lock_timeout, and no lease shorter than a fetch") &&
+           dlab_assume(
+               ctx, p->invalidate_loss == 0 && (unwritten || (fetch == 0 && p->invalidate == TIER_DELETE)),
+               NULL,
+               "that writes leave the cache alone, or always delete entries whose fetches take no time");
+}
+
 int dlab_tier_law(const dlab_tier_params *p, double *values, dlab_ctx *ctx)
 {
     for (int k = 0; k < LAWS; k++) values[k] = NAN;
-    if (p->workers > 0 || p->faults.count > 0) return DLAB_OK;
+    if (!dlab_assume(ctx, p->workers == 0 && p->faults.count == 0, NULL,
+                     "no faults, and no limit on workers"))
+        return DLAB_OK;
+    dlab_explain_nan(
+        ctx, "lost_per_crash",
+        "pattern = write_behind, crashes, one level, constant delays and a run of 100 flush intervals");
     if (p->pattern == TIER_WRITE_BEHIND && p->crash_rate > 0 && p->levels == 1 &&
         p->duration >= MANY_CYCLES / 2 * p->flush_interval)
         values[LOST_PER_CRASH] = lost_per_crash(p, ctx->pool);
 
     const double fetch = window(p, ctx->pool);
-    const bool plain = p->pattern <= TIER_READ_THROUGH && p->ttl > 0 && p->ttl_jitter == 0 &&
-                       p->read_rate > 0 && p->stale_while_revalidate == 0 && p->absent_share == 0 &&
-                       p->capacity == 0 && p->replicas == 1 && p->change == 0 && p->crash_rate == 0 &&
-                       p->purge_at < 0 && p->timeout == 0 && p->lock_timeout == 0 && !p->sticky &&
-                       p->revalidation.kind < 0 && p->cache_service.kind < 0 && p->invalidate_loss == 0 &&
-                       (p->lease == 0 || p->lease > fetch) && 2 * fetch <= p->ttl;
-    const bool unwritten = p->write_rate == 0 || p->invalidate == TIER_SILENT;
     const bool is_long = p->duration - p->warmup >= MANY_CYCLES * (p->ttl + fetch);
-    if (!plain || !(unwritten || (fetch == 0 && p->invalidate == TIER_DELETE))) return DLAB_OK;
+    if (!has_cycles(p, fetch, ctx)) return DLAB_OK;
     if (p->xfetch_beta > 0) {
+        dlab_explain_nan(ctx, "herd_size",
+                         "for early fetches one key with many reads, one level, no coalescing or lease, "
+                         "xfetch_beta of at least 0.5, and a run of 200 lifetimes");
+        dlab_explain_nan(ctx, NULL, "xfetch_beta = 0");
         /* Early fetches start at a rate that grows by e^(1 / beta) during the first one (Vattani et al.). */
         const double mean = p->xfetch_beta * fetch, rate = p->read_rate / (double)(p->edges * p->variants);
         if (p->keys == 1 && p->levels == 1 && !p->coalesce && p->lease == 0 && is_long &&
@@ -92,7 +118,11 @@ int dlab_tier_law(const dlab_tier_params *p, double *values, dlab_ctx *ctx)
         return DLAB_OK;
     }
     const bool steady = is_long || (p->initial_cache == TIER_WARM && fetch == 0 && p->levels == 1);
-    if (steady && (p->levels == 1 || (p->levels == 2 && p->age_counts && fetch == 0)))
+    if (dlab_assume(ctx, steady, NULL,
+                    "a run of 200 lifetimes, or one warm level whose fetches take no time") &&
+        dlab_assume(ctx, p->levels == 1 || (p->levels == 2 && p->age_counts && fetch == 0), NULL,
+                    "one level, or two with age_counts and fetches that take no time"))
         sum_cycles(p, fetch, values, ctx);
+    dlab_explain_nan(ctx, "edge_hit_ratio", "one level, or write_rate = 0");
     return ctx->err.code;
 }

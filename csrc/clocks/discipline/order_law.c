@@ -99,6 +99,13 @@ static bool has_constant_bound(const dlab_discipline_params *d)
             (d->sync != DLAB_SYNC_CRISTIAN || dlab_time_is_constant(&d->service)));
 }
 
+static const double RARE = 1e-4;
+
+static double at_level(const dlab_distribution *time, const dlab_pool *pool, double level)
+{
+    return time->kind < 0 ? 0 : dlab_distribution_quantile(time, pool, level);
+}
+
 static void theory_of_waits(const dlab_order_params *p, const dlab_discipline_params *d, int64_t nodes,
                             const dlab_pool *pool, dlab_order_law *law)
 {
@@ -107,7 +114,11 @@ static void theory_of_waits(const dlab_order_params *p, const dlab_discipline_pa
                  factor = p->wait_factor / (1 - (p->wait_factor - 1) * drift), /* the bound grows meanwhile */
         bound = dlab_discipline_theory(d, nodes, pool).error_bound;
     const double shortest = factor * (bound - drift * interval / 2), slope = factor * drift * interval;
-    if (!p->commit_wait || shortest + slope <= copied) {
+    /* A write takes the longer of wait and replication. If either can be longer, its mean exceeds both. */
+    const double varying = has_constant_bound(d) ? 0
+                                                 : at_level(&d->queueing, pool, 1 - RARE) +
+                                                       at_level(&d->service, pool, 1 - RARE);
+    if (!p->commit_wait || shortest + slope + factor * varying <= at_level(&p->replication, pool, RARE)) {
         law->latency = copied;
         law->throughput = 1 / (gap + copied);
     } else if (!isnan(bound) && has_constant_bound(d) && dlab_time_is_constant(&p->replication) &&

@@ -81,7 +81,18 @@ static double newer_reads(const dlab_inbox_params *p)
 int dlab_inbox_law(const dlab_inbox_params *p, double *values, dlab_ctx *ctx)
 {
     values[MISSED] = values[FALSE_DROPS] = values[BALANCE] = values[NEWER_READS] = NAN;
-    if (p->crash_probability > 0 || p->key_reuse > 0) return DLAB_OK;
+    if (!dlab_assume(ctx, p->crash_probability == 0 && p->key_reuse == 0, NULL,
+                     "crash_probability = 0 and key_reuse = 0"))
+        return DLAB_OK;
+    dlab_explain_nan(ctx, "missed_duplicates",
+                     "duplicates, constant processing times, and neither a filter nor a lease");
+    dlab_explain_nan(
+        ctx, "false_drops",
+        "constant times, a filter with many keys, no reordering, and no duplicates if the filter rotates");
+    dlab_explain_nan(ctx, "balance",
+                     "no filter, and operation = upsert, or add with constant processing times and no lease");
+    dlab_explain_nan(ctx, "newer_reads",
+                     "operation = fetch with constant delays, and no duplicates, reordering or filter");
     const double share = missed(p, ctx->pool);
     if (p->duplicate > 0) values[MISSED] = share;
     values[FALSE_DROPS] = false_drops(p, ctx);

@@ -79,7 +79,16 @@ int dlab_sourcing_law(const dlab_sourcing_params *p, double *values, dlab_ctx *c
     }
 
     const double duration = (double)p->commands / p->command_rate;
-    if (p->reply_loss > 0) return DLAB_OK;
+    if (!dlab_assume(ctx, p->reply_loss == 0, NULL, "reply_loss = 0")) return DLAB_OK;
+    dlab_explain_nan(ctx, "replayed",
+                     "rare conflicts, snapshots that are kept, and initial_events uniform over a multiple of "
+                     "snapshot_every");
+    dlab_explain_nan(ctx, "conflict_fraction",
+                     "no retries, a snapshot after every event, a constant service and store_delay, and a "
+                     "run of 1000 times their sum");
+    dlab_explain_nan(ctx, "read_your_writes",
+                     "reads from a projection that is not rebuilt in place, rare conflicts, a constant "
+                     "think_time and store_delay, and a run of 100 lags without a heavy tail");
     if (evenly_aged(p) && conflicts < RARE_CONFLICTS) values[REPLAYED] = (double)(p->snapshot_every - 1) / 2;
     if (p->retries == 0 && p->snapshot_every == 1 && !p->discard_snapshots && is_constant(&p->service) &&
         is_constant(&p->store_delay) && duration > 1000 * window)

@@ -59,8 +59,17 @@ static void steady_state(const dlab_incidents_params *p, double length, double *
 int dlab_incidents_law(const dlab_incidents_params *p, double *values, dlab_ctx *ctx)
 {
     for (int k = 0; k < COLUMNS; k++) values[k] = NAN;
-    if (p->incident_rate == 0 || (p->fix_efficacy > 0 && p->close_rate > 0 && p->action_items > 0))
+    if (!dlab_assume(
+            ctx, p->incident_rate > 0 && !(p->fix_efficacy > 0 && p->close_rate > 0 && p->action_items > 0),
+            NULL, "incidents whose causes are not fixed, as with fix_efficacy = 0"))
         return DLAB_OK;
+    dlab_explain_nan(ctx, "test_power halved", "at most 10000 incidents in the first half");
+    dlab_assume(ctx, !p->writes_runbooks, NULL, "that no runbooks are written during the run");
+    dlab_explain_nan(ctx, "restore_time availability",
+                     "improvement = 0 and a run of 2000 times the length of an incident");
+    dlab_explain_nan(ctx, "action_backlog action_time",
+                     "improvement = 0, action items that are closed faster than they arise, and a run long "
+                     "enough for their queue to settle");
     const double count = p->incident_rate * p->duration * (1 - p->improvement / 2);
     double total = 0, distinct = 0, top = 0, covered = 0;
     for (int64_t k = 1; k <= p->root_causes; k++) total += dlab_pow((double)k, -p->zipf);

@@ -157,6 +157,15 @@ int dlab_logs_law(const dlab_logs_params *p, double *values, dlab_ctx *ctx)
         const double end = dlab_logs_phase_at(p, ctx->pool, i).end;
         known &= end == floor(end);
     }
+    dlab_assume(ctx, known, "kept_line_share errors_whole",
+                "that with quotas by key the rate changes only at whole seconds");
+    dlab_explain_nan(ctx, "kept_line_share errors_whole errors_partial",
+                     "that lines are written, and for errors that requests fail");
+    dlab_explain_nan(ctx, "error_captured", "no quotas by key");
+    dlab_explain_nan(ctx, "lost_line_share",
+                     "an M/D/1/K queue: single lines on a socket, sampled at random, a backend that stays "
+                     "up, and a run that is long against the buffer");
+    dlab_explain_nan(ctx, "detector_precision", "that the detector reports something");
     const double hits = p->pii_share * p->detector_recall;
     const double law[] = { known ? e.kept / e.written : NAN,
                            known ? e.whole / e.failed : NAN,

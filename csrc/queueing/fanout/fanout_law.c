@@ -439,7 +439,24 @@ int dlab_fanout_expect(const dlab_fanout_params *p, dlab_fanout_law *out, dlab_c
     for (int i = 0; i < FORMS; i++) ((double *)out)[i] = NAN;
     const double copies = isinf(l.after) ? 0 : exceeds_alone(&l, l.after);
     l.waiting = still_waiting(&l, copies);
-    if (copies > 0 && (p->utilisation > 0 || !budget_suffices(p, copies))) return DLAB_OK;
+    if (!dlab_assume(ctx, copies == 0 || p->utilisation == 0, NULL,
+                     "that copies are sent to idle servers only: utilisation = 0") ||
+        !dlab_assume(ctx, copies == 0 || budget_suffices(p, copies), NULL,
+                     "a hedge_budget that is never used up"))
+        return DLAB_OK;
+    dlab_assume(ctx, !isnan(l.waiting), "call_latency server_time straggling extra_load",
+                "correlation = 0 where a request hedges and does not wait for all replies");
+    if (p->utilisation > 0) {
+        dlab_explain_nan(ctx, "call_latency_mean busy", "that slow replicas keep up with their load");
+        dlab_explain_nan(ctx, "call_latency",
+                         "with queues exponential service without extra work or slow replicas");
+        dlab_explain_nan(ctx, "latency",
+                         "with queues fanout = 1 (quantiles: only p50, p99 and p999, of exponential "
+                         "service), or for the mean two exponential servers");
+        dlab_explain_nan(ctx, NULL, "idle servers: utilisation = 0");
+    }
+    dlab_assume(ctx, l.spare == 0, "straggling", "that a request waits for all replies");
+    dlab_explain_nan(ctx, NULL, "calls that take time, with a distribution of at most a million samples");
     out->extra_load = l.waiting * copies;
     /* A tied copy that comes after the cancellation is never served. */
     if (copies == 0 || (p->cancel == DLAB_CANCEL_START && l.after >= l.cancel_delay)) l.after = INFINITY;

@@ -242,10 +242,25 @@ int dlab_flow_exact(const dlab_flow *flow, dlab_flow_law *law, dlab_ctx *ctx)
     const dlab_flow_stage *stages = dlab_flow_stages(flow, &count, ctx);
     *law = (dlab_flow_law){ NAN, NAN, NAN, NAN };
     if (stages == NULL) return ctx->err.code;
-    if (flow->faults.count > 0 || flow->workload.profile != DLAB_PROFILE_STEADY || !isinf(flow->memory_limit))
+    if (!dlab_assume(ctx,
+                     flow->faults.count == 0 && flow->workload.profile == DLAB_PROFILE_STEADY &&
+                         isinf(flow->memory_limit),
+                     NULL, "steady arrivals, no faults and no memory_limit"))
         return DLAB_OK;
+    if (all_are(flow, stages, count, DLAB_DIST_CONSTANT)) {
+        dlab_explain_nan(ctx, "latency in_system", "exponential times");
+        dlab_explain_nan(ctx, NULL,
+                         "with constant times that items are lost only at buffers that keep the servers "
+                         "busy, and that requested portions last for a round trip");
+    }
     if (all_are(flow, stages, count, DLAB_DIST_CONSTANT)) constant_law(flow, stages, count, ctx, law);
-    if (!all_are(flow, stages, count, DLAB_DIST_EXPONENTIAL)) return DLAB_OK;
+    if (!dlab_assume(ctx, all_are(flow, stages, count, DLAB_DIST_EXPONENTIAL), NULL,
+                     "that arrivals and service times are all exponential or all constant"))
+        return DLAB_OK;
+    dlab_explain_nan(
+        ctx, NULL,
+        "stable stages without limits, or a source that does not wait and one limited stage or two of one "
+        "server (for latency and in_system_mean: no drop_oldest, no losses at the second)");
     bool open = true, limited = true;
     for (size_t i = 0; i < count; i++) {
         open &= is_open(&stages[i]);

@@ -1,5 +1,7 @@
-/* The second witness: all states of a block, written down one by one, and Gauss' elimination. A state is the
- * number of failed units, and whether a common cause has the block down. */
+/* The second witness: all states of a block, written down one by one, and removed again by the state
+ * reduction of Grassmann, Taksar and Heyman (Oper. Res. 33, 1985). It never subtracts, so it keeps its digits
+ * where failures are many orders rarer than repairs. A state is the number of failed units, and whether a
+ * common cause has the block down. */
 #include <math.h>
 #include <string.h>
 
@@ -7,31 +9,28 @@
 
 enum { STATES = 2 * (DLAB_REPAIR_SOLVE_MAX + 1) };
 
-typedef struct equations {
-    double left[STATES][STATES], right[STATES];
+/* A Markov chain that starts in state 0. A visit to state i earns reward[k][i] divided by the sum of its
+ * rates. Rates from a state to itself do not count. */
+enum { TIME, UP_TIME, ENDS, REWARDS };
+typedef struct chain {
+    double rates[STATES][STATES], reward[REWARDS][STATES];
     int count;
-} equations;
+} chain;
 
-/* The answer replaces the right side. */
-static void eliminate(equations *e)
+/* Remove all states but the first. A way through a removed state brings its rewards along. The chain ends
+ * at the rate reward[ENDS]. */
+static void reduce(chain *c)
 {
-    for (int k = 0; k < e->count; k++) {
-        int pivot = k;
-        for (int i = k + 1; i < e->count; i++)
-            if (fabs(e->left[i][k]) > fabs(e->left[pivot][k])) pivot = i;
-        for (int j = 0; j < e->count; j++) {
-            const double x = e->left[k][j];
-            e->left[k][j] = e->left[pivot][j], e->left[pivot][j] = x;
-        }
-        const double y = e->right[k];
-        e->right[k] = e->right[pivot], e->right[pivot] = y;
-        for (int i = 0; i < e->count; i++) {
-            const double f = i == k ? 0 : e->left[i][k] / e->left[k][k];
-            for (int j = k; j < e->count && f != 0; j++) e->left[i][j] -= f * e->left[k][j];
-            e->right[i] -= f * e->right[k];
+    for (int n = c->count - 1; n > 0; n--) {
+        double out = c->reward[ENDS][n];
+        for (int j = 0; j < n; j++) out += c->rates[n][j];
+        for (int i = 0; i < n; i++) {
+            if (c->rates[i][n] == 0) continue;
+            const double via = c->rates[i][n] / out;
+            for (int j = 0; j < n; j++) c->rates[i][j] += via * c->rates[n][j];
+            for (int k = 0; k < REWARDS; k++) c->reward[k][i] += via * c->reward[k][n];
         }
     }
-    for (int k = 0; k < e->count; k++) e->right[k] /= e->left[k][k];
 }
 
 /* rates[i][j]: from state i to state j. State 2 f + c has f failed units, and c = 1 with a common cause. */
@@ -52,33 +51,25 @@ static int list_rates(const dlab_repairable *b, double rates[STATES][STATES])
     return 2 * (units + 1);
 }
 
+static bool is_up(int state, int spare) { return state % 2 == 0 && state / 2 <= spare; }
+
 void dlab_repair_solve(const dlab_repairable *b, double *availability, double *first)
 {
-    double rates[STATES][STATES];
-    equations steady = { .count = 0 }, time = { .count = 0 };
+    chain steady = { .count = 0 }, until_down = { .count = 0 };
     *availability = *first = NAN;
     if (b->units > DLAB_REPAIR_SOLVE_MAX) return;
-    steady.count = time.count = list_rates(b, rates);
+    steady.count = until_down.count = list_rates(b, steady.rates);
     const int spare = (int)(b->units - b->required);
-    const double down = dlab_repair_down(b);
     for (int i = 0; i < steady.count; i++) {
-        const bool up = i % 2 == 0 && i / 2 <= spare;
-        double leave = 0;
-        for (int j = 0; j < steady.count; j++) {
-            leave += rates[i][j];
-            steady.left[j][i] += rates[i][j];               /* what flows into j */
-            time.left[i][j] = up ? -rates[i][j] * down : 0; /* time is counted in repairs */
+        steady.reward[TIME][i] = 1;
+        steady.reward[UP_TIME][i] = until_down.reward[TIME][i] = is_up(i, spare);
+        for (int j = 0; j < steady.count && is_up(i, spare); j++) {
+            if (is_up(j, spare)) until_down.rates[i][j] = steady.rates[i][j];
+            else until_down.reward[ENDS][i] += steady.rates[i][j];
         }
-        steady.left[i][i] -= leave;
-        time.left[i][i] = up ? leave * down : 1;
-        time.right[i] = up;
     }
-    /* One balance equation follows from the others; the probabilities add up to 1 instead. */
-    for (int j = 0; j < steady.count; j++) steady.left[0][j] = 1;
-    steady.right[0] = 1;
-    eliminate(&steady);
-    eliminate(&time);
-    *availability = 0;
-    for (int f = 0; f <= spare; f++) *availability += steady.right[2 * f];
-    *first = time.right[0] * down;
+    reduce(&steady);
+    reduce(&until_down);
+    *availability = steady.reward[UP_TIME][0] / steady.reward[TIME][0];
+    *first = until_down.reward[TIME][0] / until_down.reward[ENDS][0];
 }

@@ -232,3 +232,37 @@ void dlab_station_exact(const dlab_station *station, const dlab_pool *pool, doub
     };
     for (int i = 0; i < DLAB_STATION_EXACT; i++) values[i] = all[i];
 }
+
+void dlab_station_explain(const dlab_station *s, dlab_ctx *ctx)
+{
+    const dlab_workload *w = &s->workload;
+    const double load = w->arrival_rate * dlab_distribution_mean(&s->service, ctx->pool) / (double)s->servers;
+    dlab_assume(ctx,
+                w->load == DLAB_LOAD_OPEN && w->profile == DLAB_PROFILE_STEADY && w->arrival_times.count == 0,
+                NULL, "load = open, with generated arrivals at a steady rate");
+    dlab_assume(ctx, s->pause.kind < 0 && !s->drop_late && isinf(s->codel_target) && s->classes.count == 0,
+                NULL, "no pauses, classes, drop_late or CoDel");
+    if (s->patience.kind >= 0) {
+        dlab_explain_nan(ctx, "latency wait wait_probability", "that no job gives up");
+        dlab_explain_nan(
+            ctx, NULL,
+            "with patience the Erlang A queue: all times exponential, FIFO, and no capacity or deadline");
+    }
+    dlab_assume(ctx, s->capacity > 0 || load < 1, NULL, "a utilisation below 1, or a capacity");
+    if (s->discipline != DLAB_DISCIPLINE_FIFO) {
+        dlab_explain_nan(ctx, "latency_p50 latency_p90 latency_p95 latency_p99 latency_p999",
+                         "discipline = fifo, or M/M/1 with lifo_preemptive");
+        dlab_explain_nan(ctx, NULL,
+                         "discipline = fifo; the means of some other disciplines are known for Poisson "
+                         "arrivals at one server, or M/M/c");
+    }
+    dlab_assume(
+        ctx, is_exponential(&w->interarrival), NULL,
+        "Poisson arrivals, or constant, Erlang or gamma gaps at one exponential server without a capacity");
+    dlab_explain_nan(ctx, "latency_p50 latency_p90 latency_p95 latency_p99 latency_p999",
+                     "exponential service, M/D/1 without a capacity, or no waiting room");
+    dlab_assume(ctx, isinf(s->deadline), "goodput success_ratio",
+                "with a deadline exponential service, M/D/1 without a capacity, or no waiting room");
+    dlab_explain_nan(ctx, NULL,
+                     "exponential service, no waiting room, M/G/1 or M/D/c without a capacity, or M/D/1/K");
+}

@@ -14,4 +14,7 @@ enum { DLAB_STATION_EXACT = 17 };
 void dlab_station_exact(const dlab_station *station, const dlab_pool *pool,
                         double values[DLAB_STATION_EXACT]);
 
+/* Tell the context why the columns that remain NaN have no closed form. */
+void dlab_station_explain(const dlab_station *station, dlab_ctx *ctx);
+
 #endif

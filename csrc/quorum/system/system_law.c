@@ -125,7 +125,17 @@ dlab_quorum_law dlab_quorum_expect(const dlab_quorum *q, dlab_ctx *ctx)
     dlab_quorum_law law = { DLAB_QUORUM_LAWS(X) };
 #undef X
     for (int32_t i = 0; i < q->nodes; i++) equal &= q->member[i].votes == 1;
-    if (p->quorums.count > 0 || p->witnesses > 0) return law;
+    if (!dlab_assume(ctx, p->quorums.count == 0 && p->witnesses == 0, NULL,
+                     "neither a list of quorums nor witnesses"))
+        return law;
+    dlab_explain_nan(ctx, "read_availability write_availability",
+                     "a majority, a hierarchy, or a grid or tree of equal nodes that fail independently");
+    dlab_explain_nan(
+        ctx, "load",
+        "a symmetric system of equal nodes: a majority, a full grid, a complete tree or equal zones");
+    dlab_assume(ctx, p->system == DLAB_QUORUM_MAJORITY, NULL, "system = majority");
+    dlab_assume(ctx, equal, NULL, "one vote for each node");
+    dlab_explain_nan(ctx, NULL, "equal nodes that fail independently, none of them down for certain");
     if (p->system == DLAB_QUORUM_HIERARCHICAL) expect_zones(q, &law);
     if (p->system == DLAB_QUORUM_GRID && independent) expect_grid(q, &law);
     if (p->system == DLAB_QUORUM_TREE && independent) expect_tree(q, &law);

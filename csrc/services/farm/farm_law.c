@@ -203,6 +203,24 @@ dlab_farm_law dlab_farm_expect(const dlab_farm *p, dlab_ctx *ctx)
 {
     dlab_farm_law law = { NAN, NAN, NAN, NAN, NAN, NAN, NAN };
     const double n = (double)p->servers, balls = (double)p->connections;
+    dlab_explain_nan(ctx, "false_ejections",
+                     "a fixed set of healthy servers whose health checks fail only by probe_loss, in a run "
+                     "of not too many probes");
+    dlab_assume(ctx, steady(p), NULL,
+                "a fixed set of servers that all get traffic, with no timeout or limit on queues");
+    dlab_assume(ctx, only_queues(p), "latency",
+                "Poisson arrivals at layer 7, an offered_load below 1, and no errors or proxy_cost");
+    dlab_explain_nan(ctx, "latency_p99", "random picks among equal servers with exponential service");
+    dlab_explain_nan(ctx, "latency_mean",
+                     "stable servers and random picks (M/M/c or M/G/1), round robin by one balancer "
+                     "(exponential service, one worker), or 2 or 3 choices among 1000 such servers");
+    dlab_explain_nan(ctx, "success_ratio",
+                     "layer 7, random picks without retry_other_replica if servers fail, and a dependency "
+                     "that is always up or always down");
+    dlab_explain_nan(ctx, "picks_to_cover",
+                     "random picks without retry_other_replica, and enough of them to reach every server");
+    dlab_explain_nan(ctx, NULL,
+                     "random picks at layer 4 (for connection_imbalance: of at most 5000 connections)");
     if (only_queues(p)) expect_latency(p, ctx->pool, &law);
     if (steady(p) && p->layer == DLAB_FARM_L7) law.success_ratio = expect_success(p);
     if (same_servers(p) && p->health.health_check != DLAB_HEALTH_NONE && probes_pass(p) &&

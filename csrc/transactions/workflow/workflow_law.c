@@ -105,7 +105,18 @@ int dlab_saga_law(const dlab_saga_params *p, double *values, dlab_ctx *ctx)
 {
     double duration;
     for (int k = 0; k < LAWS; k++) values[k] = NAN;
-    if (!undisturbed(p, ctx->pool, &duration)) return DLAB_OK;
+    if (!dlab_assume(ctx, undisturbed(p, ctx->pool, &duration), NULL,
+                     "sagas that do not meet and end within their timers and limits, without faults or "
+                     "duplicates (with an orchestrator or watchdog: without loss)"))
+        return DLAB_OK;
+    dlab_explain_nan(ctx, "completion_time", "that a saga can succeed");
+    dlab_explain_nan(ctx, "messages_per_saga",
+                     "that a cycle of events meets no loss and stays below event_limit");
+    dlab_explain_nan(
+        ctx, "polls_per_saga result_delay",
+        "notify = poll for one step, with a patient caller, constant delays, and no jitter or loss");
+    dlab_explain_nan(ctx, "uninformed_fraction",
+                     "notify = callback, with a caller that waits for all retries");
     outcomes(p, ctx->pool, values);
     const double patience = fmin(p->caller_timeout, p->drain_limit) - duration;
     if (p->notify == SAGA_POLL && patience > p->poll_interval) polling(p, ctx->pool, values);

@@ -260,7 +260,7 @@ class Sweep(Stored):
         return self._cache["theory"][:, self.model.theory_columns.index(name)].reshape(self.shape).copy()
 
     def why_no_theory(self, column: str) -> np.ndarray:
-        """Why ``theory`` has no value for a column: sentences in the shape ``shape``, empty where it has one."""
+        """Why ``theory`` is NaN for a column: sentences in the shape ``shape``, empty where it is not."""
         return _theory.of_sweep(self, self.model.column(column)["name"])
 
     @property

@@ -55,12 +55,13 @@ def of_sweep(sweep: Any, name: str) -> NDArray[np.object_]:
         out[failed] = "All runs of this point failed."
         asked = np.flatnonzero(np.isnan(sweep.theory(name)).reshape(-1) & ~failed)
         if asked.size:
-            out[asked] = [sentence(model, row, name) for row in reasons(model, sweep._rows[asked], sweep._pool)]
+            rows = reasons(model, sweep._rows[asked], sweep._pool)
+            out[asked] = [sentence(model, row, name) for row in rows]
     return out.reshape(sweep.shape)
 
 
 class ClosedForms(dict[str, float]):
-    """The closed forms that hold for a run. Its text, and the KeyError for another column, say why not more."""
+    """The closed forms that hold for a run. Its text and its KeyError say why the others do not."""
 
     def __init__(self, model: Model, row: NDArray[Any], pool: _core.Pool) -> None:
         values = _core.theory(model.name, row.reshape(1), pool)[0] if model.theory_columns else ()
