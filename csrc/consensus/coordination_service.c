@@ -308,9 +308,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_explain_nan(ctx, "update_lag",
                      "recipe = config with watchers that are spread evenly, do not poll and finish before "
                      "the next change (with etcd: one node)");
-    dlab_explain_nan(
-        ctx, "attempts",
-        "the recipe herd_lock or cas, and one round that is slow against a round trip and ends in time");
+    dlab_explain_nan(ctx, "attempts",
+                     "the recipe herd_lock or cas (with etcd: on one node), and one round that is slow "
+                     "against a round trip and ends in time");
     dlab_explain_nan(
         ctx, "notifications",
         "a lock with one round that is slow against a round trip and ends in time, or recipe = config with "
@@ -319,7 +319,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     if (!calm || !fits) return DLAB_OK;
     if (k->recipe == DLAB_KEEPER_RECIPE_LOCK) values[0] = n - 1;
     if (k->recipe == DLAB_KEEPER_RECIPE_HERD_LOCK) values[0] = pairs;
-    if (k->recipe == DLAB_KEEPER_RECIPE_HERD_LOCK || k->recipe == DLAB_KEEPER_RECIPE_CAS)
+    /* Reads at etcd's followers take longer than at its leader: the tries of a counter fall out of step. */
+    const bool in_step = k->system != DLAB_KEEPER_ETCD || p->nodes == 1;
+    if (k->recipe == DLAB_KEEPER_RECIPE_HERD_LOCK || (k->recipe == DLAB_KEEPER_RECIPE_CAS && in_step))
         values[1] = pairs + n;
     return DLAB_OK;
 }

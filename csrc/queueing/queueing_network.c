@@ -15,6 +15,7 @@
 #include <distlab/vocabulary.h>
 
 #include "queueing/visits/visits.h"
+#include "sim/think.h"
 
 #define BUGS(X)                                                                                            \
     X(NONE, "none", "The network as it should be.", NULL, NULL)                                            \
@@ -322,9 +323,50 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 }
 
 /* Of a single station; the exact means of larger networks say it by an infinite response time. */
+/* Would a station get more work than it can do, if the clients never had to wait? */
+static bool is_saturated(const dlab_visits *net)
+{
+    double work[DLAB_VISITS_STATIONS_MAX] = { 0 };
+    for (int r = 0; r < net->classes; r++) {
+        const double *demand = net->demand + r * net->stations;
+        double cycle = net->think[r];
+        for (int k = 0; k < net->stations; k++) cycle += demand[k];
+        for (int k = 0; k < net->stations; k++)
+            work[k] += (double)net->class[r].is.clients * demand[k] / cycle;
+    }
+    for (int k = 0; k < net->stations; k++)
+        if (net->station[k].is.servers > 0 && work[k] > (double)net->station[k].is.servers) return true;
+    return false;
+}
+
+/* Where clients saturate the bottleneck, its queue fills within about one think time. */
+static bool warn_of_filling(const params *p, const dlab_pool *pool, char *text, size_t size)
+{
+    dlab_memory memory = { .budget = (size_t)1 << 28 };
+    dlab_ctx ctx = { .arena = { .memory = &memory },
+                     .pool = pool,
+                     .own_tables = pool->count,
+                     .params = p,
+                     .steps_max = UINT64_MAX,
+                     .poll_at = UINT64_MAX };
+    dlab_visits net;
+    double think = 0;
+    if (dlab_visits_read(&p->net, &net, &ctx) == DLAB_OK && is_saturated(&net))
+        for (int r = 0; r < net.classes; r++) think = fmax(think, net.think[r]);
+    dlab_arena_free(&ctx.arena);
+    if (!dlab_think_is_unsettled(think, p->warmup, p->duration - p->warmup)) return false;
+    (void)snprintf(text, size,
+                   "the clients overload a station, and its queue is still filling after warmup = %g s: "
+                   "raise warmup to %g s, and duration with it",
+                   p->warmup, 4 * think);
+    return true;
+}
+
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
+    if (p->method == METHOD_SIMULATION && p->net.load == DLAB_VISITS_CLOSED)
+        return warn_of_filling(p, pool, text, size);
     const double load = p->net.crowd.arrival_rate * dlab_distribution_mean(&p->net.station.service, pool);
     const int64_t servers = p->net.station.servers;
     const bool single = p->net.stations.count + p->net.classes.count + p->net.demands.count == 0;

@@ -15,6 +15,7 @@
 
 #include "queueing/serve/exact.h"
 #include "queueing/serve/serve.h"
+#include "sim/think.h"
 
 #define BUGS(X)                                                                                         \
     X(NONE, "none", "The station as it should be.", NULL, NULL)                                         \
@@ -77,18 +78,35 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_station_check(&p->station, pool, err);
 }
 
+/* Where clients saturate the servers, the queue fills within about one job for each client. */
+static bool fills_slowly(const dlab_station *s, const dlab_pool *pool, double service)
+{
+    const dlab_serve what = dlab_serve_of(s, pool, false);
+    const double clients = (double)s->workload.clients, servers = (double)s->servers;
+    const double think = dlab_distribution_mean(&s->workload.think_time, pool);
+    return s->workload.load == DLAB_LOAD_CLOSED && s->capacity == 0 &&
+           clients * service > servers * (think + service) &&
+           dlab_think_is_unsettled(clients, (double)what.skip, (double)(what.jobs - what.skip));
+}
+
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const dlab_station *s = &((const params *)params_)->station;
     double service;
     const double load = dlab_station_load(s, pool, &service);
-    const bool bounded = s->capacity > 0 || s->patience.kind >= 0 || s->drop_late ||
-                         !isinf(s->codel_target) || s->workload.load == DLAB_LOAD_CLOSED;
+    const bool sheds = (s->patience.kind >= 0 || s->drop_late || !isinf(s->codel_target)) &&
+                       s->discipline != DLAB_DISCIPLINE_LIFO_PREEMPTIVE; /* there, every job begins at once */
+    const bool bounded = s->capacity > 0 || sheds || s->workload.load == DLAB_LOAD_CLOSED;
     if (!bounded && load >= (double)s->servers)
         (void)snprintf(text, size,
                        "load %.4g on %lld server%s: there is no steady state, the queue keeps growing and "
                        "results depend on the length of the run",
                        load, (long long)s->servers, s->servers == 1 ? "" : "s");
+    else if (fills_slowly(s, pool, service))
+        (void)snprintf(text, size,
+                       "clients = %lld overload the station, and its queue is still filling after the "
+                       "warm-up: raise jobs or warmup_fraction",
+                       (long long)s->workload.clients);
     else if (service < 1e-6 || s->workload.arrival_rate > 1e6)
         (void)snprintf(text, size,
                        "times are whole nanoseconds: below 1 us rounding exceeds 0.05 %% of a time");

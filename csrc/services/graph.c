@@ -7,11 +7,13 @@
  * down; the replicas of a caller share their breakers, budgets and bulkheads, and so do all clients; each
  * service has one balancer and one rate limiter. graph/call_graph_inner.h describes the simulation. */
 #include <math.h>
+#include <stdio.h>
 
 #include <distlab/closed_forms.h>
 #include <distlab/vocabulary.h>
 
 #include "services/graph/call_graph.h"
+#include "sim/think.h"
 
 #define BUGS(X)                                                                                           \
     X(NONE, "none", "The services as they should be.", NULL, NULL)                                        \
@@ -125,6 +127,24 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_workload_check(&p->workload, pool, err);
 }
 
+/* Where clients saturate the service, its queue fills within about one job for each client. */
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    if (p->workload.load != DLAB_LOAD_CLOSED || p->topology.count > 0 || p->service.queue > 0) return false;
+    const double clients = (double)p->workload.clients, skip = p->warmup_fraction * (double)p->jobs;
+    const double service = dlab_distribution_mean(&p->service.service, pool);
+    const double cycle = dlab_distribution_mean(&p->workload.think_time, pool) + service;
+    if (clients * service <= (double)(p->service.workers * p->options.replicas) * cycle ||
+        !dlab_think_is_unsettled(clients, skip, (double)p->jobs - skip))
+        return false;
+    (void)snprintf(text, size,
+                   "clients = %lld overload the service, and its queue is still filling after the warm-up: "
+                   "raise jobs or warmup_fraction",
+                   (long long)p->workload.clients);
+    return true;
+}
+
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
@@ -216,6 +236,7 @@ const dlab_model dlab_services_graph = {
     .outputs = dlab_call_outputs,
     .bugs = bugs,
     .check = check,
+    .warn = warn,
     .steps = steps,
     DLAB_DESCRIPTOR,
     DLAB_THEORY,

@@ -320,3 +320,24 @@ def test_patience_runs_on_through_pauses(discipline):
     assert np.all(waits[jobs["outcome"] == SERVED] <= 100_000_000)
     assert np.all((ns(jobs["departure"]) - ns(jobs["arrival"]))[gone] == 100_000_000)
     assert run.abandonment == pytest.approx(0.9 / 3, rel=0.15)
+
+
+@pytest.mark.parametrize(
+    "leaving",
+    [
+        {"patience": "exponential(20ms)"},
+        {"patience": "30ms", "discipline": "lifo", "capacity": 8},
+        {"drop_late": True, "deadline": "50ms"},
+        {"drop_late": True, "deadline": "50ms", "discipline": "srpt"},
+        {"codel_target": "1ms", "codel_interval": "5ms"},
+    ],
+)
+def test_time_averages_count_the_jobs_that_are_not_served(leaving: dict[str, object]) -> None:
+    """The witness is the area under the run's own series."""
+    run = dl.run("queueing.station", arrival_rate=150, jobs=5000, warmup_fraction=0, keep=True, **leaving)
+    series = run.series["queue_length"]
+    span = run.tables["jobs"]["arrival"].max()
+    assert run.abandonment + run.drop_ratio > 0.05
+    for column in ("queue_length", "in_system"):
+        area = np.diff(series["time"]) @ series[column][:-1]
+        assert run.metrics[f"{column}_mean"] == pytest.approx(area / span, rel=1e-6)

@@ -6,6 +6,7 @@
 #include <distlab/scheduler.h>
 
 #include "check/copies/copies.h"
+#include "sim/think.h"
 
 enum { SITES_MAX = 20, CLIENTS_MAX = 1000, KEYS_MAX = 10000, OPS_MAX = 1000000 };
 
@@ -224,7 +225,7 @@ int dlab_copies_history(const dlab_copies *p, double quiet, dlab_history *histor
     dlab_event e;
     (void)open(&s);
     for (uint32_t c = 0; c < p->clients && ctx->err.code == DLAB_OK; c++) {
-        const dlab_event first = { .time = dlab_sample_wait(&s.think, &s.rng), .node = c };
+        const dlab_event first = { .time = dlab_think_first(&p->think_time, &s.think, &s.rng), .node = c };
         s.process[c] = c;
         (void)dlab_schedule(&s.events, &first, 0);
     }

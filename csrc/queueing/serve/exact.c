@@ -156,7 +156,7 @@ static void answer_overload(const dlab_station *s, double mean, answer *a)
     a->goodput = dlab_mm1_lifo_goodput(s->workload.arrival_rate, 1 / mean, s->deadline);
 }
 
-/* Exponential patience: Erlang A. Its waits count those who gave up too, so only shares are taken. */
+/* Exponential patience: Erlang A. Its mean wait counts the jobs that give up, but the metric does not. */
 static void answer_patience(const dlab_station *s, const dlab_pool *pool, double mean, answer *a)
 {
     if (!is_exponential(&s->workload.interarrival) || !is_exponential(&s->service) ||
@@ -167,6 +167,8 @@ static void answer_patience(const dlab_station *s, const dlab_pool *pool, double
     a->queue.utilisation = q.utilisation;
     a->queue.throughput = q.throughput;
     a->queue.loss = 0;
+    a->queue.queue_length = q.queue_length;
+    a->queue.in_system = q.in_system;
     a->abandonment = q.loss;
 }
 

@@ -92,6 +92,7 @@ typedef struct dlab_measure {
         batch; /* the batch of the latest job, which holds jobs batch_first .. batch_end - 1 of them */
     int64_t batch_first, batch_end;
     dlab_i128 wait_sum, work_sum, busy;
+    dlab_i128 unserved_wait; /* of jobs that gave up or were dropped */
     dlab_i128 batch_wait[DLAB_BATCH_COUNT];
     int64_t batch_served[DLAB_BATCH_COUNT];
 } dlab_measure;

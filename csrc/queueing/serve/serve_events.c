@@ -13,6 +13,7 @@
 #include <distlab/sampler_inline.h>
 
 #include "queueing/serve/serve_floor.h"
+#include "sim/think.h"
 
 enum { BLOCK = DLAB_SERVED_MAX };
 #define INLINE static inline __attribute__((always_inline))
@@ -140,12 +141,12 @@ static int open_clients(events *v)
     if (from_outside(v)) return next_arrival(v);
     for (int64_t i = 0; i < w->clients; i++) {
         const uint32_t c = new_client(v);
-        if (c == UINT32_MAX) return v->ctx->err.code;
+        if (c == UINT32_MAX || dlab_step(v->ctx, 1)) return v->ctx->err.code;
         const bool paced = w->load == DLAB_LOAD_PACED;
         const double cycle =
             (double)w->clients / w->arrival_rate * 1e9; /* paced: they begin spread over one cycle */
         const double phase = paced ? dlab_rng_unit(&v->client_rng) * cycle : 0;
-        const int64_t first = !paced                          ? dlab_sample_ns(&v->think, &v->client_rng)
+        const int64_t first = !paced ? dlab_think_first(&w->think_time, &v->think, &v->client_rng)
                               : phase < (double)DLAB_TIME_MAX ? (int64_t)phase
                                                               : INT64_MAX;
         v->clients[c] = (client){ .next_intended = first };
@@ -184,6 +185,15 @@ static __attribute__((noinline)) int follow(events *v, const dlab_job *j, int ou
     return v->load == DLAB_LOAD_OPEN ? DLAB_OK : client_goes_on(v, j->client);
 }
 
+/* A job that gives up or is dropped has been waiting, too. Its service has never begun. */
+static void measure_unserved(events *v, const dlab_job *j, int outcome)
+{
+    dlab_measure *m = v->m;
+    m->abandoned += outcome == DLAB_OUTCOME_ABANDONED;
+    m->dropped += outcome == DLAB_OUTCOME_DROPPED;
+    m->unserved_wait += now_of(v) - (v->from_intended ? j->intended : j->arrival);
+}
+
 /* A job leaves, one way or another. */
 INLINE int leave(events *v, dlab_job *j, int outcome)
 {
@@ -191,8 +201,7 @@ INLINE int leave(events *v, dlab_job *j, int outcome)
     v->present -= outcome != DLAB_OUTCOME_LOST;
     v->unfinished -= measured;
     if (outcome == DLAB_OUTCOME_LOST) v->m->lost += measured;
-    if (outcome == DLAB_OUTCOME_ABANDONED) v->m->abandoned += measured;
-    if (outcome == DLAB_OUTCOME_DROPPED) v->m->dropped += measured;
+    if (measured && outcome > DLAB_OUTCOME_LOST) measure_unserved(v, j, outcome);
     if (outcome == DLAB_OUTCOME_SERVED) {
         const int64_t since = v->from_intended ? j->intended : j->arrival;
         v->served[v->served_count++] = (dlab_served){ j->number, now_of(v) - since, j->work, now_of(v) };

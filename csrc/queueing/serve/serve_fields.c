@@ -112,10 +112,11 @@ const dlab_field dlab_serve_metric_fields[] = {
     DLAB_FIELD(dlab_serve_metrics, drop_ratio, DLAB_MEASURED_SHARE,
                .doc = "Share of arrivals that are dropped when their turn comes."),
     DLAB_FIELD(dlab_serve_metrics, queue_length_mean, .max = INFINITY, .may_be_nan = true,
-               .doc = "Mean number of waiting jobs: total wait of the served jobs over the time in which the "
-                      "measured jobs arrive."),
+               .doc =
+                   "Mean number of waiting jobs, including those that later give up or are dropped. As in "
+                   "`wait`, a job waits while its server is paused, and a paced job from its intended time."),
     DLAB_FIELD(dlab_serve_metrics, in_system_mean, .max = INFINITY, .may_be_nan = true,
-               .doc = "Mean number of jobs waiting or in service, calculated in the same way."),
+               .doc = "Mean number of jobs waiting or in service, counted in the same way."),
     DLAB_END,
 };
 
@@ -134,7 +135,7 @@ static const dlab_field job_columns[] = {
 static const dlab_field queue_columns[] = {
     DLAB_FIELD(dlab_queue_change, time, .unit = "s", .max = INFINITY, .doc = "Time of the change."),
     DLAB_FIELD(dlab_queue_change, queue_length, .max = INFINITY,
-               .doc = "Number of waiting jobs from then on."),
+               .doc = "Number of waiting jobs from then on, without those whose service a pause interrupts."),
     DLAB_FIELD(dlab_queue_change, in_system, .max = INFINITY,
                .doc = "Number of jobs waiting or in service from then on."),
     DLAB_END,

@@ -125,7 +125,8 @@ void dlab_measure_close(const dlab_measure *m, int64_t servers, bool service_is_
     const dlab_i128 wait_sum = service_is_wait ? m->wait_sum + m->work_sum : m->wait_sum;
     const double arrived_in = (double)(m->until - m->from) * 1e-9;
     const double left_in = (double)(m->last_departure - m->first_departure) * 1e-9;
-    const double waits = (double)wait_sum * 1e-9, work = (double)m->work_sum * 1e-9;
+    const double waits = (double)(wait_sum + m->unserved_wait) * 1e-9;
+    const double work = (double)m->work_sum * 1e-9;
     const double served = (double)m->served, arrivals = (double)m->arrivals;
     const double after_first = m->served > 1 && left_in > 0 ? served - 1 : 0; /* departures in that time */
     const double capacity = arrived_in * (double)servers;

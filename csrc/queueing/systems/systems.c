@@ -301,6 +301,44 @@ double dlab_system_wait_bound(const dlab_system *s)
 }
 
 /* A parameter that a system does not know would be ignored in silence: name it, and a system that has it. */
+/* Where to turn with the parameters `used`: to a system that differs from the chosen one only by them. Others
+ * would accept them too, but lose jobs or serve them in another order. */
+static const char *advice(const dlab_system *s, int used)
+{
+    static const struct {
+        int uses;
+        const char *text;
+    } wider[] = {
+        { DLAB_USES_SERVERS, "mmc has" },
+        { DLAB_USES_SERVERS | DLAB_USES_CAPACITY, "mmck has" },
+        { DLAB_USES_SERVERS | DLAB_USES_PATIENCE, "mmc_patience has" },
+        { DLAB_USES_SCV_SERVICE, "mg1 has" },
+        { DLAB_USES_SCV_ARRIVAL, "gim1 has" },
+        { DLAB_USES_SERVERS | DLAB_USES_SCV_ARRIVAL | DLAB_USES_SCV_SERVICE, "ggc has (an approximation)" },
+        { DLAB_USES_SCV_SERVICE | DLAB_USES_CLASSES, "priority_nonpreemptive and priority_preemptive have" },
+        { DLAB_USES_SCV_SERVICE | DLAB_USES_BATCH, "batch_arrivals and batch_service have" },
+        { DLAB_USES_SCV_SERVICE | DLAB_USES_BATCH | DLAB_USES_OVERHEAD, "batch_service has" },
+    };
+    const int32_t kind = s->system;
+    const bool implied =
+        (kind == DLAB_SYSTEM_MD1 || kind == DLAB_SYSTEM_MDC) && !(used & DLAB_USES_SCV_SERVICE);
+    const bool in_order = kind != DLAB_SYSTEM_MGCC && kind != DLAB_SYSTEM_MGINF &&
+                          kind != DLAB_SYSTEM_MG1_PS && kind != DLAB_SYSTEM_MG1_SRPT &&
+                          kind != DLAB_SYSTEM_MM1_LIFO;
+    const int rest = used & ~DLAB_USES_SCV_SERVICE;
+    if (in_order && (implied || s->scv_service == 0)) {
+        if (rest == DLAB_USES_SERVERS) return "mdc has";
+        if (rest == DLAB_USES_CAPACITY) return "md1 has";
+        if (implied && (rest & ~DLAB_USES_SERVERS) == DLAB_USES_SCV_ARRIVAL)
+            return "ggc has (an approximation), with scv_service = 0";
+    }
+    for (size_t i = 0; in_order && !implied && i < sizeof wider / sizeof wider[0]; i++)
+        if ((wider[i].uses & used) == used) return wider[i].text;
+    return used & (DLAB_USES_BATCH | DLAB_USES_OVERHEAD)
+               ? "no system here combines these settings"
+               : "no system here combines these settings, but queueing.station simulates such queues";
+}
+
 static int check_uses(const dlab_system *s, size_t classes, dlab_error *err)
 {
     static const char *const names[] = {
@@ -331,15 +369,12 @@ static int check_uses(const dlab_system *s, size_t classes, dlab_error *err)
         { DLAB_USES_CLASSES, classes > 0, "classes", (double)classes },
     };
     enum { N = sizeof all / sizeof all[0] };
-    int used = 0, other = 0, i = 0;
+    int used = 0, i = 0;
     for (int k = 0; k < N; k++) used |= all[k].set ? all[k].use : 0;
     while (i < N && (!all[i].set || (known[s->system] & all[i].use) != 0)) i++;
     if (i == N) return DLAB_OK;
-    while (other < DLAB_SYSTEM_KINDS && (known[other] & used) != used) other++;
-    const bool found = other < DLAB_SYSTEM_KINDS;
-    return dlab_fail(err, DLAB_EINVAL, "system = %s has no use for %s = %g%s%s%s", names[s->system],
-                     all[i].name, all[i].value, found ? "; " : "", found ? names[other] : "",
-                     found ? " has" : "");
+    return dlab_fail(err, DLAB_EINVAL, "system = %s has no use for %s = %g; %s", names[s->system],
+                     all[i].name, all[i].value, advice(s, used));
 }
 
 int dlab_system_check(const dlab_system *s, size_t classes, dlab_error *err)

@@ -7,7 +7,7 @@
  * Quantile. The value of rank k among n independent ones exceeds x with probability 1 - I_F(x)(k, n - k +
  * 1), the incomplete beta function (David and Nagaraja, Order Statistics, 2003), and its mean is the
  * integral of that over x. With slow servers F is the mixture; each server then has a fixed share of the
- * requests instead of a random one, which changes the mean only in terms of order 1/n^2. For an average over
+ * requests instead of a random one, which matters only for ranks between the two kinds. For an average over
  * servers each has its own F and its own number of requests; the greatest one is below x if
  * all of them are. */
 #include <distlab/numerics.h>
@@ -84,6 +84,22 @@ typedef struct order {
     bool greatest;
 } order;
 
+/* P(the value of the group's rank <= x), if a request is below x with probability `fast` or `slow`. Where the
+ * rank lies about between fast and slow requests, it matters that their numbers are fixed. */
+static double rank_below(const group *g, double fast, double slow)
+{
+    const double slow_count = round(g->slow * g->n), fast_count = g->n - slow_count;
+    if (slow_count == 0 || fast_count == 0 ||
+        fabs(g->rank - fast_count) > 1 + 6 * sqrt(fmin(slow_count, fast_count)))
+        return dlab_beta_i(g->rank, g->n - g->rank + 1, g->slow * slow + (1 - g->slow) * fast);
+    const double mean = slow_count * slow, width = 10 + 8 * sqrt(mean * (1 - slow));
+    double sum = 0;
+    for (int64_t k = (int64_t)fmax(0, mean - width); (double)k <= fmin(slow_count, mean + width); k++)
+        sum += dlab_binomial_pmf(k, (int64_t)slow_count, slow) *
+               dlab_binomial_tail((int64_t)g->rank - k - 1, (int64_t)fast_count, fast);
+    return fmin(sum, 1);
+}
+
 /* P(all <= x), or the mean number of those that are. */
 static double above(double x, void *data)
 {
@@ -93,8 +109,7 @@ static double above(double x, void *data)
     double all = 1, sum = 0;
     for (int i = 0; i < o->n_groups; i++) {
         const group *g = &o->groups[i];
-        const double f = g->slow * slow + (1 - g->slow) * fast,
-                     below = dlab_beta_i(g->rank, g->n - g->rank + 1, f);
+        const double below = rank_below(g, fast, slow);
         all *= pow(below, g->times);
         sum += g->times * (1 - below);
     }

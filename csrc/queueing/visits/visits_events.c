@@ -10,6 +10,7 @@
 #include <distlab/scheduler.h>
 
 #include "queueing/visits/visits.h"
+#include "sim/think.h"
 
 enum { SEND, LEAVE, PAUSE, RESUME };
 #define NONE UINT32_MAX
@@ -331,11 +332,12 @@ static int open_clients(world *v)
         const dlab_visits_crowd *c = &net->class[r].is;
         for (int64_t n = 0; n < (open ? 1 : c->clients); n++, i++) {
             const int64_t first =
-                net->load == DLAB_VISITS_CLOSED ? dlab_sample_ns(&v->think[r], &v->think_rng)
+                net->load == DLAB_VISITS_CLOSED
+                    ? dlab_think_first(&c->think_time, &v->think[r], &v->think_rng)
                 : open ? dlab_to_ns(dlab_rng_exponential(&v->think_rng) / c->arrival_rate * 1e9)
                        : dlab_to_ns((double)n * 1e9 / c->arrival_rate);
             v->clients[i] = (customer){ .due = net->load == DLAB_VISITS_CLOSED ? 0 : first, .class = r };
-            if (later(v, first, i)) return v->ctx->err.code;
+            if (later(v, first, i) || dlab_step(v->ctx, 1)) return v->ctx->err.code;
         }
     }
     return DLAB_OK;

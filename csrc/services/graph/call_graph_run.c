@@ -2,6 +2,7 @@
  * back-offs, faults and requests, in this order. Timeouts and open arrivals are already sorted by time, and
  * most timeouts never fire, so both stay outside the scheduler. */
 #include "services/graph/call_graph_inner.h"
+#include "sim/think.h"
 
 int dlab_calls_fail_time(graph *g)
 {
@@ -115,10 +116,11 @@ static int open_requests(graph *g)
     if (!paced && w->load != DLAB_LOAD_CLOSED)
         return dlab_arrivals_open(&g->arrivals, w, ctx) ? error_of(g) : next_arrival(g);
     if (cycle >= dlab_seconds(DLAB_TIME_MAX)) return dlab_calls_fail_time(g);
-    for (int64_t i = 0; i < w->clients; i++)
-        if (dlab_step(ctx, 1) ||
-            (paced ? send_at(g, dlab_ns(cycle * dlab_rng_unit(&g->client_rng))) : client_returns(g, 0)))
-            break;
+    for (int64_t i = 0; i < w->clients; i++) {
+        const int64_t first = paced ? dlab_ns(cycle * dlab_rng_unit(&g->client_rng))
+                                    : dlab_think_first(&w->think_time, &g->pause, &g->client_rng);
+        if (dlab_step(ctx, 1) || send_at(g, first)) break;
+    }
     return error_of(g);
 }
 

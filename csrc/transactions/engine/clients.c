@@ -8,6 +8,7 @@
 #include <distlab/scheduler.h>
 
 #include "transactions/engine/engine.h"
+#include "sim/think.h"
 
 enum { START, ARRIVE, CHECK_DEADLOCK, TIME_OUT };
 
@@ -217,7 +218,7 @@ static int prepare(simulation *s, const dlab_retry *retry, dlab_ctx *ctx)
         return ctx->err.code;
     for (uint32_t k = 0; k < p->concurrency; k++) {
         dlab_stream(ctx, &s->clients[k].timing, dlab_purpose_of("transactions.engine.timing"), k);
-        schedule(s, k, START, dlab_sample_ns(&s->think, &s->clients[k].timing));
+        schedule(s, k, START, dlab_think_first(&p->think_time, &s->think, &s->clients[k].timing));
     }
     return ctx->err.code;
 }

@@ -1,0 +1,79 @@
+"""Clients of a closed loop start as if they had been running for long, or the user is warned."""
+
+from __future__ import annotations
+
+import warnings
+from typing import Any
+
+import numpy as np
+import pytest
+
+import distlab as dl
+
+THINK_TIMES = ["5s", "uniform(4.5s, 5.5s)", "exponential(1s) + 4s"]
+SERVICE = "exponential(10ms)"
+
+
+def mean_response(clients: int, think: float, service: float) -> float:
+    """Mean value analysis of one server. The product form makes it hold for any think time of this mean."""
+    present = response = 0.0
+    for n in range(1, clients + 1):
+        response = service * (1 + present)
+        present = n * response / (think + response)
+    return response
+
+
+def assert_near(sweep: Any, column: str, expected: float) -> None:
+    stats = sweep.stats(column)
+    assert np.all(np.abs(stats["mean"] - expected) < 4 * stats["se"])
+    assert np.all(stats["se"] < 0.05 * expected)
+
+
+@pytest.mark.parametrize(
+    ("model", "column", "settings"),
+    [
+        ("queueing.network", "response", {"method": "simulation"}),
+        ("queueing.station", "latency_mean", {"load": "closed", "jobs": 1000}),
+        ("services.graph", "latency_mean", {"load": "closed", "jobs": 1000, "workers": 1, "timeout": None}),
+    ],
+)
+def test_regular_think_times_give_the_steady_state(model: str, column: str, settings: dict[str, Any]) -> None:
+    sweep = dl.sweep(model, clients=100, think_time=THINK_TIMES, service=SERVICE, reps=20, **settings)
+    assert_near(sweep, column, mean_response(100, 5, 0.01))
+
+
+@pytest.mark.parametrize("think_time", [*THINK_TIMES, "gamma(5s, 2)"])
+def test_the_first_second_has_the_rate_of_any_other(think_time: str) -> None:
+    sweep = dl.sweep(
+        "queueing.network", method="simulation", clients=1000, think_time=think_time, service="1us",
+        warmup=0, duration=1, reps=20,
+    )  # fmt: skip
+    assert_near(sweep, "throughput", 1000 / dl.distribution(think_time).mean)
+
+
+def test_transactions_that_are_far_apart_do_not_meet() -> None:
+    """20 clients that are busy for a thousandth of the time: in step, nearly all would wait."""
+    run = dl.run("transactions.engine", concurrency=20, think_time="20s", keys=5, transaction_count=100)
+    assert run.wait_fraction < 0.2
+
+
+def test_sessions_with_a_constant_think_time_do_not_act_at_once() -> None:
+    """With a delay of a hundredth of the think time, few reads can be stale."""
+    run = dl.run("check.session", think_time="1s", delay="10ms", clients=6, keys=1)
+    assert run.stale_fraction < 0.1
+
+
+@pytest.mark.parametrize(
+    ("model", "short", "long"),
+    [
+        ("queueing.network", {"method": "simulation"}, {"warmup": 80, "duration": 140}),
+        ("queueing.station", {"load": "closed", "jobs": 5000}, {"jobs": 50000}),
+        ("services.graph", {"load": "closed", "jobs": 5000, "workers": 1, "queue": None}, {"jobs": 50000}),
+    ],
+)
+def test_a_queue_that_is_still_filling_is_named(model: str, short: Any, long: Any) -> None:
+    crowd = {"clients": 3000, "think_time": "exponential(20s)", "service": SERVICE}
+    with pytest.warns(UserWarning, match="still filling"):
+        dl.run(model, **crowd, **short)
+    with warnings.catch_warnings(action="error"):
+        dl.run(model, **crowd, **short | long)
