@@ -144,6 +144,13 @@ def test_nothing_is_shown_before_a_commit(live, shown):
     assert "You chose <b>C</b>" in shown[-1]
 
 
+def test_a_large_result_is_written_out(live, shown):
+    p = ask(Lesson("L00.01"))
+    p.commit("C", 4, 6)
+    p.reveal(paint, truth=14_900.0, caption="the answer")
+    assert "Measured: 14\u202f900 ms" in shown[-1]
+
+
 def traced():
     return dl.run("links.rpc_ambiguity", calls=1, trace=True)
 

@@ -12,7 +12,7 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import labels
+from distlab._base import labels, units
 from distlab._base import style as _style
 from distlab.lesson import _figure, _page, _store
 
@@ -321,7 +321,7 @@ class Prediction:
             held = 100 * float(np.mean(guess.holds(such))) if such is not None else 0.0
             more = _page.inline(about, held=held, **numbers)
             verdict = (
-                f"{whose}: {self.describe(guess)}. Measured: {truth:.3g} {self.unit}, "
+                f"{whose}: {self.describe(guess)}. Measured: {units.number(truth, 3)} {self.unit}, "
                 f"{'inside' if inside else 'outside'} the interval. {more}"
             )
             body = (
