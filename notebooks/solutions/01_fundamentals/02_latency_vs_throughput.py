@@ -21,3 +21,8 @@ def formula_alone():
 
 
 ANSWERS = {"decide": (best_of_both, formula_alone)}
+
+# Regular arrivals shorten the queue. It vanishes only if the work is constant too.
+assert 100 < regular[-1] < random[-1] < bursts[-1]
+belt = dict(interarrival="10ms", service="10ms", arrival_rate=90, jobs=1000)
+assert dl.run("queueing.station", **belt).wait == 0

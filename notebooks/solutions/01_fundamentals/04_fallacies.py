@@ -17,3 +17,6 @@ def formula_alone():
 
 
 ANSWERS = {"decide": (with_the_queue, formula_alone)}
+
+# Bandwidth itself costs size / rate, plus the headers.
+assert 1.6 <= fast_link < 1.7 and 1600 <= thin_link < 1700

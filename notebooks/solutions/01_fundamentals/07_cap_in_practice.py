@@ -23,3 +23,12 @@ def all_likely_conflicts():
 
 
 ANSWERS = {"decide": (as_many_as_may_be_refused, all_likely_conflicts)}
+
+# Only a home for reads as well makes the store linearizable.
+assert share.mean("stale_fraction")[-1] == 0 and share.mean("success_ratio")[0] == 1
+assert changes_only.mean("stale_fraction") > 0.4 and changes_only.mean("success_ratio") < 0.8
+assert changes_only.mean("conflict_keys") == 0
+for read_from, consistent in (("home", True), ("site", False)):
+    homes = QUIET | CUT_1_TO_3 | dict(home_fraction=1, read_from=read_from, keep="history")
+    histories = [dl.run(STORE, **homes, seed=seed).history for seed in range(20)]
+    assert all(dl.check_linearizable(history).valid for history in histories) == consistent, read_from

@@ -16,3 +16,8 @@ def as_much_as_one_clock():
 
 
 ANSWERS = {"decide": (slow_and_fast, as_much_as_one_clock)}
+
+# The margin must cover the leader's slow clock and the others' fast ones together.
+for fast, shorter, safe in ((0, 10, True), (10, 10, False), (10, 20, True)):
+    cuts = unlucky([shorter], slow=10, fast=fast, reps=6, seed=1, progress=False)
+    assert (cuts.array["violations"].sum() == 0) == safe, (fast, shorter)

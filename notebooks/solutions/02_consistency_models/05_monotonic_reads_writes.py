@@ -15,3 +15,8 @@ def the_average():
 
 
 ANSWERS = {"decide": (less_than_the_average, the_average)}
+
+# The lag exceeds the delay of a message, because a change also waits for the ones before it.
+assert all(1.5 < lag < 2 for lag in looks.mean("lag_mean"))
+prices = dict(write_rate=[10, 30], delay="exponential(100ms)", read_rate=1, duration=40)
+assert all(0.14 < lag < 0.21 for lag in dl.sweep(STORE, **AUCTION | prices, seed=1).mean("lag_mean"))

@@ -15,3 +15,9 @@ def formula_alone():
 
 
 ANSWERS = {"decide": (blink_and_a_heartbeat, formula_alone)}
+
+# While there are two leaders, only the old one confirms payments, unless some shops are on the other side.
+both_sides = dl.run(STORE, **slow, fencing="off", applications=2, beside_servers=True)
+for run, leaders in ((unfenced, 1), (both_sides, 2)):
+    events = run.trace.frame().query("15 <= time <= 35 and type == 'send' and label == 'written'")
+    assert len(set(events.node)) == leaders and "server 0" in set(events.node) and run.lost > 0

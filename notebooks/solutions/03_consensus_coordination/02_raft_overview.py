@@ -21,5 +21,6 @@ behind = dl.faults(
     dl.fault("isolate", node=0, at="0s", lasts="2s"), dl.fault("crash", node="leader", at="2s")
 )
 for bug, safe in (("none", True), ("skip_log_up_to_date_check", False)):
-    elections = dl.sweep("consensus.raft", **STORE, **PAPER, faults=behind, bug=bug, duration=3, reps=20, seed=1)
+    rule = STORE | PAPER | dict(bug=bug)
+    elections = dl.sweep("consensus.raft", **rule, faults=behind, duration=3, reps=20, seed=1)
     assert (elections.array["violations"].sum() == 0) == safe, bug

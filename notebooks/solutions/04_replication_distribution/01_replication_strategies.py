@@ -21,3 +21,7 @@ def without_the_cost():
 
 
 ANSWERS = {"decide": (where_both_cost_the_same, without_the_cost)}
+
+# Waiting for a majority prevents the losses, with a leader or without one.
+assert waiting.array["lost"].sum() == none.array["lost"].sum() == 0 < one.mean("lost")[-1]
+assert waiting.mean("success_ratio")[-1] < one.mean("success_ratio")[-1]

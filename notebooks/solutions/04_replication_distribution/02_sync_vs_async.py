@@ -17,3 +17,11 @@ def time_to_catch_up():
 
 
 ANSWERS = {"decide": (wait_of_the_next_order, time_to_catch_up)}
+
+# The same sale at a hundredth of the rate: orders without a reply reach the second site too.
+small = SHOP | dict(write_rate=12, bandwidth="10kB/s", op_timeout=2, duration=30, ack="any", seed=5)
+events = dl.run(STORE, **small, trace=True).trace.frame()
+answered, given_up = ((events.label == label).sum() for label in ("answered", "gives up"))
+stored = ((events.type == "apply") & (events.label == "write")).sum()
+copied = ((events.type == "apply") & (events.label == "replay") & (events.node == "server 1")).sum()
+assert stored >= answered + given_up and copied > answered + given_up / 2

@@ -22,3 +22,10 @@ def hashes_forgotten():
 
 
 ANSWERS = {"decide": (between_both_limits, hashes_forgotten)}
+
+# With a day's outage, the interval must be a day shorter than the tombstones last.
+a_day = dl.faults(dl.fault("isolate", node=0, at=2.5 * DAY, lasts=DAY))
+long_away = DELETES | dict(faults=a_day, write_until=3.5 * DAY, client_rate=0.005, keys=100)
+long_away |= dict(anti_entropy=[1.95 * DAY, 3 * DAY], handoff_interval=HOUR)
+revived = dl.sweep(STORE, **long_away, reps=30, seed=1).mean("resurrected")
+assert revived[0] == 0 < revived[1], revived

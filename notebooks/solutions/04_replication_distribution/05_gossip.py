@@ -21,3 +21,6 @@ def as_long_as_the_rumour_spreads():
 
 
 ANSWERS = {"decide": (missed_by_all_messages, as_long_as_the_rumour_spreads)}
+
+# The runs ask three others before they suspect a server.
+assert plain.replay(0, 0).params["indirect_probes"] == 3

@@ -15,3 +15,7 @@ def just_above_the_restart():
 
 
 ANSWERS = {"decide": (from_the_last_heartbeat, just_above_the_restart)}
+
+# The heartbeat interval, not the protocol, puts the server-side bar above the cooperative one.
+pauses = [runs.mean("pause_time") for runs in (same_heartbeat, rolls["cooperative"], rolls["server-side"])]
+assert pauses == sorted(pauses), pauses

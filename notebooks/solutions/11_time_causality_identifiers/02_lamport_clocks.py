@@ -16,3 +16,7 @@ def share_of_all_events():
 
 
 ANSWERS = {"decide": (receipts_are_events, share_of_all_events)}
+
+# The share depends on the length of the log, and the numbers of the story occur in the short one.
+assert possible(log.mean("false_order"))[-1] < 10 and possible(longer.mean("false_order")) > 70
+assert {4, 9} <= set(log.replay(-1, 0, keep="events").tables["events"]["lamport"].tolist())

@@ -21,3 +21,6 @@ def one_wait_for_a_block():
 
 
 ANSWERS = {"decide": (best_of_both, one_wait_for_a_block)}
+
+# Most ids sort before an earlier one, but only before one of the same millisecond.
+assert ordered.mean("inversions").min() > 0.5 and ordered.mean("lookback_max").max() < 0.001

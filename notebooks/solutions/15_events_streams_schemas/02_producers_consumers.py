@@ -16,3 +16,7 @@ def formula_alone():
 
 
 ANSWERS = {"decide": (room_for_the_tail, formula_alone)}
+
+# A transaction hides the repeated work from readers of the log. It does not end the loop.
+assert modes["txn"].consumed == modes["txn"].reprocessed == 0 < modes["after"].reprocessed
+assert modes["txn"].rebalances == modes["after"].rebalances > 1

@@ -28,3 +28,8 @@ def every_old_value_is_stale():
 
 
 ANSWERS = {"decide": (each_history, every_old_value_is_stale)}
+
+# The stale read is serializable, and an anomaly only because it goes against real time.
+stale = CASES["stale read"][0].format(a=1, b=2, x="x", y="y")
+assert dl.check_isolation(stale, "serializable").valid
+assert not dl.check_isolation(stale, "strict_serializable").valid

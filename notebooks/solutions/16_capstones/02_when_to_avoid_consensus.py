@@ -15,3 +15,8 @@ def with_confirmations():
 
 
 ANSWERS = {"decide": (with_confirmations, reports_alone)}
+
+# Escrow sells every ticket, also with a cut. Only the share of a region that is down stays unsold.
+assert unsold(None) == unsold(CUT) == 0 and stranded == 167
+for point, stock in enumerate(STOCKS):
+    assert escrow.replay(point, 0, keep="content").tables["content"]["count"].sum() == stock

@@ -28,3 +28,9 @@ def as_in_the_lesson():
 
 
 ANSWERS = {"decide": (for_this_client, as_in_the_lesson)}
+
+# With acks=2, one paused follower of three brokers holds writes up for as long as it counts as in sync.
+pause = dl.faults(dl.fault("pause", node=2, at=1.5, lasts=3))
+patient = dict(replica_lag_max=30, broker_session=9, request_timeout=30)
+held = [simulate(log(Case(), 2), faults=pause, **timers).mean("latency_max") for timers in ({}, patient)]
+assert 0.5 < held[0] < 1.6 and held[1] > 2.9, held
