@@ -89,6 +89,29 @@ static dlab_paxos_group group_of(const params *p)
     return group;
 }
 
+/* Ballots fail by chance, so a group is stuck only after many of them. */
+enum { BALLOTS = 100 };
+
+/* A proposer waits for its timeout, a lease and its back-off, and then for two round trips. */
+static double ballot_time(const params *p, const dlab_pool *pool)
+{
+    const dlab_distribution *backoff = &p->paxos.backoff;
+    return p->paxos.timeout + p->paxos.lease + 4 * dlab_distribution_mean(&p->trial.network.delay, pool) +
+           (dlab_takes_time(backoff) ? dlab_distribution_mean(backoff, pool) : 0);
+}
+
+static bool heartbeats_are_late(const dlab_paxos_params *p)
+{
+    return p->protocol == DLAB_PAXOS_MULTI && p->heartbeat_interval >= p->timeout;
+}
+
+/* A single decree may duel for good. The others make progress if proposers wait for replies and leaders. */
+static bool promises_progress(const params *p, const dlab_pool *pool)
+{
+    return p->paxos.protocol != DLAB_PAXOS_SINGLE && !heartbeats_are_late(&p->paxos) &&
+           2 * dlab_distribution_mean(&p->trial.network.delay, pool) < p->paxos.timeout;
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
@@ -108,7 +131,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .servers = group.clients.servers,
                          .clients = single ? NULL : &group.clients,
                          .linearizable = single ? -1 : DLAB_PAXOS_BROKEN_LINEARIZABLE,
-                         .progress = single ? -1 : DLAB_PAXOS_BROKEN_PROGRESS,
+                         .progress = promises_progress(p, ctx->pool) ? DLAB_PAXOS_BROKEN_PROGRESS : -1,
                          .metrics = &m->trial,
                          .violations = &m->invariants,
                          .arg = &drive,
@@ -116,10 +139,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_output = dlab_paxos_drive_output,
                          .after = dlab_paxos_drive_after,
                          .done = single ? dlab_paxos_drive_done : NULL,
-                         .parks_timers = true };
-    const int code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) dlab_paxos_drive_end(&drive);
-    return dlab_trial_close(&trial, code);
+                         .parks_timers = true,
+                         .patience = BALLOTS * ballot_time(p, ctx->pool),
+                         .measured = dlab_paxos_drive_measured };
+    return dlab_trial_close(&trial, dlab_trial_run(&trial, ctx));
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
@@ -153,9 +176,14 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                        "timeout = %g s is not above a round trip of %g s: proposers give up before the "
                        "replies come",
                        p.timeout, trip);
+    else if (heartbeats_are_late(&p))
+        (void)snprintf(
+            text, size,
+            "heartbeat_interval = %g s is not below timeout = %g s: no proposer can stay the leader",
+            p.heartbeat_interval, p.timeout);
     else if (p.one_round_trip && p.protocol != DLAB_PAXOS_CAS)
         (void)snprintf(text, size, "one_round_trip has an effect with protocol = cas only");
-    else return false;
+    else return dlab_trial_warn(&all->trial, text, size);
     return true;
 }
 
@@ -179,7 +207,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const bool even =
         delay->kind == DLAB_DIST_CONSTANT && dlab_trial_is_quiet(&p->trial) && p->trial.clocks.drift == 0;
     const dlab_paxos_law l = dlab_paxos_theory(&p->paxos, p->stagger, even ? delay->p[0] : NAN,
-                                               p->trial.duration + p->trial.heal_time);
+                                               dlab_trial_measured_until(&p->trial));
     dlab_assume(ctx, even, NULL, "a constant delay, and no faults, loss or drift");
     dlab_assume(ctx, p->paxos.timeout > 4 * delay->p[0] && delay->p[0] > 0, NULL,
                 "a delay above 0 and a timeout of more than two round trips");

@@ -4,7 +4,7 @@
  * under the same number until they are answered or give up. Faults strike servers and the links between
  * servers; clients reach every server that runs. The run is a trial (distlab/trial.h): every promise of
  * the protocol is looked at after every event (raft_check.c), at the end all faults are healed and
- * progress is demanded, and a checker judges what clients saw. Halfway through heal_time the leader goes
+ * progress is demanded, and a checker judges what clients saw. After heal_time, unmeasured, the leader goes
  * deaf: the others, if they are a quorum, must go on without it. The protocol itself is raft_step.c and
  * the files beside it; the paper is Ongaro and Ousterhout (2014), the thesis Ongaro (2014). */
 #include <stdio.h>
@@ -71,6 +71,33 @@ static dlab_raft raft_of(const params *p)
     return raft;
 }
 
+/* Elections fail by chance, so a cluster is stuck only after many of them. */
+enum { ELECTION_ROUNDS = 100 };
+
+static double mean_of(const dlab_distribution *d, const dlab_pool *pool)
+{
+    return dlab_takes_time(d) ? dlab_distribution_mean(d, pool) : 0;
+}
+
+/* From a candidate's timeout to a vote: both write to their disks. */
+static double vote_time(const params *p, const dlab_pool *pool)
+{
+    return 2 * (mean_of(&p->trial.network.delay, pool) + mean_of(&p->disks.fsync, pool) +
+                mean_of(&p->processing, pool));
+}
+
+static double election_round(const params *p, const dlab_pool *pool)
+{
+    return p->raft.election_timeout + p->raft.election_spread + vote_time(p, pool);
+}
+
+/* Raft makes progress if "broadcastTime << electionTimeout" (section 5.6), and with random timeouts (5.2). */
+static bool timers_allow_progress(const params *p, const dlab_pool *pool)
+{
+    const dlab_raft_params *r = &p->raft;
+    return r->election_spread > 0 && fmax(vote_time(p, pool), r->heartbeat_interval) < r->election_timeout;
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
@@ -78,20 +105,24 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const dlab_raft raft = raft_of(p);
     const dlab_core core = dlab_raft_core(&raft);
     const bool local = p->raft.read_mode == DLAB_RAFT_READ_LOCAL_MODE;
+    const bool live =
+        timers_allow_progress(p, ctx->pool) && isinf(p->disks.disk_capacity); /* or disks fill */
     dlab_raft_drive drive = { .p = &p->drive,
                               .raft = &raft,
                               .core = &core,
                               .ctx = ctx,
-                              .watch = { .from = dlab_ns(p->trial.warmup) } };
+                              .watch = { .from = dlab_ns(p->trial.warmup) },
+                              .faults_until = dlab_ns(p->trial.duration),
+                              .heals_until = dlab_ns(p->trial.duration) + dlab_ns(p->trial.heal_time) };
     dlab_trial trial = { .params = &p->trial,
                          .core = &core,
                          .servers = raft.servers,
                          .disks = &p->disks,
                          .processing = &p->processing,
                          .clients = &raft.clients,
-                         .watch = { .gap = raft.election_timeout_max_ns, .reads_are_easy = local },
+                         .watch = { .gap = INT64_MAX, .reads_are_easy = local },
                          .linearizable = local ? -1 : DLAB_RAFT_BROKEN_LINEARIZABLE,
-                         .progress = DLAB_RAFT_BROKEN_PROGRESS,
+                         .progress = live ? DLAB_RAFT_BROKEN_PROGRESS : -1,
                          .metrics = &m->trial,
                          .violations = &m->invariants,
                          .arg = &drive,
@@ -100,15 +131,14 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_event = dlab_raft_drive_event,
                          .after = dlab_raft_drive_after,
                          .heal = dlab_raft_drive_heal,
-                         .shake = dlab_raft_drive_deafen,
+                         .shake = live ? dlab_raft_drive_deafen : NULL,
                          .done = dlab_raft_drive_done,
-                         .parks_timers = true };
+                         .parks_timers = true,
+                         .patience = ELECTION_ROUNDS * election_round(p, ctx->pool),
+                         .measured = dlab_raft_drive_measured };
     int code = dlab_raft_watch_open(&drive.watch, &raft, &m->raft, ctx);
     if (code == DLAB_OK) code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) {
-        dlab_raft_watch_end(&drive.watch, &trial.world);
-        m->raft.unavailability = raft.clients.clients > 0 ? (double)trial.watch.outage * 1e-9 : NAN;
-    }
+    if (code == DLAB_OK) code = dlab_raft_watch_end(&drive.watch, &trial.world);
     return dlab_trial_close(&trial, code);
 }
 
@@ -130,7 +160,6 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const params *p = params_;
     const dlab_raft_drive_params *d = &p->drive;
     const double heartbeat = p->raft.heartbeat_interval, timeout = p->raft.election_timeout;
-    (void)pool;
     if (!isfinite(d->leader_crash) && (d->stop_at_leader || d->stale_followers > 0))
         (void)snprintf(text, size, "stop_at_leader and stale_followers have no effect without leader_crash");
     else if (isfinite(d->leader_crash) && d->leader_crash >= p->trial.duration)
@@ -141,7 +170,16 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                        "heartbeat_interval = %g s is not below election_timeout = %g s: no leader can stay "
                        "elected",
                        heartbeat, timeout);
-    else return false;
+    else if (p->trial.heal_time > 0 && p->raft.election_spread == 0)
+        (void)snprintf(text, size,
+                       "election_spread = 0: votes can be split for good, so a cluster that is stuck counts "
+                       "as no violation");
+    else if (p->trial.heal_time > 0 && !timers_allow_progress(p, pool))
+        (void)snprintf(text, size,
+                       "election_timeout = %g s is not above the %g s that a vote takes with this delay and "
+                       "fsync: a cluster that is stuck counts as no violation",
+                       timeout, vote_time(p, pool));
+    else return dlab_trial_warn(&p->trial, text, size);
     return true;
 }
 
@@ -175,7 +213,8 @@ const dlab_model dlab_consensus_raft = {
     .doc = "A cluster runs the complete Raft protocol (elections with pre-votes and quorum checks, pipelined "
            "replication, membership changes, snapshots, four kinds of reads, client sessions) on a network, "
            "disks and clocks that fail. Its invariants are checked after every event. When all faults have "
-           "ended it must make progress, and again after the leader has stopped hearing the others.",
+           "ended it must make progress, and again after the leader has stopped hearing the others; no "
+           "metric or table includes this test.",
     .leaves_out = "the application behind the log: commands read and write registers",
     .source =
         "Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (extended version, 2014); "

@@ -38,7 +38,9 @@ int dlab_client_watch_see(dlab_client_watch *x)
     if (dlab_check_sessions(&x->history, &options, x->ctx->arena.memory, &r, &x->ctx->err))
         return x->ctx->err.code;
     for (size_t i = 0; i < r.count; i++) {
-        if (r.asked[i] == 0 || dlab_history_at(&x->history, i)->call < x->from) continue;
+        if (r.asked[i] == 0 || dlab_history_at(&x->history, i)->call < x->from ||
+            dlab_history_at(&x->history, i)->ret > x->until)
+            continue;
         for (size_t k = 0; k < sizeof guarantees / sizeof *guarantees; k++)
             if ((r.asked[i] >> guarantees[k] & 1) != 0)
                 dlab_ratio_add(shares[k], r.broken[i] >> guarantees[k] & 1, 1);

@@ -36,6 +36,7 @@ int dlab_client_watch_open(dlab_client_watch *x, dlab_ctx *ctx)
     const uint32_t clients = x->rules->clients;
     x->ctx = ctx;
     x->last_answer = x->from;
+    x->until = DLAB_NEVER;
     x->invoked = dlab_alloc(ctx, clients + 1, sizeof *x->invoked);
     x->process = dlab_alloc(ctx, clients + 1, sizeof *x->process);
     if (x->staleness != NULL) {
@@ -95,6 +96,8 @@ static int tell(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_c
 
 /* --- Answers */
 
+static bool measures(const dlab_client_watch *x, int64_t now) { return now >= x->from && now <= x->until; }
+
 static void record(dlab_histogram *h, int64_t ns)
 {
     if (h != NULL) dlab_histogram_record(h, ns);
@@ -112,7 +115,7 @@ static void count_stale(dlab_client_watch *x, int64_t now, uint32_t client, cons
     const dlab_client_version *least = &x->least[client], got = { s->version, s->answer };
     const bool reads = s->kind == DLAB_CLIENT_READ;
     if (!reads && is_newer(&got, &x->known[s->key])) x->known[s->key] = got;
-    if (now < x->from) return;
+    if (!measures(x, now)) return;
     x->staleness->stale_fraction.den += reads && least->value != 0;
     if (!is_newer(least, &got)) return;
     if (reads) x->staleness->stale_fraction.num++;
@@ -125,7 +128,7 @@ static void count_answer(dlab_client_watch *x, int64_t now, uint32_t client, con
     const bool reads = s->kind == DLAB_CLIENT_READ;
     if (x->staleness != NULL) count_stale(x, now, client, s);
     x->so_far.served += !reads || !x->reads_are_easy;
-    if (now < x->from) return;
+    if (!measures(x, now)) return;
     x->answered++;
     if (begun >= x->from) {
         record(x->latency, now - begun);
@@ -148,7 +151,7 @@ int dlab_client_watch_note(dlab_client_watch *x, const dlab_world *w, uint32_t n
         return tell(x, now, client, s, DLAB_HISTORY_INVOKE);
     case DLAB_CLIENT_ANSWERED:
         if (s->failed && s->kind != DLAB_CLIENT_CAS) { /* refused: it has not happened */
-            x->given_up += now >= x->from;
+            x->given_up += measures(x, now);
             x->so_far.abandoned++;
         } else {
             count_answer(x, now, client, s);
@@ -156,7 +159,7 @@ int dlab_client_watch_note(dlab_client_watch *x, const dlab_world *w, uint32_t n
         x->invoked[client] = DLAB_NEVER;
         return tell(x, now, client, s, s->failed ? DLAB_HISTORY_FAIL : DLAB_HISTORY_OK);
     case DLAB_CLIENT_GAVE_UP:
-        x->given_up += now >= x->from;
+        x->given_up += measures(x, now);
         x->so_far.abandoned++;
         x->invoked[client] = DLAB_NEVER;
         if (tell(x, now, client, s, DLAB_HISTORY_INFO)) return x->ctx->err.code;
@@ -189,7 +192,7 @@ static bool charge(void *arg, uint64_t states) { return dlab_step(arg, states / 
 
 static int judge(dlab_client_watch *x, const dlab_world *w, int32_t *verdict)
 {
-    const int64_t now = dlab_world_now(w);
+    const int64_t now = dlab_world_now(w) < x->until ? dlab_world_now(w) : x->until;
     dlab_check_result result = { 0 };
     const dlab_check_options options = { .specification = DLAB_SPECIFICATION_CAS_REGISTER,
                                          .criterion = DLAB_CRITERION_LINEARIZABILITY,

@@ -1,9 +1,13 @@
 /* See trial.h. */
 #include <distlab/trial.h>
 
+#include <stdio.h>
+#include <string.h>
+
 #include "sim/world_inner.h"
 
 enum { TRACE_TABLE, HISTORY_TABLE };
+enum { PATIENCE_MAX = 1000000 }; /* s, as for heal_time */
 
 const dlab_field dlab_trial_fields[] = {
     DLAB_GROUP(dlab_trial_params, network, dlab_network_fields, .group = "Network"),
@@ -11,13 +15,13 @@ const dlab_field dlab_trial_fields[] = {
     DLAB_GROUP(dlab_trial_params, rates, dlab_fault_rate_fields),
     DLAB_FIELD(dlab_trial_params, faults, DLAB_FAULTS_FIELD),
     DLAB_FIELD(dlab_trial_params, duration, .unit = "s", .dflt = 10, .min = 1e-3, .max = 1e6, .low = 1,
-               .high = 60, .group = "Run", .doc = "Simulated time with faults."),
+               .high = 60, .group = "Run", .doc = "Simulated time with faults. Measurements end with it."),
     DLAB_FIELD(dlab_trial_params, warmup, DLAB_SIMULATED, .dflt = 1, .low = 0, .high = 5,
                .doc = "Simulated time before measurements start."),
     DLAB_FIELD(dlab_trial_params, heal_time, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 10,
                .doc =
                    "Simulated time without faults after duration, in which the protocol must make progress. "
-                   "0: no such phase."),
+                   "It is checked, but not measured unless warmup takes all of duration. 0: no such phase."),
     DLAB_FIELD(dlab_trial_params, stop_on_violation, .dflt = 1,
                .doc = "End the run at the first violation of an invariant."),
     DLAB_FIELD(dlab_trial_params, check_history, .dflt = 1,
@@ -42,7 +46,8 @@ const dlab_field dlab_trial_metric_fields[] = {
     DLAB_FIELD(dlab_trial_metrics, linearizable, .choices = DLAB_NAMES(DLAB_VERDICTS),
                .doc = "The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown."),
     DLAB_FIELD(dlab_trial_metrics, stuck, .max = 1,
-               .doc = "1 if there was no progress within heal_time after all faults had ended."),
+               .doc = "1 if there was no progress within heal_time after all faults had ended. Where "
+                      "progress is an invariant, slow timers get the time they need."),
     DLAB_FIELD(dlab_trial_metrics, broken_at, .unit = "s", .max = INFINITY, .may_be_nan = true,
                .doc = "Time of the first violation."),
     DLAB_END,
@@ -59,6 +64,28 @@ int dlab_trial_check(const dlab_trial_params *p, int64_t servers, int64_t nodes,
                          p->rates.partition_rate, (long long)servers);
     if (dlab_network_check(&p->network, (uint32_t)nodes, pool, err)) return err->code;
     return dlab_faults_check_plan(p->faults, (uint32_t)servers, pool, err);
+}
+
+static bool measures_healing(const dlab_trial_params *p)
+{
+    return p->heal_time > 0 && p->warmup >= p->duration;
+}
+
+double dlab_trial_measured_until(const dlab_trial_params *p)
+{
+    return p->duration + (measures_healing(p) ? p->heal_time : 0);
+}
+
+bool dlab_trial_warn(const dlab_trial_params *p, char *text, size_t size)
+{
+    const dlab_fault_rates *r = &p->rates;
+    const bool faults = p->faults.count > 0 || r->crash_rate + r->partition_rate + r->pause_rate > 0;
+    if (!faults || !measures_healing(p)) return false;
+    (void)snprintf(text, size,
+                   "warmup = %g s is not below duration = %g s: only heal_time is measured, in which there "
+                   "are no faults",
+                   p->warmup, p->duration);
+    return true;
 }
 
 /* --- What the settings allow */
@@ -119,42 +146,139 @@ static int run_until(dlab_trial *t, int64_t until)
     return dlab_world_steps(&t->world, until, stop);
 }
 
-/* Time goes on to `until`: does anybody wait in vain? */
-static int demand(dlab_trial *t, int64_t until, bool *stuck)
+/* stopped: before its time. */
+static void measure(dlab_trial *t, bool stopped)
 {
+    dlab_client_watch *x = &t->watch;
     dlab_world *w = &t->world;
-    const dlab_client_progress before = dlab_client_watch_progress(&t->watch, w);
-    const uint64_t done = t->done != NULL ? t->done(t->arg, w) : 0;
-    const int end = run_until(t, until);
-    if (end < 0) return end;
-    *stuck = w->broken < 0 && (t->clients == NULL || dlab_client_watch_in_vain(&t->watch, w, &before)) &&
-             (t->done == NULL || t->done(t->arg, w) <= done);
+    dlab_trial_metrics *m = t->metrics;
+    const double measured = (double)(dlab_world_now(w) - x->from) * 1e-9;
+    x->until = dlab_world_now(w);
+    if (t->measured != NULL)
+        t->measured(t->arg, w, stopped ? x->until : dlab_ns(dlab_trial_measured_until(t->params)));
+    if (m == NULL) return;
+    m->throughput = measured > 0 ? (double)x->answered / measured : 0;
+    m->success_ratio = (dlab_ratio){ (double)x->answered, (double)(x->answered + x->given_up) };
+    m->messages = (int64_t)w->net.sent;
+    m->bytes = (double)w->net.bytes;
+}
+
+/* How far a trial had come when progress was demanded of it. */
+typedef struct demand {
+    dlab_trial *trial;
+    dlab_client_progress clients;
+    uint64_t done, violations;
+} demand;
+
+static demand demand_now(dlab_trial *t)
+{
+    const dlab_world *w = &t->world;
+    return (demand){ .trial = t,
+                     .clients = dlab_client_watch_progress(&t->watch, w),
+                     .done = t->done != NULL ? t->done(t->arg, w) : 0,
+                     .violations = w->broken_count };
+}
+
+static bool has_done_more(const demand *d, const dlab_world *w)
+{
+    return d->trial->done != NULL && d->trial->done(d->trial->arg, w) > d->done;
+}
+
+/* Does anybody wait in vain? */
+static bool is_stuck(const demand *d, const dlab_world *w)
+{
+    const dlab_trial *t = d->trial;
+    return w->broken_count == d->violations && !has_done_more(d, w) &&
+           (t->clients == NULL || dlab_client_watch_in_vain(&t->watch, w, &d->clients));
+}
+
+static bool is_decided(void *arg, dlab_world *w)
+{
+    const demand *d = arg;
+    return w->broken_count > d->violations || d->trial->watch.so_far.served > d->clients.served ||
+           has_done_more(d, w);
+}
+
+/* A client ends its pause, and tries each server or gives up; twice, for its first operation may be old. */
+static int64_t patience_ns(const dlab_trial *t)
+{
+    const dlab_client_rules *r = t->clients;
+    double seconds = t->patience;
+    if (r != NULL) {
+        const double round = r->retry_ns > 0 ? (r->servers + 1) * dlab_seconds(r->retry_ns) : INFINITY;
+        seconds += 2 * (dlab_seconds(r->think_ns) + fmin(round, dlab_seconds(r->give_up_ns)));
+    }
+    return dlab_ns(fmin(fmax(seconds, t->params->heal_time), PATIENCE_MAX));
+}
+
+/* Time goes on until the demand is met, or the timers have had all the time they need. */
+static int await_progress(demand *d, bool *stuck)
+{
+    dlab_world *w = &d->trial->world;
+    const int64_t until = d->clients.time + patience_ns(d->trial);
+    d->violations = w->broken_count;
+    if (until > dlab_world_now(w) &&
+        dlab_world_steps(w, until, (dlab_world_stop){ false, is_decided, d }) < 0)
+        return -1;
+    *stuck = is_stuck(d, w);
+    return 0;
+}
+
+/* Liveness, after heal_time: more time for slow timers, then the model's probe. */
+static int probe(demand *d, bool *stuck)
+{
+    dlab_trial *t = d->trial;
+    dlab_world *w = &t->world;
+    if (*stuck && t->progress >= 0 && await_progress(d, stuck)) return -1;
+    const bool nobody_asks = t->clients != NULL && t->clients->clients == 0;
+    if (*stuck || w->broken >= 0 || t->shake == NULL || nobody_asks) return 0;
+    if (t->shake(t->arg, w)) return -1;
+    *d = demand_now(t);
+    return await_progress(d, stuck);
+}
+
+/* The user has not asked for that time, so no table gets its rows. It is traced in a copy of the ring, which
+ * is kept only if it shows a violation. */
+static int probe_unseen(demand *d, bool *stuck)
+{
+    dlab_trial *t = d->trial;
+    dlab_world *w = &t->world;
+    const dlab_trace trace = w->trace;
+    const uint32_t wanted = w->ctx->wanted;
+    const uint64_t violations = w->broken_count;
+    if (t->shake == NULL && !(*stuck && t->progress >= 0)) return 0;
+    if (dlab_tracing(&trace)) {
+        dlab_record *copy = dlab_alloc(w->ctx, trace.capacity, sizeof *copy);
+        if (copy == NULL) return -1;
+        w->trace.ring = memcpy(copy, trace.ring, dlab_trace_count(&trace) * sizeof *copy);
+    }
+    w->ctx->wanted = 0;
+    t->watch.keeps_history = false;
+    const int end = probe(d, stuck);
+    t->watch.keeps_history = t->params->check_history;
+    w->ctx->wanted = wanted;
+    if (w->broken_count == violations && !(*stuck && t->progress >= 0)) w->trace = trace;
     return end;
 }
 
-/* Liveness: all faults end, and there must be progress; after a shock in the middle, again. */
-static int heal(dlab_trial *t, bool *stuck)
+/* All faults end, and there must be progress. Returns as run_until does. */
+static int heal(dlab_trial *t, demand *d, bool *stuck)
 {
     const dlab_trial_params *p = t->params;
     dlab_world *w = &t->world;
-    const int64_t end = dlab_ns(p->duration) + dlab_ns(p->heal_time);
-    if (p->heal_time <= 0 || w->broken >= 0) return 0;
     if ((t->heal != NULL && t->heal(t->arg, w)) || dlab_faults_heal(&w->faults)) return -1;
-    if (t->shake != NULL) {
-        const int half = demand(t, dlab_ns(p->duration + p->heal_time / 2), stuck);
-        if (half < 0 || *stuck || w->broken >= 0) return half;
-        if (t->shake(t->arg, w)) return -1;
-    }
-    return demand(t, end, stuck);
+    *d = demand_now(t);
+    const int end = run_until(t, dlab_ns(p->duration) + dlab_ns(p->heal_time));
+    *stuck = end >= 0 && w->broken < 0 && is_stuck(d, w);
+    return end;
 }
 
-static int judge(dlab_trial *t, bool stuck)
+static int judge(dlab_trial *t)
 {
     int32_t verdict = DLAB_VERDICT_UNKNOWN;
     if (t->clients != NULL && dlab_client_watch_judge(&t->watch, &t->world, &verdict)) return -1;
     if (verdict == DLAB_VERDICT_NO && t->linearizable >= 0)
         dlab_world_break(&t->world, (unsigned)t->linearizable);
-    if (stuck && t->progress >= 0) dlab_world_break(&t->world, (unsigned)t->progress);
     if (t->metrics != NULL) {
         t->metrics->linearizable = verdict;
         t->metrics->is_linearizable =
@@ -170,20 +294,14 @@ static void count_violations(dlab_trial *t)
         *t->violations = (dlab_violations){ .violations = (int64_t)w->broken_count, .broken = w->broken + 1 };
 }
 
-static void measure(dlab_trial *t, bool stuck)
+static void conclude(dlab_trial *t, bool stuck)
 {
-    const dlab_client_watch *x = &t->watch;
-    const dlab_world *w = &t->world;
-    dlab_trial_metrics *m = t->metrics;
-    const double measured = (double)(dlab_world_now(w) - x->from) * 1e-9;
+    dlab_world *w = &t->world;
+    if (stuck && t->progress >= 0) dlab_world_break(w, (unsigned)t->progress);
     count_violations(t);
-    if (m == NULL) return;
-    m->throughput = measured > 0 ? (double)x->answered / measured : 0;
-    m->success_ratio = (dlab_ratio){ (double)x->answered, (double)(x->answered + x->given_up) };
-    m->messages = (int64_t)w->net.sent;
-    m->bytes = (double)w->net.bytes;
-    m->stuck = stuck;
-    m->broken_at = w->broken >= 0 ? (double)w->broken_time * 1e-9 : NAN;
+    if (t->metrics == NULL) return;
+    t->metrics->stuck = stuck;
+    t->metrics->broken_at = w->broken >= 0 ? (double)w->broken_time * 1e-9 : NAN;
 }
 
 /* --- */
@@ -233,12 +351,21 @@ static int open_trial(dlab_trial *t, dlab_ctx *ctx)
 
 int dlab_trial_run(dlab_trial *t, dlab_ctx *ctx)
 {
+    const dlab_trial_params *p = t->params;
+    demand d = { .trial = t };
     bool stuck = false;
     if (open_trial(t, ctx) || (t->begin != NULL && t->begin(t->arg, &t->world))) return ctx->err.code;
-    int end = run_until(t, dlab_ns(t->params->duration));
-    if (end == 0) end = heal(t, &stuck);
-    if (end < 0 || judge(t, stuck) < 0) return ctx->err.code;
-    measure(t, stuck);
+    int end = run_until(t, dlab_ns(p->duration));
+    if (end < 0) return ctx->err.code;
+
+    const bool heals = end == 0 && p->heal_time > 0 && t->world.broken < 0;
+    if (!measures_healing(p)) measure(t, end != 0);
+    if (heals) end = heal(t, &d, &stuck);
+    if (end < 0) return ctx->err.code;
+    if (measures_healing(p)) measure(t, end != 0 || !heals);
+
+    if (judge(t) < 0 || (heals && end == 0 && probe_unseen(&d, &stuck) < 0)) return ctx->err.code;
+    conclude(t, stuck);
     return DLAB_OK;
 }
 

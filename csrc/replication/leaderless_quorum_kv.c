@@ -150,7 +150,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .begin = dlab_kv_watch_begin,
                          .on_output = dlab_kv_watch_output,
                          .on_event = dlab_kv_watch_event,
-                         .parks_timers = true };
+                         .parks_timers = true,
+                         .measured = dlab_kv_watch_measured };
     int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) code = dlab_kv_watch_end(&watch, &trial.world);
     dlab_kv_watch_close(&watch);
@@ -199,7 +200,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             "room for sibling_limit = %lld siblings of each key takes %.1f GB: a lower limit, fewer keys or "
             "fewer clients take less",
             (long long)s->sibling_limit, bytes * 1e-9);
-    else return false;
+    else return dlab_trial_warn(&p->trial, text, size);
     return true;
 }
 

@@ -271,7 +271,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_output = dlab_ml_watch_output,
                          .on_event = dlab_ml_watch_event,
                          .after = dlab_ml_watch_after,
-                         .parks_timers = true };
+                         .parks_timers = true,
+                         .measured = dlab_ml_watch_measured };
     int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) code = dlab_ml_watch_end(&x.watch, &trial.world);
     m->seen.stale_fraction = stale.stale_fraction;

@@ -53,7 +53,8 @@ static void assert_same(const dlab_raft_watch *x, const dlab_raft_watch *y)
 {
     assert_memory_equal(x->last, y->last, sizeof x->last);
     assert_true(x->leader == y->leader && x->repaired == y->repaired && x->m->leaders == y->m->leaders);
-    assert_true(x->m->two_leaders == y->m->two_leaders && x->m->leaderless.num == y->m->leaderless.num);
+    assert_true(x->m->two_leaders == y->m->two_leaders && x->outage.server == y->outage.server);
+    assert_true(x->outage.unserved == y->outage.unserved && x->outage.stalled == y->outage.stalled);
     assert_int_equal(x->m->commit_latency.sum[0], y->m->commit_latency.sum[0]);
     assert_int_equal(x->m->downtime.sum[0], y->m->downtime.sum[0]);
 }

@@ -228,6 +228,7 @@ static void who_gives_up_goes_on_as_another_process(void **state)
     s->stage.ctx.output_max = SIZE_MAX;
     s->stage.ctx.wanted = 2;
     s->params.rates = (dlab_fault_rates){ .crash_rate = 1, .restart = law("200ms") };
+    s->params.heal_time = 0; /* which the history has, and the metrics have not */
     play(s);
     const dlab_client_event *rows = (const void *)tables[1].rows;
     for (size_t k = 0; k < tables[1].count; k++) {

@@ -122,11 +122,12 @@ def test_a_person_may_crash_servers_only():
 def test_a_leader_that_crashed_is_back_when_faults_end(nodes, when):
     """Else one, two or three servers could not go on, which breaks no promise; 12 s is after the end."""
     run = dl.run(
-        "consensus.raft", nodes=nodes, leader_crash=when, stale_followers=min(nodes, 15), duration=10
-    )
+        "consensus.raft", nodes=nodes, leader_crash=when, stale_followers=min(nodes, 15), duration=10,
+        keep="cluster",
+    )  # fmt: skip
     assert (run.violations, run.stuck) == (0, 0)
     if when == 2:
-        assert run.leaders >= 2
+        assert run.tables["cluster"]["term"][-1] >= 2 and run.tables["cluster"]["leader"][-1] >= 0
 
 
 @pytest.mark.parametrize("stale", [0, 5, 15])

@@ -111,7 +111,9 @@ def test_a_store_goes_on_when_faults_end() -> None:
     faults |= {"timestamps": "quorum", "write_back": True}
     runs = dl.sweep(MODEL, duration=5, heal_time=3, reps=50, seed=2, progress=False, **faults).array
     assert not runs["stuck"].any() and not runs["violations"].any()
-    assert 0.5 < runs["success_ratio"].mean() < 1
+    with pytest.warns(dl.DistlabWarning, match="only heal_time is measured"):
+        healed = dl.sweep(MODEL, duration=5, warmup=5.5, heal_time=3, reps=10, progress=False, **faults)
+    assert 0 < runs["success_ratio"].mean() < 0.9 < healed.mean("success_ratio")
 
 
 def test_the_smallest_history_that_fails() -> None:

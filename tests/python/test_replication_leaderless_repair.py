@@ -256,7 +256,7 @@ def test_reads_ask_as_many_replicas_as_they_are_told_to() -> None:
     """Two messages for each replica that is asked, and none of them to the coordinator itself."""
     common = {"coordinator": "client", "read_fraction": 1, "r": 1, "client_rate": 1000, "reps": 5}
     runs = sweep(read_from_all=[False, True], **common)
-    each = runs.array["messages"].mean(axis=1) / (runs.mean("throughput") * 15)
+    each = runs.array["messages"].mean(axis=1) / (runs.mean("throughput") * 10)
     assert each == pytest.approx([2, 6], rel=0.02)
 
 

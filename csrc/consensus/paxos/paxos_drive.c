@@ -9,8 +9,8 @@ const dlab_field dlab_paxos_metric_fields[] = {
         .doc =
             "single: number of ballots that were started, by anybody, up to the first one that succeeded."),
     DLAB_FIELD(dlab_paxos_metrics, livelock, DLAB_MEASURED_SHARE,
-               .doc = "single: fraction of runs that ended before a value was chosen."),
-    DLAB_FIELD(dlab_paxos_metrics, ballots, DLAB_COUNTED, .doc = "Number of ballots in the whole run."),
+               .doc = "single: fraction of runs in which no value was chosen within duration."),
+    DLAB_FIELD(dlab_paxos_metrics, ballots, DLAB_COUNTED, .doc = "Number of ballots within duration."),
     DLAB_FIELD(dlab_paxos_metrics, leaders, DLAB_COUNTED,
                .doc = "multi: number of times that a proposer became the leader."),
     DLAB_FIELD(dlab_paxos_metrics, holes, DLAB_COUNTED,
@@ -61,13 +61,14 @@ int dlab_paxos_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_
     dlab_paxos_drive *d = arg;
     const uint64_t bit = UINT64_C(1) << (node & 63u);
     if (o->kind == DLAB_NOTE) {
-        if (o->message.kind <= DLAB_PAXOS_NOTE_VOTE) count(d, node, &o->message);
         if (o->message.kind == DLAB_PAXOS_NOTE_VOTE) judge(d, w, node, (uint32_t)o->message.b, o->message.a);
+        if (d->over) return DLAB_OK;
+        if (o->message.kind <= DLAB_PAXOS_NOTE_VOTE) count(d, node, &o->message);
         d->m->leaders += o->message.kind == DLAB_PAXOS_NOTE_LEADS;
         d->m->holes += o->message.kind == DLAB_PAXOS_NOTE_HOLE;
     } else if (o->kind == DLAB_APPLY && o->message.kind == DLAB_PAXOS_CHOSEN && (d->learned & bit) == 0) {
         d->learned |= bit;
-        dlab_histogram_record(d->latency, dlab_world_now(w) - start_of(d, node));
+        if (!d->over) dlab_histogram_record(d->latency, dlab_world_now(w) - start_of(d, node));
     }
     return DLAB_OK;
 }
@@ -85,8 +86,12 @@ uint64_t dlab_paxos_drive_done(void *arg, const dlab_world *w)
     return ((const dlab_paxos_drive *)arg)->learned;
 }
 
-void dlab_paxos_drive_end(dlab_paxos_drive *d)
+void dlab_paxos_drive_measured(void *arg, dlab_world *w, int64_t end)
 {
+    dlab_paxos_drive *d = arg;
+    (void)w;
+    (void)end;
+    d->over = true;
     if (d->group->p.protocol == DLAB_PAXOS_SINGLE) d->m->livelock = (dlab_ratio){ d->m->rounds == 0, 1 };
     if (d->m->rounds == 0) d->m->rounds = NAN;
 }

@@ -34,6 +34,7 @@ typedef struct dlab_paxos_drive {
     dlab_paxos_tally tallies[DLAB_PAXOS_TALLIES];
     dlab_paxos_vote votes[DLAB_PAXOS_TALLIES][DLAB_PAXOS_PROPOSERS_MAX + 1]; /* by ballot and value */
     uint32_t chosen;                                                         /* value; 0: none yet */
+    bool over;                                                               /* measurement has ended */
 } dlab_paxos_drive;
 
 /* Hooks of a trial (distlab/trial.h), with the drive as their argument. With a single decree it is over when
@@ -42,7 +43,7 @@ int dlab_paxos_drive_begin(void *arg, dlab_world *w);
 int dlab_paxos_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
 bool dlab_paxos_drive_after(void *arg, dlab_world *w);
 uint64_t dlab_paxos_drive_done(void *arg, const dlab_world *w);
-void dlab_paxos_drive_end(dlab_paxos_drive *d);
+void dlab_paxos_drive_measured(void *arg, dlab_world *w, int64_t end);
 
 /* Closed forms for undisturbed runs in which every message takes the same time, delay (s): NaN where none
  * holds. */

@@ -106,6 +106,8 @@ enum { DLAB_RAFT_READS_MAX = 64 }; /* that wait at one server */
     X(DLAB_RAFT_NOTE_INSTALLS, "installs snapshot", "term", "index") \
     X(DLAB_RAFT_NOTE_CHANGES, "changes members", "voters", "index")  \
     X(DLAB_RAFT_NOTE_BACKS_OFF, "backs off", "peer", "next")
+/* Behind them, of consensus.raft alone. */
+#define DLAB_RAFT_PROBE_NOTES(X) X(DLAB_RAFT_NOTE_PROBED, "progress test: the others must go on without it")
 enum { DLAB_RAFT_MESSAGES(DLAB_CODE) DLAB_RAFT_MESSAGE_KINDS };
 enum { DLAB_RAFT_TIMERS(DLAB_CODE) DLAB_RAFT_TIMER_COUNT };
 enum { DLAB_RAFT_ROLES(DLAB_CODE) };
@@ -113,7 +115,7 @@ enum { DLAB_RAFT_REQUESTS(DLAB_CODE) };
 enum { DLAB_RAFT_OPERATIONS(DLAB_CODE) };
 enum { DLAB_RAFT_RESULTS(DLAB_CODE) };
 enum { DLAB_RAFT_INVARIANTS(DLAB_CODE) };
-enum { DLAB_RAFT_NOTES(DLAB_CODE) };
+enum { DLAB_RAFT_NOTES(DLAB_CODE) DLAB_RAFT_PROBE_NOTES(DLAB_CODE) };
 enum {
 #define X(code, ...) DLAB_RAFT_BUG_##code,
     DLAB_RAFT_BUGS(X)

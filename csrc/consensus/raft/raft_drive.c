@@ -85,7 +85,7 @@ const dlab_table dlab_raft_tables[] = {
       .row_size = sizeof(dlab_raft_server_sample) },
     { .name = NULL },
 };
-enum { EVENT_SAMPLE = DLAB_EVENT_MODEL, EVENT_CHANGE, EVENT_CHURN, EVENT_LEADER_CRASH };
+enum { EVENT_SAMPLE = DLAB_EVENT_MODEL, EVENT_CHANGE, EVENT_CHURN, EVENT_LEADER_CRASH, EVENT_PROPOSE };
 enum { AWAIT_BEAT, BEAT, CRASH }; /* what a leader that is to crash does next */
 
 uint32_t dlab_raft_leader(const dlab_raft_drive *x)
@@ -134,6 +134,13 @@ static int ask_leader(dlab_raft_drive *x, unsigned ask, uint32_t what)
     const uint32_t leader = dlab_raft_leader(x);
     if (leader == DLAB_NO_NODE) return DLAB_OK;
     return dlab_world_request(x->world, leader, dlab_world_now(x->world), 0, ask, what, 0);
+}
+
+/* After heal_time a cluster can show its progress also if clients give up before they find the leader. */
+static int propose(dlab_raft_drive *x, const dlab_event *e)
+{
+    if (ask_leader(x, DLAB_RAFT_ASK_APPEND_NOOP, 0)) return x->ctx->err.code;
+    return dlab_world_at(x->world, e->time + x->raft->election_timeout_max_ns, EVENT_PROPOSE, 0, 0, 0);
 }
 
 /* A random change that leaves a voter: somebody out comes in, a learner is promoted, a voter goes. */
@@ -220,6 +227,7 @@ int dlab_raft_drive_event(void *arg, dlab_world *w, const dlab_event *e)
     switch (e->kind) {
     case EVENT_SAMPLE: return sample(x, e);
     case EVENT_CHURN: return churn(x, e);
+    case EVENT_PROPOSE: return propose(x, e);
     case EVENT_LEADER_CRASH: return crash_leader(x, e);
     default:
         change = &x->changes[e->a];
@@ -248,9 +256,18 @@ uint64_t dlab_raft_drive_done(void *arg, const dlab_world *w)
     return dlab_raft_commit(((dlab_raft_drive *)arg)->raft, w);
 }
 
+void dlab_raft_drive_measured(void *arg, dlab_world *w, int64_t end)
+{
+    dlab_raft_watch_stop(&((dlab_raft_drive *)arg)->watch, w, end);
+}
+
 int dlab_raft_drive_heal(void *arg, dlab_world *w)
 {
     dlab_raft_drive *x = arg;
+    /* Where all servers are down, the last event may be long before the end of the faults. */
+    if (dlab_world_run(w, x->faults_until, false) ||
+        dlab_world_at(w, x->heals_until + 1, EVENT_PROPOSE, 0, 0, 0))
+        return x->ctx->err.code;
     x->calm = true;
     x->watch.settled = false;
     if (let_catch_up(x)) return x->ctx->err.code;
@@ -260,14 +277,19 @@ int dlab_raft_drive_heal(void *arg, dlab_world *w)
 
 int dlab_raft_drive_deafen(void *arg, dlab_world *w)
 {
-    const dlab_raft_drive *x = arg;
+    dlab_raft_drive *x = arg;
     const uint32_t leader = dlab_raft_leader(x);
+    if (dlab_raft_watch_end(&x->watch, w)) return x->ctx->err.code;
     if (leader == DLAB_NO_NODE) return DLAB_OK;
     const dlab_raft_live *v = dlab_raft_live_of(x->raft, dlab_world_state(w, leader));
     const uint32_t others = (v->members.voters | v->members.outgoing) & ~(UINT32_C(1) << leader);
     if (!dlab_raft_is_quorum(&v->members, others) || v->members_index > v->commit) return DLAB_OK;
-    for (uint32_t i = 0; i < x->raft->servers; i++)
-        if (i != leader) dlab_net_cut(&w->net, i, leader, 1);
+    dlab_world_tell(w, DLAB_TRACE_NOTE, DLAB_RAFT_NOTE_PROBED, leader, DLAB_NO_NODE, 0, 0, 0);
+    for (uint32_t i = 0; i < x->raft->servers; i++) {
+        if (i == leader) continue;
+        dlab_net_cut(&w->net, i, leader, 1);
+        if (!x->raft->p.check_quorum) dlab_net_cut(&w->net, leader, i, 1);
+    }
     return DLAB_OK;
 }
 

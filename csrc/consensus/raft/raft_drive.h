@@ -46,6 +46,7 @@ typedef struct dlab_raft_drive {
     const dlab_core *core;
     dlab_ctx *ctx;
     dlab_raft_watch watch;
+    int64_t faults_until, heals_until; /* ns */
 
     dlab_world *world; /* from begin on */
     const dlab_raft_change *changes;
@@ -59,11 +60,13 @@ typedef struct dlab_raft_drive {
 /* Hooks of a trial (distlab/trial.h); arg is the drive. begin schedules the first of everything. heal ends
  * all that the driver does: members stay as they are, followers hear the leader again, and one that was
  * crashed as leader_crash says is started. deafen: from now on the leader hears no other server, if the
- * others are a quorum without it. */
+ * others are a quorum without it. Only check_quorum makes such a leader step down, so without it the others
+ * do not hear the leader either. */
 int dlab_raft_drive_begin(void *arg, dlab_world *w);
 int dlab_raft_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *output);
 int dlab_raft_drive_event(void *arg, dlab_world *w, const dlab_event *event);
 bool dlab_raft_drive_after(void *arg, dlab_world *w);
+void dlab_raft_drive_measured(void *arg, dlab_world *w, int64_t end);
 int dlab_raft_drive_heal(void *arg, dlab_world *w);
 int dlab_raft_drive_deafen(void *arg, dlab_world *w);
 uint64_t dlab_raft_drive_done(void *arg, const dlab_world *w);

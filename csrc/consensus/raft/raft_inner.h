@@ -19,6 +19,22 @@ typedef struct raft {
     dlab_outputs *out;
 } raft;
 
+static inline raft raft_open(const dlab_raft *c, uint32_t node, void *state, const dlab_input *in,
+                             dlab_outputs *out)
+{
+    unsigned char *bytes = state;
+    return (raft){ .c = c,
+                   .p = &c->p,
+                   .me = node,
+                   .state = bytes,
+                   .hard = state,
+                   .live = (dlab_raft_live *)(void *)(bytes + c->volatile_offset),
+                   .log = (dlab_raft_entry *)(void *)(bytes + c->log_offset),
+                   .chain = (uint64_t *)(void *)(bytes + c->chain_offset),
+                   .in = in,
+                   .out = out };
+}
+
 typedef struct raft_read_body {
     uint32_t sequence;
     uint16_t client, key;

@@ -8,23 +8,6 @@
 
 #include "consensus/raft/raft_inner.h"
 
-static raft open_step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
-                      dlab_outputs *out)
-{
-    const dlab_raft *c = core->config;
-    unsigned char *bytes = state;
-    return (raft){ .c = c,
-                   .p = &c->p,
-                   .me = node,
-                   .state = bytes,
-                   .hard = state,
-                   .live = (dlab_raft_live *)(void *)(bytes + c->volatile_offset),
-                   .log = (dlab_raft_entry *)(void *)(bytes + c->log_offset),
-                   .chain = (uint64_t *)(void *)(bytes + c->chain_offset),
-                   .in = in,
-                   .out = out };
-}
-
 static void start(raft *r)
 {
     dlab_raft_recover(r);
@@ -119,7 +102,7 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
         dlab_raft_client_step(c, node, state, in, out);
         return;
     }
-    raft r = open_step(core, node, state, in, out);
+    raft r = raft_open(c, node, state, in, out);
     if (in->kind == DLAB_ON_START) start(&r);
     if (r.live->damaged) return;
     if (message) {

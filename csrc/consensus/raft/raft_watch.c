@@ -3,14 +3,18 @@
 
 #include <distlab/vocabulary.h>
 
+#include "consensus/raft/raft_lost.h"
+
 const dlab_field dlab_raft_metric_fields[] = {
     DLAB_FIELD(dlab_raft_metrics, commit_latency, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Time from the moment a leader appends an entry to its log until it is committed."),
     DLAB_FIELD(dlab_raft_metrics, unavailability, .unit = "s", .max = INFINITY, .may_be_nan = true,
-               .doc = "Total length of the periods without replies that are longer than election_timeout + "
-                      "election_spread."),
+               .doc = "Time in which a write would fail: no leader reaches a quorum, or its entries wait "
+                      "longer than any election timeout. The first election does not count. With local reads "
+                      "only: time in which no server runs. NaN without clients."),
     DLAB_FIELD(dlab_raft_metrics, downtime, .unit = "s", .display = "ms", .max = INFINITY,
-               .doc = "Time from the end of one leader to the election of the next."),
+               .doc = "Length of each period without a leader that runs and reaches a quorum, if it ends "
+                      "before the run does."),
     DLAB_FIELD(
         dlab_raft_metrics, repair_time, .unit = "s", .display = "ms", .max = INFINITY, .may_be_nan = true,
         .doc = "Time from the election of a leader until it knew that the logs of all voters agreed with "
@@ -25,7 +29,8 @@ const dlab_field dlab_raft_metric_fields[] = {
     DLAB_FIELD(dlab_raft_metrics, terms, DLAB_COUNTED, .doc = "Highest term."),
     DLAB_FIELD(dlab_raft_metrics, commits, DLAB_COUNTED, .doc = "Highest commit index."),
     DLAB_FIELD(dlab_raft_metrics, lost, DLAB_COUNTED,
-               .doc = "Clients whose last acknowledged write no server knows at the end."),
+               .doc = "Clients whose last acknowledged write is missing at the end from the most up-to-date "
+                      "log, in memory or on the disk of a stopped server."),
     DLAB_FIELD(dlab_raft_metrics, stale_reads, DLAB_COUNTED,
                .doc =
                    "Reads that missed a write that had been acknowledged, to any client, before they began."),
@@ -33,7 +38,8 @@ const dlab_field dlab_raft_metric_fields[] = {
                .doc =
                    "Rate at which leaders are lost, because they crash, are cut off or are taken for dead."),
     DLAB_FIELD(dlab_raft_metrics, leaderless, DLAB_SHARE,
-               .doc = "Fraction of the time without a leader that runs."),
+               .doc = "Fraction of the time without a leader that runs and reaches a quorum. The first "
+                      "election counts only with warmup=0."),
     DLAB_END,
 };
 
@@ -45,11 +51,14 @@ int dlab_raft_watch_open(dlab_raft_watch *x, const dlab_raft *raft, dlab_raft_me
     x->acknowledged = dlab_alloc(ctx, raft->clients.clients + 1, sizeof *x->acknowledged);
     x->put_at = dlab_alloc(ctx, raft->log_slots, sizeof *x->put_at);
     x->repaired = x->rivals_since = -1;
+    x->outage =
+        (dlab_raft_outage){ .raft = raft, .downtime = &m->downtime, .from = x->from, .until = INT64_MAX };
     return ctx->err.code ? ctx->err.code : dlab_raft_versions_open(&x->versions, raft, ctx);
 }
 
 static void note_of_server(dlab_raft_watch *x, uint32_t node, const dlab_message *note)
 {
+    if (x->over) return;
     x->m->back_offs += note->kind == DLAB_RAFT_NOTE_BACKS_OFF;
     if (note->kind == DLAB_RAFT_NOTE_TRUNCATES)
         x->m->divergent_entries += x->last[node] + 1 - (uint32_t)note->b;
@@ -68,7 +77,7 @@ int dlab_raft_watch_output(void *arg, dlab_world *w, uint32_t node, const dlab_o
         dlab_raft_versions_invoke(&x->versions, client, s);
     } else if (o->message.kind == DLAB_RAFT_NOTE_ANSWERED) {
         const bool stale = dlab_raft_versions_answer(&x->versions, client, s);
-        x->m->stale_reads += stale && dlab_world_now(w) >= x->from;
+        x->m->stale_reads += stale && !x->over && dlab_world_now(w) >= x->from;
         if (s->kind != DLAB_CLIENT_READ) x->acknowledged[client] = s->sequence;
     }
     return DLAB_OK;
@@ -94,28 +103,18 @@ static void note_commits(dlab_raft_watch *x, const dlab_world *w, bool new_leade
     while (x->put < v->last) x->put_at[++x->put & mask] = now;
     while (x->committed < v->commit && x->committed < x->put) {
         const int64_t since = x->put_at[++x->committed & mask];
-        if (since >= x->from) dlab_histogram_record(&x->m->commit_latency, now - since);
+        if (since >= x->from && !x->over) dlab_histogram_record(&x->m->commit_latency, now - since);
     }
 }
 
 /* Time with several leaders at once, from the moment that the second one is elected. */
 static void note_rivals(dlab_raft_watch *x, int64_t now, uint32_t leading)
 {
-    if (x->rivals_since >= 0) {
+    if (x->rivals_since >= 0 && !x->over) {
         const int64_t since = x->rivals_since > x->from ? x->rivals_since : x->from;
         if (now > since) x->m->two_leaders += (double)(now - since) * 1e-9;
     }
     x->rivals_since = leading > 1 ? now : -1;
-}
-
-/* Time without a leader that runs: a paused one leads nobody. */
-static void note_leaderless(dlab_raft_watch *x, int64_t now, bool led)
-{
-    if (x->led == led) return;
-    const int64_t since = x->unled_since > x->from ? x->unled_since : x->from;
-    if (led && now > since) x->m->leaderless.num += (double)(now - since) * 1e-9;
-    x->unled_since = now;
-    x->led = led;
 }
 
 /* The same server leads the same term as before. */
@@ -126,8 +125,7 @@ static void note_same_leader(dlab_raft_watch *x, const dlab_world *w)
     note_commits(x, w, false);
 }
 
-/* Who leads the highest term. Downtime is from the moment a leader stops leading, or
- * running, to the moment another one, or the same in a later term, leads. */
+/* Who leads the highest term. */
 static __attribute__((noinline)) void look_at_all(dlab_raft_watch *x, const dlab_world *w)
 {
     const dlab_raft *c = x->raft;
@@ -145,23 +143,16 @@ static __attribute__((noinline)) void look_at_all(dlab_raft_watch *x, const dlab
     }
     const int64_t now = dlab_world_now(w);
     note_rivals(x, now, leading);
-    note_leaderless(x, now, leader != 0 && w->nodes[leader - 1].status == DLAB_NODE_UP);
+    dlab_raft_outage_look(&x->outage, w);
     x->settled = false;
     if (leader == x->leader && term == x->leader_term) {
         if (leader != 0) note_same_leader(x, w);
         x->settled = leading == (leader != 0);
         return;
     }
-    x->m->leader_losses.num += x->leader != 0 && now >= x->from;
-    if (leader == 0) {
-        x->leaderless_since = now;
-    } else {
-        x->m->leaders++;
-        x->led_since = now;
-        if (x->leaderless_since > 0 && now >= x->from)
-            dlab_histogram_record(&x->m->downtime, now - x->leaderless_since);
-        x->leaderless_since = -1;
-    }
+    x->m->leader_losses.num += x->leader != 0 && now >= x->from && !x->over;
+    x->m->leaders += leader != 0 && !x->over;
+    x->led_since = now;
     x->leader = leader;
     x->leader_term = term;
     if (leader != 0) note_commits(x, w, true);
@@ -175,13 +166,14 @@ void dlab_raft_watch_leader(dlab_raft_watch *x, dlab_world *w)
         look_at_all(x, w);
         return;
     }
+    dlab_raft_outage_glance(&x->outage, w, i);
     if (i >= x->raft->servers) return;
     const void *state = dlab_world_state(w, i);
     const dlab_raft_live *v = dlab_raft_live_of(x->raft, state);
     const bool leads = v->role == DLAB_RAFT_ROLE_LEADER, led = i + 1 == x->leader;
     x->last[i] = v->last;
     if (!leads && !led) return;
-    if (leads && led && x->led && w->nodes[i].status == DLAB_NODE_UP &&
+    if (leads && led && w->nodes[i].status == DLAB_NODE_UP &&
         dlab_raft_hard_of(state)->term == x->leader_term)
         note_same_leader(x, w);
     else look_at_all(x, w);
@@ -197,30 +189,35 @@ uint32_t dlab_raft_commit(const dlab_raft *c, const dlab_world *w)
     return most;
 }
 
-/* The server that knows most of what is committed. */
-static uint32_t best_server(const dlab_raft_watch *x, const dlab_world *w)
-{
-    uint32_t best = 0;
-    for (uint32_t i = 1; i < x->raft->servers; i++)
-        if (dlab_raft_live_of(x->raft, dlab_world_state(w, i))->applied >
-            dlab_raft_live_of(x->raft, dlab_world_state(w, best))->applied)
-            best = i;
-    return best;
-}
-
-void dlab_raft_watch_end(dlab_raft_watch *x, const dlab_world *w)
+static void count_outages(dlab_raft_watch *x, int64_t now)
 {
     const dlab_raft *c = x->raft;
-    const void *best = dlab_world_state(w, best_server(x, w));
+    const dlab_raft_outage *o = &x->outage;
+    const bool needs_leader = c->p.read_mode != DLAB_RAFT_READ_LOCAL_MODE || c->clients.read_fraction < 1;
+    dlab_raft_outage_stop(&x->outage, now);
+    const int64_t failing = needs_leader ? o->unserved - o->start_up + o->stalled : o->all_stopped;
+    x->m->unavailability = c->clients.clients > 0 ? (double)failing * 1e-9 : NAN;
+    x->m->leaderless.num = (double)(o->unserved - (x->from > 0 ? o->start_up : 0)) * 1e-9;
+}
+
+void dlab_raft_watch_stop(dlab_raft_watch *x, const dlab_world *w, int64_t now)
+{
+    const dlab_raft *c = x->raft;
     dlab_raft_metrics *m = x->m;
-    for (uint32_t k = 0; k < c->clients.clients; k++)
-        m->lost += dlab_raft_session_of(c, best, k)->sequence < x->acknowledged[k];
     for (uint32_t i = 0; i < c->servers; i++) {
         const int64_t term = dlab_raft_hard_of(dlab_world_state(w, i))->term;
         if (term > m->terms) m->terms = term;
     }
     m->commits = dlab_raft_commit(c, w);
-    note_leaderless(x, dlab_world_now(w), true);
-    m->leaderless.den = m->leader_losses.den = (double)(dlab_world_now(w) - x->from) * 1e-9;
-    m->repair_time = x->repaired < 0 ? NAN : (double)x->repaired * 1e-9;
+    count_outages(x, now);
+    m->leaderless.den = m->leader_losses.den = now > x->from ? (double)(now - x->from) * 1e-9 : 0;
+    x->over = true;
+}
+
+int dlab_raft_watch_end(dlab_raft_watch *x, const dlab_world *w)
+{
+    if (x->ended) return DLAB_OK;
+    x->ended = true;
+    x->m->repair_time = x->repaired < 0 ? NAN : (double)x->repaired * 1e-9;
+    return dlab_raft_count_lost(x->raft, w, x->acknowledged, &x->m->lost);
 }

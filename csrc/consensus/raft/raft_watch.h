@@ -4,6 +4,7 @@
 #define DISTLAB_CONSENSUS_RAFT_WATCH_H
 #include <distlab/world.h>
 
+#include "consensus/raft/raft_outage.h"
 #include "consensus/raft/raft_stale.h"
 
 /* Metrics, as a model holds them: DLAB_GROUP(metrics, raft, dlab_raft_metric_fields). */
@@ -26,11 +27,11 @@ typedef struct dlab_raft_watch {
     uint32_t last[DLAB_RAFT_SERVERS_MAX]; /* where each log ended after the event before */
     dlab_raft_metrics *m;
     uint32_t leader, leader_term; /* node + 1 */
-    int64_t leaderless_since;     /* -1: somebody leads */
     int64_t led_since, repaired;  /* ns; repaired: how long it took, -1: not yet */
     int64_t rivals_since;         /* ns; -1: at most one server leads */
-    int64_t unled_since;          /* ns; unless led: a running server leads */
-    bool led;
+    dlab_raft_outage outage;
+    bool over;    /* measurement has ended */
+    bool ended;   /* `lost` is counted */
     bool settled; /* the last look found no news and no rivals; whoever strikes between events clears it */
 } dlab_raft_watch;
 
@@ -43,7 +44,10 @@ void dlab_raft_watch_leader(dlab_raft_watch *watch, dlab_world *w);
 /* The highest commit index of all servers. */
 uint32_t dlab_raft_commit(const dlab_raft *raft, const dlab_world *w);
 
-/* The run is over: what is counted at the end. */
-void dlab_raft_watch_end(dlab_raft_watch *watch, const dlab_world *w);
+/* Measurement ends; all metrics but `lost`, `downtime` and `repair_time` are complete. */
+void dlab_raft_watch_stop(dlab_raft_watch *watch, const dlab_world *w, int64_t now);
+
+/* The run that the user has asked for is over: count what is lost. Later calls do nothing. */
+int dlab_raft_watch_end(dlab_raft_watch *watch, const dlab_world *w);
 
 #endif

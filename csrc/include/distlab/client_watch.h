@@ -75,6 +75,7 @@ typedef struct dlab_client_watch {
     dlab_client_progress so_far;
     uint64_t answered, given_up; /* since `from` */
     int64_t last_answer, outage; /* ns */
+    int64_t until;               /* measure up to this time: ns; DLAB_NEVER until somebody knows better */
 } dlab_client_watch;
 
 /* Begin, and give the memory back. */

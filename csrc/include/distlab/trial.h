@@ -1,9 +1,11 @@
 /* A trial: one run of a protocol in the failing world, and the judgement on it.
  *
  * For `duration` faults strike while clients ask, and the core's invariants are looked at after every event.
- * Then all faults end, and for `heal_time` the protocol must make progress: a run that stays stuck breaks a
- * promise like one that loses data (two phases, as tigerbeetle's simulator runs them). At the end a checker
- * judges the history that clients saw. A model hands over its core and says what it promises:
+ * Then measurement and all faults end, and for `heal_time` the protocol must make progress: a run that stays
+ * stuck violates an invariant like one that loses data (two phases, as tigerbeetle's simulator runs them). A
+ * checker judges the history that clients saw in both. A protocol whose timers need more than heal_time gets
+ * that time afterwards, and so does a probe (`shake`). Neither is in any metric or output table, nor in the
+ * trace unless it ends in a violation. A model hands over its core and says what it promises:
  *
  *     dlab_trial trial = { .params = &p->trial, .core = &core, .servers = 3, .clients = &rules, ... };
  *     int code = dlab_trial_run(&trial, ctx);
@@ -46,6 +48,12 @@ bool dlab_trial_is_quiet(const dlab_trial_params *p);
 /* Are wall clocks right, for whoever reads them? A node that was paused believes the old time. */
 bool dlab_trial_knows_time(const dlab_trial_params *p, const dlab_pool *pool);
 
+/* When measurement ends, in s: with duration, or with heal_time if the warm-up takes all of duration. */
+double dlab_trial_measured_until(const dlab_trial_params *p);
+
+/* True, with a warning in `text`, if for that reason faults go unmeasured. For the warn() of a model. */
+bool dlab_trial_warn(const dlab_trial_params *p, char *text, size_t size);
+
 /* Metrics of a trial with clients, likewise. Beside them a model splices the fields of a dlab_violations. */
 typedef struct dlab_trial_metrics {
     double throughput;
@@ -81,7 +89,7 @@ typedef struct dlab_trial {
     int (*on_event)(void *arg, dlab_world *w, const dlab_event *event);
     bool (*after)(void *arg, dlab_world *w); /* after every event; true: the trial is over */
     int (*heal)(void *arg, dlab_world *w);   /* faults end: so must the model's own */
-    int (*shake)(void *arg, dlab_world *w);  /* halfway through heal_time: one more thing to cope with */
+    int (*shake)(void *arg, dlab_world *w);  /* after heal_time: one more fault to cope with */
     uint64_t (*done)(void *arg,
                      const dlab_world *w); /* what the protocol got done, besides serving clients */
 
@@ -89,6 +97,11 @@ typedef struct dlab_trial {
     dlab_world world;
     dlab_client_watch watch; /* gap, reads_are_easy, write_latency and staleness may be set before */
     bool parks_timers;       /* for the setup, see world.h */
+
+    /* May be set before, too. */
+    double patience; /* s after which the servers' timers have surely led to progress; clients add theirs */
+    /* Measurement ends at `end` (ns; the clock stands at the last event before): so must the model's own. */
+    void (*measured)(void *arg, dlab_world *w, int64_t end);
 } dlab_trial;
 
 /* From the beginning to the judgement; DLAB_OK, or the error in the context. */

@@ -92,6 +92,13 @@ int dlab_ml_watch_begin(void *watch, dlab_world *w)
     return isfinite(x->sample_interval) ? dlab_world_at(w, 0, EVENT_SAMPLE, 0, 0, 0) : DLAB_OK;
 }
 
+void dlab_ml_watch_measured(void *watch, dlab_world *w, int64_t end)
+{
+    (void)w;
+    (void)end;
+    ((dlab_ml_watch *)watch)->over = true;
+}
+
 /* --- Writes and where they are */
 
 static const ml_cell *cell_of(const dlab_ml_watch *x, const dlab_world *w, uint32_t site, uint32_t key)
@@ -187,7 +194,7 @@ static void count_reply(dlab_ml_watch *x, const dlab_world *w, uint32_t node, ui
 {
     dlab_ml_availability *site = &x->by_site[(node - x->store->sites) % x->store->sites];
     const dlab_client *s = dlab_world_state(w, node);
-    if (dlab_world_now(w) < x->from) return;
+    if (dlab_world_now(w) < x->from || x->over) return;
     if (note == DLAB_ML_NOTE_ANSWERED && !s->failed) site->completed++;
     else if (note != DLAB_ML_NOTE_INVOKE) site->failed++;
 }
@@ -204,7 +211,8 @@ int dlab_ml_watch_output(void *watch, dlab_world *w, uint32_t node, const dlab_o
     case DLAB_ML_LEARNS: learn(x, w, node, m->a); break;
     case DLAB_ML_CONFLICTS: meet(x, w, node, m->a, m->b); break;
     default:
-        if (dlab_world_now(w) >= x->from && m->b > 0) dlab_histogram_record(&x->m->siblings, (int64_t)m->b);
+        if (dlab_world_now(w) >= x->from && !x->over && m->b > 0)
+            dlab_histogram_record(&x->m->siblings, (int64_t)m->b);
     }
     return DLAB_OK;
 }

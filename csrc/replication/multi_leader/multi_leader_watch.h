@@ -41,6 +41,7 @@ typedef struct dlab_ml_watch {
     double sample_interval;
     int64_t from, until; /* measure from this time on; clients write up to that one: ns */
     bool looks_at_all;   /* cells can change without an output that says so, as in a crash */
+    bool over;           /* replies are not measured any more */
     dlab_ctx *ctx;
     dlab_ml_write *writes; /* from 1 on */
     uint32_t count, capacity;
@@ -59,6 +60,7 @@ typedef struct dlab_ml_watch {
 int dlab_ml_watch_open(dlab_ml_watch *x, dlab_ctx *ctx);
 
 /* Hooks of the trial (distlab/trial.h), whose `arg` is the watch. */
+void dlab_ml_watch_measured(void *watch, dlab_world *w, int64_t end);
 int dlab_ml_watch_begin(void *watch, dlab_world *w);
 int dlab_ml_watch_output(void *watch, dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_ml_watch_event(void *watch, dlab_world *w, const dlab_event *e);

@@ -107,6 +107,13 @@ int dlab_kv_watch_begin(void *watch, dlab_world *w)
     return isfinite(x->sample_interval) ? dlab_world_at(w, 0, EVENT_SAMPLE, 0, 0, 0) : DLAB_OK;
 }
 
+void dlab_kv_watch_measured(void *watch, dlab_world *w, int64_t end)
+{
+    (void)w;
+    (void)end;
+    ((dlab_kv_watch *)watch)->over = true;
+}
+
 /* --- Reads and writes */
 
 /* A reply: its version and value, and with siblings what it had seen. */
@@ -153,15 +160,16 @@ static void count_read(dlab_kv_watch *x, uint32_t key, uint32_t client, const an
     const bool is_gone = last->value == 0 && got->value == 0; /* a delete may be forgotten, too */
     const bool stale = !is_gone && misses(got, last);
     const uint32_t age = age_of(x, begun - last->time);
-    dlab_ratio_add(&x->m->stale_fraction, stale, 1);
-    dlab_histogram_record(&x->m->staleness, stale ? begun - outdated_since(x, key, got, begun) : 0);
-    x->reads[age]++;
-    x->fresh[age] += !stale;
     if (stale && last->value == 0 && begun - last->time >= x->kv->grace_ns &&
         x->undone[key] != last->version) {
         x->undone[key] = last->version;
         x->m->resurrected++;
     }
+    if (x->over) return;
+    dlab_ratio_add(&x->m->stale_fraction, stale, 1);
+    dlab_histogram_record(&x->m->staleness, stale ? begun - outdated_since(x, key, got, begun) : 0);
+    x->reads[age]++;
+    x->fresh[age] += !stale;
 }
 
 static void count_siblings(dlab_kv_watch *x, dlab_world *w, const kv_reader *reader)
@@ -170,6 +178,7 @@ static void count_siblings(dlab_kv_watch *x, dlab_world *w, const kv_reader *rea
     const bool exact = policy == DLAB_KV_DVV || policy == DLAB_KV_VV_CLIENTS;
     if (reader->siblings == 0) return;
     if (exact && !x->forgets && reader->stale > 0) dlab_world_break(w, DLAB_KV_VERSIONS_EXACT);
+    if (x->over) return;
     dlab_histogram_record(&x->m->siblings, reader->siblings);
     x->m->false_siblings.num += reader->stale;
     x->m->false_siblings.den += reader->siblings;
@@ -177,7 +186,7 @@ static void count_siblings(dlab_kv_watch *x, dlab_world *w, const kv_reader *rea
 
 static int remember(dlab_kv_watch *x, uint32_t key, const dlab_kv_write *write)
 {
-    if (x->last == NULL || write->time < x->from) return DLAB_OK;
+    if (x->last == NULL || write->time < x->from || x->over) return DLAB_OK;
     const acked_write row = { .version = write->version, .value = write->value, .before = x->last[key] };
     if (dlab_buffer_push(&x->acked, x->ctx->arena.memory, &row, 1, &x->ctx->err)) return x->ctx->err.code;
     x->last[key] = (uint32_t)x->acked.count;
@@ -204,7 +213,7 @@ static int take_answer(dlab_kv_watch *x, dlab_world *w, uint32_t client, const d
         *newest = write;
     x->recent[s->key * DLAB_KV_RECENT + x->count[s->key]++ % DLAB_KV_RECENT] = write;
     if (seen != NULL || !misses(&got, &x->least[client])) return remember(x, s->key, &write);
-    x->m->lost += measured;
+    x->m->lost += measured && !x->over;
     return DLAB_OK;
 }
 
@@ -273,9 +282,9 @@ int dlab_kv_watch_output(void *watch, dlab_world *w, uint32_t node, const dlab_o
     case DLAB_KV_NOTE_ANSWERED:
         if (!s->failed) return take_answer(x, w, client, s);
         break;
-    case DLAB_KV_NOTE_HINT: x->m->hints++; break;
+    case DLAB_KV_NOTE_HINT: x->m->hints += !x->over; break;
     case DLAB_KV_NOTE_BACK: return count_lost(x, w);
-    case DLAB_KV_NOTE_LOST: x->m->lost += now >= x->from; break;
+    case DLAB_KV_NOTE_LOST: x->m->lost += now >= x->from && !x->over; break;
     default: break;
     }
     return DLAB_OK;
@@ -325,7 +334,7 @@ int dlab_kv_watch_event(void *watch, dlab_world *w, const dlab_event *e)
     dlab_kv_watch *x = watch;
     replicas_row row;
     if (look(x, w, &row) || dlab_emit(x->ctx, DLAB_KV_REPLICAS_TABLE, &row)) return x->ctx->err.code;
-    if (e->time >= x->from) {
+    if (e->time >= x->from && !x->over) {
         x->m->divergent_fraction.num += (double)row.divergent;
         x->m->divergent_fraction.den += x->kv->clients.keys;
     }

@@ -43,6 +43,7 @@ typedef struct dlab_kv_watch {
     double sample_interval;
     bool forgets; /* servers may lose what they wrote, and number new writes like old ones */
     int64_t from; /* measure from this time on: ns */
+    bool over;    /* measurement has ended: only what becomes of earlier writes and deletes still counts */
     dlab_ctx *ctx;
     dlab_kv_write *recent;      /* by key: the latest acknowledged writes, DLAB_KV_RECENT of them in a ring */
     dlab_kv_write *newest;      /* by key: the one with the highest version */
@@ -60,6 +61,7 @@ int dlab_kv_watch_open(dlab_kv_watch *x, bool crashes, dlab_ctx *ctx);
 void dlab_kv_watch_close(dlab_kv_watch *x);
 
 /* Hooks of the trial (distlab/trial.h), whose `arg` is the watch. */
+void dlab_kv_watch_measured(void *watch, dlab_world *w, int64_t end);
 int dlab_kv_watch_begin(void *watch, dlab_world *w);
 int dlab_kv_watch_output(void *watch, dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_kv_watch_event(void *watch, dlab_world *w, const dlab_event *e);

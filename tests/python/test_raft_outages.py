@@ -1,0 +1,144 @@
+"""Outages, losses and progress in consensus.raft, each beside a second witness."""
+
+from typing import Any
+
+import numpy as np
+import pytest
+
+import distlab as dl
+
+RAFT = "consensus.raft"
+ETCD = {"election_timeout": 1, "election_spread": 1, "heartbeat_interval": 0.1}
+
+
+def sweep(**params: Any) -> Any:
+    return dl.sweep(RAFT, **{"check_history": False, "threads": 1, "progress": False} | params)
+
+
+def strike(kind: str, **more: Any) -> Any:
+    return dl.faults(dl.fault(kind, node="leader", **{"at": 2} | more))
+
+
+@pytest.mark.parametrize("setting", [{}, {"client_rate": 1}, ETCD, {"warmup": 0}, {"nodes": 1}])
+def test_a_healthy_cluster_has_no_outage(setting: dict[str, Any]) -> None:
+    """Neither idle time nor the first election is one."""
+    runs = sweep(**setting, reps=5).array
+    assert not runs["unavailability"].any() and not runs["leader_losses"].any()
+    assert np.isnan(runs["downtime_max"]).all() and (runs["leaders"] == 1).all()
+
+
+@pytest.mark.parametrize(
+    "kind, more",
+    [("crash", {}), ("pause", {}), ("isolate", {}), ("one_way", {}), ("clog", {}), ("gray", {"amount": 1}),
+     ("degrade", {"amount": 1}), ("disk_slow", {"amount": 1e4})],
+)  # fmt: skip
+def test_an_outage_is_the_gap_that_busy_writers_see(kind: str, more: dict[str, Any]) -> None:
+    """They retry after 5 ms, so they find the new leader within a few of these times."""
+    for seed in range(3):
+        run = dl.run(
+            RAFT, nodes=3, clients=5, client_rate=1000, read_fraction=0, retry_timeout=0.005, fsync="1ms",
+            faults=strike(kind, **more), duration=3.5, heal_time=0, check_history=False, keep="history",
+            seed=seed,
+        )  # fmt: skip
+        history = run.tables["history"]
+        gap = np.diff(history["time"][history["type"] == 1]).max()
+        assert gap > 0.1
+        assert run.unavailability == pytest.approx(gap, abs=0.025)
+        if kind != "disk_slow":
+            assert run.downtime_max == pytest.approx(gap, abs=0.025)
+            assert run.leaderless * 2.5 == pytest.approx(run.downtime_max)
+
+
+def test_a_failover_takes_as_long_as_in_etcd() -> None:
+    """etcd 3.4.16 with three members, 30 trials each: 1.33 +- 0.09 s after a kill, and with timeouts of half
+    the length 0.69 +- 0.06 s after SIGSTOP."""
+    world = {"nodes": 3, "clients": 1, "client_rate": 1, "warmup": 5, "heal_time": 0, "reps": 200}
+    killed = sweep(**ETCD, **world, faults=strike("crash", at=6))
+    stopped = sweep(**{k: v / 2 for k, v in ETCD.items()}, **world, faults=strike("pause", at=6))
+    assert killed.mean("unavailability") == pytest.approx(1.33, abs=0.09)
+    assert stopped.mean("downtime_mean") == pytest.approx(0.69, abs=0.06)
+
+
+def test_the_share_of_outages_is_that_of_a_majority_quorum() -> None:
+    """Servers are up for 90 s and down for 10 s; elections add about 0.2 s in 100 s."""
+    runs = sweep(
+        nodes=3, clients=1, client_rate=0.5, crash_rate=1 / 90, restart="exponential(10s)", duration=3000,
+        heal_time=0, reps=12,
+    )  # fmt: skip
+    exact = 3 * 0.1**2 * 0.9 + 0.1**3
+    low, high = runs.ci("unavailability")
+    assert low / 2999 < exact + 0.002 < high / 2999 < 1.5 * exact
+
+
+def test_a_leader_without_a_quorum_serves_nobody() -> None:
+    """Without check_quorum it stays in office, and goes on when its followers are back."""
+    down = dl.faults(dl.fault("isolate", node=0, at=2, lasts=3))
+    run = dl.run(RAFT, nodes=2, check_quorum=False, clients=1, client_rate=0.01, faults=down)
+    assert run.leaders == 1
+    assert (run.unavailability, run.downtime_max, run.leaderless) == pytest.approx((3, 3, 3 / 9))
+
+
+def test_local_reads_need_no_leader() -> None:
+    down = dl.faults(dl.fault("crash", node=0, at=2, lasts=3), dl.fault("crash", node=1, at=4, lasts=2))
+    run = dl.run(RAFT, nodes=2, read_mode="local", read_fraction=1, faults=down)
+    assert run.unavailability == pytest.approx(1) and run.leaderless > 4 / 9
+
+
+def test_a_failover_at_the_end_is_followed_to_its_end() -> None:
+    run = dl.run(RAFT, faults=strike("crash", at=9.99))
+    assert run.unavailability == pytest.approx(0.01, abs=0.003) and run.downtime_max > 0.1
+
+
+@pytest.mark.parametrize("snapshot_every", [7, 1000])
+@pytest.mark.parametrize("disk, lasts, lost", [("kept", None, 0), ("kept", 0.95, 0), ("lost", None, 10)])
+def test_what_is_on_a_disk_is_not_lost(
+    disk: str, lasts: float | None, lost: int, snapshot_every: int
+) -> None:
+    """All servers lose power. If they are back, they have not elected a leader yet, or applied anything."""
+    power = dl.faults(*(dl.fault("crash", node=i, at=2, lasts=lasts, disk=disk) for i in range(3)))
+    run = dl.run(RAFT, nodes=3, faults=power, duration=3, heal_time=0, snapshot_every=snapshot_every)
+    assert run.lost == lost
+
+
+SLOW = [
+    ETCD,
+    {"heal_time": 0.5},
+    {"heal_time": 0.001},
+    {"check_quorum": False},
+    {"check_quorum": False, "pre_vote": False},
+    {"election_timeout": 20, "election_spread": 20, "heartbeat_interval": 2},
+    {**ETCD, "delay": 0.3, "retry_timeout": 5, "op_timeout": 20},
+    {"client_rate": 0.5, "op_timeout": 0.1, "heal_time": 0.2, "read_fraction": 1},
+    {"change_rate": 2, "retry_timeout": 5},
+]
+
+
+@pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
+@pytest.mark.parametrize("setting", SLOW, ids=str)
+@pytest.mark.parametrize("crash_rate", [0, 0.3])
+def test_progress_gets_the_time_that_the_timers_need(setting: dict[str, Any], crash_rate: float) -> None:
+    runs = sweep(**setting, crash_rate=crash_rate, duration=3, reps=10).array
+    assert not runs["violations"].any() and not runs["stuck"].any()
+
+
+@pytest.mark.parametrize("setting", [{}, ETCD, {"heal_time": 0.5}], ids=str)
+def test_a_deaf_leader_that_stays_in_office_is_found(setting: dict[str, Any]) -> None:
+    runs = sweep(**setting, bug="pre_vote_without_quorum_check", duration=3, reps=10).array
+    assert runs["stuck"].sum() >= 8  # a reply that is under way passes for progress
+
+
+@pytest.mark.parametrize("name, value", [("delay", 0.2), ("election_spread", 0)])
+def test_progress_is_no_invariant_where_the_timers_rule_it_out(name: str, value: float) -> None:
+    with pytest.warns(dl.DistlabWarning, match=name):
+        run = dl.run(RAFT, **{"delay": 0.001, "fsync": 0, "pre_vote": False, name: value})
+    assert (run.stuck, run.violations, run.unavailability) == (1, 0, pytest.approx(9))
+
+
+def test_the_progress_test_is_seen_only_where_it_fails() -> None:
+    world = {"duration": 1.5, "heal_time": 0.5, "clients": 2, "client_rate": 10, "keep": True}
+    healthy = dl.run(RAFT, **world)
+    broken = dl.run(RAFT, **world, bug="pre_vote_without_quorum_check")
+    assert all(rows["time"].max() <= 2 for rows in healthy.tables.values())
+    assert healthy.tables["cluster"]["term"].max() == 1
+    assert broken.stuck == 1 and "progress test" in broken.trace.text()
+    assert broken.tables["cluster"]["time"].max() <= 2
