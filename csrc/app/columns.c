@@ -2,7 +2,8 @@
  * numbers average, ratios and estimates merge by parts, histograms by buckets; a quantile is read
  * from the merged histogram and is never an average of quantiles. Its interval is the t interval of
  * the repetitions' own quantiles, moved onto the merged point; with one repetition only an estimate
- * knows its own error. */
+ * knows its own error. Outcomes, 0 or 1 in each repetition, get Wilson's interval. Every other interval
+ * is cut at the ends of the metric's range: the true value lies within it, so no coverage is lost. */
 #include <string.h>
 
 #include "app/app.h"
@@ -92,6 +93,36 @@ static void put_bounds(dlab_interval *v, double confidence, dlab_known_t *known)
     v->high = v->mean + half;
 }
 
+/* Keep an interval within the values that its column can have. */
+static void cut_to_range(const dlab_field *f, const dlab_column *c, dlab_interval *v)
+{
+    const double rounding = 1e-9; /* by which a merged value can pass an end */
+    const bool declared = c->part != DLAB_SE && f->type != DLAB_CHOICE;
+    if (declared && !(f->min < f->max)) return;
+    const double least = declared ? f->min : 0, most = declared ? f->max : INFINITY;
+    if (!(v->mean >= least - rounding && v->mean <= most + rounding)) return;
+    if (v->low < least) v->low = fmin(least, v->mean);
+    if (v->high > most) v->high = fmax(most, v->mean);
+}
+
+/* Is each repetition one trial that succeeds or fails, or none (a denominator of 0)? A real number that is
+ * the same in all repetitions does not show that. den is NULL unless the values merge by parts. */
+static bool count_outcomes(const dlab_field *f, const dlab_column *c, const double *num, const double *den,
+                           size_t n, dlab_ratio *sum)
+{
+    const bool is_flag = f->type == DLAB_BOOL || f->type == DLAB_INT || f->type == DLAB_RATIO;
+    if (c->part != DLAB_WHOLE || !(is_flag || f->type == DLAB_DOUBLE) || f->min != 0 || f->max != 1)
+        return false;
+    *sum = (dlab_ratio){ 0, 0 };
+    for (size_t i = 0; i < n; i++) {
+        const double trials = den != NULL ? den[i] : 1;
+        if ((trials != 0 && trials != 1) || (num[i] != 0 && num[i] != trials)) return false;
+        sum->num += num[i];
+        sum->den += trials;
+    }
+    return is_flag || (sum->num > 0 && sum->num < sum->den);
+}
+
 int dlab_column_merge_next(const dlab_layout *metrics, const dlab_column *c, const void *const *rows,
                            size_t n, const uint64_t *buckets, double confidence, dlab_merged *merged,
                            dlab_interval *out, dlab_error *err)
@@ -101,6 +132,7 @@ int dlab_column_merge_next(const dlab_layout *metrics, const dlab_column *c, con
     if (n == 0) return DLAB_OK;
     if (n == 1) {
         *out = single(metrics, c, rows[0], buckets, confidence, &merged->of_estimate);
+        cut_to_range(f, c, out);
         return DLAB_OK;
     }
     merged->values.row_size = 2 * sizeof(double);
@@ -121,6 +153,13 @@ int dlab_column_merge_next(const dlab_layout *metrics, const dlab_column *c, con
         out->high += q - out->mean;
         out->mean = q;
     }
+    dlab_ratio outcomes;
+    if (count_outcomes(f, c, a, by_parts ? b : NULL, n, &outcomes)) {
+        const dlab_interval wilson = dlab_proportion_interval(outcomes.num, outcomes.den, confidence);
+        out->low = wilson.low;
+        out->high = wilson.high;
+    }
+    cut_to_range(f, c, out);
     return err->code;
 }
 

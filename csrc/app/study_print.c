@@ -1,5 +1,4 @@
-/* A study as a table of text: axes on the left, columns with half the width of their intervals on the
- * right. */
+/* A study as a table of text: axes on the left, columns with their intervals on the right. */
 #include <stdarg.h>
 #include <string.h>
 
@@ -79,6 +78,23 @@ static void put_interval(dlab_study *s, page *g, double mean, double half)
             decimals > 0 ? (int)decimals : 0, half);
 }
 
+static const char *name_of(const dlab_field *f, double code)
+{
+    for (int k = 0; f->choices[k] != NULL; k++)
+        if (k == code) return f->choices[k];
+    return "?";
+}
+
+/* "mean +- half", or both limits if the mean is not in their middle. A code is shown by its name. */
+static void put_merged(dlab_study *s, page *g, const dlab_field *f, dlab_interval x, double scale)
+{
+    const double lean = fabs((x.high - x.mean) - (x.mean - x.low));
+    if (f->type == DLAB_CHOICE && x.n > 0) put(s, g, "%s", x.se > 0 ? "varies" : name_of(f, x.mean));
+    else if (lean > 1e-6 * (x.high - x.low) + 1e-12 * fabs(x.mean))
+        put(s, g, "%.4g (%.4g to %.4g)", x.mean * scale, x.low * scale, x.high * scale);
+    else put_interval(s, g, x.mean * scale, (x.high - x.low) / 2 * scale);
+}
+
 static void put_line(dlab_study *s, page *g, size_t point)
 {
     const dlab_study_plan *p = s->plan;
@@ -87,7 +103,7 @@ static void put_line(dlab_study *s, page *g, size_t point)
         put_axis(s, g, p->axes[a].field, p->points.rows + point * p->points.row_size);
     for (int i = 0; i < g->count; i++) {
         const dlab_interval x = dlab_study_merge(s, point, &g->columns[i]);
-        put_interval(s, g, x.mean * g->scale[i], (x.high - x.low) / 2 * g->scale[i]);
+        put_merged(s, g, &p->metrics.fields[g->columns[i].field], x, g->scale[i]);
     }
 }
 

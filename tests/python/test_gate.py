@@ -105,7 +105,7 @@ def test_intervals_agree_with_scipy_and_the_campaign():
     assert found.values[found.keys.index(found.key)] == min(found.values)
     for limit, verdict, number in ((0.7, "pass", 0), (found.value, "undecided", 1), (0.9, "fail", 2)):
         how = {"fault": "error_probability=0.2", "worse": "lower", "bound": limit, "runs": 10}
-        assert dl.sweep("lab.fault_campaign", subject=SMALL, **how, reps=1)["verdict"] == number
+        assert dl.sweep("lab.fault_campaign", subject=SMALL, **how, reps=1).array["verdict"] == number
         assert own(f"success_ratio >= {limit}").verdict == verdict
 
 
@@ -119,7 +119,7 @@ def test_base_is_the_run_without_the_fault():
 
 def test_one_loss_refutes_never():
     found = own("error_ratio <= 0", "error_probability=0.001")
-    assert found.low < 0 and 0 < np.count_nonzero(found.values) < 5 and found.verdict == "fail"
+    assert found.low == 0 and 0 < np.count_nonzero(found.values) < 5 and found.verdict == "fail"
 
 
 def test_what_proves_nothing_does_not_pass():

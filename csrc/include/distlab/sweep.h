@@ -92,7 +92,8 @@ double dlab_column_value(const dlab_layout *metrics, const dlab_column *column, 
 /* The value of a column over n repetitions, with its confidence interval. Ratios are merged by their sums and
  * histograms by their buckets. The interval is Student's t over the repetitions; for a quantile, it uses the
  * quantiles of the repetitions and is centred on that of the merged histogram. With one repetition, only an
- * estimate has an interval; others are NaN. */
+ * estimate has an interval; others are NaN. It is cut at the ends of the metric's range, and a share that is
+ * 0 or 1 in each repetition gets Wilson's interval. The mean of a choice is not a measurement. */
 int dlab_column_merge(const dlab_layout *metrics, const dlab_column *column, const void *const *rows,
                       size_t n, const uint64_t *buckets, double confidence, dlab_interval *out,
                       dlab_error *err);

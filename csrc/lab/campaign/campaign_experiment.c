@@ -32,8 +32,13 @@ static int find_metrics(dlab_experiment *x, const char *name, dlab_error *err)
         return dlab_fail(err, DLAB_EINVAL, "%s has no %s: set metric to one of its columns", model, SUCCESS);
     if (dlab_column_find(metrics, name, model, &x->metric, err)) return err->code;
     const dlab_field *field = &metrics->fields[x->metric.field];
-    if (field->type == DLAB_CHOICE)
-        return dlab_fail(err, DLAB_EINVAL, "metric must be a number, and %s is a name", name);
+    if (field->type == DLAB_CHOICE) {
+        char other[DLAB_NAME_MAX + 3] = "violations";
+        if (strcmp(name, "broken") != 0) (void)snprintf(other, sizeof other, "is_%s", field->name);
+        const bool known = dlab_layout_find(metrics, other, model, NULL) != NULL;
+        return dlab_fail(err, DLAB_EINVAL, "metric must be a number, and %s is a name%s%s", name,
+                         known ? ": use " : "", known ? other : "");
+    }
     x->violations = metric_called(metrics, "violations", DLAB_INT);
     x->counter = metric_called(metrics, SUCCESS, DLAB_RATIO);
     if (x->hypothesis->test != DLAB_TEST_REQUESTS) return DLAB_OK;
@@ -205,6 +210,13 @@ static int32_t against_control(const progress *g, dlab_contrast c)
     return verdict == DLAB_FINDING_REFUTED && !g->x->significant ? DLAB_FINDING_INCONCLUSIVE : verdict;
 }
 
+/* Two values of the metric differ by at most the width of its range. */
+static double largest_effect(const dlab_experiment *x)
+{
+    const dlab_field *field = &dlab_setup_metrics(x->healthy)->fields[x->metric.field];
+    return x->metric.part != DLAB_SE && field->min < field->max ? field->max - field->min : INFINITY;
+}
+
 /* Test the data so far. */
 static void look(progress *g)
 {
@@ -218,8 +230,9 @@ static void look(progress *g)
                                 ? dlab_contrast_means(g->control.values, g->treated.values, alpha)
                                 : dlab_contrast_shares(g->control.share, g->treated.share, alpha);
     f->effect = c.value;
-    f->effect_lower = c.lower;
-    f->effect_upper = c.upper;
+    const double most = largest_effect(x);
+    f->effect_lower = c.lower < -most ? fmin(-most, c.value) : c.lower;
+    f->effect_upper = c.upper > most ? fmax(most, c.value) : c.upper;
     f->p_value = c.p;
     g->se = c.se;
     x->significant = c.p < alpha;

@@ -31,7 +31,7 @@ typedef struct hosted_params {
 
 typedef struct hosted_metrics {
     int32_t valid;
-    double violated;
+    int64_t violated;
     dlab_ratio availability, success_ratio;
     double throughput;
     dlab_histogram latency;

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterable
 from typing import Any
 
@@ -44,14 +43,9 @@ def texts(sweep: Any, name: str, points: Iterable[int], *, unit: bool = False) -
     if said is not None:
         return said
     s, column, endless = sweep.stats(name), sweep.column(name), sweep.endless(name).reshape(-1)
-    mean, half = s["mean"].reshape(-1), (s["high"] - s["low"]).reshape(-1) / 2
-    if not unit:
-        scale = units.field_factor(column)
-        half = half * (math.nan if sweep.model.exact else 1)
-        plain = [units.with_error(float(mean[p]) * scale, float(half[p]) * scale) for p in points]
+    found = np.stack([s[key].reshape(-1)[points] for key in ("mean", "low", "high")], axis=-1)
+    if unit:
+        plain = [units.interval_text(mean, low, high, column) for mean, low, high in found.tolist()]
     else:
-        plain = [units.value_text(float(mean[p]), column) for p in points]
-        for k, p in enumerate(points):
-            if half[p] > 0:
-                plain[k] += f" ± {units.value_text(float(half[p]), column, digits=2)}"
+        plain = [units.with_interval(*three) for three in (found * units.field_factor(column)).tolist()]
     return [f"∞ (sample mean {t})" if endless[p] else t for p, t in zip(points, plain, strict=True)]

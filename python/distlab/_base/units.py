@@ -192,6 +192,28 @@ def with_error(value: float, half: float) -> str:
     return f"{_thousands(f'{value:.{places}f}')} ± {half:.{places}f}"
 
 
+def is_centred(value: float, low: float, high: float) -> bool:
+    """Whether "±" describes an interval: the value lies in its middle, or there is no interval."""
+    return not abs((high - value) - (value - low)) > 1e-6 * (high - low) + 1e-12 * abs(value)
+
+
+def with_interval(value: float, low: float, high: float) -> str:
+    """A value and its interval: "12.34 ± 0.56", or "0.9 (0.7 to 0.97)" if the value is not in its middle."""
+    if is_centred(value, low, high):
+        return with_error(value, (high - low) / 2)
+    digits = 2 + max(0, math.floor(math.log10(max(abs(low), abs(high)) / (high - low))))
+    mean, first, last = (number(v, _share_digits(v, digits + 1)) for v in (value, low, high))
+    return f"{mean} ({first} to {last})"
+
+
+def interval_text(value: float, low: float, high: float, field: Mapping[str, Any]) -> str:
+    """The same for SI values of a column, with units: "12.34 ms ± 0.56 ms"."""
+    text = value_text(value, field)
+    if not is_centred(value, low, high):
+        return f"{text} ({value_text(low, field, 3)} to {value_text(high, field, 3)})"
+    return f"{text} ± {value_text((high - low) / 2, field, digits=2)}" if high > low else text
+
+
 def quantity(value: float, unit: str | None, display: str | None = None, digits: int = 4) -> str:
     """A value converted to its display unit: "12.3 ms"."""
     return joined(number(value * factor(unit, display), digits), unit_text(unit, display))

@@ -9,6 +9,7 @@ from typing import NamedTuple
 import numpy as np
 
 from distlab import _core
+from distlab._base import intervals
 from distlab._drills import signs
 from distlab._drills.incident import SEEN, Incident, Play
 from distlab._drills.terms import Briefing, Grades, Move
@@ -134,12 +135,20 @@ class Effect(NamedTuple):
 
 
 def effect(cases: Sequence[Case], plan: Plan, delay: float, confidence: float) -> Effect:
-    """Measure a plan in these incidents, each paired with its untreated run."""
+    """Measure a plan in these incidents, each paired with its untreated run.
+
+    An interval of the relative change that passes -100 % gives way to Fieller's, which excludes 0 exactly if
+    the first one does.
+    """
     treated = np.array([case.attempt(plan, delay) for case in cases], float).T
     base = np.array([case.untreated for case in cases], float).T
     change = dict(zip(Grades._fields, np.ascontiguousarray(treated - base), strict=True))
     scale = max(float(np.mean([case.untreated.harmed for case in cases])), 1)
     harmed = _core.mean_interval(change["harmed"] / scale, confidence)[:3]
+    if harmed[1] < -1:
+        before, after = (runs[Grades._fields.index("harmed")].copy() for runs in (base, treated))
+        ratio = intervals.fieller(before, after, confidence) if before.mean() >= 1 else None
+        harmed = (harmed[0], ratio.low - 1, ratio.high - 1) if ratio else (harmed[0], -1.0, harmed[2])
     lost = _core.mean_interval(change["lost"], confidence)[:3]
     mitigated = int(treated[Grades._fields.index("mitigated")].sum())
     return Effect(", then ".join(map(str, plan)) or "no move", delay, harmed, lost, mitigated, len(cases))

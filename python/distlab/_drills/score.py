@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Mapping
 from typing import Any
 
 import numpy as np
 
-from distlab import _core
-from distlab._base import units
+from distlab._base import intervals, units
 from distlab._base.checks import REPS_MAX, Named, check_seed, integer, real, short, text_table, warn
 from distlab._drills import page
 from distlab._drills.drill import Drill, Exhausted
@@ -43,6 +43,13 @@ def _report(policy: Policy, incident: Incident) -> tuple[DrillReport, bool]:
     return drill.finish(), stopped
 
 
+def _range(grade: str) -> intervals.Range:
+    """The values that a grade can have."""
+    if grade in ("cause_right", "place_right", "mitigated"):
+        return intervals.Range(0, 1, outcome=True)
+    return intervals.Range(0, 100 if grade == "score" else math.inf)
+
+
 class PolicyScore:
     """The grades of policies in the same incidents.
 
@@ -70,15 +77,14 @@ class PolicyScore:
 
     def interval(self, policy: str | None = None, grade: str = "score") -> tuple[float, float, float]:
         """(mean, low, high) of a grade; by default of the first policy."""
-        return _core.mean_interval(self._column(policy, grade), self.confidence)[:3]
+        return intervals.mean(self._column(policy, grade), _range(grade), self.confidence)[:3]
 
     def versus(
         self, other: str, grade: str = "score", policy: str | None = None
     ) -> tuple[float, float, float]:
         """(mean, low, high) of a policy's grade minus that of another in the same drills."""
-        return _core.mean_interval(self._column(policy, grade) - self._column(other, grade), self.confidence)[
-            :3
-        ]
+        theirs, mine = self._column(other, grade), self._column(policy, grade)
+        return intervals.contrast("difference", theirs, mine, _range(grade), self.confidence)[:3]
 
     def by_cause(self) -> dict[str, dict[str, float]]:
         """The mean score of each policy for each true cause."""
@@ -107,13 +113,14 @@ class PolicyScore:
         rows = []
         for name, grades in self.grades.items():
             mean, low, high = self.interval(name)
+            spread, limits = f"± {(high - low) / 2:.1f}", f"({low:.1f} to {high:.1f})"
             means = {grade: float(grades[grade].mean()) for grade in Grades._fields}
             shares = [f"{means[grade]:.0%}" for grade in ("cause_right", "mitigated")]
             counts = [units.number(means[grade], 3) for grade in ("harmed", "lost")]
             rows.append(
                 [
                     name,
-                    f"{mean:.1f} ± {(high - low) / 2:.1f}",
+                    f"{mean:.1f} {spread if units.is_centred(mean, low, high) else limits}",
                     *shares,
                     span(means["time_to_mitigate"]),
                     *counts,

@@ -203,7 +203,7 @@ class _Rule:
         for name, target in self.targets.items():
             s = result.stats(name)
             with np.errstate(invalid="ignore"):
-                half = (s["high"] - s["low"]) / 2
+                half = np.maximum(s["high"] - s["mean"], s["mean"] - s["low"])
                 open_points |= ~(half <= target * np.abs(s["mean"])) & np.isfinite(s["mean"])
         return int(open_points.sum())
 

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
+from distlab._base import intervals
 from distlab._base.checks import integer, naming, one_of, real, unknown, warn
 from distlab._engine.sweep import sweep
 from distlab._gate import system as _system
@@ -21,7 +22,6 @@ from distlab._gate.report import Evidence, GateResult, ReadinessGate
 from distlab._inputs.design import axis
 from distlab._inputs.model import find
 from distlab._inputs.setup import read
-from distlab._outputs.compare import _PAIRED
 from distlab._studies import whatif_assert
 
 CAMPAIGN = "lab.fault_campaign"
@@ -215,12 +215,15 @@ def _text(cell: Any) -> str:
     return cell.decode() if isinstance(cell, bytes) else str(cell)
 
 
-def _interval(what: str, twins: np.ndarray, values: np.ndarray, level: float) -> tuple[float, float, float]:
+def _interval(case: Case, twins: np.ndarray, values: np.ndarray, level: float) -> tuple[float, float, float]:
+    what, within = case.asked.what, find(case.system.partition("(")[0])._range(case.asked.column)
     known = np.isfinite(values) & (np.isfinite(twins) | (what == "value"))
     if known.sum() < 2:
         return float(values[known][0]) if what == "value" and known.any() else math.nan, math.nan, math.nan
-    before = np.zeros(known.sum()) if what == "value" else twins[known]
-    mean, low, high, *_ = _PAIRED["ratio" if what == "ratio" else "difference"](before, values[known], level)
+    if what == "value":
+        mean, low, high, *_ = intervals.mean(values[known], within, level)
+    else:
+        mean, low, high, *_ = intervals.contrast(what, twins[known], values[known], within, level)
     return float(mean), float(low), float(high)
 
 
@@ -228,7 +231,7 @@ def _judge(case: Case, finding: Any, runs: np.ndarray, level: float) -> Evidence
     """The interval decides, unless a single run refutes the bound or the runs prove nothing."""
     asked, treated = case.asked, runs[runs["treated"]]
     values, twins = treated["value"].astype(float), runs[~runs["treated"]]["value"].astype(float)
-    interval = _interval(asked.what, twins, values, level)
+    interval = _interval(case, twins, values, level)
     verdict, reason = VERDICTS[whatif_assert.judge(asked, interval)], ""
     sign = 1 if asked.sign in ("<", "<=") else -1
     with np.errstate(divide="ignore", invalid="ignore"):

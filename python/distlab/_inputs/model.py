@@ -13,7 +13,7 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import units
+from distlab._base import codes, intervals, units
 from distlab._base.checks import RESERVED, integer, short, text_table, unknown, warn
 from distlab._base.late import public
 from distlab._core import UnknownNameError
@@ -111,6 +111,8 @@ class Model:
         self.columns = Fields(about["columns"])
         for row in self.columns:
             row["choices"] = self.metrics[row["metric"]]["choices"]
+            if row["choices"]:
+                row["instead"] = codes.instead(row["name"], self.metrics)
         self.theory_columns = tuple(about["theory_columns"])
         self.params_dtype, self.metrics_dtype = about["params_dtype"], about["metrics_dtype"]
         self._by_name = {row["name"]: row for row in self.fields}
@@ -174,6 +176,12 @@ class Model:
                     return self._columns[wanted]
         raise unknown(f"{self.name}: column", name, self._columns)
 
+    def _range(self, name: str) -> intervals.Range:
+        """The values that a column can have."""
+        column = self.column(name)
+        found = intervals.range_of(self.metrics[column["metric"]], column["part"])
+        return found._replace(outcome=True) if column["name"] in codes.VERDICTS else found
+
     def histogram(self, name: str) -> str:
         """Check the name of a histogram metric and return it."""
         known = [metric["name"] for metric in self.metrics if metric["type"] == "histogram"]
@@ -183,11 +191,11 @@ class Model:
 
     @property
     def main_column(self) -> str:
-        """The column shown by default: the mean of the first histogram, or else the first column."""
+        """The column shown by default: the mean of the first histogram, or else the first measurement."""
         for metric in self.metrics:
             if metric["type"] == "histogram":
                 return f"{metric['name']}_mean"
-        return self.columns[0]["name"]
+        return next((row for row in self.columns if not row["choices"]), self.columns[0])["name"]
 
     @property
     def headline(self) -> tuple[str | None, str, dict[str, str]]:

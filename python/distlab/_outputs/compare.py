@@ -6,13 +6,14 @@ these differences. Without common random numbers there are no pairs, and the int
 
 The values themselves are those of ``stats``, for example quantiles of merged histograms. The interval over
 single repetitions is shifted so that it fits them, as in the core. Exact models have no intervals.
+The module `_base.intervals` has the methods, also those for outcomes that are 0 or 1.
 """
 
 import numpy as np
 
-from distlab import _core
-from distlab._base import grid, units
-from distlab._base.checks import boolean, is_nan, need, real, short, text_table, unknown
+from distlab._base import codes, grid, intervals, units
+from distlab._base.checks import boolean, need, real, short, text_table, unknown
+from distlab._outputs import merged
 from distlab._outputs.layout import Origin, Stored, fitted
 from distlab._outputs.results import STATS, Sweep
 
@@ -41,14 +42,17 @@ class Comparison(Stored):
         Number of repetitions, for each sweep if they differ.
     """
 
+    _trials: frozenset[str] = frozenset()  # ratios that count at most one case in each run
+
     def __init__(self, model, over, baseline, labels, dims, coords, about, a, b, points, paired, confidence,
-                 origin=None):  # fmt: skip
+                 origin=None, trials=frozenset()):  # fmt: skip
         self.model, self.over, self.baseline, self.labels = model, over, baseline, labels
         self.dims, self.coords, self._about = (over, *dims), {over: labels, **coords}, about
         self.shape = tuple(len(self.coords[d]) for d in self.dims)
         self.paired, self.confidence = paired, confidence
         self.reps = a.shape[-1] if a.shape[-1] == b.shape[-1] else (a.shape[-1], b.shape[-1])
         self._a, self._b, self._points, self._cache, self.origin = a, b, points, {}, origin
+        self._trials = trials
 
     def __setstate__(self, state):
         """What a pickle holds; columns that the model has gained since are NaN."""
@@ -57,12 +61,21 @@ class Comparison(Stored):
         self.__dict__.update(state, _cache={})
         columns, there = self.model.columns, self._a.dtype.names
         origin = Origin(self.model, version, "a pickled comparison").after(self.origin)
+        derived = origin.derivable(there)
         origin.metrics += dict.fromkeys(
-            c["metric"] for c in columns if c["name"] not in there and c["metric"] not in origin.metrics
+            c["metric"]
+            for c in columns
+            if c["name"] not in (*there, *derived) and c["metric"] not in origin.metrics
         )
         dtype = np.dtype([(name, np.float64) for name in columns.names])
         every = (fitted(array, dtype, base=np.nan) for array in (self._a, self._b, *self._points))
         self._a, self._b, *points = every
+        for name, code in derived.items():
+            choices = self.model.column(code)["choices"]
+            for runs, point in zip((self._a, self._b), points, strict=True):
+                runs[name] = codes.outcomes(runs[code], choices) if choices else runs[code]
+                with np.errstate(invalid="ignore"):
+                    point[name] = np.nansum(runs[name], axis=-1) / (~np.isnan(runs[name])).sum(axis=-1)
         self._points, self.origin = tuple(points), origin or None
 
     def field(self, name):
@@ -91,6 +104,7 @@ class Comparison(Stored):
         """The values of the baseline (shape ``shape[1:]``) and of the variants (shape ``shape``) for a
         column."""
         name = self.column(column)["name"]
+        codes.warn_of_mean(self.column(name))
         base, value = self._points
         return base[name].copy(), value[name].copy()
 
@@ -105,16 +119,11 @@ class Comparison(Stored):
 
     def _each(self, what, column):
         name = self.column(column)["name"]
+        base, value = self.means(name)
         if (what, name) not in self._cache:
-            base, value = self.means(name)
             with np.errstate(divide="ignore", invalid="ignore"):
                 point = value / base if what == "ratio" else value - base
-            out = self._exact(point) if self.model.exact else self._intervals(what, name)
-            with np.errstate(invalid="ignore"):
-                shift = np.where(np.isfinite(out[..., 0]), point - out[..., 0], 0.0)
-            out[..., 1] += shift
-            out[..., 2] += shift
-            out[..., 0] = point
+            out = self._exact(point) if self.model.exact else self._intervals(what, name, point)
             self._cache[what, name] = {s: out[..., i] for i, s in enumerate(STATS)}
         return {k: v.copy() for k, v in self._cache[what, name].items()}
 
@@ -123,14 +132,18 @@ class Comparison(Stored):
         known = np.where(np.isnan(point), np.nan, 0.0)
         return np.stack([point, point, point, known, np.full(self.shape, float(self._b.shape[-1]))], axis=-1)
 
-    def _intervals(self, what, name):
+    def _intervals(self, what, name, point):
         """Mean, low, high, se and n over single repetitions: shape (*shape, 5)."""
         a, b = self._a[name], self._b[name]
         a = np.broadcast_to(a, (*self.shape, a.shape[-1])).reshape(-1, a.shape[-1])
         b = b.reshape(-1, b.shape[-1])
-        rule = _PAIRED[what] if self.paired else _UNPAIRED[what]
-        out = np.array([rule(x, y, self.confidence) for x, y in zip(a, b, strict=True)], np.float64)
-        return out.reshape(*self.shape, len(STATS))
+        within = self.model._range(name)
+        within = within._replace(outcome=within.outcome or name in self._trials)
+        out = [
+            intervals.contrast(what, x, y, within, self.confidence, paired=self.paired, point=at)
+            for x, y, at in zip(a, b, point.reshape(-1).tolist(), strict=True)
+        ]
+        return np.array(out, np.float64).reshape(*self.shape, len(STATS))
 
     def table(self, column=None):
         """The differences of a column as a list of dicts.
@@ -170,14 +183,13 @@ class Comparison(Stored):
     def summary(self, column=None):
         """The differences of a column as a text table, in display units."""
         name = self.column(column or self.main_column)["name"]
-        meta, lines = self.column(name), []
+        meta, lines = self.column(name) | {"choices": None}, []
         rows, same = self.table(name), "equal" if self.model.exact else "interval includes 0"
         for row in rows[:ROWS_SHOWN]:
-            half = (row["high"] - row["low"]) / 2
             at = ", ".join(f"{d}={units.value_text(row[d], self.field(d))}" for d in self.dims)
-            text = units.value_text(row["difference"], meta)
-            if not (is_nan(half) or self.model.exact):
-                text += f" ± {units.value_text(half, meta, digits=2)}"
+            text = units.interval_text(row["difference"], row["low"], row["high"], meta)
+            if row["low"] == row["high"] and not self.model.exact:
+                text += f" ± {units.value_text(0.0, meta)}"
             lines.append((at, text, f"x {units.number(row['ratio'], 4)}", "" if row["differs"] else same))
         kind = "paired, common random numbers" if self.paired else "unpaired (Welch)"
         kind = "exact" if self.model.exact else f"{kind}, {100 * self.confidence:g} %"
@@ -196,41 +208,18 @@ class Comparison(Stored):
         return compare_html(self)
 
 
-def _welch(a, b, confidence):
-    mean = b.mean() - a.mean()
-    if min(a.size, b.size) < 2:
-        return mean, np.nan, np.nan, np.nan, min(a.size, b.size)
-    va, vb = a.var(ddof=1) / a.size, b.var(ddof=1) / b.size
-    se = np.sqrt(va + vb)
-    if not se > 0:
-        return mean, mean, mean, se, min(a.size, b.size)
-    df = (va + vb) ** 2 / (va**2 / (a.size - 1) + vb**2 / (b.size - 1))
-    half = _core.t_quantile((1 + confidence) / 2, df) * se
-    return mean, mean - half, mean + half, se, min(a.size, b.size)
+def _means(sweep):
+    """The merged value of every column."""
+    out = np.empty(sweep.shape, [(name, np.float64) for name in sweep.model.columns.names])
+    for name, five in merged.columns(sweep, None):
+        out[name] = five[..., 0]
+    return out
 
 
-def _welch_ratio(a, b, confidence):
-    """The ratio of independent means, with an interval by the delta method."""
-    n = min(a.size, b.size)
-    with np.errstate(divide="ignore", invalid="ignore"):
-        ratio = b.mean() / a.mean()
-    if n < 2 or not np.isfinite(ratio):
-        return ratio, np.nan, np.nan, np.nan, n
-    _, low, high, se, _ = _welch(a * ratio, b, confidence)
-    se, half = se / abs(a.mean()), (high - low) / 2 / abs(a.mean())
-    return ratio, ratio - half, ratio + half, se, n
-
-
-def _paired_ratio(a, b, confidence):
-    return _core.ratio_interval(np.ascontiguousarray(b), np.ascontiguousarray(a), confidence)
-
-
-def _paired_difference(a, b, confidence):
-    return _core.paired_interval(np.ascontiguousarray(a), np.ascontiguousarray(b), confidence)
-
-
-_PAIRED = {"difference": _paired_difference, "ratio": _paired_ratio}
-_UNPAIRED = {"difference": _welch, "ratio": _welch_ratio}
+def _trials(*sweeps):
+    """The ratios that count at most one case in each run."""
+    ratios = [metric["name"] for metric in sweeps[0].model.metrics if metric["type"] == "ratio"]
+    return frozenset(n for n in ratios if all(np.isin(s._metrics[n]["den"], (0, 1)).all() for s in sweeps))
 
 
 def compare(a, b=None, /, *, over=None, baseline=None, confidence=None, paired=None):
@@ -269,7 +258,7 @@ def compare(a, b=None, /, *, over=None, baseline=None, confidence=None, paired=N
     if len(values) < 2:
         raise ValueError(f"compare: {over} has only one value, so there is nothing to compare")
     base = 0 if baseline is None else grid.locate(over, values, baseline)
-    array, points = np.moveaxis(a.array, k, 0), np.moveaxis(a.mean(), k, 0)
+    array, points = np.moveaxis(a.array, k, 0), np.moveaxis(_means(a), k, 0)
     rest = [i for i in range(len(values)) if i != base]
     dims = [d for d in a.dims if d != over]
     return Comparison(
@@ -286,6 +275,7 @@ def compare(a, b=None, /, *, over=None, baseline=None, confidence=None, paired=N
         _pairs(paired, a.crn, "the sweep has crn=False"),
         confidence,
         a.origin,
+        _trials(a),
     )
 
 
@@ -317,8 +307,9 @@ def _two(a, b, confidence, paired):
         a.about,
         a.array,
         b.array[None],
-        (a.mean(), b.mean()[None]),
+        (_means(a), _means(b)[None]),
         _pairs(paired, matched, "the sweeps have different keys"),
         confidence,
         a.origin or b.origin,
+        _trials(a, b),
     )

@@ -4,7 +4,8 @@ Files store the names of struct members and of choices. Members can therefore mo
 inserted, and models can gain parameters, metrics, columns and output tables.
 
 Parameters that a file does not have get their default values, and metrics that it does not have are marked as
-not recorded. Parts that this version does not know are left out. Both are noted in the Origin of the result.
+not recorded, unless they follow from the code of a verdict. Parts that this version does not know are left
+out. Both are noted in the Origin of the result.
 A parameter that this version does not know, and that was not at its default value, is an error.
 """
 
@@ -16,6 +17,7 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
+from distlab._base import codes
 from distlab._inputs.model import Model
 from distlab._outputs import block
 
@@ -252,8 +254,26 @@ class Origin:
         for name in there:
             if name not in known:
                 self._leave(f"metric {name}")
-        self.metrics += [name for name in known if name not in there and name not in self.metrics]
-        return fitted(array, self.model.metrics_dtype)
+        out, derived = fitted(array, self.model.metrics_dtype), self.derivable(there)
+        for name, code in derived.items():
+            choices = self.model.metrics[code]["choices"]
+            if choices:
+                values = codes.outcomes(out[code], choices)
+                out[name]["num"], out[name]["den"] = values == 1, ~np.isnan(values)
+            else:
+                out[name] = out[code]
+        self.metrics += [name for name in known if name not in (*there, *derived, *self.metrics)]
+        return out
+
+    def derivable(self, there: Sequence[str]) -> dict[str, str]:
+        """The verdicts that are missing among these metrics, each with the metric from which it follows."""
+        recorded = [name for name in there if name in self.model.metrics and name not in self.metrics]
+        return {
+            name: code
+            for name, code in codes.VERDICTS.items()
+            if name in self.model.metrics and name not in there and code in recorded
+            and self.model.metrics[name]["type"] == "ratio"
+        }  # fmt: skip
 
     def knows(self, output: str) -> bool:
         """Whether this version has the output table; if not, it is noted as left out."""
@@ -369,7 +389,7 @@ class Stored:
     @property
     def main_column(self) -> str:
         """The column shown first: the model's, or else the first one that was recorded and has a value."""
-        every = (self.model.main_column, *(row["name"] for row in self.model.columns))
+        every = (self.model.main_column, *(row["name"] for row in self.model.columns if not row["choices"]))
         known = [name for name in every if name not in self.unrecorded] or every[:1]
         return next((name for name in known if self._has_values(name)), known[0])
 

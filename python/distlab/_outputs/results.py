@@ -192,7 +192,13 @@ class Sweep(Stored):
         dict
             Arrays of shape ``shape``: mean, low and high (the confidence interval), se (standard error) and
             n. A ratio is the sum of the numerators divided by the sum of the denominators; a quantile is that
-            of the merged histogram. There is no interval (NaN) where the true mean is infinite.
+            of the merged histogram. There is no interval (NaN) where the true mean is infinite. An
+            interval stays within the range of its metric, so the mean need not be in its middle.
+
+        Warns
+        -----
+        DistlabWarning
+            The column holds codes, such as ``linearizable``; the message names the column to use.
         """
         five = merged.column(self, column, confidence)
         return {name: five[..., i].copy() for i, name in enumerate(STATS)}
@@ -214,7 +220,7 @@ class Sweep(Stored):
         if column is not None:
             return merged.column(self, column, None)[..., 0].copy()
         out = np.empty(self.shape, [(name, np.float64) for name in self.model.columns.names])
-        for name, five in merged.columns(self, None):
+        for name, five in merged.shown(self, None):
             out[name] = five[..., 0]
         return out
 
@@ -223,7 +229,7 @@ class Sweep(Stored):
         if column is not None:
             return merged.column(self, column, confidence)[..., 1:3].copy()
         out = np.empty(self.shape, [(name, np.float64, (2,)) for name in self.model.columns.names])
-        for name, five in merged.columns(self, confidence):
+        for name, five in merged.shown(self, confidence):
             out[name] = five[..., 1:3]
         return out
 
@@ -363,7 +369,7 @@ class Sweep(Stored):
         the name of a kept output, such as per="jobs", it has the rows of this output.
 
         A column such as ``linearizable``, whose numbers stand for choices, has ``linearizable_name`` beside
-        it.
+        it. Codes are not averaged: a point has the highest code of its repetitions.
         """
         from distlab._outputs.export import sweep_frame
 

@@ -5,7 +5,7 @@ from typing import Any, TypeVar
 import numpy as np
 
 from distlab import _core
-from distlab._base import units
+from distlab._base import codes, units
 from distlab._base.checks import (
     Named,
     boolean,
@@ -31,6 +31,9 @@ class Metrics(dict):
     def __init__(self, model, values):
         super().__init__(values)
         self._model = model
+        for column in model.columns:
+            if column["name"] in self:
+                self[column["name"]] = codes.marked(self[column["name"]], column)
 
     def __getattr__(self, name):
         if name.startswith("_") or name not in self:
@@ -79,7 +82,7 @@ class Run(OneRow):
         All parameters of the run (SI units; None: off).
     metrics : dict
         The columns by name, as floats in SI units. ``run["latency_mean"]`` and ``run.latency_mean`` also
-        work.
+        work. A code such as ``linearizable`` also equals its name; its truth test warns.
     trace : Trace
         All events in order, if the run was made with ``trace=True``.
     history : History
@@ -183,6 +186,7 @@ class Run(OneRow):
         batch means; for other columns low, high and se are NaN.
         """
         name = self.model.column(column)["name"]
+        codes.warn_of_mean(self.model.column(name))
         every = _core.merge(
             self.model.name,
             self._metrics.reshape(-1),
@@ -391,11 +395,9 @@ def _summary(run):
     head = ", ".join(f"{k}={units.value_text(v, run.field(k))}" for k, v in given.items()) or "all defaults"
     theory, rows = run.theory, []
     for name, value in run.metrics.items():
-        column, about = run.column(name), run.stats(name)
-        half = (about["high"] - about["low"]) / 2
-        text = units.value_text(value, column)
-        if half > 0:
-            text += f" ± {units.value_text(half, column, digits=2)}"
+        column = run.column(name)
+        about = {"low": value, "high": value} if column["choices"] else run.stats(name)
+        text = units.interval_text(value, about["low"], about["high"], column)
         rows.append((name, text, units.value_text(theory[name], column) if name in theory else ""))
     header = ("column", "value", "closed form" if theory else "")
     head = f"{run.model.name}: {short(head, 80)[1:-1] if len(head) > 80 else head}"

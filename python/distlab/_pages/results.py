@@ -10,7 +10,7 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import cells, units
+from distlab._base import cells, codes, units
 from distlab._pages.markup import _block, _code, _fit, _Number, _prose, _quiet, _table, _text, _unit_note
 from distlab._pages.spark import curve, lines
 
@@ -80,10 +80,11 @@ def run_html(run: Any) -> str:
             if brief and not metric["choices"] and (values[name] == 0 or math.isnan(values[name])):
                 listed["zero" if values[name] == 0 else "not measured"].append(name)
                 continue
-            inside = run.stats(name)
-            half = (inside["high"] - inside["low"]) / 2 if metric["type"] == "estimate" else math.nan
-            cell = units.with_error(values[name] * scale, half * scale)
-            cell = units.value_text(values[name], run.column(name)) if metric["choices"] else cell
+            if metric["choices"]:
+                cell = units.value_text(values[name], run.column(name))
+            else:
+                inside = run.stats(name)
+                cell = units.with_interval(*(inside[key] * scale for key in ("mean", "low", "high")))
             row = [_code(name), _Number(cell), _text(units.field_unit(metric))]
             row += [_Number(_optional(theory.get(name, math.nan) * scale))] if closed else []
             rows.append([*row, f"<span class=q>{_prose(metric['doc'], docs)}</span>"] if docs else row)
@@ -136,7 +137,7 @@ def main_columns(model: Any, limit: int | None = COLUMNS_SHOWN) -> list[str]:
         if metric["type"] == "histogram":
             histograms += 1
             names += [f"{metric['name']}_mean", f"{metric['name']}_p99"] if histograms == 1 else []
-        else:
+        elif not codes.is_repeated(model.column(metric["name"])):
             names.append(metric["name"])
     return list(dict.fromkeys(names))[:limit]
 
@@ -147,7 +148,8 @@ def shown_columns(sweep: Any, limit: int = COLUMNS_SHOWN) -> list[str]:
     first = sweep._at([0]) if sweep.points > cells.MANY_POINTS else sweep  # which mostly tells
     for name in every:
         recorded = sweep.column(name)["name"] not in sweep.unrecorded
-        if recorded and any(not np.isnan(part.mean(name)).all() for part in (first, sweep)):
+        has_values = (not np.isnan(part.mean(name)).all() for part in (first, sweep))
+        if recorded and (sweep.column(name)["choices"] or any(has_values)):
             found.append(name)
         if len(found) == limit:
             break
@@ -201,7 +203,7 @@ def sweep_html(sweep: Any) -> str:
 
 def _spark(sweep: Any, name: str) -> str:
     """The first column along the longest dimension, with at most six lines for the other dimensions."""
-    if not sweep.dims or max(sweep.shape) < 3:
+    if not sweep.dims or max(sweep.shape) < 3 or sweep.column(name)["choices"]:
         return ""
     along = int(np.argmax(sweep.shape))
     scale = units.field_factor(sweep.column(name))
@@ -259,12 +261,12 @@ def compare_html(comparison: Any) -> str:
     def build(count: int) -> str:
         rows = []
         for row in every[:count]:
-            half = (row["high"] - row["low"]) / 2 * scale
+            difference = (row[key] * scale for key in ("difference", "low", "high"))
             rows.append(
                 (
                     *(_text(units.value_text(row[d], comparison.field(d)), 40) for d in dims),
                     _Number(units.number(row["value"] * scale)),
-                    _Number(units.with_error(row["difference"] * scale, half)),
+                    _Number(units.with_interval(*difference)),
                     _Number(units.number(row["ratio"], 3)),
                     "yes" if row["differs"] else "no",
                 )
@@ -303,8 +305,9 @@ def enumeration_html(walk: Any) -> str:
     def build(count: int) -> str:
         rows = []
         for *values, probability in table[:count] if names else []:
-            cells = [v * units.field_factor(walk.column(n)) for n, v in zip(names, values, strict=True)]
-            rows.append([*(_Number(units.number(c)) for c in cells), _Number(units.number(probability, 6))])
+            found = zip(values, map(walk.column, names), strict=True)
+            cells = [_Number(_text(units.value_text(v, column, unit=False))) for v, column in found]
+            rows.append([*cells, _Number(units.number(probability, 6))])
         head = [_Number(_code(n) + _unit_note(walk.column(n))) for n in names] + [_Number("probability")]
         expected = [
             (
@@ -312,6 +315,7 @@ def enumeration_html(walk: Any) -> str:
                 _Number(units.number(walk.expect(n) * units.field_factor(walk.column(n)), 6)),
             )
             for n in walk.metrics.dtype.names[: 4 * count]
+            if not walk.column(n)["choices"]
         ]
         more = len(table) - min(count, len(table))
         return _block(

@@ -7,7 +7,7 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import style, units
+from distlab._base import codes, style, units
 from distlab._base.grid import find_point
 from distlab._plots.plan import dim_field
 
@@ -28,6 +28,7 @@ def plot_convergence(sweep: Any, column: str | None = None, point: Any = None, a
             f"{sweep.model.name}: this plot needs at least 3 repetitions, "
             f"{'but the model is exact' if sweep.model.exact else f'not {sweep.reps}'}"
         )
+    codes.warn_of_mean(about)
     place = _point(sweep, name, point)
     counts = np.unique(np.geomspace(2, sweep.reps, CONVERGENCE_POINTS).round().astype(int))
     scale = units.field_factor(about)
@@ -54,10 +55,10 @@ def plot_convergence(sweep: Any, column: str | None = None, point: Any = None, a
     where = [
         f"{units.words(d)} {units.value_text(v, dim_field(sweep, d))}" for d, v in sweep.point(place).items()
     ]
-    half = (high[-1] - low[-1]) / 2
-    final = f"after {sweep.reps}: {units.with_error(mean[-1], half)} {units.field_unit(about)}".rstrip()
+    last = units.with_interval(mean[-1], low[-1], high[-1])
+    final = f"after {sweep.reps}: {last} {units.field_unit(about)}".rstrip()
     level = units.number(100 * sweep.confidence)
-    note = " · ".join([sweep.model.name, *where, final, f"band: {level} % t interval"])
+    note = " · ".join([sweep.model.name, *where, final, f"band: {level} % interval"])
     return style.finish(
         figure, ax, note, f"{sweep.model.name}: {units.column_title(about)} against the number of repetitions"
     )

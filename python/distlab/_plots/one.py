@@ -101,7 +101,7 @@ def _run_bars(run: Any, ax: Any) -> Any:
     main = run.model.column(run.main_column)
     unit, theory = (main.get("unit"), main.get("display")), dict(run.theory or {})
     shown = [c for c in run.model.columns if (c.get("unit"), c.get("display")) == unit]
-    shown = [c for c in shown if math.isfinite(run.metrics[c["name"]])]
+    shown = [c for c in shown if math.isfinite(run.metrics[c["name"]]) and not c["choices"]]
     if not shown:
         raise ValueError("this run has no finite metric to plot")
     figure, ax = style.canvas(ax, (style.SIZE[0], max(2.0, 1.2 + 0.42 * len(shown))))
@@ -253,9 +253,8 @@ def plot_compare(comparison: Any, column: str | None = None, ax: Any = None) -> 
         if chosen:
             _forest(ax, chosen, scale, told)
     for place, row in zip(places, rows, strict=True):
-        half = (row["high"] - row["low"]) / 2 * scale
         ax.annotate(
-            style.minus(units.with_error(row["difference"] * scale, half)),
+            style.minus(units.with_interval(*(row[key] * scale for key in ("difference", "low", "high")))),
             (1.01, place),
             va="center",
             fontsize=9.5,

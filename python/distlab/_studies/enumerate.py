@@ -5,7 +5,7 @@ import math
 import numpy as np
 
 from distlab import _core
-from distlab._base import units
+from distlab._base import codes, units
 from distlab._base.checks import check_budget, check_seed, integer, need, text_table
 from distlab._engine.run import check_one, check_warnings
 from distlab._inputs import design
@@ -61,6 +61,7 @@ class Enumeration(OneRow):
 
     def expect(self, column):
         """The exact expectation of a column, SI units; NaN when the column is NaN in some run."""
+        codes.warn_of_mean(self.model.column(column))
         return math.fsum(self.weights * self.metrics[self.model.column(column)["name"]])
 
     def outcomes(self, by=None):

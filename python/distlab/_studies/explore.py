@@ -159,7 +159,8 @@ class Explorer:
             tooltips=["One metric along one parameter", "Every metric at this setting"][0 if axes else 1 :],
             style={"button_width": "86px"},
         )
-        columns = [(units.column_label(c), c["name"]) for c in self.model.columns if c["part"] != "se"]
+        drawn = [c for c in self.model.columns if c["name"] == column or not c["choices"]]
+        columns = [(units.column_label(c), c["name"]) for c in drawn if c["part"] != "se"]
         self.y = tools.Dropdown(options=columns, value=column, description="Show", **menu)
         labels = [(units.axis_label(self.model.field(name)), name) for name in axes]
         self.x = tools.Dropdown(

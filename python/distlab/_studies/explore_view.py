@@ -16,7 +16,7 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import style, units
+from distlab._base import cells, codes, style, units
 from distlab._inputs.literal import literal
 from distlab._outputs.theory import reasons, sentences
 from distlab._pages.markup import _block, _code, _Number, _quiet, _table, _text
@@ -94,20 +94,18 @@ def arguments(model: Any, values: dict[str, Any]) -> list[tuple[str, str]]:
 
 
 def numbers_html(sweep: Any) -> str:
-    """Every metric at one setting: value, half-width of its interval, unit, closed form."""
+    """Every metric at one setting: value, interval, unit, closed form."""
     model, rows, missing = sweep.model, [], 0
     shown = [c for c in model.columns if c["part"] != "se" and c["q"] not in (0.9, 0.95)]
-    stats = {c["name"]: {k: float(v) for k, v in sweep.stats(c["name"]).items()} for c in shown}
-    theory = {n: float(sweep.theory(n)) for n in model.theory_columns if n in stats}
+    shown = [c for c in shown if not codes.is_repeated(c)]
+    theory = {c["name"]: float(sweep.theory(c["name"])) for c in shown if c["name"] in model.theory_columns}
     closed = not model.exact and any(math.isfinite(v) for v in theory.values())
     for column in shown:
         name, scale = column["name"], units.field_factor(column)
-        value, half = stats[name]["mean"] * scale, (stats[name]["high"] - stats[name]["low"]) / 2 * scale
-        if math.isnan(value):
+        if not column["choices"] and math.isnan(sweep.mean(name)):
             missing += 1
             continue
-        form = theory.get(name, math.nan) * scale
-        text = units.number(value) if model.exact else units.with_error(value, half)
+        form, text = theory.get(name, math.nan) * scale, escape(cells.texts(sweep, name, [0])[0])
         row = [f'<span title="{escape(column["doc"])}">{_code(name)}</span>', _Number(text)]
         row.append(_text(units.field_unit(column)))
         rows.append([*row, _Number("" if math.isnan(form) else units.number(form))] if closed else row)

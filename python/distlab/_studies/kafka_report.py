@@ -9,10 +9,9 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import units
+from distlab._base import intervals, units
 from distlab._base.checks import need, one_of, text_table
 from distlab._base.files import write_text
-from distlab._outputs.compare import _PAIRED
 from distlab._pages.markup import _block
 from distlab._studies import whatif_assert, whatif_page
 from distlab._studies.kafka_settings import VERSION
@@ -109,7 +108,7 @@ class KafkaWhatIf(Judged):
     def value(self, column: str, label: str = BASE) -> tuple[float, float, float]:
         """(mean, low, high) of a column per run."""
         runs = self._runs(column, label)
-        mean, low, high, *_ = _PAIRED["difference"](np.zeros_like(runs), runs, self.confidence)
+        mean, low, high, *_ = intervals.mean(runs, intervals.Range(), self.confidence)
         # Markov's inequality bounds the mean of a count from below, so a single loss refutes "lost <= 0".
         return mean, max(low, mean * (1 - self.confidence) / 2), high
 
@@ -125,7 +124,7 @@ class KafkaWhatIf(Judged):
         if not self.labels:
             raise ValueError("there is no variant to compare with the base")
         before, after = self._runs(column, BASE), self._runs(column, label or self.labels[0])
-        return tuple(_PAIRED[what](before, after, self.confidence)[:3])
+        return intervals.contrast(what, before, after, intervals.Range(), self.confidence)[:3]
 
     def table(self) -> list[dict[str, Any]]:
         """Rows as dicts: variant, failure, metric, mean, low, high."""

@@ -6,7 +6,7 @@ import math
 import numpy as np
 
 from distlab import _core
-from distlab._base import units
+from distlab._base import codes, units
 from distlab._base.checks import check_budget, naming, real, short
 from distlab._engine.run import run
 from distlab._inputs import design
@@ -85,6 +85,7 @@ def solve(
     fixed = {name: value for name, value in params.items() if not _params.is_axis(value)}
     model = model.for_rows(design.plan(model, (), fixed, check=False).rows)
     field, name = model.field(vary), model.column(column)["name"]
+    codes.warn_of_mean(model.column(name))
     if field["type"] not in ("double", "int"):
         raise ValueError(f"solve can vary numbers only, and {vary} is a {field['type']}")
     if vary in params:

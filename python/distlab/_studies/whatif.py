@@ -225,7 +225,7 @@ class WhatIf(Judged):
 
         def shown(interval):
             mean, low, high = (v * scale for v in interval)
-            return units.with_error(mean, math.nan if self.model.exact else (high - low) / 2)
+            return units.number(mean) if self.model.exact else units.with_interval(mean, low, high)
 
         if label is None:
             return unit, shown(self.value(name))
@@ -351,9 +351,9 @@ def _columns(base, metrics, model):
 
 
 def default_metrics(model):
-    """Mean, p50, p99 and p99.9 of histograms, and the other metrics."""
+    """Mean, p50, p99 and p99.9 of histograms, and the other metrics that are not codes."""
     names = []
-    for metric in model.metrics:
+    for metric in (metric for metric in model.metrics if not metric["choices"]):
         parts = PARTS if metric["type"] == "histogram" else ()
         names += [f"{metric['name']}_{p}" for p in parts] or [metric["name"]]
     return names[:METRICS_MAX]

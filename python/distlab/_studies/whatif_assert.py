@@ -3,7 +3,8 @@
 The answer is about the interval, not the point: it holds where the whole interval lies on the right side,
 fails where the whole interval lies on the wrong side, and is undecided where the limit lies inside it. Asked
 against the base, the interval is that of the paired difference (or ratio), which common random numbers make
-narrow.
+narrow. No interval of a share excludes everything but 0 or 1, so ``stuck <= 0`` asks about the runs that were
+made: it holds if all of them are at this end of the range.
 """
 
 import math
@@ -11,7 +12,7 @@ import re
 from typing import NamedTuple
 
 from distlab import _core
-from distlab._base import units
+from distlab._base import codes, units
 from distlab._base.checks import naming, short, unknown
 
 TEXT = re.compile(r"\s*(?:([^<>]+?)\s*:\s*)?((?:[\w-]+\.)*[A-Za-z_][A-Za-z0-9_]*)\s*(<=|>=|<|>)\s*(\S.*?)\s*")
@@ -54,6 +55,7 @@ def parse(model, text, labels):
         raise unknown(f"{short(text)}: variant", label, labels)
     with naming(repr(text)):
         column = model.column(name)
+        codes.warn_of_mean(column)
         against = AGAINST.fullmatch(limit)
         what, number = _against(model, text, column, against) if against else ("value", None)
         if number is None:
@@ -79,7 +81,8 @@ def _against(model, text, column, found):
 def judge(asked, interval):
     """A verdict from (value, low, high)."""
     value, low, high = interval
-    if math.isinf(value):
+    at_the_end = value == asked.limit == {"<=": low, ">": low, ">=": high, "<": high}[asked.sign]
+    if math.isinf(value) or at_the_end:
         low = high = value
     if asked.sign in (">", ">="):
         low, high, limit = -high, -low, -asked.limit

@@ -89,8 +89,9 @@ def _sentence(result: Any, label: str) -> str:
         ratio, difference = result.ratio(name, label), result.difference(name, label)
         if (difference[1] > 0 or difference[2] < 0) and all(map(math.isfinite, ratio)) and ratio[0] > 0:
             column, value = result.column(name), result.value(name, label)[0]
-            half = 100 * (ratio[2] - ratio[1]) / 2
-            change = units.with_error(100 * abs(ratio[0] - 1), math.nan if result.model.exact else half)
+            percent = [(-100 if ratio[0] < 1 else 100) * (v - 1) for v in ratio]
+            change = units.with_interval(percent[0], *sorted(percent[1:]))
+            change = units.number(percent[0]) if result.model.exact else change
             word = "falls" if ratio[0] < 1 else "rises"
             told.append(
                 f"<b>{escape(result.title(name))}</b> {word} by {change} % to "

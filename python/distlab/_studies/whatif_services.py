@@ -11,8 +11,8 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
+from distlab._base import intervals
 from distlab._base.checks import unknown
-from distlab._outputs.compare import _PAIRED
 
 TABLE = "services"
 SHOWN = ("calls", "utilisation", "latency_p99", "errors")
@@ -71,5 +71,7 @@ class Services:
         with np.errstate(divide="ignore", invalid="ignore"):
             found = float(changed / base if what == "ratio" else changed - base)
         before, after = (self._found[k, service][1][key] for k in (0, point))
-        mean, low, high, *_ = _PAIRED[what](before, after, self.confidence)
-        return found, low + found - mean, high + found - mean
+        about = self.columns[key]
+        metric = next(c for c in self.model.outputs[TABLE]["columns"] if c["name"] == about["metric"])
+        within = intervals.range_of(metric, about["part"])
+        return intervals.contrast(what, before, after, within, self.confidence, point=found)[:3]

@@ -356,8 +356,13 @@ def _sweep(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
 
 def _print_sweep(sweep: Any, names: list[str], form: str) -> None:
     """One row for each point: its coordinates, then each column with its interval."""
+    from distlab._outputs import merged
+
     dims, shape = list(sweep.dims), tuple(sweep.shape)
-    stats = {n: sweep.stats(n) for n in names}
+    stats = {
+        n: merged.of_codes(sweep, n) if sweep.column(n)["choices"] else merged.column(sweep, n, None)
+        for n in names
+    }
     head, bounds = list(dims), not sweep.model.exact
     texts = {n: cells.texts(sweep, n, range(sweep.points)) for n in names} if form == "table" else {}
     said = {} if texts else {n: cells.named(sweep, n, range(sweep.points)) for n in names}
@@ -369,7 +374,7 @@ def _print_sweep(sweep: Any, names: list[str], form: str) -> None:
         place = np.unravel_index(i, shape) if shape else ()
         row: list[Any] = [_item(sweep.coords[d][k], form) for d, k in zip(dims, place, strict=True)]
         for n in names:
-            mean, low, high = (float(stats[n][key][place]) for key in ("mean", "low", "high"))
+            mean, low, high = stats[n][place][:3].tolist()
             if form == "table":
                 row.append(texts[n][i])
             else:

@@ -61,7 +61,7 @@ def answer(found: Any) -> str:
         return text + units.value_text(found.reached, about)
     means, ends, scale = found.sweep[found.column], found.sweep.ci(found.column), units.field_factor(about)
     said = [
-        units.joined(units.with_error(mean * scale, (high - low) / 2 * scale), units.field_unit(about))
+        units.joined(units.with_interval(mean * scale, low * scale, high * scale), units.field_unit(about))
         for mean, (low, high) in zip(means, ends, strict=True)
     ]
     other = units.value_text(found.sweep.coords[found.vary][0].item(), field)

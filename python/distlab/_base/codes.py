@@ -1,0 +1,113 @@
+"""Columns whose numbers are codes for names, such as ``linearizable``: 0 yes, 1 no, 2 unknown.
+
+A code can be compared, but its truth value and its mean say nothing, so both warn. A verdict has a second
+column that is 1 for yes, 0 for no and NaN if undecided.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Container, Mapping, Sequence
+from typing import Any
+
+import numpy as np
+
+from distlab._base.checks import warn
+
+VERDICTS = {  # the column that is 1 for yes: the column of its code
+    "is_linearizable": "linearizable",
+    "is_valid": "valid",
+    "is_safe": "verdict",
+    "is_confirmed": "verdict",
+}
+YES, NO = ("yes", "holds"), ("no", "refuted", "aborted")
+
+
+def instead(name: str, metrics: Container[str]) -> str | None:
+    """The metric that measures what a code says, if the model has one."""
+    known = [f"is_{name}", *(share for share, code in VERDICTS.items() if code == name)]
+    return next((one for one in (["violations"] if name == "broken" else known) if one in metrics), None)
+
+
+def outcomes(codes: np.ndarray, choices: Sequence[str]) -> np.ndarray:
+    """1, 0 or NaN for each code of a verdict."""
+    yes, no = (np.isin(codes, [k for k, name in enumerate(choices) if name in names]) for names in (YES, NO))
+    return np.where(yes, 1.0, np.where(no, 0.0, np.nan))
+
+
+def is_repeated(column: Mapping[str, Any]) -> bool:
+    """Whether a column is the code of a verdict, which tables show in the column that is 1 for yes."""
+    return bool(column.get("choices")) and str(column.get("instead")).startswith("is_")
+
+
+def warn_of_mean(column: Mapping[str, Any]) -> None:
+    """Warn if this column, which is about to be averaged, holds codes."""
+    if column.get("choices"):
+        advice = "count the names in frame(), or compare the codes of single runs"
+        warn(f"{_described(column)}, so its mean is not a measurement; {_advice(column, advice)}")
+
+
+def _described(column: Mapping[str, Any]) -> str:
+    listed = [f"{k} {name}" for k, name in enumerate(column["choices"])]
+    return f"{column['name']} is a code ({', '.join(listed if len(listed) <= 5 else [*listed[:3], '...'])})"
+
+
+def _advice(column: Mapping[str, Any], otherwise: str) -> str:
+    other = column.get("instead")
+    if is_repeated(column):
+        return f"use {other}, which is 1 for {column['choices'][0]}"
+    return f"use {other}, which counts them" if other else otherwise
+
+
+def marked(value: float, column: Mapping[str, Any]) -> float:
+    """The value of a column in one run, in a type that warns if its truth value would mislead."""
+    if column["choices"]:
+        return Code.of(value, column)
+    return Undecided(value) if column["name"] in VERDICTS and math.isnan(value) else value
+
+
+class Undecided(float):
+    """The NaN of a verdict, which is true like every NaN; a truth test warns."""
+
+    __slots__ = ()
+
+    def __bool__(self) -> bool:
+        warn("the verdict is NaN (not checked or not decided), which counts as true; compare it with == 1")
+        return True
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return float, (float(self),)
+
+
+class Code(float):
+    """The code of one run. It equals its number and its name; a truth test warns."""
+
+    __slots__ = ("_column",)
+    _column: Mapping[str, Any]
+
+    @classmethod
+    def of(cls, value: float, column: Mapping[str, Any]) -> Code:
+        """The code with this number in a column."""
+        code = cls(value)
+        code._column = column
+        return code
+
+    def __bool__(self) -> bool:
+        first = self._column["choices"][0]
+        advice = _advice(self._column, f"compare it with a name, such as == {first!r}")
+        warn(f"{_described(self._column)}, so {first!r} is false and every other name is true; {advice}")
+        return float(self) != 0
+
+    def __eq__(self, other: object) -> bool:
+        if not isinstance(other, str):
+            return float.__eq__(self, other)
+        names = list(self._column["choices"])
+        return other in names and names.index(other) == float(self)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other if isinstance(other, str) else float.__ne__(self, other)
+
+    __hash__ = float.__hash__
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return float, (float(self),)
