@@ -308,3 +308,48 @@ def test_a_model_inside_a_model(page):
     answer = ask(page(), "sweep", "\n".join([f"model {model.name}", "reps 1", *lines, "get effect"]), 1)
     assert "error" not in answer, answer
     assert answer["values"][0] == model(**given).metrics["effect"] < 0
+
+
+@pytest.mark.parametrize("model", MODELS, ids=lambda model: model.name)
+def test_every_model_opens_with_its_own_values(page, model):
+    """The form gives the core the headline as it is written, and the core takes every default."""
+    script = """const page = document.getElementById("playground").playground;
+    const entry = page.entryOf(arguments[0]);
+    page.changed = () => {};
+    page.open({model: entry.name, set: {}});
+    const defaults = page.setting().set;
+    const texts = [...page.controls].map(([name, control]) => `set ${name} ${control.text}`);
+    page.open(page.usual(entry));
+    delete page.changed;
+    return {defaults, texts, headline: page.setting().set};"""
+    browser = page(anew=False)
+    found = browser.execute_script(script, model.name)
+    assert found["defaults"] == {} and found["headline"].items() <= model.headline[2].items()
+    answer = ask(browser, "sweep", "\n".join([f"model {model.name}", *found["texts"], "no more"]))
+    assert answer["error"] == "a page cannot ask for 'no'"
+
+
+def test_no_digit_is_lost_in_a_link_a_box_or_the_axis(page):
+    given = {"producer_retries": "2147483646", "linger": "0.0012345678901234567"}
+    state = {"x": "arrival_rate", "xs": "123.456789,200", "seed": str(2**60 + 1), "reps": 1}
+    browser = page(link=playground.link("messaging.partitioned_log", given | {"duration": "1"}, **state))
+    wait(browser, 'return document.getElementById("playground").dataset.ready')
+    move = """const page = document.getElementById("playground").playground;
+    page.controls.get("request_timeout").input.value = "1234.56789012";
+    page.named("high").value = "234.5678";
+    page.newEnds();"""
+    settled(browser, lambda: browser.execute_script(move))
+    found = browser.execute_script('return document.getElementById("playground").playground.setting()')
+    assert found["set"] == given | {"duration": "1", "request_timeout": "1.23456789012"}
+    assert (found["xs"][0], found["xs"][-1], found["seed"]) == ("123.456789", "234.5678", state["seed"])
+
+
+def test_codes_are_names_and_verdicts_are_shares(page):
+    browser = page(link=playground.link("consensus.raft", {}, view="numbers", y="linearizable"))
+    wait(browser, 'return document.getElementById("playground").dataset.ready')
+    read = """return [...document.querySelectorAll(".pg-picture tr")].map(
+    (row) => [...row.cells].map((cell) => cell.textContent))"""
+    rows = {label: cells[:2] for label, *cells in browser.execute_script(read)}
+    assert rows["Is linearizable"] == ["1", "0.6756 to 1"] and rows["Broken"] == ["none", ""]
+    assert "Linearizable" not in rows
+    assert browser.execute_script("return document.querySelector('[name=y]').value") == "is_linearizable"

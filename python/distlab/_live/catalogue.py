@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from distlab import _core
-from distlab._base import units
+from distlab._base import codes, units
 from distlab._inputs.example import values
 from distlab._inputs.model import Model, accepted
 
@@ -52,13 +52,18 @@ def _field(model: Model, field: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _column(column: Mapping[str, Any]) -> dict[str, Any]:
-    return {
+    """One column; a column of codes has their names, and may have a metric to show instead."""
+    about = {
         "name": column["name"],
         "label": units.column_label(column),
         "unit": units.field_unit(column),
         "factor": _finite(units.field_factor(column)) or 1,
         "doc": column["doc"],
     }
+    if column["choices"]:
+        about |= {"names": list(column["choices"]), "instead": column["instead"]}
+        about["repeated"] = codes.is_repeated(column)
+    return about
 
 
 def entry(model: Model) -> dict[str, Any]:

@@ -1,4 +1,5 @@
-/* One control for each parameter of a model. The value of a control is the text that the core takes. */
+/* One control for each parameter of a model. The value of a control is the text that the core takes.
+ * A control gives back the very text that it was given until somebody changes what it shows. */
 
 class Control {
   constructor(field, changed) {
@@ -16,7 +17,8 @@ class Control {
 
   build() {
     const { kind, choices } = this.field;
-    if (kind === "choice" || kind === "bool") this.menu(choices ?? ["true", "false"]);
+    const words = new Set([...(choices ?? ["true", "false"]), ...(this.field.optional ? ["none"] : [])]);
+    if (kind === "choice" || kind === "bool") this.menu(words);
     else if ("low" in this.field) this.slider();
     else this.entry();
   }
@@ -53,29 +55,41 @@ class Control {
     this.entry();
     this.input.size = 8;
     bar.addEventListener("input", () => {
-      this.input.value = this.typed(this.stops[bar.value]);
+      this.show(String(this.stops[bar.value]));
       this.changed();
     });
   }
 
-  /** A number in SI units as it stands in the box, in display units. */
-  typed(value) {
-    return String(rounded(value * this.field.factor, 9));
+  /**
+   * The number that a text is for this parameter; NaN if it is anything else.
+   * @param {string} text
+   * @returns {number}
+   */
+  number(text) {
+    return ["double", "int"].includes(this.field.kind) && text.trim() !== "" ? Number(text) : NaN;
+  }
+
+  /**
+   * Show a value, numbers in display units, and remember it with all its digits.
+   * @param {string} text
+   */
+  show(text) {
+    const [number, { factor }] = [this.number(text), this.field];
+    this.input.value = Number.isNaN(number) || factor === 1 ? text : toBox(number, factor);
+    this.given = { text, shown: this.input.value };
   }
 
   /** Numbers without a unit are in display units; everything else is for the core to read. */
   get text() {
-    const typed = this.input.value.trim();
-    if (!("factor" in this.field) || typed === "" || Number.isNaN(Number(typed))) return typed || "none";
-    if (!["double", "int"].includes(this.field.kind)) return typed;
-    return String(rounded(Number(typed) / this.field.factor, 9));
+    if (this.input.value === this.given.shown) return this.given.text;
+    const [typed, { factor, text: usual }] = [this.input.value.trim(), this.field];
+    if (Number.isNaN(this.number(typed)) || factor === 1) return typed || "none";
+    return typed === toBox(this.number(usual), factor) ? usual : String(fromBox(typed, factor));
   }
 
   set text(text) {
-    const number = Number(text);
-    const plain = ["double", "int"].includes(this.field.kind) && !Number.isNaN(number);
-    this.input.value = plain ? this.typed(number) : text;
-    if (this.bar) this.place(plain ? number : NaN);
+    this.show(text);
+    if (this.bar) this.place(this.number(text));
   }
 
   place(number) {
@@ -87,7 +101,7 @@ class Control {
   }
 
   get isDefault() {
-    return this.text === this.field.text;
+    return this.text === this.field.text || this.number(this.text) === this.number(this.field.text);
   }
 }
 

@@ -9,6 +9,25 @@ const escape = (text) => String(text).replace(/[&<>"']/g, (c) => `&#${c.charCode
 
 const rounded = (value, digits = 12) => Number(value.toPrecision(digits));
 
+/**
+ * A number in SI units as it stands in a box, in display units.
+ * @param {number} value
+ * @param {number} factor display units per SI unit
+ * @returns {string}
+ */
+const toBox = (value, factor) => String(factor === 1 ? value : rounded(value * factor, 15));
+
+/**
+ * The number in a box in SI units. Only the rounding error of the conversion is taken off.
+ * @param {string} text
+ * @param {number} factor display units per SI unit
+ * @returns {number}
+ */
+function fromBox(text, factor) {
+  const value = Number(text);
+  return factor === 1 || rounded(value, 15) !== value ? value / factor : rounded(value / factor, 15);
+}
+
 /** 0.0123, 12.3, 12 340, 1.2e9, as the tables of Python have them. */
 function shown(value, digits = 4, large = 1e9) {
   if (Number.isNaN(value)) return "–";
@@ -62,14 +81,14 @@ function positions({ low, high, log, whole, factor }, start) {
     const ends = [low * factor, high * factor];
     const series = ends[1] < 1e5 * ends[0] ? ROUND : ROUND.filter((_, k) => k % 3 === 0);
     for (let power = Math.floor(Math.log10(ends[0])) - 2; 10 ** power < ends[1]; power++) {
-      for (const part of series) found.add(rounded(Number(`${part}e${power}`) / factor, 9));
+      for (const part of series) found.add(fromBox(`${part}e${power}`, factor));
     }
   } else {
     const rough = ((high - low) * factor) / STEPS_OF_A_SLIDER;
     const ten = 10 ** Math.floor(Math.log10(rough));
     const step = [1, 2, 5, 10].map((k) => k * ten).find((k) => k >= rough * 0.999);
     const first = Math.ceil((low * factor) / step);
-    for (let k = first; k * step <= high * factor; k++) found.add(rounded((k * step) / factor, 9));
+    for (let k = first; k * step <= high * factor; k++) found.add(fromBox(String(rounded(k * step)), factor));
   }
   const all = [...found].map((v) => (whole ? Math.round(v) : v)).filter((v) => v >= low && v <= high);
   return [...new Set(all)].sort((a, b) => a - b);
@@ -79,8 +98,11 @@ function positions({ low, high, log, whole, factor }, start) {
 function axisValues({ low, high, log, whole }, count) {
   const at = (k) =>
     log ? low * (high / low) ** (k / (count - 1)) : low + (k * (high - low)) / (count - 1);
+  const narrow = Math.floor(Math.log10(Math.max(Math.abs(low), Math.abs(high)) / (high - low)));
+  const digits = Math.min(3 + Math.max(narrow, 0), 17);
   const all = Array.from({ length: count }, (_, k) => {
-    const value = whole ? Math.round(at(k)) : rounded(at(k), 3);
+    if (k === 0 || k === count - 1) return k === 0 ? low : high;
+    const value = whole ? Math.round(at(k)) : rounded(at(k), digits);
     return Math.min(Math.max(value, low), high);
   });
   return [...new Set(all)];

@@ -128,7 +128,13 @@ class Playground {
       this.named(name).replaceChildren(...rows.map((row) => new Option(row.label, row.name)));
       this.named(name).value = known ? state[name] : this.entry[name];
     };
-    fill("y", this.entry.columns);
+    const code = this.entry.columns.find(({ name, names }) => names && name === state.y);
+    fill(
+      "y",
+      this.entry.columns.filter(({ names }) => !names),
+    );
+    if (code?.instead) this.named("y").value = code.instead;
+    if (code) this.wrong = `${code.name} holds names, which have no mean. The curve shows another metric.`;
     fill(
       "x",
       this.entry.fields.filter((field) => "low" in field),
@@ -141,8 +147,8 @@ class Playground {
 
   ends() {
     const factor = this.field(this.named("x").value)?.factor ?? 1;
-    this.named("low").value = shown(Math.min(...this.xs) * factor).replace("\u202f", "");
-    this.named("high").value = shown(Math.max(...this.xs) * factor).replace("\u202f", "");
+    this.named("low").value = toBox(Math.min(...this.xs), factor);
+    this.named("high").value = toBox(Math.max(...this.xs), factor);
   }
 
   newAxis() {
@@ -153,7 +159,11 @@ class Playground {
 
   newEnds() {
     const field = this.field(this.named("x").value);
-    const [low, high] = ["low", "high"].map((name) => Number(this.named(name).value) / field.factor);
+    const end = (name, before) => {
+      const typed = this.named(name).value;
+      return typed === toBox(before, field.factor) ? before : fromBox(typed, field.factor);
+    };
+    const [low, high] = [end("low", Math.min(...this.xs)), end("high", Math.max(...this.xs))];
     if (!(low < high)) {
       this.say("The axis runs from a smaller to a larger number.", true);
       return;
@@ -166,7 +176,11 @@ class Playground {
   setting() {
     const set = {};
     for (const [name, control] of this.controls) if (!control.isDefault) set[name] = control.text;
-    const whole = (name, usual) => Math.max(0, Math.round(Number(this.named(name).value))) || usual;
+    const whole = (name, usual) => {
+      const typed = this.named(name).value.trim();
+      if (/^[1-9]\d{15,}$/.test(typed)) return typed; // more digits than a number of JavaScript holds
+      return Math.max(0, Math.round(Number(typed))) || usual;
+    };
     const along = this.view === "curve" ? { x: this.named("x").value, xs: this.xs.map(String) } : {};
     return { model: this.entry.name, set, reps: whole("reps", 1), seed: whole("seed", 0), ...along };
   }
@@ -256,16 +270,17 @@ class Playground {
   }
 
   async numbersView(setting) {
-    const { columns } = this.entry;
+    const columns = this.entry.columns.filter(({ repeated }) => !repeated);
     const names = columns.map(({ name }) => name);
     const answer = await this.core.ask("curve", "sweep", sweepRequest(setting, names), names.length);
     const [row] = table(answer, names);
     this.seen = row;
-    const lines = columns.map(({ label, doc, factor }, k) => {
+    const lines = columns.map(({ label, doc, factor, names: words }, k) => {
       const { mean, low, high, theory } = scaled(row[k], factor);
-      const half = low < high ? `${shown(low)} to ${shown(high)}` : "";
+      const half = low < high && !words ? `${shown(low)} to ${shown(high)}` : "";
       const exact = Number.isNaN(theory) ? "" : shown(theory);
-      const cells = [label, shown(mean), half, exact].map((text) => `<td>${escape(text)}</td>`);
+      const value = words ? nameOfCode(words, row[k]) : shown(mean);
+      const cells = [label, value, half, exact].map((text) => `<td>${escape(text)}</td>`);
       return `<tr title="${escape(doc)}">${cells.join("")}</tr>`;
     });
     const head = ["Metric", "Mean", "95 % interval", "Closed form"].map((text) => `<th>${text}</th>`);
@@ -325,6 +340,16 @@ class Playground {
       place.dataset.verdict = String(verdict.ok);
     });
   }
+}
+
+/**
+ * The name behind a code that all runs share.
+ * @param {string[]} names
+ * @param {{mean: number, low: number, high: number}} merged
+ * @returns {string}
+ */
+function nameOfCode(names, { mean, low, high }) {
+  return low < high ? "differs between runs" : (names[mean] ?? "–");
 }
 
 /** The command that makes the same numbers. */

@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import units
+from distlab._base import codes, units
 from distlab._base.checks import unknown
 from distlab._inputs import design, params, recipe
 from distlab._inputs.model import Model
@@ -60,6 +60,7 @@ class Figure:
             raise unknown("x", self.x, dims)
         self.sliders = [name for name in dims if name != self.x]
         self.column = model.column(model.main_column if y is None else y)
+        codes.warn_of_mean(self.column)
         self.at = {name: self._place(name, (start or {}).get(name)) for name in self.sliders}
         for name in start or {}:
             if name not in self.sliders:
@@ -103,7 +104,7 @@ class Figure:
         return {
             "model": self.model.name,
             "reps": 1 if self.model.exact else reps,
-            "seed": seed,
+            "seed": seed if seed < 2**53 else str(seed),  # JavaScript would round it
             "set": self.fixed(),
             "x": self._axis(),
             "y": {

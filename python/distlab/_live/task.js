@@ -68,9 +68,9 @@ async function grade(core, entry, task, set) {
 
 /** The form in which a teacher writes a task; `made` gets it. */
 function taskForm(place, entry, made) {
-  const columns = entry.columns.map(
-    ({ name, label }) => `<option value="${name}">${escape(label)}</option>`,
-  );
+  const columns = entry.columns
+    .filter(({ names }) => !names)
+    .map(({ name, label }) => `<option value="${name}">${escape(label)}</option>`);
   const numbers = entry.fields.filter((field) => ["double", "int"].includes(field.kind));
   const fields = numbers.map(({ name, label, unit }) => {
     return `<option value="${name}">${escape(unit ? `${label} (${unit})` : label)}</option>`;
@@ -99,7 +99,7 @@ function taskForm(place, entry, made) {
 
 function readTask(form, entry) {
   const all = (name) => [...form.querySelectorAll(`[name="${name}"]`)].map((one) => one.value.trim());
-  const number = (text, factor) => (text === "" ? null : Number(text.replace(",", ".")) / factor);
+  const number = (text, factor) => (text === "" ? null : fromBox(text.replace(",", "."), factor));
   const [columns, signs, limits, names, lows, highs] = [
     "column",
     "sign",

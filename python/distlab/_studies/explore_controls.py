@@ -97,7 +97,7 @@ def round_values(span: Range, start: float | None) -> list[float]:
         decades = range(math.floor(math.log10(low)) - 2, math.ceil(math.log10(high)) + 1)
         series = ROUND if high < 1e5 * low else ROUND[::3]
         shown = {float(f"{m}e{d}") for d in decades for m in series}
-        found = {float(f"{v / factor:.6g}") for v in shown if low < v < high} | {span.low, span.high}
+        found = {float(f"{v / factor:.15g}") for v in shown if low < v < high} | {span.low, span.high}
     if start is not None:
         found.add(start)
     if span.field["type"] == "int":
@@ -226,9 +226,11 @@ def _slider(tools: Any, span: Range, start: float, about: dict[str, Any]) -> Any
         form = f".{digits}f" if high < 1e6 else ".4g"
         widget = tools.FloatSlider(value=shown, min=low, max=high, step=step, readout_format=form, **about)
 
+    held = {low: span.low, high: span.high, shown: min(max(start, span.low), span.high)}  # all their digits
+
     def read() -> Any:
-        si = widget.value / factor
-        return round(si) if field["type"] == "int" else float(f"{si:.9g}")
+        si = held.get(widget.value, float(f"{widget.value / factor:.15g}"))
+        return round(si) if field["type"] == "int" else float(si)
 
     def write(value: Any) -> None:
         if not span.low <= value <= span.high:
@@ -236,6 +238,7 @@ def _slider(tools: Any, span: Range, start: float, about: dict[str, Any]) -> Any
                 f"{field['name']} = {value:g}: its slider goes from {span.low:g} to {span.high:g}"
             )
         shown = round(value) if whole else float(f"{value * factor:.12g}")
+        held[shown] = value
         widget.step = nice_step(low, high, shown, whole)
         widget.value = shown
 
