@@ -99,7 +99,7 @@ static const dlab_field metric_fields[] = {
                .doc = "Operations left after shrinking it; NaN if the history passes."),
     DLAB_FIELD(metrics, misread, DLAB_MEASURED_SHARE,
                .doc = "Share of histories without a defect that look wrong if each operation is taken to "
-                      "happen at its reply."),
+                      "happen at its reply, among those that are decided within states_max."),
     DLAB_END,
 };
 
@@ -175,18 +175,19 @@ static bool line_up(dlab_history *h, dlab_ctx *ctx)
 static bool poll(void *ctx, uint64_t states) { return dlab_step(ctx, states) != DLAB_OK; }
 
 /* Does a correct history look wrong to somebody who takes each operation to happen at its reply? It is
- * rewritten for that. */
+ * rewritten for that. The search may spend states_max beyond what one pass over the operations takes. */
 static int read_by_eye(const params *p, dlab_history *h, metrics *out, dlab_ctx *ctx)
 {
     const dlab_check_options options = { .specification = specification_of(p),
                                          .criterion = p->criterion,
                                          .fail_semantics = p->fail_semantics,
+                                         .states_max = (uint64_t)(p->states_max + 2 * p->made.ops),
                                          .poll = poll,
                                          .poll_arg = ctx };
     dlab_check_result r;
     if (!line_up(h, ctx)) return ctx->err.code;
     if (dlab_check_history(h, &options, ctx->arena.memory, &r, &ctx->err)) return ctx->err.code;
-    out->misread = (dlab_ratio){ r.verdict == DLAB_VERDICT_NO, 1 };
+    out->misread = (dlab_ratio){ r.verdict == DLAB_VERDICT_NO, r.verdict != DLAB_VERDICT_UNKNOWN };
     dlab_check_result_free(&r);
     return ctx->err.code;
 }

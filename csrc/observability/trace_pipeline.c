@@ -58,7 +58,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                   .calls = { .row_size = sizeof(tracing_call) },
                   .ids = { .row_size = sizeof(uint64_t) } };
     dlab_tracing_open(&t);
-    if (!dlab_tracing_trees(&t) && !dlab_tracing_collect(&t)) (void)dlab_tracing_score(&t);
+    if (!dlab_tracing_trees(&t)) (void)dlab_tracing_finish(&t);
     dlab_buffer_free(&t.calls, ctx->arena.memory);
     dlab_buffer_free(&t.ids, ctx->arena.memory);
     return ctx->err.code;

@@ -82,6 +82,30 @@ static void pairs(const batch *b)
     }
 }
 
+double dlab_stream_count_pairs(dlab_stream_job *j)
+{
+    const dlab_stream_event *log = j->log.at;
+    const uint32_t *order = j->by_key;
+    double pairs = 0;
+    size_t first = 0, last = 0, right = 0; /* right events from first up to, but without, last */
+    for (size_t k = 0; k < j->log.count && dlab_stream_work(j, k % 8 == 0); k++) {
+        const dlab_stream_event *e = &log[order[k]];
+        const uint32_t key = j->owners[e->group].key;
+        for (; last < j->log.count; last++) {
+            const dlab_stream_event *x = &log[order[last]];
+            if (j->owners[x->group].key != key || x->time > e->time + j->window) break;
+            right += x->step != 0;
+        }
+        for (;; first++) {
+            const dlab_stream_event *x = &log[order[first]];
+            if (j->owners[x->group].key == key && x->time >= e->time - j->before) break;
+            right -= x->step != 0;
+        }
+        if (e->step == 0) pairs += (double)right;
+    }
+    return pairs;
+}
+
 static void lookups(const batch *b)
 {
     int64_t version = 0;

@@ -254,6 +254,12 @@ static inline bool dlab_stream_refused(const dlab_stream_job *j, int64_t time, i
 /* Compute all results at once: STREAM_IN_KEPT from the kept events, STREAM_IN_ALL from all. */
 void dlab_stream_batch(dlab_stream_job *j);
 
+/* The number of pairs that a stream join finds among all events, without listing them. */
+double dlab_stream_count_pairs(dlab_stream_job *j);
+
+/* Refuse the setting if the tallies of so many pairs cannot fit into the memory budget. */
+void dlab_stream_admit_pairs(dlab_stream_job *j, double pairs);
+
 /* Compare the books, and fill the metrics and tables that describe the input. */
 void dlab_stream_report(dlab_stream_job *j);
 

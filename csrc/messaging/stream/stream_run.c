@@ -138,6 +138,8 @@ static void run(driver *d)
     dlab_stream_job *j = &d->j;
     dlab_ctx *ctx = j->ctx;
     dlab_stream_source(j);
+    if (j->status == DLAB_OK && j->p->operation == STREAM_JOIN && j->p->join_by_key)
+        dlab_stream_admit_pairs(j, dlab_stream_count_pairs(j));
     j->entries.room = 2 * (size_t)j->groups + j->copies; /* a head and one entry for each group */
     j->entries.at = dlab_stream_alloc(j, j->entries.room, sizeof *j->entries.at);
     if (j->status != DLAB_OK) return;

@@ -1,6 +1,7 @@
 /* The sink of the stream job, and the books in which its content is compared with the batch runs. A result
  * stands in the books as a hash of 64 bits. */
 #include "base/words.h"
+#include "frame/too_large.h"
 #include "messaging/stream/stream_inner.h"
 
 static uint64_t mix(uint64_t hash, uint64_t word) { return dlab_hash_mix(hash ^ word); }
@@ -29,6 +30,17 @@ static bool make_room(dlab_stream_job *j)
     j->tallies.room = room;
     j->tallies.owned = owned;
     return true;
+}
+
+/* A table is at most three quarters full, and exists beside the one of half its size while it is filled. */
+void dlab_stream_admit_pairs(dlab_stream_job *j, double pairs)
+{
+    double slots = 1024;
+    while (3 * slots < 4 * pairs) slots *= 2;
+    if (j->status == DLAB_OK)
+        j->status =
+            dlab_refuse_too_large(j->ctx, 1.5 * slots * sizeof(dlab_stream_tally), pairs, "joined pairs",
+                                  "use more keys, or lower zipf, event_rate, duration or join_window");
 }
 
 void dlab_stream_settle(dlab_stream_job *j)

@@ -5,6 +5,9 @@
  *   tracing_collect.c  recorded spans pass the export queue of their host, and a tail sampler
  *   tracing_score.c    what was stored is compared with the truth
  *
+ * A long run of synthetic trees passes these stages in batches, so that it holds only the requests that are
+ * under way. Tail sampling needs all spans at once.
+ *
  * As in OpenTelemetry, a call has two spans: a client span at the caller and a server span at the service.
  * The request itself has only the second. Tracing does not change the timing of the calls. */
 #ifndef DISTLAB_OBSERVABILITY_TRACING_H
@@ -111,6 +114,7 @@ typedef struct tracing {
     size_t host_count, largest, state_bytes;
     dlab_buffer calls, ids; /* of requests with a recorded span; of all traces, if they can collide */
     uint32_t traces;
+    double exported_until; /* spans that ended before this time have passed their export queue */
     double rate, window_end, window_count; /* of the sampler at the root */
 } tracing;
 
@@ -140,10 +144,17 @@ void dlab_tracing_open(tracing *t);
 /* Send the context through one request, and remember the request if any of its spans is recorded. */
 int dlab_tracing_propagate(tracing *t, tracing_call *calls, size_t count);
 
-/* Clear `kept` for the spans that export queues and collectors lose. */
-int dlab_tracing_collect(tracing *t);
+/* Make room for the calls of `requests` more requests of this size, or refuse the setting as too large. */
+int dlab_tracing_reserve(tracing *t, double requests, size_t calls_each);
 
-/* Measure what is kept, and emit it. */
+/* Clear `kept` for the spans that export queues and collectors lose, among those that end before `until`. No
+ * span of a later request may end before it. INFINITY: the run is over. */
+int dlab_tracing_collect(tracing *t, double until);
+
+/* Measure and emit what is kept of the first requests whose spans are all collected, and forget them. */
 int dlab_tracing_score(tracing *t);
+
+/* Collect and score the rest, and complete the metrics. */
+int dlab_tracing_finish(tracing *t);
 
 #endif

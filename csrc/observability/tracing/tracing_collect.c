@@ -6,6 +6,7 @@
  * the decision; afterwards they count as a new trace. */
 #include <string.h>
 
+#include "frame/too_large.h"
 #include "observability/tracing/tracing.h"
 
 enum { FEW = 16, PART_MAX = 4096 }; /* spans that are sorted by insertion, and by merging */
@@ -80,6 +81,7 @@ static int sort(dlab_ctx *ctx, span *spans, size_t count, span *aside)
     return dlab_step(ctx, count / 8);
 }
 
+/* Only a tail sampler needs the times at which spans arrive; without one, a queue is a counter. */
 static void export_until(const dlab_tracing_params *p, tracing_host *h, span *spans, double now)
 {
     while (h->waiting > 0) {
@@ -88,6 +90,7 @@ static void export_until(const dlab_tracing_params *p, tracing_host *h, span *sp
         h->free_at = start + p->export_time;
         h->timer = h->free_at + p->export_interval;
         for (int64_t k = 0; k < p->export_batch && h->waiting > 0; k++, h->waiting--) {
+            if (p->sampling != TRACING_TAIL) continue;
             spans[h->first].time = h->free_at;
             h->first = spans[h->first].next;
         }
@@ -108,12 +111,12 @@ static void export_all(tracing *t, span *spans, size_t count)
         if (full) continue;
         if (h->waiting == 0 && h->timer < now)
             h->timer += ceil((now - h->timer) / p->export_interval) * p->export_interval;
-        *(h->waiting++ == 0 ? &h->first : &spans[h->last].next) = i;
+        if (p->sampling == TRACING_TAIL) *(h->waiting == 0 ? &h->first : &spans[h->last].next) = i;
+        h->waiting++;
         h->last = i;
         h->pushed = now;
         t->m->exported_bytes.num += p->span_size;
     }
-    for (size_t h = 0; h < t->host_count; h++) export_until(p, &t->hosts[h], spans, INFINITY);
 }
 
 /* Uniform bits that all collectors derive from a trace, as they would from its id. */
@@ -170,6 +173,7 @@ static size_t sample_tail(tracing *t, span *spans, size_t count, entry *entries,
 static int collect_tail(tracing *t, span *spans, size_t count, span *aside)
 {
     size_t n = 0, used = 0;
+    for (size_t h = 0; h < t->host_count; h++) export_until(t->p, &t->hosts[h], spans, INFINITY);
     for (span *s = spans; s < spans + count; s++) {
         const bool by_host = t->p->collector_routing == TRACING_BY_HOST;
         if (t->p->collectors > 1)
@@ -188,27 +192,61 @@ static int collect_tail(tracing *t, span *spans, size_t count, span *aside)
     return t->ctx->err.code;
 }
 
-int dlab_tracing_collect(tracing *t)
+static int refuse_too_many(tracing *t, double bytes, double calls)
 {
-    if (t->calls.count == 0) return DLAB_OK;
+    const bool tail = t->p->sampling == TRACING_TAIL, synthetic = t->system->topology.count == 0;
+    return dlab_refuse_too_large(
+        t->ctx, bytes, calls, tail || !synthetic ? "recorded calls" : "calls of requests that are under way",
+        !synthetic ? "lower jobs"
+        : tail     ? "lower jobs, depth or fanout"
+                   : "lower jobs, arrival_rate, depth or fanout");
+}
+
+int dlab_tracing_reserve(tracing *t, double requests, size_t calls_each)
+{
+    const size_t held = t->calls.count;
+    const double more = requests * (double)calls_each, calls = (double)held + more;
+    const double growth = fmax(calls - (double)t->calls.capacity, (double)t->calls.capacity);
+    const double tail = t->p->sampling == TRACING_TAIL ? 2 * (sizeof(span) + sizeof(entry)) : 0;
+    if (refuse_too_many(t, growth * sizeof(tracing_call) + (more - requests) * tail, calls) ||
+        dlab_buffer_push(&t->calls, t->ctx->arena.memory, NULL, (size_t)more, &t->ctx->err))
+        return t->ctx->err.code;
+    t->calls.count = held;
+    return DLAB_OK;
+}
+
+/* The recorded spans that end between the last collection and `until`; only counted if spans is NULL. */
+static size_t gather(tracing *t, double until, span *spans)
+{
     tracing_call *calls = (void *)t->calls.rows, *root = calls;
-    span *spans = dlab_alloc(t->ctx, 2 * t->calls.count, sizeof *spans);
     size_t count = 0;
-    span *aside =
-        dlab_alloc(t->ctx, t->calls.count < PART_MAX / 2 ? t->calls.count : PART_MAX / 2, sizeof *aside);
-    if (spans == NULL || aside == NULL) return t->ctx->err.code;
     for (tracing_call *c = calls; c < calls + t->calls.count; c++) {
-        if (dlab_step(t->ctx, 1)) return t->ctx->err.code;
         if (c->is.parent == 0) root = c;
-        if (c->kept[TRACING_CLIENT])
-            spans[count++] =
-                (span){ .time = c->is.end, .call = c, .host = root[c->up].host, .side = TRACING_CLIENT };
-        if (c->kept[TRACING_SERVER])
-            spans[count++] =
-                (span){ .time = c->is.finished, .call = c, .host = c->host, .side = TRACING_SERVER };
+        for (int side = TRACING_CLIENT; side <= TRACING_SERVER; side++) {
+            const double time = side == TRACING_CLIENT ? c->is.end : c->is.finished;
+            if (!c->kept[side] || time < t->exported_until || (time >= until && until < INFINITY)) continue;
+            const uint32_t host = side == TRACING_CLIENT ? root[c->up].host : c->host;
+            if (spans != NULL) spans[count] = (span){ .time = time, .call = c, .host = host, .side = side };
+            count++;
+        }
+        if (spans != NULL && dlab_step(t->ctx, 1)) break;
     }
-    if (sort(t->ctx, spans, count, aside)) return t->ctx->err.code;
-    export_all(t, spans, count);
-    if (t->ctx->err.code || t->p->sampling != TRACING_TAIL) return t->ctx->err.code;
-    return collect_tail(t, spans, count, aside);
+    return count;
+}
+
+int dlab_tracing_collect(tracing *t, double until)
+{
+    dlab_memory *memory = t->ctx->arena.memory;
+    const size_t most = t->calls.count < PART_MAX ? 2 * t->calls.count : gather(t, until, NULL);
+    const size_t bytes = (most + 1 + (most < PART_MAX ? most : PART_MAX) / 2) * sizeof(span);
+    if (refuse_too_many(t, (double)bytes, (double)t->calls.count)) return t->ctx->err.code;
+    span *spans = dlab_memory_realloc(memory, NULL, 0, bytes, &t->ctx->err);
+    if (spans == NULL) return t->ctx->err.code;
+    span *aside = spans + most;
+    const size_t count = t->calls.count > 0 ? gather(t, until, spans) : 0;
+    if (!t->ctx->err.code && !sort(t->ctx, spans, count, aside)) export_all(t, spans, count);
+    if (!t->ctx->err.code && t->p->sampling == TRACING_TAIL) (void)collect_tail(t, spans, count, aside);
+    t->exported_until = until;
+    dlab_memory_free(memory, spans, bytes);
+    return t->ctx->err.code;
 }

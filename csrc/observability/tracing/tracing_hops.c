@@ -188,5 +188,7 @@ int dlab_tracing_propagate(tracing *t, tracing_call *calls, size_t count)
         c->trace[TRACING_SERVER] = c->new_trace ? ++t->traces : c->trace[TRACING_CLIENT];
     }
     if (count > t->largest) t->largest = count;
+    if (t->calls.count + count > t->calls.capacity && dlab_tracing_reserve(t, 1, count))
+        return t->ctx->err.code;
     return dlab_buffer_push(&t->calls, t->ctx->arena.memory, calls, count, &t->ctx->err);
 }

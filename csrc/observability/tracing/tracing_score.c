@@ -4,6 +4,7 @@
  * to the call that ended last, through that call, and on from its start. A span is cut to the bounds of its
  * parent, and time that no stored child explains counts as the parent's own. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "observability/tracing/tracing.h"
 
@@ -23,7 +24,7 @@ typedef struct request {
     size_t count;
     child *children; /* by parent, the last to end first */
     place *places;
-    uint32_t *stored; /* by trace: number of stored spans */
+    uint32_t *stored; /* by trace, counted from that of the request itself: number of stored spans */
 } request;
 
 static int by_parent(const void *a_, const void *b_)
@@ -131,12 +132,13 @@ static void score_spans(request *r)
     dlab_tracing_metrics *m = r->t->m;
     double fragments = 0;
     bool complete = true, error_kept = false;
+    memset(r->stored, 0, r->count * sizeof *r->stored);
     for (const tracing_call *c = r->calls; c < r->calls + r->count; c++) {
         for (int side = 0; side < 2; side++) {
             if (!tracing_has_side(c, side)) continue;
             complete &= c->kept[side] && c->trace[side] == r->calls[0].trace[TRACING_SERVER];
             if (!c->kept[side]) continue;
-            fragments += r->stored[c->trace[side]]++ == 0;
+            fragments += r->stored[c->trace[side] - r->calls[0].trace[TRACING_SERVER]]++ == 0;
             error_kept |= tracing_failed(c, side);
             m->stored_bytes.num += r->t->p->span_size;
             dlab_ratio_add(&m->orphan_ratio, is_orphan(r, c, side), 1);
@@ -209,21 +211,41 @@ static int score_ids(tracing *t)
     return t->ctx->err.code;
 }
 
+static bool is_collected(const request *r)
+{
+    const double until = r->t->exported_until;
+    for (const tracing_call *c = r->calls; c < r->calls + r->count && until < INFINITY; c++)
+        if (c->is.end >= until || c->is.finished >= until) return false;
+    return true;
+}
+
 int dlab_tracing_score(tracing *t)
 {
-    dlab_tracing_metrics *m = t->m;
-    const tracing_call *calls = (const void *)t->calls.rows;
-    request r = { .t = t };
-    r.children = dlab_alloc(t->ctx, t->largest + 1, sizeof *r.children);
-    r.places = dlab_alloc(t->ctx, t->largest + 1, sizeof *r.places);
-    r.stored = dlab_alloc(t->ctx, (size_t)t->traces + 1, sizeof *r.stored);
-    for (size_t first = 0; first < t->calls.count && !t->ctx->err.code; first += r.count) {
+    tracing_call *calls = (void *)t->calls.rows;
+    const size_t size = t->largest + 1, bytes = size * (sizeof(place) + sizeof(child) + sizeof(uint32_t));
+    request r = { .t = t, .places = dlab_memory_zeroed(t->ctx->arena.memory, bytes, &t->ctx->err) };
+    size_t first = 0;
+    if (r.places == NULL) return t->ctx->err.code;
+    r.children = (void *)(r.places + size);
+    r.stored = (void *)(r.children + size);
+    for (; first < t->calls.count && !t->ctx->err.code; first += r.count) {
         r.calls = calls + first;
         for (r.count = 1; first + r.count < t->calls.count && r.calls[r.count].is.parent != 0;) r.count++;
+        if (!is_collected(&r)) break;
         if (!dlab_step(t->ctx, r.count)) (void)score_request(&r);
     }
+    t->calls.count -= first;
+    if (first > 0) memmove(calls, calls + first, t->calls.count * sizeof *calls);
+    dlab_memory_free(t->ctx->arena.memory, r.places, bytes);
+    return t->ctx->err.code;
+}
+
+int dlab_tracing_finish(tracing *t)
+{
+    dlab_tracing_metrics *m = t->m;
+    if (dlab_tracing_collect(t, INFINITY) || dlab_tracing_score(t)) return t->ctx->err.code;
     m->complete_ratio.den = m->kept_ratio.den = m->stored_bytes.den = m->exported_bytes.den =
         m->header_bytes.den = m->baggage_bytes.den = m->hops.den;
     dlab_ratio_add(&m->any_error_kept, m->errors_kept.num > 0, 1);
-    return t->ctx->err.code ? t->ctx->err.code : score_ids(t);
+    return score_ids(t);
 }

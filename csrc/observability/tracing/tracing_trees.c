@@ -7,6 +7,8 @@
 
 enum { GAPS = 128 }; /* a power of two */
 
+enum { BATCH_CALLS = 1 << 17 }; /* more calls than before wait for the next batch: at least these */
+
 double dlab_tracing_hops(int64_t depth, int64_t fanout)
 {
     double hops = 0, level = 1;
@@ -139,6 +141,10 @@ static int synthetic(tracing *t)
     /* Gaps are drawn ahead where that cannot fail or cost steps. */
     const int64_t ahead = arrivals.steady ? GAPS : 1;
     int64_t gaps[GAPS];
+    const bool tail = t->p->sampling == TRACING_TAIL;
+    size_t batch = BATCH_CALLS;
+    if (tail && t->p->old_services == 0 && dlab_tracing_reserve(t, (double)t->p->jobs, g.count))
+        return ctx->err.code;
     shape(&g);
     for (int64_t r = 0, now = 0; r < t->p->jobs; r++) {
         const int64_t at = r & (ahead - 1), left = t->p->jobs - r;
@@ -148,6 +154,10 @@ static int synthetic(tracing *t)
             return dlab_fail(&ctx->err, DLAB_ELIMIT, "simulated time passes 146 years after %lld requests",
                              (long long)r);
         now += gap;
+        if (!tail && t->calls.count >= batch) {
+            if (dlab_tracing_collect(t, dlab_seconds(now)) || dlab_tracing_score(t)) break;
+            batch = t->calls.count + (t->calls.count / 4 > BATCH_CALLS ? t->calls.count / 4 : BATCH_CALLS);
+        }
         renew(&g, r + 1);
         grow(&g, dlab_seconds(now));
         if (dlab_rng_unit(&g.rng) < t->p->error_share) fail(g.calls, 1 + dlab_rng_below(&g.rng, g.count - 1));
