@@ -15,3 +15,9 @@ def formula_alone():
 
 
 ANSWERS = {"decide": (four_fifths_of_the_wait, formula_alone)}
+
+# The answers in time come at the start: a run that is ten times as long has hardly more of them.
+counts = [2_000, 20_000]
+rushes = dl.sweep(FLOW, **crowd | dict(jobs=counts, reps=10), mode="push", arrival_rate=120)
+in_time = rushes.mean("goodput") * counts / 100
+assert in_time[1] < 1.5 * in_time[0], in_time

@@ -19,3 +19,5 @@ def without_any_lag():
 
 
 ANSWERS = {"decide": (lag_within_the_limit, without_any_lag)}
+
+assert 0.008 < steady.mean("lag_mean")[LOADS.index(900)] < 0.013
