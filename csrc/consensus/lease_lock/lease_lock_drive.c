@@ -91,10 +91,18 @@ static void note_renewal(dlab_lock_drive *d, uint32_t store, const dlab_input *i
         x->left[store] = passed + d->lock->lease_ns;
 }
 
+/* A client that restarts begins a new think time. The request that was planned before its crash still comes,
+ * but it is not the one that the client waits for. */
+static bool is_left_over(const dlab_lock_drive *d, uint32_t node)
+{
+    return dlab_world_now(d->world) < d->asked[node - d->lock->stores];
+}
+
 void dlab_lock_drive_step(dlab_lock_drive *d, uint32_t node, void *state, const dlab_input *in,
                           dlab_outputs *out)
 {
     const uint32_t before = out->count;
+    if (in->kind == DLAB_ON_REQUEST && is_left_over(d, node)) return;
     dlab_lock_step(d->lock, node, state, in, out);
     if (node < d->lock->stores) {
         note_promise(d, node, state);
@@ -244,6 +252,7 @@ static int want_again(dlab_lock_drive *d, dlab_world *w, uint32_t node)
     const int64_t at = dlab_world_later(w, dlab_sample_wait(&d->think_time, rng_of(d, node)));
     for (uint32_t k = d->holding_count; k-- > 0;)
         if (d->holding[k].node == node) end_hold(d, dlab_world_now(w), k);
+    d->world = w;
     d->asked[node - d->lock->stores] = at;
     return dlab_world_request(w, node, at, 0, DLAB_LOCK_REQUEST_UPDATE, 0, 0);
 }

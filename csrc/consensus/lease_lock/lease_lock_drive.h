@@ -47,9 +47,10 @@ typedef struct dlab_lock_drive {
     const dlab_lock *lock;
     dlab_lock_metrics *m;
     dlab_ctx *ctx;
+    const dlab_world *world; /* from the first planned request on */
     dlab_sampler think_time, hold, pause;
     dlab_rng *rngs; /* of each client */
-    int64_t *asked; /* when each client began to want the lock; -1: it has it, or does not want it */
+    int64_t *asked; /* when each client began, or will begin, to want the lock */
     dlab_lock_promise promises[DLAB_LOCK_STORES_MAX];
     dlab_lock_write *writes; /* of each client, the last */
     dlab_lock_holder *holding;
