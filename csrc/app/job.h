@@ -34,6 +34,7 @@ typedef struct job {
     dlab_layout params, metrics;
     dlab_padding padding; /* of the metrics */
     int histograms[DLAB_FIELDS_MAX], n_histograms, n_tables;
+    int durations[DLAB_FIELDS_MAX], n_durations; /* metrics that cannot be negative */
     unsigned n_workers;
     worker *workers;
     uint16_t *owner;                /* which worker ran a row */

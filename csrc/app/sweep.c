@@ -138,6 +138,9 @@ int dlab_job_row(job *j, worker *w, size_t row)
     const int code =
         open_histograms(j, ctx, metrics) ? ctx->err.code : j->model->run(w->ready.row, metrics, ctx);
     if (code != DLAB_OK || ctx->err.code != DLAB_OK) return name_model(ctx, code ? code : DLAB_EBROKEN);
+    for (int i = 0; i < j->n_durations; i++)
+        if (dlab_duration_check(&j->metrics.fields[j->durations[i]], metrics, &ctx->err))
+            return name_model(ctx, DLAB_EBROKEN);
     dlab_padding_clear(&j->padding, metrics);
     if (s->fingerprints != NULL) s->fingerprints[row] = ctx->fingerprint;
     mark_tables(j, w, row, false);
@@ -318,8 +321,10 @@ int dlab_job_open(job *j, dlab_sweep *s, dlab_error *err)
         dlab_padding_open(&j->padding, j->model->metrics, j->model->metrics_size, err) ||
         open_chooser(j, err))
         return err->code;
-    for (int i = 0; i < j->metrics.count; i++)
+    for (int i = 0; i < j->metrics.count; i++) {
         if (j->metrics.fields[i].type == DLAB_HISTOGRAM) j->histograms[j->n_histograms++] = i;
+        if (dlab_field_is_duration(&j->metrics.fields[i])) j->durations[j->n_durations++] = i;
+    }
     s->buckets = (dlab_buffer){ .row_size = sizeof(uint64_t) };
     s->failures = (dlab_buffer){ .row_size = sizeof(dlab_failure) };
     for (int t = 0; t < j->n_tables; t++) {

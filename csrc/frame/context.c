@@ -37,6 +37,7 @@ int dlab_packer_open(struct dlab_packer *packer, const dlab_table *table, dlab_e
     for (const dlab_field *c = table->columns; c->name != NULL; c++) {
         if (c->type != DLAB_HISTOGRAM) continue;
         if (DLAB_CHECK(err, packer->count < DLAB_PACKED_MAX)) return err->code;
+        packer->durations[packer->count] = dlab_field_is_duration(c) ? c : NULL;
         packer->offsets[packer->count++] = c->offset;
     }
     return dlab_padding_open(&packer->padding, table->columns, table->row_size, err);
@@ -62,7 +63,8 @@ static int pack(dlab_ctx *ctx, int k)
     for (int i = 0; i < p->count; i++) {
         dlab_histogram *h = (dlab_histogram *)(void *)(row + p->offsets[i]);
         const uint64_t before = p->cells.count;
-        if (dlab_histogram_pack(h, &p->cells, ctx->output_memory, &ctx->err) ||
+        if ((p->durations[i] != NULL && dlab_duration_check(p->durations[i], row, &ctx->err)) ||
+            dlab_histogram_pack(h, &p->cells, ctx->output_memory, &ctx->err) ||
             charge(ctx, k, (p->cells.count - before) * sizeof(uint64_t)))
             return ctx->err.code;
     }

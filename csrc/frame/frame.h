@@ -82,6 +82,12 @@ char *dlab_unwrap(char *text);
 /* A copy that may be cut up; *size is what to give back. */
 char *dlab_copy_text(const char *text, dlab_memory *memory, size_t *size, dlab_error *err);
 
+/* Is this metric or column a time whose declared range excludes negative values? */
+bool dlab_field_is_duration(const dlab_field *field);
+
+/* DLAB_EBROKEN if such a field holds a negative value, or a histogram has recorded one. */
+int dlab_duration_check(const dlab_field *field, const void *row, dlab_error *err);
+
 /* Where a row has bytes that belong to no value. Of a text, these are the bytes behind its end. */
 typedef struct dlab_padding {
     int count;
@@ -101,6 +107,7 @@ enum { DLAB_PACKED_MAX = 16 };
 struct dlab_packer {
     int count;
     size_t offsets[DLAB_PACKED_MAX];
+    const dlab_field *durations[DLAB_PACKED_MAX]; /* NULL: this histogram may hold negative values */
     dlab_buffer cells;
     dlab_padding padding;
 };

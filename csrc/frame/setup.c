@@ -176,6 +176,9 @@ static int measure(dlab_setup *s, dlab_ctx *inner)
             return inner->err.code;
     const int code = s->model->run(s->ready.row, s->measured, inner);
     if (code != DLAB_OK) (void)dlab_fail(&inner->err, code, "failed without a reason");
+    for (int i = 0; i < s->metrics.count && inner->err.code == DLAB_OK; i++)
+        if (dlab_field_is_duration(&s->metrics.fields[i]))
+            (void)dlab_duration_check(&s->metrics.fields[i], s->measured, &inner->err);
     for (int i = 0; i < s->metrics.count && inner->err.code == DLAB_OK; i++) {
         dlab_histogram *h = histogram(s, i);
         if (h == NULL || h->cells.counts == NULL) continue;
