@@ -201,3 +201,25 @@ def test_busy_users_are_counted() -> None:
 def test_a_history_too_long_to_check_says_what_helps() -> None:
     with pytest.raises(dl.BudgetError, match="check_history = false saves its check"):
         run(sites=8, clients=1000, arrival_rate=300, reps=1, budget={"memory": "100MiB"})
+
+
+@pytest.mark.parametrize("dependency", ["full", "vector", "own"])
+@pytest.mark.parametrize(
+    "trouble",
+    [
+        {"next_writer": "traveller", "loss": 0.1, "retry_timeout": 3},
+        {"next_writer": "traveller", "partition_rate": 0.3, "partition": "3s"},
+        {"next_writer": "author", "pause_rate": 0.2, "pause": "3s"},
+        {"next_writer": "traveller", "crash_rate": 0.2, "op_timeout": 0.2, "replies": 3},
+    ],
+)
+def test_an_author_does_not_answer_a_write_that_timed_out(dependency, trouble):
+    """It may take effect later, but its author has no number by which a reply could depend on it."""
+    found = dl.sweep(MODEL, dependency=dependency, arrival_rate=13, duration=10, reps=4, seed=1, **trouble)
+    assert found.array["success_ratio"].min() < 1 and not found.array["violations"].any()
+
+
+def test_an_explicit_dependency_on_a_reused_key_ends_the_chain():
+    reused = {"dependency": "explicit", "keys": 10, "replies": 5, "arrival_rate": 15, "duration": 6}
+    found = dl.sweep(MODEL, next_writer="author", **reused, reps=20, seed=1).array
+    assert found["overtaken"].max() > 0 and not found["violations"].any()

@@ -210,14 +210,29 @@ static int take_page(dlab_cs_drive *d, dlab_world *w, uint32_t user, const dlab_
 
 /* --- What sites show */
 
+/* An explicit dependency names a key. If another conversation has taken that key, the reply depends on the
+ * newer message there, and through it on nothing earlier in its own conversation. */
+static uint32_t first_needed(const dlab_cs_drive *d, const dlab_world *w, const dlab_cs_message *m,
+                             uint32_t site)
+{
+    if (m->place == 0 || d->store->p.dependency != DLAB_CS_EXPLICIT) return 0;
+    const dlab_cs_talk *talk = &d->talks[m->talk];
+    const dlab_cs_message *answered = &d->messages[talk->values[m->place - 1]];
+    const uint64_t there = dlab_cs_version(dlab_world_state(w, site), key_of(d, talk, m->place - 1));
+    return there > answered->version ? m->place - 1 : answered->first;
+}
+
 static void count_order(dlab_cs_drive *d, dlab_world *w, const dlab_cs_message *m, uint32_t site)
 {
     const dlab_cs_talk *talk = &d->talks[m->talk];
-    bool early = false;
+    bool early = false, violated = false;
     const void *state = dlab_world_state(w, site);
-    for (uint32_t k = 0; k < m->place; k++) /* whoever looks for it there finds something older */
-        early = early || dlab_cs_version(state, key_of(d, talk, k)) < d->messages[talk->values[k]].version;
-    if (early && d->promises) dlab_world_break(w, DLAB_CS_CAUSAL_ORDER);
+    for (uint32_t k = 0; k < m->place; k++) {
+        if (dlab_cs_version(state, key_of(d, talk, k)) >= d->messages[talk->values[k]].version) continue;
+        early = true; /* whoever looks for it there finds something older */
+        violated = violated || k >= m->first;
+    }
+    if (violated && d->promises) dlab_world_break(w, DLAB_CS_CAUSAL_ORDER);
     if (m->place == 0 || (m->wrote >> site & 1) != 0 || m->at < d->from) return;
     dlab_ratio_add(&d->m->overtaken, early, 1);
     dlab_ratio_add(&d->m->held_back, m->held >> site & 1, 1);
@@ -232,6 +247,7 @@ static int show(dlab_cs_drive *d, dlab_world *w, uint32_t site, const dlab_messa
     if (is_new) {
         m->at = dlab_world_now(w);
         m->version = shown->b;
+        m->first = first_needed(d, w, m, site);
     } else if (m->at >= d->from) {
         dlab_histogram_record(&d->m->visibility, dlab_world_now(w) - m->at);
         dlab_histogram_record(&d->m->buffering, d->released);
@@ -261,6 +277,10 @@ static int be_free(dlab_cs_drive *d, dlab_world *w, uint32_t user, const dlab_cs
         dlab_cs_talk *talk = &d->talks[guest->answers - 1];
         talk->lost = !answered || u->seen[0].version != d->messages[talk->values[talk->count - 1]].version;
     }
+    /* A write that was given up may still take effect, but its author never learns its number. So they cannot
+     * make a reply depend on it, and do not write one. A reader who finds it can. */
+    if (!answered && u->kind == DLAB_CLIENT_WRITE && d->p->next_writer != DLAB_CS_BY_READER)
+        d->talks[d->messages[u->value].talk].lost = true;
     guest->answers = 0;
     guest->busy = guest->reads_page = false;
     if (read && !answered) guest->page = 0;
@@ -282,7 +302,8 @@ int dlab_cs_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_out
         const dlab_cs_user *u = dlab_cs_user_of(d->store, dlab_world_state(w, node), m->a);
         return m->b + 1 == u->count ? be_free(d, w, m->a, u, true) : DLAB_OK;
     }
-    case DLAB_CS_GAVE_UP: return be_free(d, w, m->a, NULL, false);
+    case DLAB_CS_GAVE_UP:
+        return be_free(d, w, m->a, dlab_cs_user_of(d->store, dlab_world_state(w, node), m->a), false);
     case DLAB_CS_OVERFLOWS:
         return m->a == 0 ? dlab_fail(&d->ctx->err, DLAB_ELIMIT, "one site takes more than %u writes",
                                      d->store->size.writes)

@@ -39,7 +39,7 @@ typedef struct dlab_cs_message { /* by its value, from 1 on */
     uint64_t version;            /* 0: not yet */
     uint32_t talk, place;
     uint16_t held, wrote; /* sites, as bits: that held it back; where it and those before it were written */
-    uint32_t unused;
+    uint32_t first;       /* place of the earliest message of its talk that it depends on */
 } dlab_cs_message;
 
 typedef struct dlab_cs_talk {
@@ -47,7 +47,7 @@ typedef struct dlab_cs_talk {
     uint32_t key, count, values[DLAB_CS_PAGE_MAX];
     uint32_t site, user; /* who writes next, and where */
     uint32_t next;       /* + 1: talk in which the same user has to write, too */
-    bool lost;           /* who should answer did not find the message */
+    bool lost;           /* who should answer did not find the message, or gave up writing it */
 } dlab_cs_talk;
 
 typedef struct dlab_cs_guest { /* a user, as this file knows them */

@@ -9,11 +9,12 @@ const dlab_field dlab_cs_talk_fields[] = {
                .doc = "Conversations per second: each begins with a message of its own key."),
     DLAB_FIELD(dlab_cs_talk_params, replies, .dflt = 1, .min = 0, .max = DLAB_CS_PAGE_MAX - 1, .low = 1,
                .high = 5, .doc = "Number of replies in a conversation. Each answers the message before it."),
-    DLAB_FIELD(dlab_cs_talk_params, next_writer, .choices = DLAB_NAMES(DLAB_CS_WRITERS),
-               .doc =
-                   "Who writes the next message. reader: a user at another site, think_time after the last "
-                   "message has arrived there; author: the same user, think_time after it was written; "
-                   "traveller: likewise, but at another site."),
+    DLAB_FIELD(
+        dlab_cs_talk_params, next_writer, .choices = DLAB_NAMES(DLAB_CS_WRITERS),
+        .doc = "Who writes the next message. reader: a user at another site, think_time after the last "
+               "message has arrived there; author: the same user, think_time after it was written; "
+               "traveller: likewise, but at another site. Neither of these two goes on after a write that "
+               "timed out."),
     DLAB_FIELD(dlab_cs_talk_params, think_time, DLAB_TIME, .text = "50ms", .low = 1e-3, .high = 1,
                .doc = "Time that a user takes to write the next message."),
     DLAB_FIELD(dlab_cs_talk_params, clients, .dflt = 100, .min = DLAB_CS_SITES_MAX, .max = DLAB_CLIENTS_MAX,
