@@ -265,6 +265,8 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     const double seconds = p->duration + p->heal_time;
     const dlab_lf_size size = dlab_lf_drive_size(&p->drive, &p->store, seconds, pool);
     const uint32_t servers = (uint32_t)(1 + p->store.followers + p->store.witnesses);
+    const dlab_workload workload = dlab_lf_drive_workload(&p->drive);
+    if (dlab_workload_check(&workload, pool, err)) return err->code;
     if (size.writes > DLAB_LF_LOG_MAX)
         return dlab_fail(err, DLAB_EINVAL,
                          "write_rate = %g in %g s makes about %.3g writes; a run has room for %d",

@@ -110,9 +110,9 @@ static int check_recorded(const dlab_workload *w, const dlab_pool *pool, dlab_er
     return DLAB_OK;
 }
 
-int dlab_workload_check(const dlab_workload *w, const dlab_pool *pool, dlab_error *err)
+/* No profile may need a negative rate to keep its mean. */
+static int check_peak(const dlab_workload *w, dlab_error *err)
 {
-    if (w->arrival_times.count > 0 && check_recorded(w, pool, err)) return err->code;
     if (w->profile == DLAB_PROFILE_DIURNAL && w->peak_factor > 2)
         return dlab_fail(
             err, DLAB_EINVAL,
@@ -123,6 +123,12 @@ int dlab_workload_check(const dlab_workload *w, const dlab_pool *pool, dlab_erro
             err, DLAB_EINVAL,
             "peak_factor * burst_share = %g is above 1: bursts alone would exceed the mean arrival_rate",
             w->peak_factor * w->burst_share);
+    return DLAB_OK;
+}
+
+int dlab_workload_check(const dlab_workload *w, const dlab_pool *pool, dlab_error *err)
+{
+    if ((w->arrival_times.count > 0 && check_recorded(w, pool, err)) || check_peak(w, err)) return err->code;
     if ((w->load == DLAB_LOAD_CLOSED || w->load == DLAB_LOAD_PACED) && w->profile != DLAB_PROFILE_STEADY)
         return dlab_fail(err, DLAB_EINVAL, "profile = %s needs load = open or partly_open, not %s",
                          profiles[w->profile], loads[w->load]);
@@ -216,6 +222,7 @@ static int64_t whole_gap(double seconds)
 int dlab_arrivals_open(dlab_arrivals *a, const dlab_workload *w, dlab_ctx *ctx)
 {
     *a = (dlab_arrivals){ .w = w, .steady = w->profile == DLAB_PROFILE_STEADY };
+    if (check_peak(w, &ctx->err)) return ctx->err.code; /* also for a model whose check forgets it */
     dlab_stream(ctx, &a->rng, DLAB_PURPOSE_ARRIVAL, 0);
     dlab_stream(ctx, &a->phase_rng, DLAB_PURPOSE_PROFILE, 0);
     if (open_recorded(a, ctx)) return ctx->err.code;

@@ -25,9 +25,24 @@ dlab_lf_size dlab_lf_drive_size(const dlab_lf_drive_params *p, const dlab_lf_par
                         (double)store->reads * dlab_distribution_mean(&store->read_gap, pool);
     const double lasts = 2 * store->op_timeout + 2 * idle;
     const double sessions = (p->write_rate + p->read_rate) * peak * lasts / (double)p->applications;
+    /* In a short run one long burst, up to 15 times the mean length, decides the number of writes. */
+    const double bursting = fmin(seconds, p->burst_share * (seconds + 15 * p->period));
+    const double burst = p->profile == DLAB_PROFILE_BURSTS ? p->write_rate * (seconds + peak * bursting) : 0;
     return (dlab_lf_size){ .applications = (uint32_t)p->applications,
-                           .writes = writes + 6 * sqrt(writes) + 1000,
+                           .writes = fmax(writes + 6 * sqrt(writes) + 1000,
+                                          fmin(burst + 6 * sqrt(burst) + 1000, DLAB_LF_LOG_MAX)),
                            .sessions = sessions + 6 * sqrt(sessions) + 50 };
+}
+
+dlab_workload dlab_lf_drive_workload(const dlab_lf_drive_params *p)
+{
+    return (dlab_workload){ .load = DLAB_LOAD_OPEN,
+                            .profile = p->profile,
+                            .arrival_rate = p->write_rate + p->read_rate,
+                            .interarrival = { .kind = DLAB_DIST_EXPONENTIAL, .p = { 1 } },
+                            .peak_factor = p->peak_factor,
+                            .period = p->period,
+                            .burst_share = p->burst_share };
 }
 
 int dlab_lf_drive_open(dlab_lf_drive *d, dlab_ctx *ctx)
@@ -45,13 +60,7 @@ int dlab_lf_drive_open(dlab_lf_drive *d, dlab_ctx *ctx)
     d->lapsed_at = -1;
     d->last_ack = d->from;
     d->gap = dlab_ns(fmax(0.1, p->write_rate > 0 ? fmin(20 / p->write_rate, 1e6) : 1e6));
-    d->workload = (dlab_workload){ .load = DLAB_LOAD_OPEN,
-                                   .profile = p->profile,
-                                   .arrival_rate = rate,
-                                   .interarrival = { .kind = DLAB_DIST_EXPONENTIAL, .p = { 1 } },
-                                   .peak_factor = p->peak_factor,
-                                   .period = p->period,
-                                   .burst_share = p->burst_share };
+    d->workload = dlab_lf_drive_workload(p);
     dlab_stream(ctx, &d->rng, dlab_purpose_of("replication.leader_follower.sessions"), 0);
     return ctx->err.code || rate == 0 ? ctx->err.code : dlab_arrivals_open(&d->arrivals, &d->workload, ctx);
 }

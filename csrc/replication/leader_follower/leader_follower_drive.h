@@ -61,6 +61,9 @@ typedef struct dlab_lf_drive {
     dlab_client *speaking;
 } dlab_lf_drive;
 
+/* The arrivals of sessions. */
+dlab_workload dlab_lf_drive_workload(const dlab_lf_drive_params *p);
+
 /* How many writes and sessions a store must have room for. `seconds`: how long the run is. */
 dlab_lf_size dlab_lf_drive_size(const dlab_lf_drive_params *p, const dlab_lf_params *store, double seconds,
                                 const dlab_pool *pool);

@@ -1,0 +1,24 @@
+"""A parameter that several models share is checked in the same way by all of them."""
+
+import pytest
+
+import distlab as dl
+
+WITH_PROFILE = [
+    model for model in dl.models()
+    if "profile" in model.fields.names and "pulse" in model.fields["profile"]["choices"]
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("model", WITH_PROFILE, ids=lambda model: model.name)
+def test_a_profile_that_cannot_keep_its_mean_is_refused(model):
+    with pytest.raises(ValueError, match="peak_factor = 6 is above 2"):
+        dl.run(model, profile="diurnal", peak_factor=6)
+    with pytest.raises(ValueError, match=r"peak_factor \* burst_share = 3 is above 1"):
+        dl.run(model, profile="bursts", peak_factor=6, burst_share=0.5)
+
+
+def test_a_burst_may_last_for_a_whole_run():
+    load = {"profile": "bursts", "peak_factor": 10, "write_rate": 100, "reads": 0, "duration": 3, "warmup": 0}
+    found = dl.sweep("replication.leader_follower_store", **load, reps=30, seed=1).array
+    assert found["throughput"].max() > 800
