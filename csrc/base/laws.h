@@ -2,6 +2,8 @@
  * how to reach what lies in the pool, and the interval of a truncated normal. */
 #ifndef DISTLAB_LAWS_H
 #define DISTLAB_LAWS_H
+#include <math.h>
+
 #include <distlab/distribution.h>
 
 enum { DLAB_PARTS_MAX = 64, DLAB_LAW_PARAMETERS = 4 };
@@ -40,5 +42,8 @@ typedef struct dlab_truncation {
 } dlab_truncation;
 
 dlab_truncation dlab_law_truncation(const dlab_distribution *d);
+
+/* 1 - (1 - p)^n: at least one of n independent chances comes true. It keeps its digits however small p is. */
+static inline double dlab_law_any(double p, double n) { return n == 0 ? 0 : -expm1(n * log1p(-p)); }
 
 #endif

@@ -183,7 +183,10 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             p.heartbeat_interval, p.timeout);
     else if (p.one_round_trip && p.protocol != DLAB_PAXOS_CAS)
         (void)snprintf(text, size, "one_round_trip has an effect with protocol = cas only");
-    else return dlab_trial_warn(&all->trial, text, size);
+    else
+        return dlab_trial_warn(&all->trial, text, size) ||
+               ((p.protocol == DLAB_PAXOS_MULTI || p.protocol == DLAB_PAXOS_CAS) &&
+                dlab_clients_warn(&all->clients.basic, all->trial.warmup, all->trial.duration, text, size));
     return true;
 }
 

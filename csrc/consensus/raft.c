@@ -179,7 +179,9 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                        "election_timeout = %g s is not above the %g s that a vote takes with this delay and "
                        "fsync: a cluster that is stuck counts as no violation",
                        timeout, vote_time(p, pool));
-    else return dlab_trial_warn(&p->trial, text, size);
+    else
+        return dlab_trial_warn(&p->trial, text, size) ||
+               dlab_clients_warn(&p->clients.basic, p->trial.warmup, p->trial.duration, text, size);
     return true;
 }
 

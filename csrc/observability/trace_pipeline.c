@@ -14,6 +14,7 @@
 
 #include <distlab/real.h>
 
+#include "base/laws.h"
 #include "observability/tracing/tracing.h"
 
 #define BUGS(X)                                                                                              \
@@ -184,7 +185,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const double ids = dlab_pow(2, (double)p->id_bits) - 1;
     /* The birthday problem, with two terms of the series of the logarithm. */
     if (q == 1 && p->id_bits <= 64 && n < ids / 50)
-        values[3] = 1 - dlab_exp(-n * (n - 1) / (2 * ids) * (1 + (2 * n - 1) / (6 * ids)));
+        values[3] = -expm1(-n * (n - 1) / (2 * ids) * (1 + (2 * n - 1) / (6 * ids)));
     if (!dlab_assume(ctx, drops_nothing(p, s), NULL, "an export_queue that is too large to overflow"))
         return DLAB_OK;
     dlab_explain_nan(ctx, "complete_ratio", "head, consistent or independent sampling");
@@ -193,7 +194,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     if (p->sampling == TRACING_CONSISTENT) values[1] = values[0] * fmin(rate, inner);
     if (p->sampling == TRACING_INDEPENDENT) values[1] = values[0] * rate * dlab_pow(inner, hops);
     if (p->sampling == TRACING_HEAD && q == 1 && (p->flag_loss == 0 || p->async_share == 0))
-        values[2] = 1 - dlab_pow(1 - rate * p->error_share, n);
+        values[2] = dlab_law_any(rate * p->error_share, n);
     return DLAB_OK;
 }
 

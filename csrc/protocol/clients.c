@@ -1,6 +1,9 @@
 /* See clients.h. */
 #include <distlab/clients.h>
 
+#include <math.h>
+#include <stdio.h>
+
 #include <distlab/vocabulary.h>
 
 enum { THINK, RETRY, GIVE_UP }; /* timers, from the client's first on */
@@ -37,6 +40,24 @@ int dlab_retrying_clients_check(const dlab_retrying_clients *p, dlab_error *err)
     const double sum = p->basic.read_fraction + p->cas_fraction;
     return sum > 1 ? dlab_fail(err, DLAB_EINVAL, "read_fraction + cas_fraction = %g is above 1", sum)
                    : DLAB_OK;
+}
+
+/* Operations that a client is behind its rate after this many mean think times. It begins with a whole one,
+ * uniform up to twice the mean, so it has had e^(t/2) - 1 at first, and about t - 1/3 later. */
+static double behind(double t) { return t < 2 ? t - expm1(t / 2) : 1.0 / 3; }
+
+bool dlab_clients_warn(const dlab_clients *p, double warmup, double duration, char *text, size_t size)
+{
+    const double clients = (double)p->clients, think = clients / p->client_rate;
+    if (p->clients == 0) return false;
+    const double wanted = p->client_rate * (duration - warmup);
+    const double missing = clients * (behind(duration / think) - behind(warmup / think));
+    if (missing <= 0.1 * wanted || missing * missing <= 3 * wanted) return false; /* small, or within noise */
+    (void)snprintf(text, size,
+                   "each of clients = %lld thinks for %.3g s on average, so after their start they ask %.0f "
+                   "%% less often than set: use fewer clients or a longer duration",
+                   (long long)p->clients, think, 100 * missing / wanted);
+    return true;
 }
 
 dlab_client_rules dlab_client_rules_of(const dlab_clients *p, uint32_t servers)

@@ -200,7 +200,9 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             "room for sibling_limit = %lld siblings of each key takes %.1f GB: a lower limit, fewer keys or "
             "fewer clients take less",
             (long long)s->sibling_limit, bytes * 1e-9);
-    else return dlab_trial_warn(&p->trial, text, size);
+    else
+        return dlab_trial_warn(&p->trial, text, size) ||
+               dlab_clients_warn(&p->clients, p->trial.warmup, p->trial.duration, text, size);
     return true;
 }
 

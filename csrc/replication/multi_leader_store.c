@@ -305,7 +305,9 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 {
     const params *p = params_;
     (void)pool;
-    if (p->store.sites == 1 || !is_cut(p) || p->partition_start < p->duration) return false;
+    const dlab_clients clients = { .clients = rate_of(p) > 0 ? p->clients : 0, .client_rate = rate_of(p) };
+    if (p->store.sites == 1 || !is_cut(p) || p->partition_start < p->duration)
+        return dlab_clients_warn(&clients, p->warmup, p->duration, text, size);
     (void)snprintf(text, size, "there is no partition: partition_start = %g s is not before the end at %g s",
                    p->partition_start, p->duration);
     return true;

@@ -310,7 +310,9 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 {
     const params *p = params_;
     (void)pool;
-    if (is_lost(p) || !dlab_takes_time(&p->outage)) return false;
+    const dlab_clients clients = { .clients = p->clients, .client_rate = p->client_rate };
+    if (is_lost(p) || !dlab_takes_time(&p->outage))
+        return dlab_clients_warn(&clients, p->warmup, p->duration, text, size);
     (void)snprintf(text, size, "outage_start = %g s is not before duration = %g s: no region is lost",
                    p->outage_start, p->duration);
     return true;

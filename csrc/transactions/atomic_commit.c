@@ -181,7 +181,7 @@ static double blocking_probability(const dlab_commit_params *p, const dlab_pool 
         return NAN;
     const double window =
         2 * (dlab_distribution_mean(&p->delay, pool) + dlab_distribution_mean(&p->fsync, pool));
-    return 1 - dlab_exp(-p->crash_rate * window);
+    return -expm1(-p->crash_rate * window);
 }
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)

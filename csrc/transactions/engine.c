@@ -194,7 +194,7 @@ static double rare_waits(const params *p, double service, double fsync, double t
     const double k = (double)w->ops;
     const double held = (service * k * (k + 1) / 2 + fsync * k) / (service * k + fsync + think);
     const double waits = k * (double)(w->concurrency - 1) * held / (double)w->keys;
-    return waits <= 0.05 && w->transaction_count >= 100 * w->concurrency ? 1 - dlab_exp(-waits) : NAN;
+    return waits <= 0.05 && w->transaction_count >= 100 * w->concurrency ? -expm1(-waits) : NAN;
 }
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)

@@ -209,3 +209,12 @@ def test_the_third_bug_orders_writes_by_chance():
 def test_what_is_refused(settings, words):
     with pytest.raises(ValueError, match=words):
         dl.run(MODEL, **settings)
+
+
+def test_no_closed_form_where_commit_wait_and_replication_overlap():
+    """A write takes the longer of the two, and the mean of a maximum exceeds the larger mean."""
+    waits = {"commit_wait": True, "drift": 0}
+    run = dl.run("clocks.physical", replication="exponential(28ms)", **waits)
+    assert run.latency_mean > 0.03 and "outlasts the wait" in run.why_no_theory("latency_mean")
+    run = dl.run("clocks.physical", replication="uniform(100ms, 110ms)", **waits)
+    assert run.theory["latency_mean"] == pytest.approx(run.latency_mean, rel=0.01)

@@ -239,3 +239,11 @@ def test_labels_from_a_file_on_the_command_line(command, tmp_path, capsys):
     (tmp_path / "labels.csv").write_text("name,values,target\nzone,3,true\npath,41,false\n")
     assert cli.main([command, STORE, f"labels=@{tmp_path / 'labels.csv'}", "pods=7"]) == 0
     assert ["active_series", "287"] in [line.split()[:2] for line in capsys.readouterr().out.splitlines()]
+
+
+@pytest.mark.parametrize("service", ["100ms", "uniform(90ms, 110ms)"])
+def test_expected_quantile_between_fast_and_slow_requests(service):
+    """Exactly one request in a hundred is slow, so the 99th percentile is the slowest of the fast ones."""
+    pool = {"servers": 100, "slow_servers": 1, "jobs": 10000}
+    run = dl.run("observability.metric_store", service=service, quantile=0.99, **pool)
+    assert run.theory["true_quantile"] == pytest.approx(run.true_quantile, rel=1e-3)

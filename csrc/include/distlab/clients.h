@@ -32,6 +32,10 @@ extern const dlab_field dlab_retrying_client_fields[];
 /* Are the fractions a whole? For the check() of a model. */
 int dlab_retrying_clients_check(const dlab_retrying_clients *p, dlab_error *err);
 
+/* Do the clients ask less often than they should, between warmup and duration, because they have just begun?
+ * For the warn() of a model. */
+bool dlab_clients_warn(const dlab_clients *p, double warmup, double duration, char *text, size_t size);
+
 /* What a client adds to the lists of its protocol, in this order; PREFIX begins the codes. */
 #define DLAB_CLIENT_TIMERS(X, PREFIX) \
     X(PREFIX##_THINK, "think")        \

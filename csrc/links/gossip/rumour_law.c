@@ -3,6 +3,7 @@
  * While nobody stops, the number of nodes that know a rumour is a Markov chain. In a round with k of them,
  * k f messages are thrown at random nodes, and each of the others asks f nodes. Every throw and question is
  * independent, so the distribution of the next number follows throw by throw. */
+#include "base/laws.h"
 #include "links/gossip/gossip.h"
 
 #include <math.h>
@@ -162,6 +163,5 @@ double dlab_probe_law(int64_t nodes, int32_t order)
 /* Ping and answer must arrive, or the four messages by way of a helper (SWIM, section 3.1). */
 double dlab_probe_failure(const dlab_gossip_params *p)
 {
-    const double through = 1 - p->loss;
-    return (1 - pow(through, 2)) * pow(1 - pow(through, 4), (double)p->indirect_probes);
+    return dlab_law_any(p->loss, 2) * pow(dlab_law_any(p->loss, 4), (double)p->indirect_probes);
 }

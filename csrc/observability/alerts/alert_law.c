@@ -3,6 +3,7 @@
 #include <distlab/numerics.h>
 #include <distlab/statistics.h>
 
+#include "base/laws.h"
 #include "observability/alerts/alert_score.h"
 
 #define COLUMNS(X)                            \
@@ -36,8 +37,9 @@ static double base_rate(const dlab_alerting *a, const dlab_feed_shape *shape, co
     const double spread = fmax(1, (1 + dlab_distribution_scv(&p->incident_duration, pool)) / 2);
     if (shape->incidents != NULL || isfinite(p->incident_start)) return NAN;
     if (shape->incident_rate > 0 && p->duration < LONG_RUN * length * spread) return NAN;
-    if (a->total) return 1 - pow(healthy, services);
-    return (1 - healthy) * (1 + healthy * (double)p->dependents / services);
+    const double ill = isinf(length) ? 1 - healthy : shape->incident_rate * length * healthy;
+    if (a->total) return dlab_law_any(ill, services);
+    return ill * (1 + healthy * (double)p->dependents / services);
 }
 
 static double healthy_mean(const dlab_feed_params *p)
@@ -75,7 +77,7 @@ static void false_alarms(const dlab_alerting *a, double checks, double memory, d
     const double alerts = a->total ? 1 : (double)a->feed->services, start = (1 - memory) * q;
     const double hold = (double)dlab_alert_checks(a->rule->for_duration, interval);
     const double runs = checks > hold ? q + (checks - hold - 1) * (1 - q) * start : 0;
-    if (hold == 0) values[ALERTED] = 1 - pow((1 - q) * pow(1 - start, checks - 1), alerts);
+    if (hold == 0) values[ALERTED] = dlab_law_any(q + (1 - q) * dlab_law_any(start, checks - 1), alerts);
     if (!a->paging->grouping && !a->paging->inhibition && a->paging->repeat_interval == 0 &&
         a->rule->keep_firing == 0)
         values[FALSE_PAGES] = alerts * runs * pow(memory + start, hold) * 86400 / (checks * interval);

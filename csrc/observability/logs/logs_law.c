@@ -170,7 +170,7 @@ int dlab_logs_law(const dlab_logs_params *p, double *values, dlab_ctx *ctx)
     const double law[] = { known ? e.kept / e.written : NAN,
                            known ? e.whole / e.failed : NAN,
                            e.partial / e.failed,
-                           by_key ? NAN : 1 - dlab_exp(-e.whole),
+                           by_key ? NAN : -expm1(-e.whole),
                            steady_loss(p, &e),
                            p->schema_enforced ? p->schema_drift : 0,
                            p->schema_enforced ? 0 : p->schema_drift,

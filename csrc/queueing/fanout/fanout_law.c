@@ -327,7 +327,7 @@ static int expect_idle(law *l, const dlab_fanout_params *p, dlab_fanout_law *out
     out->call_latency_mean = integral(l, call_tail);
     out->server_time = mean_server_time(l, p);
     if (l->spare == 0 && out->latency_mean > 0)
-        out->straggling = 1 - out->call_latency_mean / out->latency_mean;
+        out->straggling = fmax(0, 1 - out->call_latency_mean / out->latency_mean);
     return l->ctx->err.code;
 }
 

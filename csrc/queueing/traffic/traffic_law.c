@@ -116,6 +116,20 @@ static double above(double x, void *data)
     return o->greatest ? 1 - all : sum;
 }
 
+/* Where fast and slow requests do not overlap, the integrand is flat in a gap that can hide the rest. */
+static double area(order *o, double low, double high)
+{
+    const double fast_end = dlab_distribution_quantile(&o->t->service, o->pool, 1 - negligible);
+    const double slow_begin =
+        o->t->slow_factor * dlab_distribution_quantile(&o->t->service, o->pool, negligible);
+    if (!(fast_end < slow_begin)) return dlab_integrate(above, o, low, high, 1e-10, NULL);
+    const double cuts[] = { low, fmin(fmax(fast_end, low), high), fmin(fmax(slow_begin, low), high), high };
+    double sum = 0;
+    for (int i = 0; i < 3; i++)
+        if (cuts[i + 1] > cuts[i]) sum += dlab_integrate(above, o, cuts[i], cuts[i + 1], 1e-10, NULL);
+    return sum;
+}
+
 static double expected(order *o)
 {
     double low = INFINITY, high = 0, times = 0;
@@ -130,7 +144,7 @@ static double expected(order *o)
         high = fmax(high, to * (g->slow > 0 ? o->t->slow_factor : 1));
         times += g->times;
     }
-    const double rest = high > low ? dlab_integrate(above, o, low, high, 1e-10, NULL) : 0;
+    const double rest = high > low ? area(o, low, high) : 0;
     return o->greatest ? low + rest : low + rest / times;
 }
 

@@ -242,7 +242,7 @@ double dlab_quorum_latency(const dlab_quorum *q, const dlab_sets *sets, double q
     const double never = dlab_sets_missing(sets, &q->odds, q->scratch);
     const double left = never + (1 - quantile) * (1 - never);
     double low = 0, high = 1e-9;
-    if (!(never < 1)) return NAN;
+    if (!(never < 1 - 1e-10)) return NAN; /* rounding would be all that is left of the quorums that reply */
     if (waiting(q, sets, 0, ctx) <= left) return 0;
     while (high < 1e300 && waiting(q, sets, high, ctx) > left) {
         low = high;

@@ -102,6 +102,20 @@ static int expect_tree(const dlab_reconcile_params *p, dlab_reconciled *out, dla
     return DLAB_OK;
 }
 
+/* Probability that j given bits of m are all set, after fewer than m random bits have been set: t of these
+ * hit one of the j, and must cover them. Inclusion and exclusion would cancel here. */
+static double all_set_in_sparse(double m, double set, int j)
+{
+    enum { HITS_MAX = 120 }; /* their mean is at most 16 */
+    double covered[17] = { 1 }, sum = 0;
+    for (int t = 0; t <= HITS_MAX && t <= set; t++) {
+        sum += dlab_binomial_pmf(t, (int64_t)round(set), j / m) * covered[j];
+        for (int i = j; i > 0; i--) covered[i] = (covered[i] * i + covered[i - 1] * (j - i + 1)) / j;
+        covered[0] = j == 0;
+    }
+    return sum;
+}
+
 /* Probability that k random bits of m are all set after N random bits have been set. The k bits are j
  * different ones with probability S(k, j) m (m - 1) ... (m - j + 1) / m^k, where S are Stirling numbers of
  * the second kind; inclusion and exclusion say how likely j given bits are all set. */
@@ -118,7 +132,7 @@ static double false_positive(double m, double set, int k)
             all += (i % 2 ? -choose : choose) * (i < m ? exp(set * log1p(-i / m)) : set > 0 ? 0 : 1);
             choose *= (double)(j - i) / (i + 1);
         }
-        sum += different[j] * all;
+        sum += different[j] * (all < 1e-5 && set < m ? all_set_in_sparse(m, set, j) : all);
     }
     return fmax(sum, 0);
 }

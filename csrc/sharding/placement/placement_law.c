@@ -4,6 +4,7 @@
 #include <distlab/numerics.h>
 #include <distlab/real.h>
 
+#include "base/laws.h"
 #include "sharding/placement/placement_inner.h"
 
 /* Sum of k^-s for k = 1 .. n: the first terms, the rest by Euler and Maclaurin. */
@@ -97,8 +98,9 @@ static double any_lost(const dlab_placement_params *p, double keys, double gone,
 double dlab_copyset_loss(double copysets, int64_t copies, int64_t failures, int64_t nodes)
 {
     const double one = all_fail(copies, failures, nodes);
-    return failures <= copies || one == 1 ? fmin(copysets * one, 1)
-                                          : 1 - dlab_exp(copysets * dlab_log(1 - one));
+    if (failures <= copies || one == 1) return fmin(copysets * one, 1);
+    /* 1 - one keeps too few digits of a tiny probability. */
+    return one < 1e-10 ? dlab_law_any(one, copysets) : 1 - dlab_exp(copysets * dlab_log(1 - one));
 }
 
 /* Expected number of different sets of nodes that hold all copies of a key: the occupied ones among equally

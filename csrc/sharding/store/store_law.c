@@ -2,6 +2,7 @@
 #include <distlab/closed_forms.h>
 #include <distlab/real.h>
 
+#include "base/laws.h"
 #include "sharding/store/store_inner.h"
 
 /* The sum of k^-s up to n: 1000 terms, and the rest by the Euler-Maclaurin formula. */
@@ -32,15 +33,14 @@ static void count_calls(const dlab_store_params *p, double famous, dlab_store_la
                              [STORE_WIDE_COLUMN] = 1 + fanout * famous + (double)p->page_items,
                              [STORE_GRAPH] = 1 + fanout * (1 - p->locality) };
     const bool copies = p->layout == STORE_DOCUMENT || p->layout == STORE_WIDE_COLUMN;
-    const double miss = 1 - p->stall_chance;
     const double each = p->layout == STORE_GRAPH ? 1 - p->locality
                         : copies                 ? famous
                                                  : p->layout == STORE_KEY_VALUE;
     law->read_width = reads[p->layout];
     law->write_amplification =
         1 + (p->index == STORE_GLOBAL ? 2 - p->sequential : 0) + (copies ? fanout * (1 - famous) : 0);
-    law->stalled_reads = 1 - dlab_pow(miss, round(law->read_width - fanout * each)) *
-                                 dlab_pow(1 - each * p->stall_chance, fanout);
+    const double always = dlab_law_any(p->stall_chance, round(law->read_width - fanout * each));
+    law->stalled_reads = always + (1 - always) * dlab_law_any(each * p->stall_chance, fanout);
 }
 
 dlab_store_law dlab_store_expect(const dlab_store_params *p)
@@ -51,7 +51,7 @@ dlab_store_law dlab_store_expect(const dlab_store_params *p)
     const double shards = (double)p->shards, salt = (double)p->salt;
     if (fixed && p->scheme == STORE_HASH) {
         law.scan_width = shards;
-        law.stalled_scans = 1 - dlab_pow(1 - p->stall_chance, shards);
+        law.stalled_scans = dlab_law_any(p->stall_chance, shards);
     }
     if (p->cache_size > 0) return law;
     if (p->salt == 1) {
