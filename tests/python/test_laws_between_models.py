@@ -78,7 +78,9 @@ def test_a_queue_with_a_limit() -> None:
     same = {"service": "10ms", "interarrival": "gamma(1, 2)"}
     timed, columns = {"duration": 30, "warmup": 2}, ("latency_mean", "success_ratio")
     found = {
-        "station": means("queueing.station", *columns, arrival_rate=180, servers=2, capacity=5, jobs=5000, **same),
+        "station": means(
+            "queueing.station", *columns, arrival_rate=180, servers=2, capacity=5, jobs=5000, **same
+        ),
         "graph": means(
             "services.graph", *columns, arrival_rate=180, workers=2, queue=3, jobs=5000, **same, **PATIENT
         ),
@@ -166,8 +168,9 @@ def test_a_partial_quorum(r: int, w: int) -> None:
     reads = 0.3
     store = means(
         "replication.leaderless_quorum_kv", "stale_fraction", "read_latency_mean", "write_latency_mean",
-        nodes=3, n=3, r=r, w=w, coordinator="client", read_repair="none", delay="exponential(10ms)", clients=1,
-        client_rate=1e6, keys=1, read_fraction=reads, duration=60, heal_time=0, check_history=False,
+        nodes=3, n=3, r=r, w=w, coordinator="client", read_repair="none", delay="exponential(10ms)",
+        clients=1, client_rate=1e6, keys=1, read_fraction=reads, duration=60, heal_time=0,
+        check_history=False,
     )  # fmt: skip
     stale, *latencies = means(
         "quorum.probabilistic_staleness",
