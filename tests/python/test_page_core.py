@@ -77,6 +77,7 @@ def settled(driver, act):  # noqa: F811
     wait(driver, f'{ready} > {before} && document.querySelector(".dl-said").textContent !== "simulating ..."')
 
 
+@pytest.mark.filterwarnings("ignore:.* is a code")
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: model.name)
 def test_the_same_bits(page, model):
     given = {
@@ -330,17 +331,17 @@ def test_every_model_opens_with_its_own_values(page, model):
 
 
 def test_no_digit_is_lost_in_a_link_a_box_or_the_axis(page):
-    given = {"producer_retries": "2147483646", "linger": "0.0012345678901234567"}
+    given = {"producer_retries": "2147483646", "request_timeout": "12.345678901234567"}
     state = {"x": "arrival_rate", "xs": "123.456789,200", "seed": str(2**60 + 1), "reps": 1}
     browser = page(link=playground.link("messaging.partitioned_log", given | {"duration": "1"}, **state))
     wait(browser, 'return document.getElementById("playground").dataset.ready')
     move = """const page = document.getElementById("playground").playground;
-    page.controls.get("request_timeout").input.value = "1234.56789012";
+    page.controls.get("linger").input.value = "1.23456789012";
     page.named("high").value = "234.5678";
     page.newEnds();"""
     settled(browser, lambda: browser.execute_script(move))
     found = browser.execute_script('return document.getElementById("playground").playground.setting()')
-    assert found["set"] == given | {"duration": "1", "request_timeout": "1.23456789012"}
+    assert found["set"] == given | {"duration": "1", "linger": "0.00123456789012"}
     assert (found["xs"][0], found["xs"][-1], found["seed"]) == ("123.456789", "234.5678", state["seed"])
 
 
