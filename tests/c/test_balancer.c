@@ -71,6 +71,16 @@ static void every_policy_picks_a_usable_host_while_hosts_come_and_go(void **stat
     }
 }
 
+/* 1.1 times the mean of 100 requests on 10 hosts is 11, although the product is above 11 in doubles. */
+static void a_bound_that_is_a_whole_number_is_kept(void **state)
+{
+    bench *t = open_bench(state, DLAB_BALANCE_BOUNDED, 10);
+    t->policy.balancer_bound = 1.1;
+    const int32_t first = pick(t, 0, 0);
+    for (int k = 0; k < 100; k++) dlab_balancer_begin(&t->b, pick(t, 0, 0));
+    assert_int_equal(t->b.hosts[first].active, 11);
+}
+
 static void weights_5_1_1_give_the_sequence_of_nginx(void **state)
 {
     bench *t = open_bench(state, DLAB_BALANCE_WEIGHTED, 3);
@@ -223,6 +233,7 @@ int main(void)
     };
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_prestate(every_policy_picks_a_usable_host_while_hosts_come_and_go, &t),
+        cmocka_unit_test_prestate(a_bound_that_is_a_whole_number_is_kept, &t),
         cmocka_unit_test_prestate(weights_5_1_1_give_the_sequence_of_nginx, &t),
         cmocka_unit_test_prestate(two_draws_find_the_busier_of_two_hosts_a_quarter_of_the_time, &t),
         cmocka_unit_test_prestate(a_slow_reply_counts_at_once_and_decays, &t),

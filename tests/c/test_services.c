@@ -66,6 +66,28 @@ static void budgets_are_those_of_grpc_aws_and_envoy(void **state)
     assert_int_equal(retries_of(envoy, 100, 0), 100);
 }
 
+/* 7 retries are 28 % of 25 calls, although 0.28 * 25 is above 7 in doubles. */
+static void a_concurrency_budget_ends_exactly_at_its_share(void **state)
+{
+    (void)state;
+    const dlab_retry rule = { .max_attempts = 2,
+                              .backoff = { .kind = DLAB_DIST_CONSTANT, .p = { 0.1 } },
+                              .backoff_factor = 1,
+                              .backoff_max = 1,
+                              .retry_budget = DLAB_RETRY_BUDGET_CONCURRENCY,
+                              .retry_share = 0.28 };
+    dlab_ctx ctx = context();
+    dlab_retrier r;
+    dlab_rng rng = { { 1, 2, 3, 4 } };
+    assert_int_equal(dlab_retrier_open(&r, &rule, &ctx), DLAB_OK);
+    for (int call = 0; call < 25; call++) dlab_retrier_begin(&r, 1, 0);
+    for (int failure = 0; failure < 10; failure++) {
+        dlab_retrier_begin(&r, 1, 0);
+        dlab_retrier_end(&r, 1, false, 0, &rng);
+    }
+    assert_int_equal(r.retries, 7);
+}
+
 /* Finagle: 20 % of the calls and 10 more a second, over 10 s. */
 static void a_rate_budget_follows_the_calls(void **state)
 {
@@ -227,6 +249,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(budgets_are_those_of_grpc_aws_and_envoy),
+        cmocka_unit_test(a_concurrency_budget_ends_exactly_at_its_share),
         cmocka_unit_test(a_rate_budget_follows_the_calls),
         cmocka_unit_test(jitter_spreads_retries),
         cmocka_unit_test(trial_calls_decide_together),

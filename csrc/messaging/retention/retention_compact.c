@@ -36,7 +36,7 @@ static bool is_due(const dlab_retention *r, const dlab_shelf *s)
 {
     if (s->first == s->segments.count) return false;
     const int64_t active = dlab_shelf_segment(s, s->segments.count - 1)->records;
-    return (double)(s->dirty_records - active) > r->p->dirty_ratio * (double)(s->records - active) ||
+    return (double)(s->dirty_records - active) / (double)(s->records - active) > r->p->dirty_ratio ||
            s->expires_ns < dlab_log_now(r->log);
 }
 

@@ -122,9 +122,10 @@ static void count(dlab_circuit *c, int64_t now, bool success)
     else remember(c, success);
 }
 
+/* A quotient, because the product is rounded: 0.28 * 25 is above 7, and 7 / 25 is 0.28. */
 static bool reaches(const dlab_circuit *c, double threshold)
 {
-    return (double)c->recent.failures >= threshold * (double)c->recent.count;
+    return (double)c->recent.failures / (double)c->recent.count >= threshold;
 }
 
 void dlab_circuit_tell(dlab_circuit *c, int64_t now, bool success)

@@ -105,7 +105,7 @@ static bool may_retry(dlab_retrier *r, int64_t now)
         r->tokens -= rule->retry_cost;
         return true;
     case DLAB_RETRY_BUDGET_CONCURRENCY:
-        return r->retries < rule->retry_floor || (double)r->retries < rule->retry_share * (double)r->calls;
+        return r->retries < rule->retry_floor || (double)r->retries / (double)r->calls < rule->retry_share;
     case DLAB_RETRY_BUDGET_RATE: {
         double *credit = credit_now(r, now), all = rule->retry_rate * DLAB_RETRY_SLOTS;
         for (int i = 0; i < DLAB_RETRY_SLOTS; i++) all += r->credit[i];

@@ -161,9 +161,9 @@ int dlab_placement_open(dlab_placement *t, dlab_ctx *ctx)
     t->held = dlab_alloc(ctx, t->nodes, sizeof *t->held);
     t->capacity = dlab_alloc(ctx, t->nodes, sizeof *t->capacity);
     if (t->owner == NULL || t->load == NULL || t->held == NULL || t->capacity == NULL) return ctx->err.code;
+    const double factor = t->p->load_factor * (1 - 1e-14); /* in doubles, 1.1 * 100 is above 110 */
     for (uint32_t node = 0; node < t->nodes; node++)
-        t->capacity[node] =
-            (int64_t)ceil(t->p->load_factor * t->keys * dlab_placement_weight(t, node) / t->total);
+        t->capacity[node] = (int64_t)ceil(factor * t->keys * dlab_placement_weight(t, node) / t->total);
     const int code = dlab_placement_on_ring(t->p->algorithm) ? build_ring(t, ctx)
                      : t->p->algorithm == DLAB_PLACE_MAGLEV  ? build_maglev(t, ctx)
                      : t->p->algorithm == DLAB_PLACE_SLOTS   ? dlab_placement_deal(t, ctx)
