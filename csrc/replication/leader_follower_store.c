@@ -81,7 +81,8 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 2, .low = 0, .high = 10,
                .doc = "Simulated time before measurements start."),
     DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = 0, .low = 0, .high = 30,
-               .doc = "Simulated time without faults after duration. 0: no such phase."),
+               .doc = "Simulated time without faults after duration. It is not measured, but shows which "
+                      "writes are lost. 0: no such phase."),
     DLAB_FIELD(params, check_history, .dflt = 0,
                .doc = "Check whether the history that sessions saw is linearizable."),
     DLAB_BUG_FIELD,
@@ -251,10 +252,11 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_output = dlab_lf_drive_output,
                          .on_event = dlab_lf_drive_event,
                          .after = dlab_lf_drive_after,
-                         .parks_timers = true };
+                         .parks_timers = true,
+                         .measured = dlab_lf_drive_measured };
     x.drive.watch = &trial.watch;
     const int code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) dlab_lf_drive_end(&x.drive, &trial.world);
+    if (code == DLAB_OK) dlab_lf_drive_end(&x.drive);
     m->store.stale_fraction = stale.stale_fraction;
     return dlab_trial_close(&trial, code);
 }

@@ -3,6 +3,18 @@
 #define DISTLAB_SIM_REACH_H
 #include <distlab/network.h>
 
+/* Have there been faults that lose a share of the messages? `blocks` does not count them. */
+static inline bool dlab_net_has_losses(const dlab_net *net)
+{
+    return net->troubles != NULL || net->grays != NULL;
+}
+
+/* Is it certain that no link is blocked? */
+static inline bool dlab_net_is_whole(const dlab_net *net)
+{
+    return net->blocks == 0 && !dlab_net_has_losses(net);
+}
+
 /* Does a fault take every message on this link, or hold it back? */
 static inline bool dlab_net_blocks(const dlab_net *net, uint32_t from, uint32_t to)
 {

@@ -133,8 +133,24 @@ def test_without_a_quorum_a_leader_cut_off_leads_on(algorithm):
     """Two lead from the election until both sides meet again; afterwards all agree on the best."""
     found = sweep(50, algorithm=algorithm, failure="cut_off", outage="15s", starters="random")
     overlap = found.array["overlap"].ravel()
-    assert (overlap > 14).all() and (overlap < 16).all() and (found.array["unavailability"] == 0).all()
+    assert (overlap > 14).all() and (overlap < 16).all()
     assert np.ravel(found.mean("agreed"))[0] == 1
+
+
+@pytest.mark.parametrize("algorithm", ["bully", "static_priority", "lock", "lease"])
+def test_a_leader_that_is_cut_off_serves_the_others_no_better_than_a_dead_one(algorithm):
+    crashed, cut = (sweep(20, algorithm=algorithm, failure=kind).array for kind in ("crash", "cut_off"))
+    assert cut["unavailability"].min() >= 1
+    assert cut["unavailability"] == pytest.approx(crashed["unavailability"], abs=0.02)
+    assert cut["downtime_max"] == pytest.approx(cut["unavailability"])
+
+
+@pytest.mark.filterwarnings("ignore:.*no failure detector notices")
+@pytest.mark.parametrize("kind", ["pause", "isolate"])
+def test_a_leader_that_nobody_replaces_is_missed_for_as_long_as_its_fault_lasts(kind):
+    plan = dl.faults(dl.fault(kind, node="leader", at="5s", lasts="7s"))
+    run = dl.run(MODEL, algorithm="bully", failure="none", faults=plan)
+    assert (run.unavailability, run.downtime_max) == pytest.approx((7, 7))
 
 
 def test_a_lock_is_held_twice_until_its_old_holder_is_told():

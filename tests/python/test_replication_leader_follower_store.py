@@ -331,3 +331,20 @@ def test_a_read_in_a_queue_still_knows_its_write() -> None:
     """While a read waits for a worker, a new leader may cut off what it was allowed to read."""
     store = STORM | {"read_routing": "token", "read_time": "2ms", "think_time": 0, "reads": 3, "read_gap": 0}
     assert not dl.sweep(MODEL, **store, ack="first", failover="alone").array["violations"].any()
+
+
+@pytest.mark.parametrize("write_rate", [0.1, 1, 200])
+def test_an_outage_does_not_depend_on_how_often_anybody_writes(write_rate: float) -> None:
+    world = {"write_rate": write_rate, "duration": 20, "reps": 3}
+    paused = run(**world, faults=dl.faults(fault("pause", "5s", "3s")))
+    assert paused.mean("unavailability") == pytest.approx(3, abs=0.02)
+    # The first follower stands after 10 to 11 s; a write may wait 2 s more at the old leader.
+    crashed = run(**world, faults=dl.faults(fault("crash", "5s", "100s"))).array["unavailability"]
+    assert (crashed > 9).all() and (crashed < 13).all()
+
+
+@pytest.mark.parametrize(
+    "calm", [{"profile": "bursts", "peak_factor": 4, "burst_share": 0.25}, {"delay": 0.2, "ack": "all"}]
+)
+def test_neither_idle_time_nor_a_slow_reply_is_an_outage(calm: dict[str, Any]) -> None:
+    assert run(**calm, write_rate=20, duration=30, reps=3).mean("unavailability") == 0

@@ -110,6 +110,15 @@ def test_users_who_are_refused_can_ask_again() -> None:
     assert again > once + 0.02 and runs.mean("overload")[1] > runs.mean("overload")[0]
 
 
+def test_patient_users_have_the_same_outage() -> None:
+    """They send one operation again and again, and none fails."""
+    scope = {"pattern": "active_active", "headroom": None, "retry_timeout": 0.5, **CRASH, "reps": 5}
+    runs = dl.sweep(MODEL, op_timeout=[2, 1000], **scope)
+    for column in ("downtime", "recovery_time_mean"):
+        hasty, patient = runs.mean(column)
+        assert patient == pytest.approx(hasty, rel=0.1)
+
+
 def test_availability_is_that_of_a_cycle_of_losses() -> None:
     lost = {"lost_region": None, "region_mttf": 1e6, "headroom": None, **CRASH}
     runs = dl.sweep(MODEL, pattern=["single_home", "active_active"], **lost, reps=60, seed=13)

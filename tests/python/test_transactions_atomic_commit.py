@@ -136,6 +136,14 @@ def test_the_hot_row_is_locked_until_the_repair_also_across_a_restart(reboot):
     assert during["throughput"].mean() == pytest.approx(40, rel=0.15)
 
 
+def test_an_idle_hot_row_is_no_outage():
+    rare = {"hot_fraction": 0.5, "arrival_rate": 0.01, "transaction_count": 100, "vote_no": 0.1}
+    calm = dl.run(MODEL, **rare)
+    assert 0 < calm["hot_outage"] <= calm["completion_time_max"]
+    for step in ("log_commit", "send_commit"):
+        assert 20 <= dl.run(MODEL, **HOT | rare | {"crash_step": step, "vote_no": 0})["hot_outage"] < 21.5
+
+
 @pytest.mark.parametrize("protocol", ["three_phase", "paxos_commit"])
 def test_the_others_free_the_hot_row_after_a_timeout(protocol):
     crash = {"crash_step": "send_commit", "protocol": protocol, "thrifty": protocol != "paxos_commit"}

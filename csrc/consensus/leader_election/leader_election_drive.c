@@ -6,6 +6,7 @@
 #include <distlab/vocabulary.h>
 
 #include "consensus/leader_election/leader_election_drive.h"
+#include "sim/reach.h"
 
 #define LAW .unit = "s", .min = 0, .max = 1e6, .log_scale = true
 const dlab_field dlab_election_drive_fields[] = {
@@ -39,12 +40,13 @@ const dlab_field dlab_election_metric_fields[] = {
                    "Messages of elections: candidacies and answers, requests to the store and its replies."),
     DLAB_FIELD(dlab_election_metrics, announcements, DLAB_COUNTED,
                .doc = "Messages that announce the new leader. All other messages are renewals."),
-    DLAB_FIELD(dlab_election_metrics, unavailability, .unit = "s", .max = INFINITY,
-               .doc = "Time without a leader."),
+    DLAB_FIELD(
+        dlab_election_metrics, unavailability, .unit = "s", .max = INFINITY,
+        .doc = "Time in which most nodes cannot reach a leader: there is none, or it is paused or cut off."),
     DLAB_FIELD(dlab_election_metrics, overlap, .unit = "s", .max = INFINITY,
                .doc = "Time with two or more leaders."),
     DLAB_FIELD(dlab_election_metrics, downtime, .unit = "s", .display = "ms", .max = INFINITY,
-               .doc = "Time from the end of one leader, or the start of the run, to the next leader."),
+               .doc = "Length of each such period that ends before the run does."),
     DLAB_FIELD(dlab_election_metrics, churn, DLAB_COUNTED,
                .doc = "Number of times a node became leader, not counting the first."),
     DLAB_FIELD(dlab_election_metrics, agreed, DLAB_MEASURED_SHARE,
@@ -251,48 +253,86 @@ int dlab_election_drive_event(void *arg, dlab_world *w, const dlab_event *event)
 /* Until `now` the books are complete. */
 static void advance(dlab_election_drive *d, int64_t now)
 {
-    if (d->leading_count == 0) d->unavailable += now - d->at;
+    if (!d->served) d->unavailable += now - d->at;
     if (d->leading_count > 1) d->double_led += now - d->at;
     d->at = now;
 }
 
-static void end_reign(dlab_election_drive *d, int64_t now, uint32_t k)
+static uint32_t count_awake(const dlab_election_drive *d, const dlab_world *w)
 {
-    advance(d, now);
-    d->leading[k] = d->leading[--d->leading_count];
-    if (d->leading_count == 0) d->gap_since = now;
+    uint32_t awake = 0;
+    for (uint32_t k = 0; k < d->leading_count; k++) awake += w->nodes[d->leading[k]].status == DLAB_NODE_UP;
+    return awake;
 }
 
-static void begin_reign(dlab_election_drive *d, int64_t now, uint32_t node)
+static bool most_reach_a_leader(const dlab_election_drive *d, const dlab_world *w)
 {
+    const uint32_t n = d->election->nodes;
+    uint32_t reach = 0;
+    for (uint32_t i = 0; i < n && 2 * reach <= n; i++) {
+        bool reaches = false;
+        for (uint32_t k = 0; k < d->leading_count && !reaches; k++) {
+            const uint32_t leader = d->leading[k];
+            reaches = w->nodes[leader].status == DLAB_NODE_UP &&
+                      (leader == i || dlab_net_connects(&w->net, i, leader));
+        }
+        reach += reaches;
+    }
+    return 2 * reach > n;
+}
+
+static void note_service(dlab_election_drive *d, const dlab_world *w)
+{
+    const int64_t now = dlab_world_now(w);
+    d->blocks = w->net.blocks;
+    d->faults = w->faults.begun;
+    d->awake = count_awake(d, w);
+    const bool served = d->awake > 0 && (dlab_net_is_whole(&w->net) || most_reach_a_leader(d, w));
+    if (served == d->served) return;
     advance(d, now);
-    if (d->leading_count == 0 && now > d->gap_since)
-        dlab_histogram_record(&d->m->downtime, now - d->gap_since);
+    if (served && now > d->gap_since) dlab_histogram_record(&d->m->downtime, now - d->gap_since);
+    d->gap_since = now;
+    d->served = served;
+}
+
+static void end_reign(dlab_election_drive *d, const dlab_world *w, uint32_t k)
+{
+    advance(d, dlab_world_now(w));
+    d->leading[k] = d->leading[--d->leading_count];
+    note_service(d, w);
+}
+
+static void begin_reign(dlab_election_drive *d, const dlab_world *w, uint32_t node)
+{
+    advance(d, dlab_world_now(w));
     d->leading[d->leading_count++] = node;
     d->reigns++;
+    note_service(d, w);
 }
 
 bool dlab_election_drive_after(void *arg, dlab_world *w)
 {
     dlab_election_drive *d = arg;
     for (uint32_t k = d->leading_count; k-- > 0;)
-        if (w->nodes[d->leading[k]].status == DLAB_NODE_DOWN) end_reign(d, dlab_world_now(w), k);
+        if (w->nodes[d->leading[k]].status == DLAB_NODE_DOWN) end_reign(d, w, k);
+    if (d->blocks != w->net.blocks || d->faults != w->faults.begun || d->awake != count_awake(d, w) ||
+        (!d->served && dlab_net_has_losses(&w->net)))
+        note_service(d, w);
     return false;
 }
 
 int dlab_election_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     dlab_election_drive *d = arg;
-    const int64_t now = dlab_world_now(w);
     if (o->kind != DLAB_APPLY) return DLAB_OK;
     (void)dlab_election_drive_after(d, w); /* a crash and a restart may lie behind one event */
     if (o->message.kind == DLAB_ELECTION_APPLY_LEADS) {
-        begin_reign(d, now, node);
+        begin_reign(d, w, node);
         return DLAB_OK;
     }
     for (uint32_t k = 0; k < d->leading_count; k++)
         if (d->leading[k] == node) {
-            end_reign(d, now, k);
+            end_reign(d, w, k);
             break;
         }
     return DLAB_OK;

@@ -53,7 +53,10 @@ typedef struct dlab_election_drive {
     uint16_t *ids, *owners; /* of the election */
     uint32_t struck;        /* who has failed; DLAB_NO_NODE: nobody */
     int64_t at, unavailable, double_led;
-    int64_t gap_since; /* when the last leader ended; -1: somebody leads */
+    int64_t gap_since;       /* when the last leader ceased to serve */
+    bool served;             /* most nodes can reach a leader that runs */
+    uint64_t blocks, faults; /* of the network and the plan, when that was worked out */
+    uint32_t awake;          /* leaders that were not paused then */
     uint32_t *leading, leading_count;
     uint64_t reigns;
     uint64_t sent[DLAB_ELECTION_PURPOSES];

@@ -88,11 +88,10 @@ void dlab_raft_outage_look(dlab_raft_outage *x, const dlab_world *w)
     follow_commits(x, live_of(x, w, server - 1), now);
 }
 
-/* The network counts cuts and clogs, but not the faults that lose a share of the messages. */
 void dlab_raft_outage_glance(dlab_raft_outage *x, const dlab_world *w, uint32_t node)
 {
     const dlab_net *net = &w->net;
-    bool changed = net->blocks != x->blocks || net->troubles != NULL || net->grays != NULL;
+    bool changed = net->blocks != x->blocks || dlab_net_has_losses(net);
     if (node < x->raft->servers) {
         const dlab_raft_live *v = live_of(x, w, node);
         changed = changed || w->nodes[node].status != x->status[node] ||

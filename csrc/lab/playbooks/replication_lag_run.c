@@ -319,7 +319,7 @@ int dlab_replication_lag_simulate(dlab_drill *drill)
     if (dlab_world_open(&w, &setup, ctx) == DLAB_OK && begin(&r, &w) == DLAB_OK)
         (void)dlab_world_run(&w, dlab_ns(drill->playbook->duration), false);
     if (ctx->err.code == DLAB_OK) {
-        dlab_lf_drive_end(&r.books, &w);
+        dlab_lf_drive_end(&r.books);
         drill->lost = (double)ledger.lost;
         drill->recounted = recount(&r, &w);
         drill->evidence = &r.state->seen;

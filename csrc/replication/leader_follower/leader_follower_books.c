@@ -23,7 +23,7 @@ static void change_leader(dlab_lf_drive *d, const dlab_world *w, uint32_t node, 
     d->truth[d->end] = 0;
     d->accepted[d->end] = dlab_world_now(w);
     d->at = dlab_world_now(w);
-    d->m->failovers++;
+    d->m->failovers += !d->over;
 }
 
 static void accept(dlab_lf_drive *d, const dlab_world *w, uint32_t node, const dlab_message *m)
@@ -41,7 +41,7 @@ static void accept(dlab_lf_drive *d, const dlab_world *w, uint32_t node, const d
 /* A follower shows all entries up to this one. */
 static void show(dlab_lf_drive *d, int64_t now, uint32_t node, uint32_t to)
 {
-    const bool counts = node != d->leader && now >= d->from;
+    const bool counts = node != d->leader && now >= d->from && !d->over;
     for (uint32_t k = d->applied[node] + 1; counts && k <= to && k <= d->end; k++)
         if (d->accepted[k] >= d->from && d->truth[k] != 0)
             dlab_histogram_record(&d->m->lag, now - d->accepted[k]);
@@ -51,9 +51,7 @@ static void show(dlab_lf_drive *d, int64_t now, uint32_t node, uint32_t to)
 static void acknowledge(dlab_lf_drive *d, int64_t now, uint32_t value)
 {
     d->writes[value].state = ACKNOWLEDGED;
-    if (now < d->from) return;
-    if (now - d->last_ack > d->gap) d->m->unavailability += dlab_seconds(now - d->last_ack);
-    d->last_ack = now;
+    dlab_lf_outage_end_silence(&d->outage, now);
 }
 
 static void fall_back(dlab_lf_drive *d, int64_t now, bool on)
@@ -68,12 +66,23 @@ static void fall_back(dlab_lf_drive *d, int64_t now, bool on)
 static void take_read(dlab_lf_drive *d, int64_t now, const lf_session *s)
 {
     dlab_lf_metrics *m = d->m;
-    if (now < d->from || s->failed || s->kind != DLAB_CLIENT_READ) return;
+    if (now < d->from || d->over || s->failed || s->kind != DLAB_CLIENT_READ) return;
     if (s->own != 0) dlab_ratio_add(&m->read_your_writes, s->version < s->own, 1);
     if (s->read > 1) dlab_ratio_add(&m->monotonic_reads, s->version < s->before, 1);
     const int64_t age = s->as_of < d->end ? now - d->accepted[s->as_of + 1] : 0;
     dlab_ratio_add(&m->leader_reads, s->server == d->leader, 1);
     dlab_histogram_record(&m->staleness, age);
+}
+
+static void take_note(dlab_lf_drive *d, const dlab_world *w, uint32_t node, const dlab_message *m)
+{
+    const lf_session *s = &((const lf_application *)dlab_world_state(w, node))->sessions[m->a];
+    const uint32_t client = (node - d->store->servers) * d->store->slots + m->a;
+    const int64_t now = dlab_world_now(w);
+    if (m->kind == DLAB_LF_ANSWERED) take_read(d, now, s);
+    if (s->kind != DLAB_CLIENT_WRITE) return;
+    if (m->kind == DLAB_LF_INVOKES) dlab_lf_outage_write(&d->outage, now);
+    if (m->kind == DLAB_LF_GAVE_UP) dlab_lf_outage_give_up(&d->outage, now, d->watch->invoked[client]);
 }
 
 int dlab_lf_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
@@ -82,8 +91,7 @@ int dlab_lf_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_out
     const dlab_message *m = &o->message;
     const int64_t now = dlab_world_now(w);
     if (o->kind == DLAB_NOTE) {
-        const lf_application *a = dlab_world_state(w, node);
-        if (m->kind == DLAB_LF_ANSWERED) take_read(d, now, &a->sessions[m->a]);
+        if (node >= d->store->servers) take_note(d, w, node, m);
         return DLAB_OK;
     }
     switch (m->kind) {
@@ -99,27 +107,15 @@ int dlab_lf_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_out
 
 /* --- Two leaders */
 
-/* Does it take writes? */
-static bool serves(const dlab_lf *c, const dlab_world *w, uint32_t node)
-{
-    const void *state = dlab_world_state(w, node);
-    if (!w->running[node] || lf_live_of(c, state)->role != DLAB_LF_LEADING) return false;
-    if (!dlab_lf_needs_lease(c)) return true;
-    const int64_t now = dlab_clock_mono(&w->nodes[node].clock, dlab_world_now(w));
-    const lf_peer *peers = lf_peers_of(c, state);
-    uint32_t confirm = 1;
-    for (uint32_t i = 0; i < c->servers; i++) confirm += i != node && now - peers[i].heard < c->lease_ns;
-    return confirm >= c->majority;
-}
-
 /* Between two events nobody begins to lead. */
 bool dlab_lf_drive_after(void *arg, dlab_world *w)
 {
     dlab_lf_drive *d = arg;
     const int64_t now = dlab_world_now(w);
     uint32_t leaders = 0;
+    if (w->faults.begun > 0 || d->m->failovers > 0) dlab_lf_outage_look(&d->outage, w);
     if (d->m->failovers == 0) return false;
-    for (uint32_t i = 0; i < d->store->copies; i++) leaders += serves(d->store, w, i);
+    for (uint32_t i = 0; i < d->store->copies; i++) leaders += dlab_lf_takes_writes(d->store, w, i);
     if (leaders > 1 && now > d->from && d->at >= d->from) d->rivals += now - d->at;
     d->at = now;
     return false;
@@ -133,7 +129,7 @@ static bool is_kept(const dlab_lf_drive *d, uint32_t value)
     return position <= d->end && d->truth[position] == value;
 }
 
-static void count_lost(dlab_lf_drive *d)
+void dlab_lf_drive_end(dlab_lf_drive *d)
 {
     uint32_t newest[DLAB_LF_KEYS_MAX] = { 0 }; /* by key: the epoch of its last write that is kept */
     for (uint32_t value = 1; value <= d->values; value++) {
@@ -150,15 +146,16 @@ static void count_lost(dlab_lf_drive *d)
     }
 }
 
-void dlab_lf_drive_end(dlab_lf_drive *d, const dlab_world *w)
+void dlab_lf_drive_measured(void *arg, dlab_world *w, int64_t end)
 {
+    dlab_lf_drive *d = arg;
     dlab_lf_metrics *m = d->m;
     const dlab_lf *c = d->store;
     const int64_t now = dlab_world_now(w);
     const double measured = dlab_seconds(now - d->from);
-    count_lost(d);
-    if (d->p->write_rate > 0 && now > d->from && now - d->last_ack > d->gap)
-        m->unavailability += dlab_seconds(now - d->last_ack);
+    d->over = true;
+    dlab_lf_outage_end_silence(&d->outage, end);
+    m->unavailability = dlab_seconds(d->outage.total);
     if (d->lapsed_at >= 0) fall_back(d, now, false);
     m->two_leaders = dlab_seconds(d->rivals);
     m->fallback = dlab_seconds(d->lapsed);

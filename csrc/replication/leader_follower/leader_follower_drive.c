@@ -58,8 +58,7 @@ int dlab_lf_drive_open(dlab_lf_drive *d, dlab_ctx *ctx)
     d->epoch = d->store->servers;
     d->leaderless = -1;
     d->lapsed_at = -1;
-    d->last_ack = d->from;
-    d->gap = dlab_ns(fmax(0.1, p->write_rate > 0 ? fmin(20 / p->write_rate, 1e6) : 1e6));
+    dlab_lf_outage_open(&d->outage, d->store, d->from);
     d->workload = dlab_lf_drive_workload(p);
     dlab_stream(ctx, &d->rng, dlab_purpose_of("replication.leader_follower.sessions"), 0);
     return ctx->err.code || rate == 0 ? ctx->err.code : dlab_arrivals_open(&d->arrivals, &d->workload, ctx);
@@ -150,7 +149,7 @@ static int sample(dlab_lf_drive *d, dlab_world *w)
                                      .received = v->end,
                                      .flushed = v->flushed,
                                      .applied = v->applied };
-        if (now >= d->from) dlab_histogram_record(&d->m->backlog, behind);
+        if (now >= d->from && !d->over) dlab_histogram_record(&d->m->backlog, behind);
         if (dlab_emit(d->ctx, DLAB_LF_LAG_TABLE, &row)) return d->ctx->err.code;
     }
     return dlab_world_at(w, dlab_world_later(w, dlab_ns(d->p->sample_interval)), EVENT_SAMPLE, 0, 0, 0);

@@ -5,7 +5,7 @@
 #include <distlab/trial.h>
 #include <distlab/workload.h>
 
-#include "replication/leader_follower/leader_follower.h"
+#include "replication/leader_follower/leader_follower_outage.h"
 
 /* Parameters, as a model holds them: DLAB_GROUP(params, drive, dlab_lf_drive_fields). */
 typedef struct dlab_lf_drive_params {
@@ -56,8 +56,9 @@ typedef struct dlab_lf_drive {
     int64_t *accepted;
     uint32_t applied[DLAB_LF_SERVERS_MAX];
     int64_t busy[DLAB_LF_SERVERS_MAX]; /* when measuring began */
-    int64_t last_ack, gap, at, rivals, lapsed_at, lapsed, leaderless;
-    bool measuring;
+    dlab_lf_outage outage;
+    int64_t at, rivals, lapsed_at, lapsed, leaderless;
+    bool measuring, over; /* measurement has begun; it has ended */
     dlab_client *speaking;
 } dlab_lf_drive;
 
@@ -75,11 +76,12 @@ int dlab_lf_drive_begin(void *arg, dlab_world *w);
 int dlab_lf_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_lf_drive_event(void *arg, dlab_world *w, const dlab_event *event);
 bool dlab_lf_drive_after(void *arg, dlab_world *w);
+void dlab_lf_drive_measured(void *arg, dlab_world *w, int64_t end);
 const dlab_client *dlab_lf_drive_speaker(void *arg, const dlab_world *w, uint32_t node,
                                          const dlab_output *note, uint32_t *client);
 
-/* The run is over: complete the books. */
-void dlab_lf_drive_end(dlab_lf_drive *d, const dlab_world *w);
+/* The run is over: what has become of the writes? */
+void dlab_lf_drive_end(dlab_lf_drive *d);
 
 /* What is known exactly. Messages take constant times, disks none, and one worker replays. */
 typedef struct dlab_lf_case {

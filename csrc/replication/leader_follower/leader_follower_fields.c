@@ -70,9 +70,8 @@ const dlab_field dlab_lf_metric_fields[] = {
                       "acknowledged or not."),
     DLAB_FIELD(dlab_lf_metrics, failovers, DLAB_COUNTED, .doc = "Number of times a server became leader."),
     DLAB_FIELD(dlab_lf_metrics, unavailability, .unit = "s", .max = INFINITY,
-               .doc =
-                   "Time without an acknowledged write, counted in silences that are longer than 0.1 s and "
-                   "than 20 mean times between writes."),
+               .doc = "Time in which a write would fail: no leader can acknowledge it, or writes wait in "
+                      "vain, for example at the old leader."),
     DLAB_FIELD(dlab_lf_metrics, two_leaders, .unit = "s", .max = INFINITY,
                .doc = "Time during which two servers or more took writes as leaders."),
     DLAB_FIELD(dlab_lf_metrics, fallback, .unit = "s", .max = INFINITY,

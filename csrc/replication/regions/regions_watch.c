@@ -23,7 +23,8 @@ const dlab_field dlab_mr_metric_fields[] = {
                "Time from the loss of a region until an affected user is served again (the recovery time). "
                "Users who are not served until the end count with the time so far."),
     METRIC(downtime, .unit = "s", .max = INFINITY,
-           .doc = "Time without service after the loss of a region, for an average user."),
+           .doc = "Time without service after the loss of a region, for an average user: operations fail, or "
+                  "need retries for more than 2 s."),
     METRIC(availability, .max = 1,
            .doc =
                "Fraction of time in which an average user is served over the years, if regions are lost as "
@@ -83,6 +84,8 @@ int dlab_mr_watch_open(dlab_mr_watch *x, dlab_ctx *ctx)
 
 /* --- Users */
 
+enum { LONG_WAIT_NS = 2000000000 }; /* the default op_timeout */
+
 /* Time counts as down from the beginning of an operation that failed to that of the next one. */
 static void begin_operation(dlab_mr_watch *x, dlab_mr_one *user, int64_t now)
 {
@@ -90,6 +93,17 @@ static void begin_operation(dlab_mr_watch *x, dlab_mr_one *user, int64_t now)
     if (user->failed && now > since) user->down += now - since;
     user->begun = now;
     user->refused = false;
+}
+
+/* A user with a long op_timeout sees an outage as one long wait, and not as operations that fail. */
+static void count_long_wait(dlab_mr_watch *x, dlab_mr_one *user, int64_t now, bool answered)
+{
+    const int64_t since = user->begun > x->lost_at ? user->begun : x->lost_at;
+    if (now - since <= LONG_WAIT_NS) return;
+    user->down += now - since;
+    user->failed = false;
+    if (!user->hit || user->kinds != 0 || user->again == 0) user->again = answered ? now : 0;
+    user->hit = true;
 }
 
 /* A user is served again from the first success after the last failure on. Reads and writes are judged apart:
@@ -134,11 +148,16 @@ static int take_note(dlab_mr_watch *x, const dlab_world *w, uint32_t node, uint3
         if (dlab_intervals_next(&x->intervals)) return x->ctx->err.code;
     if (note == DLAB_MR_NOTE_INVOKE) {
         begin_operation(x, &x->users[client], now);
+        x->users[client].waits = true;
         x->m->overload.den += now >= x->from;
     } else {
         const bool failed = note == DLAB_MR_NOTE_GAVE_UP || s->failed;
+        const int64_t retry = x->store->clients.retry_ns;
+        dlab_mr_one *user = &x->users[client];
+        user->waits = false;
         record(x, client, s, now, failed);
-        end_operation(x, &x->users[client], s->kind, failed);
+        if (!failed && retry > 0 && now - user->begun > retry) count_long_wait(x, user, now, true);
+        end_operation(x, user, s->kind, failed);
     }
     return DLAB_OK;
 }
@@ -174,6 +193,7 @@ int dlab_mr_watch_end(dlab_mr_watch *x, dlab_world *w)
     double down = 0, by_region[DLAB_MR_REGIONS_MAX] = { 0 };
     for (uint32_t k = 0; k < clients; k++) {
         dlab_mr_one *user = &x->users[k];
+        if (user->waits) count_long_wait(x, user, now, false);
         begin_operation(x, user, now);
         down += dlab_seconds(user->down);
         by_region[x->store->place[k]] += dlab_seconds(user->down);

@@ -37,6 +37,7 @@ typedef struct dlab_mr_timeline_row {
 typedef struct dlab_mr_one {
     int64_t begun, down, again; /* down: ns without service so far; again: since when it is served, 0: not */
     uint8_t failed, kinds; /* failed: the last one; kinds: bit k, kind k has failed and not worked since */
+    bool waits;            /* for the reply to its operation */
     bool hit, refused;     /* refused: for lack of capacity, this operation */
 } dlab_mr_one;
 

@@ -103,7 +103,8 @@ const dlab_field dlab_commit_metric_fields[] = {
     DLAB_FIELD(metrics, in_doubt, .max = INFINITY, .may_be_nan = true,
                .doc = "Mean number of transactions that are in doubt at one participant."),
     DLAB_FIELD(metrics, hot_outage, .unit = "s", .max = INFINITY, .may_be_nan = true,
-               .doc = "Longest time without a commit on the hot row; NaN if there is no hot row."),
+               .doc = "Longest time for which one transaction kept the hot row locked, or others asked for "
+                      "it and none committed; NaN if there is no hot row."),
     DLAB_FIELD(metrics, latency, TIMES,
                .doc = "Time from the arrival of a transaction to the decision to commit."),
     DLAB_FIELD(metrics, completion_time, TIMES,

@@ -56,10 +56,20 @@ static void release(commit_run *s, commit_part *part)
     *part = (commit_part){ 0, 0 };
 }
 
-static void end_gap(commit_run *s, int64_t time)
+static void note_gap(commit_run *s, int64_t ns)
 {
-    if (time - s->last_hot_commit > s->longest_gap) s->longest_gap = time - s->last_hot_commit;
-    s->last_hot_commit = time;
+    if (ns > s->longest_gap) s->longest_gap = ns;
+}
+
+/* The hot row has its next commit. If those that waited before were aborted by the time this transaction
+ * arrived, the row has been idle in between. */
+static void end_gap(commit_run *s, int64_t arrived)
+{
+    const bool idle = s->first_hot_wait < s->last_hot_abort && s->last_hot_abort < arrived;
+    if (s->first_hot_wait > 0) note_gap(s, (idle ? s->last_hot_abort : now(s)) - s->first_hot_wait);
+    note_gap(s, now(s) - (arrived > s->last_hot_commit ? arrived : s->last_hot_commit));
+    s->last_hot_commit = now(s);
+    s->first_hot_wait = 0;
 }
 
 static void count_commit(commit_run *s, commit_watch *x)
@@ -67,7 +77,7 @@ static void count_commit(commit_run *s, commit_watch *x)
     const double k = (double)now(s) * 1e-9 / s->interval;
     x->committed = true;
     dlab_histogram_record(&s->m->latency, now(s) - x->arrived);
-    if (x->hot) end_gap(s, now(s));
+    if (x->hot) end_gap(s, x->arrived);
     if (s->timeline == NULL || k >= COMMIT_INTERVALS) return;
     s->timeline[(size_t)k].throughput += 1 / s->interval;
     if (x->hot) s->timeline[(size_t)k].hot_throughput += 1 / s->interval;
@@ -77,10 +87,12 @@ static void on_apply(commit_run *s, uint32_t node, unsigned what, uint32_t id)
 {
     commit_watch *x = &s->watches[id];
     if (what == IS_COMMITTED && !x->committed) count_commit(s, x);
+    if (what == IS_ABORTED && x->hot && !x->vetoed && !x->aborted) s->last_hot_abort = now(s);
     if (what == IS_ABORTED) x->aborted = true;
     if (!dlab_commit_is_participant(&s->rules, node)) return;
     commit_part *part = part_of(s, id, node);
     if (what != IS_PREPARED) {
+        if (x->hot && node == COMMIT_HOT_NODE && part->doubted != 0) note_gap(s, now(s) + 1 - part->doubted);
         release(s, part);
     } else if (part->doubted == 0) {
         part->doubted = now(s) + 1;
@@ -143,7 +155,12 @@ static int arrive(commit_run *s)
     for (uint32_t i = 1; i <= r->participants; i++)
         if (dlab_coin(s->ctx->chooser, &s->votes, dlab_coin_name(COIN_VOTE, s->tosses++), s->p->vote_no))
             request |= UINT64_C(1) << i;
-    s->watches[id] = (commit_watch){ .arrived = s->last_arrival = now(s), .hot = hot };
+    s->watches[id] =
+        (commit_watch){ .arrived = s->last_arrival = now(s), .hot = hot, .vetoed = request > COMMIT_HOT };
+    if (hot && !s->watches[id].vetoed) {
+        s->last_hot_arrival = now(s);
+        if (s->first_hot_wait == 0) s->first_hot_wait = now(s);
+    }
     uint32_t node = dlab_commit_coordinator(r, id % r->coordinators);
     for (uint32_t k = 1; k < r->coordinators && !s->world.running[node]; k++)
         node = dlab_commit_coordinator(r, (id + k) % r->coordinators);
@@ -209,7 +226,10 @@ static int measure(commit_run *s)
     }
     for (uint32_t i = 0; i < s->protocol.nodes; i++)
         m->crashes += s->world.nodes[i].lives - 1 + !s->world.running[i];
-    if (s->last_arrival > s->last_hot_commit) end_gap(s, s->last_arrival);
+    if (s->first_hot_wait > 0) {
+        note_gap(s, s->last_hot_arrival - s->first_hot_wait);
+        note_gap(s, s->last_hot_abort - s->first_hot_wait);
+    }
     m->success_ratio = (dlab_ratio){ (double)m->committed, s->arrived };
     m->throughput = length > 0 ? (double)m->committed / length : NAN;
     m->in_doubt = length > 0 ? s->doubt_area / length / s->rules.participants : NAN;

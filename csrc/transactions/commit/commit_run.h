@@ -82,7 +82,7 @@ extern const dlab_table dlab_commit_tables[];
 typedef struct commit_watch {
     int64_t arrived;
     uint32_t stalled; /* 1 + the number of repairs before it was last blocked; 0: never */
-    bool hot, committed, aborted, ended;
+    bool hot, vetoed, committed, aborted, ended;
 } commit_watch;
 
 /* And of its part at one participant, in ns + 1; 0: not now. */
@@ -106,8 +106,11 @@ typedef struct commit_run {
     uint32_t arrived, closed, repaired;
     bool planned_done;
     int64_t last_arrival, last_hot_commit, longest_gap; /* ns */
-    double doubt_area, interval;                        /* s */
-    dlab_commit_interval *timeline;                     /* NULL: nobody wants it */
+    /* Of the transactions since then that need the hot row and get no vote against them, ns: when the first
+     * one arrived (0: none has), and the last abort or arrival. */
+    int64_t first_hot_wait, last_hot_abort, last_hot_arrival;
+    double doubt_area, interval;    /* s */
+    dlab_commit_interval *timeline; /* NULL: nobody wants it */
 } commit_run;
 
 dlab_commit_rules dlab_commit_rules_of(const dlab_commit_params *p, dlab_commit_bugs bugs);
