@@ -46,8 +46,8 @@ const dlab_field dlab_trial_metric_fields[] = {
     DLAB_FIELD(dlab_trial_metrics, linearizable, .choices = DLAB_NAMES(DLAB_VERDICTS),
                .doc = "The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown."),
     DLAB_FIELD(dlab_trial_metrics, stuck, .max = 1,
-               .doc = "1 if there was no progress within heal_time after all faults had ended. Where "
-                      "progress is an invariant, slow timers get the time they need."),
+               .doc = "1 if there was no progress within heal_time after all faults had ended. Clients that "
+                      "wait for a long timeout get more time, and so do Raft and Paxos."),
     DLAB_FIELD(dlab_trial_metrics, broken_at, .unit = "s", .max = INFINITY, .may_be_nan = true,
                .doc = "Time of the first violation."),
     DLAB_END,
@@ -229,7 +229,7 @@ static int probe(demand *d, bool *stuck)
 {
     dlab_trial *t = d->trial;
     dlab_world *w = &t->world;
-    if (*stuck && t->progress >= 0 && await_progress(d, stuck)) return -1;
+    if (*stuck && await_progress(d, stuck)) return -1;
     const bool nobody_asks = t->clients != NULL && t->clients->clients == 0;
     if (*stuck || w->broken >= 0 || t->shake == NULL || nobody_asks) return 0;
     if (t->shake(t->arg, w)) return -1;
@@ -246,7 +246,7 @@ static int probe_unseen(demand *d, bool *stuck)
     const dlab_trace trace = w->trace;
     const uint32_t wanted = w->ctx->wanted;
     const uint64_t violations = w->broken_count;
-    if (t->shake == NULL && !(*stuck && t->progress >= 0)) return 0;
+    if (t->shake == NULL && !*stuck) return 0;
     if (dlab_tracing(&trace)) {
         dlab_record *copy = dlab_alloc(w->ctx, trace.capacity, sizeof *copy);
         if (copy == NULL) return -1;
@@ -269,7 +269,7 @@ static int heal(dlab_trial *t, demand *d, bool *stuck)
     if ((t->heal != NULL && t->heal(t->arg, w)) || dlab_faults_heal(&w->faults)) return -1;
     *d = demand_now(t);
     const int end = run_until(t, dlab_ns(p->duration) + dlab_ns(p->heal_time));
-    *stuck = end >= 0 && w->broken < 0 && is_stuck(d, w);
+    *stuck = end == 0 && w->broken < 0 && is_stuck(d, w);
     return end;
 }
 

@@ -104,6 +104,7 @@ typedef struct hosted_run {
     hosted_tally window;      /* of the next row of the series */
     int64_t window_start;
     uint64_t window_sent;
+    int64_t longest_timer; /* that a server has set: ns */
 } hosted_run;
 
 /* The step of a server under way. */

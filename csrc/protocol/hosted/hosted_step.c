@@ -50,6 +50,7 @@ int dlab_hosted_set_timer(dlab_hosted *h, const char *name, size_t length, int64
     dlab_piece *piece = dlab_hosted_piece(h, h->step.node + 1, name, length);
     if (piece == NULL) return h->err.code;
     piece->remark = h->run->trial.world.nodes[h->step.node].lives;
+    if (most > h->run->longest_timer) h->run->longest_timer = most;
     dlab_set_timer_for(h->step.out, TIMER_NAMED, piece->key, least, most);
     return DLAB_OK;
 }

@@ -102,6 +102,23 @@ static int write_results(dlab_hosted *h)
     return DLAB_OK;
 }
 
+/* A final read that lacks something proves nothing if a timer, of gossip say, could not fire before it. */
+static void allow_for_timers(const dlab_hosted *h, dlab_exam_verdict *v)
+{
+    const double timer = dlab_seconds(h->run->longest_timer), settling = h->p.trial.heal_time / 2;
+    if (v->valid || v->invariant == NULL || timer <= settling) return;
+    if (strcmp(v->invariant, "nothing_lost") != 0 && strcmp(v->invariant, "final_sum") != 0) return;
+    char found[DLAB_EXAM_WHY];
+    memcpy(found, v->why, sizeof found);
+    v->valid = v->unknown = true;
+    v->violations = 0;
+    v->invariant = NULL;
+    (void)snprintf(v->why, sizeof v->why,
+                   "%.400s But the nodes had %g s to settle, and set a timer of %g s: raise heal_time to "
+                   "several times that.",
+                   found, settling, timer);
+}
+
 int dlab_hosted_conclude(dlab_hosted *h, int broken, bool judges)
 {
     dlab_exam_verdict *v = &h->verdict;
@@ -111,6 +128,7 @@ int dlab_hosted_conclude(dlab_hosted *h, int broken, bool judges)
         if (judges ? dlab_exam_judge(&h->exam, v) : dlab_history_complete(&h->exam.history, &h->err))
             return h->err.code;
         if (!judges) dlab_exam_unknown(v, "The history was not checked.");
+        if (h->run != NULL) allow_for_timers(h, v);
         o->history = &h->exam.history;
     }
     if (broken >= 0 && v->valid)
