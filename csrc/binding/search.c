@@ -204,6 +204,9 @@ PyObject *dlab_py_search_result(search_call *call, int radius)
     static const char *const limits[] = { DLAB_EXPLORER_LIMITS(WORD) };
 #undef WORD
     const dlab_exploration *x = &call->search.found;
+    const dlab_cluster *cluster = call->search.cluster;
+    const uint64_t digest =
+        x->digest + (x->digest != 0 && cluster != NULL ? dlab_cluster_digest(cluster) : 0);
     PyObject *steps = steps_of(&call->search), *trace = steps != NULL ? trace_of(call) : NULL;
     PyObject *near = trace != NULL ? near_of(call, radius) : NULL;
     PyObject *next = near != NULL ? next_of(&call->search) : NULL;
@@ -213,17 +216,20 @@ PyObject *dlab_py_search_result(search_call *call, int radius)
         Py_XDECREF(near);
         return NULL;
     }
-    const bool full = call->search.cluster != NULL && dlab_cluster_was_full(call->search.cluster);
-    return Py_BuildValue("{s:s,s:z,s:z,s:K,s:K,s:I,s:K,s:K,s:K,s:d,s:K,s:n,s:n,s:N,s:N,s:N,s:N,s:N}",
-                         "verdict", verdicts[x->verdict], "limit",
-                         x->limit == DLAB_EXPLORER_LIMIT_NONE ? NULL : limits[x->limit], "broken",
-                         broken_text(&call->search), "states", (unsigned long long)x->distinct, "generated",
-                         (unsigned long long)x->generated, "longest", (unsigned)x->depth_reached, "runs",
-                         (unsigned long long)x->runs, "failures", (unsigned long long)x->failures,
-                         "first_failure", (unsigned long long)x->first_failure, "collision", x->collision,
-                         "bytes", (unsigned long long)x->bytes, "found_length", (Py_ssize_t)x->found_length,
-                         "cycle", x->broken == DLAB_BROKEN_GOAL ? (Py_ssize_t)x->cycle : -1, "steps", steps,
-                         "trace", trace, "near", near, "next", next, "crowded", PyBool_FromLong(full));
+    const dlab_machine *m = call->search.machine;
+    const bool full = m->crowded != NULL && m->crowded(m);
+    return Py_BuildValue(
+        "{s:s,s:z,s:z,s:K,s:K,s:I,s:K,s:K,s:K,s:d,s:K,s:n,s:n,s:N,s:N,s:N,s:N,s:N,s:z,s:z,s:z,s:I,s:K}",
+        "verdict", verdicts[x->verdict], "limit",
+        x->limit == DLAB_EXPLORER_LIMIT_NONE ? NULL : limits[x->limit], "broken", broken_text(&call->search),
+        "states", (unsigned long long)x->distinct, "generated", (unsigned long long)x->generated, "longest",
+        (unsigned)x->depth_reached, "runs", (unsigned long long)x->runs, "failures",
+        (unsigned long long)x->failures, "first_failure", (unsigned long long)x->first_failure, "collision",
+        x->collision, "bytes", (unsigned long long)x->bytes, "found_length", (Py_ssize_t)x->found_length,
+        "cycle", x->broken == DLAB_BROKEN_GOAL ? (Py_ssize_t)x->cycle : -1, "steps", steps, "trace", trace,
+        "near", near, "next", next, "crowded", PyBool_FromLong(full), "scope_entries", m->scope_entries,
+        "requests", m->requests, "caveat", m->caveat, "operations_max", (unsigned)m->operations_max, "digest",
+        (unsigned long long)digest);
 }
 
 /* Who interrupts a search gets what is known so far. */

@@ -8,6 +8,7 @@
  *
  * Coverage compares the states that were seen with all that can be reached, where these are few enough to
  * be counted. */
+#include <stdio.h>
 #include <string.h>
 
 #include <distlab/explorer.h>
@@ -220,6 +221,21 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_system_choice_check(&p->system, err);
 }
 
+/* The small systems end by themselves, so a scope that differs from the default would be lost on them. */
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    char names[160] = "";
+    size_t at = 0;
+    (void)pool;
+    if (p->system.system == DLAB_SYSTEM_RAFT) return false;
+    for (const dlab_field *f = dlab_scope_fields; f->name != NULL && at < sizeof names; f++)
+        if (dlab_field_number(f, &p->scope) != f->dflt)
+            at += (size_t)snprintf(names + at, sizeof names - at, "%s%s", at > 0 ? ", " : "", f->name);
+    (void)snprintf(text, size, "only system = raft has a scope, so the search ignores %s", names);
+    return at > 0;
+}
+
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
     return dlab_system_open(&((const params *)params_)->system, out, arena, err);
@@ -265,4 +281,5 @@ const dlab_model dlab_lab_schedule_explorer = {
     DLAB_THEORY,
     .target = target,
     .check = check,
+    .warn = warn,
 };

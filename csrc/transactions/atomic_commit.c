@@ -248,11 +248,16 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
     s->core = dlab_commit_core(&s->rules);
     s->requests[0].b = p->hot_fraction > 0 ? COMMIT_HOT : 0;
     s->requests[1].b = s->requests[0].b | UINT64_C(1) << p->participants;
-    s->subject = (dlab_subject){ .core = &s->core,
-                                 .servers = s->core.nodes,
-                                 .linearizable = -1,
-                                 .requests = s->requests,
-                                 .request_count = p->vote_no > 0 ? 2 : 1 };
+    s->subject =
+        (dlab_subject){ .core = &s->core,
+                        .servers = s->core.nodes,
+                        .linearizable = -1,
+                        .requests = s->requests,
+                        .operations_max = (uint32_t)p->transaction_count,
+                        .requests_text =
+                            "Each operation asks the coordinator to commit the next of `transaction_count` "
+                            "transactions, in which the last participant may vote no if vote_no is above 0.",
+                        .request_count = p->vote_no > 0 ? 2 : 1 };
     out->subject = &s->subject;
     return DLAB_OK;
 }

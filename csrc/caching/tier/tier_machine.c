@@ -258,21 +258,29 @@ int dlab_tier_target(const dlab_tier_params *p, dlab_tier_bugs bugs, dlab_target
     c->rules.grace = c->rules.grace > 0;
     c->rules.ahead = c->rules.ahead > 0;
     *out = (dlab_target){ .scope = &c->scope };
-    out->machine = (dlab_machine){ .name = "cache",
-                                   .config = c,
-                                   .size = sizeof(state),
-                                   .actions_max = 2 * CLIENTS_MAX + 6,
-                                   .processes = CLIENTS_MAX + 1,
-                                   .valid = valid,
-                                   .init = init,
-                                   .actions = actions,
-                                   .step = step,
-                                   .check = check,
-                                   .promises = promises,
-                                   .describe = describe,
-                                   .actor = actor,
-                                   .fault = fault,
-                                   .ends = true,
-                                   .may_end = at_rest };
+    out->machine = (dlab_machine){
+        .name = "cache",
+        .config = c,
+        .size = sizeof(state),
+        .actions_max = 2 * CLIENTS_MAX + 6,
+        .processes = CLIENTS_MAX + 1,
+        .valid = valid,
+        .init = init,
+        .actions = actions,
+        .step = step,
+        .check = check,
+        .promises = promises,
+        .describe = describe,
+        .actor = actor,
+        .unordered = true,
+        .scope_entries = "timeouts operations crashes",
+        .requests = "Each operation is a read (if read_rate is above 0) or a write (if write_rate is) of one "
+                    "key in one empty cache. Each timeout is half the lifetime of an entry or lease.",
+        .caveat = "This search shares only the rules of the cache with the simulation; the code that orders "
+                  "the steps of a request is its own.",
+        .fault = fault,
+        .ends = true,
+        .may_end = at_rest
+    };
     return DLAB_OK;
 }

@@ -29,7 +29,9 @@ static int check_machine(const dlab_exploration *x, dlab_error *err)
     if (x->strategy < 0 || x->strategy >= STRATEGIES)
         return dlab_fail(err, DLAB_ERANGE, "strategy = %d is outside [0, %d]", x->strategy, STRATEGIES - 1);
     if (!x->liveness) return DLAB_OK;
-    if (m->goal == NULL) return dlab_fail(err, DLAB_EINVAL, "%s: there is no goal to wait for", m->name);
+    if (m->goal == NULL)
+        return dlab_fail(err, DLAB_EINVAL, "%s: there is no goal to wait for, so liveness must be false",
+                         m->name);
     if (m->ends)
         return dlab_fail(err, DLAB_EINVAL,
                          "%s: the scope ends every schedule, so liveness cannot be searched for; simulate it",

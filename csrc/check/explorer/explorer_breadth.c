@@ -399,6 +399,9 @@ int dlab_explore_breadth(dlab_exploration *x, dlab_error *err)
     x->distinct = s.distinct;
     x->table_bytes = s.visited.capacity * sizeof(uint64_t);
     x->tree_bytes = s.tree.capacity;
+    x->digest = 0;
+    for (uint64_t i = 0; x->states_max != 0 && code == DLAB_OK && i < s.visited.capacity; i++)
+        x->digest += atomic_load_explicit(&s.visited.slots[i], memory_order_relaxed);
     const bool found = code == DLAB_OK && x->broken != -1;
     if (found && s.worker_count == 1) code = write_schedule(&s, err);
     end(&s);

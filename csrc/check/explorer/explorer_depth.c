@@ -267,10 +267,12 @@ static int check_options(const dlab_exploration *x, dlab_error *err)
     if (x->machine->independent == NULL)
         return dlab_fail(err, DLAB_EINVAL,
                          "%s does not say which actions are independent, so sleep sets cannot "
-                         "be used",
+                         "be used: set sleep_sets = false",
                          x->machine->name);
     if (x->symmetry)
-        return dlab_fail(err, DLAB_EINVAL, "sleep sets and symmetry cannot be used together: choose one");
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "sleep sets and symmetry cannot be used together: set sleep_sets or symmetry to false");
     return DLAB_OK;
 }
 

@@ -2,46 +2,32 @@
  *
  * random: each possible action alike.
  *
- * pct: random priorities that change at d - 1 random steps. A bug that needs d ordering constraints is
- * found by each run with probability 1 / (n k^(d-1)) or more, for n actors and k steps (Burckhardt,
- * Kothari, Musuvathi, Nagarakatte: "A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs",
- * ASPLOS 2010). k is steps_max. If that is not given, the first run changes no priority, and k is the
- * length of the longest run so far.
+ * pct: random priorities with few changes; see pct.h.
  *
  * delay_bounded: one actor goes on for as long as it can, then the next in the order of their numbers. A
  * delay passes over the action whose turn it is (Emmi, Qadeer, Rakamaric: "Delay-Bounded Scheduling", POPL
- * 2011). All placements of 0, 1, 2, ... delays are tried. With enough of them every schedule is run, each
- * one once.
+ * 2011); before a coin it passes over the quiet side. All placements of 0, 1, 2, ... delays are tried. With
+ * enough of them every schedule is run, each one once.
  *
  * causal: mostly what the step before has made possible, so that a protocol gets somewhere before
  * something else comes in between. How often differs from run to run. Of a message that arrives the reply
  * is fresh, of a vote the first append; what is left lying comes late or never.
  *
  * Run number r draws from a stream of its own, so it is the same run whatever the others did, but for pct
- * without steps_max. The coins of delay_bounded fall alike in all runs: the placements would not be
- * comparable otherwise. */
+ * without steps_max. */
+#include "check/explorer/pct.h"
 #include "check/explorer/runs.h"
 
-enum { CONSTRAINTS_MAX = 64, DELAYS_MAX = 64 };
+enum { DELAYS_MAX = 64 };
 
-/* Priorities: d and more at the beginning, below d after a change. */
-typedef struct priorities {
-    uint64_t salt;
-    uint32_t depth, changes;
-    uint64_t at[CONSTRAINTS_MAX]; /* the step after which change i + 1 happens, from 1 */
-    struct {
-        uint64_t who;
-        uint32_t to;
-    } changed[CONSTRAINTS_MAX]; /* the last change of an actor counts */
-} priorities;
-
-/* Where the delays are: those before the step `open_from` are decided, and the others come as early as
- * possible from there on. */
+/* Where the delays are: those before the decision `open_from` are decided, and the others come as early as
+ * possible from there on. A decision is the choice of a step, or a coin. */
 typedef struct delays {
     struct {
-        uint32_t step, count;
+        uint32_t decision, count;
     } placed[DELAYS_MAX];
     uint32_t placements, next; /* entries of `placed`; the one that the run looks at */
+    uint32_t decisions;        /* of this run so far */
     uint32_t open_from, left;
     uint32_t total;    /* delays of each run now */
     uint32_t actor;    /* whose turn it is */
@@ -50,8 +36,8 @@ typedef struct delays {
 } delays;
 
 typedef struct walk {
-    dlab_runs runs;
-    priorities priorities;
+    dlab_runs runs; /* first: a coin is asked of the walk */
+    dlab_pct pct;
     delays delays;
 } walk;
 
@@ -80,75 +66,30 @@ static uint32_t choose_causal(walk *w, uint32_t n)
     return dlab_causal_choose(&w->runs.causal, &w->runs.rng, w->runs.runner.actions, n);
 }
 
-/* Without actors every name of an action is one. Of an actor's actions only the first is ever taken. */
-static uint64_t actor_of(const walk *w, dlab_choice action)
-{
-    const dlab_machine *m = w->runs.m;
-    return m->actor != NULL && !m->unordered ? m->actor(m, action) : action;
-}
-
 static bool begin_pct(walk *w)
 {
-    priorities *p = &w->priorities;
-    const uint64_t k = w->runs.x->steps_max != 0 ? w->runs.x->steps_max : w->runs.longest;
     open_stream(w, w->runs.x->runs + 1);
-    p->salt = dlab_rng_u64(&w->runs.rng);
-    p->depth = w->runs.x->depth != 0 ? w->runs.x->depth : 1;
-    p->changes = 0;
-    for (uint32_t i = 0; i + 1 < p->depth; i++) {
-        if (k == 0) p->at[i] = 0; /* never */
-        else if (w->runs.x->bug == DLAB_EXPLORER_BUG_CHANGE_POINTS_FIXED) p->at[i] = 1 + k * i / p->depth;
-        else p->at[i] = 1 + dlab_rng_below(&w->runs.rng, k);
-    }
+    dlab_pct_begin(&w->pct, w->runs.x, &w->runs.rng);
     return true;
 }
 
-/* The first priorities are fingerprints of 56 bits: two actors share one about never. */
-static uint64_t priority(const priorities *p, uint64_t who)
-{
-    unsigned char bytes[sizeof who];
-    for (uint32_t i = p->changes; i-- > 0;)
-        if (p->changed[i].who == who) return p->changed[i].to;
-    for (unsigned i = 0; i < sizeof who; i++) bytes[i] = (unsigned char)(who >> 8 * i);
-    return p->depth + dlab_fingerprint56(p->salt, bytes, sizeof bytes);
-}
-
-/* Who carries out the step of the i-th change point has priority i from then on. */
 static uint32_t choose_pct(walk *w, uint32_t n)
 {
-    priorities *p = &w->priorities;
-    uint32_t best = 0;
-    uint64_t highest = 0, who = 0;
-    for (uint32_t i = 0; i < n; i++) {
-        const uint64_t actor = actor_of(w, w->runs.runner.actions[i]);
-        if (i > 0 && actor == who) continue;
-        const uint64_t its = priority(p, actor);
-        if (its <= highest) continue;
-        highest = its;
-        best = i;
-        who = actor;
-    }
-    for (uint32_t i = 0; i + 1 < p->depth; i++) {
-        if (p->at[i] != w->runs.steps + 1) continue;
-        p->changed[p->changes].who = who;
-        p->changed[p->changes++].to = i + 1;
-    }
-    return best;
+    return dlab_pct_choose(&w->pct, &w->runs.rng, w->runs.runner.actions, n);
 }
 
-/* The next placement: the last delay moves to a later step, and with it those that found no room. */
+/* The next placement: the last delay moves to a later decision, and with it those that found no room. */
 static bool begin_delayed(walk *w)
 {
     delays *d = &w->delays;
-    open_stream(w, 0);
-    d->actor = d->next = 0;
+    d->actor = d->next = d->decisions = 0;
     if (!d->began) {
         d->began = true;
         return true;
     }
     if (d->placements > 0) {
         const uint32_t last = d->placements - 1;
-        d->open_from = d->placed[last].step + 1;
+        d->open_from = d->placed[last].decision + 1;
         d->left++;
         if (--d->placed[last].count == 0) d->placements--;
         return true;
@@ -164,16 +105,24 @@ static bool begin_delayed(walk *w)
 static uint32_t delays_here(walk *w, uint32_t most)
 {
     delays *d = &w->delays;
-    if (w->runs.steps < d->open_from) {
-        if (d->next == d->placements || d->placed[d->next].step != w->runs.steps) return 0;
+    const uint32_t decision = d->decisions++;
+    if (decision < d->open_from) {
+        if (d->next == d->placements || d->placed[d->next].decision != decision) return 0;
         return d->placed[d->next++].count;
     }
     const uint32_t count = d->left < most ? d->left : most;
     if (count == 0) return 0;
-    d->placed[d->placements].step = w->runs.steps;
+    d->placed[d->placements].decision = decision;
     d->placed[d->placements++].count = count;
     d->left -= count;
     return count;
+}
+
+static int toss_delayed(dlab_chooser *c, const dlab_choice *options, const double *odds, uint32_t n)
+{
+    (void)options;
+    (void)odds;
+    return (int)delays_here((walk *)(void *)c, n - 1);
 }
 
 /* Actions in the order of their turns: by the distance of their actors from the one that acted last. Without
@@ -232,8 +181,8 @@ static int all_runs(walk *w)
 
 static int check_options(const dlab_exploration *x, dlab_error *err)
 {
-    if (x->strategy == DLAB_STRATEGY_PCT && x->depth > CONSTRAINTS_MAX)
-        return dlab_fail(err, DLAB_ERANGE, "depth = %u is outside [0, %d]", x->depth, CONSTRAINTS_MAX);
+    if (x->strategy == DLAB_STRATEGY_PCT && x->depth > DLAB_PCT_DEPTH_MAX)
+        return dlab_fail(err, DLAB_ERANGE, "depth = %u is outside [0, %d]", x->depth, DLAB_PCT_DEPTH_MAX);
     if (x->strategy == DLAB_STRATEGY_DELAY_BOUNDED && x->delays > DELAYS_MAX)
         return dlab_fail(err, DLAB_ERANGE, "delays = %u is outside [0, %d]", x->delays, DELAYS_MAX);
     return DLAB_OK;
@@ -241,9 +190,21 @@ static int check_options(const dlab_exploration *x, dlab_error *err)
 
 int dlab_explore_runs(dlab_exploration *x, dlab_error *err)
 {
-    walk w = { .priorities.depth = 0 };
+    walk w = { .pct.depth = 0 };
+    const uint32_t most = x->machine->actions_max;
+    const size_t bytes = 2 * (size_t)most * sizeof(dlab_pct_offer);
+    dlab_pct_offer *offers = NULL;
     if (check_options(x, err)) return err->code;
-    if (dlab_runs_open(&w.runs, x) == DLAB_OK) x->limit = all_runs(&w);
+    bool ready = dlab_runs_open(&w.runs, x) == DLAB_OK;
+    if (x->strategy == DLAB_STRATEGY_DELAY_BOUNDED) w.runs.coins.pick = toss_delayed;
+    if (ready && x->strategy == DLAB_STRATEGY_PCT) {
+        offers = dlab_memory_zeroed(&w.runs.memory, bytes, NULL);
+        ready = offers != NULL;
+        w.pct.offers = offers;
+        w.pct.before = ready ? offers + most : NULL;
+    }
+    if (ready) x->limit = all_runs(&w);
+    dlab_memory_free(&w.runs.memory, offers, bytes);
     dlab_runs_close(&w.runs);
     return DLAB_OK;
 }

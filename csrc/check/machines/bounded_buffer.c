@@ -139,6 +139,7 @@ dlab_machine dlab_bounded_buffer_machine(const dlab_bounded_buffer *config)
                            .describe = describe,
                            .canonical = canonical,
                            .actor = actor,
+                           .unordered = true,
                            .independent = independent,
                            .may_end = may_end };
 }

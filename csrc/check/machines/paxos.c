@@ -230,6 +230,7 @@ dlab_machine dlab_paxos_machine(const dlab_paxos *config)
                            .describe = describe,
                            .canonical = canonical,
                            .actor = actor,
+                           .unordered = true,
                            .independent = independent,
                            .goal = goal };
 }

@@ -158,6 +158,7 @@ dlab_machine dlab_philosophers_machine(const dlab_philosophers *config)
                            .describe = describe,
                            .canonical = config->bug != DLAB_PHILOSOPHERS_BUG_NONE ? canonical : NULL,
                            .actor = actor,
+                           .unordered = true,
                            .independent = independent,
                            .goal = goal,
                            .may_end = may_end };

@@ -181,6 +181,7 @@ dlab_machine dlab_token_ring_machine(const dlab_token_ring *config)
                            .promises = promises,
                            .describe = describe,
                            .actor = actor,
+                           .unordered = true,
                            .independent = independent,
                            .goal = goal };
 }

@@ -176,5 +176,6 @@ dlab_machine dlab_two_phase_machine(const dlab_two_phase *config)
                            .describe = describe,
                            .canonical = canonical,
                            .actor = actor,
+                           .unordered = true,
                            .independent = independent };
 }

@@ -118,19 +118,26 @@ static int valid(const dlab_machine *m, dlab_error *err)
 dlab_machine dlab_binary_machine(const dlab_binary *config)
 {
     const uint32_t n = config->processes, starts = n <= DLAB_BINARY_MAX ? 1u << n : 1, steps = n * (n + 1);
-    return (dlab_machine){ .name = "binary_consensus",
-                           .config = config,
-                           .size = sizeof(dlab_binary_state),
-                           .actions_max = starts > steps ? starts : steps,
-                           .processes = n,
-                           .valid = valid,
-                           .init = init,
-                           .actions = actions,
-                           .step = step,
-                           .check = check,
-                           .promises = promises,
-                           .describe = describe,
-                           .actor = actor,
-                           .goal = goal,
-                           .may_end = may_end };
+    return (dlab_machine){
+        .name = "binary_consensus",
+        .config = config,
+        .size = sizeof(dlab_binary_state),
+        .actions_max = starts > steps ? starts : steps,
+        .processes = n,
+        .valid = valid,
+        .init = init,
+        .actions = actions,
+        .step = step,
+        .check = check,
+        .promises = promises,
+        .describe = describe,
+        .actor = actor,
+        .unordered = true,
+        .requests = "There are no requests: the processes begin with every combination of inputs, or with "
+                    "one if `ones` is set.",
+        .caveat = "This search runs the simulation's step function, with its own model of messages and "
+                  "timers, in which no process is more than two rounds ahead of another.",
+        .goal = goal,
+        .may_end = may_end
+    };
 }

@@ -45,6 +45,12 @@ void dlab_keeper_subject_open(dlab_keeper_subject *s, const dlab_keeper_params *
     dlab_keeper_lay_out(&s->keeper);
     s->core = dlab_keeper_core(&s->keeper);
     s->subject = (dlab_subject){
-        .core = &s->core, .servers = servers, .linearizable = -1, .outline = outline, .age = age
+        .core = &s->core,
+        .servers = servers,
+        .linearizable = -1,
+        .outline = outline,
+        .age = age,
+        .requests_text = "The clients follow a fixed script, their `recipe`: they connect at once and repeat "
+                         "it as their timers fire.",
     };
 }

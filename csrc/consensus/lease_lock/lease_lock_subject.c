@@ -28,12 +28,16 @@ void dlab_lock_subject_open(dlab_lock_subject *s, const dlab_lock *lock)
 {
     s->lock = *lock;
     s->core = dlab_lock_core(&s->lock);
-    s->subject = (dlab_subject){ .core = &s->core,
-                                 .servers = s->core.nodes,
-                                 .linearizable = -1,
-                                 .requests = s->requests,
-                                 .age = age,
-                                 .outline = outline };
+    s->subject =
+        (dlab_subject){ .core = &s->core,
+                        .servers = s->core.nodes,
+                        .linearizable = -1,
+                        .requests = s->requests,
+                        .requests_text =
+                            "Each operation lets any client take the lock and update the resource; if leases "
+                            "expire by a wall clock, it may instead set the clock of a store.",
+                        .age = age,
+                        .outline = outline };
     const uint32_t stores = lock->stores, all = dlab_lock_resource(lock);
     /* Only a store that ends leases by its wall clock reads it: for others, setting it multiplies the states
      * and changes nothing. */

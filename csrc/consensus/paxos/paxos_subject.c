@@ -85,6 +85,7 @@ static void open_single(dlab_paxos_subject *s)
     for (uint32_t i = 0; i < proposers; i++)
         s->requests[i] = (dlab_request){ .node = i, .kind = DLAB_PAXOS_PROPOSE, .b = i + 1 };
     s->subject.request_count = proposers;
+    s->subject.requests_text = "Each operation asks any proposer to propose a value of its own.";
     s->subject.detail = detail;
     s->subject.outline = outline;
     s->subject.stale_stays_stale = s->group.p.retry == DLAB_PAXOS_RETRY_NACK;
@@ -99,6 +100,8 @@ static void open_clients(dlab_paxos_subject *s)
 {
     const dlab_paxos_group *c = &s->group;
     s->subject.clients = &c->clients;
+    s->subject.requests_text =
+        "Each operation is a read or a write of one key, by any client at any proposer.";
     s->subject.outline = outline_of_clients;
     s->subject.linearizable = DLAB_PAXOS_BROKEN_LINEARIZABLE;
     for (uint32_t client = 0; client < c->clients.clients; client++)

@@ -124,6 +124,20 @@ static bool is_symmetric(const dlab_raft *c, uint32_t asks)
            c->p.past.rival_entries <= 0 && c->p.storage == DLAB_RAFT_STORAGE_SYNC;
 }
 
+static const char *requests_text(const dlab_raft *c, uint32_t asks)
+{
+#define CLIENTS "Each operation is a read or a write of one key, by any client at any server"
+#define ENTRY "There are no clients. Each operation asks any server to append an empty entry"
+#define CHANGE ", or a request to any server to add or remove a voter."
+    const bool changes = (asks & DLAB_RAFT_ASK_CHANGES) != 0;
+    if (c->clients.clients > 0) return changes ? CLIENTS CHANGE : CLIENTS ".";
+    if (asks == 0) return "There are no clients and no requests: only elections and heartbeats are searched.";
+    return changes ? ENTRY ", or to add or remove a voter." : ENTRY ".";
+#undef CLIENTS
+#undef ENTRY
+#undef CHANGE
+}
+
 void dlab_raft_subject_open(dlab_raft_subject *s, const dlab_raft *like)
 {
     const bool change = like->members.voters != raft_bit(like->servers) - 1;
@@ -138,6 +152,7 @@ void dlab_raft_subject_open(dlab_raft_subject *s, const dlab_raft *like)
                         .clients = s->raft.clients.clients > 0 ? &s->raft.clients : NULL,
                         .linearizable = s->raft.clients.clients > 0 ? DLAB_RAFT_BROKEN_LINEARIZABLE : -1,
                         .requests = s->requests,
+                        .requests_text = requests_text(&s->raft, asks),
                         .detail = detail,
                         .outline = outline,
                         .age = dlab_raft_age };

@@ -59,6 +59,8 @@ typedef struct dlab_subject {
     void (*rename_node)(const dlab_core *core, uint32_t node, void *state, const uint16_t *to);
     void (*rename_message)(const dlab_core *core, dlab_message *message, void *body, const uint16_t *to);
     void (*rename_ghost)(const dlab_core *core, void *ghost, const uint16_t *to);
+    const char *requests_text; /* `requests` in whole sentences, for the verdict; may be NULL */
+    uint32_t operations_max;   /* the core has space for this many operations; 0: for any number */
 } dlab_subject;
 
 /* For `age`: one of these times. */
@@ -76,6 +78,9 @@ const dlab_machine *dlab_cluster_machine(const dlab_cluster *cluster);
 /* Were messages lost because in_flight others were on their way? Then a search has not seen what these do,
  * and a larger in_flight may break a promise that holds now. */
 bool dlab_cluster_was_full(const dlab_cluster *cluster);
+
+/* A fingerprint of all states of nodes and all messages so far. It is repeatable with one thread. */
+uint64_t dlab_cluster_digest(const dlab_cluster *cluster);
 
 /* The scope that is just enough for a schedule. */
 int dlab_cluster_spent(const dlab_cluster *cluster, const dlab_choice *schedule, size_t count,

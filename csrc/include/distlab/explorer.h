@@ -109,6 +109,7 @@ typedef struct dlab_exploration {
     size_t found_length;                              /* its length before it was shrunk */
     size_t cycle;       /* liveness: from this entry on the schedule repeats; its end: nothing is possible */
     dlab_memory memory; /* accounts for the schedule */
+    uint64_t digest;    /* breadth first with states_max: the sum of the fingerprints of the states */
 } dlab_exploration;
 
 /* Search. Nonzero only for a mistake of the caller and where the system has no memory; a limit that is

@@ -58,6 +58,13 @@ struct dlab_machine {
     bool unordered; /* an actor can take its actions in any order, so pct gives each a priority of its own */
     /* Is it all right to stop here, when nothing is possible any more? NULL: always. */
     bool (*may_end)(const dlab_machine *m, const void *state);
+    /* For the verdict, which claims only what was searched: */
+    const char *scope_entries; /* the entries of a dlab_scope that it reads: "timeouts crashes" */
+    const char *requests;      /* which requests are made, in whole sentences */
+    const char *caveat;        /* what it does not share with the simulation, in whole sentences */
+    uint32_t operations_max; /* operations of the scope beyond this number may do nothing; 0: no such limit */
+    /* Was a message lost so far because in_flight others were on their way? */
+    bool (*crowded)(const dlab_machine *m);
 };
 
 /* For `valid`: is a value of the configuration inside its range? */

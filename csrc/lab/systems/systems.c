@@ -177,5 +177,10 @@ int dlab_system_open(const dlab_system_choice *c, dlab_target *out, dlab_arena *
     default: return open_raft(c, out, arena, err);
     }
     if (config == NULL) return DLAB_ENOMEM;
-    return out->machine.valid != NULL ? out->machine.valid(&out->machine, err) : DLAB_OK;
+    dlab_error why = { .code = DLAB_OK };
+    if (out->machine.valid == NULL || out->machine.valid(&out->machine, &why) == DLAB_OK) return DLAB_OK;
+    if (c->system == DLAB_SYSTEM_THREADS)
+        return dlab_fail(err, why.code, "processes = %u, steps = %u and constraints = %u do not fit: %s",
+                         processes, threads.steps, threads.depth, why.text);
+    return dlab_fail(err, why.code, "processes = %u does not fit: %s", processes, why.text);
 }

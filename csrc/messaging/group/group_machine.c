@@ -223,20 +223,27 @@ int dlab_group_machine(const dlab_consumers_params *p, int32_t bug, dlab_target 
     };
     *target = (dlab_target){ .scope = &s->faults };
     dlab_machine *out = &target->machine;
-    *out = (dlab_machine){ .name = "consumer group",
-                           .config = s,
-                           .size = sizeof(ledger) + dlab_group_bytes(&s->rules),
-                           .actions_max = CONSUMERS_MAX * ACTION_KINDS,
-                           .processes = s->rules.consumers + 1,
-                           .init = init,
-                           .actions = actions,
-                           .step = step,
-                           .check = check,
-                           .promises = promises,
-                           .describe = describe,
-                           .actor = actor,
-                           .fault = fault,
-                           .ends = true };
+    *out =
+        (dlab_machine){ .name = "consumer group",
+                        .config = s,
+                        .size = sizeof(ledger) + dlab_group_bytes(&s->rules),
+                        .actions_max = CONSUMERS_MAX * ACTION_KINDS,
+                        .processes = s->rules.consumers + 1,
+                        .init = init,
+                        .actions = actions,
+                        .step = step,
+                        .check = check,
+                        .promises = promises,
+                        .describe = describe,
+                        .actor = actor,
+                        .unordered = true,
+                        .scope_entries = "timeouts crashes partitions",
+                        .requests = "There are no producers: the consumers poll `group_partitions` "
+                                    "partitions that hold `group_records` records each.",
+                        .caveat = "This search shares only the rules of the consumer group with the "
+                                  "simulation; the code that orders polls, heartbeats and faults is its own.",
+                        .fault = fault,
+                        .ends = true };
     if (dlab_machine_within(out, "consumers", s->rules.consumers, 1, CONSUMERS_MAX, err) ||
         dlab_machine_within(out, "group_records", (uint32_t)s->records, 1, RECORDS_MAX, err))
         return err->code;

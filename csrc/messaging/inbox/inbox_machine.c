@@ -192,21 +192,29 @@ int dlab_inbox_target(const dlab_inbox_params *p, dlab_target *out, dlab_arena *
     if (c == NULL) return err->code;
     c->p = *p;
     *out = (dlab_target){ .scope = &c->scope };
-    out->machine = (dlab_machine){ .name = "idempotent consumer",
-                                   .config = c,
-                                   .size = sizeof(state),
-                                   .actions_max = 2 * WORKERS + 1 + 3 * COMMANDS_MAX,
-                                   .processes = WORKERS,
-                                   .valid = valid,
-                                   .init = init,
-                                   .actions = actions,
-                                   .step = step,
-                                   .check = check,
-                                   .promises = promises,
-                                   .describe = describe,
-                                   .actor = actor,
-                                   .fault = fault,
-                                   .ends = true,
-                                   .may_end = may_end };
+    out->machine =
+        (dlab_machine){ .name = "idempotent consumer",
+                        .config = c,
+                        .size = sizeof(state),
+                        .actions_max = 2 * WORKERS + 1 + 3 * COMMANDS_MAX,
+                        .processes = WORKERS,
+                        .valid = valid,
+                        .init = init,
+                        .actions = actions,
+                        .step = step,
+                        .check = check,
+                        .promises = promises,
+                        .describe = describe,
+                        .actor = actor,
+                        .unordered = true,
+                        .scope_entries = "timeouts crashes duplicates",
+                        .requests =
+                            "The requests are a fixed script: `commands` commands for one account, each sent "
+                            "after the last one was acknowledged unless reorder is above 0.",
+                        .caveat = "This search runs the simulation's step function, with its own model of "
+                                  "the broker, of crashes and of expiry.",
+                        .fault = fault,
+                        .ends = true,
+                        .may_end = may_end };
     return DLAB_OK;
 }

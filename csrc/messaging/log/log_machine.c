@@ -284,19 +284,27 @@ int dlab_log_machine(const dlab_log_params *p, int32_t bug, dlab_target *out, dl
                    .crash_kind = p->crash_kind,
                    .idempotent = dlab_log_idempotent(p) };
     out->scope = &c->scope;
-    out->machine = (dlab_machine){ .name = "partition",
-                                   .config = c,
-                                   .size = WORDS,
-                                   .actions_max = REPLICAS * (KINDS + BATCHES),
-                                   .processes = c->rules.replicas,
-                                   .valid = valid,
-                                   .init = init,
-                                   .actions = actions,
-                                   .step = step,
-                                   .check = check,
-                                   .promises = promises,
-                                   .describe = describe,
-                                   .actor = actor,
-                                   .fault = fault };
+    out->machine = (dlab_machine){
+        .name = "partition",
+        .config = c,
+        .size = WORDS,
+        .actions_max = REPLICAS * (KINDS + BATCHES),
+        .processes = c->rules.replicas,
+        .valid = valid,
+        .init = init,
+        .actions = actions,
+        .step = step,
+        .check = check,
+        .promises = promises,
+        .describe = describe,
+        .actor = actor,
+        .unordered = true,
+        .scope_entries = "timeouts operations crashes",
+        .requests = "Each operation is a batch of one record for one partition, which may reach any leader "
+                    "again and again until it is acknowledged.",
+        .caveat = "This search shares only the rules of the brokers and the controller with the simulation; "
+                  "the code that orders their steps is its own, and the producer's code is not searched.",
+        .fault = fault
+    };
     return DLAB_OK;
 }

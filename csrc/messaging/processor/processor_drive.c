@@ -138,11 +138,14 @@ int dlab_processor_target(const dlab_processor *x, dlab_target *out, dlab_arena 
     const uint32_t instances = x->p.zombie ? 2 : 1;
     s->rules = (dlab_processor_rules){ .x = *x, .broker = instances, .sink = instances + 1 };
     s->core = core_of(&s->rules);
-    s->subject = (dlab_subject){ .core = &s->core,
-                                 .servers = instances + 1,
-                                 .linearizable = -1,
-                                 .requests = &take_over,
-                                 .request_count = instances - 1 };
+    s->subject =
+        (dlab_subject){ .core = &s->core,
+                        .servers = instances + 1,
+                        .linearizable = -1,
+                        .requests = &take_over,
+                        .requests_text = "The processor reads a fixed input of `input_records` records; with "
+                                         "zombie, an operation lets a second instance take over.",
+                        .request_count = instances - 1 };
     out->subject = &s->subject;
     return DLAB_OK;
 }

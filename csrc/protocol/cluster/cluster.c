@@ -346,6 +346,23 @@ static int check_subject(const dlab_subject *s, const dlab_scope *scope, dlab_er
     return DLAB_CHECK(err, s->request_count <= DLAB_CLUSTER_REQUESTS_MAX && s->servers <= core->nodes);
 }
 
+static bool crowded(const dlab_machine *m) { return dlab_cluster_was_full(cluster_of(m)); }
+
+static const char *scope_entries(const dlab_subject *s)
+{
+#define FAULTS "crashes duplicates partitions in_flight torn_writes tick ticks_apart"
+    return s->request_count > 0 ? "timeouts operations " FAULTS : "timeouts " FAULTS;
+#undef FAULTS
+}
+
+static const char *caveat(const dlab_subject *s)
+{
+    _Static_assert(DLAB_CLUSTER_REQUESTS_MAX == 32, "the sentence names this number");
+    if (s->request_count < DLAB_CLUSTER_REQUESTS_MAX) return NULL;
+    return "Only the first 32 different requests were tried, so the last clients or servers may have had "
+           "none.";
+}
+
 static void lay_out(dlab_cluster *c)
 {
     const dlab_core *core = c->core;
@@ -382,6 +399,12 @@ static void lay_out(dlab_cluster *c)
                                  .fault = dlab_cluster_fault,
                                  .goal = c->subject->clients != NULL ? nobody_waits : NULL,
                                  .ends = true,
+                                 .unordered = true,
+                                 .scope_entries = scope_entries(c->subject),
+                                 .requests = c->subject->requests_text,
+                                 .caveat = caveat(c->subject),
+                                 .operations_max = c->subject->operations_max,
+                                 .crowded = crowded,
                                  .canonical = c->subject->rename_node != NULL ? dlab_cluster_canonical : NULL,
                                  .memory = &c->store.memory };
 }

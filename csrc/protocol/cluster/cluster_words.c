@@ -116,3 +116,12 @@ int dlab_cluster_spent(const dlab_cluster *c, const dlab_choice *schedule, size_
     scope->partitions -= left.partitions;
     return DLAB_OK;
 }
+
+uint64_t dlab_cluster_digest(const dlab_cluster *c)
+{
+    const dlab_answers *known = atomic_load_explicit(&c->store.answers, memory_order_acquire);
+    uint64_t sum = 0;
+    for (uint64_t i = 0; i < known->capacity; i++)
+        sum += atomic_load_explicit(&known->cells[i].key, memory_order_relaxed);
+    return sum;
+}

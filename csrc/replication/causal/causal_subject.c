@@ -30,12 +30,16 @@ void dlab_cs_subject_open(dlab_cs_subject *s, const dlab_cs *like)
     s->store.bugs = like->bugs;
     s->store.by_hand = s->store.crashes = true;
     s->core = dlab_cs_core(&s->store);
-    s->subject = (dlab_subject){ .core = &s->core,
-                                 .servers = s->core.nodes,
-                                 .linearizable = -1,
-                                 .requests = s->requests,
-                                 .age = age,
-                                 .outline = outline };
+    s->subject =
+        (dlab_subject){ .core = &s->core,
+                        .servers = s->core.nodes,
+                        .linearizable = -1,
+                        .requests = s->requests,
+                        .operations_max = size.writes - 1,
+                        .requests_text = "Each operation is a request by one of two users at any site: a "
+                                         "write of their own key, or a read of the other user's.",
+                        .age = age,
+                        .outline = outline };
     for (uint32_t site = 0; site < s->store.sites; site++)
         for (uint32_t user = 0; user < 2; user++)
             for (uint32_t reads = 0; reads < 2; reads++) {

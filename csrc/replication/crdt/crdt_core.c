@@ -342,7 +342,13 @@ void dlab_crdt_subject_open(dlab_crdt_subject *s, const dlab_crdt_system *like)
     };
     s->core = dlab_crdt_core(&s->system);
     s->subject = (dlab_subject){
-        .core = &s->core, .servers = s->core.nodes, .linearizable = -1, .requests = s->requests
+        .core = &s->core,
+        .servers = s->core.nodes,
+        .linearizable = -1,
+        .requests = s->requests,
+        .operations_max = s->system.operations,
+        .requests_text = "Each operation is an update at any replica: it adds or removes the same element or "
+                         "amount, or writes a register with a value of that replica's own.",
     };
     for (uint32_t node = 0; node < s->core.nodes; node++)
         for (uint32_t kind = DLAB_CRDT_ADD; kind <= DLAB_CRDT_REMOVE; kind++) {

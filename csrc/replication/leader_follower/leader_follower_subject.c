@@ -40,12 +40,17 @@ void dlab_lf_subject_open(dlab_lf_subject *s, const dlab_lf *like)
     s->store.promises = like->promises;
     s->store.durable_at_once = s->store.by_hand = true;
     s->core = dlab_lf_core(&s->store);
-    s->subject = (dlab_subject){ .core = &s->core,
-                                 .servers = s->core.nodes,
-                                 .linearizable = -1,
-                                 .requests = s->requests,
-                                 .age = age,
-                                 .outline = outline };
+    s->subject = (dlab_subject){
+        .core = &s->core,
+        .servers = s->core.nodes,
+        .linearizable = -1,
+        .requests = s->requests,
+        .operations_max = (uint32_t)size.writes,
+        .requests_text =
+            "Each operation is a write of one key, or a read of it at any server, by a single session.",
+        .age = age,
+        .outline = outline
+    };
     const uint32_t application = s->store.servers;
     s->requests[s->subject.request_count++] =
         (dlab_request){ .node = application, .kind = DLAB_LF_BEGIN_WRITE };

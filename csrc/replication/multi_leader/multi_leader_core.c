@@ -182,13 +182,16 @@ void dlab_ml_subject_open(dlab_ml_subject *s, const dlab_ml *like, bool lineariz
     s->store.clients.write_until_ns = 0;
     s->core = dlab_ml_core(&s->store);
     const dlab_ml *c = &s->store;
-    s->subject = (dlab_subject){ .core = &s->core,
-                                 .servers = c->sites,
-                                 .clients = &s->store.clients,
-                                 .linearizable = linearizable ? DLAB_ML_LINEARIZABLE : -1,
-                                 .requests = s->requests,
-                                 .age = age,
-                                 .outline = outline };
+    s->subject =
+        (dlab_subject){ .core = &s->core,
+                        .servers = c->sites,
+                        .clients = &s->store.clients,
+                        .linearizable = linearizable ? DLAB_ML_LINEARIZABLE : -1,
+                        .requests = s->requests,
+                        .requests_text =
+                            "Each operation is a read or a write of one key, by any client at its own site.",
+                        .age = age,
+                        .outline = outline };
     /* A client asks its own site. */
     for (uint32_t client = 0; client < c->clients.clients; client++)
         for (uint32_t kind = DLAB_ML_ASK_READ; kind <= DLAB_ML_ASK_WRITE; kind++)

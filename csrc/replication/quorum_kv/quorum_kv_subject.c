@@ -31,13 +31,17 @@ void dlab_kv_subject_open(dlab_kv_subject *s, const dlab_kv *like, bool lineariz
     s->kv = *like;
     s->core = dlab_kv_core(&s->kv);
     const dlab_kv *c = &s->kv;
-    s->subject = (dlab_subject){ .core = &s->core,
-                                 .servers = c->servers,
-                                 .clients = &s->kv.clients,
-                                 .linearizable = linearizable ? DLAB_KV_LINEARIZABLE : -1,
-                                 .requests = s->requests,
-                                 .age = age,
-                                 .outline = outline };
+    s->subject =
+        (dlab_subject){ .core = &s->core,
+                        .servers = c->servers,
+                        .clients = &s->kv.clients,
+                        .linearizable = linearizable ? DLAB_KV_LINEARIZABLE : -1,
+                        .requests = s->requests,
+                        .requests_text =
+                            "Each operation is a read, a write or (if delete_fraction is above 0) a delete "
+                            "of one key, by any client through any coordinator; none is a compare-and-set.",
+                        .age = age,
+                        .outline = outline };
     /* Clients that coordinate have no server to choose. */
     const uint32_t servers = c->p.coordinator == DLAB_KV_BY_CLIENT ? 1 : c->servers;
     for (uint32_t client = 0; client < c->clients.clients; client++)

@@ -272,13 +272,16 @@ void dlab_mr_subject_open(dlab_mr_subject *s, const dlab_mr *like)
     s->store.clients.popularity = NULL;
     s->core = dlab_mr_core(&s->store);
     const dlab_mr *c = &s->store;
-    s->subject = (dlab_subject){ .core = &s->core,
-                                 .servers = c->first_client,
-                                 .clients = &s->store.clients,
-                                 .linearizable = -1,
-                                 .requests = s->requests,
-                                 .age = age,
-                                 .outline = outline };
+    s->subject = (dlab_subject){
+        .core = &s->core,
+        .servers = c->first_client,
+        .clients = &s->store.clients,
+        .linearizable = -1,
+        .requests = s->requests,
+        .requests_text = "Each operation is a read or a write of one key, by any user from their own region.",
+        .age = age,
+        .outline = outline
+    };
     for (uint32_t client = 0; client < c->clients.clients; client++)
         for (uint32_t kind = DLAB_MR_ASK_READ; kind <= DLAB_MR_ASK_WRITE; kind++)
             if (s->subject.request_count < DLAB_CLUSTER_REQUESTS_MAX)

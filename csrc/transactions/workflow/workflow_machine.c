@@ -236,20 +236,28 @@ int dlab_saga_target(const dlab_saga_params *p, dlab_saga_bugs bugs, dlab_target
     c->p = *p;
     c->bugs = bugs;
     *out = (dlab_target){ .scope = &c->scope };
-    out->machine = (dlab_machine){ .name = "saga",
-                                   .config = c,
-                                   .size = sizeof(state),
-                                   .actions_max = SAGAS_MAX * (5 * FLIGHT_MAX + 2) + 1,
-                                   .processes = SAGAS_MAX,
-                                   .valid = valid,
-                                   .init = init,
-                                   .actions = actions,
-                                   .step = step,
-                                   .check = check,
-                                   .promises = promises,
-                                   .describe = describe,
-                                   .actor = actor,
-                                   .fault = fault,
-                                   .ends = true };
+    out->machine =
+        (dlab_machine){ .name = "saga",
+                        .config = c,
+                        .size = sizeof(state),
+                        .actions_max = SAGAS_MAX * (5 * FLIGHT_MAX + 2) + 1,
+                        .processes = SAGAS_MAX,
+                        .valid = valid,
+                        .init = init,
+                        .actions = actions,
+                        .step = step,
+                        .check = check,
+                        .promises = promises,
+                        .describe = describe,
+                        .actor = actor,
+                        .unordered = true,
+                        .scope_entries = "timeouts crashes duplicates",
+                        .requests =
+                            "The requests are a fixed script: `sagas` sagas start in order, at any time, and "
+                            "share a key only if keys is 1. A retriable step fails at most once.",
+                        .caveat = "This search runs the simulation's step function, with its own model of "
+                                  "messages, timers and crashes.",
+                        .fault = fault,
+                        .ends = true };
     return DLAB_OK;
 }
