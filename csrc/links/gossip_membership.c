@@ -2,9 +2,8 @@
  *
  * Two simulations share their parameters. A rumour spreads in rounds, as in the theory of epidemics
  * (gossip/rumour.c); its exact distribution is known for small clusters (gossip/rumour_law.c). And a
- * membership service after SWIM notices crashes and spreads the news by gossip (gossip/swim.h). The rules by
- * which its nodes believe each other are those of gossip/claims.h, which a search of schedules tries in every
- * order. */
+ * membership service after SWIM notices crashes and spreads the news by gossip (gossip/swim.h). A search of
+ * schedules runs the same service with a few nodes (gossip/swim_machine.c). */
 #include <math.h>
 #include <stdio.h>
 
@@ -24,7 +23,7 @@ DLAB_DEFINE_BUGS(BUGS);
 #define INVARIANTS(X) X(INCARNATIONS_GROW, "incarnations_grow") X(REFUTATIONS_WIN, "refutations_win")
 DLAB_DEFINE_INVARIANTS(INVARIANTS);
 
-enum { SEARCHED_DOUBTS = 2, PAIRS_MANY = 5000000 };
+enum { PAIRS_MANY = 5000000 };
 
 typedef dlab_gossip_params params;
 static const dlab_field param_fields[] = {
@@ -144,12 +143,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
-    const params *p = params_;
-    dlab_claim_system *config = dlab_arena_alloc(arena, 1, sizeof *config, err);
-    if (config == NULL) return err->code;
-    *config = (dlab_claim_system){ .members = (uint32_t)p->nodes, .doubts = SEARCHED_DOUBTS, .bug = p->bug };
-    *out = (dlab_target){ .machine = dlab_claim_machine(config) };
-    return DLAB_OK;
+    return dlab_swim_target(params_, out, arena, err);
 }
 
 const dlab_model dlab_links_gossip_membership = {
@@ -174,5 +168,5 @@ const dlab_model dlab_links_gossip_membership = {
     .warn = warn,
     .steps = steps,
     .target = target,
-    .small = "nodes=3",
+    .small = "nodes=3 indirect_probes=1 operations=3 timeouts=2",
 };

@@ -179,10 +179,32 @@ def test_nodes_that_return_are_believed():
 
 @pytest.mark.parametrize("bug", BUGS)
 def test_planted_bugs_are_found_in_every_order(bug):
-    scope = {"nodes": 3, "strategy": "breadth_first"}
-    clean = dl.search_schedules(MODEL, **scope)
-    assert clean.broken is None and clean.states == 1855
-    assert dl.search_schedules(MODEL, bug=bug, **scope).broken == BUGS[bug]
+    assert dl.search_schedules(MODEL, bug=bug, nodes=3, strategy="breadth_first").broken == BUGS[bug]
+
+
+def test_the_search_finds_nothing_without_a_bug():
+    assert dl.search_schedules(MODEL).holds
+
+
+@pytest.mark.parametrize(
+    "setting",
+    [
+        {"crashes": 1}, {"timeouts": 1}, {"duplicates": 1}, {"lifeguard": True}, {"indirect_probes": 0},
+        {"mode": "push"}, {"probe_order": "random"}, {"sync_interval": None}, {"nodes": 2},
+    ],
+    ids=str,
+)  # fmt: skip
+def test_the_search_runs_the_protocol_that_was_set_up(setting):
+    """tests/c/test_swim_search.c holds each step of the search against the simulation."""
+    small = {"operations": 3, "timeouts": 2, "in_flight": 1, "steps_max": 6}
+    usual, found = dl.search_schedules(MODEL, **small), dl.search_schedules(MODEL, **small | setting)
+    assert found.broken is None and found.ignored == {}
+    assert found.states != usual.states
+
+
+def test_a_rumour_cannot_be_searched():
+    with pytest.raises(ValueError, match="simulate = rumour cannot be searched"):
+        dl.search_schedules(MODEL, simulate="rumour")
 
 
 def test_planted_bugs_show_in_what_users_see():

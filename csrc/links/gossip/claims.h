@@ -1,5 +1,4 @@
-/* What members of a cluster claim about each other, and which claim wins. The simulation (swim.h) and the
- * machine that an explorer searches (claims_machine.c) follow the same rules.
+/* What members of a cluster claim about each other, and which claim wins.
  *
  * A claim is an opinion about a member and the incarnation of the member that it is about. Only the member
  * itself starts a new incarnation: that is how it refutes a suspicion (Das, Gupta and Motivala, SWIM, DSN
@@ -8,7 +7,8 @@
  * another name. Here, as in HashiCorp's memberlist, it comes back with a higher incarnation. */
 #ifndef DISTLAB_LINKS_CLAIMS_H
 #define DISTLAB_LINKS_CLAIMS_H
-#include <distlab/cluster.h>
+#include <stdbool.h>
+#include <stdint.h>
 
 typedef enum dlab_opinion { DLAB_MEMBER_ALIVE, DLAB_MEMBER_SUSPECT, DLAB_MEMBER_DEAD } dlab_opinion;
 
@@ -59,13 +59,5 @@ static inline uint32_t dlab_claim_answer(dlab_claim heard, uint32_t own_incarnat
     if (bug == DLAB_CLAIM_BUG_REFUTATION_KEEPS_INCARNATION) return own_incarnation;
     return dlab_claim_incarnation(heard) + 1;
 }
-
-/* A few members that suspect, tell and refute, in every order. `doubts`: number of failed probes. */
-enum { DLAB_CLAIM_MEMBERS_MAX = 4, DLAB_CLAIM_DOUBTS_MAX = 8 };
-typedef struct dlab_claim_system {
-    uint32_t members, doubts;
-    int32_t bug;
-} dlab_claim_system;
-dlab_machine dlab_claim_machine(const dlab_claim_system *config);
 
 #endif

@@ -1,6 +1,8 @@
 /* See opinions.h. */
 #include "links/gossip/opinions.h"
 
+#include <string.h>
+
 enum { FIRST_SETTLE = 256, ROWS = 64 };
 
 int dlab_opinions_open(dlab_opinions *o, uint32_t nodes, dlab_ctx *ctx)

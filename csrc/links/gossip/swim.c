@@ -18,8 +18,7 @@ int dlab_swim_start(dlab_swim *s, uint32_t node)
 {
     dlab_swim_node *n = &s->nodes[node];
     const int64_t now = s->scheduler.now;
-    dlab_swim_order_probes(s, node);
-    n->place = (uint32_t)dlab_rng_below(&n->choices, s->count - 1);
+    dlab_swim_enter_order(s, node);
     if (dlab_swim_plan(s, now + within(n, s->interval), DLAB_SWIM_PROBE, node, n->life, 0))
         return s->ctx->err.code;
     if (isfinite(s->p->sync_interval) &&
@@ -92,7 +91,7 @@ static int plan_faults(dlab_swim *s)
     return dlab_wants(s->ctx, s->table) ? dlab_swim_plan(s, 0, DLAB_SWIM_SERIES, 0, 0, 0) : DLAB_OK;
 }
 
-static int take(dlab_swim *s, const dlab_event *event)
+int dlab_swim_take(dlab_swim *s, const dlab_event *event)
 {
     switch (event->kind) {
     case DLAB_SWIM_PROBE: return dlab_swim_probe(s, event);
@@ -112,28 +111,34 @@ static int take(dlab_swim *s, const dlab_event *event)
     }
 }
 
-int dlab_swim_open(dlab_swim *s, const dlab_gossip_params *p, dlab_swim_metrics *m, int table, dlab_ctx *ctx)
+dlab_swim dlab_swim_of(const dlab_gossip_params *p)
 {
     const double n = (double)p->nodes, scale = fmax(1, log10(n));
     const int64_t wanted = (int64_t)p->suspicion_mult - 2;
     const int64_t limit = p->retransmit_mult * (int64_t)ceil(log10(n + 1));
-    *s = (dlab_swim){ .p = p,
-                      .m = m,
-                      .ctx = ctx,
-                      .count = (uint32_t)p->nodes,
-                      .border = dlab_gossip_border(p),
-                      .begin = ns_of(p->warmup),
-                      .end = ns_of(p->duration),
-                      .interval = ns_of(p->probe_interval),
-                      .timeout = ns_of(p->probe_timeout),
-                      .period = ns_of(p->period),
-                      .hop = ns_of(p->rtt / 2),
-                      .suspicion = ns_of(p->suspicion_mult * scale * p->probe_interval),
-                      .table = table };
-    s->summed = s->begin;
-    s->send_limit = (uint32_t)(p->mode == DLAB_GOSSIP_LPBCAST ? p->fanout : limit);
+    dlab_swim s = { .p = p,
+                    .count = (uint32_t)p->nodes,
+                    .border = dlab_gossip_border(p),
+                    .begin = ns_of(p->warmup),
+                    .end = ns_of(p->duration),
+                    .interval = ns_of(p->probe_interval),
+                    .timeout = ns_of(p->probe_timeout),
+                    .period = ns_of(p->period),
+                    .hop = ns_of(p->rtt / 2),
+                    .suspicion = ns_of(p->suspicion_mult * scale * p->probe_interval) };
+    s.summed = s.begin;
+    s.send_limit = (uint32_t)(p->mode == DLAB_GOSSIP_LPBCAST ? p->fanout : limit);
     if (wanted > 0 && p->nodes - 2 >= wanted)
-        s->witnesses = (uint32_t)(wanted < DLAB_WITNESSES_MAX ? wanted : DLAB_WITNESSES_MAX);
+        s.witnesses = (uint32_t)(wanted < DLAB_WITNESSES_MAX ? wanted : DLAB_WITNESSES_MAX);
+    return s;
+}
+
+int dlab_swim_open(dlab_swim *s, const dlab_gossip_params *p, dlab_swim_metrics *m, int table, dlab_ctx *ctx)
+{
+    *s = dlab_swim_of(p);
+    s->m = m;
+    s->ctx = ctx;
+    s->table = table;
     if (dlab_scheduler_open(&s->scheduler, ctx->arena.memory, &ctx->err) || open_nodes(s) || plan_faults(s))
         return ctx->err.code;
     return DLAB_OK;
@@ -146,7 +151,7 @@ bool dlab_swim_next(dlab_swim *s)
     const bool more = dlab_next(&s->scheduler, s->end, &event);
     s->node_seconds += (double)s->up * (double)((more ? event.time : s->end) - before) * 1e-9;
     if (!more || (s->scheduler.fired % 8 == 0 && dlab_step(s->ctx, 1))) return false;
-    return take(s, &event) == DLAB_OK && dlab_opinions_settle(&s->views, s->running) == DLAB_OK;
+    return dlab_swim_take(s, &event) == DLAB_OK && dlab_opinions_settle(&s->views, s->running) == DLAB_OK;
 }
 
 void dlab_swim_close(dlab_swim *s)

@@ -15,6 +15,8 @@
  * any news, gossip that only asks for it is counted, not simulated. */
 #ifndef DISTLAB_LINKS_SWIM_H
 #define DISTLAB_LINKS_SWIM_H
+#include <distlab/cluster.h>
+
 #include "links/gossip/gossip.h"
 
 typedef struct dlab_swim_metrics {
@@ -35,5 +37,9 @@ extern const dlab_field dlab_views_columns[];
 
 /* Run the service. table: the output table that gets a row for each probe interval. */
 int dlab_swim_run(const dlab_gossip_params *p, dlab_swim_metrics *m, int table, dlab_ctx *ctx);
+
+/* The same service for an explorer, with at most DLAB_SWIM_SEARCHED_MAX nodes; see swim_machine.c. */
+enum { DLAB_SWIM_SEARCHED_MAX = 4 };
+int dlab_swim_target(const dlab_gossip_params *p, dlab_target *out, dlab_arena *arena, dlab_error *err);
 
 #endif

@@ -80,6 +80,7 @@ typedef struct dlab_view_sums {
 } dlab_view_sums;
 
 typedef struct dlab_swim {
+    struct dlab_swim_bench *bench; /* of a search, which takes the place of time and chance; else NULL */
     const dlab_gossip_params *p;
     dlab_swim_metrics *m;
     dlab_ctx *ctx;
@@ -125,12 +126,33 @@ enum {
 #undef X
 };
 
+/* Is this result of a draw among those that the node can use? */
+typedef bool dlab_swim_suits(dlab_swim *s, uint32_t node, uint32_t drawn, uint32_t arg);
+
+/* swim_bench.c: what a search does instead of planning an event, and instead of drawing a number */
+void dlab_swim_bench_plan(dlab_swim *s, const dlab_event *event);
+uint32_t dlab_swim_bench_draw(dlab_swim *s, uint32_t node, uint32_t n, dlab_swim_suits *suits, uint32_t arg);
+
 /* Plan an event; a and b are its own. */
 static inline int dlab_swim_plan(dlab_swim *s, int64_t at, uint32_t kind, uint32_t node, uint64_t a,
                                  uint64_t b)
 {
     const dlab_event event = { .time = at, .kind = kind, .node = node, .a = a, .b = b };
-    return dlab_schedule(&s->scheduler, &event, 1).word != 0 ? DLAB_OK : s->ctx->err.code;
+    if (__builtin_expect(s->bench == NULL, 1))
+        return dlab_schedule(&s->scheduler, &event, 1).word != 0 ? DLAB_OK : s->ctx->err.code;
+    dlab_swim_bench_plan(s, &event);
+    return DLAB_OK;
+}
+
+/* A node draws numbers below n until one suits it; suits may be NULL. A search tries each that does. */
+static inline uint32_t dlab_swim_draw(dlab_swim *s, uint32_t node, uint32_t n, dlab_swim_suits *suits,
+                                      uint32_t arg)
+{
+    if (__builtin_expect(s->bench != NULL, 0)) return dlab_swim_bench_draw(s, node, n, suits, arg);
+    for (;;) {
+        const uint32_t drawn = (uint32_t)dlab_rng_below(&s->nodes[node].choices, n);
+        if (suits == NULL || suits(s, node, drawn, arg)) return drawn;
+    }
 }
 
 /* May a packet of one get to the other? */
@@ -144,6 +166,12 @@ int dlab_swim_open(dlab_swim *s, const dlab_gossip_params *p, dlab_swim_metrics 
 bool dlab_swim_next(dlab_swim *s);
 void dlab_swim_close(dlab_swim *s);
 
+/* Hand an event to its handler. */
+int dlab_swim_take(dlab_swim *s, const dlab_event *event);
+
+/* The constants of the service, without nodes and events. */
+dlab_swim dlab_swim_of(const dlab_gossip_params *p);
+
 /* A node begins to probe. */
 int dlab_swim_start(dlab_swim *s, uint32_t node);
 
@@ -155,6 +183,8 @@ int dlab_swim_queue_news(dlab_swim *s, uint32_t node, const dlab_news *news);
 void dlab_swim_drop_news(dlab_swim *s, uint32_t node);
 void dlab_swim_close_records(dlab_swim *s);
 int dlab_swim_watch_suspect(dlab_swim *s, uint32_t node, const dlab_news *news);
+/* The record of a suspicion, or the free place where it belongs; *key is its key. */
+dlab_suspicion_record *dlab_swim_record(const dlab_swim *s, uint32_t node, uint32_t member, uint64_t *key);
 
 /* swim_letters.c: probes and gossip */
 dlab_letter *dlab_swim_write(dlab_swim *s, uint32_t from, uint32_t kind); /* NULL with the error set */
@@ -168,14 +198,16 @@ int dlab_swim_wake_gossip(dlab_swim *s, uint32_t node); /* this node has news no
 int dlab_swim_plan_gossip(dlab_swim *s, uint32_t node);
 void dlab_swim_count_questions(dlab_swim *s, uint32_t node); /* those not simulated up to now */
 uint32_t dlab_swim_other(dlab_swim *s, uint32_t node,
-                         uint32_t but); /* one it does not hold dead; UINT32_MAX: none */
-void dlab_swim_order_probes(dlab_swim *s, uint32_t node);
+                         uint32_t but);                  /* one it does not hold dead; UINT32_MAX: none */
+void dlab_swim_enter_order(dlab_swim *s, uint32_t node); /* at any place of any order of probes */
 
 /* swim_life.c: crashes, restarts and exchanges of whole lists */
 int dlab_swim_sync(dlab_swim *s, const dlab_event *event);
 int dlab_swim_rejoin(dlab_swim *s, const dlab_event *event);
 int dlab_swim_crash(dlab_swim *s, const dlab_event *event);
 int dlab_swim_restart(dlab_swim *s, const dlab_event *event);
+int dlab_swim_stop(dlab_swim *s, uint32_t node);
+int dlab_swim_come_back(dlab_swim *s, uint32_t node, uint32_t seed); /* UINT32_MAX: it reaches nobody */
 
 /* swim_watch.c: what is measured */
 void dlab_swim_sum_views(dlab_swim *s);                           /* call it before any view changes */

@@ -41,17 +41,21 @@ int dlab_swim_send(dlab_swim *s, dlab_letter *letter, uint32_t to)
     return DLAB_OK;
 }
 
+/* Other nodes are drawn by their place among all but this node. */
+static bool is_not_dead(dlab_swim *s, uint32_t node, uint32_t drawn, uint32_t but)
+{
+    const uint32_t other = drawn + (drawn >= node);
+    return other != but && dlab_claim_opinion(dlab_opinions_get(&s->views, node, other)) != DLAB_MEMBER_DEAD;
+}
+
 uint32_t dlab_swim_other(dlab_swim *s, uint32_t node, uint32_t but)
 {
     dlab_swim_node *n = &s->nodes[node];
     const bool held_dead =
         but != UINT32_MAX && dlab_claim_opinion(dlab_opinions_get(&s->views, node, but)) == DLAB_MEMBER_DEAD;
     if (n->dead + 1 + (but != UINT32_MAX && !held_dead) >= s->count) return UINT32_MAX;
-    for (;;) {
-        const uint32_t k = (uint32_t)dlab_rng_below(&n->choices, s->count - 1), other = k + (k >= node);
-        if (other != but && dlab_claim_opinion(dlab_opinions_get(&s->views, node, other)) != DLAB_MEMBER_DEAD)
-            return other;
-    }
+    const uint32_t k = dlab_swim_draw(s, node, s->count - 1, is_not_dead, but);
+    return k + (k >= node);
 }
 
 static uint32_t common_divisor(uint32_t a, uint32_t b)
@@ -64,16 +68,28 @@ static uint32_t common_divisor(uint32_t a, uint32_t b)
     return a;
 }
 
+static bool meets_all(dlab_swim *s, uint32_t node, uint32_t drawn, uint32_t others)
+{
+    (void)s;
+    (void)node;
+    return common_divisor(1 + drawn, others) == 1;
+}
+
 /* A random start and a random stride that meets every other member: each is equally likely to be at each
  * place of the order, which is all that the time to the first probe depends on. */
-void dlab_swim_order_probes(dlab_swim *s, uint32_t node)
+static void order_probes(dlab_swim *s, uint32_t node)
 {
     dlab_swim_node *n = &s->nodes[node];
     const uint32_t others = s->count - 1;
     n->place = 0;
-    n->start = (uint32_t)dlab_rng_below(&n->choices, others);
-    do n->stride = 1 + (uint32_t)dlab_rng_below(&n->choices, others);
-    while (common_divisor(n->stride, others) != 1);
+    n->start = dlab_swim_draw(s, node, others, NULL, 0);
+    n->stride = 1 + dlab_swim_draw(s, node, others, meets_all, others);
+}
+
+void dlab_swim_enter_order(dlab_swim *s, uint32_t node)
+{
+    order_probes(s, node);
+    s->nodes[node].place = dlab_swim_draw(s, node, s->count - 1, NULL, 0);
 }
 
 /* Whom to probe next; members that it holds dead are passed over. */
@@ -84,7 +100,7 @@ static uint32_t next_target(dlab_swim *s, uint32_t node)
     if (s->p->probe_order == DLAB_PROBE_RANDOM) return dlab_swim_other(s, node, UINT32_MAX);
     if (n->dead >= others) return UINT32_MAX;
     for (;;) {
-        if (n->place == others) dlab_swim_order_probes(s, node);
+        if (n->place == others) order_probes(s, node);
         const uint32_t k = (uint32_t)((n->start + (uint64_t)n->place++ * n->stride) % others);
         const uint32_t other = k + (k >= node);
         if (dlab_claim_opinion(dlab_opinions_get(&s->views, node, other)) != DLAB_MEMBER_DEAD) return other;

@@ -59,20 +59,25 @@ int dlab_swim_sync(dlab_swim *s, const dlab_event *event)
     return dlab_swim_plan(s, event->time + ns_of(s->p->sync_interval), DLAB_SWIM_SYNC, node, event->a, 0);
 }
 
-/* With d dead nodes among n, each running node tries with probability d / (n - d): one of them, at random. */
+/* An error ends the draws too. */
+static bool is_dead(dlab_swim *s, uint32_t node, uint32_t other, uint32_t unused)
+{
+    (void)unused;
+    if (dlab_step(s->ctx, 1)) return true;
+    return other != node && dlab_claim_opinion(dlab_opinions_get(&s->views, node, other)) == DLAB_MEMBER_DEAD;
+}
+
+/* With d dead nodes among n, each running node tries with probability d / (n - d): one of them, at random.
+ * A search need not try the case that it does not, which changes nothing. */
 int dlab_swim_rejoin(dlab_swim *s, const dlab_event *event)
 {
     const uint32_t node = event->node;
     dlab_swim_node *n = &s->nodes[node];
     if (!s->running[node] || event->a != n->life) return DLAB_OK;
     const double chance = (double)n->dead / (double)(s->count - n->dead);
-    if (n->dead > 0 && dlab_rng_unit(&n->choices) < chance) {
-        uint32_t other;
-        do {
-            other = (uint32_t)dlab_rng_below(&n->choices, s->count);
-            if (dlab_step(s->ctx, 1)) return s->ctx->err.code;
-        } while (other == node ||
-                 dlab_claim_opinion(dlab_opinions_get(&s->views, node, other)) != DLAB_MEMBER_DEAD);
+    if (n->dead > 0 && (s->bench != NULL || dlab_rng_unit(&n->choices) < chance)) {
+        const uint32_t other = dlab_swim_draw(s, node, s->count, is_dead, 0);
+        if (s->ctx->err.code != DLAB_OK) return s->ctx->err.code;
         if (can_talk(s, node, other) && exchange(s, node, other)) return s->ctx->err.code;
     }
     return dlab_swim_plan(s, event->time + ns_of(s->p->rejoin_interval), DLAB_SWIM_REJOIN, node, event->a, 0);
@@ -93,7 +98,7 @@ static int count_views_of(dlab_swim *s, uint32_t node, int by)
     return DLAB_OK;
 }
 
-static int stop(dlab_swim *s, uint32_t node)
+int dlab_swim_stop(dlab_swim *s, uint32_t node)
 {
     dlab_swim_node *n = &s->nodes[node];
     dlab_swim_count_questions(s, node);
@@ -120,25 +125,29 @@ int dlab_swim_crash(dlab_swim *s, const dlab_event *event)
     uint32_t node;
     do node = (uint32_t)dlab_rng_below(&s->fate, s->count);
     while (!s->running[node]);
-    if (stop(s, node) || !returns) return s->ctx->err.code;
+    if (dlab_swim_stop(s, node) || !returns) return s->ctx->err.code;
     const int64_t down = dlab_sample_ns(&s->restart, &s->fate);
     return dlab_swim_plan(s, event->time + down, DLAB_SWIM_RESTART, node, s->nodes[node].life, 0);
 }
 
-/* It has forgotten everything, asks some node for its list, and is told how it was spoken of. */
 int dlab_swim_restart(dlab_swim *s, const dlab_event *event)
 {
-    const uint32_t node = event->node;
-    dlab_swim_node *n = &s->nodes[node];
     uint32_t seed = UINT32_MAX;
     for (uint32_t tries = 0; tries < 4 * s->count && seed == UINT32_MAX; tries++) {
         const uint32_t k = (uint32_t)dlab_rng_below(&s->fate, s->count);
-        if (k != node && can_talk(s, node, k)) seed = k;
+        if (k != event->node && can_talk(s, event->node, k)) seed = k;
     }
+    return dlab_swim_come_back(s, event->node, seed);
+}
+
+/* It has forgotten everything, asks the seed for its list, and is told how it was spoken of. */
+int dlab_swim_come_back(dlab_swim *s, uint32_t node, uint32_t seed)
+{
+    dlab_swim_node *n = &s->nodes[node];
     dlab_swim_sum_views(s);
     n->life++;
     n->incarnation = n->awareness = 0;
-    n->since = n->last_tick = event->time;
+    n->since = n->last_tick = s->scheduler.now;
     for (uint32_t k = 0; k < s->views.disputed_count && seed != UINT32_MAX; k++) {
         const uint32_t member = s->views.disputed[k];
         if (member == node) continue;

@@ -21,6 +21,12 @@ static dlab_suspicion_record *find(const dlab_swim *s, uint64_t key)
     return &s->records[i];
 }
 
+dlab_suspicion_record *dlab_swim_record(const dlab_swim *s, uint32_t node, uint32_t member, uint64_t *key)
+{
+    *key = key_of(node, member);
+    return find(s, *key);
+}
+
 void dlab_swim_close_records(dlab_swim *s)
 {
     dlab_memory_free(s->ctx->arena.memory, s->records, s->record_capacity * sizeof *s->records);
@@ -74,8 +80,10 @@ int dlab_swim_watch_suspect(dlab_swim *s, uint32_t node, const dlab_news *news)
                                .node = node,
                                .a = news->member,
                                .b = (uint64_t)s->nodes[node].life << 32 | news->claim };
-    const dlab_handle timer = dlab_schedule(&s->scheduler, &event, 1);
-    if (timer.word == 0) return s->ctx->err.code;
+    dlab_handle timer = { 0 }; /* in a search it matches no event: time does not matter there */
+    if (s->bench != NULL) dlab_swim_bench_plan(s, &event);
+    else timer = dlab_schedule(&s->scheduler, &event, 1);
+    if (s->bench == NULL && timer.word == 0) return s->ctx->err.code;
     if (!s->p->lifeguard) return DLAB_OK;
     if (grow(s)) return s->ctx->err.code;
     dlab_suspicion_record *record = find(s, key_of(node, news->member));
