@@ -11,8 +11,15 @@ from distlab import _core
 from distlab._base import units
 from distlab._base.checks import text_table
 from distlab._inputs.choices import Choices
-from distlab._studies.search_coverage import Coverage
-from distlab._studies.search_settings import EVERYTHING
+from distlab._studies.search_coverage import Coverage, listed
+from distlab._studies.search_settings import (
+    EVERYTHING,
+    INDEPENDENT,
+    ONE_BY_ONE,
+    OUT_OF_REACH,
+    STEPS_DEFAULT,
+    settings_of_a_search,
+)
 from distlab._traces.steps import StepTrace
 from distlab._traces.trace import Trace
 
@@ -160,7 +167,8 @@ class ScheduleSearch:
     def summary(self) -> str:
         """Return the verdict, how much was seen, and the schedule, as text."""
         rows = [("target", self.target), ("strategy", self.strategy)]
-        rows += [("scope", ", ".join(f"{k} {v}" for k, v in self.scope.items()) or "defaults")]
+        chosen = {name: text for name, text in self.scope.items() if name not in self._coverage.presets}
+        rows += [("scope", listed(chosen) or "defaults")]
         if self.strategy == REPLAY:
             rows += [("steps that were possible", f"{self.generated - 1:,} of {self.found_length:,}")]
         else:
@@ -174,7 +182,7 @@ class ScheduleSearch:
         if self.failures:
             rows += [("failures", f"{self.failures:,}, the first in schedule {self.first_failure:,}")]
         rows += [("time", units.value_text(self.seconds, {"unit": "s", "display": "s", "name": "time"}))]
-        if self.holds is None and not self.failures and self.runs > 0 and self.strategy != REPLAY:
+        if self.holds is None and not self.failures and self.runs > 0 and self.strategy in INDEPENDENT:
             bound = -math.expm1(math.log(0.05) / self.runs)
             rows += [("share of schedules that fail", f"below {bound:.2g} (95 %)")]
         parts = [self.verdict, text_table(rows, ("", ""))]
@@ -200,7 +208,19 @@ class ScheduleSearch:
             return f"A schedule of {len(self.schedule)} steps breaks a promise: {self.broken}."
         if self.strategy == REPLAY:
             return "This schedule breaks no promise."
-        return f"Unknown: {self.limit}."
+        return " ".join([f"Unknown: {self.limit}.", *self._out_of_reach()])
+
+    def _out_of_reach(self) -> list[str]:
+        """What more schedules of this strategy would not have shown either."""
+        delays = self.scope.get("delays", settings_of_a_search()["delays"]["default"])
+        found = [OUT_OF_REACH[self.strategy].format(delays=delays)] if self.strategy in OUT_OF_REACH else []
+        if self.strategy == "pct" and self.target == "threads":
+            found += ["Schedules that need more changes of priority than depth allows are out of reach."]
+        steps = self.scope.get("steps_max", "none")
+        most = STEPS_DEFAULT if steps.lower() in ("none", "0") else float(steps)
+        if self.strategy in ONE_BY_ONE and self.longest > most:
+            found += [f"Schedules were cut off after {self.longest - 1:,} steps (steps_max)."]
+        return found
 
     def __repr__(self) -> str:
         answer = {True: "holds", False: f"broken: {self.broken}", None: "unknown"}[self.holds]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import time
 from collections.abc import Mapping
 from typing import Any, NamedTuple
@@ -10,11 +11,19 @@ from distlab import _core
 from distlab._base.checks import check_seed, integer, one_of, short, size, unknown, warn
 from distlab._engine.run import check_one, check_warnings
 from distlab._inputs import design, recipe
+from distlab._inputs import params as rows
 from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model, find, models
 from distlab._outputs.job import check_token
 from distlab._studies.schedule_search import REPLAY, ScheduleSearch
 from distlab._studies.search_coverage import Coverage
+from distlab._studies.search_effects import (
+    Comparison,
+    other_values,
+    scope_defaults,
+    smaller_scopes,
+    without_effect,
+)
 from distlab._studies.search_settings import (
     EXPLORER,
     SCOPE,
@@ -80,6 +89,7 @@ class Wanted(NamedTuple):
     params: dict[str, Any]
     name: str
     texts: dict[str, str]
+    presets: dict[str, str]  # what the search sets unless the caller does
 
     def said(self, bug: str | None) -> dict[str, str]:
         """Every setting, as text."""
@@ -118,7 +128,7 @@ def _wanted(target: Any, bug: str | None, strategy: str | None, given: dict[str,
     for key, text in defaults.items():
         if key not in known and key not in params:
             params[key] = recipe.value_of(model, key, text)
-    return Wanted(model, params, name, texts)
+    return Wanted(model, params, name, texts, defaults)
 
 
 def _for_the_core(seed: int, memory: int | str, schedule: Any, token: Any) -> dict[str, Any]:
@@ -128,6 +138,92 @@ def _for_the_core(seed: int, memory: int | str, schedule: Any, token: Any) -> di
         "replay": None if schedule is None else Choices(schedule).array,
         "token": check_token(token),
     }
+
+
+def _plan(model: Model, params: Mapping[str, Any]) -> design.Plan:
+    return design.plan(model, (), check_one(model, params, "dl.search_schedules"))
+
+
+def _search(wanted: Wanted, changes: Mapping[str, Any], more: Mapping[str, Any]) -> dict[str, Any]:
+    """Run the core's search, with some settings or parameters changed."""
+    known = settings_of_a_search()
+    own = {k: v for k, v in changes.items() if k not in known and k not in more}
+    more = {k: changes.get(k, v) for k, v in more.items()}
+    plan = _plan(wanted.model, wanted.params | own)
+    texts = wanted.texts | {k: setting_text(v) for k, v in changes.items() if k in known}
+    return _core.search(wanted.model.name, plan.rows.reshape(1), texts, pool=plan.pool, **more)
+
+
+def _other_parameters(wanted: Wanted, name: str) -> list[list[Any]]:
+    """The values that a given parameter is compared with: what it would be otherwise, or else others."""
+    model, field = wanted.model, wanted.model.field(name)
+    plan, pool = _plan(model, wanted.params), rows.Pool()
+    value = rows.decode(model, field, plan.rows.reshape(()), plan.pool)
+    usual = rows.decode(model, field, rows.base_row(model, pool), pool.arrays)
+    usual = recipe.value_of(model, name, wanted.presets[name]) if name in wanted.presets else usual
+    usual = None if field["type"] == "table" else usual
+    others = [] if field["type"] == "table" else list(other_values(field, value))
+    try:
+        without = _plan(model, wanted.params | {name: usual})
+    except ValueError:
+        return [others]
+    texts = {rows.written(model, field, p.rows.reshape(()), p.pool) for p in (plan, without)}
+    return [[usual], others] if len(texts) == 2 else [others]
+
+
+def _ignored(
+    wanted: Wanted, given: Mapping[str, Any], found: dict[str, Any], more: Mapping[str, Any]
+) -> dict[str, str]:
+    """The given parameters and entries of the scope that the target does not read, or that change nothing."""
+    known, entries = settings_of_a_search(), scope_defaults(found["scope_entries"])
+    scope = [name for name in given if name in known and known[name]["group"] == SCOPE]
+    ignored = {name: "not part of this target's scope" for name in scope if name not in entries}
+    if more["replay"] is not None:
+        return ignored
+    others = {name: [smaller_scopes(name, wanted.texts[name])] for name in scope if name in entries}
+    others |= {name: _other_parameters(wanted, name) for name in given if name not in known}
+    if found["verdict"] != "no" and wanted.params.get("bug", "none") != "none":
+        others["bug"] = [["none"]]
+    choices = [field["name"] for field in wanted.model.fields if field["type"] in ("choice", "bool", "flags")]
+    search = functools.partial(_search, wanted, more=more)
+    comparison = Comparison(search, wanted.texts["strategy"], found, choices)
+    return ignored | without_effect(comparison, others)
+
+
+def _coverage(
+    wanted: Wanted, given: Mapping[str, Any], found: dict[str, Any], ignored: dict[str, str]
+) -> Coverage:
+    defaults = scope_defaults(found["scope_entries"])
+    tried = {name: wanted.texts.get(name, text) for name, text in defaults.items()}
+    unused = {*ignored, *(["ticks_apart"] if tried.get("tick") == "0" else [])}
+    tried = {name: text for name, text in tried.items() if name not in unused and text != "false"}
+    operations, most = float(tried.get("operations", "nan")), found["operations_max"]
+    if 0 < most < operations:
+        ignored = ignored | {f"operations beyond {most}": "they may do nothing in this target"}
+    requests = [found["requests"] or "", "This scope has no operations." if operations == 0 else ""]
+    known = settings_of_a_search()
+    presets = {name: text for name, text in wanted.presets.items() if name not in known and name not in given}
+    caveats = [found["caveat"]] if found["caveat"] else []
+    return Coverage(tried, " ".join(filter(None, requests)), ignored, caveats, presets)
+
+
+def _of_model(
+    wanted: Wanted, bug: str | None, given: dict[str, Any], options: dict[str, Any], more: dict[str, Any]
+) -> ScheduleSearch:
+    plan = _plan(wanted.model, wanted.params)
+    check_warnings(wanted.model, plan.rows.reshape(1), plan.pool)
+    started = time.perf_counter()
+    found = _search(wanted, {}, more | {"radius": 1})
+    seconds, strategy = time.perf_counter() - started, wanted.texts["strategy"]
+    ignored = ignored_options(strategy, given | options) if more["replay"] is None else {}
+    coverage = _coverage(wanted, given, found, ignored | _ignored(wanted, given, found, more))
+    coverage.warn()
+    known, entries = settings_of_a_search(), scope_defaults(found["scope_entries"])
+    unread = {name for name, field in known.items() if field["group"] == SCOPE and name not in entries}
+    unread |= set(ignored_options(strategy, wanted.texts))
+    said = {name: text for name, text in wanted.said(bug).items() if name not in unread}
+    chosen = strategy if more["replay"] is None else REPLAY
+    return ScheduleSearch(wanted.name, wanted.model.name, chosen, said, found, seconds, coverage)
 
 
 def _of_cluster(
@@ -156,8 +252,9 @@ def search_schedules(
 ) -> ScheduleSearch:
     """Search the schedules of a system for one that breaks a promise.
 
-    The protocol code is that of the simulation. Any message may arrive next, late or never, and any timer
-    may fire; ``scope`` says what else may happen, and how often.
+    Any message may arrive next, late or never, and any timer may fire; ``scope`` says what else may happen,
+    and how often. The verdict says what was tried, and where the searched code is not that of the simulation.
+    A setting that has no effect is named there and in a warning.
 
     Parameters
     ----------
@@ -191,20 +288,7 @@ def search_schedules(
     more = _for_the_core(seed, memory, schedule, token)
     if hasattr(type(target), "_run_cluster"):
         return _of_cluster(target, bug, strategy, threads, _given(scope, settings), more)
-    wanted = _wanted(target, bug, strategy, _given(scope, settings))
-    plan = design.plan(wanted.model, (), check_one(wanted.model, wanted.params, "dl.search_schedules"))
-    check_warnings(wanted.model, plan.rows.reshape(1), plan.pool)
-    started = time.perf_counter()
-    found = _core.search(
-        wanted.model.name,
-        plan.rows.reshape(1),
-        wanted.texts,
-        pool=plan.pool,
-        threads=0 if threads is None else integer("threads", threads, 1, 4096),
-        radius=1,
-        **more,
-    )
-    chosen, seconds = wanted.texts["strategy"] if schedule is None else REPLAY, time.perf_counter() - started
-    coverage = Coverage(ignored=ignored_options(wanted.texts["strategy"], _given(scope, settings)))
-    coverage.warn()
-    return ScheduleSearch(wanted.name, wanted.model.name, chosen, wanted.said(bug), found, seconds, coverage)
+    given = _given(scope, settings)
+    wanted = _wanted(target, bug, strategy, given)
+    more["threads"] = 0 if threads is None else integer("threads", threads, 1, 4096)
+    return _of_model(wanted, bug, given, {"threads": threads, "seed": seed}, more)

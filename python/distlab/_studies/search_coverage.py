@@ -8,6 +8,11 @@ from dataclasses import dataclass, field
 from distlab._base.checks import warn
 
 
+def listed(settings: Mapping[str, str]) -> str:
+    """Settings as a phrase: "timeouts 2, crashes 1"."""
+    return ", ".join(f"{name} {text}" for name, text in settings.items())
+
+
 @dataclass(frozen=True)
 class Coverage:
     """What a search tried and what it left out.
@@ -22,17 +27,21 @@ class Coverage:
         The settings that the user gave and that had no effect, each with the reason as a phrase.
     caveats : sequence of str
         What else was left out, in whole sentences.
+    presets : mapping
+        The parameters that the search itself has set to make the target small, as text.
     """
 
     tried: Mapping[str, str] = field(default_factory=dict)
     requests: str = ""
     ignored: Mapping[str, str] = field(default_factory=dict)
     caveats: Sequence[str] = ()
+    presets: Mapping[str, str] = field(default_factory=dict)
 
     def sentences(self, with_scope: bool = True) -> list[str]:
         """What follows the answer in a verdict; with_scope: the scope and the requests too."""
-        scope = ", ".join(f"{name} {text}" for name, text in self.tried.items())
-        found = [f"Scope: {scope}." if scope else "", self.requests] if with_scope else []
+        scope = f"Scope: {listed(self.tried)}." if self.tried else ""
+        presets = f"Made small with {listed(self.presets)}." if self.presets else ""
+        found = [scope, presets, self.requests] if with_scope else []
         found += [*self.caveats, f"Ignored: {self._ignored()}." if self.ignored else ""]
         return [sentence for sentence in found if sentence]
 

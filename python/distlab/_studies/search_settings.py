@@ -15,23 +15,32 @@ EVERYTHING = ("breadth_first", "depth_first")
 ONE_BY_ONE = ("random", "pct", "delay_bounded", "causal", "guided", "lineage")
 USED_BY = {  # the options that only some strategies read
     "runs_max": ONE_BY_ONE,
-    "all_failures": ONE_BY_ONE,
+    "all_failures": tuple(name for name in ONE_BY_ONE if name != "guided"),
     "depth": ("pct",),
     "delays": ("delay_bounded",),
     "states_max": EVERYTHING,
     "sleep_sets": ("depth_first",),
     "shrink": ("depth_first", *ONE_BY_ONE),
     "threads": ("breadth_first",),
+    "seed": ("depth_first", *ONE_BY_ONE),
 }
+INDEPENDENT = ("random", "pct", "causal")  # each schedule is drawn like every other
+OUT_OF_REACH = {  # what a strategy does not try, however many schedules it runs
+    "delay_bounded": "Schedules that need more than {delays} delays are out of reach of delay_bounded.",
+    "guided": "Of similar states, guided goes on from only one, so some schedules are out of its reach.",
+    "lineage": "Schedules with more than 4 faults, or in which a fault needs another order of messages than "
+    "lineage gives it, are out of its reach.",
+}
+STEPS_DEFAULT = 1000  # of one schedule, for strategies that try them one by one
 
 
 def ignored_options(strategy: str, given: Mapping[str, object]) -> dict[str, str]:
     """The options among those given that this strategy does not read, each with the reason.
 
-    A switch that is off asks for nothing, and neither does one thread.
+    A switch that is off asks for nothing, and neither do one thread and the default seed.
     """
     idle = [name for name in given if strategy not in USED_BY.get(name, (strategy,))]
-    nothing = {name: ("none", "false", "1" if name == "threads" else "0") for name in idle}
+    nothing = {name: ("none", "false", "1" if name in ("threads", "seed") else "0") for name in idle}
     asked = [name for name in idle if setting_text(given[name]).lower() not in nothing[name]]
     return dict.fromkeys(asked, f"not used by the strategy {strategy}")
 

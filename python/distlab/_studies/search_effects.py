@@ -1,0 +1,159 @@
+"""Which of the given settings have no effect on a search of a built-in target?
+
+No list says so. The search is repeated with another value of each setting: its default, or, if that is the
+value given, others of its range. A setting has no effect if the verdict and the numbers of states and steps
+stay the same. Two choices of a protocol can have equally many states, so for a choice or a switch the first
+states must have the same contents too. Most settings show their effect within a few thousand states; the
+others cost a second search.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator, Mapping
+from typing import Any
+
+from distlab._studies.search_settings import EVERYTHING, SCOPE, setting_text, settings_of_a_search
+
+Settings = Mapping[str, Any]
+Found = Mapping[str, Any]
+Search = Callable[[Settings], Found]  # with these settings changed; raises ValueError if they do not fit
+
+PROBES = (1_000, 30_000)  # states of the short searches that come first
+REPEATED_MAX = 20_000_000  # steps of a search that is still repeated
+COMPARED = ("verdict", "broken", "states", "generated", "longest", "runs", "failures")
+STOPPED, MEMORY = "stopped by the caller", "the memory limit is reached"
+NO_EFFECT = "no effect on this search"
+NO_EFFECT_SO_FAR = f"no effect on about the first {PROBES[-1]:,} states"
+PLAIN = {"strategy": "breadth_first", "liveness": False, "symmetry": False, "steps_max": None, "threads": 1}
+
+
+def other_values(field: Mapping[str, Any], value: Any) -> Iterator[Any]:
+    """Values that differ from this one: those that most likely change a search first."""
+    kind = field["type"]
+    others: list[Any] = []
+    if kind == "choice":
+        others = field["choices"]
+    elif kind == "bool":
+        others = [not value]
+    elif kind in ("int", "double", "distribution"):
+        near = [value - 1, value + 1] if kind == "int" and isinstance(value, int) else []
+        near += [value / 2, value * 2] if kind == "double" and isinstance(value, float) else []
+        numbers = [0, *near, field["low"], field["high"]]
+        others = [int(n) if kind == "int" else n for n in numbers if field["min"] <= n <= field["max"]]
+        others += [None] if field["optional"] else []
+    return (other for other in dict.fromkeys(others) if other != value)
+
+
+def smaller_scopes(name: str, text: str) -> list[Any]:
+    """The values of an entry of the scope that this one is compared with; none if it allows nothing."""
+    field = settings_of_a_search()[name]
+    if field["group"] != SCOPE or name == "in_flight" or text.lower() in ("0", "0.0", "false"):
+        return []
+    return [False] if field["type"] == "bool" else [0]
+
+
+class Comparison:
+    """Repeats a search with other settings, to learn whether they change it."""
+
+    def __init__(self, search: Search, strategy: str, found: Found, choices: Collection[str]) -> None:
+        self._search, self._strategy, self._found, self._choices = search, strategy, found, choices
+        self._references: dict[int, tuple[Settings, Found]] = {}
+        self.stopped = found["limit"] == STOPPED
+        self.repeats = not self.stopped and found["limit"] != MEMORY and found["generated"] <= REPEATED_MAX
+
+    def _run(self, settings: Settings) -> Found:
+        found = self._search(settings)
+        if found["limit"] == STOPPED:
+            raise InterruptedError
+        return found
+
+    def _reference(self, states: int) -> tuple[Settings, Found]:
+        """A short search that ends with a whole level, so that the order of actions does not matter."""
+        if states not in self._references:
+            how: Settings = PLAIN | {"states_max": states}
+            found = self._run(how)
+            if found["verdict"] != "yes":
+                how = PLAIN | {"states_max": 4 * states, "steps_max": max(1, found["longest"] - 1)}
+                found = self._run(how)
+            self._references[states] = how, found
+        return self._references[states]
+
+    def begins_alike(self, earlier: Settings, name: str, value: Any) -> bool:
+        """Are the first states the same with this change, and with the earlier ones as well?"""
+        for states in PROBES:
+            how, reference = self._reference(states)
+            found = self._run({**how, **earlier, name: value})
+            if not _same(reference, found):
+                return False
+            if name in self._choices:
+                alone = self._run({**how, name: value}) if earlier else found
+                if alone["digest"] != reference["digest"]:
+                    return False
+            if reference["verdict"] == "yes" or states >= self._found["states"]:
+                break
+        return True
+
+    def is_alike(self, changes: Settings) -> bool:
+        """Is the whole search the same with changes that begin alike?"""
+        if not self.repeats or any(found["verdict"] == "yes" for _, found in self._references.values()):
+            return True
+        bounded = self._strategy in EVERYTHING and self._found["verdict"] != "unknown"
+        limit = {"states_max": 2 * self._found["states"] + PROBES[-1]} if bounded else {}
+        return _same(self._found, self._run({**changes, **limit, "shrink": False}))
+
+
+def _same(a: Found, b: Found) -> bool:
+    return MEMORY not in (a["limit"], b["limit"]) and all(a[name] == b[name] for name in COMPARED)
+
+
+def _fitting(alike: Callable[..., bool], *changes: Any) -> bool | None:
+    """None if the target refuses these settings."""
+    try:
+        return alike(*changes)
+    except ValueError:
+        return None
+
+
+def _suspects(comparison: Comparison, others: Mapping[str, list[list[Any]]]) -> dict[str, Any]:
+    """The settings that do not change the first states, each with a value that stands in for it.
+
+    Earlier suspects stay replaced: of two settings that switch the same thing on, one has an effect.
+    """
+    suspects: dict[str, Any] = {}
+    for name, groups in others.items():
+        for group in groups:
+            fitting = []
+            for value in group:
+                alike = _fitting(comparison.begins_alike, suspects, name, value)
+                fitting += [] if alike is None else [(value, alike)]
+                if alike is False:
+                    break
+            if fitting and fitting[-1][1]:
+                suspects[name] = fitting[0][0]
+            if fitting:
+                break
+    return suspects
+
+
+def without_effect(comparison: Comparison, others: Mapping[str, list[list[Any]]]) -> dict[str, str]:
+    """The settings that have no effect, each with the reason.
+
+    others: for each setting, groups of values to compare with. The first group with a value that the target
+    accepts decides: the setting has an effect if any of its values changes the search.
+    """
+    try:
+        idle = {} if comparison.stopped else _suspects(comparison, others)
+        if idle and not _fitting(comparison.is_alike, idle):
+            suspects, idle = idle, {}
+            for name, value in suspects.items() if len(suspects) > 1 else ():
+                if _fitting(comparison.is_alike, idle | {name: value}):
+                    idle[name] = value
+    except InterruptedError:
+        return {}
+    return dict.fromkeys(idle, NO_EFFECT if comparison.repeats else NO_EFFECT_SO_FAR)
+
+
+def scope_defaults(entries: str | None) -> dict[str, str]:
+    """The entries of the scope that a target reads, with their defaults as text."""
+    known = settings_of_a_search()
+    return {name: setting_text(known[name]["default"]).removesuffix(".0") for name in (entries or "").split()}
