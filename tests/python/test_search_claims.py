@@ -156,7 +156,7 @@ def test_pct_finds_each_planted_bug_that_random_finds(target):
         ("caching.tier", {"lease": 10, "operations": 2, "crashes": 1}),
         ("messaging.idempotent_consumer", {"commands": 1}),
         ("consensus.binary", {"processes": 2, "protocol": "ben_or", "steps_max": 9}),
-        ("replication.crdt_replica", {"operations": 2, "duplicates": 1}),
+        ("replication.crdt_replica", {"operations": 2}),
         ("links.gossip_membership", {"nodes": 2, "operations": 2, "timeouts": 1}),
     ],
 )
