@@ -131,6 +131,15 @@ def test_a_recipe_makes_the_same_run(name: str) -> None:
     )
 
 
+def test_parts_and_copies_of_an_old_result_name_the_version_that_computed_it(tmp_path: Path) -> None:
+    old = dl.load(STORED / "sweeps" / "queueing.station.npz")
+    part = old.sel(**{old.dims[0]: old.coords[old.dims[0]][0]})
+    part.save(tmp_path / "part.npz")
+    for result in (part, dl.load(tmp_path / "part.npz"), pickle.loads(pickle.dumps(part))):
+        assert result.provenance["distlab"] == EXPECTED["version"] != dl.__version__
+    assert old.replay(0, 0).provenance["distlab"] == dl.__version__
+
+
 @pytest.mark.parametrize("name", list(EXPECTED["pickles"]))
 @pytest.mark.parametrize("protocol", make.PROTOCOLS)
 def test_a_pickle_loads(name: str, protocol: int) -> None:

@@ -175,8 +175,9 @@ class Origin:
         return self
 
     def __bool__(self) -> bool:
-        """Whether there are any differences."""
-        return bool(self.parameters or self.metrics or self.columns or self.left_out or self.notes)
+        """Whether there are any differences, be it only the version."""
+        parts = self.parameters or self.metrics or self.columns or self.left_out or self.notes
+        return bool(parts) or self.version != _core.VERSION
 
     def _unknown(self, what: str) -> ValueError:
         return ValueError(
@@ -375,6 +376,11 @@ class Stored:
 
     model: Model
     origin: Origin | None = None
+
+    @property
+    def _made_by(self) -> dict[str, str]:
+        """The entry of the provenance that names the version which computed this result."""
+        return {"distlab": self.origin.version if self.origin else _core.VERSION}
 
     @property
     def unrecorded(self) -> tuple[str, ...]:

@@ -117,7 +117,7 @@ class Sweep(Stored):
 
             self._cache["provenance"] = provenance(
                 self.model, self._rows, self._pool, self.seed, self.crn, self.reps, self.mutant
-            )
+            ) | self._made_by
         return dict(self._cache["provenance"])
 
     @property

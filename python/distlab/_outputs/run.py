@@ -175,9 +175,8 @@ class Run(OneRow):
         place = {"point": self.point, "rep": self.rep, "key": int(self._key)}
         if self.fingerprint is not None:
             place["fingerprint"] = f"{self.fingerprint:016x}"
-        return (
-            provenance(self.model, self._row.reshape(1), self._pool, self.seed, None, 1, self.mutant) | place
-        )
+        facts = provenance(self.model, self._row.reshape(1), self._pool, self.seed, None, 1, self.mutant)
+        return facts | place | self._made_by
 
     def stats(self, column, confidence=0.95):
         """Value and confidence interval of a column, from this run alone.
