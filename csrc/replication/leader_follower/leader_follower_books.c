@@ -80,7 +80,7 @@ static void take_note(dlab_lf_drive *d, const dlab_world *w, uint32_t node, cons
     const uint32_t client = (node - d->store->servers) * d->store->slots + m->a;
     const int64_t now = dlab_world_now(w);
     if (m->kind == DLAB_LF_ANSWERED) take_read(d, now, s);
-    if (s->kind != DLAB_CLIENT_WRITE) return;
+    if (s->kind != DLAB_CLIENT_WRITE || d->watch->invoked == NULL) return; /* a drill opens no watch */
     if (m->kind == DLAB_LF_INVOKES) dlab_lf_outage_write(&d->outage, now);
     if (m->kind == DLAB_LF_GAVE_UP) dlab_lf_outage_give_up(&d->outage, now, d->watch->invoked[client]);
 }
