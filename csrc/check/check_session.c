@@ -367,7 +367,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const double delay = dlab_distribution_mean(&m->delay, ctx->pool), t = p->staleness_bound;
     const double rate = (double)m->clients * (1 - m->read_fraction) / (think * (double)m->keys);
     const double elsewhere = 1 - 1 / (double)m->sites, late = exp(-t / delay);
-    if (!dlab_assume(ctx, rate != 0 && delay != 0, NULL, "writes, and a delay above 0")) return DLAB_OK;
+    if (!dlab_assume(ctx, rate != 0 && m->read_fraction > 0 && delay != 0, NULL,
+                     "reads, writes, and a delay above 0"))
+        return DLAB_OK;
     values[2] = elsewhere * rate / (rate + 1 / delay);
     if (dlab_assume(ctx, p->versions_bound == 0, NULL, "no versions_bound"))
         values[3] = values[2] * late * exp(-rate * (t - elsewhere * delay * (1 - late)));

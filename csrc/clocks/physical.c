@@ -296,6 +296,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const bool many = (p->duration - p->warmup) / p->duration * work_of(p, ctx->pool).writes > 100;
     for (int i = 0; i < 7; i++) values[i] = NAN;
     if (dlab_assume(ctx, settled, NULL, "a warmup longer than 1.1 times sync_interval")) {
+        dlab_assume(ctx, p->discipline.samples == 1 || p->discipline.clocks.drift == 0, "sync_error offset",
+                    "samples = 1, or clocks without drift");
         dlab_explain_nan(ctx, "sync_error offset error_bound",
                          "regular synchronisations without loss, jumps, leap seconds or rate correction, "
                          "whose queueing is constant, or exponential with one sample");

@@ -278,7 +278,7 @@ static void theory_of_watchers(const params *p, double *values, dlab_ctx *ctx)
         (changes - 1) * k->interval + busy + trip > time || (etcd && p->nodes > 1))
         return;
     values[0] = changes * all;
-    if (fmod(all, clients) == 0 && fmod(clients, servers) == 0)
+    if (fmod(all, clients) == 0 && fmod(clients, servers) == 0 && k->read != DLAB_KEEPER_READ_SYNC)
         values[2] = (etcd ? 1 : 3) * delay + (servers - 1) / servers * delay +
                     (busy + k->notify_time * all / clients) / 2;
 }
@@ -305,9 +305,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     values[0] = values[1] = values[2] = NAN;
     dlab_assume(ctx, calm, NULL,
                 "no faults, pauses or drift, constant times, and a warmup of several timeouts");
-    dlab_explain_nan(ctx, "update_lag",
-                     "recipe = config with watchers that are spread evenly, do not poll and finish before "
-                     "the next change (with etcd: one node)");
+    dlab_explain_nan(
+        ctx, "update_lag",
+        "recipe = config with watchers that are spread evenly, do not poll or sync and finish before "
+        "the next change (with etcd: one node)");
     dlab_explain_nan(ctx, "attempts",
                      "the recipe herd_lock or cas (with etcd: on one node), and one round that is slow "
                      "against a round trip and ends in time");

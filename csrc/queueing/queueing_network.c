@@ -323,23 +323,30 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 }
 
 /* Of a single station; the exact means of larger networks say it by an infinite response time. */
-/* Would a station get more work than it can do, if the clients never had to wait? */
-static bool is_saturated(const dlab_visits *net)
+/* If the clients give a station more work than it can do, the time in which its queue settles; otherwise 0.
+ * It fills within about a think time. Unless service is exponential, each client must have had a turn. */
+static double settling_time(const dlab_visits *net)
 {
-    double work[DLAB_VISITS_STATIONS_MAX] = { 0 };
+    double load[DLAB_VISITS_STATIONS_MAX] = { 0 }, turn[DLAB_VISITS_STATIONS_MAX] = { 0 }, think = 0,
+           time = 0;
     for (int r = 0; r < net->classes; r++) {
-        const double *demand = net->demand + r * net->stations;
+        const double *demand = net->demand + r * net->stations, clients = (double)net->class[r].is.clients;
         double cycle = net->think[r];
         for (int k = 0; k < net->stations; k++) cycle += demand[k];
-        for (int k = 0; k < net->stations; k++)
-            work[k] += (double)net->class[r].is.clients * demand[k] / cycle;
+        for (int k = 0; k < net->stations; k++) {
+            load[k] += clients * demand[k] / cycle;
+            if (net->service[r * net->stations + k]->kind != DLAB_DIST_EXPONENTIAL)
+                turn[k] += clients * demand[k];
+        }
+        think = fmax(think, net->think[r]);
     }
-    for (int k = 0; k < net->stations; k++)
-        if (net->station[k].is.servers > 0 && work[k] > (double)net->station[k].is.servers) return true;
-    return false;
+    for (int k = 0; k < net->stations; k++) {
+        const double servers = (double)net->station[k].is.servers;
+        if (servers > 0 && load[k] > servers) time = fmax(time, fmax(think, turn[k] / servers));
+    }
+    return time;
 }
 
-/* Where clients saturate the bottleneck, its queue fills within about one think time. */
 static bool warn_of_filling(const params *p, const dlab_pool *pool, char *text, size_t size)
 {
     dlab_memory memory = { .budget = (size_t)1 << 28 };
@@ -350,15 +357,13 @@ static bool warn_of_filling(const params *p, const dlab_pool *pool, char *text, 
                      .steps_max = UINT64_MAX,
                      .poll_at = UINT64_MAX };
     dlab_visits net;
-    double think = 0;
-    if (dlab_visits_read(&p->net, &net, &ctx) == DLAB_OK && is_saturated(&net))
-        for (int r = 0; r < net.classes; r++) think = fmax(think, net.think[r]);
+    const double settling = dlab_visits_read(&p->net, &net, &ctx) == DLAB_OK ? settling_time(&net) : 0;
     dlab_arena_free(&ctx.arena);
-    if (!dlab_think_is_unsettled(think, p->warmup, p->duration - p->warmup)) return false;
+    if (!dlab_think_is_unsettled(settling, p->warmup, p->duration - p->warmup)) return false;
     (void)snprintf(text, size,
                    "the clients overload a station, and its queue is still filling after warmup = %g s: "
                    "raise warmup to %g s, and duration with it",
-                   p->warmup, 4 * think);
+                   p->warmup, 4 * settling);
     return true;
 }
 

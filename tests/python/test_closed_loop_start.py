@@ -84,3 +84,11 @@ def test_clients_of_a_store_that_have_hardly_begun_are_named(model: str) -> None
     with pytest.warns(UserWarning, match="ask 34 % less often"):
         run = dl.run(model, clients=1000, client_rate=100)
     assert run.throughput == pytest.approx(66, rel=0.12)  # four standard deviations
+
+
+def test_clients_of_a_lock_do_not_all_want_it_at_once() -> None:
+    """Four clients hold it for 0.4 % of the time: in step, three of them would wait."""
+    sweep = dl.sweep(
+        "consensus.lease_lock", clients=4, think_time="100s", hold="100ms", pause=None, duration=150
+    )
+    assert sweep.mean("wait_mean") < 0.05

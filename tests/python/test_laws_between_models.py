@@ -153,11 +153,13 @@ def test_two_of_three_nodes_that_are_up_nine_tenths_of_the_time() -> None:
     )
     assert 1 - quorum.availability == pytest.approx(down.value) == 1 - chain.availability
     raft = means(
-        "consensus.raft", "leaderless", nodes=3, crash_rate=1 / 900, restart="exponential(100s)", clients=0,
-        election_timeout=0.3, election_spread=0.3, heartbeat_interval=0.2, sample_interval=1, duration=10000,
-        warmup=300, heal_time=0,
+        "consensus.raft", "leaderless", "unavailability", nodes=3, crash_rate=1 / 900, clients=1,
+        restart="exponential(100s)", client_rate=0.1, election_timeout=0.3, election_spread=0.3,
+        heartbeat_interval=0.2, sample_interval=1, duration=10300, warmup=300, heal_time=0,
     )  # fmt: skip
-    assert_agree({"formula": [down], "raft": raft}, 0.25)
+    leaderless, unavailable = raft[0], Mean(raft[1].value / 10000, raft[1].se / 10000)
+    assert_agree({"formula": [down], "leaderless": [leaderless], "unavailability": [unavailable]}, 0.3)
+    assert unavailable.value == pytest.approx(leaderless.value, rel=0.05)  # of the same outages
 
 
 @pytest.mark.parametrize(("r", "w"), [(1, 1), (1, 2), (2, 2)])

@@ -111,3 +111,18 @@ def test_the_command_line_says_why(capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(command) == 0 and "assumes steady Poisson arrivals" in capsys.readouterr().out
     assert cli.main([*command, "--format", "json"]) == 0
     assert json.loads(capsys.readouterr().out)["why_no_theory"]["latency_mean"] == POISSON
+
+
+@pytest.mark.parametrize(
+    ("model", "column", "setting"),
+    [
+        ("check.session", "bounded_staleness", {"read_fraction": 0}),
+        ("clocks.physical", "sync_error_mean", {"sync": "ptp", "samples": 2}),
+        ("consensus.coordination_service", "attempts", {"system": "etcd", "recipe": "cas"}),
+        ("consensus.coordination_service", "update_lag_mean", {"recipe": "config", "read": "sync"}),
+        ("links.reliable_channel", "transmissions", {"protocol": "stop_and_wait", "duplicate": 0.2}),
+    ],
+)
+def test_settings_that_leave_the_assumptions(model: str, column: str, setting: dict[str, Any]) -> None:
+    run = dl.run(model, **setting)
+    assert column not in run.theory and "assumes" in run.why_no_theory(column)

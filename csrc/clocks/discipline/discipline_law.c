@@ -105,6 +105,11 @@ dlab_discipline_law dlab_discipline_theory(const dlab_discipline_params *p, int6
             share * (worst ? distance(n, bias + x.drift * from) : over_drifts(from, (void *)&x));
         law.offset += share * over_ages(x, worst, from, from + c->sync_interval);
     }
+    /* The best of several samples has aged by the time it is used. */
+    if (!gps && p->samples > 1 && drift != 0) {
+        law.sync_error = NAN;
+        if (exchange * (double)p->samples > 0.02 * c->sync_interval) law.offset = NAN;
+    }
     law.error_bound = dlab_discipline_bound_min(p) + (queued + counted) / 2 * !gps +
                       fabs(drift) * (exchange + c->sync_interval / 2);
     return law;

@@ -11,6 +11,7 @@
 #include <distlab/vocabulary.h>
 
 #include "consensus/lease_lock/lease_lock_drive.h"
+#include "sim/think.h"
 
 #define LAW .unit = "s", .min = 0, .max = 1e6, .log_scale = true
 const dlab_field dlab_lock_drive_fields[] = {
@@ -249,7 +250,10 @@ bool dlab_lock_drive_after(void *arg, dlab_world *w)
 
 static int want_again(dlab_lock_drive *d, dlab_world *w, uint32_t node)
 {
-    const int64_t at = dlab_world_later(w, dlab_sample_wait(&d->think_time, rng_of(d, node)));
+    dlab_rng *rng = rng_of(d, node);
+    const int64_t think = dlab_world_now(w) == 0 ? dlab_think_first(&d->p->think_time, &d->think_time, rng)
+                                                 : dlab_sample_wait(&d->think_time, rng);
+    const int64_t at = dlab_world_later(w, think);
     for (uint32_t k = d->holding_count; k-- > 0;)
         if (d->holding[k].node == node) end_hold(d, dlab_world_now(w), k);
     d->world = w;

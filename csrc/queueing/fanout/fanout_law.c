@@ -317,7 +317,7 @@ static int expect_idle(law *l, const dlab_fanout_params *p, dlab_fanout_law *out
     const double slow_after = dlab_distribution_quantile(l->service, l->pool, 1 - p->slow_share) + l->work;
     const double n = (double)l->calls;
     fill_quantiles(l, out);
-    out->slow = isinf(slow_after) ? 0 : request_tail(l, slow_after);
+    out->slow = isinf(slow_after) ? 0 : request_tail(l, slow_after * (1 + 1e-15)); /* not before a jump */
     out->success_ratio = isinf(p->deadline) ? 1 : 1 - request_tail(l, p->deadline);
     out->completeness = isinf(p->deadline) ? 1 - (double)l->spare / n : replies(l, p->deadline) / n;
     out->busy = 0;
