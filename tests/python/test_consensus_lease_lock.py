@@ -239,7 +239,7 @@ def test_what_cannot_be_is_refused():
 
 
 def test_a_client_that_restarts_forgets_the_request_it_had_planned():
-    """Alone, a client waits one round trip. It thinks for 100 s after each start, and after each update."""
-    crash = "kind=crash, node=1, time=50s, duration=1s"
+    """Alone, a client waits one round trip. It thinks for 100 s after a restart, and after each update."""
+    crash = "kind=crash, node=1, time=1s, duration=1s"
     run = dl.run(MODEL, clients=1, think_time=100, delay="1ms", faults=crash, duration=200, seed=1)
     assert run.holds == 1 and run.wait_mean == pytest.approx(0.002)
