@@ -25,6 +25,8 @@ STOPPED, MEMORY = "stopped by the caller", "the memory limit is reached"
 NO_EFFECT = "no effect on this search"
 NO_EFFECT_SO_FAR = f"no effect on about the first {PROBES[-1]:,} states"
 PLAIN = {"strategy": "breadth_first", "liveness": False, "symmetry": False, "steps_max": None, "threads": 1}
+WALKS = PLAIN | {"strategy": "random", "runs_max": 300, "steps_max": 60}
+WALKS |= {"all_failures": True, "shrink": False}
 
 
 def other_values(field: Mapping[str, Any], value: Any) -> Iterator[Any]:
@@ -97,6 +99,8 @@ class Comparison:
         """Is the whole search the same with changes that begin alike?"""
         if not self.repeats or any(found["verdict"] == "yes" for _, found in self._references.values()):
             return True
+        if self._found["verdict"] == "no" and not _same(self._run(WALKS), self._run({**WALKS, **changes})):
+            return False  # the search has ended before the setting could matter
         bounded = self._strategy in EVERYTHING and self._found["verdict"] != "unknown"
         limit = {"states_max": 2 * self._found["states"] + PROBES[-1]} if bounded else {}
         return _same(self._found, self._run({**changes, **limit, "shrink": False}))
