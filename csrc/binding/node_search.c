@@ -114,6 +114,22 @@ static PyObject *coins_list(const dlab_choices *schedule)
     return list;
 }
 
+/* The members of Requests in node_coverage.py. */
+static PyObject *requests_of(const dlab_searched_requests *r)
+{
+    PyObject *types = PyDict_New(), *options = PyList_New(0);
+    for (int k = 0; types != NULL && r->types != NULL && k < DLAB_SEARCHED_TYPES_MAX && r->types[k] != NULL;
+         k++) {
+        PyObject *reach = Py_BuildValue("(II)", r->by_type[k].sent, r->by_type[k].succeeded);
+        if (reach == NULL || PyDict_SetItemString(types, r->types[k], reach) < 0) Py_CLEAR(types);
+        Py_XDECREF(reach);
+    }
+    for (int k = 0; options != NULL && r->options != NULL && r->options[k] != NULL; k++)
+        if (dlab_py_append(options, dlab_py_text(r->options[k])) < 0) Py_CLEAR(options);
+    return Py_BuildValue("(zNIIIINI)", r->words, types, r->final, r->unchecked, r->most, r->answered, options,
+                         r->keys_max);
+}
+
 /* What only this kind of search has. Events are told of a schedule that fails or was given. */
 static PyObject *story_of(node_search *n, dlab_searched *s, dlab_searched_report report)
 {
@@ -126,11 +142,11 @@ static PyObject *story_of(node_search *n, dlab_searched *s, dlab_searched_report
     if ((x->verdict != DLAB_VERDICT_NO && n->call.search.replay == NULL) ||
         dlab_searched_tell(s, dlab_choices_list(&x->schedule), x->schedule.list.count, &events, &memory,
                            &err) == DLAB_OK)
-        result = Py_BuildValue("{s:N,s:N,s:N,s:N,s:K,s:N,s:N}", "coins", coins_list(&x->schedule), "events",
-                               events_list(&events), "why", dlab_py_text(report.why), "schema",
-                               dlab_py_trace_schema(&no_names), "node_steps",
-                               (unsigned long long)report.steps, "crowded", PyBool_FromLong(report.crowded),
-                               "settles", PyBool_FromLong(report.settles));
+        result = Py_BuildValue(
+            "{s:N,s:N,s:N,s:N,s:K,s:N,s:N,s:N}", "coins", coins_list(&x->schedule), "events",
+            events_list(&events), "why", dlab_py_text(report.why), "schema", dlab_py_trace_schema(&no_names),
+            "node_steps", (unsigned long long)report.steps, "crowded", PyBool_FromLong(report.crowded),
+            "settles", PyBool_FromLong(report.settles), "requests", requests_of(&report.requests));
     else if (!n->call.away.raised) (void)dlab_py_raise(n->call.state, &err);
     dlab_buffer_free(&events, &memory);
     return result;

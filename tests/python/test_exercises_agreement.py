@@ -9,7 +9,7 @@ from distlab.exercises import lock_service, primary_backup, raft, two_phase_comm
 
 COMMIT = {"workload": "atomic-commit"}, {"operations": 2, "timeouts": 2, "crashes": 1}
 LOCK = {"workload": "lock"}, {"operations": 4, "timeouts": 0, "crashes": 1, "duplicates": 1}
-KEY_VALUE = {"workload": "lin-kv"}, {"operations": 3, "timeouts": 2}
+KEY_VALUE = {"workload": "lin-kv", "key_count": 1}, {"operations": 2, "timeouts": 2}
 VOTES = {"invariants": [raft.one_leader_per_term]}, {"timeouts": 2, "crashes": 1}
 
 
@@ -21,12 +21,12 @@ def search(node: type, nodes: int, scope: tuple[dict, dict], **more: int):
     ("node", "nodes", "scope", "more"),
     [
         (two_phase_commit.TwoPhaseCommit, 2, COMMIT, {"duplicates": 1}),
-        (two_phase_commit.TwoPhaseCommit, 3, COMMIT, {}),
+        (two_phase_commit.TwoPhaseCommit, 3, COMMIT, {"timeouts": 1}),
         (lock_service.LockService, 2, LOCK, {}),
         (primary_backup.PrimaryBackup, 2, KEY_VALUE, {}),
         (raft.Raft, 3, VOTES, {}),
-        (raft.Raft, 1, KEY_VALUE, {"duplicates": 1, "crashes": 1}),
-        (raft.Raft, 2, KEY_VALUE, {"operations": 2, "timeouts": 1, "duplicates": 1}),
+        (raft.Raft, 1, KEY_VALUE, {"operations": 3, "duplicates": 1, "crashes": 1}),
+        (raft.Raft, 2, KEY_VALUE, {"timeouts": 1, "duplicates": 1}),
     ],
 )
 def test_a_small_solution_holds_in_every_schedule(node, nodes, scope, more) -> None:

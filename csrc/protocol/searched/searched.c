@@ -6,7 +6,7 @@
 
 #include "protocol/searched/searched_inner.h"
 
-enum { CHOICE_COPY = DLAB_CHOICE_PRIVATE, CHOICE_REQUEST_COPY, NAME_BYTES = 16 };
+enum { NAME_BYTES = 16 };
 
 static size_t length(const dlab_machine *m, const void *state)
 {
@@ -28,15 +28,22 @@ static uint64_t outline(const dlab_machine *m, const void *state)
 
 static bool copies(dlab_choice action)
 {
-    return dlab_choice_kind(action) == CHOICE_COPY || dlab_choice_kind(action) == CHOICE_REQUEST_COPY;
+    const unsigned kind = dlab_choice_kind(action);
+    return kind == CHOICE_COPY || kind == CHOICE_REQUEST_COPY || kind == CHOICE_GIVE_UP_COPY;
+}
+
+static bool gives_up(dlab_choice action)
+{
+    return dlab_choice_kind(action) == CHOICE_GIVE_UP || dlab_choice_kind(action) == CHOICE_GIVE_UP_COPY;
 }
 
 /* The letter that an action is about; 0: it is about a server. */
 static uint32_t subject_of(const dlab_searched *s, dlab_choice action)
 {
     const unsigned kind = dlab_choice_kind(action);
+    if (kind == CHOICE_ASK) return 0;
     if (kind == DLAB_CHOICE_TIMER) return dlab_searched_named(s, action);
-    if (kind != DLAB_CHOICE_DELIVER && !copies(action) && kind != DLAB_CHOICE_REQUEST) return 0;
+    if (kind != DLAB_CHOICE_DELIVER && kind != DLAB_CHOICE_REQUEST && kind < CHOICE_COPY) return 0;
     return dlab_searched_named(s, dlab_choice_of(DLAB_CHOICE_DELIVER, action));
 }
 
@@ -44,35 +51,6 @@ static bool is_cut(const world *w, const letter *l)
 {
     const uint32_t node = (w->cut & (DEAF - 1u)) - 1;
     return w->cut != 0 && (l->to == node || ((w->cut & DEAF) == 0 && l->from == node));
-}
-
-static bool is_down(const dlab_searched *s, const world *w, uint32_t node)
-{
-    return node < s->setup.servers && server_of(s, w, node)->down != 0;
-}
-
-/* The next request of a client that is free to ask; 0: none. */
-static uint32_t next_request(const dlab_searched *s, const world *w, uint32_t client)
-{
-    const bool free = (w->waiting >> client & 1) == 0 && !is_down(s, w, client % s->setup.servers);
-    return free ? s->scripts[client][turns_of(s, w)[client]] : 0;
-}
-
-static bool sets_up(const dlab_searched *s, const world *w, uint32_t client)
-{
-    return turns_of(s, w)[client] < s->setups[client];
-}
-
-/* Operations wait until every client has made its first requests, which are not counted. */
-static uint32_t offer_requests(const dlab_searched *s, const world *w, dlab_choice *out)
-{
-    uint32_t n = 0;
-    bool ready = w->operations > 0;
-    for (uint32_t c = 0; c < s->setup.clients; c++) ready &= !sets_up(s, w, c);
-    for (uint32_t c = 0; c < s->setup.clients; c++)
-        if (next_request(s, w, c) != 0 && (ready || sets_up(s, w, c)))
-            out[n++] = dlab_choice_of(DLAB_CHOICE_REQUEST, letter_at(s, next_request(s, w, c))->choice);
-    return n;
 }
 
 static uint32_t offer_faults(const dlab_searched *s, const world *w, dlab_choice *out)
@@ -87,34 +65,52 @@ static uint32_t offer_faults(const dlab_searched *s, const world *w, dlab_choice
     return n;
 }
 
+/* A step that changes nothing and sends nothing only uses up a message or a timeout: whatever can follow it
+ * can also happen without it. But it makes room, so it is taken where the network is filling up. */
+static bool is_idle(dlab_searched *s, const world *w, unsigned kind, uint32_t node, uint32_t number)
+{
+    if (!s->prunes || node >= s->setup.servers || 2 * w->messages >= s->scope.in_flight) return false;
+    const deeds *all = dlab_searched_deeds(s, w, kind, node, number);
+    if (all == NULL || all->count > 1) return false;
+    const deed *d = dlab_store_at(&s->store, all->at[0]);
+    return d->after == w->numbers[node] && d->count == 0 && d->raised == 0;
+}
+
+static uint32_t offer_requests(dlab_searched *s, const world *w, dlab_choice *out)
+{
+    const uint32_t n = dlab_searched_offer(s, w, out);
+    if (n == 0 || !s->halves) return n;
+    *out = dlab_choice_at(CHOICE_ASK, s->setup.servers, w->operations);
+    return 1;
+}
+
 /* What is quiet comes first: messages, then servers, requests, copies and faults. */
 static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *out)
 {
-    const dlab_searched *s = searched_of(m);
+    dlab_searched *s = searched_of(m);
     const world *w = state;
     const uint32_t *flight = flight_of(s, w);
     uint32_t n = 0;
+    if ((w->cut & ASKING) != 0) return dlab_searched_offer(s, w, out);
     if (w->started < s->setup.servers) {
         out[n++] = dlab_choice_at(DLAB_CHOICE_READY, w->started, 0);
         return n;
     }
     for (uint32_t i = 0; i < w->messages; i++) {
         const letter *l = letter_at(s, flight[i]);
-        if ((i == 0 || flight[i] != flight[i - 1]) && !is_down(s, w, l->to) && !is_cut(w, l))
+        if ((i == 0 || flight[i] != flight[i - 1]) && !is_down(s, w, l->to) && !is_cut(w, l) &&
+            !is_idle(s, w, DLAB_SEARCHED_MESSAGE, l->to, flight[i]))
             out[n++] = l->choice;
     }
     const uint32_t deliveries = n;
     for (uint32_t i = 0; i < s->setup.servers; i++) {
         const server *node = server_of(s, w, i);
         for (uint32_t k = 0; k < node->count && w->timeouts > 0; k++)
-            out[n++] = letter_at(s, node->timers[k])->choice;
+            if (!is_idle(s, w, DLAB_SEARCHED_TIMER, i, node->timers[k]))
+                out[n++] = letter_at(s, node->timers[k])->choice;
         if (node->down != 0) out[n++] = dlab_choice_at(DLAB_CHOICE_RESTART, i, 0);
     }
-    const uint32_t before = n, requests = offer_requests(s, w, out + n);
-    n += requests;
-    for (uint32_t i = 0; i < requests && w->duplicates > 0 && w->messages < s->scope.in_flight; i++)
-        if (!sets_up(s, w, letter_at(s, subject_of(s, out[before + i]))->from - s->setup.servers))
-            out[n++] = dlab_choice_of(CHOICE_REQUEST_COPY, out[before + i]);
+    n += offer_requests(s, w, out + n);
     for (uint32_t i = 0; i < deliveries && w->duplicates > 0; i++)
         out[n++] = dlab_choice_of(CHOICE_COPY, out[i]);
     return n + offer_faults(s, w, out + n);
@@ -136,9 +132,9 @@ static void begin(dlab_searched *s, world *w)
         (void)dlab_searched_run(s, w, DLAB_SEARCHED_START, w->started++, 0, NULL);
     }
     for (uint32_t c = 0; c < s->setup.clients; c++)
-        while (sets_up(s, w, c) && next_request(s, w, c) != 0 &&
-               is_certain(s, w, DLAB_SEARCHED_MESSAGE, c % s->setup.servers, next_request(s, w, c)))
-            (void)dlab_searched_ask(s, w, c, DLAB_EXAM_SETUP, next_request(s, w, c), false, NULL);
+        while (sets_up(s, w, c) && dlab_searched_scripted(s, w, c) != 0 &&
+               is_certain(s, w, DLAB_SEARCHED_MESSAGE, c % s->setup.servers, dlab_searched_scripted(s, w, c)))
+            (void)dlab_searched_ask(s, w, c, DLAB_EXAM_SETUP, dlab_searched_scripted(s, w, c), false, NULL);
 }
 
 static void init(const dlab_machine *m, void *state)
@@ -166,6 +162,11 @@ static int request(dlab_searched *s, world *w, uint32_t number, bool copy, dlab_
     const uint32_t client = letter_at(s, number)->from - s->setup.servers;
     const int32_t phase = sets_up(s, w, client) ? DLAB_EXAM_SETUP : DLAB_EXAM_MAIN;
     if (phase == DLAB_EXAM_MAIN) w->operations--;
+    if (is_waiting(w, client)) {
+        w->timeouts--;
+        dlab_searched_say(s, DLAB_SEARCHED_GIVE_UP, s->setup.servers + client, 0, 0);
+        if (dlab_searched_hear(s, w, client, 0)) return s->err.code;
+    }
     return dlab_searched_ask(s, w, client, phase, number, copy, chooser);
 }
 
@@ -177,7 +178,9 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
     const uint32_t node = number != 0 ? letter_at(s, number)->to : (uint32_t)(action & 0xffffu);
     const bool deaf = dlab_choice_what(action) >> 16 != 0;
     dlab_searched_say(s, DLAB_SEARCHED_CHOICE, node, 0, 0);
+    w->cut &= (uint8_t)~ASKING;
     switch (dlab_choice_kind(action)) {
+    case CHOICE_ASK: w->cut |= ASKING; return DLAB_OK;
     case DLAB_CHOICE_DELIVER:
         land(s, w, number);
         return dlab_searched_run(s, w, DLAB_SEARCHED_MESSAGE, node, number, chooser);
@@ -189,6 +192,8 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
         w->timeouts--;
         return dlab_searched_run(s, w, DLAB_SEARCHED_TIMER, node, number, chooser);
     case DLAB_CHOICE_REQUEST:
+    case CHOICE_GIVE_UP:
+    case CHOICE_GIVE_UP_COPY:
     case CHOICE_REQUEST_COPY: return request(s, w, number, copies(action), chooser);
     case DLAB_CHOICE_CRASH: return dlab_searched_run(s, w, DLAB_SEARCHED_CRASH, node, 0, chooser);
     case DLAB_CHOICE_RESTART: return dlab_searched_restart(s, w, node, chooser);
@@ -234,6 +239,10 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
     const unsigned kind = dlab_choice_kind(action);
     const uint32_t number = subject_of(s, action);
     char to[NAME_BYTES], from[NAME_BYTES];
+    if (kind == CHOICE_ASK) {
+        (void)snprintf(text, size, "a client is about to send a request");
+        return;
+    }
     if (number == 0) {
         const bool deaf = dlab_choice_what(action) >> 16 != 0;
         (void)snprintf(text, size, "%s %s", name_of(s, (uint32_t)(action & 0xffffu), to),
@@ -241,11 +250,13 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
         return;
     }
     const letter *l = letter_at(s, number);
+    char before[2 * NAME_BYTES] = "";
+    if (gives_up(action)) (void)snprintf(before, sizeof before, "%s gives up; ", name_of(s, l->from, from));
     if (kind == DLAB_CHOICE_TIMER)
         (void)snprintf(text, size, "the timer %.*s of %s fires", (int)l->length, l->text,
                        name_of(s, l->to, to));
     else
-        (void)snprintf(text, size, "%s gets %sfrom %s: %.*s", name_of(s, l->to, to),
+        (void)snprintf(text, size, "%s%s gets %sfrom %s: %.*s", before, name_of(s, l->to, to),
                        copies(action) ? "a copy " : "", name_of(s, l->from, from), (int)l->length, l->text);
 }
 
@@ -254,6 +265,7 @@ static uint32_t actor(const dlab_machine *m, dlab_choice action)
 {
     const dlab_searched *s = searched_of(m);
     const uint32_t number = subject_of(s, action);
+    if (dlab_choice_kind(action) == CHOICE_ASK) return s->setup.servers * s->nodes; /* as the first client */
     if (number == 0) return s->nodes * s->nodes + (uint32_t)(action & 0xffffu);
     const letter *l = letter_at(s, number);
     return (dlab_choice_kind(action) == DLAB_CHOICE_TIMER ? s->nodes : l->from) * s->nodes + l->to;
@@ -292,6 +304,7 @@ static int list_promises(dlab_searched *s)
     if (s->setup.workload == NULL) return DLAB_OK;
     s->workload = dlab_node_workload_find(s->setup.workload, &s->err);
     if (s->workload == NULL) return s->err.code;
+    s->alphabet = s->workload->alphabet;
     s->report.settles = s->workload->final_reads && s->setup.settle > 0;
     s->promises[n++] = "well_formed";
     for (const char *const *name = s->workload->invariants; *name != NULL && n < PROMISES_MAX; name++)
@@ -321,8 +334,8 @@ static void lay_out(dlab_searched *s)
         (dlab_machine){ .name = "cluster",
                         .config = s,
                         .size = (sizeof(world) + 4 * (size_t)(s->messages_at + in_flight) + 7) & ~(size_t)7,
-                        .actions_max =
-                            2 * (in_flight + s->setup.clients) + servers * (DLAB_SEARCHED_TIMERS_MAX + 4) + 1,
+                        .actions_max = 2 * (in_flight + s->setup.clients * OFFERS_MAX) +
+                                       servers * (DLAB_SEARCHED_TIMERS_MAX + 4) + 1,
                         .processes = s->nodes * (s->nodes + 1),
                         .init = init,
                         .actions = actions,
@@ -354,6 +367,8 @@ int dlab_searched_open(dlab_searched **out, const dlab_searched_setup *setup,
     if (s == NULL) return DLAB_ENOMEM;
     s->setup = *setup;
     s->scope = search->scope;
+    s->replay = search->replay;
+    s->replay_count = search->replay_count;
     s->report.why = s->why;
     lay_out(s);
     const int code =
@@ -361,7 +376,13 @@ int dlab_searched_open(dlab_searched **out, const dlab_searched_setup *setup,
     dlab_stores_open(&s->stores, &s->store.memory);
     s->stores.first_coin = FIRST_STORE_COIN;
     if (code != DLAB_OK) return code;
-    return list_promises(s) || dlab_searched_write_scripts(s) ? pass_on(s, err) : DLAB_OK;
+    if (list_promises(s) || dlab_searched_write_scripts(s)) return pass_on(s, err);
+    const bool chooses = s->alphabet != NULL && s->replay == NULL;
+    const bool exhaustive = search->options.strategy == DLAB_STRATEGY_BREADTH_FIRST ||
+                            search->options.strategy == DLAB_STRATEGY_DEPTH_FIRST;
+    s->prunes = chooses && exhaustive;
+    s->halves = chooses && !exhaustive;
+    return DLAB_OK;
 }
 
 void dlab_searched_close(dlab_searched *s)
@@ -396,10 +417,22 @@ void dlab_searched_prepare(dlab_searched *s, dlab_schedule_search *search)
     search->threads = 1;
 }
 
+/* From here on a request is one step, so that a schedule is the same whichever strategy has found it. */
+static void join_halves(dlab_searched *s, dlab_buffer *schedule)
+{
+    dlab_choice *list = (dlab_choice *)(void *)schedule->rows;
+    size_t kept = 0;
+    for (size_t k = 0; k < schedule->count; k++)
+        if (dlab_choice_kind(list[k]) != CHOICE_ASK) list[kept++] = list[k];
+    schedule->count = kept;
+    s->halves = s->prunes = false;
+}
+
 /* The explorer takes a failed step for a limit, and a failed check for a promise that holds. */
 int dlab_searched_conclude(dlab_searched *s, dlab_schedule_search *search, dlab_error *err)
 {
     dlab_exploration *x = &search->found;
+    join_halves(s, &x->schedule.list);
     if (s->err.code == DLAB_OK) return DLAB_OK;
     if (!s->host_failed && s->err.code != DLAB_ENOMEM && s->err.code != DLAB_ELIMIT) return pass_on(s, err);
     if (x->verdict == DLAB_VERDICT_NO) return DLAB_OK;

@@ -5,10 +5,12 @@
  * once for each different life and input, and answers with every outcome that the step can have; coins
  * choose among them. Choices are named by content, so a schedule means the same in every search.
  *
- * Clients follow the workload's scripts. Requests and replies take no time: a history that is acceptable
- * so is also acceptable with longer operations. Every history is judged. If the workload has final reads,
- * every state is also judged by what they return after the cluster has settled: messages on their way are
- * lost, faults end, and all timers fire some times while every new message arrives.
+ * Any client may send any request of the workload's alphabet to its node. One that still waits for a reply
+ * may give up and send the next, which takes one of the scope's timeouts. A workload without an alphabet has
+ * a script for each client. Requests and replies take no time: a history that is acceptable so is also
+ * acceptable with longer operations. Every history is judged. If the workload has final reads, every state is
+ * also judged by what they return after the cluster has settled: messages on their way are lost, faults end,
+ * and all timers fire some times while every new message arrives.
  *
  * Nodes are numbered as in hosted.h: servers, clients, services. One thread at a time uses a
  * dlab_searched. */
@@ -19,6 +21,7 @@
 enum {
     DLAB_SEARCHED_SERVERS_MAX = 16,
     DLAB_SEARCHED_CLIENTS_MAX = 32,
+    DLAB_SEARCHED_TYPES_MAX = 8,       /* of the requests in an alphabet */
     DLAB_SEARCHED_TIMERS_MAX = 64,     /* that run at one server */
     DLAB_SEARCHED_OUTCOMES_MAX = 60,   /* of one step; each takes a coin */
     DLAB_SEARCHED_BODY_MAX = 1 << 19,  /* bytes */
@@ -39,7 +42,8 @@ enum {
     X(DEAF, "one_way")          \
     X(HEAL, "heal")             \
     X(CHOICE, "choice")         \
-    X(SETTLE, "settle")
+    X(SETTLE, "settle")         \
+    X(GIVE_UP, "give_up")
 enum {
 #define X(code, name) DLAB_SEARCHED_##code,
     DLAB_SEARCHED_EVENTS(X)
@@ -106,11 +110,28 @@ int dlab_searched_end(dlab_searched *s, const dlab_searched_outcome *outcome);
 int dlab_searched_tell(dlab_searched *s, const dlab_choice *schedule, size_t count, dlab_buffer *events,
                        dlab_memory *memory, dlab_error *err);
 
+/* Bit i: in some schedule such a request was sent to server i; it succeeded there. */
+typedef struct dlab_searched_reach {
+    uint32_t sent, succeeded;
+} dlab_searched_reach;
+
+/* What clients could ask, and what they have asked. */
+typedef struct dlab_searched_requests {
+    const char *words;          /* that end the sentence "A request is ..."; NULL: clients follow scripts */
+    const char *const *types;   /* ends with NULL; or NULL */
+    const char *const *options; /* of the workload, those that the search follows; ends with NULL; or NULL */
+    uint32_t keys_max;          /* of any search */
+    uint32_t most, answered;    /* requests in one schedule; replies to them */
+    dlab_searched_reach by_type[DLAB_SEARCHED_TYPES_MAX];
+    uint32_t final, unchecked; /* bit i: server i got final reads; in some schedule it served none of them */
+} dlab_searched_requests;
+
 typedef struct dlab_searched_report {
     uint64_t steps;  /* of servers */
     bool crowded;    /* messages were lost because in_flight others were on their way */
     bool settles;    /* final reads are judged */
     const char *why; /* what the workload says of the schedule that was told last, or "" */
+    dlab_searched_requests requests;
 } dlab_searched_report;
 dlab_searched_report dlab_searched_report_of(const dlab_searched *s);
 

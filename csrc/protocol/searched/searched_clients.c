@@ -10,14 +10,7 @@ enum {
     DELIVERIES_MAX = 1000 /* after one round of timers: nodes may talk for ever */
 };
 
-/* An exam, and the past that it has been told. */
-typedef struct sitting {
-    dlab_exam exam;
-    uint32_t past;
-    size_t count; /* of its events */
-} sitting;
-
-static int sit(dlab_searched *s, sitting *t)
+int dlab_searched_sit(dlab_searched *s, sitting *t)
 {
     const dlab_exam_setup setup = { .nodes = (int32_t)s->setup.servers,
                                     .clients = (int32_t)s->setup.clients,
@@ -27,42 +20,17 @@ static int sit(dlab_searched *s, sitting *t)
     return dlab_exam_open(&t->exam, s->workload, &setup, &s->store.memory, &s->err);
 }
 
-/* A body as the letter of a client's request number `turn`. */
-static uint32_t request_of(dlab_searched *s, uint32_t client, uint32_t turn, const char *text, size_t length)
+/* A checker asks only which calls ended before which began. So calls that follow each other are kept in the
+ * order of their clients, and so are ends: histories that differ in nothing else are one state. */
+static uint32_t keep_sorted(dlab_searched *s, past event)
 {
-    dlab_json body;
-    dlab_json_clear(&s->out);
-    if (dlab_json_parse(&s->reader, text, length, &s->store.memory, &body, &s->err) ||
-        dlab_json_copy_with(&s->out, body, "msg_id", turn + 1))
-        return 0;
-    return dlab_searched_letter(s, DLAB_CHOICE_DELIVER, s->setup.servers + client, client % s->setup.servers,
-                                (const char *)s->out.text.rows, s->out.text.count);
-}
-
-/* Append a phase to the script of a client, which has `count` requests: the new count. */
-static uint32_t write_phase(dlab_searched *s, sitting *t, uint32_t client, int32_t phase, uint32_t count)
-{
-    const int64_t most = phase == DLAB_EXAM_SETUP ? SETUPS_MAX : s->scope.operations;
-    for (int64_t turn = 0; turn < most && s->err.code == DLAB_OK; turn++, count++) {
-        const char *body;
-        size_t length;
-        if (dlab_exam_example(&t->exam, phase, (int32_t)client, turn, &body, &length) || length == 0) break;
-        s->scripts[client][count] = request_of(s, client, count, body, length);
-    }
-    return count;
-}
-
-int dlab_searched_write_scripts(dlab_searched *s)
-{
-    if (s->workload == NULL) return DLAB_OK;
-    sitting t;
-    (void)sit(s, &t);
-    for (uint32_t c = 0; c < s->setup.clients && s->err.code == DLAB_OK; c++) {
-        s->setups[c] = write_phase(s, &t, c, DLAB_EXAM_SETUP, 0);
-        (void)write_phase(s, &t, c, DLAB_EXAM_MAIN, s->setups[c]);
-    }
-    dlab_exam_close(&t.exam);
-    return s->err.code;
+    const past *last = event.before != 0 ? dlab_store_at(&s->store, event.before) : NULL;
+    if (last == NULL || last->client <= event.client || is_call(s, last) != is_call(s, &event))
+        return dlab_searched_keep(s, &event, sizeof event);
+    past later = *last;
+    event.before = last->before;
+    later.before = keep_sorted(s, event);
+    return later.before == 0 ? 0 : dlab_searched_keep(s, &later, sizeof later);
 }
 
 static int note(dlab_searched *s, world *w, uint32_t client, int32_t phase, uint32_t number)
@@ -71,7 +39,8 @@ static int note(dlab_searched *s, world *w, uint32_t client, int32_t phase, uint
     w->waiting ^= UINT32_C(1) << client;
     if (s->told != NULL && dlab_buffer_push(&s->times, &s->store.memory, &s->now, 1, &s->err))
         return s->err.code;
-    w->past = dlab_searched_keep(s, &event, sizeof event);
+    const bool sorts = s->alphabet != NULL && s->told == NULL && !s->settling;
+    w->past = sorts ? keep_sorted(s, event) : dlab_searched_keep(s, &event, sizeof event);
     return w->past == 0 ? s->err.code : DLAB_OK;
 }
 
@@ -104,7 +73,7 @@ int dlab_searched_restart(dlab_searched *s, world *w, uint32_t node, dlab_choose
 int dlab_searched_hear(dlab_searched *s, world *w, uint32_t client, uint32_t number)
 {
     if (number != 0) dlab_searched_say(s, DLAB_SEARCHED_MESSAGE, 0, number, 0);
-    if ((w->waiting >> client & 1) == 0) return DLAB_OK;
+    if (!is_waiting(w, client)) return DLAB_OK;
     if (number != 0 && letter_at(s, number)->in_reply_to != turns_of(s, w)[client]) return DLAB_OK;
     return note(s, w, client, 0, number);
 }
@@ -112,11 +81,11 @@ int dlab_searched_hear(dlab_searched *s, world *w, uint32_t client, uint32_t num
 /* --- The workload's judge */
 
 /* Only the order of events counts, but a sentence on them should have the times of the diagram. */
-static int catch_up(dlab_searched *s, sitting *t, uint32_t number)
+int dlab_searched_catch_up(dlab_searched *s, sitting *t, uint32_t number)
 {
     if (number == t->past) return DLAB_OK;
     const past *p = dlab_store_at(&s->store, number);
-    const int code = catch_up(s, t, p->before);
+    const int code = dlab_searched_catch_up(s, t, p->before);
     if (code != DLAB_OK) return code;
     t->past = number;
     const int64_t *told = (const int64_t *)(const void *)s->times.rows;
@@ -124,7 +93,7 @@ static int catch_up(dlab_searched *s, sitting *t, uint32_t number)
     t->count++;
     if (p->letter == 0) return dlab_exam_reply(&t->exam, (int32_t)p->client, now, NULL, 0, NULL);
     const letter *l = letter_at(s, p->letter);
-    if (l->to < s->setup.servers)
+    if (is_call(s, p))
         return dlab_exam_invoke(&t->exam, (int32_t)p->phase, (int32_t)p->client, now, l->text, l->length);
     return dlab_exam_reply(&t->exam, (int32_t)p->client, now, l->text, l->length, NULL);
 }
@@ -132,7 +101,9 @@ static int catch_up(dlab_searched *s, sitting *t, uint32_t number)
 static int verdict_on(dlab_searched *s, sitting *t, uint32_t number)
 {
     dlab_exam_verdict verdict;
-    if (catch_up(s, t, number) || dlab_exam_judge(&t->exam, &verdict) || verdict.valid) return -1;
+    if (dlab_searched_catch_up(s, t, number) || dlab_exam_judge(&t->exam, &verdict)) return -1;
+    dlab_searched_tally(s, &t->exam);
+    if (verdict.valid) return -1;
     (void)snprintf(s->why, sizeof s->why, "%s", verdict.why);
     for (int k = s->invariants + 1; s->promises[k] != NULL; k++)
         if (strcmp(s->promises[k], verdict.invariant) == 0) return k;
@@ -143,7 +114,7 @@ static int verdict_on(dlab_searched *s, sitting *t, uint32_t number)
 static int judge_past(dlab_searched *s, const world *w)
 {
     sitting t;
-    const int broken = sit(s, &t) == DLAB_OK ? verdict_on(s, &t, w->past) : -1;
+    const int broken = dlab_searched_sit(s, &t) == DLAB_OK ? verdict_on(s, &t, w->past) : -1;
     dlab_exam_close(&t.exam);
     return broken;
 }
@@ -192,16 +163,17 @@ static bool fire_all(dlab_searched *s, world *w)
 static void read_finally(dlab_searched *s, world *w, sitting *t, uint32_t client)
 {
     (void)dlab_searched_hear(s, w, client, 0);
-    for (int turn = 0; turn < FINALS_MAX && goes_on(s, w) && catch_up(s, t, w->past) == DLAB_OK; turn++) {
+    for (int turn = 0; turn < FINALS_MAX && goes_on(s, w) && dlab_searched_catch_up(s, t, w->past) == DLAB_OK;
+         turn++) {
         const char *body;
         size_t length;
         if (dlab_exam_example(&t->exam, DLAB_EXAM_FINAL, (int32_t)client, turn, &body, &length) ||
             length == 0)
             return;
-        const uint32_t number = request_of(s, client, turns_of(s, w)[client], body, length);
+        const uint32_t number = dlab_searched_request(s, client, turns_of(s, w)[client], body, length);
         if (number == 0 || dlab_searched_ask(s, w, client, DLAB_EXAM_FINAL, number, false, NULL)) return;
         drain(s, w);
-        for (uint32_t k = 0; k < s->setup.settle && (w->waiting >> client & 1) != 0 && fire_all(s, w);) k++;
+        for (uint32_t k = 0; k < s->setup.settle && is_waiting(w, client) && fire_all(s, w);) k++;
         (void)dlab_searched_hear(s, w, client, 0);
     }
 }
@@ -227,7 +199,7 @@ static int judge_settled(dlab_searched *s, const world *from)
         dlab_searched_say(s, DLAB_SEARCHED_LOST, 0, flight_of(s, from)[i], 0);
     if (w->cut != 0) dlab_searched_say(s, DLAB_SEARCHED_HEAL, (w->cut & (DEAF - 1u)) - 1, 0, 0);
     s->settling = true;
-    if (sit(s, &t) == DLAB_OK) settle(s, w, &t);
+    if (dlab_searched_sit(s, &t) == DLAB_OK) settle(s, w, &t);
     s->settling = false;
     s->round = 0;
     const int broken = w->raised != 0 ? s->invariants : goes_on(s, w) ? verdict_on(s, &t, w->past) : -1;
@@ -286,7 +258,7 @@ int dlab_searched_judge(dlab_searched *s, const world *w)
 {
     uint32_t views[DLAB_SEARCHED_SERVERS_MAX];
     int broken = w->raised != 0 ? s->invariants : -1;
-    if (broken >= 0 || w->started < s->setup.servers) return broken;
+    if (broken >= 0 || w->started < s->setup.servers || (w->cut & ASKING) != 0) return broken;
     if (s->invariants > 0)
         broken = remembered(s, w, key_of(ASK_INVARIANTS, views_of(s, w, views), 0), judge_views);
     if (broken < 0 && w->past != 0) broken = remembered(s, w, key_of(ASK_PAST, w->past, 0), judge_past);

@@ -11,11 +11,23 @@
 enum {
     SETUPS_MAX = 8,               /* requests of one client before the operations */
     SCRIPT_MAX = SETUPS_MAX + 30, /* with the most operations of a scope */
+    OFFERS_MAX = 128,             /* requests among which one client chooses */
     FLIGHT_MAX = 200,             /* the largest in_flight */
     PROMISES_MAX = DLAB_SEARCHED_INVARIANTS_MAX + 50,
     FIRST_STORE_COIN = DLAB_COIN_OWN + 1, /* after the one that chooses an outcome */
     STEP_NS = 1000000,
-    DEAF = 32
+    DEAF = 32,
+    ASKING = 64 /* added to `cut` between the halves of a request */
+};
+
+/* Besides DLAB_CHOICE_REQUEST, a request can be one that arrives twice, one for which its client gives up
+ * waiting for the last, or both. CHOICE_ASK is the first half of a request, see `halves`. */
+enum {
+    CHOICE_COPY = DLAB_CHOICE_PRIVATE,
+    CHOICE_REQUEST_COPY,
+    CHOICE_GIVE_UP,
+    CHOICE_GIVE_UP_COPY,
+    CHOICE_ASK
 };
 
 /* A message, or the name of a timer. */
@@ -49,6 +61,13 @@ typedef struct past {
     uint32_t client, phase;
 } past;
 
+/* An exam, and the past that it has been told. */
+typedef struct sitting {
+    dlab_exam exam;
+    uint32_t past;
+    size_t count; /* of its events */
+} sitting;
+
 /* A state. Only the servers that exist and the messages on their way belong to it; these are sorted by
  * name. */
 typedef struct world {
@@ -68,6 +87,13 @@ struct dlab_searched {
     dlab_searched_setup setup;
     dlab_scope scope;
     const dlab_node_workload *workload;
+    const dlab_exam_alphabet *alphabet; /* NULL: clients follow scripts */
+    const dlab_choice *replay;          /* the schedule that was given; NULL: none */
+    size_t replay_count;
+    bool prunes; /* steps without effect are not offered */
+    /* A request takes two steps: that there is one, and which. Otherwise a strategy that draws one of all
+     * possible actions would spend its operations on the first steps. */
+    bool halves;
     const char *promises[PROMISES_MAX + 1]; /* the host's, no_exception, the workload's */
     int invariants;                         /* of the host */
     uint32_t services, nodes;               /* the first service; all nodes */
@@ -92,7 +118,7 @@ struct dlab_searched {
     int64_t now;       /* of what is told */
     dlab_buffer times; /* int64_t: when each event of the past was told */
     dlab_searched_report report;
-    char why[DLAB_EXAM_WHY];
+    char why[DLAB_EXAM_WHY], words[DLAB_EXAM_WHY];
 };
 
 static inline dlab_searched *searched_of(const dlab_machine *m)
@@ -116,8 +142,22 @@ static inline uint32_t *flight_of(const dlab_searched *s, const world *w)
     return (uint32_t *)(uintptr_t)(w->numbers + s->messages_at);
 }
 
+static inline bool is_down(const dlab_searched *s, const world *w, uint32_t node)
+{
+    return node < s->setup.servers && server_of(s, w, node)->down != 0;
+}
+static inline bool is_call(const dlab_searched *s, const past *p)
+{
+    return p->letter != 0 && letter_at(s, p->letter)->to < s->setup.servers;
+}
+static inline bool is_waiting(const world *w, uint32_t client) { return (w->waiting >> client & 1) != 0; }
+static inline bool sets_up(const dlab_searched *s, const world *w, uint32_t client)
+{
+    return turns_of(s, w)[client] < s->setups[client];
+}
+
 /* The key of a question to the store. */
-enum { ASK_LETTER = 1, ASK_DEEDS, ASK_INVARIANTS, ASK_PAST, ASK_SETTLED };
+enum { ASK_LETTER = 1, ASK_DEEDS, ASK_INVARIANTS, ASK_PAST, ASK_SETTLED, ASK_OFFERS, ASK_SEQUENTIAL };
 static inline uint64_t key_of(unsigned question, uint64_t a, uint64_t b)
 {
     const uint64_t words[] = { question, a, b };
@@ -138,9 +178,21 @@ const deeds *dlab_searched_deeds(dlab_searched *s, const world *w, unsigned kind
 int dlab_searched_run(dlab_searched *s, world *w, unsigned kind, uint32_t node, uint32_t number,
                       dlab_chooser *chooser);
 
-/* searched_clients.c: the scripts; a client sends a request; a server restarts; a client gets a letter (0:
- * it gives up); the promise that is broken in a state, -1: none. */
+/* searched_requests.c: the scripts; a body as the letter of a client's request number `turn`; the next letter
+ * of the script of a client that is free to ask, 0: none; append the requests that are possible, and return
+ * their number; add the calls of an exam to the report. */
 int dlab_searched_write_scripts(dlab_searched *s);
+uint32_t dlab_searched_request(dlab_searched *s, uint32_t client, uint32_t turn, const char *text,
+                               size_t length);
+uint32_t dlab_searched_scripted(const dlab_searched *s, const world *w, uint32_t client);
+uint32_t dlab_searched_offer(dlab_searched *s, const world *w, dlab_choice *out);
+void dlab_searched_tally(dlab_searched *s, const dlab_exam *exam);
+
+/* searched_clients.c: open an exam, which must be closed in any case; tell it a past; a client sends a
+ * request; a server restarts; a client gets a letter (0: it gives up); the promise that is broken in a state,
+ * -1: none. */
+int dlab_searched_sit(dlab_searched *s, sitting *t);
+int dlab_searched_catch_up(dlab_searched *s, sitting *t, uint32_t number);
 int dlab_searched_ask(dlab_searched *s, world *w, uint32_t client, int32_t phase, uint32_t number, bool copy,
                       dlab_chooser *chooser);
 int dlab_searched_restart(dlab_searched *s, world *w, uint32_t node, dlab_chooser *chooser);

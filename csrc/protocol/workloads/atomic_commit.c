@@ -107,6 +107,49 @@ static transaction *transaction_of(const state *s, int64_t txn)
     return (transaction *)(void *)s->transactions.rows + txn;
 }
 
+/* The states of transactions multiply, which a search of two nodes can afford. A larger one combines them
+ * freely only if it is given additional clients. */
+static bool combines_freely(const dlab_exam *exam)
+{
+    return exam->setup.nodes <= 2 || exam->setup.clients > exam->setup.nodes;
+}
+
+static const dlab_exam_call *first_commit(const dlab_exam *exam)
+{
+    for (size_t k = 0; k < exam->calls.count; k++)
+        if (dlab_exam_calls(exam)[k].argument.kind == DLAB_VALUE_BOOL) return &dlab_exam_calls(exam)[k];
+    return NULL;
+}
+
+static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+{
+    const state *const s = exam->state;
+    const dlab_exam_call *const first = combines_freely(exam) ? NULL : first_commit(exam);
+    const bool may_commit = first == NULL || (first->client == client && first->argument.number != 0);
+    for (int32_t against = first == NULL ? NOBODY : 0; may_commit && against < exam->setup.nodes; against++) {
+        (void)commit(exam, fresh, against, out);
+        dlab_exam_end(out, first == NULL);
+    }
+    for (int64_t txn = 0; (size_t)txn < s->transactions.count; txn++) {
+        if (!transaction_of(s, txn)->requested) continue;
+        (void)status(txn, out);
+        dlab_exam_end(out, true);
+    }
+}
+
+static void describe(const dlab_exam *exam, dlab_json_out *out)
+{
+    (void)dlab_json_printf(out, "the commit of a new transaction that no node or any one node votes against, "
+                                "or the status of an earlier one");
+    if (!combines_freely(exam))
+        (void)dlab_json_printf(out, ". Further transactions follow only a unanimous first one, from its "
+                                    "client, one at a time and with a vote against them; for any "
+                                    "combination, search two nodes or set clients above the number of nodes");
+}
+
+static const dlab_exam_alphabet alphabet = { (const char *const[]){ "commit", "status", NULL }, NULL, offer,
+                                             describe };
+
 /* In the history the key is the transaction, and the argument of a commit says whether all can commit. */
 static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
 {
@@ -284,6 +327,7 @@ const dlab_node_workload dlab_atomic_commit_workload = {
     .open = open_exam,
     .close = close_exam,
     .request = request,
+    .alphabet = &alphabet,
     .example = example,
     .invoke = invoke,
     .reply = reply,

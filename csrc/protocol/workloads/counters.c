@@ -50,6 +50,31 @@ static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out 
     return client == (exam->setup.clients > 1) && turn == 1 ? ask_read(out) : DLAB_OK;
 }
 
+/* Neighboring requests have different deltas, so that one which is lost does not hide one counted twice. */
+static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+{
+    (void)client;
+    const int64_t delta = 1 + fresh % (DELTA_MAX - 1);
+    (void)ask_add(delta, out);
+    dlab_exam_end(out, true);
+    if (((const counter *)exam->state)->least_delta < 0) {
+        (void)ask_add(-delta - 1, out);
+        dlab_exam_end(out, true);
+    }
+    (void)ask_read(out);
+    dlab_exam_end(out, true);
+}
+
+static void describe(const dlab_exam *exam, dlab_json_out *out)
+{
+    const bool subtracts = ((const counter *)exam->state)->least_delta < 0;
+    (void)dlab_json_printf(out, "a read, or an add of one positive %sdelta",
+                           subtracts ? "or one negative " : "");
+}
+
+static const dlab_exam_alphabet alphabet = { (const char *const[]){ "add", "read", NULL }, NULL, offer,
+                                             describe };
+
 static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
 {
     if (call->f != DLAB_F_ADD) return DLAB_OK;
@@ -190,7 +215,8 @@ static const char *const results[] = {
 
 #define SHARED                                                                                        \
     .invariants = invariants, .results = results, .state_size = sizeof(counter), .final_reads = true, \
-    .request = request, .example = example, .invoke = invoke, .reply = reply, .judge = judge
+    .request = request, .alphabet = &alphabet, .example = example, .invoke = invoke, .reply = reply,  \
+    .judge = judge
 
 const dlab_node_workload dlab_g_counter_workload = {
     .name = "g-counter",

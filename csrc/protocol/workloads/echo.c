@@ -21,6 +21,20 @@ static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out 
     return turn < 2 ? ask(client, turn, out) : DLAB_OK;
 }
 
+static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+{
+    (void)ask(client, fresh / exam->setup.clients, out);
+    dlab_exam_end(out, true);
+}
+
+static void describe(const dlab_exam *exam, dlab_json_out *out)
+{
+    (void)exam;
+    (void)dlab_json_printf(out, "an echo of a new text");
+}
+
+static const dlab_exam_alphabet alphabet = { (const char *const[]){ "echo", NULL }, NULL, offer, describe };
+
 static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
 {
     return dlab_exam_value(exam, dlab_json_get(body, "echo"), &call->argument);
@@ -60,6 +74,7 @@ const dlab_node_workload dlab_echo_workload = {
     .invariants = (const char *const[]){ "same_echo", NULL },
     .results = (const char *const[]){ "error_count", NULL },
     .request = request,
+    .alphabet = &alphabet,
     .example = example,
     .invoke = invoke,
     .reply = reply,

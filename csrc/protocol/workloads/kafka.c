@@ -14,6 +14,8 @@
 enum { KEY_COUNT = 4, WRITES_PER_KEY = 32, ASSIGNED_MAX = 4, REASSIGN_ONE_IN = 10, NAME_BYTES = 24 };
 enum { TRIES = 3 }; /* final polls in a row that may fail, or bring nothing new */
 
+static const char *const types[] = { "send", "poll", "commit_offsets", "list_committed_offsets", NULL };
+
 typedef struct position {
     char name[NAME_BYTES];
     int64_t key, next; /* next: the offset to poll from */
@@ -31,6 +33,7 @@ typedef struct state {
     dlab_key_pool keys;
     dlab_buffer consumers, ends; /* int64_t by key: the highest acknowledged offset + 1 */
     uint32_t f[DLAB_LOG_REQUESTS];
+    bool drawn; /* `request` has made a send; a search makes its own */
 } state;
 
 static consumer *consumer_of(const dlab_exam *exam, int32_t client)
@@ -42,7 +45,6 @@ static int64_t *ends_of(const state *s) { return (int64_t *)(void *)s->ends.rows
 
 static int open_logs(dlab_exam *exam)
 {
-    static const char *const types[] = { "send", "poll", "commit_offsets", "list_committed_offsets" };
     state *const s = exam->state;
     s->consumers.row_size = sizeof(consumer);
     s->ends.row_size = sizeof(int64_t);
@@ -112,9 +114,23 @@ static int ask_final(const state *s, consumer *c, dlab_json_out *out)
     return c->count > 0 ? ask_offsets(c, false, out) : DLAB_OK;
 }
 
-static int ask_first_log(dlab_json_out *out, int64_t offset)
+/* A poll or a commit of the keys from `first` to `last`, which have one digit, all with the same offset. */
+static int ask_logs(dlab_json_out *out, int type, int64_t first, int64_t last, int64_t offset)
 {
-    return dlab_json_printf(out, "{\"offsets\":{\"0\":%" PRId64 "},\"type\":\"poll\"}", offset);
+    for (int64_t key = first; key <= last; key++)
+        (void)dlab_json_printf(out, "%s\"%" PRId64 "\":%" PRId64, key == first ? "{\"offsets\":{" : ",", key,
+                               offset);
+    return dlab_json_printf(out, "},\"type\":\"%s\"}", types[type]);
+}
+
+/* The final polls of a search begin at each of the first offsets. Longer logs are then read to their end. */
+static int ask_searched(const state *s, consumer *c, int64_t turn, dlab_json_out *out)
+{
+    const int64_t keys = (int64_t)s->ends.count;
+    if (turn < TRIES) return ask_logs(out, DLAB_LOG_POLL, 0, keys > 0 ? keys - 1 : 0, turn);
+    for (int64_t key = 0; key < keys; key++)
+        if (ends_of(s)[key] > TRIES) return ask_final(s, c, out);
+    return DLAB_OK;
 }
 
 static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
@@ -123,10 +139,7 @@ static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn,
     state *const s = exam->state;
     consumer *const c = consumer_of(exam, client);
     if (phase == DLAB_EXAM_SETUP || (phase == DLAB_EXAM_FINAL && client >= exam->setup.nodes)) return DLAB_OK;
-    /* No message was drawn: the requests were those of `example`. */
-    if (phase == DLAB_EXAM_FINAL && s->ends.count == 0)
-        return turn < TRIES ? ask_first_log(out, turn) : DLAB_OK;
-    if (phase == DLAB_EXAM_FINAL) return ask_final(s, c, out);
+    if (phase == DLAB_EXAM_FINAL) return s->drawn ? ask_final(s, c, out) : ask_searched(s, c, turn, out);
 
     for (int k = 0; k < c->count; k++)
         if (c->at[k].uncommitted) return ask_offsets(c, true, out);
@@ -135,6 +148,7 @@ static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn,
         return moves ? ask_assignment(s, c, rng, out) : ask_offsets(c, false, out);
     }
     const dlab_key_slot slot = dlab_key_pool_draw(&s->keys, rng, true);
+    s->drawn = true;
     const size_t missing = (size_t)s->keys.next - s->ends.count;
     const int code =
         missing > 0 ? dlab_buffer_push(&s->ends, exam->memory, NULL, missing, exam->err) : DLAB_OK;
@@ -146,8 +160,67 @@ static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out 
 {
     (void)exam;
     if (turn == 0) return ask_send(out, 0, client + 1);
-    return turn == 1 && client == 0 ? ask_first_log(out, 0) : DLAB_OK;
+    return turn == 1 && client == 0 ? ask_logs(out, DLAB_LOG_POLL, 0, 0, 0) : DLAB_OK;
 }
+
+/* The number of a key that is a text in the history. */
+static uint64_t key_number(const dlab_exam *exam, dlab_value key)
+{
+    return strtoull(dlab_history_text(&exam->history, (uint32_t)key.number, &(size_t){ 0 }), NULL, 10);
+}
+
+/* Any client may go on where a poll has ended, and its own client may commit what it has brought. A poll that
+ * began further on would look to the checker as if messages were lost. */
+static void offer_after(const dlab_exam *exam, const dlab_exam_call *poll, int32_t client, dlab_json_out *out)
+{
+    const dlab_history *const h = &exam->history;
+    for (uint32_t k = 0; k < poll->result.count; k++) {
+        const dlab_value *const pair = dlab_history_elements(h, dlab_history_elements(h, poll->result)[k]);
+        const int64_t key = (int64_t)key_number(exam, pair[0]);
+        if (pair[1].count == 0 || key < 0 || key >= dlab_exam_keys(exam, "key_count")) continue;
+        const dlab_value last = dlab_history_elements(h, pair[1])[pair[1].count - 1];
+        const int64_t offset = dlab_history_elements(h, last)[0].number;
+        (void)ask_logs(out, DLAB_LOG_POLL, key, key, offset < INT64_MAX - 1 ? offset + 1 : offset);
+        dlab_exam_end(out, true);
+        if (poll->client != client) continue;
+        (void)ask_logs(out, DLAB_LOG_COMMIT, key, key, offset);
+        dlab_exam_end(out, true);
+    }
+}
+
+static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+{
+    const uint32_t *const f = ((const state *)exam->state)->f;
+    const int64_t keys = dlab_exam_keys(exam, "key_count");
+    for (int64_t key = 0; key < keys; key++) {
+        (void)ask_send(out, key, fresh + 1);
+        dlab_exam_end(out, dlab_exam_key_overlaps(exam, "key_count", key));
+    }
+    (void)ask_logs(out, DLAB_LOG_POLL, 0, keys - 1, 0);
+    dlab_exam_end(out, true);
+    for (int64_t key = 0; key < keys; key++)
+        (void)dlab_json_printf(out, "%s\"%" PRId64 "\"", key == 0 ? "{\"keys\":[" : ",", key);
+    (void)dlab_json_printf(out, "],\"type\":\"list_committed_offsets\"}");
+    dlab_exam_end(out, true);
+    for (size_t k = 0; k < exam->calls.count; k++) {
+        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+        if (call->f == f[DLAB_LOG_POLL] && call->outcome == DLAB_HISTORY_OK)
+            offer_after(exam, call, client, out);
+    }
+}
+
+static void describe(const dlab_exam *exam, dlab_json_out *out)
+{
+    (void)dlab_json_printf(
+        out,
+        "a send of a new message to log %s, a poll of all logs from the start or of one log from where a "
+        "poll ended, a commit_offsets of what the client has polled, or a list_committed_offsets of all logs",
+        dlab_exam_key_words(dlab_exam_keys(exam, "key_count")));
+    dlab_exam_describe_keys(exam, "key_count", out);
+}
+
+static const dlab_exam_alphabet alphabet = { types, (const char *const[]){ "key_count", NULL }, offer,
+                                             describe };
 
 static bool is_offset(dlab_json value)
 {
@@ -189,6 +262,14 @@ static int pairs_of(dlab_exam *exam, dlab_json object, dlab_value *list)
     return code;
 }
 
+/* The final polls of a search cover the logs up to the highest that it has sent to. */
+static int note_log(dlab_exam *exam, uint64_t key)
+{
+    state *const s = exam->state;
+    if (key >= DLAB_EXAM_KEYS_MAX || key < s->ends.count) return DLAB_OK;
+    return dlab_buffer_push(&s->ends, exam->memory, NULL, (size_t)key + 1 - s->ends.count, exam->err);
+}
+
 static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
 {
     const uint32_t *const f = ((const state *)exam->state)->f;
@@ -203,7 +284,8 @@ static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
         return dlab_fail(exam->err, DLAB_EINVAL,
                          "a request of kafka must be send (key, a msg that is no list), poll (offsets), "
                          "commit_offsets (offsets) or list_committed_offsets (keys)");
-    const int code = dlab_exam_value(exam, key, &call->key);
+    int code = dlab_exam_value(exam, key, &call->key);
+    if (code == DLAB_OK) code = note_log(exam, key_number(exam, call->key));
     return code != DLAB_OK ? code : dlab_exam_value(exam, message, &call->argument);
 }
 
@@ -212,8 +294,7 @@ static int sent(dlab_exam *exam, dlab_exam_call *call, dlab_json offset)
     const state *const s = exam->state;
     if (!is_offset(offset)) return dlab_exam_malformed(exam, call, "\"offset\" must be an integer from 0 on");
     call->result = dlab_int(offset.node->number);
-    const char *const name = dlab_history_text(&exam->history, (uint32_t)call->key.number, &(size_t){ 0 });
-    const uint64_t key = strtoull(name, NULL, 10);
+    const uint64_t key = key_number(exam, call->key);
     if (key < s->ends.count && ends_of(s)[key] <= call->result.number)
         ends_of(s)[key] = call->result.number + 1;
     return DLAB_OK;
@@ -278,6 +359,7 @@ const dlab_node_workload dlab_kafka_workload = {
     .open = open_logs,
     .close = close_logs,
     .request = request,
+    .alphabet = &alphabet,
     .example = example,
     .invoke = invoke,
     .reply = reply,

@@ -47,6 +47,57 @@ static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out 
     return turn == 1 && client == 0 ? ask(out, DLAB_F_READ, 0, 0, 0) : DLAB_OK;
 }
 
+/* The value that a call tries to store under this key; -1: none. */
+static int64_t stored_by(const dlab_exam *exam, const dlab_exam_call *call, int64_t key)
+{
+    if (call->f == DLAB_F_READ || call->key.number != key) return -1;
+    if (call->f == DLAB_F_WRITE) return call->argument.number;
+    return dlab_history_elements(&exam->history, call->argument)[1].number;
+}
+
+static bool was_sent(const dlab_exam *exam, int64_t key, int64_t value)
+{
+    for (size_t k = 0; k < exam->calls.count; k++)
+        if (stored_by(exam, &dlab_exam_calls(exam)[k], key) == value) return true;
+    return false;
+}
+
+static void offer_one(const dlab_exam *exam, dlab_json_out *out, uint32_t f, int64_t key, int64_t from,
+                      int64_t to)
+{
+    (void)ask(out, f, key, (int)from, (int)to);
+    dlab_exam_end(out, dlab_exam_key_overlaps(exam, "key_count", key));
+}
+
+/* One value that nobody has sent stands for all of them. */
+static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+{
+    (void)client;
+    for (int64_t key = 0; key < dlab_exam_keys(exam, "key_count"); key++) {
+        offer_one(exam, out, DLAB_F_WRITE, key, 0, fresh);
+        offer_one(exam, out, DLAB_F_READ, key, 0, 0);
+        for (size_t k = 0; k < exam->calls.count; k++) {
+            const int64_t sent = stored_by(exam, &dlab_exam_calls(exam)[k], key);
+            if (sent >= 0) offer_one(exam, out, DLAB_F_CAS, key, sent, fresh);
+        }
+        int64_t other = 0;
+        while (other == fresh || was_sent(exam, key, other)) other++;
+        offer_one(exam, out, DLAB_F_CAS, key, other, fresh);
+    }
+}
+
+static void describe(const dlab_exam *exam, dlab_json_out *out)
+{
+    (void)dlab_json_printf(out,
+                           "a read, write or cas of key %s; no value is written twice, and a cas expects any "
+                           "value that was sent before, or one that was not",
+                           dlab_exam_key_words(dlab_exam_keys(exam, "key_count")));
+    dlab_exam_describe_keys(exam, "key_count", out);
+}
+
+static const dlab_exam_alphabet alphabet = { (const char *const[]){ "read", "write", "cas", NULL },
+                                             (const char *const[]){ "key_count", NULL }, offer, describe };
+
 static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
 {
     if (call->f != DLAB_F_READ && call->f != DLAB_F_WRITE && call->f != DLAB_F_CAS)
@@ -205,6 +256,7 @@ const dlab_node_workload dlab_lin_kv_workload = {
     .state_size = sizeof(dlab_key_pool),
     .open = open_keys,
     .request = request,
+    .alphabet = &alphabet,
     .example = example,
     .invoke = invoke,
     .reply = reply,

@@ -111,6 +111,42 @@ static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out 
     return acquire(0, turn * exam->setup.clients + client, 0, out);
 }
 
+static bool was_released(const dlab_exam *exam, int64_t owner)
+{
+    for (size_t k = 0; k < exam->calls.count; k++) {
+        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+        if (call->f == DLAB_F_RELEASE && call->argument.number == owner) return true;
+    }
+    return false;
+}
+
+static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+{
+    for (int64_t key = 0; key < dlab_exam_keys(exam, "keys"); key++) {
+        (void)acquire(key, fresh, 0, out);
+        dlab_exam_end(out, dlab_exam_key_overlaps(exam, "keys", key));
+    }
+    for (size_t k = 0; k < exam->calls.count; k++) {
+        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+        const claim asked = { .key = call->key.number, .owner = call->argument.number };
+        if (call->client != client || call->f != DLAB_F_ACQUIRE || was_released(exam, asked.owner)) continue;
+        (void)release(asked, out);
+        dlab_exam_end(out, true);
+    }
+}
+
+static void describe(const dlab_exam *exam, dlab_json_out *out)
+{
+    (void)dlab_json_printf(out,
+                           "an acquire of lock %s, or the release of an earlier acquire of the same client, "
+                           "granted or not; leases never end, so availability is not checked",
+                           dlab_exam_key_words(dlab_exam_keys(exam, "keys")));
+    dlab_exam_describe_keys(exam, "keys", out);
+}
+
+static const dlab_exam_alphabet alphabet = { (const char *const[]){ "acquire", "release", NULL },
+                                             (const char *const[]){ "keys", NULL }, offer, describe };
+
 /* In the history the argument is the owner, and the result of an acquire is the token. */
 static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
 {
@@ -375,6 +411,7 @@ const dlab_node_workload dlab_lock_workload = {
     .open = open_exam,
     .close = close_exam,
     .request = request,
+    .alphabet = &alphabet,
     .example = example,
     .invoke = invoke,
     .reply = reply,

@@ -87,6 +87,27 @@ static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out 
     return client == (exam->setup.clients > 1) && turn == 1 ? ask_read(out) : DLAB_OK;
 }
 
+static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+{
+    (void)client;
+    (void)ask_add(exam->state, fresh, out);
+    dlab_exam_end(out, true);
+    (void)ask_read(out);
+    dlab_exam_end(out, true);
+}
+
+static void describe(const dlab_exam *exam, dlab_json_out *out)
+{
+    const sets *const s = exam->state;
+    (void)dlab_json_printf(out, "a read, or one %s of a new %s", s->add, s->element);
+}
+
+static const dlab_exam_alphabet broadcast_alphabet = { (const char *const[]){ "broadcast", "read", NULL },
+                                                       (const char *const[]){ "topology", NULL }, offer,
+                                                       describe };
+static const dlab_exam_alphabet set_alphabet = { (const char *const[]){ "add", "read", NULL }, NULL, offer,
+                                                 describe };
+
 static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
 {
     if (call->hidden || call->f == DLAB_F_READ) return DLAB_OK;
@@ -133,6 +154,7 @@ const dlab_node_workload dlab_broadcast_workload = {
     .doc = "Clients send messages to single nodes, and every node must have them all in the end.",
     .options = (const char *const[]){ "topology", NULL },
     .open = open_broadcast,
+    .alphabet = &broadcast_alphabet,
     SHARED,
 };
 
@@ -140,5 +162,6 @@ const dlab_node_workload dlab_g_set_workload = {
     .name = "g-set",
     .doc = "Clients add elements to a set, and every node must have them all in the end.",
     .open = open_set,
+    .alphabet = &set_alphabet,
     SHARED,
 };

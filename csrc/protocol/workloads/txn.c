@@ -111,6 +111,79 @@ static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out 
     return dlab_json_printf(out, "],\"type\":\"txn\"}");
 }
 
+/* The transactions of a search. Small letters read and write a key, capitals a higher one. Between them they
+ * show each anomaly of two transactions: "rRw" with "rRW" write skew, with itself a lost update, "wW" with
+ * "rR" a fractured read, "wrw" an intermediate or a wrong internal read. Where those of three steps do not
+ * fit, their parts take their place. */
+static const char *const *shapes_of(const dlab_exam *exam)
+{
+    static const char *const one_step[] = { "w", "r", NULL };
+    static const char *const two_steps[] = { "w", "r", "rw", "wr", "ww", "wW", "rR", "Rw", "rW", NULL };
+    static const char *const one_key[] = { "w", "r", "rw", "wrw", NULL };
+    static const char *const all[] = { "w", "r", "wrw", "wW", "rR", "rRw", "rRW", NULL };
+    const int64_t length = ((const state *)exam->state)->length;
+    if (length < 3) return length == 1 ? one_step : two_steps;
+    return dlab_exam_keys(exam, "key_count") == 1 ? one_key : all;
+}
+
+static bool has_two_keys(const char *shape) { return strpbrk(shape, "RW") != NULL; }
+static bool is_write(char step) { return step == 'w' || step == 'W'; }
+
+/* By default, only the transactions with two keys overlap. */
+static bool all_overlap(const dlab_exam *exam)
+{
+    return dlab_exam_key_overlaps(exam, "key_count", 1) || ((const state *)exam->state)->length < 3;
+}
+
+/* A transaction writes at most twice. */
+static void offer_one(const dlab_exam *exam, const char *shape, int64_t low, int64_t high, int64_t fresh,
+                      dlab_json_out *out)
+{
+    int64_t value = 2 * fresh + 1;
+    for (const char *step = shape; *step != '\0'; step++) {
+        const int64_t key = *step == 'R' || *step == 'W' ? high : low;
+        (void)dlab_json_printf(out, "%s", step == shape ? "{\"txn\":[" : ",");
+        if (is_write(*step)) put_write(exam->state, out, key, value++);
+        else (void)dlab_json_printf(out, "[\"r\",%" PRId64 ",null]", key);
+    }
+    (void)dlab_json_printf(out, "],\"type\":\"txn\"}");
+    dlab_exam_end(out, all_overlap(exam) || has_two_keys(shape));
+}
+
+static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+{
+    (void)client;
+    const int64_t keys = dlab_exam_keys(exam, "key_count");
+    for (const char *const *shape = shapes_of(exam); *shape != NULL; shape++)
+        for (int64_t low = 0; low < keys; low++)
+            for (int64_t high = low; high < keys; high++)
+                if (has_two_keys(*shape) == (low < high)) offer_one(exam, *shape, low, high, fresh, out);
+}
+
+static void describe(const dlab_exam *exam, dlab_json_out *out)
+{
+    const int64_t keys = dlab_exam_keys(exam, "key_count");
+    (void)dlab_json_printf(out, "one of the transactions");
+    for (const char *const *shape = shapes_of(exam); *shape != NULL; shape++) {
+        if (keys == 1 && has_two_keys(*shape)) continue;
+        for (const char *step = *shape; *step != '\0'; step++)
+            (void)dlab_json_printf(out, " %c(%c)", is_write(*step) ? 'w' : 'r',
+                                   *step == 'R' || *step == 'W' ? 'y' : 'x');
+        (void)dlab_json_printf(out, ",");
+    }
+    (void)dlab_json_printf(out, " where %s %s and w %s a new value",
+                           keys == 1 ? "x is key" : "x < y are keys", dlab_exam_key_words(keys),
+                           ((const state *)exam->state)->lists ? "appends" : "writes");
+    if (!all_overlap(exam))
+        (void)dlab_json_printf(out, ". Transactions of one key are used only in schedules without concurrent "
+                                    "requests, unless you set key_count");
+}
+
+static const dlab_exam_alphabet alphabet = {
+    (const char *const[]){ "txn", NULL },
+    (const char *const[]){ "consistency_models", "key_count", "max_txn_length", NULL }, offer, describe
+};
+
 static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
 {
     const dlab_json steps = dlab_json_get(body, "txn");
@@ -235,6 +308,7 @@ const dlab_node_workload dlab_txn_list_append_workload = {
     .state_size = sizeof(state),
     .open = open_lists,
     .request = request,
+    .alphabet = &alphabet,
     .example = example,
     .invoke = invoke,
     .reply = reply,
@@ -250,6 +324,7 @@ const dlab_node_workload dlab_txn_rw_register_workload = {
     .state_size = sizeof(state),
     .open = open_registers,
     .request = request,
+    .alphabet = &alphabet,
     .example = example,
     .invoke = invoke,
     .reply = reply,

@@ -33,6 +33,21 @@ static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out 
     return turn < 2 ? request(exam, DLAB_EXAM_MAIN, client, turn, NULL, out) : DLAB_OK;
 }
 
+static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+{
+    (void)request(exam, DLAB_EXAM_MAIN, client, fresh, NULL, out);
+    dlab_exam_end(out, true);
+}
+
+static void describe(const dlab_exam *exam, dlab_json_out *out)
+{
+    (void)exam;
+    (void)dlab_json_printf(out, "a generate");
+}
+
+static const dlab_exam_alphabet alphabet = { (const char *const[]){ "generate", NULL }, NULL, offer,
+                                             describe };
+
 static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json asked, dlab_json body)
 {
     (void)asked;
@@ -99,6 +114,7 @@ const dlab_node_workload dlab_unique_ids_workload = {
     .open = open_ids,
     .close = close_ids,
     .request = request,
+    .alphabet = &alphabet,
     .example = example,
     .reply = reply,
     .judge = judge,

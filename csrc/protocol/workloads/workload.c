@@ -139,6 +139,21 @@ int dlab_exam_example(dlab_exam *exam, int32_t phase, int32_t client, int64_t tu
     return written(exam, code, body, length);
 }
 
+int dlab_exam_offer(dlab_exam *exam, int32_t client, const char **bodies, size_t *length)
+{
+    const int64_t fresh = exam->clients[client].turns[DLAB_EXAM_MAIN] * exam->setup.clients + client;
+    dlab_json_clear(&exam->out);
+    exam->workload->alphabet->offer(exam, client, fresh, &exam->out);
+    return written(exam, DLAB_OK, bodies, length);
+}
+
+int dlab_exam_describe(dlab_exam *exam, const char **words, size_t *length)
+{
+    dlab_json_clear(&exam->out);
+    exam->workload->alphabet->describe(exam, &exam->out);
+    return written(exam, DLAB_OK, words, length);
+}
+
 static int record(dlab_exam *exam, const dlab_exam_call *call, int64_t now)
 {
     if (call->hidden) return DLAB_OK;

@@ -9,7 +9,7 @@
  * likes. FINAL comes after the faults have ended and the nodes had time to settle. There are at least as many
  * clients as nodes, and client c talks to node c % nodes. Bodies have no msg_id: the driver adds it and
  * matches in_reply_to. Making a request is separate from invoking it, so that the explorer can replay a path
- * into a fresh exam, with the requests of `example`. */
+ * into a fresh exam, with the requests of its `alphabet`. */
 #ifndef DISTLAB_PROTOCOL_WORKLOAD_H
 #define DISTLAB_PROTOCOL_WORKLOAD_H
 #include <distlab/history.h>
@@ -48,6 +48,19 @@ typedef struct dlab_exam_verdict {
     } results[DLAB_EXAM_RESULTS];
 } dlab_exam_verdict;
 
+/* The requests among which the clients of a search choose in MAIN. Requests that overlap in time multiply the
+ * states, so an alphabet may keep some to the schedules in which each request waits for the one before. */
+typedef struct dlab_exam_alphabet {
+    const char *const *types;   /* of these requests; ends with NULL */
+    const char *const *options; /* those that a search follows; ends with NULL; or NULL */
+    /* Write every body that the client may send next, each followed by dlab_exam_end. `fresh` is a number,
+     * from 0, that no other request of the schedule gets. The set of bodies may depend on the calls so far,
+     * but not on their order. */
+    void (*offer)(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out);
+    /* The same in words, which end the sentence "A request is ...". */
+    void (*describe)(const dlab_exam *exam, dlab_json_out *out);
+} dlab_exam_alphabet;
+
 /* Functions return a code, with the text in exam->err. Only `request` and `judge` are required. */
 typedef struct dlab_node_workload {
     const char *name, *doc;
@@ -62,8 +75,10 @@ typedef struct dlab_node_workload {
      * `turn` counts the calls that this client has invoked in this phase. */
     int (*request)(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
                    dlab_json_out *out);
-    /* MAIN for the explorer: a short fixed script for each client, without chance. Writes nothing at its end.
-     * It is a function of its arguments and the options alone. */
+    const dlab_exam_alphabet *alphabet;
+    /* A fixed script for each client in MAIN, a function of its arguments and the options alone; writes
+     * nothing at its end. A search follows it if there is no alphabet. Otherwise only a replay accepts these
+     * requests, which the schedules of version 0.1 consist of. */
     int (*example)(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out);
     /* Set f, key and argument of the call for the history. */
     int (*invoke)(dlab_exam *exam, dlab_exam_call *call, dlab_json request);
@@ -122,6 +137,11 @@ int dlab_exam_request(dlab_exam *exam, int32_t phase, int32_t client, dlab_rng *
 int dlab_exam_example(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, const char **body,
                       size_t *length);
 
+/* The bodies of the alphabet that a client may send next, each with its end; the alphabet in words.
+ * Both are valid as long as the body of dlab_exam_request. */
+int dlab_exam_offer(dlab_exam *exam, int32_t client, const char **bodies, size_t *length);
+int dlab_exam_describe(dlab_exam *exam, const char **words, size_t *length);
+
 /* The client, which has no open call, sends this body now (ns, never decreasing). */
 int dlab_exam_invoke(dlab_exam *exam, int32_t phase, int32_t client, int64_t now, const char *body,
                      size_t length);
@@ -141,6 +161,20 @@ static inline dlab_exam_call *dlab_exam_calls(const dlab_exam *exam)
 {
     return (dlab_exam_call *)(void *)exam->calls.rows;
 }
+
+/* For alphabets: end a body, and say whether it may be in a schedule in which requests overlap. */
+enum { DLAB_EXAM_END_OVERLAPS = '\n', DLAB_EXAM_END_SEQUENTIAL = '\t' };
+void dlab_exam_end(dlab_json_out *out, bool overlaps);
+
+/* The number of keys in a search: the value of this option, at most DLAB_EXAM_KEYS_MAX. If it is not given,
+ * there are DLAB_EXAM_KEYS, and only requests for key 0 overlap. */
+enum { DLAB_EXAM_KEYS = 2, DLAB_EXAM_KEYS_MAX = 5 };
+int64_t dlab_exam_keys(const dlab_exam *exam, const char *option);
+bool dlab_exam_key_overlaps(const dlab_exam *exam, const char *option, int64_t key);
+
+/* The keys in words, such as "0 or 1"; append a sentence on those that do not overlap, if there are any. */
+const char *dlab_exam_key_words(int64_t keys);
+void dlab_exam_describe_keys(const dlab_exam *exam, const char *option, dlab_json_out *out);
 
 /* For a single request in SETUP or FINAL: should the client send it in this turn? Yes at first, and again,
  * DLAB_EXAM_TRIES times in all, while its last attempt has not succeeded. */

@@ -90,6 +90,7 @@ class Story:
             "start": f"{name} starts", "restart": f"{name} restarts", "crash": f"{name} crashes",
             "fire": f"the timer {text} of {name} fires", "isolate": f"{name} is cut off",
             "one_way": f"{name} hears nobody", "heal": f"{name} is connected again",
+            "give_up": f"{name} gives up",
             "settle": f"the faults end, all timers fire up to {self._settle} times, and every new message "
             "arrives",
         }.get(kind, "")  # fmt: skip
@@ -129,6 +130,8 @@ class Story:
             self._put(kind, node, text or "server")
             if kind == "crash":
                 self._lanes.pop(node, None)
+        elif kind == "give_up":
+            self._put("note", node, "it gives up", -1, 0, 0, self._body("it gives up"))
         for mark, words in self.stage.told[tag].marks:
             if mark != "state" or self._lanes.get(node) != words:
                 self._put(mark, node, words, -1, 0, 0, self._body(words) if mark == "note" else 0)

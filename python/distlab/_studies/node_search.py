@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import time
+from dataclasses import replace
 from typing import Any
 
 from distlab import _core
@@ -15,8 +16,10 @@ from distlab._nodes.invariants import name_of
 from distlab._nodes.message import described
 from distlab._nodes.story import Story
 from distlab._nodes.trace import NodeTrace
+from distlab._studies import node_coverage
 from distlab._studies.schedule_search import REPLAY, ScheduleSearch
-from distlab._studies.search_settings import setting_text, settings_of_a_search
+from distlab._studies.search_coverage import Coverage
+from distlab._studies.search_settings import ignored_options, setting_text, settings_of_a_search
 
 SERVICES = ("lin-kv", "seq-kv", "lww-kv", "lin-tso")
 OPERATIONS, OPERATIONS_MAX, SETTLE = 2, 30, 8
@@ -47,7 +50,8 @@ class ClusterSearch(ScheduleSearch):
     node_steps, handler_calls, invariant_calls : int
         Steps that nodes took; times that Python ran a handler; times that it ran the invariants.
     caveats : list of str
-        What the search has left out because of how the nodes use clocks, random numbers and sets.
+        What the search has left out because of how the nodes use clocks, random numbers and sets, and
+        which requests were never sent or never succeeded.
     """
 
     def __init__(
@@ -57,10 +61,11 @@ class ClusterSearch(ScheduleSearch):
         scope: dict[str, str],
         found: dict[str, Any],
         seconds: float,
+        coverage: Coverage | None = None,
     ) -> None:
-        super().__init__(stage.cluster.title, stage.cluster.title, strategy, scope, found, seconds)
+        super().__init__(stage.cluster.title, stage.cluster.title, strategy, scope, found, seconds, coverage)
         story = Story(stage, found["events"], found["schema"], int(scope.get("settle", SETTLE)))
-        self.cluster, self.caveats = stage.cluster, list(stage.caveats)
+        self.cluster = stage.cluster
         self.node_steps, self.handler_calls, self.invariant_calls = (
             found["node_steps"],
             stage.calls,
@@ -121,13 +126,15 @@ class ClusterSearch(ScheduleSearch):
 
     @property
     def verdict(self) -> str:
-        """The answer as a sentence, with what the search has left out."""
+        """The answer in its first sentence; then what was tried, left out and ignored."""
+        answer, caveats = self._answer(), self.caveats
         if self.holds is False:
             count = f"{len(self._words)} step{'' if len(self._words) == 1 else 's'}"
+            answer = f"A schedule of {count} breaks a promise: {self.broken}."
             # These two can make a schedule break a promise that no run would break.
-            doubts = [caveat for caveat in self.caveats if caveat == CLOCK or caveat.endswith(SHARED[-30:])]
-            return " ".join([f"A schedule of {count} breaks a promise: {self.broken}.", *doubts])
-        return " ".join([super().verdict, *self.caveats])
+            caveats = [caveat for caveat in caveats if caveat == CLOCK or caveat.endswith(SHARED[-30:])]
+        claims = self.holds is not False and self.strategy != REPLAY
+        return " ".join([answer, *replace(self._coverage, caveats=caveats).sentences(with_scope=claims)])
 
 
 def _readable(words: str) -> str:
@@ -138,13 +145,6 @@ def _readable(words: str) -> str:
         return f"{node}{' of' if node.endswith('copy') else ''} {described(json.loads(body))} from {src}"
     except (ValueError, AttributeError):  # no message, or one that is cut
         return words
-
-
-def _needed(cluster: Any) -> int:
-    """The operations before final reads: all of the user's own list; -1 with a workload."""
-    if not isinstance(cluster.workload, list):
-        return -1
-    return sum(not (isinstance(e, dict) and "type" not in e and e.get("final")) for e in cluster.workload)
 
 
 def _sorted_out(cluster: Any, given: dict[str, Any]) -> tuple[Any, dict[str, str]]:
@@ -164,7 +164,7 @@ def _sorted_out(cluster: Any, given: dict[str, Any]) -> tuple[Any, dict[str, str
     if cluster.workload is None and (given.get("operations") or "settle" in given):
         raise ValueError("operations and settle have no effect without a workload")
     if cluster.workload is not None:
-        needed = _needed(cluster)
+        needed, _ = node_coverage.own_requests(cluster)
         texts.setdefault("operations", str(OPERATIONS if needed < 0 else min(needed, OPERATIONS_MAX)))
     if not all(isinstance(node, type) for node in cluster.nodes):
         raise ValueError("a program cannot be searched, because its state cannot be copied; simulate it")
@@ -180,19 +180,37 @@ def _names(cluster: Any) -> list[str]:
     return [*(f"n{k}" for k in range(nodes)), *(f"c{k}" for k in range(clients)), *SERVICES]
 
 
-def _add_caveats(stage: ExploredStage, operations: int) -> None:
+def _add_caveats(stage: ExploredStage) -> None:
     cluster = stage.cluster
     if cluster.workload is None and not cluster.invariants:
         stage.caveats["Without invariants or a workload, the only promise is that no handler raises."] = None
-    if operations < _needed(cluster):
-        stage.caveats[f"Only {operations} of your requests were sent in one schedule, and no final one."] = (
-            None
-        )
     for kind in dict.fromkeys(stage.classes):
         if SET_ORDER.format(kind.__name__) in stage.caveats:
             warn(SET_ORDER.format(kind.__name__))
             return
     set_order.check(stage.classes)
+
+
+def _coverage(
+    stage: ExploredStage, strategy: str, given: dict[str, Any], texts: dict[str, str], found: dict[str, Any]
+) -> Coverage:
+    """What a search has tried, left out and ignored."""
+    cluster, report = stage.cluster, node_coverage.Requests(*found["requests"])
+    operations = int(float(texts.get("operations", 0)))
+    tried, caveats = node_coverage.scope_tried(cluster, texts), list(stage.caveats)
+    ignored = node_coverage.ignored_settings(cluster, report, operations)
+    settle = given.get("settle", SETTLE)
+    if found["settles"] or settle == 0:
+        tried["settle"] = str(settle)
+    elif "settle" in given:
+        ignored["settle"] = f"no effect, because the workload {cluster.workload} has no final reads"
+    if strategy != REPLAY:
+        ignored |= ignored_options(strategy, given)
+    if strategy != REPLAY and found["verdict"] != "no":
+        caveats += node_coverage.gaps(cluster, report, operations)
+        caveats += ["With settle 0 there are no final reads."] if settle == 0 else []
+    clients = len(stage.names) - len(cluster.nodes) - len(SERVICES)
+    return Coverage(tried, node_coverage.requests_in_words(cluster, report, clients), ignored, caveats)
 
 
 def search(
@@ -205,7 +223,8 @@ def search(
     names, nodes = _names(cluster), len(cluster.nodes)
     settle = integer("settle", given.get("settle", SETTLE), 0, 100)
     promises = tuple(map(name_of, cluster.invariants))
-    setup = (nodes, len(names) - nodes - len(SERVICES), promises, *cluster.exam(), settle, _needed(cluster))
+    needed, _ = node_coverage.own_requests(cluster)
+    setup = (nodes, len(names) - nodes - len(SERVICES), promises, *cluster.exam(), settle, needed)
     started = time.perf_counter()
     for timed in (clocks, True):
         stage = ExploredStage(cluster, names, crashes=texts.get("crashes", "0") != "0", timed=timed)
@@ -214,11 +233,12 @@ def search(
             break
         except ClockNeeded:
             continue
-    _add_caveats(stage, int(float(texts.get("operations", 0))))
-    if "settle" in given and settle > 0 and not found["settles"]:
-        warn(f"settle has no effect, because the workload {cluster.workload} has no final reads")
+    _add_caveats(stage)
+    strategy = strategy if more["replay"] is None else REPLAY
+    coverage = _coverage(stage, strategy, given, texts, found)
+    coverage.warn()
     scope = texts | {name: setting_text(given[name]) for name in given if name in ("settle", *cluster.params)}
     seconds = time.perf_counter() - started
-    result = ClusterSearch(stage, strategy if more["replay"] is None else REPLAY, scope, found, seconds)
+    result = ClusterSearch(stage, strategy, scope, found, seconds, coverage)
     result._given = {name: given[name] for name in given if name in texts or name == "settle"}
     return result

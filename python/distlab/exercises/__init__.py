@@ -2,12 +2,15 @@
 
 Each module is one exercise. Its docstring states the task, and it contains a correct class and some wrong
 ones. Its list `CASES` has entries (class, keywords for `Cluster`, the invariant that is violated or None).
-The keyword `nodes` is the number of nodes there, 3 if it is not given.
+The keyword `nodes` is the number of nodes there, 3 if it is not given. `SCOPE` has the settings with which
+`dl.search_schedules` finds the wrong classes.
 
+    import distlab as dl
     from distlab import exercises
     exercises.names()
     print(exercises.broadcast.__doc__)
     exercises.cluster(exercises.broadcast.CASES[0]).run(seed=1)
+    dl.search_schedules(exercises.cluster(exercises.broadcast.CASES[2]), **exercises.broadcast.SCOPE)
 """
 
 from __future__ import annotations

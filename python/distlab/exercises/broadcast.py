@@ -100,3 +100,4 @@ CASES: list[Case] = [
     (DoesNotForward, _CALM, "nothing_lost"),
     (AcknowledgesFromMemory, {**_CALM, "crash_rate": 0.5}, "nothing_lost"),
 ]
+SCOPE: dict[str, int] = {"operations": 1, "timeouts": 1, "crashes": 1}

@@ -66,3 +66,4 @@ CASES: list[Case] = [
     (ReturnsTheRequest, _CALM, "well_formed"),
     (SharesOneVariable, _CALM, "same_echo"),
 ]
+SCOPE: dict[str, int] = {}

@@ -95,3 +95,4 @@ CASES: list[Case] = [
     (CountsEveryCopy, {**_CALM, "duplicate": 0.5}, "possible_reads"),
     (RestartsFromZero, {**_CALM, "crash_rate": 1}, "final_sum"),
 ]
+SCOPE: dict[str, int] = {"timeouts": 1, "crashes": 1, "duplicates": 1}

@@ -92,3 +92,4 @@ CASES: list[Case] = [
     (ReliesOnItsPeers, {**_CALM, "crash_rate": 1}, "nothing_lost"),
     (AppendsToAList, {"workload": "g-set", "duration": 2, "duplicate": 0.1}, "no_duplicates"),
 ]
+SCOPE: dict[str, int] = {"timeouts": 1, "crashes": 1, "duplicates": 1}

@@ -142,3 +142,4 @@ CASES: list[Case] = [
         "int_poll_skip",
     ),
 ]
+SCOPE: dict[str, int] = {"operations": 3, "timeouts": 1}

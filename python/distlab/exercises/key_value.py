@@ -126,3 +126,4 @@ CASES: list[Case] = [
     (TrustsSequentialReads, _CALM, "linearizable"),
     (TrustsLastWriteWins, _CALM, "linearizable"),
 ]
+SCOPE: dict[str, int] = {"operations": 3, "timeouts": 0}

@@ -115,3 +115,4 @@ CASES: list[Case] = [
     (ForgetsItsTokens, {**_CALM, "crash_rate": 1, "restart": "50ms"}, "fencing"),
     (HasNoLeases, _CALM, "availability"),
 ]
+SCOPE: dict[str, int] = {"operations": 4, "timeouts": 0, "crashes": 1}

@@ -89,3 +89,4 @@ CASES: list[Case] = [
     (KeepsOneCount, {**_CALM, "interval": 0.1}, "final_sum"),
     (SendsDeltas, {**_CALM, "partition_rate": 1}, "final_sum"),
 ]
+SCOPE: dict[str, int] = {}

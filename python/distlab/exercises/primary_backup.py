@@ -191,3 +191,4 @@ CASES: list[Case] = [
     (ReadsLocally, _BUSY, "linearizable"),
     (NeedsNoArbiter, {**_CALM, "partition_rate": 2}, "linearizable"),
 ]
+SCOPE: dict[str, int] = {"timeouts": 2}

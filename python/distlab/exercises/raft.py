@@ -253,3 +253,4 @@ CASES: list[Case] = [
     ),
     (ForgetsItsVote, _ELECTIONS, "one_leader_per_term"),
 ]
+SCOPE: dict[str, int | str] = {"strategy": "causal", "timeouts": 4, "crashes": 1}

@@ -116,3 +116,4 @@ CASES: list[Case] = [
         "read_committed",
     ),
 ]
+SCOPE: dict[str, int] = {"timeouts": 1}

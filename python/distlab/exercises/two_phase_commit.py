@@ -166,3 +166,4 @@ CASES: list[Case] = [
     (CountsReplies, _CALM, "validity"),
     (NeverAsks, {**_CALM, "loss": 0.1}, "termination"),
 ]
+SCOPE: dict[str, int] = {"timeouts": 1}

@@ -67,3 +67,4 @@ CASES: list[Case] = [
     (ForgetsItsCount, {**_CALM, "crash_rate": 1}, "unique_ids"),
     (UsesTheClock, _LOAD, "unique_ids"),
 ]
+SCOPE: dict[str, int] = {"crashes": 1}

@@ -1,0 +1,148 @@
+"""What the search of a cluster has tried, and which settings of the cluster it has ignored."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING, NamedTuple
+
+from distlab._studies.search_settings import setting_text, settings_of_a_search
+
+if TYPE_CHECKING:
+    from distlab._nodes.cluster import Cluster
+
+SCOPE_ENTRIES = ("operations", "timeouts", "crashes", "duplicates", "partitions", "in_flight")
+KEY_OPTIONS = ("key_count", "keys")
+REASONS = {  # why a built-in parameter has no effect, by its name or else by its group
+    **dict.fromkeys(("crash_rate", "restart"), "set crashes instead"),
+    **dict.fromkeys(("partition_rate", "partition"), "set partitions instead"),
+    **dict.fromkeys(("pause_rate", "pause"), "any node may be slow at any time"),
+    "duplicate": "set duplicates instead",
+    "faults": "set crashes and partitions instead",
+    "check_history": "every history is checked",
+    "stop_on_violation": "a schedule ends at its first violation",
+    **dict.fromkeys(("corrupt", "checksum"), "no message is corrupted"),
+    **dict.fromkeys(("crash_disk", "Disks"), "disks are instant and never fail"),
+    "Network": "every delay, order and loss of messages is tried",
+    "Clocks": "a clock moves only when a timer of its node fires",
+}
+NO_TIME = "a search has steps, not time"
+
+
+class Requests(NamedTuple):
+    """The core's report on the clients of a search; see dlab_searched_requests in searched.h."""
+
+    words: str | None
+    by_type: dict[str, tuple[int, int]]
+    final: int
+    unchecked: int
+    most: int
+    answered: int
+    options: list[str]
+    keys_max: int
+
+
+def _joined(words: Iterable[str], last: str) -> str:
+    *first, final = words
+    return f"{', '.join(first)} {last} {final}" if first else final
+
+
+def _nodes(bits: int, last: str = "and") -> str:
+    ids = [f"n{k}" for k in range(bits.bit_length()) if bits >> k & 1]
+    return f"n0 to {ids[-1]}" if len(ids) > 3 and len(ids) == bits.bit_length() else _joined(ids, last)
+
+
+def _counted(count: int, noun: str) -> str:
+    return f"{count} {noun}{'' if count == 1 else 's'}"
+
+
+def own_requests(cluster: Cluster) -> tuple[int, int]:
+    """The numbers of ordinary and of final requests in the user's own list; (-1, 0) without one."""
+    if not isinstance(cluster.workload, list):
+        return -1, 0
+    final = sum(bool(isinstance(e, dict) and "type" not in e and e.get("final")) for e in cluster.workload)
+    return len(cluster.workload) - final, final
+
+
+def scope_tried(cluster: Cluster, texts: Mapping[str, str]) -> dict[str, str]:
+    """The entries of the scope that apply to this cluster, defaults included."""
+    known = settings_of_a_search()
+    names = SCOPE_ENTRIES[cluster.workload is None :]
+    return {name: texts.get(name, setting_text(known[name]["default"])) for name in names}
+
+
+def ignored_settings(cluster: Cluster, report: Requests, operations: int) -> dict[str, str]:
+    """The settings of the cluster that the search does not follow, each with the reason."""
+    groups = {field["name"]: field["group"] for field in cluster.model.fields}
+    ignored = {
+        name: REASONS.get(name) or REASONS.get(groups[name], NO_TIME)
+        for name, value in cluster.settings.items()
+        if name != "clients" and value is not None
+    }
+    if cluster.workload is None and cluster.settings.get("clients"):
+        ignored["clients"] = "there is no workload"
+    for name, value in cluster.options.items():
+        if report.words is not None and name not in report.options:
+            ignored[name] = "used only by the clients of a simulation"
+        elif name in KEY_OPTIONS and value > report.keys_max:
+            ignored[f"{name} beyond {report.keys_max}"] = "a search has no more keys"
+    listed, _ = own_requests(cluster)
+    if 0 <= listed < operations:
+        ignored[f"operations beyond {listed}"] = "your list has no more requests"
+    return ignored
+
+
+def requests_in_words(cluster: Cluster, report: Requests, clients: int) -> str:
+    """Which requests were sent, how many, by whom and to which nodes."""
+    if cluster.workload is None:
+        return ""
+    finals = f" Final reads went to {_nodes(report.final)}." if report.final else ""
+    if report.words is None:
+        return f"Up to {report.most} of your requests were sent in one schedule.{finals}"
+    reached = 0
+    for sent, _ in report.by_type.values():
+        reached |= sent
+    if not reached:
+        return "No request was sent."
+    return (
+        f"{_counted(clients, 'client')}, each with one node and one request at a time, sent up to "
+        f"{_counted(report.most, 'request')} in one schedule to {_nodes(reached)}. A request is "
+        f"{report.words}.{finals}"
+    )
+
+
+def _gaps_of_a_list(cluster: Cluster, report: Requests, operations: int) -> list[str]:
+    listed, final = own_requests(cluster)
+    if operations < listed:
+        return [f"Only {operations} of your requests were sent in one schedule, and no final one."]
+    if report.answered < listed:
+        finals = ", so no final one was sent" if final else ""
+        return [f"At most {report.answered} of your requests were answered in one schedule{finals}."]
+    return []
+
+
+def _gaps_of_a_workload(cluster: Cluster, report: Requests) -> list[str]:
+    everywhere = (1 << len(cluster.nodes)) - 1
+    unsent: dict[int, list[str]] = {}
+    failed: dict[int, list[str]] = {}
+    for name, (sent, succeeded) in report.by_type.items():
+        unsent.setdefault(everywhere & ~sent, []).append(name)
+        failed.setdefault(sent & ~succeeded, []).append(name)
+    return [
+        f"No {_joined(names, 'or')} {what} {_nodes(nodes, 'or')} in any schedule."
+        for what, groups in (("was sent to", unsent), ("succeeded at", failed))
+        for nodes, names in groups.items()
+        if nodes
+    ]
+
+
+def gaps(cluster: Cluster, report: Requests, operations: int) -> list[str]:
+    """What a search that found nothing has left unchecked, because requests were not sent or not served."""
+    if cluster.workload is None:
+        return []
+    if report.words is None:
+        found = _gaps_of_a_list(cluster, report, operations)
+    else:
+        found = _gaps_of_a_workload(cluster, report)
+    if report.unchecked:
+        found.append(f"In some schedules no final read was served by {_nodes(report.unchecked, 'or')}.")
+    return found
