@@ -378,3 +378,18 @@ def test_ignored_settings_are_named_in_a_warning_and_in_the_verdict():
         search(Registers, [{"type": "read", "key": 0}], operations=2)
     with warnings.catch_warnings(action="error"):
         assert not search(Registers, "lin-kv", key_count=1, clients=4, crashes=1, operations=1).ignored
+
+
+def test_the_exhaustive_search_leaves_out_no_state_of_the_nodes():
+    """It skips steps without effect; random schedules take them, and must come to the same states."""
+
+    def states(**strategy):
+        seen = set()
+        cluster = dl.Cluster(
+            [exercises.g_set.GSet] * 2, workload="g-set", interval=0.1,
+            invariants=[lambda nodes: seen.add(tuple(frozenset(n.elements) for n in nodes.values()))],
+        )  # fmt: skip
+        assert dl.search_schedules(cluster, operations=3, **strategy).holds is not False
+        return seen
+
+    assert states() == states(strategy="random", runs_max=20_000)
