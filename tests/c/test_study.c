@@ -254,6 +254,23 @@ static void a_table_to_print(void **state)
     dlab_study_close(&s);
 }
 
+static void a_table_names_codes_and_shows_both_limits_of_a_share(void **state)
+{
+    (void)state;
+    char text[1000] = "";
+    dlab_study s = { .model = dlab_model_find("consensus.raft", NULL), .reps = 4, .sweep.threads = 1 };
+    dlab_study_set(&s, "duration", "2");
+    dlab_study_run(&s);
+    FILE *file = tmpfile();
+    assert_int_equal(dlab_study_print(&s, file, "is_linearizable, linearizable, broken"), DLAB_OK);
+    rewind(file);
+    assert_true(fread(text, 1, sizeof text - 1, file) > 0);
+    fclose(file);
+    /* Wilson's lower limit for n of n is n / (n + z^2). */
+    if (strstr(text, "1 (0.5101 to 1)           yes    none") == NULL) fail_msg("%s", text);
+    dlab_study_close(&s);
+}
+
 #define MISTAKE(what, ...)                \
     do {                                  \
         dlab_study s = { .model = &own }; \
@@ -321,6 +338,7 @@ int main(void)
         cmocka_unit_test(outputs_by_name),
         cmocka_unit_test(failed_rows_are_left_out),
         cmocka_unit_test(a_table_to_print),
+        cmocka_unit_test(a_table_names_codes_and_shows_both_limits_of_a_share),
         cmocka_unit_test(the_first_mistake_wins),
         cmocka_unit_test(models_are_checked_before_they_run),
     };

@@ -235,6 +235,8 @@ print(json.dumps([columns, [c.to_dict() if hasattr(c, "to_dict") else str(c) for
 
 def interval_text(mean, low, high, scale):
     """As dlab_study_print writes it: as many decimals as two digits of half the interval have."""
+    if not math.isclose(high - mean, mean - low, rel_tol=1e-6):
+        return f"{mean * scale:.4g} ({low * scale:.4g} to {high * scale:.4g})"
     half = (high - low) / 2 * scale
     decimals = max(0, int(1 - math.floor(math.log10(half))))
     return f"{mean * scale:.{decimals}f} ± {half:.{decimals}f}"

@@ -135,6 +135,14 @@ def test_tables_average_no_code(mixed: dl.Sweep, capsys: pytest.CaptureFixture[s
     assert shown["linearizable"]["repeated"] and shown["broken"]["names"][0] == "none"
 
 
+def test_tables_have_the_verdict_and_programs_the_code_too(capsys: pytest.CaptureFixture[str]) -> None:
+    main(["sweep", "lab.schedule_explorer", "--reps=2"])
+    assert {"is_safe", "verdict"} & set(capsys.readouterr().out.split()) == {"is_safe"}
+    main(["sweep", "lab.schedule_explorer", "--reps=2", "--format=json"])
+    (point,) = json.loads(capsys.readouterr().out)["points"]
+    assert (point["is_safe"], point["verdict"], point["verdict_name"]) == (1, 0, "yes")
+
+
 def test_results_from_before_the_column_get_it(mixed: dl.Sweep) -> None:
     sweep, compared = object.__new__(dl.Sweep), object.__new__(dl.Comparison)
     sweep.__setstate__(mixed.__getstate__() | {"_metrics": packed(mixed._metrics, ["is_linearizable"])})

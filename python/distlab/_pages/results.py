@@ -131,20 +131,22 @@ def _field(sweep: Any, dim: str) -> Any:
 
 
 def main_columns(model: Any, limit: int | None = COLUMNS_SHOWN) -> list[str]:
-    """The column of the model's example, then its metrics in order; of histograms only the first one."""
+    """The column of the model's example, then its metrics in order; of histograms only the first one, and of
+    a verdict only its code."""
     names, histograms = [model.headline[1]], 0
     for metric in model.metrics:
         if metric["type"] == "histogram":
             histograms += 1
             names += [f"{metric['name']}_mean", f"{metric['name']}_p99"] if histograms == 1 else []
-        elif not codes.is_repeated(model.column(metric["name"])):
+        elif codes.VERDICTS.get(metric["name"]) not in model.metrics.names:
             names.append(metric["name"])
     return list(dict.fromkeys(names))[:limit]
 
 
 def shown_columns(sweep: Any, limit: int = COLUMNS_SHOWN) -> list[str]:
-    """The main columns that have a value at some point."""
-    every, found = main_columns(sweep.model, None), []
+    """The main columns that have a value at some point; a verdict as the column that is 1 for yes."""
+    columns, found = map(sweep.column, main_columns(sweep.model, None)), []
+    every = list(dict.fromkeys(c["instead"] if codes.is_repeated(c) else c["name"] for c in columns))
     first = sweep._at([0]) if sweep.points > cells.MANY_POINTS else sweep  # which mostly tells
     for name in every:
         recorded = sweep.column(name)["name"] not in sweep.unrecorded

@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import cells
+from distlab._base import cells, codes
 from distlab._base import units as _units
 from distlab._base.checks import is_nan, pieces
 from distlab._inputs import model as _model
@@ -339,7 +339,9 @@ def _sweep(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
             call[name] = getattr(args, name)
     from distlab._pages.results import main_columns, shown_columns
 
-    names = _wanted(model, args, main_columns(model, COLUMNS_SHOWN))
+    main = main_columns(model, COLUMNS_SHOWN)
+    verdicts = [column["instead"] for column in map(model.column, main) if codes.is_repeated(column)]
+    names = _wanted(model, args, main + verdicts)
     sweep = model.sweep(**call, **values)
     if args.format == "table" and not args.columns:
         names = shown_columns(sweep, COLUMNS_SHOWN)
