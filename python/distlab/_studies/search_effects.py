@@ -38,7 +38,7 @@ def other_values(field: Mapping[str, Any], value: Any) -> Iterator[Any]:
     elif kind == "bool":
         others = [not value]
     elif kind in ("int", "double", "distribution"):
-        near = [value - 1, value + 1] if kind == "int" and isinstance(value, int) else []
+        near: list[float] = [value - 1, value + 1] if kind == "int" and isinstance(value, int) else []
         near += [value / 2, value * 2] if kind == "double" and isinstance(value, float) else []
         numbers = [0, *near, field["low"], field["high"]]
         others = [int(n) if kind == "int" else n for n in numbers if field["min"] <= n <= field["max"]]
