@@ -102,7 +102,7 @@ static double ballot_time(const params *p, const dlab_pool *pool)
 
 static bool heartbeats_are_late(const dlab_paxos_params *p)
 {
-    return p->protocol == DLAB_PAXOS_MULTI && p->heartbeat_interval >= p->timeout;
+    return p->protocol == DLAB_PAXOS_MULTI && p->proposers > 1 && p->heartbeat_interval >= p->timeout;
 }
 
 /* A single decree may duel for good. The others make progress if proposers wait for replies and leaders. */

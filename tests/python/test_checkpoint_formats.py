@@ -61,7 +61,7 @@ def entries(path: Path) -> dict[str, Any]:
 # Format 1
 
 
-@pytest.mark.parametrize("name", list(cases.CHECKPOINTS))
+@pytest.mark.parametrize("name", [name for name in cases.CHECKPOINTS if name != "raft"])
 def test_the_call_that_made_it_opens_a_file_of_format_1(
     name: str, tmp_path: Path, ran: list[tuple[int, int]]
 ) -> None:
@@ -81,19 +81,22 @@ def test_the_call_that_made_it_opens_a_file_of_format_1(
     assert lost(expected, again(make.told(loaded))) == []
 
 
-@pytest.mark.parametrize(
-    ("name", "model", "call"),
-    [
-        ("station", "queueing.station", {"arrival_rate": [50, 80], "jobs": 40}),
-        ("raft", "consensus.raft", {"nodes": 3, "clients": 2, "client_rate": 40, "duration": 0.5,
-                                    "warmup": 0.1, "heal_time": 0.2, "loss": [0, 0.1]}),
-    ],
-)  # fmt: skip
-def test_a_file_of_format_2_is_read_and_continued(
-    name: str, model: str, call: Any, tmp_path: Path, ran: list[tuple[int, int]]
-) -> None:
-    path = tmp_path / "old.sqlite"
-    shutil.copy(STORED / "checkpoints_2" / f"{name}.sqlite", path)
+def test_rows_with_raft_s_probe_in_their_metrics_are_not_continued(tmp_path: Path) -> None:
+    """The stored files measured it, so their rows and today's do not belong in one result."""
+    second = {"nodes": 3, "clients": 2, "client_rate": 40, "duration": 0.5, "warmup": 0.1, "heal_time": 0.2,
+              "loss": [0, 0.1], "reps": 3, "seed": 3}  # fmt: skip
+    for folder, call in (("checkpoints", cases.CHECKPOINTS["raft"]["call"]), ("checkpoints_2", second)):
+        path = Path(shutil.copy(STORED / folder / "raft.sqlite", tmp_path / f"{folder}.sqlite"))
+        with pytest.raises(ValueError, match="whose results differ from this one"):
+            dl.sweep("consensus.raft", checkpoint=path, threads=1, **call)
+        assert path.read_bytes() == (STORED / folder / "raft.sqlite").read_bytes()
+    old = dl.load(tmp_path / "checkpoints_2.sqlite")
+    assert old.reps == 2 and (old.array["throughput"] > 0).all()
+
+
+def test_a_file_of_format_2_is_read_and_continued(tmp_path: Path, ran: list[tuple[int, int]]) -> None:
+    path, model, call = tmp_path / "old.sqlite", "queueing.station", {"arrival_rate": [50, 80], "jobs": 40}
+    shutil.copy(STORED / "checkpoints_2" / "station.sqlite", path)
     known = dl.sweep(model, reps=3, seed=3, **call)
     ran.clear()
     old = dl.load(path)
