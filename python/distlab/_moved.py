@@ -17,7 +17,7 @@ HOMES = {
     "_cli_run": ["cli.run"],
     "_cli_whatif": ["cli.whatif"],
     "_common": ["_base.checks", "_base.files"],
-    "_compare": ["_outputs.compare"],
+    "_compare": ["_outputs.compare", "_base.intervals"],
     "_design": ["_inputs.design", "_base.grid"],
     "_diagram": ["_traces.diagram"],
     "_distribution": ["_inputs.distribution", "_inputs.laws"],

@@ -3,6 +3,7 @@
 import math
 import os
 import pickle
+import re
 import subprocess
 import sys
 
@@ -33,7 +34,7 @@ def test_constants():
     assert _core.REPR_TIME_MAX == pytest.approx(2**62 / 1e9)
     assert _core.DISTRIBUTION_DTYPE.itemsize == 56 and _core.PART_DTYPE.itemsize == 64
     assert _core.REF_DTYPE.itemsize == 12
-    assert _core.VERSION.count(".") == 2
+    assert re.fullmatch(r"\d+\.\d+\.\d+(\.dev\d+)?", _core.VERSION)
     assert _core.cores() >= 1
 
 
