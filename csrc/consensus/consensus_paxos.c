@@ -142,6 +142,9 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .parks_timers = true,
                          .patience = BALLOTS * ballot_time(p, ctx->pool),
                          .measured = dlab_paxos_drive_measured };
+    if (p->paxos.lease > 0 && p->paxos.protocol == DLAB_PAXOS_MULTI)
+        trial.leases = (dlab_lease_roles){ .first_grantor = (uint32_t)p->paxos.proposers,
+                                           .grantors = (uint32_t)p->paxos.acceptors };
     return dlab_trial_close(&trial, dlab_trial_run(&trial, ctx));
 }
 

@@ -120,6 +120,9 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_event = dlab_election_drive_event,
                          .after = dlab_election_drive_after,
                          .parks_timers = true };
+    if (dlab_election_has_store(&x.election))
+        trial.leases =
+            (dlab_lease_roles){ .holders = trial.servers, .first_grantor = trial.servers, .grantors = 1 };
     const int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) dlab_election_drive_end(&drive, &trial.world, dlab_ns(p->duration));
     if (code == DLAB_OK) m->violations = (int64_t)trial.world.broken_count;

@@ -116,18 +116,21 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         .faults = p->faults,
         .duration = p->duration
     };
-    dlab_trial trial = { .params = &around,
-                         .core = &core,
-                         .servers = core.nodes,
-                         .linearizable = -1,
-                         .progress = -1,
-                         .violations = &m->invariants,
-                         .arg = &drive,
-                         .begin = begin,
-                         .on_output = dlab_lock_drive_output,
-                         .on_event = dlab_lock_drive_event,
-                         .after = dlab_lock_drive_after,
-                         .parks_timers = true };
+    dlab_trial trial = {
+        .params = &around,
+        .core = &core,
+        .servers = core.nodes,
+        .leases = { .first_holder = x.lock.stores, .holders = x.lock.clients, .grantors = x.lock.stores },
+        .linearizable = -1,
+        .progress = -1,
+        .violations = &m->invariants,
+        .arg = &drive,
+        .begin = begin,
+        .on_output = dlab_lock_drive_output,
+        .on_event = dlab_lock_drive_event,
+        .after = dlab_lock_drive_after,
+        .parks_timers = true
+    };
     const int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) dlab_lock_drive_end(&drive, &trial.world, dlab_ns(p->duration));
     return dlab_trial_close(&trial, code);

@@ -136,6 +136,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .parks_timers = true,
                          .patience = ELECTION_ROUNDS * election_round(p, ctx->pool),
                          .measured = dlab_raft_drive_measured };
+    if (p->raft.read_mode == DLAB_RAFT_READ_LEASE_MODE) trial.leases.peers = (uint32_t)p->nodes;
     int code = dlab_raft_watch_open(&drive.watch, &raft, &m->raft, ctx);
     if (code == DLAB_OK) code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) code = dlab_raft_watch_end(&drive.watch, &trial.world);

@@ -335,6 +335,7 @@ static int open_trial(dlab_trial *t, dlab_ctx *ctx)
                                    .more_faults = rows,
                                    .more_fault_count = count,
                                    .fault_nodes = t->servers,
+                                   .leases = t->leases,
                                    .beside = t->beside,
                                    .processing = t->processing,
                                    .check = true,

@@ -20,14 +20,18 @@ static const char *const spreads[] = {
 const dlab_field dlab_clock_fields[] = {
     DLAB_FIELD(dlab_clocks, drift, .unit = "ppm", .dflt = 0, .min = -DLAB_DRIFT_MAX, .max = DLAB_DRIFT_MAX,
                .low = 0, .high = 1000, .group = "Clocks",
-               .doc = "Largest error of a clock's rate. Its sign only matters with clock_spread=worst."),
+               .doc =
+                   "Largest error of a clock's rate. Its sign only matters with clock_spread=worst, and not "
+                   "for leases."),
     DLAB_FIELD(
         dlab_clocks, skew, .unit = "s", .display = "ms", .dflt = 0, .min = -1e3, .max = 1e3, .low = 0,
         .high = 1,
         .doc = "Largest error of a wall clock at the start. Its sign only matters with clock_spread=worst."),
     DLAB_FIELD(dlab_clocks, clock_spread, .choices = spreads,
-               .doc = "random: each clock's drift and skew uniform within both bounds; worst: half of the "
-                      "clocks at one end (of servers, a bare majority), the others at the other."),
+               .doc =
+                   "random: each clock's drift and skew uniform within both bounds; worst: half of the "
+                   "clocks at one end (of servers, a bare majority), the others at the other; with leases, "
+                   "holders run slow and those who grant them fast."),
     DLAB_FIELD(dlab_clocks, sync_interval, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1e-3,
                .max = 1e6, .low = 1, .high = 600, .log_scale = true,
                .doc = "Time between synchronisations of the wall clocks with true time. None: never, and no "

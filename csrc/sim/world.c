@@ -26,15 +26,20 @@ int dlab_world_open_outputs(dlab_world *w, dlab_outputs *out)
     return out->at == NULL || out->bytes == NULL ? w->ctx->err.code : DLAB_OK;
 }
 
-/* The place that decides at which end a clock is when the spread is worst. Among an even number of servers
- * the last one joins the even ones: half of the nodes cannot elect a leader while another holds its lease.
- * */
+/* The place that decides at which end a clock is when the spread is worst: even places have the sign of the
+ * bound. Among an even number of servers the last one joins the even ones: half of the nodes cannot elect a
+ * leader while another holds its lease. */
 static uint32_t clock_place(const dlab_world *w, uint32_t node)
 {
     const dlab_clocks *p = w->setup->clocks;
-    const uint32_t servers = w->setup->fault_nodes, nodes = servers > 0 ? servers : (uint32_t)w->core->nodes;
-    const bool worst = p != NULL && p->clock_spread == DLAB_CLOCK_SPREAD_WORST;
-    return worst && nodes > 2 && nodes % 2 == 0 && node == nodes - 1 ? node + 1 : node;
+    const dlab_lease_roles *r = &w->setup->leases;
+    if (p == NULL || p->clock_spread != DLAB_CLOCK_SPREAD_WORST) return node;
+    const uint32_t all = w->setup->fault_nodes > 0 ? w->setup->fault_nodes : (uint32_t)w->core->nodes;
+    const uint32_t servers = node < r->peers ? r->peers : all;
+    const uint32_t fast = (r->peers > 0 || r->grantors > 0) && p->drift < 0;
+    if (node - r->first_grantor < r->grantors) return fast;
+    if (node - r->first_holder < r->holders) return fast + 1;
+    return fast + node + (servers > 2 && servers % 2 == 0 && node == servers - 1);
 }
 
 static size_t padded(size_t bytes) { return (bytes + 15u) & ~(size_t)15u; }

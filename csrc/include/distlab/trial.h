@@ -102,6 +102,7 @@ typedef struct dlab_trial {
     double patience; /* s after which the servers' timers have surely led to progress; clients add theirs */
     /* Measurement ends at `end` (ns; the clock stands at the last event before): so must the model's own. */
     void (*measured)(void *arg, dlab_world *w, int64_t end);
+    dlab_lease_roles leases; /* for the setup, see world.h */
 } dlab_trial;
 
 /* From the beginning to the judgement; DLAB_OK, or the error in the context. */

@@ -72,6 +72,13 @@ typedef struct dlab_planned {
 } dlab_planned;
 
 /* What a model hands over. */
+/* Who counts a lease, for clock_spread = worst: the holder's clock is slow and the grantors' are fast,
+ * whatever the sign of the drift. Other nodes are at the two ends in turn. All 0: there is no lease. */
+typedef struct dlab_lease_roles {
+    uint32_t peers; /* nodes 0 .. peers - 1 elect the holder among themselves: a bare majority is fast */
+    uint32_t first_holder, holders, first_grantor, grantors;
+} dlab_lease_roles;
+
 typedef struct dlab_world_setup {
     const dlab_core *core;
     const dlab_network *network;
@@ -96,6 +103,7 @@ typedef struct dlab_world_setup {
     /* Timers that are not due soon wait outside the scheduler: the same run, and faster where time-outs are
      * mostly cancelled or set anew. Not for a model that asks the scheduler what is pending. */
     bool parks_timers;
+    dlab_lease_roles leases;
 } dlab_world_setup;
 
 typedef struct dlab_world {
