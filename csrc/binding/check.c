@@ -126,12 +126,13 @@ static PyObject *result_of(const check_call *c)
     PyObject *pending = shrunk != NULL ? pending_of(r) : NULL;
     PyObject *dict = NULL;
     if (pending != NULL)
-        dict = Py_BuildValue("{sO sz sK sK sn sI sI sI sI sO sO sO sO sO}", "valid", valid, "reason", reason,
-                             "states", (unsigned long long)r->states, "dead", (unsigned long long)r->dead,
-                             "peak_bytes", (Py_ssize_t)r->peak_bytes, "entry_bytes", (unsigned)r->entry_bytes,
-                             "objects", (unsigned)r->objects, "open", (unsigned)r->window, "stuck",
-                             (unsigned)r->stuck, "order", order, "window", window, "shrunk", shrunk,
-                             "pending", pending, "doubtful", r->doubtful ? Py_True : Py_False);
+        dict = Py_BuildValue("{sO sz sK sK sn sI sI sI sI sO sO sO sO sO sO}", "valid", valid, "reason",
+                             reason, "states", (unsigned long long)r->states, "dead",
+                             (unsigned long long)r->dead, "peak_bytes", (Py_ssize_t)r->peak_bytes,
+                             "entry_bytes", (unsigned)r->entry_bytes, "objects", (unsigned)r->objects, "open",
+                             (unsigned)r->window, "stuck", (unsigned)r->stuck, "order", order, "window",
+                             window, "shrunk", shrunk, "pending", pending, "doubtful",
+                             r->doubtful ? Py_True : Py_False, "excerpt", r->excerpt ? Py_True : Py_False);
     Py_XDECREF(order);
     Py_XDECREF(window);
     Py_XDECREF(shrunk);

@@ -121,6 +121,17 @@ static int pair_equals(dlab_search *s)
     return code;
 }
 
+static int mark_ties(dlab_search *s)
+{
+    const uint32_t n = s->problem->mandatory + s->problem->optional;
+    s->behind = s->problem->behind;
+    if (s->behind == NULL) return DLAB_OK;
+    s->tied = dlab_arena_alloc(s->arena, n, sizeof *s->tied, s->err);
+    for (uint32_t k = 0; k < n && s->tied != NULL; k++)
+        if (s->behind[k] != DLAB_NONE) s->tied[k] = s->tied[s->behind[k]] = true;
+    return s->err->code;
+}
+
 int dlab_frontier_open(dlab_search *s)
 {
     const dlab_problem *p = s->problem;
@@ -145,7 +156,7 @@ int dlab_frontier_open(dlab_search *s)
     memset(s->current, 0xff, ((size_t)slots + 1) * sizeof *s->current);
     dlab_words_open(&s->wide_windows, s->memory);
     dlab_words_open(&s->wide_used, s->memory);
-    if (pair_equals(s)) return DLAB_ENOMEM;
+    if (pair_equals(s) || mark_ties(s)) return DLAB_ENOMEM;
     if (p->sequential) return chain(s);
     admit(s);
     return DLAB_OK;
@@ -206,12 +217,13 @@ void dlab_frontier_settle(dlab_search *s, uint32_t state)
             uint64_t left = any ? s->open[w] : s->open[w] & s->reads[w];
             for (; left != 0; left &= left - 1) {
                 const uint32_t act = s->current[w * BITS + (uint32_t)__builtin_ctzll(left)];
-                if (s->spec->step(s, state, act) == state) dlab_frontier_place(s, act);
+                if (!dlab_frontier_waits(s, act) && s->spec->step(s, state, act) == state)
+                    dlab_frontier_place(s, act);
             }
         }
         if (!s->problem->sequential) {
             advance(s);
-            if (s->admitted == admitted) return;
+            if (s->admitted == admitted && (s->behind == NULL || s->placed_count == before)) return;
         } else if (s->placed_count == before) {
             return;
         }
@@ -223,13 +235,14 @@ void dlab_frontier_settle(dlab_search *s, uint32_t state)
 bool dlab_frontier_equal_ahead(const dlab_search *s, uint32_t act)
 {
     const dlab_act *acts = s->problem->acts, *mine = &acts[act];
-    if (!(s->prunings & DLAB_PRUNE_EQUAL) || s->problem->sequential) return false;
+    if (!(s->prunings & DLAB_PRUNE_EQUAL) || s->problem->sequential || dlab_frontier_is_tied(s, act))
+        return false;
     for (uint32_t w = 0; w < s->words; w++)
         for (uint64_t left = s->open[w]; left != 0; left &= left - 1) {
             const uint32_t k = s->current[w * BITS + (uint32_t)__builtin_ctzll(left)];
             const dlab_act *other = &acts[k];
             if (k < act && other->kind == mine->kind && other->a == mine->a && other->b == mine->b &&
-                other->object == mine->object)
+                other->object == mine->object && !dlab_frontier_is_tied(s, k))
                 return true;
         }
     return false;
@@ -245,7 +258,7 @@ static bool offered(dlab_search *s, uint32_t k)
         const uint32_t first = s->problem->mandatory;
         for (uint32_t e = s->equal[k]; e != DLAB_NONE; e = s->equal[e]) {
             if (!s->problem->sequential) {
-                if (!s->placed[first + e]) return false;
+                if (!s->placed[first + e] && !dlab_frontier_waits(s, first + e)) return false;
                 break; /* those before it are placed too */
             }
             if (!s->placed[first + e] && (s->after[e] == DLAB_NONE || s->placed[s->after[e]])) return false;
@@ -322,7 +335,8 @@ void dlab_frontier_hide(dlab_search *s, uint32_t act)
     for (uint32_t w = 0; w < s->words; w++)
         for (uint64_t left = s->open[w]; left != 0; left &= left - 1) {
             const uint32_t other = s->current[w * BITS + (uint32_t)__builtin_ctzll(left)];
-            if (other != act && s->spec->hidden(s, other)) dlab_frontier_place(s, other);
+            if (other != act && !dlab_frontier_waits(s, other) && s->spec->hidden(s, other))
+                dlab_frontier_place(s, other);
         }
 }
 

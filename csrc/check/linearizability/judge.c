@@ -77,6 +77,8 @@ static bool decide_directly(dlab_judge *j, const dlab_problem *p, int32_t *verdi
         decided = dlab_unique_decide(p, &j->arena, verdict, q->order, &count, j->err);
     if (!decided && j->err->code == DLAB_OK && (j->prunings & DLAB_PRUNE_LINES))
         decided = dlab_line_decide(p, &j->arena, verdict, q->order, &count, j->err);
+    if (decided && *verdict == DLAB_VERDICT_YES && p->behind != NULL)
+        return false; /* they know only places */
     if (decided && q->order != NULL) hand_over(p, q->order, count, q);
     return decided;
 }
@@ -90,6 +92,7 @@ static int32_t ask(dlab_judge *judge, dlab_question *question)
                           judge->err) == DLAB_OK) {
         p.sequential = judge->sequential;
         p.objects = question->object == DLAB_NONE ? judge->plan.objects : 1;
+        p.behind = dlab_problem_ties(&p, &judge->arena, judge->err);
         if (!decide_directly(judge, &p, &verdict, question) && judge->err->code == DLAB_OK)
             verdict = search(judge, &p, question);
     }

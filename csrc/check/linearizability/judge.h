@@ -36,10 +36,11 @@ int dlab_judge_explain(dlab_judge *judge, uint32_t object);
 typedef struct dlab_window {
     dlab_judge *judge;
     uint32_t object, until;
-    unsigned char *keep;   /* of each act of the plan */
-    uint32_t *acts, count; /* of the window, by call */
-    uint64_t states;       /* the last trial that failed took */
-    bool stopped;          /* by the caller: no more trials */
+    unsigned char *keep;          /* of each act of the plan */
+    uint32_t *acts, count;        /* of the window, by call */
+    uint64_t states;              /* the last trial that failed took */
+    bool stopped;                 /* by the caller: no more trials */
+    const unsigned char *excerpt; /* of each of `acts`: a better witness than `keep` (focus.h); NULL: none */
 } dlab_window;
 
 /* The verdict on what is kept of a window, with a budget of *states; the number used comes back. */
@@ -47,5 +48,8 @@ int32_t dlab_window_try(dlab_window *window, uint64_t *states);
 
 /* shrink.c: keep a small part that still fails. */
 int dlab_window_shrink(dlab_window *window);
+
+/* focus.c: look for a smaller part than the one that is kept; acts: as at the end of the window. */
+int dlab_window_focus(dlab_window *window, const dlab_act *acts);
 
 #endif

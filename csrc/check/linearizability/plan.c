@@ -82,6 +82,21 @@ static dlab_value initial_of(const dlab_plan *p)
     return p->options->initial;
 }
 
+/* Is a process called before the place of its last answer? Processes that share a cell can cause a yes, which
+ * only costs time. */
+static bool has_ties(const dlab_history *h)
+{
+    enum { CELLS = 1024 };
+    uint32_t answered[CELLS] = { 0 };
+    for (size_t i = 0; i < dlab_history_count(h); i++) {
+        const dlab_operation *op = dlab_history_at(h, i);
+        uint32_t *last = &answered[(uint64_t)op->process % CELLS];
+        if (*last > op->called) return true;
+        if (op->outcome != DLAB_HISTORY_INFO) *last = op->returned;
+    }
+    return false;
+}
+
 static int reduce_all(dlab_plan *p, dlab_error *err)
 {
     const size_t n = dlab_history_count(p->history);
@@ -89,7 +104,8 @@ static int reduce_all(dlab_plan *p, dlab_error *err)
                                  .memory = p->memory,
                                  .values = { .row_size = sizeof(dlab_value) } };
     dlab_error own = { 0 };
-    const bool by_process = p->options->criterion == DLAB_CRITERION_SEQUENTIAL ||
+    p->ties = has_ties(p->history);
+    const bool by_process = p->ties || p->options->criterion == DLAB_CRITERION_SEQUENTIAL ||
                             p->options->bug == DLAB_CHECK_BUG_REAL_TIME_IGNORED;
     for (size_t i = 0; i < n && own.code == DLAB_OK; i++) {
         const dlab_operation *op = dlab_history_at(p->history, i);
@@ -162,6 +178,7 @@ int dlab_plan_open(dlab_plan *plan, const dlab_history *history, const dlab_chec
                          .parts = { .row_size = sizeof(dlab_part) },
                          .class_sources = { .row_size = sizeof(uint32_t) } };
     dlab_words_open(&plan->classes, memory);
+    dlab_words_open(&plan->user_states, memory);
     dlab_error own = { 0 };
     if (check_options(history, options, &own) == DLAB_OK) {
         plan->family = family_of(history, options->specification);
@@ -182,6 +199,7 @@ void dlab_plan_close(dlab_plan *plan)
     dlab_value_ids_close(&plan->keys);
     dlab_value_ids_close(&plan->object_ids);
     dlab_words_close(&plan->classes);
+    dlab_words_close(&plan->user_states);
     dlab_buffer_free(&plan->parts, plan->memory);
     dlab_buffer_free(&plan->class_sources, plan->memory);
     dlab_arena_free(&plan->arena);

@@ -98,6 +98,7 @@ typedef struct dlab_plan {
     dlab_act *acts;     /* in the order of their calls */
     uint32_t act_count;
     uint32_t objects, processes, registers;
+    bool ties; /* places may not show the order of a process: its answer and next call have the same time */
     uint32_t *object_start;          /* objects + 1 places in the two below */
     uint32_t *by_call, *by_return;   /* acts of each object; the second: mandatory ones */
     uint32_t *return_start;          /* objects + 1 */
@@ -106,7 +107,20 @@ typedef struct dlab_plan {
     /* of each value: its place in the problem being made; DLAB_NONE between */
     uint32_t *scratch;
     dlab_buffer class_sources; /* USER: uint32_t, an operation of each class */
+    dlab_words user_states;    /* USER: the states that its step has returned */
+    uint32_t user_initial;     /* USER: the state at which a search begins */
+    /* SET, LIST: of each value whether reads are judged without it; NULL: they are judged whole */
+    const unsigned char *hidden;
+    uint32_t hidden_count;
 } dlab_plan;
+
+static inline bool dlab_plan_hides(const dlab_plan *plan, uint32_t value)
+{
+    return plan->hidden != NULL && value < plan->hidden_count && plan->hidden[value];
+}
+
+/* USER: the state after an operation of this class; DLAB_NONE: it is not legal (spec_others.c). */
+uint32_t dlab_plan_user_step(dlab_plan *plan, uint32_t state, uint32_t class, dlab_error *err);
 
 int dlab_plan_open(dlab_plan *plan, const dlab_history *history, const dlab_check_options *options,
                    dlab_memory *memory, dlab_error *err);
@@ -127,6 +141,7 @@ typedef struct dlab_problem {
     uint32_t mandatory, optional;
     uint32_t objects; /* 1, or all of them at once */
     bool sequential;
+    const uint32_t *behind; /* see dlab_problem_ties; NULL: places tell all that is known of the order */
 } dlab_problem;
 
 /* The acts of one object (DLAB_NONE: of all), as the history stood right after the event at place `until`

@@ -111,7 +111,7 @@ static uint32_t branch(dlab_search *s)
         const uint32_t act = dlab_frontier_next(s, top);
         if (act == DLAB_NONE) return DLAB_NONE;
         if (act < s->problem->mandatory && dlab_frontier_equal_ahead(s, act)) continue;
-        if (hides_unknown(s, top, act)) continue;
+        if (dlab_frontier_waits(s, act) || hides_unknown(s, top, act)) continue;
         const uint32_t state = s->spec->step(s, top->state, act);
         if (s->err->code != DLAB_OK) return DLAB_NONE;
         if (state == DLAB_NONE) continue;

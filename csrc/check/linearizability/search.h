@@ -72,6 +72,10 @@ struct dlab_search {
     uint32_t *slot_of, *current, *next; /* of mandatory acts; act in a slot; next of a process */
     /* program order: what comes before an optional act in its process */
     uint32_t *after;
+    /* Real time, where a process's answer and its next call have the same time, so that their places overlap:
+     * of each act the one that must come first, and whether it is either of the two. NULL: there are none. */
+    const uint32_t *behind;
+    bool *tied;
     uint32_t *equal;                /* the equal optional act in front, DLAB_NONE: none */
     uint64_t *open, *taken, *reads; /* slots: may be placed, is placed, only reads */
     uint64_t *used;                 /* optional acts placed */
@@ -107,6 +111,15 @@ bool dlab_frontier_equal_ahead(const dlab_search *s, uint32_t act);
 /* Place hidden writes ahead of one that overwrites them. */
 void dlab_frontier_hide(dlab_search *s, uint32_t act);
 int dlab_frontier_key(dlab_search *s, uint32_t state, dlab_dead *key);
+/* Is the act before this one in its process still to be placed? */
+static inline bool dlab_frontier_waits(const dlab_search *s, uint32_t act)
+{
+    return s->behind != NULL && s->behind[act] != DLAB_NONE && !s->placed[s->behind[act]];
+}
+static inline bool dlab_frontier_is_tied(const dlab_search *s, uint32_t act)
+{
+    return s->tied != NULL && s->tied[act];
+}
 static inline bool dlab_frontier_done(const dlab_search *s)
 {
     return s->placed_mandatory == s->problem->mandatory;
@@ -117,6 +130,10 @@ static inline bool dlab_frontier_done(const dlab_search *s)
 int dlab_search_open(dlab_search *s);
 int32_t dlab_search_run(dlab_search *s);
 void dlab_search_close(dlab_search *s);
+
+/* ties.c: of each act of a problem the act of its process that comes first although their places overlap, or
+ * DLAB_NONE. NULL: there is no such pair, or an error. */
+uint32_t *dlab_problem_ties(const dlab_problem *problem, dlab_arena *arena, dlab_error *err);
 
 /* unique.c: a register whose values are written once each, decided without search. False: not applicable.
  * On yes, order (room for every act) holds a legal order. */

@@ -6,7 +6,8 @@
  * the part: while the object held what only the rest had written, none of the part looked at it.
  *
  * First the latest operations are kept, with all they depend on, more and more until the part fails. Then
- * operations are taken out again, with all that depend on them, larger pieces first, while it still does. */
+ * operations are taken out again, with all that depend on them, larger pieces first, while it still does.
+ * That is quick, but can end at a large part; focus.c then looks for a smaller one. */
 #include <string.h>
 
 #include "check/linearizability/judge.h"
@@ -21,6 +22,7 @@ enum {
     STATES_LEAST = 200,
     MARGIN = 2,
     LATEST = 8,
+    SMALLEST = 4, /* a part of this size is not worth another search */
     EXACT = 4096,
     ACTS_A_UNIT = 16
 };
@@ -366,6 +368,8 @@ int dlab_window_shrink(dlab_window *window)
             choose_latest(&k);
             if (list_users(&k) == DLAB_OK) take_out(&k, k.stack + n);
             for (uint32_t i = 0; i < window->count; i++) window->keep[window->acts[i]] = k.kept[i];
+            if (j->err->code == DLAB_OK && j->options->bug == DLAB_CHECK_BUG_NONE && k.kept_count > SMALLEST)
+                (void)dlab_window_focus(window, k.acts);
         }
     }
     dlab_buffer_free(&k.makers, j->memory);

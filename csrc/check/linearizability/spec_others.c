@@ -18,6 +18,7 @@ static int open_user(dlab_search *s)
     if (u == NULL) return DLAB_ENOMEM;
     dlab_words_open(&u->pairs, s->memory);
     u->answers.row_size = sizeof(uint32_t);
+    s->initial = s->problem->plan->user_initial;
     return DLAB_OK;
 }
 
@@ -29,9 +30,8 @@ static void close_user(dlab_search *s)
     dlab_buffer_free(&u->answers, s->memory);
 }
 
-static uint32_t ask(dlab_search *s, uint32_t state, uint32_t class)
+uint32_t dlab_plan_user_step(dlab_plan *plan, uint32_t state, uint32_t class, dlab_error *err)
 {
-    const dlab_plan *plan = s->problem->plan;
     const dlab_user_specification *user = plan->options->user;
     uint32_t words, next = 0;
     const uint32_t *content = dlab_words_at(&plan->classes, class, &words);
@@ -39,13 +39,14 @@ static uint32_t ask(dlab_search *s, uint32_t state, uint32_t class)
         *dlab_history_at(plan->history, ((const uint32_t *)(const void *)plan->class_sources.rows)[class]);
     op.outcome = (int32_t)content[words - 1];
     if (op.outcome == DLAB_HISTORY_INFO) op.result = dlab_nil();
-    const int said = user->step(user->self, plan->history, &op, state, &next, s->err);
+    const int said = user->step(user->self, plan->history, &op, state, &next, err);
     if (said < 0)
-        (void)dlab_fail(s->err, DLAB_EINVAL, "the step of the user's specification failed on %s",
+        (void)dlab_fail(err, DLAB_EINVAL, "the step of the user's specification failed on %s",
                         dlab_history_text(plan->history, op.f, NULL));
     if (said == 1 && next == DLAB_NONE)
-        (void)dlab_fail(s->err, DLAB_ERANGE, "a state of the user's specification is %u; at most %u", next,
+        (void)dlab_fail(err, DLAB_ERANGE, "a state of the user's specification is %u; at most %u", next,
                         next - 1);
+    if (said == 1 && plan->options->shrink) (void)dlab_words_intern(&plan->user_states, &next, 1, err);
     return said == 1 ? next : DLAB_NONE;
 }
 
@@ -56,7 +57,7 @@ static uint32_t step_user(dlab_search *s, uint32_t state, uint32_t act)
     const uint32_t id = dlab_words_intern(&u->pairs, pair, 2, s->err);
     if (id == UINT32_MAX) return DLAB_NONE;
     if (id == u->answers.count) {
-        const uint32_t answer = ask(s, pair[0], pair[1]);
+        const uint32_t answer = dlab_plan_user_step(s->problem->plan, pair[0], pair[1], s->err);
         if (dlab_buffer_push(&u->answers, s->memory, &answer, 1, s->err)) return DLAB_NONE;
     }
     return ((const uint32_t *)(const void *)u->answers.rows)[id];

@@ -48,6 +48,18 @@ static bool is_flat(const dlab_problem *p)
     return true;
 }
 
+/* The rows of a list without the elements that the plan hides; *count is reduced. NULL: an error. */
+static const dlab_value *visible(dlab_search *s, const dlab_value *rows, uint32_t *count)
+{
+    dlab_plan *plan = s->problem->plan;
+    dlab_value *shown = dlab_arena_alloc(s->arena, (size_t)*count + 1, sizeof *shown, s->err);
+    uint32_t n = 0;
+    for (uint32_t k = 0; k < *count && shown != NULL; k++)
+        if (!dlab_plan_hides(plan, dlab_value_id(&plan->values, rows[k], s->err))) shown[n++] = rows[k];
+    *count = n;
+    return shown;
+}
+
 /* The elements of a value: bytes of a text, rows of a list, or the one value that is appended to a list.
  * Lists of lists become lists of ids. */
 static int elements_of(dlab_search *s, const sequences *q, const dlab_value *v, bool one,
@@ -65,6 +77,7 @@ static int elements_of(dlab_search *s, const sequences *q, const dlab_value *v, 
     }
     *length = one ? 1 : v->count;
     const dlab_value *rows = one ? v : dlab_history_elements(plan->history, *v);
+    if (plan->hidden != NULL && (rows = visible(s, rows, length)) == NULL) return DLAB_ENOMEM;
     *elements = (const char *)rows;
     if (q->tree.width == sizeof *rows) return DLAB_OK;
     uint32_t *ids = dlab_arena_alloc(s->arena, (size_t)*length + 1, sizeof *ids, s->err);
@@ -279,7 +292,7 @@ static bool may_become(const dlab_search *s, const sequences *q, uint32_t state,
     if (leaves && state != q->elsewhere && q->waiting[origin_of(q, state)] > 0) return false;
     /* What nobody saw waits until a put hides it, or its answer is due. */
     const bool due = s->problem->sequential || act == s->prefix || q->first_read == q->read_count;
-    return q->seen[act] || due;
+    return q->seen[act] || due || s->behind != NULL; /* the next act of a process may wait for it */
 }
 
 static uint32_t step(dlab_search *s, uint32_t state, uint32_t act)

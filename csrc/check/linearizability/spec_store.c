@@ -62,6 +62,7 @@ static uint32_t set_seen(dlab_search *s, dlab_value list)
     for (uint32_t k = 0; k < list.count; k++) {
         const uint32_t id =
             dlab_value_id(&plan->values, dlab_history_elements(plan->history, list)[k], s->err);
+        if (dlab_plan_hides(plan, id)) continue;
         const uint32_t at = place_of(t->spare, count, id);
         if (at < count && t->spare[at] == id) continue;
         memmove(t->spare + at + 1, t->spare + at, (count - at) * sizeof *t->spare);

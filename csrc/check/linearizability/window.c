@@ -42,15 +42,20 @@ static bool fails(trials *t)
     return verdict == DLAB_VERDICT_NO;
 }
 
+static bool is_shown(const dlab_window *w, uint32_t i)
+{
+    return w->excerpt != NULL ? w->excerpt[i] : w->keep[w->acts[i]];
+}
+
 /* Operations kept, as indices of the history. */
 static int collect(const dlab_window *w, uint32_t **out, size_t *count)
 {
     size_t n = 0;
-    for (uint32_t i = 0; i < w->count; i++) n += w->keep[w->acts[i]];
+    for (uint32_t i = 0; i < w->count; i++) n += is_shown(w, i);
     *out = dlab_memory_realloc(w->judge->memory, NULL, 0, n * sizeof **out, w->judge->err);
     if (*out == NULL) return DLAB_ENOMEM;
     for (uint32_t i = 0; i < w->count; i++)
-        if (w->keep[w->acts[i]]) (*out)[(*count)++] = w->judge->plan.acts[w->acts[i]].source;
+        if (is_shown(w, i)) (*out)[(*count)++] = w->judge->plan.acts[w->acts[i]].source;
     return DLAB_OK;
 }
 
@@ -110,6 +115,7 @@ int dlab_judge_explain(dlab_judge *judge, uint32_t object)
     if (judge->err->code == DLAB_OK && collect(&w, &r->window_operations, &r->window_count) == DLAB_OK &&
         judge->options->shrink && dlab_window_shrink(&w) == DLAB_OK)
         (void)collect(&w, &r->shrunk, &r->shrunk_count);
+    r->excerpt = w.excerpt != NULL && r->shrunk_count > 0;
     dlab_question q = { .object = w.object, .until = w.until, .keep = w.keep, .explain = true };
     if (judge->err->code == DLAB_OK) (void)dlab_judge_ask(judge, &q);
     r->verdict = DLAB_VERDICT_NO;

@@ -157,14 +157,16 @@ typedef struct dlab_check_result {
     bool doubtful; /* trials ran out of states: it may fail earlier */
     uint32_t *window_operations;
     size_t window_count;
-    /* no, when shrinking was asked for: a part of the window that still fails. Only operations nobody else
-     * depends on were taken out, so that it fails shows that the history does. */
+    /* no, when shrinking was asked for: a part of the window that still fails, and shows that the history
+     * does. Unless it is an `excerpt`, it contains every operation that one of its own may have seen. */
     uint32_t *shrunk;
     size_t shrunk_count;
     /* no: what the object's state was when `stuck` could not be placed. */
     dlab_pending_state pending[DLAB_PENDING_MAX];
     uint32_t pending_count;
     struct dlab_memory *memory; /* the arrays' */
+    /* `shrunk` leaves out operations that its own have seen, because they are many and cannot help. */
+    bool excerpt;
 } dlab_check_result;
 
 /* Nonzero only for a user's mistake (an operation the specification does not know, a value of the wrong

@@ -23,6 +23,7 @@ from distlab._histories.paired import FUNCTIONS, of_table
 from distlab._histories.reading import FORMATS, core_of, find_file, is_saved_run
 from distlab._histories.step_rows import step_columns
 from distlab._histories.tables import COLUMNS, EVENT_FIELDS, rows_of
+from distlab._histories.ties import ends_of, in_order, with_places
 from distlab._histories.transactions import events_of_schedule, events_of_transactions
 
 
@@ -34,8 +35,9 @@ class History:
     number.
     """
 
-    def __init__(self, core: Any, source: str = "") -> None:
+    def __init__(self, core: Any, source: str = "", *, _tied: bool = False) -> None:
         self._core, self.source = core, source
+        self._tied = _tied  # the order of events with the same time is binding only within a process
         self._parts: dict[str, Any] | None = None
         self._texts: list[Any] | None = None
         self.numbered = False  # whether transactions are named after their processes, as in a schedule
@@ -198,7 +200,7 @@ class History:
             low, high = (_nanoseconds("between", t) for t in between)
             keep &= (rows["call"] <= high) & (rows["ret"] >= low)
         core = _core.history_open(rows[keep], self.elements, self.texts, True, self.parts["timed"])
-        return History(core, self.source)
+        return History(core, self.source, _tied=self._tied)
 
     def frame(self) -> Any:
         """The operations as a pandas DataFrame, with times in nanoseconds (needs the sweep extra)."""
@@ -245,7 +247,7 @@ class History:
             "times" sorts by time, and "strict" requires that the times do not decrease. "auto" is "lines" if
             times only step back by less than a second, with a warning, and "strict" otherwise.
         """
-        return cls(*core_of(source, "edn", independent, order))
+        return cls(*core_of(source, "edn", independent, order), _tied=order == "times")
 
     @classmethod
     def from_jsonl(cls, source: Any, *, independent: bool | None = None, order: str = "auto") -> History:
@@ -254,7 +256,7 @@ class History:
         An event looks like {"process": 0, "type": "invoke", "f": "write", "key": 1, "value": 3, "time":
         125000}. key and time (in nanoseconds) are optional.
         """
-        return cls(*core_of(source, "jsonl", independent, order))
+        return cls(*core_of(source, "jsonl", independent, order), _tied=order == "times")
 
     def to_edn(self, path: str | os.PathLike[str] | None = None, *, independent: bool = False) -> str | None:
         """Return the history as EDN, or write it to path. independent=True writes pairs [key value]."""
@@ -297,16 +299,16 @@ class History:
         outcome.
 
         The default outcome is "ok". ret=None means that there was no answer. If one operation returns at the
-        time at which another is called, they count as concurrent.
+        time at which another is called, they count as concurrent, unless they belong to the same process.
         """
-        ends: list[Any] = []
+        ends = []
         for k, op in enumerate(operations, 1):
             op = op._asdict() if isinstance(op, Operation) else op
             if not isinstance(op, dict):
                 raise TypeError(f"operation {k} must be a dict, not {short(op)}")
-            ends += _ends_of(k, op)
-        ends.sort(key=lambda end: end[:3])
-        return cls.from_events([event for *_, event in ends])
+            ends.append(list(ends_of(k, op)))
+        events, tied = in_order(ends)
+        return cls(cls.from_events(events)._core, _tied=tied)
 
     @classmethod
     def from_transactions(cls, transactions: Iterable[Any]) -> History:
@@ -316,7 +318,8 @@ class History:
         with value (the steps) and any of process, outcome, and call and ret (ns). Without times, they end in
         the order of the list, and each begins when the previous one of its process has ended.
         """
-        return cls.from_events(events_of_transactions(transactions))
+        events, tied = events_of_transactions(transactions)
+        return cls(cls.from_events(events)._core, _tied=tied)
 
     @classmethod
     def from_schedule(cls, text: str) -> History:
@@ -356,7 +359,11 @@ class History:
                 elements = np.zeros(0, _dtype()["key"])
             placed = len(array) > 0 and len(np.unique(array["called"])) == len(array)
             timed = boolean("timed", timed)
-            return cls(_core.history_open(array, elements, list(texts), placed, timed))
+            history = cls(_core.history_open(array, elements, list(texts), placed, timed))
+            rows, most = (array, 0) if placed else with_places(array)
+            if most == 0:
+                return history
+            return cls(_core.history_open(rows, elements, list(texts), True, timed), _tied=most > 1)
         if "expected" in array.dtype.names:
             operations, elements = of_table(array, _dtype())
             return cls.from_array(operations, texts=FUNCTIONS, elements=elements)
@@ -413,7 +420,7 @@ def read_history(
         if not hasattr(saved, "history"):
             raise ValueError(f'{file} has no history: expected a run that was saved with keep="history"')
         return saved.history
-    history = History(*core_of(Path(file), form, independent, order))
+    history = History(*core_of(Path(file), form, independent, order), _tied=order == "times")
     if len(history) == 0:
         warn(f"{history.source}: the history is empty, because the file has no events of clients")
     return history
@@ -467,29 +474,6 @@ def _event_line(k: int, event: dict[str, Any]) -> str:
         return json.dumps({n: v for n, v in event.items() if n != "key" or v is not None}, default=_json)
     except (TypeError, ValueError, RecursionError) as error:
         raise type(error)(f"event {k}: {error}") from None
-
-
-def _ends_of(k: int, op: dict[str, Any]) -> Iterator[Any]:
-    """The two events of an operation, each after its sort key: time, calls first, position."""
-    for name in op:
-        if name not in (*COLUMNS, "index"):
-            near = nearest(name, COLUMNS)
-            raise ValueError(
-                f"operation {k}: expected one of the fields {', '.join(COLUMNS)}, got {short(name)}"
-                + (f"; did you mean {near!r}?" if near else "")
-            )
-    for name in ("process", "f", "call"):
-        if op.get(name) is None:
-            raise ValueError(f"operation {k} has no {name}")
-    call = integer(f"operation {k}: call", op["call"], -(2**63), NEVER - 1)
-    outcome = one_of(f"operation {k}: outcome", op.get("outcome") or "ok", OUTCOMES[1:])
-    common = {"process": op["process"], "f": op["f"], "key": op.get("key")}
-    yield call, 0, k, {**common, "type": "invoke", "value": op.get("argument"), "time": call}
-    if op.get("ret") is None and outcome != "info":
-        raise ValueError(f"operation {k}: ret must be a time unless the outcome is info, not None")
-    if op.get("ret") is not None:
-        ret = integer(f"operation {k}: ret", op["ret"], call, NEVER - 1)
-        yield ret, 1, k, {**common, "type": outcome, "value": op.get("result"), "time": ret}
 
 
 def is_iterable(value: Any) -> bool:

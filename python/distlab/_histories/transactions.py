@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 
 from distlab._base.checks import integer, one_of, short, unknown
 from distlab._histories.operation import NEVER, OUTCOMES
+from distlab._histories.ties import in_order
 
 FUNCTIONS = {"r": "r", "read": "r", "w": "w", "write": "w", "append": "append"}
 FUNCTIONS |= {"insert": "insert", "select": "select"}
@@ -54,8 +55,11 @@ def _steps(k: int, steps: Any) -> list[list[Any]]:
     return [[FUNCTIONS[f], key, value] for f, key, value in steps]
 
 
-def events_of_transactions(transactions: Iterable[Any]) -> list[Event]:
-    """The events of transactions. Without times, each begins as early as it can, as in history/ends.c."""
+def events_of_transactions(transactions: Iterable[Any]) -> tuple[list[Event], bool]:
+    """The events of transactions, as from `in_order`.
+
+    Without times, each begins as early as it can, as in history/ends.c.
+    """
     if isinstance(transactions, (str, bytes, dict)) or not isinstance(transactions, Iterable):
         raise TypeError(f"transactions must be a list of transactions, not {short(transactions)}")
     given = [txn if isinstance(txn, dict) else {"value": txn} for txn in transactions]
@@ -68,6 +72,7 @@ def events_of_transactions(transactions: Iterable[Any]) -> list[Event]:
     free = (process for process in itertools.count() if process not in named)
     ends: list[tuple[int, int, Event]] = []
     previous: dict[int, int] = {}
+    with_times: list[list[Event]] = []
     for k, txn in enumerate(given):
         for name in txn:
             if name not in FIELDS:
@@ -79,15 +84,15 @@ def events_of_transactions(transactions: Iterable[Any]) -> list[Event]:
         answer = common | {"type": outcome, "value": steps}
         if timed:
             first = integer(f"transaction {k}: call", txn.get("call"), -(2**63), NEVER - 1)
-            ends.append((first, 0, call | {"time": first}))
+            with_times.append([call | {"time": first}])
             if outcome != "info" or txn.get("ret") is not None:
                 last = integer(f"transaction {k}: ret", txn.get("ret"), first, NEVER - 1)
-                ends.append((last, 1, answer | {"time": last}))
+                with_times[-1].append(answer | {"time": last})
             continue
         ends += [(previous.get(common["process"], -1), 1, call), (k, 0, answer)]
         previous[common["process"]] = k
     ends.sort(key=lambda end: end[:2])
-    return [event for *_, event in ends]
+    return in_order(with_times) if timed else ([event for *_, event in ends], False)
 
 
 class Step(NamedTuple):

@@ -11,6 +11,7 @@ from distlab._base.checks import boolean, integer, one_of, real, short, size, un
 from distlab._core import Token
 from distlab._histories.history import History, is_iterable, read_history
 from distlab._histories.operation import BOOL, INT, NIL, OUTCOMES, TEXT, Operation
+from distlab._histories.ties import core_to_check
 from distlab._histories.why import assumed, limit, why
 
 CRITERIA = {"linearizable": "linearizability", "sequential": "sequential"}
@@ -205,11 +206,10 @@ def spec_name(spec: Any) -> tuple[Any, ...]:
 
 def initial_cell(history: History, initial: Any) -> tuple[Any, tuple[int, int, int]]:
     """The history in the core, and the initial value as a cell of it."""
-    core, start = history._core, _cell(history, initial)
+    start = _cell(history, initial)
     if start is not None:
-        return core, start
-    extended = [*history.texts, initial]
-    core = _core.history_open(history.array, history.elements, extended, True, history.parts["timed"])
+        return core_to_check(history), start
+    core = core_to_check(history, [initial])
     return core, (_core.history_parts(core)["texts"].index(initial), 0, TEXT)
 
 

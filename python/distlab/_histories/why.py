@@ -41,6 +41,8 @@ def why(verdict: Any) -> list[str]:
     lines += [f"  {describe(o)}  [{when(verdict, o)}]" for o in witness[:OPERATIONS_SHOWN]]
     if len(witness) > OPERATIONS_SHOWN:
         lines.append(f"  and {len(witness) - OPERATIONS_SHOWN} more")
+    if verdict.details["excerpt"]:
+        lines.append("Operations that only lead up to these are left out: no order of them helps.")
     return lines + _options(verdict)
 
 
@@ -68,10 +70,6 @@ def assumed(verdict: Any) -> str:
     return f" In this check, {', '.join(told)}." if told else ""
 
 
-def _same(a: object, b: object) -> bool:
-    return type(a) is type(b) and a == b
-
-
 def _written(op: Operation) -> object:
     """The value that an operation writes; the operation itself if it writes none."""
     if op.f in WRITES or op.f in ADDS:
@@ -94,8 +92,10 @@ def _missed(verdict: Any) -> list[str]:
     if not many and "append" in verdict.history.functions:
         return []
     got = op.result if many and isinstance(op.result, list) else [op.result]
-    known = [_written(o) for o in verdict.witness]  # whoever wrote what was read is in it
-    lost = [value for value in got if value is not None and not any(_same(value, k) for k in known)]
+    # Whoever wrote what was read is in the witness, unless that is an excerpt.
+    writers = verdict.window if verdict.details["excerpt"] else verdict.witness
+    written = {repr(_written(o)) for o in writers}
+    lost = [value for value in got if value is not None and repr(value) not in written]
     if not lost:
         return []
     known = [_written(o) for o in verdict.window]
@@ -148,6 +148,8 @@ def _witness_fails(verdict: Any, options: dict[str, Any]) -> bool:
     """
     history, details = verdict.history, verdict.details
     part = details["shrunk"] if len(details["shrunk"]) else details["window"]
+    if details["excerpt"]:  # alone it may fail for lack of what is left out
+        return False
     if 2 * len(part) > len(history):  # takes about as long as the whole
         return False
     if verdict.core is not history._core:  # it has one more text, the initial value
