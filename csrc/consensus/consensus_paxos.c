@@ -105,10 +105,12 @@ static bool heartbeats_are_late(const dlab_paxos_params *p)
     return p->protocol == DLAB_PAXOS_MULTI && p->proposers > 1 && p->heartbeat_interval >= p->timeout;
 }
 
-/* A single decree may duel for good. The others make progress if proposers wait for replies and leaders. */
+/* A single decree may duel for good. The others make progress if proposers wait for replies and leaders, and
+ * clients try another proposer before they give up. */
 static bool promises_progress(const params *p, const dlab_pool *pool)
 {
     return p->paxos.protocol != DLAB_PAXOS_SINGLE && !heartbeats_are_late(&p->paxos) &&
+           p->clients.retry_timeout < p->clients.basic.op_timeout &&
            2 * dlab_distribution_mean(&p->trial.network.delay, pool) < p->paxos.timeout;
 }
 
