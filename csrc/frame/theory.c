@@ -1,4 +1,4 @@
-/* Closed forms and their assumptions: a column is NaN where one does not hold, with the reason. */
+/* The assumptions of closed forms: a column is NaN where one does not hold, and the user can read which. */
 #include <string.h>
 
 #include "frame/frame.h"

@@ -330,6 +330,22 @@ static void models_are_checked_before_they_run(void **state)
 #endif
 }
 
+static void a_missing_closed_form_has_a_reason(void **state)
+{
+    (void)state;
+    dlab_study study = { .model = &dlab_queueing_station, .seed = 1 };
+    station p;
+    dlab_params_default(study.model, &p, &study.err);
+    p.arrival_rate = 120;
+    p.jobs = 100;
+    dlab_study_points(&study, &p, 1);
+    dlab_study_run(&study);
+    assert_string_equal(dlab_study_why_no_theory(&study, 0, "wait"), "a utilisation below 1, or a capacity");
+    assert_null(dlab_study_why_no_theory(&study, 0, "offered"));
+    assert_int_equal(study.err.code, DLAB_OK);
+    dlab_study_close(&study);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,6 +355,7 @@ int main(void)
         cmocka_unit_test(failed_rows_are_left_out),
         cmocka_unit_test(a_table_to_print),
         cmocka_unit_test(a_table_names_codes_and_shows_both_limits_of_a_share),
+        cmocka_unit_test(a_missing_closed_form_has_a_reason),
         cmocka_unit_test(the_first_mistake_wins),
         cmocka_unit_test(models_are_checked_before_they_run),
     };
