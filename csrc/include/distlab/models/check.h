@@ -455,8 +455,10 @@ typedef struct dlab_check_linearizability_metrics {
     /* [0 .. inf] Operations left after shrinking it; NaN if the history passes. */
     double shrunk_ops;
     /* [0 .. 1] Share of histories without a defect that look wrong if each operation is taken to happen at
-     * its reply. */
+     * its reply, among those that are decided within states_max. */
     dlab_ratio misread;
+    /* [0 .. 1] The same share, under the name that it has in the models of stores. */
+    dlab_ratio is_linearizable;
 } dlab_check_linearizability_metrics;
 _Static_assert(offsetof(dlab_check_linearizability_metrics, linearizable) == 0, "linearizable");
 _Static_assert(offsetof(dlab_check_linearizability_metrics, undecided) == 16, "undecided");
@@ -470,7 +472,8 @@ _Static_assert(offsetof(dlab_check_linearizability_metrics, planted) == 96, "pla
 _Static_assert(offsetof(dlab_check_linearizability_metrics, window_ops) == 104, "window_ops");
 _Static_assert(offsetof(dlab_check_linearizability_metrics, shrunk_ops) == 112, "shrunk_ops");
 _Static_assert(offsetof(dlab_check_linearizability_metrics, misread) == 120, "misread");
-_Static_assert(sizeof(dlab_check_linearizability_metrics) == 136, "dlab_check_linearizability_metrics");
+_Static_assert(offsetof(dlab_check_linearizability_metrics, is_linearizable) == 136, "is_linearizable");
+_Static_assert(sizeof(dlab_check_linearizability_metrics) == 152, "dlab_check_linearizability_metrics");
 typedef struct dlab_check_linearizability_history_row {
     /* [0 .. inf] Number of the operation, in the order of calls. */
     int64_t operation;

@@ -311,13 +311,14 @@ typedef struct dlab_consensus_coordination_service_params {
     /* [s, 0 .. 1e+06] Time that a server's disk takes to make a write durable. */
     dlab_distribution fsync;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst. */
+     * clock_spread=worst, and not for leases. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other. */
+     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
+     * grant them fast. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -440,15 +441,18 @@ typedef struct dlab_consensus_coordination_service_metrics {
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
-    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. */
+    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
+     * for a long timeout get more time, and so do Raft and Paxos. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* Whether the history that clients saw is linearizable; unknown if it was not checked, or was too hard
-     * to check. */
+    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
     int32_t linearizable;
+    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
+     * was too hard to check. */
+    dlab_ratio is_linearizable;
     /* [0 .. 1] Fraction of reads that missed a write that had been acknowledged, to any client, before
      * they began. Reads without such a write do not count. */
     dlab_ratio stale_fraction;
@@ -483,11 +487,12 @@ _Static_assert(offsetof(dlab_consensus_coordination_service_metrics, stuck) == 5
 _Static_assert(offsetof(dlab_consensus_coordination_service_metrics, bytes) == 544, "bytes");
 _Static_assert(offsetof(dlab_consensus_coordination_service_metrics, broken_at) == 552, "broken_at");
 _Static_assert(offsetof(dlab_consensus_coordination_service_metrics, linearizable) == 560, "linearizable");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, stale_fraction) == 568, "stale_fraction");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, lost) == 584, "lost");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, violations) == 592, "violations");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, broken) == 600, "broken");
-_Static_assert(sizeof(dlab_consensus_coordination_service_metrics) == 608, "dlab_consensus_coordination_service_metrics");
+_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, is_linearizable) == 568, "is_linearizable");
+_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, stale_fraction) == 584, "stale_fraction");
+_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, lost) == 600, "lost");
+_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, violations) == 608, "violations");
+_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, broken) == 616, "broken");
+_Static_assert(sizeof(dlab_consensus_coordination_service_metrics) == 624, "dlab_consensus_coordination_service_metrics");
 typedef struct dlab_consensus_coordination_service_trace_row {
     /* [s] When (true time). */
     double time;
@@ -649,13 +654,14 @@ typedef struct dlab_consensus_leader_election_params {
     /* [1/s, 0 .. 1000] Rate at which the failure detector of a node suspects a healthy leader. */
     double false_suspicion;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst. */
+     * clock_spread=worst, and not for leases. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other. */
+     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
+     * grant them fast. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -704,11 +710,12 @@ typedef struct dlab_consensus_leader_election_metrics {
     int64_t announcements;
     /* [0 .. 9e+15] Number of times a node became leader, not counting the first. */
     int64_t churn;
-    /* [s, 0 .. inf] Time without a leader. */
+    /* [s, 0 .. inf] Time in which most nodes cannot reach a leader: there is none, or it is paused or cut
+     * off. */
     double unavailability;
     /* [s, 0 .. inf] Time with two or more leaders. */
     double overlap;
-    /* [s, 0 .. inf] Time from the end of one leader, or the start of the run, to the next leader. */
+    /* [s, 0 .. inf] Length of each such period that ends before the run does. */
     dlab_histogram downtime;
     /* [0 .. 1] Fraction of the nodes running at the end that follow the highest leader there is then. A
      * node that waits for a lock knows only the holder it was told of. */
@@ -857,13 +864,14 @@ typedef struct dlab_consensus_lease_lock_params {
     /* [0 .. 1] Probability that a message is lost. */
     double loss;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst. */
+     * clock_spread=worst, and not for leases. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other. */
+     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
+     * grant them fast. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -1113,13 +1121,14 @@ typedef struct dlab_consensus_paxos_params {
     /* Links that differ: rows of from, to and what is different; see dl.topology. */
     dlab_ref links;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst. */
+     * clock_spread=worst, and not for leases. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other. */
+     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
+     * grant them fast. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -1145,12 +1154,12 @@ typedef struct dlab_consensus_paxos_params {
     unsigned char padding_0[4];
     /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
     dlab_ref faults;
-    /* [s, 0.001 .. 1e+06] Simulated time with faults. */
+    /* [s, 0.001 .. 1e+06] Simulated time with faults. Measurements end with it. */
     double duration;
     /* [s, 0 .. 1e+06] Simulated time before measurements start. */
     double warmup;
     /* [s, 0 .. 1e+06] Simulated time without faults after duration, in which the protocol must make
-     * progress. 0: no such phase. */
+     * progress. It is checked, but not measured unless warmup takes all of duration. 0: no such phase. */
     double heal_time;
     /* End the run at the first violation of an invariant. */
     bool stop_on_violation;
@@ -1214,9 +1223,9 @@ typedef struct dlab_consensus_paxos_metrics {
     /* [0 .. inf] single: number of ballots that were started, by anybody, up to the first one that
      * succeeded. */
     double rounds;
-    /* [0 .. 1] single: fraction of runs that ended before a value was chosen. */
+    /* [0 .. 1] single: fraction of runs in which no value was chosen within duration. */
     dlab_ratio livelock;
-    /* [0 .. 9e+15] Number of ballots in the whole run. */
+    /* [0 .. 9e+15] Number of ballots within duration. */
     int64_t ballots;
     /* [0 .. 9e+15] multi: number of times that a proposer became the leader. */
     int64_t leaders;
@@ -1232,15 +1241,18 @@ typedef struct dlab_consensus_paxos_metrics {
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
-    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. */
+    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
+     * for a long timeout get more time, and so do Raft and Paxos. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* Whether the history that clients saw is linearizable; unknown if it was not checked, or was too hard
-     * to check. */
+    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
     int32_t linearizable;
+    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
+     * was too hard to check. */
+    dlab_ratio is_linearizable;
     /* [0 .. 9e+15] Number of invariant violations. */
     int64_t violations;
     /* First invariant that was violated. */
@@ -1260,9 +1272,10 @@ _Static_assert(offsetof(dlab_consensus_paxos_metrics, stuck) == 240, "stuck");
 _Static_assert(offsetof(dlab_consensus_paxos_metrics, bytes) == 248, "bytes");
 _Static_assert(offsetof(dlab_consensus_paxos_metrics, broken_at) == 256, "broken_at");
 _Static_assert(offsetof(dlab_consensus_paxos_metrics, linearizable) == 264, "linearizable");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, violations) == 272, "violations");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, broken) == 280, "broken");
-_Static_assert(sizeof(dlab_consensus_paxos_metrics) == 288, "dlab_consensus_paxos_metrics");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, is_linearizable) == 272, "is_linearizable");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, violations) == 288, "violations");
+_Static_assert(offsetof(dlab_consensus_paxos_metrics, broken) == 296, "broken");
+_Static_assert(sizeof(dlab_consensus_paxos_metrics) == 304, "dlab_consensus_paxos_metrics");
 typedef struct dlab_consensus_paxos_trace_row {
     /* [s] When (true time). */
     double time;
@@ -1569,13 +1582,14 @@ typedef struct dlab_consensus_raft_params {
     /* Links that differ: rows of from, to and what is different; see dl.topology. */
     dlab_ref links;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst. */
+     * clock_spread=worst, and not for leases. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other. */
+     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
+     * grant them fast. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -1601,12 +1615,12 @@ typedef struct dlab_consensus_raft_params {
     unsigned char padding_0[4];
     /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
     dlab_ref faults;
-    /* [s, 0.001 .. 1e+06] Simulated time with faults. */
+    /* [s, 0.001 .. 1e+06] Simulated time with faults. Measurements end with it. */
     double duration;
     /* [s, 0 .. 1e+06] Simulated time before measurements start. */
     double warmup;
     /* [s, 0 .. 1e+06] Simulated time without faults after duration, in which the protocol must make
-     * progress. 0: no such phase. */
+     * progress. It is checked, but not measured unless warmup takes all of duration. 0: no such phase. */
     double heal_time;
     /* End the run at the first violation of an invariant. */
     bool stop_on_violation;
@@ -1706,21 +1720,26 @@ typedef struct dlab_consensus_raft_metrics {
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
-    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. */
+    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
+     * for a long timeout get more time, and so do Raft and Paxos. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* Whether the history that clients saw is linearizable; unknown if it was not checked, or was too hard
-     * to check. */
+    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
     int32_t linearizable;
+    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
+     * was too hard to check. */
+    dlab_ratio is_linearizable;
     /* [s, 0 .. inf] Time from the moment a leader appends an entry to its log until it is committed. */
     dlab_histogram commit_latency;
-    /* [s, 0 .. inf] Time from the end of one leader to the election of the next. */
+    /* [s, 0 .. inf] Length of each period without a leader that runs and reaches a quorum, if it ends
+     * before the run does. */
     dlab_histogram downtime;
-    /* [s, 0 .. inf] Total length of the periods without replies that are longer than election_timeout +
-     * election_spread. */
+    /* [s, 0 .. inf] Time in which a write would fail: no leader reaches a quorum, or its entries wait
+     * longer than any election timeout. The first election does not count. With local reads only: time in
+     * which no server runs. NaN without clients. */
     double unavailability;
     /* [s, 0 .. inf] Time from the election of a leader until it knew that the logs of all voters agreed
      * with its own up to its first entry, for the first leader that got there. */
@@ -1737,14 +1756,16 @@ typedef struct dlab_consensus_raft_metrics {
     int64_t terms;
     /* [0 .. 9e+15] Highest commit index. */
     int64_t commits;
-    /* [0 .. 9e+15] Clients whose last acknowledged write no server knows at the end. */
+    /* [0 .. 9e+15] Clients whose last acknowledged write is missing at the end from the most up-to-date
+     * log, in memory or on the disk of a stopped server. */
     int64_t lost;
     /* [0 .. 9e+15] Reads that missed a write that had been acknowledged, to any client, before they began. */
     int64_t stale_reads;
     /* [1/s, 0 .. inf] Rate at which leaders are lost, because they crash, are cut off or are taken for
      * dead. */
     dlab_ratio leader_losses;
-    /* [0 .. 1] Fraction of the time without a leader that runs. */
+    /* [0 .. 1] Fraction of the time without a leader that runs and reaches a quorum. The first election
+     * counts only with warmup=0. */
     dlab_ratio leaderless;
     /* [0 .. 9e+15] Number of invariant violations. */
     int64_t violations;
@@ -1760,23 +1781,24 @@ _Static_assert(offsetof(dlab_consensus_raft_metrics, stuck) == 192, "stuck");
 _Static_assert(offsetof(dlab_consensus_raft_metrics, bytes) == 200, "bytes");
 _Static_assert(offsetof(dlab_consensus_raft_metrics, broken_at) == 208, "broken_at");
 _Static_assert(offsetof(dlab_consensus_raft_metrics, linearizable) == 216, "linearizable");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, commit_latency) == 224, "commit_latency");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, downtime) == 304, "downtime");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, unavailability) == 384, "unavailability");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, repair_time) == 392, "repair_time");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, two_leaders) == 400, "two_leaders");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, back_offs) == 408, "back_offs");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, divergent_entries) == 416, "divergent_entries");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, leaders) == 424, "leaders");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, terms) == 432, "terms");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, commits) == 440, "commits");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, lost) == 448, "lost");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, stale_reads) == 456, "stale_reads");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, leader_losses) == 464, "leader_losses");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, leaderless) == 480, "leaderless");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, violations) == 496, "violations");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, broken) == 504, "broken");
-_Static_assert(sizeof(dlab_consensus_raft_metrics) == 512, "dlab_consensus_raft_metrics");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, is_linearizable) == 224, "is_linearizable");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, commit_latency) == 240, "commit_latency");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, downtime) == 320, "downtime");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, unavailability) == 400, "unavailability");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, repair_time) == 408, "repair_time");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, two_leaders) == 416, "two_leaders");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, back_offs) == 424, "back_offs");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, divergent_entries) == 432, "divergent_entries");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, leaders) == 440, "leaders");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, terms) == 448, "terms");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, commits) == 456, "commits");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, lost) == 464, "lost");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, stale_reads) == 472, "stale_reads");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, leader_losses) == 480, "leader_losses");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, leaderless) == 496, "leaderless");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, violations) == 512, "violations");
+_Static_assert(offsetof(dlab_consensus_raft_metrics, broken) == 520, "broken");
+_Static_assert(sizeof(dlab_consensus_raft_metrics) == 528, "dlab_consensus_raft_metrics");
 typedef struct dlab_consensus_raft_trace_row {
     /* [s] When (true time). */
     double time;

@@ -179,6 +179,9 @@ typedef struct dlab_lab_fault_campaign_metrics {
     dlab_ratio gate_passed;
     /* Sum of `harmed` over all experiments. */
     double total_harmed;
+    /* [0 .. 1] 1 if the hypothesis of the first experiment holds, 0 if it was refuted or the experiment
+     * aborted; NaN if it is inconclusive or untested. */
+    dlab_ratio is_confirmed;
 } dlab_lab_fault_campaign_metrics;
 _Static_assert(offsetof(dlab_lab_fault_campaign_metrics, effect) == 0, "effect");
 _Static_assert(offsetof(dlab_lab_fault_campaign_metrics, effect_lower) == 8, "effect_lower");
@@ -206,7 +209,8 @@ _Static_assert(offsetof(dlab_lab_fault_campaign_metrics, aborted) == 192, "abort
 _Static_assert(offsetof(dlab_lab_fault_campaign_metrics, gate_score) == 208, "gate_score");
 _Static_assert(offsetof(dlab_lab_fault_campaign_metrics, gate_passed) == 224, "gate_passed");
 _Static_assert(offsetof(dlab_lab_fault_campaign_metrics, total_harmed) == 240, "total_harmed");
-_Static_assert(sizeof(dlab_lab_fault_campaign_metrics) == 248, "dlab_lab_fault_campaign_metrics");
+_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, is_confirmed) == 248, "is_confirmed");
+_Static_assert(sizeof(dlab_lab_fault_campaign_metrics) == 264, "dlab_lab_fault_campaign_metrics");
 typedef struct dlab_lab_fault_campaign_matrix_row {
     /* [0 .. 9e+15] Number of the design. */
     int64_t design;
@@ -769,7 +773,7 @@ _Static_assert(offsetof(dlab_lab_schedule_explorer_params, shrink) == 180, "shri
 _Static_assert(offsetof(dlab_lab_schedule_explorer_params, bug) == 184, "bug");
 _Static_assert(sizeof(dlab_lab_schedule_explorer_params) == 192, "dlab_lab_schedule_explorer_params");
 typedef struct dlab_lab_schedule_explorer_metrics {
-    /* Do all promises hold in every schedule? Unknown if not every schedule was tried. */
+    /* The verdict of `is_safe` as a code: 0 yes, 1 no, 2 unknown. */
     int32_t verdict;
     /* [0 .. 9e+15] Number of different states that were reached. */
     int64_t states;
@@ -798,6 +802,9 @@ typedef struct dlab_lab_schedule_explorer_metrics {
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
+    /* [0 .. 1] 1 if no schedule violates an invariant, 0 if one does; NaN if none was found but not every
+     * schedule was tried. */
+    dlab_ratio is_safe;
 } dlab_lab_schedule_explorer_metrics;
 _Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, verdict) == 0, "verdict");
 _Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, states) == 8, "states");
@@ -813,7 +820,8 @@ _Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, collision) == 80, "c
 _Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, failure_ratio) == 88, "failure_ratio");
 _Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, violations) == 104, "violations");
 _Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, broken) == 112, "broken");
-_Static_assert(sizeof(dlab_lab_schedule_explorer_metrics) == 120, "dlab_lab_schedule_explorer_metrics");
+_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, is_safe) == 120, "is_safe");
+_Static_assert(sizeof(dlab_lab_schedule_explorer_metrics) == 136, "dlab_lab_schedule_explorer_metrics");
 typedef struct dlab_lab_schedule_explorer_trace_row {
     /* [s] When (true time). */
     double time;

@@ -211,8 +211,8 @@ typedef struct dlab_links_gossip_membership_params {
      * period on average. */
     int32_t timing;
     /* When a node stops spreading a rumour. counter: after `stop_after` useless contacts in a row, with
-     * nodes that knew it; coin: after each useless contact with probability 1 / `stop_after`. Membership
-     * news has a limit of its own, `retransmit_mult`. */
+     * nodes that knew it; coin: after each useless contact with probability 1 / `stop_after`. Not with
+     * mode=lpbcast. Membership news has a limit of its own, `retransmit_mult`. */
     int32_t stop;
     /* [1 .. 200] Useless contacts that make a node stop; see `stop`. */
     int64_t stop_after;

@@ -1694,10 +1694,10 @@ typedef struct dlab_queueing_station_metrics {
     dlab_ratio abandonment;
     /* [0 .. 1] Share of arrivals that are dropped when their turn comes. */
     dlab_ratio drop_ratio;
-    /* [0 .. inf] Mean number of waiting jobs: total wait of the served jobs over the time in which the
-     * measured jobs arrive. */
+    /* [0 .. inf] Mean number of waiting jobs, including those that later give up or are dropped. As in
+     * `wait`, a job waits while its server is paused, and a paced job from its intended time. */
     dlab_ratio queue_length_mean;
-    /* [0 .. inf] Mean number of jobs waiting or in service, calculated in the same way. */
+    /* [0 .. inf] Mean number of jobs waiting or in service, counted in the same way. */
     dlab_ratio in_system_mean;
 } dlab_queueing_station_metrics;
 _Static_assert(offsetof(dlab_queueing_station_metrics, latency) == 0, "latency");
@@ -1738,7 +1738,7 @@ _Static_assert(sizeof(dlab_queueing_station_jobs_row) == 48, "dlab_queueing_stat
 typedef struct dlab_queueing_station_queue_length_row {
     /* [s, 0 .. inf] Time of the change. */
     double time;
-    /* [0 .. inf] Number of waiting jobs from then on. */
+    /* [0 .. inf] Number of waiting jobs from then on, without those whose service a pause interrupts. */
     int64_t queue_length;
     /* [0 .. inf] Number of jobs waiting or in service from then on. */
     int64_t in_system;

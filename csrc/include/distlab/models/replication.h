@@ -68,7 +68,7 @@ typedef struct dlab_replication_causal_store_params {
     dlab_distribution read_gap;
     /* Who writes the next message. reader: a user at another site, think_time after the last message has
      * arrived there; author: the same user, think_time after it was written; traveller: likewise, but at
-     * another site. */
+     * another site. Neither of these two goes on after a write that timed out. */
     int32_t next_writer;
     /* When a user at each other site opens the conversation. notified: when the last reply arrives, which
      * they read before the messages that it answers; passing: at a random time, and they read it from the
@@ -174,15 +174,18 @@ typedef struct dlab_replication_causal_store_metrics {
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
-    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. */
+    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
+     * for a long timeout get more time, and so do Raft and Paxos. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* Whether the history that clients saw is linearizable; unknown if it was not checked, or was too hard
-     * to check. */
+    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
     int32_t linearizable;
+    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
+     * was too hard to check. */
+    dlab_ratio is_linearizable;
     /* [s, 0 .. inf] Latency of writes. */
     dlab_histogram write_latency;
     /* [0 .. 1] Fraction of reads that missed an earlier write of the same client. */
@@ -218,15 +221,16 @@ _Static_assert(offsetof(dlab_replication_causal_store_metrics, stuck) == 424, "s
 _Static_assert(offsetof(dlab_replication_causal_store_metrics, bytes) == 432, "bytes");
 _Static_assert(offsetof(dlab_replication_causal_store_metrics, broken_at) == 440, "broken_at");
 _Static_assert(offsetof(dlab_replication_causal_store_metrics, linearizable) == 448, "linearizable");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, write_latency) == 456, "write_latency");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, read_your_writes) == 536, "read_your_writes");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, monotonic_reads) == 552, "monotonic_reads");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, monotonic_writes) == 568, "monotonic_writes");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, writes_follow_reads) == 584, "writes_follow_reads");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, causal) == 600, "causal");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, violations) == 616, "violations");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, broken) == 624, "broken");
-_Static_assert(sizeof(dlab_replication_causal_store_metrics) == 632, "dlab_replication_causal_store_metrics");
+_Static_assert(offsetof(dlab_replication_causal_store_metrics, is_linearizable) == 456, "is_linearizable");
+_Static_assert(offsetof(dlab_replication_causal_store_metrics, write_latency) == 472, "write_latency");
+_Static_assert(offsetof(dlab_replication_causal_store_metrics, read_your_writes) == 552, "read_your_writes");
+_Static_assert(offsetof(dlab_replication_causal_store_metrics, monotonic_reads) == 568, "monotonic_reads");
+_Static_assert(offsetof(dlab_replication_causal_store_metrics, monotonic_writes) == 584, "monotonic_writes");
+_Static_assert(offsetof(dlab_replication_causal_store_metrics, writes_follow_reads) == 600, "writes_follow_reads");
+_Static_assert(offsetof(dlab_replication_causal_store_metrics, causal) == 616, "causal");
+_Static_assert(offsetof(dlab_replication_causal_store_metrics, violations) == 632, "violations");
+_Static_assert(offsetof(dlab_replication_causal_store_metrics, broken) == 640, "broken");
+_Static_assert(sizeof(dlab_replication_causal_store_metrics) == 648, "dlab_replication_causal_store_metrics");
 typedef struct dlab_replication_causal_store_trace_row {
     /* [s] When (true time). */
     double time;
@@ -419,13 +423,14 @@ typedef struct dlab_replication_crdt_replica_params {
     /* Links that differ: rows of from, to and what is different; see dl.topology. */
     dlab_ref links;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst. */
+     * clock_spread=worst, and not for leases. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other. */
+     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
+     * grant them fast. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -862,13 +867,14 @@ typedef struct dlab_replication_leader_follower_store_params {
     /* [byte/s, 1 .. 1e+15, inf: off] Bandwidth of each link. None: no limit. */
     double bandwidth;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst. */
+     * clock_spread=worst, and not for leases. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other. */
+     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
+     * grant them fast. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -898,7 +904,8 @@ typedef struct dlab_replication_leader_follower_store_params {
     double duration;
     /* [s, 0 .. 1e+06] Simulated time before measurements start. */
     double warmup;
-    /* [s, 0 .. 1e+06] Simulated time without faults after duration. 0: no such phase. */
+    /* [s, 0 .. 1e+06] Simulated time without faults after duration. It is not measured, but shows which
+     * writes are lost. 0: no such phase. */
     double heal_time;
     /* Check whether the history that sessions saw is linearizable. */
     bool check_history;
@@ -997,8 +1004,8 @@ typedef struct dlab_replication_leader_follower_store_metrics {
     int64_t divergent;
     /* [0 .. 9e+15] Number of times a server became leader. */
     int64_t failovers;
-    /* [s, 0 .. inf] Time without an acknowledged write, counted in silences that are longer than 0.1 s and
-     * than 20 mean times between writes. */
+    /* [s, 0 .. inf] Time in which a write would fail: no leader can acknowledge it, or writes wait in
+     * vain, for example at the old leader. */
     double unavailability;
     /* [s, 0 .. inf] Time during which two servers or more took writes as leaders. */
     double two_leaders;
@@ -1017,15 +1024,18 @@ typedef struct dlab_replication_leader_follower_store_metrics {
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
-    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. */
+    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
+     * for a long timeout get more time, and so do Raft and Paxos. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* Whether the history that clients saw is linearizable; unknown if it was not checked, or was too hard
-     * to check. */
+    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
     int32_t linearizable;
+    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
+     * was too hard to check. */
+    dlab_ratio is_linearizable;
     /* [0 .. 9e+15] Number of invariant violations. */
     int64_t violations;
     /* First invariant that was violated. */
@@ -1056,9 +1066,10 @@ _Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, stuck) =
 _Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, bytes) == 648, "bytes");
 _Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, broken_at) == 656, "broken_at");
 _Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, linearizable) == 664, "linearizable");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, violations) == 672, "violations");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, broken) == 680, "broken");
-_Static_assert(sizeof(dlab_replication_leader_follower_store_metrics) == 688, "dlab_replication_leader_follower_store_metrics");
+_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, is_linearizable) == 672, "is_linearizable");
+_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, violations) == 688, "violations");
+_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, broken) == 696, "broken");
+_Static_assert(sizeof(dlab_replication_leader_follower_store_metrics) == 704, "dlab_replication_leader_follower_store_metrics");
 typedef struct dlab_replication_leader_follower_store_trace_row {
     /* [s] When (true time). */
     double time;
@@ -1335,13 +1346,14 @@ typedef struct dlab_replication_leaderless_quorum_kv_params {
     /* Links that differ: rows of from, to and what is different; see dl.topology. */
     dlab_ref links;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst. */
+     * clock_spread=worst, and not for leases. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other. */
+     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
+     * grant them fast. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -1367,12 +1379,12 @@ typedef struct dlab_replication_leaderless_quorum_kv_params {
     unsigned char padding_0[4];
     /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
     dlab_ref faults;
-    /* [s, 0.001 .. 1e+06] Simulated time with faults. */
+    /* [s, 0.001 .. 1e+06] Simulated time with faults. Measurements end with it. */
     double duration;
     /* [s, 0 .. 1e+06] Simulated time before measurements start. */
     double warmup;
     /* [s, 0 .. 1e+06] Simulated time without faults after duration, in which the protocol must make
-     * progress. 0: no such phase. */
+     * progress. It is checked, but not measured unless warmup takes all of duration. 0: no such phase. */
     double heal_time;
     /* End the run at the first violation of an invariant. */
     bool stop_on_violation;
@@ -1456,15 +1468,18 @@ typedef struct dlab_replication_leaderless_quorum_kv_metrics {
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
-    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. */
+    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
+     * for a long timeout get more time, and so do Raft and Paxos. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* Whether the history that clients saw is linearizable; unknown if it was not checked, or was too hard
-     * to check. */
+    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
     int32_t linearizable;
+    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
+     * was too hard to check. */
+    dlab_ratio is_linearizable;
     /* [s, 0 .. inf] Latency of writes. */
     dlab_histogram write_latency;
     /* [0 .. 1] Fraction of reads that missed a write that had been acknowledged, to any client, before
@@ -1515,24 +1530,25 @@ _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, stuck) ==
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, bytes) == 200, "bytes");
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, broken_at) == 208, "broken_at");
 _Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, linearizable) == 216, "linearizable");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, write_latency) == 224, "write_latency");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, stale_fraction) == 304, "stale_fraction");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, lost) == 320, "lost");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, staleness) == 328, "staleness");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, divergent_fraction) == 408, "divergent_fraction");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, divergent_keys) == 424, "divergent_keys");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, hints) == 432, "hints");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, resurrected) == 440, "resurrected");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, siblings) == 448, "siblings");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, false_siblings) == 528, "false_siblings");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, read_your_writes) == 544, "read_your_writes");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, monotonic_reads) == 560, "monotonic_reads");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, monotonic_writes) == 576, "monotonic_writes");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, writes_follow_reads) == 592, "writes_follow_reads");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, causal) == 608, "causal");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, violations) == 624, "violations");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, broken) == 632, "broken");
-_Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_metrics) == 640, "dlab_replication_leaderless_quorum_kv_metrics");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, is_linearizable) == 224, "is_linearizable");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, write_latency) == 240, "write_latency");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, stale_fraction) == 320, "stale_fraction");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, lost) == 336, "lost");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, staleness) == 344, "staleness");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, divergent_fraction) == 424, "divergent_fraction");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, divergent_keys) == 440, "divergent_keys");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, hints) == 448, "hints");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, resurrected) == 456, "resurrected");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, siblings) == 464, "siblings");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, false_siblings) == 544, "false_siblings");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, read_your_writes) == 560, "read_your_writes");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, monotonic_reads) == 576, "monotonic_reads");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, monotonic_writes) == 592, "monotonic_writes");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, writes_follow_reads) == 608, "writes_follow_reads");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, causal) == 624, "causal");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, violations) == 640, "violations");
+_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, broken) == 648, "broken");
+_Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_metrics) == 656, "dlab_replication_leaderless_quorum_kv_metrics");
 typedef struct dlab_replication_leaderless_quorum_kv_trace_row {
     /* [s] When (true time). */
     double time;
@@ -1946,13 +1962,14 @@ typedef struct dlab_replication_multi_leader_store_params {
     /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
     dlab_ref faults;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst. */
+     * clock_spread=worst, and not for leases. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other. */
+     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
+     * grant them fast. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -2064,15 +2081,18 @@ typedef struct dlab_replication_multi_leader_store_metrics {
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
-    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. */
+    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
+     * for a long timeout get more time, and so do Raft and Paxos. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* Whether the history that clients saw is linearizable; unknown if it was not checked, or was too hard
-     * to check. */
+    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
     int32_t linearizable;
+    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
+     * was too hard to check. */
+    dlab_ratio is_linearizable;
     /* [s, 0 .. inf] Latency of writes. */
     dlab_histogram write_latency;
     /* [0 .. 1] Fraction of reads that missed an earlier write of the same client. */
@@ -2110,15 +2130,16 @@ _Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, stuck) == 4
 _Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, bytes) == 432, "bytes");
 _Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, broken_at) == 440, "broken_at");
 _Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, linearizable) == 448, "linearizable");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, write_latency) == 456, "write_latency");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, read_your_writes) == 536, "read_your_writes");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, monotonic_reads) == 552, "monotonic_reads");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, monotonic_writes) == 568, "monotonic_writes");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, writes_follow_reads) == 584, "writes_follow_reads");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, causal) == 600, "causal");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, violations) == 616, "violations");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, broken) == 624, "broken");
-_Static_assert(sizeof(dlab_replication_multi_leader_store_metrics) == 632, "dlab_replication_multi_leader_store_metrics");
+_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, is_linearizable) == 456, "is_linearizable");
+_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, write_latency) == 472, "write_latency");
+_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, read_your_writes) == 552, "read_your_writes");
+_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, monotonic_reads) == 568, "monotonic_reads");
+_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, monotonic_writes) == 584, "monotonic_writes");
+_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, writes_follow_reads) == 600, "writes_follow_reads");
+_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, causal) == 616, "causal");
+_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, violations) == 632, "violations");
+_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, broken) == 640, "broken");
+_Static_assert(sizeof(dlab_replication_multi_leader_store_metrics) == 648, "dlab_replication_multi_leader_store_metrics");
 typedef struct dlab_replication_multi_leader_store_trace_row {
     /* [s] When (true time). */
     double time;
@@ -2379,13 +2400,14 @@ typedef struct dlab_replication_multi_region_params {
     /* Links that differ: rows of from, to and what is different; see dl.topology. */
     dlab_ref links;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst. */
+     * clock_spread=worst, and not for leases. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other. */
+     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
+     * grant them fast. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -2479,7 +2501,8 @@ typedef struct dlab_replication_multi_region_metrics {
     /* [s, 0 .. inf] Time from the loss of a region until an affected user is served again (the recovery
      * time). Users who are not served until the end count with the time so far. */
     dlab_histogram recovery_time;
-    /* [s, 0 .. inf] Time without service after the loss of a region, for an average user. */
+    /* [s, 0 .. inf] Time without service after the loss of a region, for an average user: operations fail,
+     * or need retries for more than 2 s. */
     double downtime;
     /* [0 .. 9e+15] Acknowledged writes that were gone after a failover (the recovery point). With
      * active_active: those that only the lost region had. */
@@ -2506,15 +2529,18 @@ typedef struct dlab_replication_multi_region_metrics {
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
-    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. */
+    /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
+     * for a long timeout get more time, and so do Raft and Paxos. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* Whether the history that clients saw is linearizable; unknown if it was not checked, or was too hard
-     * to check. */
+    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
     int32_t linearizable;
+    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
+     * was too hard to check. */
+    dlab_ratio is_linearizable;
     /* [0 .. 9e+15] Number of invariant violations. */
     int64_t violations;
     /* First invariant that was violated. */
@@ -2537,9 +2563,10 @@ _Static_assert(offsetof(dlab_replication_multi_region_metrics, stuck) == 424, "s
 _Static_assert(offsetof(dlab_replication_multi_region_metrics, bytes) == 432, "bytes");
 _Static_assert(offsetof(dlab_replication_multi_region_metrics, broken_at) == 440, "broken_at");
 _Static_assert(offsetof(dlab_replication_multi_region_metrics, linearizable) == 448, "linearizable");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, violations) == 456, "violations");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, broken) == 464, "broken");
-_Static_assert(sizeof(dlab_replication_multi_region_metrics) == 472, "dlab_replication_multi_region_metrics");
+_Static_assert(offsetof(dlab_replication_multi_region_metrics, is_linearizable) == 456, "is_linearizable");
+_Static_assert(offsetof(dlab_replication_multi_region_metrics, violations) == 472, "violations");
+_Static_assert(offsetof(dlab_replication_multi_region_metrics, broken) == 480, "broken");
+_Static_assert(sizeof(dlab_replication_multi_region_metrics) == 488, "dlab_replication_multi_region_metrics");
 typedef struct dlab_replication_multi_region_trace_row {
     /* [s] When (true time). */
     double time;

@@ -199,7 +199,8 @@ typedef struct dlab_transactions_atomic_commit_metrics {
     double throughput;
     /* [0 .. inf] Mean number of transactions that are in doubt at one participant. */
     double in_doubt;
-    /* [s, 0 .. inf] Longest time without a commit on the hot row; NaN if there is no hot row. */
+    /* [s, 0 .. inf] Longest time for which one transaction kept the hot row locked, or others asked for it
+     * and none committed; NaN if there is no hot row. */
     double hot_outage;
     /* [s, 0 .. inf] Time from the arrival of a transaction to the decision to commit. */
     dlab_histogram latency;
