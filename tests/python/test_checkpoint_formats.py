@@ -94,6 +94,20 @@ def test_rows_with_raft_s_probe_in_their_metrics_are_not_continued(tmp_path: Pat
     assert old.reps == 2 and (old.array["throughput"] > 0).all()
 
 
+def test_outdated_rows_of_format_1_are_read_from_a_converted_copy(tmp_path: Path) -> None:
+    path, about = tmp_path / "old.sqlite", EXPECTED["checkpoints"]["raft"]
+    copy = tmp_path / "old.sqlite.converted"
+    shutil.copy(STORED / "checkpoints" / "raft.sqlite", path)
+    for file in (path, path, copy):
+        with pytest.raises(ValueError, match=r"results differ.*dl\.load\(.*old\.sqlite\.converted.\) reads"):
+            dl.sweep("consensus.raft", checkpoint=file, threads=1, **cases.CHECKPOINTS["raft"]["call"])
+    old = dl.load(copy)
+    assert old.provenance["distlab"] == EXPECTED["version"]
+    assert about["held"] == [[0, 0, 1, 1]]
+    for name in ("latency_mean", "throughput", "leader_changes"):
+        assert old[name][0, 0] == float(about["result"]["metrics"][name][0][0])
+
+
 def test_a_file_of_format_2_is_read_and_continued(tmp_path: Path, ran: list[tuple[int, int]]) -> None:
     path, model, call = tmp_path / "old.sqlite", "queueing.station", {"arrival_rate": [50, 80], "jobs": 40}
     shutil.copy(STORED / "checkpoints_2" / "station.sqlite", path)

@@ -15,17 +15,20 @@ The table `tasks` has a row for each finished task, a rectangle of points and re
 The format is the `user_version` of the file. Format 3 differs from format 2 in the cells of histograms, which
 are squeezed, and in large tasks, which are not compressed; a file of format 2 is continued as format 3.
 Format 1, of distlab 0.1.0, has hashes instead of the plan and the layout. Repeating the call that made such a
-file converts it.
+file converts it. If its rows are not what this build computes, the call converts a copy, which `load` reads.
 
 Rows of another build are used if this build computes the same results for a few of them; see `evidence`.
 Every write is one transaction, so nothing that was written is lost if the driver is killed. A file is checked
 before it is changed: a damaged file, or one of another program or another sweep, is never modified.
 """
 
+import contextlib
 import functools
 import hashlib
 import io
 import json
+import os
+import sqlite3
 
 import numpy as np
 
@@ -145,7 +148,8 @@ class Checkpoint(File):
             content = _Content(self.path, there)
             self._check(identity(content.plan, content.call), identity(self.plan, self.call))
             del content.plan  # as large as the plan of this call
-            self._take(content.reader, there)
+            if odd := self._take(content.reader, there):
+                raise self._outdated(there, odd, self.path)
             new = [entry for entry in self._of_this_build().items() if entry[0] not in there]
             if new:
                 self.db.executemany("INSERT INTO sweep VALUES (?, ?)", new)
@@ -164,25 +168,52 @@ class Checkpoint(File):
             )
         first, text = tasks.layout_text(known, {})
         origin = Origin(self.job.model, there["version"], f"checkpoint {self.path}")
-        self._take(tasks.Reader(origin, {first: text}, first), there)
-        self._describe({f"layout {first}": text, "first layout": first, "version": there["version"]})
+        about_rows = {f"layout {first}": text, "first layout": first, "version": there["version"]}
+        if odd := self._take(tasks.Reader(origin, {first: text}, first), there):
+            raise self._outdated(there, odd, self._convert_copy(about_rows))
+        self._describe(about_rows)
+
+    def _convert_copy(self, about_rows: dict[str, str]) -> str:
+        """Write the file in the current format beside itself, and return that path.
+
+        The file itself stays as it is, so that the build which wrote it can continue it.
+        """
+        path = f"{self.path}.converted"
+        if os.path.exists(path):
+            return path
+        self.db.execute("ROLLBACK")
+        with contextlib.closing(sqlite3.connect(":memory:", isolation_level=None)) as copy:
+            self.db.backup(copy)
+            self._describe(about_rows, copy)
+            copy.execute("DELETE FROM sweep WHERE name LIKE 'build %'")  # this build wrote none of its rows
+            with contextlib.closing(sqlite3.connect(path)) as file:
+                copy.backup(file)
+        return path
+
+    def _outdated(self, there: dict[str, str], odd: str, readable: str) -> ValueError:
+        """The error for rows that do not belong beside those of this build."""
+        return ValueError(
+            f"checkpoint {self.path} was written by a build of distlab {there['version']} whose results "
+            f"differ from this one ({_core.VERSION}): {odd}. Continue with that build, or use a new file; "
+            f"dl.load({str(readable)!r}) reads the rows that are finished"
+        )
 
     def _of_this_build(self):
         """The entries for this build and its layout of rows."""
         mark, text = tasks.layout_today(self.job.model)
         return {f"build {_build()}": _core.VERSION, f"layout {mark}": text}
 
-    def _describe(self, more=None):
-        """Write the description of the sweep in the current format."""
-        file = io.BytesIO()
+    def _describe(self, more=None, db=None):
+        """Write the description of the sweep in the current format, to this file or another database."""
+        file, db = io.BytesIO(), db or self.db
         save.write(self.plan, file, compress=True)  # points are much alike; SQLite takes at most 1e9 bytes
         entries = {
             "model": self.job.model.name, "version": _core.VERSION, "plan": file.getvalue(),
             "call": json.dumps(self.call), **self._of_this_build(),
         }  # fmt: skip
-        self.db.execute("DELETE FROM sweep")
-        self.db.executemany("INSERT INTO sweep VALUES (?, ?)", list((entries | (more or {})).items()))
-        self.db.execute(f"PRAGMA user_version = {FORMAT}")
+        db.execute("DELETE FROM sweep")
+        db.executemany("INSERT INTO sweep VALUES (?, ?)", list((entries | (more or {})).items()))
+        db.execute(f"PRAGMA user_version = {FORMAT}")
 
     def _check(self, there, here):
         """Raise an error if the file belongs to another sweep."""
@@ -190,7 +221,7 @@ class Checkpoint(File):
             raise ValueError(f"checkpoint {self.path} belongs to another sweep: {_differences(there, here)}")
 
     def _take(self, reader, there):
-        """Load the rows of the file, if this build computes the same results."""
+        """Load the rows of the file. Return how this build's results differ from them, or None."""
         self._blocks, self.origin = self.blocks_of(reader), reader.origin
         masked = sum(len(block.failures) for block in self._blocks)
         if masked and not self.job.mask:
@@ -198,13 +229,8 @@ class Checkpoint(File):
                 f"checkpoint {self.path} contains {masked} failed rows; use errors='mask' to continue"
             )
         if f"build {_build()}" in there and not names_own_model(self.job.model, self.job.pool):
-            return
-        odd = evidence.difference(self.job, self.plan.crn, self._blocks, self.origin)
-        if odd:
-            raise ValueError(
-                f"checkpoint {self.path} was written by a build of distlab {there['version']} whose results "
-                f"differ from this one ({_core.VERSION}): {odd}. Continue with that build, or use a new file"
-            )
+            return None
+        return evidence.difference(self.job, self.plan.crn, self._blocks, self.origin)
 
     # Rows
 
@@ -262,5 +288,5 @@ def load(path):
     whole = gathered(plan, blocks, keys, keep, origin, spend=True)
     lacking = [(int(p), int(r), UNFINISHED, "not finished yet") for p, r in np.argwhere(~there)]
     result = whole._like(failures=sorted([*whole._failed, *lacking]))
-    result._cache["provenance"] = plan.provenance | {"reps": reps}
+    result._cache["provenance"] = plan.provenance | {"reps": reps} | result._made_by
     return result
