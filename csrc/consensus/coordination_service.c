@@ -189,6 +189,9 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
         return dlab_fail(err, DLAB_EINVAL,
                          "watch_fanout = %lld needs clients = 2 or more: the first one writes",
                          (long long)p->keeper.watch_fanout);
+    if (p->rates.partition_rate > 0 && p->nodes < 2)
+        return dlab_fail(err, DLAB_EINVAL, "partition_rate = %g needs at least 2 servers, but nodes = %lld",
+                         p->rates.partition_rate, (long long)p->nodes);
     if (dlab_keeper_params_check(&p->keeper, err)) return err->code;
     return dlab_faults_check_plan(p->faults, (uint32_t)p->nodes, pool, err);
 }

@@ -6,6 +6,8 @@
 
 #include <distlab/vocabulary.h>
 
+#include "protocol/warmup.h"
+
 enum { THINK, RETRY, GIVE_UP }; /* timers, from the client's first on */
 
 const dlab_field dlab_client_fields[] = {
@@ -50,6 +52,7 @@ bool dlab_clients_warn(const dlab_clients *p, double warmup, double duration, ch
 {
     const double clients = (double)p->clients, think = clients / p->client_rate;
     if (p->clients == 0) return false;
+    if (dlab_warmup_warn(warmup, duration, text, size)) return true;
     const double wanted = p->client_rate * (duration - warmup);
     const double missing = clients * (behind(duration / think) - behind(warmup / think));
     if (missing <= 0.1 * wanted || missing * missing <= 3 * wanted) return false; /* small, or within noise */

@@ -26,6 +26,7 @@
 #include <distlab/trial.h>
 
 #include "replication/causal/causal_talk.h"
+#include "protocol/warmup.h"
 
 #define BUGS(X)                                                                                 \
     X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                \
@@ -193,6 +194,13 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_faults_check_plan(p->faults, (uint32_t)p->store.sites, pool, err);
 }
 
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    (void)pool;
+    return dlab_warmup_warn(p->warmup, p->duration, text, size);
+}
+
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
@@ -288,6 +296,7 @@ const dlab_model dlab_replication_causal_store = {
     .bugs = bugs,
     .trace = &dlab_cs_schema,
     .check = check,
+    .warn = warn,
     .steps = steps,
     .target = target,
     .small = "sites=2 keys=2 timeouts=0 operations=3 in_flight=6",

@@ -17,6 +17,7 @@
 #include <distlab/trial.h>
 
 #include "replication/leader_follower/leader_follower_drive.h"
+#include "protocol/warmup.h"
 
 #define CRASHES "crash_rate=0.2 restart=3s failover_timeout=0.5 heartbeat_interval=0.1 write_rate=200 "
 #define PARTITIONS \
@@ -285,6 +286,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const params *p = params_;
     const dlab_lf_params *s = &p->store;
     const double load = p->drive.write_rate * dlab_distribution_mean(&s->apply_time, pool);
+    if (dlab_warmup_warn(p->warmup, p->duration, text, size)) return true;
     if (s->followers > 0 && load >= (double)s->apply_workers)
         (void)snprintf(
             text, size,

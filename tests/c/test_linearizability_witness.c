@@ -131,8 +131,7 @@ static bool try_history(brute *b, int32_t kind, uint64_t seed)
                             : r.shrunk_count > few && three_are_genuine(b, r.stuck) ? "is too large"
                                                                                     : NULL;
         if (wrong != NULL)
-            fail_msg("%s, seed %d: the witness of %zu %s", names[kind], (int)seed, r.shrunk_count,
-                          wrong);
+            fail_msg("%s, seed %d: the witness of %zu %s", names[kind], (int)seed, r.shrunk_count, wrong);
     }
     dlab_check_result_free(&r);
     dlab_history_close(&h);

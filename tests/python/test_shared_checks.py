@@ -22,3 +22,17 @@ def test_a_burst_may_last_for_a_whole_run():
     load = {"profile": "bursts", "peak_factor": 10, "write_rate": 100, "reads": 0, "duration": 3, "warmup": 0}
     found = dl.sweep("replication.leader_follower_store", **load, reps=30, seed=1).array
     assert found["throughput"].max() > 800
+
+
+@pytest.mark.parametrize(
+    "model", ["consensus.raft", "replication.causal_store", "replication.leader_follower_store"]
+)
+def test_a_run_that_ends_within_its_warmup_says_so(model):
+    with pytest.warns(dl.DistlabWarning, match="warmup = 20 s is above duration = 2 s"):
+        dl.run(model, duration=2, warmup=20)
+
+
+@pytest.mark.parametrize("model", ["consensus.raft", "consensus.coordination_service"])
+def test_one_server_cannot_be_partitioned(model):
+    with pytest.raises(ValueError, match="partition_rate = 1 needs at least 2 servers"):
+        dl.run(model, nodes=1, partition_rate=1)

@@ -1,0 +1,16 @@
+/* The warning that all models of a trial share. */
+#ifndef DISTLAB_PROTOCOL_WARMUP_H
+#define DISTLAB_PROTOCOL_WARMUP_H
+#include <stdbool.h>
+#include <stdio.h>
+
+/* Does the run end before its warm-up does? That is not refused: its trace is still of use. */
+static inline bool dlab_warmup_warn(double warmup, double duration, char *text, size_t size)
+{
+    if (warmup <= duration) return false;
+    (void)snprintf(text, size, "warmup = %g s is above duration = %g s, so no operation is measured", warmup,
+                   duration);
+    return true;
+}
+
+#endif
