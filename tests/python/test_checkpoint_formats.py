@@ -105,7 +105,7 @@ def test_outdated_rows_of_format_1_are_read_from_a_converted_copy(tmp_path: Path
     assert old.provenance["distlab"] == EXPECTED["version"]
     assert about["held"] == [[0, 0, 1, 1]]
     for name in ("latency_mean", "throughput", "leader_changes"):
-        assert old[name][0, 0] == float(about["result"]["metrics"][name][0][0])
+        assert old[name][0] == float(about["result"]["metrics"][name][0])
 
 
 def test_a_file_of_format_2_is_read_and_continued(tmp_path: Path, ran: list[tuple[int, int]]) -> None:
