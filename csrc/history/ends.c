@@ -5,6 +5,7 @@
 #include "history/ends.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 static int by_time(const void *x, const void *y)
 {
@@ -16,6 +17,37 @@ static int by_time(const void *x, const void *y)
 void dlab_waiting_sort(dlab_waiting_event *events, size_t count)
 {
     if (count > 1) qsort(events, count, sizeof *events, by_time);
+}
+
+/* An event that its process cannot have yet changes places with the one that is due, if that has the same
+ * time: a coarse clock does not tell a reply from the next call. */
+static bool bring_forward(dlab_waiting_event *events, size_t count)
+{
+    const dlab_waiting_event early = events[0];
+    for (size_t k = 1; k < count && events[k].event.time == early.event.time; k++) {
+        const dlab_history_event *e = &events[k].event;
+        if (e->process != early.event.process ||
+            (e->type == DLAB_HISTORY_INVOKE) == (early.event.type == DLAB_HISTORY_INVOKE))
+            continue;
+        const dlab_waiting_event due = events[k];
+        memmove(events + 1, events, k * sizeof *events);
+        events[0] = due;
+        return true;
+    }
+    return false;
+}
+
+int dlab_waiting_add(dlab_history *history, dlab_waiting_event *events, size_t count, dlab_error *err)
+{
+    dlab_error why = { .code = DLAB_OK };
+    for (size_t i = 0; i < count; i++) {
+        if (dlab_history_event_add(history, &events[i].event, &why) == DLAB_OK) continue;
+        if (why.code != DLAB_EINVAL || !bring_forward(events + i, count - i) ||
+            dlab_history_event_add(history, &events[i].event, NULL))
+            return dlab_fail(err, why.code, "%s", why.text);
+        why.code = DLAB_OK;
+    }
+    return DLAB_OK;
 }
 
 typedef struct turn {

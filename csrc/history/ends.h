@@ -12,6 +12,9 @@ typedef struct dlab_waiting_event {
 /* Sort by time; equal times keep the order of the text. */
 void dlab_waiting_sort(dlab_waiting_event *events, size_t count);
 
+/* Add sorted events; at equal times those of one process are taken in an order that it can have had. */
+int dlab_waiting_add(dlab_history *history, dlab_waiting_event *events, size_t count, dlab_error *err);
+
 /* Add transactions of which only the ends are known, in the order in which they ended. */
 int dlab_history_ends_add(dlab_history *history, dlab_waiting_event *ends, size_t count, dlab_error *err);
 

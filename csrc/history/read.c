@@ -407,12 +407,9 @@ static int event(loader *l, uint32_t map)
 static int add_waiting(loader *l)
 {
     dlab_waiting_event *const w = (dlab_waiting_event *)(void *)l->waiting.rows;
-    int code = DLAB_OK;
     if (l->source->order == DLAB_TEXT_ORDER_TIMES) dlab_waiting_sort(w, l->waiting.count);
     if (l->ends_only) return dlab_history_ends_add(l->history, w, l->waiting.count, l->err);
-    for (size_t i = 0; i < l->waiting.count && code == DLAB_OK; i++)
-        code = dlab_history_event_add(l->history, &w[i].event, l->err);
-    return code;
+    return dlab_waiting_add(l->history, w, l->waiting.count, l->err);
 }
 
 static int load(loader *l)

@@ -44,6 +44,12 @@ def test_a_read_sees_the_own_write_and_need_not_see_that_of_another(reader):
     assert not read(missed + other).check_session("read_your_writes").valid
 
 
+def test_lines_that_are_sorted_by_time_may_list_a_call_before_the_last_reply():
+    history = dl.History.from_operations(OWN_ORDER)
+    call, reply, next_call, next_reply = history.to_jsonl().splitlines()
+    assert dl.History.from_jsonl(f"{call}\n{next_call}\n{reply}\n{next_reply}", order="times") == history
+
+
 def test_operations_of_one_process_that_really_overlap_are_refused():
     with pytest.raises(ValueError, match="process 3 invokes read while its write"):
         dl.History.from_operations([OWN_ORDER[0], OWN_ORDER[1] | {"call": 1999}])
