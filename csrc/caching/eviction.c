@@ -305,6 +305,14 @@ static bool is_warm(const params *p, const dlab_pool *pool)
                0.99 * fmin(room, (double)d->keys);
 }
 
+/* Without any warm-up, does the filling take more than a twentieth of the run? */
+static bool is_measured_cold(const params *p, const dlab_pool *pool)
+{
+    params early = *p;
+    early.demand.warmup_fraction = 0.05;
+    return p->demand.warmup_fraction == 0 && !is_warm(&early, pool);
+}
+
 static bool is_default(const params *p, const char *name)
 {
     const dlab_field *f = dlab_demand_fields;
@@ -358,7 +366,9 @@ static dlab_cache_law expect(const params *p, dlab_ctx *ctx)
     dlab_cache_law law = { NAN, NAN };
     if (!dlab_assume(ctx, d->requests.count == 0 && d->scan_fraction == 0, NULL,
                      "independent requests: no recorded requests, and scan_fraction = 0") ||
-        !dlab_assume(ctx, p->memory == 0, NULL, "a capacity in entries, not a limit on memory"))
+        !dlab_assume(ctx, p->memory == 0, NULL, "a capacity in entries, not a limit on memory") ||
+        !dlab_assume(ctx, !is_measured_cold(p, ctx->pool), NULL,
+                     "a cache that is warm: warmup_fraction above 0, or a larger request_count"))
         return law;
     dlab_explain_nan(ctx, "eviction_age", "policy = lru, and more keys than 12 and than the capacity");
     dlab_explain_nan(ctx, "hit_ratio miss_ratio",

@@ -13,6 +13,7 @@
 #include <distlab/world.h>
 
 #include "links/channel/channel.h"
+#include "sim/world_inner.h"
 
 #define BUGS(X)                                                                                             \
     X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                            \
@@ -171,6 +172,23 @@ static int note_end(void *arg, dlab_world *w, uint32_t node, const dlab_output *
     return DLAB_OK;
 }
 
+/* The time that the link takes to send what a timeout repeats at once; aimd backs off instead. */
+static double repetition_time(const params *p)
+{
+    const double packets = fmin((double)window_of(p), ceil(p->payload / (double)p->mss));
+    return p->protocol == DLAB_CHANNEL_AIMD ? 0 : packets * wire(p, (double)p->mss);
+}
+
+/* Copies that are made faster than the link sends them delay the next packet, which is copied even more. */
+static int refuse_collapse(const params *p, dlab_error *err)
+{
+    *err = (dlab_error){ .code = DLAB_OK };
+    return dlab_fail(err, DLAB_ERANGE,
+                     "links.reliable_channel: congestion collapse: with timeout = %.4g s, repeated packets "
+                     "pile up, and the link needs %.4g s to send a window once: raise timeout or bandwidth",
+                     timeout_of(p), repetition_time(p));
+}
+
 static int transfer(const params *p, dlab_channel *channel, metrics *m, dlab_ctx *ctx)
 {
     int64_t end = -1;
@@ -196,6 +214,7 @@ static int transfer(const params *p, dlab_channel *channel, metrics *m, dlab_ctx
         if (taken == 0) break; /* whoever decides in place of chance lets nothing more happen */
         if (taken < 0) code = ctx->err.code;
     }
+    if (code == DLAB_ELIMIT && w.flight_count == DLAB_FLIGHTS_MAX) code = refuse_collapse(p, &ctx->err);
     if (code == DLAB_OK) {
         const dlab_channel_sender *s = dlab_world_state(&w, 0);
         const double time = (double)(end < 0 ? dlab_world_now(&w) : end) * 1e-9;
@@ -283,7 +302,13 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 {
     const params *p = params_;
     (void)pool;
-    if (p->protocol == DLAB_CHANNEL_TWO_GENERALS || p->timeout >= round_trip(p)) return false;
+    if (p->protocol == DLAB_CHANNEL_TWO_GENERALS) return false;
+    if (p->timeout >= round_trip(p))
+        return p->timeout < repetition_time(p) &&
+               snprintf(text, size,
+                        "timeout = %.4g s is shorter than the %.4g s in which the link sends a window: "
+                        "repeated packets can pile up",
+                        p->timeout, repetition_time(p)) > 0;
     (void)snprintf(text, size,
                    "timeout = %.4g s is shorter than a round trip of %.4g s: every packet is sent again",
                    p->timeout, round_trip(p));

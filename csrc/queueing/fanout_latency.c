@@ -16,6 +16,7 @@
 #include <distlab/vocabulary.h>
 
 #include "queueing/fanout/fanout.h"
+#include "queueing/systems/empty_start.h"
 
 #define BUGS(X)                                                                                       \
     X(NONE, "none", "The requests as they should be.", NULL, NULL)                                    \
@@ -79,7 +80,17 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return DLAB_OK;
 }
 
-/* The budget keeps copies back, or slow servers cannot keep up. */
+/* The queue of the slowest server; each replica gets its share of the requests. */
+static dlab_empty_start busiest_queue(const dlab_fanout_params *p, const dlab_pool *pool)
+{
+    const double mean = dlab_distribution_mean(&p->service, pool) + p->work / (double)p->fanout;
+    const double calls = (double)p->jobs / (double)p->replicas;
+    return (dlab_empty_start){ p->utilisation * (p->slow_replicas > 0 ? p->slow_factor : 1),
+                               1 + dlab_distribution_variance(&p->service, pool) / (mean * mean),
+                               p->warmup_fraction * calls, (1 - p->warmup_fraction) * calls };
+}
+
+/* The budget keeps copies back, slow servers cannot keep up, or the run is too short for its queues. */
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const dlab_fanout_params *p = &((const params *)params_)->fanout;
@@ -94,7 +105,9 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                        "%.3g %% of the calls would get a copy, but hedge_budget allows %.3g %%; None lifts "
                        "the limit",
                        100 * wanted, 100 * p->hedge_budget);
-    else return false;
+    else
+        return !hedges(p) && p->jobs >= 1000 &&
+               dlab_empty_start_warn(busiest_queue(p, pool), "jobs", text, size);
     return true;
 }
 

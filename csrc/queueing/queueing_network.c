@@ -14,6 +14,7 @@
 
 #include <distlab/vocabulary.h>
 
+#include "queueing/systems/empty_start.h"
 #include "queueing/visits/visits.h"
 #include "sim/think.h"
 
@@ -322,7 +323,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return DLAB_OK;
 }
 
-/* Of a single station; the exact means of larger networks say it by an infinite response time. */
 /* If the clients give a station more work than it can do, the time in which its queue settles; otherwise 0.
  * It fills within about a think time. Unless service is exponential, each client must have had a turn. */
 static double settling_time(const dlab_visits *net)
@@ -347,6 +347,23 @@ static double settling_time(const dlab_visits *net)
     return time;
 }
 
+/* The station of an open network that is furthest from its steady state, as if service were exponential. */
+static dlab_empty_start slowest_queue(const params *p, const dlab_visits *net)
+{
+    dlab_empty_start worst = { 0 };
+    for (int k = 0; k < net->stations; k++) {
+        double load = 0, rate = 0;
+        for (int r = 0; r < net->classes; r++) {
+            load += net->class[r].is.arrival_rate * net->demand[r * net->stations + k];
+            rate += net->class[r].is.arrival_rate * net->visits[r * net->stations + k];
+        }
+        const dlab_empty_start queue = { load / (double)net->station[k].is.servers, 2, rate * p->warmup,
+                                         rate * (p->duration - p->warmup) };
+        if (dlab_empty_start_bias(queue) > dlab_empty_start_bias(worst)) worst = queue;
+    }
+    return worst;
+}
+
 static bool warn_of_filling(const params *p, const dlab_pool *pool, char *text, size_t size)
 {
     dlab_memory memory = { .budget = (size_t)1 << 28 };
@@ -357,8 +374,12 @@ static bool warn_of_filling(const params *p, const dlab_pool *pool, char *text, 
                      .steps_max = UINT64_MAX,
                      .poll_at = UINT64_MAX };
     dlab_visits net;
-    const double settling = dlab_visits_read(&p->net, &net, &ctx) == DLAB_OK ? settling_time(&net) : 0;
+    const bool read = dlab_visits_read(&p->net, &net, &ctx) == DLAB_OK,
+               open = p->net.load == DLAB_VISITS_OPEN;
+    const double settling = read && !open ? settling_time(&net) : 0;
+    const bool warned = read && open && dlab_empty_start_warn(slowest_queue(p, &net), "duration", text, size);
     dlab_arena_free(&ctx.arena);
+    if (warned) return true;
     if (!dlab_think_is_unsettled(settling, p->warmup, p->duration - p->warmup)) return false;
     (void)snprintf(text, size,
                    "the clients overload a station, and its queue is still filling after warmup = %g s: "
@@ -370,8 +391,10 @@ static bool warn_of_filling(const params *p, const dlab_pool *pool, char *text, 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
-    if (p->method == METHOD_SIMULATION && p->net.load == DLAB_VISITS_CLOSED)
-        return warn_of_filling(p, pool, text, size);
+    if (p->method == METHOD_SIMULATION && p->net.load != DLAB_VISITS_SKIPPING &&
+        warn_of_filling(p, pool, text, size))
+        return true;
+    /* Of a single station; the exact means of larger networks say it by an infinite response time. */
     const double load = p->net.crowd.arrival_rate * dlab_distribution_mean(&p->net.station.service, pool);
     const int64_t servers = p->net.station.servers;
     const bool single = p->net.stations.count + p->net.classes.count + p->net.demands.count == 0;

@@ -23,6 +23,7 @@ NOT_BOUNDED = ("rank_error", "budget_spent", "overshoot", "capacity_lost")
 UNSAFE: dict[str, Callable[[Setting], bool]] = {
     "check.session": lambda p: True,  # its violations are what it measures
     "clocks.physical": lambda p: p["jump_rate"] > 0 or p["leap"] != "none",
+    "consensus.paxos": lambda p: quorums_miss(p["acceptors"], p["phase1_quorum"], p["phase2_quorum"]),
     "consensus.lease_lock": lambda p: (
         p["fencing"] != "resource" or p["algorithm"] == "redlock" or p["recovery"] == "empty"
     ),
@@ -34,6 +35,11 @@ UNSAFE: dict[str, Callable[[Setting], bool]] = {
         or p["style"] == "choreography"
     ),
 }
+
+
+def quorums_miss(nodes: int, first: int | None, second: int | None) -> bool:
+    """Whether two quorums can have no node in common; None is a majority."""
+    return (first or nodes // 2 + 1) + (second or nodes // 2 + 1) <= nodes
 
 
 def out_of_range(model: dl.Model, values: dict[str, float]) -> Iterator[tuple[str, str]]:

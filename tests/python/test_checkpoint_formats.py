@@ -104,8 +104,8 @@ def test_outdated_rows_of_format_1_are_read_from_a_converted_copy(tmp_path: Path
     old = dl.load(copy)
     assert old.provenance["distlab"] == EXPECTED["version"]
     assert about["held"] == [[0, 0, 1, 1]]
-    for name in ("latency_mean", "throughput", "leader_changes"):
-        assert old[name][0] == float(about["result"]["metrics"][name][0])
+    for name in ("latency_mean", "throughput", "latency_p99"):
+        assert old.array[name][0, 0] == float(about["result"]["metrics"][name][0][0])
 
 
 def test_a_file_of_format_2_is_read_and_continued(tmp_path: Path, ran: list[tuple[int, int]]) -> None:

@@ -54,3 +54,9 @@ def test_states_max_ends_the_search_behind_misread():
         "check.linearizability", ops=4700, criterion="sequential", states_max=1000, budget={"steps": 10**6}
     )
     assert math.isnan(run.misread)
+
+
+def test_a_congestion_collapse_is_refused_by_name():
+    refused = pytest.raises(ValueError, match="congestion collapse.*raise timeout or bandwidth")
+    with refused, pytest.warns(dl.DistlabWarning, match="can pile up"):
+        dl.run("links.reliable_channel", protocol="go_back_n", timeout=0.06, bandwidth=2e5, payload=6e7)

@@ -439,7 +439,8 @@ int dlab_fanout_expect(const dlab_fanout_params *p, dlab_fanout_law *out, dlab_c
     for (int i = 0; i < FORMS; i++) ((double *)out)[i] = NAN;
     const double copies = isinf(l.after) ? 0 : exceeds_alone(&l, l.after);
     l.waiting = still_waiting(&l, copies);
-    if (!dlab_assume(ctx, copies == 0 || p->utilisation == 0, NULL,
+    /* With queues, a call can be late although its service never is. */
+    if (!dlab_assume(ctx, isinf(l.after) || p->utilisation == 0, NULL,
                      "that copies are sent to idle servers only: utilisation = 0") ||
         !dlab_assume(ctx, copies == 0 || budget_suffices(p, copies), NULL,
                      "a hedge_budget that is never used up"))

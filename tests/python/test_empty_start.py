@@ -1,0 +1,59 @@
+"""A run that is too short for its queues or its cache says so, and says about how wrong it is."""
+
+import math
+import re
+import warnings
+
+import pytest
+
+import distlab as dl
+
+
+@pytest.mark.parametrize(
+    ("model", "column", "setting", "reps"),
+    [
+        ("queueing.station", "wait", {"arrival_rate": 98, "jobs": 2000}, 400),
+        (
+            "queueing.network",
+            "response",
+            {"method": "simulation", "load": "open", "arrival_rate": 98, "duration": 30},
+            400,
+        ),
+        (
+            "queueing.fanout_latency",
+            "call_latency_mean",
+            {"utilisation": 0.97, "jobs": 3000, "service": "exponential(10ms)"},
+            8,
+        ),
+    ],
+)
+def test_the_warning_knows_the_bias_of_an_empty_start(model, column, setting, reps):
+    with pytest.warns(dl.DistlabWarning, match="starts empty") as said:
+        sweep = dl.sweep(model, reps=reps, threads=1, **setting)
+    told = int(re.search(r"about (\d+) %", str(said[0].message))[1]) / 100
+    assert 1 - sweep.mean(column) / sweep.theory(column) == pytest.approx(told, abs=0.06)
+
+
+def test_rare_long_calls_need_a_long_run_at_a_lower_load():
+    with pytest.warns(dl.DistlabWarning, match="starts empty"):
+        dl.run("queueing.fanout_latency", utilisation=0.9)
+
+
+def test_a_run_that_is_long_enough_has_no_warning():
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        dl.run("queueing.station", arrival_rate=99)
+        dl.run("queueing.network", method="simulation", load="open", arrival_rate=90)
+        dl.run("queueing.fanout_latency", utilisation=0.7, fanout=2)
+
+
+def test_a_cache_that_is_measured_while_it_fills_has_no_closed_form():
+    cold = dl.run("caching.eviction", warmup_fraction=0, capacity=10_000, request_count=20_000)
+    assert "warmup_fraction" in cold.why_no_theory("hit_ratio")
+    small = dl.run("caching.eviction", warmup_fraction=0, capacity=100, request_count=100_000)
+    assert small.hit_ratio == pytest.approx(small.theory["hit_ratio"], abs=0.01)
+
+
+def test_calls_that_wait_in_a_queue_are_hedged_although_their_service_is_constant():
+    run = dl.run("queueing.fanout_latency", utilisation=0.2, service="20ms", hedge_quantile=0.5, fanout=1)
+    assert run.extra_load > 0.01 and math.isnan(run.theory.get("extra_load", math.nan))
