@@ -378,7 +378,9 @@ def test_a_page_escapes_what_the_history_says():
 
 
 def test_the_reading_by_eye_is_charged_like_the_check():
-    """The check gives up at once here; the search behind `misread` does not, and Ctrl-C has to reach it."""
-    hard = {"generator": "queue", "crash_fraction": 0.25, "criterion": "sequential", "states_max": 1}
+    """The check gives up at once here; the search behind `misread` may take two more states for each
+    operation, and Ctrl-C has to reach it."""
+    hard = {"ops": 20_000, "criterion": "sequential", "states_max": 1, "explain": False}
+    assert dl.run("check.linearizability", **hard).states < 1000
     with pytest.raises(dl.BudgetError):
-        dl.sweep("check.linearizability", **hard, explain=False, reps=20, seed=1, budget={"steps": 20_000})
+        dl.run("check.linearizability", **hard, budget={"steps": 20_000 + 10_000})

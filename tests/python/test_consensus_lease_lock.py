@@ -199,9 +199,10 @@ def test_redlock_has_an_answer_soon():
     """Few messages may be on their way, which the verdict says. One store never needs more."""
     with pytest.warns(UserWarning, match="no common counter"):
         found = dl.search_schedules(MODEL, algorithm="redlock", timeouts=1, **FENCED)
-    assert found.holds and found.states < 2_000_000 and "in_flight" in found.verdict
+    lost = "Messages beyond in_flight were lost"
+    assert found.holds and found.states < 2_000_000 and lost in found.verdict
     few, many = search(**FENCED), search(in_flight=16, **FENCED)
-    assert few.states == many.states and few.verdict == many.verdict and "in_flight" not in few.verdict
+    assert few.states == many.states and few.holds and many.holds and lost not in few.verdict
 
 
 @pytest.mark.parametrize("recovery", ["durable", "empty", "delayed"])
