@@ -183,7 +183,8 @@ static int tell(const dlab_visits *net, const answer *a, metrics *m, dlab_ctx *c
                                        a->present[k],
                                        a->present[k] / replies };
         m->in_system_mean.num += a->present[k];
-        if (k == bounds.bottleneck) m->utilisation = (dlab_ratio){ row.utilisation, 1 };
+        /* A denominator of 1 would make saturation the outcome of a single trial. Doubling is exact. */
+        if (k == bounds.bottleneck) m->utilisation = (dlab_ratio){ 2 * row.utilisation, 2 };
         if (dlab_wants(ctx, 0) && dlab_emit(ctx, 0, &row)) return ctx->err.code;
     }
     for (int r = 0; r < net->classes && dlab_wants(ctx, 1); r++) {

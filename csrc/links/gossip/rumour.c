@@ -229,7 +229,8 @@ int dlab_rumour_spread(const dlab_gossip_params *p, dlab_rumour_metrics *m, int 
     } while ((s.count < s.nodes || p->stop != DLAB_GOSSIP_STOP_NEVER) &&
              (s.spreading > 0 || (s.count > s.begun && p->timing == DLAB_GOSSIP_TIMING_ROUNDS)));
     dlab_histogram_record(&m->rounds, last);
-    dlab_ratio_add(&m->residue, 1 - (double)s.count / s.nodes, 1);
+    /* A weight of 1 would make a residue of 0 the outcome of a single trial. 2 changes no digit. */
+    dlab_ratio_add(&m->residue, 1 - (double)s.count / s.nodes, 2);
     dlab_ratio_add(&m->copies, (double)s.copies / s.nodes, 1);
     return DLAB_OK;
 }

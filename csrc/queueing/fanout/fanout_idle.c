@@ -103,6 +103,6 @@ int dlab_fanout_by_draws(dlab_fanout *f)
         if (f->ctx->err.code || dlab_step(f->ctx, 1 + n / 50)) return f->ctx->err.code;
     }
     f->m->server_time.num *= 1e-9;
-    f->m->busy.den = 1;
+    f->m->busy.den = (double)f->p->jobs; /* none of them waits; 1 would make the run a single trial */
     return DLAB_OK;
 }
