@@ -88,6 +88,15 @@ def test_a_code_compares_and_its_truth_test_warns() -> None:
         assert said[0].filename == __file__
     with pytest.warns(dl.DistlabWarning, match="use violations"):
         assert not run.broken
+    with pytest.warns(dl.DistlabWarning, match="linearizable is never 'No'; its names are 'yes', 'no'"):
+        assert run.linearizable != "No"
+
+
+def test_the_metrics_of_a_run_are_plain_floats_for_other_libraries() -> None:
+    """YAML's safe_dump and marshal refuse a subclass of float."""
+    metrics = dl.run(STORE, **RACY, check_history=False).metrics
+    assert {type(value) for value in (*dict(metrics).values(), *metrics.values())} == {float}
+    assert metrics.get("linearizable") == "unknown" and metrics.get("absent", 7) == 7
 
 
 MEANS: dict[str, Callable[[Any, str], Any]] = {
@@ -120,17 +129,19 @@ def test_the_mean_of_a_code_keeps_its_value(mixed: dl.Sweep) -> None:
         np.testing.assert_allclose(mixed["linearizable"], mixed.array["linearizable"].mean(axis=1))
 
 
-def test_tables_average_no_code(mixed: dl.Sweep, capsys: pytest.CaptureFixture[str]) -> None:
-    frame, highest = mixed.frame(per="point"), mixed.array["linearizable"].max(axis=1).tolist()
-    assert frame["linearizable"].tolist() == mixed.mean()["linearizable"].tolist() == highest
+def test_people_get_names_and_programs_the_means(mixed: dl.Sweep, capsys: pytest.CaptureFixture[str]) -> None:
+    frame, means = mixed.frame(per="point"), pytest.approx(mixed.array["linearizable"].mean(axis=1))
+    assert frame["linearizable"].tolist() == mixed.mean()["linearizable"].tolist() == means
     assert frame["is_linearizable"].tolist() == mixed["is_linearizable"].tolist()
     run, compared = mixed.replay(0), mixed.compare("r")
     assert all(result.summary() and result._repr_html_() for result in (mixed, run, compared))
     table = explore_view.numbers_html(mixed.sel(r=1))
     assert "is_linearizable" in table and ">linearizable<" not in table and ">none<" in table
     words = [f"{name}={value}" for name, value in RACY.items()]
-    main(["sweep", STORE, "r=1,3", *words, "--reps=12", "--format=json", "--columns=linearizable"])
-    assert [point["linearizable"] for point in json.loads(capsys.readouterr().out)["points"]] == highest[::2]
+    main(["sweep", STORE, "r=1,2,3", *words, "--reps=12", "--format=json", "--columns=linearizable"])
+    out, err = capsys.readouterr()
+    assert [point["linearizable"] for point in json.loads(out)["points"]] == means
+    assert "use is_linearizable" in err
     shown = {column["name"]: column for column in catalogue.entry(mixed.model)["columns"]}
     assert shown["linearizable"]["repeated"] and shown["broken"]["names"][0] == "none"
 

@@ -102,6 +102,8 @@ class Code(float):
         if not isinstance(other, str):
             return float.__eq__(self, other)
         names = list(self._column["choices"])
+        if other and other not in names:
+            warn(f"{self._column['name']} is never {other!r}; its names are {', '.join(map(repr, names))}")
         return other in names and names.index(other) == float(self)
 
     def __ne__(self, other: object) -> bool:

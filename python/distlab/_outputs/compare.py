@@ -13,7 +13,6 @@ import numpy as np
 
 from distlab._base import codes, grid, intervals, units
 from distlab._base.checks import boolean, need, real, short, text_table, unknown
-from distlab._outputs import merged
 from distlab._outputs.layout import Origin, Stored, fitted
 from distlab._outputs.results import STATS, Sweep
 
@@ -208,14 +207,6 @@ class Comparison(Stored):
         return compare_html(self)
 
 
-def _means(sweep):
-    """The merged value of every column."""
-    out = np.empty(sweep.shape, [(name, np.float64) for name in sweep.model.columns.names])
-    for name, five in merged.columns(sweep, None):
-        out[name] = five[..., 0]
-    return out
-
-
 def _trials(*sweeps):
     """The ratios that count at most one case in each run."""
     ratios = [metric["name"] for metric in sweeps[0].model.metrics if metric["type"] == "ratio"]
@@ -258,7 +249,7 @@ def compare(a, b=None, /, *, over=None, baseline=None, confidence=None, paired=N
     if len(values) < 2:
         raise ValueError(f"compare: {over} has only one value, so there is nothing to compare")
     base = 0 if baseline is None else grid.locate(over, values, baseline)
-    array, points = np.moveaxis(a.array, k, 0), np.moveaxis(_means(a), k, 0)
+    array, points = np.moveaxis(a.array, k, 0), np.moveaxis(a.mean(), k, 0)
     rest = [i for i in range(len(values)) if i != base]
     dims = [d for d in a.dims if d != over]
     return Comparison(
@@ -307,7 +298,7 @@ def _two(a, b, confidence, paired):
         a.about,
         a.array,
         b.array[None],
-        (_means(a), _means(b)[None]),
+        (a.mean(), b.mean()[None]),
         _pairs(paired, matched, "the sweeps have different keys"),
         confidence,
         a.origin or b.origin,

@@ -78,7 +78,7 @@ def sweep_frame(sweep, per):
         array = sweep.array
         out |= {name: array[name].reshape(-1) for name in array.dtype.names}
     else:
-        for name, five in merged.shown(sweep, None):
+        for name, five in merged.columns(sweep, None):
             mean, low, high = (five[..., k].flatten() for k in range(3))
             out[name] = mean
             if not sweep.model.exact:

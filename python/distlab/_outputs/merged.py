@@ -20,11 +20,14 @@ AT_ONCE = 1 << 27  # bytes of columns that are merged in one call, and that a sw
 FEW_ROWS = 256  # up to here, one call for all columns is cheaper than several calls
 
 
-def column(sweep: Any, name: str, confidence: float | None) -> np.ndarray:
-    """The STATS of one column, shape (*shape, 5); the caller must not change them."""
+def column(sweep: Any, name: str, confidence: float | None, *, asked: bool = True) -> np.ndarray:
+    """The STATS of one column, shape (*shape, 5); the caller must not change them.
+
+    asked: the user has named this column, so the mean of a code warns.
+    """
     names = sweep.model.columns.names
     about = sweep.model.column(name)
-    if sweep.reps > 1 or about.get("instead"):
+    if asked and (sweep.reps > 1 or about.get("instead")):
         codes.warn_of_mean(about)
     k = names.index(about["name"])
     first, end = (0, len(names)) if sweep._metrics.size <= FEW_ROWS else (k, k + 1)
@@ -36,21 +39,6 @@ def columns(sweep: Any, confidence: float | None) -> Iterator[tuple[str, np.ndar
     names = sweep.model.columns.names
     for k, name in enumerate(names):
         yield name, _remembered(sweep, k, k, min(k + _most(sweep), len(names)), confidence)
-
-
-def shown(sweep: Any, confidence: float | None) -> Iterator[tuple[str, np.ndarray]]:
-    """`columns` for a table of all columns, in which codes are not averaged."""
-    for name, five in columns(sweep, confidence):
-        yield name, of_codes(sweep, name) if sweep.column(name)["choices"] else five
-
-
-def of_codes(sweep: Any, name: str) -> np.ndarray:
-    """STATS of a column of codes. The value is the highest code, so it is 0 only if all repetitions have 0;
-    low and high are the lowest and the highest."""
-    found = np.where(sweep._mask | (name in sweep.unrecorded), np.nan, sweep._metrics[name])
-    low, high = np.fmin.reduce(found, axis=1), np.fmax.reduce(found, axis=1)
-    five = [high, low, high, np.full_like(low, np.nan), (~np.isnan(found)).sum(axis=1)]
-    return np.stack(five, axis=-1).reshape(*sweep.shape, len(STATS))
 
 
 def _most(sweep: Any) -> int:

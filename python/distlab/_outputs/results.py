@@ -220,7 +220,7 @@ class Sweep(Stored):
         if column is not None:
             return merged.column(self, column, None)[..., 0].copy()
         out = np.empty(self.shape, [(name, np.float64) for name in self.model.columns.names])
-        for name, five in merged.shown(self, None):
+        for name, five in merged.columns(self, None):
             out[name] = five[..., 0]
         return out
 
@@ -229,7 +229,7 @@ class Sweep(Stored):
         if column is not None:
             return merged.column(self, column, confidence)[..., 1:3].copy()
         out = np.empty(self.shape, [(name, np.float64, (2,)) for name in self.model.columns.names])
-        for name, five in merged.shown(self, confidence):
+        for name, five in merged.columns(self, confidence):
             out[name] = five[..., 1:3]
         return out
 
@@ -369,7 +369,7 @@ class Sweep(Stored):
         the name of a kept output, such as per="jobs", it has the rows of this output.
 
         A column such as ``linearizable``, whose numbers stand for choices, has ``linearizable_name`` beside
-        it. Codes are not averaged: a point has the highest code of its repetitions.
+        it. Read that, or ``is_linearizable``: the mean of a code is not a measurement.
         """
         from distlab._outputs.export import sweep_frame
 

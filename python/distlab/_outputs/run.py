@@ -31,9 +31,15 @@ class Metrics(dict):
     def __init__(self, model, values):
         super().__init__(values)
         self._model = model
-        for column in model.columns:
-            if column["name"] in self:
-                self[column["name"]] = codes.marked(self[column["name"]], column)
+
+    def __getitem__(self, name):
+        """A code warns of its truth test. The dict itself holds plain floats, which any library can write."""
+        value = super().__getitem__(name)
+        plain = name not in self._model.columns or type(value) is not float
+        return value if plain else codes.marked(value, self._model.column(name))
+
+    def get(self, name, default=None):
+        return self[name] if name in self else default  # noqa: SIM401
 
     def __getattr__(self, name):
         if name.startswith("_") or name not in self:

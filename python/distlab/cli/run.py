@@ -352,19 +352,19 @@ def _sweep(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
 
         y = [n.strip() for n in args.y.split(",")] if args.y else None
         pictures.plot_sweep(sweep, x=args.x, y=y, hue=args.hue).save(args.plot)
-    _print_sweep(sweep, names, args.format)
+    _print_sweep(sweep, names, args.format, bool(args.columns))
     return EXIT_DONE
 
 
-def _print_sweep(sweep: Any, names: list[str], form: str) -> None:
-    """One row for each point: its coordinates, then each column with its interval."""
+def _print_sweep(sweep: Any, names: list[str], form: str, asked: bool) -> None:
+    """One row for each point: its coordinates, then each column with its interval.
+
+    asked: the user has named the columns.
+    """
     from distlab._outputs import merged
 
     dims, shape = list(sweep.dims), tuple(sweep.shape)
-    stats = {
-        n: merged.of_codes(sweep, n) if sweep.column(n)["choices"] else merged.column(sweep, n, None)
-        for n in names
-    }
+    stats = {n: merged.column(sweep, n, None, asked=asked and form != "table") for n in names}
     head, bounds = list(dims), not sweep.model.exact
     texts = {n: cells.texts(sweep, n, range(sweep.points)) for n in names} if form == "table" else {}
     said = {} if texts else {n: cells.named(sweep, n, range(sweep.points)) for n in names}
