@@ -13,6 +13,7 @@ from scipy import stats
 import distlab as dl
 from distlab._base import intervals, units
 from distlab._base.intervals import Range
+from distlab._drills import signs
 
 OUTCOME = Range(0, 1, outcome=True)
 CALL = {"threads": 1, "progress": False}
@@ -108,10 +109,44 @@ def test_text_shows_both_limits_unless_the_mean_is_in_the_middle() -> None:
     assert "1 (0.839 to 1)" in dl.sweep("check.linearizability", reps=20, **CALL).summary()
 
 
+def test_a_plot_of_outcomes_claims_no_t_interval() -> None:
+    sweep = dl.sweep("check.linearizability", bug_rate=[0, 0.01], reps=5, **CALL)
+    texts = sweep.plot(y="is_linearizable").figure.findobj(lambda artist: hasattr(artist, "get_text"))
+    assert "95 % interval over repetitions" in " ".join(" ".join(t.get_text() for t in texts).split())
+
+
 def test_asserts_about_outcomes() -> None:
     asserts = ["is_linearizable >= 1", "is_linearizable >= 0.99", "is_linearizable >= 0.8"]
     result = dl.whatif({"model": "check.linearizability"}, asserts=asserts, reps=20, **CALL)
     assert [answer.verdict for answer in result.verdicts] == ["holds", "undecided", "holds"]
+
+
+def test_an_outcome_is_no_worse_than_the_base_if_every_pair_agrees() -> None:
+    base = {"model": "check.linearizability", "parameters": {"bug_rate": 0}}
+    asserts = ["is_linearizable >= base", "is_linearizable > base", "is_linearizable >= base - 1%"]
+    result = dl.whatif(base, {"clients": 3}, asserts=asserts, reps=20, **CALL)
+    assert [answer.verdict for answer in result.verdicts] == ["holds", "fails", "undecided"]
+    worse = dl.whatif(base, {"bug_rate": 0.2}, asserts=asserts[:1], reps=20, **CALL)
+    assert worse.verdict == "fails"
+
+
+@pytest.mark.parametrize(
+    ("model", "settings", "column", "value"),
+    [
+        ("queueing.fanout_latency", {"jobs": 200}, "busy", 0),
+        ("links.gossip_membership", {"simulate": "rumour"}, "residue", 0),
+        ("queueing.network", {"method": "simulation", "clients": 200}, "utilisation", 1),
+    ],
+)
+def test_a_share_at_its_end_is_no_single_trial(model: str, settings: Any, column: str, value: float) -> None:
+    sweep = dl.sweep(model, **settings, reps=3, seed=1, **CALL)
+    assert sweep.ci(column).tolist() == [value, value]
+
+
+def test_no_sign_rests_on_a_rounding_error() -> None:
+    wanted = np.array([True, True, False, False])
+    assert signs._best_cut(np.array([0, 0, 0.1 + 0.2 - 0.3, 0.1 + 0.2 - 0.3]), wanted, 2) is None
+    assert signs._best_cut(np.array([0, 0, 1e-6, 1e-6]), wanted, 2) is not None
 
 
 def test_grades_of_drills() -> None:

@@ -163,6 +163,7 @@ def _best_cut(values: np.ndarray, wanted: np.ndarray, total: int) -> tuple[float
     order = np.argsort(values[known], kind="stable")
     values, wanted = values[known][order], wanted[known][order]
     gaps = np.diff(values)
+    gaps[gaps <= 1e-12 * np.abs(values).max(initial=1)] = 0  # rounding errors are no sign
     if not (gaps > 0).any():
         return None
     hits, sizes = np.cumsum(wanted)[:-1], np.arange(1, len(values))

@@ -232,7 +232,7 @@ def _judge(case: Case, finding: Any, runs: np.ndarray, level: float) -> Evidence
     asked, treated = case.asked, runs[runs["treated"]]
     values, twins = treated["value"].astype(float), runs[~runs["treated"]]["value"].astype(float)
     interval = _interval(case, twins, values, level)
-    verdict, reason = VERDICTS[whatif_assert.judge(asked, interval)], ""
+    verdict, reason = VERDICTS[whatif_assert.judge(asked, interval, np.array_equal(values, twins))], ""
     sign = 1 if asked.sign in ("<", "<=") else -1
     with np.errstate(divide="ignore", invalid="ignore"):
         compared = {"value": values, "difference": values - twins, "ratio": values / twins}[asked.what]

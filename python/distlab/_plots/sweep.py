@@ -260,7 +260,9 @@ def _note(sweep: Any, plan: Plan, lines: list[Line], drawn: bool, infinite: int)
         parts.append(f"{units.number(sweep.reps)} repetition{'s' if sweep.reps != 1 else ''}")
         shape = "band" if plan.numeric and len(plan.at) > FEW_POINTS else "bars"
         if drawn and sweep.reps > 1:
-            parts.append(f"{shape}: {level} % t interval over repetitions")
+            shares = any(sweep.model._range(column["name"])[:2] == (0, 1) for column in plan.columns)
+            kind = "interval" if shares else "t interval"  # that of a share can be Wilson's
+            parts.append(f"{shape}: {level} % {kind} over repetitions")
         elif drawn:
             parts.append(f"{shape}: {level} % interval from batch means")
         elif sweep.reps == 1:

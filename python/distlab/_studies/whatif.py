@@ -48,10 +48,14 @@ class Judged:
                 )
             read = {"value": self.value, "difference": self.difference, "ratio": self.ratio}[asked.what]
             interval = read(asked.column, label)
-            verdict = whatif_assert.judge(asked, interval)
+            verdict = whatif_assert.judge(asked, interval, self._tied(asked, label))
             yield whatif_assert.Answer(
                 asked.text, label, asked.column, asked.what, *interval, asked.limit, verdict
             )
+
+    def _tied(self, asked: whatif_assert.Assert, label: str) -> bool:
+        """Whether a difference has an interval although every run has the value of its twin."""
+        return False
 
     def verdict_rows(self):
         """Texts of every verdict: assert, variant, interval, verdict."""
@@ -141,6 +145,12 @@ class WhatIf(Judged):
             return self._services.paired(what, column, 1 + self.labels.index(label))
         k, d = self.labels.index(label), getattr(self.comparison, what)(column)
         return tuple(float(d[key][k]) for key in ("mean", "low", "high"))
+
+    def _tied(self, asked: whatif_assert.Assert, label: str) -> bool:
+        if asked.what != "difference" or "." in asked.column:
+            return False
+        found, k = self.comparison.difference(asked.column), self.labels.index(label)
+        return bool(found["mean"][k] == 0 and found["se"][k] == 0)
 
     def table(self):
         """Rows as dicts: variant, metric, base, changed, difference low high, ratio, differs (SI units)."""

@@ -4,7 +4,8 @@ The answer is about the interval, not the point: it holds where the whole interv
 fails where the whole interval lies on the wrong side, and is undecided where the limit lies inside it. Asked
 against the base, the interval is that of the paired difference (or ratio), which common random numbers make
 narrow. No interval of a share excludes everything but 0 or 1, so ``stuck <= 0`` asks about the runs that were
-made: it holds if all of them are at this end of the range.
+made: it holds if all of them are at this end of the range. Likewise, ``stuck <= base`` holds if every run has
+the value of its twin.
 """
 
 import math
@@ -78,11 +79,11 @@ def _against(model, text, column, found):
     return "ratio", float(factor)
 
 
-def judge(asked, interval):
-    """A verdict from (value, low, high)."""
+def judge(asked, interval, tied=False):
+    """A verdict from (value, low, high). tied: every run has the same value as its twin in the base."""
     value, low, high = interval
     at_the_end = value == asked.limit == {"<=": low, ">": low, ">=": high, "<": high}[asked.sign]
-    if math.isinf(value) or at_the_end:
+    if math.isinf(value) or at_the_end or (tied and asked.what == "difference" and asked.limit == 0):
         low = high = value
     if asked.sign in (">", ">="):
         low, high, limit = -high, -low, -asked.limit
