@@ -138,7 +138,8 @@ def test_people_get_names_and_programs_the_means(mixed: dl.Sweep, capsys: pytest
     table = explore_view.numbers_html(mixed.sel(r=1))
     assert "is_linearizable" in table and ">linearizable<" not in table and ">none<" in table
     words = [f"{name}={value}" for name, value in RACY.items()]
-    main(["sweep", STORE, "r=1,2,3", *words, "--reps=12", "--format=json", "--columns=linearizable"])
+    with warnings.catch_warnings(action="always"):
+        main(["sweep", STORE, "r=1,2,3", *words, "--reps=12", "--format=json", "--columns=linearizable"])
     out, err = capsys.readouterr()
     assert [point["linearizable"] for point in json.loads(out)["points"]] == means
     assert "use is_linearizable" in err
