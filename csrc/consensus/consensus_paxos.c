@@ -186,6 +186,12 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             text, size,
             "heartbeat_interval = %g s is not below timeout = %g s: no proposer can stay the leader",
             p.heartbeat_interval, p.timeout);
+    else if (p.protocol != DLAB_PAXOS_SINGLE && p.proposers > 1 &&
+             all->clients.retry_timeout >= all->clients.basic.op_timeout)
+        (void)snprintf(text, size,
+                       "retry_timeout = %g s is not below op_timeout = %g s: clients give up before they try "
+                       "another proposer, so a group that is stuck counts as no violation",
+                       all->clients.retry_timeout, all->clients.basic.op_timeout);
     else if (p.one_round_trip && p.protocol != DLAB_PAXOS_CAS)
         (void)snprintf(text, size, "one_round_trip has an effect with protocol = cas only");
     else

@@ -166,6 +166,11 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     else if (isfinite(d->leader_crash) && d->leader_crash >= p->trial.duration)
         (void)snprintf(text, size, "leader_crash = %g s is not before duration = %g s: no leader crashes",
                        d->leader_crash, p->trial.duration);
+    else if (d->stop_at_leader && d->leader_crash < p->trial.warmup)
+        (void)snprintf(text, size,
+                       "leader_crash = %g s is before warmup = %g s: with stop_at_leader the run may end "
+                       "before anything is measured",
+                       d->leader_crash, p->trial.warmup);
     else if (heartbeat >= timeout)
         (void)snprintf(text, size,
                        "heartbeat_interval = %g s is not below election_timeout = %g s: no leader can stay "
@@ -180,6 +185,11 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                        "election_timeout = %g s is not above the %g s that a vote takes with this delay and "
                        "fsync: a cluster that is stuck counts as no violation",
                        timeout, vote_time(p, pool));
+    else if (p->trial.heal_time > 0 && isfinite(p->disks.disk_capacity))
+        (void)snprintf(text, size,
+                       "disk_capacity = %g bytes: disks that fill stay full in heal_time, so a cluster that "
+                       "is stuck counts as no violation",
+                       p->disks.disk_capacity);
     else
         return dlab_trial_warn(&p->trial, text, size) ||
                dlab_clients_warn(&p->clients.basic, p->trial.warmup, p->trial.duration, text, size);

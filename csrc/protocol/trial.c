@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "sim/reach.h"
 #include "sim/world_inner.h"
 
 enum { TRACE_TABLE, HISTORY_TABLE };
@@ -47,7 +48,8 @@ const dlab_field dlab_trial_metric_fields[] = {
                .doc = "The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown."),
     DLAB_FIELD(dlab_trial_metrics, stuck, .max = 1,
                .doc = "1 if there was no progress within heal_time after all faults had ended. Clients that "
-                      "wait for a long timeout get more time, and so do Raft and Paxos."),
+                      "wait for a long timeout get more time, and so do Raft and Paxos. It is no "
+                      "violation if loss, slow links or overload are the cause."),
     DLAB_FIELD(dlab_trial_metrics, broken_at, .unit = "s", .max = INFINITY, .may_be_nan = true,
                .doc = "Time of the first violation."),
     DLAB_END,
@@ -168,7 +170,13 @@ typedef struct demand {
     dlab_trial *trial;
     dlab_client_progress clients;
     uint64_t done, violations;
+    bool excused; /* it was stuck only because of its links or its load */
 } demand;
+
+static bool breaks_progress(const demand *d, bool stuck)
+{
+    return stuck && !d->excused && d->trial->progress >= 0;
+}
 
 static demand demand_now(dlab_trial *t)
 {
@@ -224,17 +232,35 @@ static int await_progress(demand *d, bool *stuck)
     return 0;
 }
 
+/* No protocol can promise progress if its messages are lost or late for good.
+ * So one that is stuck gets another try, without the loss, the limits and the overload of its settings. */
+static int try_in_good_conditions(demand *d)
+{
+    dlab_world *w = &d->trial->world;
+    bool stuck = true;
+    if (d->trial->progress < 0 || (dlab_net_is_ideal(&w->net) && !w->processes)) return 0;
+    if (dlab_net_make_ideal(&w->net)) return -1;
+    for (uint32_t i = 0; i < w->net.nodes; i++) w->nodes[i].slow = 0;
+    *d = demand_now(d->trial);
+    if (await_progress(d, &stuck)) return -1;
+    d->excused = !stuck;
+    return 0;
+}
+
 /* Liveness, after heal_time: more time for slow timers, then the model's probe. */
 static int probe(demand *d, bool *stuck)
 {
     dlab_trial *t = d->trial;
     dlab_world *w = &t->world;
     if (*stuck && await_progress(d, stuck)) return -1;
+    if (*stuck) return try_in_good_conditions(d);
     const bool nobody_asks = t->clients != NULL && t->clients->clients == 0;
-    if (*stuck || w->broken >= 0 || t->shake == NULL || nobody_asks) return 0;
+    if (w->broken >= 0 || t->shake == NULL || nobody_asks) return 0;
     if (t->shake(t->arg, w)) return -1;
     *d = demand_now(t);
-    return await_progress(d, stuck);
+    if (await_progress(d, stuck) || (*stuck && try_in_good_conditions(d))) return -1;
+    *stuck = *stuck && !d->excused; /* the user has not asked for this fault */
+    return 0;
 }
 
 /* The user has not asked for that time, so no table gets its rows. It is traced in a copy of the ring, which
@@ -257,7 +283,7 @@ static int probe_unseen(demand *d, bool *stuck)
     const int end = probe(d, stuck);
     t->watch.keeps_history = t->params->check_history;
     w->ctx->wanted = wanted;
-    if (w->broken_count == violations && !(*stuck && t->progress >= 0)) w->trace = trace;
+    if (w->broken_count == violations && !breaks_progress(d, *stuck)) w->trace = trace;
     return end;
 }
 
@@ -294,10 +320,11 @@ static void count_violations(dlab_trial *t)
         *t->violations = (dlab_violations){ .violations = (int64_t)w->broken_count, .broken = w->broken + 1 };
 }
 
-static void conclude(dlab_trial *t, bool stuck)
+static void conclude(const demand *d, bool stuck)
 {
+    dlab_trial *t = d->trial;
     dlab_world *w = &t->world;
-    if (stuck && t->progress >= 0) dlab_world_break(w, (unsigned)t->progress);
+    if (breaks_progress(d, stuck)) dlab_world_break(w, (unsigned)t->progress);
     count_violations(t);
     if (t->metrics == NULL) return;
     t->metrics->stuck = stuck;
@@ -366,7 +393,7 @@ int dlab_trial_run(dlab_trial *t, dlab_ctx *ctx)
     if (measures_healing(p)) measure(t, end != 0 || !heals);
 
     if (judge(t) < 0 || (heals && end == 0 && probe_unseen(&d, &stuck) < 0)) return ctx->err.code;
-    conclude(t, stuck);
+    conclude(&d, stuck);
     return DLAB_OK;
 }
 

@@ -286,6 +286,9 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const params *p = params_;
     const dlab_lf_params *s = &p->store;
     const double load = p->drive.write_rate * dlab_distribution_mean(&s->apply_time, pool);
+    const dlab_fault_rates *r = &p->rates;
+    const bool faults = p->faults.count > 0 || r->crash_rate + r->partition_rate + r->pause_rate > 0;
+    const double failover = s->failover_timeout + s->heartbeat_interval + s->op_timeout;
     if (dlab_warmup_warn(p->warmup, p->duration, text, size)) return true;
     if (s->followers > 0 && load >= (double)s->apply_workers)
         (void)snprintf(
@@ -296,6 +299,11 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     else if (s->ack != DLAB_LF_ASYNC && s->ack_level < DLAB_LF_RECEIVED)
         (void)snprintf(text, size, "ack has no effect: with ack_level = %s the leader waits for no follower",
                        s->ack_level == DLAB_LF_LOCAL ? "local" : "memory");
+    else if (faults && s->failover != DLAB_LF_FAILOVER_NONE && p->heal_time > 0 && p->heal_time < failover)
+        (void)snprintf(text, size,
+                       "heal_time = %g s may end before a failover does, which shows as stuck = 1: with this "
+                       "failover_timeout, raise it to at least %g s",
+                       p->heal_time, failover);
     else return false;
     return true;
 }

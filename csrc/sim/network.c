@@ -4,6 +4,8 @@
 
 #include <distlab/network.h>
 
+#include "sim/reach.h"
+
 _Static_assert(sizeof(dlab_link) == 64, "a link is one cache line");
 
 static const char *const orderings[] = {
@@ -221,5 +223,32 @@ int dlab_net_add_delay(dlab_net *net, const dlab_distribution *delay, uint32_t *
     dlab_link_law *law = add_law(net, &like);
     if (law == NULL || delay_of(law, delay, net->ctx)) return net->ctx->err.code;
     *number = net->law_count - 1;
+    return DLAB_OK;
+}
+
+bool dlab_net_is_ideal(const dlab_net *net)
+{
+    const dlab_link_law *law = &net->laws[0];
+    return net->law_count == 1 && law->loss == 0 && law->corrupt == 0 && law->ns_per_byte == 0;
+}
+
+int dlab_net_make_ideal(dlab_net *net)
+{
+    const dlab_link like = { .law = 0 };
+    dlab_link_law *law = add_law(net, &like);
+    if (law == NULL) return net->ctx->err.code;
+    law->loss = law->duplicate = law->reorder = law->corrupt = law->ns_per_byte = 0;
+    law->queue_ns = INT64_MAX;
+    classify(law);
+    for (uint32_t from = 0; from < net->nodes; from++) {
+        if (dlab_step(net->ctx, 1 + net->nodes / 256)) return net->ctx->err.code;
+        for (uint32_t to = 0; to < net->nodes; to++) {
+            dlab_link *link = dlab_net_link(net, from, to);
+            link->law = net->law_count - 1;
+            link->free_at = link->last_at = 0;
+            link->left = 0;
+            link->plain = false;
+        }
+    }
     return DLAB_OK;
 }

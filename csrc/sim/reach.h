@@ -35,4 +35,10 @@ static inline bool dlab_net_connects(const dlab_net *net, uint32_t a, uint32_t b
     return !dlab_net_blocks(net, a, b) && !dlab_net_blocks(net, b, a);
 }
 
+/* Do all links have the usual delay, and no loss, corruption or limit of bandwidth? Faults do not count. */
+bool dlab_net_is_ideal(const dlab_net *net);
+
+/* Make it so. Messages on their way keep their times, and later ones may overtake them. */
+int dlab_net_make_ideal(dlab_net *net);
+
 #endif

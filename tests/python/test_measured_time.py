@@ -86,6 +86,36 @@ def test_slow_timers_are_not_taken_for_a_standstill(name: str, params: dict[str,
     assert not runs["stuck"].any() and not runs["violations"].any()
 
 
+BAD_LINKS = [{"loss": 1}, {"corrupt": 0.9}, {"bandwidth": 300}, {"links": "delay=1s"}]
+
+
+@pytest.mark.parametrize("name, params", [("consensus.raft", {}), *OTHER_PROTOCOLS], ids=str)
+@pytest.mark.parametrize("links", BAD_LINKS, ids=str)
+def test_bad_links_are_no_fault_of_the_protocol(
+    name: str, params: dict[str, Any], links: dict[str, Any]
+) -> None:
+    run = dl.run(name, **params, **links, duration=3, heal_time=3, seed=1)
+    assert (run.stuck, run.violations) == (1, 0)
+
+
+def test_overloaded_servers_are_no_fault_of_the_protocol() -> None:
+    runs = dl.sweep("consensus.raft", processing=0.06, duration=4, reps=6, seed=5, progress=False).array
+    assert runs["stuck"].any() and not runs["violations"].any()
+
+
+@pytest.mark.parametrize(
+    "name, params, cause",
+    [
+        ("consensus.raft", {"disk_capacity": 5000}, "disk_capacity"),
+        ("consensus.paxos", {"protocol": "multi", "retry_timeout": 3}, "retry_timeout"),
+        ("replication.leader_follower_store", {"crash_rate": 0.3, "heal_time": 1}, "failover_timeout"),
+    ],
+)
+def test_a_setting_that_can_leave_a_run_stuck_is_named(name: str, params: dict[str, Any], cause: str) -> None:
+    with pytest.warns(dl.DistlabWarning, match=cause):
+        assert dl.run(name, **params, duration=3).violations == 0
+
+
 class Gossip(dl.Node):
     def on_start(self) -> None:
         self.values: set[int] = set()

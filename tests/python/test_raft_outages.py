@@ -142,3 +142,17 @@ def test_the_progress_test_is_seen_only_where_it_fails() -> None:
     assert healthy.tables["cluster"]["term"].max() == 1
     assert broken.stuck == 1 and "progress test" in broken.trace.text()
     assert broken.tables["cluster"]["time"].max() <= 2
+
+
+@pytest.mark.parametrize("setting", [{}, {"loss": 0.1}, {"bandwidth": 1e6}], ids=str)
+def test_a_second_try_on_good_links_does_not_hide_a_bug(setting: dict[str, Any]) -> None:
+    runs = sweep(**setting, bug="pre_vote_without_quorum_check", duration=2, heal_time=1, reps=6).array
+    assert (runs["violations"] > 0).sum() >= 4
+
+
+def test_a_run_that_ends_within_the_warm_up_measures_no_outage() -> None:
+    with pytest.warns(dl.DistlabWarning, match="before warmup"):
+        run = dl.run(RAFT, stop_at_leader=True, leader_crash=0.5, seed=12)
+    columns = ["unavailability", "leaderless", "leader_losses"]
+    assert np.isnan([run[c] for c in columns]).all()
+    assert all(c["may_be_nan"] for c in run.model.metrics if c["name"] in columns)

@@ -8,10 +8,11 @@
 const dlab_field dlab_raft_metric_fields[] = {
     DLAB_FIELD(dlab_raft_metrics, commit_latency, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Time from the moment a leader appends an entry to its log until it is committed."),
-    DLAB_FIELD(dlab_raft_metrics, unavailability, .unit = "s", .max = INFINITY, .may_be_nan = true,
-               .doc = "Time in which a write would fail: no leader reaches a quorum, or its entries wait "
-                      "longer than any election timeout. The first election does not count. With local reads "
-                      "only: time in which no server runs. NaN without clients."),
+    DLAB_FIELD(
+        dlab_raft_metrics, unavailability, .unit = "s", .max = INFINITY, .may_be_nan = true,
+        .doc = "Time in which a write would fail: no leader reaches a quorum, or its entries wait "
+               "longer than any election timeout. The first election does not count. With local reads "
+               "only: time in which no server runs. NaN without clients, or if the run ends within warmup."),
     DLAB_FIELD(dlab_raft_metrics, downtime, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Length of each period without a leader that runs and reaches a quorum, if it ends "
                       "before the run does."),
@@ -35,9 +36,10 @@ const dlab_field dlab_raft_metric_fields[] = {
                .doc =
                    "Reads that missed a write that had been acknowledged, to any client, before they began."),
     DLAB_FIELD(dlab_raft_metrics, leader_losses, .unit = "1/s", .display = "1/d", .max = INFINITY,
+               .may_be_nan = true,
                .doc =
                    "Rate at which leaders are lost, because they crash, are cut off or are taken for dead."),
-    DLAB_FIELD(dlab_raft_metrics, leaderless, DLAB_SHARE,
+    DLAB_FIELD(dlab_raft_metrics, leaderless, DLAB_MEASURED_SHARE,
                .doc = "Fraction of the time without a leader that runs and reaches a quorum. The first "
                       "election counts only with warmup=0."),
     DLAB_END,
@@ -196,7 +198,7 @@ static void count_outages(dlab_raft_watch *x, int64_t now)
     const bool needs_leader = c->p.read_mode != DLAB_RAFT_READ_LOCAL_MODE || c->clients.read_fraction < 1;
     dlab_raft_outage_stop(&x->outage, now);
     const int64_t failing = needs_leader ? o->unserved - o->start_up + o->stalled : o->all_stopped;
-    x->m->unavailability = c->clients.clients > 0 ? (double)failing * 1e-9 : NAN;
+    x->m->unavailability = c->clients.clients > 0 && now > x->from ? (double)failing * 1e-9 : NAN;
     x->m->leaderless.num = (double)(o->unserved - (x->from > 0 ? o->start_up : 0)) * 1e-9;
 }
 
