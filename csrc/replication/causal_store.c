@@ -165,7 +165,9 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .begin = dlab_cs_drive_begin,
                          .on_output = dlab_cs_drive_output,
                          .on_event = dlab_cs_drive_event,
+                         .done = dlab_cs_drive_recovered,
                          .parks_timers = true };
+    drive.watch = &trial.watch;
     const int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) dlab_cs_drive_end(&drive, &trial.world);
     if (code == DLAB_OK && c.promises && m->seen.causal.num > 0)

@@ -230,6 +230,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                           .rules = &rules,
                           .m = &m->store,
                           .from = dlab_ns(p->warmup),
+                          .healed_at = dlab_ns(p->duration),
                           .until = dlab_ns(p->duration + p->heal_time) } };
     if (dlab_lf_drive_open(&x.drive, ctx)) return ctx->err.code;
     dlab_trial trial = { .params = &around,
@@ -253,6 +254,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_output = dlab_lf_drive_output,
                          .on_event = dlab_lf_drive_event,
                          .after = dlab_lf_drive_after,
+                         .done = dlab_lf_drive_recovered,
                          .parks_timers = true,
                          .measured = dlab_lf_drive_measured };
     x.drive.watch = &trial.watch;

@@ -52,6 +52,7 @@ def test_without_faults_the_healing_changes_no_measurement(name: str, params: di
     assert differing(name, **NO_FAULTS.get(name, {}), **params) == []
 
 
+@pytest.mark.filterwarnings("ignore:.*may end before a failover")
 @pytest.mark.parametrize("name, params", models_with("heal_time", "warmup", "partition_rate", "crash_rate"))
 def test_the_healing_does_not_dilute_what_faults_cost(name: str, params: dict[str, Any]) -> None:
     """An outage or a repair under way is followed to its end, and what is lost shows then."""
@@ -84,6 +85,24 @@ def test_without_faults_no_fault_is_in_the_measured_time(name: str, params: dict
 def test_slow_timers_are_not_taken_for_a_standstill(name: str, params: dict[str, Any]) -> None:
     runs = dl.sweep(name, **params, duration=4, heal_time=1, reps=10, threads=1, progress=False).array
     assert not runs["stuck"].any() and not runs["violations"].any()
+
+
+@pytest.mark.parametrize(
+    "name, params",
+    [
+        ("replication.causal_store", {"arrival_rate": 0.3, "heal_time": 5, "crash_rate": 0.5}),
+        ("replication.leader_follower_store", {"write_rate": 0.3, "heal_time": 13, "crash_rate": 0.3}),
+    ],
+)
+def test_a_store_that_nobody_asks_again_is_not_stuck(name: str, params: dict[str, Any]) -> None:
+    runs = dl.sweep(name, **params, duration=4, reps=60, seed=5, threads=1, progress=False).array
+    assert (runs["success_ratio"] < 1).any() and not runs["stuck"].any()
+
+
+def test_a_store_whose_requests_still_fail_is_stuck() -> None:
+    pause = dl.faults(dl.fault("pause", node=1, at=1, lasts=0.1))
+    slow = {"ack": "all", "delay": 2, "write_rate": 5, "reads": 0, "duration": 3, "heal_time": 15}
+    assert dl.run("replication.leader_follower_store", **slow, faults=pause).stuck == 1
 
 
 BAD_LINKS = [{"loss": 1}, {"corrupt": 0.9}, {"bandwidth": 300}, {"links": "delay=1s"}]

@@ -303,6 +303,7 @@ int dlab_cs_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_out
         return m->b + 1 == u->count ? be_free(d, w, m->a, u, true) : DLAB_OK;
     }
     case DLAB_CS_GAVE_UP:
+        d->fails_late = d->fails_late || d->watch->invoked[m->a] > d->until;
         return be_free(d, w, m->a, dlab_cs_user_of(d->store, dlab_world_state(w, node), m->a), false);
     case DLAB_CS_OVERFLOWS:
         return m->a == 0 ? dlab_fail(&d->ctx->err, DLAB_ELIMIT, "one site takes more than %u writes",
@@ -313,6 +314,12 @@ int dlab_cs_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_out
                                      d->store->context);
     default: return DLAB_OK;
     }
+}
+
+uint64_t dlab_cs_drive_recovered(void *arg, const dlab_world *w)
+{
+    const dlab_cs_drive *d = arg;
+    return w->faults.begun > 0 && dlab_world_now(w) > d->until && !d->fails_late;
 }
 
 int dlab_cs_drive_event(void *arg, dlab_world *w, const dlab_event *event)

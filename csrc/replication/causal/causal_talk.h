@@ -76,6 +76,7 @@ typedef struct dlab_cs_drive {
     uint32_t values, talk_count, messages_max, talks_max;
     int64_t released; /* how long the write that is shown next was held back */
     bool promises;    /* no answer is shown before what it answers */
+    bool fails_late;  /* an operation that began after `until` was given up */
     dlab_client *speaking;
 } dlab_cs_drive;
 
@@ -91,6 +92,10 @@ int dlab_cs_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_out
 int dlab_cs_drive_event(void *arg, dlab_world *w, const dlab_event *event);
 const dlab_client *dlab_cs_drive_speaker(void *arg, const dlab_world *w, uint32_t node,
                                          const dlab_output *note, uint32_t *client);
+
+/* For a trial's `done`. No conversation begins in heal_time, so operations that faults have struck earlier
+ * may be its only ones: the store is stuck only if a later one fails. */
+uint64_t dlab_cs_drive_recovered(void *arg, const dlab_world *w);
 
 /* The run is over: what its writes carried, and do all sites agree? */
 void dlab_cs_drive_end(dlab_cs_drive *d, dlab_world *w);

@@ -80,7 +80,10 @@ static void take_note(dlab_lf_drive *d, const dlab_world *w, uint32_t node, cons
     const uint32_t client = (node - d->store->servers) * d->store->slots + m->a;
     const int64_t now = dlab_world_now(w);
     if (m->kind == DLAB_LF_ANSWERED) take_read(d, now, s);
-    if (s->kind != DLAB_CLIENT_WRITE || d->watch->invoked == NULL) return; /* a drill opens no watch */
+    if (d->watch->invoked == NULL) return; /* a drill opens no watch */
+    if (m->kind == DLAB_LF_GAVE_UP && d->watch->invoked[client] > d->failed_begun)
+        d->failed_begun = d->watch->invoked[client];
+    if (s->kind != DLAB_CLIENT_WRITE) return;
     if (m->kind == DLAB_LF_INVOKES) dlab_lf_outage_write(&d->outage, now);
     if (m->kind == DLAB_LF_GAVE_UP) dlab_lf_outage_give_up(&d->outage, now, d->watch->invoked[client]);
 }
@@ -144,6 +147,16 @@ void dlab_lf_drive_end(dlab_lf_drive *d)
         d->m->lost += x->state == ACKNOWLEDGED;
         d->m->conflicting += x->state == ACKNOWLEDGED && x->key != LF_NO_KEY && newest[x->key] > x->epoch;
     }
+}
+
+/* Where requests are rare, none may come after a failover. A store that takes writes again has made progress,
+ * unless an operation has failed since. */
+uint64_t dlab_lf_drive_recovered(void *arg, const dlab_world *w)
+{
+    const dlab_lf_drive *d = arg;
+    const int64_t since = d->outage.down_until > d->healed_at ? d->outage.down_until : d->healed_at;
+    return w->faults.begun > 0 && dlab_world_now(w) > d->healed_at && d->outage.service != DLAB_LF_DOWN &&
+           d->failed_begun <= since;
 }
 
 void dlab_lf_drive_measured(void *arg, dlab_world *w, int64_t end)

@@ -58,7 +58,8 @@ typedef struct dlab_lf_drive {
     int64_t busy[DLAB_LF_SERVERS_MAX]; /* when measuring began */
     dlab_lf_outage outage;
     int64_t at, rivals, lapsed_at, lapsed, leaderless;
-    bool measuring, over; /* measurement has begun; it has ended */
+    bool measuring, over;            /* measurement has begun; it has ended */
+    int64_t healed_at, failed_begun; /* when faults end; when the newest operation that failed began */
     dlab_client *speaking;
 } dlab_lf_drive;
 
@@ -77,6 +78,7 @@ int dlab_lf_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_out
 int dlab_lf_drive_event(void *arg, dlab_world *w, const dlab_event *event);
 bool dlab_lf_drive_after(void *arg, dlab_world *w);
 void dlab_lf_drive_measured(void *arg, dlab_world *w, int64_t end);
+uint64_t dlab_lf_drive_recovered(void *arg, const dlab_world *w);
 const dlab_client *dlab_lf_drive_speaker(void *arg, const dlab_world *w, uint32_t node,
                                          const dlab_output *note, uint32_t *client);
 

@@ -83,6 +83,7 @@ void dlab_lf_outage_look(dlab_lf_outage *x, const dlab_world *w)
     advance(x, now);
     x->looked_at = now;
     x->faults = w->faults.begun;
+    if (x->service == DLAB_LF_DOWN) x->down_until = now;
     x->service = DLAB_LF_DOWN;
     for (uint32_t i = 0; i < x->store->copies && x->service != DLAB_LF_SERVED; i++) {
         const dlab_lf_service service = service_of(x->store, w, i);

@@ -18,6 +18,7 @@ typedef struct dlab_lf_outage {
     int64_t at, looked_at; /* up to when the time is counted; the last look at the servers */
     uint64_t faults;       /* that had begun then */
     dlab_lf_service service;
+    int64_t down_until; /* when a server last began to take writes again */
     int64_t silent_since;
     uint32_t waiting;    /* writes of this silence that are not given up yet */
     int64_t waited;      /* time of this silence in which some waited, and that is not in `total` yet */
