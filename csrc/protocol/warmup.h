@@ -8,8 +8,8 @@
 static inline bool dlab_warmup_warn(double warmup, double duration, char *text, size_t size)
 {
     if (warmup <= duration) return false;
-    (void)snprintf(text, size, "warmup = %g s is above duration = %g s, so no operation is measured", warmup,
-                   duration);
+    (void)snprintf(text, size, "warmup = %g s is above duration = %g s, so none of that time is measured",
+                   warmup, duration);
     return true;
 }
 
