@@ -195,6 +195,7 @@ static void write_answer(call *c)
         verdicts[r->verdict], (unsigned long long)r->states, (unsigned)r->objects, all, unknown);
     put(c, "\"timed\":%s,\"witnesses\":%zu,", c->found.timed ? "true" : "false",
         r->shrunk_count > 0 ? r->shrunk_count : r->window_count);
+    if (r->excerpt) put(c, "\"excerpt\":true,");
     if (r->verdict == DLAB_VERDICT_UNKNOWN && r->reason != NULL)
         put_text(c, "reason", r->reason, strlen(r->reason));
     if (r->verdict == DLAB_VERDICT_NO && r->stuck < all) put(c, "\"stuck\":%u,", (unsigned)r->stuck);
@@ -278,6 +279,14 @@ static void check_isolation(call *c)
     dlab_isolation_result_free(&found);
 }
 
+/* Equal times give no order between processes, so the places are taken from the times alone. */
+static void place_by_times(call *c)
+{
+    if (c->source.order != DLAB_TEXT_ORDER_TIMES || !c->found.timed) return;
+    c->history.ordered = false;
+    (void)dlab_history_complete(&c->history, &c->err);
+}
+
 static void check(call *c, const char *text, size_t length)
 {
     dlab_buffer nemesis = { .row_size = sizeof(dlab_history_event) };
@@ -285,6 +294,7 @@ static void check(call *c, const char *text, size_t length)
     c->source.length = length;
     if (dlab_history_open(&c->history, &c->memory, &c->err)) return;
     if (dlab_history_load(&c->history, &c->source, &nemesis, &c->found, &c->err) == DLAB_OK) {
+        place_by_times(c);
         set_initial(c);
         if (c->err.code == DLAB_OK && asks_isolation(c)) check_isolation(c);
         else if (c->err.code == DLAB_OK &&

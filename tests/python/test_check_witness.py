@@ -81,3 +81,28 @@ def test_planted_defects_in_busy_histories(spec, values):
     verdicts = [dl.check_linearizable(history, spec, fail="mismatch") for history in histories]
     sizes = [len(verdict.witness) for verdict in verdicts if verdict.valid is False]
     assert sizes and max(sizes) <= 12
+
+
+@pytest.mark.parametrize(("spec", "change"), [("set", "add"), ("list_append", "append")])
+def test_text_and_pages_name_the_element_that_a_long_read_lacks(spec, change):
+    rest = [k for k in range(300) if k != 123]
+    history = in_turn(*[(change, k, k) for k in range(300)], ("read", None, rest))
+    verdict = dl.check_linearizable(history, spec)
+    for text in (verdict.explain(), verdict.to_html(), verdict._repr_html_()):
+        assert "has 299 elements" in text and "lacks 123." in text and "are left out" in text
+
+
+@pytest.mark.parametrize("first", range(95, 101))
+@pytest.mark.parametrize("spec, change, look", [("set", "add", "read"), ("queue", "enqueue", "dequeue")])
+def test_a_state_that_is_cut_says_so(spec, change, look, first):
+    values = range(first, first + 40)
+    wrong = [] if spec == "set" else first + 1
+    history = in_turn(*[(change, k, k) for k in values], (look, None, wrong))
+    (state,) = dl.check_linearizable(history, spec, shrink=False).states
+    *shown, mark = state.removeprefix("[").split()
+    assert mark == "...]" and shown == [str(k) for k in values[: len(shown)]]
+
+
+def test_states_are_not_passed_off_as_those_of_the_whole_history():
+    history = in_turn(*[("enqueue", k, k) for k in range(40)], ("dequeue", None, 1))
+    assert "took effect (within the witness): [0 1]." in dl.check_linearizable(history, "queue").explain()

@@ -126,3 +126,21 @@ def test_verdicts_on_a_coarse_clock_are_those_of_brute_force(spec, change, look)
         verdicts.append(has_order(spec, (), ops))
         assert dl.History.from_operations(ops).check_linearizable(spec).valid is verdicts[-1], ops
     assert 0.2 < np.mean(verdicts) < 0.9
+
+
+def test_a_verdict_says_when_it_depends_on_equal_times():
+    """The reply to a write stands before the call of a read that misses it, and both have the time 2."""
+    events = [
+        {"process": 0, "type": "invoke", "f": "write", "value": 1, "time": 1},
+        {"process": 0, "type": "ok", "f": "write", "value": 1, "time": 2},
+        {"process": 1, "type": "invoke", "f": "read", "value": None, "time": 2},
+        {"process": 1, "type": "ok", "f": "read", "value": None, "time": 3},
+    ]
+    history = dl.History.from_events(events)
+    by_lines = dl.check_linearizable(history)
+    assert by_lines.valid is False and "order of events with the same time" in by_lines.explain()
+    assert dl.check_linearizable(dl.History.from_operations(history)).valid is True
+    by_times = dl.check_linearizable(dl.History.from_jsonl(history.to_jsonl(), order="times"))
+    assert by_times.valid is True and "with the same time are concurrent" in by_times.explain()
+    one_process = dl.check_linearizable([event | {"process": 0} for event in events])
+    assert one_process.valid is False and "same time" not in one_process.explain()

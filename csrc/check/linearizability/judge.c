@@ -20,12 +20,25 @@ static void hand_over(const dlab_problem *p, const uint32_t *acts, uint32_t coun
     q->order_count = count;
 }
 
+/* A text that fills its buffer may be cut, even within a number: it ends after its last whole word. */
+static void mark_cut(char *text, size_t size)
+{
+    const char *mark = text[0] == '[' ? " ...]" : " ...";
+    if (strlen(text) + 1 < size) return;
+    size_t end = size - strlen(mark) - 1;
+    while (end > size / 2 && text[end] != ' ') end--;
+    while (end > 0 && (text[end] & 0xc0) == 0x80) end--; /* within a character */
+    memcpy(text + end, mark, strlen(mark) + 1);
+}
+
 static int keep_explanation(dlab_judge *j, dlab_search *s)
 {
     dlab_check_result *r = j->result;
     r->pending_count = s->pending_count;
-    for (uint32_t k = 0; k < s->pending_count; k++)
+    for (uint32_t k = 0; k < s->pending_count; k++) {
         (void)s->spec->describe(s, s->pending[k], r->pending[k].text, sizeof r->pending[k].text);
+        mark_cut(r->pending[k].text, sizeof r->pending[k].text);
+    }
     const size_t size = s->deepest_count * sizeof *r->order;
     r->order = dlab_memory_realloc(j->memory, r->order, r->order_count * sizeof *r->order, size, j->err);
     r->order_count = r->order == NULL ? 0 : s->deepest_count;

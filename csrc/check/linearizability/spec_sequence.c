@@ -348,7 +348,7 @@ static int describe(dlab_search *s, uint32_t state, char *text, size_t size)
         return snprintf(text, size, "\"%.*s\"%s", length > 64 ? 61 : (int)length,
                         q->tree.strings[on].elements, length > 64 ? "..." : "");
     int used = snprintf(text, size, "[");
-    for (uint32_t k = 0; k < length && (size_t)used + 24 < size; k++) {
+    for (uint32_t k = 0; k < length && (size_t)used + 1 < size; k++) {
         const char *at = q->tree.strings[on].elements + (size_t)k * q->tree.width;
         dlab_value v;
         uint32_t id;

@@ -186,7 +186,7 @@ static int describe(dlab_search *s, uint32_t state, char *text, size_t size)
     if (plan->family == DLAB_FAMILY_COUNTER)
         return snprintf(text, size, "%" PRId64, (int64_t)(words[0] | (uint64_t)words[1] << 32));
     int used = snprintf(text, size, "[");
-    for (uint32_t k = 0; k < count && (size_t)used + 2 < size; k++) {
+    for (uint32_t k = 0; k < count && (size_t)used + 1 < size; k++) {
         if (k > 0) used += snprintf(text + used, size - (size_t)used, " ");
         used += dlab_value_format(plan->history, dlab_value_of(&plan->values, words[k]), text + used,
                                   size - (size_t)used);

@@ -244,8 +244,9 @@ class History:
             all values are pairs and a read is called with [key nil].
         order : "auto", "strict", "lines" or "times"
             What determines the order of events: "lines" uses the order of the lines and ignores the times,
-            "times" sorts by time, and "strict" requires that the times do not decrease. "auto" is "lines" if
-            times only step back by less than a second, with a warning, and "strict" otherwise.
+            "times" sorts by time (equal times give no order between processes), and "strict" requires that
+            the times do not decrease. "auto" is "lines" if times only step back by less than a second, with a
+            warning, and "strict" otherwise.
         """
         return cls(*core_of(source, "edn", independent, order), _tied=order == "times")
 

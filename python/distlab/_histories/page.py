@@ -8,7 +8,7 @@ from typing import Any
 
 from distlab._histories.operation import describe, value_text
 from distlab._histories.timeline import bars, label, title
-from distlab._histories.why import when
+from distlab._histories.why import remarks, when
 from distlab._pages import results as pages
 
 LANE, BAR, STEP, WIDE, LEFT = 26, 18, 34, 90, 86
@@ -112,11 +112,11 @@ def _bar(bar: Any, step: int) -> str:
 
 def verdict_html(verdict: Any) -> str:
     """A verdict: the result, the explanation and a small plot."""
+    lines = remarks(verdict.explain())
 
     def build(count: int) -> str:
-        lines = verdict.explain().split("\n")
         head = f"<p><b>{escape(lines[0])}</b></p>"
-        why = "".join(f"<p>{escape(line)}</p>" for line in lines[1:4])
+        why = "".join(f"<p>{escape(line)}</p>" for line in lines[1:])
         picture = f'<div style="overflow-x:auto">{timeline_svg(verdict, count)}</div>' if count else ""
         return pages._block(
             head, why, picture, pages._quiet("<code>.witness .window .order .plot() .to_html(path)</code>")
@@ -127,12 +127,12 @@ def verdict_html(verdict: Any) -> str:
 
 def verdict_page(verdict: Any) -> str:
     """A verdict as a self-contained HTML page."""
-    lines = verdict.explain().split("\n")
+    lines = remarks(verdict.explain())
     red = " class=red" if verdict.valid is False else ""
     parts = [f"<h1{red}>{escape(verdict.words)}</h1>", f"<p>{escape(lines[0])}</p>"]
     if verdict.history.source:
         parts.append(f"<p class=q>{escape(verdict.history.source)}</p>")
-    parts += [f"<p>{escape(line)}</p>" for line in lines[1:3]]
+    parts += [f"<p>{escape(line)}</p>" for line in lines[1:]]
     parts.append(f"<div class=scroll>{timeline_svg(verdict, 200)}</div>")
     parts.append(
         "<p class=q>Blue: ok. Grey: failed. "

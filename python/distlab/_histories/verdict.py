@@ -318,7 +318,8 @@ class Verdict:
     witness : list of Operation
         A small part of the window that has no valid order.
     states : list of str
-        Possible states of the object when ``stuck`` took effect.
+        Possible states of the object when ``stuck`` took effect, in the part of the window from which the
+        witness is taken. Long ones are cut.
     explored, seconds, memory
         Number of states, time and largest memory (bytes) that the check needed.
     """

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
+import numpy as np
+
 from distlab import _core
 from distlab._histories.operation import NIL, OUTCOMES, Operation, describe, value_text
 
-STATES_SHOWN, OPERATIONS_SHOWN = 8, 40
+STATES_SHOWN, OPERATIONS_SHOWN, READS_SHOWN, ELEMENTS_SHOWN = 8, 40, 3, 6
+LOCK_STATES = {"true": "locked", "false": "free"}
 SECONDS = 1.0  # for each question "would it be linearizable if ...?"
 READS, WRITES = ("read", "r", "get"), ("write", "w", "put")
 TAKES, ADDS = ("dequeue", "deq", "pop"), ("add", "append", "enqueue", "enq", "push")
@@ -29,21 +32,29 @@ def why(verdict: Any) -> list[str]:
         lines.append(
             "An earlier operation may be the cause: whether the history is consistent before is unknown."
         )
-    lines += _missed(verdict)
-    if verdict.states and (len(verdict.witness) > 1 or len(verdict.window) == 1):
-        more = "; ..." if len(verdict.states) > STATES_SHOWN else ""
-        lines.append(
-            f"Possible states when it took effect: {'; '.join(verdict.states[:STATES_SHOWN])}{more}."
-        )
-    witness = verdict.witness
+    lines += _missed(verdict) + _long_reads(verdict)
+    witness, excerpt = verdict.witness, verdict.details["excerpt"]
+    # The states are those of a part with all that its operations saw, which an excerpt does not show.
+    if verdict.states and not excerpt and (len(witness) > 1 or len(verdict.window) == 1):
+        scope = " (within the witness)" if len(witness) < len(verdict.window) else ""
+        names = LOCK_STATES if verdict.spec == "mutex" else {}
+        states = [names.get(text, text) for text in dict.fromkeys(verdict.states)]
+        more = "; ..." if len(states) > STATES_SHOWN else ""
+        lines.append(f"Possible states when it took effect{scope}: {'; '.join(states[:STATES_SHOWN])}{more}.")
     alone = "This operation alone has" if len(witness) == 1 else f"These {len(witness)} operations alone have"
     lines.append(f"{alone} no valid order:")
     lines += [f"  {describe(o)}  [{when(verdict, o)}]" for o in witness[:OPERATIONS_SHOWN]]
     if len(witness) > OPERATIONS_SHOWN:
         lines.append(f"  and {len(witness) - OPERATIONS_SHOWN} more")
-    if verdict.details["excerpt"]:
+    if excerpt:
         lines.append("Operations that only lead up to these are left out: no order of them helps.")
-    return lines + _options(verdict)
+    return lines + _options(verdict) + _ties(verdict)
+
+
+def remarks(explanation: str) -> list[str]:
+    """The lines of an explanation without its list of operations, for pages that draw them."""
+    lines = [line for line in explanation.split("\n") if not line.startswith("  ")]
+    return [line.removesuffix(":") + "." if line.endswith(":") else line for line in lines]
 
 
 def limit(verdict: Any, cost: str) -> str:
@@ -67,6 +78,9 @@ def assumed(verdict: Any) -> str:
         told.append("reads of nil are unknown")
     if history.parts["steps_back"]:
         told.append("the order of the lines is used, although times step back")
+    lenient = verdict.valid and verdict.criterion == "linearizable" and history._tied
+    if lenient and history.parts["timed"] and np.isin(history.array["ret"], history.array["call"]).any():
+        told.append("a reply and another process's call with the same time are concurrent")
     return f" In this check, {', '.join(told)}." if told else ""
 
 
@@ -108,6 +122,46 @@ def _missed(verdict: Any) -> list[str]:
             f"not {kinds.get(type(lost[0]), 'the same value')}"
         )
     return [f"{line}."]
+
+
+def _long_reads(verdict: Any) -> list[str]:
+    """What matters in the reads of a set or list that are too long to be shown whole."""
+    if verdict.spec not in ("set", "list_append"):
+        return []
+    reads = [o for o in verdict.witness if isinstance(o.result, list) and value_text(o.result)[-1] == "…"]
+    lines = []
+    for op in reads[-READS_SHOWN:]:
+        facts = [f"has {len(op.result)} elements"]
+        if verdict.spec == "list_append":
+            facts.append(f"ends with {' '.join(map(value_text, op.result[-ELEMENTS_SHOWN:]))}")
+        for word, changes, inside in (("contains", ("remove",), True), ("lacks", ADDS, False)):
+            changed = [o.argument for o in verdict.witness if o.f in changes]
+            found = list(dict.fromkeys(value_text(x) for x in changed if (x in op.result) == inside))
+            if found:
+                facts.append(f"{word} {' '.join(found[:ELEMENTS_SHOWN])}")
+        lines.append(f"The read of process {op.process} ({when(verdict, op)}) {'; '.join(facts)}.")
+    return lines
+
+
+def _ties(verdict: Any) -> list[str]:
+    """A hint if the violation only follows from the order of events that have the same time."""
+    history = verdict.history
+    calls = {op.call for op in verdict.witness}
+    if history._tied or not history.parts["timed"] or not any(op.ret in calls for op in verdict.witness):
+        return []
+    if "step" in verdict.options or verdict.core is not history._core:  # the user's code; one more text
+        return []
+    options = verdict.options | {"explain": False, "shrink": False, "seconds": SECONDS}
+    try:
+        core = _core.history_open(history.array, history.elements, history.texts, False, True)
+        valid = _core.history_check(core, verdict.spec, **options)["valid"]
+    except ValueError:  # the times step back
+        return []
+    text = (
+        "This depends on the order of events with the same time. If that order is arbitrary, use "
+        'order="times" or dl.History.from_operations(history): the history is then linearizable.'
+    )
+    return [text] if valid and verdict.criterion == "linearizable" else []
 
 
 def _options(verdict: Any) -> list[str]:

@@ -135,10 +135,15 @@ function verdictWords(answer, { spec, criterion }) {
   }
   const stuck = answer.shown.find((op) => op.index === answer.stuck);
   const why = stuck ? `${describe(stuck)} fits into no valid order.` : "";
-  const pending = answer.pending.slice(0, 4).join("; ");
-  const were = pending && `Possible states when it took effect: ${pending}.`;
-  const alone = `These ${answer.witnesses} operations alone have no valid order (red).`;
-  return [`Not ${word}`, `${count}, ${states}.`, why, were, alone].filter(Boolean);
+  const pending = [...new Set(answer.pending)].slice(0, 4).join("; ");
+  const were =
+    pending && !answer.excerpt && `Possible states when it took effect (within the witness): ${pending}.`;
+  const these =
+    answer.witnesses === 1 ? "This operation alone has" : `These ${answer.witnesses} operations alone have`;
+  const alone = `${these} no valid order (red).`;
+  const rest =
+    answer.excerpt && "Operations that only lead up to these are left out: no order of them helps.";
+  return [`Not ${word}`, `${count}, ${states}.`, why, were, alone, rest].filter(Boolean);
 }
 
 /** A file as people save it, gzipped or in UTF-16, as plain bytes. */
