@@ -22,7 +22,7 @@ const dlab_field dlab_clock_fields[] = {
                .low = 0, .high = 1000, .group = "Clocks",
                .doc =
                    "Largest error of a clock's rate. Its sign only matters with clock_spread=worst, and not "
-                   "for leases."),
+                   "for the leases of the consensus models."),
     DLAB_FIELD(
         dlab_clocks, skew, .unit = "s", .display = "ms", .dflt = 0, .min = -1e3, .max = 1e3, .low = 0,
         .high = 1,
@@ -30,8 +30,10 @@ const dlab_field dlab_clock_fields[] = {
     DLAB_FIELD(dlab_clocks, clock_spread, .choices = spreads,
                .doc =
                    "random: each clock's drift and skew uniform within both bounds; worst: half of the "
-                   "clocks at one end (of servers, a bare majority), the others at the other; with leases, "
-                   "holders run slow and those who grant them fast."),
+                   "clocks at one end (of servers, a bare majority), the others at the other. That is the "
+                   "largest difference, not always the most harm: among three or more nodes, random clocks "
+                   "can misorder more writes. In the consensus models, holders of leases run slow and "
+                   "grantors fast; an elected holder is slow only in some runs."),
     DLAB_FIELD(dlab_clocks, sync_interval, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1e-3,
                .max = 1e6, .low = 1, .high = 600, .log_scale = true,
                .doc = "Time between synchronisations of the wall clocks with true time. None: never, and no "
