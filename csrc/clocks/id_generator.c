@@ -133,7 +133,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                      "ids that do not repeat, perfect clocks, a sequence that is never used up, and one "
                      "generator if ids are monotonic or cached");
     dlab_explain_nan(ctx, "tick_overflow", "scheme = snowflake");
-    dlab_explain_nan(ctx, "throughput", "that no request waits for a clock, a tick or a central sequence");
+    dlab_explain_nan(ctx, "throughput",
+                     "that no request can wait: no central sequence, and for snowflake perfect clocks and a "
+                     "sequence that is never used up");
     dlab_explain_nan(ctx, "latency",
                      "for snowflake perfect clocks and a sequence that is never used up; for a central "
                      "sequence 100 fetches for each generator");

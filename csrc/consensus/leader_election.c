@@ -209,7 +209,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_assume(ctx, c.undisturbed, NULL, "no faults, loss or drift");
     dlab_explain_nan(
         ctx, "overlap",
-        "a known number of messages, or static priorities with exponential mistakes and no failure");
+        "a closed form of election_messages, or static priorities with exponential mistakes and no failure");
     dlab_assume(ctx, c.constant_delay && p->drive.detection.kind == DLAB_DIST_CONSTANT, NULL,
                 "that delay and detection are constant");
     dlab_assume(ctx, p->drive.false_suspicion == 0 && p->drive.outage.kind < 0, NULL,

@@ -186,7 +186,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     /* The birthday problem, with two terms of the series of the logarithm. */
     if (q == 1 && p->id_bits <= 64 && n < ids / 50)
         values[3] = -expm1(-n * (n - 1) / (2 * ids) * (1 + (2 * n - 1) / (6 * ids)));
-    if (!dlab_assume(ctx, drops_nothing(p, s), NULL, "an export_queue that is too large to overflow"))
+    if (!dlab_assume(ctx, drops_nothing(p, s), NULL,
+                     "an export_queue that holds all spans of the run, or two batches that steady arrivals "
+                     "are far from filling during an export"))
         return DLAB_OK;
     dlab_explain_nan(ctx, "complete_ratio", "head, consistent or independent sampling");
     dlab_explain_nan(ctx, "any_error_kept", "head sampling whose decision reaches every hop");

@@ -241,7 +241,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     values[1] = NAN;
     values[2] = NAN;
     values[3] = eventual && quiet && p->ordering == DLAB_ORDERING_NONE ? mean : NAN;
-    dlab_explain_nan(ctx, "visibility", "mode = eventual over a network without faults or ordering");
+    dlab_explain_nan(ctx, "visibility",
+                     "mode = eventual over a network without faults, ordering, links or bandwidth");
     dlab_assume(ctx, waits && p->talk.next_writer != DLAB_CS_BY_TRAVELLER, "held_back",
                 "explicit dependencies of users who do not travel");
     dlab_assume(ctx, p->talk.page == DLAB_CS_NOTIFIED && p->store.partial_factor == 1, "orphans",

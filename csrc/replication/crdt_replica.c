@@ -176,8 +176,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const bool settles = p->delay.kind == DLAB_DIST_CONSTANT && p->heal_time > settling;
     double entries = NAN, each = NAN;
     values[0] = values[1] = NAN;
-    if (!dlab_assume(ctx, dlab_trial_is_quiet(&around) && !p->data.gc && p->bug == BUG_NONE, NULL,
-                     "no faults, garbage collection or bug") ||
+    if (!dlab_assume(
+            ctx, dlab_trial_is_quiet(&around), NULL,
+            "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth") ||
+        !dlab_assume(ctx, !p->data.gc && p->bug == BUG_NONE, NULL, "no garbage collection or bug") ||
         !dlab_assume(ctx, settles, NULL, "a constant delay, and a heal_time in which the replicas converge"))
         return DLAB_OK;
     dlab_explain_nan(

@@ -288,6 +288,10 @@ static void count_round_trips(const params *p, const dlab_pool *pool, double *re
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
+    const params *p = params_;
+    dlab_assume(ctx, p->store.timestamps == DLAB_KV_STAMP_CLOCK, "stale_fraction", "timestamps = clock");
+    dlab_assume(ctx, dlab_trial_is_quiet(&p->trial), "read_latency write_latency",
+                "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth");
     dlab_explain_nan(ctx, "stale_fraction",
                      "last-writer-wins by perfect clocks without faults, deletes or sloppy quorums, and "
                      "quorums that overlap, or one client that asks random replicas and repairs nothing");

@@ -339,8 +339,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const dlab_trial_params around = around_of(p);
     dlab_mr store;
     values[0] = values[1] = values[2] = NAN;
-    if (!dlab_assume(ctx, dlab_trial_is_quiet(&around) && is_constant(&p->delay), NULL,
-                     "a constant delay, and no faults or loss"))
+    if (!dlab_assume(
+            ctx, dlab_trial_is_quiet(&around), NULL,
+            "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth") ||
+        !dlab_assume(ctx, is_constant(&p->delay), NULL, "a constant delay"))
         return DLAB_OK;
     dlab_explain_nan(ctx, "lost",
                      "a crash of one given region for a constant time that outlasts the failover, after a "

@@ -408,6 +408,20 @@ static double steps(const void *params_, const dlab_pool *pool)
 
 static const char *const theory_columns[] = { "admitted", "rejected", NULL };
 
+/* What dlab_quota_admitted needs of each limiter. */
+static const char *assumption_of(int32_t limiter)
+{
+    switch (limiter) {
+    case DLAB_LIMITER_SLIDING_WINDOW: return "a limiter other than sliding_window";
+    case DLAB_LIMITER_SLIDING_LOG:
+        return "a warmup of one rate_window for each request that a window allows, and many windows after it";
+    case DLAB_LIMITER_FIXED_WINDOW: return "that warmup and duration are multiples of rate_window";
+    default:
+        return "that each node's part of rate_burst is a whole number, and a warmup and duration in which "
+               "its bucket settles";
+    }
+}
+
 /* Poisson arrivals stay Poisson when they are divided at random, so independent limiters add up. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
@@ -422,9 +436,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                      "limiters that neither gossip nor lease") ||
         !dlab_assume(ctx, poisson, NULL, "steady Poisson arrivals"))
         return DLAB_OK;
-    dlab_explain_nan(ctx, NULL,
-                     "a limiter other than sliding_window, whole windows or a whole rate_burst, and a warmup "
-                     "and duration in which it settles");
+    dlab_explain_nan(ctx, NULL, assumption_of(rule.limiter));
     dlab_zipf nodes, tenants;
     if (dlab_zipf_init(&nodes, how == DLAB_QUOTA_CENTRAL ? 1 : p->quota.nodes, p->node_zipf, &ctx->err) ||
         dlab_zipf_init(&tenants, limit_count(p), p->tenant_zipf, &ctx->err))

@@ -97,15 +97,20 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         law.lookup_width, law.write_amplification, law.stalled_reads, law.stalled_scans
     };
     dlab_explain_nan(ctx, "scan_width stalled_scans",
-                     "scheme = hash with shards that are assigned evenly and do not change");
+                     "scheme = hash, assignment = even, and shards that do not change");
     dlab_assume(ctx, ((const params *)params_)->store.cache_size == 0, NULL, "no cache");
+    dlab_assume(ctx, ((const params *)params_)->store.layout == STORE_PLAIN, "latency top_key_share",
+                "layout = plain");
+    dlab_assume(ctx, ((const params *)params_)->store.assignment == STORE_EVEN, "latency",
+                "assignment = even");
     dlab_explain_nan(ctx, "latency",
                      "stable M/M/1 shards: plain reads and writes of equally popular keys, without salt, a "
                      "global index, a directory or changes");
     dlab_explain_nan(
         ctx, "top_key_share",
         "plain reads or writes of keys that are not sequential, and no lookups in a global index");
-    dlab_explain_nan(ctx, "lookup_width", "salt = 1, and a global index or even shards that do not change");
+    dlab_explain_nan(ctx, "lookup_width",
+                     "salt = 1, and a global index or assignment = even without changes");
     dlab_explain_nan(ctx, NULL, "salt = 1");
     memcpy(values, known, sizeof known);
     return DLAB_OK;

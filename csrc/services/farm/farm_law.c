@@ -218,7 +218,8 @@ dlab_farm_law dlab_farm_expect(const dlab_farm *p, dlab_ctx *ctx)
                      "layer 7, random picks without retry_other_replica if servers fail, and a dependency "
                      "that is always up or always down");
     dlab_explain_nan(ctx, "picks_to_cover",
-                     "random picks without retry_other_replica, and enough of them to reach every server");
+                     "random picks without retry_other_replica, and enough of them to reach every server "
+                     "(at layer 7: from steady Poisson arrivals)");
     dlab_explain_nan(ctx, NULL,
                      "random picks at layer 4 (for connection_imbalance: of at most 5000 connections)");
     if (only_queues(p)) expect_latency(p, ctx->pool, &law);

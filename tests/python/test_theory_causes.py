@@ -1,0 +1,24 @@
+"""The reason for a missing closed form names the setting that is the cause."""
+
+import pytest
+
+import distlab as dl
+
+CASES = [
+    ("replication.crdt_replica", "entries", {"bandwidth": 1e7}, "bandwidth"),
+    ("replication.multi_region", "write_latency_mean", {"bandwidth": 1e7, "duration": 5}, "bandwidth"),
+    ("replication.leaderless_quorum_kv", "stale_fraction", {"timestamps": "quorum"}, "timestamps"),
+    ("services.rate_limiter", "admitted", {"limiter": "sliding_log", "warmup": 0}, "warmup of one"),
+    ("services.rate_limiter", "admitted", {"rate_burst": 63.1}, "rate_burst"),
+    ("services.load_balancer", "picks_to_cover", {"profile": "ramp"}, "steady"),
+    ("observability.trace_pipeline", "complete_ratio", {"profile": "ramp"}, "steady"),
+    ("sharding.partitioned_store", "top_key_share", {"layout": "document"}, "layout"),
+    ("sharding.partitioned_store", "scan_width", {"assignment": "jump"}, "assignment"),
+    ("clocks.id_generator", "throughput", {"drift": 600}, "perfect clocks"),
+]
+
+
+@pytest.mark.filterwarnings("ignore")
+@pytest.mark.parametrize(("model", "column", "setting", "word"), CASES)
+def test_the_reason_names_the_cause(model, column, setting, word):
+    assert word in dl.run(model, **setting).why_no_theory(column)
