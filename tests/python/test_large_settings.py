@@ -60,3 +60,8 @@ def test_a_congestion_collapse_is_refused_by_name():
     refused = pytest.raises(ValueError, match="congestion collapse.*raise timeout or bandwidth")
     with refused, pytest.warns(dl.DistlabWarning, match="can pile up"):
         dl.run("links.reliable_channel", protocol="go_back_n", timeout=0.06, bandwidth=2e5, payload=6e7)
+
+
+def test_a_task_that_never_outlasts_the_crashes_is_refused_by_name():
+    with pytest.raises(ValueError, match="never ends.*lower crash_rate"):
+        dl.run("batch.dag", task_time=300, crash_rate=0.1)

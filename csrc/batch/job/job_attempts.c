@@ -192,9 +192,10 @@ void dlab_dag_finish(job *j, uint32_t worker)
     t->errors += w->fate == OUTCOME_FAILED;
     j->m->crashes += w->fate == OUTCOME_CRASHED;
     if (w->fate == OUTCOME_CRASHED && ++t->crashes > CRASHES_MAX)
-        dlab_fail(&j->ctx->err, DLAB_ELIMIT,
-                  "a task of %.4g s was lost in %d crashes: lower crash_rate or checkpoint_interval", t->work,
-                  CRASHES_MAX);
+        dlab_fail(&j->ctx->err, DLAB_ERANGE,
+                  "the job never ends: a task of %.4g s was lost in %d crashes; lower crash_rate or "
+                  "checkpoint_interval",
+                  t->work, CRASHES_MAX);
     close_attempt(j, worker, w->fate);
     if (w->expiry == INT64_MAX) write_off(j, task);
 }
