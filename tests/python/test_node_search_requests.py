@@ -336,15 +336,41 @@ def test_a_schedule_of_version_0_1_replays():
 
 def test_the_verdict_states_the_requests():
     assert search(Registers, "lin-kv").verdict == (
-        "Every promise holds in every schedule of this scope. Scope: operations 2, timeouts 3, crashes 0, "
-        "duplicates 0, partitions 0, in_flight 16. 3 clients, each with one node and one request at a time, "
-        "sent up to 2 requests in one schedule to n0, n1 and n2. A request is a read, write or cas of key 0 "
-        "or 1; no value is written twice, and a cas expects any value that was sent before, or one that was "
-        "not. Key 1 is used only in schedules without concurrent requests, unless you set key_count."
+        "Every promise holds in every schedule of this scope. The default scope is small: no schedule had "
+        "more than 2 requests, a crash, a duplicated message or a partition. Scope: operations 2, timeouts "
+        "3, crashes 0, duplicates 0, partitions 0, in_flight 16. 3 clients, each with one node and one "
+        "request at a time, sent up to 2 requests in one schedule to n0, n1 and n2. A request is a read, "
+        "write or cas of key 0 or 1; no value is written twice, and a cas expects any value that was sent "
+        "before, or one that was not. Key 1 is used only in schedules without concurrent requests, unless "
+        "you set key_count. A cas that fails must change nothing, but whether it had to fail is not checked."
     )
     assert "key 0 to 2;" in search(Registers, "lin-kv", key_count=3, operations=1).requests
     assert "r(x) r(y) w(y), where x < y are keys 0 or 1" in search(Transactions, "txn-list-append").requests
     assert "Final reads went to n0, n1 and n2." in search(Logs, "kafka", operations=1).requests
+
+
+def test_the_verdict_says_what_the_default_scope_leaves_out():
+    cluster = dl.Cluster([exercises.unique_ids.ForgetsItsCount] * 2, workload="unique-ids")
+    found = dl.search_schedules(cluster, operations=3, partitions=1)
+    assert found.holds and "no schedule had a crash or a duplicated message." in found.verdict
+    assert "holds in its scope" in repr(found)
+    chosen = dl.search_schedules(cluster, operations=3, crashes=0, duplicates=0, partitions=0)
+    assert chosen.holds and "default scope" not in chosen.verdict
+
+
+def test_the_verdict_states_what_the_workload_does_not_check():
+    class FailsFromItsCopy(Registers):
+        def is_local(self, op):
+            return op["type"] == "cas" and self.data.get(str(op["key"])) != op["from"]
+
+    class CommitsAtAFollower(Logs):
+        def is_local(self, op):
+            return op["type"] == "commit_offsets"
+
+    found = search(FailsFromItsCopy, "lin-kv", nodes=2)
+    assert found.holds and "whether it had to fail is not checked" in found.verdict
+    found = search(CommitsAtAFollower, "kafka", nodes=2, operations=4, key_count=1, timeouts=0)
+    assert found.holds and "committed offsets may miss commits." in found.verdict
 
 
 def test_the_verdict_states_what_was_never_sent_or_never_served():

@@ -9,7 +9,7 @@ import pytest
 
 import distlab as dl
 from distlab import _core
-from distlab._studies import schedules
+from distlab._studies import schedules, search_effects
 from distlab._studies.search_settings import SCOPE, USED_BY, settings_of_a_search
 
 MODELS = [target for target in schedules.targets() if "." in target]
@@ -51,7 +51,7 @@ def test_a_target_lists_the_entries_of_the_scope_that_it_reads_and_names_the_oth
         if read:
             continue
         given, warning = search(target, **FEW, **variant, **{name: value})
-        assert name in given.ignored and name not in given.scope
+        assert name in given.ignored and name not in given.tried
         assert name in warning and name in given.verdict.partition("Ignored: ")[2]
 
 
@@ -74,7 +74,7 @@ def test_every_parameter_changes_the_search_or_is_named(target):
         if (found.states, found.generated) != (usual.states, usual.generated):
             assert name not in found.ignored
         elif name in found.ignored:
-            assert name in warning and name in found.verdict and name not in found.scope
+            assert name in warning and name in found.verdict and name in found.scope
             named += 1
         else:
             deeper = {"strategy": "random", "runs_max": 300, "steps_max": 40, "all_failures": True}
@@ -94,6 +94,7 @@ def test_every_parameter_changes_the_search_or_is_named(target):
         ("replication.crdt_replica", {"operations": 2, "type": "rga"}, ""),
         ("transactions.atomic_commit", {"operations": 2, "crashes": 0, "timeouts": 0}, "operations beyond 1"),
         (LOG, {"explored": "group", "timeouts": 0, "crashes": 0, "min_insync": 1}, "min_insync"),
+        ("consensus.paxos", {"operations": 1, "phase1_quorum": 2, "phase2_quorum": 2}, ""),
         ("paxos", {"steps": 3, "ballots": 1}, "steps"),
         ("threads", {"depth": 2, "runs_max": 5, "seed": 2}, "depth runs_max seed"),
         ("threads", {"strategy": "pct", "depth": 2, "states_max": 5, "threads": 2}, "states_max threads"),
@@ -118,6 +119,47 @@ def test_the_table_of_options_says_which_strategy_reads_which(strategy):
     groups = {name: field["group"] for name, field in settings_of_a_search().items()}
     always = {name for name, group in groups.items() if group != SCOPE} - set(USED_BY)
     assert always == {"strategy", "steps_max", "symmetry", "liveness"}
+
+
+def test_the_scope_keeps_a_setting_without_effect_and_the_summary_names_it_once():
+    found, _ = search("consensus.binary", crashes=1, gst=5)
+    assert (found.scope["crashes"], found.scope["gst"]) == ("1", "5")
+    assert found.summary().count("gst") == 1
+
+
+def test_a_scope_that_does_not_reach_a_planted_bug_says_so():
+    found, _ = search("consensus.raft", bug="truncate_on_delayed_append", timeouts=0)
+    assert found.holds and "bug (this search does not reach the planted bug)" in found.verdict
+
+
+def test_a_search_that_is_too_long_to_repeat_keeps_its_whole_scope(monkeypatch):
+    monkeypatch.setattr(search_effects, "REPEATED_MAX", 0)
+    found, warning = search("consensus.raft", timeouts=1, crashes=1, torn_writes=True)
+    assert "the others were not compared" in warning and found.tried["torn_writes"] == "true"
+
+
+@pytest.mark.parametrize("between", [False, True])
+def test_ctrl_c_during_the_comparison_keeps_the_answer_and_names_what_is_undecided(monkeypatch, between):
+    real, token = schedules._search, dl.Token()
+
+    def interrupted(wanted, changes, more):
+        if changes and between:
+            raise KeyboardInterrupt
+        if changes:
+            token.cancel()
+        return real(wanted, changes, more)
+
+    monkeypatch.setattr(schedules, "_search", interrupted)
+    found, _ = search("consensus.raft", timeouts=1, loss=0.1, token=token)
+    assert found.holds and not found.ignored
+    assert found.verdict.endswith("before it was known which settings have an effect: timeouts, loss.")
+
+
+def test_a_small_system_states_its_size_and_that_progress_is_checked_on_request():
+    found, _ = search("philosophers", bug="polite", processes=3)
+    assert found.holds and found.verdict.endswith("processes 3. Progress is checked only with liveness=True.")
+    assert search("philosophers", bug="polite", processes=3, liveness=True)[0].holds is False
+    assert search("threads")[0].verdict.endswith("Size of the system: processes 3, steps 5.")
 
 
 @pytest.mark.parametrize("target", ["caching.tier", LOG])

@@ -138,6 +138,23 @@ static int open_raft(const dlab_system_choice *c, dlab_target *out, dlab_arena *
     return DLAB_OK;
 }
 
+/* For the verdict: how large the system is, and what a search checks only on request. */
+static int describe_size(const dlab_system_choice *c, dlab_machine *m, dlab_arena *arena, dlab_error *err)
+{
+    enum { TEXT_MAX = 160 };
+    char more[40] = "";
+    char *text = dlab_arena_alloc(arena, TEXT_MAX, 1, err);
+    if (text == NULL) return DLAB_ENOMEM;
+    if (c->system == DLAB_SYSTEM_PAXOS) (void)snprintf(more, sizeof more, ", ballots %d", (int)c->ballots);
+    if (c->system == DLAB_SYSTEM_THREADS) (void)snprintf(more, sizeof more, ", steps %d", (int)c->steps);
+    if (c->system == DLAB_SYSTEM_BOUNDED_BUFFER)
+        (void)snprintf(more, sizeof more, ", capacity %d", (int)c->capacity);
+    (void)snprintf(text, TEXT_MAX, "Size of the system: processes %u%s.%s", processes_of(c), more,
+                   m->goal != NULL ? " Progress is checked only with liveness=True." : "");
+    m->requests = text;
+    return DLAB_OK;
+}
+
 int dlab_system_open(const dlab_system_choice *c, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
     const uint32_t processes = processes_of(c);
@@ -178,7 +195,8 @@ int dlab_system_open(const dlab_system_choice *c, dlab_target *out, dlab_arena *
     }
     if (config == NULL) return DLAB_ENOMEM;
     dlab_error why = { .code = DLAB_OK };
-    if (out->machine.valid == NULL || out->machine.valid(&out->machine, &why) == DLAB_OK) return DLAB_OK;
+    if (out->machine.valid == NULL || out->machine.valid(&out->machine, &why) == DLAB_OK)
+        return describe_size(c, &out->machine, arena, err);
     if (c->system == DLAB_SYSTEM_THREADS)
         return dlab_fail(err, why.code, "processes = %u, steps = %u and constraints = %u do not fit: %s",
                          processes, threads.steps, threads.depth, why.text);

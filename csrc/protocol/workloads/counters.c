@@ -68,8 +68,8 @@ static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out 
 static void describe(const dlab_exam *exam, dlab_json_out *out)
 {
     const bool subtracts = ((const counter *)exam->state)->least_delta < 0;
-    (void)dlab_json_printf(out, "a read, or an add of one positive %sdelta",
-                           subtracts ? "or one negative " : "");
+    (void)dlab_json_printf(out, "a read or an add; each add is tried with only one positive %sdelta",
+                           subtracts ? "and one negative " : "");
 }
 
 static const dlab_exam_alphabet alphabet = { (const char *const[]){ "add", "read", NULL }, NULL, offer,

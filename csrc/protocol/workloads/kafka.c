@@ -217,6 +217,7 @@ static void describe(const dlab_exam *exam, dlab_json_out *out)
         "poll ended, a commit_offsets of what the client has polled, or a list_committed_offsets of all logs",
         dlab_exam_key_words(dlab_exam_keys(exam, "key_count")));
     dlab_exam_describe_keys(exam, "key_count", out);
+    (void)dlab_json_printf(out, ". A poll may be stale, and a list of committed offsets may miss commits");
 }
 
 static const dlab_exam_alphabet alphabet = { types, (const char *const[]){ "key_count", NULL }, offer,

@@ -93,6 +93,8 @@ static void describe(const dlab_exam *exam, dlab_json_out *out)
                            "value that was sent before, or one that was not",
                            dlab_exam_key_words(dlab_exam_keys(exam, "key_count")));
     dlab_exam_describe_keys(exam, "key_count", out);
+    (void)dlab_json_printf(out, ". A cas that fails must change nothing, but whether it had to fail is not "
+                                "checked");
 }
 
 static const dlab_exam_alphabet alphabet = { (const char *const[]){ "read", "write", "cas", NULL },

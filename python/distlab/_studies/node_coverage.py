@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from distlab._studies.search_settings import setting_text, settings_of_a_search
@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from distlab._nodes.cluster import Cluster
 
 SCOPE_ENTRIES = ("operations", "timeouts", "crashes", "duplicates", "partitions", "in_flight")
+FAULTS = {"crashes": "a crash", "duplicates": "a duplicated message", "partitions": "a partition"}
 KEY_OPTIONS = ("key_count", "keys")
 REASONS = {  # why a built-in parameter has no effect, by its name or else by its group
     **dict.fromkeys(("crash_rate", "restart"), "set crashes instead"),
@@ -68,6 +69,14 @@ def scope_tried(cluster: Cluster, texts: Mapping[str, str]) -> dict[str, str]:
     known = settings_of_a_search()
     names = SCOPE_ENTRIES[cluster.workload is None :]
     return {name: texts.get(name, setting_text(known[name]["default"])) for name in names}
+
+
+def untried(cluster: Cluster, tried: Mapping[str, str], given: Collection[str]) -> str:
+    """What the defaults of the scope leave out; empty if the user has chosen all of these entries."""
+    missing = [words for name, words in FAULTS.items() if name not in given]
+    if isinstance(cluster.workload, str) and "operations" not in given:
+        missing.insert(0, f"more than {tried['operations']} requests")
+    return f"The default scope is small: no schedule had {_joined(missing, 'or')}." if missing else ""
 
 
 def ignored_settings(cluster: Cluster, report: Requests, operations: int) -> dict[str, str]:

@@ -210,7 +210,8 @@ def _coverage(
         caveats += node_coverage.gaps(cluster, report, operations)
         caveats += ["With settle 0 there are no final reads."] if settle == 0 else []
     clients = len(stage.names) - len(cluster.nodes) - len(SERVICES)
-    return Coverage(tried, node_coverage.requests_in_words(cluster, report, clients), ignored, caveats)
+    requests = node_coverage.requests_in_words(cluster, report, clients)
+    return Coverage(tried, requests, ignored, caveats, untried=node_coverage.untried(cluster, tried, given))
 
 
 def search(

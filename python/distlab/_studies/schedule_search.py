@@ -38,11 +38,11 @@ class ScheduleSearch:
     broken, limit : str or None
     target, strategy : str
     scope : dict
-        Every setting that applied and was not at its default, as text.
+        Every setting that was not at its default, as text; ``ignored`` names those without effect.
     tried : dict
         What could happen in one schedule, defaults included, as text: timeouts, crashes, and so on.
     requests : str
-        Which requests the clients make, in a sentence; empty if there are no clients.
+        Which requests the clients make, in sentences; of a small system, its size.
     ignored : dict
         The settings that were given and had no effect, each with the reason.
     caveats : list of str
@@ -75,8 +75,7 @@ class ScheduleSearch:
         coverage: Coverage | None = None,
     ) -> None:
         self._coverage = coverage or Coverage()
-        self.target, self.model, self.strategy = target, model, strategy
-        self.scope = {name: text for name, text in scope.items() if name not in self.ignored}
+        self.target, self.model, self.strategy, self.scope = target, model, strategy, scope
         self.caveats = list(self._coverage.caveats)
         self.holds = {"yes": True, "no": False}.get(found["verdict"])
         self.broken: str | None = found["broken"]
@@ -167,7 +166,8 @@ class ScheduleSearch:
     def summary(self) -> str:
         """Return the verdict, how much was seen, and the schedule, as text."""
         rows = [("target", self.target), ("strategy", self.strategy)]
-        chosen = {name: text for name, text in self.scope.items() if name not in self._coverage.presets}
+        elsewhere = {*self._coverage.presets, *self.ignored}  # the verdict names these
+        chosen = {name: text for name, text in self.scope.items() if name not in elsewhere}
         rows += [("scope", listed(chosen) or "defaults")]
         if self.strategy == REPLAY:
             rows += [("steps that were possible", f"{self.generated - 1:,} of {self.found_length:,}")]
@@ -223,10 +223,10 @@ class ScheduleSearch:
         return found
 
     def __repr__(self) -> str:
-        answer = {True: "holds", False: f"broken: {self.broken}", None: "unknown"}[self.holds]
+        answer = {True: "holds in its scope", False: f"broken: {self.broken}", None: "unknown"}[self.holds]
         return f"<distlab search of {self.target}: {answer}, {self.states:,} states>"[:100]
 
     def _repr_html_(self) -> str:
         import html
 
-        return f"<pre>{html.escape(self.summary())}</pre>"
+        return f"<pre style='white-space: pre-wrap'>{html.escape(self.summary())}</pre>"

@@ -18,6 +18,7 @@ from distlab._outputs.job import check_token
 from distlab._studies.schedule_search import REPLAY, ScheduleSearch
 from distlab._studies.search_coverage import Coverage
 from distlab._studies.search_effects import (
+    NO_EFFECT_SO_FAR,
     Comparison,
     other_values,
     scope_defaults,
@@ -168,18 +169,23 @@ def _other_parameters(wanted: Wanted, name: str) -> list[list[Any]]:
     except ValueError:
         return [others]
     texts = {rows.written(model, field, p.rows.reshape(()), p.pool) for p in (plan, without)}
-    return [[usual], others] if len(texts) == 2 else [others]
+    if len(texts) == 1:
+        return [others]
+    # Such a default may stand for a number, "a majority", and then giving that number is no mistake.
+    derived = usual is None and field["type"] == "int"
+    return [[usual, *others]] if derived else [[usual], others]
 
 
 def _ignored(
     wanted: Wanted, given: Mapping[str, Any], found: dict[str, Any], more: Mapping[str, Any]
-) -> dict[str, str]:
-    """The given parameters and entries of the scope that the target does not read, or that change nothing."""
+) -> tuple[dict[str, str], list[str]]:
+    """The given parameters and entries of the scope that the target does not read, or that change nothing;
+    and those of which this is not known, because the user has stopped the search."""
     known, entries = settings_of_a_search(), scope_defaults(found["scope_entries"])
     scope = [name for name in given if name in known and known[name]["group"] == SCOPE]
     ignored = {name: "not part of this target's scope" for name in scope if name not in entries}
     if more["replay"] is not None:
-        return ignored
+        return ignored, []
     others = {name: [smaller_scopes(name, wanted.texts[name])] for name in scope if name in entries}
     others |= {name: _other_parameters(wanted, name) for name in given if name not in known}
     if found["verdict"] != "no" and wanted.params.get("bug", "none") != "none":
@@ -187,15 +193,21 @@ def _ignored(
     choices = [field["name"] for field in wanted.model.fields if field["type"] in ("choice", "bool", "flags")]
     search = functools.partial(_search, wanted, more=more)
     comparison = Comparison(search, wanted.texts["strategy"], found, choices)
-    return ignored | without_effect(comparison, others)
+    ignored |= without_effect(comparison, others)
+    return ignored, [name for name, groups in others.items() if comparison.stopped and any(groups)]
 
 
 def _coverage(
-    wanted: Wanted, given: Mapping[str, Any], found: dict[str, Any], ignored: dict[str, str]
+    wanted: Wanted,
+    given: Mapping[str, Any],
+    found: dict[str, Any],
+    ignored: dict[str, str],
+    undecided: list[str],
 ) -> Coverage:
     defaults = scope_defaults(found["scope_entries"])
     tried = {name: wanted.texts.get(name, text) for name, text in defaults.items()}
-    unused = {*ignored, *(["ticks_apart"] if tried.get("tick") == "0" else [])}
+    unused = {name for name, reason in ignored.items() if reason != NO_EFFECT_SO_FAR}
+    unused |= {"ticks_apart"} if tried.get("tick") == "0" else set()
     tried = {name: text for name, text in tried.items() if name not in unused and text != "false"}
     operations, most = float(tried.get("operations", "nan")), found["operations_max"]
     if 0 < most < operations:
@@ -204,6 +216,8 @@ def _coverage(
     known = settings_of_a_search()
     presets = {name: text for name, text in wanted.presets.items() if name not in known and name not in given}
     caveats = [found["caveat"]] if found["caveat"] else []
+    if undecided:
+        caveats += [f"Stopped before it was known which settings have an effect: {', '.join(undecided)}."]
     return Coverage(tried, " ".join(filter(None, requests)), ignored, caveats, presets)
 
 
@@ -216,12 +230,13 @@ def _of_model(
     found = _search(wanted, {}, more | {"radius": 1})
     seconds, strategy = time.perf_counter() - started, wanted.texts["strategy"]
     ignored = ignored_options(strategy, given | options) if more["replay"] is None else {}
-    coverage = _coverage(wanted, given, found, ignored | _ignored(wanted, given, found, more))
+    idle, undecided = _ignored(wanted, given, found, more)
+    coverage = _coverage(wanted, given, found, ignored | idle, undecided)
     coverage.warn()
     known, entries = settings_of_a_search(), scope_defaults(found["scope_entries"])
     unread = {name for name, field in known.items() if field["group"] == SCOPE and name not in entries}
     unread |= set(ignored_options(strategy, wanted.texts))
-    said = {name: text for name, text in wanted.said(bug).items() if name not in unread}
+    said = {name: text for name, text in wanted.said(bug).items() if name in given or name not in unread}
     chosen = strategy if more["replay"] is None else REPLAY
     return ScheduleSearch(wanted.name, wanted.model.name, chosen, said, found, seconds, coverage)
 

@@ -29,6 +29,8 @@ class Coverage:
         What else was left out, in whole sentences.
     presets : mapping
         The parameters that the search itself has set to make the target small, as text.
+    untried : str
+        What no schedule had because the user left the scope at its default, in a sentence.
     """
 
     tried: Mapping[str, str] = field(default_factory=dict)
@@ -36,12 +38,13 @@ class Coverage:
     ignored: Mapping[str, str] = field(default_factory=dict)
     caveats: Sequence[str] = ()
     presets: Mapping[str, str] = field(default_factory=dict)
+    untried: str = ""
 
     def sentences(self, with_scope: bool = True) -> list[str]:
         """What follows the answer in a verdict; with_scope: the scope and the requests too."""
         scope = f"Scope: {listed(self.tried)}." if self.tried else ""
         presets = f"Made small with {listed(self.presets)}." if self.presets else ""
-        found = [scope, presets, self.requests] if with_scope else []
+        found = [self.untried, scope, presets, self.requests] if with_scope else []
         found += [*self.caveats, f"Ignored: {self._ignored()}." if self.ignored else ""]
         return [sentence for sentence in found if sentence]
 

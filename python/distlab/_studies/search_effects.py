@@ -23,7 +23,8 @@ REPEATED_MAX = 20_000_000  # steps of a search that is still repeated
 COMPARED = ("verdict", "broken", "states", "generated", "longest", "runs", "failures")
 STOPPED, MEMORY = "stopped by the caller", "the memory limit is reached"
 NO_EFFECT = "no effect on this search"
-NO_EFFECT_SO_FAR = f"no effect on about the first {PROBES[-1]:,} states"
+NO_EFFECT_SO_FAR = f"in about the first {PROBES[-1]:,} states; the others were not compared"
+NOT_REACHED = "this search does not reach the planted bug"
 PLAIN = {"strategy": "breadth_first", "liveness": False, "symmetry": False, "steps_max": None, "threads": 1}
 WALKS = PLAIN | {"strategy": "random", "runs_max": 300, "steps_max": 60}
 WALKS |= {"all_failures": True, "shrink": False}
@@ -144,6 +145,7 @@ def without_effect(comparison: Comparison, others: Mapping[str, list[list[Any]]]
 
     others: for each setting, groups of values to compare with. The first group with a value that the target
     accepts decides: the setting has an effect if any of its values changes the search.
+    After Ctrl-C nothing is known, and ``comparison.stopped`` is true.
     """
     try:
         idle = {} if comparison.stopped else _suspects(comparison, others)
@@ -152,9 +154,12 @@ def without_effect(comparison: Comparison, others: Mapping[str, list[list[Any]]]
             for name, value in suspects.items() if len(suspects) > 1 else ():
                 if _fitting(comparison.is_alike, idle | {name: value}):
                     idle[name] = value
-    except InterruptedError:
+    except (InterruptedError, KeyboardInterrupt):  # in a search, or between two
+        comparison.stopped = True
         return {}
-    return dict.fromkeys(idle, NO_EFFECT if comparison.repeats else NO_EFFECT_SO_FAR)
+    if not comparison.repeats:
+        return dict.fromkeys(idle, NO_EFFECT_SO_FAR)
+    return {name: NOT_REACHED if name == "bug" else NO_EFFECT for name in idle}
 
 
 def scope_defaults(entries: str | None) -> dict[str, str]:
