@@ -406,6 +406,18 @@ def test_ignored_settings_are_named_in_a_warning_and_in_the_verdict():
         assert not search(Registers, "lin-kv", key_count=1, clients=4, crashes=1, operations=1).ignored
 
 
+def test_a_setting_that_nodes_read_is_not_called_wholly_ignored():
+    class Doubts(Registers):
+        def is_local(self, op):
+            return op["type"] == "read" and self.params.drift > 0 and self.params.get("skew")
+
+    cluster = dl.Cluster([Doubts] * 2, workload="lin-kv", drift=1e-4, skew=0.1, loss=0.1)
+    found = dl.search_schedules(cluster, seed=5)
+    assert found.holds is False and dl.search_schedules(cluster.replace(drift=0)).holds
+    assert "drift, skew (except where your nodes read it)" in found.verdict
+    assert set(found.ignored) == {"drift", "skew", "loss", "seed"}
+
+
 def test_the_exhaustive_search_leaves_out_no_state_of_the_nodes():
     """It skips steps without effect; random schedules take them, and must come to the same states."""
 

@@ -15,7 +15,7 @@ from distlab import _core
 from distlab._nodes import errors, invariants
 from distlab._nodes.disk import Disk
 from distlab._nodes.message import check_body, pack, unpack
-from distlab._nodes.node import Node
+from distlab._nodes.node import Node, Params
 from distlab._nodes.sets import ORDER, Order, SortedFrozenset, SortedSet
 from distlab._nodes.stage import RESTART, START, TIMER, Stage
 
@@ -136,6 +136,22 @@ class SortedDisk(Disk):
         return {name: decoded(value) for name, value in (_core.plain_decode(data) if data else {}).items()}
 
 
+class WatchedParams(Params):
+    """Notes the names that nodes read: a setting of the simulation has that much effect on a search."""
+
+    def __init__(self, params: Params, read: set[str]) -> None:
+        vars(self).update(vars(params), _read=read)
+
+    def __getattribute__(self, name: str) -> Any:
+        object.__getattribute__(self, "__dict__").get("_read", set()).add(name)
+        return object.__getattribute__(self, name)
+
+    def get(self, name: str, default: Any = None) -> Any:
+        """A parameter, or the default if the cluster does not have it."""
+        self._read.add(name)
+        return super().get(name, default)
+
+
 class ExploredStage(Stage):
     """The nodes of a cluster in a search. The core calls ``outcomes`` and ``judge``."""
 
@@ -144,6 +160,8 @@ class ExploredStage(Stage):
     def __init__(self, cluster: Any, names: Sequence[str], *, crashes: bool, timed: bool) -> None:
         super().__init__(cluster, disk=SortedDisk, host=Recorder(timed))
         self.begin(names, len(cluster.nodes))
+        self.params_read: set[str] = set()
+        self.params = WatchedParams(self.params, self.params_read)
         self.crashes, self.order = crashes, Order()
         self.lives = [Life()]
         self.life_numbers: dict[Life, int] = {}

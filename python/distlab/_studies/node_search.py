@@ -192,20 +192,26 @@ def _add_caveats(stage: ExploredStage) -> None:
 
 
 def _coverage(
-    stage: ExploredStage, strategy: str, given: dict[str, Any], texts: dict[str, str], found: dict[str, Any]
+    stage: ExploredStage,
+    strategy: str,
+    given: dict[str, Any],
+    texts: dict[str, str],
+    found: dict[str, Any],
+    seed: int,
 ) -> Coverage:
     """What a search has tried, left out and ignored."""
     cluster, report = stage.cluster, node_coverage.Requests(*found["requests"])
     operations = int(float(texts.get("operations", 0)))
     tried, caveats = node_coverage.scope_tried(cluster, texts), list(stage.caveats)
     ignored = node_coverage.ignored_settings(cluster, report, operations)
+    ignored |= {name: "except where your nodes read it" for name in ignored if name in stage.params_read}
     settle = given.get("settle", SETTLE)
     if found["settles"] or settle == 0:
         tried["settle"] = str(settle)
     elif "settle" in given:
         ignored["settle"] = f"no effect, because the workload {cluster.workload} has no final reads"
     if strategy != REPLAY:
-        ignored |= ignored_options(strategy, given)
+        ignored |= ignored_options(strategy, given | {"seed": seed})
     if strategy != REPLAY and found["verdict"] != "no":
         caveats += node_coverage.gaps(cluster, report, operations)
         caveats += ["With settle 0 there are no final reads."] if settle == 0 else []
@@ -215,7 +221,12 @@ def _coverage(
 
 
 def search(
-    cluster: Any, strategy: str | None, given: dict[str, Any], more: dict[str, Any], clocks: bool = False
+    cluster: Any,
+    strategy: str | None,
+    given: dict[str, Any],
+    more: dict[str, Any],
+    clocks: bool = False,
+    seed: int = 1,
 ) -> ClusterSearch:
     """Search a cluster with the settings that were given; more: the keywords of the core's search."""
     cluster, texts = _sorted_out(cluster, given)
@@ -236,7 +247,7 @@ def search(
             continue
     _add_caveats(stage)
     strategy = strategy if more["replay"] is None else REPLAY
-    coverage = _coverage(stage, strategy, given, texts, found)
+    coverage = _coverage(stage, strategy, given, texts, found, seed)
     coverage.warn()
     scope = texts | {name: setting_text(given[name]) for name in given if name in ("settle", *cluster.params)}
     seconds = time.perf_counter() - started

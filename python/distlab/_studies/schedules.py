@@ -242,13 +242,13 @@ def _of_model(
 
 
 def _of_cluster(
-    cluster: Any, bug: Any, strategy: Any, threads: Any, given: dict[str, Any], more: dict[str, Any]
+    cluster: Any, bug: Any, strategy: Any, options: dict[str, Any], given: dict[str, Any], more: Any
 ) -> ScheduleSearch:
     from distlab._studies.node_search import search
 
-    if bug is not None or threads not in (None, 1):
+    if bug is not None or options["threads"] not in (None, 1):
         raise ValueError("bug and threads cannot be used with a cluster, whose nodes run in Python")
-    return search(cluster, strategy, given, more)
+    return search(cluster, strategy, given, more, seed=options["seed"])
 
 
 def search_schedules(
@@ -301,9 +301,9 @@ def search_schedules(
     what is known by then.
     """
     more = _for_the_core(seed, memory, schedule, token)
+    given, options = _given(scope, settings), {"threads": threads, "seed": seed}
     if hasattr(type(target), "_run_cluster"):
-        return _of_cluster(target, bug, strategy, threads, _given(scope, settings), more)
-    given = _given(scope, settings)
+        return _of_cluster(target, bug, strategy, options, given, more)
     wanted = _wanted(target, bug, strategy, given)
     more["threads"] = 0 if threads is None else integer("threads", threads, 1, 4096)
-    return _of_model(wanted, bug, given, {"threads": threads, "seed": seed}, more)
+    return _of_model(wanted, bug, given, options, more)
