@@ -343,9 +343,12 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                              .client_delay = p->client_delay.p[0] + p->client_delay.shift,
                              .pool = ctx->pool };
     const dlab_lf_law law = plain ? dlab_lf_law_of(&c) : (dlab_lf_law){ NAN, NAN, NAN, NAN };
+    dlab_assume(ctx, dlab_trial_is_quiet(&around), NULL, "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth");
+    dlab_assume(ctx, s->ack_level != DLAB_LF_MEMORY, NULL, "an ack_level other than memory");
+    dlab_assume(ctx, s->long_txn == 0 && s->replay_lock == 0, NULL, "no long_txn or replay_lock");
     dlab_assume(ctx, plain, NULL,
                 "steady asynchronous replication over constant delays, to equal followers that only replay "
-                "with one worker, without faults or fsync");
+                "with one worker, without fsync");
     dlab_assume(ctx, !isnan(law.lag), NULL, "followers that replay faster than writes arrive");
     dlab_assume(ctx, !isnan(law.lag_p99), NULL, "an exponential apply_time");
     dlab_explain_nan(ctx, NULL, "one read after a constant think_time, routed without regard to the lag");

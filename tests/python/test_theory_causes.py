@@ -4,6 +4,7 @@ import pytest
 
 import distlab as dl
 
+BURST = "time=0; time=0.01; time=0.02; time=1"
 CASES = [
     ("replication.crdt_replica", "entries", {"bandwidth": 1e7}, "bandwidth"),
     ("replication.multi_region", "write_latency_mean", {"bandwidth": 1e7, "duration": 5}, "bandwidth"),
@@ -15,6 +16,7 @@ CASES = [
     ("sharding.partitioned_store", "top_key_share", {"layout": "document"}, "layout"),
     ("sharding.partitioned_store", "scan_width", {"assignment": "jump"}, "assignment"),
     ("clocks.id_generator", "throughput", {"drift": 600}, "perfect clocks"),
+    ("queueing.flow_control_pipeline", "loss", {"mode": "push", "arrival_times": BURST}, "arrival_times"),
 ]
 
 

@@ -247,6 +247,8 @@ int dlab_flow_exact(const dlab_flow *flow, dlab_flow_law *law, dlab_ctx *ctx)
                          isinf(flow->memory_limit),
                      NULL, "steady arrivals, no faults and no memory_limit"))
         return DLAB_OK;
+    if (!dlab_assume(ctx, flow->workload.arrival_times.count == 0, NULL, "no recorded arrival_times"))
+        return DLAB_OK;
     if (all_are(flow, stages, count, DLAB_DIST_CONSTANT)) {
         dlab_explain_nan(ctx, "latency in_system", "exponential times");
         dlab_explain_nan(ctx, NULL,
