@@ -52,7 +52,7 @@ def trip(window: int, threshold: float, p_fail: float) -> Values:
     return {"P(trip)": stats.binom.sf(math.ceil(exact(threshold) * window) - 1, window, p_fail)}
 
 
-@rows("token bucket max accepted in t", (7, 250.0, 0.2), (600, 0.5, 8.0))
+@rows("token bucket max accepted in t", (7, 250.0, 0.2), (600, 0.5, 8.0), (1, 0.5, 10.0))
 def most_accepted(burst: int, rate: float, t: float) -> Values:
     """burst + rate t; two full windows of `burst` requests"""
     return {"[token_bucket, fixed_window_worst_2x]": [burst + rate * t, 2 * burst]}
