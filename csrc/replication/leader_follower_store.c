@@ -259,7 +259,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .measured = dlab_lf_drive_measured };
     x.drive.watch = &trial.watch;
     const int code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) dlab_lf_drive_end(&x.drive);
+    if (code == DLAB_OK) {
+        dlab_lf_drive_forget_unheld(&x.drive, &trial.world);
+        dlab_lf_drive_end(&x.drive);
+    }
     m->store.stale_fraction = stale.stale_fraction;
     return dlab_trial_close(&trial, code);
 }

@@ -105,6 +105,21 @@ def test_a_store_whose_requests_still_fail_is_stuck() -> None:
     assert dl.run("replication.leader_follower_store", **slow, faults=pause).stuck == 1
 
 
+@pytest.mark.parametrize("disk, level", [("kept", "flushed"), ("kept", "memory"), ("lost", "flushed")])
+@pytest.mark.parametrize("fsync", [0, 0.001])
+def test_a_store_that_is_down_has_lost_what_is_on_no_disk(disk: str, level: str, fsync: float) -> None:
+    """The witness is the same run with the time to start again."""
+    power = dl.faults(*(dl.fault("crash", node=i, at=2.1, disk=disk) for i in range(3)))
+    store = {"failover": "none", "ack_level": level, "fsync": fsync, "write_rate": 200, "delay": 1}
+    down, back = (
+        dl.run("replication.leader_follower_store", **store, faults=power, duration=3, heal_time=time)
+        for time in (0, 2)
+    )
+    assert down.lost == back.lost
+    assert disk == "kept" or down.lost > 300
+    assert disk == "lost" or level == "memory" or down.lost == 0
+
+
 BAD_LINKS = [{"loss": 1}, {"corrupt": 0.9}, {"bandwidth": 300}, {"links": "delay=1s"}]
 
 

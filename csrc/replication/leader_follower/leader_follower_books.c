@@ -132,6 +132,30 @@ static bool is_kept(const dlab_lf_drive *d, uint32_t value)
     return position <= d->end && d->truth[position] == value;
 }
 
+/* How much of the true log does a server hold? The state of one that is down is what its disk has. */
+static uint32_t held_by(const dlab_lf_drive *d, const dlab_world *w, uint32_t node)
+{
+    const void *state = dlab_world_state(w, node);
+    const lf_entry *log = lf_log_of(state);
+    const uint32_t end = w->nodes[node].status == DLAB_NODE_DOWN ? d->end : lf_live_of(d->store, state)->end;
+    uint32_t k = 0;
+    while (k < end && k < d->end && log[k + 1].epoch != 0 && log[k + 1].value == d->truth[k + 1]) k++;
+    return k;
+}
+
+void dlab_lf_drive_forget_unheld(dlab_lf_drive *d, const dlab_world *w)
+{
+    uint32_t most = 0;
+    if (w->nodes[d->leader].status != DLAB_NODE_DOWN &&
+        lf_live_of(d->store, dlab_world_state(w, d->leader))->role == DLAB_LF_LEADING)
+        return;
+    for (uint32_t i = 0; i < d->store->copies; i++) {
+        const uint32_t held = held_by(d, w, i);
+        if (held > most) most = held;
+    }
+    d->end = most;
+}
+
 void dlab_lf_drive_end(dlab_lf_drive *d)
 {
     uint32_t newest[DLAB_LF_KEYS_MAX] = { 0 }; /* by key: the epoch of its last write that is kept */

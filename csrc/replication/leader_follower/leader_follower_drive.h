@@ -82,6 +82,9 @@ uint64_t dlab_lf_drive_recovered(void *arg, const dlab_world *w);
 const dlab_client *dlab_lf_drive_speaker(void *arg, const dlab_world *w, uint32_t node,
                                          const dlab_output *note, uint32_t *client);
 
+/* Before the end: if the last leader is gone and has no successor yet, what no server holds is lost. */
+void dlab_lf_drive_forget_unheld(dlab_lf_drive *d, const dlab_world *w);
+
 /* The run is over: what has become of the writes? */
 void dlab_lf_drive_end(dlab_lf_drive *d);
 

@@ -61,7 +61,8 @@ const dlab_field dlab_lf_metric_fields[] = {
     DLAB_FIELD(dlab_lf_metrics, leader_reads, DLAB_MEASURED_SHARE,
                .doc = "Fraction of reads that the leader answered."),
     DLAB_FIELD(dlab_lf_metrics, lost, DLAB_COUNTED,
-               .doc = "Acknowledged writes that the log of the last leader does not hold."),
+               .doc = "Acknowledged writes that the log of the last leader does not hold. If the run ends "
+                      "before a failover does: those that no server holds, and the failover may lose more."),
     DLAB_FIELD(dlab_lf_metrics, conflicting, DLAB_COUNTED,
                .doc = "Lost writes whose key a later leader has written as well: to replay them would undo "
                       "newer data."),
