@@ -77,9 +77,11 @@ static const dlab_field metric_fields[] = {
                .doc = "Operations that clients began, final reads included."),
     DLAB_FIELD(hosted_metrics, messages, DLAB_COUNTED,
                .doc = "Messages sent, including lost ones and, as in Maelstrom, those of heal_time."),
-    DLAB_FIELD(hosted_metrics, messages_per_op, PER_OPERATION, .doc = "Messages sent per operation."),
+    DLAB_FIELD(hosted_metrics, messages_per_op, PER_OPERATION,
+               .doc = "Messages sent per operation. Periodic ones make it grow with heal_time."),
     DLAB_FIELD(hosted_metrics, server_messages_per_op, PER_OPERATION,
-               .doc = "Messages per operation between servers, and between servers and services."),
+               .doc = "Messages per operation between servers, and between servers and services; heal_time "
+                      "counts, too."),
     DLAB_FIELD(hosted_metrics, bytes, .unit = "byte", .max = INFINITY,
                .doc = "Bytes sent: the JSON text of each message, and 64 bytes of headers."),
     DLAB_FIELD(hosted_metrics, handler_calls, DLAB_COUNTED,
