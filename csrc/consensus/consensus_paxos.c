@@ -222,7 +222,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         delay->kind == DLAB_DIST_CONSTANT && dlab_trial_is_quiet(&p->trial) && p->trial.clocks.drift == 0;
     const dlab_paxos_law l = dlab_paxos_theory(&p->paxos, p->stagger, even ? delay->p[0] : NAN,
                                                dlab_trial_measured_until(&p->trial));
-    dlab_assume(ctx, even, NULL, "a constant delay, no faults or drift, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth");
+    dlab_assume(ctx, even, NULL,
+                "a constant delay, no faults or drift, and a perfect network: no loss, duplicate, reorder, "
+                "corrupt, links or bandwidth");
     dlab_assume(ctx, p->paxos.timeout > 4 * delay->p[0] && delay->p[0] > 0, NULL,
                 "a delay above 0 and a timeout of more than two round trips");
     dlab_explain_nan(ctx, "latency",

@@ -346,7 +346,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                              .client_delay = p->client_delay.p[0] + p->client_delay.shift,
                              .pool = ctx->pool };
     const dlab_lf_law law = plain ? dlab_lf_law_of(&c) : (dlab_lf_law){ NAN, NAN, NAN, NAN };
-    dlab_assume(ctx, dlab_trial_is_quiet(&around), NULL, "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth");
+    dlab_assume(ctx, dlab_trial_is_quiet(&around), NULL,
+                "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth");
     dlab_assume(ctx, s->ack_level != DLAB_LF_MEMORY, NULL, "an ack_level other than memory");
     dlab_assume(ctx, s->long_txn == 0 && s->replay_lock == 0, NULL, "no long_txn or replay_lock");
     dlab_assume(ctx, plain, NULL,
