@@ -8,6 +8,7 @@
 #include <distlab/numerics.h>
 
 #include "messaging/queue/mq.h"
+#include "queueing/systems/empty_start.h"
 
 #define BUGS(X)                                                                                          \
     X(NONE, "none", "Broker and consumers as they should be.", NULL, NULL)                               \
@@ -65,36 +66,6 @@ static bool strands_messages(const dlab_mq *p)
 {
     return p->mode != MQ_RPC && p->ack == MQ_AFTER && isinf(p->visibility_timeout) &&
            (p->loss > 0 || p->ack_loss > 0 || p->on_failure == MQ_SILENT);
-}
-
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
-{
-    const dlab_mq *p = &((const params *)params_)->queue;
-    const struct {
-        const char *name;
-        double time;
-    } moments[] = { { "redrive_at", p->redrive_at },
-                    { "broker_crash_at", p->broker_crash_at },
-                    { "stuck_at", p->stuck_time > 0 ? p->stuck_at : 0 },
-                    { "dependency_fails_at", p->dependency_outage > 0 ? p->dependency_fails_at : 0 } };
-    const double work = (double)p->initial_messages * dlab_distribution_mean(&p->service, pool) *
-                        (p->mode == MQ_PUBSUB ? p->match_share : 1) / (double)p->consumers;
-    const char *unused = without_effect(p);
-    if (unused != NULL) return snprintf(text, size, "%s", unused) > 0;
-    if (strands_messages(p))
-        return snprintf(text, size, "unanswered messages stay locked until a crash; set visibility_timeout") >
-               0;
-    if (p->heal_time > 0 && work > p->duration + p->heal_time)
-        return snprintf(text, size,
-                        "initial_messages need about %.4g s, so the run ends first; raise heal_time",
-                        work) > 0;
-    for (size_t i = 0; i < sizeof moments / sizeof *moments; i++)
-        if (isfinite(moments[i].time) && moments[i].time >= p->duration)
-            return snprintf(text, size, "the run may end before %s; raise duration", moments[i].name) > 0;
-    if (p->initial_messages > 0 && p->warmup > 0 && p->arrival_rate == 0)
-        return snprintf(text, size,
-                        "all messages are sent in the warm-up, so none is measured; set warmup=0") > 0;
-    return false;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -166,6 +137,47 @@ static double expect_dead_letters(const dlab_mq *p, double mean)
     const bool holds = n > 0 && p->dead_letter && p->on_failure == MQ_REJECTS &&
                        p->heal_time > 2 * n * (longest_wait + mean) && drains(p, mean, attempts);
     return holds ? p->poison + (1 - p->poison) * pow(p->error_probability, n) : NAN;
+}
+
+/* Of an M/M/c queue that starts empty. */
+static bool warn_of_start(const dlab_mq *p, const dlab_pool *pool, char *text, size_t size)
+{
+    const double rate = rate_of(p), load = rate * dlab_distribution_mean(&p->service, pool);
+    const dlab_empty_start queue = { load / (double)p->consumers, 2, rate * p->warmup,
+                                     rate * (p->duration - p->warmup) };
+    return undisturbed(p) && p->initial_messages == 0 && exponential(&p->service) &&
+           exponential(&p->workload.interarrival) && p->workload.arrival_times.count == 0 &&
+           queue.measured >= 1000 && dlab_empty_start_warn(queue, "duration", text, size);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_mq *p = &((const params *)params_)->queue;
+    const struct {
+        const char *name;
+        double time;
+    } moments[] = { { "redrive_at", p->redrive_at },
+                    { "broker_crash_at", p->broker_crash_at },
+                    { "stuck_at", p->stuck_time > 0 ? p->stuck_at : 0 },
+                    { "dependency_fails_at", p->dependency_outage > 0 ? p->dependency_fails_at : 0 } };
+    const double work = (double)p->initial_messages * dlab_distribution_mean(&p->service, pool) *
+                        (p->mode == MQ_PUBSUB ? p->match_share : 1) / (double)p->consumers;
+    const char *unused = without_effect(p);
+    if (unused != NULL) return snprintf(text, size, "%s", unused) > 0;
+    if (strands_messages(p))
+        return snprintf(text, size, "unanswered messages stay locked until a crash; set visibility_timeout") >
+               0;
+    if (p->heal_time > 0 && work > p->duration + p->heal_time)
+        return snprintf(text, size,
+                        "initial_messages need about %.4g s, so the run ends first; raise heal_time",
+                        work) > 0;
+    for (size_t i = 0; i < sizeof moments / sizeof *moments; i++)
+        if (isfinite(moments[i].time) && moments[i].time >= p->duration)
+            return snprintf(text, size, "the run may end before %s; raise duration", moments[i].name) > 0;
+    if (p->initial_messages > 0 && p->warmup > 0 && p->arrival_rate == 0)
+        return snprintf(text, size,
+                        "all messages are sent in the warm-up, so none is measured; set warmup=0") > 0;
+    return warn_of_start(p, pool, text, size);
 }
 
 static const char *const theory_columns[] = { "wait_mean", "latency_mean", "duplicated", "dead_letter_share",

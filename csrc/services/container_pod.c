@@ -5,6 +5,7 @@
  * The parts of a run and their assumptions are described in pod/pod.h. */
 #include <stdio.h>
 
+#include "queueing/systems/empty_start.h"
 #include "services/pod/pod.h"
 
 #define BUGS(X)                                                                                             \
@@ -102,6 +103,17 @@ static const char *first_changed(const dlab_pod_params *p, size_t first, size_t 
 #define CHANGED(first, last) \
     first_changed(p, offsetof(dlab_pod_params, first), offsetof(dlab_pod_params, last))
 
+/* Of the busier container, where the closed form treats each as an M/M/c queue. There is no warm-up. */
+static bool warn_of_start(const dlab_pod_params *p, const dlab_pool *pool, char *text, size_t size)
+{
+    const double app = dlab_pod_demand(p, pool, POD_APP) / (double)p->app_threads;
+    const double proxy = dlab_pod_demand(p, pool, POD_PROXY) / (double)p->proxy_threads;
+    const dlab_empty_start queue = { p->pattern == POD_SIDECAR ? fmax(app, proxy) : app, 2, 0,
+                                     (double)p->jobs };
+    return p->jobs >= 1000 && dlab_empty_start_warn(queue, "jobs", text, size) &&
+           !isnan(dlab_pod_expect(p, pool).latency);
+}
+
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const dlab_pod_params *p = &((const params *)params_)->pod;
@@ -137,7 +149,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     if (!stops && CHANGED(restart_scope, backoff_reset) != NULL)
         return snprintf(text, size, "%s has no effect without container_mttf, leak_rate or request_memory",
                         CHANGED(restart_scope, backoff_reset)) > 0;
-    return false;
+    return warn_of_start(p, pool, text, size);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

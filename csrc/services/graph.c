@@ -12,6 +12,7 @@
 #include <distlab/closed_forms.h>
 #include <distlab/vocabulary.h>
 
+#include "queueing/systems/empty_start.h"
 #include "services/graph/call_graph.h"
 #include "sim/think.h"
 
@@ -128,23 +129,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 }
 
 /* Where clients saturate the service, its queue fills within about one job for each client. */
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
-{
-    const params *p = params_;
-    if (p->workload.load != DLAB_LOAD_CLOSED || p->topology.count > 0 || p->service.queue > 0) return false;
-    const double clients = (double)p->workload.clients, skip = p->warmup_fraction * (double)p->jobs;
-    const double service = dlab_distribution_mean(&p->service.service, pool);
-    const double cycle = dlab_distribution_mean(&p->workload.think_time, pool) + service;
-    if (clients * service <= (double)(p->service.workers * p->options.replicas) * cycle ||
-        !dlab_think_is_unsettled(clients, skip, (double)p->jobs - skip))
-        return false;
-    (void)snprintf(text, size,
-                   "clients = %lld overload the service, and its queue is still filling after the warm-up: "
-                   "raise jobs or warmup_fraction",
-                   (long long)p->workload.clients);
-    return true;
-}
-
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
@@ -175,6 +159,41 @@ static bool is_plain(const dlab_service_options *o)
                            o->health.outlier_detection == DLAB_OUTLIER_NONE &&
                            o->scaler.autoscaler == DLAB_SCALER_NONE;
     return one_call && faultless && unguarded && in_order && at_random;
+}
+
+/* Of a single service under open load. A run of a few jobs is there to be looked at, not to be averaged. */
+static bool warn_of_start(const params *p, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_service *s = &p->service;
+    const dlab_workload *w = &p->workload;
+    if (w->profile != DLAB_PROFILE_STEADY || !is_exponential(&w->interarrival) ||
+        w->arrival_times.count > 0 || !is_exponential(&s->service) || !isinf(s->timeout) ||
+        !is_plain(&p->options) || p->jobs < 1000)
+        return false;
+    const double replicas = (double)p->options.replicas, jobs = (double)p->jobs / replicas;
+    const double load = w->arrival_rate / replicas * dlab_distribution_mean(&s->service, pool);
+    const dlab_empty_start queue = { load / (double)s->workers, 2, p->warmup_fraction * jobs,
+                                     (1 - p->warmup_fraction) * jobs };
+    return dlab_empty_start_warn(queue, "jobs", text, size);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    if (p->topology.count > 0 || p->service.queue > 0) return false;
+    if (p->workload.load == DLAB_LOAD_OPEN) return warn_of_start(p, pool, text, size);
+    if (p->workload.load != DLAB_LOAD_CLOSED) return false;
+    const double clients = (double)p->workload.clients, skip = p->warmup_fraction * (double)p->jobs;
+    const double service = dlab_distribution_mean(&p->service.service, pool);
+    const double cycle = dlab_distribution_mean(&p->workload.think_time, pool) + service;
+    if (clients * service <= (double)(p->service.workers * p->options.replicas) * cycle ||
+        !dlab_think_is_unsettled(clients, skip, (double)p->jobs - skip))
+        return false;
+    (void)snprintf(text, size,
+                   "clients = %lld overload the service, and its queue is still filling after the warm-up: "
+                   "raise jobs or warmup_fraction",
+                   (long long)p->workload.clients);
+    return true;
 }
 
 static const char *const theory_columns[] = { "latency_mean", "latency_p50", "latency_p99", "success_ratio",

@@ -8,11 +8,18 @@ import pytest
 
 import distlab as dl
 
+GRAPH = {"workers": 1, "service": "exponential(10ms)", "timeout": None, "queue": None}
+QUEUE = {"consumers": 1, "service": "exponential(10ms)", "poison": 0}
+POD = {"pattern": "library", "hops": 1, "cpu_quota": None, "app_cpu": "exponential(10ms)", "app_threads": 1}
+
 
 @pytest.mark.parametrize(
     ("model", "column", "setting", "reps"),
     [
         ("queueing.station", "wait", {"arrival_rate": 98, "jobs": 2000}, 400),
+        ("services.graph", "latency_mean", GRAPH | {"arrival_rate": 98, "jobs": 2000}, 200),
+        ("messaging.queue", "wait_mean", QUEUE | {"arrival_rate": 98}, 200),
+        ("services.container_pod", "latency_mean", POD | {"arrival_rate": 98}, 200),
         (
             "queueing.network",
             "response",
