@@ -41,7 +41,8 @@ def searched(bug, settings, seeds, strategy):
     runs, seconds, lengths = [], [], []
     words = dict(word.split("=") for word in settings.split())
     words["strategy"] = strategy or words["strategy"]
-    given = {k: value(v) for k, v in words.items()}
+    # A bug alone brings its settings. Given ones would each be tested for an effect, by further searches.
+    given = {k: value(v) for k, v in words.items()} if strategy else {}
     for seed in range(1, seeds + 1):
         found = dl.search_schedules(MODEL, bug=bug, seed=seed, shrink=False, **given)
         runs.append(found.first_failure or float("inf"))
