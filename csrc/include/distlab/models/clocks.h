@@ -57,14 +57,15 @@ typedef struct dlab_clocks_id_generator_params {
     /* [1 .. 128] Random bits of an id; used when scheme = random. */
     int64_t id_bits;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst, and not for leases. */
+     * clock_spread=worst, and not for the leases of the consensus models. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
-     * grant them fast. */
+     * (of servers, a bare majority), the others at the other. That is the largest difference, not always
+     * the most harm: among three or more nodes, random clocks can misorder more writes. In the consensus
+     * models, holders of leases run slow and grantors fast; an elected holder is slow only in some runs. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */

@@ -311,14 +311,15 @@ typedef struct dlab_consensus_coordination_service_params {
     /* [s, 0 .. 1e+06] Time that a server's disk takes to make a write durable. */
     dlab_distribution fsync;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst, and not for leases. */
+     * clock_spread=worst, and not for the leases of the consensus models. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
-     * grant them fast. */
+     * (of servers, a bare majority), the others at the other. That is the largest difference, not always
+     * the most harm: among three or more nodes, random clocks can misorder more writes. In the consensus
+     * models, holders of leases run slow and grantors fast; an elected holder is slow only in some runs. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -442,7 +443,8 @@ typedef struct dlab_consensus_coordination_service_metrics {
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
     /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
-     * for a long timeout get more time, and so do Raft and Paxos. */
+     * for a long timeout get more time, and so do Raft and Paxos. It is no violation if loss, slow links
+     * or overload are the cause. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
@@ -654,14 +656,15 @@ typedef struct dlab_consensus_leader_election_params {
     /* [1/s, 0 .. 1000] Rate at which the failure detector of a node suspects a healthy leader. */
     double false_suspicion;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst, and not for leases. */
+     * clock_spread=worst, and not for the leases of the consensus models. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
-     * grant them fast. */
+     * (of servers, a bare majority), the others at the other. That is the largest difference, not always
+     * the most harm: among three or more nodes, random clocks can misorder more writes. In the consensus
+     * models, holders of leases run slow and grantors fast; an elected holder is slow only in some runs. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -864,14 +867,15 @@ typedef struct dlab_consensus_lease_lock_params {
     /* [0 .. 1] Probability that a message is lost. */
     double loss;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst, and not for leases. */
+     * clock_spread=worst, and not for the leases of the consensus models. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
-     * grant them fast. */
+     * (of servers, a bare majority), the others at the other. That is the largest difference, not always
+     * the most harm: among three or more nodes, random clocks can misorder more writes. In the consensus
+     * models, holders of leases run slow and grantors fast; an elected holder is slow only in some runs. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -1121,14 +1125,15 @@ typedef struct dlab_consensus_paxos_params {
     /* Links that differ: rows of from, to and what is different; see dl.topology. */
     dlab_ref links;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst, and not for leases. */
+     * clock_spread=worst, and not for the leases of the consensus models. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
-     * grant them fast. */
+     * (of servers, a bare majority), the others at the other. That is the largest difference, not always
+     * the most harm: among three or more nodes, random clocks can misorder more writes. In the consensus
+     * models, holders of leases run slow and grantors fast; an elected holder is slow only in some runs. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -1242,7 +1247,8 @@ typedef struct dlab_consensus_paxos_metrics {
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
     /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
-     * for a long timeout get more time, and so do Raft and Paxos. */
+     * for a long timeout get more time, and so do Raft and Paxos. It is no violation if loss, slow links
+     * or overload are the cause. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
@@ -1582,14 +1588,15 @@ typedef struct dlab_consensus_raft_params {
     /* Links that differ: rows of from, to and what is different; see dl.topology. */
     dlab_ref links;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst, and not for leases. */
+     * clock_spread=worst, and not for the leases of the consensus models. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
-     * grant them fast. */
+     * (of servers, a bare majority), the others at the other. That is the largest difference, not always
+     * the most harm: among three or more nodes, random clocks can misorder more writes. In the consensus
+     * models, holders of leases run slow and grantors fast; an elected holder is slow only in some runs. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -1721,7 +1728,8 @@ typedef struct dlab_consensus_raft_metrics {
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
     /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
-     * for a long timeout get more time, and so do Raft and Paxos. */
+     * for a long timeout get more time, and so do Raft and Paxos. It is no violation if loss, slow links
+     * or overload are the cause. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
@@ -1739,7 +1747,7 @@ typedef struct dlab_consensus_raft_metrics {
     dlab_histogram downtime;
     /* [s, 0 .. inf] Time in which a write would fail: no leader reaches a quorum, or its entries wait
      * longer than any election timeout. The first election does not count. With local reads only: time in
-     * which no server runs. NaN without clients. */
+     * which no server runs. NaN without clients, or if the run ends within warmup. */
     double unavailability;
     /* [s, 0 .. inf] Time from the election of a leader until it knew that the logs of all voters agreed
      * with its own up to its first entry, for the first leader that got there. */

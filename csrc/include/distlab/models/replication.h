@@ -175,7 +175,8 @@ typedef struct dlab_replication_causal_store_metrics {
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
     /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
-     * for a long timeout get more time, and so do Raft and Paxos. */
+     * for a long timeout get more time, and so do Raft and Paxos. It is no violation if loss, slow links
+     * or overload are the cause. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
@@ -423,14 +424,15 @@ typedef struct dlab_replication_crdt_replica_params {
     /* Links that differ: rows of from, to and what is different; see dl.topology. */
     dlab_ref links;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst, and not for leases. */
+     * clock_spread=worst, and not for the leases of the consensus models. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
-     * grant them fast. */
+     * (of servers, a bare majority), the others at the other. That is the largest difference, not always
+     * the most harm: among three or more nodes, random clocks can misorder more writes. In the consensus
+     * models, holders of leases run slow and grantors fast; an elected holder is slow only in some runs. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -867,14 +869,15 @@ typedef struct dlab_replication_leader_follower_store_params {
     /* [byte/s, 1 .. 1e+15, inf: off] Bandwidth of each link. None: no limit. */
     double bandwidth;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst, and not for leases. */
+     * clock_spread=worst, and not for the leases of the consensus models. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
-     * grant them fast. */
+     * (of servers, a bare majority), the others at the other. That is the largest difference, not always
+     * the most harm: among three or more nodes, random clocks can misorder more writes. In the consensus
+     * models, holders of leases run slow and grantors fast; an elected holder is slow only in some runs. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -994,7 +997,8 @@ typedef struct dlab_replication_leader_follower_store_metrics {
     dlab_ratio monotonic_reads;
     /* [0 .. 1] Fraction of reads that the leader answered. */
     dlab_ratio leader_reads;
-    /* [0 .. 9e+15] Acknowledged writes that the log of the last leader does not hold. */
+    /* [0 .. 9e+15] Acknowledged writes that the log of the last leader does not hold. If the run ends
+     * before a failover does: those that no server holds, and the failover may lose more. */
     int64_t lost;
     /* [0 .. 9e+15] Lost writes whose key a later leader has written as well: to replay them would undo
      * newer data. */
@@ -1025,7 +1029,8 @@ typedef struct dlab_replication_leader_follower_store_metrics {
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
     /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
-     * for a long timeout get more time, and so do Raft and Paxos. */
+     * for a long timeout get more time, and so do Raft and Paxos. It is no violation if loss, slow links
+     * or overload are the cause. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
@@ -1346,14 +1351,15 @@ typedef struct dlab_replication_leaderless_quorum_kv_params {
     /* Links that differ: rows of from, to and what is different; see dl.topology. */
     dlab_ref links;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst, and not for leases. */
+     * clock_spread=worst, and not for the leases of the consensus models. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
-     * grant them fast. */
+     * (of servers, a bare majority), the others at the other. That is the largest difference, not always
+     * the most harm: among three or more nodes, random clocks can misorder more writes. In the consensus
+     * models, holders of leases run slow and grantors fast; an elected holder is slow only in some runs. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -1469,7 +1475,8 @@ typedef struct dlab_replication_leaderless_quorum_kv_metrics {
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
     /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
-     * for a long timeout get more time, and so do Raft and Paxos. */
+     * for a long timeout get more time, and so do Raft and Paxos. It is no violation if loss, slow links
+     * or overload are the cause. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
@@ -1962,14 +1969,15 @@ typedef struct dlab_replication_multi_leader_store_params {
     /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
     dlab_ref faults;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst, and not for leases. */
+     * clock_spread=worst, and not for the leases of the consensus models. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
-     * grant them fast. */
+     * (of servers, a bare majority), the others at the other. That is the largest difference, not always
+     * the most harm: among three or more nodes, random clocks can misorder more writes. In the consensus
+     * models, holders of leases run slow and grantors fast; an elected holder is slow only in some runs. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -2082,7 +2090,8 @@ typedef struct dlab_replication_multi_leader_store_metrics {
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
     /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
-     * for a long timeout get more time, and so do Raft and Paxos. */
+     * for a long timeout get more time, and so do Raft and Paxos. It is no violation if loss, slow links
+     * or overload are the cause. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
@@ -2400,14 +2409,15 @@ typedef struct dlab_replication_multi_region_params {
     /* Links that differ: rows of from, to and what is different; see dl.topology. */
     dlab_ref links;
     /* [ppm, -100000 .. 100000] Largest error of a clock's rate. Its sign only matters with
-     * clock_spread=worst, and not for leases. */
+     * clock_spread=worst, and not for the leases of the consensus models. */
     double drift;
     /* [s, -1000 .. 1000] Largest error of a wall clock at the start. Its sign only matters with
      * clock_spread=worst. */
     double skew;
     /* random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at one end
-     * (of servers, a bare majority), the others at the other; with leases, holders run slow and those who
-     * grant them fast. */
+     * (of servers, a bare majority), the others at the other. That is the largest difference, not always
+     * the most harm: among three or more nodes, random clocks can misorder more writes. In the consensus
+     * models, holders of leases run slow and grantors fast; an elected holder is slow only in some runs. */
     int32_t clock_spread;
     /* [s, 0.001 .. 1e+06, inf: off] Time between synchronisations of the wall clocks with true time. None:
      * never, and no error bound is claimed. */
@@ -2530,7 +2540,8 @@ typedef struct dlab_replication_multi_region_metrics {
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
     /* [0 .. 1] 1 if there was no progress within heal_time after all faults had ended. Clients that wait
-     * for a long timeout get more time, and so do Raft and Paxos. */
+     * for a long timeout get more time, and so do Raft and Paxos. It is no violation if loss, slow links
+     * or overload are the cause. */
     int64_t stuck;
     /* [byte, 0 .. inf] Bytes sent. */
     double bytes;
