@@ -23,6 +23,8 @@ NOT_BOUNDED = ("rank_error", "budget_spent", "overshoot", "capacity_lost")
 UNSAFE: dict[str, Callable[[Setting], bool]] = {
     "check.session": lambda p: True,  # its violations are what it measures
     "clocks.physical": lambda p: p["jump_rate"] > 0 or p["leap"] != "none",
+    "consensus.coordination_service": lambda p: forgets(p),
+    "consensus.raft": lambda p: forgets(p),
     "consensus.paxos": lambda p: quorums_miss(p["acceptors"], p["phase1_quorum"], p["phase2_quorum"]),
     "consensus.lease_lock": lambda p: (
         p["fencing"] != "resource" or p["algorithm"] == "redlock" or p["recovery"] == "empty"
@@ -35,6 +37,11 @@ UNSAFE: dict[str, Callable[[Setting], bool]] = {
         or p["style"] == "choreography"
     ),
 }
+
+
+def forgets(setting: Setting) -> bool:
+    """Whether a crash can take what a disk has confirmed, which Raft assumes never happens."""
+    return setting["crash_disk"] == "lost" or setting.get("fsync_lie", 0) > 0
 
 
 def quorums_miss(nodes: int, first: int | None, second: int | None) -> bool:

@@ -252,7 +252,7 @@ static void save_member(dlab_swim_bench *b, uint32_t i)
         m->news[m->news_count] = (swim_news){ (uint8_t)news->member, (uint8_t)news->claim, claimant(s, news),
                                               (uint8_t)news->sent };
     }
-    for (uint32_t member = 0; member < s->count; member++) {
+    for (uint32_t member = 0; member < s->count && member < SWIM_NODES; member++) {
         m->view[member] = (uint8_t)(b->blocks[member].cells[i] - 1);
         if (m->down || before.watched[member] == 0 || before.watched[member] != m->view[member]) continue;
         m->watched[member] = before.watched[member];

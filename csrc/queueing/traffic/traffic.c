@@ -50,7 +50,8 @@ int dlab_traffic_check(const dlab_traffic *t, dlab_error *err)
                          "%lld jobs at arrival_rate = %g take %.3g s, but a run is limited to %.3g s",
                          (long long)t->jobs, t->arrival_rate, duration, (double)longest / 1e9);
     if (t->stalls > 1 && t->stall * (double)t->stalls >= duration)
-        return dlab_fail(err, DLAB_EINVAL, "%lld freezes of %g s do not fit into a run of %g s",
+        return dlab_fail(err, DLAB_EINVAL,
+                         "stalls = %lld freezes of stall = %g s do not fit into a run of %g s",
                          (long long)t->stalls, t->stall, duration);
     return DLAB_OK;
 }
