@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "frame/too_large.h"
-
 enum { FIRST_SETTLE = 256, ROWS = 64 };
 
 int dlab_opinions_open(dlab_opinions *o, uint32_t nodes, dlab_ctx *ctx)
@@ -20,18 +18,10 @@ int dlab_opinions_open(dlab_opinions *o, uint32_t nodes, dlab_ctx *ctx)
     return ctx->err.code;
 }
 
-int dlab_opinions_afford(dlab_ctx *ctx, uint32_t nodes, size_t bytes)
-{
-    return dlab_refuse_too_large(ctx, (double)bytes, nodes, "nodes that disagree about each other",
-                                 "use fewer nodes, a shorter partition or less churn");
-}
-
 /* More blocks: as many as there are already, so that allocations are few. */
 static int make_blocks(dlab_opinions *o)
 {
     const size_t more = o->made < 32 ? 32 : o->made;
-    if (dlab_opinions_afford(o->ctx, o->nodes, more * (sizeof(dlab_opinion_block) + 2 * sizeof(void *))))
-        return o->ctx->err.code;
     dlab_opinion_block *blocks = dlab_alloc(o->ctx, more, sizeof *blocks);
     dlab_opinion_block **list = dlab_alloc(o->ctx, o->made + more, sizeof(dlab_opinion_block *));
     if (blocks == NULL || list == NULL) return o->ctx->err.code;

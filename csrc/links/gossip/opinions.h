@@ -28,10 +28,6 @@ typedef struct dlab_opinions {
 /* Everybody holds everybody alive, in incarnation 0. */
 int dlab_opinions_open(dlab_opinions *o, uint32_t nodes, dlab_ctx *ctx);
 
-/* Where many nodes disagree about many members, memory grows with the square of their number. Refuse the
- * setting if so many more bytes exceed the budget. */
-int dlab_opinions_afford(dlab_ctx *ctx, uint32_t nodes, size_t bytes);
-
 /* What an observer holds about a member. */
 static inline dlab_claim dlab_opinions_get(const dlab_opinions *o, uint32_t observer, uint32_t member)
 {

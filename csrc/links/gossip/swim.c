@@ -3,6 +3,7 @@
 
 #include <math.h>
 
+#include "frame/too_large.h"
 #include "links/gossip/swim_inner.h"
 
 static int64_t ns_of(double seconds) { return (int64_t)(seconds * 1e9); }
@@ -174,5 +175,8 @@ int dlab_swim_run(const dlab_gossip_params *p, dlab_swim_metrics *m, int table, 
         ctx->fingerprint = s.scheduler.fingerprint | 1u;
     }
     dlab_swim_close(&s);
+    /* Views, news and suspicion timers all grow with the square of the nodes that disagree. */
+    dlab_refuse_if_exhausted(ctx, (double)p->nodes, "nodes that disagree about each other",
+                             "use fewer nodes, a shorter partition or less churn");
     return ctx->err.code;
 }

@@ -37,7 +37,6 @@ static int grow(dlab_swim *s)
     const size_t before = s->record_capacity, after = before > 0 ? 2 * before : FIRST_RECORDS;
     dlab_suspicion_record *old = s->records;
     if (2 * s->record_count < before) return DLAB_OK;
-    if (dlab_opinions_afford(s->ctx, s->count, after * sizeof *old)) return s->ctx->err.code;
     dlab_suspicion_record *more =
         dlab_memory_zeroed(s->ctx->arena.memory, after * sizeof *more, &s->ctx->err);
     if (more == NULL) return s->ctx->err.code;
@@ -131,7 +130,6 @@ int dlab_swim_queue_news(dlab_swim *s, uint32_t node, const dlab_news *news)
     while (at < n->news_count && n->news[at].member != news->member) at++;
     if (at == n->news_count && at == n->news_capacity && at < DLAB_NEWS_QUEUE_MAX) {
         const uint32_t capacity = at > 0 ? 2 * at : FIRST_NEWS;
-        if (dlab_opinions_afford(s->ctx, s->count, capacity * sizeof(dlab_news))) return s->ctx->err.code;
         dlab_news *more = dlab_alloc(s->ctx, capacity, sizeof *more);
         if (more == NULL) return s->ctx->err.code;
         if (at > 0) memcpy(more, n->news, at * sizeof *more);
