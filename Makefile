@@ -114,13 +114,14 @@ format: $(VENV)/.test
 # and a C library. -z stack-size: the usual 64 KiB are too few, and an overflow would overwrite data silently.
 # A page with a core in it has to stay below 1 MB: hence -Os for what runs once, and a smaller core for each
 # family beside the whole one. Its name lists its families; the experiments of lab run services. Incident drills
-# have a core of their own, with the models whose names begin a string in a playbook.
+# have a core of their own, with the models whose names begin a string in a playbook. Only the whole core has the
+# checker of histories.
 PAGE_CORE  = python/distlab/_live/core.wasm.gz
 PAGE_PARTS = $(patsubst %,python/distlab/_live/core-%.wasm.gz,$(patsubst lab,lab-services drill,$(sort $(basename $(MODELS)))))
 PAGE_DRILL = lab.incident_drill $(filter $(MODELS),$(shell grep -rhoP '"\K[a-z]+\.[a-z_]+' csrc/lab/playbooks))
 page_models = $(if $(filter drill,$1),$(sort $(PAGE_DRILL)),\
                 $(filter-out lab.incident_drill,$(filter $(addsuffix .%,$(subst -, ,$1)),$(MODELS))))
-PAGE_CALLS = open sweep check rows rows_at text table
+PAGE_CALLS = open sweep rows rows_at text table
 PAGE_CC    = build/page/zig cc -target wasm32-wasi -Os -g0 -msimd128
 PAGE_FLAGS = -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -ffile-prefix-map=$(CURDIR)/= -Icsrc/include -Icsrc
 PAGE_LINK  = -mexec-model=reactor -Wl,--gc-sections,-s,-z,stack-size=1048576,--max-memory=402653184 \
@@ -152,7 +153,7 @@ $(PAGE_PARTS): python/distlab/_live/core-%.wasm.gz: csrc/app/registry.c $(PAGE_O
 
 $(PAGE_CORE): $(wildcard page/*) $(SOURCES) $(shell find csrc -name '*.h') | $(BIN)/python
 	@$(MAKE) -j$(JOBS) --no-print-directory $(PAGE_PARTS)
-	@$(PAGE_CC) $(PAGE_FLAGS) $(PAGE_LINK) csrc/app/registry.c $(PAGE_OBJECTS) -o build/page/core.wasm
+	@$(PAGE_CC) $(PAGE_FLAGS) $(PAGE_LINK) -Wl,--export=page_check csrc/app/registry.c $(PAGE_OBJECTS) -o build/page/core.wasm
 	gzip -9nc build/page/core.wasm > $@
 
 # Environments: one folder, rebuilt when the sources of the extension or the package change.
