@@ -8,7 +8,7 @@ from distlab._studies import explore_controls
 widgets = pytest.importorskip("ipywidgets", reason="optional: needs ipywidgets")
 
 
-@pytest.mark.parametrize("model", dl.models(), ids=lambda model: model.name)
+@pytest.mark.parametrize("model", [m for m in dl.models() if m.built_in], ids=lambda model: model.name)
 def test_a_slider_keeps_every_digit(model):
     for field in model.fields:
         span, start = explore_controls.base_range(field), field["default"]

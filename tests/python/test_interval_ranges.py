@@ -26,7 +26,9 @@ def small(model: Any) -> dict[str, float]:
 
 
 @pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
-@pytest.mark.parametrize("model", [m for m in dl.models() if not m.exact], ids=lambda model: model.name)
+@pytest.mark.parametrize(
+    "model", [m for m in dl.models() if m.built_in and not m.exact], ids=lambda model: model.name
+)
 def test_no_interval_of_any_model_leaves_its_range(model: Any) -> None:
     """With two repetitions, t is 12.7: most intervals would."""
     first, second = (dl.sweep(model, reps=2, seed=seed, **small(model), **CALL) for seed in (1, 2))

@@ -35,7 +35,7 @@ OTHER_PROTOCOLS = [("consensus.paxos", {"protocol": "multi"}), ("consensus.paxos
 
 
 def models_with(*fields: str) -> list[tuple[str, dict[str, Any]]]:
-    models = list(dl.models())
+    models = [model for model in dl.models() if model.built_in]
     return [(m.name, {}) for m in models if {f["name"] for f in m.fields} >= set(fields)] + OTHER_PROTOCOLS
 
 

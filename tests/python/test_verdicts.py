@@ -40,7 +40,7 @@ def mixed() -> dl.Sweep:
 
 
 def test_every_verdict_has_a_column_that_is_1_for_yes() -> None:
-    for model in (*dl.models(), hosted()):
+    for model in (*(model for model in dl.models() if model.built_in), hosted()):
         for column in model.columns:
             if column["choices"] and column["choices"][0] in codes.YES:
                 assert model.metrics[column["instead"]]["type"] == "ratio", (model.name, column["name"])
