@@ -261,7 +261,7 @@ static int run_exactly(const params *p, const dlab_visits *net, answer *a, metri
         }
     }
     /* An overloaded station passes on what it can. */
-    if (dlab_visits_is_overloaded(net)) m->throughput.num = dlab_visits_bound(net).throughput;
+    if (dlab_visits_is_overloaded(net, 1)) m->throughput.num = dlab_visits_bound(net).throughput;
     m->throughput.den = 1;
     m->response = (dlab_ratio){ mean_response(net, &is), 1 };
     return DLAB_OK;
@@ -396,7 +396,8 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
         warn_of_filling(p, pool, text, size))
         return true;
     /* Of a single station; the exact means of larger networks say it by an infinite response time. */
-    const double load = p->net.crowd.arrival_rate * dlab_distribution_mean(&p->net.station.service, pool);
+    const double load = p->net.crowd.arrival_rate * dlab_distribution_mean(&p->net.station.service, pool) /
+                        dlab_visits_running(&p->pause, p->pause_interval, pool);
     const int64_t servers = p->net.station.servers;
     const bool single = p->net.stations.count + p->net.classes.count + p->net.demands.count == 0;
     if (p->net.load != DLAB_VISITS_OPEN || !single || servers == 0 || load < (double)servers) return false;
@@ -425,7 +426,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                      "no pauses, and an open or closed load") ||
         !dlab_assume(ctx, dlab_visits_check_product_form(&net, &none) == DLAB_OK, NULL,
                      "that service at a fifo station is exponential, with one mean for all classes") ||
-        !dlab_assume(ctx, !dlab_visits_is_overloaded(&net), NULL, "a utilisation below 1") ||
+        !dlab_assume(ctx, !dlab_visits_is_overloaded(&net, 1), NULL, "a utilisation below 1") ||
         !dlab_assume(ctx, !simulated || !dlab_visits_falls_into_step(&net, ctx->pool), NULL,
                      "some randomness: clients whose times are all constant keep their rhythm") ||
         !dlab_assume(

@@ -230,7 +230,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const dlab_trial_params around = around_of(p);
     const bool eventual = p->store.mode == DLAB_CS_EVENTUAL, quiet = dlab_trial_is_quiet(&around);
     const double mean = dlab_distribution_mean(&p->delay, ctx->pool);
-    const bool plain = quiet && p->store.sites > 2 && p->talk.replies == 1 &&
+    const bool plain = quiet && p->store.sites > 2 && p->talk.replies == 1 && p->store.partial_factor == 1 &&
                        p->ordering == DLAB_ORDERING_NONE && p->delay.kind == DLAB_DIST_EXPONENTIAL &&
                        p->delay.shift == 0;
     const double first = plain ? decay(&p->talk.think_time, mean, ctx->pool) *
@@ -249,6 +249,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                 "page = notified and partial_factor = 1");
     dlab_assume(ctx, eventual || keeps_order(p), "overtaken orphans",
                 "mode = eventual, or dependencies that include the answered message");
+    if (p->store.partial_factor < 1) dlab_explain_nan(ctx, "overtaken held_back", "partial_factor = 1");
     dlab_explain_nan(ctx, NULL,
                      "more than two sites and one reply, an exponential delay without faults or ordering, "
                      "and constant or exponential times of users");

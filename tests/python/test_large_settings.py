@@ -65,3 +65,9 @@ def test_a_congestion_collapse_is_refused_by_name():
 def test_a_task_that_never_outlasts_the_crashes_is_refused_by_name():
     with pytest.raises(ValueError, match="never ends.*lower crash_rate"):
         dl.run("batch.dag", task_time=300, crash_rate=0.1)
+
+
+def test_a_network_that_its_pauses_overload_ends():
+    pauses = {"pause": 50, "pause_interval": 15, "budget": {"steps": 10**6}}
+    with pytest.warns(dl.DistlabWarning, match="load 3.467 on 1 server: there is no steady state"):
+        assert dl.run("queueing.network", method="simulation", load="open", **pauses).response > 10

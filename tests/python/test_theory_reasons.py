@@ -126,3 +126,8 @@ def test_the_command_line_says_why(capsys: pytest.CaptureFixture[str]) -> None:
 def test_settings_that_leave_the_assumptions(model: str, column: str, setting: dict[str, Any]) -> None:
     run = dl.run(model, **setting)
     assert column not in run.theory and "assumes" in run.why_no_theory(column)
+
+
+def test_partial_replication_has_no_closed_form_for_the_order_of_copies():
+    run = dl.run("replication.causal_store", partial_factor=0.5, dependency="explicit", duration=5)
+    assert "partial_factor = 1" in run.why_no_theory("held_back")

@@ -87,8 +87,11 @@ int dlab_visits_check_product_form(const dlab_visits *net, dlab_error *err);
  * closed network has no steady state of its own. */
 bool dlab_visits_falls_into_step(const dlab_visits *net, const dlab_pool *pool);
 
-/* Does an open network get more work than its stations can do? */
-bool dlab_visits_is_overloaded(const dlab_visits *net);
+/* Does an open network get more work than its stations can do, if they run for this share of the time? */
+bool dlab_visits_is_overloaded(const dlab_visits *net, double running);
+
+/* The share of the time between pauses, in the long run. */
+double dlab_visits_running(const dlab_distribution *pause, double pause_interval, const dlab_pool *pool);
 
 /* The steady state. Arrays are by class and station, as in dlab_visits, or by class. */
 typedef struct dlab_visits_means {

@@ -361,7 +361,8 @@ int dlab_visits_simulate(const dlab_visits *net, const dlab_visits_run *how, dla
     if (v == NULL || dlab_scheduler_open(&v->events, ctx->arena.memory, &ctx->err)) return ctx->err.code;
     v->net = net, v->how = how, v->seen = seen, v->ctx = ctx, v->free = NONE;
     v->from = dlab_ns(how->warmup), v->until = dlab_ns(how->duration);
-    v->crowded = dlab_visits_is_overloaded(net);
+    v->crowded =
+        dlab_visits_is_overloaded(net, dlab_visits_running(&how->pause, how->pause_interval, ctx->pool));
     if (open_samplers(v) == DLAB_OK && open_clients(v) == DLAB_OK)
         while (ctx->err.code == DLAB_OK && (dlab_peek(&v->events) < v->until || v->awaited > 0))
             if (dlab_step(ctx, 1) || one_event(v)) break;

@@ -184,13 +184,19 @@ int dlab_visits_check_product_form(const dlab_visits *net, dlab_error *err)
     return DLAB_OK;
 }
 
-bool dlab_visits_is_overloaded(const dlab_visits *net)
+double dlab_visits_running(const dlab_distribution *pause, double pause_interval, const dlab_pool *pool)
+{
+    return pause->kind < 0 ? 1 : 1 / (1 + dlab_distribution_mean(pause, pool) / pause_interval);
+}
+
+bool dlab_visits_is_overloaded(const dlab_visits *net, double running)
 {
     for (int k = 0; k < net->stations && net->load == DLAB_VISITS_OPEN; k++) {
         double load = 0;
         for (int r = 0; r < net->classes; r++)
             load += net->class[r].is.arrival_rate * net->demand[r * net->stations + k];
-        if (net->station[k].is.servers > 0 && load >= (double)net->station[k].is.servers) return true;
+        if (net->station[k].is.servers > 0 && load >= running * (double)net->station[k].is.servers)
+            return true;
     }
     return false;
 }
