@@ -27,7 +27,7 @@ def small(model: Any) -> dict[str, float]:
 
 @pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 @pytest.mark.parametrize(
-    "model", [m for m in dl.models() if m.built_in and not m.exact], ids=lambda model: model.name
+    "model", [m for m in dl.models() if m.name != "lab.probe" and not m.exact], ids=lambda model: model.name
 )
 def test_no_interval_of_any_model_leaves_its_range(model: Any) -> None:
     """With two repetitions, t is 12.7: most intervals would."""

@@ -1,8 +1,10 @@
 """A parameter that several models share is checked in the same way by all of them."""
 
+import numpy as np
 import pytest
 
 import distlab as dl
+from distlab import _core
 
 WITH_PROFILE = [
     model for model in dl.models()
@@ -36,3 +38,15 @@ def test_a_run_that_ends_within_its_warmup_says_so(model):
 def test_one_server_cannot_be_partitioned(model):
     with pytest.raises(ValueError, match="partition_rate = 1 needs at least 2 servers"):
         dl.run(model, nodes=1, partition_rate=1)
+
+
+@pytest.mark.parametrize("model", WITH_PROFILE, ids=lambda model: model.name)
+def test_a_check_reads_no_byte_that_belongs_to_no_parameter(model):
+    """A model whose load is always open has no parameter `load`, and NumPy does not copy such gaps."""
+    rows = np.zeros(1, model.params_dtype)
+    rows.view(np.uint32)[:] = 1  # the code of a closed load
+    defaults = model.defaults()
+    for name in rows.dtype.names:
+        rows[name] = defaults[name]
+    rows["profile"] = model.fields["profile"]["choices"].index("ramp")
+    _core.check(model.name, rows, [])

@@ -17,7 +17,7 @@ import distlab as dl
 from distlab import _core, cli
 from distlab._inputs import design
 
-MODELS = [model for model in dl.models() if model.built_in and model.theory_columns]
+MODELS = [model for model in dl.models() if model.name != "lab.probe" and model.theory_columns]
 STEPS = 60  # changes of one parameter, for each model
 CHANGES_MAX = 5
 POISSON = "The closed form assumes steady Poisson arrivals and exponential service."

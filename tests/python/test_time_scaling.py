@@ -61,7 +61,7 @@ def differing(model: dl.Model, reps: int) -> dict[str, str]:
 
 @pytest.mark.filterwarnings("ignore:.*no effect")  # of times that wait for a switch
 @pytest.mark.parametrize(
-    "model", [m for m in dl.models() if m.built_in and m.name not in OWN_TIMES], ids=lambda m: m.name
+    "model", [m for m in dl.models() if m.name not in {*OWN_TIMES, "lab.probe"}], ids=lambda m: m.name
 )
 def test_times_scale(model: dl.Model) -> None:
     """The same random numbers mostly give the same run. Where rounding reorders events, means must agree."""

@@ -145,7 +145,9 @@ int dlab_log_check(const dlab_log_params *p, const dlab_pool *pool, dlab_error *
     if (dlab_log_idempotent(p) && p->max_in_flight > DLAB_LOG_REMEMBERED)
         return dlab_fail(err, DLAB_EINVAL, "max_in_flight = %d is above %d, the most that idempotence allows",
                          (int)p->max_in_flight, DLAB_LOG_REMEMBERED);
-    if (dlab_workload_check(&p->workload, pool, err)) return err->code;
+    dlab_workload open = p->workload;
+    open.load = DLAB_LOAD_OPEN; /* it is no parameter, so its bytes may hold anything */
+    if (dlab_workload_check(&open, pool, err)) return err->code;
     return dlab_faults_check_plan(p->faults, (uint32_t)p->brokers, pool, err);
 }
 

@@ -153,5 +153,7 @@ int dlab_farm_check(const dlab_farm *p, const dlab_pool *pool, dlab_error *err)
     if (isinf(p->timeout) && dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_PAUSE))
         return dlab_fail(err, DLAB_EINVAL,
                          "a pause in faults needs a timeout: a paused server does not reply");
-    return dlab_workload_check(&p->workload, pool, err);
+    dlab_workload open = p->workload;
+    open.load = DLAB_LOAD_OPEN; /* it is no parameter, so its bytes may hold anything */
+    return dlab_workload_check(&open, pool, err);
 }
