@@ -90,19 +90,14 @@ static bool fills_slowly(const dlab_station *s, const dlab_pool *pool, double se
            dlab_think_is_unsettled(clients, (double)what.skip, (double)(what.jobs - what.skip));
 }
 
-static double scv_of(const dlab_distribution *d, const dlab_pool *pool)
-{
-    const double mean = dlab_distribution_mean(d, pool);
-    return dlab_distribution_variance(d, pool) / (mean * mean);
-}
-
 /* Of a steady, open load. A run of a few jobs is there to be looked at, not to be averaged. */
 static bool warn_of_start(const dlab_station *s, const dlab_pool *pool, double load, char *text, size_t size)
 {
     const dlab_serve what = dlab_serve_of(s, pool, false);
     const dlab_workload *w = &s->workload;
     const dlab_empty_start queue = { load / (double)s->servers,
-                                     scv_of(&w->interarrival, pool) + scv_of(&s->service, pool),
+                                     dlab_distribution_scv(&w->interarrival, pool) +
+                                         dlab_distribution_scv(&s->service, pool),
                                      (double)what.skip, (double)(what.jobs - what.skip) };
     return w->load == DLAB_LOAD_OPEN && w->profile == DLAB_PROFILE_STEADY && w->arrival_times.count == 0 &&
            what.jobs >= 1000 && dlab_empty_start_warn(queue, "jobs", text, size);
