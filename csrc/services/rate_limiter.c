@@ -14,6 +14,7 @@
 #include <distlab/workload.h>
 
 #include "services/limiter/quota.h"
+#include "sim/open_workload.h"
 
 #define BUGS(X)                                                                                        \
     X(NONE, "none", "The limiters as they should be.", NULL, NULL)                                     \
@@ -197,10 +198,7 @@ static int64_t limit_count(const params *p) { return p->per_tenant ? p->tenants 
 
 static dlab_workload workload_of(const params *p)
 {
-    dlab_workload w = p->workload;
-    w.load = DLAB_LOAD_OPEN;
-    w.arrival_rate = p->arrival_rate;
-    return w;
+    return dlab_open_workload(&p->workload, p->arrival_rate);
 }
 
 static int begin(simulation *s)

@@ -5,6 +5,7 @@
 #include <distlab/faults.h>
 
 #include "messaging/log/log_rules.h"
+#include "sim/open_workload.h"
 
 #define FIELD(...) DLAB_FIELD(dlab_log_params, __VA_ARGS__)
 #define SECONDS .unit = "s", .min = 1e-3, .max = 1e7, .log_scale = true
@@ -145,8 +146,7 @@ int dlab_log_check(const dlab_log_params *p, const dlab_pool *pool, dlab_error *
     if (dlab_log_idempotent(p) && p->max_in_flight > DLAB_LOG_REMEMBERED)
         return dlab_fail(err, DLAB_EINVAL, "max_in_flight = %d is above %d, the most that idempotence allows",
                          (int)p->max_in_flight, DLAB_LOG_REMEMBERED);
-    dlab_workload open = p->workload;
-    open.load = DLAB_LOAD_OPEN; /* it is no parameter, so its bytes may hold anything */
+    const dlab_workload open = dlab_open_workload(&p->workload, p->workload.arrival_rate);
     if (dlab_workload_check(&open, pool, err)) return err->code;
     return dlab_faults_check_plan(p->faults, (uint32_t)p->brokers, pool, err);
 }

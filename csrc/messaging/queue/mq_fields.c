@@ -1,6 +1,8 @@
 /* The parameters of a broker, and whether they fit together. See mq.h. */
 #include "messaging/queue/mq.h"
 
+#include "sim/open_workload.h"
+
 #define SPAN .unit = "s", .min = 0, .max = 1e7
 #define LIMIT .unit = "s", .min = 1e-6, .max = 1e7, .log_scale = true, DLAB_OFF(INFINITY)
 #define MOMENT DLAB_SIMULATED, .low = 0, .high = 30
@@ -149,10 +151,7 @@ const dlab_field dlab_mq_fields[] = {
 
 dlab_workload dlab_mq_workload(const dlab_mq *p)
 {
-    dlab_workload w = p->workload;
-    w.load = DLAB_LOAD_OPEN;
-    w.arrival_rate = fmax(p->arrival_rate, 1e-9);
-    return w;
+    return dlab_open_workload(&p->workload, fmax(p->arrival_rate, 1e-9));
 }
 
 /* The name of a parameter that is set although only a broker could obey it. */

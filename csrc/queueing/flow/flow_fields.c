@@ -2,6 +2,7 @@
 #include <math.h>
 
 #include "queueing/flow/flow.h"
+#include "sim/open_workload.h"
 
 #define LIMIT .dflt = INFINITY, DLAB_OFF(INFINITY), .log_scale = true
 
@@ -196,7 +197,6 @@ int dlab_flow_check(const dlab_flow *flow, const dlab_pool *pool, dlab_error *er
         return dlab_fail(err, DLAB_ERANGE, "per_stage has %u rows; at most %d", stages, DLAB_FLOW_STAGES_MAX);
     if (dlab_faults_check_plan(flow->faults, stages + 1, pool, err) || check_faults(flow->faults, pool, err))
         return err->code;
-    dlab_workload open = flow->workload;
-    open.load = DLAB_LOAD_OPEN;
+    const dlab_workload open = dlab_open_workload(&flow->workload, flow->workload.arrival_rate);
     return dlab_workload_check(&open, pool, err);
 }

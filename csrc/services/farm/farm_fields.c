@@ -2,6 +2,7 @@
 #include <distlab/faults.h>
 
 #include "services/farm/farm.h"
+#include "sim/open_workload.h"
 
 #define FIELD(...) DLAB_FIELD(dlab_farm, __VA_ARGS__)
 #define SOME_SERVERS .min = 0, .max = DLAB_BALANCER_HOSTS_MAX, .low = 0, .high = 5
@@ -153,7 +154,6 @@ int dlab_farm_check(const dlab_farm *p, const dlab_pool *pool, dlab_error *err)
     if (isinf(p->timeout) && dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_PAUSE))
         return dlab_fail(err, DLAB_EINVAL,
                          "a pause in faults needs a timeout: a paused server does not reply");
-    dlab_workload open = p->workload;
-    open.load = DLAB_LOAD_OPEN; /* it is no parameter, so its bytes may hold anything */
+    const dlab_workload open = dlab_open_workload(&p->workload, dlab_farm_rate(p, pool));
     return dlab_workload_check(&open, pool, err);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "services/farm/farm_inner.h"
+#include "sim/open_workload.h"
 
 static void count_ejection(farm *f, const server *s)
 {
@@ -122,9 +123,7 @@ static int open_clients(farm *f)
     const dlab_farm *p = f->p;
     dlab_ctx *ctx = f->ctx;
     const int64_t keys = p->layer == DLAB_FARM_L4 ? p->connections : p->keys;
-    f->workload = p->workload;
-    f->workload.load = DLAB_LOAD_OPEN;
-    f->workload.arrival_rate = dlab_farm_rate(p, ctx->pool);
+    f->workload = dlab_open_workload(&p->workload, dlab_farm_rate(p, ctx->pool));
     if (keys > 0) f->homes = dlab_alloc(ctx, (size_t)keys, sizeof *f->homes);
     if (p->layer == DLAB_FARM_L4) f->connections = dlab_alloc(ctx, (size_t)keys, sizeof *f->connections);
     if (ctx->err.code || (keys > 0 && dlab_zipf_init(&f->zipf, keys, p->zipf, &ctx->err)) ||

@@ -11,6 +11,8 @@
 #include <distlab/vocabulary.h>
 #include <distlab/workload.h>
 
+#include "sim/open_workload.h"
+
 #define POD_PATTERNS(X)             \
     X(POD_LIBRARY, "library")       \
     X(POD_SIDECAR, "sidecar")       \
@@ -135,10 +137,7 @@ static inline double dlab_pod_backoff(const dlab_pod_params *p, double last, dou
 
 static inline dlab_workload dlab_pod_workload(const dlab_pod_params *p)
 {
-    dlab_workload w = p->workload;
-    w.load = DLAB_LOAD_OPEN;
-    w.arrival_rate = p->arrival_rate;
-    return w;
+    return dlab_open_workload(&p->workload, p->arrival_rate);
 }
 
 /* The three parts of a run; each fills its own metrics. */
