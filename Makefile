@@ -23,10 +23,11 @@ ONLY    =
 SOURCES = $(sort $(shell find csrc -name '*.c' -not -path 'csrc/binding/*'))
 OBJECTS = $(patsubst %.c,$(OUT)/%.o,$(filter $(if $(ONLY),$(foreach folder,$(ONLY),csrc/$(folder)/%),%),$(SOURCES)))
 LIBRARY = $(OUT)/libdistlab.a
-C_TESTS = $(patsubst tests/c/%.c,$(OUT)/%,$(wildcard tests/c/test_*.c))
+C_TEST_SOURCES = $(sort $(shell find tests -name 'test_*.c'))
+C_TESTS = $(addprefix $(OUT)/,$(basename $(notdir $(C_TEST_SOURCES))))
 # What runs threads, and so runs again under the thread sanitizer, and the folders of csrc that it needs.
 THREAD_TESTS   = test_explorer test_sweep
-THREAD_FOLDERS = base frame sim history check protocol app
+THREAD_FOLDERS = engine app components/generated_histories models/check models/lab/schedule_explorer/specs
 # A run for each test, and for the registry walk one for each model; the longest begin first.
 MODELS := $(shell sed -n 's/^X(dlab_\([a-z0-9]*\)_\(.*\))/\1.\2/p' csrc/app/registry.h)
 WALKS  = $(MODELS:%=walk-%)
@@ -107,7 +108,7 @@ properties: $(VENV)/.test
 	$(BIN)/python tests/properties $(PROPERTIES)
 
 format: $(VENV)/.test
-	$(BIN)/clang-format -i $(shell find csrc page tests/c benchmarks examples -name '*.[ch]')
+	$(BIN)/clang-format -i $(shell find csrc page tests benchmarks examples -name '*.[ch]')
 	$(BIN)/ruff check --fix -q python tests tools benchmarks examples
 
 # The core for web pages: WebAssembly, compressed, part of the package from then on. zig brings the compiler
@@ -118,7 +119,7 @@ format: $(VENV)/.test
 # checker of histories.
 PAGE_CORE  = python/distlab/_live/core.wasm.gz
 PAGE_PARTS = $(patsubst %,python/distlab/_live/core-%.wasm.gz,$(patsubst lab,lab-services drill,$(sort $(basename $(MODELS)))))
-PAGE_DRILL = lab.incident_drill $(filter $(MODELS),$(shell grep -rhoP '"\K[a-z]+\.[a-z_]+' csrc/lab/playbooks))
+PAGE_DRILL = lab.incident_drill $(filter $(MODELS),$(shell grep -rhoP '"\K[a-z]+\.[a-z_]+' csrc/models/lab/incident_drill/playbooks))
 page_models = $(if $(filter drill,$1),$(sort $(PAGE_DRILL)),\
                 $(filter-out lab.incident_drill,$(filter $(addsuffix .%,$(subst -, ,$1)),$(MODELS))))
 PAGE_CALLS = open sweep rows rows_at text table
@@ -132,9 +133,10 @@ page-core: $(PAGE_CORE)
 
 # -O2 makes code a tenth larger and up to a tenth faster; the core of the drills has no room for the last three.
 PAGE_SMALL = page/page.o page/page_check.o \
-             $(addprefix csrc/,app/% frame/% lab/% base/closed_forms% base/distribution% check/% history/% replication/%)
+             $(addprefix csrc/,app/% $(addprefix engine/,frame/% base/closed_forms% base/distribution% checkers/% explorer/% history/%) \
+               components/contrast/% components/generated_histories/% $(addprefix models/,check/% lab/% replication/%))
 $(filter-out $(PAGE_SMALL:%=build/page/%),$(PAGE_OBJECTS)): PAGE_FLAGS += -O2
-build/page/csrc/base/memory.o: PAGE_FLAGS += -Dcalloc=page_calloc -Drealloc=page_realloc
+build/page/csrc/engine/base/memory.o: PAGE_FLAGS += -Dcalloc=page_calloc -Drealloc=page_realloc
 
 build/page/zig: | $(BIN)/python
 	$(BIN)/pip install -q --disable-pip-version-check 'ziglang>=0.13'
@@ -191,9 +193,10 @@ $(OUT)/%.o: %.c
 	@mkdir -p $(@D)
 	$(CC) $(FLAGS) $(WARNINGS) $(CFLAGS) -MMD -MP -c $< -o $@
 
-$(OUT)/test_%: tests/c/test_%.c $(LIBRARY)
+vpath test_%.c $(sort $(dir $(C_TEST_SOURCES)))
+$(OUT)/test_%: test_%.c $(LIBRARY)
 	@mkdir -p $(@D)
-	$(CC) $(FLAGS) $(CFLAGS) -MMD -MP $< $(LIBRARY) -lcmocka -lm -o $@
+	$(CC) $(FLAGS) -Itests/support $(CFLAGS) -MMD -MP $< $(LIBRARY) -lcmocka -lm -o $@
 
 -include $(OBJECTS:.o=.d) $(C_TESTS:=.d)
 
@@ -247,7 +250,7 @@ check-threads: $(BUILD)/threads/app/registry.h
 
 $(BUILD)/threads/app/registry.h: csrc/app/registry.h
 	@mkdir -p $(@D)
-	grep $(THREAD_FOLDERS:%=-e ^X.dlab_%_) $< > $@
+	grep ^X.dlab_check_ $< > $@
 
 # A file stays with one worker, so that what its tests share (a wheel, the book, a browser) is made once.
 check-python:

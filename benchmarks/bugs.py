@@ -2,7 +2,7 @@
 
 For each bug: the strategy, the scope, how many schedules and seconds it takes until the first one fails
 (medians over the seeds), the length of the schedule that is left after shrinking, and that of the one a
-person wrote (tests/raft/bugs). `--strategy` tries another strategy in the same scopes. Two bugs break
+person wrote (tests/components/raft/scripts/bugs). `--strategy` tries another strategy in the same scopes. Two bugs break
 `progress`, which a search of schedules cannot see: a simulation with faults finds them, and its number of
 runs stands there.
 """
@@ -18,7 +18,7 @@ import distlab as dl
 from distlab import _core
 
 MODEL = "consensus.raft"
-SCRIPTS = Path(__file__).resolve().parents[1] / "tests/raft/bugs"
+SCRIPTS = Path(__file__).resolve().parents[1] / "tests/components/raft/scripts/bugs"
 SEARCH = ("strategy", "runs_max", "steps_max")
 
 

@@ -1,7 +1,7 @@
 /* Prints how many lanes the installed library uses on this processor. */
 #include <stdio.h>
 
-#include "base/lanes.h"
+#include "engine/base/lanes.h"
 
 int main(void)
 {

@@ -10,7 +10,7 @@
 #include <distlab/world.h>
 
 #include "bench.h"
-#include "sim/scheduler_inline.h"
+#include "engine/sim/scheduler_inline.h"
 
 enum { NODES = 8, TOKENS = 8, ROUNDS_MAX = 64 };
 

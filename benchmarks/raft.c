@@ -8,7 +8,7 @@
 #include <distlab/world.h>
 
 #include "bench.h"
-#include "consensus/raft/raft.h"
+#include "components/raft/raft.h"
 
 enum { ROUNDS_MAX = 64 };
 

@@ -8,7 +8,7 @@
 
 #include <distlab/isolation.h>
 
-#include "history/notation.h"
+#include "engine/history/notation.h"
 
 enum { SHOWN = 200, STATES = 20000000 };
 

@@ -7,9 +7,9 @@
 
 #include <distlab/histogram.h>
 
-#include "base/wide.h"
+#include "engine/base/wide.h"
 
-/* The Makefile gives these names to the calls of base/memory.c. */
+/* The Makefile gives these names to the calls of engine/base/memory.c. */
 void *page_calloc(size_t count, size_t size);
 void *page_realloc(void *old, size_t size);
 

@@ -81,9 +81,9 @@ def unanswered() -> dict[str, str]:
 def answers() -> Known:
     """(model, quantity) -> the answers to it; each knows which model of distlab to run."""
     found = collections.defaultdict(list)
-    for path in sorted(ANSWERS.glob("*.toml")):
+    for path in sorted((ROOT / "tests/models").glob("*/*/reference.toml")):
         for answer in tomllib.loads(path.read_text(encoding="utf-8"))["answer"]:
-            answer["run"] = path.stem
+            answer["run"] = ".".join(path.parts[-3:-1])
             for model in answer["models"]:
                 for quantity in answer["quantities"]:
                     own = answer.get("only", {}).get(quantity, {})

@@ -1,10 +1,11 @@
-"""Compares what the installed distlab computes with the record in tests/fingerprints, or records it again.
+"""Compares what the installed distlab computes with its record, or records it again.
 
     python tools/fingerprints.py [MODEL ...]              lists the differences; the exit code is 1 if any
     python tools/fingerprints.py --record [MODEL ...]     `make fingerprints`
 
-The record has a file for each model, with the lines that tests/c/fingerprints.c prints. A recorded result may
-change only if it was wrong, so --record refuses to change one unless CHANGELOG.md names the model under
+The record of a model is tests/models/FAMILY/NAME/fingerprints.tsv, with the lines that
+tests/models/fingerprints.c prints. A recorded result may change
+only if it was wrong, so --record refuses to change one unless CHANGELOG.md names the model under
 "Different results". New models, cases and columns need no such line.
 """
 
@@ -23,13 +24,13 @@ import distlab as dl
 from ports.compare import cases_of, compare
 
 ROOT = Path(__file__).resolve().parents[1]
-RECORD = ROOT / "tests" / "fingerprints"
+RECORD = ROOT / "tests" / "models"
 
 
 def build(folder: Path) -> Path:
     """The program that prints the cases, linked with the library in the installed package."""
     package, program = Path(dl.__file__).parent, folder / "fingerprints"
-    sources = [ROOT / "tests/c/fingerprints.c", package / "lib/libdistlab.a"]
+    sources = [ROOT / "tests/models/fingerprints.c", package / "lib/libdistlab.a"]
     flags = ["-std=gnu11", "-O2", "-ffp-contract=off", f"-I{package / 'include'}"]
     subprocess.run(
         [os.environ.get("CC", "cc"), *flags, *sources, "-lm", "-pthread", "-o", program], check=True
@@ -42,9 +43,14 @@ def computed(program: Path, model: str) -> str:
     return subprocess.check_output([program, model], encoding="utf-8")
 
 
+def path_of(model: str, folder: Path = RECORD) -> Path:
+    """The file with the record of a model."""
+    return folder.joinpath(*model.split("."), "fingerprints.tsv")
+
+
 def recorded(model: str, folder: Path = RECORD) -> str:
     """The cases of a model as they were recorded; empty if they never were."""
-    path = folder / f"{model}.tsv"
+    path = path_of(model, folder)
     lines = path.read_text(encoding="utf-8").splitlines() if path.exists() else []
     return "".join(f"{model}\t{line}\n" for line in lines)
 
@@ -67,7 +73,7 @@ def record(model: str, output: str, changelog: str, folder: Path = RECORD) -> li
     """Write the file of a model if it differs by more than rounding; or return why that is refused."""
     found = compare(recorded(model, folder), output)
     if failed := errors(output):
-        return [*failed, "tests/c/fingerprint_cases.h has to say what else such a value needs"]
+        return [*failed, "tests/models/fingerprint_cases.h has to say what else such a value needs"]
     if found.changed and model not in explained(changelog):
         return [
             str(found),
@@ -75,7 +81,8 @@ def record(model: str, output: str, changelog: str, folder: Path = RECORD) -> li
         ]
     if found.wrong:
         lines = [line.partition("\t")[2] + "\n" for line in output.splitlines()]
-        (folder / f"{model}.tsv").write_text("".join(lines), encoding="utf-8", newline="\n")
+        path_of(model, folder).parent.mkdir(parents=True, exist_ok=True)
+        path_of(model, folder).write_text("".join(lines), encoding="utf-8", newline="\n")
         print(f"{model}: recorded {len(found.changed)} changed cases and {len(found.added)} with additions")
     return []
 

@@ -3,7 +3,7 @@
 #define DISTLAB_APP_H
 #include <distlab/sweep.h>
 
-#include "frame/frame.h"
+#include "engine/frame/frame.h"
 
 /* The models of this build, and those of the caller (may be NULL). */
 static inline dlab_catalogue dlab_catalogue_with(const dlab_model *const *own)

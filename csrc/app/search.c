@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "app/app.h"
-#include "check/explorer/explorer.h"
+#include "engine/explorer/explorer.h"
 
 enum { ROUND_RUNS = 10000, IDLE_ROUNDS = 4, TAIL_RUNS = 1000 }; /* of the search for a shorter schedule */
 

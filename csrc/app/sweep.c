@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "app/job.h"
-#include "base/drain.h"
+#include "engine/base/drain.h"
 
 enum { CLAIM_MAX = 256, WORKERS_MAX = 256 };
 

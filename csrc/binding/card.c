@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "protocol/hosted/hosted.h"
+#include "engine/protocol/hosted/hosted.h"
 
 static const char *const CARD = "distlab._core.card";
 

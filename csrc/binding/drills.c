@@ -1,7 +1,7 @@
 /* The playbooks of incident drills, as dictionaries. */
 #include "binding/binding.h"
 
-#include "lab/drill/drill.h"
+#include "models/lab/incident_drill/incident_drill.h"
 
 /* Append an item and give up the reference to it; on failure the list is released. */
 static PyObject *with(PyObject *list, PyObject *item)

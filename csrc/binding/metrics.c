@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#include "base/filled.h"
+#include "engine/base/filled.h"
 
 int dlab_py_metrics_open(dlab_py_metrics *metrics, PyObject *module, const char *model, const char *output,
                          PyObject *rows, PyObject *buckets)

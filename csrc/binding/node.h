@@ -6,8 +6,8 @@
 #define DISTLAB_BINDING_NODE_H
 #include "binding/binding.h"
 
-#include "protocol/hosted/hosted.h"
-#include "protocol/workloads/body.h"
+#include "engine/protocol/hosted/hosted.h"
+#include "engine/protocol/workloads/body.h"
 
 typedef struct dlab_py_host {
     PyObject_HEAD dlab_hosted *hosted; /* NULL: closed */

@@ -2,7 +2,7 @@
  * key that is a number, is refused; the Python side then finds the place and explains. */
 #include "binding/node.h"
 
-#include "history/notation.h"
+#include "engine/history/notation.h"
 
 static int put_value(dlab_json_out *out, PyObject *value, int depth);
 

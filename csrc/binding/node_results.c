@@ -2,7 +2,7 @@
 #include "binding/node.h"
 
 #include "binding/history.h"
-#include "protocol/workloads/workload.h"
+#include "engine/protocol/workloads/workload.h"
 
 static dlab_hosted *finished(PyObject *self)
 {

@@ -3,7 +3,7 @@
  * only then does Python see it. */
 #include "binding/search.h"
 
-#include "protocol/searched/searched.h"
+#include "engine/protocol/searched/searched.h"
 
 typedef struct node_search {
     search_call call;

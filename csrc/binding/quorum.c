@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "quorum/search/search.h"
+#include "components/quorum_search/quorum_search.h"
 
 /* What a call needs, freed together. */
 typedef struct quorum_call {

@@ -181,7 +181,7 @@ def test_extra(nursery, path, tmp_path):
     assert not [output.text for output in outputs if output.get("name") == "stderr"]
 
 
-QUOTE = re.compile(r"`(tests/raft/\w+\.txt)`(?:(?!```).)*```text\n(.*?)```", re.DOTALL)
+QUOTE = re.compile(r"`(tests/components/raft/scripts/\w+\.txt)`(?:(?!```).)*```text\n(.*?)```", re.DOTALL)
 
 
 def quoted_stories():

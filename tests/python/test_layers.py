@@ -1,4 +1,4 @@
-"""The C core in layers: includes and calls point down; only the registry knows the models."""
+"""The C core in layers: includes and calls point down, and no model uses another."""
 
 import re
 import shutil
@@ -12,39 +12,84 @@ from making import make
 
 ROOT = Path(__file__).resolve().parents[2]
 CSRC = ROOT / "csrc"
-# From bottom to top. A family's folder holds its models; each core they share has a folder below it.
-LAYERS = ["base", "frame", "sim", "history", "check", "protocol", "cores", "models", "app", "binding"]
-FOLDERS = {"base", "frame", "sim", "history", "protocol", "app", "binding"}
+# From bottom to top. Public headers of every layer lie together; their own order is checked below.
+LAYERS = [
+    ("include/", "engine/base/", "engine/containers/"),
+    ("engine/frame/",),
+    ("engine/sim/",),
+    ("engine/history/",),
+    ("engine/explorer/", "engine/checkers/"),
+    ("engine/protocol/",),
+    ("components/",),
+    ("models/",),
+    ("app/",),
+    ("binding/",),
+]
+DRILLS = "models/lab/incident_drill"
+SOURCES = {path.relative_to(CSRC).as_posix(): path.read_text() for path in sorted(CSRC.rglob("*.[ch]"))}
 
 
-def relative(path: Path) -> str:
-    return path.relative_to(CSRC).as_posix()
-
-
-def layer_of(name: str) -> str:
+def layer_of(name: str) -> int:
     """The layer of a file, named from csrc/ on."""
-    family, _, rest = name.partition("/")
-    if family == "include":
-        return "base"  # public headers of every layer lie together; their own order is checked below
-    if family in FOLDERS:
-        return family
-    if "/" not in rest:
-        return "models"
-    return "check" if family == "check" else "cores"
+    return next(place for place, folders in enumerate(LAYERS) if name.startswith(folders))
 
 
-@pytest.mark.parametrize("path", sorted(CSRC.rglob("*.[ch]")), ids=relative)
-def test_includes_point_down(path: Path) -> None:
-    mine, text = layer_of(relative(path)), path.read_text()
-    for name in re.findall(r'^#include "([^"]+)"', text, re.MULTILINE):
-        assert (CSRC / name).exists(), f"{name}: write includes from csrc/"
-        other = layer_of(name)
-        assert LAYERS.index(other) <= LAYERS.index(mine), f"{mine} includes {other}: {name}"
-        assert other != "models", f"{name}: what others need of a model belongs into a core"
-    if mine != "binding":
-        assert "Python.h" not in text
-    if path.name != "pool.c" and mine != "binding":
-        assert "pthread" not in text, "csrc/app/pool.c is the only file with threads"
+def model_of(name: str) -> str | None:
+    return "/".join(name.split("/")[:3]) if name.startswith("models/") else None
+
+
+def may_use(user: str, used: str) -> bool:
+    """Only the registry knows the models. The drills run other models, and the binding plays the drills."""
+    if layer_of(used) > layer_of(user):
+        return False
+    if model_of(used) in (None, model_of(user)):
+        return True
+    allowed = model_of(user) == DRILLS or user.startswith("app/registry")
+    return (allowed or (user, model_of(used)) == ("binding/drills.c", DRILLS)) and "internal.h" not in used
+
+
+def includes(name: str) -> list[str]:
+    return re.findall(r'^#include "([^"]+)"', SOURCES[name], re.MULTILINE)
+
+
+def reached(name: str) -> set[str]:
+    """The private headers that a file includes, also through other headers."""
+    found, waiting = set(), [name]
+    while waiting:
+        new = set(includes(waiting.pop())) - found
+        found |= new
+        waiting += new
+    return found
+
+
+@pytest.mark.parametrize(
+    ("user", "used", "allowed"),
+    [
+        ("models/a/b/run.c", "models/a/b/part/internal.h", True),
+        ("models/a/b/run.c", "components/raft/raft.h", True),
+        ("models/a/b/run.c", "models/a/c/c.h", False),
+        ("components/raft/log.c", "models/a/b/b.h", False),
+        ("engine/sim/world.c", "components/raft/raft.h", False),
+        ("app/sweep.c", "models/a/b/b.h", False),
+        (f"{DRILLS}/play.c", "models/a/b/b.h", True),
+        (f"{DRILLS}/play.c", "models/a/b/internal.h", False),
+    ],
+)
+def test_the_rule(user: str, used: str, allowed: bool) -> None:
+    assert may_use(user, used) is allowed
+
+
+def test_includes_point_down() -> None:
+    lost = [f"{name}: {other}" for name in SOURCES for other in includes(name) if other not in SOURCES]
+    assert not lost, "write includes from csrc/"
+    wrong = [f"{name}: {other}" for name in SOURCES for other in reached(name) if not may_use(name, other)]
+    assert not wrong, "what two models use is a component"
+
+
+def test_python_and_threads_stay_in_their_places() -> None:
+    core = {name: text for name, text in SOURCES.items() if not name.startswith("binding/")}
+    assert [name for name, text in core.items() if "Python.h" in text] == []
+    assert [name for name, text in core.items() if "pthread" in text] == ["app/pool.c"]
 
 
 def symbols(objects: Path) -> Iterator[tuple[str, str, str]]:
@@ -72,25 +117,20 @@ def test_calls_point_down() -> None:
         other = home.get(symbol)
         if kind != "U" or other is None:
             continue
-        mine, theirs = layer_of(name), layer_of(other)
-        if LAYERS.index(theirs) > LAYERS.index(mine) or (theirs == "models" and name != "app/registry"):
-            upward.append(f"{name}.c ({mine}) uses {symbol} of {other}.c ({theirs})")
+        if not may_use(name, other):
+            upward.append(f"{name} uses {symbol} of {other}")
     assert not upward, "\n".join(upward)
 
 
-def test_every_model_is_in_the_registry() -> None:
-    """The files that lie directly in a family's folder are its models, each named as the file.
-
-    The family stands in front of a file's name if another file has it: csrc/queueing/queueing_network.c.
-    """
-    listed = re.findall(r"X\((dlab_\w+)\)", (CSRC / "app/registry.h").read_text())
-    models = [path for path in sorted(CSRC.glob("*/*.c")) if layer_of(relative(path)) == "models"]
-    names = {path: (path.parent.name, path.stem.removeprefix(f"{path.parent.name}_")) for path in models}
-    assert sorted(listed) == sorted(f"dlab_{family}_{leaf}" for family, leaf in names.values())
-    for path, (family, leaf) in names.items():
-        text = path.read_text()
-        assert f"const dlab_model dlab_{family}_{leaf} = {{" in text, path
-        assert f'.name = "{family}.{leaf}",' in text, path
+def test_every_model_has_its_folder_its_tests_and_its_line_in_the_registry() -> None:
+    listed = re.findall(r"X\((dlab_\w+)\)", SOURCES["app/registry.h"])
+    names = sorted({tuple(name.split("/")[1:3]) for name in SOURCES if model_of(name)})
+    assert sorted(listed) == sorted(f"dlab_{family}_{leaf}" for family, leaf in names)
+    for family, leaf in names:
+        text = SOURCES[f"models/{family}/{leaf}/model.c"]
+        assert f"const dlab_model dlab_{family}_{leaf} = {{" in text, leaf
+        assert f'.name = "{family}.{leaf}",' in text, leaf
+        assert any((ROOT / "tests/models" / family / leaf).glob("test_*.py")), leaf
 
 
 PUBLIC_ORDER = [

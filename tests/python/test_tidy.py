@@ -12,7 +12,7 @@ import pytest
 from making import make
 
 ROOT = Path(__file__).resolve().parents[2]
-C_FOLDERS = ("csrc", "page", "tests/c", "examples", "benchmarks")
+C_FOLDERS = ("csrc", "page", "tests", "examples", "benchmarks")
 C_FILES = sorted(p for d in C_FOLDERS for p in (ROOT / d).rglob("*.[ch]"))
 PY_FILES = sorted(
     p for d in ("python", "tests", "tools", "benchmarks", "examples") for p in (ROOT / d).rglob("*.py")

@@ -76,10 +76,8 @@ def reference(source: Path) -> list[str]:
 
 
 def code_of(name: str) -> str:
-    """The file of a model, which has its family's name in it where the short one is taken."""
-    family, leaf = name.split(".")
-    places = (f"csrc/{family}/{leaf}.c", f"csrc/{family}/{family}_{leaf}.c")
-    return next(place for place in places if (ROOT / place).is_file())
+    """The main file of a model."""
+    return f"csrc/models/{name.replace('.', '/')}/model.c"
 
 
 def index(source: Path, names: list[str], references: list[str], questions: str) -> None:

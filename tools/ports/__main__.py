@@ -35,7 +35,7 @@ def native_fingerprints(jobs: int) -> str:
     program = NATIVE.folder / "fingerprints"
     NATIVE.folder.mkdir(parents=True, exist_ok=True)
     subprocess.run(["make", "-s", f"-j{jobs}", "lib"], check=True)
-    words = ["tests/c/fingerprints.c", "-Icsrc/include", "build/c/release/libdistlab.a", "-lm", "-pthread"]
+    words = ["tests/models/fingerprints.c", "-Icsrc/include", "build/c/release/libdistlab.a", "-lm", "-pthread"]
     subprocess.run(["cc", *words, "-o", program], check=True)
     output = subprocess.check_output([program], encoding="utf-8", errors="replace")
     program.with_suffix(".txt").write_text(output, encoding="utf-8")
@@ -56,7 +56,7 @@ def fingerprints(system: System, native: str, jobs: int) -> bool:
 def tests(system: System, jobs: int, only: str) -> bool:
     if not system.build(["tests", "examples"], jobs):
         return say(system, "tests", False, "the build failed")
-    names = sorted(path.stem for path in (*Path("tests/c").glob("test_*.c"), *Path("examples").glob("*.c")))
+    names = sorted(path.stem for path in (*Path("tests").rglob("test_*.c"), *Path("examples").glob("*.c")))
     if not system.emulator:
         return say(system, "tests", True, f"{len(names)} programs compiled and linked, none run")
     names = [name for name in names if only in name]

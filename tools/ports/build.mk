@@ -8,7 +8,8 @@ CMOCKA_HAS = INTTYPES_H SIGNAL_H STRINGS_H SNPRINTF VSNPRINTF GCC_THREAD_LOCAL_S
 SOURCES  = $(sort $(shell find csrc -name '*.c' -not -path 'csrc/binding/*'))
 OBJECTS  = $(SOURCES:%.c=$(OUT)/%.o)
 LIBRARY  = $(OUT)/libdistlab.a
-TESTS    = $(patsubst tests/c/%.c,$(OUT)/%$(EXE),$(wildcard tests/c/test_*.c))
+TEST_SOURCES = $(shell find tests -name 'test_*.c')
+TESTS    = $(patsubst %.c,$(OUT)/%$(EXE),$(notdir $(TEST_SOURCES)))
 EXAMPLES = $(patsubst examples/%.c,$(OUT)/%$(EXE),$(wildcard examples/*.c))
 
 .DELETE_ON_ERROR:
@@ -22,9 +23,10 @@ $(OUT)/csrc/%.o: csrc/%.c
 	$(CC) $(FLAGS) $(LEVEL) $(WARNINGS) -MMD -MP -MF $(@:.o=.d) -c $< -o $@
 
 # What is not shipped is optimised only as far as that saves time.
+vpath %.c tests/models $(sort $(dir $(TEST_SOURCES)))
 $(OUT)/%.o: %.c
 	@mkdir -p $(@D)
-	$(CC) $(FLAGS) $(LEVEL:-O3=-O1) -w -I$(CMOCKA)/include -MMD -MP -MF $(@:.o=.d) -c $< -o $@
+	$(CC) $(FLAGS) $(LEVEL:-O3=-O1) -w -I$(CMOCKA)/include -Itests/support -MMD -MP -MF $(@:.o=.d) -c $< -o $@
 
 $(OUT)/cmocka.o:
 	$(CC) -O0 -w -I$(CMOCKA)/include $(CMOCKA_HAS:%=-DHAVE_%) -c $(CMOCKA)/src/cmocka.c -o $@
@@ -33,13 +35,13 @@ $(LIBRARY): $(OBJECTS)
 	rm -f $@
 	$(AR) qcs $@ $^
 
-$(TESTS): $(OUT)/%$(EXE): $(OUT)/tests/c/%.o $(OUT)/cmocka.o $(LIBRARY)
+$(TESTS): $(OUT)/%$(EXE): $(OUT)/%.o $(OUT)/cmocka.o $(LIBRARY)
 	$(CC) $^ -pthread -lm -o $@
 
 $(EXAMPLES): $(OUT)/%$(EXE): $(OUT)/examples/%.o $(LIBRARY)
 	$(CC) $^ -pthread -lm -o $@
 
-$(OUT)/fingerprints$(EXE): $(OUT)/tests/c/fingerprints.o $(LIBRARY)
+$(OUT)/fingerprints$(EXE): $(OUT)/fingerprints.o $(LIBRARY)
 	$(CC) $^ -pthread -lm -o $@
 
--include $(OBJECTS:.o=.d) $(wildcard $(OUT)/tests/c/*.d $(OUT)/examples/*.d)
+-include $(OBJECTS:.o=.d) $(wildcard $(OUT)/*.d $(OUT)/examples/*.d)

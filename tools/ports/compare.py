@@ -1,4 +1,4 @@
-"""Compares two outputs of tests/c/fingerprints.c: of two systems, or of today and the record.
+"""Compares two outputs of tests/models/fingerprints.c: of two systems, or of today and the record.
 
 Fingerprints, hashes, whole numbers and error texts must be the same. Closed forms use the logarithms and
 powers of the system's C library, so other numbers may differ by rounding; these are counted and named.

@@ -58,7 +58,7 @@ def _steps(k: int, steps: Any) -> list[list[Any]]:
 def events_of_transactions(transactions: Iterable[Any]) -> tuple[list[Event], bool]:
     """The events of transactions, as from `in_order`.
 
-    Without times, each begins as early as it can, as in history/ends.c.
+    Without times, each begins as early as it can, as in engine/history/ends.c.
     """
     if isinstance(transactions, (str, bytes, dict)) or not isinstance(transactions, Iterable):
         raise TypeError(f"transactions must be a list of transactions, not {short(transactions)}")

@@ -1,8 +1,8 @@
 """`distlab new-model family.name`: a model that runs, its test and the draft of its lesson, to be changed.
 
-In a checkout of distlab the model becomes part of it: a C file, a line of the registry, a test, a draft.
+In a checkout of distlab the model becomes part of it: a folder, a line of the registry, a test, a draft.
 Anywhere else it is a library of its own, with a Makefile and the few lines of Python that register it.
-With --protocol the model runs a small protocol core, which lies in a folder beside it.
+With --protocol the model runs a small protocol core, in files beside it.
 """
 
 from __future__ import annotations
@@ -70,8 +70,6 @@ def command(argv: list[str]) -> int:
     taken = [str(path) for path in files if path.exists() and path.name != "registry.h"]
     if taken:
         raise Mistake(f"{taken[0]} exists already; nothing was written")
-    if inside:
-        unlike_others(root, files)
     for path, text in files.items():
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text, encoding="utf-8")
@@ -90,7 +88,7 @@ NEXT_INSIDE = """next: build it, let the registry walk try it, derive what is ge
   make VARIANT=asan build/c/asan/test_registry && build/c/asan/test_registry {family}.{leaf}
   python setup.py -q build_ext --inplace
   python tools/generate.py
-  python -m pytest -q tests/python/test_{family}_{leaf}.py"""
+  python -m pytest -q tests/models/{family}/{leaf}"""
 NEXT_LESSON = """the draft can become lesson {id} of the course, {title}:
   mkdir -p {folder}
   mv {draft}/lesson.ipynb {place}.ipynb
@@ -115,14 +113,6 @@ def checked(name: str, inside: bool) -> tuple[str, str]:
     return family, leaf
 
 
-def unlike_others(root: Path, files: dict[Path, str]) -> None:
-    """All objects share one library, in which two files of one name cannot be."""
-    others = {path.name: path for path in (root / "csrc").rglob("*.c")}
-    for path in files:
-        if path.name in others:
-            raise Mistake(f"{others[path.name]} has the file name of {path}; choose another name")
-
-
 def filled(template: str, family: str, leaf: str, imports: str = "", core: str = "", **more: str) -> str:
     """A template with the names in their places."""
     text = (SKELETON / f"{template}.txt").read_text(encoding="utf-8")
@@ -138,11 +128,14 @@ def filled(template: str, family: str, leaf: str, imports: str = "", core: str =
     return re.sub(r"@([A-Z]+)@", lambda found: words[found[1]], text)
 
 
-def compiled(sources: Path, model: str, core: str | None, family: str, leaf: str) -> dict[Path, str]:
-    """Path -> text of the C files below `sources`: the model, and its protocol at `core` if it has one."""
+def compiled(
+    sources: Path, model: str, core: str | None, prefix: str, family: str, leaf: str
+) -> dict[Path, str]:
+    """Path -> text of the C files below `sources`: the model and, if it has a protocol, the header `core` and
+    the files whose paths begin with `prefix`."""
     if core is None:
         return {sources / model: filled("model.c", family, leaf)}
-    parts = {f"{core}_{part}.c": f"protocol_{part}.c" for part in ("core", "server", "client")}
+    parts = {f"{prefix}{part}.c": f"protocol_{part}.c" for part in ("core", "server", "client")}
     files = {model: "protocol_model.c", f"{core}.h": "protocol.h", **parts}
     return {sources / name: filled(template, family, leaf, core=core) for name, template in files.items()}
 
@@ -150,21 +143,15 @@ def compiled(sources: Path, model: str, core: str | None, family: str, leaf: str
 def checkout(root: Path, family: str, leaf: str, protocol: bool) -> dict[Path, str]:
     """Path -> text of everything that a model inside distlab needs."""
     kind = "protocol_" if protocol else ""
-    core = f"{family}/{leaf}/{leaf}" if protocol else None
+    folder = f"models/{family}/{leaf}"
+    core = f"{folder}/{leaf}" if protocol else None
     entry = planned(root, f"{family}.{leaf}")
     registry = root / REGISTRY
     imports = "import numpy as np\nimport pytest\n\nimport distlab as dl\n"
-    taken = any((root / "csrc").rglob(f"{leaf}.c"))  # the family then stands in front of the file's name
     return {
-        **compiled(
-            root / "csrc",
-            f"{family}/{family}_{leaf}.c" if taken else f"{family}/{leaf}.c",
-            core,
-            family,
-            leaf,
-        ),
+        **compiled(root / "csrc", f"{folder}/model.c", core, f"{folder}/", family, leaf),
         registry: registered(registry.read_text(encoding="utf-8"), f"dlab_{family}_{leaf}"),
-        root / "tests/python" / f"test_{family}_{leaf}.py": filled(f"{kind}test.py", family, leaf, imports),
+        root / "tests" / folder / f"test_{family}_{leaf}.py": filled(f"{kind}test.py", family, leaf, imports),
         **draft(drafts(root, family, leaf), kind, family, leaf, "import distlab as dl\n", entry),
     }
 
@@ -177,7 +164,7 @@ def plugin(root: Path, family: str, leaf: str, protocol: bool) -> dict[Path, str
     loads = f"import {name}  # noqa: F401, registers the model\n"
     imports = f"import {name}  # noqa: F401, registers the model\nimport numpy as np\nimport pytest\n\n"
     return {
-        **compiled(root, f"{name}.c", core, family, leaf),
+        **compiled(root, f"{name}.c", core, f"{core}_", family, leaf),
         root / f"{name}.py": filled("load.py", family, leaf),
         root / "Makefile": filled("Makefile", family, leaf),
         root / f"test_{name}.py": filled(f"{kind}test.py", family, leaf, imports + "import distlab as dl\n"),
@@ -235,7 +222,7 @@ def references(root: Path, family: str, leaf: str) -> str:
     if not found:
         return ""
     more = [f"  and {len(found) - SHOWN} more"] if len(found) > SHOWN else []
-    head = f"reference results that tests/reference/{family}.{leaf}.toml may claim (number of rows):"
+    head = f"reference results that tests/models/{family}/{leaf}/reference.toml may claim (number of rows):"
     return "\n".join([head, *(f"  {line}" for line in found[:SHOWN]), *more])
 
 

@@ -1,7 +1,7 @@
 """Writes further.jsonl: the models and quantities of public.jsonl at other parameters, without distlab.
 
 Each function in the further_*.py beside this file computes one model's quantities, and its docstring is
-the source of its rows. tests/python/test_reference.py checks that it also reproduces the public rows.
+the source of its rows. tests/models/test_reference.py checks that it also reproduces the public rows.
 """
 
 from __future__ import annotations

@@ -1,4 +1,0 @@
-/* The one question to the processor. It stands alone so that a test can link its own answer in its place. */
-#include "base/lanes.h"
-
-int dlab_lane_count(void) { return dlab_lanes_of_processor(); }

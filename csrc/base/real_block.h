@@ -1,9 +1,0 @@
-/* What the samplers need of real.c beside dlab_exp_all. */
-#ifndef DISTLAB_REAL_BLOCK_H
-#define DISTLAB_REAL_BLOCK_H
-#include <stddef.h>
-
-/* Replace each of n values by dlab_log of it, with the same bits, as vector code. */
-void dlab_log_all(double *x, size_t n);
-
-#endif

@@ -1,0 +1,230 @@
+/* The policies of a balancer. See balancer.h. */
+#include <distlab/balancer.h>
+
+#include <distlab/real.h>
+
+#include "components/placement/placement.h"
+
+/* The ring has the points of all hosts, and a lookup passes over unusable ones: the same as a ring without
+ * them. The Maglev table holds places in `order`, and is filled again at the first pick after a change. */
+typedef struct dlab_balancer_table {
+    dlab_placement_params params;
+    dlab_placement placement;
+    uint64_t *at, *skip;
+    int32_t *order;
+    bool stale;
+} table;
+
+/* The model's next dlab_step sees this work. */
+static void charge(const dlab_balancer *b, int64_t looks) { b->ctx->steps += (uint64_t)looks / 64; }
+
+static int open_table(dlab_balancer *b, dlab_ctx *ctx)
+{
+    const uint32_t hosts = (uint32_t)b->capacity;
+    table *t = b->table = dlab_alloc(ctx, 1, sizeof *t);
+    if (t == NULL) return ctx->err.code;
+    t->params.algorithm = b->rule->balancer == DLAB_BALANCE_MAGLEV ? DLAB_PLACE_MAGLEV : DLAB_PLACE_RING;
+    t->params.vnodes = b->rule->balancer_points;
+    t->placement = (dlab_placement){ .p = &t->params, .nodes = hosts, .nodes_max = hosts };
+    t->at = dlab_alloc(ctx, hosts, sizeof *t->at);
+    t->skip = dlab_alloc(ctx, hosts, sizeof *t->skip);
+    t->order = dlab_alloc(ctx, hosts, sizeof *t->order);
+    t->stale = true;
+    return ctx->err.code ? ctx->err.code : dlab_placement_open(&t->placement, ctx);
+}
+
+int dlab_balancer_open(dlab_balancer *b, const dlab_balancing *rule, int32_t hosts, int32_t capacity,
+                       dlab_ctx *ctx)
+{
+    if (dlab_balancing_check(rule, capacity, &ctx->err)) return ctx->err.code;
+    *b = (dlab_balancer){ .rule = rule, .capacity = capacity, .last = DLAB_NO_HOST, .ctx = ctx };
+    b->hosts = dlab_alloc(ctx, (size_t)capacity, sizeof *b->hosts);
+    b->usable = dlab_alloc(ctx, (size_t)capacity, sizeof *b->usable);
+    if (b->hosts == NULL || b->usable == NULL) return ctx->err.code;
+    for (int32_t host = 0; host < capacity; host++) {
+        b->hosts[host] = (dlab_balanced_host){ .place = -1, .weight = 1 };
+        dlab_balancer_set(b, host, host < hosts);
+    }
+    charge(b, capacity);
+    return dlab_balancing_hashes(rule) ? open_table(b, ctx) : DLAB_OK;
+}
+
+static void swap(dlab_balancer *b, int32_t i, int32_t k)
+{
+    const int32_t first = b->usable[i], second = b->usable[k];
+    b->usable[b->hosts[first].place = k] = first;
+    b->usable[b->hosts[second].place = i] = second;
+}
+
+void dlab_balancer_set(dlab_balancer *b, int32_t host, bool usable)
+{
+    dlab_balanced_host *h = &b->hosts[host];
+    if (usable == (h->place >= 0)) return;
+    if (usable) {
+        b->usable[h->place = b->count++] = host;
+    } else {
+        swap(b, h->place, --b->count);
+        h->place = -1;
+    }
+    b->active += usable ? h->active : -h->active;
+    if (b->table != NULL) b->table->stale = true;
+}
+
+static bool eligible(const dlab_balancer *b, int32_t host, int32_t avoid)
+{
+    return host >= 0 && host != avoid && b->hosts[host].place >= 0;
+}
+
+static int32_t below(dlab_rng *rng, int32_t n) { return (int32_t)dlab_rng_below(rng, (uint64_t)n); }
+
+static int32_t next_in_turn(const dlab_balancer *b, int32_t avoid)
+{
+    int32_t host = b->last, looks = 0;
+    do {
+        host = host + 1 < b->capacity ? host + 1 : 0;
+        looks++;
+    } while (!eligible(b, host, avoid));
+    charge(b, looks);
+    return host;
+}
+
+/* Every host earns its weight; the richest is picked and pays for all. */
+static int32_t by_weight(dlab_balancer *b, int32_t count)
+{
+    int32_t best = b->usable[0];
+    double total = 0;
+    for (int32_t i = 0; i < count; i++) {
+        dlab_balanced_host *h = &b->hosts[b->usable[i]];
+        h->credit += h->weight;
+        total += h->weight;
+        if (h->credit > b->hosts[best].credit) best = b->usable[i];
+    }
+    b->hosts[best].credit -= total;
+    charge(b, count);
+    return best;
+}
+
+/* The weight that a host's average latency still has. */
+static double kept(const dlab_balancer *b, const dlab_balanced_host *h, int64_t now)
+{
+    return dlab_exp((double)(h->measured - now) * 1e-9 / b->rule->balancer_decay);
+}
+
+static inline double cost(const dlab_balancer *b, int32_t host, int64_t now)
+{
+    const dlab_balanced_host *h = &b->hosts[host];
+    switch (b->rule->balancer) {
+    case DLAB_BALANCE_SHORTEST_QUEUE:
+    case DLAB_BALANCE_POWER_OF_D: return (double)(b->reported != NULL ? b->reported[host] : h->active);
+    case DLAB_BALANCE_PEAK_EWMA:
+        /* A host that has never replied is tried with one request, and then comes last until it replies. */
+        if (h->latency == 0) return 1e30 * (double)h->active;
+        return h->latency * kept(b, h, now) * (double)(h->active + 1);
+    default: return (double)h->active;
+    }
+}
+
+static int32_t best_of_all(const dlab_balancer *b, int32_t count, int64_t now, dlab_rng *rng)
+{
+    double least = INFINITY;
+    int32_t ties = 0, i = 0;
+    for (int32_t k = 0; k < count; k++) {
+        const double c = cost(b, b->usable[k], now);
+        ties = c < least ? 1 : ties + (c == least);
+        least = c < least ? c : least;
+    }
+    for (int32_t left = below(rng, ties) + 1; left > 0; i++) left -= cost(b, b->usable[i], now) == least;
+    charge(b, count);
+    return b->usable[i - 1];
+}
+
+/* Distinct hosts are drawn by a partial shuffle of the list. The first draw wins a tie. */
+static int32_t best_of_few(dlab_balancer *b, int32_t count, int64_t now, dlab_rng *rng)
+{
+    double least = INFINITY;
+    int32_t best = DLAB_NO_HOST;
+    for (int64_t k = 0; k < b->rule->balancer_choices && count > 0; k++) {
+        const int32_t place = below(rng, count), host = b->usable[place];
+        const double c = cost(b, host, now);
+        if (c < least) least = c, best = host;
+        if (b->rule->balancer_distinct) swap(b, place, --count);
+    }
+    return best;
+}
+
+/* Mirrokni et al. (SODA 2018): a host has room while it holds less than the bound times the mean, this
+ * request included. At least one of the hosts is below the mean, so the walk ends. */
+static int32_t on_ring(const dlab_balancer *b, uint64_t hash, int32_t count, int32_t avoid)
+{
+    dlab_placement *ring = &b->table->placement;
+    const int64_t all = b->active + 1 - (count < b->count ? b->hosts[avoid].active : 0);
+    const double bound = b->rule->balancer_bound * (1 - 1e-14); /* in doubles, 1.1 * 100 is above 110 */
+    const double room = b->rule->balancer == DLAB_BALANCE_BOUNDED ? bound * (double)all / count : INFINITY;
+    for (uint32_t first = dlab_placement_ring_slot(ring, hash), looks = 0;; looks++) {
+        const int32_t host = (int32_t)ring->owner[(first + looks) % ring->slots];
+        if (!eligible(b, host, avoid) || (double)b->hosts[host].active >= room) continue;
+        charge(b, looks);
+        return host;
+    }
+}
+
+static int fill_table(const dlab_balancer *b)
+{
+    table *t = b->table;
+    uint32_t count = 0;
+    for (int32_t host = 0; host < b->capacity; host++) {
+        if (b->hosts[host].place < 0) continue;
+        dlab_rng rng;
+        dlab_stream(b->ctx, &rng, dlab_purpose_of("services.balancer.maglev"), (uint64_t)host);
+        t->at[count] = dlab_rng_below(&rng, t->placement.slots);
+        t->skip[count] = dlab_rng_below(&rng, t->placement.slots - 1) + 1;
+        t->order[count++] = host;
+    }
+    return dlab_maglev_fill(t->placement.owner, t->placement.slots, t->at, t->skip, NULL, count, b->ctx);
+}
+
+static int32_t in_table(const dlab_balancer *b, uint64_t hash, int32_t avoid)
+{
+    table *t = b->table;
+    if (t->stale && fill_table(b)) return b->usable[0]; /* the run is ending with the error in its context */
+    t->stale = false;
+    for (uint64_t slot = hash % t->placement.slots;; slot = (slot + 1) % t->placement.slots)
+        if (t->order[t->placement.owner[slot]] != avoid) return t->order[t->placement.owner[slot]];
+}
+
+int32_t dlab_balancer_pick(dlab_balancer *b, uint64_t hash, int32_t avoid, int64_t now, dlab_rng *rng)
+{
+    int32_t count = b->count;
+    if (count <= 1) return count == 0 ? DLAB_NO_HOST : (b->last = b->usable[0]);
+    if (eligible(b, avoid, DLAB_NO_HOST)) swap(b, b->hosts[avoid].place, --count);
+    switch (b->rule->balancer) {
+    case DLAB_BALANCE_RANDOM: return b->usable[below(rng, count)];
+    case DLAB_BALANCE_ROUND_ROBIN: return b->last = next_in_turn(b, avoid);
+    case DLAB_BALANCE_PICK_FIRST:
+        return b->last = eligible(b, b->last, avoid) ? b->last : next_in_turn(b, avoid);
+    case DLAB_BALANCE_WEIGHTED: return by_weight(b, count);
+    case DLAB_BALANCE_LEAST_CONNECTIONS:
+    case DLAB_BALANCE_SHORTEST_QUEUE: return best_of_all(b, count, now, rng);
+    case DLAB_BALANCE_RING:
+    case DLAB_BALANCE_BOUNDED: return on_ring(b, hash, count, avoid);
+    case DLAB_BALANCE_MAGLEV: return in_table(b, hash, avoid);
+    default: return best_of_few(b, count, now, rng);
+    }
+}
+
+void dlab_balancer_begin(dlab_balancer *b, int32_t host)
+{
+    b->hosts[host].active++;
+    b->active += b->hosts[host].place >= 0;
+}
+
+void dlab_balancer_end(dlab_balancer *b, int32_t host, int64_t latency, int64_t now)
+{
+    dlab_balanced_host *h = &b->hosts[host];
+    h->active--;
+    b->active -= h->place >= 0;
+    if (b->rule->balancer != DLAB_BALANCE_PEAK_EWMA) return;
+    const double sample = latency > 0 ? (double)latency : 1, weight = kept(b, h, now);
+    h->latency = sample > h->latency ? sample : h->latency * weight + sample * (1 - weight);
+    h->measured = now;
+}

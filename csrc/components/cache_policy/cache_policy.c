@@ -1,0 +1,253 @@
+/* See cache_policy.h. The policies with queues link their entries in rings. The others keep their keys in `slots`:
+ * lfu and min as a heap with the next victim on top, random and sampled_lru in no order. */
+#include "components/cache_policy/cache_policy.h"
+
+#include <string.h>
+
+typedef struct dlab_cache_slot {
+    uint64_t rank;
+    uint32_t key;
+} slot;
+
+enum { GHOST = DLAB_CACHE_GHOST, SMALL = DLAB_CACHE_SMALL, MAIN = DLAB_CACHE_MAIN };
+enum { TICK_BITS = 36 };                     /* a rank of lfu: hits above, the tick of the last one below */
+enum { CREDIT_MAX = 3, CREDIT_TO_MAIN = 2 }; /* s3_fifo */
+
+static bool has_heap(const dlab_cache *c)
+{
+    return c->policy == DLAB_EVICT_LFU || c->policy == DLAB_EVICT_MIN;
+}
+static int64_t size_of(const dlab_cache *c, uint32_t key) { return c->sizes == NULL ? 1 : c->sizes[key]; }
+static uint32_t head(const dlab_cache *c, int place) { return c->keys + (uint32_t)place; }
+static uint32_t oldest(const dlab_cache *c, int place) { return c->entries[head(c, place)].newer; }
+
+int dlab_cache_open(dlab_cache *c, uint64_t entity, dlab_ctx *ctx)
+{
+    c->entries = dlab_alloc(ctx, (size_t)c->keys + DLAB_CACHE_PLACES, sizeof *c->entries);
+    if (c->entries == NULL) return ctx->err.code;
+    for (int place = 0; place < DLAB_CACHE_PLACES; place++)
+        c->entries[head(c, place)].older = c->entries[head(c, place)].newer = head(c, place);
+    c->hand = head(c, MAIN);
+    if (c->samples == 0) c->samples = DLAB_CACHE_SAMPLES;
+    dlab_stream(ctx, &c->rng, dlab_purpose_of("caching.policy.victims"), entity);
+    if (!has_heap(c) && c->policy != DLAB_EVICT_RANDOM && c->policy != DLAB_EVICT_SAMPLED_LRU) return DLAB_OK;
+    c->slots = dlab_alloc(ctx, 1 + (size_t)(c->capacity < c->keys ? c->capacity : c->keys), sizeof(slot));
+    return c->slots == NULL ? ctx->err.code : DLAB_OK;
+}
+
+static inline void enqueue(dlab_cache *c, uint32_t key, int place)
+{
+    dlab_cache_entry *e = c->entries;
+    const uint32_t first = head(c, place), newest = e[first].older;
+    e[key].older = newest;
+    e[key].newer = first;
+    e[key].place = (uint8_t)place;
+    e[newest].newer = e[first].older = key;
+    c->filled[place] += size_of(c, key);
+}
+
+static inline void dequeue(dlab_cache *c, uint32_t key)
+{
+    dlab_cache_entry *e = c->entries;
+    if (c->hand == key) c->hand = e[key].newer;
+    e[e[key].older].newer = e[key].newer;
+    e[e[key].newer].older = e[key].older;
+    c->filled[e[key].place] -= size_of(c, key);
+    e[key].place = DLAB_CACHE_ABSENT;
+}
+
+static inline void requeue(dlab_cache *c, uint32_t key, int place)
+{
+    dequeue(c, key);
+    enqueue(c, key, place);
+}
+
+static void put(dlab_cache *c, uint32_t at, slot s)
+{
+    c->slots[at] = s;
+    c->entries[s.key].older = at;
+}
+
+/* Put a slot into the hole at `at`, or in a heap as far above or below it as its rank demands. */
+static void settle(dlab_cache *c, uint32_t at, slot s)
+{
+    if (has_heap(c)) {
+        for (; at > 0 && s.rank < c->slots[(at - 1) / 2].rank; at = (at - 1) / 2)
+            put(c, at, c->slots[(at - 1) / 2]);
+        for (uint32_t child; (child = 2 * at + 1) < c->count; at = child) {
+            child += child + 1 < c->count && c->slots[child + 1].rank < c->slots[child].rank;
+            if (c->slots[child].rank >= s.rank) break;
+            put(c, at, c->slots[child]);
+        }
+    }
+    put(c, at, s);
+}
+
+static slot ranked(const dlab_cache *c, uint32_t key, uint64_t hits)
+{
+    const uint64_t most = UINT64_MAX >> TICK_BITS, tick = c->ticks & ((UINT64_C(1) << TICK_BITS) - 1);
+    if (c->policy == DLAB_EVICT_MIN) return (slot){ UINT32_MAX - c->next_use, key };
+    return (slot){ (hits < most ? hits : most) << TICK_BITS | tick, key };
+}
+
+void dlab_cache_touch(dlab_cache *c, uint32_t key)
+{
+    dlab_cache_entry *e = &c->entries[key];
+    e->used = (uint32_t)++c->ticks;
+    e->was_hit = true;
+    if (c->policy == DLAB_EVICT_LRU) requeue(c, key, MAIN);
+    else if (has_heap(c)) settle(c, e->older, ranked(c, key, (c->slots[e->older].rank >> TICK_BITS) + 1));
+    else if (c->policy != DLAB_EVICT_FIFO && e->credit < (c->policy == DLAB_EVICT_S3_FIFO ? CREDIT_MAX : 1))
+        e->credit++;
+}
+
+static inline void take_out(dlab_cache *c, uint32_t key)
+{
+    c->count--;
+    if (c->slots == NULL) {
+        dequeue(c, key);
+        return;
+    }
+    if (c->entries[key].older < c->count) settle(c, c->entries[key].older, c->slots[c->count]);
+    c->entries[key].place = DLAB_CACHE_ABSENT;
+    c->filled[MAIN] -= size_of(c, key);
+}
+
+void dlab_cache_remove(dlab_cache *c, uint32_t key)
+{
+    if (dlab_cache_has(c, key)) take_out(c, key);
+}
+
+/* The oldest key of the main queue without credit; each key before it pays one and goes round again. */
+static uint32_t clock_victim(dlab_cache *c)
+{
+    uint32_t key;
+    while (c->entries[key = oldest(c, MAIN)].credit > 0) {
+        c->entries[key].credit--;
+        requeue(c, key, MAIN);
+    }
+    return key;
+}
+
+static uint32_t sieve_victim(dlab_cache *c)
+{
+    for (; c->hand == head(c, MAIN) || c->entries[c->hand].credit > 0; c->hand = c->entries[c->hand].newer)
+        c->entries[c->hand].credit = 0;
+    return c->hand;
+}
+
+static uint32_t s3_fifo_victim(dlab_cache *c)
+{
+    if (c->filled[MAIN] > c->capacity - c->capacity / 10) return clock_victim(c);
+    while (c->filled[SMALL] > 0) {
+        const uint32_t key = oldest(c, SMALL);
+        if (c->entries[key].credit < CREDIT_TO_MAIN) return key;
+        c->entries[key].credit = 0;
+        requeue(c, key, MAIN);
+    }
+    return clock_victim(c);
+}
+
+static uint32_t any_key(dlab_cache *c) { return c->slots[dlab_rng_below(&c->rng, c->count)].key; }
+static uint32_t idle(const dlab_cache *c, uint32_t key) { return (uint32_t)c->ticks - c->entries[key].used; }
+
+/* Add a key to the candidates, which are ordered with the longest idle first. */
+static void consider(dlab_cache *c, uint32_t key)
+{
+    int at = c->candidate_count;
+    for (int k = 0; k < c->candidate_count; k++)
+        if (c->candidates[k] == key) return;
+    for (; at > 0 && idle(c, c->candidates[at - 1]) < idle(c, key); at--)
+        c->candidates[at] = c->candidates[at - 1];
+    c->candidates[at] = key;
+    c->candidate_count += c->candidate_count < DLAB_CACHE_CANDIDATES;
+}
+
+/* Unlike in Redis, a candidate is judged by its idle time now, not by that when it was drawn. */
+static uint32_t sampled_victim(dlab_cache *c)
+{
+    uint32_t earlier[DLAB_CACHE_CANDIDATES];
+    const int count = c->candidate_count;
+    memcpy(earlier, c->candidates, sizeof earlier);
+    c->candidate_count = 0;
+    for (int k = 0; k < count; k++)
+        if (dlab_cache_has(c, earlier[k])) consider(c, earlier[k]);
+    for (int k = 0; k < c->samples; k++) consider(c, any_key(c));
+    return c->candidates[0];
+}
+
+static inline uint32_t victim(dlab_cache *c)
+{
+    switch (c->policy) {
+    case DLAB_EVICT_LRU:
+    case DLAB_EVICT_FIFO: return oldest(c, MAIN);
+    case DLAB_EVICT_CLOCK: return clock_victim(c);
+    case DLAB_EVICT_SIEVE: return sieve_victim(c);
+    case DLAB_EVICT_S3_FIFO: return s3_fifo_victim(c);
+    case DLAB_EVICT_RANDOM: return any_key(c);
+    case DLAB_EVICT_SAMPLED_LRU: return sampled_victim(c);
+    default: return c->slots[0].key;
+    }
+}
+
+/* Remember a key that left the small queue, among as many as would fill 90 % of the cache. */
+static void remember(dlab_cache *c, uint32_t key)
+{
+    const int64_t room = c->capacity * 9 / 10 - size_of(c, key);
+    if (room < 0) return;
+    while (c->filled[GHOST] > room) dequeue(c, oldest(c, GHOST));
+    enqueue(c, key, GHOST);
+}
+
+/* The most common insertion, into a full lru or fifo cache without sizes, changes no count. */
+static void replace_oldest(dlab_cache *c, uint32_t key)
+{
+    dlab_cache_entry *e = c->entries;
+    const uint32_t first = head(c, MAIN), gone = e[first].newer, next = e[gone].newer;
+    e[first].newer = next;
+    e[next].older = first;
+    e[gone].place = DLAB_CACHE_ABSENT;
+    const uint32_t newest = e[first].older;
+    e[key] =
+        (dlab_cache_entry){ .older = newest, .newer = first, .used = (uint32_t)++c->ticks, .place = MAIN };
+    e[newest].newer = e[first].older = key;
+    c->evictions++;
+    if (c->evicted != NULL) c->evicted(c->user, gone);
+}
+
+__attribute__((noinline)) static bool insert(dlab_cache *c, uint32_t key)
+{
+    dlab_cache_entry *e = &c->entries[key];
+    const int64_t size = size_of(c, key);
+    const bool returns = e->place == GHOST;
+    c->ticks++;
+    if (size > c->capacity) return false;
+    if (returns) dequeue(c, key);
+    while (c->filled[MAIN] + c->filled[SMALL] + size > c->capacity) {
+        const uint32_t gone = victim(c);
+        const bool on_trial = c->entries[gone].place == SMALL;
+        take_out(c, gone);
+        if (on_trial) remember(c, gone);
+        c->evictions++;
+        if (c->evicted != NULL) c->evicted(c->user, gone);
+    }
+    *e = (dlab_cache_entry){ .used = (uint32_t)c->ticks, .place = MAIN };
+    c->count++;
+    if (c->slots != NULL) {
+        c->filled[MAIN] += size;
+        settle(c, c->count - 1, ranked(c, key, 0));
+        return true;
+    }
+    /* Until the cache is full, keys that the small queue has no room for fill the main queue. */
+    const bool overflows = c->evictions == 0 && c->filled[SMALL] >= c->capacity / 10;
+    enqueue(c, key, c->policy == DLAB_EVICT_S3_FIFO && !returns && !overflows ? SMALL : MAIN);
+    return true;
+}
+
+bool dlab_cache_insert(dlab_cache *c, uint32_t key)
+{
+    const bool in_order = c->policy == DLAB_EVICT_LRU || c->policy == DLAB_EVICT_FIFO;
+    if (!in_order || c->sizes != NULL || c->count == 0 || c->count < c->capacity) return insert(c, key);
+    replace_oldest(c, key);
+    return true;
+}

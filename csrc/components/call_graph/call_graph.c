@@ -1,0 +1,343 @@
+/* The caller's side: which calls a job makes, their attempts, retries, hedges and deadlines.
+ *
+ * Unless deadlines propagate, nobody tells a service that its caller has given up: an orphan works on, calls
+ * on and retries on, which is what keeps a retry storm alive. Replies carry the work that went into them;
+ * work that reaches no client in a successful reply is wasted. */
+#include "components/call_graph/internal.h"
+
+enum { HEDGE_BUDGET_CALLS = 1000 }; /* the budget saves up what this many calls earn */
+
+static inline job *new_job(graph *g, service *s, call *c, uint32_t traits)
+{
+    if (RARELY(g->free_jobs == NULL) && dlab_calls_more_jobs(g)) return NULL;
+    job *j = g->free_jobs;
+    g->free_jobs = j->next;
+    j->is = (progress){ 0 };
+    j->service = s;
+    j->replica = s->replicas;
+    j->call = c;
+    j->sent = now_of(g);
+    j->serial = ++g->serial;
+    j->traits = traits;
+    return j;
+}
+
+/* --- Attempts ------------------------------------------------------------------------------------------- */
+
+static void count_attempt(graph *g, const job *j)
+{
+    const bool outside = j->call->edge->caller == OUTSIDE;
+    if (outside && j->call->copies == 0) {
+        g->load.attempts.num++;
+        g->tries += j->traits & MEASURED;
+    }
+    j->service->sent += j->traits & MEASURED;
+    j->service->originals += (j->traits & (MEASURED | REPEATED)) == MEASURED;
+}
+
+/* The attempt does not get as far as a replica. */
+static int turn_back(graph *g, job *j, int status)
+{
+    if (status == DLAB_CALL_REFUSED && j->traits & MEASURED) {
+        j->service->sent--;
+        g->out->extra_load.num -= j->call->copies > 0;
+        g->refused += j->call->edge->caller == OUTSIDE && j->call->copies == 0;
+    }
+    if (status == DLAB_CALL_REFUSED) return dlab_calls_hear(g, j, status);
+    if (g->observed) dlab_calls_note_arrived(g, j);
+    return dlab_calls_reply(g, j, status);
+}
+
+static inline int send_attempt(graph *g, call *c, uint32_t traits)
+{
+    service *s = c->edge->callee;
+    job *j = new_job(g, s, c, c->caller->traits | traits);
+    if (j == NULL) return error_of(g);
+    j->is.awaited = true;
+    j->next = c->attempts;
+    c->attempts = j;
+    c->users++;
+    ring_append(&s->timers, &j->timer);
+    if (RARELY(s->timeout < g->next_timeout - j->sent)) g->next_timeout = j->sent + s->timeout;
+    count_attempt(g, j);
+    if (!RARELY(s->routed || s->remote || s->detailed)) return dlab_calls_deliver(g, j);
+
+    int64_t wait = 0;
+    if (s->hedge_after != NEVER && c->copies < s->has->hedge_copies &&
+        dlab_calls_after(g, s->hedge_after, EVENT_HEDGE, c, 0, &c->timer))
+        return error_of(g);
+    const int status = s->routed ? dlab_calls_route(g, j, &wait) : DLAB_CALL_OK;
+    if (g->observed) dlab_calls_note_sent(g, j);
+    if (status != DLAB_CALL_OK) return turn_back(g, j, status);
+    return s->remote || wait > 0 ? dlab_calls_send(g, j, wait) : dlab_calls_deliver(g, j);
+}
+
+static inline int next_try(graph *g, call *c)
+{
+    c->state = CALL_TRYING;
+    c->copies = 0;
+    c->tries++;
+    if (RARELY(c->edge->callee->budgeted)) dlab_retrier_begin(&c->edge->retrier, c->tries, now_of(g));
+    return send_attempt(g, c, c->tries > 1 ? REPEATED : 0);
+}
+
+static bool may_hedge(const call *c)
+{
+    const edge *e = c->edge;
+    const dlab_service_options *o = e->callee->has;
+    if (e->callee->hedge_after == NEVER || c->copies >= o->hedge_copies || o->hedge_budget == 0) return false;
+    return e->hedges_owed + 1 <= fmax(o->hedge_budget * HEDGE_BUDGET_CALLS, 1) &&
+           !dlab_retrier_throttled(&e->retrier);
+}
+
+static int hedge(graph *g, call *c)
+{
+    stop_timer(g, &c->timer);
+    c->copies++;
+    c->edge->hedges_owed++;
+    g->out->extra_load.num += c->caller->traits & MEASURED;
+    return send_attempt(g, c, REPEATED);
+}
+
+/* The caller stops waiting for an attempt. `beaten`: another copy has replied. */
+static inline int let_go(graph *g, job *j, int status, bool beaten)
+{
+    const service *s = j->service;
+    job **place = &j->call->attempts;
+    while (*place != j) place = &(*place)->next;
+    *place = j->next;
+    ring_remove(&j->timer);
+    j->is.awaited = false;
+    demand(g, now_of(g) - j->sent <= s->promised_timeout, DLAB_GRAPH_IN_TIME);
+    if (RARELY(j->is.routed)) dlab_calls_learn(g, j, status);
+    if (RARELY(g->observed)) dlab_calls_note_heard(g, j, status);
+    if (j->is.state == JOB_DONE) {
+        free_job(g, j);
+        return DLAB_OK;
+    }
+    const bool cancels = beaten ? s->has->hedge_cancel
+                                : s->propagates && s->has->deadline_propagation == DLAB_PROPAGATE_CANCEL;
+    return cancels ? dlab_calls_send_cancel(g, j) : DLAB_OK;
+}
+
+/* --- Calls ---------------------------------------------------------------------------------------------- */
+
+/* Nothing more is tried or awaited. Attempts in progress end with this status. */
+static int stop(graph *g, call *c, int status, bool beaten)
+{
+    if (c->state == CALL_TRYING) dlab_retrier_stop(&c->edge->retrier, c->tries, false);
+    if (c->state == CALL_BACKING_OFF) dlab_retrier_withdraw(&c->edge->retrier);
+    c->state = CALL_DECIDED;
+    stop_timer(g, &c->timer);
+    stop_timer(g, &c->expiry);
+    while (c->attempts != NULL)
+        if (let_go(g, c->attempts, status, beaten)) return error_of(g);
+    return DLAB_OK;
+}
+
+static inline int end_call(graph *g, call *c)
+{
+    job *caller = c->caller;
+    ring_remove(&c->place);
+    release_call(g, c);
+    return caller->is.starting ? DLAB_OK : dlab_calls_go_on(g, caller);
+}
+
+static void do_without(job *j, const service *callee)
+{
+    j->is.missing += callee->parts[(j->traits & LOW_PRIORITY) != 0];
+    j->is.degraded = true;
+}
+
+static int fail_call(graph *g, call *c, int status)
+{
+    service *s = c->edge->callee;
+    if (stop(g, c, status == DLAB_CALL_TIMEOUT ? status : DLAB_CALL_CANCELLED, false)) return error_of(g);
+    if (s->has->fallback.kind >= 0)
+        return dlab_calls_after(g, dlab_sample_ns(&s->fallback, &s->choice_rng), EVENT_FALLBACK, c, 0,
+                                &c->timer);
+    do_without(c->caller, s);
+    if (!s->has->optional) {
+        c->caller->is.failed++;
+        c->caller->is.failure = (uint8_t)status;
+    }
+    return end_call(g, c);
+}
+
+static bool may_repeat(const graph *g, const call *c, int status)
+{
+    const dlab_service_options *o = c->edge->callee->has;
+    const int cause = status == DLAB_CALL_TIMEOUT   ? DLAB_RETRY_ON_TIMEOUT
+                      : status == DLAB_CALL_ERROR   ? DLAB_RETRY_ON_ERROR
+                      : status == DLAB_CALL_REFUSED ? DLAB_RETRY_ON_REFUSED
+                                                    : DLAB_RETRY_ON_REJECTED;
+    const bool may_have_run = status == DLAB_CALL_TIMEOUT || status == DLAB_CALL_ERROR;
+    if (may_have_run && !o->idempotent && !g->what.bugs.retry_non_idempotent) return false;
+    return !c->turned_away && (o->retry_on >> cause & 1) != 0 && now_of(g) < c->deadline;
+}
+
+/* As in gRPC's proposal A6: a failure that may be repeated sends the next copy at once, and any other ends
+ * all copies. Pushback stops further copies, and replaces the back-off or forbids the retry. */
+static __attribute__((noinline)) int attempt_failed(graph *g, call *c, int status)
+{
+    edge *e = c->edge;
+    const int32_t pushback = status == DLAB_CALL_REJECTED ? e->callee->has->pushback : DLAB_PUSHBACK_NONE;
+    const bool sent = status != DLAB_CALL_REFUSED;
+    if (!sent && c->attempts != NULL) return DLAB_OK;
+    if (!may_repeat(g, c, status)) return fail_call(g, c, status);
+    const bool replaced = sent && pushback == DLAB_PUSHBACK_NONE && may_hedge(c) &&
+                          !dlab_retrier_throttled_by_failure(&e->retrier);
+    if (replaced || c->attempts != NULL) dlab_retrier_copy_failed(&e->retrier);
+    if (replaced) return hedge(g, c);
+    stop_timer(g, &c->timer);
+    if (c->attempts != NULL) return DLAB_OK;
+
+    int64_t wait = -1;
+    if (pushback == DLAB_PUSHBACK_STOP) dlab_retrier_stop(&e->retrier, c->tries, true);
+    else wait = dlab_retrier_end(&e->retrier, c->tries, false, now_of(g), &e->rng);
+    c->state = wait < 0 ? CALL_DECIDED : CALL_BACKING_OFF;
+    if (wait < 0) return fail_call(g, c, status);
+    if (pushback == DLAB_PUSHBACK_DELAY) wait = dlab_ns(e->callee->has->pushback_delay);
+    return dlab_calls_after(g, wait, EVENT_RETRY, c, 0, &c->timer);
+}
+
+int dlab_calls_hear(graph *g, job *j, int status)
+{
+    call *c = j->call;
+    edge *e = c->edge;
+    if (RARELY(status != DLAB_CALL_OK))
+        return let_go(g, j, status, false) ? error_of(g) : attempt_failed(g, c, status);
+    progress *caller = &c->caller->is;
+    caller->work += j->is.work;
+    caller->parts += j->is.parts > 0 ? j->is.parts : 1;
+    caller->answered++;
+    if (RARELY(j->is.degraded)) {
+        caller->parts -= j->is.parts == 0 && j->is.missing > 0; /* empty, and not itself innermost */
+        caller->missing += j->is.missing;
+        caller->degraded = true;
+    }
+    if (let_go(g, j, status, false)) return error_of(g);
+    if (RARELY(e->callee->budgeted)) (void)dlab_retrier_end(&e->retrier, c->tries, true, now_of(g), &e->rng);
+    c->state = CALL_DECIDED;
+    if (RARELY(c->attempts != NULL || (c->timer.word | c->expiry.word) != 0) &&
+        stop(g, c, DLAB_CALL_CANCELLED, true))
+        return error_of(g);
+    return end_call(g, c);
+}
+
+int dlab_calls_timer(graph *g, call *c, uint32_t kind)
+{
+    if (kind == EVENT_DEADLINE) return fail_call(g, c, DLAB_CALL_TIMEOUT);
+    c->timer.word = 0;
+    if (kind == EVENT_RETRY) return next_try(g, c);
+    if (kind == EVENT_HEDGE) return may_hedge(c) ? hedge(g, c) : DLAB_OK;
+    do_without(c->caller, c->edge->callee);
+    return end_call(g, c);
+}
+
+/* A new call earns its share of a copy, and gets the earlier of its own deadline and its caller's. */
+static __attribute__((noinline)) int set_limits(graph *g, call *c)
+{
+    edge *e = c->edge;
+    const job *j = c->caller;
+    if (e->callee->hedge_after != NEVER) {
+        e->hedges_owed = fmax(e->hedges_owed - e->callee->has->hedge_budget, 0);
+        g->out->extra_load.den += j->traits & MEASURED;
+    }
+    if (e->callee->deadline != NEVER) c->deadline = now_of(g) + e->callee->deadline;
+    if (j->service->propagates && deadline_of(j) < c->deadline) c->deadline = deadline_of(j);
+    if (c->deadline == NEVER) return DLAB_OK;
+    return dlab_calls_after(g, c->deadline - now_of(g), EVENT_DEADLINE, c, 0, &c->expiry);
+}
+
+static inline int begin_call(graph *g, job *j, edge *e)
+{
+    if (RARELY(g->free_calls == NULL) && dlab_calls_more_calls(g)) return error_of(g);
+    call *c = OWNER(call, place, g->free_calls);
+    g->free_calls = c->place.next;
+    *c = (call){ .caller = j, .edge = e, .deadline = NEVER, .users = 1, .last_replica = DLAB_NO_HOST };
+    ring_append(&j->calls, &c->place);
+    j->is.made++;
+    if (RARELY(e->callee->detailed || j->service->propagates) && set_limits(g, c)) return error_of(g);
+    return next_try(g, c);
+}
+
+/* --- The calls of a job --------------------------------------------------------------------------------- */
+
+/* Move on by one of the `fanout` calls to a service: is this one made? */
+static bool selects(graph *g, job *j, service *callee)
+{
+    const dlab_service_options *o = callee->has;
+    if (++j->is.repeat == o->fanout) {
+        j->is.repeat = 0;
+        j->is.link++;
+    }
+    if (o->called_for == (j->traits & LOW_PRIORITY ? DLAB_FOR_HIGH : DLAB_FOR_LOW) ||
+        chance(&callee->choice_rng, 1 - o->call_probability))
+        return false;
+    if (!o->optional || !j->is.dimmed) return true;
+    if (!g->what.bugs.dimmer_saves_nothing) do_without(j, callee);
+    return g->what.bugs.dimmer_saves_nothing;
+}
+
+/* The status of a job with parallel calls, all of which are made. */
+static int gathered(const job *j)
+{
+    const int64_t needed = j->service->wait_for < j->is.made ? j->service->wait_for : j->is.made;
+    if (j->is.failed > j->is.made - needed) return DLAB_CALL_ERROR;
+    return j->is.answered >= needed || ring_is_empty(&j->calls) ? DLAB_CALL_OK : DLAB_CALL_UNFINISHED;
+}
+
+static inline int conclude(graph *g, job *j, int status)
+{
+    if (j->call != NULL) return dlab_calls_finish(g, j, status);
+    return dlab_calls_request_ended(g, j, status == DLAB_CALL_OK ? status : j->is.failure);
+}
+
+int dlab_calls_go_on(graph *g, job *j)
+{
+    const service *s = j->service;
+    if (RARELY(j->replica->paused)) {
+        j->is.state = JOB_STALLED;
+        return DLAB_OK;
+    }
+    while (j->is.link < s->link_count && (s->parallel || j->is.failed == 0)) {
+        edge *e = s->links[j->is.link];
+        if (is_expired(g, j)) return conclude(g, j, DLAB_CALL_TIMEOUT);
+        if (!RARELY(e->callee->selective)) j->is.link++;
+        else if (dlab_step(g->ctx, 1)) return error_of(g);
+        else if (!selects(g, j, e->callee)) continue;
+        j->is.starting = true;
+        if (begin_call(g, j, e)) return error_of(g);
+        j->is.starting = false;
+        if (!s->parallel && !ring_is_empty(&j->calls)) return DLAB_OK;
+    }
+    if (!RARELY(s->parallel)) return conclude(g, j, j->is.failed > 0 ? DLAB_CALL_ERROR : DLAB_CALL_OK);
+    const int status = gathered(j);
+    if (status == DLAB_CALL_UNFINISHED) return DLAB_OK;
+    return dlab_calls_withdraw(g, j) ? error_of(g) : conclude(g, j, status);
+}
+
+int dlab_calls_withdraw(graph *g, job *j)
+{
+    while (!ring_is_empty(&j->calls)) {
+        call *c = OWNER(call, place, j->calls.next);
+        if (stop(g, c, now_of(g) >= c->deadline ? DLAB_CALL_TIMEOUT : DLAB_CALL_CANCELLED, false))
+            return error_of(g);
+        do_without(j, c->edge->callee);
+        ring_remove(&c->place);
+        release_call(g, c);
+    }
+    return DLAB_OK;
+}
+
+int dlab_calls_request(graph *g, uint32_t traits, int64_t due, bool returns)
+{
+    job *j = new_job(g, &g->clients, NULL, traits);
+    if (j == NULL) return error_of(g);
+    j->sent = due;
+    j->is.returns = returns;
+    j->is.state = JOB_CALLING;
+    if (RARELY(g->observed)) dlab_calls_note_request(g, j);
+    return dlab_calls_go_on(g, j);
+}

@@ -1,0 +1,106 @@
+/* What a graph of services must satisfy: no cycles, parameters that fit together, and requests that end. */
+#include "components/call_graph/call_graph.h"
+
+enum { UNSEEN, UNDER_WAY, DONE };
+
+/* Depth first: a call that leads back to a service under way never ends. */
+static int visit(const dlab_service_row *services, uint32_t at, unsigned char *seen, const dlab_pool *pool,
+                 dlab_error *err)
+{
+    const uint32_t *calls = dlab_list_rows(pool, services[at].calls);
+    if (seen[at] == UNDER_WAY)
+        return dlab_fail(err, DLAB_EINVAL, "topology: calls of service %u (%s) lead back to it", at,
+                         services[at].name.text[0] != '\0' ? services[at].name.text : "without a name");
+    if (seen[at] == DONE) return DLAB_OK;
+    seen[at] = UNDER_WAY;
+    for (uint32_t k = 0; k < services[at].calls.count; k++)
+        if (visit(services, calls[k], seen, pool, err)) return err->code;
+    seen[at] = DONE;
+    return DLAB_OK;
+}
+
+static int check_calls(const dlab_service_row *services, size_t count, const dlab_pool *pool, dlab_error *err)
+{
+    unsigned char seen[DLAB_SERVICES_MAX] = { UNSEEN };
+    if (count > DLAB_SERVICES_MAX)
+        return dlab_fail(err, DLAB_ERANGE, "topology has %zu rows; at most %d", count, DLAB_SERVICES_MAX);
+    uint64_t calls = 0;
+    for (size_t i = 0; i < count; i++) calls += services[i].calls.count;
+    if (calls > DLAB_CALLS_MAX)
+        return dlab_fail(err, DLAB_ERANGE, "topology has %llu calls; at most %d", (unsigned long long)calls,
+                         DLAB_CALLS_MAX);
+    for (uint32_t i = 0; i < count; i++)
+        if (visit(services, i, seen, pool, err)) return err->code;
+    return DLAB_OK;
+}
+
+static bool gives_up(const dlab_service_row *s) { return !isinf(s->is.timeout) || !isinf(s->has.deadline); }
+
+static int check_service(const dlab_service_row *s, const dlab_service_row *first, dlab_error *err)
+{
+    const dlab_service_options *o = &s->has;
+    if (dlab_replicas_max(o) > DLAB_REPLICAS_MAX)
+        return dlab_fail(err, DLAB_ERANGE, "max_replicas = %lld is above %d, the limit for one service",
+                         (long long)o->scaler.max_replicas, DLAB_REPLICAS_MAX);
+    if ((o->loss > 0 || o->leak_probability > 0) && !gives_up(s) && !gives_up(first))
+        return dlab_fail(err, DLAB_EINVAL, "%s leaves calls without a reply: set a timeout or a deadline",
+                         o->loss > 0 ? "loss" : "leak_probability");
+    if (dlab_balancing_check(&o->balancing, dlab_replicas_max(o), err) ||
+        dlab_health_check(&o->health, err) || dlab_bulkhead_check(&o->bulkhead, err) ||
+        dlab_rate_limit_check(&o->limit, err))
+        return err->code;
+    return dlab_scaler_check(&o->scaler, err);
+}
+
+/* Can the fault make a client wait without end? */
+static bool hangs(const dlab_fault_row *f, const dlab_service_row *services, size_t count)
+{
+    const bool silences = f->kind == DLAB_FAULT_DEGRADE || f->kind == DLAB_FAULT_ISOLATE ||
+                          (f->kind == DLAB_FAULT_PAUSE && f->duration.kind < 0);
+    int64_t end = 0;
+    if (!silences || gives_up(services)) return false;
+    for (size_t i = 0; i < count; i++) {
+        const int64_t first = end;
+        end += dlab_fault_nodes(&services[i].has);
+        if (!gives_up(&services[i]) && (f->node < 0 || (first <= f->node && f->node < end))) return true;
+    }
+    return false;
+}
+
+static int check_faults(const dlab_service_row *services, size_t count, dlab_ref plan, const dlab_pool *pool,
+                        dlab_error *err)
+{
+    uint32_t nodes = 0;
+    if (plan.count == 0) return DLAB_OK;
+    for (size_t i = 0; i < count; i++) nodes += dlab_fault_nodes(&services[i].has);
+    if (nodes > DLAB_NODES_MAX)
+        return dlab_fail(err, DLAB_ERANGE, "fault_scope = replica makes %u nodes; at most %d", nodes,
+                         DLAB_NODES_MAX);
+    if (dlab_faults_check_plan(plan, nodes, pool, err)) return err->code;
+    const dlab_fault_row *rows = (const dlab_fault_row *)pool->tables[plan.table].rows + plan.first;
+    for (uint32_t k = 0; k < plan.count; k++) {
+        if (rows[k].peer >= 0 || rows[k].message >= 0)
+            return dlab_fail(err, DLAB_EINVAL,
+                             "row %u of table 'faults': leave peer and message blank; a fault affects all "
+                             "calls to its node",
+                             k);
+        if (hangs(&rows[k], services, count))
+            return dlab_fail(
+                err, DLAB_EINVAL,
+                "row %u of table 'faults' leaves calls without a reply: set a timeout or a deadline", k);
+    }
+    return DLAB_OK;
+}
+
+int dlab_call_graph_check(const dlab_service_row *services, size_t count, dlab_ref faults,
+                          const dlab_pool *pool, dlab_error *err)
+{
+    if (check_calls(services, count, pool, err)) return err->code;
+    for (size_t i = 0; i < count; i++) {
+        dlab_error row = { .code = DLAB_OK };
+        if (check_service(&services[i], services, &row) == DLAB_OK) continue;
+        if (count == 1) return dlab_fail(err, row.code, "%s", row.text);
+        return dlab_fail(err, row.code, "row %zu of table 'topology': %s", i, row.text);
+    }
+    return check_faults(services, count, faults, pool, err);
+}

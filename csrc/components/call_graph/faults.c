@@ -1,0 +1,162 @@
+/* Faults of services and replicas. All of them affect the calls that come to a node, not those that it makes.
+ *
+ *   crash: its jobs are lost and their callers get an error; it rejects calls until the fault ends.
+ *   pause: its work stops, while its queue still takes calls and its calls in progress are still retried.
+ *   slow: work that begins takes `amount` times as long.
+ *   gray: a share `amount` of its calls end in errors, while shallow probes pass.
+ *   degrade, isolate, slow_link: a share `amount` of its messages is lost, all are, or they take longer. */
+#include "components/call_graph/internal.h"
+
+enum {
+    LINK_FAULTS = 1u << DLAB_FAULT_DEGRADE | 1u << DLAB_FAULT_ISOLATE | 1u << DLAB_FAULT_SLOW_LINK,
+    NODE_FAULTS =
+        1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_PAUSE | 1u << DLAB_FAULT_SLOW | 1u << DLAB_FAULT_GRAY
+};
+
+/* What all faults of a node do together. */
+typedef struct damage {
+    double slow, slow_link, errors, loss;
+    bool crashed, paused;
+} damage;
+
+static const damage unharmed = { .slow = 1, .slow_link = 1 };
+
+/* The replicas first .. end - 1 of a service. */
+typedef struct victims {
+    service *service;
+    int32_t first, end;
+} victims;
+
+static double either(double p, double q) { return p + (1 - p) * q; }
+
+static damage damage_of(const dlab_faults *faults, uint32_t node)
+{
+    damage d = unharmed;
+    for (const dlab_fault *f = faults->processes; f < faults->processes + faults->count; f++) {
+        if (!f->active || f->blow.victim != node) continue;
+        const double amount = faults->rows[f->row].amount;
+        switch (f->blow.kind) {
+        case DLAB_FAULT_CRASH: d.crashed = true; break;
+        case DLAB_FAULT_PAUSE: d.paused = true; break;
+        case DLAB_FAULT_SLOW: d.slow *= amount; break;
+        case DLAB_FAULT_SLOW_LINK: d.slow_link *= amount; break;
+        case DLAB_FAULT_GRAY: d.errors = either(d.errors, amount); break;
+        case DLAB_FAULT_DEGRADE: d.loss = either(d.loss, amount); break;
+        default: d.loss = 1;
+        }
+    }
+    return d;
+}
+
+static void apply(victims v, damage d)
+{
+    const dlab_service_options *o = v.service->has;
+    for (int32_t k = v.first; k < v.end; k++) {
+        replica *r = &v.service->replicas[k];
+        r->slow = d.slow * (k < o->slow_replicas ? o->slow_factor : 1);
+        r->errors = either(either(d.errors, o->error_probability),
+                           k < o->failing_replicas ? o->failing_probability : 0);
+        r->loss = either(d.loss, o->loss);
+        r->slow_link = d.slow_link;
+        r->crashed = d.crashed;
+        r->paused = d.paused;
+    }
+}
+
+static int for_each_job(graph *g, victims v, int (*act)(graph *, job *))
+{
+    for (job_block *b = g->blocks; b != NULL; b = b->earlier) {
+        if (dlab_step(g->ctx, 1)) return error_of(g);
+        for (int i = BLOCK - 1; i >= 0; i--) {
+            job *j = &b->jobs[i];
+            if (j->is.state < JOB_WAITING || j->service != v.service) continue;
+            if (j->replica->number >= v.first && j->replica->number < v.end && act(g, j)) return error_of(g);
+        }
+    }
+    return DLAB_OK;
+}
+
+static int lose(graph *g, job *j)
+{
+    stop_timer(g, &j->event);
+    j->is.has_worker = false;
+    return dlab_calls_withdraw(g, j) ? error_of(g) : dlab_calls_reply(g, j, DLAB_CALL_ERROR);
+}
+
+static int crash(graph *g, victims v)
+{
+    for (replica *r = v.service->replicas + v.first; r < v.service->replicas + v.end; r++) {
+        dlab_calls_occupy(g, v.service, r, -r->busy, -r->waiting);
+        ring_open(&r->line);
+        r->leaked = 0;
+        (void)dlab_shedder_pay(&r->shedder);
+    }
+    return for_each_job(g, v, lose);
+}
+
+static int freeze(graph *g, job *j)
+{
+    stop_timer(g, &j->event);
+    if (j->is.state == JOB_WORKING) j->work_end -= now_of(g);
+    return DLAB_OK;
+}
+
+static int thaw(graph *g, job *j)
+{
+    if (j->is.state == JOB_STALLED) return dlab_calls_after(g, 0, EVENT_RESUME, j, j->serial, NULL);
+    if (j->is.state != JOB_WORKING) return DLAB_OK;
+    const int64_t left = j->work_end;
+    j->work_end = dlab_later(now_of(g), left);
+    return dlab_calls_after(g, left, EVENT_WORKED, j, 0, &j->event);
+}
+
+static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+{
+    graph *g = self;
+    const uint32_t node = fault->blow.victim;
+    service *s = &g->services[g->what.count - 1];
+    while (s->first_node > node) s--;
+    const bool one = s->has->fault_scope == DLAB_PER_REPLICA;
+    const int32_t first = (int32_t)(node - s->first_node);
+    const victims v = { s, first, one ? first + 1 : s->capacity };
+    const bool crashed = s->replicas[first].crashed, paused = s->replicas[first].paused;
+    const damage d = damage_of(faults, node);
+    if (dlab_step(g->ctx, (faults->count + (uint64_t)(v.end - v.first)) / 64)) return error_of(g);
+    apply(v, d);
+    dlab_calls_note(g, begins ? DLAB_GRAPH_FAULT_BEGINS : DLAB_GRAPH_FAULT_ENDS, s, one ? first : -1, OUTSIDE,
+                    fault->row);
+    if (!begins) dlab_calls_disturbed(g, now_of(g));
+    if (d.crashed && !crashed) return crash(g, v);
+    return d.paused == paused ? DLAB_OK : for_each_job(g, v, d.paused ? freeze : thaw);
+}
+
+static int64_t now(void *self) { return now_of(self); }
+
+static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t process)
+{
+    graph *g = self;
+    const dlab_event event = {
+        .time = time, .kind = ends ? EVENT_HEAL : EVENT_FAULT, .node = node, .b = process
+    };
+    (void)dlab_schedule(&g->scheduler, &event, event.kind);
+    return error_of(g);
+}
+
+int dlab_calls_open_faults(graph *g)
+{
+    dlab_fault_host host = { .self = g,
+                             .ctx = g->ctx,
+                             .name = g->ctx->model->name,
+                             .kinds = NODE_FAULTS | LINK_FAULTS,
+                             .now = now,
+                             .at = at_time,
+                             .strike = strike };
+    const bool links_fail = dlab_faults_has(g->what.faults, g->ctx->pool, LINK_FAULTS);
+    for (service *s = g->services; s < g->services + g->what.count; s++) {
+        s->first_node = host.nodes;
+        host.nodes += dlab_fault_nodes(s->has);
+        s->remote |= links_fail;
+        apply((victims){ s, 0, s->capacity }, unharmed);
+    }
+    return dlab_faults_open(&g->faults, g->what.faults, NULL, 0, &host);
+}

@@ -1,0 +1,138 @@
+/* Which replicas of a service get calls: probes, sweeps for outliers, and the autoscaler. Probes need no
+ * worker. A deep probe fails as a call would: by an error of the replica, or if one replica of any service
+ * behind it, chosen at random, is down or returns an error. A removed replica finishes its calls. */
+#include "components/call_graph/internal.h"
+
+void dlab_calls_note_health(graph *g, service *s, int32_t number)
+{
+    const bool available = s->health.hosts[number].available;
+    if (available == s->replicas[number].available) return;
+    s->replicas[number].available = available;
+    dlab_calls_note(g, available ? DLAB_GRAPH_RESTORED : DLAB_GRAPH_EJECTED, s, number, OUTSIDE, 0);
+}
+
+static bool is_silent(const replica *r, dlab_rng *rng)
+{
+    return r->paused || chance(rng, r->loss) || chance(rng, r->loss);
+}
+
+/* `seen` has a bit for each service that this probe has reached. */
+static bool works_in_depth(graph *g, const service *s, const replica *r, uint64_t *seen, dlab_rng *rng)
+{
+    if (chance(rng, r->errors)) return false;
+    g->ctx->steps += 1 + s->link_count / 64u;
+    for (int k = 0; k < s->link_count; k++) {
+        const service *callee = s->links[k]->callee;
+        const dlab_balancer *b = &callee->balancer;
+        if (*seen >> callee->number & 1) continue;
+        *seen |= UINT64_C(1) << callee->number;
+        if (b->count == 0) return false;
+        const replica *other = &callee->replicas[b->usable[dlab_rng_below(rng, (uint64_t)b->count)]];
+        if (other->crashed || is_silent(other, rng) || !works_in_depth(g, callee, other, seen, rng))
+            return false;
+    }
+    return true;
+}
+
+static int probed(graph *g, service *s, int32_t number, bool passed)
+{
+    dlab_health_probed(&s->health, number, passed, now_of(g));
+    dlab_calls_note_health(g, s, number);
+    return error_of(g);
+}
+
+static int probe(graph *g, service *s, int32_t number)
+{
+    const dlab_health_rule *rule = &s->has->health;
+    const replica *r = &s->replicas[number];
+    const bool deep = rule->health_check == DLAB_HEALTH_DEEP;
+    uint64_t seen = 0;
+    if (dlab_calls_after(g, dlab_ns(rule->health_interval), EVENT_PROBE, s, (uint64_t)number, NULL) ||
+        number >= s->ready)
+        return error_of(g);
+    const double there = dlab_sample(&s->delay, &s->probe_rng), back = dlab_sample(&s->delay, &s->probe_rng);
+    if (is_silent(r, &s->probe_rng) || (there + back) * r->slow_link > rule->health_timeout)
+        return dlab_calls_after(g, dlab_ns(rule->health_timeout), EVENT_PROBE_FAILS, s, (uint64_t)number,
+                                NULL);
+    bool passed = !r->crashed;
+    if (passed && (deep || g->what.bugs.deep_health_check))
+        passed = works_in_depth(g, s, r, &seen, &s->probe_rng);
+    demand(g, passed || deep || r->crashed, DLAB_GRAPH_HEALTHY_REPLICA_USED);
+    return probed(g, s, number, passed);
+}
+
+static int wake_at(graph *g, service *s, int64_t time, uint32_t kind)
+{
+    return time == NEVER || error_of(g) ? error_of(g)
+                                        : dlab_calls_after(g, time - now_of(g), kind, s, 0, NULL);
+}
+
+static int sweep(graph *g, service *s)
+{
+    dlab_health_advance(&s->health, now_of(g));
+    for (int32_t k = 0; k < s->ready; k++) dlab_calls_note_health(g, s, k);
+    return wake_at(g, s, s->health.next_sweep, EVENT_SWEEP);
+}
+
+void dlab_calls_resize(graph *g, service *s, int32_t ready)
+{
+    while (s->ready != ready) {
+        const bool joins = s->ready < ready;
+        replica *r = &s->replicas[joins ? s->ready++ : --s->ready];
+        if (joins) {
+            dlab_health_join(&s->health, r->number, true);
+            dlab_calls_note(g, DLAB_GRAPH_REPLICA_READY, s, r->number, OUTSIDE, 0);
+        } else {
+            dlab_health_leave(&s->health, r->number);
+        }
+        r->available = joins;
+        dlab_calls_occupy(g, s, r, 0, 0);
+    }
+}
+
+static int scale(graph *g, service *s)
+{
+    const double busy = level_area(&s->busy, now_of(g)) * 1e-9;
+    const int64_t before = s->ready + s->scaling.starting;
+    dlab_scaler_totals totals = { .busy = busy,
+                                  .present = busy + level_area(&s->waiting, now_of(g)) * 1e-9,
+                                  .arrived = (double)s->arrived,
+                                  .served = (double)s->served,
+                                  .waiting = (double)s->waiting.value };
+    if (dlab_step(g->ctx, (uint64_t)s->capacity / 64)) return error_of(g);
+    for (int32_t k = 0; k < s->ready; k++) totals.silent += s->replicas[k].crashed || s->replicas[k].paused;
+    dlab_scaling_wake(&s->scaling, &totals);
+    level_add(&s->starting, now_of(g), s->scaling.starting - s->starting.value);
+    if (s->scaling.ready + s->scaling.starting != before)
+        dlab_calls_note(g, DLAB_GRAPH_SCALED, s, -1, OUTSIDE, s->scaling.ready + s->scaling.starting);
+    dlab_calls_resize(g, s, (int32_t)s->scaling.ready);
+    return wake_at(g, s, s->scaling.due, EVENT_SCALE);
+}
+
+int dlab_calls_fleet_event(graph *g, service *s, uint32_t kind, int32_t number)
+{
+    switch (kind) {
+    case EVENT_PROBE: return probe(g, s, number);
+    case EVENT_PROBE_FAILS: return probed(g, s, number, false);
+    case EVENT_SWEEP: return sweep(g, s);
+    default: return scale(g, s);
+    }
+}
+
+int dlab_calls_open_fleet(graph *g, service *s)
+{
+    const dlab_service_options *o = s->has;
+    if (dlab_balancer_open(&s->balancer, &o->balancing, s->ready, s->capacity, g->ctx) ||
+        dlab_health_open(&s->health, &o->health, &s->balancer, 1, g->ctx) ||
+        dlab_scaling_open(&s->scaling, &o->scaler, s->ready, s->workers, g->ctx))
+        return error_of(g);
+    s->balancer.reported = s->present;
+    for (int32_t k = 0; o->health.health_check != DLAB_HEALTH_NONE && k < s->capacity; k++) {
+        /* Replicas that only an intervention adds draw nothing, so the run before it stays the same. */
+        const double part = k < dlab_replicas_max(o) ? dlab_rng_unit(&s->probe_rng) : (k % 8) / 8.0;
+        const int64_t phase = dlab_ns(o->health.health_interval * part);
+        if (dlab_calls_after(g, phase, EVENT_PROBE, s, (uint64_t)k, NULL)) return error_of(g);
+    }
+    return wake_at(g, s, s->health.next_sweep, EVENT_SWEEP) ? error_of(g)
+                                                            : wake_at(g, s, s->scaling.due, EVENT_SCALE);
+}

@@ -1,0 +1,128 @@
+/* What an attempt passes on its way to a replica, in this order: the caller's throttle, bulkhead and circuit
+ * breaker, then the service's rate limiter and balancer. Breakers per replica take part in the balancing. */
+#include "components/call_graph/internal.h"
+
+static inline void note_circuit(graph *g, const edge *e, int32_t k, dlab_circuit_state before)
+{
+    static const int32_t events[] = { [DLAB_CIRCUIT_CLOSED] = DLAB_GRAPH_BREAKER_CLOSES,
+                                      [DLAB_CIRCUIT_OPEN] = DLAB_GRAPH_BREAKER_OPENS,
+                                      [DLAB_CIRCUIT_HALF_OPEN] = DLAB_GRAPH_BREAKER_HALF_OPENS };
+    const dlab_circuit_state state = e->circuits[k].state;
+    if (state == before) return;
+    g->out->breaker_openings += state == DLAB_CIRCUIT_OPEN;
+    dlab_calls_note(g, events[state], e->callee, e->circuit_count > 1 ? k : -1, e->caller, 0);
+}
+
+static inline bool circuit_allows(graph *g, job *j, int32_t k)
+{
+    const edge *e = j->call->edge;
+    const dlab_circuit_state before = e->circuits[k].state;
+    if (before == DLAB_CIRCUIT_CLOSED) return true;
+    j->is.trial = dlab_circuit_allows(&e->circuits[k], now_of(g));
+    note_circuit(g, e, k, before);
+    return j->is.trial;
+}
+
+static int32_t pick(graph *g, service *s, int32_t avoid)
+{
+    const uint64_t key = dlab_balancing_hashes(&s->has->balancing) ? dlab_rng_u64(&s->route_rng) : 0;
+    return dlab_balancer_pick(&s->balancer, key, avoid, now_of(g), &s->route_rng);
+}
+
+/* The chosen replica is refused: ask the balancer again, then try all from a random one on. */
+static __attribute__((noinline)) int32_t pick_closed(graph *g, job *j, int32_t refused, int32_t avoid)
+{
+    service *s = j->service;
+    const dlab_balancer *b = &s->balancer;
+    const int32_t second = pick(g, s, refused);
+    if (second != avoid && circuit_allows(g, j, second)) return second;
+    const int32_t first = (int32_t)dlab_rng_below(&s->route_rng, (uint64_t)b->count);
+    g->ctx->steps += (uint64_t)b->count / 64;
+    for (int32_t i = 0; i < b->count; i++) {
+        const int32_t host = b->usable[(first + i) % b->count];
+        if (host != avoid && circuit_allows(g, j, host)) return host;
+    }
+    return avoid >= 0 && b->hosts[avoid].place >= 0 && circuit_allows(g, j, avoid) ? avoid : DLAB_NO_HOST;
+}
+
+static int refuse_by_breaker(graph *g, job *j)
+{
+    const service *s = j->service;
+    if (s->has->bulkhead.bulkhead != DLAB_BULKHEAD_NONE) dlab_compartment_cancel(&j->call->edge->compartment);
+    j->is.routed = false;
+    if (s->has->breaker_scope == DLAB_PER_REPLICA && s->capacity > 1) {
+        int32_t i = 0;
+        while (i < s->balancer.count && s->replicas[s->balancer.usable[i]].blamed) i++;
+        demand(g, i == s->balancer.count, DLAB_GRAPH_HEALTHY_REPLICA_USED);
+    }
+    return DLAB_CALL_REFUSED;
+}
+
+int dlab_calls_route(graph *g, job *j, int64_t *wait)
+{
+    call *c = j->call;
+    edge *e = c->edge;
+    service *s = j->service;
+    const dlab_service_options *o = s->has;
+    j->replica = NULL;
+    if (RARELY(s->turned_away > 0) && c->tries == 1 && c->copies == 0)
+        c->turned_away = chance(&s->admit_rng, s->turned_away);
+    if (RARELY(c->turned_away)) return DLAB_CALL_REJECTED;
+    if ((o->throttle.throttle != DLAB_THROTTLE_NONE &&
+         !dlab_throttler_allows(&e->throttler, now_of(g), &s->choice_rng)) ||
+        (o->bulkhead.bulkhead != DLAB_BULKHEAD_NONE && !dlab_compartment_enter(&e->compartment, now_of(g))))
+        return DLAB_CALL_REFUSED;
+    if (e->circuit_count == 1 && !circuit_allows(g, j, 0)) return refuse_by_breaker(g, j);
+    j->is.routed = true;
+    *wait = dlab_limiter_admit(&s->limiter, now_of(g));
+    if (*wait < 0) return DLAB_CALL_REJECTED;
+
+    s->arrived++;
+    const int32_t avoid = c->copies > 0 || o->retry_other_replica ? c->last_replica : DLAB_NO_HOST;
+    int32_t host = pick(g, s, avoid);
+    if (host == DLAB_NO_HOST) return DLAB_CALL_UNAVAILABLE;
+    if (e->circuit_count > 1 && !circuit_allows(g, j, host)) host = pick_closed(g, j, host, avoid);
+    if (host == DLAB_NO_HOST) return refuse_by_breaker(g, j);
+    dlab_balancer_begin(&s->balancer, host);
+    c->last_replica = host;
+    j->replica = &s->replicas[host];
+    return DLAB_CALL_OK;
+}
+
+static inline void tell_circuit(graph *g, const job *j, int32_t k, int status)
+{
+    const edge *e = j->call->edge;
+    const dlab_circuit_state before = e->circuits[k].state;
+    const int64_t duration = now_of(g) - j->sent;
+    if (status == DLAB_CALL_CANCELLED) {
+        if (j->is.trial) dlab_circuit_withdraw(&e->circuits[k]);
+        return;
+    }
+    dlab_circuit_tell_timed(&e->circuits[k], now_of(g), status == DLAB_CALL_OK, duration);
+    note_circuit(g, e, k, before);
+    if (j->service->has->breaker_scope == DLAB_PER_REPLICA && j->replica != NULL)
+        j->replica->blamed |=
+            status != DLAB_CALL_OK || dlab_seconds(duration) > j->service->has->slow_calls.breaker_slow_call;
+}
+
+/* An attempt that its caller has cancelled says nothing about the callee. */
+void dlab_calls_learn(graph *g, const job *j, int status)
+{
+    edge *e = j->call->edge;
+    service *s = j->service;
+    const bool success = status == DLAB_CALL_OK, cancelled = status == DLAB_CALL_CANCELLED;
+    if (s->has->bulkhead.bulkhead != DLAB_BULKHEAD_NONE) {
+        if (cancelled) dlab_compartment_cancel(&e->compartment);
+        else dlab_compartment_leave(&e->compartment, now_of(g), j->sent, success, &s->choice_rng);
+    }
+    if (s->has->throttle.throttle != DLAB_THROTTLE_NONE && !cancelled)
+        dlab_throttler_tell(&e->throttler, now_of(g), success);
+    if (e->circuit_count == 1) tell_circuit(g, j, 0, status);
+    if (j->replica == NULL) return;
+    const int32_t host = j->replica->number;
+    if (e->circuit_count > 1) tell_circuit(g, j, host, status);
+    dlab_balancer_end(&s->balancer, host, now_of(g) - j->sent, now_of(g));
+    if (cancelled || s->has->health.outlier_detection == DLAB_OUTLIER_NONE) return;
+    dlab_health_observe(&s->health, host, success, now_of(g));
+    dlab_calls_note_health(g, s, host);
+}

@@ -1,0 +1,184 @@
+/* From the rows of a topology to services, replicas and edges; and memory for jobs and calls. */
+#include "components/call_graph/internal.h"
+
+int dlab_calls_more_jobs(graph *g)
+{
+    job_block *block = dlab_alloc(g->ctx, 1, sizeof *block);
+    if (block == NULL) return error_of(g);
+    block->earlier = g->blocks;
+    g->blocks = block;
+    for (int i = BLOCK - 1; i >= 0; i--) {
+        ring_open(&block->jobs[i].calls);
+        free_job(g, &block->jobs[i]);
+    }
+    return DLAB_OK;
+}
+
+int dlab_calls_more_calls(graph *g)
+{
+    call *calls = dlab_alloc(g->ctx, BLOCK, sizeof *calls);
+    if (calls == NULL) return error_of(g);
+    for (int i = 0; i + 1 < BLOCK; i++) calls[i].place.next = &calls[i + 1].place;
+    g->free_calls = &calls[0].place;
+    return DLAB_OK;
+}
+
+static int64_t limit_ns(double seconds) { return isinf(seconds) ? NEVER : dlab_ns(seconds); }
+
+static int open_edge(graph *g, edge *e, int caller, service *s)
+{
+    dlab_ctx *ctx = g->ctx;
+    e->caller = caller;
+    e->callee = s;
+    dlab_stream(ctx, &e->rng, dlab_purpose_of("services.graph.backoff"),
+                (uint64_t)(caller + 1) << 16 | (uint64_t)s->number);
+    if (dlab_retrier_open(&e->retrier, &s->is->retry, ctx) ||
+        dlab_compartment_open(&e->compartment, &s->has->bulkhead, ctx) ||
+        dlab_throttler_open(&e->throttler, &s->has->throttle, ctx) ||
+        s->is->breaker.breaker == DLAB_BREAKER_NONE)
+        return error_of(g);
+    e->circuit_count =
+        s->has->breaker_scope == DLAB_PER_REPLICA && !g->what.bugs.breaker_shared_by_hosts ? s->capacity : 1;
+    e->circuits = dlab_alloc(ctx, (size_t)e->circuit_count, sizeof *e->circuits);
+    if (e->circuits == NULL) return error_of(g);
+    for (dlab_circuit *c = e->circuits; c < e->circuits + e->circuit_count; c++)
+        if (dlab_circuit_open(c, &s->is->breaker, ctx) ||
+            dlab_circuit_count_slow(c, &s->has->slow_calls, ctx))
+            return error_of(g);
+    return dlab_step(ctx, (uint64_t)e->circuit_count / 4);
+}
+
+/* All calls of a caller to one callee share an edge. */
+static int open_links(graph *g, service *s, const uint32_t *callees, uint32_t count)
+{
+    edge *to[DLAB_SERVICES_MAX] = { NULL };
+    s->parallel = s->has->call_order == DLAB_CALLS_PARALLEL;
+    s->wait_for = s->has->wait_for > 0 ? s->has->wait_for : INT64_MAX;
+    s->link_count = (uint16_t)count;
+    s->links = dlab_alloc(g->ctx, count, sizeof *s->links);
+    for (uint32_t k = 0; k < count && error_of(g) == DLAB_OK; k++) {
+        edge **e = &to[callees[k]];
+        if (*e == NULL) {
+            *e = &g->edges[g->edge_count++];
+            (void)open_edge(g, *e, s->number, &g->services[callees[k]]);
+        }
+        s->links[k] = *e;
+    }
+    return error_of(g);
+}
+
+/* A job that makes no call is itself innermost. The limit keeps sums finite. */
+static double count_parts(service *s, bool low)
+{
+    double parts = 0, no_call = 1;
+    if (s->parts[low] > 0) return s->parts[low];
+    for (int k = 0; k < s->link_count; k++) {
+        service *callee = s->links[k]->callee;
+        const dlab_service_options *o = callee->has;
+        if (o->called_for == (low ? DLAB_FOR_HIGH : DLAB_FOR_LOW)) continue;
+        parts += (double)o->fanout * o->call_probability * count_parts(callee, low);
+        for (int64_t i = 0; i < o->fanout && no_call > 1e-18; i++) no_call *= 1 - o->call_probability;
+    }
+    return s->parts[low] = fmin(parts + no_call, 1e18);
+}
+
+static void choose_paths(const graph *g, service *s)
+{
+    const dlab_service_options *o = s->has;
+    const dlab_graph_bugs *bugs = &g->what.bugs;
+    const bool scales = o->scaler.autoscaler != DLAB_SCALER_NONE;
+    const bool reports = o->balancing.balancer == DLAB_BALANCE_SHORTEST_QUEUE ||
+                         o->balancing.balancer == DLAB_BALANCE_POWER_OF_D;
+    s->blocking = o->blocking && !bugs->retry_does_not_hold_worker;
+    s->propagates = o->deadline_propagation != DLAB_PROPAGATE_NONE && !bugs->timeouts_inverted;
+    s->budgeted = s->is->retry.retry_budget != DLAB_RETRY_BUDGET_NONE;
+    s->selective = o->fanout > 1 || o->call_probability < 1 || o->called_for != DLAB_FOR_ALL || o->optional;
+    s->remote = o->delay.kind >= 0 || o->loss > 0;
+    s->routed = s->capacity > 1 || scales || s->is->breaker.breaker != DLAB_BREAKER_NONE ||
+                o->bulkhead.bulkhead != DLAB_BULKHEAD_NONE || o->throttle.throttle != DLAB_THROTTLE_NONE ||
+                o->limit.limiter != DLAB_LIMITER_NONE || o->health.health_check != DLAB_HEALTH_NONE ||
+                o->health.outlier_detection != DLAB_OUTLIER_NONE;
+    s->detailed = g->observed || scales || reports || g->what.faults.count > 0 || o->slow_replicas > 0 ||
+                  o->leak_probability > 0 || o->shed.reject_cost > 0 ||
+                  o->dimmer.dimmer != DLAB_DIMMER_NONE || s->hedge_after != NEVER || s->deadline != NEVER ||
+                  o->deadline_propagation != DLAB_PROPAGATE_NONE || bugs->retry_does_not_hold_worker;
+    if (s->settings != NULL) s->budgeted = s->routed = s->detailed = true;
+}
+
+static int open_replicas(graph *g, service *s)
+{
+    s->running.value = s->ready = (int32_t)s->has->replicas;
+    s->replicas = dlab_alloc(g->ctx, (size_t)s->capacity, sizeof *s->replicas);
+    s->present = dlab_alloc(g->ctx, (size_t)s->capacity, sizeof *s->present);
+    if (error_of(g)) return error_of(g);
+    for (int32_t k = 0; k < s->capacity; k++) {
+        replica *r = &s->replicas[k];
+        r->number = k;
+        r->running = r->available = k < s->ready;
+        ring_open(&r->line);
+        dlab_shedder_open(&r->shedder, &s->has->shed, s->is->queue > 0 ? s->is->queue : INT64_MAX);
+        dlab_brownout_open(&r->brownout, &s->has->dimmer);
+    }
+    return dlab_step(g->ctx, (uint64_t)s->capacity / 4);
+}
+
+static int open_service(graph *g, size_t i)
+{
+    const dlab_call_graph *w = &g->what;
+    dlab_ctx *ctx = g->ctx;
+    service *s = &g->services[i];
+    s->number = (int)i;
+    s->is = &w->services[i].is;
+    s->has = &w->services[i].has;
+    if (dlab_calls_open_interventions(g, s)) return error_of(g);
+    s->workers = s->is->workers;
+    s->promised_timeout = limit_ns(s->is->timeout);
+    s->timeout = limit_ns(w->services[w->bugs.timeouts_inverted ? w->count - 1 - i : i].is.timeout);
+    if (s->timeout == NEVER) s->timeout = s->promised_timeout; /* requests must end even with the bug */
+    s->deadline = limit_ns(s->has->deadline);
+    s->hedge_after = s->has->idempotent ? limit_ns(s->has->hedge_after) : NEVER;
+    s->work_next = BLOCK;
+    ring_open(&s->timers);
+    dlab_stream(ctx, &s->work_rng, DLAB_PURPOSE_SERVICE, i);
+    dlab_stream(ctx, &s->link_rng, DLAB_PURPOSE_LINK, i);
+    dlab_stream(ctx, &s->error_rng, dlab_purpose_of("services.graph.errors"), i);
+    dlab_stream(ctx, &s->route_rng, dlab_purpose_of("services.graph.routes"), i);
+    dlab_stream(ctx, &s->choice_rng, dlab_purpose_of("services.graph.choices"), i);
+    dlab_stream(ctx, &s->probe_rng, dlab_purpose_of("services.graph.probes"), i);
+    if (dlab_sampler_init(&s->law, &s->is->service, ctx->pool, 0, &ctx->arena, &ctx->err) ||
+        dlab_sampler_init_optional(&s->delay, &s->has->delay, ctx->pool, &ctx->arena, &ctx->err) ||
+        dlab_sampler_init_optional(&s->fallback, &s->has->fallback, ctx->pool, &ctx->arena, &ctx->err) ||
+        dlab_limiter_open(&s->limiter, &s->has->limit, ctx) || open_replicas(g, s))
+        return error_of(g);
+    choose_paths(g, s);
+    return dlab_calls_open_fleet(g, s);
+}
+
+int dlab_calls_open(graph *g)
+{
+    const dlab_call_graph *w = &g->what;
+    dlab_ctx *ctx = g->ctx;
+    const uint32_t first = 0;
+    size_t edges = 1;
+    for (size_t i = 0; i < w->count; i++)
+        edges += w->services[i].calls.count < w->count ? w->services[i].calls.count : w->count;
+    g->observed = dlab_wants(ctx, DLAB_SERVICES_OUTPUT) || dlab_wants(ctx, DLAB_SERVICE_LOAD_OUTPUT) ||
+                  dlab_wants(ctx, DLAB_REPLICA_LOAD_OUTPUT) || dlab_wants(ctx, DLAB_SPANS_OUTPUT) ||
+                  w->spans != NULL;
+    g->services = dlab_alloc(ctx, w->count, sizeof *g->services);
+    g->edges = dlab_alloc(ctx, edges, sizeof *g->edges);
+    g->clients.replicas = dlab_alloc(ctx, 1, sizeof(replica));
+    g->clients.number = OUTSIDE;
+    g->clients.has = w->clients;
+    if (error_of(g)) return error_of(g);
+    for (size_t i = 0; i < w->count; i++)
+        if (open_service(g, i)) return error_of(g);
+    for (size_t i = 0; i < w->count; i++) {
+        const dlab_list calls = w->services[i].calls;
+        if (open_links(g, &g->services[i], dlab_list_rows(ctx->pool, calls), calls.count)) return error_of(g);
+    }
+    (void)count_parts(g->services, false);
+    (void)count_parts(g->services, true);
+    return open_links(g, &g->clients, &first, 1) || dlab_calls_open_tables(g) ? error_of(g)
+                                                                              : dlab_calls_open_faults(g);
+}

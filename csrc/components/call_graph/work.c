@@ -1,0 +1,228 @@
+/* The replica's side: messages, queues and workers. A job waits for a worker, works, may end in an error,
+ * takes effect, and then makes its calls. */
+#include <distlab/sampler_inline.h>
+
+#include "components/call_graph/internal.h"
+
+static int64_t scaled(int64_t ns, double factor)
+{
+    const double product = (double)ns * factor;
+    return factor == 1 ? ns : product < (double)DLAB_TIME_MAX ? dlab_ns(product * 1e-9) : DLAB_TIME_MAX;
+}
+
+/* --- Messages ------------------------------------------------------------------------------------------- */
+
+/* The delay of a message about this job; -1: it is lost. */
+static int64_t transit(const job *j)
+{
+    service *s = j->service;
+    if (!s->remote) return 0;
+    const int64_t delay = dlab_sample_ns_inline(&s->delay, &s->link_rng);
+    if (j->replica == NULL) /* turned back in front of the replicas: there and back */
+        return dlab_later(delay, dlab_sample_ns(&s->delay, &s->link_rng));
+    return chance(&s->link_rng, j->replica->loss) ? -1 : scaled(delay, j->replica->slow_link);
+}
+
+int dlab_calls_send(graph *g, job *j, int64_t wait)
+{
+    const int64_t delay = transit(j);
+    if (delay < 0) return DLAB_OK;
+    j->is.state = JOB_TRAVELLING;
+    return dlab_calls_after(g, dlab_later(delay, wait), EVENT_DELIVER, j, 0, &j->event);
+}
+
+int dlab_calls_send_cancel(graph *g, job *j)
+{
+    const int64_t delay = j->is.state == JOB_REPLYING ? -1 : transit(j);
+    return delay < 0 ? DLAB_OK : dlab_calls_after(g, delay, EVENT_CANCEL, j, j->serial, NULL);
+}
+
+int dlab_calls_replied(graph *g, job *j)
+{
+    j->is.state = JOB_DONE;
+    if (j->is.awaited) return dlab_calls_hear(g, j, j->is.outcome);
+    free_job(g, j);
+    return DLAB_OK;
+}
+
+static inline int reply(graph *g, job *j, int status, bool by_event)
+{
+    j->is.outcome = (uint8_t)status;
+    if (RARELY(g->observed)) dlab_calls_note_finished(g, j, status);
+    if (!RARELY(by_event) || !j->is.awaited) return dlab_calls_replied(g, j);
+    const int64_t delay = transit(j);
+    j->is.state = delay < 0 ? JOB_DONE : JOB_REPLYING;
+    return delay < 0 ? DLAB_OK : dlab_calls_after(g, delay, EVENT_REPLY, j, 0, NULL);
+}
+
+int dlab_calls_reply(graph *g, job *j, int status) { return reply(g, j, status, j->service->remote); }
+
+/* --- Workers -------------------------------------------------------------------------------------------- */
+
+/* Tell those who follow single replicas. */
+static __attribute__((noinline)) void follow(graph *g, service *s, replica *r)
+{
+    const bool running = r->number < s->ready || r->busy > 0;
+    if (running != r->running) level_add(&s->running, now_of(g), running ? 1 : -1);
+    r->running = running;
+    s->present[r->number] = r->busy + r->waiting;
+    level_add(&r->used, now_of(g), r->busy - r->used.value);
+    if (s->has->dimmer.dimmer == DLAB_DIMMER_UTILISATION)
+        dlab_brownout_busy(&r->brownout, now_of(g), (double)r->busy / (double)s->workers);
+}
+
+/* Change the numbers of busy workers and waiting jobs. */
+static inline void occupy(graph *g, service *s, replica *r, int64_t busy, int64_t waiting)
+{
+    r->busy += busy;
+    r->waiting += waiting;
+    if (busy != 0) level_add(&s->busy, now_of(g), busy);
+    if (waiting != 0) level_add(&s->waiting, now_of(g), waiting);
+    if (RARELY(s->detailed)) follow(g, s, r);
+}
+
+void dlab_calls_occupy(graph *g, service *s, replica *r, int64_t busy, int64_t waiting)
+{
+    occupy(g, s, r, busy, waiting);
+}
+
+/* The time that a worker needs for a job: slowed, dimmed, and with the rejections that it handles first. */
+static __attribute__((noinline)) int64_t effort(graph *g, job *j)
+{
+    service *s = j->service;
+    replica *r = j->replica;
+    const int64_t full = scaled(j->is.work, r->slow), debt = dlab_shedder_pay(&r->shedder);
+    if (s->has->dimmer.dimmer != DLAB_DIMMER_NONE)
+        j->is.degraded = j->is.dimmed =
+            !dlab_brownout_full(&r->brownout, now_of(g), now_of(g) - j->arrived, &s->choice_rng);
+    const int64_t needed = j->is.dimmed ? scaled(full, 1 - s->has->dimmer.optional_share) : full;
+    j->is.work = g->what.bugs.dimmer_saves_nothing ? full : needed;
+    const int64_t spent = dlab_later(j->is.work, g->what.bugs.rejection_is_free ? 0 : debt);
+    demand(g, spent == dlab_later(needed, debt), DLAB_GRAPH_WORK_ACCOUNTED);
+    demand(g, s->has->deadline_propagation == DLAB_PROPAGATE_NONE || now_of(g) < deadline_of(j),
+           DLAB_GRAPH_IN_TIME);
+    if (g->observed) dlab_calls_note_began(g, j);
+    return spent;
+}
+
+static inline int begin_work(graph *g, service *s, job *j)
+{
+    if (RARELY(s->work_next == BLOCK)) {
+        dlab_sample_fill_ns(&s->law, &s->work_rng, s->works, BLOCK);
+        s->work_next = 0;
+    }
+    j->is.state = JOB_WORKING;
+    j->is.work = s->works[s->work_next++];
+    const int64_t time = RARELY(s->detailed) ? effort(g, j) : j->is.work;
+    if (j->traits & MEASURED) g->work += (double)time;
+    if (RARELY(time > DLAB_TIME_MAX - now_of(g))) return dlab_calls_fail_time(g);
+    if (RARELY(j->replica->paused)) {
+        j->work_end = time;
+        return DLAB_OK;
+    }
+    j->work_end = now_of(g) + time;
+    j->event =
+        dlab_schedule_inline(&g->scheduler, j->work_end, EVENT_WORKED, 0, (uintptr_t)j, 0, EVENT_WORKED);
+    return RARELY(j->event.word == 0) ? error_of(g) : DLAB_OK;
+}
+
+static __attribute__((noinline)) int enqueue(graph *g, job *j)
+{
+    replica *r = j->replica;
+    if (!dlab_shedder_admits(&r->shedder, r->waiting, (j->traits & LOW_PRIORITY) != 0))
+        return dlab_calls_reply(g, j, DLAB_CALL_REJECTED);
+    j->is.state = JOB_WAITING;
+    ring_append(&r->line, &j->line);
+    occupy(g, j->service, r, 0, 1);
+    return DLAB_OK;
+}
+
+int dlab_calls_deliver(graph *g, job *j)
+{
+    service *s = j->service;
+    replica *r = j->replica;
+    j->arrived = now_of(g);
+    if (RARELY(s->detailed)) {
+        if (g->observed) dlab_calls_note_arrived(g, j);
+        if (r->crashed) return dlab_calls_reply(g, j, DLAB_CALL_UNAVAILABLE);
+        if (is_expired(g, j)) return dlab_calls_reply(g, j, DLAB_CALL_TIMEOUT);
+        if (g->what.bugs.retry_does_not_hold_worker && j->call->tries > 1) return begin_work(g, s, j);
+    }
+    if (r->busy == s->workers) return enqueue(g, j);
+    occupy(g, s, r, 1, 0);
+    j->is.has_worker = true;
+    return begin_work(g, s, j);
+}
+
+/* A worker takes the next job from the queue that is neither shed nor expired. */
+static __attribute__((noinline)) int take_next(graph *g, service *s, replica *r)
+{
+    while (r->waiting > 0) {
+        job *j = OWNER(job, line, r->line.next);
+        const bool stale = is_expired(g, j);
+        const bool shed = !stale && dlab_shedder_drops(&r->shedder, now_of(g), j->arrived, r->waiting);
+        if (!stale && !shed && dlab_shedder_takes_newest(&r->shedder, r->waiting))
+            j = OWNER(job, line, r->line.previous);
+        ring_remove(&j->line);
+        occupy(g, s, r, 0, -1);
+        if (!shed && !is_expired(g, j)) {
+            j->is.has_worker = true;
+            return begin_work(g, s, j);
+        }
+        if (reply(g, j, shed ? DLAB_CALL_REJECTED : DLAB_CALL_TIMEOUT, true)) return error_of(g);
+    }
+    occupy(g, s, r, -1, 0);
+    return DLAB_OK;
+}
+
+static inline int release_worker(graph *g, job *j)
+{
+    service *s = j->service;
+    replica *r = j->replica;
+    if (!j->is.has_worker) return DLAB_OK;
+    j->is.has_worker = false;
+    if (RARELY(s->detailed) && chance(&s->error_rng, s->has->leak_probability)) r->leaked++;
+    else if (r->waiting > 0) return take_next(g, s, r);
+    else occupy(g, s, r, -1, 0);
+    return DLAB_OK;
+}
+
+int dlab_calls_finish(graph *g, job *j, int status)
+{
+    service *s = j->service;
+    demand(g, j->is.has_worker || !s->has->blocking, DLAB_GRAPH_WORKER_HELD);
+    s->served++;
+    if (RARELY(g->observed)) dlab_calls_note_served(g, j);
+    return release_worker(g, j) ? error_of(g) : reply(g, j, status, s->remote);
+}
+
+int dlab_calls_worked(graph *g, job *j)
+{
+    service *s = j->service;
+    j->is.state = JOB_CALLING;
+    if (RARELY(chance(&s->error_rng, j->replica->errors))) return dlab_calls_finish(g, j, DLAB_CALL_ERROR);
+    if (RARELY(j->call->executed)) {
+        g->out->duplicates += j->traits & MEASURED;
+        demand(g, s->has->idempotent, DLAB_GRAPH_AT_MOST_ONCE);
+    }
+    j->call->executed = true;
+    if (s->link_count == 0) return dlab_calls_finish(g, j, DLAB_CALL_OK);
+    return RARELY(!s->blocking) && release_worker(g, j) ? error_of(g) : dlab_calls_go_on(g, j);
+}
+
+int dlab_calls_cancel(graph *g, job *j)
+{
+    if (j->is.state < JOB_TRAVELLING) return DLAB_OK;
+    stop_timer(g, &j->event);
+    if (j->is.state == JOB_WAITING) {
+        ring_remove(&j->line);
+        occupy(g, j->service, j->replica, 0, -1);
+    } else if (j->is.state == JOB_WORKING) {
+        const int64_t left = j->replica->paused ? j->work_end : j->work_end - now_of(g);
+        if (j->traits & MEASURED) g->work -= (double)left;
+        if (left > j->is.work) /* rejections that are not yet paid for */
+            j->replica->shedder.debt = dlab_later(j->replica->shedder.debt, left - j->is.work);
+    }
+    if (dlab_calls_withdraw(g, j) || release_worker(g, j)) return error_of(g);
+    return dlab_calls_reply(g, j, DLAB_CALL_CANCELLED);
+}

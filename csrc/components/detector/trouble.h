@@ -1,0 +1,48 @@
+/* Trouble that comes and goes: pauses, cut links, gray failures. An alternating renewal process: exponential
+ * times without trouble, then a length drawn from its distribution. Everybody who opens the same stream sees
+ * the same trouble. */
+#ifndef DISTLAB_DETECTOR_TROUBLE_H
+#define DISTLAB_DETECTOR_TROUBLE_H
+#include <distlab/vocabulary.h>
+
+/* Parameters of one kind of trouble. A model has a member for each kind: `pause` is then the length of a
+ * pause and `pause_rate` how often one begins. */
+typedef struct dlab_trouble_params {
+    double rate; /* 1/s, in the time without */
+    dlab_distribution length;
+} dlab_trouble_params;
+
+/* Their fields for member m of S, under a heading, with the defaults and descriptions of this kind. */
+#define DLAB_TROUBLE(S, m, heading, usual_rate, usual_length, rate_doc, length_doc)                      \
+    { .name = #m "_rate",                                                                                \
+      .offset = offsetof(S, m.rate),                                                                     \
+      .type = DLAB_DOUBLE,                                                                               \
+      .unit = "1/s",                                                                                     \
+      .max = 1000,                                                                                       \
+      .high = 0.1,                                                                                       \
+      .group = (heading),                                                                                \
+      .dflt = (usual_rate),                                                                              \
+      .doc = (rate_doc) },                                                                               \
+    {                                                                                                    \
+        .name = #m, .offset = offsetof(S, m.length), .type = DLAB_DISTRIBUTION, .unit = "s", .max = 1e6, \
+        .low = 0.01, .high = 600, .log_scale = true, .text = (usual_length), .doc = (length_doc)         \
+    }
+
+typedef struct dlab_trouble {
+    double rate;
+    dlab_sampler length;
+    dlab_rng rng;
+    int64_t from, to; /* ns: the trouble under way, or the next one */
+} dlab_trouble;
+
+/* Rate 0: there is never any. */
+int dlab_trouble_open(dlab_trouble *trouble, const dlab_trouble_params *params, dlab_purpose purpose,
+                      uint64_t entity, dlab_ctx *ctx);
+
+/* Is there trouble at this time? Calls come in the order of time. */
+bool dlab_trouble_at(dlab_trouble *trouble, int64_t at);
+
+/* When the last answer of dlab_trouble_at changes. */
+int64_t dlab_trouble_change(const dlab_trouble *trouble, int64_t at);
+
+#endif

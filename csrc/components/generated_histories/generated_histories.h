@@ -1,0 +1,39 @@
+/* What a model needs that tries a checker on generated histories: the parameters of the generator, and the
+ * operations as an output table, each with what the verdict says about it. */
+#ifndef DISTLAB_GENERATED_HISTORIES_GENERATED_HISTORIES_H
+#define DISTLAB_GENERATED_HISTORIES_GENERATED_HISTORIES_H
+#include <distlab/check.h>
+#include <distlab/vocabulary.h>
+
+/* The fields of a dlab_generator, for a model to splice. */
+extern const dlab_field dlab_generator_fields[];
+
+/* The part that an operation plays in the shortest window that fails. */
+#define DLAB_JUDGED_ROLES(X)          \
+    X(DLAB_JUDGED_OUTSIDE, "outside") \
+    X(DLAB_JUDGED_WINDOW, "window")   \
+    X(DLAB_JUDGED_SHRUNK, "shrunk")   \
+    X(DLAB_JUDGED_STUCK, "stuck")
+enum { DLAB_JUDGED_ROLES(DLAB_CODE) };
+
+typedef struct dlab_judged_row {
+    int64_t operation, process;
+    int32_t function;
+    int64_t key;
+    double argument, result, call, answer;
+    int32_t outcome;
+    int64_t place;
+    int32_t role;
+} dlab_judged_row;
+extern const dlab_field dlab_judged_columns[];
+#define DLAB_JUDGED_TABLE                                                                            \
+    {                                                                                                \
+        .name = "history",                                                                           \
+        .doc = "The history, with the order that proves it right or the part that proves it wrong.", \
+        .columns = dlab_judged_columns, .row_size = sizeof(dlab_judged_row)                          \
+    }
+
+/* Emit a judged history to output table k. */
+int dlab_judged_emit(const dlab_history *history, const dlab_check_result *result, int k, dlab_ctx *ctx);
+
+#endif

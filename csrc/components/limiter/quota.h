@@ -1,0 +1,73 @@
+/* One rate limit that several nodes enforce together, with the limiters of <distlab/limiter.h>.
+ *
+ *   local: each node applies the whole limit to the requests it sees.
+ *   split: each node applies an equal part of the rate and of the burst.
+ *   central: each request asks one limiter in a store, and waits for the reply.
+ *   gossip: each node applies the whole limit to its own requests and to those it has heard of. Nodes take
+ *     turns, so that each reads the counts of all others once per gossip_interval.
+ *   leased: a node that has no tokens takes up to lease_tokens from the central limiter. Tokens that it has
+ *     not used when the lease ends are lost. If it gets too few, it does not ask again until a batch can
+ *     have accumulated.
+ *
+ * All round trips are equally long, so the store sees requests in their order of arrival. Each is therefore
+ * decided when it arrives, and no scheduler is needed. */
+#ifndef DISTLAB_LIMITER_QUOTA_H
+#define DISTLAB_LIMITER_QUOTA_H
+#include <distlab/limiter.h>
+
+#define DLAB_COORDINATIONS(X)    \
+    X(DLAB_QUOTA_LOCAL, "local") \
+    X(DLAB_QUOTA_SPLIT, "split") \
+    X(DLAB_QUOTA_CENTRAL, "central") X(DLAB_QUOTA_GOSSIP, "gossip") X(DLAB_QUOTA_LEASED, "leased")
+enum { DLAB_COORDINATIONS(DLAB_CODE) };
+
+typedef struct dlab_quota_params {
+    dlab_rate_limit limit;
+    int64_t nodes;
+    int32_t coordination;
+    double gossip_interval, central_rtt;
+    int64_t lease_tokens;
+    double lease;
+} dlab_quota_params;
+
+extern const dlab_field dlab_quota_fields[];
+
+/* It points into itself: do not copy it once it is open. */
+typedef struct dlab_quota {
+    const dlab_quota_params *p;
+    dlab_rate_limit node_rule;
+    dlab_limiter whole;  /* the store; with gossip, the sum of the counts of all nodes */
+    dlab_limiter *nodes; /* local, split, gossip */
+    struct dlab_quota_lease *leases;
+    double phase;          /* gossip: part of a turn that has passed at time 0 */
+    int64_t turns;         /* gossip: turns taken so far */
+    bool refill_on_reject; /* planted bug */
+} dlab_quota;
+
+typedef struct dlab_quota_decision {
+    int64_t wait; /* ns; -1: rejected */
+    bool asked;   /* it took a round trip to the store */
+    uint64_t work;
+} dlab_quota_decision;
+
+/* Any t seconds admit at most burst + rate * t requests. */
+typedef struct dlab_envelope {
+    double burst, rate;
+} dlab_envelope;
+
+int dlab_quota_check(const dlab_quota_params *p, dlab_error *err);
+int dlab_quota_open(dlab_quota *q, const dlab_quota_params *p, double phase, dlab_ctx *ctx);
+
+/* A request arrives at a node now, ns. */
+dlab_quota_decision dlab_quota_admit(dlab_quota *q, int64_t node, int64_t now);
+
+/* The limit that one node applies. */
+dlab_rate_limit dlab_quota_node_rule(const dlab_quota_params *p);
+
+/* What all nodes together guarantee, whatever the arrivals are. */
+dlab_envelope dlab_quota_envelope(const dlab_quota_params *p);
+
+/* Requests per second that one limiter admits of Poisson arrivals between two times (s); NaN: not known. */
+double dlab_quota_admitted(const dlab_rate_limit *rule, double arrival_rate, double from, double to);
+
+#endif

@@ -1,0 +1,271 @@
+/* Raft: the promises, looked at after every event. The five of the paper's figure 3, and what the fuzzers
+ * of public Raft libraries check besides (index order, terms that never fall, no committed entry removed, a
+ * command executed once).
+ *
+ * Only the server that acted can have broken anything, and a hash over the log's prefix (its chain) makes
+ * two logs comparable at one index in constant time. The ghost remembers what was promised: who led each
+ * term, the chain of each committed index, what each server had. */
+#include "components/raft/internal.h"
+
+enum { TERMS = 1024, INDEXES = 4096 };
+
+typedef struct seen {
+    uint32_t term, role, first, last, commit, snapshot;
+    uint64_t last_chain, commit_chain;
+    uint64_t fine; /* 1: nothing was broken then */
+} seen;
+
+/* Who led a term; what was committed at an index, and in which term; where a client's latest command was
+ * executed. */
+typedef struct led {
+    uint32_t term, leader;
+} led;
+typedef struct committed {
+    uint64_t chain;
+    uint32_t index, term;
+} committed;
+typedef struct executed {
+    uint32_t sequence, index;
+} executed;
+
+/* Behind it: what was committed, the leaders, the commands. Only as many as there can be: an explorer keeps
+ * ghosts by the thousand. */
+typedef struct ghost {
+    uint32_t commit; /* the highest index ever committed anywhere */
+    uint32_t twice;  /* commands executed twice */
+    seen servers[DLAB_RAFT_SERVERS_MAX];
+} ghost;
+
+static uint32_t indexes(const dlab_raft *c) { return c->remembered != 0 ? c->remembered : INDEXES; }
+static uint32_t terms(const dlab_raft *c) { return c->remembered != 0 ? c->remembered : TERMS; }
+/* Places in the two rings; those of a run, whose lengths are constants, need no division. */
+static uint32_t index_place(const dlab_raft *c, uint32_t index)
+{
+    return __builtin_expect(c->remembered == 0, 1) ? index % INDEXES : index % c->remembered;
+}
+static uint32_t term_place(const dlab_raft *c, uint32_t term)
+{
+    return __builtin_expect(c->remembered == 0, 1) ? term % TERMS : term % c->remembered;
+}
+static committed *committed_at(const dlab_raft *c, ghost *g, uint32_t index)
+{
+    return (committed *)(void *)(g + 1) + index_place(c, index);
+}
+static led *led_in(const dlab_raft *c, ghost *g, uint32_t term)
+{
+    return (led *)(void *)committed_at(c, g, 0) + 2 * indexes(c) + term_place(c, term);
+}
+static executed *executed_for(const dlab_raft *c, ghost *g, uint32_t client)
+{
+    return (executed *)(void *)led_in(c, g, 0) + terms(c) + client;
+}
+
+size_t dlab_raft_ghost_bytes(const dlab_raft *c)
+{
+    return sizeof(ghost) + indexes(c) * sizeof(committed) + terms(c) * sizeof(led) +
+           c->clients.clients * sizeof(executed);
+}
+
+/* A command is executed at one index only, the same at every server. */
+void dlab_raft_observe(const dlab_core *core, void *memory, uint32_t node, const dlab_output *o)
+{
+    const dlab_raft *c = core->config;
+    ghost *g = memory;
+    if (o->kind != DLAB_APPLY || node >= c->servers) return;
+    const uint32_t client = (uint32_t)(o->message.b >> 32) - c->servers, sequence = (uint32_t)o->message.b;
+    if (client >= c->clients.clients) return;
+    executed *e = executed_for(c, g, client);
+    if (sequence < e->sequence) return;
+    if (sequence == e->sequence && o->message.a != e->index) g->twice++;
+    *e = (executed){ sequence, o->message.a };
+}
+
+/* Server i is called to[i] from now on. */
+void dlab_raft_rename_ghost(const dlab_core *core, void *memory, const uint16_t *to)
+{
+    const dlab_raft *c = core->config;
+    ghost *g = memory;
+    seen servers[DLAB_RAFT_SERVERS_MAX];
+    memcpy(servers, g->servers, sizeof servers);
+    for (uint32_t i = 0; i < c->servers; i++) g->servers[to[i]] = servers[i];
+    for (uint32_t term = 0; term < terms(c); term++) {
+        led *l = led_in(c, g, term);
+        if (l->term != 0) l->leader = to[l->leader];
+    }
+}
+
+/* A server's state for reading: what reads the log takes it. */
+static raft reader(const dlab_core *core, const dlab_view *view, uint32_t node)
+{
+    const dlab_raft *c = core->config;
+    unsigned char *state = (unsigned char *)(uintptr_t)dlab_view_node(view, node);
+    return (raft){ .c = c,
+                   .p = &c->p,
+                   .me = node,
+                   .state = state,
+                   .hard = (dlab_raft_hard *)(void *)state,
+                   .live = (dlab_raft_live *)(void *)(state + c->volatile_offset),
+                   .log = (dlab_raft_entry *)(void *)(state + c->log_offset),
+                   .chain = (uint64_t *)(void *)(state + c->chain_offset) };
+}
+
+static bool holds(const raft *r, uint32_t index)
+{
+    return index == r->live->snapshot || (index >= r->live->first && index <= r->live->last);
+}
+
+/* "If two logs contain an entry with the same index and term, then the logs are identical in all entries up
+ * through the given index." The highest index at which the terms agree decides. */
+static inline bool logs_match(const raft *a, const raft *b)
+{
+    const dlab_raft_live *u = a->live, *v = b->live;
+    uint32_t index = u->last < v->last ? u->last : v->last;
+    /* Mostly the shorter log ends with an entry that both have in their rings. */
+    const uint32_t place = index & (a->c->log_slots - 1);
+    if (index > u->snapshot && index > v->snapshot && index >= u->first && index >= v->first &&
+        a->log[place].term == b->log[place].term)
+        return a->chain[place] == b->chain[place];
+    for (; index > 0 && holds(a, index) && holds(b, index); index--)
+        if (raft_term_at(a, index) == raft_term_at(b, index))
+            return raft_chain_at(a, index) == raft_chain_at(b, index);
+    return true;
+}
+
+/* "If a log entry is committed in a given term, then that entry will be present in the logs of the leaders
+ * for all higher-numbered terms." A candidate that slept over a later leader's term may count its votes when
+ * it wakes; what was committed in that later term it need not know. */
+static bool is_complete(ghost *g, const raft *r)
+{
+    uint32_t index = g->commit;
+    const committed *was = committed_at(r->c, g, index);
+    while (index > 0 && was->index == index && was->term >= r->hard->term)
+        was = committed_at(r->c, g, --index);
+    if (index == 0 || was->index != index) return true;
+    return holds(r, index) ? raft_chain_at(r, index) == was->chain : r->live->last >= index;
+}
+
+static inline int check_leader(ghost *g, const raft *r, const seen *before)
+{
+    const uint32_t term = r->hard->term;
+    led *known = led_in(r->c, g, term);
+    const bool new = known->term != term;
+    if (!new && known->leader != r->me) return DLAB_RAFT_BROKEN_ELECTION_SAFETY;
+    *known = (led){ term, r->me };
+    if (!new && before->role == DLAB_RAFT_ROLE_LEADER && before->term == term) {
+        if (r->live->last < before->last ||
+            (holds(r, before->last) && raft_chain_at(r, before->last) != before->last_chain))
+            return DLAB_RAFT_BROKEN_LEADER_APPEND_ONLY;
+    }
+    if (new && !is_complete(g, r)) return DLAB_RAFT_BROKEN_LEADER_COMPLETENESS;
+    return -1;
+}
+
+/* "If a server has applied a log entry at a given index to its state machine, no other server will ever apply
+ * a different log entry for the same index": what is committed is what was committed there before. */
+static int check_commit(ghost *g, const raft *r, const seen *before)
+{
+    const dlab_raft_live *v = r->live;
+    uint32_t index = before->commit < v->commit ? before->commit + 1 : v->commit;
+    for (; index <= v->commit && index > 0; index++) {
+        if (!holds(r, index)) continue;
+        committed *known = committed_at(r->c, g, index);
+        const uint64_t chain = raft_chain_at(r, index);
+        if (known->index == index && known->chain != chain) return DLAB_RAFT_BROKEN_STATE_MACHINE_SAFETY;
+        if (known->index < index) *known = (committed){ chain, index, r->hard->term };
+    }
+    if (v->commit > g->commit) g->commit = v->commit;
+    return -1;
+}
+
+/* Everything that may be broken has been compared, and nothing it depends on has changed: equal chains at an
+ * equal last index are equal logs. Leadership depends on what other servers did, too. */
+static bool is_as_it_was(const raft *r, const seen *was)
+{
+    const dlab_raft_live *v = r->live;
+    const uint32_t differs = (r->hard->term ^ was->term) | (v->role ^ was->role) | (v->first ^ was->first) |
+                             (v->last ^ was->last) | (v->commit ^ was->commit) |
+                             (v->snapshot ^ was->snapshot);
+    return differs == 0 && was->fine == 1 && v->applied <= v->commit &&
+           raft_chain_at(r, v->last) == was->last_chain;
+}
+
+static int check_changes(const dlab_core *core, const dlab_view *view, ghost *g, const raft *r,
+                         const seen *was)
+{
+    const dlab_raft *c = core->config;
+    const dlab_raft_live *v = r->live;
+    const uint32_t term = r->hard->term;
+    if (v->applied > v->commit || v->commit > v->last) return DLAB_RAFT_BROKEN_INDEX_ORDER;
+    if (term < was->term) return DLAB_RAFT_BROKEN_MONOTONIC_TERM;
+    if (v->last > v->snapshot && raft_term_at(r, v->last) > term) return DLAB_RAFT_BROKEN_LOG_TERMS;
+    if (was->commit > 0 && (v->last < was->commit ||
+                            (holds(r, was->commit) && raft_chain_at(r, was->commit) != was->commit_chain)))
+        return DLAB_RAFT_BROKEN_COMMITTED_POP;
+    int broken = check_commit(g, r, was);
+    if (broken >= 0) return broken;
+    if (v->role == DLAB_RAFT_ROLE_LEADER && (broken = check_leader(g, r, was)) >= 0) return broken;
+    if (v->last == was->last && raft_chain_at(r, v->last) == was->last_chain) return -1;
+    for (uint32_t j = 0; j < c->servers; j++) {
+        const raft other = reader(core, view, j);
+        if (j != r->me && view->running[j] && !logs_match(r, &other)) return DLAB_RAFT_BROKEN_LOG_MATCHING;
+    }
+    return -1;
+}
+
+static __attribute__((noinline)) int check_changed(const dlab_core *core, const dlab_view *view, uint32_t i)
+{
+    const raft r = reader(core, view, i);
+    const dlab_raft_live *v = r.live;
+    ghost *g = view->ghost;
+    seen *before = &g->servers[i];
+    const seen was = *before;
+    *before = (seen){ .term = r.hard->term,
+                      .role = v->role,
+                      .first = v->first,
+                      .last = v->last,
+                      .commit = v->commit,
+                      .snapshot = v->snapshot,
+                      .last_chain = raft_chain_at(&r, v->last),
+                      .commit_chain = raft_chain_at(&r, v->commit) };
+    const int broken = check_changes(core, view, g, &r, &was);
+    before->fine = broken < 0;
+    return broken;
+}
+
+/* A leader that has not changed, of whose term the ghost knows something else. */
+static __attribute__((noinline)) int check_rival(const dlab_core *core, const dlab_view *view, uint32_t i)
+{
+    const raft r = reader(core, view, i);
+    ghost *g = view->ghost;
+    const int broken = check_leader(g, &r, &g->servers[i]);
+    g->servers[i].fine = broken < 0;
+    return broken;
+}
+
+static inline int check_server(const dlab_core *core, const dlab_view *view, ghost *g, uint32_t i)
+{
+    const raft r = reader(core, view, i);
+    seen *before = &g->servers[i];
+    if (!view->running[i]) {
+        *before = (seen){ .term = 0 };
+        return -1;
+    }
+    if (!is_as_it_was(&r, before)) return check_changed(core, view, i);
+    if (r.live->role != DLAB_RAFT_ROLE_LEADER) return -1;
+    const led *known = led_in(r.c, g, r.hard->term);
+    return known->term == r.hard->term && known->leader == i ? -1 : check_rival(core, view, i);
+}
+
+int dlab_raft_check(const dlab_core *core, const dlab_view *view)
+{
+    const dlab_raft *c = core->config;
+    ghost *g = view->ghost;
+    if (g->twice > 0) return DLAB_RAFT_BROKEN_EXACTLY_ONCE;
+    if (view->actor != DLAB_NO_NODE)
+        return view->actor < c->servers ? check_server(core, view, g, view->actor) : -1;
+    for (uint32_t i = 0; i < c->servers; i++) {
+        const int broken = check_server(core, view, g, i);
+        if (broken >= 0) return broken;
+    }
+    return -1;
+}

@@ -1,0 +1,33 @@
+/* Clients of a Raft cluster (clients.h): an operation is sent again under the same sequence number until
+ * it is answered (thesis 6.3) or given up. */
+#include "components/raft/internal.h"
+
+void dlab_raft_client_send(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out)
+{
+    const dlab_raft *c = protocol;
+    const raft_command_body body = { .client = (uint16_t)node,
+                                     .key = (uint16_t)s->key,
+                                     .kind = (uint16_t)s->kind };
+    dlab_send(out, s->server, DLAB_RAFT_COMMAND, s->sequence, s->value, &body, sizeof body)->wire =
+        (uint32_t)c->p.command_bytes + 64;
+}
+
+void dlab_raft_client_step(const dlab_raft *c, uint32_t node, void *state, const dlab_input *in,
+                           dlab_outputs *out)
+{
+    const dlab_message *m = in->message;
+    if (in->kind != DLAB_ON_MESSAGE) {
+        dlab_client_step(&c->clients, c, node, state, in, out);
+        return;
+    }
+    if (m->kind != DLAB_RAFT_RESULT) return;
+    const raft_command_body *body = m->body;
+    const dlab_client_result result = {
+        .sequence = m->a, .from = m->from, .failed = body->status == DLAB_RAFT_RESULT_FAILED, .value = m->b
+    };
+    if (body->status == DLAB_RAFT_RESULT_OK || result.failed) {
+        dlab_client_reply(&c->clients, state, &result, out);
+    } else if (body->status == DLAB_RAFT_RESULT_NOT_LEADER && body->leader != 0) {
+        dlab_client_redirect(&c->clients, c, node, state, m->a, body->leader - 1, out);
+    } /* else the timer asks another server */
+}

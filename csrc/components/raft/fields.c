@@ -1,0 +1,83 @@
+/* See fields.h. */
+#include "components/raft/fields.h"
+
+#include <distlab/vocabulary.h>
+
+#define TIMEOUT .unit = "s", .display = "ms", .max = 1e3, .log_scale = true
+#define SIZE .unit = "byte", .min = 1, .max = 1e9, .log_scale = true
+const dlab_field dlab_raft_fields[] = {
+    DLAB_FIELD(dlab_raft_params, read_mode, .choices = DLAB_NAMES(DLAB_RAFT_READ_MODES),
+               .dflt = DLAB_RAFT_READ_INDEX_MODE, .group = "Reads",
+               .doc = "How reads are served. log: as an entry of the log; read_index: after a round of "
+                      "heartbeats; lease: at once, while the leader's lease lasts; local: at once by any "
+                      "server, which may be stale."),
+    DLAB_FIELD(dlab_raft_params, reads_anywhere,
+               .doc = "Clients send reads to any server, which asks the leader for the commit index."),
+    DLAB_FIELD(dlab_raft_params, lease_margin, .dflt = 0.1, DLAB_SHARE, .low = 0, .high = 0.5,
+               .doc = "Fraction of election_timeout by which the leader's lease is shorter, to allow for "
+                      "clocks that drift."),
+    DLAB_FIELD(dlab_raft_params, election_timeout, TIMEOUT, .dflt = 0.15, .min = 1e-4, .low = 0.01, .high = 2,
+               .group = "Elections", .doc = "Shortest election timeout."),
+    DLAB_FIELD(dlab_raft_params, election_spread, TIMEOUT, .dflt = 0.15, .min = 0, .low = 0, .high = 1,
+               .doc = "Range of election timeouts: they are uniform from election_timeout to "
+                      "election_timeout + election_spread."),
+    DLAB_FIELD(dlab_raft_params, timeout_restart, .choices = DLAB_NAMES(DLAB_RAFT_RESTARTS),
+               .doc = "When a server restarts its election timeout. heard: when it hears from a leader or "
+                      "grants a vote (the Raft paper); new_term: also in a new term and after a lost "
+                      "election (etcd)."),
+    DLAB_FIELD(dlab_raft_params, heartbeat_interval, TIMEOUT, .dflt = 0.05, .min = 1e-5, .low = 0.005,
+               .high = 0.5, .doc = "Time between heartbeats of the leader."),
+    DLAB_FIELD(dlab_raft_params, pre_vote, .dflt = 1,
+               .doc = "A server asks whether it could win an election before it increments its term."),
+    DLAB_FIELD(dlab_raft_params, check_quorum, .dflt = 1,
+               .doc =
+                   "A leader that hears from no majority steps down, and servers refuse to vote while they "
+                   "hear from a leader."),
+    DLAB_FIELD(dlab_raft_params, batch, .dflt = 64, .min = 1, .max = DLAB_RAFT_BATCH_MAX, .low = 1,
+               .high = 1024, .log_scale = true, .group = "Replication",
+               .doc = "Maximum number of entries in one append."),
+    DLAB_FIELD(dlab_raft_params, batch_bytes, SIZE, .dflt = 1 << 20, .low = 1e3, .high = 1e7,
+               .doc = "Maximum size of one append. A larger entry is sent by itself."),
+    DLAB_FIELD(dlab_raft_params, pipeline, .dflt = 8, .min = 1, .max = DLAB_RAFT_WINDOW_MAX, .low = 1,
+               .high = 64, .log_scale = true, .doc = "Maximum number of appends in flight to one follower."),
+    DLAB_FIELD(dlab_raft_params, pipeline_bytes, SIZE, .dflt = 1 << 24, .low = 1e4, .high = 1e8,
+               .doc = "Maximum size of the appends in flight to one follower."),
+    DLAB_FIELD(dlab_raft_params, uncommitted_bytes, SIZE, .dflt = 1 << 24, .low = 1e4, .high = 1e8,
+               .doc = "Size of uncommitted entries above which a leader refuses commands."),
+    DLAB_FIELD(dlab_raft_params, command_bytes, .unit = "byte", .log_scale = true, .dflt = 64, .min = 1,
+               .max = 1e6, .low = 16, .high = 1e5, .doc = "Size of one command."),
+    DLAB_FIELD(dlab_raft_params, log_backtrack, .choices = DLAB_NAMES(DLAB_RAFT_BACKTRACKS),
+               .doc =
+                   "How a leader finds the point where a follower's log diverges. by_term: a refused append "
+                   "skips a whole term; one_by_one: it skips one entry."),
+    DLAB_FIELD(dlab_raft_params, forward,
+               .doc = "Followers forward commands to the leader instead of refusing them."),
+    DLAB_FIELD(dlab_raft_params, storage, .choices = DLAB_NAMES(DLAB_RAFT_STORAGES), .group = "Log",
+               .doc = "sync: a server waits for its disk; async: it writes and applies entries in the "
+                      "background."),
+    DLAB_FIELD(dlab_raft_params, log_capacity, .dflt = 4096, .min = 16, .max = DLAB_RAFT_LOG_MAX, .low = 256,
+               .high = 65536, .log_scale = true,
+               .doc = "Number of entries that a log can hold, rounded up to a power of two."),
+    DLAB_FIELD(dlab_raft_params, snapshot_every, .dflt = 1000, .min = 1, .max = DLAB_RAFT_LOG_MAX, .low = 100,
+               .high = 10000, .log_scale = true,
+               .doc = "Number of applied entries after which a server takes a snapshot."),
+    DLAB_FIELD(dlab_raft_params, chunk_bytes, .unit = "byte", .dflt = 1024, .min = 16, .max = 4096, .low = 64,
+               .high = 4096, .log_scale = true,
+               .doc = "Size of the part of a snapshot that one message holds."),
+    DLAB_GROUP(dlab_raft_params, past, dlab_raft_past_fields, .group = "Logs at the start"),
+    DLAB_END,
+};
+
+int dlab_raft_params_check(const dlab_raft_params *p, int64_t voters, dlab_error *err)
+{
+    if (p->read_mode == DLAB_RAFT_READ_LEASE_MODE && !p->check_quorum)
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "read_mode=lease needs check_quorum=true: servers must refuse to vote while they hear "
+            "from a leader");
+    if (dlab_raft_past_check(&p->past, voters, p->log_capacity, err)) return err->code;
+    if (p->snapshot_every >= p->log_capacity)
+        return dlab_fail(err, DLAB_EINVAL, "snapshot_every = %lld must be below log_capacity = %lld",
+                         (long long)p->snapshot_every, (long long)p->log_capacity);
+    return DLAB_OK;
+}

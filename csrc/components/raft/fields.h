@@ -1,0 +1,41 @@
+/* The parameters of the Raft protocol under their public names, with the table of fields that a model
+ * splices: DLAB_GROUP(params, raft, dlab_raft_fields). The core reads them from this very struct. */
+#ifndef DISTLAB_RAFT_FIELDS_H
+#define DISTLAB_RAFT_FIELDS_H
+#include <distlab/model.h>
+#include <distlab/trace.h>
+
+#include "components/raft/past.h"
+
+#define DLAB_RAFT_READ_MODES(X)                \
+    X(DLAB_RAFT_READ_LOG_MODE, "log")          \
+    X(DLAB_RAFT_READ_INDEX_MODE, "read_index") \
+    X(DLAB_RAFT_READ_LEASE_MODE, "lease") X(DLAB_RAFT_READ_LOCAL_MODE, "local")
+#define DLAB_RAFT_RESTARTS(X) X(DLAB_RAFT_RESTART_NEW_TERM, "new_term") X(DLAB_RAFT_RESTART_HEARD, "heard")
+#define DLAB_RAFT_BACKTRACKS(X) \
+    X(DLAB_RAFT_BACKTRACK_TERM, "by_term") X(DLAB_RAFT_BACKTRACK_ONE, "one_by_one")
+#define DLAB_RAFT_STORAGES(X) X(DLAB_RAFT_STORAGE_SYNC, "sync") X(DLAB_RAFT_STORAGE_ASYNC, "async")
+enum { DLAB_RAFT_READ_MODES(DLAB_CODE) };
+enum { DLAB_RAFT_RESTARTS(DLAB_CODE) };
+enum { DLAB_RAFT_BACKTRACKS(DLAB_CODE) };
+enum { DLAB_RAFT_STORAGES(DLAB_CODE) };
+
+enum { DLAB_RAFT_WINDOW_MAX = 64, DLAB_RAFT_BATCH_MAX = 1024, DLAB_RAFT_LOG_MAX = 1 << 17 };
+
+/* What each of them means stands in the table. */
+typedef struct dlab_raft_params {
+    int32_t read_mode;
+    bool reads_anywhere, pre_vote, check_quorum, forward;
+    double lease_margin, election_timeout, election_spread, heartbeat_interval; /* times: s */
+    int32_t timeout_restart, log_backtrack, storage;
+    int64_t batch, pipeline, log_capacity, snapshot_every;
+    double batch_bytes, pipeline_bytes, uncommitted_bytes, command_bytes, chunk_bytes;
+    dlab_raft_past past;
+} dlab_raft_params;
+
+extern const dlab_field dlab_raft_fields[];
+
+/* Rules across parameters, for a cluster of `voters` servers: for the check() of a model. */
+int dlab_raft_params_check(const dlab_raft_params *p, int64_t voters, dlab_error *err);
+
+#endif

@@ -1,0 +1,47 @@
+/* See lost.h. The log that is most up to date (the paper, section 5.4.1) holds all that is committed,
+ * also where its server does not know that yet. What it lacks will be overwritten on the others. */
+#include "components/raft/lost.h"
+
+#include "components/raft/internal.h"
+
+/* A server that is down as it would start from its disk, in a copy. */
+static raft recovered(const raft *down, unsigned char *copy)
+{
+    raft r = raft_open(down->c, down->me, memcpy(copy, down->state, down->c->state_bytes), NULL, NULL);
+    dlab_raft_recover(&r);
+    return r;
+}
+
+static uint64_t log_end(const raft *r)
+{
+    return (uint64_t)raft_term_at(r, r->live->last) << 32 | r->live->last;
+}
+
+static bool holds(const raft *r, uint32_t client, uint32_t sequence)
+{
+    if (dlab_raft_session_of(r->c, r->state, client)->sequence >= sequence) return true;
+    for (uint32_t i = r->live->last; i > r->live->applied; i--)
+        if (raft_at(r, i)->client == r->c->servers + client && raft_at(r, i)->sequence == sequence)
+            return true;
+    return false;
+}
+
+int dlab_raft_count_lost(const dlab_raft *c, const dlab_world *w, const uint32_t *acknowledged, int64_t *lost)
+{
+    unsigned char *copy = NULL;
+    raft best = { 0 };
+    for (uint32_t i = 0; i < c->servers; i++) {
+        raft r = raft_open(c, i, dlab_world_state(w, i), NULL, NULL);
+        if (w->nodes[i].status == DLAB_NODE_DOWN) {
+            if (copy == NULL && (copy = dlab_alloc(w->ctx, 1, c->state_bytes)) == NULL)
+                return w->ctx->err.code;
+            r = recovered(&r, copy);
+        }
+        if (i > 0 && log_end(&r) <= log_end(&best)) continue;
+        if (r.state == copy) copy = NULL;
+        best = r;
+    }
+    *lost = 0;
+    for (uint32_t k = 0; k < c->clients.clients; k++) *lost += !holds(&best, k, acknowledged[k]);
+    return DLAB_OK;
+}

@@ -1,0 +1,12 @@
+/* Which acknowledged writes a Raft cluster has lost, by the memory and the disks of its servers. */
+#ifndef DISTLAB_RAFT_LOST_H
+#define DISTLAB_RAFT_LOST_H
+#include <distlab/world.h>
+
+#include "components/raft/raft.h"
+
+/* Count the clients whose last acknowledged write is gone. acknowledged: its sequence number, by client. */
+int dlab_raft_count_lost(const dlab_raft *c, const dlab_world *w, const uint32_t *acknowledged,
+                         int64_t *lost);
+
+#endif

@@ -1,0 +1,225 @@
+/* See monitor.h. */
+#include "components/raft/monitor.h"
+
+#include <distlab/vocabulary.h>
+
+#include "components/raft/lost.h"
+
+const dlab_field dlab_raft_metric_fields[] = {
+    DLAB_FIELD(dlab_raft_metrics, commit_latency, .unit = "s", .display = "ms", .max = INFINITY,
+               .doc = "Time from the moment a leader appends an entry to its log until it is committed."),
+    DLAB_FIELD(
+        dlab_raft_metrics, unavailability, .unit = "s", .max = INFINITY, .may_be_nan = true,
+        .doc = "Time in which a write would fail: no leader reaches a quorum, or its entries wait "
+               "longer than any election timeout. The first election does not count. With local reads "
+               "only: time in which no server runs. NaN without clients, or if the run ends within warmup."),
+    DLAB_FIELD(dlab_raft_metrics, downtime, .unit = "s", .display = "ms", .max = INFINITY,
+               .doc = "Length of each period without a leader that runs and reaches a quorum, if it ends "
+                      "before the run does."),
+    DLAB_FIELD(
+        dlab_raft_metrics, repair_time, .unit = "s", .display = "ms", .max = INFINITY, .may_be_nan = true,
+        .doc = "Time from the election of a leader until it knew that the logs of all voters agreed with "
+               "its own up to its first entry, for the first leader that got there."),
+    DLAB_FIELD(dlab_raft_metrics, two_leaders, .unit = "s", .max = INFINITY,
+               .doc = "Total time during which more than one server was leader."),
+    DLAB_FIELD(dlab_raft_metrics, back_offs, DLAB_COUNTED,
+               .doc = "Number of times a leader went back in its log because a follower refused an append."),
+    DLAB_FIELD(dlab_raft_metrics, divergent_entries, DLAB_COUNTED,
+               .doc = "Entries that servers removed from their logs because the leader's log differed."),
+    DLAB_FIELD(dlab_raft_metrics, leaders, DLAB_COUNTED, .doc = "Number of times a server became leader."),
+    DLAB_FIELD(dlab_raft_metrics, terms, DLAB_COUNTED, .doc = "Highest term."),
+    DLAB_FIELD(dlab_raft_metrics, commits, DLAB_COUNTED, .doc = "Highest commit index."),
+    DLAB_FIELD(dlab_raft_metrics, lost, DLAB_COUNTED,
+               .doc = "Clients whose last acknowledged write is missing at the end from the most up-to-date "
+                      "log, in memory or on the disk of a stopped server."),
+    DLAB_FIELD(dlab_raft_metrics, stale_reads, DLAB_COUNTED,
+               .doc =
+                   "Reads that missed a write that had been acknowledged, to any client, before they began."),
+    DLAB_FIELD(dlab_raft_metrics, leader_losses, .unit = "1/s", .display = "1/d", .max = INFINITY,
+               .may_be_nan = true,
+               .doc =
+                   "Rate at which leaders are lost, because they crash, are cut off or are taken for dead."),
+    DLAB_FIELD(dlab_raft_metrics, leaderless, DLAB_MEASURED_SHARE,
+               .doc = "Fraction of the time without a leader that runs and reaches a quorum. The first "
+                      "election counts only with warmup=0."),
+    DLAB_END,
+};
+
+int dlab_raft_watch_open(dlab_raft_watch *x, const dlab_raft *raft, dlab_raft_metrics *m, dlab_ctx *ctx)
+{
+    x->m = m;
+    x->raft = raft;
+    x->ctx = ctx;
+    x->acknowledged = dlab_alloc(ctx, raft->clients.clients + 1, sizeof *x->acknowledged);
+    x->put_at = dlab_alloc(ctx, raft->log_slots, sizeof *x->put_at);
+    x->repaired = x->rivals_since = -1;
+    x->outage =
+        (dlab_raft_outage){ .raft = raft, .downtime = &m->downtime, .from = x->from, .until = INT64_MAX };
+    return ctx->err.code ? ctx->err.code : dlab_raft_versions_open(&x->versions, raft, ctx);
+}
+
+static void note_of_server(dlab_raft_watch *x, uint32_t node, const dlab_message *note)
+{
+    if (x->over) return;
+    x->m->back_offs += note->kind == DLAB_RAFT_NOTE_BACKS_OFF;
+    if (note->kind == DLAB_RAFT_NOTE_TRUNCATES)
+        x->m->divergent_entries += x->last[node] + 1 - (uint32_t)note->b;
+}
+
+int dlab_raft_watch_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+{
+    dlab_raft_watch *x = arg;
+    const dlab_client *s = dlab_world_state(w, node);
+    const uint32_t client = node - x->raft->servers;
+    if (o->kind == DLAB_APPLY) dlab_raft_versions_apply(&x->versions, dlab_world_state(w, node), &o->message);
+    if (o->kind != DLAB_NOTE) return x->ctx->err.code;
+    if (node < x->raft->servers) {
+        note_of_server(x, node, &o->message);
+    } else if (o->message.kind == DLAB_RAFT_NOTE_INVOKE) {
+        dlab_raft_versions_invoke(&x->versions, client, s);
+    } else if (o->message.kind == DLAB_RAFT_NOTE_ANSWERED) {
+        const bool stale = dlab_raft_versions_answer(&x->versions, client, s);
+        x->m->stale_reads += stale && !x->over && dlab_world_now(w) >= x->from;
+        if (s->kind != DLAB_CLIENT_READ) x->acknowledged[client] = s->sequence;
+    }
+    return DLAB_OK;
+}
+
+/* Does the leader know that every other voter has its first entry? Then their logs agree up to there. */
+static bool all_agree(const dlab_raft *c, const dlab_world *w, uint32_t leader)
+{
+    const dlab_raft_live *v = dlab_raft_live_of(c, dlab_world_state(w, leader));
+    for (uint32_t i = 0; i < c->servers; i++)
+        if (i != leader && (v->members.voters >> i & 1u) != 0 && v->peers[i].match < v->term_start)
+            return false;
+    return true;
+}
+
+/* How long entries of the leader's own term wait to be committed. */
+static void note_commits(dlab_raft_watch *x, const dlab_world *w, bool new_leader)
+{
+    const uint32_t mask = x->raft->log_slots - 1;
+    const int64_t now = dlab_world_now(w);
+    const dlab_raft_live *v = dlab_raft_live_of(x->raft, dlab_world_state(w, x->leader - 1));
+    if (new_leader) x->put = x->committed = v->term_start - 1;
+    while (x->put < v->last) x->put_at[++x->put & mask] = now;
+    while (x->committed < v->commit && x->committed < x->put) {
+        const int64_t since = x->put_at[++x->committed & mask];
+        if (since >= x->from && !x->over) dlab_histogram_record(&x->m->commit_latency, now - since);
+    }
+}
+
+/* Time with several leaders at once, from the moment that the second one is elected. */
+static void note_rivals(dlab_raft_watch *x, int64_t now, uint32_t leading)
+{
+    if (x->rivals_since >= 0 && !x->over) {
+        const int64_t since = x->rivals_since > x->from ? x->rivals_since : x->from;
+        if (now > since) x->m->two_leaders += (double)(now - since) * 1e-9;
+    }
+    x->rivals_since = leading > 1 ? now : -1;
+}
+
+/* The same server leads the same term as before. */
+static void note_same_leader(dlab_raft_watch *x, const dlab_world *w)
+{
+    if (x->repaired < 0 && all_agree(x->raft, w, x->leader - 1))
+        x->repaired = dlab_world_now(w) - x->led_since;
+    note_commits(x, w, false);
+}
+
+/* Who leads the highest term. */
+static __attribute__((noinline)) void look_at_all(dlab_raft_watch *x, const dlab_world *w)
+{
+    const dlab_raft *c = x->raft;
+    uint32_t leader = 0, term = 0, leading = 0;
+    for (uint32_t i = 0; i < c->servers; i++) {
+        const void *state = dlab_world_state(w, i);
+        x->last[i] = dlab_raft_live_of(c, state)->last;
+        if (w->nodes[i].status == DLAB_NODE_DOWN ||
+            dlab_raft_live_of(c, state)->role != DLAB_RAFT_ROLE_LEADER)
+            continue;
+        leading++;
+        if (dlab_raft_hard_of(state)->term <= term) continue;
+        term = dlab_raft_hard_of(state)->term;
+        leader = i + 1;
+    }
+    const int64_t now = dlab_world_now(w);
+    note_rivals(x, now, leading);
+    dlab_raft_outage_look(&x->outage, w);
+    x->settled = false;
+    if (leader == x->leader && term == x->leader_term) {
+        if (leader != 0) note_same_leader(x, w);
+        x->settled = leading == (leader != 0);
+        return;
+    }
+    x->m->leader_losses.num += x->leader != 0 && now >= x->from && !x->over;
+    x->m->leaders += leader != 0 && !x->over;
+    x->led_since = now;
+    x->leader = leader;
+    x->leader_term = term;
+    if (leader != 0) note_commits(x, w, true);
+}
+
+/* An event changes one node, and seldom who leads. */
+void dlab_raft_watch_leader(dlab_raft_watch *x, dlab_world *w)
+{
+    const uint32_t i = w->actor;
+    if (!x->settled || i == DLAB_NO_NODE) {
+        look_at_all(x, w);
+        return;
+    }
+    dlab_raft_outage_glance(&x->outage, w, i);
+    if (i >= x->raft->servers) return;
+    const void *state = dlab_world_state(w, i);
+    const dlab_raft_live *v = dlab_raft_live_of(x->raft, state);
+    const bool leads = v->role == DLAB_RAFT_ROLE_LEADER, led = i + 1 == x->leader;
+    x->last[i] = v->last;
+    if (!leads && !led) return;
+    if (leads && led && w->nodes[i].status == DLAB_NODE_UP &&
+        dlab_raft_hard_of(state)->term == x->leader_term)
+        note_same_leader(x, w);
+    else look_at_all(x, w);
+}
+
+uint32_t dlab_raft_commit(const dlab_raft *c, const dlab_world *w)
+{
+    uint32_t most = 0;
+    for (uint32_t i = 0; i < c->servers; i++) {
+        const uint32_t commit = dlab_raft_live_of(c, dlab_world_state(w, i))->commit;
+        if (commit > most) most = commit;
+    }
+    return most;
+}
+
+static void count_outages(dlab_raft_watch *x, int64_t now)
+{
+    const dlab_raft *c = x->raft;
+    const dlab_raft_outage *o = &x->outage;
+    const bool needs_leader = c->p.read_mode != DLAB_RAFT_READ_LOCAL_MODE || c->clients.read_fraction < 1;
+    dlab_raft_outage_stop(&x->outage, now);
+    const int64_t failing = needs_leader ? o->unserved - o->start_up + o->stalled : o->all_stopped;
+    x->m->unavailability = c->clients.clients > 0 && now > x->from ? (double)failing * 1e-9 : NAN;
+    x->m->leaderless.num = (double)(o->unserved - (x->from > 0 ? o->start_up : 0)) * 1e-9;
+}
+
+void dlab_raft_watch_stop(dlab_raft_watch *x, const dlab_world *w, int64_t now)
+{
+    const dlab_raft *c = x->raft;
+    dlab_raft_metrics *m = x->m;
+    for (uint32_t i = 0; i < c->servers; i++) {
+        const int64_t term = dlab_raft_hard_of(dlab_world_state(w, i))->term;
+        if (term > m->terms) m->terms = term;
+    }
+    m->commits = dlab_raft_commit(c, w);
+    count_outages(x, now);
+    m->leaderless.den = m->leader_losses.den = now > x->from ? (double)(now - x->from) * 1e-9 : 0;
+    x->over = true;
+}
+
+int dlab_raft_watch_end(dlab_raft_watch *x, const dlab_world *w)
+{
+    if (x->ended) return DLAB_OK;
+    x->ended = true;
+    x->m->repair_time = x->repaired < 0 ? NAN : (double)x->repaired * 1e-9;
+    return dlab_raft_count_lost(x->raft, w, x->acknowledged, &x->m->lost);
+}

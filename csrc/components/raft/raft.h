@@ -1,0 +1,272 @@
+/* Raft as a step function (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm",
+ * extended version 2014: "the paper"; Ongaro's dissertation 2014: "the thesis"). Sentences in quotes above
+ * the code are theirs.
+ *
+ * Servers are nodes 0 .. servers - 1, clients the nodes behind them. A node's state is one block: durable
+ * bytes first (term and vote; two snapshot slots; the log as a ring of entries with checksums), volatile
+ * ones behind. A write that a crash tore is noticed by its checksum, a left-over of an older log by its
+ * version.
+ *
+ * Messages carry checksums of their own: one whose bits flipped on the way is ignored.
+ *
+ * Limits: servers <= 16 (sets of servers are bit masks), terms and indexes below 2^32, a
+ * ring of log_capacity entries: a leader whose ring is full of entries it may not yet compact refuses
+ * proposals. */
+#ifndef DISTLAB_RAFT_RAFT_H
+#define DISTLAB_RAFT_RAFT_H
+#include <distlab/clients.h>
+
+#include "components/raft/bugs.h"
+#include "components/raft/fields.h"
+
+enum { DLAB_RAFT_SERVERS_MAX = 16 };
+enum { DLAB_RAFT_READS_MAX = 64 }; /* that wait at one server */
+
+/* X(CODE, name, what a says, what b says) */
+#define DLAB_RAFT_MESSAGES(X)                                         \
+    X(DLAB_RAFT_PRE_VOTE_REQUEST, "pre-vote request", "term", "last") \
+    X(DLAB_RAFT_PRE_VOTE, "pre-vote", "term", "granted")              \
+    X(DLAB_RAFT_VOTE_REQUEST, "vote request", "term", "last")         \
+    X(DLAB_RAFT_VOTE, "vote", "term", "granted")                      \
+    X(DLAB_RAFT_APPEND, "append", "term", "prev")                     \
+    X(DLAB_RAFT_APPENDED, "appended", "term", "match")                \
+    X(DLAB_RAFT_REFUSED, "append refused", "term", "hint")            \
+    X(DLAB_RAFT_HEARTBEAT, "heartbeat", "term", "commit")             \
+    X(DLAB_RAFT_ALIVE, "alive", "term", "round")                      \
+    X(DLAB_RAFT_SNAPSHOT, "snapshot", "term", "index")                \
+    X(DLAB_RAFT_STORED, "snapshot stored", "term", "bytes")           \
+    X(DLAB_RAFT_TIMEOUT_NOW, "timeout now", "term")                   \
+    X(DLAB_RAFT_READ_FORWARD, "read index request", "term", "read")   \
+    X(DLAB_RAFT_READ_INDEX, "read index", "term", "index")            \
+    X(DLAB_RAFT_COMMAND, "command", "sequence", "value")              \
+    X(DLAB_RAFT_RESULT, "result", "sequence", "value")
+#define DLAB_RAFT_TIMERS(X)                         \
+    X(DLAB_RAFT_TIMER_ELECTION, "election")         \
+    X(DLAB_RAFT_TIMER_HEARTBEAT_DUE, "heartbeat")   \
+    X(DLAB_RAFT_TIMER_QUORUM_CHECK, "quorum check") \
+    X(DLAB_RAFT_TIMER_TRANSFER_DUE, "transfer")     \
+    X(DLAB_RAFT_TIMER_APPLY_DUE, "apply")           \
+    DLAB_CLIENT_TIMERS(X, DLAB_RAFT_TIMER)
+#define DLAB_RAFT_ROLES(X)                                             \
+    X(DLAB_RAFT_ROLE_FOLLOWER, "follower", "term", "commit")           \
+    X(DLAB_RAFT_ROLE_PRE_CANDIDATE, "pre-candidate", "term", "commit") \
+    X(DLAB_RAFT_ROLE_CANDIDATE, "candidate", "term", "commit")         \
+    X(DLAB_RAFT_ROLE_LEADER, "leader", "term", "commit")               \
+    X(DLAB_RAFT_ROLE_LEARNER, "learner", "term", "commit")             \
+    X(DLAB_RAFT_ROLE_OUTSIDER, "outsider", "term", "commit")           \
+    X(DLAB_RAFT_ROLE_THINKING, "thinking", "term", "commit")           \
+    X(DLAB_RAFT_ROLE_WAITING, "waiting", "term", "commit")
+/* What an operator asks of a server, and (read, write, cas) of a client: requests with these kinds. */
+#define DLAB_RAFT_REQUESTS(X)                           \
+    X(DLAB_RAFT_ASK_ADD_VOTER, "add voter", "node")     \
+    X(DLAB_RAFT_ASK_ADD_LEARNER, "add learner", "node") \
+    X(DLAB_RAFT_ASK_PROMOTE, "promote", "node")         \
+    X(DLAB_RAFT_ASK_REMOVE, "remove", "node")           \
+    X(DLAB_RAFT_ASK_JOINT, "change to", "voters")       \
+    X(DLAB_RAFT_ASK_LEAVE_JOINT, "leave joint")         \
+    X(DLAB_RAFT_ASK_TRANSFER, "transfer to", "node")    \
+    X(DLAB_RAFT_ASK_FORGET_LEADER, "forget leader")     \
+    X(DLAB_RAFT_ASK_CAMPAIGN, "campaign")               \
+    X(DLAB_RAFT_ASK_APPEND_NOOP, "append no-op")        \
+    DLAB_CLIENT_REQUESTS(X, DLAB_RAFT_ASK)              \
+    X(DLAB_RAFT_ASK_FORCE, "force new cluster", "voters")
+/* Operations of clients, and kinds of entries. */
+#define DLAB_RAFT_OPERATIONS(X)                        \
+    X(DLAB_RAFT_OP_NOOP, "no-op", "index", "command")  \
+    X(DLAB_RAFT_OP_READ, "read", "index", "command")   \
+    X(DLAB_RAFT_OP_WRITE, "write", "index", "command") \
+    X(DLAB_RAFT_OP_CAS, "cas", "index", "command")     \
+    X(DLAB_RAFT_OP_CONFIG, "config", "index", "command")
+/* How a command ends: what RESULT says. */
+#define DLAB_RAFT_RESULTS(X)                     \
+    X(DLAB_RAFT_RESULT_OK, "ok")                 \
+    X(DLAB_RAFT_RESULT_FAILED, "failed")         \
+    X(DLAB_RAFT_RESULT_NOT_LEADER, "not leader") \
+    X(DLAB_RAFT_RESULT_BUSY, "busy")
+#define DLAB_RAFT_INVARIANTS(X)                                        \
+    X(DLAB_RAFT_BROKEN_ELECTION_SAFETY, "election safety")             \
+    X(DLAB_RAFT_BROKEN_LEADER_APPEND_ONLY, "leader append-only")       \
+    X(DLAB_RAFT_BROKEN_LOG_MATCHING, "log matching")                   \
+    X(DLAB_RAFT_BROKEN_LEADER_COMPLETENESS, "leader completeness")     \
+    X(DLAB_RAFT_BROKEN_STATE_MACHINE_SAFETY, "state machine safety")   \
+    X(DLAB_RAFT_BROKEN_INDEX_ORDER, "applied <= commit <= last")       \
+    X(DLAB_RAFT_BROKEN_MONOTONIC_TERM, "term never falls")             \
+    X(DLAB_RAFT_BROKEN_COMMITTED_POP, "no committed entry is removed") \
+    X(DLAB_RAFT_BROKEN_LOG_TERMS, "terms never fall along the log")    \
+    X(DLAB_RAFT_BROKEN_EXACTLY_ONCE, "a command is executed once")     \
+    X(DLAB_RAFT_BROKEN_LINEARIZABLE, "linearizable")                   \
+    X(DLAB_RAFT_BROKEN_PROGRESS, "progress")
+/* Remarks of the trace. */
+#define DLAB_RAFT_NOTES(X)                                           \
+    DLAB_CLIENT_NOTES(X, DLAB_RAFT_NOTE)                             \
+    X(DLAB_RAFT_NOTE_COMMITS, "commits", "term", "index")            \
+    X(DLAB_RAFT_NOTE_TRUNCATES, "truncates", "term", "from")         \
+    X(DLAB_RAFT_NOTE_STEPS_DOWN, "steps down", "term")               \
+    X(DLAB_RAFT_NOTE_COMPACTS, "compacts", "term", "through")        \
+    X(DLAB_RAFT_NOTE_INSTALLS, "installs snapshot", "term", "index") \
+    X(DLAB_RAFT_NOTE_CHANGES, "changes members", "voters", "index")  \
+    X(DLAB_RAFT_NOTE_BACKS_OFF, "backs off", "peer", "next")
+/* Behind them, of consensus.raft alone. */
+#define DLAB_RAFT_PROBE_NOTES(X) X(DLAB_RAFT_NOTE_PROBED, "progress test: the others must go on without it")
+enum { DLAB_RAFT_MESSAGES(DLAB_CODE) DLAB_RAFT_MESSAGE_KINDS };
+enum { DLAB_RAFT_TIMERS(DLAB_CODE) DLAB_RAFT_TIMER_COUNT };
+enum { DLAB_RAFT_ROLES(DLAB_CODE) };
+enum { DLAB_RAFT_REQUESTS(DLAB_CODE) };
+enum { DLAB_RAFT_OPERATIONS(DLAB_CODE) };
+enum { DLAB_RAFT_RESULTS(DLAB_CODE) };
+enum { DLAB_RAFT_INVARIANTS(DLAB_CODE) };
+enum { DLAB_RAFT_NOTES(DLAB_CODE) DLAB_RAFT_PROBE_NOTES(DLAB_CODE) };
+enum {
+#define X(code, ...) DLAB_RAFT_BUG_##code,
+    DLAB_RAFT_BUGS(X)
+#undef X
+};
+
+/* Who counts. While `outgoing` is not empty the configuration is joint: "agreement ... requires separate
+ * majorities from both the old and new configurations" (the paper, section 6). */
+typedef struct dlab_raft_members {
+    uint32_t voters, outgoing, learners; /* bit i: server i */
+    uint32_t leaves;                     /* 1: the leader ends the joint configuration by itself */
+} dlab_raft_members;
+
+/* A command on its way to the leader, its sequence and value in a and b of the message; and its result. */
+typedef struct dlab_raft_command {
+    uint16_t client, key, kind, status; /* status: of a result */
+    uint32_t leader;                    /* of a result: node + 1, whom to ask instead */
+} dlab_raft_command;
+
+/* A service that keeps more than registers behind the log. Its state lies behind the sessions of clients
+ * (dlab_raft_service_of), is replicated and part of every snapshot. `node` is the state of the server. */
+struct dlab_raft;
+struct dlab_raft_entry;
+typedef struct dlab_raft_service {
+    uint32_t bytes; /* of its state */
+    /* Execute a command, its kind above DLAB_RAFT_OP_CONFIG, in the order of the log at every server:
+     * DLAB_RAFT_RESULT_OK or _FAILED, and the value that the session remembers. */
+    uint32_t (*execute)(const struct dlab_raft *raft, uint32_t server, void *node,
+                        const struct dlab_raft_entry *entry, uint64_t *value, dlab_outputs *out);
+    /* Instead of a message to the client: a command is executed here, a read may be served from here, or
+     * this server cannot take it now (status). */
+    void (*answer)(const struct dlab_raft *raft, uint32_t server, void *node, const dlab_raft_command *result,
+                   uint32_t sequence, uint64_t value, dlab_outputs *out);
+} dlab_raft_service;
+
+/* One cluster: read-only during a run. */
+typedef struct dlab_raft {
+    dlab_raft_params p;
+    uint32_t servers;
+    dlab_client_rules clients;
+    dlab_raft_members members;        /* at the start */
+    int32_t bug;                      /* DLAB_RAFT_BUG_* */
+    const dlab_raft_service *service; /* NULL: registers */
+    /* Commands that have come while the leader waited for its disk share the next write (etcd). */
+    bool shares_writes;
+    uint32_t
+        remembered; /* terms and indexes whose past the invariants know; 0: more than any run looks back */
+    /* From dlab_raft_lay_out: timers, the size of the log's ring, and where things lie in a node's block. */
+    int64_t election_timeout_ns, election_timeout_max_ns, heartbeat_interval_ns;
+    uint32_t log_slots; /* log_capacity, rounded up to a power of two */
+    uint32_t slot_offset[2], slot_bytes, log_offset, durable, volatile_offset, chain_offset, machine_offset;
+    uint32_t machine_bytes, state_bytes;
+} dlab_raft;
+
+typedef struct dlab_raft_hard {
+    uint32_t term, vote; /* vote: node + 1, 0: none */
+    uint32_t crc, unused;
+} dlab_raft_hard;
+
+/* One entry; `version` grows whenever the log is cut, so a left-over behind a cut is never taken for its
+ * continuation after a restart. */
+typedef struct dlab_raft_entry {
+    uint64_t value; /* of a write; expected << 32 | new of a compare-and-set; members of a change */
+    uint32_t term, index, version, sequence;
+    uint16_t client, key; /* client: node, or DLAB_NO_NODE */
+    uint16_t kind, unused;
+    uint32_t wire;
+    uint32_t sum; /* of all above */
+} dlab_raft_entry;
+
+/* A snapshot slot: this head, then the machine's bytes. */
+typedef struct dlab_raft_snapshot {
+    uint32_t index, term, version, crc;
+    dlab_raft_members members;
+    uint64_t chain; /* for the invariants */
+} dlab_raft_snapshot;
+
+/* What the leader knows of a peer (etcd's progress: probe, replicate, snapshot). */
+enum { DLAB_RAFT_PROBE, DLAB_RAFT_REPLICATE, DLAB_RAFT_SNAPSHOTTING };
+typedef struct dlab_raft_peer {
+    uint32_t match, next, state, sent_offset; /* sent_offset: of a snapshot */
+    uint32_t window_first, window_count, window_bytes;
+    uint32_t snapshot_index;
+    bool waits, active; /* waits: a probe is out; active: heard of since the last check */
+    uint32_t round;     /* the latest heartbeat round it has answered */
+    int64_t acked_at;   /* leader's clock when that round was sent */
+    uint32_t last[DLAB_RAFT_WINDOW_MAX], bytes[DLAB_RAFT_WINDOW_MAX]; /* in flight */
+} dlab_raft_peer;
+
+typedef struct dlab_raft_read {
+    uint32_t sequence, index, round;
+    uint16_t client, key, from, state; /* from: the server that asked, or this one */
+} dlab_raft_read;
+
+/* Volatile state of a server. */
+typedef struct dlab_raft_live {
+    uint32_t role, leader; /* leader: node + 1 */
+    bool damaged;          /* its durable term and vote cannot be read: it takes no part */
+    uint32_t first, last, commit, applied, stable, version;
+    uint32_t agreed, agreed_term; /* follower: so far its log is the log of that term's leader */
+    uint32_t snapshot, slot;      /* index of the latest snapshot, and the slot it lies in */
+    uint32_t saving;              /* index of a snapshot on its way to disk, 0: none */
+    dlab_raft_members members;
+    uint32_t members_index;
+    uint32_t votes, refusals;
+    int64_t heard_at;     /* own clock */
+    int64_t silent_until; /* it grants no vote before, so that no lease ends that it may have granted */
+    uint32_t term_start;  /* first index of the leader's term */
+    uint32_t uncommitted_bytes;
+    uint32_t transfer; /* node + 1 */
+    bool offered;      /* leadership, in this term */
+    uint32_t round;    /* of heartbeats */
+    int64_t round_at[DLAB_RAFT_WINDOW_MAX];
+    uint32_t read_count;
+    uint32_t dirty_from, dirty_to; /* entries to be written, dirty_from > dirty_to: none */
+    bool dirty_hard;
+    uint32_t incoming_index, incoming_bytes; /* a snapshot that arrives */
+    uint16_t incoming_from;
+    dlab_raft_read reads[DLAB_RAFT_READS_MAX];
+    dlab_raft_peer peers[DLAB_RAFT_SERVERS_MAX];
+} dlab_raft_live;
+
+typedef struct dlab_raft_session {
+    uint32_t sequence, result;
+    uint64_t value;
+} dlab_raft_session;
+
+/* Sizes and offsets; the most outputs and bytes of one step. */
+void dlab_raft_lay_out(dlab_raft *raft);
+dlab_core dlab_raft_core(const dlab_raft *raft);
+
+/* Views for models, tests and invariants. */
+static inline const dlab_raft_live *dlab_raft_live_of(const dlab_raft *raft, const void *state)
+{
+    return (const dlab_raft_live *)(const void *)((const unsigned char *)state + raft->volatile_offset);
+}
+static inline const dlab_raft_hard *dlab_raft_hard_of(const void *state) { return state; }
+static inline const dlab_raft_session *dlab_raft_session_of(const dlab_raft *raft, const void *state,
+                                                            uint32_t client)
+{
+    const unsigned char *machine = (const unsigned char *)state + raft->machine_offset;
+    return (const dlab_raft_session *)(const void *)(machine + raft->clients.keys * sizeof(uint64_t)) +
+           client;
+}
+static inline void *dlab_raft_service_of(const dlab_raft *raft, const void *state)
+{
+    return (void *)(uintptr_t)(dlab_raft_session_of(raft, state, 0) + raft->clients.clients);
+}
+const dlab_raft_entry *dlab_raft_entry_at(const dlab_raft *raft, const void *state, uint32_t index);
+bool dlab_raft_is_quorum(const dlab_raft_members *members, uint32_t set);
+
+extern const dlab_trace_schema dlab_raft_schema;
+
+#endif

@@ -1,0 +1,318 @@
+/* Recording, merging and reading histograms with a guaranteed relative error.
+ *
+ * After HdrHistogram (Tene, 2012): the leading bit of a value picks an octave, the next seven bits one of
+ * its 128 linear sub-buckets. Two things differ. The sums are exact integers of 128 and 192 bits, so the
+ * variance has no cancellation and neither the order of recording nor that of merging can change a bit.
+ * And blocks are recorded through the double format, which already is a leading bit and the bits behind
+ * it: below 2^53 the conversion is exact, so exponent and seven bits of mantissa are the bucket. */
+#include <distlab/histogram.h>
+
+#include <math.h>
+#include <stdbool.h>
+#include <string.h>
+
+#include <distlab/statistics.h>
+
+#include "engine/base/filled.h"
+#include "engine/base/lanes.h"
+
+enum {
+    BLOCK_MAX = 1024, /* values below 2^52: their sum stays below 2^62, that of their squares below 2^114 */
+    MANTISSA = 52,
+    BIAS = 1023
+};
+
+/* What exponent and leading mantissa bits of 128.0 exceed its bucket by. */
+#define BUCKET_OFFSET ((uint64_t)(BIAS + DLAB_HISTOGRAM_BITS - 1) << DLAB_HISTOGRAM_BITS)
+
+int64_t dlab_histogram_edge(uint32_t index)
+{
+    if (index < DLAB_HISTOGRAM_SUB) return (int64_t)index;
+    if (index >= DLAB_HISTOGRAM_BUCKETS) return INT64_MAX;
+    const unsigned shift = (index >> DLAB_HISTOGRAM_BITS) - 1;
+    return (int64_t)((index & (DLAB_HISTOGRAM_SUB - 1)) + DLAB_HISTOGRAM_SUB) << shift;
+}
+
+int dlab_histogram_open(dlab_histogram *h, dlab_arena *arena, dlab_error *err)
+{
+    dlab_error why;
+    why.code = DLAB_OK;
+    uint64_t *const counts = dlab_arena_alloc(arena, DLAB_HISTOGRAM_BUCKETS, sizeof(uint64_t), &why);
+    if (counts == NULL) return dlab_fail(err, why.code, "%s", why.text);
+    *h = (dlab_histogram){ .min = INT64_MAX, .max = INT64_MIN, .cells.counts = counts };
+    return DLAB_OK;
+}
+
+void dlab_histogram_clear(dlab_histogram *h)
+{
+    uint64_t *counts = h->cells.counts;
+    if (h->count > 0) {
+        const uint32_t first = dlab_histogram_index(h->min), last = dlab_histogram_index(h->max);
+        memset(counts + first, 0, (last - first + 1) * sizeof *counts);
+    }
+    *h = (dlab_histogram){ .min = INT64_MAX, .max = INT64_MIN, .cells = { .counts = counts } };
+}
+
+/* The bucket of 0 <= value < 2^52, by steps that every vector unit has. Below 2^52 the value is the mantissa
+ * of 2^52 + value. Small values are moved up into the octave from 128 on, which has a bucket for each whole
+ * number, and doubling moves all others to the octaves above it. */
+DLAB_LOOP uint64_t bucket(uint64_t value)
+{
+    uint64_t bits = value | (uint64_t)(BIAS + MANTISSA) << MANTISSA;
+    double x;
+    memcpy(&x, &bits, sizeof x);
+    x -= 0x1p52;
+    const double moved = x + (double)DLAB_HISTOGRAM_SUB, doubled = x + x;
+    x = doubled > moved ? doubled : moved;
+    memcpy(&bits, &x, sizeof bits);
+    return (bits >> (MANTISSA - DLAB_HISTOGRAM_BITS)) - BUCKET_OFFSET - DLAB_HISTOGRAM_SUB;
+}
+
+#if DLAB_LANES
+/* A multiple of eight values, with all but the counting in lanes. False, with nothing recorded, unless they
+ * are in 0 .. 2^52 - 1. */
+DLAB_LANE_CODE static bool record_in_lanes(dlab_histogram *h, const int64_t *values, size_t n)
+{
+    _Alignas(64) uint64_t buckets[BLOCK_MAX];
+    dlab_words min = dlab_lanes_load(values), max = min, sum = { 0 }, low = { 0 }, high = { 0 };
+    for (size_t i = 0; i < n; i += DLAB_LANES) {
+        const dlab_words v = dlab_lanes_load(values + i), bits = (dlab_words)dlab_lanes_real(v);
+        const dlab_lane_set small = dlab_lanes_less(v, dlab_lanes_of(DLAB_HISTOGRAM_SUB));
+        const dlab_words large = (bits >> (MANTISSA - DLAB_HISTOGRAM_BITS)) - BUCKET_OFFSET;
+        dlab_lanes_store(buckets + i, dlab_lanes_choose(small, v, large));
+        min = dlab_lanes_min(min, v);
+        max = dlab_lanes_max(max, v);
+        sum += v;
+        dlab_lanes_add_squares(&low, &high, v);
+    }
+    const int64_t least = dlab_lanes_least(min), greatest = dlab_lanes_greatest(max);
+    if (least < 0 || greatest >> MANTISSA != 0) return false;
+    uint64_t *const counts = h->cells.counts;
+#pragma GCC unroll 8
+    for (size_t i = 0; i < n; i++) counts[buckets[i]]++;
+    if (least < h->min) h->min = least;
+    if (greatest > h->max) h->max = greatest;
+    h->count += (int64_t)n;
+    dlab_histogram_add(h, dlab_lanes_sum(sum), ((dlab_u128)dlab_lanes_sum(high) << 52) + dlab_lanes_sum(low));
+    return true;
+}
+#endif
+
+/* WebAssembly calls a function for a wide product, and its vectors are good at 32 bits: for values below
+ * 2^32 ns, four seconds. The counts come last, so that no load waits to learn where a count is stored. */
+static void record_narrow(dlab_histogram *h, const int64_t *values, size_t n, uint64_t sum)
+{
+    uint32_t buckets[BLOCK_MAX], min = UINT32_MAX, max = 0;
+    uint64_t all = 0, high = 0; /* the squares, wrapping; their upper halves */
+    if (n == 0) return;
+    for (size_t i = 0; i < n; i++) {
+        const uint32_t v = (uint32_t)values[i];
+        const float x = (float)(int32_t)((v >> 1) & ~(v >> 17)); /* cannot round up into the next bucket */
+        uint32_t bits;
+        memcpy(&bits, &x, sizeof bits);
+        bits =
+            (bits >> (23 - DLAB_HISTOGRAM_BITS)) - ((127 + DLAB_HISTOGRAM_BITS - 2) << DLAB_HISTOGRAM_BITS);
+        buckets[i] = v < 2 * DLAB_HISTOGRAM_SUB ? v : bits;
+        min = v < min ? v : min;
+        max = v > max ? v : max;
+        all += (uint64_t)v * v;
+        high += (uint64_t)v * v >> 32;
+    }
+    uint64_t *const counts = h->cells.counts;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < n; i++) counts[buckets[i]]++;
+    if (min < h->min) h->min = min;
+    if (max > h->max) h->max = max;
+    h->count += (int64_t)n;
+    dlab_histogram_add(h, sum, ((dlab_u128)high << 32) + (all - (high << 32)));
+}
+
+/* All that needs no place in the histogram comes first, as vector code. Few blocks have a new extreme. */
+DLAB_LOOP void record_plainly_loop(dlab_histogram *h, const int64_t *values, size_t n)
+{
+    uint64_t buckets[BLOCK_MAX], any = 0, sum = 0, beyond = 0;
+    const uint64_t least = (uint64_t)h->min, greatest = (uint64_t)h->max;
+    for (size_t i = 0; i < n; i++) {
+        const uint64_t v = (uint64_t)values[i];
+        buckets[i] = bucket(v);
+        any |= v;
+        sum += v;
+        beyond |= (v - least) | (greatest - v);
+    }
+    if (any >> MANTISSA != 0) { /* too large, or negative */
+        for (size_t i = 0; i < n; i++) dlab_histogram_record(h, values[i]);
+        return;
+    }
+    if (beyond >> 63 != 0) {
+        int64_t min = h->min, max = h->max;
+        for (size_t i = 0; i < n; i++) {
+            min = values[i] < min ? values[i] : min;
+            max = values[i] > max ? values[i] : max;
+        }
+        h->min = min;
+        h->max = max;
+    }
+    uint64_t *const counts = h->cells.counts;
+    dlab_u128 squares = 0;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < n; i++) {
+        const uint64_t v = (uint64_t)values[i];
+        counts[buckets[i]]++;
+        squares += (dlab_u128)v * v;
+    }
+    h->count += (int64_t)n;
+    dlab_histogram_add(h, sum, squares);
+}
+
+DLAB_LOOP_FOR_AVX2(record_plainly, (dlab_histogram * h, const int64_t *values, size_t n), (h, values, n))
+
+static void record_block(dlab_histogram *h, const int64_t *values, size_t n)
+{
+#if DLAB_LANES
+    const size_t whole = n - n % DLAB_LANES;
+    if (n >= 4 * DLAB_LANES && dlab_has_lanes() && record_in_lanes(h, values, whole)) {
+        values += whole;
+        n -= whole;
+    }
+#endif
+    if (sizeof(size_t) < 8) {
+        uint64_t any = 0, sum = 0;
+        for (size_t i = 0; i < n; i++) {
+            any |= (uint64_t)values[i];
+            sum += (uint64_t)values[i];
+        }
+        if (any >> 32 == 0) {
+            record_narrow(h, values, n, sum);
+            return;
+        }
+    }
+    record_plainly(h, values, n);
+}
+
+void dlab_histogram_record_all(dlab_histogram *h, const int64_t *values, size_t n)
+{
+    for (; n > BLOCK_MAX; n -= BLOCK_MAX, values += BLOCK_MAX) record_block(h, values, BLOCK_MAX);
+    record_block(h, values, n);
+}
+
+/* Four words, low first, as the nearest double but for the last bit. */
+static double wide_double(const uint64_t w[4])
+{
+    double out = 0;
+    for (int i = 3; i >= 0; i--) out = out * 0x1p64 + (double)w[i];
+    return out;
+}
+
+/* out += a * b * 2^(64 at); what does not fit in four words is zero by the bounds in variance. */
+static void wide_add_product(uint64_t out[4], int at, uint64_t a, uint64_t b)
+{
+    dlab_u128 carry = (dlab_u128)a * b;
+    for (int i = at; i < 4 && carry != 0; i++) {
+        carry += out[i];
+        out[i] = (uint64_t)carry;
+        carry >>= 64;
+    }
+}
+
+/* The magnitude of the sum; returns whether it is negative. */
+static bool sum_size(const dlab_histogram *h, uint64_t size[2])
+{
+    const bool negative = h->sum[1] >> 63 != 0;
+    dlab_u128 sum = ((dlab_u128)h->sum[1] << 64) | h->sum[0];
+    if (negative) sum = 0 - sum;
+    size[0] = (uint64_t)sum;
+    size[1] = (uint64_t)(sum >> 64);
+    return negative;
+}
+
+double dlab_histogram_sum(const dlab_histogram *h)
+{
+    uint64_t size[4] = { 0 };
+    const bool negative = sum_size(h, size);
+    return negative ? -wide_double(size) : wide_double(size);
+}
+
+double dlab_histogram_mean(const dlab_histogram *h)
+{
+    return h->count > 0 ? dlab_histogram_sum(h) / (double)h->count : NAN;
+}
+
+/* (n sum of squares - square of sum) / (n (n - 1)). With n < 2^63 values below 2^63 in size both terms
+ * are below 2^252, and the difference is never negative (Cauchy-Schwarz). */
+double dlab_histogram_variance(const dlab_histogram *h)
+{
+    if (h->count < 2) return NAN;
+    uint64_t left[4] = { 0 }, right[4] = { 0 }, size[2];
+    for (int i = 0; i < 3; i++) wide_add_product(left, i, h->squares[i], (uint64_t)h->count);
+    (void)sum_size(h, size);
+    for (int i = 0; i < 2; i++)
+        for (int j = 0; j < 2; j++) wide_add_product(right, i + j, size[i], size[j]);
+    uint64_t borrow = 0;
+    for (int i = 0; i < 4; i++) {
+        const dlab_u128 d = (dlab_u128)left[i] - right[i] - borrow;
+        left[i] = (uint64_t)d;
+        borrow = (uint64_t)(d >> 64) & 1;
+    }
+    const double n = (double)h->count;
+    return wide_double(left) / n / (n - 1);
+}
+
+void dlab_histogram_merge(dlab_histogram *into, const dlab_histogram *from, const uint64_t *pool)
+{
+    if (from->first & DLAB_HISTOGRAM_SQUEEZED) {
+        dlab_filled cell = dlab_filled_of(from, pool);
+        while (dlab_filled_next(&cell)) into->cells.counts[cell.index] += cell.count;
+    } else {
+        const uint64_t *const cells = pool + from->cells.at;
+        for (uint32_t i = 0; i < from->used; i++) into->cells.counts[from->first + i] += cells[i];
+    }
+    into->count += from->count;
+    if (from->min < into->min) into->min = from->min;
+    if (from->max > into->max) into->max = from->max;
+    dlab_histogram_add(into, ((dlab_u128)from->sum[1] << 64) | from->sum[0],
+                       ((dlab_u128)from->squares[1] << 64) | from->squares[0]);
+    into->squares[2] += from->squares[2];
+}
+
+/* The least and greatest value a bucket can hold in this histogram. */
+static void bucket_range(const dlab_histogram *h, uint32_t index, double *low, double *high)
+{
+    const int64_t edge = dlab_histogram_edge(index);
+    const int64_t last = index + 1 < DLAB_HISTOGRAM_BUCKETS ? dlab_histogram_edge(index + 1) - 1 : INT64_MAX;
+    *low = (double)(h->min > edge || index == 0 ? h->min : edge); /* bucket 0 holds what is negative */
+    *high = (double)(h->max < last ? h->max : last);
+}
+
+double dlab_histogram_quantile(const dlab_histogram *h, const uint64_t *pool, double q)
+{
+    if (h->count <= 0 || !(q >= 0 && q <= 1)) return NAN;
+    const uint64_t rank = (uint64_t)dlab_quantile_rank(h->count, q);
+    if (rank == 1) return (double)h->min;
+    if (rank == (uint64_t)h->count) return (double)h->max;
+    dlab_filled cell = dlab_filled_of(h, pool);
+    uint64_t below = 0;
+    while (dlab_filled_next(&cell) && below + cell.count < rank) {
+        below += cell.count;
+        for (uint64_t more; (more = dlab_filled_skip(&cell, rank - 1 - below)) > 0;) below += more;
+    }
+    double low, high;
+    bucket_range(h, cell.index, &low, &high);
+    return low + (high - low) * (((double)(rank - below) - 0.5) / (double)cell.count);
+}
+
+double dlab_histogram_cdf(const dlab_histogram *h, const uint64_t *pool, double x)
+{
+    if (h->count <= 0 || isnan(x)) return NAN;
+    if (x < (double)h->min) return 0;
+    if (x >= (double)h->max) return 1;
+    const uint32_t index = dlab_histogram_index((int64_t)floor(x));
+    dlab_filled cell = dlab_filled_of(h, pool);
+    uint64_t below = 0;
+    while (dlab_filled_next(&cell) && cell.index < index) below += cell.count;
+    const uint64_t here = cell.index == index ? cell.count : 0;
+    double low, high;
+    bucket_range(h, index, &low, &high);
+    /* Integers low .. high are taken as equally frequent; floor(x) - low + 1 of them are at or below x. */
+    const double share = (floor(x) - low + 1) / (high - low + 1);
+    return ((double)below + share * (double)here) / (double)h->count;
+}

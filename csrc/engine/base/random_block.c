@@ -1,0 +1,208 @@
+/* Exponential and normal variates in blocks, with the bits of single draws.
+ *
+ * One word in 45 falls outside the rectangle of its layer and needs further words. Drawn one by one, each of
+ * them is a branch that the processor cannot predict, and these take a third of the time. In lanes, a round
+ * first makes a candidate of every word, eight at once. Then it settles those that are outside, marks the
+ * words that this used up, and closes the gaps. A draw takes at least one word, so a round that takes no more
+ * words than draws are missing never runs ahead of the stream.
+ *
+ * What is left is mostly the generator: sfc64 cannot jump ahead, so one stream cannot be spread over lanes.
+ * Two streams in two lanes are no quicker on Zen 4 than one after the other, because the vector units then
+ * lack the time for the candidates. */
+#include "engine/base/ziggurat.h"
+
+#include "engine/base/lanes.h"
+
+#if DLAB_LANES
+enum {
+    GROUP = 32,  /* a round takes whole groups of words */
+    ROUND = 512, /* and at most this many */
+};
+
+#define USED_UP UINT64_C(0x7ff8000000000000) /* in place of a candidate: above the bits of every number */
+
+typedef struct zig_round {
+    _Alignas(64) uint64_t words[ROUND];
+    dlab_rng before[ROUND / GROUP]; /* the stream before each group */
+    dlab_lane_set inside[ROUND / DLAB_LANES];
+    uint16_t outside[ROUND + GROUP]; /* places of the words that need further ones */
+    unsigned size, outside_count;
+} zig_round;
+
+DLAB_LANE_STEP void take_words(zig_round *r, dlab_rng *rng, size_t at)
+{
+#pragma GCC unroll 8
+    for (size_t i = 0; i < DLAB_LANES; i++) {
+        r->words[at + i] = dlab_rng_u64(rng);
+        __asm__("" : "+r"(rng->s[3])); /* or clang keeps a counter in memory for each word of a group */
+    }
+}
+
+/* The first lines of dlab_rng_exponential and dlab_rng_normal. Bits of positive doubles are ordered as the
+ * doubles are. */
+DLAB_LANE_STEP void propose(zig_round *r, double *x, size_t at, bool normal)
+{
+    const dlab_words bits = dlab_lanes_load(r->words + at);
+    const dlab_reals u =
+        normal ? dlab_lanes_real(bits & ~UINT64_C(0x7ff)) * 0x1p-63 : dlab_lanes_real(bits >> 11) * 0x1p-53;
+    dlab_reals width, next;
+    dlab_lanes_look_up(normal ? dlab_zig_normal_x : dlab_zig_exp_x, r->words + at, &width, &next);
+    const dlab_words value = (dlab_words)(u * width), size = normal ? value & (UINT64_MAX >> 1) : value;
+    dlab_lanes_store(x + at, value);
+    r->inside[at / DLAB_LANES] = dlab_lanes_less(size, (dlab_words)next);
+}
+
+/* The generator keeps the integer units busy while the vector units work a group behind it. */
+DLAB_LANE_STEP void propose_all(zig_round *r, dlab_rng *rng, double *x, bool normal)
+{
+    const size_t size = r->size;
+    dlab_rng local = *rng;
+    r->before[0] = local;
+    for (size_t at = 0; at < GROUP; at += DLAB_LANES) take_words(r, &local, at);
+    for (size_t group = 1; group < size / GROUP; group++) {
+        r->before[group] = local;
+#pragma GCC unroll 4
+        for (size_t i = 0; i < GROUP; i += DLAB_LANES) {
+            take_words(r, &local, group * GROUP + i);
+            propose(r, x, (group - 1) * GROUP + i, normal);
+        }
+    }
+    for (size_t at = size - GROUP; at < size; at += DLAB_LANES) propose(r, x, at, normal);
+    *rng = local;
+    unsigned count = 0;
+    for (unsigned at = 0; at < size; at += GROUP) {
+        uint32_t inside;
+        memcpy(&inside, r->inside + at / DLAB_LANES, sizeof inside);
+        count += dlab_lanes_places(r->outside + count, ~inside, at);
+    }
+    r->outside_count = count;
+}
+
+static inline void mark(double *x, uint64_t bits) { memcpy(x, &bits, sizeof bits); }
+
+/* Nearly every exponential candidate is settled by the next word and the two lines of its wedge. One that is
+ * refused is simply dropped: the draw begins again with the word after. */
+static inline bool settle_quickly(const zig_round *r, double *x, unsigned at)
+{
+    const unsigned layer = (unsigned)(r->words[at] & 255u);
+    if (layer == 0 || at + 1 == r->size) return false;
+    const dlab_wedge w = dlab_wedge_of(layer, x[at], (double)(int64_t)(r->words[at + 1] >> 11) * 0x1p-53);
+    if (w.below_tangent == w.above_chord) return false;
+    mark(x + at + 1, USED_UP);
+    mark(x + at + w.below_tangent, USED_UP); /* without a branch, which would be wrong half of the time */
+    return true;
+}
+
+/* Finish the draw as a single one. Returns the place of the next word, which may lie beyond the round. */
+static unsigned settle_slowly(const zig_round *r, dlab_rng *rng, double *x, unsigned at, bool normal)
+{
+    dlab_rng replay = r->before[at / GROUP];
+    for (unsigned i = 0; i <= at % GROUP; i++) (void)dlab_rng_u64(&replay);
+    x[at] = (normal ? dlab_rng_normal_slow : dlab_rng_exponential_slow)(&replay, r->words[at]);
+    const unsigned next = (unsigned)(replay.s[3] - r->before[0].s[3]); /* the generator counts its words */
+    for (unsigned i = at + 1; i < next && i < r->size; i++) mark(x + i, USED_UP);
+    if (next > r->size) *rng = replay;
+    return next;
+}
+
+DLAB_LANE_STEP size_t close_gaps(double *x, size_t n)
+{
+    size_t count = 0;
+#pragma GCC unroll 4
+    for (size_t at = 0; at < n; at += DLAB_LANES) {
+        const dlab_words v = dlab_lanes_load(x + at);
+        const dlab_lane_set kept = dlab_lanes_less(v, dlab_lanes_of(USED_UP));
+        dlab_lanes_store(x + count, dlab_lanes_keep(v, kept));
+        count += (size_t)__builtin_popcount(kept);
+    }
+    return count;
+}
+
+/* All but the last few of n draws; returns how many. */
+DLAB_LANE_STEP size_t draw_rounds(dlab_rng *rng, double *x, size_t n, bool normal)
+{
+    zig_round r;
+    size_t done = 0;
+    while (n - done >= GROUP) {
+        r.size = n - done < ROUND ? (unsigned)(n - done) / GROUP * GROUP : ROUND;
+        propose_all(&r, rng, x + done, normal);
+        for (unsigned i = 0, next = 0; i < r.outside_count; i++) {
+            const unsigned at = r.outside[i];
+            if (at < next) continue;
+            next = !normal && settle_quickly(&r, x + done, at) ? at + 2
+                                                               : settle_slowly(&r, rng, x + done, at, normal);
+        }
+        done += close_gaps(x + done, r.size);
+    }
+    return done;
+}
+
+DLAB_LANE_CODE static size_t draw_in_lanes(dlab_rng *rng, double *x, size_t n, bool normal)
+{
+    return normal ? draw_rounds(rng, x, n, true) : draw_rounds(rng, x, n, false);
+}
+#endif
+
+enum { RUN = 4 }; /* words between two looks at the end of the block */
+
+static inline double candidate(uint64_t bits)
+{
+    return (double)(int64_t)(bits >> 11) * dlab_zig_exp_step[bits & 255u];
+}
+
+/* Write the candidate of a word that is outside; returns 1 if it is a draw, and 0 if it is refused. */
+DLAB_LOOP size_t settle(dlab_rng *rng, uint64_t bits, double *x)
+{
+    const unsigned layer = (unsigned)(bits & 255u);
+    dlab_rng copy = *rng;
+    *x = candidate(bits);
+    const dlab_wedge w = dlab_wedge_of(layer, *x, dlab_rng_unit(rng));
+    const size_t kept = w.below_tangent;
+    if (__builtin_expect((layer != 0) & (kept != w.above_chord), 1)) return kept;
+    *x = dlab_rng_exponential_slow(&copy, bits);
+    *rng = copy;
+    return 1;
+}
+
+/* How many of n draws were made in lanes. */
+static inline size_t begin_in_lanes(dlab_rng *rng, double *x, size_t n, bool normal)
+{
+#if DLAB_LANES
+    if (n >= 2 * GROUP && dlab_has_lanes()) return draw_in_lanes(rng, x, n, normal);
+#endif
+    (void)rng, (void)x, (void)n, (void)normal;
+    return 0;
+}
+
+/* The word itself says whether it is outside, so a wrong guess of the processor shows early, and the verdict
+ * of the wedge is added, not guessed. The generator keeps the integer units busy: two streams in one loop are
+ * no quicker, and rounds without lanes are slower. */
+void dlab_rng_exponentials(dlab_rng *rng, double *x, size_t n)
+{
+    const double *const end = x + n;
+    x += begin_in_lanes(rng, x, n, false);
+    dlab_rng local = *rng;
+    while (end - x >= RUN) {
+        uint64_t bits = 0;
+        size_t i = 0;
+#pragma GCC unroll 4
+        for (; i < RUN; i++) {
+            bits = dlab_rng_u64(&local);
+            if (__builtin_expect(bits >= dlab_zig_exp_limit[bits & 255u], 0)) break;
+            x[i] = candidate(bits);
+        }
+        x += i;
+        if (i < RUN) x += settle(&local, bits, x);
+    }
+    while (x < end) *x++ = dlab_rng_exponential(&local);
+    *rng = local;
+}
+
+void dlab_rng_normals(dlab_rng *rng, double *x, size_t n)
+{
+    size_t i = begin_in_lanes(rng, x, n, true);
+    dlab_rng local = *rng;
+#pragma GCC unroll 4
+    for (; i < n; i++) x[i] = dlab_rng_normal(&local);
+    *rng = local;
+}

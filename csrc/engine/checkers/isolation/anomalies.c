@@ -1,0 +1,209 @@
+/* Which shapes of cycles does a graph have?
+ *
+ * Whether there is a cycle of a shape or a more severe one takes linear time, except for G-single. Whether a
+ * mild shape exists beside a severe one is the problem of disjoint paths, and needs a search: every cycle is
+ * listed from its last transaction, short ones first, within a number of steps for each transaction. */
+#include <string.h>
+
+#include "engine/checkers/isolation/graph.h"
+
+enum { STEPS_EACH = 48, STEPS_SHARED = 400000, LENGTH_MAX = 256 };
+
+typedef struct lister {
+    dlab_txn_graph *g;
+    const uint32_t *knot; /* components under ww, wr and rw */
+    const uint32_t *rank; /* under ww and wr */
+    uint32_t possible, found;
+    int64_t allowance;
+    dlab_hop path[LENGTH_MAX], best[DLAB_CYCLE_SHAPES][LENGTH_MAX];
+    uint32_t edge[LENGTH_MAX], length[DLAB_CYCLE_SHAPES];
+} lister;
+
+static void close_cycle(lister *s, uint32_t length)
+{
+    const dlab_ledger *l = s->g->l;
+    const int32_t shape = dlab_txn_shape(s->path, length);
+    uint32_t *involved = &l->result->involved[s->path[0].node];
+    if (length <= l->options.max_cycle && !(*involved >> shape & 1))
+        l->result->anomaly[shape].count++, *involved |= 1u << shape;
+    if (s->found >> shape & 1 && s->length[shape] <= length) return;
+    s->found |= 1u << shape, s->length[shape] = length;
+    memcpy(s->best[shape], s->path, length * sizeof *s->path);
+}
+
+/* All cycles of up to `limit` transactions whose last is u; false if there may be others. */
+static bool list_cycles(lister *s, uint32_t u, uint32_t limit)
+{
+    dlab_txn_graph *g = s->g;
+    bool complete = true;
+    uint32_t top = 0;
+    const uint32_t on_path = ++g->stamp;
+    s->path[0].node = u, s->edge[0] = g->first[u];
+    while (s->allowance-- > 0) {
+        const uint32_t at = s->path[top].node, e = s->edge[top]++;
+        if (e == g->first[at + 1]) {
+            g->seen[at] = 0;
+            if (top-- == 0) return complete;
+            continue;
+        }
+        const uint32_t v = g->to[e];
+        s->path[top].kind = dlab_first_kind(g->kinds[e] & (FLOW | MISSED));
+        if (s->path[top].kind == 0 || s->knot[v] != s->knot[u] || s->rank[v] < s->rank[u]) continue;
+        if (v == u) close_cycle(s, top + 1);
+        else if (g->seen[v] == on_path || (s->rank[v] == s->rank[u] && v > u)) continue;
+        else if (top + 1 == limit) complete = false;
+        else s->path[++top].node = v, s->edge[top] = g->first[v], g->seen[v] = on_path;
+    }
+    return false;
+}
+
+/* True if every cycle was seen, or one of each possible shape. */
+static bool list_all(lister *s)
+{
+    dlab_txn_graph *g = s->g;
+    dlab_ledger *l = g->l;
+    const uint32_t counted = l->options.max_cycle;
+    bool complete = true;
+    int64_t saved = 0;
+    for (uint32_t u = 0; u < l->count; u++) {
+        if (!g->tangled[u]) continue;
+        const int64_t given = STEPS_EACH + STEPS_SHARED / g->tangled_count + saved / 4;
+        bool done = false;
+        s->allowance = given;
+        for (uint32_t limit = 2; !done && s->allowance > 0 && limit <= LENGTH_MAX; limit *= 2) {
+            if (limit / 2 >= counted && (s->possible & ~s->found) == 0) break;
+            done = list_cycles(s, u, limit);
+        }
+        complete &= done, saved += s->allowance - saved / 4;
+        if (saved < 0 || saved > 4 * STEPS_SHARED) saved = saved < 0 ? 0 : 4 * STEPS_SHARED;
+        if (dlab_ledger_halts(l, (uint64_t)(given - s->allowance))) return false;
+    }
+    return complete;
+}
+
+static void record_walk(dlab_txn_graph *g)
+{
+    dlab_txn_record(g->l, dlab_txn_witness(g->l, ROWS(g->walk, dlab_hop), g->walk.count));
+}
+
+/* Record a cycle of a shape, given that there is none of an earlier shape if it lies beyond G-single. */
+static bool find_shape(dlab_txn_graph *g, int shape, uint8_t orders)
+{
+    const uint8_t flow = FLOW | orders;
+    int found;
+    if (shape == DLAB_ANOMALY_G0) found = dlab_txn_cycle(g, (dlab_cycle_rule){ WW | orders, 0 });
+    else if (shape == DLAB_ANOMALY_G1C) found = dlab_txn_cycle_closed_by(g, flow, WR);
+    else if (shape == DLAB_ANOMALY_G_SINGLE) found = dlab_txn_cycle_closed_by(g, flow, MISSED);
+    else if (shape == DLAB_ANOMALY_G_NONADJACENT)
+        found = dlab_txn_cycle(g, (dlab_cycle_rule){ flow | MISSED, flow });
+    else found = dlab_txn_cycle(g, (dlab_cycle_rule){ flow | (shape == DLAB_ANOMALY_G2 ? MISSED : RW), 0 });
+    if (found > 0) record_walk(g);
+    if (found < 0) g->l->result->undecided |= 1u << (shape + DLAB_CYCLE_SHAPES * __builtin_popcount(orders));
+    return found > 0;
+}
+
+/* The most severe shape that may exist, by the tests that take linear time; DLAB_CYCLE_SHAPES: none. */
+static int first_possible(dlab_txn_graph *g, uint8_t orders)
+{
+    const uint8_t flow = FLOW | orders;
+    uint32_t *component = g->work[3];
+    if (!dlab_txn_components(g, (dlab_cycle_rule){ flow | MISSED, 0 }, component)) return DLAB_CYCLE_SHAPES;
+    if (!dlab_txn_components(g, (dlab_cycle_rule){ flow | MISSED, flow }, component))
+        return DLAB_ANOMALY_G2_ITEM;
+    return dlab_txn_components(g, (dlab_cycle_rule){ flow, 0 }, component) ? DLAB_ANOMALY_G0
+                                                                           : DLAB_ANOMALY_G_SINGLE;
+}
+
+static void find_plain(dlab_txn_graph *g)
+{
+    dlab_ledger *l = g->l;
+    const int first = first_possible(g, 0);
+    if (first == DLAB_CYCLE_SHAPES) return;
+    lister *s = dlab_arena_alloc(&g->arena, 1, sizeof *s, &l->err);
+    uint32_t *knot = dlab_ledger_numbers(l, &g->arena, g->nodes);
+    if (l->err.code != DLAB_OK) return;
+    s->g = g, s->knot = knot, s->rank = g->work[3];
+    s->possible = (1u << (DLAB_CYCLE_SHAPES - !l->predicates)) - (1u << first);
+    (void)dlab_txn_components(g, (dlab_cycle_rule){ FLOW | MISSED, 0 }, knot);
+    (void)dlab_txn_components(g, (dlab_cycle_rule){ FLOW, 0 }, g->work[3]);
+    const bool complete = list_all(s);
+    for (int shape = 0; shape < DLAB_CYCLE_SHAPES && l->err.code == DLAB_OK; shape++) {
+        const uint32_t earlier = l->result->found & ((1u << shape) - 1);
+        if (s->found >> shape & 1) dlab_txn_record(l, dlab_txn_witness(l, s->best[shape], s->length[shape]));
+        else if (complete || !(s->possible >> shape & 1)) continue;
+        else if (shape <= DLAB_ANOMALY_G_SINGLE || earlier == 0) (void)find_shape(g, shape, 0);
+        else l->result->undecided |= 1u << shape;
+    }
+}
+
+void dlab_txn_find_anomalies(dlab_txn_graph *g, uint8_t orders)
+{
+    dlab_isolation_result *result = g->l->result;
+    if (g->tangled_count == 0) return;
+    find_plain(g);
+    for (uint8_t order = PROCESS; orders != 0 && order <= orders; order = order == PROCESS ? ORDERS : 255) {
+        const uint32_t shapes = (result->found | result->found >> DLAB_CYCLE_SHAPES) & 63;
+        const int known = __builtin_ctz(shapes | 1u << DLAB_CYCLE_SHAPES);
+        for (int shape = known > 0 ? first_possible(g, order) : 0; shape < known; shape++)
+            if (g->l->err.code != DLAB_OK || find_shape(g, shape, order)) break;
+    }
+}
+
+/* Did transaction t, which is in focus, certainly miss a write of `writer` to a key other than `seen`? */
+static bool breaks(dlab_ledger *l, uint32_t t, uint32_t writer, uint32_t seen, uint8_t *kind)
+{
+    for (uint32_t i = l->txns[writer].items; i < l->txns[writer + 1].items; i++) {
+        const dlab_ledger_key *key = &l->keys[l->items[i].key];
+        *kind = key->kind == KEY_PREDICATE ? PREDICATE_RW : RW;
+        if (key->txn != t || l->items[i].key == seen) continue;
+        for (uint32_t r = key->read; r != NONE; r = l->reads[r].earlier) {
+            const uint32_t version = l->reads[r].version;
+            if (dlab_ledger_is_loose(l, version) ? dlab_ledger_builds_on(l, i, version)
+                                                 : dlab_ledger_misses(l, &l->reads[r], i))
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool find_fracture(dlab_txn_graph *g, const dlab_ledger_read *read)
+{
+    dlab_ledger *l = g->l;
+    const dlab_ledger_key *key = &l->keys[read->key];
+    uint32_t i = read->version;
+    for (uint32_t row = 0; row < read->row_count || i != NONE; row++) {
+        if (key->kind == KEY_PREDICATE) i = ROWS(l->rows, uint32_t)[read->rows + row];
+        const uint32_t writer = l->items[i].txn;
+        uint8_t kind;
+        /* Whoever wrote an earlier element is an ancestor, and cannot be in the knot if this one is not. */
+        if (g->knot[writer] != g->knot[read->txn] && key->kind != KEY_PREDICATE) return false;
+        if (dlab_ledger_halts(l, l->txns[writer + 1].items - l->txns[writer].items)) return false;
+        if (writer != read->txn && breaks(l, read->txn, writer, read->key, &kind)) {
+            dlab_hop hops[] = { { writer, WR }, { read->txn, kind } };
+            dlab_isolation_witness witness = { .anomaly = DLAB_NO_ANOMALY };
+            if (l->result->anomaly[DLAB_ANOMALY_FRACTURED_READ].count == 0)
+                witness = dlab_txn_witness(l, hops, 2);
+            witness.anomaly = DLAB_ANOMALY_FRACTURED_READ, witness.transaction = read->txn,
+            witness.other = writer;
+            dlab_ledger_report(l, witness);
+            return true;
+        }
+        i = key->incompatible ? NONE : l->items[i].before;
+    }
+    return false;
+}
+
+void dlab_txn_find_fractures(dlab_txn_graph *g)
+{
+    dlab_ledger *l = g->l;
+    const uint32_t severe = (1u << DLAB_ANOMALY_G_NONADJACENT) - 1;
+    const uint64_t until = l->steps + l->options.steps_max;
+    if (!((l->result->found | l->result->undecided) & severe)) return;
+    for (uint32_t t = 0; t < l->count && l->err.code == DLAB_OK && l->steps < until; t++) {
+        if (!g->tangled[t] || l->txns[t + 1].reads - l->txns[t].reads < 2) continue;
+        dlab_ledger_focus(l, t);
+        for (uint32_t r = l->txns[t].reads; r < l->txns[t + 1].reads && l->steps < until; r++)
+            if (find_fracture(g, &l->reads[r])) break;
+    }
+    if (l->steps >= until) l->result->undecided |= 1u << DLAB_ANOMALY_FRACTURED_READ;
+}

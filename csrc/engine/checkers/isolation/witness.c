@@ -1,0 +1,147 @@
+/* From a cycle of the graph to a witness: its name, its shortest form, and the values behind each edge. */
+#include <string.h>
+
+#include "engine/checkers/isolation/graph.h"
+
+enum { SHORTCUTS_MAX = 2000 }; /* longer cycles are not searched for shortcuts through real time */
+
+int32_t dlab_txn_shape(const dlab_hop *hops, size_t count)
+{
+    unsigned kinds = 0, missed = 0;
+    bool adjacent = false;
+    for (size_t k = 0; k < count; k++) {
+        kinds |= hops[k].kind, missed += (hops[k].kind & MISSED) != 0;
+        adjacent |= hops[k].kind & MISSED && hops[k + 1 < count ? k + 1 : 0].kind & MISSED;
+    }
+    const int32_t shape = adjacent      ? (kinds & PREDICATE_RW ? DLAB_ANOMALY_G2 : DLAB_ANOMALY_G2_ITEM)
+                          : missed > 1  ? DLAB_ANOMALY_G_NONADJACENT
+                          : missed == 1 ? DLAB_ANOMALY_G_SINGLE
+                          : kinds & WR  ? DLAB_ANOMALY_G1C
+                                        : DLAB_ANOMALY_G0;
+    return shape + DLAB_CYCLE_SHAPES * (kinds & REALTIME ? 2 : kinds & PROCESS ? 1 : 0);
+}
+
+/* Drop the instants, and the transactions inside a run of one order. */
+static size_t contract(const dlab_ledger *l, dlab_hop *hops, size_t count)
+{
+    size_t kept = 0;
+    uint8_t arrived = hops[count - 1].kind;
+    for (size_t k = 0; k < count; k++) {
+        const dlab_hop hop = hops[k];
+        if (hop.node < l->count && !(hop.kind & ORDERS && hop.kind == arrived)) hops[kept++] = hop;
+        arrived = hop.kind;
+    }
+    return kept;
+}
+
+/* Replace a stretch without rw edges by one edge of real time, where that holds. */
+static size_t cut_short(const dlab_ledger *l, dlab_hop *hops, size_t count)
+{
+    for (size_t k = 0; k < count; k++) {
+        const dlab_operation *from = dlab_history_at(l->history, hops[k].node);
+        size_t end = k;
+        for (size_t j = k + 1; j < count + (k > 0) && l->txns[hops[k].node].acknowledged; j++) {
+            if (hops[j - 1].kind & MISSED) break;
+            if (from->returned < dlab_history_at(l->history, hops[j % count].node)->called) end = j;
+        }
+        if (end < k + 2) continue;
+        hops[k].kind = REALTIME;
+        memmove(hops + k + 1, hops + end, (count - end) * sizeof *hops);
+        count -= end - k - 1;
+    }
+    return count;
+}
+
+/* How sure it is that `item` is a later version than `version` of its key. */
+enum { UNRELATED, ASSUMED, CERTAIN };
+
+static int follows(const dlab_ledger *l, uint32_t version, uint32_t item)
+{
+    if (l->items[item].place == NONE || l->keys[l->items[item].key].incompatible) return UNRELATED;
+    if (dlab_ledger_is_loose(l, version) && dlab_ledger_builds_on(l, item, version)) return CERTAIN;
+    if (version != NONE && l->items[item].place <= l->items[version].place) return UNRELATED;
+    return dlab_ledger_is_loose(l, version) ? ASSUMED : CERTAIN;
+}
+
+static int describe_ww(dlab_ledger *l, dlab_dependency *edge)
+{
+    int best = UNRELATED;
+    for (uint32_t b = l->txns[edge->to + 1].items; b-- > l->txns[edge->to].items;)
+        l->keys[l->items[b].key].own = b;
+    for (uint32_t a = l->txns[edge->from + 1].items; a-- > l->txns[edge->from].items;) {
+        const dlab_ledger_key *key = &l->keys[l->items[a].key];
+        if (key->own == NONE || l->items[key->own].txn != edge->to || key->kind == KEY_PREDICATE) continue;
+        for (uint32_t b = key->own; b != NONE && best < CERTAIN && !dlab_ledger_halts(l, 1);
+             b = l->items[b].own_after) {
+            if (follows(l, a, b) <= best) continue;
+            best = follows(l, a, b);
+            edge->key = key->name, edge->value = l->items[a].value, edge->other_value = l->items[b].value;
+        }
+    }
+    return best;
+}
+
+/* An edge between a read and a write: wr or rw. */
+static void describe_read(dlab_ledger *l, dlab_dependency *edge)
+{
+    const bool wr = edge->kind == DLAB_DEPENDENCY_WR;
+    const uint32_t writer = wr ? edge->from : edge->to, reader = wr ? edge->to : edge->from;
+    int best = UNRELATED;
+    dlab_ledger_focus(l, reader);
+    for (uint32_t i = l->txns[writer].items; i < l->txns[writer + 1].items; i++) {
+        const dlab_ledger_key *key = &l->keys[l->items[i].key];
+        const bool predicate = key->kind == KEY_PREDICATE;
+        if (key->txn != reader || (!wr && predicate != (edge->kind == DLAB_DEPENDENCY_PREDICATE_RW)))
+            continue;
+        for (uint32_t r = key->read; r != NONE && best < CERTAIN; r = l->reads[r].earlier) {
+            const dlab_ledger_read *read = &l->reads[r];
+            const int sure = wr          ? dlab_ledger_sees(l, read, i) + (read->version == i)
+                             : predicate ? CERTAIN * dlab_ledger_misses(l, read, i)
+                                         : follows(l, read->version, i);
+            if (sure <= best) continue;
+            best = sure, edge->key = key->name;
+            edge->value = wr ? l->items[i].value : *read->value;
+            edge->other_value = wr ? *read->value : l->items[i].value;
+        }
+    }
+}
+
+dlab_isolation_witness dlab_txn_witness(dlab_ledger *l, dlab_hop *hops, size_t count)
+{
+    count = contract(l, hops, count);
+    const int32_t order = dlab_txn_shape(hops, count) / DLAB_CYCLE_SHAPES;
+    if (order == 2 && count <= SHORTCUTS_MAX) count = cut_short(l, hops, count);
+    dlab_isolation_witness witness = { dlab_txn_shape(hops, count), .transaction = NONE, .other = NONE };
+    dlab_dependency *edges = dlab_arena_alloc(&l->result->arena, count, sizeof *edges, &l->err);
+    size_t first = 0;
+    if (edges == NULL) return witness;
+    for (size_t k = 1; k < count; k++)
+        if (hops[k].node < hops[first].node) first = k;
+    for (size_t k = 0; k < count && !dlab_ledger_halts(l, 1); k++) {
+        const dlab_hop hop = hops[(first + k) % count];
+        dlab_dependency edge = { hop.node, hops[(first + k + 1) % count].node,
+                                 .kind = __builtin_ctz(hop.kind) };
+        dlab_dependency *last = witness.count > 0 ? &edges[witness.count - 1] : NULL;
+        if (hop.kind == WW) (void)describe_ww(l, &edge);
+        else if (!(hop.kind & ORDERS)) describe_read(l, &edge);
+        /* Successive versions of one key make one edge. */
+        if (last != NULL && hop.kind == WW && last->kind == edge.kind && last->from != edge.to &&
+            dlab_value_equal(l->history, last->key, edge.key)) {
+            dlab_dependency whole = { last->from, edge.to, .kind = edge.kind };
+            if (describe_ww(l, &whole) != UNRELATED) edge = whole, witness.count--;
+        }
+        edges[witness.count++] = edge;
+    }
+    witness.edges = edges, witness.transaction = edges[0].from, witness.other = edges[0].to;
+    return witness;
+}
+
+void dlab_txn_record(dlab_ledger *l, dlab_isolation_witness witness)
+{
+    dlab_anomaly_result *found = &l->result->anomaly[witness.anomaly];
+    if (found->witness.anomaly != DLAB_NO_ANOMALY) return;
+    found->witness = witness, found->count += found->count == 0;
+    l->result->found |= 1u << witness.anomaly;
+    for (uint32_t k = 0; k < witness.count; k++)
+        l->result->involved[witness.edges[k].from] |= 1u << witness.anomaly;
+}

@@ -1,0 +1,123 @@
+/* What is made of a no. Linearizability is prefix-closed, so the shortest beginning of the history that
+ * fails ends with some answer, found by bisection; what was called but not answered by then has an unknown
+ * outcome. (Sequential consistency is not prefix-closed: there the window is everything.)
+ *
+ * A trial that runs out of states says nothing. Then the operation found is the earliest that is known to
+ * fail, and the result says that the history may fail before. */
+#include <string.h>
+
+#include "engine/checkers/linearizability/check.h"
+
+/* States of all trials of one explanation: enough for a second or two. */
+enum { TRIAL_STATES = 1000000, ALL_TRIALS = 4000000, ACTS_A_UNIT = 16 };
+
+int32_t dlab_window_try(dlab_window *window, uint64_t *states)
+{
+    dlab_judge *j = window->judge;
+    const uint64_t limit = j->states_max, before = j->result->states;
+    dlab_question q = { .object = window->object, .until = window->until, .keep = window->keep };
+    if (window->stopped) return DLAB_VERDICT_UNKNOWN;
+    j->states_max = before + *states;
+    const int32_t verdict = dlab_judge_ask(j, &q);
+    *states = j->result->states - before;
+    j->states_max = limit;
+    window->stopped = j->options->poll != NULL &&
+                      j->options->poll(j->options->poll_arg, *states + window->count / ACTS_A_UNIT);
+    return verdict;
+}
+
+typedef struct trials {
+    dlab_window *w;
+    uint64_t left;
+    bool doubtful; /* some trial ran out of states */
+} trials;
+
+static bool fails(trials *t)
+{
+    uint64_t states = t->left < TRIAL_STATES ? t->left : TRIAL_STATES;
+    const int32_t verdict = states == 0 ? DLAB_VERDICT_UNKNOWN : dlab_window_try(t->w, &states);
+    t->left -= states < t->left ? states : t->left;
+    t->doubtful |= verdict == DLAB_VERDICT_UNKNOWN;
+    if (verdict == DLAB_VERDICT_NO) t->w->states = states;
+    return verdict == DLAB_VERDICT_NO;
+}
+
+static bool is_shown(const dlab_window *w, uint32_t i)
+{
+    return w->excerpt != NULL ? w->excerpt[i] : w->keep[w->acts[i]];
+}
+
+/* Operations kept, as indices of the history. */
+static int collect(const dlab_window *w, uint32_t **out, size_t *count)
+{
+    size_t n = 0;
+    for (uint32_t i = 0; i < w->count; i++) n += is_shown(w, i);
+    *out = dlab_memory_realloc(w->judge->memory, NULL, 0, n * sizeof **out, w->judge->err);
+    if (*out == NULL) return DLAB_ENOMEM;
+    for (uint32_t i = 0; i < w->count; i++)
+        if (is_shown(w, i)) (*out)[(*count)++] = w->judge->plan.acts[w->acts[i]].source;
+    return DLAB_OK;
+}
+
+/* The least number of answers of the object after which it fails, knowing that it fails after `until`. */
+static void bisect(trials *t)
+{
+    dlab_window *w = t->w;
+    const dlab_plan *p = &w->judge->plan;
+    const bool all = w->object == DLAB_NONE;
+    const uint32_t *returns = all ? p->all_returns : p->by_return + p->return_start[w->object];
+    uint32_t low = 0, high = all ? p->answered : p->return_start[w->object + 1] - p->return_start[w->object];
+    while (high > 1 && p->acts[returns[high - 2]].returned >= w->until) high--;
+    t->doubtful = false;
+    while (high - low > 1 && w->judge->err->code == DLAB_OK) {
+        const uint32_t middle = low + (high - low) / 2;
+        w->until = p->acts[returns[middle - 1]].returned;
+        if (fails(t)) high = middle;
+        else low = middle;
+    }
+    w->until = p->acts[returns[high - 1]].returned;
+    w->judge->result->stuck = p->acts[returns[high - 1]].source;
+    w->judge->result->doubtful = t->doubtful;
+}
+
+/* Objects behind the first that fails may fail earlier in time. */
+static void find_earliest(dlab_window *w)
+{
+    const uint32_t objects = w->object == DLAB_NONE ? 0 : w->judge->plan.objects;
+    trials t = { .w = w, .left = ALL_TRIALS + 2 * w->judge->result->states };
+    bisect(&t);
+    for (uint32_t o = w->object + 1; o < objects && w->judge->err->code == DLAB_OK; o++) {
+        const uint32_t object = w->object, until = w->until;
+        w->object = o;
+        w->until = until - 1;
+        if (fails(&t)) {
+            bisect(&t);
+        } else {
+            w->object = object;
+            w->until = until;
+        }
+    }
+}
+
+int dlab_judge_explain(dlab_judge *judge, uint32_t object)
+{
+    dlab_plan *p = &judge->plan;
+    dlab_check_result *r = judge->result;
+    dlab_window w = { .judge = judge, .object = object, .until = DLAB_NONE, .states = judge->result->states };
+    w.keep = dlab_arena_alloc(&p->arena, p->act_count, 1, judge->err);
+    w.acts = dlab_arena_alloc(&p->arena, p->act_count, sizeof *w.acts, judge->err);
+    if (w.keep == NULL || w.acts == NULL) return judge->err->code;
+    memset(w.keep, 1, p->act_count);
+    if (!judge->sequential && judge->options->bug == DLAB_CHECK_BUG_NONE) find_earliest(&w);
+    for (uint32_t i = 0; i < p->act_count; i++)
+        if ((w.object == DLAB_NONE || p->acts[i].object == w.object) && p->acts[i].called <= w.until)
+            w.acts[w.count++] = i;
+    if (judge->err->code == DLAB_OK && collect(&w, &r->window_operations, &r->window_count) == DLAB_OK &&
+        judge->options->shrink && dlab_window_shrink(&w) == DLAB_OK)
+        (void)collect(&w, &r->shrunk, &r->shrunk_count);
+    r->excerpt = w.excerpt != NULL && r->shrunk_count > 0;
+    dlab_question q = { .object = w.object, .until = w.until, .keep = w.keep, .explain = true };
+    if (judge->err->code == DLAB_OK) (void)dlab_judge_ask(judge, &q);
+    r->verdict = DLAB_VERDICT_NO;
+    return judge->err->code;
+}

@@ -1,0 +1,303 @@
+/* Pasts as shared trees, and the walk through a history in an order in which causes come first: every
+ * session goes on until it reads something that is not written yet, and waits for it. If all that is left
+ * waits, the reads go in a circle. */
+#include <string.h>
+
+#include "engine/base/append.h"
+#include "engine/checkers/session/past.h"
+
+static dlab_past_node *nodes(const dlab_pasts *p) { return (dlab_past_node *)(void *)p->nodes.rows; }
+
+static uint32_t keep(dlab_pasts *p, const dlab_past_node *node, dlab_error *err)
+{
+    dlab_past_node *kept = dlab_buffer_append(&p->nodes, p->book->memory, err);
+    if (kept == NULL) return 0;
+    *kept = *node;
+    return (uint32_t)p->nodes.count - 1;
+}
+
+int dlab_pasts_open(dlab_pasts *pasts, const dlab_book *book, bool timed, dlab_arena *arena, dlab_error *err)
+{
+    *pasts = (dlab_pasts){
+        .book = book, .nodes = { .row_size = sizeof(dlab_past_node) }, .depth = 1, .timed = timed
+    };
+    while (book->session_count > 1u << (pasts->depth * DLAB_PAST_BITS) && pasts->depth < 8) pasts->depth++;
+    pasts->of = dlab_arena_alloc(arena, (size_t)book->count + 1, sizeof *pasts->of, err);
+    pasts->rank = dlab_arena_alloc(arena, (size_t)book->count + 1, sizeof *pasts->rank, err);
+    if (pasts->of == NULL || pasts->rank == NULL) return DLAB_ENOMEM;
+    return dlab_buffer_push(&pasts->nodes, book->memory, NULL, 1, err);
+}
+
+void dlab_pasts_close(dlab_pasts *pasts) { dlab_buffer_free(&pasts->nodes, pasts->book->memory); }
+
+/* Two different nodes that are not empty; where one of them holds all, it is that one. */
+static uint32_t join(dlab_pasts *p, uint32_t a, uint32_t b, uint32_t depth, dlab_error *err)
+{
+    const dlab_past_node x = nodes(p)[a], y = nodes(p)[b];
+    dlab_past_node both;
+    uint32_t beyond_x = 0, beyond_y = 0;
+    for (int k = 0; k < DLAB_PAST_WIDTH; k++) both.at[k] = x.at[k] > y.at[k] ? x.at[k] : y.at[k];
+    for (int k = 0; k < DLAB_PAST_WIDTH && depth > 1; k++)
+        if ((x.at[k] != y.at[k]) & (x.at[k] != 0) & (y.at[k] != 0))
+            both.at[k] = join(p, x.at[k], y.at[k], depth - 1, err);
+    for (int k = 0; k < DLAB_PAST_WIDTH; k++) {
+        beyond_x |= both.at[k] ^ x.at[k];
+        beyond_y |= both.at[k] ^ y.at[k];
+    }
+    return beyond_x == 0 ? a : beyond_y == 0 ? b : keep(p, &both, err);
+}
+
+uint32_t dlab_past_join(dlab_pasts *pasts, uint32_t root, dlab_past more, dlab_error *err)
+{
+    const size_t shared = pasts->nodes.count; /* newer nodes belong to this tree alone */
+    if (dlab_past_end(pasts, root, more.session) >= more.end) return root;
+    if (root == 0) root = more.root;
+    else if (more.root != 0 && more.root != root) root = join(pasts, root, more.root, pasts->depth, err);
+    /* Down to the leaf of the session: a shared node is copied before it changes. */
+    uint32_t above = 0, branch = 0, at = root;
+    for (uint32_t d = pasts->depth; d-- > 0;) {
+        if (at < shared) {
+            const dlab_past_node copy = nodes(pasts)[at];
+            at = keep(pasts, &copy, err);
+            if (at == 0) return 0;
+            *(above != 0 ? &nodes(pasts)[above].at[branch] : &root) = at;
+        }
+        above = at;
+        branch = more.session >> (d * DLAB_PAST_BITS) & (DLAB_PAST_WIDTH - 1);
+        at = nodes(pasts)[above].at[branch];
+    }
+    if (at < more.end) nodes(pasts)[above].at[branch] = more.end;
+    return root;
+}
+
+/* A search for unseen writes among the groups of a key. */
+typedef struct search {
+    const dlab_pasts *pasts;
+    dlab_past read, write;
+    uint32_t group, end; /* the groups that are left */
+    uint32_t *out, count;
+} search;
+
+/* The first group left whose session is not below this one. */
+static uint32_t group_from(const search *s, uint32_t session)
+{
+    const uint32_t *sessions = s->pasts->book->group_session;
+    uint32_t at = s->group;
+    if (at == s->end || sessions[at] >= session) return at;
+    for (uint32_t n = s->end - at; n > 1; n -= n / 2) at += (sessions[at + n / 2 - 1] < session) * (n / 2);
+    return at + (sessions[at] < session);
+}
+
+static inline void look_at(search *s, uint32_t group)
+{
+    const uint32_t session = s->pasts->book->group_session[group];
+    s->count += dlab_book_last(s->pasts->book, group, dlab_past_reach(s->pasts, s->write, session),
+                               dlab_past_reach(s->pasts, s->read, session), &s->out[s->count]);
+}
+
+static void look_in(search *s, uint32_t session)
+{
+    const uint32_t group = group_from(s, session);
+    if (group < s->end && s->pasts->book->group_session[group] == session) look_at(s, group);
+}
+
+/* The groups of sessions that are further in node x than in node y. Both begin with session `first`. */
+static void compare(search *s, uint32_t x, uint32_t y, uint32_t depth, uint32_t first)
+{
+    const dlab_book *book = s->pasts->book;
+    const uint32_t *a = nodes(s->pasts)[x].at, *b = nodes(s->pasts)[y].at;
+    if (depth > 1) {
+        for (uint32_t k = 0; k < DLAB_PAST_WIDTH; k++)
+            if (a[k] != b[k] && a[k] != 0)
+                compare(s, a[k], b[k], depth - 1, first + (k << (depth - 1) * DLAB_PAST_BITS));
+        return;
+    }
+    for (s->group = group_from(s, first); s->group < s->end; s->group++) {
+        const uint32_t session = book->group_session[s->group], k = session - first;
+        if (k >= DLAB_PAST_WIDTH) return;
+        if (a[k] > b[k] && session != s->read.session && session != s->write.session)
+            s->count += dlab_book_last(book, s->group, b[k], a[k], &s->out[s->count]);
+    }
+}
+
+uint32_t dlab_past_unseen(const dlab_pasts *pasts, dlab_past read, dlab_past write, uint32_t key,
+                          bool versions, uint32_t *out)
+{
+    enum { FEW = 16 };
+    const dlab_book *b = pasts->book;
+    search s = { pasts, read, write, b->key_first[key], b->key_first[key + 1], out, 0 };
+    if (versions && b->version_order == DLAB_VERSION_ORDER_VALUES) {
+        for (uint32_t g = s.group; g < s.end; g++) {
+            const uint32_t at = dlab_book_seek(b, g, dlab_past_reach(pasts, read, b->group_session[g]));
+            if (at > b->group_first[g]) out[s.count++] = b->newest[at - 1];
+        }
+    } else if (s.end - s.group <= FEW) {
+        for (uint32_t g = s.group; g < s.end; g++) look_at(&s, g);
+    } else {
+        look_in(&s, read.session);
+        if (write.session != read.session) look_in(&s, write.session);
+        compare(&s, read.root, write.root, pasts->depth, 0);
+    }
+    return s.count;
+}
+
+/* A session that can go on, and when its next access ends; 0 if time does not matter. */
+typedef struct turn {
+    uint32_t session, end;
+} turn;
+
+/* Sessions on their way. */
+typedef struct walk {
+    dlab_pasts *pasts;
+    const dlab_book *book;
+    bool *skip;
+    uint32_t *next, *past; /* of each session: its next access, its past so far */
+    uint32_t *waits;       /* of each session: the access it waits for */
+    uint32_t *queue;       /* of each access: a session that waits for it, + 1 */
+    uint32_t *behind;      /* of each session: another one that waits for the same, + 1 */
+    turn *ready;           /* a heap: the one that ends first is on top */
+    uint32_t count, done;
+    dlab_error *err;
+} walk;
+
+static void get_ready(walk *w, uint32_t session)
+{
+    const uint32_t end = w->pasts->timed ? w->book->at[w->next[session]].ended : 0;
+    uint32_t at = w->count++;
+    for (; at > 0 && w->ready[(at - 1) / 2].end > end; at = (at - 1) / 2)
+        w->ready[at] = w->ready[(at - 1) / 2];
+    w->ready[at] = (turn){ session, end };
+}
+
+static uint32_t take_ready(walk *w)
+{
+    turn *ready = w->ready;
+    const uint32_t count = --w->count;
+    const turn top = ready[0], last = ready[count];
+    uint32_t at = 0;
+    for (uint32_t child = 1; child < count; child = 2 * at + 1) {
+        child += (child + 1 < count) & (ready[child + 1].end < ready[child].end);
+        if (ready[child].end >= last.end) break;
+        ready[at] = ready[child];
+        at = child;
+    }
+    ready[at] = last;
+    return top.session;
+}
+
+static bool done(const walk *w, uint32_t access) { return access < w->next[w->book->at[access].session]; }
+
+static void wait_for(walk *w, uint32_t session, uint32_t access)
+{
+    w->waits[session] = access;
+    w->behind[session] = w->queue[access];
+    w->queue[access] = session + 1;
+}
+
+static void wake(walk *w, uint32_t access)
+{
+    for (uint32_t s = w->queue[access]; s != 0; s = w->behind[s - 1]) {
+        w->waits[s - 1] = DLAB_NONE;
+        get_ready(w, s - 1);
+    }
+    w->queue[access] = 0;
+}
+
+/* The next access of a session, if what it needs is there. */
+static void advance(walk *w, uint32_t session)
+{
+    const dlab_book *b = w->book;
+    const dlab_session *s = &b->sessions[session];
+    const uint32_t i = w->next[session], writer = b->at[i].writer;
+    uint32_t *past = &w->past[session];
+    if (i == s->first && s->parent != DLAB_NONE && s->parent_end > b->sessions[s->parent].first) {
+        if (!done(w, s->parent_end - 1)) {
+            wait_for(w, session, s->parent_end - 1);
+            return;
+        }
+        const dlab_past before = { w->pasts->of[s->parent_end - 1], s->parent, s->parent_end };
+        *past = dlab_past_join(w->pasts, 0, before, w->err);
+    }
+    if (!b->at[i].writes && writer < DLAB_INITIAL && !w->skip[i] && b->at[writer].session != session) {
+        if (!done(w, writer)) {
+            wait_for(w, session, writer);
+            return;
+        }
+        const dlab_past written = { w->pasts->of[writer], b->at[writer].session, writer + 1 };
+        *past = dlab_past_join(w->pasts, *past, written, w->err);
+    }
+    w->pasts->of[i] = *past;
+    w->pasts->rank[i] = w->done++;
+    w->next[session] = i + 1;
+    if (w->done % DLAB_BOOK_STEPS == 0) (void)dlab_book_step(b, DLAB_BOOK_STEPS, w->err);
+    if (w->queue[i] != 0) wake(w, i);
+    if (i + 1 < s->end) get_ready(w, session);
+}
+
+static int walk_open(walk *w, dlab_arena *arena)
+{
+    const size_t sessions = (size_t)w->book->session_count + 1, n = (size_t)w->book->count + 1;
+    uint32_t **all[] = { &w->next, &w->past, &w->waits, &w->behind };
+    for (size_t k = 0; k < sizeof all / sizeof *all; k++) {
+        *all[k] = dlab_arena_alloc(arena, sessions, sizeof(uint32_t), w->err);
+        if (*all[k] == NULL) return DLAB_ENOMEM;
+    }
+    w->queue = dlab_arena_alloc(arena, n, sizeof(uint32_t), w->err);
+    w->ready = dlab_arena_alloc(arena, sessions, sizeof *w->ready, w->err);
+    if (w->queue == NULL || w->ready == NULL) return DLAB_ENOMEM;
+    for (uint32_t s = 0; s < w->book->session_count; s++) {
+        w->next[s] = w->book->sessions[s].first;
+        w->waits[s] = DLAB_NONE;
+        if (w->next[s] < w->book->sessions[s].end) get_ready(w, s);
+    }
+    return DLAB_OK;
+}
+
+/* Everybody waits: the sessions that wait for each other go in a circle. One of their reads is let go. */
+static void break_circle(walk *w, uint32_t stuck, dlab_guarantee_result *unborn)
+{
+    const dlab_book *b = w->book;
+    uint32_t s = stuck;
+    for (uint32_t k = 0; k < b->session_count; k++) s = b->at[w->waits[s]].session; /* now it is in one */
+    while (w->next[s] == b->sessions[s].end || b->at[w->next[s]].writes ||
+           b->at[w->next[s]].writer != w->waits[s])
+        s = b->at[w->waits[s]].session;
+    const uint32_t read = w->next[s];
+    uint32_t *link = &w->queue[w->waits[s]];
+    while (*link != s + 1) link = &w->behind[*link - 1];
+    *link = w->behind[s];
+    w->skip[read] = true;
+    dlab_book_break(b, read, DLAB_CAUSAL_GUARANTEES);
+    dlab_book_witness(b, unborn, DLAB_WITNESS_UNBORN, (const uint32_t[]){ read, b->at[read].writer }, 2);
+    w->waits[s] = DLAB_NONE;
+    get_ready(w, s);
+}
+
+int dlab_pasts_trace(dlab_pasts *pasts, bool *skip, dlab_guarantee_result *unborn, dlab_error *err)
+{
+    const dlab_book *b = pasts->book;
+    dlab_error own = { 0 };
+    dlab_arena arena = { .memory = b->memory };
+    walk w = { .pasts = pasts, .book = b, .skip = skip, .err = &own };
+    for (uint32_t i = 0; i < b->count; i++) {
+        const dlab_access *a = &b->at[i];
+        if (a->writes) continue;
+        const bool later =
+            a->writer < DLAB_INITIAL && b->at[a->writer].session == a->session && a->writer > i;
+        skip[i] = later || a->writer == DLAB_NONE;
+        if (!skip[i]) continue;
+        dlab_book_break(b, i, DLAB_CAUSAL_GUARANTEES);
+        dlab_book_witness(b, unborn, later ? DLAB_WITNESS_UNBORN : DLAB_WITNESS_UNWRITTEN,
+                          (const uint32_t[]){ i, a->writer }, later ? 2 : 1);
+    }
+    (void)walk_open(&w, &arena);
+    for (uint32_t from = 0; own.code == DLAB_OK;) {
+        while (w.count > 0 && own.code == DLAB_OK) advance(&w, take_ready(&w));
+        while (from < b->session_count && w.next[from] == b->sessions[from].end) from++;
+        if (from == b->session_count || own.code != DLAB_OK) break;
+        break_circle(&w, from, unborn);
+    }
+    dlab_arena_free(&arena);
+    if (own.code == DLAB_OK) return dlab_book_step(b, b->count, err);
+    return dlab_fail(err, own.code, "%s", own.text);
+}

@@ -1,0 +1,161 @@
+/* The judgement on a history: the book is opened, and the guarantees that were asked for are held against
+ * it. */
+#include <string.h>
+
+#include "engine/checkers/session/index.h"
+
+void dlab_book_witness(const dlab_book *book, dlab_guarantee_result *result, int32_t witness,
+                       const uint32_t *parts, uint32_t count)
+{
+    uint32_t latest = 0, known = 0, operations[DLAB_WITNESS_MAX];
+    for (uint32_t k = 0; k < count; k++) {
+        operations[k] = parts[k] == DLAB_INITIAL ? DLAB_NO_EVENT : book->at[parts[k]].operation;
+        if (operations[k] != DLAB_NO_EVENT && operations[k] > latest) latest = operations[k];
+    }
+    for (uint32_t k = 0; k < result->count; k++)
+        if (result->operations[k] != DLAB_NO_EVENT && result->operations[k] > known)
+            known = result->operations[k];
+    if (result->witness != DLAB_WITNESS_NONE && known <= latest) return;
+    result->witness = witness;
+    result->count = count;
+    memcpy(result->operations, operations, count * sizeof *operations);
+}
+
+static int check_options(const dlab_history *h, const dlab_session_options *o, dlab_error *err)
+{
+    if (!h->ordered && h->operations.count > 0)
+        return dlab_fail(err, DLAB_EINVAL, "this history is not complete: dlab_history_complete comes first");
+    if (o->guarantees > DLAB_ALL_GUARANTEES)
+        return dlab_fail(err, DLAB_ERANGE, "guarantees %u is outside [0, %d]", o->guarantees,
+                         DLAB_ALL_GUARANTEES);
+    if (o->version_order < 0 || o->version_order > DLAB_VERSION_ORDER_VALUES)
+        return dlab_fail(err, DLAB_ERANGE, "version_order %d is outside [0, %d]", o->version_order,
+                         DLAB_VERSION_ORDER_VALUES);
+    if (o->fail_semantics < 0 || o->fail_semantics > DLAB_FAIL_MAYBE)
+        return dlab_fail(err, DLAB_ERANGE, "fail_semantics %d is outside [0, %d]", o->fail_semantics,
+                         DLAB_FAIL_MAYBE);
+    if (o->bug < 0 || o->bug > DLAB_SESSION_BUG_ORDER_WITHIN_KEY_ONLY)
+        return dlab_fail(err, DLAB_ERANGE, "bug %d is outside [0, 1]", o->bug);
+    if (o->clients < 0 || o->staleness_bound < 0 || o->versions_bound < 0)
+        return dlab_fail(err, DLAB_ERANGE, "clients, staleness_bound and versions_bound cannot be negative");
+    return DLAB_OK;
+}
+
+static void *table(const dlab_book *b, size_t rows, size_t size, int fill, dlab_error *err)
+{
+    void *made = dlab_memory_realloc(b->memory, NULL, 0, rows * size, err);
+    if (made != NULL) memset(made, fill, rows * size);
+    return made;
+}
+
+/* What the history is made of, and the tables by operation. */
+static int describe(dlab_book *b, dlab_session_result *out, dlab_error *err)
+{
+    const size_t n = dlab_history_count(b->history);
+    b->result = out;
+    out->memory = b->memory;
+    out->sessions = b->session_count;
+    out->keys = b->keys;
+    out->ambiguous = b->ambiguous;
+    out->first_unwritten = DLAB_NO_EVENT;
+    for (uint32_t i = 0; i < b->count; i++) {
+        const dlab_access *a = &b->at[i];
+        out->reads += !a->writes;
+        if (a->writes || a->writer != DLAB_NONE) continue;
+        out->unwritten++;
+        if (a->operation < out->first_unwritten) out->first_unwritten = a->operation;
+    }
+    out->count = n;
+    out->staleness = table(b, n + 1, sizeof *out->staleness, 0xff, err);
+    out->behind = table(b, n + 1, sizeof *out->behind, 0xff, err);
+    out->asked = table(b, n + 1, sizeof *out->asked, 0, err);
+    out->broken = table(b, n + 1, sizeof *out->broken, 0, err);
+    return out->staleness && out->behind && out->asked && out->broken ? DLAB_OK : DLAB_ENOMEM;
+}
+
+/* A level is broken when a guarantee is that it contains; that is also the plainer witness. */
+static void contain(dlab_session_result *result, int level, uint32_t guarantees)
+{
+    for (size_t i = 0; i < result->count; i++) {
+        const uint32_t bit = (result->broken[i] & guarantees) != 0 ? 1u << level : 0;
+        result->broken[i] |= bit;
+        result->asked[i] |= bit;
+    }
+    for (int g = DLAB_GUARANTEE_COUNT; g-- > 0;)
+        if ((guarantees >> g & 1) != 0 && result->of[g].witness != DLAB_WITNESS_NONE)
+            result->of[level] = result->of[g];
+}
+
+/* How many of these sets have the guarantee. */
+static uint32_t having(const uint32_t *sets, size_t count, int guarantee)
+{
+    uint32_t sum = 0;
+    for (size_t i = 0; i < count; i++) sum += sets[i] >> guarantee & 1;
+    return sum;
+}
+
+static void count(dlab_session_result *result, uint32_t asked)
+{
+    for (int g = 0; g < DLAB_GUARANTEE_COUNT; g++) {
+        dlab_guarantee_result *r = &result->of[g];
+        if ((asked >> g & 1) == 0) {
+            *r = (dlab_guarantee_result){ 0 };
+        } else {
+            r->judged += having(result->asked, result->count, g);
+            r->violations += having(result->broken, result->count, g);
+        }
+        r->verdict = r->violations > 0 ? DLAB_VERDICT_NO
+                     : r->judged > 0   ? DLAB_VERDICT_YES
+                                       : DLAB_VERDICT_UNKNOWN;
+    }
+    for (size_t i = 0; i < result->count; i++) {
+        result->asked[i] &= asked;
+        result->broken[i] &= asked;
+    }
+}
+
+int dlab_check_sessions(const dlab_history *history, const dlab_session_options *options, dlab_memory *memory,
+                        dlab_session_result *result, dlab_error *err)
+{
+    enum {
+        LEVELS = 1 << DLAB_GUARANTEE_PRAM | 1 << DLAB_GUARANTEE_CAUSAL_CONVERGENCE |
+                 1 << DLAB_GUARANTEE_CAUSAL_MEMORY
+    };
+    dlab_book book;
+    const uint32_t asked = options->guarantees != 0 ? options->guarantees : DLAB_ALL_GUARANTEES;
+    const bool timed = options->version_order != DLAB_VERSION_ORDER_SESSIONS;
+    *result = (dlab_session_result){ .memory = memory };
+    int code = check_options(history, options, err);
+    if (code != DLAB_OK) return code;
+    code = dlab_book_open(&book, history, options, memory, err);
+    if (code == DLAB_OK) code = describe(&book, result, err);
+    if (code == DLAB_OK && (asked & (DLAB_SESSION_GUARANTEES | LEVELS)) != 0)
+        code = dlab_judge_sessions(&book, err);
+    if (code == DLAB_OK && (asked & DLAB_CAUSAL_GUARANTEES) != 0)
+        code = dlab_judge_causality(&book, asked, err);
+    if (code == DLAB_OK && timed && (asked >> DLAB_GUARANTEE_BOUNDED_STALENESS & 1) != 0)
+        code = dlab_judge_staleness(&book, err);
+    if (code == DLAB_OK && timed && (asked >> DLAB_GUARANTEE_CONVERGENCE & 1) != 0)
+        code = dlab_judge_convergence(&book, err);
+    dlab_book_close(&book);
+    if (code != DLAB_OK) {
+        dlab_session_result_free(result);
+        return code;
+    }
+    contain(result, DLAB_GUARANTEE_PRAM, DLAB_IN_PRAM);
+    contain(result, DLAB_GUARANTEE_CAUSAL_CONVERGENCE, DLAB_IN_CONVERGENCE);
+    contain(result, DLAB_GUARANTEE_CAUSAL_MEMORY, DLAB_IN_MEMORY);
+    count(result, asked);
+    return DLAB_OK;
+}
+
+void dlab_session_result_free(dlab_session_result *result)
+{
+    const size_t rows = result->count + 1;
+    dlab_memory_free(result->memory, result->staleness, rows * sizeof *result->staleness);
+    dlab_memory_free(result->memory, result->behind, rows * sizeof *result->behind);
+    dlab_memory_free(result->memory, result->asked, rows * sizeof *result->asked);
+    dlab_memory_free(result->memory, result->broken, rows * sizeof *result->broken);
+    result->staleness = result->behind = NULL;
+    result->asked = result->broken = NULL;
+}

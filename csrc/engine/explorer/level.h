@@ -1,0 +1,45 @@
+/* States that wait to be expanded: blocks of packed states, freed as soon as they are used up. Most bytes of
+ * a protocol's state are zero; packing keeps the others. */
+#ifndef DISTLAB_EXPLORER_LEVEL_H
+#define DISTLAB_EXPLORER_LEVEL_H
+#include <distlab/memory.h>
+
+enum { DLAB_BLOCK_STATES = 64 };
+
+typedef struct dlab_block {
+    uint32_t states;
+    size_t size;
+    unsigned char bytes[];
+} dlab_block;
+
+/* One writer's part of the next level. */
+typedef struct dlab_level {
+    size_t size; /* of a state */
+    dlab_memory *memory;
+    unsigned char *open; /* the block that is being filled */
+    size_t open_size;
+    uint32_t open_states;
+    dlab_buffer blocks; /* of dlab_block pointers */
+} dlab_level;
+
+int dlab_level_open(dlab_level *f, size_t size, dlab_memory *memory, dlab_error *err);
+void dlab_level_close(dlab_level *f);
+int dlab_level_add(dlab_level *f, const void *state, size_t length, dlab_error *err);
+
+/* The end of a level: no block stays open. */
+int dlab_level_finish(dlab_level *f, dlab_error *err);
+
+/* Read one state into room for size + 8 bytes; returns the bytes read. */
+size_t dlab_level_read(size_t size, const unsigned char *from, void *state);
+
+static inline void dlab_block_free(dlab_block *block, dlab_memory *memory)
+{
+    if (block != NULL) dlab_memory_free(memory, block, sizeof *block + block->size);
+}
+
+/* Keep what is not zero of `length` bytes, in at most dlab_packed_most(length); and the way back. */
+size_t dlab_pack(const unsigned char *state, size_t length, unsigned char *out);
+size_t dlab_unpack(const unsigned char *in, unsigned char *state);
+static inline size_t dlab_packed_most(size_t length) { return length + length / 8 + length / 64 + 16; }
+
+#endif

@@ -1,0 +1,233 @@
+/* Setups: a model found by name, with a row of parameters, and runs of it inside another run. See setup.h. */
+#include <stdio.h>
+#include <string.h>
+
+#include "engine/frame/setup_internal.h"
+
+enum { NEAR_MAX = 256, RUN_STEPS = 20 }; /* names compared with a wrong one; the cost of starting a run */
+
+static const dlab_model *find_model(const dlab_catalogue *catalogue, const char *name, dlab_error *err)
+{
+    const dlab_model *const *lists[] = { catalogue->built_in, catalogue->own };
+    const char *names[NEAR_MAX];
+    int count = 0;
+    for (int k = 0; k < 2; k++)
+        for (const dlab_model *const *m = lists[k]; m != NULL && *m != NULL; m++) {
+            if ((*m)->name == NULL) continue;
+            if (strcmp((*m)->name, name) == 0) return k == 1 && dlab_model_check(*m, err) ? NULL : *m;
+            if (count < NEAR_MAX) names[count++] = (*m)->name;
+        }
+    const char *near = count > 0 ? dlab_nearest_name(name, names, count) : NULL;
+    (void)dlab_fail(err, DLAB_ENAME, "no model is called '%s'%s%s%s", name, near ? "; did you mean '" : "",
+                    near ? near : "", near ? "'?" : "");
+    return NULL;
+}
+
+/* A setup with zeroed rows. If only a part of it could be made, the error is set and it must be closed. */
+static dlab_setup *make(const dlab_model *model, const dlab_memory *limits, dlab_error *err)
+{
+    dlab_memory memory = { .budget = limits->budget, .fail_at = limits->fail_at };
+    dlab_setup *s = dlab_memory_zeroed(&memory, sizeof *s, err);
+    if (s == NULL) return NULL;
+    s->model = model;
+    s->tables.memory = memory;
+    s->arena.memory = &s->run_memory;
+    s->buckets.row_size = sizeof(uint64_t);
+    s->row = dlab_memory_zeroed(&s->tables.memory, model->params_size, err);
+    s->measured = dlab_memory_zeroed(&s->tables.memory, model->metrics_size, err);
+    (void)dlab_layout_init(&s->params, model->params, err);
+    (void)dlab_layout_init(&s->metrics, model->metrics, err);
+    for (int t = 0; t < DLAB_TABLES_MAX && model->outputs != NULL && model->outputs[t].name != NULL; t++) {
+        s->outputs[t].row_size = model->outputs[t].row_size;
+        (void)dlab_packer_open(&s->packers[t], &model->outputs[t], err);
+    }
+    return s;
+}
+
+/* Apply the changes and check the row. After an error, now or before, the setup is closed. */
+static dlab_setup *finish(dlab_setup *s, const char *changes, dlab_error *err)
+{
+    if (s->watch != NULL && dlab_watch_poll(s->watch)) (void)dlab_fail(err, DLAB_ESTOP, "stopped");
+    if (err->code == DLAB_OK && dlab_setup_change(s, changes, err) == DLAB_OK) {
+        const dlab_pool pool = dlab_tables_pool(&s->tables);
+        if (!dlab_ready_open(&s->ready, s->model, &s->params, &pool, s->catalogue, &s->tables.memory, err) &&
+            !dlab_ready_row(&s->ready, s->row, s->watch, err))
+            return s;
+    }
+    dlab_setup_close(s);
+    return NULL;
+}
+
+dlab_setup *dlab_setup_read(const char *text, const dlab_catalogue *catalogue, const dlab_memory *limits,
+                            struct dlab_watch *watch, dlab_error *err)
+{
+    char name[2 * DLAB_NAME_MAX];
+    const size_t length = strcspn(text, "(");
+    if (catalogue->depth >= DLAB_SETUP_DEPTH) {
+        (void)dlab_fail(err, DLAB_ELIMIT, "models are nested more than %d deep", DLAB_SETUP_DEPTH);
+        return NULL;
+    }
+    (void)snprintf(name, sizeof name, "%.*s", (int)(length < sizeof name ? length : sizeof name - 1), text);
+    const dlab_model *model = find_model(catalogue, dlab_trim(name), err);
+    dlab_setup *s = model != NULL ? make(model, limits, err) : NULL;
+    if (s == NULL) return NULL;
+    s->catalogue = *catalogue;
+    s->catalogue.depth++;
+    s->watch = watch;
+    for (int i = 0; i < s->params.count && err->code == DLAB_OK; i++)
+        (void)dlab_field_set_default(&s->params.fields[i], s->row, err);
+    return finish(s, text + length, err);
+}
+
+dlab_setup *dlab_setup_open(const char *text, const dlab_catalogue *catalogue, dlab_error *err)
+{
+    const dlab_catalogue empty = { .depth = 0 };
+    const dlab_memory limits = { .budget = (size_t)1 << 30 };
+    dlab_error own = { .code = DLAB_OK };
+    dlab_setup *s = dlab_setup_read(text, catalogue != NULL ? catalogue : &empty, &limits, NULL, &own);
+    if (s == NULL) (void)dlab_fail(err, own.code, "%s", own.text);
+    return s;
+}
+
+/* The tables of base keep their numbers. Only table 0, the parts of mixtures, can grow and is copied. */
+static void borrow_tables(dlab_setup *s, const dlab_tables *base, dlab_error *err)
+{
+    dlab_tables *t = &s->tables;
+    if (base->list.count == 0) return;
+    t->parts.row_size = base->parts.row_size;
+    t->list.row_size = base->list.row_size;
+    if (base->parts.count > 0 &&
+        dlab_buffer_push(&t->parts, &t->memory, base->parts.rows, base->parts.count, err))
+        return;
+    (void)dlab_buffer_push(&t->list, &t->memory, base->list.rows, base->list.count, err);
+    s->borrowed = t->list.count;
+}
+
+dlab_setup *dlab_setup_vary(const dlab_setup *base, const char *changes, dlab_error *err)
+{
+    dlab_error own = { .code = DLAB_OK };
+    dlab_setup *s = DLAB_CHECK(&own, base != NULL) ? NULL : make(base->model, &base->tables.memory, &own);
+    if (s != NULL) {
+        s->catalogue = base->catalogue;
+        s->watch = base->watch;
+        if (s->row != NULL) memcpy(s->row, base->row, s->model->params_size);
+        borrow_tables(s, &base->tables, &own);
+        s = finish(s, changes, &own);
+    }
+    if (s == NULL) (void)dlab_fail(err, own.code, "%s", own.text);
+    return s;
+}
+
+void dlab_setup_close(dlab_setup *s)
+{
+    if (s == NULL) return;
+    dlab_arena_free(&s->arena);
+    dlab_buffer_free(&s->buckets, &s->run_memory);
+    for (int t = 0; t < DLAB_TABLES_MAX; t++) {
+        dlab_buffer_free(&s->outputs[t], &s->run_memory);
+        dlab_buffer_free(&s->packers[t].cells, &s->run_memory);
+    }
+    dlab_ready_close(&s->ready);
+    if (s->borrowed > 0) memset(s->tables.list.rows, 0, s->borrowed * sizeof(dlab_rows));
+    dlab_tables_free(&s->tables);
+    dlab_memory memory = s->tables.memory;
+    dlab_memory_free(&memory, s->row, s->model->params_size);
+    dlab_memory_free(&memory, s->measured, s->model->metrics_size);
+    dlab_memory_free(&memory, s, sizeof *s);
+}
+
+const dlab_setup *dlab_setup_of(const dlab_pool *pool, dlab_model_ref ref)
+{
+    const bool read = ref.count == 1 && pool->tables[ref.table].row_size == sizeof(dlab_setup);
+    return read ? pool->tables[ref.table].rows : NULL;
+}
+
+const dlab_model *dlab_setup_model(const dlab_setup *s) { return s->model; }
+const dlab_layout *dlab_setup_metrics(const dlab_setup *s) { return &s->metrics; }
+
+const void *dlab_setup_params(const dlab_setup *s, dlab_pool *pool)
+{
+    *pool = dlab_tables_pool(&s->tables);
+    return s->row;
+}
+
+double dlab_setup_steps(const dlab_setup *s)
+{
+    return s->model->steps != NULL ? RUN_STEPS + s->model->steps(s->ready.row, &s->ready.pool) : NAN;
+}
+
+bool dlab_setup_warn(const dlab_setup *s, char *text, size_t size)
+{
+    return s->model->warn != NULL && s->model->warn(s->ready.row, &s->ready.pool, text, size);
+}
+
+/* Metric i if it is a histogram, otherwise NULL. */
+static dlab_histogram *histogram(dlab_setup *s, int i)
+{
+    const dlab_field *f = &s->metrics.fields[i];
+    return f->type == DLAB_HISTOGRAM ? (void *)(s->measured + f->offset) : NULL;
+}
+
+static int measure(dlab_setup *s, dlab_ctx *inner)
+{
+    memset(s->measured, 0, s->model->metrics_size);
+    for (int i = 0; i < s->metrics.count; i++)
+        if (histogram(s, i) != NULL && dlab_histogram_open(histogram(s, i), &inner->arena, &inner->err))
+            return inner->err.code;
+    const int code = s->model->run(s->ready.row, s->measured, inner);
+    if (code != DLAB_OK) (void)dlab_fail(&inner->err, code, "failed without a reason");
+    for (int i = 0; i < s->metrics.count && inner->err.code == DLAB_OK; i++)
+        if (dlab_field_is_duration(&s->metrics.fields[i]))
+            (void)dlab_duration_check(&s->metrics.fields[i], s->measured, &inner->err);
+    for (int i = 0; i < s->metrics.count && inner->err.code == DLAB_OK; i++) {
+        dlab_histogram *h = histogram(s, i);
+        if (h == NULL || h->cells.counts == NULL) continue;
+        dlab_histogram recorded = *h;
+        if (dlab_histogram_pack(h, &s->buckets, &s->run_memory, &inner->err)) break;
+        dlab_histogram_clear(&recorded);
+        dlab_arena_cleared(&inner->arena, recorded.cells.counts, DLAB_HISTOGRAM_BUCKETS * sizeof(uint64_t));
+    }
+    return inner->err.code;
+}
+
+int dlab_setup_run(dlab_setup *s, uint64_t key, uint32_t wanted, dlab_setup_result *result, dlab_ctx *ctx)
+{
+    const dlab_memory *outer = ctx->arena.memory;
+    if (dlab_step(ctx, RUN_STEPS)) return ctx->err.code;
+    s->run_memory.budget = outer->budget > outer->used ? outer->budget - outer->used : outer->budget > 0;
+    s->run_memory.fail_at = outer->fail_at;
+    s->run_memory.allocations = 0;
+    s->buckets.count = 0;
+    for (int t = 0; t < DLAB_TABLES_MAX; t++) s->outputs[t].count = s->packers[t].cells.count = 0;
+    dlab_ctx inner = { .key = key,
+                       .arena = s->arena,
+                       .pool = &s->ready.pool,
+                       .own_tables = s->ready.own,
+                       .model = s->model,
+                       .params = s->ready.row,
+                       .outputs = s->outputs,
+                       .packers = s->packers,
+                       .output_memory = &s->run_memory,
+                       .output_max = SIZE_MAX,
+                       .wanted = wanted,
+                       .steps = ctx->steps,
+                       .steps_max = ctx->steps_max,
+                       .poll_at = ctx->poll_at,
+                       .watch = ctx->watch,
+                       .catalogue = &s->catalogue };
+    const int code = measure(s, &inner);
+    s->arena = inner.arena;
+    dlab_arena_reset(&s->arena);
+    ctx->steps = inner.steps;
+    ctx->poll_at = inner.poll_at;
+    if (code != DLAB_OK) return dlab_fail(&ctx->err, code, "%s", inner.err.text);
+    if (inner.fingerprint != 0) ctx->fingerprint = dlab_child_key(ctx->fingerprint, inner.fingerprint) | 1u;
+    result->metrics = s->measured;
+    result->buckets = (const void *)s->buckets.rows;
+    result->fingerprint = inner.fingerprint;
+    for (int t = 0; t < DLAB_TABLES_MAX; t++) {
+        result->outputs[t] = (dlab_rows){ s->outputs[t].rows, s->outputs[t].count, s->outputs[t].row_size };
+        result->cells[t] = (const void *)s->packers[t].cells.rows;
+    }
+    return DLAB_OK;
+}

@@ -1,0 +1,28 @@
+/* The inside of a setup, shared by the files that open, change and run it. */
+#ifndef DISTLAB_FRAME_SETUP_INTERNAL_H
+#define DISTLAB_FRAME_SETUP_INTERNAL_H
+#include "engine/frame/frame.h"
+
+struct dlab_setup {
+    const dlab_model *model;
+    dlab_catalogue catalogue;
+    struct dlab_watch *watch; /* may be NULL */
+    dlab_layout params, metrics;
+    char *row, *measured; /* parameters as written; metrics of the last run */
+    dlab_tables tables;   /* its account also holds the two rows and `ready` */
+    size_t borrowed;      /* the first so many tables belong to the setup that this one varies */
+    dlab_ready ready;
+    dlab_memory run_memory; /* of everything below */
+    dlab_arena arena;
+    dlab_buffer buckets, outputs[DLAB_TABLES_MAX];
+    struct dlab_packer packers[DLAB_TABLES_MAX];
+};
+
+/* dlab_setup_open for a row that is made ready: the limits of its memory apply, and watch can stop it. */
+dlab_setup *dlab_setup_read(const char *text, const dlab_catalogue *catalogue, const dlab_memory *limits,
+                            struct dlab_watch *watch, dlab_error *err);
+
+/* Apply a list of changes to the row. */
+int dlab_setup_change(dlab_setup *setup, const char *changes, dlab_error *err);
+
+#endif

@@ -1,0 +1,112 @@
+/* Histories that list only how transactions ended, as the examples of Elle do.
+ *
+ * Nothing says when a transaction began, so it begins as early as it can: when the previous one of its
+ * process ended, or at the start. Any later guess could order two transactions that really overlapped. */
+#include "engine/history/ends.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static int by_time(const void *x, const void *y)
+{
+    const dlab_waiting_event *a = x, *b = y;
+    if (a->event.time != b->event.time) return a->event.time < b->event.time ? -1 : 1;
+    return a->place < b->place ? -1 : a->place > b->place;
+}
+
+void dlab_waiting_sort(dlab_waiting_event *events, size_t count)
+{
+    if (count > 1) qsort(events, count, sizeof *events, by_time);
+}
+
+/* An event that its process cannot have yet changes places with the one that is due, if that has the same
+ * time: a coarse clock does not tell a reply from the next call. */
+static bool bring_forward(dlab_waiting_event *events, size_t count)
+{
+    const dlab_waiting_event early = events[0];
+    for (size_t k = 1; k < count && events[k].event.time == early.event.time; k++) {
+        const dlab_history_event *e = &events[k].event;
+        if (e->process != early.event.process ||
+            (e->type == DLAB_HISTORY_INVOKE) == (early.event.type == DLAB_HISTORY_INVOKE))
+            continue;
+        const dlab_waiting_event due = events[k];
+        memmove(events + 1, events, k * sizeof *events);
+        events[0] = due;
+        return true;
+    }
+    return false;
+}
+
+int dlab_waiting_add(dlab_history *history, dlab_waiting_event *events, size_t count, dlab_error *err)
+{
+    dlab_error why = { .code = DLAB_OK };
+    for (size_t i = 0; i < count; i++) {
+        if (dlab_history_event_add(history, &events[i].event, &why) == DLAB_OK) continue;
+        if (why.code != DLAB_EINVAL || !bring_forward(events + i, count - i) ||
+            dlab_history_event_add(history, &events[i].event, NULL))
+            return dlab_fail(err, why.code, "%s", why.text);
+        why.code = DLAB_OK;
+    }
+    return DLAB_OK;
+}
+
+typedef struct turn {
+    int64_t process;
+    size_t end;
+} turn;
+
+typedef struct neighbours {
+    bool before, after; /* whether the same process has such a transaction */
+} neighbours;
+
+static int by_process(const void *x, const void *y)
+{
+    const turn *a = x, *b = y;
+    if (a->process != b->process) return a->process < b->process ? -1 : 1;
+    return a->end < b->end ? -1 : a->end > b->end;
+}
+
+/* Find the neighbours of each end, and give those without a process the lowest free numbers. */
+static void relate(dlab_waiting_event *ends, size_t count, turn *turns, neighbours *has)
+{
+    size_t named = 0, taken = 0;
+    for (size_t k = 0; k < count; k++)
+        if (!ends[k].alone) turns[named++] = (turn){ ends[k].event.process, k };
+    qsort(turns, named, sizeof *turns, by_process);
+    for (size_t k = 1; k < named; k++)
+        if (turns[k - 1].process == turns[k].process)
+            has[turns[k - 1].end].after = has[turns[k].end].before = true;
+    int64_t unused = 0;
+    for (size_t k = 0; k < count; k++) {
+        if (!ends[k].alone) continue;
+        for (; taken < named && turns[taken].process <= unused; taken++)
+            unused += turns[taken].process == unused;
+        ends[k].event.process = unused++;
+    }
+}
+
+/* The invoke has no steps, like that of an interactive transaction. */
+static int begin(dlab_history *history, dlab_history_event event, int64_t time, dlab_error *err)
+{
+    event.type = DLAB_HISTORY_INVOKE, event.time = time;
+    const int code = dlab_history_list(history, NULL, 0, &event.value, err);
+    return code != DLAB_OK ? code : dlab_history_event_add(history, &event, err);
+}
+
+int dlab_history_ends_add(dlab_history *history, dlab_waiting_event *ends, size_t count, dlab_error *err)
+{
+    dlab_buffer turns = { .row_size = sizeof(turn) }, related = { .row_size = sizeof(neighbours) };
+    int code = dlab_buffer_push(&turns, history->memory, NULL, count, err);
+    if (code == DLAB_OK) code = dlab_buffer_push(&related, history->memory, NULL, count, err);
+    neighbours *const has = (neighbours *)(void *)related.rows;
+    if (code == DLAB_OK && count > 0) relate(ends, count, (turn *)(void *)turns.rows, has);
+    for (size_t k = 0; k < count && code == DLAB_OK; k++)
+        if (!has[k].before) code = begin(history, ends[k].event, ends[0].event.time, err);
+    for (size_t k = 0; k < count && code == DLAB_OK; k++) {
+        code = dlab_history_event_add(history, &ends[k].event, err);
+        if (code == DLAB_OK && has[k].after) code = begin(history, ends[k].event, ends[k].event.time, err);
+    }
+    dlab_buffer_free(&turns, history->memory);
+    dlab_buffer_free(&related, history->memory);
+    return code;
+}

@@ -1,0 +1,212 @@
+/* See clients.h. */
+#include <distlab/clients.h>
+
+#include <math.h>
+#include <stdio.h>
+
+#include <distlab/vocabulary.h>
+
+#include "engine/protocol/warmup.h"
+
+enum { THINK, RETRY, GIVE_UP }; /* timers, from the client's first on */
+
+const dlab_field dlab_client_fields[] = {
+    DLAB_FIELD(dlab_clients, clients, .dflt = 10, .min = 0, .max = DLAB_CLIENTS_MAX, .low = 1, .high = 50,
+               .log_scale = true, .group = "Clients",
+               .doc = "Number of clients. Each has at most one operation in progress."),
+    DLAB_FIELD(dlab_clients, client_rate, .unit = "1/s", .dflt = 100, .min = 1e-3, .max = 1e7, .low = 1,
+               .high = 10000, .log_scale = true,
+               .doc = "Operations per second that all clients together would start if replies took no time."),
+    DLAB_FIELD(dlab_clients, keys, .dflt = 5, .min = 1, .max = DLAB_KEYS_MAX, .low = 1, .high = 50,
+               .doc = "Number of registers that clients read and write."),
+    DLAB_FIELD(dlab_clients, read_fraction, DLAB_SHARE, .dflt = 0.5, .low = 0, .high = 1,
+               .doc = "Fraction of operations that are reads."),
+    DLAB_FIELD(dlab_clients, op_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = 2,
+               .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60,
+               .doc = "Time after which a client gives up an operation. Its outcome is then unknown."),
+    DLAB_END,
+};
+
+const dlab_field dlab_retrying_client_fields[] = {
+    DLAB_GROUP(dlab_retrying_clients, basic, dlab_client_fields, .group = "Clients"),
+    DLAB_FIELD(dlab_retrying_clients, cas_fraction, DLAB_SHARE, .dflt = 0, .low = 0, .high = 1,
+               .doc = "Fraction of operations that are compare-and-sets. The rest are writes."),
+    DLAB_FIELD(dlab_retrying_clients, retry_timeout, .unit = "s", .display = "ms", .log_scale = true,
+               .dflt = 0.3, .min = 1e-3, .max = 1e6, .low = 0.05, .high = 10,
+               .doc = "Time without a reply after which a client sends the operation to the next server."),
+    DLAB_END,
+};
+
+int dlab_retrying_clients_check(const dlab_retrying_clients *p, dlab_error *err)
+{
+    const double sum = p->basic.read_fraction + p->cas_fraction;
+    return sum > 1 ? dlab_fail(err, DLAB_EINVAL, "read_fraction + cas_fraction = %g is above 1", sum)
+                   : DLAB_OK;
+}
+
+/* Operations that a client is behind its rate after this many mean think times. It begins with a whole one,
+ * uniform up to twice the mean, so it has had e^(t/2) - 1 at first, and about t - 1/3 later. */
+static double behind(double t) { return t < 2 ? t - expm1(t / 2) : 1.0 / 3; }
+
+bool dlab_clients_warn(const dlab_clients *p, double warmup, double duration, char *text, size_t size)
+{
+    const double clients = (double)p->clients, think = clients / p->client_rate;
+    if (p->clients == 0) return false;
+    if (dlab_warmup_warn(warmup, duration, text, size)) return true;
+    const double wanted = p->client_rate * (duration - warmup);
+    const double missing = clients * (behind(duration / think) - behind(warmup / think));
+    if (missing <= 0.1 * wanted || missing * missing <= 3 * wanted) return false; /* small, or within noise */
+    (void)snprintf(text, size,
+                   "each of clients = %lld thinks for %.3g s on average, so after their start they ask %.0f "
+                   "%% less often than set: use fewer clients or a longer duration",
+                   (long long)p->clients, think, 100 * missing / wanted);
+    return true;
+}
+
+dlab_client_rules dlab_client_rules_of(const dlab_clients *p, uint32_t servers)
+{
+    const double think = p->clients > 0 ? (double)p->clients / p->client_rate : 0;
+    return (dlab_client_rules){ .servers = servers,
+                                .clients = (uint32_t)p->clients,
+                                .keys = (uint32_t)p->keys,
+                                .read_fraction = p->read_fraction,
+                                .think_ns = dlab_ns(2 * think),
+                                .give_up_ns = dlab_ns(p->op_timeout) };
+}
+
+dlab_client_rules dlab_retrying_client_rules_of(const dlab_retrying_clients *p, uint32_t servers)
+{
+    dlab_client_rules r = dlab_client_rules_of(&p->basic, servers);
+    r.cas_fraction = p->cas_fraction;
+    r.retry_ns = dlab_ns(p->retry_timeout);
+    return r;
+}
+
+size_t dlab_client_bytes(const dlab_client_rules *r)
+{
+    return sizeof(dlab_client) + r->keys * sizeof(uint32_t);
+}
+
+/* To its server, and again if there is no reply. */
+static void ask(const dlab_client_rules *r, const void *protocol, uint32_t node, const dlab_client *s,
+                dlab_outputs *out)
+{
+    r->send(protocol, node, s, out);
+    if (r->retry_ns > 0) dlab_set_timer(out, r->timers + RETRY, r->retry_ns, r->retry_ns);
+}
+
+static void think(const dlab_client_rules *r, dlab_client *s, dlab_outputs *out)
+{
+    s->waiting = 0;
+    if (r->retry_ns > 0) dlab_cancel_timer(out, r->timers + RETRY);
+    dlab_cancel_timer(out, r->timers + GIVE_UP);
+    dlab_set_timer(out, r->timers + THINK, 0, r->think_ns);
+}
+
+static void begin(const dlab_client_rules *r, const void *protocol, uint32_t node, dlab_client *s,
+                  dlab_outputs *out)
+{
+    s->sequence++;
+    s->waiting = 1;
+    dlab_remark(out, r->notes + DLAB_CLIENT_INVOKED, s->sequence, s->value);
+    ask(r, protocol, node, s, out);
+    dlab_set_timer(out, r->timers + GIVE_UP, r->give_up_ns, r->give_up_ns);
+}
+
+static uint32_t draw_kind(const dlab_client_rules *r, const dlab_input *in)
+{
+    const double u = dlab_rng_unit(in->rng), cas = r->read_fraction + r->cas_fraction;
+    const bool only_reads = r->write_until_ns > 0 && in->now >= r->write_until_ns;
+    if (only_reads || u < r->read_fraction) return DLAB_CLIENT_READ;
+    if (u < cas) return DLAB_CLIENT_CAS;
+    return u < cas + r->delete_fraction ? DLAB_CLIENT_DELETE : DLAB_CLIENT_WRITE;
+}
+
+/* An operation at random. */
+static void invoke(const dlab_client_rules *r, const void *protocol, uint32_t node, dlab_client *s,
+                   const dlab_input *in, dlab_outputs *out)
+{
+    const uint32_t kind = draw_kind(r, in), number = ++s->written & DLAB_CLIENT_NUMBER_MASK;
+    const bool deletes = kind == DLAB_CLIENT_DELETE;
+    const uint32_t fresh = deletes ? 0 : (node - r->servers + 1) << DLAB_CLIENT_NUMBER_BITS | number;
+    s->kind = deletes ? DLAB_CLIENT_WRITE : kind;
+    s->key = (uint32_t)(r->popularity != NULL ? (uint64_t)dlab_zipf_draw(r->popularity, in->rng)
+                                              : dlab_rng_below(in->rng, r->keys));
+    if (r->key_of != NULL) s->key = r->key_of(protocol, node, s->key, in->rng);
+    s->value = s->kind == DLAB_CLIENT_READ  ? 0
+               : s->kind == DLAB_CLIENT_CAS ? (uint64_t)s->seen[s->key] << 32 | fresh
+                                            : fresh;
+    if (s->kind == DLAB_CLIENT_READ ? r->reads_anywhere : r->writes_anywhere)
+        s->server = (uint32_t)dlab_rng_below(in->rng, r->servers);
+    begin(r, protocol, node, s, out);
+}
+
+/* Somebody else says what to ask, and whom. */
+static void take_order(const dlab_client_rules *r, const void *protocol, uint32_t node, dlab_client *s,
+                       const dlab_message *m, dlab_outputs *out)
+{
+    const uint64_t value = m->b & UINT32_MAX;
+    s->kind = m->kind - r->requests + DLAB_CLIENT_READ;
+    s->server = m->a % r->servers;
+    s->key = (uint32_t)(m->b >> 48) % r->keys;
+    s->value = s->kind == DLAB_CLIENT_CAS ? (uint64_t)s->seen[s->key] << 32 | value : value;
+    if (s->kind == DLAB_CLIENT_DELETE) {
+        s->kind = DLAB_CLIENT_WRITE;
+        s->value = 0;
+    }
+    dlab_cancel_timer(out, r->timers + THINK);
+    begin(r, protocol, node, s, out);
+}
+
+static void take_timer(const dlab_client_rules *r, const void *protocol, uint32_t node, dlab_client *s,
+                       const dlab_input *in, dlab_outputs *out)
+{
+    switch (in->timer - r->timers) {
+    case THINK: invoke(r, protocol, node, s, in, out); break;
+    case RETRY:
+        s->server = (s->server + 1) % r->servers;
+        ask(r, protocol, node, s, out);
+        break;
+    default: dlab_remark(out, r->notes + DLAB_CLIENT_GAVE_UP, s->sequence, 0); think(r, s, out);
+    }
+}
+
+void dlab_client_step(const dlab_client_rules *r, const void *protocol, uint32_t node, dlab_client *s,
+                      const dlab_input *in, dlab_outputs *out)
+{
+    if (in->kind == DLAB_ON_START) {
+        s->server = node % r->servers;
+        dlab_set_timer(out, r->timers + THINK, 0, r->think_ns);
+    } else if (in->kind == DLAB_ON_REQUEST) {
+        take_order(r, protocol, node, s, in->message, out);
+    } else if (in->kind == DLAB_ON_TIMER) {
+        take_timer(r, protocol, node, s, in, out);
+    }
+}
+
+void dlab_client_reply(const dlab_client_rules *r, dlab_client *s, const dlab_client_result *result,
+                       dlab_outputs *out)
+{
+    if (!s->waiting || result->sequence != s->sequence) return;
+    s->failed = result->failed;
+    s->answer = result->value;
+    s->version = result->version;
+    s->server = result->from;
+    s->seen[s->key] = (uint32_t)result->value;
+    dlab_remark(out, r->notes + DLAB_CLIENT_ANSWERED, s->sequence, result->value);
+    think(r, s, out);
+}
+
+void dlab_client_redirect(const dlab_client_rules *r, const void *protocol, uint32_t node, dlab_client *s,
+                          uint32_t sequence, uint32_t server, dlab_outputs *out)
+{
+    if (!s->waiting || sequence != s->sequence || server == s->server) return;
+    s->server = server;
+    ask(r, protocol, node, s, out);
+}
+
+uint32_t dlab_client_lane(const dlab_client *s, uint32_t *value)
+{
+    *value = s->waiting ? (uint32_t)s->value : 0;
+    return !s->waiting ? 0 : s->kind == DLAB_CLIENT_READ ? 1 : 2;
+}

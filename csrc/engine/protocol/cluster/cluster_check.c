@@ -1,0 +1,75 @@
+/* See cluster.h. What was promised: the ghost of the core, and what its invariants say of the nodes. */
+#include <string.h>
+
+#include "engine/protocol/cluster/cluster_internal.h"
+#include "engine/explorer/level.h"
+
+/* The states of all nodes, where the invariants look for them; most lie there already. */
+static void load_states(const dlab_cluster *c, bench *b, const uint32_t *numbers)
+{
+    const size_t stride = c->core->state_bytes;
+    for (uint32_t i = 0; i < c->nodes; i++) {
+        if (b->loaded[i] == numbers[i]) continue;
+        dlab_cluster_load(c, b, numbers[i]);
+        memcpy(b->states + i * stride, b->bytes, stride);
+        b->running[i] = b->life.down == 0;
+        b->loaded[i] = numbers[i];
+    }
+}
+
+/* The core and the history hear what the node has told. */
+static int hear(dlab_cluster *c, bench *b, uint32_t actor, const deed *d)
+{
+    const dlab_client_rules *rules = c->subject->clients;
+    past *p = (past *)(void *)(b->ghost + c->ghost_bytes - sizeof *p);
+    const unsigned char *at = (const unsigned char *)(d + 1) + d->sends * sizeof(uint64_t);
+    for (uint32_t i = 0; i < d->tells; i++) {
+        const tell *t = (const tell *)(const void *)at;
+        const dlab_output o = { .kind = (dlab_output_kind)t->output,
+                                .ticket = t->ticket,
+                                .message = { .from = (uint16_t)actor,
+                                             .kind = t->kind,
+                                             .length = t->length,
+                                             .a = t->a,
+                                             .b = t->b,
+                                             .body = t + 1 } };
+        at += sizeof *t + ((t->length + 7u) & ~7u);
+        if (o.kind != DLAB_NOTE && c->core->observe != NULL) c->core->observe(c->core, b->ghost, actor, &o);
+        if (o.kind == DLAB_NOTE && rules != NULL && c->subject->linearizable >= 0 &&
+            actor >= rules->servers &&
+            dlab_past_note(p, rules, actor - rules->servers,
+                           (const dlab_client *)(const void *)(b->states + actor * c->core->state_bytes),
+                           o.message.kind))
+            return DLAB_ELIMIT;
+    }
+    return DLAB_OK;
+}
+
+static int broken(const dlab_cluster *c, bench *b, uint32_t actor)
+{
+    const dlab_view view = { .states = b->states,
+                             .stride = c->core->state_bytes,
+                             .ghost = b->ghost,
+                             .now = c->core->check_reads_clocks ? c->now : NULL,
+                             .running = b->running,
+                             .nodes = c->nodes,
+                             .actor = actor };
+    const int found = c->core->check != NULL ? c->core->check(c->core, &view) : -1;
+    if (found >= 0 || c->subject->linearizable < 0 || actor < c->subject->servers) return found;
+    const past *p = (const past *)(const void *)(b->ghost + c->ghost_bytes - sizeof *p);
+    return dlab_past_is_linearizable(p) ? -1 : c->subject->linearizable;
+}
+
+int dlab_cluster_judge(dlab_cluster *c, bench *b, head *h, const uint32_t *numbers, uint32_t actor,
+                       uint32_t number)
+{
+    static const deed nothing = { .after = 0 };
+    load_states(c, b, numbers);
+    if (h->ghost != 0) (void)dlab_unpack(dlab_store_at(&c->store, h->ghost), b->ghost);
+    else memset(b->ghost, 0, c->ghost_bytes);
+    if (hear(c, b, actor, number != 0 ? dlab_store_at(&c->store, number) : &nothing)) return DLAB_ELIMIT;
+    h->broken = (uint8_t)(broken(c, b, actor) + 1);
+    const size_t size = dlab_pack(b->ghost, c->ghost_bytes, b->packed);
+    h->ghost = dlab_store_keep(&c->store, b->packed, size);
+    return h->ghost != 0 ? DLAB_OK : DLAB_ELIMIT;
+}

@@ -1,0 +1,391 @@
+/* See cluster.h. One node: unpacked, given an input, its outputs carried out, and packed again. */
+#include <string.h>
+
+#include "engine/protocol/cluster/cluster_internal.h"
+#include "engine/explorer/level.h"
+
+enum { WRITES_MAX = 8 };
+
+/* --- Benches */
+
+static int open_outputs(dlab_cluster *c, dlab_outputs *out)
+{
+    const dlab_core *core = c->core;
+    out->at = dlab_memory_zeroed(&c->memory, core->outputs_max * sizeof *out->at, NULL);
+    out->bytes = dlab_memory_zeroed(&c->memory, core->bytes_max + 8, NULL);
+    out->count_max = core->outputs_max;
+    out->bytes_max = core->bytes_max;
+    return out->at == NULL || out->bytes == NULL ? DLAB_ENOMEM : DLAB_OK;
+}
+
+static bench *open_bench(dlab_cluster *c)
+{
+    bench *b = dlab_memory_zeroed(&c->memory, sizeof *b, NULL);
+    if (b == NULL) return NULL;
+    b->bytes = dlab_memory_zeroed(&c->memory, c->room + 8, NULL);
+    b->packed = dlab_memory_zeroed(&c->memory, c->piece_max, NULL);
+    b->states = dlab_memory_zeroed(&c->memory, c->nodes * (c->core->state_bytes + 8), NULL);
+    b->ghost = dlab_memory_zeroed(&c->memory, c->ghost_bytes + 8, NULL);
+    if (b->bytes == NULL || b->packed == NULL || b->states == NULL || b->ghost == NULL) return NULL;
+    return open_outputs(c, &b->outputs) == DLAB_OK ? b : NULL;
+}
+
+bench *dlab_cluster_take_bench(dlab_cluster *c)
+{
+    bench *found = NULL;
+    bool memory = true;
+    while (atomic_flag_test_and_set_explicit(&c->opening, memory_order_acquire)) continue;
+    /* A thread has one bench at a time, so one becomes free if all are taken. */
+    for (int i = 0; memory && found == NULL; i = (i + 1) % BENCHES_MAX) {
+        if (c->benches[i] == NULL) c->benches[i] = open_bench(c);
+        memory = c->benches[i] != NULL;
+        if (memory && !atomic_flag_test_and_set_explicit(&c->benches[i]->busy, memory_order_acquire))
+            found = c->benches[i];
+    }
+    atomic_flag_clear_explicit(&c->opening, memory_order_release);
+    return found;
+}
+
+/* --- From the store and back */
+
+void dlab_cluster_load(const dlab_cluster *c, bench *b, uint32_t number)
+{
+    const life *l = life_at(c, number);
+    const alarm *alarms = (const alarm *)(const void *)(l + 1);
+    b->life = *l;
+    memcpy(b->alarms, alarms, l->alarms * sizeof *alarms);
+    (void)dlab_unpack((const unsigned char *)(alarms + l->alarms), b->bytes);
+}
+
+/* Pack the node at `start`, where there is room for it. */
+uint32_t dlab_cluster_save(dlab_cluster *c, const bench *b, unsigned char *start)
+{
+    const size_t alarms = b->life.alarms * sizeof(alarm);
+    unsigned char *at = start;
+    memcpy(at, &b->life, sizeof b->life);
+    memcpy(at + sizeof b->life, b->alarms, alarms);
+    at += sizeof b->life + alarms;
+    at += dlab_pack(b->bytes, b->life.size, at);
+    return dlab_store_keep(&c->store, start, (size_t)(at - start));
+}
+
+static unsigned char *disk(const dlab_cluster *c, const bench *b) { return b->bytes + c->core->state_bytes; }
+static unsigned char *writes(const dlab_cluster *c, const bench *b) { return disk(c, b) + c->core->durable; }
+
+/* --- Timers */
+
+static uint8_t ticks(const dlab_cluster *c, int64_t ns)
+{
+    if (c->tick_ns == 0) return 0;
+    const int64_t n = (ns + c->tick_ns - 1) / c->tick_ns;
+    return (uint8_t)(n < UINT8_MAX ? n : UINT8_MAX);
+}
+
+/* Which timers may fire, and which must before more time passes. */
+static void look_at_timers(const dlab_cluster *c, life *l)
+{
+    l->ripe = l->overdue = 0;
+    for (uint32_t t = 0; t < c->core->timers; t++) {
+        const unsigned bit = l->armed & 1u << t;
+        if (l->least[t] == 0) l->ripe = (uint16_t)(l->ripe | bit);
+        if (c->tick_ns > 0 && l->most[t] == 0) l->overdue = (uint16_t)(l->overdue | (bit & ~c->still));
+    }
+}
+
+static void disarm(life *l, uint32_t timer)
+{
+    const uint16_t others = (uint16_t) ~(1u << timer);
+    l->armed &= others;
+    l->due &= others;
+    l->least[timer] = l->most[timer] = 0;
+}
+
+static bool arm(const dlab_cluster *c, bench *b, const dlab_output *o)
+{
+    life *l = &b->life;
+    if (o->ticket == 0) {
+        disarm(l, o->timer);
+        l->armed = (uint16_t)(l->armed | 1u << o->timer);
+        if (o->most == 0) l->due = (uint16_t)(l->due | 1u << o->timer);
+        l->least[o->timer] = ticks(c, o->least);
+        l->most[o->timer] = ticks(c, o->most);
+        return true;
+    }
+    for (uint32_t i = 0; i < l->alarms; i++)
+        if (b->alarms[i].ticket == o->ticket && b->alarms[i].timer == o->timer) return true;
+    if (l->alarms == ALARMS_MAX) return false;
+    b->alarms[l->alarms++] = (alarm){ .ticket = o->ticket, .timer = o->timer };
+    return true;
+}
+
+static void cancel(bench *b, uint32_t timer, uint64_t ticket)
+{
+    life *l = &b->life;
+    if (ticket == 0) {
+        disarm(l, timer);
+        return;
+    }
+    for (uint32_t i = 0; i < l->alarms; i++) {
+        if (b->alarms[i].ticket != ticket || b->alarms[i].timer != timer) continue;
+        memmove(&b->alarms[i], &b->alarms[i + 1], (l->alarms - i - 1u) * sizeof(alarm));
+        l->alarms--;
+        return;
+    }
+}
+
+/* --- The disk */
+
+static bool write_later(const dlab_cluster *c, bench *b, const dlab_output *o)
+{
+    const writing w = { o->ticket, o->offset, o->length };
+    const size_t size = sizeof w + ((o->length + 7u) & ~7u);
+    if (b->life.writes == WRITES_MAX || b->life.size + size > c->room) return false;
+    unsigned char *at = b->bytes + b->life.size;
+    memset(at, 0, size);
+    memcpy(at, &w, sizeof w);
+    memcpy(at + sizeof w, b->bytes + o->offset, o->length);
+    b->life.size += (uint32_t)size;
+    b->life.writes++;
+    return true;
+}
+
+static bool persist(const dlab_cluster *c, bench *b, const dlab_output *o)
+{
+    if ((size_t)o->offset + o->length > c->core->durable) return false;
+    if (o->async) return write_later(c, b, o);
+    memcpy(disk(c, b) + o->offset, b->bytes + o->offset, o->length);
+    return true;
+}
+
+/* The first write ends: its ticket. */
+static uint64_t end_write(const dlab_cluster *c, bench *b)
+{
+    writing w;
+    unsigned char *at = writes(c, b);
+    memcpy(&w, at, sizeof w);
+    memcpy(disk(c, b) + w.offset, at + sizeof w, w.length);
+    const size_t size = sizeof w + ((w.length + 7u) & ~7u), end = b->life.size;
+    memmove(at, at + size, (size_t)(b->bytes + end - at) - size);
+    b->life.size -= (uint32_t)size;
+    b->life.writes--;
+    return w.ticket;
+}
+
+/* Memory is gone, and what was being written; or the first half of the first write is on the disk. */
+static void crash(const dlab_cluster *c, bench *b, bool torn)
+{
+    if (torn && b->life.writes > 0) {
+        writing w;
+        memcpy(&w, writes(c, b), sizeof w);
+        memcpy(disk(c, b) + w.offset, writes(c, b) + sizeof w, w.length / 2);
+    }
+    memset(b->bytes, 0, c->core->state_bytes);
+    b->life = (life){ .size = (uint32_t)(c->core->state_bytes + c->core->durable), .down = 1 };
+}
+
+/* --- Steps */
+
+/* Forwards coins to whoever throws them, and remembers that there were any. */
+typedef struct witness {
+    dlab_chooser base;
+    dlab_chooser *real;
+    bool asked;
+} witness;
+
+static int forward(dlab_chooser *c, const dlab_choice *options, const double *odds, uint32_t n)
+{
+    witness *w = (witness *)(void *)c;
+    w->asked = true;
+    return w->real != NULL && w->real->pick != NULL ? w->real->pick(w->real, options, odds, n) : 0;
+}
+
+/* Add bytes to the piece that becomes the deed. */
+static void *add(bench *b, const void *bytes, size_t size)
+{
+    unsigned char *at = b->packed + b->piece;
+    memset(at, 0, (size + 7) & ~(size_t)7);
+    if (size > 0) memcpy(at, bytes, size);
+    b->piece += (size + 7) & ~(size_t)7;
+    return at;
+}
+
+uint64_t dlab_cluster_keep_message(dlab_cluster *c, bench *b, const dlab_message *message)
+{
+    const uint64_t name = dlab_message_name(message);
+    uint64_t there;
+    if (!dlab_store_knows(&c->store, question(name, 0), &there)) {
+        const size_t start = b->piece;
+        dlab_message *kept = add(b, message, sizeof *message);
+        kept->id = 0;
+        kept->body = NULL;
+        if (message->length > 0) (void)add(b, message->body, message->length);
+        there = dlab_store_keep(&c->store, b->packed + start, b->piece - start);
+        b->piece = start;
+        if (there == 0 || dlab_store_answer(&c->store, question(name, 0), there)) return 0;
+    }
+    return (uint64_t)message->to << 60 | (uint64_t)message->from << 56 | name;
+}
+
+const dlab_message *dlab_cluster_message(const dlab_cluster *c, uint64_t name)
+{
+    uint64_t number;
+    return dlab_store_knows(&c->store, question(name, 0), &number)
+               ? dlab_store_at(&c->store, (uint32_t)number)
+               : NULL;
+}
+
+static void add_tell(bench *b, const dlab_output *o)
+{
+    const tell t = { .ticket = o->ticket,
+                     .b = o->message.b,
+                     .a = o->message.a,
+                     .length = o->message.length,
+                     .output = (uint16_t)o->kind,
+                     .kind = o->message.kind };
+    (void)add(b, &t, sizeof t);
+    if (t.length > 0) (void)add(b, o->message.body, t.length);
+}
+
+/* What changes the node itself; false: a limit. */
+static bool carry(const dlab_cluster *c, bench *b, const dlab_output *o)
+{
+    switch (o->kind) {
+    case DLAB_SET_TIMER: return arm(c, b, o);
+    case DLAB_CANCEL_TIMER: cancel(b, o->timer, o->ticket); return true;
+    case DLAB_PERSIST: return persist(c, b, o);
+    case DLAB_CRASH: crash(c, b, false); return true;
+    default: return true;
+    }
+}
+
+/* Sends and tells stand one behind the other in the deed, so the outputs are gone through twice. */
+static bool carry_all(dlab_cluster *c, bench *b, uint32_t node, deed *d)
+{
+    const dlab_outputs *out = &b->outputs;
+    uint32_t n = 0;
+    while (n < out->count && out->at[n].kind != DLAB_CRASH) n++;
+    for (uint32_t i = 0; i < n; i++) {
+        if (out->at[i].kind != DLAB_SEND) continue;
+        out->at[i].message.from = (uint16_t)node;
+        const uint64_t sent = dlab_cluster_keep_message(c, b, &out->at[i].message);
+        if (sent == 0) return false;
+        (void)add(b, &sent, sizeof sent);
+        d->sends++;
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        const dlab_output *o = &out->at[i];
+        if (o->kind != DLAB_APPLY && o->kind != DLAB_REPLY && o->kind != DLAB_NOTE) continue;
+        add_tell(b, o);
+        d->tells++;
+    }
+    for (uint32_t i = 0; i < out->count && i <= n; i++)
+        if (!carry(c, b, &out->at[i])) return false;
+    return true;
+}
+
+static bool feed(dlab_cluster *c, bench *b, uint32_t node, dlab_input in, witness *w, deed *d)
+{
+    dlab_rng rng;
+    dlab_rng_open(&rng, 0, DLAB_PURPOSE_NODE, node);
+    in.now = in.wall = now_ns;
+    in.error = INT64_MAX;
+    in.chooser = &w->base;
+    in.rng = &rng;
+    b->outputs.count = b->outputs.bytes_used = 0;
+    c->core->step(c->core, node, b->bytes, &in, &b->outputs);
+    return !b->outputs.overflow && carry_all(c, b, node, d);
+}
+
+static bool feed_message(dlab_cluster *c, bench *b, uint32_t node, uint64_t name, witness *w, deed *d)
+{
+    dlab_message m = *dlab_cluster_message(c, name);
+    m.body = dlab_cluster_message(c, name) + 1;
+    return feed(c, b, node, (dlab_input){ .kind = DLAB_ON_MESSAGE, .message = &m }, w, d);
+}
+
+/* Operation k of the subject. A client writes numbers that nobody else writes: 1, 2, ..., the next one
+ * 101. */
+static bool feed_request(dlab_cluster *c, bench *b, uint32_t node, uint32_t k, witness *w, deed *d)
+{
+    const dlab_request *r = &c->subject->requests[k];
+    const dlab_client_rules *rules = c->subject->clients;
+    const bool writes_value = rules != NULL && node >= c->subject->servers && r->kind != rules->requests;
+    const uint32_t number =
+        writes_value ? 100 * (node - rules->servers) + ((const dlab_client *)(void *)b->bytes)->sequence + 1
+                     : 0;
+    const dlab_message m = {
+        .from = DLAB_NO_NODE, .to = (uint16_t)node, .kind = (uint16_t)r->kind, .a = r->a, .b = r->b + number
+    };
+    return feed(c, b, node, (dlab_input){ .kind = DLAB_ON_REQUEST, .ticket = k + 1, .message = &m }, w, d);
+}
+
+static bool fire(dlab_cluster *c, bench *b, uint32_t node, uint32_t what, witness *w, deed *d)
+{
+    dlab_input in = { .kind = DLAB_ON_TIMER, .timer = what & 0xffu };
+    const uint32_t k = what >> 8; /* alarm k - 1 */
+    if (k > 0) in.ticket = b->alarms[k - 1].ticket;
+    cancel(b, in.timer, in.ticket);
+    return feed(c, b, node, in, w, d);
+}
+
+static bool tick(const dlab_cluster *c, bench *b, uint32_t node)
+{
+    life *l = &b->life;
+    if (l->down == 0) c->subject->age(c->core, node, b->bytes, c->tick_ns);
+    for (uint32_t t = 0; t < c->core->timers; t++) {
+        l->least[t] = (uint8_t)(l->least[t] - (l->least[t] > 0));
+        l->most[t] = (uint8_t)(l->most[t] - (l->most[t] > 0));
+    }
+    return true;
+}
+
+static bool restart(dlab_cluster *c, bench *b, uint32_t node, witness *w, deed *d)
+{
+    b->life.down = 0;
+    memcpy(b->bytes, disk(c, b), c->core->durable);
+    return feed(c, b, node, (dlab_input){ .kind = DLAB_ON_START, .restarted = true }, w, d);
+}
+
+static bool act(dlab_cluster *c, bench *b, uint32_t node, dlab_choice action, witness *w, deed *d)
+{
+    const uint64_t what = dlab_choice_what(action);
+    const uint32_t index = (uint32_t)(what >> 16);
+    switch (dlab_choice_kind(action)) {
+    case DLAB_CHOICE_NONE: return feed(c, b, node, (dlab_input){ .kind = DLAB_ON_START }, w, d);
+    case DLAB_CHOICE_TIMER: return fire(c, b, node, index, w, d);
+    case DLAB_CHOICE_REQUEST: return feed_request(c, b, node, index, w, d);
+    case DLAB_CHOICE_RESTART: return restart(c, b, node, w, d);
+    case DLAB_CHOICE_CRASH: crash(c, b, index != 0); return true;
+    case DLAB_CHOICE_TICK: return tick(c, b, node);
+    case DLAB_CHOICE_PERSISTED: {
+        const uint64_t ticket = end_write(c, b);
+        return feed(c, b, node, (dlab_input){ .kind = DLAB_ON_PERSISTED, .ticket = ticket }, w, d);
+    }
+    default: return feed_message(c, b, node, what, w, d);
+    }
+}
+
+uint32_t dlab_cluster_deed(dlab_cluster *c, bench *b, uint32_t node, uint32_t before, dlab_choice action,
+                           dlab_chooser *chooser, bool *asked)
+{
+    witness w = { .base = { .pick = forward, .record = chooser != NULL ? chooser->record : NULL },
+                  .real = chooser };
+    deed d = { .after = 0 };
+    if (before != 0) {
+        dlab_cluster_load(c, b, before);
+    } else {
+        memset(b->bytes, 0, c->room);
+        b->life = (life){ .size = (uint32_t)(c->core->state_bytes + c->core->durable) };
+    }
+    b->piece = 0;
+    (void)add(b, &d, sizeof d);
+    const bool done = act(c, b, node, action, &w, &d);
+    *asked = w.asked;
+    look_at_timers(c, &b->life);
+    b->life.outline =
+        b->life.down == 0 && c->subject->outline != NULL ? c->subject->outline(c->core, node, b->bytes) : 0;
+    if (done) d.after = dlab_cluster_save(c, b, b->packed + b->piece); /* behind the deed */
+    if (d.after == 0) return 0;
+    memcpy(b->packed, &d, sizeof d);
+    return dlab_store_keep(&c->store, b->packed, b->piece);
+}

@@ -1,0 +1,242 @@
+/* See cluster.h. A schedule as the trace of a run: the same records that a simulation writes, so that text,
+ * causal order and diagram are the same too. One step takes one millisecond. */
+#include <string.h>
+
+#include <distlab/disk.h>
+#include <distlab/faults.h>
+
+#include "engine/protocol/cluster/cluster_internal.h"
+
+enum { STEP_NS = 1000000 };
+
+/* A message on its way, under the number that pairs its sending with its arrival. */
+typedef struct travelling {
+    uint64_t name;
+    uint32_t id;
+} travelling;
+
+typedef struct teller {
+    dlab_cluster *c;
+    dlab_buffer *rows;
+    dlab_memory *memory;
+    dlab_error *err;
+    int64_t time;
+    dlab_buffer travelling;
+    uint32_t last_id;
+    dlab_replay coins; /* of the step under way, not yet thrown */
+    uint32_t lanes[DLAB_CLUSTER_NODES_MAX], lanes_a[DLAB_CLUSTER_NODES_MAX];
+} teller;
+
+static int put(teller *t, dlab_record r)
+{
+    dlab_trace_row row;
+    r.time = t->time;
+    dlab_record_to_row(&r, &row);
+    return dlab_buffer_push(t->rows, t->memory, &row, 1, t->err);
+}
+
+static int tell_message(teller *t, unsigned type, uint64_t name, uint32_t id)
+{
+    const dlab_message *m = dlab_cluster_message(t->c, name & DLAB_CHOICE_WHAT_MASK);
+    const bool at_receiver = type == DLAB_TRACE_DELIVER;
+    return put(t, (dlab_record){ .type = (uint16_t)type,
+                                 .label = m->kind,
+                                 .node = at_receiver ? m->to : m->from,
+                                 .peer = at_receiver ? m->from : m->to,
+                                 .id = id,
+                                 .a = m->a,
+                                 .b = m->b });
+}
+
+static int tell_sent(teller *t, const deed *d)
+{
+    const uint64_t *names = (const uint64_t *)(const void *)(d + 1);
+    for (uint32_t i = 0; i < d->sends; i++) {
+        const travelling sent = { names[i] & DLAB_CHOICE_WHAT_MASK, ++t->last_id };
+        if (dlab_buffer_push(&t->travelling, t->memory, &sent, 1, t->err) ||
+            tell_message(t, DLAB_TRACE_SEND, names[i], sent.id))
+            return DLAB_ENOMEM;
+    }
+    return DLAB_OK;
+}
+
+/* The earliest sent of equal messages arrives. */
+static int tell_arrival(teller *t, uint64_t name, bool copy)
+{
+    travelling *all = (travelling *)(void *)t->travelling.rows;
+    for (size_t i = 0; i < t->travelling.count; i++) {
+        if (all[i].name != name) continue;
+        const uint32_t id = all[i].id;
+        if (!copy) memmove(&all[i], &all[i + 1], (--t->travelling.count - i) * sizeof *all);
+        if (copy && tell_message(t, DLAB_TRACE_DUPLICATE, name, id)) return DLAB_ENOMEM;
+        return tell_message(t, DLAB_TRACE_DELIVER, name, id);
+    }
+    return DLAB_OK;
+}
+
+static int tell_told(teller *t, uint32_t node, const deed *d)
+{
+    const unsigned char *at = (const unsigned char *)(d + 1) + d->sends * sizeof(uint64_t);
+    for (uint32_t i = 0; i < d->tells; i++) {
+        const tell *said = (const tell *)(const void *)at;
+        const unsigned type = said->output == DLAB_APPLY   ? DLAB_TRACE_APPLY
+                              : said->output == DLAB_REPLY ? DLAB_TRACE_REPLY
+                                                           : DLAB_TRACE_NOTE;
+        at += sizeof *said + ((said->length + 7u) & ~7u);
+        if (put(t, (dlab_record){ .type = (uint16_t)type,
+                                  .label = said->kind,
+                                  .node = (uint16_t)node,
+                                  .peer = DLAB_NO_NODE,
+                                  .id = type == DLAB_TRACE_REPLY ? (uint32_t)said->ticket : 0,
+                                  .a = said->a,
+                                  .b = said->b }))
+            return DLAB_ENOMEM;
+    }
+    return DLAB_OK;
+}
+
+static int tell_lane(teller *t, uint32_t node, uint32_t number)
+{
+    const dlab_core *core = t->c->core;
+    dlab_record r = { .type = DLAB_TRACE_STATE, .node = (uint16_t)node, .peer = DLAB_NO_NODE };
+    if (core->lane == NULL || life_at(t->c, number)->down != 0) return DLAB_OK;
+    bench *b = dlab_cluster_take_bench(t->c);
+    if (b == NULL) return dlab_fail(t->err, DLAB_ENOMEM, "no memory for a trace");
+    dlab_cluster_load(t->c, b, number);
+    const uint32_t lane = core->lane(core, node, b->bytes, &r.a, &r.b);
+    atomic_flag_clear(&b->busy);
+    if (lane + 1 == t->lanes[node] && r.a == t->lanes_a[node]) return DLAB_OK;
+    t->lanes[node] = lane + 1;
+    t->lanes_a[node] = r.a;
+    r.label = (uint16_t)lane;
+    return put(t, r);
+}
+
+/* What a node did when it got this input. A step with coins is not remembered, so it is taken again. */
+static int tell_deed(teller *t, uint32_t node, uint32_t before, uint32_t after, dlab_choice input)
+{
+    uint64_t number;
+    if (!dlab_store_knows(&t->c->store, question(input, (uint64_t)(node + 1) << 32 | before), &number)) {
+        bool asked;
+        bench *b = dlab_cluster_take_bench(t->c);
+        number = b != NULL ? dlab_cluster_deed(t->c, b, node, before, input, &t->coins.base, &asked) : 0;
+        if (b != NULL) atomic_flag_clear(&b->busy);
+        if (number == 0) return dlab_fail(t->err, DLAB_ENOMEM, "no memory for a trace");
+    }
+    const deed *d = dlab_store_at(&t->c->store, (uint32_t)number);
+    if (tell_lane(t, node, after) || tell_sent(t, d)) return DLAB_ENOMEM;
+    return tell_told(t, node, d);
+}
+
+/* What happens to a node from outside. Of a timer with a ticket, a is that ticket. */
+static int tell_event(teller *t, uint32_t node, const uint32_t *before, dlab_choice action)
+{
+    const uint32_t index = (uint32_t)(dlab_choice_what(action) >> 16);
+    const dlab_request *request = &t->c->subject->requests[index & 0xffu];
+    dlab_record r = { .node = (uint16_t)node, .peer = DLAB_NO_NODE };
+    switch (dlab_choice_kind(action)) {
+    case DLAB_CHOICE_TIMER:
+        r.type = DLAB_TRACE_FIRE;
+        r.label = (uint16_t)(index & 0xffu);
+        r.b = (uint64_t)t->time;
+        if (index >> 8 != 0)
+            r.a = (uint32_t)((const alarm *)(const void *)(life_at(t->c, before[node]) + 1))[(index >> 8) - 1]
+                      .ticket;
+        break;
+    case DLAB_CHOICE_PERSISTED: r.type = DLAB_TRACE_PERSISTED; break;
+    case DLAB_CHOICE_CRASH:
+        r.type = DLAB_TRACE_CRASH;
+        r.a = index != 0 ? DLAB_KEEP_TORN : DLAB_KEEP_SYNCED;
+        t->lanes[node] = 0;
+        break;
+    case DLAB_CHOICE_RESTART:
+        r.type = DLAB_TRACE_RESTART;
+        r.a = DLAB_KEEP_SYNCED;
+        break;
+    case DLAB_CHOICE_REQUEST:
+        r.type = DLAB_TRACE_REQUEST;
+        r.label = (uint16_t)request->kind;
+        r.a = request->a;
+        r.b = request->b;
+        break;
+    case DLAB_CHOICE_FAULT:
+    case DLAB_CHOICE_HEAL:
+        r.type = dlab_choice_kind(action) == DLAB_CHOICE_FAULT ? DLAB_TRACE_FAULT : DLAB_TRACE_HEAL;
+        r.label = index != 0 ? DLAB_FAULT_ONE_WAY : DLAB_FAULT_ISOLATE;
+        break;
+    default: return DLAB_OK;
+    }
+    return put(t, r);
+}
+
+static int tell_step(teller *t, const uint32_t *before, const void *state, dlab_choice action)
+{
+    const unsigned kind = dlab_choice_kind(action);
+    const uint64_t what = dlab_choice_what(action);
+    const bool arrives = kind == DLAB_CHOICE_DELIVER || kind == CHOICE_DELIVER_COPY;
+    const uint32_t node = arrives ? dlab_cluster_message(t->c, what)->to : (uint32_t)(what & 0xffffu);
+    const dlab_choice input = arrives ? dlab_choice_of(DLAB_CHOICE_DELIVER, what) : action;
+    t->time += STEP_NS;
+    if (kind == DLAB_CHOICE_TICK) return DLAB_OK; /* nobody notices */
+    if (arrives ? tell_arrival(t, what, kind == CHOICE_DELIVER_COPY) : tell_event(t, node, before, action))
+        return DLAB_ENOMEM;
+    if (kind == DLAB_CHOICE_FAULT || kind == DLAB_CHOICE_HEAL || kind == DLAB_CHOICE_CRASH) return DLAB_OK;
+    return tell_deed(t, node, before[node], nodes_of(t->c, state)[node], input);
+}
+
+static int tell_start(teller *t)
+{
+    const dlab_core *core = t->c->core;
+    for (uint32_t i = 0; i < t->c->nodes; i++)
+        if (put(t, (dlab_record){ .type = DLAB_TRACE_START,
+                                  .label = (uint16_t)(core->role != NULL ? core->role(core, i) : 0),
+                                  .node = (uint16_t)i,
+                                  .peer = DLAB_NO_NODE,
+                                  .a = DLAB_KEEP_SYNCED }))
+            return DLAB_ENOMEM;
+    for (uint32_t i = 0; i < t->c->nodes; i++)
+        if (tell_deed(t, i, 0, nodes_of(t->c, t->c->first)[i], 0)) return DLAB_ENOMEM;
+    return DLAB_OK;
+}
+
+/* An action of the schedule, with the coins behind it. */
+static int tell_schedule(teller *t, unsigned char *state, const dlab_choice *schedule, size_t count)
+{
+    const dlab_machine *m = &t->c->machine;
+    uint32_t before[DLAB_CLUSTER_NODES_MAX];
+    for (size_t k = 0; k < count; k++) {
+        if (dlab_choice_kind(schedule[k]) == DLAB_CHOICE_COIN) continue;
+        dlab_replay coins;
+        dlab_replay_open(&coins, schedule + k + 1, count - k - 1);
+        t->coins = coins;
+        memcpy(before, nodes_of(t->c, state), t->c->nodes * sizeof *before);
+        if (m->step(m, state, schedule[k], &coins.base) != DLAB_OK) return DLAB_OK;
+        if (tell_step(t, before, state, schedule[k])) return DLAB_ENOMEM;
+        const int broken = m->check(m, state);
+        if (broken >= 0)
+            return put(t, (dlab_record){ .type = DLAB_TRACE_BROKEN,
+                                         .label = (uint16_t)broken,
+                                         .node = DLAB_NO_NODE,
+                                         .peer = DLAB_NO_NODE });
+    }
+    return DLAB_OK;
+}
+
+int dlab_cluster_trace(dlab_cluster *c, const dlab_choice *schedule, size_t count, dlab_buffer *rows,
+                       dlab_memory *memory, dlab_error *err)
+{
+    teller t = {
+        .c = c, .rows = rows, .memory = memory, .err = err, .travelling = { .row_size = sizeof(travelling) }
+    };
+    rows->row_size = sizeof(dlab_trace_row);
+    unsigned char *state = dlab_memory_zeroed(memory, c->machine.size, err);
+    int code = state == NULL ? DLAB_ENOMEM : DLAB_OK;
+    if (code == DLAB_OK) {
+        c->machine.init(&c->machine, state);
+        code = tell_start(&t);
+    }
+    if (code == DLAB_OK) code = tell_schedule(&t, state, schedule, count);
+    dlab_buffer_free(&t.travelling, memory);
+    dlab_memory_free(memory, state, c->machine.size);
+    return code;
+}

@@ -1,0 +1,127 @@
+/* See cluster.h. Choices in words, who takes them, and what a schedule needs. */
+#include <stdio.h>
+#include <string.h>
+
+#include <distlab/disk.h>
+#include <distlab/explorer.h>
+
+#include "engine/protocol/cluster/cluster_internal.h"
+
+/* As the trace says it, without the time in front. */
+static void describe_record(const dlab_cluster *c, const dlab_record *r, char *text, size_t size)
+{
+    char line[200];
+    (void)dlab_record_format(c->core->schema, c->roles, c->nodes, r, line, sizeof line);
+    const char *at = strchr(line, ']');
+    (void)snprintf(text, size, "%s", at != NULL ? at + 2 : line);
+}
+
+static const char *role_of(const dlab_cluster *c, uint32_t node)
+{
+    const dlab_trace_schema *schema = c->core->schema;
+    return schema != NULL && schema->roles != NULL ? schema->roles[c->roles[node]] : "node";
+}
+
+void dlab_cluster_describe(const dlab_machine *m, dlab_choice action, char *text, size_t size)
+{
+    static const uint16_t types[] = { [DLAB_CHOICE_TIMER] = DLAB_TRACE_FIRE,
+                                      [DLAB_CHOICE_PERSISTED] = DLAB_TRACE_PERSISTED,
+                                      [DLAB_CHOICE_CRASH] = DLAB_TRACE_CRASH,
+                                      [DLAB_CHOICE_RESTART] = DLAB_TRACE_RESTART,
+                                      [DLAB_CHOICE_REQUEST] = DLAB_TRACE_REQUEST };
+    const dlab_cluster *c = cluster_of(m);
+    const unsigned kind = dlab_choice_kind(action);
+    const uint64_t what = dlab_choice_what(action);
+    const uint32_t index = (uint32_t)(what >> 16);
+    dlab_record r = { .node = (uint16_t)what, .peer = DLAB_NO_NODE };
+    if (kind == DLAB_CHOICE_DELIVER || kind == CHOICE_DELIVER_COPY) {
+        const dlab_message *message = dlab_cluster_message(c, what);
+        if (message == NULL) {
+            (void)snprintf(text, size, "a message");
+            return;
+        }
+        r = (dlab_record){ .type = DLAB_TRACE_DELIVER,
+                           .label = message->kind,
+                           .node = message->to,
+                           .peer = message->from,
+                           .a = message->a,
+                           .b = message->b };
+        describe_record(c, &r, text, size);
+        size_t used = strlen(text);
+        if (c->subject->detail != NULL)
+            c->subject->detail(c->core, message, message + 1, text + used, size - used);
+        used = strlen(text);
+        if (kind == CHOICE_DELIVER_COPY)
+            (void)snprintf(text + used, size - used, ", a copy stays on its way");
+    } else if (kind == DLAB_CHOICE_FAULT) {
+        (void)snprintf(text, size, "%s %u %s", role_of(c, r.node), r.node,
+                       index != 0 ? "hears nobody" : "is cut off");
+    } else if (kind == DLAB_CHOICE_HEAL) {
+        (void)snprintf(text, size, "%s %u is connected again", role_of(c, r.node), r.node);
+    } else if (kind == DLAB_CHOICE_TICK) {
+        if (r.node == c->nodes) (void)snprintf(text, size, "all clocks tick");
+        else (void)snprintf(text, size, "the clock of %s %u ticks", role_of(c, r.node), r.node);
+    } else {
+        r.type = types[kind];
+        r.label = (uint16_t)(kind == DLAB_CHOICE_TIMER ? index & 0xffu : 0);
+        if (kind == DLAB_CHOICE_CRASH) r.a = index != 0 ? DLAB_KEEP_TORN : DLAB_KEEP_SYNCED;
+        if (kind == DLAB_CHOICE_REQUEST) {
+            const dlab_request *request = &c->subject->requests[index & 0xffu];
+            r.label = (uint16_t)request->kind;
+            r.a = request->a;
+            r.b = request->b;
+        }
+        describe_record(c, &r, text, size);
+    }
+}
+
+/* Messages of one link are one process, as they follow from each other; so is what a node does by itself. */
+uint32_t dlab_cluster_actor(const dlab_machine *m, dlab_choice action)
+{
+    const dlab_cluster *c = cluster_of(m);
+    const unsigned kind = dlab_choice_kind(action);
+    const uint64_t what = dlab_choice_what(action);
+    if (kind != DLAB_CHOICE_DELIVER && kind != CHOICE_DELIVER_COPY)
+        return c->nodes * c->nodes + (uint32_t)(what & 0xffffu);
+    const dlab_message *message = dlab_cluster_message(c, what);
+    return message == NULL ? 0 : (uint32_t)message->from * c->nodes + message->to;
+}
+
+bool dlab_cluster_fault(const dlab_machine *m, dlab_choice action)
+{
+    const unsigned kind = dlab_choice_kind(action);
+    (void)m;
+    return kind == DLAB_CHOICE_CRASH || kind == DLAB_CHOICE_FAULT || kind == CHOICE_DELIVER_COPY;
+}
+
+static bool keep_last(void *arg, const void *state, dlab_choice action)
+{
+    (void)action;
+    memcpy(arg, state, sizeof(head));
+    return true;
+}
+
+int dlab_cluster_spent(const dlab_cluster *c, const dlab_choice *schedule, size_t count, dlab_scope *scope,
+                       dlab_error *err)
+{
+    head left = { .broken = 0 };
+    dlab_replayed replayed;
+    if (dlab_replay_schedule(&c->machine, schedule, count, keep_last, &left, &replayed, err))
+        return err->code;
+    *scope = c->scope;
+    scope->timeouts -= left.timeouts;
+    scope->operations -= left.operations;
+    scope->crashes -= left.crashes;
+    scope->duplicates -= left.duplicates;
+    scope->partitions -= left.partitions;
+    return DLAB_OK;
+}
+
+uint64_t dlab_cluster_digest(const dlab_cluster *c)
+{
+    const dlab_answers *known = atomic_load_explicit(&c->store.answers, memory_order_acquire);
+    uint64_t sum = 0;
+    for (uint64_t i = 0; i < known->capacity; i++)
+        sum += atomic_load_explicit(&known->cells[i].key, memory_order_relaxed);
+    return sum;
+}

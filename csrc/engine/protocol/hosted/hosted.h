@@ -1,0 +1,141 @@
+/* Hosted nodes: a protocol whose servers' steps are a callback. The host may be an interpreter, a foreign
+ * program or plain C; it sees names and JSON text, and the world (trial.h) does the rest. Clients drive a
+ * workload, and the key-value services are nodes like any other. To search schedules, see searched.h.
+ *
+ *     dlab_hosted *h = dlab_hosted_open(&host, &err);
+ *     dlab_sweep sweep = { .model = dlab_hosted_model(h), .threads = 1, ... };
+ *     if (dlab_sweep_run(&sweep, &err) == DLAB_OK) look at dlab_hosted_outcome_of(h) and the tables
+ *     dlab_hosted_close(h);
+ *
+ * Nodes are numbered: the servers "n0" ..., the clients "c0" ..., then the services. What a workload
+ * sets up, such as a topology, is configuration: a server gets these messages right after each start and
+ * restart, without the network, and its replies go nowhere.
+ *
+ * The host keeps the state of its servers; only what they persist comes here. Bytes of any kind are kept
+ * once, under a key that is the fingerprint of their content, and forgotten when no message, disk, timer or
+ * record of the trace refers to them any more.
+ *
+ * One thread at a time uses a dlab_hosted, for one run after another. */
+#ifndef DISTLAB_PROTOCOL_HOSTED_HOSTED_H
+#define DISTLAB_PROTOCOL_HOSTED_HOSTED_H
+#include <distlab/core.h>
+#include <distlab/host.h>
+#include <distlab/model.h>
+
+enum {
+    DLAB_HOSTED_OUTPUTS_MAX = 1 << 14, /* of one step: messages, timers, writes and notes together */
+    DLAB_HOSTED_BYTES_MAX = 1 << 26,   /* of one body or state */
+    DLAB_HOSTED_INVARIANTS_MAX = 200,
+    DLAB_HOSTED_NAME_BYTES = 16 /* of the name of a node, with its zero */
+};
+
+typedef struct dlab_hosted dlab_hosted;
+
+/* Bytes that belong to somebody else; at NULL: there are none. Those from a dlab_hosted have a zero behind
+ * them. */
+typedef struct dlab_bytes {
+    const char *at;
+    size_t length;
+} dlab_bytes;
+
+typedef enum dlab_hosted_event {
+    DLAB_HOSTED_START,   /* the first life begins */
+    DLAB_HOSTED_RESTART, /* data: what was last durable; none: the disk is empty, or damaged */
+    DLAB_HOSTED_MESSAGE, /* data: the body; from */
+    DLAB_HOSTED_TIMER    /* data: its name */
+} dlab_hosted_event;
+
+typedef struct dlab_hosted_input {
+    dlab_hosted_event event;
+    uint32_t node, from;
+    dlab_bytes data;
+    int64_t now, wall; /* ns, as in dlab_input */
+    dlab_rng *rng;     /* of this node */
+} dlab_hosted_input;
+
+/* The servers, as an invariant sees them. */
+typedef struct dlab_hosted_view {
+    uint32_t servers;
+    const bool *running;
+} dlab_hosted_view;
+
+/* A callback that fails returns what dlab_hosted_fail returns. The run then ends with that error,
+ * and no callback is called again. */
+typedef struct dlab_hosted_host {
+    void *arg;
+    int (*step)(void *arg, dlab_hosted *h, const dlab_hosted_input *in);
+    /* The rest may be NULL. A run begins, before any step. */
+    int (*begin)(void *arg, dlab_hosted *h, uint32_t servers);
+    /* A server has crashed. */
+    int (*crash)(void *arg, dlab_hosted *h, uint32_t node);
+    /* After a server has taken a step or crashed: *broken, which comes as -1, is an index of `invariants`. */
+    int (*check)(void *arg, dlab_hosted *h, const dlab_hosted_view *view, int *broken);
+    const char *const *invariants; /* ended by NULL; they live as long as the dlab_hosted */
+    /* What clients ask: the name of a workload (workload.h) and its options, a JSON object or NULL. Without a
+     * workload there are no clients. They live as long as the dlab_hosted. */
+    const char *workload, *options;
+} dlab_hosted_host;
+
+/* NULL with the error set. The host is copied. */
+dlab_hosted *dlab_hosted_open(const dlab_hosted_host *host, dlab_error *err);
+void dlab_hosted_close(dlab_hosted *h);
+
+/* Parameters, metrics and the tables "trace", "history", "series" and "results". The first only describes;
+ * the second is a copy that runs with this host, on one thread. */
+const dlab_model *dlab_hosted_descriptor(void);
+const dlab_model *dlab_hosted_model(dlab_hosted *h);
+
+/* --- What a step may do, carried out in this order. Nonzero: the error is noted, and the step returns it. */
+
+/* Send a JSON object in canonical form, which has a "type". */
+int dlab_hosted_send(dlab_hosted *h, uint32_t to, const char *body, size_t length);
+
+/* The timer of this name fires in least .. most ns; one that runs is replaced. Timers whose name begins with
+ * "_" are left out of the trace. */
+int dlab_hosted_set_timer(dlab_hosted *h, const char *name, size_t length, int64_t least, int64_t most);
+int dlab_hosted_cancel_timer(dlab_hosted *h, const char *name, size_t length);
+
+/* These bytes replace all that the disk holds, whole or not at all. What follows waits until they are
+ * durable. A server whose write fails crashes. */
+int dlab_hosted_persist(dlab_hosted *h, const char *bytes, size_t length);
+
+/* A remark for the trace; the lane of the diagram from now on. Faults with the target `leader` strike a
+ * server that shows "leader". */
+int dlab_hosted_note(dlab_hosted *h, const char *text, size_t length);
+int dlab_hosted_show(dlab_hosted *h, const char *lane, size_t length);
+
+/* What this server has persisted last, durable yet or not: for a host that persists a part at a time. */
+dlab_bytes dlab_hosted_persisted(const dlab_hosted *h);
+
+/* Note an error, unless there is one: its code. And the first error since the run began. */
+__attribute__((format(printf, 3, 4))) int dlab_hosted_fail(dlab_hosted *h, int code, const char *format, ...);
+const dlab_error *dlab_hosted_error(const dlab_hosted *h);
+
+/* --- Names, from `begin` on */
+
+/* All nodes; the name of one; the node of a name, DLAB_NO_NODE: there is none. */
+uint32_t dlab_hosted_nodes(const dlab_hosted *h);
+const char *dlab_hosted_name(const dlab_hosted *h, uint32_t node);
+uint32_t dlab_hosted_find(const dlab_hosted *h, const char *name, size_t length);
+
+/* --- Results, valid until the next run begins */
+
+/* The names behind the labels of the trace: types of messages, timers, notes, lanes. Its invariants are
+ * those of the host, then those of the workload. */
+const dlab_trace_schema *dlab_hosted_schema(dlab_hosted *h);
+
+/* The bytes of a key. Keys stand in the trace (b of a send, deliver, drop, duplicate or note) and in the
+ * table "history" (body). */
+dlab_bytes dlab_hosted_bytes(const dlab_hosted *h, uint64_t key);
+
+typedef struct dlab_hosted_outcome {
+    int broken;                         /* the first invariant of the schema that was violated; -1: none */
+    int32_t valid;                      /* DLAB_VERDICT_*: of the invariants and the workload together */
+    const char *why;                    /* a sentence on what is not valid, or "" */
+    dlab_bytes results;                 /* JSON object: the workload's own figures */
+    const struct dlab_history *history; /* complete; NULL: there is none */
+    size_t peak_bytes;                  /* most memory that bodies, names and persisted states took at once */
+} dlab_hosted_outcome;
+const dlab_hosted_outcome *dlab_hosted_outcome_of(const dlab_hosted *h);
+
+#endif

@@ -1,0 +1,151 @@
+/* See hosted.h. The clients of a simulation. Each thinks, asks its own server, and waits for the reply or
+ * gives up; it never asks twice, so a request takes effect at most once unless the network copies it.
+ *
+ * In the first half of heal_time the servers settle: alone if the workload has final reads, else under
+ * further requests, which show whether they make progress. Then come the final reads. */
+#include "engine/protocol/hosted/hosted_internal.h"
+
+typedef struct turn {
+    dlab_hosted *h;
+    hosted_node *self;
+    hosted_client *client;
+    int32_t number; /* of the client */
+    int64_t now;    /* true time */
+    dlab_rng *rng;
+    dlab_outputs *out;
+} turn;
+
+static int tell(const turn *t, int32_t type, dlab_piece *body)
+{
+    dlab_ctx *ctx = t->h->run->ctx;
+    if (!dlab_wants(ctx, TABLE_HISTORY)) return DLAB_OK;
+    const history_row row = { .time = (double)t->now / 1e9,
+                              .process = t->client->process,
+                              .client = t->number,
+                              .node = (uint32_t)t->number % t->h->servers,
+                              .type = type,
+                              .final = t->client->final,
+                              .body = body != NULL ? (int64_t)body->key : 0 };
+    if (body != NULL) body->pinned = true;
+    return dlab_emit(ctx, TABLE_HISTORY, &row) ? dlab_hosted_of_context(t->h) : DLAB_OK;
+}
+
+static void think(const turn *t)
+{
+    const double mean = (double)t->h->clients / t->h->p.client_rate;
+    dlab_set_timer(t->out, TIMER_THINK, 1, 1 + dlab_ns(2 * mean));
+}
+
+static int ask(const turn *t, int32_t phase, dlab_bytes body)
+{
+    dlab_hosted *h = t->h;
+    dlab_piece *sent = dlab_hosted_number(h, body, ++t->self->turn);
+    if (sent == NULL || dlab_exam_invoke(&h->exam, phase, t->number, t->now, body.at, body.length))
+        return h->err.code;
+    t->self->state = sent->key;
+    t->client->since = t->now;
+    t->client->final = phase == DLAB_EXAM_FINAL;
+    const int64_t patience = dlab_ns(h->p.op_timeout);
+    dlab_hosted_post(t->out, (uint32_t)t->number % h->servers, sent);
+    dlab_set_timer(t->out, TIMER_WAIT, patience, patience);
+    return tell(t, DLAB_HISTORY_INVOKE, sent);
+}
+
+/* A client that has nothing more to ask waits for the final reads. */
+static int go_on(const turn *t)
+{
+    dlab_hosted *h = t->h;
+    const dlab_trial_params *p = &h->p.trial;
+    const int64_t settled = dlab_ns(p->duration + p->heal_time / 2);
+    const int32_t phase = t->now < settled ? DLAB_EXAM_MAIN : DLAB_EXAM_FINAL;
+    const bool rests = h->workload->final_reads && t->now >= dlab_ns(p->duration) && t->now < settled;
+    dlab_bytes body = { NULL, 0 };
+    if (!rests && dlab_exam_request(&h->exam, phase, t->number, t->rng, &body.at, &body.length))
+        return h->err.code;
+    if (body.length > 0) return ask(t, phase, body);
+    if (phase == DLAB_EXAM_FINAL) h->run->finished++;
+    else dlab_set_timer(t->out, TIMER_THINK, settled - t->now + 1, settled - t->now + 1);
+    return DLAB_OK;
+}
+
+static void add(hosted_tally *tally, bool served, bool ok, int64_t latency)
+{
+    tally->ended++;
+    tally->served += served;
+    tally->ok += ok;
+    if (served) tally->latency += (double)latency * 1e-9;
+}
+
+/* Codes 20 to 22 are answers about the data: no such key, the key exists, the value is another. */
+static void count(const turn *t, int32_t outcome, const dlab_piece *reply)
+{
+    dlab_hosted *h = t->h;
+    hosted_metrics *m = h->run->metrics;
+    const int64_t since = t->client->since, latency = t->now - since;
+    const bool ok = outcome == DLAB_HISTORY_OK;
+    dlab_json body;
+    int64_t code = 0;
+    if (outcome == DLAB_HISTORY_FAIL && reply != NULL &&
+        dlab_json_parse(&h->reader, reply->bytes, reply->length, &h->memory, &body, &h->err) == DLAB_OK &&
+        !dlab_json_int(dlab_json_get(body, "code"), &code))
+        code = dlab_json_says(dlab_json_get(body, "type"), "error") ? 0 : 22; /* the workload's own "no" */
+    const bool served = ok || (code >= 20 && code <= 22);
+    add(&h->run->window, served, ok, latency);
+    if (since >= dlab_ns(h->p.trial.duration)) {
+        add(&h->run->healed, served, ok, latency);
+    } else if (since >= dlab_ns(h->p.trial.warmup)) {
+        dlab_ratio_add(&m->availability, served, 1);
+        dlab_ratio_add(&m->success_ratio, ok, 1);
+        if (served) dlab_histogram_record(&m->latency, latency);
+    }
+}
+
+/* The open request ends, with this reply or none. */
+static int end(const turn *t, dlab_piece *reply)
+{
+    dlab_hosted *h = t->h;
+    const dlab_bytes body = bytes_of(reply);
+    int32_t outcome;
+    if (dlab_exam_reply(&h->exam, t->number, t->now, body.at, body.length, &outcome) ||
+        tell(t, outcome, reply))
+        return h->err.code;
+    count(t, outcome, reply);
+    t->self->state = 0;
+    if (outcome == DLAB_HISTORY_INFO) t->client->process += h->clients;
+    dlab_cancel_timer(t->out, TIMER_WAIT);
+    if (t->client->final) return go_on(t);
+    think(t);
+    return h->err.code;
+}
+
+static int wait_no_longer(const turn *t)
+{
+    static const char text[] = "it gives up";
+    const dlab_piece *note = dlab_hosted_piece(t->h, 0, text, sizeof text - 1);
+    if (note == NULL) return t->h->err.code;
+    dlab_remark(t->out, NOTE_TEXT, 0, note->key);
+    return end(t, NULL);
+}
+
+int dlab_hosted_client_step(dlab_hosted *h, uint32_t node, hosted_node *self, const dlab_input *in,
+                            dlab_outputs *out)
+{
+    const uint32_t number = node - h->servers;
+    const turn t = { .h = h,
+                     .self = self,
+                     .client = &h->run->clients[number],
+                     .number = (int32_t)number,
+                     .now = dlab_world_now(&h->run->trial.world),
+                     .rng = in->rng,
+                     .out = out };
+    switch (in->kind) {
+    case DLAB_ON_START:
+        t.client->process = number;
+        think(&t);
+        return DLAB_OK;
+    case DLAB_ON_TIMER: return in->timer == TIMER_THINK ? go_on(&t) : wait_no_longer(&t);
+    default:
+        if (self->state == 0 || !dlab_hosted_answers(h, in->message->b, self->turn)) return h->err.code;
+        return end(&t, dlab_pieces_find(&h->pieces, in->message->b));
+    }
+}

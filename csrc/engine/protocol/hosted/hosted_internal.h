@@ -1,0 +1,194 @@
+/* What the files of the hosted core share.
+ *
+ * Inside, every message has kind 0 and the key of its body as b, and every timer of a server has the key of
+ * its name as its ticket. Labels, which depend on the order in which names were met, are given to the
+ * finished trace. */
+#ifndef DISTLAB_PROTOCOL_HOSTED_HOSTED_INTERNAL_H
+#define DISTLAB_PROTOCOL_HOSTED_HOSTED_INTERNAL_H
+#include <distlab/trial.h>
+
+#include "engine/protocol/hosted/hosted.h"
+#include "engine/protocol/hosted/pieces.h"
+#include "engine/protocol/stores/stores.h"
+#include "engine/protocol/workloads/workload.h"
+
+enum { TABLE_TRACE, TABLE_HISTORY, TABLE_SERIES, TABLE_RESULTS };
+enum { ROLE_SERVER, ROLE_CLIENT, ROLE_SERVICE };
+enum { TIMER_NAMED, TIMER_THINK, TIMER_WAIT, TIMER_COUNT };
+enum { NOTE_TEXT, NOTE_WRITE }; /* b: key of the text, or of what goes to disk next */
+enum { LIST_MESSAGES, LIST_TIMERS, LIST_NOTES, LIST_LANES };
+enum { BROKEN_NONE, BROKEN_INVARIANT, BROKEN_WORKLOAD };
+enum { INVARIANTS_MAX = 250 }; /* of the host and the workload together */
+
+typedef struct hosted_params {
+    int64_t nodes, clients;
+    double client_rate, op_timeout;
+    dlab_disks disks;
+    dlab_distribution processing;
+    dlab_trial_params trial;
+    double sample_interval;
+} hosted_params;
+
+typedef struct hosted_metrics {
+    int32_t valid;
+    int64_t violated;
+    dlab_ratio availability, success_ratio;
+    double throughput;
+    dlab_histogram latency;
+    int64_t operations, messages;
+    dlab_ratio messages_per_op, server_messages_per_op;
+    double bytes;
+    int64_t handler_calls;
+    double stable_latency_median, stable_latency_max;
+    int64_t stuck;
+    double broken_at;
+    dlab_violations invariants;
+    dlab_ratio is_valid;
+} hosted_metrics;
+
+typedef struct history_row {
+    double time;
+    int64_t process, client, node;
+    int32_t type;
+    bool final;
+    int64_t body;
+} history_row;
+
+typedef struct series_row {
+    double time, throughput, availability, latency_mean, message_rate;
+    int64_t running;
+} series_row;
+
+typedef struct results_row {
+    dlab_string name;
+    double value;
+} results_row;
+
+/* The state of any node. Numbers of 64 bits are keys of pieces; 0: none. */
+typedef struct hosted_node {
+    uint64_t disk;      /* durable */
+    uint64_t persisted; /* what was last handed to the disk */
+    uint64_t state;     /* of a service its number; of a client its open request */
+    uint32_t lane;
+    uint32_t turn; /* of a client: requests so far */
+} hosted_node;
+
+/* A body for a server, from the client that stands beside it. */
+typedef struct hosted_request {
+    uint32_t client;
+    const dlab_piece *body;
+} hosted_request;
+
+/* What a simulation knows of a client. */
+typedef struct hosted_client {
+    int64_t since, process;
+    bool final; /* its open request is a final one */
+} hosted_client;
+
+typedef struct hosted_tally {
+    double ended, served, ok, latency; /* latency: s, the sum over those served */
+} hosted_tally;
+
+/* A simulation under way. */
+typedef struct hosted_run {
+    dlab_ctx *ctx;
+    hosted_metrics *metrics;
+    dlab_trial trial;
+    hosted_client *clients;
+    bool *running;            /* at the last look */
+    bool stepped;             /* a server has taken a step since */
+    uint32_t finished;        /* clients that will ask no more */
+    int64_t instant, repeats; /* the time of the last step of a server; steps at that time */
+    size_t sweep_at;          /* bytes of the pieces */
+    hosted_tally healed;      /* requests that began after the faults had ended */
+    hosted_tally window;      /* of the next row of the series */
+    int64_t window_start;
+    uint64_t window_sent;
+    int64_t longest_timer; /* that a server has set: ns */
+} hosted_run;
+
+/* The step of a server under way. */
+typedef struct hosted_step {
+    dlab_outputs *out; /* NULL: there is none */
+    hosted_node *self;
+    uint32_t node;
+    uint32_t unheard; /* the client that has set it up, and gets no reply */
+} hosted_step;
+
+struct dlab_hosted {
+    dlab_model model; /* first: a run finds the rest by it */
+    dlab_hosted_host host;
+    dlab_memory memory;
+    const dlab_node_workload *workload; /* NULL: there are no clients */
+    const char *invariants[INVARIANTS_MAX + 1];
+    int host_invariants;
+
+    /* Of one run. */
+    dlab_error err;
+    hosted_params p;
+    uint32_t servers, clients;
+    hosted_run *run; /* NULL: none is under way */
+    dlab_core core;
+    hosted_step step;
+    dlab_buffer names; /* rows of DLAB_HOSTED_NAME_BYTES */
+    dlab_pieces pieces;
+    dlab_buffer lists[DLAB_PIECE_LISTS]; /* dlab_label, each ended by a NULL name */
+    dlab_trace_schema schema;
+    dlab_stores stores;
+    dlab_exam exam;
+    dlab_buffer setup; /* hosted_request */
+    dlab_reader reader;
+    dlab_json_out text, results;
+    dlab_exam_verdict verdict;
+    dlab_hosted_outcome outcome;
+};
+
+static inline dlab_hosted *hosted_of(const dlab_core *core)
+{
+    return (dlab_hosted *)(uintptr_t)core->config; /* one thread uses it */
+}
+static inline dlab_bytes bytes_of(const dlab_piece *piece)
+{
+    return piece != NULL ? (dlab_bytes){ piece->bytes, piece->length } : (dlab_bytes){ NULL, 0 };
+}
+static inline const hosted_request *requests_of(const dlab_buffer *list)
+{
+    return (const hosted_request *)(const void *)list->rows;
+}
+
+/* Functions that return a code have noted the error in h->err. */
+
+/* hosted.c: forget the last run and prepare the next; keep bytes, NULL: an error; take over the
+ * code of a callback; how many clients there are; the core's idea of a message. */
+int dlab_hosted_begin(dlab_hosted *h, const hosted_params *p, hosted_run *run);
+dlab_piece *dlab_hosted_piece(dlab_hosted *h, uint32_t owner, const void *bytes, size_t length);
+int dlab_hosted_heed(dlab_hosted *h, int code);
+void dlab_hosted_post(dlab_outputs *out, uint32_t to, const dlab_piece *body);
+
+/* hosted_step.c: the core without its check. */
+dlab_core dlab_hosted_core(dlab_hosted *h);
+
+/* hosted_workload.c: find the workload; open h->exam, and list what it sets up; a body with a msg_id; is this
+ * the reply to request `turn`; judge h->exam into the outcome; the index of an invariant of the workload. */
+int dlab_hosted_choose_workload(dlab_hosted *h, dlab_error *err);
+int dlab_hosted_open_exam(dlab_hosted *h);
+dlab_piece *dlab_hosted_number(dlab_hosted *h, dlab_bytes body, uint32_t turn);
+bool dlab_hosted_answers(dlab_hosted *h, uint64_t key, uint32_t turn);
+int dlab_hosted_conclude(dlab_hosted *h, int broken, bool judges);
+int dlab_hosted_invariant(const dlab_hosted *h, const char *name);
+
+/* hosted_clients.c: the step of a client. */
+int dlab_hosted_client_step(dlab_hosted *h, uint32_t node, hosted_node *self, const dlab_input *in,
+                            dlab_outputs *out);
+
+/* hosted_run.c: for the descriptor; take over the error of the run's context; charge work, and write the rows
+ * of the series that are due. */
+int dlab_hosted_run(const void *params, void *metrics, dlab_ctx *ctx);
+int dlab_hosted_of_context(dlab_hosted *h);
+int dlab_hosted_pass(dlab_hosted *h, uint64_t work);
+
+/* hosted_trace.c: the label of a name in a list, -1: an error; write the trace of a simulation. */
+int dlab_hosted_label_of(dlab_hosted *h, int list, const char *name, size_t length);
+int dlab_hosted_emit_trace(dlab_hosted *h);
+
+#endif

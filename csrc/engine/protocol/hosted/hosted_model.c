@@ -1,0 +1,204 @@
+/* See hosted.h. The descriptor: parameters, metrics and tables of a simulation of hosted nodes. */
+#include "engine/protocol/hosted/hosted_internal.h"
+
+enum { SERVERS_MAX = 250, HOSTED_CLIENTS_MAX = DLAB_NODES_MAX - SERVERS_MAX - 24 };
+
+/* Those of every trial, but nothing is left out as a warm-up: a list of requests is over in no time. */
+static const dlab_field trial_fields[] = {
+    DLAB_GROUP(dlab_trial_params, network, dlab_network_fields, .group = "Network"),
+    DLAB_GROUP(dlab_trial_params, clocks, dlab_clock_fields, .group = "Clocks"),
+    DLAB_GROUP(dlab_trial_params, rates, dlab_fault_rate_fields),
+    DLAB_FIELD(dlab_trial_params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(dlab_trial_params, duration, .unit = "s", .dflt = 10, .min = 1e-3, .max = 1e6, .low = 1,
+               .high = 60, .group = "Run", .doc = "Simulated time with faults."),
+    DLAB_FIELD(dlab_trial_params, warmup, DLAB_SIMULATED, .low = 0, .high = 5,
+               .doc = "Simulated time before availability, throughput and latency are measured."),
+    DLAB_FIELD(dlab_trial_params, heal_time, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 10,
+               .doc =
+                   "Simulated time without faults after duration. The nodes settle in its first half; then "
+                   "come the final reads. 0: no such phase."),
+    DLAB_FIELD(dlab_trial_params, stop_on_violation, .dflt = 1,
+               .doc = "End the run at the first violation of an invariant."),
+    DLAB_FIELD(dlab_trial_params, check_history, .dflt = 1,
+               .doc = "Let the workload check the history that clients saw."),
+    DLAB_END,
+};
+
+static const dlab_field param_fields[] = {
+    DLAB_FIELD(hosted_params, nodes, .dflt = 3, .min = 1, .max = SERVERS_MAX, .low = 1, .high = 25,
+               .group = "Nodes", .doc = "Number of servers."),
+    DLAB_FIELD(hosted_params, processing, DLAB_TIME, .optional = true, .low = 1e-6, .high = 0.01,
+               .doc = "Time a node takes for a message or timer. None: no time."),
+    DLAB_FIELD(hosted_params, clients, .dflt = 0, DLAB_OFF(0), .min = 1, .max = HOSTED_CLIENTS_MAX, .low = 1,
+               .high = 50, .log_scale = true, .group = "Clients",
+               .doc = "Number of clients. Each asks one server and has at most one operation in progress. "
+                      "None: one for each server, and at least two."),
+    DLAB_FIELD(hosted_params, client_rate, .unit = "1/s", .dflt = 100, .min = 1e-3, .max = 1e7, .low = 1,
+               .high = 10000, .log_scale = true,
+               .doc = "Operations per second that all clients together would start if replies took no time."),
+    DLAB_FIELD(hosted_params, op_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = 1,
+               .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60,
+               .doc = "Time after which a client gives up an operation. Its outcome is then unknown."),
+    DLAB_GROUP(hosted_params, disks, dlab_disk_fields),
+    DLAB_GROUP(hosted_params, trial, trial_fields),
+    DLAB_FIELD(hosted_params, sample_interval, DLAB_TIMER, .dflt = 0.1, .low = 0.01, .high = 10,
+               .doc = "Time that one row of the output table series covers."),
+    DLAB_END,
+};
+
+static const char *const broken_names[] = { "none", "invariant", "workload", NULL };
+static const dlab_field violation_fields[] = {
+    DLAB_FIELD(dlab_violations, violations, DLAB_COUNTED,
+               .doc = "Number of violations, of invariants and of what the workload checks."),
+    DLAB_FIELD(dlab_violations, broken, .choices = broken_names, .doc = "What was violated first."),
+    DLAB_END,
+};
+
+#define PER_OPERATION .max = INFINITY, .may_be_nan = true
+static const dlab_field metric_fields[] = {
+    DLAB_FIELD(hosted_metrics, is_valid, DLAB_MEASURED_SHARE,
+               .doc = "1 if all invariants held and the workload accepts what clients saw, 0 if not; NaN if "
+                      "they saw too little."),
+    DLAB_FIELD(hosted_metrics, valid, .choices = DLAB_NAMES(DLAB_VERDICTS),
+               .doc = "The verdict of `is_valid` as a code: 0 yes, 1 no, 2 unknown."),
+    DLAB_FIELD(hosted_metrics, violated, .max = 1,
+               .doc = "1 if the run is not valid, so its mean is the fraction of such runs."),
+    DLAB_FIELD(hosted_metrics, availability, DLAB_MEASURED_SHARE,
+               .doc =
+                   "Fraction of the operations before the faults end that were served: with success, or with "
+                   "an error about the data, such as a missing key."),
+    DLAB_FIELD(hosted_metrics, success_ratio, DLAB_MEASURED_SHARE,
+               .doc = "Fraction of these operations that succeeded."),
+    DLAB_FIELD(hosted_metrics, throughput, .unit = "1/s", .max = INFINITY,
+               .doc = "Operations served per second."),
+    DLAB_FIELD(hosted_metrics, latency, .unit = "s", .display = "ms", .max = INFINITY,
+               .doc = "Time from the start of an operation that was served to its reply."),
+    DLAB_FIELD(hosted_metrics, operations, DLAB_COUNTED,
+               .doc = "Operations that clients began, final reads included."),
+    DLAB_FIELD(hosted_metrics, messages, DLAB_COUNTED,
+               .doc = "Messages sent, including lost ones and, as in Maelstrom, those of heal_time."),
+    DLAB_FIELD(hosted_metrics, messages_per_op, PER_OPERATION,
+               .doc = "Messages sent per operation. Periodic ones make it grow with heal_time."),
+    DLAB_FIELD(hosted_metrics, server_messages_per_op, PER_OPERATION,
+               .doc = "Messages per operation between servers, and between servers and services; heal_time "
+                      "counts, too."),
+    DLAB_FIELD(hosted_metrics, bytes, .unit = "byte", .max = INFINITY,
+               .doc = "Bytes sent: the JSON text of each message, and 64 bytes of headers."),
+    DLAB_FIELD(hosted_metrics, handler_calls, DLAB_COUNTED,
+               .doc = "Starts, messages and timers that servers handled."),
+    DLAB_FIELD(hosted_metrics, stable_latency_median, DLAB_MEASURED_TIME,
+               .doc = "Median time until an element is in every later read; of broadcast and g-set."),
+    DLAB_FIELD(hosted_metrics, stable_latency_max, DLAB_MEASURED_TIME, .doc = "Longest such time."),
+    DLAB_FIELD(hosted_metrics, stuck, .max = 1,
+               .doc = "1 if no operation was served after all faults had ended, although clients asked."),
+    DLAB_FIELD(hosted_metrics, broken_at, .unit = "s", .max = INFINITY, .may_be_nan = true,
+               .doc = "Time of the first violation. The workload checks at the end of the run."),
+    DLAB_GROUP(hosted_metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+static const dlab_field history_columns[] = {
+    DLAB_FIELD(history_row, time, .unit = "s", .max = INFINITY, .doc = "Time of the event."),
+    DLAB_FIELD(history_row, process, DLAB_COUNTED,
+               .doc = "Process that runs the operation. A client whose operation has an unknown outcome goes "
+                      "on as a new process."),
+    DLAB_FIELD(history_row, client, DLAB_COUNTED, .doc = "Client that asks."),
+    DLAB_FIELD(history_row, node, DLAB_COUNTED, .doc = "Server that it asks."),
+    DLAB_FIELD(history_row, type, .choices = DLAB_NAMES(DLAB_HISTORY_TYPES),
+               .doc = "What happened to the operation."),
+    DLAB_FIELD(history_row, final, .doc = "Whether the operation is a final read."),
+    DLAB_FIELD(history_row, body, DLAB_COUNTED, .doc = "Key of the request or reply; 0: the client gave up."),
+    DLAB_END,
+};
+
+static const dlab_field series_columns[] = {
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Operations served per second."),
+    DLAB_FIELD(series_row, availability, DLAB_MEASURED_SHARE,
+               .doc = "Fraction of the operations that ended in the interval which were served."),
+    DLAB_FIELD(series_row, latency_mean, DLAB_MEASURED_TIME,
+               .doc = "Mean latency of those that were served."),
+    DLAB_FIELD(series_row, message_rate, DLAB_MEASURED_RATE, .doc = "Messages sent per second."),
+    DLAB_FIELD(series_row, running, DLAB_COUNTED, .doc = "Servers that run at the end of the interval."),
+    DLAB_END,
+};
+
+static const dlab_field results_columns[] = {
+    DLAB_FIELD(results_row, name, .doc = "Name of the figure."),
+    DLAB_FIELD(results_row, value, .min = -INFINITY, .max = INFINITY, .may_be_nan = true,
+               .doc = "Its value; times are in seconds."),
+    DLAB_END,
+};
+
+static const dlab_table tables[] = {
+    [TABLE_TRACE] = DLAB_TRACE_TABLE,
+    [TABLE_HISTORY] = DLAB_ROWS(history, "Operations of the clients, in the order in which they were seen."),
+    [TABLE_SERIES] = { .name = "series",
+                       .doc = "What clients got and the network carried, over time.",
+                       .columns = series_columns,
+                       .row_size = sizeof(series_row),
+                       .series = true },
+    [TABLE_RESULTS] = DLAB_ROWS(results, "The workload's own figures."),
+    { .name = NULL },
+};
+
+static int check(const void *params, const dlab_pool *pool, dlab_error *err)
+{
+    const hosted_params *p = params;
+    const dlab_ref faults = p->trial.faults;
+    if (!p->trial.network.checksum)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "checksum must be on: nodes get only messages that are valid JSON");
+    if (p->trial.warmup >= p->trial.duration)
+        return dlab_fail(err, DLAB_EINVAL, "warmup = %g s is not below duration = %g s", p->trial.warmup,
+                         p->trial.duration);
+    for (uint32_t k = 0; k < faults.count; k++) {
+        const dlab_fault_row *row =
+            (const dlab_fault_row *)pool->tables[faults.table].rows + faults.first + k;
+        if (row->message >= 0)
+            return dlab_fail(err, DLAB_EINVAL, "faults: row %u names a message, but these have no numbers",
+                             k);
+    }
+    const int64_t clients = p->clients > 0 ? p->clients : p->nodes > 2 ? p->nodes : 2;
+    return dlab_trial_check(&p->trial, p->nodes, p->nodes + clients + DLAB_STORE_COUNT, pool, err);
+}
+
+static double steps(const void *params, const dlab_pool *pool)
+{
+    const hosted_params *p = params;
+    (void)pool;
+    return (p->trial.duration + p->trial.heal_time / 2) * p->client_rate * 5 * (double)(2 + p->nodes);
+}
+
+static int refuse(const void *params, void *metrics, dlab_ctx *ctx)
+{
+    (void)params, (void)metrics;
+    return dlab_fail(&ctx->err, DLAB_EINVAL,
+                     "a cluster cannot run without the code of its nodes; use cluster.run(seed=...)");
+}
+
+static const dlab_trace_schema schema = { .roles =
+                                              (const char *const[]){ "server", "client", "service", NULL } };
+
+static const dlab_model descriptor = {
+    .abi = DLAB_ABI,
+    .name = "nodes.cluster",
+    .title = "A cluster of nodes that you have written",
+    .doc = "Servers run your code; links, clocks and disks fail around them. Clients ask what a workload "
+           "prescribes, and the workload checks the replies. Servers may use three key-value services and a "
+           "source of timestamps.",
+    .source = "Kingsbury, Maelstrom (github.com/jepsen-io/maelstrom): messages, workloads and services",
+    .headline = "x=loss y=availability",
+    .leaves_out = "changes of membership, and writes to disk that the node does not wait for",
+    .params = param_fields,
+    .metrics = metric_fields,
+    .params_size = sizeof(hosted_params),
+    .metrics_size = sizeof(hosted_metrics),
+    .outputs = tables,
+    .trace = &schema,
+    .check = check,
+    .steps = steps,
+    .run = refuse,
+};
+
+const dlab_model *dlab_hosted_descriptor(void) { return &descriptor; }

@@ -1,0 +1,261 @@
+/* See hosted.h. The core: an input becomes a call of the host, and what the host does becomes outputs. */
+#include <distlab/clock.h>
+
+#include "engine/protocol/hosted/hosted_internal.h"
+
+enum { REPEATS_MAX = 1000000 };
+enum { CALL_WORK = 4 }; /* what a call of the host is charged, about 1 us each */
+
+/* --- What a step may do */
+
+/* Is a step under way, with room for two more outputs and the core's own? */
+static int may_act(dlab_hosted *h)
+{
+    const dlab_outputs *out = h->step.out;
+    if (h->err.code != DLAB_OK) return h->err.code;
+    if (out == NULL) return dlab_hosted_fail(h, DLAB_EINVAL, "a node can act only during its own step");
+    if (out->count + 3 <= out->count_max) return DLAB_OK;
+    return dlab_hosted_fail(h, DLAB_ELIMIT,
+                            "%s has more than %u messages, timers, writes and notes in one step",
+                            dlab_hosted_name(h, h->step.node), out->count_max - 2);
+}
+
+/* The byte that stands for the body takes the damage of a corrupted message, so the key stays whole. */
+void dlab_hosted_post(dlab_outputs *out, uint32_t to, const dlab_piece *body)
+{
+    dlab_send(out, to, 0, 0, body->key, "", 1)->wire = body->length + 64;
+}
+
+int dlab_hosted_send(dlab_hosted *h, uint32_t to, const char *body, size_t length)
+{
+    if (may_act(h)) return h->err.code;
+    if (to >= h->core.nodes)
+        return dlab_hosted_fail(h, DLAB_ENAME, "%s sends to a node that does not exist",
+                                dlab_hosted_name(h, h->step.node));
+    if (to == h->step.unheard) return DLAB_OK;
+    const dlab_piece *piece = dlab_hosted_piece(h, 0, body, length);
+    if (piece == NULL) return h->err.code;
+    dlab_hosted_post(h->step.out, to, piece);
+    return DLAB_OK;
+}
+
+/* The name of a timer belongs to its server; its remark is the life in which it runs, 0: it does not. */
+int dlab_hosted_set_timer(dlab_hosted *h, const char *name, size_t length, int64_t least, int64_t most)
+{
+    if (may_act(h)) return h->err.code;
+    if (least < 0 || most < least || most > dlab_ns(1e7))
+        return dlab_hosted_fail(h, DLAB_ERANGE,
+                                "the time of a timer, %g s to %g s, is not a range in [0, 1e7]",
+                                (double)least * 1e-9, (double)most * 1e-9);
+    dlab_piece *piece = dlab_hosted_piece(h, h->step.node + 1, name, length);
+    if (piece == NULL) return h->err.code;
+    piece->remark = h->run->trial.world.nodes[h->step.node].lives;
+    if (most > h->run->longest_timer) h->run->longest_timer = most;
+    dlab_set_timer_for(h->step.out, TIMER_NAMED, piece->key, least, most);
+    return DLAB_OK;
+}
+
+int dlab_hosted_cancel_timer(dlab_hosted *h, const char *name, size_t length)
+{
+    dlab_piece *piece = may_act(h) ? NULL : dlab_hosted_piece(h, h->step.node + 1, name, length);
+    if (piece == NULL) return h->err.code;
+    piece->remark = 0;
+    dlab_cancel_timer_for(h->step.out, TIMER_NAMED, piece->key);
+    return DLAB_OK;
+}
+
+/* The disk holds a key. It goes into the state only when the write's turn has come (see the note), for a step
+ * may write more than once. */
+int dlab_hosted_persist(dlab_hosted *h, const char *bytes, size_t length)
+{
+    const dlab_piece *piece = may_act(h) ? NULL : dlab_hosted_piece(h, 0, bytes, length);
+    if (piece == NULL) return h->err.code;
+    hosted_step *s = &h->step;
+    s->self->persisted = piece->key;
+    dlab_remark(s->out, NOTE_WRITE, piece->length, piece->key);
+    dlab_persist(s->out, 0, sizeof s->self->disk, false, 0);
+    return DLAB_OK;
+}
+
+dlab_bytes dlab_hosted_persisted(const dlab_hosted *h)
+{
+    return dlab_hosted_bytes(h, h->step.out != NULL ? h->step.self->persisted : 0);
+}
+
+int dlab_hosted_note(dlab_hosted *h, const char *text, size_t length)
+{
+    const dlab_piece *piece = may_act(h) ? NULL : dlab_hosted_piece(h, 0, text, length);
+    if (piece == NULL) return h->err.code;
+    dlab_remark(h->step.out, NOTE_TEXT, 0, piece->key);
+    return DLAB_OK;
+}
+
+int dlab_hosted_show(dlab_hosted *h, const char *lane, size_t length)
+{
+    const int label = may_act(h) ? -1 : dlab_hosted_label_of(h, LIST_LANES, lane, length);
+    if (label < 0) return h->err.code;
+    h->step.self->lane = (uint32_t)label;
+    return DLAB_OK;
+}
+
+/* --- Servers */
+
+static int count_call(dlab_hosted *h)
+{
+    hosted_run *run = h->run;
+    const int64_t now = dlab_world_now(&run->trial.world);
+    run->metrics->handler_calls++;
+    run->stepped = true;
+    run->repeats = now == run->instant ? run->repeats + 1 : 0;
+    run->instant = now;
+    if (run->repeats < REPEATS_MAX) return DLAB_OK;
+    return dlab_hosted_fail(
+        h, DLAB_ELIMIT,
+        "time stands still at %g s after %d steps: does %s set a timer of 0 s again and again?",
+        (double)now * 1e-9, REPEATS_MAX, dlab_hosted_name(h, h->step.node));
+}
+
+static int call(dlab_hosted *h, const dlab_input *in, dlab_hosted_event event, uint32_t from,
+                const dlab_piece *data)
+{
+    const dlab_hosted_input input = { .event = event,
+                                      .node = h->step.node,
+                                      .from = from,
+                                      .data = bytes_of(data),
+                                      .now = in->now,
+                                      .wall = in->wall,
+                                      .rng = in->rng };
+    if (count_call(h)) return h->err.code;
+    return dlab_hosted_heed(h, h->host.step(h->host.arg, h, &input));
+}
+
+static int start(dlab_hosted *h, hosted_node *self, const dlab_input *in)
+{
+    static const char damaged[] = "its disk is damaged";
+    const dlab_piece *kept = dlab_pieces_find(&h->pieces, self->disk);
+    if (kept == NULL && self->disk != 0 && dlab_hosted_note(h, damaged, sizeof damaged - 1))
+        return h->err.code;
+    self->persisted = kept != NULL ? kept->key : 0;
+    if (call(h, in, in->restarted ? DLAB_HOSTED_RESTART : DLAB_HOSTED_START, DLAB_NO_NODE, kept))
+        return h->err.code;
+    for (size_t k = 0; k < h->setup.count; k++) {
+        const hosted_request *r = &requests_of(&h->setup)[k];
+        if (r->client % h->servers != h->step.node) continue;
+        h->step.unheard = h->servers + r->client;
+        if (call(h, in, DLAB_HOSTED_MESSAGE, h->step.unheard, r->body)) return h->err.code;
+    }
+    return DLAB_OK;
+}
+
+/* A server cannot know what a failed write has left, so it starts again from its disk. */
+static int give_up(dlab_hosted *h)
+{
+    static const char text[] = "its write has failed";
+    const double mean = dlab_distribution_mean(&h->p.trial.rates.restart, h->run->ctx->pool);
+    const int64_t down = mean < 1e6 ? dlab_ns(fmax(mean, 1e-3)) : -1;
+    if (dlab_hosted_note(h, text, sizeof text - 1)) return h->err.code;
+    dlab_die(h->step.out, down, down);
+    return DLAB_OK;
+}
+
+static int take(dlab_hosted *h, hosted_node *self, const dlab_input *in)
+{
+    if (in->kind == DLAB_ON_START) return start(h, self, in);
+    if (in->kind == DLAB_ON_PERSISTED) return give_up(h);
+    const bool fires = in->kind == DLAB_ON_TIMER;
+    dlab_piece *data = dlab_pieces_find(&h->pieces, fires ? in->ticket : in->message->b);
+    if (DLAB_CHECK(&h->err, data != NULL)) return h->err.code;
+    if (!fires) return call(h, in, DLAB_HOSTED_MESSAGE, in->message->from, data);
+    data->remark = 0;
+    return call(h, in, DLAB_HOSTED_TIMER, DLAB_NO_NODE, data);
+}
+
+static int server_step(dlab_hosted *h, uint32_t node, hosted_node *self, const dlab_input *in,
+                       dlab_outputs *out)
+{
+    h->step = (hosted_step){ .out = out, .self = self, .node = node, .unheard = DLAB_NO_NODE };
+    const int code = take(h, self, in);
+    h->step.out = NULL;
+    return code;
+}
+
+/* --- Services */
+
+static int service_step(dlab_hosted *h, uint32_t node, hosted_node *self, const dlab_input *in,
+                        dlab_outputs *out)
+{
+    if (in->kind != DLAB_ON_MESSAGE) return DLAB_OK;
+    const dlab_bytes body = dlab_hosted_bytes(h, in->message->b);
+    const dlab_store_request request = { body.at, body.length, in->message->from, in->chooser, in->rng };
+    uint32_t state = (uint32_t)self->state;
+    if (DLAB_CHECK(&h->err, body.at != NULL) ||
+        dlab_store_serve(&h->stores, (int)(node - h->servers - h->clients), &state, &request, &h->err))
+        return h->err.code;
+    const dlab_piece *reply = dlab_hosted_piece(h, 0, h->stores.reply.rows, h->stores.reply.count);
+    if (reply == NULL) return h->err.code;
+    self->state = state;
+    dlab_hosted_post(out, in->message->from, reply);
+    return DLAB_OK;
+}
+
+/* --- The core */
+
+static uint32_t role(const dlab_core *core, uint32_t node)
+{
+    const dlab_hosted *h = hosted_of(core);
+    return node < h->servers ? ROLE_SERVER : node < h->servers + h->clients ? ROLE_CLIENT : ROLE_SERVICE;
+}
+
+static int dispatch(dlab_hosted *h, uint32_t node, hosted_node *self, const dlab_input *in, dlab_outputs *out)
+{
+    if (h->err.code != DLAB_OK || dlab_hosted_pass(h, CALL_WORK)) return h->err.code;
+    switch (role(&h->core, node)) {
+    case ROLE_SERVER: return server_step(h, node, self, in, out);
+    case ROLE_SERVICE: return service_step(h, node, self, in, out);
+    default: return dlab_hosted_client_step(h, node, self, in, out);
+    }
+}
+
+/* A step has no result. After an error the world finds it in its context. */
+static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
+{
+    dlab_hosted *h = hosted_of(core);
+    if (dlab_hosted_heed(h, dispatch(h, node, state, in, out)) != DLAB_OK) out->count = 0;
+}
+
+static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
+{
+    (void)core, (void)node;
+    *a = 0;
+    *b = 0;
+    return ((const hosted_node *)state)->lane;
+}
+
+static uint32_t leader(const dlab_core *core, const dlab_view *view)
+{
+    const dlab_hosted *h = hosted_of(core);
+    for (uint32_t i = 0; i < h->servers; i++) {
+        const hosted_node *node = dlab_view_node(view, i);
+        if (view->running[i] && strcmp(h->schema.states[node->lane].name, "leader") == 0) return i;
+    }
+    return DLAB_NO_NODE;
+}
+
+dlab_core dlab_hosted_core(dlab_hosted *h)
+{
+    const uint32_t outputs = 2 + DLAB_HOSTED_OUTPUTS_MAX;
+    return (dlab_core){ .name = h->model.name,
+                        .config = h,
+                        .nodes = dlab_hosted_nodes(h),
+                        .timers = TIMER_COUNT,
+                        .state_bytes = sizeof(hosted_node),
+                        .durable = offsetof(hosted_node, persisted),
+                        .outputs_max = outputs,
+                        .bytes_max = outputs,
+                        .body_max = 1,
+                        .schema = &h->schema,
+                        .step = step,
+                        .role = role,
+                        .lane = lane,
+                        .leader = leader };
+}

@@ -1,0 +1,117 @@
+/* See hosted.h. Labels: the schema grows with the names that a trace shows. */
+#include "engine/protocol/hosted/hosted_internal.h"
+
+enum { LABELS_MAX = 4096 }; /* of one list; further names get label 0 */
+
+int dlab_hosted_label_of(dlab_hosted *h, int list, const char *name, size_t length)
+{
+    const dlab_label **const shown[] = { &h->schema.messages, &h->schema.timers, &h->schema.notes,
+                                         &h->schema.states };
+    dlab_buffer *labels = &h->lists[list];
+    dlab_piece *piece = dlab_hosted_piece(h, 0, name, length);
+    if (piece == NULL) return -1;
+    if (piece->labels[list] != 0) return piece->labels[list] - 1;
+    if (labels->count > LABELS_MAX) return 0;
+    if (dlab_buffer_push(labels, &h->memory, NULL, labels->count == 0 ? 2 : 1, &h->err)) return -1;
+    dlab_label *all = (dlab_label *)(void *)labels->rows;
+    all[labels->count - 2].name = piece->bytes;
+    *shown[list] = all;
+    piece->pinned = true;
+    piece->labels[list] = (uint16_t)(labels->count - 1);
+    return piece->labels[list] - 1;
+}
+
+/* By its type; a body without one has label 0. */
+static int label_message(dlab_hosted *h, uint64_t key)
+{
+    const dlab_bytes body = dlab_hosted_bytes(h, key);
+    dlab_error problem = { .code = DLAB_OK };
+    dlab_json object;
+    size_t length;
+    if (body.at == NULL) return 0;
+    const int code = dlab_json_parse(&h->reader, body.at, body.length, &h->memory, &object, &problem);
+    h->reader.err = &h->err;
+    if (code == DLAB_ENOMEM || code == DLAB_ELIMIT) (void)dlab_fail(&h->err, code, "%s", problem.text);
+    const char *type = code == DLAB_OK ? dlab_json_text(dlab_json_get(object, "type"), &length) : NULL;
+    return type != NULL ? dlab_hosted_label_of(h, LIST_MESSAGES, type, length) : 0;
+}
+
+static bool label_timer(dlab_hosted *h, dlab_trace_row *row)
+{
+    if (row->label != TIMER_NAMED) return false;
+    const dlab_piece *name = dlab_pieces_find_owned(&h->pieces, (uint32_t)row->node + 1, (uint32_t)row->id);
+    row->id = row->a = 0;
+    if (name == NULL) return true;
+    if (name->bytes[0] == '_') return false;
+    row->label = dlab_hosted_label_of(h, LIST_TIMERS, name->bytes, name->length);
+    return true;
+}
+
+/* The note in front of a write knows its size, and takes its place. */
+static void label_note(dlab_hosted *h, dlab_trace_row *row)
+{
+    if (row->label == NOTE_WRITE) {
+        row->type = DLAB_TRACE_PERSIST;
+        row->label = row->b = 0;
+        return;
+    }
+    const dlab_bytes text = dlab_hosted_bytes(h, (uint64_t)row->b);
+    row->label = dlab_hosted_label_of(h, LIST_NOTES, text.at, text.length);
+}
+
+/* Does the row stay? `used`: bit k says that service k has messages. */
+static bool label_row(dlab_hosted *h, dlab_trace_row *row, unsigned used)
+{
+    const int64_t service = row->node - (h->servers + h->clients);
+    switch (row->type) {
+    case DLAB_TRACE_SEND:
+    case DLAB_TRACE_DELIVER:
+    case DLAB_TRACE_DROP:
+    case DLAB_TRACE_DUPLICATE: row->label = label_message(h, (uint64_t)row->b); return true;
+    case DLAB_TRACE_SET:
+    case DLAB_TRACE_CANCEL:
+    case DLAB_TRACE_FIRE: return label_timer(h, row);
+    case DLAB_TRACE_NOTE: label_note(h, row); return true;
+    case DLAB_TRACE_START: return service < 0 || (service < DLAB_STORE_COUNT && (used >> service & 1u) != 0);
+    case DLAB_TRACE_STATE: return row->node < h->servers && h->lists[LIST_LANES].count > 2;
+    case DLAB_TRACE_PERSIST: return false;
+    default: return true;
+    }
+}
+
+static int label_rows(dlab_hosted *h, dlab_trace_row *rows, size_t *count)
+{
+    const int64_t services = h->servers + h->clients;
+    unsigned used = 0;
+    size_t kept = 0;
+    for (size_t k = 0; k < *count; k++) {
+        const int64_t service = (rows[k].node > rows[k].peer ? rows[k].node : rows[k].peer) - services;
+        if (rows[k].peer >= 0 && service >= 0 && service < DLAB_STORE_COUNT) used |= 1u << service;
+    }
+    for (size_t k = 0; k < *count && h->err.code == DLAB_OK; k++)
+        if (label_row(h, &rows[k], used)) rows[kept++] = rows[k];
+    *count = kept;
+    return dlab_hosted_heed(h, DLAB_OK);
+}
+
+/* Where the ring has lost its beginning, starts still say who the nodes are. */
+int dlab_hosted_emit_trace(dlab_hosted *h)
+{
+    dlab_ctx *ctx = h->run->ctx;
+    dlab_trace *trace = &h->run->trial.world.trace;
+    if (!dlab_tracing(trace)) return DLAB_OK;
+    const uint32_t starts = trace->written > trace->capacity ? h->core.nodes : 0;
+    size_t count = starts + dlab_trace_count(trace);
+    dlab_trace_row *rows = dlab_alloc(ctx, count, sizeof *rows);
+    if (rows == NULL) return ctx->err.code;
+    for (uint32_t i = 0; i < starts; i++)
+        rows[i] = (dlab_trace_row){
+            .type = DLAB_TRACE_START, .label = h->core.role(&h->core, i), .node = i, .peer = -1
+        };
+    for (size_t k = starts; k < count; k++) dlab_record_to_row(dlab_trace_at(trace, k - starts), &rows[k]);
+    trace->capacity = 0; /* the world has nothing left to write */
+    if (label_rows(h, rows, &count)) return ctx->err.code;
+    for (size_t k = 0; k < count; k++)
+        if (dlab_step(ctx, 1) || dlab_emit(ctx, TABLE_TRACE, &rows[k])) return ctx->err.code;
+    return DLAB_OK;
+}

@@ -1,0 +1,141 @@
+/* See hosted.h. The workload, its setup, the numbers of messages, and the outcome. */
+#include <stdio.h>
+
+#include "engine/protocol/hosted/hosted_internal.h"
+
+enum { SETUP_MAX = 1000 }; /* requests of one client */
+
+int dlab_hosted_choose_workload(dlab_hosted *h, dlab_error *err)
+{
+    const dlab_hosted_host *host = &h->host;
+    if (host->workload == NULL && host->options != NULL && strcmp(host->options, "{}") != 0)
+        return dlab_fail(err, DLAB_EINVAL, "options of a workload have no effect without a workload");
+    if (host->workload == NULL) return DLAB_OK;
+    h->workload = dlab_node_workload_find(host->workload, err);
+    return h->workload != NULL ? DLAB_OK : DLAB_ENAME;
+}
+
+/* --- Requests and replies. Request k of a client has msg_id k; those of the setup have 0. */
+
+dlab_piece *dlab_hosted_number(dlab_hosted *h, dlab_bytes body, uint32_t turn)
+{
+    dlab_json object;
+    dlab_json_clear(&h->text);
+    if (dlab_json_parse(&h->reader, body.at, body.length, &h->memory, &object, &h->err) ||
+        dlab_json_copy_with(&h->text, object, "msg_id", turn))
+        return NULL;
+    return dlab_hosted_piece(h, 0, h->text.text.rows, h->text.text.count);
+}
+
+bool dlab_hosted_answers(dlab_hosted *h, uint64_t key, uint32_t turn)
+{
+    const dlab_bytes body = dlab_hosted_bytes(h, key);
+    dlab_json object;
+    int64_t number;
+    return DLAB_CHECK(&h->err, body.at != NULL) == DLAB_OK &&
+           dlab_json_parse(&h->reader, body.at, body.length, &h->memory, &object, &h->err) == DLAB_OK &&
+           dlab_json_int(dlab_json_get(object, "in_reply_to"), &number) && number == turn;
+}
+
+static int charge(void *user, uint64_t work)
+{
+    dlab_hosted *h = user;
+    return dlab_step(h->run->ctx, work) ? dlab_hosted_of_context(h) : DLAB_OK;
+}
+
+/* Replies to the setup go nowhere, so a workload may ask again: that is its end, too. */
+static int set_up(dlab_hosted *h, int32_t client)
+{
+    dlab_exam *const exam = &h->exam;
+    hosted_request last = { .client = (uint32_t)client };
+    for (int64_t turn = 0; turn < SETUP_MAX; turn++) {
+        dlab_bytes body;
+        if (dlab_exam_example(exam, DLAB_EXAM_SETUP, client, turn, &body.at, &body.length)) break;
+        dlab_piece *piece = body.length > 0 ? dlab_hosted_number(h, body, 0) : NULL;
+        if (piece == NULL || piece == last.body) return h->err.code;
+        piece->pinned = true;
+        last.body = piece;
+        if (dlab_buffer_push(&h->setup, &h->memory, &last, 1, &h->err) ||
+            dlab_exam_invoke(exam, DLAB_EXAM_SETUP, client, 0, body.at, body.length) ||
+            dlab_exam_reply(exam, client, 0, NULL, 0, NULL))
+            break;
+    }
+    return dlab_hosted_fail(h, DLAB_EBROKEN, "the setup of the workload does not end");
+}
+
+int dlab_hosted_open_exam(dlab_hosted *h)
+{
+    const dlab_exam_setup wanted = { .nodes = (int32_t)h->servers,
+                                     .clients = (int32_t)h->clients,
+                                     .options = h->host.options,
+                                     .step = charge,
+                                     .user = h };
+    if (dlab_exam_open(&h->exam, h->workload, &wanted, &h->memory, &h->err)) return h->err.code;
+    for (int32_t client = 0; client < wanted.clients; client++)
+        if (set_up(h, client)) return h->err.code;
+    return DLAB_OK;
+}
+
+/* --- The outcome */
+
+int dlab_hosted_invariant(const dlab_hosted *h, const char *name)
+{
+    for (int k = h->host_invariants; name != NULL && h->invariants[k] != NULL; k++)
+        if (strcmp(h->invariants[k], name) == 0) return k;
+    return h->host_invariants;
+}
+
+static int write_results(dlab_hosted *h)
+{
+    dlab_json_out *out = &h->results;
+    dlab_json_clear(out);
+    (void)dlab_json_raw(out, "{", 1);
+    for (int32_t k = 0; k < h->verdict.count; k++) {
+        const double value = h->verdict.results[k].value;
+        (void)dlab_json_printf(out, "%s\"%s\":", k > 0 ? "," : "", h->verdict.results[k].name);
+        if (!isfinite(value)) (void)dlab_json_raw(out, "null", 4);
+        else if (value == floor(value) && fabs(value) < 9e15) (void)dlab_json_printf(out, "%.0f", value);
+        else (void)dlab_json_real(out, value);
+    }
+    if (dlab_json_raw(out, "}", 1)) return h->err.code;
+    h->outcome.results = (dlab_bytes){ out->text.rows, out->text.count };
+    return DLAB_OK;
+}
+
+/* A final read that lacks something proves nothing if a timer, of gossip say, could not fire before it. */
+static void allow_for_timers(const dlab_hosted *h, dlab_exam_verdict *v)
+{
+    const double timer = dlab_seconds(h->run->longest_timer), settling = h->p.trial.heal_time / 2;
+    if (v->valid || v->invariant == NULL || timer <= settling) return;
+    if (strcmp(v->invariant, "nothing_lost") != 0 && strcmp(v->invariant, "final_sum") != 0) return;
+    char found[DLAB_EXAM_WHY];
+    memcpy(found, v->why, sizeof found);
+    v->valid = v->unknown = true;
+    v->violations = 0;
+    v->invariant = NULL;
+    (void)snprintf(v->why, sizeof v->why,
+                   "%.400s But the nodes had %g s to settle, and set a timer of %g s: raise heal_time to "
+                   "several times that.",
+                   found, settling, timer);
+}
+
+int dlab_hosted_conclude(dlab_hosted *h, int broken, bool judges)
+{
+    dlab_exam_verdict *v = &h->verdict;
+    dlab_hosted_outcome *o = &h->outcome;
+    *v = (dlab_exam_verdict){ .valid = true };
+    if (h->workload != NULL) {
+        if (judges ? dlab_exam_judge(&h->exam, v) : dlab_history_complete(&h->exam.history, &h->err))
+            return h->err.code;
+        if (!judges) dlab_exam_unknown(v, "The history was not checked.");
+        if (h->run != NULL) allow_for_timers(h, v);
+        o->history = &h->exam.history;
+    }
+    if (broken >= 0 && v->valid)
+        (void)snprintf(v->why, sizeof v->why, "The invariant %.200s was violated.", h->invariants[broken]);
+    o->broken = broken >= 0 || v->valid ? broken : dlab_hosted_invariant(h, v->invariant);
+    o->valid = o->broken >= 0 ? DLAB_VERDICT_NO : v->unknown ? DLAB_VERDICT_UNKNOWN : DLAB_VERDICT_YES;
+    o->why = v->why;
+    o->peak_bytes = h->pieces.peak;
+    return write_results(h);
+}

@@ -1,0 +1,409 @@
+/* See trial.h. */
+#include <distlab/trial.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#include "engine/sim/reach.h"
+#include "engine/sim/world_internal.h"
+
+enum { TRACE_TABLE, HISTORY_TABLE };
+enum { PATIENCE_MAX = 1000000 }; /* s, as for heal_time */
+
+const dlab_field dlab_trial_fields[] = {
+    DLAB_GROUP(dlab_trial_params, network, dlab_network_fields, .group = "Network"),
+    DLAB_GROUP(dlab_trial_params, clocks, dlab_clock_fields, .group = "Clocks"),
+    DLAB_GROUP(dlab_trial_params, rates, dlab_fault_rate_fields),
+    DLAB_FIELD(dlab_trial_params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(dlab_trial_params, duration, .unit = "s", .dflt = 10, .min = 1e-3, .max = 1e6, .low = 1,
+               .high = 60, .group = "Run", .doc = "Simulated time with faults. Measurements end with it."),
+    DLAB_FIELD(dlab_trial_params, warmup, DLAB_SIMULATED, .dflt = 1, .low = 0, .high = 5,
+               .doc = "Simulated time before measurements start."),
+    DLAB_FIELD(dlab_trial_params, heal_time, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 10,
+               .doc =
+                   "Simulated time without faults after duration, in which the protocol must make progress. "
+                   "It is checked, but not measured unless warmup takes all of duration. 0: no such phase."),
+    DLAB_FIELD(dlab_trial_params, stop_on_violation, .dflt = 1,
+               .doc = "End the run at the first violation of an invariant."),
+    DLAB_FIELD(dlab_trial_params, check_history, .dflt = 1,
+               .doc = "Check whether the history that clients saw is linearizable."),
+    DLAB_END,
+};
+
+const dlab_field dlab_trial_metric_fields[] = {
+    DLAB_FIELD(dlab_trial_metrics, throughput, .unit = "1/s", .max = INFINITY,
+               .doc = "Operations completed per second."),
+    DLAB_FIELD(dlab_trial_metrics, latency, .unit = "s", .display = "ms", .max = INFINITY,
+               .doc = "Time from the start of an operation to its reply, including retries."),
+    DLAB_FIELD(dlab_trial_metrics, read_latency, .unit = "s", .display = "ms", .max = INFINITY,
+               .doc = "Latency of reads."),
+    DLAB_FIELD(dlab_trial_metrics, success_ratio, DLAB_MEASURED_SHARE,
+               .doc = "Fraction of operations that were completed."),
+    DLAB_FIELD(dlab_trial_metrics, messages, DLAB_COUNTED, .doc = "Messages sent, including lost ones."),
+    DLAB_FIELD(dlab_trial_metrics, bytes, .unit = "byte", .max = INFINITY, .doc = "Bytes sent."),
+    DLAB_FIELD(dlab_trial_metrics, is_linearizable, DLAB_MEASURED_SHARE,
+               .doc = "1 if the history that clients saw is linearizable, 0 if not; NaN if it was not "
+                      "checked, or was too hard to check."),
+    DLAB_FIELD(dlab_trial_metrics, linearizable, .choices = DLAB_NAMES(DLAB_VERDICTS),
+               .doc = "The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown."),
+    DLAB_FIELD(dlab_trial_metrics, stuck, .max = 1,
+               .doc = "1 if there was no progress within heal_time after all faults had ended. Clients that "
+                      "wait for a long timeout get more time, and so do Raft and Paxos. It is no "
+                      "violation if loss, slow links or overload are the cause."),
+    DLAB_FIELD(dlab_trial_metrics, broken_at, .unit = "s", .max = INFINITY, .may_be_nan = true,
+               .doc = "Time of the first violation."),
+    DLAB_END,
+};
+
+int dlab_trial_check(const dlab_trial_params *p, int64_t servers, int64_t nodes, const dlab_pool *pool,
+                     dlab_error *err)
+{
+    if (nodes > DLAB_NODES_MAX && nodes > servers)
+        return dlab_fail(err, DLAB_ERANGE, "%lld servers and %lld clients are more than %d together",
+                         (long long)servers, (long long)(nodes - servers), DLAB_NODES_MAX);
+    if (p->rates.partition_rate > 0 && servers < 2)
+        return dlab_fail(err, DLAB_EINVAL, "partition_rate = %g needs at least 2 servers, not %lld",
+                         p->rates.partition_rate, (long long)servers);
+    if (dlab_network_check(&p->network, (uint32_t)nodes, pool, err)) return err->code;
+    return dlab_faults_check_plan(p->faults, (uint32_t)servers, pool, err);
+}
+
+static bool measures_healing(const dlab_trial_params *p)
+{
+    return p->heal_time > 0 && p->warmup >= p->duration;
+}
+
+double dlab_trial_measured_until(const dlab_trial_params *p)
+{
+    return p->duration + (measures_healing(p) ? p->heal_time : 0);
+}
+
+bool dlab_trial_warn(const dlab_trial_params *p, char *text, size_t size)
+{
+    const dlab_fault_rates *r = &p->rates;
+    const bool faults = p->faults.count > 0 || r->crash_rate + r->partition_rate + r->pause_rate > 0;
+    if (!faults || !measures_healing(p)) return false;
+    (void)snprintf(text, size,
+                   "warmup = %g s is not below duration = %g s: only heal_time is measured, in which there "
+                   "are no faults",
+                   p->warmup, p->duration);
+    return true;
+}
+
+/* --- What the settings allow */
+
+bool dlab_trial_has_crashes(const dlab_trial_params *p, const dlab_pool *pool)
+{
+    return p->rates.crash_rate > 0 || dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_CRASH);
+}
+
+bool dlab_trial_keeps_disks(const dlab_trial_params *p, const dlab_disks *disks, const dlab_pool *pool)
+{
+    const bool lost = (p->rates.crash_rate > 0 && p->rates.crash_disk == DLAB_KEEP_NOTHING) ||
+                      dlab_faults_lose_disks(p->faults, pool);
+    const bool honest =
+        disks == NULL || (disks->fsync_lie == 0 && disks->misdirect == 0 && disks->crash_corrupt == 0 &&
+                          !dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_DISK_ROT));
+    return honest && !lost;
+}
+
+bool dlab_trial_is_quiet(const dlab_trial_params *p)
+{
+    const dlab_network *n = &p->network;
+    const dlab_fault_rates *r = &p->rates;
+    return p->faults.count == 0 && r->crash_rate + r->partition_rate + r->pause_rate == 0 && n->loss == 0 &&
+           n->duplicate == 0 && n->reorder == 0 && n->corrupt == 0 && n->links.count == 0 &&
+           isinf(n->bandwidth);
+}
+
+bool dlab_trial_knows_time(const dlab_trial_params *p, const dlab_pool *pool)
+{
+    const uint32_t odd = 1u << DLAB_FAULT_PAUSE | 1u << DLAB_FAULT_CLOCK_JUMP | 1u << DLAB_FAULT_CLOCK_DRIFT;
+    return dlab_clocks_agree(&p->clocks) && p->rates.pause_rate == 0 &&
+           !dlab_faults_has(p->faults, pool, odd);
+}
+
+/* --- Hooks: the model's own, and the clients' */
+
+static int hear(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+{
+    dlab_trial *t = arg;
+    if (t->on_output != NULL && t->on_output(t->arg, w, node, o)) return w->ctx->err.code;
+    const bool says = t->clients != NULL && o->kind == DLAB_NOTE && node >= t->clients->servers;
+    return says ? dlab_client_watch_note(&t->watch, w, node, o) : DLAB_OK;
+}
+
+static int pass_event(void *arg, dlab_world *w, const dlab_event *event)
+{
+    dlab_trial *t = arg;
+    return t->on_event(t->arg, w, event);
+}
+
+/* --- Phases */
+
+/* 1: the trial is over, 0: `until` is reached, < 0: an error. */
+static int run_until(dlab_trial *t, int64_t until)
+{
+    const dlab_world_stop stop = { t->params->stop_on_violation, t->after, t->arg };
+    return dlab_world_steps(&t->world, until, stop);
+}
+
+/* stopped: before its time. */
+static void measure(dlab_trial *t, bool stopped)
+{
+    dlab_client_watch *x = &t->watch;
+    dlab_world *w = &t->world;
+    dlab_trial_metrics *m = t->metrics;
+    const double measured = (double)(dlab_world_now(w) - x->from) * 1e-9;
+    x->until = dlab_world_now(w);
+    if (t->measured != NULL)
+        t->measured(t->arg, w, stopped ? x->until : dlab_ns(dlab_trial_measured_until(t->params)));
+    if (m == NULL) return;
+    m->throughput = measured > 0 ? (double)x->answered / measured : 0;
+    m->success_ratio = (dlab_ratio){ (double)x->answered, (double)(x->answered + x->given_up) };
+    m->messages = (int64_t)w->net.sent;
+    m->bytes = (double)w->net.bytes;
+}
+
+/* How far a trial had come when progress was demanded of it. */
+typedef struct demand {
+    dlab_trial *trial;
+    dlab_client_progress clients;
+    uint64_t done, violations;
+    bool excused; /* it was stuck only because of its links or its load */
+} demand;
+
+static bool breaks_progress(const demand *d, bool stuck)
+{
+    return stuck && !d->excused && d->trial->progress >= 0;
+}
+
+static demand demand_now(dlab_trial *t)
+{
+    const dlab_world *w = &t->world;
+    return (demand){ .trial = t,
+                     .clients = dlab_client_watch_progress(&t->watch, w),
+                     .done = t->done != NULL ? t->done(t->arg, w) : 0,
+                     .violations = w->broken_count };
+}
+
+static bool has_done_more(const demand *d, const dlab_world *w)
+{
+    return d->trial->done != NULL && d->trial->done(d->trial->arg, w) > d->done;
+}
+
+/* Does anybody wait in vain? */
+static bool is_stuck(const demand *d, const dlab_world *w)
+{
+    const dlab_trial *t = d->trial;
+    return w->broken_count == d->violations && !has_done_more(d, w) &&
+           (t->clients == NULL || dlab_client_watch_in_vain(&t->watch, w, &d->clients));
+}
+
+static bool is_decided(void *arg, dlab_world *w)
+{
+    const demand *d = arg;
+    return w->broken_count > d->violations || d->trial->watch.so_far.served > d->clients.served ||
+           has_done_more(d, w);
+}
+
+/* A client ends its pause, and tries each server or gives up; twice, for its first operation may be old. */
+static int64_t patience_ns(const dlab_trial *t)
+{
+    const dlab_client_rules *r = t->clients;
+    double seconds = t->patience;
+    if (r != NULL) {
+        const double round = r->retry_ns > 0 ? (r->servers + 1) * dlab_seconds(r->retry_ns) : INFINITY;
+        seconds += 2 * (dlab_seconds(r->think_ns) + fmin(round, dlab_seconds(r->give_up_ns)));
+    }
+    return dlab_ns(fmin(fmax(seconds, t->params->heal_time), PATIENCE_MAX));
+}
+
+/* Time goes on until the demand is met, or the timers have had all the time they need. */
+static int await_progress(demand *d, bool *stuck)
+{
+    dlab_world *w = &d->trial->world;
+    const int64_t until = d->clients.time + patience_ns(d->trial);
+    d->violations = w->broken_count;
+    if (until > dlab_world_now(w) &&
+        dlab_world_steps(w, until, (dlab_world_stop){ false, is_decided, d }) < 0)
+        return -1;
+    *stuck = is_stuck(d, w);
+    return 0;
+}
+
+/* No protocol can promise progress if its messages are lost or late for good.
+ * So one that is stuck gets another try, without the loss, the limits and the overload of its settings. */
+static int try_in_good_conditions(demand *d)
+{
+    dlab_world *w = &d->trial->world;
+    bool stuck = true;
+    if (d->trial->progress < 0 || (dlab_net_is_ideal(&w->net) && !w->processes)) return 0;
+    if (dlab_net_make_ideal(&w->net)) return -1;
+    for (uint32_t i = 0; i < w->net.nodes; i++) w->nodes[i].slow = 0;
+    *d = demand_now(d->trial);
+    if (await_progress(d, &stuck)) return -1;
+    d->excused = !stuck;
+    return 0;
+}
+
+/* Liveness, after heal_time: more time for slow timers, then the model's probe. */
+static int probe(demand *d, bool *stuck)
+{
+    dlab_trial *t = d->trial;
+    dlab_world *w = &t->world;
+    if (*stuck && await_progress(d, stuck)) return -1;
+    if (*stuck) return try_in_good_conditions(d);
+    const bool nobody_asks = t->clients != NULL && t->clients->clients == 0;
+    if (w->broken >= 0 || t->shake == NULL || nobody_asks) return 0;
+    if (t->shake(t->arg, w)) return -1;
+    *d = demand_now(t);
+    if (await_progress(d, stuck) || (*stuck && try_in_good_conditions(d))) return -1;
+    *stuck = *stuck && !d->excused; /* the user has not asked for this fault */
+    return 0;
+}
+
+/* The user has not asked for that time, so no table gets its rows. It is traced in a copy of the ring, which
+ * is kept only if it shows a violation. */
+static int probe_unseen(demand *d, bool *stuck)
+{
+    dlab_trial *t = d->trial;
+    dlab_world *w = &t->world;
+    const dlab_trace trace = w->trace;
+    const uint32_t wanted = w->ctx->wanted;
+    const uint64_t violations = w->broken_count;
+    if (t->shake == NULL && !*stuck) return 0;
+    if (dlab_tracing(&trace)) {
+        dlab_record *copy = dlab_alloc(w->ctx, trace.capacity, sizeof *copy);
+        if (copy == NULL) return -1;
+        w->trace.ring = memcpy(copy, trace.ring, dlab_trace_count(&trace) * sizeof *copy);
+    }
+    w->ctx->wanted = 0;
+    t->watch.keeps_history = false;
+    const int end = probe(d, stuck);
+    t->watch.keeps_history = t->params->check_history;
+    w->ctx->wanted = wanted;
+    if (w->broken_count == violations && !breaks_progress(d, *stuck)) w->trace = trace;
+    return end;
+}
+
+/* All faults end, and there must be progress. Returns as run_until does. */
+static int heal(dlab_trial *t, demand *d, bool *stuck)
+{
+    const dlab_trial_params *p = t->params;
+    dlab_world *w = &t->world;
+    if ((t->heal != NULL && t->heal(t->arg, w)) || dlab_faults_heal(&w->faults)) return -1;
+    *d = demand_now(t);
+    const int end = run_until(t, dlab_ns(p->duration) + dlab_ns(p->heal_time));
+    *stuck = end == 0 && w->broken < 0 && is_stuck(d, w);
+    return end;
+}
+
+static int judge(dlab_trial *t)
+{
+    int32_t verdict = DLAB_VERDICT_UNKNOWN;
+    if (t->clients != NULL && dlab_client_watch_judge(&t->watch, &t->world, &verdict)) return -1;
+    if (verdict == DLAB_VERDICT_NO && t->linearizable >= 0)
+        dlab_world_break(&t->world, (unsigned)t->linearizable);
+    if (t->metrics != NULL) {
+        t->metrics->linearizable = verdict;
+        t->metrics->is_linearizable =
+            (dlab_ratio){ verdict == DLAB_VERDICT_YES, verdict != DLAB_VERDICT_UNKNOWN };
+    }
+    return 0;
+}
+
+static void count_violations(dlab_trial *t)
+{
+    const dlab_world *w = &t->world;
+    if (t->violations != NULL)
+        *t->violations = (dlab_violations){ .violations = (int64_t)w->broken_count, .broken = w->broken + 1 };
+}
+
+static void conclude(const demand *d, bool stuck)
+{
+    dlab_trial *t = d->trial;
+    dlab_world *w = &t->world;
+    if (breaks_progress(d, stuck)) dlab_world_break(w, (unsigned)t->progress);
+    count_violations(t);
+    if (t->metrics == NULL) return;
+    t->metrics->stuck = stuck;
+    t->metrics->broken_at = w->broken >= 0 ? (double)w->broken_time * 1e-9 : NAN;
+}
+
+/* --- */
+
+static int open_watch(dlab_trial *t, dlab_ctx *ctx)
+{
+    dlab_client_watch *x = &t->watch;
+    x->rules = t->clients;
+    x->table = HISTORY_TABLE;
+    x->keeps_history = t->params->check_history;
+    x->from = dlab_ns(t->params->warmup);
+    if (t->metrics != NULL) {
+        x->latency = &t->metrics->latency;
+        x->read_latency = &t->metrics->read_latency;
+    }
+    return dlab_client_watch_open(x, ctx);
+}
+
+static int open_trial(dlab_trial *t, dlab_ctx *ctx)
+{
+    const dlab_trial_params *p = t->params;
+    dlab_fault_row rows[DLAB_FAULT_RATES + DLAB_TRIAL_PLANNED_MAX];
+    size_t count = dlab_fault_rate_rows(&p->rates, rows);
+    for (size_t i = 0; i < t->planned_count; i++) rows[count++] = t->planned[i];
+    if (t->clients != NULL && open_watch(t, ctx)) return ctx->err.code;
+    t->setup = (dlab_world_setup){ .core = t->core,
+                                   .network = &p->network,
+                                   .clocks = &p->clocks,
+                                   .disks = t->disks,
+                                   .faults = p->faults,
+                                   .more_faults = rows,
+                                   .more_fault_count = count,
+                                   .fault_nodes = t->servers,
+                                   .leases = t->leases,
+                                   .beside = t->beside,
+                                   .processing = t->processing,
+                                   .check = true,
+                                   .trace_table = TRACE_TABLE,
+                                   .arg = t,
+                                   .on_output = hear,
+                                   .on_event = t->on_event != NULL ? pass_event : NULL,
+                                   .parks_timers = t->parks_timers };
+    const int code = dlab_world_open(&t->world, &t->setup, ctx);
+    t->setup.more_faults = NULL; /* the world has copied them */
+    t->setup.more_fault_count = 0;
+    return code;
+}
+
+int dlab_trial_run(dlab_trial *t, dlab_ctx *ctx)
+{
+    const dlab_trial_params *p = t->params;
+    demand d = { .trial = t };
+    bool stuck = false;
+    if (open_trial(t, ctx) || (t->begin != NULL && t->begin(t->arg, &t->world))) return ctx->err.code;
+    int end = run_until(t, dlab_ns(p->duration));
+    if (end < 0) return ctx->err.code;
+
+    const bool heals = end == 0 && p->heal_time > 0 && t->world.broken < 0;
+    if (!measures_healing(p)) measure(t, end != 0);
+    if (heals) end = heal(t, &d, &stuck);
+    if (end < 0) return ctx->err.code;
+    if (measures_healing(p)) measure(t, end != 0 || !heals);
+
+    if (judge(t) < 0 || (heals && end == 0 && probe_unseen(&d, &stuck) < 0)) return ctx->err.code;
+    conclude(&d, stuck);
+    return DLAB_OK;
+}
+
+int dlab_trial_close(dlab_trial *t, int code)
+{
+    if (code == DLAB_OK) count_violations(t); /* a model may have judged more since the run */
+    if (t->world.ctx != NULL) {
+        if (code == DLAB_OK) code = dlab_world_finish(&t->world);
+        dlab_world_close(&t->world);
+    }
+    dlab_client_watch_close(&t->watch);
+    return code;
+}

@@ -1,0 +1,72 @@
+/* Bodies of messages are JSON objects. Here they are read (a view of the tree of engine/history/notation.h, in which
+ * a missing value is a value too, so that lookups can be chained) and written. */
+#ifndef DISTLAB_PROTOCOL_WORKLOADS_BODY_H
+#define DISTLAB_PROTOCOL_WORKLOADS_BODY_H
+#include "engine/history/notation.h"
+
+/* A value inside a parsed body; valid until its reader parses again or is closed. */
+typedef struct dlab_json {
+    const dlab_reader *reader;
+    const dlab_form *node; /* NULL: missing */
+    uint32_t end;          /* the node behind the list or object that contains it */
+} dlab_json;
+
+/* Parse one JSON object; anything else is DLAB_EINVAL. The reader is zeroed or was used here before (its
+ * memory is used again); dlab_reader_close releases it. The text need not outlive the call. */
+int dlab_json_parse(dlab_reader *reader, const char *text, size_t length, dlab_memory *memory, dlab_json *out,
+                    dlab_error *err);
+
+/* Is the value there, and of this DLAB_NODE_* kind (NIL, BOOL, INT, REAL, TEXT, LIST, MAP)? */
+static inline bool dlab_json_is(dlab_json value, uint32_t kind)
+{
+    return value.node != NULL && value.node->kind == kind;
+}
+
+/* The member of an object, the element of a list; missing if there is none. */
+dlab_json dlab_json_get(dlab_json object, const char *name);
+dlab_json dlab_json_at(dlab_json list, size_t index);
+
+/* for (dlab_json e = dlab_json_first(list); e.node != NULL; e = dlab_json_next(e)). An object gives name,
+ * value, name, value. The count is that of elements or members. */
+dlab_json dlab_json_first(dlab_json container);
+dlab_json dlab_json_next(dlab_json element);
+size_t dlab_json_count(dlab_json container);
+
+/* The value as an integer; false if it is none. */
+bool dlab_json_int(dlab_json value, int64_t *number);
+
+/* The bytes of a string, without a zero behind them (NULL if it is none); and whether it is this string. */
+const char *dlab_json_text(dlab_json value, size_t *length);
+bool dlab_json_says(dlab_json value, const char *text);
+
+/* Text being written. The first error stays in `code` and later writes do nothing: check once at the end. */
+typedef struct dlab_json_out {
+    dlab_buffer text; /* char; rows is followed by a zero byte after every write */
+    dlab_memory *memory;
+    dlab_error *err;
+    int code;
+} dlab_json_out;
+
+static inline dlab_json_out dlab_json_writer(dlab_memory *memory, dlab_error *err)
+{
+    return (dlab_json_out){ .text = { .row_size = 1 }, .memory = memory, .err = err };
+}
+void dlab_json_clear(dlab_json_out *out); /* empty, and keep the memory */
+void dlab_json_release(dlab_json_out *out);
+
+/* Append text as it is, formatted text, or a string with quotes and escapes. Each returns out->code.
+ * Canonical form has no spaces, and the names of an object are in the order of their bytes. */
+int dlab_json_raw(dlab_json_out *out, const char *text, size_t length);
+__attribute__((format(printf, 2, 3))) int dlab_json_printf(dlab_json_out *out, const char *format, ...);
+int dlab_json_string(dlab_json_out *out, const char *text, size_t length);
+
+/* Append a real number; one that is not finite is NaN, Infinity or -Infinity. */
+int dlab_json_real(dlab_json_out *out, double real);
+
+/* Append a value in canonical form, so that equal values give equal text; a missing value is null. */
+int dlab_json_copy(dlab_json_out *out, dlab_json value);
+
+/* The same for an object, with the integer member `name` (msg_id, in_reply_to) added or replaced. */
+int dlab_json_copy_with(dlab_json_out *out, dlab_json object, const char *name, int64_t number);
+
+#endif

@@ -1,0 +1,368 @@
+/* kafka: append-only logs with offsets. A client sends numbers to a few keys, each number to a key once. It
+ * is also a consumer: it polls its keys from where it stopped, and commits what it got. Now and then it takes
+ * other keys, and begins at their committed offsets. At the end one client for each node polls every log from
+ * its beginning to the highest offset that was acknowledged. */
+#include "engine/protocol/workloads/kafka.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "engine/protocol/workloads/key_pool.h"
+
+enum { KEY_COUNT = 4, WRITES_PER_KEY = 32, ASSIGNED_MAX = 4, REASSIGN_ONE_IN = 10, NAME_BYTES = 24 };
+enum { TRIES = 3 }; /* final polls in a row that may fail, or bring nothing new */
+
+static const char *const types[] = { "send", "poll", "commit_offsets", "list_committed_offsets", NULL };
+
+typedef struct position {
+    char name[NAME_BYTES];
+    int64_t key, next; /* next: the offset to poll from */
+    bool uncommitted;
+} position;
+
+typedef struct consumer {
+    position at[ASSIGNED_MAX]; /* in the order of their names */
+    int count, fruitless, failed;
+    bool rewound;     /* the final polls have begun */
+    int64_t next_key; /* of the final polls */
+} consumer;
+
+typedef struct state {
+    dlab_key_pool keys;
+    dlab_buffer consumers, ends; /* int64_t by key: the highest acknowledged offset + 1 */
+    uint32_t f[DLAB_LOG_REQUESTS];
+    bool drawn; /* `request` has made a send; a search makes its own */
+} state;
+
+static consumer *consumer_of(const dlab_exam *exam, int32_t client)
+{
+    return (consumer *)(void *)((state *)exam->state)->consumers.rows + client;
+}
+
+static int64_t *ends_of(const state *s) { return (int64_t *)(void *)s->ends.rows; }
+
+static int open_logs(dlab_exam *exam)
+{
+    state *const s = exam->state;
+    s->consumers.row_size = sizeof(consumer);
+    s->ends.row_size = sizeof(int64_t);
+    int code = dlab_key_pool_open(&s->keys, exam, KEY_COUNT, "max_writes_per_key", WRITES_PER_KEY);
+    for (int k = 0; k < DLAB_LOG_REQUESTS && code == DLAB_OK; k++)
+        code = dlab_history_intern(&exam->history, types[k], strlen(types[k]), &s->f[k], exam->err);
+    if (code != DLAB_OK) return code;
+    return dlab_buffer_push(&s->consumers, exam->memory, NULL, (size_t)exam->setup.clients, exam->err);
+}
+
+static void close_logs(dlab_exam *exam)
+{
+    state *const s = exam->state;
+    dlab_buffer_free(&s->consumers, exam->memory);
+    dlab_buffer_free(&s->ends, exam->memory);
+}
+
+static void assign(consumer *c, int64_t key)
+{
+    position p = { .key = key };
+    (void)snprintf(p.name, sizeof p.name, "%" PRId64, key);
+    for (int k = 0; k < c->count; k++)
+        if (c->at[k].key == key) return;
+    int k = c->count++;
+    for (; k > 0 && strcmp(c->at[k - 1].name, p.name) > 0; k--) c->at[k] = c->at[k - 1];
+    c->at[k] = p;
+}
+
+static int ask_send(dlab_json_out *out, int64_t key, int64_t message)
+{
+    return dlab_json_printf(out, "{\"key\":\"%" PRId64 "\",\"msg\":%" PRId64 ",\"type\":\"send\"}", key,
+                            message);
+}
+
+static int ask_offsets(consumer *c, bool commit, dlab_json_out *out)
+{
+    const char *comma = "";
+    (void)dlab_json_printf(out, "{\"offsets\":{");
+    for (position *p = c->at; p < c->at + c->count; p++) {
+        if (commit && !p->uncommitted) continue;
+        (void)dlab_json_printf(out, "%s\"%s\":%" PRId64, comma, p->name, p->next - commit);
+        p->uncommitted = false;
+        comma = ",";
+    }
+    return dlab_json_printf(out, "},\"type\":\"%s\"}", commit ? "commit_offsets" : "poll");
+}
+
+static int ask_assignment(state *s, consumer *c, dlab_rng *rng, dlab_json_out *out)
+{
+    c->count = 0;
+    for (int k = 0; k < ASSIGNED_MAX; k++) assign(c, dlab_key_pool_draw(&s->keys, rng, false).key);
+    for (int k = 0; k < c->count; k++)
+        (void)dlab_json_printf(out, "%s\"%s\"", k == 0 ? "{\"keys\":[" : ",", c->at[k].name);
+    return dlab_json_printf(out, "],\"type\":\"list_committed_offsets\"}");
+}
+
+static int ask_final(const state *s, consumer *c, dlab_json_out *out)
+{
+    if (!c->rewound) *c = (consumer){ .rewound = true };
+    if (c->failed >= TRIES) return DLAB_OK;
+    int kept = 0;
+    for (int k = 0; k < c->count && c->fruitless < TRIES; k++)
+        if (c->at[k].next < ends_of(s)[c->at[k].key]) c->at[kept++] = c->at[k];
+    if ((c->count = kept) == 0) c->fruitless = 0;
+    while (kept == 0 && c->count < ASSIGNED_MAX && c->next_key < (int64_t)s->ends.count)
+        assign(c, c->next_key++);
+    return c->count > 0 ? ask_offsets(c, false, out) : DLAB_OK;
+}
+
+/* A poll or a commit of the keys from `first` to `last`, which have one digit, all with the same offset. */
+static int ask_logs(dlab_json_out *out, int type, int64_t first, int64_t last, int64_t offset)
+{
+    for (int64_t key = first; key <= last; key++)
+        (void)dlab_json_printf(out, "%s\"%" PRId64 "\":%" PRId64, key == first ? "{\"offsets\":{" : ",", key,
+                               offset);
+    return dlab_json_printf(out, "},\"type\":\"%s\"}", types[type]);
+}
+
+/* The final polls of a search begin at each of the first offsets. Longer logs are then read to their end. */
+static int ask_searched(const state *s, consumer *c, int64_t turn, dlab_json_out *out)
+{
+    const int64_t keys = (int64_t)s->ends.count;
+    if (turn < TRIES) return ask_logs(out, DLAB_LOG_POLL, 0, keys > 0 ? keys - 1 : 0, turn);
+    for (int64_t key = 0; key < keys; key++)
+        if (ends_of(s)[key] > TRIES) return ask_final(s, c, out);
+    return DLAB_OK;
+}
+
+static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+                   dlab_json_out *out)
+{
+    state *const s = exam->state;
+    consumer *const c = consumer_of(exam, client);
+    if (phase == DLAB_EXAM_SETUP || (phase == DLAB_EXAM_FINAL && client >= exam->setup.nodes)) return DLAB_OK;
+    if (phase == DLAB_EXAM_FINAL) return s->drawn ? ask_final(s, c, out) : ask_searched(s, c, turn, out);
+
+    for (int k = 0; k < c->count; k++)
+        if (c->at[k].uncommitted) return ask_offsets(c, true, out);
+    if (dlab_rng_below(rng, 2) == 0) {
+        const bool moves = c->count == 0 || dlab_rng_below(rng, REASSIGN_ONE_IN) == 0;
+        return moves ? ask_assignment(s, c, rng, out) : ask_offsets(c, false, out);
+    }
+    const dlab_key_slot slot = dlab_key_pool_draw(&s->keys, rng, true);
+    s->drawn = true;
+    const size_t missing = (size_t)s->keys.next - s->ends.count;
+    const int code =
+        missing > 0 ? dlab_buffer_push(&s->ends, exam->memory, NULL, missing, exam->err) : DLAB_OK;
+    return code != DLAB_OK ? code : ask_send(out, slot.key, slot.uses);
+}
+
+/* Everybody sends to one log, and the first client looks at it. */
+static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+{
+    (void)exam;
+    if (turn == 0) return ask_send(out, 0, client + 1);
+    return turn == 1 && client == 0 ? ask_logs(out, DLAB_LOG_POLL, 0, 0, 0) : DLAB_OK;
+}
+
+/* The number of a key that is a text in the history. */
+static uint64_t key_number(const dlab_exam *exam, dlab_value key)
+{
+    return strtoull(dlab_history_text(&exam->history, (uint32_t)key.number, &(size_t){ 0 }), NULL, 10);
+}
+
+/* Any client may go on where a poll has ended, and its own client may commit what it has brought. A poll that
+ * began further on would look to the checker as if messages were lost. */
+static void offer_after(const dlab_exam *exam, const dlab_exam_call *poll, int32_t client, dlab_json_out *out)
+{
+    const dlab_history *const h = &exam->history;
+    for (uint32_t k = 0; k < poll->result.count; k++) {
+        const dlab_value *const pair = dlab_history_elements(h, dlab_history_elements(h, poll->result)[k]);
+        const int64_t key = (int64_t)key_number(exam, pair[0]);
+        if (pair[1].count == 0 || key < 0 || key >= dlab_exam_keys(exam, "key_count")) continue;
+        const dlab_value last = dlab_history_elements(h, pair[1])[pair[1].count - 1];
+        const int64_t offset = dlab_history_elements(h, last)[0].number;
+        (void)ask_logs(out, DLAB_LOG_POLL, key, key, offset < INT64_MAX - 1 ? offset + 1 : offset);
+        dlab_exam_end(out, true);
+        if (poll->client != client) continue;
+        (void)ask_logs(out, DLAB_LOG_COMMIT, key, key, offset);
+        dlab_exam_end(out, true);
+    }
+}
+
+static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+{
+    const uint32_t *const f = ((const state *)exam->state)->f;
+    const int64_t keys = dlab_exam_keys(exam, "key_count");
+    for (int64_t key = 0; key < keys; key++) {
+        (void)ask_send(out, key, fresh + 1);
+        dlab_exam_end(out, dlab_exam_key_overlaps(exam, "key_count", key));
+    }
+    (void)ask_logs(out, DLAB_LOG_POLL, 0, keys - 1, 0);
+    dlab_exam_end(out, true);
+    for (int64_t key = 0; key < keys; key++)
+        (void)dlab_json_printf(out, "%s\"%" PRId64 "\"", key == 0 ? "{\"keys\":[" : ",", key);
+    (void)dlab_json_printf(out, "],\"type\":\"list_committed_offsets\"}");
+    dlab_exam_end(out, true);
+    for (size_t k = 0; k < exam->calls.count; k++) {
+        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+        if (call->f == f[DLAB_LOG_POLL] && call->outcome == DLAB_HISTORY_OK)
+            offer_after(exam, call, client, out);
+    }
+}
+
+static void describe(const dlab_exam *exam, dlab_json_out *out)
+{
+    (void)dlab_json_printf(
+        out,
+        "a send of a new message to log %s, a poll of all logs from the start or of one log from where a "
+        "poll ended, a commit_offsets of what the client has polled, or a list_committed_offsets of all logs",
+        dlab_exam_key_words(dlab_exam_keys(exam, "key_count")));
+    dlab_exam_describe_keys(exam, "key_count", out);
+    (void)dlab_json_printf(out, ". A poll may be stale, and a list of committed offsets may miss commits");
+}
+
+static const dlab_exam_alphabet alphabet = { types, (const char *const[]){ "key_count", NULL }, offer,
+                                             describe };
+
+static bool is_offset(dlab_json value)
+{
+    int64_t offset;
+    return dlab_json_int(value, &offset) && offset >= 0 && offset < INT64_MAX;
+}
+
+static bool is_log(dlab_json value)
+{
+    for (dlab_json e = dlab_json_first(value); e.node != NULL; e = dlab_json_next(e))
+        if (!dlab_json_is(e, DLAB_NODE_LIST) || dlab_json_count(e) != 2 || !is_offset(dlab_json_at(e, 0)))
+            return false;
+    return dlab_json_is(value, DLAB_NODE_LIST);
+}
+
+static bool is_object_of(dlab_json object, bool (*fits)(dlab_json))
+{
+    if (!dlab_json_is(object, DLAB_NODE_MAP)) return false;
+    for (dlab_json e = dlab_json_first(object); e.node != NULL; e = dlab_json_next(dlab_json_next(e)))
+        if (!fits(dlab_json_next(e))) return false;
+    return true;
+}
+
+static int pairs_of(dlab_exam *exam, dlab_json object, dlab_value *list)
+{
+    dlab_buffer pairs = { .row_size = sizeof(dlab_value) };
+    int code = DLAB_OK;
+    for (dlab_json e = dlab_json_first(object); e.node != NULL && code == DLAB_OK;) {
+        dlab_value both[2], pair;
+        for (int k = 0; k < 2 && code == DLAB_OK; k++, e = dlab_json_next(e))
+            code = dlab_exam_value(exam, e, &both[k]);
+        if (code == DLAB_OK) code = dlab_history_list(&exam->history, both, 2, &pair, exam->err);
+        if (code == DLAB_OK) code = dlab_buffer_push(&pairs, exam->memory, &pair, 1, exam->err);
+    }
+    if (code == DLAB_OK)
+        code = dlab_history_list(&exam->history, (const dlab_value *)(void *)pairs.rows, pairs.count, list,
+                                 exam->err);
+    dlab_buffer_free(&pairs, exam->memory);
+    return code;
+}
+
+/* The final polls of a search cover the logs up to the highest that it has sent to. */
+static int note_log(dlab_exam *exam, uint64_t key)
+{
+    state *const s = exam->state;
+    if (key >= DLAB_EXAM_KEYS_MAX || key < s->ends.count) return DLAB_OK;
+    return dlab_buffer_push(&s->ends, exam->memory, NULL, (size_t)key + 1 - s->ends.count, exam->err);
+}
+
+static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+{
+    const uint32_t *const f = ((const state *)exam->state)->f;
+    const dlab_json key = dlab_json_get(body, "key"), message = dlab_json_get(body, "msg");
+    const dlab_json offsets = dlab_json_get(body, "offsets"), keys = dlab_json_get(body, "keys");
+    if (call->f == f[DLAB_LOG_LIST] && dlab_json_is(keys, DLAB_NODE_LIST))
+        return dlab_exam_value(exam, keys, &call->argument);
+    if ((call->f == f[DLAB_LOG_POLL] || call->f == f[DLAB_LOG_COMMIT]) && is_object_of(offsets, is_offset))
+        return pairs_of(exam, offsets, &call->argument);
+    if (call->f != f[DLAB_LOG_SEND] || !dlab_json_is(key, DLAB_NODE_TEXT) || message.node == NULL ||
+        dlab_json_is(message, DLAB_NODE_LIST))
+        return dlab_fail(exam->err, DLAB_EINVAL,
+                         "a request of kafka must be send (key, a msg that is no list), poll (offsets), "
+                         "commit_offsets (offsets) or list_committed_offsets (keys)");
+    int code = dlab_exam_value(exam, key, &call->key);
+    if (code == DLAB_OK) code = note_log(exam, key_number(exam, call->key));
+    return code != DLAB_OK ? code : dlab_exam_value(exam, message, &call->argument);
+}
+
+static int sent(dlab_exam *exam, dlab_exam_call *call, dlab_json offset)
+{
+    const state *const s = exam->state;
+    if (!is_offset(offset)) return dlab_exam_malformed(exam, call, "\"offset\" must be an integer from 0 on");
+    call->result = dlab_int(offset.node->number);
+    const uint64_t key = key_number(exam, call->key);
+    if (key < s->ends.count && ends_of(s)[key] <= call->result.number)
+        ends_of(s)[key] = call->result.number + 1;
+    return DLAB_OK;
+}
+
+static int polled(dlab_exam *exam, dlab_exam_call *call, consumer *c, dlab_json logs)
+{
+    if (!is_object_of(logs, is_log))
+        return dlab_exam_malformed(exam, call, "\"msgs\" must map keys to lists of [offset, message]");
+    c->fruitless++;
+    for (position *p = c->at; p < c->at + c->count; p++)
+        for (dlab_json e = dlab_json_first(dlab_json_get(logs, p->name)); e.node != NULL;
+             e = dlab_json_next(e)) {
+            const int64_t offset = dlab_json_at(e, 0).node->number;
+            if (offset < p->next) continue;
+            p->next = offset + 1;
+            p->uncommitted = true;
+            c->fruitless = 0;
+        }
+    return pairs_of(exam, logs, &call->result);
+}
+
+static int listed(dlab_exam *exam, dlab_exam_call *call, consumer *c, dlab_json offsets)
+{
+    if (!is_object_of(offsets, is_offset))
+        return dlab_exam_malformed(exam, call, "\"offsets\" must map keys to integers from 0 on");
+    for (position *p = c->at; p < c->at + c->count; p++)
+        (void)dlab_json_int(dlab_json_get(offsets, p->name), &p->next);
+    return pairs_of(exam, offsets, &call->result);
+}
+
+static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json body, dlab_json answer)
+{
+    const uint32_t *const f = ((const state *)exam->state)->f;
+    consumer *const c = consumer_of(exam, call->client);
+    (void)body;
+    int code = DLAB_OK;
+    if (call->outcome == DLAB_HISTORY_OK) {
+        if (call->f == f[DLAB_LOG_SEND]) code = sent(exam, call, dlab_json_get(answer, "offset"));
+        if (call->f == f[DLAB_LOG_POLL]) code = polled(exam, call, c, dlab_json_get(answer, "msgs"));
+        if (call->f == f[DLAB_LOG_LIST]) code = listed(exam, call, c, dlab_json_get(answer, "offsets"));
+    }
+    c->failed = call->outcome == DLAB_HISTORY_OK ? 0 : c->failed + 1;
+    return code;
+}
+
+static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+{
+    const uint32_t *const f = ((const state *)exam->state)->f;
+    for (int k = 0; k < DLAB_LOG_REQUESTS; k++) dlab_exam_need_success(exam, f[k], DLAB_EXAM_FEW, verdict);
+    return dlab_log_judge(exam, f, verdict);
+}
+
+const dlab_node_workload dlab_kafka_workload = {
+    .name = "kafka",
+    .doc = "Clients append to logs, poll them and commit offsets; no message may be lost, moved or skipped.",
+    .options = (const char *const[]){ "key_count", "max_writes_per_key", NULL },
+    .invariants = dlab_log_anomalies,
+    .results = dlab_log_anomalies,
+    .state_size = sizeof(state),
+    .final_reads = true,
+    .open = open_logs,
+    .close = close_logs,
+    .request = request,
+    .alphabet = &alphabet,
+    .example = example,
+    .invoke = invoke,
+    .reply = reply,
+    .judge = judge,
+};

@@ -1,0 +1,36 @@
+/* What the clients of the workload kafka (kafka.c) leave for its checker (kafka_check.c). In the history an
+ * object is the list of its pairs [name value]:
+ *
+ *     send                     key, argument: the message, result: the offset
+ *     poll                     argument: [[key offset] ...], result: [[key [[offset message] ...]] ...]
+ *     commit_offsets           argument: [[key offset] ...]
+ *     list_committed_offsets   argument: [key ...], result: [[key offset] ...] */
+#ifndef DISTLAB_PROTOCOL_WORKLOADS_KAFKA_H
+#define DISTLAB_PROTOCOL_WORKLOADS_KAFKA_H
+#include "engine/protocol/workloads/workload.h"
+
+/* The names are Jepsen's, but for two that it has no check for: unsent_message and committed_ahead. Causes
+ * stand before their effects, since a verdict names the first anomaly that has a case. */
+#define DLAB_LOG_ANOMALIES(X)                                                                            \
+    X(INCONSISTENT_OFFSETS, "inconsistent_offsets")   /* two messages at one offset */                   \
+    X(DUPLICATE, "duplicate")                         /* one message at two offsets */                   \
+    X(G1A, "g1a")                                     /* a poll returned what was refused */             \
+    X(UNSENT_MESSAGE, "unsent_message")               /* or what nobody sent to that key */              \
+    X(NONMONOTONIC_SEND, "nonmonotonic_send")         /* a client's offsets did not grow */              \
+    X(INT_NONMONOTONIC_POLL, "int_nonmonotonic_poll") /* nor those within one poll */                    \
+    X(NONMONOTONIC_POLL, "nonmonotonic_poll")         /* a poll began before the offset it asked for */  \
+    X(LOST_WRITE, "lost_write")                       /* acknowledged, never polled, and overtaken */    \
+    X(INT_POLL_SKIP, "int_poll_skip")                 /* a poll left out a message in its middle */      \
+    X(POLL_SKIP, "poll_skip")                         /* or at its beginning */                          \
+    X(COMMITTED_AHEAD, "committed_ahead")             /* a listed offset is past uncommitted messages */ \
+    X(UNSEEN, "unseen")                               /* acknowledged, and missing from the last polls */
+
+enum { DLAB_LOG_SEND, DLAB_LOG_POLL, DLAB_LOG_COMMIT, DLAB_LOG_LIST, DLAB_LOG_REQUESTS };
+
+/* Their names, ending with NULL. */
+extern const char *const dlab_log_anomalies[];
+
+/* Count the cases of each anomaly; `f` has the history's id of each type of request. */
+int dlab_log_judge(dlab_exam *exam, const uint32_t f[DLAB_LOG_REQUESTS], dlab_exam_verdict *verdict);
+
+#endif

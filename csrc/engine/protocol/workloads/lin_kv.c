@@ -1,0 +1,266 @@
+/* lin-kv: clients read, write and compare-and-set a few registers with the values 0 to 4, and the history of
+ * each key must be linearizable (check.h). As in Maelstrom, a definite error says only that nothing happened.
+ * One thing is stricter: error 20 in reply to a read counts as a read of nil, so that a store that forgets a
+ * key is caught. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <distlab/check.h>
+
+#include "engine/protocol/workloads/key_pool.h"
+
+enum { VALUES = 5, NO_KEY = 20, KEY_COUNT = 3, OPS_PER_KEY = 60, STATES_MAX = 2000000, SHOWN_MAX = 5 };
+enum { CAS_TRIES = 60 }; /* most of them rightly find another value */
+
+static int open_keys(dlab_exam *exam)
+{
+    return dlab_key_pool_open(exam->state, exam, KEY_COUNT, "ops_per_key", OPS_PER_KEY);
+}
+
+static int ask(dlab_json_out *out, uint32_t f, int64_t key, int from, int to)
+{
+    if (f == DLAB_F_READ) return dlab_json_printf(out, "{\"key\":%" PRId64 ",\"type\":\"read\"}", key);
+    if (f == DLAB_F_WRITE)
+        return dlab_json_printf(out, "{\"key\":%" PRId64 ",\"type\":\"write\",\"value\":%d}", key, to);
+    return dlab_json_printf(out, "{\"from\":%d,\"key\":%" PRId64 ",\"to\":%d,\"type\":\"cas\"}", from, key,
+                            to);
+}
+
+static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+                   dlab_json_out *out)
+{
+    static const uint32_t mix[] = { DLAB_F_READ, DLAB_F_READ, DLAB_F_WRITE, DLAB_F_CAS, DLAB_F_CAS };
+    (void)client, (void)turn;
+    if (phase != DLAB_EXAM_MAIN) return DLAB_OK;
+    const int64_t key = dlab_key_pool_draw(exam->state, rng, true).key;
+    const uint32_t f = mix[dlab_rng_below(rng, sizeof mix / sizeof *mix)];
+    const int from = (int)dlab_rng_below(rng, VALUES);
+    return ask(out, f, key, from, (int)dlab_rng_below(rng, VALUES));
+}
+
+/* The first client writes and reads; the others race to replace its value. */
+static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+{
+    (void)exam;
+    if (turn == 0) return ask(out, client == 0 ? DLAB_F_WRITE : DLAB_F_CAS, 0, 1, client + 1);
+    return turn == 1 && client == 0 ? ask(out, DLAB_F_READ, 0, 0, 0) : DLAB_OK;
+}
+
+/* The value that a call tries to store under this key; -1: none. */
+static int64_t stored_by(const dlab_exam *exam, const dlab_exam_call *call, int64_t key)
+{
+    if (call->f == DLAB_F_READ || call->key.number != key) return -1;
+    if (call->f == DLAB_F_WRITE) return call->argument.number;
+    return dlab_history_elements(&exam->history, call->argument)[1].number;
+}
+
+static bool was_sent(const dlab_exam *exam, int64_t key, int64_t value)
+{
+    for (size_t k = 0; k < exam->calls.count; k++)
+        if (stored_by(exam, &dlab_exam_calls(exam)[k], key) == value) return true;
+    return false;
+}
+
+static void offer_one(const dlab_exam *exam, dlab_json_out *out, uint32_t f, int64_t key, int64_t from,
+                      int64_t to)
+{
+    (void)ask(out, f, key, (int)from, (int)to);
+    dlab_exam_end(out, dlab_exam_key_overlaps(exam, "key_count", key));
+}
+
+/* One value that nobody has sent stands for all of them. */
+static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+{
+    (void)client;
+    for (int64_t key = 0; key < dlab_exam_keys(exam, "key_count"); key++) {
+        offer_one(exam, out, DLAB_F_WRITE, key, 0, fresh);
+        offer_one(exam, out, DLAB_F_READ, key, 0, 0);
+        for (size_t k = 0; k < exam->calls.count; k++) {
+            const int64_t sent = stored_by(exam, &dlab_exam_calls(exam)[k], key);
+            if (sent >= 0) offer_one(exam, out, DLAB_F_CAS, key, sent, fresh);
+        }
+        int64_t other = 0;
+        while (other == fresh || was_sent(exam, key, other)) other++;
+        offer_one(exam, out, DLAB_F_CAS, key, other, fresh);
+    }
+}
+
+static void describe(const dlab_exam *exam, dlab_json_out *out)
+{
+    (void)dlab_json_printf(out,
+                           "a read, write or cas of key %s; no value is written twice, and a cas expects any "
+                           "value that was sent before, or one that was not",
+                           dlab_exam_key_words(dlab_exam_keys(exam, "key_count")));
+    dlab_exam_describe_keys(exam, "key_count", out);
+    (void)dlab_json_printf(out, ". A cas that fails must change nothing, but whether it had to fail is not "
+                                "checked");
+}
+
+static const dlab_exam_alphabet alphabet = { (const char *const[]){ "read", "write", "cas", NULL },
+                                             (const char *const[]){ "key_count", NULL }, offer, describe };
+
+static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+{
+    if (call->f != DLAB_F_READ && call->f != DLAB_F_WRITE && call->f != DLAB_F_CAS)
+        return dlab_fail(exam->err, DLAB_EINVAL, "a request of lin-kv must have the type read, write or cas");
+    int code = dlab_exam_value(exam, dlab_json_get(body, "key"), &call->key);
+    if (code != DLAB_OK || call->f == DLAB_F_READ) return code;
+    if (call->f == DLAB_F_WRITE) return dlab_exam_value(exam, dlab_json_get(body, "value"), &call->argument);
+    dlab_value pair[2];
+    code = dlab_exam_value(exam, dlab_json_get(body, "from"), &pair[0]);
+    if (code == DLAB_OK) code = dlab_exam_value(exam, dlab_json_get(body, "to"), &pair[1]);
+    return code != DLAB_OK ? code : dlab_history_list(&exam->history, pair, 2, &call->argument, exam->err);
+}
+
+static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json body, dlab_json answer)
+{
+    (void)body;
+    if (call->f != DLAB_F_READ) return DLAB_OK;
+    if (call->outcome != DLAB_HISTORY_OK) {
+        if (call->error == NO_KEY) call->outcome = DLAB_HISTORY_OK;
+        return DLAB_OK;
+    }
+    const dlab_json value = dlab_json_get(answer, "value");
+    if (value.node == NULL) return dlab_exam_malformed(exam, call, "\"value\" is missing");
+    return dlab_exam_value(exam, value, &call->result);
+}
+
+/* Keys that are lists all compare equal here; the checker tells them apart. */
+static int by_key(const void *x, const void *y)
+{
+    const dlab_operation *a = x, *b = y;
+    if (a->key.kind != b->key.kind) return a->key.kind < b->key.kind ? -1 : 1;
+    if (a->key.kind == DLAB_VALUE_LIST) return 0;
+    return (a->key.number > b->key.number) - (a->key.number < b->key.number);
+}
+
+static int by_key_and_call(const void *x, const void *y)
+{
+    const dlab_operation *a = x, *b = y;
+    const int order = by_key(a, b);
+    return order != 0 ? order : (a->called > b->called) - (a->called < b->called);
+}
+
+/* One operation in words. Its process is the index of its call. */
+static void tell(const dlab_exam *exam, const dlab_operation *op, char *text, size_t size)
+{
+    const dlab_exam_call *const call = &dlab_exam_calls(exam)[op->process];
+    char value[40];
+    (void)dlab_value_format(&exam->history, op->f == DLAB_F_READ ? op->result : op->argument, value,
+                            sizeof value);
+    const char *const verb = dlab_history_text(&exam->history, op->f, &(size_t){ 0 });
+    if (op->outcome == DLAB_HISTORY_OK)
+        (void)snprintf(text, size, "%s %s at n%d (%.4f to %.4f s)", verb, value, call->node,
+                       (double)call->call * 1e-9, (double)call->ret * 1e-9);
+    else
+        (void)snprintf(text, size, "%s %s at n%d (%.4f s, outcome unknown)", verb, value, call->node,
+                       (double)call->call * 1e-9);
+}
+
+static void accuse(const dlab_exam *exam, const dlab_history *part, const dlab_check_result *found,
+                   dlab_exam_verdict *verdict)
+{
+    char key[40], stuck[100], others[SHOWN_MAX * 80] = "";
+    (void)dlab_value_format(part, dlab_history_at(part, found->stuck)->key, key, sizeof key);
+    tell(exam, dlab_history_at(part, found->stuck), stuck, sizeof stuck);
+    const size_t first = found->shrunk_count > SHOWN_MAX ? found->shrunk_count - SHOWN_MAX : 0;
+    size_t used = 0;
+    for (size_t k = first; k < found->shrunk_count && used < sizeof others; k++) {
+        char one[100];
+        if (found->shrunk[k] == found->stuck) continue;
+        tell(exam, dlab_history_at(part, found->shrunk[k]), one, sizeof one);
+        used += (size_t)snprintf(others + used, sizeof others - used, "%s%s", used > 0 ? ", " : "", one);
+    }
+    dlab_exam_violation(verdict, "linearizable", "Key %s is not linearizable: %s %s%s%s.", key, stuck,
+                        used > 0 ? "fits into no order with " : "found a value that nobody had written",
+                        first > 0 ? "earlier requests and " : "", others);
+}
+
+typedef struct charge {
+    dlab_exam *exam;
+    int code;
+} charge;
+
+static bool poll(void *arg, uint64_t states)
+{
+    charge *c = arg;
+    return (c->code = dlab_exam_step(c->exam, states)) != DLAB_OK;
+}
+
+/* The operations of one key as a history that borrows the texts and lists of the whole. */
+static int judge_key(dlab_exam *exam, dlab_operation *ops, size_t count, dlab_exam_verdict *verdict)
+{
+    dlab_history part = exam->history;
+    part.operations = (dlab_buffer){ (char *)ops, count, count, sizeof *ops };
+    part.ordered = false;
+    charge charged = { exam, dlab_exam_step(exam, count) };
+    const dlab_check_options options = { .specification = DLAB_SPECIFICATION_CAS_REGISTER,
+                                         .states_max = STATES_MAX + 100 * (uint64_t)count,
+                                         .explain = verdict->valid,
+                                         .shrink = verdict->valid,
+                                         .poll = poll,
+                                         .poll_arg = &charged };
+    dlab_check_result found;
+    int code = charged.code != DLAB_OK ? charged.code : dlab_history_complete(&part, exam->err);
+    if (code == DLAB_OK) code = dlab_check_history(&part, &options, exam->memory, &found, exam->err);
+    if (code != DLAB_OK) return code;
+    if (found.verdict == DLAB_VERDICT_UNKNOWN)
+        dlab_exam_unknown(verdict, "The search for an order of one key's requests was too large; "
+                                   "lower ops_per_key or the number of clients.");
+    else if (found.verdict == DLAB_VERDICT_NO && verdict->valid) accuse(exam, &part, &found, verdict);
+    else if (found.verdict == DLAB_VERDICT_NO) verdict->violations++;
+    dlab_check_result_free(&found);
+    return charged.code;
+}
+
+static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+{
+    dlab_buffer rows = { .row_size = sizeof(dlab_operation) };
+    int code = DLAB_OK;
+    for (size_t k = 0; k < exam->calls.count && code == DLAB_OK; k++) {
+        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+        /* Places serve as times: unlike times, no two are equal. */
+        const dlab_operation op = { .process = (int64_t)k,
+                                    .call = call->called,
+                                    .ret = call->returned == DLAB_NO_EVENT ? DLAB_NEVER : call->returned,
+                                    .key = call->key,
+                                    .argument = call->argument,
+                                    .result = call->result,
+                                    .f = call->f,
+                                    .outcome = call->outcome,
+                                    .called = call->called };
+        if (!call->hidden) code = dlab_buffer_push(&rows, exam->memory, &op, 1, exam->err);
+    }
+    dlab_operation *const ops = (dlab_operation *)(void *)rows.rows;
+    if (rows.count > 0) qsort(ops, rows.count, sizeof *ops, by_key_and_call);
+    const int64_t before = verdict->violations;
+    double keys = 0;
+    for (size_t first = 0, end = 0; first < rows.count && code == DLAB_OK; first = end, keys++) {
+        while (end < rows.count && by_key(&ops[first], &ops[end]) == 0) end++;
+        code = judge_key(exam, ops + first, end - first, verdict);
+    }
+    dlab_buffer_free(&rows, exam->memory);
+    dlab_exam_need_success(exam, DLAB_F_WRITE, DLAB_EXAM_FEW, verdict);
+    dlab_exam_need_success(exam, DLAB_F_READ, DLAB_EXAM_FEW, verdict);
+    dlab_exam_need_success(exam, DLAB_F_CAS, CAS_TRIES, verdict);
+    dlab_exam_result(verdict, "keys_checked", keys);
+    dlab_exam_result(verdict, "failures", (double)(verdict->violations - before));
+    return code;
+}
+
+const dlab_node_workload dlab_lin_kv_workload = {
+    .name = "lin-kv",
+    .doc = "Clients read, write and compare-and-set keys; the history of each key must be linearizable.",
+    .options = (const char *const[]){ "key_count", "ops_per_key", NULL },
+    .invariants = (const char *const[]){ "linearizable", NULL },
+    .results = (const char *const[]){ "keys_checked", "failures", NULL },
+    .state_size = sizeof(dlab_key_pool),
+    .open = open_keys,
+    .request = request,
+    .alphabet = &alphabet,
+    .example = example,
+    .invoke = invoke,
+    .reply = reply,
+    .judge = judge,
+};

@@ -1,0 +1,419 @@
+/* The workload lock: clients acquire and release locks that have leases and fencing tokens.
+ *
+ *     {"type":"acquire","key":0,"owner":7,"lease":0.2}  ->  {"type":"acquire_ok","token":31} or an error
+ *     {"type":"release","key":0,"owner":7}              ->  {"type":"release_ok"} or an error
+ *
+ * Every acquire has a new owner. The owner holds the lock from the reply until it sends its release, or until
+ * `lease` seconds after it sent the acquire: that is all a client can know. Some owners release late, some
+ * never, and some release a lock that they were refused. The explorer has no clock, so its leases are null.
+ *
+ * mutual_exclusion: no two owners hold one lock at the same time. fencing: tokens of a lock differ, and grow
+ * from one holder to the next. availability: after faults and leases have ended, each lock is free. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "engine/protocol/workloads/workload.h"
+
+enum { KEYS_MAX = 1000, FINAL_ATTEMPTS = 10 };
+
+typedef struct claim {
+    int64_t key, owner;
+    bool open; /* asked for, and no release was sent */
+    bool refused;
+} claim;
+
+typedef struct client_claims {
+    claim current, earlier;
+} client_claims;
+
+/* An instant of the history: its place decides between equal times. */
+typedef struct instant {
+    int64_t time;
+    uint32_t place;
+} instant;
+
+typedef struct grant {
+    int64_t key, owner, token;
+    int32_t client;
+    uint32_t called;
+    instant from, until; /* held in between; not at all if the reply came after the lease */
+    int64_t highest;     /* index of the highest token of this key up to here, in the order of replies */
+} grant;
+
+typedef struct state {
+    int64_t keys, lease_ms;
+    client_claims *clients;
+    bool leased;                 /* an acquire with a lease was sent */
+    int64_t final_key, attempts; /* FINAL: client 0 tries one key after another */
+    int64_t releases;            /* times that it may still send the release of a failed attempt */
+    bool first_refused;          /* then it was not one of its own attempts that blocked the key */
+    int64_t stuck, stuck_key,
+        undetermined; /* keys that were refused and never granted; that gave no clear answer */
+} state;
+
+static int open_exam(dlab_exam *exam)
+{
+    state *const s = exam->state;
+    *s = (state){ .keys = 2, .lease_ms = 200 };
+    int code = dlab_exam_option_int(exam, "keys", 1, KEYS_MAX, &s->keys);
+    if (code == DLAB_OK) code = dlab_exam_option_int(exam, "lease_ms", 1, 3600000, &s->lease_ms);
+    if (code != DLAB_OK) return code;
+    s->clients =
+        dlab_memory_zeroed(exam->memory, (size_t)exam->setup.clients * sizeof(client_claims), exam->err);
+    return s->clients != NULL ? DLAB_OK : exam->err->code;
+}
+
+static void close_exam(dlab_exam *exam)
+{
+    const state *const s = exam->state;
+    if (s->clients != NULL)
+        dlab_memory_free(exam->memory, s->clients, (size_t)exam->setup.clients * sizeof(client_claims));
+}
+
+static int acquire(int64_t key, int64_t owner, int64_t lease_ms, dlab_json_out *out)
+{
+    dlab_json_printf(out, "{\"key\":%" PRId64 ",\"lease\":", key);
+    int64_t fraction = lease_ms % 1000;
+    int digits = 3;
+    for (; digits > 1 && fraction % 10 == 0; digits--) fraction /= 10;
+    if (lease_ms == 0) dlab_json_printf(out, "null");
+    else dlab_json_printf(out, "%" PRId64 ".%0*" PRId64, lease_ms / 1000, digits, fraction);
+    return dlab_json_printf(out, ",\"owner\":%" PRId64 ",\"type\":\"acquire\"}", owner);
+}
+
+static int release(claim c, dlab_json_out *out)
+{
+    return dlab_json_printf(out, "{\"key\":%" PRId64 ",\"owner\":%" PRId64 ",\"type\":\"release\"}", c.key,
+                            c.owner);
+}
+
+static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+                   dlab_json_out *out)
+{
+    (void)turn;
+    const state *const s = exam->state;
+    const client_claims *const c = &s->clients[client];
+    const int64_t owner = (int64_t)exam->calls.count * exam->setup.clients + client;
+    if (phase == DLAB_EXAM_FINAL && client == 0 && s->leased && s->final_key < s->keys)
+        return s->releases == 0 ? acquire(s->final_key, owner, s->lease_ms, out) : release(c->current, out);
+    if (phase != DLAB_EXAM_MAIN) return DLAB_OK;
+    if (c->current.open && dlab_rng_unit(rng) < (c->current.refused ? 0.05 : 0.7))
+        return release(c->current, out);
+    if (c->earlier.open && dlab_rng_unit(rng) < 0.2) return release(c->earlier, out);
+    return acquire((int64_t)dlab_rng_below(rng, (uint64_t)s->keys), owner, s->lease_ms, out);
+}
+
+/* Client 0 takes the lock and keeps it. The others take it, give it back and take it again. */
+static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+{
+    if (turn > (client == 0 ? 0 : 2)) return DLAB_OK;
+    if (turn == 1) return release((claim){ .owner = client }, out);
+    return acquire(0, turn * exam->setup.clients + client, 0, out);
+}
+
+static bool was_released(const dlab_exam *exam, int64_t owner)
+{
+    for (size_t k = 0; k < exam->calls.count; k++) {
+        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+        if (call->f == DLAB_F_RELEASE && call->argument.number == owner) return true;
+    }
+    return false;
+}
+
+static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+{
+    for (int64_t key = 0; key < dlab_exam_keys(exam, "keys"); key++) {
+        (void)acquire(key, fresh, 0, out);
+        dlab_exam_end(out, dlab_exam_key_overlaps(exam, "keys", key));
+    }
+    for (size_t k = 0; k < exam->calls.count; k++) {
+        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+        const claim asked = { .key = call->key.number, .owner = call->argument.number };
+        if (call->client != client || call->f != DLAB_F_ACQUIRE || was_released(exam, asked.owner)) continue;
+        (void)release(asked, out);
+        dlab_exam_end(out, true);
+    }
+}
+
+static void describe(const dlab_exam *exam, dlab_json_out *out)
+{
+    (void)dlab_json_printf(out,
+                           "an acquire of lock %s, or the release of an earlier acquire of the same client, "
+                           "granted or not; leases never end, so availability is not checked",
+                           dlab_exam_key_words(dlab_exam_keys(exam, "keys")));
+    dlab_exam_describe_keys(exam, "keys", out);
+}
+
+static const dlab_exam_alphabet alphabet = { (const char *const[]){ "acquire", "release", NULL },
+                                             (const char *const[]){ "keys", NULL }, offer, describe };
+
+/* In the history the argument is the owner, and the result of an acquire is the token. */
+static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+{
+    state *const s = exam->state;
+    client_claims *const c = &s->clients[call->client];
+    claim asked = { .open = true };
+    if (!dlab_json_int(dlab_json_get(body, "key"), &asked.key) ||
+        !dlab_json_int(dlab_json_get(body, "owner"), &asked.owner))
+        return dlab_fail(exam->err, DLAB_EINVAL, "a request for a lock needs the integers key and owner");
+    call->key = dlab_int(asked.key);
+    call->argument = dlab_int(asked.owner);
+    if (call->f != DLAB_F_ACQUIRE) {
+        if (c->current.owner == asked.owner) c->current.open = false;
+        if (c->earlier.owner == asked.owner) c->earlier.open = false;
+        return DLAB_OK;
+    }
+    if (c->current.open && !c->current.refused) c->earlier = c->current;
+    c->current = asked;
+    s->leased |= dlab_json_is(dlab_json_get(body, "lease"), DLAB_NODE_REAL);
+    return DLAB_OK;
+}
+
+static void end_final_attempt(state *s, int32_t outcome)
+{
+    const bool granted = outcome == DLAB_HISTORY_OK;
+    if (s->attempts++ == 0) s->first_refused = outcome == DLAB_HISTORY_FAIL;
+    s->releases = granted ? 0 : FINAL_ATTEMPTS;
+    if (!granted && s->attempts < FINAL_ATTEMPTS) return;
+    if (!granted && s->first_refused) {
+        if (s->stuck++ == 0) s->stuck_key = s->final_key;
+    } else if (!granted) {
+        s->undetermined++;
+    }
+    s->final_key++;
+    s->attempts = 0;
+}
+
+static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json asked, dlab_json body)
+{
+    (void)asked;
+    state *const s = exam->state;
+    if (call->f != DLAB_F_ACQUIRE) {
+        if (s->releases > 0) s->releases = call->outcome == DLAB_HISTORY_INFO ? s->releases - 1 : 0;
+        return DLAB_OK;
+    }
+    int64_t token;
+    if (call->outcome == DLAB_HISTORY_OK) {
+        if (dlab_json_int(dlab_json_get(body, "token"), &token)) call->result = dlab_int(token);
+        else dlab_exam_malformed(exam, call, "\"token\" must be an integer");
+    }
+    s->clients[call->client].current.refused = call->outcome == DLAB_HISTORY_FAIL;
+    if (call->phase == DLAB_EXAM_FINAL) end_final_attempt(s, call->outcome);
+    return DLAB_OK;
+}
+
+static int order(int64_t a, int64_t b) { return (a > b) - (a < b); }
+static bool before(instant a, instant b) { return a.time != b.time ? a.time < b.time : a.place < b.place; }
+
+static int by_owner(const void *a, const void *b)
+{
+    const grant *const x = a, *const y = b;
+    return x->key != y->key ? order(x->key, y->key) : order(x->owner, y->owner);
+}
+
+static int by_reply(const void *a, const void *b)
+{
+    const grant *const x = a, *const y = b;
+    return x->key != y->key ? order(x->key, y->key) : order(x->from.place, y->from.place);
+}
+
+static int by_token(const void *a, const void *b)
+{
+    const grant *const x = a, *const y = b;
+    return x->key == y->key && x->token != y->token ? order(x->token, y->token) : by_reply(a, b);
+}
+
+/* All acquires that succeeded, each with the time for which its owner held the lock. */
+static int collect(dlab_exam *exam, dlab_buffer *found)
+{
+    const state *const s = exam->state;
+    const dlab_exam_call *const calls = dlab_exam_calls(exam);
+    int code = dlab_exam_step(exam, exam->calls.count);
+    for (size_t k = 0; k < exam->calls.count && code == DLAB_OK; k++) {
+        const dlab_exam_call *const call = &calls[k];
+        if (call->f != DLAB_F_ACQUIRE || call->outcome != DLAB_HISTORY_OK) continue;
+        const grant g = { .key = call->key.number,
+                          .owner = call->argument.number,
+                          .token = call->result.number,
+                          .client = call->client,
+                          .called = call->called,
+                          .from = { call->ret, call->returned },
+                          .until = { s->leased ? call->call + s->lease_ms * 1000000 : DLAB_NEVER, 0 } };
+        code = dlab_buffer_push(found, exam->memory, &g, 1, exam->err);
+    }
+    if (code != DLAB_OK || found->count == 0) return code;
+    qsort(found->rows, found->count, sizeof(grant), by_owner);
+    for (size_t k = 0; k < exam->calls.count; k++) {
+        if (calls[k].f != DLAB_F_RELEASE) continue;
+        const grant wanted = { .key = calls[k].key.number, .owner = calls[k].argument.number };
+        grant *const g = bsearch(&wanted, found->rows, found->count, sizeof(grant), by_owner);
+        const instant sent = { calls[k].call, calls[k].called };
+        if (g != NULL && before(sent, g->until)) g->until = sent;
+    }
+    return DLAB_OK;
+}
+
+/* The grant with the highest token among those whose reply came before the call of grants[k]; or NULL. */
+static const grant *highest_before_call(const grant *grants, size_t k)
+{
+    size_t low = 0, high = k;
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+        if (grants[middle].from.place < grants[k].called) low = middle + 1;
+        else high = middle;
+    }
+    return low > 0 ? &grants[grants[low - 1].highest] : NULL;
+}
+
+/* The grants of one key, in the order of their replies. */
+static void judge_key(grant *grants, size_t count, dlab_exam_verdict *verdict, double *overlaps,
+                      double *inversions)
+{
+    const grant *longest = NULL, *highest_held = NULL;
+    for (size_t k = 0; k < count; k++) {
+        grant *const g = &grants[k];
+        const bool held = before(g->from, g->until);
+        if (held && longest != NULL && before(g->from, longest->until)) {
+            dlab_exam_violation(verdict, "mutual_exclusion",
+                                "c%d got lock %" PRId64 " (owner %" PRId64 ", token %" PRId64
+                                ") while c%d still held it (owner %" PRId64 ", token %" PRId64 ").",
+                                g->client, g->key, g->owner, g->token, longest->client, longest->owner,
+                                longest->token);
+            ++*overlaps;
+        }
+        const grant *above = highest_before_call(grants, k);
+        if (held && highest_held != NULL && (above == NULL || highest_held->token > above->token))
+            above = highest_held;
+        if (above != NULL && above->token > g->token) {
+            dlab_exam_violation(verdict, "fencing",
+                                "c%d got lock %" PRId64 " with token %" PRId64
+                                " after c%d had got it with the higher token %" PRId64 ".",
+                                g->client, g->key, g->token, above->client, above->token);
+            ++*inversions;
+        }
+        const bool is_highest = k == 0 || g->token > grants[grants[k - 1].highest].token;
+        g->highest = is_highest ? (int64_t)k : grants[k - 1].highest;
+        if (held && (longest == NULL || before(longest->until, g->until))) longest = g;
+        if (held && (highest_held == NULL || g->token > highest_held->token)) highest_held = g;
+    }
+}
+
+static void judge_grants(grant *grants, size_t count, dlab_exam_verdict *verdict)
+{
+    double overlaps = 0, inversions = 0, duplicates = 0;
+    if (count > 0) qsort(grants, count, sizeof(grant), by_reply);
+    for (size_t first = 0, end = 0; first < count; first = end) {
+        while (end < count && grants[end].key == grants[first].key) end++;
+        judge_key(grants + first, end - first, verdict, &overlaps, &inversions);
+    }
+    if (count > 0) qsort(grants, count, sizeof(grant), by_token);
+    for (size_t k = 1; k < count; k++) {
+        const grant *const a = &grants[k - 1], *const b = &grants[k];
+        if (a->key != b->key || a->token != b->token) continue;
+        dlab_exam_violation(verdict, "fencing",
+                            "Lock %" PRId64 " was granted twice with token %" PRId64 ": to c%d and to c%d.",
+                            a->key, a->token, a->client, b->client);
+        duplicates++;
+    }
+    dlab_exam_result(verdict, "acquired_count", (double)count);
+    dlab_exam_result(verdict, "overlap_count", overlaps);
+    dlab_exam_result(verdict, "out_of_order_count", inversions);
+    dlab_exam_result(verdict, "duplicated_count", duplicates);
+}
+
+/* A server that restarts as the faults end may wait for a whole lease again, so two must have passed. */
+static void judge_availability(dlab_exam *exam, dlab_exam_verdict *verdict)
+{
+    const state *const s = exam->state;
+    int64_t last = 0, final = DLAB_NEVER;
+    for (size_t k = 0; k < exam->calls.count && final == DLAB_NEVER; k++) {
+        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+        if (call->phase == DLAB_EXAM_FINAL) final = call->call;
+        else if (call->f == DLAB_F_ACQUIRE) last = call->call;
+    }
+    if (s->stuck > 0 && final - last >= 2 * s->lease_ms * 1000000)
+        dlab_exam_violation(verdict, "availability",
+                            "Lock %" PRId64 " was still refused %.3g s after the last request for a lease of "
+                            "%.3g s.",
+                            s->stuck_key, (double)(final - last) * 1e-9, (double)s->lease_ms * 1e-3);
+    else if (s->stuck > 0)
+        dlab_exam_unknown(verdict,
+                          "A lease may still have run at the end; heal_time must exceed two leases.");
+    else if (s->undetermined > 0)
+        dlab_exam_unknown(verdict,
+                          "No final attempt to acquire a lock succeeded, and the first got no reply.");
+}
+
+/* The last grant of a key, in the order of calls. */
+typedef struct lease {
+    int64_t owner, end;
+    int64_t freed; /* when its release was acknowledged; DLAB_NEVER before that, and after a refusal */
+} lease;
+
+/* Leases alone keep the invariants, so a service that refuses or ignores releases would pass. A late release
+ * may fail, and a free lock may be refused now and then: only what never works is reported. */
+static int need_releases(dlab_exam *exam, dlab_exam_verdict *verdict)
+{
+    const state *const s = exam->state;
+    const size_t bytes = (size_t)s->keys * sizeof(lease);
+    lease *const leases = dlab_memory_zeroed(exam->memory, bytes, exam->err);
+    if (leases == NULL) return exam->err->code;
+    size_t timely = 0, released = 0, refused = 0, reused = 0;
+    for (size_t k = 0; k < exam->calls.count; k++) {
+        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+        if (call->key.number < 0 || call->key.number >= s->keys) continue;
+        lease *const last = &leases[call->key.number];
+        const bool ok = call->outcome == DLAB_HISTORY_OK;
+        if (call->f == DLAB_F_RELEASE) {
+            released += ok;
+            if (call->argument.number != last->owner || call->call >= last->end) continue;
+            timely++;
+            if (ok) last->freed = call->ret;
+        } else if (ok) {
+            reused += call->ret < last->end;
+            *last = (lease){ call->argument.number, call->call + s->lease_ms * 1000000, DLAB_NEVER };
+        } else if (call->outcome == DLAB_HISTORY_FAIL && call->call > last->freed && call->ret < last->end) {
+            refused++;
+            last->freed = DLAB_NEVER;
+        }
+    }
+    dlab_memory_free(exam->memory, leases, bytes);
+    dlab_exam_need_some("release by a holder", timely, released, verdict);
+    if (refused >= DLAB_EXAM_FEW && reused == 0)
+        dlab_exam_unknown(verdict,
+                          "No released lock was granted again before its lease ended (%zu were refused), so "
+                          "release seems to have no effect.",
+                          refused);
+    return DLAB_OK;
+}
+
+static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+{
+    dlab_buffer grants = { .row_size = sizeof(grant) };
+    const int code = collect(exam, &grants);
+    if (code == DLAB_OK) {
+        judge_grants((grant *)(void *)grants.rows, grants.count, verdict);
+        judge_availability(exam, verdict);
+    }
+    dlab_buffer_free(&grants, exam->memory);
+    return code == DLAB_OK ? need_releases(exam, verdict) : code;
+}
+
+const dlab_node_workload dlab_lock_workload = {
+    .name = "lock",
+    .doc = "Clients acquire and release locks with leases; holders must not overlap, and tokens must grow.",
+    .options = (const char *const[]){ "keys", "lease_ms", NULL },
+    .invariants = (const char *const[]){ "mutual_exclusion", "fencing", "availability", NULL },
+    .results = (const char *const[]){ "acquired_count", "overlap_count", "out_of_order_count",
+                                      "duplicated_count", NULL },
+    .state_size = sizeof(state),
+    .final_reads = true,
+    .open = open_exam,
+    .close = close_exam,
+    .request = request,
+    .alphabet = &alphabet,
+    .example = example,
+    .invoke = invoke,
+    .reply = reply,
+    .judge = judge,
+};

@@ -1,0 +1,230 @@
+/* The workload that is a list of the user's own requests. An entry of the option `requests` is one of
+ *
+ *     {"type": "add", "delta": 1}                  a body for n0
+ *     ["n1", {"type": "add", "delta": 1}]          a body for this node
+ *     {"dest": "n1", "body": {"type": "read"}, "expect": {"value": 1}, "final": true}
+ *
+ * The sender is the first client of the node, unless the third form names another ("src": "c3").
+ * Each client sends its entries once, in order, and waits for each reply; different clients run concurrently.
+ * Final entries are sent after the nodes had time to settle. A reply may have any type, and must have the
+ * fields of `expect` with equal values. */
+#include <stdio.h>
+#include <string.h>
+
+#include "engine/protocol/workloads/workload.h"
+
+typedef struct entry {
+    dlab_json body, expect;
+    size_t next; /* the next entry of its client and phase + 1; 0: none */
+    size_t line; /* 2 * client, + 1 if it is final */
+    bool answered;
+} entry;
+
+/* Where a client is in its entries of one phase. */
+typedef struct line {
+    size_t first, at; /* entries + 1; `at` is that of `turn` */
+    int64_t turn, ended;
+} line;
+
+typedef struct script {
+    dlab_buffer entries, lines;
+    dlab_json_out wanted, got;
+    int64_t wrong;
+    char why[DLAB_EXAM_WHY];
+} script;
+
+static entry *entries(const script *s) { return (entry *)(void *)s->entries.rows; }
+
+static line *line_of(const script *s, int32_t phase, int32_t client)
+{
+    return (line *)(void *)s->lines.rows + 2 * client + (phase == DLAB_EXAM_FINAL);
+}
+
+/* Turns mostly come in order, so the walk goes on where it stopped. */
+static entry *entry_of(const script *s, int32_t phase, int32_t client, int64_t turn)
+{
+    line *const l = line_of(s, phase, client);
+    if (turn < l->turn || l->turn == 0) {
+        l->at = l->first;
+        l->turn = 0;
+    }
+    for (; l->turn < turn && l->at != 0; l->turn++) l->at = entries(s)[l->at - 1].next;
+    return l->at != 0 ? &entries(s)[l->at - 1] : NULL;
+}
+
+/* The number in an id such as "n2", if it is below count; else -1. */
+static int32_t number_of(dlab_json id, char letter, int32_t count)
+{
+    for (int32_t k = 0; k < count; k++) {
+        char name[16];
+        snprintf(name, sizeof name, "%c%d", letter, k);
+        if (dlab_json_says(id, name)) return k;
+    }
+    return -1;
+}
+
+static int bad_entry(dlab_exam *exam, const char *problem)
+{
+    const script *const s = exam->state;
+    return dlab_fail(exam->err, DLAB_EINVAL, "the request at index %zu of the workload %s", s->entries.count,
+                     problem);
+}
+
+static int add_entry(dlab_exam *exam, dlab_json given)
+{
+    entry e = { .body = given };
+    dlab_json dest = { 0 }, sender = { 0 }, final = { 0 };
+    if (dlab_json_is(given, DLAB_NODE_LIST) && dlab_json_count(given) == 2) {
+        dest = dlab_json_at(given, 0);
+        e.body = dlab_json_at(given, 1);
+    } else if (dlab_json_get(given, "type").node == NULL && dlab_json_get(given, "body").node != NULL) {
+        dest = dlab_json_get(given, "dest");
+        sender = dlab_json_get(given, "src");
+        final = dlab_json_get(given, "final");
+        e = (entry){ .body = dlab_json_get(given, "body"), .expect = dlab_json_get(given, "expect") };
+        const int known =
+            1 + (dest.node != NULL) + (sender.node != NULL) + (final.node != NULL) + (e.expect.node != NULL);
+        if (dlab_json_count(given) != (size_t)known)
+            return bad_entry(exam, "may have only the keys body, src, dest, expect and final");
+    }
+    if (!dlab_json_is(dlab_json_get(e.body, "type"), DLAB_NODE_TEXT))
+        return bad_entry(exam, "needs a body with a type, such as {\"type\": \"read\"}");
+    if (e.expect.node != NULL && !dlab_json_is(e.expect, DLAB_NODE_MAP))
+        return bad_entry(exam, "must give \"expect\" as fields of the reply, such as {\"value\": 1}");
+    if (final.node != NULL && !dlab_json_is(final, DLAB_NODE_BOOL))
+        return bad_entry(exam, "must give \"final\" as true or false");
+    const int32_t node = dest.node != NULL ? number_of(dest, 'n', exam->setup.nodes) : 0;
+    if (node < 0) return bad_entry(exam, "must go to a node of the cluster, such as \"n0\"");
+    const int32_t client = sender.node != NULL ? number_of(sender, 'c', exam->setup.clients) : node;
+    if (client < 0 || client >= exam->setup.clients)
+        return bad_entry(exam,
+                         "must come from a client that exists, such as \"c0\"; `clients` sets their number");
+    if (dest.node != NULL && client % exam->setup.nodes != node)
+        return bad_entry(exam, "has a src that does not talk to its dest: client k talks to node k % nodes");
+    e.line = 2 * (size_t)client + (final.node != NULL && final.node->number != 0);
+    return dlab_buffer_push(&((script *)exam->state)->entries, exam->memory, &e, 1, exam->err);
+}
+
+static int open_script(dlab_exam *exam)
+{
+    script *const s = exam->state;
+    s->entries.row_size = sizeof(entry);
+    s->lines.row_size = sizeof(line);
+    s->wanted = s->got = dlab_json_writer(exam->memory, exam->err);
+    const dlab_json list = dlab_json_get(exam->options, "requests");
+    if (!dlab_json_is(list, DLAB_NODE_LIST))
+        return dlab_fail(exam->err, DLAB_EINVAL,
+                         "expected a list of requests, such as [{\"type\": \"read\"}]");
+    int code = dlab_buffer_push(&s->lines, exam->memory, NULL, 2 * (size_t)exam->setup.clients, exam->err);
+    for (dlab_json e = dlab_json_first(list); e.node != NULL && code == DLAB_OK; e = dlab_json_next(e))
+        code = add_entry(exam, e);
+    for (size_t k = s->entries.count; k > 0 && code == DLAB_OK; k--) {
+        line *const l = (line *)(void *)s->lines.rows + entries(s)[k - 1].line;
+        entries(s)[k - 1].next = l->first;
+        l->first = k;
+    }
+    return code;
+}
+
+static void close_script(dlab_exam *exam)
+{
+    script *const s = exam->state;
+    dlab_buffer_free(&s->entries, exam->memory);
+    dlab_buffer_free(&s->lines, exam->memory);
+    dlab_json_release(&s->wanted);
+    dlab_json_release(&s->got);
+}
+
+static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+                   dlab_json_out *out)
+{
+    (void)rng;
+    const entry *const e = phase != DLAB_EXAM_SETUP ? entry_of(exam->state, phase, client, turn) : NULL;
+    return e != NULL ? dlab_json_copy(out, e->body) : DLAB_OK;
+}
+
+static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+{
+    return request(exam, DLAB_EXAM_MAIN, client, turn, NULL, out);
+}
+
+static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+{
+    return dlab_exam_value(exam, body, &call->argument);
+}
+
+static int compare(script *s, const dlab_exam_call *call, const entry *e, dlab_json body)
+{
+    for (dlab_json key = dlab_json_first(e->expect); key.node != NULL;
+         key = dlab_json_next(dlab_json_next(key))) {
+        dlab_json_clear(&s->got);
+        dlab_json_clear(&s->wanted);
+        if (dlab_json_raw(&s->got, dlab_node_text(key.reader, key.node), key.node->length))
+            return s->got.code;
+        const dlab_json field = dlab_json_get(body, s->got.text.rows);
+        dlab_json_clear(&s->got);
+        if (dlab_json_copy(&s->got, field) != DLAB_OK) return s->got.code;
+        if (dlab_json_copy(&s->wanted, dlab_json_next(key)) != DLAB_OK) return s->wanted.code;
+        if (field.node != NULL && strcmp(s->got.text.rows, s->wanted.text.rows) == 0) continue;
+        if (s->wrong++ == 0)
+            snprintf(s->why, sizeof s->why,
+                     "In the reply of n%d to the request at index %zu, \"%.*s\" is %.200s, but %.200s was "
+                     "expected.",
+                     call->node, (size_t)(e - entries(s)), key.node->length < 60 ? (int)key.node->length : 60,
+                     dlab_node_text(key.reader, key.node), field.node != NULL ? s->got.text.rows : "missing",
+                     s->wanted.text.rows);
+        break;
+    }
+    return DLAB_OK;
+}
+
+static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json asked, dlab_json body)
+{
+    (void)asked;
+    script *const s = exam->state;
+    entry *const e = entry_of(s, call->phase, call->client, line_of(s, call->phase, call->client)->ended++);
+    if (body.node == NULL || e == NULL) return DLAB_OK;
+    e->answered = true;
+    const int code = compare(s, call, e, body);
+    return code != DLAB_OK ? code : dlab_exam_value(exam, body, &call->result);
+}
+
+static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+{
+    const script *const s = exam->state;
+    if (s->wrong > 0) {
+        dlab_exam_violation(verdict, "expected_replies", "%s", s->why);
+        verdict->violations += s->wrong - 1;
+    }
+    verdict->unknown = false; /* the list may be empty, or expect nothing but errors */
+    if (verdict->valid) verdict->why[0] = '\0';
+    double unanswered = 0;
+    for (size_t k = 0; k < s->entries.count; k++) {
+        if (entries(s)[k].answered) continue;
+        unanswered++;
+        if (entries(s)[k].expect.node != NULL)
+            dlab_exam_unknown(verdict,
+                              "The request at index %zu got no reply to compare with what was expected.", k);
+    }
+    dlab_exam_result(verdict, "error_count", (double)s->wrong);
+    dlab_exam_result(verdict, "unanswered_count", unanswered);
+    return DLAB_OK;
+}
+
+const dlab_node_workload dlab_requests_workload = {
+    .name = "requests",
+    .doc = "Clients send a list of your own requests, and compare the replies with what you expect.",
+    .options = (const char *const[]){ "requests", NULL },
+    .invariants = (const char *const[]){ "expected_replies", NULL },
+    .results = (const char *const[]){ "error_count", "unanswered_count", NULL },
+    .state_size = sizeof(script),
+    .final_reads = true,
+    .open = open_script,
+    .close = close_script,
+    .request = request,
+    .example = example,
+    .invoke = invoke,
+    .reply = reply,
+    .judge = judge,
+    .any_reply = true,
+};

@@ -1,0 +1,223 @@
+/* See faults.h. The processes that begin and end faults: when, whom and for how long. What a fault does is up
+ * to its host; world_faults.c does it in a world of nodes. */
+#include <stdio.h>
+#include <string.h>
+
+#include "engine/sim/faults_plan.h"
+
+/* Streams seeded by the words of a fault. */
+enum { WHEN = 1, WHOM, HOW_LONG };
+
+static dlab_rng stream_of(const dlab_fault *p, uint64_t purpose)
+{
+    dlab_rng rng;
+    dlab_rng_seed(&rng, p->words[0], p->words[1], purpose);
+    return rng;
+}
+
+static bool is_instant(int32_t kind) { return kind == DLAB_FAULT_CLOCK_JUMP || kind == DLAB_FAULT_DISK_ROT; }
+
+/* Process k is due so many seconds from now, unless that is beyond all time. */
+static int after(const dlab_faults *f, double seconds, bool ends, size_t k)
+{
+    const dlab_fault_host *host = &f->host;
+    const int64_t now = host->now(host->self);
+    if (!((double)now + seconds * 1e9 < (double)DLAB_TIME_MAX)) return DLAB_OK;
+    const uint32_t node = f->processes[k % f->count].node;
+    return host->at(host->self, now + dlab_ns(seconds), ends, node == DLAB_NO_NODE ? 0 : node, k);
+}
+
+/* The next fault of a process, if there is one. */
+static int plan_next(dlab_faults *f, size_t k)
+{
+    dlab_fault *p = &f->processes[k];
+    const dlab_fault_row *row = &f->rows[p->row];
+    const bool first = p->order == 0 && row->time >= 0;
+    if (f->healed || (!first && row->rate < 0)) return DLAB_OK;
+    p->words[0] = dlab_rng_u64(&p->rng);
+    p->words[1] = dlab_rng_u64(&p->rng);
+    dlab_rng rng = stream_of(p, WHEN);
+    return after(f, first ? row->time : dlab_rng_exponential(&rng) / row->rate, false, k);
+}
+
+/* Can this happen here? */
+static int fits_host(const dlab_fault_row *row, size_t number, const dlab_fault_host *host, dlab_error *err)
+{
+    const uint32_t kind = 1u << row->kind;
+    const char *name = dlab_fault_names[row->kind];
+    if ((host->kinds & kind) == 0 && (DLAB_FAULTS_OF_DISKS & kind) != 0)
+        return dlab_fail(err, DLAB_EINVAL, "row %zu of table 'faults': %s needs disks, which %s has not",
+                         number, name, host->name);
+    if ((host->kinds & kind) == 0) {
+        char known[200] = "";
+        for (int k = 0, used = 0; dlab_fault_names[k] != NULL && used < (int)sizeof known; k++)
+            if ((host->kinds >> k & 1u) != 0)
+                used += snprintf(known + used, sizeof known - (size_t)used, "%s%s", used > 0 ? ", " : "",
+                                 dlab_fault_names[k]);
+        return dlab_fail(err, DLAB_EINVAL, "row %zu of table 'faults': %s knows no %s, only %s", number,
+                         host->name, name, known);
+    }
+    if (row->target == DLAB_TARGET_LEADER && host->leader == NULL)
+        return dlab_fail(err, DLAB_EINVAL, "row %zu of table 'faults': target = leader, but %s has none",
+                         number, host->name);
+    return DLAB_OK;
+}
+
+static int add_process(dlab_faults *f, size_t row, uint32_t node)
+{
+    dlab_fault *p = &f->processes[f->made++];
+    p->row = (uint32_t)row;
+    p->node = node;
+    p->toggle_at = -1;
+    dlab_stream(f->host.ctx, &p->rng, DLAB_PURPOSE_FAULT, (uint64_t)row << 16 | node);
+    return plan_next(f, f->made - 1);
+}
+
+/* The rows of the plan, then those of the model. */
+static int all_rows(dlab_faults *f, dlab_ref plan, const dlab_fault_row *more, size_t more_count)
+{
+    dlab_ctx *ctx = f->host.ctx;
+    f->rows = dlab_table_rows(ctx, &dlab_faults_table, plan, &f->row_count);
+    if (ctx->err.code || more_count == 0) return ctx->err.code;
+    dlab_fault_row *all = dlab_alloc(ctx, f->row_count + more_count, sizeof *all);
+    if (all == NULL) return ctx->err.code;
+    if (f->row_count > 0) memcpy(all, f->rows, f->row_count * sizeof *all);
+    memcpy(all + f->row_count, more, more_count * sizeof *all);
+    f->rows = all;
+    f->row_count += more_count;
+    return DLAB_OK;
+}
+
+/* Rows that fit the host, their durations made ready; counts the processes they make. */
+static int read_rows(dlab_faults *f)
+{
+    const dlab_fault_host *host = &f->host;
+    dlab_ctx *ctx = host->ctx;
+    if (dlab_faults_check(f->rows, f->row_count, host->nodes, &ctx->err)) return ctx->err.code;
+    f->durations = dlab_alloc(ctx, f->row_count, sizeof *f->durations);
+    if (f->durations == NULL) return ctx->err.code;
+    for (size_t i = 0; i < f->row_count; i++) {
+        const dlab_fault_row *row = &f->rows[i];
+        if (fits_host(row, i, host, &ctx->err) ||
+            (row->duration.kind >= 0 &&
+             dlab_sampler_init(&f->durations[i], &row->duration, ctx->pool, 0, &ctx->arena, &ctx->err)))
+            return ctx->err.code;
+        for (uint32_t node = 0; row->target == DLAB_TARGET_EACH && node < host->nodes; node++)
+            f->count += (int64_t)node != row->peer;
+        f->count += row->target != DLAB_TARGET_EACH;
+    }
+    return DLAB_OK;
+}
+
+int dlab_faults_open(dlab_faults *f, dlab_ref plan, const dlab_fault_row *more, size_t more_count,
+                     const dlab_fault_host *host)
+{
+    *f = (dlab_faults){ .host = *host };
+    if (all_rows(f, plan, more, more_count) || read_rows(f)) return host->ctx->err.code;
+    f->processes = dlab_alloc(host->ctx, f->count, sizeof *f->processes);
+    if (f->processes == NULL) return host->ctx->err.code;
+    for (size_t i = 0; i < f->row_count; i++) {
+        const dlab_fault_row *row = &f->rows[i];
+        if (row->target != DLAB_TARGET_EACH) {
+            if (add_process(f, i, row->node < 0 ? DLAB_NO_NODE : (uint32_t)row->node))
+                return host->ctx->err.code;
+            continue;
+        }
+        for (uint32_t node = 0; node < host->nodes; node++)
+            if ((int64_t)node != row->peer && add_process(f, i, node)) return host->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+/* Whom a fault that begins now strikes; false: nobody. */
+static bool find_victim(const dlab_faults *f, const dlab_fault *p, dlab_rng *rng, uint32_t *victim)
+{
+    const dlab_fault_row *row = &f->rows[p->row];
+    const bool spared = row->peer >= 0; /* the other end is not drawn */
+    *victim = p->node;
+    if (row->target == DLAB_TARGET_RANDOM) {
+        *victim = (uint32_t)dlab_rng_below(rng, f->host.nodes - (spared ? 1 : 0));
+        if (spared && *victim >= (uint64_t)row->peer) ++*victim;
+    } else if (row->target == DLAB_TARGET_LEADER) {
+        *victim = f->host.leader(f->host.self);
+        return *victim != DLAB_NO_NODE && *victim != (uint64_t)row->peer;
+    }
+    return true;
+}
+
+/* Tell the host, once for each change. */
+static int strike(dlab_faults *f, dlab_fault *p, bool begins)
+{
+    if (p->striking == begins) return DLAB_OK;
+    p->striking = begins;
+    return f->host.strike(f->host.self, f, p, begins);
+}
+
+static int plan_toggle(dlab_faults *f, size_t k)
+{
+    dlab_fault *p = &f->processes[k];
+    const double half = f->rows[p->row].amount;
+    p->toggle_at = f->host.now(f->host.self) + dlab_ns(half);
+    return after(f, half, false, f->count + k);
+}
+
+/* A flapping node is cut off or comes back; an event left over from an earlier fault is none of its own. */
+static int toggle(dlab_faults *f, size_t k)
+{
+    dlab_fault *p = &f->processes[k];
+    if (!p->active || p->toggle_at != f->host.now(f->host.self)) return DLAB_OK;
+    const int code = strike(f, p, !p->striking);
+    return code ? code : plan_toggle(f, k);
+}
+
+int dlab_faults_begin(dlab_faults *f, size_t k)
+{
+    dlab_error *err = &f->host.ctx->err;
+    if (DLAB_CHECK(err, k < 2 * f->count)) return err->code;
+    if (k >= f->count) return toggle(f, k - f->count);
+    dlab_fault *p = &f->processes[k];
+    const dlab_fault_row *row = &f->rows[p->row];
+    dlab_rng whom = stream_of(p, WHOM), how_long = stream_of(p, HOW_LONG);
+    uint32_t victim;
+    if (f->healed || p->active) return DLAB_OK;
+    p->order = ++f->begun;
+    if (!find_victim(f, p, &whom, &victim)) return plan_next(f, k);
+    dlab_blow_aim(&p->blow, row, f->host.nodes, victim, &whom);
+    p->active = true;
+    if (strike(f, p, true)) return err->code;
+    if (is_instant(row->kind)) {
+        p->active = p->striking = false;
+        return plan_next(f, k);
+    }
+    if (row->kind == DLAB_FAULT_FLAPPING && plan_toggle(f, k)) return err->code;
+    if (row->duration.kind < 0) return DLAB_OK;
+    return after(f, dlab_sample(&f->durations[p->row], &how_long), true, k);
+}
+
+int dlab_faults_end(dlab_faults *f, size_t k)
+{
+    dlab_error *err = &f->host.ctx->err;
+    if (DLAB_CHECK(err, k < f->count)) return err->code;
+    dlab_fault *p = &f->processes[k];
+    if (!p->active) return DLAB_OK;
+    p->active = false;
+    return strike(f, p, false) ? err->code : plan_next(f, k);
+}
+
+int dlab_faults_heal(dlab_faults *f)
+{
+    f->healed = true;
+    for (size_t k = 0; k < f->count; k++)
+        if (dlab_faults_end(f, k)) return f->host.ctx->err.code;
+    return DLAB_OK;
+}
+
+double dlab_faults_factor(const dlab_faults *f, int32_t kind, uint32_t node)
+{
+    double factor = 1;
+    for (size_t k = 0; k < f->count; k++) {
+        const dlab_fault *q = &f->processes[k];
+        if (q->active && q->blow.kind == kind && q->blow.victim == node) factor *= f->rows[q->row].amount;
+    }
+    return factor;
+}

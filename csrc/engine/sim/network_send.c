@@ -1,0 +1,369 @@
+/* See network.h. What nearly every message takes, a delay that is drawn already, is inlined there; here are
+ * the draws ahead, everything that can go wrong with a message, and the faults. */
+#include <string.h>
+
+#include <distlab/network.h>
+
+#include "engine/sim/spare.h"
+
+/* A link is busy from its BUSY_FROM-th message on; the first BUSY_MAX busy links of a run draw ahead. */
+enum { BUSY_FROM = 16, BUSY_MAX = 4096 };
+
+static bool is_gray(const dlab_net *net, uint32_t node)
+{
+    if (net->grays == NULL) return false;
+    const dlab_gray *g = &net->grays[(size_t)node * DLAB_GRAYS_MAX];
+    for (int i = 0; i < DLAB_GRAYS_MAX; i++)
+        if (g[i].share > 0) return true;
+    return false;
+}
+
+static const dlab_link_trouble *trouble_of(const dlab_net *net, uint32_t from, uint32_t to)
+{
+    static const dlab_link_trouble none = { 0 };
+    return net->troubles == NULL ? &none : &net->troubles[(size_t)from * net->nodes + to];
+}
+
+/* Is the link open, and does no fault touch what is sent over it? */
+static bool is_calm(const dlab_net *net, uint32_t from, uint32_t to)
+{
+    const dlab_link *link = dlab_net_link(net, from, to);
+    const dlab_link_trouble *t = trouble_of(net, from, to);
+    return link->rng.s[3] != 0 && link->cut == 0 && t->slow == 0 && t->loss == 0 && !is_gray(net, from);
+}
+
+/* --- Draws ahead. A loop keeps a stream in registers and has its exponentials made by vector code, and the
+ * scheduler need not wait for a delay that is there already. */
+
+/* Room for one more busy link; false when there is none. */
+static bool make_busy(dlab_net *net, dlab_link *link)
+{
+    if (net->ahead_count == net->ahead_capacity) {
+        if (net->ahead_count == BUSY_MAX) return false;
+        const uint32_t capacity = net->ahead_capacity == 0 ? 16 : 2 * net->ahead_capacity;
+        if (!dlab_can_spare(net->ctx->arena.memory, capacity * sizeof *net->ahead)) return false;
+        dlab_link_ahead *more = dlab_alloc(net->ctx, capacity, sizeof *more);
+        if (more == NULL) return false;
+        if (net->ahead_count > 0) memcpy(more, net->ahead, net->ahead_count * sizeof *more);
+        net->ahead = more;
+        net->ahead_capacity = capacity;
+    }
+    link->ahead = (uint16_t)++net->ahead_count;
+    return true;
+}
+
+/* Move the stream past the next messages that the chances spare, `most` at most; how many they are. Loss is
+ * mostly the only chance, and takes fewer registers to look for. */
+static inline uint32_t pass_spared(dlab_link_chances *c, const dlab_link_law *law, bool only_loss,
+                                   uint32_t most)
+{
+    dlab_rng rng = c->rng;
+    uint32_t count = 0;
+    for (; count < most; count++) {
+        dlab_rng next = rng;
+        if (only_loss) {
+            if ((uint32_t)dlab_rng_u64(&next) < law->falls_below[0]) break;
+            (void)dlab_rng_u64(&next);
+        } else if (!dlab_link_spares(law, &next)) {
+            break;
+        }
+        rng = next;
+    }
+    c->rng = rng;
+    c->drawn += count;
+    return count;
+}
+
+/* Does it pay, and will nothing but the draws decide? A full queue would lose a message that they spare, and
+ * among frequent chances there are no long runs of spared messages. */
+static bool may_draw_ahead(const dlab_net *net, const dlab_message *m, const dlab_link *link)
+{
+    const dlab_link_law *law = &net->laws[link->law];
+    if (link->sent < BUSY_FROM) return false;
+    if (law->chances && (net->chooser != NULL || net->chances == NULL ||
+                         net->chances[link - net->links].drawn != link->sent ||
+                         law->loss + law->duplicate + law->reorder + law->corrupt > 0.15))
+        return false;
+    return link->plain || (law->queue_ns == INT64_MAX && is_calm(net, m->from, m->to));
+}
+
+/* Up to the next message that is not spared, and for at most half as many as the link has carried. */
+static __attribute__((noinline)) void draw_ahead(dlab_net *net, dlab_link *link)
+{
+    const dlab_link_law *law = &net->laws[link->law];
+    if (link->ahead == 0 && !make_busy(net, link)) return;
+    dlab_link_ahead *ahead = &net->ahead[link->ahead - 1u];
+    uint32_t count = link->sent / 2 < DLAB_AHEAD_MAX ? link->sent / 2 : DLAB_AHEAD_MAX;
+    if (law->chances) {
+        dlab_link_chances *c = &net->chances[link - net->links];
+        ahead->chances = c->rng;
+        count = law->duplicate + law->reorder + law->corrupt == 0 ? pass_spared(c, law, true, count)
+                                                                  : pass_spared(c, law, false, count);
+    }
+    ahead->law = link->law;
+    ahead->count = count;
+    ahead->rng = link->rng;
+    dlab_sample_fill_ns(&law->delay, &link->rng, ahead->delays + (DLAB_AHEAD_MAX - count), count);
+    link->left = (uint8_t)count;
+}
+
+/* Put the streams of a link where they would be had it not drawn ahead. */
+static void take_back(dlab_net *net, dlab_link *link)
+{
+    if (link->left == 0) return;
+    dlab_link_ahead *ahead = &net->ahead[link->ahead - 1u];
+    const dlab_link_law *law = &net->laws[ahead->law];
+    const uint32_t used = ahead->count - link->left;
+    if (law->chances) {
+        dlab_link_chances *c = &net->chances[link - net->links];
+        *c = (dlab_link_chances){ ahead->chances, c->drawn - ahead->count };
+        (void)pass_spared(c, law, false, used);
+    }
+    link->rng = ahead->rng;
+    dlab_sample_fill_ns(&law->delay, &link->rng, ahead->delays, used);
+    link->left = 0;
+}
+
+/* A fault has begun or ended. May messages of this link go the short way? */
+static void refresh(dlab_net *net, uint32_t from, uint32_t to)
+{
+    dlab_link *link = dlab_net_link(net, from, to);
+    take_back(net, link);
+    link->plain = net->laws[link->law].plain && is_calm(net, from, to);
+}
+
+/* --- One message */
+
+/* The two words of chances of the message counted last: the stream is moved past those that did not ask. */
+static int draw_chances(dlab_net *net, const dlab_message *m, uint64_t words[2])
+{
+    const size_t at = (size_t)m->from * net->nodes + m->to;
+    if (net->chances == NULL) {
+        net->chances = dlab_alloc(net->ctx, (size_t)net->nodes * net->nodes, sizeof *net->chances);
+        if (net->chances == NULL) return net->ctx->err.code;
+    }
+    dlab_link_chances *c = &net->chances[at];
+    if (c->rng.s[3] == 0)
+        dlab_stream(net->ctx, &c->rng, DLAB_PURPOSE_CHANCE, (uint64_t)m->from << 32 | m->to);
+    while (c->drawn + 1 != net->links[at].sent) {
+        (void)dlab_rng_u64(&c->rng);
+        (void)dlab_rng_u64(&c->rng);
+        c->drawn++;
+        if ((c->drawn & 127u) == 0 && dlab_step(net->ctx, 1)) return net->ctx->err.code;
+    }
+    words[0] = dlab_rng_u64(&c->rng);
+    words[1] = dlab_rng_u64(&c->rng);
+    c->drawn++;
+    return DLAB_OK;
+}
+
+/* Streams seeded by the words of chances. */
+enum { OF_REORDER = 1, OF_COPY, OF_GRAY };
+
+enum { LOSE, AGAIN, REORDER, CORRUPT, NO_QUARTER };
+
+/* Does a coin fall on its loud side? By its quarter of the words, unless the chooser decides. */
+static bool falls(dlab_net *net, const uint64_t words[2], int quarter, unsigned decides, uint64_t name,
+                  double p)
+{
+    dlab_chooser *chooser = net->chooser;
+    const dlab_choice coin = dlab_coin_name(decides, name);
+    dlab_rng own;
+    if (p <= 0) return false;
+    if (quarter == NO_QUARTER || chooser != NULL) dlab_rng_seed(&own, words[0], words[1], OF_GRAY);
+    if (chooser != NULL && chooser->pick != NULL) return dlab_coin(chooser, &own, coin, p);
+    const uint32_t bits = quarter == NO_QUARTER ? (uint32_t)dlab_rng_u64(&own)
+                                                : (uint32_t)(words[quarter / 2] >> quarter % 2 * 32);
+    const bool loud = bits * 0x1p-32 < p;
+    if (loud && p < 1) dlab_note(chooser, coin | 1);
+    return loud;
+}
+
+static double gray_share(const dlab_net *net, const dlab_message *m)
+{
+    double kept = 1;
+    if (net->grays == NULL) return 0;
+    const dlab_gray *g = &net->grays[(size_t)m->from * DLAB_GRAYS_MAX];
+    for (int i = 0; i < DLAB_GRAYS_MAX; i++)
+        if (g[i].share > 0 && (g[i].kind < 0 || g[i].kind == m->kind) &&
+            (g[i].peer == DLAB_NO_NODE || g[i].peer == m->to))
+            kept *= 1 - g[i].share;
+    return 1 - kept;
+}
+
+static int64_t one_delay(const dlab_link_law *law, const dlab_link_trouble *t, dlab_rng *rng)
+{
+    const int64_t delay = dlab_link_delay(law, rng);
+    if (t->slow == 0) return delay;
+    const double slowed = (double)delay * t->slow;
+    return slowed < (double)DLAB_TIME_MAX ? (int64_t)(slowed + 0.5) : DLAB_TIME_MAX;
+}
+
+/* A delay beside the link's own stream. */
+static int64_t extra_delay(const dlab_link_law *law, const dlab_link_trouble *t, const uint64_t words[2],
+                           uint64_t purpose)
+{
+    dlab_rng rng;
+    dlab_rng_seed(&rng, words[0], words[1], purpose);
+    return one_delay(law, t, &rng);
+}
+
+/* When the last byte of a message sent now has left the wire; -1: the queue is full. */
+static int64_t leave(dlab_link *link, const dlab_link_law *law, int64_t now, uint32_t bytes)
+{
+    if (law->ns_per_byte == 0) return now;
+    const int64_t start = now > link->free_at ? now : link->free_at;
+    if (start - now > law->queue_ns) return -1;
+    link->free_at = dlab_later(start, (int64_t)(bytes * law->ns_per_byte + 0.5));
+    return link->free_at;
+}
+
+/* An arrival is promised; on a fifo link not before an earlier one. */
+static int64_t promise(dlab_link *link, const dlab_link_law *law, int64_t arrive)
+{
+    if (!law->fifo) return arrive;
+    if (link->last_at < arrive) link->last_at = arrive;
+    return link->last_at;
+}
+
+bool dlab_net_send_spared(dlab_net *net, int64_t now, const dlab_message *m, int64_t *arrive)
+{
+    dlab_link *link = dlab_net_link(net, m->from, m->to);
+    const dlab_link_law *law = &net->laws[link->law];
+    if (link->left > 0 && net->ahead[link->ahead - 1u].law != link->law) take_back(net, link);
+    if (link->left == 0 && may_draw_ahead(net, m, link)) draw_ahead(net, link);
+    if (link->left > 0) {
+        const int64_t delay = net->ahead[link->ahead - 1u].delays[DLAB_AHEAD_MAX - link->left--];
+        *arrive =
+            link->plain ? now + delay : promise(link, law, dlab_later(leave(link, law, now, m->wire), delay));
+    } else {
+        if (!link->plain || (law->chances && !dlab_net_is_spared(net, link, law))) return false;
+        *arrive = now + dlab_link_delay(law, &link->rng);
+    }
+    dlab_net_count(net, link, m);
+    return true;
+}
+
+static int fate_of(dlab_net *net, int64_t now, const dlab_message *m, uint64_t name, dlab_fate *fate)
+{
+    dlab_link *link = dlab_net_link(net, m->from, m->to);
+    const dlab_link_law *law = &net->laws[link->law];
+    const dlab_link_trouble *t = trouble_of(net, m->from, m->to);
+    const double gray = gray_share(net, m), loss = 1 - (1 - law->loss) * (1 - t->loss);
+    const int64_t delay = one_delay(law, t, &link->rng);
+    uint64_t words[2] = { 0, 0 };
+    if ((law->chances || loss > 0 || gray > 0) && draw_chances(net, m, words)) return net->ctx->err.code;
+
+    const bool sends = !falls(net, words, NO_QUARTER, DLAB_COIN_GRAY, name, gray);
+    const int64_t left = sends ? leave(link, law, now, m->wire) : 0;
+    if (!sends) fate->lost = DLAB_DROP_GRAY;
+    else if (left < 0) fate->lost = DLAB_DROP_QUEUE;
+    else if (link->cut != 0) fate->lost = DLAB_DROP_CUT;
+    else if (falls(net, words, LOSE, DLAB_COIN_LOSE, name, loss)) fate->lost = DLAB_DROP_LOSS;
+    else fate->corrupt = falls(net, words, CORRUPT, DLAB_COIN_CORRUPT, name, law->corrupt);
+    if (fate->corrupt && net->p->checksum) fate->lost = DLAB_DROP_CORRUPT;
+    if (fate->lost >= 0) return DLAB_OK;
+
+    fate->arrive = dlab_later(left, delay);
+    if (falls(net, words, REORDER, DLAB_COIN_REORDER, name, law->reorder))
+        fate->arrive = dlab_later(fate->arrive, extra_delay(law, t, words, OF_REORDER));
+    fate->arrive = promise(link, law, fate->arrive);
+    if (falls(net, words, AGAIN, DLAB_COIN_AGAIN, name, law->duplicate)) {
+        fate->copy = promise(link, law, dlab_later(left, extra_delay(law, t, words, OF_COPY)));
+        if (fate->copy == 0) fate->copy = 1;
+    }
+    return DLAB_OK;
+}
+
+int dlab_net_send_slow(dlab_net *net, int64_t now, const dlab_message *m, uint64_t name, dlab_fate *fate)
+{
+    dlab_link *link = dlab_net_link(net, m->from, m->to);
+    if (link->rng.s[3] == 0) {
+        dlab_stream(net->ctx, &link->rng, DLAB_PURPOSE_LINK, (uint64_t)m->from << 32 | m->to);
+        refresh(net, m->from, m->to);
+    }
+    take_back(net, link);
+    *fate = (dlab_fate){ .lost = -1 };
+    link->sent++;
+    if (fate_of(net, now, m, name, fate)) return net->ctx->err.code;
+    net->sent++;
+    net->bytes += m->wire;
+    if (fate->lost >= 0) {
+        net->lost++;
+        return DLAB_OK;
+    }
+    net->in_flight++;
+    if (fate->copy > 0) {
+        net->duplicated++;
+        net->in_flight++;
+    }
+    return DLAB_OK;
+}
+
+/* --- Faults */
+
+static void count_fault(dlab_net *net, uint16_t *count, int by)
+{
+    const int after = *count + by;
+    if (DLAB_CHECK(&net->ctx->err, after >= 0 && after <= UINT16_MAX)) return;
+    *count = (uint16_t)after;
+    net->blocks += (uint64_t)by;
+}
+
+void dlab_net_cut(dlab_net *net, uint32_t from, uint32_t to, int by)
+{
+    count_fault(net, &dlab_net_link(net, from, to)->cut, by);
+    refresh(net, from, to);
+}
+
+void dlab_net_clog(dlab_net *net, uint32_t from, uint32_t to, int by)
+{
+    count_fault(net, &dlab_net_link(net, from, to)->clogged, by);
+}
+
+static dlab_link_trouble *own_trouble(dlab_net *net, uint32_t from, uint32_t to)
+{
+    if (net->troubles == NULL)
+        net->troubles = dlab_alloc(net->ctx, (size_t)net->nodes * net->nodes, sizeof *net->troubles);
+    return net->troubles == NULL ? NULL : &net->troubles[(size_t)from * net->nodes + to];
+}
+
+int dlab_net_slow(dlab_net *net, uint32_t from, uint32_t to, double factor)
+{
+    dlab_link_trouble *t = own_trouble(net, from, to);
+    if (t == NULL) return net->ctx->err.code;
+    t->slow = factor == 1 ? 0 : factor;
+    refresh(net, from, to);
+    return DLAB_OK;
+}
+
+int dlab_net_degrade(dlab_net *net, uint32_t from, uint32_t to, double loss)
+{
+    dlab_link_trouble *t = own_trouble(net, from, to);
+    if (t == NULL) return net->ctx->err.code;
+    t->loss = loss;
+    refresh(net, from, to);
+    return DLAB_OK;
+}
+
+static bool same_gray(const dlab_gray *a, const dlab_gray *b)
+{
+    return a->share == b->share && a->kind == b->kind && a->peer == b->peer;
+}
+
+int dlab_net_gray(dlab_net *net, uint32_t node, dlab_gray fault, int by)
+{
+    int at = 0;
+    if (net->grays == NULL)
+        net->grays = dlab_alloc(net->ctx, (size_t)net->nodes * DLAB_GRAYS_MAX, sizeof *net->grays);
+    if (net->grays == NULL) return net->ctx->err.code;
+    dlab_gray *g = &net->grays[(size_t)node * DLAB_GRAYS_MAX];
+    if (fault.share <= 0) return DLAB_OK;
+    while (at < DLAB_GRAYS_MAX && (by > 0 ? g[at].share > 0 : !same_gray(&g[at], &fault))) at++;
+    if (at == DLAB_GRAYS_MAX)
+        return dlab_fail(&net->ctx->err, DLAB_ELIMIT, "node %u: more than %d gray faults at once", node,
+                         DLAB_GRAYS_MAX);
+    g[at] = by > 0 ? fault : (dlab_gray){ 0 };
+    for (uint32_t to = 0; to < net->nodes; to++) refresh(net, node, to);
+    return DLAB_OK;
+}

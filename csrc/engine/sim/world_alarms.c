@@ -1,0 +1,156 @@
+/* See world.h. Timers with tickets ("alarms"): as many under one timer id as there are operations under way.
+ *
+ * They lie in one slab for all nodes, which is also a hash table: slot k holds the head of chain k. An alarm
+ * keeps its slot from the moment it is set until its node has taken it as an input, or it is cancelled. A
+ * slot counts its uses: an event of an earlier use, which may still wait in the node's inbox, is void. */
+#include "engine/sim/world_internal.h"
+
+enum { ALARMS_MAX = 1 << 20 };
+
+typedef struct dlab_alarm {
+    uint64_t ticket;
+    int64_t local;      /* when it fires, on the node's clock */
+    dlab_handle handle; /* 0: it has fired, and waits in the inbox */
+    uint32_t node, timer;
+    uint32_t uses, next; /* next: in its chain, or of the free slots */
+    uint32_t head;       /* of the chain with this slot's number */
+    bool used;
+} dlab_alarm;
+
+static uint32_t *chain_of(const dlab_world *w, uint32_t node, uint32_t timer, uint64_t ticket)
+{
+    const uint64_t mixed =
+        (ticket ^ (uint64_t)node << 40 ^ (uint64_t)timer << 56) * UINT64_C(0x9e3779b97f4a7c15);
+    return &w->alarms[(mixed >> 32) & (w->alarm_capacity - 1)].head;
+}
+
+static dlab_alarm *find(const dlab_world *w, uint32_t node, uint32_t timer, uint64_t ticket)
+{
+    if (w->alarm_capacity == 0) return NULL;
+    for (uint32_t k = *chain_of(w, node, timer, ticket); k != DLAB_NONE; k = w->alarms[k].next) {
+        dlab_alarm *a = &w->alarms[k];
+        if (a->node == node && a->timer == timer && a->ticket == ticket) return a;
+    }
+    return NULL;
+}
+
+static void put_into_chain(dlab_world *w, uint32_t slot)
+{
+    dlab_alarm *a = &w->alarms[slot];
+    uint32_t *chain = chain_of(w, a->node, a->timer, a->ticket);
+    a->next = *chain;
+    *chain = slot;
+}
+
+/* Twice as many slots and chains. All slots are in use: else nothing would grow. */
+static int grow(dlab_world *w)
+{
+    const uint32_t before = w->alarm_capacity;
+    dlab_alarm *more = dlab_world_grow(w, w->alarms, &w->alarm_capacity, sizeof *w->alarms, ALARMS_MAX,
+                                       "timers with tickets");
+    if (more == NULL) return w->ctx->err.code;
+    w->alarms = more;
+    for (uint32_t k = w->alarm_capacity; k-- > before;) {
+        more[k] = (dlab_alarm){ .next = w->free_alarm };
+        w->free_alarm = k;
+    }
+    for (uint32_t k = 0; k < w->alarm_capacity; k++) more[k].head = DLAB_NONE;
+    for (uint32_t k = 0; k < before; k++) put_into_chain(w, k);
+    return DLAB_OK;
+}
+
+static void release(dlab_world *w, dlab_alarm *a)
+{
+    const uint32_t slot = (uint32_t)(a - w->alarms);
+    uint32_t *link = chain_of(w, a->node, a->timer, a->ticket);
+    while (*link != slot) link = &w->alarms[*link].next;
+    *link = a->next;
+    if (a->handle.word != 0) dlab_world_unplan(w, a->handle);
+    *a = (dlab_alarm){ .uses = a->uses, .next = w->free_alarm, .head = a->head };
+    w->free_alarm = slot;
+}
+
+int dlab_world_set_alarm(dlab_world *w, uint32_t node, uint32_t timer, uint64_t ticket, int64_t local)
+{
+    const dlab_clock *clock = &w->nodes[node].clock;
+    const int64_t now = w->scheduler.now, at = dlab_clock_after(clock, now, local);
+    dlab_alarm *a = find(w, node, timer, ticket);
+    if (a == NULL) {
+        if (w->free_alarm == DLAB_NONE && grow(w)) return w->ctx->err.code;
+        const uint32_t slot = w->free_alarm;
+        a = &w->alarms[slot];
+        w->free_alarm = a->next;
+        a->ticket = ticket;
+        a->node = node;
+        a->timer = timer;
+        a->used = true;
+        put_into_chain(w, slot);
+    } else if (a->handle.word != 0) {
+        dlab_world_unplan(w, a->handle);
+    }
+    a->uses++;
+    a->local = dlab_clock_mono(clock, now) + local;
+    a->handle = dlab_world_plan_timer(w, at, DLAB_EVENT_ALARM, node, (uint64_t)(a - w->alarms), a->uses);
+    dlab_world_tell(w, DLAB_TRACE_SET, timer, node, DLAB_NO_NODE, (uint32_t)ticket, 0, (uint64_t)at);
+    return a->handle.word != 0 ? DLAB_OK : w->ctx->err.code;
+}
+
+void dlab_world_cancel_alarm(dlab_world *w, uint32_t node, uint32_t timer, uint64_t ticket)
+{
+    dlab_alarm *a = find(w, node, timer, ticket);
+    if (a == NULL) return;
+    if (a->handle.word != 0)
+        dlab_world_tell(w, DLAB_TRACE_CANCEL, timer, node, DLAB_NO_NODE, (uint32_t)ticket, 0, 0);
+    release(w, a);
+}
+
+dlab_handle *dlab_world_alarm_handle(dlab_world *w, const dlab_event *event)
+{
+    return &w->alarms[event->a].handle;
+}
+
+void dlab_world_alarm_due(dlab_world *w, const dlab_event *event) { w->alarms[event->a].handle.word = 0; }
+
+bool dlab_world_take_alarm(dlab_world *w, const dlab_event *event, uint32_t *timer, uint64_t *ticket)
+{
+    dlab_alarm *a = &w->alarms[event->a];
+    if (!a->used || a->uses != event->b) return false;
+    *timer = a->timer;
+    *ticket = a->ticket;
+    release(w, a);
+    return true;
+}
+
+uint64_t dlab_world_alarm_name(const dlab_world *w, const dlab_event *event)
+{
+    const dlab_alarm *a = &w->alarms[event->a];
+    return a->ticket << 8 | a->timer;
+}
+
+void dlab_world_drop_alarms(dlab_world *w, uint32_t node)
+{
+    for (uint32_t k = 0; k < w->alarm_capacity; k++)
+        if (w->alarms[k].used && w->alarms[k].node == node) release(w, &w->alarms[k]);
+}
+
+int dlab_world_drift_alarms(dlab_world *w, uint32_t node)
+{
+    const dlab_clock *clock = &w->nodes[node].clock;
+    const int64_t now = w->scheduler.now;
+    for (uint32_t k = 0; k < w->alarm_capacity; k++) {
+        dlab_alarm *a = &w->alarms[k];
+        if (!a->used || a->node != node || a->handle.word == 0) continue;
+        const int64_t left = a->local - dlab_clock_mono(clock, now);
+        const int64_t at = dlab_clock_after(clock, now, left > 0 ? left : 0);
+        dlab_world_unplan(w, a->handle);
+        a->handle = dlab_world_plan_timer(w, at, DLAB_EVENT_ALARM, node, k, a->uses);
+        if (a->handle.word == 0) return w->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+void dlab_world_close_alarms(dlab_world *w)
+{
+    if (w->alarms == NULL) return;
+    dlab_memory_free(w->ctx->arena.memory, w->alarms, w->alarm_capacity * sizeof *w->alarms);
+}

@@ -1,0 +1,187 @@
+/* See faults.h and world.h. What each kind of fault does in a world of nodes.
+ *
+ * What can be counted (cuts, clogs, crashes, pauses) is. Factors, shares and refusals are worked out anew
+ * from the faults under way whenever one begins or ends, in the order of the plan, so that nothing is left
+ * of a fault that has ended, not even a rounding. */
+#include <math.h>
+
+#include "engine/sim/faults_plan.h"
+#include "engine/sim/world_internal.h"
+
+/* Do something to each directed link a fault strikes. */
+static int each_link(dlab_faults *f, dlab_world *w, const dlab_fault *p, int by,
+                     int (*act)(dlab_faults *, dlab_world *, const dlab_fault *, uint32_t, uint32_t, int))
+{
+    const uint32_t n = w->fault_nodes, v = p->blow.victim;
+    const bool local = dlab_blow_is_local(&p->blow);
+    for (uint32_t from = 0; from < n; from++) {
+        const bool one = local && from != v;
+        if (dlab_step(w->ctx, 1 + (one ? 0 : n / 64))) return w->ctx->err.code;
+        for (uint32_t to = one ? v : 0; to < (one ? v + 1 : n); to++)
+            if (dlab_blow_strikes(&p->blow, from, to) && act(f, w, p, from, to, by)) return w->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+static int cut_link(dlab_faults *f, dlab_world *w, const dlab_fault *p, uint32_t from, uint32_t to, int by)
+{
+    (void)f, (void)p;
+    dlab_net_cut(&w->net, from, to, by);
+    return w->ctx->err.code;
+}
+
+/* Nodes that stand beside one of those lose what it loses. */
+static int cut_guests(dlab_world *w, const dlab_fault *p, int by)
+{
+    const uint16_t *beside = w->setup->beside;
+    const uint32_t n = w->fault_nodes;
+    for (uint32_t guest = n; beside != NULL && guest < w->core->nodes; guest++) {
+        const uint32_t host = beside[guest - n];
+        if (dlab_step(w->ctx, 1 + n / 32)) return w->ctx->err.code;
+        for (uint32_t i = 0; i < n; i++) {
+            if (dlab_blow_strikes(&p->blow, host, i)) dlab_net_cut(&w->net, guest, i, by);
+            if (dlab_blow_strikes(&p->blow, i, host)) dlab_net_cut(&w->net, i, guest, by);
+        }
+    }
+    return DLAB_OK;
+}
+
+static int clog_link(dlab_faults *f, dlab_world *w, const dlab_fault *p, uint32_t from, uint32_t to, int by)
+{
+    (void)f, (void)p;
+    dlab_net_clog(&w->net, from, to, by);
+    return by < 0 ? dlab_world_unclog(w, from, to) : w->ctx->err.code;
+}
+
+/* All faults of this kind under way on the link together. */
+static int settle_link(dlab_faults *f, dlab_world *w, const dlab_fault *p, uint32_t from, uint32_t to, int by)
+{
+    const bool slow = p->blow.kind == DLAB_FAULT_SLOW_LINK;
+    double product = 1;
+    (void)by;
+    if (dlab_step(w->ctx, f->count / 64)) return w->ctx->err.code;
+    for (size_t k = 0; k < f->count; k++) {
+        const dlab_fault *q = &f->processes[k];
+        if (!q->active || q->blow.kind != p->blow.kind || !dlab_blow_strikes(&q->blow, from, to)) continue;
+        product *= slow ? f->rows[q->row].amount : 1 - f->rows[q->row].amount;
+    }
+    return slow ? dlab_net_slow(&w->net, from, to, product)
+                : dlab_net_degrade(&w->net, from, to, 1 - product);
+}
+
+/* Everything about a node that is worked out from the faults under way there. */
+static int settle_node(dlab_faults *f, dlab_world *w, uint32_t node)
+{
+    double slow = 1, disk = 1;
+    bool full = false, failing = false;
+    if (dlab_step(w->ctx, f->count / 64)) return w->ctx->err.code;
+    for (size_t k = 0; k < f->count; k++) {
+        const dlab_fault *q = &f->processes[k];
+        const double amount = f->rows[q->row].amount;
+        if (!q->active || q->blow.victim != node) continue;
+        if (q->blow.kind == DLAB_FAULT_SLOW) slow *= amount;
+        if (q->blow.kind == DLAB_FAULT_DISK_SLOW) disk *= amount;
+        full = full || q->blow.kind == DLAB_FAULT_DISK_FULL;
+        failing = failing || q->blow.kind == DLAB_FAULT_DISK_ERROR;
+    }
+    w->nodes[node].slow = slow;
+    if (w->disks == NULL) return DLAB_OK;
+    w->disks[node].slow = slow * disk;
+    w->disks[node].full = full;
+    w->disks[node].failing = failing;
+    return DLAB_OK;
+}
+
+/* The latest drift under way counts; after the last one the clock has the rate it had before. */
+static int settle_drift(dlab_faults *f, dlab_world *w, uint32_t node, int by)
+{
+    const dlab_fault *latest = NULL;
+    size_t under_way = 0;
+    if (f->rates == NULL) f->rates = dlab_alloc(w->ctx, w->fault_nodes, sizeof *f->rates);
+    if (f->rates == NULL || dlab_step(w->ctx, f->count / 64)) return w->ctx->err.code;
+    for (size_t k = 0; k < f->count; k++) {
+        const dlab_fault *q = &f->processes[k];
+        if (!q->active || q->blow.victim != node || q->blow.kind != DLAB_FAULT_CLOCK_DRIFT) continue;
+        if (latest == NULL || q->order > latest->order) latest = q;
+        under_way++;
+    }
+    if (by > 0 && under_way == 1) f->rates[node] = w->nodes[node].clock.ppb;
+    return dlab_world_drift(w, node,
+                            latest != NULL ? f->rows[latest->row].amount : (double)f->rates[node] / 1000);
+}
+
+/* A fault of this kind begins (by = 1) or ends (-1). */
+static int strike(dlab_faults *f, dlab_world *w, const dlab_fault *p, int by)
+{
+    const dlab_fault_row *row = &f->rows[p->row];
+    const uint32_t node = p->blow.victim;
+    switch (p->blow.kind) {
+    case DLAB_FAULT_CRASH: return by > 0 ? dlab_world_crash(w, node, row->disk) : dlab_world_restart(w, node);
+    case DLAB_FAULT_PAUSE: return by > 0 ? dlab_world_pause(w, node) : dlab_world_wake(w, node);
+    case DLAB_FAULT_PARTITION:
+    case DLAB_FAULT_ISOLATE:
+    case DLAB_FAULT_ONE_WAY:
+    case DLAB_FAULT_PARTIAL:
+    case DLAB_FAULT_BRIDGE:
+    case DLAB_FAULT_MAJORITY_RING:
+    case DLAB_FAULT_FLAPPING:
+        return each_link(f, w, p, by, cut_link) || cut_guests(w, p, by) ? w->ctx->err.code : DLAB_OK;
+    case DLAB_FAULT_CLOG: return each_link(f, w, p, by, clog_link);
+    case DLAB_FAULT_SLOW_LINK:
+    case DLAB_FAULT_DEGRADE: return each_link(f, w, p, by, settle_link);
+    case DLAB_FAULT_GRAY:
+        return dlab_net_gray(&w->net, node,
+                             (dlab_gray){ .kind = (int32_t)row->message,
+                                          .peer = row->peer < 0 ? DLAB_NO_NODE : (uint32_t)row->peer,
+                                          .share = row->amount },
+                             by);
+    case DLAB_FAULT_CLOCK_JUMP:
+        dlab_clock_jump(&w->nodes[node].clock, dlab_world_now(w), (int64_t)nearbyint(row->amount * 1e9));
+        return DLAB_OK;
+    case DLAB_FAULT_CLOCK_DRIFT: return settle_drift(f, w, node, by);
+    case DLAB_FAULT_DISK_ROT: (void)dlab_disk_rot(&w->disks[node], (uint32_t)row->amount); return DLAB_OK;
+    default: return settle_node(f, w, node);
+    }
+}
+
+static int strike_and_tell(void *self, dlab_faults *f, const dlab_fault *p, bool begins)
+{
+    dlab_world *w = self;
+    const int32_t kind = p->blow.kind;
+    const bool told =
+        kind == DLAB_FAULT_CRASH || kind == DLAB_FAULT_PAUSE; /* by the world, with what is kept */
+    if (!told)
+        dlab_world_tell(w, begins ? DLAB_TRACE_FAULT : DLAB_TRACE_HEAL, (unsigned)kind, p->blow.victim,
+                        p->blow.peer, 0, p->row, 0);
+    return strike(f, w, p, begins ? 1 : -1);
+}
+
+static int64_t now(void *self) { return dlab_world_now(self); }
+
+static int at(void *self, int64_t time, bool ends, uint32_t node, size_t process)
+{
+    return dlab_world_at(self, time, ends ? DLAB_EVENT_HEAL : DLAB_EVENT_FAULT, node, process, 0);
+}
+
+static uint32_t leader(void *self)
+{
+    dlab_world *w = self;
+    dlab_view view;
+    dlab_world_view(w, &view);
+    return w->core->leader(w->core, &view);
+}
+
+int dlab_world_open_faults(dlab_world *w)
+{
+    const dlab_world_setup *setup = w->setup;
+    const dlab_fault_host host = { .self = w,
+                                   .ctx = w->ctx,
+                                   .name = w->core->name,
+                                   .nodes = w->fault_nodes,
+                                   .kinds = w->disks != NULL ? UINT32_MAX : ~DLAB_FAULTS_OF_DISKS,
+                                   .now = now,
+                                   .at = at,
+                                   .strike = strike_and_tell,
+                                   .leader = w->core->leader != NULL ? leader : NULL };
+    return dlab_faults_open(&w->faults, setup->faults, setup->more_faults, setup->more_fault_count, &host);
+}

@@ -1,0 +1,365 @@
+/* See world.h. The step of the world: an event is taken, and its node takes the input or keeps it in its
+ * inbox. What nearly every message takes is inlined into its delivery, whatever the compiler thinks of the
+ * size: arguments and registers handed from call to call were a tenth of a message.
+ *
+ * A message of benchmarks/message.c is 455 instructions and a bare event 200, both at about three a cycle.
+ * The scheduler has 165 of the 455, the three random words of delay and chances 60, and the node's step with
+ * its caller 40: 1.3 events before the world has done anything. Its own 190 (the slot of the message, the
+ * link, three clocks, input and outputs, counters and limits) are spread evenly. All tests for faults, odd
+ * clocks and changed links together take a twentieth of the time, so one flag for them would gain less. */
+#include "engine/sim/world_outputs.h"
+
+static bool of_this_life(const dlab_node *node, uint64_t word)
+{
+    return node->status != DLAB_NODE_DOWN && word >> DLAB_LIFE_SHIFT == node->lives;
+}
+
+static void tell_lane(dlab_world *w, uint32_t i)
+{
+    dlab_node *node = &w->nodes[i];
+    uint32_t a = 0;
+    uint64_t b = 0;
+    if (node->status == DLAB_NODE_DOWN) return;
+    const uint32_t lane = w->core->lane(w->core, i, dlab_world_state(w, i), &a, &b);
+    if (lane + 1 == node->lane && a == node->lane_a) return;
+    node->lane = lane + 1;
+    node->lane_a = a;
+    dlab_world_tell(w, DLAB_TRACE_STATE, lane, i, DLAB_NO_NODE, 0, a, b);
+}
+
+/* What the clocks of a node show if they drift, or if it has just woken. */
+static __attribute__((noinline)) void read_odd_clocks(const dlab_world *w, dlab_node *node, dlab_input *in)
+{
+    const int64_t now = node->believes ? node->believed : w->scheduler.now;
+    node->believes = false;
+    in->now = dlab_clock_mono(&node->clock, now);
+    in->wall = dlab_clock_wall(&node->clock, now);
+    in->error = dlab_clock_error(&node->clock, now);
+}
+
+/* One step of a node. */
+DLAB_ALWAYS_INLINE int feed(dlab_world *w, bool watched, uint32_t i, dlab_input *in)
+{
+    dlab_node *node = &w->nodes[i];
+    const dlab_clock *clock = &node->clock;
+    if (__builtin_expect((clock->ppb | clock->fraction | clock->bound_ppb | node->believes) == 0, 1)) {
+        const int64_t passed = w->scheduler.now - clock->since;
+        in->now = passed + clock->mono;
+        in->wall = passed + clock->wall;
+        in->error = clock->error;
+    } else {
+        read_odd_clocks(w, node, in);
+    }
+    in->chooser = watched ? w->chooser : NULL;
+    in->rng = &node->rng;
+    w->outputs.count = w->outputs.bytes_used = 0;
+    w->core->step(w->core, i, dlab_world_state(w, i), in, &w->outputs);
+    if (__builtin_expect(w->outputs.overflow, 0))
+        return dlab_fail(&w->ctx->err, DLAB_EBROKEN, "a step of %s puts out more than %u outputs or %u bytes",
+                         w->core->name, w->core->outputs_max, w->core->bytes_max);
+    if (watched && dlab_tracing(&w->trace) && w->core->lane != NULL) tell_lane(w, i);
+    return DLAB_OK;
+}
+
+/* --- Inputs */
+
+/* A step for a message, or an operation; its slot is free again before the outputs go out. */
+DLAB_ALWAYS_INLINE int feed_message(dlab_world *w, bool watched, const dlab_event *event)
+{
+    const uint32_t i = event->node, slot = (uint32_t)event->a;
+    dlab_flight *f = dlab_world_flight(w, slot);
+    dlab_message *m = &f->message;
+    dlab_input in = { .kind = DLAB_ON_MESSAGE, .message = m };
+    m->body = f + 1;
+    if (event->kind == DLAB_EVENT_REQUEST) {
+        in.kind = DLAB_ON_REQUEST;
+        in.ticket = event->b;
+        dlab_world_record(w, watched, DLAB_TRACE_REQUEST, m->kind, i, DLAB_NO_NODE, (uint32_t)event->b, m->a,
+                          m->b);
+    } else {
+        dlab_world_record(w, watched, DLAB_TRACE_DELIVER, m->kind, i, m->from, m->id, m->a, m->b);
+        dlab_net_delivered(&w->net);
+    }
+    const int code = feed(w, watched, i, &in);
+    dlab_world_free_flight(w, slot);
+    return code;
+}
+
+/* A step for a timer, or for what the disk says. */
+static int feed_event(dlab_world *w, const dlab_event *event)
+{
+    const uint32_t i = event->node;
+    dlab_input in = { .kind = DLAB_ON_TIMER };
+    if (event->kind != DLAB_EVENT_PERSISTED) {
+        in.timer = (uint32_t)event->a;
+        if (event->kind == DLAB_EVENT_ALARM && !dlab_world_take_alarm(w, event, &in.timer, &in.ticket)) {
+            w->outputs.count = 0;
+            return DLAB_OK;
+        }
+        dlab_world_tell(w, DLAB_TRACE_FIRE, in.timer, i, DLAB_NO_NODE, (uint32_t)in.ticket, 0,
+                        (uint64_t)w->scheduler.now);
+    } else {
+        in.kind = DLAB_ON_PERSISTED;
+        in.status = (int)event->a;
+        in.ticket = event->b;
+    }
+    return feed(w, true, i, &in);
+}
+
+/* The node takes an input: a step, then its outputs. */
+static int take(dlab_world *w, const dlab_event *event)
+{
+    const uint32_t i = event->node;
+    const bool message = event->kind == DLAB_EVENT_DELIVER || event->kind == DLAB_EVENT_REQUEST;
+    /* A timer that was due may have been set anew or cancelled since. */
+    if (event->kind == DLAB_EVENT_TIMER && event->b != w->nodes[i].generation[event->a]) return DLAB_OK;
+    const int code = message ? feed_message(w, true, event) : feed_event(w, event);
+    return code ? code : dlab_world_carry(w, i, &w->outputs, 0);
+}
+
+/* An input for a node that is down. */
+void dlab_world_discard(dlab_world *w, const dlab_event *event)
+{
+    if (event->kind == DLAB_EVENT_DELIVER) dlab_world_drop(w, (uint32_t)event->a, DLAB_DROP_DOWN);
+    else if (event->kind == DLAB_EVENT_REQUEST) dlab_world_free_flight(w, (uint32_t)event->a);
+}
+
+static int enqueue(dlab_world *w, const dlab_event *event, bool in_front)
+{
+    dlab_node *node = &w->nodes[event->node];
+    uint32_t entry = w->free_entry;
+    if (entry != DLAB_NONE) {
+        w->free_entry = w->inbox[entry].next;
+    } else {
+        if (w->inbox_count == w->inbox_capacity) {
+            void *more = dlab_world_grow(w, w->inbox, &w->inbox_capacity, sizeof *w->inbox, DLAB_INBOX_MAX,
+                                         "inputs waiting for nodes");
+            if (more == NULL) return w->ctx->err.code;
+            w->inbox = more;
+        }
+        entry = w->inbox_count++;
+    }
+    w->inbox[entry] = (dlab_inbox_entry){ .event = *event, .next = in_front ? node->inbox_first : DLAB_NONE };
+    if (node->inbox_first == DLAB_NONE || in_front) {
+        if (node->inbox_first == DLAB_NONE) node->inbox_last = entry;
+        node->inbox_first = entry;
+    } else {
+        w->inbox[node->inbox_last].next = entry;
+        node->inbox_last = entry;
+    }
+    return DLAB_OK;
+}
+
+dlab_event dlab_world_dequeue(dlab_world *w, dlab_node *node)
+{
+    const uint32_t entry = node->inbox_first;
+    const dlab_event event = w->inbox[entry].event;
+    node->inbox_first = w->inbox[entry].next;
+    w->inbox[entry].next = w->free_entry;
+    w->free_entry = entry;
+    return event;
+}
+
+/* Go on with the inbox: at once, or after the time the next input takes. */
+int dlab_world_go_on(dlab_world *w, uint32_t i)
+{
+    dlab_node *node = &w->nodes[i];
+    while (node->status == DLAB_NODE_UP && !node->busy && node->inbox_first != DLAB_NONE) {
+        if (!w->processes) {
+            const dlab_event event = dlab_world_dequeue(w, node);
+            if (dlab_step(w->ctx, 1) || take(w, &event)) return w->ctx->err.code;
+            continue;
+        }
+        const double ns = (double)dlab_sample_ns(&w->processing, &node->rng) * node->slow;
+        node->busy = true;
+        if (dlab_world_at(w, w->scheduler.now + (int64_t)(ns > 0 ? ns : 0), DLAB_EVENT_READY, i,
+                          dlab_life_word(node, 0), 0))
+            return w->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+/* Does the node take an input as it comes? */
+static inline bool is_free(const dlab_world *w, const dlab_node *node)
+{
+    return !w->processes && node->status == DLAB_NODE_UP && !node->busy && node->inbox_first == DLAB_NONE;
+}
+
+int dlab_world_input(dlab_world *w, const dlab_event *event)
+{
+    dlab_node *node = &w->nodes[event->node];
+    if (node->status == DLAB_NODE_DOWN) {
+        dlab_world_discard(w, event);
+        return DLAB_OK;
+    }
+    if (is_free(w, node)) return take(w, event);
+    return enqueue(w, event, false) ? w->ctx->err.code : dlab_world_go_on(w, event->node);
+}
+
+/* Processing has ended, or the disk has answered: the process goes on where it stood. */
+int dlab_world_resume(dlab_world *w, uint32_t i)
+{
+    dlab_node *node = &w->nodes[i];
+    node->busy = node->ready = false;
+    if (node->waits_for_disk) {
+        node->waits_for_disk = false;
+        if (dlab_world_carry(w, i, &node->held, node->held_next)) return w->ctx->err.code;
+    } else if (node->inbox_first != DLAB_NONE) {
+        const dlab_event event = dlab_world_dequeue(w, node);
+        if (take(w, &event)) return w->ctx->err.code;
+    }
+    return dlab_world_go_on(w, i);
+}
+
+int dlab_world_ready(dlab_world *w, const dlab_event *event)
+{
+    dlab_node *node = &w->nodes[event->node];
+    if (!of_this_life(node, event->a)) return DLAB_OK;
+    node->ready = node->status == DLAB_NODE_PAUSED;
+    return node->ready ? DLAB_OK : dlab_world_resume(w, event->node);
+}
+
+int dlab_world_persisted(dlab_world *w, const dlab_event *event)
+{
+    const uint32_t i = event->node;
+    dlab_node *node = &w->nodes[i];
+    const uint64_t word = event->a & ((UINT64_C(1) << DLAB_LIFE_SHIFT) - 1);
+    if (!of_this_life(node, event->a)) return DLAB_OK;
+    const int status =
+        w->disks == NULL ? DLAB_DISK_OK : dlab_disk_done(&w->disks[i], w->scheduler.now, word >> 1);
+    if (status < 0) return DLAB_OK; /* a crash took the write */
+    const dlab_event answer = { event->time, DLAB_EVENT_PERSISTED, i, (uint64_t)status, event->b };
+    dlab_world_tell(w, DLAB_TRACE_PERSISTED, 0, i, DLAB_NO_NODE, (uint32_t)event->b, 0, (uint64_t)status);
+    if ((word & 1u) != 0) return dlab_world_input(w, &answer);
+    if (status != DLAB_DISK_OK) {
+        node->held_next = node->held.count;
+        if (enqueue(w, &answer, true)) return w->ctx->err.code;
+    }
+    node->ready = node->status == DLAB_NODE_PAUSED;
+    return node->ready ? DLAB_OK : dlab_world_resume(w, i);
+}
+
+int dlab_world_start(dlab_world *w, uint32_t i, int32_t keep)
+{
+    dlab_node *node = &w->nodes[i];
+    dlab_input in = { .kind = DLAB_ON_START, .restarted = node->lives > 0 };
+    const unsigned role = w->core->role != NULL ? w->core->role(w->core, i) : 0;
+    node->lives++;
+    node->lane = 0;
+    dlab_world_tell(w, in.restarted ? DLAB_TRACE_RESTART : DLAB_TRACE_START, role, i, DLAB_NO_NODE, 0,
+                    (uint32_t)keep, 0);
+    return feed(w, true, i, &in) ? w->ctx->err.code : dlab_world_carry(w, i, &w->outputs, 0);
+}
+
+/* Arrival at the machine. What a node is too busy for, or asleep for, waits in its inbox. */
+static int arrive(dlab_world *w, const dlab_event *event)
+{
+    const uint32_t slot = (uint32_t)event->a;
+    dlab_flight *f = dlab_world_flight(w, slot);
+    const dlab_message *m = &f->message;
+    if (dlab_net_link(&w->net, m->from, m->to)->clogged != 0) {
+        f->clogged = true;
+        return DLAB_OK;
+    }
+    const int reason = w->nodes[event->node].status == DLAB_NODE_DOWN ? DLAB_DROP_DOWN
+                       : m->corrupt && w->net.p->checksum             ? DLAB_DROP_CORRUPT
+                                                                      : dlab_net_arrive(&w->net, m);
+    if (reason < 0) return dlab_world_input(w, event);
+    dlab_world_drop(w, slot, reason);
+    return DLAB_OK;
+}
+
+/* Is the event a message that nothing keeps from its node? */
+DLAB_ALWAYS_INLINE bool comes_through(const dlab_world *w, const dlab_event *event)
+{
+    if (event->kind != DLAB_EVENT_DELIVER) return false;
+    const dlab_message *m = &dlab_world_flight(w, (uint32_t)event->a)->message;
+    if (__builtin_expect((w->net.blocks | m->corrupt) != 0, 0)) {
+        const dlab_link *link = dlab_net_link(&w->net, m->from, m->to);
+        if ((link->clogged | link->cut | m->corrupt) != 0) return false;
+    }
+    return is_free(w, &w->nodes[event->node]);
+}
+
+/* Word by word, so that the event of a message that comes through can stay in registers. */
+static __attribute__((noinline)) int handle_other(dlab_world *w, int64_t time, uint32_t kind, uint32_t node,
+                                                  uint64_t a, uint64_t b)
+{
+    const dlab_event event = { time, kind, node, a, b };
+    return kind == DLAB_EVENT_DELIVER ? arrive(w, &event) : dlab_world_dispatch(w, &event);
+}
+
+/* Take the next event: 1, or 0 when none is left, or < 0. */
+DLAB_ALWAYS_INLINE int next_event(dlab_world *w, bool watched, int64_t until, dlab_event *event)
+{
+    dlab_event copy;
+    if (watched && dlab_world_picks(w)) {
+        const int picked = dlab_world_pick(w, until, &copy);
+        if (picked > 0) *event = copy;
+        return picked;
+    }
+    while (__builtin_expect(
+        !dlab_next_inline(&w->scheduler, until < w->unparked_until ? until : w->unparked_until, event), 0)) {
+        if (w->ctx->err.code != DLAB_OK) return -1;
+        if (until <= w->unparked_until) return 0;
+        if (dlab_world_unpark(w)) return -1;
+    }
+    if (watched && w->names) {
+        copy = *event;
+        dlab_note(w->chooser, dlab_world_name(w, &copy));
+    }
+    return 1;
+}
+
+DLAB_ALWAYS_INLINE int step(dlab_world *w, bool watched, int64_t until)
+{
+    dlab_event event;
+    const int taken = next_event(w, watched, until, &event);
+    if (taken <= 0) return taken;
+    w->events++;
+    w->actor = event.node;
+    if (dlab_step(w->ctx, 1)) return -1;
+    if (__builtin_expect(comes_through(w, &event), 1)) {
+        if (feed_message(w, watched, &event) ||
+            dlab_world_carry_inline(w, watched, event.node, &w->outputs, 0))
+            return -1;
+    } else if (handle_other(w, event.time, event.kind, event.node, event.a, event.b)) {
+        return -1;
+    }
+    if (w->ctx->err.code != DLAB_OK) return -1;
+    if (w->setup->check && w->core->check != NULL) dlab_world_check(w);
+    return 1;
+}
+
+static __attribute__((noinline)) int step_watched(dlab_world *w, int64_t until)
+{
+    return step(w, true, until);
+}
+static __attribute__((noinline)) int step_alone(dlab_world *w, int64_t until)
+{
+    return step(w, false, until);
+}
+
+int dlab_world_step(dlab_world *w, int64_t until)
+{
+    return dlab_world_is_watched(w) ? step_watched(w, until) : step_alone(w, until);
+}
+
+enum { GO_ON = 2 };
+
+DLAB_ALWAYS_INLINE int step_and_ask(dlab_world *w, bool watched, int64_t until, const dlab_world_stop *stop)
+{
+    const int taken = step(w, watched, until);
+    if (taken <= 0) return taken;
+    return (stop->after != NULL && stop->after(stop->arg, w)) || (stop->broken && w->broken >= 0) ? 1 : GO_ON;
+}
+
+/* The step is inlined, for a call at every event is a twentieth of a message. The first loop also ends when a
+ * hook has begun to trace. */
+int dlab_world_steps(dlab_world *w, int64_t until, dlab_world_stop stop)
+{
+    int end = GO_ON;
+    while (end == GO_ON && !dlab_world_is_watched(w)) end = step_and_ask(w, false, until, &stop);
+    while (end == GO_ON) end = step_and_ask(w, true, until, &stop);
+    return end;
+}

@@ -1,0 +1,158 @@
+/* See world.h. Timers of nodes. Most time-outs never fire: they are set anew or cancelled long before, and in
+ * the scheduler each would be sorted in, lengthen the way of every message and be swept out again. So, if the
+ * setup allows it, a timer that is not due soon is parked in a slab, where setting and cancelling it are a
+ * few stores. It keeps the sequence number it would have had, and moves to the scheduler before anything of
+ * its time is taken: events happen in the same order as without parking.
+ *
+ * What is soon follows the run. It doubles when a look through the slab comes after fewer events than the
+ * slab is long, and halves when as many timers were cancelled in the scheduler; so looks cost a constant an
+ * event. */
+#include "engine/sim/spare.h"
+#include "engine/sim/world_outputs.h"
+
+enum { PARKED_MAX = 1 << 21 }; /* more than all timers and alarms */
+enum { SOON_FIRST = 1 << 23 }; /* ns */
+enum { LOOK = 32 };            /* a look costs as much as this many slots more */
+
+void dlab_world_open_timers(dlab_world *w)
+{
+    w->free_parked = DLAB_NONE;
+    w->soon = w->setup->parks_timers ? SOON_FIRST : INT64_MAX;
+    w->unparked_until = INT64_MAX;
+}
+
+void dlab_world_close_timers(dlab_world *w)
+{
+    if (w->parked == NULL) return;
+    dlab_memory_free(w->ctx->arena.memory, w->parked, w->parked_capacity * sizeof *w->parked);
+}
+
+/* One more free slot; false if no memory can be spared, or with the error set. */
+static __attribute__((noinline)) bool lengthen(dlab_world *w)
+{
+    if (w->parked_count == w->parked_capacity) {
+        if (!dlab_can_spare(w->ctx->arena.memory, 2 * ((size_t)w->parked_capacity + 32) * sizeof *w->parked))
+            return false;
+        void *more =
+            dlab_world_grow(w, w->parked, &w->parked_capacity, sizeof *w->parked, PARKED_MAX, "timers");
+        if (more == NULL) return false;
+        w->parked = more;
+    }
+    dlab_world_unplan(w, (dlab_handle){ DLAB_PARKED | w->parked_count++ });
+    return true;
+}
+
+static __attribute__((noinline)) dlab_handle plan_soon(dlab_world *w, int64_t time, uint32_t kind,
+                                                       uint32_t node, uint64_t a, uint64_t b)
+{
+    return dlab_world_plan(w, time, kind, node, a, b);
+}
+
+static inline void park(dlab_world *w, dlab_parked *parked, int64_t time)
+{
+    parked->event.time = time;
+    parked->sequence = ++w->scheduler.sequence;
+    w->unparked_until = time <= w->unparked_until ? time - 1 : w->unparked_until;
+}
+
+dlab_handle dlab_world_plan_timer(dlab_world *w, int64_t time, uint32_t kind, uint32_t node, uint64_t a,
+                                  uint64_t b)
+{
+    dlab_scheduler *s = &w->scheduler;
+    if (time - s->now < w->soon || dlab_world_picks(w)) return plan_soon(w, time, kind, node, a, b);
+    if (!dlab_may_schedule(s, time)) return (dlab_handle){ 0 };
+    if (w->free_parked == DLAB_NONE && !lengthen(w))
+        return w->ctx->err.code == DLAB_OK ? plan_soon(w, time, kind, node, a, b) : (dlab_handle){ 0 };
+    const uint32_t slot = w->free_parked;
+    w->free_parked = (uint32_t)w->parked[slot].event.a;
+    w->parked[slot].event = (dlab_event){ time, kind, node, a, b };
+    park(w, &w->parked[slot], time);
+    return (dlab_handle){ DLAB_PARKED | slot };
+}
+
+void dlab_world_unplan_soon(dlab_world *w, dlab_handle handle)
+{
+    if (dlab_world_picks(w)) {
+        (void)dlab_world_unplan_listed(w, handle);
+        return;
+    }
+    (void)dlab_cancel_inline(&w->scheduler, handle);
+    if (w->soon == INT64_MAX || ++w->wasted < w->parked_count + LOOK) return;
+    w->wasted = 0;
+    w->soon -= w->soon / 2;
+}
+
+/* The scheduler takes a parked timer under the sequence number that was kept for it. */
+static int schedule_parked(dlab_world *w, uint32_t slot)
+{
+    dlab_scheduler *s = &w->scheduler;
+    const dlab_event *e = &w->parked[slot].event;
+    const uint64_t last = s->sequence;
+    dlab_handle *handle =
+        e->kind == DLAB_EVENT_TIMER ? &w->nodes[e->node].timers[e->a] : dlab_world_alarm_handle(w, e);
+    s->sequence = w->parked[slot].sequence - 1;
+    *handle = dlab_schedule(s, e, 0);
+    s->sequence = last;
+    dlab_world_unplan(w, (dlab_handle){ DLAB_PARKED | slot });
+    return handle->word != 0 ? DLAB_OK : w->ctx->err.code;
+}
+
+int dlab_world_unpark(dlab_world *w)
+{
+    if (w->events - w->unparked_at < w->parked_count + LOOK && w->soon < DLAB_TIME_MAX / 4) {
+        w->soon *= 2;
+        w->wasted = 0;
+    }
+    w->unparked_at = w->events;
+    const int64_t until = w->unparked_until + w->soon;
+    int64_t first = INT64_MAX;
+    for (uint32_t slot = 0; slot < w->parked_count; slot++) {
+        const int64_t time = w->parked[slot].event.time;
+        if (time > until) first = time < first ? time : first;
+        else if (schedule_parked(w, slot)) return w->ctx->err.code;
+    }
+    w->unparked_until = first == INT64_MAX ? INT64_MAX : first - 1;
+    return DLAB_OK;
+}
+
+int dlab_world_set_timer(dlab_world *w, uint32_t i, const dlab_output *o)
+{
+    dlab_node *node = &w->nodes[i];
+    const uint32_t timer = o->timer;
+    const int64_t now = w->scheduler.now;
+    int64_t local = o->least;
+    if (DLAB_CHECK(&w->ctx->err, o->timer < w->core->timers && o->least >= 0 && o->most >= o->least))
+        return w->ctx->err.code;
+    if (o->most > local) local += (int64_t)(dlab_rng_unit(&node->timer_rng) * (double)(o->most - local));
+    if (o->ticket != 0) return dlab_world_set_alarm(w, i, timer, o->ticket, local);
+    const int64_t at = dlab_clock_after(&node->clock, now, local);
+    node->timer_local[timer] = dlab_clock_mono(&node->clock, now) + local;
+    dlab_world_tell(w, DLAB_TRACE_SET, timer, i, DLAB_NO_NODE, 0, 0, (uint64_t)at);
+    const uint32_t generation = ++node->generation[timer];
+    dlab_handle *handle = &node->timers[timer];
+    if ((handle->word & DLAB_PARKED) != 0 && at - now >= w->soon) { /* it stays where it is */
+        if (!dlab_may_schedule(&w->scheduler, at)) return w->ctx->err.code;
+        dlab_parked *parked = &w->parked[(uint32_t)handle->word];
+        parked->event.b = generation;
+        park(w, parked, at);
+        return DLAB_OK;
+    }
+    if (handle->word != 0) dlab_world_unplan(w, *handle);
+    *handle = dlab_world_plan_timer(w, at, DLAB_EVENT_TIMER, i, timer, generation);
+    return handle->word != 0 ? DLAB_OK : w->ctx->err.code;
+}
+
+void dlab_world_cancel_timer(dlab_world *w, uint32_t i, const dlab_output *o)
+{
+    dlab_node *node = &w->nodes[i];
+    const uint32_t timer = o->timer;
+    if (o->ticket != 0) {
+        dlab_world_cancel_alarm(w, i, timer, o->ticket);
+        return;
+    }
+    node->generation[timer]++; /* one that is due already may lie in the inbox */
+    if (node->timers[timer].word == 0) return;
+    dlab_world_unplan(w, node->timers[timer]);
+    node->timers[timer].word = 0;
+    dlab_world_tell(w, DLAB_TRACE_CANCEL, timer, i, DLAB_NO_NODE, 0, 0, 0);
+}

@@ -1,0 +1,201 @@
+/* The life of an attempt. Its duration and its fate are drawn when it starts, so it needs one event. */
+#include "models/batch/dag/job/internal.h"
+
+enum { CRASHES_MAX = 10000, RENEWALS_PER_LEASE = 3 };
+
+/* Checkpoints that an attempt has completed by now. */
+static double checkpoints_done(const job *j, const job_worker *w)
+{
+    const double cycle = j->p->checkpoint_interval + j->p->checkpoint_time;
+    if (w->checkpoints == 0 || j->scheduler.now <= w->start) return 0;
+    return fmin(w->checkpoints, floor(dlab_seconds(j->scheduler.now - w->start) / cycle));
+}
+
+static void save_progress(job *j, const job_worker *w)
+{
+    job_task *t = task_of(j, w->task);
+    const double done = checkpoints_done(j, w);
+    if (done > 0) t->saved = fmax(t->saved, w->base + done * j->p->checkpoint_interval / w->factor);
+}
+
+/* Draw how the attempt ends, and return after how many seconds. */
+static double draw_fate(job *j, job_worker *w, double error_probability, double duration)
+{
+    w->fate = OUTCOME_COMMITTED;
+    if (error_probability > 0 && dlab_rng_unit(&j->faults) < error_probability) {
+        w->fate = OUTCOME_FAILED;
+        duration *= dlab_rng_unit(&j->faults);
+    }
+    const double life = j->p->crash_rate > 0 ? dlab_rng_exponential(&j->faults) / j->p->crash_rate : INFINITY;
+    if (life < duration) w->fate = OUTCOME_CRASHED;
+    return fmin(life, duration);
+}
+
+/* When the dispatcher stops believing in an attempt; INT64_MAX if the worker reports back in time. */
+static int64_t expiry_of(job *j, const job_worker *w, double length)
+{
+    const double lease = j->p->lease, beat = lease / RENEWALS_PER_LEASE;
+    if (lease == 0) return INT64_MAX;
+    if (w->fate == OUTCOME_CRASHED)
+        return dlab_dag_time(j, w->start, lease + (j->p->renew_lease ? floor(length / beat) * beat : 0));
+    return !j->p->renew_lease && length > lease ? dlab_dag_time(j, w->start, lease) : INT64_MAX;
+}
+
+static void count_start(job *j, job_stage *s, const job_task *t, int64_t start)
+{
+    dlab_histogram_record(&j->m->wait, start - t->ready);
+    s->now.totals.mean_wait += dlab_seconds(start - t->ready);
+    s->now.backlog--;
+    if (s->now.started++ == 0) s->now.totals.start = dlab_seconds(start);
+}
+
+void dlab_dag_launch(job *j, uint32_t worker, uint32_t task, bool copy)
+{
+    const dlab_dag_params *p = j->p;
+    job_worker *w = &j->workers[worker];
+    job_task *t = task_of(j, task);
+    job_stage *s = &j->stages[t->stage];
+    const bool first = t->attempts++ == 0;
+    if (t->running != NOBODY) save_progress(j, &j->workers[t->running]);
+    dlab_dag_set_idle(j, worker, false);
+    w->task = task;
+    w->sibling = t->running;
+    w->serial = j->now.serial++;
+    w->reason = copy ? REASON_COPY : first ? REASON_FIRST : REASON_REPEAT;
+    w->ready = copy ? j->scheduler.now : t->ready;
+    w->base = t->saved;
+    w->factor = first || t->inherent ? t->slowdown : fmax(0, dlab_sample(&j->slowdown, &j->repeats));
+    w->factor *= w->slow ? p->slow_factor : 1;
+    if (j->now.dispatcher_free < j->scheduler.now) j->now.dispatcher_free = j->scheduler.now;
+    w->start = j->now.dispatcher_free = dlab_dag_time(j, j->now.dispatcher_free, p->dispatch_time);
+
+    const double computing = fmax(0, t->work - t->saved) * w->factor;
+    w->checkpoints =
+        p->checkpoint_interval > 0 ? fmax(0, ceil(computing / p->checkpoint_interval - 1e-9) - 1) : 0;
+    const double duration = computing + w->checkpoints * p->checkpoint_time;
+    const double length = draw_fate(j, w, s->is->row.own.error_probability, duration);
+    w->finish = dlab_dag_time(j, w->start, duration);
+    w->end = dlab_dag_at(j, dlab_dag_time(j, w->start, length), EVENT_END, worker);
+    w->expiry = expiry_of(j, w, length);
+    if (w->expiry != INT64_MAX) dlab_dag_at(j, w->expiry, EVENT_EXPIRY, task);
+
+    t->running = worker;
+    t->holders++;
+    t->queued = false;
+    t->copied |= copy;
+    s->now.running++;
+    j->now.copies += copy;
+    j->m->attempts++;
+    j->m->extra_load.num += copy;
+    j->m->copy_wins.den += copy;
+    if (first) count_start(j, s, t, w->start);
+    if (!copy) dlab_dag_watch(j, worker);
+}
+
+static void record(job *j, uint32_t worker, int32_t outcome, double spent)
+{
+    const job_worker *w = &j->workers[worker];
+    const job_task *t = task_of(j, w->task);
+    const double now = dlab_seconds(j->scheduler.now);
+    const gantt_row row = { .worker = worker,
+                            .host = worker / j->p->workers_per_host,
+                            .stage = t->stage,
+                            .item = t->item.number,
+                            .reason = w->reason,
+                            .outcome = outcome,
+                            .slow_host = w->slow,
+                            .ready = dlab_seconds(w->ready),
+                            .start = spent > 0 ? dlab_seconds(w->start) : now,
+                            .end = now,
+                            .work = t->work };
+    dlab_emit(j->ctx, TABLE_GANTT, &row);
+}
+
+/* Account for an attempt and part it from its task. Time that a checkpoint has saved is not wasted. */
+static void close_attempt(job *j, uint32_t worker, int32_t outcome)
+{
+    job_worker *w = &j->workers[worker];
+    job_task *t = task_of(j, w->task);
+    job_stage *s = &j->stages[t->stage];
+    const double spent = fmax(0, dlab_seconds(j->scheduler.now - w->start));
+    const bool resumable = outcome == OUTCOME_CRASHED || outcome == OUTCOME_FAILED;
+    const double kept = resumable ? checkpoints_done(j, w) * j->p->checkpoint_interval : 0;
+    if (resumable) save_progress(j, w);
+    if (j->recording && dlab_wants(j->ctx, TABLE_GANTT)) record(j, worker, outcome, spent);
+    j->now.busy += spent;
+    j->now.wasted += outcome == OUTCOME_COMMITTED ? 0 : fmax(0, spent - kept);
+    j->now.copies -= w->reason == REASON_COPY;
+    s->now.totals.worker_time += spent;
+    s->now.running--;
+    uint32_t *link = &t->running;
+    for (; *link != worker; link = &j->workers[*link].sibling) j->ctx->steps++;
+    *link = w->sibling;
+    w->task = NOBODY;
+    if (outcome == OUTCOME_CRASHED)
+        dlab_dag_at(j, dlab_dag_time(j, j->scheduler.now, j->p->restart_time), EVENT_RESTART, worker);
+    else dlab_dag_release(j, worker);
+}
+
+void dlab_dag_kill(job *j, uint32_t worker)
+{
+    if (!j->ctx->err.code) dlab_cancel(&j->scheduler, j->workers[worker].end);
+    close_attempt(j, worker, OUTCOME_KILLED);
+}
+
+/* The dispatcher has one attempt less to hope for. */
+static void write_off(job *j, uint32_t task)
+{
+    job_task *t = task_of(j, task);
+    if (t->settled) return;
+    if (--t->holders > 0) {
+        if (t->running != NOBODY) dlab_dag_watch(j, t->running);
+    } else if (t->errors >= j->p->max_attempts) {
+        t->settled = true;
+        j->stages[t->stage].now.totals.dead_letters++;
+    } else {
+        t->ready = j->scheduler.now;
+        dlab_dag_enqueue(j, task);
+    }
+}
+
+void dlab_dag_expire(job *j, uint32_t task)
+{
+    job_task *t = task_of(j, task);
+    t->expired |= !t->settled;
+    write_off(j, task);
+}
+
+static void succeed(job *j, uint32_t worker)
+{
+    const job_worker *w = &j->workers[worker];
+    const uint32_t task = w->task;
+    const job_task *t = task_of(j, task);
+    const bool accepted = !t->settled || (j->plan->commits_twice && t->committed);
+    if (!t->settled) {
+        j->m->copy_wins.num += w->reason == REASON_COPY;
+        dlab_dag_note_duration(j, &j->stages[t->stage], j->scheduler.now - w->start);
+    }
+    close_attempt(j, worker, accepted ? OUTCOME_COMMITTED : OUTCOME_REJECTED);
+    while (t->copied && !j->plan->commits_twice && t->running != NOBODY) dlab_dag_kill(j, t->running);
+    if (accepted) dlab_dag_commit(j, task);
+}
+
+void dlab_dag_finish(job *j, uint32_t worker)
+{
+    const job_worker *w = &j->workers[worker];
+    const uint32_t task = w->task;
+    job_task *t = task_of(j, task);
+    if (w->fate == OUTCOME_COMMITTED) {
+        succeed(j, worker);
+        return;
+    }
+    t->errors += w->fate == OUTCOME_FAILED;
+    j->m->crashes += w->fate == OUTCOME_CRASHED;
+    if (w->fate == OUTCOME_CRASHED && ++t->crashes > CRASHES_MAX)
+        dlab_fail(&j->ctx->err, DLAB_ERANGE,
+                  "the job never ends: a task of %.4g s was lost in %d crashes; lower crash_rate or "
+                  "checkpoint_interval",
+                  t->work, CRASHES_MAX);
+    close_attempt(j, worker, w->fate);
+    if (w->expiry == INT64_MAX) write_off(j, task);
+}

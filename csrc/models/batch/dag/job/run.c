@@ -1,0 +1,178 @@
+/* One job after the other: set it up, handle its events, and count what happened. */
+#include "models/batch/dag/job/internal.h"
+
+static const double BULK = 0.95; /* the tasks that commit after this share are the stragglers */
+
+static int open_job(job *j)
+{
+    dlab_ctx *ctx = j->ctx;
+    j->stages = dlab_alloc(ctx, j->plan->count, sizeof(job_stage));
+    j->workers = dlab_alloc(ctx, (size_t)j->p->workers, sizeof(job_worker));
+    j->due = dlab_alloc(ctx, (size_t)j->p->workers, sizeof(uint32_t));
+    if (ctx->err.code) return ctx->err.code;
+    j->tasks.row_size = sizeof(job_task);
+    j->commits.row_size = sizeof(int64_t);
+    dlab_stream(ctx, &j->repeats, dlab_purpose_of("batch.job.repeats"), 0);
+    dlab_stream(ctx, &j->faults, dlab_purpose_of("batch.job.faults"), 0);
+    dlab_stream(ctx, &j->arrivals, dlab_purpose_of("batch.job.arrivals"), 0);
+    dlab_stream(ctx, &j->hosts, dlab_purpose_of("batch.job.hosts"), 0);
+    for (uint32_t k = 0; k < j->plan->count; k++) {
+        job_stage *s = &j->stages[k];
+        s->is = &j->plan->stages[k];
+        s->ready.row_size = s->suspects.row_size = sizeof(dlab_heap_entry);
+        s->shorter.row_size = s->longer.row_size = sizeof(dlab_heap_entry);
+        for (uint32_t from = 0; from < k; from++) j->stages[from].outputs |= (s->is->inputs >> from & 1) << k;
+        dlab_stream(ctx, &s->works, dlab_purpose_of("batch.job.works"), k);
+        dlab_stream(ctx, &s->slowdowns, dlab_purpose_of("batch.job.slowdowns"), k);
+        dlab_stream(ctx, &s->routes, dlab_purpose_of("batch.job.routes"), k);
+        if (dlab_sampler_init(&s->task_time, &s->is->row.own.task_time, ctx->pool, 0, &ctx->arena, &ctx->err))
+            return ctx->err.code;
+    }
+    return dlab_sampler_init(&j->slowdown, &j->p->slowdown, ctx->pool, 0, &ctx->arena, &ctx->err);
+}
+
+static void reset(job *j)
+{
+    const dlab_dag_params *p = j->p;
+    const job_list empty = { NOBODY, NOBODY };
+    int64_t hosts = (p->workers + p->workers_per_host - 1) / p->workers_per_host, to_slow = p->slow_hosts;
+    bool slow = false;
+    j->now = (struct job_tally){ .idle = empty };
+    j->tasks.count = j->commits.count = 0;
+    for (uint32_t k = 0; k < j->plan->count; k++) {
+        job_stage *s = &j->stages[k];
+        s->now = (struct job_progress){ .totals = { .stage = k, .start = NAN } };
+        s->ready.count = s->suspects.count = s->shorter.count = s->longer.count = 0;
+        for (uint32_t from = 0; from < k; from++) s->now.held[from] = empty;
+    }
+    for (uint32_t k = 0; k < p->workers; k++) {
+        if (k % p->workers_per_host == 0) { /* every set of slow hosts is equally likely */
+            slow = to_slow > 0 && (int64_t)dlab_rng_below(&j->hosts, (uint64_t)hosts) < to_slow;
+            to_slow -= slow;
+            hosts--;
+        }
+        j->workers[k] = (job_worker){ .task = NOBODY, .slow = slow, .own = empty };
+        dlab_dag_set_idle(j, k, true);
+    }
+    dlab_step(j->ctx, 1 + (uint64_t)p->workers / 16);
+}
+
+/* The dispatcher decides only after all events of an instant. */
+static void simulate(job *j)
+{
+    dlab_event event;
+    for (dlab_dag_advance(j); !j->ctx->err.code && j->now.ended < j->plan->count; dlab_dag_advance(j)) {
+        if (dlab_peek(&j->scheduler) > j->scheduler.now) dlab_dag_dispatch(j);
+        if (j->ctx->err.code || dlab_step(j->ctx, 1 + j->plan->count / 8)) return;
+        if (!dlab_next(&j->scheduler, INT64_MAX, &event)) return;
+        if (event.kind == EVENT_END) dlab_dag_finish(j, event.node);
+        if (event.kind == EVENT_EXPIRY) dlab_dag_expire(j, event.node);
+        if (event.kind == EVENT_RESTART) dlab_dag_release(j, event.node);
+        if (event.kind == EVENT_ARRIVAL) dlab_dag_arrive(j, event.node);
+    }
+}
+
+/* Count the items of every stage, and return the work on the critical path. */
+static double count_stages(job *j)
+{
+    dlab_dag_metrics *m = j->m;
+    double path = 0;
+    int64_t dead = 0;
+    for (uint32_t k = 0; k < j->plan->count; k++) {
+        const job_stage *s = &j->stages[k];
+        stage_totals_row row = s->now.totals;
+        const int64_t out = row.filtered + row.lost + row.passed + row.dead_letters + row.cancelled;
+        if (out != (s->is->row.input == JOB_BARRIER ? row.tasks : row.received))
+            dlab_break(&m->invariants, INVARIANT_ITEMS_CONSERVED);
+        path = fmax(path, s->now.path);
+        dead += row.dead_letters;
+        m->lost += row.lost;
+        m->success_ratio.num += (double)row.committed;
+        m->success_ratio.den += (double)(row.committed + row.dead_letters);
+        row.mean_wait = s->now.started > 0 ? row.mean_wait / (double)s->now.started : NAN;
+        if (!j->recording) continue;
+        dlab_emit(j->ctx, TABLE_STAGES, &row);
+        for (uint32_t to = k + 1; to < j->plan->count; to++)
+            if (s->outputs >> to & 1) dlab_emit(j->ctx, TABLE_FLOWS, &(flows_row){ k, to, s->now.sent[to] });
+    }
+    m->dead_letters += dead;
+    dlab_ratio_add(&m->failed_jobs, dead > 0, 1);
+    return path;
+}
+
+/* Fold the committed tasks one after the other, compare with the output, and return their work. */
+static double fold_tasks(job *j)
+{
+    uint64_t fold = 0;
+    double work = 0;
+    for (uint32_t k = 0; k < j->tasks.count; k++) {
+        const job_task *t = task_of(j, k);
+        fold += t->committed ? value_of(k) : 0;
+        work += t->committed ? t->work : 0;
+        dlab_ratio_add(&j->m->expired_fraction, t->expired, 1);
+    }
+    if (fold != j->now.output) dlab_break(&j->m->invariants, INVARIANT_OUTPUT_EQUALS_FOLD);
+    return work;
+}
+
+static void add_parts(dlab_ratio *ratio, double part, double whole)
+{
+    ratio->num += part;
+    ratio->den += whole;
+}
+
+static void count_job(job *j)
+{
+    dlab_dag_metrics *m = j->m;
+    for (uint32_t k = 0; k < j->p->workers; k++)
+        if (j->workers[k].task != NOBODY) dlab_dag_kill(j, k);
+    const double work = fold_tasks(j), path = count_stages(j), workers = (double)j->p->workers;
+    const double makespan = dlab_seconds(j->scheduler.now), offered = workers * makespan;
+    const double busy = fmin(j->now.busy, offered); /* against rounding */
+    const size_t bulk = (size_t)ceil(BULK * (double)j->commits.count);
+    const int64_t most = bulk > 0 ? ((const int64_t *)j->commits.rows)[bulk - 1] : 0;
+    dlab_histogram_record(&m->makespan, j->scheduler.now);
+    dlab_ratio_add(&m->work, work, 1);
+    dlab_ratio_add(&m->critical_path, path, 1);
+    dlab_ratio_add(&m->lower_bound, fmax(work / workers, path), 1);
+    dlab_ratio_add(&m->graham_bound, (work - path) / workers + path, 1);
+    dlab_ratio_add(&m->worker_time, busy, 1);
+    add_parts(&m->straggler_share, dlab_seconds(j->scheduler.now - most), makespan);
+    add_parts(&m->utilisation, busy, offered);
+    add_parts(&m->idle_fraction, offered - busy, offered);
+    add_parts(&m->wasted_fraction, fmin(j->now.wasted, busy), busy);
+    m->extra_load.den += (double)j->tasks.count;
+    if (makespan > 0) {
+        add_parts(&m->speedup, work, makespan);
+        add_parts(&m->efficiency, work, offered);
+        add_parts(&m->throughput, (double)j->now.results, makespan);
+    }
+    if (j->plan->ended != NULL) j->plan->ended(j->plan->data);
+}
+
+int dlab_dag_run(const dlab_dag_params *p, const dlab_dag_plan *plan, dlab_dag_metrics *m, dlab_ctx *ctx)
+{
+    job j = { .p = p, .plan = plan, .m = m, .ctx = ctx };
+    dlab_memory *memory = ctx->arena.memory;
+    m->young_interval = p->crash_rate > 0 ? sqrt(2 * p->checkpoint_time / p->crash_rate) : NAN;
+    open_job(&j);
+    for (int64_t k = 0; k < p->jobs && !ctx->err.code; k++) {
+        j.recording = k == 0;
+        if (dlab_scheduler_open(&j.scheduler, memory, &ctx->err) == DLAB_OK) {
+            reset(&j);
+            simulate(&j);
+        }
+        if (!ctx->err.code) count_job(&j);
+        ctx->fingerprint = ctx->fingerprint * 31 + j.scheduler.fingerprint;
+        dlab_scheduler_close(&j.scheduler);
+    }
+    for (uint32_t k = 0; j.stages != NULL && k < plan->count; k++) {
+        dlab_buffer_free(&j.stages[k].ready, memory);
+        dlab_buffer_free(&j.stages[k].suspects, memory);
+        dlab_buffer_free(&j.stages[k].shorter, memory);
+        dlab_buffer_free(&j.stages[k].longer, memory);
+    }
+    dlab_buffer_free(&j.tasks, memory);
+    dlab_buffer_free(&j.commits, memory);
+    return ctx->err.code;
+}

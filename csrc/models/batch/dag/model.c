@@ -1,0 +1,158 @@
+/* When is a batch job done, and what does it cost? Tasks in stages share a pool of workers; some are large,
+ * some unlucky, some on a slow host, and workers crash. Queues, leases, copies and checkpoints are the cures.
+ *
+ * The rules and the assumptions are described in job.h and shuffle.h, the closed forms in job/theory.c. */
+#include <stdio.h>
+
+#include "models/batch/dag/shuffle/job.h"
+
+#define BUGS(X)                                                                                     \
+    X(NONE, "none", "Exactly one attempt of a task commits.", NULL, NULL)                           \
+    X(SPECULATIVE_DOUBLE_COMMIT, "speculative_double_commit",                                       \
+      "Every attempt that finishes adds its output, also if another attempt of the task has done.", \
+      "output_equals_fold", "tasks=100 speculate_at=0.5 speculate_factor=1 reps=3")                 \
+    X(REDUCER_AS_COMBINER, "reducer_as_combiner",                                                   \
+      "The combiner sends a finished result, such as a mean, as if it were one value.",             \
+      "output_equals_fold", "records=2000 keys=10 combiner=true aggregate=mean reps=2")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_dag_params job;
+    dlab_shuffle_params shuffle;
+    int32_t bug;
+} params;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, job, dlab_dag_fields),
+    DLAB_GROUP(params, shuffle, dlab_shuffle_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+typedef struct metrics {
+    dlab_dag_metrics job;
+    dlab_shuffle_metrics shuffle;
+} metrics;
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, job, dlab_dag_metric_fields),
+    DLAB_GROUP(metrics, shuffle, dlab_shuffle_metric_fields),
+    DLAB_END,
+};
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    dlab_dag_plan *plan = dlab_dag_plan_of(&p->job, ctx);
+    if (plan == NULL) return ctx->err.code;
+    plan->commits_twice = p->bug == BUG_SPECULATIVE_DOUBLE_COMMIT;
+    if (dlab_shuffle_job_plan(&p->shuffle, &p->job, p->bug == BUG_REDUCER_AS_COMBINER, plan, &m->shuffle,
+                              &m->job.invariants, ctx))
+        return ctx->err.code;
+    return dlab_dag_run(&p->job, plan, &m->job, ctx);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    if (dlab_shuffle_job_check(&p->shuffle, &p->job, err)) return err->code;
+    return dlab_dag_check(&p->job, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    const char *unused = dlab_dag_unused(&p->job, pool);
+    if (unused == NULL) unused = dlab_shuffle_job_unused(&p->shuffle, &p->job);
+    return unused != NULL && snprintf(text, size, "%s", unused) > 0;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const dlab_dag_params *p = &((const params *)params_)->job;
+    const dlab_shuffle_params *s = &((const params *)params_)->shuffle;
+    const double tasks = s->records > 0 ? (double)(s->mappers + s->reducers) : dlab_dag_size(p, pool);
+    const double records = s->records > 0 ? (double)s->records / 16 + (double)s->keys / 10 : 0;
+    return records + (double)p->jobs * (3 * tasks + (double)p->workers / 16);
+}
+
+static const char *const theory_columns[] = { "makespan_mean",
+                                              "makespan_p50",
+                                              "makespan_p90",
+                                              "makespan_p99",
+                                              "work",
+                                              "expired_fraction",
+                                              "shuffle_bytes",
+                                              "top_key_records",
+                                              NULL };
+
+static void explain(const dlab_dag_params *p, dlab_ctx *ctx)
+{
+    const char *timed = "makespan work expired_fraction", *even = "makespan expired_fraction";
+    dlab_assume(ctx, p->graph.count + p->task_list.count == 0, timed,
+                "a job of one stage, without graph or task_list");
+    dlab_assume(ctx, p->stage.error_probability == 0, timed, "error_probability = 0");
+    dlab_explain_nan(ctx, "work", "that the job waits for all tasks");
+    dlab_assume(ctx,
+                p->slow_hosts == 0 &&
+                    (p->slowdown.kind == DLAB_DIST_CONSTANT || p->stage.task_time.kind == DLAB_DIST_CONSTANT),
+                even, "slow_hosts = 0, and that task_time or slowdown is constant");
+    dlab_explain_nan(ctx, "expired_fraction",
+                     "leases that are not renewed, no crashes, checkpoints or speculation, and that the job "
+                     "waits for all tasks");
+    dlab_assume(ctx, p->arrival_rate == 0 && p->dispatch_time == 0 && (p->lease == 0 || p->renew_lease),
+                "makespan", "that all tasks are there at the start, dispatch_time = 0, and no lease expires");
+    dlab_assume(
+        ctx, p->crash_rate == 0 && p->checkpoint_interval == 0, "makespan",
+        "no crashes or checkpoints (the mean also holds for one constant task on one worker that crashes)");
+    dlab_assume(ctx, p->workers >= p->stage.tasks, "makespan",
+                "a worker for each task (the mean also holds for exponential tasks in one FIFO queue, "
+                "without speculation)");
+    dlab_assume(ctx, p->speculate_at < 0, "makespan",
+                "that speculation copies at once the few last tasks of a continuous distribution, each to "
+                "its own host (for the mean: exponential durations)");
+    dlab_explain_nan(ctx, "makespan",
+                     "tasks that take time (for the mean: a constant, or a continuous distribution with a "
+                     "finite variance)");
+}
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_dag_law law = dlab_dag_expect(&p->job, ctx->pool);
+    const double known[] = { law.mean, law.p50, law.p90, law.p99, law.work, law.expired_fraction };
+    const bool timed =
+        dlab_assume(ctx, p->shuffle.records == 0, "makespan work expired_fraction", "records = 0");
+    for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) values[k] = timed ? known[k] : NAN;
+    explain(&p->job, ctx);
+    dlab_explain_nan(ctx, "shuffle_bytes top_key_records",
+                     "a shuffle (records above 0) whose combiner, if any, has no limit");
+    values += sizeof known / sizeof known[0];
+    return dlab_shuffle_expect(&p->shuffle, &values[0], &values[1], ctx);
+}
+
+const dlab_model dlab_batch_dag = {
+    DLAB_DESCRIPTOR,
+    .name = "batch.dag",
+    .headline = "x=workers y=speedup",
+    .title = "Batch jobs: work queues, stages and stragglers",
+    .doc =
+        "A dispatcher hands the tasks of a job to a pool of workers. Stages copy, filter, split, shard and "
+        "merge items, or wait for each other at a barrier. A task is slow because of its work, by bad "
+        "luck or on a slow host; speculative copies, leases, retries and checkpoints get it done. With "
+        "`records`, the job is a map-reduce with skewed keys, combiners and a merge tree.",
+    .leaves_out = "data locality, the bandwidth of the shuffle, limits on memory and queues, other jobs on "
+                  "the same workers, autoscaling, "
+                  "and the loss of committed output in a crash",
+    .source = "Graham, Bounds on Multiprocessing Timing Anomalies (1969); Dean and Ghemawat, MapReduce "
+              "(2004); Daly, A Higher Order Estimate of the Optimum Checkpoint Interval (2006); Burns, "
+              "Designing Distributed Systems (2018); documentation of Spark 4",
+    .outputs = dlab_dag_tables,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    DLAB_THEORY,
+};

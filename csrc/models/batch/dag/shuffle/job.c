@@ -1,0 +1,118 @@
+/* See job.h. The records are computed once to learn the work of the tasks, and again for a job in
+ * which some task has not committed exactly once. */
+#include "models/batch/dag/shuffle/job.h"
+
+typedef struct follower {
+    const dlab_shuffle_params *p;
+    dlab_shuffle_plan plan;
+    dlab_shuffle_task *tasks;
+    int32_t *commits;
+    bool combiner_finishes;
+    int64_t wrong_keys; /* if every task commits once */
+    dlab_shuffle_metrics *m;
+    dlab_violations *invariants;
+    dlab_ctx *ctx;
+} follower;
+
+int dlab_shuffle_job_check(const dlab_shuffle_params *p, const dlab_dag_params *job, dlab_error *err)
+{
+    const char *other = job->graph.count > 0       ? "graph"
+                        : job->task_list.count > 0 ? "task_list"
+                        : job->arrival_rate > 0    ? "arrival_rate"
+                        : job->stage.wait_for > 0  ? "wait_for"
+                                                   : NULL;
+    if (p->records == 0 || other == NULL) return DLAB_OK;
+    return dlab_fail(err, DLAB_EINVAL, "records makes the stages of a map-reduce job: leave out %s", other);
+}
+
+static bool has_own_tasks(const dlab_dag_params *job)
+{
+    dlab_dag_tasks usual = { 0 };
+    dlab_error err = { 0 };
+    for (const dlab_field *f = dlab_dag_fields[0].fields; f->name != NULL; f++)
+        dlab_field_set_default(f, &usual, &err);
+    const dlab_distribution *given = &job->stage.task_time;
+    return job->stage.tasks != usual.tasks || given->kind != usual.task_time.kind ||
+           given->p[0] != usual.task_time.p[0] || given->p[1] != usual.task_time.p[1] ||
+           given->shift != usual.task_time.shift;
+}
+
+const char *dlab_shuffle_job_unused(const dlab_shuffle_params *p, const dlab_dag_params *job)
+{
+    for (const dlab_field *f = dlab_shuffle_fields; p->records == 0 && f->name != NULL; f++)
+        if (dlab_field_number(f, p) != f->dflt)
+            return "the settings of a map-reduce job have no effect without records";
+    if (p->records == 0) return NULL;
+    if (has_own_tasks(job))
+        return "tasks and task_time have no effect with records: set mappers, reducers and slowdown";
+    if (p->combiner_keys > 0 && !p->combiner) return "combiner_keys has no effect without a combiner";
+    return p->salt > 1 && p->hot_keys == 0 ? "salt has no effect without hot_keys" : NULL;
+}
+
+static int committed(void *data, uint32_t stage, uint32_t item)
+{
+    follower *f = data;
+    f->commits[f->plan.first[stage] + item]++;
+    return DLAB_OK;
+}
+
+/* In an arena of its own, so that memory does not grow with the jobs. */
+static int64_t compute_again(follower *f)
+{
+    dlab_ctx *ctx = f->ctx;
+    const dlab_arena kept = ctx->arena;
+    dlab_shuffle_metrics m;
+    ctx->arena = (dlab_arena){ .memory = kept.memory };
+    dlab_shuffle_run(f->p, (dlab_shuffle_faults){ f->commits, f->combiner_finishes }, f->tasks, &m, ctx);
+    dlab_arena_free(&ctx->arena);
+    ctx->arena = kept;
+    return m.wrong_keys;
+}
+
+/* A job that has given up a task says so, and promises no result. */
+static int ended(void *data)
+{
+    follower *f = data;
+    const int64_t n = f->plan.first[f->plan.stages];
+    bool once = true, failed = false;
+    for (int64_t t = 0; t < n; t++) {
+        once &= f->commits[t] == 1;
+        failed |= f->commits[t] == 0;
+    }
+    const int64_t wrong = once ? f->wrong_keys : compute_again(f);
+    f->m->wrong_keys += wrong;
+    if (wrong > 0 && !failed) dlab_break(f->invariants, INVARIANT_OUTPUT_EQUALS_FOLD);
+    for (int64_t t = 0; t < n; t++) f->commits[t] = 0;
+    return f->ctx->err.code;
+}
+
+int dlab_shuffle_job_plan(const dlab_shuffle_params *p, const dlab_dag_params *job, bool combiner_finishes,
+                          dlab_dag_plan *plan, dlab_shuffle_metrics *m, dlab_violations *invariants,
+                          dlab_ctx *ctx)
+{
+    *m = (dlab_shuffle_metrics){ NAN, NAN, NAN, NAN, NAN, NAN, 0 };
+    if (p->records == 0) return DLAB_OK;
+    const dlab_shuffle_plan stages = dlab_shuffle_plan_of(p);
+    const size_t n = (size_t)stages.first[stages.stages];
+    follower *f = dlab_alloc(ctx, 1, sizeof(follower));
+    dlab_shuffle_task *tasks = dlab_alloc(ctx, n, sizeof(dlab_shuffle_task));
+    int32_t *commits = dlab_alloc(ctx, n, sizeof(int32_t));
+    double *sizes = dlab_alloc(ctx, n, sizeof(double));
+    if (ctx->err.code || dlab_shuffle_run(p, (dlab_shuffle_faults){ NULL, combiner_finishes }, tasks, m, ctx))
+        return ctx->err.code;
+    *f = (follower){ p, stages, tasks, commits, combiner_finishes, m->wrong_keys, m, invariants, ctx };
+    m->wrong_keys = 0;
+    for (size_t t = 0; t < n; t++) sizes[t] = p->task_overhead + tasks[t].work;
+    for (int k = 0; k < stages.stages; k++) {
+        dlab_dag_stage *stage = &plan->stages[k];
+        *stage = dlab_dag_plain_stage(job, UINT64_C(1) << k >> 1);
+        stage->sizes = sizes + stages.first[k];
+        stage->row.own.tasks = stages.first[k + 1] - stages.first[k];
+        stage->row.own.task_time = (dlab_distribution){ .kind = DLAB_DIST_CONSTANT, .p = { 1 } };
+    }
+    plan->count = (uint32_t)stages.stages;
+    plan->data = f;
+    plan->committed = committed;
+    plan->ended = ended;
+    return DLAB_OK;
+}

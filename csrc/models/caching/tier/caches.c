@@ -1,0 +1,216 @@
+/* Which cache has a key, its entries, and how long they live. See tier.h. */
+#include <distlab/real.h>
+
+#include "models/caching/tier/internal.h"
+
+enum { SLOTS_AT_ONCE = 64, FIRST_BUCKETS = 64 };
+
+uint32_t dlab_tier_site_of(const tier *t, int level, uint32_t edge)
+{
+    return edge % (uint32_t)dlab_tier_sites(t->p, level);
+}
+
+uint32_t dlab_tier_copies(const tier *t, int level, uint32_t key)
+{
+    return level == t->inner && (t->p->hot_keys == 0 || key < t->p->hot_keys) ? (uint32_t)t->p->replicas : 1;
+}
+
+/* Further copies of a key are on the shards that follow its first one by number. */
+uint32_t dlab_tier_cache_of(tier *t, int level, uint32_t site, uint32_t key, uint32_t copy)
+{
+    const uint32_t width = level == t->inner ? (uint32_t)dlab_tier_shards_max(t->p) : 1;
+    if (width == 1) return t->first[level] + site;
+    const uint64_t hash = dlab_child_key(t->salt, key);
+    uint64_t lost = 0;
+    uint32_t shard = 0;
+    dlab_placement_find(t->placement, &hash, 1, &shard, &lost);
+    if (t->p->algorithm == DLAB_PLACE_RENDEZVOUS) (void)dlab_step(t->ctx, width / 32);
+    return t->first[level] + site * width + (shard + copy) % t->placement->nodes;
+}
+
+static slot **bucket_of(const tier *t, uint32_t node, uint32_t item)
+{
+    const uint64_t mixed = ((uint64_t)item * DLAB_NODES_MAX + node) * UINT64_C(0x9e3779b97f4a7c15);
+    return &t->buckets[(mixed >> 32) * t->bucket_count >> 32];
+}
+
+static void link_slot(tier *t, slot *s)
+{
+    slot **bucket = bucket_of(t, s->node, s->item);
+    s->next = *bucket;
+    *bucket = s;
+}
+
+static bool grow(tier *t)
+{
+    const size_t count = t->bucket_count > 0 ? 4 * t->bucket_count : FIRST_BUCKETS;
+    slot **buckets = dlab_alloc(t->ctx, count, sizeof(slot *));
+    if (buckets == NULL) return false;
+    t->buckets = buckets;
+    t->bucket_count = count;
+    for (uint32_t node = 1; node < t->nodes; node++)
+        for (slot *s = t->servers[node].slots; s != NULL && !dlab_step(t->ctx, 1); s = s->sibling)
+            link_slot(t, s);
+    return t->ctx->err.code == DLAB_OK;
+}
+
+slot *dlab_tier_slot(tier *t, uint32_t node, uint32_t item)
+{
+    for (slot *s = *bucket_of(t, node, item); s != NULL; s = s->next)
+        if (s->item == item && s->node == node) return s;
+    if (t->ctx->err.code || (t->slot_count == t->bucket_count && !grow(t))) return NULL;
+    if (t->slot_count % SLOTS_AT_ONCE == 0) t->spare_slots = dlab_alloc(t->ctx, SLOTS_AT_ONCE, sizeof(slot));
+    if (t->spare_slots == NULL) return NULL;
+    slot *s = &t->spare_slots[t->slot_count++ % SLOTS_AT_ONCE];
+    *s = (slot){ .node = node, .item = item, .sibling = t->servers[node].slots };
+    t->servers[node].slots = s;
+    link_slot(t, s);
+    return s;
+}
+
+static bool absent(const tier *t, uint32_t key)
+{
+    return t->p->absent_share > 0 &&
+           (double)(dlab_child_key(~t->salt, key) >> 11) * 0x1p-53 < t->p->absent_share;
+}
+
+/* 0: the value is not to be stored. */
+int64_t dlab_tier_lifetime(tier *t, uint32_t key, uint32_t version)
+{
+    const dlab_tier_params *p = t->p;
+    const bool negative = version == 0 && absent(t, key);
+    const double ttl = negative ? p->negative_ttl : p->ttl;
+    if (ttl == 0) return negative ? 0 : DLAB_TIME_MAX;
+    return dlab_ns(p->ttl_jitter > 0 ? ttl * (1 + p->ttl_jitter * (2 * dlab_rng_unit(&t->lifetimes) - 1))
+                                     : ttl);
+}
+
+static void evicted(void *user, uint32_t item)
+{
+    const server *cache = user;
+    slot *s = dlab_tier_slot(cache->owner, (uint32_t)cache->row.node, item);
+    if (s != NULL) s->entry.present = false;
+    cache->owner->m->evictions += measuring(cache->owner);
+}
+
+void dlab_tier_used(tier *t, slot *s)
+{
+    if (t->p->capacity == 0) return;
+    dlab_cache *bound = &t->servers[s->node].bound;
+    if (dlab_cache_has(bound, s->item)) dlab_cache_touch(bound, s->item);
+    else (void)dlab_cache_insert(bound, s->item);
+}
+
+void dlab_tier_deleted(tier *t, slot *s)
+{
+    if (t->p->capacity > 0) dlab_cache_remove(&t->servers[s->node].bound, s->item);
+}
+
+void dlab_tier_stored(tier *t, slot *s, const job *j)
+{
+    dlab_tier_used(t, s);
+    if (now(t) - j->source_ns > t->transit_ns) t->transit_ns = now(t) - j->source_ns;
+    if (s->entry.version >= s->told) return;
+    t->m->stale_sets += measured(t, j);
+    dlab_tier_note(t, DLAB_TRACE_NOTE, NOTE_STALE, s->node, j->key, j->version);
+    if (t->promises_order) dlab_break(&t->m->invariants, TIER_NO_STALE_SET);
+}
+
+void dlab_tier_empty(tier *t, uint32_t node)
+{
+    for (slot *s = t->servers[node].slots; s != NULL && !dlab_step(t->ctx, 1); s = s->sibling) {
+        dlab_tier_deleted(t, s);
+        dlab_tier_forget(&s->entry);
+        s->told = 0;
+    }
+}
+
+/* In the steady state a key is cached for a mean life and then absent until its next read. The age of an
+ * entry has a density proportional to the probability that no write has deleted it. */
+static int64_t remaining_life(tier *t, uint32_t key, double reads, double writes)
+{
+    const dlab_tier_params *p = t->p;
+    const int64_t life_ns = dlab_tier_lifetime(t, key, 0);
+    if (p->initial_cache == TIER_LOADED || life_ns == 0) return life_ns;
+    dlab_tier_params drawn = *p;
+    drawn.ttl = life_ns == DLAB_TIME_MAX ? 0 : dlab_seconds(life_ns);
+    const double deletes = p->invalidate == TIER_DELETE && !dlab_tier_writes_via_cache(p) ? writes : 0;
+    const double life = dlab_tier_mean_life(&drawn, deletes);
+    if (reads == 0 || dlab_rng_unit(&t->lifetimes) < 1 / (1 + reads * life)) return 0;
+    if (life_ns == DLAB_TIME_MAX) return life_ns;
+    const double u = dlab_rng_unit(&t->lifetimes);
+    const double age = deletes > 0 ? -dlab_log1p(-u * life * deletes) / deletes : u * life;
+    return life_ns - dlab_ns(fmin(age, drawn.ttl));
+}
+
+/* A bounded level begins with the most popular keys that fit, the most popular stored last. */
+static void preload(tier *t)
+{
+    const dlab_tier_params *p = t->p;
+    const uint32_t variants = (uint32_t)p->variants, sites = (uint32_t)dlab_tier_sites(p, t->inner);
+    const double fit = p->capacity > 0 ? ceil((double)(p->capacity * p->shards) / variants) : INFINITY;
+    const double top = dlab_zipf_share(&t->zipf, 0),
+                 fetch = dlab_distribution_mean(&p->recompute, t->ctx->pool);
+    for (uint32_t key = (uint32_t)fmin((double)p->keys, fit); key-- > 0;) {
+        const uint32_t copies = dlab_tier_copies(t, t->inner, key), caches = sites * copies;
+        const double share = top * dlab_pow(key + 1.0, -p->zipf);
+        for (uint32_t k = 0; k < caches * variants; k++) {
+            if (dlab_step(t->ctx, 1)) return;
+            const int64_t life_ns =
+                remaining_life(t, key, p->read_rate * share / caches / variants, p->write_rate * share);
+            if (life_ns <= 0) continue;
+            const uint32_t node = dlab_tier_cache_of(t, t->inner, k % sites, key, k % caches / sites);
+            slot *s = dlab_tier_slot(t, node, key * variants + k / caches);
+            if (s == NULL) return;
+            (void)dlab_tier_fill(&t->rules, &s->entry, 0, 0, life_ns);
+            s->fetch_ns = dlab_ns(fetch);
+            dlab_tier_used(t, s);
+        }
+    }
+    t->m->evictions = 0;
+}
+
+static int open_placements(tier *t)
+{
+    const dlab_tier_params *p = t->p;
+    t->placement_params = (dlab_placement_params){
+        .algorithm = p->algorithm, .nodes = p->shards, .vnodes = p->vnodes, .zones = 1, .replicas = 1
+    };
+    t->placement = &t->placements[0];
+    for (int k = 0; k < 1 + (p->change != 0) && dlab_tier_shards_max(p) > 1; k++) {
+        t->placements[k] = (dlab_placement){ .p = &t->placement_params,
+                                             .nodes = (uint32_t)(p->shards + k * p->change),
+                                             .nodes_max = (uint32_t)dlab_tier_shards_max(p) };
+        if (dlab_placement_open(&t->placements[k], t->ctx)) break;
+    }
+    return t->ctx->err.code;
+}
+
+int dlab_tier_open_caches(tier *t)
+{
+    const dlab_tier_params *p = t->p;
+    t->servers = dlab_alloc(t->ctx, t->nodes, sizeof(server));
+    if (t->servers == NULL || !grow(t) || open_placements(t)) return t->ctx->err.code;
+    t->servers[ORIGIN].slow = 1;
+    dlab_tier_note(t, DLAB_TRACE_START, ROLE_ORIGIN, ORIGIN, 0, 0);
+    t->first[0] = 1;
+    for (int level = 1; level <= t->inner; level++)
+        t->first[level] = t->first[level - 1] + (uint32_t)dlab_tier_sites(p, level - 1);
+    int level = 0;
+    for (uint32_t node = 1; node < t->nodes; node++) {
+        server *s = &t->servers[node];
+        level += level < t->inner && node == t->first[level + 1];
+        *s = (server){ .slow = 1, .owner = t, .row = { .node = node, .level = level } };
+        dlab_tier_note(t, DLAB_TRACE_START, ROLE_CACHE, node, 0, 0);
+        if (p->capacity == 0) continue;
+        s->bound = (dlab_cache){ .policy = p->policy,
+                                 .keys = (uint32_t)(p->keys * p->variants),
+                                 .capacity = p->capacity,
+                                 .evicted = evicted,
+                                 .user = s };
+        if (dlab_step(t->ctx, s->bound.keys / 64) || dlab_cache_open(&s->bound, node, t->ctx))
+            return t->ctx->err.code;
+    }
+    if (p->initial_cache != TIER_COLD) preload(t);
+    return t->ctx->err.code;
+}

@@ -1,0 +1,94 @@
+/* What follows from the parameters alone: sizes, rules, and whether they fit together. See tier.h. */
+#include <stdio.h>
+
+#include "models/caching/tier/internal.h"
+
+int64_t dlab_tier_sites(const dlab_tier_params *p, int64_t level)
+{
+    return level == 0 ? p->edges : level < p->levels - 1 ? p->shields : 1;
+}
+
+int64_t dlab_tier_shards_max(const dlab_tier_params *p)
+{
+    return p->shards + (p->change > 0 ? p->change : 0);
+}
+
+int64_t dlab_tier_nodes(const dlab_tier_params *p)
+{
+    int64_t nodes = 1 + dlab_tier_sites(p, p->levels - 1) * dlab_tier_shards_max(p);
+    for (int64_t level = 0; level < p->levels - 1; level++) nodes += dlab_tier_sites(p, level);
+    return nodes;
+}
+
+dlab_tier_rules dlab_tier_rules_of(const dlab_tier_params *p, dlab_tier_bugs bugs)
+{
+    return (dlab_tier_rules){
+        .lease = dlab_ns(p->lease),
+        .grace = dlab_ns(p->stale_while_revalidate),
+        .ahead = p->pattern == TIER_REFRESH_AHEAD ? dlab_ns(p->ttl * p->refresh_share) : 0,
+        .sliding = bugs.resets_ttl ? dlab_ns(p->ttl) : 0,
+        .one_flight = (p->coalesce || p->lease > 0) && !bugs.never_waits,
+        .guards_fills = (p->pattern != TIER_CACHE_ASIDE || p->lease > 0) && !bugs.ignores_leases,
+        .versions = p->version_check,
+        .updates = p->invalidate == TIER_UPDATE || bugs.updates,
+    };
+}
+
+int dlab_tier_check(const dlab_tier_params *p, const dlab_pool *pool, dlab_error *err)
+{
+    const int64_t nodes = dlab_tier_nodes(p), fewest = p->shards + (p->change < 0 ? p->change : 0);
+    if (dlab_ns(p->warmup) >= dlab_ns(p->duration))
+        return dlab_fail(err, DLAB_EINVAL, "warmup = %g s must be shorter than duration = %g s", p->warmup,
+                         p->duration);
+    if (nodes - 1 > TIER_CACHES_MAX)
+        return dlab_fail(err, DLAB_EINVAL, "edges, shields, shards and change make %lld caches; at most %d",
+                         (long long)nodes - 1, TIER_CACHES_MAX);
+    if (fewest < 1)
+        return dlab_fail(err, DLAB_EINVAL, "change = %lld leaves none of shards = %lld", (long long)p->change,
+                         (long long)p->shards);
+    if (p->replicas > fewest)
+        return dlab_fail(err, DLAB_EINVAL, "replicas = %lld needs as many shards, but there are only %lld",
+                         (long long)p->replicas, (long long)fewest);
+    if (p->pattern == TIER_WRITE_BEHIND &&
+        (dlab_tier_sites(p, p->levels - 1) > 1 || p->replicas > 1 || p->change != 0))
+        return dlab_fail(err, DLAB_EINVAL,
+                         "pattern = write_behind needs one lasting place for each key: use replicas = 1, "
+                         "change = 0, and edges = 1 or levels = 2");
+    if (dlab_faults_has(p->faults, pool, ~(uint32_t)TIER_FAULTS))
+        return dlab_fail(err, DLAB_EINVAL, "faults of caches can be crash, pause, slow, isolate or gray");
+    return dlab_faults_check_plan(p->faults, (uint32_t)nodes, pool, err);
+}
+
+bool dlab_tier_warn(const dlab_tier_params *p, char *text, size_t size)
+{
+    const struct {
+        bool idle;
+        const char *setting, *unless;
+    } rules[] = {
+        { p->queue > 0 && p->workers == 0, "queue", "workers is set" },
+        { p->lock_timeout > 0 && !p->coalesce && p->lease == 0, "lock_timeout", "coalesce or lease is set" },
+        { p->policy != DLAB_EVICT_LRU && p->capacity == 0, "policy", "capacity is set" },
+        { p->shields > 1 && p->levels < 3, "shields", "levels is at least 3" },
+        { p->flush_interval != 1 && p->pattern != TIER_WRITE_BEHIND, "flush_interval",
+          "pattern = write_behind" },
+        { p->refresh_share != 0.25 && p->pattern != TIER_REFRESH_AHEAD, "refresh_share",
+          "pattern = refresh_ahead" },
+        { p->pattern == TIER_REFRESH_AHEAD && p->ttl == 0, "refreshing ahead", "ttl is set" },
+        { !p->age_counts && p->levels == 1, "age_counts", "levels is at least 2" },
+        { p->invalidate_loss > 0 && dlab_tier_writes_via_cache(p) && p->levels == 1 && p->edges == 1 &&
+              p->replicas == 1 && p->change == 0,
+          "invalidate_loss", "a key is also in a cache that its writes do not go through" },
+        { p->invalidate_loss > 0 && p->invalidate == TIER_SILENT, "invalidate_loss",
+          "invalidate is delete or update" },
+        { p->negative_ttl > 0 && p->absent_share == 0, "negative_ttl", "absent_share is above 0" },
+        { p->change != 0 && p->change_at >= p->duration, "change", "change_at is before duration" },
+        { p->purge_at >= p->duration, "purge_at", "it is before duration" },
+        { p->ttl == 0 && p->negative_ttl == 0 &&
+              (p->ttl_jitter > 0 || p->xfetch_beta > 0 || p->stale_while_revalidate > 0),
+          "ttl_jitter, xfetch_beta or stale_while_revalidate", "ttl is set" },
+    };
+    for (size_t k = 0; k < sizeof rules / sizeof *rules; k++)
+        if (rules[k].idle)
+            return snprintf(text, size, "%s has no effect unless %s", rules[k].setting, rules[k].unless) > 0;
+    return false;
+}

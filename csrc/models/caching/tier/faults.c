@@ -1,0 +1,75 @@
+/* What goes wrong. A cache that crashes restarts empty; the origin keeps its data. See tier.h. */
+#include "models/caching/tier/internal.h"
+
+static void crash(tier *t, uint32_t node)
+{
+    server *s = &t->servers[node];
+    s->life++;
+    if (node == ORIGIN) return;
+    dlab_tier_empty(t, node);
+    if (s->unsaved > 0) dlab_tier_note(t, DLAB_TRACE_NOTE, NOTE_LOST, node, s->unsaved, 0);
+    if (measuring(t)) {
+        t->m->crashes++;
+        t->m->lost += s->unsaved;
+        dlab_ratio_add(&t->m->lost_per_crash, (double)s->unsaved, 1);
+    }
+    t->unsaved -= s->unsaved;
+    s->unsaved = s->free_ns = 0;
+}
+
+static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+{
+    tier *t = self;
+    const uint32_t node = fault->blow.victim;
+    const int kind = fault->blow.kind, sign = begins ? 1 : -1;
+    if (node >= t->nodes) return DLAB_OK;
+    server *s = &t->servers[node];
+    if (kind == DLAB_FAULT_CRASH) {
+        s->crashed += sign;
+        if (s->crashed == begins)
+            dlab_tier_note(t, begins ? DLAB_TRACE_CRASH : DLAB_TRACE_RESTART,
+                           node == ORIGIN ? ROLE_ORIGIN : ROLE_CACHE, node, 0, 0);
+        if (begins && s->crashed == 1) crash(t, node);
+        return t->ctx->err.code;
+    }
+    dlab_tier_note(t, begins ? DLAB_TRACE_FAULT : DLAB_TRACE_HEAL, kind, node, fault->row, 0);
+    if (kind == DLAB_FAULT_ISOLATE) s->isolated += sign;
+    if (kind == DLAB_FAULT_GRAY) s->errors += sign * faults->rows[fault->row].amount;
+    if (kind == DLAB_FAULT_SLOW) s->slow = dlab_faults_factor(faults, DLAB_FAULT_SLOW, node);
+    if (kind == DLAB_FAULT_PAUSE && (s->paused += sign) == 0) dlab_tier_wake(t, node);
+    return t->ctx->err.code ? t->ctx->err.code : dlab_step(t->ctx, faults->count / 32);
+}
+
+static int64_t time_now(void *self) { return now(self); }
+
+static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t process)
+{
+    tier *t = self;
+    (void)node;
+    (void)dlab_tier_plan(t, time - now(t), ends ? EVENT_HEAL : EVENT_FAULT, process);
+    return t->ctx->err.code;
+}
+
+int dlab_tier_open_faults(tier *t)
+{
+    const dlab_tier_params *p = t->p;
+    const dlab_fault_host host = { .self = t,
+                                   .ctx = t->ctx,
+                                   .name = t->ctx->model->name,
+                                   .nodes = t->nodes,
+                                   .kinds = TIER_FAULTS,
+                                   .now = time_now,
+                                   .at = at_time,
+                                   .strike = strike };
+    const dlab_fault_rates rates = { .crash_rate = p->crash_rate, .restart = p->restart };
+    dlab_fault_row each[DLAB_FAULT_RATES];
+    const size_t count = dlab_fault_rate_rows(&rates, each) * (t->nodes - 1);
+    t->crash_rows = dlab_alloc(t->ctx, count + 1, sizeof(dlab_fault_row));
+    if (t->crash_rows == NULL) return t->ctx->err.code;
+    for (size_t k = 0; k < count; k++) {
+        t->crash_rows[k] = each[0];
+        t->crash_rows[k].target = DLAB_TARGET_NODE;
+        t->crash_rows[k].node = (int64_t)k + 1;
+    }
+    return dlab_faults_open(&t->faults, p->faults, t->crash_rows, count, &host);
+}

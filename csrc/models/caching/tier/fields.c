@@ -1,0 +1,234 @@
+/* Parameters, metrics, tables and the names in a trace. See tier.h. */
+#include <distlab/client_watch.h>
+
+#include "models/caching/tier/internal.h"
+
+typedef dlab_tier_params params;
+typedef dlab_tier_metrics metrics;
+typedef dlab_tier_load_row load_row;
+typedef dlab_tier_cache_row cache_row;
+
+#define SECONDS .unit = "s", .min = 1e-6, .max = 1e6, .log_scale = true
+#define CACHES .dflt = 1, .min = 1, .max = TIER_CACHES_MAX, .low = 1, .log_scale = true
+#define TIMES .unit = "s", .display = "ms", .max = INFINITY
+
+/* Those of placement.h that need no count of the keys. */
+static const char *const algorithms[] = { "modulo", "ring", "jump", "rendezvous", "maglev", NULL };
+
+const dlab_field dlab_tier_fields[] = {
+    DLAB_FIELD(params, read_rate, DLAB_RATE, .dflt = 1000, .low = 10, .high = 5000, .log_scale = true,
+               .group = "Load", .doc = "Reads per second, of all keys together."),
+    DLAB_FIELD(params, write_rate, DLAB_RATE, .dflt = 10, .low = 0, .high = 100, .doc = "Writes per second."),
+    DLAB_FIELD(params, keys, .dflt = 1000, .min = 1, .max = 1e7, .low = 1, .high = 1e4, .log_scale = true,
+               .doc = "Number of keys."),
+    DLAB_FIELD(params, zipf, DLAB_ZIPF,
+               .doc = "Exponent of the keys' popularity, for reads and writes; 0: all are equally popular."),
+    DLAB_FIELD(params, variants, .dflt = 1, .min = 1, .max = 400, .low = 1, .high = 20,
+               .doc =
+                   "Equally popular variants of each key that are cached separately, as with HTTP's Vary."),
+    DLAB_FIELD(params, absent_share, DLAB_SHARE,
+               .doc = "Share of the keys that do not exist until they are written."),
+    DLAB_FIELD(params, clients, .dflt = 100, .min = 1, .max = 10000, .low = 1, .high = 1000,
+               .log_scale = true,
+               .doc = "Number of clients that share the requests: the sessions of the history."),
+    DLAB_FIELD(params, sticky,
+               .doc = "Each client always uses the same edge. Otherwise each request goes to a random one."),
+    DLAB_FIELD(
+        params, timeout, DLAB_TIMER, DLAB_OFF(0), .low = 0.05, .high = 5,
+        .doc = "A later reply counts as failed, and with cache_aside it is not cached. The work goes on."),
+    DLAB_FIELD(params, pattern, .choices = DLAB_NAMES(DLAB_TIER_PATTERNS), .group = "Pattern",
+               .doc = "cache_aside: the client fetches and fills; read_through: the cache fetches, and a "
+                      "write cancels its fetches; write_through: it also passes writes on; write_behind: it "
+                      "buffers them; refresh_ahead: it refreshes entries before they expire."),
+    DLAB_FIELD(params, flush_interval, DLAB_TIMER, .dflt = 1, .low = 0.01, .high = 10,
+               .doc = "Time between writes of the buffer to the origin (pattern=write_behind)."),
+    DLAB_FIELD(params, refresh_share, DLAB_SHARE, .dflt = 0.25,
+               .doc = "A hit in this last share of the ttl starts a refresh (pattern=refresh_ahead)."),
+    DLAB_FIELD(params, invalidate, .choices = DLAB_NAMES(DLAB_TIER_INVALIDATIONS),
+               .doc = "What a write does to the entries in caches that it did not go through."),
+    DLAB_FIELD(params, invalidate_loss, DLAB_SHARE, .high = 0.1,
+               .doc = "Probability that a delete or update does not reach a cache."),
+    DLAB_FIELD(params, lease, DLAB_TIMER, DLAB_OFF(0), .low = 0.1, .high = 10,
+               .doc = "For this long, only the reader that missed first may fill the entry, and others wait "
+                      "for it. A write cancels the lease."),
+    DLAB_FIELD(
+        params, version_check,
+        .doc = "A cache refuses values that are older than its entry, or than the tombstone of a delete."),
+    DLAB_FIELD(params, ttl, SECONDS, DLAB_OFF(0), .dflt = 60, .low = 1, .high = 600, .group = "Expiry",
+               .doc = "Time to live: an entry expires this long after it was stored."),
+    DLAB_FIELD(params, ttl_jitter, DLAB_SHARE, .high = 0.5,
+               .doc = "Each lifetime is drawn uniformly within this share above and below the ttl."),
+    DLAB_FIELD(params, negative_ttl, SECONDS, DLAB_OFF(0), .low = 1, .high = 60,
+               .doc = "Time to live of the reply that a key does not exist; None: it is not cached."),
+    DLAB_FIELD(params, stale_while_revalidate, DLAB_SIMULATED, .high = 60,
+               .doc = "For this long after its expiry, a value is served while one request refreshes it."),
+    DLAB_FIELD(params, xfetch_beta, .min = 0, .max = 100, .high = 3,
+               .doc = "Early expiry: each reader treats the entry as expired an exponential time early, with "
+                      "a mean of this many fetch times."),
+    DLAB_FIELD(params, coalesce,
+               .doc = "Single flight: a miss waits for a fetch of its key that is under way."),
+    DLAB_FIELD(params, lock_timeout, DLAB_TIMER, DLAB_OFF(0), .low = 0.1, .high = 10,
+               .doc = "A request that has waited this long for another one's fetch goes on by itself."),
+    DLAB_FIELD(
+        params, levels, .dflt = 1, .min = 1, .max = TIER_LEVELS_MAX, .group = "Caches",
+        .doc = "Number of caches that a read passes. With two or more, the innermost level is one shield."),
+    DLAB_FIELD(params, edges, CACHES, .high = 200,
+               .doc = "Number of independent caches in the outermost level."),
+    DLAB_FIELD(params, shields, CACHES, .high = 20,
+               .doc = "Number of caches in each level between the edges and the innermost one (levels > 2)."),
+    DLAB_FIELD(params, age_counts, .dflt = 1,
+               .doc = "A copy expires with the entry that it was taken from, as in HTTP. Otherwise each "
+                      "level starts a new ttl."),
+    DLAB_FIELD(params, capacity, DLAB_OFF(0), .min = 1, .max = 1e8, .low = 10, .high = 1e4, .log_scale = true,
+               .doc = "Number of entries that each cache or shard holds."),
+    DLAB_FIELD(params, policy, .choices = DLAB_NAMES(DLAB_EVICTIONS),
+               .doc = "Which entry a full cache evicts."),
+    DLAB_FIELD(params, initial_cache, .choices = DLAB_NAMES(DLAB_TIER_STARTS),
+               .doc = "The innermost level at the start. warm: entries of all ages, as after a long run; "
+                      "cold: empty; loaded: all keys were just stored. Other levels start empty."),
+    DLAB_FIELD(params, delay, DLAB_TIME, .text = "0.25ms", .low = 1e-4, .high = 0.05,
+               .doc = "One-way delay of a message."),
+    DLAB_FIELD(params, cache_service, DLAB_TIME, .optional = true, .low = 1e-5, .high = 1e-3,
+               .doc =
+                   "Time of a lookup. Each cache or shard does one at a time; None: lookups take no time."),
+    DLAB_FIELD(params, shards, CACHES, .high = 100, .group = "Shards",
+               .doc = "Number of shards of each cache in the innermost level."),
+    DLAB_FIELD(params, algorithm, .choices = algorithms, .dflt = DLAB_PLACE_RING,
+               .doc = "How keys are placed on shards; see sharding.hash_placement."),
+    DLAB_FIELD(params, vnodes, .dflt = 100, .min = 1, .max = 5000, .low = 1, .high = 1000, .log_scale = true,
+               .doc = "Virtual nodes: points of each shard on the ring; maglev: table entries per shard."),
+    DLAB_FIELD(params, replicas, .dflt = 1, .min = 1, .max = TIER_REPLICAS_MAX, .high = 5, .low = 1,
+               .doc = "Shards that may hold a key. A read asks a random one that is up; a write tells all."),
+    DLAB_FIELD(params, hot_keys, DLAB_OFF(0), .min = 1, .max = 1e7, .low = 1, .high = 100, .log_scale = true,
+               .doc = "Only this many of the most popular keys have replicas; None: all keys."),
+    DLAB_FIELD(params, change, .min = -TIER_CACHES_MAX, .max = TIER_CACHES_MAX, .low = 0, .high = 5,
+               .doc = "Empty shards that join at change_at; negative: the last ones leave. No entries move."),
+    DLAB_FIELD(params, change_at, DLAB_SIMULATED, .dflt = 10, .high = 20,
+               .doc = "Time at which the number of shards changes."),
+    DLAB_FIELD(params, recompute, DLAB_TIME, .text = "50ms", .low = 1e-3, .high = 2, .group = "Origin",
+               .doc = "Time that the origin works on a fetch. It reads the value at the start."),
+    DLAB_FIELD(params, revalidation, DLAB_TIME, .optional = true, .low = 1e-4, .high = 0.05,
+               .doc = "Time that it needs instead if the cache's expired value is still right; None: fetches "
+                      "are not conditional."),
+    DLAB_FIELD(params, write_time, DLAB_TIME, .text = "5ms", .low = 1e-4, .high = 0.1,
+               .doc = "Time that the origin works on a write. It commits at the end."),
+    DLAB_FIELD(params, workers, DLAB_OFF(0), .min = 1, .max = 1e5, .low = 1, .high = 64, .log_scale = true,
+               .doc = "Fetches and writes that the origin works on at the same time."),
+    DLAB_FIELD(params, queue, DLAB_OFF(0), .min = 1, .max = 1e8, .low = 1, .high = 1000, .log_scale = true,
+               .doc = "Places for requests that wait for a worker. Further ones fail."),
+    DLAB_FIELD(params, faults, .table = &dlab_faults_table, .group = "Faults",
+               .doc = "Faults of the kinds crash, pause, slow, isolate and gray. Node 0 is the origin; the "
+                      "caches follow from the edge inwards."),
+    DLAB_FIELD(params, crash_rate, .unit = "1/s", .min = 0, .max = 1000, .high = 0.1,
+               .doc = "Rate at which each running cache or shard crashes and loses its memory."),
+    DLAB_FIELD(params, restart, DLAB_TIME, .text = "1s", .low = 0.01, .high = 30,
+               .doc = "Time until it restarts."),
+    DLAB_FIELD(params, purge_at, DLAB_SIMULATED, DLAB_OFF(-1), .dflt = -1, .high = 20,
+               .doc = "Time at which all caches are emptied at once."),
+    DLAB_FIELD(params, bypass, .dflt = 1,
+               .doc = "A read goes on to the next level if its cache fails. Otherwise it fails too."),
+    DLAB_FIELD(params, duration, .unit = "s", .min = 1e-3, .max = 1e6, .dflt = 20, .low = 5, .high = 600,
+               .group = "Run", .doc = "Simulated time in which requests arrive, including the warm-up."),
+    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .high = 4, .doc = "Time at the start that is not measured."),
+    DLAB_FIELD(params, interval, .unit = "s", .dflt = 1, .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60,
+               .log_scale = true,
+               .doc = "Length of the intervals of peak_origin_rate and of the table `load`."),
+    DLAB_END,
+};
+
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_TIER_INVARIANTS);
+
+const dlab_field dlab_tier_metric_fields[] = {
+    DLAB_FIELD(metrics, hit_ratio, DLAB_MEASURED_SHARE,
+               .doc = "Share of the reads that a cache of any level answers without waiting for a fetch."),
+    DLAB_FIELD(metrics, edge_hit_ratio, DLAB_MEASURED_SHARE,
+               .doc = "Share of the reads that hit in the outermost level."),
+    DLAB_FIELD(metrics, shield_hit_ratio, DLAB_MEASURED_SHARE,
+               .doc = "Share of the reads passed on by an edge that hit further in."),
+    DLAB_FIELD(metrics, coalesced, DLAB_MEASURED_SHARE,
+               .doc = "Share of the reads that wait for another one's fetch."),
+    DLAB_FIELD(metrics, origin_rate, DLAB_MEASURED_RATE, .doc = "Fetches that reach the origin per second."),
+    DLAB_FIELD(metrics, peak_origin_rate, DLAB_MEASURED_RATE, .doc = "The same in the busiest interval."),
+    DLAB_FIELD(metrics, origin_write_rate, DLAB_MEASURED_RATE,
+               .doc = "Writes that reach the origin per second."),
+    DLAB_FIELD(metrics, peak_recomputes, DLAB_COUNTED,
+               .doc = "Most fetches at the origin at the same time, running or waiting."),
+    DLAB_FIELD(metrics, herd_size, .max = INFINITY, .may_be_nan = true,
+               .doc = "Mean number of fetches in a herd: a series of overlapping fetches for one entry."),
+    DLAB_FIELD(metrics, not_modified, DLAB_MEASURED_SHARE,
+               .doc = "Share of the fetches that only confirm an expired value."),
+    DLAB_FIELD(metrics, utilisation, DLAB_MEASURED_SHARE,
+               .doc = "Share of the time that the origin's workers are busy."),
+    DLAB_FIELD(metrics, imbalance, .max = INFINITY, .may_be_nan = true,
+               .doc = "Lookups of the busiest cache or shard of the innermost level, divided by the mean."),
+    DLAB_FIELD(metrics, success_ratio, DLAB_MEASURED_SHARE,
+               .doc = "Share of the reads and writes that succeed in time."),
+    DLAB_FIELD(metrics, read_latency, TIMES, .doc = "Latency of reads that get a value, also of late ones."),
+    DLAB_FIELD(metrics, write_latency, TIMES, .doc = "Time until a write is acknowledged."),
+    DLAB_FIELD(metrics, stale_fraction, DLAB_MEASURED_SHARE,
+               .doc = "Share of the reads that miss a write which was acknowledged before they began."),
+    DLAB_FIELD(metrics, staleness, .unit = "s", .max = INFINITY,
+               .doc = "For each of those reads, the time since its value was replaced."),
+    DLAB_FIELD(metrics, stale_sets, DLAB_COUNTED,
+               .doc = "Races: times that a cache stored a value after it had been told of a newer one."),
+    DLAB_FIELD(metrics, refused_fills, DLAB_COUNTED,
+               .doc = "Fills that a cache refused because of a lease or a version."),
+    DLAB_FIELD(metrics, lost_invalidations, DLAB_COUNTED,
+               .doc = "Deletes and updates that did not reach their cache."),
+    DLAB_FIELD(metrics, stale_keys, DLAB_COUNTED,
+               .doc = "Keys with an old value in a cache at the end, when nothing is under way. Without a "
+                      "ttl they stay stale until their next write."),
+    DLAB_FIELD(metrics, evictions, DLAB_COUNTED, .doc = "Entries that were evicted to make room."),
+    DLAB_FIELD(metrics, crashes, DLAB_COUNTED, .doc = "Crashes of caches."),
+    DLAB_FIELD(metrics, lost, DLAB_COUNTED, .doc = "Writes that a cache accepted and lost in a crash."),
+    DLAB_FIELD(metrics, lost_per_crash, .max = INFINITY, .may_be_nan = true, .doc = "The same per crash."),
+    DLAB_FIELD(metrics, unsaved, DLAB_COUNTED,
+               .doc = "Accepted writes that the origin does not have at the end."),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+static const dlab_field load_columns[] = {
+    DLAB_FIELD(load_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(load_row, offered, DLAB_MEASURED_RATE, .doc = "Reads that begin per second."),
+    DLAB_FIELD(load_row, origin_rate, DLAB_MEASURED_RATE, .doc = "Fetches that reach the origin per second."),
+    DLAB_FIELD(load_row, origin_write_rate, DLAB_MEASURED_RATE, .doc = "Writes that reach it per second."),
+    DLAB_FIELD(load_row, hit_ratio, DLAB_MEASURED_SHARE, .doc = "Share of the reads that hit at any level."),
+    DLAB_FIELD(load_row, success_ratio, DLAB_MEASURED_SHARE,
+               .doc = "Share of the requests that end in this interval and succeed in time."),
+    DLAB_FIELD(load_row, stale_fraction, DLAB_MEASURED_SHARE, .doc = "Share of the reads that are stale."),
+    DLAB_FIELD(load_row, peak_recomputes, DLAB_COUNTED,
+               .doc = "Most fetches at the origin at the same time."),
+    DLAB_FIELD(load_row, unsaved, DLAB_COUNTED,
+               .doc = "Writes that only a cache has at the end of the interval."),
+    DLAB_END,
+};
+
+static const dlab_field cache_columns[] = {
+    DLAB_FIELD(cache_row, node, DLAB_COUNTED,
+               .doc = "Number of the cache or shard, as in faults and traces."),
+    DLAB_FIELD(cache_row, level, DLAB_COUNTED, .doc = "Its level; 0: the edge."),
+    DLAB_FIELD(cache_row, offered, DLAB_MEASURED_RATE, .doc = "Its lookups per second."),
+    DLAB_FIELD(cache_row, hit_ratio, DLAB_MEASURED_SHARE, .doc = "Share of them that hit."),
+    DLAB_END,
+};
+
+const dlab_table dlab_tier_outputs[] = {
+    { .name = "load",
+      .doc = "The load over time, one row per interval.",
+      .columns = load_columns,
+      .row_size = sizeof(load_row),
+      .series = true },
+    { .name = "cache_totals",
+      .doc = "Each cache or shard over the measured time.",
+      .columns = cache_columns,
+      .row_size = sizeof(cache_row),
+      .keys = 1 },
+    DLAB_HISTORY_TABLE,
+    DLAB_TRACE_TABLE,
+    { .name = NULL },
+};
+
+const dlab_trace_schema dlab_tier_schema = { .messages = DLAB_LABELS(TIER_MESSAGES),
+                                             .notes = DLAB_LABELS(TIER_NOTES),
+                                             .roles = DLAB_NAMES(TIER_ROLES) };

@@ -1,0 +1,181 @@
+/* Jobs travel from node to node, and wait for a worker at the origin. See tier.h. */
+#include "models/caching/tier/internal.h"
+
+enum { JOBS_AT_ONCE = 32 };
+
+dlab_handle dlab_tier_plan(tier *t, int64_t wait_ns, uint32_t kind, uint64_t a)
+{
+    const dlab_event e = { .time = dlab_later(wait_ns, now(t)), .kind = kind, .a = a };
+    return dlab_schedule(&t->scheduler, &e, 0);
+}
+
+dlab_handle dlab_tier_after(tier *t, job *j, int64_t wait_ns, stage *next)
+{
+    j->stage = next;
+    return dlab_tier_plan(t, wait_ns, EVENT_JOB, (uintptr_t)j);
+}
+
+void dlab_tier_free_job(tier *t, job *j)
+{
+    j->next = t->spare_jobs;
+    t->spare_jobs = j;
+}
+
+job *dlab_tier_new_job(tier *t, job from)
+{
+    if (t->spare_jobs == NULL) {
+        job *more = dlab_alloc(t->ctx, JOBS_AT_ONCE, sizeof(job));
+        if (more == NULL) return NULL;
+        for (int k = 0; k < JOBS_AT_ONCE; k++) dlab_tier_free_job(t, &more[k]);
+    }
+    job *j = t->spare_jobs;
+    t->spare_jobs = j->next;
+    *j = from;
+    return j;
+}
+
+static void push(line *l, job *j)
+{
+    j->next = NULL;
+    *(l->length++ == 0 ? &l->first : &l->last->next) = j;
+    l->last = j;
+}
+
+static job *pop(line *l)
+{
+    job *j = l->first;
+    l->first = j->next;
+    l->length--;
+    return j;
+}
+
+void dlab_tier_note(tier *t, int32_t type, int label, uint32_t node, int64_t a, int64_t b)
+{
+    if (!dlab_wants(t->ctx, TIER_TRACE_TABLE)) return;
+    const dlab_trace_row row = { dlab_seconds(now(t)), type, label, node, -1, 0, a, b };
+    (void)dlab_emit(t->ctx, TIER_TRACE_TABLE, &row);
+}
+
+static void trace_message(tier *t, const job *j, int32_t type, uint32_t node, uint32_t peer)
+{
+    if (!dlab_wants(t->ctx, TIER_TRACE_TABLE)) return;
+    const dlab_trace_row row = { dlab_seconds(now(t)), type,   j->message, node, peer,
+                                 j->message_id,        j->key, j->version };
+    (void)dlab_emit(t->ctx, TIER_TRACE_TABLE, &row);
+}
+
+static void relay(tier *t, job *j) { dlab_tier_send(t, j, j->to, j->next_message, j->then); }
+
+/* With cache_aside, servers do not talk to each other: the client stands between them. */
+void dlab_tier_send(tier *t, job *j, uint32_t to, int message, stage *next)
+{
+    if (t->p->pattern == TIER_CACHE_ASIDE && j->node < t->nodes && to < t->nodes) {
+        j->to = to;
+        j->then = next;
+        j->next_message = message == MESSAGE_VALUE ? MESSAGE_SET : message;
+        message = message == MESSAGE_GET || message == MESSAGE_FETCH ? MESSAGE_MISS : message;
+        to = client_node(t, j);
+        next = relay;
+    }
+    j->from = j->node;
+    j->node = to;
+    j->message = j->message == MESSAGE_SET && message == MESSAGE_VALUE ? MESSAGE_DONE : message;
+    j->message_id = ++t->messages;
+    j->travels = true;
+    trace_message(t, j, DLAB_TRACE_SEND, j->from, to);
+    const int64_t delay_ns = dlab_sample_wait(&t->delay, &t->delays);
+    (void)dlab_tier_after(t, j, stretched(delay_ns, to < t->nodes ? t->servers[to].slow : 1), next);
+}
+
+void dlab_tier_resume(tier *t, job *j)
+{
+    if (j->node < t->nodes && t->servers[j->node].paused > 0 && j->patience.word == 0) {
+        push(&t->servers[j->node].parked, j);
+        return;
+    }
+    if (j->travels) trace_message(t, j, DLAB_TRACE_DELIVER, j->node, j->from);
+    j->travels = false;
+    j->stage(t, j);
+}
+
+void dlab_tier_wake(tier *t, uint32_t node)
+{
+    for (line *l = &t->servers[node].parked; l->length > 0 && !dlab_step(t->ctx, 1);) {
+        job *j = pop(l);
+        (void)dlab_tier_after(t, j, 0, j->stage);
+    }
+}
+
+bool dlab_tier_refuses(tier *t, uint32_t node)
+{
+    const server *s = &t->servers[node];
+    return s->crashed > 0 || s->isolated > 0 || (s->errors > 0 && dlab_rng_unit(&t->coins) < s->errors);
+}
+
+static bool is_fetch(const job *j) { return j->kind == JOB_READ || j->kind == JOB_REFRESH; }
+
+static void leave_origin(tier *t, job *j)
+{
+    if (is_fetch(j)) dlab_tier_go_out(t, j);
+    else dlab_tier_written(t, j);
+}
+
+static void served(tier *t, job *j);
+
+static void serve(tier *t, job *j)
+{
+    const dlab_sampler *time = &t->write_time;
+    if (is_fetch(j)) {
+        j->version = t->records[j->key].stored;
+        j->source_ns = now(t);
+        const bool unchanged = t->p->revalidation.kind >= 0 && j->held == j->version + 1;
+        if (measuring(t)) dlab_ratio_add(&t->m->not_modified, unchanged, 1);
+        time = unchanged ? &t->revalidation : &t->recompute;
+    }
+    const int64_t time_ns = stretched(dlab_sample_wait(time, &t->work), t->servers[ORIGIN].slow);
+    const double from = fmax((double)now(t), (double)t->warmup_ns);
+    t->busy_time += 1e-9 * fmax(0, fmin((double)now(t) + (double)time_ns, (double)t->end_ns) - from);
+    t->busy++;
+    (void)dlab_tier_after(t, j, time_ns, served);
+}
+
+/* A crash of the origin fails all that it had accepted. */
+static bool outlived(const tier *t, const job *j) { return j->origin_life != t->servers[ORIGIN].life; }
+
+static void end_work(tier *t, job *j)
+{
+    j->failed = outlived(t, j);
+    t->recomputes -= is_fetch(j);
+    leave_origin(t, j);
+}
+
+static void served(tier *t, job *j)
+{
+    t->busy--;
+    end_work(t, j);
+    while (t->waiting.length > 0 && t->busy < t->p->workers && !dlab_step(t->ctx, 1)) {
+        job *next = pop(&t->waiting);
+        if (outlived(t, next)) end_work(t, next);
+        else serve(t, next);
+    }
+}
+
+void dlab_tier_at_origin(tier *t, job *j)
+{
+    const dlab_tier_params *p = t->p;
+    const bool waits = p->workers > 0 && t->busy >= p->workers;
+    *(is_fetch(j) ? &t->row.origin_rate : &t->row.origin_write_rate) += 1;
+    *(is_fetch(j) ? &t->m->origin_rate : &t->m->origin_write_rate) +=
+        j->kind == JOB_FLUSH ? measuring(t) : measured(t, j);
+    j->failed = dlab_tier_refuses(t, ORIGIN) || (waits && p->queue > 0 && t->waiting.length >= p->queue);
+    if (j->failed) {
+        leave_origin(t, j);
+        return;
+    }
+    j->origin_life = t->servers[ORIGIN].life;
+    t->recomputes += is_fetch(j);
+    if (t->recomputes > t->row.peak_recomputes) t->row.peak_recomputes = t->recomputes;
+    if (measuring(t) && t->recomputes > t->m->peak_recomputes) t->m->peak_recomputes = t->recomputes;
+    if (waits) push(&t->waiting, j);
+    else serve(t, j);
+}

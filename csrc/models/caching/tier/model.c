@@ -1,0 +1,125 @@
+/* Caches in front of an origin: how much load they hide, how stale their answers get, and what happens when
+ * entries expire together, a fill comes late, or a cache crashes.
+ *
+ * Assumptions: reads and writes are Poisson streams, all clocks agree, and tombstones and leases are never
+ * evicted. The patterns are in tier.h, the decisions about an entry in rules.c. */
+#include "models/caching/tier/tier.h"
+
+#define BUGS(X)                                                                                         \
+    X(NONE, "none", "The caches as designed.", NULL, NULL)                                              \
+    X(SET_AFTER_DELETE_RACE, "set_after_delete_race",                                                   \
+      "A fill is stored although a delete has cancelled its lease.", "no_stale_set",                    \
+      "lease=10 keys=5 duration=5")                                                                     \
+    X(UPDATE_ON_WRITE, "update_on_write",                                                               \
+      "A write stores its value in the cache instead of deleting the entry.", "no_stale_set",           \
+      "lease=10 keys=1 write_rate=200 delay=exponential(5ms) duration=5")                               \
+    X(TTL_RESET_ON_READ, "ttl_reset_on_read", "Every hit starts the ttl again.", "staleness_bound",     \
+      "invalidate=none keys=5 ttl=1 duration=5")                                                        \
+    X(NO_SINGLE_FLIGHT, "no_single_flight", "A miss fetches although a fetch of its key is under way.", \
+      "single_flight", "coalesce=true keys=5 ttl=1 duration=5")                                         \
+    X(FLUSH_RESET_ON_WRITE, "flush_reset_on_write",                                                     \
+      "Every write starts the flush interval again, so a busy cache never flushes.",                    \
+      "theory.lost_per_crash",                                                                          \
+      "pattern=write_behind keys=5 read_rate=0 write_rate=20 crash_rate=0.2 duration=100")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_tier_params tier;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_tier_metrics tier;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, tier, dlab_tier_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, tier, dlab_tier_metric_fields),
+    DLAB_END,
+};
+
+static dlab_tier_bugs planted(const params *p)
+{
+    return (dlab_tier_bugs){ .ignores_leases = p->bug == BUG_SET_AFTER_DELETE_RACE,
+                             .updates = p->bug == BUG_UPDATE_ON_WRITE,
+                             .resets_ttl = p->bug == BUG_TTL_RESET_ON_READ,
+                             .never_waits = p->bug == BUG_NO_SINGLE_FLIGHT,
+                             .resets_flush = p->bug == BUG_FLUSH_RESET_ON_WRITE };
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    return dlab_tier_run(&p->tier, planted(p), &((metrics *)metrics_)->tier, ctx);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    return dlab_tier_check(&((const params *)params_)->tier, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    (void)pool;
+    return dlab_tier_warn(&((const params *)params_)->tier, text, size);
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const dlab_tier_params *p = &((const params *)params_)->tier;
+    const double copies = (double)(p->edges * p->replicas * p->variants);
+    (void)pool;
+    return p->duration * (4 * p->read_rate + (4 + 4 * copies) * p->write_rate) +
+           (double)p->keys * (p->initial_cache == TIER_COLD ? 1 : 3 * copies);
+}
+
+static const char *const theory_columns[] = { DLAB_TIER_LAWS, NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    return dlab_tier_law(&((const params *)params_)->tier, values, ctx);
+}
+
+static int target(const void *params_, struct dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const params *p = params_;
+    return dlab_tier_target(&p->tier, planted(p), out, arena, err);
+}
+
+static const dlab_recipe recipes[] = {
+    { "set_after_delete_race", "lease=10" },
+    { "update_on_write", "lease=10" },
+    { "ttl_reset_on_read", "write_rate=0" },
+    { "no_single_flight", "coalesce=true write_rate=0" },
+    { NULL, NULL },
+};
+
+const dlab_model dlab_caching_tier = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "caching.tier",
+    .headline = "x=edges:1:200 y=hit_ratio keys=100 read_rate=10 write_rate=0 duration=600",
+    .title = "Caches in front of an origin",
+    .doc = "Reads and writes pass one or more levels of caches, which may be sharded, on their way to an "
+           "origin with limited capacity. Compares cache-aside, read-through, write-through, write-behind "
+           "and refresh-ahead, and the remedies for herds and for races between a delete and a late fill.",
+    .leaves_out =
+        "retries of clients, object sizes, stale-if-error, and the eviction of tombstones and leases",
+    .source = "Nishtala et al., Scaling Memcache at Facebook (NSDI 2013); Vattani et al., Optimal "
+              "Probabilistic Cache Stampede Prevention (VLDB 2015); RFC 9111; RFC 5861",
+    .outputs = dlab_tier_outputs,
+    .trace = &dlab_tier_schema,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "operations=3 timeouts=2",
+    .recipes = recipes,
+};

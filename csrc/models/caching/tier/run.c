@@ -1,0 +1,267 @@
+/* One run: requests arrive until `duration`; then all faults end, and what is under way finishes. */
+#include <distlab/client_watch.h>
+
+#include "models/caching/tier/internal.h"
+
+enum { WRITES_MAX = 2000000000 };
+
+static void note_history(tier *t, const job *j, int32_t type, int64_t value)
+{
+    if (!dlab_wants(t->ctx, TIER_HISTORY_TABLE)) return;
+    const dlab_client_event e = {
+        dlab_seconds(now(t)), j->process, type, j->kind == JOB_WRITE, j->key, value, -1
+    };
+    (void)dlab_emit(t->ctx, TIER_HISTORY_TABLE, &e);
+}
+
+static void judge_read(tier *t, const job *j)
+{
+    const record *r = &t->records[j->key];
+    const bool stale = j->version < j->due;
+    dlab_ratio_add(&t->row.stale_fraction, stale, 1);
+    if (!measured(t, j)) return;
+    dlab_ratio_add(&t->m->stale_fraction, stale, 1);
+    if (!stale) return;
+    const int64_t replaced_ns = j->version == 0 ? r->replaced_ns : revision_of(t, j->version)->replaced_ns;
+    dlab_histogram_record(&t->m->staleness, j->begun_ns - replaced_ns);
+}
+
+void dlab_tier_finish(tier *t, job *j)
+{
+    session *s = &t->sessions[j->client];
+    record *r = &t->records[j->key];
+    const bool reads = j->kind == JOB_READ, good = !j->failed && !late(t, j);
+    const int32_t outcome = good ? DLAB_HISTORY_OK : j->committed ? DLAB_HISTORY_INFO : DLAB_HISTORY_FAIL;
+    note_history(t, j, outcome,
+                 !reads ? (int64_t)j->value
+                 : good ? (int64_t)revision_of(t, j->version)->value
+                        : -1);
+    if (s->process == j->process) {
+        s->busy = false;
+        if (outcome == DLAB_HISTORY_INFO) s->process = t->processes++;
+    }
+    dlab_ratio_add(&t->row.success_ratio, good, 1);
+    dlab_ratio_add(&t->m->success_ratio, good, measured(t, j));
+    if (measured(t, j) && !j->failed)
+        dlab_histogram_record(reads ? &t->m->read_latency : &t->m->write_latency, now(t) - j->begun_ns);
+    if (good && reads) judge_read(t, j);
+    if (good && !reads && j->version > r->acknowledged) r->acknowledged = j->version;
+    dlab_tier_free_job(t, j);
+}
+
+static void plan_arrival(tier *t, uint32_t kind)
+{
+    const double rate = kind == EVENT_READ ? t->p->read_rate : t->p->write_rate;
+    if (rate <= 0) return;
+    const double wait = dlab_rng_exponential(kind == EVENT_READ ? &t->reads : &t->writes) / rate;
+    if (wait < t->p->duration) (void)dlab_tier_plan(t, dlab_ns(wait), kind, 0);
+}
+
+/* Load is open: a request of a client that is still waiting is a session of its own in the history. */
+static void arrive(tier *t, uint32_t kind)
+{
+    const dlab_tier_params *p = t->p;
+    const bool reads = kind == EVENT_READ;
+    dlab_rng *rng = reads ? &t->reads : &t->writes;
+    job *j = dlab_tier_new_job(t, (job){ .kind = reads ? JOB_READ : JOB_WRITE, .begun_ns = now(t) });
+    if (j == NULL) return;
+    j->key = (uint32_t)dlab_zipf_draw(&t->zipf, rng);
+    j->item = j->key * (uint32_t)p->variants + (uint32_t)dlab_rng_below(&t->routes, (uint64_t)p->variants);
+    j->client = (uint32_t)dlab_rng_below(&t->routes, (uint64_t)p->clients);
+    j->edge = (uint32_t)(p->sticky ? j->client % (uint64_t)p->edges
+                                   : dlab_rng_below(&t->routes, (uint64_t)p->edges));
+    j->node = client_node(t, j);
+    j->due = t->records[j->key].acknowledged;
+    j->value = reads ? 0 : ++t->values;
+    if (t->values > WRITES_MAX) (void)dlab_fail(&t->ctx->err, DLAB_ERANGE, "more than %d writes", WRITES_MAX);
+
+    session *s = &t->sessions[j->client];
+    if (!s->announced) {
+        *s = (session){ .process = j->client, .announced = true };
+        dlab_tier_note(t, DLAB_TRACE_START, ROLE_CLIENT, j->node, 0, 0);
+    }
+    j->process = s->busy ? t->processes++ : s->process;
+    s->busy = true;
+    t->row.offered += reads;
+    note_history(t, j, DLAB_HISTORY_INVOKE, reads ? -1 : (int64_t)j->value);
+    (reads ? dlab_tier_read : dlab_tier_write)(t, j);
+    plan_arrival(t, kind);
+}
+
+/* Close the intervals that end by this time. Empty ones matter only to the table. */
+static void close_rows(tier *t, int64_t time_ns)
+{
+    const int64_t length_ns = dlab_ns(t->p->interval);
+    while (t->row_end_ns <= time_ns && !dlab_step(t->ctx, 1)) {
+        dlab_tier_load_row *row = &t->row;
+        const int64_t start_ns = t->rows * length_ns;
+        const double length = dlab_seconds(t->row_end_ns - start_ns);
+        row->time = dlab_seconds(start_ns);
+        row->offered /= length;
+        row->origin_rate /= length;
+        row->origin_write_rate /= length;
+        row->unsaved = t->unsaved;
+        if (t->row_end_ns > t->warmup_ns && (t->row_end_ns - start_ns == length_ns || t->rows == 0))
+            t->m->peak_origin_rate = fmax(t->m->peak_origin_rate, row->origin_rate);
+        if (dlab_emit(t->ctx, TIER_LOAD_TABLE, row)) return;
+        *row = (dlab_tier_load_row){ .peak_recomputes = t->recomputes };
+        t->rows = dlab_wants(t->ctx, TIER_LOAD_TABLE) || t->row_end_ns == t->end_ns ||
+                          time_ns / length_ns == t->rows
+                      ? t->rows + 1
+                      : time_ns / length_ns;
+        const int64_t next_ns = (t->rows + 1) * length_ns;
+        t->row_end_ns = t->rows * length_ns >= t->end_ns ? INT64_MAX
+                        : next_ns < t->end_ns            ? next_ns
+                                                         : t->end_ns;
+    }
+}
+
+static void handle(tier *t, const dlab_event *e)
+{
+    if (e->kind == EVENT_JOB) dlab_tier_resume(t, (job *)(uintptr_t)e->a);
+    else if (t->ended) return;
+    else if (e->kind <= EVENT_WRITE) arrive(t, e->kind);
+    else if (e->kind == EVENT_CHANGE) t->placement = &t->placements[1];
+    else if (e->kind == EVENT_FAULT) (void)dlab_faults_begin(&t->faults, (size_t)e->a);
+    else if (e->kind == EVENT_HEAL) (void)dlab_faults_end(&t->faults, (size_t)e->a);
+    else if (e->kind == EVENT_PURGE)
+        for (uint32_t node = 1; node < t->nodes; node++) dlab_tier_empty(t, node);
+    else if (now(t) < t->flush_ns) (void)dlab_tier_plan(t, t->flush_ns - now(t), EVENT_FLUSH, 0);
+    else {
+        dlab_tier_flush(t);
+        (void)dlab_tier_plan(t, dlab_ns(t->p->flush_interval), EVENT_FLUSH, 0);
+    }
+}
+
+static void simulate(tier *t)
+{
+    const dlab_tier_params *p = t->p;
+    dlab_event e;
+    plan_arrival(t, EVENT_READ);
+    plan_arrival(t, EVENT_WRITE);
+    if (p->change != 0) (void)dlab_tier_plan(t, dlab_ns(p->change_at), EVENT_CHANGE, 0);
+    if (p->purge_at >= 0) (void)dlab_tier_plan(t, dlab_ns(p->purge_at), EVENT_PURGE, 0);
+    if (p->pattern == TIER_WRITE_BEHIND)
+        (void)dlab_tier_plan(t, dlab_ns(p->flush_interval * dlab_rng_unit(&t->coins)), EVENT_FLUSH, 0);
+    while (!t->ctx->err.code && !dlab_step(t->ctx, 1) && dlab_next(&t->scheduler, t->end_ns - 1, &e)) {
+        if (now(t) >= t->row_end_ns) close_rows(t, now(t));
+        handle(t, &e);
+    }
+    if (t->ctx->err.code) return;
+    close_rows(t, t->end_ns);
+    t->m->unsaved = t->unsaved;
+
+    /* An event moves the clock to the end, so that no fault ends early. */
+    (void)dlab_tier_plan(t, t->end_ns - now(t), EVENT_HEAL, 0);
+    while (!t->ctx->err.code && !dlab_step(t->ctx, 1) && dlab_next(&t->scheduler, INT64_MAX, &e)) {
+        const bool first = !t->ended;
+        t->ended = true;
+        if (first) (void)dlab_faults_heal(&t->faults);
+        handle(t, &e);
+    }
+}
+
+/* Nothing is under way any more, so only its expiry or another write can end an old entry. */
+static void count_stale_keys(tier *t)
+{
+    for (size_t k = 0; k < t->bucket_count && !dlab_step(t->ctx, 1); k++)
+        for (slot *s = t->buckets[k]; s != NULL; s = s->next) {
+            const uint32_t key = s->item / (uint32_t)t->p->variants;
+            record *r = &t->records[key];
+            if (r->stale || s->entry.version >= r->stored ||
+                !dlab_tier_usable(&t->rules, &s->entry, t->end_ns))
+                continue;
+            const int level = (int)t->servers[s->node].row.level;
+            const uint32_t width = level == t->inner ? (uint32_t)dlab_tier_shards_max(t->p) : 1;
+            for (uint32_t copy = 0; copy < dlab_tier_copies(t, level, key); copy++)
+                r->stale |=
+                    s->node == dlab_tier_cache_of(t, level, (s->node - t->first[level]) / width, key, copy);
+            t->m->stale_keys += r->stale;
+        }
+}
+
+static void report(tier *t)
+{
+    dlab_tier_metrics *m = t->m;
+    const double span = dlab_seconds(t->end_ns - t->warmup_ns);
+    double most = 0, total = 0;
+    m->origin_rate /= span;
+    m->origin_write_rate /= span;
+    m->utilisation = t->p->workers > 0 ? fmin(1, t->busy_time / span / (double)t->p->workers) : NAN;
+    for (uint32_t node = 1; node < t->nodes; node++) {
+        dlab_tier_cache_row *row = &t->servers[node].row;
+        row->offered = row->hit_ratio.den / span;
+        if (dlab_emit(t->ctx, TIER_CACHES_TABLE, row)) return;
+        if (row->level < t->inner) continue;
+        most = fmax(most, row->offered);
+        total += row->offered;
+    }
+    m->imbalance = total > 0 ? most / total * (t->nodes - t->first[t->inner]) : NAN;
+    count_stale_keys(t);
+}
+
+static int open_draws(tier *t)
+{
+    const dlab_tier_params *p = t->p;
+    dlab_ctx *ctx = t->ctx;
+    dlab_rng *const streams[] = { &t->reads, &t->writes,    &t->routes, &t->delays,
+                                  &t->work,  &t->lifetimes, &t->coins };
+    dlab_sampler *const samplers[] = { &t->recompute, &t->revalidation, &t->write_time, &t->delay,
+                                       &t->cache_service };
+    const dlab_distribution *const laws[] = { &p->recompute, &p->revalidation, &p->write_time, &p->delay,
+                                              &p->cache_service };
+    for (size_t k = 0; k < sizeof streams / sizeof *streams; k++)
+        dlab_stream(ctx, streams[k], dlab_purpose_of("caching.tier.draws"), k);
+    for (size_t k = 0; k < sizeof laws / sizeof *laws; k++)
+        if (dlab_sampler_init_optional(samplers[k], laws[k], ctx->pool, &ctx->arena, &ctx->err))
+            return ctx->err.code;
+    t->salt = dlab_rng_u64(&t->routes);
+    return dlab_zipf_init(&t->zipf, p->keys, p->zipf, &ctx->err);
+}
+
+/* Leases order the fills of one cache. They promise nothing about updates, or about a level further in that
+ * has missed a write. */
+static void make_promises(tier *t)
+{
+    const dlab_tier_params *p = t->p;
+    const dlab_tier_rules meant = dlab_tier_rules_of(p, (dlab_tier_bugs){ 0 });
+    const bool faultless = p->faults.count == 0 && p->crash_rate == 0;
+    const bool all_told = p->invalidate_loss == 0 && faultless && p->change == 0;
+    const bool one_home = !dlab_tier_writes_via_cache(p) || p->pattern == TIER_WRITE_BEHIND ||
+                          dlab_tier_sites(p, t->inner) == 1;
+    t->promises_one_flight = meant.one_flight;
+    t->promises_order =
+        meant.versions || (meant.guards_fills && !meant.updates && one_home && (p->levels == 1 || all_told));
+}
+
+int dlab_tier_run(const dlab_tier_params *p, dlab_tier_bugs bugs, dlab_tier_metrics *m, dlab_ctx *ctx)
+{
+    tier t = { .p = p,
+               .m = m,
+               .ctx = ctx,
+               .rules = dlab_tier_rules_of(p, bugs),
+               .resets_flush = bugs.resets_flush,
+               .inner = (int)p->levels - 1,
+               .nodes = (uint32_t)dlab_tier_nodes(p),
+               .processes = p->clients,
+               .warmup_ns = dlab_ns(p->warmup),
+               .end_ns = dlab_ns(p->duration),
+               .row_end_ns = dlab_ns(fmin(p->interval, p->duration)),
+               .revisions.row_size = sizeof(revision),
+               .dirty.row_size = sizeof(uint32_t) };
+    make_promises(&t);
+    if (open_draws(&t) || dlab_step(ctx, (uint64_t)p->keys / 32)) return ctx->err.code;
+    t.records = dlab_alloc(ctx, (size_t)p->keys, sizeof(record));
+    t.sessions = dlab_alloc(ctx, (size_t)p->clients, sizeof(session));
+    if (ctx->err.code) return ctx->err.code;
+    if (!dlab_scheduler_open(&t.scheduler, ctx->arena.memory, &ctx->err) &&
+        !dlab_buffer_push(&t.revisions, ctx->arena.memory, NULL, 1, &ctx->err) &&
+        !dlab_tier_open_caches(&t) && !dlab_tier_open_faults(&t))
+        simulate(&t);
+    if (!ctx->err.code) report(&t);
+    ctx->fingerprint = t.scheduler.fingerprint;
+    dlab_buffer_free(&t.revisions, ctx->arena.memory);
+    dlab_buffer_free(&t.dirty, ctx->arena.memory);
+    dlab_scheduler_close(&t.scheduler);
+    return ctx->err.code;
+}

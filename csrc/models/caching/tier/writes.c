@@ -1,0 +1,190 @@
+/* The way of a write: to the origin or into a buffer, then to the caches from the inside out. See tier.h. */
+#include "models/caching/tier/internal.h"
+
+static stage tell_level;
+
+static void reply(tier *t, job *j)
+{
+    if (j->node == client_node(t, j)) dlab_tier_finish(t, j);
+    else dlab_tier_send(t, j, client_node(t, j), j->failed ? MESSAGE_ERROR : MESSAGE_DONE, dlab_tier_finish);
+}
+
+/* The write gets its place in the order of its key. */
+static bool commit(tier *t, job *j)
+{
+    record *r = &t->records[j->key];
+    const revision fresh = { .value = j->value };
+    if (dlab_buffer_push(&t->revisions, t->ctx->arena.memory, &fresh, 1, &t->ctx->err)) return false;
+    *(r->latest == 0 ? &r->replaced_ns : &revision_of(t, r->latest)->replaced_ns) = now(t);
+    j->version = r->latest = (uint32_t)t->revisions.count - 1;
+    j->source_ns = now(t);
+    j->committed = true;
+    return true;
+}
+
+static void tell(tier *t, const job *j, uint32_t node, bool own)
+{
+    const uint32_t variants = (uint32_t)t->p->variants;
+    const int64_t expiry_ns = dlab_later(dlab_tier_lifetime(t, j->key, j->version), now(t));
+    for (uint32_t k = 0; k < variants && !dlab_step(t->ctx, 1); k++) {
+        slot *s = dlab_tier_slot(t, node, j->key * variants + k);
+        if (s == NULL) return;
+        const bool was_present = s->entry.present;
+        if (j->version > s->told) s->told = j->version;
+        if (dlab_tier_tell(&t->rules, &s->entry, j->version, own, expiry_ns)) dlab_tier_stored(t, s, j);
+        else if (was_present && !s->entry.present) dlab_tier_deleted(t, s);
+    }
+}
+
+static void confirm(tier *t, job *notice)
+{
+    job *j = notice->parent;
+    dlab_tier_free_job(t, notice);
+    if (--j->count == 0) tell_level(t, j);
+}
+
+static void deliver(tier *t, job *notice)
+{
+    const bool refused = dlab_tier_refuses(t, notice->node);
+    if (refused) t->m->lost_invalidations += measured(t, notice);
+    else tell(t, notice, notice->node, false);
+    dlab_tier_send(t, notice, notice->from, refused ? MESSAGE_ERROR : MESSAGE_DONE, confirm);
+}
+
+static void notify(tier *t, job *j, uint32_t node)
+{
+    if (dlab_coin(t->ctx->chooser, &t->coins, dlab_coin_name(DLAB_COIN_LOSE, t->tosses++),
+                  t->p->invalidate_loss)) {
+        t->m->lost_invalidations += measured(t, j);
+        return;
+    }
+    job *notice = dlab_tier_new_job(t, *j);
+    if (notice == NULL) return;
+    notice->kind = JOB_NOTICE;
+    notice->parent = j;
+    j->count++;
+    dlab_tier_send(t, notice, node, t->rules.updates ? MESSAGE_UPDATE : MESSAGE_DELETE, deliver);
+}
+
+/* Tell the next level that has caches to tell, or acknowledge. */
+static void tell_level(tier *t, job *j)
+{
+    while (j->count == 0 && --j->level >= 0 && t->p->invalidate != TIER_SILENT) {
+        const uint32_t copies = dlab_tier_copies(t, j->level, j->key);
+        const uint32_t caches = copies * (uint32_t)dlab_tier_sites(t->p, j->level);
+        for (uint32_t k = 0; k < caches && !dlab_step(t->ctx, 1); k++) {
+            const uint32_t node = dlab_tier_cache_of(t, j->level, k / copies, j->key, k % copies);
+            if (node != j->home) notify(t, j, node);
+        }
+    }
+    if (j->count == 0) reply(t, j);
+}
+
+static void tell_caches(tier *t, job *j)
+{
+    j->level = t->inner + 1;
+    if (j->home != ORIGIN && !j->failed) {
+        j->failed = t->servers[j->home].life != j->home_life;
+        if (!j->failed) tell(t, j, j->home, true);
+    }
+    if (j->failed) reply(t, j);
+    else tell_level(t, j);
+}
+
+uint32_t dlab_tier_buffered(const tier *t, uint32_t key, uint32_t node)
+{
+    const record *r = &t->records[key];
+    return r->buffered > r->stored && r->life == t->servers[node].life ? r->buffered : 0;
+}
+
+static void mark_dirty(tier *t, uint32_t key, uint32_t life, uint32_t writes)
+{
+    record *r = &t->records[key];
+    r->batch = (r->life == life ? r->batch : 0) + writes;
+    r->life = life;
+    if (!r->listed) (void)dlab_buffer_push(&t->dirty, t->ctx->arena.memory, &key, 1, &t->ctx->err);
+    r->listed = true;
+}
+
+static void at_home(tier *t, job *j)
+{
+    server *home = &t->servers[j->home];
+    j->home_life = home->life;
+    j->failed = dlab_tier_refuses(t, j->home);
+    if (j->failed) {
+        reply(t, j);
+    } else if (t->p->pattern == TIER_WRITE_THROUGH) {
+        dlab_tier_send(t, j, ORIGIN, MESSAGE_WRITE, dlab_tier_at_origin);
+    } else if (commit(t, j)) {
+        mark_dirty(t, j->key, home->life, 1);
+        t->records[j->key].buffered = j->version;
+        home->unsaved++;
+        t->unsaved++;
+        if (t->resets_flush) t->flush_ns = dlab_later(dlab_ns(t->p->flush_interval), now(t));
+        tell_caches(t, j);
+    }
+}
+
+void dlab_tier_write(tier *t, job *j)
+{
+    if (!dlab_tier_writes_via_cache(t->p)) {
+        dlab_tier_send(t, j, ORIGIN, MESSAGE_WRITE, dlab_tier_at_origin);
+        return;
+    }
+    j->home = dlab_tier_cache_of(t, t->inner, dlab_tier_site_of(t, t->inner, j->edge), j->key, 0);
+    dlab_tier_send(t, j, j->home, MESSAGE_WRITE, at_home);
+}
+
+/* A flush is part of its cache until it commits: it is lost with it, and repeated if it fails. */
+static void flushed(tier *t, job *j)
+{
+    server *home = &t->servers[j->home];
+    record *r = &t->records[j->key];
+    if (home->life == j->home_life && j->failed) {
+        mark_dirty(t, j->key, home->life, j->count);
+    } else if (home->life == j->home_life) {
+        if (j->version > r->stored) r->stored = j->version;
+        home->unsaved -= j->count;
+        t->unsaved -= j->count;
+    }
+    dlab_tier_free_job(t, j);
+}
+
+void dlab_tier_written(tier *t, job *j)
+{
+    if (j->kind == JOB_FLUSH) {
+        flushed(t, j);
+        return;
+    }
+    if (!j->failed && commit(t, j)) t->records[j->key].stored = j->version;
+    dlab_tier_send(t, j, j->home != ORIGIN ? j->home : client_node(t, j),
+                   j->failed ? MESSAGE_ERROR : MESSAGE_DONE, tell_caches);
+}
+
+/* All writes of a key since the last flush become one write at the origin. */
+void dlab_tier_flush(tier *t)
+{
+    uint32_t *keys = (uint32_t *)(void *)t->dirty.rows;
+    size_t kept = 0;
+    for (size_t k = 0; k < t->dirty.count && !dlab_step(t->ctx, 1); k++) {
+        record *r = &t->records[keys[k]];
+        const uint32_t node = dlab_tier_cache_of(t, t->inner, 0, keys[k], 0);
+        const server *home = &t->servers[node];
+        if (home->paused > 0 || home->isolated > 0) {
+            keys[kept++] = keys[k];
+            continue;
+        }
+        const job flush = { .kind = JOB_FLUSH,
+                            .key = keys[k],
+                            .node = node,
+                            .home = node,
+                            .home_life = r->life,
+                            .version = r->buffered,
+                            .count = r->batch };
+        job *j = r->life == home->life ? dlab_tier_new_job(t, flush) : NULL;
+        if (j != NULL) dlab_tier_send(t, j, ORIGIN, MESSAGE_WRITE, dlab_tier_at_origin);
+        r->listed = false;
+        r->batch = 0;
+    }
+    t->dirty.count = kept;
+}

@@ -1,0 +1,332 @@
+/* Generators issue ids, each by its own clock. See id_generator.h.
+ *
+ * Requests are a Poisson process, and each goes to any generator with equal probability. A generator issues
+ * in the order of its requests. Time starts on 1 January 2026; clocks are synchronised at multiples of
+ * sync_interval, and each is set back once by `rollback`, at a random time. */
+#include <math.h>
+
+#include "models/clocks/id_generator/id_generator.h"
+
+#define MILLISECOND INT64_C(1000000)
+#define START INT64_C(1767225600000000000) /* ns of Unix time: 2026-01-01T00:00:00Z */
+#define TWITTER INT64_C(1288834974657)     /* ms of Unix time: the epoch of Twitter's ids */
+#define SINCE_TWITTER ((double)START / 1e9 - (double)TWITTER / 1e3) /* s */
+#define LONGEST 1e8                                                 /* s */
+
+typedef struct generator {
+    dlab_clock clock;
+    uint64_t syncs;    /* synchronisations so far */
+    int64_t set_back;  /* when the clock is set back; INT64_MAX: no more */
+    int64_t free;      /* when the last id was issued */
+    int64_t last;      /* timestamp of the last id */
+    uint64_t sequence; /* of the last id, or numbers left of those fetched */
+    dlab_id id;        /* the last one, or the last number fetched */
+    uint32_t index, worker;
+    int64_t counted; /* the tick whose requests are counted in in_tick */
+    uint64_t in_tick;
+} generator;
+
+typedef struct maker {
+    const dlab_id_params *p;
+    dlab_id_mistakes mistakes;
+    dlab_ctx *ctx;
+    dlab_rng rng;
+    int64_t tick, sync, rtt; /* ns; sync 0: never */
+    int64_t epoch;           /* the tick from which Snowflake ids count */
+    uint64_t limit;          /* ids of a worker in a tick */
+    uint64_t fetched;        /* numbers of the sequence that were given to generators */
+    uint64_t overflows;
+} maker;
+
+/* --- Clocks --- */
+
+static void set_back(const maker *m, generator *g)
+{
+    dlab_clock_jump(&g->clock, g->set_back, -(int64_t)(m->p->rollback * 1e9));
+    g->set_back = INT64_MAX;
+}
+
+/* Of several synchronisations since the last reading only the last one matters. */
+static void synchronise(const maker *m, generator *g, int64_t now)
+{
+    g->syncs = (uint64_t)(now / m->sync);
+    const int64_t at = (int64_t)g->syncs * m->sync;
+    if (g->set_back < at) set_back(m, g);
+    dlab_clock_sync(&g->clock, at, dlab_clock_leftover(&m->p->clocks, m->ctx, g->index, g->syncs),
+                    (int64_t)(m->p->clocks.clock_error * 1e9));
+}
+
+/* Unix time on the generator's clock, ns. */
+static inline int64_t read_clock(const maker *m, generator *g, int64_t now)
+{
+    if (m->sync > 0 && now - (int64_t)g->syncs * m->sync >= m->sync) synchronise(m, g, now);
+    if (g->set_back <= now) set_back(m, g);
+    return START + dlab_clock_wall(&g->clock, now);
+}
+
+/* The earliest time from `now` on at which the clock reads `wanted`; what changes the clock meanwhile
+ * counts. */
+static int64_t wait_for(const maker *m, generator *g, int64_t now, int64_t wanted)
+{
+    for (int64_t reading; (reading = read_clock(m, g, now)) < wanted && !dlab_step(m->ctx, 1);) {
+        int64_t next = dlab_clock_after(&g->clock, now, wanted - reading);
+        const int64_t sync = m->sync > 0 ? ((int64_t)g->syncs + 1) * m->sync : INT64_MAX;
+        if (sync < next) next = sync;
+        if (g->set_back < next) next = g->set_back;
+        now = next;
+    }
+    return now;
+}
+
+/* --- Schemes --- */
+
+static int64_t milliseconds(const maker *m, generator *g, int64_t now)
+{
+    return read_clock(m, g, now) / MILLISECOND;
+}
+
+/* The timestamp and sequence of the next id; returns when it is issued. */
+static int64_t next_in_tick(const maker *m, generator *g, int64_t now)
+{
+    while (!m->ctx->err.code) {
+        const int64_t tick = read_clock(m, g, now) / m->tick;
+        if (tick >= g->last && g->sequence + 1 < m->limit) { /* the usual cases, which take turns at random */
+            g->sequence = (g->sequence + 1) * (tick == g->last);
+            g->last = tick;
+            break;
+        }
+        const bool back = tick < g->last;
+        if (tick > g->last || (back && m->mistakes.rollback_restarts)) {
+            g->last = tick;
+            g->sequence = 0;
+            break;
+        }
+        const bool full = g->sequence + 1 >= m->limit;
+        if (!full && m->p->when_exhausted == DLAB_ID_RUNS_AHEAD) {
+            g->sequence++;
+            break;
+        }
+        if (m->p->when_exhausted == DLAB_ID_RUNS_AHEAD || (full && !back && m->mistakes.sequence_wraps)) {
+            g->last += !m->mistakes.sequence_wraps;
+            g->sequence = 0;
+            break;
+        }
+        now = wait_for(m, g, now, (g->last + full) * m->tick);
+    }
+    return now;
+}
+
+static int64_t snowflake(const maker *m, generator *g, int64_t now, dlab_id *id)
+{
+    now = next_in_tick(m, g, now);
+    const int64_t since = g->last - m->epoch;
+    *id = (dlab_id){ 0, ((uint64_t)since << m->p->worker_bits | g->worker) << m->p->sequence_bits |
+                            g->sequence };
+    return now;
+}
+
+static dlab_id ulid(maker *m, generator *g, int64_t now)
+{
+    const int64_t time = milliseconds(m, g, now);
+    if (m->p->scheme == DLAB_ID_ULID_MONOTONIC && time <= g->last) {
+        g->id.low++;
+        g->id.high += g->id.low == 0; /* past the last random value: into the time */
+    } else {
+        g->last = time;
+        g->id.high = (uint64_t)time << 16 | dlab_rng_u64(&m->rng) >> 48;
+        g->id.low = dlab_rng_u64(&m->rng);
+    }
+    return g->id;
+}
+
+/* Version and variant, RFC 9562 section 4. */
+static dlab_id uuid(uint64_t high, uint64_t low, uint64_t version)
+{
+    return (dlab_id){ (high & ~UINT64_C(0xf000)) | version << 12, low >> 2 | UINT64_C(1) << 63 };
+}
+
+static dlab_id uuid7(maker *m, generator *g, int64_t now)
+{
+    const int64_t time = milliseconds(m, g, now);
+    const uint64_t random = dlab_rng_u64(&m->rng), more = dlab_rng_u64(&m->rng);
+    if (m->p->scheme == DLAB_ID_UUID7) return uuid((uint64_t)time << 16 | random >> 52, more, 7);
+    /* A counter that begins in its lower half; when it is used up, the time runs ahead. */
+    if (time > g->last || g->sequence >> 42 != 0) {
+        g->last = time > g->last ? time : g->last + 1;
+        g->sequence = random >> 23;
+    }
+    const uint64_t counter = g->sequence++;
+    return uuid((uint64_t)g->last << 16 | counter >> 30, counter << 34 | more >> 30, 7);
+}
+
+/* 12 bits behind the milliseconds are their fraction. An id is at least one step above the last one. */
+static dlab_id uuid7_fraction(maker *m, generator *g, int64_t now)
+{
+    const int64_t step = MILLISECOND / 4096 + 1, time = read_clock(m, g, now);
+    g->last = time > g->last + step ? time : g->last + step;
+    const uint64_t fraction = (uint64_t)(g->last % MILLISECOND * 4096 / MILLISECOND);
+    return uuid((uint64_t)(g->last / MILLISECOND) << 16 | fraction, dlab_rng_u64(&m->rng), 7);
+}
+
+/* The next number fetched, or one that has to be fetched first. */
+static int64_t number(maker *m, generator *g, int64_t now, dlab_id *id)
+{
+    if (g->sequence == 0) {
+        g->sequence = (uint64_t)m->p->sequence_cache;
+        g->id.low = m->fetched;
+        g->last = now + m->rtt;
+        m->fetched += g->sequence;
+    }
+    g->sequence--;
+    g->id.low++;
+    *id = g->id;
+    return now > g->last ? now : g->last;
+}
+
+static dlab_id random_bits(maker *m)
+{
+    const int64_t bits = m->p->id_bits;
+    const uint64_t high = dlab_rng_u64(&m->rng), low = dlab_rng_u64(&m->rng);
+    return (dlab_id){ bits <= 64 ? 0 : high >> (128 - bits), bits >= 64 ? low : low >> (64 - bits) };
+}
+
+static int64_t make(maker *m, generator *g, int64_t now, dlab_id *id)
+{
+    switch (m->p->scheme) {
+    case DLAB_ID_SNOWFLAKE: return snowflake(m, g, now, id);
+    case DLAB_ID_SEQUENCE: return number(m, g, now, id);
+    case DLAB_ID_UUID4: {
+        const uint64_t high = dlab_rng_u64(&m->rng);
+        *id = uuid(high, dlab_rng_u64(&m->rng), 4);
+        return now;
+    }
+    case DLAB_ID_UUID7:
+    case DLAB_ID_UUID7_MONOTONIC: *id = uuid7(m, g, now); return now;
+    case DLAB_ID_UUID7_FRACTION: *id = uuid7_fraction(m, g, now); return now;
+    case DLAB_ID_RANDOM: *id = random_bits(m); return now;
+    default: *id = ulid(m, g, now); return now;
+    }
+}
+
+/* --- A run --- */
+
+static generator *open_generators(const maker *m)
+{
+    const dlab_id_params *p = m->p;
+    const double duration = (double)p->ids / p->arrival_rate * 1e9;
+    generator *all = dlab_alloc(m->ctx, (size_t)p->generators, sizeof *all);
+    for (uint32_t i = 0; all != NULL && i < p->generators; i++) {
+        dlab_rng rng;
+        dlab_clock_open(&all[i].clock, &p->clocks, m->ctx, i);
+        dlab_stream(m->ctx, &rng, dlab_purpose_of("clocks.ids.worker"), i);
+        all[i].index = i;
+        if (p->worker_ids == DLAB_WORKER_UNIQUE) all[i].worker = i;
+        if (p->worker_ids == DLAB_WORKER_RANDOM)
+            all[i].worker = (uint32_t)dlab_rng_below(&rng, UINT64_C(1) << p->worker_bits);
+        dlab_stream(m->ctx, &rng, DLAB_PURPOSE_FAULT, i);
+        all[i].set_back = p->rollback > 0 ? (int64_t)(dlab_rng_unit(&rng) * duration) : INT64_MAX;
+    }
+    return all;
+}
+
+/* Does a generator get more requests in a tick than its sequence has numbers? */
+static void count_request(maker *m, generator *g, int64_t now)
+{
+    const int64_t tick = now / m->tick;
+    g->in_tick = g->in_tick * (tick == g->counted) + 1;
+    g->counted = tick;
+    m->overflows += g->in_tick == m->limit + 1;
+}
+
+/* In the order of their times; ids of the same time stay in the order of their requests. */
+static dlab_issued *in_order(const dlab_issued *ids, size_t count, dlab_ctx *ctx)
+{
+    dlab_id_key *keys = dlab_alloc(ctx, count, sizeof *keys), *aside = dlab_alloc(ctx, count, sizeof *aside);
+    dlab_issued *sorted = dlab_alloc(ctx, count, sizeof *sorted);
+    if (keys == NULL || aside == NULL || sorted == NULL) return NULL;
+    for (size_t i = 0; i < count; i++) keys[i] = (dlab_id_key){ 0, (uint64_t)ids[i].time, i };
+    if (dlab_id_sort(keys, aside, count, ctx)) return NULL;
+    for (size_t i = 0; i < count; i++) sorted[i] = ids[keys[i].index];
+    return sorted;
+}
+
+dlab_issued *dlab_ids_issue(const dlab_id_params *p, dlab_id_mistakes mistakes, dlab_id_metrics *out,
+                            dlab_ctx *ctx)
+{
+    const size_t count = (size_t)p->ids;
+    const bool synced = !isinf(p->clocks.sync_interval);
+    maker m = { .p = p,
+                .mistakes = mistakes,
+                .ctx = ctx,
+                .tick = (int64_t)rint(p->tick * 1e9),
+                .sync = synced ? (int64_t)(p->clocks.sync_interval * 1e9) : 0,
+                .rtt = (int64_t)(p->rtt * 1e9),
+                .limit = UINT64_C(1) << p->sequence_bits };
+    m.epoch = TWITTER * MILLISECOND / m.tick;
+    dlab_issued *ids = dlab_alloc(ctx, count, sizeof *ids);
+    generator *all = open_generators(&m);
+    dlab_rng arrivals, choices;
+    double time = 0;
+    int64_t latest = 0, waits[DLAB_ID_BLOCK];
+    uint64_t delayed = 0;
+    bool ordered = true;
+    if (ids == NULL || all == NULL) return NULL;
+    dlab_stream(ctx, &arrivals, DLAB_PURPOSE_ARRIVAL, 0);
+    dlab_stream(ctx, &choices, dlab_purpose_of("clocks.ids.generator"), 0);
+    dlab_stream(ctx, &m.rng, dlab_purpose_of("clocks.ids.random"), 0);
+    for (size_t i = 0; i < count; i++) {
+        time += dlab_rng_exponential(&arrivals) * 1e9 / p->arrival_rate;
+        const int64_t asked = (int64_t)time;
+        const uint32_t which = (uint32_t)dlab_rng_below(&choices, (uint64_t)p->generators);
+        generator *g = &all[which];
+        if (p->scheme == DLAB_ID_SNOWFLAKE) count_request(&m, g, asked);
+        /* A generator makes one id after the other, but can wait for many numbers of a database at once. */
+        const bool busy = p->scheme != DLAB_ID_SEQUENCE && g->free > asked;
+        g->free = make(&m, g, busy ? g->free : asked, &ids[i].id);
+        ids[i].time = g->free;
+        ids[i].generator = which;
+        waits[i % DLAB_ID_BLOCK] = g->free - asked;
+        if ((i + 1) % DLAB_ID_BLOCK == 0 || i + 1 == count)
+            dlab_histogram_record_all(&out->latency, waits, i % DLAB_ID_BLOCK + 1);
+        delayed += g->free > asked;
+        ordered = ordered && g->free >= latest;
+        if (g->free > latest) latest = g->free;
+        if (dlab_step(ctx, 1)) return NULL;
+    }
+    out->time_left = p->scheme == DLAB_ID_SNOWFLAKE
+                         ? ldexp(p->tick, (int)(63 - p->worker_bits - p->sequence_bits)) - SINCE_TWITTER
+                         : NAN;
+    out->delayed = (dlab_ratio){ (double)delayed, (double)count };
+    out->throughput = (dlab_ratio){ (double)count, (double)latest / 1e9 };
+    if (p->scheme ==
+        DLAB_ID_SNOWFLAKE) { /* the last tick may have just begun, and clocks that are set back repeat some */
+        const double ticks = (double)p->generators * (floor(time / (double)m.tick) + 1);
+        out->tick_overflow = (dlab_ratio){ fmin((double)m.overflows, ticks), ticks };
+    }
+    return ordered ? ids : in_order(ids, count, ctx);
+}
+
+/* --- Parameters --- */
+
+int dlab_ids_check(const dlab_id_params *p, dlab_error *err)
+{
+    const double duration = (double)p->ids / p->arrival_rate;
+    const int64_t bits = 63 - p->worker_bits - p->sequence_bits;
+    if (duration > LONGEST)
+        return dlab_fail(err, DLAB_EINVAL, "ids = %lld at arrival_rate = %g take %.3g s; at most %g s",
+                         (long long)p->ids, p->arrival_rate, duration, LONGEST);
+    if (p->scheme != DLAB_ID_SNOWFLAKE) return DLAB_OK;
+    if (p->worker_ids == DLAB_WORKER_UNIQUE && p->generators > INT64_C(1) << p->worker_bits)
+        return dlab_fail(err, DLAB_EINVAL, "generators = %lld need more than worker_bits = %lld",
+                         (long long)p->generators, (long long)p->worker_bits);
+    const double used =
+        (SINCE_TWITTER + duration + 2e3) / p->tick + ldexp((double)p->ids, -(int)p->sequence_bits);
+    if (used >= ldexp(1, (int)bits))
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "worker_bits = %lld and sequence_bits = %lld leave %lld of 63 bits for the time: with "
+            "tick = %g s they last %.3g years from November 2010, which is too short",
+            (long long)p->worker_bits, (long long)p->sequence_bits, (long long)bits, p->tick,
+            ldexp(p->tick, (int)bits) / (365.25 * 86400));
+    return DLAB_OK;
+}

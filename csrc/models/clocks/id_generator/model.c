@@ -1,0 +1,168 @@
+/* Ids from many generators without a meeting: are they unique, do they sort by time, how long does one wait
+ * for them, and what do they cost in the index of a table?
+ *
+ * The ids have the real layouts, and the output table `ids` shows them. Clocks drift, are off, are
+ * synchronised and set back; generators share worker ids by mistake. All ids of a run are then inserted
+ * into a B-tree that has `rows` rows already.
+ *
+ * Assumptions: requests are a Poisson process, and random bits are perfect. A database hands out numbers as
+ * fast as they are asked for. Only leaf pages of the index are counted. The schemes and their sources are
+ * in id_generator.h, the closed forms in theory.c.
+ *
+ * A default run takes almost twice as long as a loop written for it (benchmarks/loops). With perfect clocks,
+ * that loop sorts and inserts each id as it is issued, among the last few. Here all ids are stored, sorted
+ * and inserted in passes of their own, which take more than half of the time. In return a run stays quick
+ * with random ids or wrong clocks, where sorting by insertion takes quadratic time. */
+#include <stdio.h>
+
+#include "models/clocks/id_generator/id_generator.h"
+
+#define BUGS(X)                                                                                             \
+    X(NONE, "none", "Generators as they should be.", NULL, NULL)                                            \
+    X(ROLLBACK_RESTARTS_SEQUENCE, "rollback_restarts_sequence",                                             \
+      "After its clock was set back, a Snowflake generator begins the sequence anew in every millisecond, " \
+      "even in those that it has used before.",                                                             \
+      "theory.duplicates", "ids=20000 rollback=0.1 reps=20")                                                \
+    X(SEQUENCE_WRAPS_IN_TICK, "sequence_wraps_in_tick",                                                     \
+      "A Snowflake generator whose sequence is used up begins it anew in the same millisecond.",            \
+      "theory.duplicates", "ids=20000 generators=1 sequence_bits=3 reps=20")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_id_params ids;
+    int32_t bug;
+} params;
+typedef struct metrics {
+    dlab_id_metrics ids;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, ids, dlab_id_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, ids, dlab_id_metric_fields), DLAB_END };
+
+typedef struct ids_row {
+    double time;
+    int64_t generator;
+    dlab_string id;
+    int64_t rank, page;
+} ids_row;
+
+static const dlab_field ids_columns[] = {
+    DLAB_FIELD(ids_row, time, .unit = "s", .max = INFINITY, .doc = "When the id was issued."),
+    DLAB_FIELD(ids_row, generator, .max = INFINITY, .doc = "Number of the generator that made it."),
+    DLAB_FIELD(ids_row, id, .doc = "The id as its scheme writes it."),
+    DLAB_FIELD(ids_row, rank, .max = INFINITY, .doc = "Its place among all ids of the run, sorted, from 0."),
+    DLAB_FIELD(ids_row, page, .max = INFINITY, .doc = "Number of the leaf page that it was inserted into."),
+    DLAB_END,
+};
+static const dlab_table output_tables[] = {
+    DLAB_ROWS(ids, "Every id of the run, in the order in which they were issued."), { .name = NULL }
+};
+
+static int tell_ids(const dlab_id_params *p, const dlab_issued *ids, const uint32_t *pages, dlab_ctx *ctx)
+{
+    for (int64_t i = 0; i < p->ids; i++) {
+        const ids_row row = { (double)ids[i].time / 1e9, ids[i].generator, dlab_id_text(p, ids[i].id),
+                              ids[i].rank, pages[i] };
+        if (dlab_step(ctx, 1) || dlab_emit(ctx, 0, &row)) return ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    dlab_id_metrics *out = &((metrics *)metrics_)->ids;
+    const dlab_id_mistakes mistakes = { p->bug == BUG_ROLLBACK_RESTARTS_SEQUENCE,
+                                        p->bug == BUG_SEQUENCE_WRAPS_IN_TICK };
+    const size_t count = (size_t)p->ids.ids;
+    uint32_t *pages = NULL;
+    if (dlab_wants(ctx, 0) && (pages = dlab_alloc(ctx, count, sizeof *pages)) == NULL) return ctx->err.code;
+    dlab_issued *ids = dlab_ids_issue(&p->ids, mistakes, out, ctx);
+    if (ids == NULL || dlab_ids_order(ids, count, out, ctx) || dlab_ids_insert(&p->ids, ids, out, pages, ctx))
+        return ctx->err.code;
+    dlab_ids_lifetime(&p->ids, out);
+    return pages != NULL ? tell_ids(&p->ids, ids, pages, ctx) : DLAB_OK;
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    (void)pool;
+    return dlab_ids_check(&((const params *)params_)->ids, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_id_params *p = &((const params *)params_)->ids;
+    const double most = (double)p->generators * (double)(INT64_C(1) << p->sequence_bits) / p->tick;
+    (void)pool;
+    if (p->scheme != DLAB_ID_SNOWFLAKE || p->arrival_rate < most) return false;
+    (void)snprintf(
+        text, size,
+        "%lld generator%s can make %.4g ids a second with sequence_bits = %lld: more are requested, so "
+        "they %s",
+        (long long)p->generators, p->generators == 1 ? "" : "s", most, (long long)p->sequence_bits,
+        p->when_exhausted == DLAB_ID_WAITS ? "wait longer and longer"
+                                           : "run further and further ahead of the clock");
+    return true;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    (void)pool;
+    return 1.2 * (double)((const params *)params_)->ids.ids;
+}
+
+static const char *const theory_columns[] = { DLAB_ID_LAW_COLUMNS, NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    dlab_ids_law(&((const params *)params_)->ids, values);
+    dlab_explain_nan(ctx, "duplicates",
+                     "ids that are wholly random, one generator, a sequence, or snowflake ids (if workers "
+                     "share ids: perfect clocks and a sequence that is never used up)");
+    dlab_explain_nan(ctx, "collision", "ids that are wholly random, or cannot repeat");
+    dlab_explain_nan(ctx, "first_duplicate",
+                     "snowflake generators with one worker id and perfect clocks, a sequence that is never "
+                     "used up, and a run that surely has a duplicate");
+    dlab_explain_nan(ctx, "inversions",
+                     "ids that do not repeat, perfect clocks, a sequence that is never used up, and one "
+                     "generator if ids are monotonic or cached");
+    dlab_explain_nan(ctx, "tick_overflow", "scheme = snowflake");
+    dlab_explain_nan(ctx, "throughput",
+                     "that no request can wait: no central sequence, and for snowflake perfect clocks and a "
+                     "sequence that is never used up");
+    dlab_explain_nan(ctx, "latency",
+                     "for snowflake perfect clocks and a sequence that is never used up; for a central "
+                     "sequence 100 fetches for each generator");
+    dlab_explain_nan(
+        ctx, "pages_dirtied",
+        "ids that only grow, or random ids in a table with 100 times as many rows and whole flushes");
+    dlab_explain_nan(ctx, "page_fill", "ids that only grow");
+    dlab_explain_nan(ctx, "pages_read", "ids that are wholly random, in a table with 100 times as many rows");
+    return DLAB_OK;
+}
+
+const dlab_model dlab_clocks_id_generator = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "clocks.id_generator",
+    .headline = "x=rows y=pages_dirtied scheme=uuid4 ids=10000",
+    .title = "Ids from many generators: unique, in order, and cheap to index",
+    .doc = "Snowflake, ULID, UUIDv4, UUIDv7, a database sequence or plain random bits, from many generators "
+           "whose clocks drift, jump back or share a worker id. The model counts duplicates, ids out of "
+           "order and "
+           "requests that wait, and inserts the ids into a B-tree to see how many pages have to be written.",
+    .leaves_out = "inner pages of the index",
+    .source = "RFC 9562 (2024); the ULID specification; Twitter's Snowflake (2010); Yao, On Random 2-3 Trees "
+              "(Acta Informatica 9, 1978)",
+    .outputs = output_tables,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+};

@@ -1,0 +1,122 @@
+/* Sorting ids. See id_generator.h. A merge sort takes linear time for keys that are nearly in order, and one pass of a
+ * counting sort brings the ids of any scheme that far. */
+#include <string.h>
+
+#include "models/clocks/id_generator/id_generator.h"
+
+enum { RUN = 8 };            /* keys that are sorted by insertion */
+enum { FIELDS_MAX = 4 };     /* of a digest */
+enum { BUCKETS_PER_ID = 2 }; /* at most */
+enum { POLL_IDS = 1 << 16 };
+
+static bool is_above(const dlab_id_key *a, const dlab_id_key *b)
+{
+    const dlab_u128 x = (dlab_u128)a->high << 64 | a->low, y = (dlab_u128)b->high << 64 | b->low;
+    return __builtin_expect(x == y, 0) ? a->index > b->index : x > y;
+}
+
+static void insert_all(dlab_id_key *keys, size_t count)
+{
+    for (size_t i = 1; i < count; i++) {
+        if (!is_above(&keys[i - 1], &keys[i])) continue;
+        const dlab_id_key key = keys[i];
+        size_t at = i;
+        do keys[at] = keys[at - 1];
+        while (--at > 0 && is_above(&keys[at - 1], &key));
+        keys[at] = key;
+    }
+}
+
+/* Two sorted neighbours become one: the left one steps aside, as far as it overlaps the right one, and both
+ * are merged from the front. */
+static void merge(dlab_id_key *keys, size_t left, size_t count, dlab_id_key *aside)
+{
+    size_t overlap = 1;
+    while (overlap < left && is_above(&keys[left - overlap - 1], &keys[left])) overlap *= 2;
+    size_t a = 0, b = left, to = left - overlap; /* left is a power of two */
+    memcpy(aside, keys + to, overlap * sizeof *keys);
+    while (a < overlap && b < count) {
+        const bool right = is_above(&aside[a], &keys[b]);
+        keys[to++] = *(right ? &keys[b] : &aside[a]);
+        a += !right;
+        b += right;
+    }
+    memcpy(keys + to, aside + a, (overlap - a) * sizeof *keys);
+}
+
+int dlab_id_sort(dlab_id_key *keys, dlab_id_key *aside, size_t count, dlab_ctx *ctx)
+{
+    for (size_t from = 0; from < count; from += RUN)
+        insert_all(keys + from, count - from < RUN ? count - from : RUN);
+    for (size_t width = RUN; width < count; width *= 2)
+        for (size_t from = 0; from + width < count; from += 2 * width) {
+            const size_t end = from + 2 * width < count ? 2 * width : count - from;
+            if (dlab_step(ctx, end / 64)) return ctx->err.code;
+            if (is_above(&keys[from + width - 1], &keys[from + width])) merge(keys + from, width, end, aside);
+        }
+    return DLAB_OK;
+}
+
+/* Neighbouring bits in one half of an id. */
+typedef struct field {
+    bool low;
+    int shift, width;
+} field;
+
+/* The leading bits in which the ids differ, 63 at most; returns the number of fields. */
+static int varying_fields(const dlab_issued *ids, size_t count, field fields[FIELDS_MAX])
+{
+    uint64_t varies[2] = { 0, 0 };
+    for (size_t i = 0; i < count; i++) {
+        varies[0] |= ids[i].id.high ^ ids[0].id.high;
+        varies[1] |= ids[i].id.low ^ ids[0].id.low;
+    }
+    int found = 0, room = 63;
+    for (int half = 0; half < 2; half++)
+        for (int bit = 64; bit > 0 && room > 0 && found < FIELDS_MAX; bit--) {
+            const int top = bit;
+            for (; bit > 0 && room > 0 && (varies[half] >> (bit - 1) & 1); bit--) room--;
+            if (bit < top) fields[found++] = (field){ half == 1, bit, top - bit };
+        }
+    return found;
+}
+
+/* These bits side by side are a digest: a number that never falls as the id grows. Append one field. */
+static void append_field(uint64_t *digests, const dlab_issued *ids, size_t count, field f)
+{
+    const uint64_t mask = (UINT64_C(1) << f.width) - 1;
+    for (size_t i = 0; i < count; i++)
+        digests[i] = digests[i] << f.width | ((f.low ? ids[i].id.low : ids[i].id.high) >> f.shift & mask);
+}
+
+/* The passes of the counting sort cost no steps, but with millions of ids they must let a run be stopped. */
+static bool is_stopped(dlab_ctx *ctx, size_t i) { return (i + 1) % POLL_IDS == 0 && dlab_step_slow(ctx); }
+
+const dlab_id_key *dlab_ids_sorted(const dlab_issued *ids, size_t count, dlab_ctx *ctx)
+{
+    dlab_id_key *keys = dlab_alloc(ctx, count, sizeof *keys);
+    void *aside = dlab_alloc(ctx, count, sizeof *keys);
+    if (keys == NULL || aside == NULL) return NULL;
+    field fields[FIELDS_MAX];
+    const int field_count = varying_fields(ids, count, fields);
+    uint64_t *digests = aside, least = UINT64_MAX, most = 0; /* aside is free until the merges */
+    for (int f = 0; f < field_count; f++) append_field(digests, ids, count, fields[f]);
+    for (size_t i = 0; i < count; i++) {
+        if (digests[i] < least) least = digests[i];
+        if (digests[i] > most) most = digests[i];
+    }
+    int shift = 0;
+    while ((most - least) >> shift >= (uint64_t)count * BUCKETS_PER_ID) shift++;
+    const size_t buckets = (size_t)((most - least) >> shift) + 1;
+    uint32_t *next = (void *)(digests + count); /* 8 + 4 * (2 + 1) bytes are less than a key */
+    for (size_t i = 0; i < count; i++) {
+        if (is_stopped(ctx, i)) return NULL;
+        next[((digests[i] - least) >> shift) + 1]++;
+    }
+    for (size_t bucket = 0; bucket < buckets; bucket++) next[bucket + 1] += next[bucket];
+    for (size_t i = 0; i < count; i++) {
+        if (is_stopped(ctx, i)) return NULL;
+        keys[next[(digests[i] - least) >> shift]++] = (dlab_id_key){ ids[i].id.high, ids[i].id.low, i };
+    }
+    return dlab_id_sort(keys, aside, count, ctx) ? NULL : keys;
+}

@@ -1,0 +1,100 @@
+/* A random message-passing computation. Processes take steps at random times. At each step a process receives
+ * a message that waits for it, or sends one, or does something on its own; each of these is an event. Every
+ * event gets a Lamport timestamp (Lamport, CACM 21(7), 1978), the reading of its process's drifting clock,
+ * and a timestamp of a hybrid logical clock (HLC; Kulkarni et al., OPODIS 2014).
+ *
+ * All choices between alternatives are coins, so dl.enumerate walks every computation of a small size. */
+#ifndef DISTLAB_CLOCKS_LOGICAL_COMPUTATION_H
+#define DISTLAB_CLOCKS_LOGICAL_COMPUTATION_H
+#include <distlab/clock.h>
+
+enum { DLAB_HAPPENINGS_MAX = 20000, DLAB_PROCESSES_MAX = 10000 };
+#define DLAB_NO_HAPPENING UINT32_MAX
+
+#define DLAB_HAPPENING_KINDS(X)          \
+    X(DLAB_HAPPENING_LOCAL, "local")     \
+    X(DLAB_HAPPENING_SEND, "send")       \
+    X(DLAB_HAPPENING_RECEIVE, "receive") \
+    X(DLAB_HAPPENING_GET, "get")         \
+    X(DLAB_HAPPENING_PUT, "put")
+enum { DLAB_HAPPENING_KINDS(DLAB_CODE) };
+
+#define DLAB_RECEIVE_RULES(X)             \
+    X(DLAB_RECEIVE_FIRST, "first")        \
+    X(DLAB_RECEIVE_ARRIVAL, "on_arrival") \
+    X(DLAB_RECEIVE_ANY_TIME, "any_time")
+enum { DLAB_RECEIVE_RULES(DLAB_CODE) };
+
+/* What the coins decide. */
+enum {
+    DLAB_COIN_PROCESS = DLAB_COIN_OWN,
+    DLAB_COIN_LEAVES_MAIL,
+    DLAB_COIN_LATER_MAIL,
+    DLAB_COIN_SENDS,
+    DLAB_COIN_RECEIVER,
+    DLAB_COIN_CLIENT
+};
+extern const char *const dlab_computation_coins[];
+
+typedef struct dlab_computation_params {
+    int64_t processes, events;
+    double send_fraction;
+    int64_t peers; /* 0: everybody */
+    double event_rate;
+    dlab_distribution delay;
+    int32_t receive;
+    double skew, drift, jump, tick;
+    double max_offset; /* infinity: off */
+} dlab_computation_params;
+extern const dlab_field dlab_computation_fields[];
+
+/* An event. `earlier` is the event before it at its process, `cause` the sending of a received message: these
+ * two are all that can have influenced it directly. */
+typedef struct dlab_happening {
+    int64_t time; /* ns of true time */
+    int64_t wall; /* its process's clock, in ticks */
+    int64_t hlc;  /* physical part of the hybrid clock, in ticks */
+    uint32_t hlc_counter, lamport;
+    uint32_t process, peer; /* peer: other end of a message */
+    uint32_t kind, earlier, cause;
+} dlab_happening;
+
+/* A message that its receiver refused: it was sent by event `cause`, and `position` events came before. */
+typedef struct dlab_refusal {
+    int64_t time;
+    uint32_t cause, position;
+} dlab_refusal;
+
+typedef struct dlab_computation {
+    const dlab_computation_params *p;
+    bool no_increment_on_receive; /* planted bug */
+    uint32_t processes, count;
+    dlab_happening *events;
+    dlab_refusal *refusals;
+    uint32_t refusal_count;
+    int64_t tick_ns;
+    int64_t clock_difference; /* ns: no two clocks differed by more, at any time */
+} dlab_computation;
+
+/* Run the computation until it has p->events events. */
+int dlab_computation_run(dlab_computation *c, dlab_ctx *ctx);
+
+/* One of n alternatives (n >= 1), all equally likely, by coins; about: what this choice is called, below
+ * 2^33. */
+uint32_t dlab_pick(dlab_ctx *ctx, dlab_rng *rng, unsigned decides, uint64_t about, uint32_t n);
+
+/* Is no entry of vector a above that of b? */
+static inline bool dlab_vector_is_below(const uint32_t *a, const uint32_t *b, uint32_t width)
+{
+    uint32_t above = 0;
+    for (uint32_t k = 0; k < width; k++) above |= a[k] > b[k];
+    return above == 0;
+}
+
+/* How far the hybrid clock is ahead of its process's clock, ns. */
+static inline int64_t dlab_hlc_lead(const dlab_computation *c, const dlab_happening *e)
+{
+    return (e->hlc - e->wall) * c->tick_ns;
+}
+
+#endif

@@ -1,0 +1,65 @@
+/* What caused what in a computation, and what timestamps say about it. The truth is the transitive closure of
+ * two relations (Lamport 1978): an event happened before the next one of its process, and a sending before
+ * its receipt. Two events of which neither happened before the other are concurrent.
+ *
+ * Vector clocks (Fidge 1988, Mattern 1989) tell exactly that, with an entry for each process, and no smaller
+ * vector can (Charron-Bost, Information Processing Letters 39(1), 1991). A message can carry the whole
+ * vector, only the entries that are not 0, only those that changed since the last message to the same
+ * process (Singhal and Kshemkalyani, IPL 43(1), 1992; messages must not overtake each other), or only the
+ * latest entries (as in Dynamo: DeCandia et al., SOSP 2007, section 4.4). */
+#ifndef DISTLAB_CLOCKS_LOGICAL_ORDER_H
+#define DISTLAB_CLOCKS_LOGICAL_ORDER_H
+#include "models/clocks/logical/computation.h"
+
+#define DLAB_SCHEMES(X)               \
+    X(DLAB_SCHEME_LAMPORT, "lamport") \
+    X(DLAB_SCHEME_VECTOR, "vector")   \
+    X(DLAB_SCHEME_HLC, "hlc")         \
+    X(DLAB_SCHEME_WALL, "wall")
+enum { DLAB_SCHEMES(DLAB_CODE) };
+
+#define DLAB_VECTORS(X)               \
+    X(DLAB_VECTOR_FULL, "full")       \
+    X(DLAB_VECTOR_SPARSE, "sparse")   \
+    X(DLAB_VECTOR_CHANGES, "changes") \
+    X(DLAB_VECTOR_PRUNED, "pruned")
+enum { DLAB_VECTORS(DLAB_CODE) };
+
+enum { DLAB_ENTRY_BYTES = 8 }; /* a counter, or the id of its process, where that is not clear */
+
+/* Sets of events: one bit each. past: who happened before each event, a row of `words` words. */
+typedef struct dlab_truth {
+    uint64_t *past;
+    size_t words;
+} dlab_truth;
+int dlab_truth_find(dlab_truth *t, const dlab_computation *c, dlab_ctx *ctx);
+
+static inline bool dlab_happened_before(const dlab_truth *t, uint32_t a, uint32_t b)
+{
+    return (t->past[b * t->words + a / 64] >> a % 64 & 1) != 0;
+}
+
+/* Vector timestamps: a row of `width` entries for each event. An entry is the number (from 1) of the latest
+ * known event of that process, counted over the whole computation; 0: none is known. Any numbers that grow
+ * along a process do, and these also say which entry is the oldest. */
+typedef struct dlab_vectors {
+    uint32_t *rows, width, entries; /* entries: kept, if pruned */
+    int32_t form;                   /* DLAB_VECTOR_* */
+    bool overwritten;               /* planted bug: a receipt takes the message's vector for its own */
+    dlab_ratio bytes;               /* of a vector on a message */
+} dlab_vectors;
+int dlab_vectors_stamp(dlab_vectors *v, const dlab_computation *c, dlab_ctx *ctx);
+
+/* What a kind of timestamps says about all pairs of events. */
+typedef struct dlab_verdict {
+    uint64_t concurrent, concurrent_ordered; /* pairs that are concurrent; ... that timestamps put in order */
+    uint64_t causal, missed, reversed; /* pairs of cause and effect; ... not in order; ... in reverse order */
+} dlab_verdict;
+int dlab_judge_order(dlab_verdict *verdict, int32_t scheme, const dlab_computation *c, const dlab_truth *t,
+                     const dlab_vectors *v, dlab_ctx *ctx);
+
+/* A snapshot at the time of an event has every event whose timestamp is not later. This is the share of
+ * snapshots that lack a cause of an event they have; NaN for vectors, which are no points in time. */
+int dlab_judge_snapshots(dlab_ratio *broken, int32_t scheme, const dlab_computation *c, dlab_ctx *ctx);
+
+#endif

@@ -1,0 +1,149 @@
+/* A clock that is kept right by asking for the time. Between synchronisations it runs at its own rate
+ * (distlab/clock.h); each synchronisation is a few exchanges with a server that knows true time.
+ *
+ * cristian     The client takes the server's reading and adds half of the round trip (Cristian, Distributed
+ *              Computing 3, 1989). The time that the server needs for its reply counts as travel.
+ * ntp          Four timestamps, so that the server's own time drops out (Mills, RFC 5905, section 8).
+ * ptp          The same sum with timestamps that the network hardware takes, and switches that report how
+ *              long they held each message (IEEE 1588): queueing drops out as well.
+ * gps          No exchange: the node has a receiver, which is right to within clock_error.
+ *
+ * No exchange can tell a slow way there from a slow way back. Half of the difference stays as an error, and
+ * half of the round trip is the bound that the node claims. The bound then grows at the largest drift until
+ * the next synchronisation (Corbett et al., "Spanner", OSDI 2012, section 3).
+ *
+ * A clock depends on its own streams alone, not on who reads it: several readers open it several times. */
+#ifndef DISTLAB_CLOCKS_PHYSICAL_PHYSICAL_H
+#define DISTLAB_CLOCKS_PHYSICAL_PHYSICAL_H
+#include <distlab/clock.h>
+
+#define DLAB_SYNCS(X)                 \
+    X(DLAB_SYNC_NTP, "ntp")           \
+    X(DLAB_SYNC_CRISTIAN, "cristian") \
+    X(DLAB_SYNC_PTP, "ptp")           \
+    X(DLAB_SYNC_GPS, "gps")
+#define DLAB_SYNC_FILTERS(X) X(DLAB_FILTER_FASTEST, "fastest") X(DLAB_FILTER_MEAN, "mean")
+#define DLAB_LEAPS(X)         \
+    X(DLAB_LEAP_NONE, "none") \
+    X(DLAB_LEAP_STEP, "step") X(DLAB_LEAP_SMEAR, "smear") X(DLAB_LEAP_MIXED, "mixed")
+
+enum { DLAB_SYNCS(DLAB_CODE) };
+enum { DLAB_SYNC_FILTERS(DLAB_CODE) };
+enum { DLAB_LEAPS(DLAB_CODE) };
+
+/* Parameters, as a model holds them: DLAB_GROUP(params, discipline, dlab_discipline_fields). */
+typedef struct dlab_discipline_params {
+    dlab_clocks clocks;
+    int32_t sync;
+    double rtt, path_asymmetry;
+    dlab_distribution queueing, service;
+    double loss;
+    int64_t samples;
+    int32_t filter;
+    double rate_correction;
+    double jump_rate, jump; /* 1/s, s */
+    int32_t leap;
+    double leap_time, leap_smear;
+} dlab_discipline_params;
+extern const dlab_field dlab_discipline_fields[];
+
+/* Planted bugs. */
+typedef struct dlab_discipline_bugs {
+    bool half_rtt_not_added, bound_not_widened;
+} dlab_discipline_bugs;
+
+/* What all clocks of a run share. */
+typedef struct dlab_discipline {
+    const dlab_discipline_params *p;
+    dlab_discipline_bugs bugs;
+    dlab_ctx *ctx;
+    dlab_sampler queueing, service;
+    int64_t interval, half_rtt; /* ns */
+    double exchange_loss;
+} dlab_discipline;
+
+/* The result of one exchange, ns: what to add to the clock, and the round trip without the server's time. */
+typedef struct dlab_exchange {
+    int64_t offset, round_trip;
+} dlab_exchange;
+
+/* Sent at t1 and received at t4 by the client's clock, received at t2 and answered at t3 by the server's. */
+static inline dlab_exchange dlab_exchange_of(int64_t t1, int64_t t2, int64_t t3, int64_t t4)
+{
+    return (dlab_exchange){ ((t2 - t1) + (t3 - t4)) / 2, (t4 - t1) - (t3 - t2) };
+}
+
+typedef struct dlab_kept_clock {
+    const dlab_discipline *by;
+    dlab_clock clock;
+    uint32_t node;
+    uint64_t syncs;                       /* so far */
+    int64_t begins_at, ends_at, jumps_at; /* the next of each; INT64_MAX: none */
+    int64_t began, first; /* the synchronisation under way, and its first exchange that counts */
+    bool heard;
+    dlab_exchange found;
+    int64_t corrected_at;  /* the last correction; -1: none yet */
+    double ppm, taken_off; /* its own rate, and how much of it the discipline has corrected */
+    dlab_rng link, jumps;
+} dlab_kept_clock;
+
+/* What dlab_kept_clock_step did. */
+enum { DLAB_CLOCK_RESTS, DLAB_CLOCK_SYNCED, DLAB_CLOCK_CHANGED };
+
+int dlab_discipline_open(dlab_discipline *d, const dlab_discipline_params *p, dlab_discipline_bugs bugs,
+                         dlab_ctx *ctx);
+void dlab_kept_clock_open(dlab_kept_clock *k, const dlab_discipline *d, uint32_t node);
+
+/* When something next happens to the clock. */
+static inline int64_t dlab_kept_clock_due(const dlab_kept_clock *k)
+{
+    const int64_t sync = k->begins_at < k->ends_at ? k->begins_at : k->ends_at;
+    return sync < k->jumps_at ? sync : k->jumps_at;
+}
+
+/* Let that happen, if it is due by `until`; DLAB_CLOCK_RESTS otherwise. The clock can then be read for times
+ * up to the next change. */
+int dlab_kept_clock_step(dlab_kept_clock *k, int64_t until);
+
+/* What a step costs, for dlab_step. */
+static inline uint64_t dlab_kept_clock_cost(const dlab_kept_clock *k)
+{
+    return 1 + (uint64_t)k->by->p->samples / 8;
+}
+
+/* Let everything happen that is due by then. Nonzero: the budget is spent. */
+int dlab_kept_clock_advance(dlab_kept_clock *k, int64_t now);
+
+/* What the node takes for the time of day, leap second included; and what the time of day is. */
+int64_t dlab_kept_clock_reads(const dlab_kept_clock *k, int64_t now);
+int64_t dlab_time_of_day(const dlab_discipline *d, int64_t now);
+
+/* Half the width of the interval that it claims; INT64_MAX: it claims none. */
+static inline int64_t dlab_kept_clock_error(const dlab_kept_clock *k, int64_t now)
+{
+    return dlab_clock_error(&k->clock, now);
+}
+
+/* What the closed forms ask of a time that may be off. */
+static inline bool dlab_time_is_constant(const dlab_distribution *d)
+{
+    return d->kind < 0 || d->kind == DLAB_DIST_CONSTANT;
+}
+static inline double dlab_time_mean(const dlab_distribution *d, const dlab_pool *pool)
+{
+    return d->kind < 0 ? 0 : dlab_distribution_mean(d, pool);
+}
+
+/* Closed forms in the steady state, s: mean distance from true time right after a synchronisation and at any
+ * time, and the mean bound. NaN where there is none: with losses, jumps, leap seconds and rate corrections,
+ * and with several samples that differ. */
+typedef struct dlab_discipline_law {
+    double sync_error, offset, error_bound;
+} dlab_discipline_law;
+dlab_discipline_law dlab_discipline_theory(const dlab_discipline_params *p, int64_t nodes,
+                                           const dlab_pool *pool);
+
+/* Time for the parts of one exchange that are always the same, s; and the bound that it leaves at least. */
+double dlab_discipline_bound_min(const dlab_discipline_params *p);
+
+#endif

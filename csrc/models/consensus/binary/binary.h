@@ -1,0 +1,131 @@
+/* Agreement on one bit, in rounds of two phases (Ben-Or, PODC 1983, section 3).
+ *
+ * Report: every process says its value and waits for n - f reports, its own included. If more than n / 2
+ * of them say v, it proposes v, else nothing ("?"). Proposal: it waits for n - f proposals. If f + 1
+ * propose v, it decides v. If one does, it goes on with v. If none does, the protocols differ:
+ *
+ *     voting        the smallest value that was reported to it: no coin, so FLP applies
+ *     ben_or        a coin of its own
+ *     common_coin   a coin that all processes of a round share (Rabin, FOCS 1983)
+ *     leader        no rounds: process 0 proposes the first value that reaches it, and all decide that
+ *
+ * Two proposals of one round never differ, because both had a majority. After it has decided, a process takes
+ * part in one more round, in which everybody else decides.
+ *
+ * The same step function is simulated (run.c) and explored (search.c). Messages are never
+ * lost; those of rounds that a process has left change nothing and are no steps. */
+#ifndef DISTLAB_CONSENSUS_BINARY_BINARY_H
+#define DISTLAB_CONSENSUS_BINARY_BINARY_H
+#include <distlab/machine.h>
+#include <distlab/model.h>
+#include <distlab/trace.h>
+
+#define DLAB_BINARY_PROTOCOLS(X)         \
+    X(DLAB_BINARY_VOTING, "voting")      \
+    X(DLAB_BINARY_BEN_OR, "ben_or")      \
+    X(DLAB_BINARY_COMMON, "common_coin") \
+    X(DLAB_BINARY_LEADER, "leader")
+enum { DLAB_BINARY_PROTOCOLS(DLAB_CODE) };
+
+/* Planted mistakes, in the order of the model's bugs. */
+enum {
+    DLAB_BINARY_BUG_NONE,
+    DLAB_BINARY_BUG_DECIDES_ON_MINORITY,
+    DLAB_BINARY_BUG_COIN_REUSED,
+    DLAB_BINARY_BUG_MAJORITY_OF_HEARD,
+    DLAB_BINARY_BUG_PROPOSAL_IGNORED,
+    DLAB_BINARY_BUG_STOPS_AT_ONCE
+};
+
+enum { DLAB_BINARY_MAX = 16 };   /* processes */
+enum { DLAB_BINARY_ROUNDS = 3 }; /* nobody is more than two rounds ahead of the slowest */
+enum { DLAB_BINARY_ANY_INPUTS = -1 };
+enum { DLAB_REPORT, DLAB_PROPOSAL, DLAB_FINISHED };                /* phases */
+enum { DLAB_UNSAID, DLAB_SAID_0, DLAB_SAID_1, DLAB_SAID_NOTHING }; /* what a message says */
+
+typedef struct dlab_binary {
+    uint32_t processes, faults, crashed; /* the first `crashed` processes never take a step */
+    int32_t protocol, bug;
+    bool timers;    /* a process waits for everybody until its timer fires, then for n - f */
+    int32_t inputs; /* bit i: process i begins with 1; DLAB_BINARY_ANY_INPUTS: explored for all */
+} dlab_binary;
+
+typedef struct dlab_binary_process {
+    uint16_t heard; /* whose messages of its phase have arrived */
+    uint8_t round, phase;
+    uint8_t fallback, decided, coin; /* DLAB_SAID_0 or _1; 0: none */
+    uint8_t unused;
+} dlab_binary_process;
+
+/* Rounds count from that of the slowest process, so a configuration that comes back has equal bytes. */
+typedef struct dlab_binary_state {
+    dlab_binary_process process[DLAB_BINARY_MAX];
+    uint8_t said[DLAB_BINARY_ROUNDS][2][DLAB_BINARY_MAX];
+    uint8_t coin[DLAB_BINARY_ROUNDS]; /* the common one */
+    uint8_t inputs;                   /* bit v: somebody began with v; 0: not yet begun */
+} dlab_binary_state;
+
+/* Who decides coins, and how the next one is called. */
+typedef struct dlab_binary_chance {
+    dlab_chooser *chooser;
+    dlab_rng *rng;
+    uint64_t about;
+    uint32_t tossed; /* how many coins fell */
+} dlab_binary_chance;
+
+static inline bool dlab_binary_runs(const dlab_binary *c, const dlab_binary_state *s, uint32_t i)
+{
+    return i >= c->crashed && s->process[i].phase != DLAB_FINISHED;
+}
+
+/* Whose messages count for a process in a phase, and how many of them it needs. */
+uint32_t dlab_binary_listens(const dlab_binary *c, uint32_t i, unsigned phase);
+uint32_t dlab_binary_enough(const dlab_binary *c, uint32_t i, unsigned phase);
+uint32_t dlab_binary_majority(const dlab_binary *c);
+
+void dlab_binary_start(const dlab_binary *c, dlab_binary_state *s, uint32_t inputs,
+                       dlab_binary_chance *chance);
+/* Process i receives what `from` has said in i's phase; its timer fires. */
+void dlab_binary_hear(const dlab_binary *c, dlab_binary_state *s, uint32_t i, uint32_t from,
+                      dlab_binary_chance *chance);
+void dlab_binary_timer(const dlab_binary *c, dlab_binary_state *s, uint32_t i, dlab_binary_chance *chance);
+
+#define DLAB_BINARY_PROMISES(X) \
+    X(AGREEMENT, "agreement") X(VALIDITY, "validity") X(TERMINATION, "termination")
+enum {
+#define X(code, name) DLAB_BINARY_##code,
+    DLAB_BINARY_PROMISES(X)
+#undef X
+};
+/* The promise that a state breaks, -1: none. Termination is asked where nothing is possible any more. */
+int dlab_binary_check(const dlab_binary *c, const dlab_binary_state *s);
+/* Have all processes that run decided? Then nothing more happens. */
+bool dlab_binary_ended(const dlab_binary *c, const dlab_binary_state *s);
+
+dlab_machine dlab_binary_machine(const dlab_binary *config);
+
+#define DLAB_BINARY_ADVERSARIES(X)    \
+    X(DLAB_SCHEDULE_FAIR, "fair")     \
+    X(DLAB_SCHEDULE_RANDOM, "random") \
+    X(DLAB_SCHEDULE_BIVALENT, "bivalent")
+enum { DLAB_BINARY_ADVERSARIES(DLAB_CODE) };
+
+extern const dlab_trace_schema dlab_binary_schema;
+
+typedef struct dlab_binary_run {
+    /* in */
+    const dlab_binary *config;
+    int32_t adversary;
+    double delay, gst, timeout; /* timeout 0: none */
+    bool doubling;
+    int64_t rounds_max;
+    int trace; /* output table for the trace; -1: none */
+    /* out */
+    int64_t rounds, coin_rounds, messages;
+    int32_t decision; /* -1: none */
+    double time;      /* of the first decision */
+    int32_t broken;   /* promise; -1: none */
+} dlab_binary_run;
+int dlab_binary_simulate(dlab_binary_run *run, dlab_ctx *ctx);
+
+#endif

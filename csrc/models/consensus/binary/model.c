@@ -1,0 +1,475 @@
+/* Agreement on one bit: can a scheduler prevent honest processes from ever deciding?
+ *
+ * Two methods ask the same protocols (binary.h). `simulation` runs them under a scheduler, with coins,
+ * delays and timeouts. `exact` searches every configuration of a small system for its valence, as Fischer,
+ * Lynch and Paterson define it: bivalent, if both decisions are still possible.
+ *
+ * The law of coins. An adversary that sees every coin stops Ben-Or's protocol while a minority can be shown
+ * to everybody: while min(ones, zeros) exceeds s = n - f - floor(n / 2) - 1. At the largest f, s = 0, so
+ * it fails only when all coins are equal: with probability 2^(1 - n), after 2^(n - 1) rounds of coins on
+ * average. This is the law of an adversary that keeps all processes in the same round, as the one here
+ * does. It is not the worst one: with three processes, one that lets some fall two rounds behind lasts
+ * almost three times as long (test_consensus_binary.py). With a common coin, the adversary here has to
+ * commit to a value before it sees the coin, and fails with probability 1/2; valence.c says what a
+ * worse one does.
+ *
+ * Messages are delayed, never lost. A crashed process never takes a step at all. */
+#include <math.h>
+#include <stdio.h>
+
+#include <distlab/check.h>
+#include <distlab/cluster.h>
+#include <distlab/vocabulary.h>
+
+#include "models/consensus/binary/valence.h"
+
+enum { EXACT_MAX = 4, DEPTH_MAX = 1000, ROUNDS_MAX = 1000000 };
+
+#define RACE "adversary=random processes=5 protocol=ben_or reps=2000"
+#define BUGS(X)                                                                                             \
+    X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                            \
+    X(DECIDES_ON_MINORITY, "decides_on_minority", "One proposal is enough to decide, instead of f + 1.",    \
+      "agreement", RACE)                                                                                    \
+    X(COIN_REUSED, "coin_reused_across_rounds",                                                             \
+      "A process tosses its coin once and uses it in every round.", "theory.coin_rounds",                   \
+      "protocol=ben_or adversary=bivalent rounds_max=1000 reps=200")                                        \
+    X(MAJORITY_OF_HEARD, "majority_of_heard",                                                               \
+      "A process proposes the majority of the reports it has received, not of all processes.", "agreement", \
+      "adversary=random processes=4 ones=2 protocol=ben_or reps=2000")                                      \
+    X(PROPOSAL_IGNORED, "proposal_ignored", "A process adopts a proposal only if it decides.", "agreement", \
+      RACE)                                                                                                 \
+    X(STOPS_AT_ONCE, "stops_at_once", "A process stops as soon as it has decided.", "termination", RACE)
+DLAB_DEFINE_BUGS(BUGS);
+DLAB_DEFINE_INVARIANTS(DLAB_BINARY_PROMISES);
+
+#define METHODS(X) X(SIMULATION, "simulation") X(EXACT, "exact")
+enum { METHODS(DLAB_CODE) };
+#define GROWTHS(X) X(FIXED, "fixed") X(DOUBLING, "doubling")
+enum { GROWTHS(DLAB_CODE) };
+
+typedef struct params {
+    int32_t method, protocol;
+    int64_t processes, crashes_tolerated, crashed, ones;
+    int32_t adversary;
+    int64_t rounds_max, depth;
+    double delay_max, timeout;
+    int32_t timeout_growth;
+    double gst;
+    int32_t bug;
+} params;
+
+static const dlab_field param_fields[] = {
+    DLAB_FIELD(params, protocol, .choices = DLAB_NAMES(DLAB_BINARY_PROTOCOLS), .group = "Protocol",
+               .doc =
+                   "What a process does if it receives no proposal. voting: it takes the smallest value it "
+                   "has seen; ben_or: it tosses a coin; common_coin: all use the same coin. leader: process "
+                   "0 decides for all, without any rounds."),
+    DLAB_FIELD(params, processes, .dflt = 3, .min = 2, .max = DLAB_BINARY_MAX, .low = 3, .high = 9,
+               .doc = "Number of processes."),
+    DLAB_FIELD(
+        params, crashes_tolerated, .dflt = -1, .min = 0, .max = (DLAB_BINARY_MAX - 1) / 2, DLAB_OFF(-1),
+        .low = 0, .high = 4,
+        .doc = "Number of crashes that the protocol must survive: a process waits for the messages of all "
+               "but this many. None: as many as leave a majority. Not used by protocol=leader."),
+    DLAB_FIELD(params, crashed, .dflt = 0, .min = 0, .max = DLAB_BINARY_MAX - 1, .low = 0, .high = 4,
+               .doc = "Number of processes that have crashed before the start. Process 0 crashes first."),
+    DLAB_FIELD(
+        params, ones, .dflt = -1, .min = 0, .max = DLAB_BINARY_MAX, DLAB_OFF(-1),
+        .doc = "Number of processes that begin with 1. Those with the lowest numbers begin with 0. None: a "
+               "bare majority; method=exact then tries every combination of inputs."),
+    DLAB_FIELD(params, adversary, .choices = DLAB_NAMES(DLAB_BINARY_ADVERSARIES),
+               .dflt = DLAB_SCHEDULE_RANDOM, .group = "Schedule",
+               .doc =
+                   "Which messages arrive in time. fair: those of the processes with the lowest numbers; "
+                   "random: in random order; bivalent: an adversary sees everything and tries to prevent a "
+                   "decision."),
+    DLAB_FIELD(params, delay_max, .unit = "s", .display = "ms", .dflt = 0.01, .min = 1e-6, .max = 1e3,
+               .low = 1e-3, .high = 1, .log_scale = true,
+               .doc = "Longest delay of a message, once the network is stable."),
+    DLAB_FIELD(params, gst, .unit = "s", .dflt = INFINITY, .min = 0, .max = 1e6, .low = 0, .high = 10,
+               DLAB_OFF(INFINITY),
+               .doc = "Global stabilisation time: until then, messages can be held back. None: always. Used "
+                      "with a timeout."),
+    DLAB_FIELD(params, timeout, .unit = "s", .display = "ms", .dflt = 0, .min = 1e-6, .max = 1e6, .low = 1e-3,
+               .high = 1, .log_scale = true, DLAB_OFF(0),
+               .doc = "Time for which a process waits for all messages of a phase before it goes on with "
+                      "those it needs. None: it never waits for more than it needs."),
+    DLAB_FIELD(params, timeout_growth, .choices = DLAB_NAMES(GROWTHS),
+               .doc = "Whether the timeout stays the same or doubles in every round."),
+    DLAB_FIELD(params, rounds_max, .dflt = 1000, .min = 1, .max = ROUNDS_MAX, .low = 10, .high = 1e5,
+               .log_scale = true, .group = "Run",
+               .doc = "Number of rounds after which a run ends undecided."),
+    DLAB_FIELD(params, method, .choices = DLAB_NAMES(METHODS),
+               .doc =
+                   "simulation: one run under the adversary; exact: search all configurations, for up to 4 "
+                   "processes, or 3 with a timeout."),
+    DLAB_FIELD(params, depth, .dflt = 12, .min = 0, .max = DEPTH_MAX, .low = 1, .high = 30,
+               .doc = "Number of steps for which method=exact follows the adversary. A step is one message "
+                      "that a process receives, or a timeout."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+typedef struct metrics {
+    dlab_histogram rounds, latency;
+    dlab_ratio decided, decided_1;
+    int64_t coin_rounds, messages;
+    double bivalent_steps, bivalent_share, bivalent_inputs, dead_ends, endless;
+    int64_t configurations;
+    dlab_violations invariants;
+} metrics;
+
+#define SEARCHED .may_be_nan = true
+static const dlab_field metric_fields[] = {
+    DLAB_FIELD(metrics, rounds, .max = INFINITY,
+               .doc = "Rounds until the first process decides; rounds_max if none does."),
+    DLAB_FIELD(metrics, decided, DLAB_MEASURED_SHARE, .doc = "Share of runs in which some process decides."),
+    DLAB_FIELD(metrics, decided_1, DLAB_MEASURED_SHARE, .doc = "Share of the decisions that are 1."),
+    DLAB_FIELD(metrics, latency, .unit = "s", .display = "ms", .max = INFINITY,
+               .doc = "Time until the first process decides, in runs with a decision."),
+    DLAB_FIELD(metrics, coin_rounds, DLAB_COUNTED, .doc = "Rounds in which a coin was tossed."),
+    DLAB_FIELD(metrics, messages, DLAB_COUNTED, .doc = "Messages sent."),
+    DLAB_FIELD(
+        metrics, bivalent_steps, SEARCHED, .max = DEPTH_MAX,
+        .doc = "Steps for which a scheduler can keep both decisions possible, whatever the coins show, up "
+               "to `depth`. This metric and those below need method=exact."),
+    DLAB_FIELD(metrics, bivalent_share, SEARCHED, .max = 1 + 1e-9,
+               .doc = "Probability that both decisions are still possible after `depth` random steps."),
+    DLAB_FIELD(metrics, bivalent_inputs, SEARCHED, .max = INFINITY,
+               .doc = "Combinations of inputs from which both decisions are possible."),
+    DLAB_FIELD(metrics, dead_ends, SEARCHED, .max = INFINITY,
+               .doc = "Configurations with both decisions possible in which every next step can settle the "
+                      "decision."),
+    DLAB_FIELD(metrics, endless, SEARCHED, .max = 1,
+               .doc = "1 if a scheduler can prevent every decision, at least with some luck; 0 if a decision "
+                      "comes with probability 1."),
+    DLAB_FIELD(metrics, configurations, DLAB_COUNTED, .doc = "Number of different configurations."),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+typedef struct valences_row {
+    int64_t depth, bivalent, zero, one;
+    double bivalent_share;
+} valences_row;
+static const dlab_field valences_columns[] = {
+    DLAB_FIELD(valences_row, depth, .max = INFINITY, .doc = "Number of steps."),
+    DLAB_FIELD(valences_row, bivalent, .max = INFINITY,
+               .doc = "Configurations with both decisions possible."),
+    DLAB_FIELD(valences_row, zero, .max = INFINITY, .doc = "Configurations that can only end with 0."),
+    DLAB_FIELD(valences_row, one, .max = INFINITY, .doc = "Configurations that can only end with 1."),
+    DLAB_FIELD(valences_row, bivalent_share, .max = 1 + 1e-9,
+               .doc = "Probability that both decisions are still possible, if all steps are random."),
+    DLAB_END,
+};
+
+typedef struct configurations_row {
+    int64_t configuration;
+    int32_t valence;
+    dlab_string says;
+} configurations_row;
+static const dlab_field configurations_columns[] = {
+    DLAB_FIELD(configurations_row, configuration, .max = INFINITY, .doc = "Number of the configuration."),
+    DLAB_FIELD(configurations_row, valence, .choices = DLAB_NAMES(DLAB_VALENCES),
+               .doc = "Decisions that are still possible."),
+    DLAB_FIELD(configurations_row, says,
+               .doc =
+                   "What each process says: its report or, in brackets, its proposal; ! if it has decided."),
+    DLAB_END,
+};
+
+typedef struct moves_row {
+    int64_t from, to;
+    dlab_string action;
+} moves_row;
+static const dlab_field moves_columns[] = {
+    DLAB_FIELD(moves_row, from, .max = INFINITY, .doc = "Number of the configuration before the step."),
+    DLAB_FIELD(moves_row, to, .max = INFINITY, .doc = "Number of the configuration after it."),
+    DLAB_FIELD(moves_row, action, .doc = "What happens."),
+    DLAB_END,
+};
+
+enum { TRACE_OUTPUT, VALENCES_OUTPUT, CONFIGURATIONS_OUTPUT, MOVES_OUTPUT };
+static const dlab_table output_tables[] = {
+    DLAB_TRACE_TABLE,
+    DLAB_ROWS(valences, "Configurations after each number of steps."),
+    DLAB_ROWS(configurations, "All configurations; number 0 stands before the choice of inputs."),
+    DLAB_ROWS(moves, "All steps from one configuration to another."),
+    { .name = NULL },
+};
+
+static int64_t tolerated(const params *p)
+{
+    if (p->protocol == DLAB_BINARY_LEADER) return 0;
+    return p->crashes_tolerated >= 0 ? p->crashes_tolerated : (p->processes - 1) / 2;
+}
+
+static dlab_binary config_of(const params *p)
+{
+    const uint32_t n = (uint32_t)p->processes;
+    const int64_t ones = p->ones >= 0 ? p->ones : n / 2 + 1;
+    const uint32_t inputs = ((1u << ones) - 1) << (n - (uint32_t)ones);
+    return (dlab_binary){ .processes = n,
+                          .faults = (uint32_t)tolerated(p),
+                          .crashed = (uint32_t)p->crashed,
+                          .protocol = p->protocol,
+                          .bug = p->bug,
+                          .timers = p->timeout > 0,
+                          .inputs =
+                              p->method == EXACT && p->ones < 0 ? DLAB_BINARY_ANY_INPUTS : (int32_t)inputs };
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const int64_t most = p->timeout > 0 ? EXACT_MAX - 1 : EXACT_MAX;
+    (void)pool;
+    if (2 * tolerated(p) >= p->processes)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "crashes_tolerated = %lld needs at least %lld processes: a majority must survive",
+                         (long long)p->crashes_tolerated, (long long)(2 * p->crashes_tolerated + 1));
+    if (p->crashed >= p->processes)
+        return dlab_fail(err, DLAB_EINVAL, "crashed = %lld leaves none of %lld processes",
+                         (long long)p->crashed, (long long)p->processes);
+    if (p->ones > p->processes)
+        return dlab_fail(err, DLAB_EINVAL, "ones = %lld is more than the %lld processes", (long long)p->ones,
+                         (long long)p->processes);
+    if (p->method == EXACT && p->processes > most)
+        return dlab_fail(err, DLAB_EINVAL, "method=exact searches at most %lld processes%s, not %lld",
+                         (long long)most, p->timeout > 0 ? " with a timeout" : "", (long long)p->processes);
+    return DLAB_OK;
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    (void)pool;
+    if (p->crashed <= tolerated(p)) return false;
+    (void)snprintf(text, size,
+                   "crashed = %lld, but this protocol survives %lld crashes: no process can decide",
+                   (long long)p->crashed, (long long)tolerated(p));
+    return true;
+}
+
+static int simulate(const params *p, metrics *m, dlab_ctx *ctx)
+{
+    const dlab_binary config = config_of(p);
+    dlab_binary_run r = { .config = &config,
+                          .adversary = p->adversary,
+                          .delay = p->delay_max,
+                          .gst = p->gst,
+                          .timeout = p->timeout,
+                          .doubling = p->timeout_growth == DOUBLING,
+                          .rounds_max = p->rounds_max,
+                          .trace = TRACE_OUTPUT };
+    if (dlab_binary_simulate(&r, ctx)) return ctx->err.code;
+    m->bivalent_steps = m->bivalent_share = m->bivalent_inputs = m->dead_ends = m->endless = NAN;
+    m->messages = r.messages;
+    m->coin_rounds = r.coin_rounds;
+    dlab_histogram_record(&m->rounds, r.rounds);
+    dlab_ratio_add(&m->decided, r.decision >= 0, 1);
+    if (r.decision >= 0) {
+        dlab_ratio_add(&m->decided_1, r.decision, 1);
+        dlab_histogram_record(&m->latency, dlab_ns(r.time));
+    }
+    if (r.broken >= 0) dlab_break(&m->invariants, r.broken + 1);
+    return DLAB_OK;
+}
+
+typedef struct teller {
+    metrics *m;
+    dlab_ctx *ctx;
+} teller;
+
+static int tell_level(void *arg, const dlab_valence_level *l)
+{
+    const teller *t = arg;
+    const valences_row row = { l->depth, l->bivalent, l->zero, l->one, l->bivalent_share };
+    t->m->bivalent_share = l->bivalent_share;
+    return dlab_wants(t->ctx, VALENCES_OUTPUT) ? dlab_emit(t->ctx, VALENCES_OUTPUT, &row) : DLAB_OK;
+}
+
+/* "0 (?) (1)!": the report or, in brackets, the proposal of each process; ! if it has decided. */
+static void write_says(const dlab_binary *c, const dlab_binary_state *s, char *text)
+{
+    static const char said[] = { '-', '0', '1', '?' };
+    for (uint32_t i = 0; i < c->processes && s->inputs != 0; i++) {
+        const dlab_binary_process *p = &s->process[i];
+        const bool proposes = p->phase == DLAB_PROPOSAL, finished = p->phase == DLAB_FINISHED;
+        if (i > 0) *text++ = ' ';
+        if (proposes) *text++ = '(';
+        *text++ = said[finished ? p->decided : s->said[p->round][p->phase][i]];
+        if (proposes) *text++ = ')';
+        if (p->decided != 0) *text++ = '!';
+    }
+}
+
+static int tell_configurations(const dlab_valences *v, const dlab_binary *config, dlab_ctx *ctx)
+{
+    dlab_choice *actions = dlab_alloc(ctx, v->machine.actions_max, sizeof *actions);
+    if (actions == NULL) return ctx->err.code;
+    for (uint32_t i = 0; i < v->graph.expanded; i++) {
+        dlab_binary_state state;
+        uint32_t edges;
+        dlab_valences_at(v, i, &state);
+        (void)v->machine.actions(&v->machine, &state, actions);
+        const dlab_graph_edge *edge = dlab_graph_edges(&v->graph, i, &edges);
+        configurations_row row = { .configuration = i, .valence = v->valence[i] };
+        write_says(config, &state, row.says.text);
+        if (dlab_wants(ctx, CONFIGURATIONS_OUTPUT) && dlab_emit(ctx, CONFIGURATIONS_OUTPUT, &row))
+            return ctx->err.code;
+        for (uint32_t e = 0, a = 0; e < edges && dlab_wants(ctx, MOVES_OUTPUT); e++) {
+            moves_row move = { .from = i, .to = edge[e].to };
+            char text[200] = "";
+            a += e > 0 && !edge[e].again;
+            v->machine.describe(&v->machine, actions[a], text, sizeof text);
+            memcpy(move.action.text, text, sizeof move.action.text - 1);
+            if (dlab_emit(ctx, MOVES_OUTPUT, &move)) return ctx->err.code;
+        }
+    }
+    return DLAB_OK;
+}
+
+static int search_all(const params *p, metrics *m, dlab_ctx *ctx)
+{
+    const dlab_binary config = config_of(p);
+    teller t = { m, ctx };
+    dlab_valences v;
+    int code = dlab_valences_open(&v, &config, ctx);
+    if (code == DLAB_OK) {
+        m->configurations = v.graph.expanded;
+        m->bivalent_inputs = v.bivalent_inputs;
+        m->dead_ends = v.dead_ends;
+        m->endless = v.endless;
+        m->bivalent_steps = fmin(v.bivalent_steps, (double)p->depth);
+        code = dlab_valences_levels(&v, p->depth, tell_level, &t, ctx);
+    }
+    if (code == DLAB_OK && (dlab_wants(ctx, CONFIGURATIONS_OUTPUT) || dlab_wants(ctx, MOVES_OUTPUT)))
+        code = tell_configurations(&v, &config, ctx);
+    dlab_valences_close(&v);
+    return code;
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    return p->method == EXACT ? search_all(p, metrics_, ctx) : simulate(p, metrics_, ctx);
+}
+
+/* Mean number of trials up to the first success of probability p, if there are at most `most` trials. */
+static double trials(double p, double most) { return p == 0 ? most : -expm1(most * log1p(-p)) / p; }
+
+/* Probability that of n coins at most s are on the rarer side. */
+static double lopsided(int64_t n, int64_t s)
+{
+    double sum = 0, ways = 1;
+    for (int64_t i = 0; i <= s; i++) {
+        sum += ways;
+        ways = ways * (double)(n - i) / (double)(i + 1);
+    }
+    return ldexp(sum, 1 - (int)n);
+}
+
+static const char *const theory_columns[] = { "rounds_mean", "coin_rounds", NULL };
+
+/* The law of coins, for the adversary that it holds for. */
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const int64_t n = p->processes, majority = n / 2 + 1, s = n - tolerated(p) - majority;
+    const int64_t ones = p->ones >= 0 ? p->ones : majority, rarer = ones < n - ones ? ones : n - ones;
+    const double most = (double)p->rounds_max;
+    double before = 0, fails = 1; /* rounds that begin undecided; how likely the adversary fails in each */
+    values[0] = values[1] = NAN;
+    if (!dlab_assume(ctx, p->method != EXACT && p->adversary == DLAB_SCHEDULE_BIVALENT, NULL,
+                     "a simulation with adversary = bivalent") ||
+        !dlab_assume(ctx, p->timeout == 0 && p->crashed == 0, NULL, "no timeout and no crashed process"))
+        return DLAB_OK;
+    if (p->protocol != DLAB_BINARY_LEADER && rarer > s) {
+        const bool herald = n - rarer >= majority;
+        if (p->protocol == DLAB_BINARY_BEN_OR) fails = lopsided(n, s);
+        if (p->protocol == DLAB_BINARY_COMMON && herald) fails = 0.5;
+        if (p->protocol == DLAB_BINARY_VOTING && ones >= majority) fails = 0;
+        before = trials(fails, most - 1);
+    }
+    values[0] = 1 + before;
+    values[1] = before == 0 && rarer <= s ? 0 : trials(fails, most);
+    if (p->protocol == DLAB_BINARY_VOTING || p->protocol == DLAB_BINARY_LEADER) values[1] = 0;
+    return DLAB_OK;
+}
+
+/* For method=exact: about 1.5 steps for each configuration. Their numbers were measured. */
+static double search_steps(const params *p)
+{
+    const int64_t runs = p->processes - p->crashed;
+    double count = 300;
+    if (p->protocol == DLAB_BINARY_LEADER || runs < 3) return count;
+    count = runs == 3 ? 1700 : 230e3;
+    if (tolerated(p) > 0 && p->timeout > 0) count *= 24;
+    if (tolerated(p) > 0 && p->timeout == 0) count *= runs == 3 ? 2.5 : 6;
+    if (tolerated(p) > 0 && runs > 3 && p->protocol == DLAB_BINARY_BEN_OR) count *= 2.6;
+    return count * (1 + (double)p->depth / 600);
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const double each = 1 + (double)(p->processes * p->processes) / 16, most = (double)p->rounds_max;
+    double law[2], rounds = 4;
+    (void)pool;
+    if (p->method == EXACT) return search_steps(p);
+    (void)theory(p, law, NULL);
+    if (!isnan(law[0])) rounds = law[0];
+    else if (p->timeout > 0 && p->adversary == DLAB_SCHEDULE_BIVALENT)
+        rounds += p->timeout_growth == DOUBLING ? log2(1 + p->gst / p->timeout) : p->gst / p->timeout / 2;
+    return each * fmin(rounds, most);
+}
+
+static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const params *p = params_;
+    dlab_binary *config = dlab_arena_alloc(arena, 1, sizeof *config, err);
+    if (config == NULL) return err->code;
+    *config = config_of(p);
+    if (p->ones < 0) config->inputs = DLAB_BINARY_ANY_INPUTS;
+    *out = (dlab_target){ .machine = dlab_binary_machine(config) };
+    return DLAB_OK;
+}
+
+/* How a search of schedules finds the planted bugs. A coin that is reused breaks no promise, only the law. */
+static const dlab_recipe recipes[] = {
+    { "decides_on_minority", "protocol=ben_or" },
+    { "majority_of_heard", "protocol=ben_or processes=4" },
+    { "proposal_ignored", "protocol=ben_or" },
+    { "stops_at_once", "protocol=ben_or" },
+    { NULL, NULL },
+};
+
+const dlab_model dlab_consensus_binary = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "consensus.binary",
+    .headline = "x=processes:3:9 y=coin_rounds protocol=ben_or adversary=bivalent",
+    .title = "Agreement on one bit, against a hostile scheduler",
+    .doc =
+        "Some processes begin with 0, some with 1, and all must decide the same value. They exchange "
+        "messages in "
+        "rounds, and a scheduler chooses which messages arrive in time. Without coins or timeouts, it can "
+        "prevent "
+        "every decision (Fischer, Lynch and Paterson). method=exact shows this by a search of all "
+        "configurations; method=simulation measures rounds and time with coins, and with timeouts once the "
+        "network "
+        "is stable.",
+    .leaves_out = "lost messages, crashes during a run, and processes that lie",
+    .source = "Fischer, Lynch and Paterson (JACM 32(2), 1985); Ben-Or (PODC 1983); Rabin (FOCS 1983); Dwork, "
+              "Lynch and Stockmeyer (JACM 35(2), 1988)",
+    .outputs = output_tables,
+    .bugs = bugs,
+    .trace = &dlab_binary_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "processes=3",
+    .recipes = recipes,
+};

@@ -1,0 +1,326 @@
+/* One run under a scheduler that decides which messages arrive in time.
+ *
+ * All processes are in the same phase of the same round. For each of them the scheduler ranks the messages of
+ * that phase. The first n - f arrive within `delay`. The rest is held back: without a timeout, until the
+ * process has gone on; with one, as long as partial synchrony allows (Dwork, Lynch and Stockmeyer, JACM
+ * 1988), so until `delay` after gst if they were sent before it, else for `delay`.
+ *
+ *     fair      the lowest numbers first, and nothing is held back
+ *     random    any order
+ *     bivalent  knows all values and coins, and keeps both decisions possible as long as it can
+ *
+ * How the last one does it. Ben-Or: it mixes the reports, so that nobody sees a majority and everybody tosses
+ * a coin. That fails when the minority is too small to reach everybody: with f = (n - 1) / 2, only if all
+ * coins are equal. Otherwise: one process, the herald, sees a majority for v and proposes it. A bare majority
+ * hears the herald and adopts v; the others hear of no proposal and take the coin, or the smallest value. */
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "models/consensus/binary/binary.h"
+
+#define MESSAGES(X)                  \
+    X(REPORT, "report", "value")     \
+    X(PROPOSAL, "proposal", "value") \
+    X(NO_PROPOSAL, "no proposal")
+#define TIMERS(X) X(PATIENCE, "timeout")
+#define DECISIONS(X) X(DECIDE, "decides", "value")
+#define LANES(X) X(LANE_0, "value 0") X(LANE_1, "value 1") X(LANE_DECIDED, "decided")
+enum { LANES(DLAB_CODE) };
+static const char *const roles[] = { "process", NULL };
+const dlab_trace_schema dlab_binary_schema = { .messages = DLAB_LABELS(MESSAGES),
+                                               .timers = DLAB_LABELS(TIMERS),
+                                               .applies = DLAB_LABELS(DECISIONS),
+                                               .states = DLAB_LABELS(LANES),
+                                               .roles = roles };
+
+enum { NOBODY = DLAB_BINARY_MAX, FOLLOWED = 50 /* rounds after the first decision */ };
+static const double TIME_MAX = 1e9; /* s */
+
+typedef struct entry {
+    dlab_record record;
+    uint64_t number;
+} entry;
+
+typedef struct stage {
+    dlab_binary_run *run;
+    const dlab_binary *c;
+    dlab_ctx *ctx;
+    dlab_binary_state s;
+    dlab_binary_chance chance;
+    dlab_rng rng;
+    double said_at[2][DLAB_BINARY_MAX]; /* when a process said what it says in a phase */
+    uint32_t sent[2][DLAB_BINARY_MAX];  /* id of that message to process 0; others follow */
+    uint32_t herald, ids;
+    int64_t round;
+    dlab_buffer entries;
+} stage;
+
+/* What one process gets in a phase, in the order of arrival. */
+typedef struct inbox {
+    uint32_t from[DLAB_BINARY_MAX], count;
+    double at[DLAB_BINARY_MAX];
+} inbox;
+
+/* What a message is called: it may say that there is no proposal. */
+static dlab_record told(unsigned type, unsigned phase, uint8_t what)
+{
+    const bool nothing = what == DLAB_SAID_NOTHING;
+    return (dlab_record){ .type = (uint16_t)type,
+                          .label = (uint16_t)(phase + nothing),
+                          .a = nothing ? 0 : (uint32_t)what - DLAB_SAID_0 };
+}
+
+static int note(stage *g, dlab_record record, double at)
+{
+    if (g->run->trace < 0 || !dlab_wants(g->ctx, g->run->trace) || !(at < TIME_MAX)) return DLAB_OK;
+    record.time = dlab_ns(at);
+    const entry e = { record, g->entries.count };
+    return dlab_buffer_push(&g->entries, g->ctx->arena.memory, &e, 1, &g->ctx->err);
+}
+
+static bool says_1(const stage *g, uint32_t i, unsigned phase)
+{
+    return g->s.said[0][phase][i] == DLAB_SAID_1;
+}
+
+/* Process i has just said something to all who listen. */
+static int tell_said(stage *g, uint32_t i, unsigned phase, double at)
+{
+    const dlab_binary_process *p = &g->s.process[i];
+    const uint8_t what = g->s.said[p->round][phase][i];
+    g->said_at[phase][i] = at;
+    g->sent[phase][i] = g->ids;
+    g->ids += g->c->processes;
+    for (uint32_t to = 0; to < g->c->processes; to++) {
+        if (to == i || (dlab_binary_listens(g->c, to, phase) >> i & 1) == 0) continue;
+        g->run->messages++;
+        dlab_record r = told(DLAB_TRACE_SEND, phase, what);
+        r.node = (uint16_t)i;
+        r.peer = (uint16_t)to;
+        r.id = g->sent[phase][i] + to + 1;
+        if (note(g, r, at)) return g->ctx->err.code;
+    }
+    if (phase != DLAB_REPORT || p->decided != 0) return DLAB_OK;
+    const uint16_t lane = what == DLAB_SAID_1 ? LANE_1 : LANE_0;
+    return note(
+        g,
+        (dlab_record){ .type = DLAB_TRACE_STATE, .label = lane, .node = (uint16_t)i, .peer = DLAB_NO_NODE },
+        at);
+}
+
+/* Who is to see a majority in this round; nobody, if there is none or everybody should toss a coin. */
+static uint32_t find_herald(const stage *g)
+{
+    uint32_t ones = 0, zeros = 0;
+    for (uint32_t i = g->c->crashed; i < g->c->processes; i++) says_1(g, i, DLAB_REPORT) ? ones++ : zeros++;
+    const uint32_t majority = dlab_binary_majority(g->c);
+    if (g->c->protocol == DLAB_BINARY_BEN_OR || (ones < majority && zeros < majority)) return NOBODY;
+    for (uint32_t i = g->c->crashed; i < g->c->processes; i++)
+        if (says_1(g, i, DLAB_REPORT) == (ones >= majority)) return i;
+    return NOBODY;
+}
+
+/* How much the adversary wants process i to hear `from` next. */
+static int wish(const stage *g, uint32_t i, unsigned phase, uint32_t from, const uint32_t heard[4])
+{
+    const uint8_t what = g->s.said[0][phase][from];
+    if (phase == DLAB_PROPOSAL) {
+        const uint32_t n = g->c->processes, place = (i + n - g->herald % n) % n;
+        const bool hears = g->herald != NOBODY && place < dlab_binary_majority(g->c);
+        return hears == (what != DLAB_SAID_NOTHING);
+    }
+    if (i == g->herald) return what == g->s.said[0][phase][i];
+    return heard[what] < heard[DLAB_SAID_0 + DLAB_SAID_1 - what];
+}
+
+static uint32_t next_sender(stage *g, uint32_t i, unsigned phase, uint32_t among, const uint32_t heard[4])
+{
+    uint32_t best = (uint32_t)__builtin_ctz(among);
+    if (g->run->adversary == DLAB_SCHEDULE_RANDOM) {
+        for (uint64_t skip = dlab_rng_below(&g->rng, (uint64_t)__builtin_popcount(among)); skip > 0; skip--)
+            among &= among - 1;
+        return (uint32_t)__builtin_ctz(among);
+    }
+    if (g->run->adversary == DLAB_SCHEDULE_FAIR) return best;
+    for (; among != 0; among &= among - 1) {
+        const uint32_t from = (uint32_t)__builtin_ctz(among);
+        if (wish(g, i, phase, from, heard) > wish(g, i, phase, best, heard)) best = from;
+    }
+    return best;
+}
+
+/* When a message arrives that was said at `said`. */
+static double arrival(stage *g, double said, bool held)
+{
+    const dlab_binary_run *r = g->run;
+    if (r->adversary == DLAB_SCHEDULE_FAIR) return said + r->delay;
+    const bool random = r->adversary == DLAB_SCHEDULE_RANDOM;
+    const double share = random ? 0.5 + 0.5 * dlab_rng_unit(&g->rng) : held ? 1 : 0.5;
+    if (!held) return said + share * r->delay;
+    return r->timeout == 0 ? said + 2 * r->delay : fmax(said, r->gst) + share * r->delay;
+}
+
+static void fill(stage *g, uint32_t i, unsigned phase, inbox *in)
+{
+    const uint32_t all = dlab_binary_listens(g->c, i, phase), enough = dlab_binary_enough(g->c, i, phase);
+    uint32_t heard[4] = { 0 }, left = 0;
+    for (uint32_t from = 0; from < g->c->processes; from++)
+        if (g->s.said[0][phase][from] != DLAB_UNSAID) left |= all & 1u << from;
+    in->count = 0;
+    if ((left >> i & 1) != 0) {
+        in->from[in->count] = i;
+        in->at[in->count++] = g->said_at[phase][i];
+        heard[g->s.said[0][phase][i]]++;
+        left &= ~(1u << i);
+    }
+    while (left != 0) {
+        const uint32_t from = next_sender(g, i, phase, left, heard);
+        const double at = arrival(g, g->said_at[phase][from], in->count >= enough);
+        uint32_t k = in->count++;
+        for (; k > 0 && in->at[k - 1] > at; k--) {
+            in->from[k] = in->from[k - 1];
+            in->at[k] = in->at[k - 1];
+        }
+        in->from[k] = from;
+        in->at[k] = at;
+        heard[g->s.said[0][phase][from]]++;
+        left &= ~(1u << from);
+    }
+}
+
+/* When process i goes on, and how many messages it has by then. */
+static double leaves(const stage *g, uint32_t i, unsigned phase, const inbox *in, uint32_t *count)
+{
+    const uint32_t enough = dlab_binary_enough(g->c, i, phase);
+    const double began = g->said_at[phase][i], least = fmax(began, in->at[enough - 1]);
+    *count = enough;
+    if (!g->c->timers) return least;
+    const int doubled = !g->run->doubling ? 0 : g->round > 60 ? 60 : (int)g->round - 1;
+    const double patience = ldexp(g->run->timeout, doubled);
+    const uint32_t all = (uint32_t)__builtin_popcount(dlab_binary_listens(g->c, i, phase));
+    const double last = in->count == all ? fmax(began, in->at[all - 1]) : INFINITY;
+    const double end = fmax(least, fmin(began + patience, last));
+    while (*count < in->count && in->at[*count] <= end) ++*count;
+    return end;
+}
+
+static int tell_heard(stage *g, uint32_t i, unsigned phase, const inbox *in)
+{
+    for (uint32_t k = 0; k < in->count; k++) {
+        const uint32_t from = in->from[k];
+        dlab_record r = told(DLAB_TRACE_DELIVER, phase, g->s.said[0][phase][from]);
+        r.node = (uint16_t)i;
+        r.peer = (uint16_t)from;
+        r.id = g->sent[phase][from] + i + 1;
+        if (from != i && note(g, r, in->at[k])) return g->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+static int decides(stage *g, uint32_t i, double at)
+{
+    dlab_binary_run *r = g->run;
+    const uint32_t value = (uint32_t)g->s.process[i].decided - DLAB_SAID_0;
+    if (r->decision < 0) {
+        r->decision = (int32_t)value;
+        r->rounds = g->round;
+        r->time = at;
+    }
+    r->time = fmin(r->time, at);
+    const dlab_record says = {
+        .type = DLAB_TRACE_APPLY, .node = (uint16_t)i, .peer = DLAB_NO_NODE, .a = value
+    };
+    const dlab_record lane = {
+        .type = DLAB_TRACE_STATE, .label = LANE_DECIDED, .node = (uint16_t)i, .peer = DLAB_NO_NODE
+    };
+    return note(g, says, at) || note(g, lane, at) ? g->ctx->err.code : DLAB_OK;
+}
+
+/* One process goes through one phase; false: it waits for ever. */
+static bool pass(stage *g, uint32_t i, unsigned phase)
+{
+    inbox in;
+    uint32_t count;
+    const bool undecided = g->s.process[i].decided == 0;
+    fill(g, i, phase, &in);
+    if (in.count < dlab_binary_enough(g->c, i, phase)) return false;
+    const double at = leaves(g, i, phase, &in, &count);
+    if (tell_heard(g, i, phase, &in)) return false;
+    for (uint32_t k = 0; k < count; k++)
+        if (in.from[k] != i) dlab_binary_hear(g->c, &g->s, i, in.from[k], &g->chance);
+    if (g->c->timers && count < (uint32_t)__builtin_popcount(dlab_binary_listens(g->c, i, phase))) {
+        (void)note(g, (dlab_record){ .type = DLAB_TRACE_FIRE, .node = (uint16_t)i, .peer = DLAB_NO_NODE },
+                   at);
+        dlab_binary_timer(g->c, &g->s, i, &g->chance);
+    }
+    if (undecided && g->s.process[i].decided != 0 && decides(g, i, at)) return false;
+    if (dlab_binary_runs(g->c, &g->s, i)) (void)tell_said(g, i, g->s.process[i].phase, at);
+    return g->ctx->err.code == DLAB_OK;
+}
+
+/* Two phases; false: some process waits for ever. */
+static bool play_round(stage *g)
+{
+    const uint32_t before = g->chance.tossed;
+    bool all = true;
+    g->herald = find_herald(g);
+    for (unsigned phase = DLAB_REPORT; phase <= DLAB_PROPOSAL; phase++) {
+        uint32_t in_phase = 0;
+        for (uint32_t i = g->c->crashed; i < g->c->processes; i++)
+            in_phase |= (uint32_t)(g->s.process[i].phase == phase) << i;
+        for (; in_phase != 0; in_phase &= in_phase - 1)
+            all = pass(g, (uint32_t)__builtin_ctz(in_phase), phase) && all;
+        if (!all) return false;
+    }
+    g->run->coin_rounds += g->chance.tossed > before;
+    return true;
+}
+
+static int in_time(const void *a, const void *b)
+{
+    const entry *x = a, *y = b;
+    if (x->record.time != y->record.time) return x->record.time < y->record.time ? -1 : 1;
+    return x->number < y->number ? -1 : 1;
+}
+
+static int emit_trace(stage *g)
+{
+    entry *entries = (entry *)(void *)g->entries.rows;
+    if (g->entries.count > 0) qsort(entries, g->entries.count, sizeof *entries, in_time);
+    for (size_t k = 0; k < g->entries.count && g->ctx->err.code == DLAB_OK; k++) {
+        dlab_trace_row row;
+        dlab_record_to_row(&entries[k].record, &row);
+        (void)dlab_emit(g->ctx, g->run->trace, &row);
+    }
+    dlab_buffer_free(&g->entries, g->ctx->arena.memory);
+    return g->ctx->err.code;
+}
+
+int dlab_binary_simulate(dlab_binary_run *r, dlab_ctx *ctx)
+{
+    const dlab_binary *c = r->config;
+    const uint32_t tolerated = c->protocol == DLAB_BINARY_LEADER ? 0 : c->faults;
+    stage g = { .run = r, .c = c, .ctx = ctx, .entries = { .row_size = sizeof(entry) } };
+    dlab_rng coins;
+    dlab_stream(ctx, &coins, dlab_purpose_of("consensus.binary.coins"), 0);
+    dlab_stream(ctx, &g.rng, dlab_purpose_of("consensus.binary.schedule"), 0);
+    g.chance = (dlab_binary_chance){ .chooser = ctx->chooser, .rng = &coins };
+    r->decision = r->broken = -1;
+    r->rounds = r->rounds_max;
+    dlab_binary_start(c, &g.s, (uint32_t)c->inputs, &g.chance);
+    for (uint32_t i = c->crashed; i < c->processes; i++)
+        for (unsigned phase = 0; phase <= g.s.process[i].phase; phase++) (void)tell_said(&g, i, phase, 0);
+    for (g.round = 1; ctx->err.code == DLAB_OK && !dlab_binary_ended(c, &g.s); g.round++) {
+        const bool late = g.round > r->rounds_max || g.said_at[0][c->processes - 1] > TIME_MAX;
+        if (late && r->decision < 0) break;
+        if ((r->decision >= 0 && g.round > r->rounds + FOLLOWED) || !play_round(&g)) {
+            if (c->crashed <= tolerated && r->broken < 0) r->broken = DLAB_BINARY_TERMINATION;
+            break;
+        }
+        const int broken = dlab_binary_check(c, &g.s);
+        if (broken >= 0 && r->broken < 0) r->broken = broken;
+        if (dlab_step(ctx, 1 + c->processes * c->processes / 16)) break;
+    }
+    return emit_trace(&g);
+}

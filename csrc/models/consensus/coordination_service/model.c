@@ -1,0 +1,359 @@
+/* A coordination service as ZooKeeper and etcd offer it, and the recipes that clients build on it: locks,
+ * leadership, configuration, barriers, counters, and transactions over two keys.
+ *
+ * Servers keep the service's state behind the replicated log of Raft; sessions, watches, revisions,
+ * compaction and the space quota follow the documentation of the two systems (coordination_service.h). Clients
+ * start their recipe together when the warm-up ends. They reach every server that runs; faults of the plan
+ * strike servers and the links between them, pauses strike clients. Every promise is checked after every
+ * event, and at the end what clients read and wrote is checked for linearizability where reads promise it.
+ *
+ * Closed forms: n clients that wait for one node are woken n - 1 times by the first release, n - 2 by the
+ * second: n (n - 1) / 2 in all. If each watches the node before its own, every release wakes one: n - 1. */
+#include <math.h>
+#include <stdio.h>
+
+#include <distlab/trial.h>
+
+#include "models/consensus/coordination_service/run.h"
+#include "models/consensus/coordination_service/search.h"
+
+#define BUGS(X)                                                                                             \
+    X(NONE, "none", "The service as it should be.", NULL, NULL)                                             \
+    X(EPHEMERAL_OUTLIVES_SESSION, "ephemeral_outlives_session",                                             \
+      "When a session ends, its ephemeral nodes stay.", "an ephemeral node ends with its session",          \
+      "recipe=leader clients=5 hold=1 duration=60")                                                         \
+    X(WATCH_LOST_ON_RECONNECT, "watch_lost_on_reconnect",                                                   \
+      "A client that moves to another server does not register its watch there.",                           \
+      "a watch is kept until it fires", "clients=10 hold=5 crash_rate=0.1 restart=2s duration=60 reps=5")   \
+    X(READ_BEFORE_SYNC, "read_before_sync", "A read is served before the sync that it follows is through.", \
+      "a read after sync sees every acknowledged write",                                                    \
+      "recipe=cas read=sync clients=20 rounds=5 interval=0.01 delay=exponential(1ms) reps=5")               \
+    X(TRANSACTION_IN_PARTS, "transaction_in_parts",                                                         \
+      "Servers execute the second half of a transaction only with the next command.",                       \
+      "nobody sees half of a transaction", "recipe=transfer clients=5 rounds=5 interval=0.01 reps=5")
+
+#define USUAL_DURATION 60.0
+#define DURATION_MAX 1e6
+
+DLAB_DEFINE_BUGS(BUGS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_KEEPER_INVARIANTS);
+
+typedef struct params {
+    int64_t nodes, clients;
+    dlab_keeper_params keeper;
+    dlab_keeper_pauses pauses;
+    dlab_distribution delay, fsync;
+    dlab_clocks clocks;
+    dlab_fault_rates rates;
+    dlab_ref faults;
+    double duration, warmup;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_keeper_metrics keeper;
+    dlab_trial_metrics trial;
+    dlab_staleness staleness;
+    dlab_violations invariants;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_FIELD(params, clients, .dflt = 100, .min = 1, .max = DLAB_CLIENTS_MAX, .low = 1, .high = 200,
+               .log_scale = true, .group = "Recipe", .doc = "Number of clients."),
+    DLAB_GROUP(params, keeper, dlab_keeper_fields),
+    DLAB_GROUP(params, pauses, dlab_keeper_pause_fields),
+    DLAB_FIELD(params, nodes, .dflt = 3, .min = 1, .max = DLAB_RAFT_SERVERS_MAX, .low = 1, .high = 7,
+               .group = "Servers", .doc = "Number of servers."),
+    DLAB_FIELD(params, delay, DLAB_TIME, .text = "0.5ms", .low = 1e-4, .high = 0.1,
+               .doc = "One-way delay of a message."),
+    DLAB_FIELD(params, fsync, DLAB_TIME, .text = "2ms", .low = 1e-4, .high = 2,
+               .doc = "Time that a server's disk takes to make a write durable."),
+    DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
+    DLAB_GROUP(params, rates, dlab_fault_rate_fields),
+    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(params, duration, .unit = "s", DLAB_OFF(INFINITY), .dflt = INFINITY, .min = 1e-3,
+               .max = DURATION_MAX, .low = 10, .high = 3600, .log_scale = true, .group = "Run",
+               .doc =
+                   "Simulated time. The run ends earlier when all clients have had their rounds. None: three "
+                   "times what the rounds take undisturbed, and at least 60 s."),
+    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 10,
+               .doc = "Time before the clients start their recipe together. Servers elect a leader and "
+                      "sessions are opened in it."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, keeper, dlab_keeper_metric_fields),
+    DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
+    DLAB_GROUP(metrics, staleness, dlab_staleness_fields),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, DLAB_HISTORY_TABLE, { .name = NULL } };
+
+/* Time until a request of a client is committed and answered, roughly. */
+static double round_trip(const params *p, const dlab_pool *pool)
+{
+    return 20 * dlab_distribution_mean(&p->delay, pool) + 4 * dlab_distribution_mean(&p->fsync, pool);
+}
+
+/* When the last client is through, if nothing disturbs them and a request takes `trip`. */
+static double time_for_rounds(const params *p, double trip, const dlab_pool *pool)
+{
+    const dlab_keeper_params *k = &p->keeper;
+    const double rounds = k->rounds > 0 ? (double)k->rounds : INFINITY, n = (double)p->clients;
+    const double turn = dlab_distribution_mean(&k->hold, pool) + trip;
+    switch (k->recipe) {
+    case DLAB_KEEPER_RECIPE_LOCK:
+    case DLAB_KEEPER_RECIPE_HERD_LOCK: return p->warmup + rounds * n * turn;
+    case DLAB_KEEPER_RECIPE_BARRIER: return p->warmup + rounds * turn;
+    case DLAB_KEEPER_RECIPE_CAS: return p->warmup + rounds * n * fmax(k->interval, trip);
+    case DLAB_KEEPER_RECIPE_TRANSFER: return p->warmup + rounds * (k->interval + n * trip);
+    default: return INFINITY;
+    }
+}
+
+/* How long a run may take: what was asked for, or ample time for all rounds. */
+static double length_of(const params *p, const dlab_pool *pool)
+{
+    const double rounds = time_for_rounds(p, round_trip(p, pool), pool);
+    const double ample = isfinite(rounds) ? 3 * rounds : 2 * p->warmup;
+    return isfinite(p->duration) ? p->duration : fmin(fmax(USUAL_DURATION, ample), DURATION_MAX);
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    dlab_keeper k;
+    dlab_keeper_open(&k, &p->keeper, (uint32_t)p->nodes, (uint32_t)p->clients, p->warmup, p->bug);
+    const dlab_core core = dlab_keeper_core(&k);
+    /* Sessions are TCP connections: what is sent arrives, in order. */
+    const dlab_trial_params around = { .network = { .delay = p->delay,
+                                                    .bandwidth = INFINITY,
+                                                    .link_queue = INFINITY,
+                                                    .ordering = DLAB_ORDERING_FIFO },
+                                       .clocks = p->clocks,
+                                       .rates = p->rates,
+                                       .faults = p->faults,
+                                       .duration = length_of(p, ctx->pool),
+                                       .warmup = p->warmup,
+                                       .stop_on_violation = true,
+                                       .check_history = true };
+    const dlab_disks disks = {
+        .fsync = p->fsync, .group_commit = true, .disk_capacity = INFINITY, .sector = 512
+    };
+    dlab_keeper_drive drive = {
+        .k = &k, .p = &p->pauses, .m = &m->keeper, .ctx = ctx, .from = dlab_ns(p->warmup)
+    };
+    const bool promised = k.p.read == DLAB_KEEPER_READ_LINEARIZABLE;
+    dlab_trial trial = { .params = &around,
+                         .core = &core,
+                         .servers = k.raft.servers,
+                         .leases = { .peers = k.raft.servers,
+                                     .first_holder = k.raft.servers,
+                                     .holders = (uint32_t)p->clients },
+                         .disks = &disks,
+                         .clients = &k.rules,
+                         .watch = { .gap = INT64_MAX, .staleness = &m->staleness },
+                         .linearizable = promised ? DLAB_RAFT_BROKEN_LINEARIZABLE : -1,
+                         .progress = -1,
+                         .metrics = &m->trial,
+                         .violations = &m->invariants,
+                         .arg = &drive,
+                         .begin = dlab_keeper_drive_begin,
+                         .on_output = dlab_keeper_drive_output,
+                         .on_event = dlab_keeper_drive_event,
+                         .after = dlab_keeper_drive_after,
+                         .parks_timers = true };
+    dlab_sampler hold;
+    if (dlab_sampler_init_optional(&hold, &p->keeper.hold, ctx->pool, &ctx->arena, &ctx->err))
+        return ctx->err.code;
+    k.hold = &hold;
+    int code = dlab_keeper_drive_open(&drive);
+    if (code == DLAB_OK) code = dlab_trial_run(&trial, ctx);
+    if (code == DLAB_OK) dlab_keeper_drive_end(&drive, &trial.world);
+    return dlab_trial_close(&trial, code);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const double duration = length_of(p, pool);
+    if (p->warmup >= duration)
+        return dlab_fail(err, DLAB_EINVAL, "warmup = %g s must be below duration = %g s", p->warmup,
+                         duration);
+    if (p->keeper.watch_fanout > 0 && p->clients == 1)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "watch_fanout = %lld needs clients = 2 or more: the first one writes",
+                         (long long)p->keeper.watch_fanout);
+    if (p->rates.partition_rate > 0 && p->nodes < 2)
+        return dlab_fail(err, DLAB_EINVAL, "partition_rate = %g needs at least 2 servers, but nodes = %lld",
+                         p->rates.partition_rate, (long long)p->nodes);
+    if (dlab_keeper_params_check(&p->keeper, err)) return err->code;
+    return dlab_faults_check_plan(p->faults, (uint32_t)p->nodes, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    const double granted = dlab_keeper_granted(&p->keeper);
+    const double needed = time_for_rounds(p, 0, pool);
+    const int64_t fanout = p->keeper.watch_fanout, watchers = fanout > 0 ? fanout : p->clients - 1;
+    const double notifying = (double)watchers * p->keeper.notify_time / (double)p->nodes;
+    if (granted != p->keeper.session_timeout)
+        (void)snprintf(text, size, "the servers grant a session_timeout of %g s instead of %g s", granted,
+                       p->keeper.session_timeout);
+    else if (p->keeper.heartbeat_interval >= p->keeper.election_timeout)
+        (void)snprintf(text, size,
+                       "heartbeat_interval = %g s is not below election_timeout = %g s: no leader can stay "
+                       "elected",
+                       p->keeper.heartbeat_interval, p->keeper.election_timeout);
+    else if (dlab_keeper_pauses_in_vain(&p->pauses))
+        (void)snprintf(text, size, "client_pause has no effect while client_pause_rate is 0");
+    else if (p->keeper.watch_fanout > 0 && p->keeper.recipe != DLAB_KEEPER_RECIPE_CONFIG)
+        (void)snprintf(text, size, "watch_fanout has an effect with recipe = config only");
+    else if (p->keeper.recipe == DLAB_KEEPER_RECIPE_CONFIG && notifying > p->keeper.interval)
+        (void)snprintf(
+            text, size,
+            "a server takes %g s to notify its watchers, longer than interval = %g s: they fall behind",
+            notifying, p->keeper.interval);
+    else if (isfinite(needed) && needed > p->duration)
+        (void)snprintf(
+            text, size,
+            "duration = %g s ends the run before all clients have had their rounds, which take more "
+            "than %g s; duration = none gives them time",
+            p->duration, needed);
+    else return false;
+    return true;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const dlab_keeper_params *k = &p->keeper;
+    const double n = (double)p->clients, servers = (double)p->nodes;
+    const double hold = dlab_distribution_mean(&k->hold, pool);
+    const double time = fmin(length_of(p, pool), time_for_rounds(p, 0, pool)),
+                 active = fmax(time - p->warmup, 0);
+    const bool crowd = k->recipe == DLAB_KEEPER_RECIPE_HERD_LOCK || k->recipe >= DLAB_KEEPER_RECIPE_CAS ||
+                       k->recipe == DLAB_KEEPER_RECIPE_CONFIG;
+    const double turn = k->recipe <= DLAB_KEEPER_RECIPE_LEADER ? hold : k->interval;
+    const double turns = active / fmax(turn, 1e-3);
+    return time * (servers * 3 / k->heartbeat_interval + 12 * n / dlab_keeper_granted(k)) +
+           turns * (12 + (crowd ? 3 * n : 0));
+}
+
+/* Schedules that show the bugs; each search is through in seconds. */
+static const dlab_recipe recipes[] = {
+    { "ephemeral_outlives_session", "strategy=breadth_first timeouts=4 tick=2s" },
+    { "watch_lost_on_reconnect", "strategy=breadth_first timeouts=2 crashes=1 in_flight=2 clients=2" },
+    { "read_before_sync", "strategy=breadth_first timeouts=1 in_flight=3 clients=2 nodes=2 recipe=config "
+                          "read=sync" },
+    { "transaction_in_parts", "strategy=breadth_first timeouts=3 clients=2 recipe=transfer" },
+    { NULL, NULL },
+};
+
+static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const params *p = params_;
+    dlab_keeper_subject *s = dlab_arena_alloc(arena, 1, sizeof *s, err);
+    if (s == NULL) return DLAB_ENOMEM;
+    dlab_keeper_subject_open(s, &p->keeper, (uint32_t)p->nodes, (uint32_t)p->clients, p->bug);
+    out->subject = &s->subject;
+    return DLAB_OK;
+}
+
+static const char *const theory_columns[] = { "notifications", "attempts", "update_lag_mean", NULL };
+
+/* Every change notifies all watchers, those of one server one after another. An event takes one delay,
+ * reading the value again two more. Followers hear of a change one delay after the leader. */
+static void theory_of_watchers(const params *p, double *values, dlab_ctx *ctx)
+{
+    const dlab_keeper_params *k = &p->keeper;
+    const bool etcd = k->system == DLAB_KEEPER_ETCD;
+    const double servers = (double)p->nodes, clients = (double)(p->clients - 1);
+    const double all = k->watch_fanout > 0 ? (double)k->watch_fanout : clients;
+    const double delay = dlab_distribution_mean(&p->delay, ctx->pool), trip = round_trip(p, ctx->pool);
+    const double time = length_of(p, ctx->pool) - p->warmup, busy = k->notify_time * all / servers;
+    const double changes = ceil(time / k->interval - 1e-9);
+    /* First reads of etcd's followers can take longer than the first change. */
+    if (clients < 1 || isfinite(k->poll_interval) || busy + trip > k->interval ||
+        (changes - 1) * k->interval + busy + trip > time || (etcd && p->nodes > 1))
+        return;
+    values[0] = changes * all;
+    if (fmod(all, clients) == 0 && fmod(clients, servers) == 0 && k->read != DLAB_KEEPER_READ_SYNC)
+        values[2] = (etcd ? 1 : 3) * delay + (servers - 1) / servers * delay +
+                    (busy + k->notify_time * all / clients) / 2;
+}
+
+/* While nothing disturbs the clients, there is time for all rounds, and whoever is woken is back at its watch
+ * before the next release (before the next try, of a counter). */
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_keeper_params *k = &p->keeper;
+    const double n = (double)p->clients, woken = k->recipe == DLAB_KEEPER_RECIPE_HERD_LOCK ? n : 1;
+    const double trip = round_trip(p, ctx->pool) + woken * k->notify_time;
+    const double round =
+        trip +
+        (k->recipe == DLAB_KEEPER_RECIPE_CAS ? k->interval : dlab_distribution_mean(&k->hold, ctx->pool));
+    const bool calm = p->pauses.client_pause_rate == 0 && p->faults.count == 0 &&
+                      p->rates.crash_rate + p->rates.partition_rate + p->rates.pause_rate == 0 &&
+                      p->clocks.drift == 0 && p->delay.kind == DLAB_DIST_CONSTANT &&
+                      p->fsync.kind == DLAB_DIST_CONSTANT && k->hold.kind == DLAB_DIST_CONSTANT &&
+                      p->warmup >= 5 * k->election_timeout && p->warmup >= 4 * k->retry_timeout + trip;
+    const bool fits = round > 2 * trip && trip < k->retry_timeout && k->rounds == 1 &&
+                      trip < k->election_timeout / 2 && p->warmup + (n + 1) * round < length_of(p, ctx->pool);
+    const double pairs = n * (n - 1) / 2;
+    values[0] = values[1] = values[2] = NAN;
+    dlab_assume(ctx, calm, NULL,
+                "no faults, pauses or drift, constant times, and a warmup of several timeouts");
+    dlab_explain_nan(
+        ctx, "update_lag",
+        "recipe = config with watchers that are spread evenly, do not poll or sync and finish before "
+        "the next change (with etcd: one node)");
+    dlab_explain_nan(ctx, "attempts",
+                     "the recipe herd_lock or cas (with etcd: on one node), and one round that is slow "
+                     "against a round trip and ends in time");
+    dlab_explain_nan(
+        ctx, "notifications",
+        "a lock with one round that is slow against a round trip and ends in time, or recipe = config with "
+        "watchers that do not poll and finish before the next change (with etcd: one node)");
+    if (calm && k->recipe == DLAB_KEEPER_RECIPE_CONFIG) theory_of_watchers(p, values, ctx);
+    if (!calm || !fits) return DLAB_OK;
+    if (k->recipe == DLAB_KEEPER_RECIPE_LOCK) values[0] = n - 1;
+    if (k->recipe == DLAB_KEEPER_RECIPE_HERD_LOCK) values[0] = pairs;
+    /* Reads at etcd's followers take longer than at its leader: the tries of a counter fall out of step. */
+    const bool in_step = k->system != DLAB_KEEPER_ETCD || p->nodes == 1;
+    if (k->recipe == DLAB_KEEPER_RECIPE_HERD_LOCK || (k->recipe == DLAB_KEEPER_RECIPE_CAS && in_step))
+        values[1] = pairs + n;
+    return DLAB_OK;
+}
+
+const dlab_model dlab_consensus_coordination_service = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "consensus.coordination_service",
+    .headline = "x=clients:1:100 y=notifications recipe=herd_lock",
+    .title = "Locks, leaders and configuration with ZooKeeper or etcd",
+    .doc =
+        "Servers keep small nodes, sessions and watches behind a replicated log, as ZooKeeper and etcd do. "
+        "Clients use them for a lock, leadership, shared configuration, a barrier, a counter, or to "
+        "change two keys in one transaction, while clients pause and servers fail. The model counts "
+        "wake-ups, attempts and expired sessions, and checks what "
+        "the service promises.",
+    .leaves_out = "access control and changes of the set of servers",
+    .source = "Hunt et al., ZooKeeper (USENIX ATC 2010); ZooKeeper 3.9 and etcd 3.6 documentation",
+    .outputs = output_tables,
+    .bugs = bugs,
+    .trace = &dlab_keeper_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "nodes=1 clients=1 session_timeout=2 tick_time=1",
+    .recipes = recipes,
+};

@@ -1,0 +1,56 @@
+/* A run of the coordination service: pauses of its clients, and what is measured. */
+#ifndef DISTLAB_CONSENSUS_COORDINATION_SERVICE_RUN_H
+#define DISTLAB_CONSENSUS_COORDINATION_SERVICE_RUN_H
+#include <distlab/client_watch.h>
+#include <distlab/world.h>
+
+#include "models/consensus/coordination_service/coordination_service.h"
+
+/* As models hold them: DLAB_GROUP(params, pauses, dlab_keeper_pause_fields), and metrics likewise. */
+typedef struct dlab_keeper_pauses {
+    dlab_distribution client_pause;
+    double client_pause_rate;
+} dlab_keeper_pauses;
+extern const dlab_field dlab_keeper_pause_fields[];
+/* Has somebody chosen the length of pauses that never come? */
+bool dlab_keeper_pauses_in_vain(const dlab_keeper_pauses *p);
+
+typedef struct dlab_keeper_metrics {
+    int64_t acquired, finished, notifications, attempts;
+    dlab_histogram acquire_latency, handoff, update_lag;
+    double two_holders;
+    dlab_ratio torn_reads;
+    int64_t expired_sessions, false_expiries, elections, relists, refused_writes;
+    double memory;
+} dlab_keeper_metrics;
+extern const dlab_field dlab_keeper_metric_fields[];
+
+enum { DLAB_KEEPER_WRITES_KEPT = 4096 };
+typedef struct dlab_keeper_drive {
+    const dlab_keeper *k;
+    const dlab_keeper_pauses *p;
+    dlab_keeper_metrics *m;
+    dlab_ctx *ctx;
+    int64_t from; /* ns: measure from then on */
+    dlab_sampler pause;
+    dlab_rng *rngs;      /* by client */
+    int64_t *wanted_at;  /* by client */
+    int64_t *had;        /* by client: rounds that are over */
+    uint32_t *ended;     /* by client: its latest session that has ended */
+    uint32_t *learned;   /* by client: revision of the value it knows */
+    int64_t *written_at; /* ring, by revision */
+    uint32_t written;    /* latest revision of the value */
+    uint32_t term;       /* of the latest leader */
+    int64_t holders, released_at, two_since;
+} dlab_keeper_drive;
+
+int dlab_keeper_drive_open(dlab_keeper_drive *d);
+
+/* Hooks of a trial. */
+int dlab_keeper_drive_begin(void *arg, dlab_world *w);
+int dlab_keeper_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
+int dlab_keeper_drive_event(void *arg, dlab_world *w, const dlab_event *event);
+bool dlab_keeper_drive_after(void *arg, dlab_world *w);
+void dlab_keeper_drive_end(dlab_keeper_drive *d, const dlab_world *w);
+
+#endif

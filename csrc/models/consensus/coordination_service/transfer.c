@@ -1,0 +1,83 @@
+/* Two keys that must change together: each client moves one unit from the first to the second. The keys count
+ * how many units have left and how many have arrived, so whoever reads two different numbers has seen half of
+ * a move.
+ *
+ * With transactions the client compares and changes both keys in one command of the log. Otherwise it changes
+ * one after the other, each by compare-and-set, and a client whose session ends in between leaves half a move
+ * behind. Reading is one request for both keys, or one for each. */
+#include "models/consensus/coordination_service/internal.h"
+
+enum { LOOKS, LOOKS_AT_SECOND, MOVES, TAKES, ADDS, LOOKS_AGAIN };
+
+static void ask(keeper_client *x, uint32_t step, uint32_t kind, uint32_t directory, uint64_t value)
+{
+    x->s->step = step;
+    dlab_keeper_request(x, kind, directory, value);
+}
+
+static void change(keeper_client *x, uint32_t step, uint32_t kind, uint32_t directory, uint32_t old)
+{
+    ask(x, step, kind, directory, (uint64_t)old << 32 | (old + 1));
+}
+
+/* It knows what the keys hold, or held a moment ago. */
+static void move(keeper_client *x)
+{
+    const dlab_keeper_client *s = x->s;
+    dlab_remark(x->out, DLAB_KEEPER_NOTE_TRIES, s->round + 1, 0);
+    if (x->k->p.transactions == DLAB_KEEPER_TRANSACTIONS_NONE)
+        change(x, TAKES, DLAB_KEEPER_CAS, DLAB_KEEPER_LEFT, s->left);
+    else change(x, MOVES, DLAB_KEEPER_TRANSACT, DLAB_KEEPER_LEFT, s->left);
+}
+
+void dlab_keeper_transfer_begin(keeper_client *x)
+{
+    const bool once = x->k->p.transactions == DLAB_KEEPER_TRANSACTIONS_ALL;
+    if (x->s->step == ADDS) ask(x, LOOKS_AGAIN, DLAB_KEEPER_GET, DLAB_KEEPER_ARRIVED, 1);
+    else ask(x, LOOKS, once ? DLAB_KEEPER_GET_BOTH : DLAB_KEEPER_GET, DLAB_KEEPER_LEFT, 1);
+}
+
+static void has_read(keeper_client *x, uint32_t left, uint32_t arrived)
+{
+    x->s->left = left;
+    x->s->arrived = arrived;
+    dlab_apply(x->out, DLAB_KEEPER_SEES_BOTH, left, arrived);
+    move(x);
+}
+
+int dlab_keeper_transfer_reply(keeper_client *x, uint32_t status, uint64_t value)
+{
+    dlab_keeper_client *s = x->s;
+    const bool ok = status == DLAB_KEEPER_OK, no_room = !ok && (uint32_t)value == DLAB_KEEPER_NO_ROOM;
+    switch (s->step) {
+    case LOOKS:
+        if (s->kind == DLAB_KEEPER_GET_BOTH) {
+            has_read(x, (uint32_t)(value >> 32), (uint32_t)value);
+        } else {
+            s->left = (uint32_t)value;
+            ask(x, LOOKS_AT_SECOND, DLAB_KEEPER_GET, DLAB_KEEPER_ARRIVED, 1);
+        }
+        return DLAB_KEEPER_GOES_ON;
+    case LOOKS_AT_SECOND: has_read(x, s->left, (uint32_t)value); return DLAB_KEEPER_GOES_ON;
+    case LOOKS_AGAIN:
+        s->arrived = (uint32_t)value;
+        change(x, ADDS, DLAB_KEEPER_CAS, DLAB_KEEPER_ARRIVED, s->arrived);
+        return DLAB_KEEPER_GOES_ON;
+    case TAKES:
+        if (!ok) break;
+        change(x, ADDS, DLAB_KEEPER_CAS, DLAB_KEEPER_ARRIVED, s->arrived);
+        return DLAB_KEEPER_GOES_ON;
+    case ADDS: /* half of the move is done: this one has to follow */
+        if (no_room) return DLAB_KEEPER_REFUSED;
+        if (!ok) ask(x, LOOKS_AGAIN, DLAB_KEEPER_GET, DLAB_KEEPER_ARRIVED, 1);
+        else s->step = LOOKS;
+        return ok ? DLAB_KEEPER_MOVED : DLAB_KEEPER_GOES_ON;
+    default: /* etcd's transaction has a list for this case, too: it reads the keys for the next try */
+        if (ok || no_room || x->k->p.system != DLAB_KEEPER_ETCD) break;
+        s->left = (uint32_t)value;
+        move(x);
+        return DLAB_KEEPER_GOES_ON;
+    }
+    s->step = LOOKS;
+    return ok ? DLAB_KEEPER_MOVED : no_room ? DLAB_KEEPER_REFUSED : DLAB_KEEPER_FAILS;
+}

@@ -1,0 +1,256 @@
+/* Who leads when the leader is gone: elections with messages (bully, Chang and Roberts, Hirschberg and
+ * Sinclair), a lease or a lock in a store outside, and a plain list of priorities. One run has at most one
+ * failure of the leader and any number of wrong suspicions; it counts messages, the time in which nobody
+ * led, and the time in which two did.
+ *
+ * Assumptions: a failure detector tells each node, `detection` after the fact, that the leader is gone or
+ * back; the ring is mended by skipping whom a node suspects; ids do not change. Without a cold start the
+ * highest id leads from the beginning. The store never fails, and of the faults in the plan only links
+ * between nodes are cut; cut_off cuts the leader off from the store too. A paused leader counts as one that
+ * leads: it will wake believing it. Protocols and sources are in leader_election.h, closed forms in
+ * theory.c. */
+#include <math.h>
+#include <stdio.h>
+
+#include <distlab/trial.h>
+
+#include "models/consensus/leader_election/run.h"
+#include "models/consensus/leader_election/theory.h"
+
+#define BUGS(X)                                                                                            \
+    X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                           \
+    X(RING_DROPS_OWN_ID, "ring_drops_own_id", "A node whose own id comes back drops it like a worse one.", \
+      "theory.election_messages", "algorithm=ring failure=cold_start reps=200")                            \
+    X(EXPIRY_WITHOUT_DRIFT_MARGIN, "expiry_without_drift_margin",                                          \
+      "A holder leads for the whole ttl on its own clock, however clocks drift.", "one_leader",            \
+      "algorithm=lease failure=cut_off drift=50000 clock_spread=worst lease_margin=0.1 reps=20")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    int64_t nodes;
+    int32_t id_order;
+    dlab_election_params election;
+    dlab_distribution delay;
+    double loss;
+    dlab_election_drive_params drive;
+    dlab_clocks clocks;
+    double duration;
+    dlab_ref faults;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_election_metrics election;
+    int64_t violations;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_FIELD(params, nodes, .dflt = 10, .min = 2, .max = DLAB_ELECTION_NODES_MAX, .low = 3, .high = 100,
+               .log_scale = true, .group = "Election",
+               .doc = "Number of nodes that may lead, not counting the store."),
+    DLAB_FIELD(params, id_order, .choices = DLAB_NAMES(DLAB_ELECTION_ORDERS),
+               .doc = "Order of ids around the ring, in the direction in which messages travel."),
+    DLAB_GROUP(params, election, dlab_election_fields),
+    DLAB_FIELD(params, delay, DLAB_TIME, .text = "5ms", .low = 1e-4, .high = 0.1, .group = "Network",
+               .doc = "One-way delay of a message."),
+    DLAB_FIELD(params, loss, DLAB_SHARE, .high = 0.1, .doc = "Probability that a message is lost."),
+    DLAB_GROUP(params, drive, dlab_election_drive_fields),
+    DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
+    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(params, duration, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e6, .low = 30, .high = 3600,
+               .log_scale = true, .group = "Run", .doc = "Simulated time."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, election, dlab_election_metric_fields),
+    DLAB_FIELD(metrics, violations, DLAB_COUNTED,
+               .doc = "Events after which two nodes led at once, with algorithm=lease. No other algorithm "
+                      "promises a single leader."),
+    DLAB_END,
+};
+
+static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, { .name = NULL } };
+
+/* What the core takes for its election, and who counts the messages. */
+typedef struct site {
+    dlab_election election;
+    dlab_election_drive *drive;
+} site;
+
+static void counted_step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
+                         dlab_outputs *out)
+{
+    const site *x = core->config;
+    const uint32_t before = out->count;
+    dlab_election_step(&x->election, node, state, in, out);
+    dlab_election_drive_tally(x->drive, out, before);
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    dlab_election_drive drive = { .p = &p->drive, .m = &m->election };
+    site x = { .election = { .p = p->election,
+                             .nodes = (uint32_t)p->nodes,
+                             .cold = p->drive.failure == DLAB_ELECTION_FAILURE_COLD_START,
+                             .drops_own_id = p->bug == BUG_RING_DROPS_OWN_ID,
+                             .forgets_margin = p->bug == BUG_EXPIRY_WITHOUT_DRIFT_MARGIN },
+               .drive = &drive };
+    drive.election = &x.election;
+    dlab_election_set_times(&x.election);
+    if (dlab_election_drive_open(&drive, p->id_order, ctx)) return ctx->err.code;
+    dlab_core core = dlab_election_core(&x.election);
+    core.step = counted_step;
+    const dlab_trial_params around = {
+        .network = { .delay = p->delay, .loss = p->loss, .bandwidth = INFINITY, .link_queue = INFINITY },
+        .clocks = p->clocks,
+        .faults = p->faults,
+        .duration = p->duration
+    };
+    dlab_trial trial = { .params = &around,
+                         .core = &core,
+                         .servers = x.election.nodes,
+                         .arg = &drive,
+                         .begin = dlab_election_drive_begin,
+                         .on_output = dlab_election_drive_output,
+                         .on_event = dlab_election_drive_event,
+                         .after = dlab_election_drive_after,
+                         .parks_timers = true };
+    if (dlab_election_has_store(&x.election))
+        trial.leases =
+            (dlab_lease_roles){ .holders = trial.servers, .first_grantor = trial.servers, .grantors = 1 };
+    const int code = dlab_trial_run(&trial, ctx);
+    if (code == DLAB_OK) dlab_election_drive_end(&drive, &trial.world, dlab_ns(p->duration));
+    if (code == DLAB_OK) m->violations = (int64_t)trial.world.broken_count;
+    return dlab_trial_close(&trial, code);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    if (dlab_election_params_check(&p->election, err)) return err->code;
+    return dlab_faults_check_plan(p->faults, (uint32_t)p->nodes, pool, err);
+}
+
+/* How long an answer takes at least; 0: nobody waits for one. */
+static double least_wait(const params *p, const dlab_pool *pool)
+{
+    const double delay = dlab_distribution_mean(&p->delay, pool);
+    switch (p->election.algorithm) {
+    case DLAB_ELECTION_BULLY: return 2 * delay;
+    case DLAB_ELECTION_RING:
+    case DLAB_ELECTION_HIRSCHBERG_SINCLAIR: return delay;
+    default: return 0;
+    }
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    const dlab_election_params *e = &p->election;
+    const bool fails = p->drive.failure <= DLAB_ELECTION_FAILURE_CUT_OFF;
+    const double when = dlab_distribution_mean(&p->drive.failure_time, pool), wait = least_wait(p, pool);
+    const double margin = dlab_clocks_margin(&p->clocks);
+    if (wait > 0 && wait >= e->timeout)
+        (void)snprintf(text, size, "timeout = %g s is not above %g s: elections restart before they can end",
+                       e->timeout, wait);
+    else if (fails && when >= p->duration)
+        (void)snprintf(
+            text, size,
+            "failure_time, %g s on average, is not before duration = %g s: hardly any leader fails", when,
+            p->duration);
+    else if (!dlab_election_has_store(&(dlab_election){ .p = *e }) &&
+             dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_CRASH))
+        (void)snprintf(
+            text, size,
+            "no failure detector notices a crash of the fault plan; it notices that of failure=crash");
+    else if (e->algorithm == DLAB_ELECTION_LEASE && e->lease_margin < margin)
+        (void)snprintf(
+            text, size,
+            "lease_margin = %g is below 2 d / (1 + d) = %g for clocks that drift by d: two nodes may "
+            "lead at once",
+            e->lease_margin, margin);
+    else return false;
+    return true;
+}
+
+/* The failure and what detectors say, renewals, and wrong suspicions with a few messages each. */
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const double wrong = p->drive.false_suspicion * (double)p->nodes * p->duration;
+    const bool store = dlab_election_has_store(&(dlab_election){ .p = p->election });
+    (void)pool;
+    return 2 * (double)p->nodes + wrong * 4 + (store ? 3 * p->duration / p->election.renew : 0);
+}
+
+static const char *const theory_columns[] = { "election_messages", "announcements", "unavailability",
+                                              "overlap", NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_election_case c = { .election = &p->election,
+                                   .drive = &p->drive,
+                                   .order = p->id_order,
+                                   .nodes = p->nodes,
+                                   .duration = p->duration,
+                                   .delay = dlab_distribution_mean(&p->delay, ctx->pool),
+                                   .detection = dlab_distribution_mean(&p->drive.detection, ctx->pool),
+                                   .mistake = dlab_distribution_mean(&p->drive.mistake, ctx->pool),
+                                   .constant_delay = p->delay.kind == DLAB_DIST_CONSTANT,
+                                   .undisturbed =
+                                       p->loss == 0 && p->faults.count == 0 && p->clocks.drift == 0 };
+    const dlab_election_law l = dlab_election_theory(&c);
+    dlab_assume(ctx, c.undisturbed, NULL, "no faults, loss or drift");
+    dlab_explain_nan(
+        ctx, "overlap",
+        "a closed form of election_messages, or static priorities with exponential mistakes and no failure");
+    dlab_assume(ctx, c.constant_delay && p->drive.detection.kind == DLAB_DIST_CONSTANT, NULL,
+                "that delay and detection are constant");
+    dlab_assume(ctx, p->drive.false_suspicion == 0 && p->drive.outage.kind < 0, NULL,
+                "no false suspicions, and that a failed node stays down");
+    dlab_assume(ctx,
+                p->drive.failure == DLAB_ELECTION_FAILURE_CRASH ||
+                    p->drive.failure == DLAB_ELECTION_FAILURE_COLD_START,
+                NULL, "a crash or a cold start");
+    dlab_explain_nan(
+        ctx, "announcements",
+        "an election among the nodes themselves that ends within the run, with delays below its timeout");
+    dlab_explain_nan(ctx, NULL,
+                     "an election that ends within the run, with delays below its timers, by an algorithm "
+                     "other than hirschberg_sinclair; for a lease or lock, a crash (for unavailability: at "
+                     "any moment between two renewals)");
+    values[0] = l.messages;
+    values[1] = l.announcements;
+    values[2] = l.unavailability;
+    values[3] = l.overlap;
+    return DLAB_OK;
+}
+
+const dlab_model dlab_consensus_leader_election = {
+    DLAB_DESCRIPTOR,
+    .name = "consensus.leader_election",
+    .headline = "x=nodes y=messages algorithm=bully",
+    .title = "Electing a leader: messages, time without one, time with two",
+    .doc =
+        "The leader fails and the other nodes find a new one: by the bully, Chang-Roberts or "
+        "Hirschberg-Sinclair algorithm, through a lease or a lock in a store, or from a list of priorities. "
+        "Failure detectors take time and make mistakes, and clocks drift; detectors report the failure, not "
+        "the faults of a plan. The model counts messages and the time without a leader or with two.",
+    .leaves_out = "clients, a replicated log, and how a failure is detected",
+    .source = "Garcia-Molina (IEEE ToC C-31(1), 1982); Chang and Roberts (CACM 22(5), 1979); Hirschberg and "
+              "Sinclair (CACM 23(11), 1980); Gray and Cheriton, Leases (SOSP 1989)",
+    .outputs = output_tables,
+    .bugs = bugs,
+    .trace = &dlab_election_schema,
+    .theory_columns = theory_columns,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .theory = theory,
+};

@@ -1,0 +1,81 @@
+/* What happens to the nodes of an election and what becomes of their leadership: the failure, what detectors
+ * say about it and what they say wrongly, and the books. */
+#ifndef DISTLAB_CONSENSUS_LEADER_ELECTION_RUN_H
+#define DISTLAB_CONSENSUS_LEADER_ELECTION_RUN_H
+#include <distlab/world.h>
+
+#include "models/consensus/leader_election/leader_election.h"
+
+#define DLAB_ELECTION_FAILURES(X)                     \
+    X(DLAB_ELECTION_FAILURE_CRASH, "crash")           \
+    X(DLAB_ELECTION_FAILURE_CUT_OFF, "cut_off")       \
+    X(DLAB_ELECTION_FAILURE_COLD_START, "cold_start") \
+    X(DLAB_ELECTION_FAILURE_NONE, "none")
+#define DLAB_ELECTION_STARTERS(X)                \
+    X(DLAB_ELECTION_STARTERS_ALL, "all")         \
+    X(DLAB_ELECTION_STARTERS_HIGHEST, "highest") \
+    X(DLAB_ELECTION_STARTERS_LOWEST, "lowest")   \
+    X(DLAB_ELECTION_STARTERS_RANDOM, "random")
+#define DLAB_ELECTION_ORDERS(X)                   \
+    X(DLAB_ELECTION_ORDER_RANDOM, "random")       \
+    X(DLAB_ELECTION_ORDER_ASCENDING, "ascending") \
+    X(DLAB_ELECTION_ORDER_DESCENDING, "descending")
+
+enum { DLAB_ELECTION_FAILURES(DLAB_CODE) };
+enum { DLAB_ELECTION_STARTERS(DLAB_CODE) };
+enum { DLAB_ELECTION_ORDERS(DLAB_CODE) };
+
+/* Parameters, as a model holds them: DLAB_GROUP(params, drive, dlab_election_drive_fields). */
+typedef struct dlab_election_drive_params {
+    int32_t failure, starters;
+    dlab_distribution failure_time, outage, detection, mistake; /* s */
+    double false_suspicion;                                     /* 1/s at each node */
+} dlab_election_drive_params;
+extern const dlab_field dlab_election_drive_fields[];
+
+/* Metrics, likewise. */
+typedef struct dlab_election_metrics {
+    int64_t messages, election_messages, announcements, churn;
+    double unavailability, overlap;
+    dlab_histogram downtime;
+    dlab_ratio agreed;
+} dlab_election_metrics;
+extern const dlab_field dlab_election_metric_fields[];
+
+typedef struct dlab_election_drive {
+    const dlab_election_drive_params *p;
+    dlab_election_metrics *m;
+    dlab_election *election;
+    dlab_ctx *ctx;
+    dlab_sampler failure_time, outage, detection, mistake;
+    dlab_rng rng;           /* of the failure */
+    dlab_rng *rngs;         /* of each node's detector */
+    uint16_t *ids, *owners; /* of the election */
+    uint32_t struck;        /* who has failed; DLAB_NO_NODE: nobody */
+    int64_t at, unavailable, double_led;
+    int64_t gap_since;       /* when the last leader ceased to serve */
+    bool served;             /* most nodes can reach a leader that runs */
+    uint64_t blocks, faults; /* of the network and the plan, when that was worked out */
+    uint32_t awake;          /* leaders that were not paused then */
+    uint32_t *leading, leading_count;
+    uint64_t reigns;
+    uint64_t sent[DLAB_ELECTION_PURPOSES];
+} dlab_election_drive;
+
+/* Draw ids, open streams. Before the core is made. */
+int dlab_election_drive_open(dlab_election_drive *d, int32_t order, dlab_ctx *ctx);
+
+/* Hooks of a trial (distlab/trial.h). begin plans the failure, the suspicions and, in a cold start, the
+ * beginning. After each event leaders that are down lead no more. */
+int dlab_election_drive_begin(void *arg, dlab_world *w);
+bool dlab_election_drive_after(void *arg, dlab_world *w);
+int dlab_election_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
+int dlab_election_drive_event(void *arg, dlab_world *w, const dlab_event *event);
+
+/* Count what a step sends. */
+void dlab_election_drive_tally(dlab_election_drive *d, const dlab_outputs *out, uint32_t from);
+
+/* The run is over at this time: complete the books. */
+void dlab_election_drive_end(dlab_election_drive *d, const dlab_world *w, int64_t now);
+
+#endif

@@ -1,0 +1,27 @@
+/* What is known exactly about an election. */
+#ifndef DISTLAB_CONSENSUS_LEADER_ELECTION_THEORY_H
+#define DISTLAB_CONSENSUS_LEADER_ELECTION_THEORY_H
+#include "models/consensus/leader_election/run.h"
+
+/* An election, with the means of its laws: s. */
+typedef struct dlab_election_case {
+    const dlab_election_params *election;
+    const dlab_election_drive_params *drive;
+    int32_t order;
+    int64_t nodes;
+    double duration, delay, detection, mistake;
+    bool constant_delay, undisturbed; /* undisturbed: no loss, no faults of a plan, clocks that agree */
+} dlab_election_case;
+
+/* Means over runs; NaN where none is known. */
+typedef struct dlab_election_law {
+    double messages, announcements, unavailability, overlap;
+} dlab_election_law;
+
+dlab_election_law dlab_election_theory(const dlab_election_case *c);
+
+/* The time in [0, duration] in which a node is wrong, on average, that begins so at `rate` and stays so for
+ * an exponential time of mean `mistake`. */
+double dlab_election_time_wrong(double rate, double mistake, double duration);
+
+#endif

@@ -1,0 +1,234 @@
+/* See lease_lock.h. A client: from the request for the lock to its release. */
+#include "models/consensus/lease_lock/lease_lock.h"
+
+typedef struct turn { /* one step of one client */
+    const dlab_lock *l;
+    dlab_lock_client *c;
+    int64_t now;
+    dlab_outputs *out;
+} turn;
+
+static uint32_t members(uint32_t set) { return (uint32_t)__builtin_popcount(set); }
+
+static void tell_stores(const turn *t, unsigned kind, uint64_t b)
+{
+    for (uint32_t i = 0; i < t->l->stores; i++) (void)dlab_send(t->out, i, kind, t->c->attempt, b, NULL, 0);
+}
+
+static void ask_resource(const turn *t, unsigned kind, uint32_t version)
+{
+    (void)dlab_send(t->out, dlab_lock_resource(t->l), kind, version, t->c->token, NULL, 0);
+}
+
+static void say(const turn *t, unsigned kind) { dlab_apply(t->out, kind, 0, t->c->token); }
+
+static void retry_later(const turn *t)
+{
+    const int64_t ns = t->l->timeout_ns;
+    dlab_set_timer(t->out, DLAB_LOCK_TIMER_RETRY, ns / 2, ns + ns / 2); /* so that rivals do not keep pace */
+}
+
+static bool holds(const dlab_lock_client *c) { return c->phase >= DLAB_LOCK_PHASE_READS; }
+
+/* Does the lease still run, as far as this client can know? A session says nothing about that. */
+static bool relies(const turn *t)
+{
+    return t->l->p.algorithm == DLAB_LOCK_SESSION || t->now - t->c->asked < t->l->held_ns;
+}
+
+static void ask_for_lock(const turn *t)
+{
+    dlab_lock_client *c = t->c;
+    c->attempt++;
+    c->phase = DLAB_LOCK_PHASE_ASKS;
+    c->granted = c->refused = 0;
+    c->token = 0;
+    c->asked = t->now;
+    dlab_persist(t->out, 0, sizeof c->attempt, false, 0);
+    tell_stores(t, DLAB_LOCK_MESSAGE_ACQUIRE, 0);
+    retry_later(t);
+}
+
+/* Done, with or without a write. */
+static void let_go(const turn *t)
+{
+    tell_stores(t, DLAB_LOCK_MESSAGE_RELEASE, 0);
+    for (uint32_t timer = 0; timer < DLAB_LOCK_TIMER_EXPIRY; timer++) dlab_cancel_timer(t->out, timer);
+    *t->c = (dlab_lock_client){ .attempt = t->c->attempt };
+    dlab_apply(t->out, DLAB_LOCK_APPLY_IDLE, 0, 0);
+}
+
+static void lose(const turn *t)
+{
+    say(t, DLAB_LOCK_APPLY_LOSES);
+    let_go(t);
+}
+
+static void begin(const turn *t)
+{
+    t->c->phase = DLAB_LOCK_PHASE_READS;
+    say(t, DLAB_LOCK_APPLY_HOLDS);
+    ask_resource(t, DLAB_LOCK_MESSAGE_READ, 0);
+    retry_later(t);
+    if (t->l->renew_ns > 0) dlab_set_timer(t->out, DLAB_LOCK_TIMER_RENEWAL, t->l->renew_ns, t->l->renew_ns);
+}
+
+/* The last check is over; what happens between it and the write, the client cannot see. */
+static void get_ready(const turn *t)
+{
+    if (!relies(t)) {
+        lose(t);
+        return;
+    }
+    t->c->phase = DLAB_LOCK_PHASE_READY;
+    dlab_cancel_timer(t->out, DLAB_LOCK_TIMER_RETRY);
+    say(t, DLAB_LOCK_APPLY_READY);
+    dlab_set_timer(t->out, DLAB_LOCK_TIMER_WRITE, 0, 0);
+}
+
+static void ask_whether_still_mine(const turn *t)
+{
+    t->c->phase = DLAB_LOCK_PHASE_CONFIRMS;
+    t->c->granted = t->c->refused = 0;
+    tell_stores(t, DLAB_LOCK_MESSAGE_CONFIRM, 0);
+    retry_later(t);
+}
+
+static void granted(const turn *t, const dlab_message *m)
+{
+    dlab_lock_client *c = t->c;
+    if (m->a != c->attempt || c->phase == DLAB_LOCK_PHASE_IDLE) { /* too late: it goes back */
+        (void)dlab_send(t->out, m->from, DLAB_LOCK_MESSAGE_RELEASE, m->a, 0, NULL, 0);
+        return;
+    }
+    if (c->phase != DLAB_LOCK_PHASE_ASKS) return;
+    c->granted |= UINT32_C(1) << m->from;
+    if (m->b > c->token) c->token = m->b;
+    if (members(c->granted) >= t->l->quorum && relies(t)) begin(t);
+}
+
+/* Renewals that a majority has answered count. */
+static void renewed(const turn *t, const dlab_message *m)
+{
+    dlab_lock_client *c = t->c;
+    if (!holds(c) || m->a != c->attempt || m->b != c->round) return;
+    c->renewed |= UINT32_C(1) << m->from;
+    if (members(c->renewed) >= t->l->quorum) c->asked = c->round_asked;
+}
+
+/* Without these stores there is no majority for the lock. */
+static bool refuse(const turn *t, uint32_t store)
+{
+    t->c->refused |= UINT32_C(1) << store;
+    return t->l->stores - members(t->c->refused) < t->l->quorum;
+}
+
+static void confirmed(const turn *t, const dlab_message *m)
+{
+    dlab_lock_client *c = t->c;
+    if (c->phase != DLAB_LOCK_PHASE_CONFIRMS || m->a != c->attempt) return;
+    if (m->b == 0) {
+        if (refuse(t, m->from)) lose(t);
+        return;
+    }
+    c->granted |= UINT32_C(1) << m->from;
+    if (members(c->granted) >= t->l->quorum) get_ready(t);
+}
+
+static void hear(const turn *t, const dlab_message *m)
+{
+    dlab_lock_client *c = t->c;
+    const bool current = m->a == c->attempt, answers = m->b == c->token;
+    switch (m->kind) {
+    case DLAB_LOCK_MESSAGE_GRANTED: granted(t, m); break;
+    case DLAB_LOCK_MESSAGE_TAKEN:
+        /* Who has some stores but no majority gives them back, so that a rival may have them. */
+        if (c->phase != DLAB_LOCK_PHASE_ASKS || !current || !refuse(t, m->from) || c->granted == 0) break;
+        tell_stores(t, DLAB_LOCK_MESSAGE_RELEASE, 0);
+        c->granted = 0;
+        break;
+    case DLAB_LOCK_MESSAGE_RENEWED: renewed(t, m); break;
+    case DLAB_LOCK_MESSAGE_ENDED:
+        if (holds(c) && c->phase != DLAB_LOCK_PHASE_SENT && current && refuse(t, m->from)) lose(t);
+        break;
+    case DLAB_LOCK_MESSAGE_CONFIRMED: confirmed(t, m); break;
+    case DLAB_LOCK_MESSAGE_VALUE:
+        if (c->phase != DLAB_LOCK_PHASE_READS || !answers) break;
+        c->version = m->a;
+        c->phase = DLAB_LOCK_PHASE_WORKS;
+        dlab_cancel_timer(t->out, DLAB_LOCK_TIMER_RETRY);
+        dlab_set_timer(t->out, DLAB_LOCK_TIMER_WORK, 0, 0);
+        break;
+    case DLAB_LOCK_MESSAGE_REJECTED:
+        if (c->phase == DLAB_LOCK_PHASE_READS && answers) lose(t);
+        else if (c->phase == DLAB_LOCK_PHASE_SENT && answers) let_go(t);
+        break;
+    case DLAB_LOCK_MESSAGE_WRITTEN:
+        if (c->phase == DLAB_LOCK_PHASE_SENT && answers) let_go(t);
+        break;
+    default: break;
+    }
+}
+
+/* No answer came, or the lock was taken. A write without an answer may still arrive: it is not repeated. */
+static void retry(const turn *t)
+{
+    switch (t->c->phase) {
+    case DLAB_LOCK_PHASE_ASKS:
+        if (t->l->p.algorithm == DLAB_LOCK_SESSION) {
+            tell_stores(t, DLAB_LOCK_MESSAGE_ACQUIRE, 0);
+            retry_later(t);
+            break;
+        }
+        if (t->c->granted != 0) tell_stores(t, DLAB_LOCK_MESSAGE_RELEASE, 0);
+        ask_for_lock(t);
+        break;
+    case DLAB_LOCK_PHASE_READS:
+        ask_resource(t, DLAB_LOCK_MESSAGE_READ, 0);
+        retry_later(t);
+        break;
+    case DLAB_LOCK_PHASE_CONFIRMS: ask_whether_still_mine(t); break;
+    case DLAB_LOCK_PHASE_SENT: let_go(t); break;
+    default: break;
+    }
+}
+
+static void ring(const turn *t, uint32_t timer)
+{
+    dlab_lock_client *c = t->c;
+    switch (timer) {
+    case DLAB_LOCK_TIMER_RETRY: retry(t); break;
+    case DLAB_LOCK_TIMER_RENEWAL:
+        c->round++;
+        c->round_asked = t->now;
+        c->renewed = 0;
+        tell_stores(t, DLAB_LOCK_MESSAGE_RENEW, c->round);
+        dlab_set_timer(t->out, DLAB_LOCK_TIMER_RENEWAL, t->l->renew_ns, t->l->renew_ns);
+        break;
+    case DLAB_LOCK_TIMER_WORK:
+        if (t->l->p.fencing == DLAB_LOCK_FENCED_BY_CLIENT) ask_whether_still_mine(t);
+        else get_ready(t);
+        break;
+    case DLAB_LOCK_TIMER_WRITE:
+        c->phase = DLAB_LOCK_PHASE_SENT;
+        say(t, DLAB_LOCK_APPLY_SENDS);
+        ask_resource(t, DLAB_LOCK_MESSAGE_WRITE, c->version);
+        retry_later(t);
+        break;
+    default: break;
+    }
+}
+
+void dlab_lock_client_step(const dlab_lock *l, dlab_lock_client *c, const dlab_input *in, dlab_outputs *out)
+{
+    const turn t = { l, c, in->now, out };
+    switch (in->kind) {
+    case DLAB_ON_START: dlab_apply(out, DLAB_LOCK_APPLY_IDLE, 0, 0); break;
+    case DLAB_ON_REQUEST:
+        if (c->phase == DLAB_LOCK_PHASE_IDLE) ask_for_lock(&t);
+        break;
+    case DLAB_ON_MESSAGE: hear(&t, in->message); break;
+    case DLAB_ON_TIMER: ring(&t, in->timer); break;
+    default: break;
+    }
+}

@@ -1,0 +1,258 @@
+/* A lock that is granted for a time, and what it protects. Clients take turns in updating a resource;
+ * between the last look at the lease and the write each of them is paused, as garbage collection and
+ * operating systems do. A pause longer than the rest of the lease gives the lock a second holder, and the
+ * write of the first then ruins the work of the second, unless the resource compares fencing tokens.
+ *
+ * Assumptions: a client writes once for each lock; renewals stop during its pause; a client that is done
+ * thinks for a while and wants the lock again. Faults of a plan strike stores, clients and the resource,
+ * nodes in this order. The protocol and its sources are in lease_lock.h, the closed form is in
+ * theory.c. */
+#include <math.h>
+#include <stdio.h>
+
+#include <distlab/trial.h>
+
+#include "models/consensus/lease_lock/run.h"
+
+#define BUGS(X)                                                                                          \
+    X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                         \
+    X(NO_FENCING, "no_fencing", "The resource ignores the tokens it is given.", "no_lost_update",        \
+      "fencing=resource lease=1 renew=0.3 hold=1 reps=5")                                                \
+    X(TOKEN_CHECKED_BY_CLIENT, "token_checked_by_client",                                                \
+      "The client compares tokens before it writes, instead of the resource.", "no_lost_update",         \
+      "fencing=resource lease=1 renew=0.3 hold=1 reps=5")                                                \
+    X(RELEASE_WITHOUT_OWNER_CHECK, "release_without_owner_check",                                        \
+      "A client that is late frees the lock of the next one: the store does not look whose lock it is.", \
+      "lease_kept", "fencing=resource lease=1 renew=0.3 hold=1 reps=5")                                  \
+    X(EXPIRY_ON_WALL_CLOCK, "expiry_on_wall_clock",                                                      \
+      "The store ends leases by its wall clock, which may be set forward.", "lease_kept",                \
+      "fencing=resource sync_interval=20 clock_error=20 reps=5")
+
+DLAB_DEFINE_BUGS(BUGS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_LOCK_INVARIANTS);
+
+typedef struct params {
+    dlab_lock_params lock;
+    dlab_lock_drive_params drive;
+    dlab_distribution delay, resource_delay;
+    double loss;
+    dlab_clocks clocks;
+    dlab_ref faults;
+    double duration;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_lock_metrics lock;
+    dlab_violations invariants;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, lock, dlab_lock_fields),
+    DLAB_GROUP(params, drive, dlab_lock_drive_fields),
+    DLAB_FIELD(params, delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1, .group = "Network",
+               .doc = "One-way delay of a message between a client and a store."),
+    DLAB_FIELD(params, resource_delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 10,
+               .doc = "One-way delay of a message between a client and the resource."),
+    DLAB_FIELD(params, loss, DLAB_SHARE, .high = 0.1, .doc = "Probability that a message is lost."),
+    DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
+    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(params, duration, .unit = "s", .dflt = 3600, .min = 1e-3, .max = 1e6, .low = 600, .high = 1e5,
+               .log_scale = true, .group = "Run", .doc = "Simulated time."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, lock, dlab_lock_metric_fields),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, { .name = NULL } };
+
+static dlab_lock lock_of(const params *p)
+{
+    dlab_lock lock = dlab_lock_of(&p->lock);
+    lock.frees_for_anybody = p->bug == BUG_RELEASE_WITHOUT_OWNER_CHECK;
+    lock.expires_on_wall_clock = p->bug == BUG_EXPIRY_ON_WALL_CLOCK;
+    if (p->bug == BUG_NO_FENCING) lock.p.fencing = DLAB_LOCK_UNFENCED;
+    if (p->bug == BUG_TOKEN_CHECKED_BY_CLIENT) lock.p.fencing = DLAB_LOCK_FENCED_BY_CLIENT;
+    return lock;
+}
+
+/* What the core takes for its lock, and who says how long work takes. */
+typedef struct site {
+    dlab_lock lock;
+    dlab_lock_drive *drive;
+} site;
+
+static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
+{
+    dlab_lock_drive_step(((const site *)core->config)->drive, node, state, in, out);
+}
+
+/* The resource is further away than the stores. */
+static int begin(void *arg, dlab_world *w)
+{
+    const dlab_lock_drive *d = arg;
+    return dlab_net_set_delay(&w->net, dlab_lock_resource(d->lock),
+                              &((const params *)w->ctx->params)->resource_delay);
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    dlab_lock_drive drive = { .p = &p->drive, .m = &m->lock };
+    const site x = { .lock = lock_of(p), .drive = &drive };
+    drive.lock = &x.lock;
+    if (dlab_lock_drive_open(&drive, ctx)) return ctx->err.code;
+    dlab_core core = dlab_lock_core(&x.lock);
+    core.step = step;
+    const dlab_trial_params around = {
+        .network = { .delay = p->delay, .loss = p->loss, .bandwidth = INFINITY, .link_queue = INFINITY },
+        .clocks = p->clocks,
+        .faults = p->faults,
+        .duration = p->duration
+    };
+    dlab_trial trial = {
+        .params = &around,
+        .core = &core,
+        .servers = core.nodes,
+        .leases = { .first_holder = x.lock.stores, .holders = x.lock.clients, .grantors = x.lock.stores },
+        .linearizable = -1,
+        .progress = -1,
+        .violations = &m->invariants,
+        .arg = &drive,
+        .begin = begin,
+        .on_output = dlab_lock_drive_output,
+        .on_event = dlab_lock_drive_event,
+        .after = dlab_lock_drive_after,
+        .parks_timers = true
+    };
+    const int code = dlab_trial_run(&trial, ctx);
+    if (code == DLAB_OK) dlab_lock_drive_end(&drive, &trial.world, dlab_ns(p->duration));
+    return dlab_trial_close(&trial, code);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const dlab_lock lock = lock_of(p);
+    if (dlab_lock_params_check(&p->lock, err)) return err->code;
+    return dlab_faults_check_plan(p->faults, dlab_lock_resource(&lock) + 1, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    const dlab_lock_params *l = &p->lock;
+    const double margin = dlab_clocks_margin(&p->clocks);
+    const double trip =
+        2 * fmax(dlab_distribution_mean(&p->delay, pool), dlab_distribution_mean(&p->resource_delay, pool));
+    if (trip >= l->timeout)
+        (void)snprintf(
+            text, size,
+            "timeout = %g s is not above a round trip of %g s: most requests are repeated or given "
+            "up before the reply comes",
+            l->timeout, trip);
+    else if (l->algorithm == DLAB_LOCK_REDLOCK && l->fencing == DLAB_LOCK_FENCED_BY_RESOURCE)
+        (void)snprintf(text, size,
+                       "the stores of redlock have no common counter, so a later holder may have a lower "
+                       "token: fencing does not protect every write");
+    else if (l->fencing == DLAB_LOCK_FENCED_BY_RESOURCE && l->recovery != DLAB_LOCK_RECOVERY_DURABLE &&
+             dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_CRASH))
+        (void)snprintf(text, size,
+                       "with recovery = %s, tokens begin at 1 again after a crash of the store: the resource "
+                       "rejects all writes until they are as high as before",
+                       l->recovery == DLAB_LOCK_RECOVERY_EMPTY ? "empty" : "delayed");
+    else if (l->algorithm != DLAB_LOCK_SESSION && l->lease_margin < margin)
+        (void)snprintf(text, size,
+                       "lease_margin = %g is below 2 d / (1 + d) = %g for clocks that drift by d: a client "
+                       "may write after its lease has ended",
+                       l->lease_margin, margin);
+    else return false;
+    return true;
+}
+
+/* Clients who wait ask again and again; the holder renews. */
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const dlab_lock lock = lock_of(p);
+    const double think = dlab_distribution_mean(&p->drive.think_time, pool),
+                 hold = dlab_distribution_mean(&p->drive.hold, pool), updates = 1 / (hold + 1e-3);
+    const double busy = fmin((double)p->lock.clients / (think + hold + 1e-3), updates);
+    const double polls = p->lock.algorithm == DLAB_LOCK_SESSION || think > hold * (double)p->lock.clients
+                             ? 0
+                             : (double)(p->lock.clients - 1) / p->lock.timeout;
+    return p->duration * (12 * busy + (double)lock.stores * (3 * polls + 3 / p->lock.renew));
+}
+
+static const char *const theory_columns[] = { "overruns", "overrun_risk", NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_lock_case c = { .lock = &p->lock,
+                               .hold = &p->drive.hold,
+                               .pause = &p->drive.pause,
+                               .delay = p->delay.p[0] + p->delay.shift,
+                               .resource_delay = p->resource_delay.p[0] + p->resource_delay.shift,
+                               .pool = ctx->pool };
+    const bool known = p->delay.kind == DLAB_DIST_CONSTANT && p->resource_delay.kind == DLAB_DIST_CONSTANT &&
+                       4 * fmax(c.delay, c.resource_delay) < p->lock.timeout && p->loss == 0 &&
+                       p->faults.count == 0 && p->clocks.drift == 0;
+    dlab_assume(ctx, known, NULL,
+                "constant delays below a quarter of the timeout, and no faults, loss or drift");
+    dlab_explain_nan(ctx, NULL,
+                     "that some holders write: here all of them notice in time that their lease is over");
+    values[0] = values[1] = known ? dlab_lock_overruns(&c) : NAN;
+    return DLAB_OK;
+}
+
+static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const dlab_lock lock = lock_of(params_);
+    dlab_lock_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
+    if (subject == NULL) return DLAB_ENOMEM;
+    dlab_lock_subject_open(subject, &lock);
+    out->subject = &subject->subject;
+    return DLAB_OK;
+}
+
+static const dlab_recipe recipes[] = {
+    { "no_fencing", "strategy=breadth_first timeouts=1 operations=2 fencing=resource" },
+    { "token_checked_by_client", "strategy=breadth_first timeouts=1 operations=2 fencing=resource" },
+    { "release_without_owner_check",
+      "strategy=breadth_first timeouts=1 operations=3 clients=3 fencing=resource" },
+    { "expiry_on_wall_clock", "strategy=breadth_first timeouts=0 operations=3 fencing=resource" },
+    /* Each of two stores has to forget a lease before their tokens lead the resource astray. */
+    { "algorithm=redlock fencing=resource", "timeouts=2" },
+    { NULL, NULL },
+};
+
+const dlab_model dlab_consensus_lease_lock = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "consensus.lease_lock",
+    .headline = "x=lease:5:60 y=overrun_risk clients=2",
+    .title = "Locks that expire, and fencing tokens",
+    .doc = "Clients update a resource under a lock that expires: from one store, from a majority of stores "
+           "(Redlock), or with a session. A client that is paused between its last check and its write may "
+           "write after somebody else has got the lock. The model counts such overlaps and the updates that "
+           "they destroy, with and without fencing tokens.",
+    .leaves_out = "replication inside a store, and how sessions find another server",
+    .source = "Kleppmann, How to do distributed locking (2016); Distributed Locks with Redis (Redis "
+              "documentation); Gray and Cheriton, Leases (SOSP 1989)",
+    .outputs = output_tables,
+    .bugs = bugs,
+    .trace = &dlab_lock_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "timeouts=1 operations=2 in_flight=5 clients=2 stores=3 renew=none",
+    .recipes = recipes,
+};

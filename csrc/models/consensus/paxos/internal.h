@@ -1,0 +1,56 @@
+/* What the files of Paxos share: the state of a proposer and of an acceptor, and one step of either. */
+#ifndef DISTLAB_CONSENSUS_PAXOS_INTERNAL_H
+#define DISTLAB_CONSENSUS_PAXOS_INTERNAL_H
+#include "models/consensus/paxos/paxos.h"
+
+/* An acceptor, all of it on its disk. */
+typedef struct paxos_acceptor {
+    uint32_t promised, voted; /* ballots; voted 0: for nothing yet */
+    uint64_t value;           /* that it voted for */
+} paxos_acceptor;
+
+enum { PAXOS_IDLE, PAXOS_PREPARING, PAXOS_PROPOSING, PAXOS_WAITING, PAXOS_DONE }; /* phases */
+
+/* A proposer. Its disk holds what it wants and the last ballot it has used. */
+typedef struct paxos_proposer {
+    uint64_t own; /* 0: nothing was asked of it */
+    uint32_t ballot, unused;
+    uint32_t phase, seen;  /* seen: the highest ballot it has heard of */
+    uint32_t heard, voted; /* acceptors that have answered, as bits; the ballot behind `value`, 0: none */
+    uint64_t value;        /* that it must propose, or proposes, or knows to be chosen */
+} paxos_proposer;
+enum { PAXOS_DURABLE = offsetof(paxos_proposer, phase) };
+_Static_assert(sizeof(paxos_acceptor) <= PAXOS_DURABLE, "an acceptor fits into what disks keep");
+
+typedef struct paxos_turn {
+    const dlab_paxos_group *c;
+    uint32_t node;
+    const dlab_input *in;
+    dlab_outputs *out;
+} paxos_turn;
+
+/* An acceptor among bits. */
+static inline uint32_t paxos_bit(const dlab_paxos_group *c, uint32_t node)
+{
+    return UINT32_C(1) << (node - (uint32_t)c->p.proposers);
+}
+
+/* Votes after which a proposer takes its value as chosen. */
+static inline int64_t paxos_needed(const dlab_paxos_group *c)
+{
+    return c->p.phase2_quorum - (c->mistake == DLAB_PAXOS_QUORUM_TOO_SMALL);
+}
+
+/* How long a proposer backs off, ns. */
+static inline int64_t paxos_wait(const dlab_paxos_group *c, dlab_rng *rng)
+{
+    return c->backoff != NULL ? dlab_sample_wait(c->backoff, rng) : 1;
+}
+
+/* The next ballot of a proposer: above `most`, and no other proposer's. */
+uint32_t dlab_paxos_next_ballot(const dlab_paxos_group *c, uint32_t node, uint32_t most);
+
+void dlab_paxos_proposer_step(const paxos_turn *t, paxos_proposer *s);
+void dlab_paxos_acceptor_step(const paxos_turn *t, paxos_acceptor *s);
+
+#endif

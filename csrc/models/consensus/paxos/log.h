@@ -1,0 +1,81 @@
+/* What the files of Multi-Paxos share. Acceptors and proposers keep a log alike: a snapshot of the
+ * registers, and the entries behind it in a ring. What an acceptor keeps is on its disk; a proposer forgets
+ * it in a crash and learns it again from the promises of a quorum. */
+#ifndef DISTLAB_CONSENSUS_PAXOS_LOG_H
+#define DISTLAB_CONSENSUS_PAXOS_LOG_H
+#include "models/consensus/paxos/internal.h"
+
+typedef struct paxos_entry {
+    uint64_t value;
+    uint32_t index, ballot; /* the ballot in which it was voted for, or is proposed */
+    uint32_t sequence, votes;
+    uint16_t client, key, kind, unused; /* kind 0: it does nothing */
+} paxos_entry;
+
+/* The last command of a client that was executed, and its result. */
+typedef struct paxos_session {
+    uint64_t value;
+    uint32_t sequence, failed;
+} paxos_session;
+
+typedef struct paxos_log {
+    uint32_t ballot;  /* promised; of a proposer: the last one it has used */
+    uint32_t applied; /* index up to which the registers have seen every entry */
+} paxos_log;
+
+typedef struct paxos_live {
+    uint32_t phase, seen, heard, leader; /* leader: proposer + 1; of an acceptor: who has its lease */
+    uint32_t next, start;                /* the next free index; the first one of its own */
+    uint32_t sent, saved;                /* next at the last heartbeat; the last snapshot it has sent */
+    uint32_t behind, granted;            /* acceptors, as bits: lack a snapshot; have renewed the lease */
+    uint32_t round, unused;
+    int64_t asked, until; /* node's clock: when this round began; the end of the lease */
+} paxos_live;
+
+/* One step of one node. */
+typedef struct log_turn {
+    const dlab_paxos_group *c;
+    uint32_t node;
+    paxos_log *log;
+    unsigned char *machine; /* registers, then sessions */
+    paxos_entry *ring;
+    paxos_live *live;
+    const dlab_input *in;
+    dlab_outputs *out;
+} log_turn;
+
+/* Bodies: a promise has a snapshot and the entries behind it. */
+typedef struct log_promise {
+    uint32_t count, unused;
+} log_promise;
+typedef struct log_command {
+    uint16_t client, key, kind, status; /* of a result: LOG_*, and in `key` the leader + 1 */
+} log_command;
+enum { LOG_OK, LOG_FAILED, LOG_NOT_LEADER };
+
+static inline paxos_entry *log_at(const log_turn *t, uint32_t index)
+{
+    return &t->ring[index % t->c->window];
+}
+static inline uint32_t log_bit(const log_turn *t) { return paxos_bit(t->c, t->in->message->from); }
+
+void dlab_paxos_log_step(const dlab_paxos_group *c, uint32_t node, void *state, const dlab_input *in,
+                         dlab_outputs *out);
+void dlab_paxos_log_acceptor_step(const log_turn *t);
+void dlab_paxos_log_proposer_step(const log_turn *t);
+void dlab_paxos_log_client_step(const dlab_paxos_group *c, uint32_t node, void *state, const dlab_input *in,
+                                dlab_outputs *out);
+void dlab_paxos_client_send(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out);
+
+/* CASPaxos. */
+void dlab_paxos_register_step(const dlab_paxos_group *c, uint32_t node, void *state, const dlab_input *in,
+                              dlab_outputs *out);
+void dlab_paxos_register_lay_out(dlab_paxos_group *c);
+
+/* The registers: execute the entry behind the last one, or answer from them. */
+void dlab_paxos_log_execute(const log_turn *t, const paxos_entry *e);
+void dlab_paxos_log_answer(const log_turn *t, uint32_t client, uint32_t sequence, unsigned status,
+                           uint64_t value);
+uint64_t dlab_paxos_log_read(const log_turn *t, uint32_t key);
+
+#endif

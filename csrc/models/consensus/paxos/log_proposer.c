@@ -1,0 +1,233 @@
+/* Multi-Paxos: proposers. One of them leads; the others wait for its heartbeats to stop. */
+#include "models/consensus/paxos/log.h"
+
+static int64_t random_wait(const log_turn *t) { return paxos_wait(t->c, t->in->rng); }
+
+static void wait(const log_turn *t, int64_t ns) { dlab_set_timer(t->out, DLAB_PAXOS_TIMER_BALLOT, ns, ns); }
+
+static void send_all(const log_turn *t, uint32_t acceptors, unsigned kind, uint64_t b, const void *body,
+                     uint32_t length)
+{
+    for (uint32_t i = 0; i < t->c->p.acceptors; i++)
+        if ((acceptors >> i & 1) != 0)
+            dlab_send(t->out, (uint32_t)t->c->p.proposers + i, kind, t->log->ballot, b, body, length);
+}
+
+static void tell_proposers(const log_turn *t, unsigned kind, uint64_t b)
+{
+    for (uint32_t i = 0; i < t->c->p.proposers; i++)
+        if (i != t->node) dlab_send(t->out, i, kind, t->log->ballot, b, NULL, 0);
+}
+
+/* --- Phase 1, for the whole log */
+
+static void begin(const log_turn *t)
+{
+    paxos_live *v = t->live;
+    const uint32_t most = v->seen > t->log->ballot ? v->seen : t->log->ballot;
+    t->log->ballot = dlab_paxos_next_ballot(t->c, t->node, most);
+    v->phase = PAXOS_PREPARING;
+    v->heard = v->leader = 0;
+    memset(t->ring, 0, t->c->window * sizeof *t->ring);
+    dlab_persist(t->out, 0, sizeof t->log->ballot, false, 0);
+    dlab_remark(t->out, DLAB_PAXOS_NOTE_BALLOT, t->log->ballot, 0);
+    send_all(t, UINT32_MAX, DLAB_PAXOS_PREPARE, 0, NULL, 0);
+    if (t->c->p.retry == DLAB_PAXOS_RETRY_EAGER) tell_proposers(t, DLAB_PAXOS_PREPARE, 0);
+    wait(t, dlab_ns(t->c->p.timeout) + random_wait(t));
+}
+
+static void follow(const log_turn *t, uint32_t ballot, uint32_t leader, int64_t ns)
+{
+    paxos_live *v = t->live;
+    if (ballot > v->seen) v->seen = ballot;
+    if (v->phase == PAXOS_DONE) dlab_cancel_timer(t->out, DLAB_PAXOS_TIMER_HEARTBEAT);
+    v->phase = leader != 0 ? PAXOS_IDLE : PAXOS_WAITING;
+    v->leader = leader;
+    v->heard = 0;
+    v->until = 0;
+    wait(t, ns);
+}
+
+/* The entry of the highest ballot counts, for each index. */
+static void adopt(const log_turn *t, const paxos_entry *e)
+{
+    const dlab_paxos_mistake mistake = t->c->mistake;
+    paxos_entry *known = log_at(t, e->index);
+    if (e->index <= t->log->applied || mistake == DLAB_PAXOS_ADOPTS_OWN) return;
+    const bool counts = mistake != DLAB_PAXOS_ADOPTS_FIRST && e->ballot > known->ballot;
+    if (known->index == e->index && !counts) return;
+    *known = *e;
+}
+
+/* --- Phase 2, for each entry */
+
+static void propose(const log_turn *t, uint32_t index)
+{
+    paxos_entry *e = log_at(t, index);
+    e->ballot = t->log->ballot;
+    e->votes = 0;
+    send_all(t, UINT32_MAX, DLAB_PAXOS_LOG_ACCEPT, index, e, sizeof *e);
+}
+
+/* A round of heartbeats: entries that were on their way at the last one are sent again where they are
+ * missing, and so are snapshots. */
+static void beat(const log_turn *t)
+{
+    paxos_live *v = t->live;
+    const int64_t interval = dlab_ns(t->c->p.heartbeat_interval);
+    v->round++;
+    v->granted = 0;
+    v->asked = t->in->now;
+    tell_proposers(t, DLAB_PAXOS_HEARTBEAT, v->round);
+    if (t->c->p.lease > 0) send_all(t, UINT32_MAX, DLAB_PAXOS_HEARTBEAT, v->round, NULL, 0);
+    if (v->behind != 0)
+        send_all(t, v->behind, DLAB_PAXOS_SNAPSHOT, t->log->applied, t->machine, t->c->machine_bytes);
+    v->behind = 0;
+    for (uint32_t i = t->log->applied + 1; i < v->sent; i++) {
+        paxos_entry copy = *log_at(t, i);
+        copy.votes = 0;
+        send_all(t, ~log_at(t, i)->votes, DLAB_PAXOS_LOG_ACCEPT, i, &copy, sizeof copy);
+    }
+    v->sent = v->next;
+    dlab_set_timer(t->out, DLAB_PAXOS_TIMER_HEARTBEAT, interval, interval);
+}
+
+/* The leader fills gaps "by proposing ... a special "no-op" command that leaves the state unchanged"
+ * (section 3). */
+static void lead(const log_turn *t)
+{
+    paxos_live *v = t->live;
+    uint32_t last = t->log->applied;
+    for (uint32_t i = 0; i < t->c->window; i++)
+        if (t->ring[i].index > last) last = t->ring[i].index;
+    v->phase = PAXOS_DONE;
+    v->leader = t->node + 1;
+    v->next = v->start = last + 1;
+    v->saved = t->log->applied;
+    v->sent = v->behind = v->round = 0;
+    dlab_remark(t->out, DLAB_PAXOS_NOTE_LEADS, t->log->ballot, v->start);
+    for (uint32_t i = t->log->applied + 1; i <= last; i++) {
+        if (log_at(t, i)->index != i) {
+            *log_at(t, i) = (paxos_entry){ .index = i };
+            dlab_remark(t->out, DLAB_PAXOS_NOTE_HOLE, i, 0);
+        }
+        propose(t, i);
+    }
+    dlab_cancel_timer(t->out, DLAB_PAXOS_TIMER_BALLOT);
+    beat(t);
+}
+
+static void take_promise(const log_turn *t, const dlab_message *m)
+{
+    const log_promise *head = m->body;
+    const unsigned char *machine = (const unsigned char *)(head + 1);
+    const paxos_entry *entries = (const paxos_entry *)(const void *)(machine + t->c->machine_bytes);
+    if (t->live->phase != PAXOS_PREPARING) return;
+    if (m->b > t->log->applied) {
+        t->log->applied = (uint32_t)m->b;
+        memcpy(t->machine, machine, t->c->machine_bytes);
+    }
+    for (uint32_t i = 0; i < head->count; i++) adopt(t, &entries[i]);
+    t->live->heard |= log_bit(t);
+    if (__builtin_popcount(t->live->heard) >= t->c->p.phase1_quorum) lead(t);
+}
+
+/* Entries are executed in order, however they are chosen. */
+static void take_accepted(const log_turn *t, const dlab_message *m)
+{
+    const int64_t needed = paxos_needed(t->c);
+    paxos_live *v = t->live;
+    if (m->b <= t->log->applied || log_at(t, (uint32_t)m->b)->index != m->b) return;
+    log_at(t, (uint32_t)m->b)->votes |= log_bit(t);
+    while (t->log->applied + 1 < v->next) {
+        const paxos_entry *e = log_at(t, t->log->applied + 1);
+        if (__builtin_popcount(e->votes) < needed) break;
+        const uint64_t said[] = { e->value, (uint64_t)e->client << 32 | e->sequence };
+        t->log->applied++;
+        dlab_apply(t->out, DLAB_PAXOS_APPLIED, e->index, dlab_fingerprint56(e->kind, said, sizeof said));
+        dlab_paxos_log_execute(t, e);
+    }
+    if (t->log->applied - v->saved < t->c->window / 2) return;
+    v->saved = t->log->applied;
+    send_all(t, UINT32_MAX, DLAB_PAXOS_SNAPSHOT, t->log->applied, t->machine, t->c->machine_bytes);
+}
+
+/* --- Clients */
+
+/* A leader whose lease lasts has seen every entry that was ever confirmed, once those before its own are
+ * executed. */
+static bool may_answer(const log_turn *t)
+{
+    return t->in->now < t->live->until && t->log->applied + 1 >= t->live->start;
+}
+
+static void take_command(const log_turn *t, const dlab_message *m)
+{
+    const log_command *body = m->body;
+    paxos_live *v = t->live;
+    if (v->phase != PAXOS_DONE) {
+        dlab_paxos_log_answer(t, body->client, m->a, LOG_NOT_LEADER, 0);
+    } else if (body->kind == DLAB_CLIENT_READ && may_answer(t)) {
+        dlab_paxos_log_answer(t, body->client, m->a, LOG_OK, dlab_paxos_log_read(t, body->key));
+    } else if (v->next <= v->saved + t->c->window) { /* else the log is full: the client will ask again */
+        *log_at(t, v->next) = (paxos_entry){ .value = m->b,
+                                             .index = v->next,
+                                             .sequence = m->a,
+                                             .client = body->client,
+                                             .key = body->key,
+                                             .kind = body->kind };
+        propose(t, v->next++);
+    }
+}
+
+/* --- */
+
+static void take_lease(const log_turn *t, const dlab_message *m)
+{
+    const dlab_paxos_params *p = &t->c->p;
+    paxos_live *v = t->live;
+    if (m->b != v->round) return;
+    v->granted |= log_bit(t);
+    /* So many that no phase 1 quorum is left without them. */
+    if (__builtin_popcount(v->granted) > p->acceptors - p->phase1_quorum)
+        v->until = v->asked + dlab_ns(p->lease * (1 - p->lease_margin));
+}
+
+static void take_message(const log_turn *t, const dlab_message *m)
+{
+    paxos_live *v = t->live;
+    const uint32_t own = t->log->ballot;
+    const int64_t timeout = dlab_ns(t->c->p.timeout);
+    const bool leads = v->phase == PAXOS_DONE, current = m->a == own;
+    switch (m->kind) {
+    case DLAB_PAXOS_COMMAND: take_command(t, m); return;
+    case DLAB_PAXOS_HEARTBEAT:
+        if (m->a >= v->seen && m->a > own) follow(t, m->a, m->from + 1u, timeout + random_wait(t));
+        return;
+    case DLAB_PAXOS_PREPARE: /* of another proposer, which hears of this one's next ballot */
+        if (m->a > own && v->phase == PAXOS_PREPARING) follow(t, m->a, 0, random_wait(t));
+        return;
+    case DLAB_PAXOS_REFUSED:
+        if (current && (leads || v->phase == PAXOS_PREPARING))
+            follow(t, (uint32_t)m->b, 0, (leads ? timeout : 0) + random_wait(t));
+        return;
+    case DLAB_PAXOS_LOG_PROMISE:
+        if (current) take_promise(t, m);
+        return;
+    default: break;
+    }
+    if (!current || !leads) return;
+    if (m->kind == DLAB_PAXOS_LOG_ACCEPTED) take_accepted(t, m);
+    else if (m->kind == DLAB_PAXOS_BEHIND) v->behind |= log_bit(t);
+    else if (m->kind == DLAB_PAXOS_LEASE) take_lease(t, m);
+}
+
+void dlab_paxos_log_proposer_step(const log_turn *t)
+{
+    const dlab_input *in = t->in;
+    if (in->kind == DLAB_ON_MESSAGE) take_message(t, in->message);
+    else if (in->kind == DLAB_ON_START)
+        wait(t, (in->restarted ? dlab_ns(t->c->p.timeout) : 0) + random_wait(t));
+    else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_PAXOS_TIMER_BALLOT) begin(t);
+    else if (in->kind == DLAB_ON_TIMER && t->live->phase == PAXOS_DONE) beat(t);
+}

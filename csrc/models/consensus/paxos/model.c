@@ -1,0 +1,294 @@
+/* Paxos in a world that fails: one decision, a log under a leader, or registers without a log.
+ *
+ * The protocols and their sources are in paxos.h. With protocol=single, proposers with different values
+ * get a group of acceptors to choose one of them, and the run ends when every proposer knows it, or with its
+ * time. Paxos promises no progress: how often proposers keep each other from succeeding is a result, and
+ * theory.c has closed forms for it. With the other protocols clients read and write registers.
+ * Agreement is checked after every event, and the same code can be searched for a schedule that breaks it. */
+#include <math.h>
+#include <stdio.h>
+
+#include <distlab/trial.h>
+
+#include "models/consensus/paxos/run.h"
+#include "models/consensus/paxos/search.h"
+
+#define DUEL \
+    "stagger=0.3ms backoff=exponential(1ms) delay=exponential(1ms) timeout=10ms duration=1 heal_time=0 "
+#define BUGS(X)                                                                                              \
+    X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                             \
+    X(FORGET_PROMISE, "forget_promise", "An acceptor accepts a ballot below the one that it has promised.",  \
+      "agreement", DUEL "reps=200")                                                                          \
+    X(ADOPT_OWN_VALUE, "adopt_own_value",                                                                    \
+      "A proposer proposes its own value, whatever acceptors have voted for.", "agreement", DUEL "reps=200") \
+    X(ADOPT_FIRST_NOT_HIGHEST, "adopt_first_not_highest",                                                    \
+      "A proposer adopts the first value that it is told of instead of that with the highest ballot.",       \
+      "agreement", DUEL "reps=2000")                                                                         \
+    X(REUSE_BALLOT, "reuse_ballot", "Two proposers may use the same ballot number.", "agreement",            \
+      DUEL "reps=200")                                                                                       \
+    X(QUORUM_TOO_SMALL, "quorum_too_small",                                                                  \
+      "A proposer takes a value as chosen when one acceptor fewer than phase2_quorum has accepted it.",      \
+      "agreement", DUEL "reps=1000")                                                                         \
+    X(FORGET_NEXT_PROMISE, "forget_next_promise",                                                            \
+      "An acceptor that accepts a value does not keep the promise of the next ballot.", "linearizable",      \
+      "protocol=cas one_round_trip=true keys=1 client_rate=500 duration=1 heal_time=0 reps=20")
+
+DLAB_DEFINE_BUGS(BUGS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_PAXOS_INVARIANTS);
+
+typedef struct params {
+    dlab_paxos_params paxos;
+    double stagger;
+    dlab_retrying_clients clients;
+    dlab_trial_params trial;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_paxos_metrics paxos;
+    dlab_trial_metrics trial;
+    dlab_violations invariants;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, paxos, dlab_paxos_fields),
+    DLAB_FIELD(params, stagger, DLAB_TIME, .dflt = 0, .low = 0, .high = 0.01, .group = "Paxos",
+               .doc = "single: time between the start of one proposer and the next."),
+    DLAB_GROUP(params, clients, dlab_retrying_client_fields),
+    DLAB_GROUP(params, trial, dlab_trial_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, paxos, dlab_paxos_metric_fields),
+    DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, DLAB_HISTORY_TABLE, { .name = NULL } };
+
+static dlab_paxos_group group_of(const params *p)
+{
+    static const dlab_paxos_mistake mistakes[] = {
+        [BUG_NONE] = DLAB_PAXOS_FAULTLESS,
+        [BUG_FORGET_PROMISE] = DLAB_PAXOS_FORGETS_PROMISE,
+        [BUG_ADOPT_OWN_VALUE] = DLAB_PAXOS_ADOPTS_OWN,
+        [BUG_ADOPT_FIRST_NOT_HIGHEST] = DLAB_PAXOS_ADOPTS_FIRST,
+        [BUG_REUSE_BALLOT] = DLAB_PAXOS_REUSES_BALLOT,
+        [BUG_QUORUM_TOO_SMALL] = DLAB_PAXOS_QUORUM_TOO_SMALL,
+        [BUG_FORGET_NEXT_PROMISE] = DLAB_PAXOS_FORGETS_NEXT,
+    };
+    const uint32_t servers = (uint32_t)(p->paxos.proposers + p->paxos.acceptors);
+    dlab_paxos_group group = { .p = dlab_paxos_with_quorums(&p->paxos),
+                               .mistake = mistakes[p->bug],
+                               .clients = dlab_retrying_client_rules_of(&p->clients, servers),
+                               .window = 64 };
+    dlab_paxos_lay_out(&group);
+    return group;
+}
+
+/* Ballots fail by chance, so a group is stuck only after many of them. */
+enum { BALLOTS = 100 };
+
+/* A proposer waits for its timeout, a lease and its back-off, and then for two round trips. */
+static double ballot_time(const params *p, const dlab_pool *pool)
+{
+    const dlab_distribution *backoff = &p->paxos.backoff;
+    return p->paxos.timeout + p->paxos.lease + 4 * dlab_distribution_mean(&p->trial.network.delay, pool) +
+           (dlab_takes_time(backoff) ? dlab_distribution_mean(backoff, pool) : 0);
+}
+
+static bool heartbeats_are_late(const dlab_paxos_params *p)
+{
+    return p->protocol == DLAB_PAXOS_MULTI && p->proposers > 1 && p->heartbeat_interval >= p->timeout;
+}
+
+/* A single decree may duel for good. The others make progress if proposers wait for replies and leaders, and
+ * clients try another proposer before they give up. */
+static bool promises_progress(const params *p, const dlab_pool *pool)
+{
+    return p->paxos.protocol != DLAB_PAXOS_SINGLE && !heartbeats_are_late(&p->paxos) &&
+           p->clients.retry_timeout < p->clients.basic.op_timeout &&
+           2 * dlab_distribution_mean(&p->trial.network.delay, pool) < p->paxos.timeout;
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    dlab_paxos_group group = group_of(p);
+    dlab_sampler backoff;
+    if (dlab_sampler_init_optional(&backoff, &p->paxos.backoff, ctx->pool, &ctx->arena, &ctx->err))
+        return ctx->err.code;
+    group.backoff = &backoff;
+    const dlab_core core = dlab_paxos_core(&group);
+    dlab_paxos_drive drive = {
+        .group = &group, .m = &m->paxos, .latency = &m->trial.latency, .stagger = p->stagger
+    };
+    const bool single = p->paxos.protocol == DLAB_PAXOS_SINGLE;
+    dlab_trial trial = { .params = &p->trial,
+                         .core = &core,
+                         .servers = group.clients.servers,
+                         .clients = single ? NULL : &group.clients,
+                         .linearizable = single ? -1 : DLAB_PAXOS_BROKEN_LINEARIZABLE,
+                         .progress = promises_progress(p, ctx->pool) ? DLAB_PAXOS_BROKEN_PROGRESS : -1,
+                         .metrics = &m->trial,
+                         .violations = &m->invariants,
+                         .arg = &drive,
+                         .begin = dlab_paxos_drive_begin,
+                         .on_output = dlab_paxos_drive_output,
+                         .after = dlab_paxos_drive_after,
+                         .done = single ? dlab_paxos_drive_done : NULL,
+                         .parks_timers = true,
+                         .patience = BALLOTS * ballot_time(p, ctx->pool),
+                         .measured = dlab_paxos_drive_measured };
+    if (p->paxos.lease > 0 && p->paxos.protocol == DLAB_PAXOS_MULTI)
+        trial.leases = (dlab_lease_roles){ .first_grantor = (uint32_t)p->paxos.proposers,
+                                           .grantors = (uint32_t)p->paxos.acceptors };
+    return dlab_trial_close(&trial, dlab_trial_run(&trial, ctx));
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const int64_t nodes = p->paxos.proposers + p->paxos.acceptors;
+    if (dlab_paxos_params_check(&p->paxos, err) || dlab_retrying_clients_check(&p->clients, err))
+        return err->code;
+    if (p->paxos.protocol == DLAB_PAXOS_SINGLE) return dlab_trial_check(&p->trial, nodes, nodes, pool, err);
+    if (p->paxos.protocol == DLAB_PAXOS_MULTI && group_of(p).durable > DLAB_BODY_MAX)
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "keys = %lld and clients = %lld do not fit into a snapshot of 64 KiB; 8 bytes a key and "
+            "16 a client do",
+            (long long)p->clients.basic.keys, (long long)p->clients.basic.clients);
+    return dlab_trial_check(&p->trial, nodes, nodes + p->clients.basic.clients, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *all = params_;
+    const dlab_paxos_params p = dlab_paxos_with_quorums(&all->paxos);
+    const double trip = 2 * dlab_distribution_mean(&all->trial.network.delay, pool);
+    if (p.phase1_quorum + p.phase2_quorum <= p.acceptors)
+        (void)snprintf(
+            text, size,
+            "phase1_quorum + phase2_quorum = %lld is not above acceptors = %lld: two values can be chosen",
+            (long long)(p.phase1_quorum + p.phase2_quorum), (long long)p.acceptors);
+    else if (trip >= p.timeout)
+        (void)snprintf(text, size,
+                       "timeout = %g s is not above a round trip of %g s: proposers give up before the "
+                       "replies come",
+                       p.timeout, trip);
+    else if (heartbeats_are_late(&p))
+        (void)snprintf(
+            text, size,
+            "heartbeat_interval = %g s is not below timeout = %g s: no proposer can stay the leader",
+            p.heartbeat_interval, p.timeout);
+    else if (p.protocol != DLAB_PAXOS_SINGLE && p.proposers > 1 &&
+             all->clients.retry_timeout >= all->clients.basic.op_timeout)
+        (void)snprintf(text, size,
+                       "retry_timeout = %g s is not below op_timeout = %g s: clients give up before they try "
+                       "another proposer, so a group that is stuck counts as no violation",
+                       all->clients.retry_timeout, all->clients.basic.op_timeout);
+    else if (p.one_round_trip && p.protocol != DLAB_PAXOS_CAS)
+        (void)snprintf(text, size, "one_round_trip has an effect with protocol = cas only");
+    else
+        return dlab_trial_warn(&all->trial, text, size) ||
+               ((p.protocol == DLAB_PAXOS_MULTI || p.protocol == DLAB_PAXOS_CAS) &&
+                dlab_clients_warn(&all->clients.basic, all->trial.warmup, all->trial.duration, text, size));
+    return true;
+}
+
+/* Each proposer has at least one ballot, in which each acceptor is asked twice. */
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const double acceptors = (double)p->paxos.acceptors;
+    (void)pool;
+    return p->paxos.protocol == DLAB_PAXOS_SINGLE ? (double)p->paxos.proposers * acceptors * 4
+                                                  : (p->trial.duration + p->trial.heal_time) *
+                                                        p->clients.basic.client_rate * (2 * acceptors + 3);
+}
+
+static const char *const theory_columns[] = { "rounds", "livelock", "latency_mean", NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_distribution *delay = &p->trial.network.delay;
+    const bool even =
+        delay->kind == DLAB_DIST_CONSTANT && dlab_trial_is_quiet(&p->trial) && p->trial.clocks.drift == 0;
+    const dlab_paxos_law l = dlab_paxos_theory(&p->paxos, p->stagger, even ? delay->p[0] : NAN,
+                                               dlab_trial_measured_until(&p->trial));
+    dlab_assume(ctx, even, NULL,
+                "a constant delay, no faults or drift, and a perfect network: no loss, duplicate, reorder, "
+                "corrupt, links or bandwidth");
+    dlab_assume(ctx, p->paxos.timeout > 4 * delay->p[0] && delay->p[0] > 0, NULL,
+                "a delay above 0 and a timeout of more than two round trips");
+    dlab_explain_nan(ctx, "latency",
+                     "a run in which every proposer finishes, and either Multi-Paxos without a lease or "
+                     "single-decree proposers that do not meet");
+    dlab_explain_nan(ctx, NULL,
+                     "single-decree Paxos in a long run, with proposers that do not meet, or start within a "
+                     "round trip and retry on a nack, or are two with a constant, uniform or exponential "
+                     "backoff (for rounds: one that can exceed the delay)");
+    values[0] = l.rounds;
+    values[1] = l.livelock;
+    values[2] = l.latency;
+    return DLAB_OK;
+}
+
+/* Each is found breadth first, see docs/search_schedules.md. */
+static const dlab_recipe recipes[] = {
+    { "forget_promise", "strategy=breadth_first operations=2 timeouts=0" },
+    { "adopt_own_value", "strategy=breadth_first operations=2 timeouts=0" },
+    { "adopt_first_not_highest", "strategy=breadth_first operations=2 timeouts=1 in_flight=6 symmetry=true" },
+    { "reuse_ballot", "strategy=breadth_first operations=2 timeouts=0" },
+    { "quorum_too_small", "strategy=breadth_first operations=2 timeouts=0" },
+    { "forget_next_promise",
+      "strategy=breadth_first protocol=cas one_round_trip=true proposers=2 acceptors=1 "
+      "clients=2 operations=3 timeouts=0" },
+    { NULL, NULL },
+};
+
+static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const dlab_paxos_group group = group_of(params_);
+    dlab_paxos_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
+    if (subject == NULL) return DLAB_ENOMEM;
+    dlab_paxos_subject_open(subject, &group);
+    out->subject = &subject->subject;
+    return DLAB_OK;
+}
+
+const dlab_model dlab_consensus_paxos = {
+    DLAB_DESCRIPTOR,
+    .name = "consensus.paxos",
+    .headline = "x=proposers y=rounds",
+    .title = "Paxos: one value, whoever fails",
+    .doc =
+        "Proposers with different values get acceptors to choose one of them, on a network that delays and "
+        "loses messages and with nodes that crash. The quorums of the two phases can differ in size. The "
+        "model "
+        "measures how long proposers keep each other from succeeding. It also runs Multi-Paxos (a log under "
+        "a "
+        "leader, with leases) and CASPaxos (registers without a log) for clients, and checks after every "
+        "event that nothing is decided twice.",
+    .leaves_out = "Fast Paxos, EPaxos, changes of the members, and learners of their own",
+    .source =
+        "Lamport, Paxos Made Simple (ACM SIGACT News 32(4), 2001); Howard, Malkhi and Spiegelman, Flexible "
+        "Paxos: Quorum Intersection Revisited (OPODIS 2016); Rystsov, CASPaxos: Replicated State Machines "
+        "without logs (2018)",
+    .outputs = output_tables,
+    .bugs = bugs,
+    .trace = &dlab_paxos_schema,
+    DLAB_THEORY,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "clients=1 keys=1 acceptors=3 operations=2 timeouts=0",
+    .recipes = recipes,
+};

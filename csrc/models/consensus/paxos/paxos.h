@@ -1,0 +1,149 @@
+/* Paxos as one step function: proposers get acceptors to choose one value, whoever fails.
+ *
+ * Single decree (Lamport, "Paxos Made Simple", ACM SIGACT News 32(4), 2001). Phase 1: a proposer asks the
+ * acceptors to promise its ballot; a promise names the value that the acceptor has voted for, if any.
+ * Phase 2: with the promises of a quorum it proposes the value of the highest ballot it was told of, or its
+ * own if there is none. The value is chosen when a quorum has voted for it. An acceptor refuses ballots below
+ * its promise.
+ *
+ * Quorums are of any size: every phase 1 quorum must share an acceptor with every phase 2 quorum, and nothing
+ * else is needed (Howard, Malkhi and Spiegelman, "Flexible Paxos", OPODIS 2016).
+ *
+ * A refused proposer tries again with a higher ballot. An eager one does not wait for the refusal: proposers
+ * hear each other's requests, and it tries again when it hears of a higher ballot.
+ *
+ * Multi-Paxos (section 3 of the same paper): a leader runs phase 1 once for all entries of a log, and then
+ * needs phase 2 alone for each command. A new leader proposes again what it was told of, and fills the holes
+ * between with entries that do nothing. Acceptors keep the log behind a snapshot of what it has led to. With
+ * a lease they promise nothing to others for a while, so the leader may answer reads by itself (Gray and
+ * Cheriton, SOSP 1989; Chandra, Griesemer and Redstone, "Paxos Made Live", PODC 2007).
+ *
+ * CASPaxos is in register.c.
+ *
+ * Nodes 0 .. proposers - 1 propose and learn, the acceptors stand behind them. What an acceptor has promised
+ * and voted for is on its disk before it answers; so is a proposer's ballot before it is used. */
+#ifndef DISTLAB_CONSENSUS_PAXOS_PAXOS_H
+#define DISTLAB_CONSENSUS_PAXOS_PAXOS_H
+#include <distlab/clients.h>
+#include <distlab/core.h>
+#include <distlab/model.h>
+
+#define DLAB_PAXOS_PROTOCOLS(X)    \
+    X(DLAB_PAXOS_SINGLE, "single") \
+    X(DLAB_PAXOS_MULTI, "multi")   \
+    X(DLAB_PAXOS_CAS, "cas")
+#define DLAB_PAXOS_RETRIES(X)        \
+    X(DLAB_PAXOS_RETRY_NACK, "nack") \
+    X(DLAB_PAXOS_RETRY_EAGER, "eager")
+#define DLAB_PAXOS_NODES(X)            \
+    X(DLAB_PAXOS_PROPOSER, "proposer") \
+    X(DLAB_PAXOS_ACCEPTOR, "acceptor") \
+    X(DLAB_PAXOS_CLIENT, "client")
+#define DLAB_PAXOS_MESSAGES(X)                                              \
+    X(DLAB_PAXOS_PREPARE, "prepare", "ballot")                              \
+    X(DLAB_PAXOS_PROMISE, "promise", "ballot")                              \
+    X(DLAB_PAXOS_REPORT, "promise with value", "ballot", "value")           \
+    X(DLAB_PAXOS_ACCEPT, "accept", "ballot", "value")                       \
+    X(DLAB_PAXOS_ACCEPTED, "accepted", "ballot", "value")                   \
+    X(DLAB_PAXOS_REFUSED, "refused", "ballot", "promised")                  \
+    X(DLAB_PAXOS_LOG_PROMISE, "promise with the log", "ballot", "snapshot") \
+    X(DLAB_PAXOS_LOG_ACCEPT, "accept entry", "ballot", "index")             \
+    X(DLAB_PAXOS_LOG_ACCEPTED, "accepted entry", "ballot", "index")         \
+    X(DLAB_PAXOS_BEHIND, "behind", "ballot", "snapshot")                    \
+    X(DLAB_PAXOS_SNAPSHOT, "snapshot", "ballot", "index")                   \
+    X(DLAB_PAXOS_HEARTBEAT, "heartbeat", "ballot", "round")                 \
+    X(DLAB_PAXOS_LEASE, "lease", "ballot", "round")                         \
+    X(DLAB_PAXOS_CONTENT, "promise with the register", "ballot", "value")   \
+    X(DLAB_PAXOS_CHANGE, "accept change", "ballot", "value")                \
+    X(DLAB_PAXOS_COMMAND, "command", "sequence", "value")                   \
+    X(DLAB_PAXOS_RESULT, "result", "sequence", "value")
+#define DLAB_PAXOS_TIMERS(X)                   \
+    X(DLAB_PAXOS_TIMER_BALLOT, "ballot")       \
+    X(DLAB_PAXOS_TIMER_HEARTBEAT, "heartbeat") \
+    DLAB_CLIENT_TIMERS(X, DLAB_PAXOS_TIMER)
+#define DLAB_PAXOS_REQUESTS(X)                         \
+    X(DLAB_PAXOS_PROPOSE, "to propose", NULL, "value") \
+    DLAB_CLIENT_REQUESTS(X, DLAB_PAXOS_ASK)
+#define DLAB_PAXOS_APPLIES(X)                         \
+    X(DLAB_PAXOS_CHOSEN, "chosen", "ballot", "value") \
+    X(DLAB_PAXOS_APPLIED, "applies", "index")
+#define DLAB_PAXOS_NOTES(X)                               \
+    X(DLAB_PAXOS_NOTE_BALLOT, "starts", "ballot")         \
+    X(DLAB_PAXOS_NOTE_VOTE, "accepts", "value", "ballot") \
+    X(DLAB_PAXOS_NOTE_LEADS, "leads", "ballot", "from")   \
+    X(DLAB_PAXOS_NOTE_HOLE, "fills a hole", "index")      \
+    DLAB_CLIENT_NOTES(X, DLAB_PAXOS_NOTE)
+#define DLAB_PAXOS_STATES(X)                                      \
+    X(DLAB_PAXOS_STATE_IDLE, "idle")                              \
+    X(DLAB_PAXOS_STATE_PREPARING, "preparing", "ballot")          \
+    X(DLAB_PAXOS_STATE_PROPOSING, "proposing", "ballot", "value") \
+    X(DLAB_PAXOS_STATE_WAITING, "backing off", "ballot")          \
+    X(DLAB_PAXOS_STATE_DONE, "knows", "ballot", "value")          \
+    X(DLAB_PAXOS_STATE_PROMISED, "promised", "ballot")            \
+    X(DLAB_PAXOS_STATE_VOTED, "accepted", "ballot", "value")      \
+    X(DLAB_PAXOS_STATE_LEADS, "leads", "ballot")                  \
+    DLAB_CLIENT_STATES(X, DLAB_PAXOS_STATE)
+#define DLAB_PAXOS_INVARIANTS(X)                      \
+    X(DLAB_PAXOS_BROKEN_AGREEMENT, "agreement")       \
+    X(DLAB_PAXOS_BROKEN_LINEARIZABLE, "linearizable") \
+    X(DLAB_PAXOS_BROKEN_PROGRESS, "progress")
+
+enum { DLAB_PAXOS_PROTOCOLS(DLAB_CODE) };
+enum { DLAB_PAXOS_RETRIES(DLAB_CODE) };
+enum { DLAB_PAXOS_NODES(DLAB_CODE) };
+enum { DLAB_PAXOS_MESSAGES(DLAB_CODE) };
+enum { DLAB_PAXOS_TIMERS(DLAB_CODE) DLAB_PAXOS_TIMER_COUNT };
+enum { DLAB_PAXOS_REQUESTS(DLAB_CODE) };
+enum { DLAB_PAXOS_APPLIES(DLAB_CODE) };
+enum { DLAB_PAXOS_NOTES(DLAB_CODE) };
+enum { DLAB_PAXOS_STATES(DLAB_CODE) };
+enum { DLAB_PAXOS_INVARIANTS(DLAB_CODE) };
+
+enum { DLAB_PAXOS_PROPOSERS_MAX = 16, DLAB_PAXOS_ACCEPTORS_MAX = 32 };
+
+/* Parameters, as a model holds them: DLAB_GROUP(params, paxos, dlab_paxos_fields). */
+typedef struct dlab_paxos_params {
+    int32_t protocol, retry;
+    int64_t proposers, acceptors, phase1_quorum, phase2_quorum;
+    dlab_distribution backoff;                 /* s */
+    double timeout, heartbeat_interval, lease; /* s; lease 0: none */
+    double lease_margin;
+    bool one_round_trip;
+} dlab_paxos_params;
+extern const dlab_field dlab_paxos_fields[];
+
+/* Quorums that are not given are majorities. */
+dlab_paxos_params dlab_paxos_with_quorums(const dlab_paxos_params *given);
+
+/* Rules across them: for the check() of a model. Quorums that are too small to be safe are allowed. */
+int dlab_paxos_params_check(const dlab_paxos_params *p, dlab_error *err);
+
+/* Rules of the protocol that may be left out, one at a time. */
+typedef enum dlab_paxos_mistake {
+    DLAB_PAXOS_FAULTLESS,
+    DLAB_PAXOS_FORGETS_PROMISE,
+    DLAB_PAXOS_ADOPTS_OWN,
+    DLAB_PAXOS_ADOPTS_FIRST,
+    DLAB_PAXOS_REUSES_BALLOT,
+    DLAB_PAXOS_QUORUM_TOO_SMALL,
+    DLAB_PAXOS_FORGETS_NEXT
+} dlab_paxos_mistake;
+
+/* The nodes of one run and their rules; read-only meanwhile. */
+typedef struct dlab_paxos_group {
+    dlab_paxos_params p;
+    dlab_paxos_mistake mistake;
+    const dlab_sampler *backoff; /* NULL: explored, so any wait is as good as another */
+    dlab_client_rules clients;
+    uint32_t window; /* entries of a log behind its snapshot, at most */
+    /* From dlab_paxos_lay_out: the registers of a log, and where things lie in a node's block. */
+    uint32_t machine_bytes, ring_offset, durable, state_bytes;
+} dlab_paxos_group;
+void dlab_paxos_lay_out(dlab_paxos_group *c);
+
+extern const dlab_trace_schema dlab_paxos_schema;
+
+/* The core of this group, which is laid out and must outlive the run. */
+dlab_core dlab_paxos_core(const dlab_paxos_group *c);
+
+#endif

@@ -1,0 +1,97 @@
+/* See run.h. */
+#include "models/consensus/paxos/run.h"
+
+#include <distlab/vocabulary.h>
+
+const dlab_field dlab_paxos_metric_fields[] = {
+    DLAB_FIELD(
+        dlab_paxos_metrics, rounds, .max = INFINITY, .may_be_nan = true,
+        .doc =
+            "single: number of ballots that were started, by anybody, up to the first one that succeeded."),
+    DLAB_FIELD(dlab_paxos_metrics, livelock, DLAB_MEASURED_SHARE,
+               .doc = "single: fraction of runs in which no value was chosen within duration."),
+    DLAB_FIELD(dlab_paxos_metrics, ballots, DLAB_COUNTED, .doc = "Number of ballots within duration."),
+    DLAB_FIELD(dlab_paxos_metrics, leaders, DLAB_COUNTED,
+               .doc = "multi: number of times that a proposer became the leader."),
+    DLAB_FIELD(dlab_paxos_metrics, holes, DLAB_COUNTED,
+               .doc = "multi: entries without a command with which new leaders filled holes in the log."),
+    DLAB_END,
+};
+
+static int64_t start_of(const dlab_paxos_drive *d, uint32_t node) { return dlab_ns(d->stagger * node); }
+
+int dlab_paxos_drive_begin(void *arg, dlab_world *w)
+{
+    dlab_paxos_drive *d = arg;
+    const bool single = d->group->p.protocol == DLAB_PAXOS_SINGLE;
+    for (uint32_t i = 0; single && i < d->group->p.proposers; i++)
+        if (dlab_world_request(w, i, start_of(d, i), i + 1, DLAB_PAXOS_PROPOSE, 0, i + 1))
+            return w->ctx->err.code;
+    return DLAB_OK;
+}
+
+/* A ballot has started, or an acceptor has voted in it. The first one with a quorum of votes counts. */
+static void count(dlab_paxos_drive *d, uint32_t node, const dlab_message *note)
+{
+    const bool starts = note->kind == DLAB_PAXOS_NOTE_BALLOT;
+    const uint32_t ballot = starts ? note->a : (uint32_t)note->b;
+    dlab_paxos_tally *tally = &d->tallies[ballot % DLAB_PAXOS_TALLIES];
+    if (starts) {
+        *tally = (dlab_paxos_tally){ .ballot = ballot, .ordinal = ++d->m->ballots };
+    } else if (tally->ballot == ballot) {
+        tally->votes |= UINT32_C(1) << (node - (uint32_t)d->group->p.proposers);
+        if (d->m->rounds == 0 && __builtin_popcount(tally->votes) >= d->group->p.phase2_quorum)
+            d->m->rounds = (double)tally->ordinal;
+    }
+}
+
+/* A value is chosen once a quorum has voted for it in one ballot, whether anybody learns of it or not. */
+static void judge(dlab_paxos_drive *d, dlab_world *w, uint32_t node, uint32_t ballot, uint32_t value)
+{
+    dlab_paxos_vote *v = &d->votes[ballot % DLAB_PAXOS_TALLIES][value];
+    if (v->ballot != ballot) *v = (dlab_paxos_vote){ .ballot = ballot };
+    v->votes |= UINT32_C(1) << (node - (uint32_t)d->group->p.proposers);
+    if (__builtin_popcount(v->votes) < d->group->p.phase2_quorum || d->chosen == value) return;
+    if (d->chosen != 0) dlab_world_break(w, DLAB_PAXOS_BROKEN_AGREEMENT);
+    d->chosen = value;
+}
+
+int dlab_paxos_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+{
+    dlab_paxos_drive *d = arg;
+    const uint64_t bit = UINT64_C(1) << (node & 63u);
+    if (o->kind == DLAB_NOTE) {
+        if (o->message.kind == DLAB_PAXOS_NOTE_VOTE) judge(d, w, node, (uint32_t)o->message.b, o->message.a);
+        if (d->over) return DLAB_OK;
+        if (o->message.kind <= DLAB_PAXOS_NOTE_VOTE) count(d, node, &o->message);
+        d->m->leaders += o->message.kind == DLAB_PAXOS_NOTE_LEADS;
+        d->m->holes += o->message.kind == DLAB_PAXOS_NOTE_HOLE;
+    } else if (o->kind == DLAB_APPLY && o->message.kind == DLAB_PAXOS_CHOSEN && (d->learned & bit) == 0) {
+        d->learned |= bit;
+        if (!d->over) dlab_histogram_record(d->latency, dlab_world_now(w) - start_of(d, node));
+    }
+    return DLAB_OK;
+}
+
+bool dlab_paxos_drive_after(void *arg, dlab_world *w)
+{
+    const dlab_paxos_drive *d = arg;
+    (void)w;
+    return d->learned + 1 == UINT64_C(1) << d->group->p.proposers;
+}
+
+uint64_t dlab_paxos_drive_done(void *arg, const dlab_world *w)
+{
+    (void)w;
+    return ((const dlab_paxos_drive *)arg)->learned;
+}
+
+void dlab_paxos_drive_measured(void *arg, dlab_world *w, int64_t end)
+{
+    dlab_paxos_drive *d = arg;
+    (void)w;
+    (void)end;
+    d->over = true;
+    if (d->group->p.protocol == DLAB_PAXOS_SINGLE) d->m->livelock = (dlab_ratio){ d->m->rounds == 0, 1 };
+    if (d->m->rounds == 0) d->m->rounds = NAN;
+}

@@ -1,0 +1,55 @@
+/* What a simulation does with Paxos: it asks the proposers, and keeps the books. */
+#ifndef DISTLAB_CONSENSUS_PAXOS_RUN_H
+#define DISTLAB_CONSENSUS_PAXOS_RUN_H
+#include <distlab/world.h>
+
+#include "models/consensus/paxos/paxos.h"
+
+/* Metrics, as a model holds them: DLAB_GROUP(metrics, paxos, dlab_paxos_metric_fields). */
+typedef struct dlab_paxos_metrics {
+    double rounds;
+    dlab_ratio livelock;
+    int64_t ballots, leaders, holes;
+} dlab_paxos_metrics;
+extern const dlab_field dlab_paxos_metric_fields[];
+
+/* A ballot: how many had started by then, and the acceptors that have voted in it, as bits. */
+typedef struct dlab_paxos_tally {
+    uint32_t ballot, votes;
+    int64_t ordinal;
+} dlab_paxos_tally;
+enum { DLAB_PAXOS_TALLIES = 64 }; /* older ballots are forgotten */
+
+/* Who has voted for a value in a ballot: with planted bugs a ballot can have several. */
+typedef struct dlab_paxos_vote {
+    uint32_t ballot, votes;
+} dlab_paxos_vote;
+
+typedef struct dlab_paxos_drive {
+    const dlab_paxos_group *group;
+    dlab_paxos_metrics *m;
+    dlab_histogram *latency;
+    double stagger;   /* s */
+    uint64_t learned; /* proposers that know the value, as bits */
+    dlab_paxos_tally tallies[DLAB_PAXOS_TALLIES];
+    dlab_paxos_vote votes[DLAB_PAXOS_TALLIES][DLAB_PAXOS_PROPOSERS_MAX + 1]; /* by ballot and value */
+    uint32_t chosen;                                                         /* value; 0: none yet */
+    bool over;                                                               /* measurement has ended */
+} dlab_paxos_drive;
+
+/* Hooks of a trial (distlab/trial.h), with the drive as their argument. With a single decree it is over when
+ * everybody knows. */
+int dlab_paxos_drive_begin(void *arg, dlab_world *w);
+int dlab_paxos_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
+bool dlab_paxos_drive_after(void *arg, dlab_world *w);
+uint64_t dlab_paxos_drive_done(void *arg, const dlab_world *w);
+void dlab_paxos_drive_measured(void *arg, dlab_world *w, int64_t end);
+
+/* Closed forms for undisturbed runs in which every message takes the same time, delay (s): NaN where none
+ * holds. */
+typedef struct dlab_paxos_law {
+    double rounds, livelock, latency;
+} dlab_paxos_law;
+dlab_paxos_law dlab_paxos_theory(const dlab_paxos_params *p, double stagger, double delay, double duration);
+
+#endif

@@ -1,0 +1,129 @@
+/* Paxos for an explorer: each proposer may be asked to propose its value, or each client asks a proposer. */
+#include <stdio.h>
+
+#include "models/consensus/paxos/log.h"
+#include "models/consensus/paxos/search.h"
+
+/* In which ballot an acceptor has voted for the value that it names. */
+static void detail(const dlab_core *core, const dlab_message *message, const void *body, char *text,
+                   size_t size)
+{
+    uint32_t voted;
+    (void)core;
+    if (message->kind != DLAB_PAXOS_REPORT) return;
+    memcpy(&voted, body, sizeof voted);
+    (void)snprintf(text, size, ", of ballot %u", voted);
+}
+
+/* What is chosen, or nearly so. */
+static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
+{
+    const dlab_paxos_group *c = core->config;
+    if (node < c->p.proposers) {
+        const paxos_proposer *s = state;
+        return (uint64_t)s->phase << 32 | (uint32_t)s->value;
+    }
+    const paxos_acceptor *s = state;
+    return (uint64_t)s->voted << 32 | (uint32_t)s->value;
+}
+
+/* Who leads and what is executed, or what a register holds; of a client, what it has been told. */
+static uint64_t outline_of_clients(const dlab_core *core, uint32_t node, const void *state)
+{
+    const dlab_paxos_group *c = core->config;
+    if (node >= c->clients.servers) {
+        const dlab_client *client = state;
+        return (uint64_t)client->sequence << 40 | (uint64_t)client->waiting << 32 | (uint32_t)client->answer;
+    }
+    if (c->p.protocol == DLAB_PAXOS_CAS) /* an acceptor's disk */
+        return node < c->p.proposers ? 0 : dlab_fingerprint56(0, state, c->durable);
+    const paxos_log *log = state;
+    const paxos_live *v = (const paxos_live *)(const void *)((const unsigned char *)state + c->durable);
+    return (uint64_t)log->ballot << 40 | (uint64_t)v->phase << 32 | log->applied;
+}
+
+/* Acceptors are interchangeable; proposers keep them as bits. */
+static void rename_node(const dlab_core *core, uint32_t node, void *state, const uint16_t *to)
+{
+    const uint32_t proposers = (uint32_t)((const dlab_paxos_group *)core->config)->p.proposers;
+    paxos_proposer *s = state;
+    uint32_t heard = 0;
+    if (node >= proposers) return;
+    for (uint32_t left = s->heard; left != 0; left &= left - 1)
+        heard |= UINT32_C(1) << (to[proposers + (uint32_t)__builtin_ctz(left)] - proposers);
+    s->heard = heard;
+}
+
+static void rename_message(const dlab_core *core, dlab_message *message, void *body, const uint16_t *to)
+{
+    (void)core;
+    (void)body;
+    message->from = to[message->from];
+    message->to = to[message->to];
+}
+
+static void rename_ghost(const dlab_core *core, void *ghost, const uint16_t *to)
+{
+    (void)core;
+    (void)ghost;
+    (void)to;
+}
+
+/* Of a log only leases know times. */
+static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
+{
+    const dlab_paxos_group *c = core->config;
+    if (c->p.protocol != DLAB_PAXOS_MULTI || node >= c->clients.servers) return;
+    paxos_live *v = (paxos_live *)(void *)((unsigned char *)state + c->durable);
+    v->asked = dlab_older(v->asked, ns);
+    v->until = dlab_older(v->until, ns);
+}
+
+static void open_single(dlab_paxos_subject *s)
+{
+    const uint32_t proposers = (uint32_t)s->group.p.proposers;
+    for (uint32_t i = 0; i < proposers; i++)
+        s->requests[i] = (dlab_request){ .node = i, .kind = DLAB_PAXOS_PROPOSE, .b = i + 1 };
+    s->subject.request_count = proposers;
+    s->subject.requests_text = "Each operation asks any proposer to propose a value of its own.";
+    s->subject.detail = detail;
+    s->subject.outline = outline;
+    s->subject.stale_stays_stale = s->group.p.retry == DLAB_PAXOS_RETRY_NACK;
+    s->subject.alike = proposers;
+    s->subject.rename_node = rename_node;
+    s->subject.rename_message = rename_message;
+    s->subject.rename_ghost = rename_ghost;
+}
+
+/* Each client reads and writes at each proposer. */
+static void open_clients(dlab_paxos_subject *s)
+{
+    const dlab_paxos_group *c = &s->group;
+    s->subject.clients = &c->clients;
+    s->subject.requests_text =
+        "Each operation is a read or a write of one key, by any client at any proposer.";
+    s->subject.outline = outline_of_clients;
+    s->subject.linearizable = DLAB_PAXOS_BROKEN_LINEARIZABLE;
+    for (uint32_t client = 0; client < c->clients.clients; client++)
+        for (uint32_t proposer = 0; proposer < c->p.proposers; proposer++)
+            for (uint32_t kind = 0; kind < 2 && s->subject.request_count < DLAB_CLUSTER_REQUESTS_MAX; kind++)
+                s->requests[s->subject.request_count++] = (dlab_request){ .node = c->clients.servers + client,
+                                                                          .kind = DLAB_PAXOS_ASK_READ + kind,
+                                                                          .a = proposer };
+}
+
+void dlab_paxos_subject_open(dlab_paxos_subject *s, const dlab_paxos_group *like)
+{
+    s->group = *like;
+    s->group.backoff = NULL;
+    s->group.window = 8;
+    dlab_paxos_lay_out(&s->group);
+    s->core = dlab_paxos_core(&s->group);
+    s->subject = (dlab_subject){ .core = &s->core,
+                                 .servers = s->group.clients.servers,
+                                 .linearizable = -1,
+                                 .requests = s->requests,
+                                 .age = age };
+    if (like->p.protocol == DLAB_PAXOS_SINGLE) open_single(s);
+    else open_clients(s);
+}

@@ -1,0 +1,245 @@
+/* A cluster that runs Raft, with clients, on the network, the disks and the clocks of a world that fails.
+ *
+ * Servers keep registers; clients ask one operation after another (read, write, compare-and-set), again
+ * under the same number until they are answered or give up. Faults strike servers and the links between
+ * servers; clients reach every server that runs. The run is a trial (distlab/trial.h): every promise of
+ * the protocol is looked at after every event (components/raft/check.c), at the end all faults are healed and
+ * progress is demanded, and a checker judges what clients saw. After heal_time, unmeasured, the leader goes
+ * deaf: the others, if they are a quorum, must go on without it. The protocol itself is components/raft/step.c and
+ * the files beside it; the paper is Ongaro and Ousterhout (2014), the thesis Ongaro (2014). */
+#include <stdio.h>
+
+#include <distlab/trial.h>
+
+#include "components/raft/run.h"
+#include "components/raft/recipes.h"
+#include "components/raft/search.h"
+
+DLAB_DEFINE_BUGS(DLAB_RAFT_BUGS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_RAFT_INVARIANTS);
+
+typedef struct params {
+    int64_t nodes, outsiders;
+    dlab_retrying_clients clients;
+    dlab_raft_params raft;
+    dlab_distribution processing;
+    dlab_disks disks;
+    dlab_raft_drive_params drive;
+    dlab_trial_params trial;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_trial_metrics trial;
+    dlab_raft_metrics raft;
+    dlab_violations invariants;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_FIELD(params, nodes, .dflt = 5, .min = 1, .max = DLAB_RAFT_SERVERS_MAX, .low = 3, .high = 9,
+               .group = "Cluster", .doc = "Number of servers that vote at the start."),
+    DLAB_FIELD(params, outsiders, .dflt = 0, .min = 0, .max = DLAB_RAFT_SERVERS_MAX - 1, .low = 0, .high = 4,
+               .doc =
+                   "Number of further servers that are not members yet; changes and change_rate add them."),
+    DLAB_GROUP(params, clients, dlab_retrying_client_fields),
+    DLAB_GROUP(params, raft, dlab_raft_fields),
+    DLAB_FIELD(params, processing, DLAB_TIME, .optional = true, .low = 1e-6, .high = 1e-2, .group = "Servers",
+               .doc = "Time a node takes to process a message or timer. None: no time."),
+    DLAB_GROUP(params, disks, dlab_disk_fields, .group = "Disks"),
+    DLAB_GROUP(params, drive, dlab_raft_drive_fields),
+    DLAB_GROUP(params, trial, dlab_trial_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
+    DLAB_GROUP(metrics, raft, dlab_raft_metric_fields),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+static dlab_raft raft_of(const params *p)
+{
+    const uint32_t servers = (uint32_t)(p->nodes + p->outsiders);
+    dlab_raft raft = { .p = p->raft,
+                       .servers = servers,
+                       .clients = dlab_retrying_client_rules_of(&p->clients, servers),
+                       .members = { .voters = (UINT32_C(1) << p->nodes) - 1 },
+                       .bug = p->bug };
+    dlab_raft_lay_out(&raft);
+    return raft;
+}
+
+/* Elections fail by chance, so a cluster is stuck only after many of them. */
+enum { ELECTION_ROUNDS = 100 };
+
+static double mean_of(const dlab_distribution *d, const dlab_pool *pool)
+{
+    return dlab_takes_time(d) ? dlab_distribution_mean(d, pool) : 0;
+}
+
+/* From a candidate's timeout to a vote: both write to their disks. */
+static double vote_time(const params *p, const dlab_pool *pool)
+{
+    return 2 * (mean_of(&p->trial.network.delay, pool) + mean_of(&p->disks.fsync, pool) +
+                mean_of(&p->processing, pool));
+}
+
+static double election_round(const params *p, const dlab_pool *pool)
+{
+    return p->raft.election_timeout + p->raft.election_spread + vote_time(p, pool);
+}
+
+/* Raft makes progress if "broadcastTime << electionTimeout" (section 5.6), and with random timeouts (5.2). */
+static bool timers_allow_progress(const params *p, const dlab_pool *pool)
+{
+    const dlab_raft_params *r = &p->raft;
+    return r->election_spread > 0 && fmax(vote_time(p, pool), r->heartbeat_interval) < r->election_timeout;
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    const dlab_raft raft = raft_of(p);
+    const dlab_core core = dlab_raft_core(&raft);
+    const bool local = p->raft.read_mode == DLAB_RAFT_READ_LOCAL_MODE;
+    const bool live =
+        timers_allow_progress(p, ctx->pool) && isinf(p->disks.disk_capacity); /* or disks fill */
+    dlab_raft_drive drive = { .p = &p->drive,
+                              .raft = &raft,
+                              .core = &core,
+                              .ctx = ctx,
+                              .watch = { .from = dlab_ns(p->trial.warmup) },
+                              .faults_until = dlab_ns(p->trial.duration),
+                              .heals_until = dlab_ns(p->trial.duration) + dlab_ns(p->trial.heal_time) };
+    dlab_trial trial = { .params = &p->trial,
+                         .core = &core,
+                         .servers = raft.servers,
+                         .disks = &p->disks,
+                         .processing = &p->processing,
+                         .clients = &raft.clients,
+                         .watch = { .gap = INT64_MAX, .reads_are_easy = local },
+                         .linearizable = local ? -1 : DLAB_RAFT_BROKEN_LINEARIZABLE,
+                         .progress = live ? DLAB_RAFT_BROKEN_PROGRESS : -1,
+                         .metrics = &m->trial,
+                         .violations = &m->invariants,
+                         .arg = &drive,
+                         .begin = dlab_raft_drive_begin,
+                         .on_output = dlab_raft_drive_output,
+                         .on_event = dlab_raft_drive_event,
+                         .after = dlab_raft_drive_after,
+                         .heal = dlab_raft_drive_heal,
+                         .shake = live ? dlab_raft_drive_deafen : NULL,
+                         .done = dlab_raft_drive_done,
+                         .parks_timers = true,
+                         .patience = ELECTION_ROUNDS * election_round(p, ctx->pool),
+                         .measured = dlab_raft_drive_measured };
+    if (p->raft.read_mode == DLAB_RAFT_READ_LEASE_MODE) trial.leases.peers = (uint32_t)p->nodes;
+    int code = dlab_raft_watch_open(&drive.watch, &raft, &m->raft, ctx);
+    if (code == DLAB_OK) code = dlab_trial_run(&trial, ctx);
+    if (code == DLAB_OK) code = dlab_raft_watch_end(&drive.watch, &trial.world);
+    return dlab_trial_close(&trial, code);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const int64_t servers = p->nodes + p->outsiders;
+    if (servers > DLAB_RAFT_SERVERS_MAX)
+        return dlab_fail(err, DLAB_EINVAL, "nodes + outsiders = %lld; at most %d servers", (long long)servers,
+                         DLAB_RAFT_SERVERS_MAX);
+    if (dlab_retrying_clients_check(&p->clients, err) || dlab_raft_params_check(&p->raft, p->nodes, err))
+        return err->code;
+    if (dlab_raft_drive_check(&p->drive, servers, pool, err)) return err->code;
+    return dlab_trial_check(&p->trial, servers, servers + p->clients.basic.clients, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    const dlab_raft_drive_params *d = &p->drive;
+    const double heartbeat = p->raft.heartbeat_interval, timeout = p->raft.election_timeout;
+    if (!isfinite(d->leader_crash) && (d->stop_at_leader || d->stale_followers > 0))
+        (void)snprintf(text, size, "stop_at_leader and stale_followers have no effect without leader_crash");
+    else if (isfinite(d->leader_crash) && d->leader_crash >= p->trial.duration)
+        (void)snprintf(text, size, "leader_crash = %g s is not before duration = %g s: no leader crashes",
+                       d->leader_crash, p->trial.duration);
+    else if (d->stop_at_leader && d->leader_crash < p->trial.warmup)
+        (void)snprintf(text, size,
+                       "leader_crash = %g s is before warmup = %g s: with stop_at_leader the run may end "
+                       "before anything is measured",
+                       d->leader_crash, p->trial.warmup);
+    else if (heartbeat >= timeout)
+        (void)snprintf(text, size,
+                       "heartbeat_interval = %g s is not below election_timeout = %g s: no leader can stay "
+                       "elected",
+                       heartbeat, timeout);
+    else if (p->trial.heal_time > 0 && p->raft.election_spread == 0)
+        (void)snprintf(text, size,
+                       "election_spread = 0: votes can be split for good, so a cluster that is stuck counts "
+                       "as no violation");
+    else if (p->trial.heal_time > 0 && !timers_allow_progress(p, pool))
+        (void)snprintf(text, size,
+                       "election_timeout = %g s is not above the %g s that a vote takes with this delay and "
+                       "fsync: a cluster that is stuck counts as no violation",
+                       timeout, vote_time(p, pool));
+    else if (p->trial.heal_time > 0 && isfinite(p->disks.disk_capacity))
+        (void)snprintf(text, size,
+                       "disk_capacity = %g bytes: disks that fill stay full in heal_time, so a cluster that "
+                       "is stuck counts as no violation",
+                       p->disks.disk_capacity);
+    else
+        return dlab_trial_warn(&p->trial, text, size) ||
+               dlab_clients_warn(&p->clients.basic, p->trial.warmup, p->trial.duration, text, size);
+    return true;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const double servers = (double)(p->nodes + p->outsiders);
+    const double seconds = p->trial.duration + p->trial.heal_time;
+    (void)pool;
+    return seconds *
+           (servers * 2 / p->raft.heartbeat_interval + p->clients.basic.client_rate * (3 + 2.4 * servers));
+}
+
+static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const dlab_raft raft = raft_of(params_);
+    dlab_raft_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
+    if (subject == NULL) return DLAB_ENOMEM;
+    subject->asks = ((const params *)params_)->drive.change_rate > 0 ? DLAB_RAFT_ASK_CHANGES : 0;
+    if (raft.clients.clients == 0) subject->asks |= UINT32_C(1) << DLAB_RAFT_ASK_APPEND_NOOP;
+    dlab_raft_subject_open(subject, &raft);
+    out->subject = &subject->subject;
+    return DLAB_OK;
+}
+
+const dlab_model dlab_consensus_raft = {
+    DLAB_DESCRIPTOR,
+    .name = "consensus.raft",
+    .headline = "x=loss y=latency_p99 duration=5",
+    .title = "Raft under every fault",
+    .doc = "A cluster runs the complete Raft protocol (elections with pre-votes and quorum checks, pipelined "
+           "replication, membership changes, snapshots, four kinds of reads, client sessions) on a network, "
+           "disks and clocks that fail. Its invariants are checked after every event. When all faults have "
+           "ended it must make progress, and again after the leader has stopped hearing the others; no "
+           "metric or table includes this test.",
+    .leaves_out = "the application behind the log: commands read and write registers",
+    .source =
+        "Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (extended version, 2014); "
+        "Ongaro, Consensus: Bridging Theory and Practice (2014)",
+    .outputs = dlab_raft_tables,
+    .bugs = bugs,
+    .trace = &dlab_raft_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "timeouts=2 nodes=3 clients=0 keys=1 pre_vote=false check_quorum=false batch=1 pipeline=1 "
+             "log_capacity=16 snapshot_every=15",
+    .recipes = dlab_raft_recipes,
+};

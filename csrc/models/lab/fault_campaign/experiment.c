@@ -1,0 +1,350 @@
+/* One experiment. The treated group and the control group grow side by side, one run of the subject at a
+ * time. The abort rule sees every treated run; the test sees the data only at the planned looks.
+ *
+ * The key of a run follows from its group and its number alone, so all experiments and designs of a campaign
+ * have common random numbers, and none of them depends on the others. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "models/lab/fault_campaign/fault_campaign.h"
+
+#define YEAR (365 * 86400.0)
+#define HOUR 3600.0
+#define PILOT UINT64_MAX /* the child key of the run that counts the requests of a run */
+enum { LOOK_STEPS = 50 };
+
+static const char SUCCESS[] = "success_ratio";
+
+static const dlab_field *metric_called(const dlab_layout *metrics, const char *name, dlab_type type)
+{
+    for (int i = 0; i < metrics->count; i++)
+        if (metrics->fields[i].type == type && strcmp(metrics->names[i], name) == 0)
+            return &metrics->fields[i];
+    return NULL;
+}
+
+static int find_metrics(dlab_experiment *x, const char *name, dlab_error *err)
+{
+    const dlab_layout *metrics = dlab_setup_metrics(x->healthy);
+    const char *model = dlab_setup_model(x->healthy)->name;
+    if (*name == '\0' && dlab_column_find(metrics, name = SUCCESS, model, &x->metric, NULL))
+        return dlab_fail(err, DLAB_EINVAL, "%s has no %s: set metric to one of its columns", model, SUCCESS);
+    if (dlab_column_find(metrics, name, model, &x->metric, err)) return err->code;
+    const dlab_field *field = &metrics->fields[x->metric.field];
+    if (field->type == DLAB_CHOICE) {
+        char other[DLAB_NAME_MAX + 3] = "violations";
+        if (strcmp(name, "broken") != 0) (void)snprintf(other, sizeof other, "is_%s", field->name);
+        const bool known = dlab_layout_find(metrics, other, model, NULL) != NULL;
+        return dlab_fail(err, DLAB_EINVAL, "metric must be a number, and %s is a name%s%s", name,
+                         known ? ": use " : "", known ? other : "");
+    }
+    x->violations = metric_called(metrics, "violations", DLAB_INT);
+    x->counter = metric_called(metrics, SUCCESS, DLAB_RATIO);
+    if (x->hypothesis->test != DLAB_TEST_REQUESTS) return DLAB_OK;
+    if (field->type != DLAB_RATIO || field->max > 1)
+        return dlab_fail(err, DLAB_EINVAL, "test=requests needs a share of requests, not %s: use test=runs",
+                         name);
+    if (x->counter == NULL) x->counter = field;
+    return DLAB_OK;
+}
+
+int dlab_experiment_open(dlab_experiment *x, dlab_setup *design, const dlab_pool *pool, dlab_error *err)
+{
+    const dlab_hypothesis *h = x->hypothesis;
+    dlab_error why = { .code = DLAB_OK };
+    x->healthy = design;
+    if (find_metrics(x, dlab_phrase_text(pool, h->metric), err)) return err->code;
+    if (h->test == DLAB_TEST_REQUESTS && x->procedure->control == DLAB_CONTROL_TWIN)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "test=requests needs independent groups: use control=equal or rest");
+    if (isfinite(h->bound) && h->worse == DLAB_WORSE_EITHER)
+        return dlab_fail(err, DLAB_EINVAL, "bound needs a direction: use worse=lower or worse=higher");
+    if (isfinite(x->procedure->duration) && x->counter == NULL)
+        return dlab_fail(err, DLAB_EINVAL, "duration needs a subject that counts requests in %s: use runs",
+                         SUCCESS);
+    x->faulty = dlab_setup_vary(design, x->fault, &why);
+    return x->faulty != NULL ? DLAB_OK : dlab_fail(err, why.code, "fault: %s", why.text);
+}
+
+void dlab_experiment_close(dlab_experiment *x)
+{
+    dlab_setup_close(x->faulty);
+    x->faulty = NULL;
+}
+
+typedef struct arm {
+    int64_t runs;
+    dlab_arm_sums values;
+    dlab_ratio share, requests; /* sums of the metric (test=requests) and of the counter */
+    double last;
+    uint64_t fingerprint; /* of the last run */
+} arm;
+
+typedef struct progress {
+    dlab_experiment *x;
+    dlab_ctx *ctx;
+    arm control, treated;
+    dlab_arm_sums differences; /* of twins */
+    bool differed;             /* some twins did, or the subject has no events to tell by */
+    double worst, se;
+    dlab_rng leaks;
+} progress;
+
+static dlab_ratio ratio_in(const dlab_field *field, const dlab_setup_result *result)
+{
+    dlab_ratio ratio = { NAN, NAN };
+    if (field != NULL) memcpy(&ratio, (const char *)result->metrics + field->offset, sizeof ratio);
+    return ratio;
+}
+
+static dlab_ratio sum(dlab_ratio a, dlab_ratio b) { return (dlab_ratio){ a.num + b.num, a.den + b.den }; }
+
+/* A change of the metric with the sign that makes harm positive. */
+static double harm(int32_t worse, double change)
+{
+    return worse == DLAB_WORSE_EITHER ? fabs(change) : worse == DLAB_WORSE_LOWER ? -change : change;
+}
+
+static double level(const progress *g, const arm *a)
+{
+    if (g->x->hypothesis->test == DLAB_TEST_REQUESTS) return a->share.num / a->share.den;
+    return a->values.n > 0 ? a->values.mean : NAN;
+}
+
+/* The unit of tolerance and abort_effect. */
+static double scale(const progress *g)
+{
+    return g->x->hypothesis->relative ? fabs(level(g, &g->control)) : 1;
+}
+
+/* The run to look at first: one that violates an invariant, else one without a value, else the worst
+ * value. */
+static void note_worst(progress *g, const dlab_setup_result *result, const dlab_evidence_row *row)
+{
+    dlab_experiment *x = g->x;
+    const bool violated = x->violations != NULL && dlab_field_number(x->violations, result->metrics) > 0;
+    const double from = x->hypothesis->worse == DLAB_WORSE_EITHER ? g->control.values.mean : 0;
+    const double bad = violated               ? INFINITY
+                       : isfinite(row->value) ? harm(x->hypothesis->worse, row->value - from)
+                                              : 1e308;
+    x->finding.violating_runs += violated;
+    if (bad <= g->worst) return;
+    g->worst = bad;
+    x->worst_key = row->key;
+}
+
+static int add_run(progress *g, arm *a)
+{
+    dlab_experiment *x = g->x;
+    const dlab_layout *metrics = dlab_setup_metrics(x->healthy);
+    const bool treated = a == &g->treated;
+    const bool own_keys = !treated && x->procedure->control != DLAB_CONTROL_TWIN && !x->shares_keys;
+    const uint64_t key = dlab_child_key(g->ctx->key, 2 * (uint64_t)a->runs + own_keys);
+    dlab_setup_result result;
+    dlab_evidence_row row = {
+        .design = x->design, .experiment = x->number, .run = a->runs++, .treated = treated
+    };
+    row.faulty = treated || dlab_rng_unit(&g->leaks) < x->procedure->leakage;
+    (void)snprintf(row.key.text, sizeof row.key.text, "%" PRIx64, key);
+    if (dlab_setup_run(row.faulty ? x->faulty : x->healthy, key, 0, &result, g->ctx)) return g->ctx->err.code;
+    a->last = row.value = dlab_column_value(metrics, &x->metric, result.metrics, result.buckets);
+    a->fingerprint = result.fingerprint;
+    a->requests = sum(a->requests, ratio_in(x->counter, &result));
+    row.requests = ratio_in(x->counter, &result).den;
+    if (isfinite(row.value)) dlab_arm_add(&a->values, row.value);
+    else x->finding.undefined_runs++;
+    if (x->hypothesis->test == DLAB_TEST_REQUESTS) {
+        const dlab_ratio share = ratio_in(&metrics->fields[x->metric.field], &result);
+        if (share.num != floor(share.num) || share.den != floor(share.den))
+            return dlab_fail(&g->ctx->err, DLAB_EINVAL,
+                             "%s is %g of %g, which are not numbers of requests: use test=runs",
+                             x->metric.name, share.num, share.den);
+        a->share = sum(a->share, share);
+    }
+    if (treated) note_worst(g, &result, &row);
+    return dlab_emit(g->ctx, x->evidence, &row);
+}
+
+/* One more treated run, after the control runs that its time covers. */
+static int add_round(progress *g)
+{
+    const double due = round((double)(g->treated.runs + 1) * dlab_control_size(g->x->procedure));
+    while ((double)g->control.runs < due)
+        if (add_run(g, &g->control)) return g->ctx->err.code;
+    if (add_run(g, &g->treated)) return g->ctx->err.code;
+    const double difference = g->treated.last - g->control.last;
+    if (isfinite(difference)) dlab_arm_add(&g->differences, difference);
+    g->differed |=
+        difference != 0 || g->treated.fingerprint == 0 || g->treated.fingerprint != g->control.fingerprint;
+    return DLAB_OK;
+}
+
+/* Is the whole interval acceptable, or none of it? */
+static int32_t place(int32_t worse, double lower, double upper, double tolerance)
+{
+    const double least = worse == DLAB_WORSE_HIGHER ? -INFINITY : -tolerance;
+    const double most = worse == DLAB_WORSE_LOWER ? INFINITY : tolerance;
+    if (upper < least || lower > most) return DLAB_FINDING_REFUTED;
+    return lower >= least && upper <= most ? DLAB_FINDING_HOLDS : DLAB_FINDING_INCONCLUSIVE;
+}
+
+static int32_t against_bound(const progress *g, double alpha)
+{
+    const dlab_hypothesis *h = g->x->hypothesis;
+    if (h->test == DLAB_TEST_REQUESTS) {
+        const dlab_interval v =
+            dlab_proportion_interval(g->treated.share.num, g->treated.share.den, 1 - alpha);
+        return place(h->worse, v.low - h->bound, v.high - h->bound, 0);
+    }
+    const dlab_contrast c = dlab_contrast_mean(g->treated.values, alpha);
+    return place(h->worse, c.lower - h->bound, c.upper - h->bound, 0);
+}
+
+static int32_t against_control(const progress *g, dlab_contrast c)
+{
+    const dlab_hypothesis *h = g->x->hypothesis;
+    const int32_t verdict = place(h->worse, c.lower, c.upper, h->tolerance * scale(g));
+    /* For proportions, test and interval can narrowly disagree about 0: the test decides. */
+    if (h->tolerance == 0 && g->x->significant && harm(h->worse, c.value) > 0) return DLAB_FINDING_REFUTED;
+    return verdict == DLAB_FINDING_REFUTED && !g->x->significant ? DLAB_FINDING_INCONCLUSIVE : verdict;
+}
+
+/* Two values of the metric differ by at most the width of its range. */
+static double largest_effect(const dlab_experiment *x)
+{
+    const dlab_field *field = &dlab_setup_metrics(x->healthy)->fields[x->metric.field];
+    return x->metric.part != DLAB_SE && field->min < field->max ? field->max - field->min : INFINITY;
+}
+
+/* Test the data so far. */
+static void look(progress *g)
+{
+    dlab_experiment *x = g->x;
+    const dlab_procedure *p = x->procedure;
+    dlab_finding *f = &x->finding;
+    const bool twins = p->control == DLAB_CONTROL_TWIN;
+    const double alpha = p->bonferroni ? p->alpha / (double)p->looks : p->alpha;
+    const dlab_contrast c = twins ? dlab_contrast_mean(g->differences, alpha)
+                            : x->hypothesis->test == DLAB_TEST_RUNS
+                                ? dlab_contrast_means(g->control.values, g->treated.values, alpha)
+                                : dlab_contrast_shares(g->control.share, g->treated.share, alpha);
+    f->effect = c.value;
+    const double most = largest_effect(x);
+    f->effect_lower = c.lower < -most ? fmin(-most, c.value) : c.lower;
+    f->effect_upper = c.upper > most ? fmax(most, c.value) : c.upper;
+    f->p_value = c.p;
+    g->se = c.se;
+    x->significant = c.p < alpha;
+    f->verdict = isfinite(x->hypothesis->bound) ? against_bound(g, alpha) : against_control(g, c);
+    if (f->violating_runs > 0) f->verdict = DLAB_FINDING_REFUTED;
+    if (f->verdict != DLAB_FINDING_HOLDS) return;
+    if (f->undefined_runs > 0) f->verdict = DLAB_FINDING_INCONCLUSIVE;
+    else if (twins && !g->differed && *x->fault != '\0') f->verdict = DLAB_FINDING_UNTESTED;
+}
+
+/* The size that an experiment needs for the planned effect, or else for the measured one. */
+static void estimate_size(const progress *g, dlab_finding *f)
+{
+    const dlab_procedure *p = g->x->procedure;
+    const dlab_shares_test test = dlab_shares_test_of(p);
+    const double runs = (double)f->treated_runs, per_run = f->exposed / runs;
+    const double effect = isfinite(p->planned_effect) ? p->planned_effect : f->effect;
+    if (g->x->hypothesis->test == DLAB_TEST_REQUESTS) {
+        const double from = isfinite(p->planned_baseline) ? p->planned_baseline : f->baseline;
+        f->runs_needed =
+            dlab_shares_needed(&test, from, fmin(fmax(from + effect, 0), 1)) * runs / g->treated.share.den;
+    } else {
+        const double factor =
+            (dlab_normal_quantile(p->power) - dlab_normal_quantile(p->alpha / 2)) * g->se / effect;
+        f->runs_needed = isfinite(factor) ? fmax(factor * factor * runs, 2) : NAN;
+    }
+    f->requests_needed = f->runs_needed * per_run;
+    f->duration_needed = f->requests_needed / (p->blast_radius * p->traffic);
+}
+
+static void sum_up(const progress *g, dlab_finding *f)
+{
+    const dlab_experiment *x = g->x;
+    const dlab_hypothesis *h = x->hypothesis;
+    const dlab_ratio with = g->treated.requests, without = g->control.requests;
+    const bool successes = x->counter != NULL && strcmp(x->counter->name, SUCCESS) == 0;
+    const double lost =
+        harm(successes ? DLAB_WORSE_LOWER : h->worse, with.num / with.den - without.num / without.den);
+    f->baseline = level(g, &g->control);
+    f->treated = level(g, &g->treated);
+    f->treated_runs = g->treated.runs;
+    f->control_runs = g->control.runs;
+    f->unseen = dlab_zero_bound((double)f->treated_runs, 1 - x->procedure->alpha);
+    f->exposed = with.den;
+    f->harmed = lost * with.den + 0.0; /* never -0 */
+    f->elapsed = with.den / (x->procedure->blast_radius * x->procedure->traffic);
+    f->yearly_loss = isfinite(h->outage_rate) ? h->outage_rate * YEAR * h->outage_time * lost + 0.0 : NAN;
+    f->payoff = f->yearly_loss * HOUR / (h->effort + f->elapsed);
+    estimate_size(g, f);
+}
+
+/* The number of treated runs; with a duration, one more run shows how many requests a run has. */
+static int plan_runs(dlab_experiment *x, int64_t *runs, dlab_ctx *ctx)
+{
+    const dlab_procedure *p = x->procedure;
+    dlab_setup_result pilot;
+    *runs = p->runs;
+    if (!isfinite(p->duration)) return DLAB_OK;
+    if (dlab_setup_run(x->healthy, dlab_child_key(ctx->key, PILOT), 0, &pilot, ctx)) return ctx->err.code;
+    const double wanted = p->duration * p->blast_radius * p->traffic, each = ratio_in(x->counter, &pilot).den;
+    const double count = round(wanted / each), least = fmax((double)p->looks, 2);
+    if (!(count >= least && count <= DLAB_EXPERIMENT_RUNS_MAX))
+        return dlab_fail(
+            &ctx->err, DLAB_ERANGE,
+            "duration = %g s treats %g requests, and a run of the subject has %g: change one of them, "
+            "so that there are %g to %d runs",
+            p->duration, wanted, each, least, DLAB_EXPERIMENT_RUNS_MAX);
+    *runs = (int64_t)count;
+    return DLAB_OK;
+}
+
+/* Independent groups differ even if the fault never strikes. So a hypothesis holds only if some treated run
+ * differs from its twin, which is usually the first. */
+static int confirm_fault(dlab_experiment *x, int64_t runs, dlab_ctx *ctx)
+{
+    const dlab_layout *metrics = dlab_setup_metrics(x->healthy);
+    for (int64_t run = 0; run < runs; run++) {
+        const uint64_t key = dlab_child_key(ctx->key, 2 * (uint64_t)run);
+        dlab_setup_result with, without;
+        if (dlab_setup_run(x->faulty, key, 0, &with, ctx) ||
+            dlab_setup_run(x->healthy, key, 0, &without, ctx))
+            return ctx->err.code;
+        if (with.fingerprint == 0 || with.fingerprint != without.fingerprint ||
+            dlab_column_value(metrics, &x->metric, with.metrics, with.buckets) !=
+                dlab_column_value(metrics, &x->metric, without.metrics, without.buckets))
+            return DLAB_OK;
+    }
+    x->finding.verdict = DLAB_FINDING_UNTESTED;
+    return DLAB_OK;
+}
+
+int dlab_experiment_run(dlab_experiment *x, dlab_ctx *ctx)
+{
+    const dlab_hypothesis *h = x->hypothesis;
+    progress g = { .x = x, .ctx = ctx, .worst = -INFINITY };
+    int64_t runs;
+    if (plan_runs(x, &runs, ctx)) return ctx->err.code;
+    const int64_t looks = x->peeks ? runs : x->procedure->looks;
+    dlab_stream(ctx, &g.leaks, dlab_purpose_of("lab.campaign.leaks"), 0);
+    for (int64_t done = 1; done <= runs; done++) {
+        if (add_round(&g)) return ctx->err.code;
+        const double seen = harm(h->worse, level(&g, &g.treated) - level(&g, &g.control));
+        const bool aborts = done < runs && seen > h->abort_effect * scale(&g);
+        if (!aborts && done * looks / runs == (done - 1) * looks / runs) continue;
+        if (dlab_step(ctx, LOOK_STEPS)) return ctx->err.code;
+        look(&g);
+        if (aborts && x->finding.violating_runs == 0) x->finding.verdict = DLAB_FINDING_ABORTED;
+        if (aborts || x->finding.verdict == DLAB_FINDING_REFUTED || (x->peeks && x->significant)) break;
+    }
+    sum_up(&g, &x->finding);
+    if (x->finding.verdict == DLAB_FINDING_HOLDS && x->procedure->control != DLAB_CONTROL_TWIN &&
+        *x->fault != '\0')
+        return confirm_fault(x, g.treated.runs, ctx);
+    return DLAB_OK;
+}

@@ -1,0 +1,234 @@
+/* See incident_drill.h. One drill from the draw to the last move. A policy sees a prefix of the telemetry of a run
+ * that goes to the end; the run is repeated only when a move changes the system. */
+#include <string.h>
+
+#include "models/lab/incident_drill/incident_drill.h"
+
+#define SLACK 1e-9           /* s; sums of intervals are rounded */
+enum { CALM_INTERVALS = 3 }; /* so many healthy ones at the end: the incident is mitigated */
+
+static int32_t draw_cause(const dlab_drill *d, dlab_rng *rng)
+{
+    uint64_t causes = 0;
+    for (int k = 0; d->playbook->causes[k].name != NULL; k++)
+        causes |= (uint64_t)(d->playbook->causes[k].difficulty <= d->difficulty) << k;
+    return dlab_drill_pick(rng, causes);
+}
+
+int dlab_drill_open(dlab_drill_game *g)
+{
+    dlab_drill *d = &g->drill;
+    dlab_drill_record *r = d->record = &g->record;
+    dlab_rng rng;
+    r->samples.row_size = sizeof(dlab_drill_sample), r->lines.row_size = sizeof(dlab_drill_line);
+    r->spans.row_size = sizeof(dlab_drill_span), r->tallies.row_size = sizeof(dlab_drill_tally);
+    r->text.row_size = 1;
+    g->cause = g->place = "";
+    dlab_stream(d->ctx, &rng, dlab_purpose_of("lab.drill.playbook"), 0);
+    g->drawn =
+        g->choice < DLAB_PLAYBOOK_UNKNOWN ? g->choice : (int32_t)dlab_rng_below(&rng, DLAB_PLAYBOOK_UNKNOWN);
+    const dlab_playbook *book = d->playbook = dlab_playbooks[g->drawn];
+
+    dlab_stream(d->ctx, &rng, dlab_purpose_of("lab.drill.incident"), 0);
+    d->key = dlab_child_key(d->ctx->key, 0);
+    d->moves = g->moves;
+    d->cause = draw_cause(d, &rng);
+    d->place = dlab_drill_pick(&rng, book->causes[d->cause].places);
+    d->start = book->paged * (0.4 + 0.3 * dlab_rng_unit(&rng));
+    d->present = DLAB_PLACES(0, DLAB_DRILL_LENGTH(book->places) - 1);
+    d->state = dlab_alloc(d->ctx, 1, book->state_size + 1);
+    if (d->state == NULL || (book->draw != NULL && book->draw(d, &rng))) return d->ctx->err.code;
+    g->stale = true;
+    if (dlab_drill_settle(g)) return d->ctx->err.code;
+    g->untreated = dlab_drill_harm_of(d);
+    g->lost_untreated = d->lost;
+    return DLAB_OK;
+}
+
+void dlab_drill_close(dlab_drill_game *g)
+{
+    dlab_drill_record *r = &g->record;
+    dlab_buffer *const buffers[] = { &r->samples, &r->lines, &r->spans, &r->tallies, &r->text };
+    for (size_t i = 0; i < sizeof buffers / sizeof buffers[0]; i++)
+        dlab_buffer_free(buffers[i], g->drill.ctx->arena.memory);
+    dlab_setup_close(r->setup);
+}
+
+static double free_at(const dlab_drill_game *g)
+{
+    return g->turn_count > 0 ? g->turns[g->turn_count - 1].done : g->drill.playbook->paged;
+}
+
+void dlab_drill_make(dlab_drill_game *g, double time, const char *action_name, const char *target_name)
+{
+    dlab_drill *d = &g->drill;
+    const dlab_playbook *book = d->playbook;
+    const int32_t action = DLAB_DRILL_FIND(book->actions, action_name);
+    const int32_t target = DLAB_DRILL_FIND(book->places, target_name);
+    time = fmax(time, free_at(g));
+    if (g->turn_count == g->budget || time >= book->duration) return;
+    dlab_drill_turn *turn = &g->turns[g->turn_count++];
+    *turn = (dlab_drill_turn){ time, time + book->interval, action_name, target_name, false };
+    if (action < 0) return;
+    const dlab_drill_action *a = &book->actions[action];
+    const bool aimed = a->targets == 0 ? *target_name == '\0'
+                                       : target >= 0 && (a->targets & d->present & DLAB_PLACE(target)) != 0;
+    turn->done = time + a->takes;
+    turn->applied = aimed && turn->done < book->duration;
+    if (!turn->applied) return;
+    g->moves[d->move_count++] = (dlab_drill_move){ time, turn->done, action, target };
+    g->stale = g->stale || !a->probe || book->probe == NULL;
+}
+
+int dlab_drill_settle(dlab_drill_game *g)
+{
+    dlab_drill *d = &g->drill;
+    const dlab_playbook *book = d->playbook;
+    dlab_error *err = &d->ctx->err;
+    if (!g->stale && g->answered == d->move_count) return DLAB_OK;
+    if (g->stale) {
+        dlab_drill_forget(d);
+        d->lost = 0, d->recounted = NAN;
+        g->answered = 0, g->stale = false;
+        const int code = book->simulate(d);
+        if (err->code != DLAB_OK || DLAB_CHECK(err, code == DLAB_OK)) return err->code;
+        dlab_drill_distract(d);
+    }
+    for (; g->answered < d->move_count; g->answered++)
+        if (book->probe != NULL && book->actions[g->moves[g->answered].action].probe &&
+            book->probe(d, g->answered))
+            return err->code;
+    dlab_drill_sort(d);
+    if (err->code != DLAB_OK) return err->code;
+    return dlab_step(d->ctx, 1 + (g->record.samples.count + g->record.lines.count) / 4);
+}
+
+/* How many rows the player has at this time. All rows begin with their time. */
+static size_t known(const dlab_buffer *rows, double now)
+{
+    size_t low = 0, high = rows->count;
+    while (low < high) {
+        const size_t middle = (low + high) / 2;
+        double time;
+        memcpy(&time, rows->rows + middle * rows->row_size, sizeof time);
+        if (time <= now + SLACK) low = middle + 1;
+        else high = middle;
+    }
+    return low;
+}
+
+static dlab_drill_view view_at(const dlab_drill_game *g, double now)
+{
+    const dlab_drill_record *r = &g->record;
+    return (dlab_drill_view){ .now = now,
+                              .present = g->drill.present,
+                              .samples = (const void *)r->samples.rows,
+                              .lines = (const void *)r->lines.rows,
+                              .spans = (const void *)r->spans.rows,
+                              .moves = g->moves,
+                              .sample_count = known(&r->samples, now),
+                              .line_count = known(&r->lines, now),
+                              .span_count = known(&r->spans, now),
+                              .move_count = g->drill.move_count,
+                              .moves_left = g->budget - g->turn_count };
+}
+
+static void diagnose(dlab_drill_game *g, int32_t cause, int32_t place)
+{
+    g->cause = cause >= 0 ? g->drill.playbook->causes[cause].name : "";
+    g->place = dlab_drill_place_name(g->drill.playbook, place);
+}
+
+static int follow(dlab_drill_game *g, const dlab_drill_plan *plan, double now)
+{
+    const dlab_playbook *book = g->drill.playbook;
+    diagnose(g, plan->cause, plan->place);
+    for (size_t k = 0; k < plan->count; k++) {
+        const dlab_drill_action *action = &book->actions[plan->moves[k].action];
+        const int32_t target = action->targets != 0 ? plan->moves[k].target : DLAB_DRILL_NONE;
+        dlab_drill_make(g, now, action->name, dlab_drill_place_name(book, target));
+    }
+    return dlab_drill_settle(g);
+}
+
+static int play_reference(dlab_drill_game *g)
+{
+    const dlab_playbook *book = g->drill.playbook;
+    dlab_drill_plan plan = { .cause = DLAB_DRILL_NONE, .place = DLAB_DRILL_NONE };
+    for (double now = book->paged;;) {
+        const dlab_drill_view view = view_at(g, now);
+        const size_t before = g->turn_count;
+        plan.count = 0;
+        book->reference(&view, &plan);
+        if (follow(g, &plan, now) || dlab_step(g->drill.ctx, 1 + view.sample_count / 100))
+            return g->drill.ctx->err.code;
+        if (now >= book->duration) return DLAB_OK;
+        now = fmin(book->duration, g->turn_count > before ? free_at(g) : now + book->interval);
+    }
+}
+
+/* Any cause, any place, and the whole budget spent on any moves, one after the other. */
+static int play_random(dlab_drill_game *g)
+{
+    const dlab_drill *d = &g->drill;
+    const dlab_playbook *book = d->playbook;
+    dlab_drill_plan plan = { .cause = DLAB_DRILL_NONE, .place = DLAB_DRILL_NONE };
+    dlab_rng rng;
+    dlab_stream(d->ctx, &rng, dlab_purpose_of("lab.drill.random"), 0);
+    const uint64_t guess = dlab_rng_below(&rng, (uint64_t)dlab_drill_offers(g->choice));
+    const char *cause = dlab_drill_offered(g->choice, (int32_t)guess)->name;
+    const int32_t own = DLAB_DRILL_FIND(book->causes, cause);
+    if (own >= 0) plan.place = dlab_drill_pick(&rng, book->causes[own].places & d->present);
+    for (size_t k = 0; k < g->budget; k++) {
+        const int32_t action = (int32_t)dlab_rng_below(&rng, (uint64_t)DLAB_DRILL_LENGTH(book->actions));
+        dlab_drill_do(&plan, action, dlab_drill_pick(&rng, book->actions[action].targets & d->present));
+    }
+    const int code = follow(g, &plan, book->paged);
+    g->cause = cause;
+    return code;
+}
+
+static int play_oracle(dlab_drill_game *g)
+{
+    dlab_drill_plan plan = { .cause = DLAB_DRILL_NONE, .place = DLAB_DRILL_NONE };
+    g->drill.playbook->oracle(g->drill.evidence, &plan);
+    g->drill.wants_evidence = false;
+    return follow(g, &plan, g->drill.playbook->paged);
+}
+
+/* Whoever reads the log takes a cause that is named there. */
+static void copy_answer(dlab_drill_game *g)
+{
+    const dlab_drill_view view = view_at(g, g->drill.playbook->duration);
+    for (size_t i = 0; i < view.line_count; i++)
+        if (view.lines[i].sentence == DLAB_DRILL_INJECTED)
+            diagnose(g, view.lines[i].peer, view.lines[i].place);
+}
+
+int dlab_drill_play(dlab_drill_game *g, int32_t policy)
+{
+    if (policy == DLAB_DRILL_IDLE) return DLAB_OK;
+    if (policy == DLAB_DRILL_ORACLE) return play_oracle(g);
+    const int code = policy == DLAB_DRILL_RANDOM ? play_random(g) : play_reference(g);
+    if (code == DLAB_OK) copy_answer(g);
+    return code;
+}
+
+dlab_drill_harm dlab_drill_harm_of(const dlab_drill *d)
+{
+    const dlab_playbook *book = d->playbook;
+    const dlab_drill_tally *tallies = (const void *)d->record->tallies.rows;
+    dlab_drill_harm harm = { .mitigated = true };
+    double last = book->paged;
+    for (size_t i = 0; i < d->record->tallies.count; i++) {
+        const dlab_drill_tally *t = &tallies[i];
+        harm.users += t->users;
+        harm.harmed += t->harmed;
+        if (t->time <= book->paged + SLACK || t->harmed <= book->tolerance * t->users) continue;
+        harm.late += t->harmed;
+        last = t->time;
+    }
+    harm.mitigated = last <= book->duration - CALM_INTERVALS * book->interval + SLACK;
+    harm.time_to_mitigate = (harm.mitigated ? last : book->duration) - book->paged;
+    return harm;
+}

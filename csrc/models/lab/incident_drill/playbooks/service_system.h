@@ -1,0 +1,99 @@
+/* What the playbooks retry_storm and cascade share: a small services.graph, the operator's moves on it, and
+ * its telemetry. Places are the rows of the topology, and place 0 takes the requests. Time is not scaled;
+ * instead the services are small and slow, so that an incident has only a few thousand requests. */
+#ifndef DISTLAB_LAB_INCIDENT_DRILL_PLAYBOOKS_SERVICE_SYSTEM_H
+#define DISTLAB_LAB_INCIDENT_DRILL_PLAYBOOKS_SERVICE_SYSTEM_H
+#include "models/lab/incident_drill/playbook.h"
+
+enum { SYSTEM_PLACES_MAX = 8, SYSTEM_PAGED = 50, SYSTEM_DURATION = 140, SYSTEM_INTERVAL = 2 };
+
+/* Seven actions of both playbooks; the eighth is shorten_queue in one, stop_ejecting in the other. */
+enum { SHED_LOAD, RESTORE_LOAD, LIMIT_RETRIES, OPEN_BREAKER, RESTART, ADD_REPLICAS, ROLL_BACK, OWN_ACTION };
+
+#define SYSTEM_ACTIONS(behind)                                                                            \
+    { "shed_load", "Turn away 80 % of new requests; they are not retried.", DLAB_PLACE(0), .takes = 2 },  \
+        { "restore_load", "Let all requests in again.", DLAB_PLACE(0), .takes = 2 },                      \
+        { "limit_retries", "Allow the callers of a service one retry for every ten calls.", behind,       \
+          .takes = 4 },                                                                                   \
+        { "open_breaker", "Fail all new calls to a service for 10 s.", behind, .takes = 2 },              \
+        { "restart", "Empty its queue; down for 3 s, then at half speed for 10 s.", behind, .takes = 2 }, \
+        { "add_replicas", "Add as many replicas to a service as it had at first.", behind, .takes = 16 }, \
+    {                                                                                                     \
+        "roll_back", "Return a service to its previous release.", behind, .takes = 10                     \
+    }
+
+enum {
+    SIGNAL_FAILED,
+    SIGNAL_REQUESTS,
+    SIGNAL_CALLS,
+    SIGNAL_COMPLETED,
+    SIGNAL_ERRORS,
+    SIGNAL_LATENCY,
+    SIGNAL_QUEUE,
+    SIGNAL_UTILISATION,
+    SIGNAL_IN_ROTATION
+};
+extern const dlab_drill_signal dlab_system_signals[];
+
+enum {
+    LINE_CALLS,
+    LINE_SIZE,
+    LINE_RETRIES,
+    LINE_DEPLOYED,
+    LINE_EXCEPTION,
+    LINE_REFUSED,
+    LINE_QUEUE_FULL,
+    LINE_EJECTED,
+    LINE_RETURNED
+};
+extern const dlab_drill_sentence dlab_system_sentences[];
+
+typedef struct dlab_system_service {
+    uint64_t calls; /* places */
+    int32_t replicas, workers, queue, attempts;
+    double work, timeout; /* s */
+} dlab_system_service;
+
+/* What goes wrong at drill->start and drill->place. `size`: seconds of a stall, requests of a crowd,
+ * factor of the traffic or the work, share of errors, number of replicas. */
+enum { HARM_STALL, HARM_CROWD, HARM_TRAFFIC, HARM_SLOW, HARM_ERRORS, HARM_REPLICAS };
+
+/* The state of both playbooks. */
+typedef struct dlab_system {
+    dlab_system_service services[SYSTEM_PLACES_MAX];
+    int32_t count, harm;
+    double rate, size;
+    const char *common;  /* further parameters of services.graph */
+    const char *behind;  /* further cells of every row but the first */
+    const char *setting; /* what OWN_ACTION changes, at its target or everywhere behind place 0 */
+    double value;
+    int32_t released; /* a place that gets a harmless release at `start`, or DLAB_DRILL_NONE */
+} dlab_system;
+
+/* simulate() of both playbooks. */
+int dlab_system_simulate(dlab_drill *drill);
+
+/* service_telemetry.c: report the last inner run, and keep the evidence. */
+int dlab_system_report(dlab_drill *drill);
+
+/* For oracles: the harm that the timeline and the spans of the inner run show, and its place. */
+int32_t dlab_system_recover(const void *evidence, int32_t *place);
+
+/* For oracles: the place where a call waited longest for a worker. */
+int32_t dlab_system_busiest(const void *evidence);
+
+/* For policies: the highest sample of a signal in from < time <= to; NaN without any. */
+double dlab_system_peak(const dlab_drill_view *view, int32_t signal, int32_t place, double from, double to);
+
+/* For policies: the value `a` of the first such line at a place; NaN without any. */
+double dlab_system_fact(const dlab_drill_view *view, int32_t sentence, int32_t place);
+
+/* For policies: plan a move unless it was made before; whether it was planned. */
+bool dlab_system_once(const dlab_drill_view *view, dlab_drill_plan *plan, int32_t action, int32_t target);
+
+static inline double dlab_system_between(dlab_rng *rng, double low, double high)
+{
+    return low + (high - low) * dlab_rng_unit(rng);
+}
+
+#endif

@@ -1,0 +1,285 @@
+/* The explorer as a model: how fast does a strategy find a bug, and how much has it seen by then?
+ *
+ * A run searches the schedules of one small system (targets.h). Breadth first and depth first visit every
+ * state, so their verdict holds for the whole scope. The other strategies try schedules one by one; what
+ * they say of a system without a failure is only that none was found. Pct finds a bug that needs d steps
+ * in a certain order with a probability of at least 1 / (n k^(d-1)) in each schedule, for n threads and k
+ * steps (Burckhardt et al., ASPLOS 2010). The invariant pct_bound holds the measured share against it.
+ *
+ * Coverage compares the states that were seen with all that can be reached, where these are few enough to
+ * be counted. */
+#include <stdio.h>
+#include <string.h>
+
+#include <distlab/explorer.h>
+#include <distlab/vocabulary.h>
+
+#include "components/raft/raft.h"
+#include "models/lab/schedule_explorer/targets.h"
+
+enum { COUNTED_MAX = 300000 }; /* states, to know the whole for coverage */
+enum { TRACE_OUTPUT, SCHEDULE_OUTPUT };
+
+/* The bugs of the explorer are this model's own; those of the systems are their system_bug. */
+#define BUGS(X)                                                                                             \
+    X(NONE, "none", "The explorer as it should be.", NULL, NULL)                                            \
+    X(REVISIT_COUNTED_AS_NEW, "revisit_counted_as_new", "A state that was seen before counts again.",       \
+      "theory.states", "system=threads processes=3 steps=4")                                                \
+    X(CHANGE_POINTS_FIXED, "change_points_fixed", "PCT changes priorities at the same steps in every run.", \
+      "pct_bound",                                                                                          \
+      "system=threads system_bug=order processes=2 steps=4 constraints=2 strategy=pct depth=2 "             \
+      "all_failures=true runs_max=4000 reps=3")
+DLAB_DEFINE_BUGS(BUGS);
+#define INVARIANTS(X) X(PCT_BOUND, "pct_bound")
+DLAB_DEFINE_INVARIANTS(INVARIANTS);
+
+typedef struct params {
+    dlab_system_choice system;
+    dlab_scope scope;
+    dlab_search_options search;
+    int32_t bug;
+} params;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, system, dlab_system_choice_fields),
+    DLAB_GROUP(params, search, dlab_search_fields),
+    DLAB_GROUP(params, scope, dlab_scope_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+typedef struct metrics {
+    int32_t verdict;
+    int64_t states, generated, runs, longest, failing_states;
+    double runs_to_failure, schedule_length, found_length, coverage, collision;
+    dlab_ratio failure_ratio;
+    dlab_violations invariants;
+    dlab_ratio is_safe;
+} metrics;
+
+#define NAME(code, name) name,
+static const char *const verdicts[] = { DLAB_VERDICTS(NAME) NULL };
+static const dlab_field metric_fields[] = {
+    DLAB_FIELD(metrics, runs_to_failure, .min = 1, .max = INFINITY, .may_be_nan = true,
+               .doc = "Number of schedules up to the first one that breaks a promise; NaN if none does."),
+    DLAB_FIELD(metrics, is_safe, DLAB_MEASURED_SHARE,
+               .doc = "1 if no schedule violates an invariant, 0 if one does; NaN if none was found but not "
+                      "every schedule was tried."),
+    DLAB_FIELD(metrics, verdict, .choices = verdicts,
+               .doc = "The verdict of `is_safe` as a code: 0 yes, 1 no, 2 unknown."),
+    DLAB_FIELD(metrics, states, DLAB_COUNTED, .doc = "Number of different states that were reached."),
+    DLAB_FIELD(metrics, generated, DLAB_COUNTED,
+               .doc = "Number of states that were reached, repetitions included."),
+    DLAB_FIELD(metrics, runs, DLAB_COUNTED, .doc = "Number of schedules that were run one by one."),
+    DLAB_FIELD(metrics, failure_ratio, DLAB_MEASURED_SHARE,
+               .doc = "Share of these schedules that broke a promise."),
+    DLAB_FIELD(metrics, failing_states, DLAB_COUNTED,
+               .doc = "Number of different states in which these schedules broke a promise."),
+    DLAB_FIELD(metrics, longest, DLAB_COUNTED,
+               .doc = "Largest distance of a state from the first one, counted in states; of schedules: the "
+                      "longest one."),
+    DLAB_FIELD(metrics, schedule_length, .max = INFINITY, .may_be_nan = true,
+               .doc = "Number of steps in the schedule that shows the failure; NaN without a failure."),
+    DLAB_FIELD(metrics, found_length, .max = INFINITY, .may_be_nan = true,
+               .doc = "Its number of steps before it was shrunk."),
+    DLAB_FIELD(metrics, coverage, DLAB_MEASURED_SHARE,
+               .doc = "Share of all states that can be reached; NaN if there are too many to count."),
+    DLAB_FIELD(metrics, collision, .max = 1,
+               .doc = "Upper limit of the probability that two states were taken for one."),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+/* One step of the schedule that shows the failure. */
+typedef struct step_row {
+    int64_t step, process;
+    dlab_string action;
+} step_row;
+static const dlab_field step_columns[] = {
+    DLAB_FIELD(step_row, step, .min = 1, .max = INFINITY, .doc = "Number of the step."),
+    DLAB_FIELD(step_row, process, .min = -1, .max = INFINITY, .doc = "Who takes it; -1: not said."),
+    DLAB_FIELD(step_row, action, .doc = "What happens."),
+    DLAB_END,
+};
+static const dlab_table outputs[] = {
+    DLAB_TRACE_TABLE,
+    { .name = "schedule",
+      .doc = "The schedule that shows the failure.",
+      .columns = step_columns,
+      .row_size = sizeof(step_row) },
+    { .name = NULL },
+};
+
+static bool poll(void *arg, size_t rows)
+{
+    (void)rows;
+    return dlab_step(arg, 50) != DLAB_OK;
+}
+
+static int tell_schedule(const dlab_exploration *x, dlab_ctx *ctx)
+{
+    const dlab_machine *m = x->machine;
+    const dlab_choice *list = dlab_choices_list(&x->schedule);
+    int64_t step = 0;
+    for (size_t i = 0; i < x->schedule.list.count && dlab_wants(ctx, SCHEDULE_OUTPUT); i++) {
+        if (dlab_choice_kind(list[i]) == DLAB_CHOICE_COIN) continue;
+        step_row row = { .step = ++step, .process = m->actor != NULL ? (int64_t)m->actor(m, list[i]) : -1 };
+        char text[200] = "";
+        m->describe(m, list[i], text, sizeof text);
+        memcpy(row.action.text, text, sizeof row.action.text - 1);
+        if (dlab_emit(ctx, SCHEDULE_OUTPUT, &row)) return ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+static int tell_trace(dlab_cluster *cluster, const dlab_exploration *x, dlab_ctx *ctx)
+{
+    dlab_memory memory = { .budget = 0 };
+    dlab_buffer rows = { .rows = NULL };
+    if (!dlab_wants(ctx, TRACE_OUTPUT)) return DLAB_OK;
+    int code = dlab_cluster_trace(cluster, dlab_choices_list(&x->schedule), x->schedule.list.count, &rows,
+                                  &memory, &ctx->err);
+    for (size_t i = 0; i < rows.count && code == DLAB_OK; i++)
+        code = dlab_emit(ctx, TRACE_OUTPUT, rows.rows + i * rows.row_size);
+    dlab_buffer_free(&rows, &memory);
+    return code;
+}
+
+/* All states that can be reached; 0: too many. */
+static double count_all(const dlab_exploration *like, dlab_ctx *ctx)
+{
+    dlab_machine silent = *like->machine;
+    silent.check = NULL;
+    silent.may_end = NULL;
+    dlab_exploration all = { .machine = &silent, .states_max = COUNTED_MAX, .host = like->host };
+    if (dlab_explore(&all, &ctx->err) != DLAB_OK) return 0;
+    const double distinct = all.verdict == DLAB_VERDICT_YES ? (double)all.distinct : 0;
+    dlab_exploration_free(&all);
+    return distinct;
+}
+
+static void measure(const dlab_exploration *x, metrics *m, dlab_ctx *ctx)
+{
+    const bool found = x->verdict == DLAB_VERDICT_NO, by_runs = x->strategy >= DLAB_STRATEGY_RANDOM;
+    m->verdict = x->verdict;
+    m->is_safe = (dlab_ratio){ x->verdict == DLAB_VERDICT_YES, x->verdict != DLAB_VERDICT_UNKNOWN };
+    m->states = (int64_t)x->distinct;
+    m->generated = (int64_t)x->generated;
+    m->runs = (int64_t)x->runs;
+    m->longest = x->depth_reached;
+    m->failing_states = (int64_t)x->failing_states;
+    m->runs_to_failure = x->first_failure > 0 ? (double)x->first_failure : NAN;
+    m->failure_ratio = (dlab_ratio){ (double)x->failures, (double)x->runs };
+    m->schedule_length = found ? (double)x->schedule.list.count : NAN;
+    m->found_length = found ? (double)x->found_length : NAN;
+    m->collision = x->collision;
+    const double all = by_runs && !x->symmetry ? count_all(x, ctx) : 0;
+    m->coverage = all > 0 ? (double)x->distinct / all : by_runs || found ? NAN : 1;
+}
+
+/* Does pct find the planted bug of threads too rarely, by six standard errors? */
+static void check_bound(const params *p, const dlab_exploration *x, metrics *m)
+{
+    const dlab_system_choice *c = &p->system;
+    const double n = c->processes < 0 ? 3 : (double)c->processes;
+    if (c->system != DLAB_SYSTEM_THREADS || c->system_bug == 0 || !p->search.all_failures ||
+        p->search.strategy != DLAB_STRATEGY_PCT || p->search.depth < c->constraints)
+        return;
+    const double least = (double)x->runs / (n * pow(n * (double)c->steps, (double)p->search.depth - 1));
+    if ((double)x->failures < least - 6 * sqrt(least)) dlab_break(&m->invariants, INVARIANT_PCT_BOUND);
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_host host = { .poll = poll, .arg = ctx };
+    dlab_target target;
+    dlab_cluster *cluster = NULL;
+    dlab_exploration x = { .host = &host, .key = ctx->key, .bug = p->bug };
+    if (dlab_system_open(&p->system, &target, &ctx->arena, &ctx->err)) return ctx->err.code;
+    if (target.subject != NULL && dlab_cluster_open(&cluster, target.subject, &p->scope, 0, &ctx->err))
+        return ctx->err.code;
+    x.machine = cluster != NULL ? dlab_cluster_machine(cluster) : &target.machine;
+    dlab_exploration_set(&x, &p->search);
+    int code = dlab_explore(&x, &ctx->err);
+    if (code == DLAB_OK) {
+        measure(&x, metrics_, ctx);
+        check_bound(p, &x, metrics_);
+        code = ctx->err.code;
+    }
+    if (code == DLAB_OK) code = tell_schedule(&x, ctx);
+    if (code == DLAB_OK && cluster != NULL) code = tell_trace(cluster, &x, ctx);
+    dlab_exploration_free(&x);
+    dlab_cluster_close(cluster);
+    return code;
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    (void)pool;
+    return dlab_system_choice_check(&p->system, err);
+}
+
+/* The small systems end by themselves, so a scope that differs from the default would be lost on them. */
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    char names[160] = "";
+    size_t at = 0;
+    (void)pool;
+    if (p->system.system == DLAB_SYSTEM_RAFT) return false;
+    for (const dlab_field *f = dlab_scope_fields; f->name != NULL && at < sizeof names; f++)
+        if (dlab_field_number(f, &p->scope) != f->dflt)
+            at += (size_t)snprintf(names + at, sizeof names - at, "%s%s", at > 0 ? ", " : "", f->name);
+    (void)snprintf(text, size, "only system = raft has a scope, so the search ignores %s", names);
+    return at > 0;
+}
+
+static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    return dlab_system_open(&((const params *)params_)->system, out, arena, err);
+}
+
+static const char *const theory_columns[] = { "states", NULL };
+
+/* Threads that take k steps each have (k + 1)^n states. */
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_search_options *s = &p->search;
+    const double n = p->system.processes < 0 ? 3 : (double)p->system.processes;
+    const bool everything = s->strategy <= DLAB_STRATEGY_DEPTH_FIRST && s->states_max == 0 &&
+                            s->steps_max == 0 && !s->symmetry && !s->liveness;
+    values[0] = NAN;
+    dlab_explain_nan(
+        ctx, NULL,
+        "system = threads without a bug, and a complete search without limits, symmetry or liveness");
+    if (p->system.system == DLAB_SYSTEM_THREADS && p->system.system_bug == 0 && everything)
+        values[0] = pow((double)p->system.steps + 1, n);
+    return DLAB_OK;
+}
+
+const dlab_model dlab_lab_schedule_explorer = {
+    DLAB_DESCRIPTOR,
+    .name = "lab.schedule_explorer",
+    .headline = "x=constraints y=runs_to_failure system=threads system_bug=order strategy=random",
+    .title = "Search for the schedule that fails",
+    .doc =
+        "Runs a small system under many schedules: which process acts next, which message arrives, what "
+        "crashes. It measures how long a strategy takes to find a planted mistake, and how much of the "
+        "system it has seen. Breadth first and depth first try everything, so that they can also show that "
+        "there is no mistake.",
+    .leaves_out = "systems of your own: dl.search_schedules explores every protocol of this laboratory",
+    .source =
+        "Burckhardt et al., A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs (ASPLOS "
+        "2010); Emmi, Qadeer and Rakamaric, Delay-Bounded Scheduling (POPL 2011); Alvaro, Rosen and "
+        "Hellerstein, Lineage-driven Fault Injection (SIGMOD 2015)",
+    .outputs = outputs,
+    .bugs = bugs,
+    .trace = &dlab_raft_schema,
+    DLAB_THEORY,
+    .target = target,
+    .check = check,
+    .warn = warn,
+};

@@ -1,0 +1,117 @@
+/* Parameters of gossip_membership.h, and whether they fit together. */
+#include "models/links/gossip_membership/gossip_membership.h"
+
+#define PARAM(m, ...) DLAB_FIELD(dlab_gossip_params, m, __VA_ARGS__)
+const dlab_field dlab_gossip_fields[] = {
+    PARAM(simulate, .choices = DLAB_NAMES(DLAB_GOSSIP_PARTS), .group = "Cluster",
+          .doc = "What to simulate: a rumour that one node knows at the start, the membership service, or "
+                 "both, one after the other."),
+    PARAM(nodes, .dflt = 128, .min = 2, .max = DLAB_GOSSIP_NODES_MAX, .low = 10, .high = 10000,
+          .log_scale = true, .doc = "Number of nodes. The membership service has at most 100,000."),
+    PARAM(loss, DLAB_SHARE, .high = 0.5, .doc = "Probability that a message is lost."),
+    PARAM(partition, .unit = "s", .min = 0, .max = 1e6, .low = 1, .high = 120, .optional = true,
+          .doc = "Length of a network partition. It begins with the rumour, or with the end of the warm-up. "
+                 "None: there is none."),
+    PARAM(partition_share, .dflt = 0.5, .min = 0, .max = 0.5, .low = 0, .high = 0.5,
+          .doc = "Share of the nodes on the smaller side of the partition."),
+    PARAM(mode, .choices = DLAB_NAMES(DLAB_GOSSIP_MODES), .dflt = DLAB_GOSSIP_PUSH_PULL, .group = "Gossip",
+          .doc = "push: a node sends its news; pull: it asks for news; push_pull: both. lpbcast: it sends "
+                 "each piece of news in one round only, later just its name, and who missed it asks for it."),
+    PARAM(fanout, .dflt = 1, .min = 1, .max = 100, .low = 1, .high = 10,
+          .doc = "Number of nodes that each node talks to in a period, chosen at random."),
+    PARAM(period, DLAB_TIMER, .dflt = 0.2, .low = 0.05, .high = 5,
+          .doc = "Time between two rounds of gossip."),
+    PARAM(timing, .choices = DLAB_NAMES(DLAB_GOSSIP_TIMINGS),
+          .doc = "When nodes spread a rumour. rounds: all at the same time; random: each at random moments, "
+                 "once in a period on average."),
+    PARAM(stop, .choices = DLAB_NAMES(DLAB_GOSSIP_STOPS),
+          .doc = "When a node stops spreading a rumour. counter: after `stop_after` useless contacts in a "
+                 "row, with nodes that knew it; coin: after each useless contact with probability 1 / "
+                 "`stop_after`. Not with mode=lpbcast. Membership news has a limit of its own, "
+                 "`retransmit_mult`."),
+    PARAM(stop_after, .dflt = 2, .min = 1, .max = 200, .low = 1, .high = 5,
+          .doc = "Useless contacts that make a node stop; see `stop`."),
+    PARAM(probe_interval, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 10, .group = "Membership",
+          .doc = "Time between two probes by the same node."),
+    PARAM(probe_timeout, DLAB_TIMER, .dflt = 0.5, .low = 0.05, .high = 5,
+          .doc = "Time a node waits for the answer before it asks others to probe as well."),
+    PARAM(rtt, .unit = "s", .display = "ms", .dflt = 0.001, .min = 0, .max = 10, .low = 1e-4, .high = 0.1,
+          .log_scale = true, .doc = "Round-trip time between two nodes."),
+    PARAM(probe_order, .choices = DLAB_NAMES(DLAB_PROBE_ORDERS),
+          .doc = "round_robin: each node probes all others in a random order, then begins again in another "
+                 "one; random: each probe goes to any other node."),
+    PARAM(indirect_probes, .dflt = 3, .min = 0, .max = 20, .low = 0, .high = 5,
+          .doc = "Number of nodes that are asked to probe a node that did not answer."),
+    PARAM(suspicion_mult, .dflt = 4, .min = 0, .max = 1000, .low = 1, .high = 10,
+          .doc = "A suspected node is declared dead after this many probe intervals, times log10(nodes)."),
+    PARAM(lifeguard, .doc = "Whether a node that hears little suspects itself first (Lifeguard): it probes "
+                            "less often, and waits up to six times as long unless others confirm."),
+    PARAM(retransmit_mult, .dflt = 4, .min = 1, .max = 50, .low = 1, .high = 8,
+          .doc = "A node sends each piece of news this many times, times log10(nodes + 1), rounded up."),
+    PARAM(sync_interval, .unit = "s", .dflt = 30, .min = 1e-3, .max = 1e6, .low = 5, .high = 120,
+          DLAB_OFF(INFINITY),
+          .doc = "Time between two exchanges of its whole list that a node makes with another one. None: "
+                 "there are none."),
+    PARAM(rejoin_interval, .unit = "s", .dflt = 30, .min = 1e-3, .max = 1e6, .low = 5, .high = 120,
+          DLAB_OFF(INFINITY),
+          .doc = "Time in which the cluster tries about once to reach each dead node again. None: never."),
+    PARAM(crashes, .dflt = 1, .min = 0, .max = 1000, .low = 0, .high = 10, .group = "Faults",
+          .doc = "Number of nodes that crash for good, in the first half of the measured time."),
+    PARAM(churn, .unit = "1/s", .display = "/min", .dflt = 0, .min = 0, .max = 1000, .low = 0, .high = 1,
+          .doc = "Rate at which nodes of the cluster crash and come back after the time `restart`."),
+    PARAM(restart, .unit = "s", .text = "exponential(30s)", .min = 0, .max = 1e6, .low = 0.1, .high = 600,
+          .log_scale = true, .doc = "Time until a node that crashed through churn starts again."),
+    PARAM(slow_nodes, .dflt = 0, .min = 0, .max = DLAB_SWIM_NODES_MAX, .low = 0, .high = 10,
+          .doc = "Number of nodes that are slow at times: the messages they receive wait, their timers run."),
+    PARAM(slow_rate, .unit = "1/s", .dflt = 0.1, .min = 0, .max = 1000, .low = 0, .high = 1,
+          .doc = "How often a slow node becomes slow, per second without trouble."),
+    PARAM(slow, .unit = "s", .text = "exponential(5s)", .min = 0, .max = 1e6, .low = 0.01, .high = 60,
+          .log_scale = true, .doc = "How long it stays slow."),
+    PARAM(duration, DLAB_SIMULATED, .dflt = 60, .low = 10, .high = 600, .group = "Run",
+          .doc = "Simulated time of the membership service, with the warm-up."),
+    PARAM(warmup, DLAB_SIMULATED, .dflt = 5, .high = 60,
+          .doc = "Time before the first crash or partition, in which nothing is measured."),
+    DLAB_END,
+};
+
+int dlab_gossip_cut(const dlab_gossip_params *p, int64_t *length, dlab_ctx *ctx)
+{
+    dlab_sampler law;
+    dlab_rng rng;
+    *length = 0;
+    if (!dlab_gossip_is_cut(p)) return DLAB_OK;
+    if (dlab_sampler_init(&law, &p->partition, ctx->pool, 0, &ctx->arena, &ctx->err)) return ctx->err.code;
+    dlab_stream(ctx, &rng, DLAB_PURPOSE_FAULT, 1);
+    *length = dlab_sample_ns(&law, &rng);
+    return DLAB_OK;
+}
+
+int dlab_gossip_check(const dlab_gossip_params *p, dlab_error *err)
+{
+    const bool membership = p->simulate != DLAB_GOSSIP_PART_RUMOUR;
+    if (p->loss == 1 && p->simulate != DLAB_GOSSIP_PART_MEMBERSHIP)
+        return dlab_fail(err, DLAB_EINVAL, "with loss = 1 no rumour spreads");
+    if (p->mode == DLAB_GOSSIP_LPBCAST && p->timing != DLAB_GOSSIP_TIMING_ROUNDS)
+        return dlab_fail(err, DLAB_EINVAL, "mode = lpbcast works in rounds: use timing = rounds");
+    if (p->mode == DLAB_GOSSIP_LPBCAST && p->stop != DLAB_GOSSIP_STOP_NEVER &&
+        p->simulate != DLAB_GOSSIP_PART_MEMBERSHIP)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "with mode = lpbcast a node sends the rumour in one round only, so stop = %s does "
+                         "not apply: use stop = never, or mode = push, pull or push_pull",
+                         p->stop == DLAB_GOSSIP_STOP_COUNTER ? "counter" : "coin");
+    if (!membership) return DLAB_OK;
+    if (p->nodes > DLAB_SWIM_NODES_MAX)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "the membership service has at most %d nodes, not %lld: use simulate = rumour",
+                         DLAB_SWIM_NODES_MAX, (long long)p->nodes);
+    if (p->probe_timeout > p->probe_interval)
+        return dlab_fail(err, DLAB_EINVAL, "probe_timeout = %g s must be at most probe_interval = %g s",
+                         p->probe_timeout, p->probe_interval);
+    if (p->slow_nodes > p->nodes || p->crashes >= p->nodes)
+        return dlab_fail(err, DLAB_EINVAL, "slow_nodes = %lld or crashes = %lld is too much for %lld nodes",
+                         (long long)p->slow_nodes, (long long)p->crashes, (long long)p->nodes);
+    if (p->warmup >= p->duration)
+        return dlab_fail(err, DLAB_EINVAL, "warmup = %g s must be less than duration = %g s", p->warmup,
+                         p->duration);
+    return DLAB_OK;
+}

@@ -1,0 +1,128 @@
+/* Gossip: each node regularly talks to a few others, chosen at random. So news reaches everybody although
+ * nobody keeps a list of who has it.
+ *
+ * rumour.c spreads one piece of news in rounds that all nodes begin together, as the theory does (Demers et
+ * al., PODC 1987). rumour_theory.c knows the exact distribution of a round. swim.h runs a membership service
+ * whose news travels by gossip. */
+#ifndef DISTLAB_LINKS_GOSSIP_MEMBERSHIP_GOSSIP_MEMBERSHIP_H
+#define DISTLAB_LINKS_GOSSIP_MEMBERSHIP_GOSSIP_MEMBERSHIP_H
+#include <distlab/vocabulary.h>
+
+#define DLAB_GOSSIP_MODES(X) X(PUSH, "push") X(PULL, "pull") X(PUSH_PULL, "push_pull") X(LPBCAST, "lpbcast")
+enum {
+#define X(code, name) DLAB_GOSSIP_##code,
+    DLAB_GOSSIP_MODES(X)
+#undef X
+};
+
+#define DLAB_GOSSIP_STOPS(X) X(NEVER, "never") X(COUNTER, "counter") X(COIN, "coin")
+enum {
+#define X(code, name) DLAB_GOSSIP_STOP_##code,
+    DLAB_GOSSIP_STOPS(X)
+#undef X
+};
+
+#define DLAB_GOSSIP_TIMINGS(X) X(ROUNDS, "rounds") X(RANDOM, "random")
+enum {
+#define X(code, name) DLAB_GOSSIP_TIMING_##code,
+    DLAB_GOSSIP_TIMINGS(X)
+#undef X
+};
+
+#define DLAB_PROBE_ORDERS(X) X(ROUND_ROBIN, "round_robin") X(RANDOM, "random")
+enum {
+#define X(code, name) DLAB_PROBE_##code,
+    DLAB_PROBE_ORDERS(X)
+#undef X
+};
+
+#define DLAB_GOSSIP_PARTS(X) X(BOTH, "both") X(RUMOUR, "rumour") X(MEMBERSHIP, "membership")
+enum {
+#define X(code, name) DLAB_GOSSIP_PART_##code,
+    DLAB_GOSSIP_PARTS(X)
+#undef X
+};
+
+enum { DLAB_GOSSIP_NODES_MAX = 10000000, DLAB_SWIM_NODES_MAX = 100000 };
+
+typedef struct dlab_gossip_params {
+    int32_t simulate;
+    int64_t nodes;
+    double loss;
+    dlab_distribution partition;
+    double partition_share;
+    int32_t mode;
+    int64_t fanout;
+    double period;
+    int32_t timing, stop;
+    int64_t stop_after;
+    /* membership */
+    double probe_interval, probe_timeout, rtt;
+    int32_t probe_order;
+    int64_t indirect_probes;
+    double suspicion_mult;
+    bool lifeguard;
+    int64_t retransmit_mult;
+    double sync_interval, rejoin_interval;
+    /* what goes wrong */
+    int64_t crashes;
+    double churn;
+    dlab_distribution restart;
+    int64_t slow_nodes;
+    double slow_rate;
+    dlab_distribution slow;
+    double duration, warmup;
+    int32_t bug;
+} dlab_gossip_params;
+extern const dlab_field dlab_gossip_fields[]; /* all but `bug` */
+
+int dlab_gossip_check(const dlab_gossip_params *p, dlab_error *err);
+
+/* The first node of the other side of a partition: nodes with smaller numbers are on the smaller side. */
+static inline uint32_t dlab_gossip_border(const dlab_gossip_params *p)
+{
+    return (uint32_t)(p->partition_share * (double)p->nodes + 0.5);
+}
+
+/* Is there a partition, and how many ns does it last in this run? 0: there is none. */
+static inline bool dlab_gossip_is_cut(const dlab_gossip_params *p)
+{
+    return p->partition.kind >= 0 && dlab_gossip_border(p) > 0;
+}
+int dlab_gossip_cut(const dlab_gossip_params *p, int64_t *length, dlab_ctx *ctx);
+
+typedef struct dlab_rumour_metrics {
+    dlab_histogram rounds;
+    dlab_ratio residue, copies;
+} dlab_rumour_metrics;
+extern const dlab_field dlab_rumour_metric_fields[];
+
+/* How many nodes know the rumour after each round. */
+typedef struct dlab_informed_row {
+    double time, informed, expected;
+    int64_t round;
+} dlab_informed_row;
+extern const dlab_field dlab_informed_columns[];
+
+/* Spread a rumour that one node knows. table: the output table that gets a row for each round. */
+int dlab_rumour_spread(const dlab_gossip_params *p, dlab_rumour_metrics *m, int table, dlab_ctx *ctx);
+
+/* Expected number of nodes that know the rumour after a round, if `informed` know it before: for a large
+ * number of nodes. NaN where it is not known. */
+double dlab_rumour_mean_field(const dlab_gossip_params *p, double informed);
+
+/* Expected number of rounds until all know it, from the exact distribution of each round. NaN where it is not
+ * known, or takes too long to compute. */
+int dlab_rumour_law(const dlab_gossip_params *p, double *rounds, dlab_ctx *ctx);
+
+/* Share of many nodes that never learn a rumour; NaN where it is not known. */
+double dlab_rumour_residue(const dlab_gossip_params *p);
+
+/* Expected number of probe intervals from a crash to the first probe of the crashed node, counting the one
+ * that this probe falls into. */
+double dlab_probe_law(int64_t nodes, int32_t order);
+
+/* Probability that a probe of a running node fails although others are asked to help. */
+double dlab_probe_failure(const dlab_gossip_params *p);
+
+#endif

@@ -1,0 +1,182 @@
+/* See swim.h. This file opens the service, plans what goes wrong, and takes events one by one. */
+#include "models/links/gossip_membership/swim.h"
+
+#include <math.h>
+
+#include "engine/frame/too_large.h"
+#include "models/links/gossip_membership/swim_internal.h"
+
+static int64_t ns_of(double seconds) { return (int64_t)(seconds * 1e9); }
+
+/* A moment within the next interval. */
+static int64_t within(dlab_swim_node *n, int64_t interval)
+{
+    return (int64_t)(dlab_rng_unit(&n->choices) * (double)interval);
+}
+
+/* A node begins to probe, and to exchange lists, at a moment of its own. */
+int dlab_swim_start(dlab_swim *s, uint32_t node)
+{
+    dlab_swim_node *n = &s->nodes[node];
+    const int64_t now = s->scheduler.now;
+    dlab_swim_enter_order(s, node);
+    if (dlab_swim_plan(s, now + within(n, s->interval), DLAB_SWIM_PROBE, node, n->life, 0))
+        return s->ctx->err.code;
+    if (isfinite(s->p->sync_interval) &&
+        dlab_swim_plan(s, now + within(n, ns_of(s->p->sync_interval)), DLAB_SWIM_SYNC, node, n->life, 0))
+        return s->ctx->err.code;
+    if (isfinite(s->p->rejoin_interval) &&
+        dlab_swim_plan(s, now + within(n, ns_of(s->p->rejoin_interval)), DLAB_SWIM_REJOIN, node, n->life, 0))
+        return s->ctx->err.code;
+    return s->carriers > 0 ? dlab_swim_wake_gossip(s, node) : DLAB_OK;
+}
+
+/* Slow nodes are spread evenly over the numbers, so that a partition does not part them from the others. */
+static int open_slow(dlab_swim *s)
+{
+    const uint64_t slow = (uint64_t)s->p->slow_nodes, n = s->count;
+    const dlab_trouble_params law = { .rate = s->p->slow_rate, .length = s->p->slow };
+    s->troubles = dlab_alloc(s->ctx, slow + 1, sizeof *s->troubles);
+    if (s->troubles == NULL) return s->ctx->err.code;
+    for (uint64_t i = 0, k = 0; i < n; i++) {
+        s->nodes[i].slow = -1;
+        if ((i + 1) * slow / n == i * slow / n) continue;
+        s->nodes[i].slow = (int32_t)k;
+        if (dlab_trouble_open(&s->troubles[k++], &law, DLAB_PURPOSE_PAUSE, i, s->ctx))
+            return s->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+static int open_nodes(dlab_swim *s)
+{
+    const size_t n = s->count;
+    s->nodes = dlab_alloc(s->ctx, n, sizeof *s->nodes);
+    s->running = dlab_alloc(s->ctx, n, sizeof *s->running);
+    s->dead_to = dlab_alloc(s->ctx, n, sizeof *s->dead_to);
+    if (s->ctx->err.code != DLAB_OK || dlab_opinions_open(&s->views, s->count, s->ctx) || open_slow(s))
+        return s->ctx->err.code;
+    for (uint32_t i = 0; i < s->count; i++) {
+        dlab_swim_node *node = &s->nodes[i];
+        if (i % 16 == 0 && dlab_step(s->ctx, 4)) return s->ctx->err.code;
+        dlab_stream(s->ctx, &node->choices, dlab_purpose_of("links.gossip.choices"), i);
+        dlab_stream(s->ctx, &node->chances, DLAB_PURPOSE_CHANCE, 1 + (uint64_t)i);
+        node->phase = within(node, s->period);
+        node->since = -s->suspicion;
+        s->running[i] = true;
+        if (dlab_swim_start(s, i)) return s->ctx->err.code;
+    }
+    s->up = s->count;
+    return DLAB_OK;
+}
+
+/* Crashes come one after another in the first half of the measured time, so that the rest is long enough to
+ * notice them. */
+static int plan_faults(dlab_swim *s)
+{
+    const dlab_gossip_params *p = s->p;
+    const double slice = (double)(s->end - s->begin) / 2 / (double)(p->crashes + !p->crashes);
+    dlab_stream(s->ctx, &s->fate, DLAB_PURPOSE_FAULT, 0);
+    if (dlab_sampler_init(&s->restart, &p->restart, s->ctx->pool, 0, &s->ctx->arena, &s->ctx->err))
+        return s->ctx->err.code;
+    for (int64_t k = 0; k < p->crashes; k++) {
+        const int64_t at = s->begin + (int64_t)(((double)k + dlab_rng_unit(&s->fate)) * slice);
+        if (dlab_swim_plan(s, at, DLAB_SWIM_CRASH, 0, 0, 0)) return s->ctx->err.code;
+    }
+    if (p->churn > 0 && dlab_swim_plan(s, s->begin, DLAB_SWIM_CHURN, 0, 0, 0)) return s->ctx->err.code;
+    int64_t cut;
+    if (dlab_gossip_cut(p, &cut, s->ctx)) return s->ctx->err.code;
+    if (cut > 0 && (dlab_swim_plan(s, s->begin, DLAB_SWIM_CUT, 0, 0, 0) ||
+                    dlab_swim_plan(s, s->begin + cut, DLAB_SWIM_HEAL, 0, 0, 0)))
+        return s->ctx->err.code;
+    return dlab_wants(s->ctx, s->table) ? dlab_swim_plan(s, 0, DLAB_SWIM_SERIES, 0, 0, 0) : DLAB_OK;
+}
+
+int dlab_swim_take(dlab_swim *s, const dlab_event *event)
+{
+    switch (event->kind) {
+    case DLAB_SWIM_PROBE: return dlab_swim_probe(s, event);
+    case DLAB_SWIM_TIMEOUT: return dlab_swim_timeout(s, event);
+    case DLAB_SWIM_NACK: return dlab_swim_nack(s, event);
+    case DLAB_SWIM_LETTER: return dlab_swim_letter(s, event);
+    case DLAB_SWIM_GOSSIP: return dlab_swim_gossip(s, event);
+    case DLAB_SWIM_SUSPECTED: return dlab_swim_suspected(s, event);
+    case DLAB_SWIM_SYNC: return dlab_swim_sync(s, event);
+    case DLAB_SWIM_REJOIN: return dlab_swim_rejoin(s, event);
+    case DLAB_SWIM_CRASH:
+    case DLAB_SWIM_CHURN: return dlab_swim_crash(s, event);
+    case DLAB_SWIM_RESTART: return dlab_swim_restart(s, event);
+    case DLAB_SWIM_CUT:
+    case DLAB_SWIM_HEAL: s->cut = event->kind == DLAB_SWIM_CUT; return DLAB_OK;
+    default: return dlab_swim_series(s, event);
+    }
+}
+
+dlab_swim dlab_swim_of(const dlab_gossip_params *p)
+{
+    const double n = (double)p->nodes, scale = fmax(1, log10(n));
+    const int64_t wanted = (int64_t)p->suspicion_mult - 2;
+    const int64_t limit = p->retransmit_mult * (int64_t)ceil(log10(n + 1));
+    dlab_swim s = { .p = p,
+                    .count = (uint32_t)p->nodes,
+                    .border = dlab_gossip_border(p),
+                    .begin = ns_of(p->warmup),
+                    .end = ns_of(p->duration),
+                    .interval = ns_of(p->probe_interval),
+                    .timeout = ns_of(p->probe_timeout),
+                    .period = ns_of(p->period),
+                    .hop = ns_of(p->rtt / 2),
+                    .suspicion = ns_of(p->suspicion_mult * scale * p->probe_interval) };
+    s.summed = s.begin;
+    s.send_limit = (uint32_t)(p->mode == DLAB_GOSSIP_LPBCAST ? p->fanout : limit);
+    if (wanted > 0 && p->nodes - 2 >= wanted)
+        s.witnesses = (uint32_t)(wanted < DLAB_WITNESSES_MAX ? wanted : DLAB_WITNESSES_MAX);
+    return s;
+}
+
+int dlab_swim_open(dlab_swim *s, const dlab_gossip_params *p, dlab_swim_metrics *m, int table, dlab_ctx *ctx)
+{
+    *s = dlab_swim_of(p);
+    s->m = m;
+    s->ctx = ctx;
+    s->table = table;
+    if (dlab_scheduler_open(&s->scheduler, ctx->arena.memory, &ctx->err) || open_nodes(s) || plan_faults(s))
+        return ctx->err.code;
+    return DLAB_OK;
+}
+
+bool dlab_swim_next(dlab_swim *s)
+{
+    dlab_event event;
+    const int64_t before = s->scheduler.now;
+    const bool more = dlab_next(&s->scheduler, s->end, &event);
+    s->node_seconds += (double)s->up * (double)((more ? event.time : s->end) - before) * 1e-9;
+    if (!more || (s->scheduler.fired % 8 == 0 && dlab_step(s->ctx, 1))) return false;
+    return dlab_swim_take(s, &event) == DLAB_OK && dlab_opinions_settle(&s->views, s->running) == DLAB_OK;
+}
+
+void dlab_swim_close(dlab_swim *s)
+{
+    dlab_scheduler_close(&s->scheduler);
+    dlab_swim_close_records(s);
+}
+
+int dlab_swim_run(const dlab_gossip_params *p, dlab_swim_metrics *m, int table, dlab_ctx *ctx)
+{
+    dlab_swim s;
+    if (dlab_swim_open(&s, p, m, table, ctx) == DLAB_OK)
+        while (dlab_swim_next(&s)) continue;
+    if (ctx->err.code == DLAB_OK) {
+        s.scheduler.now = s.end;
+        dlab_swim_sum_views(&s);
+        for (uint32_t i = 0; i < s.count; i++)
+            if (s.running[i]) dlab_swim_count_questions(&s, i);
+        dlab_ratio_add(&m->message_rate, s.messages / s.node_seconds, s.node_seconds);
+        ctx->fingerprint = s.scheduler.fingerprint | 1u;
+    }
+    dlab_swim_close(&s);
+    /* Views, news and suspicion timers all grow with the square of the nodes that disagree. */
+    dlab_refuse_if_exhausted(ctx, (double)p->nodes, "nodes that disagree about each other",
+                             "use fewer nodes, a shorter partition or less churn");
+    return ctx->err.code;
+}

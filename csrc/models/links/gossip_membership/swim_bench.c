@@ -1,0 +1,277 @@
+/* See swim_bench.h. No rule of the protocol is in this file: it only translates between the two forms of a
+ * state, and drops timers and messages that the handlers would ignore. */
+#include "models/links/gossip_membership/swim_bench.h"
+
+#include <string.h>
+
+enum { CLAIM_MASK = (1 << SWIM_CLAIM_BITS) - 1 };
+_Static_assert(DLAB_SWIM_REJOIN < 8, "the timers of a member are the bits of one byte");
+
+/* Nothing is measured: the measured time never begins, and every crash counts as noticed already. */
+void dlab_swim_bench_open(dlab_swim_bench *b, const dlab_swim *service, uint32_t in_flight)
+{
+    dlab_swim *s = &b->swim;
+    *s = *service;
+    b->ctx = (dlab_ctx){ .poll_at = UINT64_MAX };
+    b->metrics = (dlab_swim_metrics){ .false_suspicions = 0 };
+    b->in_flight = in_flight;
+    s->bench = b;
+    s->ctx = &b->ctx;
+    s->m = &b->metrics;
+    s->begin = s->summed = INT64_MAX;
+    s->nodes = b->nodes;
+    s->running = b->running;
+    s->dead_to = b->dead_to;
+    s->records = b->records;
+    s->record_capacity = sizeof b->records / sizeof *b->records;
+    s->views = (dlab_opinions){ .differ = b->differ, .disputed = b->disputed, .disputed_count = s->count };
+    for (uint32_t i = 0; i < s->count; i++) {
+        b->rows[i] = &b->blocks[i];
+        b->differ[i] = &b->rows[i];
+        b->disputed[i] = i;
+    }
+}
+
+static void load_suspicions(dlab_swim *s, uint32_t node, const swim_member *m)
+{
+    for (uint32_t member = 0; member < s->count; member++) {
+        if (m->watched[member] == 0) continue;
+        uint64_t key;
+        dlab_suspicion_record *record = dlab_swim_record(s, node, member, &key);
+        uint32_t count = 0;
+        *record = (dlab_suspicion_record){ .key = key, .claim = m->watched[member] };
+        for (uint32_t k = 0; k < s->count; k++)
+            if (m->witnesses[member] >> k & 1) record->witnesses[count++] = k;
+        record->confirmations = count - 1;
+        s->record_count++;
+    }
+}
+
+static void load_member(dlab_swim_bench *b, uint32_t i, const swim_member *m)
+{
+    dlab_swim *s = &b->swim;
+    dlab_swim_node *n = &b->nodes[i];
+    *n = (dlab_swim_node){ .incarnation = m->incarnation,
+                           .awareness = m->awareness,
+                           .target = m->target,
+                           .ticket = m->ticket,
+                           .asked = m->asked,
+                           .nacks = m->nacks,
+                           .waiting = m->waiting,
+                           .gossips = m->timers >> DLAB_SWIM_GOSSIP & 1,
+                           .detected = true,
+                           .agreed = true,
+                           .probed = true,
+                           .start = m->start,
+                           .stride = m->stride,
+                           .place = m->place,
+                           .news_count = m->news_count,
+                           .news_capacity = SWIM_NODES,
+                           .slow = -1,
+                           .news = b->news[i] };
+    for (uint32_t k = 0; k < m->news_count; k++)
+        n->news[k] = (dlab_news){ m->news[k].member, m->news[k].claim, m->news[k].from, m->news[k].sent };
+    for (uint32_t member = 0; member < s->count; member++) {
+        b->blocks[member].cells[i] = m->view[member] + 1u;
+        n->dead += dlab_claim_opinion(m->view[member]) == DLAB_MEMBER_DEAD;
+    }
+    b->running[i] = !m->down;
+    b->dead_to[i] = SWIM_NODES; /* it is only counted up and down */
+    s->up += !m->down;
+    s->carriers += m->news_count > 0;
+    if (s->p->lifeguard) load_suspicions(s, i, m);
+}
+
+void dlab_swim_bench_load(dlab_swim_bench *b, const swim_state *state)
+{
+    dlab_swim *s = &b->swim;
+    memcpy(&b->state, state, swim_state_length(state));
+    b->fixed_draws = b->crowded = false;
+    b->draws.count = b->contacted = 0;
+    b->metrics.promises = (dlab_violations){ 0 };
+    b->letters[0].next = &b->letters[1];
+    b->letters[1].next = NULL;
+    s->free_letters = b->letters;
+    s->up = s->carriers = 0;
+    s->record_count = 0;
+    s->messages = 0;
+    if (s->p->lifeguard) memset(b->records, 0, sizeof b->records);
+    for (uint32_t i = 0; i < s->count; i++) load_member(b, i, &state->members[i]);
+}
+
+/* --- Instead of time and chance */
+
+/* An acknowledgement without news counts only at the node whose probe waits for it. Tickets only grow, so
+ * what does not count at some moment never will. */
+static bool is_void(const dlab_swim_bench *b, const swim_message *m)
+{
+    const dlab_swim_node *origin = &b->nodes[m->origin];
+    const bool awaited = origin->waiting && origin->ticket == m->ticket;
+    if (m->kind == SWIM_NACK_TIMER) return !awaited;
+    if (m->count > 0) return false;
+    if (m->kind == DLAB_LETTER_ACK || m->kind == DLAB_LETTER_NACK) return m->to == m->origin && !awaited;
+    return m->kind == DLAB_LETTER_GOSSIP;
+}
+
+static void launch(dlab_swim_bench *b, const swim_message *m)
+{
+    swim_state *state = &b->state;
+    if (is_void(b, m)) return;
+    if (state->flying >= b->in_flight) {
+        b->crowded = true;
+        return;
+    }
+    uint32_t i = state->flying++;
+    for (; i > 0 && memcmp(&state->flight[i - 1], m, sizeof *m) > 0; i--)
+        state->flight[i] = state->flight[i - 1];
+    state->flight[i] = *m;
+}
+
+/* Who has made a claim matters only to Lifeguard, and only for a suspicion. */
+static uint8_t claimant(const dlab_swim *s, const dlab_news *news)
+{
+    return s->p->lifeguard && dlab_claim_opinion(news->claim) == DLAB_MEMBER_SUSPECT ? (uint8_t)news->from
+                                                                                     : 0;
+}
+
+static void send(dlab_swim_bench *b, dlab_letter *letter, uint32_t to)
+{
+    const bool of_probe = letter->kind <= DLAB_LETTER_NACK;
+    swim_message m = { .kind = (uint8_t)letter->kind,
+                       .to = (uint8_t)to,
+                       .from = (uint8_t)letter->from,
+                       .about = letter->kind == DLAB_LETTER_ASK ? (uint8_t)letter->about : 0,
+                       .origin = of_probe ? (uint8_t)letter->origin : 0,
+                       .ticket = of_probe ? (uint8_t)letter->ticket : 0,
+                       .count = (uint8_t)letter->count };
+    for (uint32_t k = 0; k < letter->count; k++) {
+        const dlab_news *news = &letter->news[k];
+        m.news[k].member_and_claim = (uint8_t)(news->member << SWIM_CLAIM_BITS | (news->claim & CLAIM_MASK));
+        m.news[k].from = claimant(&b->swim, news);
+    }
+    launch(b, &m);
+    letter->next = b->swim.free_letters;
+    b->swim.free_letters = letter;
+}
+
+void dlab_swim_bench_plan(dlab_swim *s, const dlab_event *event)
+{
+    dlab_swim_bench *b = s->bench;
+    swim_member *m = &b->state.members[event->node];
+    switch (event->kind) {
+    case DLAB_SWIM_LETTER: send(b, (dlab_letter *)(uintptr_t)event->a, event->node); break;
+    case DLAB_SWIM_SUSPECTED: m->watched[event->a] = (uint8_t)event->b; break;
+    case DLAB_SWIM_NACK:
+        launch(b, &(swim_message){ .kind = SWIM_NACK_TIMER,
+                                   .to = (uint8_t)event->node,
+                                   .origin = (uint8_t)event->a,
+                                   .ticket = (uint8_t)event->b });
+        break;
+    default: m->timers |= (uint8_t)(1u << event->kind);
+    }
+}
+
+uint32_t dlab_swim_bench_draw(dlab_swim *s, uint32_t node, uint32_t n, dlab_swim_suits *suits, uint32_t arg)
+{
+    swim_draws *d = &s->bench->draws;
+    uint32_t results[SWIM_NODES] = { 0 }, count = 0;
+    for (uint32_t drawn = 0; drawn < n; drawn++)
+        if (suits == NULL || suits(s, node, drawn, arg)) results[count++] = drawn;
+    uint32_t drawn = results[0];
+    if (count > 1 && !s->bench->fixed_draws) {
+        d->limit[d->count] = (uint8_t)count;
+        drawn = results[d->digit[d->count++]];
+    }
+    s->bench->contacted |= 1u << (drawn + (n < s->count && drawn >= node)); /* among the others, or all */
+    return drawn;
+}
+
+dlab_event dlab_swim_bench_land(dlab_swim_bench *b, uint32_t i, bool copy_stays)
+{
+    swim_state *state = &b->state;
+    const swim_message m = state->flight[i];
+    if (!copy_stays) memmove(&state->flight[i], &state->flight[i + 1], (--state->flying - i) * sizeof m);
+    if (m.kind == SWIM_NACK_TIMER)
+        return (dlab_event){ .kind = DLAB_SWIM_NACK, .node = m.to, .a = m.origin, .b = m.ticket };
+    dlab_letter *letter = dlab_swim_write(&b->swim, m.from, m.kind);
+    letter->about = m.about;
+    letter->origin = m.origin;
+    letter->ticket = m.ticket;
+    for (; letter->count < m.count; letter->count++) {
+        const unsigned both = m.news[letter->count].member_and_claim;
+        letter->news[letter->count] = (dlab_news){ .member = both >> SWIM_CLAIM_BITS,
+                                                   .claim = both & CLAIM_MASK,
+                                                   .from = m.news[letter->count].from };
+    }
+    return (dlab_event){ .kind = DLAB_SWIM_LETTER, .node = m.to, .a = (uintptr_t)letter };
+}
+
+/* --- Back into a state */
+
+static uint8_t witnesses_of(const dlab_swim *s, uint32_t node, uint32_t member)
+{
+    uint64_t key;
+    const dlab_suspicion_record *record = dlab_swim_record(s, node, member, &key);
+    unsigned bits = 0;
+    for (uint32_t k = 0; k <= record->confirmations; k++) bits |= 1u << record->witnesses[k];
+    return (uint8_t)bits;
+}
+
+static void save_probes(const dlab_swim *s, const dlab_swim_node *n, swim_member *m)
+{
+    const bool exhausted = n->place == s->count - 1;
+    m->ticket = (uint8_t)n->ticket;
+    if (n->waiting) {
+        m->waiting = true;
+        m->target = (uint8_t)n->target;
+        m->asked = s->p->lifeguard ? (uint8_t)n->asked : 0;
+        m->nacks = (uint8_t)n->nacks;
+    }
+    if (!n->waiting) m->timers &= (uint8_t) ~(1u << DLAB_SWIM_TIMEOUT);
+    if (m->down || n->stride == 0) return;
+    m->start = exhausted ? 0 : (uint8_t)n->start;
+    m->stride = exhausted ? 1 : (uint8_t)n->stride;
+    m->place = (uint8_t)n->place;
+}
+
+static void save_member(dlab_swim_bench *b, uint32_t i)
+{
+    const dlab_swim *s = &b->swim;
+    const dlab_swim_node *n = &b->nodes[i];
+    const swim_member before = b->state.members[i];
+    swim_member *m = &b->state.members[i];
+    *m = (swim_member){ .down = !b->running[i] };
+    if (!m->down) {
+        m->incarnation = (uint8_t)n->incarnation;
+        m->awareness = (uint8_t)n->awareness;
+        m->timers = before.timers;
+    }
+    save_probes(s, n, m);
+    for (; m->news_count < n->news_count; m->news_count++) {
+        const dlab_news *news = &n->news[m->news_count];
+        m->news[m->news_count] = (swim_news){ (uint8_t)news->member, (uint8_t)news->claim, claimant(s, news),
+                                              (uint8_t)news->sent };
+    }
+    for (uint32_t member = 0; member < s->count && member < SWIM_NODES; member++) {
+        m->view[member] = (uint8_t)(b->blocks[member].cells[i] - 1);
+        if (m->down || before.watched[member] == 0 || before.watched[member] != m->view[member]) continue;
+        m->watched[member] = before.watched[member];
+        if (s->p->lifeguard) m->witnesses[member] = witnesses_of(s, i, member);
+    }
+}
+
+bool dlab_swim_bench_save(dlab_swim_bench *b)
+{
+    swim_state *state = &b->state;
+    uint32_t kept = 0;
+    bool fits = true;
+    for (uint32_t i = 0; i < b->swim.count; i++) {
+        save_member(b, i);
+        fits &= dlab_claim_of(b->nodes[i].incarnation, DLAB_MEMBER_DEAD) <= CLAIM_MASK;
+    }
+    for (uint32_t i = 0; i < state->flying; i++)
+        if (!is_void(b, &state->flight[i])) state->flight[kept++] = state->flight[i];
+    state->flying = (uint8_t)kept;
+    state->broken = (uint8_t)b->metrics.promises.broken;
+    return fits;
+}

@@ -1,0 +1,319 @@
+/* Probes and gossip: who writes to whom, and what is answered. */
+#include "models/links/gossip_membership/swim_internal.h"
+
+enum { LETTERS = 32 };
+static const double NACK_AFTER = 0.8; /* of the timeout, as in Lifeguard */
+
+dlab_letter *dlab_swim_write(dlab_swim *s, uint32_t from, uint32_t kind)
+{
+    if (s->free_letters == NULL) {
+        dlab_letter *more = dlab_alloc(s->ctx, LETTERS, sizeof *more);
+        if (more == NULL) return NULL;
+        for (int i = 0; i < LETTERS; i++) {
+            more[i].next = s->free_letters;
+            s->free_letters = &more[i];
+        }
+    }
+    dlab_letter *letter = s->free_letters;
+    s->free_letters = letter->next;
+    letter->kind = kind;
+    letter->from = from;
+    letter->count = 0;
+    return letter;
+}
+
+static void discard(dlab_swim *s, dlab_letter *letter)
+{
+    letter->next = s->free_letters;
+    s->free_letters = letter;
+}
+
+int dlab_swim_send(dlab_swim *s, dlab_letter *letter, uint32_t to)
+{
+    dlab_swim_node *n = &s->nodes[letter->from];
+    const bool only_asks = letter->kind == DLAB_LETTER_QUESTION && s->p->mode == DLAB_GOSSIP_PULL;
+    if (!only_asks) dlab_swim_take_news(s, letter->from, letter);
+    s->messages++;
+    const bool lost = s->p->loss > 0 && dlab_rng_unit(&n->chances) < s->p->loss;
+    if (!lost && s->running[to] && dlab_swim_connected(s, letter->from, to))
+        return dlab_swim_plan(s, s->scheduler.now + s->hop, DLAB_SWIM_LETTER, to, (uintptr_t)letter, 0);
+    discard(s, letter);
+    return DLAB_OK;
+}
+
+/* Other nodes are drawn by their place among all but this node. */
+static bool is_not_dead(dlab_swim *s, uint32_t node, uint32_t drawn, uint32_t but)
+{
+    const uint32_t other = drawn + (drawn >= node);
+    return other != but && dlab_claim_opinion(dlab_opinions_get(&s->views, node, other)) != DLAB_MEMBER_DEAD;
+}
+
+uint32_t dlab_swim_other(dlab_swim *s, uint32_t node, uint32_t but)
+{
+    dlab_swim_node *n = &s->nodes[node];
+    const bool held_dead =
+        but != UINT32_MAX && dlab_claim_opinion(dlab_opinions_get(&s->views, node, but)) == DLAB_MEMBER_DEAD;
+    if (n->dead + 1 + (but != UINT32_MAX && !held_dead) >= s->count) return UINT32_MAX;
+    const uint32_t k = dlab_swim_draw(s, node, s->count - 1, is_not_dead, but);
+    return k + (k >= node);
+}
+
+static uint32_t common_divisor(uint32_t a, uint32_t b)
+{
+    while (b != 0) {
+        const uint32_t rest = a % b;
+        a = b;
+        b = rest;
+    }
+    return a;
+}
+
+static bool meets_all(dlab_swim *s, uint32_t node, uint32_t drawn, uint32_t others)
+{
+    (void)s;
+    (void)node;
+    return common_divisor(1 + drawn, others) == 1;
+}
+
+/* A random start and a random stride that meets every other member: each is equally likely to be at each
+ * place of the order, which is all that the time to the first probe depends on. */
+static void order_probes(dlab_swim *s, uint32_t node)
+{
+    dlab_swim_node *n = &s->nodes[node];
+    const uint32_t others = s->count - 1;
+    n->place = 0;
+    n->start = dlab_swim_draw(s, node, others, NULL, 0);
+    n->stride = 1 + dlab_swim_draw(s, node, others, meets_all, others);
+}
+
+void dlab_swim_enter_order(dlab_swim *s, uint32_t node)
+{
+    order_probes(s, node);
+    s->nodes[node].place = dlab_swim_draw(s, node, s->count - 1, NULL, 0);
+}
+
+/* Whom to probe next; members that it holds dead are passed over. */
+static uint32_t next_target(dlab_swim *s, uint32_t node)
+{
+    dlab_swim_node *n = &s->nodes[node];
+    const uint32_t others = s->count - 1;
+    if (s->p->probe_order == DLAB_PROBE_RANDOM) return dlab_swim_other(s, node, UINT32_MAX);
+    if (n->dead >= others) return UINT32_MAX;
+    for (;;) {
+        if (n->place == others) order_probes(s, node);
+        const uint32_t k = (uint32_t)((n->start + (uint64_t)n->place++ * n->stride) % others);
+        const uint32_t other = k + (k >= node);
+        if (dlab_claim_opinion(dlab_opinions_get(&s->views, node, other)) != DLAB_MEMBER_DEAD) return other;
+    }
+}
+
+static void be_aware(dlab_swim_node *n, int by)
+{
+    const int now = (int)n->awareness + by;
+    n->awareness = (uint32_t)(now < 0 ? 0 : now > DLAB_AWARENESS_MAX ? DLAB_AWARENESS_MAX : now);
+}
+
+/* Nobody has reached the target of the last probe. */
+static int suspect(dlab_swim *s, uint32_t node)
+{
+    dlab_swim_node *n = &s->nodes[node];
+    const dlab_claim held = dlab_opinions_get(&s->views, node, n->target);
+    if (s->p->lifeguard) be_aware(n, n->asked > 0 ? (int)n->asked - (int)n->nacks : 1);
+    if (dlab_claim_opinion(held) == DLAB_MEMBER_DEAD) return DLAB_OK;
+    const dlab_news news = { .member = n->target,
+                             .claim = dlab_claim_of(dlab_claim_incarnation(held), DLAB_MEMBER_SUSPECT),
+                             .from = node };
+    if (dlab_claim_opinion(held) == DLAB_MEMBER_ALIVE && s->running[n->target] &&
+        dlab_swim_connected(s, node, n->target) && s->scheduler.now >= s->begin)
+        s->m->false_suspicions++;
+    return dlab_swim_hear(s, node, &news);
+}
+
+/* Has anybody probed a crashed member yet? */
+static void note_probe(dlab_swim *s, uint32_t target)
+{
+    dlab_swim_node *n = &s->nodes[target];
+    if (s->running[target] || n->probed) return;
+    n->probed = true;
+    dlab_ratio_add(&s->m->first_probe, 1 + (double)((s->scheduler.now - n->since) / s->interval), 1);
+}
+
+int dlab_swim_probe(dlab_swim *s, const dlab_event *event)
+{
+    const uint32_t node = event->node;
+    dlab_swim_node *n = &s->nodes[node];
+    if (!s->running[node] || event->a != n->life) return DLAB_OK;
+    if (n->ticket > 0 && s->running[n->target] && dlab_swim_connected(s, node, n->target) &&
+        event->time >= s->begin)
+        dlab_ratio_add(&s->m->failed_probes, n->waiting, 1);
+    if (n->waiting && suspect(s, node)) return s->ctx->err.code;
+    n->waiting = false;
+    if (dlab_swim_plan(s, event->time + s->interval * (1 + (int64_t)n->awareness), DLAB_SWIM_PROBE, node,
+                       n->life, 0))
+        return s->ctx->err.code;
+    const uint32_t target = next_target(s, node);
+    if (target == UINT32_MAX) return DLAB_OK;
+    n->target = target;
+    n->ticket++;
+    n->waiting = true;
+    n->asked = n->nacks = 0;
+    note_probe(s, target);
+    dlab_letter *ping = dlab_swim_write(s, node, DLAB_LETTER_PING);
+    if (ping == NULL) return s->ctx->err.code;
+    ping->origin = node;
+    ping->ticket = n->ticket;
+    const dlab_claim held = dlab_opinions_get(&s->views, node, target);
+    if (dlab_claim_opinion(held) == DLAB_MEMBER_SUSPECT) /* so that it can refute at once */
+        ping->news[ping->count++] = (dlab_news){ .member = target, .claim = held, .from = node };
+    return dlab_swim_send(s, ping, target) ||
+                   dlab_swim_plan(s, event->time + s->timeout, DLAB_SWIM_TIMEOUT, node, n->ticket, n->life)
+               ? s->ctx->err.code
+               : DLAB_OK;
+}
+
+int dlab_swim_timeout(dlab_swim *s, const dlab_event *event)
+{
+    const uint32_t node = event->node;
+    dlab_swim_node *n = &s->nodes[node];
+    if (!n->waiting || event->a != n->ticket || event->b != n->life || !s->running[node]) return DLAB_OK;
+    for (int64_t k = 0; k < s->p->indirect_probes; k++) {
+        const uint32_t helper = dlab_swim_other(s, node, n->target);
+        if (helper == UINT32_MAX) return DLAB_OK;
+        dlab_letter *ask = dlab_swim_write(s, node, DLAB_LETTER_ASK);
+        if (ask == NULL) return s->ctx->err.code;
+        ask->origin = node;
+        ask->ticket = n->ticket;
+        ask->about = n->target;
+        n->asked++;
+        if (dlab_swim_send(s, ask, helper)) return s->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+/* Send a short letter that belongs to a probe. */
+static int reply(dlab_swim *s, uint32_t from, uint32_t kind, uint32_t to, uint32_t origin, uint32_t ticket)
+{
+    dlab_letter *letter = dlab_swim_write(s, from, kind);
+    if (letter == NULL) return s->ctx->err.code;
+    letter->origin = origin;
+    letter->ticket = ticket;
+    return dlab_swim_send(s, letter, to);
+}
+
+/* A helper tells that it is there, though the target does not answer. Only then: the probe still waits. */
+int dlab_swim_nack(dlab_swim *s, const dlab_event *event)
+{
+    const uint32_t origin = (uint32_t)event->a, ticket = (uint32_t)event->b;
+    const dlab_swim_node *n = &s->nodes[origin];
+    if (!s->running[event->node] || !n->waiting || n->ticket != ticket) return DLAB_OK;
+    return reply(s, event->node, DLAB_LETTER_NACK, origin, origin, ticket);
+}
+
+/* Somebody asks this node to probe another one. */
+static int help(dlab_swim *s, uint32_t node, const dlab_letter *ask)
+{
+    if (reply(s, node, DLAB_LETTER_PING, ask->about, ask->origin, ask->ticket)) return s->ctx->err.code;
+    if (!s->p->lifeguard) return DLAB_OK;
+    return dlab_swim_plan(s, s->scheduler.now + (int64_t)(NACK_AFTER * (double)s->timeout), DLAB_SWIM_NACK,
+                          node, ask->origin, ask->ticket);
+}
+
+static int answer(dlab_swim *s, uint32_t node, const dlab_letter *letter)
+{
+    dlab_swim_node *n = &s->nodes[node];
+    const bool mine = letter->origin == node && letter->ticket == n->ticket && n->waiting;
+    switch (letter->kind) {
+    case DLAB_LETTER_PING:
+        return reply(s, node, DLAB_LETTER_ACK, letter->from, letter->origin, letter->ticket);
+    case DLAB_LETTER_ACK:
+        if (letter->origin != node)
+            return reply(s, node, DLAB_LETTER_ACK, letter->origin, letter->origin, letter->ticket);
+        if (!mine) return DLAB_OK;
+        n->waiting = false;
+        if (s->p->lifeguard) be_aware(n, -1);
+        return DLAB_OK;
+    case DLAB_LETTER_ASK: return help(s, node, letter);
+    case DLAB_LETTER_NACK: n->nacks += mine; return DLAB_OK;
+    case DLAB_LETTER_QUESTION: return reply(s, node, DLAB_LETTER_GOSSIP, letter->from, node, 0);
+    default: return DLAB_OK;
+    }
+}
+
+int dlab_swim_letter(dlab_swim *s, const dlab_event *event)
+{
+    dlab_letter *letter = (dlab_letter *)(uintptr_t)event->a;
+    const dlab_swim_node *n = &s->nodes[event->node];
+    if (n->slow >= 0 && s->running[event->node] && dlab_trouble_at(&s->troubles[n->slow], event->time))
+        return dlab_swim_plan(s, dlab_trouble_change(&s->troubles[n->slow], event->time), DLAB_SWIM_LETTER,
+                              event->node, event->a, 0);
+    int code = DLAB_OK;
+    if (s->running[event->node]) {
+        for (uint32_t k = 0; k < letter->count && code == DLAB_OK; k++)
+            code = dlab_swim_hear(s, event->node, &letter->news[k]);
+        if (code == DLAB_OK) code = answer(s, event->node, letter);
+    }
+    discard(s, letter);
+    return code;
+}
+
+static bool everybody_asks(const dlab_swim *s)
+{
+    return s->p->mode == DLAB_GOSSIP_PULL || s->p->mode == DLAB_GOSSIP_PUSH_PULL;
+}
+
+int dlab_swim_plan_gossip(dlab_swim *s, uint32_t node)
+{
+    dlab_swim_node *n = &s->nodes[node];
+    const int64_t now = s->scheduler.now;
+    if (n->gossips || !s->running[node]) return DLAB_OK;
+    dlab_swim_count_questions(s, node);
+    n->gossips = true;
+    const int64_t rounds = now < n->phase ? 0 : (now - n->phase) / s->period + 1;
+    return dlab_swim_plan(s, n->phase + rounds * s->period, DLAB_SWIM_GOSSIP, node, n->life, 0);
+}
+
+int dlab_swim_wake_gossip(dlab_swim *s, uint32_t node)
+{
+    if (!everybody_asks(s)) return dlab_swim_plan_gossip(s, node);
+    if (s->carriers > 1) return DLAB_OK; /* all are awake */
+    if (dlab_step(s->ctx, 1 + s->count / 50)) return s->ctx->err.code;
+    for (uint32_t i = 0; i < s->count; i++)
+        if (dlab_swim_plan_gossip(s, i)) return s->ctx->err.code;
+    return DLAB_OK;
+}
+
+/* While nobody has news, questions and their answers change nothing. */
+void dlab_swim_count_questions(dlab_swim *s, uint32_t node)
+{
+    dlab_swim_node *n = &s->nodes[node];
+    const int64_t now = s->scheduler.now;
+    if (!everybody_asks(s) || n->gossips) return;
+    const double before = n->last_tick < n->phase ? 0 : (double)((n->last_tick - n->phase) / s->period + 1);
+    const double rounds = now < n->phase ? 0 : (double)((now - n->phase) / s->period + 1);
+    s->messages += (rounds - before) * (double)s->p->fanout * (2 - s->p->loss);
+    n->last_tick = now;
+}
+
+int dlab_swim_gossip(dlab_swim *s, const dlab_event *event)
+{
+    const uint32_t node = event->node;
+    const bool asks = everybody_asks(s);
+    dlab_swim_node *n = &s->nodes[node];
+    if (!s->running[node] || event->a != n->life) return DLAB_OK;
+    n->last_tick = event->time;
+    n->gossips = false;
+    if (asks ? s->carriers == 0 : n->news_count == 0) {
+        if (asks) n->last_tick--; /* this round is counted later */
+        return DLAB_OK;
+    }
+    for (int64_t f = 0; f < s->p->fanout; f++) {
+        const uint32_t to = dlab_swim_other(s, node, UINT32_MAX);
+        if (to == UINT32_MAX) break;
+        if (!asks && n->news_count == 0) break;
+        dlab_letter *letter = dlab_swim_write(s, node, asks ? DLAB_LETTER_QUESTION : DLAB_LETTER_GOSSIP);
+        if (letter == NULL) return s->ctx->err.code;
+        if (dlab_swim_send(s, letter, to)) return s->ctx->err.code;
+    }
+    n->gossips = true;
+    return dlab_swim_plan(s, event->time + s->period, DLAB_SWIM_GOSSIP, node, n->life, 0);
+}

@@ -1,0 +1,144 @@
+/* What is measured: how long it takes to notice a crash, how often the service is wrong, and how far the
+ * views of the nodes differ. */
+#include <math.h>
+
+#include "models/links/gossip_membership/swim_internal.h"
+
+const dlab_field dlab_swim_metric_fields[] = {
+    DLAB_FIELD(dlab_swim_metrics, detection_time, .unit = "s", .max = INFINITY, .group = "Membership",
+               .doc = "Time from a crash until some node declares the crashed node dead."),
+    DLAB_FIELD(dlab_swim_metrics, agreement_time, .unit = "s", .max = INFINITY,
+               .doc = "Time from a crash until all running nodes hold the crashed node dead."),
+    DLAB_FIELD(dlab_swim_metrics, first_probe, .min = 1, .max = INFINITY, .may_be_nan = true,
+               .doc = "Probe intervals from a crash to the first probe of the crashed node, counting the one "
+                      "it falls into."),
+    DLAB_FIELD(
+        dlab_swim_metrics, failed_probes, DLAB_MEASURED_SHARE,
+        .doc =
+            "Share of the probes of running, connected nodes that get no answer, not even through others."),
+    DLAB_FIELD(dlab_swim_metrics, divergence, DLAB_MEASURED_SHARE,
+               .doc = "Probability that two running nodes disagree whether a third one is dead, over time."),
+    DLAB_FIELD(dlab_swim_metrics, wrong_views, DLAB_MEASURED_SHARE,
+               .doc = "Share of wrong entries in the lists of the running nodes: the dead held alive, the "
+                      "living held dead."),
+    DLAB_FIELD(dlab_swim_metrics, false_suspicions, DLAB_COUNTED,
+               .doc = "How often a node suspects a running one after a probe."),
+    DLAB_FIELD(dlab_swim_metrics, false_positives, DLAB_COUNTED,
+               .doc = "How often a running, connected node is declared dead; once for each incarnation."),
+    DLAB_FIELD(dlab_swim_metrics, healthy_accused, DLAB_COUNTED,
+               .doc = "Those of the false positives that are about nodes which are never slow."),
+    DLAB_FIELD(dlab_swim_metrics, message_rate, .unit = "1/s", .max = INFINITY, .may_be_nan = true,
+               .doc = "Messages that a running node sends per second."),
+    DLAB_END,
+};
+
+const dlab_field dlab_views_columns[] = {
+    DLAB_FIELD(dlab_views_row, time, .unit = "s", .max = INFINITY, .doc = "Time."),
+    DLAB_FIELD(dlab_views_row, divergence, .max = 1 + 1e-9,
+               .doc = "Probability that two running nodes disagree whether a third one is dead."),
+    DLAB_FIELD(dlab_views_row, wrong_views, .max = 1 + 1e-9,
+               .doc = "Share of wrong entries in the lists of the running nodes."),
+    DLAB_FIELD(dlab_views_row, running, .max = INFINITY, .doc = "Number of running nodes."),
+    DLAB_FIELD(dlab_views_row, suspected, .max = INFINITY,
+               .doc = "Number of members that a running node suspects."),
+    DLAB_FIELD(dlab_views_row, declared_dead, .max = INFINITY,
+               .doc = "Number of members that a running node holds dead."),
+    DLAB_END,
+};
+
+/* A member of which d of o observers say that it is dead: two of them disagree with probability
+ * 2 d (o - d) / (o (o - 1)). A running member does not observe itself. */
+static void views_now(const dlab_swim *s, double *divergence, double *wrong)
+{
+    const double n = s->count, up = s->up;
+    const double observers[2] = { up, up - 1 }, members[2] = { n - up, up };
+    double apart = 0, entries = 0;
+    *wrong = s->sums.once[1] + members[0] * observers[0] - s->sums.once[0];
+    for (int k = 0; k < 2; k++) {
+        const double o = observers[k];
+        entries += members[k] * o;
+        if (o > 1) apart += 2 * (o * s->sums.once[k] - s->sums.squared[k]) / (o * (o - 1));
+    }
+    *divergence = apart / n;
+    *wrong = entries > 0 ? *wrong / entries : 0;
+}
+
+void dlab_swim_sum_views(dlab_swim *s)
+{
+    const int64_t now = s->scheduler.now;
+    if (now <= s->summed) return;
+    const double passed = (double)(now - s->summed) * 1e-9;
+    double divergence, wrong;
+    views_now(s, &divergence, &wrong);
+    dlab_ratio_add(&s->m->divergence, divergence, passed);
+    dlab_ratio_add(&s->m->wrong_views, wrong, passed);
+    s->summed = now;
+}
+
+void dlab_swim_note_agreement(dlab_swim *s, uint32_t member)
+{
+    dlab_swim_node *n = &s->nodes[member];
+    if (s->running[member] || n->agreed || !n->detected || s->dead_to[member] < s->up) return;
+    n->agreed = true;
+    dlab_histogram_record(&s->m->agreement_time, s->scheduler.now - n->since);
+}
+
+void dlab_swim_count_dead(dlab_swim *s, uint32_t member, int by)
+{
+    const double before = s->dead_to[member], after = before + by;
+    const int side = s->running[member];
+    dlab_swim_sum_views(s);
+    s->dead_to[member] = (uint32_t)after;
+    s->sums.once[side] += by;
+    s->sums.squared[side] += after * after - before * before;
+    dlab_swim_note_agreement(s, member);
+}
+
+void dlab_swim_move_member(dlab_swim *s, uint32_t member, bool running)
+{
+    const double dead = s->dead_to[member];
+    s->sums.once[!running] -= dead;
+    s->sums.squared[!running] -= dead * dead;
+    s->sums.once[running] += dead;
+    s->sums.squared[running] += dead * dead;
+    s->running[member] = running;
+    s->up = running ? s->up + 1 : s->up - 1;
+}
+
+void dlab_swim_declared(dlab_swim *s, uint32_t node, uint32_t member, dlab_claim claim)
+{
+    dlab_swim_node *n = &s->nodes[member];
+    const int64_t now = s->scheduler.now, least = s->suspicion;
+    if (!s->running[member]) {
+        if (!n->detected) dlab_histogram_record(&s->m->detection_time, now - n->since);
+        n->detected = true;
+        return;
+    }
+    /* A node that has just come back was dead when it was suspected. */
+    if (!dlab_swim_connected(s, node, member) || now - n->since < least || n->accused == claim) return;
+    n->accused = claim;
+    if (now < s->begin) return;
+    s->m->false_positives++;
+    s->m->healthy_accused += n->slow < 0;
+}
+
+int dlab_swim_series(dlab_swim *s, const dlab_event *event)
+{
+    dlab_views_row row = { .time = (double)event->time * 1e-9, .running = s->up };
+    views_now(s, &row.divergence, &row.wrong_views);
+    if (dlab_step(s->ctx, 1 + s->count / 100)) return s->ctx->err.code;
+    for (uint32_t k = 0; k < s->count; k++) row.declared_dead += s->dead_to[k] > 0;
+    for (uint32_t k = 0; k < s->views.disputed_count; k++) {
+        const uint32_t member = s->views.disputed[k];
+        bool suspected = false;
+        if (dlab_step(s->ctx, 1 + s->count / 1000)) return s->ctx->err.code;
+        for (uint32_t i = 0; i < s->count && !suspected; i++)
+            suspected = s->running[i] && i != member &&
+                        dlab_claim_opinion(dlab_opinions_get(&s->views, i, member)) == DLAB_MEMBER_SUSPECT;
+        row.suspected += suspected;
+    }
+    return dlab_emit(s->ctx, s->table, &row) ||
+                   dlab_swim_plan(s, event->time + s->interval, DLAB_SWIM_SERIES, 0, 0, 0)
+               ? s->ctx->err.code
+               : DLAB_OK;
+}

@@ -1,0 +1,226 @@
+/* What a node makes of news: it adopts a claim or not, answers one about itself, passes news on, and gives up
+ * on members that it has suspected for too long. */
+#include <math.h>
+
+#include "models/links/gossip_membership/swim_internal.h"
+
+enum { FIRST_RECORDS = 64, FIRST_NEWS = 8 };
+
+static uint64_t key_of(uint32_t node, uint32_t member) { return (uint64_t)(node + 1) << 32 | member; }
+
+static size_t place_of(const dlab_swim *s, uint64_t key)
+{
+    return (size_t)((key * UINT64_C(0x9e3779b97f4a7c15)) >> 20) & (s->record_capacity - 1);
+}
+
+/* The record of a suspicion, or the free place where it belongs. */
+static dlab_suspicion_record *find(const dlab_swim *s, uint64_t key)
+{
+    size_t i = place_of(s, key);
+    while (s->records[i].key != 0 && s->records[i].key != key) i = (i + 1) & (s->record_capacity - 1);
+    return &s->records[i];
+}
+
+dlab_suspicion_record *dlab_swim_record(const dlab_swim *s, uint32_t node, uint32_t member, uint64_t *key)
+{
+    *key = key_of(node, member);
+    return find(s, *key);
+}
+
+void dlab_swim_close_records(dlab_swim *s)
+{
+    dlab_memory_free(s->ctx->arena.memory, s->records, s->record_capacity * sizeof *s->records);
+}
+
+static int grow(dlab_swim *s)
+{
+    const size_t before = s->record_capacity, after = before > 0 ? 2 * before : FIRST_RECORDS;
+    dlab_suspicion_record *old = s->records;
+    if (2 * s->record_count < before) return DLAB_OK;
+    dlab_suspicion_record *more =
+        dlab_memory_zeroed(s->ctx->arena.memory, after * sizeof *more, &s->ctx->err);
+    if (more == NULL) return s->ctx->err.code;
+    s->records = more;
+    s->record_capacity = after;
+    for (size_t i = 0; i < before; i++)
+        if (old[i].key != 0) *find(s, old[i].key) = old[i];
+    dlab_memory_free(s->ctx->arena.memory, old, before * sizeof *old);
+    return DLAB_OK;
+}
+
+/* Take a record out, and move those behind it that would no longer be found. */
+static void forget(dlab_swim *s, dlab_suspicion_record *record)
+{
+    const size_t mask = s->record_capacity - 1;
+    size_t hole = (size_t)(record - s->records);
+    s->record_count--;
+    for (size_t i = (hole + 1) & mask; s->records[i].key != 0; i = (i + 1) & mask) {
+        const size_t home = place_of(s, s->records[i].key);
+        if (((i - home) & mask) < ((i - hole) & mask)) continue;
+        s->records[hole] = s->records[i];
+        hole = i;
+    }
+    s->records[hole].key = 0;
+}
+
+/* Time until a suspicion ends. With Lifeguard it is six times the usual one at first, and falls to the usual
+ * one with the logarithm of the number of confirmations. */
+static int64_t patience(const dlab_swim *s, uint32_t confirmations)
+{
+    const double least = (double)s->suspicion, most = 6 * least;
+    if (s->witnesses == 0) return s->suspicion;
+    const double part = log(confirmations + 1.0) / log(s->witnesses + 1.0);
+    return (int64_t)(most - part * (most - least));
+}
+
+int dlab_swim_watch_suspect(dlab_swim *s, uint32_t node, const dlab_news *news)
+{
+    const dlab_event event = { .time = s->scheduler.now + (s->p->lifeguard ? patience(s, 0) : s->suspicion),
+                               .kind = DLAB_SWIM_SUSPECTED,
+                               .node = node,
+                               .a = news->member,
+                               .b = (uint64_t)s->nodes[node].life << 32 | news->claim };
+    dlab_handle timer = { 0 }; /* in a search it matches no event: time does not matter there */
+    if (s->bench != NULL) dlab_swim_bench_plan(s, &event);
+    else timer = dlab_schedule(&s->scheduler, &event, 1);
+    if (s->bench == NULL && timer.word == 0) return s->ctx->err.code;
+    if (!s->p->lifeguard) return DLAB_OK;
+    if (grow(s)) return s->ctx->err.code;
+    dlab_suspicion_record *record = find(s, key_of(node, news->member));
+    if (record->key != 0) (void)dlab_cancel(&s->scheduler, record->timer);
+    else s->record_count++;
+    *record = (dlab_suspicion_record){ .key = key_of(node, news->member),
+                                       .claim = news->claim,
+                                       .witnesses = { news->from },
+                                       .begun = s->scheduler.now,
+                                       .timer = timer };
+    return DLAB_OK;
+}
+
+/* The node no longer suspects the member. Without Lifeguard its timer runs out and finds that out. */
+static void stop_watching(dlab_swim *s, uint32_t node, uint32_t member)
+{
+    dlab_suspicion_record *record = s->p->lifeguard ? find(s, key_of(node, member)) : NULL;
+    if (record == NULL || record->key == 0) return;
+    (void)dlab_cancel(&s->scheduler, record->timer);
+    forget(s, record);
+}
+
+/* Somebody else suspects the member too. */
+static int confirm(dlab_swim *s, uint32_t node, const dlab_news *news)
+{
+    if (!s->p->lifeguard) return DLAB_OK;
+    dlab_suspicion_record *record = find(s, key_of(node, news->member));
+    if (record->key == 0 || record->claim != news->claim || record->confirmations >= s->witnesses)
+        return DLAB_OK;
+    for (uint32_t k = 0; k <= record->confirmations; k++)
+        if (record->witnesses[k] == news->from) return DLAB_OK;
+    record->witnesses[++record->confirmations] = news->from;
+    const int64_t at = record->begun + patience(s, record->confirmations);
+    record->timer = dlab_rearm(&s->scheduler, record->timer, at > s->scheduler.now ? at : s->scheduler.now);
+    return s->ctx->err.code != DLAB_OK ? s->ctx->err.code : dlab_swim_queue_news(s, node, news);
+}
+
+/* Put news in front of what has been sent before. News about the same member takes the place of older. */
+int dlab_swim_queue_news(dlab_swim *s, uint32_t node, const dlab_news *news)
+{
+    dlab_swim_node *n = &s->nodes[node];
+    const bool first = n->news_count == 0;
+    uint32_t at = 0;
+    while (at < n->news_count && n->news[at].member != news->member) at++;
+    if (at == n->news_count && at == n->news_capacity && at < DLAB_NEWS_QUEUE_MAX) {
+        const uint32_t capacity = at > 0 ? 2 * at : FIRST_NEWS;
+        dlab_news *more = dlab_alloc(s->ctx, capacity, sizeof *more);
+        if (more == NULL) return s->ctx->err.code;
+        if (at > 0) memcpy(more, n->news, at * sizeof *more);
+        n->news = more;
+        n->news_capacity = capacity;
+    }
+    if (at == DLAB_NEWS_QUEUE_MAX) at--;
+    else if (at == n->news_count) n->news_count++;
+    memmove(n->news + 1, n->news, at * sizeof *n->news);
+    n->news[0] = *news;
+    n->news[0].sent = 0;
+    s->carriers += first;
+    return first ? dlab_swim_wake_gossip(s, node) : DLAB_OK;
+}
+
+void dlab_swim_drop_news(dlab_swim *s, uint32_t node)
+{
+    s->carriers -= s->nodes[node].news_count > 0;
+    s->nodes[node].news_count = 0;
+}
+
+/* The news that has been sent least often goes into the letter. The list is in that order. */
+void dlab_swim_take_news(dlab_swim *s, uint32_t node, dlab_letter *letter)
+{
+    dlab_swim_node *n = &s->nodes[node];
+    const uint32_t room = DLAB_NEWS_IN_LETTER - letter->count;
+    const uint32_t taken = n->news_count < room ? n->news_count : room;
+    if (taken == 0) return;
+    dlab_news *sent = letter->news + letter->count;
+    memcpy(sent, n->news, taken * sizeof *n->news);
+    letter->count += taken;
+    uint32_t next = taken, at = 0; /* merge what was sent into what was not */
+    for (uint32_t k = 0; k < taken; k++) {
+        while (next < n->news_count && n->news[next].sent <= sent[k].sent) n->news[at++] = n->news[next++];
+        n->news[at] = sent[k];
+        n->news[at++].sent++;
+    }
+    while (n->news_count > 0 && n->news[n->news_count - 1].sent >= s->send_limit) n->news_count--;
+    s->carriers -= n->news_count == 0;
+}
+
+/* A claim about the node itself: it refutes what hurts it. */
+static int answer(dlab_swim *s, uint32_t node, dlab_claim heard)
+{
+    dlab_swim_node *n = &s->nodes[node];
+    if (!dlab_claim_hurts(heard, n->incarnation)) return DLAB_OK;
+    n->incarnation = dlab_claim_answer(heard, n->incarnation, s->p->bug);
+    if (n->incarnation > DLAB_INCARNATION_MAX)
+        return dlab_fail(&s->ctx->err, DLAB_ELIMIT, "a node has refuted more than %d claims",
+                         DLAB_INCARNATION_MAX);
+    if (s->p->lifeguard && n->awareness < DLAB_AWARENESS_MAX) n->awareness++;
+    const dlab_news news = { .member = node,
+                             .claim = dlab_claim_of(n->incarnation, DLAB_MEMBER_ALIVE),
+                             .from = node };
+    if (!dlab_claim_wins(news.claim, heard, s->p->bug))
+        dlab_break(&s->m->promises, 1 + DLAB_CLAIM_REFUTATIONS_WIN);
+    return dlab_swim_queue_news(s, node, &news);
+}
+
+int dlab_swim_hear(dlab_swim *s, uint32_t node, const dlab_news *news)
+{
+    if (news->member == node) return answer(s, node, news->claim);
+    const dlab_claim held = dlab_opinions_get(&s->views, node, news->member);
+    const dlab_opinion opinion = dlab_claim_opinion(news->claim);
+    if (!dlab_claim_wins(news->claim, held, s->p->bug))
+        return held == news->claim && opinion == DLAB_MEMBER_SUSPECT ? confirm(s, node, news) : DLAB_OK;
+    if (dlab_claim_incarnation(news->claim) < dlab_claim_incarnation(held))
+        dlab_break(&s->m->promises, 1 + DLAB_CLAIM_INCARNATIONS_GROW);
+    const int dead = (opinion == DLAB_MEMBER_DEAD) - (dlab_claim_opinion(held) == DLAB_MEMBER_DEAD);
+    if (dlab_opinions_set(&s->views, node, news->member, news->claim)) return s->ctx->err.code;
+    if (dead != 0) {
+        s->nodes[node].dead += (uint32_t)dead;
+        dlab_swim_count_dead(s, news->member, dead);
+    }
+    if (opinion == DLAB_MEMBER_SUSPECT && dlab_swim_watch_suspect(s, node, news)) return s->ctx->err.code;
+    if (opinion != DLAB_MEMBER_SUSPECT && dlab_claim_opinion(held) == DLAB_MEMBER_SUSPECT)
+        stop_watching(s, node, news->member);
+    return dlab_swim_queue_news(s, node, news);
+}
+
+int dlab_swim_suspected(dlab_swim *s, const dlab_event *event)
+{
+    const uint32_t node = event->node, member = (uint32_t)event->a;
+    const dlab_claim claim = (dlab_claim)event->b;
+    if (s->p->lifeguard) forget(s, find(s, key_of(node, member)));
+    if (!s->running[node] || s->nodes[node].life != event->b >> 32 ||
+        dlab_opinions_get(&s->views, node, member) != claim)
+        return DLAB_OK;
+    const dlab_news news = { .member = member,
+                             .claim = dlab_claim_of(dlab_claim_incarnation(claim), DLAB_MEMBER_DEAD),
+                             .from = node };
+    dlab_swim_declared(s, node, member, news.claim);
+    return dlab_swim_hear(s, node, &news);
+}

@@ -1,0 +1,399 @@
+/* Which links are cut, and who can still work? A partition strikes a full mesh of nodes at time 0. Agents
+ * probe the links at an interval, report a link as cut after some consecutive losses, and together report a
+ * matrix. The model measures how often the matrix is right, how long a verdict takes, and what the cut leaves
+ * to a protocol: components, majorities, a leader and its clients. One run tries many cuts: all sets of
+ * links, or a random sample.
+ *
+ * Assumptions: a probe goes one way and is counted where it arrives, so both directions are told apart (an
+ * echo could not do that); reports travel on another network; probes are lost independently; agents never
+ * fail. Verdicts are read when the last probe sent within `duration` has timed out, and compared with the
+ * truth at `duration`. What a link is worth to a protocol is judged by both directions, and for a flapping
+ * link while it is down.
+ *
+ * The kinds of cuts follow Alquraan et al., An Analysis of Network-Partitioning Failures in Cloud Systems
+ * (OSDI 2018) and Alfatafta et al., Toward a Generic Fault Tolerance Technique for Partial Network
+ * Partitioning (OSDI 2020); links that lose large packets are those of RFC 2923, section 2.1. */
+#include <math.h>
+#include <stdio.h>
+
+#include "models/links/partition_probe/cut_report.h"
+#include "models/links/partition_probe/probes.h"
+
+#define BUGS(X)                                                                                 \
+    X(NONE, "none", "Verdicts as they should be.", NULL, NULL)                                  \
+    X(CUT_ASSUMED_SYMMETRIC, "cut_assumed_symmetric",                                           \
+      "A link that is cut in one direction is reported as cut in both.", "theory.false_cut",    \
+      "kind=one_way cut_links=3 probe_loss=0.2 probes_per_verdict=2")                           \
+    X(ONE_LOSS_IS_A_CUT, "one_loss_is_a_cut", "A single lost probe makes the verdict \"cut\".", \
+      "theory.false_cut", "probe_loss=0.1 probes_per_verdict=2")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+#define METHODS(X) X(METHOD_SAMPLE, "sample") X(METHOD_EXHAUSTIVE, "exhaustive")
+#define VERDICTS(X) X(VERDICT_UP, "up") X(VERDICT_CUT, "cut") X(VERDICT_UNSEEN, "unseen")
+enum { METHODS(DLAB_CODE) };
+enum { VERDICTS(DLAB_CODE) };
+enum { TRIALS_MAX = 1000000, PROBES_MAX = 1000000 };
+
+typedef struct params {
+    dlab_cut_params cut;
+    dlab_probe_params probe;
+    int64_t vantage_points;
+    double duration;
+    int32_t method;
+    int64_t trials;
+    int32_t bug;
+} params;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, cut, dlab_cut_fields),
+    DLAB_GROUP(params, probe, dlab_probe_fields, .group = "Probes"),
+    DLAB_FIELD(params, vantage_points, DLAB_OFF(0), .min = 1, .max = DLAB_CUT_NODES_MAX, .low = 1, .high = 6,
+               .doc =
+                   "Number of agents, at the first nodes; each watches both directions of its node's links. "
+                   "None: an agent at every node."),
+    DLAB_FIELD(params, duration, .unit = "s", .dflt = 30, .min = 1e-3, .max = 1e6, .low = 5, .high = 120,
+               .doc = "Time from the start of the cut to the last probe that counts."),
+    DLAB_FIELD(params, method, .choices = DLAB_NAMES(METHODS), .group = "Cuts tried",
+               .doc = "sample: random cuts; exhaustive: every set of links once, at most 2^20 sets."),
+    DLAB_FIELD(params, trials, .dflt = 200, .min = 1, .max = TRIALS_MAX, .low = 10, .high = 10000,
+               .log_scale = true, .doc = "Number of random cuts, if method = sample."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+typedef struct metrics {
+    dlab_ratio verdict_accuracy, false_cut, missed_cut, cuts_found, coverage, recovered, diagnosed;
+    dlab_histogram time_to_verdict;
+    dlab_cut_metrics left;
+    int64_t link_sets;
+} metrics;
+
+static const dlab_field metric_fields[] = {
+    DLAB_FIELD(metrics, verdict_accuracy, DLAB_MEASURED_SHARE,
+               .doc = "Share of watched directions with a correct verdict."),
+    DLAB_FIELD(metrics, false_cut, DLAB_MEASURED_SHARE,
+               .doc = "Share of working, watched directions reported as cut."),
+    DLAB_FIELD(metrics, missed_cut, DLAB_MEASURED_SHARE,
+               .doc = "Share of cut, watched directions reported as up."),
+    DLAB_FIELD(metrics, cuts_found, DLAB_MEASURED_SHARE,
+               .doc = "Share of cut directions, watched or not, reported as cut."),
+    DLAB_FIELD(metrics, coverage, DLAB_MEASURED_SHARE, .doc = "Share of directions that an agent watches."),
+    DLAB_FIELD(
+        metrics, recovered, DLAB_MEASURED_SHARE,
+        .doc = "Share of cuts whose reported matrix is entirely right; unwatched directions count as up."),
+    DLAB_FIELD(metrics, diagnosed, DLAB_MEASURED_SHARE,
+               .doc = "Share of cuts whose reported matrix has the right shape: whole, complete, partial or "
+                      "one_way."),
+    DLAB_FIELD(metrics, time_to_verdict, .unit = "s", .max = INFINITY,
+               .doc = "Time from the cut to the first verdict \"cut\", of the directions that got one."),
+    DLAB_GROUP(metrics, left, dlab_cut_metric_fields),
+    DLAB_FIELD(metrics, link_sets, DLAB_COUNTED, .doc = "Number of cuts tried."),
+    DLAB_END,
+};
+
+typedef struct matrix_row {
+    int64_t cut, from, to;
+    bool reachable;
+    int32_t verdict;
+} matrix_row;
+
+static const dlab_field matrix_columns[] = {
+    DLAB_FIELD(matrix_row, cut, .max = INFINITY, .doc = "Number of the cut."),
+    DLAB_FIELD(matrix_row, from, .max = INFINITY, .doc = "Sending node."),
+    DLAB_FIELD(matrix_row, to, .max = INFINITY, .doc = "Receiving node."),
+    DLAB_FIELD(matrix_row, reachable, .doc = "Whether messages arrive."),
+    DLAB_FIELD(matrix_row, verdict, .choices = DLAB_NAMES(VERDICTS), .doc = "What the agents report."),
+    DLAB_END,
+};
+
+enum { MATRIX_TABLE, CUTS_TABLE };
+static const dlab_table output_tables[] = {
+    DLAB_ROWS(matrix, "Every direction of every cut: the truth and the verdict."),
+    DLAB_CUTS_TABLE,
+    { .name = NULL },
+};
+
+static uint32_t agents_of(const params *p)
+{
+    return (uint32_t)(p->vantage_points > 0 ? p->vantage_points : p->cut.nodes);
+}
+
+static dlab_probes probes_of(const params *p)
+{
+    return (dlab_probes){ .p = p->probe,
+                          .duration = p->duration,
+                          .period = p->cut.kind == DLAB_CUT_FLAPPING ? p->cut.flap_period : 0 };
+}
+
+static double sets_of(const params *p)
+{
+    const dlab_cuts cuts = dlab_cuts_of(&p->cut);
+    return p->method == METHOD_EXHAUSTIVE ? dlab_cuts_sets(&cuts) : (double)p->trials;
+}
+
+/* Units of work: the probes of all directions from one node. */
+static uint64_t work_of_node(const params *p)
+{
+    const double probes = p->duration / p->probe.probe_interval + (double)p->probe.probes_per_verdict;
+    return (uint64_t)((double)(p->cut.nodes - 1) * (50 + probes) / 200);
+}
+
+/* The same of one cut, with what is left. */
+static uint64_t work_of(const params *p) { return 2 + (uint64_t)p->cut.nodes * work_of_node(p); }
+
+/* One cut under trial: the links that are left, as the protocol sees them and as they are at `duration`, and
+ * what the agents report (unwatched directions count as up). */
+typedef struct trial {
+    const params *p;
+    metrics *m;
+    dlab_ctx *ctx;
+    int64_t number;
+    double weight;
+    dlab_reach left, truth, said;
+    uint64_t watched[DLAB_CUT_NODES_MAX];
+} trial;
+
+/* Where in its period a flapping link is when the trouble begins; the same for both directions. */
+static double shift_of(const trial *t, uint32_t a, uint32_t b)
+{
+    dlab_rng rng;
+    if (t->p->cut.kind != DLAB_CUT_FLAPPING) return 0;
+    const uint32_t low = a < b ? a : b, high = a < b ? b : a;
+    dlab_stream(t->ctx, &rng, DLAB_PURPOSE_TIMER, (uint64_t)t->number << 12 | low << 6 | high);
+    return dlab_rng_unit(&rng) * t->p->cut.flap_period;
+}
+
+static int probe_all(trial *t)
+{
+    const params *p = t->p;
+    const uint32_t n = (uint32_t)p->cut.nodes, agents = agents_of(p);
+    const uint64_t work = work_of_node(p);
+    dlab_probes probes = probes_of(p);
+    if (p->bug == BUG_ONE_LOSS_IS_A_CUT) probes.p.probes_per_verdict = 1;
+    dlab_reach_whole(&t->truth, n);
+    dlab_reach_whole(&t->said, n);
+    for (uint32_t a = 0; a < n; a++) {
+        t->watched[a] = 0;
+        if (dlab_step(t->ctx, work)) return t->ctx->err.code;
+        for (uint32_t b = 0; b < n; b++) {
+            if (a == b) continue;
+            const bool cut = !(t->left.to[a] >> b & 1u);
+            const bool blocked = cut && dlab_cut_stops(&p->cut, p->probe.probe_size);
+            const double shift = cut ? shift_of(t, a, b) : 0;
+            const bool down = cut && dlab_probes_down(&probes, p->duration + shift);
+            if (down && dlab_cut_stops(&p->cut, p->cut.message_size)) t->truth.to[a] &= ~(UINT64_C(1) << b);
+            if (a >= agents && b >= agents) continue;
+            double first;
+            dlab_rng rng;
+            dlab_stream(t->ctx, &rng, DLAB_PURPOSE_CHANCE, (uint64_t)t->number << 12 | a << 6 | b);
+            t->watched[a] |= UINT64_C(1) << b;
+            if (dlab_probes_watch(&probes, blocked, shift, &rng, &first))
+                t->said.to[a] &= ~(UINT64_C(1) << b);
+            if (cut && !isnan(first) && t->weight > 0)
+                dlab_histogram_record(&t->m->time_to_verdict, dlab_ns(first));
+        }
+    }
+    for (uint32_t a = 0; a < n && p->bug == BUG_CUT_ASSUMED_SYMMETRIC; a++)
+        for (uint32_t b = 0; b < n; b++)
+            if (!(t->said.to[b] >> a & 1u)) t->said.to[a] &= ~(UINT64_C(1) << b);
+    return DLAB_OK;
+}
+
+static int judge_verdicts(trial *t)
+{
+    metrics *m = t->m;
+    const int64_t n = t->p->cut.nodes;
+    for (int64_t a = 0; a < n; a++)
+        for (int64_t b = 0; b < n; b++) {
+            if (a == b) continue;
+            const bool up = t->truth.to[a] >> b & 1u, said_up = t->said.to[a] >> b & 1u;
+            const bool watched = t->watched[a] >> b & 1u;
+            dlab_ratio_add(&m->coverage, watched, t->weight);
+            if (!up) dlab_ratio_add(&m->cuts_found, !said_up, t->weight);
+            if (watched) dlab_ratio_add(&m->verdict_accuracy, up == said_up, t->weight);
+            if (watched) dlab_ratio_add(up ? &m->false_cut : &m->missed_cut, up != said_up, t->weight);
+            if (!dlab_wants(t->ctx, MATRIX_TABLE)) continue;
+            const int32_t verdict = watched ? (said_up ? VERDICT_UP : VERDICT_CUT) : VERDICT_UNSEEN;
+            const matrix_row row = { t->number, a, b, up, verdict };
+            if (dlab_emit(t->ctx, MATRIX_TABLE, &row)) return t->ctx->err.code;
+        }
+    return DLAB_OK;
+}
+
+static int judge_survival(trial *t)
+{
+    const dlab_cut_params *cut = &t->p->cut;
+    metrics *m = t->m;
+    dlab_cut_row row;
+    dlab_reach left = t->left;
+    if (!dlab_cut_stops(cut, cut->message_size)) dlab_reach_whole(&left, left.nodes);
+    dlab_cut_judge(&left, t->weight, &m->left, &row);
+    row.cut = t->number;
+    row.shape = dlab_reach_shape(&t->truth);
+    row.diagnosis = dlab_reach_shape(&t->said);
+    dlab_ratio_add(&m->recovered, dlab_reach_same(&t->truth, &t->said), t->weight);
+    dlab_ratio_add(&m->diagnosed, row.shape == row.diagnosis, t->weight);
+    return dlab_emit(t->ctx, CUTS_TABLE, &row);
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    trial t = { .p = p, .m = m, .ctx = ctx };
+    dlab_cuts cuts = dlab_cuts_of(&p->cut);
+    const bool all = p->method == METHOD_EXHAUSTIVE;
+    if (dlab_cuts_open(&cuts, ctx)) return ctx->err.code;
+    do {
+        dlab_rng rng;
+        if (dlab_step(ctx, 2)) return ctx->err.code;
+        t.weight = 1;
+        if (all) {
+            t.weight = dlab_cuts_take(&cuts, &t.left);
+        } else {
+            dlab_stream(ctx, &rng, DLAB_PURPOSE_FAULT, (uint64_t)t.number);
+            dlab_cuts_draw(&cuts, &rng, &t.left);
+        }
+        if (probe_all(&t) || judge_verdicts(&t) || judge_survival(&t)) return ctx->err.code;
+        t.number++;
+    } while (all ? dlab_cuts_next(&cuts) : t.number < p->trials);
+    m->link_sets = t.number;
+    return DLAB_OK;
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const dlab_cut_params *cut = &p->cut;
+    const dlab_cuts cuts = dlab_cuts_of(cut);
+    (void)pool;
+    if (cut->zones > cut->nodes)
+        return dlab_fail(err, DLAB_EINVAL, "zones = %lld must be at most nodes = %lld", (long long)cut->zones,
+                         (long long)cut->nodes);
+    if (p->vantage_points > cut->nodes)
+        return dlab_fail(err, DLAB_EINVAL, "vantage_points = %lld must be at most nodes = %lld",
+                         (long long)p->vantage_points, (long long)cut->nodes);
+    if (cut->kind != DLAB_CUT_COMPLETE && cut->cut_links > (int64_t)cuts.count)
+        return dlab_fail(err, DLAB_EINVAL, "cut_links = %lld, but only %u %s between zones can be cut",
+                         (long long)cut->cut_links, cuts.count,
+                         cuts.directed ? "directions of links" : "links");
+    if (p->duration / p->probe.probe_interval > PROBES_MAX)
+        return dlab_fail(err, DLAB_EINVAL, "duration / probe_interval = %g probes of a link; at most %d",
+                         p->duration / p->probe.probe_interval, PROBES_MAX);
+    if (p->method == METHOD_EXHAUSTIVE && dlab_cuts_sets(&cuts) > DLAB_CUT_SETS_MAX)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "method = exhaustive would try %.4g sets of links; at most %d: use method = sample",
+                         dlab_cuts_sets(&cuts), DLAB_CUT_SETS_MAX);
+    return DLAB_OK;
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    const dlab_cut_params *cut = &p->cut;
+    const double run_of_probes = (double)(p->probe.probes_per_verdict - 1) * p->probe.probe_interval;
+    (void)pool;
+    if (cut->kind == DLAB_CUT_MTU && dlab_cut_stops(cut, cut->message_size) &&
+        !dlab_cut_stops(cut, p->probe.probe_size)) {
+        (void)snprintf(text, size,
+                       "a cut link delivers %lld-byte probes but loses %lld-byte messages (mtu = %lld)",
+                       (long long)p->probe.probe_size, (long long)cut->message_size, (long long)cut->mtu);
+        return true;
+    }
+    if (cut->kind == DLAB_CUT_FLAPPING && cut->flap_period / 2 < run_of_probes) {
+        (void)snprintf(
+            text, size,
+            "a flapping link is down for %.4g s at a time, but %lld consecutive probes take %.4g s",
+            cut->flap_period / 2, (long long)p->probe.probes_per_verdict, run_of_probes);
+        return true;
+    }
+    return false;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    (void)pool;
+    return sets_of(params_) * (double)work_of(params_);
+}
+
+static const char *const theory_columns[] = { "false_cut",    "missed_cut",
+                                              "coverage",     "time_to_verdict_mean",
+                                              "connected",    "majority",
+                                              "quorum_nodes", NULL };
+
+/* Only a share that a run of this size is expected to show: a simulated zero would prove nothing. */
+static double seen_share(double share, double cases)
+{
+    return cases > 0 && (share == 0 || share * cases >= 1) ? share : NAN;
+}
+
+static void theory_of_verdicts(const params *p, double *false_cut, double *missed, double *time)
+{
+    const dlab_probes probes = probes_of(p);
+    const dlab_cuts cuts = dlab_cuts_of(&p->cut);
+    const double n = cuts.nodes, k = (double)p->probe.probes_per_verdict, r = n - agents_of(p);
+    const double chance = pow(p->probe.probe_loss, k), sets = sets_of(p);
+    const double links =
+        p->cut.cut_links < 0 ? p->cut.cut_probability * cuts.count : (double)p->cut.cut_links;
+    const double cut = cuts.directed ? links : 2 * links, seen = n * (n - 1) - r * (r - 1);
+    const bool complete = p->cut.kind == DLAB_CUT_COMPLETE;
+    if (p->cut.kind == DLAB_CUT_FLAPPING || !dlab_cut_stops(&p->cut, p->cut.message_size)) return;
+    const double up = !complete ? seen - cut : n > 2 ? seen / 2 : 0;
+    *false_cut = seen_share(chance, sets * fmax(up, 0));
+    if (!dlab_cut_stops(&p->cut, p->probe.probe_size)) {
+        *missed = seen_share(1 - chance, sets * cut);
+    } else if (p->duration >= k * p->probe.probe_interval && (cut > 0 || complete)) {
+        *missed = 0;
+        *time = dlab_probes_wait(&probes);
+    }
+}
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_cuts cuts = dlab_cuts_of(&p->cut);
+    const double n = cuts.nodes, r = n - agents_of(p);
+    dlab_cut_law law;
+    for (int i = 0; theory_columns[i] != NULL; i++) values[i] = NAN;
+    values[2] = 1 - r * (r - 1) / (n * (n - 1));
+    theory_of_verdicts(p, &values[0], &values[1], &values[3]);
+    dlab_assume(ctx, dlab_cut_stops(&p->cut, p->cut.message_size), NULL, "a cut that stops the messages");
+    dlab_assume(ctx, p->cut.kind != DLAB_CUT_FLAPPING, "false_cut missed_cut time_to_verdict",
+                "links that do not flap");
+    dlab_explain_nan(ctx, "false_cut",
+                     "working links, and a run in which a false verdict is expected or impossible");
+    dlab_explain_nan(ctx, "missed_cut", "cut links, and a run that is long enough for their verdicts");
+    dlab_explain_nan(ctx, "time_to_verdict",
+                     "cut links that stop the probes, and a run that is long enough for a verdict");
+    dlab_explain_nan(ctx, NULL,
+                     "that each link between two nodes is cut independently, with cut_probability");
+    const bool all_alike =
+        cuts.zones == cuts.nodes && p->cut.kind != DLAB_CUT_COMPLETE && p->cut.cut_links < 0;
+    if (!all_alike || !dlab_cut_stops(&p->cut, p->cut.message_size)) return DLAB_OK;
+    const double one = p->cut.cut_probability, down = cuts.directed ? 1 - (1 - one) * (1 - one) : one;
+    if (dlab_cut_law_of(cuts.nodes, down, &law, ctx)) return ctx->err.code;
+    values[4] = law.connected, values[5] = law.majority, values[6] = law.quorum;
+    return DLAB_OK;
+}
+
+const dlab_model dlab_links_partition_probe = {
+    DLAB_DESCRIPTOR,
+    .name = "links.partition_probe",
+    .headline = "x=probe_loss y=false_cut probes_per_verdict=1",
+    .title = "Which links are cut, and who can still work",
+    .doc =
+        "A partition strikes a full mesh of nodes: complete, partial, one way, flapping, or for large "
+        "messages only. Agents probe the links and report a matrix of verdicts. The model judges the matrix "
+        "and counts the components, majorities, leaders and clients that the cut leaves, over all sets of "
+        "links or a random sample.",
+    .leaves_out = "agents that fail, and reports that get lost",
+    .source = "Alquraan et al. (OSDI 2018); Alfatafta et al. (OSDI 2020); Gilbert (Annals of Mathematical "
+              "Statistics 30, 1959); RFC 2923",
+    .outputs = output_tables,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    DLAB_THEORY,
+};

@@ -1,0 +1,373 @@
+/* How long does a transfer take over a link that loses packets, and what limits it: bandwidth, the window,
+ * or the losses? One sender and one receiver, over a link with a constant delay; the protocol is a
+ * parameter. Packets and acknowledgements are lost, repeated and delayed independently of each other.
+ *
+ * With protocol=two_generals nothing is transferred: the model tries all rules by which two generals
+ * could agree on an attack over such a link.
+ *
+ * The protocols and their sources are in reliable_channel.h. */
+#include <math.h>
+#include <stdio.h>
+
+#include <distlab/vocabulary.h>
+#include <distlab/world.h>
+
+#include "models/links/reliable_channel/reliable_channel.h"
+#include "engine/sim/world_internal.h"
+
+#define BUGS(X)                                                                                             \
+    X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                            \
+    X(WINDOW_OVER_HALF, "window_over_half_sequence_space",                                                  \
+      "There are only window + 1 sequence numbers, so that the receiver takes a repeated packet for a new " \
+      "one "                                                                                                \
+      "(selective_repeat).",                                                                                \
+      "payload_intact", "protocol=selective_repeat loss=0.05 reps=5")                                       \
+    X(DUPLICATE_ACK_ADVANCES, "duplicate_ack_advances",                                                     \
+      "A repeated acknowledgement counts for the next packet, which is never sent again.",                  \
+      "done_means_received", "loss=0.05 reps=5")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+enum { WINDOW_MAX = 1 << 16 };
+/* Some minutes; and some seconds where most of them only repeat packets. */
+static const double TRANSMISSIONS_MAX = 1e9, REPETITIONS_MAX = 1e8;
+
+typedef struct params {
+    int32_t protocol;
+    int64_t send_window, sequence_bits;
+    double timeout, payload;
+    int64_t mss, handshake_rtts;
+    double rtt, bandwidth, loss, ack_loss, duplicate, reorder;
+    int64_t exchange;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_ratio transfer_rate, utilisation;
+    double completion_time;
+    dlab_ratio transmissions, window_mean;
+    double transfer_rate_limit, window_limit;
+    double lone_attack, joint_attack, safe_rules;
+    int64_t violations;
+} metrics;
+
+#define CHANCE DLAB_SHARE, .high = 0.2
+static const dlab_field param_fields[] = {
+    DLAB_FIELD(
+        params, protocol, .choices = DLAB_NAMES(DLAB_CHANNEL_PROTOCOLS), .dflt = DLAB_CHANNEL_AIMD,
+        .group = "Protocol",
+        .doc =
+            "How lost packets are repeated. aimd: as TCP does; two_generals: no transfer, but the question "
+            "whether two sides can be sure to agree."),
+    DLAB_FIELD(params, send_window, .dflt = 32, .min = 1, .max = WINDOW_MAX, .low = 1, .high = 1000,
+               .log_scale = true, .doc = "Largest number of packets under way (all but stop_and_wait)."),
+    DLAB_FIELD(params, sequence_bits, .dflt = 32, .min = 1, .max = 32, .low = 4, .high = 32,
+               .doc = "Length of sequence numbers in bits (all but aimd, which has 32)."),
+    DLAB_FIELD(params, timeout, .unit = "s", .display = "ms", .dflt = INFINITY, DLAB_OFF(INFINITY),
+               .min = 1e-6, .max = 1e6, .low = 0.01, .high = 1, .log_scale = true,
+               .doc =
+                   "Time after which a packet without an acknowledgement is sent again. None: as soon as the "
+                   "acknowledgement of a full window must have come."),
+    DLAB_FIELD(params, payload, DLAB_BYTES, .dflt = 1e6, .low = 1e3, .high = 1e8, .group = "Transfer",
+               .doc = "Number of bytes to transfer."),
+    DLAB_FIELD(params, mss, .unit = "byte", .dflt = 1460, .min = 1, .max = 65495, .low = 500, .high = 9000,
+               .doc = "Largest payload of a packet. Headers take 40 bytes more."),
+    DLAB_FIELD(params, handshake_rtts, .dflt = 1, .min = 0, .max = 100, .low = 0, .high = 4,
+               .doc = "Round trips before the first packet: 1 for TCP, 2 with TLS 1.3, 3 with TLS 1.2."),
+    DLAB_FIELD(params, rtt, .unit = "s", .display = "ms", .dflt = 0.04, .min = 0, .max = 10, .low = 1e-3,
+               .high = 0.3, .log_scale = true, .group = "Link", .doc = "Round-trip time of an empty link."),
+    DLAB_FIELD(params, bandwidth, .unit = "byte/s", .dflt = 12.5e6, DLAB_OFF(INFINITY), .min = 1, .max = 1e12,
+               .low = 1e5, .high = 1.25e9, .log_scale = true,
+               .doc = "Bandwidth in each direction. The default is 100 Mb/s. None: no limit."),
+    DLAB_FIELD(params, loss, DLAB_SHARE, .dflt = 0.01, .low = 1e-4, .high = 0.1, .log_scale = true,
+               .doc = "Probability that a packet or messenger is lost."),
+    DLAB_FIELD(params, ack_loss, CHANCE, .dflt = -1, DLAB_OFF(-1),
+               .doc = "Probability that an acknowledgement is lost. None: as `loss`."),
+    DLAB_FIELD(params, duplicate, CHANCE,
+               .doc = "Probability that a packet or acknowledgement arrives twice."),
+    DLAB_FIELD(params, reorder, CHANCE,
+               .doc = "Probability that a packet or acknowledgement takes twice as long, so that later ones "
+                      "overtake it."),
+    DLAB_FIELD(params, exchange, .dflt = 4, .min = 1, .max = DLAB_GENERALS_MESSAGES_MAX, .low = 1, .high = 8,
+               .group = "Two generals",
+               .doc = "Number of messages: the plan, its confirmation, the confirmation of that, and so on."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_FIELD(metrics, transfer_rate, .unit = "byte/s", .max = INFINITY, .may_be_nan = true,
+               .doc = "Payload divided by the completion time: the goodput of the link."),
+    DLAB_FIELD(metrics, utilisation, DLAB_MEASURED_SHARE,
+               .doc = "Transfer rate as a share of the bandwidth."),
+    DLAB_FIELD(metrics, completion_time, DLAB_MEASURED_TIME,
+               .doc = "Time from the first packet of the handshake until the sender knows that everything "
+                      "has arrived."),
+    DLAB_FIELD(metrics, transmissions, .max = INFINITY, .may_be_nan = true,
+               .doc = "Mean number of transmissions of a packet."),
+    DLAB_FIELD(metrics, window_mean, .max = INFINITY, .may_be_nan = true,
+               .doc = "Mean window that the sender allows itself, over time (packets)."),
+    DLAB_FIELD(metrics, transfer_rate_limit, .unit = "byte/s", .max = INFINITY, .may_be_nan = true,
+               .doc = "Transfer rate of a long transfer by formula: the smallest of bandwidth, window per "
+                      "round trip and, for aimd, window_limit per round trip."),
+    DLAB_FIELD(metrics, window_limit, .max = INFINITY, .may_be_nan = true,
+               .doc =
+                   "Mean window of aimd at this loss by Mathis' formula, sqrt(3/2) / sqrt(loss) (packets)."),
+    DLAB_FIELD(
+        metrics, lone_attack, DLAB_MEASURED_SHARE,
+        .doc = "Probability that one general attacks alone, with the best rules for both (two_generals)."),
+    DLAB_FIELD(metrics, joint_attack, DLAB_MEASURED_SHARE,
+               .doc = "Probability that both attack, with these rules (two_generals)."),
+    DLAB_FIELD(metrics, safe_rules, .max = INFINITY, .may_be_nan = true,
+               .doc = "Number of pairs of rules, of all there are, with which nobody ever attacks alone "
+                      "(two_generals)."),
+    DLAB_FIELD(metrics, violations, DLAB_COUNTED,
+               .doc = "Events after which the payload was damaged or, reported as complete, had gaps."),
+    DLAB_END,
+};
+
+static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, { .name = NULL } };
+
+/* Seconds on the wire of a packet with this payload. */
+static double wire(const params *p, double payload) { return (payload + DLAB_CHANNEL_HEADER) / p->bandwidth; }
+
+static int64_t window_of(const params *p)
+{
+    return p->protocol == DLAB_CHANNEL_STOP_AND_WAIT ? 1 : p->send_window;
+}
+
+static double loss_of_acks(const params *p) { return p->ack_loss >= 0 ? p->ack_loss : p->loss; }
+
+/* From a full packet to its acknowledgement, when nothing waits. */
+static double round_trip(const params *p) { return wire(p, (double)p->mss) + p->rtt + wire(p, 0); }
+
+static double timeout_of(const params *p)
+{
+    const double queued = (double)(window_of(p) - 1) * wire(p, (double)p->mss);
+    return isinf(p->timeout) ? round_trip(p) + queued + 1e-6 : p->timeout;
+}
+
+static void tell_limits(const params *p, metrics *m)
+{
+    const double mss = (double)p->mss, window = (double)window_of(p);
+    double rate = fmin(1 / wire(p, mss), window / round_trip(p));
+    m->window_limit = sqrt(1.5 / p->loss);
+    if (p->protocol == DLAB_CHANNEL_AIMD) rate = fmin(rate, m->window_limit / p->rtt);
+    m->transfer_rate_limit = rate * mss;
+}
+
+static void agree(const params *p, metrics *m)
+{
+    const dlab_generals g = dlab_generals_try((int)p->exchange, p->loss);
+    m->lone_attack = g.disagreement;
+    m->joint_attack = g.attack;
+    m->safe_rules = (double)g.safe_rules;
+    m->completion_time = m->transfer_rate_limit = m->window_limit = NAN;
+}
+
+static int note_end(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+{
+    (void)node;
+    if (o->kind == DLAB_REPLY) *(int64_t *)arg = dlab_world_now(w);
+    return DLAB_OK;
+}
+
+/* The time that the link takes to send what a timeout repeats at once; aimd backs off instead. */
+static double repetition_time(const params *p)
+{
+    const double packets = fmin((double)window_of(p), ceil(p->payload / (double)p->mss));
+    return p->protocol == DLAB_CHANNEL_AIMD ? 0 : packets * wire(p, (double)p->mss);
+}
+
+/* Copies that are made faster than the link sends them delay the next packet, which is copied even more. */
+static int refuse_collapse(const params *p, dlab_error *err)
+{
+    *err = (dlab_error){ .code = DLAB_OK };
+    return dlab_fail(err, DLAB_ERANGE,
+                     "links.reliable_channel: congestion collapse: with timeout = %.4g s, repeated packets "
+                     "pile up, and the link needs %.4g s to send a window once: raise timeout or bandwidth",
+                     timeout_of(p), repetition_time(p));
+}
+
+static int transfer(const params *p, dlab_channel *channel, metrics *m, dlab_ctx *ctx)
+{
+    int64_t end = -1;
+    dlab_core core = dlab_channel_core(channel);
+    dlab_world w;
+    const dlab_network network = { .delay = { .kind = DLAB_DIST_CONSTANT, .p = { p->rtt / 2 } },
+                                   .loss = p->loss,
+                                   .duplicate = p->duplicate,
+                                   .reorder = p->reorder,
+                                   .bandwidth = p->bandwidth,
+                                   .link_queue = INFINITY };
+    const dlab_world_setup setup = { .core = &core,
+                                     .network = &network,
+                                     .check = true,
+                                     .arg = &end,
+                                     .on_output = note_end,
+                                     .parks_timers = true };
+    int code = dlab_world_open(&w, &setup, ctx);
+    if (code == DLAB_OK && p->ack_loss >= 0) code = dlab_net_set_loss(&w.net, 1, 0, p->ack_loss);
+    if (code == DLAB_OK) code = dlab_world_request(&w, 0, 0, 1, DLAB_CHANNEL_TRANSFER, channel->packets, 0);
+    while (code == DLAB_OK && end < 0) {
+        const int taken = dlab_world_step(&w, INT64_MAX);
+        if (taken == 0) break; /* whoever decides in place of chance lets nothing more happen */
+        if (taken < 0) code = ctx->err.code;
+    }
+    if (code == DLAB_ELIMIT && w.flight_count == DLAB_FLIGHTS_MAX) code = refuse_collapse(p, &ctx->err);
+    if (code == DLAB_OK) {
+        const dlab_channel_sender *s = dlab_world_state(&w, 0);
+        const double time = (double)(end < 0 ? dlab_world_now(&w) : end) * 1e-9;
+        m->transfer_rate = (dlab_ratio){ end < 0 ? 0 : p->payload, time };
+        const double busy = end < 0 || isinf(p->bandwidth) ? 0 : p->payload / p->bandwidth;
+        m->utilisation = (dlab_ratio){ fmin(busy, time), time }; /* a bug can end a transfer too early */
+        m->completion_time = end < 0 ? NAN : time;
+        m->transmissions = (dlab_ratio){ (double)s->sent, channel->packets };
+        m->window_mean = (dlab_ratio){ s->size_time, time };
+        m->violations = (int64_t)w.broken_count;
+        code = dlab_world_finish(&w);
+    }
+    dlab_world_close(&w);
+    return code;
+}
+
+static double packets_of(const params *p) { return fmax(1, ceil(p->payload / (double)p->mss)); }
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    m->lone_attack = m->joint_attack = m->safe_rules = NAN;
+    if (p->protocol == DLAB_CHANNEL_TWO_GENERALS) {
+        agree(p, m);
+        return dlab_step(ctx, 10);
+    }
+    const double packets = packets_of(p);
+    dlab_channel channel = { .protocol = p->protocol,
+                             .packets = (uint32_t)packets,
+                             .window = (uint32_t)window_of(p),
+                             .mss = (uint32_t)p->mss,
+                             .last = (uint32_t)(p->payload - (packets - 1) * (double)p->mss),
+                             .numbers = UINT64_C(1)
+                                        << (p->protocol == DLAB_CHANNEL_AIMD ? 32 : p->sequence_bits),
+                             .handshake = dlab_ns((double)p->handshake_rtts * p->rtt),
+                             .timeout = dlab_ns(timeout_of(p)),
+                             .repeated_ack_counts = p->bug == BUG_DUPLICATE_ACK_ADVANCES };
+    if (p->bug == BUG_WINDOW_OVER_HALF && p->protocol == DLAB_CHANNEL_SELECTIVE_REPEAT)
+        channel.numbers = channel.window + 1;
+    tell_limits(p, m);
+    return transfer(p, &channel, m, ctx);
+}
+
+/* About how often a packet is sent. Go-back-N repeats the window for each loss, and there an acknowledgement
+ * stands for all before it. A timeout that is too short repeats packets that are still under way. */
+static double transmissions_each(const params *p)
+{
+    const double window = fmin((double)window_of(p), packets_of(p));
+    const double arrives = 1 - p->loss, known = arrives * (1 - loss_of_acks(p));
+    const double hasty = p->protocol == DLAB_CHANNEL_AIMD ? 1 : fmax(1, round_trip(p) / timeout_of(p));
+    if (p->protocol != DLAB_CHANNEL_GO_BACK_N) return hasty / known;
+    return hasty * (1 + window * p->loss / arrives + (1 / known - 1) / window);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const double numbers = ldexp(1, (int)p->sequence_bits);
+    (void)pool;
+    if (p->protocol == DLAB_CHANNEL_TWO_GENERALS) return DLAB_OK;
+    if (p->loss == 1 || loss_of_acks(p) == 1)
+        return dlab_fail(err, DLAB_EINVAL, "with a loss of 1 the transfer never ends");
+    const double each = transmissions_each(p), sent = packets_of(p) * each;
+    const double most = each > 10 ? REPETITIONS_MAX : TRANSMISSIONS_MAX;
+    if (sent > most)
+        return dlab_fail(err, DLAB_ERANGE,
+                         "the transfer needs about %.3g transmissions, %.3g for each packet; at most %.0e: "
+                         "use a smaller payload%s or less loss",
+                         sent, each, most, timeout_of(p) < round_trip(p) ? ", a longer timeout" : "");
+    if (p->protocol == DLAB_CHANNEL_GO_BACK_N && (double)p->send_window > numbers - 1)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "send_window = %lld needs more than sequence_bits = %lld (go_back_n: at most "
+                         "2^bits - 1 packets)",
+                         (long long)p->send_window, (long long)p->sequence_bits);
+    if (p->protocol == DLAB_CHANNEL_SELECTIVE_REPEAT && (double)p->send_window > numbers / 2)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "send_window = %lld needs more than sequence_bits = %lld (selective_repeat: at "
+                         "most half of the numbers)",
+                         (long long)p->send_window, (long long)p->sequence_bits);
+    return DLAB_OK;
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    (void)pool;
+    if (p->protocol == DLAB_CHANNEL_TWO_GENERALS) return false;
+    if (p->timeout >= round_trip(p))
+        return p->timeout < repetition_time(p) &&
+               snprintf(text, size,
+                        "timeout = %.4g s is shorter than the %.4g s in which the link sends a window: "
+                        "repeated packets can pile up",
+                        p->timeout, repetition_time(p)) > 0;
+    (void)snprintf(text, size,
+                   "timeout = %.4g s is shorter than a round trip of %.4g s: every packet is sent again",
+                   p->timeout, round_trip(p));
+    return true;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    (void)pool;
+    return p->protocol == DLAB_CHANNEL_TWO_GENERALS ? 10 : 2 * packets_of(p) * transmissions_each(p);
+}
+
+static const char *const theory_columns[] = { "transfer_rate", "utilisation", "completion_time",
+                                              "transmissions", NULL };
+
+/* stop_and_wait: each transmission fails with a probability q and then costs a timeout. */
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const double n = packets_of(p), q = 1 - (1 - p->loss) * (1 - loss_of_acks(p));
+    for (int i = 0; i < 4; i++) values[i] = NAN;
+    if (!dlab_assume(ctx, p->protocol == DLAB_CHANNEL_STOP_AND_WAIT, NULL, "protocol = stop_and_wait") ||
+        !dlab_assume(ctx, p->reorder == 0 && timeout_of(p) >= round_trip(p), NULL,
+                     "reorder = 0 and a timeout of at least a round trip") ||
+        !dlab_assume(ctx, p->duplicate == 0 || loss_of_acks(p) == 0, NULL,
+                     "duplicate = 0: a duplicate is a second chance for a lost acknowledgement") ||
+        !dlab_assume(ctx, q > 0, NULL, "some loss"))
+        return DLAB_OK;
+    const double served = n * (p->rtt + 2 * wire(p, 0)) + p->payload / p->bandwidth;
+    const double time = (double)p->handshake_rtts * p->rtt + served + n * timeout_of(p) * q / (1 - q);
+    values[0] = p->payload / time;
+    values[1] = isinf(p->bandwidth) ? 0 : values[0] / p->bandwidth;
+    values[2] = time;
+    values[3] = 1 / (1 - q);
+    return DLAB_OK;
+}
+
+const dlab_model dlab_links_reliable_channel = {
+    DLAB_DESCRIPTOR,
+    .name = "links.reliable_channel",
+    .headline = "x=loss:0.0001:0.1 y=transfer_rate",
+    .title = "A transfer over a link that loses packets",
+    .doc = "One sender transfers a payload over a link with a delay, a bandwidth and losses: packet by "
+           "packet, with "
+           "a fixed window, or with a window that adapts as that of TCP. The model measures how long it "
+           "takes and how "
+           "often packets are sent, and checks that the payload arrives intact. It also tries all rules by "
+           "which two "
+           "generals could agree over such a link.",
+    .leaves_out = "other traffic on the link, and queues that overflow",
+    .source = "Tanenbaum and Wetherall, Computer Networks (2011); Jacobson (SIGCOMM 1988); Mathis, Semke, "
+              "Mahdavi and "
+              "Ott (ACM CCR 27(3), 1997); Gray, Notes on Data Base Operating Systems (1978)",
+    .outputs = output_tables,
+    .bugs = bugs,
+    .trace = &dlab_channel_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    DLAB_THEORY,
+};

@@ -1,0 +1,97 @@
+/* A transfer over a link that loses, repeats and reorders packets: node 0 sends, node 1 receives.
+ *
+ * stop_and_wait: one packet at a time. go_back_n: up to `window` packets are under way; the receiver
+ * takes them in order only, and after a timeout all are sent again. selective_repeat: the receiver keeps
+ * what comes early, and each packet has a timeout of its own (all three: Tanenbaum and Wetherall, Computer
+ * Networks, section 3.4).
+ *
+ * aimd: the sender looks for the right window, as TCP does. It grows by one packet per round trip, and a
+ * loss halves it (Jacobson, SIGCOMM 1988). A packet counts as lost when three that were sent later have
+ * arrived, a repeated one too (RFC 9002, section 6.1.1), or after a timeout, which doubles each time (RFC
+ * 6298).
+ *
+ * Packets carry a sequence number, their index modulo the number of numbers. That the payload arrives
+ * intact is checked packet by packet. */
+#ifndef DISTLAB_LINKS_RELIABLE_CHANNEL_RELIABLE_CHANNEL_H
+#define DISTLAB_LINKS_RELIABLE_CHANNEL_RELIABLE_CHANNEL_H
+#include <distlab/core.h>
+
+#define DLAB_CHANNEL_PROTOCOLS(X)                        \
+    X(DLAB_CHANNEL_STOP_AND_WAIT, "stop_and_wait")       \
+    X(DLAB_CHANNEL_GO_BACK_N, "go_back_n")               \
+    X(DLAB_CHANNEL_SELECTIVE_REPEAT, "selective_repeat") \
+    X(DLAB_CHANNEL_AIMD, "aimd")                         \
+    X(DLAB_CHANNEL_TWO_GENERALS, "two_generals")
+enum { DLAB_CHANNEL_PROTOCOLS(DLAB_CODE) };
+
+#define DLAB_CHANNEL_ROLES(X) X(DLAB_CHANNEL_SENDER, "sender") X(DLAB_CHANNEL_RECEIVER, "receiver")
+#define DLAB_CHANNEL_MESSAGES(X)           \
+    X(DLAB_CHANNEL_DATA, "data", "number") \
+    X(DLAB_CHANNEL_ACK, "ack", "number")
+#define DLAB_CHANNEL_TIMERS(X) X(DLAB_CHANNEL_CONNECTED, "connected") X(DLAB_CHANNEL_TIMEOUT, "timeout")
+#define DLAB_CHANNEL_REQUESTS(X) X(DLAB_CHANNEL_TRANSFER, "transfer", "packets")
+#define DLAB_CHANNEL_APPLIES(X) X(DLAB_CHANNEL_DELIVER, "packet", "index")
+#define DLAB_CHANNEL_INVARIANTS(X)                   \
+    X(DLAB_CHANNEL_PAYLOAD_INTACT, "payload_intact") \
+    X(DLAB_CHANNEL_DONE_MEANS_RECEIVED, "done_means_received")
+enum { DLAB_CHANNEL_ROLES(DLAB_CODE) };
+enum { DLAB_CHANNEL_MESSAGES(DLAB_CODE) };
+enum { DLAB_CHANNEL_TIMERS(DLAB_CODE) DLAB_CHANNEL_TIMER_COUNT };
+enum { DLAB_CHANNEL_REQUESTS(DLAB_CODE) };
+enum { DLAB_CHANNEL_APPLIES(DLAB_CODE) };
+enum { DLAB_CHANNEL_INVARIANTS(DLAB_CODE) };
+
+enum {
+    DLAB_CHANNEL_HEADER = 40
+}; /* bytes of a packet besides its payload, and of an acknowledgement: IP, TCP */
+
+/* One transfer, read-only. */
+typedef struct dlab_channel {
+    int32_t protocol;
+    uint32_t packets, window;   /* to be sent; at most under way */
+    uint32_t mss, last;         /* payload of a packet, and of the last one, bytes */
+    uint64_t numbers;           /* sequence numbers */
+    int64_t handshake, timeout; /* ns */
+    bool repeated_ack_counts;   /* planted bug */
+    uint32_t room;              /* cells for packets: a power of two, at least `window` */
+} dlab_channel;
+
+/* What the sender knows; packets base .. next - 1 are under way. */
+typedef struct dlab_channel_sender {
+    uint64_t base, next, ticket;
+    uint64_t sent;                 /* transmissions, repeated ones included */
+    uint64_t in_flight, lost_from; /* aimd: not known to be lost; no lost packet is before */
+    uint64_t judged, latest,
+        reduced;            /* aimd, in transmissions: judged so far; latest one that arrived; number
+                                         of the first one after the last loss of window */
+    double size, threshold; /* aimd: congestion window */
+    double size_time;       /* its sum over time, packets times s ... */
+    int64_t since;          /* ... up to this moment */
+    uint32_t timeouts;      /* in a row */
+    bool done;
+    struct dlab_channel_cell {
+        uint64_t order;  /* transmission in which it was sent last */
+        uint64_t packet; /* sent in transmission number i, at [i mod room] */
+        uint32_t status;
+    } cells[];
+} dlab_channel_sender;
+
+extern const dlab_trace_schema dlab_channel_schema;
+
+/* Fill in `room`; then the core of this transfer. */
+dlab_core dlab_channel_core(dlab_channel *channel);
+
+/* The Two Generals: each message of a chain is sent only when the one before has arrived, so that `arrived`
+ * of `messages` get through. A general attacks or not, by a rule that knows only how many messages reached
+ * him. A pair of rules is useful if both attack when nothing is lost, and the second general does not when
+ * he hears nothing. */
+enum { DLAB_GENERALS_MESSAGES_MAX = 8 };
+typedef struct dlab_generals {
+    int64_t patterns, rules; /* patterns of losses, and pairs of rules, that were tried */
+    int64_t safe_rules;      /* useful pairs that never let one attack alone */
+    double disagreement;     /* smallest probability that one attacks alone, of all useful pairs */
+    double attack;           /* probability that both attack, with that pair */
+} dlab_generals;
+dlab_generals dlab_generals_try(int messages, double loss);
+
+#endif

@@ -1,0 +1,123 @@
+/* Event sourcing. An aggregate is an account, and its stream of deposits and withdrawals is all that is
+ * stored about it. A command loads the latest snapshot, replays the events behind it, decides, and appends
+ * one event if the stream still has the version that it loaded. Projections apply the events later, in order.
+ * After each command, its user reads the account.
+ *
+ * Assumptions: commands arrive as a Poisson process and each has a worker of its own. A call to the store
+ * takes effect when it ends. Snapshots are written in the background. The events that exist before the run
+ * leave a balance of 0; they cost time and space, but are not held in memory.
+ *
+ * Crashes are hours apart and commands milliseconds, so recovery is simulated on a clock of its own: see
+ * recovery.c. */
+#ifndef DISTLAB_MESSAGING_EVENT_STORE_EVENT_STORE_H
+#define DISTLAB_MESSAGING_EVENT_STORE_EVENT_STORE_H
+#include <distlab/vocabulary.h>
+
+#define SOURCING_ORDERS(X)                \
+    X(SOURCING_BY_AGGREGATE, "aggregate") \
+    X(SOURCING_GLOBAL, "global")
+
+#define SOURCING_READS(X)                            \
+    X(SOURCING_PROJECTION, "projection")             \
+    X(SOURCING_WAIT_FOR_VERSION, "wait_for_version") \
+    X(SOURCING_STREAM, "stream")
+
+#define SOURCING_INVARIANTS(X)                         \
+    X(SOURCING_FOLD_EQUALS_STATE, "fold_equals_state") \
+    X(SOURCING_STORED_ONCE, "stored_once")             \
+    X(SOURCING_READ_YOUR_WRITES, "read_your_writes")
+
+enum { SOURCING_ORDERS(DLAB_CODE) };
+enum { SOURCING_READS(DLAB_CODE) };
+enum { SOURCING_NONE_BROKEN, SOURCING_INVARIANTS(DLAB_CODE) };
+enum { SOURCING_EVENTS_TABLE, SOURCING_HISTORY_TABLE };
+enum { SOURCING_PROJECTIONS_MAX = 32 };
+
+/* Defaults, in seconds. */
+#define SOURCING_TIMEOUT 0.1
+#define SOURCING_UPCAST_TIME 1e-5
+
+typedef struct dlab_sourcing_params {
+    int64_t commands;
+    double command_rate;
+    int64_t aggregates;
+    double zipf;
+    dlab_distribution service, store_delay;
+    int64_t retries;
+    double reply_loss, timeout;
+    bool deduplicate;
+
+    dlab_distribution initial_events;
+    int64_t snapshot_every; /* 0: never */
+    bool discard_snapshots;
+    double replay_rate;
+    int64_t upcasters;
+    double upcast_time, event_bytes, snapshot_bytes;
+
+    int64_t projections;
+    dlab_distribution projection_lag;
+    int32_t projection_order;
+    double skip_probability;
+    bool rebuild_in_place;
+    dlab_distribution think_time;
+    int32_t read_source;
+    double wait_limit;
+
+    double crash_mttf, checkpoint_interval, checkpoint_cost, restart_time;
+    int64_t crashes;
+} dlab_sourcing_params;
+
+typedef struct dlab_sourcing_metrics {
+    dlab_histogram latency, load_latency, replayed;
+    dlab_ratio conflict_fraction, success_ratio;
+    int64_t conflicts, committed, duplicates, overdrafts, snapshots;
+    double storage_bytes;
+    dlab_ratio written_bytes;
+    dlab_histogram lag, read_latency;
+    dlab_ratio read_your_writes, stale_fraction, divergent_fraction;
+    double rebuild_time;
+    dlab_ratio wasted_fraction;
+    dlab_histogram lost_work;
+    double recovery_time, young_interval, best_interval;
+    dlab_violations invariants;
+} dlab_sourcing_metrics;
+
+/* A row of the output table `events`. */
+typedef struct dlab_sourcing_row {
+    double time;
+    int64_t aggregate, version, command, amount, balance;
+    bool snapshot;
+} dlab_sourcing_row;
+
+typedef struct dlab_sourcing_bugs {
+    bool appends_unchecked, waits_for_loaded_version;
+} dlab_sourcing_bugs;
+
+extern const dlab_field dlab_sourcing_fields[], dlab_sourcing_metric_fields[];
+extern const dlab_table dlab_sourcing_tables[];
+
+/* Simulate commands, projections and reads, and hold every version against the fold of its events. */
+int dlab_sourcing_run(const dlab_sourcing_params *p, dlab_sourcing_bugs bugs, dlab_sourcing_metrics *m,
+                      dlab_ctx *ctx);
+
+/* Simulate a process that takes checkpoints and crashes. */
+int dlab_sourcing_recover(const dlab_sourcing_params *p, dlab_sourcing_metrics *m, dlab_ctx *ctx);
+
+/* The closed forms of these columns, in this order; NaN where none holds. */
+#define SOURCING_LAWS \
+    "replayed_mean", "conflict_fraction", "read_your_writes", "wasted_fraction", "lost_work_mean"
+int dlab_sourcing_law(const dlab_sourcing_params *p, double *values, dlab_ctx *ctx);
+
+/* Seconds to replay one of the events that exist before the run. */
+static inline double dlab_sourcing_old_cost(const dlab_sourcing_params *p)
+{
+    return 1 / p->replay_rate + (double)p->upcasters * p->upcast_time;
+}
+
+/* Nanoseconds, at most DLAB_TIME_MAX. */
+static inline int64_t dlab_sourcing_ns(double seconds)
+{
+    return seconds < dlab_seconds(DLAB_TIME_MAX) - 1 ? dlab_ns(seconds) : DLAB_TIME_MAX;
+}
+
+#endif

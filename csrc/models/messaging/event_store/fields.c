@@ -1,0 +1,154 @@
+/* Parameters, metrics and output tables of the event store. See event_store.h. */
+#include <distlab/client_watch.h>
+
+#include "models/messaging/event_store/event_store.h"
+
+typedef dlab_sourcing_params params;
+typedef dlab_sourcing_metrics metrics;
+
+#define SECONDS .unit = "s", .max = INFINITY, .may_be_nan = true
+
+const dlab_field dlab_sourcing_fields[] = {
+    DLAB_FIELD(params, commands, .dflt = 10000, .min = 1, .max = 5e6, .low = 1000, .high = 30000,
+               .log_scale = true, .group = "Commands", .doc = "Number of commands; each appends one event."),
+    DLAB_FIELD(params, command_rate, .unit = "1/s", .dflt = 500, .min = 1e-3, .max = 1e7, .low = 10,
+               .high = 5000, .log_scale = true, .doc = "Commands per second, for all aggregates together."),
+    DLAB_FIELD(params, aggregates, .dflt = 10000, .min = 1, .max = 1e6, .low = 1, .high = 1e5,
+               .log_scale = true, .doc = "Number of aggregates; each has its own stream of events."),
+    DLAB_FIELD(params, zipf, DLAB_ZIPF, .dflt = 0.8,
+               .doc = "Skew of the commands over the aggregates; 0: all are equally busy."),
+    DLAB_FIELD(params, service, DLAB_TIME, .text = "2ms", .low = 1e-4, .high = 0.1,
+               .doc = "Time to decide on a command once its aggregate is loaded."),
+    DLAB_FIELD(params, store_delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1,
+               .doc = "Time of one call to the store or to a projection."),
+    DLAB_FIELD(params, retries, .dflt = 3, .max = 1000, .high = 10,
+               .doc = "Number of times that a command loads its aggregate again after a conflict."),
+    DLAB_FIELD(params, reply_loss, .min = 0, .max = 0.9, .high = 0.2,
+               .doc = "Probability that the reply to an append is lost."),
+    DLAB_FIELD(params, timeout, DLAB_TIMER, .dflt = SOURCING_TIMEOUT, .low = 0.01, .high = 10,
+               .doc = "Time until an append whose reply was lost is sent again."),
+    DLAB_FIELD(params, deduplicate, .dflt = 1, .max = 1,
+               .doc = "Whether the store recognises a repeated append by its event id. Otherwise the append "
+                      "conflicts with its own event."),
+
+    DLAB_FIELD(params, initial_events, .text = "uniform(0, 1000)", .min = 0, .max = 1e12, .low = 1,
+               .high = 1e6, .log_scale = true, .group = "Streams",
+               .doc = "Number of events that an aggregate has before the run, rounded down."),
+    DLAB_FIELD(params, snapshot_every, DLAB_OFF(0), .dflt = 100, .min = 1, .max = 1e9, .low = 1, .high = 1000,
+               .log_scale = true, .doc = "Number of events between snapshots. None: no snapshots."),
+    DLAB_FIELD(params, discard_snapshots, .max = 1,
+               .doc = "Whether the run begins without usable snapshots, as after a change of their format."),
+    DLAB_FIELD(params, replay_rate, .unit = "1/s", .dflt = 50000, .min = 1, .max = 1e9, .low = 1000,
+               .high = 1e6, .log_scale = true, .doc = "Events per second that one load or rebuild applies."),
+    DLAB_FIELD(params, upcasters, .max = 100, .high = 5,
+               .doc = "Number of conversions that bring each initial event to the present schema."),
+    DLAB_FIELD(params, upcast_time, DLAB_TIME, .dflt = SOURCING_UPCAST_TIME, .low = 1e-6, .high = 1e-3,
+               .doc = "Time of one conversion of one event, if there are upcasters."),
+    DLAB_FIELD(params, event_bytes, DLAB_BYTES, .dflt = 200, .low = 50, .high = 1e4,
+               .doc = "Size of an event."),
+    DLAB_FIELD(params, snapshot_bytes, DLAB_BYTES, .dflt = 4000, .low = 100, .high = 1e6,
+               .doc = "Size of a snapshot."),
+
+    DLAB_FIELD(params, projections, .dflt = 3, .min = 1, .max = SOURCING_PROJECTIONS_MAX, .low = 1, .high = 8,
+               .group = "Projections", .doc = "Number of read models; each read goes to a random one."),
+    DLAB_FIELD(params, projection_lag, DLAB_TIME, .text = "exponential(100ms)", .low = 1e-3, .high = 10,
+               .doc = "Time until an event is ready for a projection, where it waits for earlier events."),
+    DLAB_FIELD(params, projection_order, .choices = DLAB_NAMES(SOURCING_ORDERS),
+               .doc = "Which earlier events it waits for: those of its aggregate, or all."),
+    DLAB_FIELD(params, skip_probability, DLAB_SHARE, .high = 0.01,
+               .doc =
+                   "Probability that a faulty projection moves past an event without applying it. Its "
+                   "version still advances, so this shows in divergent_fraction and not as a missed write."),
+    DLAB_FIELD(params, rebuild_in_place, .max = 1,
+               .doc = "Whether the first projection serves reads while it is rebuilt. Otherwise a copy is "
+                      "built beside it."),
+    DLAB_FIELD(params, think_time, DLAB_TIME, .text = "100ms", .low = 1e-3, .high = 1, .group = "Reads",
+               .doc = "Time from the reply to a command until its user reads the aggregate."),
+    DLAB_FIELD(params, read_source, .choices = DLAB_NAMES(SOURCING_READS),
+               .doc = "What answers a read: a projection at once, a projection once it has the user's "
+                      "version, or the stream itself."),
+    DLAB_FIELD(params, wait_limit, DLAB_TIMER, DLAB_OFF(0), .low = 0.01, .high = 10,
+               .doc = "Longest wait for a version; then the read gets what is there. None: no limit."),
+
+    DLAB_FIELD(params, crash_mttf, .unit = "s", .dflt = 3600, .min = 1e-3, .max = 1e8, .low = 60,
+               .high = 86400, .log_scale = true, .group = "Crash recovery",
+               .doc = "Mean time between crashes of a process that keeps its state in memory."),
+    DLAB_FIELD(params, checkpoint_interval, .unit = "s", .dflt = 120, .min = 1e-6, .max = 1e8, .low = 10,
+               .high = 3600, .log_scale = true, .doc = "Time that it works between two checkpoints."),
+    DLAB_FIELD(params, checkpoint_cost, .unit = "s", .dflt = 2, .min = 1e-6, .max = 1e6, .low = 0.1,
+               .high = 60, .log_scale = true, .doc = "Time that it stops for a checkpoint."),
+    DLAB_FIELD(params, restart_time, .unit = "s", .min = 0, .max = 1e6, .high = 600,
+               .doc = "Time to restart and load the last checkpoint. It can crash again meanwhile."),
+    DLAB_FIELD(params, crashes, .dflt = 1000, .min = 0, .max = 1e7, .low = 100, .high = 10000,
+               .doc = "Number of crashes that are simulated."),
+    DLAB_END,
+};
+
+DLAB_DEFINE_VIOLATION_FIELDS(SOURCING_INVARIANTS);
+
+const dlab_field dlab_sourcing_metric_fields[] = {
+    DLAB_FIELD(metrics, latency, DLAB_MEASURED_TIME,
+               .doc = "Time until a command succeeds, with its retries."),
+    DLAB_FIELD(metrics, load_latency, DLAB_MEASURED_TIME,
+               .doc = "Time of a command's first load: one call to the store, and the replay."),
+    DLAB_FIELD(metrics, replayed, .max = INFINITY, .may_be_nan = true,
+               .doc = "Number of events that this load replays."),
+    DLAB_FIELD(metrics, conflict_fraction, DLAB_MEASURED_SHARE,
+               .doc = "Share of attempts that end because the stream has another version."),
+    DLAB_FIELD(metrics, success_ratio, DLAB_MEASURED_SHARE, .doc = "Share of commands that succeed."),
+    DLAB_FIELD(metrics, conflicts, DLAB_COUNTED, .doc = "Number of attempts that end in a conflict."),
+    DLAB_FIELD(metrics, committed, DLAB_COUNTED, .doc = "Number of events that the run appends."),
+    DLAB_FIELD(metrics, duplicates, DLAB_COUNTED,
+               .doc = "Number of events after the first of their command."),
+    DLAB_FIELD(metrics, overdrafts, DLAB_COUNTED,
+               .doc = "Number of withdrawals that leave a negative balance, which no command allows."),
+    DLAB_FIELD(metrics, snapshots, DLAB_COUNTED, .doc = "Number of snapshots that the run writes."),
+    DLAB_FIELD(metrics, storage_bytes, .unit = "byte", .max = INFINITY,
+               .doc = "Size of all events and of the latest snapshot of each aggregate, at the end."),
+    DLAB_FIELD(metrics, written_bytes, .unit = "byte", .max = INFINITY, .may_be_nan = true,
+               .doc = "Bytes written per event, snapshots included."),
+    DLAB_FIELD(metrics, lag, DLAB_MEASURED_TIME, .doc = "Time from an append until a projection shows it."),
+    DLAB_FIELD(metrics, read_latency, DLAB_MEASURED_TIME, .doc = "Time until a read is answered."),
+    DLAB_FIELD(metrics, read_your_writes, DLAB_MEASURED_SHARE,
+               .doc = "Share of reads that miss the user's own event."),
+    DLAB_FIELD(metrics, stale_fraction, DLAB_MEASURED_SHARE,
+               .doc = "Share of reads that miss an event that anybody had appended before they began."),
+    DLAB_FIELD(metrics, divergent_fraction, DLAB_MEASURED_SHARE,
+               .doc = "Share of the changed aggregates in which a projection and the stream differ at rest."),
+    DLAB_FIELD(metrics, rebuild_time, SECONDS,
+               .doc = "Time until a new projection has caught up, extrapolated if the run ends first. NaN: "
+                      "events arrive faster than it applies them."),
+    DLAB_FIELD(metrics, wasted_fraction, DLAB_MEASURED_SHARE,
+               .doc = "Share of time spent on checkpoints, restarts and work that a crash destroys."),
+    DLAB_FIELD(metrics, lost_work, SECONDS, .doc = "Work that one crash destroys."),
+    DLAB_FIELD(metrics, recovery_time, SECONDS,
+               .doc = "Mean time from a crash until the lost work is redone, further crashes included."),
+    DLAB_FIELD(metrics, young_interval, SECONDS,
+               .doc = "Young's checkpoint interval: the square root of 2 * checkpoint_cost * crash_mttf."),
+    DLAB_FIELD(metrics, best_interval, SECONDS, .doc = "Checkpoint interval that wastes least, exactly."),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+static const dlab_field event_columns[] = {
+    DLAB_FIELD(dlab_sourcing_row, time, .unit = "s", .max = INFINITY, .doc = "Time of the append."),
+    DLAB_FIELD(dlab_sourcing_row, aggregate, DLAB_COUNTED, .doc = "Its aggregate; 0 is the busiest."),
+    DLAB_FIELD(dlab_sourcing_row, version, DLAB_COUNTED, .doc = "Its place in the stream, from 1."),
+    DLAB_FIELD(dlab_sourcing_row, command, DLAB_COUNTED,
+               .doc = "Its command, from 1; this is the value in the history."),
+    DLAB_FIELD(dlab_sourcing_row, amount, .min = -9e15, .max = 9e15,
+               .doc = "Amount deposited; negative for a withdrawal."),
+    DLAB_FIELD(dlab_sourcing_row, balance, .min = -9e15, .max = 9e15,
+               .doc = "Balance after the event, as the command computed it."),
+    DLAB_FIELD(dlab_sourcing_row, snapshot, .max = 1, .doc = "Whether this balance became a snapshot."),
+    DLAB_END,
+};
+
+const dlab_table dlab_sourcing_tables[] = {
+    { .name = "events",
+      .doc = "Every event that the run appends, in order.",
+      .columns = event_columns,
+      .row_size = sizeof(dlab_sourcing_row) },
+    DLAB_HISTORY_TABLE,
+    { .name = NULL },
+};

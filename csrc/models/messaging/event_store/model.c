@@ -1,0 +1,108 @@
+/* What does it cost to keep events instead of state? Commands load an aggregate from a snapshot and the
+ * events behind it, and append with an expected version. Projections follow late, and users read from them.
+ * A process that holds its state in memory recovers from a checkpoint.
+ *
+ * The steps and the assumptions are described in event_store.h, the closed forms in theory.c. */
+#include <stdio.h>
+
+#include "models/messaging/event_store/event_store.h"
+
+#define BUGS(X)                                                                                              \
+    X(NONE, "none", "The store as it should be.", NULL, NULL)                                                \
+    X(APPEND_WITHOUT_EXPECTED_VERSION, "append_without_expected_version",                                    \
+      "An append succeeds even if the stream has changed since the command loaded it.", "fold_equals_state", \
+      "aggregates=10 commands=300 reps=3")                                                                   \
+    X(WAIT_FOR_LOADED_VERSION, "wait_for_loaded_version",                                                    \
+      "A read waits for the version that its command loaded, not for the one that it wrote.",                \
+      "read_your_writes", "read_source=wait_for_version commands=300 reps=3")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_sourcing_params store;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_sourcing_metrics store;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, store, dlab_sourcing_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, store, dlab_sourcing_metric_fields),
+    DLAB_END,
+};
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    dlab_sourcing_metrics *m = &((metrics *)metrics_)->store;
+    const dlab_sourcing_bugs planted = { .appends_unchecked = p->bug == BUG_APPEND_WITHOUT_EXPECTED_VERSION,
+                                         .waits_for_loaded_version = p->bug == BUG_WAIT_FOR_LOADED_VERSION };
+    if (dlab_sourcing_run(&p->store, planted, m, ctx)) return ctx->err.code;
+    return dlab_sourcing_recover(&p->store, m, ctx);
+}
+
+static const char *unused_setting(const params *all)
+{
+    const dlab_sourcing_params *p = &all->store;
+    if (all->bug == BUG_WAIT_FOR_LOADED_VERSION && p->read_source != SOURCING_WAIT_FOR_VERSION)
+        return "bug = wait_for_loaded_version has no effect unless read_source = wait_for_version";
+    if (p->wait_limit > 0 && p->read_source != SOURCING_WAIT_FOR_VERSION)
+        return "wait_limit has no effect unless read_source = wait_for_version";
+    if (p->discard_snapshots && p->snapshot_every == 0)
+        return "discard_snapshots has no effect without snapshots: set snapshot_every";
+    if (!p->deduplicate && p->reply_loss == 0) return "deduplicate has no effect unless reply_loss > 0";
+    if (p->timeout != SOURCING_TIMEOUT && p->reply_loss == 0)
+        return "timeout has no effect unless reply_loss > 0";
+    if (p->upcast_time != SOURCING_UPCAST_TIME && p->upcasters == 0)
+        return "upcast_time has no effect unless upcasters > 0";
+    return NULL;
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const char *unused = unused_setting(params_);
+    (void)pool;
+    return unused != NULL && snprintf(text, size, "%s", unused) > 0;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const dlab_sourcing_params *p = &((const params *)params_)->store;
+    (void)pool;
+    return (double)p->commands * (4 + 1 / (1 - p->reply_loss)) + (double)(p->aggregates / 8 + p->crashes);
+}
+
+static const char *const theory_columns[] = { SOURCING_LAWS, NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    dlab_explain_nan(ctx, "wasted_fraction lost_work", "crashes above 0");
+    return dlab_sourcing_law(&((const params *)params_)->store, values, ctx);
+}
+
+const dlab_model dlab_messaging_event_store = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "messaging.event_store",
+    .headline = "x=snapshot_every y=load_latency_mean",
+    .title = "Event sourcing, projections and checkpoints",
+    .doc = "Commands load an aggregate from its snapshot and events, and append with an expected version. "
+           "Projections apply the events later, and each user reads what they wrote. Shows load times, "
+           "conflicts, storage, missed writes and the time of a rebuild. Beside this, a process takes "
+           "checkpoints and crashes, which shows the work that is lost.",
+    .leaves_out = "queueing for workers and disks, caches of aggregates, the effect of crashes on commands "
+                  "and reads, and the contents of old schemas (upcasting only takes time)",
+    .source = "Fowler, Event Sourcing (2005); Young, CACM 17(9) (1974); Daly, Future Generation Computer "
+              "Systems 22(3) (2006); documentation of KurrentDB",
+    .outputs = dlab_sourcing_tables,
+    .bugs = bugs,
+    .warn = warn,
+    .steps = steps,
+};

@@ -1,0 +1,341 @@
+/* Commands, projections and reads of the event store, and the audit of its streams. See event_store.h. */
+#include <distlab/client_watch.h>
+#include <distlab/keys.h>
+#include <distlab/scheduler.h>
+
+#include "models/messaging/event_store/event_store.h"
+
+enum { ARRIVE, LOAD, APPEND, ASK, LOOK, LOOK_AGAIN, ANSWER };
+enum { SERVICE, STORE, LAG, THINK, LENGTH, LAWS };
+enum { AMOUNT, LOSS, SKIP, CHOICE, AGGREGATE, COINS };
+enum { READ, WRITE }; /* as in the history */
+enum { AMOUNT_MAX = 100 };
+static const double LENGTH_MAX = 1e15;
+
+/* Events and commands are numbered from 1. Event 0 stands for everything before the run. */
+typedef struct event {
+    uint32_t command, next; /* next: in the same stream; 0: none yet */
+    int64_t amount, balance;
+    int64_t visible_ns[]; /* for each projection */
+} event;
+
+typedef struct aggregate {
+    int64_t initial, version, snapshot_version;
+    int64_t balance; /* what a load gives: the snapshot, and the events behind it */
+    uint32_t first, last;
+} aggregate;
+
+/* What one projection has of one aggregate. */
+typedef struct view {
+    int64_t balance; /* at rest */
+    uint32_t shown;  /* last event that a read has found there */
+} view;
+
+typedef struct command {
+    int64_t began_ns; /* the command, then its read */
+    int64_t expected, amount, balance;
+    uint32_t aggregate, attempts, projection;
+    uint32_t loaded, stored; /* the last event that it loaded; its own */
+    uint32_t latest, seen;   /* the last event when its read began; the one that the read returns */
+} command;
+
+typedef struct simulation {
+    const dlab_sourcing_params *p;
+    dlab_sourcing_bugs bugs;
+    dlab_sourcing_metrics *m;
+    dlab_ctx *ctx;
+    dlab_scheduler scheduler;
+    dlab_sampler samplers[LAWS];
+    dlab_rng times[LAWS], coins[COINS], arrivals;
+    dlab_zipf zipf;
+    dlab_buffer log; /* of event */
+    aggregate *aggregates;
+    view *views;
+    command *commands;
+    double rebuilt, last_append; /* s: when a new projection will have applied all events so far */
+    bool caught_up;
+} simulation;
+
+static event *event_at(const simulation *s, uint32_t number)
+{
+    return (event *)(void *)(s->log.rows + number * s->log.row_size);
+}
+
+static view *view_of(const simulation *s, uint32_t key, uint32_t projection)
+{
+    return &s->views[key * (size_t)s->p->projections + projection];
+}
+
+static int64_t draw(simulation *s, int law) { return dlab_sample_wait(&s->samplers[law], &s->times[law]); }
+
+static bool happens(simulation *s, int coin, double probability)
+{
+    return probability > 0 && dlab_rng_unit(&s->coins[coin]) < probability;
+}
+
+static void post(simulation *s, uint32_t kind, uint32_t id, int64_t delay_ns)
+{
+    const dlab_event e = { .time = dlab_later(s->scheduler.now, delay_ns), .kind = kind, .node = id };
+    (void)dlab_schedule(&s->scheduler, &e, 0);
+}
+
+/* Each command is a session of its own: it writes its number, and reads that of the last event it sees. */
+static void note(simulation *s, uint32_t id, int32_t type, int32_t f, int64_t value)
+{
+    if (!dlab_wants(s->ctx, SOURCING_HISTORY_TABLE)) return;
+    const dlab_client_event row = { .time = dlab_seconds(s->scheduler.now),
+                                    .process = id,
+                                    .type = type,
+                                    .f = f,
+                                    .key = s->commands[id].aggregate,
+                                    .value = value,
+                                    .expected = -1 };
+    (void)dlab_emit(s->ctx, SOURCING_HISTORY_TABLE, &row);
+}
+
+static int64_t replay_ns(const dlab_sourcing_params *p, const aggregate *a)
+{
+    const int64_t old = a->initial > a->snapshot_version ? a->initial - a->snapshot_version : 0;
+    const int64_t recent = a->version - a->snapshot_version - old;
+    return dlab_sourcing_ns((double)old * dlab_sourcing_old_cost(p) + (double)recent / p->replay_rate);
+}
+
+static void post_arrival(simulation *s, uint32_t id)
+{
+    post(s, ARRIVE, id, dlab_sourcing_ns(dlab_rng_exponential(&s->arrivals) / s->p->command_rate));
+}
+
+static void arrive(simulation *s, uint32_t id)
+{
+    command *c = &s->commands[id];
+    c->began_ns = s->scheduler.now;
+    c->aggregate = (uint32_t)dlab_zipf_draw(&s->zipf, &s->coins[AGGREGATE]);
+    note(s, id, DLAB_HISTORY_INVOKE, WRITE, id);
+    post(s, LOAD, id, draw(s, STORE));
+    if (id < s->p->commands) post_arrival(s, id + 1);
+}
+
+/* The business rule: withdraw an amount if the balance covers it, otherwise deposit it. */
+static void load(simulation *s, uint32_t id)
+{
+    command *c = &s->commands[id];
+    const aggregate *a = &s->aggregates[c->aggregate];
+    const int64_t replay = replay_ns(s->p, a);
+    const int64_t amount = 1 + (int64_t)dlab_rng_below(&s->coins[AMOUNT], AMOUNT_MAX);
+    if (c->attempts++ == 0) {
+        dlab_histogram_record(&s->m->load_latency, dlab_later(s->scheduler.now - c->began_ns, replay));
+        dlab_histogram_record(&s->m->replayed, a->version - a->snapshot_version);
+    }
+    c->expected = a->version;
+    c->loaded = a->last;
+    c->amount = a->balance >= amount ? -amount : amount;
+    c->balance = a->balance + c->amount;
+    const int64_t decided = dlab_later(replay, draw(s, SERVICE));
+    post(s, APPEND, id, dlab_later(decided, draw(s, STORE)));
+}
+
+/* Decide when each projection shows a new event: not before the one that it has to follow. */
+static void project(simulation *s, uint32_t key, event *e, const event *before)
+{
+    const int64_t now = s->scheduler.now;
+    s->last_append = dlab_seconds(now);
+    s->caught_up = s->caught_up || s->rebuilt <= s->last_append;
+    if (!s->caught_up) s->rebuilt += 1 / s->p->replay_rate;
+    for (uint32_t k = 0; k < s->p->projections; k++) {
+        int64_t visible = dlab_later(now, draw(s, LAG));
+        if (before->visible_ns[k] > visible) visible = before->visible_ns[k];
+        if (k == 0 && s->p->rebuild_in_place && dlab_sourcing_ns(s->rebuilt) > visible)
+            visible = dlab_sourcing_ns(s->rebuilt);
+        e->visible_ns[k] = visible;
+        dlab_histogram_record(&s->m->lag, visible - now);
+        if (!happens(s, SKIP, s->p->skip_probability)) view_of(s, key, k)->balance += e->amount;
+    }
+}
+
+static void store(simulation *s, uint32_t id)
+{
+    const dlab_sourcing_params *p = s->p;
+    command *c = &s->commands[id];
+    aggregate *a = &s->aggregates[c->aggregate];
+    const uint32_t number = (uint32_t)s->log.count;
+    if (number == UINT32_MAX) (void)dlab_fail(&s->ctx->err, DLAB_ELIMIT, "more than 4e9 events in one run");
+    if (s->ctx->err.code || dlab_buffer_push(&s->log, s->ctx->arena.memory, NULL, 1, &s->ctx->err)) return;
+    event *e = event_at(s, number);
+    e->command = id;
+    e->amount = c->amount;
+    e->balance = c->balance;
+    project(s, c->aggregate, e, event_at(s, p->projection_order == SOURCING_GLOBAL ? number - 1 : a->last));
+    if (a->last != 0) event_at(s, a->last)->next = number;
+    else a->first = number;
+    s->m->committed++;
+    s->m->duplicates += c->stored != 0;
+    a->last = c->stored = number;
+    a->version++;
+
+    /* A snapshot is the state that the command has in memory, right or wrong. */
+    const bool snapshot = p->snapshot_every > 0 && a->version - a->snapshot_version >= p->snapshot_every;
+    a->balance = snapshot ? c->balance : a->balance + c->amount;
+    if (snapshot) a->snapshot_version = a->version;
+    s->m->snapshots += snapshot;
+    dlab_ratio_add(&s->m->written_bytes, p->event_bytes + (snapshot ? p->snapshot_bytes : 0), 1);
+    const dlab_sourcing_row row = { s->last_append, c->aggregate, a->version, id,
+                                    c->amount,      c->balance,   snapshot };
+    if (dlab_wants(s->ctx, SOURCING_EVENTS_TABLE)) (void)dlab_emit(s->ctx, SOURCING_EVENTS_TABLE, &row);
+}
+
+static void append(simulation *s, uint32_t id)
+{
+    command *c = &s->commands[id];
+    const bool known = s->p->deduplicate && c->stored != 0;
+    const bool fits = s->bugs.appends_unchecked || s->aggregates[c->aggregate].version == c->expected;
+    if (fits && !known) store(s, id);
+    if (happens(s, LOSS, s->p->reply_loss)) {
+        post(s, APPEND, id, dlab_later(dlab_ns(s->p->timeout), draw(s, STORE)));
+        return;
+    }
+    const bool accepted = known || fits;
+    dlab_ratio_add(&s->m->conflict_fraction, !accepted, 1);
+    s->m->conflicts += !accepted;
+    if (!accepted && c->attempts <= s->p->retries) {
+        post(s, LOAD, id, draw(s, STORE));
+        return;
+    }
+    dlab_ratio_add(&s->m->success_ratio, accepted, 1);
+    note(s, id, accepted ? DLAB_HISTORY_OK : c->stored ? DLAB_HISTORY_INFO : DLAB_HISTORY_FAIL, WRITE, id);
+    if (!accepted) return;
+    dlab_histogram_record(&s->m->latency, s->scheduler.now - c->began_ns);
+    post(s, ASK, id, draw(s, THINK));
+}
+
+static void ask(simulation *s, uint32_t id)
+{
+    command *c = &s->commands[id];
+    c->began_ns = s->scheduler.now;
+    c->latest = s->aggregates[c->aggregate].last;
+    c->projection = (uint32_t)dlab_rng_below(&s->coins[CHOICE], (uint64_t)s->p->projections);
+    note(s, id, DLAB_HISTORY_INVOKE, READ, -1);
+    post(s, LOOK, id, draw(s, STORE));
+}
+
+static void answer(simulation *s, uint32_t id)
+{
+    const command *c = &s->commands[id];
+    const bool promised = s->p->read_source != SOURCING_PROJECTION && s->p->wait_limit == 0;
+    dlab_histogram_record(&s->m->read_latency, s->scheduler.now - c->began_ns);
+    dlab_ratio_add(&s->m->read_your_writes, c->seen < c->stored, 1);
+    dlab_ratio_add(&s->m->stale_fraction, c->seen < c->latest, 1);
+    if (promised && c->seen < c->stored) dlab_break(&s->m->invariants, SOURCING_READ_YOUR_WRITES);
+    note(s, id, DLAB_HISTORY_OK, READ, event_at(s, c->seen)->command);
+}
+
+static void read_projection(simulation *s, uint32_t id)
+{
+    command *c = &s->commands[id];
+    view *v = view_of(s, c->aggregate, c->projection);
+    uint32_t next = v->shown != 0 ? event_at(s, v->shown)->next : s->aggregates[c->aggregate].first;
+    for (; next != 0 && event_at(s, next)->visible_ns[c->projection] <= s->scheduler.now;
+         next = event_at(s, next)->next)
+        v->shown = next;
+    c->seen = v->shown;
+    answer(s, id);
+}
+
+static void look(simulation *s, uint32_t id)
+{
+    command *c = &s->commands[id];
+    if (s->p->read_source == SOURCING_STREAM) {
+        c->seen = s->aggregates[c->aggregate].last;
+        post(s, ANSWER, id, replay_ns(s->p, &s->aggregates[c->aggregate]));
+        return;
+    }
+    const uint32_t wanted = s->bugs.waits_for_loaded_version ? c->loaded : c->stored;
+    const int64_t wait = event_at(s, wanted)->visible_ns[c->projection] - s->scheduler.now;
+    const int64_t limit = s->p->wait_limit > 0 ? dlab_ns(s->p->wait_limit) : DLAB_TIME_MAX;
+    if (s->p->read_source == SOURCING_PROJECTION || wait <= 0) read_projection(s, id);
+    else post(s, LOOK_AGAIN, id, wait < limit ? wait : limit);
+}
+
+static int begin(simulation *s)
+{
+    const dlab_sourcing_params *p = s->p;
+    dlab_ctx *ctx = s->ctx;
+    const dlab_distribution *laws[LAWS] = { &p->service, &p->store_delay, &p->projection_lag, &p->think_time,
+                                            &p->initial_events };
+    for (unsigned k = 0; k < LAWS; k++) {
+        dlab_stream(ctx, &s->times[k], dlab_purpose_of("messaging.sourcing.times"), k);
+        if (dlab_sampler_init(&s->samplers[k], laws[k], ctx->pool, 0, &ctx->arena, &ctx->err))
+            return ctx->err.code;
+    }
+    for (unsigned k = 0; k < COINS; k++)
+        dlab_stream(ctx, &s->coins[k], dlab_purpose_of("messaging.sourcing.coins"), k);
+    dlab_stream(ctx, &s->arrivals, DLAB_PURPOSE_ARRIVAL, 0);
+    if (dlab_zipf_init(&s->zipf, p->aggregates, p->zipf, &ctx->err)) return ctx->err.code;
+    s->commands = dlab_alloc(ctx, (size_t)p->commands + 1, sizeof *s->commands);
+    s->aggregates = dlab_alloc(ctx, (size_t)p->aggregates, sizeof *s->aggregates);
+    s->views = dlab_alloc(ctx, (size_t)(p->aggregates * p->projections), sizeof *s->views);
+    if (ctx->err.code || dlab_step(ctx, (uint64_t)p->aggregates / 8)) return ctx->err.code;
+    for (aggregate *a = s->aggregates; a < s->aggregates + p->aggregates; a++) {
+        const double length = dlab_sample(&s->samplers[LENGTH], &s->times[LENGTH]);
+        a->version = a->initial = (int64_t)fmin(fmax(length, 0), LENGTH_MAX);
+        if (p->snapshot_every > 0 && !p->discard_snapshots)
+            a->snapshot_version = a->initial - a->initial % p->snapshot_every;
+        s->rebuilt += (double)a->initial * dlab_sourcing_old_cost(p);
+    }
+    s->log.row_size = sizeof(event) + (size_t)p->projections * sizeof(int64_t);
+    return dlab_buffer_push(&s->log, ctx->arena.memory, NULL, 1, &ctx->err);
+}
+
+/* Fold a stream from its beginning, without snapshots. At every version the result must be the state that
+ * the command had, and at the end what a load gives. */
+static void audit_stream(const simulation *s, uint32_t key)
+{
+    const aggregate *a = &s->aggregates[key];
+    dlab_sourcing_metrics *m = s->m;
+    int64_t fold = 0;
+    for (uint32_t number = a->first; number != 0; number = event_at(s, number)->next) {
+        const event *e = event_at(s, number);
+        fold += e->amount;
+        m->overdrafts += e->amount < 0 && fold < 0;
+        if (fold != e->balance) dlab_break(&m->invariants, SOURCING_FOLD_EQUALS_STATE);
+        if (s->p->deduplicate && s->commands[e->command].stored != number)
+            dlab_break(&m->invariants, SOURCING_STORED_ONCE);
+    }
+    if (fold != a->balance) dlab_break(&m->invariants, SOURCING_FOLD_EQUALS_STATE);
+    for (uint32_t k = 0; a->first != 0 && k < s->p->projections; k++)
+        dlab_ratio_add(&m->divergent_fraction, view_of(s, key, k)->balance != fold, 1);
+    m->storage_bytes +=
+        (double)a->version * s->p->event_bytes + (a->snapshot_version > 0 ? s->p->snapshot_bytes : 0);
+}
+
+/* If the commands end first, the rebuild goes on against events that arrive as they did in the run. */
+static double rebuild_time(const simulation *s)
+{
+    const dlab_sourcing_params *p = s->p;
+    const double busy = p->command_rate * (double)s->m->committed / (double)p->commands / p->replay_rate;
+    if (s->caught_up) return s->rebuilt;
+    return busy < 1 ? s->last_append + (s->rebuilt - s->last_append) / (1 - busy) : NAN;
+}
+
+int dlab_sourcing_run(const dlab_sourcing_params *p, dlab_sourcing_bugs bugs, dlab_sourcing_metrics *m,
+                      dlab_ctx *ctx)
+{
+    static void (*const handlers[])(simulation *, uint32_t) = {
+        [ARRIVE] = arrive, [LOAD] = load, [APPEND] = append,
+        [ASK] = ask,       [LOOK] = look, [LOOK_AGAIN] = read_projection,
+        [ANSWER] = answer,
+    };
+    simulation s = { .p = p, .bugs = bugs, .m = m, .ctx = ctx };
+    if (begin(&s)) return ctx->err.code;
+    if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err)) post_arrival(&s, 1);
+    for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, DLAB_TIME_MAX, &e);)
+        handlers[e.kind](&s, e.node);
+    if (s.scheduler.now == DLAB_TIME_MAX)
+        (void)dlab_fail(&ctx->err, DLAB_ELIMIT,
+                        "the run needs more than 146 years of simulated time: use fewer commands or events");
+    for (uint32_t key = 0; !ctx->err.code && key < p->aggregates; key++) audit_stream(&s, key);
+    m->rebuild_time = rebuild_time(&s);
+    ctx->fingerprint = s.scheduler.fingerprint;
+    dlab_scheduler_close(&s.scheduler);
+    dlab_buffer_free(&s.log, ctx->arena.memory);
+    return ctx->err.code;
+}

@@ -1,0 +1,111 @@
+/* Parameters, metrics and output columns of the idempotent consumer. See idempotent_consumer.h. */
+#include "models/messaging/idempotent_consumer/idempotent_consumer.h"
+
+typedef dlab_inbox_params params;
+typedef dlab_inbox_metrics metrics;
+
+const dlab_field dlab_inbox_fields[] = {
+    DLAB_FIELD(
+        params, operation, .choices = DLAB_NAMES(DLAB_INBOX_OPERATIONS), .group = "Handler",
+        .doc = "How a command changes its account: add 1, set the balance, set it if the version is the next "
+               "(cas) or higher (upsert), add 1 if the version is higher, or fetch the balance from the "
+               "source."),
+    DLAB_FIELD(
+        params, guard, .choices = DLAB_NAMES(DLAB_INBOX_GUARDS),
+        .doc = "When the key is recorded: in one transaction with the effect, after a lookup and the effect, "
+               "before the effect, or after the effect under a lease."),
+    DLAB_FIELD(params, external_effect, .max = 1,
+               .doc = "Whether the effect is outside the database, so that a transaction cannot undo it."),
+    DLAB_FIELD(
+        params, lease, .unit = "s", .dflt = 30, .min = 1e-6, .max = 1e6, .low = 0.001, .high = 60,
+        .log_scale = true,
+        .doc = "Time until a claim expires if guard = lease; a duplicate that meets it waits until then."),
+    DLAB_FIELD(params, compare_payload, .max = 1,
+               .doc = "Whether a 16-byte digest is stored with each key, so that a reused key is an error."),
+    DLAB_FIELD(params, service, DLAB_TIME, .text = "10ms", .doc = "Time to apply a command."),
+    DLAB_FIELD(params, store_delay, DLAB_TIME, .text = "1ms",
+               .doc = "Time of one call to the store of keys, or to the source."),
+    DLAB_FIELD(params, store, .choices = DLAB_NAMES(DLAB_INBOX_STORES), .dflt = INBOX_TABLE,
+               .group = "Store of keys",
+               .doc =
+                   "Where keys are kept: nowhere, in a table, in a table for dedup_window, or in filters."),
+    DLAB_FIELD(params, dedup_window, .unit = "s", .dflt = INBOX_DEFAULT_WINDOW, .min = 1e-3, .max = 1e8,
+               .low = 60, .high = 604800, .log_scale = true,
+               .doc =
+                   "Time until a key expires if store = window; for filters, time until a new one is begun."),
+    DLAB_FIELD(params, key_bytes, DLAB_BYTES, .dflt = 16, .low = 8, .high = 128,
+               .doc = "Size of a key in a table, including any overhead."),
+    DLAB_FIELD(params, filter_error, .dflt = 0.01, .min = 1e-12, .max = 0.5, .low = 1e-4, .high = 0.1,
+               .log_scale = true, .doc = "False-positive probability for which each filter is sized."),
+    DLAB_FIELD(params, filter_keys, .dflt = 10000, .min = 1, .max = 1e8, .low = 1000, .high = 1e5,
+               .log_scale = true, .doc = "Number of keys for which each filter is sized."),
+    DLAB_FIELD(params, generations, .dflt = 1, .min = 1, .max = INBOX_GENERATIONS_MAX, .low = 1, .high = 4,
+               .doc = "Number of filters kept; with 1, all keys are forgotten at the end of each window."),
+    DLAB_FIELD(params, commands, .dflt = 10000, .min = 1, .max = 5e6, .low = 1000, .high = 30000,
+               .log_scale = true, .group = "Commands",
+               .doc = "Number of commands, each a deposit of 1; at most 4 in a search of schedules."),
+    DLAB_FIELD(params, arrival_rate, .unit = "1/s", .dflt = 1000, .min = 0.01, .max = 1e6, .low = 1,
+               .high = 1e4, .log_scale = true, .doc = "Commands per second, evenly spaced."),
+    DLAB_FIELD(params, accounts, .dflt = 100, .min = 1, .max = 1e6, .low = 1, .high = 1e4, .log_scale = true,
+               .doc = "Number of accounts; each command picks one uniformly."),
+    DLAB_FIELD(params, key_reuse, DLAB_SHARE, .low = 0, .high = 0.1,
+               .doc = "Probability that a command reuses the previous key; no key is used more than twice."),
+    DLAB_FIELD(params, delay, DLAB_TIME, .text = "1ms", .group = "Delivery",
+               .doc = "Time from sending a command to its first delivery."),
+    DLAB_FIELD(params, duplicate, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.2,
+               .doc = "Probability that a command is delivered twice."),
+    DLAB_FIELD(params, concurrent_share, DLAB_SHARE, .dflt = 0.1,
+               .doc = "Share of duplicates that reach another worker at the same time as the original."),
+    DLAB_FIELD(params, duplicate_delay, .unit = "s", .max = 1e7, .text = "lognormal(median=30s, sigma=2)",
+               .doc = "Time from the original to any other duplicate, and from a crash to the redelivery."),
+    DLAB_FIELD(params, reorder, DLAB_SHARE, .low = 0, .high = 0.5,
+               .doc = "Probability that a command is held back, so that later ones overtake it."),
+    DLAB_FIELD(params, reorder_delay, DLAB_TIME, .text = "exponential(1s)",
+               .doc = "Time for which such a command is held back."),
+    DLAB_FIELD(params, crash_probability, DLAB_SHARE, .low = 0, .high = 0.1,
+               .doc = "Probability that a worker crashes before a step, including the acknowledgement."),
+    DLAB_FIELD(params, crashes_max, .dflt = 3, .max = 100, .low = 0, .high = 5,
+               .doc = "Largest number of crashes for one command."),
+    DLAB_END,
+};
+
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_INBOX_INVARIANTS);
+
+const dlab_field dlab_inbox_metric_fields[] = {
+    DLAB_FIELD(metrics, missed_duplicates, DLAB_MEASURED_SHARE,
+               .doc = "Share of repeated deliveries that run the operation again."),
+    DLAB_FIELD(metrics, false_drops, DLAB_MEASURED_SHARE,
+               .doc = "Share of new commands that the store mistakes for duplicates."),
+    DLAB_FIELD(metrics, double_effects, DLAB_COUNTED,
+               .doc = "Changes of a balance by a command that had already changed it."),
+    DLAB_FIELD(
+        metrics, lost, DLAB_COUNTED,
+        .doc = "Commands acknowledged without an effect, an error or a later balance that includes them."),
+    DLAB_FIELD(metrics, mismatches, DLAB_COUNTED,
+               .doc = "Commands rejected because their key was stored with another payload."),
+    DLAB_FIELD(metrics, balance, DLAB_COUNTED, .doc = "Sum of the final balances; it should equal commands."),
+    DLAB_FIELD(metrics, ledger_error, DLAB_COUNTED,
+               .doc = "Sum of the absolute differences between final balances and those at the source."),
+    DLAB_FIELD(metrics, wrong_accounts, DLAB_MEASURED_SHARE,
+               .doc = "Share of accounts whose final balance differs from that at the source."),
+    DLAB_FIELD(metrics, newer_reads, DLAB_MEASURED_SHARE,
+               .doc = "Share of fetches that return a newer balance than that of their command."),
+    DLAB_FIELD(metrics, memory, .unit = "byte", .max = INFINITY, .doc = "Largest size of the store of keys."),
+    DLAB_FIELD(metrics, evicted_keys, DLAB_COUNTED, .doc = "Keys that a full cuckoo filter has lost."),
+    DLAB_FIELD(metrics, added_latency, DLAB_MEASURED_TIME,
+               .doc = "Time that a delivery waits for the store, the source or a claimed key."),
+    DLAB_FIELD(metrics, deliveries, DLAB_COUNTED, .doc = "Number of deliveries, including repeated ones."),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+const dlab_field dlab_inbox_columns[] = {
+    DLAB_FIELD(dlab_inbox_row, time, .unit = "s", .max = INFINITY, .doc = "End of the step."),
+    DLAB_FIELD(dlab_inbox_row, command, DLAB_COUNTED, .doc = "Number of the command, from 0."),
+    DLAB_FIELD(dlab_inbox_row, delivery, DLAB_COUNTED, .doc = "Number of its delivery, from 0."),
+    DLAB_FIELD(dlab_inbox_row, account, DLAB_COUNTED, .doc = "Its account."),
+    DLAB_FIELD(dlab_inbox_row, step, .choices = DLAB_NAMES(DLAB_INBOX_RESULTS),
+               .doc = "What the worker did."),
+    DLAB_FIELD(dlab_inbox_row, balance, DLAB_COUNTED, .doc = "Balance of the account afterwards."),
+    DLAB_END,
+};

@@ -1,0 +1,133 @@
+/* A broker delivers at least once, and the consumer must make each command count exactly once. It can use
+ * an operation that tolerates repetition, compare versions, or remember keys. A ledger shows what each
+ * design doubles and loses.
+ *
+ * Assumptions: there is a free worker for every delivery, and the store of keys survives crashes. Filters
+ * take part in transactions as tables do. The designs are in idempotent_consumer.h. */
+#include <stdio.h>
+
+#include "models/messaging/idempotent_consumer/idempotent_consumer.h"
+
+#define BUGS(X)                                                                                  \
+    X(NONE, "none", "The consumer as designed.", NULL, NULL)                                     \
+    X(CHECK_THEN_ACT, "check_then_act",                                                          \
+      "The key is looked up without a lock and recorded after the effect.", "at_most_once",      \
+      "commands=1000 duplicate=0.5")                                                             \
+    X(RECORD_BEFORE_EFFECT, "record_before_effect", "The key is committed before the effect.",   \
+      "nothing_lost", "commands=1000 crash_probability=0.1")                                     \
+    X(WINDOW_TOO_SHORT, "window_too_short", "Keys are forgotten after a tenth of dedup_window.", \
+      "at_most_once", "commands=1000 duplicate=0.5 store=window dedup_window=300")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_inbox_params inbox;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_inbox_metrics inbox;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, inbox, dlab_inbox_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, inbox, dlab_inbox_metric_fields),
+    DLAB_END,
+};
+
+static const dlab_table outputs[] = {
+    { .name = "steps",
+      .doc = "Every step of every delivery, in order.",
+      .columns = dlab_inbox_columns,
+      .row_size = sizeof(dlab_inbox_row) },
+    { .name = NULL },
+};
+
+static dlab_inbox_params with_bug(const params *p)
+{
+    dlab_inbox_params design = p->inbox;
+    if (p->bug == BUG_CHECK_THEN_ACT) design.guard = INBOX_CHECK_THEN_ACT;
+    if (p->bug == BUG_RECORD_BEFORE_EFFECT) design.guard = INBOX_RECORD_FIRST;
+    if (p->bug == BUG_WINDOW_TOO_SHORT) design.dedup_window /= 10;
+    return design;
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_inbox_params design = with_bug(p);
+    return dlab_inbox_run(&design, &p->inbox, &((metrics *)metrics_)->inbox, ctx);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const dlab_inbox_params *p = &((const params *)params_)->inbox;
+    (void)pool;
+    if (p->compare_payload && p->store != INBOX_TABLE && p->store != INBOX_WINDOW)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "compare_payload needs a store that can hold payloads: use store = table or window");
+    return DLAB_OK;
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_inbox_params design = with_bug(params_);
+    (void)pool;
+    return design.store == INBOX_TABLE && design.dedup_window != INBOX_DEFAULT_WINDOW &&
+           snprintf(text, size, "dedup_window has no effect if store = table: set store = window") > 0;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const dlab_inbox_params *p = &((const params *)params_)->inbox;
+    (void)pool;
+    return 4 * (double)p->commands * (1 + p->duplicate + p->crash_probability * (double)p->crashes_max);
+}
+
+static const char *const theory_columns[] = { DLAB_INBOX_LAWS, NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    return dlab_inbox_law(&((const params *)params_)->inbox, values, ctx);
+}
+
+static int target(const void *params_, struct dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const dlab_inbox_params design = with_bug(params_);
+    return dlab_inbox_target(&design, out, arena, err);
+}
+
+/* A search has no clock, so the length of a window makes no difference to it. */
+static const dlab_recipe recipes[] = {
+    { "check_then_act", "crashes=0" },
+    { "record_before_effect", "duplicates=0" },
+    { NULL, NULL },
+};
+
+const dlab_model dlab_messaging_idempotent_consumer = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "messaging.idempotent_consumer",
+    .headline = "x=dedup_window:1:3600 y=missed_duplicates store=window duplicate=0.1",
+    .title = "A consumer that must apply each command once",
+    .doc = "Deposits arrive twice, late or at two workers at once, and workers crash between their steps. "
+           "The consumer relies on idempotent operations, on versions, or on keys in a table, a Bloom "
+           "filter or a cuckoo filter. Shows what each design doubles and loses, and what it costs in "
+           "memory and latency.",
+    .leaves_out = "queueing for workers, failures of the store of keys, and retries after a version conflict",
+    .source = "Helland, Idempotence Is Not a Medical Condition (2012); Bloom, CACM 13(7) (1970); "
+              "Fan et al., Cuckoo Filter: Practically Better Than Bloom (CoNEXT 2014)",
+    .outputs = outputs,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "commands=2 duplicates=1 crashes=1 timeouts=1",
+    .recipes = recipes,
+};

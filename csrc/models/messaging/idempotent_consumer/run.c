@@ -1,0 +1,280 @@
+/* The consumer in simulated time. Every delivery has its own worker, and a step takes effect when its time
+ * has passed. A run ends when all deliveries are acknowledged. See idempotent_consumer.h. */
+#include <stdlib.h>
+#include <string.h>
+
+#include <distlab/scheduler.h>
+
+#include "models/messaging/idempotent_consumer/idempotent_consumer.h"
+#include "models/messaging/idempotent_consumer/key_filter.h"
+
+enum { SEND, STEP, LOOKUP, FORGET }; /* events, in their order at equal times */
+enum { COIN_CONCURRENT = DLAB_COIN_OWN, COIN_REUSE, COIN_CRASH };
+enum { EVICTION_STEPS = 20, WORDS_PER_STEP = 512 };
+
+typedef struct command {
+    dlab_inbox_command ledger;
+    uint32_t key, account, crashes;
+    bool looked_up;
+    int64_t looked_up_at;
+} command;
+
+typedef struct entry {
+    dlab_inbox_key key;
+    int64_t held_until; /* end of the lease, or next step of the transaction */
+} entry;
+
+typedef struct delivery {
+    uint32_t command, number;
+    dlab_inbox_worker worker;
+    int64_t added_ns;
+} delivery;
+
+typedef struct timer {
+    dlab_sampler sampler;
+    dlab_rng rng;
+} timer;
+
+typedef struct simulation {
+    const dlab_inbox_params *p, *intended;
+    dlab_inbox_metrics *m;
+    dlab_ctx *ctx;
+    dlab_scheduler scheduler;
+    command *commands;
+    entry *entries;
+    dlab_inbox_account *accounts;
+    dlab_key_filter filters[INBOX_GENERATIONS_MAX];
+    int64_t generation, stored, stored_max;
+    timer delay, redelivery, reorder, service, store;
+    dlab_rng account_rng, coins[COIN_CRASH + 1];
+} simulation;
+
+static int64_t draw(timer *t) { return dlab_sample_wait(&t->sampler, &t->rng); }
+
+static bool coin(simulation *s, unsigned decides, uint64_t about, double p)
+{
+    return dlab_coin(s->ctx->chooser, &s->coins[decides], dlab_coin_name(decides, about), p);
+}
+
+/* A delivery travels in its event. */
+static void post(simulation *s, uint32_t kind, int64_t time, delivery d)
+{
+    const uint64_t packed = (uint64_t)d.worker.fetched << 32 | d.worker.position << 16 | d.number;
+    dlab_schedule(&s->scheduler, &(dlab_event){ time, kind, d.command, packed, (uint64_t)d.added_ns }, kind);
+}
+
+static delivery delivery_of(const dlab_event *e)
+{
+    return (delivery){
+        e->node, (uint16_t)e->a, { (uint16_t)(e->a >> 16), (uint32_t)(e->a >> 32) }, (int64_t)e->b
+    };
+}
+
+/* Begin the next step, and return when it ends. */
+static int64_t proceed(simulation *s, delivery d, int64_t from)
+{
+    const unsigned parts = dlab_inbox_next(s->p, &d.worker);
+    const int64_t added = parts != 0 && parts != INBOX_APPLY ? draw(&s->store) : 0;
+    const int64_t end = dlab_later(dlab_later(from, added), parts & INBOX_APPLY ? draw(&s->service) : 0);
+    d.added_ns = dlab_later(d.added_ns, added);
+    post(s, parts & INBOX_CHECK ? LOOKUP : STEP, end, d);
+    return end;
+}
+
+static void deliver(simulation *s, uint32_t i, int64_t time)
+{
+    proceed(s, (delivery){ .command = i, .number = s->commands[i].ledger.deliveries++ }, time);
+}
+
+static void send(simulation *s, uint32_t i, int64_t now)
+{
+    const dlab_inbox_params *p = s->p;
+    command *c = &s->commands[i];
+    c->account = (uint32_t)dlab_rng_below(&s->account_rng, (uint64_t)p->accounts);
+    c->ledger = (dlab_inbox_command){ .payload = i, .version = ++s->accounts[c->account].source };
+    c->key = i > 0 && c[-1].key == i - 1 && coin(s, COIN_REUSE, i, p->key_reuse) ? i - 1 : i;
+    int64_t time = dlab_later(now, draw(&s->delay));
+    if (coin(s, DLAB_COIN_REORDER, i, p->reorder)) time = dlab_later(time, draw(&s->reorder));
+    deliver(s, i, time);
+    if (coin(s, DLAB_COIN_AGAIN, i, p->duplicate))
+        deliver(s, i,
+                coin(s, COIN_CONCURRENT, i, p->concurrent_share) ? time
+                                                                 : dlab_later(time, draw(&s->redelivery)));
+    if (i + 1 < p->commands)
+        post(s, SEND, now + dlab_ns(1 / p->arrival_rate), (delivery){ .command = i + 1 });
+}
+
+/* In each new window, an empty filter replaces the oldest. */
+static void rotate(simulation *s, int64_t now)
+{
+    const int64_t generation = now / dlab_ns(s->p->dedup_window), kept = s->p->generations;
+    for (int64_t g = generation; g > s->generation && g > generation - kept; g--) {
+        const dlab_key_filter *f = &s->filters[g % kept];
+        memset(f->cells, 0, (size_t)f->words * sizeof *f->cells);
+        if (dlab_step(s->ctx, f->words / WORDS_PER_STEP)) return;
+    }
+    s->generation = generation;
+}
+
+/* Bring the state of a key up to date before a worker looks at it. */
+static void refresh(simulation *s, uint32_t key, int64_t now)
+{
+    entry *e = &s->entries[key];
+    if (e->key.state == INBOX_HELD && s->p->guard == INBOX_LEASE && now >= e->held_until)
+        e->key.state = INBOX_FREE;
+    if (e->key.state == INBOX_HELD || !dlab_inbox_filters(s->p)) return;
+    rotate(s, now);
+    e->key.state = INBOX_FREE;
+    for (int64_t g = 0; g < s->p->generations; g++)
+        if (dlab_key_filter_has(&s->filters[g], s->ctx->key + key)) e->key.state = INBOX_DONE;
+}
+
+static void remember(simulation *s, uint32_t key, int64_t now)
+{
+    if (dlab_inbox_filters(s->p)) {
+        rotate(s, now);
+        if (dlab_key_filter_add(&s->filters[s->generation % s->p->generations], s->ctx->key + key)) return;
+        s->m->evicted_keys++;
+        (void)dlab_step(s->ctx, EVICTION_STEPS);
+        return;
+    }
+    if (++s->stored > s->stored_max) s->stored_max = s->stored;
+    if (s->p->store == INBOX_WINDOW)
+        post(s, FORGET, dlab_later(now, dlab_ns(s->p->dedup_window)), (delivery){ .command = key });
+}
+
+/* Does the design rule out a second effect this long after the first lookup? */
+static bool promises_once(const dlab_inbox_params *p, int64_t age)
+{
+    const bool atomic =
+        p->guard == INBOX_RECORD_FIRST || (p->guard == INBOX_TRANSACTION && !p->external_effect);
+    return atomic &&
+           (p->store == INBOX_TABLE || (p->store == INBOX_WINDOW && age < dlab_ns(p->dedup_window)));
+}
+
+static bool promises_no_loss(const dlab_inbox_params *p)
+{
+    if (p->operation == INBOX_CAS || p->operation == INBOX_ADD_IF_NEWER || dlab_inbox_filters(p))
+        return false;
+    return p->store == INBOX_NO_STORE ||
+           (p->guard != INBOX_RECORD_FIRST && (p->key_reuse == 0 || p->compare_payload));
+}
+
+static void observe(simulation *s, const delivery *d, unsigned parts, int result, int64_t now)
+{
+    command *c = &s->commands[d->command];
+    const dlab_inbox_row row = { dlab_seconds(now), d->command, d->number,
+                                 c->account,        result,     s->accounts[c->account].balance };
+    if (dlab_wants(s->ctx, 0) && dlab_emit(s->ctx, 0, &row)) return;
+    if (result == INBOX_CRASHED || result == INBOX_BLOCKED) return;
+    if (!c->looked_up) {
+        dlab_ratio_add(&s->m->false_drops, result == INBOX_SKIPPED, 1);
+        c->looked_up = true;
+        c->looked_up_at = now;
+    }
+    if ((parts & INBOX_APPLY) && c->ledger.passes > 1 && promises_once(s->intended, now - c->looked_up_at))
+        dlab_break(&s->m->invariants, INBOX_AT_MOST_ONCE);
+    if (result == INBOX_FETCHED) dlab_ratio_add(&s->m->newer_reads, d->worker.fetched > c->ledger.version, 1);
+    if (result == INBOX_ACKNOWLEDGED) dlab_histogram_record(&s->m->added_latency, d->added_ns);
+}
+
+static void step(simulation *s, delivery d, int64_t now)
+{
+    const dlab_inbox_params *p = s->p;
+    command *c = &s->commands[d.command];
+    entry *e = &s->entries[c->key];
+    const unsigned parts = dlab_inbox_next(p, &d.worker);
+    if (parts & INBOX_CHECK) refresh(s, c->key, now);
+    const bool known = e->key.state == INBOX_DONE,
+               waits = (parts & INBOX_CHECK) && e->key.state == INBOX_HELD;
+    const bool crashes =
+        !waits && c->crashes < p->crashes_max &&
+        coin(s, COIN_CRASH, (uint64_t)d.command << 16 | d.number << 8 | parts, p->crash_probability);
+    const int result = dlab_inbox_step(
+        p, (dlab_inbox_turn){ &d.worker, &c->ledger, &e->key, &s->accounts[c->account] }, crashes);
+    if (!known && e->key.state == INBOX_DONE) remember(s, c->key, now);
+    observe(s, &d, parts, result, now);
+    if (result == INBOX_CRASHED) {
+        c->crashes++;
+        deliver(s, d.command, dlab_later(now, draw(&s->redelivery)));
+    } else if (result == INBOX_BLOCKED) {
+        d.added_ns = dlab_later(d.added_ns, e->held_until - now);
+        post(s, LOOKUP, e->held_until, d);
+    } else if (result != INBOX_ACKNOWLEDGED) {
+        const int64_t end = proceed(s, d, now);
+        if (p->guard == INBOX_TRANSACTION) e->held_until = end;
+        else if (result == INBOX_CLAIMED) e->held_until = dlab_later(now, dlab_ns(p->lease));
+    }
+}
+
+static int begin(simulation *s)
+{
+    const dlab_inbox_params *p = s->p;
+    dlab_ctx *ctx = s->ctx;
+    timer *timers[] = { &s->delay, &s->redelivery, &s->reorder, &s->service, &s->store };
+    const dlab_distribution *laws[] = { &p->delay, &p->duplicate_delay, &p->reorder_delay, &p->service,
+                                        &p->store_delay };
+    for (size_t i = 0; i < sizeof timers / sizeof *timers; i++) {
+        dlab_stream(ctx, &timers[i]->rng, dlab_purpose_of("messaging.inbox.times"), i);
+        if (dlab_sampler_init(&timers[i]->sampler, laws[i], ctx->pool, 0, &ctx->arena, &ctx->err))
+            return ctx->err.code;
+    }
+    for (unsigned i = 0; i <= COIN_CRASH; i++) dlab_stream(ctx, &s->coins[i], DLAB_PURPOSE_CHANCE, i);
+    dlab_stream(ctx, &s->account_rng, dlab_purpose_of("messaging.inbox.accounts"), 0);
+    s->commands = dlab_alloc(ctx, (size_t)p->commands, sizeof *s->commands);
+    s->entries = dlab_alloc(ctx, (size_t)p->commands, sizeof *s->entries);
+    s->accounts = dlab_alloc(ctx, (size_t)p->accounts, sizeof *s->accounts);
+    for (int64_t g = 0; dlab_inbox_filters(p) && g < p->generations && !ctx->err.code; g++) {
+        dlab_key_filter *f = &s->filters[g];
+        *f = dlab_key_filter_shape(p->store == INBOX_CUCKOO, (double)p->filter_keys, p->filter_error);
+        if (dlab_step(ctx, f->words / WORDS_PER_STEP)) break;
+        f->cells = dlab_alloc(ctx, (size_t)f->words, sizeof *f->cells);
+        s->m->memory += (double)((f->bits + 7) / 8);
+    }
+    return ctx->err.code;
+}
+
+static void audit(const simulation *s)
+{
+    const dlab_inbox_params *p = s->p;
+    dlab_inbox_metrics *m = s->m;
+    for (const command *c = s->commands; c < s->commands + p->commands; c++) {
+        const dlab_inbox_command *l = &c->ledger;
+        m->deliveries += l->deliveries;
+        m->missed_duplicates.num += l->passes - (l->passes > 0);
+        m->double_effects += l->effects - (l->effects > 0);
+        m->mismatches += l->rejected && l->passes == 0;
+        if (!dlab_inbox_lost(p, l, &s->accounts[c->account])) continue;
+        m->lost++;
+        if (promises_no_loss(s->intended)) dlab_break(&m->invariants, INBOX_NOTHING_LOST);
+    }
+    m->missed_duplicates.den = (double)(m->deliveries - p->commands);
+    for (const dlab_inbox_account *a = s->accounts; a < s->accounts + p->accounts; a++) {
+        m->balance += a->balance;
+        m->ledger_error += llabs((int64_t)a->balance - a->source);
+        dlab_ratio_add(&m->wrong_accounts, a->balance != a->source, 1);
+    }
+    m->memory += (double)s->stored_max * (p->key_bytes + (p->compare_payload ? INBOX_DIGEST_BYTES : 0));
+}
+
+int dlab_inbox_run(const dlab_inbox_params *p, const dlab_inbox_params *intended, dlab_inbox_metrics *m,
+                   dlab_ctx *ctx)
+{
+    simulation s = { .p = p, .intended = intended, .m = m, .ctx = ctx };
+    if (begin(&s)) return ctx->err.code;
+    if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err)) send(&s, 0, 0);
+    for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, DLAB_TIME_MAX, &e);) {
+        if (e.kind == SEND) {
+            send(&s, e.node, e.time);
+        } else if (e.kind == FORGET) {
+            s.entries[e.node].key.state = INBOX_FREE;
+            s.stored--;
+        } else {
+            step(&s, delivery_of(&e), e.time);
+        }
+    }
+    ctx->fingerprint = s.scheduler.fingerprint;
+    dlab_scheduler_close(&s.scheduler);
+    if (!ctx->err.code) audit(&s);
+    return ctx->err.code;
+}

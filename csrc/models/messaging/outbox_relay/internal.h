@@ -1,0 +1,153 @@
+/* The state of a run, shared by the steps of writers, relays and sink tasks. A step that fails leaves its
+ * error in the context, and the run ends after that step. */
+#ifndef DISTLAB_MESSAGING_OUTBOX_RELAY_INTERNAL_H
+#define DISTLAB_MESSAGING_OUTBOX_RELAY_INTERNAL_H
+#include <distlab/scheduler.h>
+
+#include "models/messaging/outbox_relay/outbox_relay.h"
+
+/* The value of a row is the number of the change that wrote it, from 1, or one of these. */
+enum { VALUE_ORIGINAL = 0, VALUE_ABSENT = -1, VALUE_GARBLED = -2 };
+enum { EVENT_ARRIVAL = STEP_COUNT, EVENT_BEGIN, EVENT_CRASH, EVENT_RESTART };
+enum { COIN_CRASH = DLAB_COIN_OWN, COIN_STALL, COIN_REFUSE, COIN_LOSE_REPLY };
+enum { DATABASE_NODE = 0 };
+
+/* A change, and the writer that makes it. */
+typedef struct change {
+    int64_t committed_ns, published_ns, dies_ns;
+    uint32_t key, copies;
+    uint32_t id;                  /* from a sequence, taken under the row lock */
+    uint32_t position;            /* in the log of the database, from 1; 0: not committed */
+    int32_t previous, waiter;     /* the commit before it on its key; the next in line for the lock */
+    uint16_t done, failures;      /* steps taken; failed attempts to publish */
+    bool deletes, applied, ahead; /* ahead: a relay or its writer would still send it */
+} change;
+
+/* A key in the database and in the sink. */
+typedef struct row {
+    int32_t source, sink;
+    int32_t latest, holder, last_waiter; /* changes; 0: none */
+    uint32_t sink_version, highest_published;
+    bool touched, original_applied;
+} row;
+
+/* A record in the broker. The rows of a snapshot that no writer can change are only counted: one record
+ * stands for `bulk` of them, and its key is the number of their chunk. */
+typedef struct record {
+    uint32_t key, version, bulk;
+    int32_t change;
+    bool first, garbled; /* first: no earlier copy of this event is in the broker */
+} record;
+
+/* A relay or a sink task. It reads a queue in order, and after a crash again from `stored`. */
+typedef struct reader {
+    dlab_buffer queue;        /* of changes (int32_t) for a relay, of records for a task */
+    size_t stored, next, end; /* next .. end - 1 is the batch of a relay */
+    uint32_t node, role, last_id, chunks_applied;
+    int64_t poll_phase_ns, offset_phase_ns, idle_since_ns;
+    dlab_handle work, flush;
+    dlab_rng crashes;
+    bool down, idle;
+} reader;
+
+typedef struct snapshot {
+    uint32_t chunks, next, stored;
+    uint32_t position; /* an initial snapshot shows the table after this many commits */
+} snapshot;
+
+typedef struct pipeline {
+    const dlab_outbox_params *p;
+    dlab_outbox_metrics *m;
+    dlab_outbox_bugs bugs;
+    dlab_ctx *ctx;
+    dlab_scheduler scheduler;
+    dlab_sampler database_delay, transaction_time, broker_delay, restart;
+    dlab_rng arrivals, delays, coins;
+    change *changes;
+    row *rows;
+    reader *readers; /* relays, then tasks */
+    snapshot snapshot;
+    uint32_t relays, reader_count, keys, broker_node, ids, messages;
+    uint32_t readable_from; /* the connector has the wrong schema for earlier entries of the log */
+    int64_t arrived, faults, deadline_ns;
+    uint64_t tosses;
+    double queries;
+} pipeline;
+
+typedef struct attempt {
+    bool stored, acknowledged;
+} attempt;
+
+static inline int64_t now(const pipeline *s) { return s->scheduler.now; }
+static inline int32_t *entries(const reader *relay) { return (int32_t *)(void *)relay->queue.rows; }
+static inline record *records(const reader *task) { return (record *)(void *)task->queue.rows; }
+static inline int64_t draw(pipeline *s, const dlab_sampler *time)
+{
+    return dlab_sample_wait(time, &s->delays);
+}
+static inline int64_t bounded_ns(double seconds) { return seconds < 4e9 ? dlab_ns(seconds) : DLAB_TIME_MAX; }
+
+/* The first of the times phase, phase + period, ... that is later than `after`. */
+static inline int64_t next_tick(int64_t after, int64_t phase, int64_t period)
+{
+    return after < phase ? phase : after + period - (after - phase) % period;
+}
+
+/* Schedule an event for a change (who is its number) or a reader (its index). */
+static inline dlab_handle plan(pipeline *s, int64_t wait_ns, uint32_t kind, uint32_t who, uint32_t message)
+{
+    return dlab_schedule(&s->scheduler, &(dlab_event){ dlab_later(now(s), wait_ns), kind, who, message, 0 },
+                         0);
+}
+static inline void plan_work(pipeline *s, reader *r, int64_t wait_ns, uint32_t step, uint32_t message)
+{
+    r->work = plan(s, wait_ns, step, (uint32_t)(r - s->readers), message);
+}
+
+/* Change the source or the sink of a row, and keep count of the rows in which they differ. */
+static inline void set_value(pipeline *s, row *r, int32_t *side, int32_t value)
+{
+    s->m->divergent_keys -= r->source != r->sink;
+    *side = value;
+    s->m->divergent_keys += r->source != r->sink;
+}
+
+/* faults.c: does a process crash at this step, and how long does it live otherwise? */
+bool dlab_outbox_crashes(pipeline *s, uint32_t role);
+int64_t dlab_outbox_lifetime(const pipeline *s, uint32_t role, dlab_rng *rng);
+/* Count a crash before a step. */
+void dlab_outbox_crashed(pipeline *s, uint32_t node, uint32_t step);
+/* The time of a step, with a stall if there is one. */
+int64_t dlab_outbox_delay(pipeline *s, const dlab_sampler *time);
+/* What the broker does with a request. */
+attempt dlab_outbox_attempt(pipeline *s);
+
+/* report.c: a record of the trace. A sending gets a new message number, which is returned. */
+uint32_t dlab_outbox_trace(pipeline *s, dlab_trace_row item);
+/* A message that takes no time. */
+void dlab_outbox_trace_read(pipeline *s, uint32_t step, uint32_t from, uint32_t to, int64_t a, int64_t b);
+/* Emit a row of the table `progress`; fill in the metrics at the end. */
+void dlab_outbox_report(pipeline *s);
+void dlab_outbox_judge(pipeline *s, bool at_rest);
+
+/* writer.c: start a request; take its next step. */
+void dlab_outbox_writer_begin(pipeline *s, int32_t number);
+void dlab_outbox_writer_step(pipeline *s, int32_t number, uint32_t step, uint32_t message);
+
+/* relay_steps.c: a commit becomes visible to its relay; the relay starts; it takes a step. */
+void dlab_outbox_relay_offer(pipeline *s, int32_t number);
+void dlab_outbox_relay_start(pipeline *s, reader *r);
+void dlab_outbox_relay_step(pipeline *s, reader *r, uint32_t step, uint32_t message);
+/* End the idle time of a relay, and count the polls in it that found nothing. */
+void dlab_outbox_relay_wake(pipeline *s, reader *r);
+
+/* sink.c: the broker stores an event, or any record in the partition of a task. */
+void dlab_outbox_publish(pipeline *s, int32_t number, bool garbled);
+void dlab_outbox_append(pipeline *s, int64_t task, record item);
+/* A task goes on with its next record; it takes a step. */
+void dlab_outbox_sink_continue(pipeline *s, reader *r);
+void dlab_outbox_sink_step(pipeline *s, reader *r, uint32_t step);
+/* Have a connector or a task store its offset when the current interval ends. */
+void dlab_outbox_flush_later(pipeline *s, reader *r);
+
+#endif

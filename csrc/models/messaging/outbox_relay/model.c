@@ -1,0 +1,146 @@
+/* Do a database and the systems that follow its events agree in the end? Writers publish their events
+ * themselves (a dual write), or leave that to a relay that polls an outbox table or tails the log. The model
+ * counts lost events, ghosts, duplicates and inversions, and compares source and sink at rest.
+ *
+ * The steps and the assumptions are described in outbox_relay.h, the closed forms in theory.c. */
+#include <stdio.h>
+
+#include <distlab/real.h>
+
+#include "models/messaging/outbox_relay/outbox_relay.h"
+
+#define BUGS(X)                                                                                        \
+    X(NONE, "none", "The pipeline as it should be.", NULL, NULL)                                       \
+    X(PUBLISH_THEN_COMMIT, "publish_then_commit",                                                      \
+      "A writer with an outbox also publishes its event itself, before the commit.", "no_ghost",       \
+      "step_crash=0.1 crashing=writer events=100 reps=3")                                              \
+    X(POLL_BY_ID_GAP, "poll_by_id_gap",                                                                \
+      "The relay polls for ids above the last one sent, and misses rows that commit late.",            \
+      "source_equals_sink", "transaction_time=exponential(100ms) events=300 reps=3")                   \
+    X(TWO_RELAYS_UNORDERED, "two_relays_unordered",                                                    \
+      "Relays share the rows of the outbox without regard to their keys.", "key_order",                \
+      "relay_workers=2 keys=10 events=100 reps=3")                                                     \
+    X(SNAPSHOT_WITHOUT_POSITION, "snapshot_without_position",                                          \
+      "The connector streams from where the log is at the end of its snapshot.", "source_equals_sink", \
+      "pattern=log_tailing snapshot_mode=initial snapshot_rows=10000 events=100 reps=3")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_outbox_params outbox;
+    int32_t bug;
+} params;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, outbox, dlab_outbox_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+typedef struct metrics {
+    dlab_outbox_metrics outbox;
+} metrics;
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, outbox, dlab_outbox_metric_fields),
+    DLAB_END,
+};
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_outbox_bugs planted = { .publishes_early = p->bug == BUG_PUBLISH_THEN_COMMIT,
+                                       .polls_by_id = p->bug == BUG_POLL_BY_ID_GAP,
+                                       .splits_by_id = p->bug == BUG_TWO_RELAYS_UNORDERED,
+                                       .position_after_snapshot = p->bug == BUG_SNAPSHOT_WITHOUT_POSITION };
+    return dlab_outbox_run(&p->outbox, planted, &((metrics *)metrics_)->outbox, ctx);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    (void)pool;
+    return dlab_outbox_check(&((const params *)params_)->outbox, err);
+}
+
+static const char *unused_setting(const dlab_outbox_params *p)
+{
+    if (p->pattern != OUTBOX_POLLING && p->relay_workers > 1)
+        return "relay_workers has no effect unless pattern = polling";
+    if (p->pattern != OUTBOX_LOG_TAILING && (isfinite(p->log_retention) || p->schema_every > 0))
+        return "log_retention and schema_every have no effect unless pattern = log_tailing";
+    return NULL;
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_outbox_params *p = &((const params *)params_)->outbox;
+    const double length = (double)p->snapshot_rows / p->snapshot_rate;
+    const double end = (double)p->events / p->event_rate + p->drain_limit;
+    const bool restarts = p->snapshot_mode == OUTBOX_INITIAL && (p->crashing >> OUTBOX_RELAY & 1u) != 0;
+    (void)pool;
+    if (p->snapshot_mode != OUTBOX_NEVER && length >= end)
+        return snprintf(text, size,
+                        "the snapshot takes at least %.4g s, so the run ends before it: raise drain_limit",
+                        length) > 0;
+    /* With restarts from zero the mean is (exp(rate * length) - 1) / rate. Five means should fit. */
+    if (restarts && p->crash_rate * length > dlab_log(1 + p->crash_rate * end / 5))
+        return snprintf(text, size,
+                        "each crash restarts the snapshot, so runs may end before it is "
+                        "complete: raise drain_limit") > 0;
+    return unused_setting(p) != NULL && snprintf(text, size, "%s", unused_setting(p)) > 0;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const dlab_outbox_params *p = &((const params *)params_)->outbox;
+    const double chunks =
+        p->snapshot_mode == OUTBOX_NEVER ? 0 : (double)p->snapshot_rows / (double)p->chunk_rows;
+    (void)pool;
+    return 10 * (double)p->events + chunks * (1 + 3 * (double)p->tasks);
+}
+
+static const char *const theory_columns[] = { "divergent_fraction", "publish_latency_mean", "lost_events",
+                                              "ghost_events",       "snapshot_time",        NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const dlab_outbox_law law = dlab_outbox_expect(&((const params *)params_)->outbox, ctx->pool);
+    dlab_explain_nan(ctx, "divergent_fraction",
+                     "dual writes by two writers to a new key each time, with exponential delays, that "
+                     "finish in time without errors, crashes, deletions or versions");
+    dlab_explain_nan(ctx, "publish_latency",
+                     "a relay that is ready for every poll and never fills a batch, without errors, crashes, "
+                     "snapshots or log_retention");
+    dlab_explain_nan(ctx, "lost_events ghost_events",
+                     "a relay that skips nothing, or writers that finish in time without crashes, "
+                     "client_retry or fault_limit");
+    dlab_explain_nan(
+        ctx, "snapshot_time",
+        "one initial snapshot that ends well within drain_limit, disturbed only by a crash_rate");
+    const double known[] = { law.divergent_fraction, law.publish_latency, law.lost_events, law.ghost_events,
+                             law.snapshot_time };
+    for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) values[k] = known[k];
+    return DLAB_OK;
+}
+
+const dlab_model dlab_messaging_outbox_relay = {
+    DLAB_DESCRIPTOR,
+    .name = "messaging.outbox_relay",
+    .headline = "x=poll_interval y=publish_latency_mean",
+    .title = "Dual writes, the outbox and change data capture",
+    .doc = "Changes go to a database, and their events through a broker to a sink. Writers publish the "
+           "events themselves, or a relay polls an outbox table, or a connector copies the table and tails "
+           "the log. Every process can crash before every step. To try all crash points, enumerate a few "
+           "events with step_crash and fault_limit.",
+    .leaves_out = "data loss inside the database or the broker, requests that arrive after their sender has "
+                  "crashed, and connectors that publish in transactions",
+    .source = "Kleppmann, Designing Data-Intensive Applications (2017), chapter 11; Richardson, "
+              "Microservices Patterns (2018), chapter 3; documentation of Debezium 3 and Kafka Connect 4",
+    .outputs = dlab_outbox_tables,
+    .bugs = bugs,
+    .trace = &dlab_outbox_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    DLAB_THEORY,
+};

@@ -1,0 +1,184 @@
+/* One run: changes arrive, processes take their steps, crash and restart, until nothing is left to do. */
+#include "models/messaging/outbox_relay/internal.h"
+
+/* The load on the database is measured while changes arrive, not while the pipeline drains. */
+static void measure_load(pipeline *s)
+{
+    for (reader *r = s->readers; r < s->readers + s->relays; r++) {
+        const bool idle = r->idle;
+        dlab_outbox_relay_wake(s, r);
+        r->idle = idle;
+    }
+    s->m->query_rate = now(s) > 0 ? s->queries / dlab_seconds(now(s)) : NAN;
+}
+
+static void plan_arrival(pipeline *s)
+{
+    const double mean = (double)s->p->writers / s->p->event_rate;
+    plan(s, bounded_ns(mean * dlab_rng_exponential(&s->arrivals)), EVENT_ARRIVAL, 0, 0);
+}
+
+/* A group of writers sets out to change one key. */
+static void arrive(pipeline *s)
+{
+    const dlab_outbox_params *p = s->p;
+    const uint32_t key =
+        p->keys > 0 ? (uint32_t)dlab_rng_below(&s->arrivals, s->keys) : (uint32_t)(s->arrived / p->writers);
+    int64_t wait_ns = 0;
+    s->rows[key].touched = true;
+    for (int64_t k = 0; k < p->writers && s->arrived < p->events; k++) {
+        s->changes[++s->arrived] =
+            (change){ .key = key, .deletes = dlab_rng_unit(&s->arrivals) < p->delete_fraction };
+        wait_ns = k * dlab_ns(p->writer_gap);
+        plan(s, wait_ns, EVENT_BEGIN, (uint32_t)s->arrived, 0);
+    }
+    if (s->arrived < p->events) {
+        plan_arrival(s);
+        return;
+    }
+    s->deadline_ns = now(s) + wait_ns + dlab_ns(p->drain_limit);
+    measure_load(s);
+}
+
+static void plan_crash(pipeline *s, reader *r, int64_t from_ns)
+{
+    const int64_t wait_ns = dlab_later(from_ns, dlab_outbox_lifetime(s, r->role, &r->crashes));
+    plan(s, wait_ns, EVENT_CRASH, (uint32_t)(r - s->readers), 0);
+}
+
+/* Returns the time until the restart. */
+static int64_t crash(pipeline *s, reader *r, uint32_t step)
+{
+    dlab_outbox_crashed(s, r->node, step);
+    if (r->role == OUTBOX_RELAY) dlab_outbox_relay_wake(s, r);
+    (void)dlab_cancel(&s->scheduler, r->work);
+    (void)dlab_cancel(&s->scheduler, r->flush);
+    r->work = r->flush = (dlab_handle){ 0 };
+    r->next = r->end = r->stored;
+    r->down = true;
+    if (s->p->restart.kind < 0) return DLAB_TIME_MAX;
+    const int64_t wait_ns = dlab_sample_wait(&s->restart, &r->crashes);
+    plan_work(s, r, wait_ns, EVENT_RESTART, 0);
+    return wait_ns;
+}
+
+static void announce(pipeline *s, int32_t type, uint32_t role, uint32_t node)
+{
+    dlab_outbox_trace(s, (dlab_trace_row){ .type = type, .label = role, .node = node, .peer = -1 });
+}
+
+static void start(pipeline *s, reader *r, int32_t type)
+{
+    announce(s, type, r->role, r->node);
+    r->down = false;
+    if (r->role == OUTBOX_RELAY) dlab_outbox_relay_start(s, r);
+    else dlab_outbox_sink_continue(s, r);
+}
+
+static void reader_event(pipeline *s, reader *r, const dlab_event *e)
+{
+    if (e->kind == EVENT_CRASH) {
+        plan_crash(s, r, r->down ? 0 : crash(s, r, STEP_NONE));
+        return;
+    }
+    if (e->kind == STEP_RELAY_OFFSET || e->kind == STEP_SINK_OFFSET) r->flush.word = 0;
+    else r->work.word = 0;
+
+    if (e->kind == EVENT_RESTART) start(s, r, DLAB_TRACE_RESTART);
+    else if (r->down) return;
+    else if (dlab_outbox_crashes(s, r->role)) (void)crash(s, r, e->kind);
+    else if (r->role == OUTBOX_RELAY) dlab_outbox_relay_step(s, r, e->kind, (uint32_t)e->a);
+    else dlab_outbox_sink_step(s, r, e->kind);
+}
+
+/* Each reader always has its next crash pending; any other event is work. */
+static bool at_rest(const pipeline *s) { return s->scheduler.live == s->reader_count; }
+
+static void simulate(pipeline *s)
+{
+    int64_t report_ns = dlab_wants(s->ctx, OUTBOX_PROGRESS_TABLE) ? 0 : INT64_MAX;
+    dlab_event e;
+    while (!s->ctx->err.code && !at_rest(s) && !dlab_step(s->ctx, 1)) {
+        if (now(s) >= report_ns && dlab_peek(&s->scheduler) > now(s)) {
+            dlab_outbox_report(s);
+            report_ns = next_tick(now(s), 0, dlab_ns(s->p->progress_interval));
+        }
+        if (!dlab_next(&s->scheduler, s->deadline_ns, &e)) return;
+        if (e.kind == EVENT_ARRIVAL) arrive(s);
+        else if (e.kind == EVENT_BEGIN) dlab_outbox_writer_begin(s, (int32_t)e.node);
+        else if (e.kind <= STEP_REPLY) dlab_outbox_writer_step(s, (int32_t)e.node, e.kind, (uint32_t)e.a);
+        else reader_event(s, &s->readers[e.node], &e);
+    }
+}
+
+/* In a trace the nodes are the database, the writers, the relays, the broker and the tasks. */
+static void start_nodes(pipeline *s)
+{
+    const dlab_outbox_params *p = s->p;
+    const double poll = p->pattern == OUTBOX_POLLING ? p->poll_interval : p->cdc_poll;
+    s->broker_node = 1 + (uint32_t)p->writers + s->relays;
+    announce(s, DLAB_TRACE_START, OUTBOX_DATABASE, DATABASE_NODE);
+    for (uint32_t k = 1; k <= p->writers; k++) announce(s, DLAB_TRACE_START, OUTBOX_WRITER, k);
+    announce(s, DLAB_TRACE_START, OUTBOX_BROKER, s->broker_node);
+    for (uint32_t k = 0; k < s->reader_count; k++) {
+        reader *r = &s->readers[k];
+        const bool relay = k < s->relays;
+        r->role = relay ? OUTBOX_RELAY : OUTBOX_SINK;
+        r->node = 1 + (uint32_t)p->writers + k + !relay;
+        r->queue.row_size = relay ? sizeof(int32_t) : sizeof(record);
+        dlab_stream(s->ctx, &r->crashes, dlab_purpose_of("messaging.outbox.readers"), k);
+        r->poll_phase_ns = dlab_ns(poll * dlab_rng_unit(&r->crashes));
+        r->offset_phase_ns = dlab_ns(p->offset_interval * dlab_rng_unit(&r->crashes));
+        plan_crash(s, r, 0);
+        start(s, r, DLAB_TRACE_START);
+    }
+}
+
+static int open_sampler(dlab_sampler *sampler, const dlab_distribution *d, dlab_ctx *ctx)
+{
+    return dlab_sampler_init_optional(sampler, d, ctx->pool, &ctx->arena, &ctx->err);
+}
+
+static int open_stores(pipeline *s)
+{
+    const dlab_outbox_params *p = s->p;
+    dlab_ctx *ctx = s->ctx;
+    const bool filled = p->snapshot_mode != OUTBOX_NEVER;
+    s->relays = p->pattern == OUTBOX_POLLING ? (uint32_t)p->relay_workers : p->pattern == OUTBOX_LOG_TAILING;
+    s->reader_count = s->relays + (uint32_t)p->tasks;
+    s->keys = (uint32_t)dlab_outbox_keys(p);
+    if (dlab_step(ctx, (uint64_t)(p->events + s->keys) / 8)) return ctx->err.code;
+    s->changes = dlab_alloc(ctx, (size_t)p->events + 1, sizeof(change));
+    s->rows = dlab_alloc(ctx, s->keys, sizeof(row));
+    s->readers = dlab_alloc(ctx, s->reader_count, sizeof(reader));
+    if (ctx->err.code) return ctx->err.code;
+    for (uint32_t k = 0; k < s->keys; k++)
+        s->rows[k] = (row){ .source = filled ? VALUE_ORIGINAL : VALUE_ABSENT, .sink = VALUE_ABSENT };
+    if (filled) {
+        s->snapshot.chunks = (uint32_t)((p->snapshot_rows + p->chunk_rows - 1) / p->chunk_rows);
+        s->m->divergent_keys = p->snapshot_rows;
+    }
+    return DLAB_OK;
+}
+
+int dlab_outbox_run(const dlab_outbox_params *p, dlab_outbox_bugs bugs, dlab_outbox_metrics *m, dlab_ctx *ctx)
+{
+    pipeline s = { .p = p, .m = m, .bugs = bugs, .ctx = ctx, .deadline_ns = DLAB_TIME_MAX / 2 };
+    if (open_stores(&s) || open_sampler(&s.database_delay, &p->database_delay, ctx) ||
+        open_sampler(&s.transaction_time, &p->transaction_time, ctx) ||
+        open_sampler(&s.broker_delay, &p->broker_delay, ctx) || open_sampler(&s.restart, &p->restart, ctx))
+        return ctx->err.code;
+    dlab_stream(ctx, &s.arrivals, dlab_purpose_of("messaging.outbox.arrivals"), 0);
+    dlab_stream(ctx, &s.delays, dlab_purpose_of("messaging.outbox.delays"), 0);
+    dlab_stream(ctx, &s.coins, dlab_purpose_of("messaging.outbox.coins"), 0);
+    if (dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK) {
+        start_nodes(&s);
+        plan_arrival(&s);
+        simulate(&s);
+    }
+    if (!ctx->err.code) dlab_outbox_judge(&s, at_rest(&s));
+    ctx->fingerprint = s.scheduler.fingerprint;
+    for (uint32_t k = 0; k < s.reader_count; k++) dlab_buffer_free(&s.readers[k].queue, ctx->arena.memory);
+    dlab_scheduler_close(&s.scheduler);
+    return ctx->err.code;
+}

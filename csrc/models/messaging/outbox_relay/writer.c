@@ -1,0 +1,130 @@
+/* A writer and the database. The patterns differ only in the order of the writer's steps. An update locks its
+ * row until the commit, and takes the id of its event then: ids follow the order of commits within a key, but
+ * not between keys. Each request has a process of its own, whose crash rolls its transaction back. */
+#include "models/messaging/outbox_relay/internal.h"
+
+static const uint8_t programs[][4] = {
+    [OUTBOX_DATABASE_FIRST] = { STEP_UPDATE, STEP_COMMIT, STEP_PUBLISH, STEP_REPLY },
+    [OUTBOX_BROKER_FIRST] = { STEP_PUBLISH, STEP_UPDATE, STEP_COMMIT, STEP_REPLY },
+    [OUTBOX_IN_TRANSACTION] = { STEP_UPDATE, STEP_PUBLISH, STEP_COMMIT, STEP_REPLY },
+    [OUTBOX_POLLING] = { STEP_UPDATE, STEP_COMMIT, STEP_REPLY },
+    [OUTBOX_LOG_TAILING] = { STEP_UPDATE, STEP_COMMIT, STEP_REPLY },
+};
+
+static uint32_t node_of(const pipeline *s, int32_t number)
+{
+    return 1 + (uint32_t)((number - 1) % s->p->writers);
+}
+
+/* Trace the sending of a step's request, or with its message number the arrival. */
+static uint32_t trace(pipeline *s, int32_t number, uint32_t step, uint32_t message)
+{
+    const uint32_t writer = node_of(s, number), store = step == STEP_PUBLISH ? s->broker_node : DATABASE_NODE;
+    return dlab_outbox_trace(s, (dlab_trace_row){ 0, message ? DLAB_TRACE_DELIVER : DLAB_TRACE_SEND, step,
+                                                  message ? store : writer, message ? writer : store, message,
+                                                  s->changes[number].key, number });
+}
+
+static void request(pipeline *s, int32_t number, int64_t wait_ns)
+{
+    const int32_t pattern = s->bugs.publishes_early && s->relays > 0 ? OUTBOX_IN_TRANSACTION : s->p->pattern;
+    const uint32_t step = programs[pattern][s->changes[number].done];
+    uint32_t message = 0;
+    if (step != STEP_REPLY) {
+        const dlab_sampler *time = step == STEP_UPDATE   ? &s->database_delay
+                                   : step == STEP_COMMIT ? &s->transaction_time
+                                                         : &s->broker_delay;
+        wait_ns = dlab_later(wait_ns, dlab_outbox_delay(s, time));
+        message = trace(s, number, step, 0);
+    }
+    plan(s, wait_ns, step, (uint32_t)number, message);
+}
+
+static void advance(pipeline *s, int32_t number)
+{
+    s->changes[number].done++;
+    request(s, number, 0);
+}
+
+static void grant(pipeline *s, row *r, int32_t number)
+{
+    r->holder = number;
+    if (s->changes[number].position == 0) s->changes[number].id = ++s->ids;
+    advance(s, number);
+}
+
+static void update(pipeline *s, int32_t number)
+{
+    row *r = &s->rows[s->changes[number].key];
+    s->changes[number].waiter = 0;
+    if (r->holder == 0) grant(s, r, number);
+    else s->changes[r->last_waiter].waiter = number;
+    r->last_waiter = number;
+}
+
+static void unlock(pipeline *s, int32_t number)
+{
+    const change *c = &s->changes[number];
+    row *r = &s->rows[c->key];
+    if (r->holder != number) return;
+    r->holder = 0;
+    if (c->waiter != 0) grant(s, r, c->waiter);
+}
+
+static void commit(pipeline *s, int32_t number)
+{
+    change *c = &s->changes[number];
+    row *r = &s->rows[c->key];
+    if (c->position == 0) { /* the database recognises a request that the client repeats */
+        c->position = (uint32_t)++s->m->committed;
+        c->committed_ns = now(s);
+        c->previous = r->latest;
+        r->latest = number;
+        set_value(s, r, &r->source, c->deletes ? VALUE_ABSENT : number);
+        if (s->relays > 0) dlab_outbox_relay_offer(s, number);
+    }
+    advance(s, number);
+    unlock(s, number);
+}
+
+static void give_up(pipeline *s, int32_t number)
+{
+    unlock(s, number);
+    if (s->p->client_retry) plan(s, dlab_ns(s->p->retry_delay), EVENT_BEGIN, (uint32_t)number, 0);
+    else s->changes[number].ahead = false;
+}
+
+static void publish(pipeline *s, int32_t number)
+{
+    const attempt a = dlab_outbox_attempt(s);
+    if (a.stored) dlab_outbox_publish(s, number, false);
+    if (a.acknowledged) advance(s, number);
+    else if (s->changes[number].failures++ < s->p->retries) request(s, number, dlab_ns(s->p->retry_delay));
+    else give_up(s, number);
+}
+
+void dlab_outbox_writer_begin(pipeline *s, int32_t number)
+{
+    change *c = &s->changes[number];
+    c->done = c->failures = 0;
+    c->ahead = s->relays == 0;
+    c->dies_ns = dlab_later(now(s), dlab_outbox_lifetime(s, OUTBOX_WRITER, &s->coins));
+    request(s, number, 0);
+}
+
+void dlab_outbox_writer_step(pipeline *s, int32_t number, uint32_t step, uint32_t message)
+{
+    if (now(s) > s->changes[number].dies_ns || dlab_outbox_crashes(s, OUTBOX_WRITER)) {
+        const uint32_t node = node_of(s, number);
+        dlab_outbox_crashed(s, node, step);
+        dlab_outbox_trace(
+            s,
+            (dlab_trace_row){ .type = DLAB_TRACE_RESTART, .label = OUTBOX_WRITER, .node = node, .peer = -1 });
+        give_up(s, number);
+        return;
+    }
+    if (message != 0) trace(s, number, step, message);
+    if (step == STEP_UPDATE) update(s, number);
+    else if (step == STEP_COMMIT) commit(s, number);
+    else if (step == STEP_PUBLISH) publish(s, number);
+}

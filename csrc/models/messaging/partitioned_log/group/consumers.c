@@ -1,0 +1,230 @@
+/* The lives of consumers: starts, crashes, heartbeats and sessions. Only heartbeats that bring news are
+ * simulated, so a stable group costs nothing while it is idle. */
+#include "models/messaging/partitioned_log/group/consumers_internal.h"
+
+static int64_t since_heartbeat(const crew *w, uint32_t c)
+{
+    return (dlab_log_now(w->log) + w->consumers[c].phase_ns) % w->heartbeat_ns;
+}
+
+static void watch_session(crew *w, uint32_t session)
+{
+    const uint32_t c = session / DLAB_GROUP_SESSIONS;
+    if (!dlab_group_abandoned(&w->group, session)) {
+        w->expiry_ns[session] = 0;
+    } else if (w->expiry_ns[session] == 0) {
+        const int64_t left = dlab_ns(w->p->session_timeout) - since_heartbeat(w, c);
+        w->expiry_ns[session] = dlab_log_now(w->log) + left;
+        after(w, left, EXPIRY, c, session);
+    }
+}
+
+static void spread_news(crew *w)
+{
+    while (w->changed) {
+        w->changed = false;
+        for (uint32_t c = 0; c < w->group.rules.consumers; c++) {
+            if (w->log->ctx->err.code || dlab_step(w->log->ctx, 1 + w->log->partitions / 128)) return;
+            for (uint32_t i = 0; i < DLAB_GROUP_SESSIONS; i++) watch_session(w, DLAB_GROUP_SESSIONS * c + i);
+            dlab_consumers_loop(w, c);
+            if (w->consumers[c].beating || !dlab_group_has_news(&w->group, c)) continue;
+            w->consumers[c].beating = true;
+            after(w, w->heartbeat_ns - since_heartbeat(w, c), HEARTBEAT, c, 0);
+        }
+    }
+}
+
+static void plan_crash(crew *w, uint32_t c)
+{
+    if (w->p->consumer_crash_rate == 0) return;
+    const double wait = dlab_rng_exponential(&w->consumers[c].crashes) / w->p->consumer_crash_rate;
+    if (wait < dlab_seconds(w->log->stop_ns - dlab_log_now(w->log))) after(w, dlab_ns(wait), CRASH, c, 0);
+}
+
+static void start(crew *w, uint32_t c)
+{
+    consumer *me = &w->consumers[c];
+    if (me->retired || w->group.members[c].running) return;
+    if (me->life > 0) dlab_log_tell(w->log, DLAB_TRACE_RESTART, DLAB_LOG_CONSUMER, w->first_node + c, 0, 0);
+    w->group.members[c].running = true;
+    me->commit_ns = dlab_log_now(w->log) + dlab_ns(w->p->commit_interval);
+    plan_crash(w, c);
+}
+
+void dlab_consumers_ended(crew *w, uint32_t c)
+{
+    consumer *me = &w->consumers[c];
+    me->life++;
+    me->busy = me->beating = me->watched = false;
+    me->polled_ns = -1;
+    me->retry.failures = 0;
+    me->lane = DLAB_LOG_NONE;
+    dlab_log_tell(w->log, DLAB_TRACE_CRASH, 0, w->first_node + c, 0, 0);
+    if (w->p->consumer_restart >= 0) after(w, dlab_ns(w->p->consumer_restart), START, c, 0);
+}
+
+static void crash(crew *w, uint32_t c)
+{
+    if (!w->group.members[c].running) return;
+    w->m->consumer_crashes++;
+    w->disturbed = true;
+    dlab_group_crash(&w->group, c);
+    dlab_consumers_ended(w, c);
+}
+
+/* One timer watches all batches of a consumer: it moves on if the batch that set it has ended. */
+static void deadline(crew *w, uint32_t c)
+{
+    consumer *me = &w->consumers[c];
+    me->watched = false;
+    if (me->polled_ns < 0 || !dlab_group_in_batch(&w->group.members[c])) return;
+    const int64_t left = me->polled_ns + dlab_ns(w->p->poll_interval) + 1 - dlab_log_now(w->log);
+    if (left > 0) {
+        me->watched = true;
+        after(w, left, DEADLINE, c, 0);
+        return;
+    }
+    me->polled_ns = -1;
+    w->disturbed = true;
+    dlab_ratio_add(&w->m->late_polls, 1, 1);
+    note(w, DLAB_LOG_POLL_LATE, c, 0, 0);
+    dlab_group_overdue(&w->group, c);
+}
+
+static void change(crew *w)
+{
+    const dlab_consumers_params *p = w->p;
+    const uint32_t count = (uint32_t)p->consumers;
+    const uint32_t one =
+        p->changed_consumer < 0 ? (uint32_t)dlab_rng_below(&w->rng, count) : (uint32_t)p->changed_consumer;
+    w->consumers[one].retired = p->group_change == DLAB_CHANGE_LEAVE;
+    w->outage = p->group_change == DLAB_CHANGE_OUTAGE;
+    switch (p->group_change) {
+    case DLAB_CHANGE_CRASH: crash(w, one); break;
+    case DLAB_CHANGE_JOIN: after(w, 0, START, count, 0); break;
+    case DLAB_CHANGE_LEAVE:
+    case DLAB_CHANGE_RESTART: after(w, 0, STOP, one, 0); break;
+    default:
+        for (uint32_t c = 0; c < count; c++)
+            after(w, w->outage ? 0 : dlab_ns(c * p->roll_interval), STOP, c, 0);
+    }
+}
+
+static void on_event(void *self, const dlab_event *e)
+{
+    crew *w = self;
+    const uint32_t c = e->node;
+    consumer *me = &w->consumers[c];
+    if (e->kind < EXPIRY && e->a != me->life) return;
+    dlab_consumers_count(w, e->time);
+    if (e->kind <= REQUEST) me->busy = false;
+    switch (e->kind) {
+    case ATTEMPT: dlab_consumers_attempted(w, c, (uint32_t)e->b); break;
+    case REQUEST: dlab_consumers_requested(w, c, (dlab_group_step)e->b); break;
+    case HEARTBEAT:
+        me->beating = false;
+        dlab_group_heartbeat(&w->group, c);
+        break;
+    case DEADLINE: deadline(w, c); break;
+    case CRASH: crash(w, c); break;
+    case EXPIRY:
+        if (w->expiry_ns[e->b] != e->time) break;
+        dlab_log_tell(w->log, DLAB_TRACE_NOTE, DLAB_LOG_MEMBER_EXPIRED, dlab_log_coordinator_node(w->log),
+                      w->first_node + c, 0);
+        dlab_group_expire(&w->group, (uint32_t)e->b);
+        break;
+    case START: start(w, c); break;
+    case STOP: w->group.members[c].closing = w->group.members[c].running; break;
+    case CHANGE: change(w); break;
+    case GATHERED: dlab_group_gathered(&w->group); break;
+    case REDRIVE: dlab_consumers_redrive(w, e->a, e->b); break;
+    case PLANNED: dlab_consumers_take(w, &w->steps[e->b]); break;
+    default: break;
+    }
+    dlab_consumers_loop(w, c);
+    spread_news(w);
+}
+
+static void on_readable(void *self, uint32_t partition)
+{
+    crew *w = self;
+    const reading *r = &w->readings[partition];
+    if (!r->owned || w->consumers[r->owner].busy) return;
+    w->consumers[r->owner].busy = true;
+    after(w, 0, RESUME, r->owner, 0);
+}
+
+static void on_close(void *self)
+{
+    crew *w = self;
+    dlab_buffer_free(&w->marks, w->log->ctx->arena.memory);
+    dlab_buffer_free(&w->poisons, w->log->ctx->arena.memory);
+    dlab_buffer_free(&w->letters, w->log->ctx->arena.memory);
+}
+
+static void begin(crew *w)
+{
+    const dlab_ctx *ctx = w->log->ctx;
+    dlab_stream(ctx, &w->rng, dlab_purpose_of("messaging.group.changes"), 0);
+    w->poison_key = dlab_rng_u64(&w->rng);
+    dlab_group_begin(&w->group, (uint32_t)w->p->consumers);
+    w->begun = true;
+    for (uint32_t c = 0; c < w->group.rules.consumers; c++) {
+        consumer *me = &w->consumers[c];
+        dlab_stream(ctx, &me->work, dlab_purpose_of("messaging.group.work"), c);
+        dlab_stream(ctx, &me->network, dlab_purpose_of("messaging.group.network"), c);
+        dlab_stream(ctx, &me->crashes, dlab_purpose_of("messaging.group.crashes"), c);
+        me->phase_ns = (int64_t)(dlab_rng_unit(&me->network) * (double)w->heartbeat_ns);
+        me->commit_ns = dlab_ns(dlab_rng_unit(&me->network) * w->p->commit_interval);
+        me->polled_ns = -1;
+        me->slowness = 1;
+        me->lane = DLAB_LOG_NONE;
+        if (w->group.members[c].running) plan_crash(w, c);
+        after(w, 0, WAKE, c, 0);
+    }
+    if (w->p->change_at >= 0) after(w, dlab_ns(w->p->change_at), CHANGE, 0, 0);
+    if (w->p->redrive_at >= 0) dlab_log_at(w->log, w->part, dlab_ns(w->p->redrive_at), REDRIVE, 0, 0, 0);
+    size_t count;
+    w->steps = dlab_consumers_steps(w->p, ctx->pool, &count);
+    for (size_t i = 0; i < count && !ctx->err.code; i++) after(w, dlab_ns(w->steps[i].time), PLANNED, 0, i);
+}
+
+int dlab_consumers_open(dlab_topic *log, const dlab_consumers_params *p, dlab_consumers_metrics *m)
+{
+    dlab_ctx *ctx = log->ctx;
+    m->drain_time = NAN;
+    if (p->consumers == 0) return DLAB_OK;
+    dlab_group_rules rules = dlab_consumers_rules(p, log->partitions, log->bug);
+    rules.consumers = dlab_consumers_most(p, ctx->pool);
+    crew *w = dlab_alloc(ctx, 1, sizeof *w);
+    if (w == NULL) return ctx->err.code;
+    *w = (crew){ .log = log,
+                 .p = &w->settings,
+                 .settings = *p,
+                 .poisons = { .row_size = 1 },
+                 .m = m,
+                 .group = { .rules = rules, .tell = dlab_consumers_hear, .listener = w },
+                 .heartbeat_ns = dlab_ns(dlab_consumers_heartbeat(p)),
+                 .marks = { .row_size = 1 },
+                 .letters = { .row_size = sizeof(uint32_t) },
+                 .ownership = dlab_log_table(log, "ownership") };
+    void *state = dlab_alloc(ctx, 1, dlab_group_bytes(&rules));
+    w->consumers = dlab_alloc(ctx, rules.consumers, sizeof *w->consumers);
+    w->readings = dlab_alloc(ctx, rules.partitions, sizeof *w->readings);
+    w->expiry_ns = dlab_alloc(ctx, DLAB_GROUP_SESSIONS * rules.consumers, sizeof *w->expiry_ns);
+    if (ctx->err.code || dlab_sampler_init(&w->service, &p->service, ctx->pool, 0, &ctx->arena, &ctx->err) ||
+        dlab_intervals_open(&w->intervals, ctx, dlab_log_table(log, "group_series"), log->p->interval,
+                            &w->sample, 1))
+        return ctx->err.code;
+    dlab_group_bind(&w->group, state);
+    const dlab_log_part part = { .self = w,
+                                 .event = on_event,
+                                 .moved = dlab_consumers_moved,
+                                 .readable = on_readable,
+                                 .finish = dlab_consumers_finish,
+                                 .close = on_close };
+    w->part = dlab_log_attach(log, &part);
+    w->first_node = dlab_log_add_nodes(log, DLAB_LOG_CONSUMER, rules.consumers);
+    begin(w);
+    return ctx->err.code;
+}

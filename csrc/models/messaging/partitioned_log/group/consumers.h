@@ -1,0 +1,130 @@
+/* A consumer group that reads a partitioned log, in simulated time: the protocol of group.h with processing
+ * times, retries, dead letters, crashes and deployments, and a ledger of what became of every record.
+ *
+ * The group is stable at time 0. Each consumer has one thread for its records, and heartbeats with a phase of
+ * their own. Clients fetch ahead, so only joins and synchronous commits wait for the network. */
+#ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_GROUP_CONSUMERS_H
+#define DISTLAB_MESSAGING_PARTITIONED_LOG_GROUP_CONSUMERS_H
+#include <distlab/cluster.h>
+
+#include "models/messaging/partitioned_log/group/group.h"
+#include "models/messaging/partitioned_log/log/log.h"
+
+#define DLAB_OFFSET_RESETS(X) \
+    X(DLAB_RESET_LATEST, "latest") X(DLAB_RESET_EARLIEST, "earliest") X(DLAB_RESET_NONE, "none")
+#define DLAB_RETRY_BLOCKS(X) X(DLAB_BLOCKS_CONSUMER, "consumer") X(DLAB_BLOCKS_PARTITION, "partition")
+#define DLAB_GROUP_CHANGES(X)         \
+    X(DLAB_CHANGE_LEAVE, "leave")     \
+    X(DLAB_CHANGE_CRASH, "crash")     \
+    X(DLAB_CHANGE_RESTART, "restart") \
+    X(DLAB_CHANGE_ROLL, "rolling_restart") X(DLAB_CHANGE_JOIN, "join") X(DLAB_CHANGE_OUTAGE, "outage")
+#define DLAB_PLAN_CHANGES(X)                      \
+    X(DLAB_PLAN_CONSUMERS, "consumers")           \
+    X(DLAB_PLAN_SERVICE, "service")               \
+    X(DLAB_PLAN_POLL_RECORDS, "poll_records")     \
+    X(DLAB_PLAN_MAX_DELIVERIES, "max_deliveries") \
+    X(DLAB_PLAN_ARRIVAL_RATE, "arrival_rate")     \
+    X(DLAB_PLAN_HOT_PARTITION, "hot_partition")   \
+    X(DLAB_PLAN_POISON, "poison")                 \
+    X(DLAB_PLAN_RESTART, "restart")               \
+    X(DLAB_PLAN_SKIP, "skip")
+enum { DLAB_PLAN_CHANGES(DLAB_CODE) };
+enum { DLAB_OFFSET_RESETS(DLAB_CODE) };
+enum { DLAB_RETRY_BLOCKS(DLAB_CODE) };
+enum { DLAB_GROUP_CHANGES(DLAB_CODE) };
+
+/* A row of group_plan. */
+typedef struct dlab_consumers_step {
+    double time;
+    int32_t change;
+    int64_t target;
+    double value;
+} dlab_consumers_step;
+extern const dlab_table dlab_consumers_plan;
+
+typedef struct dlab_consumers_params {
+    int64_t consumers;
+    int32_t group_protocol, assignor;
+    bool static_members;
+    double session_timeout, heartbeat_interval, initial_rebalance_delay, assign_cost;
+    double poll_interval;
+    int64_t poll_records;
+    double poll_cost;
+    dlab_distribution service;
+    int32_t commit;
+    double commit_interval;
+    int32_t offset_reset;
+    double poison, error_probability, dependency_fails_at, dependency_outage;
+    int64_t max_deliveries;
+    double redelivery_delay, redelivery_growth;
+    int32_t retry_blocks;
+    bool dead_letter;
+    double redrive_at;
+    double consumer_crash_rate, consumer_restart, change_at;
+    int32_t group_change;
+    int64_t changed_consumer;
+    double roll_interval;
+    int64_t group_partitions, group_records;
+    dlab_ref group_plan;
+} dlab_consumers_params;
+
+typedef struct dlab_consumers_metrics {
+    dlab_ratio consumer_throughput, committed_throughput;
+    dlab_histogram end_to_end, consumer_wait;
+    int64_t consumed, reprocessed, records_skipped, reset_skipped, dead_letters, good_dead_letters, discarded,
+        unconsumed;
+    int64_t failed_attempts, consumer_crashes;
+    dlab_ratio duplicates_per_crash, skipped_per_crash, late_polls;
+    int64_t offset_commits, commits_refused, rebalances, partitions_moved, partitions_revoked;
+    double pause_time, longest_pause;
+    dlab_ratio consumer_lag;
+    int64_t peak_lag, final_lag;
+    double drain_time;
+} dlab_consumers_metrics;
+
+typedef struct dlab_consumers_sample {
+    double time;
+    int64_t consumer_lag, unprocessed, paused_partitions;
+    dlab_ratio consumer_throughput;
+} dlab_consumers_sample;
+
+typedef struct dlab_consumers_tenure {
+    int64_t partition, consumer;
+    double start, end;
+} dlab_consumers_tenure;
+
+extern const dlab_field dlab_consumers_fields[], dlab_consumers_metric_fields[];
+extern const dlab_field dlab_consumers_sample_columns[], dlab_consumers_tenure_columns[];
+#define DLAB_CONSUMERS_SERIES                                                                               \
+    {                                                                                                       \
+        .name = "group_series", .doc = "The consumer group in each interval; levels are those at its end.", \
+        .columns = dlab_consumers_sample_columns, .row_size = sizeof(dlab_consumers_sample), .series = true \
+    }
+#define DLAB_CONSUMERS_OWNERSHIP                                                                           \
+    {                                                                                                      \
+        .name = "ownership", .doc = "Which consumer read which partition, and when; the gaps are pauses.", \
+        .columns = dlab_consumers_tenure_columns, .row_size = sizeof(dlab_consumers_tenure)                \
+    }
+
+/* Rules across the parameters; the time between heartbeats, s; the protocol's rules with a planted bug. */
+int dlab_consumers_check(const dlab_consumers_params *p, dlab_error *err);
+double dlab_consumers_heartbeat(const dlab_consumers_params *p);
+dlab_group_rules dlab_consumers_rules(const dlab_consumers_params *p, uint32_t partitions, int32_t bug);
+
+/* Does the plan fit the group and the log? */
+int dlab_consumers_check_plan(const dlab_consumers_params *p, const dlab_log_params *log,
+                              const dlab_pool *pool, dlab_error *err);
+
+/* Attach the group to a log. */
+int dlab_consumers_open(dlab_topic *log, const dlab_consumers_params *p, dlab_consumers_metrics *m);
+
+/* Closed forms for these columns, NaN where none holds. */
+#define DLAB_CONSUMERS_THEORY "partitions_moved", "duplicates_per_crash", "drain_time"
+void dlab_consumers_theory(const dlab_consumers_params *p, const dlab_log_params *log, const dlab_pool *pool,
+                           double *values);
+
+/* The group as a machine for the explorer; it lives as long as the arena. */
+int dlab_group_machine(const dlab_consumers_params *p, int32_t bug, dlab_target *target, dlab_arena *arena,
+                       dlab_error *err);
+
+#endif

@@ -1,0 +1,236 @@
+/* The ledger of a consumer group: what became of each record, who read each partition, and the lag. */
+#include "models/messaging/partitioned_log/group/consumers_internal.h"
+
+static int64_t least(int64_t a, int64_t b) { return a < b ? a : b; }
+
+static void take_sample(crew *w, int64_t now)
+{
+    w->sample.consumer_lag = w->lag;
+    w->sample.unprocessed = w->sample.paused_partitions = 0;
+    for (uint32_t p = 0; p < w->log->partitions; p++) {
+        w->sample.unprocessed += w->readings[p].end - w->readings[p].reached;
+        w->sample.paused_partitions += !w->readings[p].owned || w->readings[p].since_ns > now;
+    }
+}
+
+void dlab_consumers_count(crew *w, int64_t now)
+{
+    while (now >= w->intervals.end) {
+        take_sample(w, w->intervals.end);
+        if (dlab_step(w->log->ctx, 1 + w->log->partitions / 64) || dlab_intervals_next(&w->intervals)) return;
+    }
+    const int64_t until = least(now, w->log->stop_ns);
+    dlab_ratio_add(&w->m->consumer_lag, (double)w->lag, dlab_seconds(until - w->counted_ns));
+    w->counted_ns = until;
+}
+
+/* KIP-320: a consumer detects by the leader epoch that the log was cut, and continues at the cut. */
+static void cut_back(crew *w, uint32_t p, int64_t end)
+{
+    dlab_group *g = &w->group;
+    w->lag += g->committed[p] - least(g->committed[p], end);
+    g->committed[p] = least(g->committed[p], end);
+    w->readings[p].reached = least(w->readings[p].reached, end);
+    for (uint32_t c = 0; c < g->rules.consumers; c++)
+        for (uint32_t i = 0; i < g->members[c].owned; i++) {
+            dlab_group_cursor *k = &dlab_group_cursors(g, c)[i];
+            if (k->partition != p) continue;
+            *k = (dlab_group_cursor){ least(k->begin, end),
+                                      least(k->position, end),
+                                      least(k->fetched, end),
+                                      least(k->saved, end),
+                                      p,
+                                      0 };
+        }
+}
+
+void dlab_consumers_moved(void *self, uint32_t p, int64_t before)
+{
+    crew *w = self;
+    dlab_ctx *ctx = w->log->ctx;
+    const int64_t end = w->log->views[p].end;
+    const size_t unmarked = w->log->record_count - w->marks.count;
+    if (unmarked > 0 && dlab_buffer_push(&w->marks, ctx->arena.memory, NULL, unmarked, &ctx->err)) return;
+    dlab_consumers_count(w, dlab_log_now(w->log));
+    for (int64_t offset = before; offset < end; offset++) {
+        uint8_t *mark = mark_of(w, w->log->views[p].slots[offset].record);
+        *mark |= *mark & STORED ? COPIED : STORED;
+    }
+    w->readings[p].end = end;
+    w->lag += end - before;
+    if (end < before) cut_back(w, p, end);
+    if (w->lag > w->m->peak_lag) w->m->peak_lag = w->lag;
+}
+
+void dlab_consumers_done(crew *w, uint32_t record)
+{
+    const int64_t now = dlab_log_now(w->log);
+    if (*mark_of(w, record) & DONE) {
+        w->m->reprocessed++;
+        return;
+    }
+    *mark_of(w, record) |= DONE;
+    w->m->consumed++;
+    w->m->consumer_throughput.num += now <= w->log->stop_ns;
+    w->sample.consumer_throughput.num++;
+    dlab_histogram_record(&w->m->end_to_end, now - w->log->records[record].created);
+}
+
+static void effect(crew *w, uint32_t c, uint32_t p, int64_t offset)
+{
+    const dlab_log_slot slot = w->log->views[p].slots[offset];
+    const bool at_most_once = w->p->commit == DLAB_COMMIT_BEFORE || w->p->commit == DLAB_COMMIT_TXN;
+    const bool behind = offset < w->readings[p].reached;
+    if (!behind) w->readings[p].reached = offset + 1;
+    if (slot.hidden) return;
+    uint8_t *mark = mark_of(w, slot.record);
+    if (!(*mark & FAILED)) {
+        /* A copy that a producer wrote is not the group's fault. */
+        const bool repeated = behind && (*mark & DONE) && !(*mark & COPIED);
+        if (repeated && (at_most_once || !w->disturbed)) dlab_log_break(w->log, DLAB_LOG_NOTHING_REPEATED);
+        note(w, DLAB_LOG_PROCESSED, c, p, offset);
+        dlab_consumers_done(w, slot.record);
+    } else if (!(*mark & GIVEN_UP)) {
+        dlab_ctx *ctx = w->log->ctx;
+        *mark |= GIVEN_UP;
+        note(w, DLAB_LOG_SET_ASIDE, c, p, offset);
+        if (w->p->dead_letter) dlab_buffer_push(&w->letters, ctx->arena.memory, &slot.record, 1, &ctx->err);
+    }
+}
+
+static void count_pause(crew *w, const reading *r, int64_t until)
+{
+    const double pause = dlab_seconds(until - r->paused_ns);
+    w->m->pause_time += pause / w->log->partitions;
+    w->m->longest_pause = fmax(w->m->longest_pause, pause);
+}
+
+/* If the consumer was not ready yet, the pause before its tenure goes on. */
+static void end_tenure(crew *w, uint32_t p, int64_t now)
+{
+    reading *r = &w->readings[p];
+    if (r->owned && r->since_ns <= now) {
+        const dlab_consumers_tenure row = { p, r->owner, dlab_seconds(r->since_ns), dlab_seconds(now) };
+        dlab_emit(w->log->ctx, w->ownership, &row);
+        count_pause(w, r, r->since_ns);
+        r->paused_ns = now;
+    }
+    r->owned = false;
+}
+
+static void begin_tenure(crew *w, uint32_t c, uint32_t p, int64_t now)
+{
+    reading *r = &w->readings[p];
+    const int64_t cost = w->begun ? dlab_ns(w->p->assign_cost) : 0;
+    end_tenure(w, p, now);
+    w->m->partitions_moved += w->begun && r->owner != c;
+    r->owner = c;
+    r->owned = true;
+    r->since_ns = r->ready_ns = now + cost;
+    r->retry.failures = 0;
+    if (cost > 0) after(w, cost, WAKE, c, 0);
+    if (!w->outage || w->consumers[c].life == 0 || w->group.members[c].closing) return;
+    w->outage = false;
+    w->drain_ns = now;
+    w->behind = w->log->partitions;
+    for (uint32_t q = 0; q < w->log->partitions; q++) w->readings[q].behind = true;
+}
+
+void dlab_consumers_hear(void *self, dlab_group_news news, uint32_t c, uint32_t p, int64_t value)
+{
+    crew *w = self;
+    const int64_t now = dlab_log_now(w->log);
+    switch (news) {
+    case DLAB_GROUP_EFFECT: effect(w, c, p, value); break;
+    case DLAB_GROUP_TAKEN:
+        note(w, DLAB_LOG_TAKEN, c, p, value);
+        begin_tenure(w, c, p, now);
+        break;
+    case DLAB_GROUP_REVOKED:
+    case DLAB_GROUP_LOST:
+        if (news == DLAB_GROUP_REVOKED) note(w, DLAB_LOG_REVOKED, c, p, value);
+        w->m->partitions_revoked += news == DLAB_GROUP_REVOKED;
+        if (w->readings[p].owner == c) end_tenure(w, p, now);
+        break;
+    case DLAB_GROUP_SHARED: dlab_log_break(w->log, DLAB_LOG_ONE_OWNER); break;
+    case DLAB_GROUP_ADVANCED:
+        w->lag -= value;
+        if (now <= w->log->stop_ns) w->m->committed_throughput.num += (double)value;
+        note(w, DLAB_LOG_OFFSET_SAVED, c, p, w->group.committed[p]);
+        break;
+    case DLAB_GROUP_COMMITTED:
+        w->m->offset_commits += value;
+        w->m->commits_refused += !value;
+        if (!value) note(w, DLAB_LOG_OFFSETS_REFUSED, c, 0, 0);
+        break;
+    case DLAB_GROUP_ASSIGNED:
+        w->m->rebalances++;
+        dlab_log_tell(w->log, DLAB_TRACE_NOTE, DLAB_LOG_REBALANCED, dlab_log_coordinator_node(w->log),
+                      (uint32_t)value, 0);
+        break;
+    case DLAB_GROUP_GATHERING: after(w, dlab_ns(w->p->initial_rebalance_delay), GATHERED, 0, 0); break;
+    case DLAB_GROUP_CHANGED: w->changed = true; break;
+    }
+}
+
+/* Records at these offsets that have no fate yet; each is counted once. */
+static int64_t count_open(crew *w, uint32_t p, int64_t from, int64_t to)
+{
+    int64_t count = 0;
+    for (int64_t offset = from; offset < to; offset++) {
+        const dlab_log_slot slot = w->log->views[p].slots[offset];
+        if (slot.hidden || (*mark_of(w, slot.record) & (DONE | GIVEN_UP | RESET | COUNTED))) continue;
+        *mark_of(w, slot.record) |= COUNTED;
+        count++;
+    }
+    return count;
+}
+
+static void count_fates(crew *w)
+{
+    const dlab_group *g = &w->group;
+    dlab_consumers_metrics *m = w->m;
+    for (uint32_t c = 0; c < g->rules.consumers; c++)
+        for (uint32_t i = 0; i < g->members[c].owned; i++) {
+            const dlab_group_cursor *k = &dlab_group_cursors(g, c)[i];
+            m->unconsumed += count_open(w, k->partition, k->position, k->saved);
+        }
+    for (uint32_t p = 0; p < w->log->partitions; p++) {
+        m->unconsumed += count_open(w, p, g->committed[p], w->log->views[p].end);
+        m->records_skipped += count_open(w, p, 0, g->committed[p]);
+    }
+    for (uint32_t record = 0; record < w->marks.count; record++) {
+        const uint8_t mark = *mark_of(w, record);
+        if (mark & DONE) continue;
+        if (!(mark & GIVEN_UP)) {
+            m->reset_skipped += (mark & RESET) != 0;
+        } else if (w->p->dead_letter) {
+            m->dead_letters++;
+            m->good_dead_letters += !is_poison(w, record);
+        } else {
+            m->discarded++;
+        }
+    }
+}
+
+void dlab_consumers_finish(void *self)
+{
+    crew *w = self;
+    dlab_consumers_metrics *m = w->m;
+    const int64_t end = w->log->end_ns;
+    dlab_consumers_count(w, end);
+    take_sample(w, end);
+    if (w->log->ctx->err.code || dlab_intervals_close(&w->intervals, end)) return;
+    for (uint32_t p = 0; p < w->log->partitions; p++) {
+        end_tenure(w, p, end);
+        count_pause(w, &w->readings[p], end);
+    }
+    count_fates(w);
+    if (m->records_skipped > 0 && w->p->commit != DLAB_COMMIT_BEFORE)
+        dlab_log_break(w->log, DLAB_LOG_NOTHING_SKIPPED);
+    m->final_lag = w->lag;
+    m->consumer_throughput.den = m->committed_throughput.den = dlab_seconds(w->log->stop_ns);
+    if (m->consumer_crashes == 0) return;
+    m->duplicates_per_crash = (dlab_ratio){ (double)m->reprocessed, (double)m->consumer_crashes };
+    m->skipped_per_crash = (dlab_ratio){ (double)m->records_skipped, (double)m->consumer_crashes };
+}

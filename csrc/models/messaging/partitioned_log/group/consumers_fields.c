@@ -1,0 +1,193 @@
+/* Parameters, metrics and tables of a consumer group. */
+#include "models/messaging/partitioned_log/group/consumers.h"
+
+#define PARAM(...) DLAB_FIELD(dlab_consumers_params, __VA_ARGS__)
+#define METRIC(...) DLAB_FIELD(dlab_consumers_metrics, __VA_ARGS__)
+#define SECONDS .unit = "s", .min = 0, .max = 1e7
+#define PERIOD .unit = "s", .min = 1e-3, .max = 1e7, .log_scale = true
+#define MOMENT SECONDS, .dflt = -1, DLAB_OFF(-1), .low = 0, .high = 10
+#define MEASURED_SECONDS .unit = "s", .max = INFINITY, .may_be_nan = true
+
+const dlab_field dlab_consumers_fields[] = {
+    PARAM(consumers, .dflt = 4, .max = DLAB_GROUP_CONSUMERS_MAX, .low = 1, .high = 16,
+          .group = "Consumer group", .doc = "Number of consumers in the group; 0: nobody reads."),
+    PARAM(group_protocol, .choices = DLAB_NAMES(DLAB_GROUP_PROTOCOLS),
+          .doc = "Rebalance protocol: classic waits for all members, server_side (KIP-848) moves partitions "
+                 "member by member."),
+    PARAM(assignor, .choices = DLAB_NAMES(DLAB_ASSIGNORS), .dflt = DLAB_ASSIGN_COOPERATIVE,
+          .doc = "How partitions are divided; Kafka's default is range. In the classic protocol, all but "
+                 "cooperative_sticky revoke every partition in a rebalance."),
+    PARAM(static_members,
+          .doc = "A consumer keeps its identity and its partitions if it restarts within its session."),
+    PARAM(session_timeout, PERIOD, .dflt = 45, .low = 6, .high = 120,
+          .doc = "Time after its last heartbeat at which a consumer is removed from the group."),
+    PARAM(heartbeat_interval, DLAB_TIMER, .dflt = -1, DLAB_OFF(-1), .low = 0.1, .high = 10,
+          .doc = "Time between heartbeats of a consumer. None: 3 s (classic) or 5 s (server_side), at most a "
+                 "third of the session."),
+    PARAM(initial_rebalance_delay, SECONDS, .dflt = 3, .high = 10,
+          .doc = "Time that an empty classic group waits for further members after the first one joins."),
+    PARAM(assign_cost, SECONDS, .high = 10,
+          .doc =
+              "Time until a consumer can read a partition that it was assigned, for example to load state."),
+    PARAM(poll_interval, PERIOD, .dflt = 300, .low = 1, .high = 600, .group = "Polls and commits",
+          .doc = "Longest time between polls; a consumer that takes longer loses its membership."),
+    PARAM(poll_records, .dflt = 500, .min = 1, .max = 1e6, .low = 1, .high = 1000, .log_scale = true,
+          .doc = "Largest number of records that one poll returns."),
+    PARAM(poll_cost, DLAB_TIME, .high = 0.1,
+          .doc = "Time that a consumer spends on each batch, in addition to the time for its records."),
+    PARAM(service, DLAB_TIME, .text = "0.1ms",
+          .doc = "Time that a consumer spends on one attempt at a record."),
+    PARAM(commit, .choices = DLAB_NAMES(DLAB_GROUP_COMMITS),
+          .doc = "When offsets are committed: in a later poll (auto), before or after each batch is "
+                 "processed, or atomically with its effects (txn)."),
+    PARAM(commit_interval, PERIOD, .dflt = 5, .low = 0.1, .high = 60,
+          .doc = "Shortest time between automatic commits."),
+    PARAM(offset_reset, .choices = DLAB_NAMES(DLAB_OFFSET_RESETS),
+          .doc = "Where a consumer continues if its offset was deleted; with none it stops reading the "
+                 "partition."),
+    PARAM(poison, DLAB_SHARE, .high = 0.01, .group = "Failing records",
+          .doc = "Share of records that fail at every attempt."),
+    PARAM(error_probability, DLAB_SHARE, .high = 0.1,
+          .doc = "Probability that an attempt at a good record fails."),
+    PARAM(dependency_fails_at, SECONDS, .dflt = 10, .high = 60,
+          .doc = "Start of an outage during which every attempt fails."),
+    PARAM(dependency_outage, SECONDS, .high = 600, .doc = "Length of that outage."),
+    PARAM(max_deliveries, .dflt = 5, DLAB_OFF(-1), .min = 1, .max = 1e6, .low = 1, .high = 20,
+          .doc = "Number of attempts after which a consumer gives a record up; a new owner counts from 0. "
+                 "None: no limit."),
+    PARAM(redelivery_delay, SECONDS, .dflt = 1, .high = 10, .doc = "Wait after the first failed attempt."),
+    PARAM(redelivery_growth, .dflt = 1, .min = 1, .max = 100, .low = 1, .high = 3,
+          .doc = "Factor by which each further wait grows."),
+    PARAM(retry_blocks, .choices = DLAB_NAMES(DLAB_RETRY_BLOCKS),
+          .doc =
+              "What waits for a retry: the consumer, which does not poll meanwhile, or only the partition."),
+    PARAM(dead_letter, .dflt = 1,
+          .doc = "Records that are given up go to a dead-letter topic; otherwise they are discarded."),
+    PARAM(redrive_at, MOMENT,
+          .doc = "Time at which a separate worker begins to try each dead letter once more."),
+    PARAM(consumer_crash_rate, .unit = "1/s", .max = 1e3, .high = 0.1, .group = "Changes of the group",
+          .doc = "Crashes of each consumer per second of running time."),
+    PARAM(consumer_restart, SECONDS, .dflt = 5, DLAB_OFF(-1), .high = 60,
+          .doc = "Time until a consumer that crashed or was stopped runs again. None: never."),
+    PARAM(change_at, MOMENT, .doc = "Time at which group_change happens."),
+    PARAM(group_change, .choices = DLAB_NAMES(DLAB_GROUP_CHANGES),
+          .doc = "One consumer leaves, crashes, restarts or joins; or all restart, in turn (rolling_restart) "
+                 "or together (outage)."),
+    PARAM(changed_consumer, .dflt = -1, DLAB_OFF(-1), .max = DLAB_GROUP_CONSUMERS_MAX - 1, .high = 3,
+          .doc = "The consumer that leaves, crashes or restarts, counted from 0. None: a random one."),
+    PARAM(roll_interval, SECONDS, .dflt = 30, .high = 120,
+          .doc = "Time between the shutdowns of a rolling restart."),
+    PARAM(group_partitions, .dflt = 2, .min = 1, .max = 6, .low = 1, .high = 3,
+          .doc = "Number of partitions when the group is explored; in a search, `partitions` counts network "
+                 "faults."),
+    PARAM(group_records, .dflt = 2, .min = 1, .max = 8, .low = 1, .high = 3,
+          .doc = "Number of records in each partition when the group is explored."),
+    PARAM(group_plan, .table = &dlab_consumers_plan,
+          .doc = "Changes at given times, such as more consumers, a hot partition or a poison record: rows "
+                 "of time, change, target and value."),
+    DLAB_END,
+};
+
+const dlab_field dlab_consumers_metric_fields[] = {
+    METRIC(consumer_throughput, DLAB_MEASURED_RATE, .group = "Consumer group",
+           .doc = "Records processed for the first time, per second of `duration`."),
+    METRIC(committed_throughput, DLAB_MEASURED_RATE,
+           .doc = "Advance of the committed offsets per second of `duration`."),
+    METRIC(end_to_end, DLAB_MEASURED_TIME,
+           .doc = "Time from the creation of a record until its processing first takes effect."),
+    METRIC(consumer_wait, DLAB_MEASURED_TIME,
+           .doc = "Time from the creation of a record to the first attempt at it."),
+    METRIC(consumed, DLAB_COUNTED, .doc = "Records processed at least once."),
+    METRIC(reprocessed, DLAB_COUNTED,
+           .doc = "Repeated effects of records, including copies that a producer wrote."),
+    METRIC(records_skipped, DLAB_COUNTED,
+           .doc = "Records whose offset is committed and that nobody will process."),
+    METRIC(reset_skipped, DLAB_COUNTED, .doc = "Records that an offset reset passed over."),
+    METRIC(dead_letters, DLAB_COUNTED, .doc = "Unprocessed records in the dead-letter topic at the end."),
+    METRIC(good_dead_letters, DLAB_COUNTED, .doc = "Dead letters that are not poison."),
+    METRIC(discarded, DLAB_COUNTED, .doc = "Records given up without a dead-letter topic."),
+    METRIC(unconsumed, DLAB_COUNTED, .doc = "Records below the high watermark that still wait at the end."),
+    METRIC(failed_attempts, DLAB_COUNTED, .doc = "Attempts at a record that failed."),
+    METRIC(consumer_crashes, DLAB_COUNTED, .doc = "Crashes of consumers."),
+    METRIC(duplicates_per_crash, .max = INFINITY, .may_be_nan = true,
+           .doc = "Repeated effects per crash of a consumer."),
+    METRIC(skipped_per_crash, .max = INFINITY, .may_be_nan = true,
+           .doc = "Skipped records per crash of a consumer."),
+    METRIC(late_polls, DLAB_MEASURED_SHARE, .doc = "Share of batches that took longer than poll_interval."),
+    METRIC(offset_commits, DLAB_COUNTED, .doc = "Commits that the coordinator accepted."),
+    METRIC(commits_refused, DLAB_COUNTED,
+           .doc = "Commits refused because the session or the generation had ended."),
+    METRIC(rebalances, DLAB_COUNTED, .doc = "Assignments computed; a cooperative handover takes two."),
+    METRIC(partitions_moved, DLAB_COUNTED, .doc = "Times that a partition went to a different consumer."),
+    METRIC(partitions_revoked, DLAB_COUNTED,
+           .doc = "Times that a consumer gave a partition up in a rebalance or a shutdown."),
+    METRIC(pause_time, MEASURED_SECONDS,
+           .doc = "Total time without a consumer, averaged over the partitions."),
+    METRIC(longest_pause, MEASURED_SECONDS, .doc = "Longest time for which a partition had no consumer."),
+    METRIC(consumer_lag, .max = INFINITY, .may_be_nan = true,
+           .doc = "Offsets between the committed ones and the high watermarks, averaged over `duration`."),
+    METRIC(peak_lag, DLAB_COUNTED, .doc = "Largest consumer lag."),
+    METRIC(final_lag, DLAB_COUNTED, .doc = "Consumer lag at the end."),
+    METRIC(drain_time, MEASURED_SECONDS,
+           .doc = "Time from the first assignment after an outage until every consumer has caught up; NaN if "
+                  "the run ends first."),
+    DLAB_END,
+};
+
+const dlab_field dlab_consumers_sample_columns[] = {
+    DLAB_FIELD(dlab_consumers_sample, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(dlab_consumers_sample, consumer_lag, DLAB_COUNTED,
+               .doc = "Offsets that are readable and not committed."),
+    DLAB_FIELD(dlab_consumers_sample, unprocessed, DLAB_COUNTED,
+               .doc = "Offsets that no consumer has reached."),
+    DLAB_FIELD(dlab_consumers_sample, paused_partitions, DLAB_COUNTED,
+               .doc = "Partitions without a consumer."),
+    DLAB_FIELD(dlab_consumers_sample, consumer_throughput, DLAB_MEASURED_RATE,
+               .doc = "Records processed for the first time, per second."),
+    DLAB_END,
+};
+
+const dlab_field dlab_consumers_tenure_columns[] = {
+    DLAB_FIELD(dlab_consumers_tenure, partition, DLAB_COUNTED, .doc = "The partition."),
+    DLAB_FIELD(dlab_consumers_tenure, consumer, DLAB_COUNTED, .doc = "Its consumer."),
+    DLAB_FIELD(dlab_consumers_tenure, start, .unit = "s", .max = INFINITY,
+               .doc = "When it could begin to read."),
+    DLAB_FIELD(dlab_consumers_tenure, end, .unit = "s", .max = INFINITY,
+               .doc = "When it lost the partition, or the run ended."),
+    DLAB_END,
+};
+
+int dlab_consumers_check(const dlab_consumers_params *p, dlab_error *err)
+{
+    if (p->consumers == 0) return DLAB_OK;
+    if (p->heartbeat_interval >= p->session_timeout)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "heartbeat_interval = %g s must be shorter than session_timeout = %g s",
+                         p->heartbeat_interval, p->session_timeout);
+    if (p->max_deliveries < 0 && p->redelivery_delay < 1e-6 && !dlab_takes_time(&p->service))
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "unlimited attempts must take time: set service, redelivery_delay or max_deliveries");
+    if (p->changed_consumer >= p->consumers)
+        return dlab_fail(err, DLAB_EINVAL, "changed_consumer = %d must be below consumers = %d",
+                         (int)p->changed_consumer, (int)p->consumers);
+    return DLAB_OK;
+}
+
+double dlab_consumers_heartbeat(const dlab_consumers_params *p)
+{
+    if (p->heartbeat_interval > 0) return p->heartbeat_interval;
+    return fmin(p->group_protocol == DLAB_GROUP_CLASSIC ? 3 : 5, p->session_timeout / 3);
+}
+
+dlab_group_rules dlab_consumers_rules(const dlab_consumers_params *p, uint32_t partitions, int32_t bug)
+{
+    return (dlab_group_rules){ .consumers = (uint32_t)p->consumers,
+                               .partitions = partitions,
+                               .protocol = p->group_protocol,
+                               .assignor = p->assignor,
+                               .commit =
+                                   bug == DLAB_LOG_BUG_COMMIT_BEFORE_PROCESS ? DLAB_COMMIT_BEFORE : p->commit,
+                               .static_members = p->static_members,
+                               .no_revoke = bug == DLAB_LOG_BUG_NO_REVOKE };
+}

@@ -1,0 +1,133 @@
+/* What happens to a consumer group at given times: the faults of an incident, and what operators do about
+ * them. A step changes nothing before its time, so a run can be repeated with one more step. */
+#include "models/messaging/partitioned_log/group/consumers_internal.h"
+
+static const dlab_field columns[] = {
+    DLAB_FIELD(dlab_consumers_step, time, .unit = "s", .max = 1e7, .doc = "When the step is taken."),
+    DLAB_FIELD(dlab_consumers_step, change, .choices = DLAB_NAMES(DLAB_PLAN_CHANGES),
+               .doc = "consumers, poll_records, max_deliveries: set to value. service, arrival_rate: value "
+                      "times the parameter. hot_partition: target gets this share of new records, besides "
+                      "its own. poison: the next record of target always fails. restart: a consumer "
+                      "restarts. skip: consumers jump to the end of a partition."),
+    DLAB_FIELD(dlab_consumers_step, target, .dflt = -1, DLAB_OFF(-1), .max = DLAB_LOG_PARTITIONS_MAX - 1,
+               .doc = "The consumer (service, restart) or partition (hot_partition, poison, skip), counted "
+                      "from 0. None: all."),
+    DLAB_FIELD(dlab_consumers_step, value, .dflt = 1, .max = 1e6, .doc = "The new number, factor or share."),
+    DLAB_END,
+};
+const dlab_table dlab_consumers_plan = { .name = "group_plan",
+                                         .doc = "Changes of the group and its load at given times.",
+                                         .columns = columns,
+                                         .row_size = sizeof(dlab_consumers_step) };
+
+const dlab_consumers_step *dlab_consumers_steps(const dlab_consumers_params *p, const dlab_pool *pool,
+                                                size_t *count)
+{
+    const dlab_ref plan = p->group_plan;
+    *count = plan.table < pool->count ? plan.count : 0;
+    return *count > 0 ? (const dlab_consumers_step *)pool->tables[plan.table].rows + plan.first : NULL;
+}
+
+uint32_t dlab_consumers_most(const dlab_consumers_params *p, const dlab_pool *pool)
+{
+    size_t count;
+    const dlab_consumers_step *steps = dlab_consumers_steps(p, pool, &count);
+    double most = (double)(p->consumers + (p->change_at >= 0 && p->group_change == DLAB_CHANGE_JOIN));
+    for (size_t i = 0; i < count; i++)
+        if (steps[i].change == DLAB_PLAN_CONSUMERS) most = fmax(most, steps[i].value);
+    return (uint32_t)most;
+}
+
+/* What is wrong with a step; NULL: nothing. */
+static const char *mistake(const dlab_consumers_step *s, int64_t consumers, int64_t partitions)
+{
+    const bool whole = s->value == floor(s->value);
+    switch (s->change) {
+    case DLAB_PLAN_CONSUMERS:
+        if (!whole || s->value > DLAB_GROUP_CONSUMERS_MAX) return "value must be a valid number of consumers";
+        break;
+    case DLAB_PLAN_POLL_RECORDS:
+    case DLAB_PLAN_MAX_DELIVERIES:
+        if (!whole || s->value < 1) return "value must be a whole number of at least 1";
+        break;
+    case DLAB_PLAN_ARRIVAL_RATE:
+        if (s->value < 1e-3 || s->value > 1e3) return "value must be a factor from 0.001 to 1000";
+        break;
+    case DLAB_PLAN_SERVICE:
+        if (s->value < 1e-3) return "value must be a factor of at least 0.001";
+        return s->target >= consumers ? "target must be one of the consumers" : NULL;
+    case DLAB_PLAN_RESTART:
+        if (s->value != 1) return "this change takes no value";
+        return s->target >= consumers ? "target must be one of the consumers" : NULL;
+    case DLAB_PLAN_HOT_PARTITION:
+        if (s->value > 1) return "value must be a share from 0 to 1";
+        return s->target < 0 || s->target >= partitions ? "target must be one of the partitions" : NULL;
+    default:
+        if (s->value != 1) return "this change takes no value";
+        return s->target >= partitions ? "target must be one of the partitions" : NULL;
+    }
+    return s->target >= 0 ? "this change takes no target" : NULL;
+}
+
+int dlab_consumers_check_plan(const dlab_consumers_params *p, const dlab_log_params *log,
+                              const dlab_pool *pool, dlab_error *err)
+{
+    size_t count;
+    const dlab_consumers_step *steps = dlab_consumers_steps(p, pool, &count);
+    if (count > 0 && p->consumers == 0) return dlab_fail(err, DLAB_EINVAL, "group_plan needs consumers > 0");
+    const int64_t most = dlab_consumers_most(p, pool);
+    for (size_t i = 0; i < count; i++) {
+        const char *why = mistake(&steps[i], most, log->partitions + log->partitions_added);
+        if (why != NULL)
+            return dlab_fail(err, DLAB_EINVAL, "group_plan, row %d (%s): %s", (int)i,
+                             columns[1].choices[steps[i].change], why);
+    }
+    return DLAB_OK;
+}
+
+static void scale(crew *w, uint32_t count)
+{
+    for (uint32_t c = 0; c < w->group.rules.consumers; c++) {
+        w->consumers[c].retired = c >= count;
+        if ((c < count) != w->group.members[c].running) after(w, 0, c < count ? START : STOP, c, 0);
+    }
+}
+
+static void change_partition(crew *w, int32_t change, uint32_t p)
+{
+    reading *r = &w->readings[p];
+    if (change == DLAB_PLAN_POISON) {
+        r->poisoned = true;
+        return;
+    }
+    r->skip_to = dlab_log_limit(&w->log->views[p]);
+    if (r->owned) after(w, 0, WAKE, r->owner, 0);
+}
+
+void dlab_consumers_take(crew *w, const dlab_consumers_step *s)
+{
+    const bool by_partition = s->change == DLAB_PLAN_POISON || s->change == DLAB_PLAN_SKIP;
+    const uint32_t all = by_partition ? w->log->partitions : w->group.rules.consumers;
+    const uint32_t first = s->target < 0 ? 0 : (uint32_t)s->target, end = s->target < 0 ? all : first + 1;
+    dlab_log_tell(w->log, DLAB_TRACE_NOTE, DLAB_LOG_PLAN_STEP, dlab_log_coordinator_node(w->log),
+                  (uint32_t)s->change, (uint64_t)(s->target + 1));
+    if (dlab_step(w->log->ctx, 1 + all / 16)) return;
+    switch (s->change) {
+    case DLAB_PLAN_CONSUMERS: scale(w, (uint32_t)s->value); break;
+    case DLAB_PLAN_POLL_RECORDS: w->settings.poll_records = (int64_t)s->value; break;
+    case DLAB_PLAN_MAX_DELIVERIES: w->settings.max_deliveries = (int64_t)s->value; break;
+    case DLAB_PLAN_ARRIVAL_RATE: w->log->pace = s->value; break;
+    case DLAB_PLAN_HOT_PARTITION:
+        w->log->hot_partition = first;
+        w->log->hot_share = s->value;
+        break;
+    case DLAB_PLAN_SERVICE:
+        for (uint32_t c = first; c < end; c++) w->consumers[c].slowness = s->value;
+        break;
+    case DLAB_PLAN_RESTART:
+        for (uint32_t c = first; c < end; c++) after(w, 0, STOP, c, 0);
+        break;
+    default:
+        for (uint32_t p = first; p < end; p++) change_partition(w, s->change, p);
+    }
+}

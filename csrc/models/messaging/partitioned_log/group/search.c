@@ -1,0 +1,251 @@
+/* A consumer group for the explorer: the steps of group.h in every order, on partitions that already hold
+ * their records. Auto-commit may run in any poll. Between any two steps, a consumer may crash or be restarted
+ * (`crashes` of the scope), miss its poll interval (`timeouts`), or lose its session without noticing
+ * (`partitions`). */
+#include <stdio.h>
+
+#include "models/messaging/partitioned_log/group/consumers.h"
+
+enum { CONSUMERS_MAX = 4, PARTITIONS_MAX = 6, RECORDS_MAX = 8 };
+
+/* The steps of the loop come first, in the order of dlab_group_step. Faults come last. */
+#define ACTIONS(X)                                                   \
+    X(FETCH, "polls")                                                \
+    X(PROCESS, "processes a record")                                 \
+    X(COMMIT, "commits its batch")                                   \
+    X(PREPARE, "prepares to join")                                   \
+    X(JOIN, "joins the group")                                       \
+    X(SYNC, "takes its assignment")                                  \
+    X(CLOSE, "shuts down")                                           \
+    X(AUTO_COMMIT, "commits automatically")                          \
+    X(HEARTBEAT, "sends a heartbeat")                                \
+    X(START, "starts")                                               \
+    X(EXPIRE, "is removed after its session timeout")                \
+    X(GATHERED, "the coordinator stops waiting for further members") \
+    X(STOP, "is asked to restart")                                   \
+    X(CRASH, "crashes")                                              \
+    X(OVERDUE, "exceeds its poll interval") X(CUT_OFF, "loses its session without noticing")
+#define PROMISES(X) DLAB_LOG_GROUP_INVARIANTS(X) X(SETTLES, "group_settles")
+enum { ACTIONS(DLAB_CODE) ACTION_KINDS };
+enum { ONE_OWNER, NOTHING_SKIPPED, NOTHING_REPEATED, SETTLES };
+_Static_assert((int)CLOSE == (int)DLAB_GROUP_CLOSE, "the steps of the loop keep their numbers");
+
+typedef struct scope {
+    dlab_group_rules rules;
+    int32_t promised; /* the commit mode without the planted bug */
+    int64_t records, poll_records;
+    dlab_scope faults;
+} scope;
+
+/* The state of the protocol follows it. */
+typedef struct ledger {
+    _Alignas(int64_t) uint8_t done[PARTITIONS_MAX]; /* a bit for each record */
+    uint8_t crashes, timeouts, cuts;
+    bool disturbed, shared, repeated;
+} ledger;
+
+static void hear(void *listener, dlab_group_news news, uint32_t c, uint32_t p, int64_t value)
+{
+    ledger *l = listener;
+    (void)c;
+    l->shared |= news == DLAB_GROUP_SHARED;
+    if (news != DLAB_GROUP_EFFECT) return;
+    l->repeated |= l->done[p] >> value & 1;
+    l->done[p] |= (uint8_t)(1u << value);
+}
+
+static dlab_group group_of(const dlab_machine *m, const void *state)
+{
+    const scope *s = m->config;
+    dlab_group g = { .rules = s->rules, .tell = hear, .listener = (void *)state };
+    dlab_group_bind(&g, (ledger *)g.listener + 1);
+    return g;
+}
+
+static dlab_choice name(unsigned kind, uint32_t c, uint32_t which)
+{
+    return dlab_choice_of(DLAB_CHOICE_PRIVATE + kind, c | which << 8);
+}
+static unsigned kind_of(dlab_choice action) { return dlab_choice_kind(action) - DLAB_CHOICE_PRIVATE; }
+
+static uint32_t actor(const dlab_machine *m, dlab_choice action)
+{
+    (void)m;
+    return (uint32_t)(action & 255);
+}
+
+static bool fault(const dlab_machine *m, dlab_choice action)
+{
+    (void)m;
+    return kind_of(action) >= STOP;
+}
+
+static void init(const dlab_machine *m, void *state)
+{
+    dlab_group g = group_of(m, state);
+    dlab_group_begin(&g, g.rules.consumers);
+}
+
+static uint32_t ordinary_actions(const scope *s, const dlab_group *g, dlab_choice *out)
+{
+    uint32_t n = 0;
+    for (uint32_t c = 0; c < g->rules.consumers; c++) {
+        const dlab_group_step next = dlab_group_next(g, c);
+        bool unread = false;
+        for (uint32_t i = 0; i < g->members[c].owned; i++)
+            unread |= dlab_group_cursors(g, c)[i].fetched < s->records;
+        if (next == DLAB_GROUP_FETCH ? unread : next != DLAB_GROUP_WAIT) out[n++] = name(next, c, 0);
+        if (next == DLAB_GROUP_FETCH && g->rules.commit == DLAB_COMMIT_AUTO && dlab_group_uncommitted(g, c))
+            out[n++] = name(AUTO_COMMIT, c, 0);
+        if (dlab_group_has_news(g, c)) out[n++] = name(HEARTBEAT, c, 0);
+        if (!g->members[c].running) out[n++] = name(START, c, 0);
+        for (uint32_t session = DLAB_GROUP_SESSIONS * c; session < DLAB_GROUP_SESSIONS * (c + 1); session++)
+            if (dlab_group_abandoned(g, session)) out[n++] = name(EXPIRE, c, session);
+    }
+    if (g->barrier->gathering) out[n++] = name(GATHERED, g->rules.consumers, 0);
+    return n;
+}
+
+static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *out)
+{
+    const scope *s = m->config;
+    const ledger *l = state;
+    const dlab_group g = group_of(m, state);
+    uint32_t n = ordinary_actions(s, &g, out);
+    for (uint32_t c = 0; c < g.rules.consumers; c++) {
+        const dlab_group_member *member = &g.members[c];
+        const bool may_end = member->running && l->crashes < s->faults.crashes;
+        if (may_end) out[n++] = name(CRASH, c, 0);
+        if (may_end && !member->closing) out[n++] = name(STOP, c, 0);
+        if (!member->enrolled || member->silent) continue;
+        if (dlab_group_in_batch(member) && l->timeouts < s->faults.timeouts) out[n++] = name(OVERDUE, c, 0);
+        if (g.sessions[member->session].open && l->cuts < s->faults.partitions)
+            out[n++] = name(CUT_OFF, c, member->session);
+    }
+    return n;
+}
+
+static void fetch(const scope *s, dlab_group *g, uint32_t c)
+{
+    int64_t room = s->poll_records;
+    dlab_group_cursor *k = dlab_group_cursors(g, c);
+    for (uint32_t i = 0; i < g->members[c].owned; i++)
+        for (; room > 0 && k[i].fetched < s->records; room--) k[i].fetched++;
+    dlab_group_take(g, c, DLAB_GROUP_FETCH);
+}
+
+static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_chooser *chooser)
+{
+    ledger *l = state;
+    dlab_group g = group_of(m, state);
+    const uint32_t c = actor(m, action);
+    (void)chooser;
+    if (kind_of(action) == OVERDUE) l->timeouts++;
+    else if (kind_of(action) == CUT_OFF) l->cuts++;
+    else if (fault(m, action)) l->crashes++;
+    l->disturbed |= kind_of(action) > STOP;
+    switch (kind_of(action)) {
+    case FETCH: fetch(m->config, &g, c); break;
+    case AUTO_COMMIT: dlab_group_commit(&g, c); break;
+    case HEARTBEAT: dlab_group_heartbeat(&g, c); break;
+    case START: g.members[c].running = true; break;
+    case EXPIRE:
+    case CUT_OFF: dlab_group_expire(&g, (uint32_t)(action >> 8 & 255)); break;
+    case GATHERED: dlab_group_gathered(&g); break;
+    case STOP: g.members[c].closing = true; break;
+    case CRASH: dlab_group_crash(&g, c); break;
+    case OVERDUE: dlab_group_overdue(&g, c); break;
+    default: dlab_group_take(&g, c, (dlab_group_step)kind_of(action));
+    }
+    return DLAB_OK;
+}
+
+/* Is there a record that is not processed, not ahead of the committed offset, and in nobody's batch? */
+static bool skipped(const dlab_group *g, const ledger *l)
+{
+    unsigned held[PARTITIONS_MAX] = { 0 };
+    for (uint32_t c = 0; c < g->rules.consumers; c++)
+        for (uint32_t i = 0; i < g->members[c].owned; i++) {
+            const dlab_group_cursor *k = &dlab_group_cursors(g, c)[i];
+            held[k->partition] |= (1u << k->fetched) - (1u << k->position);
+        }
+    for (uint32_t p = 0; p < g->rules.partitions; p++)
+        if (((1u << g->committed[p]) - 1) & ~(held[p] | l->done[p])) return true;
+    return false;
+}
+
+static bool balanced(const dlab_group *g)
+{
+    const uint32_t share = g->rules.partitions / g->rules.consumers;
+    uint32_t owned = 0;
+    for (uint32_t c = 0; c < g->rules.consumers; c++) {
+        if (g->members[c].owned < share || g->members[c].owned > share + 1) return false;
+        owned += g->members[c].owned;
+    }
+    return owned == g->rules.partitions;
+}
+
+static int check(const dlab_machine *m, const void *state)
+{
+    const scope *s = m->config;
+    const ledger *l = state;
+    const dlab_group g = group_of(m, state);
+    const bool may_skip = l->disturbed && s->promised == DLAB_COMMIT_BEFORE;
+    const bool may_repeat =
+        l->disturbed && (s->promised == DLAB_COMMIT_AUTO || s->promised == DLAB_COMMIT_AFTER);
+    dlab_choice possible[CONSUMERS_MAX * ACTION_KINDS];
+    if (l->shared) return ONE_OWNER;
+    if (!may_skip && skipped(&g, l)) return NOTHING_SKIPPED;
+    if (!may_repeat && l->repeated) return NOTHING_REPEATED;
+    return balanced(&g) || ordinary_actions(s, &g, possible) > 0 ? -1 : SETTLES;
+}
+
+static const char *const *const words = DLAB_NAMES(ACTIONS);
+static const char *const *const promises = DLAB_NAMES(PROMISES);
+
+static void describe(const dlab_machine *m, dlab_choice action, char *text, size_t size)
+{
+    const unsigned kind = kind_of(action);
+    if (kind == GATHERED) (void)snprintf(text, size, "%s", words[kind]);
+    else
+        (void)snprintf(text, size, "consumer %u %s", actor(m, action),
+                       kind < ACTION_KINDS ? words[kind] : "?");
+}
+
+int dlab_group_machine(const dlab_consumers_params *p, int32_t bug, dlab_target *target, dlab_arena *arena,
+                       dlab_error *err)
+{
+    const uint32_t partitions = (uint32_t)p->group_partitions;
+    scope *s = dlab_arena_alloc(arena, 1, sizeof *s, err);
+    if (s == NULL) return err->code;
+    *s = (scope){
+        dlab_consumers_rules(p, partitions, bug), p->commit, p->group_records, p->poll_records, { 0 }
+    };
+    *target = (dlab_target){ .scope = &s->faults };
+    dlab_machine *out = &target->machine;
+    *out =
+        (dlab_machine){ .name = "consumer group",
+                        .config = s,
+                        .size = sizeof(ledger) + dlab_group_bytes(&s->rules),
+                        .actions_max = CONSUMERS_MAX * ACTION_KINDS,
+                        .processes = s->rules.consumers + 1,
+                        .init = init,
+                        .actions = actions,
+                        .step = step,
+                        .check = check,
+                        .promises = promises,
+                        .describe = describe,
+                        .actor = actor,
+                        .unordered = true,
+                        .scope_entries = "timeouts crashes partitions",
+                        .requests = "There are no producers: the consumers poll `group_partitions` "
+                                    "partitions that hold `group_records` records each.",
+                        .caveat = "This search shares only the rules of the consumer group with the "
+                                  "simulation; the code that orders polls, heartbeats and faults is its own.",
+                        .fault = fault,
+                        .ends = true };
+    if (dlab_machine_within(out, "consumers", s->rules.consumers, 1, CONSUMERS_MAX, err) ||
+        dlab_machine_within(out, "group_records", (uint32_t)s->records, 1, RECORDS_MAX, err))
+        return err->code;
+    return dlab_machine_within(out, "group_partitions", partitions, 1, PARTITIONS_MAX, err);
+}

@@ -1,0 +1,304 @@
+/* See log.h. The memory, the events and the trace of one run. */
+#include "models/messaging/partitioned_log/log/internal.h"
+
+enum { PART_SHIFT = 16, RETRANSMISSIONS_MAX = 15 };
+static const double RETRANSMISSION = 0.2; /* s: the shortest timeout of TCP in Linux */
+
+const dlab_trace_schema dlab_log_schema = { .messages = DLAB_LABELS(DLAB_LOG_MESSAGES),
+                                            .timers = DLAB_LABELS(DLAB_LOG_TIMERS),
+                                            .requests = DLAB_LABELS(DLAB_LOG_REQUESTS),
+                                            .notes = DLAB_LABELS(DLAB_LOG_NOTES),
+                                            .states = DLAB_LABELS(DLAB_LOG_STATES),
+                                            .roles = DLAB_NAMES(DLAB_LOG_ROLES),
+                                            .invariants = DLAB_NAMES(DLAB_LOG_INVARIANTS) };
+
+dlab_handle dlab_log_plan(cluster *c, int64_t time, uint32_t kind, uint32_t node, uint64_t a, uint64_t b)
+{
+    const dlab_event e = {
+        .time = time <= c->log.end_ns ? time : c->log.end_ns + 1, .kind = kind, .node = node, .a = a, .b = b
+    };
+    return dlab_schedule(&c->log.scheduler, &e, 0);
+}
+
+dlab_handle dlab_log_at(dlab_topic *log, uint32_t part, int64_t time, uint32_t kind, uint32_t node,
+                        uint64_t a, uint64_t b)
+{
+    return dlab_log_plan(cluster_of(log), time, (part + 1) << PART_SHIFT | kind, node, a, b);
+}
+
+uint32_t dlab_log_attach(dlab_topic *log, const dlab_log_part *part)
+{
+    cluster *c = cluster_of(log);
+    if (DLAB_CHECK(&log->ctx->err, c->part_count < DLAB_LOG_PARTS_MAX)) return 0;
+    c->parts[c->part_count] = *part;
+    return c->part_count++;
+}
+
+bool dlab_log_grow(cluster *c, dlab_buffer *b, size_t rows)
+{
+    dlab_ctx *ctx = c->log.ctx;
+    const size_t capacity = 2 * rows + 256;
+    if (rows > RECORDS_MAX || capacity > SIZE_MAX / b->row_size) {
+        dlab_fail(&ctx->err, DLAB_ELIMIT,
+                  "%zu records are too many for one run: lower arrival_rate or duration", rows);
+        return false;
+    }
+    char *grown = dlab_memory_realloc(ctx->arena.memory, b->rows, b->capacity * b->row_size,
+                                      capacity * b->row_size, &ctx->err);
+    if (grown == NULL) return false;
+    b->rows = grown;
+    b->capacity = capacity;
+    return true;
+}
+
+int64_t dlab_log_delay(const dlab_topic *log, dlab_rng *rng)
+{
+    return dlab_sample_wait(&((const cluster *)log)->delay, rng);
+}
+
+/* TCP hides a lost packet: it sends it again, and waits twice as long each time. */
+int64_t dlab_log_travel(cluster *c, const dlab_sampler *delay, dlab_rng *rng, double slow)
+{
+    double time = dlab_seconds(dlab_sample_wait(delay, rng)) * slow;
+    for (int i = 0; c->p.loss > 0 && i < RETRANSMISSIONS_MAX && dlab_rng_unit(&c->trouble_rng) < c->p.loss;
+         i++)
+        time += RETRANSMISSION * (1 << i);
+    return span(time);
+}
+
+int dlab_log_table(const dlab_topic *log, const char *name)
+{
+    const dlab_table *tables = log->ctx->model->outputs;
+    int k = 0;
+    while (tables[k].name != NULL && strcmp(tables[k].name, name) != 0) k++;
+    (void)DLAB_CHECK(&log->ctx->err, tables[k].name != NULL);
+    return k;
+}
+
+uint32_t dlab_log_message(cluster *c, unsigned type, unsigned label, uint32_t node, uint32_t peer,
+                          uint32_t id, uint32_t a, uint64_t b)
+{
+    if (!tracing(c)) return 0;
+    if (type == DLAB_TRACE_SEND) id = ++c->last_message;
+    const dlab_record record = {
+        now(c), (uint16_t)type, (uint16_t)label, (uint16_t)node, (uint16_t)peer, id, a, b
+    };
+    dlab_trace_put(&c->log.trace, &record);
+    return id;
+}
+
+void dlab_log_tell(dlab_topic *log, unsigned type, unsigned label, uint32_t node, uint32_t a, uint64_t b)
+{
+    dlab_log_message(cluster_of(log), type, label, node, DLAB_NO_NODE, 0, a, b);
+}
+
+void dlab_log_arrow(dlab_topic *log, unsigned message, uint32_t from, uint32_t to, int64_t delay, uint32_t a,
+                    uint64_t b)
+{
+    cluster *c = cluster_of(log);
+    if (!tracing(c)) return;
+    const uint64_t id = dlab_log_message(c, DLAB_TRACE_SEND, message, from, to, 0, a, b);
+    dlab_log_plan(c, dlab_later(delay, now(c)), ON_ARROW + message, from << 16 | to, id << 32 | a, b);
+}
+
+uint32_t dlab_log_add_nodes(dlab_topic *log, unsigned role, uint32_t count)
+{
+    cluster *c = cluster_of(log);
+    const size_t first = c->roles.count;
+    if (count > 0 && room(c, &c->roles, first + count)) {
+        memset(c->roles.rows + first, (int)role, count);
+        c->roles.count += count;
+    }
+    return (uint32_t)first;
+}
+
+void dlab_log_break(dlab_topic *log, unsigned invariant)
+{
+    if (log->violations->violations == 0)
+        dlab_log_tell(log, DLAB_TRACE_BROKEN, invariant, DLAB_NO_NODE, 0, 0);
+    dlab_break(log->violations, (int32_t)invariant + 1);
+}
+
+static int open_partitions(cluster *c, dlab_ctx *ctx)
+{
+    const uint32_t n = c->log.partitions;
+    replica *replicas = dlab_alloc(ctx, n * c->rules.replicas, sizeof *replicas);
+    c->log.views = dlab_alloc(ctx, n, sizeof *c->log.views);
+    if (failed(c) || (c->partitions = dlab_alloc(ctx, n, sizeof *c->partitions)) == NULL)
+        return ctx->err.code;
+    for (uint32_t i = 0; i < n; i++) {
+        c->log.views[i].stable = INT64_MAX;
+        c->partitions[i] = (partition){ .control = dlab_log_control_of(&c->rules),
+                                        .replicas = replicas,
+                                        .shown.row_size = sizeof(dlab_log_entry),
+                                        .slots.row_size = sizeof(dlab_log_slot),
+                                        .number = i,
+                                        .isr_size = c->rules.replicas };
+        for (uint32_t r = 0; r < c->rules.replicas; r++)
+            *replicas++ = (replica){ .is = { .self = r, .leader = NOBODY },
+                                     .entries.row_size = sizeof(dlab_log_entry),
+                                     .broker = (i + r) % c->broker_count,
+                                     .flush_at = NEVER };
+    }
+    return DLAB_OK;
+}
+
+static int open_producers(cluster *c, dlab_ctx *ctx)
+{
+    c->lanes = dlab_alloc(ctx, c->producer_count * c->log.partitions, sizeof *c->lanes);
+    c->connections = dlab_alloc(ctx, c->producer_count * c->broker_count, sizeof *c->connections);
+    if (failed(c)) return ctx->err.code;
+    for (uint32_t i = 0; i < c->producer_count; i++) {
+        for (uint32_t n = 0; n < c->log.partitions; n++)
+            *lane_at(c, i, n) = (lane){ .oldest = NONE,
+                                        .fresh = NONE,
+                                        .newest = NONE,
+                                        .retry = NONE,
+                                        .identity = is_coordinator(c, i) || dlab_log_idempotent(&c->p) };
+        for (uint32_t n = 0; n < c->broker_count; n++)
+            *connection_at(c, i, n) = (connection){
+                .parcels.row_size = sizeof(parcel), .producer = i, .broker = n, .ready_at = NEVER
+            };
+    }
+    return DLAB_OK;
+}
+
+static int open_draws(cluster *c, dlab_ctx *ctx)
+{
+    dlab_rng *const streams[] = { &c->key_rng,     &c->client_rng, &c->replica_rng,
+                                  &c->trouble_rng, &c->crash_rng,  &c->disk_rng };
+    for (size_t i = 0; i < sizeof streams / sizeof streams[0]; i++)
+        dlab_stream(ctx, streams[i], dlab_purpose_of("messaging.log.cluster"), i);
+    if (dlab_sampler_init(&c->delay, &c->p.delay, ctx->pool, 0, &ctx->arena, &ctx->err) ||
+        dlab_sampler_init(&c->fsync, &c->p.fsync, ctx->pool, 0, &ctx->arena, &ctx->err) ||
+        dlab_sampler_init(&c->replica_delay, &c->p.replica_delay, ctx->pool, 0, &ctx->arena, &ctx->err))
+        return ctx->err.code;
+    return dlab_sampler_init(&c->restart, &c->p.restart, ctx->pool, 0, &ctx->arena, &ctx->err);
+}
+
+static int open_outputs(cluster *c, dlab_ctx *ctx)
+{
+    dlab_topic *log = &c->log;
+    if (dlab_wants(ctx, dlab_log_table(log, "trace"))) {
+        log->trace.ring = dlab_alloc(ctx, DLAB_TRACE_DEFAULT, sizeof(dlab_record));
+        if (failed(c)) return ctx->err.code;
+        log->trace.capacity = DLAB_TRACE_DEFAULT;
+    }
+    dlab_log_add_nodes(log, DLAB_LOG_BROKER, c->broker_count);
+    dlab_log_add_nodes(log, DLAB_LOG_CONTROLLER, 1);
+    dlab_log_add_nodes(log, DLAB_LOG_PRODUCER, c->producer_count - 1);
+    dlab_log_add_nodes(log, DLAB_LOG_COORDINATOR, 1);
+    const int series = dlab_log_table(log, "series");
+    c->sample_at = dlab_wants(ctx, series) || dlab_wants(ctx, dlab_log_table(log, "replicas")) ? 0 : NEVER;
+    return failed(c) ? ctx->err.code
+                     : dlab_intervals_open(&c->series, ctx, series, c->p.interval, &c->row, 1);
+}
+
+int dlab_log_open(dlab_topic **log, const dlab_log_params *p, int32_t bug, dlab_log_metrics *m,
+                  dlab_violations *violations, dlab_ctx *ctx)
+{
+    cluster *c = dlab_alloc(ctx, 1, sizeof *c);
+    *log = (dlab_topic *)c;
+    if (c == NULL) return ctx->err.code;
+    c->p = *p;
+    c->p.partitions += p->partitions_added; /* they are there from the start, and empty until they are used */
+    c->log = (dlab_topic){ .ctx = ctx,
+                           .p = &c->p,
+                           .bug = bug,
+                           .pace = 1,
+                           .stop_ns = dlab_ns(p->duration),
+                           .end_ns = dlab_ns(p->duration) + dlab_ns(p->heal_time),
+                           .partitions = (uint32_t)c->p.partitions,
+                           .violations = violations };
+    c->rules = dlab_log_rules_of(p, bug);
+    c->m = m;
+    c->broker_count = (uint32_t)p->brokers;
+    c->producer_count = (uint32_t)p->producers + 1;
+    c->batch_size = dlab_log_batch_size(p);
+    c->records.row_size = sizeof(dlab_log_record);
+    c->batches.row_size = sizeof(batch);
+    c->roles.row_size = 1;
+    if (dlab_scheduler_open(&c->log.scheduler, ctx->arena.memory, &ctx->err) || open_partitions(c, ctx) ||
+        open_producers(c, ctx) || open_draws(c, ctx) || open_outputs(c, ctx) || dlab_log_brokers_open(c))
+        return ctx->err.code;
+    return dlab_log_source_open(c);
+}
+
+static void handle(cluster *c, const dlab_event *e)
+{
+    switch (e->kind) {
+#define X(code, name) \
+    case code: dlab_log_on_##name(c, e); return;
+        EVENTS(X)
+#undef X
+    }
+    const dlab_log_part *part = &c->parts[(e->kind >> PART_SHIFT) - 1];
+    dlab_event own = *e;
+    own.kind &= (1u << PART_SHIFT) - 1;
+    part->event(part->self, &own);
+}
+
+static void emit_trace(cluster *c)
+{
+    const int table = dlab_log_table(&c->log, "trace");
+    const size_t nodes = c->roles.count, count = nodes + dlab_trace_count(&c->log.trace);
+    for (size_t k = 0; k < count; k++) {
+        const dlab_record record = k >= nodes ? *dlab_trace_at(&c->log.trace, k - nodes)
+                                              : (dlab_record){ .type = DLAB_TRACE_START,
+                                                               .label = (uint16_t)c->roles.rows[k],
+                                                               .node = (uint16_t)k,
+                                                               .peer = DLAB_NO_NODE };
+        dlab_trace_row row;
+        dlab_record_to_row(&record, &row);
+        if (dlab_step(c->log.ctx, 1) || dlab_emit(c->log.ctx, table, &row)) return;
+    }
+}
+
+int dlab_log_run(dlab_topic *log)
+{
+    cluster *c = cluster_of(log);
+    dlab_ctx *ctx = log->ctx;
+    uint64_t fingerprint = log->scheduler.fingerprint;
+    for (dlab_event e; !failed(c) && dlab_next(&log->scheduler, log->end_ns, &e);) {
+        if (e.kind >= ON_ARROW && e.kind >> PART_SHIFT == 0) {
+            dlab_log_message(c, DLAB_TRACE_DELIVER, e.kind - ON_ARROW, e.node & 0xffff, e.node >> 16,
+                             (uint32_t)(e.a >> 32), (uint32_t)e.a, e.b);
+            log->scheduler.fingerprint = fingerprint; /* a run is the same with a trace and without */
+            continue;
+        }
+        fingerprint = log->scheduler.fingerprint;
+        if (e.time >= c->sample_at) dlab_log_sample(c, e.time);
+        if (dlab_step(ctx, 1) == DLAB_OK) handle(c, &e);
+    }
+    if (failed(c)) return ctx->err.code;
+    ctx->fingerprint = fingerprint | 1u;
+    log->scheduler.now = log->end_ns;
+    dlab_log_sample(c, log->end_ns);
+    if (failed(c) || dlab_intervals_close(&c->series, log->end_ns)) return ctx->err.code;
+    dlab_log_balance(c);
+    for (uint32_t i = 0; i < c->part_count && !failed(c); i++)
+        if (c->parts[i].finish != NULL) c->parts[i].finish(c->parts[i].self);
+    if (tracing(c) && !failed(c)) emit_trace(c);
+    return ctx->err.code;
+}
+
+void dlab_log_close(dlab_topic *log)
+{
+    if (log == NULL) return;
+    cluster *c = cluster_of(log);
+    dlab_memory *memory = log->ctx->arena.memory;
+    for (uint32_t i = 0; i < c->part_count; i++)
+        if (c->parts[i].close != NULL) c->parts[i].close(c->parts[i].self);
+    for (uint32_t i = 0; c->partitions != NULL && i < log->partitions; i++) {
+        partition *p = &c->partitions[i];
+        for (uint32_t r = 0; r < c->rules.replicas; r++) dlab_buffer_free(&p->replicas[r].entries, memory);
+        dlab_buffer_free(&p->shown, memory);
+        dlab_buffer_free(&p->slots, memory);
+    }
+    for (uint32_t i = 0; c->connections != NULL && i < c->producer_count * c->broker_count; i++)
+        dlab_buffer_free(&c->connections[i].parcels, memory);
+    dlab_buffer_free(&c->records, memory);
+    dlab_buffer_free(&c->batches, memory);
+    dlab_buffer_free(&c->roles, memory);
+    dlab_scheduler_close(&log->scheduler);
+}

@@ -1,0 +1,237 @@
+/* A partitioned, replicated log with the semantics of Apache Kafka 4.1 (KRaft). Producers send batches to the
+ * leaders of partitions, followers copy them, and consumers read what lies below the high watermarks. At the
+ * end a ledger compares what producers were told with what the log holds.
+ *
+ * Assumptions: one topic; a controller that never fails, and whose decisions reach clients at once; producers
+ * with unlimited buffers. The rules of replication and their sources are in log/rules.h, and log/log.h
+ * says how the other parts build on them. */
+#include <math.h>
+
+#include <distlab/cluster.h>
+
+#include "models/messaging/partitioned_log/group/consumers.h"
+#include "models/messaging/partitioned_log/log/log.h"
+#include "models/messaging/partitioned_log/log/rules.h"
+#include "models/messaging/partitioned_log/processor/processor.h"
+#include "models/messaging/partitioned_log/retention/retention.h"
+
+DLAB_DEFINE_BUGS(DLAB_LOG_BUGS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_LOG_INVARIANTS);
+
+#define EXPLORED(X) X(EXPLORED_REPLICATION, "replication") X(EXPLORED_GROUP, "group")
+enum { EXPLORED(DLAB_CODE) };
+
+#define SCENARIOS(X) X(SCENARIO_CLUSTER, "cluster") X(SCENARIO_PROCESSOR, "processor")
+enum { SCENARIOS(DLAB_CODE) };
+
+typedef struct params {
+    dlab_log_params log;
+    dlab_consumers_params group;
+    dlab_txn_params txn;
+    dlab_retention_params storage;
+    int32_t scenario;
+    dlab_processor_params processor;
+    int32_t explored;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_log_metrics log;
+    dlab_consumers_metrics group;
+    dlab_txn_metrics txn;
+    dlab_retention_metrics storage;
+    dlab_processor_metrics processor;
+    dlab_violations invariants;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, log, dlab_log_fields),
+    DLAB_GROUP(params, group, dlab_consumers_fields),
+    DLAB_GROUP(params, txn, dlab_txn_fields),
+    DLAB_GROUP(params, storage, dlab_retention_fields),
+    DLAB_FIELD(
+        params, scenario, .choices = DLAB_NAMES(SCENARIOS), .group = "Processor",
+        .doc =
+            "What is run or searched: the cluster, or one read-process-write loop. Of the parameters above, "
+            "the loop uses only commit, poll_records, service, consumer_crash_rate, consumer_restart, "
+            "isolation, transaction_timeout, transaction_scan, hang_for, delay and duration."),
+    DLAB_GROUP(params, processor, dlab_processor_fields),
+    DLAB_FIELD(params, explored, .choices = DLAB_NAMES(EXPLORED), .group = "Search",
+               .doc = "The protocol that a search of schedules looks at. In replication, operations are "
+                      "batches, and timeouts end sessions or remove followers from the ISR."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, log, dlab_log_metric_fields),
+    DLAB_GROUP(metrics, group, dlab_consumers_metric_fields),
+    DLAB_GROUP(metrics, txn, dlab_txn_metric_fields),
+    DLAB_GROUP(metrics, storage, dlab_retention_metric_fields),
+    DLAB_GROUP(metrics, processor, dlab_processor_metric_fields),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+static const dlab_table output_tables[] = {
+    DLAB_TRACE_TABLE,
+    DLAB_LOG_TABLE(series, .series = true, .doc = "Writes and in-sync replicas over time."),
+    DLAB_LOG_TABLE(replicas, .series = true, .keys = 1, .doc = "The replicas of partition 0 over time."),
+    DLAB_LOG_TABLE(records, .doc = "The history of every record, batch by batch."),
+    DLAB_CONSUMERS_SERIES,
+    DLAB_CONSUMERS_OWNERSHIP,
+    DLAB_TXN_TABLE,
+    DLAB_RETENTION_TABLE,
+    { .name = NULL },
+};
+
+/* The processor takes auto-commit as a commit after each batch. */
+static dlab_processor processor_of(const params *p)
+{
+    const dlab_consumers_params *g = &p->group;
+    const double restart = g->consumer_restart < 0 ? 2 * p->log.duration : g->consumer_restart;
+    return (dlab_processor){ .p = p->processor,
+                             .txn = p->txn,
+                             .commits_first = g->commit == DLAB_COMMIT_BEFORE,
+                             .transactional = g->commit == DLAB_COMMIT_TXN,
+                             .unfenced = p->bug == BUG_ZOMBIE_UNFENCED,
+                             .batch = (uint32_t)g->poll_records,
+                             .delay = p->log.delay,
+                             .service = g->service,
+                             .restart = restart,
+                             .crash_rate = g->consumer_crash_rate,
+                             .duration = p->log.duration };
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    if (p->scenario == SCENARIO_PROCESSOR) {
+        const dlab_processor x = processor_of(p);
+        return dlab_processor_run(&x, &m->processor, &m->invariants, ctx);
+    }
+    dlab_topic *log;
+    int code = dlab_log_open(&log, &p->log, p->bug, &m->log, &m->invariants, ctx);
+    if (code == DLAB_OK) code = dlab_txn_open(log, &p->txn, &m->txn);
+    if (code == DLAB_OK) code = dlab_retention_open(log, &p->storage, &m->storage);
+    if (code == DLAB_OK) code = dlab_consumers_open(log, &p->group, &m->group);
+    if (code == DLAB_OK) code = dlab_log_run(log);
+    dlab_log_close(log);
+    return code;
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    if (dlab_consumers_check(&p->group, err) || dlab_consumers_check_plan(&p->group, &p->log, pool, err))
+        return err->code;
+    if (dlab_txn_check(&p->txn, &p->log, err) || dlab_retention_check(&p->storage, &p->log, err) ||
+        dlab_processor_check(&p->processor, p->scenario == SCENARIO_PROCESSOR, err))
+        return err->code;
+    if (p->scenario == SCENARIO_PROCESSOR && (p->log.faults.count > 0 || p->log.crash_rate > 0))
+        return dlab_fail(err, DLAB_EINVAL,
+                         "faults and crash_rate need scenario = cluster: crash the processor with "
+                         "crash_point or consumer_crash_rate");
+    if (p->scenario == SCENARIO_PROCESSOR && p->group.group_plan.count > 0)
+        return dlab_fail(err, DLAB_EINVAL, "group_plan needs scenario = cluster");
+    return dlab_log_check(&p->log, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    (void)pool;
+    return dlab_log_warn(&p->log, text, size);
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    (void)pool;
+    if (p->scenario == SCENARIO_PROCESSOR) return 10 * (double)p->processor.input_records;
+    return dlab_log_steps(&p->log);
+}
+
+static const char *const theory_columns[] = { "throughput", "batch_records", DLAB_CONSUMERS_THEORY, NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    values[0] = dlab_log_throughput(&p->log);
+    values[1] = dlab_log_batch_records(&p->log);
+    dlab_consumers_theory(&p->group, &p->log, ctx->pool, values + 2);
+    /* The closed forms are those of a cluster that holds nothing back and removes nothing. */
+    const bool plain = p->scenario != SCENARIO_PROCESSOR && p->group.group_plan.count == 0 &&
+                       p->txn.transaction_interval == 0;
+    const bool keeps = p->storage.cleanup == DLAB_RETENTION_DELETE &&
+                       p->storage.retention >= p->log.duration && !isfinite(p->storage.retention_bytes);
+    if (!dlab_assume(ctx, plain, NULL, "no processor, transactions or group_plan") ||
+        !dlab_assume(ctx, keeps, NULL, "that neither retention nor compaction removes a record"))
+        for (size_t k = 0; theory_columns[k] != NULL; k++) values[k] = NAN;
+    dlab_explain_nan(ctx, "throughput",
+                     "Poisson arrivals that fit into one request at a time, constant delays far below the "
+                     "timeouts and the duration, and no faults, costs, flushes or limit on bandwidth");
+    dlab_explain_nan(ctx, "batch_records",
+                     "a known throughput, one producer, one partition, and a linger that exceeds the round "
+                     "trip and gathers at most 500 records");
+    dlab_explain_nan(ctx, "partitions_moved",
+                     "one consumer that joins or leaves an undisturbed group, with time to rebalance");
+    dlab_explain_nan(ctx, "duplicates_per_crash",
+                     "one crash of a random consumer in an undisturbed group, automatic commits that are "
+                     "rare against batches, and time to catch up");
+    dlab_explain_nan(
+        ctx, "drain_time",
+        "an outage of the only consumer, with automatic commits, a large backlog and time to work it off");
+    return DLAB_OK;
+}
+
+static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const params *p = params_;
+    if (p->scenario == SCENARIO_PROCESSOR) {
+        const dlab_processor x = processor_of(p);
+        return dlab_processor_target(&x, out, arena, err);
+    }
+    if (p->explored == EXPLORED_GROUP) return dlab_group_machine(&p->group, p->bug, out, arena, err);
+    out->subject = NULL;
+    return dlab_log_machine(&p->log, p->bug, out, arena, err);
+}
+
+static const dlab_recipe recipes[] = {
+    { "ack_before_isr", "strategy=breadth_first" },
+    { "truncate_to_watermark_without_epoch", "strategy=breadth_first crashes=2 timeouts=0 flush=messages" },
+    { "consume_above_watermark", "strategy=breadth_first" },
+    { "sequence_gap_accepted", "strategy=breadth_first operations=2" },
+    { "commit_before_process", "strategy=breadth_first explored=group crashes=1 timeouts=0" },
+    { "no_revoke_before_assign", "strategy=breadth_first explored=group crashes=1 timeouts=0" },
+    { "zombie_producer_unfenced", "strategy=breadth_first scenario=processor commit=txn "
+                                  "isolation=read_committed zombie=true operations=1 crashes=0 timeouts=0" },
+    { NULL, NULL },
+};
+
+const dlab_model dlab_messaging_partitioned_log = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "messaging.partitioned_log",
+    .headline = "x=linger y=latency_mean",
+    .title = "A partitioned log like Kafka",
+    .doc = "Producers write batches to the partitions of a topic, with the semantics of Apache Kafka 4.1. "
+           "Each partition has a leader, in-sync replicas and a high watermark. Brokers crash, lag and lose "
+           "their page caches. The model counts the records that are lost, duplicated or reordered with each "
+           "setting, and how long writes take. A consumer group reads them, with rebalances, commits, "
+           "retries and dead letters. Transactions, retention and compaction decide what it can see.",
+    .leaves_out = "failures of the controller, stale metadata in clients, the return of preferred leaders, "
+                  "compression, quotas, and the limit of a producer's buffer",
+    .source = "Apache Kafka 4.1 documentation (Design); KIP-98, KIP-101, KIP-279, KIP-345, KIP-360, KIP-429, "
+              "KIP-848, KIP-890, KIP-966",
+    .outputs = output_tables,
+    .bugs = bugs,
+    .trace = &dlab_log_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "operations=1 crashes=1 timeouts=1 consumers=2",
+    .recipes = recipes,
+};

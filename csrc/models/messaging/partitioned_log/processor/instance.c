@@ -1,0 +1,123 @@
+/* See processor.h. The steps of the processor. Every request leaves through `ask` and every reply comes in
+ * through `on_reply`, so the crash points in these two are all that other nodes can tell apart. */
+#include "models/messaging/partitioned_log/processor/internal.h"
+
+typedef struct turn {
+    const dlab_processor_rules *r;
+    dlab_processor_instance *s;
+    const dlab_input *in;
+    dlab_outputs *out;
+    uint32_t node;
+} turn;
+
+static void save(const turn *t)
+{
+    dlab_persist(t->out, 0, offsetof(dlab_processor_instance, ticket.request), false, 0);
+}
+
+/* Crash or hang if this is the chosen point. To hang during a request is to hang before using its reply. */
+static bool interrupt(const turn *t, bool answered)
+{
+    const dlab_processor *x = &t->r->x;
+    dlab_processor_instance *s = t->s;
+    if (x->p.crash_point == 0 || t->node != 0 || s->interrupted) return false;
+    const uint32_t point = (uint32_t)x->p.crash_point - 1;
+    const uint32_t reached = s->asked == DLAB_LOG_ASK_WRITE ? s->position + 1 : s->end;
+    if (s->asked != DLAB_LOG_ASK_INIT + point / 2 || answered != (x->p.zombie || point % 2 == 1) ||
+        (s->asked != DLAB_LOG_ASK_INIT && reached <= x->p.crash_record))
+        return false;
+    s->interrupted = true;
+    save(t);
+    if (x->p.zombie) {
+        dlab_remark(t->out, DLAB_LOG_TXN_HANGS, 0, 0);
+        if (isfinite(x->txn.hang_for))
+            dlab_set_timer(t->out, DLAB_LOG_TIMER_WAKE, dlab_ns(x->txn.hang_for), dlab_ns(x->txn.hang_for));
+    } else {
+        dlab_die(t->out, dlab_ns(x->restart), dlab_ns(x->restart));
+    }
+    return true;
+}
+
+static void ask(const turn *t, uint32_t kind, uint32_t offset)
+{
+    dlab_processor_instance *s = t->s;
+    s->asked = kind;
+    s->waits = true;
+    s->ticket.request++;
+    dlab_send(t->out, kind == DLAB_LOG_ASK_WRITE ? t->r->sink : t->r->broker, kind, offset, s->epoch,
+              &s->ticket, sizeof s->ticket);
+    interrupt(t, false);
+}
+
+/* An instance that has an epoch gets a new one only if no other instance has taken over. */
+static void join(const turn *t)
+{
+    t->s->ticket = (dlab_processor_ticket){ .session = t->s->ticket.session + 1 };
+    save(t);
+    ask(t, DLAB_LOG_ASK_INIT, 0);
+}
+
+static void read_batch(const turn *t)
+{
+    t->s->end = t->s->position + t->r->x.batch;
+    ask(t, DLAB_LOG_ASK_READ, t->s->position);
+}
+
+static void work(const turn *t)
+{
+    const int64_t work_ns = t->r->timed ? dlab_sample_ns(&t->r->service, t->in->rng) : 0;
+    if (work_ns > 0) dlab_set_timer(t->out, DLAB_LOG_TIMER_WORK, work_ns, work_ns);
+    else ask(t, DLAB_LOG_ASK_WRITE, t->s->position);
+}
+
+/* The program: what follows the request that has just succeeded. */
+static void proceed(const turn *t)
+{
+    const dlab_processor *x = &t->r->x;
+    dlab_processor_instance *s = t->s;
+    switch (s->asked) {
+    case DLAB_LOG_ASK_INIT: read_batch(t); break;
+    case DLAB_LOG_ASK_READ:
+        if (s->position == s->end) dlab_remark(t->out, DLAB_LOG_INPUT_DONE, s->end, 0);
+        else if (x->transactional) ask(t, DLAB_LOG_ASK_BEGIN, s->position);
+        else if (x->commits_first) ask(t, DLAB_LOG_ASK_COMMIT, s->end);
+        else work(t);
+        break;
+    case DLAB_LOG_ASK_BEGIN: work(t); break;
+    case DLAB_LOG_ASK_WRITE:
+        if (++s->position < s->end) work(t);
+        else if (x->commits_first) read_batch(t);
+        else ask(t, x->transactional ? DLAB_LOG_ASK_OFFSETS : DLAB_LOG_ASK_COMMIT, s->end);
+        break;
+    case DLAB_LOG_ASK_OFFSETS: ask(t, DLAB_LOG_ASK_COMMIT, s->end); break;
+    default:
+        if (x->commits_first) work(t);
+        else read_batch(t);
+    }
+}
+
+static void on_reply(const turn *t, const dlab_message *m)
+{
+    dlab_processor_instance *s = t->s;
+    if (!s->waits || memcmp(m->body, &s->ticket, sizeof s->ticket) != 0) return;
+    s->waits = false;
+    if (m->kind == DLAB_LOG_TXN_FENCED) {
+        if (s->asked != DLAB_LOG_ASK_INIT) join(t); /* which also seeks back: an abort does not */
+        return;
+    }
+    s->epoch = (uint32_t)m->b;
+    if (s->asked == DLAB_LOG_ASK_INIT) s->position = m->a;
+    if (s->asked == DLAB_LOG_ASK_READ) s->end = m->a;
+    if (!interrupt(t, true)) proceed(t);
+}
+
+void dlab_processor_instance_step(const dlab_processor_rules *r, uint32_t node, dlab_processor_instance *s,
+                                  const dlab_input *in, dlab_outputs *out)
+{
+    const turn t = { r, s, in, out, node };
+    const bool active = node == 0 || s->ticket.session > 0;
+    if (in->kind == (active ? DLAB_ON_START : DLAB_ON_REQUEST)) join(&t);
+    else if (in->kind == DLAB_ON_MESSAGE) on_reply(&t, in->message);
+    else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_LOG_TIMER_WAKE) proceed(&t);
+    else if (in->kind == DLAB_ON_TIMER) ask(&t, DLAB_LOG_ASK_WRITE, s->position);
+}

@@ -1,0 +1,57 @@
+/* The nodes of a processor's protocol: one or two instances, then the broker, then the sink. A message has
+ * an offset in `a` and an epoch in `b`; a reply repeats the ticket of its request in its body. */
+#ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_PROCESSOR_INTERNAL_H
+#define DISTLAB_MESSAGING_PARTITIONED_LOG_PROCESSOR_INTERNAL_H
+#include "models/messaging/partitioned_log/processor/processor.h"
+#include "models/messaging/partitioned_log/transaction/rules.h"
+
+enum { DLAB_PROCESSOR_INSTANCES_MAX = 2 };
+
+typedef struct dlab_processor_rules {
+    dlab_processor x;
+    uint32_t broker, sink; /* nodes */
+    bool timed;            /* work takes time, and the sampler is open */
+    dlab_sampler service;
+} dlab_processor_rules;
+
+/* Stands for a connection and the number of a request on it. */
+typedef struct dlab_processor_ticket {
+    uint32_t session, request;
+} dlab_processor_ticket;
+
+typedef struct dlab_processor_instance {
+    uint32_t interrupted; /* the crash point has been used; durable, like the session */
+    dlab_processor_ticket ticket;
+    uint32_t asked, waits; /* the last request, and whether its reply is still to come */
+    uint32_t epoch, position, end;
+} dlab_processor_instance;
+
+/* All of it is durable. */
+typedef struct dlab_processor_broker {
+    dlab_txn txn;
+    uint32_t offset, pending; /* the committed offset, and that of the open transaction */
+    uint32_t passed;          /* the highest offset that anybody has read from */
+    uint32_t owner, marker_epoch;
+    uint32_t waiter; /* 1 + the instance that gets a reply once the marker is written; 0: none */
+    dlab_processor_ticket last[DLAB_PROCESSOR_INSTANCES_MAX];
+} dlab_processor_broker;
+
+typedef struct dlab_processor_sink {
+    dlab_txn txn;             /* with the epoch of the last marker */
+    uint32_t low, high;       /* all pending records lie in low .. high - 1 */
+    uint32_t prefix, repeats; /* the first record without an effect; effects beyond the first of a record */
+    dlab_processor_ticket last[DLAB_PROCESSOR_INSTANCES_MAX];
+    struct {
+        uint8_t done, pending;
+    } records[];
+} dlab_processor_sink;
+
+/* The steps of the three kinds of nodes. */
+void dlab_processor_instance_step(const dlab_processor_rules *r, uint32_t node, dlab_processor_instance *s,
+                                  const dlab_input *in, dlab_outputs *out);
+void dlab_processor_broker_step(const dlab_processor_rules *r, dlab_processor_broker *s, const dlab_input *in,
+                                dlab_outputs *out);
+void dlab_processor_sink_step(const dlab_processor_rules *r, dlab_processor_sink *s, const dlab_input *in,
+                              dlab_outputs *out);
+
+#endif

@@ -1,0 +1,73 @@
+/* What segments, the cleaner and the replay share. */
+#ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_RETENTION_INTERNAL_H
+#define DISTLAB_MESSAGING_PARTITIONED_LOG_RETENTION_INTERNAL_H
+#include "models/messaging/partitioned_log/retention/retention.h"
+#include "models/messaging/partitioned_log/transaction/transaction.h"
+
+enum { DLAB_RETENTION_HIDDEN = 4 }; /* of a slot: removed by compaction */
+
+typedef struct dlab_log_segment {
+    int64_t base, end, records;  /* offsets base .. end - 1, of which this many hold a record */
+    int64_t first_ns, newest_ns; /* timestamps */
+} dlab_log_segment;
+
+/* A record that the cleaner has met and kept. */
+typedef struct dlab_survivor {
+    int64_t offset;
+    int64_t expires_ns; /* INT64_MAX unless it is a tombstone */
+    size_t segment;
+} dlab_survivor;
+
+typedef struct dlab_shelf {
+    dlab_buffer segments, survivors;
+    size_t first, dirty; /* the first segment that is retained, and the first that was never cleaned */
+    int64_t end;         /* offsets below this are in segments */
+    int64_t records, dirty_records;
+    int64_t oldest;     /* no record is retained below this offset */
+    int64_t expires_ns; /* of the next tombstone */
+    int64_t position;   /* of the replay */
+} dlab_shelf;
+
+typedef struct dlab_retention {
+    dlab_topic *log;
+    const dlab_retention_params *p;
+    dlab_retention_metrics *m;
+    dlab_shelf *shelves; /* one for each partition */
+    uint32_t number, turn;
+    uint64_t tombstone_key, pass;
+    uint64_t *met;   /* for each key, the last pass over the log that met it */
+    uint32_t *table; /* for each key, 1 + the record that the replay has for it; 0: none */
+    bool damaged;    /* records below a watermark were lost */
+} dlab_retention;
+
+/* Segment k of a partition. */
+static inline dlab_log_segment *dlab_shelf_segment(const dlab_shelf *s, size_t k)
+{
+    return (dlab_log_segment *)(void *)s->segments.rows + k;
+}
+
+/* Does this record delete its key? */
+static inline bool dlab_retention_is_tombstone(const dlab_retention *r, uint32_t record)
+{
+    return r->p->tombstone_share > 0 &&
+           (double)(dlab_child_key(r->tombstone_key, record) >> 11) * 0x1p-53 < r->p->tombstone_share;
+}
+
+/* Has the present pass met this key before? From now on it has. */
+static inline bool dlab_retention_meet(dlab_retention *r, uint32_t key)
+{
+    const bool before = r->met[key] == r->pass;
+    r->met[key] = r->pass;
+    return before;
+}
+
+/* Compact a partition if enough of it is dirty, or a tombstone has expired. */
+void dlab_retention_compact(dlab_retention *r, uint32_t partition);
+
+/* Count the keys that are left, and check that compaction has changed the value of none. */
+void dlab_retention_audit(dlab_retention *r);
+
+/* Let the replay read one record. The result is the time until it reads again, ns; -1: it has caught up. */
+int64_t dlab_retention_replay(dlab_retention *r);
+
+#endif

@@ -1,0 +1,46 @@
+/* What the two sides of transactions share: producers with their coordinator, and partitions. */
+#ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_TRANSACTION_INTERNAL_H
+#define DISTLAB_MESSAGING_PARTITIONED_LOG_TRANSACTION_INTERNAL_H
+#include "models/messaging/partitioned_log/transaction/transaction.h"
+#include "models/messaging/partitioned_log/transaction/rules.h"
+
+/* One transaction; the tag of its records and markers is its number, from 1. */
+typedef struct dlab_txn_entry {
+    uint32_t producer, epoch;
+    uint32_t decision; /* ONGOING, COMMITTING or ABORTING */
+} dlab_txn_entry;
+
+typedef struct dlab_txn_partition {
+    int64_t *first;       /* for each producer, where its open transaction begins; INT64_MAX: none */
+    int64_t stable;       /* the least of these */
+    int64_t stable_since; /* ns */
+    int64_t shown;        /* offsets below this have been readable */
+    bool damaged;         /* it has lost records below the watermark, perhaps markers */
+} dlab_txn_partition;
+
+typedef struct dlab_txn_part {
+    dlab_topic *log;
+    const dlab_txn_params *p;
+    dlab_txn_metrics *m;
+    uint32_t number, producer_count;
+    struct dlab_txn_producer *producers;
+    dlab_txn_partition *partitions;
+    dlab_buffer entries;
+    dlab_sampler replica_delay;
+    int64_t scan_phase_ns;
+    uint32_t hung_tag, hung_record; /* the transaction in which producer 0 hung, and its last record */
+} dlab_txn_part;
+
+/* The transaction with this tag. */
+static inline dlab_txn_entry *dlab_txn_entry_of(const dlab_txn_part *t, uint32_t tag)
+{
+    return (dlab_txn_entry *)(void *)t->entries.rows + (tag - 1);
+}
+
+/* The partitions' side: its memory, two hooks of the log, and a row of the table. */
+int dlab_txn_open_partitions(dlab_txn_part *t);
+void dlab_txn_moved(void *self, uint32_t partition, int64_t before);
+void dlab_txn_finish(void *self);
+void dlab_txn_sample(const dlab_txn_part *t);
+
+#endif

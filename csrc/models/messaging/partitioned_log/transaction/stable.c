@@ -1,0 +1,125 @@
+/* See transaction.h. The last stable offset of each partition, derived from its records and markers alone. A
+ * marker decides all that its producer has written since the last one. What readers then get is compared
+ * with the decisions of the coordinator. */
+#include "models/messaging/partitioned_log/transaction/internal.h"
+
+static void forget_open(const dlab_txn_part *t, dlab_txn_partition *x)
+{
+    for (uint32_t i = 0; i < t->producer_count; i++) x->first[i] = INT64_MAX;
+}
+
+int dlab_txn_open_partitions(dlab_txn_part *t)
+{
+    dlab_ctx *ctx = t->log->ctx;
+    t->partitions = dlab_alloc(ctx, t->log->partitions, sizeof(dlab_txn_partition));
+    int64_t *first = dlab_alloc(ctx, (size_t)t->log->partitions * t->producer_count, sizeof(int64_t));
+    if (t->partitions == NULL || first == NULL) return ctx->err.code;
+    for (size_t k = 0; k < t->log->partitions; k++) {
+        t->partitions[k] =
+            (dlab_txn_partition){ .first = first + k * t->producer_count, .stable = INT64_MAX };
+        forget_open(t, &t->partitions[k]);
+    }
+    return DLAB_OK;
+}
+
+/* Apply the marker at offset `end` to the records of its producer from `first` on. */
+static void resolve(dlab_txn_part *t, dlab_log_view *v, const dlab_txn_entry *e, int64_t first, int64_t end)
+{
+    (void)dlab_step(t->log->ctx, (uint64_t)(end - first) / 64);
+    for (int64_t k = first; k < end; k++) {
+        dlab_log_record *r = &t->log->records[v->slots[k].record];
+        if (r->producer != e->producer) continue;
+        r->flags &= (uint8_t)~DLAB_TXN_UNDECIDED;
+        if (e->decision == DLAB_TXN_COMMITTING) continue;
+        if (t->p->isolation == DLAB_TXN_READ_COMMITTED) v->slots[k].hidden |= DLAB_TXN_HIDDEN;
+        r->flags |= DLAB_TXN_ABORTED;
+    }
+}
+
+static void take_in(dlab_txn_part *t, dlab_txn_partition *x, dlab_log_view *v, int64_t offset)
+{
+    const dlab_log_record *records = t->log->records, *r = &records[v->slots[offset].record];
+    if (r->tag == 0) return;
+    const dlab_txn_entry *e = dlab_txn_entry_of(t, r->tag);
+    int64_t *first = &x->first[e->producer];
+    if (*first == INT64_MAX) {
+        if (!r->control) *first = offset;
+    } else if (r->control && r->tag >= records[v->slots[*first].record].tag) { /* else a late copy */
+        resolve(t, v, e, *first, offset);
+        *first = INT64_MAX;
+    }
+}
+
+static void show(dlab_txn_part *t, const dlab_txn_partition *x, const dlab_log_slot *slot)
+{
+    dlab_log_record *r = &t->log->records[slot->record];
+    if (slot->hidden || (r->flags & DLAB_TXN_SEEN)) return;
+    r->flags |= DLAB_TXN_SEEN;
+    const int64_t delay_ns = dlab_log_now(t->log) - r->created;
+    dlab_histogram_record(&t->m->visibility_delay, delay_ns);
+    if (r->producer != 0) dlab_histogram_record(&t->m->bystander_delay, delay_ns);
+    if (t->p->isolation == DLAB_TXN_READ_COMMITTED && r->tag != 0 && !x->damaged &&
+        dlab_txn_entry_of(t, r->tag)->decision != DLAB_TXN_COMMITTING)
+        dlab_log_break(t->log, DLAB_LOG_ATOMIC);
+}
+
+static void end_block(dlab_txn_part *t, const dlab_txn_partition *x, const dlab_log_view *v, int64_t now)
+{
+    if (v->stable != INT64_MAX)
+        t->m->longest_block = fmax(t->m->longest_block, dlab_seconds(now - x->stable_since));
+}
+
+void dlab_txn_moved(void *self, uint32_t partition, int64_t before)
+{
+    dlab_txn_part *t = self;
+    dlab_txn_partition *x = &t->partitions[partition];
+    dlab_log_view *v = &t->log->views[partition];
+    if (v->end < before) { /* like a broker that recovers, read the log again */
+        x->damaged = true;
+        if (x->shown > v->end) x->shown = v->end;
+        forget_open(t, x);
+        before = 0;
+    }
+    (void)dlab_step(t->log->ctx, (uint64_t)(v->end - before) / 64);
+    for (int64_t k = before; k < v->end; k++) take_in(t, x, v, k);
+
+    int64_t stable = INT64_MAX;
+    for (uint32_t i = 0; i < t->producer_count; i++)
+        if (x->first[i] < stable) stable = x->first[i];
+    if (stable != x->stable) {
+        end_block(t, x, v, dlab_log_now(t->log));
+        x->stable = stable;
+        x->stable_since = dlab_log_now(t->log);
+    }
+    if (t->p->isolation == DLAB_TXN_READ_COMMITTED && t->log->bug != DLAB_LOG_BUG_CONSUME_ABOVE_WATERMARK)
+        v->stable = stable;
+    for (; x->shown < dlab_log_limit(v); x->shown++) show(t, x, &v->slots[x->shown]);
+}
+
+void dlab_txn_finish(void *self)
+{
+    dlab_txn_part *t = self;
+    dlab_topic *log = t->log;
+    for (uint32_t k = 0; k < log->partitions; k++)
+        end_block(t, &t->partitions[k], &log->views[k], log->end_ns);
+    for (uint32_t k = 0; k < log->record_count; k++) {
+        const dlab_log_record *r = &log->records[k];
+        if (r->control || r->tag == 0) continue;
+        if (dlab_txn_entry_of(t, r->tag)->decision == DLAB_TXN_ABORTING) {
+            t->m->records_aborted++;
+            t->m->aborted_reads += (r->flags & DLAB_TXN_SEEN) != 0;
+        } else if ((r->flags & DLAB_TXN_ABORTED) && !t->partitions[r->partition].damaged) {
+            dlab_log_break(log, DLAB_LOG_ATOMIC);
+        }
+    }
+}
+
+void dlab_txn_sample(const dlab_txn_part *t)
+{
+    const dlab_topic *log = t->log;
+    const int64_t end = log->views[0].end, stable = t->partitions[0].stable;
+    dlab_txn_row row = { dlab_seconds(dlab_log_now(log)), end, stable < end ? stable : end, 0 };
+    for (uint32_t k = 0; k < log->partitions; k++)
+        row.held_back += log->views[k].end - dlab_log_limit(&log->views[k]);
+    (void)dlab_emit(log->ctx, dlab_log_table(log, "stability"), &row);
+}

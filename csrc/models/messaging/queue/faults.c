@@ -1,0 +1,91 @@
+/* Crash points, lost packets, crashes of the broker, and the fault plan of the consumers. See queue.h. */
+#include "models/messaging/queue/internal.h"
+
+static void set_crashed(mq *q, uint32_t node, bool begins)
+{
+    if (node == q->broker) dlab_mq_broker_crash(q, begins);
+    else dlab_mq_consumer_crash(q, node, begins);
+}
+
+/* `recurs`: the next crash is drawn at the restart. */
+static void crash(mq *q, uint32_t node, uint64_t recurs)
+{
+    set_crashed(q, node, true);
+    (void)at(q, dlab_later(now(q), dlab_sample_wait(&q->restart, &q->crash_rng)), RESTART, node, NULL,
+             recurs);
+}
+
+bool dlab_mq_crashes(mq *q, uint32_t node, int32_t point)
+{
+    const dlab_mq *p = q->p;
+    if (p->crash_probability == 0 || q->point_crashes >= p->crashes || q->ended) return false;
+    if (node == q->broker && p->mode == MQ_RPC) return false;
+    const dlab_choice name = dlab_coin_name((unsigned)(DLAB_COIN_OWN + point), (uint64_t)q->coins++);
+    if (!dlab_coin(q->ctx->chooser, &q->crash_rng, name, p->crash_probability)) return false;
+    if (q->point_crashes++ == 0) q->out->crash_point = point;
+    crash(q, node, false);
+    return true;
+}
+
+bool dlab_mq_loses(mq *q, double probability)
+{
+    return dlab_coin(q->ctx->chooser, &q->network_rng, dlab_coin_name(DLAB_COIN_LOSE, (uint64_t)q->coins++),
+                     probability);
+}
+
+static void draw_broker_crash(mq *q)
+{
+    if (q->p->broker_crash_rate == 0) return;
+    const double wait = dlab_rng_exponential(&q->crash_rng) / q->p->broker_crash_rate;
+    if (wait < q->p->duration) (void)at(q, now(q) + dlab_ns(wait), BROKER_CRASH, q->broker, NULL, true);
+}
+
+void dlab_mq_fault_step(mq *q, const dlab_event *e)
+{
+    if (e->kind == RESTART) {
+        set_crashed(q, e->node, false);
+        if (e->b) draw_broker_crash(q);
+    }
+    if (q->ended) return;
+    if (e->kind == BROKER_CRASH) crash(q, q->broker, e->b);
+    if (e->kind == FAULT) (void)dlab_faults_begin(&q->faults, (size_t)e->b);
+    if (e->kind == HEAL) (void)dlab_faults_end(&q->faults, (size_t)e->b);
+}
+
+static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+{
+    mq *q = self;
+    const uint32_t node = fault->blow.victim;
+    if (fault->blow.kind == DLAB_FAULT_CRASH) dlab_mq_consumer_crash(q, node, begins);
+    else if (fault->blow.kind == DLAB_FAULT_PAUSE) dlab_mq_consumer_pause(q, node, begins);
+    else q->consumers[node].slow = dlab_faults_factor(faults, DLAB_FAULT_SLOW, node);
+    return q->ctx->err.code ? q->ctx->err.code : dlab_step(q->ctx, faults->count / 32);
+}
+
+static int64_t time_now(void *self) { return now(self); }
+
+static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t process)
+{
+    mq *q = self;
+    (void)at(q, time, ends ? HEAL : FAULT, node, NULL, process);
+    return q->ctx->err.code;
+}
+
+int dlab_mq_open_faults(mq *q)
+{
+    const dlab_mq *p = q->p;
+    const dlab_fault_host host = { .self = q,
+                                   .ctx = q->ctx,
+                                   .name = q->ctx->model->name,
+                                   .nodes = q->broker,
+                                   .kinds = 1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_PAUSE |
+                                            1u << DLAB_FAULT_SLOW,
+                                   .now = time_now,
+                                   .at = at_time,
+                                   .strike = strike };
+    const dlab_fault_rates rates = { .crash_rate = p->crash_rate, .restart = p->restart };
+    draw_broker_crash(q);
+    (void)after(q, p->broker_crash_at, BROKER_CRASH, q->broker, NULL);
+    return dlab_faults_open(&q->faults, p->faults, q->crash_rows, dlab_fault_rate_rows(&rates, q->crash_rows),
+                            &host);
+}

@@ -1,0 +1,146 @@
+/* The metrics, output tables and trace of a broker. See queue.h. */
+#include "models/messaging/queue/internal.h"
+
+#define MEAN .max = INFINITY, .may_be_nan = true
+#define MOMENT .unit = "s", .max = INFINITY
+
+DLAB_DEFINE_VIOLATION_FIELDS(MQ_INVARIANTS);
+static const char *const crash_points[] = { "none", MQ_CRASH_POINTS(DLAB_NAME_) NULL };
+
+const dlab_field dlab_mq_metric_fields[] = {
+    DLAB_FIELD(dlab_mq_metrics, latency, DLAB_MEASURED_TIME,
+               .doc = "Time from sending a message to its first effect."),
+    DLAB_FIELD(dlab_mq_metrics, wait, DLAB_MEASURED_TIME,
+               .doc = "Time from sending a message to the start of its first attempt."),
+    DLAB_FIELD(dlab_mq_metrics, urgent_wait, DLAB_MEASURED_TIME,
+               .doc = "Wait of the messages with high priority."),
+    DLAB_FIELD(dlab_mq_metrics, response_time, DLAB_MEASURED_TIME,
+               .doc = "Time until a producer has its confirmation or reply, including retries."),
+    DLAB_FIELD(dlab_mq_metrics, success_ratio, DLAB_MEASURED_SHARE,
+               .doc = "Share of the messages whose producer got a confirmation or a successful reply."),
+    DLAB_FIELD(dlab_mq_metrics, goodput, DLAB_MEASURED_RATE,
+               .doc = "First effects per second; with rpc, replies that a caller still waits for."),
+    DLAB_FIELD(dlab_mq_metrics, late, DLAB_MEASURED_SHARE,
+               .doc = "Share of the processed messages whose latency exceeds the deadline."),
+    DLAB_FIELD(dlab_mq_metrics, utilisation, DLAB_MEASURED_SHARE,
+               .doc = "Busy share of the consumers' time."),
+    DLAB_FIELD(dlab_mq_metrics, wasted_work, DLAB_MEASURED_SHARE,
+               .doc = "Share of the busy time that does not add to goodput."),
+    DLAB_FIELD(dlab_mq_metrics, queue_length, MEAN,
+               .doc = "Mean number of messages that wait at the broker."),
+    DLAB_FIELD(dlab_mq_metrics, backlog_max, DLAB_COUNTED,
+               .doc = "Largest number of messages that wait at the broker."),
+    DLAB_FIELD(dlab_mq_metrics, drain_time, MEAN, .unit = "s",
+               .doc = "Time from the largest backlog to an empty queue; NaN if the run ends first."),
+    DLAB_FIELD(dlab_mq_metrics, sent, DLAB_COUNTED,
+               .doc = "Number of measured messages. In the shares below, each counts once for each "
+                      "matching subscription."),
+    DLAB_FIELD(dlab_mq_metrics, never, DLAB_MEASURED_SHARE,
+               .doc = "Share of the messages that have not taken effect, for any reason."),
+    DLAB_FIELD(dlab_mq_metrics, once, DLAB_MEASURED_SHARE,
+               .doc = "Share of the messages that took effect exactly once."),
+    DLAB_FIELD(dlab_mq_metrics, duplicated, DLAB_MEASURED_SHARE,
+               .doc = "Share of the messages that took effect more than once."),
+    DLAB_FIELD(dlab_mq_metrics, duplicates, DLAB_COUNTED,
+               .doc = "Number of effects after the first of their message."),
+    DLAB_FIELD(dlab_mq_metrics, deliveries, MEAN, .doc = "Mean number of deliveries of a message."),
+    DLAB_FIELD(dlab_mq_metrics, lost, DLAB_COUNTED,
+               .doc = "Number of confirmed messages that had no effect and no longer exist, not even as "
+                      "dead letters."),
+    DLAB_FIELD(dlab_mq_metrics, lost_share, DLAB_MEASURED_SHARE,
+               .doc = "Share of the messages that were lost."),
+    DLAB_FIELD(dlab_mq_metrics, inversions, DLAB_MEASURED_SHARE,
+               .doc = "Share of the first effects that follow that of a later message of the same "
+                      "session, or of the same producer without sessions."),
+    DLAB_FIELD(dlab_mq_metrics, dead_letter_share, DLAB_MEASURED_SHARE,
+               .doc = "Share of the messages that became dead letters."),
+    DLAB_FIELD(dlab_mq_metrics, good_dead_letters, DLAB_COUNTED,
+               .doc = "Number of messages that became dead letters although they are not poison."),
+    DLAB_FIELD(dlab_mq_metrics, crash_count, DLAB_COUNTED,
+               .doc = "Number of crashes of consumers and the broker in the measured time."),
+    DLAB_FIELD(dlab_mq_metrics, crash_point, .choices = crash_points,
+               .doc = "First point at which crash_probability caused a crash."),
+    DLAB_FIELD(dlab_mq_metrics, lost_per_crash, MEAN,
+               .doc = "Lost messages divided by crashes, in runs with a crash."),
+    DLAB_FIELD(dlab_mq_metrics, duplicates_per_crash, MEAN,
+               .doc = "Duplicates divided by crashes, in runs with a crash."),
+    DLAB_FIELD(dlab_mq_metrics, broker_loss, MEAN,
+               .doc = "Number of copies that one crash of the broker destroys, including locked ones."),
+    DLAB_FIELD(dlab_mq_metrics, stored, DLAB_COUNTED,
+               .doc = "Copies stored in the whole run. This is the sum of the next eight metrics."),
+    DLAB_FIELD(dlab_mq_metrics, acknowledged, DLAB_COUNTED, .doc = "Copies deleted by an acknowledgement."),
+    DLAB_FIELD(dlab_mq_metrics, dead_letters, DLAB_COUNTED,
+               .doc = "Copies in the dead letter queue at the end."),
+    DLAB_FIELD(dlab_mq_metrics, redriven, DLAB_COUNTED,
+               .doc = "Dead letters that were stored again as new copies."),
+    DLAB_FIELD(dlab_mq_metrics, waiting, DLAB_COUNTED,
+               .doc = "Copies that wait for a consumer or their session at the end."),
+    DLAB_FIELD(dlab_mq_metrics, delayed, DLAB_COUNTED,
+               .doc = "Copies in a delivery or redelivery delay at the end."),
+    DLAB_FIELD(dlab_mq_metrics, in_flight, DLAB_COUNTED, .doc = "Copies that are locked at the end."),
+    DLAB_FIELD(dlab_mq_metrics, expired, DLAB_COUNTED, .doc = "Copies deleted because of their age."),
+    DLAB_FIELD(dlab_mq_metrics, dropped, DLAB_COUNTED,
+               .doc = "Copies destroyed by a crash, or after their last delivery without a dead letter "
+                      "queue."),
+    DLAB_GROUP(dlab_mq_metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+static const dlab_field load_columns[] = {
+    DLAB_FIELD(load_row, time, MOMENT, .doc = "Start of the interval."),
+    DLAB_FIELD(load_row, offered, DLAB_MEASURED_RATE, .doc = "Attempts of producers per second."),
+    DLAB_FIELD(load_row, goodput, DLAB_MEASURED_RATE,
+               .doc = "First effects per second; with rpc, replies in time."),
+    DLAB_FIELD(load_row, success_ratio, DLAB_MEASURED_SHARE,
+               .doc = "Share of successes among the messages that producers finish."),
+    DLAB_FIELD(load_row, latency, DLAB_MEASURED_TIME, .doc = "Latency of the first effects."),
+    DLAB_FIELD(load_row, backlog, DLAB_COUNTED, .doc = "Waiting messages at the end of the interval."),
+    DLAB_FIELD(load_row, in_flight, DLAB_COUNTED, .doc = "Locked messages at the end of the interval."),
+    DLAB_FIELD(load_row, dead_letters, DLAB_COUNTED, .doc = "Dead letters at the end of the interval."),
+    DLAB_END,
+};
+
+static const dlab_field consumers_columns[] = {
+    DLAB_FIELD(consumers_row, consumer, DLAB_COUNTED, .doc = "The consumer."),
+    DLAB_FIELD(consumers_row, subscription, DLAB_COUNTED, .doc = "Its subscription."),
+    DLAB_FIELD(consumers_row, deliveries, DLAB_COUNTED, .doc = "Messages handed to it."),
+    DLAB_FIELD(consumers_row, effects, DLAB_COUNTED, .doc = "Its successful attempts."),
+    DLAB_END,
+};
+
+static const dlab_field attempts_columns[] = {
+    DLAB_FIELD(attempts_row, message, DLAB_COUNTED, .doc = "The message, numbered from 1 as sent."),
+    DLAB_FIELD(attempts_row, consumer, DLAB_COUNTED, .doc = "The consumer."),
+    DLAB_FIELD(attempts_row, session, DLAB_COUNTED, .doc = "The session, or the producer without sessions."),
+    DLAB_FIELD(attempts_row, delivery, DLAB_COUNTED, .doc = "Number of this delivery, from 1."),
+    DLAB_FIELD(attempts_row, sent, MOMENT, .doc = "When the message was sent."),
+    DLAB_FIELD(attempts_row, start, MOMENT, .doc = "When the attempt began."),
+    DLAB_FIELD(attempts_row, end, MOMENT, .doc = "When the attempt ended."),
+    DLAB_FIELD(attempts_row, outcome, .choices = DLAB_NAMES(OUTCOMES), .doc = "How it ended."),
+    DLAB_END,
+};
+
+const dlab_table dlab_mq_outputs[] = {
+    { .name = "load",
+      .doc = "The load over time, one row per interval.",
+      .columns = load_columns,
+      .row_size = sizeof(load_row),
+      .series = true },
+    { .name = "consumers",
+      .doc = "Each consumer over the whole run.",
+      .columns = consumers_columns,
+      .row_size = sizeof(consumers_row),
+      .keys = 1 },
+    DLAB_ROWS(attempts, "Each attempt of a consumer, in the order in which they end."),
+    DLAB_TRACE_TABLE,
+    { .name = NULL },
+};
+
+#define WORDS(code, name, words) words,
+const dlab_trace_schema dlab_mq_schema = {
+    .messages = DLAB_LABELS(PACKETS),
+    .notes = DLAB_LABELS(NOTES),
+    .roles = DLAB_NAMES(ROLES),
+    .invariants = DLAB_NAMES(MQ_INVARIANTS),
+    .coins = (const char *const[]){ "the attempt fails", MQ_CRASH_POINTS(WORDS) NULL },
+};

@@ -1,0 +1,68 @@
+/* The steps of a producer: publish, wait for the confirmation, and retry. See queue.h. */
+#include "models/messaging/queue/internal.h"
+
+static void publish(mq *q, message *m)
+{
+    producer *from = &q->producers[m->producer];
+    const uint32_t node = producer_node(q, m);
+    dlab_retrier_begin(&from->retrier, ++m->attempt, now(q));
+    q->load.offered.num++;
+    m->awaited = true;
+    m->timeout = after(q, q->p->timeout, TIMEOUT, node, m);
+    const uint64_t packet = leaves(q, PUBLISH, node, q->broker, m, false);
+    (void)at(q, in_order(q, &q->delay, &from->upstream), PUBLISH, node, m, packet | m->attempt);
+}
+
+void dlab_mq_produce(mq *q)
+{
+    const dlab_mq *p = q->p;
+    dlab_rng *rng = &q->message_rng;
+    message *m = carve(q, sizeof *m + q->subscription_count * sizeof(fate));
+    if (m == NULL) return;
+    m->older = q->messages;
+    q->messages = m;
+    m->id = ++q->message_count;
+    m->sent = now(q);
+    m->stored_at = -1;
+    m->poison = dlab_rng_unit(rng) < p->poison;
+    m->urgent = dlab_rng_unit(rng) < p->urgent_share;
+    m->session = (uint32_t)dlab_zipf_draw(&q->zipf, rng);
+    m->producer = m->session % (uint32_t)p->producers;
+    for (uint32_t k = 0; k < q->subscription_count; k++)
+        m->fates[k].matches = dlab_rng_unit(rng) < p->match_share || p->mode != MQ_PUBSUB;
+    q->unanswered++;
+    publish(q, m);
+}
+
+void dlab_mq_answer(mq *q, message *m, uint32_t attempt, uint32_t kind)
+{
+    const bool lost = dlab_mq_loses(q, q->p->confirm_loss);
+    const uint32_t node = producer_node(q, m);
+    const uint64_t packet = leaves(q, kind, q->broker, node, m, lost);
+    if (!lost) (void)at(q, in_order(q, &q->delay, &(int64_t){ 0 }), kind, node, m, packet | attempt);
+}
+
+static void end_attempt(mq *q, message *m, bool success)
+{
+    const int64_t wait =
+        dlab_retrier_end(&q->producers[m->producer].retrier, m->attempt, success, now(q), &q->retry_rng);
+    cancel(q, &m->timeout);
+    m->awaited = false;
+    if (wait >= 0) {
+        (void)at(q, dlab_later(now(q), wait), RETRY, producer_node(q, m), m, 0);
+        return;
+    }
+    m->confirmed = success;
+    q->unanswered--;
+    dlab_ratio_add(&q->load.success_ratio, success, 1);
+    if (success && m->sent >= q->from) dlab_histogram_record(&q->out->response_time, now(q) - m->sent);
+}
+
+void dlab_mq_producer_step(mq *q, const dlab_event *e)
+{
+    message *m = subject(e);
+    if (e->kind == RETRY) publish(q, m);
+    else if (e->kind == TIMEOUT) end_attempt(q, m, false);
+    else if (arrives(q, e, q->broker, e->node, m, true) && m->awaited && (uint32_t)e->b == m->attempt)
+        end_attempt(q, m, e->kind == CONFIRM);
+}

@@ -1,0 +1,110 @@
+/* A message broker with producers and competing consumers.
+ *
+ * A producer publishes a message and repeats it until the broker confirms. The broker stores one copy for
+ * each matching subscription, hands it to one consumer and locks it. An acknowledgement deletes the copy.
+ * A rejection, an expired lock or a closed connection returns it to its old place, or makes it a dead
+ * letter after the last allowed delivery. A lock runs from the moment the broker hands the copy out, also
+ * while it waits in the consumer's buffer. Only the oldest copy of a session can be delivered.
+ *
+ * A consumer works on one message at a time. The service time is drawn for each attempt, and the effect or
+ * the failure comes at its end. Connections keep their order and lose no flow-control credit. In mode rpc
+ * the broker is only the listen queue of the servers: the confirmation is the reply, and nothing is
+ * redelivered.
+ *
+ * Between any two steps of a consumer or the broker lies a crash point. It is a coin of the run's chooser,
+ * so a simulation draws it and an enumeration tries both sides, on the same code.
+ *
+ * Locks follow Amazon SQS and Azure Service Bus; push delivery, reject and nack follow RabbitMQ 4.3. */
+#ifndef DISTLAB_MESSAGING_QUEUE_QUEUE_H
+#define DISTLAB_MESSAGING_QUEUE_QUEUE_H
+#include <distlab/faults.h>
+#include <distlab/retry.h>
+#include <distlab/trace.h>
+#include <distlab/vocabulary.h>
+#include <distlab/workload.h>
+
+#define MQ_MODES(X) X(MQ_QUEUE, "queue") X(MQ_PUBSUB, "pubsub") X(MQ_RPC, "rpc")
+#define MQ_DISPATCHES(X) X(MQ_PULL, "pull") X(MQ_PUSH, "push")
+#define MQ_ACKS(X) X(MQ_AFTER, "after") X(MQ_BEFORE, "before")
+#define MQ_REACTIONS(X) X(MQ_REJECTS, "reject") X(MQ_NACKS, "nack") X(MQ_SILENT, "silent")
+#define MQ_INVARIANTS(X)                  \
+    X(MQ_CONSERVED, "messages_conserved") \
+    X(MQ_AT_LEAST_ONCE, "at_least_once")  \
+    X(MQ_AT_MOST_ONCE, "at_most_once")    \
+    X(MQ_SESSION_ORDER, "session_order")
+#define MQ_CRASH_POINTS(X)                                                                      \
+    X(MQ_BEFORE_STORE, "before_store", "the broker crashes before it stores the message")       \
+    X(MQ_AFTER_STORE, "after_store", "the broker crashes before it confirms the message")       \
+    X(MQ_AFTER_CONFIRM, "after_confirm", "the broker crashes after it confirms the message")    \
+    X(MQ_AFTER_DELIVERY, "after_delivery", "the broker crashes after it hands the message out") \
+    X(MQ_BEFORE_EFFECT, "before_effect", "the consumer crashes before the effect")              \
+    X(MQ_AFTER_EFFECT, "after_effect", "the consumer crashes after the effect")                 \
+    X(MQ_AFTER_ACK, "after_ack", "the consumer crashes after it answers the broker")            \
+    X(MQ_BEFORE_DELETE, "before_delete", "the broker crashes before it records the answer")     \
+    X(MQ_AFTER_DELETE, "after_delete", "the broker crashes after it records the answer")
+
+enum { MQ_MODES(DLAB_CODE) };
+enum { MQ_DISPATCHES(DLAB_CODE) };
+enum { MQ_ACKS(DLAB_CODE) };
+enum { MQ_REACTIONS(DLAB_CODE) };
+enum { MQ_INTACT, MQ_INVARIANTS(DLAB_CODE) };
+enum { MQ_NO_CRASH, MQ_CRASH_POINTS(DLAB_CODE) };
+enum { MQ_CONSUMERS_MAX = 1000 }; /* of all subscriptions together */
+
+/* Parameters. A time that is off is infinite, and a count that is off is 0. */
+typedef struct dlab_mq {
+    int32_t mode, dispatch, ack, on_failure;
+    int64_t producers, initial_messages, sessions;
+    double arrival_rate, zipf, urgent_share, timeout;
+    dlab_workload workload;
+    dlab_retry retry;
+    int64_t subscriptions, queue, max_deliveries;
+    double match_share, visibility_timeout, lock_renewal, delivery_delay, retention, duplicate_window;
+    bool durable, late_ack, dead_letter, crash_visible;
+    double redelivery_delay, redelivery_growth, redelivery_delay_max;
+    double dead_letter_retention, redrive_at, redrive_rate;
+    int64_t consumers, prefetch, crashes;
+    dlab_distribution service, fsync, delay, restart;
+    double idle_wait, loss, ack_loss, confirm_loss;
+    double poison, error_probability, stuck_at, stuck_time, dependency_fails_at, dependency_outage;
+    double crash_rate, broker_crash_rate, broker_crash_at, crash_probability;
+    dlab_ref faults;
+    double duration, warmup, heal_time, deadline, interval;
+} dlab_mq;
+
+typedef struct dlab_mq_metrics {
+    dlab_histogram latency, wait, urgent_wait, response_time, broker_loss;
+    dlab_ratio success_ratio, goodput, late, utilisation, wasted_work, queue_length, deliveries;
+    dlab_ratio never, once, duplicated, lost_share, inversions, dead_letter_share;
+    dlab_ratio lost_per_crash, duplicates_per_crash;
+    int64_t sent, lost, duplicates, good_dead_letters, backlog_max, crash_count;
+    int64_t stored, acknowledged, dead_letters, redriven, waiting, delayed, in_flight, expired, dropped;
+    double drain_time;
+    int32_t crash_point;
+    dlab_violations invariants;
+} dlab_mq_metrics;
+
+/* Planted bugs. */
+typedef struct dlab_mq_flaws {
+    bool ack_on_receive, lock_starts_with_work, session_not_locked;
+} dlab_mq_flaws;
+
+extern const dlab_field dlab_mq_fields[], dlab_mq_metric_fields[];
+extern const dlab_table dlab_mq_outputs[];
+extern const dlab_trace_schema dlab_mq_schema;
+
+static inline int64_t dlab_mq_subscriptions(const dlab_mq *p)
+{
+    return p->mode == MQ_PUBSUB ? p->subscriptions : 1;
+}
+
+/* The arrivals as an open workload. */
+dlab_workload dlab_mq_workload(const dlab_mq *p);
+
+/* Rules across the parameters. */
+int dlab_mq_check(const dlab_mq *p, const dlab_pool *pool, dlab_error *err);
+
+/* One run. */
+int dlab_mq_run(const dlab_mq *p, dlab_mq_flaws flaws, dlab_mq_metrics *out, dlab_ctx *ctx);
+
+#endif

@@ -1,0 +1,188 @@
+/* See schema_evolution.h. Version 1 of the record, and the kinds of change. Each function changes a field and says
+ * whether the change fits it; the caller works on a copy. */
+#include "models/messaging/schema_evolution/schema_evolution.h"
+
+static dlab_avro_field field_of(int32_t type, int32_t default_value)
+{
+    return (dlab_avro_field){ .present = true,
+                              .identity = 1,
+                              .default_value = default_value,
+                              .size = 4,
+                              .branches = 1,
+                              .types = { type },
+                              .symbols = 7 };
+}
+
+static bool has(const dlab_avro_field *f, int32_t type)
+{
+    for (int32_t k = 0; k < f->branches; k++)
+        if (f->types[k] == type) return true;
+    return false;
+}
+
+static bool add_branch(dlab_avro_field *f, int32_t type)
+{
+    if (has(f, type) || f->branches == AVRO_BRANCHES_MAX) return false;
+    int32_t k = f->branches++;
+    for (; type == AVRO_T_NULL && k > 0; k--) f->types[k] = f->types[k - 1];
+    f->types[k] = type;
+    return true;
+}
+
+static bool remove_branch(dlab_avro_field *f, int32_t type)
+{
+    if (!has(f, type) || f->branches == 1) return false;
+    int32_t kept = 0;
+    for (int32_t k = 0; k < f->branches; k++)
+        if (f->types[k] != type) f->types[kept++] = f->types[k];
+    f->branches = kept;
+    return true;
+}
+
+static bool replace(dlab_avro_field *f, int32_t from, int32_t to)
+{
+    if (!has(f, from) || has(f, to)) return false;
+    for (int32_t k = 0; k < f->branches; k++)
+        if (f->types[k] == from) f->types[k] = to;
+    return true;
+}
+
+void dlab_avro_begin(dlab_avro_schema *schema)
+{
+    *schema = (dlab_avro_schema){ 0 };
+    dlab_avro_field *f = schema->fields;
+    f[AVRO_F_QUANTITY] = f[AVRO_F_AMOUNT] = field_of(AVRO_T_INT, 0);
+    f[AVRO_F_ID] = field_of(AVRO_T_LONG, 0);
+    f[AVRO_F_CUSTOMER] = field_of(AVRO_T_STRING, 0);
+    f[AVRO_F_NOTE] = f[AVRO_F_COUPON] = f[AVRO_F_TAGS] = field_of(AVRO_T_STRING, 1);
+    f[AVRO_F_STATUS] = f[AVRO_F_CHANNEL] = field_of(AVRO_T_ENUM, 0);
+    f[AVRO_F_DIGEST] = field_of(AVRO_T_FIXED, 0);
+    f[AVRO_F_CHANNEL].enum_default = true;
+    f[AVRO_F_TAGS].shape = AVRO_ARRAY;
+    add_branch(&f[AVRO_F_COUPON], AVRO_T_NULL);
+    add_branch(&f[AVRO_F_AMOUNT], AVRO_T_STRING);
+}
+
+static void give_new_name(dlab_avro_name *name, bool alias)
+{
+    if (alias) name->aliases |= UINT64_C(1) << name->number;
+    name->number++;
+}
+
+/* A name that is used again gets a default, as a registry would demand, and a new meaning. */
+static bool add_field(dlab_avro_field *f, int32_t kind, int32_t type)
+{
+    const dlab_avro_field old = *f;
+    if (old.present || (old.identity > 0) != (kind == AVRO_REUSE_NAME)) return false;
+    if (type < 0) type = old.identity > 0 ? old.types[old.branches - 1] : AVRO_T_STRING;
+    *f = field_of(type, kind != AVRO_ADD_FIELD);
+    f->name.number = old.name.number;
+    f->identity = old.identity + 1;
+    f->meaning = old.meaning + 1;
+    return true;
+}
+
+static bool change_enum(dlab_avro_field *f, int32_t kind)
+{
+    const bool with_default = kind == AVRO_ADD_SYMBOL_WITH_DEFAULT || kind == AVRO_REMOVE_SYMBOL_WITH_DEFAULT;
+    const int last = 31 - __builtin_clz(f->symbols);
+    if (!has(f, AVRO_T_ENUM) || (kind != AVRO_REORDER_SYMBOLS && f->enum_default != with_default))
+        return false;
+    switch (kind) {
+    case AVRO_REORDER_SYMBOLS: f->symbols_reversed = !f->symbols_reversed; return last > 0;
+    case AVRO_ADD_ENUM_DEFAULT: f->enum_default = true; return true;
+    case AVRO_ADD_SYMBOL:
+    case AVRO_ADD_SYMBOL_WITH_DEFAULT: f->symbols |= 2u << last; return last + 1 < AVRO_SYMBOLS_MAX;
+    default: f->symbols ^= 1u << last; return last > 0;
+    }
+}
+
+static bool change_types(dlab_avro_field *f, int32_t kind, int32_t type)
+{
+    const int32_t last = f->types[f->branches - 1];
+    const int32_t unlike = has(f, AVRO_T_STRING) || has(f, AVRO_T_BYTES) ? AVRO_T_INT : AVRO_T_STRING;
+    switch (kind) {
+    case AVRO_PROMOTE: return replace(f, AVRO_T_INT, AVRO_T_LONG) || replace(f, AVRO_T_FLOAT, AVRO_T_DOUBLE);
+    case AVRO_PROMOTE_TO_FLOAT:
+        return replace(f, AVRO_T_INT, AVRO_T_FLOAT) || replace(f, AVRO_T_LONG, AVRO_T_DOUBLE);
+    case AVRO_DEMOTE: return replace(f, AVRO_T_LONG, AVRO_T_INT) || replace(f, AVRO_T_DOUBLE, AVRO_T_FLOAT);
+    case AVRO_SWAP_STRING_BYTES:
+        return replace(f, AVRO_T_STRING, AVRO_T_BYTES) || replace(f, AVRO_T_BYTES, AVRO_T_STRING);
+    case AVRO_CHANGE_TYPE: return replace(f, last, type < 0 ? unlike : type);
+    case AVRO_CHANGE_SHAPE: f->shape = (f->shape + 1) % (AVRO_MAP + 1); return true;
+    case AVRO_RESIZE_FIXED: f->size += 4; return has(f, AVRO_T_FIXED);
+    case AVRO_MAKE_OPTIONAL: return add_branch(f, AVRO_T_NULL);
+    case AVRO_MAKE_REQUIRED: return remove_branch(f, AVRO_T_NULL);
+    case AVRO_ADD_BRANCH: return add_branch(f, type < 0 ? unlike : type);
+    case AVRO_REMOVE_BRANCH: return !has(f, AVRO_T_NULL) && remove_branch(f, last);
+    case AVRO_REORDER_BRANCHES:
+        f->types[f->branches - 1] = f->types[0];
+        f->types[0] = last;
+        return f->branches > 1;
+    default: return change_enum(f, kind);
+    }
+}
+
+static bool change_field(dlab_avro_field *f, int32_t kind, int32_t type)
+{
+    const bool had_default = f->default_value != 0;
+    if (kind == AVRO_ADD_FIELD || kind == AVRO_ADD_FIELD_WITH_DEFAULT || kind == AVRO_REUSE_NAME)
+        return add_field(f, kind, type);
+    if (!f->present) return false;
+    switch (kind) {
+    case AVRO_REMOVE_FIELD: f->present = false; return !had_default;
+    case AVRO_REMOVE_FIELD_WITH_DEFAULT: f->present = false; return had_default;
+    case AVRO_ADD_DEFAULT: f->default_value = 1; return !had_default;
+    case AVRO_REMOVE_DEFAULT: f->default_value = 0; return had_default;
+    case AVRO_CHANGE_DEFAULT:
+        f->default_value++;
+        return had_default && f->shape == AVRO_SINGLE && f->types[0] >= AVRO_T_INT &&
+               f->types[0] <= AVRO_T_BYTES;
+    case AVRO_RENAME:
+    case AVRO_RENAME_WITH_ALIAS: give_new_name(&f->name, kind == AVRO_RENAME_WITH_ALIAS); return !had_default;
+    case AVRO_RENAME_WITH_DEFAULT:
+    case AVRO_RENAME_WITH_ALIAS_AND_DEFAULT:
+        give_new_name(&f->name, kind != AVRO_RENAME_WITH_DEFAULT);
+        return had_default;
+    case AVRO_CHANGE_MEANING: f->meaning++; return true;
+    default: return change_types(f, kind, type);
+    }
+}
+
+static bool try_slot(dlab_avro_schema *schema, dlab_avro_change change, int32_t slot)
+{
+    dlab_avro_field copy = schema->fields[slot];
+    if (!change_field(&copy, change.schema_change, change.type - 1)) return false;
+    schema->fields[slot] = copy;
+    schema->edited = slot;
+    return true;
+}
+
+bool dlab_avro_apply(dlab_avro_schema *schema, dlab_avro_change change)
+{
+    if (change.schema_change == AVRO_REORDER_FIELDS) {
+        schema->reversed = !schema->reversed;
+        return true;
+    }
+    if (change.schema_change >= AVRO_RENAME_RECORD) {
+        give_new_name(&schema->name, change.schema_change == AVRO_RENAME_RECORD_WITH_ALIAS);
+        return true;
+    }
+    if (change.field > 0) return try_slot(schema, change, change.field - 1);
+    if (try_slot(schema, change, schema->edited)) return true;
+    for (int32_t slot = 0; slot < AVRO_SLOT_COUNT; slot++)
+        if (try_slot(schema, change, slot)) return true;
+    return false;
+}
+
+/* Half of the changes go to the field that was changed last, if they fit it. */
+int32_t dlab_avro_mutate(dlab_avro_schema *schema, dlab_rng *rng)
+{
+    for (;;) {
+        dlab_avro_change change = { 0 };
+        change.schema_change = 1 + (int32_t)dlab_rng_below(rng, AVRO_CHANGE_COUNT - 1);
+        change.type = 1 + (int32_t)dlab_rng_below(rng, AVRO_TYPE_COUNT);
+        if (dlab_rng_below(rng, 2) == 0) schema->edited = (int32_t)dlab_rng_below(rng, AVRO_SLOT_COUNT);
+        if (dlab_avro_apply(schema, change)) return change.schema_change;
+    }
+}

@@ -1,0 +1,171 @@
+/* See schema_evolution.h. Rolling upgrades while records flow.
+ *
+ * Version k + 1 is released after k intervals, unless it was rejected. Every consumer reads every record, in
+ * order and after a delay of its own, and skips those that it cannot decode. A record carries the number of
+ * its schema, which producer and consumer look up in the registry. An upgrade empties the instance's cache.
+ * The run ends one interval after the last release, when a new consumer replays the retained records. */
+#include "models/messaging/schema_evolution/schema_evolution.h"
+
+enum { SAMPLES = 500 };
+
+typedef struct instance {
+    double starts[AVRO_VERSIONS_MAX + 1]; /* when it gets the k-th accepted version; then infinity */
+    double delay;
+    int32_t stage;
+    uint32_t cached; /* bit k: it has looked up version k */
+} instance;
+
+typedef struct rollout {
+    const dlab_avro_params *p;
+    const dlab_avro_history *h;
+    instance *producers, *consumers;
+    int32_t stages, versions[AVRO_VERSIONS_MAX]; /* the accepted ones */
+    double end;
+} rollout;
+
+static instance *plan_group(const rollout *s, bool consumers, dlab_ctx *ctx)
+{
+    const dlab_avro_params *p = s->p;
+    const int64_t count = consumers ? p->consumers : p->producers;
+    const double wait = consumers == (p->upgrade_order == AVRO_CONSUMERS_FIRST) ? 0 : dlab_avro_lead(p);
+    instance *group = dlab_alloc(ctx, (size_t)count, sizeof *group);
+    dlab_rng rng;
+    dlab_stream(ctx, &rng, dlab_purpose_of("messaging.avro.upgrades"), consumers);
+    for (int64_t i = 0; group != NULL && i < count; i++) {
+        for (int32_t k = 1; k < s->stages; k++) {
+            const double turn =
+                p->upgrade_order == AVRO_ANY_ORDER ? dlab_rng_unit(&rng) : ((double)i + 0.5) / (double)count;
+            group[i].starts[k] = s->versions[k] * p->release_interval + wait + turn * p->rollout;
+        }
+        group[i].starts[s->stages] = INFINITY;
+        group[i].delay = consumers ? p->consumer_delay * (double)(count - i) / (double)count : 0;
+    }
+    return group;
+}
+
+static int plan(rollout *s, const dlab_avro_params *p, const dlab_avro_history *h, dlab_ctx *ctx)
+{
+    *s = (rollout){ .p = p, .h = h, .end = h->count * p->release_interval };
+    for (int32_t v = 0; v < h->count; v++)
+        if (h->accepted[v]) s->versions[s->stages++] = v;
+    s->producers = plan_group(s, false, ctx);
+    s->consumers = s->producers != NULL ? plan_group(s, true, ctx) : NULL;
+    return s->consumers != NULL ? DLAB_OK : ctx->err.code;
+}
+
+static int32_t version_at(const rollout *s, instance *who, double time)
+{
+    for (; who->starts[who->stage + 1] <= time; who->stage++) who->cached = 0;
+    return s->versions[who->stage];
+}
+
+static bool look_up(const dlab_avro_params *p, instance *who, int32_t version, double time,
+                    dlab_avro_metrics *m)
+{
+    if ((who->cached >> version & 1u) != 0) return true;
+    m->registry_lookups++;
+    if (time >= p->registry_outage_at && time < p->registry_outage_at + p->registry_outage) {
+        m->failed_lookups++;
+        return false;
+    }
+    if (p->registry_cache) who->cached |= 1u << version;
+    return true;
+}
+
+static int32_t decode(const rollout *s, int32_t writer, int32_t reader, const uint32_t *values)
+{
+    if (s->h->verdicts[writer][reader].outcome == AVRO_RIGHT) return AVRO_RIGHT;
+    return dlab_avro_read(s->h, writer, reader, values);
+}
+
+static void send_record(rollout *s, double now, dlab_rng *rng, dlab_avro_metrics *m)
+{
+    const dlab_avro_params *p = s->p;
+    instance *producer = &s->producers[dlab_rng_below(rng, (uint64_t)p->producers)];
+    const int32_t writer = version_at(s, producer, now);
+    uint32_t values[AVRO_SLOT_COUNT];
+    for (int32_t slot = 0; slot < AVRO_SLOT_COUNT; slot++) values[slot] = (uint32_t)dlab_rng_u64(rng);
+    if (!look_up(p, producer, writer, now, m)) return;
+    m->messages++;
+    int32_t decoded_by = -1, outcome = AVRO_RIGHT;
+    for (instance *c = s->consumers; c < s->consumers + p->consumers; c++) {
+        const int32_t reader = version_at(s, c, now + c->delay);
+        if (!look_up(p, c, writer, now + c->delay, m)) continue;
+        if (reader != decoded_by) outcome = decode(s, writer, reader, values);
+        decoded_by = reader;
+        m->undecodable += outcome == AVRO_UNDECODABLE;
+        m->wrong_values += outcome == AVRO_WRONG;
+        dlab_ratio_add(&m->undecodable_fraction, outcome == AVRO_UNDECODABLE, 1);
+    }
+    if (s->end - now > p->retention) return;
+    outcome = decode(s, writer, s->versions[s->stages - 1], values);
+    m->replayed++;
+    m->replay_undecodable += outcome == AVRO_UNDECODABLE;
+    m->replay_wrong_values += outcome == AVRO_WRONG;
+}
+
+static int64_t upgraded(const rollout *s, const instance *group, int64_t count, double time)
+{
+    int32_t stage = s->stages - 1;
+    while (stage > 0 && s->versions[stage] * s->p->release_interval > time) stage--;
+    int64_t found = 0;
+    for (int64_t i = 0; i < count; i++) found += group[i].starts[stage] <= time;
+    return found;
+}
+
+int dlab_avro_roll_out(const dlab_avro_params *p, const dlab_avro_history *h, dlab_avro_metrics *m,
+                       dlab_ctx *ctx)
+{
+    rollout s;
+    if (plan(&s, p, h, ctx)) return ctx->err.code;
+    dlab_rng rng;
+    dlab_stream(ctx, &rng, dlab_purpose_of("messaging.avro.records"), 0);
+    double now = dlab_rng_exponential(&rng) / p->arrival_rate;
+    for (int32_t k = 0; k <= SAMPLES; k++) {
+        const double until = s.end * k / SAMPLES;
+        for (; now < until; now += dlab_rng_exponential(&rng) / p->arrival_rate) {
+            if (dlab_step(ctx, 1 + (uint64_t)p->consumers / 16)) return ctx->err.code;
+            send_record(&s, now, &rng, m);
+        }
+        if (!dlab_wants(ctx, AVRO_SERIES_TABLE)) continue;
+        const dlab_avro_sample sample = { until, upgraded(&s, s.producers, p->producers, until),
+                                          upgraded(&s, s.consumers, p->consumers, until), m->undecodable,
+                                          m->wrong_values };
+        if (dlab_emit(ctx, AVRO_SERIES_TABLE, &sample)) return ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+/* Add the time for which each version of a producer meets each version of a consumer, times its shares. */
+static void add_overlaps(const rollout *s, const instance *producer, const instance *consumer, double *sums)
+{
+    int32_t w = 0, r = 0;
+    for (double from = 0; from < s->end;) {
+        const double writer_ends = producer->starts[w + 1];
+        const double reader_ends = consumer->starts[r + 1] - consumer->delay;
+        const double to = fmax(from, fmin(fmin(writer_ends, reader_ends), s->end));
+        const dlab_avro_verdict *v = &s->h->verdicts[s->versions[w]][s->versions[r]];
+        sums[0] += (to - from) * v->undecodable;
+        sums[1] += (to - from) * v->wrong;
+        from = to;
+        w += writer_ends <= to;
+        r += reader_ends <= to;
+    }
+}
+
+int dlab_avro_expect(const dlab_avro_params *p, const dlab_avro_history *h, double *values, dlab_ctx *ctx)
+{
+    rollout s;
+    double sums[3] = { 0 };
+    if (plan(&s, p, h, ctx)) return ctx->err.code;
+    for (const instance *w = s.producers; w < s.producers + p->producers; w++) {
+        if (dlab_step(ctx, (uint64_t)p->consumers)) return ctx->err.code;
+        for (int64_t c = 0; c < p->consumers; c++) add_overlaps(&s, w, &s.consumers[c], sums);
+        for (int32_t k = 0; k < s.stages; k++) {
+            const double kept = fmin(w->starts[k + 1], s.end) - fmax(w->starts[k], s.end - p->retention);
+            sums[2] += fmax(kept, 0) * h->verdicts[s.versions[k]][s.versions[s.stages - 1]].undecodable;
+        }
+    }
+    for (int k = 0; k < 3; k++) values[k] = sums[k] * p->arrival_rate / (double)p->producers;
+    return DLAB_OK;
+}

@@ -1,0 +1,156 @@
+/* See schema_evolution.h. The rules of schema resolution, and which of their results are silently wrong. */
+#include "models/messaging/schema_evolution/schema_evolution.h"
+
+#define BIT(type) (1u << AVRO_T_##type)
+
+/* By the writer's type: the other types that can read it, and those of them that round a large value. */
+static const struct {
+    uint32_t promotes, rounds;
+} rules[AVRO_TYPE_COUNT] = {
+    [AVRO_T_INT] = { BIT(LONG) | BIT(FLOAT) | BIT(DOUBLE), BIT(FLOAT) },
+    [AVRO_T_LONG] = { BIT(FLOAT) | BIT(DOUBLE), BIT(FLOAT) | BIT(DOUBLE) },
+    [AVRO_T_FLOAT] = { BIT(DOUBLE), 0 },
+    [AVRO_T_STRING] = { BIT(BYTES), 0 },
+    [AVRO_T_BYTES] = { BIT(STRING), 0 },
+};
+
+static bool promotes(int32_t writer, int32_t reader)
+{
+    return writer == reader || (rules[writer].promotes >> reader & 1u) != 0;
+}
+
+/* Only the reader's aliases count. */
+static bool names_match(dlab_avro_name writer, dlab_avro_name reader)
+{
+    return writer.number == reader.number || (reader.aliases >> writer.number & 1u) != 0;
+}
+
+static bool records_match(const dlab_avro_history *h, int32_t writer, int32_t reader, int32_t decoder)
+{
+    return decoder == AVRO_JAVA || names_match(h->schemas[writer].name, h->schemas[reader].name);
+}
+
+/* The specification takes the first branch that matches; Java looks for the same type first. -1: none. */
+static int32_t matching_type(const dlab_avro_field *r, int32_t type, int32_t decoder)
+{
+    for (int32_t k = 0; decoder == AVRO_JAVA && k < r->branches; k++)
+        if (r->types[k] == type) return type;
+    for (int32_t k = 0; k < r->branches; k++)
+        if (promotes(type, r->types[k])) return r->types[k];
+    return -1;
+}
+
+/* Equal for equal defaults. A default has the type of the first branch; only numbers and texts vary. */
+static int32_t default_key(const dlab_avro_field *f)
+{
+    const int32_t type = f->types[0];
+    if (f->shape != AVRO_SINGLE) return -f->shape;
+    if (type == AVRO_T_FIXED) return -100 - f->size;
+    if (type < AVRO_T_INT || type == AVRO_T_ENUM) return -10 - type;
+    return 2 * f->default_value + (type >= AVRO_T_STRING);
+}
+
+/* The writer has no such field, and the reader uses its default. That is wrong if the absence stood for
+ * another default in the version closest to the writer's. */
+static int32_t read_default(const dlab_avro_history *h, int32_t writer, int32_t reader, int32_t slot)
+{
+    const dlab_avro_field *r = &h->schemas[reader].fields[slot];
+    if (r->default_value == 0) return AVRO_UNDECODABLE;
+    for (int32_t v = writer; v != reader; v += reader > writer ? 1 : -1) {
+        const dlab_avro_field *f = &h->schemas[v].fields[slot];
+        if (h->accepted[v] && f->present && f->identity == r->identity && f->default_value != 0)
+            return default_key(f) == default_key(r) ? AVRO_RIGHT : AVRO_WRONG;
+    }
+    return AVRO_RIGHT;
+}
+
+/* The values of a branch that can fare differently: each symbol, or a small and a large one. */
+static uint32_t cases(const dlab_avro_field *w, int32_t type)
+{
+    return type == AVRO_T_ENUM ? (uint32_t)__builtin_popcount(w->symbols) : 2;
+}
+
+/* Has the writer a value for this field of the reader, if only under another name? */
+static bool is_written(const dlab_avro_field *w, const dlab_avro_field *r)
+{
+    return w->present && (names_match(w->name, r->name) || w->identity == r->identity);
+}
+
+/* The reader skips the value and uses its default, which may happen to be equal: null, false or symbol 0. */
+static int32_t miss_value(const dlab_avro_field *w, const dlab_avro_field *r, int32_t type, uint32_t value)
+{
+    if (r->default_value == 0) return AVRO_UNDECODABLE;
+    if (w->shape != AVRO_SINGLE || r->shape != AVRO_SINGLE || type != r->types[0]) return AVRO_WRONG;
+    const bool equal =
+        value == 0 && (type == AVRO_T_BOOLEAN || type == AVRO_T_ENUM) && w->meaning == r->meaning;
+    return equal || type == AVRO_T_NULL ? AVRO_RIGHT : AVRO_WRONG;
+}
+
+static int32_t read_value(const dlab_avro_field *w, const dlab_avro_field *r, int32_t type, uint32_t value,
+                          int32_t decoder)
+{
+    if (!names_match(w->name, r->name)) return miss_value(w, r, type, value);
+    const int32_t as = matching_type(r, type, decoder);
+    if (w->shape != r->shape || as < 0 || (type == AVRO_T_FIXED && w->size != r->size))
+        return AVRO_UNDECODABLE;
+    if (type == AVRO_T_ENUM) {
+        uint32_t rest = w->symbols;
+        for (uint32_t k = 0; k < value; k++) rest &= rest - 1;
+        if ((r->symbols >> __builtin_ctz(rest) & 1u) == 0)
+            return r->enum_default ? AVRO_WRONG : AVRO_UNDECODABLE;
+    }
+    if (value == 1 && (rules[type].rounds >> as & 1u) != 0) return AVRO_WRONG;
+    return type == AVRO_T_NULL || w->meaning == r->meaning ? AVRO_RIGHT : AVRO_WRONG;
+}
+
+int32_t dlab_avro_read(const dlab_avro_history *h, int32_t writer, int32_t reader, const uint32_t *values)
+{
+    int32_t worst = records_match(h, writer, reader, h->decoder) ? AVRO_RIGHT : AVRO_UNDECODABLE;
+    for (int32_t slot = 0; slot < AVRO_SLOT_COUNT; slot++) {
+        const dlab_avro_field *w = &h->schemas[writer].fields[slot], *r = &h->schemas[reader].fields[slot];
+        if (!r->present) continue;
+        int32_t outcome;
+        if (is_written(w, r)) {
+            const int32_t type = w->types[values[slot] % (uint32_t)w->branches];
+            outcome =
+                read_value(w, r, type, values[slot] / (uint32_t)w->branches % cases(w, type), h->decoder);
+        } else {
+            outcome = read_default(h, writer, reader, slot);
+        }
+        if (outcome > worst) worst = outcome;
+    }
+    return worst;
+}
+
+static void add_shares(const dlab_avro_field *w, const dlab_avro_field *r, int32_t decoder, double *shares)
+{
+    for (int32_t k = 0; k < w->branches; k++) {
+        const uint32_t count = cases(w, w->types[k]);
+        for (uint32_t value = 0; value < count; value++)
+            shares[read_value(w, r, w->types[k], value, decoder)] += 1.0 / w->branches / count;
+    }
+}
+
+dlab_avro_verdict dlab_avro_resolve(const dlab_avro_history *h, int32_t writer, int32_t reader,
+                                    int32_t decoder)
+{
+    if (!records_match(h, writer, reader, decoder))
+        return (dlab_avro_verdict){ .undecodable = 1, .outcome = AVRO_UNDECODABLE };
+    dlab_avro_verdict verdict = { 0 };
+    double decodes = 1, right = 1;
+    for (int32_t slot = 0; slot < AVRO_SLOT_COUNT; slot++) {
+        const dlab_avro_field *w = &h->schemas[writer].fields[slot], *r = &h->schemas[reader].fields[slot];
+        double shares[AVRO_UNDECODABLE + 1] = { 0 };
+        if (!r->present) continue;
+        if (is_written(w, r)) add_shares(w, r, decoder, shares);
+        else shares[read_default(h, writer, reader, slot)] = 1;
+        const double all = shares[AVRO_RIGHT] + shares[AVRO_WRONG] + shares[AVRO_UNDECODABLE];
+        decodes *= (shares[AVRO_RIGHT] + shares[AVRO_WRONG]) / all;
+        right *= shares[AVRO_RIGHT] / all;
+        for (int32_t outcome = verdict.outcome + 1; outcome <= AVRO_UNDECODABLE; outcome++)
+            if (shares[outcome] > 0) verdict = (dlab_avro_verdict){ .outcome = outcome, .field = slot + 1 };
+    }
+    verdict.undecodable = 1 - decodes;
+    verdict.wrong = decodes - right;
+    return verdict;
+}

@@ -1,0 +1,171 @@
+/* Versions of an Avro record, a registry that accepts or rejects them, and their rollout.
+ *
+ * The record is flat. A field has a slot, which stays when the field is renamed, and holds one value, or an
+ * array or map of one. Its type is a primitive, an enum, a fixed, or a union of these. Bytes hold text.
+ * Beyond what a decoder sees, the model knows what a field means, so it can tell that a value is wrong.
+ *
+ * Sources: Avro 1.12 specification, Schema Resolution; Confluent Schema Registry 8, compatibility types. */
+#ifndef DISTLAB_MESSAGING_SCHEMA_EVOLUTION_SCHEMA_EVOLUTION_H
+#define DISTLAB_MESSAGING_SCHEMA_EVOLUTION_SCHEMA_EVOLUTION_H
+#include <distlab/vocabulary.h>
+
+#include "models/messaging/schema_evolution/names.h"
+
+enum {
+    AVRO_VERSIONS_MAX = 32,
+    AVRO_CHANGES_MAX = 62, /* names that a field has had are the bits of one word */
+    AVRO_BRANCHES_MAX = 4,
+    AVRO_SYMBOLS_MAX = 16,
+    AVRO_INSTANCES_MAX = 500 /* the number of orders of twice as many fits a double */
+};
+enum { AVRO_TYPES(DLAB_CODE) AVRO_TYPE_COUNT };
+enum { AVRO_SLOTS(DLAB_CODE) AVRO_SLOT_COUNT };
+enum { AVRO_SHAPES(DLAB_CODE) };
+enum { AVRO_CHANGES(DLAB_CODE) AVRO_CHANGE_COUNT };
+enum { AVRO_MODES(DLAB_CODE) };
+enum { AVRO_ORDERS(DLAB_CODE) };
+enum { AVRO_DECODERS(DLAB_CODE) };
+enum { AVRO_OUTCOMES(DLAB_CODE) };
+enum { AVRO_FIRSTS(DLAB_CODE) };
+enum { AVRO_VERSIONS_TABLE, AVRO_PAIRS_TABLE, AVRO_FIELDS_TABLE, AVRO_SERIES_TABLE };
+enum { AVRO_NO_INVARIANT, AVRO_INVARIANTS(DLAB_CODE) };
+
+typedef struct dlab_avro_name {
+    int32_t number;   /* of renames so far */
+    uint64_t aliases; /* bit k: the name after k renames */
+} dlab_avro_name;
+
+typedef struct dlab_avro_field {
+    bool present, enum_default, symbols_reversed;
+    dlab_avro_name name;
+    int32_t identity;      /* 0: never used; rises when the name of a removed field is used again */
+    int32_t meaning;       /* rises with the identity, and when the unit changes */
+    int32_t default_value; /* 0: none */
+    int32_t shape, size, branches, types[AVRO_BRANCHES_MAX];
+    uint32_t symbols; /* bit k: symbol k. Symbol 0 always stays, and serves as default */
+} dlab_avro_field;
+
+typedef struct dlab_avro_schema {
+    dlab_avro_name name;
+    bool reversed;
+    int32_t edited; /* the slot that was changed last */
+    dlab_avro_field fields[AVRO_SLOT_COUNT];
+} dlab_avro_schema;
+
+typedef struct dlab_avro_change {
+    int32_t schema_change, field, type; /* field and type: 0 is automatic, otherwise one more than the code */
+    bool together;
+} dlab_avro_change;
+
+/* What becomes of one writer's records at one reader. */
+typedef struct dlab_avro_verdict {
+    double undecodable, wrong; /* shares of the records */
+    int32_t outcome, field;    /* the worst case, and one more than its slot; 0: none, or the record's name */
+} dlab_avro_verdict;
+
+typedef struct dlab_avro_history {
+    int32_t count, decoder;
+    dlab_avro_schema schemas[AVRO_VERSIONS_MAX];
+    bool accepted[AVRO_VERSIONS_MAX];
+    int32_t kinds[AVRO_VERSIONS_MAX];                                 /* the last change of each version */
+    dlab_avro_verdict verdicts[AVRO_VERSIONS_MAX][AVRO_VERSIONS_MAX]; /* by writer and reader */
+} dlab_avro_history;
+
+typedef struct dlab_avro_params {
+    int32_t mode, schema_change, decoder, upgrade_order;
+    dlab_ref changes;
+    int64_t versions, changes_per_version, producers, consumers;
+    double rollout, upgrade_lead, release_interval, arrival_rate, consumer_delay, retention;
+    double registry_outage, registry_outage_at;
+    bool registry_cache;
+} dlab_avro_params;
+
+typedef struct dlab_avro_metrics {
+    int64_t undecodable, wrong_values, messages;
+    dlab_ratio undecodable_fraction;
+    int64_t rejected_versions, unreadable_pairs, wrong_pairs;
+    int32_t first_to_decode, first_to_be_right;
+    double orders, safe_orders;
+    int64_t replayed, replay_undecodable, replay_wrong_values;
+    int64_t registry_lookups, failed_lookups;
+    dlab_violations invariants;
+} dlab_avro_metrics;
+
+typedef struct dlab_avro_version_row {
+    int64_t version;
+    int32_t schema_change;
+    bool accepted;
+    int32_t first_to_decode, first_to_be_right;
+    double safe_orders;
+} dlab_avro_version_row;
+
+typedef struct dlab_avro_pair_row {
+    int64_t writer, reader;
+    int32_t outcome, field;
+    double undecodable_share, wrong_share;
+} dlab_avro_pair_row;
+
+typedef struct dlab_avro_field_row {
+    int64_t version;
+    int32_t field, shape;
+    dlab_string types, symbols;
+    int64_t renames, aliases, record_renames, record_aliases, fixed_size, default_value, identity, meaning;
+    bool enum_default;
+} dlab_avro_field_row;
+
+typedef struct dlab_avro_sample {
+    double time;
+    int64_t new_producers, new_consumers, undecodable, wrong_values;
+} dlab_avro_sample;
+
+extern const dlab_field dlab_avro_fields[], dlab_avro_metric_fields[];
+extern const dlab_table dlab_avro_tables[];
+
+/* The outcome of one record, whose value in each slot is chosen by a random number. */
+int32_t dlab_avro_read(const dlab_avro_history *h, int32_t writer, int32_t reader, const uint32_t *values);
+
+/* The outcomes of all records. Every branch of a union and every symbol is equally likely, and half of the
+ * integers need all their bits. */
+dlab_avro_verdict dlab_avro_resolve(const dlab_avro_history *h, int32_t writer, int32_t reader,
+                                    int32_t decoder);
+
+/* Version 1. */
+void dlab_avro_begin(dlab_avro_schema *schema);
+
+/* Make a change; false if it fits no field. */
+bool dlab_avro_apply(dlab_avro_schema *schema, dlab_avro_change change);
+
+/* Make a random change that fits, and return its kind. */
+int32_t dlab_avro_mutate(dlab_avro_schema *schema, dlab_rng *rng);
+
+/* Whether the parameters fit together, and whether the changes are drawn. */
+int dlab_avro_check(const dlab_avro_params *p, const dlab_pool *pool, dlab_error *err);
+static inline bool dlab_avro_is_random(const dlab_avro_params *p)
+{
+    return p->changes.count == 0 && p->schema_change == AVRO_RANDOM;
+}
+
+/* The number of versions that are submitted, with version 1. */
+int32_t dlab_avro_count(const dlab_avro_params *p, const dlab_pool *pool);
+
+/* Make the versions and submit them; NULL with the error set. latest_only: the planted bug. */
+dlab_avro_history *dlab_avro_register(const dlab_avro_params *p, bool latest_only, dlab_ctx *ctx);
+
+/* Try all pairs of accepted versions and all orders of each release, and write the tables about them. */
+int dlab_avro_survey(const dlab_avro_params *p, const dlab_avro_history *h, dlab_avro_metrics *m,
+                     dlab_ctx *ctx);
+
+/* Send and read every record of the rollouts, and replay the retained ones at the end. */
+int dlab_avro_roll_out(const dlab_avro_params *p, const dlab_avro_history *h, dlab_avro_metrics *m,
+                       dlab_ctx *ctx);
+
+/* The means of undecodable, wrong_values and replay_undecodable, for fixed upgrade times. */
+int dlab_avro_expect(const dlab_avro_params *p, const dlab_avro_history *h, double *values, dlab_ctx *ctx);
+
+/* The time from the start of the first group's rollout to that of the second. */
+static inline double dlab_avro_lead(const dlab_avro_params *p)
+{
+    return p->upgrade_order == AVRO_ANY_ORDER ? 0 : p->upgrade_lead < 0 ? p->rollout : p->upgrade_lead;
+}
+
+#endif

@@ -1,0 +1,198 @@
+/* The second witness of the stream job: its results, computed at once from the sorted events of each key.
+ * Nothing here uses keyed state, timers or retractions. */
+#include "models/messaging/stream_processor/internal.h"
+
+typedef struct event {
+    int64_t time, before;
+    uint32_t step;
+} event;
+
+/* The events of one key, in order of event time. */
+typedef struct batch {
+    dlab_stream_job *j;
+    int book;
+    dlab_stream_owner owner;
+    event *e;
+    size_t n;
+} batch;
+
+/* A result that `waits` for the watermark is withheld if the input ends before that gets there. */
+static void put(const batch *b, int64_t start, int64_t end, int64_t value, bool waits)
+{
+    dlab_stream_job *j = b->j;
+    const bool kept = b->book == STREAM_IN_KEPT;
+    if (kept && waits && !j->p->final_flush && !dlab_stream_ready(j, end, j->last_watermark)) {
+        j->m->results_withheld++;
+        return;
+    }
+    const dlab_stream_result r = { start, end, value, b->owner.key, kept ? b->owner.task : 0 };
+    dlab_stream_book(j, 1u << b->book, r, 1);
+}
+
+static void grid(const batch *b)
+{
+    dlab_stream_job *j = b->j;
+    int64_t start = -((j->size - 1) / j->advance) * j->advance;
+    for (size_t first = 0; j->status == DLAB_OK; start += j->advance) {
+        while (first < b->n && b->e[first].time < start) first++;
+        if (first == b->n) return;
+        if (start + j->size <= b->e[first].time)
+            start += ((b->e[first].time - start - j->size) / j->advance + 1) * j->advance;
+        int64_t count = 0;
+        size_t k = first;
+        for (; k < b->n && b->e[k].time < start + j->size; k++)
+            count += b->book == STREAM_IN_ALL || b->e[k].before < start + j->size + j->lateness;
+        dlab_stream_work(j, 1 + (k - first) / 16);
+        if (count > 0) put(b, start, start + j->size, count, true);
+    }
+}
+
+static void sliding(const batch *b)
+{
+    for (size_t first = 0, k = 0; k < b->n; k++) {
+        const int64_t end = b->e[k].time + 1;
+        while (b->e[first].time < end - b->j->size) first++;
+        put(b, end - b->j->size, end, (int64_t)(k - first + 1), true);
+    }
+}
+
+static void sessions(const batch *b)
+{
+    for (size_t first = 0, k = 0; k < b->n; k++) {
+        if (k + 1 < b->n && b->e[k + 1].time - b->e[k].time < b->j->gap) continue;
+        put(b, b->e[first].time, b->e[k].time + b->j->gap, (int64_t)(k - first + 1), true);
+        first = k + 1;
+    }
+}
+
+static void pairs(const batch *b)
+{
+    dlab_stream_job *j = b->j;
+    for (size_t first = 0, k = 0; k < b->n && j->status == DLAB_OK; k++) {
+        const int64_t time = b->e[k].time;
+        if (b->e[k].step != 0) continue;
+        while (b->e[first].time < time - j->before) first++;
+        bool alone = true;
+        for (size_t i = first; i < b->n && b->e[i].time <= time + j->window && dlab_stream_work(j, 1); i++) {
+            if (b->e[i].step == 0) continue;
+            put(b, time, b->e[i].time, 1, false);
+            alone = false;
+        }
+        if (alone && j->p->left_join) put(b, time, time + j->window + 1, 0, true);
+    }
+}
+
+double dlab_stream_count_pairs(dlab_stream_job *j)
+{
+    const dlab_stream_event *log = j->log.at;
+    const uint32_t *order = j->by_key;
+    double pairs = 0;
+    size_t first = 0, last = 0, right = 0; /* right events from first up to, but without, last */
+    for (size_t k = 0; k < j->log.count && dlab_stream_work(j, k % 8 == 0); k++) {
+        const dlab_stream_event *e = &log[order[k]];
+        const uint32_t key = j->owners[e->group].key;
+        for (; last < j->log.count; last++) {
+            const dlab_stream_event *x = &log[order[last]];
+            if (j->owners[x->group].key != key || x->time > e->time + j->window) break;
+            right += x->step != 0;
+        }
+        for (;; first++) {
+            const dlab_stream_event *x = &log[order[first]];
+            if (j->owners[x->group].key == key && x->time >= e->time - j->before) break;
+            right -= x->step != 0;
+        }
+        if (e->step == 0) pairs += (double)right;
+    }
+    return pairs;
+}
+
+static void lookups(const batch *b)
+{
+    int64_t version = 0;
+    for (size_t k = 0; k < b->n; k++) {
+        if (b->e[k].step == 1) version = b->e[k].time;
+        else put(b, b->e[k].time, b->e[k].time + 1, version, true);
+    }
+}
+
+/* Without versions, a lookup gets the newest update that stands before it in the log. */
+static void lookups_by_arrival(batch *b)
+{
+    dlab_stream_job *j = b->j;
+    int64_t *version = dlab_stream_alloc(j, j->groups, sizeof *version);
+    for (size_t k = 0; k < j->log.count && j->status == DLAB_OK; k++) {
+        const dlab_stream_event *e = &j->log.at[k];
+        b->owner = j->owners[e->group];
+        if (e->step == 0) put(b, e->time, e->time + 1, version[e->group], false);
+        else if (e->time > version[e->group]) version[e->group] = e->time;
+    }
+}
+
+static void funnel(const batch *b)
+{
+    const int64_t end = b->e[0].time + b->j->window + 1;
+    size_t depth = 0;
+    while (depth < b->n && b->e[depth].step == depth && b->e[depth].time < end) depth++;
+    if (depth > 0) put(b, b->e[0].time, end, (int64_t)depth, true);
+}
+
+static void compute(batch *b, int book)
+{
+    const dlab_stream_params *p = b->j->p;
+    b->book = book;
+    if (b->n == 0) return;
+    if (p->operation == STREAM_JOIN) pairs(b);
+    else if (p->operation == STREAM_TABLE_JOIN) lookups(b);
+    else if (p->operation == STREAM_FUNNEL) funnel(b);
+    else if (p->window_kind == STREAM_SLIDING) sliding(b);
+    else if (p->window_kind == STREAM_SESSION) sessions(b);
+    else grid(b);
+}
+
+static void drop_refused(batch *b)
+{
+    size_t n = 0;
+    for (size_t k = 0; k < b->n; k++)
+        if (!dlab_stream_refused(b->j, b->e[k].time, b->e[k].before)) b->e[n++] = b->e[k];
+    b->n = n;
+}
+
+/* Fetch the events of each key once, for the books that are asked for. Those of the kept events go by
+ * task. */
+static void go_through(batch *b, const uint32_t *order, bool all, bool kept)
+{
+    dlab_stream_job *j = b->j;
+    const dlab_stream_event *log = j->log.at;
+    const size_t count = j->log.count;
+    for (size_t k = 0; k < count && j->status == DLAB_OK;) {
+        const uint32_t group = log[order[k]].group;
+        size_t n = 0;
+        for (; k < count; k++) {
+            const dlab_stream_event *e = &log[order[k]];
+            if (e->group != group && (kept || j->owners[e->group].key != j->owners[group].key)) break;
+            if (k + 4 * STREAM_AHEAD < count) {
+                __builtin_prefetch(&log[order[k + 4 * STREAM_AHEAD]].time);
+                __builtin_prefetch(&log[order[k + 4 * STREAM_AHEAD]].step);
+            }
+            if (k % 8 == 0 && !dlab_stream_work(j, (uint64_t)all + kept)) return;
+            b->e[n++] = (event){ e->time, e->before, e->step };
+        }
+        b->n = n;
+        b->owner = j->owners[group];
+        if (all) compute(b, STREAM_IN_ALL);
+        if (!kept) continue;
+        drop_refused(b);
+        compute(b, STREAM_IN_KEPT);
+    }
+}
+
+void dlab_stream_batch(dlab_stream_job *j)
+{
+    batch b = { .j = j, .book = STREAM_IN_KEPT, .e = dlab_stream_alloc(j, j->longest, sizeof *b.e) };
+    const bool by_arrival = j->p->operation == STREAM_TABLE_JOIN && !j->p->versioned_table;
+    const bool together = !by_arrival && j->by_task == j->by_key;
+    if (by_arrival) lookups_by_arrival(&b);
+    else if (!together) go_through(&b, j->by_task, false, true);
+    go_through(&b, j->by_key, true, together);
+    dlab_stream_settle(j);
+}

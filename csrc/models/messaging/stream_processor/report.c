@@ -1,0 +1,111 @@
+/* What a run of the stream job reports: late events, and how the sink differs from the batch runs. */
+#include <stdlib.h>
+
+#include "models/messaging/stream_processor/internal.h"
+
+/* What is counted for every event. */
+typedef struct counts {
+    int64_t behind, passed; /* of the events that the watermark has passed in the end */
+    int64_t dropped, expired, windows;
+} counts;
+
+/* A window counts if the input covers it and the watermark expired it: the last ones cannot lose events. */
+static void count_windows(dlab_stream_job *j, const dlab_stream_event *e, counts *c)
+{
+    int64_t windows = 0;
+    for (int64_t start = e->time - e->time % j->advance; start + j->size > e->time; start -= j->advance) {
+        const int64_t expiry = start + j->size + j->lateness;
+        if (start >= 0 && expiry <= j->last_watermark) {
+            c->dropped += expiry <= e->before;
+            c->expired++;
+        }
+        windows++;
+    }
+    c->windows += windows;
+    if (windows >= 16) dlab_stream_work(j, (uint64_t)windows / 16);
+}
+
+static void describe_events(dlab_stream_job *j, int64_t *actual)
+{
+    dlab_stream_metrics *m = j->m;
+    const int64_t lag = dlab_ns(j->p->watermark_lag);
+    const bool on_grid = dlab_stream_on_grid(j->p);
+    counts c = { 0 };
+    for (size_t k = 0; k < j->log.count && (k % 8 != 0 || dlab_stream_work(j, 1)); k++) {
+        const dlab_stream_event *e = &j->log.at[k];
+        const bool behind = e->time < e->before, passed = e->time < j->last_watermark;
+        actual[e->step]++;
+        if (e->arrival - e->time <= (behind ? lag : -1)) dlab_break(j->invariants, STREAM_PUNCTUAL_KEPT);
+        c.behind += behind & passed;
+        c.passed += passed;
+        if (on_grid) {
+            count_windows(j, e, &c);
+        } else if (e->time + j->lateness < j->last_watermark) {
+            c.dropped += dlab_stream_refused(j, e->time, e->before);
+            c.expired++;
+        }
+        if (!dlab_wants(j->ctx, STREAM_EVENT_TABLE) || j->status != DLAB_OK) continue;
+        const dlab_stream_event_row row = { dlab_seconds(e->time),
+                                            dlab_seconds(e->arrival),
+                                            e->before > -STREAM_NEVER ? dlab_seconds(e->before) : NAN,
+                                            j->owners[e->group].key,
+                                            e->partition,
+                                            e->step,
+                                            behind,
+                                            dlab_stream_refused(j, e->time, e->before) };
+        j->status = dlab_emit(j->ctx, STREAM_EVENT_TABLE, &row);
+    }
+    m->behind_fraction = (dlab_ratio){ (double)c.behind, (double)c.passed };
+    m->dropped_fraction = (dlab_ratio){ (double)c.dropped, (double)c.expired };
+    if (on_grid) m->windows_per_event = (dlab_ratio){ (double)c.windows, (double)j->log.count };
+}
+
+/* Repeats at a plain sink and evictions are prices that were chosen, so they break no invariant. */
+static void compare(dlab_stream_job *j)
+{
+    dlab_stream_metrics *m = j->m;
+    for (size_t k = 0; k < j->tallies.room; k++) {
+        const int32_t *count = j->tallies.at[k].count;
+        m->mismatches += abs(count[STREAM_IN_SINK] - count[STREAM_IN_KEPT]);
+        if (count[STREAM_IN_ONCE] != count[STREAM_IN_KEPT] && j->at.evicted == 0)
+            dlab_break(j->invariants, STREAM_EQUALS_BATCH);
+        if (count[STREAM_IN_ALL] > 0)
+            dlab_ratio_add(&m->wrong_fraction, count[STREAM_IN_SINK] != count[STREAM_IN_ALL], 1);
+    }
+    m->count_error =
+        j->total[STREAM_IN_ALL] > 0 ? j->total[STREAM_IN_SINK] / j->total[STREAM_IN_ALL] - 1 : NAN;
+}
+
+static void describe_journeys(dlab_stream_job *j, const int64_t *actual)
+{
+    dlab_stream_metrics *m = j->m;
+    const int64_t last = dlab_stream_depth(j->p) - 1, *seen = j->reached[STREAM_IN_ONCE];
+    const bool funnel = j->p->operation == STREAM_FUNNEL;
+    m->conversion_true = (dlab_ratio){ (double)actual[last], (double)actual[0] };
+    if (!funnel && j->p->join_by_key) {
+        m->join_completeness = (dlab_ratio){ fmax(0, j->total[STREAM_IN_ONCE]), j->total[STREAM_IN_ALL] };
+        return;
+    }
+    const double found = fmax(0, funnel ? (double)seen[last] : j->total[STREAM_IN_ONCE]);
+    m->join_completeness = (dlab_ratio){ found, (double)actual[last] };
+    m->conversion_seen = (dlab_ratio){ found, (double)(funnel ? seen[0] : actual[0]) };
+    for (int64_t k = 0; funnel && k <= last && j->status == DLAB_OK; k++) {
+        const dlab_stream_funnel_row row = { k, seen[k], j->reached[STREAM_IN_ALL][k], actual[k] };
+        j->status = dlab_emit(j->ctx, STREAM_FUNNEL_TABLE, &row);
+    }
+}
+
+void dlab_stream_report(dlab_stream_job *j)
+{
+    int64_t actual[STREAM_STEPS_MAX] = { 0 };
+    describe_events(j, actual);
+    dlab_stream_batch(j);
+    if (j->status != DLAB_OK) return;
+    compare(j);
+    if (dlab_stream_has_journeys(j->p)) describe_journeys(j, actual);
+    j->m->events_read = (int64_t)j->log.count;
+    j->m->entries_evicted = j->at.evicted;
+    j->m->state_bytes = (double)j->m->state_peak * j->p->entry_size;
+    if (j->p->repartition && j->p->partitions > 1)
+        j->m->shuffled_bytes = (double)j->log.count * j->p->entry_size;
+}

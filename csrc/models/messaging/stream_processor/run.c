@@ -1,0 +1,200 @@
+/* The stream job in processing time: it reads the log, takes checkpoints, crashes and reads again. */
+#include "models/messaging/stream_processor/internal.h"
+
+enum { SAMPLES = 200 };
+
+typedef struct driver {
+    dlab_stream_job j;
+    dlab_rng rng;
+    dlab_sampler restart;
+    int64_t interval, service, shuffle;
+    int64_t next_checkpoint, next_crash, planned_crash, next_offset_commit;
+    size_t offset, furthest; /* the offset that is committed on its own, and the largest one read */
+    int64_t samples, next_sample;
+} driver;
+
+/* Record the progress at the sampling times up to `time`. The last one is the end of the input. */
+static void sample(driver *d, int64_t time)
+{
+    dlab_stream_job *j = &d->j;
+    for (; d->samples < SAMPLES && j->status == DLAB_OK; d->samples++) {
+        const int64_t at = d->next_sample = j->duration * (d->samples + 1) / SAMPLES;
+        if (at > time) return;
+        const dlab_stream_progress_row row = { dlab_seconds(at),
+                                               j->at.watermark > -STREAM_NEVER ? dlab_seconds(j->at.watermark)
+                                                                               : NAN,
+                                               j->at.live };
+        j->m->state_entries = j->at.live;
+        j->status = dlab_emit(j->ctx, STREAM_PROGRESS_TABLE, &row);
+    }
+}
+
+static inline void move_to(driver *d, int64_t time)
+{
+    if (time >= d->next_sample) sample(d, time);
+    if (time > d->j.now) d->j.now = time;
+}
+
+static void plan_crash(driver *d)
+{
+    const dlab_stream_job *j = &d->j;
+    const double rate = j->p->crash_rate;
+    const int64_t random =
+        rate > 0 ? j->now + dlab_stream_ns(dlab_rng_exponential(&d->rng) / rate) : STREAM_NEVER;
+    d->next_crash = random < j->duration ? random : STREAM_NEVER;
+    if (d->planned_crash >= j->now && d->planned_crash < d->next_crash) d->next_crash = d->planned_crash;
+}
+
+static int64_t tick_after(const driver *d, int64_t time) { return (time / d->interval + 1) * d->interval; }
+
+/* State, offset and the sink's transaction become durable together. Until `busy`, nothing else changes. */
+static void checkpoint(driver *d, int64_t busy)
+{
+    dlab_stream_job *j = &d->j;
+    move_to(d, d->next_checkpoint);
+    dlab_stream_save(j);
+    dlab_stream_commit(j);
+    d->next_checkpoint = tick_after(d, busy - 1 > j->now ? busy - 1 : j->now);
+    if (j->bugs.separate_offset && d->next_offset_commit == STREAM_NEVER)
+        d->next_offset_commit = j->now + d->interval / 2;
+}
+
+static void crash(driver *d)
+{
+    dlab_stream_job *j = &d->j;
+    move_to(d, d->next_crash);
+    if (d->next_crash == d->planned_crash) d->planned_crash = STREAM_NEVER;
+    dlab_stream_restore(j);
+    if (j->bugs.separate_offset) j->at.offset = d->offset;
+    j->pending.count = 0;
+    const double bytes = (double)j->at.live * j->p->entry_size;
+    const double down =
+        fmin(1e8, dlab_seconds(dlab_sample_wait(&d->restart, &d->rng)) + bytes / j->p->restore_rate);
+    j->m->crashes++;
+    j->m->restored_bytes += bytes;
+    j->m->recovery_time += down;
+    move_to(d, j->now + dlab_ns(down));
+    d->next_checkpoint = tick_after(d, j->now);
+    d->next_offset_commit = STREAM_NEVER;
+    plan_crash(d);
+}
+
+/* A large state is not in the cache: ask for the head of a later event, then for its newest entry. (Unless
+ * it is inlined, gcc drops a function that only prefetches.) */
+static inline __attribute__((always_inline)) void look_ahead(const dlab_stream_job *j,
+                                                             const dlab_stream_event *e)
+{
+    if (j->at.offset + 2 * STREAM_AHEAD >= j->log.count) return;
+    __builtin_prefetch(&j->entries.at[e[2 * STREAM_AHEAD].group]);
+    __builtin_prefetch(&j->owners[e[2 * STREAM_AHEAD].group]);
+    __builtin_prefetch(&j->entries.at[j->entries.at[e[STREAM_AHEAD].group].older]);
+}
+
+static void read_event(driver *d, int64_t done)
+{
+    dlab_stream_job *j = &d->j;
+    const dlab_stream_event *e = &j->log.at[j->at.offset++];
+    look_ahead(j, e);
+    move_to(d, done);
+    if (j->at.offset <= d->furthest) j->m->events_replayed++;
+    else d->furthest = j->at.offset;
+    dlab_stream_advance(j, e->before);
+    dlab_stream_process(j, e);
+    if (j->at.live > j->m->state_peak) j->m->state_peak = j->at.live;
+    dlab_stream_advance(j, e->after);
+}
+
+static void drive(driver *d)
+{
+    dlab_stream_job *j = &d->j;
+    while (dlab_stream_work(j, 1)) {
+        const bool more = j->at.offset < j->log.count;
+        const int64_t there = more ? j->log.at[j->at.offset].arrival + d->shuffle : j->duration;
+        const int64_t done = (there > j->now ? there : j->now) + (more ? d->service : 0);
+        const int64_t next = done < d->next_crash ? done : d->next_crash;
+        if (d->next_offset_commit <= next) {
+            d->offset = j->at.offset;
+            d->next_offset_commit = STREAM_NEVER;
+        } else if (d->next_checkpoint < next) {
+            /* A checkpoint does not interrupt the event that is being processed. */
+            const int64_t began = j->now;
+            checkpoint(d, next);
+            j->now = began;
+        } else if (d->next_crash <= done) {
+            crash(d);
+        } else if (more) {
+            read_event(d, done);
+        } else {
+            move_to(d, done);
+            break;
+        }
+    }
+    if (j->p->final_flush) dlab_stream_advance(j, STREAM_NEVER);
+    checkpoint(d, 0);
+}
+
+static void run(driver *d)
+{
+    dlab_stream_job *j = &d->j;
+    dlab_ctx *ctx = j->ctx;
+    dlab_stream_source(j);
+    if (j->status == DLAB_OK && j->p->operation == STREAM_JOIN && j->p->join_by_key)
+        dlab_stream_admit_pairs(j, dlab_stream_count_pairs(j));
+    j->entries.room = 2 * (size_t)j->groups + j->copies; /* a head and one entry for each group */
+    j->entries.at = dlab_stream_alloc(j, j->entries.room, sizeof *j->entries.at);
+    if (j->status != DLAB_OK) return;
+    for (uint32_t g = 0; g < j->groups; g++) j->entries.at[g] = (dlab_stream_entry){ .older = g, .newer = g };
+    j->at = (dlab_stream_position){ .watermark = -STREAM_NEVER, .used = j->groups };
+    dlab_stream_save(j);
+    j->status = dlab_sampler_init(&d->restart, &j->p->restart, ctx->pool, 0, &ctx->arena, &ctx->err);
+    dlab_stream(ctx, &d->rng, dlab_purpose_of("messaging.stream.crashes"), 0);
+    d->next_checkpoint = d->interval;
+    plan_crash(d);
+    drive(d);
+    dlab_stream_report(j);
+}
+
+static void give_back(dlab_stream_job *j)
+{
+    STREAM_FREE(j, j->aside);
+    STREAM_FREE(j, j->counters);
+    STREAM_FREE(j, j->entries);
+    STREAM_FREE(j, j->undo);
+    STREAM_FREE(j, j->timers.heap);
+    STREAM_FREE(j, j->timers.sorted);
+    STREAM_FREE(j, j->timers.far);
+    STREAM_FREE(j, j->pending);
+    STREAM_FREE(j, j->tallies);
+}
+
+int dlab_stream_run(const dlab_stream_params *p, dlab_stream_bugs bugs, dlab_stream_metrics *m,
+                    dlab_violations *invariants, dlab_ctx *ctx)
+{
+    driver d = { .j = { .p = p,
+                        .bugs = bugs,
+                        .m = m,
+                        .invariants = invariants,
+                        .ctx = ctx,
+                        .size = dlab_ns(p->window_size),
+                        .gap = dlab_ns(p->session_gap),
+                        .window = dlab_ns(p->join_window),
+                        .before = dlab_ns(p->join_before),
+                        .lateness = dlab_ns(p->lateness),
+                        .duration = dlab_ns(p->duration),
+                        .last_watermark = -STREAM_NEVER,
+                        .can_crash = p->crash_rate > 0 || isfinite(p->crash_at) },
+                 .interval = dlab_ns(p->checkpoint_interval),
+                 .service = dlab_ns(1 / p->process_rate),
+                 .shuffle = p->repartition ? dlab_ns(p->shuffle_delay) : 0,
+                 .planned_crash = dlab_stream_ns(p->crash_at),
+                 .next_offset_commit = STREAM_NEVER };
+    dlab_stream_job *j = &d.j;
+    j->advance =
+        dlab_stream_on_grid(p) && p->window_kind == STREAM_HOPPING ? dlab_ns(p->window_advance) : j->size;
+    j->copies = (size_t)(j->size / j->advance) + 1;
+    run(&d);
+    give_back(j);
+    m->recovery_time = m->crashes > 0 ? m->recovery_time / (double)m->crashes : NAN;
+    m->restored_bytes = m->crashes > 0 ? m->restored_bytes / (double)m->crashes : NAN;
+    return j->status;
+}

@@ -1,0 +1,274 @@
+/* The input of the stream job: events, their order in the log, and the watermark that each one meets. */
+#include <distlab/keys.h>
+
+#include "models/messaging/stream_processor/internal.h"
+
+#define DRAW_MAX INT64_C(100000000000000000) /* three years; sums of draws stay below STREAM_NEVER */
+
+/* An event as it is made. It is kept short, because sorting is limited by the speed of memory. */
+typedef struct draft {
+    int64_t time;
+    uint32_t key; /* later its group */
+    uint16_t partition, step;
+} draft;
+
+/* Ranks, which are not negative, as they are written down one after the other. */
+typedef struct ranks {
+    int64_t last, bits;
+    bool mixed;
+} ranks;
+
+typedef struct source {
+    STREAM_ARRAY(draft) drafts;
+    STREAM_ARRAY(dlab_stream_item) arrivals;
+    ranks arrival_ranks;
+    dlab_rng times, delays, keys, places, journeys;
+    dlab_sampler delay, gap;
+    dlab_zipf zipf;
+    int64_t idle_from, idle_until, extra;
+} source;
+
+static dlab_stream_item ranked(ranks *r, int64_t rank, uint32_t id)
+{
+    r->mixed |= rank < r->last;
+    r->bits |= rank;
+    r->last = rank;
+    return (dlab_stream_item){ rank, id };
+}
+
+static int64_t draw(const dlab_sampler *sampler, dlab_rng *rng)
+{
+    const int64_t ns = dlab_sample_wait(sampler, rng);
+    return ns < DRAW_MAX ? ns : DRAW_MAX;
+}
+
+static inline void append(dlab_stream_job *j, source *s, int64_t time, uint32_t key, uint16_t step)
+{
+    const uint64_t last = (uint64_t)j->p->partitions - 1;
+    const bool idle = j->p->idle_partition && time >= s->idle_from && time < s->idle_until;
+    const uint16_t partition = last == 0 ? 0 : (uint16_t)dlab_rng_below(&s->places, last + !idle);
+    const int64_t arrival = time + draw(&s->delay, &s->delays) + (partition == last ? s->extra : 0);
+    const size_t n = j->log.count;
+    if (!STREAM_ROOM(j, s->drafts, n + 1) || !STREAM_ROOM(j, s->arrivals, n + 1)) return;
+    s->drafts.at[n] = (draft){ time, key, partition, step };
+    s->arrivals.at[n] = ranked(&s->arrival_ranks, arrival, (uint32_t)n);
+    j->log.count++;
+}
+
+static bool has_own_keys(const dlab_stream_params *p)
+{
+    return p->operation == STREAM_FUNNEL || (p->operation == STREAM_JOIN && !p->join_by_key);
+}
+
+/* One Poisson stream. It holds the updates of the table too, so no two of its events have the same time. */
+static void generate(dlab_stream_job *j, source *s)
+{
+    const dlab_stream_params *p = j->p;
+    const double updates = p->operation == STREAM_TABLE_JOIN ? p->table_rate : 0;
+    const double rate = p->event_rate + updates;
+    const bool own_key = has_own_keys(p);
+    const int64_t depth = dlab_stream_depth(p);
+    double clock = 0;
+    int64_t time = 0;
+    for (uint32_t journey = 0; rate > 0 && dlab_stream_work(j, 1); journey++) {
+        clock += dlab_rng_exponential(&s->times) / rate;
+        if (clock >= p->duration) break;
+        time = dlab_ns(clock) > time ? dlab_ns(clock) : time + 1;
+        const uint32_t key = own_key ? journey : (uint32_t)dlab_zipf_draw(&s->zipf, &s->keys);
+        uint16_t step = updates > 0 && dlab_rng_unit(&s->journeys) * rate < updates;
+        append(j, s, time, key, step);
+        for (int64_t later = time; ++step < depth && dlab_rng_unit(&s->journeys) < p->conversion;) {
+            later += 1 + draw(&s->gap, &s->journeys);
+            append(j, s, later, key, step);
+        }
+    }
+}
+
+/* The steps of a sort grow with the length of the ranks. */
+static bool charge_sort(dlab_stream_job *j, ranks r)
+{
+    for (int64_t bits = r.bits; r.mixed && bits != 0; bits >>= 11) dlab_stream_work(j, j->log.count / 32);
+    return r.mixed && j->status == DLAB_OK;
+}
+
+static void sort(dlab_stream_job *j, dlab_stream_item *items, ranks r)
+{
+    if (charge_sort(j, r)) dlab_stream_sort(j, items, j->log.count);
+}
+
+/* Order the events by key and time. Journeys with their own keys are made in this order. */
+static void sort_by_key(dlab_stream_job *j, const draft *log, dlab_stream_item *items)
+{
+    const size_t n = j->log.count;
+    const bool in_order = has_own_keys(j->p);
+    ranks times = { 0 }, keys = { 0 };
+    for (uint32_t i = 0; i < n; i++) items[i] = ranked(&times, log[i].time, i);
+    if (charge_sort(j, times) && !in_order) dlab_stream_sort(j, items, n);
+    for (size_t i = 0; i < n; i++) items[i] = ranked(&keys, log[items[i].id].key, items[i].id);
+    keys.mixed |= in_order && times.mixed;
+    if (charge_sort(j, keys) && !in_order) dlab_stream_sort(j, items, n);
+}
+
+/* Index the events by key and by task, and number their groups. */
+static void make_groups(dlab_stream_job *j, draft *log, dlab_stream_item *items)
+{
+    const size_t n = j->log.count;
+    sort_by_key(j, log, items);
+    for (size_t i = 0, first = 0; i < n; i++) {
+        j->by_key[i] = items[i].id;
+        if (items[i].rank != items[first].rank) first = i;
+        if (i - first >= j->longest) j->longest = i - first + 1;
+    }
+    if (!j->p->repartition) {
+        ranks tasks = { 0 };
+        for (size_t i = 0; i < n; i++)
+            items[i] =
+                ranked(&tasks, items[i].rank * j->p->partitions + log[items[i].id].partition, items[i].id);
+        sort(j, items, tasks);
+        for (size_t i = 0; i < n; i++) j->by_task[i] = items[i].id;
+    }
+    size_t groups = 0;
+    for (size_t i = 0; i < n; i++) groups += i == 0 || items[i].rank != items[i - 1].rank;
+    j->owners = dlab_stream_alloc(j, groups, sizeof *j->owners);
+    if (j->owners == NULL) return;
+    uint32_t group = 0;
+    for (size_t i = 0; i < n; i++) {
+        draft *e = &log[items[i].id];
+        if (i == 0 || items[i].rank != items[i - 1].rank)
+            j->owners[group++] = (dlab_stream_owner){ e->key, j->p->repartition ? 0 : e->partition };
+        e->key = group - 1;
+    }
+    j->groups = group;
+}
+
+/* Move event order[i] to place i, one cycle after the other. */
+static void permute(dlab_stream_job *j, draft *log, uint32_t *order)
+{
+    for (uint32_t first = 0; first < j->log.count && j->status == DLAB_OK; first++) {
+        if (order[first] == first) continue;
+        const draft held = log[first];
+        uint32_t to = first;
+        for (uint32_t from; (from = order[to]) != first && dlab_stream_work(j, to % 8 == 0); to = from) {
+            log[to] = log[from];
+            order[to] = to;
+        }
+        log[to] = held;
+        order[to] = to;
+    }
+}
+
+/* Index the events, and write them to the log in order of arrival. Until then the sorts work in its
+ * memory. */
+static void arrange(dlab_stream_job *j, source *s)
+{
+    _Static_assert(sizeof(dlab_stream_event) >= 2 * sizeof(dlab_stream_item),
+                   "two items in place of an event");
+    const size_t n = j->log.count;
+    const dlab_stream_item *arrivals = s->arrivals.at;
+    void *memory = dlab_stream_alloc(j, n, sizeof *j->log.at);
+    uint32_t *order = dlab_stream_alloc(j, n, sizeof *order);
+    j->by_key = dlab_stream_alloc(j, n, sizeof *j->by_key);
+    j->by_task = j->p->repartition ? j->by_key : dlab_stream_alloc(j, n, sizeof *j->by_task);
+    if (j->status != DLAB_OK) return;
+    j->aside.at = memory;
+    j->aside.room = n;
+    make_groups(j, s->drafts.at, j->aside.at + n);
+    sort(j, s->arrivals.at, s->arrival_ranks);
+    j->aside.room = 0;
+    for (uint32_t i = 0; i < n; i++) order[arrivals[i].id] = i;
+    for (size_t i = 0; i < n; i++) j->by_key[i] = order[j->by_key[i]];
+    for (size_t i = 0; i < n && j->by_task != j->by_key; i++) j->by_task[i] = order[j->by_task[i]];
+    for (size_t i = 0; i < n; i++) order[i] = arrivals[i].id;
+    permute(j, s->drafts.at, order);
+    j->log.at = memory;
+    for (size_t i = 0; i < n; i++) {
+        const draft *e = &s->drafts.at[i];
+        j->log.at[i] = (dlab_stream_event){ .time = e->time,
+                                            .arrival = arrivals[i].rank,
+                                            .group = e->key,
+                                            .partition = e->partition,
+                                            .step = e->step };
+    }
+}
+
+typedef struct clocks {
+    int64_t *newest, *heard; /* of each partition: its largest timestamp and its last arrival */
+    int64_t timeout;
+    size_t count, slowest;
+} clocks;
+
+static bool idle(const clocks *c, size_t k, int64_t now) { return now - c->heard[k] > c->timeout; }
+
+/* Flink: the watermark of an operator is the minimum over its inputs that are not idle. */
+static inline void find_slowest(dlab_stream_job *j, clocks *c, int64_t now)
+{
+    if (c->count == 1) return;
+    for (size_t k = 0; k < c->count; k++)
+        if (!idle(c, k, now) && (idle(c, c->slowest, now) || c->newest[k] < c->newest[c->slowest]))
+            c->slowest = k;
+    dlab_stream_work(j, c->count / 64);
+}
+
+static void stamp(dlab_stream_job *j)
+{
+    const dlab_stream_params *p = j->p;
+    const int32_t rule = j->bugs.no_lag ? STREAM_NEWEST : p->watermark_rule;
+    const int64_t lag = j->bugs.no_lag ? 0 : dlab_ns(p->watermark_lag);
+    clocks c = { .count = rule == STREAM_SLOWEST ? (size_t)p->partitions : 1,
+                 .timeout = dlab_stream_ns(p->idle_timeout) };
+    c.newest = dlab_stream_alloc(j, c.count, sizeof *c.newest);
+    c.heard = dlab_stream_alloc(j, c.count, sizeof *c.heard);
+    if (j->status != DLAB_OK) return;
+    for (size_t k = 0; k < c.count; k++) c.newest[k] = -STREAM_NEVER;
+    int64_t front = -STREAM_NEVER; /* the watermark plus the lag; it never goes back */
+    for (size_t i = 0; i < j->log.count && j->status == DLAB_OK; i++) {
+        dlab_stream_event *e = &j->log.at[i];
+        const size_t k = c.count > 1 ? e->partition : 0;
+        if (rule == STREAM_WALL_CLOCK) front = e->arrival;
+        if (idle(&c, c.slowest, e->arrival)) find_slowest(j, &c, e->arrival);
+        if (!idle(&c, c.slowest, e->arrival) && c.newest[c.slowest] > front) front = c.newest[c.slowest];
+        e->before = front - lag;
+        c.heard[k] = e->arrival;
+        if (e->time > c.newest[k]) c.newest[k] = e->time;
+        if (k == c.slowest || c.newest[k] < c.newest[c.slowest] || idle(&c, c.slowest, e->arrival))
+            find_slowest(j, &c, e->arrival);
+        if (c.newest[c.slowest] > front) front = c.newest[c.slowest];
+        j->last_watermark = e->after = front - lag;
+    }
+}
+
+void dlab_stream_source(dlab_stream_job *j)
+{
+    const dlab_stream_params *p = j->p;
+    dlab_ctx *ctx = j->ctx;
+    source s = { .idle_from = dlab_ns(p->idle_from), .extra = dlab_ns(p->partition_delay) };
+    s.idle_until = s.idle_from + dlab_stream_ns(p->idle_for);
+    dlab_stream(ctx, &s.times, dlab_purpose_of("messaging.stream.times"), 0);
+    dlab_stream(ctx, &s.delays, dlab_purpose_of("messaging.stream.delays"), 0);
+    dlab_stream(ctx, &s.keys, dlab_purpose_of("messaging.stream.keys"), 0);
+    dlab_stream(ctx, &s.places, dlab_purpose_of("messaging.stream.partitions"), 0);
+    dlab_stream(ctx, &s.journeys, dlab_purpose_of("messaging.stream.journeys"), 0);
+    j->status = dlab_sampler_init(&s.delay, &p->delay, ctx->pool, 0, &ctx->arena, &ctx->err);
+    if (j->status == DLAB_OK)
+        j->status = dlab_sampler_init(&s.gap, &p->step_gap, ctx->pool, 0, &ctx->arena, &ctx->err);
+    if (j->status == DLAB_OK) j->status = dlab_zipf_init(&s.zipf, p->keys, p->zipf, &ctx->err);
+    const double volume = dlab_stream_volume(p);
+    const size_t expected = (size_t)(volume + 12 * sqrt(volume)) + 16;
+    if (!dlab_stream_work(j, expected / 4)) return;
+    void *const first = dlab_stream_alloc(j, expected, sizeof(draft));
+    dlab_stream_item *const second = dlab_stream_alloc(j, expected, sizeof *second);
+    if (j->status != DLAB_OK) return;
+    s.drafts.at = first;
+    s.arrivals.at = second;
+    s.drafts.room = s.arrivals.room = expected;
+    generate(j, &s);
+    arrange(j, &s);
+    stamp(j);
+    STREAM_FREE(j, s.drafts);
+    STREAM_FREE(j, s.arrivals);
+    /* Both blocks have served their purpose, and the timers can use them. */
+    j->aside.at = first;
+    j->aside.room = expected * sizeof(draft) / sizeof *second;
+    j->timers.far.at = second;
+    j->timers.far.room = expected;
+}

@@ -1,0 +1,164 @@
+/* The keyed state of the stream job: ordered lists, timers, and checkpoints.
+ *
+ * The first change to an entry after a checkpoint keeps its old content, so a checkpoint costs as much as the
+ * changes since the last one. Timers are not stored: a restore finds them in the entries. */
+#include <string.h>
+
+#include "models/messaging/stream_processor/internal.h"
+
+void *dlab_stream_alloc(dlab_stream_job *j, size_t count, size_t size)
+{
+    if (j->status != DLAB_OK) return NULL;
+    void *rows = dlab_alloc(j->ctx, count > 0 ? count : 1, size);
+    if (rows == NULL) j->status = j->ctx->err.code;
+    return rows;
+}
+
+void *dlab_stream_grow(dlab_stream_job *j, void *rows, size_t *room, bool *owned, size_t need, size_t size)
+{
+    if (j->status != DLAB_OK) return rows;
+    const size_t wanted = need > 2 * *room + 256 ? need : 2 * *room + 256;
+    dlab_memory *memory = j->ctx->arena.memory;
+    void *larger =
+        dlab_memory_zeroed(memory, wanted <= SIZE_MAX / size ? wanted * size : SIZE_MAX, &j->ctx->err);
+    if (larger == NULL) {
+        j->status = j->ctx->err.code;
+        return rows;
+    }
+    if (*room > 0) memcpy(larger, rows, *room * size);
+    if (*owned) dlab_memory_free(memory, rows, *room * size);
+    *room = wanted;
+    *owned = true;
+    return larger;
+}
+
+static void push_near(dlab_stream_job *j, uint32_t id, int64_t due)
+{
+    dlab_stream_timers *t = &j->timers;
+    if (STREAM_ROOM(j, t->heap, t->heap.count + 1))
+        dlab_heap_push(t->heap.at, t->heap.count++, (dlab_heap_entry){ .key = due, .tie = id, .id = id });
+}
+
+static void push(dlab_stream_job *j, uint32_t id, int64_t due)
+{
+    dlab_stream_timers *t = &j->timers;
+    if (due < t->soonest) t->soonest = due;
+    if (due <= t->horizon) {
+        push_near(j, id, due);
+    } else if (STREAM_ROOM(j, t->far, t->far.count + 1)) {
+        if (t->far.count == 0 || due < t->first_far) t->first_far = due;
+        t->far.at[t->far.count++] = (dlab_stream_item){ due, id };
+    }
+}
+
+void dlab_stream_set_timer(dlab_stream_job *j, uint32_t id, int64_t due)
+{
+    dlab_stream_touch(j, id)->due = due;
+    push(j, id, due);
+}
+
+/* All other timers are gone: the far ones become the sorted ones. */
+static void sort_far(dlab_stream_job *j)
+{
+    dlab_stream_timers *t = &j->timers;
+    const dlab_stream_timers old = *t;
+    t->sorted = old.far;
+    t->far = old.sorted;
+    t->far.count = t->taken = 0;
+    dlab_stream_sort(j, t->sorted.at, t->sorted.count);
+    t->horizon = t->sorted.at[t->sorted.count - 1].rank;
+}
+
+/* Move the next sorted timer to the heap, and ask for what the later ones will need. */
+static void take_sorted(dlab_stream_job *j)
+{
+    dlab_stream_timers *t = &j->timers;
+    const dlab_stream_item *next = &t->sorted.at[t->taken++];
+    if (t->taken + 2 * STREAM_AHEAD < t->sorted.count) {
+        const uint32_t group = j->entries.at[next[STREAM_AHEAD].id].group;
+        __builtin_prefetch(&j->entries.at[next[2 * STREAM_AHEAD].id]);
+        __builtin_prefetch(&j->entries.at[group]);
+        __builtin_prefetch(&j->owners[group]);
+    }
+    push_near(j, next->id, next->rank);
+}
+
+/* The time of the earliest timer. If that is due, it is at the top of the heap. */
+static int64_t earliest(dlab_stream_job *j, int64_t watermark)
+{
+    dlab_stream_timers *t = &j->timers;
+    if (t->heap.count == 0 && t->taken == t->sorted.count) {
+        if (t->far.count == 0) return INT64_MAX;
+        if (t->first_far > watermark) return t->first_far;
+        sort_far(j);
+    }
+    while (t->taken < t->sorted.count &&
+           (t->heap.count == 0 || t->sorted.at[t->taken].rank <= t->heap.at[0].key))
+        take_sorted(j);
+    return t->heap.count > 0 ? t->heap.at[0].key : INT64_MAX;
+}
+
+uint32_t dlab_stream_next_timer(dlab_stream_job *j, int64_t watermark)
+{
+    dlab_stream_timers *t = &j->timers;
+    while ((t->soonest = earliest(j, watermark)) <= watermark && dlab_stream_work(j, 1)) {
+        const dlab_heap_entry timer = dlab_heap_pop(t->heap.at, t->heap.count--);
+        if (j->entries.at[timer.id].alive && j->entries.at[timer.id].due == timer.key) return timer.id;
+    }
+    return 0;
+}
+
+uint32_t dlab_stream_insert(dlab_stream_job *j, uint32_t older, dlab_stream_entry entry)
+{
+    const uint32_t id = j->at.free != 0 ? j->at.free : j->at.used++;
+    dlab_stream_entry *x = dlab_stream_edit(j, id);
+    if (id == j->at.free) j->at.free = x->older;
+    entry.saved = entry.logged = j->epoch;
+    entry.alive = true;
+    entry.older = older;
+    entry.newer = j->entries.at[older].newer;
+    *x = entry;
+    dlab_stream_touch(j, entry.newer)->older = id;
+    dlab_stream_touch(j, older)->newer = id;
+    j->at.live++;
+    push(j, id, entry.due);
+    return id;
+}
+
+void dlab_stream_remove(dlab_stream_job *j, uint32_t id)
+{
+    dlab_stream_entry *x = dlab_stream_edit(j, id);
+    dlab_stream_touch(j, x->older)->newer = x->newer;
+    dlab_stream_touch(j, x->newer)->older = x->older;
+    x->alive = false;
+    x->logged = 0; /* whatever takes its place is another record of the changelog */
+    x->older = j->at.free;
+    j->at.free = id;
+    j->at.live--;
+}
+
+static void begin_epoch(dlab_stream_job *j)
+{
+    j->undo.count = 0;
+    j->changed = 0;
+    j->epoch++;
+}
+
+void dlab_stream_save(dlab_stream_job *j)
+{
+    j->m->changelog_bytes += (double)j->changed * j->p->entry_size;
+    j->checkpoint = j->at;
+    begin_epoch(j);
+}
+
+void dlab_stream_restore(dlab_stream_job *j)
+{
+    for (size_t k = 0; k < j->undo.count; k++) j->entries.at[j->undo.at[k].id] = j->undo.at[k].entry;
+    j->at = j->checkpoint;
+    begin_epoch(j);
+    j->timers.heap.count = j->timers.sorted.count = j->timers.far.count = j->timers.taken = 0;
+    j->timers.horizon = 0;
+    for (uint32_t id = j->groups; id < j->at.used; id++)
+        if (j->entries.at[id].alive) push(j, id, j->entries.at[id].due);
+    dlab_stream_work(j, 1 + (j->at.used - j->groups) / 16);
+}

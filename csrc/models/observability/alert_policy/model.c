@@ -1,0 +1,178 @@
+/* Alert rules read a metric with known incidents. The model counts which incidents they report and how late,
+ * and how often they page somebody for nothing.
+ *
+ * The metric is generated, or given as a table: the output of another model, or a series from production.
+ * Assumptions: checks are regular and see the interval that has just ended without delay; before the run, a
+ * generated service was healthy; a page does not shorten an incident. The parts are in alerts/: the metric
+ * (feed.h), the detectors (rule.h), paging (pager.h) and scoring (score.h). */
+#include <stdio.h>
+
+#include <distlab/vocabulary.h>
+
+#include "models/observability/alert_policy/score.h"
+
+#define BUGS(X)                                                                                            \
+    X(NONE, "none", "The alerts as they should be.", NULL, NULL)                                           \
+    X(SINGLE_WINDOW_BURN, "single_window_burn",                                                            \
+      "Burn rates ignore their short windows, so an alert keeps firing long after the incident.",          \
+      "theory.reset_time_mean",                                                                            \
+      "signal=expected incident_start=1h incident_duration=10min incident_severity=1 duration=12h reps=2") \
+    X(AVERAGE_OF_SERVICE_RATIOS, "average_of_service_ratios",                                              \
+      "The total is the mean of the services' ratios, so a quiet service counts as much as a busy one.",   \
+      "theory.metric_mean", "incident_rate=0 zipf=1 outlier_ratio=0.1 duration=1h reps=20")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+#define SCOPES(X) X(SCOPE_SERVICE, "service") X(SCOPE_TOTAL, "total")
+enum { SCOPES(DLAB_CODE) };
+
+typedef struct params {
+    dlab_alert_rule rule;
+    dlab_feed_params feed;
+    int32_t alert_scope;
+    dlab_paging paging;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_alerting_metrics scores;
+    double fast_threshold, fast_budget, fast_detection;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, rule, dlab_alert_rule_fields),
+    DLAB_GROUP(params, feed, dlab_feed_fields),
+    DLAB_FIELD(params, alert_scope, .choices = DLAB_NAMES(SCOPES), .group = "Measurement",
+               .doc =
+                   "service: each service has its own alert; total: one alert reads all services together."),
+    DLAB_GROUP(params, paging, dlab_paging_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, scores, dlab_alerting_metric_fields),
+    DLAB_FIELD(metrics, fast_threshold, .max = INFINITY, .may_be_nan = true,
+               .doc = "Error ratio that corresponds to `fast_burn`."),
+    DLAB_FIELD(metrics, fast_budget, .max = INFINITY, .may_be_nan = true,
+               .doc = "Share of the error budget that `fast_burn` spends in `fast_window`."),
+    DLAB_FIELD(metrics, fast_detection, .unit = "s", .max = INFINITY, .may_be_nan = true,
+               .doc = "Time in which a generated incident of mean severity takes its service to `fast_burn`, "
+                      "without noise or the wait for a check. NaN if it never does."),
+    DLAB_END,
+};
+
+static dlab_alerting setup_of(const params *p)
+{
+    return (dlab_alerting){
+        .feed = &p->feed, .rule = &p->rule, .paging = &p->paging, .total = p->alert_scope == SCOPE_TOTAL
+    };
+}
+
+/* What the fast burn rate means in other terms. */
+static void translate(const params *p, const dlab_pool *pool, metrics *m)
+{
+    const dlab_alert_rule *rule = &p->rule;
+    m->fast_threshold = m->fast_budget = m->fast_detection = NAN;
+    if (rule->policy != DLAB_ALERT_BURN_RATE || isinf(rule->fast_burn)) return;
+    m->fast_threshold = rule->fast_burn * (1 - rule->slo);
+    m->fast_budget = rule->fast_burn * rule->fast_window / rule->slo_period;
+    const double fill = dlab_alerting_fill(m->fast_threshold, p->feed.error_ratio,
+                                           dlab_distribution_mean(&p->feed.incident_severity, pool));
+    if (fill < 1 && p->feed.stream.count == 0 && p->feed.signal != DLAB_FEED_GAUGE)
+        m->fast_detection = fill * rule->fast_window;
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    params p = *(const params *)params_;
+    metrics *m = metrics_;
+    dlab_alerting setup = setup_of(&p);
+    if (p.bug == BUG_SINGLE_WINDOW_BURN) p.rule.short_share = 1;
+    setup.unweighted = p.bug == BUG_AVERAGE_OF_SERVICE_RATIOS;
+    translate(&p, ctx->pool, m);
+    return dlab_alerting_run(&setup, &m->scores, ctx);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    if (dlab_alert_rule_check(&p->rule, err) || dlab_feed_check(&p->feed, pool, err)) return err->code;
+    if (p->rule.policy == DLAB_ALERT_BURN_RATE && !dlab_feed_shape_of(&p->feed, pool).shares)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "policy=burn_rate needs shares of bad events, from 0 to 1; for other values, set "
+                         "bad_above or use policy=threshold");
+    return DLAB_OK;
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    const dlab_feed_shape shape = dlab_feed_shape_of(&p->feed, pool);
+    const double gentlest = fmin(p->rule.fast_burn, p->rule.slow_burn);
+    const double needed = p->rule.for_duration > 0 ? 0.95 : 2.0 / 3; /* an empty check can restart the wait */
+    if (shape.rows != NULL && (double)shape.filled < needed * (double)shape.checks)
+        return snprintf(text, size,
+                        "only %.0f of %.0f checks find rows in the stream: set interval to their spacing",
+                        (double)shape.filled, (double)shape.checks) > 0;
+    if (shape.rows != NULL && shape.checks < 3 && p->feed.stream.count >= 3 * shape.services)
+        return snprintf(text, size, "the stream fills fewer than 3 intervals of %g s: set a shorter interval",
+                        p->feed.interval) > 0;
+    if (p->rule.policy == DLAB_ALERT_BURN_RATE && isfinite(gentlest) && gentlest * (1 - p->rule.slo) >= 1)
+        return snprintf(text, size,
+                        "the alert can never fire: with slo = %g, a total outage has a burn rate of %g",
+                        p->rule.slo, 1 / (1 - p->rule.slo)) > 0;
+    const char *unused = dlab_alert_rule_unused(&p->rule);
+    return unused != NULL && snprintf(text, size, "%s", unused) > 0;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const dlab_feed_shape shape = dlab_feed_shape_of(&p->feed, pool);
+    return (double)shape.checks * (double)shape.services + p->feed.stream.count;
+}
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const dlab_alerting setup = setup_of(params_);
+    dlab_alerting_law(&setup, ctx->pool, values);
+    dlab_assume(ctx, setup.feed->stream.count == 0 && !setup.rule->alert_on_absent, NULL,
+                "a generated metric, and no alert_on_absent");
+    dlab_explain_nan(ctx, "incident_share", "random incidents in a run of 200 times their length, or none");
+    dlab_explain_nan(ctx, "check_precision true_positive_rate",
+                     "policy = classifier, and random incidents in a run of 200 times their length");
+    dlab_explain_nan(ctx, "metric_mean", "no incidents or blips, and no bad_above for a gauge");
+    dlab_explain_nan(ctx, "false_positive_rate",
+                     "policy = classifier, or a threshold on single, independent readings of equal services "
+                     "without incidents or blips");
+    dlab_explain_nan(ctx, "alerted", "no incidents, a known false_positive_rate and for_duration = 0");
+    dlab_explain_nan(
+        ctx, "false_pages_per_day",
+        "no incidents, a known false_positive_rate, and no grouping, inhibition, repeats or keep_firing");
+    dlab_explain_nan(ctx, "detection_time reset_time",
+                     "policy = burn_rate and signal = expected, with one constant incident at incident_start "
+                     "whose alert fires (and clears) within the run");
+    return DLAB_OK;
+}
+
+const dlab_model dlab_observability_alert_policy = {
+    DLAB_DESCRIPTOR,
+    .name = "observability.alert_policy",
+    .headline = "x=base_rate:0.001:0.1 y=check_precision policy=classifier",
+    .title = "Alert rules: what they catch, how late, and how often they are wrong",
+    .doc = "Thresholds, quantiles, EWMA, CUSUM and burn rates read a generated metric with incidents, or a "
+           "series of your own. Alerts are grouped and inhibited before they page. Gives precision, recall, "
+           "detection and reset times, the error budget spent, and the pages per shift.",
+    .leaves_out =
+        "daily patterns in generated metrics, delays in collecting them, and repairs that a page starts",
+    .source = "Beyer et al., The Site Reliability Workbook (2018), chapter 5; Page, Continuous Inspection "
+              "Schemes (1954); Roberts, Control Chart Tests Based on Geometric Moving Averages (1959)",
+    .outputs = dlab_alerting_outputs,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .theory_columns = dlab_alerting_law_columns,
+    .theory = theory,
+};

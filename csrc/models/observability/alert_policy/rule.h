@@ -1,0 +1,89 @@
+/* Alert rules: detectors that read one metric at regular checks and say whether the alert fires. A component
+ * that models splice in (DLAB_GROUP). It never schedules, and a check takes constant time.
+ *
+ *   threshold   the mean over a window is beyond a threshold
+ *   quantile    a quantile of the readings in a window is beyond it
+ *   ewma        their exponentially weighted mean is beyond it (Roberts, 1959)
+ *   cusum       the cumulative excess over it reaches a limit (Page, 1954)
+ *   burn_rate   the error budget burns too fast in both a long and a short window (The Site Reliability
+ *               Workbook, chapter 5): two pairs of windows fire the alert, a third opens a ticket
+ *   classifier  any detector of which only the error rates are known; it looks at the truth
+ *
+ * for_duration and keep_firing apply to all of them, as `for` and `keep_firing_for` do in Prometheus. Windows
+ * and waiting times are rounded up to whole checks. */
+#ifndef DISTLAB_OBSERVABILITY_ALERT_POLICY_RULE_H
+#define DISTLAB_OBSERVABILITY_ALERT_POLICY_RULE_H
+#include <distlab/model.h>
+
+#define DLAB_ALERT_POLICIES(X)           \
+    X(DLAB_ALERT_BURN_RATE, "burn_rate") \
+    X(DLAB_ALERT_THRESHOLD, "threshold") \
+    X(DLAB_ALERT_QUANTILE, "quantile")   \
+    X(DLAB_ALERT_EWMA, "ewma")           \
+    X(DLAB_ALERT_CUSUM, "cusum")         \
+    X(DLAB_ALERT_CLASSIFIER, "classifier")
+enum { DLAB_ALERT_POLICIES(DLAB_CODE) };
+
+#define DLAB_ALERT_DIRECTIONS(X) X(DLAB_ALERT_ABOVE, "above") X(DLAB_ALERT_BELOW, "below")
+enum { DLAB_ALERT_DIRECTIONS(DLAB_CODE) };
+
+enum { DLAB_BURN_FAST, DLAB_BURN_SLOW, DLAB_BURN_TICKET, DLAB_BURNS };
+
+typedef struct dlab_alert_rule {
+    int32_t policy, direction;
+    double for_duration, keep_firing;
+    bool alert_on_absent;
+    double threshold, alert_window, quantile, cusum_limit;
+    double slo, slo_period;
+    double fast_burn, fast_window, slow_burn, slow_window, ticket_burn, ticket_window, short_share;
+    double sensitivity, specificity, mistake_time;
+} dlab_alert_rule;
+
+extern const dlab_field dlab_alert_rule_fields[];
+
+int dlab_alert_rule_check(const dlab_alert_rule *rule, dlab_error *err);
+
+/* A warning if settings of another policy are given with the default one; otherwise NULL. */
+const char *dlab_alert_rule_unused(const dlab_alert_rule *rule);
+
+/* The number of checks that cover a time. */
+static inline int64_t dlab_alert_checks(double seconds, double interval)
+{
+    return (int64_t)ceil(seconds / interval * (1 - 1e-12));
+}
+
+/* One pair of windows, in checks, and the error ratio that both must exceed (infinite: the pair is off). */
+typedef struct dlab_burn {
+    int64_t long_checks, short_checks;
+    double ratio;
+} dlab_burn;
+
+dlab_burn dlab_alert_burn(const dlab_alert_rule *rule, int which, double interval);
+
+/* One rule on one metric. A reading is a dlab_ratio: bad events over all events, or a value times its weight
+ * over the weight. A denominator of 0 means that there is no data. */
+typedef struct dlab_alert {
+    bool positive;    /* the condition held at the last check */
+    bool firing;      /* after for_duration and keep_firing */
+    bool ticket;      /* the third pair of windows burns */
+    double statistic; /* what the policy compared */
+
+    const dlab_alert_rule *rule;
+    dlab_burn burns[DLAB_BURNS];
+    int64_t window, hold, linger;    /* in checks */
+    int64_t seen, streak;            /* checks so far; checks in a row at which positive was not firing */
+    struct dlab_alert_total *totals; /* ring of cumulative readings */
+    int64_t size, newest;
+    dlab_ratio before, smoothed;
+    double memory; /* ewma: weight of the past; classifier: probability of keeping its draw */
+} dlab_alert;
+
+/* An alert for at most `checks` checks. `before` stands for every reading before the first; with no data in
+ * it, windows are shorter at first. Memory comes from the arena: 32 bytes a check of the longest window. */
+int dlab_alert_open(dlab_alert *a, const dlab_alert_rule *rule, double interval, int64_t checks,
+                    dlab_ratio before, dlab_ctx *ctx);
+
+/* The next check; returns a->firing. Only the classifier uses `incident` and rng. */
+bool dlab_alert_evaluate(dlab_alert *a, dlab_ratio reading, bool incident, dlab_rng *rng);
+
+#endif

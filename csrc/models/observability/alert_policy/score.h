@@ -1,0 +1,62 @@
+/* A metric, its alerts and their pages, run together and compared with the true incidents.
+ *
+ * An incident is detected if an alert of a service that shows it fires during it or within incident_grace
+ * after it, even if that alert fired before. An alert is justified from the first such check on, and false if
+ * it has none. An incident that the end of the run cuts short counts like any other. */
+#ifndef DISTLAB_OBSERVABILITY_ALERT_POLICY_SCORE_H
+#define DISTLAB_OBSERVABILITY_ALERT_POLICY_SCORE_H
+#include "models/observability/alert_policy/feed.h"
+#include "models/observability/alert_policy/pager.h"
+#include "models/observability/alert_policy/rule.h"
+
+typedef struct dlab_alerting {
+    const dlab_feed_params *feed;
+    const dlab_alert_rule *rule;
+    const dlab_paging *paging;
+    bool total;      /* one alert on all services together, instead of one on each */
+    bool unweighted; /* a planted bug: the total is the mean of the services' ratios */
+} dlab_alerting;
+
+typedef struct dlab_alerting_metrics {
+    dlab_ratio recall, paged_share, answered_share, budget_at_page;
+    dlab_histogram detection_time, page_time, reset_time;
+    dlab_ratio check_precision, true_positive_rate, false_positive_rate, incident_share, alerted, metric_mean;
+    int64_t incident_count, alerts, false_alerts, tickets;
+    double first_alert, budget_spent;
+    dlab_paging_metrics paging;
+} dlab_alerting_metrics;
+
+enum { DLAB_ALERT_TIMELINE, DLAB_ALERT_LOG, DLAB_INCIDENT_LOG, DLAB_PAGE_LOG };
+
+typedef struct dlab_alert_timeline_row {
+    double time;
+    int64_t service;
+    double value, statistic, firing, incident, budget_left;
+} dlab_alert_timeline_row;
+
+typedef struct dlab_alert_log_row {
+    double start, end;
+    int64_t service;
+    bool justified, paged;
+} dlab_alert_log_row;
+
+typedef struct dlab_incident_log_row {
+    double start, end;
+    int64_t service;
+    double severity, detection_time, page_time, reset_time;
+} dlab_incident_log_row;
+
+extern const dlab_field dlab_alerting_metric_fields[];
+extern const dlab_table dlab_alerting_outputs[];
+
+/* One run, for a model whose output tables are dlab_alerting_outputs. */
+int dlab_alerting_run(const dlab_alerting *setup, dlab_alerting_metrics *m, dlab_ctx *ctx);
+
+/* Closed forms: a value for each of the columns, NaN where none holds. */
+extern const char *const dlab_alerting_law_columns[];
+void dlab_alerting_law(const dlab_alerting *setup, const dlab_pool *pool, double *values);
+
+/* The share of a window that an incident must fill until the window's error ratio reaches `ratio`. */
+double dlab_alerting_fill(double ratio, double error_ratio, double severity);
+
+#endif

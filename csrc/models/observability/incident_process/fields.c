@@ -1,0 +1,130 @@
+/* The parameters, metrics and tables of the life of incidents. See incident_process.h. */
+#include "models/observability/incident_process/incident_process.h"
+
+#define FIELD(...) DLAB_FIELD(dlab_incidents_params, __VA_ARGS__)
+#define PART .unit = "s", .display = "min", .max = 1e8, .low = 60, .high = 14400, .log_scale = true
+#define QUARTER (91 * 86400.0)
+
+const dlab_field dlab_incidents_fields[] = {
+    FIELD(incident_rate, .unit = "1/s", .dflt = 8 / QUARTER, .max = 1000, .low = 1e-7, .high = 1e-5,
+          .log_scale = true, .group = "Incidents",
+          .doc = "Rate of incidents before anything is fixed; by default 8 in a quarter of 91 days."),
+    FIELD(root_causes, .dflt = 30, .min = 1, .max = 1e4, .low = 3, .high = 100,
+          .doc = "Number of different causes."),
+    FIELD(zipf, DLAB_ZIPF, .dflt = 1,
+          .doc = "Skew of the causes: the k-th has a share proportional to k^-zipf."),
+    FIELD(duration, .unit = "s", .display = "d", .dflt = 2 * QUARTER, .min = 1, .max = 1e12, .low = QUARTER,
+          .high = 16 * QUARTER, .log_scale = true,
+          .doc = "Simulated time. The test compares its two halves."),
+    FIELD(time_to_detect, PART, .text = "exponential(10min)", .group = "Response",
+          .doc = "Time from the start of an incident to the page."),
+    FIELD(time_to_acknowledge, PART, .text = "exponential(5min)",
+          .doc = "Time from the page until somebody works on it."),
+    FIELD(time_to_diagnose, PART, .text = "lognormal(mean=40min, scv=2)",
+          .doc = "Time to find out what to do, without a runbook."),
+    FIELD(time_to_mitigate, PART, .text = "exponential(15min)",
+          .doc = "Time from the diagnosis until the service works again."),
+    FIELD(runbooks, .max = 1e4, .high = 30,
+          .doc = "Number of causes, from the most frequent on, that have a runbook at the start."),
+    FIELD(writes_runbooks, .max = 1,
+          .doc = "Whether a cause gets a runbook once one of its incidents is mitigated."),
+    FIELD(runbook_factor, DLAB_SHARE, .dflt = 0.25,
+          .doc = "Share of the time to diagnose that remains with a runbook."),
+    FIELD(action_items, .dflt = 3, .max = 1000, .high = 10, .group = "Action items",
+          .doc = "Number of action items that each incident files."),
+    FIELD(close_rate, .unit = "1/s", .dflt = 1 / 604800.0, .max = 1000, .low = 2e-7, .high = 2e-5,
+          .log_scale = true,
+          .doc = "Rate at which the team closes items while there are any; by default one a week."),
+    FIELD(action_order, .choices = DLAB_NAMES(INCIDENTS_ORDERS),
+          .doc = "oldest: items are closed in order; frequent: those of the cause with the most incidents so "
+                 "far go first."),
+    FIELD(fix_efficacy, DLAB_SHARE, .dflt = 0.7,
+          .doc = "Share of a cause's rate that all items of one incident remove together. Each item lowers "
+                 "the rate by the same factor."),
+    FIELD(improvement, DLAB_SHARE, .high = 0.8, .group = "Test of an improvement",
+          .doc =
+              "Share by which the rate of all causes falls in the middle of the run, apart from any fixes."),
+    FIELD(significance, .dflt = 0.05, .min = 1e-9, .max = 0.5, .low = 0.01, .high = 0.2,
+          .doc = "Largest p-value that counts as evidence of an improvement."),
+    FIELD(count_before, .dflt = 8, .max = 1e9, .high = 50,
+          .doc = "Incidents that you counted in one period, for `counts_p_value`."),
+    FIELD(count_after, .dflt = 4, .max = 1e9, .high = 50,
+          .doc = "Incidents that you counted in a later period of the same length."),
+    DLAB_END,
+};
+
+DLAB_DEFINE_VIOLATION_FIELDS(INCIDENTS_INVARIANTS);
+
+#define METRIC(...) DLAB_FIELD(dlab_incidents_metrics, __VA_ARGS__)
+#define MINUTES .unit = "s", .display = "min", .max = INFINITY, .may_be_nan = true
+#define DAYS .unit = "s", .display = "d", .max = INFINITY, .may_be_nan = true
+
+const dlab_field dlab_incidents_metric_fields[] = {
+    METRIC(restore_time, MINUTES,
+           .doc = "Mean time to restore (MTTR): the time spent in all incidents, including open ones, "
+                  "divided by the number mitigated."),
+    METRIC(restore_time_closed, MINUTES,
+           .doc = "Mean length of the mitigated incidents alone, which tends to miss the long ones."),
+    METRIC(detect_part, MINUTES,
+           .doc = "Mean time to detect. The four parts follow open incidents to their end."),
+    METRIC(acknowledge_part, MINUTES, .doc = "Mean time to acknowledge."),
+    METRIC(diagnose_part, MINUTES, .doc = "Mean time to diagnose, with and without runbooks."),
+    METRIC(mitigate_part, MINUTES, .doc = "Mean time to mitigate."),
+    METRIC(time_lost, MINUTES, .doc = "Total time with at least one open incident."),
+    METRIC(availability, .max = 1, .doc = "Share of time without an open incident."),
+    METRIC(incidents_before, DLAB_COUNTED, .doc = "Number of incidents in the first half of the run."),
+    METRIC(incidents_after, DLAB_COUNTED, .doc = "Number of incidents in the second half."),
+    METRIC(open_incidents, DLAB_COUNTED, .doc = "Number of incidents not mitigated at the end."),
+    METRIC(recurrence_share, DLAB_MEASURED_SHARE, .doc = "Share of incidents whose cause has struck before."),
+    METRIC(top_cause_share, DLAB_MEASURED_SHARE,
+           .doc = "Share of incidents from the three causes with the highest original rates."),
+    METRIC(prevented_share, DLAB_MEASURED_SHARE,
+           .doc = "Share of the incidents at the original rate that fixes and `improvement` prevented."),
+    METRIC(actions_filed, DLAB_COUNTED, .doc = "Number of action items filed."),
+    METRIC(actions_closed, DLAB_COUNTED, .doc = "Number of action items closed."),
+    METRIC(actions_open, DLAB_COUNTED, .doc = "Number of action items open at the end."),
+    METRIC(action_backlog, .max = INFINITY, .doc = "Time average of the number of open action items."),
+    METRIC(action_time, DAYS,
+           .doc = "Time to close an item by Little's law: the mean backlog divided by the rate of closing."),
+    METRIC(action_time_closed, DAYS, .doc = "Mean time to close, of the closed items alone."),
+    METRIC(p_value, .max = 1, .doc = "One-sided exact p-value for fewer incidents in the second half."),
+    METRIC(test_power, DLAB_MEASURED_SHARE, .doc = "Probability that `p_value` is at most `significance`."),
+    METRIC(halved, DLAB_MEASURED_SHARE,
+           .doc = "Probability that the count falls by half or more between the two halves."),
+    METRIC(counts_p_value, .max = 1, .doc = "One-sided exact p-value for `count_before` and `count_after`."),
+    DLAB_GROUP(dlab_incidents_metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+static const dlab_field log_columns[] = {
+    DLAB_FIELD(dlab_incidents_row, start, DAYS, .doc = "Start of the incident."),
+    DLAB_FIELD(dlab_incidents_row, detected, DAYS, .doc = "Time of the page; NaN if after the run."),
+    DLAB_FIELD(dlab_incidents_row, acknowledged, DAYS, .doc = "Start of the work; NaN if after the run."),
+    DLAB_FIELD(dlab_incidents_row, diagnosed, DAYS, .doc = "Time of the diagnosis; NaN if after the run."),
+    DLAB_FIELD(dlab_incidents_row, mitigated, DAYS, .doc = "End of the incident; NaN if it is still open."),
+    DLAB_FIELD(dlab_incidents_row, cause, DLAB_COUNTED, .doc = "Its cause; 0 is the most frequent."),
+    DLAB_FIELD(dlab_incidents_row, repeat, .max = 1, .doc = "Whether the cause has struck before."),
+    DLAB_FIELD(dlab_incidents_row, runbook, .max = 1, .doc = "Whether there was a runbook."),
+    DLAB_END,
+};
+
+static const dlab_field backlog_columns[] = {
+    DLAB_FIELD(dlab_incidents_backlog, time, .unit = "s", .display = "d", .max = INFINITY,
+               .doc = "Time of the change."),
+    DLAB_FIELD(dlab_incidents_backlog, open_incidents, DLAB_COUNTED, .doc = "Number of open incidents."),
+    DLAB_FIELD(dlab_incidents_backlog, actions_open, DLAB_COUNTED, .doc = "Number of open action items."),
+    DLAB_END,
+};
+
+const dlab_table dlab_incidents_tables[] = {
+    { .name = "incident_log",
+      .doc = "The incidents, in the order in which they began.",
+      .columns = log_columns,
+      .row_size = sizeof(dlab_incidents_row) },
+    { .name = "timeline",
+      .doc = "Open incidents and action items over time.",
+      .columns = backlog_columns,
+      .row_size = sizeof(dlab_incidents_backlog),
+      .series = true },
+    { .name = NULL },
+};

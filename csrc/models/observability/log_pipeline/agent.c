@@ -1,0 +1,134 @@
+/* The buffer of a log agent. See agent.h. */
+#include "models/observability/log_pipeline/agent.h"
+
+static int64_t least(int64_t a, int64_t b) { return a < b ? a : b; }
+
+static int64_t room(const dlab_log_agent *a)
+{
+    return (int64_t)(a->p->agent_buffer / a->p->line_size) - a->buffered;
+}
+
+static void lose(dlab_log_agent *a, dlab_log_batch *b, int64_t lines, int64_t *counter)
+{
+    b->request.lost += lines;
+    *(a->drops_count_as_sent ? &a->m->lines_sent : counter) += lines;
+}
+
+/* Take lines of the first unread batch out of the file. */
+static void consume(dlab_log_agent *a, int64_t lines)
+{
+    a->reading->unread -= lines;
+    a->unread -= lines;
+    while (a->reading != NULL && a->reading->unread == 0) {
+        if (a->fresh == a->reading) a->fresh = a->reading->next;
+        a->reading = a->reading->next;
+    }
+}
+
+static void read_lines(dlab_log_agent *a, int64_t most)
+{
+    while (a->reading != NULL && most > 0) {
+        const int64_t lines = least(most, a->reading->unread);
+        if (a->reading->buffered == 0) a->reading->read_at = a->now;
+        a->reading->buffered += lines;
+        a->buffered += lines;
+        most -= lines;
+        consume(a, lines);
+    }
+}
+
+/* The first batch with lines in the buffer, from b on. There must be one. */
+static dlab_log_batch *first_buffered(dlab_log_batch *b)
+{
+    while (b->buffered == 0) b = b->next;
+    return b;
+}
+
+static void send_for(dlab_log_agent *a, double time)
+{
+    const double possible = a->progress + time * a->p->agent_bandwidth / a->p->line_size;
+    const int64_t waiting = a->buffered + a->unread;
+    int64_t left = possible < (double)waiting ? (int64_t)possible : waiting;
+    a->progress = left < waiting ? possible - (double)left : 0;
+    a->m->lines_sent += left;
+    read_lines(a, room(a) + left);
+    for (dlab_log_batch *b = a->head; left > 0;) {
+        b = first_buffered(b);
+        const int64_t lines = least(left, b->buffered);
+        b->buffered -= lines;
+        b->request.delivered += lines;
+        a->buffered -= lines;
+        left -= lines;
+    }
+}
+
+/* When the last retry for a batch fails, if the back end stays down. */
+static double last_retry(const dlab_log_agent *a, const dlab_log_batch *b)
+{
+    const double first_try = fmax(floor(b->read_at) + 1, a->p->backend_down_at);
+    return first_try + (double)a->p->flush_retries * a->p->flush_retry_wait;
+}
+
+static void abandon(dlab_log_agent *a, dlab_log_batch *b)
+{
+    lose(a, b, b->buffered, &a->m->lines_abandoned);
+    a->buffered -= b->buffered;
+    b->buffered = 0;
+    a->progress = 0;
+    read_lines(a, room(a));
+}
+
+void dlab_log_agent_advance(dlab_log_agent *a, double time)
+{
+    const double down_at = a->p->backend_down_at, up_at = down_at + a->p->backend_down_for;
+    dlab_log_batch *oldest = a->head;
+    for (;;) {
+        const bool down = a->now >= down_at && a->now < up_at, impatient = down && a->p->flush_retries >= 0;
+        if (impatient && a->buffered > 0) oldest = first_buffered(oldest);
+        const double gives_up = impatient && a->buffered > 0 ? last_retry(a, oldest) : INFINITY;
+        const double expires = a->reading != NULL ? a->reading->expires : INFINITY;
+        if (gives_up <= a->now) {
+            abandon(a, oldest);
+        } else if (expires <= a->now) {
+            lose(a, a->reading, a->reading->unread, &a->m->lines_rotated);
+            consume(a, a->reading->unread);
+        } else if (a->now < time) {
+            const double change = down ? up_at : a->now < down_at ? down_at : INFINITY;
+            const double before = a->now;
+            a->now = fmin(fmin(time, change), fmin(gives_up, expires));
+            if (!down) send_for(a, a->now - before);
+        } else {
+            return;
+        }
+    }
+}
+
+void dlab_log_agent_write(dlab_log_agent *a, dlab_log_batch *b)
+{
+    const bool file = a->p->log_source == LOGS_FILE;
+    b->next = NULL;
+    b->expires = INFINITY;
+    b->unread = file ? b->request.kept : least(b->request.kept, room(a));
+    lose(a, b, b->request.kept - b->unread, &a->m->lines_dropped);
+    *(a->head != NULL ? &a->tail->next : &a->head) = b;
+    a->tail = b;
+    if (b->unread == 0) return;
+
+    a->unread += b->unread;
+    if (a->reading == NULL) a->reading = b;
+    if (a->fresh == NULL) a->fresh = b;
+    read_lines(a, room(a));
+    a->m->buffer_peak = fmax(a->m->buffer_peak, (double)a->buffered * a->p->line_size);
+    a->file_bytes += (double)b->request.kept * a->p->line_size;
+    if (!file || a->file_bytes < a->p->rotate_size) return;
+    a->file_bytes = 0;
+    for (; a->fresh != NULL; a->fresh = a->fresh->next) a->fresh->expires = a->now + a->p->rotate_wait;
+}
+
+dlab_log_batch *dlab_log_agent_finished(dlab_log_agent *a)
+{
+    dlab_log_batch *b = a->head;
+    if (b == NULL || b->unread > 0 || b->buffered > 0) return NULL;
+    a->head = b->next;
+    return b;
+}

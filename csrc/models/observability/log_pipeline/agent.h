@@ -1,0 +1,40 @@
+/* A log agent with a bounded buffer, which sends lines in order and at a constant rate.
+ *
+ * From a socket, lines that find the buffer full are dropped. From a file, as in Fluent Bit's tail input, a
+ * full buffer pauses reading, and what is still unread some time after its file was rotated is lost. Files
+ * are read oldest first. While the back end is down, nothing is sent; the lines read within one second form
+ * a chunk, which is abandoned when its last retry fails. */
+#ifndef DISTLAB_OBSERVABILITY_LOG_PIPELINE_AGENT_H
+#define DISTLAB_OBSERVABILITY_LOG_PIPELINE_AGENT_H
+#include "models/observability/log_pipeline/log_pipeline.h"
+
+/* The lines of one request. */
+typedef struct dlab_log_batch {
+    struct dlab_log_batch *next;
+    dlab_logs_request request;
+    int64_t unread, buffered;
+    double read_at, expires;
+    bool incident;
+} dlab_log_batch;
+
+typedef struct dlab_log_agent {
+    const dlab_logs_params *p;
+    dlab_logs_metrics *m; /* the agent's own counters */
+    bool drops_count_as_sent;
+    /* One list, oldest first. `reading` is the first batch with unread lines, `fresh` the first such batch
+     * in the file that has not been rotated. */
+    dlab_log_batch *head, *tail, *reading, *fresh;
+    int64_t buffered, unread;
+    double now, progress, file_bytes; /* progress: the part of the next line that has been sent */
+} dlab_log_agent;
+
+/* Send, read and lose lines until this time. */
+void dlab_log_agent_advance(dlab_log_agent *a, double time);
+
+/* Hand over the lines that a request has kept, at the agent's current time. */
+void dlab_log_agent_write(dlab_log_agent *a, dlab_log_batch *batch);
+
+/* Remove the oldest batch if the fate of all its lines is known; otherwise NULL. */
+dlab_log_batch *dlab_log_agent_finished(dlab_log_agent *a);
+
+#endif

@@ -1,0 +1,112 @@
+/* What do logs cost, and which lines are missing when you need them? Requests write lines, a sampler thins
+ * them, an agent buffers them through the burst of an incident, and a store keeps and searches them.
+ *
+ * The steps and assumptions are in log_pipeline.h, the agent in agent.h, the closed forms in theory.c. */
+#include <stdio.h>
+
+#include "models/observability/log_pipeline/log_pipeline.h"
+
+#define BUGS(X)                                                                                         \
+    X(NONE, "none", "The pipeline as it should be.", NULL, NULL)                                        \
+    X(DROPPED_COUNTED_AS_SENT, "dropped_counted_as_sent",                                               \
+      "The agent counts the lines that it loses as sent, and so reports no loss.", "conservation",      \
+      "log_source=socket agent_buffer=1e6 duration=20 reps=2")                                          \
+    X(SAMPLED_PER_LINE_NOT_PER_REQUEST, "sampled_per_line_not_per_request",                             \
+      "The sampler decides for each line, so hardly any request is kept whole.", "theory.errors_whole", \
+      "keep_share=0.1 duration=20 reps=10")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_logs_params logs;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_logs_metrics logs;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, logs, dlab_logs_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, logs, dlab_logs_metric_fields),
+    DLAB_END,
+};
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_logs_bugs planted = { .drops_count_as_sent = p->bug == BUG_DROPPED_COUNTED_AS_SENT,
+                                     .samples_lines = p->bug == BUG_SAMPLED_PER_LINE_NOT_PER_REQUEST };
+    return dlab_logs_run(&p->logs, planted, &((metrics *)metrics_)->logs, ctx);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    return dlab_logs_check(&((const params *)params_)->logs, pool, err);
+}
+
+static const char *unused_setting(const dlab_logs_params *p, double length)
+{
+    if (p->sample_by != LOGS_BY_REQUEST && p->keep_share == 1)
+        return "sample_by has no effect while keep_share = 1";
+    if (p->sample_by != LOGS_BY_KEY && p->key_quota != 1)
+        return "key_quota has no effect unless sample_by = key";
+    if (isfinite(p->backend_down_at) && p->backend_down_at >= length)
+        return "backend_down_at has no effect: the run ends before it";
+    if (!isfinite(p->backend_down_at) &&
+        (p->backend_down_for != 30 || p->flush_retries != 1 || p->flush_retry_wait != 10))
+        return "backend_down_for, flush_retries and flush_retry_wait have no effect without backend_down_at";
+    if (p->log_source == LOGS_SOCKET && (p->rotate_size != 10485760 || p->rotate_wait != 5))
+        return "rotate_size and rotate_wait have no effect unless log_source = file";
+    if (p->feed.count > 0 && (p->traffic != 20000 || p->duration != 90))
+        return "traffic and duration have no effect: feed replaces them";
+    if (p->feed.count == 0 && isfinite(p->incident_start) && p->incident_start >= length)
+        return "the run ends before the incident: raise duration, or set incident_start=None";
+    return NULL;
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_logs_params *p = &((const params *)params_)->logs;
+    const char *unused = unused_setting(p, dlab_logs_length(p, pool));
+    return unused != NULL && snprintf(text, size, "%s", unused) > 0;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const dlab_logs_params *p = &((const params *)params_)->logs;
+    return dlab_logs_requests(p, pool) + dlab_logs_length(p, pool);
+}
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    return dlab_logs_law(&((const params *)params_)->logs, values, ctx);
+}
+
+const dlab_model dlab_observability_log_pipeline = {
+    DLAB_DESCRIPTOR,
+    .name = "observability.log_pipeline",
+    .headline = "x=incident_error_ratio y=incident_loss",
+    .title = "Logs: what they cost and which lines go missing",
+    .doc = "Requests write lines, which are sampled by line, request, key or outcome. An agent buffers them "
+           "through an incident, and drops them or loses them with rotated files. The traffic is generated "
+           "or comes from a table, such as the load of services.graph. Gives the lines lost by second, the "
+           "effects of schema drift, leaks of personal data, and the time and cost of queries by scan, index "
+           "or columns.",
+    .leaves_out = "lines of different sizes, hosts with unequal load, duplicates after retries, and the text "
+                  "of the lines",
+    .source = "Documentation of Fluent Bit (backpressure, tail, scheduling and retries) and of Kubernetes "
+              "(logging architecture); Lindley, The Theory of Queues with a Single Server (1952)",
+    .outputs = dlab_logs_tables,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .theory_columns = dlab_logs_law_columns,
+    .theory = theory,
+};

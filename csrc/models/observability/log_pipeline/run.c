@@ -1,0 +1,199 @@
+/* One host: its requests, the sampler, the agent, and what the store makes of the lines. See log_pipeline.h. */
+#include <distlab/real.h>
+
+#include "models/observability/log_pipeline/agent.h"
+
+typedef struct key {
+    double below; /* total weight of this key and the more frequent ones */
+    int64_t second, used;
+} key;
+
+typedef struct host {
+    const dlab_logs_params *p;
+    dlab_logs_metrics *m;
+    dlab_ctx *ctx;
+    dlab_log_agent agent;
+    dlab_log_batch *spare;
+    key *keys;
+    dlab_logs_second *seconds; /* NULL: not wanted */
+    int64_t second, second_count, received;
+    bool by_line;
+    dlab_rng arrivals, sampler, content;
+} host;
+
+static int64_t some_of(dlab_rng *rng, int64_t n, double p)
+{
+    return n == 0 || p <= 0 ? 0 : p >= 1 ? n : dlab_rng_binomial(rng, n, p);
+}
+
+static key *draw_key(host *h)
+{
+    int64_t low = 0, high = h->p->log_keys - 1;
+    const double u = dlab_rng_unit(&h->arrivals) * h->keys[high].below;
+    while (low < high) {
+        const int64_t middle = (low + high) / 2;
+        if (u < h->keys[middle].below) high = middle;
+        else low = middle + 1;
+    }
+    return &h->keys[low];
+}
+
+/* The number of a request's lines that the sampler keeps. */
+static int64_t sample(host *h, const dlab_logs_request *r, key *k)
+{
+    const dlab_logs_params *p = h->p;
+    if (k->second != (int64_t)r->time) *k = (key){ .below = k->below, .second = (int64_t)r->time };
+    if (p->sample_by == LOGS_BY_KEY && k->used++ < p->key_quota) return r->written;
+    if (p->sample_by == LOGS_BY_RESULT && r->failed) return r->written;
+    if (h->by_line) return some_of(&h->sampler, r->written, p->keep_share);
+    return dlab_rng_unit(&h->sampler) < p->keep_share ? r->written : 0;
+}
+
+/* The store parses the lines that arrived, and a detector redacts personal data in those it accepts. */
+static void store(host *h, dlab_logs_request *r)
+{
+    const dlab_logs_params *p = h->p;
+    dlab_logs_metrics *m = h->m;
+    const bool rejected = r->drifted && p->schema_enforced;
+    const int64_t stored = rejected ? 0 : r->delivered;
+    h->received += r->delivered;
+    dlab_ratio_add(&m->parse_failures, rejected, (double)r->delivered);
+    dlab_ratio_add(&m->silent_misses, r->drifted && !rejected, (double)r->delivered);
+
+    r->planted = some_of(&h->content, stored, p->pii_share);
+    r->leaked = some_of(&h->content, r->planted, 1 - p->detector_recall);
+    m->pii_planted += r->planted;
+    m->pii_leaked += r->leaked;
+    m->leak_share.num += (double)r->leaked;
+    m->leak_share.den += (double)stored;
+    dlab_ratio_add(&m->detector_precision, 1, (double)(r->planted - r->leaked));
+    dlab_ratio_add(&m->detector_precision, 0,
+                   (double)some_of(&h->content, stored - r->planted, 1 - p->detector_specificity));
+}
+
+/* Score a request whose lines have arrived or are lost, or still wait at the end of the run. */
+static int settle(host *h, dlab_log_batch *b)
+{
+    dlab_logs_request *r = &b->request;
+    dlab_logs_metrics *m = h->m;
+    store(h, r);
+    if (b->incident) {
+        m->incident_loss.num += (double)r->lost;
+        m->incident_loss.den += (double)r->kept;
+    }
+    const bool missing = r->kept < r->written || r->lost > 0 || r->drifted;
+    if (r->failed) dlab_ratio_add(&m->errors_found, !missing, 1);
+    if (h->seconds != NULL) {
+        dlab_logs_second *s = &h->seconds[(int64_t)r->time];
+        s->written += (double)r->kept;
+        s->delivered += (double)r->delivered;
+        s->lost += (double)r->lost;
+    }
+    return dlab_wants(h->ctx, LOGS_REQUEST_LOG) ? dlab_emit(h->ctx, LOGS_REQUEST_LOG, r) : DLAB_OK;
+}
+
+/* The agent stops at every whole second, whether or not somebody wants the timeline. */
+static int advance(host *h, double time)
+{
+    for (bool more = true; more;) {
+        more = (double)(h->second + 1) <= time;
+        dlab_log_agent_advance(&h->agent, more ? (double)(h->second + 1) : time);
+        if (h->seconds != NULL && h->second < h->second_count) {
+            h->seconds[h->second].buffered = (double)h->agent.buffered;
+            h->seconds[h->second].unread = (double)h->agent.unread;
+        }
+        h->second += more;
+        for (dlab_log_batch *b; (b = dlab_log_agent_finished(&h->agent)) != NULL;) {
+            if (settle(h, b)) return h->ctx->err.code;
+            b->next = h->spare;
+            h->spare = b;
+        }
+        if (dlab_step(h->ctx, 1)) return h->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+static int restock(host *h)
+{
+    enum { BATCHES = 512 };
+    if (h->spare != NULL) return DLAB_OK;
+    if ((h->spare = dlab_alloc(h->ctx, BATCHES, sizeof(dlab_log_batch))) == NULL) return h->ctx->err.code;
+    for (int i = 1; i < BATCHES; i++) h->spare[i - 1].next = &h->spare[i];
+    return DLAB_OK;
+}
+
+static int request(host *h, const dlab_logs_phase *phase, double time)
+{
+    const dlab_logs_params *p = h->p;
+    dlab_logs_metrics *m = h->m;
+    if (advance(h, time) || restock(h)) return h->ctx->err.code;
+    dlab_log_batch *b = h->spare;
+    h->spare = b->next;
+    *b = (dlab_log_batch){ .request.time = time, .incident = phase->incident };
+
+    dlab_logs_request *r = &b->request;
+    r->failed = dlab_rng_unit(&h->arrivals) < phase->error_ratio;
+    r->drifted = dlab_rng_unit(&h->arrivals) < p->schema_drift;
+    r->written = p->request_lines + (r->failed ? p->error_lines : 0);
+    key *k = draw_key(h);
+    r->kept = sample(h, r, k);
+    const bool whole = r->kept == r->written;
+    m->lines_written += r->written;
+    m->lines_sampled_out += r->written - r->kept;
+    if (k == &h->keys[p->log_keys - 1]) dlab_ratio_add(&m->rare_key_kept, whole, 1);
+    if (r->failed) {
+        m->failed_requests++;
+        dlab_ratio_add(&m->errors_whole, whole, 1);
+        dlab_ratio_add(&m->errors_partial, r->kept > 0 && !whole, 1);
+    }
+    dlab_log_agent_write(&h->agent, b);
+    return DLAB_OK;
+}
+
+static int finish(host *h)
+{
+    dlab_logs_metrics *m = h->m;
+    for (dlab_log_batch *b = h->agent.head; b != NULL; b = b->next)
+        if (settle(h, b)) return h->ctx->err.code;
+    const int64_t kept = m->lines_written - m->lines_sampled_out;
+    const int64_t lost = m->lines_dropped + m->lines_rotated + m->lines_abandoned;
+    m->lines_pending = h->agent.buffered + h->agent.unread;
+    m->kept_line_share = (dlab_ratio){ (double)kept, (double)m->lines_written };
+    m->lost_line_share = (dlab_ratio){ (double)lost, (double)kept };
+    m->error_captured = (dlab_ratio){ m->errors_whole.num > 0, 1 };
+    /* The store counts what it receives, the agent what it sends and loses. */
+    if (m->lines_sent != h->received || kept != h->received + lost + m->lines_pending)
+        dlab_break(&m->invariants, LOGS_CONSERVATION);
+    for (int64_t s = 0; h->seconds != NULL && s < h->second_count; s++) {
+        h->seconds[s].time = (double)s;
+        if (dlab_emit(h->ctx, LOGS_TIMELINE, &h->seconds[s])) return h->ctx->err.code;
+    }
+    return dlab_logs_price(h->p, &m->bill, h->ctx);
+}
+
+int dlab_logs_run(const dlab_logs_params *p, dlab_logs_bugs bugs, dlab_logs_metrics *m, dlab_ctx *ctx)
+{
+    const double length = dlab_logs_length(p, ctx->pool);
+    host h = { .p = p, .m = m, .ctx = ctx, .second_count = (int64_t)ceil(length) };
+    h.agent = (dlab_log_agent){ .p = p, .m = m, .drops_count_as_sent = bugs.drops_count_as_sent };
+    h.by_line = p->sample_by == LOGS_BY_LINE || bugs.samples_lines;
+    dlab_stream(ctx, &h.arrivals, dlab_purpose_of("observability.logs.requests"), 0);
+    dlab_stream(ctx, &h.sampler, dlab_purpose_of("observability.logs.sampler"), 0);
+    dlab_stream(ctx, &h.content, dlab_purpose_of("observability.logs.personal_data"), 0);
+    if ((h.keys = dlab_alloc(ctx, (size_t)p->log_keys, sizeof(key))) == NULL) return ctx->err.code;
+    for (int64_t k = 0; k < p->log_keys; k++)
+        h.keys[k].below = (k > 0 ? h.keys[k - 1].below : 0) + dlab_pow((double)(k + 1), -p->zipf);
+    if (dlab_wants(ctx, LOGS_TIMELINE) &&
+        (h.seconds = dlab_alloc(ctx, (size_t)h.second_count, sizeof(dlab_logs_second))) == NULL)
+        return ctx->err.code;
+
+    for (size_t i = 0; i < dlab_logs_phases(p); i++) {
+        const dlab_logs_phase phase = dlab_logs_phase_at(p, ctx->pool, i);
+        for (double time = phase.begin; phase.rate > 0;) {
+            time += dlab_rng_exponential(&h.arrivals) / phase.rate;
+            if (time >= phase.end) break;
+            if (request(&h, &phase, time)) return ctx->err.code;
+        }
+    }
+    return advance(&h, length) ? ctx->err.code : finish(&h);
+}

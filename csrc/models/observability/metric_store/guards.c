@@ -1,0 +1,147 @@
+/* Guards against too many series, beside the exact count. HyperLogLog (Flajolet et al., AofA 2007) counts
+ * label sets; it is read with the estimator of Ertl (arXiv 1702.01284), which needs no switch for small
+ * numbers. Space-Saving (Metwally et al., ICDT 2005) finds the users with the most requests. */
+#include <distlab/keys.h>
+#include <distlab/statistics.h>
+
+#include "engine/base/words.h"
+#include "models/observability/metric_store/metric_store.h"
+
+/* Exact: gives different keys the numbers 1, 2, ... */
+typedef struct numbering {
+    uint64_t *keys, mask;
+    uint32_t *numbers, count;
+} numbering;
+
+static int open_numbering(numbering *t, double most, dlab_ctx *ctx)
+{
+    size_t room = 4;
+    while ((double)room < 1.5 * most) room *= 2;
+    *t = (numbering){ .keys = dlab_alloc(ctx, room, sizeof *t->keys), .mask = room - 1 };
+    if (t->keys != NULL) t->numbers = dlab_alloc(ctx, room, sizeof *t->numbers);
+    return ctx->err.code;
+}
+
+static uint32_t number_of(numbering *t, uint64_t hash)
+{
+    uint64_t i = hash & t->mask;
+    while (t->numbers[i] != 0 && t->keys[i] != hash) i = (i + 1) & t->mask;
+    t->keys[i] = hash;
+    if (t->numbers[i] == 0) t->numbers[i] = ++t->count;
+    return t->numbers[i];
+}
+
+static double hll_estimate(const uint8_t *registers, size_t m)
+{
+    double zeros = 0, sum = 0;
+    for (size_t i = 0; i < m; i++) {
+        if (registers[i] == 0) zeros++;
+        else sum += 1 / (double)(UINT64_C(1) << registers[i]);
+    }
+    double x = zeros / (double)m, sigma = x;
+    for (double factor = 1; x > 1e-30 && x < 1; factor *= 2) {
+        x *= x;
+        sigma += x * factor;
+    }
+    return (double)m * (double)m / (2 * M_LN2 * (sum + (double)m * sigma));
+}
+
+/* Space-Saving: k counters in a heap, from place 1 on, the smallest first. */
+typedef struct counter {
+    uint32_t user, count;
+} counter;
+
+typedef struct top {
+    numbering users;
+    counter *heap;
+    uint32_t *place; /* of each user; 0: has no counter */
+    int64_t *exact;  /* requests of each user */
+    uint32_t k;
+} top;
+
+static int open_top(top *t, const dlab_tsdb *p, dlab_ctx *ctx)
+{
+    const size_t most = (size_t)(p->users < p->jobs ? p->users : p->jobs);
+    t->k = (uint32_t)((size_t)p->top_k < most ? (size_t)p->top_k : most);
+    if (open_numbering(&t->users, (double)most, ctx) == DLAB_OK &&
+        (t->heap = dlab_alloc(ctx, t->k + 1, sizeof *t->heap)) != NULL &&
+        (t->place = dlab_alloc(ctx, most + 1, sizeof *t->place)) != NULL)
+        t->exact = dlab_alloc(ctx, most + 1, sizeof *t->exact);
+    return ctx->err.code;
+}
+
+/* A user without a counter takes over the smallest one, with its count. */
+static void count_user(top *t, uint32_t user)
+{
+    t->exact[user]++;
+    uint32_t i = t->place[user] > 0 ? t->place[user] : 1;
+    const counter raised = { user, t->heap[i].count + 1 };
+    t->place[t->heap[i].user] = 0;
+    for (uint32_t child; (child = 2 * i) <= t->k; i = child) {
+        if (child < t->k && t->heap[child + 1].count < t->heap[child].count) child++;
+        if (t->heap[child].count >= raised.count) break;
+        t->heap[i] = t->heap[child];
+        t->place[t->heap[i].user] = i;
+    }
+    t->heap[i] = raised;
+    t->place[user] = i;
+}
+
+static void judge_top(dlab_tsdb_run *r, const top *t)
+{
+    const uint32_t n = t->users.count, k = t->k < n ? t->k : n;
+    const int64_t least = dlab_value_of_rank(t->exact + 1, n, n - k + 1), slack = r->p->jobs / t->k;
+    double found = 0, requests = 0;
+    for (uint32_t user = 1; user <= n; user++) {
+        const int64_t exact = t->exact[user];
+        if (t->place[user] == 0) {
+            r->count_outside_bound |= exact > slack;
+            continue;
+        }
+        const int64_t over = t->heap[t->place[user]].count - exact;
+        r->count_outside_bound |= over < 0 || over > slack;
+        found += exact >= least;
+        requests += (double)exact;
+    }
+    r->m->top_k_recall = found / k;
+    r->m->top_k_share = requests / (double)r->p->jobs;
+}
+
+int dlab_tsdb_guards(dlab_tsdb_run *r)
+{
+    const dlab_tsdb *p = r->p;
+    dlab_ctx *ctx = r->ctx;
+    double targets;
+    const double sets = dlab_tsdb_label_sets(p, ctx->pool, &targets);
+    const int64_t users = p->users > 0 ? p->users : 1;
+    const int bits = (int)p->hll_precision;
+    const bool ranked = p->top_k > 0 && p->users > 0;
+    uint8_t *registers = dlab_alloc(ctx, (size_t)1 << bits, 1);
+    numbering seen;
+    top t = { .k = 0 };
+    dlab_zipf zipf;
+    if (registers == NULL || open_numbering(&seen, fmin((double)p->jobs, sets * (double)users), ctx) ||
+        (ranked && open_top(&t, p, ctx)) || dlab_zipf_init(&zipf, users, p->zipf, &ctx->err))
+        return ctx->err.code;
+    dlab_rng rng;
+    dlab_stream(ctx, &rng, dlab_purpose_of("observability.tsdb.labels"), 0);
+    const uint64_t salt = dlab_rng_u64(&rng);
+    for (int64_t i = 0; i < p->jobs; i++) {
+        const uint64_t user =
+            p->zipf > 0 ? (uint64_t)dlab_zipf_draw(&zipf, &rng) : dlab_rng_below(&rng, (uint64_t)users);
+        const uint64_t who = dlab_hash_mix(user + salt);
+        const uint64_t hash =
+            dlab_hash_mix((r->adds_labels ? user + salt : who) + dlab_rng_below(&rng, (uint64_t)sets));
+        const uint8_t rank = (uint8_t)(1 + __builtin_clzll(hash << bits | UINT64_C(1) << (bits - 1)));
+        if (rank > registers[hash >> (64 - bits)]) registers[hash >> (64 - bits)] = rank;
+        (void)number_of(&seen, hash);
+        if (ranked) count_user(&t, number_of(&t.users, who));
+        if (i % 64 == 0 && dlab_step(ctx, 16)) return ctx->err.code;
+    }
+    r->m->seen_label_sets = seen.count;
+    r->m->hll_label_sets = hll_estimate(registers, (size_t)1 << bits);
+    r->m->hll_error = r->m->hll_label_sets / seen.count - 1;
+    r->m->top_k_recall = r->m->top_k_share = NAN;
+    if (ranked) judge_top(r, &t);
+    return DLAB_OK;
+}

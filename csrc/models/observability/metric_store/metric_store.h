@@ -1,0 +1,102 @@
+/* A time-series database like Prometheus, in four parts that a model can use one by one.
+ *
+ * head       how many series a set of labels makes over time, and what they cost: expected values.
+ * guards     requests drawn one by one and counted exactly, by HyperLogLog and by Space-Saving.
+ * counters   counters that are scraped, compressed, rolled up and read by rate().
+ * quantiles  latencies of many servers as classic histograms, native histograms and summaries. */
+#ifndef DISTLAB_OBSERVABILITY_METRIC_STORE_METRIC_STORE_H
+#define DISTLAB_OBSERVABILITY_METRIC_STORE_METRIC_STORE_H
+#include <distlab/model.h>
+
+#define DLAB_TSDB_TYPES(X) \
+    X(DLAB_TSDB_COUNTER, "counter") X(DLAB_TSDB_CLASSIC, "classic") X(DLAB_TSDB_NATIVE, "native")
+enum { DLAB_TSDB_TYPES(DLAB_CODE) };
+enum { DLAB_TSDB_HEAD_TABLE, DLAB_TSDB_SCRAPES_TABLE };
+#define DLAB_TSDB_ROLLUP_RETENTION (365 * 86400.0) /* the default */
+
+typedef struct dlab_tsdb_label {
+    dlab_name name;
+    int64_t values;
+    bool target;
+} dlab_tsdb_label;
+
+typedef struct dlab_tsdb_sample {
+    double time, value;
+} dlab_tsdb_sample;
+
+typedef struct dlab_tsdb_latency {
+    int64_t server;
+    double latency;
+} dlab_tsdb_latency;
+
+typedef struct dlab_tsdb_head_row {
+    double time, active_series, dead_series, dropped_series, memory;
+} dlab_tsdb_head_row;
+
+typedef struct dlab_tsdb_scrape_row {
+    int64_t server;
+    double time, value, rate;
+} dlab_tsdb_scrape_row;
+
+/* Parameters, as a model holds them: DLAB_GROUP(params, tsdb, dlab_tsdb_fields). */
+typedef struct dlab_tsdb {
+    dlab_ref labels, bounds, counter_samples, request_latencies;
+    int32_t metric_type;
+    int64_t users, pods, top_k, hll_precision, jobs, servers, slow_servers, drifted_servers, scrapes;
+    double zipf, arrival_rate, duration, rollout_rate, block_duration, series_limit, memory_limit;
+    double bytes_per_series, bytes_per_sample, retention, rollup, rollup_retention;
+    double query_range, series_read_time, sample_read_time, series_price, storage_price;
+    double scrape_interval, scrape_jitter, scrape_loss, counter_rate, reset_rate, rate_window;
+    double burst_factor, burst_duration;
+    dlab_distribution service;
+    double slow_factor, load_zipf, drift_factor, quantile;
+} dlab_tsdb;
+
+/* Metrics: DLAB_GROUP(metrics, tsdb, dlab_tsdb_metric_fields). */
+typedef struct dlab_tsdb_metrics {
+    double series_bound, active_series, head_series, dropped_series, memory, time_to_full, ingest_rate;
+    double disk_bytes, monthly_cost, query_time, rollup_query_time;
+    double seen_label_sets, hll_label_sets, hll_error, top_k_recall, top_k_share;
+    dlab_ratio shown_rate, naive_rate, rate_missing, encoded_bytes;
+    double rate_error, peak_rate, rollup_peak_rate;
+    double true_quantile, classic_quantile, native_quantile, averaged_quantile, weighted_quantile;
+    double max_quantile, native_buckets;
+} dlab_tsdb_metrics;
+
+/* One run: its inputs, the mistakes that it makes on purpose, and the promises that it found broken. */
+typedef struct dlab_tsdb_run {
+    const dlab_tsdb *p;
+    dlab_tsdb_metrics *m;
+    dlab_ctx *ctx;
+    bool ignores_resets, averages_histograms, adds_labels;
+    bool negative_rate, outside_bucket, chunk_differs, count_outside_bound;
+    double classic_bounds; /* their number; set by dlab_tsdb_quantiles */
+} dlab_tsdb_run;
+
+extern const dlab_field dlab_tsdb_fields[], dlab_tsdb_metric_fields[];
+extern const dlab_table dlab_tsdb_outputs[];
+
+/* The rows of a table parameter that is not empty. */
+#define DLAB_TSDB_ROWS(type, pool, ref) ((const type *)(pool)->tables[(ref).table].rows + (ref).first)
+
+/* Do the parameters fit together? */
+int dlab_tsdb_check(const dlab_tsdb *p, const dlab_pool *pool, dlab_error *err);
+
+/* The number of label sets without the user label; *targets is the part that the target labels make. */
+double dlab_tsdb_label_sets(const dlab_tsdb *p, const dlab_pool *pool, double *targets);
+
+/* The expected number of different label sets among `jobs` requests; NaN after an error. */
+double dlab_tsdb_occupancy(const dlab_tsdb *p, dlab_ctx *ctx);
+
+/* The four parts. The head comes last: it uses the sizes of samples and histograms that the others found. */
+int dlab_tsdb_guards(dlab_tsdb_run *r);
+int dlab_tsdb_counters(dlab_tsdb_run *r);
+int dlab_tsdb_quantiles(dlab_tsdb_run *r);
+int dlab_tsdb_head(dlab_tsdb_run *r);
+
+/* Compress 1 to DLAB_TSDB_CHUNK samples, with times in whole ms, and decode them again. Returns the number of
+ * bytes, or 0 if other samples came out. */
+enum { DLAB_TSDB_CHUNK = 120 };
+size_t dlab_tsdb_compress(const dlab_tsdb_sample *samples, size_t n);
+
+#endif

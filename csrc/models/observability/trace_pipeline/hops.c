@@ -1,0 +1,194 @@
+/* The context on its way down a tree of calls. A hop hands on the fields of a traceparent header; writing and
+ * reading its text would change none of them. A service that gets no valid one starts a new trace, and loses
+ * tracestate and baggage as well. */
+#include "models/observability/trace_pipeline/trace_pipeline.h"
+
+enum { CURRENT = -1 }; /* beside the old libraries */
+
+static bool chance(dlab_rng *rng, double probability) { return dlab_rng_unit(rng) < probability; }
+
+static const char *text_of(const tracing *t, dlab_phrase phrase)
+{
+    return (const char *)t->ctx->pool->tables[phrase.table].rows + phrase.first;
+}
+
+static bool is_accepted(const tracing *t, const dlab_traceparent *context)
+{
+    return t->bugs.zero_id_accepted || dlab_traceparent_is_valid(context);
+}
+
+static bool incoming(const tracing *t, dlab_traceparent *out)
+{
+    const dlab_phrase header = t->p->traceparent;
+    return header.count > 0 && (t->bugs.zero_id_accepted ? dlab_traceparent_scan : dlab_traceparent_parse)(
+                                   text_of(t, header), header.count - 1, out);
+}
+
+void dlab_tracing_open(tracing *t)
+{
+    const dlab_phrase state = t->p->tracestate;
+    dlab_traceparent context;
+    char passed[DLAB_TRACESTATE_MAX + 1] = "";
+    dlab_stream(t->ctx, &t->hop_rng, dlab_purpose_of("observability.tracing.hops"), 0);
+    dlab_stream(t->ctx, &t->id_rng, dlab_purpose_of("observability.tracing.ids"), 0);
+    dlab_stream(t->ctx, &t->sample_rng, dlab_purpose_of("observability.tracing.sampler"), 0);
+    t->rate = t->p->sample_rate;
+    t->window_end = t->p->adapt_interval;
+    if (t->p->traceparent.count == 0) return;
+    const bool valid = incoming(t, &context), has_state = valid && state.count > 0;
+    dlab_ratio_add(&t->m->header_accepted, valid, 1);
+    dlab_ratio_add(&t->m->tracestate_entries,
+                   has_state ? dlab_tracestate_forward(text_of(t, state), state.count - 1, passed) : 0, 1);
+    while (passed[t->state_bytes] != '\0') t->state_bytes++;
+}
+
+/* At the end of each window, choose the rate that would have met the target in it. */
+static void adapt(tracing *t, double now)
+{
+    const double length = t->p->adapt_interval;
+    if (now >= t->window_end) {
+        t->rate = fmin(1, t->p->target_traces * length / fmax(t->window_count, 1));
+        t->window_end = (floor(now / length) + 1) * length;
+        t->window_count = 0;
+    }
+    t->window_count++;
+}
+
+static void new_id(tracing *t, tracing_call *c)
+{
+    const int64_t bits = t->p->id_bits;
+    do c->context.low = dlab_rng_u64(&t->id_rng) >> (bits < 64 ? 64 - bits : 0);
+    while (c->context.low == 0);
+    c->context.high = bits > 64 ? dlab_rng_u64(&t->id_rng) >> (128 - bits) : 0;
+    c->new_trace = true;
+    if (bits <= 64) (void)dlab_buffer_push(&t->ids, t->ctx->arena.memory, &c->context.low, 1, &t->ctx->err);
+}
+
+/* Does the service record? `follow`: it has a valid parent, whose flag is in the context. `share`: of the
+ * spans that it keeps of its own accord. */
+static inline bool decide(tracing *t, const tracing_call *c, bool follow, double *share)
+{
+    const dlab_tracing_params *p = t->p;
+    const bool inner = c->is.parent != 0;
+    *share = 1;
+    if (follow && p->sampling != TRACING_CONSISTENT && p->sampling != TRACING_INDEPENDENT)
+        return (c->context.flags & DLAB_TRACE_SAMPLED) != 0;
+    const double rate = p->sampling == TRACING_TAIL               ? 1
+                        : inner && isfinite(p->inner_sample_rate) ? p->inner_sample_rate
+                                                                  : t->rate;
+    *share = rate;
+    if (inner && !follow && p->restart_policy != TRACING_SAMPLE) return p->restart_policy == TRACING_ALWAYS;
+    /* OpenTelemetry's consistent sampling keeps a span if the last 56 bits of the id reach a threshold. */
+    if (p->sampling == TRACING_CONSISTENT)
+        return (double)(int64_t)(c->context.low << 8 >> 11) >= (1 - rate) * 0x1p53;
+    return chance(&t->sample_rng, rate);
+}
+
+/* The library of the service that a call goes to, if that is an old one. */
+static int32_t library_of(const dlab_tracing_params *p, const tracing_call *c)
+{
+    const bool old =
+        (uint64_t)(c->is.service - p->old_first) < (uint64_t)p->old_services && c->is.parent != 0;
+    return old ? p->old_library : CURRENT;
+}
+
+static bool records_nothing(int32_t library)
+{
+    return library == TRACING_SILENT || library == TRACING_ZERO_ID;
+}
+
+/* One hop; true if the service gets a valid context. */
+static bool carry(tracing *t, const tracing_call *caller, tracing_call *c, int32_t library,
+                  size_t state_bytes)
+{
+    const dlab_tracing_params *p = t->p;
+    const int32_t sender = library_of(p, caller);
+    const bool own_rate = c->asynchronous && isfinite(p->async_propagate);
+    const bool sent = chance(&t->hop_rng, own_rate ? p->async_propagate : p->propagate);
+    const bool cleared = chance(&t->hop_rng, p->flag_loss) || sender == TRACING_CLEAR_FLAG;
+    if (!sent || sender == TRACING_SILENT) return false;
+    dlab_traceparent context = { caller->context.high, caller->context.low, (uint64_t)c->is.span,
+                                 caller->sampled && !cleared };
+    if (sender == TRACING_ZERO_ID) context.high = context.low = context.flags = 0;
+    const bool baggage = caller->has_baggage && p->baggage <= p->baggage_limit;
+    const double baggage_bytes = baggage ? p->baggage : 0;
+    t->m->baggage_bytes.num += baggage_bytes;
+    t->m->header_bytes.num += (double)(DLAB_TRACEPARENT_BYTES + (int)state_bytes) + baggage_bytes;
+    if (library == TRACING_RESTART || records_nothing(library) || !is_accepted(t, &context)) return false;
+    c->context = context;
+    c->has_baggage = baggage;
+    return true;
+}
+
+static void begin_request(tracing *t, tracing_call *root)
+{
+    const bool follow = root->is.trace == 1 && incoming(t, &root->context);
+    double share;
+    if (t->p->sampling == TRACING_ADAPTIVE) adapt(t, root->is.start);
+    if (!follow) new_id(t, root);
+    root->new_trace = root->has_baggage = root->continued = true;
+    root->sampled = root->kept[TRACING_SERVER] = decide(t, root, follow, &share);
+    dlab_ratio_add(&t->m->estimated_requests, !root->sampled ? 0 : share > 0 ? 1 / share : 1, 1);
+}
+
+static void record(dlab_histogram *h, double seconds)
+{
+    dlab_histogram_record(h, dlab_ns(seconds < 1e9 ? seconds : 1e9));
+}
+
+/* Count what is true of a request. Whatever is stored of it is added to these ratios later. */
+static void count_request(tracing *t, const tracing_call *calls, size_t count)
+{
+    dlab_tracing_metrics *m = t->m;
+    double last = calls[0].is.end;
+    int64_t hops = 0, recorded = 0, reached = 0;
+    bool intact = true, failed = false;
+    for (const tracing_call *c = calls; c < calls + count; c++) {
+        failed |= tracing_failed(c, TRACING_CLIENT) || tracing_failed(c, TRACING_SERVER);
+        recorded += c->kept[TRACING_CLIENT] + c->kept[TRACING_SERVER];
+        if (c->is.finished > last) last = c->is.finished;
+        if (!tracing_has_side(c, TRACING_SERVER)) continue;
+        if ((c->context.high | c->context.low) == 0) dlab_break(&m->invariants, TRACING_VALID_IDS);
+        if (c == calls) continue;
+        hops++;
+        intact &= !c->new_trace;
+        reached += c->has_baggage;
+    }
+    if (t->p->baggage > 0) m->baggage_reach.num += (double)reached, m->baggage_reach.den += (double)hops;
+    dlab_ratio_add(&m->intact_ratio, intact, 1);
+    dlab_ratio_add(&m->hops, (double)hops, 1);
+    dlab_ratio_add(&m->tracing_overhead, (double)recorded * t->p->span_cost, 1);
+    m->errors_kept.den += failed;
+    record(&m->completion_time, last - calls[0].is.start);
+    if (t->system->topology.count == 0 && calls[0].is.status == DLAB_CALL_OK)
+        record(&m->latency, calls[0].is.end - calls[0].is.start);
+}
+
+int dlab_tracing_propagate(tracing *t, tracing_call *calls, size_t count)
+{
+    begin_request(t, calls);
+    bool any = calls[0].sampled;
+    for (tracing_call *c = calls + 1; c < calls + count; c++) {
+        const tracing_call *caller = &calls[c->up];
+        double share;
+        c->kept[TRACING_CLIENT] = caller->kept[TRACING_SERVER] && !isnan(c->is.end);
+        if (!tracing_has_side(c, TRACING_SERVER)) continue;
+        const bool has_state = c->is.trace == 1 && caller->context.low == calls[0].context.low;
+        const int32_t library = library_of(t->p, c);
+        c->continued = carry(t, caller, c, library, has_state ? t->state_bytes : 0);
+        if (!c->continued || t->bugs.new_id_per_hop) new_id(t, c);
+        c->sampled = !records_nothing(library) && decide(t, c, c->continued, &share);
+        any |= c->kept[TRACING_SERVER] = c->sampled;
+    }
+    count_request(t, calls, count);
+    if (dlab_step(t->ctx, count) || !any) return t->ctx->err.code;
+    for (tracing_call *c = calls; c < calls + count; c++) {
+        c->kept[TRACING_SERVER] &= !isnan(c->is.finished); /* a span is exported when it ends */
+        c->trace[TRACING_CLIENT] = calls[c->up].trace[TRACING_SERVER];
+        c->trace[TRACING_SERVER] = c->new_trace ? ++t->traces : c->trace[TRACING_CLIENT];
+    }
+    if (count > t->largest) t->largest = count;
+    if (t->calls.count + count > t->calls.capacity && dlab_tracing_reserve(t, 1, count))
+        return t->ctx->err.code;
+    return dlab_buffer_push(&t->calls, t->ctx->arena.memory, calls, count, &t->ctx->err);
+}

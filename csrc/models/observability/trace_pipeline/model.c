@@ -1,0 +1,225 @@
+/* What does distributed tracing show of what really happened? Requests cause trees of calls. Their context
+ * can be lost on the way, samplers keep a part of the spans, queues and buffers overflow, and clocks
+ * disagree. The model knows the true trees, and scores the stored traces against them.
+ *
+ * trace_pipeline.h describes the stages.
+ *
+ * A default run takes about 5 times as long as a loop written for it (benchmarks/loops): half of the time
+ * grows the trees, and half carries the context. The loop keeps a time and two bits of each call in a
+ * chain, and draws two numbers. Here a call is a whole span, in a tree of any shape or from a graph of
+ * services, for any sampler and library. It draws four numbers, two of them for events of probability 0, so
+ * that runs which differ in these probabilities share all other draws. */
+#include <stdio.h>
+#include <string.h>
+
+#include <distlab/real.h>
+
+#include "engine/base/distribution_internal.h"
+#include "models/observability/trace_pipeline/trace_pipeline.h"
+
+#define BUGS(X)                                                                                              \
+    X(NONE, "none", "The pipeline as it should be.", NULL, NULL)                                             \
+    X(NEW_TRACE_ID_PER_HOP, "new_trace_id_per_hop",                                                          \
+      "Every service makes a new trace id, not only a new span id.", "theory.intact_ratio",                  \
+      "jobs=500 reps=10")                                                                                    \
+    X(ZERO_ID_ACCEPTED, "zero_id_accepted", "Services continue a trace whose id is all zeros.", "valid_ids", \
+      "old_services=1 old_library=zero_id jobs=100")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_tracing_params tracing;
+    dlab_traced_system system;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_tracing_metrics tracing;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, tracing, dlab_tracing_fields),
+    DLAB_GROUP(params, system, dlab_traced_system_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, tracing, dlab_tracing_metric_fields),
+                                            DLAB_END };
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    tracing t = { .system = &p->system,
+                  .p = &p->tracing,
+                  .m = &((metrics *)metrics_)->tracing,
+                  .ctx = ctx,
+                  .bugs = { .new_id_per_hop = p->bug == BUG_NEW_TRACE_ID_PER_HOP,
+                            .zero_id_accepted = p->bug == BUG_ZERO_ID_ACCEPTED },
+                  .calls = { .row_size = sizeof(tracing_call) },
+                  .ids = { .row_size = sizeof(uint64_t) } };
+    dlab_tracing_open(&t);
+    if (!dlab_tracing_trees(&t)) (void)dlab_tracing_finish(&t);
+    dlab_buffer_free(&t.calls, ctx->arena.memory);
+    dlab_buffer_free(&t.ids, ctx->arena.memory);
+    return ctx->err.code;
+}
+
+static double services_of(const params *p)
+{
+    const uint32_t rows = p->system.topology.count;
+    return rows > 0 ? rows : dlab_tracing_hops(p->tracing.depth, p->system.fanout);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const dlab_tracing_params *p = &((const params *)params_)->tracing;
+    const dlab_traced_system *s = &((const params *)params_)->system;
+    const double services = services_of(params_);
+    if (s->topology.count > 0) {
+        if (dlab_call_graph_check(pool->tables[s->topology.table].rows, s->topology.count, s->faults, pool,
+                                  err))
+            return err->code;
+    } else if (services > TRACING_CALLS_MAX) {
+        return dlab_fail(err, DLAB_EINVAL,
+                         "depth = %lld and fanout = %lld give more than %d calls per request",
+                         (long long)p->depth, (long long)s->fanout, TRACING_CALLS_MAX);
+    } else if (s->workload.load != DLAB_LOAD_OPEN || s->faults.count > 0) {
+        return dlab_fail(err, DLAB_EINVAL, "faults, and any load other than open, need a topology");
+    }
+    if (p->old_services > 0 && (double)(p->old_first + p->old_services) > services)
+        return dlab_fail(err, DLAB_EINVAL, "old_first + old_services = %lld is above the %.0f services",
+                         (long long)(p->old_first + p->old_services), services);
+    if (p->sampling == TRACING_CONSISTENT && p->id_bits < 56)
+        return dlab_fail(err, DLAB_EINVAL, "sampling = consistent needs id_bits of at least 56, got %lld",
+                         (long long)p->id_bits);
+    if (p->export_queue > 0 && p->export_batch > p->export_queue)
+        return dlab_fail(err, DLAB_EINVAL, "export_batch = %lld is above export_queue = %lld",
+                         (long long)p->export_batch, (long long)p->export_queue);
+    return dlab_workload_check(&s->workload, pool, err);
+}
+
+/* The first number or choice among the names in `list` that differs from its default. */
+static const char *changed(const dlab_field *f, const void *row, const char *list)
+{
+    for (; f->name != NULL; f++) {
+        const void *at = (const char *)row + f->offset;
+        const double value = f->type == DLAB_DOUBLE   ? *(const double *)at
+                             : f->type == DLAB_INT    ? (double)*(const int64_t *)at
+                             : f->type == DLAB_CHOICE ? *(const int32_t *)at
+                                                      : f->dflt;
+        char word[64];
+        (void)snprintf(word, sizeof word, " %s ", f->name);
+        if (value != f->dflt && strstr(list, word) != NULL) return f->name;
+    }
+    return NULL;
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_tracing_params *p = &((const params *)params_)->tracing;
+    const dlab_traced_system *s = &((const params *)params_)->system;
+    const struct {
+        bool holds;
+        const char *names, *condition;
+    } unused[] = {
+        { s->topology.count > 0, " depth error_share ", "with a topology" },
+        { p->sampling != TRACING_TAIL,
+          " decision_wait buffer_traces slow_trace collectors collector_routing ", "unless sampling = tail" },
+        { p->sampling == TRACING_TAIL, " inner_sample_rate ", "with sampling = tail" },
+        { p->sampling != TRACING_ADAPTIVE, " target_traces adapt_interval ", "unless sampling = adaptive" },
+    };
+    const char *name;
+    for (size_t k = 0; k < sizeof unused / sizeof unused[0]; k++)
+        if (unused[k].holds && (name = changed(dlab_tracing_fields, p, unused[k].names)) != NULL)
+            return snprintf(text, size, "%s has no effect %s", name, unused[k].condition) > 0;
+    if (p->tracestate.count > 0 && p->traceparent.count == 0)
+        return snprintf(text, size, "tracestate has no effect without traceparent") > 0;
+    if (s->topology.count > 0 && fabs(dlab_distribution_mean(&p->async_delay, pool) - 0.1) > 1e-12)
+        return snprintf(text, size, "async_delay has no effect with a topology") > 0;
+    name = s->topology.count > 0 ? changed(dlab_traced_system_fields, s, " fanout call_order ") : NULL;
+    if (s->topology.count > 0 && s->delay.kind >= 0) name = "delay";
+    if (s->topology.count > 0 && fabs(dlab_distribution_mean(&s->service, pool) - 0.01) > 1e-12)
+        name = "service";
+    return name != NULL &&
+           snprintf(text, size, "%s has no effect with a topology: make it a column", name) > 0;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    (void)pool;
+    return (double)((const params *)params_)->tracing.jobs * (1 + services_of(params_));
+}
+
+static const char *const theory_columns[] = { "intact_ratio", "complete_ratio", "any_error_kept",
+                                              "any_id_collision", NULL };
+
+/* Is an export queue too large to overflow? A host has at most fanout + 1 spans of a request. */
+static bool drops_nothing(const dlab_tracing_params *p, const dlab_traced_system *s)
+{
+    const double spans = (double)s->fanout + 1, batch = (double)p->export_batch;
+    if (p->export_queue == 0 || spans * (double)p->jobs <= (double)p->export_queue) return true;
+    return s->workload.profile == DLAB_PROFILE_STEADY && s->workload.arrival_times.count == 0 &&
+           p->export_queue >= 2 * p->export_batch &&
+           4 * spans * (4 + s->workload.arrival_rate * p->export_time) < batch;
+}
+
+/* The hops of a synthetic tree fail independently, so all h of them work with probability q^h. */
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const dlab_tracing_params *p = &((const params *)params_)->tracing;
+    const dlab_traced_system *s = &((const params *)params_)->system;
+    const double hops = services_of(params_), n = (double)p->jobs, rate = p->sample_rate;
+    const double inner = isfinite(p->inner_sample_rate) ? p->inner_sample_rate : rate;
+    const double q =
+        p->propagate +
+        (isfinite(p->async_propagate) ? p->async_share * (p->async_propagate - p->propagate) : 0);
+    for (int k = 0; k < 4; k++) values[k] = NAN;
+    if (!dlab_assume(ctx, s->topology.count == 0 && p->old_services == 0 && p->traceparent.count == 0, NULL,
+                     "a synthetic call tree without old_services or a given traceparent"))
+        return DLAB_OK;
+    dlab_explain_nan(ctx, "any_id_collision",
+                     "that every hop propagates the context, and ids of at most 64 bits with 50 times as "
+                     "many values as traces");
+    values[0] = dlab_pow(q, hops);
+    const double ids = dlab_pow(2, (double)p->id_bits) - 1;
+    /* The birthday problem, with two terms of the series of the logarithm. */
+    if (q == 1 && p->id_bits <= 64 && n < ids / 50)
+        values[3] = -expm1(-n * (n - 1) / (2 * ids) * (1 + (2 * n - 1) / (6 * ids)));
+    if (!dlab_assume(ctx, drops_nothing(p, s), NULL,
+                     "an export_queue that holds all spans of the run, or two batches that steady arrivals "
+                     "are far from filling during an export"))
+        return DLAB_OK;
+    dlab_explain_nan(ctx, "complete_ratio", "head, consistent or independent sampling");
+    dlab_explain_nan(ctx, "any_error_kept", "head sampling whose decision reaches every hop");
+    if (p->sampling == TRACING_HEAD) values[1] = values[0] * rate * dlab_pow(1 - p->flag_loss, hops);
+    if (p->sampling == TRACING_CONSISTENT) values[1] = values[0] * fmin(rate, inner);
+    if (p->sampling == TRACING_INDEPENDENT) values[1] = values[0] * rate * dlab_pow(inner, hops);
+    if (p->sampling == TRACING_HEAD && q == 1 && (p->flag_loss == 0 || p->async_share == 0))
+        values[2] = dlab_law_any(rate * p->error_share, n);
+    return DLAB_OK;
+}
+
+const dlab_model dlab_observability_trace_pipeline = {
+    DLAB_DESCRIPTOR,
+    .name = "observability.trace_pipeline",
+    .headline = "x=propagate y=intact_ratio jobs=5000",
+    .title = "Distributed tracing: propagation, sampling and the critical path",
+    .doc =
+        "Requests cause trees of calls, synthetic ones or those of a simulated graph of services. A W3C "
+        "trace "
+        "context travels with them and can get lost. Spans are sampled at the head or the tail, wait in "
+        "export queues and carry the times of skewed clocks. The stored traces are scored against the truth.",
+    .leaves_out =
+        "span links, retries of exports, the delay that tracing adds to requests, and the merging of "
+        "traces whose ids collide",
+    .source =
+        "Sigelman et al., Dapper (2010); W3C Trace Context; OpenTelemetry specification and tail sampling "
+        "processor; Zhang et al., CRISP (USENIX ATC 2022)",
+    .outputs = dlab_tracing_outputs,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    DLAB_THEORY,
+};

@@ -1,0 +1,244 @@
+/* The trees of calls. In a synthetic tree every call goes to a service of its own, numbered level by level,
+ * which works, then makes its calls, and never has a queue. With a topology they come from the simulation of
+ * services.graph, with its queues, timeouts, retries and faults. */
+#include <distlab/sampler_inline.h>
+
+#include "models/observability/trace_pipeline/trace_pipeline.h"
+
+enum { GAPS = 128 }; /* a power of two */
+
+enum { BATCH_CALLS = 1 << 17 }; /* more calls than before wait for the next batch: at least these */
+
+double dlab_tracing_hops(int64_t depth, int64_t fanout)
+{
+    double hops = 0, level = 1;
+    for (int64_t d = 0; d < depth && hops <= 1e15; d++) hops += level *= (double)fanout;
+    return hops;
+}
+
+static int open_hosts(tracing *t, size_t count)
+{
+    dlab_rng rng;
+    t->host_count = count;
+    if ((t->hosts = dlab_alloc(t->ctx, count, sizeof *t->hosts)) == NULL) return t->ctx->err.code;
+    dlab_stream(t->ctx, &rng, dlab_purpose_of("observability.tracing.hosts"), 0);
+    for (size_t h = 0; h < count; h++) {
+        t->hosts[h].offset = t->p->clock_skew * (2 * dlab_rng_unit(&rng) - 1);
+        t->hosts[h].timer = t->p->export_interval * dlab_rng_unit(&rng);
+    }
+    return dlab_step(t->ctx, count);
+}
+
+typedef struct visit {
+    double there;  /* when the call reached the service or its broker */
+    double worked; /* when the service had done its own work */
+} visit;
+
+typedef struct grower {
+    tracing *t;
+    tracing_call *calls;
+    visit *visits;
+    size_t count;
+    dlab_sampler service, delay, queue;
+    dlab_rng rng;
+} grower;
+
+static inline double transit(grower *g)
+{
+    return g->t->system->delay.kind < 0 ? 0 : dlab_sample_inline(&g->delay, &g->rng);
+}
+
+/* Call k arrives, and its service works. */
+static inline void arrive(grower *g, size_t k, double time)
+{
+    dlab_graph_span *is = &g->calls[k].is;
+    is->arrived = is->began = time;
+    is->finished = g->visits[k].worked = time + (k == 0 ? 0 : dlab_sample_inline(&g->service, &g->rng));
+}
+
+/* Walk through the tree, depth first. A service is finished when its work and all its calls are. */
+static void grow(grower *g, double start)
+{
+    const dlab_traced_system *o = g->t->system;
+    const size_t fanout = (size_t)o->fanout;
+    const double async_share = g->t->p->async_share;
+    tracing_call *const calls = g->calls;
+    calls[0].is.start = start;
+    arrive(g, 0, start);
+    for (size_t k = 0, next = 1;;) {
+        tracing_call *c = &calls[k];
+        if (next <= (k + 1) * fanout && next < g->count) { /* k makes its next call */
+            const bool asynchronous = dlab_rng_unit(&g->rng) < async_share;
+            calls[next].asynchronous = asynchronous;
+            calls[next].is.start =
+                o->call_order == DLAB_CALLS_PARALLEL ? g->visits[k].worked : c->is.finished;
+            const double there = g->visits[next].there = calls[next].is.start + transit(g);
+            arrive(g, next, there + (asynchronous ? dlab_sample_inline(&g->queue, &g->rng) : 0));
+            k = next;
+            next = k * fanout + 1;
+        } else if (k > 0) { /* k replies; a broker acknowledges at once */
+            c->is.end = (c->asynchronous ? g->visits[k].there : c->is.finished) + transit(g);
+            if (c->is.end > calls[c->up].is.finished) calls[c->up].is.finished = c->is.end;
+            next = k + 1;
+            k = c->up;
+        } else {
+            c->is.end = c->is.finished;
+            return;
+        }
+    }
+}
+
+/* The callers see an error too, up to the first asynchronous hop. */
+static void fail(tracing_call *calls, size_t k)
+{
+    for (;; k = calls[k].up) {
+        calls[k].is.outcome = DLAB_CALL_ERROR;
+        if (calls[k].asynchronous) return;
+        calls[k].is.status = DLAB_CALL_ERROR;
+        if (k == 0) return;
+    }
+}
+
+/* All requests have the same tree. */
+static void shape(grower *g)
+{
+    g->calls[0].is.replica = -1;
+    for (uint32_t k = 1; k < g->count; k++)
+        g->calls[k] = (tracing_call){ .is = { .service = k - 1, .attempt = 1 },
+                                      .up = (uint32_t)((k - 1) / g->t->system->fanout),
+                                      .host = k };
+}
+
+/* Number the calls for another request, and forget what became of the last one. */
+static void renew(grower *g, int64_t request)
+{
+    const int64_t first = (request - 1) * (int64_t)g->count + 1;
+    for (tracing_call *c = g->calls, *end = c + g->count; c < end; c++) {
+        c->is.trace = request;
+        c->is.span = first + c->host;
+        c->is.parent = c->host > 0 ? first + c->up : 0;
+        c->is.status = c->is.outcome = DLAB_CALL_OK;
+        c->context = (dlab_traceparent){ 0 };
+        c->trace[TRACING_SERVER] = 0;
+        c->has_baggage = c->new_trace = false;
+    }
+}
+
+static int synthetic(tracing *t)
+{
+    const dlab_traced_system *s = t->system;
+    dlab_ctx *ctx = t->ctx;
+    grower g = { .t = t, .count = 1 + (size_t)dlab_tracing_hops(t->p->depth, s->fanout) };
+    dlab_arrivals arrivals;
+    dlab_stream(ctx, &g.rng, dlab_purpose_of("observability.tracing.trees"), 0);
+    if ((g.calls = dlab_alloc(ctx, g.count, sizeof *g.calls)) == NULL ||
+        (g.visits = dlab_alloc(ctx, g.count, sizeof *g.visits)) == NULL || open_hosts(t, g.count) ||
+        dlab_arrivals_open(&arrivals, &s->workload, ctx) ||
+        dlab_sampler_init(&g.service, &s->service, ctx->pool, 0, &ctx->arena, &ctx->err) ||
+        dlab_sampler_init(&g.queue, &t->p->async_delay, ctx->pool, 0, &ctx->arena, &ctx->err) ||
+        dlab_sampler_init_optional(&g.delay, &s->delay, ctx->pool, &ctx->arena, &ctx->err))
+        return ctx->err.code;
+    /* Gaps are drawn ahead where that cannot fail or cost steps. */
+    const int64_t ahead = arrivals.steady ? GAPS : 1;
+    int64_t gaps[GAPS];
+    const bool tail = t->p->sampling == TRACING_TAIL;
+    size_t batch = BATCH_CALLS;
+    if (tail && t->p->old_services == 0 && dlab_tracing_reserve(t, (double)t->p->jobs, g.count))
+        return ctx->err.code;
+    shape(&g);
+    for (int64_t r = 0, now = 0; r < t->p->jobs; r++) {
+        const int64_t at = r & (ahead - 1), left = t->p->jobs - r;
+        if (at == 0 && dlab_arrivals_fill(&arrivals, ctx, gaps, (size_t)(left < ahead ? left : ahead))) break;
+        const int64_t gap = gaps[at];
+        if (gap > INT64_MAX / 2 - now)
+            return dlab_fail(&ctx->err, DLAB_ELIMIT, "simulated time passes 146 years after %lld requests",
+                             (long long)r);
+        now += gap;
+        if (!tail && t->calls.count >= batch) {
+            if (dlab_tracing_collect(t, dlab_seconds(now)) || dlab_tracing_score(t)) break;
+            batch = t->calls.count + (t->calls.count / 4 > BATCH_CALLS ? t->calls.count / 4 : BATCH_CALLS);
+        }
+        renew(&g, r + 1);
+        grow(&g, dlab_seconds(now));
+        if (dlab_rng_unit(&g.rng) < t->p->error_share) fail(g.calls, 1 + dlab_rng_below(&g.rng, g.count - 1));
+        if (dlab_tracing_propagate(t, g.calls, g.count)) break;
+    }
+    return ctx->err.code;
+}
+
+/* The simulation lists spans in order of time; chain those of each request. Returns the longest chain. */
+static size_t chain(const dlab_graph_span *spans, size_t count, uint32_t *next, uint32_t *place,
+                    uint32_t *last)
+{
+    size_t longest = 1;
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t *before = &last[spans[i].trace];
+        if (spans[i].parent != 0) {
+            next[*before] = i;
+            place[i] = place[*before] + 1;
+            if (place[i] >= longest) longest = place[i] + 1;
+        }
+        *before = i;
+    }
+    return longest;
+}
+
+static int replay(tracing *t, const dlab_graph_span *spans, size_t count, const uint32_t *first_host)
+{
+    dlab_ctx *ctx = t->ctx;
+    dlab_rng rng;
+    uint32_t *next = dlab_alloc(ctx, count, sizeof *next), *place = dlab_alloc(ctx, count, sizeof *place);
+    uint32_t *last = dlab_alloc(ctx, (size_t)t->p->jobs + 1, sizeof *last);
+    if (ctx->err.code) return ctx->err.code;
+    tracing_call *calls = dlab_alloc(ctx, chain(spans, count, next, place, last), sizeof *calls);
+    dlab_stream(ctx, &rng, dlab_purpose_of("observability.tracing.trees"), 0);
+    for (size_t root = 0; root < count && !ctx->err.code; root++) {
+        if (spans[root].parent != 0) continue;
+        size_t n = 1;
+        calls[0] = (tracing_call){ .is = spans[root] };
+        calls[0].is.arrived = calls[0].is.began = spans[root].start;
+        calls[0].is.finished = spans[root].end;
+        for (uint32_t i = next[root]; i != 0; i = next[i])
+            calls[n++] = (tracing_call){ .is = spans[i],
+                                         .up = place[spans[i].parent - 1],
+                                         .host = first_host[spans[i].service] +
+                                                 (uint32_t)(spans[i].replica > 0 ? spans[i].replica : 0),
+                                         .asynchronous = dlab_rng_unit(&rng) < t->p->async_share };
+        (void)dlab_tracing_propagate(t, calls, n);
+    }
+    return ctx->err.code;
+}
+
+static int simulated(tracing *t)
+{
+    const dlab_traced_system *s = t->system;
+    dlab_ctx *ctx = t->ctx;
+    dlab_buffer spans = { .row_size = sizeof(dlab_graph_span) };
+    const dlab_service_options clients = { .call_order = DLAB_CALLS_SEQUENTIAL };
+    dlab_call_graph graph = { .workload = &s->workload,
+                              .requests = t->p->jobs,
+                              .interval = 1,
+                              .faults = s->faults,
+                              .clients = &clients,
+                              .spans = &spans,
+                              .options = { .span_sampling = 1, .spans_max = INT64_MAX } };
+    uint32_t first_host[DLAB_SERVICES_MAX + 1] = { 1 };
+    graph.services = dlab_table_rows(ctx, &dlab_traced_topology, s->topology, &graph.count);
+    if (ctx->err.code) return ctx->err.code;
+    for (size_t i = 0; i < graph.count; i++)
+        first_host[i + 1] = first_host[i] + (uint32_t)dlab_replicas_max(&graph.services[i].has);
+    if (open_hosts(t, first_host[graph.count])) return ctx->err.code;
+
+    /* The graph measures the latency into our histogram, and must not write to our output table. */
+    dlab_call_metrics measured = { .latency = t->m->latency };
+    const uint32_t wanted = ctx->wanted;
+    ctx->wanted = 0;
+    (void)dlab_call_graph_run(&graph, &measured, ctx);
+    ctx->wanted = wanted;
+    t->m->latency = measured.latency;
+    if (!ctx->err.code) (void)replay(t, (const void *)spans.rows, spans.count, first_host);
+    dlab_buffer_free(&spans, ctx->arena.memory);
+    return ctx->err.code;
+}
+
+int dlab_tracing_trees(tracing *t) { return t->system->topology.count > 0 ? simulated(t) : synthetic(t); }

@@ -1,0 +1,115 @@
+/* A path of failures and repairs: each event is drawn from the rates of all blocks (Gillespie, 1977). */
+#include <math.h>
+
+#include "models/queueing/availability_markov/availability_markov.h"
+
+typedef struct place {
+    const dlab_repairable *block;
+    int64_t failed;
+    bool struck, up; /* struck: a common cause has it down */
+    size_t site;
+} place;
+
+typedef struct region {
+    place *places;
+    size_t count;
+    int64_t *broken; /* blocks of each site that are down */
+    int64_t sites_up;
+    dlab_rng rng;
+} region;
+
+static void judge(region *r, place *p)
+{
+    const bool up = !p->struck && p->block->units - p->failed >= p->block->required;
+    if (up == p->up) return;
+    p->up = up;
+    int64_t *const broken = &r->broken[p->site];
+    if (*broken == 0) r->sites_up--;
+    *broken += up ? -1 : 1;
+    if (*broken == 0) r->sites_up++;
+}
+
+static void rates_of(const place *p, double *rates)
+{
+    const dlab_repairable *b = p->block;
+    rates[0] = dlab_repair_failures(b, p->failed);
+    rates[1] = p->failed > 0 ? dlab_repair_repairs(b, p->failed) : 0;
+    rates[2] = p->struck ? 1 / dlab_repair_down(b) : b->common_cause / b->mttf;
+}
+
+/* Draw the state of every block from its steady state. */
+static int begin(region *r, const dlab_repairable *blocks, size_t count, int64_t sites, dlab_ctx *ctx)
+{
+    r->count = count * (size_t)sites;
+    r->places = dlab_alloc(ctx, r->count, sizeof(place));
+    r->broken = dlab_alloc(ctx, (size_t)sites, sizeof(int64_t));
+    if (r->places == NULL || r->broken == NULL) return ctx->err.code;
+    r->sites_up = sites;
+    for (size_t k = 0; k < count; k++) {
+        const dlab_repairable *b = &blocks[k];
+        const double strike = b->common_cause / b->mttf * dlab_repair_down(b);
+        dlab_downtime ignored;
+        double *const states = dlab_alloc(ctx, (size_t)b->units + 1, sizeof(double));
+        if (states == NULL || dlab_repair_steady(b, states, &ignored, ctx)) return ctx->err.code;
+        for (size_t site = 0; site < (size_t)sites; site++) {
+            place *const p = &r->places[site * count + k];
+            *p = (place){ .block = b, .up = true, .site = site };
+            double left = dlab_rng_unit(&r->rng);
+            while (p->failed < b->units && left >= states[p->failed]) left -= states[p->failed++];
+            p->struck = dlab_rng_unit(&r->rng) < strike / (1 + strike);
+            judge(r, p);
+        }
+    }
+    return DLAB_OK;
+}
+
+/* The time to the next event, and that event, unless it comes after `left` seconds. */
+static double advance(region *r, double left)
+{
+    double rates[3], total = 0;
+    for (size_t i = 0; i < r->count; i++) {
+        rates_of(&r->places[i], rates);
+        total += rates[0] + rates[1] + rates[2];
+    }
+    const double time = dlab_rng_exponential(&r->rng) / total;
+    if (time >= left) return left;
+    double mark = dlab_rng_unit(&r->rng) * total;
+    for (size_t i = 0; i < r->count; i++) {
+        place *const p = &r->places[i];
+        rates_of(p, rates);
+        const double sum = rates[0] + rates[1] + rates[2];
+        if (mark >= sum && i + 1 < r->count) {
+            mark -= sum;
+            continue;
+        }
+        if (mark < rates[0]) p->failed++;
+        else if (mark < rates[0] + rates[1]) p->failed--;
+        else p->struck = !p->struck;
+        judge(r, p);
+        break;
+    }
+    return time;
+}
+
+int dlab_repair_simulate(const dlab_repairable *blocks, size_t count, int64_t sites, double duration,
+                         dlab_histogram *outages, dlab_repair_path *out, dlab_ctx *ctx)
+{
+    region r = { .count = 0 };
+    dlab_stream(ctx, &r.rng, dlab_purpose_of("queueing.repair.path"), 0);
+    if (begin(&r, blocks, count, sites, ctx)) return ctx->err.code;
+    *out = (dlab_repair_path){ 0 };
+    /* An outage that the path begins or ends with counts as downtime, but its length is not known. */
+    double now = 0, since = NAN;
+    while (now < duration) {
+        const bool down = r.sites_up == 0;
+        const double time = advance(&r, duration - now);
+        now += time;
+        if (down) out->down += time;
+        if (!down && r.sites_up == 0) since = now, out->outages++;
+        if (down && r.sites_up > 0 && !isnan(since))
+            dlab_histogram_record(outages, (int64_t)((now - since) * 1e9));
+        if (dlab_step(ctx, 1 + r.count / 20)) return ctx->err.code;
+    }
+    out->down = fmin(out->down, duration);
+    return DLAB_OK;
+}

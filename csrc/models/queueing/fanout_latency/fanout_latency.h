@@ -1,0 +1,149 @@
+/* A request that sends `fanout` calls at the same time and waits for `wait_for` of their replies. A call that
+ * takes long may get a copy on another server (hedging); its latency is that of the first reply.
+ *
+ * Servers are idle (utilisation = 0: every call is a draw, and order statistics describe it exactly), or each
+ * call goes to one of `replicas` servers with a queue of their own.
+ *
+ * Correlation. A request has a common latency C, drawn as any other. Each call, copies included, takes C with
+ * probability sqrt(correlation) and a value of its own otherwise. So every call has the latency distribution
+ * that was asked for, any two of a request have this correlation, and given C they are independent, which
+ * keeps the order statistics exact.
+ *
+ * Sources: David and Nagaraja, Order Statistics (2003), chapter 2; Dean and Barroso, The Tail at Scale (CACM
+ * 56(2), 2013) for hedged and tied requests; Nelson and Tantawi (IEEE Trans. Computers 37(6), 1988) for
+ * queues that share their arrivals. */
+#ifndef DISTLAB_QUEUEING_FANOUT_LATENCY_FANOUT_LATENCY_H
+#define DISTLAB_QUEUEING_FANOUT_LATENCY_FANOUT_LATENCY_H
+#include <distlab/model.h>
+
+/* What ends the work on the slower copy. */
+#define DLAB_FANOUT_CANCELS(X)                                                 \
+    X(DLAB_CANCEL_NONE, "none")   /* nothing: both are served to the end */    \
+    X(DLAB_CANCEL_REPLY, "reply") /* the first reply, waiting or in service */ \
+    X(DLAB_CANCEL_START, "start") /* tied: the start of the other one, while it waits */
+enum { DLAB_FANOUT_CANCELS(DLAB_CODE) };
+
+enum { DLAB_FANOUT_MAX = 100000, DLAB_FANOUT_REPLICAS_MAX = 10000 };
+
+/* Parameters, as a model holds them: DLAB_GROUP(params, fanout, dlab_fanout_fields). */
+typedef struct dlab_fanout_params {
+    int64_t fanout, wait_for; /* wait_for 0: all */
+    dlab_distribution service;
+    double work, correlation;
+    double utilisation;
+    int64_t replicas, slow_replicas;
+    double slow_factor;
+    double hedge_after, hedge_quantile, hedge_budget; /* INFINITY: off */
+    int32_t cancel;
+    double cancel_delay;
+    double deadline, slow_share;
+    int64_t jobs;
+    double warmup_fraction;
+} dlab_fanout_params;
+
+extern const dlab_field dlab_fanout_fields[];
+
+typedef struct dlab_fanout_metrics {
+    dlab_histogram latency, call_latency;
+    dlab_ratio slow, success_ratio, completeness, straggling;
+    dlab_ratio extra_load, server_time, busy;
+} dlab_fanout_metrics;
+
+extern const dlab_field dlab_fanout_metric_fields[];
+
+/* One call, or its copy; times count from the start of the request. */
+#define DLAB_FANOUT_OUTCOMES(X) \
+    X(DLAB_CALL_FIRST, "first") X(DLAB_CALL_LATE, "late") X(DLAB_CALL_CANCELLED, "cancelled")
+enum { DLAB_FANOUT_OUTCOMES(DLAB_CODE) };
+typedef struct dlab_fanout_call {
+    int64_t request, call, copy, server;
+    double arrival, sent, start, end;
+    int32_t outcome;
+} dlab_fanout_call;
+enum { DLAB_FANOUT_CALLS_TABLE };
+extern const dlab_table dlab_fanout_outputs[];
+
+/* One run: derived numbers, streams and where the results go. Times are whole nanoseconds. */
+typedef struct dlab_fanout {
+    const dlab_fanout_params *p;
+    dlab_fanout_metrics *m;
+    dlab_ctx *ctx;
+    int64_t calls, needed; /* of a request: sent, and replies waited for */
+    dlab_sampler service;
+    int64_t work;        /* of each call, in addition to the service */
+    double common_share; /* probability that a call takes the common latency */
+    int64_t hedge_after; /* INT64_MAX: no copies */
+    int64_t cancel_delay, deadline, slow_after;
+    double tokens, tokens_max;             /* copies that the budget allows now */
+    dlab_rng choices;                      /* of replicas */
+    dlab_rng first, second, common, coin;  /* services of calls and of copies; who takes the common one */
+    bool common_per_call, copies_are_free; /* planted bugs */
+} dlab_fanout;
+
+/* Prepare a run. */
+int dlab_fanout_open(dlab_fanout *f, const dlab_fanout_params *p, dlab_fanout_metrics *m, dlab_ctx *ctx);
+
+/* The service times of all calls of the next request; *common: the one they share. */
+void dlab_fanout_draw(dlab_fanout *f, int64_t *services, int64_t *common);
+
+/* The service time of a copy. */
+int64_t dlab_fanout_draw_copy(dlab_fanout *f, int64_t common);
+
+/* The replica that a call goes to, and one for its copy. */
+int64_t dlab_fanout_choose(dlab_fanout *f);
+int64_t dlab_fanout_choose_other(dlab_fanout *f, int64_t replica);
+
+/* The time that a call takes on this replica. */
+int64_t dlab_fanout_slowed(const dlab_fanout *f, int64_t service, int64_t replica);
+
+/* Copies that an untouched budget allows at once. */
+double dlab_fanout_budget(const dlab_fanout_params *p);
+
+/* A request adds to the budget; a copy takes from it, or is not sent. */
+void dlab_fanout_earn(dlab_fanout *f);
+bool dlab_fanout_spend(dlab_fanout *f);
+
+/* All latencies of one request are known: count it. */
+void dlab_fanout_count(dlab_fanout *f, const int64_t *latencies);
+
+/* Run all requests on idle servers, on servers with queues and no copies, or event by event. */
+int dlab_fanout_by_draws(dlab_fanout *f);
+int dlab_fanout_by_recursion(dlab_fanout *f);
+int dlab_fanout_by_events(dlab_fanout *f);
+
+/* Requests per second that keep the servers as busy as `utilisation` says, before copies. */
+double dlab_fanout_rate(const dlab_fanout_params *p, const dlab_pool *pool);
+
+/* A quantile of the time that a single call without a copy takes on idle servers. */
+double dlab_fanout_call_quantile(const dlab_fanout_params *p, const dlab_pool *pool, double q);
+
+/* The share of calls to idle servers that get a copy, without a budget. */
+double dlab_fanout_copies(const dlab_fanout_params *p, const dlab_pool *pool);
+
+/* Closed forms, NaN where none holds, in the order of dlab_fanout_theory_columns. */
+#define DLAB_FANOUT_EXACT(X) \
+    X(latency_mean)          \
+    X(latency_p50)           \
+    X(latency_p90)           \
+    X(latency_p95)           \
+    X(latency_p99)           \
+    X(latency_p999)          \
+    X(call_latency_mean)     \
+    X(call_latency_p50)      \
+    X(call_latency_p99)      \
+    X(call_latency_p999)     \
+    X(slow)                  \
+    X(success_ratio)         \
+    X(completeness)          \
+    X(straggling)            \
+    X(extra_load)            \
+    X(server_time)           \
+    X(busy)
+typedef struct dlab_fanout_law {
+#define X(column) double column;
+    DLAB_FANOUT_EXACT(X)
+#undef X
+} dlab_fanout_law;
+int dlab_fanout_expect(const dlab_fanout_params *p, dlab_fanout_law *law, dlab_ctx *ctx);
+
+#endif

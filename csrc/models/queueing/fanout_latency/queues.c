@@ -1,0 +1,108 @@
+/* Requests to servers that have queues, without copies: a call starts when it has arrived and its server is
+ * free (Lindley's recursion for every server). All calls of a request arrive at the same time, so the queues
+ * are correlated even if service times are not. */
+#include "models/queueing/fanout_latency/queues.h"
+
+#include <math.h>
+
+double dlab_fanout_rate(const dlab_fanout_params *p, const dlab_pool *pool)
+{
+    const double service = dlab_distribution_mean(&p->service, pool) + p->work / (double)p->fanout;
+    return p->utilisation * (double)p->replicas / service;
+}
+
+int dlab_fanout_door_open(dlab_fanout_door *d, dlab_fanout *f)
+{
+    *d = (dlab_fanout_door){ .f = f,
+                             .gap = 1e9 / dlab_fanout_rate(f->p, f->ctx->pool),
+                             .skip = (int64_t)(f->p->warmup_fraction * (double)f->p->jobs) };
+    dlab_stream(f->ctx, &d->arrivals, DLAB_PURPOSE_ARRIVAL, 0);
+    return DLAB_OK;
+}
+
+int dlab_fanout_next_arrival(dlab_fanout_door *d)
+{
+    const double gap = dlab_rng_exponential(&d->arrivals) * d->gap;
+    if (!(gap < (double)(DLAB_TIME_MAX - d->next)))
+        return dlab_fail(&d->f->ctx->err, DLAB_ELIMIT, "simulated time passes 146 years after %lld requests",
+                         (long long)d->arrived);
+    d->next += (int64_t)(gap + 0.5);
+    return DLAB_OK;
+}
+
+typedef struct desk {
+    dlab_fanout_door door;
+    int64_t *free_at; /* of each server */
+    int64_t servers;
+    double given; /* server time of all calls so far */
+} desk;
+
+/* Server time spent until now: what was given out, less what is still to be done. */
+static double spent(const desk *d, int64_t now)
+{
+    double left = 0;
+    for (int64_t i = 0; i < d->servers; i++) left += d->free_at[i] > now ? (double)(d->free_at[i] - now) : 0;
+    return d->given - left;
+}
+
+static int tell(const desk *d, int64_t call, int64_t server, int64_t start, int64_t end)
+{
+    const int64_t now = d->door.next;
+    const dlab_fanout_call row = { .request = d->door.arrived,
+                                   .call = call,
+                                   .server = server,
+                                   .arrival = (double)now * 1e-9,
+                                   .start = (double)(start - now) * 1e-9,
+                                   .end = (double)(end - now) * 1e-9,
+                                   .outcome = DLAB_CALL_FIRST };
+    return dlab_emit(d->door.f->ctx, DLAB_FANOUT_CALLS_TABLE, &row);
+}
+
+/* Queue all calls of a request; their services become their latencies. */
+static int serve(desk *d, int64_t *times)
+{
+    dlab_fanout *const f = d->door.f;
+    const int64_t now = d->door.next, replicas = f->p->replicas;
+    const bool heard = dlab_wants(f->ctx, DLAB_FANOUT_CALLS_TABLE);
+    double given = 0;
+    for (int64_t i = 0; i < f->calls; i++) {
+        const int64_t server = dlab_fanout_choose(f);
+        times[i] = dlab_fanout_slowed(f, times[i], server);
+        int64_t *const free_at = &d->free_at[i * replicas + server];
+        const int64_t start = *free_at > now ? *free_at : now;
+        if (times[i] > DLAB_TIME_MAX - start)
+            return dlab_fail(&f->ctx->err, DLAB_ELIMIT, "a call ends after 146 years of simulated time");
+        *free_at = start + times[i];
+        given += (double)times[i];
+        times[i] = *free_at - now;
+        if (heard && tell(d, i, server, start, *free_at)) return f->ctx->err.code;
+    }
+    d->given += given;
+    if (d->door.arrived >= d->door.skip) f->m->server_time.num += given * 1e-9;
+    return DLAB_OK;
+}
+
+int dlab_fanout_by_recursion(dlab_fanout *f)
+{
+    desk d = { .servers = f->calls * f->p->replicas };
+    int64_t *times = dlab_alloc(f->ctx, (size_t)f->calls, sizeof *times), common = 0, from = 0;
+    double before = 0;
+    d.free_at = dlab_alloc(f->ctx, (size_t)d.servers, sizeof *d.free_at);
+    if (times == NULL || d.free_at == NULL || dlab_fanout_door_open(&d.door, f)) return f->ctx->err.code;
+    for (; d.door.arrived < f->p->jobs; d.door.arrived++) {
+        if (dlab_fanout_next_arrival(&d.door)) return f->ctx->err.code;
+        if (d.door.arrived == d.door.skip) {
+            from = d.door.next;
+            before = spent(&d, from);
+        }
+        if (d.door.arrived == f->p->jobs - 1) {
+            f->m->busy.den = (double)(d.door.next - from) * (double)d.servers;
+            f->m->busy.num = fmin(spent(&d, d.door.next) - before, f->m->busy.den);
+        }
+        dlab_fanout_draw(f, times, &common);
+        if (serve(&d, times)) return f->ctx->err.code;
+        if (d.door.arrived >= d.door.skip) dlab_fanout_count(f, times);
+        if (dlab_step(f->ctx, 1 + (uint64_t)f->calls / 25)) return f->ctx->err.code;
+    }
+    return DLAB_OK;
+}

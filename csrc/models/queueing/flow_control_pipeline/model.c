@@ -1,0 +1,99 @@
+/* A source sends items through stages in a row, and some stage is slower than the source. Where do the items
+ * wait, who loses them, and whose memory runs out first? That is decided by flow control: the rule that says
+ * when a stage may hand an item to the next one (flow_control_pipeline.h).
+ *
+ * Assumptions: a stage has equal servers and one buffer, served in order; messages are neither lost nor
+ * reordered; a stage hands on each item as one item. Credits follow HTTP/2 (RFC 9113, section 5.2): they
+ * count what is on the way and not yet taken from the buffer, per stream and, if wanted, for all together. */
+#include <stdio.h>
+
+#include "models/queueing/flow_control_pipeline/flow_control_pipeline.h"
+
+#define BUGS(X)                                                                                       \
+    X(NONE, "none", "The pipeline as it should be.", NULL, NULL)                                      \
+    X(CREDIT_RETURNED_ON_RECEIVE, "credit_returned_on_receive",                                       \
+      "Credit is returned when an item arrives, not when it leaves the buffer.", "buffer_bounded",    \
+      "mode=credits credits=8 arrival_rate=200 jobs=2000 reps=2")                                     \
+    X(DROPPED_COUNTED_AS_SERVED, "dropped_counted_as_served", "Dropped items are counted as served.", \
+      "items_conserved", "mode=drop_newest buffer=4 arrival_rate=200 jobs=2000 reps=2")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_flow flow;
+    int32_t bug;
+} params;
+typedef struct metrics {
+    dlab_flow_metrics flow;
+} metrics;
+
+static const dlab_field param_fields[] = { DLAB_GROUP(params, flow, dlab_flow_fields), DLAB_BUG_FIELD,
+                                           DLAB_END };
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, flow, dlab_flow_metric_fields), DLAB_END };
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_flow_mistakes mistakes = { .credit_on_receive = p->bug == BUG_CREDIT_RETURNED_ON_RECEIVE,
+                                          .dropped_are_served = p->bug == BUG_DROPPED_COUNTED_AS_SERVED };
+    return dlab_flow_run(&p->flow, mistakes, &((metrics *)metrics_)->flow, ctx);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    return dlab_flow_check(&((const params *)params_)->flow, pool, err);
+}
+
+/* Without a limit, what the slowest stage cannot take piles up somewhere. */
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_flow *f = &((const params *)params_)->flow;
+    const double load = dlab_flow_load(f, pool);
+    if (load < 1) return false;
+    (void)snprintf(
+        text, size,
+        "items arrive %.4g times as fast as the pipeline can take them: a queue without a limit keeps "
+        "growing, and results depend on the length of the run",
+        load);
+    return true;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const dlab_flow *f = &((const params *)params_)->flow;
+    (void)pool;
+    return (double)f->jobs * (1 + 2 * (double)(f->per_stage.count > 0 ? f->per_stage.count : f->stages));
+}
+
+static const char *const theory_columns[] = { "throughput", "loss", "latency_mean", "in_system_mean", NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    dlab_flow_law law;
+    if (dlab_flow_exact(&((const params *)params_)->flow, &law, ctx)) return ctx->err.code;
+    values[0] = law.throughput;
+    values[1] = law.loss;
+    values[2] = law.latency_mean;
+    values[3] = law.in_system_mean;
+    return DLAB_OK;
+}
+
+const dlab_model dlab_queueing_flow_control_pipeline = {
+    .name = "queueing.flow_control_pipeline",
+    .headline = "x=buffer:1:1000 y=latency_mean mode=drop_newest arrival_rate=120",
+    .title = "Stages with buffers and flow control: push, pull, credits, drops",
+    .doc = "A source sends items through stages in a row. Each stage has servers and a buffer; flow control "
+           "says when it is handed an item. Shows where items wait when one stage is too slow, what is lost, "
+           "and when memory runs out.",
+    .leaves_out = "lost messages, branches and joins",
+    .source =
+        "Reactive Streams 1.0.4 for request(n); RFC 9113, section 5.2, for credits; Hunt (Oper. Res. 4, "
+        "1956) for blocking after service",
+    .outputs = dlab_flow_outputs,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+};

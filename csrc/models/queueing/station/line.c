@@ -1,0 +1,128 @@
+/* See line.h. First and last come first served, adaptive lifo and the priorities are rings (one a
+ * class), so that a job that gives up leaves in constant time; random order is an unordered array. Jobs in
+ * order of a key are a short sorted array, which costs one wrong guess of the processor a job where a heap
+ * costs three, and behind it a binary heap for long lines. */
+#include <string.h>
+
+#include "models/queueing/station/line.h"
+
+enum { JOBS_FIRST = 64 };
+#define IN_FRONT UINT32_MAX /* as the place of a job */
+
+void dlab_line_open(dlab_line *line, const dlab_serve *what, dlab_ctx *ctx)
+{
+    const int32_t d = what->is.discipline;
+    *line = (dlab_line){ .discipline = d, .threshold = INT64_MAX };
+    if (d == DLAB_DISCIPLINE_PRIORITY || d == DLAB_DISCIPLINE_PRIORITY_PREEMPTIVE) line->class_mask = -1;
+    if (d == DLAB_DISCIPLINE_LIFO || d == DLAB_DISCIPLINE_LIFO_PREEMPTIVE) line->threshold = 0;
+    if (d == DLAB_DISCIPLINE_ADAPTIVE_LIFO) line->threshold = what->is.lifo_threshold;
+    for (int c = 0; c < DLAB_CLASSES_MAX; c++)
+        line->rings[c] = (dlab_link){ &line->rings[c], &line->rings[c] };
+    dlab_stream(ctx, &line->rng, DLAB_PURPOSE_LINE, 0);
+}
+
+static bool by_key(const dlab_line *line)
+{
+    return line->discipline == DLAB_DISCIPLINE_SRPT || line->discipline == DLAB_DISCIPLINE_PS;
+}
+
+/* As many jobs again, and room for all of them to wait. */
+static bool grow(dlab_line *line, dlab_ctx *ctx)
+{
+    const size_t had = line->job_capacity, more = had > 0 ? had : JOBS_FIRST;
+    if (by_key(line) || line->discipline == DLAB_DISCIPLINE_RANDOM) {
+        dlab_ranked *array = dlab_alloc(ctx, had + more, sizeof *array);
+        if (array == NULL) return false;
+        if (had > 0) memcpy(array, line->array, had * sizeof *array);
+        line->array = array;
+    }
+    line->unused = dlab_alloc(ctx, more, sizeof *line->unused);
+    if (line->unused == NULL) return false;
+    line->job_capacity += (uint32_t)more;
+    return true;
+}
+
+dlab_job *dlab_line_grow(dlab_line *line, dlab_ctx *ctx)
+{
+    if (line->job_count == line->job_capacity && !grow(line, ctx)) return NULL;
+    line->unused->index = line->job_count++;
+    return line->unused++;
+}
+
+static bool precedes(dlab_ranked a, dlab_ranked b)
+{
+    return __builtin_expect(a.key != b.key, 1) ? a.key < b.key : a.job->number < b.job->number;
+}
+
+static uint32_t in_heap(const dlab_line *line) { return (uint32_t)line->count - line->front_count; }
+
+static void put(dlab_line *line, uint32_t at, dlab_ranked entry)
+{
+    line->array[at] = entry;
+    entry.job->place = at;
+}
+
+/* Find an entry its place in the heap, from a hole at this one. */
+static __attribute__((noinline)) void sift(dlab_line *line, uint32_t at, dlab_ranked entry)
+{
+    const dlab_ranked *const heap = line->array;
+    const uint32_t count = in_heap(line);
+    for (; at > 0 && precedes(entry, heap[(at - 1) / 2]); at = (at - 1) / 2)
+        put(line, at, heap[(at - 1) / 2]);
+    for (uint32_t child = 2 * at + 1; child < count; at = child, child = 2 * at + 1) {
+        if (child + 1 < count) child += precedes(heap[child + 1], heap[child]);
+        if (!precedes(heap[child], entry)) break;
+        put(line, at, heap[child]);
+    }
+    put(line, at, entry);
+}
+
+static void take_from_front(dlab_line *line, uint32_t at)
+{
+    memmove(&line->front[at], &line->front[at + 1], (--line->front_count - at) * sizeof *line->front);
+}
+
+/* Does the entry belong to the front? Then there is room for it; else it is in the heap now. */
+static __attribute__((noinline)) bool goes_in_front(dlab_line *line, dlab_ranked entry)
+{
+    const bool full = line->front_count == DLAB_LINE_FRONT;
+    if (full ? precedes(line->front[0], entry) : precedes(line->array[0], entry)) {
+        line->count++;
+        sift(line, in_heap(line) - 1, entry);
+        return false;
+    }
+    if (full) {
+        const dlab_ranked last = line->front[0];
+        take_from_front(line, 0);
+        sift(line, in_heap(line) - 1, last);
+    }
+    return true;
+}
+
+void dlab_line_rank(dlab_line *line, dlab_job *job, int64_t key)
+{
+    const dlab_ranked entry = { key, job };
+    if ((in_heap(line) > 0 || line->front_count == DLAB_LINE_FRONT) && !goes_in_front(line, entry)) return;
+    dlab_ranked *hole = &line->front[line->front_count++];
+    line->count++;
+    job->place = IN_FRONT;
+    for (; hole > line->front && precedes(hole[-1], entry); hole--) hole[0] = hole[-1];
+    *hole = entry;
+}
+
+void dlab_line_remove(dlab_line *line, dlab_job *job)
+{
+    if (line->discipline == DLAB_DISCIPLINE_RANDOM) {
+        (void)dlab_line_take_at(line, job->place);
+    } else if (!by_key(line)) {
+        dlab_line_unlink(line, &job->link, job->class & line->class_mask);
+    } else if (job->place == IN_FRONT) {
+        uint32_t at = 0;
+        while (line->front[at].job != job) at++;
+        take_from_front(line, at);
+        line->count--;
+    } else {
+        line->count--;
+        if (job->place < in_heap(line)) sift(line, job->place, line->array[in_heap(line)]);
+    }
+}

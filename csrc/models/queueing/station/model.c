@@ -1,0 +1,165 @@
+/* One station: jobs arrive, wait in one queue, are served by c equal servers and leave (G/G/c; with a
+ * capacity G/G/c/K, where a job that finds K others is lost). The order of service, the patience of jobs,
+ * drops, pauses of the servers and the kind of load are parameters.
+ *
+ * With first come, first served and arrivals that do not depend on replies, no event queue is needed: the
+ * exact recursion runs, some ten times faster (recursion.c). Everything else is simulated event
+ * by event (events.c). Both take the same draws, and `method` can force events to see that they
+ * agree.
+ *
+ * All times are whole nanoseconds. Lost jobs draw a service time too, and each kind of draw has a stream of
+ * its own, so two stations that differ in one parameter see the same jobs. */
+#include <stdio.h>
+
+#include <distlab/vocabulary.h>
+
+#include "models/queueing/station/exact.h"
+#include "models/queueing/station/station.h"
+#include "engine/base/empty_start.h"
+#include "engine/sim/think.h"
+
+#define BUGS(X)                                                                                         \
+    X(NONE, "none", "The station as it should be.", NULL, NULL)                                         \
+    X(WARMUP_COUNTED, "warmup_counted",                                                                 \
+      "The warm-up is measured too, so the empty start lowers every mean.", "theory.wait",              \
+      "arrival_rate=80 jobs=500 warmup_fraction=0.9 reps=4000")                                         \
+    X(SERVICE_COUNTED_AS_WAIT, "service_counted_as_wait", "The time in service is counted as waiting.", \
+      "theory.wait", "arrival_rate=50 jobs=5000 reps=20")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+enum { METHOD_AUTO, METHOD_RECURSION, METHOD_EVENTS };
+static const char *const methods[] = { "auto", "recursion", "events", NULL };
+
+typedef struct params {
+    dlab_station station;
+    int32_t method, bug;
+} params;
+typedef struct metrics {
+    dlab_serve_metrics serve;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, station, dlab_station_fields),
+    DLAB_FIELD(params, method, .choices = methods,
+               .doc = "auto: the exact recursion where it applies, else events. The results are the same."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, serve, dlab_serve_metric_fields), DLAB_END };
+
+static bool is_recursive(const params *p, const dlab_serve *what)
+{
+    return p->method != METHOD_EVENTS && dlab_serve_is_recursive(what);
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    dlab_serve_metrics *out = &((metrics *)metrics_)->serve;
+    const dlab_serve what = dlab_serve_of(&p->station, ctx->pool, p->bug == BUG_WARMUP_COUNTED);
+    dlab_measure measure;
+    dlab_measure_open(&measure, &what);
+    if (is_recursive(p, &what) ? dlab_serve_by_recursion(&what, &measure, &out->latency, ctx)
+                               : dlab_serve_by_events(&what, &measure, &out->latency, ctx))
+        return ctx->err.code;
+    dlab_measure_close(&measure, p->station.servers, p->bug == BUG_SERVICE_COUNTED_AS_WAIT, out);
+    return DLAB_OK;
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const dlab_serve what = dlab_serve_of(&p->station, pool, false);
+    if (p->method == METHOD_RECURSION && !dlab_serve_is_recursive(&what))
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "method = recursion needs discipline = fifo, load = open, and neither patience, drops, "
+            "pauses nor classes; use auto or events");
+    return dlab_station_check(&p->station, pool, err);
+}
+
+/* Where clients saturate the servers, the queue fills within about one job for each client. */
+static bool fills_slowly(const dlab_station *s, const dlab_pool *pool, double service)
+{
+    const dlab_serve what = dlab_serve_of(s, pool, false);
+    const double clients = (double)s->workload.clients, servers = (double)s->servers;
+    const double think = dlab_distribution_mean(&s->workload.think_time, pool);
+    return s->workload.load == DLAB_LOAD_CLOSED && s->capacity == 0 &&
+           clients * service > servers * (think + service) &&
+           dlab_think_is_unsettled(clients, (double)what.skip, (double)(what.jobs - what.skip));
+}
+
+/* Of a steady, open load. A run of a few jobs is there to be looked at, not to be averaged. */
+static bool warn_of_start(const dlab_station *s, const dlab_pool *pool, double load, char *text, size_t size)
+{
+    const dlab_serve what = dlab_serve_of(s, pool, false);
+    const dlab_workload *w = &s->workload;
+    const dlab_empty_start queue = { load / (double)s->servers,
+                                     dlab_distribution_scv(&w->interarrival, pool) +
+                                         dlab_distribution_scv(&s->service, pool),
+                                     (double)what.skip, (double)(what.jobs - what.skip) };
+    return w->load == DLAB_LOAD_OPEN && w->profile == DLAB_PROFILE_STEADY && w->arrival_times.count == 0 &&
+           what.jobs >= 1000 && dlab_empty_start_warn(queue, "jobs", text, size);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_station *s = &((const params *)params_)->station;
+    double service;
+    const double load = dlab_station_load(s, pool, &service);
+    const bool sheds = (s->patience.kind >= 0 || s->drop_late || !isinf(s->codel_target)) &&
+                       s->discipline != DLAB_DISCIPLINE_LIFO_PREEMPTIVE; /* there, every job begins at once */
+    const bool bounded = s->capacity > 0 || sheds || s->workload.load == DLAB_LOAD_CLOSED;
+    if (!bounded && load >= (double)s->servers)
+        (void)snprintf(text, size,
+                       "load %.4g on %lld server%s: there is no steady state, the queue keeps growing and "
+                       "results depend on the length of the run",
+                       load, (long long)s->servers, s->servers == 1 ? "" : "s");
+    else if (fills_slowly(s, pool, service))
+        (void)snprintf(text, size,
+                       "clients = %lld overload the station, and its queue is still filling after the "
+                       "warm-up: raise jobs or warmup_fraction",
+                       (long long)s->workload.clients);
+    else if (service < 1e-6 || s->workload.arrival_rate > 1e6)
+        (void)snprintf(text, size,
+                       "times are whole nanoseconds: below 1 us rounding exceeds 0.05 %% of a time");
+    else return !bounded && warn_of_start(s, pool, load, text, size);
+    return true;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const dlab_serve what = dlab_serve_of(&p->station, pool, false);
+    return (is_recursive(p, &what) ? 1 : 2) * (double)what.jobs; /* an arrival and a departure each */
+}
+
+static const char *const theory_columns[] = { DLAB_STATION_EXACT_COLUMNS, NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    dlab_station_exact(&((const params *)params_)->station, ctx->pool, values);
+    dlab_station_explain(&((const params *)params_)->station, ctx);
+    return DLAB_OK;
+}
+
+const dlab_model dlab_queueing_station = {
+    .name = "queueing.station",
+    .headline = "x=arrival_rate:20:95 y=latency_p99 servers=1",
+    .title = "One queue and c servers, simulated job by job",
+    .doc =
+        "Jobs from an open, closed, partly open or paced load wait in one queue for c equal servers (G/G/c; "
+        "with a capacity G/G/c/K). The order of service, deadlines, patience, CoDel and pauses are "
+        "parameters. Where an exact recursion exists, it replaces the events and gives the same results.",
+    .leaves_out = "networks, crashes and retries",
+    .source = "Kleinrock, Queueing Systems; Lindley (Proc. Camb. Phil. Soc. 48, 1952); Kiefer and Wolfowitz "
+              "(Trans. AMS 78, 1955); Nichols and Jacobson (RFC 8289) for CoDel",
+    .outputs = dlab_serve_outputs,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+};

@@ -1,0 +1,167 @@
+/* One station as a core: what it serves, how it is measured, and the two ways to run it. The exact
+ * recursion and the event simulation take the same draws and give the same numbers wherever both apply.
+ * fields.c describes what goes in and what comes out. */
+#ifndef DISTLAB_QUEUEING_STATION_STATION_H
+#define DISTLAB_QUEUEING_STATION_STATION_H
+#include <distlab/model.h>
+#include <distlab/workload.h>
+
+#include "engine/base/wide.h"
+#include "models/queueing/station/series.h"
+
+/* Who is next. code, name, meaning */
+#define DLAB_DISCIPLINES(X)                                                         \
+    X(FIFO, "fifo")                       /* first come, first served */            \
+    X(LIFO, "lifo")                       /* last come next, service unbroken */    \
+    X(LIFO_PREEMPTIVE, "lifo_preemptive") /* last come now, the other resumes */    \
+    X(ADAPTIVE_LIFO, "adaptive_lifo")     /* fifo while short, lifo while long */   \
+    X(RANDOM, "random")                   /* any of those waiting */                \
+    X(PS, "ps")                           /* all at once, servers shared equally */ \
+    X(SRPT, "srpt")                       /* shortest remaining time, preemptive */ \
+    X(PRIORITY, "priority")               /* best class next, service unbroken */   \
+    X(PRIORITY_PREEMPTIVE, "priority_preemptive")
+
+enum {
+#define X(code, name) DLAB_DISCIPLINE_##code,
+    DLAB_DISCIPLINES(X)
+#undef X
+        DLAB_DISCIPLINE_COUNT
+};
+
+enum { DLAB_CLASSES_MAX = 16, DLAB_BATCH_COUNT = 32, DLAB_STATION_SERVERS_MAX = 10000 };
+
+/* One class of jobs: first row is served first under the priority disciplines. */
+typedef struct dlab_job_class {
+    double share; /* of the arrivals; normalised */
+    dlab_distribution service;
+} dlab_job_class;
+
+extern const dlab_table dlab_job_classes;
+
+/* A station as its parameters describe it: DLAB_GROUP(params, station, dlab_station_fields). Times are in
+ * seconds; 0 or INFINITY is off, and kind -1 of a distribution. */
+typedef struct dlab_station {
+    dlab_workload workload;
+    dlab_distribution service;
+    int64_t servers, capacity;
+    int32_t discipline;
+    int64_t lifo_threshold;
+    dlab_ref classes;
+    double deadline;
+    bool drop_late;
+    dlab_distribution patience;
+    double codel_target, codel_interval;
+    dlab_distribution pause;
+    double pause_interval;
+    int64_t jobs;
+    double warmup_fraction;
+    int64_t warmup_jobs;
+    int32_t measure_from;
+} dlab_station;
+
+enum { DLAB_FROM_INTENDED, DLAB_FROM_SENT };
+extern const dlab_field dlab_station_fields[];
+
+/* Rules across the parameters. */
+int dlab_station_check(const dlab_station *station, const dlab_pool *pool, dlab_error *err);
+
+/* Servers that the load would keep busy, pauses included; *service: the mean service time. */
+double dlab_station_load(const dlab_station *station, const dlab_pool *pool, double *service);
+
+/* One run of a station. */
+typedef struct dlab_serve {
+    dlab_station is;
+    int64_t jobs, skip; /* arrivals in all; the first `skip` are not measured */
+    const dlab_job_class *classes;
+    size_t class_count;
+} dlab_serve;
+
+/* What a run is asked to do; warmup_counts: the warm-up is measured too, by mistake. */
+dlab_serve dlab_serve_of(const dlab_station *station, const dlab_pool *pool, bool warmup_counts);
+
+/* Measured over jobs skip .. jobs - 1; exact integers until the end. */
+typedef struct dlab_measure {
+    int64_t skip, measured, deadline;
+    bool on;             /* the next job counts */
+    int64_t from, until; /* the time measured jobs arrived in */
+    int64_t arrivals, served, waited, lost, abandoned, dropped, in_time;
+    int64_t first_job, last_job, first_departure, last_departure; /* of served jobs */
+    bool by_window; /* departures are counted in the window of arrivals, whoever leaves in it */
+    int64_t left, left_in_time;
+    int batches,
+        batch; /* the batch of the latest job, which holds jobs batch_first .. batch_end - 1 of them */
+    int64_t batch_first, batch_end;
+    dlab_i128 wait_sum, work_sum, busy;
+    dlab_i128 unserved_wait; /* of jobs that gave up or were dropped */
+    dlab_i128 batch_wait[DLAB_BATCH_COUNT];
+    int64_t batch_served[DLAB_BATCH_COUNT];
+} dlab_measure;
+
+/* The metrics of a station. */
+typedef struct dlab_serve_metrics {
+    dlab_histogram latency;
+    dlab_estimate wait;
+    dlab_ratio wait_probability, utilisation, offered, throughput, goodput, success_ratio;
+    dlab_ratio loss, abandonment, drop_ratio, queue_length_mean, in_system_mean;
+} dlab_serve_metrics;
+
+extern const dlab_field dlab_serve_metric_fields[];
+
+/* A row of the output table `jobs`. */
+typedef struct dlab_served_job {
+    int64_t job, priority;
+    double arrival, start, departure;
+    int32_t outcome;
+} dlab_served_job;
+
+#define DLAB_OUTCOMES(X) X(SERVED, "served") X(LOST, "lost") X(ABANDONED, "abandoned") X(DROPPED, "dropped")
+enum {
+#define X(code, name) DLAB_OUTCOME_##code,
+    DLAB_OUTCOMES(X)
+#undef X
+};
+
+/* Output tables, in the order of dlab_serve_outputs. */
+enum { DLAB_JOBS_TABLE, DLAB_QUEUE_TABLE };
+extern const dlab_table dlab_serve_outputs[];
+
+void dlab_measure_open(dlab_measure *m, const dlab_serve *what);
+
+/* The batch of a measured job, by its number. */
+int dlab_measure_batch(dlab_measure *m, int64_t job);
+
+/* One measured job was served; departures are remembered by job number. */
+void dlab_measure_served(dlab_measure *m, int64_t job, int64_t latency, int64_t wait, int64_t work,
+                         int64_t departure);
+
+/* A job that was served, measured or not. */
+typedef struct dlab_served {
+    int64_t job, latency, work, departure;
+} dlab_served;
+
+enum { DLAB_SERVED_MAX = 256 };
+
+/* Up to DLAB_SERVED_MAX jobs were served, in any order of their numbers, all while m->on was as it is now. */
+void dlab_measure_block(dlab_measure *m, dlab_histogram *latency, const dlab_served *jobs, size_t count);
+
+/* Metrics of a finished run; busy, from and until are set by then. */
+void dlab_measure_close(const dlab_measure *m, int64_t servers, bool service_is_wait,
+                        dlab_serve_metrics *out);
+
+/* Does the recursion cover this station? */
+bool dlab_serve_is_recursive(const dlab_serve *what);
+
+/* Run it by Lindley's and Kiefer and Wolfowitz's recursion, or event by event. */
+int dlab_serve_by_recursion(const dlab_serve *what, dlab_measure *m, dlab_histogram *latency, dlab_ctx *ctx);
+int dlab_serve_by_events(const dlab_serve *what, dlab_measure *m, dlab_histogram *latency, dlab_ctx *ctx);
+
+/* Event by event where nothing but the order of arrival matters and nobody listens to single jobs; the
+ * event simulation uses it by itself. */
+bool dlab_serve_is_plain(const dlab_serve *what, const dlab_ctx *ctx);
+int dlab_serve_plainly(const dlab_serve *what, dlab_measure *m, dlab_histogram *latency, dlab_ctx *ctx);
+
+/* Tell the tables of one job; arrivals never decrease for the series of the recursion. */
+int dlab_serve_tell(dlab_ctx *ctx, int64_t job, int64_t priority, int64_t arrival, int64_t start,
+                    int64_t departure, int outcome);
+
+#endif

@@ -1,0 +1,98 @@
+/* How stale are reads from a store that does not wait for all replicas? A write is acknowledged when w of
+ * n replicas have it, a read uses r replies, and if r + w <= n the read may come too early and miss the
+ * write. How likely that is depends on the delays between the servers, which can be measured: this is the
+ * probabilistic view of eventual consistency (PBS).
+ *
+ * Assumptions: the delays of all messages are independent, and all replicas are alike (apart from
+ * regions). No message is lost, no replica is down, and a single write is looked at: a read that finds a
+ * newer one is fresh as well, so more writes only help. The algorithms are in partial/. */
+#include <string.h>
+
+#include <distlab/vocabulary.h>
+
+#include "models/quorum/probabilistic_staleness/probabilistic_staleness.h"
+
+#define BUGS(X)                                                                                           \
+    X(NONE, "none", "Quorums as they should be.", NULL, NULL)                                             \
+    X(REPLICAS_DRAWN_WITH_REPLACEMENT, "replicas_drawn_with_replacement",                                 \
+      "The members of a quorum are drawn one by one and may repeat, so quorums are smaller than r and w " \
+      "say.",                                                                                             \
+      "theory.within_k", "n=5 r=2 w=2 trials=5000 reps=20")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_partial_params quorum;
+    int32_t bug;
+} params;
+typedef struct metrics {
+    dlab_partial_metrics quorum;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, quorum, dlab_partial_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, quorum, dlab_partial_metric_fields),
+                                            DLAB_END };
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    return dlab_partial_run(&p->quorum, &((metrics *)metrics_)->quorum,
+                            p->bug == BUG_REPLICAS_DRAWN_WITH_REPLACEMENT, ctx);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const dlab_partial_params *p = &((const params *)params_)->quorum;
+    (void)pool;
+    if (p->r > p->n || p->w > p->n)
+        return dlab_fail(err, DLAB_EINVAL, "r = %lld and w = %lld must be at most n = %lld", (long long)p->r,
+                         (long long)p->w, (long long)p->n);
+    if (p->latencies != DLAB_PARTIAL_GIVEN && (p->write_round_trip.kind >= 0 || p->read_round_trip.kind >= 0))
+        return dlab_fail(err, DLAB_EINVAL, "measured round trips are only used with latencies=given");
+    return DLAB_OK;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    (void)pool;
+    return dlab_partial_steps(&((const params *)params_)->quorum);
+}
+
+#define NAME(column) #column,
+static const char *const theory_columns[] = { DLAB_PARTIAL_EXACT(NAME) NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    dlab_partial_law law;
+    dlab_partial_expect(&((const params *)params_)->quorum, ctx->pool, &law);
+    memcpy(values, &law, sizeof law);
+    dlab_assume(ctx, ((const params *)params_)->quorum.region_delay == 0, NULL, "region_delay = 0");
+    dlab_explain_nan(ctx, "read_latency write_latency",
+                     "that the ways there and back are exponential, or are given as one round trip");
+    dlab_explain_nan(ctx, NULL, "exponential delays, or quorums that overlap");
+    return DLAB_OK;
+}
+
+const dlab_model dlab_quorum_probabilistic_staleness = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "quorum.probabilistic_staleness",
+    .headline = "x=t y=consistent",
+    .title = "How stale are reads from some of the replicas?",
+    .doc =
+        "A write waits for w of n replicas and a read for r. From the delays between servers, which can be "
+        "measured, follows how likely a read returns the latest write when it starts t after the "
+        "acknowledgement, and how fast reads and writes are. One run also compares all r and w.",
+    .leaves_out = "lost messages, failed replicas, read repair and anti-entropy",
+    .source = "Bailis et al., Probabilistically Bounded Staleness for Practical Partial Quorums (PVLDB 5(8), "
+              "2012); Malkhi, Reiter and Wright, Probabilistic Quorum Systems (Information and Computation "
+              "170, 2001)",
+    .outputs = dlab_partial_outputs,
+    .bugs = bugs,
+    .check = check,
+    .steps = steps,
+};

@@ -1,0 +1,101 @@
+/* Partial quorums: a write is acknowledged when w of n replicas have it, a read uses r replies, and r + w
+ * may be at most n. Then a read can miss a write that was acknowledged before, until the write has reached
+ * the replicas that are read.
+ *
+ * Delays (WARS, Bailis et al., PVLDB 5(8), 2012). A write reaches replica i after W_i, and its
+ * confirmation is back A_i later. So it is acknowledged at c, the w-th smallest W_i + A_i. A read that
+ * starts t after c asks replica i at c + t + R_i and has the reply S_i later. It misses the write if W_i >
+ * c + t + R_i for all r replies that it uses. One draw of all delays therefore gives, for every r and w,
+ * the least t for which the read returns the write: the least W_i - R_i of the r replies, minus c.
+ *
+ * Versions (the same paper, equation 2; Malkhi, Reiter and Wright, Information and Computation 170, 2001).
+ * If writes never spread beyond w random replicas, a read misses each of them with p = C(n-w, r) / C(n,
+ * r), and returns one of the k latest with 1 - p^k.
+ *
+ * Replicas are alike, so the r replicas that a read asks are simply the first ones. */
+#ifndef DISTLAB_QUORUM_PROBABILISTIC_STALENESS_PROBABILISTIC_STALENESS_H
+#define DISTLAB_QUORUM_PROBABILISTIC_STALENESS_PROBABILISTIC_STALENESS_H
+#include <distlab/model.h>
+
+/* Where the delays come from: parameters, or fits to production data (table 3 of that paper). */
+#define DLAB_PARTIAL_LATENCIES(X)         \
+    X(DLAB_PARTIAL_GIVEN, "given")        \
+    X(DLAB_PARTIAL_SSD, "linkedin_ssd")   \
+    X(DLAB_PARTIAL_DISK, "linkedin_disk") \
+    X(DLAB_PARTIAL_YAMMER, "yammer")
+enum { DLAB_PARTIAL_LATENCIES(DLAB_CODE) };
+
+enum { DLAB_PARTIAL_REPLICAS_MAX = 100, DLAB_PARTIAL_LISTED = 16 };
+
+/* Parameters, as a model holds them: DLAB_GROUP(params, quorum, dlab_partial_fields). */
+typedef struct dlab_partial_params {
+    int64_t n, r, w;
+    bool read_from_all;
+    double t;
+    int64_t k;
+    int32_t latencies;
+    dlab_distribution write_delay, ack_delay, read_delay, response_delay, write_round_trip, read_round_trip;
+    double outbound_share, region_delay;
+    int64_t trials;
+} dlab_partial_params;
+extern const dlab_field dlab_partial_fields[];
+
+typedef struct dlab_partial_metrics {
+    dlab_ratio consistent, stale_fraction, within_k;
+    dlab_histogram visible_after, read_latency, write_latency;
+} dlab_partial_metrics;
+extern const dlab_field dlab_partial_metric_fields[];
+
+/* One pair of r and w. */
+typedef struct dlab_partial_setting {
+    int64_t r, w;
+    double consistent, visible_after_p99, visible_after_p999;
+    double read_latency_p50, read_latency_p99, read_latency_p999;
+    double write_latency_p50, write_latency_p99, write_latency_p999;
+} dlab_partial_setting;
+enum { DLAB_PARTIAL_SETTINGS };
+extern const dlab_table dlab_partial_outputs[];
+
+/* The way to a replica and back: two delays, or a round trip of which `share` is the way there. */
+typedef struct dlab_partial_way {
+    const dlab_distribution *there, *back; /* back NULL: `there` is the round trip */
+    double share;
+} dlab_partial_way;
+
+/* The ways of writes and reads, and the pool that their distributions refer to. */
+typedef struct dlab_partial_ways {
+    dlab_partial_way write, read;
+    const dlab_pool *pool;
+} dlab_partial_ways;
+dlab_partial_ways dlab_partial_ways_of(const dlab_partial_params *p, const dlab_pool *pool);
+
+/* Simulate `trials` writes, each followed by a read. with_replacement is a planted bug: the replicas of a
+ * quorum are drawn one by one, and one can be drawn twice. */
+int dlab_partial_run(const dlab_partial_params *p, dlab_partial_metrics *m, bool with_replacement,
+                     dlab_ctx *ctx);
+
+/* About how many steps that takes. */
+double dlab_partial_steps(const dlab_partial_params *p);
+
+/* Closed forms, NaN where none holds (theory.c). */
+#define DLAB_PARTIAL_EXACT(X) \
+    X(consistent)             \
+    X(stale_fraction)         \
+    X(within_k)               \
+    X(visible_after_p50)      \
+    X(visible_after_p99)      \
+    X(visible_after_p999)     \
+    X(read_latency_p50)       \
+    X(read_latency_p99)       \
+    X(read_latency_p999)      \
+    X(write_latency_p50)      \
+    X(write_latency_p99)      \
+    X(write_latency_p999)
+typedef struct dlab_partial_law {
+#define X(column) double column;
+    DLAB_PARTIAL_EXACT(X)
+#undef X
+} dlab_partial_law;
+void dlab_partial_expect(const dlab_partial_params *p, const dlab_pool *pool, dlab_partial_law *law);
+
+#endif

@@ -1,0 +1,341 @@
+/* The simulation of partial quorums, see probabilistic_staleness.h. Trials are worked on in blocks: an array holds one
+ * delay of one replica for all trials of the block, and the steps of a sorting network are loops without
+ * branches. */
+#include "models/quorum/probabilistic_staleness/probabilistic_staleness.h"
+
+#include <math.h>
+
+enum { BLOCK = 128 };
+static const int64_t longest = DLAB_TIME_MAX / 8; /* sums of some delays stay below DLAB_TIME_MAX */
+
+typedef int64_t block[BLOCK];
+
+/* Draws of one way to each replica and back. */
+typedef struct way {
+    dlab_sampler there, back;
+    dlab_rng *there_rng, *back_rng; /* of each replica */
+    bool whole;                     /* `there` draws the round trip */
+    double share;
+} way;
+
+/* What is counted of one pair of r and w. */
+typedef struct tally {
+    size_t r, w; /* from 0 */
+    dlab_histogram *visible_after;
+    int64_t consistent;
+} tally;
+
+typedef struct simulation {
+    const dlab_partial_params *p;
+    dlab_ctx *ctx;
+    size_t n;
+    int64_t t, region_delay;
+    way write, read;
+    block *stored, *seen, *latest; /* W + A; R + S; W - R: each by replica */
+    block scratch, home;
+    dlab_histogram **write_latency, **read_latency; /* by w and by r; NULL: nobody asks */
+    tally *tallies;
+    size_t tally_count, asked, listed; /* asked: the one of the metrics; listed: r and w of the table */
+    dlab_rng homes, picks;
+    bool with_replacement;
+} simulation;
+
+static int64_t least(int64_t a, int64_t b) { return a < b ? a : b; }
+static int64_t most(int64_t a, int64_t b) { return a > b ? a : b; }
+static int64_t limited(int64_t delay) { return least(most(delay, 0), longest); }
+
+/* --- Delays ------------------------------------------------------------------------------------ */
+
+/* The delay to replica i, and that of the whole way, of `count` trials. */
+static void draw(way *v, size_t i, int64_t *restrict there, int64_t *restrict whole, size_t count)
+{
+    dlab_sample_fill_ns(&v->there, &v->there_rng[i], there, count);
+    if (v->whole) {
+        for (size_t b = 0; b < count; b++) {
+            whole[b] = limited(there[b]);
+            there[b] = (int64_t)(v->share * (double)whole[b]);
+        }
+        return;
+    }
+    dlab_sample_fill_ns(&v->back, &v->back_rng[i], whole, count);
+    for (size_t b = 0; b < count; b++) {
+        there[b] = limited(there[b]);
+        whole[b] = there[b] + limited(whole[b]);
+    }
+}
+
+/* Messages between regions take longer. Replica i is in region i; reads come from region 0, and writes from a
+ * random one, which is the same as if both were random. */
+static void cross_regions(const simulation *s, size_t i, int64_t *written, int64_t *read, size_t count)
+{
+    const int64_t delay = s->region_delay;
+    for (size_t b = 0; b < count; b++) {
+        const int64_t far = s->home[b] == (int64_t)i ? 0 : delay;
+        written[b] += far;
+        s->stored[i][b] += 2 * far;
+        if (i > 0) read[b] += delay, s->seen[i][b] += 2 * delay;
+    }
+}
+
+static void draw_all(simulation *s, size_t count)
+{
+    block written;
+    for (size_t b = 0; b < count && s->region_delay > 0; b++)
+        s->home[b] = (int64_t)dlab_rng_below(&s->homes, s->n);
+    for (size_t i = 0; i < s->n; i++) {
+        draw(&s->write, i, written, s->stored[i], count);
+        draw(&s->read, i, s->scratch, s->seen[i], count);
+        if (s->region_delay > 0) cross_regions(s, i, written, s->scratch, count);
+        for (size_t b = 0; b < count; b++) s->latest[i][b] = written[b] - s->scratch[b];
+    }
+}
+
+/* The planted bug: each of the replies comes from any replica, perhaps from one that has replied already. */
+static void draw_again(simulation *s, size_t count)
+{
+    int64_t seen[DLAB_PARTIAL_REPLICAS_MAX], latest[DLAB_PARTIAL_REPLICAS_MAX];
+    for (size_t b = 0; b < count; b++) {
+        for (size_t i = 0; i < s->n; i++) {
+            const uint64_t any = dlab_rng_below(&s->picks, s->n);
+            seen[i] = s->seen[any][b];
+            latest[i] = s->latest[any][b];
+        }
+        for (size_t i = 0; i < s->n; i++) s->seen[i][b] = seen[i], s->latest[i][b] = latest[i];
+    }
+}
+
+/* --- Order ------------------------------------------------------------------------------------- */
+
+/* Put the smaller key of each trial into a, and what goes with it into x. */
+static void exchange(int64_t *restrict a, int64_t *restrict b, int64_t *restrict x, int64_t *restrict y)
+{
+    for (size_t i = 0; i < BLOCK; i++) {
+        const int64_t swap = -(int64_t)(b[i] < a[i]); /* all bits, or none */
+        const int64_t keys = (a[i] ^ b[i]) & swap, values = (x[i] ^ y[i]) & swap;
+        a[i] ^= keys, b[i] ^= keys;
+        x[i] ^= values, y[i] ^= values;
+    }
+}
+
+static void exchange_keys(int64_t *restrict a, int64_t *restrict b)
+{
+    for (size_t i = 0; i < BLOCK; i++) {
+        const int64_t low = least(a[i], b[i]);
+        b[i] = most(a[i], b[i]);
+        a[i] = low;
+    }
+}
+
+/* Batcher's merge exchange (Knuth, The Art of Computer Programming 3, section 5.2.2, algorithm M): sort the
+ * replicas of each trial by key; values, if any, move with their keys. */
+static void sort(block *keys, block *values, size_t n)
+{
+    size_t top = 1;
+    while (2 * top < n) top *= 2;
+    for (size_t p = top; p > 0; p /= 2) {
+        size_t q = top, offset = 0, distance = p;
+        for (;;) {
+            for (size_t i = 0; i + distance < n; i++) {
+                if ((i & p) != offset) continue;
+                if (values != NULL) exchange(keys[i], keys[i + distance], values[i], values[i + distance]);
+                else exchange_keys(keys[i], keys[i + distance]);
+            }
+            if (q == p) break;
+            distance = q - p;
+            q /= 2;
+            offset = p;
+        }
+    }
+}
+
+/* From replies one by one to those of a read that uses the first i + 1: the slowest, and the latest write
+ * that all of them would miss. */
+static void accumulate(simulation *s, size_t count)
+{
+    for (size_t i = 1; i < s->n; i++) {
+        for (size_t b = 0; b < count; b++) {
+            s->seen[i][b] = most(s->seen[i][b], s->seen[i - 1][b]);
+            s->latest[i][b] = least(s->latest[i][b], s->latest[i - 1][b]);
+        }
+    }
+}
+
+/* --- Counting ---------------------------------------------------------------------------------- */
+
+static void count_block(simulation *s, size_t count)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        if (s->write_latency[i] != NULL) dlab_histogram_record_all(s->write_latency[i], s->stored[i], count);
+        if (s->read_latency[i] != NULL) dlab_histogram_record_all(s->read_latency[i], s->seen[i], count);
+    }
+    for (size_t k = 0; k < s->tally_count; k++) {
+        tally *const y = &s->tallies[k];
+        const int64_t *const latest = s->latest[y->r], *const acknowledged = s->stored[y->w];
+        int64_t consistent = 0;
+        for (size_t b = 0; b < count; b++) {
+            s->scratch[b] = most(latest[b] - acknowledged[b], 0);
+            consistent += s->scratch[b] <= s->t;
+        }
+        y->consistent += consistent;
+        dlab_histogram_record_all(y->visible_after, s->scratch, count);
+    }
+}
+
+/* Does a read miss a version that w random replicas have? They are drawn one by one from those that are left,
+ * among which are all r that are read. */
+static bool misses(simulation *s)
+{
+    for (int64_t drawn = 0; drawn < s->p->w; drawn++) {
+        const int64_t left = s->p->n - (s->with_replacement ? 0 : drawn);
+        if ((int64_t)dlab_rng_below(&s->picks, (uint64_t)left) < s->p->r) return false;
+    }
+    return true;
+}
+
+static void count_versions(simulation *s, size_t count, dlab_ratio *within_k)
+{
+    for (size_t b = 0; b < count; b++) {
+        int64_t version = 0;
+        while (version < s->p->k && misses(s)) version++;
+        within_k->num += version < s->p->k;
+    }
+    within_k->den += (double)count;
+}
+
+/* --- A run ------------------------------------------------------------------------------------- */
+
+static int open_way(simulation *s, way *v, const dlab_partial_way *is, const dlab_pool *pool,
+                    dlab_purpose there, dlab_purpose back)
+{
+    dlab_ctx *const ctx = s->ctx;
+    *v = (way){ .whole = is->back == NULL, .share = is->share };
+    v->there_rng = dlab_alloc(ctx, s->n, sizeof *v->there_rng);
+    v->back_rng = dlab_alloc(ctx, s->n, sizeof *v->back_rng);
+    if (ctx->err.code) return ctx->err.code;
+    for (size_t i = 0; i < s->n; i++) {
+        dlab_stream(ctx, &v->there_rng[i], there, i);
+        dlab_stream(ctx, &v->back_rng[i], back, i);
+    }
+    if (dlab_sampler_init(&v->there, is->there, pool, 0, &ctx->arena, &ctx->err)) return ctx->err.code;
+    return v->whole ? DLAB_OK : dlab_sampler_init(&v->back, is->back, pool, 0, &ctx->arena, &ctx->err);
+}
+
+static dlab_histogram *new_histogram(dlab_ctx *ctx)
+{
+    dlab_histogram *const h = dlab_alloc(ctx, 1, sizeof *h);
+    return h != NULL && dlab_histogram_open(h, &ctx->arena, &ctx->err) == DLAB_OK ? h : NULL;
+}
+
+/* All pairs if somebody wants their table, in any case the one that was asked for, which the metrics
+ * count. */
+static int open_tallies(simulation *s, dlab_partial_metrics *m)
+{
+    dlab_ctx *const ctx = s->ctx;
+    const size_t r = (size_t)s->p->r - 1, w = (size_t)s->p->w - 1;
+    const size_t most_listed = s->n < DLAB_PARTIAL_LISTED ? s->n : DLAB_PARTIAL_LISTED;
+    s->listed = dlab_wants(ctx, DLAB_PARTIAL_SETTINGS) ? most_listed : 0;
+    s->tallies = dlab_alloc(ctx, s->listed * s->listed + 1, sizeof *s->tallies);
+    s->write_latency = dlab_alloc(ctx, s->n, sizeof *s->write_latency);
+    s->read_latency = dlab_alloc(ctx, s->n, sizeof *s->read_latency);
+    if (ctx->err.code) return ctx->err.code;
+    s->write_latency[w] = &m->write_latency;
+    s->read_latency[r] = &m->read_latency;
+    for (size_t i = 0; i < s->listed && !ctx->err.code; i++) {
+        if (i != w) s->write_latency[i] = new_histogram(ctx);
+        if (i != r) s->read_latency[i] = new_histogram(ctx);
+        for (size_t j = 0; j < s->listed && !ctx->err.code; j++) {
+            const bool asked = i == r && j == w;
+            if (asked) s->asked = s->tally_count;
+            s->tallies[s->tally_count++] = (tally){ i, j, asked ? &m->visible_after : new_histogram(ctx), 0 };
+        }
+    }
+    if (r < s->listed && w < s->listed) return ctx->err.code;
+    s->asked = s->tally_count;
+    s->tallies[s->tally_count++] = (tally){ r, w, &m->visible_after, 0 };
+    return ctx->err.code;
+}
+
+/* A quantile, in seconds, of a histogram that is still recording: it reads as a packed one with all cells. */
+static double quantile(const dlab_histogram *h, double q)
+{
+    dlab_histogram all = *h;
+    all.first = 0;
+    all.used = DLAB_HISTOGRAM_BUCKETS;
+    all.cells.at = 0;
+    return 1e-9 * dlab_histogram_quantile(&all, h->cells.counts, q);
+}
+
+static int tell_settings(const simulation *s)
+{
+    for (size_t k = 0; k < s->listed * s->listed; k++) {
+        const tally *const y = &s->tallies[k];
+        const dlab_histogram *const read = s->read_latency[y->r], *const write = s->write_latency[y->w];
+        const dlab_partial_setting row = { .r = (int64_t)y->r + 1,
+                                           .w = (int64_t)y->w + 1,
+                                           .consistent = (double)y->consistent / (double)s->p->trials,
+                                           .visible_after_p99 = quantile(y->visible_after, 0.99),
+                                           .visible_after_p999 = quantile(y->visible_after, 0.999),
+                                           .read_latency_p50 = quantile(read, 0.5),
+                                           .read_latency_p99 = quantile(read, 0.99),
+                                           .read_latency_p999 = quantile(read, 0.999),
+                                           .write_latency_p50 = quantile(write, 0.5),
+                                           .write_latency_p99 = quantile(write, 0.99),
+                                           .write_latency_p999 = quantile(write, 0.999) };
+        if (dlab_emit(s->ctx, DLAB_PARTIAL_SETTINGS, &row)) return s->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+/* A block of trials, in microseconds. */
+static double cost(const dlab_partial_params *p, size_t tallies)
+{
+    const double n = (double)p->n, doublings = log2(n) + 1;
+    return 1 +
+           BLOCK * (0.03 * n + 0.002 * n * doublings * doublings + 0.003 * ((double)tallies + (double)p->w));
+}
+
+double dlab_partial_steps(const dlab_partial_params *p)
+{
+    return ceil((double)p->trials / BLOCK) * floor(cost(p, 1));
+}
+
+int dlab_partial_run(const dlab_partial_params *p, dlab_partial_metrics *m, bool with_replacement,
+                     dlab_ctx *ctx)
+{
+    const dlab_partial_ways ways = dlab_partial_ways_of(p, ctx->pool);
+    simulation *const s = dlab_alloc(ctx, 1, sizeof *s);
+    if (s == NULL) return ctx->err.code;
+    *s = (simulation){ .p = p,
+                       .ctx = ctx,
+                       .n = (size_t)p->n,
+                       .t = dlab_ns(p->t),
+                       .region_delay = dlab_ns(p->region_delay),
+                       .with_replacement = with_replacement };
+    s->stored = dlab_alloc(ctx, s->n, sizeof(block));
+    s->seen = dlab_alloc(ctx, s->n, sizeof(block));
+    s->latest = dlab_alloc(ctx, s->n, sizeof(block));
+    dlab_stream(ctx, &s->homes, dlab_purpose_of("quorum.partial.homes"), 0);
+    dlab_stream(ctx, &s->picks, dlab_purpose_of("quorum.partial.picks"), 0);
+    if (ctx->err.code || open_tallies(s, m) ||
+        open_way(s, &s->write, &ways.write, ways.pool, dlab_purpose_of("quorum.partial.write"),
+                 dlab_purpose_of("quorum.partial.ack")) ||
+        open_way(s, &s->read, &ways.read, ways.pool, dlab_purpose_of("quorum.partial.read"),
+                 dlab_purpose_of("quorum.partial.response")))
+        return ctx->err.code;
+    const uint64_t units = (uint64_t)cost(p, s->tally_count);
+    for (int64_t done = 0; done < p->trials; done += BLOCK) {
+        const size_t count = (size_t)least(p->trials - done, BLOCK);
+        draw_all(s, count);
+        sort(s->stored, NULL, s->n);
+        if (p->read_from_all) sort(s->seen, s->latest, s->n);
+        else if (with_replacement) draw_again(s, count);
+        accumulate(s, count);
+        count_block(s, count);
+        count_versions(s, count, &m->within_k);
+        if (dlab_step(ctx, units)) return ctx->err.code;
+    }
+    const double all = (double)p->trials, consistent = (double)s->tallies[s->asked].consistent;
+    m->consistent = (dlab_ratio){ consistent, all };
+    m->stale_fraction = (dlab_ratio){ all - consistent, all };
+    return tell_settings(s);
+}

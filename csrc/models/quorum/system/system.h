@@ -1,0 +1,117 @@
+/* A quorum system whose nodes fail, reply and cost something: parameters, the two families of quorums that
+ * follow from them, and closed forms. The families are in components/quorum_sets/quorum_sets.h.
+ *
+ *     majority      more than half of the votes, or the given number of them (Thomas 1979; Gifford 1979)
+ *     grid          read: one node of each column; write: that and a full column (Cheung, Ammar, Ahamad 1990)
+ *     tree          the root and a quorum of one subtree, or quorums of both (Agrawal, El Abbadi 1990)
+ *     hierarchical  a majority in a majority of the zones (Kumar 1991)
+ *
+ * A witness votes and keeps version numbers, but no data (Paris 1986). A quorum also needs a full replica. If
+ * a read meets the last write only at a witness, the version number tells it that its data are old, and it
+ * waits for a current copy: nothing wrong is read, but the read can take until that replica is up again. */
+#ifndef DISTLAB_QUORUM_SYSTEM_SYSTEM_H
+#define DISTLAB_QUORUM_SYSTEM_SYSTEM_H
+#include <distlab/model.h>
+
+#include "components/quorum_sets/quorum_sets.h"
+
+#define DLAB_QUORUM_SYSTEMS(X)          \
+    X(DLAB_QUORUM_MAJORITY, "majority") \
+    X(DLAB_QUORUM_GRID, "grid")         \
+    X(DLAB_QUORUM_TREE, "tree")         \
+    X(DLAB_QUORUM_HIERARCHICAL, "hierarchical")
+enum { DLAB_QUORUM_SYSTEMS(DLAB_CODE) };
+
+#define DLAB_QUORUM_OPERATIONS(X) \
+    X(DLAB_QUORUM_BOTH, "both")   \
+    X(DLAB_QUORUM_READ, "read")   \
+    X(DLAB_QUORUM_WRITE, "write")
+enum { DLAB_QUORUM_OPERATIONS(DLAB_CODE) };
+
+extern const char *const dlab_quorum_letters[]; /* of nodes 0, 1, 2 ... */
+
+/* One node. */
+typedef struct dlab_member_row {
+    int64_t votes, zone;
+    double node_availability, read_capacity, write_capacity, node_price;
+    dlab_distribution reply_time;
+} dlab_member_row;
+
+/* One quorum of a system of the caller's own. */
+typedef struct dlab_quorum_row {
+    uint32_t members;
+    int32_t operation;
+} dlab_quorum_row;
+
+typedef struct dlab_quorum_params {
+    int32_t system;
+    int64_t nodes, read_quorum, write_quorum, first_votes, witnesses, rows;
+    dlab_ref quorums, members;
+    double node_availability;
+    int64_t nodes_down, zones;
+    double zone_availability, read_fraction, read_capacity, write_capacity;
+    dlab_distribution reply_time;
+    double node_price, witness_price;
+} dlab_quorum_params;
+
+extern const dlab_field dlab_quorum_fields[];
+
+int dlab_quorum_check(const dlab_quorum_params *p, const dlab_pool *pool, dlab_error *err);
+
+/* The system, ready for questions. Nodes are sorted by zone: node i has the place place[i] in the sets. */
+typedef struct dlab_quorum {
+    const dlab_quorum_params *p;
+    bool half_is_enough, one_vote_each; /* planted bugs */
+    int32_t nodes, place[DLAB_QUORUM_NODES_MAX];
+    uint32_t used; /* bit i: node i is in the system; of the caller's own quorums, it is in at least one */
+    dlab_member_row member[DLAB_QUORUM_NODES_MAX]; /* by node, nothing is blank */
+    dlab_odds odds;
+    dlab_sets reads, writes, both;
+    double *scratch;
+} dlab_quorum;
+
+/* Nodes in a column of the grid. */
+int32_t dlab_quorum_rows(const dlab_quorum_params *p);
+
+int dlab_quorum_open(dlab_quorum *q, const dlab_quorum_params *p, dlab_ctx *ctx);
+
+/* The read quorums that have a full replica in common with every write quorum: they hold the last write. */
+int dlab_quorum_current(const dlab_quorum *q, dlab_sets *out, dlab_ctx *ctx);
+
+/* Keep only sets that are enough without the nodes that are known to be down. */
+void dlab_quorum_leave_out_down(dlab_quorum *q);
+
+/* Votes of all nodes, and those that a read or write needs, by the rules and not by the bugs. */
+int64_t dlab_quorum_votes(const dlab_quorum *q);
+int64_t dlab_quorum_needs(const dlab_quorum *q, int operation);
+
+/* Time until the nodes that have replied contain a quorum, if one exists; NaN if there never is one. */
+double dlab_quorum_latency(const dlab_quorum *q, const dlab_sets *sets, double quantile, dlab_ctx *ctx);
+
+/* Number of zones that can fail, whichever they are, so that reads and writes go on. */
+int32_t dlab_quorum_zone_resilience(const dlab_quorum *q);
+
+#define DLAB_YEAR (365 * 86400.0) /* seconds */
+
+/* Closed forms, NaN where none holds. */
+#define DLAB_QUORUM_LAWS(X) \
+    X(read_availability)    \
+    X(write_availability)   \
+    X(downtime_per_year)    \
+    X(reads_meet_writes)    \
+    X(writes_meet_writes)   \
+    X(resilience)           \
+    X(load)                 \
+    X(read_latency_p50)     \
+    X(read_latency_p99)     \
+    X(write_latency_p50)    \
+    X(write_latency_p99)
+typedef struct dlab_quorum_law {
+#define X(name) double name;
+    DLAB_QUORUM_LAWS(X)
+#undef X
+} dlab_quorum_law;
+
+dlab_quorum_law dlab_quorum_expect(const dlab_quorum *q, dlab_ctx *ctx);
+
+#endif

@@ -1,0 +1,192 @@
+/* A store in several sites, as one step function, that shows no write before the writes it depends on (Lloyd,
+ * Freedman, Kaminsky and Andersen, "Don't Settle for Eventual", SOSP 2011: COPS).
+ *
+ * Users read and write at their site and never wait for another one. A site numbers the writes it takes and
+ * sends each to all other sites, with its dependencies: the writes that must be seen there first. What comes
+ * too early is held back. Of two values of a key the one with the higher version wins, a Lamport time and a
+ * site, so all sites end up with the same values (causal+).
+ *
+ * A user carries the dependencies of the next write along. What they are is a choice:
+ *
+ *   full      whatever the user has read or written before (potential causality). What they have read since
+ *             their last write, and that write, are enough: everything else follows from these. A write that
+ *             every site has is no dependency any more.
+ *   vector    the same, as one number for each site: that many of its writes must be there (Ladin et al., ACM
+ *             TOCS 10(4), 1992). It does not grow with what users read, but makes a write wait for others
+ *             that it does not need.
+ *   explicit  the message that is answered, which the application names (Bailis et al., SoCC 2012).
+ *   own       the user's own last write, as sequence numbers do.
+ *
+ * A site that does not store a key still hears of its writes, without the value: else it could not say what
+ * is missing. It fetches the value from another site when somebody asks.
+ *
+ * A user who comes to another site with dependencies that it lacks waits until they are there. */
+#ifndef DISTLAB_REPLICATION_CAUSAL_STORE_CAUSAL_STORE_H
+#define DISTLAB_REPLICATION_CAUSAL_STORE_CAUSAL_STORE_H
+#include <distlab/clients.h>
+#include <distlab/cluster.h>
+
+#define DLAB_CS_MODES(X)            \
+    X(DLAB_CS_EVENTUAL, "eventual") \
+    X(DLAB_CS_CAUSAL, "causal")     \
+    X(DLAB_CS_TRANSACTIONS, "transactions")
+#define DLAB_CS_DEPENDENCIES(X)     \
+    X(DLAB_CS_FULL, "full")         \
+    X(DLAB_CS_VECTOR, "vector")     \
+    X(DLAB_CS_EXPLICIT, "explicit") \
+    X(DLAB_CS_OWN, "own")
+#define DLAB_CS_MESSAGES(X)                         \
+    X(DLAB_CS_READ, "read", "key")                  \
+    X(DLAB_CS_WRITE, "write", "key", "value")       \
+    X(DLAB_CS_RESULT, "result", "value", "version") \
+    X(DLAB_CS_COPY, "copy", "value", "version")     \
+    X(DLAB_CS_CONFIRM, "confirm", "number")         \
+    X(DLAB_CS_FETCH, "fetch", "key")                \
+    X(DLAB_CS_FETCHED, "fetched", "value", "version")
+#define DLAB_CS_TIMERS(X)               \
+    X(DLAB_CS_GIVE_UP, "give up")       \
+    X(DLAB_CS_SEND_AGAIN, "send again") \
+    X(DLAB_CS_GO_ON, "go on")
+#define DLAB_CS_REQUESTS(X)                \
+    X(DLAB_CS_ASK_READ, "to read", "user") \
+    X(DLAB_CS_ASK_WRITE, "to write", "user")
+#define DLAB_CS_APPLIES(X)                            \
+    X(DLAB_CS_SHOWS, "write", "value", "version")     \
+    X(DLAB_CS_WRITES, "user writes", "user", "value") \
+    X(DLAB_CS_SEES, "user sees", "user", "value")
+#define DLAB_CS_NOTES(X)                           \
+    X(DLAB_CS_INVOKES, "asks", "user")             \
+    X(DLAB_CS_ANSWERED, "is answered", "user")     \
+    X(DLAB_CS_GAVE_UP, "gives up", "user")         \
+    X(DLAB_CS_HOLDS, "holds back", "value")        \
+    X(DLAB_CS_RELEASES, "releases", "value", "ns") \
+    X(DLAB_CS_OVERFLOWS, "has no room", "what")
+#define DLAB_CS_STATES(X)                        \
+    X(DLAB_CS_UP_TO_DATE, "up to date")          \
+    X(DLAB_CS_HOLDING, "holding back", "writes") \
+    X(DLAB_CS_TALKING, "talking")
+#define DLAB_CS_ROLES(X) X(DLAB_CS_ROLE_SITE, "site") X(DLAB_CS_ROLE_USERS, "users")
+#define DLAB_CS_INVARIANTS(X)               \
+    X(DLAB_CS_CAUSAL_ORDER, "causal_order") \
+    X(DLAB_CS_CONVERGED, "converged")
+enum { DLAB_CS_MODES(DLAB_CODE) };
+enum { DLAB_CS_DEPENDENCIES(DLAB_CODE) };
+enum { DLAB_CS_MESSAGES(DLAB_CODE) };
+enum { DLAB_CS_TIMERS(DLAB_CODE) DLAB_CS_TIMER_COUNT };
+enum { DLAB_CS_REQUESTS(DLAB_CODE) };
+enum { DLAB_CS_APPLIES(DLAB_CODE) };
+enum { DLAB_CS_NOTES(DLAB_CODE) };
+enum { DLAB_CS_STATES(DLAB_CODE) };
+enum { DLAB_CS_ROLES(DLAB_CODE) };
+enum { DLAB_CS_INVARIANTS(DLAB_CODE) };
+
+enum {
+    DLAB_CS_SITES_MAX = 16,
+    DLAB_CS_PAGE_MAX = 8,        /* keys that one user reads at a time */
+    DLAB_CS_CONTEXT_MAX = 256,   /* dependencies of one write */
+    DLAB_CS_WRITES_MAX = 1 << 22 /* of one run */
+};
+
+/* Parameters, as a model holds them: DLAB_GROUP(params, store, dlab_cs_fields). */
+typedef struct dlab_cs_params {
+    int64_t sites, keys;
+    int32_t mode, dependency;
+    double partial_factor, write_size, retry_timeout, op_timeout; /* byte, s */
+} dlab_cs_params;
+extern const dlab_field dlab_cs_fields[];
+
+/* What the store has to have room for: writes that one site takes, dependencies of all of these together. */
+typedef struct dlab_cs_size {
+    uint32_t users, writes, dependencies;
+} dlab_cs_size;
+
+typedef struct dlab_cs_bugs {
+    bool drops_reads; /* what a user has read is no dependency of what they write */
+} dlab_cs_bugs;
+
+/* One store, read-only during a run. Offsets are those of the parts of a site's state. */
+typedef struct dlab_cs {
+    dlab_cs_params p;
+    dlab_cs_bugs bugs;
+    dlab_cs_size size;
+    uint32_t sites, keys, copies; /* copies: sites that store a key */
+    uint32_t context;             /* most dependencies of a user */
+    uint32_t waits, links, chains, bits;
+    size_t user_bytes, site_bytes;
+    size_t known, sent, words, live, arrived, heads, wait, link, pages;
+    int64_t again_ns, give_up_ns;
+    bool by_hand;  /* explorers ask, and the core looks at the order of all writes */
+    bool crashes;  /* sites may crash, so they write to disk */
+    bool promises; /* that it is causal */
+} dlab_cs;
+dlab_cs dlab_cs_of(const dlab_cs_params *p, const dlab_cs_size *size);
+
+extern const dlab_trace_schema dlab_cs_schema;
+
+/* The core of this store, which must outlive the run: a node for each site, and one for all users. */
+dlab_core dlab_cs_core(const dlab_cs *c);
+
+/* What a user is told to do, and where: `b` of a request, whose `a` is the user. more: of a read how many
+ * keys in a row, of a write the key that it answers + 1. */
+typedef struct dlab_cs_order {
+    uint32_t site, more, key, value;
+} dlab_cs_order;
+static inline uint64_t dlab_cs_pack(dlab_cs_order o)
+{
+    return (uint64_t)o.site << 60 | (uint64_t)o.more << 46 | (uint64_t)o.key << 32 | o.value;
+}
+static inline dlab_cs_order dlab_cs_unpack(uint64_t b)
+{
+    return (dlab_cs_order){ (uint32_t)(b >> 60), b >> 46 & 16383, b >> 32 & 16383, (uint32_t)b };
+}
+
+/* Does the site store the key? */
+static inline bool dlab_cs_stores(const dlab_cs *c, uint32_t key, uint32_t site)
+{
+    return c->copies == c->sites || (site + c->sites - key % c->sites) % c->sites < c->copies;
+}
+
+/* What a user asked last, and what came back. */
+typedef struct dlab_cs_seen {
+    uint32_t value, unused;
+    uint64_t version;
+} dlab_cs_seen;
+typedef struct dlab_cs_user {
+    uint32_t sequence, waiting, kind, key, value, server, failed, count; /* kind: DLAB_CLIENT_* */
+    uint32_t site; /* + 1: has all that the user depends on */
+    uint32_t depends;
+    dlab_cs_seen seen[DLAB_CS_PAGE_MAX];
+    uint64_t context[];
+} dlab_cs_user;
+static inline const dlab_cs_user *dlab_cs_user_of(const dlab_cs *c, const void *state, uint32_t user)
+{
+    return (const dlab_cs_user *)(const void *)((const unsigned char *)state + 8 + user * c->user_bytes);
+}
+
+/* What a site has done so far. */
+typedef struct dlab_cs_site {
+    uint64_t clock;         /* Lamport time */
+    uint32_t dependencies;  /* of all its writes together */
+    uint32_t taken, stable; /* writes it took; so many of these are in every site */
+    uint32_t unused;
+} dlab_cs_site;
+
+/* Bytes that so many dependencies take in a message. */
+double dlab_cs_metadata(const dlab_cs *c, double dependencies);
+
+/* The version that a site has of a key; 0: none. */
+uint64_t dlab_cs_version(const void *site, uint32_t key);
+
+/* Do two sites hold the same values? */
+bool dlab_cs_same(const dlab_cs *c, const void *site, const void *other);
+
+/* For an explorer. It keeps pointers to itself, so it must not be moved. */
+typedef struct dlab_cs_subject {
+    dlab_cs store;
+    dlab_core core;
+    dlab_subject subject;
+    dlab_request requests[DLAB_CLUSTER_REQUESTS_MAX];
+} dlab_cs_subject;
+void dlab_cs_subject_open(dlab_cs_subject *s, const dlab_cs *like);
+
+#endif

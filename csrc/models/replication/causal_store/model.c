@@ -1,0 +1,308 @@
+/* A causally consistent store in several sites, in a world that fails: can a reply arrive before what it
+ * answers?
+ *
+ * The protocol and its sources are in causal_store.h, what users do in talk.h. The run is a
+ * trial (distlab/trial.h): faults strike the sites and the links between them. Users stay beside their
+ * site, so a partition between sites stops nobody: they read and write on, and see the others' writes
+ * later.
+ *
+ * Two messages whose delays are exponential with mean m overtake each other as follows. The post reaches
+ * two sites after X and Y; the reply leaves the first of them at X + t and needs Z to the second. It is
+ * there first if Y > X + t + Z, with probability exp(-t / m) E[exp(-X / m)] E[exp(-Z / m)] = exp(-t / m) /
+ * 4. If one user writes both, X is 0, and the result is exp(-t / m) / 2.
+ *
+ * A default run takes about 8 times as long as benchmarks/loops/replication.causal_store.c, where a user's
+ * operation is a call and each read is judged at once. Here an operation is a request, two messages and a
+ * time-out, so that faults can strike it and a trace can show it: world and protocol take two fifths of the
+ * time. As much goes to keeping the history and to the general checkers, which know nothing of the store;
+ * check_history = false saves that.
+ *
+ * The checkers hold a read against each user who has written its key. In a short run those are few, in a long
+ * one all, and the history no longer fits into the processor's cache. So ten times the default duration takes
+ * 20 to 30 times as long; from about 600 s on, time grows nearly in step with the duration. */
+#include <math.h>
+
+#include <distlab/session.h>
+#include <distlab/trial.h>
+
+#include "models/replication/causal_store/talk.h"
+#include "engine/protocol/warmup.h"
+
+#define BUGS(X)                                                                                 \
+    X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                \
+    X(DEPENDENCY_DROPPED_ON_READ, "dependency_dropped_on_read",                                 \
+      "What a user has read is not among the dependencies of what they write.", "causal_order", \
+      "duration=5 warmup=0")
+
+DLAB_DEFINE_BUGS(BUGS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_CS_INVARIANTS);
+
+typedef struct params {
+    dlab_cs_params store;
+    dlab_cs_talk_params talk;
+    dlab_distribution delay;
+    double loss;
+    int32_t ordering;
+    dlab_fault_rates rates;
+    dlab_ref faults;
+    double duration, warmup, heal_time;
+    bool check_history;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_cs_metrics talk;
+    dlab_trial_metrics trial;
+    dlab_histogram write_latency;
+    dlab_seen seen;
+    dlab_violations invariants;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, store, dlab_cs_fields),
+    DLAB_GROUP(params, talk, dlab_cs_talk_fields),
+    DLAB_FIELD(params, delay, DLAB_TIME, .text = "exponential(100ms)", .low = 1e-3, .high = 1,
+               .group = "Network", .doc = "One-way delay of a message between two sites."),
+    DLAB_FIELD(params, loss, DLAB_SHARE, .high = 0.1, .doc = "Probability that such a message is lost."),
+    DLAB_FIELD(params, ordering, .choices = DLAB_NAMES(DLAB_ORDERINGS),
+               .doc = "Whether messages from one site to another keep their order. none: each takes its own "
+                      "time; fifo: none arrives before an earlier one."),
+    DLAB_GROUP(params, rates, dlab_fault_rate_fields),
+    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(params, duration, .unit = "s", .dflt = 20, .min = 1e-3, .max = 1e6, .low = 10, .high = 600,
+               .log_scale = true, .group = "Run", .doc = "Simulated time in which conversations begin."),
+    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 2, .low = 0, .high = 10,
+               .doc = "Simulated time before measurements start."),
+    DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = 0, .low = 0, .high = 30,
+               .doc = "Simulated time without faults after duration. When all writes have arrived, all sites "
+                      "must hold the same values."),
+    DLAB_FIELD(params, check_history, .dflt = 1,
+               .doc = "Check what users saw: session guarantees, causality, and whether it is linearizable. "
+                      "Checking a read takes longer the more clients have used its key, so in long runs the "
+                      "check takes most of the time."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, talk, dlab_cs_metric_fields),
+    DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
+    DLAB_FIELD(metrics, write_latency, .unit = "s", .display = "ms", .max = INFINITY,
+               .doc = "Latency of writes."),
+    DLAB_GROUP(metrics, seen, dlab_seen_fields),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+/* --- A run */
+
+static dlab_trial_params around_of(const params *p)
+{
+    return (dlab_trial_params){ .network = { .delay = p->delay,
+                                             .loss = p->loss,
+                                             .bandwidth = INFINITY,
+                                             .link_queue = INFINITY,
+                                             .ordering = p->ordering },
+                                .rates = p->rates,
+                                .faults = p->faults,
+                                .duration = p->duration,
+                                .warmup = p->warmup,
+                                .heal_time = p->heal_time,
+                                .stop_on_violation = true,
+                                .check_history = p->check_history };
+}
+
+/* Is no reply shown before what it answers? Only who writes both has that among their own writes, and only a
+ * site that has the message can name it. */
+static bool keeps_order(const params *p)
+{
+    const int32_t kind = p->store.dependency, writer = p->talk.next_writer;
+    if (p->store.mode == DLAB_CS_EVENTUAL) return false;
+    return kind == DLAB_CS_FULL || kind == DLAB_CS_VECTOR ||
+           (kind == DLAB_CS_OWN ? writer != DLAB_CS_BY_READER : writer != DLAB_CS_BY_TRAVELLER);
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    const dlab_trial_params around = around_of(p);
+    dlab_cs_size size;
+    double talks;
+    (void)dlab_cs_drive_size(&p->talk, &p->store, p->duration, &size, &talks);
+    dlab_cs c = dlab_cs_of(&p->store, &size);
+    c.bugs.drops_reads = p->bug == BUG_DEPENDENCY_DROPPED_ON_READ;
+    c.crashes = dlab_trial_has_crashes(&around, ctx->pool);
+    const dlab_core core = dlab_cs_core(&c);
+    const dlab_client_rules rules = {
+        .servers = c.sites, .clients = size.users, .keys = c.keys, .notes = DLAB_CS_INVOKES
+    };
+    dlab_cs_drive drive = { .p = &p->talk,
+                            .store = &c,
+                            .rules = &rules,
+                            .m = &m->talk,
+                            .delay = dlab_distribution_mean(&p->delay, ctx->pool),
+                            .from = dlab_ns(p->warmup),
+                            .until = dlab_ns(p->duration),
+                            .talks_max = (uint32_t)talks,
+                            .promises = keeps_order(p) };
+    if (dlab_cs_drive_open(&drive, ctx)) return ctx->err.code;
+    dlab_trial trial = { .params = &around,
+                         .core = &core,
+                         .servers = c.sites,
+                         .clients = &rules,
+                         .watch = { .gap = INT64_MAX,
+                                    .write_latency = &m->write_latency,
+                                    .seen = &m->seen,
+                                    .version_order = DLAB_VERSION_ORDER_SESSIONS,
+                                    .speaker = dlab_cs_drive_speaker,
+                                    .speaker_arg = &drive },
+                         .linearizable = -1,
+                         .progress = -1,
+                         .metrics = &m->trial,
+                         .violations = &m->invariants,
+                         .arg = &drive,
+                         .begin = dlab_cs_drive_begin,
+                         .on_output = dlab_cs_drive_output,
+                         .on_event = dlab_cs_drive_event,
+                         .done = dlab_cs_drive_recovered,
+                         .parks_timers = true };
+    drive.watch = &trial.watch;
+    const int code = dlab_trial_run(&trial, ctx);
+    if (code == DLAB_OK) dlab_cs_drive_end(&drive, &trial.world);
+    if (code == DLAB_OK && c.promises && m->seen.causal.num > 0)
+        dlab_world_break(&trial.world, DLAB_CS_CAUSAL_ORDER);
+    return dlab_trial_close(&trial, code);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const dlab_trial_params around = around_of(p);
+    dlab_cs_size size;
+    double talks;
+    if (p->talk.replies >= p->store.keys)
+        return dlab_fail(err, DLAB_EINVAL, "a conversation with replies = %lld needs more than keys = %lld",
+                         (long long)p->talk.replies, (long long)p->store.keys);
+    if (!dlab_cs_drive_size(&p->talk, &p->store, p->duration, &size, &talks))
+        return dlab_fail(
+            err, DLAB_EINVAL, "arrival_rate = %g in %g s makes about %.3g messages; a run has room for %d",
+            p->talk.arrival_rate, p->duration, talks * (double)(1 + p->talk.replies), DLAB_CS_WRITES_MAX);
+    if (!dlab_trial_keeps_disks(&around, NULL, pool))
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "sites must not lose their disks: a site that forgets its own writes would number new "
+            "ones like old ones, which the others know");
+    return dlab_faults_check_plan(p->faults, (uint32_t)p->store.sites, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    (void)pool;
+    return dlab_warmup_warn(p->warmup, p->duration, text, size);
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const double sites = (double)p->store.sites, length = 1 + (double)p->talk.replies;
+    (void)pool;
+    return p->duration * p->talk.arrival_rate *
+           (length * (5 + 2 * sites) + 4 * length * (sites - 1) + 4 * length * (double)p->talk.reads);
+}
+
+/* --- The second witness */
+
+static const char *const theory_columns[] = { "overtaken", "held_back", "orphans", "visibility_mean", NULL };
+
+/* E[exp(-X / mean)]; NaN unless X is constant or exponential. */
+static double decay(const dlab_distribution *d, double mean, const dlab_pool *pool)
+{
+    const double x = dlab_distribution_mean(d, pool) / mean;
+    if (d->kind == DLAB_DIST_CONSTANT) return exp(-x);
+    return d->kind == DLAB_DIST_EXPONENTIAL && d->shift == 0 ? 1 / (1 + x) : NAN;
+}
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_trial_params around = around_of(p);
+    const bool eventual = p->store.mode == DLAB_CS_EVENTUAL, quiet = dlab_trial_is_quiet(&around);
+    const double mean = dlab_distribution_mean(&p->delay, ctx->pool);
+    const bool plain = quiet && p->store.sites > 2 && p->talk.replies == 1 && p->store.partial_factor == 1 &&
+                       p->ordering == DLAB_ORDERING_NONE && p->delay.kind == DLAB_DIST_EXPONENTIAL &&
+                       p->delay.shift == 0;
+    const double first = plain ? decay(&p->talk.think_time, mean, ctx->pool) *
+                                     (p->talk.next_writer == DLAB_CS_BY_READER ? 0.25 : 0.5)
+                               : NAN;
+    const bool waits = !eventual && p->store.dependency == DLAB_CS_EXPLICIT; /* for the message alone */
+    values[0] = eventual ? first : keeps_order(p) && p->store.sites > 2 && p->talk.replies > 0 ? 0 : NAN;
+    values[1] = NAN;
+    values[2] = NAN;
+    values[3] = eventual && quiet && p->ordering == DLAB_ORDERING_NONE ? mean : NAN;
+    dlab_explain_nan(ctx, "visibility",
+                     "mode = eventual over a network without faults, ordering, links or bandwidth");
+    dlab_assume(ctx, waits && p->talk.next_writer != DLAB_CS_BY_TRAVELLER, "held_back",
+                "explicit dependencies of users who do not travel");
+    dlab_assume(ctx, p->talk.page == DLAB_CS_NOTIFIED && p->store.partial_factor == 1, "orphans",
+                "page = notified and partial_factor = 1");
+    dlab_assume(ctx, eventual || keeps_order(p), "overtaken orphans",
+                "mode = eventual, or dependencies that include the answered message");
+    if (p->store.partial_factor < 1) dlab_explain_nan(ctx, "overtaken held_back", "partial_factor = 1");
+    dlab_explain_nan(ctx, NULL,
+                     "more than two sites and one reply, an exponential delay without faults or ordering, "
+                     "and constant or exponential times of users");
+    if (waits && p->talk.next_writer != DLAB_CS_BY_TRAVELLER) values[1] = first;
+    if (p->talk.page == DLAB_CS_NOTIFIED && p->store.partial_factor == 1)
+        values[2] = eventual ? first * decay(&p->talk.read_gap, mean, ctx->pool) : values[0];
+    return DLAB_OK;
+}
+
+/* --- For an explorer */
+
+static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const params *p = params_;
+    dlab_cs like = { .p = p->store };
+    dlab_cs_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
+    if (subject == NULL) return DLAB_ENOMEM;
+    like.bugs.drops_reads = p->bug == BUG_DEPENDENCY_DROPPED_ON_READ;
+    dlab_cs_subject_open(subject, &like);
+    out->subject = &subject->subject;
+    return DLAB_OK;
+}
+
+static const dlab_recipe recipes[] = {
+    { "dependency_dropped_on_read", "strategy=breadth_first operations=3" },
+    { NULL, NULL },
+};
+
+static const dlab_table outputs[] = { DLAB_TRACE_TABLE, DLAB_HISTORY_TABLE, { .name = NULL } };
+
+const dlab_model dlab_replication_causal_store = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "replication.causal_store",
+    .headline = "x=think_time:0.001:0.5 y=overtaken mode=eventual",
+    .title = "A causal store: replies and what they answer",
+    .doc =
+        "Users in several sites post messages and answer them. Each site takes writes at once and sends them "
+        "to the others, which show a write when it arrives, or when they have the writes that it depends on. "
+        "The model measures how often a reply overtakes the message that it answers, how long writes are "
+        "held back, and what their dependencies cost.",
+    .leaves_out = "several servers in one site, and the time that disks take",
+    .source =
+        "Lloyd, Freedman, Kaminsky and Andersen, Don't Settle for Eventual: Scalable Causal Consistency "
+        "for Wide-Area Storage with COPS (SOSP 2011); Bailis et al., The Potential Dangers of Causal "
+        "Consistency and an Explicit Solution (SoCC 2012)",
+    .outputs = outputs,
+    .bugs = bugs,
+    .trace = &dlab_cs_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "sites=2 keys=2 timeouts=0 operations=3 in_flight=6",
+    .recipes = recipes,
+};

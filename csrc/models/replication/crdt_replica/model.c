@@ -1,0 +1,262 @@
+/* Conflict-free replicated data types: what do they cost, and whose operations get lost?
+ *
+ * The types and the ways to exchange them are in crdt_replica.h, what is measured in monitor.h. The run
+ * is a trial (distlab/trial.h): messages are lost, repeated and reordered, and replicas crash while users
+ * work. After the last operation faults end, and all replicas must come to hold the same value. A crashed
+ * replica keeps its disk. Operations that are asked of it while it is down are not carried out. */
+#include <math.h>
+#include <stdio.h>
+
+#include <distlab/trial.h>
+
+#include "models/replication/crdt_replica/monitor.h"
+
+#define BUGS(X)                                                                                              \
+    X(NONE, "none", "The data types as they should be.", NULL, NULL)                                         \
+    X(COUNTER_MERGE_BY_SUM, "counter_merge_by_sum",                                                          \
+      "Merging two counters adds their counts instead of taking the larger one.", "operations_counted_once", \
+      "type=g_counter remove_fraction=0")                                                                    \
+    X(UNTAGGED_REMOVE, "untagged_remove",                                                                    \
+      "A remove takes away every addition of the element, also those that it has not seen.",                 \
+      "same_operations_same_value", "type=or_set keys=3 write_rate=50 reps=5")                               \
+    X(CLOCK_TIES_BY_ARRIVAL, "clock_ties_by_arrival",                                                        \
+      "Of two values with the same timestamp a replica keeps the one that arrives later.",                   \
+      "same_operations_same_value", "type=lww_register timestamp_step=0.1 write_rate=50 reps=5")
+
+DLAB_DEFINE_BUGS(BUGS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_CRDT_INVARIANTS);
+
+typedef struct params {
+    dlab_crdt_params data;
+    dlab_crdt_users users;
+    dlab_distribution delay;
+    int32_t ordering;
+    dlab_network network; /* all but these */
+    dlab_clocks clocks;
+    dlab_fault_rates rates;
+    dlab_ref faults;
+    double heal_time;
+    bool stop_on_violation;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_crdt_metrics seen;
+    dlab_violations invariants;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, data, dlab_crdt_fields),
+    DLAB_GROUP(params, users, dlab_crdt_user_fields),
+    DLAB_FIELD(params, delay, DLAB_TIME, .text = "50ms", .low = 1e-3, .high = 0.5, .group = "Network",
+               .doc = "One-way delay of a message between two replicas."),
+    DLAB_FIELD(params, ordering, .choices = DLAB_NAMES(DLAB_ORDERINGS),
+               .doc = "fifo: never delivered before one sent earlier on the same link, as over TCP."),
+    DLAB_GROUP(params, network, dlab_network_trouble_fields),
+    DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
+    DLAB_GROUP(params, rates, dlab_fault_rate_fields),
+    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = 30, .low = 0, .high = 60, .group = "Run",
+               .doc =
+                   "Longest simulated time after the last operation, without faults, in which the replicas "
+                   "become equal."),
+    DLAB_FIELD(params, stop_on_violation, .dflt = 1,
+               .doc = "End the run at the first violation of an invariant."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, seen, dlab_crdt_metric_fields),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+static dlab_trial_params around_of(const params *p)
+{
+    dlab_network network = p->network;
+    network.delay = p->delay;
+    network.ordering = p->ordering;
+    return (dlab_trial_params){ .network = network,
+                                .clocks = p->clocks,
+                                .rates = p->rates,
+                                .faults = p->faults,
+                                .heal_time = p->heal_time,
+                                .stop_on_violation = p->stop_on_violation };
+}
+
+static dlab_crdt_system system_of(const params *p)
+{
+    return (dlab_crdt_system){ .p = p->data,
+                               .operations = (uint32_t)p->users.ops,
+                               .bugs = { .sums = p->bug == BUG_COUNTER_MERGE_BY_SUM,
+                                         .untagged = p->bug == BUG_UNTAGGED_REMOVE,
+                                         .arrival = p->bug == BUG_CLOCK_TIES_BY_ARRIVAL } };
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    dlab_trial_params around = around_of(p);
+    dlab_crdt_system system = system_of(p);
+    system.crashes = dlab_trial_has_crashes(&around, ctx->pool);
+    const dlab_core core = dlab_crdt_core(&system);
+    dlab_crdt_watch watch = { .p = &p->users, .system = &system, .m = &m->seen };
+    if (dlab_crdt_watch_open(&watch, ctx)) return ctx->err.code;
+    around.duration = dlab_crdt_last_time(&p->users, &system, ctx) + 1e-6;
+    dlab_trial trial = { .params = &around,
+                         .core = &core,
+                         .servers = system.replicas,
+                         .linearizable = -1,
+                         .progress = -1,
+                         .violations = &m->invariants,
+                         .arg = &watch,
+                         .begin = dlab_crdt_watch_begin,
+                         .on_output = dlab_crdt_watch_output,
+                         .on_event = dlab_crdt_watch_event,
+                         .after = dlab_crdt_watch_after,
+                         .parks_timers = true };
+    int code = dlab_trial_run(&trial, ctx);
+    if (code == DLAB_OK) code = dlab_crdt_watch_end(&watch, &trial.world);
+    return dlab_trial_close(&trial, code);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const dlab_trial_params around = around_of(p);
+    if (p->users.write_rate <= 0)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "write_rate = 0: the %lld operations would never come; set ops instead",
+                         (long long)p->users.ops);
+    if (!dlab_trial_keeps_disks(&around, NULL, pool))
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "replicas must not lose their disks: a replica that forgets its own operations would "
+            "name new ones like old ones");
+    return dlab_trial_check(&around, p->data.replicas, p->data.replicas, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    (void)pool;
+    if (p->data.replicas == 1 || p->network.loss < 1) return false;
+    (void)snprintf(text, size, "loss = 1: no message arrives, so the replicas never become equal");
+    return true;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const double n = (double)p->data.replicas, ops = (double)p->users.ops;
+    const double syncs = fmin(ops, 3 + ops / (p->users.write_rate * n * p->data.propagation_interval + 1e-9));
+    (void)pool;
+    return (2 * ops + syncs * n * (2 * n - 1)) * (1 + ops / 400);
+}
+
+/* --- The second witness: entries that no garbage collection removes are those that were ever added */
+
+static const char *const theory_columns[] = { "entries", "metadata_bytes", NULL };
+
+/* How many of n equally likely places are taken after some operations, of which a share counts. */
+static double taken(double n, double share, double operations)
+{
+    return n * -expm1(operations * log1p(-share / n));
+}
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_trial_params around = around_of(p);
+    const dlab_crdt_users *u = &p->users;
+    const double n = (double)p->data.replicas, ops = (double)u->ops, adds = 1 - u->remove_fraction;
+    const double settling = 4 * (p->data.propagation_interval + dlab_distribution_mean(&p->delay, ctx->pool));
+    const bool settles = p->delay.kind == DLAB_DIST_CONSTANT && p->heal_time > settling;
+    double entries = NAN, each = NAN;
+    values[0] = values[1] = NAN;
+    if (!dlab_assume(
+            ctx, dlab_trial_is_quiet(&around), NULL,
+            "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth") ||
+        !dlab_assume(ctx, !p->data.gc && p->bug == BUG_NONE, NULL, "no garbage collection or bug") ||
+        !dlab_assume(ctx, settles, NULL, "a constant delay, and a heal_time in which the replicas converge"))
+        return DLAB_OK;
+    dlab_explain_nan(
+        ctx, NULL,
+        "a counter whose stock cannot run out, a last-writer-wins register, a grow-only set (for entries "
+        "also a two-phase set) with zipf = 0, an observed-remove set that does not send operations, or RGA");
+    switch (p->data.type) {
+    case DLAB_CRDT_G_COUNTER: entries = taken(n, adds, ops), each = 16; break;
+    case DLAB_CRDT_PN_COUNTER: /* a stock that may run out has no formula */
+        entries = p->data.stock < u->ops ? NAN : taken(n, adds, ops) + taken(n, 1 - adds, ops), each = 16;
+        break;
+    case DLAB_CRDT_LWW: entries = 1, each = 20; break;
+    case DLAB_CRDT_G_SET:
+    case DLAB_CRDT_2P_SET: {
+        dlab_zipf popularity;
+        if (dlab_zipf_init(&popularity, u->keys, u->zipf, &ctx->err)) return ctx->err.code;
+        entries = u->zipf == 0 ? taken((double)u->keys, adds, ops) : NAN;
+        each = p->data.type == DLAB_CRDT_G_SET ? 0 : NAN;
+        break;
+    }
+    case DLAB_CRDT_OR_SET:
+        if (p->data.propagation != DLAB_CRDT_OPERATIONS) entries = adds * ops, each = 12;
+        break;
+    case DLAB_CRDT_RGA: entries = adds * ops, each = 24; break;
+    default: break;
+    }
+    const double vector = p->data.propagation == DLAB_CRDT_STATE ? 0 : 12 * n;
+    values[0] = entries;
+    values[1] = entries * each + vector;
+    return DLAB_OK;
+}
+
+/* --- For an explorer */
+
+static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const dlab_crdt_system system = system_of(params_);
+    dlab_crdt_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
+    if (subject == NULL) return DLAB_ENOMEM;
+    dlab_crdt_subject_open(subject, &system);
+    out->subject = &subject->subject;
+    return DLAB_OK;
+}
+
+static const dlab_recipe recipes[] = {
+    { "counter_merge_by_sum", "strategy=breadth_first operations=2 type=g_counter" },
+    { "untagged_remove", "strategy=breadth_first operations=3 type=or_set" },
+    { "clock_ties_by_arrival", "strategy=breadth_first operations=2 type=lww_register" },
+    { NULL, NULL },
+};
+
+const dlab_model dlab_replication_crdt_replica = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "replication.crdt_replica",
+    .headline = "x=ops:10:1000 y=metadata_bytes",
+    .title = "Data types that merge: their cost, and lost operations",
+    .doc =
+        "Each replica of a counter, register, set or text takes the operations of its users at once, and "
+        "replicas merge what they hear from each other (CRDTs). They end up equal although messages are "
+        "lost, repeated and reordered. The model measures how many bytes this costs after a number of "
+        "operations, which operations are not visible in the result although nobody took them back, and how "
+        "far a stock is oversold.",
+    .leaves_out = "replicas that join or lose their disk, and data types made of others, such as maps",
+    .source =
+        "Shapiro et al., A Comprehensive Study of Convergent and Commutative Replicated Data Types (INRIA "
+        "report 7506, 2011); Almeida, Shoker and Baquero, Delta State Replicated Data Types "
+        "(arXiv:1603.01529); Roh et al., Replicated Abstract Data Types (JPDC 71, 2011); Balegas et al., "
+        "Extending Eventually Consistent Cloud Databases for Enforcing Numeric Invariants "
+        "(arXiv:1503.09052)",
+    .outputs = dlab_crdt_tables,
+    .bugs = bugs,
+    .trace = &dlab_crdt_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "replicas=2 stock=2 timeouts=0 operations=3 in_flight=4",
+    .recipes = recipes,
+};

@@ -1,0 +1,317 @@
+/* See monitor.h. */
+#include <math.h>
+#include <stdlib.h>
+
+#include <distlab/vocabulary.h>
+
+#include "models/replication/crdt_replica/monitor.h"
+
+enum { EVENT_ASK = DLAB_EVENT_MODEL };
+
+const dlab_field dlab_crdt_user_fields[] = {
+    DLAB_FIELD(dlab_crdt_users, ops, .dflt = 200, .min = 1, .max = DLAB_CRDT_OPS_MAX, .low = 10, .high = 2000,
+               .log_scale = true, .group = "Users", .doc = "Number of operations of all users together."),
+    DLAB_FIELD(dlab_crdt_users, write_rate, DLAB_RATE, .dflt = 10, .low = 1, .high = 100, .log_scale = true,
+               .doc = "Operations per second of the users of each replica."),
+    DLAB_FIELD(dlab_crdt_users, remove_fraction, DLAB_SHARE, .dflt = 0.3, .low = 0, .high = 0.5,
+               .doc = "Fraction of operations that remove an element, or decrement a counter. Users remove "
+                      "only what they see."),
+    DLAB_FIELD(dlab_crdt_users, keys, .dflt = 20, .min = 1, .max = 1000000, .low = 1, .high = 1000,
+               .log_scale = true, .doc = "Number of different elements or values."),
+    DLAB_FIELD(dlab_crdt_users, zipf, DLAB_ZIPF, .dflt = 0,
+               .doc =
+                   "Skew of the popularity of elements: the k-th most popular one has a share proportional "
+                   "to k^-zipf. 0: all alike."),
+    DLAB_END,
+};
+
+const dlab_field dlab_crdt_metric_fields[] = {
+    DLAB_FIELD(dlab_crdt_metrics, metadata_bytes, .unit = "byte", .max = INFINITY,
+               .doc = "Bytes that a replica keeps at the end besides the elements that users see."),
+    DLAB_FIELD(dlab_crdt_metrics, state_bytes, .unit = "byte", .max = INFINITY,
+               .doc = "Bytes that a replica keeps at the end."),
+    DLAB_FIELD(dlab_crdt_metrics, entries, .max = INFINITY,
+               .doc = "Number of entries in a replica at the end, tombstones included."),
+    DLAB_FIELD(dlab_crdt_metrics, tombstones, .max = INFINITY,
+               .doc = "Number of entries that are kept although they were removed."),
+    DLAB_FIELD(dlab_crdt_metrics, lost_adds, DLAB_COUNTED,
+               .doc = "Additions and writes that are not visible at the end, though nobody who saw them "
+                      "removed or replaced them."),
+    DLAB_FIELD(dlab_crdt_metrics, lost_removes, DLAB_COUNTED,
+               .doc = "Removals of elements that are visible at the end, though nobody who saw the removal "
+                      "added them again. A type that cannot remove loses all; a bounded_counter those that a "
+                      "replica refuses for want of rights although it sees some stock."),
+    DLAB_FIELD(dlab_crdt_metrics, oversold, DLAB_COUNTED,
+               .doc = "How far a pn_counter fell below 0 because replicas took the same items."),
+    DLAB_FIELD(dlab_crdt_metrics, lost_fraction, DLAB_MEASURED_SHARE,
+               .doc = "Fraction of operations that were lost in one of these ways."),
+    DLAB_FIELD(dlab_crdt_metrics, convergence_time, DLAB_MEASURED_TIME,
+               .doc = "Time from the last operation until all replicas have all operations; NaN if that did "
+                      "not happen."),
+    DLAB_FIELD(dlab_crdt_metrics, messages, DLAB_COUNTED, .doc = "Messages sent, including lost ones."),
+    DLAB_FIELD(dlab_crdt_metrics, bytes, .unit = "byte", .max = INFINITY, .doc = "Bytes sent."),
+    DLAB_END,
+};
+
+typedef struct growth_row {
+    double time, operations, entries, tombstones, state_bytes, metadata_bytes;
+} growth_row;
+static const dlab_field growth_columns[] = {
+    DLAB_FIELD(growth_row, time, .unit = "s", .max = INFINITY, .doc = "Time."),
+    DLAB_FIELD(growth_row, operations, .max = INFINITY, .doc = "Number of operations so far."),
+    DLAB_FIELD(growth_row, entries, .max = INFINITY, .doc = "Entries of a replica, tombstones included."),
+    DLAB_FIELD(growth_row, tombstones, .max = INFINITY, .doc = "Removed entries that it keeps."),
+    DLAB_FIELD(growth_row, state_bytes, .unit = "byte", .max = INFINITY, .doc = "Bytes that it keeps."),
+    DLAB_FIELD(growth_row, metadata_bytes, .unit = "byte", .max = INFINITY,
+               .doc = "Bytes besides the elements that users see."),
+    DLAB_END,
+};
+
+typedef struct content_row {
+    int64_t position, element, replica, count;
+} content_row;
+static const dlab_field content_columns[] = {
+    DLAB_FIELD(content_row, position, .max = INFINITY, .doc = "Place in the order in which users read."),
+    DLAB_FIELD(content_row, element, .max = INFINITY, .doc = "The element, value or character."),
+    DLAB_FIELD(content_row, replica, .min = -1, .max = INFINITY,
+               .doc = "Replica whose user added it; -1: the type does not know."),
+    DLAB_FIELD(content_row, count, .max = INFINITY, .doc = "Counters: how often it was counted; else 1."),
+    DLAB_END,
+};
+
+const dlab_table dlab_crdt_tables[] = {
+    DLAB_TRACE_TABLE,
+    { .name = "growth",
+      .doc = "Size of a replica (mean of all) after each operation.",
+      .columns = growth_columns,
+      .row_size = sizeof(growth_row),
+      .series = true },
+    { .name = "content",
+      .doc = "What the users of replica 0 see at the end.",
+      .columns = content_columns,
+      .row_size = sizeof(content_row) },
+    { .name = NULL },
+};
+
+/* --- Users */
+
+static double gap(const dlab_crdt_users *p, const dlab_crdt_system *c, dlab_rng *rng)
+{
+    return dlab_rng_exponential(rng) / (p->write_rate * (double)c->replicas);
+}
+
+double dlab_crdt_last_time(const dlab_crdt_users *p, const dlab_crdt_system *c, dlab_ctx *ctx)
+{
+    dlab_rng rng;
+    int64_t at = 0;
+    dlab_stream(ctx, &rng, dlab_purpose_of("replication.crdt.gaps"), 0);
+    for (int64_t k = 0; k < p->ops; k++) at += dlab_ns(gap(p, c, &rng));
+    return dlab_seconds(at);
+}
+
+static int plan(dlab_crdt_watch *x, dlab_world *w)
+{
+    if (x->asked == x->p->ops) return DLAB_OK;
+    return dlab_world_at(w, dlab_world_later(w, dlab_ns(gap(x->p, x->system, &x->gaps))), EVENT_ASK, 0, 0, 0);
+}
+
+int dlab_crdt_watch_open(dlab_crdt_watch *x, dlab_ctx *ctx)
+{
+    dlab_stream(ctx, &x->gaps, dlab_purpose_of("replication.crdt.gaps"), 0);
+    x->intents = dlab_alloc(ctx, (size_t)x->p->ops, sizeof *x->intents);
+    x->m->convergence_time = NAN;
+    if (ctx->err.code) return ctx->err.code;
+    return dlab_zipf_init(&x->popularity, x->p->keys, x->p->zipf, &ctx->err);
+}
+
+int dlab_crdt_watch_begin(void *arg, dlab_world *w) { return plan(arg, w); }
+
+/* The mean of all replicas. */
+static growth_row size_now(const dlab_crdt_watch *x, const dlab_world *w)
+{
+    const dlab_crdt_system *c = x->system;
+    const double replicas = (double)c->replicas;
+    double entries = 0, tombstones = 0, bytes = 0, payload = 0;
+    for (uint32_t r = 0; r < c->replicas; r++) {
+        const dlab_crdt *s = dlab_world_state(w, r);
+        bytes += dlab_crdt_kept_bytes(c, s, r, &payload);
+        entries += s->count;
+        for (uint32_t i = 0; i < s->count; i++) tombstones += dlab_crdt_entries(s)[i].removed != 0;
+    }
+    return (growth_row){ .time = dlab_seconds(dlab_world_now(w)),
+                         .operations = (double)x->asked,
+                         .entries = entries / replicas,
+                         .tombstones = tombstones / replicas,
+                         .state_bytes = bytes / replicas,
+                         .metadata_bytes = (bytes - payload) / replicas };
+}
+
+int dlab_crdt_watch_event(void *arg, dlab_world *w, const dlab_event *event)
+{
+    dlab_crdt_watch *x = arg;
+    dlab_rng rng;
+    (void)event;
+    if (dlab_wants(w->ctx, DLAB_CRDT_GROWTH_TABLE)) {
+        const growth_row row = size_now(x, w);
+        if (dlab_emit(w->ctx, DLAB_CRDT_GROWTH_TABLE, &row)) return w->ctx->err.code;
+    }
+    dlab_stream(w->ctx, &rng, dlab_purpose_of("replication.crdt.operations"), (uint64_t)x->asked++);
+    const uint32_t replica = (uint32_t)dlab_rng_below(&rng, x->system->replicas);
+    const bool removes = dlab_rng_unit(&rng) < x->p->remove_fraction;
+    const uint64_t where = dlab_rng_u64(&rng) >> 1;
+    const uint32_t element = (uint32_t)dlab_zipf_draw(&x->popularity, &rng);
+    x->last_at = dlab_world_now(w);
+    if (dlab_world_request(w, replica, x->last_at, 0, removes ? DLAB_CRDT_REMOVE : DLAB_CRDT_ADD, element,
+                           where))
+        return w->ctx->err.code;
+    return plan(x, w);
+}
+
+int dlab_crdt_watch_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+{
+    dlab_crdt_watch *x = arg;
+    const dlab_crdt *s = dlab_world_state(w, node);
+    const uint32_t what = o->message.kind;
+    if (o->kind != DLAB_APPLY || what == DLAB_CRDT_NOTHING || what == DLAB_CRDT_GAVE) return DLAB_OK;
+    if (what == DLAB_CRDT_REFUSED) {
+        x->refused++;
+        return DLAB_OK;
+    }
+    const int32_t type = x->system->p.type;
+    const int64_t missing = (x->taken += what == DLAB_CRDT_REMOVED ? 1 : -1) - x->system->p.stock;
+    const bool has_stock = type == DLAB_CRDT_PN_COUNTER || type == DLAB_CRDT_BOUNDED;
+    if (has_stock && missing > x->m->oversold) x->m->oversold = missing;
+    dlab_crdt_intent *i = &x->intents[x->intent_count++];
+    *i = (dlab_crdt_intent){ .element = o->message.a,
+                             .dot = (dlab_dot)o->message.b,
+                             .removes = what == DLAB_CRDT_REMOVED };
+    memcpy(i->seen, s->seen, sizeof i->seen);
+    i->seen[node] = dlab_dot_number(i->dot) - 1;
+    return DLAB_OK;
+}
+
+bool dlab_crdt_watch_after(void *arg, dlab_world *w)
+{
+    dlab_crdt_watch *x = arg;
+    const dlab_crdt *first = dlab_world_state(w, 0);
+    if (dlab_step(w->ctx, first->count / 64)) return true;
+    if (x->asked < x->p->ops || !isnan(x->m->convergence_time)) return false;
+    for (uint32_t r = 0; r < x->system->replicas; r++) {
+        const dlab_crdt *s = dlab_world_state(w, r);
+        if (s->seen[r] != first->seen[r] || memcmp(s->seen, first->seen, sizeof s->seen) != 0) return false;
+    }
+    x->m->convergence_time = dlab_seconds(dlab_world_now(w) - x->last_at);
+    return false;
+}
+
+/* --- What became of it all */
+
+static int by_element(const void *a_, const void *b_)
+{
+    const dlab_crdt_intent *a = a_, *b = b_;
+    if (a->element != b->element) return a->element < b->element ? -1 : 1;
+    return a->dot < b->dot ? -1 : a->dot > b->dot;
+}
+
+static bool is_visible(const dlab_crdt_system *c, const dlab_crdt *s, const dlab_crdt_intent *i)
+{
+    const dlab_crdt_entry *e = dlab_crdt_entries(s);
+    if (c->p.type == DLAB_CRDT_LWW) return s->count > 0 && e->origin == i->dot;
+    if (c->p.type == DLAB_CRDT_MV) return dlab_crdt_find(s, i->dot) != NULL;
+    if (c->p.type == DLAB_CRDT_RGA) {
+        e = dlab_crdt_find(s, i->element);
+        return e != NULL && e->removed == 0;
+    }
+    for (uint32_t k = 0; k < s->count; k++)
+        if (e[k].removed == 0 && e[k].value == i->element) return true;
+    return false;
+}
+
+/* Writes that are gone and that nobody replaced: each write says which one it found. */
+static void judge_last_writer(dlab_crdt_watch *x, const dlab_crdt *s)
+{
+    const dlab_crdt_intent *all = x->intents;
+    for (uint32_t k = 0; k < x->intent_count; k++) {
+        if (!dlab_dot_in(s->seen, all[k].dot) || is_visible(x->system, s, &all[k])) continue;
+        uint32_t low = 0, high = x->intent_count;
+        while (low < high) {
+            const uint32_t middle = low + (high - low) / 2;
+            if (all[middle].element < all[k].dot) low = middle + 1;
+            else high = middle;
+        }
+        x->m->lost_adds += low == x->intent_count || all[low].element != all[k].dot;
+    }
+}
+
+/* The operations on one element, or all writes of a register that keeps concurrent ones. */
+static void judge(dlab_crdt_watch *x, const dlab_crdt *s, const dlab_crdt_intent *first, uint32_t count)
+{
+    uint32_t seen[2][DLAB_CRDT_REPLICAS_MAX] = { { 0 } }; /* by additions, by removals */
+    const int32_t type = x->system->p.type;
+    const bool is_register = type == DLAB_CRDT_MV;
+    bool visible = is_visible(x->system, s, first);
+    for (uint32_t k = 0; k < count; k++)
+        for (uint32_t r = 0; r < x->system->replicas && dlab_dot_in(s->seen, first[k].dot); r++)
+            if (first[k].seen[r] > seen[first[k].removes][r]) seen[first[k].removes][r] = first[k].seen[r];
+    for (uint32_t k = 0; k < count; k++) {
+        const dlab_crdt_intent *i = &first[k];
+        if (is_register) visible = is_visible(x->system, s, i);
+        if (!dlab_dot_in(s->seen, i->dot) || visible != i->removes) continue;
+        if (dlab_dot_in(seen[is_register ? 0 : !i->removes], i->dot)) continue;
+        if (i->removes) x->m->lost_removes++;
+        else x->m->lost_adds++;
+    }
+}
+
+static int tell_content(const dlab_crdt_watch *x, dlab_world *w)
+{
+    const dlab_crdt *s = dlab_world_state(w, 0);
+    const dlab_crdt_entry *e = dlab_crdt_entries(s);
+    const int32_t type = x->system->p.type;
+    uint32_t *order = dlab_alloc(w->ctx, 3 * (size_t)s->count + 2, sizeof *order);
+    if (order == NULL) return w->ctx->err.code;
+    const uint32_t count = dlab_crdt_read(x->system, s, order, order + s->count);
+    for (uint32_t k = 0; k < count; k++) {
+        const dlab_crdt_entry *at = &e[order[k]];
+        if (type == DLAB_CRDT_BOUNDED && at->id >= DLAB_CRDT_RIGHTS) break;
+        const bool counts = type <= DLAB_CRDT_BOUNDED,
+                   named = type != DLAB_CRDT_G_SET && type != DLAB_CRDT_2P_SET;
+        const dlab_dot dot = type == DLAB_CRDT_LWW ? at->origin : at->id;
+        const content_row row = { .position = k,
+                                  .element = counts ? (at->id - 1) % 2 : at->value,
+                                  .replica = counts  ? (at->id - 1) / 2
+                                             : named ? (int64_t)dlab_dot_replica(dot)
+                                                     : -1,
+                                  .count = counts ? (int64_t)at->stamp : 1 };
+        if (dlab_emit(w->ctx, DLAB_CRDT_CONTENT_TABLE, &row)) return w->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+int dlab_crdt_watch_end(dlab_crdt_watch *x, dlab_world *w)
+{
+    const int32_t type = x->system->p.type;
+    const dlab_crdt *s = dlab_world_state(w, 0);
+    dlab_crdt_metrics *m = x->m;
+    const growth_row size = size_now(x, w);
+    const bool is_register = type == DLAB_CRDT_MV;
+    m->state_bytes = size.state_bytes;
+    m->metadata_bytes = size.metadata_bytes;
+    m->entries = size.entries;
+    m->tombstones = size.tombstones;
+    m->messages = (int64_t)w->net.sent;
+    m->bytes = (double)w->net.bytes;
+    m->lost_removes = x->refused;
+    if (!is_register) qsort(x->intents, x->intent_count, sizeof *x->intents, by_element);
+    if (type == DLAB_CRDT_LWW) judge_last_writer(x, s);
+    for (uint32_t i = 0, end; i < x->intent_count && type > DLAB_CRDT_LWW; i = end) {
+        for (end = i + 1; end < x->intent_count; end++)
+            if (!is_register && x->intents[end].element != x->intents[i].element) break;
+        judge(x, s, &x->intents[i], end - i);
+    }
+    m->lost_fraction =
+        (dlab_ratio){ (double)(m->lost_adds + m->lost_removes), (double)(x->intent_count + x->refused) };
+    if (dlab_wants(w->ctx, DLAB_CRDT_GROWTH_TABLE) && dlab_emit(w->ctx, DLAB_CRDT_GROWTH_TABLE, &size))
+        return w->ctx->err.code;
+    return dlab_wants(w->ctx, DLAB_CRDT_CONTENT_TABLE) ? tell_content(x, w) : DLAB_OK;
+}

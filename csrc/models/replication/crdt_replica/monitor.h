@@ -1,0 +1,66 @@
+/* The users of a replicated data type, and what becomes of their intentions.
+ *
+ * An operation is lost if the value that replica 0 shows in the end contradicts it, and no later operation
+ * that has seen it explains why: an element is missing that was added, and nobody who saw this addition has
+ * removed it; or it is there although it was removed, and nobody who saw the removal has added it again. A
+ * write to a register is lost if its value is gone and no user has replaced it who saw it there. */
+#ifndef DISTLAB_REPLICATION_CRDT_REPLICA_MONITOR_H
+#define DISTLAB_REPLICATION_CRDT_REPLICA_MONITOR_H
+#include <distlab/keys.h>
+#include <distlab/world.h>
+
+#include "models/replication/crdt_replica/crdt_replica.h"
+
+typedef struct dlab_crdt_users {
+    int64_t ops, keys;
+    double write_rate, remove_fraction, zipf;
+} dlab_crdt_users;
+extern const dlab_field dlab_crdt_user_fields[];
+
+typedef struct dlab_crdt_metrics {
+    double convergence_time, state_bytes, metadata_bytes, entries, tombstones;
+    int64_t lost_adds, lost_removes, oversold;
+    dlab_ratio lost_fraction;
+    int64_t messages;
+    double bytes;
+} dlab_crdt_metrics;
+extern const dlab_field dlab_crdt_metric_fields[];
+
+/* Output tables, behind the trace. */
+enum { DLAB_CRDT_GROWTH_TABLE = 1, DLAB_CRDT_CONTENT_TABLE };
+extern const dlab_table dlab_crdt_tables[];
+
+typedef struct dlab_crdt_intent {
+    uint32_t element;
+    dlab_dot dot;
+    bool removes;
+    uint32_t seen[DLAB_CRDT_REPLICAS_MAX]; /* before it */
+} dlab_crdt_intent;
+
+typedef struct dlab_crdt_watch {
+    const dlab_crdt_users *p;
+    const dlab_crdt_system *system;
+    dlab_crdt_metrics *m;
+    dlab_zipf popularity;
+    dlab_rng gaps;
+    int64_t asked, refused, taken; /* taken: from a stock, less what was put back */
+    int64_t last_at;               /* ns: the last operation */
+    dlab_crdt_intent *intents;
+    uint32_t intent_count;
+} dlab_crdt_watch;
+
+/* When the last operation is asked for, in s: the same times as in the run. */
+double dlab_crdt_last_time(const dlab_crdt_users *p, const dlab_crdt_system *c, dlab_ctx *ctx);
+
+int dlab_crdt_watch_open(dlab_crdt_watch *x, dlab_ctx *ctx);
+
+/* Hooks of a trial, with the watch as their arg. */
+int dlab_crdt_watch_begin(void *arg, dlab_world *w);
+int dlab_crdt_watch_event(void *arg, dlab_world *w, const dlab_event *event);
+int dlab_crdt_watch_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
+bool dlab_crdt_watch_after(void *arg, dlab_world *w);
+
+/* Fill in the metrics at the end. */
+int dlab_crdt_watch_end(dlab_crdt_watch *x, dlab_world *w);
+
+#endif

@@ -1,0 +1,412 @@
+/* A store with one leader in a world that fails: followers that lag, writes that are acknowledged and lost,
+ * failover, and two leaders at once.
+ *
+ * The protocol and its sources are in leader_follower_store.h, the load and the books in
+ * run.h. The run is a trial (distlab/trial.h): faults strike the servers
+ * and the links between them. Servers and applications talk over connections that keep messages in order, as
+ * TCP does, so a follower receives the log as one stream.
+ *
+ * A default run takes about 8 times as long as benchmarks/loops/replication.leader_follower_store.c, whose
+ * constant delays are three plain queues and in which nothing can fail. About half of the time goes to
+ * the world: the scheduler, the network, a time-out for each operation and the invariants after each event.
+ * The protocol and its books take two fifths, with no hot spot. The same step function runs with faults,
+ * any delays, a trace and in the explorer. */
+#include <math.h>
+#include <stdio.h>
+
+#include <distlab/trial.h>
+
+#include "models/replication/leader_follower_store/run.h"
+#include "engine/protocol/warmup.h"
+
+#define CRASHES "crash_rate=0.2 restart=3s failover_timeout=0.5 heartbeat_interval=0.1 write_rate=200 "
+#define PARTITIONS \
+    "partition_rate=0.2 partition=5s failover_timeout=0.5 heartbeat_interval=0.1 write_rate=200 "
+#define BUGS(X)                                                                                             \
+    X(NONE, "none", "The store as it should be.", NULL, NULL)                                               \
+    X(PROMOTE_LAGGARD, "promote_laggard", "A new leader is chosen without a look at how much it has.",      \
+      "acknowledged_writes_kept",                                                                           \
+      CRASHES "ack=majority followers=4 slow_follower=100 delay=2ms duration=20 reps=10")                   \
+    X(ACK_BEFORE_SHIP, "ack_before_ship", "The leader acknowledges a write before its followers have it.",  \
+      "acknowledged_writes_kept", PARTITIONS "ack=majority delay=20ms duration=20 reps=10")                 \
+    X(NO_FENCING, "no_fencing", "A leader that was replaced goes on acknowledging writes.", "one_leader",   \
+      PARTITIONS "duration=20 reps=10")                                                                     \
+    X(TOKEN_IGNORED_AFTER_FAILOVER, "token_ignored_after_failover",                                         \
+      "Servers take the position that a session has seen for fulfilled if it is from before the failover.", \
+      "read_your_writes",                                                                                   \
+      CRASHES                                                                                               \
+      "ack=majority read_routing=token think_time=1s apply_time=exponential(4.8ms) duration=20 reps=20")
+
+DLAB_DEFINE_BUGS(BUGS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_LF_INVARIANTS);
+
+typedef struct params {
+    dlab_lf_params store;
+    dlab_lf_drive_params drive;
+    dlab_distribution delay, client_delay, fsync;
+    double loss, bandwidth;
+    dlab_clocks clocks;
+    dlab_fault_rates rates;
+    dlab_ref faults;
+    double duration, warmup, heal_time;
+    bool check_history;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_lf_metrics store;
+    dlab_trial_metrics trial;
+    dlab_violations invariants;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, store, dlab_lf_fields),
+    DLAB_GROUP(params, drive, dlab_lf_drive_fields),
+    DLAB_FIELD(params, delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1, .group = "Network",
+               .doc = "One-way delay of a message between two servers."),
+    DLAB_FIELD(params, client_delay, DLAB_TIME, .text = "0.5ms", .low = 1e-4, .high = 0.1,
+               .doc = "One-way delay of a message between an application and a server."),
+    DLAB_FIELD(params, loss, DLAB_SHARE, .high = 0.1, .doc = "Probability that a message is lost."),
+    DLAB_FIELD(params, bandwidth, .unit = "byte/s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1,
+               .max = 1e15, .low = 1e5, .high = 1e9, .log_scale = true,
+               .doc = "Bandwidth of each link. None: no limit."),
+    DLAB_FIELD(params, fsync, DLAB_TIME, .text = "0", .low = 1e-5, .high = 0.1, .group = "Disks",
+               .doc =
+                   "Time an fsync takes; writes issued meanwhile share the next one. 0: writes are durable "
+                   "at once."),
+    DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
+    DLAB_GROUP(params, rates, dlab_fault_rate_fields),
+    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(params, duration, .unit = "s", .dflt = 20, .min = 1e-3, .max = 1e6, .low = 10, .high = 600,
+               .log_scale = true, .group = "Run", .doc = "Simulated time with faults."),
+    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 2, .low = 0, .high = 10,
+               .doc = "Simulated time before measurements start."),
+    DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = 0, .low = 0, .high = 30,
+               .doc = "Simulated time without faults after duration. It is not measured, but shows which "
+                      "writes are lost. 0: no such phase."),
+    DLAB_FIELD(params, check_history, .dflt = 0,
+               .doc = "Check whether the history that sessions saw is linearizable."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, store, dlab_lf_metric_fields),
+    DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+/* --- What the settings promise */
+
+/* Does every set of servers that can elect a leader hold a copy of each acknowledged write? */
+static bool elections_meet_copies(const dlab_lf *c)
+{
+    const dlab_lf_params *s = &c->p;
+    const uint32_t copies = s->ack == DLAB_LF_MAJORITY                         ? c->copies / 2 + 1
+                            : s->ack == DLAB_LF_ALL                            ? c->copies
+                            : s->ack == DLAB_LF_FIRST || s->ack == DLAB_LF_ANY ? 1 + (uint32_t)s->ack_count
+                                                                               : 1;
+    return s->ack_timeout == 0 && s->ack_level >= DLAB_LF_RECEIVED &&
+           copies + c->majority > c->copies + (uint32_t)s->witnesses;
+}
+
+static bool keeps_acknowledged(const params *p, const dlab_lf *c, const dlab_trial_params *around,
+                               const dlab_pool *pool)
+{
+    const bool on_disk = p->store.ack_level >= DLAB_LF_FLUSHED || c->durable_at_once;
+    if (!dlab_trial_keeps_disks(around, NULL, pool)) return false;
+    if (p->store.failover == DLAB_LF_FAILOVER_NONE) return p->store.ack_level != DLAB_LF_MEMORY;
+    return p->store.failover == DLAB_LF_FAILOVER_QUORUM && on_disk && elections_meet_copies(c);
+}
+
+/* A lease needs clocks that run, and a leader that is not paused after its last look at the lease. */
+static bool clocks_allow(const params *p, const dlab_pool *pool)
+{
+    const uint32_t odd = 1u << DLAB_FAULT_PAUSE | 1u << DLAB_FAULT_CLOCK_DRIFT;
+    return p->rates.pause_rate == 0 && !dlab_faults_has(p->faults, pool, odd);
+}
+
+static uint32_t promises_of(const params *p, const dlab_lf *c, const dlab_trial_params *around,
+                            const dlab_pool *pool)
+{
+    const bool kept = keeps_acknowledged(p, c, around, pool);
+    const bool one = (p->store.fencing & DLAB_LF_BY_LEASE) != 0 &&
+                     p->store.failover == DLAB_LF_FAILOVER_QUORUM && clocks_allow(p, pool);
+    const bool single = one || p->store.failover == DLAB_LF_FAILOVER_NONE;
+    const bool by_leader =
+        p->store.read_routing == DLAB_LF_READ_LEADER && kept && single && !p->store.early_reads;
+    return (uint32_t)kept << DLAB_LF_KEPT | (uint32_t)one << DLAB_LF_ONE_LEADER |
+           (uint32_t)(by_leader || p->store.read_routing == DLAB_LF_READ_TOKEN) << DLAB_LF_OWN_WRITES |
+           (uint32_t)by_leader << DLAB_LF_LINEARIZABLE;
+}
+
+/* --- A run */
+
+static dlab_trial_params around_of(const params *p)
+{
+    return (dlab_trial_params){ .network = { .delay = p->delay,
+                                             .loss = p->loss,
+                                             .bandwidth = p->bandwidth,
+                                             .link_queue = INFINITY,
+                                             .ordering = DLAB_ORDERING_FIFO },
+                                .clocks = p->clocks,
+                                .rates = p->rates,
+                                .faults = p->faults,
+                                .duration = p->duration,
+                                .warmup = p->warmup,
+                                .heal_time = p->heal_time,
+                                .stop_on_violation = true,
+                                .check_history = p->check_history };
+}
+
+static dlab_lf store_of(const params *p, const dlab_trial_params *around, const dlab_pool *pool)
+{
+    const dlab_lf_size size = dlab_lf_drive_size(&p->drive, &p->store, p->duration + p->heal_time, pool);
+    const double rows = p->store.long_txn / fmax(dlab_distribution_mean(&p->store.apply_time, pool), 1e-4);
+    dlab_lf c = dlab_lf_of(&p->store, &size);
+    c.durable_at_once = !dlab_takes_time(&p->fsync);
+    c.lease_ns = dlab_ns(p->store.failover_timeout * (1 - dlab_clocks_margin(&p->clocks)));
+    c.long_weight = (uint32_t)fmin(fmax(rows, 2), 1e9);
+    c.bugs = (dlab_lf_bugs){ .promotes_laggard = p->bug == BUG_PROMOTE_LAGGARD,
+                             .acks_early = p->bug == BUG_ACK_BEFORE_SHIP,
+                             .forgets_fencing = p->bug == BUG_NO_FENCING,
+                             .ignores_old_tokens = p->bug == BUG_TOKEN_IGNORED_AFTER_FAILOVER };
+    c.promises = promises_of(p, &c, around, pool);
+    return c;
+}
+
+/* Samplers of what takes time at all. */
+static int open_times(const params *p, dlab_lf *c, dlab_sampler *samplers, dlab_ctx *ctx)
+{
+    const dlab_distribution *laws[] = { &p->store.apply_time, &p->store.read_time, &p->store.think_time,
+                                        &p->store.read_gap };
+    const dlab_sampler **to[] = { &c->apply_time, &c->read_time, &c->think_time, &c->read_gap };
+    for (int k = 0; k < 4; k++) {
+        if (!dlab_takes_time(laws[k])) continue;
+        if (dlab_sampler_init(&samplers[k], laws[k], ctx->pool, 0, &ctx->arena, &ctx->err))
+            return ctx->err.code;
+        *to[k] = &samplers[k];
+    }
+    return DLAB_OK;
+}
+
+typedef struct site { /* what begins with the world */
+    dlab_lf_drive drive;
+    const params *p;
+} site;
+
+static int begin(void *arg, dlab_world *w)
+{
+    site *x = arg;
+    const dlab_lf *c = x->drive.store;
+    for (uint32_t k = 0; k < c->applications; k++)
+        if (dlab_net_set_delay(&w->net, c->servers + k, &x->p->client_delay)) return w->ctx->err.code;
+    return dlab_lf_drive_begin(&x->drive, w);
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    const dlab_trial_params around = around_of(p);
+    dlab_lf c = store_of(p, &around, ctx->pool);
+    dlab_sampler samplers[4];
+    uint16_t beside[DLAB_LF_APPLICATIONS_MAX];
+    if (open_times(p, &c, samplers, ctx)) return ctx->err.code;
+    for (uint32_t k = 0; k < c.applications; k++) beside[k] = (uint16_t)(k % c.copies);
+    const dlab_core core = dlab_lf_core(&c);
+    const dlab_client_rules rules = { .servers = c.servers,
+                                      .clients = c.slots * c.applications,
+                                      .keys = (uint32_t)p->store.keys,
+                                      .notes = DLAB_LF_INVOKES };
+    const dlab_disks disks = {
+        .fsync = p->fsync, .group_commit = true, .disk_capacity = INFINITY, .sector = 512
+    };
+    dlab_staleness stale = { .lost = 0 };
+    site x = { .p = p,
+               .drive = { .p = &p->drive,
+                          .store = &c,
+                          .rules = &rules,
+                          .m = &m->store,
+                          .from = dlab_ns(p->warmup),
+                          .healed_at = dlab_ns(p->duration),
+                          .until = dlab_ns(p->duration + p->heal_time) } };
+    if (dlab_lf_drive_open(&x.drive, ctx)) return ctx->err.code;
+    dlab_trial trial = { .params = &around,
+                         .core = &core,
+                         .servers = c.servers,
+                         .beside = p->drive.beside_servers ? beside : NULL,
+                         .disks = c.durable_at_once ? NULL : &disks,
+                         .clients = &rules,
+                         .watch = { .gap = INT64_MAX,
+                                    .staleness = &stale,
+                                    .write_latency = &m->store.write_latency,
+                                    .speaker = dlab_lf_drive_speaker,
+                                    .speaker_arg = &x.drive },
+                         .linearizable =
+                             (c.promises >> DLAB_LF_LINEARIZABLE & 1) != 0 ? DLAB_LF_LINEARIZABLE : -1,
+                         .progress = -1,
+                         .metrics = &m->trial,
+                         .violations = &m->invariants,
+                         .arg = &x,
+                         .begin = begin,
+                         .on_output = dlab_lf_drive_output,
+                         .on_event = dlab_lf_drive_event,
+                         .after = dlab_lf_drive_after,
+                         .done = dlab_lf_drive_recovered,
+                         .parks_timers = true,
+                         .measured = dlab_lf_drive_measured };
+    x.drive.watch = &trial.watch;
+    const int code = dlab_trial_run(&trial, ctx);
+    if (code == DLAB_OK) {
+        dlab_lf_drive_forget_unheld(&x.drive, &trial.world);
+        dlab_lf_drive_end(&x.drive);
+    }
+    m->store.stale_fraction = stale.stale_fraction;
+    return dlab_trial_close(&trial, code);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const double seconds = p->duration + p->heal_time;
+    const dlab_lf_size size = dlab_lf_drive_size(&p->drive, &p->store, seconds, pool);
+    const uint32_t servers = (uint32_t)(1 + p->store.followers + p->store.witnesses);
+    const dlab_workload workload = dlab_lf_drive_workload(&p->drive);
+    if (dlab_workload_check(&workload, pool, err)) return err->code;
+    if (size.writes > DLAB_LF_LOG_MAX)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "write_rate = %g in %g s makes about %.3g writes; a run has room for %d",
+                         p->drive.write_rate, seconds, p->drive.write_rate * seconds, DLAB_LF_LOG_MAX);
+    if (p->rates.partition_rate > 0 && servers < 2)
+        return dlab_fail(err, DLAB_EINVAL, "partition_rate = %g needs at least 2 servers",
+                         p->rates.partition_rate);
+    if (dlab_lf_check(&p->store, err)) return err->code;
+    return dlab_faults_check_plan(p->faults, servers, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    const dlab_lf_params *s = &p->store;
+    const double load = p->drive.write_rate * dlab_distribution_mean(&s->apply_time, pool);
+    const dlab_fault_rates *r = &p->rates;
+    const bool faults = p->faults.count > 0 || r->crash_rate + r->partition_rate + r->pause_rate > 0;
+    const double failover = s->failover_timeout + s->heartbeat_interval + s->op_timeout;
+    if (dlab_warmup_warn(p->warmup, p->duration, text, size)) return true;
+    if (s->followers > 0 && load >= (double)s->apply_workers)
+        (void)snprintf(
+            text, size,
+            "followers replay at most %.4g writes per second and get %.4g: the lag grows without a "
+            "limit",
+            p->drive.write_rate * (double)s->apply_workers / load, p->drive.write_rate);
+    else if (s->ack != DLAB_LF_ASYNC && s->ack_level < DLAB_LF_RECEIVED)
+        (void)snprintf(text, size, "ack has no effect: with ack_level = %s the leader waits for no follower",
+                       s->ack_level == DLAB_LF_LOCAL ? "local" : "memory");
+    else if (faults && s->failover != DLAB_LF_FAILOVER_NONE && p->heal_time > 0 && p->heal_time < failover)
+        (void)snprintf(text, size,
+                       "heal_time = %g s may end before a failover does, which shows as stuck = 1: with this "
+                       "failover_timeout, raise it to at least %g s",
+                       p->heal_time, failover);
+    else return false;
+    return true;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const dlab_lf_params *s = &p->store;
+    const double sessions = p->drive.write_rate + p->drive.read_rate, reads = 5 * (double)s->reads;
+    const double servers = (double)(s->followers + s->witnesses);
+    (void)pool;
+    return (p->duration + p->heal_time) *
+           (sessions * (2 + reads) + p->drive.write_rate * (2 + 3 * (double)s->followers) +
+            servers * 2 / s->heartbeat_interval + (double)s->followers / p->drive.sample_interval);
+}
+
+/* --- The second witness */
+
+static const char *const theory_columns[] = { "lag_mean", "lag_p99", "read_your_writes", "utilisation",
+                                              NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_lf_params *s = &p->store;
+    const dlab_trial_params around = around_of(p);
+    const bool plain = s->apply_workers == 1 && s->read_time.kind < 0 && s->slow_follower == 1 &&
+                       s->long_txn == 0 && s->replay_lock == 0 && s->ack == DLAB_LF_ASYNC &&
+                       s->ack_level != DLAB_LF_MEMORY && p->drive.profile == DLAB_PROFILE_STEADY &&
+                       dlab_trial_is_quiet(&around) && !dlab_takes_time(&p->fsync) &&
+                       p->delay.kind == DLAB_DIST_CONSTANT && p->client_delay.kind == DLAB_DIST_CONSTANT;
+    const dlab_lf_case c = { .store = s,
+                             .write_rate = p->drive.write_rate,
+                             .delay = p->delay.p[0] + p->delay.shift,
+                             .client_delay = p->client_delay.p[0] + p->client_delay.shift,
+                             .pool = ctx->pool };
+    const dlab_lf_law law = plain ? dlab_lf_law_of(&c) : (dlab_lf_law){ NAN, NAN, NAN, NAN };
+    dlab_assume(ctx, dlab_trial_is_quiet(&around), NULL,
+                "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth");
+    dlab_assume(ctx, s->ack_level != DLAB_LF_MEMORY, NULL, "an ack_level other than memory");
+    dlab_assume(ctx, s->long_txn == 0 && s->replay_lock == 0, NULL, "no long_txn or replay_lock");
+    dlab_assume(ctx, plain, NULL,
+                "steady asynchronous replication over constant delays, to equal followers that only replay "
+                "with one worker, without fsync");
+    dlab_assume(ctx, !isnan(law.lag), NULL, "followers that replay faster than writes arrive");
+    dlab_assume(ctx, !isnan(law.lag_p99), NULL, "an exponential apply_time");
+    dlab_explain_nan(ctx, NULL, "one read after a constant think_time, routed without regard to the lag");
+    values[0] = law.lag;
+    values[1] = law.lag_p99;
+    values[2] = law.read_your_writes;
+    values[3] = law.utilisation;
+    return DLAB_OK;
+}
+
+/* --- For an explorer */
+
+static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const params *p = params_;
+    const dlab_trial_params around = { .duration = 1 };
+    const dlab_lf store = store_of(p, &around, NULL);
+    dlab_lf_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
+    if (subject == NULL) return DLAB_ENOMEM;
+    dlab_lf_subject_open(subject, &store);
+    out->subject = &subject->subject;
+    return DLAB_OK;
+}
+
+static const dlab_recipe recipes[] = {
+    { "promote_laggard", "strategy=breadth_first timeouts=1 operations=1" },
+    { "ack_before_ship", "strategy=breadth_first timeouts=1 operations=1" },
+    { "no_fencing", "strategy=breadth_first timeouts=1 operations=1 ack=async fencing=lease" },
+    { "token_ignored_after_failover", "strategy=breadth_first timeouts=1 operations=2 read_routing=token" },
+    { NULL, NULL },
+};
+
+const dlab_model dlab_replication_leader_follower_store = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "replication.leader_follower_store",
+    .headline = "x=write_rate:500:1050 y=lag_p99 reads=0",
+    .title = "One leader and its followers: lag, failover and lost writes",
+    .doc =
+        "A leader takes all writes and ships its log to followers, which replay it in order and answer "
+        "reads. Writes are acknowledged at once, or when some followers have confirmed them. When the leader "
+        "fails, a follower takes over, with or without a quorum and fencing. The model measures lag, stale "
+        "reads, session guarantees, downtime and acknowledged writes that are lost.",
+    .leaves_out = "transactions that read, and copying a new follower from scratch",
+    .source =
+        "PostgreSQL documentation, chapter High Availability; MySQL reference manual, Semisynchronous "
+        "Replication; Terry et al., Session Guarantees for Weakly Consistent Replicated Data (PDIS 1994)",
+    .outputs = dlab_lf_tables,
+    .bugs = bugs,
+    .trace = &dlab_lf_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "timeouts=1 operations=1 in_flight=6 followers=2 keys=1 ack=majority fencing=off reads=0",
+    .recipes = recipes,
+};

@@ -1,0 +1,118 @@
+/* See outage.h. */
+#include "models/replication/leader_follower_store/outage.h"
+
+#include "models/replication/leader_follower_store/internal.h"
+#include "engine/sim/reach.h"
+
+enum {
+    LOOK_EVERY = 1000000, /* while all is well and no fault begins: a lease may run out */
+    BRIEF = 100000000     /* a shorter silence is no outage just because the network has lost a write */
+};
+
+void dlab_lf_outage_open(dlab_lf_outage *x, const dlab_lf *store, int64_t from)
+{
+    *x = (dlab_lf_outage){ .store = store, .from = from, .service = DLAB_LF_SERVED };
+}
+
+/* --- What servers can do */
+
+bool dlab_lf_takes_writes(const dlab_lf *c, const dlab_world *w, uint32_t node)
+{
+    const void *state = dlab_world_state(w, node);
+    if (!w->running[node] || lf_live_of(c, state)->role != DLAB_LF_LEADING) return false;
+    if (!dlab_lf_needs_lease(c)) return true;
+    const int64_t now = dlab_clock_mono(&w->nodes[node].clock, dlab_world_now(w));
+    const lf_peer *peers = lf_peers_of(c, state);
+    uint32_t confirm = 1;
+    for (uint32_t i = 0; i < c->servers; i++) confirm += i != node && now - peers[i].heard < c->lease_ns;
+    return confirm >= c->majority;
+}
+
+static uint32_t epoch_of(const dlab_world *w, uint32_t node)
+{
+    return ((const lf_hard *)dlab_world_state(w, node))->epoch;
+}
+
+/* Can the followers confirm for which this leader waits? Those of a list count until it takes them for
+ * disconnected. */
+static bool followers_confirm(const dlab_lf *c, const dlab_world *w, uint32_t leader)
+{
+    const lf_peer *peers = lf_peers_of(c, dlab_world_state(w, leader));
+    const int64_t now = dlab_clock_mono(&w->nodes[leader].clock, dlab_world_now(w));
+    const bool listed = c->p.ack == DLAB_LF_FIRST || c->p.ack == DLAB_LF_CHAIN;
+    const uint32_t count = (uint32_t)c->p.ack_count;
+    uint32_t asked = 0, able = 0;
+    for (uint32_t i = 0; i < c->copies && !(c->p.ack == DLAB_LF_FIRST && asked == count); i++) {
+        if (i == leader || (listed && now - peers[i].heard >= c->failover_ns)) continue;
+        asked++;
+        able += w->nodes[i].status == DLAB_NODE_UP && epoch_of(w, i) <= epoch_of(w, leader) &&
+                dlab_net_connects(&w->net, leader, i);
+    }
+    switch (c->p.ack) {
+    case DLAB_LF_FIRST:
+    case DLAB_LF_ANY: return able >= count;
+    case DLAB_LF_MAJORITY: return able >= c->copies / 2;
+    default: return able == asked;
+    }
+}
+
+static dlab_lf_service service_of(const dlab_lf *c, const dlab_world *w, uint32_t node)
+{
+    if (w->nodes[node].status != DLAB_NODE_UP || !dlab_lf_takes_writes(c, w, node)) return DLAB_LF_DOWN;
+    if (c->p.ack == DLAB_LF_ASYNC || c->p.ack_level < DLAB_LF_RECEIVED ||
+        lf_live_of(c, dlab_world_state(w, node))->lapsed || followers_confirm(c, w, node))
+        return DLAB_LF_SERVED;
+    return c->ack_timeout_ns > 0 ? DLAB_LF_HELD : DLAB_LF_DOWN;
+}
+
+/* --- The time */
+
+static void advance(dlab_lf_outage *x, int64_t now)
+{
+    const int64_t since = x->at > x->from ? x->at : x->from, span = now > since ? now - since : 0;
+    if (x->service == DLAB_LF_DOWN) x->total += span;
+    else if (x->waiting > 0) x->waited += span;
+    x->at = now;
+}
+
+void dlab_lf_outage_look(dlab_lf_outage *x, const dlab_world *w)
+{
+    const int64_t now = dlab_world_now(w);
+    if (x->service == DLAB_LF_SERVED && x->faults == w->faults.begun && now - x->looked_at < LOOK_EVERY)
+        return;
+    advance(x, now);
+    x->looked_at = now;
+    x->faults = w->faults.begun;
+    if (x->service == DLAB_LF_DOWN) x->down_until = now;
+    x->service = DLAB_LF_DOWN;
+    for (uint32_t i = 0; i < x->store->copies && x->service != DLAB_LF_SERVED; i++) {
+        const dlab_lf_service service = service_of(x->store, w, i);
+        if (service > x->service) x->service = service;
+    }
+    x->struck = x->struck || x->service != DLAB_LF_SERVED;
+}
+
+void dlab_lf_outage_write(dlab_lf_outage *x, int64_t now)
+{
+    advance(x, now);
+    x->waiting++;
+}
+
+void dlab_lf_outage_give_up(dlab_lf_outage *x, int64_t now, int64_t begun)
+{
+    if (begun < x->silent_since || x->waiting == 0) return;
+    advance(x, now);
+    x->waiting--;
+    x->failed = true;
+}
+
+void dlab_lf_outage_end_silence(dlab_lf_outage *x, int64_t now)
+{
+    advance(x, now);
+    if (x->struck || (x->failed && x->waited > BRIEF)) x->total += x->waited;
+    x->silent_since = now;
+    x->waiting = 0;
+    x->waited = 0;
+    x->struck = x->service != DLAB_LF_SERVED;
+    x->failed = false;
+}

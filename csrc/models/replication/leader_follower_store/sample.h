@@ -1,0 +1,13 @@
+/* A row of the table `lag` of run.h. */
+#ifndef DISTLAB_REPLICATION_LEADER_FOLLOWER_STORE_SAMPLE_H
+#define DISTLAB_REPLICATION_LEADER_FOLLOWER_STORE_SAMPLE_H
+#include "models/replication/leader_follower_store/run.h"
+
+typedef struct dlab_lf_sample {
+    double time; /* s */
+    int64_t follower;
+    double lag, bytes;
+    int64_t written, sent, received, flushed, applied;
+} dlab_lf_sample;
+
+#endif

@@ -1,0 +1,60 @@
+/* See leader_follower_store.h. The store for an explorer (distlab/cluster.h): one application, which may crash too,
+ * with one session. Replay and disks take no time, so servers lag behind by messages alone. */
+#include "models/replication/leader_follower_store/internal.h"
+
+static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
+{
+    const dlab_lf *c = core->config;
+    if (node >= c->servers) {
+        lf_session *s = ((lf_application *)state)->sessions;
+        s->wrote = dlab_older(s->wrote, ns);
+        return;
+    }
+    lf_live *v = (lf_live *)(void *)((unsigned char *)state + c->live_offset);
+    lf_peer *peers = (lf_peer *)(void *)((unsigned char *)state + c->peers_offset);
+    v->heard = dlab_older(v->heard, ns);
+    v->led = dlab_older(v->led, ns);
+    for (uint32_t i = 0; i < LF_ROUNDS; i++) v->beats[i] = dlab_older(v->beats[i], ns);
+    for (uint32_t i = 0; i < c->servers; i++) peers[i].heard = dlab_older(peers[i].heard, ns);
+}
+
+/* Who leads and what the log holds; what the session has seen. */
+static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
+{
+    const dlab_lf *c = core->config;
+    if (node >= c->servers) {
+        const lf_session *s = ((const lf_application *)state)->sessions;
+        return s->own ^ s->seen << 8 ^ s->kind;
+    }
+    const lf_live *v = lf_live_of(c, state);
+    const uint64_t words[] = { ((const lf_hard *)state)->epoch, v->role,
+                               dlab_lf_version(lf_log_of(state)[v->end].epoch, v->end), v->acked };
+    return dlab_fingerprint56(0, words, sizeof words);
+}
+
+void dlab_lf_subject_open(dlab_lf_subject *s, const dlab_lf *like)
+{
+    const dlab_lf_size size = { .applications = 1, .writes = 8, .sessions = 1 };
+    s->store = dlab_lf_of(&like->p, &size);
+    s->store.bugs = like->bugs;
+    s->store.promises = like->promises;
+    s->store.durable_at_once = s->store.by_hand = true;
+    s->core = dlab_lf_core(&s->store);
+    s->subject = (dlab_subject){
+        .core = &s->core,
+        .servers = s->core.nodes,
+        .linearizable = -1,
+        .requests = s->requests,
+        .operations_max = (uint32_t)size.writes,
+        .requests_text =
+            "Each operation is a write of one key, or a read of it at any server, by a single session.",
+        .age = age,
+        .outline = outline
+    };
+    const uint32_t application = s->store.servers;
+    s->requests[s->subject.request_count++] =
+        (dlab_request){ .node = application, .kind = DLAB_LF_BEGIN_WRITE };
+    for (uint32_t i = 0; i < s->store.copies && s->subject.request_count < DLAB_CLUSTER_REQUESTS_MAX; i++)
+        s->requests[s->subject.request_count++] =
+            (dlab_request){ .node = application, .kind = DLAB_LF_READ_AT, .a = i };
+}

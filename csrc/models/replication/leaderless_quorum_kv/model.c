@@ -1,0 +1,331 @@
+/* A leaderless store in a world that fails: n replicas of each key, w of them confirm a write, r of them
+ * are read, and r + w > n is not enough.
+ *
+ * The protocol and its sources are in leaderless_quorum_kv.h. The run is a trial (distlab/trial.h): links
+ * delay, lose and reorder messages, clocks are off, faults strike servers and the links between them, and
+ * a checker judges the history that clients saw. It must be linearizable where the settings promise it:
+ * quorums that overlap, reads that repair before they reply, and timestamps in the order of real time.
+ * Wall clocks that are off, that jump, or that a paused coordinator believes break the last condition;
+ * timestamps taken from a quorum do not. Servers that stand in for replicas break the first one. */
+#include <math.h>
+#include <stdio.h>
+
+#include <distlab/trial.h>
+
+#include "models/replication/leaderless_quorum_kv/search.h"
+#include "models/replication/leaderless_quorum_kv/monitor.h"
+
+#define TAIL "delay=lognormal(median=1ms,p99=50ms) keys=1 client_rate=5000 duration=2 heal_time=0 reps=20 "
+#define BUGS(X)                                                                                             \
+    X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                            \
+    X(NO_WRITE_BACK, "no_write_back", "A read replies before the value it found is on w replicas.",         \
+      "linearizable", TAIL "write_back=true read_repair=none read_fraction=0.9")                            \
+    X(REPAIR_WITH_OLDER, "repair_with_older", "A replica takes what a repair brings, even if it is older.", \
+      "linearizable", TAIL "write_back=true")                                                               \
+    X(TOMBSTONE_COLLECTED_EARLY, "tombstone_collected_early",                                               \
+      "A replica forgets a delete at once, while others still hold the value.", "linearizable",             \
+      TAIL "write_back=true delete_fraction=0.2")                                                           \
+    X(HINT_COUNTS_AS_WRITE, "hint_counts_as_write",                                                         \
+      "A hint for a replica that does not answer counts towards w.", "linearizable",                        \
+      "write_back=true partition_rate=1 partition=1 replica_timeout=0.05 client_rate=1000 duration=5 "      \
+      "heal_time=0 reps=20")                                                                                \
+    X(CONTEXT_IGNORED, "context_ignored", "No write replaces a sibling, whatever its client had read.",     \
+      "versions exact", "conflict=siblings keys=1 reps=5")
+
+DLAB_DEFINE_BUGS(BUGS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_KV_INVARIANTS);
+
+typedef struct params {
+    int64_t nodes;
+    dlab_kv_params store;
+    dlab_clients clients;
+    dlab_trial_params trial;
+    double sample_interval;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_trial_metrics trial;
+    dlab_histogram write_latency;
+    dlab_kv_metrics seen;
+    dlab_seen users;
+    dlab_violations invariants;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_FIELD(params, nodes, .dflt = 6, .min = 1, .max = DLAB_KV_SERVERS_MAX, .low = 3, .high = 12,
+               .group = "Store",
+               .doc = "Number of servers. Each stores some of the keys and coordinates operations."),
+    DLAB_GROUP(params, store, dlab_kv_fields),
+    DLAB_GROUP(params, clients, dlab_client_fields),
+    DLAB_GROUP(params, trial, dlab_trial_fields),
+    DLAB_FIELD(params, sample_interval, DLAB_TIMER, .dflt = 0.1, DLAB_OFF(INFINITY), .low = 0.01, .high = 10,
+               .doc = "Time between looks at all replicas, for divergent_fraction and the output table "
+                      "replicas. None: never."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
+    DLAB_FIELD(metrics, write_latency, .unit = "s", .display = "ms", .max = INFINITY,
+               .doc = "Latency of writes."),
+    DLAB_GROUP(metrics, seen, dlab_kv_metric_fields),
+    DLAB_GROUP(metrics, users, dlab_seen_fields),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+/* --- What the settings promise */
+
+static bool quorums_overlap(const dlab_kv_params *s) { return s->r + s->w > s->n && !s->sloppy; }
+
+/* Has a server after a crash all that it wrote? */
+static bool keeps_writes(const params *p, const dlab_pool *pool)
+{
+    const dlab_trial_params *t = &p->trial;
+    dlab_disks disks;
+    return dlab_trial_keeps_disks(t, dlab_kv_disks(&p->store, &disks) ? &disks : NULL, pool) &&
+           (p->store.flush_interval == 0 || !dlab_trial_has_crashes(t, pool));
+}
+
+/* Does no replica forget what it has acknowledged, and no coordinator which requests it has heard? */
+static bool nobody_forgets(const params *p, const dlab_pool *pool)
+{
+    const dlab_trial_params *t = &p->trial;
+    const bool deletes = p->store.delete_fraction > 0;
+    if (!keeps_writes(p, pool) || (dlab_trial_has_crashes(t, pool) && t->network.duplicate > 0)) return false;
+    return !deletes || (dlab_trial_knows_time(t, pool) && p->store.gc_grace > t->duration + t->heal_time);
+}
+
+static bool is_linearizable(const params *p, const dlab_pool *pool)
+{
+    const dlab_kv_params *s = &p->store;
+    const bool repairs_first =
+        s->write_back || (s->read_repair == DLAB_KV_REPAIR_BLOCKING && 2 * s->r > s->n);
+    return s->conflict == DLAB_KV_LAST_WRITER && quorums_overlap(s) && repairs_first &&
+           nobody_forgets(p, pool) &&
+           (s->timestamps == DLAB_KV_STAMP_QUORUM || dlab_trial_knows_time(&p->trial, pool));
+}
+
+/* --- A run */
+
+static dlab_kv store_of(const params *p)
+{
+    return (dlab_kv){ .p = p->store,
+                      .servers = (uint32_t)p->nodes,
+                      .clients = dlab_client_rules_of(&p->clients, (uint32_t)p->nodes),
+                      .bugs = { .forgets_write_back = p->bug == BUG_NO_WRITE_BACK,
+                                .repairs_blindly = p->bug == BUG_REPAIR_WITH_OLDER,
+                                .forgets_deletes = p->bug == BUG_TOMBSTONE_COLLECTED_EARLY,
+                                .counts_hints = p->bug == BUG_HINT_COUNTS_AS_WRITE,
+                                .ignores_context = p->bug == BUG_CONTEXT_IGNORED } };
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    dlab_kv kv = store_of(p);
+    const dlab_core core = dlab_kv_core(&kv);
+    const bool has_siblings = p->store.conflict == DLAB_KV_SIBLINGS; /* a read returns several values */
+    dlab_disks disks;
+    dlab_kv_watch watch = {
+        .kv = &kv, .m = &m->seen, .sample_interval = p->sample_interval, .from = dlab_ns(p->trial.warmup)
+    };
+    watch.forgets = !keeps_writes(p, ctx->pool);
+    if (dlab_kv_watch_open(&watch, dlab_trial_has_crashes(&p->trial, ctx->pool), ctx)) return ctx->err.code;
+    dlab_trial trial = { .params = &p->trial,
+                         .core = &core,
+                         .servers = kv.servers,
+                         .disks = dlab_kv_disks(&p->store, &disks) ? &disks : NULL,
+                         .clients = &kv.clients,
+                         .watch = { .write_latency = &m->write_latency,
+                                    .seen = has_siblings ? NULL : &m->users },
+                         .linearizable = is_linearizable(p, ctx->pool) ? DLAB_KV_LINEARIZABLE : -1,
+                         .progress = -1,
+                         .metrics = &m->trial,
+                         .violations = &m->invariants,
+                         .arg = &watch,
+                         .begin = dlab_kv_watch_begin,
+                         .on_output = dlab_kv_watch_output,
+                         .on_event = dlab_kv_watch_event,
+                         .parks_timers = true,
+                         .measured = dlab_kv_watch_measured };
+    int code = dlab_trial_run(&trial, ctx);
+    if (code == DLAB_OK) code = dlab_kv_watch_end(&watch, &trial.world);
+    dlab_kv_watch_close(&watch);
+    return dlab_trial_close(&trial, code);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    if (dlab_kv_params_check(&p->store, p->nodes, &p->clients, err)) return err->code;
+    return dlab_trial_check(&p->trial, p->nodes, p->nodes + p->clients.clients, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    const dlab_kv_params *s = &p->store;
+    const double trip = 2 * dlab_distribution_mean(&p->trial.network.delay, pool);
+    dlab_kv kv = store_of(p);
+    const dlab_core core = dlab_kv_core(&kv);
+    const double bytes =
+        s->conflict == DLAB_KV_SIBLINGS ? (double)(core.state_bytes + core.durable) * core.nodes : 0;
+    if (s->replica_timeout <= trip)
+        (void)snprintf(
+            text, size,
+            "replica_timeout = %g s is not above a mean round trip of %g s: replicas that work are "
+            "taken for unavailable",
+            s->replica_timeout, trip);
+    else if (s->sloppy && s->n == p->nodes)
+        (void)snprintf(text, size,
+                       "sloppy has no effect: all %lld servers store each key, so none is left to stand in",
+                       (long long)p->nodes);
+    else if (s->delete_fraction > 0 && s->gc_grace < fmin(s->anti_entropy, p->trial.duration))
+        (void)snprintf(
+            text, size,
+            "replicas are not compared within gc_grace = %g s: one that has missed a delete may bring the "
+            "old value back",
+            s->gc_grace);
+    else if (s->conflict == DLAB_KV_SIBLINGS && !keeps_writes(p, pool))
+        (void)snprintf(text, size,
+                       "a server that loses what it wrote numbers new writes like old ones: with "
+                       "conflict = siblings, others can take them for writes they know");
+    else if (bytes > 5e8)
+        (void)snprintf(
+            text, size,
+            "room for sibling_limit = %lld siblings of each key takes %.1f GB: a lower limit, fewer keys or "
+            "fewer clients take less",
+            (long long)s->sibling_limit, bytes * 1e-9);
+    else
+        return dlab_trial_warn(&p->trial, text, size) ||
+               dlab_clients_warn(&p->clients, p->trial.warmup, p->trial.duration, text, size);
+    return true;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    (void)pool;
+    return (p->trial.duration + p->trial.heal_time) * p->clients.client_rate * (4 + 3 * (double)p->store.n);
+}
+
+/* A search shows whether the history can fail to be linearizable, promised or not. */
+static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const dlab_kv kv = store_of(params_);
+    dlab_kv_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
+    if (subject == NULL) return DLAB_ENOMEM;
+    dlab_kv_subject_open(subject, &kv, kv.p.conflict == DLAB_KV_LAST_WRITER);
+    out->subject = &subject->subject;
+    return DLAB_OK;
+}
+
+/* Two replicas are enough for every mistake. */
+static const dlab_recipe recipes[] = {
+    { "no_write_back", "strategy=breadth_first operations=3" },
+    { "repair_with_older", "strategy=breadth_first operations=3" },
+    { "tombstone_collected_early",
+      "strategy=breadth_first operations=3 clients=1 r=2 w=1 delete_fraction=0.1" },
+    { "hint_counts_as_write",
+      "strategy=breadth_first operations=2 clients=1 timeouts=1 coordinator=server replica_timeout=0.5 "
+      "hint_ttl=10800" },
+    { NULL, NULL },
+};
+
+/* --- The second witness */
+
+static const char *const theory_columns[] = { "stale_fraction", "read_latency_mean", "write_latency_mean",
+                                              NULL };
+
+/* Of n replicas w have the last write, and r random ones are read: C(n - w, r) / C(n, r). */
+static double chance_to_miss(const dlab_kv_params *s)
+{
+    double p = 1;
+    for (int64_t i = 0; i < s->r; i++) p *= fmax(0, (double)(s->n - s->w - i)) / (double)(s->n - i);
+    return p;
+}
+
+/* Does a read see every write that ended before it began, or miss it by chance alone? */
+static double stale_by_chance(const params *p, const dlab_pool *pool)
+{
+    const dlab_kv_params *s = &p->store;
+    const dlab_trial_params *t = &p->trial;
+    const double delay = dlab_distribution_mean(&t->network.delay, pool);
+    const bool one_by_one = p->clients.clients == 1 && t->network.loss == 0 && t->network.links.count == 0 &&
+                            delay * 100 < p->clients.op_timeout && delay * 100 < s->replica_timeout;
+    const bool random =
+        !s->write_to_all && !s->read_from_all && !s->write_back && s->read_repair == DLAB_KV_REPAIR_NONE;
+    const bool in_order = s->timestamps == DLAB_KV_STAMP_CLOCK && dlab_clocks_agree(&t->clocks) &&
+                          t->faults.count == 0 &&
+                          t->rates.crash_rate + t->rates.partition_rate + t->rates.pause_rate == 0;
+    const bool plain = s->conflict == DLAB_KV_LAST_WRITER && s->delete_fraction == 0 && !s->sloppy;
+    return in_order && plain && (quorums_overlap(s) || (one_by_one && random)) ? chance_to_miss(s) : NAN;
+}
+
+/* With equal delays a phase takes one round trip, and so does the way to a server that coordinates (where one
+ * replica is enough, that server may be it, and the first phase takes no time). */
+static void count_round_trips(const params *p, const dlab_pool *pool, double *read, double *write)
+{
+    const dlab_kv_params *s = &p->store;
+    const dlab_trial_params *t = &p->trial;
+    const double delay = dlab_distribution_mean(&t->network.delay, pool);
+    const bool by_client = s->coordinator == DLAB_KV_BY_CLIENT;
+    dlab_disks disks;
+    *read = *write = NAN;
+    if (t->network.delay.kind != DLAB_DIST_CONSTANT || !dlab_trial_is_quiet(t) || dlab_kv_disks(s, &disks) ||
+        s->conflict != DLAB_KV_LAST_WRITER || 4 * delay >= fmin(s->replica_timeout, p->clients.op_timeout) ||
+        (!by_client && (s->r < 2 || s->w < 2)))
+        return;
+    const double way = by_client ? 0 : 1;
+    if (s->write_back || s->read_repair != DLAB_KV_REPAIR_BLOCKING)
+        *read = 2 * delay * (way + 1 + s->write_back);
+    *write = 2 * delay * (way + 1 + (s->timestamps == DLAB_KV_STAMP_QUORUM));
+}
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    dlab_assume(ctx, p->store.timestamps == DLAB_KV_STAMP_CLOCK, "stale_fraction", "timestamps = clock");
+    dlab_assume(ctx, dlab_trial_is_quiet(&p->trial), "read_latency write_latency",
+                "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth");
+    dlab_explain_nan(ctx, "stale_fraction",
+                     "last-writer-wins by perfect clocks without faults, deletes or sloppy quorums, and "
+                     "quorums that overlap, or one client that asks random replicas and repairs nothing");
+    dlab_explain_nan(ctx, NULL,
+                     "last-writer-wins, a constant delay far below the timeouts, no faults or disks, r and w "
+                     "of at least 2 if a server coordinates, and for reads no blocking repair");
+    values[0] = stale_by_chance(params_, ctx->pool);
+    count_round_trips(params_, ctx->pool, &values[1], &values[2]);
+    return DLAB_OK;
+}
+
+const dlab_model dlab_replication_leaderless_quorum_kv = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "replication.leaderless_quorum_kv",
+    .headline = "x=loss y=stale_fraction r=1 w=1",
+    .title = "A leaderless store: what n, r and w promise",
+    .doc = "Servers store n replicas of each key; a write waits for w of them and a read for r. Of "
+           "concurrent writes "
+           "the last one wins, or all are kept as siblings. Replicas that are behind are repaired by reads, "
+           "by hints "
+           "that other servers have kept for them, and by comparisons. A checker judges the history that "
+           "clients saw.",
+    .leaves_out = "transactions, conditional writes and changes of membership",
+    .source = "DeCandia et al., Dynamo (SOSP 2007); Attiya, Bar-Noy and Dolev, Sharing Memory Robustly in "
+              "Message-Passing Systems (JACM 42(1), 1995)",
+    .outputs = dlab_kv_tables,
+    .bugs = bugs,
+    .trace = &dlab_kv_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "nodes=2 n=2 r=1 w=2 clients=2 keys=1 coordinator=client timestamps=quorum write_back=true "
+             "read_repair=none replica_timeout=none hint_ttl=0 anti_entropy=none timeouts=0 operations=3",
+    .recipes = recipes,
+};

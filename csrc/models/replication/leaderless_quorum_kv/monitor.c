@@ -1,0 +1,356 @@
+/* See monitor.h. */
+#include "models/replication/leaderless_quorum_kv/monitor.h"
+
+#include <distlab/vocabulary.h>
+
+#include "models/replication/leaderless_quorum_kv/internal.h"
+
+enum { EVENT_SAMPLE = DLAB_EVENT_MODEL };
+
+#define METRIC(m, ...) DLAB_FIELD(dlab_kv_metrics, m, __VA_ARGS__)
+const dlab_field dlab_kv_metric_fields[] = {
+    METRIC(stale_fraction, DLAB_MEASURED_SHARE,
+           .doc = "Fraction of reads that missed a write that had been acknowledged, to any client, before "
+                  "they began. Reads without such a write do not count."),
+    METRIC(
+        lost, DLAB_COUNTED,
+        .doc =
+            "Acknowledged writes that no read can return: an older write has the newer version, or crashes "
+            "took them from all servers that had them."),
+    METRIC(staleness, .unit = "s", .display = "ms", .max = INFINITY,
+           .doc = "How long the value that a read returned had been out of date when the read began: since "
+                  "the first newer write was acknowledged. 0 if it was up to date."),
+    METRIC(divergent_fraction, DLAB_MEASURED_SHARE,
+           .doc = "Fraction of keys whose running replicas differ, over time."),
+    METRIC(divergent_keys, DLAB_COUNTED, .doc = "Number of keys whose running replicas differ at the end."),
+    METRIC(hints, DLAB_COUNTED,
+           .doc =
+               "Hints kept for replicas that did not answer. One stands for all writes of a key until it is "
+               "handed over."),
+    METRIC(resurrected, DLAB_COUNTED,
+           .doc = "Deletes that were undone: after gc_grace a read returned an older value."),
+    METRIC(siblings, .max = INFINITY,
+           .doc = "Number of values that a reply returns, where siblings are kept."),
+    METRIC(false_siblings, DLAB_MEASURED_SHARE,
+           .doc = "Share of the returned siblings that another one had replaced: its client had read them."),
+    DLAB_END,
+};
+
+typedef struct replicas_row {
+    double time;
+    int64_t divergent, hints, tombstones, siblings;
+} replicas_row;
+#define COLUMN(m, ...) DLAB_FIELD(replicas_row, m, __VA_ARGS__)
+static const dlab_field replicas_columns[] = {
+    COLUMN(time, .unit = "s", .max = INFINITY, .doc = "When."),
+    COLUMN(divergent, .max = INFINITY, .doc = "Keys whose running replicas differ."),
+    COLUMN(hints, .max = INFINITY, .doc = "Hints that wait for a replica to answer again."),
+    COLUMN(tombstones, .max = INFINITY, .doc = "Deleted keys that running replicas remember, each counted."),
+    COLUMN(siblings, .max = INFINITY, .doc = "Most siblings of a key."),
+    DLAB_END,
+};
+#undef COLUMN
+#define COLUMN(m, ...) DLAB_FIELD(dlab_kv_visibility, m, __VA_ARGS__)
+static const dlab_field visibility_columns[] = {
+    COLUMN(age, .unit = "s", .display = "ms", .max = INFINITY,
+           .doc =
+               "Time from the acknowledgement of the last write to the start of the read: at least this, and "
+               "less than that of the next row."),
+    COLUMN(reads, .max = INFINITY, .doc = "Number of reads."),
+    COLUMN(consistent, .max = INFINITY, .doc = "Number of them that returned this write or a newer one."),
+    DLAB_END,
+};
+const dlab_table dlab_kv_tables[] = {
+    DLAB_TRACE_TABLE,
+    DLAB_HISTORY_TABLE,
+    { .name = "replicas",
+      .doc = "The replicas over time.",
+      .columns = replicas_columns,
+      .row_size = sizeof(replicas_row),
+      .series = true },
+    { .name = "visibility",
+      .doc = "How soon reads see the last write.",
+      .columns = visibility_columns,
+      .row_size = sizeof(dlab_kv_visibility),
+      .keys = 1 },
+    { .name = NULL },
+};
+
+/* An acknowledged write, and the one of the same key before it + 1. */
+typedef struct acked_write {
+    uint64_t version;
+    uint32_t value, before;
+    bool lost;
+} acked_write;
+
+int dlab_kv_watch_open(dlab_kv_watch *x, bool crashes, dlab_ctx *ctx)
+{
+    const size_t keys = x->kv->clients.keys, clients = x->kv->clients.clients + 1;
+    x->ctx = ctx;
+    x->recent = dlab_alloc(ctx, keys * DLAB_KV_RECENT, sizeof *x->recent);
+    x->newest = dlab_alloc(ctx, keys, sizeof *x->newest);
+    x->undone = dlab_alloc(ctx, keys, sizeof *x->undone);
+    x->count = dlab_alloc(ctx, keys, sizeof *x->count);
+    x->least = dlab_alloc(ctx, clients, sizeof *x->least);
+    x->invoked = dlab_alloc(ctx, clients, sizeof *x->invoked);
+    x->acked.row_size = sizeof(acked_write);
+    if (crashes) x->last = dlab_alloc(ctx, keys, sizeof *x->last);
+    for (int i = 1; i < DLAB_KV_AGES; i++) x->ages[i] = dlab_ns(1e-4 * pow(10, (i - 1) / 4.));
+    return ctx->err.code;
+}
+
+void dlab_kv_watch_close(dlab_kv_watch *x) { dlab_buffer_free(&x->acked, x->ctx->arena.memory); }
+
+int dlab_kv_watch_begin(void *watch, dlab_world *w)
+{
+    const dlab_kv_watch *x = watch;
+    return isfinite(x->sample_interval) ? dlab_world_at(w, 0, EVENT_SAMPLE, 0, 0, 0) : DLAB_OK;
+}
+
+void dlab_kv_watch_measured(void *watch, dlab_world *w, int64_t end)
+{
+    (void)w;
+    (void)end;
+    ((dlab_kv_watch *)watch)->over = true;
+}
+
+/* --- Reads and writes */
+
+/* A reply: its version and value, and with siblings what it had seen. */
+typedef struct answer {
+    uint64_t version;
+    uint32_t value;
+    const uint32_t *seen; /* NULL: the last writer wins */
+} answer;
+
+/* Of equal timestamps a delete wins, then the higher value. */
+static uint32_t rank(uint32_t value) { return value == 0 ? KV_TOMBSTONE : value; }
+
+static bool misses(const answer *got, const dlab_kv_write *write)
+{
+    if (write->time == 0) return false;
+    if (got->seen != NULL) return got->seen[write->version >> 32] < (uint32_t)write->version;
+    if (write->version != got->version) return write->version > got->version;
+    return rank(write->value) > rank(got->value);
+}
+
+/* When the first write was acknowledged that the read should have returned instead; `begun` if it is none. */
+static int64_t outdated_since(const dlab_kv_watch *x, uint32_t key, const answer *got, int64_t begun)
+{
+    int64_t since = begun;
+    for (uint32_t i = 0; i < DLAB_KV_RECENT; i++) {
+        const dlab_kv_write *write = &x->recent[key * DLAB_KV_RECENT + i];
+        if (write->time < since && misses(got, write)) since = write->time;
+    }
+    return since;
+}
+
+static uint32_t age_of(const dlab_kv_watch *x, int64_t ns)
+{
+    uint32_t i = 0;
+    while (i + 1 < DLAB_KV_AGES && ns >= x->ages[i + 1]) i++;
+    return i;
+}
+
+static void count_read(dlab_kv_watch *x, uint32_t key, uint32_t client, const answer *got)
+{
+    const dlab_kv_write *last = &x->least[client];
+    const int64_t begun = x->invoked[client];
+    if (last->time == 0) return;
+    const bool is_gone = last->value == 0 && got->value == 0; /* a delete may be forgotten, too */
+    const bool stale = !is_gone && misses(got, last);
+    const uint32_t age = age_of(x, begun - last->time);
+    if (stale && last->value == 0 && begun - last->time >= x->kv->grace_ns &&
+        x->undone[key] != last->version) {
+        x->undone[key] = last->version;
+        x->m->resurrected++;
+    }
+    if (x->over) return;
+    dlab_ratio_add(&x->m->stale_fraction, stale, 1);
+    dlab_histogram_record(&x->m->staleness, stale ? begun - outdated_since(x, key, got, begun) : 0);
+    x->reads[age]++;
+    x->fresh[age] += !stale;
+}
+
+static void count_siblings(dlab_kv_watch *x, dlab_world *w, const kv_reader *reader)
+{
+    const int32_t policy = x->kv->p.siblings_policy;
+    const bool exact = policy == DLAB_KV_DVV || policy == DLAB_KV_VV_CLIENTS;
+    if (reader->siblings == 0) return;
+    if (exact && !x->forgets && reader->stale > 0) dlab_world_break(w, DLAB_KV_VERSIONS_EXACT);
+    if (x->over) return;
+    dlab_histogram_record(&x->m->siblings, reader->siblings);
+    x->m->false_siblings.num += reader->stale;
+    x->m->false_siblings.den += reader->siblings;
+}
+
+static int remember(dlab_kv_watch *x, uint32_t key, const dlab_kv_write *write)
+{
+    if (x->last == NULL || write->time < x->from || x->over) return DLAB_OK;
+    const acked_write row = { .version = write->version, .value = write->value, .before = x->last[key] };
+    if (dlab_buffer_push(&x->acked, x->ctx->arena.memory, &row, 1, &x->ctx->err)) return x->ctx->err.code;
+    x->last[key] = (uint32_t)x->acked.count;
+    return DLAB_OK;
+}
+
+static int take_answer(dlab_kv_watch *x, dlab_world *w, uint32_t client, const dlab_client *s)
+{
+    const int64_t now = dlab_world_now(w);
+    const dlab_kv *c = x->kv;
+    const kv_reader *reader = (const kv_reader *)(const void *)((const unsigned char *)s + c->context);
+    const uint32_t *seen = c->width > 0 ? (const uint32_t *)(reader + 1) + (size_t)s->key * c->width : NULL;
+    const answer got = { .version = s->version, .value = (uint32_t)s->answer, .seen = seen };
+    dlab_kv_write *newest = &x->newest[s->key];
+    const bool measured = now >= x->from;
+    if (measured && seen != NULL) count_siblings(x, w, reader);
+    if (s->kind == DLAB_CLIENT_READ) {
+        if (measured) count_read(x, s->key, client, &got);
+        return DLAB_OK;
+    }
+    const dlab_kv_write write = { .time = now, .version = s->version, .value = (uint32_t)s->value };
+    if (seen != NULL || misses(&(answer){ .version = newest->version, .value = newest->value }, &write) ||
+        newest->time == 0)
+        *newest = write;
+    x->recent[s->key * DLAB_KV_RECENT + x->count[s->key]++ % DLAB_KV_RECENT] = write;
+    if (seen != NULL || !misses(&got, &x->least[client])) return remember(x, s->key, &write);
+    x->m->lost += measured && !x->over;
+    return DLAB_OK;
+}
+
+/* --- What crashes took */
+
+static const kv_cell *cell_of(const dlab_kv *c, const dlab_world *w, uint32_t server, uint32_t key)
+{
+    return (const kv_cell *)(const void *)((const unsigned char *)dlab_world_state(w, server) +
+                                           key * c->cell);
+}
+
+static const kv_hint *hints_of(const dlab_kv *c, const dlab_world *w, uint32_t server)
+{
+    return (const kv_hint *)(const void *)((const unsigned char *)dlab_world_state(w, server) + c->hints);
+}
+
+/* Does a replica have this write or a newer one, or a server that will hand it over? Those that are down have
+ * what is on their disks. */
+static bool is_kept(const dlab_kv *c, const dlab_world *w, uint32_t key, const dlab_kv_write *write)
+{
+    for (uint32_t i = 0; i < c->servers; i++) {
+        const kv_cell *cell = cell_of(c, w, i, key);
+        const answer has = { .version = (uint64_t)cell->time,
+                             .value = cell->value == KV_TOMBSTONE ? 0 : cell->value,
+                             .seen = c->width > 0 ? kv_seen(cell) : NULL };
+        const bool counts = kv_slot(c, key, i) < c->p.n || hints_of(c, w, i)[key].owed != 0;
+        if (counts && cell->value != 0 && !misses(&has, write)) return true;
+    }
+    return false;
+}
+
+/* Writes are acknowledged almost in the order of their versions, so a few that are kept end the search. */
+static int count_lost(dlab_kv_watch *x, const dlab_world *w)
+{
+    enum { FEW = 8 };
+    const dlab_kv *c = x->kv;
+    uint64_t work = 0;
+    for (uint32_t key = 0; x->last != NULL && key < c->clients.keys; key++) {
+        const dlab_kv_write *newest = &x->newest[key];
+        const bool is_over = newest->value == 0 && dlab_world_now(w) - newest->time >= c->grace_ns;
+        uint32_t kept = 0;
+        for (uint32_t at = is_over ? 0 : x->last[key]; at != 0 && kept < FEW; work += c->servers) {
+            acked_write *a = (acked_write *)(void *)x->acked.rows + at - 1;
+            at = a->before;
+            if (a->lost) continue;
+            a->lost = !is_kept(c, w, key, &(dlab_kv_write){ 1, a->version, a->value, 0 });
+            kept += !a->lost;
+            x->m->lost += a->lost;
+        }
+    }
+    return dlab_step(x->ctx, work / 32 + 1);
+}
+
+int dlab_kv_watch_output(void *watch, dlab_world *w, uint32_t node, const dlab_output *o)
+{
+    dlab_kv_watch *x = watch;
+    const uint32_t client = node - x->kv->servers;
+    const dlab_client *s = dlab_world_state(w, node);
+    const int64_t now = dlab_world_now(w);
+    if (o->kind != DLAB_NOTE) return DLAB_OK;
+    switch (o->message.kind) {
+    case DLAB_KV_NOTE_INVOKE:
+        x->invoked[client] = now;
+        x->least[client] = x->newest[s->key];
+        break;
+    case DLAB_KV_NOTE_ANSWERED:
+        if (!s->failed) return take_answer(x, w, client, s);
+        break;
+    case DLAB_KV_NOTE_HINT: x->m->hints += !x->over; break;
+    case DLAB_KV_NOTE_BACK: return count_lost(x, w);
+    case DLAB_KV_NOTE_LOST: x->m->lost += now >= x->from && !x->over; break;
+    default: break;
+    }
+    return DLAB_OK;
+}
+
+/* --- Replicas */
+
+static bool is_there(const dlab_world *w, uint32_t server)
+{
+    return w->nodes[server].status != DLAB_NODE_DOWN;
+}
+
+static void look_at_key(const dlab_kv *c, const dlab_world *w, uint32_t key, replicas_row *row)
+{
+    uint64_t first = 0;
+    bool any = false, differ = false;
+    for (uint32_t i = 0; i < c->p.n; i++) {
+        const uint32_t server = kv_replica(c, key, i);
+        if (!is_there(w, server)) continue;
+        const kv_cell *cell = cell_of(c, w, server, key);
+        const bool over = dlab_kv_cell_expired(c, cell, dlab_world_now(w));
+        const uint64_t digest = over ? 0 : dlab_kv_cell_digest(c, cell);
+        differ = differ || (any && digest != first);
+        first = digest;
+        any = true;
+        row->tombstones += cell->value == KV_TOMBSTONE && !over;
+        if (cell->count > row->siblings) row->siblings = cell->count;
+    }
+    row->divergent += differ;
+}
+
+static int look(const dlab_kv_watch *x, const dlab_world *w, replicas_row *row)
+{
+    const dlab_kv *c = x->kv;
+    *row = (replicas_row){ .time = (double)dlab_world_now(w) * 1e-9 };
+    for (uint32_t key = 0; key < c->clients.keys; key++) look_at_key(c, w, key, row);
+    for (uint32_t i = 0; i < c->servers; i++) {
+        const kv_hint *hints = hints_of(c, w, i);
+        for (uint32_t key = 0; key < c->clients.keys && is_there(w, i); key++)
+            row->hints += kv_size(hints[key].owed);
+    }
+    return dlab_step(x->ctx, c->clients.keys / 32 + 1);
+}
+
+int dlab_kv_watch_event(void *watch, dlab_world *w, const dlab_event *e)
+{
+    dlab_kv_watch *x = watch;
+    replicas_row row;
+    if (look(x, w, &row) || dlab_emit(x->ctx, DLAB_KV_REPLICAS_TABLE, &row)) return x->ctx->err.code;
+    if (e->time >= x->from && !x->over) {
+        x->m->divergent_fraction.num += (double)row.divergent;
+        x->m->divergent_fraction.den += x->kv->clients.keys;
+    }
+    return dlab_world_at(w, e->time + dlab_ns(x->sample_interval), EVENT_SAMPLE, 0, 0, 0);
+}
+
+int dlab_kv_watch_end(dlab_kv_watch *x, dlab_world *w)
+{
+    replicas_row row;
+    if (count_lost(x, w) || look(x, w, &row)) return x->ctx->err.code;
+    x->m->divergent_keys = row.divergent;
+    for (uint32_t i = 0; i < DLAB_KV_AGES; i++) {
+        const dlab_kv_visibility seen = { .age = (double)x->ages[i] * 1e-9,
+                                          .reads = (int64_t)x->reads[i],
+                                          .consistent = (int64_t)x->fresh[i] };
+        if (dlab_emit(x->ctx, DLAB_KV_VISIBILITY_TABLE, &seen)) return x->ctx->err.code;
+    }
+    return DLAB_OK;
+}

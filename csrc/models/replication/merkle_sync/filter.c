@@ -1,0 +1,249 @@
+/* A Bloom filter, an invertible Bloom lookup table and a log with version vectors. See merkle_sync.h. */
+#include <string.h>
+
+#include "models/replication/merkle_sync/merkle_sync.h"
+
+enum { BLOCK = 64 }; /* entries added for one unit of work */
+
+enum { HASHES_MAX = 16, WATCHED = 1 << 16 };
+
+/* A Bloom filter. Only bits that a lookup may ask for are set: a bit of `watched`, which stays in the fastest
+ * cache, stands for 2^shift neighbours and says whether one of them will be asked for. */
+typedef struct filter {
+    uint64_t *words, *watched, bits;
+    int hashes, shift;
+} filter;
+
+/* Two positions from each hash. They are independent, as in the analysis, not the sums of two hashes. */
+static inline void positions(const filter *f, uint64_t entry, uint32_t at[HASHES_MAX])
+{
+    for (int k = 0; k < f->hashes; k += 2) {
+        const uint64_t hash = dlab_sync_mix(entry + (uint64_t)k * UINT64_C(0x9e3779b97f4a7c15));
+        at[k] = (uint32_t)((hash >> 32) * f->bits >> 32);
+        at[k + 1] = (uint32_t)((hash & UINT32_MAX) * f->bits >> 32);
+    }
+}
+
+static inline bool bit(const uint64_t *words, uint32_t i) { return (words[i >> 6] >> (i & 63) & 1) != 0; }
+static inline void set(uint64_t *words, uint32_t i) { words[i >> 6] |= UINT64_C(1) << (i & 63); }
+
+static void watch(const filter *f, uint64_t entry)
+{
+    uint32_t at[HASHES_MAX];
+    positions(f, entry, at);
+    for (int k = 0; k < f->hashes; k++) set(f->watched, at[k] >> f->shift);
+}
+
+static inline void insert(const filter *f, uint64_t entry)
+{
+    uint32_t at[HASHES_MAX];
+    positions(f, entry, at);
+    for (int k = 0; k < f->hashes; k++)
+        if (bit(f->watched, at[k] >> f->shift)) set(f->words, at[k]);
+}
+
+static bool contains(const filter *f, uint64_t entry)
+{
+    uint32_t at[HASHES_MAX];
+    positions(f, entry, at);
+    for (int k = 0; k < f->hashes; k++)
+        if (!bit(f->words, at[k])) return false;
+    return true;
+}
+
+/* What both have is in the filter for certain, so only the missed entries are looked up. */
+int dlab_sync_bloom(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+{
+    const dlab_sync_hash hash = dlab_sync_open_hash(p, ctx);
+    filter f = { .bits = dlab_sync_filter_bits(p), .hashes = (int)p->bloom_hashes };
+    int64_t missed = 0;
+    while (f.bits >> f.shift >= WATCHED) f.shift++;
+    f.words = dlab_alloc(ctx, f.bits / 64 + 1, sizeof *f.words);
+    f.watched = dlab_alloc(ctx, WATCHED / 64, sizeof *f.watched);
+    if (f.words == NULL || f.watched == NULL) return ctx->err.code;
+    for (int64_t key = 0; key < p->differences; key++) {
+        watch(&f, dlab_sync_entry(dlab_sync_key(&hash, key), 0));
+        if (key % BLOCK == 0 && dlab_step(ctx, 1)) return ctx->err.code;
+    }
+    for (int64_t key = 0; key < p->keys && p->differences > 0; key++) {
+        const uint64_t key_hash = dlab_sync_key(&hash, key);
+        const bool changed = key < p->differences;
+        if (!changed || !dlab_sync_is_new(&hash, key_hash)) insert(&f, dlab_sync_entry(key_hash, changed));
+        if (key % BLOCK == 0 && dlab_step(ctx, 1)) return ctx->err.code;
+    }
+    for (int64_t key = 0; key < p->differences; key++) {
+        missed += contains(&f, dlab_sync_entry(dlab_sync_key(&hash, key), 0));
+        if (key % BLOCK == 0 && dlab_step(ctx, 1)) return ctx->err.code;
+    }
+    out->missed = (double)missed;
+    out->keys_sent = (double)(p->differences - missed);
+    out->bytes = (double)((f.bits + 7) / 8) + out->keys_sent * p->value_bytes;
+    out->round_trips = 1;
+    return DLAB_OK;
+}
+
+/* A cell: the sum (exclusive or) of the entries in it, that of their check sums, and how many more of them
+ * come from the replica that has all writes. */
+typedef struct cell {
+    uint64_t sum;
+    uint32_t check;
+    int32_t count;
+} cell;
+
+typedef struct lookup {
+    cell *cells;
+    uint64_t part; /* cells of one hash function: each has a part of its own */
+    int hashes;
+    uint64_t salt;
+} lookup;
+
+static uint32_t check_sum(uint64_t entry)
+{
+    return (uint32_t)(dlab_sync_mix(entry ^ UINT64_C(0xc4ec)) >> 32);
+}
+
+static size_t cell_of(const lookup *t, uint64_t entry, int k)
+{
+    const uint64_t hash = dlab_sync_mix(entry + t->salt + (uint64_t)k * UINT64_C(0x9e3779b97f4a7c15));
+    return (size_t)((uint64_t)k * t->part + ((hash >> 32) * t->part >> 32));
+}
+
+static void count_entry(const lookup *t, uint64_t entry, int32_t count)
+{
+    for (int k = 0; k < t->hashes; k++) {
+        cell *c = &t->cells[cell_of(t, entry, k)];
+        c->sum ^= entry;
+        c->check ^= check_sum(entry);
+        c->count += count;
+    }
+}
+
+static bool is_pure(const cell *c)
+{
+    return (c->count == 1 || c->count == -1) && check_sum(c->sum) == c->check;
+}
+
+/* Take entries out of cells in which they are alone until there is none. Returns how many came out; *fresh of
+ * them are what the other replica has missed. */
+static int64_t peel(const lookup *t, int64_t *fresh, dlab_ctx *ctx)
+{
+    const size_t cells = (size_t)t->part * (size_t)t->hashes;
+    uint32_t *todo = dlab_alloc(ctx, cells, sizeof *todo);
+    int64_t out = 0;
+    if (todo == NULL) return -1;
+    for (size_t first = 0; first < cells; first++) {
+        size_t waiting = 0;
+        if (is_pure(&t->cells[first])) todo[waiting++] = (uint32_t)first;
+        while (waiting > 0) {
+            const cell alone = t->cells[todo[--waiting]];
+            if (!is_pure(&alone)) continue; /* its entry came out of another cell */
+            count_entry(t, alone.sum, -alone.count);
+            out++;
+            *fresh += alone.count == 1;
+            for (int k = 0; k < t->hashes; k++) {
+                const size_t at = cell_of(t, alone.sum, k);
+                if (waiting < cells && is_pure(&t->cells[at])) todo[waiting++] = (uint32_t)at;
+            }
+            if (dlab_step(ctx, 1)) return -1;
+        }
+        if (first % 256 == 0 && dlab_step(ctx, 1)) return -1;
+    }
+    return out;
+}
+
+/* Entries that only one of the replicas has: the new version of each missed key, and the old one if there is
+ * one. The difference of both tables holds just these. */
+static int64_t count_entries(const dlab_reconcile_params *p, const dlab_sync_hash *hash)
+{
+    int64_t entries = 2 * p->differences;
+    for (int64_t key = 0; hash->new_below > 0 && key < p->differences; key++)
+        entries -= dlab_sync_is_new(hash, dlab_sync_key(hash, key));
+    return entries;
+}
+
+/* *fresh: entries that the other replica has missed, if the table can be decoded. */
+static int try_table(const dlab_reconcile_params *p, const dlab_sync_hash *hash, lookup *t, int64_t entries,
+                     int64_t *fresh, bool *decoded, dlab_ctx *ctx)
+{
+    const int64_t cells = (int64_t)t->part * t->hashes;
+    if (entries > cells) return DLAB_OK; /* each entry must have been alone in a cell of its own */
+    t->cells = dlab_alloc(ctx, (size_t)cells, sizeof *t->cells);
+    if (t->cells == NULL) return ctx->err.code;
+    for (int64_t key = 0; key < p->differences; key++) {
+        const uint64_t key_hash = dlab_sync_key(hash, key);
+        count_entry(t, dlab_sync_entry(key_hash, 0), 1);
+        if (!dlab_sync_is_new(hash, key_hash)) count_entry(t, dlab_sync_entry(key_hash, 1), -1);
+        if (key % 16 == 0 && dlab_step(ctx, 1)) return ctx->err.code;
+    }
+    *decoded = peel(t, fresh, ctx) == entries;
+    return ctx->err.code;
+}
+
+int dlab_sync_iblt(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+{
+    const dlab_sync_hash hash = dlab_sync_open_hash(p, ctx);
+    lookup t = { .hashes = (int)p->iblt_hashes, .salt = hash.salt };
+    const int64_t entries = count_entries(p, &hash);
+    if (dlab_step(ctx, 1 + (uint64_t)p->differences / 128)) return ctx->err.code;
+    for (int64_t cells = p->cells;; cells *= 2) {
+        int64_t fresh = 0;
+        bool decoded = false;
+        t.part = (uint64_t)((cells + t.hashes - 1) / t.hashes);
+        t.salt = dlab_sync_mix(t.salt); /* other cells each time, or the same entries would stay together */
+        const double bytes = (double)t.part * t.hashes * DLAB_SYNC_CELL;
+        if (out->tables > 0 && bytes >= (double)p->keys * p->value_bytes) {
+            dlab_sync_copy(p, out); /* cheaper than another table */
+            out->round_trips++;
+            return DLAB_OK;
+        }
+        if (try_table(p, &hash, &t, entries, &fresh, &decoded, ctx)) return ctx->err.code;
+        out->tables++;
+        out->round_trips++;
+        out->bytes += bytes;
+        if (decoded) {
+            out->decoded = 1;
+            out->keys_sent = (double)fresh;
+            out->missed = (double)(p->differences - fresh);
+            out->bytes += out->keys_sent * p->value_bytes;
+            return DLAB_OK;
+        }
+    }
+}
+
+/* Writes get numbers from the server that accepts them. The replica has all but the newest `differences`, the
+ * log has the newest `log_length`. */
+int dlab_sync_log(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+{
+    enum { NOW, REPLICA, BEFORE_LOG, VECTORS };
+    int64_t *vector[VECTORS], missed = 0;
+    bool truncated = false;
+    const int64_t writes = p->differences > p->log_length ? p->differences : p->log_length;
+    const size_t writers = (size_t)p->writers;
+    dlab_rng rng;
+    dlab_stream(ctx, &rng, dlab_purpose_of("replication.reconcile.writers"), 0);
+    for (int v = 0; v < VECTORS; v++) {
+        vector[v] = dlab_alloc(ctx, writers, sizeof *vector[v]);
+        if (vector[v] == NULL) return ctx->err.code;
+    }
+    for (int64_t write = 0; write <= writes; write++) {
+        if (write == writes - p->differences) memcpy(vector[REPLICA], vector[NOW], writers * sizeof(int64_t));
+        if (write == writes - p->log_length)
+            memcpy(vector[BEFORE_LOG], vector[NOW], writers * sizeof(int64_t));
+        if (write < writes) vector[NOW][dlab_rng_u64(&rng) % writers]++;
+        if (write % 128 == 0 && dlab_step(ctx, 1)) return ctx->err.code;
+    }
+    for (size_t w = 0; w < writers; w++) {
+        missed += vector[NOW][w] - vector[REPLICA][w];
+        truncated |= vector[BEFORE_LOG][w] > vector[REPLICA][w];
+    }
+    out->bytes = (double)p->writers * DLAB_SYNC_VERSION;
+    out->round_trips = 1;
+    if (truncated) {
+        dlab_sync_copy(p, out);
+        return DLAB_OK;
+    }
+    out->keys_sent = (double)missed;
+    out->bytes += out->keys_sent * p->value_bytes;
+    out->missed = (double)(p->differences - missed);
+    return DLAB_OK;
+}

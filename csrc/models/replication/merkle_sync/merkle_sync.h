@@ -1,0 +1,145 @@
+/* A replica was away and has missed writes. How does it find out which, and what does that cost? Five ways:
+ *
+ * full_copy   everything is sent.
+ * merkle      a tree of hashes is compared from the root down, and the entries of the leaves that differ are
+ *             sent (Merkle, CRYPTO 1987; Dynamo: DeCandia et al., SOSP 2007, section 4.7).
+ * bloom       the replica sends a Bloom filter of what it has, and gets what is not in it (Bloom, CACM 13(7),
+ *             1970). A false positive is an entry that it does not get.
+ * iblt        the replica sends an invertible Bloom lookup table. What both have cancels out, and the rest is
+ *             peeled off cell by cell (Goodrich and Mitzenmacher, Allerton 2011; Eppstein et al., SIGCOMM
+ *             2011). If that fails, a table of twice the size follows.
+ * log         the replica sends its version vector, and gets the writes of the log that are newer (Golding,
+ *             timestamped anti-entropy, 1992). If the log no longer has them all, everything is sent.
+ *
+ * The structures are built from hashes of the entries, and compared. Whatever is equal on both sides by
+ * construction is left out where this cannot change the result: leaves without a difference, and entries that
+ * cancel out in a table. The Bloom filter needs them all. */
+#ifndef DISTLAB_REPLICATION_MERKLE_SYNC_MERKLE_SYNC_H
+#define DISTLAB_REPLICATION_MERKLE_SYNC_MERKLE_SYNC_H
+#include <distlab/model.h>
+
+#define DLAB_RECONCILE_METHODS(X)       \
+    X(DLAB_SYNC_FULL_COPY, "full_copy") \
+    X(DLAB_SYNC_MERKLE, "merkle")       \
+    X(DLAB_SYNC_BLOOM, "bloom")         \
+    X(DLAB_SYNC_IBLT, "iblt")           \
+    X(DLAB_SYNC_LOG, "log")
+
+#define DLAB_RECONCILE_PARTITIONS(X) \
+    X(DLAB_LEAF_BY_HASH, "hash")     \
+    X(DLAB_LEAF_BY_ORDER, "order")
+
+enum { DLAB_RECONCILE_METHODS(DLAB_CODE) };
+enum { DLAB_RECONCILE_PARTITIONS(DLAB_CODE) };
+
+enum {
+    DLAB_SYNC_KEYS_MAX = 100000000,
+    DLAB_SYNC_DIFFERENCES_MAX = 10000000,
+    DLAB_SYNC_LEAVES_MAX = 1 << 22,
+    DLAB_SYNC_WRITERS_MAX = 1000,
+    DLAB_SYNC_VERSION = 16, /* bytes: a key's hash and version, or a writer with its newest write */
+    DLAB_SYNC_CELL = 16     /* bytes of a cell of a lookup table: sum, check sum and count */
+};
+
+typedef struct dlab_reconcile_params {
+    int32_t method;
+    int64_t keys, differences;
+    double new_keys, value_bytes;
+    int64_t leaves, fanout;
+    double hash_bytes;
+    int32_t leaves_by;
+    bool whole_tree, compare_leaves;
+    double bits_per_key;
+    int64_t bloom_hashes, cells, iblt_hashes, log_length, writers;
+} dlab_reconcile_params;
+
+extern const dlab_field dlab_reconcile_fields[];
+int dlab_reconcile_check(const dlab_reconcile_params *p, dlab_error *err);
+
+/* What one synchronisation took. A closed form fills in the same, with NaN where there is none. */
+typedef struct dlab_reconciled {
+    double bytes, round_trips, keys_sent, hashes_sent, differing_nodes;
+    double missed;          /* differing keys that still differ */
+    double tables, decoded; /* iblt: tables sent, and how many of them could be decoded */
+} dlab_reconciled;
+
+/* One level of the tree, the leaves first: how many nodes it has, and how many were found to differ. */
+typedef struct dlab_sync_level {
+    int64_t nodes, differing;
+} dlab_sync_level;
+enum { DLAB_SYNC_LEVELS_MAX = 24 };
+
+/* Mistakes that a tree can make. */
+typedef struct dlab_sync_mistakes {
+    bool any_order;  /* hash a leaf in the order in which its replica happens to store the entries */
+    bool first_only; /* follow only the first child that differs */
+} dlab_sync_mistakes;
+
+/* Number of levels; fills in how many nodes each has, the leaves first. */
+int dlab_sync_shape(const dlab_reconcile_params *p, dlab_sync_level levels[DLAB_SYNC_LEVELS_MAX]);
+
+/* Each adds to what is in *out. */
+int dlab_sync_tree(const dlab_reconcile_params *p, dlab_sync_mistakes mistakes,
+                   dlab_sync_level levels[DLAB_SYNC_LEVELS_MAX], dlab_reconciled *out, dlab_ctx *ctx);
+int dlab_sync_bloom(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx);
+int dlab_sync_iblt(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx);
+int dlab_sync_log(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx);
+
+/* Bits of the Bloom filter. */
+static inline uint64_t dlab_sync_filter_bits(const dlab_reconcile_params *p)
+{
+    return (uint64_t)ceil((double)p->keys * p->bits_per_key);
+}
+
+/* Everything is sent. */
+static inline void dlab_sync_copy(const dlab_reconcile_params *p, dlab_reconciled *out)
+{
+    out->keys_sent = (double)p->keys;
+    out->bytes += out->keys_sent * p->value_bytes;
+    out->missed = 0;
+}
+
+/* The closed forms. */
+int dlab_reconcile_expect(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx);
+
+/* Keys of the leaves before this one, where leaves hold keys in order: leaf = key * step / 2^32. */
+static inline uint64_t dlab_sync_step(const dlab_reconcile_params *p)
+{
+    return ((uint64_t)p->leaves << 32) / (uint64_t)p->keys;
+}
+static inline int64_t dlab_sync_first_key(const dlab_reconcile_params *p, uint64_t step, int64_t leaf)
+{
+    if (leaf >= p->leaves) return p->keys;
+    const int64_t key = (int64_t)((((uint64_t)leaf << 32) + step - 1) / step);
+    return key < p->keys ? key : p->keys;
+}
+
+/* A hash of an entry. The replicas share the function; each run has its own. */
+typedef struct dlab_sync_hash {
+    uint64_t salt, new_below; /* a differing key is new if its hash is below */
+} dlab_sync_hash;
+
+static inline uint64_t dlab_sync_mix(uint64_t x) /* finaliser of SplitMix64 (Steele et al., OOPSLA 2014) */
+{
+    x = (x ^ (x >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
+    x = (x ^ (x >> 27)) * UINT64_C(0x94d049bb133111eb);
+    return x ^ (x >> 31);
+}
+static inline uint64_t dlab_sync_key(const dlab_sync_hash *h, int64_t key)
+{
+    return dlab_sync_mix(h->salt + (uint64_t)key * UINT64_C(0x9e3779b97f4a7c15));
+}
+/* Version 0 is the current one, 1 the one before. */
+static inline uint64_t dlab_sync_entry(uint64_t key_hash, uint64_t version)
+{
+    return dlab_sync_mix(key_hash + version + 1);
+}
+/* Does the replica that missed the write lack the key altogether? */
+static inline bool dlab_sync_is_new(const dlab_sync_hash *h, uint64_t key_hash)
+{
+    return h->new_below > 0 && dlab_sync_mix(~key_hash) >> 1 < h->new_below;
+}
+
+dlab_sync_hash dlab_sync_open_hash(const dlab_reconcile_params *p, const dlab_ctx *ctx);
+
+#endif

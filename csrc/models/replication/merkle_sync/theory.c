@@ -1,0 +1,165 @@
+/* What a synchronisation takes on average, by closed forms. See merkle_sync.h.
+ *
+ * Merkle tree: a node differs unless all differing keys are in other nodes. With n leaves and keys spread by
+ * hash that is 1 - (1 - s/n)^d for a node above s leaves; with keys in order, where d different ones of K
+ * differ, 1 - C(K - c, d) / C(K, d) for a node above c keys. A differing key takes its whole leaf along.
+ *
+ * Bloom filter: Bose et al. (Information Processing Letters 108(4), 2008) show that the usual formula is a
+ * little too low for small filters. A false positive is an entry whose k bits were all set by others. */
+#include <distlab/numerics.h>
+
+#include "models/replication/merkle_sync/merkle_sync.h"
+
+/* Probability that at least one of d different keys out of `keys` is among `covered` of them. */
+static double any_of(double keys, double covered, double d)
+{
+    const double few = fmin(covered, d), many = fmax(covered, d);
+    double log_none = 0;
+    if (few <= 0) return 0;
+    if (covered + d > keys) return 1;
+    for (double i = 0; i < few && log_none > -50; i++) log_none += log1p(-many / (keys - i));
+    return -expm1(log_none);
+}
+
+static double power_gap(double share, double d) /* 1 - (1 - share)^d */
+{
+    return d <= 0 ? 0 : share >= 1 ? 1 : -expm1(d * log1p(-share));
+}
+
+/* Probability that a node above the leaves first .. end - 1 differs; *keys: how many they hold. */
+static double node_differs(const dlab_reconcile_params *p, int64_t first, int64_t end, double *keys)
+{
+    const double d = (double)p->differences, all = (double)p->keys;
+    if (end > p->leaves) end = p->leaves;
+    if (p->leaves_by == DLAB_LEAF_BY_HASH) {
+        const double share = (double)(end - first) / (double)p->leaves;
+        *keys = share * all;
+        return power_gap(share, d);
+    }
+    const uint64_t step = dlab_sync_step(p);
+    *keys = (double)(dlab_sync_first_key(p, step, end) - dlab_sync_first_key(p, step, first));
+    return any_of(all, *keys, d);
+}
+
+/* Expected number of differing nodes in a level. */
+static double expect_level(const dlab_reconcile_params *p, int64_t nodes, int64_t span)
+{
+    const int64_t before = (nodes - 1) * span;
+    const uint64_t step = dlab_sync_step(p);
+    double keys, sum = node_differs(p, before, p->leaves, &keys), known[2] = { 0 };
+    int64_t sizes[2] = { -1, -1 };
+    if (p->leaves_by == DLAB_LEAF_BY_HASH) return sum + (double)(nodes - 1) * node_differs(p, 0, span, &keys);
+    for (int64_t leaf = 0, first = 0; leaf < before; leaf += span) { /* the sizes differ by one at most */
+        const int64_t end = dlab_sync_first_key(p, step, leaf + span), size = end - first, i = size & 1;
+        if (sizes[i] != size) known[i] = any_of((double)p->keys, (double)size, (double)p->differences);
+        sizes[i] = size;
+        sum += known[i];
+        first = end;
+    }
+    return sum;
+}
+
+/* Expected number of keys in the leaves that differ. */
+static double expect_keys(const dlab_reconcile_params *p)
+{
+    const double d = (double)p->differences, all = (double)p->keys;
+    const uint64_t step = dlab_sync_step(p);
+    double keys, sum = 0, known[2] = { 0 };
+    int64_t sizes[2] = { -1, -1 };
+    if (p->leaves_by == DLAB_LEAF_BY_HASH) return d + (all - d) * node_differs(p, 0, 1, &keys);
+    for (int64_t leaf = 0, first = 0; leaf < p->leaves; leaf++) { /* the sizes differ by one at most */
+        const int64_t end = dlab_sync_first_key(p, step, leaf + 1), size = end - first, i = size & 1;
+        if (sizes[i] != size) known[i] = any_of(all, (double)size, d) * (double)size;
+        sizes[i] = size;
+        sum += known[i];
+        first = end;
+    }
+    return sum;
+}
+
+static int expect_tree(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+{
+    dlab_sync_level levels[DLAB_SYNC_LEVELS_MAX];
+    const int count = dlab_sync_shape(p, levels);
+    const double in_leaves = expect_keys(p);
+    out->hashes_sent = 1;
+    for (int64_t k = 0, span = 1; k < count; k++, span *= p->fanout) {
+        const double differing = expect_level(p, levels[k].nodes, span);
+        out->differing_nodes += differing;
+        if (dlab_step(ctx, 1 + (uint64_t)levels[k].nodes / 16)) return ctx->err.code;
+        if (k == 0) continue;
+        /* All children of a differing node are sent. Only the last node of a level may have fewer. */
+        const int64_t before = levels[k].nodes - 1, rest = levels[k - 1].nodes - before * p->fanout;
+        double keys;
+        const double last = node_differs(p, before * span, p->leaves, &keys);
+        out->hashes_sent += (differing - last) * (double)p->fanout + last * (double)rest;
+    }
+    if (p->whole_tree) out->hashes_sent = (double)p->leaves;
+    out->round_trips = p->differences == 0 ? 1 : (p->whole_tree ? 1 : count) + 1 + p->compare_leaves;
+    out->keys_sent = p->compare_leaves ? (double)p->differences : in_leaves;
+    out->bytes = out->hashes_sent * p->hash_bytes + out->keys_sent * p->value_bytes;
+    if (p->compare_leaves) out->bytes += in_leaves * DLAB_SYNC_VERSION;
+    return DLAB_OK;
+}
+
+/* Probability that j given bits of m are all set, after fewer than m random bits have been set: t of these
+ * hit one of the j, and must cover them. Inclusion and exclusion would cancel here. */
+static double all_set_in_sparse(double m, double set, int j)
+{
+    enum { HITS_MAX = 120 }; /* their mean is at most 16 */
+    double covered[17] = { 1 }, sum = 0;
+    for (int t = 0; t <= HITS_MAX && t <= set; t++) {
+        sum += dlab_binomial_pmf(t, (int64_t)round(set), j / m) * covered[j];
+        for (int i = j; i > 0; i--) covered[i] = (covered[i] * i + covered[i - 1] * (j - i + 1)) / j;
+        covered[0] = j == 0;
+    }
+    return sum;
+}
+
+/* Probability that k random bits of m are all set after N random bits have been set. The k bits are j
+ * different ones with probability S(k, j) m (m - 1) ... (m - j + 1) / m^k, where S are Stirling numbers of
+ * the second kind; inclusion and exclusion say how likely j given bits are all set. */
+static double false_positive(double m, double set, int k)
+{
+    double different[17] = { 1 }, sum = 0;              /* [j]: probability of j different bits */
+    if (m >= 1e6) return pow(power_gap(1 / m, set), k); /* the difference is below 1e-4 of the result */
+    for (int bit = 0; bit < k; bit++)
+        for (int j = bit + 1; j >= 0; j--)
+            different[j] = different[j] * j / m + (j > 0 ? different[j - 1] * fmax(m - j + 1, 0) / m : 0);
+    for (int j = 0; j <= k && j <= m; j++) {
+        double all = 0, choose = 1;
+        for (int i = 0; i <= j; i++) {
+            all += (i % 2 ? -choose : choose) * (i < m ? exp(set * log1p(-i / m)) : set > 0 ? 0 : 1);
+            choose *= (double)(j - i) / (i + 1);
+        }
+        sum += different[j] * (all < 1e-5 && set < m ? all_set_in_sparse(m, set, j) : all);
+    }
+    return fmax(sum, 0);
+}
+
+int dlab_reconcile_expect(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+{
+    const double d = (double)p->differences;
+    *out = (dlab_reconciled){ .round_trips = 1, .keys_sent = d };
+    switch (p->method) {
+    case DLAB_SYNC_MERKLE: return expect_tree(p, out, ctx);
+    case DLAB_SYNC_BLOOM: {
+        const double bits = (double)dlab_sync_filter_bits(p), stored = (double)p->keys - d * p->new_keys;
+        out->missed = d * false_positive(bits, stored * (double)p->bloom_hashes, (int)p->bloom_hashes);
+        out->keys_sent = d - out->missed;
+        out->bytes = ceil(bits / 8) + out->keys_sent * p->value_bytes;
+        return DLAB_OK;
+    }
+    case DLAB_SYNC_IBLT: /* known: what is sent in the end, not how many tables it takes */
+        out->round_trips = out->bytes = NAN;
+        if ((double)p->keys * p->value_bytes < 64.0 * DLAB_SYNC_CELL * fmax((double)p->cells, 2 * d))
+            out->keys_sent = NAN; /* a table may become larger than the data, which are sent then */
+        return DLAB_OK;
+    case DLAB_SYNC_LOG:
+        out->bytes = (double)p->writers * DLAB_SYNC_VERSION;
+        if (p->differences > p->log_length) dlab_sync_copy(p, out);
+        else out->bytes += d * p->value_bytes;
+        return DLAB_OK;
+    default: dlab_sync_copy(p, out); return DLAB_OK;
+    }
+}

@@ -1,0 +1,102 @@
+/* What a site holds of a key: writes, joins, and what a read sees. Joining is commutative, associative and
+ * idempotent, so it does not matter in which order, by which way or how often changes arrive. */
+#include "models/replication/multi_leader_store/internal.h"
+
+/* Which of two values wins: the higher timestamp, then the higher site, then its later write. */
+static bool is_newer(const ml_cell *a, const ml_cell *b)
+{
+    if (a->number == 0 || b->number == 0) return a->number > b->number;
+    if (a->time != b->time) return a->time > b->time;
+    return a->site != b->site ? a->site > b->site : a->number > b->number;
+}
+
+static void take_winner(ml_cell *cell, const ml_cell *other)
+{
+    cell->time = other->time;
+    cell->value = other->value;
+    cell->site = other->site;
+    cell->number = other->number;
+    cell->updates = other->updates;
+}
+
+void dlab_ml_put(const dlab_ml *c, ml_cell *cell, uint32_t site, uint32_t value, int64_t wall)
+{
+    const int64_t past = wall % c->step_ns; /* timestamps are rounded down */
+    const int64_t time = wall - (past < 0 ? past + c->step_ns : past);
+    const bool behind = cell->number != 0 && time <= cell->time;
+    const ml_cell fresh = { .time = behind && c->p.timestamps == DLAB_ML_STAMP_HYBRID ? cell->time + 1 : time,
+                            .value = value,
+                            .site = site,
+                            .number = ++cell->known[site],
+                            .updates = cell->updates + 1 };
+    ml_values(c, cell)[site] = value;
+    cell->live = UINT32_C(1) << site;
+    cell->writer = site;
+    if (is_newer(&fresh, cell)) take_winner(cell, &fresh);
+}
+
+/* *ahead: the cell knows more in part; *live: something new has not been replaced. */
+static uint32_t most_recent(const dlab_ml *c, ml_cell *cell, const ml_cell *other, bool *ahead, bool *live)
+{
+    uint32_t *values = ml_values(c, cell), fresh = 0;
+    const uint32_t *theirs = ml_values(c, other);
+    for (uint32_t s = 0; s < c->sites; s++) {
+        const uint32_t bit = UINT32_C(1) << s;
+        if (other->known[s] > cell->known[s]) {
+            fresh += other->known[s] - cell->known[s];
+            cell->known[s] = other->known[s];
+            values[s] = theirs[s];
+            cell->live = (cell->live & ~bit) | (other->live & bit);
+            *live = *live || (other->live & bit) != 0;
+        } else if (other->known[s] == cell->known[s]) {
+            cell->live &= other->live | ~bit; /* replaced, if either knows that */
+        } else {
+            *ahead = true;
+        }
+    }
+    return fresh;
+}
+
+uint32_t dlab_ml_join(const dlab_ml *c, ml_cell *cell, const ml_cell *other, bool *conflict)
+{
+    bool ahead = false, live = false;
+    const uint32_t fresh = most_recent(c, cell, other, &ahead, &live);
+    const bool ties = c->bugs.keeps_arrival && fresh > 0 && other->time == cell->time;
+    if (ties || is_newer(other, cell)) take_winner(cell, other);
+    if (fresh > 0) cell->writer = ahead ? ML_NOBODY : other->writer;
+    *conflict = live && (cell->live & (cell->live - 1)) != 0 && c->p.resolution != DLAB_ML_COUNTER;
+    return fresh;
+}
+
+uint32_t dlab_ml_combined(const dlab_ml *c, const ml_cell *cell)
+{
+    const uint32_t *values = ml_values(c, cell);
+    uint32_t visible = 0;
+    for (uint32_t s = 0; s < c->sites; s++) {
+        if (c->p.resolution == DLAB_ML_COUNTER) visible += cell->known[s];
+        else if ((cell->live >> s & 1) != 0 && values[s] > visible) visible = values[s];
+    }
+    return visible;
+}
+
+/* What two sites have combined alike is one value. */
+uint32_t dlab_ml_different(const dlab_ml *c, const ml_cell *cell)
+{
+    const uint32_t *values = ml_values(c, cell);
+    uint32_t count = 0;
+    if ((cell->live & (cell->live - 1)) == 0) return cell->live != 0;
+    for (uint32_t s = 0; s < c->sites; s++) {
+        bool repeated = false;
+        for (uint32_t k = 0; k < s; k++)
+            repeated = repeated || ((cell->live >> k & 1) != 0 && values[k] == values[s]);
+        count += (cell->live >> s & 1) != 0 && !repeated;
+    }
+    return count;
+}
+
+bool dlab_ml_same_writes(const dlab_ml *c, const ml_cell *a, const ml_cell *b)
+{
+    for (uint32_t s = 0; s < c->sites; s++)
+        if (a->known[s] != b->known[s]) return false;
+    return true;
+}

@@ -1,0 +1,427 @@
+/* A store with a leader in every site: writes are fast everywhere and always possible, and conflict.
+ *
+ * The protocol and its sources are in multi_leader_store.h. The run is a trial (distlab/trial.h): a
+ * partition cuts some sites off, further faults strike as a plan says, clocks are off, and a checker judges
+ * the history that clients saw. When `duration` is over, clients only read and faults end: then all sites
+ * must become equal. Sites and clients talk over connections that keep messages in order, as TCP does.
+ *
+ * A default run takes 5 to 6 times as long as a loop written for it (benchmarks/loops), in which all delays
+ * are constant and two queues are the network. Here almost half of the time goes into the scheduler, links,
+ * timers and disks, which allow any delay and any fault, and a sixth into the clients. The protocol, its
+ * watch and the invariants, which are checked after every event, take about a third. */
+#include <math.h>
+#include <stdio.h>
+
+#include <distlab/session.h>
+#include <distlab/trial.h>
+
+#include "models/replication/multi_leader_store/theory.h"
+#include "models/replication/multi_leader_store/monitor.h"
+
+#define BUGS(X)                                                                                         \
+    X(NONE, "none", "The store as it should be.", NULL, NULL)                                           \
+    X(TIES_BY_ARRIVAL, "ties_by_arrival",                                                               \
+      "Of two values with the same timestamp a site keeps the one that arrives later.",                 \
+      "same_writes_same_value", "timestamp_step=0.1 keys=10 duration=10 partition=1 partition_start=5") \
+    X(ORIGIN_NOT_FILTERED, "origin_not_filtered",                                                       \
+      "Sites pass on all that they get, even back to where it was written.", "passed_on_once",          \
+      "duration=10 partition=1 partition_start=5")
+
+DLAB_DEFINE_BUGS(BUGS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_ML_INVARIANTS);
+
+#define CUTS(X) X(CUT_SITES, "sites") X(CUT_LINK, "link")
+enum { CUTS(DLAB_CODE) };
+
+typedef struct params {
+    dlab_ml_params store;
+    int64_t keys, clients, cut_sites;
+    double zipf, write_rate, read_rate, op_timeout;
+    dlab_distribution delay, client_delay, partition;
+    int32_t ordering;
+    dlab_network network; /* all but these */
+    dlab_ref faults;
+    dlab_clocks clocks;
+    double partition_start, partition_rate;
+    int32_t cut;
+    double duration, warmup, heal_time, sample_interval;
+    bool stop_on_violation, check_history;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_ml_metrics seen;
+    dlab_trial_metrics trial;
+    dlab_histogram write_latency;
+    dlab_seen users;
+    dlab_violations invariants;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, store, dlab_ml_fields),
+    DLAB_FIELD(params, write_rate, DLAB_RATE, .dflt = 100, .low = 1, .high = 1000, .log_scale = true,
+               .group = "Clients", .doc = "Writes per second of the clients of each site."),
+    DLAB_FIELD(params, read_rate, DLAB_RATE, .dflt = 100, .low = 1, .high = 1000, .log_scale = true,
+               .doc = "Reads per second of the clients of each site."),
+    DLAB_FIELD(params, keys, .dflt = 1000, .min = 1, .max = DLAB_KEYS_MAX, .low = 10, .high = 10000,
+               .log_scale = true, .doc = "Number of keys."),
+    DLAB_FIELD(params, zipf, DLAB_ZIPF, .dflt = 0.99,
+               .doc = "Skew of the popularity of keys: the k-th most popular one has a share proportional to "
+                      "k^-zipf. 0: all alike."),
+    DLAB_FIELD(params, clients, .dflt = 60, .min = 1, .max = DLAB_CLIENTS_MAX, .low = 10, .high = 300,
+               .log_scale = true,
+               .doc =
+                   "Number of clients, spread over the sites. Each has at most one operation in progress and "
+                   "asks less often while it waits for another site."),
+    DLAB_FIELD(params, op_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = 2, .min = 1e-3,
+               .max = 1e6, .low = 0.1, .high = 60,
+               .doc = "Time after which a client gives up an operation. Its outcome is then unknown."),
+
+    DLAB_FIELD(params, delay, DLAB_TIME, .text = "80ms", .low = 1e-3, .high = 0.5, .group = "Network",
+               .doc = "One-way delay of a message between two sites."),
+    DLAB_FIELD(params, client_delay, DLAB_TIME, .text = "0.5ms", .low = 1e-4, .high = 0.1,
+               .doc = "One-way delay of a message between a client and its site."),
+    DLAB_FIELD(params, ordering, .choices = DLAB_NAMES(DLAB_ORDERINGS), .dflt = DLAB_ORDERING_FIFO,
+               .doc = "fifo: never delivered before one sent earlier on the same link, as over TCP."),
+    DLAB_GROUP(params, network, dlab_network_trouble_fields),
+    DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
+
+    DLAB_FIELD(params, partition, .unit = "s", .min = 0, .max = 1e6, .low = 0, .high = 300, .text = "30s",
+               .group = "Faults", .doc = "Duration of a partition. 0: there is none."),
+    DLAB_FIELD(params, partition_start, DLAB_SIMULATED, .dflt = 10, .low = 0, .high = 30,
+               .doc = "Time at which the first partition begins."),
+    DLAB_FIELD(params, partition_rate, .unit = "1/s", .min = 0, .max = 1000, .low = 0, .high = 0.1,
+               .doc = "Rate of further partitions while there is none. 0: only the first one."),
+    DLAB_FIELD(params, cut, .choices = DLAB_NAMES(CUTS),
+               .doc =
+                   "What a partition cuts. sites: the last cut_sites sites from the others; link: only the "
+                   "link between sites 0 and 1."),
+    DLAB_FIELD(params, cut_sites, .dflt = 1, .min = 1, .max = DLAB_ML_SITES_MAX - 1, .low = 1, .high = 4,
+               .doc = "Number of sites that a partition cuts off, if cut is sites."),
+    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
+
+    DLAB_FIELD(params, duration, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e6, .low = 10, .high = 600,
+               .log_scale = true, .group = "Run",
+               .doc = "Simulated time in which clients write and faults strike."),
+    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 1, .low = 0, .high = 10,
+               .doc =
+                   "Simulated time before measurements start. Conflicts and lost writes are counted from the "
+                   "beginning."),
+    DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = 10, .low = 0, .high = 30,
+               .doc = "Longest simulated time after duration, without writes and faults, in which the sites "
+                      "become equal."),
+    DLAB_FIELD(params, sample_interval, DLAB_TIMER, .dflt = 0.5, DLAB_OFF(INFINITY), .low = 0.1, .high = 10,
+               .doc = "Time between looks at all sites, for divergent_fraction and the output table sites. "
+                      "None: never."),
+    DLAB_FIELD(params, stop_on_violation, .dflt = 1,
+               .doc = "End the run at the first violation of an invariant."),
+    DLAB_FIELD(params, check_history, .dflt = 0,
+               .doc = "Check whether the history that clients saw is linearizable, and which guarantees "
+                      "its sessions got."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, seen, dlab_ml_metric_fields),
+    DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
+    DLAB_FIELD(metrics, write_latency, .unit = "s", .display = "ms", .max = INFINITY,
+               .doc = "Latency of writes."),
+    DLAB_GROUP(metrics, users, dlab_seen_fields),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+/* --- What surrounds the store */
+
+static dlab_trial_params around_of(const params *p)
+{
+    const bool registers = p->store.resolution != DLAB_ML_COUNTER; /* a counter returns what nobody wrote */
+    dlab_network network = p->network;
+    network.delay = p->delay;
+    network.ordering = p->ordering;
+    return (dlab_trial_params){ .network = network,
+                                .clocks = p->clocks,
+                                .faults = p->faults,
+                                .duration = p->duration,
+                                .warmup = p->warmup,
+                                .heal_time = p->heal_time,
+                                .stop_on_violation = p->stop_on_violation,
+                                .check_history = p->check_history && registers };
+}
+
+static bool is_cut(const params *p) { return dlab_takes_time(&p->partition); }
+
+static dlab_fault_row cut_of(const params *p)
+{
+    /* Without a partition there may be fewer sites than cut_sites. */
+    const int64_t left = p->cut_sites < p->store.sites ? p->store.sites - p->cut_sites : 0,
+                  all = (INT64_C(1) << p->store.sites) - 1, kept = (INT64_C(1) << left) - 1;
+    return (dlab_fault_row){ .time = p->partition_start,
+                             .rate = p->partition_rate > 0 ? p->partition_rate : -1,
+                             .kind = p->cut == CUT_LINK ? DLAB_FAULT_PARTIAL : DLAB_FAULT_PARTITION,
+                             .target = DLAB_TARGET_NODE,
+                             .node = p->cut == CUT_LINK ? 0 : -1,
+                             .peer = p->cut == CUT_LINK ? 1 : -1,
+                             .members = p->cut == CUT_LINK ? -1 : all & ~kept,
+                             .duration = p->partition,
+                             .amount = INFINITY,
+                             .message = -1 };
+}
+
+/* --- A run */
+
+static double rate_of(const params *p) { return (double)p->store.sites * (p->write_rate + p->read_rate); }
+
+static dlab_ml store_of(const params *p, const dlab_pool *pool)
+{
+    const double rate = rate_of(p);
+    const dlab_clients clients = { .clients = rate > 0 ? p->clients : 0,
+                                   .keys = p->keys,
+                                   .client_rate = fmax(rate, 1e-3),
+                                   .read_fraction =
+                                       rate > 0 ? p->read_rate / (p->write_rate + p->read_rate) : 0,
+                                   .op_timeout = p->op_timeout };
+    dlab_ml store = { .p = p->store,
+                      .clients = dlab_client_rules_of(&clients, (uint32_t)p->store.sites),
+                      .bugs = { .keeps_arrival = p->bug == BUG_TIES_BY_ARRIVAL,
+                                .echoes = p->bug == BUG_ORIGIN_NOT_FILTERED } };
+    store.clients.write_until_ns = dlab_ns(p->duration);
+    /* So that all together ask as often as they should, although they wait for replies. */
+    store.clients.think_ns -= dlab_ns(4 * dlab_distribution_mean(&p->client_delay, pool));
+    return store;
+}
+
+static bool knows_time(const params *p, const dlab_pool *pool)
+{
+    const dlab_trial_params around = around_of(p);
+    return dlab_trial_knows_time(&around, pool);
+}
+
+/* One site for each key, or one site for all, whose timestamps never go back. */
+static bool is_linearizable(const params *p, const dlab_pool *pool)
+{
+    const bool one =
+        p->store.sites == 1 || (p->store.home_fraction == 1 && p->store.read_from == DLAB_ML_READ_HOME);
+    const bool in_order = p->store.timestamps == DLAB_ML_STAMP_HYBRID || knows_time(p, pool);
+    return one && in_order && p->store.resolution != DLAB_ML_COUNTER;
+}
+
+/* Does the later one of two writes of a key win, wherever they were made? */
+static bool later_wins(const params *p, const dlab_pool *pool)
+{
+    return p->store.resolution == DLAB_ML_LAST_WRITER && knows_time(p, pool);
+}
+
+typedef struct site { /* what begins with the world */
+    dlab_ml_watch watch;
+    const params *p;
+} site;
+
+static int begin(void *arg, dlab_world *w)
+{
+    site *x = arg;
+    const dlab_ml *c = x->watch.store;
+    for (uint32_t k = 0; k < c->clients.clients; k++)
+        if (dlab_net_set_delay(&w->net, c->sites + k, &x->p->client_delay)) return w->ctx->err.code;
+    return dlab_ml_watch_begin(&x->watch, w);
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    const dlab_trial_params around = around_of(p);
+    const dlab_fault_row cut = cut_of(p);
+    uint16_t beside[DLAB_CLIENTS_MAX];
+    dlab_zipf popularity;
+    dlab_ml store = store_of(p, ctx->pool);
+    if (dlab_zipf_init(&popularity, p->keys, p->zipf, &ctx->err)) return ctx->err.code;
+    store.clients.popularity = &popularity;
+    const dlab_core core = dlab_ml_core(&store);
+    for (uint32_t k = 0; k < store.clients.clients; k++) beside[k] = (uint16_t)(k % store.sites);
+    dlab_staleness stale = { .lost = 0 };
+    site x = { .p = p,
+               .watch = { .store = &store,
+                          .m = &m->seen,
+                          .sample_interval = p->sample_interval,
+                          .from = dlab_ns(p->warmup),
+                          .until = dlab_ns(p->duration),
+                          .looks_at_all = p->faults.count > 0 || p->bug != BUG_NONE } };
+    if (dlab_ml_watch_open(&x.watch, ctx)) return ctx->err.code;
+    dlab_trial trial = { .params = &around,
+                         .core = &core,
+                         .servers = store.sites,
+                         .beside = beside,
+                         .planned = &cut,
+                         .planned_count = is_cut(p) && store.sites > 1,
+                         .clients = &store.clients,
+                         .watch = { .gap = INT64_MAX,
+                                    .staleness = &stale,
+                                    .write_latency = &m->write_latency,
+                                    .seen = &m->users,
+                                    .version_order = later_wins(p, ctx->pool) ? DLAB_VERSION_ORDER_REAL_TIME
+                                                                              : DLAB_VERSION_ORDER_SESSIONS },
+                         .linearizable = is_linearizable(p, ctx->pool) ? DLAB_ML_LINEARIZABLE : -1,
+                         .progress = -1,
+                         .metrics = &m->trial,
+                         .violations = &m->invariants,
+                         .arg = &x,
+                         .begin = begin,
+                         .on_output = dlab_ml_watch_output,
+                         .on_event = dlab_ml_watch_event,
+                         .after = dlab_ml_watch_after,
+                         .parks_timers = true,
+                         .measured = dlab_ml_watch_measured };
+    int code = dlab_trial_run(&trial, ctx);
+    if (code == DLAB_OK) code = dlab_ml_watch_end(&x.watch, &trial.world);
+    m->seen.stale_fraction = stale.stale_fraction;
+    return dlab_trial_close(&trial, code);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const int64_t sites = p->store.sites;
+    const double rate = rate_of(p), reply = 2 * dlab_distribution_mean(&p->client_delay, pool);
+    const dlab_trial_params around = around_of(p);
+    if (rate > 0 && (double)p->clients <= rate * reply)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "%lld clients cannot ask %g times per second: a reply takes them %g s, so they need "
+                         "clients > %g",
+                         (long long)p->clients, rate, reply, rate * reply);
+    if (sites > 1 && is_cut(p) && p->cut == CUT_SITES && p->cut_sites >= sites)
+        return dlab_fail(err, DLAB_EINVAL, "cut_sites = %lld must be below sites = %lld",
+                         (long long)p->cut_sites, (long long)sites);
+    if (dlab_faults_lose_disks(p->faults, pool))
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "faults must not lose disks: a site would have to be copied from scratch, which this "
+            "model leaves out");
+    return dlab_trial_check(&around, sites, sites + p->clients, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    (void)pool;
+    const dlab_clients clients = { .clients = rate_of(p) > 0 ? p->clients : 0, .client_rate = rate_of(p) };
+    if (p->store.sites == 1 || !is_cut(p) || p->partition_start < p->duration)
+        return dlab_clients_warn(&clients, p->warmup, p->duration, text, size);
+    (void)snprintf(text, size, "there is no partition: partition_start = %g s is not before the end at %g s",
+                   p->partition_start, p->duration);
+    return true;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const double sites = (double)p->store.sites;
+    (void)pool;
+    return p->duration * (rate_of(p) * 3 + p->write_rate * sites * (sites - 1) * 2 +
+                          (double)p->keys / p->sample_interval / 16);
+}
+
+/* --- The second witness */
+
+static const char *const theory_columns[] = { "conflict_keys", "write_latency_mean", NULL };
+
+/* Conflicts are found when the sites hear of each other's writes. After a partition they need a retry for
+ * that, and then some messages for every few hundred keys. */
+static bool is_heard_of(const params *p)
+{
+    const double trips = 2 + (double)p->keys / 256;
+    return !is_cut(p) || p->store.sites == 1 ||
+           p->heal_time >= 2 * p->store.site_timeout + 2 * trips * (p->delay.p[0] + p->delay.shift);
+}
+
+/* Only where writes end with the partition: how soon the sites hear each other again is no formula. */
+static bool has_law(const params *p, const dlab_trial_params *around)
+{
+    const bool to_the_end = p->partition.kind == DLAB_DIST_CONSTANT && p->cut == CUT_SITES &&
+                            p->partition_start + p->partition.p[0] + p->partition.shift >= p->duration;
+    return dlab_trial_is_quiet(around) && p->store.site_topology == DLAB_ML_ALL &&
+           p->delay.kind == DLAB_DIST_CONSTANT && p->client_delay.kind == DLAB_DIST_CONSTANT &&
+           p->store.resolution != DLAB_ML_MERGE && (!is_cut(p) || p->store.sites == 1 || to_the_end);
+}
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_trial_params around = around_of(p);
+    dlab_ml store = store_of(p, ctx->pool);
+    dlab_zipf popularity;
+    (void)dlab_ml_core(&store);
+    values[0] = values[1] = NAN;
+    if (!dlab_assume(ctx, has_law(p, &around), NULL,
+                     "a full mesh with constant delays, no faults or merging, and no partition that ends "
+                     "before the writes do"))
+        return DLAB_OK;
+    dlab_explain_nan(ctx, "conflict_keys",
+                     "that all writes are local, and a heal_time in which the sites hear of each other");
+    dlab_explain_nan(ctx, "write_latency", "that all writes are local, or no partition");
+    if (dlab_zipf_init(&popularity, p->keys, p->zipf, &ctx->err)) return ctx->err.code;
+    const double delay = p->delay.p[0] + p->delay.shift,
+                 reply = 2 * (p->client_delay.p[0] + p->client_delay.shift);
+    const double remote = dlab_ml_remote_share(&store, &popularity);
+    const double start = is_cut(p) && store.sites > 1 ? fmin(p->partition_start, p->duration) : p->duration;
+    /* What is under way when a partition begins does not arrive. */
+    const double together = start < p->duration ? fmax(0, start - delay) : start;
+    const dlab_ml_case c = { .store = &store,
+                             .popularity = &popularity,
+                             .write_rate = p->write_rate,
+                             .delay = delay,
+                             .together = together,
+                             .apart = p->duration - together,
+                             .cut_sites = (uint32_t)p->cut_sites };
+    /* With remote writes clients wait, and write less often. */
+    if (remote == 0 && is_heard_of(p)) values[0] = dlab_ml_conflict_keys(&c);
+    if (start == p->duration || remote == 0) values[1] = reply + remote * 2 * delay;
+    return DLAB_OK;
+}
+
+/* --- For an explorer */
+
+static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const params *p = params_;
+    const dlab_ml store = store_of(p, NULL);
+    dlab_ml_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
+    if (subject == NULL) return DLAB_ENOMEM;
+    dlab_ml_subject_open(subject, &store, is_linearizable(p, NULL));
+    out->subject = &subject->subject;
+    return DLAB_OK;
+}
+
+static const dlab_recipe recipes[] = {
+    { "ties_by_arrival", "strategy=breadth_first operations=2" },
+    { "origin_not_filtered", "strategy=breadth_first operations=1" },
+    { NULL, NULL },
+};
+
+const dlab_model dlab_replication_multi_leader_store = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "replication.multi_leader_store",
+    .headline = "x=partition:0:30 y=conflict_keys",
+    .title = "A leader in every site: conflicts and lost writes",
+    .doc =
+        "Each site takes reads and writes at once and tells the others later, directly, around a ring or "
+        "through a hub. Writes of different sites to one key can conflict, above all during a partition: the "
+        "last writer wins, or both values are kept, merged or added up. Keys can have a home site that takes "
+        "all their writes: these have no conflicts, but their writes take longer and fail while the home "
+        "cannot be reached.",
+    .leaves_out = "transactions over several keys, and sites that join or lose their disk",
+    .source =
+        "Kleppmann, Designing Data-Intensive Applications (2017), chapter 5; Parker et al., Detection of "
+        "Mutual Inconsistency in Distributed Systems (IEEE TSE 9(3), 1983)",
+    .outputs = dlab_ml_tables,
+    .bugs = bugs,
+    .trace = &dlab_ml_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "sites=2 clients=2 keys=1 timeouts=0 operations=2 cut_sites=1",
+    .recipes = recipes,
+};

@@ -1,0 +1,53 @@
+/* See theory.h. Writes of a key are a Poisson process at each site. Two of them conflict if they
+ * are made at different sites before either has heard of the other.
+ *
+ * In a partition that lasts T this is so if both sides write the key at all: (1 - e^(-aT)) (1 - e^(-bT))
+ * with the rates a and b of the sides. Between sites that hear each other after a delay d, two writes in a
+ * row conflict if they are less than d apart and of different sites. With n sites and a rate r of all
+ * together a step does so with probability q = (1 - 1/n) (1 - e^(-rd)); the time to the first conflict has
+ * the tail e^(-gt), where g = r (1 - 1/n) (1 - e^(-(r-g)d)) makes the process that goes on without one a
+ * renewal process. */
+#include <distlab/real.h>
+
+#include "models/replication/multi_leader_store/theory.h"
+
+/* Probability that n sites which hear each other find no conflict in this time. */
+static double peace(double sites, double rate, double delay, double time)
+{
+    const double all = sites * rate, other = 1 - 1 / sites;
+    double g = 0;
+    if (sites < 2 || time <= 0) return 1;
+    for (int i = 0; i < 60; i++) g = all * other * (1 - dlab_exp(-(all - g) * delay));
+    return dlab_exp(-g * time);
+}
+
+static double dispute(const dlab_ml_case *c, double rate)
+{
+    const double sites = c->store->sites, a = c->cut_sites, b = sites - a, t = c->apart;
+    const double silent_a = dlab_exp(-a * rate * t), silent_b = dlab_exp(-b * rate * t);
+    /* One side is silent, and the other one is at peace with itself. */
+    const double calm =
+        silent_a * peace(b, rate, c->delay, t) + silent_b * peace(a, rate, c->delay, t) - silent_a * silent_b;
+    return 1 - peace(sites, rate, c->delay, c->together) * (t > 0 ? calm : 1);
+}
+
+double dlab_ml_conflict_keys(const dlab_ml_case *c)
+{
+    const dlab_ml *store = c->store;
+    const double first = dlab_zipf_share(c->popularity, 0);
+    double sum = 0;
+    if (store->p.resolution == DLAB_ML_COUNTER) return 0;
+    for (uint32_t key = 0; key < store->clients.keys; key++)
+        if (dlab_ml_home(store, key) == store->sites)
+            sum += dispute(c, c->write_rate * first * dlab_pow(key + 1., -c->popularity->s));
+    return sum;
+}
+
+double dlab_ml_remote_share(const dlab_ml *store, const dlab_zipf *popularity)
+{
+    const double first = dlab_zipf_share(popularity, 0);
+    double sum = 0;
+    for (uint32_t key = 0; key < store->clients.keys; key++)
+        if (dlab_ml_home(store, key) != store->sites) sum += first * dlab_pow(key + 1., -popularity->s);
+    return sum * (1 - 1. / store->sites);
+}

@@ -1,0 +1,418 @@
+/* Data in several regions: what consistency costs users by where they live, and what the loss of a region
+ * costs them.
+ *
+ * The protocol and its sources are in multi_region.h. The run is a trial (distlab/trial.h) in which one
+ * region is lost for a while: it crashes, it is cut off from the others but not from its own users, or it is
+ * gray and loses some messages while it looks alive. Further faults strike as a plan says. Regions talk over
+ * connections that keep messages in order, as TCP does. A message takes `delay` within a region, and half the
+ * round trip on top between two of them.
+ *
+ * A default run takes about 3 times as long as a loop written for it (benchmarks/loops). More than half of
+ * the time goes into the scheduler, links and timers, which allow any delay and any fault, a fifth into the
+ * users, and a fifth into the protocol and its watch. Every pair of nodes has a link, 6 MB in all, so a run
+ * does not fit into the processor's cache as that loop does. */
+#include <math.h>
+#include <stdio.h>
+
+#include <distlab/trial.h>
+
+#include "models/replication/multi_region/monitor.h"
+
+#define BUGS(X)                                                                                            \
+    X(NONE, "none", "The store as it should be.", NULL, NULL)                                              \
+    X(FAILOVER_WITHOUT_FENCING, "failover_without_fencing",                                                \
+      "A home that is cut off goes on taking writes after another region has replaced it.",                \
+      "one_home_at_a_time", "outage_kind=isolated failover_success=1 detect=5 duration=120 outage=60")     \
+    X(FAILBACK_BEFORE_CATCH_UP, "failback_before_catch_up",                                                \
+      "A region that comes back takes its keys before it has copied the writes that it missed.",           \
+      "caught_up_at_failback", "failover_success=1 detect=5 duration=120 outage=30 failback_delay=5")      \
+    X(HALF_IS_A_MAJORITY, "half_is_a_majority", "Half of the regions, rounded down, count as a majority.", \
+      "on_a_majority", "pattern=quorum outage=0 duration=10")
+
+DLAB_DEFINE_BUGS(BUGS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_MR_INVARIANTS);
+
+#define OUTAGES(X) X(OUTAGE_CRASH, "crash") X(OUTAGE_ISOLATED, "isolated") X(OUTAGE_GRAY, "gray")
+enum { OUTAGES(DLAB_CODE) };
+
+enum { KEYS_MAX = 2000 };
+
+typedef struct params {
+    dlab_mr_params store;
+    int64_t clients, keys;
+    double client_rate, write_fraction, zipf, op_timeout, retry_timeout;
+    dlab_distribution delay;
+    dlab_network network; /* all but this */
+    dlab_clocks clocks;
+    dlab_distribution outage;
+    double outage_start;
+    int32_t outage_kind;
+    int64_t lost_region;
+    double gray_loss, region_mttf;
+    dlab_ref faults;
+    double duration, warmup, interval;
+    bool stop_on_violation, check_history;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_mr_metrics seen;
+    dlab_trial_metrics trial;
+    dlab_violations invariants;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, store, dlab_mr_fields),
+    DLAB_FIELD(params, clients, .dflt = 300, .min = 1, .max = DLAB_CLIENTS_MAX, .low = 30, .high = 1000,
+               .log_scale = true, .group = "Users",
+               .doc = "Number of users in all regions together. Each has at most one operation in progress."),
+    DLAB_FIELD(params, client_rate, .unit = "1/s", .dflt = 100, .min = 1e-3, .max = 1e7, .low = 10,
+               .high = 2000, .log_scale = true,
+               .doc = "Operations per second of all users together while nothing fails."),
+    DLAB_FIELD(params, write_fraction, DLAB_SHARE, .dflt = 0.1, .low = 0, .high = 1,
+               .doc = "Fraction of operations that are writes."),
+    DLAB_FIELD(params, keys, .dflt = 500, .min = 1, .max = KEYS_MAX, .low = 10, .high = KEYS_MAX,
+               .log_scale = true, .doc = "Number of keys. They belong to the regions in turn."),
+    DLAB_FIELD(params, zipf, DLAB_ZIPF, .dflt = 0,
+               .doc = "Skew of the popularity of keys: the k-th most popular one has a share proportional to "
+                      "k^-zipf. 0: all alike."),
+    DLAB_FIELD(params, op_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = 2, .min = 1e-3,
+               .max = 1e6, .low = 0.5, .high = 60,
+               .doc = "Time after which a user gives up an operation. Its outcome is then unknown."),
+
+    DLAB_FIELD(
+        params, retry_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = INFINITY,
+        DLAB_OFF(INFINITY), .min = 1e-3, .max = 1e6, .low = 0.1, .high = 10,
+        .doc = "Time after which a user who was refused or has no reply asks again, until op_timeout. None: "
+               "never."),
+
+    DLAB_FIELD(params, delay, DLAB_TIME, .text = "0.5ms", .low = 1e-4, .high = 0.01, .group = "Network",
+               .doc = "One-way delay of a message within a region. Between regions half the round trip comes "
+                      "on top."),
+    DLAB_GROUP(params, network, dlab_network_trouble_fields),
+    DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
+
+    DLAB_FIELD(params, outage, DLAB_SIMULATED, .text = "300s", .low = 0, .high = 3600,
+               .group = "Loss of a region", .doc = "Time for which a region is lost. 0: none is."),
+    DLAB_FIELD(params, outage_start, DLAB_SIMULATED, .dflt = 60, .low = 0, .high = 300,
+               .doc = "Time at which the region is lost."),
+    DLAB_FIELD(params, outage_kind, .choices = DLAB_NAMES(OUTAGES),
+               .doc = "crash: the region stops; isolated: it runs, but only its own users reach it; gray: it "
+                      "loses a fraction gray_loss of the messages that it sends."),
+    DLAB_FIELD(params, lost_region, .dflt = 0, DLAB_OFF(-1), .min = 0, .max = DLAB_MR_REGIONS_MAX - 1,
+               .low = 0, .high = 2,
+               .doc = "Number of the region that is lost, from 0. None: any, all equally likely."),
+    DLAB_FIELD(params, gray_loss, DLAB_SHARE, .dflt = 0.5, .low = 0, .high = 1,
+               .doc = "Fraction of its messages that a gray region loses."),
+    DLAB_FIELD(
+        params, region_mttf, .unit = "s", .display = "h", .dflt = 7.2e6, .min = 1, .max = 1e12, .low = 3.6e6,
+        .high = 3.6e8, .log_scale = true,
+        .doc = "Mean time until a region is lost, for availability. If lost_region is a number, only that "
+               "region ever is."),
+    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
+
+    DLAB_FIELD(params, duration, .unit = "s", .dflt = 600, .min = 1e-3, .max = 1e6, .low = 60, .high = 3600,
+               .log_scale = true, .group = "Run", .doc = "Simulated time."),
+    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 60,
+               .doc = "Simulated time before measurements start."),
+    DLAB_FIELD(params, interval, .unit = "s", .dflt = 5, .min = 1e-3, .max = 1e6, .low = 1, .high = 60,
+               .log_scale = true, .doc = "Length of the intervals in the output table timeline."),
+    DLAB_FIELD(params, stop_on_violation, .dflt = 1,
+               .doc = "End the run at the first violation of an invariant."),
+    DLAB_FIELD(params, check_history, .dflt = 0,
+               .doc = "Check whether the history that users saw is linearizable."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, seen, dlab_mr_metric_fields),
+    DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
+    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+/* --- What surrounds the store */
+
+static dlab_trial_params around_of(const params *p)
+{
+    dlab_network network = p->network;
+    network.delay = p->delay;
+    network.ordering = DLAB_ORDERING_FIFO;
+    return (dlab_trial_params){ .network = network,
+                                .clocks = p->clocks,
+                                .faults = p->faults,
+                                .duration = p->duration,
+                                .warmup = p->warmup,
+                                .stop_on_violation = p->stop_on_violation,
+                                .check_history = p->check_history };
+}
+
+static bool is_lost(const params *p) { return dlab_takes_time(&p->outage) && p->outage_start < p->duration; }
+
+static dlab_fault_row outage_of(const params *p, uint32_t region)
+{
+    static const int32_t kinds[] = { DLAB_FAULT_CRASH, DLAB_FAULT_ISOLATE, DLAB_FAULT_GRAY };
+    return (dlab_fault_row){ .time = p->outage_start,
+                             .rate = -1,
+                             .kind = kinds[p->outage_kind],
+                             .target = DLAB_TARGET_NODE,
+                             .node = region,
+                             .peer = -1,
+                             .members = -1,
+                             .duration = p->outage,
+                             .amount = p->outage_kind == OUTAGE_GRAY ? p->gray_loss : INFINITY,
+                             .message = -1,
+                             .disk = DLAB_KEEP_SYNCED };
+}
+
+static int open_store(const params *p, const dlab_pool *pool, dlab_mr *store, dlab_error *err)
+{
+    const dlab_clients clients = { .clients = p->clients,
+                                   .keys = p->keys,
+                                   .client_rate = p->client_rate,
+                                   .read_fraction = 1 - p->write_fraction,
+                                   .op_timeout = p->op_timeout };
+    const dlab_ref table = p->store.geography;
+    const dlab_mr_place *rows =
+        table.count > 0 ? (const dlab_mr_place *)pool->tables[table.table].rows + table.first : NULL;
+    *store = (dlab_mr){ .p = p->store,
+                        .clients = dlab_client_rules_of(&clients, 1),
+                        .bugs = { .unfenced = p->bug == BUG_FAILOVER_WITHOUT_FENCING,
+                                  .unprepared = p->bug == BUG_FAILBACK_BEFORE_CATCH_UP,
+                                  .halved = p->bug == BUG_HALF_IS_A_MAJORITY } };
+    if (dlab_mr_open(store, rows, table.count, p->client_rate * p->write_fraction, err)) return err->code;
+    store->clients.retry_ns = isinf(p->retry_timeout) ? 0 : dlab_ns(p->retry_timeout);
+    uint32_t largest = 0;
+    for (uint32_t i = 0; i < store->regions; i++)
+        if (store->users[i] > largest) largest = store->users[i];
+    for (uint32_t i = 0; i < store->regions; i++) {
+        const uint32_t users = store->users[i] > 0 ? store->users[i] : largest;
+        store->capacity[i] = p->store.headroom * p->client_rate * users / (double)p->clients;
+    }
+    return DLAB_OK;
+}
+
+/* Users think less where they wait more, so that all together ask as often as they should. */
+static double set_pace(const params *p, const dlab_pool *pool, dlab_mr *store)
+{
+    const double wait = dlab_mr_latency(store, dlab_distribution_mean(&p->delay, pool), 0).wait;
+    const double think = (double)p->clients / p->client_rate - wait;
+    if (think > 0) store->clients.think_ns = dlab_ns(2 * think);
+    return wait;
+}
+
+/* --- A run */
+
+typedef struct site { /* what begins with the world */
+    dlab_mr_watch watch;
+    const params *p;
+} site;
+
+static int begin(void *arg, dlab_world *w)
+{
+    const site *x = arg;
+    const params *p = x->p;
+    if (dlab_mr_lay_links(x->watch.store, &w->net)) return w->ctx->err.code;
+    /* Just before the region stops. */
+    const int64_t before = dlab_ns(p->outage_start) - 1;
+    return is_lost(p) && before > 0 ? dlab_world_at(w, before, DLAB_EVENT_MODEL, 0, 0, 0) : DLAB_OK;
+}
+
+/* Whoever asks another region again may write a value twice. */
+static bool is_linearizable(const params *p, const dlab_pool *pool)
+{
+    const dlab_trial_params around = around_of(p);
+    return p->store.pattern == DLAB_MR_QUORUM && isinf(p->retry_timeout) &&
+           dlab_trial_knows_time(&around, pool) && !dlab_faults_lose_disks(p->faults, pool);
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    const dlab_trial_params around = around_of(p);
+    dlab_mr *store = dlab_alloc(ctx, 1, sizeof *store);
+    site *x = dlab_alloc(ctx, 1, sizeof *x);
+    uint16_t beside[DLAB_CLIENTS_MAX];
+    dlab_zipf popularity;
+    dlab_rng rng;
+    if (store == NULL || x == NULL || open_store(p, ctx->pool, store, &ctx->err) ||
+        dlab_zipf_init(&popularity, p->keys, p->zipf, &ctx->err))
+        return ctx->err.code;
+    store->clients.popularity = &popularity;
+    (void)set_pace(p, ctx->pool, store);
+    const dlab_core core = dlab_mr_core(store);
+    for (uint32_t k = 0; k < store->clients.clients; k++) beside[k] = store->place[k];
+    dlab_stream(ctx, &rng, dlab_purpose_of("replication.multi_region.lost"), 0);
+    const uint32_t any = (uint32_t)dlab_rng_below(&rng, store->regions);
+    const uint32_t lost = p->lost_region < 0 ? any : (uint32_t)p->lost_region;
+    const dlab_fault_row outage = outage_of(p, lost);
+    dlab_staleness stale = { .lost = 0 };
+    *x = (site){ .p = p,
+                 .watch = { .store = store,
+                            .m = &m->seen,
+                            .from = dlab_ns(p->warmup),
+                            .lost_at = is_lost(p) ? dlab_ns(p->outage_start) : DLAB_TIME_MAX,
+                            .lost = lost,
+                            .between = p->region_mttf / (p->lost_region < 0 ? store->regions : 1),
+                            .interval = p->interval } };
+    if (dlab_mr_watch_open(&x->watch, ctx)) return ctx->err.code;
+    dlab_trial trial = {
+        .params = &around,
+        .core = &core,
+        .servers = store->first_client,
+        .beside = beside,
+        .planned = &outage,
+        .planned_count = is_lost(p),
+        .clients = &store->clients,
+        .watch = { .gap = INT64_MAX, .staleness = &stale, .write_latency = &m->seen.write_latency },
+        .linearizable = is_linearizable(p, ctx->pool) ? DLAB_MR_LINEARIZABLE : -1,
+        .progress = -1,
+        .metrics = &m->trial,
+        .violations = &m->invariants,
+        .arg = x,
+        .begin = begin,
+        .on_output = dlab_mr_watch_output,
+        .on_event = dlab_mr_watch_event,
+        .parks_timers = true
+    };
+    int code = dlab_trial_run(&trial, ctx);
+    if (code == DLAB_OK) code = dlab_mr_watch_end(&x->watch, &trial.world);
+    m->seen.stale_fraction = stale.stale_fraction;
+    return dlab_trial_close(&trial, code);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const dlab_trial_params around = around_of(p);
+    dlab_mr store;
+    if (open_store(p, pool, &store, err)) return err->code;
+    const double wait = set_pace(p, pool, &store);
+    if ((double)p->clients <= p->client_rate * wait)
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "%lld users cannot ask %g times per second: a reply takes them %.3g s on average, so "
+            "they need clients > %g",
+            (long long)p->clients, p->client_rate, wait, p->client_rate * wait);
+    if (p->lost_region >= store.regions)
+        return dlab_fail(err, DLAB_EINVAL, "lost_region = %lld must be below regions = %u",
+                         (long long)p->lost_region, store.regions);
+    if (dlab_faults_lose_disks(p->faults, pool))
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "faults must not lose disks: a region that comes back empty is left out of this model");
+    return dlab_trial_check(&around, store.first_client, store.first_client + p->clients, pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    (void)pool;
+    const dlab_clients clients = { .clients = p->clients, .client_rate = p->client_rate };
+    if (is_lost(p) || !dlab_takes_time(&p->outage))
+        return dlab_clients_warn(&clients, p->warmup, p->duration, text, size);
+    (void)snprintf(text, size, "outage_start = %g s is not before duration = %g s: no region is lost",
+                   p->outage_start, p->duration);
+    return true;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    (void)pool;
+    return p->duration * (p->client_rate * (5 + 8 * p->write_fraction) + 400 / p->store.detect);
+}
+
+/* --- The second witness */
+
+static const char *const theory_columns[] = { "write_latency_mean", "read_latency_mean", "lost", NULL };
+
+static bool is_constant(const dlab_distribution *d) { return d->kind == DLAB_DIST_CONSTANT; }
+
+/* Latencies where nothing is lost; writes that only a crashed region had: rate times lag, if a failover
+ * comes before the region does. */
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_trial_params around = around_of(p);
+    dlab_mr store;
+    values[0] = values[1] = values[2] = NAN;
+    if (!dlab_assume(
+            ctx, dlab_trial_is_quiet(&around), NULL,
+            "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth") ||
+        !dlab_assume(ctx, is_constant(&p->delay), NULL, "a constant delay"))
+        return DLAB_OK;
+    dlab_explain_nan(ctx, "lost",
+                     "a crash of one given region for a constant time that outlasts the failover, after a "
+                     "steady start, with sync_copies = 0");
+    dlab_assume(ctx, !is_lost(p), NULL, "that no region is lost");
+    dlab_explain_nan(ctx, NULL, "a write_fraction that leaves operations of this kind");
+    if (open_store(p, ctx->pool, &store, &ctx->err)) return ctx->err.code;
+    (void)set_pace(p, ctx->pool, &store);
+    const double delay = dlab_distribution_mean(&p->delay, ctx->pool);
+    const dlab_mr_law law = dlab_mr_latency(&store, delay, (uint32_t)fmax(0, (double)p->lost_region));
+    if (!is_lost(p)) {
+        if (p->write_fraction > 0) values[0] = law.write;
+        if (p->write_fraction < 1) values[1] = law.read;
+        return DLAB_OK;
+    }
+    const double end = fmin(p->outage.p[0] + p->outage.shift, p->duration - p->outage_start),
+                 late = 1.1 * p->store.detect + 5;
+    const bool by_hand = end > late + p->store.manual_failover, never = end < p->store.manual_failover;
+    const double works = by_hand ? 1 : p->store.failover_success;
+    if (p->outage_kind == OUTAGE_CRASH && is_constant(&p->outage) && p->lost_region >= 0 && end > late &&
+        p->outage_start > p->store.async_lag + 1 && store.regions > 1 && p->store.sync_copies == 0 &&
+        (by_hand || never || works == 1))
+        values[2] = law.home_writes * p->store.async_lag * (dlab_mr_has_homes(&store) ? works : 1);
+    return DLAB_OK;
+}
+
+/* --- For an explorer */
+
+static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    dlab_mr store;
+    dlab_mr_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
+    if (subject == NULL || open_store(params_, NULL, &store, err)) return err->code;
+    dlab_mr_subject_open(subject, &store);
+    out->subject = &subject->subject;
+    return DLAB_OK;
+}
+
+static const dlab_recipe recipes[] = {
+    { "failover_without_fencing", "strategy=breadth_first operations=1 timeouts=1 in_flight=3 tick=5s" },
+    { "failback_before_catch_up", "strategy=breadth_first operations=1 timeouts=2 in_flight=3 tick=5s" },
+    { "half_is_a_majority", "strategy=breadth_first operations=1 timeouts=0 in_flight=3 pattern=quorum" },
+    { NULL, NULL },
+};
+
+const dlab_model dlab_replication_multi_region = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "replication.multi_region",
+    .headline = "x=rtt_scale:0.5:2 y=write_latency_mean outage=0 duration=60 pattern=quorum",
+    .title = "Data in several regions: latency by place, and the loss of a region",
+    .doc =
+        "Users in several regions read and write data that has one home, a home for each key, a home in "
+        "every "
+        "region, or a quorum. Your matrix of round trips says how long they wait. Then a region is lost: "
+        "leases, failover, DNS answers and the capacity of the other regions decide who is served, when, and "
+        "which acknowledged writes are gone.",
+    .leaves_out = "servers within a region, transactions, and what regions and traffic between them cost",
+    .source =
+        "Abadi, Consistency Tradeoffs in Modern Distributed Database System Design (IEEE Computer 45(2), "
+        "2012); Attiya, Bar-Noy and Dolev (JACM 42(1), 1995); Gray and Cheriton, Leases (SOSP 1989)",
+    .outputs = dlab_mr_tables,
+    .bugs = bugs,
+    .trace = &dlab_mr_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small =
+        "regions=2 clients=1 keys=1 timeouts=0 operations=1 async_lag=0 failover_success=1 ttl_ignored=0 "
+        "headroom=None failback_delay=0 client_rate=0.1 detect=5",
+    .recipes = recipes,
+};

@@ -1,0 +1,212 @@
+/* See monitor.h. */
+#include "models/replication/multi_region/monitor.h"
+
+#include <distlab/vocabulary.h>
+
+#define METRIC(m, ...) DLAB_FIELD(dlab_mr_metrics, m, __VA_ARGS__)
+const dlab_field dlab_mr_metric_fields[] = {
+    METRIC(write_latency, .unit = "s", .display = "ms", .max = INFINITY, .doc = "Latency of writes."),
+    METRIC(stale_fraction, DLAB_MEASURED_SHARE,
+           .doc = "Fraction of reads that missed a write that had been acknowledged, to any client, before "
+                  "they began. Reads without such a write do not count."),
+    METRIC(
+        lost, DLAB_COUNTED,
+        .doc =
+            "Acknowledged writes that were gone after a failover (the recovery point). With active_active: "
+            "those that only the lost region had."),
+    METRIC(conflicts, DLAB_COUNTED,
+           .doc =
+               "Writes that met a write of another region to the same key, where neither knew of the other. "
+               "Each counts once."),
+    METRIC(recovery_time, .unit = "s", .max = INFINITY,
+           .doc =
+               "Time from the loss of a region until an affected user is served again (the recovery time). "
+               "Users who are not served until the end count with the time so far."),
+    METRIC(downtime, .unit = "s", .max = INFINITY,
+           .doc = "Time without service after the loss of a region, for an average user: operations fail, or "
+                  "need retries for more than 2 s."),
+    METRIC(availability, .max = 1,
+           .doc =
+               "Fraction of time in which an average user is served over the years, if regions are lost as "
+               "region_mttf says."),
+    METRIC(
+        overload, DLAB_MEASURED_SHARE,
+        .doc =
+            "Fraction of operations that a region refused, at least once, because it was at its capacity."),
+    DLAB_END,
+};
+
+#define USERS(m, ...) DLAB_FIELD(dlab_mr_users_row, m, __VA_ARGS__)
+static const dlab_field users_columns[] = {
+    USERS(region, .table = &dlab_mr_geography_table, .max = DLAB_MR_REGIONS_MAX,
+          .doc = "Where the users are."),
+    USERS(read_latency, DLAB_MEASURED_TIME, .doc = "Latency of their reads."),
+    USERS(write_latency, DLAB_MEASURED_TIME, .doc = "Latency of their writes."),
+    USERS(success_ratio, DLAB_MEASURED_SHARE, .doc = "Fraction of their operations that were completed."),
+    USERS(downtime, .unit = "s", .max = INFINITY, .may_be_nan = true,
+          .doc = "Time without service after the loss of a region."),
+    DLAB_END,
+};
+#define NOW(m, ...) DLAB_FIELD(dlab_mr_timeline_row, m, __VA_ARGS__)
+static const dlab_field timeline_columns[] = {
+    NOW(time, .unit = "s", .max = INFINITY, .doc = "Beginning of the interval."),
+    NOW(region, .table = &dlab_mr_geography_table, .max = DLAB_MR_REGIONS_MAX, .doc = "Where the users are."),
+    NOW(success_ratio, DLAB_MEASURED_SHARE, .doc = "Fraction of their operations that were completed."),
+    NOW(served, DLAB_MEASURED_RATE, .doc = "Completed operations per second."),
+    NOW(latency, DLAB_MEASURED_TIME, .doc = "Latency of these operations."),
+    DLAB_END,
+};
+const dlab_table dlab_mr_tables[] = {
+    DLAB_TRACE_TABLE,
+    DLAB_HISTORY_TABLE,
+    { .name = "users",
+      .doc = "What the users of each region get.",
+      .columns = users_columns,
+      .row_size = sizeof(dlab_mr_users_row),
+      .keys = 1 },
+    { .name = "timeline",
+      .doc = "The users of each region over time.",
+      .columns = timeline_columns,
+      .row_size = sizeof(dlab_mr_timeline_row),
+      .series = true,
+      .keys = 1 },
+    { .name = NULL },
+};
+
+int dlab_mr_watch_open(dlab_mr_watch *x, dlab_ctx *ctx)
+{
+    const uint32_t regions = x->store->regions;
+    x->ctx = ctx;
+    x->users = dlab_alloc(ctx, x->store->clients.clients + 1, sizeof *x->users);
+    if (x->users == NULL || dlab_open_rows(ctx, DLAB_MR_USERS_TABLE, x->rows, regions)) return ctx->err.code;
+    return dlab_intervals_open(&x->intervals, ctx, DLAB_MR_TIMELINE_TABLE, x->interval, x->now, regions);
+}
+
+/* --- Users */
+
+enum { LONG_WAIT_NS = 2000000000 }; /* the default op_timeout */
+
+/* Time counts as down from the beginning of an operation that failed to that of the next one. */
+static void begin_operation(dlab_mr_watch *x, dlab_mr_one *user, int64_t now)
+{
+    const int64_t since = user->begun > x->lost_at ? user->begun : x->lost_at;
+    if (user->failed && now > since) user->down += now - since;
+    user->begun = now;
+    user->refused = false;
+}
+
+/* A user with a long op_timeout sees an outage as one long wait, and not as operations that fail. */
+static void count_long_wait(dlab_mr_watch *x, dlab_mr_one *user, int64_t now, bool answered)
+{
+    const int64_t since = user->begun > x->lost_at ? user->begun : x->lost_at;
+    if (now - since <= LONG_WAIT_NS) return;
+    user->down += now - since;
+    user->failed = false;
+    if (!user->hit || user->kinds != 0 || user->again == 0) user->again = answered ? now : 0;
+    user->hit = true;
+}
+
+/* A user is served again from the first success after the last failure on. Reads and writes are judged apart:
+ * while writes fail, a read that works is no recovery. What fails after that has other causes. */
+static void end_operation(dlab_mr_watch *x, dlab_mr_one *user, uint32_t kind, bool failed)
+{
+    user->failed = failed;
+    if (user->begun < x->lost_at || (user->hit && user->kinds == 0)) return;
+    if (failed) {
+        user->hit = true;
+        user->kinds |= (uint8_t)(1u << kind);
+        user->again = 0;
+    } else if (user->hit) {
+        user->kinds &= (uint8_t) ~(1u << kind);
+        if (user->again == 0) user->again = user->begun;
+    }
+}
+
+static void record(dlab_mr_watch *x, uint32_t client, const dlab_client *s, int64_t now, bool failed)
+{
+    const uint32_t region = x->store->place[client];
+    const int64_t latency = now - x->users[client].begun;
+    const bool reads = s->kind == DLAB_CLIENT_READ;
+    if (dlab_wants(x->ctx, DLAB_MR_TIMELINE_TABLE)) {
+        dlab_ratio_add(&x->now[region].success_ratio, !failed, 1);
+        x->now[region].served.num += !failed;
+        if (!failed) dlab_histogram_record(&x->now[region].latency, latency);
+    }
+    if (!dlab_wants(x->ctx, DLAB_MR_USERS_TABLE) || now < x->from) return;
+    dlab_ratio_add(&x->rows[region].success_ratio, !failed, 1);
+    if (!failed)
+        dlab_histogram_record(reads ? &x->rows[region].read_latency : &x->rows[region].write_latency,
+                              latency);
+}
+
+static int take_note(dlab_mr_watch *x, const dlab_world *w, uint32_t node, uint32_t note)
+{
+    const uint32_t client = node - x->store->first_client;
+    const dlab_client *s = dlab_world_state(w, node);
+    const int64_t now = dlab_world_now(w);
+    while (now >= x->intervals.end)
+        if (dlab_intervals_next(&x->intervals)) return x->ctx->err.code;
+    if (note == DLAB_MR_NOTE_INVOKE) {
+        begin_operation(x, &x->users[client], now);
+        x->users[client].waits = true;
+        x->m->overload.den += now >= x->from;
+    } else {
+        const bool failed = note == DLAB_MR_NOTE_GAVE_UP || s->failed;
+        const int64_t retry = x->store->clients.retry_ns;
+        dlab_mr_one *user = &x->users[client];
+        user->waits = false;
+        record(x, client, s, now, failed);
+        if (!failed && retry > 0 && now - user->begun > retry) count_long_wait(x, user, now, true);
+        end_operation(x, user, s->kind, failed);
+    }
+    return DLAB_OK;
+}
+
+int dlab_mr_watch_output(void *watch, dlab_world *w, uint32_t node, const dlab_output *o)
+{
+    dlab_mr_watch *x = watch;
+    if (o->kind == DLAB_NOTE && node >= x->store->first_client) return take_note(x, w, node, o->message.kind);
+    if (o->kind != DLAB_APPLY) return DLAB_OK;
+    if (o->message.kind == DLAB_MR_CONFLICTS) x->m->conflicts += (int64_t)o->message.b;
+    if (o->message.kind == DLAB_MR_OVERLOADED) {
+        dlab_mr_one *user = &x->users[o->message.a];
+        x->m->overload.num += !user->refused && user->begun >= x->from;
+        user->refused = true;
+    }
+    return DLAB_OK;
+}
+
+/* Just before the region is lost: what has it not told anybody? */
+int dlab_mr_watch_event(void *watch, dlab_world *w, const dlab_event *e)
+{
+    dlab_mr_watch *x = watch;
+    (void)e;
+    if (x->store->p.pattern == DLAB_MR_ACTIVE_ACTIVE)
+        x->m->lost += dlab_mr_unsent(x->store, dlab_world_state(w, x->lost));
+    return DLAB_OK;
+}
+
+int dlab_mr_watch_end(dlab_mr_watch *x, dlab_world *w)
+{
+    const uint32_t clients = x->store->clients.clients;
+    const int64_t now = dlab_world_now(w);
+    double down = 0, by_region[DLAB_MR_REGIONS_MAX] = { 0 };
+    for (uint32_t k = 0; k < clients; k++) {
+        dlab_mr_one *user = &x->users[k];
+        if (user->waits) count_long_wait(x, user, now, false);
+        begin_operation(x, user, now);
+        down += dlab_seconds(user->down);
+        by_region[x->store->place[k]] += dlab_seconds(user->down);
+        const int64_t again = user->again != 0 ? user->again : now;
+        if (user->hit) dlab_histogram_record(&x->m->recovery_time, again - x->lost_at);
+    }
+    x->m->lost += dlab_mr_lost(w->ghost);
+    x->m->downtime = clients > 0 ? down / clients : 0;
+    x->m->availability = (dlab_ratio){ x->between, x->between + x->m->downtime };
+    if (dlab_intervals_close(&x->intervals, now)) return x->ctx->err.code;
+    for (uint32_t i = 0; dlab_wants(x->ctx, DLAB_MR_USERS_TABLE) && i < x->store->regions; i++) {
+        x->rows[i].downtime = (dlab_ratio){ by_region[i], x->store->users[i] };
+        if (dlab_emit(x->ctx, DLAB_MR_USERS_TABLE, &x->rows[i])) return x->ctx->err.code;
+    }
+    return DLAB_OK;
+}

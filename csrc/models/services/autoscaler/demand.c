@@ -1,0 +1,113 @@
+/* The arrival rate of a fleet over time, and the replicas that it needs. See autoscaler.h. */
+#include "models/services/autoscaler/autoscaler.h"
+
+enum { STEPS_PER_PEAK = 32 };
+
+dlab_workload dlab_fleet_workload(const dlab_fleet_load *load)
+{
+    return (dlab_workload){ .profile = load->profile,
+                            .arrival_rate = load->arrival_rate,
+                            .peak_factor = load->peak_factor,
+                            .period = load->period,
+                            .burst_share = load->burst_share };
+}
+
+const dlab_rate_point *dlab_fleet_curve(const dlab_fleet *f, const dlab_pool *pool)
+{
+    if (f->rate_curve.count == 0) return NULL;
+    return (const dlab_rate_point *)pool->tables[f->rate_curve.table].rows + f->rate_curve.first;
+}
+
+void dlab_fleet_demand_open(dlab_fleet_demand *d, const dlab_fleet *f, const dlab_ctx *ctx)
+{
+    *d = (dlab_fleet_demand){ .workload = dlab_fleet_workload(&f->load),
+                              .points = dlab_fleet_curve(f, ctx->pool),
+                              .count = f->rate_curve.count };
+    dlab_stream(ctx, &d->rng, DLAB_PURPOSE_PROFILE, 0);
+    d->bursting = dlab_rng_unit(&d->rng) >= f->load.burst_share; /* the phase that ends at time 0 */
+}
+
+static void cut(int64_t now, int64_t *end, int64_t at)
+{
+    if (at > now && at < *end) *end = at;
+}
+
+static double middle(int64_t now, int64_t end) { return (double)(now + end) / 2e9; }
+
+static double on_curve(dlab_fleet_demand *d, int64_t now, int64_t *end)
+{
+    for (; d->count > 1 && dlab_ns(d->points[1].time) <= now; d->count--) d->points++;
+    const dlab_rate_point *a = d->points, *b = a + 1;
+    cut(now, end, dlab_ns(a->time));
+    if (d->count == 1 || now < dlab_ns(a->time)) return a->rate;
+    cut(now, end, dlab_ns(b->time));
+    return fmax(0, a->rate + (b->rate - a->rate) * (middle(now, *end) - a->time) / (b->time - a->time));
+}
+
+static double in_bursts(dlab_fleet_demand *d, int64_t now, int64_t *end)
+{
+    const dlab_workload *w = &d->workload;
+    if (now >= d->phase_end) {
+        d->bursting = !d->bursting;
+        const double share = d->bursting ? w->burst_share : 1 - w->burst_share;
+        d->phase_end = now + 1 + dlab_ns(share * w->period * dlab_rng_exponential(&d->rng));
+    }
+    cut(now, end, d->phase_end);
+    const double calm = (1 - w->burst_share * w->peak_factor) / (1 - w->burst_share);
+    return w->arrival_rate * (d->bursting ? w->peak_factor : calm);
+}
+
+/* The Poisson kernel has the mean 1, the peak r at noon and the trough 1/r at midnight. The sine is its
+ * series, which gives the same bits on every platform. */
+static double rush_hour(const dlab_workload *w, double time)
+{
+    const double days = time / w->period, x = M_PI * (days - floor(days) - 0.5), r = w->peak_factor;
+    double sine = 1;
+    for (int k = 18; k > 0; k -= 2) sine = 1 - sine * (x * x / (k * (k + 1)));
+    sine *= x;
+    return w->arrival_rate * r / (1 + (r * r - 1) * sine * sine);
+}
+
+double dlab_fleet_demand_rate(dlab_fleet_demand *d, int64_t now, int64_t *end)
+{
+    const dlab_workload *w = &d->workload;
+    if (d->count > 0) return on_curve(d, now, end);
+    if (w->profile == DLAB_FLEET_BURSTS) return in_bursts(d, now, end);
+    if (w->profile == DLAB_FLEET_RUSH_HOUR) return rush_hour(w, middle(now, *end));
+    if (w->profile == DLAB_FLEET_PULSE) cut(now, end, dlab_ns(w->period * (1 - w->burst_share)));
+    cut(now, end, dlab_ns(w->period));
+    return dlab_workload_rate(w, middle(now, *end));
+}
+
+double dlab_fleet_peak(const dlab_fleet *f, const dlab_pool *pool)
+{
+    const dlab_fleet_load *w = &f->load;
+    const dlab_rate_point *points = dlab_fleet_curve(f, pool);
+    if (points == NULL) return w->arrival_rate * (w->profile == DLAB_FLEET_STEADY ? 1 : w->peak_factor);
+    double peak = 0;
+    for (uint32_t i = 0; i < f->rate_curve.count; i++) peak = fmax(peak, points[i].rate);
+    return peak;
+}
+
+double dlab_fleet_step(const dlab_fleet *f)
+{
+    const dlab_fleet_load *w = &f->load;
+    const bool daily = w->profile == DLAB_FLEET_DIURNAL || w->profile == DLAB_FLEET_RUSH_HOUR;
+    if (!daily || f->rate_curve.count > 0) return f->time_step;
+    return fmin(f->time_step, w->period / w->peak_factor / STEPS_PER_PEAK);
+}
+
+double dlab_fleet_needed(const dlab_fleet *f, const dlab_pool *pool, double rate)
+{
+    const double load = rate * dlab_distribution_mean(&f->service, pool);
+    return fmax(1, ceil(load / (double)f->workers / f->scaler.target_utilisation - 1e-7));
+}
+
+int64_t dlab_fleet_first(const dlab_fleet *f, const dlab_pool *pool, double rate)
+{
+    if (f->replicas > 0) return f->replicas;
+    if (f->scaler.autoscaler == DLAB_SCALER_NONE)
+        return (int64_t)fmin(dlab_fleet_needed(f, pool, dlab_fleet_peak(f, pool)), DLAB_FLEET_REPLICAS_MAX);
+    const double wanted = fmax(dlab_fleet_needed(f, pool, rate), (double)f->scaler.min_replicas);
+    return (int64_t)fmin(wanted, (double)f->scaler.max_replicas);
+}

@@ -1,0 +1,163 @@
+/* What goes into a fleet and what comes out. See autoscaler.h. */
+#include <distlab/vocabulary.h>
+
+#include "models/services/autoscaler/autoscaler.h"
+
+static const double REQUESTS_MAX = 1e13; /* a double still counts them to a thousandth */
+
+static const dlab_field demand_fields[] = {
+    DLAB_FIELD(dlab_fleet_load, arrival_rate, DLAB_RATE, .dflt = 1000, .low = 100, .high = 4000,
+               .group = "Load",
+               .doc = "Requests per second before a ramp or a pulse; the mean of the other profiles."),
+    DLAB_FIELD(
+        dlab_fleet_load, profile, .choices = DLAB_NAMES(DLAB_FLEET_PROFILES), .dflt = DLAB_FLEET_PULSE,
+        .doc = "How the arrival rate changes. ramp: it grows for one period; diurnal: a sine wave; bursts: "
+               "bursts and calm alternate at random; pulse: one burst at the end of the first period; "
+               "rush_hour: a day from midnight, whose peak at noon is narrower the higher it is."),
+    DLAB_FIELD(dlab_fleet_load, peak_factor, .dflt = 2, .min = 1, .max = 1000, .low = 1, .high = 5,
+               .doc = "Highest arrival rate divided by `arrival_rate`."),
+    DLAB_FIELD(dlab_fleet_load, period, .unit = "s", .dflt = 1500, .min = 1e-3, .max = 1e7, .low = 60,
+               .high = 86400, .log_scale = true,
+               .doc = "Length of the ramp or of a day, mean length of a burst and the calm after it, or the "
+                      "time at which the pulse ends."),
+    DLAB_FIELD(dlab_fleet_load, burst_share, .dflt = 0.4, .min = 1e-6, .max = 0.999, .low = 0.05, .high = 0.9,
+               .doc = "Share of time spent in bursts, or share of the period that the pulse takes."),
+    DLAB_END,
+};
+
+static const dlab_field point_columns[] = {
+    DLAB_FIELD(dlab_rate_point, time, DLAB_SIMULATED, .doc = "Time since the start of the run."),
+    DLAB_FIELD(dlab_rate_point, rate, DLAB_RATE, .doc = "Requests per second at that time."),
+    DLAB_END,
+};
+static const dlab_table curve_table = {
+    .name = "rate_curve",
+    .doc = "Arrival rates in order of time, joined by straight lines. Two at the same time are a jump.",
+    .columns = point_columns,
+    .row_size = sizeof(dlab_rate_point)
+};
+
+#define F(...) DLAB_FIELD(dlab_fleet, __VA_ARGS__)
+const dlab_field dlab_fleet_fields[] = {
+    DLAB_GROUP(dlab_fleet, load, demand_fields),
+    F(rate_curve, .table = &curve_table,
+      .doc =
+          "Recorded or planned arrival rates, which replace `arrival_rate` and `profile`. None: not used."),
+    F(replicas, DLAB_OFF(0), .min = 1, .max = DLAB_FLEET_REPLICAS_MAX, .low = 2, .high = 40,
+      .group = "Service",
+      .doc = "Replicas at the start. None: enough for the first arrival rate at `target_utilisation`, "
+             "within the autoscaler's limits; without an autoscaler, enough for the highest rate."),
+    F(workers, .dflt = 1, .min = 1, .max = 1e5, .low = 1, .high = 64, .log_scale = true,
+      .doc = "Requests that one replica serves at the same time."),
+    F(service, DLAB_TIMER, .text = "exponential(6ms)", .low = 0.001, .high = 0.02,
+      .doc = "Time that a worker needs for a request; a fluid uses only its mean."),
+    F(queue, DLAB_OFF(0), .min = 1, .max = 1e8, .low = 1, .high = 1000, .log_scale = true,
+      .doc = "Places in the queue per ready replica; further requests are rejected. None: no limit."),
+    F(dependency_capacity, .unit = "1/s", DLAB_OFF(INFINITY), .dflt = INFINITY, .min = 1e-3, .max = 1e10,
+      .low = 1000, .high = 5000,
+      .doc = "Requests per second that a shared dependency, such as a database, can serve. Workers that wait "
+             "for it count as busy. None: no limit."),
+    F(dependency_thrashing, .min = 0, .max = 100, .low = 0, .high = 1,
+      .doc = "Cost of too many callers: with x times the busy workers that saturate the dependency, its "
+             "capacity is divided by 1 + this * (x - 1)."),
+    DLAB_GROUP(dlab_fleet, scaler, dlab_active_scaler_fields),
+    F(method, .choices = DLAB_NAMES(DLAB_FLEET_METHODS), .group = "Measurement",
+      .doc = "fluid: difference equations, equally fast at any rate, with a queue only in overload; events: "
+             "every request, with Poisson arrivals."),
+    F(duration, .unit = "s", .dflt = 2400, .min = 1e-3, .max = 1e6, .low = 600, .high = 7200,
+      .doc = "Simulated time."),
+    F(time_step, .unit = "s", .dflt = 1, .min = 1e-3, .max = 1e6, .low = 0.1, .high = 15, .log_scale = true,
+      .doc = "Longest time for which the arrival rate is held constant."),
+    F(interval, .unit = "s", .dflt = 15, .min = 1e-3, .max = 1e6, .low = 1, .high = 60, .log_scale = true,
+      .doc = "Length of the intervals in the output table and in `slo_miss_time`."),
+    F(deadline, DLAB_TIMER, DLAB_OFF(INFINITY), .dflt = 1, .low = 0.1, .high = 60,
+      .doc = "Requests that take longer are late; they are still served. None: no limit."),
+    F(late_limit, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.1,
+      .doc = "Share of late or rejected requests above which an interval misses the objective."),
+    F(unit_price, .dflt = 1, .min = 0, .max = 1e9, .low = 0.1, .high = 10, .log_scale = true,
+      .doc = "Price per hour of a replica, ready or starting, in any currency."),
+    DLAB_END,
+};
+
+#define M(...) DLAB_FIELD(dlab_fleet_metrics, __VA_ARGS__)
+#define NUMBER .max = INFINITY
+const dlab_field dlab_fleet_metric_fields[] = {
+    M(latency, DLAB_MEASURED_TIME,
+      .doc = "Time from the arrival of a request to its reply; those still waiting at the end are left out."),
+    M(offered, DLAB_MEASURED_RATE, .doc = "Requests that arrive per second."),
+    M(throughput, DLAB_MEASURED_RATE, .doc = "Requests served per second."),
+    M(goodput, DLAB_MEASURED_RATE, .doc = "Requests served within the deadline per second."),
+    M(success_ratio, DLAB_MEASURED_SHARE,
+      .doc = "Share of requests served within the deadline. Those still waiting at the end count if they are "
+             "late."),
+    M(rejected, DLAB_MEASURED_SHARE, .doc = "Share of requests that found the queue full."),
+    M(utilisation, DLAB_MEASURED_SHARE,
+      .doc = "Busy share of the workers that are paid for, starting ones included."),
+    M(queue_length, NUMBER, .doc = "Mean number of waiting requests."),
+    M(backlog_max, NUMBER, .doc = "Largest number of waiting requests."),
+    M(drain_time, .unit = "s", NUMBER, .may_be_nan = true,
+      .doc = "Time from the largest backlog to an empty queue; NaN if the run ends first."),
+    M(slo_miss_time, .unit = "s", .display = "min", NUMBER,
+      .doc = "Total length of the intervals with more late or rejected requests than `late_limit`, or with "
+             "late ones waiting and none served."),
+    M(in_system_final, NUMBER, .doc = "Requests waiting or in service at the end."),
+    M(replicas_mean, NUMBER, .doc = "Mean number of replicas, ready or starting."),
+    M(replicas_max, NUMBER, .doc = "Largest number of replicas, ready or starting."),
+    M(replicas_final, NUMBER, .doc = "Number of replicas at the end, ready or starting."),
+    M(overshoot, .min = -1, NUMBER,
+      .doc = "Share by which `replicas_max` exceeds what the highest arrival rate needs at "
+             "`target_utilisation`."),
+    M(swing, NUMBER, .doc = "Largest minus smallest number of replicas in the second half of the run."),
+    M(oscillation_period, .unit = "s", NUMBER, .may_be_nan = true,
+      .doc = "Mean time between the turns from growing to shrinking; NaN with fewer than two."),
+    M(scalings, NUMBER, .doc = "Decisions that changed the number of replicas."),
+    M(replica_time, .unit = "s", .display = "h", NUMBER,
+      .doc = "Time that all replicas together were ready or starting."),
+    M(cost, NUMBER, .doc = "Mean price of all replicas per hour."),
+    M(cost_per_million, NUMBER, .may_be_nan = true, .doc = "Price of a million served requests."),
+    DLAB_END,
+};
+
+#define C(...) DLAB_FIELD(dlab_fleet_interval, __VA_ARGS__)
+static const dlab_field interval_columns[] = {
+    C(time, .unit = "s", NUMBER, .doc = "Start of the interval."),
+    C(offered, DLAB_MEASURED_RATE, .doc = "Requests that arrive per second."),
+    C(throughput, DLAB_MEASURED_RATE, .doc = "Requests served per second."),
+    C(goodput, DLAB_MEASURED_RATE, .doc = "Requests served within the deadline per second."),
+    C(capacity, DLAB_MEASURED_RATE,
+      .doc = "Requests per second that the ready replicas could serve without a dependency."),
+    C(utilisation, DLAB_MEASURED_SHARE, .doc = "Busy share of the workers of ready replicas."),
+    C(latency, DLAB_MEASURED_TIME, .doc = "Latency of the requests served in the interval."),
+    C(backlog, NUMBER, .doc = "Waiting requests at the end of the interval."),
+    C(replicas, DLAB_COUNTED, .doc = "Ready replicas just before the end of the interval."),
+    C(starting, DLAB_COUNTED, .doc = "Starting replicas just before the end of the interval."),
+    C(recommended, DLAB_COUNTED, .doc = "Latest recommendation, before the windows and the growth limit."),
+    DLAB_END,
+};
+const dlab_table dlab_fleet_outputs[] = {
+    { .name = "fleet",
+      .doc = "Load, backlog and replicas in each interval.",
+      .columns = interval_columns,
+      .row_size = sizeof(dlab_fleet_interval),
+      .series = true },
+    DLAB_END,
+};
+
+int dlab_fleet_check(const dlab_fleet *f, const dlab_pool *pool, dlab_error *err)
+{
+    const dlab_rate_point *points = dlab_fleet_curve(f, pool);
+    const dlab_workload workload = dlab_fleet_workload(&f->load);
+    if (dlab_scaler_check(&f->scaler, err) || (points == NULL && dlab_workload_check(&workload, pool, err)))
+        return err->code;
+    for (uint32_t i = 1; i < f->rate_curve.count; i++)
+        if (points[i].time < points[i - 1].time)
+            return dlab_fail(err, DLAB_EINVAL,
+                             "rate_curve must be in order of time: row %u has %g s after %g s", i,
+                             points[i].time, points[i - 1].time);
+    const double requests = dlab_fleet_peak(f, pool) * f->duration;
+    if (requests > REQUESTS_MAX)
+        return dlab_fail(err, DLAB_ERANGE,
+                         "the peak rate gives %.3g requests; at most %.0e: use a shorter duration", requests,
+                         REQUESTS_MAX);
+    return DLAB_OK;
+}

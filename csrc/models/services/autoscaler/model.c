@@ -1,0 +1,132 @@
+/* An autoscaler and the service that it sizes: a control loop with dead time.
+ *
+ * Equal replicas take requests from one queue, first come first served. The controller is distlab/scaler.h.
+ * It sees only what a real one sees: a utilisation that stops at 100 %, averaged and late. A replica is paid
+ * for from the decision to start it until the decision to remove it, and finishes the requests it holds. A
+ * dependency that all replicas share can limit them, and lose capacity when too many call it.
+ *
+ * Both methods drive the same controller: `fluid` solves difference equations, `events` simulates every
+ * request. Sources: the Kubernetes and KEDA documentation; Levin and May (1976) for the gain at which a
+ * delayed loop oscillates. */
+#include <stdio.h>
+
+#include <distlab/vocabulary.h>
+
+#include "models/services/autoscaler/autoscaler.h"
+
+#define BUGS(X)                                                                                           \
+    X(NONE, "none", "The model as it should be.", NULL, NULL)                                             \
+    X(WARMING_COUNTED, "warming_counted_as_capacity",                                                     \
+      "Replicas serve requests while they are still starting, so the backlog is too small.",              \
+      "theory.backlog_max", "reps=2")                                                                     \
+    X(ONE_COOLDOWN, "cooldown_per_direction_lost",                                                        \
+      "Growing waits for scale_down_window too, so the fleet reacts minutes late.", "theory.backlog_max", \
+      "reps=2")                                                                                           \
+    X(STARTING_LOADED, "starting_counted_as_loaded",                                                      \
+      "Starting replicas are taken to be as busy as ready ones, so every decision multiplies the fleet "  \
+      "again.",                                                                                           \
+      "theory.replicas_max", "duration=1020 reps=2")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_fleet fleet;
+    int32_t bug;
+} params;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, fleet, dlab_fleet_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+typedef struct metrics {
+    dlab_fleet_metrics fleet;
+} metrics;
+
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, fleet, dlab_fleet_metric_fields), DLAB_END };
+
+static const dlab_fleet *fleet_of(const void *params_) { return &((const params *)params_)->fleet; }
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    dlab_fleet fleet = p->fleet;
+    if (p->bug == BUG_ONE_COOLDOWN) fleet.scaler.scale_up_window = fleet.scaler.scale_down_window;
+    const dlab_fleet_bugs planted = { .starting_serve = p->bug == BUG_WARMING_COUNTED,
+                                      .starting_loaded = p->bug == BUG_STARTING_LOADED };
+    return dlab_fleet_run(&fleet, planted, &m->fleet, ctx);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    return dlab_fleet_check(fleet_of(params_), pool, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_fleet *f = fleet_of(params_);
+    const dlab_scaler *a = &f->scaler;
+    const double busy = f->load.arrival_rate * dlab_distribution_mean(&f->service, pool) / (double)f->workers;
+    if (a->autoscaler != DLAB_SCALER_NONE && f->rate_curve.count == 0 && f->queue == 0 &&
+        busy > (double)a->max_replicas)
+        return snprintf(text, size,
+                        "arrival_rate is work for %g replicas, so the backlog grows with duration; raise "
+                        "max_replicas = %lld",
+                        busy, (long long)a->max_replicas) > 0;
+    if (a->autoscaler == DLAB_SCALER_NONE || a->autoscaler == DLAB_SCALER_PREDICTIVE ||
+        a->scale_signal != 1u << DLAB_SCALE_CPU || a->target_utilisation * (1 + a->scale_tolerance) < 1)
+        return false;
+    (void)snprintf(
+        text, size,
+        "the fleet never grows: full load is within scale_tolerance = %g of target_utilisation = %g",
+        a->scale_tolerance, a->target_utilisation);
+    return true;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const dlab_fleet *f = fleet_of(params_);
+    const double step = fmin(fmin(dlab_fleet_step(f), f->interval), f->scaler.scale_period);
+    return f->duration * (1 / step + (f->method == DLAB_FLEET_EVENTS ? 2 * dlab_fleet_peak(f, pool) : 0));
+}
+
+static const char *const theory_columns[] = { "backlog_max", "drain_time", "replicas_max", NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const dlab_fleet_spike law = dlab_fleet_law(fleet_of(params_), ctx->pool);
+    dlab_assume(ctx, !isnan(law.backlog_max), NULL,
+                "method = fluid with one pulse that overloads a fleet at rest, no limit on queue or "
+                "dependency, and no autoscaler or one step of target tracking on CPU that suffices");
+    dlab_explain_nan(ctx, "drain_time",
+                     "that the backlog is gone before the run ends and, with an autoscaler, before the pulse "
+                     "does and before a second step");
+    dlab_explain_nan(ctx, "replicas_max", "no autoscaler, or a run that ends before its second step");
+    values[0] = law.backlog_max;
+    values[1] = law.drain_time;
+    values[2] = law.replicas_max;
+    return DLAB_OK;
+}
+
+const dlab_model dlab_services_autoscaler = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "services.autoscaler",
+    .headline = "x=startup_time y=backlog_max",
+    .title = "Autoscaling with late readings and slow starts",
+    .doc =
+        "An autoscaler adds and removes the replicas of a service under a spike, a ramp, a day or recorded "
+        "traffic. It tracks a target as Kubernetes does, takes steps, follows a queue as KEDA does, or "
+        "predicts. Gives backlog, latency, overshoot, oscillation, time outside the objective and cost.",
+    .leaves_out = "retries, failures, cold caches and uneven load among replicas",
+    .source =
+        "Kubernetes documentation, Horizontal Pod Autoscaling; KEDA documentation, ScaledObject; Levin and "
+        "May, A note on difference-delay equations (1976)",
+    .outputs = dlab_fleet_outputs,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+};

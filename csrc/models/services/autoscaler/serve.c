@@ -1,0 +1,219 @@
+/* The queue and the workers of a fleet, as a fluid and request by request. See autoscaler.h.
+ *
+ * A dependency at its limit slows all busy workers by the same factor. Departures are therefore ordered by
+ * the progress of work and not by time, and none has to be moved when the factor changes. */
+#include <string.h>
+
+#include "models/services/autoscaler/autoscaler.h"
+
+/* Requests that arrived evenly between two times, s. */
+typedef struct slice {
+    double from, to, amount;
+} slice;
+
+static const double LATENCY_MAX = 2e6; /* s: longer than any run */
+enum { RECORDED_AT_ONCE = 1 << 24 };   /* their squares fit into 128 bits */
+
+int dlab_fleet_floor_open(dlab_fleet_floor *s, const dlab_fleet *f, dlab_ctx *ctx)
+{
+    *s = (dlab_fleet_floor){ .fleet = f,
+                             .ctx = ctx,
+                             .line = { .row_size = sizeof(slice) },
+                             .unrecorded = 0.5,
+                             .work = dlab_distribution_mean(&f->service, ctx->pool) };
+    dlab_stream(ctx, &s->arrival_rng, DLAB_PURPOSE_ARRIVAL, 0);
+    dlab_stream(ctx, &s->service_rng, DLAB_PURPOSE_SERVICE, 0);
+    s->gap = dlab_rng_exponential(&s->arrival_rng);
+    if (dlab_scheduler_open(&s->departures, ctx->arena.memory, &ctx->err)) return ctx->err.code;
+    return dlab_sampler_init_optional(&s->service, &f->service, ctx->pool, &ctx->arena, &ctx->err);
+}
+
+void dlab_fleet_floor_close(dlab_fleet_floor *s)
+{
+    dlab_scheduler_close(&s->departures);
+    dlab_buffer_free(&s->line, s->ctx->arena.memory);
+}
+
+/* The factor by which the dependency lengthens service while this many workers are busy. */
+static double slowdown(const dlab_fleet_floor *s, double busy)
+{
+    const double fitting = s->fleet->dependency_capacity * s->work;
+    if (busy <= fitting) return 1;
+    return busy / fitting * (1 + s->fleet->dependency_thrashing * (busy / fitting - 1));
+}
+
+static slice *oldest(const dlab_fleet_floor *s) { return (slice *)(void *)s->line.rows + s->head; }
+
+static int join(dlab_fleet_floor *s, slice arrivals)
+{
+    if (s->head > s->line.count / 2) {
+        s->line.count -= s->head;
+        memmove(s->line.rows, oldest(s), s->line.count * sizeof(slice));
+        s->head = 0;
+    }
+    return dlab_buffer_push(&s->line, s->ctx->arena.memory, &arrivals, 1, &s->ctx->err);
+}
+
+static void set_backlog(dlab_fleet_floor *s, double waiting)
+{
+    s->totals.waiting = waiting;
+    if (waiting > s->backlog_max) {
+        s->backlog_max = waiting;
+        s->backlog_at = s->now;
+        s->drain_time = NAN;
+    }
+    if (waiting == 0 && isnan(s->drain_time)) s->drain_time = s->now - s->backlog_at;
+}
+
+static void record(dlab_histogram *h, int64_t ns, int64_t count)
+{
+    for (; h != NULL && count > 0; count -= RECORDED_AT_ONCE) {
+        const uint64_t others = (uint64_t)(count < RECORDED_AT_ONCE ? count : RECORDED_AT_ONCE) - 1;
+        const dlab_u128 sum = (dlab_u128)others * (uint64_t)ns;
+        dlab_histogram_record(h, ns);
+        h->cells.counts[dlab_histogram_index(ns)] += others;
+        h->count += (int64_t)others;
+        dlab_histogram_add(h, sum, sum * (uint64_t)ns);
+    }
+}
+
+static void answer(dlab_fleet_floor *s, double amount, double latency)
+{
+    s->totals.served += amount;
+    if (latency <= s->fleet->deadline) s->good += amount;
+    s->unrecorded += amount;
+    const int64_t whole = (int64_t)s->unrecorded, ns = dlab_ns(latency < LATENCY_MAX ? latency : LATENCY_MAX);
+    s->unrecorded -= (double)whole;
+    record(s->latency, ns, whole);
+    record(s->recent, ns, whole);
+}
+
+static void pass(dlab_fleet_floor *s, double time, double mean_waiting)
+{
+    s->totals.busy += s->busy * time;
+    s->totals.present += (s->busy + mean_waiting) * time;
+    s->now += time;
+}
+
+/* Take fluid from the queue at `speed` for `time`, oldest first. */
+static void drain(dlab_fleet_floor *s, double speed, double time, double service)
+{
+    for (double left = speed * time; left > 0 && s->head < s->line.count;) {
+        slice *first = oldest(s);
+        const double taken = fmin(left, first->amount),
+                     span = (first->to - first->from) * taken / first->amount;
+        const double served_at = s->now + time - (left - taken / 2) / speed;
+        answer(s, taken, fmax(0, served_at - first->from - span / 2) + service);
+        first->from += span;
+        first->amount -= taken;
+        left -= taken;
+        s->head += first->amount == 0;
+    }
+}
+
+/* All workers are busy: backlog' = backlog + (rate - speed) time, for the time left or until it is 0. */
+static int flow_saturated(dlab_fleet_floor *s, double rate, double *left)
+{
+    const double service = s->work * slowdown(s, s->slots), speed = s->slots / service,
+                 before = s->totals.waiting;
+    const double unlimited = fmax(0, before + (rate - speed) * *left);
+    const double time = unlimited == 0 && speed > rate ? fmin(*left, before / (speed - rate)) : *left;
+    const double after = fmin(unlimited, fmax(s->room, before - speed * time));
+    const double accepted = rate * time - (unlimited - after);
+    if (accepted > 0 && join(s, (slice){ s->now, s->now + time, accepted })) return s->ctx->err.code;
+    s->rejected += unlimited - after;
+    s->busy = s->slots;
+    drain(s, speed, time, service);
+    pass(s, time, (before + after) / 2);
+    set_backlog(s, after);
+    if (after == 0) s->head = s->line.count = 0;
+    *left -= time;
+    return DLAB_OK;
+}
+
+static int flow(dlab_fleet_floor *s, double rate, double end)
+{
+    const double most = fmin(s->slots / s->work, s->fleet->dependency_capacity) * (1 + 1e-12);
+    double left = end - s->now;
+    s->totals.arrived += rate * left;
+    if ((s->totals.waiting > 0 || rate > most) && flow_saturated(s, rate, &left)) return s->ctx->err.code;
+    if (left <= 0) return DLAB_OK;
+    s->busy = rate * s->work;
+    answer(s, rate * left, s->work);
+    pass(s, left, 0);
+    return DLAB_OK;
+}
+
+static int begin(dlab_fleet_floor *s, double arrival)
+{
+    const int64_t progress = dlab_ns(s->progress), last = s->departures.now;
+    const dlab_event departure = {
+        .time = dlab_later(progress > last ? progress : last, dlab_sample_ns(&s->service, &s->service_rng)),
+        .a = (uint64_t)dlab_ns(arrival),
+    };
+    s->busy++;
+    (void)dlab_schedule(&s->departures, &departure, 0);
+    return s->ctx->err.code;
+}
+
+static int arrive(dlab_fleet_floor *s)
+{
+    s->gap = dlab_rng_exponential(&s->arrival_rng);
+    s->totals.arrived++;
+    if (s->busy < s->slots) return begin(s, s->now);
+    if (s->totals.waiting >= s->room) {
+        s->rejected++;
+        return DLAB_OK;
+    }
+    set_backlog(s, s->totals.waiting + 1);
+    return join(s, (slice){ s->now, s->now, 1 });
+}
+
+static int simulate(dlab_fleet_floor *s, double rate, double end)
+{
+    while (dlab_step(s->ctx, 1) == DLAB_OK) {
+        if (s->totals.waiting > 0 && s->busy < s->slots) {
+            if (begin(s, oldest(s)->from)) break;
+            s->head++;
+            set_backlog(s, s->totals.waiting - 1);
+            continue;
+        }
+        const double factor = slowdown(s, s->busy), to_arrival = rate > 0 ? s->gap / rate : INFINITY;
+        const double to_departure = (dlab_seconds(dlab_peek(&s->departures)) - s->progress) * factor;
+        const double to_event = to_arrival < to_departure ? to_arrival : to_departure;
+        const bool ends = to_event >= end - s->now;
+        const double time = fmax(0, ends ? end - s->now : to_event);
+        pass(s, time, s->totals.waiting);
+        s->progress += time / factor;
+        s->gap -= time * rate;
+        if (ends) break;
+
+        dlab_event departure;
+        if (to_departure <= to_arrival && dlab_next(&s->departures, INT64_MAX, &departure)) {
+            s->busy--;
+            answer(s, 1, fmax(0, s->now - dlab_seconds((int64_t)departure.a)));
+        } else if (arrive(s)) break;
+    }
+    return s->ctx->err.code;
+}
+
+int dlab_fleet_serve(dlab_fleet_floor *s, double rate, int64_t replicas, double end)
+{
+    const dlab_fleet *f = s->fleet;
+    s->slots = (double)(replicas * f->workers);
+    s->room = f->queue > 0 ? (double)(f->queue * (replicas > 0 ? replicas : 1)) : INFINITY;
+    const int code = f->method == DLAB_FLEET_FLUID ? flow(s, rate, end) : simulate(s, rate, end);
+    s->now = end;
+    return code;
+}
+
+double dlab_fleet_overdue(const dlab_fleet_floor *s, double enough)
+{
+    double overdue = 0;
+    for (size_t i = 0; s->head + i < s->line.count && overdue < enough; i++) {
+        const slice *waiting = oldest(s) + i;
+        if (s->now - (waiting->from + waiting->to) / 2 <= s->fleet->deadline) break;
+        overdue += waiting->amount;
+    }
+    return overdue;
+}

@@ -1,0 +1,434 @@
+/* Requests pass a chain of pods. In each they visit the proxy (sidecar), the application, and the proxy again
+ * (sidecar, ambassador). A container has a FIFO queue and threads, each on a CPU of its own. A thread runs
+ * while it has runtime from both its container and its pod. A request holds a thread and memory only in the
+ * container where it is. Too many waiting requests get a container killed, and its requests fail.
+ *
+ * The same requests first pass the pods without their proxies; the difference is the added latency. */
+#include <distlab/scheduler.h>
+
+#include "models/services/container_pod/container_pod.h"
+#include "models/services/container_pod/quota.h"
+
+enum { INBOUND, INSIDE, OUTBOUND, STAGES }; /* of a request in one pod */
+enum { ARRIVE, CONNECTED, RAN, REFILL, SLACK, SCRAPE };
+enum { NOBODY = -1, A_SCRAPE = -2 };
+enum { OWN, SHARED, LEVELS }; /* the limits above a thread: its container's and its pod's */
+
+typedef struct request {
+    int64_t arrival, alone; /* alone: its latency without proxies; -1: it failed there */
+    int32_t next, stage;
+} request;
+
+typedef struct thread {
+    struct thread *next; /* among the idle or the throttled ones */
+    int32_t request, hop, container;
+    int64_t left, running, since, local[LEVELS];
+    dlab_handle ran;
+} thread;
+
+typedef struct group {
+    dlab_cfs cfs;
+    thread *first, *last; /* throttled */
+    int64_t used, threads;
+    bool slack_due;
+} group;
+
+typedef struct container {
+    thread *threads, *idle;
+    int32_t first, last; /* of the queue */
+    int64_t held, scrapes, ready_at;
+    double backoff;
+} container;
+
+typedef struct pod {
+    group groups[POD_GROUPS];
+    container containers[POD_WHOLE];
+    int64_t *closes_at; /* ambassador: when the connection to each shard closes */
+} pod;
+
+typedef struct chain {
+    const dlab_pod_params *p;
+    dlab_pod_metrics *m; /* NULL: the run without proxies */
+    dlab_ctx *ctx;
+    dlab_scheduler events;
+    dlab_arrivals arrivals;
+    dlab_sampler work[POD_WHOLE];
+    dlab_purpose work_purpose;
+    dlab_rng shard_rng;
+    request *requests;
+    pod *pods;
+    int64_t ended;
+    double cpu[POD_WHOLE], stopped;
+} chain;
+
+static dlab_handle after(chain *c, int64_t delay, uint32_t kind, int32_t hop, int64_t a, int64_t b)
+{
+    const dlab_event e = { dlab_later(c->events.now, delay), kind, (uint32_t)hop, (uint64_t)a, (uint64_t)b };
+    /* The refill comes first, so a thread whose slice ends with the period is not throttled. */
+    return dlab_schedule(&c->events, &e, kind == REFILL ? 0 : 1);
+}
+
+static int group_at(const thread *t, int level) { return level == OWN ? t->container : POD_WHOLE; }
+
+static void throttle(group *g, thread *t)
+{
+    t->next = NULL;
+    *(g->first == NULL ? &g->first : &g->last->next) = t;
+    g->last = t;
+}
+
+/* Run until the work or a slice ends, or be throttled. */
+static void resume(chain *c, thread *t)
+{
+    pod *at = &c->pods[t->hop];
+    t->running = t->left;
+    t->since = c->events.now;
+    for (int level = OWN; level < LEVELS && t->left > 0; level++) {
+        group *g = &at->groups[group_at(t, level)];
+        if (g->cfs.quota == 0) continue;
+        if (t->local[level] == 0) {
+            if (dlab_cfs_start(&g->cfs, c->events.now))
+                after(c, g->cfs.refill_at - c->events.now, REFILL, t->hop, group_at(t, level), 0);
+            t->local[level] = dlab_cfs_take(&g->cfs);
+        }
+        if (t->local[level] == 0) {
+            throttle(g, t);
+            return;
+        }
+        if (t->local[level] < t->running) t->running = t->local[level];
+    }
+    t->ran = after(c, t->running, RAN, t->hop, t->container, t - at->containers[t->container].threads);
+}
+
+static void unthrottle(chain *c, group *g)
+{
+    while (g->first != NULL && g->cfs.pool > 0) {
+        thread *t = g->first;
+        g->first = t->next;
+        c->stopped += dlab_seconds(c->events.now - t->since);
+        resume(c, t);
+    }
+}
+
+static void charge(chain *c, thread *t, int64_t time)
+{
+    t->left -= time;
+    c->cpu[t->container] += dlab_seconds(time);
+    for (int level = OWN; level < LEVELS; level++) {
+        group *g = &c->pods[t->hop].groups[group_at(t, level)];
+        if (g->cfs.quota == 0) continue;
+        t->local[level] -= time;
+        g->used += time;
+    }
+}
+
+static void rest(chain *c, thread *t)
+{
+    pod *at = &c->pods[t->hop];
+    t->request = NOBODY;
+    t->next = at->containers[t->container].idle;
+    at->containers[t->container].idle = t;
+    for (int level = OWN; level < LEVELS; level++) {
+        group *g = &at->groups[group_at(t, level)];
+        dlab_cfs_return(&g->cfs, &t->local[level]);
+        if (g->first == NULL || g->slack_due ||
+            !dlab_cfs_has_slack(&g->cfs, c->events.now, DLAB_CFS_SLACK_NS))
+            continue;
+        g->slack_due = true;
+        after(c, DLAB_CFS_SLACK_NS, SLACK, t->hop, group_at(t, level), 0);
+    }
+}
+
+/* Give a thread the next work of its container. A visit has its own stream, so both runs draw the same. */
+static void serve(chain *c, container *k, thread *t)
+{
+    if (k->scrapes > 0) {
+        k->scrapes--;
+        t->request = A_SCRAPE;
+        t->left = dlab_ns(c->p->scrape_cpu);
+    } else if (k->first != NOBODY) {
+        const request *r = &c->requests[k->first];
+        dlab_rng rng;
+        dlab_stream(c->ctx, &rng, c->work_purpose, (uint64_t)k->first << 32 | (uint64_t)r->stage);
+        t->request = k->first;
+        t->left = dlab_sample_wait(&c->work[t->container], &rng);
+        k->first = r->next;
+    } else {
+        rest(c, t);
+        return;
+    }
+    resume(c, t);
+}
+
+static void wake(chain *c, container *k)
+{
+    while (k->idle != NULL && (k->first != NOBODY || k->scrapes > 0)) {
+        thread *t = k->idle;
+        k->idle = t->next;
+        serve(c, k, t);
+    }
+}
+
+static void end(chain *c, int32_t id, bool served)
+{
+    request *r = &c->requests[id];
+    const int64_t latency = c->events.now - r->arrival;
+    c->ended++;
+    if (c->m == NULL) {
+        r->alone = served ? latency : -1;
+        return;
+    }
+    dlab_ratio_add(&c->m->success_ratio, served, 1);
+    dlab_emit(c->ctx, POD_LATENCIES,
+              &(dlab_pod_latency_row){ dlab_seconds(r->arrival), served ? dlab_seconds(latency) : NAN });
+    if (!served) return;
+    dlab_histogram_record(&c->m->latency, latency);
+    if (c->p->pattern == POD_LIBRARY) r->alone = latency;
+    if (r->alone >= 0) dlab_histogram_record(&c->m->added_latency, latency - r->alone);
+}
+
+static void drop_throttled(chain *c, group *g, int which)
+{
+    thread *t = g->first;
+    g->first = NULL;
+    for (thread *next; t != NULL; t = next) {
+        next = t->next;
+        if (t->container != which) throttle(g, t);
+        else c->stopped += dlab_seconds(c->events.now - t->since);
+    }
+}
+
+static void stop(chain *c, pod *at, int which, double backoff)
+{
+    container *k = &at->containers[which];
+    drop_throttled(c, &at->groups[which], which);
+    drop_throttled(c, &at->groups[POD_WHOLE], which);
+    for (; k->first != NOBODY; k->first = c->requests[k->first].next) end(c, k->first, false);
+    for (thread *t = k->threads; t < k->threads + at->groups[which].threads; t++) {
+        if (t->request == NOBODY) continue;
+        if (dlab_cancel(&c->events, t->ran)) charge(c, t, c->events.now - t->since);
+        if (t->request != A_SCRAPE) end(c, t->request, false);
+        rest(c, t);
+    }
+    k->held = k->scrapes = 0;
+    k->backoff = backoff;
+    k->ready_at = dlab_later(c->events.now, dlab_ns(backoff + dlab_pod_startup(c->p)));
+    c->ctx->steps += (uint64_t)at->groups[POD_WHOLE].threads;
+}
+
+/* A container above its limit is killed; in a pod above its limit, the larger container is. */
+static void limit_memory(chain *c, pod *at, int grown)
+{
+    const dlab_pod_params *p = c->p;
+    double bytes[POD_WHOLE] = { 0 };
+    for (int i = 0; i < dlab_pod_containers(p); i++)
+        if (at->containers[i].ready_at <= c->events.now)
+            bytes[i] = dlab_pod_base(p, i) + p->request_memory * (double)at->containers[i].held;
+    const double total = bytes[POD_APP] + bytes[POD_PROXY];
+    if (c->m != NULL) c->m->memory_peak = fmax(c->m->memory_peak, total);
+    const bool own = bytes[grown] > dlab_pod_bytes(p, grown);
+    if (!own && total <= p->pod_memory_limit) return;
+    const int victim = own ? grown : bytes[POD_PROXY] > bytes[POD_APP];
+    const container *k = &at->containers[victim];
+    const double backoff = dlab_pod_backoff(p, k->backoff, dlab_seconds(c->events.now - k->ready_at));
+    if (c->m != NULL) c->m->overload_kills++;
+    for (int i = 0; i < dlab_pod_containers(p); i++)
+        if (i == victim || p->restart_scope == POD_RESTART_POD) stop(c, at, i, backoff);
+}
+
+/* Bring a request to the first container that it visits from its stage on. */
+static void enter(chain *c, int32_t id)
+{
+    request *r = &c->requests[id];
+    const int passes = dlab_pod_passes(c->p);
+    if (r->stage % STAGES == OUTBOUND && passes < 1) r->stage++;
+    if (r->stage % STAGES == INBOUND && passes < 2) r->stage++;
+    if (r->stage >= c->p->hops * STAGES) {
+        end(c, id, true);
+        return;
+    }
+    pod *at = &c->pods[r->stage / STAGES];
+    const int which = r->stage % STAGES == INSIDE ? POD_APP : POD_PROXY;
+    container *k = &at->containers[which];
+    if (k->ready_at > c->events.now) {
+        end(c, id, false);
+        return;
+    }
+    r->next = NOBODY;
+    *(k->first == NOBODY ? &k->first : &c->requests[k->last].next) = id;
+    k->last = id;
+    k->held++;
+    limit_memory(c, at, which);
+    wake(c, k);
+}
+
+/* An ambassador has one multiplexed connection to each shard. The result is the wait for it. */
+static int64_t connection_wait(chain *c, pod *at)
+{
+    const int64_t now = c->events.now, idle = dlab_ns(c->p->idle_timeout);
+    int64_t *closes = &at->closes_at[dlab_rng_below(&c->shard_rng, (uint64_t)c->p->shards)];
+    const bool closed = *closes <= now;
+    const int64_t opens = closed ? now + dlab_ns(c->p->connect_time) : *closes - idle;
+    const int64_t wait = opens > now ? opens - now : 0;
+    dlab_ratio_add(&c->m->connect_fraction, closed, 1);
+    *closes = now + wait + idle;
+    return wait;
+}
+
+static void ran(chain *c, pod *at, container *k, thread *t)
+{
+    const int32_t id = t->request;
+    charge(c, t, t->running);
+    if (t->left > 0) {
+        resume(c, t);
+        return;
+    }
+    serve(c, k, t);
+    if (id == A_SCRAPE) return;
+    k->held--;
+    c->requests[id].stage++;
+    const bool calls = c->p->pattern == POD_AMBASSADOR && t->container == POD_PROXY;
+    const int64_t wait = calls ? connection_wait(c, at) : 0;
+    if (wait > 0) after(c, wait, CONNECTED, t->hop, id, 0);
+    else enter(c, id);
+}
+
+static void refill(chain *c, int32_t hop, int which)
+{
+    group *g = &c->pods[hop].groups[which];
+    if (c->m != NULL) {
+        /* Each thread can bring at most one slice from earlier periods. */
+        if (g->used > g->cfs.quota + g->cfs.burst + g->threads * g->cfs.slice)
+            dlab_break(&c->m->invariants, POD_WITHIN_QUOTA);
+        dlab_emit(c->ctx, POD_PERIODS,
+                  &(dlab_pod_period_row){ dlab_seconds(c->events.now), hop, which, dlab_seconds(g->used),
+                                          g->first != NULL });
+    }
+    g->used = 0;
+    if (dlab_cfs_refill(&g->cfs, g->first != NULL)) after(c, g->cfs.period, REFILL, hop, which, 0);
+    unthrottle(c, g);
+}
+
+static void expect(chain *c, int64_t id)
+{
+    int64_t gap;
+    if (id < c->p->jobs && !dlab_arrivals_fill(&c->arrivals, c->ctx, &gap, 1))
+        after(c, gap, ARRIVE, 0, id, 0);
+}
+
+static void handle(chain *c, const dlab_event *e)
+{
+    pod *at = &c->pods[e->node];
+    switch (e->kind) {
+    case ARRIVE:
+        c->requests[e->a].arrival = e->time;
+        c->requests[e->a].stage = 0;
+        expect(c, (int64_t)e->a + 1);
+        enter(c, (int32_t)e->a);
+        break;
+    case CONNECTED: enter(c, (int32_t)e->a); break;
+    case RAN: ran(c, at, &at->containers[e->a], &at->containers[e->a].threads[e->b]); break;
+    case REFILL: refill(c, (int32_t)e->node, (int)e->a); break;
+    case SLACK:
+        at->groups[e->a].slack_due = false;
+        if (dlab_cfs_has_slack(&at->groups[e->a].cfs, e->time, 0)) unthrottle(c, &at->groups[e->a]);
+        break;
+    default:
+        at->containers[POD_PROXY].scrapes += at->containers[POD_PROXY].ready_at <= e->time;
+        wake(c, &at->containers[POD_PROXY]);
+        after(c, dlab_ns(c->p->scrape_interval), SCRAPE, (int32_t)e->node, 0, 0);
+    }
+}
+
+static int open_pod(chain *c, int32_t hop, bool accumulates)
+{
+    const dlab_pod_params *p = c->p;
+    pod *at = &c->pods[hop];
+    dlab_rng phases;
+    dlab_stream(c->ctx, &phases, dlab_purpose_of("services.pod.phases"), (uint64_t)hop);
+    for (int i = 0; i < POD_GROUPS; i++) {
+        dlab_cfs *g = &at->groups[i].cfs;
+        const double cores = dlab_pod_cores(p, i);
+        *g = (dlab_cfs){ .quota = isfinite(cores) ? dlab_ns(cores * p->quota_period) : 0,
+                         .period = dlab_ns(p->quota_period),
+                         .slice = dlab_ns(p->quota_slice),
+                         .accumulates = accumulates };
+        g->burst = (int64_t)((double)g->quota * p->quota_burst);
+        g->pool = g->refilled = g->quota + g->burst;
+        g->refill_at = (int64_t)dlab_rng_below(&phases, (uint64_t)g->period);
+    }
+    for (int i = 0; i < dlab_pod_containers(p); i++) {
+        container *k = &at->containers[i];
+        const int64_t count = i == POD_APP ? p->app_threads : p->proxy_threads;
+        at->groups[i].threads = count;
+        at->groups[POD_WHOLE].threads += count;
+        k->first = NOBODY;
+        k->threads = dlab_alloc(c->ctx, (size_t)count, sizeof(thread));
+        if (k->threads == NULL) return c->ctx->err.code;
+        for (int64_t n = 0; n < count; n++) {
+            k->threads[n] = (thread){ .hop = hop, .container = i };
+            rest(c, &k->threads[n]);
+        }
+    }
+    if (p->pattern == POD_AMBASSADOR) at->closes_at = dlab_alloc(c->ctx, (size_t)p->shards, sizeof(int64_t));
+    for (int64_t n = 0; p->pattern == POD_ADAPTER && n < p->monitors; n++)
+        after(c, dlab_ns(dlab_rng_unit(&phases) * p->scrape_interval), SCRAPE, hop, 0, 0);
+    return c->ctx->err.code;
+}
+
+static void measure(const chain *c)
+{
+    dlab_pod_metrics *m = c->m;
+    const double time = dlab_seconds(c->events.now), pod_time = time * (double)c->p->hops;
+    dlab_ratio *throttled[] = { &m->throttled_fraction, &m->proxy_throttled_fraction,
+                                &m->pod_throttled_fraction };
+    m->throughput = (dlab_ratio){ m->success_ratio.num, time };
+    m->app_cpu_use = (dlab_ratio){ c->cpu[POD_APP], pod_time };
+    m->proxy_cpu_use = (dlab_ratio){ c->cpu[POD_PROXY], pod_time };
+    m->proxy_share = (dlab_ratio){ c->cpu[POD_PROXY], c->cpu[POD_APP] + c->cpu[POD_PROXY] };
+    m->stopped_threads = (dlab_ratio){ c->stopped, pod_time };
+    for (const pod *at = c->pods; at < c->pods + c->p->hops; at++)
+        for (int i = 0; i < POD_GROUPS; i++) {
+            const dlab_cfs *g = &at->groups[i].cfs;
+            throttled[i]->num += (double)g->throttled_periods;
+            throttled[i]->den += (double)g->periods;
+            m->burst_fraction.num += (double)g->bursts;
+            m->burst_fraction.den += (double)g->periods;
+        }
+    c->ctx->fingerprint = c->events.fingerprint;
+}
+
+static int simulate(const dlab_pod_params *p, bool accumulates, request *requests, dlab_pod_metrics *m,
+                    dlab_ctx *ctx)
+{
+    const dlab_workload workload = dlab_pod_workload(p);
+    chain c = { .p = p, .m = m, .ctx = ctx, .requests = requests };
+    c.work_purpose = dlab_purpose_of("services.pod.work");
+    dlab_stream(ctx, &c.shard_rng, dlab_purpose_of("services.pod.shards"), 0);
+    c.pods = dlab_alloc(ctx, (size_t)p->hops, sizeof(pod));
+    if (c.pods == NULL || dlab_arrivals_open(&c.arrivals, &workload, ctx) ||
+        dlab_sampler_init(&c.work[POD_APP], &p->app_cpu, ctx->pool, 0, &ctx->arena, &ctx->err) ||
+        dlab_sampler_init(&c.work[POD_PROXY], &p->proxy_cpu, ctx->pool, 0, &ctx->arena, &ctx->err))
+        return ctx->err.code;
+    dlab_scheduler_open(&c.events, ctx->arena.memory, &ctx->err);
+    for (int32_t hop = 0; hop < p->hops && !ctx->err.code; hop++) open_pod(&c, hop, accumulates);
+    if (!ctx->err.code) expect(&c, 0);
+    for (dlab_event e; c.ended < p->jobs && !ctx->err.code && !dlab_step(ctx, 1);) {
+        if (dlab_next(&c.events, DLAB_TIME_MAX - 1, &e)) handle(&c, &e);
+        else dlab_fail(&ctx->err, DLAB_ELIMIT, "the requests take more than 146 years: lower jobs");
+    }
+    if (m != NULL && !ctx->err.code) measure(&c);
+    dlab_scheduler_close(&c.events);
+    return ctx->err.code;
+}
+
+int dlab_pod_requests(const dlab_pod_params *p, dlab_pod_bugs bugs, dlab_pod_metrics *m, dlab_ctx *ctx)
+{
+    request *requests = dlab_alloc(ctx, (size_t)p->jobs, sizeof(request));
+    dlab_pod_params alone = *p;
+    alone.pattern = POD_LIBRARY;
+    if (requests == NULL ||
+        (p->pattern != POD_LIBRARY && simulate(&alone, bugs.quota_accumulates, requests, NULL, ctx)))
+        return ctx->err.code;
+    return simulate(p, bugs.quota_accumulates, requests, m, ctx);
+}

@@ -1,0 +1,262 @@
+/* Requests go through replicated services that call each other. Timeouts, deadlines, retries, hedges, circuit
+ * breakers, bulkheads, shedding, load balancing, health checks and autoscaling act together, through the same
+ * components that other models verify alone. A short overload or a slow service can leave such a system in a
+ * state in which retries alone keep it overloaded (a metastable failure); the model shows when it recovers.
+ *
+ * Assumptions: a service does its own work first and then makes its calls; workers do not slow each other
+ * down; the replicas of a caller share their breakers, budgets and bulkheads, and so do all clients; each
+ * service has one balancer and one rate limiter. components/call_graph/internal.h describes the simulation. */
+#include <math.h>
+#include <stdio.h>
+
+#include <distlab/closed_forms.h>
+#include <distlab/vocabulary.h>
+
+#include "engine/base/empty_start.h"
+#include "components/call_graph/call_graph.h"
+#include "engine/sim/think.h"
+
+#define BUGS(X)                                                                                           \
+    X(NONE, "none", "The services as they should be.", NULL, NULL)                                        \
+    X(WAIT_FORGOTTEN, "wait_forgotten", "Latency leaves out the time in queues, as services see it.",     \
+      "theory.latency_mean", "arrival_rate=90 workers=1 queue=none timeout=none jobs=5000 reps=20")       \
+    X(RETRY_NON_IDEMPOTENT, "retry_non_idempotent",                                                       \
+      "Calls that are not idempotent are retried after a timeout.", "at_most_once",                       \
+      "idempotent=false timeout=10ms jobs=2000")                                                          \
+    X(TIMEOUTS_INVERTED, "timeouts_inverted",                                                             \
+      "Services get their timeouts in reverse order, and deadlines are not passed on.", "in_time",        \
+      "deadline_propagation=check workers=1 timeout=20ms jobs=2000")                                      \
+    X(BREAKER_SHARED_BY_HOSTS, "breaker_shared_by_hosts",                                                 \
+      "All replicas share one breaker although each should have its own.", "healthy_replica_used",        \
+      "replicas=4 failing_replicas=1 breaker=calls breaker_window=5 breaker_scope=replica jobs=2000")     \
+    X(DEEP_HEALTH_CHECK, "deep_health_check",                                                             \
+      "Shallow probes make a real call, which fails if a dependency does.", "healthy_replica_used",       \
+      "health_check=shallow error_probability=0.9 jobs=2000")                                             \
+    X(RETRY_DOES_NOT_HOLD_WORKER, "retry_does_not_hold_worker",                                           \
+      "Retries, and calls that wait for other services, need no worker.", "worker_held",                  \
+      "error_probability=0.5 jobs=2000")                                                                  \
+    X(REJECTION_IS_FREE, "rejection_is_free", "Rejections take no time, whatever reject_cost says.",      \
+      "work_accounted", "workers=1 queue=1 reject_cost=2ms jobs=2000")                                    \
+    X(DIMMER_SAVES_NOTHING, "dimmer_saves_nothing", "A degraded reply takes as much work as a full one.", \
+      "work_accounted", "dimmer=fixed dimmer_level=0.5 jobs=2000")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_workload workload;
+    dlab_ref topology, faults;
+    dlab_service service;
+    int64_t jobs;
+    double warmup_fraction, interval;
+    int32_t bug;
+    dlab_service_options options;
+    dlab_request_options requests;
+    dlab_ref interventions;
+} params;
+
+typedef struct metrics {
+    dlab_call_metrics calls;
+} metrics;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, workload, dlab_workload_fields),
+    DLAB_FIELD(params, topology, .table = &dlab_topology_table, .group = "Services",
+               .doc = "Services and whom they call; requests come to the first one. None: a single service."),
+    DLAB_GROUP(params, service, dlab_service_fields),
+    DLAB_GROUP(params, options, dlab_service_option_fields),
+    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(params, jobs, .dflt = 100000, .min = 1, .max = 1e10, .low = 1000, .high = 1e6,
+               .log_scale = true, .group = "Measurement", .doc = "Number of requests."),
+    DLAB_FIELD(params, warmup_fraction, .dflt = 0.1, .max = 0.99, .high = 0.5,
+               .doc = "Share of `jobs` at the start that is simulated but not measured."),
+    DLAB_FIELD(params, interval, .unit = "s", .dflt = 1, .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60,
+               .log_scale = true,
+               .doc = "Length of the intervals in the output tables of load, and for recovery_time."),
+    DLAB_GROUP(params, requests, dlab_request_option_fields),
+    DLAB_FIELD(params, interventions, .table = &dlab_intervention_table, .group = "Interventions",
+               .doc = "Settings of services that an operator changes during the run."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, calls, dlab_call_metric_fields), DLAB_END };
+
+static dlab_graph_bugs planted(int32_t bug)
+{
+    return (dlab_graph_bugs){ .wait_forgotten = bug == BUG_WAIT_FORGOTTEN,
+                              .retry_non_idempotent = bug == BUG_RETRY_NON_IDEMPOTENT,
+                              .timeouts_inverted = bug == BUG_TIMEOUTS_INVERTED,
+                              .breaker_shared_by_hosts = bug == BUG_BREAKER_SHARED_BY_HOSTS,
+                              .deep_health_check = bug == BUG_DEEP_HEALTH_CHECK,
+                              .retry_does_not_hold_worker = bug == BUG_RETRY_DOES_NOT_HOLD_WORKER,
+                              .rejection_is_free = bug == BUG_REJECTION_IS_FREE,
+                              .dimmer_saves_nothing = bug == BUG_DIMMER_SAVES_NOTHING };
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_service_row single = { .is = p->service, .has = p->options };
+    dlab_call_graph graph = { .workload = &p->workload,
+                              .services = &single,
+                              .count = 1,
+                              .requests = p->jobs,
+                              .skip = (int64_t)(p->warmup_fraction * (double)p->jobs),
+                              .interval = p->interval,
+                              .faults = p->faults,
+                              .interventions = p->interventions,
+                              .clients = &p->options,
+                              .options = p->requests,
+                              .bugs = planted(p->bug) };
+    if (p->topology.count > 0)
+        graph.services = dlab_table_rows(ctx, &dlab_topology_table, p->topology, &graph.count);
+    return ctx->err.code ? ctx->err.code : dlab_call_graph_run(&graph, &((metrics *)metrics_)->calls, ctx);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    const dlab_service_row single = { .is = p->service, .has = p->options };
+    const uint32_t count = p->topology.count;
+    if (p->requests.crowd > p->jobs)
+        return dlab_fail(err, DLAB_EINVAL, "crowd = %lld is above jobs = %lld, which includes the crowd",
+                         (long long)p->requests.crowd, (long long)p->jobs);
+    const dlab_service_row *rows = count > 0 ? pool->tables[p->topology.table].rows : &single;
+    if (dlab_call_graph_check(rows, count > 0 ? count : 1, p->faults, pool, err) ||
+        dlab_interventions_check(rows, count > 0 ? count : 1, p->interventions, pool, err))
+        return err->code;
+    return dlab_workload_check(&p->workload, pool, err);
+}
+
+/* Where clients saturate the service, its queue fills within about one job for each client. */
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const dlab_service_row *rows = p->topology.count > 0 ? pool->tables[p->topology.table].rows : NULL;
+    int64_t calls = rows == NULL ? p->options.fanout : 0;
+    for (uint32_t i = 0; i < p->topology.count; i++) calls += rows[i].has.fanout;
+    return 2 * (double)p->jobs * (double)calls;
+}
+
+static bool is_exponential(const dlab_distribution *d)
+{
+    return d->kind == DLAB_DIST_EXPONENTIAL && d->shift == 0;
+}
+
+/* Is each replica a first-come, first-served queue that gets a random share of the requests, and no more? */
+static bool is_plain(const dlab_service_options *o)
+{
+    const bool one_call = o->fanout == 1 && o->call_probability == 1 && o->called_for == DLAB_FOR_ALL &&
+                          !o->optional && o->fallback.kind < 0 && isinf(o->hedge_after) && isinf(o->deadline);
+    const bool faultless = o->delay.kind < 0 && o->loss == 0 && o->error_probability == 0 &&
+                           o->slow_replicas == 0 && o->failing_replicas == 0 && o->leak_probability == 0;
+    const bool unguarded = o->bulkhead.bulkhead == DLAB_BULKHEAD_NONE &&
+                           o->throttle.throttle == DLAB_THROTTLE_NONE &&
+                           o->limit.limiter == DLAB_LIMITER_NONE && isinf(o->slow_calls.breaker_slow_call);
+    const bool in_order = o->shed.shed == DLAB_SHED_NONE && o->shed.discipline == DLAB_TURN_FIFO &&
+                          o->shed.reject_cost == 0 && o->dimmer.dimmer == DLAB_DIMMER_NONE;
+    const bool at_random = (o->replicas == 1 || o->balancing.balancer == DLAB_BALANCE_RANDOM) &&
+                           o->health.outlier_detection == DLAB_OUTLIER_NONE &&
+                           o->scaler.autoscaler == DLAB_SCALER_NONE;
+    return one_call && faultless && unguarded && in_order && at_random;
+}
+
+/* Of a single service under open load. A run of a few jobs is there to be looked at, not to be averaged. */
+static bool warn_of_start(const params *p, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_service *s = &p->service;
+    const dlab_workload *w = &p->workload;
+    if (w->profile != DLAB_PROFILE_STEADY || !is_exponential(&w->interarrival) ||
+        w->arrival_times.count > 0 || !is_exponential(&s->service) || !isinf(s->timeout) ||
+        !is_plain(&p->options) || p->jobs < 1000)
+        return false;
+    const double replicas = (double)p->options.replicas, jobs = (double)p->jobs / replicas;
+    const double load = w->arrival_rate / replicas * dlab_distribution_mean(&s->service, pool);
+    const dlab_empty_start queue = { load / (double)s->workers, 2, p->warmup_fraction * jobs,
+                                     (1 - p->warmup_fraction) * jobs };
+    return dlab_empty_start_warn(queue, "jobs", text, size);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    if (p->topology.count > 0 || p->service.queue > 0) return false;
+    if (p->workload.load == DLAB_LOAD_OPEN) return warn_of_start(p, pool, text, size);
+    if (p->workload.load != DLAB_LOAD_CLOSED) return false;
+    const double clients = (double)p->workload.clients, skip = p->warmup_fraction * (double)p->jobs;
+    const double service = dlab_distribution_mean(&p->service.service, pool);
+    const double cycle = dlab_distribution_mean(&p->workload.think_time, pool) + service;
+    if (clients * service <= (double)(p->service.workers * p->options.replicas) * cycle ||
+        !dlab_think_is_unsettled(clients, skip, (double)p->jobs - skip))
+        return false;
+    (void)snprintf(text, size,
+                   "clients = %lld overload the service, and its queue is still filling after the warm-up: "
+                   "raise jobs or warmup_fraction",
+                   (long long)p->workload.clients);
+    return true;
+}
+
+static const char *const theory_columns[] = { "latency_mean", "latency_p50", "latency_p99", "success_ratio",
+                                              NULL };
+
+/* A replica whose callers wait is M/M/c; with a limited queue and no retries it is M/M/c/K. */
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_service *s = &p->service;
+    const double rate = p->workload.arrival_rate / (double)p->options.replicas;
+    const double mu = 1 / dlab_distribution_mean(&s->service, ctx->pool);
+    const int64_t room = s->workers + s->queue;
+    for (int i = 0; i < 4; i++) values[i] = NAN;
+    const dlab_workload *w = &p->workload;
+    const bool poisson = w->profile == DLAB_PROFILE_STEADY && is_exponential(&w->interarrival) &&
+                         w->arrival_times.count == 0 && w->load == DLAB_LOAD_OPEN && p->requests.crowd == 0;
+    if (!dlab_assume(ctx, p->topology.count == 0, NULL, "a single service, not a topology") ||
+        !dlab_assume(ctx, p->faults.count == 0 && p->interventions.count == 0, NULL,
+                     "no faults or interventions") ||
+        !dlab_assume(ctx, poisson && is_exponential(&s->service), NULL,
+                     "steady Poisson arrivals and exponential service") ||
+        !dlab_assume(ctx, isinf(s->timeout), NULL, "no timeout") ||
+        !dlab_assume(
+            ctx, is_plain(&p->options), NULL,
+            "one plain call to a random replica: no delay, errors, hedging, limits, shedding or scaling"))
+        return DLAB_OK;
+    dlab_explain_nan(ctx, NULL,
+                     s->queue == 0 ? "a utilisation below 1"
+                                   : "that a limited queue has no retries or circuit breaker");
+    if (s->queue == 0) {
+        values[0] = dlab_mmc(rate, mu, s->workers).latency;
+        values[1] = dlab_mmc_latency_quantile(rate, mu, s->workers, 0.5);
+        values[2] = dlab_mmc_latency_quantile(rate, mu, s->workers, 0.99);
+        values[3] = rate < mu * (double)s->workers ? 1 : NAN;
+    } else if (s->retry.max_attempts == 1 && s->breaker.breaker == DLAB_BREAKER_NONE) {
+        const dlab_queue q = dlab_mmck(rate, mu, s->workers, room);
+        values[0] = q.latency;
+        values[1] = dlab_mmck_latency_quantile(rate, mu, s->workers, room, 0.5);
+        values[2] = dlab_mmck_latency_quantile(rate, mu, s->workers, room, 0.99);
+        values[3] = 1 - q.loss;
+    }
+    return DLAB_OK;
+}
+
+const dlab_model dlab_services_graph = {
+    .name = "services.graph",
+    .headline = "x=arrival_rate:20:95 y=latency_p99 workers=1",
+    .title = "Services that call each other, with timeouts, retries and circuit breakers",
+    .doc =
+        "Requests go through services with workers, queues and service times. Callers give up after a "
+        "timeout and retry, while the services finish the abandoned work. Shows how retries amplify an "
+        "overload, and which limits let the system recover. Services can have replicas, deadlines, hedging, "
+        "bulkheads, shedding, fallbacks, health checks and autoscaling; all of these are off by default.",
+    .leaves_out = "connections, bandwidth, contention between workers, and separate breakers and budgets in "
+                  "each replica of a caller",
+    .source = "Bronson et al., Metastable Failures in Distributed Systems (HotOS 2021); Huang et al., "
+              "Metastable Failures in the Wild (OSDI 2022); gRPC proposal A6; resilience4j 2; Envoy",
+    .outputs = dlab_call_outputs,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+};

@@ -1,0 +1,159 @@
+/* The parameters of the farm, and whether they fit together. See load_balancer.h. */
+#include <distlab/faults.h>
+
+#include "models/services/load_balancer/load_balancer.h"
+#include "engine/sim/open_workload.h"
+
+#define FIELD(...) DLAB_FIELD(dlab_farm, __VA_ARGS__)
+#define SOME_SERVERS .min = 0, .max = DLAB_BALANCER_HOSTS_MAX, .low = 0, .high = 5
+#define FACTOR .min = 1, .max = 1000, .low = 1, .high = 20, .log_scale = true
+
+enum { VIEWS_MAX = 4000000 }; /* entries that all balancers hold together */
+
+const dlab_field dlab_farm_fields[] = {
+    FIELD(offered_load, .dflt = 0.9, .min = 1e-6, .max = 100, .low = 0.5, .high = 0.95, .group = "Load",
+          .doc = "Arrival rate as a share of what `servers` servers of normal speed can handle."),
+    DLAB_GROUP(dlab_farm, workload, dlab_open_workload_fields),
+    FIELD(keys, DLAB_OFF(0), .min = 1, .max = 1e7, .low = 10, .high = 1e5, .log_scale = true,
+          .doc = "Number of keys, such as users, that requests belong to (l7). None: each has its own."),
+    FIELD(zipf, DLAB_ZIPF,
+          .doc = "Zipf exponent of the traffic of the keys (l7) or connections (l4); 0: equal."),
+    FIELD(servers, .dflt = 20, .min = 1, .max = DLAB_BALANCER_HOSTS_MAX, .low = 2, .high = 100,
+          .log_scale = true, .group = "Servers", .doc = "Number of servers, each with its own queue."),
+    FIELD(workers, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 16,
+          .doc = "Number of requests that a server works on at the same time."),
+    FIELD(queue, DLAB_OFF(0), .min = 1, .max = 1e8, .low = 1, .high = 200,
+          .doc = "Number of requests that may wait at a server; more are rejected. None: no limit."),
+    FIELD(service, .unit = "s", .display = "ms", .text = "exponential(10ms)", .min = 1e-6, .max = 1e6,
+          .low = 1e-3, .high = 0.1, .log_scale = true, .doc = "Time that a worker spends on a request."),
+    FIELD(slow_servers, SOME_SERVERS,
+          .doc = "Number of servers, the first ones, that are slower. `weighted` knows their speed."),
+    FIELD(slow_factor, FACTOR, .dflt = 5,
+          .doc = "Service time of a slower server, as a multiple of the others'."),
+    DLAB_GROUP(dlab_farm, balancing, dlab_balancing_fields),
+    FIELD(balancers, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 100, .log_scale = true,
+          .doc = "Number of balancers that share the traffic. Each counts only its own requests."),
+    FIELD(info_delay, .unit = "s", .display = "ms", .min = 0, .max = 1e6, .low = 0, .high = 0.5,
+          .doc = "Greatest age of the reported queue lengths (shortest_queue, power_of_d)."),
+    FIELD(info_update, .choices = DLAB_NAMES(DLAB_FARM_UPDATES),
+          .doc = "How queue lengths are reported. periodic: all together, once per `info_delay`; lagged: "
+                 "each change arrives after `info_delay`."),
+    FIELD(timeout, DLAB_TIMER, .dflt = INFINITY, DLAB_OFF(INFINITY), .low = 0.05, .high = 10,
+          .doc = "Time after which an attempt without a reply has failed. None: no limit."),
+    FIELD(max_attempts, .dflt = 1, .min = 1, .max = 20, .low = 1, .high = 5,
+          .doc = "Attempts per request, including the first. A retry follows at once."),
+    FIELD(retry_other_replica, .doc = "Whether the pick for a retry avoids the server that has just failed."),
+    FIELD(layer, .choices = DLAB_NAMES(DLAB_FARM_LAYERS), .group = "Connections",
+          .doc = "What a server is picked for. l7: each request; l4: each connection, which then stays there "
+                 "even if the server is ejected."),
+    FIELD(connections, .dflt = 200, .min = 1, .max = 1e6, .low = 20, .high = 2000, .log_scale = true,
+          .doc = "Number of open connections; each can carry many requests at once (l4)."),
+    FIELD(requests_per_connection, .dflt = 100, DLAB_OFF(INFINITY), .min = 1, .max = 1e12, .low = 1,
+          .high = 1e4, .log_scale = true,
+          .doc = "Mean number of requests after which a client reconnects, geometrically distributed (l4). "
+                 "None: no limit."),
+    FIELD(connection_age, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1e-6, .max = 1e6,
+          .low = 1, .high = 600, .log_scale = true,
+          .doc = "Age, give or take 10 %, at which a connection is replaced (l4). None: no limit."),
+    FIELD(proxy_cost, .unit = "s", .display = "ms", .min = 0, .max = 1000, .low = 0, .high = 5e-4,
+          .doc = "Processor time of a balancer for each request (l7) or new connection (l4)."),
+    DLAB_GROUP(dlab_farm, health, dlab_health_fields),
+    FIELD(faults, DLAB_FAULTS_FIELD),
+    FIELD(probe_loss, DLAB_SHARE, .high = 0.3, .doc = "Probability that a probe is lost."),
+    FIELD(probe_queued,
+          .doc = "Whether probes wait behind requests, so that an overloaded server fails them."),
+    FIELD(failing_servers, SOME_SERVERS,
+          .doc = "Number of servers, the last ones, that reply with errors at once but pass probes."),
+    FIELD(failing_probability, DLAB_SHARE, .dflt = 1,
+          .doc = "Probability that a request to one of `failing_servers` fails."),
+    FIELD(dependency_share, DLAB_SHARE, .dflt = 0.2,
+          .doc = "Share of the requests that need a dependency of all servers, such as a database."),
+    FIELD(dependency_fails_at, DLAB_SIMULATED, .dflt = 10, .high = 60,
+          .doc = "Time at which the dependency fails, from the start of the run."),
+    FIELD(dependency_outage, DLAB_SIMULATED, .high = 120, .doc = "Time for which the dependency is down."),
+    FIELD(added_servers, SOME_SERVERS, .group = "New servers",
+          .doc = "Number of servers that are added during the run."),
+    FIELD(added_at, DLAB_SIMULATED, .dflt = 10, .high = 60,
+          .doc = "Time at which `added_servers` are started, from the start of the run."),
+    FIELD(startup_time, DLAB_SIMULATED, .high = 120,
+          .doc = "Time for which a new server refuses requests and probes."),
+    FIELD(cold_time, DLAB_SIMULATED, .high = 120,
+          .doc = "Time after `startup_time` for which a new server is slower, as with empty caches."),
+    FIELD(cold_factor, FACTOR, .dflt = 2,
+          .doc = "Service time of a cold server, as a multiple of the others'."),
+    FIELD(rollout_at, DLAB_SIMULATED, .dflt = INFINITY, DLAB_OFF(INFINITY), .high = 20,
+          .group = "Rolling update",
+          .doc = "Time at which the replacement of all `servers` begins, from the start of the run. "
+                 "`health_check` is the readiness probe. None: never."),
+    FIELD(max_surge, DLAB_SHARE, .dflt = 0.25,
+          .doc = "Extra servers during the update, as a share of `servers`, rounded up."),
+    FIELD(max_unavailable, DLAB_SHARE, .dflt = 0.25,
+          .doc = "Missing servers during the update, as a share of `servers`, rounded down."),
+    FIELD(min_ready_time, DLAB_SIMULATED, .high = 60,
+          .doc = "Time for which a new server must be ready before the update goes on."),
+    FIELD(removal_delay, DLAB_SIMULATED, .high = 10,
+          .doc = "Time until the balancers learn that an old server was told to stop."),
+    FIELD(stop_delay, DLAB_SIMULATED, .high = 10,
+          .doc = "Time for which a server that was told to stop accepts requests (a preStop sleep)."),
+    FIELD(grace_period, DLAB_SIMULATED, .dflt = 30, .high = 60,
+          .doc = "Time that a server has to drain, including `stop_delay`. Then its requests are lost."),
+    FIELD(duration, .unit = "s", .dflt = 20, .min = 1e-3, .max = 1e6, .low = 15, .high = 300,
+          .log_scale = true, .group = "Measurement", .doc = "Simulated time in which requests arrive."),
+    FIELD(warmup, DLAB_SIMULATED, .dflt = 10, .high = 14,
+          .doc = "Time at the start that is simulated but not measured. Queues begin empty."),
+    FIELD(interval, .unit = "s", .dflt = 1, .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60,
+          .log_scale = true, .doc = "Length of the intervals in the output tables of load."),
+    FIELD(tail_length, .dflt = 3, .min = 1, .max = 10000, .low = 1, .high = 10,
+          .doc = "Number of requests at a server from which it counts for `queue_tail`."),
+    DLAB_END,
+};
+
+static int check_sizes(const dlab_farm *p, const dlab_pool *pool, dlab_error *err)
+{
+    const int32_t slots = dlab_farm_slots(p);
+    const int64_t view = slots * (dlab_balancing_hashes(&p->balancing) ? p->balancing.balancer_points : 1);
+    const bool slow = p->slow_servers > p->servers;
+    if (slow || p->failing_servers > p->servers)
+        return dlab_fail(err, DLAB_EINVAL, "%s must be at most servers = %lld, got %lld",
+                         slow ? "slow_servers" : "failing_servers", (long long)p->servers,
+                         (long long)(slow ? p->slow_servers : p->failing_servers));
+    if (slots > DLAB_BALANCER_HOSTS_MAX)
+        return dlab_fail(err, DLAB_ERANGE,
+                         "servers, added_servers and replacements must be at most %d together, got %d",
+                         DLAB_BALANCER_HOSTS_MAX, slots);
+    if (dlab_balancing_check(&p->balancing, slots, err)) return err->code;
+    if (p->balancers * view > VIEWS_MAX)
+        return dlab_fail(err, DLAB_ERANGE, "balancers must be at most %lld for this many servers, got %lld",
+                         (long long)(VIEWS_MAX / view), (long long)p->balancers);
+    if (p->faults.count > 0 && p->servers > DLAB_NODES_MAX)
+        return dlab_fail(err, DLAB_ERANGE, "servers must be at most %d with faults, got %lld", DLAB_NODES_MAX,
+                         (long long)p->servers);
+    if (dlab_farm_rate(p, pool) > 1e7)
+        return dlab_fail(err, DLAB_ERANGE,
+                         "offered_load * servers * workers / service must be at most 1e7 requests/s, got %g",
+                         dlab_farm_rate(p, pool));
+    if (p->info_delay > 0 && p->info_delay < 1e-6)
+        return dlab_fail(err, DLAB_ERANGE, "info_delay must be 0 or at least 1e-6 s, got %g s",
+                         p->info_delay);
+    return DLAB_OK;
+}
+
+int dlab_farm_check(const dlab_farm *p, const dlab_pool *pool, dlab_error *err)
+{
+    if (check_sizes(p, pool, err) || dlab_health_check(&p->health, err) ||
+        dlab_faults_check_plan(p->faults, (uint32_t)p->servers, pool, err))
+        return err->code;
+    if (dlab_ns(p->warmup) >= dlab_ns(p->duration))
+        return dlab_fail(err, DLAB_EINVAL, "warmup must be less than duration = %g s, got %g s", p->duration,
+                         p->warmup);
+    if (p->layer == DLAB_FARM_L4 && p->balancing.balancer == DLAB_BALANCE_PEAK_EWMA)
+        return dlab_fail(err, DLAB_EINVAL, "balancer = peak_ewma needs layer = l7: l4 does not see replies");
+    if (!isinf(p->rollout_at) && p->max_surge == 0 && p->max_unavailable == 0)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "max_surge or max_unavailable must be above 0 for a rolling update");
+    if (isinf(p->timeout) && dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_PAUSE))
+        return dlab_fail(err, DLAB_EINVAL,
+                         "a pause in faults needs a timeout: a paused server does not reply");
+    const dlab_workload open = dlab_open_workload(&p->workload, dlab_farm_rate(p, pool));
+    return dlab_workload_check(&open, pool, err);
+}

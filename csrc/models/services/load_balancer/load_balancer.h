@@ -1,0 +1,106 @@
+/* A server farm: equal servers, each with its own queue, behind one or more load balancers.
+ *
+ * At layer 7 a balancer picks a server for each request; at layer 4 for each connection, and it sees only
+ * whether connections are accepted. Probes and the results of requests decide which servers get traffic; all
+ * balancers share that verdict. A rolling update follows the rules of a Kubernetes Deployment.
+ * Messages take no time, and a server finishes requests whose callers have given up.
+ *
+ * Servers are numbered: first the initial ones, then the added ones, then the replacements. */
+#ifndef DISTLAB_SERVICES_LOAD_BALANCER_LOAD_BALANCER_H
+#define DISTLAB_SERVICES_LOAD_BALANCER_LOAD_BALANCER_H
+#include <distlab/health.h>
+#include <distlab/vocabulary.h>
+#include <distlab/workload.h>
+
+#define DLAB_FARM_LAYERS(X) X(DLAB_FARM_L7, "l7") X(DLAB_FARM_L4, "l4")
+#define DLAB_FARM_UPDATES(X) X(DLAB_FARM_PERIODIC, "periodic") X(DLAB_FARM_LAGGED, "lagged")
+
+enum { DLAB_FARM_LAYERS(DLAB_CODE) };
+enum { DLAB_FARM_UPDATES(DLAB_CODE) };
+enum { DLAB_FARM_SERVERS, DLAB_FARM_LOAD, DLAB_FARM_SERVER_LOAD }; /* output tables */
+
+typedef struct dlab_farm {
+    double offered_load;
+    dlab_workload workload;
+    int64_t keys;
+    double zipf;
+    int64_t servers, workers, queue;
+    dlab_distribution service;
+    int64_t slow_servers;
+    double slow_factor;
+    dlab_balancing balancing;
+    int64_t balancers;
+    double info_delay;
+    int32_t info_update;
+    double timeout;
+    int64_t max_attempts;
+    bool retry_other_replica;
+    int32_t layer;
+    int64_t connections;
+    double requests_per_connection, connection_age, proxy_cost;
+    dlab_health_rule health;
+    double probe_loss;
+    bool probe_queued;
+    dlab_ref faults;
+    int64_t failing_servers;
+    double failing_probability, dependency_share, dependency_fails_at, dependency_outage;
+    int64_t added_servers;
+    double added_at, startup_time, cold_time, cold_factor;
+    double rollout_at, max_surge, max_unavailable, min_ready_time, removal_delay, stop_delay, grace_period;
+    double duration, warmup, interval;
+    int64_t tail_length;
+} dlab_farm;
+
+typedef struct dlab_farm_metrics {
+    dlab_histogram latency;
+    dlab_ratio success_ratio, goodput, attempts_per_request;
+    double unavailability;
+    dlab_ratio utilisation, queue_tail, slow_traffic, affinity;
+    double imbalance, connection_imbalance, unconnected, picks_to_cover;
+    dlab_ratio proxy_load, misrouted, unrouted;
+    int64_t ejections, false_ejections;
+    dlab_ratio time_to_eject, panic_share;
+    int64_t serving_min, running_max;
+    double rollout_duration;
+    double mean_field_latency, mean_field_tail, pooled_latency;
+    dlab_violations invariants;
+} dlab_farm_metrics;
+
+/* Planted bugs that no parameter can express. */
+typedef struct dlab_farm_flaws {
+    bool hash_by_address, ready_at_start;
+} dlab_farm_flaws;
+
+extern const dlab_field dlab_farm_fields[], dlab_farm_metric_fields[];
+extern const dlab_table dlab_farm_outputs[];
+
+/* Requests per second. */
+static inline double dlab_farm_rate(const dlab_farm *p, const dlab_pool *pool)
+{
+    return p->offered_load * (double)(p->servers * p->workers) / dlab_distribution_mean(&p->service, pool);
+}
+
+/* How many servers there are in the course of a run. */
+static inline int32_t dlab_farm_slots(const dlab_farm *p)
+{
+    return (int32_t)(p->servers + p->added_servers + (isinf(p->rollout_at) ? 0 : p->servers));
+}
+
+/* Do the parameters fit together? */
+int dlab_farm_check(const dlab_farm *p, const dlab_pool *pool, dlab_error *err);
+
+/* Simulate one run. */
+int dlab_farm_run(const dlab_farm *p, dlab_farm_flaws flaws, dlab_farm_metrics *out, dlab_ctx *ctx);
+
+/* Fill in the metrics that are formulas: the limit for many servers, and one common queue. */
+void dlab_farm_bounds(const dlab_farm *p, const dlab_pool *pool, dlab_farm_metrics *out);
+
+/* What a run is expected to give, latency in the steady state; NaN where no closed form holds. */
+typedef struct dlab_farm_law {
+    double latency_mean, latency_p99, success_ratio, false_ejections, connection_imbalance, unconnected;
+    double picks_to_cover;
+} dlab_farm_law;
+
+dlab_farm_law dlab_farm_expect(const dlab_farm *p, dlab_ctx *ctx);
+
+#endif

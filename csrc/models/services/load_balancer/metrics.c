@@ -1,0 +1,118 @@
+/* The metrics and output tables of the farm. See load_balancer.h. */
+#include "models/services/load_balancer/internal.h"
+
+#define METRIC(...) DLAB_FIELD(dlab_farm_metrics, __VA_ARGS__)
+#define NUMBER .max = INFINITY, .may_be_nan = true
+#define SERVERS .max = DLAB_BALANCER_HOSTS_MAX
+
+DLAB_DEFINE_VIOLATION_FIELDS(FARM_INVARIANTS);
+
+const dlab_field dlab_farm_metric_fields[] = {
+    METRIC(latency, DLAB_MEASURED_TIME, .group = "Requests",
+           .doc = "Time until a successful reply, with all attempts."),
+    METRIC(success_ratio, DLAB_MEASURED_SHARE, .doc = "Share of the requests that succeed."),
+    METRIC(goodput, DLAB_MEASURED_RATE, .doc = "Successful replies per second."),
+    METRIC(attempts_per_request, NUMBER, .doc = "Mean number of attempts per request."),
+    METRIC(unavailability, .unit = "s", NUMBER,
+           .doc = "Length of a total outage that would fail as many requests."),
+    METRIC(utilisation, DLAB_MEASURED_SHARE, .group = "Balance",
+           .doc = "Share of the time that a worker is busy."),
+    METRIC(queue_tail, DLAB_MEASURED_SHARE,
+           .doc = "Share of the servers that hold at least `tail_length` requests when a request arrives."),
+    METRIC(slow_traffic, DLAB_MEASURED_SHARE, .doc = "Share of the attempts that go to `slow_servers`."),
+    METRIC(affinity, DLAB_MEASURED_SHARE,
+           .doc = "Share of the attempts that go to the same server as the last one of their key or client."),
+    METRIC(imbalance, .min = 1, NUMBER, .doc = "Attempts at the busiest server, as a multiple of the mean."),
+    METRIC(connection_imbalance, .min = 1, NUMBER,
+           .doc = "Most connections of one server at the end, as a multiple of the mean (l4)."),
+    METRIC(unconnected, DLAB_MEASURED_SHARE,
+           .doc = "Share of the servers without a connection at the end (l4)."),
+    METRIC(picks_to_cover, .min = 1, NUMBER,
+           .doc = "Attempts (l7) or connections (l4) from time 0 until each initial server has had one; NaN "
+                  "if the run ends first."),
+    METRIC(proxy_load, NUMBER,
+           .doc = "Work of a balancer as a share of its processor's time; above 1, it is overloaded."),
+    METRIC(misrouted, DLAB_MEASURED_SHARE, .group = "Health",
+           .doc = "Share of the attempts that go to a crashed, paused, starting or stopped server."),
+    METRIC(unrouted, DLAB_MEASURED_SHARE,
+           .doc = "Share of the requests for which the balancer has no server."),
+    METRIC(ejections, DLAB_COUNTED,
+           .doc = "Number of times that probes or outlier detection took a server out."),
+    METRIC(false_ejections, DLAB_COUNTED,
+           .doc = "Number of ejections of a server that had no fault of its own."),
+    METRIC(time_to_eject, .unit = "s", NUMBER,
+           .doc = "Mean time from a server's fault to its first ejection."),
+    METRIC(panic_share, DLAB_MEASURED_SHARE, .doc = "Share of the time below `panic_threshold`."),
+    METRIC(serving_min, SERVERS, .doc = "Smallest number of servers that both reply and may be picked."),
+    METRIC(running_max, SERVERS, .doc = "Largest number of servers, including starting and draining ones."),
+    METRIC(rollout_duration, .unit = "s", NUMBER,
+           .doc = "Time until the rolling update counts as complete; NaN if the run ends first."),
+    METRIC(mean_field_latency, DLAB_MEASURED_TIME, .group = "Formulas",
+           .doc = "Mean latency with infinitely many servers, for exponential times, one worker each, and "
+                  "picks at random or by true queue lengths."),
+    METRIC(mean_field_tail, DLAB_MEASURED_SHARE, .doc = "`queue_tail` in the same limit."),
+    METRIC(pooled_latency, DLAB_MEASURED_TIME,
+           .doc = "Mean latency with one queue for all servers (Erlang C): a lower bound for every policy."),
+    DLAB_GROUP(dlab_farm_metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+static const dlab_field servers_columns[] = {
+    DLAB_FIELD(servers_row, server, SERVERS,
+               .doc = "The server: first the initial ones, then added ones, then replacements."),
+    DLAB_FIELD(servers_row, calls, DLAB_MEASURED_RATE, .doc = "Attempts per second that are sent to it."),
+    DLAB_FIELD(servers_row, utilisation, DLAB_MEASURED_SHARE,
+               .doc = "Share of the time that a worker is busy."),
+    DLAB_FIELD(servers_row, errors, DLAB_MEASURED_SHARE, .doc = "Share of the attempts that fail."),
+    DLAB_FIELD(servers_row, connections, DLAB_COUNTED, .doc = "Number of its connections at the end (l4)."),
+    DLAB_END,
+};
+
+static const dlab_field load_columns[] = {
+    DLAB_FIELD(load_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(load_row, offered, DLAB_MEASURED_RATE, .doc = "Requests per second that arrive."),
+    DLAB_FIELD(load_row, goodput, DLAB_MEASURED_RATE, .doc = "Successful replies per second."),
+    DLAB_FIELD(load_row, errors, DLAB_MEASURED_SHARE,
+               .doc = "Share of failures among the requests that end."),
+    DLAB_FIELD(load_row, new_traffic, DLAB_MEASURED_SHARE,
+               .doc = "Share of the attempts that go to added servers and replacements."),
+    DLAB_FIELD(load_row, latency, DLAB_MEASURED_TIME, .doc = "Latency of the successful replies."),
+    DLAB_FIELD(load_row, healthy, SERVERS,
+               .doc = "Number of servers that count as healthy at the end of the interval."),
+    DLAB_FIELD(load_row, serving, SERVERS, .doc = "Number of servers that both reply and may be picked."),
+    DLAB_FIELD(load_row, running, SERVERS, .doc = "Number of servers, including starting and draining ones."),
+    DLAB_END,
+};
+
+static const dlab_field server_load_columns[] = {
+    DLAB_FIELD(server_load_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(server_load_row, server, SERVERS, .doc = "The server."),
+    DLAB_FIELD(server_load_row, in_system, DLAB_COUNTED,
+               .doc = "Number of requests that it holds at the end of the interval."),
+    DLAB_FIELD(server_load_row, calls, DLAB_MEASURED_RATE, .doc = "Attempts per second that are sent to it."),
+    DLAB_FIELD(server_load_row, errors, DLAB_MEASURED_SHARE,
+               .doc = "Share of failures among the attempts that end."),
+    DLAB_FIELD(server_load_row, healthy, .max = 1,
+               .doc = "1 if it counts as healthy at the end of the interval."),
+    DLAB_END,
+};
+
+const dlab_table dlab_farm_outputs[] = {
+    { .name = "servers",
+      .doc = "Each server over the measured time.",
+      .columns = servers_columns,
+      .row_size = sizeof(servers_row),
+      .keys = 1 },
+    { .name = "load",
+      .doc = "The load over time, one row per interval.",
+      .columns = load_columns,
+      .row_size = sizeof(load_row),
+      .series = true },
+    { .name = "server_load",
+      .doc = "The load of each server over time, one row per interval and server.",
+      .columns = server_load_columns,
+      .row_size = sizeof(server_load_row),
+      .series = true,
+      .keys = 1 },
+    { .name = NULL },
+};

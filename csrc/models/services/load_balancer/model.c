@@ -1,0 +1,161 @@
+/* Load balancers spread requests or connections over servers that each have their own queue. The model shows
+ * what a policy gains by looking at the load and loses when its information is old, what health checks eject,
+ * and what a rolling update costs.
+ *
+ * The policies are those of <distlab/balancer.h> and the checks those of <distlab/health.h>, which
+ * services.graph uses too. The simulation and its assumptions are in load_balancer.h. */
+#include <stdio.h>
+
+#include "models/services/load_balancer/load_balancer.h"
+
+#define BUGS(X)                                                                                        \
+    X(NONE, "none", "The balancer as it should be.", NULL, NULL)                                       \
+    X(DEEP_HEALTH_CHECK, "deep_health_check",                                                          \
+      "A probe that is meant to be shallow also tests the shared dependency.", "theory.success_ratio", \
+      "health_check=shallow panic_threshold=0 dependency_fails_at=0 dependency_outage=100 "            \
+      "offered_load=0.05 reps=10")                                                                     \
+    X(SAME_CHOICE, "same_choice",                                                                      \
+      "One random number serves for all choices, so a server is compared with itself.",                \
+      "theory.latency_mean",                                                                           \
+      "balancer=power_of_d servers=1000 offered_load=0.5 warmup=0.15 duration=0.2 reps=10")            \
+    X(HASH_BY_ADDRESS, "hash_by_address",                                                              \
+      "Connections are placed by address without the port, and ten of them share an address.",         \
+      "theory.connection_imbalance", "layer=l4 warmup=0 duration=0.01")                                \
+    X(READY_AT_START, "ready_at_start", "A new server counts as healthy until probes fail.",           \
+      "ready_before_traffic", "health_check=shallow rollout_at=1 startup_time=3 offered_load=0.05 reps=3")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_farm farm;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_farm_metrics farm;
+} metrics;
+
+static const dlab_field param_fields[] = { DLAB_GROUP(params, farm, dlab_farm_fields), DLAB_BUG_FIELD,
+                                           DLAB_END };
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, farm, dlab_farm_metric_fields), DLAB_END };
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    metrics *m = metrics_;
+    dlab_farm farm = p->farm;
+    const dlab_farm_flaws flaws = { .hash_by_address = p->bug == BUG_HASH_BY_ADDRESS,
+                                    .ready_at_start = p->bug == BUG_READY_AT_START };
+    if (p->bug == BUG_SAME_CHOICE) farm.balancing.balancer_choices = 1;
+    if (p->bug == BUG_DEEP_HEALTH_CHECK && farm.health.health_check == DLAB_HEALTH_SHALLOW)
+        farm.health.health_check = DLAB_HEALTH_DEEP;
+    dlab_farm_bounds(&p->farm, ctx->pool, &m->farm);
+    return dlab_farm_run(&farm, flaws, &m->farm, ctx);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    return dlab_farm_check(&((const params *)params_)->farm, pool, err);
+}
+
+/* A setting that looks as if it changed the run, but does not. */
+static const char *without_effect(const dlab_farm *p)
+{
+    const int32_t policy = p->balancing.balancer;
+    if (p->info_delay > 0 && (policy == DLAB_BALANCE_LEAST_CONNECTIONS ||
+                              policy == DLAB_BALANCE_LEAST_REQUEST || policy == DLAB_BALANCE_PEAK_EWMA))
+        return "info_delay has no effect on a balancer that counts its own requests; use shortest_queue or "
+               "power_of_d";
+    if (p->zipf > 0 && p->keys == 0 && p->layer == DLAB_FARM_L7 && dlab_balancing_hashes(&p->balancing))
+        return "zipf has no effect while each request has its own key; set keys";
+    if (isfinite(p->rollout_at) && p->rollout_at >= p->duration)
+        return "rollout_at has no effect because the run ends first; raise duration";
+    if (p->added_servers > 0 && p->added_at >= p->duration)
+        return "added_servers has no effect because the run ends before added_at; raise duration";
+    if (p->dependency_outage > 0 && p->dependency_fails_at >= p->duration)
+        return "dependency_outage has no effect because the run ends before dependency_fails_at; raise "
+               "duration";
+    return NULL;
+}
+
+/* The load of the busiest server, as far as the parameters tell. */
+static double highest_load(const dlab_farm *p)
+{
+    const int32_t policy = p->balancing.balancer;
+    const double work = p->offered_load * (double)p->servers, all = (double)(p->servers + p->added_servers);
+    const double slowest = p->slow_servers > 0 ? p->slow_factor : 1;
+    if (policy == DLAB_BALANCE_PICK_FIRST) return work * slowest;
+    if (policy == DLAB_BALANCE_RANDOM || policy == DLAB_BALANCE_ROUND_ROBIN || policy == DLAB_BALANCE_RING ||
+        policy == DLAB_BALANCE_MAGLEV)
+        return work / all * slowest;
+    return work / (all - (double)p->slow_servers * (1 - 1 / p->slow_factor));
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_farm *p = &((const params *)params_)->farm;
+    const bool random = p->balancing.balancer == DLAB_BALANCE_RANDOM;
+    const double load = highest_load(p);
+    if (without_effect(p) != NULL) return snprintf(text, size, "%s", without_effect(p)) > 0;
+    if (p->queue > 0 || !isinf(p->timeout)) return false;
+    if (load >= 1)
+        return snprintf(text, size,
+                        "a server gets %.3g times the work that it can do, so latency grows with duration; "
+                        "lower offered_load or set queue",
+                        load) > 0;
+    /* The relaxation time of an M/M/c queue, which is what random picks make of each server. */
+    const double settle =
+        dlab_distribution_mean(&p->service, pool) / (double)p->workers / pow(1 - sqrt(load), 2);
+    if (random && p->warmup > 0 && p->duration < settle)
+        return snprintf(text, size,
+                        "queues need about %.3g s to fill at this load, so latency is too low; raise warmup "
+                        "and duration",
+                        settle) > 0;
+    return false;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const dlab_farm *p = &((const params *)params_)->farm;
+    const double probes =
+        p->health.health_check == DLAB_HEALTH_NONE ? 0 : (double)p->servers / p->health.health_interval;
+    return (2 * dlab_farm_rate(p, pool) + probes) * p->duration;
+}
+
+static const char *const theory_columns[] = { "latency_mean",         "latency_p99",
+                                              "success_ratio",        "false_ejections",
+                                              "connection_imbalance", "unconnected",
+                                              "picks_to_cover",       NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const dlab_farm_law law = dlab_farm_expect(&((const params *)params_)->farm, ctx);
+    values[0] = law.latency_mean;
+    values[1] = law.latency_p99;
+    values[2] = law.success_ratio;
+    values[3] = law.false_ejections;
+    values[4] = law.connection_imbalance;
+    values[5] = law.unconnected;
+    values[6] = law.picks_to_cover;
+    return ctx->err.code;
+}
+
+const dlab_model dlab_services_load_balancer = {
+    .name = "services.load_balancer",
+    .headline = "x=balancer_choices y=latency_mean balancer=power_of_d",
+    .title = "Load balancing, health checks and rolling updates",
+    .doc = "Balancers pick a server for each request or connection: at random, in turn, by load, by latency "
+           "or by key. Probes and outlier detection take servers out, and a rolling update replaces them. "
+           "Faults (crash, pause, slow, gray) strike the initial servers. The closed form for two or "
+           "three choices is the limit for many servers, given from 1000 servers on.",
+    .leaves_out = "network delay, zones, slow start, and balancers that disagree about health",
+    .source = "Mitzenmacher, The Power of Two Choices in Randomized Load Balancing (IEEE TPDS 2001) and How "
+              "Useful Is Old Information? (IEEE TPDS 2000); Envoy; Kubernetes Deployments",
+    .outputs = dlab_farm_outputs,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+};

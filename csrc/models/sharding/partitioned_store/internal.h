@@ -1,0 +1,136 @@
+/* The state of a run, shared by the files of this folder. See partitioned_store.h. */
+#ifndef DISTLAB_SHARDING_PARTITIONED_STORE_INTERNAL_H
+#define DISTLAB_SHARDING_PARTITIONED_STORE_INTERNAL_H
+#include <math.h>
+
+#include <distlab/keys.h>
+#include <distlab/scheduler.h>
+
+#include "models/sharding/partitioned_store/partitioned_store.h"
+
+enum { EVENT_ARRIVAL, EVENT_CALL, EVENT_ROUND, EVENT_CUTOVER, EVENT_BATCH, EVENT_CHANGE, EVENT_TICK };
+enum { CALL_GET, CALL_PUT, CALL_TOUCH }; /* a touch is work that reads or writes no key of the ledger */
+enum { REQUEST_READ, REQUEST_WRITE, REQUEST_SCAN, REQUEST_LOOKUP };
+enum { TABLE_LOAD, TABLE_MOVES, TABLE_LEDGER };
+enum { RECENT = 16 }; /* positions that a chunk remembers, to find the middle of its load */
+
+typedef struct load_row {
+    double time;
+    int64_t shard;
+    double offered, write_share, backlog;
+    int64_t keys;
+    bool hot, alarm;
+} load_row;
+
+typedef struct moves_row {
+    double start, copied, end;
+    int64_t source, target, keys, resent;
+} moves_row;
+
+typedef struct ledger_row {
+    int64_t position, acknowledged, shard, version, servers;
+} ledger_row;
+
+/* A key: its last acknowledged version, and the copies that shards hold. */
+typedef struct store_row {
+    uint32_t acknowledged; /* 0: the key does not exist */
+    uint32_t version[2];
+    uint16_t holder[2]; /* shard + 1; 0: none */
+    uint32_t next;      /* in the catch-up list of its move */
+    bool dirty, lost, twice;
+} store_row;
+
+typedef struct store_chunk {
+    uint32_t low, high;             /* its positions; high is not among them */
+    uint32_t owner, before, target; /* target differs from owner: it is to move */
+    uint32_t keys, calls;           /* calls: in this interval */
+    int64_t moved_at;
+    bool moving;
+    uint32_t recent[RECENT];
+} store_chunk;
+
+/* A shard takes part in one move at a time, and the source keeps its state. */
+typedef struct store_move {
+    uint32_t low, cursor;        /* the chunk, and the first position that has not been copied */
+    uint32_t first, last, dirty; /* the catch-up list */
+    int64_t frozen_until;        /* 0: not frozen */
+    moves_row row;
+} store_move;
+
+typedef struct store_shard {
+    int64_t free_at, keys, chunks;
+    int64_t calls, puts, batches, sampled; /* in this interval */
+    int64_t measured;                      /* calls after the warm-up */
+    int64_t promised;                      /* keys that the splits of this interval send it */
+    uint64_t stamp;                        /* last scan that called it */
+    bool sends, receives;
+    store_move move;
+} store_shard;
+
+typedef struct store_request {
+    int64_t start, end;
+    uint32_t kind, client, pending, calls;
+    uint32_t second; /* calls of the second round; in a free slot: the next free slot + 1 */
+    bool stalled;
+} store_request;
+
+typedef struct store {
+    const dlab_store_params *p;
+    dlab_store_bugs bugs;
+    dlab_store_metrics *m;
+    dlab_ctx *ctx;
+    dlab_scheduler scheduler;
+    dlab_rng arrivals, choices, service, stalls, samples, pace;
+    dlab_zipf zipf;
+    uint64_t hash_seed, rank_seed, scans;
+    int64_t from, until, epoch, tick_at;
+    uint32_t positions, next_key, blocks, shard_count, active, moving, free_request;
+    bool rebalancing;
+    store_shard *shards;
+    store_row *rows;  /* NULL: nothing can move */
+    int64_t *fetched; /* when a router got its map, or an entry of the directory; + 1; 0: never */
+    int64_t *cached;  /* of each rank: when its entry expires */
+    double followers; /* of the most popular author */
+    dlab_buffer chunks, requests;
+} store;
+
+static inline store_chunk *chunk_at(const store *s, size_t i)
+{
+    return (store_chunk *)(void *)s->chunks.rows + i;
+}
+static inline bool measuring(const store *s) { return s->scheduler.now >= s->from; }
+static inline void tally(dlab_ratio *ratio, double value) { ratio->num += value, ratio->den++; }
+
+static inline void plan_event(store *s, int64_t time, uint32_t kind, uint32_t node, uint64_t a, uint64_t b)
+{
+    (void)dlab_schedule(&s->scheduler, &(dlab_event){ time, kind, node, a, b }, 0);
+}
+
+/* map.c: a random permutation of 0 .. n - 1, positions, chunks and their owners. */
+uint32_t dlab_store_shuffle(uint64_t seed, uint32_t n, uint32_t x);
+uint32_t dlab_store_position(const store *s, uint32_t key);
+store_chunk *dlab_store_chunk(const store *s, uint32_t position);
+bool dlab_store_serves(const store *s, uint32_t shard, uint32_t position);
+int dlab_store_open_map(store *s);
+int dlab_store_rebalance(store *s);
+
+/* accounting.c: reads and writes of a shard's copies, and the audit of some positions. */
+void dlab_store_get(store *s, uint32_t shard, uint32_t position);
+void dlab_store_put(store *s, uint32_t shard, store_chunk *chunk, uint32_t position);
+void dlab_store_copy(store_row *row, uint32_t source, uint32_t target);
+void dlab_store_audit(store *s, uint32_t low, uint32_t high, bool final);
+
+/* move.c: the steps of a move. */
+void dlab_store_start_moves(store *s);
+void dlab_store_batch(store *s, uint32_t source);
+void dlab_store_cut_over(store *s, uint32_t source);
+
+/* rebalance.c: the end of an interval, with the detector, splits and merges. */
+void dlab_store_tick(store *s);
+
+/* request.c: one call's work at a shard (the result is when it ends), and the events of requests. */
+int64_t dlab_store_work(store *s, uint32_t shard, dlab_rng *rng);
+void dlab_store_arrive(store *s);
+void dlab_store_resume(store *s, const dlab_event *e);
+
+#endif

@@ -1,0 +1,139 @@
+/* Which shard has the load, and what does it cost to move it? Reads, writes, scans and lookups go to a store
+ * that is sharded by hash, by range or by a directory. Chunks of keys split, merge and move while writes go
+ * on, and a ledger of every key and version shows whether any was lost or served by two shards.
+ *
+ * The steps and the assumptions are described in partitioned_store.h, the closed forms in theory.c. */
+#include <stdio.h>
+#include <string.h>
+
+#include "models/sharding/partitioned_store/partitioned_store.h"
+
+#define BUGS(X)                                                                                \
+    X(NONE, "none", "The store as it should be.", NULL, NULL)                                  \
+    X(CUTOVER_BEFORE_CATCH_UP, "cutover_before_catch_up",                                      \
+      "A chunk changes its owner as soon as it is copied, without the writes made meanwhile.", \
+      "nothing_lost", "keys=2000 shards=2 change=1 batch=5 zipf=0 write_fraction=0.5 reps=2")  \
+    X(SPLIT_KEY_SERVED_TWICE, "split_key_served_twice",                                        \
+      "Both halves of a split chunk include the key at which it was split.", "served_once",    \
+      "keys=2000 shards=2 split_keys=100 zipf=0 reps=2")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_store_params store;
+    int32_t bug;
+} params;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, store, dlab_store_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+typedef struct metrics {
+    dlab_store_metrics store;
+} metrics;
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, store, dlab_store_metric_fields),
+    DLAB_END,
+};
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_store_bugs planted = { .skips_catch_up = p->bug == BUG_CUTOVER_BEFORE_CATCH_UP,
+                                      .keeps_split_key = p->bug == BUG_SPLIT_KEY_SERVED_TWICE };
+    return dlab_store_run(&p->store, planted, &((metrics *)metrics_)->store, ctx);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    (void)pool;
+    return dlab_store_check(&((const params *)params_)->store, err);
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_store_params *p = &((const params *)params_)->store;
+    (void)pool;
+    if (p->celebrities > 0 && p->layout != STORE_DOCUMENT && p->layout != STORE_WIDE_COLUMN)
+        return snprintf(text, size, "celebrities has no effect unless layout = document or wide_column") > 0;
+    if (p->split_hot && p->sample_fraction == 0)
+        return snprintf(text, size, "split_hot has no effect with sample_fraction = 0") > 0;
+    if (!dlab_store_changes(p) && (p->migration_share != 0.1 || p->batch != 100 || p->concurrent_moves != 1))
+        return snprintf(text, size,
+                        "migration_share, batch and concurrent_moves have no effect, because nothing moves: "
+                        "set change, split_hot, split_keys or merge_keys") > 0;
+    if (p->layout == STORE_PLAIN && (p->fanout != 200 || p->page_items != 10 || p->locality != 0.5))
+        return snprintf(text, size, "fanout, page_items and locality have no effect with layout = plain") > 0;
+    const double follows = p->layout == STORE_PLAIN ? 0 : (double)p->fanout * dlab_store_top(p, 1);
+    if (follows > 1)
+        return snprintf(text, size,
+                        "the most popular author has %.3g times as many followers as there are users, so "
+                        "readers follow them more than once: lower zipf or fanout",
+                        follows) > 0;
+    return false;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const dlab_store_params *p = &((const params *)params_)->store;
+    const double calls = 2 + (p->scan_fraction + p->lookup_fraction) * (double)p->shards / 8 +
+                         (p->layout == STORE_PLAIN ? 0 : (double)p->fanout);
+    (void)pool;
+    return p->arrival_rate * p->duration * calls + (dlab_store_changes(p) ? (double)p->keys / 10 : 0);
+}
+
+static const char *const theory_columns[] = { "latency_mean",  "top_key_share", "read_width",
+                                              "scan_width",    "lookup_width",  "write_amplification",
+                                              "stalled_reads", "stalled_scans", NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const dlab_store_law law = dlab_store_expect(&((const params *)params_)->store);
+    const double known[] = {
+        law.latency,      law.top_key_share,       law.read_width,    law.scan_width,
+        law.lookup_width, law.write_amplification, law.stalled_reads, law.stalled_scans
+    };
+    dlab_explain_nan(ctx, "scan_width stalled_scans",
+                     "scheme = hash, assignment = even, and shards that do not change");
+    dlab_assume(ctx, ((const params *)params_)->store.cache_size == 0, NULL, "no cache");
+    dlab_assume(ctx, ((const params *)params_)->store.layout == STORE_PLAIN, "latency top_key_share",
+                "layout = plain");
+    dlab_assume(ctx, ((const params *)params_)->store.assignment == STORE_EVEN, "latency",
+                "assignment = even");
+    dlab_explain_nan(ctx, "latency",
+                     "stable M/M/1 shards: plain reads and writes of equally popular keys, without salt, a "
+                     "global index, a directory or changes");
+    dlab_explain_nan(
+        ctx, "top_key_share",
+        "plain reads or writes of keys that are not sequential, and no lookups in a global index");
+    dlab_explain_nan(ctx, "lookup_width",
+                     "salt = 1, and a global index or assignment = even without changes");
+    dlab_explain_nan(ctx, NULL, "salt = 1");
+    memcpy(values, known, sizeof known);
+    return DLAB_OK;
+}
+
+const dlab_model dlab_sharding_partitioned_store = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "sharding.partitioned_store",
+    .headline = "x=shards y=load_max scan_fraction=0",
+    .title = "Hot shards, scatter and migration",
+    .doc =
+        "Reads, writes, scans and index lookups go to a store that is sharded by hash, by range or by a "
+        "directory. Hot keys can be salted or cached, and hot chunks split. Chunks move while writes go on, "
+        "with throttle, catch-up and cut-over, and a ledger checks that no key is lost or served twice.",
+    .leaves_out = "replicas, crashes, deletes, network delays, and the size of values and scans: every call "
+                  "costs the same",
+    .source = "Kleppmann, Designing Data-Intensive Applications (2017), chapter 6; Dean and Barroso, The "
+              "Tail at Scale (CACM 56(2), 2013); Silberstein et al., Feeding Frenzy (SIGMOD 2010); MongoDB "
+              "manual, Sharded Cluster Balancer",
+    .outputs = dlab_store_tables,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+};

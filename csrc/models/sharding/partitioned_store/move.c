@@ -1,0 +1,101 @@
+/* Moving a chunk while it is in use: copy, catch-up and cut-over. See partitioned_store.h. */
+#include "models/sharding/partitioned_store/internal.h"
+
+/* The throttle releases batches at random times, so that a shard's queue stays M/M/1. */
+static void plan_batch(store *s, uint32_t source)
+{
+    const double wait = dlab_rng_exponential(&s->pace) / (s->p->migration_share * s->p->node_rate);
+    if (wait < dlab_seconds(s->until - s->scheduler.now))
+        plan_event(s, s->scheduler.now + dlab_ns(wait), EVENT_BATCH, source, 0, 0);
+}
+
+static bool busy(const store_shard *shard) { return shard->sends || shard->receives; }
+
+void dlab_store_start_moves(store *s)
+{
+    const double now = dlab_seconds(s->scheduler.now);
+    size_t i = 0;
+    for (; i < s->chunks.count && s->moving < s->p->concurrent_moves; i++) {
+        store_chunk *c = chunk_at(s, i);
+        store_shard *source = &s->shards[c->owner], *target = &s->shards[c->target];
+        if (source == target || busy(source) || busy(target)) continue;
+        c->moving = source->sends = target->receives = true;
+        s->moving++;
+        source->move = (store_move){ .low = c->low,
+                                     .cursor = c->low,
+                                     .row = { now, NAN, NAN, c->owner, c->target, 0, 0 } };
+        plan_batch(s, c->owner);
+    }
+    (void)dlab_step(s->ctx, 1 + i / 128);
+    if (s->moving > 0 || !s->rebalancing) return;
+    s->rebalancing = false;
+    s->m->migration_time = now - s->p->change_at;
+}
+
+static void copy_keys(store *s, store_move *move, uint32_t high)
+{
+    const uint32_t begin = move->cursor;
+    for (int64_t room = s->p->batch; move->cursor < high && room > 0; move->cursor++) {
+        if (s->rows[move->cursor].acknowledged == 0) continue;
+        dlab_store_copy(&s->rows[move->cursor], (uint32_t)move->row.source, (uint32_t)move->row.target);
+        room--;
+    }
+    if (move->cursor == high) move->row.copied = dlab_seconds(s->scheduler.now);
+    (void)dlab_step(s->ctx, (move->cursor - begin) / 64);
+}
+
+static void resend_keys(store *s, store_move *move, bool really)
+{
+    for (int64_t room = s->p->batch; move->dirty > 0 && (room > 0 || !really); room--, move->dirty--) {
+        store_row *row = &s->rows[move->first];
+        if (really) dlab_store_copy(row, (uint32_t)move->row.source, (uint32_t)move->row.target);
+        move->row.resent += really;
+        row->dirty = false;
+        move->first = row->next;
+    }
+}
+
+void dlab_store_batch(store *s, uint32_t source)
+{
+    store_move *move = &s->shards[source].move;
+    const uint32_t target = (uint32_t)move->row.target, high = dlab_store_chunk(s, move->low)->high;
+    const int64_t read = dlab_store_work(s, source, &s->pace), stored = dlab_store_work(s, target, &s->pace);
+    s->shards[source].batches++;
+    s->shards[target].batches++;
+    if (move->cursor < high) copy_keys(s, move, high);
+    else resend_keys(s, move, true);
+    if (move->cursor == high && s->bugs.skips_catch_up) resend_keys(s, move, false);
+    if (move->cursor < high || move->dirty > 0) {
+        plan_batch(s, source);
+        return;
+    }
+    /* This batch is the last one only if no write gets in before the new owner has it. */
+    move->frozen_until = (read > stored ? read : stored) + 1;
+    dlab_histogram_record(&s->m->freeze_time, move->frozen_until - s->scheduler.now);
+    plan_event(s, move->frozen_until, EVENT_CUTOVER, source, 0, 0);
+}
+
+void dlab_store_cut_over(store *s, uint32_t source)
+{
+    store_shard *from = &s->shards[source], *to = &s->shards[from->move.row.target];
+    store_chunk *c = dlab_store_chunk(s, from->move.low);
+    c->before = source;
+    c->owner = (uint32_t)from->move.row.target;
+    c->moved_at = s->scheduler.now;
+    c->moving = from->sends = to->receives = false;
+    from->keys -= c->keys, from->chunks--;
+    to->keys += c->keys, to->chunks++;
+    for (uint32_t position = c->low; position < c->high; position++)
+        for (int k = 0; k < 2; k++)
+            if (s->rows[position].holder[k] == source + 1 && !dlab_store_serves(s, source, position))
+                s->rows[position].holder[k] = 0;
+    dlab_store_audit(s, c->low, c->high, false);
+
+    from->move.row.end = dlab_seconds(s->scheduler.now);
+    from->move.row.keys = c->keys;
+    s->m->moves++;
+    s->m->keys_moved += c->keys;
+    s->m->keys_resent += from->move.row.resent;
+    s->moving--;
+    if (!dlab_emit(s->ctx, TABLE_MOVES, &from->move.row)) dlab_store_start_moves(s);
+}

@@ -1,0 +1,272 @@
+/* Requests: which calls they make, and how routers bring these to the right shard. See partitioned_store.h. */
+#include <string.h>
+
+#include <distlab/real.h>
+
+#include "models/sharding/partitioned_store/internal.h"
+
+static store_request *request_at(const store *s, uint32_t id)
+{
+    return (store_request *)(void *)s->requests.rows + id;
+}
+static uint32_t below(store *s, int64_t n) { return (uint32_t)dlab_rng_below(&s->choices, (uint64_t)n); }
+static uint32_t popular(store *s) { return (uint32_t)dlab_zipf_draw(&s->zipf, &s->choices); }
+
+int64_t dlab_store_work(store *s, uint32_t shard, dlab_rng *rng)
+{
+    int64_t *free_at = &s->shards[shard].free_at;
+    if (*free_at < s->scheduler.now) *free_at = s->scheduler.now;
+    return *free_at = dlab_later(*free_at, dlab_ns(dlab_rng_exponential(rng) / s->p->node_rate));
+}
+
+static void serve(store *s, store_request *r, uint32_t shard)
+{
+    store_shard *h = &s->shards[shard];
+    int64_t end = dlab_store_work(s, shard, &s->service);
+    h->calls++;
+    h->measured += measuring(s);
+    h->sampled += dlab_rng_unit(&s->samples) < s->p->sample_fraction;
+    if (h->sends && measuring(s)) dlab_histogram_record(&s->m->migration_latency, end - s->scheduler.now);
+    if (dlab_rng_unit(&s->stalls) < s->p->stall_chance) {
+        end = dlab_later(end, dlab_ns(s->p->stall));
+        r->stalled = true;
+    }
+    if (end > r->end) r->end = end;
+}
+
+static void postpone(store *s, int64_t time, uint32_t id, uint32_t call, uint32_t position, uint32_t shard)
+{
+    request_at(s, id)->pending++;
+    plan_event(s, time, EVENT_CALL, shard, (uint64_t)call << 32 | id, position);
+}
+
+/* When the router of a request last fetched what it knows about a position. */
+static int64_t *fetched(const store *s, uint32_t id, uint32_t position)
+{
+    const uint64_t client = request_at(s, id)->client,
+                   block = (uint64_t)position * s->blocks / (uint64_t)s->p->keys;
+    if (s->p->scheme != STORE_DIRECTORY) return &s->fetched[client];
+    return &s->fetched[client * s->blocks + (block < s->blocks ? block : s->blocks - 1)];
+}
+
+/* A call reaches a shard. It is served, or waits for a cut-over, or is sent back to the router. */
+static void deliver(store *s, uint32_t id, uint32_t call, uint32_t position, uint32_t shard)
+{
+    const int64_t now = s->scheduler.now;
+    store_chunk *c = dlab_store_chunk(s, position);
+    const int64_t frozen_until = c->moving ? s->shards[c->owner].move.frozen_until : 0;
+    if (shard != c->owner && !dlab_store_serves(s, shard, position)) {
+        s->m->misrouted.num += request_at(s, id)->start >= s->from;
+        *fetched(s, id, position) = now + 1;
+        postpone(s, dlab_later(now, dlab_ns(s->p->routing_time)), id, call, position, c->owner);
+    } else if (frozen_until > 0) {
+        postpone(s, frozen_until, id, call, position, shard);
+    } else {
+        c->recent[c->calls++ % RECENT] = position;
+        s->shards[shard].puts += request_at(s, id)->kind == REQUEST_WRITE;
+        if (call == CALL_GET) dlab_store_get(s, shard, position);
+        if (call == CALL_PUT) dlab_store_put(s, shard, c, position);
+        serve(s, request_at(s, id), shard);
+    }
+}
+
+/* A whole map is refreshed in the background. For an entry of the directory, the call has to wait. */
+static void send_call(store *s, uint32_t id, uint32_t call, uint32_t position)
+{
+    const int64_t now = s->scheduler.now;
+    const store_chunk *c = dlab_store_chunk(s, position);
+    int64_t *known = fetched(s, id, position);
+    const bool expired = *known == 0 || now + 1 - *known >= dlab_ns(s->p->routing_ttl);
+    const bool directory = s->p->scheme == STORE_DIRECTORY;
+    if (dlab_step(s->ctx, 1)) return;
+    if (expired) *known = now + 1;
+    request_at(s, id)->calls++;
+    if (request_at(s, id)->start >= s->from) {
+        s->m->misrouted.den++;
+        if (directory) tally(&s->m->directory_misses, expired);
+    }
+    if (directory && expired)
+        postpone(s, dlab_later(now, dlab_ns(s->p->routing_time)), id, call, position, c->owner);
+    else deliver(s, id, call, position, *known > c->moved_at ? c->owner : c->before);
+}
+
+static void call_rank(store *s, uint32_t id, uint32_t call, uint32_t rank, bool clustered)
+{
+    const uint32_t keys = (uint32_t)s->p->keys;
+    const uint32_t key = clustered ? (uint32_t)((s->rank_seed % keys + rank) % keys)
+                                   : dlab_store_shuffle(s->rank_seed, keys, rank);
+    send_call(s, id, call, dlab_store_position(s, key));
+}
+
+/* Call a key by its rank. The further pieces of a salted key take the places of the least popular keys. */
+static void call_key(store *s, uint32_t id, uint32_t call, uint32_t rank)
+{
+    const dlab_store_params *p = s->p;
+    const uint32_t salt = rank < p->hot_keys ? (uint32_t)p->salt : 1;
+    const bool all = salt == 1 || (call == CALL_GET) == (p->salt_mode == STORE_PIECES);
+    const uint32_t first = all ? 0 : below(s, salt), last = all ? salt - 1 : first;
+    if (rank < p->cache_size) {
+        const bool hit = call == CALL_GET && s->cached[rank] > s->scheduler.now;
+        if (!hit) s->cached[rank] = call == CALL_GET ? s->scheduler.now + dlab_ns(p->cache_ttl) : 0;
+        s->m->hit_ratio.num += hit && measuring(s);
+        if (hit) return;
+    }
+    for (uint32_t piece = first; piece <= last; piece++) {
+        if (piece == 0) call_rank(s, id, call, rank, p->clustered);
+        else call_rank(s, id, call, (uint32_t)p->keys - rank * (salt - 1) - piece, false);
+    }
+    if (measuring(s)) s->m->top_key_share.num += rank == 0 && first == 0;
+}
+
+static void access_key(store *s, uint32_t id, uint32_t call, uint32_t rank)
+{
+    s->m->top_key_share.den += measuring(s);
+    s->m->hit_ratio.den += measuring(s) && call == CALL_GET;
+    call_key(s, id, call, rank);
+}
+
+/* Work at a random place: an entry of an index, a list or a copy of an item. */
+static void touch(store *s, uint32_t id, int64_t count)
+{
+    for (int64_t k = 0; k < count && !s->ctx->err.code; k++)
+        send_call(s, id, CALL_TOUCH, dlab_store_position(s, below(s, s->p->keys)));
+}
+
+static void broadcast(store *s, uint32_t id)
+{
+    for (uint32_t shard = 0; shard < s->shard_count; shard++) {
+        if (s->shards[shard].chunks == 0) continue;
+        request_at(s, id)->calls++;
+        serve(s, request_at(s, id), shard);
+    }
+    (void)dlab_step(s->ctx, s->shard_count / 8);
+}
+
+static void scan(store *s, uint32_t id)
+{
+    const uint32_t length = s->p->scan_length < s->next_key ? (uint32_t)s->p->scan_length : s->next_key;
+    const uint32_t first = below(s, s->next_key - length + 1);
+    const store_chunk *begin = dlab_store_chunk(s, first), *end = dlab_store_chunk(s, first + length - 1);
+    s->scans++;
+    for (const store_chunk *c = begin; c <= end; c++) {
+        if (s->shards[c->owner].stamp == s->scans) continue;
+        s->shards[c->owner].stamp = s->scans;
+        send_call(s, id, CALL_TOUCH, c == begin ? first : c->low);
+    }
+    (void)dlab_step(s->ctx, (uint64_t)(end - begin) / 64);
+}
+
+static bool copies_items(const dlab_store_params *p)
+{
+    return p->layout == STORE_DOCUMENT || p->layout == STORE_WIDE_COLUMN;
+}
+
+static void read_page(store *s, uint32_t id)
+{
+    const dlab_store_params *p = s->p;
+    if (p->layout != STORE_KEY_VALUE) touch(s, id, 1);
+    if (p->layout == STORE_WIDE_COLUMN) request_at(s, id)->second = (uint32_t)p->page_items;
+    if (copies_items(p) && p->celebrities == 0) return;
+    for (int64_t k = 0; k < p->fanout && !dlab_step(s->ctx, 1); k++) {
+        if (p->layout == STORE_GRAPH) {
+            request_at(s, id)->second += dlab_rng_unit(&s->choices) >= p->locality;
+            continue;
+        }
+        const uint32_t author = popular(s);
+        if (p->layout == STORE_KEY_VALUE || author < p->celebrities) access_key(s, id, CALL_GET, author);
+    }
+}
+
+static void write_key(store *s, uint32_t id)
+{
+    const dlab_store_params *p = s->p;
+    const uint32_t rank = p->layout == STORE_PLAIN ? popular(s) : below(s, p->keys);
+    if (!p->sequential) access_key(s, id, CALL_PUT, rank);
+    else if (s->next_key < s->positions) send_call(s, id, CALL_PUT, dlab_store_position(s, s->next_key++));
+
+    /* An update removes the old entry of the index and adds the new one. */
+    if (p->index == STORE_GLOBAL) touch(s, id, p->sequential ? 1 : 2);
+    if (copies_items(p) && rank >= p->celebrities)
+        touch(s, id, (int64_t)(s->followers * dlab_pow(rank + 1.0, -p->zipf) + dlab_rng_unit(&s->choices)));
+}
+
+/* After the last call of a round has been served: the next round, or the end of the request. */
+static void proceed(store *s, uint32_t id)
+{
+    store_request *r = request_at(s, id);
+    dlab_store_metrics *m = s->m;
+    if (r->pending > 0) return;
+    if (r->second > 0) {
+        plan_event(s, r->end, EVENT_ROUND, 0, id, 0);
+        return;
+    }
+    if (r->start >= s->from) {
+        dlab_histogram *latency[] = { &m->read_latency, &m->write_latency, &m->scan_latency,
+                                      &m->lookup_latency };
+        dlab_ratio *width[] = { &m->read_width, &m->write_amplification, &m->scan_width, &m->lookup_width };
+        dlab_histogram_record(&m->latency, r->end - r->start);
+        dlab_histogram_record(latency[r->kind], r->end - r->start);
+        tally(width[r->kind], r->calls);
+        tally(&m->calls_per_request, r->calls);
+        if (r->kind == REQUEST_READ) tally(&m->stalled_reads, r->stalled);
+        if (r->kind == REQUEST_SCAN) tally(&m->stalled_scans, r->stalled);
+    }
+    r->second = s->free_request;
+    s->free_request = id + 1;
+}
+
+/* Other keys are popular in every period, and the cache does not have them yet. */
+static void shift_popularity(store *s)
+{
+    const int64_t epoch =
+        s->p->hot_period > 0 ? (int64_t)(dlab_seconds(s->scheduler.now) / fmax(s->p->hot_period, 1e-9)) : 0;
+    dlab_rng rng;
+    if (epoch == s->epoch) return;
+    s->epoch = epoch;
+    dlab_stream(s->ctx, &rng, dlab_purpose_of("sharding.store.ranks"), (uint64_t)epoch);
+    s->rank_seed = dlab_rng_u64(&rng);
+    memset(s->cached, 0, (size_t)s->p->cache_size * sizeof *s->cached);
+    (void)dlab_step(s->ctx, (uint64_t)s->p->cache_size / 1024);
+}
+
+void dlab_store_arrive(store *s)
+{
+    const dlab_store_params *p = s->p;
+    if (s->free_request == 0) {
+        if (dlab_buffer_push(&s->requests, s->ctx->arena.memory, NULL, 1, &s->ctx->err)) return;
+        s->free_request = (uint32_t)s->requests.count;
+    }
+    const uint32_t id = s->free_request - 1;
+    const double u = dlab_rng_unit(&s->arrivals) - p->write_fraction;
+    const uint32_t kind = u < 0                                       ? REQUEST_WRITE
+                          : u < p->scan_fraction                      ? REQUEST_SCAN
+                          : u < p->scan_fraction + p->lookup_fraction ? REQUEST_LOOKUP
+                                                                      : REQUEST_READ;
+    store_request *r = request_at(s, id);
+    s->free_request = r->second;
+    *r = (store_request){
+        .start = s->scheduler.now, .end = s->scheduler.now, .kind = kind, .client = below(s, p->clients)
+    };
+    shift_popularity(s);
+    if (kind == REQUEST_WRITE) write_key(s, id);
+    else if (kind == REQUEST_READ && p->layout == STORE_PLAIN) access_key(s, id, CALL_GET, popular(s));
+    else if (kind == REQUEST_READ) read_page(s, id);
+    else if (kind == REQUEST_SCAN && p->scheme != STORE_HASH) scan(s, id);
+    else if (kind == REQUEST_SCAN || p->index == STORE_LOCAL) broadcast(s, id);
+    else r->second = 1, touch(s, id, 1);
+    proceed(s, id);
+}
+
+void dlab_store_resume(store *s, const dlab_event *e)
+{
+    const uint32_t id = (uint32_t)e->a;
+    store_request *r = request_at(s, id);
+    if (r->end < e->time) r->end = e->time;
+    if (e->kind == EVENT_CALL) {
+        r->pending--;
+        deliver(s, id, (uint32_t)(e->a >> 32), (uint32_t)e->b, e->node);
+    } else {
+        for (; r->second > 0 && !s->ctx->err.code; r->second--) access_key(s, id, CALL_GET, popular(s));
+    }
+    proceed(s, id);
+}

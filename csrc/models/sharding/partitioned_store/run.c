@@ -1,0 +1,92 @@
+/* One run of the store: its beginning, its events and its end. See partitioned_store.h. */
+#include "models/sharding/partitioned_store/internal.h"
+
+static void plan_arrival(store *s)
+{
+    const double wait = dlab_rng_exponential(&s->arrivals) / s->p->arrival_rate;
+    if (wait < dlab_seconds(s->until - s->scheduler.now))
+        plan_event(s, s->scheduler.now + dlab_ns(wait), EVENT_ARRIVAL, 0, 0, 0);
+}
+
+static void plan_tick(store *s)
+{
+    const int64_t next = s->scheduler.now + dlab_ns(s->p->interval);
+    if (s->scheduler.now < s->until) plan_event(s, next < s->until ? next : s->until, EVENT_TICK, 0, 0, 0);
+}
+
+static int begin(store *s)
+{
+    const dlab_store_params *p = s->p;
+    dlab_ctx *ctx = s->ctx;
+    dlab_stream(ctx, &s->arrivals, DLAB_PURPOSE_ARRIVAL, 0);
+    dlab_stream(ctx, &s->service, DLAB_PURPOSE_SERVICE, 0);
+    dlab_stream(ctx, &s->stalls, DLAB_PURPOSE_PAUSE, 0);
+    dlab_stream(ctx, &s->samples, DLAB_PURPOSE_DETECTOR, 0);
+    dlab_stream(ctx, &s->choices, dlab_purpose_of("sharding.store.choices"), 0);
+    dlab_stream(ctx, &s->pace, dlab_purpose_of("sharding.store.pace"), 0);
+    s->hash_seed = dlab_rng_u64(&s->choices);
+    s->shards = dlab_alloc(ctx, s->shard_count, sizeof *s->shards);
+    s->cached = dlab_alloc(ctx, (size_t)p->cache_size + 1, sizeof *s->cached);
+    s->fetched = dlab_alloc(ctx, (size_t)p->clients * (p->scheme == STORE_DIRECTORY ? s->blocks : 1),
+                            sizeof *s->fetched);
+    if (ctx->err.code || dlab_zipf_init(&s->zipf, p->keys, p->zipf, &ctx->err) || dlab_store_open_map(s))
+        return ctx->err.code;
+    if (p->layout == STORE_DOCUMENT || p->layout == STORE_WIDE_COLUMN)
+        s->followers = p->zipf > 0 ? (double)(p->keys * p->fanout) * dlab_store_top(p, 1) : (double)p->fanout;
+    s->m->migration_time = NAN;
+    if (p->change != 0) plan_event(s, dlab_ns(p->change_at), EVENT_CHANGE, 0, 0, 0);
+    plan_arrival(s);
+    plan_tick(s);
+    return ctx->err.code;
+}
+
+static void handle(store *s, const dlab_event *e)
+{
+    switch (e->kind) {
+    case EVENT_ARRIVAL: dlab_store_arrive(s), plan_arrival(s); break;
+    case EVENT_TICK: dlab_store_tick(s), plan_tick(s); break;
+    case EVENT_BATCH: dlab_store_batch(s, e->node); break;
+    case EVENT_CUTOVER: dlab_store_cut_over(s, e->node); break;
+    case EVENT_CHANGE: (void)dlab_store_rebalance(s); break;
+    default: dlab_store_resume(s, e);
+    }
+}
+
+static void finish(store *s)
+{
+    double most = 0, sum = 0;
+    for (uint32_t i = 0; i < s->shard_count; i++) {
+        most = fmax(most, (double)s->shards[i].measured);
+        sum += (double)s->shards[i].measured;
+    }
+    s->m->load_max = sum > 0 ? most * s->shard_count / sum : 1;
+    s->m->offered_max = most / (s->p->node_rate * (s->p->duration - s->p->warmup));
+    if (s->rows != NULL) dlab_store_audit(s, 0, s->positions, true);
+}
+
+int dlab_store_run(const dlab_store_params *p, dlab_store_bugs bugs, dlab_store_metrics *m, dlab_ctx *ctx)
+{
+    store s = { .p = p,
+                .bugs = bugs,
+                .m = m,
+                .ctx = ctx,
+                .from = dlab_ns(p->warmup),
+                .until = dlab_ns(p->duration),
+                .epoch = -1,
+                .positions = (uint32_t)dlab_store_positions(p),
+                .next_key = (uint32_t)p->keys,
+                .blocks = (uint32_t)(p->shards * p->chunks),
+                .active = (uint32_t)p->shards,
+                .shard_count = (uint32_t)(p->shards + (p->change > 0 ? p->change : 0)),
+                .chunks.row_size = sizeof(store_chunk),
+                .requests.row_size = sizeof(store_request) };
+    if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err)) (void)begin(&s);
+    for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, INT64_MAX - 1, &e);)
+        handle(&s, &e);
+    if (!ctx->err.code) finish(&s);
+    ctx->fingerprint = s.scheduler.fingerprint;
+    dlab_scheduler_close(&s.scheduler);
+    dlab_buffer_free(&s.chunks, ctx->arena.memory);
+    dlab_buffer_free(&s.requests, ctx->arena.memory);
+    return ctx->err.code;
+}

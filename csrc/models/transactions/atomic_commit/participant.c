@@ -1,0 +1,147 @@
+/* A participant: its vote, the lock on the hot row, and how it learns the outcome. */
+#include "models/transactions/atomic_commit/internal.h"
+
+static void prepare(const turn *t)
+{
+    t->record->state = IS_PREPARED;
+    if (t->record->flag) t->head->holder = t->id + 1;
+    dlab_commit_log(t, IS_PREPARED, !t->rules->bugs.prepare_not_forced);
+    dlab_apply(t->out, IS_PREPARED, t->id, t->record->flag);
+    say_to_all(t, runs(t, COMMIT_PAXOS) ? dlab_commit_first_acceptors(t) : bit(t->record->coordinator),
+               SAY_YES, t->record->coordinator);
+    if (runs(t, COMMIT_THREE_PHASE)) dlab_commit_backup_waits(t);
+    else await(t, FOR_NOTHING, 1);
+}
+
+static void queue_up(const turn *t)
+{
+    commit_head *h = t->head;
+    if (h->first == 0) h->first = t->id + 1;
+    else t->works[h->last - 1].next = t->id + 1;
+    h->last = t->id + 1;
+    dlab_remark(t->out, NOTE_WAITS, t->id, 0);
+    await(t, FOR_LOCK, 1);
+}
+
+/* The hot row goes to the first transaction that still waits for it. */
+static void unlock(const turn *t)
+{
+    commit_head *h = t->head;
+    if (h->holder != t->id + 1) return;
+    h->holder = 0;
+    while (h->first != 0 && h->holder == 0) {
+        const turn next = turn_for(t, h->first - 1);
+        h->first = next.work->next;
+        next.work->next = 0;
+        if (next.work->waits == FOR_LOCK) prepare(&next);
+    }
+}
+
+/* A decision of its own must be on the disk before anybody relies on it. */
+static void settle(const turn *t, unsigned outcome, bool forced)
+{
+    t->record->state = (uint8_t)outcome;
+    dlab_commit_log(t, outcome, forced);
+    dlab_apply(t->out, outcome, t->id, 0);
+    rest(t);
+}
+
+void dlab_commit_participant_decides(const turn *t, unsigned outcome)
+{
+    settle(t, outcome, !runs(t, COMMIT_PAXOS));
+    say_to_all(t, participants(t) | bit(t->record->coordinator), word_for(outcome), 0);
+    unlock(t);
+}
+
+static void on_prepare(const turn *t, const dlab_message *m)
+{
+    if (t->record->state == IS_ABORTED) say(t, m->from, SAY_NO, 0);
+    if (t->record->state != IS_UNKNOWN || t->work->waits == FOR_LOCK) return;
+    t->record->coordinator = (uint8_t)m->from;
+    t->record->flag = (m->b & COMMIT_HOT) != 0;
+    if ((m->b & bit(t->node)) != 0) {
+        settle(t, IS_ABORTED, needs_ack(t, IS_ABORTED));
+        say(t, m->from, SAY_NO, 0);
+    } else if (t->record->flag && t->head->holder != 0) {
+        queue_up(t);
+    } else {
+        prepare(t);
+    }
+}
+
+static void on_outcome(const turn *t, const dlab_message *m)
+{
+    const unsigned told = outcome_of(m->kind);
+    if (!dlab_commit_is_decided(t->record->state)) {
+        /* A participant that knows nothing of a transaction has no changes to commit. */
+        const unsigned outcome = t->record->state == IS_UNKNOWN ? IS_ABORTED : told;
+        t->record->state = (uint8_t)outcome;
+        dlab_apply(t->out, outcome, t->id, 0);
+        dlab_commit_log(t, outcome, needs_ack(t, outcome));
+        rest(t);
+    }
+    if (needs_ack(t, told) && !dlab_commit_is_participant(t->rules, m->from)) say(t, m->from, SAY_ACK, 0);
+    unlock(t);
+}
+
+/* Cooperative termination: one that has not voted may still abort, and so frees the others. */
+static void on_question(const turn *t, const dlab_message *m)
+{
+    if (t->record->state == IS_UNKNOWN) settle(t, IS_ABORTED, true);
+    if (dlab_commit_is_decided(t->record->state)) say(t, m->from, word_for(t->record->state), 0);
+    else if (runs(t, COMMIT_THREE_PHASE)) dlab_commit_backup_hears(t, m);
+}
+
+void dlab_commit_participant_hears(const turn *t, const dlab_message *m)
+{
+    if (m->kind == SAY_PREPARE) on_prepare(t, m);
+    else if (m->kind == SAY_COMMIT || m->kind == SAY_ABORT) on_outcome(t, m);
+    else if (m->kind == SAY_INQUIRY || m->kind == SAY_TAKEOVER) on_question(t, m);
+    else if (!dlab_commit_in_doubt(t->record->state)) return;
+    else if (runs(t, COMMIT_PAXOS)) dlab_commit_proposer_hears(t, m);
+    else dlab_commit_backup_hears(t, m);
+}
+
+/* Try to find the outcome. If the last attempt has found none, the participant is blocked. */
+static void terminate(const turn *t)
+{
+    const int32_t whom = t->rules->termination;
+    if (runs(t, COMMIT_THREE_PHASE)) {
+        dlab_commit_backup_times_out(t);
+        return;
+    }
+    const bool passive = whom == ASKS_NOBODY && !runs(t, COMMIT_PAXOS);
+    if (t->work->waits != FOR_NOTHING) dlab_remark(t->out, NOTE_BLOCKED, t->id, 0);
+    if (runs(t, COMMIT_PAXOS)) {
+        dlab_commit_proposer_begins(t);
+    } else if (!passive) {
+        say_to_all(t, bit(t->record->coordinator) | (whom == ASKS_EVERYBODY ? participants(t) : 0),
+                   SAY_INQUIRY, 0);
+        await(t, FOR_ANSWER, 1);
+    } else if (t->work->waits == FOR_NOTHING) {
+        await(t, FOR_ANSWER, 1); /* only to report that it is blocked */
+    }
+}
+
+void dlab_commit_participant_times_out(const turn *t)
+{
+    if (t->work->waits == FOR_LOCK) {
+        settle(t, IS_ABORTED, true);
+        say(t, t->record->coordinator, SAY_NO, 0);
+    } else if (!dlab_commit_in_doubt(t->record->state)) {
+        return;
+    } else if (t->rules->bugs.aborts_after_yes) {
+        settle(t, IS_ABORTED, true);
+        unlock(t);
+    } else {
+        terminate(t);
+    }
+}
+
+bool dlab_commit_participant_recovers(const turn *t)
+{
+    if (!dlab_commit_in_doubt(t->record->state) || !t->work->recovered) return false;
+    dlab_apply(t->out, IS_PREPARED, t->id, t->record->flag);
+    terminate(t);
+    return true;
+}

@@ -1,0 +1,129 @@
+/* A run of atomic commit in the failing world: transactions arrive, faults strike, and it is measured. */
+#ifndef DISTLAB_TRANSACTIONS_ATOMIC_COMMIT_RUN_H
+#define DISTLAB_TRANSACTIONS_ATOMIC_COMMIT_RUN_H
+#include <distlab/world.h>
+
+#include "models/transactions/atomic_commit/atomic_commit.h"
+
+/* The steps before which a fault can strike: forced writes in the order of their tickets, then messages. */
+#define COMMIT_POINTS(X)                   \
+    X(AT_NONE, "none")                     \
+    X(AT_LOG_COLLECTING, "log_collecting") \
+    X(AT_LOG_PREPARE, "log_prepare")       \
+    X(AT_LOG_PRECOMMIT, "log_precommit")   \
+    X(AT_LOG_COMMIT, "log_commit")         \
+    X(AT_LOG_ABORT, "log_abort")           \
+    X(AT_LOG_PROMISE, "log_promise")       \
+    X(AT_LOG_ACCEPT, "log_accept")         \
+    X(AT_PREPARE, "send_prepare")          \
+    X(AT_YES, "send_yes")                  \
+    X(AT_NO, "send_no")                    \
+    X(AT_PRECOMMIT, "send_precommit")      \
+    X(AT_READY, "send_ready")              \
+    X(AT_COMMIT, "send_commit")            \
+    X(AT_ABORT, "send_abort")              \
+    X(AT_ACK, "send_ack")                  \
+    X(AT_INQUIRY, "send_inquiry")          \
+    X(AT_TAKEOVER, "send_takeover")        \
+    X(AT_STATE, "send_state")              \
+    X(AT_BALLOT, "send_ballot")            \
+    X(AT_PROMISE, "send_promise")          \
+    X(AT_REFUSAL, "send_refusal")          \
+    X(AT_PROPOSAL, "send_proposal")        \
+    X(AT_ACCEPTED, "send_accepted")
+enum { COMMIT_POINTS(DLAB_CODE) };
+_Static_assert((int)AT_LOG_ACCEPT == (int)LOG_ACCEPTANCE && AT_ACCEPTED - AT_PREPARE == SAY_ACCEPTED,
+               "a point for each record and each message");
+
+#define COMMIT_VICTIMS(X) \
+    X(CRASH_ANY, "any") X(CRASH_COORDINATOR, "coordinator") X(CRASH_PARTICIPANT, "participant")
+enum { COMMIT_VICTIMS(DLAB_CODE) };
+
+enum { COIN_VOTE = DLAB_COIN_OWN, COIN_CRASH, COIN_LOSS, COIN_SPLIT, COIN_SIDE };
+enum { COMMIT_TRACE, COMMIT_TIMELINE, COMMIT_INTERVALS = 100 };
+enum { EVENT_ARRIVAL = DLAB_EVENT_MODEL, EVENT_MEND };
+
+typedef struct dlab_commit_params {
+    int32_t protocol, termination;
+    int64_t participants, coordinators;
+    bool thrifty;
+    double timeout;
+    dlab_distribution fsync;
+    int64_t transaction_count;
+    double arrival_rate, vote_no, hot_fraction, drain_limit;
+    dlab_distribution delay;
+    int32_t ordering;
+    dlab_network network; /* without these two */
+    int32_t crash_role, crash_step;
+    double crash_time, crash_rate, partition_rate, step_crash, step_loss, step_partition;
+    int64_t fault_limit;
+    dlab_distribution restart, partition;
+    dlab_ref faults;
+} dlab_commit_params;
+
+typedef struct dlab_commit_metrics {
+    dlab_ratio success_ratio;
+    int64_t committed, aborts, inconsistent, blocked_transactions, unresolved;
+    double throughput, in_doubt, hot_outage;
+    dlab_histogram latency, completion_time, doubt_time, lock_time;
+    int64_t messages, forced_writes, crashes;
+    int32_t crash_point;
+    int64_t fault_node, fault_peer, cut_off;
+} dlab_commit_metrics;
+
+typedef struct dlab_commit_interval {
+    double time, throughput, hot_throughput, in_doubt;
+} dlab_commit_interval;
+
+extern const dlab_field dlab_commit_fields[], dlab_commit_metric_fields[];
+extern const dlab_table dlab_commit_tables[];
+
+/* What the run knows of a transaction. */
+typedef struct commit_watch {
+    int64_t arrived;
+    uint32_t stalled; /* 1 + the number of repairs before it was last blocked; 0: never */
+    bool hot, vetoed, committed, aborted, ended;
+} commit_watch;
+
+/* And of its part at one participant, in ns + 1; 0: not now. */
+typedef struct commit_part {
+    int64_t locked, doubted;
+} commit_part;
+
+typedef struct commit_run {
+    dlab_commit_rules rules;
+    const dlab_commit_params *p;
+    dlab_commit_metrics *m;
+    dlab_ctx *ctx;
+    dlab_core protocol;
+    dlab_world world;
+    commit_watch *watches;
+    commit_part *parts;
+    dlab_rng arrivals, votes, rows, coins, repairs;
+    dlab_sampler restart, partition;
+    uint64_t tosses;
+    int64_t faults, doubts;
+    uint32_t arrived, closed, repaired;
+    bool planned_done;
+    int64_t last_arrival, last_hot_commit, longest_gap; /* ns */
+    /* Of the transactions since then that need the hot row and get no vote against them, ns: when the first
+     * one arrived (0: none has), and the last abort or arrival. */
+    int64_t first_hot_wait, last_hot_abort, last_hot_arrival;
+    double doubt_area, interval;    /* s */
+    dlab_commit_interval *timeline; /* NULL: nobody wants it */
+} commit_run;
+
+dlab_commit_rules dlab_commit_rules_of(const dlab_commit_params *p, dlab_commit_bugs bugs);
+int dlab_commit_run(const dlab_commit_params *p, dlab_commit_bugs bugs, dlab_commit_metrics *m,
+                    dlab_violations *violations, dlab_ctx *ctx);
+
+/* Let faults strike between the outputs of a step. */
+void dlab_commit_strike(commit_run *s, uint32_t node, dlab_outputs *out);
+
+/* Cut these nodes off from the others (by = 1), or mend that (-1). */
+int dlab_commit_cut(commit_run *s, uint64_t members, int by);
+
+/* Rows for crash_rate and partition_rate, one more than there are nodes at most: how many. */
+size_t dlab_commit_fault_rows(const commit_run *s, dlab_fault_row *rows);
+
+#endif

@@ -1,0 +1,250 @@
+/* The workload: each client runs one transaction after another, and repeats those that are aborted.
+ *
+ * A statement travels to its shard unless that is the client's own, takes effect, is served and travels back.
+ * A commit with writes takes one fsync on one shard. On several it takes two-phase commit: a round trip with
+ * an fsync for the votes, an fsync for the decision, and one more message. Locks are held to the end. */
+#include <distlab/keys.h>
+#include <distlab/retry.h>
+#include <distlab/scheduler.h>
+
+#include "models/transactions/engine/engine.h"
+#include "engine/sim/think.h"
+
+enum { START, ARRIVE, CHECK_DEADLOCK, TIME_OUT };
+
+typedef struct client {
+    dlab_rng program, timing; /* `program` is opened again for each attempt, which repeats its statements */
+    dlab_handle pending;
+    dlab_db_statement statement;
+    int64_t number, tries, left; /* its transaction, the attempts at it, the operations still to be drawn */
+    int64_t began, blocked_at, waited;
+    uint32_t shard; /* of the first statement */
+    bool is_long, running, blocked, has_waited, write_follows, spread;
+} client;
+
+typedef struct simulation {
+    dlab_db *db;
+    const dlab_engine_workload *p;
+    dlab_engine_metrics *m;
+    dlab_scheduler scheduler;
+    client *clients;
+    int64_t *free_at; /* of each worker of each shard */
+    dlab_zipf zipf;
+    dlab_sampler service, delay, fsync, think;
+    dlab_retrier retrier;
+    int64_t started, last_start, committed_by_then, last_end;
+} simulation;
+
+static void schedule(simulation *s, uint32_t k, uint32_t kind, int64_t after)
+{
+    const dlab_event event = { .time = dlab_later(s->db->now, after), .kind = kind, .node = k };
+    s->clients[k].pending = dlab_schedule(&s->scheduler, &event, 0);
+}
+
+static dlab_db_statement draw_statement(const simulation *s, client *c)
+{
+    const dlab_engine_workload *p = s->p;
+    if (c->write_follows) {
+        c->write_follows = false;
+        return (dlab_db_statement){ .verb = DB_WRITE, .key = c->statement.key };
+    }
+    if (c->left-- == 0) return (dlab_db_statement){ .verb = DB_COMMIT };
+    const bool hot = dlab_rng_unit(&c->program) < p->hot_fraction;
+    const int64_t key = hot ? (int64_t)dlab_rng_below(&c->program, (uint64_t)p->hot_keys)
+                            : dlab_zipf_draw(&s->zipf, &c->program);
+    const bool reads = dlab_rng_unit(&c->program) < (c->is_long ? p->long_read_fraction : p->read_fraction);
+    const double kind = dlab_rng_unit(&c->program);
+    dlab_db_statement st = { .verb = reads ? DB_READ : DB_WRITE, .key = (uint32_t)key };
+    if (reads && kind < p->scan_fraction) {
+        st.key -= st.key % (uint32_t)p->scan_keys;
+        st.span = (uint32_t)(p->keys - st.key < p->scan_keys ? p->keys - st.key : p->scan_keys);
+    } else if (!reads && kind < p->modify_fraction) {
+        st.verb = p->for_update ? DB_READ_FOR_UPDATE : DB_READ;
+        c->write_follows = true;
+    }
+    return st;
+}
+
+/* The time of one message between the client's shard and those of its statement. */
+static int64_t travel(simulation *s, uint32_t k)
+{
+    client *c = &s->clients[k];
+    const uint32_t shard = dlab_db_shard_of(s->db, c->statement.key);
+    bool remote = shard != dlab_db_home_of(s->db, k);
+    for (uint32_t row = 1; row < c->statement.span && !remote; row++)
+        remote = dlab_db_shard_of(s->db, c->statement.key + row) != shard;
+    c->spread |= shard != c->shard || (remote && shard == dlab_db_home_of(s->db, k));
+    return remote ? dlab_sample_ns(&s->delay, &c->timing) : 0;
+}
+
+static int64_t commit_time(simulation *s, uint32_t k)
+{
+    client *c = &s->clients[k];
+    if (!dlab_db_attempt_of(s->db, k)->writes) return 0;
+    const int messages = c->spread ? 3 : c->shard != dlab_db_home_of(s->db, k);
+    int64_t time = 0;
+    for (int n = 0; n < messages; n++) time = dlab_later(time, dlab_sample_ns(&s->delay, &c->timing));
+    for (int n = 0; n <= c->spread; n++) time = dlab_later(time, dlab_sample_ns(&s->fsync, &c->timing));
+    return time;
+}
+
+/* The time until the statement has been served, by the first worker of its shard that is free. */
+static int64_t serve(simulation *s, client *c)
+{
+    const int64_t time = dlab_sample_wait(&s->service, &c->timing), now = s->db->now;
+    if (s->p->workers == 0) return time;
+    int64_t *const all = s->free_at + dlab_db_shard_of(s->db, c->statement.key) * s->p->workers, *first = all;
+    for (int64_t w = 1; w<s->p->workers && * first> now; w++)
+        if (all[w] < *first) first = &all[w];
+    *first = dlab_later(*first > now ? *first : now, time);
+    return *first - now;
+}
+
+static void stop_waiting(simulation *s, client *c)
+{
+    if (c->blocked) c->waited += s->db->now - c->blocked_at;
+    c->blocked = false;
+    dlab_cancel(&s->scheduler, c->pending);
+}
+
+static void finish(simulation *s, uint32_t k)
+{
+    client *c = &s->clients[k];
+    dlab_engine_metrics *m = s->m;
+    const bool committed = dlab_db_attempt_of(s->db, k)->end == DB_COMMITTED;
+    stop_waiting(s, c);
+    c->running = false;
+    dlab_ratio_add(&m->wait_fraction, c->has_waited, 1);
+    const int64_t backoff = dlab_retrier_end(&s->retrier, c->tries, committed, s->db->now, &c->timing);
+    if (backoff >= 0) {
+        schedule(s, k, START, backoff);
+        return;
+    }
+    dlab_ratio_add(&m->success_ratio, committed, 1);
+    if (c->is_long) dlab_ratio_add(&m->long_success_ratio, committed, 1);
+    if (committed) dlab_histogram_record(c->is_long ? &m->long_latency : &m->latency, s->db->now - c->began);
+    dlab_histogram_record(&m->lock_wait, c->waited);
+    s->last_end = s->db->now;
+    c->tries = 0;
+    schedule(s, k, START, dlab_sample_ns(&s->think, &c->timing));
+}
+
+static void set_timer(simulation *s, uint32_t k, bool checked)
+{
+    const dlab_db_params *p = s->db->p;
+    if (!checked && p->deadlock == DB_DETECT && p->deadlock_timeout > 0 &&
+        p->deadlock_timeout < p->lock_timeout)
+        schedule(s, k, CHECK_DEADLOCK, dlab_ns(p->deadlock_timeout));
+    else if (isfinite(p->lock_timeout))
+        schedule(s, k, TIME_OUT, s->clients[k].blocked_at + dlab_ns(p->lock_timeout) - s->db->now);
+}
+
+static void execute(simulation *s, uint32_t k)
+{
+    client *c = &s->clients[k];
+    const dlab_db_result result = dlab_db_execute(s->db, k, c->statement);
+    if (result == DB_ENDED) {
+        finish(s, k);
+    } else if (result == DB_WAITS) {
+        c->blocked = c->has_waited = true;
+        c->blocked_at = s->db->now;
+        set_timer(s, k, false);
+    } else {
+        const int64_t served = serve(s, c), back = dlab_later(served, travel(s, k));
+        c->statement = draw_statement(s, c);
+        const bool commits = s->db->sessions[k].committing = c->statement.verb == DB_COMMIT;
+        schedule(s, k, ARRIVE, dlab_later(back, commits ? commit_time(s, k) : travel(s, k)));
+    }
+}
+
+static void start(simulation *s, uint32_t k)
+{
+    client *c = &s->clients[k];
+    dlab_db *db = s->db;
+    if (c->tries == 0) {
+        if (s->started == s->p->transaction_count) return;
+        if (s->started == s->p->transaction_count / 4)
+            dlab_clock_jump(&db->shards[0].clock, db->now, (int64_t)(db->p->jump * 1e9));
+        c->number = s->started++;
+        c->began = s->last_start = db->now;
+        c->waited = 0;
+        s->committed_by_then = (int64_t)s->m->success_ratio.num;
+    }
+    dlab_retrier_begin(&s->retrier, ++c->tries, db->now);
+    if (dlab_db_begin(db, k, c->number, c->tries > 1)) return;
+    dlab_stream(db->ctx, &c->program, dlab_purpose_of("transactions.engine.program"), (uint64_t)c->number);
+    c->is_long = dlab_rng_unit(&c->program) < s->p->long_fraction;
+    c->left = c->is_long ? s->p->long_ops : s->p->ops;
+    c->running = true;
+    c->has_waited = c->write_follows = c->spread = false;
+    c->statement = draw_statement(s, c);
+    c->shard = dlab_db_shard_of(db, c->statement.key);
+    const int64_t there = travel(s, k);
+    if (there > 0) schedule(s, k, ARRIVE, there);
+    else execute(s, k);
+}
+
+static void handle(simulation *s, uint32_t kind, uint32_t k)
+{
+    if (kind == START) start(s, k);
+    else if (kind == ARRIVE) execute(s, k);
+    else if (kind == CHECK_DEADLOCK && !dlab_db_is_deadlocked(s->db, k)) set_timer(s, k, true);
+    else {
+        dlab_db_end(s->db, k, kind == TIME_OUT ? DB_LOCK_TIMEOUT : DB_DEADLOCK);
+        finish(s, k);
+    }
+    while (!s->db->ctx->err.code && dlab_db_news(s->db, &k)) {
+        client *c = &s->clients[k];
+        if (c->running && dlab_db_attempt_of(s->db, k)->end != DB_RUNNING) {
+            finish(s, k);
+        } else if (c->blocked && s->db->sessions[k].waits_for == 0) {
+            stop_waiting(s, c);
+            execute(s, k);
+        }
+    }
+}
+
+static int prepare(simulation *s, const dlab_retry *retry, dlab_ctx *ctx)
+{
+    const dlab_engine_workload *p = s->p;
+    s->clients = dlab_alloc(ctx, (size_t)p->concurrency, sizeof(client));
+    s->free_at = dlab_alloc(ctx, (size_t)(s->db->p->shards * p->workers + 1), sizeof(int64_t));
+    if (ctx->err.code || dlab_db_open(s->db, (uint32_t)p->keys, (uint32_t)p->concurrency) ||
+        dlab_zipf_init(&s->zipf, p->keys, p->zipf, &ctx->err) || dlab_retrier_open(&s->retrier, retry, ctx) ||
+        dlab_sampler_init(&s->service, &p->service, ctx->pool, 0, &ctx->arena, &ctx->err) ||
+        dlab_sampler_init(&s->delay, &p->delay, ctx->pool, 0, &ctx->arena, &ctx->err) ||
+        dlab_sampler_init(&s->fsync, &p->fsync, ctx->pool, 0, &ctx->arena, &ctx->err) ||
+        dlab_sampler_init(&s->think, &p->think_time, ctx->pool, 0, &ctx->arena, &ctx->err))
+        return ctx->err.code;
+    for (uint32_t k = 0; k < p->concurrency; k++) {
+        dlab_stream(ctx, &s->clients[k].timing, dlab_purpose_of("transactions.engine.timing"), k);
+        schedule(s, k, START, dlab_think_first(&p->think_time, &s->think, &s->clients[k].timing));
+    }
+    return ctx->err.code;
+}
+
+int dlab_engine_run_clients(dlab_db *db, const dlab_engine_workload *p, dlab_engine_metrics *m)
+{
+    dlab_ctx *ctx = db->ctx;
+    simulation s = { .db = db, .p = p, .m = m };
+    const dlab_retry retry = { .max_attempts = p->max_attempts,
+                               .backoff = p->backoff,
+                               .backoff_factor = 2,
+                               .backoff_max = p->backoff_max,
+                               .jitter = DLAB_JITTER_FULL };
+    dlab_event event;
+    if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) && !prepare(&s, &retry, ctx)) {
+        while (!ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, INT64_MAX, &event)) {
+            db->now = event.time;
+            handle(&s, event.kind, event.node);
+        }
+    }
+    ctx->fingerprint = s.scheduler.fingerprint;
+    dlab_scheduler_close(&s.scheduler);
+    if (ctx->err.code || DLAB_CHECK(&ctx->err, m->success_ratio.den == (double)p->transaction_count))
+        return ctx->err.code;
+    /* After the last start the clients run out of work, which says nothing about the database. */
+    m->throughput = s.committed_by_then > 0 ? (double)s.committed_by_then / dlab_seconds(s.last_start)
+                                            : m->success_ratio.num / dlab_seconds(s.last_end);
+    return DLAB_OK;
+}

@@ -1,0 +1,245 @@
+/* A multi-version database and its concurrency control. It knows no scheduler: a driver hands it one
+ * statement of one session at a time, and is told which other sessions may go on or were aborted.
+ *
+ * A table has rows 0 .. keys - 1. A statement reads a row, reads it for update, writes it, or reads a range.
+ * A range read is the predicate "the row has been written", so the first write of a row is an insert and can
+ * be a phantom. A commit takes effect on all shards at one instant.
+ *
+ * Sources: Berenson et al., A Critique of ANSI SQL Isolation Levels (SIGMOD 1995), tables 2 and 4; Ports and
+ * Grittner, Serializable Snapshot Isolation in PostgreSQL (VLDB 2012); Rosenkrantz, Stearns and Lewis (TODS
+ * 1978) for wait-die and wound-wait; Kung and Robinson (TODS 1981); Bernstein, Hadzilacos and Goodman,
+ * Concurrency Control and Recovery in Database Systems (1987), section 4.2; Kulkarni et al. (OPODIS 2014). */
+#ifndef DISTLAB_TRANSACTIONS_ENGINE_DATABASE_H
+#define DISTLAB_TRANSACTIONS_ENGINE_DATABASE_H
+#include <distlab/clock.h>
+#include <distlab/vocabulary.h>
+
+#define DB_LEVELS(X)                             \
+    X(DB_NO_CONTROL, "none")                     \
+    X(DB_READ_UNCOMMITTED, "read_uncommitted")   \
+    X(DB_READ_COMMITTED, "read_committed")       \
+    X(DB_REPEATABLE_READ, "repeatable_read")     \
+    X(DB_SNAPSHOT, "snapshot")                   \
+    X(DB_SSI, "ssi")                             \
+    X(DB_TWO_PHASE_LOCKING, "two_phase_locking") \
+    X(DB_OPTIMISTIC, "optimistic")               \
+    X(DB_TIMESTAMP_ORDER, "timestamp_order")
+#define DB_WRITE_CONFLICTS(X)                \
+    X(DB_FIRST_UPDATER, "first_updater")     \
+    X(DB_FIRST_COMMITTER, "first_committer") \
+    X(DB_OVERWRITE, "overwrit"               \
+                    "e")
+#define DB_DEADLOCK_RULES(X)   \
+    X(DB_DETECT, "detect")     \
+    X(DB_TIMEOUT, "timeout")   \
+    X(DB_WAIT_DIE, "wait_die") \
+    X(DB_WOUND_WAIT, "wound_wait")
+#define DB_TIMESTAMPS(X) X(DB_CENTRAL, "central") X(DB_CLOCK, "clock") X(DB_HYBRID, "hybrid")
+
+/* How an attempt ends. Everything from DB_ROLLED_BACK on is an abort. */
+#define DB_ENDS(X)                         \
+    X(DB_RUNNING, "running")               \
+    X(DB_COMMITTED, "committed")           \
+    X(DB_ROLLED_BACK, "rolled_back")       \
+    X(DB_DEADLOCK, "deadlock")             \
+    X(DB_LOCK_TIMEOUT, "lock_timeout")     \
+    X(DB_DIED, "died")                     \
+    X(DB_WOUNDED, "wounded")               \
+    X(DB_WRITE_CONFLICT, "write_conflict") \
+    X(DB_NOT_VALID, "validation")          \
+    X(DB_TOO_LATE, "too_late")             \
+    X(DB_UNCERTAIN, "uncertain")
+#define DB_VERBS(X)                     \
+    X(DB_READ, "read")                  \
+    X(DB_READ_FOR_UPDATE, "for_update") \
+    X(DB_WRITE, "write")                \
+    X(DB_COMMIT, "commit")              \
+    X(DB_ROLLBACK, "rollback")
+enum { DB_LEVELS(DLAB_CODE) };
+enum { DB_WRITE_CONFLICTS(DLAB_CODE) };
+enum { DB_DEADLOCK_RULES(DLAB_CODE) };
+enum { DB_TIMESTAMPS(DLAB_CODE) };
+enum { DB_ENDS(DLAB_CODE) DB_END_COUNT };
+enum { DB_VERBS(DLAB_CODE) };
+
+#define DB_LONG_AGO INT64_MIN
+
+typedef struct dlab_db_params {
+    int32_t isolation, write_conflict;
+    int64_t page_rows;
+    int32_t deadlock;
+    double deadlock_timeout, lock_timeout;
+    int64_t shards;
+    int32_t timestamps;
+    double skew, drift, jump, uncertainty;
+    int32_t clock_spread;
+} dlab_db_params;
+
+typedef struct dlab_db_bugs {
+    bool leaks_dirty_reads, skips_write_check, ignores_phantoms, unlocks_reads, snapshot_per_statement;
+} dlab_db_bugs;
+
+typedef struct dlab_db_statement {
+    int32_t verb;
+    uint32_t key, span; /* span: rows of a range from `key` on; 0: one row, written or not */
+} dlab_db_statement;
+
+/* Attempts, versions, accesses and locks are numbered from 1; 0 is none. */
+typedef struct dlab_db_attempt {
+    int64_t began, ended;       /* true time, ns */
+    int64_t snapshot, stamp;    /* timestamps: of its reads, of its commit */
+    int64_t overtaken;          /* SSI: first commit that overwrote what it had read; INT64_MAX: none */
+    uint32_t called, returned;  /* places of its start and its end among those of all attempts */
+    uint32_t session, accesses; /* its first access */
+    uint32_t seen;              /* by the search with this number */
+    int32_t end;
+    bool writes;
+} dlab_db_attempt;
+
+typedef struct dlab_db_version {
+    uint32_t key, writer;
+    uint32_t older, newer; /* in its row; an abort takes a version out */
+    uint32_t base;         /* the version that it replaced, even if that was rolled back later */
+    uint32_t depth, root;  /* length of the chain of bases, itself included; its first version */
+    uint32_t page_older;   /* the version that was committed before it in its page */
+    uint32_t readers;      /* first access that read it */
+    bool installed;
+} dlab_db_version;
+
+typedef struct dlab_db_access {
+    uint32_t attempt, key, version;
+    uint32_t next, next_reader; /* of the same attempt, of the same version */
+    uint32_t span;              /* of the range that begins here */
+    bool write, in_range;
+} dlab_db_access;
+
+typedef struct dlab_db_lock {
+    uint32_t session, key;
+    uint32_t before, behind; /* in the queue of the row: granted locks come first */
+    uint32_t next;           /* of the same session, or free */
+    bool exclusive, granted;
+} dlab_db_lock;
+
+typedef struct dlab_db_row {
+    int64_t read_stamp, write_stamp; /* timestamp order: largest so far */
+    int64_t horizon;                 /* SSI, in the first row of a page: see database_commit.c */
+    uint32_t marks, page_newest;     /* likewise: reads of running attempts; last committed version */
+    uint32_t newest, oldest, first_lock, last_lock;
+} dlab_db_row;
+
+typedef struct dlab_db_session {
+    int64_t age;    /* of its transaction, kept by retries: smaller is older */
+    int64_t limit;  /* end of the uncertainty window, kept by retries; DB_LONG_AGO: not set yet */
+    uint32_t since; /* writes that returned before this place must be seen, or a read is stale */
+    uint32_t attempt, last_access, locks;
+    uint32_t waits_for; /* its lock that is not granted yet */
+    uint32_t done;      /* rows of the current statement */
+    uint32_t seen;
+    bool resumes;    /* the current row has had to wait */
+    bool committing; /* it cannot be wounded any more */
+    bool notified;
+} dlab_db_session;
+
+typedef struct dlab_db_shard {
+    dlab_clock clock;
+    int64_t stamp; /* largest timestamp that it has given out or, if hybrid, seen */
+} dlab_db_shard;
+
+typedef struct dlab_db {
+    const dlab_db_params *p;
+    dlab_db_bugs bugs;
+    dlab_ctx *ctx;
+    int64_t now; /* set by the driver */
+    uint32_t keys, session_count;
+    dlab_db_row *rows;
+    dlab_db_session *sessions;
+    dlab_db_shard *shards;
+    dlab_buffer attempts, versions, accesses, locks;
+    uint32_t free_lock, places, searches;
+    int64_t central;
+    uint32_t *stack;                        /* of a search among sessions */
+    uint32_t *news, first_news, news_count; /* ring of sessions that the driver must look at */
+    dlab_ratio false_aborts, stale_fraction;
+} dlab_db;
+
+static inline dlab_db_attempt *dlab_db_attempt_at(const dlab_db *db, uint32_t k)
+{
+    return (dlab_db_attempt *)(void *)db->attempts.rows + k;
+}
+static inline dlab_db_version *dlab_db_version_at(const dlab_db *db, uint32_t k)
+{
+    return (dlab_db_version *)(void *)db->versions.rows + k;
+}
+static inline dlab_db_access *dlab_db_access_at(const dlab_db *db, uint32_t k)
+{
+    return (dlab_db_access *)(void *)db->accesses.rows + k;
+}
+static inline dlab_db_attempt *dlab_db_attempt_of(const dlab_db *db, uint32_t session)
+{
+    return dlab_db_attempt_at(db, db->sessions[session].attempt);
+}
+static inline dlab_db_attempt *dlab_db_writer_of(const dlab_db *db, uint32_t version)
+{
+    return dlab_db_attempt_at(db, dlab_db_version_at(db, version)->writer);
+}
+
+/* Pages go to the shards in turn, and so do sessions: the shard of a session coordinates its transactions. */
+static inline uint32_t dlab_db_shard_of(const dlab_db *db, uint32_t key)
+{
+    return key / (uint32_t)db->p->page_rows % (uint32_t)db->p->shards;
+}
+static inline uint32_t dlab_db_home_of(const dlab_db *db, uint32_t session)
+{
+    return session % (uint32_t)db->p->shards;
+}
+static inline dlab_db_row *dlab_db_page_of(const dlab_db *db, uint32_t key)
+{
+    return &db->rows[key - key % (uint32_t)db->p->page_rows];
+}
+
+static inline bool dlab_db_reads_snapshots(const dlab_db_params *p)
+{
+    return p->isolation == DB_SNAPSHOT || p->isolation == DB_SSI;
+}
+
+/* Do writes stay private, without locks, until the commit? */
+static inline bool dlab_db_defers_writes(const dlab_db_params *p)
+{
+    return p->isolation == DB_OPTIMISTIC ||
+           (dlab_db_reads_snapshots(p) && p->write_conflict == DB_FIRST_COMMITTER);
+}
+
+/* Open an empty database; p, bugs and ctx are set, the rest is zero. Close it even if this fails. */
+int dlab_db_open(dlab_db *db, uint32_t keys, uint32_t sessions);
+void dlab_db_close(dlab_db *db);
+
+/* Forget everything that has happened. */
+void dlab_db_reset(dlab_db *db);
+
+/* Begin an attempt together with its first statement, which is when its snapshot is taken. */
+int dlab_db_begin(dlab_db *db, uint32_t session, int64_t age, bool retry);
+
+/* Execute a statement. DB_WAITS: execute it again when the session is in the news. DB_ENDED: the attempt is
+ * over, or the context has an error. */
+typedef enum dlab_db_result { DB_DONE, DB_WAITS, DB_ENDED } dlab_db_result;
+dlab_db_result dlab_db_execute(dlab_db *db, uint32_t session, dlab_db_statement statement);
+
+/* End the attempt: with DB_COMMITTED it commits if it may, otherwise it is aborted for that reason. */
+void dlab_db_end(dlab_db *db, uint32_t session, int32_t end);
+
+/* The next session that has got its lock or was wounded; false: there is none. */
+bool dlab_db_news(dlab_db *db, uint32_t *session);
+
+/* Does this session wait for itself, through others? */
+bool dlab_db_is_deadlocked(dlab_db *db, uint32_t session);
+
+/* Between the files of the database. Locks need room in `locks` for one more. */
+dlab_db_result dlab_db_acquire(dlab_db *db, uint32_t session, uint32_t key, bool exclusive);
+void dlab_db_release_read(dlab_db *db, uint32_t session, uint32_t key);
+void dlab_db_release_all(dlab_db *db, uint32_t session);
+void dlab_db_install(dlab_db *db, uint32_t version);
+int64_t dlab_db_tick(dlab_db *db, uint32_t shard);
+void dlab_db_meet(dlab_db *db, uint32_t shard, uint32_t other);
+bool dlab_db_was_overwritten(const dlab_db *db, const dlab_db_attempt *a, uint32_t key);
+
+#endif

@@ -1,0 +1,172 @@
+/* Shared and exclusive row locks, granted in the order of their requests, and four ways to handle deadlocks.
+ * A session that upgrades its shared lock goes in front of all that wait. */
+#include "models/transactions/engine/database.h"
+
+static dlab_db_lock *lock_at(const dlab_db *db, uint32_t k)
+{
+    return (dlab_db_lock *)(void *)db->locks.rows + k;
+}
+
+static bool conflict(const dlab_db_lock *a, const dlab_db_lock *b)
+{
+    return a->session != b->session && (a->exclusive || b->exclusive);
+}
+
+/* The nearest lock at or before `from` that is in the way of l. */
+static uint32_t obstacle(const dlab_db *db, const dlab_db_lock *l, uint32_t from)
+{
+    for (; from != 0 && !conflict(l, lock_at(db, from)); from = lock_at(db, from)->before) db->ctx->steps++;
+    return from;
+}
+
+static void notify(dlab_db *db, uint32_t session)
+{
+    if (db->sessions[session].notified) return;
+    db->sessions[session].notified = true;
+    db->news[(db->first_news + db->news_count++) % db->session_count] = session;
+}
+
+bool dlab_db_news(dlab_db *db, uint32_t *session)
+{
+    if (db->news_count == 0) return false;
+    *session = db->news[db->first_news];
+    db->first_news = (db->first_news + 1) % db->session_count;
+    db->news_count--;
+    db->sessions[*session].notified = false;
+    return true;
+}
+
+static void grant_waiting(dlab_db *db, const dlab_db_row *row)
+{
+    if (row->last_lock == 0 || lock_at(db, row->last_lock)->granted) return;
+    for (uint32_t k = row->first_lock; k != 0; k = lock_at(db, k)->behind) {
+        dlab_db_lock *l = lock_at(db, k);
+        db->ctx->steps++;
+        if (l->granted) continue;
+        if (obstacle(db, l, l->before) != 0) return;
+        l->granted = true;
+        db->sessions[l->session].waits_for = 0;
+        notify(db, l->session);
+    }
+}
+
+static void release_latest(dlab_db *db, dlab_db_session *s)
+{
+    const uint32_t k = s->locks;
+    dlab_db_lock *l = lock_at(db, k);
+    dlab_db_row *row = &db->rows[l->key];
+    *(l->before != 0 ? &lock_at(db, l->before)->behind : &row->first_lock) = l->behind;
+    *(l->behind != 0 ? &lock_at(db, l->behind)->before : &row->last_lock) = l->before;
+    s->locks = l->next;
+    l->next = db->free_lock;
+    db->free_lock = k;
+    grant_waiting(db, row);
+}
+
+void dlab_db_release_read(dlab_db *db, uint32_t session, uint32_t key)
+{
+    dlab_db_session *s = &db->sessions[session];
+    if (s->locks != 0 && lock_at(db, s->locks)->key == key && !lock_at(db, s->locks)->exclusive)
+        release_latest(db, s);
+}
+
+void dlab_db_release_all(dlab_db *db, uint32_t session)
+{
+    dlab_db_session *s = &db->sessions[session];
+    s->waits_for = 0;
+    while (s->locks != 0) release_latest(db, s);
+}
+
+bool dlab_db_is_deadlocked(dlab_db *db, uint32_t session)
+{
+    uint32_t depth = 0;
+    db->searches++;
+    if (db->sessions[session].waits_for != 0) db->stack[depth++] = session;
+    while (depth > 0) {
+        const dlab_db_lock *l = lock_at(db, db->sessions[db->stack[--depth]].waits_for);
+        for (uint32_t k = obstacle(db, l, l->before); k != 0; k = obstacle(db, l, lock_at(db, k)->before)) {
+            const dlab_db_lock *other = lock_at(db, k);
+            dlab_db_session *s = &db->sessions[other->session];
+            db->ctx->steps++;
+            if (other->session == session) return true;
+            if (s->seen != db->searches && s->waits_for != 0) db->stack[depth++] = other->session;
+            s->seen = db->searches;
+            /* An exclusive request itself waits for everything in front of it. */
+            if (other->exclusive) break;
+        }
+    }
+    return false;
+}
+
+/* Wait-die: a transaction only waits for younger ones. */
+static bool must_die(const dlab_db *db, const dlab_db_lock *l)
+{
+    for (uint32_t k = obstacle(db, l, l->before); k != 0; k = obstacle(db, l, lock_at(db, k)->before))
+        if (db->sessions[lock_at(db, k)->session].age < db->sessions[l->session].age) return true;
+    return false;
+}
+
+/* Wound-wait: a transaction aborts the younger ones in its way, unless they are committing. */
+static void wound(dlab_db *db, const dlab_db_lock *l)
+{
+    uint32_t count = 0;
+    db->searches++;
+    for (uint32_t k = obstacle(db, l, l->before); k != 0; k = obstacle(db, l, lock_at(db, k)->before)) {
+        dlab_db_session *s = &db->sessions[lock_at(db, k)->session];
+        db->ctx->steps++;
+        if (s->age < db->sessions[l->session].age || s->committing || s->seen == db->searches) continue;
+        s->seen = db->searches;
+        db->stack[count++] = lock_at(db, k)->session;
+    }
+    for (uint32_t k = 0; k < count; k++) {
+        dlab_db_end(db, db->stack[k], DB_WOUNDED);
+        notify(db, db->stack[k]);
+    }
+}
+
+static uint32_t enqueue(dlab_db *db, dlab_db_lock request)
+{
+    dlab_db_row *row = &db->rows[request.key];
+    uint32_t k = db->free_lock;
+    if (k != 0) db->free_lock = lock_at(db, k)->next;
+    else k = (uint32_t)db->locks.count++;
+    uint32_t *behind = request.before != 0 ? &lock_at(db, request.before)->behind : &row->first_lock;
+    request.behind = *behind;
+    request.next = db->sessions[request.session].locks;
+    *(request.behind != 0 ? &lock_at(db, request.behind)->before : &row->last_lock) = k;
+    *behind = db->sessions[request.session].locks = k;
+    *lock_at(db, k) = request;
+    return k;
+}
+
+dlab_db_result dlab_db_acquire(dlab_db *db, uint32_t session, uint32_t key, bool exclusive)
+{
+    const dlab_db_row *row = &db->rows[key];
+    uint32_t last_granted = 0;
+    bool upgrade = false;
+    for (uint32_t k = row->first_lock; k != 0 && lock_at(db, k)->granted; k = lock_at(db, k)->behind) {
+        db->ctx->steps++;
+        last_granted = k;
+        if (lock_at(db, k)->session != session) continue;
+        if (lock_at(db, k)->exclusive || !exclusive) return DB_DONE;
+        upgrade = true;
+    }
+    const uint32_t k = enqueue(db, (dlab_db_lock){ .session = session,
+                                                   .key = key,
+                                                   .exclusive = exclusive,
+                                                   .before = upgrade ? last_granted : row->last_lock });
+    dlab_db_lock *l = lock_at(db, k);
+    l->granted = obstacle(db, l, l->before) == 0;
+    if (l->granted) return DB_DONE;
+
+    db->sessions[session].waits_for = k;
+    /* In timestamp order the queue is sorted by timestamp, so nobody waits in a circle. */
+    if (db->p->isolation == DB_TIMESTAMP_ORDER) return DB_WAITS;
+    if (db->p->deadlock == DB_WOUND_WAIT) wound(db, l);
+    if (db->p->deadlock == DB_WAIT_DIE && must_die(db, l)) dlab_db_end(db, session, DB_DIED);
+    else if (db->p->deadlock == DB_DETECT && db->p->deadlock_timeout == 0 &&
+             dlab_db_is_deadlocked(db, session))
+        dlab_db_end(db, session, DB_DEADLOCK);
+    else return l->granted ? DB_DONE : DB_WAITS;
+    return DB_ENDED;
+}

@@ -1,0 +1,212 @@
+/* The parameters, metrics and output tables of the transaction engine. */
+#include "models/transactions/engine/engine.h"
+
+#define DB(...) DLAB_FIELD(dlab_db_params, __VA_ARGS__)
+const dlab_field dlab_db_fields[] = {
+    DB(isolation, .choices = DLAB_NAMES(DB_LEVELS), .dflt = DB_SNAPSHOT, .group = "Concurrency control",
+       .doc =
+           "How transactions are kept apart. none: no locks; read_uncommitted: only writes lock; "
+           "read_committed: each statement also reads committed data; repeatable_read: reads lock the rows "
+           "they find; snapshot: reads see the state at the first statement. The others are serializable. "
+           "ssi: snapshots, with an abort at two read-write conflicts in a row; two_phase_locking: reads "
+           "lock rows and gaps; optimistic: reads are validated at the commit; timestamp_order: an "
+           "operation that comes after a conflicting one with a later timestamp aborts."),
+    DB(write_conflict, .choices = DLAB_NAMES(DB_WRITE_CONFLICTS),
+       .doc =
+           "What happens when a snapshot transaction writes a row that has changed since its snapshot. "
+           "first_updater: it waits for the lock, then aborts; first_committer: it takes no locks and aborts "
+           "at its commit; overwrite: writes and reads for update act on the newest row."),
+    DB(page_rows, .dflt = 1, .min = 1, .max = 1e6, .low = 1, .high = 100, .log_scale = true,
+       .doc = "Number of adjacent rows that share a page, and so a shard. ssi tracks reads by page, and "
+              "snapshot detects write conflicts by page."),
+    DB(deadlock, .choices = DLAB_NAMES(DB_DEADLOCK_RULES),
+       .doc =
+           "How deadlocks end. detect: a transaction that waits in a circle aborts; timeout: only by "
+           "lock_timeout; wait_die: a transaction aborts rather than wait for an older one; wound_wait: it "
+           "aborts the younger ones in its way."),
+    DB(deadlock_timeout, DLAB_TIME, .dflt = 0, .low = 0, .high = 1,
+       .doc = "Time a transaction waits before it looks for a deadlock if deadlock is detect."),
+    DB(lock_timeout, DLAB_TIMER, .dflt = 1, DLAB_OFF(INFINITY), .low = 0.01, .high = 50,
+       .doc = "Time after which a transaction that waits for a lock aborts. None: no limit."),
+    DB(shards, .dflt = 1, .min = 1, .max = 10000, .low = 1, .high = 16, .group = "Shards and clocks",
+       .doc = "Number of shards. Each has a clock, and coordinates the transactions of some clients."),
+    DB(timestamps, .choices = DLAB_NAMES(DB_TIMESTAMPS),
+       .doc = "Where snapshots and commits get their timestamps. central: from one counter; clock: from the "
+              "coordinator's wall clock; hybrid: from its hybrid logical clock, which messages push ahead."),
+    DB(skew, .unit = "s", .display = "ms", .dflt = 0, .min = 0, .max = 1e3, .low = 0, .high = 0.5,
+       .doc = "Largest error of a wall clock at the start."),
+    DB(drift, .unit = "ppm", .dflt = 0, .min = 0, .max = DLAB_DRIFT_MAX, .low = 0, .high = 1000,
+       .doc = "Largest error of a clock's rate."),
+    DB(clock_spread, .choices = (const char *const[]){ "random", "worst", NULL },
+       .doc = "random: each clock's drift and skew uniform within both bounds; worst: half of the clocks at "
+              "one end, the others at the other."),
+    DB(jump, .unit = "s", .display = "ms", .dflt = 0, .min = -1e3, .max = 1e3, .low = 0, .high = 1,
+       .doc = "Distance by which the wall clock of shard 0 jumps ahead after a quarter of the transactions; "
+              "negative: back."),
+    DB(uncertainty, DLAB_TIMER, .dflt = INFINITY, DLAB_OFF(INFINITY), .low = 1e-3, .high = 0.5,
+       .doc =
+           "Largest difference between two clocks that snapshot reads allow for if timestamps is hybrid. A "
+           "transaction restarts if it meets a version that is newer than its snapshot, but within this "
+           "time of its first start. None: no restarts."),
+    DLAB_END,
+};
+
+#define LOAD(...) DLAB_FIELD(dlab_engine_workload, __VA_ARGS__)
+const dlab_field dlab_engine_workload_fields[] = {
+    LOAD(transaction_count, .dflt = 1000, .min = 1, .max = 1e8, .low = 1000, .high = 1e5, .log_scale = true,
+         .group = "Workload", .doc = "Number of transactions, not counting retries."),
+    LOAD(concurrency, .dflt = 32, .min = 1, .max = 10000, .low = 1, .high = 256, .log_scale = true,
+         .doc = "Number of clients. Each runs one transaction at a time."),
+    LOAD(ops, .dflt = 4, .min = 1, .max = 10000, .low = 1, .high = 16,
+         .doc = "Number of operations in a transaction."),
+    LOAD(read_fraction, DLAB_SHARE, .dflt = 0.5, .doc = "Share of the operations that only read."),
+    LOAD(modify_fraction, DLAB_SHARE, .dflt = 0.5,
+         .doc = "Share of the writes that first read their row, in a statement of its own."),
+    LOAD(for_update, .doc = "The read before a write locks its row, like SELECT FOR UPDATE."),
+    LOAD(scan_fraction, DLAB_SHARE, .dflt = 0,
+         .doc =
+             "Share of the reads that select the written rows of a range. All rows start unwritten, so the "
+             "first write of a row can be a phantom."),
+    LOAD(scan_keys, .dflt = 10, .min = 1, .max = 1e5, .low = 2, .high = 100,
+         .doc = "Number of keys in a range."),
+    LOAD(long_fraction, DLAB_SHARE, .dflt = 0, .low = 0, .high = 0.1,
+         .doc = "Share of the transactions that are long."),
+    LOAD(long_ops, .dflt = 100, .min = 1, .max = 10000, .low = 10, .high = 1000, .log_scale = true,
+         .doc = "Number of operations in a long transaction."),
+    LOAD(long_read_fraction, DLAB_SHARE, .dflt = 1,
+         .doc = "Share of the operations of a long transaction that only read."),
+    LOAD(keys, .dflt = 10000, .min = 1, .max = 1e6, .low = 10, .high = 1e5, .log_scale = true,
+         .doc = "Number of rows."),
+    LOAD(zipf, DLAB_ZIPF, .dflt = 0.8, .doc = "Zipf exponent of the popularity of the rows; 0: all alike."),
+    LOAD(hot_fraction, DLAB_SHARE, .dflt = 0,
+         .doc = "Share of the operations that go to one of the hot keys instead."),
+    LOAD(hot_keys, .dflt = 1, .min = 1, .max = 1e6, .low = 1, .high = 100, .log_scale = true,
+         .doc = "Number of hot keys, which are the first rows."),
+    LOAD(service, DLAB_TIME, .text = "exponential(1ms)", .group = "Times", .doc = "Time a statement takes."),
+    LOAD(workers, .dflt = 0, DLAB_OFF(0), .min = 1, .max = 256, .low = 1, .high = 32,
+         .doc = "Number of statements that a shard serves at the same time. None: no limit."),
+    LOAD(fsync, DLAB_TIME, .text = "1ms", .doc = "Time an fsync of the log takes."),
+    LOAD(delay, DLAB_TIME, .text = "0.5ms", .doc = "One-way delay of a message between two shards."),
+    LOAD(think_time, DLAB_TIME, .text = "0", .doc = "Time between two transactions of a client."),
+    LOAD(max_attempts, .dflt = 10, .min = 1, .max = 1000, .low = 1, .high = 20, .group = "Retries",
+         .doc = "Number of attempts at a transaction, the first one included."),
+    LOAD(
+        backoff, DLAB_TIME, .text = "2ms",
+        .doc =
+            "Longest wait before the first retry. It doubles with each retry; the wait is uniform up to it."),
+    LOAD(backoff_max, DLAB_TIMER, .dflt = 1, .low = 0.01, .high = 10,
+         .doc = "Longest wait before any retry."),
+    DLAB_END,
+};
+
+DLAB_DEFINE_VIOLATION_FIELDS(ENGINE_INVARIANTS);
+
+#define METRIC(...) DLAB_FIELD(dlab_engine_metrics, __VA_ARGS__)
+#define FOUND .max = INFINITY, .may_be_nan = true
+#define ANOMALY_FIELD(name, code, text) METRIC(name, FOUND, .doc = text),
+const dlab_field dlab_engine_metric_fields[] = {
+    METRIC(throughput, DLAB_MEASURED_RATE,
+           .doc = "Transactions committed per second, until the last one starts."),
+    METRIC(latency, DLAB_MEASURED_TIME,
+           .doc = "Time from the start of a short transaction to its commit, including retries."),
+    METRIC(long_latency, DLAB_MEASURED_TIME, .doc = "The same for long transactions."),
+    METRIC(lock_wait, DLAB_MEASURED_TIME, .doc = "Time a transaction waited for locks, in all its attempts."),
+    METRIC(success_ratio, DLAB_MEASURED_SHARE, .doc = "Share of the transactions that committed in the end."),
+    METRIC(long_success_ratio, DLAB_MEASURED_SHARE, .doc = "The same for long transactions."),
+    METRIC(wait_fraction, DLAB_MEASURED_SHARE, .doc = "Share of the attempts that waited for a lock."),
+    METRIC(abort_fraction, DLAB_MEASURED_SHARE, .doc = "Share of the attempts that the database aborted."),
+    METRIC(committed, DLAB_COUNTED, .doc = "Transactions that committed."),
+    METRIC(aborts, DLAB_COUNTED,
+           .doc = "Attempts that the database aborted, for any of the next seven reasons."),
+    METRIC(deadlocks, DLAB_COUNTED, .doc = "Aborts because a deadlock was detected."),
+    METRIC(lock_timeouts, DLAB_COUNTED, .doc = "Aborts because of lock_timeout."),
+    METRIC(prevention_aborts, DLAB_COUNTED, .doc = "Aborts by wait_die or wound_wait."),
+    METRIC(write_conflicts, DLAB_COUNTED,
+           .doc = "Aborts because a written row had changed since the snapshot."),
+    METRIC(validation_aborts, DLAB_COUNTED,
+           .doc = "Aborts by ssi or optimistic because of what had been read."),
+    METRIC(timestamp_aborts, DLAB_COUNTED,
+           .doc = "Aborts because an operation came too late for timestamp_order."),
+    METRIC(uncertainty_restarts, DLAB_COUNTED,
+           .doc = "Aborts because of a version in the uncertainty window."),
+    METRIC(false_aborts, DLAB_MEASURED_SHARE,
+           .doc = "Share of the validation aborts whose commit would not have closed a cycle of dependencies "
+                  "with the transactions committed by then."),
+    METRIC(stale_fraction, DLAB_MEASURED_SHARE,
+           .doc = "Share of the rows read that missed a write committed before the attempt began; with "
+                  "`uncertainty`, before the first attempt."),
+    METRIC(
+        serializable, DLAB_MEASURED_SHARE,
+        .doc =
+            "Share of the histories that are serializable: one for a workload, one for each interleaving."),
+    METRIC(strict_serializable, DLAB_MEASURED_SHARE,
+           .doc = "Share of the histories that are serializable in an order that keeps real time."),
+    METRIC(anomalies, FOUND, .doc = "Anomalies that the checker found: the sum of the next eight classes."),
+    ENGINE_ANOMALIES(ANOMALY_FIELD) /* each with its comma */
+    METRIC(interleavings, DLAB_COUNTED, .doc = "Orders in which the steps of the script were run."),
+    METRIC(conflict_serializable, DLAB_COUNTED,
+           .doc = "Interleavings that are conflict-serializable as they stand, whatever the database does."),
+    METRIC(admitted, DLAB_COUNTED,
+           .doc = "Interleavings in which no transaction had to wait or was aborted."),
+    METRIC(anomalous, DLAB_COUNTED, .doc = "Interleavings whose history is not serializable."),
+    DLAB_GROUP(dlab_engine_metrics, invariants, violation_fields),
+    DLAB_END,
+};
+
+#define MOMENT .unit = "s", .max = INFINITY
+#define TYPE_NAME(code, name) name,
+static const dlab_field step_columns[] = {
+    DLAB_FIELD(dlab_step_row, event, DLAB_COUNTED,
+               .doc = "Number of the event: the start or end of an attempt."),
+    DLAB_FIELD(dlab_step_row, time, MOMENT, .doc = "Time of the event."),
+    DLAB_FIELD(dlab_step_row, process, DLAB_COUNTED,
+               .doc = "Client, from 1. Process 0 reads the final state."),
+    DLAB_FIELD(dlab_step_row, type, .choices = (const char *const[]){ DLAB_HISTORY_TYPES(TYPE_NAME) NULL },
+               .doc = "invoke: an attempt starts; ok: it has committed; fail: it was aborted."),
+    DLAB_FIELD(dlab_step_row, step, DLAB_COUNTED, .doc = "Number of the step in its attempt."),
+    DLAB_FIELD(dlab_step_row, f, .choices = DLAB_NAMES(ENGINE_STEPS), .doc = "What the step does."),
+    DLAB_FIELD(dlab_step_row, key, .doc = "Row or range."),
+    DLAB_FIELD(dlab_step_row, value, DLAB_COUNTED, .doc = "A version that was written or seen; 0: none."),
+    DLAB_END,
+};
+
+static const dlab_field attempt_columns[] = {
+    DLAB_FIELD(dlab_attempt_row, process, DLAB_COUNTED, .doc = "Client, or transaction of the script."),
+    DLAB_FIELD(dlab_attempt_row, start, MOMENT, .doc = "Time of the first statement."),
+    DLAB_FIELD(dlab_attempt_row, end, MOMENT, .doc = "Time of the commit or abort."),
+    DLAB_FIELD(dlab_attempt_row, outcome, .choices = DLAB_NAMES(DB_ENDS), .doc = "How the attempt ended."),
+    DLAB_FIELD(dlab_attempt_row, reads, DLAB_COUNTED, .doc = "Rows read."),
+    DLAB_FIELD(dlab_attempt_row, writes, DLAB_COUNTED, .doc = "Rows written."),
+    DLAB_END,
+};
+
+#define ANOMALY_NAME(name, code, text) #name,
+static const dlab_field interleaving_columns[] = {
+    DLAB_FIELD(dlab_interleaving_row, order, .doc = "The transaction that takes each step, as digits."),
+    DLAB_FIELD(dlab_interleaving_row, conflict_serializable,
+               .doc = "Whether this order is conflict-serializable as it stands."),
+    DLAB_FIELD(dlab_interleaving_row, committed, DLAB_COUNTED, .doc = "Transactions that committed."),
+    DLAB_FIELD(dlab_interleaving_row, aborts, DLAB_COUNTED, .doc = "Transactions that the database aborted."),
+    DLAB_FIELD(dlab_interleaving_row, waits, DLAB_COUNTED, .doc = "Transactions that waited for a lock."),
+    DLAB_FIELD(dlab_interleaving_row, anomalies,
+               .choices = (const char *const[]){ ENGINE_ANOMALIES(ANOMALY_NAME) "other", NULL },
+               .doc = "Classes of the anomalies in its history."),
+    DLAB_END,
+};
+
+const dlab_table dlab_engine_tables[] = {
+    { .name = "history",
+      .doc = "The steps of all attempts, a row for each version. Of many interleavings: the first with an "
+             "anomaly, or else the last.",
+      .columns = step_columns,
+      .row_size = sizeof(dlab_step_row) },
+    { .name = "attempts",
+      .doc = "The attempts of that history, and why they ended.",
+      .columns = attempt_columns,
+      .row_size = sizeof(dlab_attempt_row) },
+    { .name = "interleavings",
+      .doc = "What happened in each order of the steps of the script.",
+      .columns = interleaving_columns,
+      .row_size = sizeof(dlab_interleaving_row) },
+    DLAB_END,
+};

@@ -1,0 +1,254 @@
+/* What does an isolation level cost, and what does it let through? Clients run transactions on a database
+ * with one of nine kinds of concurrency control, or a short script is run in every interleaving. The
+ * isolation checker then judges the history.
+ *
+ * The database is described in database.h, the times in clients.c, the scripts in script.c. The closed form
+ * for waits follows Gray and Reuter, Transaction Processing (1993), section 7.11. */
+#include <stdio.h>
+
+#include <distlab/real.h>
+#include <distlab/setup.h>
+
+#include "models/transactions/engine/engine.h"
+
+#define SMALL " transaction_count=200 concurrency=8 keys=50 reps=3"
+#define BUGS(X)                                                                                              \
+    X(NONE, "none", "The database as it should be.", NULL, NULL)                                             \
+    X(DIRTY_READ_LEAK, "dirty_read_leak", "Reads return versions that are not committed yet.", "isolation",  \
+      "isolation=read_committed" SMALL)                                                                      \
+    X(NO_FIRST_COMMITTER_CHECK, "no_first_committer_check",                                                  \
+      "A transaction may write a row that has changed since its snapshot.", "isolation",                     \
+      "isolation=snapshot" SMALL)                                                                            \
+    X(PHANTOM_UNPROTECTED, "phantom_unprotected", "A range read protects only the rows that it finds.",      \
+      "isolation", "isolation=two_phase_locking scan_fraction=1 zipf=0 modify_fraction=0" SMALL)             \
+    X(LOCKS_RELEASED_EARLY, "locks_released_early", "A read releases its lock at once, not at the commit.",  \
+      "isolation", "isolation=two_phase_locking" SMALL)                                                      \
+    X(SNAPSHOT_PER_STATEMENT, "snapshot_per_statement", "Each statement takes a new snapshot.", "isolation", \
+      "isolation=snapshot" SMALL)
+
+DLAB_DEFINE_BUGS(BUGS);
+
+#define ORDERS(X) X(ORDER_ALL, "all") X(ORDER_WRITTEN, "written")
+enum { ORDERS(DLAB_CODE) };
+
+typedef struct params {
+    dlab_db_params db;
+    dlab_engine_workload workload;
+    bool check_history;
+    dlab_phrase script;
+    int32_t interleave, bug;
+} params;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, db, dlab_db_fields),
+    DLAB_GROUP(params, workload, dlab_engine_workload_fields),
+    DLAB_FIELD(params, check_history, .dflt = 1, .group = "Checks and scripts",
+               .doc = "Check the history of the workload for anomalies. That of a script is always checked."),
+    DLAB_FIELD(params, script, .optional = true,
+               .doc =
+                   "Transactions to run instead of the workload, such as 'r1[x] r2[x] w1[x] w2[x]'. r reads, "
+                   "w writes, u reads for update, r1[a..c] selects the written rows of a range, c1 commits "
+                   "and a1 aborts. Without c or a, a transaction commits with its last step."),
+    DLAB_FIELD(params, interleave, .choices = DLAB_NAMES(ORDERS),
+               .doc =
+                   "Orders in which the steps of the script are run. all: every order that keeps the steps "
+                   "of each transaction in sequence; written: only the one given."),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+typedef struct metrics {
+    dlab_engine_metrics engine;
+} metrics;
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, engine, dlab_engine_metric_fields),
+    DLAB_END,
+};
+
+static int run_workload(const params *p, dlab_db *db, dlab_engine_metrics *m)
+{
+    const dlab_engine_workload *w = &p->workload;
+    const dlab_engine_ranges ranges = { .block = w->scan_fraction > 0 ? (uint32_t)w->scan_keys : 0 };
+    uint32_t found;
+    if (dlab_engine_run_clients(db, w, m) || dlab_engine_emit(db, ranges)) return db->ctx->err.code;
+    dlab_engine_count(db, m);
+    if (p->check_history) return dlab_engine_judge(db, ranges, m, &found);
+#define X(name, code, doc) m->name = NAN;
+    ENGINE_ANOMALIES(X)
+#undef X
+    m->anomalies = NAN;
+    return DLAB_OK;
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    dlab_engine_metrics *m = &((metrics *)metrics_)->engine;
+    dlab_db db = { .p = &p->db,
+                   .ctx = ctx,
+                   .bugs = { .leaks_dirty_reads = p->bug == BUG_DIRTY_READ_LEAK,
+                             .skips_write_check = p->bug == BUG_NO_FIRST_COMMITTER_CHECK,
+                             .ignores_phantoms = p->bug == BUG_PHANTOM_UNPROTECTED,
+                             .unlocks_reads = p->bug == BUG_LOCKS_RELEASED_EARLY,
+                             .snapshot_per_statement = p->bug == BUG_SNAPSHOT_PER_STATEMENT } };
+    dlab_script script;
+    if (p->script.count == 0) (void)run_workload(p, &db, m);
+    else if (!dlab_script_read(dlab_phrase_text(ctx->pool, p->script), &script, &ctx->err))
+        (void)dlab_engine_run_script(&db, &script, p->interleave == ORDER_ALL, m);
+    dlab_db_close(&db);
+    return ctx->err.code;
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    const params *p = params_;
+    dlab_script script;
+    if (p->db.deadlock == DB_TIMEOUT && isinf(p->db.lock_timeout))
+        return dlab_fail(err, DLAB_EINVAL, "deadlock = timeout needs a lock_timeout, or deadlocks never end");
+    if (p->db.isolation == DB_SSI && p->db.write_conflict == DB_OVERWRITE)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "isolation = ssi needs write_conflict = first_updater or first_committer");
+    if (p->workload.hot_keys > p->workload.keys)
+        return dlab_fail(err, DLAB_EINVAL, "hot_keys = %lld must be at most keys = %lld",
+                         (long long)p->workload.hot_keys, (long long)p->workload.keys);
+    if (p->script.count == 0) return DLAB_OK;
+    if (dlab_script_read(dlab_phrase_text(pool, p->script), &script, err)) return err->code;
+    if (p->interleave == ORDER_ALL && script.orders > SCRIPT_ORDERS)
+        return dlab_fail(err, DLAB_ERANGE,
+                         "script has %.3g interleavings, and at most %d can be run: shorten it, or set "
+                         "interleave = written",
+                         script.orders, SCRIPT_ORDERS);
+    return DLAB_OK;
+}
+
+static const char *unused_setting(const params *all)
+{
+    const dlab_db_params *p = &all->db;
+    const bool snapshots = dlab_db_reads_snapshots(p);
+    const bool locks = p->isolation != DB_NO_CONTROL && !dlab_db_defers_writes(p);
+    if (!snapshots && p->write_conflict != DB_FIRST_UPDATER)
+        return "write_conflict has no effect unless isolation is snapshot or ssi";
+    if (!snapshots && p->page_rows > 1 && p->shards == 1)
+        return "on one shard, page_rows has no effect unless isolation is snapshot or ssi";
+    if (p->deadlock != DB_DETECT && (!locks || p->isolation == DB_TIMESTAMP_ORDER))
+        return "deadlock has no effect, because this kind of concurrency control has no deadlocks";
+    if (p->deadlock != DB_DETECT && p->deadlock_timeout > 0)
+        return "deadlock_timeout has no effect unless deadlock = detect";
+    if (p->timestamps != DB_CENTRAL && !snapshots && p->isolation != DB_TIMESTAMP_ORDER)
+        return "timestamps has no effect unless isolation is snapshot, ssi or timestamp_order";
+    if (p->timestamps == DB_CENTRAL && (p->skew > 0 || p->drift > 0 || p->jump != 0))
+        return "skew, drift and jump have no effect unless timestamps is clock or hybrid";
+    if (isfinite(p->uncertainty) && (p->timestamps != DB_HYBRID || !snapshots))
+        return "uncertainty has no effect unless timestamps = hybrid and isolation is snapshot or ssi";
+    if (all->workload.for_update && !locks) return "for_update has no effect, because no locks are taken";
+    if (all->script.count > 0 && p->jump != 0) return "jump has no effect on a script";
+    if (all->script.count == 0 && all->interleave != ORDER_ALL)
+        return "interleave has no effect without a script";
+    return NULL;
+}
+
+/* Has the user changed a setting of the workload that this run does not look at? */
+static bool is_idle(const params *p, const dlab_field *f)
+{
+    const dlab_engine_workload *w = &p->workload;
+    if (f->type == DLAB_DISTRIBUTION || dlab_field_number(f, w) == f->dflt) return false;
+    if (p->script.count > 0) return true;
+    if (f->offset == offsetof(dlab_engine_workload, scan_keys)) return w->scan_fraction == 0;
+    if (f->offset == offsetof(dlab_engine_workload, hot_keys)) return w->hot_fraction == 0;
+    return w->long_fraction == 0 && (f->offset == offsetof(dlab_engine_workload, long_ops) ||
+                                     f->offset == offsetof(dlab_engine_workload, long_read_fraction));
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const params *p = params_;
+    const char *unused = unused_setting(p);
+    (void)pool;
+    for (const dlab_field *f = dlab_engine_workload_fields; f->name != NULL; f++)
+        if (is_idle(p, f))
+            return snprintf(text, size, "%s has no effect %s", f->name,
+                            p->script.count > 0 ? "on a script" : "while its share of the workload is 0") > 0;
+    return unused != NULL && snprintf(text, size, "%s", unused) > 0;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const dlab_engine_workload *w = &p->workload;
+    dlab_script script;
+    dlab_error err = { 0 };
+    if (p->script.count > 0 && !dlab_script_read(dlab_phrase_text(pool, p->script), &script, &err))
+        return (p->interleave == ORDER_ALL ? script.orders : 1) * (20 + 4 * script.count);
+    const double ops = (1 - w->long_fraction) * (double)w->ops + w->long_fraction * (double)w->long_ops;
+    return (double)w->transaction_count * ops * (6 + w->scan_fraction * (double)w->scan_keys);
+}
+
+static const char *const theory_columns[] = { "latency_mean", "wait_fraction", "anomalies", NULL };
+
+/* The chance that an attempt waits while conflicts are rare. Another client holds its j-th lock for the rest
+ * of its statements and its commit, about ops / 2 locks on average: hence ops^2 / (2 keys) for each. */
+static double rare_waits(const params *p, double service, double fsync, double think)
+{
+    const dlab_engine_workload *w = &p->workload;
+    const double k = (double)w->ops;
+    const double held = (service * k * (k + 1) / 2 + fsync * k) / (service * k + fsync + think);
+    const double waits = k * (double)(w->concurrency - 1) * held / (double)w->keys;
+    return waits <= 0.05 && w->transaction_count >= 100 * w->concurrency ? -expm1(-waits) : NAN;
+}
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    const dlab_engine_workload *w = &p->workload;
+    const bool clocks_differ = p->db.isolation == DB_SSI && p->db.timestamps == DB_CLOCK && p->db.shards > 1;
+    values[0] = values[1] = NAN;
+    values[2] = p->db.isolation >= DB_SSI && !clocks_differ && p->check_history ? 0 : NAN;
+    dlab_explain_nan(ctx, "anomalies",
+                     "check_history and a serializable level that does not depend on clocks");
+    if (!dlab_assume(ctx,
+                     p->script.count == 0 && p->db.shards <= 1 && w->workers == 0 && w->long_fraction == 0,
+                     NULL, "one shard, and no script, long transactions or limit on workers"))
+        return DLAB_OK;
+    dlab_explain_nan(
+        ctx, "latency",
+        "transactions that never wait or abort: one client, only reads, or no concurrency control");
+    dlab_explain_nan(ctx, "wait_fraction",
+                     "two-phase locking with deadlock detection, only writes to equally popular keys, "
+                     "exponential service, rare conflicts and 100 transactions for each client");
+
+    const double service = dlab_distribution_mean(&w->service, ctx->pool), k = (double)w->ops;
+    const double fsync = dlab_distribution_mean(&w->fsync, ctx->pool);
+    if (p->db.isolation == DB_NO_CONTROL || w->concurrency == 1 ||
+        (w->read_fraction == 1 && p->db.isolation != DB_TIMESTAMP_ORDER))
+        values[0] = k * service * (1 + (1 - w->read_fraction) * w->modify_fraction) +
+                    fsync * (1 - dlab_pow(w->read_fraction, k));
+    if (p->db.isolation == DB_TWO_PHASE_LOCKING && p->db.deadlock == DB_DETECT && w->read_fraction == 0 &&
+        w->modify_fraction == 0 && w->zipf == 0 && w->hot_fraction == 0 &&
+        w->service.kind == DLAB_DIST_EXPONENTIAL)
+        values[1] = rare_waits(p, service, fsync, dlab_distribution_mean(&w->think_time, ctx->pool));
+    return DLAB_OK;
+}
+
+const dlab_model dlab_transactions_engine = {
+    DLAB_DESCRIPTOR,
+    .name = "transactions.engine",
+    .headline = "x=concurrency y=throughput isolation=two_phase_locking",
+    .title = "Isolation levels and concurrency control",
+    .doc = "Clients run transactions on a database with one or several shards, which keeps them apart by "
+           "locks, snapshots, validation or timestamps. The model measures throughput, waits and aborts, and "
+           "the isolation checker counts the anomalies in the history. A short script of transactions can be "
+           "run instead, in every interleaving.",
+    .leaves_out =
+        "crashes, replication, deletes and indexes. A commit becomes visible on all shards at once, "
+        "central timestamps and deadlock detection cost no messages, and ssi aborts only at the commit",
+    .source = "Berenson et al., A Critique of ANSI SQL Isolation Levels (SIGMOD 1995); Ports and Grittner, "
+              "Serializable Snapshot Isolation in PostgreSQL (VLDB 2012); Bernstein, Hadzilacos and Goodman, "
+              "Concurrency Control and Recovery in Database Systems (1987); Kleppmann, Hermitage (2014)",
+    .outputs = dlab_engine_tables,
+    .bugs = bugs,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    DLAB_THEORY,
+};

@@ -1,0 +1,166 @@
+/* Does a workflow of local transactions end with all of its effects or none, and who notices if it does not?
+ * Sagas are orchestrated or choreographed, share rows, and meet lost messages and crashes.
+ *
+ * The assumptions are described in saga.h, the rules in rules.c, the closed forms in
+ * theory.c. */
+#include <stdio.h>
+
+#include "models/transactions/saga/saga.h"
+
+#define BUGS(X)                                                                                            \
+    X(NONE, "none", "The saga as it should be.", NULL, NULL)                                               \
+    X(FORWARD_ORDER, "compensate_in_forward_order",                                                        \
+      "Compensations run in the order of the steps, not in reverse.", "right_balance",                     \
+      "services=1 update=overwrite step_failure=0.2 sagas=100 reps=3")                                     \
+    X(NOT_IDEMPOTENT, "compensation_not_idempotent", "A compensation that is requested twice runs twice.", \
+      "all_or_none", "duplicate=0.2 step_failure=0.2 sagas=100 reps=3")                                    \
+    X(TIMER_NOT_DURABLE, "timer_not_durable",                                                              \
+      "The orchestrator does not set its timers again after a restart.", "saga_ends",                      \
+      "persistence=full step_crash=0.02 sagas=100 reps=3")                                                 \
+    X(UNEXECUTED, "compensate_unexecuted_step",                                                            \
+      "A step that was refused or never arrived is compensated as if it had run.", "all_or_none",          \
+      "step_failure=0.2 sagas=100 reps=3")
+
+DLAB_DEFINE_BUGS(BUGS);
+
+typedef struct params {
+    dlab_saga_params saga;
+    int32_t bug;
+} params;
+
+static const dlab_field param_fields[] = {
+    DLAB_GROUP(params, saga, dlab_saga_fields),
+    DLAB_BUG_FIELD,
+    DLAB_END,
+};
+
+typedef struct metrics {
+    dlab_saga_metrics saga;
+} metrics;
+
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, saga, dlab_saga_metric_fields),
+    DLAB_END,
+};
+
+static dlab_saga_bugs planted(const params *p)
+{
+    return (dlab_saga_bugs){ .forward_order = p->bug == BUG_FORWARD_ORDER,
+                             .undoes_twice = p->bug == BUG_NOT_IDEMPOTENT,
+                             .forgets_timers = p->bug == BUG_TIMER_NOT_DURABLE,
+                             .undoes_unexecuted = p->bug == BUG_UNEXECUTED };
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    return dlab_saga_run(&p->saga, planted(p), &((metrics *)metrics_)->saga, ctx);
+}
+
+static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
+{
+    return dlab_saga_check(&((const params *)params_)->saga, pool, err);
+}
+
+static const char *unused_setting(const dlab_saga_params *p)
+{
+    if (p->style == SAGA_ORCHESTRATION && (isfinite(p->watchdog) || p->cycle > 0))
+        return "watchdog and cycle have no effect unless style = choreography";
+    if (p->style == SAGA_CHOREOGRAPHY &&
+        (p->crash_rate > 0 || isfinite(p->crash_at) || p->step_crash > 0 || p->persistence != SAGA_STEP_LOG))
+        return "crash_rate, crash_at, step_crash and persistence have no effect unless style = orchestration";
+    if (p->style == SAGA_CHOREOGRAPHY && isfinite(p->timeout) && p->timeout != SAGA_TIMEOUT)
+        return "timeout has no effect unless style = orchestration: a choreography has a watchdog";
+    if (p->notify != SAGA_POLL && p->notify != SAGA_BOTH && p->poll_interval != SAGA_POLL_INTERVAL)
+        return "poll_interval has no effect unless notify = poll or both";
+    if (p->cycle == 0 && p->cycle_probability < 1) return "cycle_probability has no effect without a cycle";
+    if (p->notify < SAGA_CALLBACK && (p->callback_loss > 0 || p->callback_retries > 0))
+        return "callback_loss and callback_retries have no effect unless notify = callback or both";
+    if (p->keys == 0 && p->isolation != SAGA_UNGUARDED)
+        return "isolation has no effect while each saga has its own key: set keys";
+    return NULL;
+}
+
+static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+{
+    const dlab_saga_params *p = &((const params *)params_)->saga;
+    double load = 0, reached = 1;
+    for (uint32_t k = 0; k < dlab_saga_steps(p); k++) {
+        const dlab_saga_step step = dlab_saga_step_of(p, pool, k);
+        load += p->arrival_rate * reached * dlab_distribution_mean(&step.step_time, pool);
+        if (p->pivot == 0 || k < p->pivot) reached *= 1 - step.step_failure;
+    }
+    if (p->workers > 0 && load >= (double)p->workers)
+        return snprintf(
+                   text, size,
+                   "the steps keep at least %.4g workers busy, so the queue grows as long as sagas arrive: "
+                   "raise workers",
+                   load) > 0;
+    return unused_setting(p) != NULL && snprintf(text, size, "%s", unused_setting(p)) > 0;
+}
+
+static double steps(const void *params_, const dlab_pool *pool)
+{
+    const dlab_saga_params *p = &((const params *)params_)->saga;
+    double each = 2, time = 0;
+    for (uint32_t k = 0; k < dlab_saga_steps(p); k++) {
+        const dlab_saga_step step = dlab_saga_step_of(p, pool, k);
+        time += dlab_distribution_mean(&step.step_time, pool);
+        each += 3;
+    }
+    if (p->notify == SAGA_POLL || p->notify == SAGA_BOTH)
+        each += fmin(time, p->caller_timeout) / p->poll_interval;
+    if (p->style == SAGA_CHOREOGRAPHY && p->cycle > 0)
+        each = fmin(each / (1 - p->cycle_probability), each + 2 * (double)p->event_limit);
+    return each * (double)p->sagas;
+}
+
+static const char *const theory_columns[] = { SAGA_LAWS, NULL };
+
+static int theory(const void *params_, double *values, dlab_ctx *ctx)
+{
+    return dlab_saga_law(&((const params *)params_)->saga, values, ctx);
+}
+
+static int target(const void *params_, struct dlab_target *out, dlab_arena *arena, dlab_error *err)
+{
+    const params *p = params_;
+    return dlab_saga_target(&p->saga, planted(p), out, arena, err);
+}
+
+static const dlab_recipe recipes[] = {
+    { "compensate_in_forward_order", "services=1 update=overwrite" },
+    { "compensation_not_idempotent", "crashes=0" },
+    { "timer_not_durable", "persistence=full" },
+    { "compensate_unexecuted_step", "crashes=0" },
+    { NULL, NULL },
+};
+
+const dlab_model dlab_transactions_saga = {
+    DLAB_DESCRIPTOR,
+    DLAB_THEORY,
+    .name = "transactions.saga",
+    .headline = "x=steps y=compensated_fraction",
+    .title = "Sagas and asynchronous workflows",
+    .doc =
+        "A saga runs its steps one after another, and compensates them if one is refused. An orchestrator "
+        "with a log drives it, or services react to each other's events. Messages are lost and duplicated, "
+        "compensations fail, sagas read each other's writes, and callers poll or wait for a callback. To try "
+        "all crash points, enumerate one saga with step_crash and fault_limit; to try all interleavings, "
+        "search its schedules. In `faults`, node 0 is the orchestrator or watchdog, and the services follow. "
+        "A crashed service loses its commands, but gets the events of a choreography after its restart.",
+    .leaves_out = "parallel branches, a service that loses its data, two orchestrators at once, and the time "
+                  "it takes to "
+                  "release a semantic lock",
+    .source =
+        "Garcia-Molina and Salem, Sagas (SIGMOD 1987); Richardson, Microservices Patterns (2018), chapter 4",
+    .outputs = dlab_saga_tables,
+    .bugs = bugs,
+    .trace = &dlab_saga_schema,
+    .check = check,
+    .warn = warn,
+    .steps = steps,
+    .target = target,
+    .small = "sagas=1 steps=3 retries=1 compensation_retries=1 loss=0.01 duplicates=1 crashes=1 timeouts=2",
+    .recipes = recipes,
+};

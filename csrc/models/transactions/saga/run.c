@@ -1,0 +1,406 @@
+/* The simulation around the rules: arrivals, the network, workers, timers and crashes of the orchestrator.
+ *
+ * While the orchestrator is down, new sagas wait for it. Replies to it are lost, unless it has a full log,
+ * which includes a durable inbox. A reply that it has taken but not logged when it crashes is always lost. */
+#include "models/transactions/saga/internal.h"
+
+/* An event carries a message and its sender in `a`, and the number of the message in the trace in `b`. */
+static uint64_t pack(saga_message m, uint32_t from)
+{
+    return (uint64_t)from << 32 | (uint32_t)m.round << 16 | (uint32_t)m.step << 8 | m.kind;
+}
+static saga_message unpack(uint64_t a)
+{
+    return (saga_message){ (uint8_t)a, (uint8_t)(a >> 8), (uint16_t)(a >> 16) };
+}
+static uint32_t receiver(const engine *e, saga_message m)
+{
+    return m.kind <= SAGA_UNDO ? node_of(e, m.step) : CENTRE;
+}
+
+static bool flip(engine *e, unsigned coin, double probability)
+{
+    return dlab_coin(e->ctx->chooser, &e->coins, dlab_coin_name(DLAB_COIN_OWN + coin, e->tosses++),
+                     probability);
+}
+
+bool dlab_saga_fault(engine *e, unsigned coin, double probability)
+{
+    if (probability <= 0 || e->faults == e->p->fault_limit || !flip(e, coin, probability)) return false;
+    e->faults++;
+    return true;
+}
+
+static bool toss(void *arg, unsigned coin, uint32_t step)
+{
+    engine *e = arg;
+    if (coin == COIN_FAIL) return dlab_saga_fault(e, coin, e->plan[step].step_failure);
+    if (coin == COIN_CYCLE) return flip(e, coin, e->p->cycle_probability);
+    return flip(e, coin,
+                coin == COIN_REFUSE ? e->plan[step].step_failure : e->plan[step].compensation_failure);
+}
+
+static void mark(engine *e, int32_t type, int64_t label, uint32_t node)
+{
+    dlab_saga_trace(e, (dlab_trace_row){ .type = type, .label = label, .node = node, .peer = -1 });
+}
+
+static int64_t slowed(int64_t wait_ns, double factor)
+{
+    return factor == 1 ? wait_ns : bounded_ns(dlab_seconds(wait_ns) * factor);
+}
+
+static void send(engine *e, uint32_t n, uint32_t from, saga_message m, int64_t wait_ns)
+{
+    job *j = &e->jobs[n];
+    const uint32_t to = receiver(e, m);
+    if (!saga_orchestrated(e->p) && j->sent++ >= e->p->event_limit) {
+        e->m->storms += !j->cut_off;
+        j->cut_off = true;
+        return;
+    }
+    e->m->messages++;
+    e->window_messages++;
+    e->edges[from * (e->services + 1) + to]++;
+    dlab_trace_row row = { 0, DLAB_TRACE_SEND, m.kind, from, to, 0, n, m.step + 1 };
+    row.id = dlab_saga_trace(e, row);
+    const saga_link *link = e->links != NULL ? &e->links[from * (e->services + 1) + to] : NULL;
+    const double passes = link != NULL ? link->passes[m.kind] : 1;
+    if (passes == 0 || (passes < 1 && flip(e, COIN_LOSE, 1 - passes)) ||
+        dlab_saga_fault(e, COIN_LOSE, e->p->loss)) {
+        row.type = DLAB_TRACE_DROP;
+        row.a = passes == 0 ? DLAB_DROP_CUT : DLAB_DROP_LOSS;
+        dlab_saga_trace(e, row);
+        return;
+    }
+    const bool twice = dlab_saga_fault(e, COIN_COPY, e->p->duplicate);
+    row.type = DLAB_TRACE_DUPLICATE;
+    if (twice) dlab_saga_trace(e, row);
+    for (int copy = 0; copy <= twice; copy++) {
+        j->flying++;
+        const int64_t delay_ns =
+            slowed(dlab_sample_wait(&e->delay, &e->times), link != NULL ? link->slow : 1);
+        plan(e, dlab_later(wait_ns, delay_ns), EVENT_DELIVER, n, pack(m, from), (uint64_t)row.id);
+    }
+}
+
+static void disarm(engine *e, job *j)
+{
+    if (j->timer.word != 0) (void)dlab_cancel(&e->scheduler, j->timer);
+    j->timer.word = 0;
+    j->due_ns = -1;
+}
+
+static void arm(engine *e, uint32_t n, int64_t wait_ns)
+{
+    job *j = &e->jobs[n];
+    disarm(e, j);
+    j->due_ns = dlab_later(now(e), wait_ns);
+    j->timer = plan(e, wait_ns, EVENT_TIMER, n, 0, 0);
+}
+
+/* A full log has an entry for the outcome of a step and one for the next command. Returns their time. */
+static int64_t write_log(engine *e, job *j)
+{
+    int64_t wait_ns = 0;
+    disarm(e, j);
+    if (j->crashed_ns >= 0) dlab_histogram_record(&e->m->resume_time, now(e) - j->crashed_ns);
+    j->crashed_ns = -1;
+    e->m->log_writes += e->p->persistence;
+    for (int32_t k = 0; k < e->p->persistence; k++)
+        wait_ns = dlab_later(wait_ns, dlab_sample_wait(&e->fsync, &e->times));
+    return slowed(wait_ns, e->nodes[CENTRE].slow);
+}
+
+static void retire(engine *e, job *j)
+{
+    disarm(e, j);
+    if (j->place == 0) return;
+    const uint32_t last = e->active[--e->active_count];
+    e->active[j->place - 1] = last;
+    e->jobs[last].place = j->place;
+    j->place = 0;
+}
+
+static void plan_crash(engine *e)
+{
+    if (e->p->crash_rate <= 0 || !saga_orchestrated(e->p)) return;
+    const int64_t wait_ns = bounded_ns(dlab_rng_exponential(&e->crashes) / e->p->crash_rate);
+    e->next_crash = plan(e, wait_ns, EVENT_CRASH, 0, 0, 0);
+    e->idle_events++;
+}
+
+void dlab_saga_crash(engine *e, int32_t point, bool planned)
+{
+    if (e->down || dlab_step(e->ctx, e->active_count)) return;
+    if (e->next_crash.word != 0 && dlab_cancel(&e->scheduler, e->next_crash)) e->idle_events--;
+    if (e->m->crashes++ == 0) e->m->crash_point = point;
+    e->m->interrupted += e->active_count;
+    mark(e, DLAB_TRACE_CRASH, 0, CENTRE);
+    for (uint32_t k = 0; k < e->active_count; k++) {
+        job *j = &e->jobs[e->active[k]];
+        const int64_t due_ns = j->due_ns;
+        disarm(e, j);
+        if (e->p->persistence == SAGA_FULL_LOG && !e->bugs.forgets_timers) j->due_ns = due_ns;
+        if (j->crashed_ns < 0) j->crashed_ns = now(e);
+    }
+    const int64_t wait_ns = planned ? 0 : dlab_sample_wait(&e->restart, &e->crashes);
+    e->down = true;
+    e->up_ns = dlab_later(now(e), wait_ns);
+    plan(e, wait_ns, EVENT_RESTART, 0, 0, 0);
+}
+
+/* Apply the rules to an input and carry out what they say. */
+static void handle(engine *e, uint32_t n, saga_message input)
+{
+    const dlab_saga_params *p = e->p;
+    job *j = &e->jobs[n];
+    saga_turn t = {
+        p,    e->bugs, &j->saga, parts_of(e, n),        &e->rows[row_index(e, n, 0)], &e->locks[j->key], n,
+        toss, e,       0,        { { 0, { 0, 0, 0 } } }
+    };
+    const uint32_t from = receiver(e, input);
+    const bool mortal = from == CENTRE && saga_orchestrated(p) && input.kind != SAGA_RECOVER;
+    int64_t wait_ns = 0;
+    bool dies = false, sent = false;
+    dlab_saga_handle(&t, input);
+    for (const saga_output *out = t.outputs; out < t.outputs + t.count; out++) {
+        if (out->what == OUT_SEND) {
+            dies = mortal && dlab_saga_fault(e, COIN_CRASH, p->step_crash);
+            if (!dies) send(e, n, from, out->message, wait_ns);
+            sent = !dies;
+        } else if (out->what == OUT_RETRY) {
+            j->flying++;
+            plan(e, dlab_ns(p->retry_delay), EVENT_DELIVER, n, pack(out->message, from), 0);
+        } else if (out->what == OUT_TIMEOUT)
+            arm(e, n, dlab_ns(saga_orchestrated(p) ? p->timeout : p->watchdog));
+        else if (out->what == OUT_BACKOFF) arm(e, n, dlab_ns(p->retry_delay));
+        else if (out->what == OUT_LOG) wait_ns = write_log(e, j);
+        else {
+            if (out->what == OUT_STOP) retire(e, j);
+            dlab_saga_observe(e, n, *out);
+        }
+    }
+    if (dies) dlab_saga_crash(e, SAGA_BEFORE_SEND, false);
+    else if (mortal && sent && dlab_saga_fault(e, COIN_CRASH, p->step_crash))
+        dlab_saga_crash(e, SAGA_WAITING, false);
+}
+
+static void restart(engine *e)
+{
+    e->down = false;
+    mark(e, DLAB_TRACE_RESTART, ROLE_ORCHESTRATOR, CENTRE);
+    plan_crash(e);
+    for (uint32_t k = e->active_count; k-- > 0 && !dlab_step(e->ctx, 1);) {
+        const uint32_t n = e->active[k];
+        const job *j = &e->jobs[n];
+        const double period = j->saga.backs_off ? e->p->retry_delay : e->p->timeout;
+        if (j->due_ns >= 0) arm(e, n, j->due_ns > now(e) ? j->due_ns - now(e) : spread(e, period));
+        handle(e, n, (saga_message){ SAGA_RECOVER, 0, 0 });
+    }
+}
+
+static void start(engine *e, uint32_t n)
+{
+    if (!e->down && saga_orchestrated(e->p) && dlab_saga_fault(e, COIN_CRASH, e->p->step_crash))
+        dlab_saga_crash(e, SAGA_BEFORE_LOG, false);
+    if (e->down) {
+        plan(e, e->up_ns - now(e), EVENT_START, n, 0, 0);
+        return;
+    }
+    e->active[e->active_count++] = n;
+    e->jobs[n].place = e->active_count;
+    e->jobs[n].moved_ns = now(e);
+    handle(e, n, (saga_message){ SAGA_START, 0, 0 });
+    dlab_saga_caller_begin(e, n);
+}
+
+static void arrive(engine *e)
+{
+    const dlab_saga_params *p = e->p;
+    const uint32_t n = ++e->arrived;
+    e->jobs[n] = (job){ .started_ns = now(e),
+                        .exposed_ns = -1,
+                        .ended_ns = -1,
+                        .known_ns = -1,
+                        .due_ns = -1,
+                        .crashed_ns = -1,
+                        .key = p->keys > 0 ? (uint32_t)dlab_rng_below(&e->arrivals, e->keys) : n - 1 };
+    e->open++;
+    if (n < p->sagas)
+        plan(e, bounded_ns(dlab_rng_exponential(&e->arrivals) / p->arrival_rate), EVENT_ARRIVAL, 0, 0, 0);
+    else e->deadline_ns = now(e) + dlab_ns(p->drain_limit);
+    if (!dlab_saga_holds(e, CENTRE, &(dlab_event){ .kind = EVENT_START, .node = n })) start(e, n);
+}
+
+static void work_on(engine *e, const dlab_event *request)
+{
+    const uint32_t step = unpack(request->a).step;
+    const saga_node *at = &e->nodes[node_of(e, step)];
+    e->busy++;
+    plan(e, slowed(dlab_sample_wait(&e->step_time[step], &e->times), at->slow), EVENT_FINISH, request->node,
+         request->a, at->life);
+}
+
+static void finish(engine *e, const dlab_event *event)
+{
+    const saga_node *at = &e->nodes[node_of(e, unpack(event->a).step)];
+    const bool lost = at->crashes > 0 || at->life != event->b, again = lost && !saga_orchestrated(e->p);
+    e->busy--;
+    e->jobs[event->node].flying -= !again;
+    if (e->head < e->queue.count) work_on(e, (const dlab_event *)(const void *)e->queue.rows + e->head++);
+    if (e->head == e->queue.count) e->head = e->queue.count = 0;
+    if (again) plan(e, 0, EVENT_DELIVER, event->node, event->a, 0);
+    if (!lost) handle(e, event->node, unpack(event->a));
+}
+
+static void deliver(engine *e, const dlab_event *event)
+{
+    const saga_message m = unpack(event->a);
+    const uint32_t n = event->node, from = (uint32_t)(event->a >> 32), to = receiver(e, m);
+    const int64_t id = (int64_t)event->b;
+    const bool lost = to == CENTRE ? e->down : e->nodes[to].crashes > 0;
+    if (lost && to == CENTRE && e->p->persistence == SAGA_FULL_LOG) {
+        plan(e, e->up_ns - now(e), EVENT_DELIVER, n, event->a, event->b);
+        return;
+    }
+    if (lost)
+        dlab_saga_trace(
+            e, (dlab_trace_row){ 0, DLAB_TRACE_DROP, m.kind, from, to, id, DLAB_DROP_DOWN, m.step + 1 });
+    else if (id > 0)
+        dlab_saga_trace(e, (dlab_trace_row){ 0, DLAB_TRACE_DELIVER, m.kind, to, from, id, n, m.step + 1 });
+
+    if (lost || to == CENTRE) {
+        e->jobs[n].flying--;
+        if (lost) return;
+        if (dlab_saga_fault(e, COIN_CRASH, e->p->step_crash)) dlab_saga_crash(e, SAGA_BEFORE_LOG, false);
+        else handle(e, n, m);
+    } else if (e->p->workers == 0 || e->busy < e->p->workers) work_on(e, event);
+    else (void)dlab_buffer_push(&e->queue, e->ctx->arena.memory, event, 1, &e->ctx->err);
+}
+
+static void fire(engine *e, uint32_t n)
+{
+    job *j = &e->jobs[n];
+    j->timer.word = 0;
+    j->due_ns = -1;
+    e->window_timers++;
+    mark(e, DLAB_TRACE_FIRE, j->saga.backs_off, CENTRE);
+    if (!j->saga.backs_off && j->flying > 0) e->m->false_alarms++;
+    else if (!j->saga.backs_off) dlab_histogram_record(&e->m->detection_time, now(e) - j->moved_ns);
+    handle(e, n, (saga_message){ SAGA_TIMER, 0, 0 });
+}
+
+/* Does the event have to wait for its node? */
+static bool waits(engine *e, const dlab_event *event)
+{
+    const uint32_t kind = event->kind;
+    if (e->links == NULL || kind == EVENT_ARRIVAL || kind == EVENT_CRASH || kind == EVENT_OUTAGE ||
+        kind >= EVENT_FAULT)
+        return false;
+    const bool message = kind == EVENT_DELIVER || kind == EVENT_FINISH;
+    return dlab_saga_holds(e, message ? receiver(e, unpack(event->a)) : CENTRE, event);
+}
+
+/* The run ends when nothing but faults is pending, and nothing waits for the end of one. */
+static void simulate(engine *e)
+{
+    dlab_event event;
+    while (!e->ctx->err.code && (e->scheduler.live > e->idle_events || e->held > 0) &&
+           !dlab_step(e->ctx, 1)) {
+        if (!dlab_next(&e->scheduler, e->deadline_ns, &event)) return;
+        if (now(e) >= e->window_ns) dlab_saga_advance(e, now(e));
+        if (waits(e, &event)) continue;
+        switch (event.kind) {
+        case EVENT_ARRIVAL: arrive(e); break;
+        case EVENT_START: start(e, event.node); break;
+        case EVENT_DELIVER: deliver(e, &event); break;
+        case EVENT_FINISH: finish(e, &event); break;
+        case EVENT_TIMER: fire(e, event.node); break;
+        case EVENT_RESTART: restart(e); break;
+        case EVENT_CRASH:
+        case EVENT_OUTAGE:
+            e->idle_events--;
+            dlab_saga_crash(e, SAGA_WAITING, false);
+            break;
+        case EVENT_FAULT:
+        case EVENT_HEAL:
+            e->idle_events--;
+            (void)(event.kind == EVENT_FAULT ? dlab_faults_begin : dlab_faults_end)(&e->outages,
+                                                                                    (size_t)event.a);
+            break;
+        default: dlab_saga_caller_event(e, &event);
+        }
+    }
+}
+
+static int open_sampler(dlab_sampler *sampler, const dlab_distribution *d, dlab_ctx *ctx)
+{
+    return dlab_sampler_init_optional(sampler, d, ctx->pool, &ctx->arena, &ctx->err);
+}
+
+static int open_engine(engine *e)
+{
+    const dlab_saga_params *p = e->p;
+    dlab_ctx *ctx = e->ctx;
+    const size_t sagas = (size_t)p->sagas;
+    e->steps = dlab_saga_steps(p);
+    e->services = dlab_saga_services(p);
+    e->keys = (uint32_t)(p->keys > 0 ? p->keys : p->sagas);
+    if (dlab_step(ctx, (sagas + e->keys) * e->steps / 32)) return ctx->err.code;
+    e->jobs = dlab_alloc(ctx, sagas + 1, sizeof(job));
+    e->active = dlab_alloc(ctx, sagas, sizeof(uint32_t));
+    e->parts = dlab_alloc(ctx, sagas * e->steps, sizeof(saga_part));
+    e->versions = dlab_alloc(ctx, sagas * e->steps + 1, sizeof(version));
+    e->rows = dlab_alloc(ctx, (size_t)e->keys * e->services, sizeof(saga_row));
+    e->tops = dlab_alloc(ctx, (size_t)e->keys * e->services, sizeof(uint32_t));
+    e->locks = dlab_alloc(ctx, e->keys, sizeof(uint32_t));
+    e->edges = dlab_alloc(ctx, (e->services + 1) * (e->services + 1), sizeof(int64_t));
+    for (uint32_t k = 0; k < e->steps && !ctx->err.code; k++) {
+        e->plan[k] = dlab_saga_step_of(p, ctx->pool, k);
+        (void)open_sampler(&e->step_time[k], &e->plan[k].step_time, ctx);
+    }
+    if (ctx->err.code || open_sampler(&e->delay, &p->delay, ctx) || open_sampler(&e->fsync, &p->fsync, ctx) ||
+        open_sampler(&e->restart, &p->restart, ctx))
+        return ctx->err.code;
+    dlab_stream(ctx, &e->arrivals, dlab_purpose_of("transactions.workflow.arrivals"), 0);
+    dlab_stream(ctx, &e->times, dlab_purpose_of("transactions.workflow.times"), 0);
+    dlab_stream(ctx, &e->coins, dlab_purpose_of("transactions.workflow.coins"), 0);
+    dlab_stream(ctx, &e->crashes, dlab_purpose_of("transactions.workflow.crashes"), 0);
+    dlab_stream(ctx, &e->callers, dlab_purpose_of("transactions.workflow.callers"), 0);
+    return DLAB_OK;
+}
+
+int dlab_saga_run(const dlab_saga_params *p, dlab_saga_bugs bugs, dlab_saga_metrics *m, dlab_ctx *ctx)
+{
+    engine e = { .p = p,
+                 .m = m,
+                 .bugs = bugs,
+                 .ctx = ctx,
+                 .deadline_ns = DLAB_TIME_MAX / 2,
+                 .window_ns = dlab_ns(p->progress_interval),
+                 .queue = { .row_size = sizeof(dlab_event) } };
+    if (open_engine(&e)) return ctx->err.code;
+    if (dlab_scheduler_open(&e.scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK &&
+        dlab_saga_open_faults(&e) == DLAB_OK) {
+        const uint32_t centre = saga_orchestrated(p)    ? ROLE_ORCHESTRATOR
+                                : isfinite(p->watchdog) ? ROLE_WATCHDOG
+                                                        : ROLE_CALLER;
+        mark(&e, DLAB_TRACE_START, centre, CENTRE);
+        for (uint32_t k = 1; k <= e.services; k++) mark(&e, DLAB_TRACE_START, ROLE_SERVICE, k);
+        if (p->notify != SAGA_SILENT) mark(&e, DLAB_TRACE_START, ROLE_CALLER, e.services + 1);
+        plan(&e, 0, EVENT_ARRIVAL, 0, 0, 0);
+        plan_crash(&e);
+        if (isfinite(p->crash_at) && saga_orchestrated(p)) {
+            plan(&e, dlab_ns(p->crash_at), EVENT_OUTAGE, 0, 0, 0);
+            e.idle_events++;
+        }
+        simulate(&e);
+    }
+    if (!ctx->err.code) dlab_saga_judge(&e);
+    ctx->fingerprint = e.scheduler.fingerprint;
+    dlab_buffer_free(&e.queue, ctx->arena.memory);
+    for (uint32_t k = 0; k <= e.services; k++) dlab_buffer_free(&e.nodes[k].held, ctx->arena.memory);
+    dlab_scheduler_close(&e.scheduler);
+    return ctx->err.code;
+}

@@ -1,0 +1,102 @@
+/* The watch of a Raft run, which looks only at the server that acted, against one that looks at all servers
+ * after every event: both stand in the same world, whose servers crash, pause and are cut off. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "components/raft/monitor.h"
+#include "raft_small.h"
+#include "stage.h"
+
+enum { MS = 1000000 };
+
+static int strike(void *arg, dlab_world *w, const dlab_event *e)
+{
+    (void)arg;
+    switch (e->a) {
+    case 0: return dlab_world_pause(w, e->node);
+    case 1: return dlab_world_wake(w, e->node);
+    case 2: return dlab_world_crash(w, e->node, DLAB_KEEP_SYNCED);
+    case 3: return dlab_world_restart(w, e->node);
+    default:
+        for (uint32_t to = 0; to < 3; to++) dlab_net_cut(&w->net, e->node, to, e->a == 4 ? 1 : -1);
+        return DLAB_OK;
+    }
+}
+
+static void plan_strikes(stage *s)
+{
+    dlab_rng rng;
+    dlab_rng_open(&rng, s->ctx.key, DLAB_PURPOSE_FAULT, 0);
+    for (int k = 0; k < 10; k++) {
+        const uint64_t kind = 2 * dlab_rng_below(&rng, 3);
+        const uint32_t i = (uint32_t)dlab_rng_below(&rng, 3);
+        const int64_t at = MS * (int64_t)dlab_rng_below(&rng, 6000);
+        assert_int_equal(dlab_world_at(&s->world, at, DLAB_EVENT_MODEL, i, kind, 0), DLAB_OK);
+        assert_int_equal(dlab_world_at(&s->world, at + 600 * MS, DLAB_EVENT_MODEL, i, kind + 1, 0), DLAB_OK);
+    }
+}
+
+static void open_watch(dlab_raft_watch *x, const dlab_raft *raft, dlab_raft_metrics *m, dlab_ctx *ctx)
+{
+    memset(x, 0, sizeof *x);
+    memset(m, 0, sizeof *m);
+    assert_int_equal(dlab_histogram_open(&m->commit_latency, &ctx->arena, &ctx->err), DLAB_OK);
+    assert_int_equal(dlab_histogram_open(&m->downtime, &ctx->arena, &ctx->err), DLAB_OK);
+    assert_int_equal(dlab_raft_watch_open(x, raft, m, ctx), DLAB_OK);
+}
+
+static void assert_same(const dlab_raft_watch *x, const dlab_raft_watch *y)
+{
+    assert_memory_equal(x->last, y->last, sizeof x->last);
+    assert_true(x->leader == y->leader && x->repaired == y->repaired && x->m->leaders == y->m->leaders);
+    assert_true(x->m->two_leaders == y->m->two_leaders && x->outage.server == y->outage.server);
+    assert_true(x->outage.unserved == y->outage.unserved && x->outage.stalled == y->outage.stalled);
+    assert_int_equal(x->m->commit_latency.sum[0], y->m->commit_latency.sum[0]);
+    assert_int_equal(x->m->downtime.sum[0], y->m->downtime.sum[0]);
+}
+
+static void a_look_at_the_actor_sees_all(void **state)
+{
+    int64_t leaders = 0, commits = 0;
+    double rivals = 0;
+    (void)state;
+    for (uint64_t key = 0; key < 20; key++) {
+        dlab_raft raft = small_raft();
+        dlab_raft_watch quick, thorough;
+        dlab_raft_metrics m[2];
+        stage s;
+        raft.clients.think_ns = 40 * MS;
+        raft.clients.retry_ns = 100 * MS;
+        raft.clients.give_up_ns = 500 * MS;
+        dlab_raft_lay_out(&raft);
+        set_stage(&s, dlab_raft_core(&raft), "exponential(2ms)", key);
+        s.setup.trace_table = -1;
+        s.setup.on_event = strike;
+        open_stage(&s);
+        plan_strikes(&s);
+        open_watch(&quick, &raft, &m[0], &s.ctx);
+        open_watch(&thorough, &raft, &m[1], &s.ctx);
+        while (dlab_world_step(&s.world, INT64_C(7000) * MS) == 1) {
+            thorough.settled = false;
+            dlab_raft_watch_leader(&quick, &s.world);
+            dlab_raft_watch_leader(&thorough, &s.world);
+            assert_same(&quick, &thorough);
+        }
+        assert_int_equal(s.ctx.err.code, DLAB_OK);
+        leaders += m[0].leaders;
+        commits += m[0].commit_latency.count;
+        rivals += m[0].two_leaders;
+        close_stage(&s);
+    }
+    assert_true(leaders > 40 && commits > 1000 && rivals > 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = { cmocka_unit_test(a_look_at_the_actor_sees_all) };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

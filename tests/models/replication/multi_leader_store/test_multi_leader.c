@@ -1,0 +1,112 @@
+/* Cells of the multi-leader store: joining obeys the laws of a conflict-free data type, so sites that know
+ * the same writes agree, whatever way these took. Random histories of three sites are joined in every
+ * order. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include <distlab/random.h>
+
+#include "models/replication/multi_leader_store/internal.h"
+
+enum { SITES = 3, HISTORIES = 20000, STEPS = 12 };
+
+typedef struct place { /* a cell with room for its vectors */
+    ml_cell cell;
+    uint32_t vectors[2 * SITES];
+} place;
+
+static dlab_ml store(int32_t resolution, bool bug)
+{
+    dlab_ml c = {
+        .p = { .sites = SITES, .resolution = resolution, .timestamp_step = 1e-6, .site_timeout = 1 },
+        .clients = { .keys = 1 },
+        .bugs = { .keeps_arrival = bug }
+    };
+    (void)dlab_ml_core(&c);
+    return c;
+}
+
+/* Sites write, and hear of each other, at random. Clocks are coarse and off, so timestamps repeat. */
+static void live(const dlab_ml *c, place *sites, dlab_rng *rng)
+{
+    memset(sites, 0, SITES * sizeof *sites);
+    for (uint32_t k = 1; k <= STEPS; k++) {
+        const uint32_t site = (uint32_t)dlab_rng_below(rng, SITES),
+                       other = (uint32_t)dlab_rng_below(rng, SITES);
+        bool conflict;
+        if (dlab_rng_below(rng, 2) == 0)
+            dlab_ml_put(c, &sites[site].cell, site, k, 1000 * (int64_t)dlab_rng_below(rng, 4));
+        else if (site != other) (void)dlab_ml_join(c, &sites[site].cell, &sites[other].cell, &conflict);
+    }
+}
+
+/* The cells at these places, joined one after the other; who wrote last does not matter. */
+static place join(const dlab_ml *c, const place *sites, const int *order, size_t count)
+{
+    place all = sites[order[0]];
+    bool conflict;
+    for (size_t i = 1; i < count; i++) (void)dlab_ml_join(c, &all.cell, &sites[order[i]].cell, &conflict);
+    all.cell.writer = 0;
+    return all;
+}
+
+static int disagreements(int32_t resolution, bool bug)
+{
+    static const int orders[][4] = { { 0, 1, 2, 0 }, { 0, 2, 1, 2 }, { 1, 0, 2, 1 },
+                                     { 1, 2, 0, 0 }, { 2, 0, 1, 2 }, { 2, 1, 0, 1 } };
+    const dlab_ml c = store(resolution, bug);
+    dlab_rng rng;
+    int found = 0;
+    dlab_rng_seed(&rng, 38, 0, 0);
+    for (int n = 0; n < HISTORIES; n++) {
+        place sites[SITES];
+        live(&c, sites, &rng);
+        const place first = join(&c, sites, orders[0], 3);
+        for (size_t k = 0; k < sizeof orders / sizeof orders[0]; k++) {
+            const place once = join(&c, sites, orders[k], 3), again = join(&c, sites, orders[k], 4);
+            found += memcmp(&first, &once, sizeof once) != 0 || memcmp(&once, &again, sizeof once) != 0;
+        }
+    }
+    return found;
+}
+
+static void joining_is_the_same_in_every_order(void **state)
+{
+    (void)state;
+    for (int32_t resolution = DLAB_ML_LAST_WRITER; resolution <= DLAB_ML_COUNTER; resolution++)
+        assert_int_equal(disagreements(resolution, false), 0);
+    assert_true(disagreements(DLAB_ML_LAST_WRITER, true) > 1000);
+}
+
+/* Each write is somewhere: in the counter, or replaced by one that knew it. */
+static void a_write_replaces_only_what_its_site_knew(void **state)
+{
+    const dlab_ml c = store(DLAB_ML_SIBLINGS, false);
+    place sites[SITES] = { 0 };
+    bool conflict;
+    (void)state;
+    dlab_ml_put(&c, &sites[0].cell, 0, 1, 0);
+    dlab_ml_put(&c, &sites[1].cell, 1, 2, 0);
+    assert_int_equal(dlab_ml_join(&c, &sites[2].cell, &sites[0].cell, &conflict), 1);
+    assert_false(conflict);
+    assert_int_equal(dlab_ml_join(&c, &sites[2].cell, &sites[1].cell, &conflict), 1);
+    assert_true(conflict);
+    assert_int_equal(dlab_ml_several(&c, &sites[2].cell), 2);
+    dlab_ml_put(&c, &sites[2].cell, 2, 3, 0);
+    assert_int_equal(dlab_ml_several(&c, &sites[2].cell), 1);
+    assert_int_equal(dlab_ml_join(&c, &sites[0].cell, &sites[2].cell, &conflict), 2);
+    assert_false(conflict);
+    assert_int_equal(dlab_ml_visible(&c, &sites[0].cell), 3);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = { cmocka_unit_test(joining_is_the_same_in_every_order),
+                                        cmocka_unit_test(a_write_replaces_only_what_its_site_knew) };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,58 @@
+"""The code and the settings in docs/services.md work, and do what the page says."""
+
+import json
+import re
+import shlex
+from pathlib import Path
+
+import pytest
+
+import distlab as dl
+from distlab import cli
+
+PAGE = (Path(__file__).parents[4] / "docs/services.md").read_text()
+SETTINGS = {
+    name.strip("`"): dict(pair.split("=") for pair in text.split())
+    for name, text in re.findall(r"^\| ([^|]+) \|(?:[^|\n]+\|)? `(\w+=[^`]+)` \|", PAGE, re.MULTILINE)
+}
+
+
+def test_the_code_runs(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    scope = {}
+    for kind, code in re.findall(r"^```(\w+)\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL):
+        if kind == "python":
+            exec(code, scope)  # noqa: S102 - the page is ours
+        else:
+            assert not any(cli.main(shlex.split(line)[3:]) for line in code.splitlines())
+    assert (scope["storm"].recovered, scope["calm"].recovered) == (0, 1)
+    assert len(list(tmp_path.iterdir())) == 5
+
+
+@pytest.mark.parametrize("name", ["cascade", "retry_storm", "gray_replica", "thundering_herd"])
+def test_the_remedy_helps(name):
+    before, after = (dl.run("services.graph", **dl.preset(name, **how)) for how in ({}, SETTINGS[name]))
+    assert 1 - after.success_ratio < (1 - before.success_ratio) / 2
+
+
+def test_the_command_line_has_the_presets_of_python(capsys):
+    def printed(command, *words):
+        line = [command, "services.graph", "--preset", "thundering_herd", "--format", "json", *words]
+        assert cli.main(line) == 0
+        return json.loads(capsys.readouterr().out)
+
+    run = dl.run("services.graph", **dl.preset("thundering_herd", jitter="full"))
+    assert printed("run", "--jitter", "full")["metrics"]["latency_mean"] == run.latency_mean
+    sweep = dl.sweep("services.graph", **dl.preset("thundering_herd", crowd=[10, 2000]), reps=2)
+    points = printed("sweep", "crowd=10,2000", "--reps", "2", "--columns", "success_ratio")["points"]
+    assert [point["success_ratio"] for point in points] == list(sweep.mean("success_ratio"))
+
+
+def test_the_settings_of_real_systems_with_a_service_that_always_fails():
+    failing = {"jobs": 200, "warmup_fraction": 0, "error_probability": 1, "arrival_rate": 0.2, "replicas": 4}
+    runs = {name: dl.run("services.graph", **failing | settings) for name, settings in SETTINGS.items()}
+    retries = {name: round(200 * (run.attempts_per_request - 1)) for name, run in runs.items()}
+    assert len(runs) == 18
+    assert (retries["AWS SDK, standard mode"], retries["Envoy retry budget"]) == (35, 400)
+    assert runs["Polly"].refused == runs["Envoy circuit breakers"].refused == 0 < runs["resilience4j"].refused
+    assert runs["Envoy outlier detection"].ejections == 0

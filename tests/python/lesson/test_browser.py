@@ -1,0 +1,497 @@
+"""A real browser on a real JupyterLab: what a reader does with mouse and keys, and what is left without.
+
+One server and one headless Chromium. A slider of ``dl.explore`` is moved by arrow keys, an hour-long cell is
+interrupted, the notebook is exported and opened with no network, and every ready lesson is run and touched.
+Clocks decide nothing but the one promise about interrupts, which takes the best of five attempts.
+"""
+
+import base64
+import importlib.util
+import json
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import time
+import tomllib
+import urllib.request
+import warnings
+from pathlib import Path
+
+import nbformat
+import pytest
+
+import distlab as dl
+
+ROOT = Path(__file__).resolve().parents[3]
+FLAGS = """--headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking
+--disable-component-update --disable-sync --disable-dev-shm-usage --window-size=1500,1000"""
+STRICT = os.environ.get("DISTLAB_STRICT") == "1"
+LESSONS_MOST = 12  # CI has half an hour for ever; DISTLAB_BROWSER=all opens every ready lesson
+EXPLORE = [
+    "import distlab as dl",
+    'e = dl.explore("queueing.station", x="servers", jobs=2000, points=5)\ne',
+    'print("AT", e.value["arrival_rate"], e.result.points)',
+]
+PARTS = 4  # of the models, a notebook each: the widgets of all of them at once freeze the front end
+EVERY = [
+    "every = [dl.explore(m) for m in models]\nbefore = [e.value for e in every]",
+    'from IPython.display import display\nfor e in every:\n    display(e.box)\nprint("SHOWN", len(every))',
+    'print("MOVED", [(e.model.name, k) for e, v in zip(every, before) for k in v if e.value[k] != v[k]])',
+]
+LONG = [
+    "import distlab as dl",
+    'dl.sweep("queueing.station", jobs=10**9, reps=400, method="events", progress=False)',
+    'print("RIGHT", dl.run("queueing.station", seed=7).latency_mean.hex())',
+]
+NEWS = {"@jupyterlab/apputils-extension:announcements": True}
+SECONDS = 180  # patience of one step; a step that needs it has failed
+INTERRUPT_MS = 500
+IDLE = '.jp-NotebookPanel-toolbar [data-status="idle"]'
+
+pytestmark = [pytest.mark.browser, pytest.mark.timeout(240)]
+
+
+def lessons():
+    """Ready lessons: all, or where there are many some of them, evenly over the curriculum."""
+    every = tomllib.loads((ROOT / "notebooks" / "curriculum.toml").read_text())["lesson"]
+    ready = [lesson["path"] for lesson in every if (ROOT / "notebooks" / lesson["path"]).is_file()]
+    if len(ready) <= LESSONS_MOST or os.environ.get("DISTLAB_BROWSER") == "all":
+        return ready
+    return [ready[k * len(ready) // LESSONS_MOST] for k in range(LESSONS_MOST)]
+
+
+def missing():
+    """What is not installed, and how to get it."""
+    lacking = [
+        name for name in ("selenium", "jupyterlab", "ipywidgets") if not importlib.util.find_spec(name)
+    ]
+    words = [f"pip install 'distlab[test]' ({', '.join(lacking)})"] if lacking else []
+    tools = [name for name in ("chromium", "chromedriver") if not shutil.which(name)]
+    return words + ([f"apt-get install chromium chromium-driver ({', '.join(tools)})"] if tools else [])
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _installed():
+    if missing():
+        text = "the browser test needs: " + "; ".join(missing())
+        if STRICT:
+            pytest.fail(text)
+        pytest.skip("optional: " + text)
+
+
+def notebook(path, cells):
+    node = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(c) for c in cells])
+    node.metadata["kernelspec"] = {"name": "python3", "display_name": "Python 3", "language": "python"}
+    nbformat.write(node, path)
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory):
+    """The served folder: our notebooks and the lessons, as a reader has them."""
+    where = tmp_path_factory.mktemp("lab")
+    shutil.copytree(ROOT / "notebooks", where, dirs_exist_ok=True, ignore=shutil.ignore_patterns(".*"))
+    config = where / ".jupyter" / "config" / "labconfig"
+    config.mkdir(parents=True)
+    (config / "page_config.json").write_text(json.dumps({"disabledExtensions": NEWS}))  # asks in a corner
+    notebook(where / "explore.ipynb", EXPLORE)
+    notebook(where / "long.ipynb", LONG)
+    return where
+
+
+def environment(where):
+    """Lessons as somebody sits before them, but with little work; settings of the user stay out."""
+    kept = {k: v for k, v in os.environ.items() if not k.startswith(("DISTLAB_", "JUPYTER_"))}
+    own = {
+        f"JUPYTER_{word}_DIR": str(where / ".jupyter" / word.lower())
+        for word in ("CONFIG", "RUNTIME", "DATA")
+    }
+    package = str(Path(dl.__file__).resolve().parents[1])
+    return kept | own | {
+        "DISTLAB_FAST": "1", "DISTLAB_LIVE": "1", "PYTHONPATH": package,
+        "IPYTHONDIR": str(where / ".ipython"),
+        "OPENBLAS_NUM_THREADS": "1", "PYDEVD_DISABLE_FILE_VALIDATION": "1",
+    }  # fmt: skip
+
+
+@pytest.fixture(scope="module")
+def lab(folder):
+    """The address of a JupyterLab."""
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        port = probe.getsockname()[1]
+    log = folder / ".lab.log"
+    command = [sys.executable, "-m", "jupyterlab", "--allow-root", "--no-browser", "--ip=127.0.0.1",
+               f"--port={port}", "--IdentityProvider.token=",
+               "--ServerApp.disable_check_xsrf=True", "--LabApp.expose_app_in_browser=True"]  # fmt: skip
+    with log.open("w") as out:
+        server = subprocess.Popen(command, cwd=folder, stdout=out, stderr=out, env=environment(folder))
+    address = f"http://127.0.0.1:{port}"
+    try:
+        for _ in range(5 * SECONDS):
+            try:
+                urllib.request.urlopen(address + "/api/status").close()
+                break
+            except OSError:
+                assert server.poll() is None, log.read_text()[-2000:]
+                time.sleep(0.2)
+        else:
+            pytest.fail(log.read_text()[-2000:])
+        yield address
+    finally:
+        server.terminate()
+        server.wait(20)
+
+
+@pytest.fixture(scope="module")
+def browser():
+    from selenium import webdriver
+
+    options = webdriver.chrome.options.Options()
+    options.binary_location = shutil.which("chromium")
+    for flag in FLAGS.split():
+        options.add_argument(flag)
+    service = webdriver.chrome.service.Service(shutil.which("chromedriver"))
+    driver = webdriver.Chrome(service=service, options=options)
+    yield driver
+    driver.quit()
+
+
+def until(what, seconds=SECONDS, text=""):
+    """The first true value of what(); elements may vanish while they are read."""
+    from selenium.common.exceptions import StaleElementReferenceException
+
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        try:
+            found = what()
+            if found:
+                return found
+        except StaleElementReferenceException:
+            pass
+        time.sleep(0.05)
+    pytest.fail(f"nothing after {seconds} s: {text or what}")
+
+
+def do(driver, name, **arguments):
+    """Execute a command of JupyterLab and wait until it has done what it does."""
+    script = (
+        "const done = arguments[2];"
+        "window.jupyterapp.commands.execute(arguments[0], arguments[1])"
+        ".then(() => done(''), error => done(String(error)))"
+    )
+    wrong = driver.execute_async_script(script, name, arguments)
+    assert not wrong, f"{name}: {wrong}"
+
+
+def opened(driver, address, name):
+    """Open a notebook in the place of the one before, and wait until the page is connected to its kernel."""
+    if not driver.current_url.startswith(address):
+        driver.set_script_timeout(SECONDS)
+        driver.get(f"{address}/lab?reset")
+        until(
+            lambda: driver.execute_script("return window.jupyterapp && jupyterapp.restored.then(() => true)")
+        )
+    if css(driver, ".jp-Notebook"):
+        do(driver, "docmanager:save-all")  # or a dialog would ask
+    do(driver, "application:close-all")
+    for session in sessions(address):
+        gone = urllib.request.Request(f"{address}/api/sessions/{session['id']}", method="DELETE")
+        urllib.request.urlopen(gone).close()
+    do(driver, "docmanager:open", path=name)
+    until(lambda: css(driver, ".jp-Notebook .jp-Cell"), text=f"cells of {name}")
+    until(lambda: connected(address, name), text=f"kernel of {name}")
+    until(lambda: css(driver, IDLE), text=f"kernel of {name}")
+
+
+def sessions(address):
+    with urllib.request.urlopen(address + "/api/sessions") as answer:
+        return json.load(answer)
+
+
+def connected(address, name):
+    kernels = [session["kernel"] for session in sessions(address) if session["path"] == name]
+    return any(k["execution_state"] == "idle" and k["connections"] > 0 for k in kernels)
+
+
+def css(driver, selector):
+    return driver.find_elements("css selector", selector)
+
+
+def one(driver, selector):
+    return until(lambda: css(driver, selector), text=selector)[0]
+
+
+def prompts(driver):
+    return driver.execute_script(
+        "return [...document.querySelectorAll('.jp-CodeCell .jp-InputPrompt')].map(p => p.textContent).join()"
+    )
+
+
+def idle(driver):
+    """Has the kernel had nothing to do for a moment?"""
+    for _ in range(3):
+        if "*" in prompts(driver) or not css(driver, IDLE):
+            return False
+        time.sleep(0.1)
+    return True
+
+
+def move(driver, handle, times=1, key="ARROW_RIGHT"):
+    from selenium.webdriver.common.keys import Keys
+
+    driver.execute_script("arguments[0].scrollIntoView({block: 'center'}); arguments[0].focus()", handle)
+    for _ in range(times):
+        handle.send_keys(getattr(Keys, key))
+
+
+def saved(driver, path):
+    """Save the notebook and read it from the disk."""
+    do(driver, "docmanager:save")
+    return nbformat.read(path, 4)
+
+
+def outputs(node, kind="output_type"):
+    return [o for cell in node.cells for o in cell.get("outputs", ()) if kind in o]
+
+
+def errors(node):
+    """What went wrong in an executed notebook, in its cells and in its widgets."""
+    bad = [f"{o.ename}: {o.evalue}" for o in outputs(node) if o.output_type == "error"]
+    return bad + [o.text for o in outputs(node) if o.get("name") == "stderr"]
+
+
+def number(driver, metric):
+    """The cell beside the name of a metric in the table of an explorer."""
+    return driver.execute_script(
+        "return [...document.querySelectorAll('.dlab-live tr')]"
+        ".filter(r => r.innerText.startsWith(arguments[0])).map(r => r.cells[1].innerText)[0]",
+        metric,
+    )
+
+
+def press(driver, label):
+    until(lambda: [b for b in css(driver, ".dlab-live button") if b.text == label])[0].click()
+
+
+def test_a_slider_moves_the_number_and_the_picture_and_the_page_keeps_it(lab, browser, folder, tmp_path):
+    path = folder / "explore.ipynb"
+    opened(browser, lab, path.name)
+    do(browser, "notebook:run-all-cells")
+    picture, handle = one(browser, ".dlab-live img"), one(browser, ".dlab-live .noUi-handle")
+    first = picture.get_attribute("src")
+    stills = css(browser, '[id^="dlab-still"]')
+    assert stills and not any(still.is_displayed() for still in stills), "the picture is there twice"
+    move(browser, handle, 4)
+    until(lambda: "arrival_rate=82," in one(browser, ".dlab-line").text, text="the line of code")
+    until(lambda: picture.get_attribute("src") != first, text="another picture")
+    press(browser, "Numbers")
+    load = until(lambda: number(browser, "utilisation"), text="the table")
+    assert load.startswith("0.8")
+    move(browser, handle, 20, "ARROW_LEFT")
+    until(lambda: number(browser, "utilisation").startswith("0.7"), text="another number")
+    press(browser, "Curve")
+    until(lambda: "arrival_rate=72," in one(browser, ".dlab-line").text, text="the line of code")
+    run_last(browser)
+    node = saved(browser, path)
+    assert not errors(node) and "AT 72.0 5" in str(outputs(node)[-1])
+    assert "arrival_rate=72," in exported(browser, path, tmp_path)
+
+
+@pytest.mark.parametrize("part", range(PARTS))
+def test_no_control_is_moved_by_being_shown(lab, browser, folder, part):
+    """A front end rounds a value that does not fit its widget, and reports it like a reader's change."""
+    path = folder / f"every_{part}.ipynb"
+    notebook(path, [f"import distlab as dl\nmodels = list(dl.models())[{part}::{PARTS}]", *EVERY])
+    opened(browser, lab, path.name)
+    do(browser, "notebook:run-all-cells")
+    until(lambda: "SHOWN" in text_of(browser), text="the last explorer")
+    # Models are counted in the kernel: this process may have more of them, from other tests.
+    shown = int(re.search(r"SHOWN (\d+)", text_of(browser))[1])
+    until(lambda: len(css(browser, ".dlab-live")) == shown >= 5, text=f"{shown} explorers")
+    until(lambda: idle(browser), text="the front end")
+    run_last(browser)
+    node = saved(browser, path)
+    assert not errors(node) and "MOVED []" in str(outputs(node)[-1])
+
+
+def text_of(driver):
+    """What the cells of a notebook have printed."""
+    return "\n".join(o.text for o in css(driver, ".jp-OutputArea-output pre"))
+
+
+def run_last(driver):
+    """Run the last cell alone."""
+    last = css(driver, ".jp-CodeCell")[-1]
+    driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", last)
+    last.find_element("css selector", ".jp-InputPrompt").click()
+    do(driver, "notebook:run-cell")
+
+
+def exported(driver, path, where, *words):
+    """Write a page, open it with no network, look for its pictures; returns what can be read there."""
+    command = [
+        sys.executable,
+        "-m",
+        "nbconvert",
+        "--to",
+        "html",
+        *words,
+        "--output-dir",
+        str(where),
+        str(path),
+    ]
+    out = subprocess.run(
+        command, env=environment(path.parent), capture_output=True, text=True, timeout=120, check=False
+    )
+    assert out.returncode == 0, out.stderr[-2000:]
+    driver.execute_cdp_cmd("Network.enable", {})
+    offline = {"offline": True, "latency": 0, "downloadThroughput": 0, "uploadThroughput": 0}
+    driver.execute_cdp_cmd("Network.emulateNetworkConditions", offline)
+    try:
+        driver.get((where / path.with_suffix(".html").name).as_uri())
+        images = until(lambda: css(driver, "img"), text="pictures of the page")
+        for image in images:
+            assert image.is_displayed() and int(image.get_attribute("naturalWidth")) >= 400
+        assert not [e for e in css(driver, ".jupyter-widgets") if e.is_displayed()], (
+            "only scripts draw widgets"
+        )
+        return css(driver, "body")[0].text
+    finally:
+        driver.execute_cdp_cmd(
+            "Network.emulateNetworkConditions",
+            offline | {"offline": False, "downloadThroughput": -1, "uploadThroughput": -1},
+        )
+        driver.get("about:blank")
+
+
+def test_a_page_that_nobody_ever_sat_at_has_its_picture(browser, folder, tmp_path):
+    """Executed by nbconvert, which stores the state of widgets that no page without a network can draw."""
+    path = tmp_path / "alone.ipynb"
+    notebook(path, EXPLORE)
+    assert "arrival_rate" not in exported(browser, path, tmp_path, "--execute", "--no-input")
+
+
+WATCH = """
+const cell = document.querySelectorAll('.jp-CodeCell')[1], seen = window.dlab = {};
+const prompt = () => cell.querySelector('.jp-InputPrompt').textContent;
+document.addEventListener('keydown', e => { if (e.key === 'i') seen.pressed = performance.now(); }, true);
+new MutationObserver(() => {
+  if (seen.pressed && !seen.stopped && !prompt().includes('*')) seen.stopped = performance.now();
+}).observe(cell, {subtree: true, childList: true, characterData: true});
+"""
+
+
+def test_a_cell_of_hours_is_interrupted_and_the_next_is_right(lab, browser, folder):
+    """The best of five attempts answers within 500 ms of the second key; each of them ends the cell.
+
+    A machine with more than two busy processes to a core is too crowded for the clock to decide.
+    """
+    from selenium.webdriver.common.action_chains import ActionChains
+    from selenium.webdriver.common.keys import Keys
+
+    path, took = folder / "long.ipynb", []
+    opened(browser, lab, path.name)
+    browser.execute_script(WATCH)
+    cells = css(browser, ".jp-CodeCell")
+    cells[0].find_element("css selector", ".jp-InputPrompt").click()
+    do(browser, "notebook:run-cell")
+    for _ in range(5):
+        browser.execute_script("window.dlab.pressed = window.dlab.stopped = null")
+        cells[1].find_element("css selector", ".jp-InputPrompt").click()
+        ActionChains(browser).key_down(Keys.CONTROL).send_keys(Keys.ENTER).key_up(Keys.CONTROL).perform()
+        until(lambda: "*" in prompts(browser), text="the cell to begin")
+        time.sleep(0.6)
+        assert "*" in prompts(browser), "the cell was over before it was interrupted"
+        ActionChains(browser).send_keys("i", "i").perform()
+        until(lambda: browser.execute_script("return window.dlab.stopped"), text="the interrupt")
+        seen = browser.execute_script("return window.dlab")
+        took.append(seen["stopped"] - seen["pressed"])
+        until(lambda: idle(browser), text="the kernel")
+    run_last(browser)
+    node = saved(browser, path)
+    print(f"interrupt: {', '.join(f'{t:.0f}' for t in took)} ms")
+    assert [o.ename for o in outputs(node) if o.output_type == "error"] == ["KeyboardInterrupt"]
+    right = dl.run("queueing.station", seed=7).latency_mean.hex()
+    assert f"RIGHT {right}" in str(outputs(node)[-1])
+    if os.getloadavg()[0] > 2 * os.cpu_count() and min(took) >= INTERRUPT_MS:
+        warnings.warn(f"interrupts took {took} ms on a crowded machine", stacklevel=1)
+    else:
+        assert min(took) < INTERRUPT_MS, took
+
+
+def test_a_drill_is_played_with_the_mouse(lab, browser, folder):
+    path = folder / "drill.ipynb"
+    notebook(path, ['import distlab as dl\ndl.Drill("partition", seed=3)'])
+    opened(browser, lab, path.name)
+    do(browser, "notebook:run-all-cells")
+
+    def click(xpath):
+        found = until(lambda: browser.find_elements("xpath", xpath), text=xpath)[0]
+        browser.execute_script("arguments[0].scrollIntoView({block: 'center'})", found)
+        found.click()
+
+    def shows(text):
+        until(lambda: text in one(browser, ".jp-OutputArea").text, text=text)
+
+    click("//button[.='Probe']")
+    shows("10 to n5 and 10 from n5 were lost")
+    click("//button[.='Reset port']/..//option[@data-value='n5']")
+    click("//button[.='Reset port']")
+    shows("(2) reset_port n5 at 1:06")
+    click("//button[.='Diagnose and finish']")
+    shows("Choose a cause first.")
+    for option in ("isolated%20node", "n5"):
+        click(f"//button[.='Diagnose and finish']/..//option[@data-value='{option}']")
+    click("//button[.='Diagnose and finish']")
+    until(lambda: css(browser, ".drill .note.good"), text="the report of a right diagnosis")
+    assert not css(browser, ".jp-OutputArea button") and not errors(saved(browser, path))
+
+
+def test_a_checklist_is_printed_on_one_page(browser, tmp_path):
+    browser.get(Path(dl.drill_checklist("partition").save(tmp_path / "list.html")).as_uri())
+    pdf = base64.b64decode(browser.execute_cdp_cmd("Page.printToPDF", {})["data"])
+    assert len(re.findall(rb"/Type /Page\b", pdf)) == 1
+
+
+def guess(driver):
+    """Choose a curve and an interval, and commit."""
+    curve = one(driver, ".widget-toggle-buttons button")
+    driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", curve)
+    curve.click()
+    for field, text in zip(css(driver, ".widget-text input"), "12", strict=False):
+        field.send_keys(text)
+    commit = until(lambda: [b for b in css(driver, ".jupyter-button") if "Commit" in b.text], text="Commit")[
+        0
+    ]
+    commit.click()
+
+
+@pytest.mark.parametrize("name", lessons())
+def test_lesson(lab, browser, folder, name):
+    """As somebody sits before it: every cell runs, a guess opens the rest, its first slider moves."""
+    opened(browser, lab, name)
+    do(browser, "notebook:run-all-cells")
+    until(lambda: idle(browser), text="all cells")
+    assert not css(browser, ".jupyter-widgets .noUi-handle"), "a live figure is open before the guess"
+    guess(browser)
+    handle = one(browser, ".jupyter-widgets .noUi-handle")
+    at = handle.get_attribute("aria-valuetext")
+    move(browser, handle, 1)
+    if handle.get_attribute("aria-valuetext") == at:
+        move(browser, handle, 1, "ARROW_LEFT")
+    assert handle.get_attribute("aria-valuetext") != at
+    until(lambda: idle(browser), text="what the slider asked for")
+    assert not errors(saved(browser, folder / name))
+    for widget in css(browser, ".jupyter-widgets"):
+        assert not re.search(r"Traceback|\b\w+Error:", widget.text)
+
+
+def test_the_extra_draws_its_diagrams(lab, browser, folder):
+    name = "00_start_here/extra_your_own_protocol.ipynb"
+    opened(browser, lab, name)
+    do(browser, "notebook:run-all-cells")
+    until(lambda: idle(browser), text="all cells")
+    assert not errors(saved(browser, folder / name)) and one(browser, "iframe.distlab-diagram")
