@@ -8,7 +8,7 @@
 
 enum { SAID = 16, PREPARED = 24, DECISION = 32, SENT = 34, COMMIT = 1, ABORT = 2, BATCH = 64 };
 
-static uint64_t *table, capacity = 1 << 14, seen, *next, next_count, next_room;
+static uint64_t *table, capacity = 1 << 14, seen, *next, next_count, next_capacity;
 static uint64_t batch[BATCH];
 static unsigned waiting;
 
@@ -43,7 +43,8 @@ static void flush(void)
     for (unsigned i = 0; i < waiting; i++) {
         if (!insert(batch[i])) continue;
         if (++seen * 4 > capacity * 3) grow();
-        if (next_count == next_room) next = realloc(next, (next_room = next_room * 2 + 1024) * sizeof *next);
+        if (next_count == next_capacity)
+            next = realloc(next, (next_capacity = next_capacity * 2 + 1024) * sizeof *next);
         next[next_count++] = batch[i];
     }
     waiting = 0;
@@ -88,7 +89,7 @@ int main(int argc, char **argv)
     while (next_count > 0) {
         uint64_t *now = next, count = next_count;
         next = NULL;
-        next_count = next_room = 0;
+        next_count = next_capacity = 0;
         for (uint64_t i = 0; i < count; i++) expand(now[i], n);
         flush();
         free(now);

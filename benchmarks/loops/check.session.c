@@ -79,7 +79,7 @@ static void hold(operation *x, int rule, bool asked, bool broken)
     x->broken |= (uint16_t)(broken << rule);
 }
 
-static void judge_read(int16_t i, session *c)
+static void check_read(int16_t i, session *c)
 {
     operation *x = &op[i];
     const int16_t w = x->write, key = x->key;
@@ -135,7 +135,7 @@ static void operate(int64_t now, int who, int site, int key, bool writes)
             x->shown[k] = k == site ? now : now + (int64_t)(exponential(&s.random) * 1e8);
     } else {
         for (x->write = s.newest[key]; op[x->write].shown[site] > now;) x->write = op[x->write].earlier;
-        judge_read(i, c);
+        check_read(i, c);
     }
     x->wrote = c->wrote;
     x->read = c->read;
@@ -161,7 +161,7 @@ static int order_writes(int who, int rule)
 }
 
 /* PRAM follows the reads of this session only, causal memory those of all. */
-static void judge_view(int who, int rule)
+static void check_view(int who, int rule)
 {
     memcpy(view, rule == PRAM ? alone : causal, sizeof view);
     for (int from = rule == PRAM ? s.sessions[who].first : order_writes(who, rule); from < ALL;
@@ -190,8 +190,8 @@ static void run(uint64_t seed)
     for (int n = 0; n < SITES * KEYS; n++)
         operate(now + BOUND + 1, CLIENTS + n / KEYS, n / KEYS, n % KEYS, false);
     for (int who = 0; who < SESSIONS; who++) {
-        judge_view(who, PRAM);
-        judge_view(who, MEMORY);
+        check_view(who, PRAM);
+        check_view(who, MEMORY);
     }
     for (int i = 1; i < ALL; i++)
         for (int rule = 0; rule < RULES && op[i].broken != 0; rule++)

@@ -89,7 +89,7 @@ static uint16_t note(uint16_t who, uint16_t key, uint16_t write, bool writes)
 }
 
 /* A read of `got` against what has happened to its key; then the reader knows what the writer knew. */
-static void judge(uint16_t who, uint16_t key, uint16_t got)
+static void check(uint16_t who, uint16_t key, uint16_t got)
 {
     user *u = &s.users[who];
     const written *x = &w[got];
@@ -118,7 +118,7 @@ static uint16_t read_key(uint16_t who, uint16_t key)
     const site *v = &s.at[who % SITES];
     const uint16_t got = v->cells[key], from = w[got].site;
     user *u = &s.users[who];
-    judge(who, key, got);
+    check(who, key, got);
     (void)note(who, key, got, false);
     if (got == 0) return 0;
     bool known = w[got].number <= v->stable[from];

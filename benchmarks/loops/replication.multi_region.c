@@ -55,7 +55,7 @@ typedef struct region {
     bool down, ready;
     uint32_t served, sent, received[REGIONS], round, awaited;
     int64_t lease_until, filled_at;
-    double room;
+    double capacity;
 } region;
 typedef struct user {
     int64_t begun, least, down, again;
@@ -154,14 +154,14 @@ static void take_request(region *g, message m)
 {
     int64_t *cell = &run.cells[m.to][m.key];
     if (m.kind == REQUEST) {
-        g->room += CAPACITY * 1e-9 * (double)(run.now - g->filled_at), g->filled_at = run.now;
-        if (g->room > CAPACITY) g->room = CAPACITY;
-        if (g->room < 1) {
+        g->capacity += CAPACITY * 1e-9 * (double)(run.now - g->filled_at), g->filled_at = run.now;
+        if (g->capacity > CAPACITY) g->capacity = CAPACITY;
+        if (g->capacity < 1) {
             run.overloaded += run.now >= WARMUP;
             answer(m, -1);
             return;
         }
-        g->room--;
+        g->capacity--;
     }
     if (g->ready && g->map.acting != m.to && m.kind == REQUEST) {
         send(m, FORWARDED, m.to, g->map.acting);
@@ -266,7 +266,8 @@ static void deliver(message m)
         if (m.value + 48 * SECOND > g->lease_until) g->lease_until = m.value + 48 * SECOND;
         adopt(m.to, m.map);
         break;
-    case RESTART: *g = (region){ .room = CAPACITY, .filled_at = run.now }, m.kind = BEAT; /* fall through */
+    case RESTART:
+        *g = (region){ .capacity = CAPACITY, .filled_at = run.now }, m.kind = BEAT; /* fall through */
     case BEAT: renew(m.to), post(m, 3 * SECOND); break;
     case ROUTES: /* one user in twenty keeps the old address */
         if (m.user % 20 != 9)
@@ -305,7 +306,7 @@ static double simulate(uint64_t seed)
     run.map = (map){ .version = 1, .since = 1, .first_up = true };
     for (uint8_t i = 0; i < REGIONS; i++) {
         run.regions[i] = (region){
-            .map = run.map, .ready = true, .served = 1, .lease_until = 48 * SECOND, .room = CAPACITY
+            .map = run.map, .ready = true, .served = 1, .lease_until = 48 * SECOND, .capacity = CAPACITY
         };
         post((message){ .kind = BEAT, .to = i }, 0);
     }

@@ -116,7 +116,7 @@ static void take_over(dlab_schedule_search *s, dlab_exploration *next, dlab_clus
 
 /* One more search, which is given no more than the last schedule needed. *shorter: it has found a shorter
  * one. */
-static int search_again(dlab_schedule_search *s, const dlab_subject *subject, uint32_t round, bool *shorter,
+static int search_again(dlab_schedule_search *s, const dlab_subject *target, uint32_t round, bool *shorter,
                         dlab_error *err)
 {
     const dlab_choice *schedule = dlab_choices_list(&s->found.schedule);
@@ -124,8 +124,8 @@ static int search_again(dlab_schedule_search *s, const dlab_subject *subject, ui
     dlab_cluster *cluster = NULL;
     dlab_scope scope;
     *shorter = false;
-    if (subject != NULL && (dlab_cluster_spent(s->cluster, schedule, length, &scope, err) ||
-                            dlab_cluster_open(&cluster, subject, &scope, s->memory_max, err)))
+    if (target != NULL && (dlab_cluster_spent(s->cluster, schedule, length, &scope, err) ||
+                           dlab_cluster_open(&cluster, target, &scope, s->memory_max, err)))
         return err->code;
     dlab_exploration next = { .machine = cluster != NULL ? dlab_cluster_machine(cluster) : s->machine,
                               .strategy = round % 2 == 0 ? DLAB_STRATEGY_CAUSAL : DLAB_STRATEGY_GUIDED,
@@ -149,12 +149,12 @@ static int search_again(dlab_schedule_search *s, const dlab_subject *subject, ui
 
 /* Each schedule that is found leaves less to the next. The shortest may break another promise than the
  * first. */
-static int shorten(dlab_schedule_search *s, const dlab_subject *subject, dlab_error *err)
+static int shorten(dlab_schedule_search *s, const dlab_subject *target, dlab_error *err)
 {
     bool shorter = true;
     for (uint32_t round = 1, idle = 0; idle < IDLE_ROUNDS; round++, idle++) {
         if (shorter && dlab_explorer_tails(&s->found, TAIL_RUNS, err)) return err->code;
-        const int code = search_again(s, subject, round, &shorter, err);
+        const int code = search_again(s, target, round, &shorter, err);
         if (code != DLAB_OK) return code == DLAB_ESTOP ? DLAB_OK : code; /* stopped: this one will do */
         if (shorter) idle = 0;
     }

@@ -12,46 +12,46 @@ static PyObject *with(PyObject *list, PyObject *item)
 
 static PyObject *truth(bool value) { return value ? Py_True : Py_False; }
 
-static PyObject *names_of(const dlab_playbook *book, uint64_t places)
+static PyObject *names_of(const dlab_playbook *playbook, uint64_t places)
 {
     PyObject *list = PyList_New(0);
-    for (int k = 0; list != NULL && book->places[k].name != NULL; k++)
-        if ((places & DLAB_PLACE(k)) != 0) list = with(list, PyUnicode_FromString(book->places[k].name));
+    for (int k = 0; list != NULL && playbook->places[k].name != NULL; k++)
+        if ((places & DLAB_PLACE(k)) != 0) list = with(list, PyUnicode_FromString(playbook->places[k].name));
     return list;
 }
 
-static PyObject *places_of(const dlab_playbook *book)
+static PyObject *places_of(const dlab_playbook *playbook)
 {
     PyObject *list = PyList_New(0);
-    for (const dlab_drill_place *p = book->places; list != NULL && p->name != NULL; p++)
+    for (const dlab_drill_place *p = playbook->places; list != NULL && p->name != NULL; p++)
         list = with(list, Py_BuildValue("{sssz}", "name", p->name, "doc", p->doc));
     return list;
 }
 
-static PyObject *causes_of(const dlab_playbook *book)
+static PyObject *causes_of(const dlab_playbook *playbook)
 {
     PyObject *list = PyList_New(0);
-    for (const dlab_drill_cause *c = book->causes; list != NULL && c->name != NULL; c++)
+    for (const dlab_drill_cause *c = playbook->causes; list != NULL && c->name != NULL; c++)
         list = with(list, Py_BuildValue("{ssszsNsi}", "name", c->name, "doc", c->doc, "places",
-                                        names_of(book, c->places), "difficulty",
+                                        names_of(playbook, c->places), "difficulty",
                                         c->difficulty > 1 ? c->difficulty : 1));
     return list;
 }
 
-static PyObject *actions_of(const dlab_playbook *book)
+static PyObject *actions_of(const dlab_playbook *playbook)
 {
     PyObject *list = PyList_New(0);
-    for (const dlab_drill_action *a = book->actions; list != NULL && a->name != NULL; a++)
+    for (const dlab_drill_action *a = playbook->actions; list != NULL && a->name != NULL; a++)
         list = with(list, Py_BuildValue("{ssszsNsdsOsO}", "name", a->name, "doc", a->doc, "targets",
-                                        names_of(book, a->targets), "takes", a->takes, "probe",
+                                        names_of(playbook, a->targets), "takes", a->takes, "probe",
                                         truth(a->probe), "unsafe", truth(a->unsafe)));
     return list;
 }
 
-static PyObject *signals_of(const dlab_playbook *book)
+static PyObject *signals_of(const dlab_playbook *playbook)
 {
     PyObject *list = PyList_New(0);
-    for (const dlab_drill_signal *s = book->signals; list != NULL && s->name != NULL; s++)
+    for (const dlab_drill_signal *s = playbook->signals; list != NULL && s->name != NULL; s++)
         list = with(list,
                     Py_BuildValue("{ssszszsOsOsO}", "name", s->name, "unit", s->unit, "doc", s->doc, "exact",
                                   truth(s->exact), "share", truth(s->share), "optional", truth(s->optional)));
@@ -65,10 +65,10 @@ static PyObject *sentence_of(const dlab_drill_sentence *s)
                          truth(s->decoy > 0));
 }
 
-static PyObject *sentences_of(const dlab_playbook *book)
+static PyObject *sentences_of(const dlab_playbook *playbook)
 {
     PyObject *list = PyList_New(0);
-    for (const dlab_drill_sentence *s = book->sentences; list != NULL && s->name != NULL; s++)
+    for (const dlab_drill_sentence *s = playbook->sentences; list != NULL && s->name != NULL; s++)
         list = with(list, sentence_of(s));
     return list != NULL ? with(list, sentence_of(&dlab_drill_injected)) : NULL;
 }

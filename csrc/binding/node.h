@@ -35,7 +35,7 @@ static inline bool dlab_py_is_scalar(PyObject *value)
 /* node_body.c: append a value as canonical JSON; -1 with an exception. */
 int dlab_py_json(dlab_json_out *out, PyObject *value);
 
-extern PyMethodDef dlab_py_copy_methods[], dlab_py_ledger_methods[], dlab_py_node_methods[];
+extern PyMethodDef dlab_py_copy_methods[], dlab_py_changes_methods[], dlab_py_node_methods[];
 
 /* node_results.c: methods of a Host. */
 PyObject *dlab_py_host_outcome(PyObject *self, PyObject *ignored);

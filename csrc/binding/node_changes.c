@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-static const char *const LEDGER = "distlab._core.ledger";
+static const char *const CHANGES = "distlab._core.ledger";
 enum { DEPTH_MAX = 64, BLOCK = 256 };
 
 typedef struct mark {
@@ -17,11 +17,11 @@ typedef struct mark {
     Py_ssize_t owner; /* the position in the whole list */
 } mark;
 
-typedef struct ledger {
+typedef struct changes {
     PyObject *items; /* list */
     dlab_buffer marks;
     dlab_memory memory;
-} ledger;
+} changes;
 
 #if PY_VERSION_HEX < 0x030E0000 && !defined(Py_GIL_DISABLED)
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
@@ -30,9 +30,9 @@ static uint64_t version_of(PyObject *dict) { return ((PyDictObject *)dict)->ma_v
 static uint64_t version_of(PyObject *Py_UNUSED(dict)) { return 0; }
 #endif
 
-static mark *marks_of(const ledger *l) { return (mark *)(void *)l->marks.rows; }
+static mark *marks_of(const changes *l) { return (mark *)(void *)l->marks.rows; }
 
-static void forget(ledger *l, Py_ssize_t from)
+static void forget(changes *l, Py_ssize_t from)
 {
     while (l->marks.count > 0 && marks_of(l)[l->marks.count - 1].owner >= from)
         Py_XDECREF(marks_of(l)[--l->marks.count].items);
@@ -40,14 +40,14 @@ static void forget(ledger *l, Py_ssize_t from)
 
 static void release(PyObject *capsule)
 {
-    ledger *l = PyCapsule_GetPointer(capsule, LEDGER);
+    changes *l = PyCapsule_GetPointer(capsule, CHANGES);
     forget(l, 0);
     dlab_buffer_free(&l->marks, &l->memory);
     Py_XDECREF(l->items);
     PyMem_Free(l);
 }
 
-static int push(ledger *l, mark one)
+static int push(changes *l, mark one)
 {
     dlab_error err = { 0 };
     if (dlab_buffer_push(&l->marks, &l->memory, &one, 1, &err) == DLAB_OK) return 0;
@@ -56,7 +56,7 @@ static int push(ledger *l, mark one)
     return -1;
 }
 
-static int remember(ledger *l, PyObject *value, Py_ssize_t owner, int depth)
+static int remember(changes *l, PyObject *value, Py_ssize_t owner, int depth)
 {
     if (dlab_py_is_scalar(value) || PyFrozenSet_CheckExact(value)) return 0;
     if (depth < DEPTH_MAX && PyDict_CheckExact(value) && version_of(value) != 0) {
@@ -96,11 +96,11 @@ static bool holds(const mark *m)
     return PyList_GET_SIZE(m->object) == count && common(m->object, m->items) == count;
 }
 
-static PyObject *core_ledger_look(PyObject *Py_UNUSED(module), PyObject *args)
+static PyObject *core_changes_look(PyObject *Py_UNUSED(module), PyObject *args)
 {
     PyObject *capsule, *list;
     if (!PyArg_ParseTuple(args, "OO!:ledger_look", &capsule, &PyList_Type, &list)) return NULL;
-    ledger *l = PyCapsule_GetPointer(capsule, LEDGER);
+    changes *l = PyCapsule_GetPointer(capsule, CHANGES);
     if (l == NULL) return NULL;
     Py_ssize_t same = common(list, l->items);
     const mark *marks = marks_of(l);
@@ -117,20 +117,20 @@ static PyObject *core_ledger_look(PyObject *Py_UNUSED(module), PyObject *args)
     return PyLong_FromSsize_t(same);
 }
 
-static PyObject *core_ledger(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(ignored))
+static PyObject *core_changes(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(ignored))
 {
-    ledger *l = PyMem_Calloc(1, sizeof *l);
+    changes *l = PyMem_Calloc(1, sizeof *l);
     if (l == NULL) return PyErr_NoMemory();
     l->marks.row_size = sizeof(mark);
-    PyObject *capsule = PyCapsule_New(l, LEDGER, release);
+    PyObject *capsule = PyCapsule_New(l, CHANGES, release);
     if (capsule == NULL) PyMem_Free(l);
     else if ((l->items = PyList_New(0)) == NULL) Py_CLEAR(capsule);
     return capsule;
 }
 
-PyMethodDef dlab_py_ledger_methods[] = {
-    { "ledger", core_ledger, METH_NOARGS, PyDoc_STR("ledger()\n--\n\nAn empty ledger, for ledger_look.") },
-    { "ledger_look", core_ledger_look, METH_VARARGS,
+PyMethodDef dlab_py_changes_methods[] = {
+    { "ledger", core_changes, METH_NOARGS, PyDoc_STR("ledger()\n--\n\nAn empty ledger, for ledger_look.") },
+    { "ledger_look", core_changes_look, METH_VARARGS,
       PyDoc_STR("ledger_look(ledger, items, /)\n--\n\n"
                 "How many leading items of a list have certainly not changed since the last look.") },
     { NULL, NULL, 0, NULL },

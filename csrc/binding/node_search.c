@@ -33,8 +33,8 @@ static int give(dlab_searched *s, PyObject *outcome)
     PyObject *timers, *sends;
     Py_ssize_t bytes, length;
     int down, raised, code = DLAB_OK;
-    if (!PyArg_Parse(outcome, "(IIIppnO!O!)", &o.life, &o.view, &o.tag, &down, &raised, &bytes, &PyTuple_Type,
-                     &timers, &PyTuple_Type, &sends))
+    if (!PyArg_Parse(outcome, "(IIIppnO!O!)", &o.incarnation, &o.view, &o.tag, &down, &raised, &bytes,
+                     &PyTuple_Type, &timers, &PyTuple_Type, &sends))
         return DLAB_ESTOP;
     for (Py_ssize_t k = 0; k < PyTuple_GET_SIZE(timers) && code == DLAB_OK; k++) {
         const char *name = PyUnicode_AsUTF8AndSize(PyTuple_GET_ITEM(timers, k), &length);

@@ -10,7 +10,7 @@
 
 #include <math.h>
 
-enum { DEPTH_MAX = 100, BYTES_MAX = 1 << 28, FIRST_ROOM = 256 };
+enum { DEPTH_MAX = 100, BYTES_MAX = 1 << 28, FIRST_CAPACITY = 256 };
 
 /* ZERO + n: a positive integer of n bytes; ZERO - n: a negative one. */
 enum {
@@ -33,7 +33,7 @@ enum {
 
 typedef struct writer {
     unsigned char *at;
-    size_t used, room;
+    size_t used, capacity;
     PyObject *other;
     bool ordered;
     PyObject *culprit, *path; /* what is no plain data, and the way to it */
@@ -50,12 +50,12 @@ static unsigned char *extend(writer *w, size_t length)
         PyErr_Format(PyExc_ValueError, "the data take more than %d MiB", BYTES_MAX >> 20);
         return NULL;
     }
-    if (w->used + length > w->room) {
-        const size_t room = 2 * (w->used + length) + FIRST_ROOM;
-        unsigned char *larger = PyMem_Realloc(w->at, room);
+    if (w->used + length > w->capacity) {
+        const size_t capacity = 2 * (w->used + length) + FIRST_CAPACITY;
+        unsigned char *larger = PyMem_Realloc(w->at, capacity);
         if (larger == NULL) return (void)PyErr_NoMemory(), NULL;
         w->at = larger;
-        w->room = room;
+        w->capacity = capacity;
     }
     w->used += length;
     return w->at + w->used - length;

@@ -179,13 +179,13 @@ static PyObject *next_of(const dlab_schedule_search *s)
     if (list == NULL || s->replay == NULL || s->found.verdict == DLAB_VERDICT_NO) return list;
     search_end end = { .machine = m, .state = PyMem_Calloc(1, m->size) };
     dlab_choice *options = PyMem_Calloc(m->actions_max, sizeof *options);
-    const bool room = end.state != NULL && options != NULL;
-    const bool there =
-        room && dlab_replay_schedule(m, dlab_choices_list(&s->found.schedule), s->found.schedule.list.count,
-                                     keep_state, &end, &replayed, &err) == DLAB_OK;
+    const bool capacity = end.state != NULL && options != NULL;
+    const bool there = capacity && dlab_replay_schedule(m, dlab_choices_list(&s->found.schedule),
+                                                        s->found.schedule.list.count, keep_state, &end,
+                                                        &replayed, &err) == DLAB_OK;
     const uint32_t n = there ? m->actions(m, end.state, options) : 0;
-    if (!room) PyErr_NoMemory();
-    if (!room) Py_CLEAR(list);
+    if (!capacity) PyErr_NoMemory();
+    if (!capacity) Py_CLEAR(list);
     for (uint32_t i = 0; list != NULL && i < n; i++) {
         PyObject *words = words_of(m, options[i]);
         PyObject *row = words != NULL ? Py_BuildValue("(KN)", (unsigned long long)options[i], words) : NULL;

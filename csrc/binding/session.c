@@ -138,12 +138,12 @@ static PyObject *core_history_sessions(PyObject *module, PyObject *args, PyObjec
 
 static PyObject *core_guarantees(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(ignored))
 {
-#define X(code, name, promise) promise,
-    static const char *const promises[] = { DLAB_GUARANTEES(X) };
+#define X(code, name, invariant) invariant,
+    static const char *const invariants[] = { DLAB_GUARANTEES(X) };
 #undef X
     PyObject *dict = PyDict_New();
     for (int g = 0; dict != NULL && g < DLAB_GUARANTEE_COUNT; g++) {
-        PyObject *text = PyUnicode_FromString(promises[g]);
+        PyObject *text = PyUnicode_FromString(invariants[g]);
         if (text == NULL || PyDict_SetItemString(dict, guarantees[g], text) < 0) Py_CLEAR(dict);
         Py_XDECREF(text);
     }

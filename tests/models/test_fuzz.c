@@ -66,7 +66,7 @@ static void shorten(scene *s)
 }
 
 /* A law of any kind whose scale is a number of the field's range. */
-static dlab_distribution law(scene *s, const dlab_field *f)
+static dlab_distribution distribution_from(scene *s, const dlab_field *f)
 {
     const double x = number(s, f);
     const dlab_distribution all[] = {
@@ -146,7 +146,7 @@ static void fill(scene *s, const dlab_field *f, char *row)
         return;
     case DLAB_DISTRIBUTION:
         if (!keep) {
-            const dlab_distribution d = law(s, f);
+            const dlab_distribution d = distribution_from(s, f);
             memcpy(row + f->offset, &d, sizeof d);
         }
         return;

@@ -3,45 +3,45 @@
  * one shared library with probe_model.c. */
 #include <distlab/model.h>
 
-typedef struct letters_params {
-    int64_t letters, attempts;
+typedef struct messages_params {
+    int64_t messages, attempts;
     double loss;
     bool insist; /* an unknown outcome is an error */
-} letters_params;
+} messages_params;
 
-typedef struct letters_metrics {
+typedef struct messages_metrics {
     int64_t delivered, answered, unknown, sent;
     double noise;
     dlab_histogram tries;
-} letters_metrics;
+} messages_metrics;
 
-enum { LETTERS_MAX = 20 };
+enum { MESSAGES_MAX = 20 };
 
-static const dlab_field letters_param_fields[] = {
-    DLAB_FIELD(letters_params, letters, .dflt = 2, .min = 1, .max = LETTERS_MAX, .doc = "Letters."),
-    DLAB_FIELD(letters_params, attempts, .dflt = 2, .min = 1, .max = 100, .doc = "Attempts of each."),
-    DLAB_FIELD(letters_params, loss, .dflt = 0.2, .min = 0, .max = 1, .doc = "Chance of being lost."),
-    DLAB_FIELD(letters_params, insist, .doc = "Fail when an outcome is unknown."),
+static const dlab_field messages_param_fields[] = {
+    DLAB_FIELD(messages_params, messages, .dflt = 2, .min = 1, .max = MESSAGES_MAX, .doc = "Letters."),
+    DLAB_FIELD(messages_params, attempts, .dflt = 2, .min = 1, .max = 100, .doc = "Attempts of each."),
+    DLAB_FIELD(messages_params, loss, .dflt = 0.2, .min = 0, .max = 1, .doc = "Chance of being lost."),
+    DLAB_FIELD(messages_params, insist, .doc = "Fail when an outcome is unknown."),
     DLAB_END,
 };
 
-static const dlab_field letters_metric_fields[] = {
-    DLAB_FIELD(letters_metrics, delivered, .max = LETTERS_MAX, .doc = "Letters that arrived."),
-    DLAB_FIELD(letters_metrics, answered, .max = LETTERS_MAX, .doc = "Letters whose answer arrived."),
-    DLAB_FIELD(letters_metrics, unknown, .max = LETTERS_MAX, .doc = "Arrived, but nobody knows."),
-    DLAB_FIELD(letters_metrics, sent, .max = INFINITY, .doc = "Letters sent, again included."),
-    DLAB_FIELD(letters_metrics, noise, .max = 1, .doc = "A draw behind all coins."),
-    DLAB_FIELD(letters_metrics, tries, .max = INFINITY, .doc = "Attempts of the answered."),
+static const dlab_field messages_metric_fields[] = {
+    DLAB_FIELD(messages_metrics, delivered, .max = MESSAGES_MAX, .doc = "Letters that arrived."),
+    DLAB_FIELD(messages_metrics, answered, .max = MESSAGES_MAX, .doc = "Letters whose answer arrived."),
+    DLAB_FIELD(messages_metrics, unknown, .max = MESSAGES_MAX, .doc = "Arrived, but nobody knows."),
+    DLAB_FIELD(messages_metrics, sent, .max = INFINITY, .doc = "Letters sent, again included."),
+    DLAB_FIELD(messages_metrics, noise, .max = 1, .doc = "A draw behind all coins."),
+    DLAB_FIELD(messages_metrics, tries, .max = INFINITY, .doc = "Attempts of the answered."),
     DLAB_END,
 };
 
-typedef struct letter {
+typedef struct message {
     int64_t tries;
     bool arrived, done;
-} letter;
+} message;
 
 /* Send letter k once. */
-static void send(const letters_params *p, letters_metrics *m, letter *l, uint64_t k, dlab_rng *rng,
+static void send(const messages_params *p, messages_metrics *m, message *l, uint64_t k, dlab_rng *rng,
                  dlab_ctx *ctx)
 {
     const uint64_t about = k << 16 | (uint64_t)l->tries << 1;
@@ -62,12 +62,12 @@ static void send(const letters_params *p, letters_metrics *m, letter *l, uint64_
 }
 
 /* Whose turn it is: asked, or the first that is not done; -1: nobody's any more. */
-static int whose_turn(const letter *letters, int64_t n, dlab_ctx *ctx)
+static int whose_turn(const message *messages, int64_t n, dlab_ctx *ctx)
 {
-    dlab_choice options[LETTERS_MAX];
+    dlab_choice options[MESSAGES_MAX];
     uint32_t count = 0;
     for (int64_t k = 0; k < n; k++)
-        if (!letters[k].done) options[count++] = dlab_choice_of(DLAB_CHOICE_DELIVER, (uint64_t)k);
+        if (!messages[k].done) options[count++] = dlab_choice_of(DLAB_CHOICE_DELIVER, (uint64_t)k);
     if (count == 0) return -1;
     const bool asked = ctx->chooser != NULL && ctx->chooser->names_events;
     const int taken = asked ? dlab_choose(ctx->chooser, options, NULL, count) : 0;
@@ -75,18 +75,18 @@ static int whose_turn(const letter *letters, int64_t n, dlab_ctx *ctx)
     return taken < 0 ? -1 : (int)dlab_choice_what(options[taken]);
 }
 
-static int letters_run(const void *params_, void *metrics_, dlab_ctx *ctx)
+static int messages_run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
-    const letters_params *p = params_;
-    letters_metrics *m = metrics_;
-    letter letters[LETTERS_MAX] = { 0 };
+    const messages_params *p = params_;
+    messages_metrics *m = metrics_;
+    message messages[MESSAGES_MAX] = { 0 };
     dlab_rng rng;
     int k;
     dlab_stream(ctx, &rng, DLAB_PURPOSE_SERVICE, 0);
     if (dlab_histogram_open(&m->tries, &ctx->arena, &ctx->err)) return ctx->err.code;
-    while ((k = whose_turn(letters, p->letters, ctx)) >= 0) {
+    while ((k = whose_turn(messages, p->messages, ctx)) >= 0) {
         if (dlab_step(ctx, 1)) return ctx->err.code;
-        send(p, m, &letters[k], (uint64_t)k, &rng, ctx);
+        send(p, m, &messages[k], (uint64_t)k, &rng, ctx);
     }
     dlab_stream(ctx, &rng, DLAB_PURPOSE_ARRIVAL, 0);
     m->noise = dlab_rng_unit(&rng);
@@ -102,9 +102,9 @@ const dlab_model probe_letters = {
     .title = "Letters that want an answer",
     .doc = "Coins and events to choose.",
     .source = "none",
-    .params = letters_param_fields,
-    .metrics = letters_metric_fields,
-    .params_size = sizeof(letters_params),
-    .metrics_size = sizeof(letters_metrics),
-    .run = letters_run,
+    .params = messages_param_fields,
+    .metrics = messages_metric_fields,
+    .params_size = sizeof(messages_params),
+    .metrics_size = sizeof(messages_metrics),
+    .run = messages_run,
 };

@@ -9,7 +9,7 @@
 
 #include <distlab/world.h>
 
-static inline dlab_distribution law(const char *text)
+static inline dlab_distribution distribution_from(const char *text)
 {
     dlab_distribution d;
     assert_int_equal(dlab_distribution_parse(text, "s", NULL, NULL, &d, NULL), DLAB_OK);
@@ -18,13 +18,14 @@ static inline dlab_distribution law(const char *text)
 
 static inline dlab_network quiet_network(const char *delay)
 {
-    return (
-        dlab_network){ .delay = law(delay), .checksum = true, .bandwidth = INFINITY, .link_queue = INFINITY };
+    return (dlab_network){
+        .delay = distribution_from(delay), .checksum = true, .bandwidth = INFINITY, .link_queue = INFINITY
+    };
 }
 
 static inline dlab_disks good_disk(const char *fsync)
 {
-    return (dlab_disks){ .fsync = law(fsync),
+    return (dlab_disks){ .fsync = distribution_from(fsync),
                          .group_commit = true,
                          .disk_capacity = INFINITY,
                          .sector = 4096,

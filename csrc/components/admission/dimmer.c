@@ -3,10 +3,10 @@
 
 #include <distlab/vocabulary.h>
 
-static const char *const kinds[] = { DLAB_DIMMERS(DLAB_NAME_) NULL };
+static const char *const dimmer_kinds[] = { DLAB_DIMMERS(DLAB_NAME_) NULL };
 
 const dlab_field dlab_dimmer_fields[] = {
-    DLAB_FIELD(dlab_dimmer, dimmer, .choices = kinds, .group = "Brownout",
+    DLAB_FIELD(dlab_dimmer, dimmer, .choices = dimmer_kinds, .group = "Brownout",
                .doc = "What decides whether a call gets its optional work: a fixed probability, its wait in "
                       "the queue, or the utilisation of the workers."),
     DLAB_FIELD(dlab_dimmer, optional_share, DLAB_SHARE, .dflt = 0.5,
@@ -37,7 +37,7 @@ void dlab_brownout_open(dlab_brownout *b, const dlab_dimmer *rule)
 static void set_level(dlab_brownout *b, double level) { b->level = level < 0 ? 0 : level > 1 ? 1 : level; }
 
 /* The update for the interval that has ended, then in one step those for whole intervals without a change. */
-static void catch_up(dlab_brownout *b, int64_t now)
+static void dimmer_catch_up(dlab_brownout *b, int64_t now)
 {
     if (now < b->end) return;
     const double gain = b->rule->dimmer_gain, target = b->rule->dimmer_target;
@@ -52,7 +52,7 @@ static void catch_up(dlab_brownout *b, int64_t now)
 
 void dlab_brownout_busy(dlab_brownout *b, int64_t now, double share)
 {
-    catch_up(b, now);
+    dimmer_catch_up(b, now);
     b->area += b->busy * (double)(now - b->since);
     b->since = now;
     b->busy = share;
@@ -60,7 +60,7 @@ void dlab_brownout_busy(dlab_brownout *b, int64_t now, double share)
 
 bool dlab_brownout_full(dlab_brownout *b, int64_t now, int64_t waited, dlab_rng *rng)
 {
-    catch_up(b, now);
+    dimmer_catch_up(b, now);
     if (b->rule->dimmer == DLAB_DIMMER_WAIT) set_level(b, 1 - (double)waited * 1e-9 / b->rule->dimmer_wait);
     return b->level == 1 || dlab_rng_unit(rng) < b->level;
 }

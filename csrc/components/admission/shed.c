@@ -30,13 +30,14 @@ const dlab_field dlab_shed_fields[] = {
     DLAB_END,
 };
 
-void dlab_shedder_open(dlab_shedder *s, const dlab_shed *rule, int64_t room)
+void dlab_shedder_open(dlab_shedder *s, const dlab_shed *rule, int64_t capacity)
 {
-    *s = (dlab_shedder){ .room = room,
-                         .room_low = room,
+    *s = (dlab_shedder){ .room = capacity,
+                         .room_low = capacity,
                          .cost = dlab_ns(rule->reject_cost),
                          .codel = { .target = INT64_MAX, .interval = dlab_ns(rule->codel_interval) } };
-    if (rule->shed == DLAB_SHED_PRIORITY && rule->shed_threshold < room) s->room_low = rule->shed_threshold;
+    if (rule->shed == DLAB_SHED_PRIORITY && rule->shed_threshold < capacity)
+        s->room_low = rule->shed_threshold;
     if (rule->shed == DLAB_SHED_CODEL) s->codel.target = dlab_ns(rule->codel_target);
     if (rule->discipline == DLAB_TURN_FIFO) s->newest_above = INT64_MAX;
     if (rule->discipline == DLAB_TURN_ADAPTIVE_LIFO) s->newest_above = rule->lifo_threshold;

@@ -4,14 +4,14 @@
 
 #include <distlab/vocabulary.h>
 
-static const char *const kinds[] = { DLAB_THROTTLES(DLAB_NAME_) NULL };
+static const char *const throttle_kinds[] = { DLAB_THROTTLES(DLAB_NAME_) NULL };
 
 static const struct {
     double target, period, most_refused;
 } systems[] = { [DLAB_THROTTLE_GOOGLE] = { 0.5, 120, 1 }, [DLAB_THROTTLE_ENVOY] = { 0.95, 30, 0.8 } };
 
 const dlab_field dlab_throttle_fields[] = {
-    DLAB_FIELD(dlab_throttle, throttle, .choices = kinds, .group = "Throttling",
+    DLAB_FIELD(dlab_throttle, throttle, .choices = throttle_kinds, .group = "Throttling",
                .doc = "Rule by which callers refuse calls at random while too few succeed: Google's client "
                       "throttle or Envoy's admission control."),
     DLAB_FIELD(dlab_throttle, throttle_target, DLAB_OFF(0), .min = 0.01, .max = 1, .low = 0.3, .high = 1,

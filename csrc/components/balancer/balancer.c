@@ -159,10 +159,11 @@ static int32_t on_ring(const dlab_balancer *b, uint64_t hash, int32_t count, int
     dlab_placement *ring = &b->table->placement;
     const int64_t all = b->active + 1 - (count < b->count ? b->hosts[avoid].active : 0);
     const double bound = b->rule->balancer_bound * (1 - 1e-14); /* in doubles, 1.1 * 100 is above 110 */
-    const double room = b->rule->balancer == DLAB_BALANCE_BOUNDED ? bound * (double)all / count : INFINITY;
+    const double capacity =
+        b->rule->balancer == DLAB_BALANCE_BOUNDED ? bound * (double)all / count : INFINITY;
     for (uint32_t first = dlab_placement_ring_slot(ring, hash), looks = 0;; looks++) {
         const int32_t host = (int32_t)ring->owner[(first + looks) % ring->slots];
-        if (!eligible(b, host, avoid) || (double)b->hosts[host].active >= room) continue;
+        if (!eligible(b, host, avoid) || (double)b->hosts[host].active >= capacity) continue;
         charge(b, looks);
         return host;
     }

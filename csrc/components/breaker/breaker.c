@@ -133,7 +133,7 @@ void dlab_circuit_tell(dlab_circuit *c, int64_t now, bool success)
     dlab_circuit_tell_timed(c, now, success, 0);
 }
 
-static __attribute__((noinline)) void judge(dlab_circuit *c, int64_t now, bool success, int64_t duration)
+static __attribute__((noinline)) void check(dlab_circuit *c, int64_t now, bool success, int64_t duration)
 {
     const dlab_breaker *rule = c->rule;
     const bool half = c->state == DLAB_CIRCUIT_HALF_OPEN;
@@ -159,5 +159,5 @@ void dlab_circuit_tell_timed(dlab_circuit *c, int64_t now, bool success, int64_t
 {
     const bool only_successes = c->state == DLAB_CIRCUIT_CLOSED && c->rule->breaker == DLAB_BREAKER_CALLS &&
                                 c->recent.failures == 0 && c->recent.count == c->rule->breaker_window;
-    if (!success || !only_successes || c->slow != NULL) judge(c, now, success, duration);
+    if (!success || !only_successes || c->slow != NULL) check(c, now, success, duration);
 }

@@ -193,9 +193,9 @@ static inline uint32_t victim(dlab_cache *c)
 /* Remember a key that left the small queue, among as many as would fill 90 % of the cache. */
 static void remember(dlab_cache *c, uint32_t key)
 {
-    const int64_t room = c->capacity * 9 / 10 - size_of(c, key);
-    if (room < 0) return;
-    while (c->filled[GHOST] > room) dequeue(c, oldest(c, GHOST));
+    const int64_t capacity = c->capacity * 9 / 10 - size_of(c, key);
+    if (capacity < 0) return;
+    while (c->filled[GHOST] > capacity) dequeue(c, oldest(c, GHOST));
     enqueue(c, key, GHOST);
 }
 

@@ -9,7 +9,7 @@ enum { HEDGE_BUDGET_CALLS = 1000 }; /* the budget saves up what this many calls 
 
 static inline job *new_job(graph *g, service *s, call *c, uint32_t traits)
 {
-    if (RARELY(g->free_jobs == NULL) && dlab_calls_more_jobs(g)) return NULL;
+    if (RARELY(g->free_jobs == NULL) && dlab_call_graph_more_jobs(g)) return NULL;
     job *j = g->free_jobs;
     g->free_jobs = j->next;
     j->is = (progress){ 0 };
@@ -43,9 +43,9 @@ static int turn_back(graph *g, job *j, int status)
         g->out->extra_load.num -= j->call->copies > 0;
         g->refused += j->call->edge->caller == OUTSIDE && j->call->copies == 0;
     }
-    if (status == DLAB_CALL_REFUSED) return dlab_calls_hear(g, j, status);
-    if (g->observed) dlab_calls_note_arrived(g, j);
-    return dlab_calls_reply(g, j, status);
+    if (status == DLAB_CALL_REFUSED) return dlab_call_graph_hear(g, j, status);
+    if (g->observed) dlab_call_graph_note_arrived(g, j);
+    return dlab_call_graph_reply(g, j, status);
 }
 
 static inline int send_attempt(graph *g, call *c, uint32_t traits)
@@ -60,16 +60,16 @@ static inline int send_attempt(graph *g, call *c, uint32_t traits)
     ring_append(&s->timers, &j->timer);
     if (RARELY(s->timeout < g->next_timeout - j->sent)) g->next_timeout = j->sent + s->timeout;
     count_attempt(g, j);
-    if (!RARELY(s->routed || s->remote || s->detailed)) return dlab_calls_deliver(g, j);
+    if (!RARELY(s->routed || s->remote || s->detailed)) return dlab_call_graph_deliver(g, j);
 
     int64_t wait = 0;
     if (s->hedge_after != NEVER && c->copies < s->has->hedge_copies &&
-        dlab_calls_after(g, s->hedge_after, EVENT_HEDGE, c, 0, &c->timer))
+        dlab_call_graph_after(g, s->hedge_after, EVENT_HEDGE, c, 0, &c->timer))
         return error_of(g);
-    const int status = s->routed ? dlab_calls_route(g, j, &wait) : DLAB_CALL_OK;
-    if (g->observed) dlab_calls_note_sent(g, j);
+    const int status = s->routed ? dlab_call_graph_route(g, j, &wait) : DLAB_CALL_OK;
+    if (g->observed) dlab_call_graph_note_sent(g, j);
     if (status != DLAB_CALL_OK) return turn_back(g, j, status);
-    return s->remote || wait > 0 ? dlab_calls_send(g, j, wait) : dlab_calls_deliver(g, j);
+    return s->remote || wait > 0 ? dlab_call_graph_send(g, j, wait) : dlab_call_graph_deliver(g, j);
 }
 
 static inline int next_try(graph *g, call *c)
@@ -109,15 +109,15 @@ static inline int let_go(graph *g, job *j, int status, bool beaten)
     ring_remove(&j->timer);
     j->is.awaited = false;
     demand(g, now_of(g) - j->sent <= s->promised_timeout, DLAB_GRAPH_IN_TIME);
-    if (RARELY(j->is.routed)) dlab_calls_learn(g, j, status);
-    if (RARELY(g->observed)) dlab_calls_note_heard(g, j, status);
+    if (RARELY(j->is.routed)) dlab_call_graph_learn(g, j, status);
+    if (RARELY(g->observed)) dlab_call_graph_note_heard(g, j, status);
     if (j->is.state == JOB_DONE) {
         free_job(g, j);
         return DLAB_OK;
     }
     const bool cancels = beaten ? s->has->hedge_cancel
                                 : s->propagates && s->has->deadline_propagation == DLAB_PROPAGATE_CANCEL;
-    return cancels ? dlab_calls_send_cancel(g, j) : DLAB_OK;
+    return cancels ? dlab_call_graph_send_cancel(g, j) : DLAB_OK;
 }
 
 /* --- Calls ---------------------------------------------------------------------------------------------- */
@@ -140,7 +140,7 @@ static inline int end_call(graph *g, call *c)
     job *caller = c->caller;
     ring_remove(&c->place);
     release_call(g, c);
-    return caller->is.starting ? DLAB_OK : dlab_calls_go_on(g, caller);
+    return caller->is.starting ? DLAB_OK : dlab_call_graph_go_on(g, caller);
 }
 
 static void do_without(job *j, const service *callee)
@@ -154,8 +154,8 @@ static int fail_call(graph *g, call *c, int status)
     service *s = c->edge->callee;
     if (stop(g, c, status == DLAB_CALL_TIMEOUT ? status : DLAB_CALL_CANCELLED, false)) return error_of(g);
     if (s->has->fallback.kind >= 0)
-        return dlab_calls_after(g, dlab_sample_ns(&s->fallback, &s->choice_rng), EVENT_FALLBACK, c, 0,
-                                &c->timer);
+        return dlab_call_graph_after(g, dlab_sample_ns(&s->fallback, &s->choice_rng), EVENT_FALLBACK, c, 0,
+                                     &c->timer);
     do_without(c->caller, s);
     if (!s->has->optional) {
         c->caller->is.failed++;
@@ -198,10 +198,10 @@ static __attribute__((noinline)) int attempt_failed(graph *g, call *c, int statu
     c->state = wait < 0 ? CALL_DECIDED : CALL_BACKING_OFF;
     if (wait < 0) return fail_call(g, c, status);
     if (pushback == DLAB_PUSHBACK_DELAY) wait = dlab_ns(e->callee->has->pushback_delay);
-    return dlab_calls_after(g, wait, EVENT_RETRY, c, 0, &c->timer);
+    return dlab_call_graph_after(g, wait, EVENT_RETRY, c, 0, &c->timer);
 }
 
-int dlab_calls_hear(graph *g, job *j, int status)
+int dlab_call_graph_hear(graph *g, job *j, int status)
 {
     call *c = j->call;
     edge *e = c->edge;
@@ -225,7 +225,7 @@ int dlab_calls_hear(graph *g, job *j, int status)
     return end_call(g, c);
 }
 
-int dlab_calls_timer(graph *g, call *c, uint32_t kind)
+int dlab_call_graph_timer(graph *g, call *c, uint32_t kind)
 {
     if (kind == EVENT_DEADLINE) return fail_call(g, c, DLAB_CALL_TIMEOUT);
     c->timer.word = 0;
@@ -247,12 +247,12 @@ static __attribute__((noinline)) int set_limits(graph *g, call *c)
     if (e->callee->deadline != NEVER) c->deadline = now_of(g) + e->callee->deadline;
     if (j->service->propagates && deadline_of(j) < c->deadline) c->deadline = deadline_of(j);
     if (c->deadline == NEVER) return DLAB_OK;
-    return dlab_calls_after(g, c->deadline - now_of(g), EVENT_DEADLINE, c, 0, &c->expiry);
+    return dlab_call_graph_after(g, c->deadline - now_of(g), EVENT_DEADLINE, c, 0, &c->expiry);
 }
 
 static inline int begin_call(graph *g, job *j, edge *e)
 {
-    if (RARELY(g->free_calls == NULL) && dlab_calls_more_calls(g)) return error_of(g);
+    if (RARELY(g->free_calls == NULL) && dlab_call_graph_more_calls(g)) return error_of(g);
     call *c = OWNER(call, place, g->free_calls);
     g->free_calls = c->place.next;
     *c = (call){ .caller = j, .edge = e, .deadline = NEVER, .users = 1, .last_replica = DLAB_NO_HOST };
@@ -290,11 +290,11 @@ static int gathered(const job *j)
 
 static inline int conclude(graph *g, job *j, int status)
 {
-    if (j->call != NULL) return dlab_calls_finish(g, j, status);
-    return dlab_calls_request_ended(g, j, status == DLAB_CALL_OK ? status : j->is.failure);
+    if (j->call != NULL) return dlab_call_graph_finish(g, j, status);
+    return dlab_call_graph_request_ended(g, j, status == DLAB_CALL_OK ? status : j->is.failure);
 }
 
-int dlab_calls_go_on(graph *g, job *j)
+int dlab_call_graph_go_on(graph *g, job *j)
 {
     const service *s = j->service;
     if (RARELY(j->replica->paused)) {
@@ -315,10 +315,10 @@ int dlab_calls_go_on(graph *g, job *j)
     if (!RARELY(s->parallel)) return conclude(g, j, j->is.failed > 0 ? DLAB_CALL_ERROR : DLAB_CALL_OK);
     const int status = gathered(j);
     if (status == DLAB_CALL_UNFINISHED) return DLAB_OK;
-    return dlab_calls_withdraw(g, j) ? error_of(g) : conclude(g, j, status);
+    return dlab_call_graph_withdraw(g, j) ? error_of(g) : conclude(g, j, status);
 }
 
-int dlab_calls_withdraw(graph *g, job *j)
+int dlab_call_graph_withdraw(graph *g, job *j)
 {
     while (!ring_is_empty(&j->calls)) {
         call *c = OWNER(call, place, j->calls.next);
@@ -331,13 +331,13 @@ int dlab_calls_withdraw(graph *g, job *j)
     return DLAB_OK;
 }
 
-int dlab_calls_request(graph *g, uint32_t traits, int64_t due, bool returns)
+int dlab_call_graph_request(graph *g, uint32_t traits, int64_t due, bool returns)
 {
     job *j = new_job(g, &g->clients, NULL, traits);
     if (j == NULL) return error_of(g);
     j->sent = due;
     j->is.returns = returns;
     j->is.state = JOB_CALLING;
-    if (RARELY(g->observed)) dlab_calls_note_request(g, j);
-    return dlab_calls_go_on(g, j);
+    if (RARELY(g->observed)) dlab_call_graph_note_request(g, j);
+    return dlab_call_graph_go_on(g, j);
 }

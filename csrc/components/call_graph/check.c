@@ -26,9 +26,9 @@ static int check_calls(const dlab_service_row *services, size_t count, const dla
         return dlab_fail(err, DLAB_ERANGE, "topology has %zu rows; at most %d", count, DLAB_SERVICES_MAX);
     uint64_t calls = 0;
     for (size_t i = 0; i < count; i++) calls += services[i].calls.count;
-    if (calls > DLAB_CALLS_MAX)
+    if (calls > DLAB_CALL_GRAPH_MAX)
         return dlab_fail(err, DLAB_ERANGE, "topology has %llu calls; at most %d", (unsigned long long)calls,
-                         DLAB_CALLS_MAX);
+                         DLAB_CALL_GRAPH_MAX);
     for (uint32_t i = 0; i < count; i++)
         if (visit(services, i, seen, pool, err)) return err->code;
     return DLAB_OK;

@@ -80,13 +80,13 @@ static int lose(graph *g, job *j)
 {
     stop_timer(g, &j->event);
     j->is.has_worker = false;
-    return dlab_calls_withdraw(g, j) ? error_of(g) : dlab_calls_reply(g, j, DLAB_CALL_ERROR);
+    return dlab_call_graph_withdraw(g, j) ? error_of(g) : dlab_call_graph_reply(g, j, DLAB_CALL_ERROR);
 }
 
 static int crash(graph *g, victims v)
 {
     for (replica *r = v.service->replicas + v.first; r < v.service->replicas + v.end; r++) {
-        dlab_calls_occupy(g, v.service, r, -r->busy, -r->waiting);
+        dlab_call_graph_occupy(g, v.service, r, -r->busy, -r->waiting);
         ring_open(&r->line);
         r->leaked = 0;
         (void)dlab_shedder_pay(&r->shedder);
@@ -103,14 +103,14 @@ static int freeze(graph *g, job *j)
 
 static int thaw(graph *g, job *j)
 {
-    if (j->is.state == JOB_STALLED) return dlab_calls_after(g, 0, EVENT_RESUME, j, j->serial, NULL);
+    if (j->is.state == JOB_STALLED) return dlab_call_graph_after(g, 0, EVENT_RESUME, j, j->serial, NULL);
     if (j->is.state != JOB_WORKING) return DLAB_OK;
     const int64_t left = j->work_end;
     j->work_end = dlab_later(now_of(g), left);
-    return dlab_calls_after(g, left, EVENT_WORKED, j, 0, &j->event);
+    return dlab_call_graph_after(g, left, EVENT_WORKED, j, 0, &j->event);
 }
 
-static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
     graph *g = self;
     const uint32_t node = fault->blow.victim;
@@ -123,9 +123,9 @@ static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool
     const damage d = damage_of(faults, node);
     if (dlab_step(g->ctx, (faults->count + (uint64_t)(v.end - v.first)) / 64)) return error_of(g);
     apply(v, d);
-    dlab_calls_note(g, begins ? DLAB_GRAPH_FAULT_BEGINS : DLAB_GRAPH_FAULT_ENDS, s, one ? first : -1, OUTSIDE,
-                    fault->row);
-    if (!begins) dlab_calls_disturbed(g, now_of(g));
+    dlab_call_graph_note(g, begins ? DLAB_GRAPH_FAULT_BEGINS : DLAB_GRAPH_FAULT_ENDS, s, one ? first : -1,
+                         OUTSIDE, fault->row);
+    if (!begins) dlab_call_graph_disturbed(g, now_of(g));
     if (d.crashed && !crashed) return crash(g, v);
     return d.paused == paused ? DLAB_OK : for_each_job(g, v, d.paused ? freeze : thaw);
 }
@@ -142,7 +142,7 @@ static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t pr
     return error_of(g);
 }
 
-int dlab_calls_open_faults(graph *g)
+int dlab_call_graph_open_faults(graph *g)
 {
     dlab_fault_host host = { .self = g,
                              .ctx = g->ctx,
@@ -150,7 +150,7 @@ int dlab_calls_open_faults(graph *g)
                              .kinds = NODE_FAULTS | LINK_FAULTS,
                              .now = now,
                              .at = at_time,
-                             .strike = strike };
+                             .strike = inject };
     const bool links_fail = dlab_faults_has(g->what.faults, g->ctx->pool, LINK_FAULTS);
     for (service *s = g->services; s < g->services + g->what.count; s++) {
         s->first_node = host.nodes;

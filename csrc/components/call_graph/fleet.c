@@ -3,12 +3,12 @@
  * behind it, chosen at random, is down or returns an error. A removed replica finishes its calls. */
 #include "components/call_graph/internal.h"
 
-void dlab_calls_note_health(graph *g, service *s, int32_t number)
+void dlab_call_graph_note_health(graph *g, service *s, int32_t number)
 {
     const bool available = s->health.hosts[number].available;
     if (available == s->replicas[number].available) return;
     s->replicas[number].available = available;
-    dlab_calls_note(g, available ? DLAB_GRAPH_RESTORED : DLAB_GRAPH_EJECTED, s, number, OUTSIDE, 0);
+    dlab_call_graph_note(g, available ? DLAB_GRAPH_RESTORED : DLAB_GRAPH_EJECTED, s, number, OUTSIDE, 0);
 }
 
 static bool is_silent(const replica *r, dlab_rng *rng)
@@ -37,7 +37,7 @@ static bool works_in_depth(graph *g, const service *s, const replica *r, uint64_
 static int probed(graph *g, service *s, int32_t number, bool passed)
 {
     dlab_health_probed(&s->health, number, passed, now_of(g));
-    dlab_calls_note_health(g, s, number);
+    dlab_call_graph_note_health(g, s, number);
     return error_of(g);
 }
 
@@ -47,13 +47,13 @@ static int probe(graph *g, service *s, int32_t number)
     const replica *r = &s->replicas[number];
     const bool deep = rule->health_check == DLAB_HEALTH_DEEP;
     uint64_t seen = 0;
-    if (dlab_calls_after(g, dlab_ns(rule->health_interval), EVENT_PROBE, s, (uint64_t)number, NULL) ||
+    if (dlab_call_graph_after(g, dlab_ns(rule->health_interval), EVENT_PROBE, s, (uint64_t)number, NULL) ||
         number >= s->ready)
         return error_of(g);
     const double there = dlab_sample(&s->delay, &s->probe_rng), back = dlab_sample(&s->delay, &s->probe_rng);
     if (is_silent(r, &s->probe_rng) || (there + back) * r->slow_link > rule->health_timeout)
-        return dlab_calls_after(g, dlab_ns(rule->health_timeout), EVENT_PROBE_FAILS, s, (uint64_t)number,
-                                NULL);
+        return dlab_call_graph_after(g, dlab_ns(rule->health_timeout), EVENT_PROBE_FAILS, s, (uint64_t)number,
+                                     NULL);
     bool passed = !r->crashed;
     if (passed && (deep || g->what.bugs.deep_health_check))
         passed = works_in_depth(g, s, r, &seen, &s->probe_rng);
@@ -64,29 +64,29 @@ static int probe(graph *g, service *s, int32_t number)
 static int wake_at(graph *g, service *s, int64_t time, uint32_t kind)
 {
     return time == NEVER || error_of(g) ? error_of(g)
-                                        : dlab_calls_after(g, time - now_of(g), kind, s, 0, NULL);
+                                        : dlab_call_graph_after(g, time - now_of(g), kind, s, 0, NULL);
 }
 
 static int sweep(graph *g, service *s)
 {
     dlab_health_advance(&s->health, now_of(g));
-    for (int32_t k = 0; k < s->ready; k++) dlab_calls_note_health(g, s, k);
+    for (int32_t k = 0; k < s->ready; k++) dlab_call_graph_note_health(g, s, k);
     return wake_at(g, s, s->health.next_sweep, EVENT_SWEEP);
 }
 
-void dlab_calls_resize(graph *g, service *s, int32_t ready)
+void dlab_call_graph_resize(graph *g, service *s, int32_t ready)
 {
     while (s->ready != ready) {
         const bool joins = s->ready < ready;
         replica *r = &s->replicas[joins ? s->ready++ : --s->ready];
         if (joins) {
             dlab_health_join(&s->health, r->number, true);
-            dlab_calls_note(g, DLAB_GRAPH_REPLICA_READY, s, r->number, OUTSIDE, 0);
+            dlab_call_graph_note(g, DLAB_GRAPH_REPLICA_READY, s, r->number, OUTSIDE, 0);
         } else {
             dlab_health_leave(&s->health, r->number);
         }
         r->available = joins;
-        dlab_calls_occupy(g, s, r, 0, 0);
+        dlab_call_graph_occupy(g, s, r, 0, 0);
     }
 }
 
@@ -104,12 +104,12 @@ static int scale(graph *g, service *s)
     dlab_scaling_wake(&s->scaling, &totals);
     level_add(&s->starting, now_of(g), s->scaling.starting - s->starting.value);
     if (s->scaling.ready + s->scaling.starting != before)
-        dlab_calls_note(g, DLAB_GRAPH_SCALED, s, -1, OUTSIDE, s->scaling.ready + s->scaling.starting);
-    dlab_calls_resize(g, s, (int32_t)s->scaling.ready);
+        dlab_call_graph_note(g, DLAB_GRAPH_SCALED, s, -1, OUTSIDE, s->scaling.ready + s->scaling.starting);
+    dlab_call_graph_resize(g, s, (int32_t)s->scaling.ready);
     return wake_at(g, s, s->scaling.due, EVENT_SCALE);
 }
 
-int dlab_calls_fleet_event(graph *g, service *s, uint32_t kind, int32_t number)
+int dlab_call_graph_fleet_event(graph *g, service *s, uint32_t kind, int32_t number)
 {
     switch (kind) {
     case EVENT_PROBE: return probe(g, s, number);
@@ -119,7 +119,7 @@ int dlab_calls_fleet_event(graph *g, service *s, uint32_t kind, int32_t number)
     }
 }
 
-int dlab_calls_open_fleet(graph *g, service *s)
+int dlab_call_graph_open_fleet(graph *g, service *s)
 {
     const dlab_service_options *o = s->has;
     if (dlab_balancer_open(&s->balancer, &o->balancing, s->ready, s->capacity, g->ctx) ||
@@ -131,7 +131,7 @@ int dlab_calls_open_fleet(graph *g, service *s)
         /* Replicas that only an intervention adds draw nothing, so the run before it stays the same. */
         const double part = k < dlab_replicas_max(o) ? dlab_rng_unit(&s->probe_rng) : (k % 8) / 8.0;
         const int64_t phase = dlab_ns(o->health.health_interval * part);
-        if (dlab_calls_after(g, phase, EVENT_PROBE, s, (uint64_t)k, NULL)) return error_of(g);
+        if (dlab_call_graph_after(g, phase, EVENT_PROBE, s, (uint64_t)k, NULL)) return error_of(g);
     }
     return wake_at(g, s, s->health.next_sweep, EVENT_SWEEP) ? error_of(g)
                                                             : wake_at(g, s, s->scaling.due, EVENT_SCALE);

@@ -10,7 +10,7 @@ static inline void note_circuit(graph *g, const edge *e, int32_t k, dlab_circuit
     const dlab_circuit_state state = e->circuits[k].state;
     if (state == before) return;
     g->out->breaker_openings += state == DLAB_CIRCUIT_OPEN;
-    dlab_calls_note(g, events[state], e->callee, e->circuit_count > 1 ? k : -1, e->caller, 0);
+    dlab_call_graph_note(g, events[state], e->callee, e->circuit_count > 1 ? k : -1, e->caller, 0);
 }
 
 static inline bool circuit_allows(graph *g, job *j, int32_t k)
@@ -58,7 +58,7 @@ static int refuse_by_breaker(graph *g, job *j)
     return DLAB_CALL_REFUSED;
 }
 
-int dlab_calls_route(graph *g, job *j, int64_t *wait)
+int dlab_call_graph_route(graph *g, job *j, int64_t *wait)
 {
     call *c = j->call;
     edge *e = c->edge;
@@ -106,7 +106,7 @@ static inline void tell_circuit(graph *g, const job *j, int32_t k, int status)
 }
 
 /* An attempt that its caller has cancelled says nothing about the callee. */
-void dlab_calls_learn(graph *g, const job *j, int status)
+void dlab_call_graph_learn(graph *g, const job *j, int status)
 {
     edge *e = j->call->edge;
     service *s = j->service;
@@ -124,5 +124,5 @@ void dlab_calls_learn(graph *g, const job *j, int status)
     dlab_balancer_end(&s->balancer, host, now_of(g) - j->sent, now_of(g));
     if (cancelled || s->has->health.outlier_detection == DLAB_OUTLIER_NONE) return;
     dlab_health_observe(&s->health, host, success, now_of(g));
-    dlab_calls_note_health(g, s, host);
+    dlab_call_graph_note_health(g, s, host);
 }

@@ -200,7 +200,7 @@ typedef struct service {
     int64_t arrived, served; /* for the autoscaler */
     int work_next;
     int64_t works[BLOCK];
-    dlab_sampler law, delay, fallback;
+    dlab_sampler distribution, delay, fallback;
     dlab_rng work_rng, error_rng, link_rng, route_rng, choice_rng, probe_rng;
 
     dlab_balancer balancer;
@@ -222,7 +222,7 @@ typedef struct service {
 /* Whether the intervals after a disturbance are healthy. Times are in ns. */
 typedef struct recovery {
     int64_t end, ended, good; /* of this interval */
-    int64_t judged_until, unhealthy_until;
+    int64_t checked_until, unhealthy_until;
     int64_t calm_since; /* -1: nothing has disturbed the run */
 } recovery;
 
@@ -308,67 +308,68 @@ static inline void free_job(graph *g, job *j)
 }
 
 /* open.c: building the graph, and memory for more jobs and calls. */
-int dlab_calls_open(graph *g);
-int dlab_calls_more_jobs(graph *g);
-int dlab_calls_more_calls(graph *g);
+int dlab_call_graph_open(graph *g);
+int dlab_call_graph_more_jobs(graph *g);
+int dlab_call_graph_more_calls(graph *g);
 
 /* run.c: an event about a job, call or service after `wait` ns; `handle` may be NULL. */
-int dlab_calls_after(graph *g, int64_t wait, uint32_t kind, void *subject, uint64_t detail,
-                     dlab_handle *handle);
-int dlab_calls_fail_time(graph *g);
-int dlab_calls_request_ended(graph *g, job *j, int status);
+int dlab_call_graph_after(graph *g, int64_t wait, uint32_t kind, void *subject, uint64_t detail,
+                          dlab_handle *handle);
+int dlab_call_graph_fail_time(graph *g);
+int dlab_call_graph_request_ended(graph *g, job *j, int status);
 
 /* call_graph.c, the caller's side. go_on: make the next calls of a job, or finish it. hear: an attempt has
  * ended for its caller. withdraw: a job no longer needs its calls. */
-int dlab_calls_request(graph *g, uint32_t traits, int64_t due, bool returns);
-int dlab_calls_go_on(graph *g, job *j);
-int dlab_calls_hear(graph *g, job *j, int status);
-int dlab_calls_withdraw(graph *g, job *j);
-int dlab_calls_timer(graph *g, call *c, uint32_t kind);
+int dlab_call_graph_request(graph *g, uint32_t traits, int64_t due, bool returns);
+int dlab_call_graph_go_on(graph *g, job *j);
+int dlab_call_graph_hear(graph *g, job *j, int status);
+int dlab_call_graph_withdraw(graph *g, job *j);
+int dlab_call_graph_timer(graph *g, call *c, uint32_t kind);
 
 /* guards.c. route: choose a replica and the wait for the rate limit; the result is a status.
  * learn: tell the guards how a routed attempt has ended. */
-int dlab_calls_route(graph *g, job *j, int64_t *wait);
-void dlab_calls_learn(graph *g, const job *j, int status);
+int dlab_call_graph_route(graph *g, job *j, int64_t *wait);
+void dlab_call_graph_learn(graph *g, const job *j, int status);
 
 /* work.c, the replica's side. reply: at once if messages take no time. replied: it has arrived. */
-int dlab_calls_send(graph *g, job *j, int64_t wait);
-int dlab_calls_send_cancel(graph *g, job *j);
-int dlab_calls_deliver(graph *g, job *j);
-int dlab_calls_worked(graph *g, job *j);
-int dlab_calls_finish(graph *g, job *j, int status);
-int dlab_calls_cancel(graph *g, job *j);
-int dlab_calls_reply(graph *g, job *j, int status);
-int dlab_calls_replied(graph *g, job *j);
-void dlab_calls_occupy(graph *g, service *s, replica *r, int64_t busy, int64_t waiting);
+int dlab_call_graph_send(graph *g, job *j, int64_t wait);
+int dlab_call_graph_send_cancel(graph *g, job *j);
+int dlab_call_graph_deliver(graph *g, job *j);
+int dlab_call_graph_worked(graph *g, job *j);
+int dlab_call_graph_finish(graph *g, job *j, int status);
+int dlab_call_graph_cancel(graph *g, job *j);
+int dlab_call_graph_reply(graph *g, job *j, int status);
+int dlab_call_graph_replied(graph *g, job *j);
+void dlab_call_graph_occupy(graph *g, service *s, replica *r, int64_t busy, int64_t waiting);
 
 /* faults.c and fleet.c: faults; probes, sweeps for outliers and scaling. */
-int dlab_calls_open_faults(graph *g);
-int dlab_calls_open_fleet(graph *g, service *s);
-int dlab_calls_fleet_event(graph *g, service *s, uint32_t kind, int32_t number);
-void dlab_calls_note_health(graph *g, service *s, int32_t number);
-void dlab_calls_resize(graph *g, service *s, int32_t ready);
+int dlab_call_graph_open_faults(graph *g);
+int dlab_call_graph_open_fleet(graph *g, service *s);
+int dlab_call_graph_fleet_event(graph *g, service *s, uint32_t kind, int32_t number);
+void dlab_call_graph_note_health(graph *g, service *s, int32_t number);
+void dlab_call_graph_resize(graph *g, service *s, int32_t ready);
 
 /* interventions.c. open: also sets the capacity of the service. intervene: carry out one row. */
-int dlab_calls_open_interventions(graph *g, service *s);
-int dlab_calls_intervene(graph *g, service *s, size_t number);
+int dlab_call_graph_open_interventions(graph *g, service *s);
+int dlab_call_graph_intervene(graph *g, service *s, size_t number);
 
 /* notes.c: what the tables record of single jobs and changes. Errors stay in the context. */
-void dlab_calls_note_request(graph *g, job *j);
-void dlab_calls_note_sent(graph *g, job *j);
-void dlab_calls_note_arrived(graph *g, const job *j);
-void dlab_calls_note_began(graph *g, const job *j);
-void dlab_calls_note_served(graph *g, const job *j);
-void dlab_calls_note_finished(graph *g, const job *j, int status);
-void dlab_calls_note_heard(graph *g, const job *j, int status);
-void dlab_calls_note(graph *g, int32_t event, const service *s, int32_t number, int caller, int64_t value);
+void dlab_call_graph_note_request(graph *g, job *j);
+void dlab_call_graph_note_sent(graph *g, job *j);
+void dlab_call_graph_note_arrived(graph *g, const job *j);
+void dlab_call_graph_note_began(graph *g, const job *j);
+void dlab_call_graph_note_served(graph *g, const job *j);
+void dlab_call_graph_note_finished(graph *g, const job *j, int status);
+void dlab_call_graph_note_heard(graph *g, const job *j, int status);
+void dlab_call_graph_note(graph *g, int32_t event, const service *s, int32_t number, int caller,
+                          int64_t value);
 
 /* measure.c. count: the measured time begins or ends. tell: emit the intervals up to `time`. */
-int dlab_calls_open_tables(graph *g);
-void dlab_calls_count(graph *g, bool counting);
-void dlab_calls_measure(graph *g, const job *request, int status);
-void dlab_calls_disturbed(graph *g, int64_t until);
-int dlab_calls_tell(graph *g, int64_t time);
-int dlab_calls_report(graph *g);
+int dlab_call_graph_open_tables(graph *g);
+void dlab_call_graph_count(graph *g, bool counting);
+void dlab_call_graph_measure(graph *g, const job *request, int status);
+void dlab_call_graph_disturbed(graph *g, int64_t until);
+int dlab_call_graph_tell(graph *g, int64_t time);
+int dlab_call_graph_report(graph *g);
 
 #endif

@@ -76,7 +76,7 @@ int dlab_interventions_check(const dlab_service_row *services, size_t count, dla
     return DLAB_OK;
 }
 
-int dlab_calls_open_interventions(graph *g, service *s)
+int dlab_call_graph_open_interventions(graph *g, service *s)
 {
     const dlab_intervention *rows = rows_of(g->what.interventions, g->ctx->pool);
     s->capacity = dlab_replicas_max(s->has);
@@ -92,17 +92,17 @@ int dlab_calls_open_interventions(graph *g, service *s)
         }
         if (rows[k].setting == DLAB_SET_REPLICAS && rows[k].value > s->capacity)
             s->capacity = (int32_t)rows[k].value;
-        if (dlab_calls_after(g, dlab_ns(rows[k].time), EVENT_INTERVENE, s, k, NULL)) return error_of(g);
+        if (dlab_call_graph_after(g, dlab_ns(rows[k].time), EVENT_INTERVENE, s, k, NULL)) return error_of(g);
     }
     return dlab_step(g->ctx, g->what.interventions.count / 16);
 }
 
 /* Calls that already wait stay, even if they are more than the new limit. */
-static void limit_queues(service *s, int64_t room)
+static void limit_queues(service *s, int64_t capacity)
 {
     for (replica *r = s->replicas; r < s->replicas + s->capacity; r++) {
         dlab_shedder fresh;
-        dlab_shedder_open(&fresh, &s->has->shed, room);
+        dlab_shedder_open(&fresh, &s->has->shed, capacity);
         r->shedder.room = fresh.room;
         r->shedder.room_low = fresh.room_low;
     }
@@ -114,15 +114,15 @@ static void restore_outliers(graph *g, service *s)
         if (!s->health.hosts[k].ejected) continue;
         dlab_health_leave(&s->health, k);
         dlab_health_join(&s->health, k, true);
-        dlab_calls_note_health(g, s, k);
+        dlab_call_graph_note_health(g, s, k);
     }
 }
 
-int dlab_calls_intervene(graph *g, service *s, size_t number)
+int dlab_call_graph_intervene(graph *g, service *s, size_t number)
 {
     const dlab_intervention *row = &rows_of(g->what.interventions, g->ctx->pool)[number];
     dlab_retry *retry = &s->settings->is.retry;
-    dlab_calls_note(g, DLAB_GRAPH_INTERVENTION, s, -1, OUTSIDE, (int64_t)number);
+    dlab_call_graph_note(g, DLAB_GRAPH_INTERVENTION, s, -1, OUTSIDE, (int64_t)number);
     switch (row->setting) {
     case DLAB_SET_ADMIT: s->turned_away = 1 - row->value; break;
     case DLAB_SET_MAX_ATTEMPTS: retry->max_attempts = (int64_t)row->value; break;
@@ -132,7 +132,7 @@ int dlab_calls_intervene(graph *g, service *s, size_t number)
         retry->retry_rate = 0;
         break;
     case DLAB_SET_QUEUE: limit_queues(s, (int64_t)row->value); break;
-    case DLAB_SET_REPLICAS: dlab_calls_resize(g, s, (int32_t)row->value); break;
+    case DLAB_SET_REPLICAS: dlab_call_graph_resize(g, s, (int32_t)row->value); break;
     default: s->settings->has.health.ejection_share = row->value; restore_outliers(g, s);
     }
     return dlab_step(g->ctx, (uint64_t)s->capacity / 16);

@@ -5,18 +5,18 @@ static int64_t earlier(int64_t a, int64_t b) { return a < b ? a : b; }
 
 /* --- Recovery ------------------------------------------------------------------------------------------- */
 
-void dlab_calls_disturbed(graph *g, int64_t until)
+void dlab_call_graph_disturbed(graph *g, int64_t until)
 {
     if (g->started < g->what.requests && until > g->recovery.calm_since) g->recovery.calm_since = until;
 }
 
 /* Judge the interval that has ended. Those after the last arrival hold only stragglers and do not count. */
-static void judge_interval(graph *g)
+static void check_interval(graph *g)
 {
     recovery *r = &g->recovery;
     const int64_t length = dlab_ns(g->what.interval);
     if (r->ended > 0 && (g->started < g->what.requests || r->end <= g->until)) {
-        r->judged_until = r->end;
+        r->checked_until = r->end;
         if ((double)r->good / (double)r->ended < g->what.options.recovery_threshold)
             r->unhealthy_until = r->end;
     }
@@ -27,9 +27,9 @@ static void judge_interval(graph *g)
 static void report_recovery(graph *g)
 {
     const recovery *r = &g->recovery;
-    if (r->calm_since < 0 || r->judged_until <= r->calm_since) return;
+    if (r->calm_since < 0 || r->checked_until <= r->calm_since) return;
     g->out->recovery_time = (dlab_ratio){ fmax(dlab_seconds(r->unhealthy_until - r->calm_since), 0), 1 };
-    g->out->recovered = (dlab_ratio){ r->unhealthy_until < r->judged_until, 1 };
+    g->out->recovered = (dlab_ratio){ r->unhealthy_until < r->checked_until, 1 };
 }
 
 /* --- Requests ------------------------------------------------------------------------------------------- */
@@ -45,14 +45,14 @@ static void add_to_load(graph *g, bool success, bool degraded, int64_t latency)
     if (success) dlab_histogram_record(&load->latency, latency);
 }
 
-void dlab_calls_measure(graph *g, const job *request, int status)
+void dlab_call_graph_measure(graph *g, const job *request, int status)
 {
     const progress *is = &request->is;
     const bool success = status == DLAB_CALL_OK;
     const int64_t latency = g->what.bugs.wait_forgotten ? is->work : now_of(g) - request->sent;
     g->load.in_system--;
     if (RARELY(g->intervals.end != NEVER)) add_to_load(g, success, is->degraded, latency);
-    if (RARELY(now_of(g) >= g->recovery.end)) judge_interval(g);
+    if (RARELY(now_of(g) >= g->recovery.end)) check_interval(g);
     g->recovery.ended++;
     g->recovery.good += success;
     g->good += success && g->counting;
@@ -124,7 +124,7 @@ static dlab_ratio utilisation(const service *s, usage before, int64_t from, int6
                  replicas * (double)s->workers * dlab_seconds(until - from));
 }
 
-void dlab_calls_count(graph *g, bool counting)
+void dlab_call_graph_count(graph *g, bool counting)
 {
     double paid = 0;
     *(counting ? &g->from : &g->until) = now_of(g);
@@ -198,7 +198,7 @@ static void read_replicas(graph *g, const dlab_intervals *interval)
         }
 }
 
-int dlab_calls_tell(graph *g, int64_t time)
+int dlab_call_graph_tell(graph *g, int64_t time)
 {
     while (time >= g->service_intervals.end) {
         read_services(g, &g->service_intervals);
@@ -222,7 +222,7 @@ static int open_series(graph *g, dlab_intervals *intervals, int table, void *row
     return dlab_intervals_open(intervals, g->ctx, table, g->what.interval, rows, (uint32_t)count);
 }
 
-int dlab_calls_open_tables(graph *g)
+int dlab_call_graph_open_tables(graph *g)
 {
     dlab_ctx *ctx = g->ctx;
     const size_t count = g->what.count;
@@ -284,7 +284,7 @@ static bool is_conserved(graph *g)
     return g->load.in_system == 0;
 }
 
-int dlab_calls_report(graph *g)
+int dlab_call_graph_report(graph *g)
 {
     const double seconds = dlab_seconds(g->until - g->from),
                  measured = (double)(g->what.requests - g->what.skip);

@@ -25,7 +25,7 @@ static void add_span(graph *g, job *j, dlab_graph_span span)
         j->is.span = (uint32_t)span.span;
 }
 
-void dlab_calls_note_request(graph *g, job *j)
+void dlab_call_graph_note_request(graph *g, job *j)
 {
     const dlab_request_options *o = &g->what.options;
     const bool wanted = g->what.spans != NULL || dlab_wants(g->ctx, DLAB_SPANS_OUTPUT);
@@ -33,7 +33,7 @@ void dlab_calls_note_request(graph *g, job *j)
         add_span(g, j, (dlab_graph_span){ .trace = g->started, .replica = -1 });
 }
 
-void dlab_calls_note_sent(graph *g, job *j)
+void dlab_call_graph_note_sent(graph *g, job *j)
 {
     const dlab_graph_span *parent = span_of(g, j->call->caller);
     if (parent == NULL) return;
@@ -46,7 +46,7 @@ void dlab_calls_note_sent(graph *g, job *j)
                                 .hedge = j->call->copies });
 }
 
-void dlab_calls_note_arrived(graph *g, const job *j)
+void dlab_call_graph_note_arrived(graph *g, const job *j)
 {
     j->service->load->calls.num++;
     j->service->total->calls.num += g->counting;
@@ -54,14 +54,14 @@ void dlab_calls_note_arrived(graph *g, const job *j)
     if (j->is.span != 0 && j->replica != NULL) span_of(g, j)->arrived = seconds(g);
 }
 
-void dlab_calls_note_began(graph *g, const job *j)
+void dlab_call_graph_note_began(graph *g, const job *j)
 {
     dlab_ratio_add(&j->service->load->dimmer, !j->is.dimmed, 1);
     dlab_ratio_add(&j->service->total->wait_mean, dlab_seconds(now_of(g) - j->arrived), g->counting);
     if (j->is.span != 0) span_of(g, j)->began = seconds(g);
 }
 
-void dlab_calls_note_served(graph *g, const job *j)
+void dlab_call_graph_note_served(graph *g, const job *j)
 {
     const int64_t latency = now_of(g) - j->arrived;
     if (g->counting && dlab_wants(g->ctx, DLAB_SERVICES_OUTPUT))
@@ -71,7 +71,7 @@ void dlab_calls_note_served(graph *g, const job *j)
     if (replica_load(j) != NULL) dlab_ratio_add(&replica_load(j)->latency_mean, dlab_seconds(latency), 1);
 }
 
-void dlab_calls_note_finished(graph *g, const job *j, int status)
+void dlab_call_graph_note_finished(graph *g, const job *j, int status)
 {
     dlab_graph_span *span = span_of(g, j);
     if (status == DLAB_CALL_REJECTED || status == DLAB_CALL_UNAVAILABLE) {
@@ -83,7 +83,7 @@ void dlab_calls_note_finished(graph *g, const job *j, int status)
     if (!isnan(span->arrived)) span->finished = seconds(g);
 }
 
-void dlab_calls_note_heard(graph *g, const job *j, int status)
+void dlab_call_graph_note_heard(graph *g, const job *j, int status)
 {
     dlab_graph_span *span = span_of(g, j);
     dlab_service_total *total = j->service->total;
@@ -102,7 +102,8 @@ void dlab_calls_note_heard(graph *g, const job *j, int status)
     if (replica_load(j) != NULL) dlab_ratio_add(&replica_load(j)->errors, status != DLAB_CALL_OK, 1);
 }
 
-void dlab_calls_note(graph *g, int32_t event, const service *s, int32_t number, int caller, int64_t value)
+void dlab_call_graph_note(graph *g, int32_t event, const service *s, int32_t number, int caller,
+                          int64_t value)
 {
     const dlab_graph_change row = { seconds(g), event, s->number, number, caller, value };
     (void)dlab_emit(g->ctx, DLAB_TIMELINE_OUTPUT, &row);

@@ -1,7 +1,7 @@
 /* From the rows of a topology to services, replicas and edges; and memory for jobs and calls. */
 #include "components/call_graph/internal.h"
 
-int dlab_calls_more_jobs(graph *g)
+int dlab_call_graph_more_jobs(graph *g)
 {
     job_block *block = dlab_alloc(g->ctx, 1, sizeof *block);
     if (block == NULL) return error_of(g);
@@ -14,7 +14,7 @@ int dlab_calls_more_jobs(graph *g)
     return DLAB_OK;
 }
 
-int dlab_calls_more_calls(graph *g)
+int dlab_call_graph_more_calls(graph *g)
 {
     call *calls = dlab_alloc(g->ctx, BLOCK, sizeof *calls);
     if (calls == NULL) return error_of(g);
@@ -52,7 +52,7 @@ static int open_edge(graph *g, edge *e, int caller, service *s)
 static int open_links(graph *g, service *s, const uint32_t *callees, uint32_t count)
 {
     edge *to[DLAB_SERVICES_MAX] = { NULL };
-    s->parallel = s->has->call_order == DLAB_CALLS_PARALLEL;
+    s->parallel = s->has->call_order == DLAB_CALL_GRAPH_PARALLEL;
     s->wait_for = s->has->wait_for > 0 ? s->has->wait_for : INT64_MAX;
     s->link_count = (uint16_t)count;
     s->links = dlab_alloc(g->ctx, count, sizeof *s->links);
@@ -130,7 +130,7 @@ static int open_service(graph *g, size_t i)
     s->number = (int)i;
     s->is = &w->services[i].is;
     s->has = &w->services[i].has;
-    if (dlab_calls_open_interventions(g, s)) return error_of(g);
+    if (dlab_call_graph_open_interventions(g, s)) return error_of(g);
     s->workers = s->is->workers;
     s->promised_timeout = limit_ns(s->is->timeout);
     s->timeout = limit_ns(w->services[w->bugs.timeouts_inverted ? w->count - 1 - i : i].is.timeout);
@@ -145,16 +145,16 @@ static int open_service(graph *g, size_t i)
     dlab_stream(ctx, &s->route_rng, dlab_purpose_of("services.graph.routes"), i);
     dlab_stream(ctx, &s->choice_rng, dlab_purpose_of("services.graph.choices"), i);
     dlab_stream(ctx, &s->probe_rng, dlab_purpose_of("services.graph.probes"), i);
-    if (dlab_sampler_init(&s->law, &s->is->service, ctx->pool, 0, &ctx->arena, &ctx->err) ||
+    if (dlab_sampler_init(&s->distribution, &s->is->service, ctx->pool, 0, &ctx->arena, &ctx->err) ||
         dlab_sampler_init_optional(&s->delay, &s->has->delay, ctx->pool, &ctx->arena, &ctx->err) ||
         dlab_sampler_init_optional(&s->fallback, &s->has->fallback, ctx->pool, &ctx->arena, &ctx->err) ||
         dlab_limiter_open(&s->limiter, &s->has->limit, ctx) || open_replicas(g, s))
         return error_of(g);
     choose_paths(g, s);
-    return dlab_calls_open_fleet(g, s);
+    return dlab_call_graph_open_fleet(g, s);
 }
 
-int dlab_calls_open(graph *g)
+int dlab_call_graph_open(graph *g)
 {
     const dlab_call_graph *w = &g->what;
     dlab_ctx *ctx = g->ctx;
@@ -179,6 +179,7 @@ int dlab_calls_open(graph *g)
     }
     (void)count_parts(g->services, false);
     (void)count_parts(g->services, true);
-    return open_links(g, &g->clients, &first, 1) || dlab_calls_open_tables(g) ? error_of(g)
-                                                                              : dlab_calls_open_faults(g);
+    return open_links(g, &g->clients, &first, 1) || dlab_call_graph_open_tables(g)
+               ? error_of(g)
+               : dlab_call_graph_open_faults(g);
 }

@@ -4,7 +4,7 @@
 #include "components/call_graph/internal.h"
 #include "engine/sim/think.h"
 
-int dlab_calls_fail_time(graph *g)
+int dlab_call_graph_fail_time(graph *g)
 {
     return dlab_fail(&g->ctx->err, DLAB_ELIMIT, "simulated time passes 146 years after %lld requests",
                      (long long)g->started);
@@ -17,10 +17,10 @@ static unsigned priority_of(uint32_t kind)
     return kind == EVENT_DEADLINE ? EVENT_TIMEOUT : kind == EVENT_HEDGE ? EVENT_RETRY : EVENT_ARRIVAL;
 }
 
-int dlab_calls_after(graph *g, int64_t wait, uint32_t kind, void *subject, uint64_t detail,
-                     dlab_handle *handle)
+int dlab_call_graph_after(graph *g, int64_t wait, uint32_t kind, void *subject, uint64_t detail,
+                          dlab_handle *handle)
 {
-    if (wait > DLAB_TIME_MAX - now_of(g)) return dlab_calls_fail_time(g);
+    if (wait > DLAB_TIME_MAX - now_of(g)) return dlab_call_graph_fail_time(g);
     const dlab_handle event = dlab_schedule_inline(&g->scheduler, now_of(g) + wait, kind, 0,
                                                    (uintptr_t)subject, detail, priority_of(kind));
     if (handle != NULL) *handle = event;
@@ -36,15 +36,15 @@ static inline int request(graph *g, int64_t due, bool returns)
     const int64_t number = g->started++;
     const bool measured = number >= g->what.skip,
                low = chance(&g->class_rng, g->what.options.low_priority_share);
-    if (RARELY(number == g->what.skip)) dlab_calls_count(g, true);
+    if (RARELY(number == g->what.skip)) dlab_call_graph_count(g, true);
     if (RARELY(g->started == g->what.requests)) {
-        dlab_calls_count(g, false);
+        dlab_call_graph_count(g, false);
         g->next_arrival = NEVER;
     }
     g->unanswered += measured;
     g->load.in_system++;
     g->load.offered.num++;
-    return dlab_calls_request(g, (measured ? MEASURED : 0u) | (low ? LOW_PRIORITY : 0u), due, returns);
+    return dlab_call_graph_request(g, (measured ? MEASURED : 0u) | (low ? LOW_PRIORITY : 0u), due, returns);
 }
 
 static inline int next_arrival(graph *g)
@@ -58,7 +58,7 @@ static inline int next_arrival(graph *g)
         g->gap_next = 0;
     }
     const int64_t gap = g->gaps[g->gap_next++];
-    if (gap > DLAB_TIME_MAX - now_of(g)) return dlab_calls_fail_time(g);
+    if (gap > DLAB_TIME_MAX - now_of(g)) return dlab_call_graph_fail_time(g);
     g->next_arrival = now_of(g) + gap;
     return DLAB_OK;
 }
@@ -67,8 +67,8 @@ static int crowd(graph *g)
 {
     const int64_t size = g->what.options.crowd;
     g->allowed += size;
-    dlab_calls_note(g, DLAB_GRAPH_CROWD, g->services, -1, OUTSIDE, size);
-    dlab_calls_disturbed(g, now_of(g));
+    dlab_call_graph_note(g, DLAB_GRAPH_CROWD, g->services, -1, OUTSIDE, size);
+    dlab_call_graph_disturbed(g, now_of(g));
     for (int64_t i = 0; i < size; i++)
         if (dlab_step(g->ctx, 1) || request(g, now_of(g), false)) break;
     return error_of(g);
@@ -76,8 +76,8 @@ static int crowd(graph *g)
 
 static int send_at(graph *g, int64_t due)
 {
-    return dlab_calls_after(g, due > now_of(g) ? due - now_of(g) : 0, EVENT_CLIENT, NULL, (uint64_t)due,
-                            NULL);
+    return dlab_call_graph_after(g, due > now_of(g) ? due - now_of(g) : 0, EVENT_CLIENT, NULL, (uint64_t)due,
+                                 NULL);
 }
 
 static int client_returns(graph *g, int64_t last_due)
@@ -88,10 +88,10 @@ static int client_returns(graph *g, int64_t last_due)
     return send_at(g, dlab_later(from, dlab_sample_ns(&g->pause, &g->client_rng)));
 }
 
-int dlab_calls_request_ended(graph *g, job *j, int status)
+int dlab_call_graph_request_ended(graph *g, job *j, int status)
 {
-    dlab_calls_measure(g, j, status);
-    if (RARELY(g->observed)) dlab_calls_note_heard(g, j, status);
+    dlab_call_graph_measure(g, j, status);
+    if (RARELY(g->observed)) dlab_call_graph_note_heard(g, j, status);
     if (RARELY(j->is.returns) && client_returns(g, j->sent)) return error_of(g);
     j->is.state = JOB_DONE;
     free_job(g, j);
@@ -107,15 +107,15 @@ static int open_requests(graph *g)
     g->allowed = g->what.requests - g->what.options.crowd;
     dlab_stream(ctx, &g->client_rng, DLAB_PURPOSE_CLIENT, 0);
     dlab_stream(ctx, &g->class_rng, DLAB_PURPOSE_CLASS, 0);
-    if (w->profile == DLAB_PROFILE_PULSE) dlab_calls_disturbed(g, dlab_ns(w->period));
+    if (w->profile == DLAB_PROFILE_PULSE) dlab_call_graph_disturbed(g, dlab_ns(w->period));
     if (dlab_sampler_init(&g->pause, paced ? &w->interarrival : &w->think_time, ctx->pool, cycle, &ctx->arena,
                           &ctx->err) ||
         (g->what.options.crowd > 0 &&
-         dlab_calls_after(g, dlab_ns(g->what.options.crowd_time), EVENT_CROWD, NULL, 0, NULL)))
+         dlab_call_graph_after(g, dlab_ns(g->what.options.crowd_time), EVENT_CROWD, NULL, 0, NULL)))
         return error_of(g);
     if (!paced && w->load != DLAB_LOAD_CLOSED)
         return dlab_arrivals_open(&g->arrivals, w, ctx) ? error_of(g) : next_arrival(g);
-    if (cycle >= dlab_seconds(DLAB_TIME_MAX)) return dlab_calls_fail_time(g);
+    if (cycle >= dlab_seconds(DLAB_TIME_MAX)) return dlab_call_graph_fail_time(g);
     for (int64_t i = 0; i < w->clients; i++) {
         const int64_t first = paced ? dlab_ns(cycle * dlab_rng_unit(&g->client_rng))
                                     : dlab_think_first(&w->think_time, &g->pause, &g->client_rng);
@@ -130,23 +130,23 @@ static __attribute__((noinline)) int handle(graph *g, uint32_t kind, void *subje
 {
     job *j = subject;
     switch (kind) {
-    case EVENT_DELIVER: return dlab_calls_deliver(g, j);
-    case EVENT_REPLY: return dlab_calls_replied(g, j);
-    case EVENT_CANCEL: return j->serial == detail ? dlab_calls_cancel(g, j) : DLAB_OK;
+    case EVENT_DELIVER: return dlab_call_graph_deliver(g, j);
+    case EVENT_REPLY: return dlab_call_graph_replied(g, j);
+    case EVENT_CANCEL: return j->serial == detail ? dlab_call_graph_cancel(g, j) : DLAB_OK;
     case EVENT_RESUME:
         if (j->serial != detail || j->is.state != JOB_STALLED) return DLAB_OK;
         j->is.state = JOB_CALLING;
-        return dlab_calls_go_on(g, j);
+        return dlab_call_graph_go_on(g, j);
     case EVENT_RETRY:
     case EVENT_HEDGE:
     case EVENT_FALLBACK:
-    case EVENT_DEADLINE: return dlab_calls_timer(g, subject, kind);
+    case EVENT_DEADLINE: return dlab_call_graph_timer(g, subject, kind);
     case EVENT_FAULT: return dlab_faults_begin(&g->faults, (size_t)detail);
     case EVENT_HEAL: return dlab_faults_end(&g->faults, (size_t)detail);
     case EVENT_CLIENT: return request(g, (int64_t)detail, true);
     case EVENT_CROWD: return crowd(g);
-    case EVENT_INTERVENE: return dlab_calls_intervene(g, subject, (size_t)detail);
-    default: return dlab_calls_fleet_event(g, subject, kind, (int32_t)detail);
+    case EVENT_INTERVENE: return dlab_call_graph_intervene(g, subject, (size_t)detail);
+    default: return dlab_call_graph_fleet_event(g, subject, kind, (int32_t)detail);
     }
 }
 
@@ -173,10 +173,10 @@ static __attribute__((noinline)) job *due_timeout(graph *g, int64_t time)
 
 static int time_out(graph *g, job *j)
 {
-    if (g->next_timeout > DLAB_TIME_MAX) return dlab_calls_fail_time(g);
-    if (g->next_timeout >= g->next_interval && dlab_calls_tell(g, g->next_timeout)) return error_of(g);
+    if (g->next_timeout > DLAB_TIME_MAX) return dlab_call_graph_fail_time(g);
+    if (g->next_timeout >= g->next_interval && dlab_call_graph_tell(g, g->next_timeout)) return error_of(g);
     dlab_advance(&g->scheduler, g->next_timeout, EVENT_TIMEOUT, 0);
-    return dlab_calls_hear(g, j, DLAB_CALL_TIMEOUT);
+    return dlab_call_graph_hear(g, j, DLAB_CALL_TIMEOUT);
 }
 
 static inline int one_event(graph *g)
@@ -189,14 +189,14 @@ static inline int one_event(graph *g)
         if (j != NULL) return time_out(g, j);
         if (DLAB_CHECK(&g->ctx->err, time != NEVER)) return error_of(g);
     }
-    if (RARELY(time >= g->next_interval) && dlab_calls_tell(g, time)) return error_of(g);
+    if (RARELY(time >= g->next_interval) && dlab_call_graph_tell(g, time)) return error_of(g);
     if (g->next_arrival < pending) {
         dlab_advance(&g->scheduler, time, EVENT_ARRIVAL, 0);
         return request(g, time, g->what.workload->load != DLAB_LOAD_OPEN) ? error_of(g) : next_arrival(g);
     }
     if (!dlab_next_inline(&g->scheduler, NEVER, &e)) return error_of(g);
     void *subject = (void *)(uintptr_t)e.a;
-    return e.kind == EVENT_WORKED ? dlab_calls_worked(g, subject) : handle(g, e.kind, subject, e.b);
+    return e.kind == EVENT_WORKED ? dlab_call_graph_worked(g, subject) : handle(g, e.kind, subject, e.b);
 }
 
 int dlab_call_graph_run(const dlab_call_graph *what, dlab_call_metrics *out, dlab_ctx *ctx)
@@ -207,10 +207,10 @@ int dlab_call_graph_run(const dlab_call_graph *what, dlab_call_metrics *out, dla
         .what = *what, .out = out, .ctx = ctx, .gap_next = BLOCK, .next_timeout = NEVER, .next_arrival = NEVER
     };
     if (dlab_scheduler_open(&g->scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK &&
-        dlab_calls_open(g) == DLAB_OK && open_requests(g) == DLAB_OK) {
+        dlab_call_graph_open(g) == DLAB_OK && open_requests(g) == DLAB_OK) {
         while (g->started < what->requests || g->unanswered > 0)
             if (dlab_step(ctx, 1) || one_event(g) || ctx->err.code) break;
-        if (ctx->err.code == DLAB_OK) (void)dlab_calls_report(g);
+        if (ctx->err.code == DLAB_OK) (void)dlab_call_graph_report(g);
     }
     ctx->fingerprint = g->scheduler.fingerprint;
     if (what->spans != NULL) *what->spans = g->spans;

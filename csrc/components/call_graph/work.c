@@ -23,24 +23,24 @@ static int64_t transit(const job *j)
     return chance(&s->link_rng, j->replica->loss) ? -1 : scaled(delay, j->replica->slow_link);
 }
 
-int dlab_calls_send(graph *g, job *j, int64_t wait)
+int dlab_call_graph_send(graph *g, job *j, int64_t wait)
 {
     const int64_t delay = transit(j);
     if (delay < 0) return DLAB_OK;
     j->is.state = JOB_TRAVELLING;
-    return dlab_calls_after(g, dlab_later(delay, wait), EVENT_DELIVER, j, 0, &j->event);
+    return dlab_call_graph_after(g, dlab_later(delay, wait), EVENT_DELIVER, j, 0, &j->event);
 }
 
-int dlab_calls_send_cancel(graph *g, job *j)
+int dlab_call_graph_send_cancel(graph *g, job *j)
 {
     const int64_t delay = j->is.state == JOB_REPLYING ? -1 : transit(j);
-    return delay < 0 ? DLAB_OK : dlab_calls_after(g, delay, EVENT_CANCEL, j, j->serial, NULL);
+    return delay < 0 ? DLAB_OK : dlab_call_graph_after(g, delay, EVENT_CANCEL, j, j->serial, NULL);
 }
 
-int dlab_calls_replied(graph *g, job *j)
+int dlab_call_graph_replied(graph *g, job *j)
 {
     j->is.state = JOB_DONE;
-    if (j->is.awaited) return dlab_calls_hear(g, j, j->is.outcome);
+    if (j->is.awaited) return dlab_call_graph_hear(g, j, j->is.outcome);
     free_job(g, j);
     return DLAB_OK;
 }
@@ -48,14 +48,14 @@ int dlab_calls_replied(graph *g, job *j)
 static inline int reply(graph *g, job *j, int status, bool by_event)
 {
     j->is.outcome = (uint8_t)status;
-    if (RARELY(g->observed)) dlab_calls_note_finished(g, j, status);
-    if (!RARELY(by_event) || !j->is.awaited) return dlab_calls_replied(g, j);
+    if (RARELY(g->observed)) dlab_call_graph_note_finished(g, j, status);
+    if (!RARELY(by_event) || !j->is.awaited) return dlab_call_graph_replied(g, j);
     const int64_t delay = transit(j);
     j->is.state = delay < 0 ? JOB_DONE : JOB_REPLYING;
-    return delay < 0 ? DLAB_OK : dlab_calls_after(g, delay, EVENT_REPLY, j, 0, NULL);
+    return delay < 0 ? DLAB_OK : dlab_call_graph_after(g, delay, EVENT_REPLY, j, 0, NULL);
 }
 
-int dlab_calls_reply(graph *g, job *j, int status) { return reply(g, j, status, j->service->remote); }
+int dlab_call_graph_reply(graph *g, job *j, int status) { return reply(g, j, status, j->service->remote); }
 
 /* --- Workers -------------------------------------------------------------------------------------------- */
 
@@ -81,7 +81,7 @@ static inline void occupy(graph *g, service *s, replica *r, int64_t busy, int64_
     if (RARELY(s->detailed)) follow(g, s, r);
 }
 
-void dlab_calls_occupy(graph *g, service *s, replica *r, int64_t busy, int64_t waiting)
+void dlab_call_graph_occupy(graph *g, service *s, replica *r, int64_t busy, int64_t waiting)
 {
     occupy(g, s, r, busy, waiting);
 }
@@ -101,21 +101,21 @@ static __attribute__((noinline)) int64_t effort(graph *g, job *j)
     demand(g, spent == dlab_later(needed, debt), DLAB_GRAPH_WORK_ACCOUNTED);
     demand(g, s->has->deadline_propagation == DLAB_PROPAGATE_NONE || now_of(g) < deadline_of(j),
            DLAB_GRAPH_IN_TIME);
-    if (g->observed) dlab_calls_note_began(g, j);
+    if (g->observed) dlab_call_graph_note_began(g, j);
     return spent;
 }
 
 static inline int begin_work(graph *g, service *s, job *j)
 {
     if (RARELY(s->work_next == BLOCK)) {
-        dlab_sample_fill_ns(&s->law, &s->work_rng, s->works, BLOCK);
+        dlab_sample_fill_ns(&s->distribution, &s->work_rng, s->works, BLOCK);
         s->work_next = 0;
     }
     j->is.state = JOB_WORKING;
     j->is.work = s->works[s->work_next++];
     const int64_t time = RARELY(s->detailed) ? effort(g, j) : j->is.work;
     if (j->traits & MEASURED) g->work += (double)time;
-    if (RARELY(time > DLAB_TIME_MAX - now_of(g))) return dlab_calls_fail_time(g);
+    if (RARELY(time > DLAB_TIME_MAX - now_of(g))) return dlab_call_graph_fail_time(g);
     if (RARELY(j->replica->paused)) {
         j->work_end = time;
         return DLAB_OK;
@@ -130,22 +130,22 @@ static __attribute__((noinline)) int enqueue(graph *g, job *j)
 {
     replica *r = j->replica;
     if (!dlab_shedder_admits(&r->shedder, r->waiting, (j->traits & LOW_PRIORITY) != 0))
-        return dlab_calls_reply(g, j, DLAB_CALL_REJECTED);
+        return dlab_call_graph_reply(g, j, DLAB_CALL_REJECTED);
     j->is.state = JOB_WAITING;
     ring_append(&r->line, &j->line);
     occupy(g, j->service, r, 0, 1);
     return DLAB_OK;
 }
 
-int dlab_calls_deliver(graph *g, job *j)
+int dlab_call_graph_deliver(graph *g, job *j)
 {
     service *s = j->service;
     replica *r = j->replica;
     j->arrived = now_of(g);
     if (RARELY(s->detailed)) {
-        if (g->observed) dlab_calls_note_arrived(g, j);
-        if (r->crashed) return dlab_calls_reply(g, j, DLAB_CALL_UNAVAILABLE);
-        if (is_expired(g, j)) return dlab_calls_reply(g, j, DLAB_CALL_TIMEOUT);
+        if (g->observed) dlab_call_graph_note_arrived(g, j);
+        if (r->crashed) return dlab_call_graph_reply(g, j, DLAB_CALL_UNAVAILABLE);
+        if (is_expired(g, j)) return dlab_call_graph_reply(g, j, DLAB_CALL_TIMEOUT);
         if (g->what.bugs.retry_does_not_hold_worker && j->call->tries > 1) return begin_work(g, s, j);
     }
     if (r->busy == s->workers) return enqueue(g, j);
@@ -187,30 +187,31 @@ static inline int release_worker(graph *g, job *j)
     return DLAB_OK;
 }
 
-int dlab_calls_finish(graph *g, job *j, int status)
+int dlab_call_graph_finish(graph *g, job *j, int status)
 {
     service *s = j->service;
     demand(g, j->is.has_worker || !s->has->blocking, DLAB_GRAPH_WORKER_HELD);
     s->served++;
-    if (RARELY(g->observed)) dlab_calls_note_served(g, j);
+    if (RARELY(g->observed)) dlab_call_graph_note_served(g, j);
     return release_worker(g, j) ? error_of(g) : reply(g, j, status, s->remote);
 }
 
-int dlab_calls_worked(graph *g, job *j)
+int dlab_call_graph_worked(graph *g, job *j)
 {
     service *s = j->service;
     j->is.state = JOB_CALLING;
-    if (RARELY(chance(&s->error_rng, j->replica->errors))) return dlab_calls_finish(g, j, DLAB_CALL_ERROR);
+    if (RARELY(chance(&s->error_rng, j->replica->errors)))
+        return dlab_call_graph_finish(g, j, DLAB_CALL_ERROR);
     if (RARELY(j->call->executed)) {
         g->out->duplicates += j->traits & MEASURED;
         demand(g, s->has->idempotent, DLAB_GRAPH_AT_MOST_ONCE);
     }
     j->call->executed = true;
-    if (s->link_count == 0) return dlab_calls_finish(g, j, DLAB_CALL_OK);
-    return RARELY(!s->blocking) && release_worker(g, j) ? error_of(g) : dlab_calls_go_on(g, j);
+    if (s->link_count == 0) return dlab_call_graph_finish(g, j, DLAB_CALL_OK);
+    return RARELY(!s->blocking) && release_worker(g, j) ? error_of(g) : dlab_call_graph_go_on(g, j);
 }
 
-int dlab_calls_cancel(graph *g, job *j)
+int dlab_call_graph_cancel(graph *g, job *j)
 {
     if (j->is.state < JOB_TRAVELLING) return DLAB_OK;
     stop_timer(g, &j->event);
@@ -223,6 +224,6 @@ int dlab_calls_cancel(graph *g, job *j)
         if (left > j->is.work) /* rejections that are not yet paid for */
             j->replica->shedder.debt = dlab_later(j->replica->shedder.debt, left - j->is.work);
     }
-    if (dlab_calls_withdraw(g, j) || release_worker(g, j)) return error_of(g);
-    return dlab_calls_reply(g, j, DLAB_CALL_CANCELLED);
+    if (dlab_call_graph_withdraw(g, j) || release_worker(g, j)) return error_of(g);
+    return dlab_call_graph_reply(g, j, DLAB_CALL_CANCELLED);
 }

@@ -34,8 +34,8 @@ const dlab_field dlab_generator_fields[] = {
 };
 
 #define OUTCOMES(X) X(OK, "ok") X(FAIL, "fail") X(INFO, "info")
-#define COLUMN(m, ...) DLAB_FIELD(dlab_judged_row, m, __VA_ARGS__)
-const dlab_field dlab_judged_columns[] = {
+#define COLUMN(m, ...) DLAB_FIELD(dlab_checked_row, m, __VA_ARGS__)
+const dlab_field dlab_checked_columns[] = {
     COLUMN(operation, .max = INFINITY, .doc = "Number of the operation, in the order of calls."),
     COLUMN(process, .max = INFINITY,
            .doc = "Process that called; a client that gets no reply continues under a new number."),
@@ -49,7 +49,7 @@ const dlab_field dlab_judged_columns[] = {
            .doc = "Time of the reply; NaN: never."),
     COLUMN(outcome, .choices = DLAB_NAMES(OUTCOMES), .doc = "How the operation ended; info: unknown."),
     COLUMN(place, .min = -1, .max = INFINITY, .doc = "Position in the order that was found; -1: none."),
-    COLUMN(role, .choices = DLAB_NAMES(DLAB_JUDGED_ROLES), .doc = "Part in the shortest failing window."),
+    COLUMN(role, .choices = DLAB_NAMES(DLAB_CHECKED_ROLES), .doc = "Part in the shortest failing window."),
     DLAB_END,
 };
 
@@ -64,29 +64,29 @@ static double shown(const dlab_history *h, dlab_value v)
     return (double)length;
 }
 
-int dlab_judged_emit(const dlab_history *h, const dlab_check_result *r, int table, dlab_ctx *ctx)
+int dlab_checked_emit(const dlab_history *h, const dlab_check_result *r, int table, dlab_ctx *ctx)
 {
     const size_t n = dlab_history_count(h);
     int64_t *place = dlab_alloc(ctx, n, sizeof *place);
     int32_t *role = dlab_alloc(ctx, n, sizeof *role);
     if (place == NULL || role == NULL) return ctx->err.code;
     for (size_t k = 0; k < r->order_count; k++) place[r->order[k]] = (int64_t)k + 1;
-    for (size_t k = 0; k < r->window_count; k++) role[r->window_operations[k]] = DLAB_JUDGED_WINDOW;
-    for (size_t k = 0; k < r->shrunk_count; k++) role[r->shrunk[k]] = DLAB_JUDGED_SHRUNK;
-    if (r->stuck < n) role[r->stuck] = DLAB_JUDGED_STUCK;
+    for (size_t k = 0; k < r->window_count; k++) role[r->window_operations[k]] = DLAB_CHECKED_WINDOW;
+    for (size_t k = 0; k < r->shrunk_count; k++) role[r->shrunk[k]] = DLAB_CHECKED_SHRUNK;
+    if (r->stuck < n) role[r->stuck] = DLAB_CHECKED_STUCK;
     for (size_t i = 0; i < n; i++) {
         const dlab_operation *op = dlab_history_at(h, i);
-        const dlab_judged_row row = { .operation = (int64_t)i,
-                                      .process = op->process,
-                                      .function = (int32_t)op->f,
-                                      .key = op->key.kind == DLAB_VALUE_INT ? op->key.number : -1,
-                                      .argument = shown(h, op->argument),
-                                      .result = shown(h, op->result),
-                                      .call = (double)op->call * 1e-9,
-                                      .answer = op->ret == DLAB_NEVER ? NAN : (double)op->ret * 1e-9,
-                                      .outcome = op->outcome - DLAB_HISTORY_OK,
-                                      .place = place[i] - 1,
-                                      .role = role[i] };
+        const dlab_checked_row row = { .operation = (int64_t)i,
+                                       .process = op->process,
+                                       .function = (int32_t)op->f,
+                                       .key = op->key.kind == DLAB_VALUE_INT ? op->key.number : -1,
+                                       .argument = shown(h, op->argument),
+                                       .result = shown(h, op->result),
+                                       .call = (double)op->call * 1e-9,
+                                       .answer = op->ret == DLAB_NEVER ? NAN : (double)op->ret * 1e-9,
+                                       .outcome = op->outcome - DLAB_HISTORY_OK,
+                                       .place = place[i] - 1,
+                                       .role = role[i] };
         if (dlab_emit(ctx, table, &row)) return ctx->err.code;
     }
     return DLAB_OK;

@@ -9,14 +9,14 @@
 extern const dlab_field dlab_generator_fields[];
 
 /* The part that an operation plays in the shortest window that fails. */
-#define DLAB_JUDGED_ROLES(X)          \
-    X(DLAB_JUDGED_OUTSIDE, "outside") \
-    X(DLAB_JUDGED_WINDOW, "window")   \
-    X(DLAB_JUDGED_SHRUNK, "shrunk")   \
-    X(DLAB_JUDGED_STUCK, "stuck")
-enum { DLAB_JUDGED_ROLES(DLAB_CODE) };
+#define DLAB_CHECKED_ROLES(X)          \
+    X(DLAB_CHECKED_OUTSIDE, "outside") \
+    X(DLAB_CHECKED_WINDOW, "window")   \
+    X(DLAB_CHECKED_SHRUNK, "shrunk")   \
+    X(DLAB_CHECKED_STUCK, "stuck")
+enum { DLAB_CHECKED_ROLES(DLAB_CODE) };
 
-typedef struct dlab_judged_row {
+typedef struct dlab_checked_row {
     int64_t operation, process;
     int32_t function;
     int64_t key;
@@ -24,16 +24,16 @@ typedef struct dlab_judged_row {
     int32_t outcome;
     int64_t place;
     int32_t role;
-} dlab_judged_row;
-extern const dlab_field dlab_judged_columns[];
-#define DLAB_JUDGED_TABLE                                                                            \
+} dlab_checked_row;
+extern const dlab_field dlab_checked_columns[];
+#define DLAB_CHECKED_TABLE                                                                           \
     {                                                                                                \
         .name = "history",                                                                           \
         .doc = "The history, with the order that proves it right or the part that proves it wrong.", \
-        .columns = dlab_judged_columns, .row_size = sizeof(dlab_judged_row)                          \
+        .columns = dlab_checked_columns, .row_size = sizeof(dlab_checked_row)                        \
     }
 
 /* Emit a judged history to output table k. */
-int dlab_judged_emit(const dlab_history *history, const dlab_check_result *result, int k, dlab_ctx *ctx);
+int dlab_checked_emit(const dlab_history *history, const dlab_check_result *result, int k, dlab_ctx *ctx);
 
 #endif

@@ -66,7 +66,7 @@ static double earned(const dlab_limiter *l, int64_t now)
     return (double)(now - l->since) * 1e-9 * l->rule->rate_limit;
 }
 
-static double room_in_bucket(dlab_limiter *l, int64_t now)
+static double capacity_in_bucket(dlab_limiter *l, int64_t now)
 {
     const double missing = l->used - earned(l, now);
     l->used = missing > 0 ? missing : 0;
@@ -76,7 +76,7 @@ static double room_in_bucket(dlab_limiter *l, int64_t now)
 
 /* The theoretical arrival time of I.371 is since + used / rate_limit. Kept in two parts, it does not drift
  * when 1 / rate_limit is not a whole number of nanoseconds. */
-static double room_in_schedule(dlab_limiter *l, int64_t now)
+static double capacity_in_schedule(dlab_limiter *l, int64_t now)
 {
     const double early = l->used - earned(l, now);
     if (early > 0) return l->rule->rate_burst - early;
@@ -85,7 +85,7 @@ static double room_in_schedule(dlab_limiter *l, int64_t now)
     return l->rule->rate_burst;
 }
 
-static double room_in_window(dlab_limiter *l, int64_t now)
+static double capacity_in_window(dlab_limiter *l, int64_t now)
 {
     if (now - l->since >= l->window_ns) {
         l->previous = now - l->since < 2 * l->window_ns ? l->used : 0;
@@ -99,14 +99,14 @@ static double room_in_window(dlab_limiter *l, int64_t now)
 }
 
 /* Bring the limiter up to date; the result is at least 1 if another request fits. */
-static double room(dlab_limiter *l, int64_t now)
+static double capacity(dlab_limiter *l, int64_t now)
 {
     switch (l->rule->limiter) {
-    case DLAB_LIMITER_TOKEN_BUCKET: return room_in_bucket(l, now);
+    case DLAB_LIMITER_TOKEN_BUCKET: return capacity_in_bucket(l, now);
     case DLAB_LIMITER_LEAKY_BUCKET:
-    case DLAB_LIMITER_GCRA: return room_in_schedule(l, now);
+    case DLAB_LIMITER_GCRA: return capacity_in_schedule(l, now);
     case DLAB_LIMITER_FIXED_WINDOW:
-    case DLAB_LIMITER_SLIDING_WINDOW: return room_in_window(l, now);
+    case DLAB_LIMITER_SLIDING_WINDOW: return capacity_in_window(l, now);
     case DLAB_LIMITER_SLIDING_LOG: return l->log[l->oldest] <= now;
     default: return 1;
     }
@@ -122,7 +122,7 @@ static void count(dlab_limiter *l, int64_t now)
 
 int64_t dlab_limiter_decide(dlab_limiter *l, int64_t now)
 {
-    const double left = room(l, now);
+    const double left = capacity(l, now);
     if (left < 1 - SLACK) return -1;
     count(l, now);
     if (l->rule->limiter != DLAB_LIMITER_LEAKY_BUCKET) return 0;
@@ -131,6 +131,6 @@ int64_t dlab_limiter_decide(dlab_limiter *l, int64_t now)
 
 void dlab_limiter_charge(dlab_limiter *l, int64_t now)
 {
-    (void)room(l, now);
+    (void)capacity(l, now);
     count(l, now);
 }

@@ -145,12 +145,12 @@ void dlab_placement_find(dlab_placement *t, const uint64_t *hashes, int count, u
 
 /* What a change from p->nodes to `later` nodes and a failure of some nodes or zones are expected to do,
  * NaN where no closed form holds. */
-typedef struct dlab_placement_law {
+typedef struct dlab_placement_theory {
     double load_max, load_scv, moved, lookup_steps, data_loss, keys_lost, copysets;
-} dlab_placement_law;
+} dlab_placement_theory;
 
-dlab_placement_law dlab_placement_expect(const dlab_placement_params *p, int64_t later, double keys,
-                                         double zipf, int64_t failures, bool zones_fail, dlab_ctx *ctx);
+dlab_placement_theory dlab_placement_expect(const dlab_placement_params *p, int64_t later, double keys,
+                                            double zipf, int64_t failures, bool zones_fail, dlab_ctx *ctx);
 
 /* The copyset formula: the probability that `failures` of the nodes include one of so many sets of nodes.
  * Exact if as many fail as a set has; otherwise it takes the sets to be independent. */

@@ -100,7 +100,7 @@ double dlab_copyset_loss(double copysets, int64_t copies, int64_t failures, int6
     const double one = all_fail(copies, failures, nodes);
     if (failures <= copies || one == 1) return fmin(copysets * one, 1);
     /* 1 - one keeps too few digits of a tiny probability. */
-    return one < 1e-10 ? dlab_law_any(one, copysets) : 1 - dlab_exp(copysets * dlab_log(1 - one));
+    return one < 1e-10 ? dlab_distribution_any(one, copysets) : 1 - dlab_exp(copysets * dlab_log(1 - one));
 }
 
 /* Expected number of different sets of nodes that hold all copies of a key: the occupied ones among equally
@@ -116,29 +116,29 @@ static double copysets_in_use(const dlab_placement_params *p, double keys)
     return p->algorithm == DLAB_PLACE_RING && p->vnodes == 1 ? n * keys / (keys + n - 1) : NAN;
 }
 
-dlab_placement_law dlab_placement_expect(const dlab_placement_params *p, int64_t later, double keys,
-                                         double zipf, int64_t failures, bool zones_fail, dlab_ctx *ctx)
+dlab_placement_theory dlab_placement_expect(const dlab_placement_params *p, int64_t later, double keys,
+                                            double zipf, int64_t failures, bool zones_fail, dlab_ctx *ctx)
 {
     dlab_placement t = { .p = p,
                          .nodes = (uint32_t)p->nodes,
                          .nodes_max = (uint32_t)(later > p->nodes ? later : p->nodes) };
-    dlab_placement_law law = { NAN, NAN, NAN, NAN, NAN, NAN, NAN };
-    if (dlab_placement_weigh(&t, ctx)) return law;
+    dlab_placement_theory theory = { NAN, NAN, NAN, NAN, NAN, NAN, NAN };
+    if (dlab_placement_weigh(&t, ctx)) return theory;
     const double n = t.nodes, uneven = unevenness(&t), sum = zipf_sum(keys, zipf),
                  heaviest = zipf_sum(keys, 2 * zipf) / (sum * sum);
     const bool pure = p->algorithm <= DLAB_PLACE_RENDEZVOUS; /* no table, and no node looks at another */
-    if (t.weights == NULL) law.load_scv = n * heaviest * (1 - 1 / n - uneven) + n * uneven;
-    if (n == 1) law.load_max = 1;
+    if (t.weights == NULL) theory.load_scv = n * heaviest * (1 - 1 / n - uneven) + n * uneven;
+    if (n == 1) theory.load_max = 1;
     else if (zipf == 0 && pure && keys / n >= 1000 && t.weights == NULL)
-        law.load_max = mean_of_largest(n, law.load_scv);
-    if (pure) law.moved = moved_share(&t, (uint32_t)later);
+        theory.load_max = mean_of_largest(n, theory.load_scv);
+    if (pure) theory.moved = moved_share(&t, (uint32_t)later);
     if (p->algorithm == DLAB_PLACE_MODULO || p->algorithm == DLAB_PLACE_MAGLEV ||
         p->algorithm == DLAB_PLACE_SLOTS)
-        law.lookup_steps = 1;
-    if (p->algorithm == DLAB_PLACE_RENDEZVOUS) law.lookup_steps = n;
-    if (p->algorithm == DLAB_PLACE_JUMP) law.lookup_steps = zipf_sum(t.total, 1);
-    law.keys_lost = all_fail(p->replicas, failures, zones_fail ? p->zones : p->nodes);
-    law.data_loss = any_lost(p, keys, law.keys_lost, failures, zones_fail);
-    law.copysets = copysets_in_use(p, keys);
-    return law;
+        theory.lookup_steps = 1;
+    if (p->algorithm == DLAB_PLACE_RENDEZVOUS) theory.lookup_steps = n;
+    if (p->algorithm == DLAB_PLACE_JUMP) theory.lookup_steps = zipf_sum(t.total, 1);
+    theory.keys_lost = all_fail(p->replicas, failures, zones_fail ? p->zones : p->nodes);
+    theory.data_loss = any_lost(p, keys, theory.keys_lost, failures, zones_fail);
+    theory.copysets = copysets_in_use(p, keys);
+    return theory;
 }

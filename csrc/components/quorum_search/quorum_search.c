@@ -93,7 +93,7 @@ typedef struct prices {
     double sum, read[SETS], write[SETS];
 } prices;
 
-typedef struct judge {
+typedef struct check {
     dlab_quorum_search *s;
     uint64_t few[2], many[2]; /* sets of as many nodes as may fail, and of all others */
     prices known[PRICES];
@@ -101,9 +101,9 @@ typedef struct judge {
     uint32_t reads[SETS], writes[SETS];
     double wait[SETS]; /* for the slowest node of a set */
     dlab_capacity c;
-} judge;
+} check;
 
-static void learn(judge *j)
+static void learn(check *j)
 {
     const dlab_capacity *c = &j->c;
     prices *p = &j->known[j->next];
@@ -120,7 +120,7 @@ static void learn(judge *j)
 }
 
 /* No mix of these quorums serves more than this. */
-static double bound(const judge *j, const prices *p)
+static double bound(const check *j, const prices *p)
 {
     double read = INFINITY, write = INFINITY;
     for (size_t i = 0; i < j->c.read_count; i++) read = fmin(read, p->read[j->reads[i]]);
@@ -129,7 +129,7 @@ static double bound(const judge *j, const prices *p)
 }
 
 /* Mean latency if only the fastest quorums are used. */
-static double fastest(const judge *j)
+static double fastest(const check *j)
 {
     double read = INFINITY, write = INFINITY;
     for (size_t i = 0; i < j->c.read_count; i++) read = fmin(read, j->wait[j->reads[i]]);
@@ -144,7 +144,7 @@ static void keep(dlab_quorum_search *s, double rate, uint32_t tree)
     s->best[at] = (dlab_quorum_found){ rate, tree };
 }
 
-static int try_tree(judge *j, uint32_t tree, dlab_error *err)
+static int try_tree(check *j, uint32_t tree, dlab_error *err)
 {
     dlab_quorum_search *s = j->s;
     uint64_t bits[2], others[2];
@@ -177,7 +177,7 @@ int dlab_quorum_search_run(dlab_quorum_search *s, dlab_error *err)
     if (make_trees(s, err)) return err->code;
     const uint32_t trees = (uint32_t)s->trees.count;
     if (s->keep > trees) s->keep = trees;
-    judge *j = dlab_memory_zeroed(s->memory, sizeof *j, err);
+    check *j = dlab_memory_zeroed(s->memory, sizeof *j, err);
     s->best = dlab_memory_zeroed(s->memory, s->keep * sizeof *s->best, err);
     if (j == NULL || s->best == NULL) goto done;
     j->s = s;
@@ -218,8 +218,8 @@ __attribute__((format(printf, 2, 3))) static void put(writer *w, const char *for
 {
     va_list list;
     va_start(list, format);
-    const size_t room = w->length < w->size ? w->size - w->length : 0;
-    w->length += (size_t)vsnprintf(room > 0 ? w->text + w->length : NULL, room, format, list);
+    const size_t capacity = w->length < w->size ? w->size - w->length : 0;
+    w->length += (size_t)vsnprintf(capacity > 0 ? w->text + w->length : NULL, capacity, format, list);
     va_end(list);
 }
 

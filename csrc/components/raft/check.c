@@ -17,9 +17,9 @@ typedef struct seen {
 
 /* Who led a term; what was committed at an index, and in which term; where a client's latest command was
  * executed. */
-typedef struct led {
+typedef struct check_led {
     uint32_t term, leader;
-} led;
+} check_led;
 typedef struct committed {
     uint64_t chain;
     uint32_t index, term;
@@ -51,9 +51,9 @@ static committed *committed_at(const dlab_raft *c, ghost *g, uint32_t index)
 {
     return (committed *)(void *)(g + 1) + index_place(c, index);
 }
-static led *led_in(const dlab_raft *c, ghost *g, uint32_t term)
+static check_led *led_in(const dlab_raft *c, ghost *g, uint32_t term)
 {
-    return (led *)(void *)committed_at(c, g, 0) + 2 * indexes(c) + term_place(c, term);
+    return (check_led *)(void *)committed_at(c, g, 0) + 2 * indexes(c) + term_place(c, term);
 }
 static executed *executed_for(const dlab_raft *c, ghost *g, uint32_t client)
 {
@@ -62,7 +62,7 @@ static executed *executed_for(const dlab_raft *c, ghost *g, uint32_t client)
 
 size_t dlab_raft_ghost_bytes(const dlab_raft *c)
 {
-    return sizeof(ghost) + indexes(c) * sizeof(committed) + terms(c) * sizeof(led) +
+    return sizeof(ghost) + indexes(c) * sizeof(committed) + terms(c) * sizeof(check_led) +
            c->clients.clients * sizeof(executed);
 }
 
@@ -89,7 +89,7 @@ void dlab_raft_rename_ghost(const dlab_core *core, void *memory, const uint16_t 
     memcpy(servers, g->servers, sizeof servers);
     for (uint32_t i = 0; i < c->servers; i++) g->servers[to[i]] = servers[i];
     for (uint32_t term = 0; term < terms(c); term++) {
-        led *l = led_in(c, g, term);
+        check_led *l = led_in(c, g, term);
         if (l->term != 0) l->leader = to[l->leader];
     }
 }
@@ -147,10 +147,10 @@ static bool is_complete(ghost *g, const raft *r)
 static inline int check_leader(ghost *g, const raft *r, const seen *before)
 {
     const uint32_t term = r->hard->term;
-    led *known = led_in(r->c, g, term);
+    check_led *known = led_in(r->c, g, term);
     const bool new = known->term != term;
     if (!new && known->leader != r->me) return DLAB_RAFT_BROKEN_ELECTION_SAFETY;
-    *known = (led){ term, r->me };
+    *known = (check_led){ term, r->me };
     if (!new && before->role == DLAB_RAFT_ROLE_LEADER && before->term == term) {
         if (r->live->last < before->last ||
             (holds(r, before->last) && raft_chain_at(r, before->last) != before->last_chain))
@@ -252,7 +252,7 @@ static inline int check_server(const dlab_core *core, const dlab_view *view, gho
     }
     if (!is_as_it_was(&r, before)) return check_changed(core, view, i);
     if (r.live->role != DLAB_RAFT_ROLE_LEADER) return -1;
-    const led *known = led_in(r.c, g, r.hard->term);
+    const check_led *known = led_in(r.c, g, r.hard->term);
     return known->term == r.hard->term && known->leader == i ? -1 : check_rival(core, view, i);
 }
 

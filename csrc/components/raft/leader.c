@@ -251,9 +251,9 @@ void dlab_raft_take_appended(raft *r, const dlab_message *m)
     const uint32_t match = (uint32_t)m->b;
     p->active = true;
     if (match > v->last) return;
-    const bool news = match > p->match;
+    const bool update = match > p->match;
     bool learns = false; /* what was committed while its probe was out */
-    if (news) p->match = match;
+    if (update) p->match = match;
     if (p->state == DLAB_RAFT_REPLICATE) {
         window_free(p, match);
     } else if (p->state == DLAB_RAFT_PROBE ? match + 1 >= p->next : match + 1 >= v->first) {
@@ -266,7 +266,7 @@ void dlab_raft_take_appended(raft *r, const dlab_message *m)
     }
     if (p->next < p->match + 1) p->next = p->match + 1;
     const uint32_t commit = v->commit;
-    if (news) dlab_raft_advance_commit(r);
+    if (update) dlab_raft_advance_commit(r);
     if (!raft_leads(r)) return;
     if (learns && commit == v->commit) dlab_raft_send_append(r, m->from, true);
     for (int k = 0; k < RAFT_BURST_MAX && p->state == DLAB_RAFT_REPLICATE; k++)

@@ -118,14 +118,14 @@ static void persist_entries(raft *r, uint32_t from, uint32_t to)
     const uint32_t mask = r->c->log_slots - 1, size = sizeof(dlab_raft_entry);
     const bool async = r->p->storage == DLAB_RAFT_STORAGE_ASYNC;
     const uint64_t ticket = (uint64_t)r->live->version << 32 | to;
-    const uint32_t first = from & mask, count = to - from + 1, room = r->c->log_slots - first;
+    const uint32_t first = from & mask, count = to - from + 1, capacity = r->c->log_slots - first;
     const size_t start = r->c->log_offset + (size_t)first * size;
-    if (count <= room) {
+    if (count <= capacity) {
         dlab_persist(r->out, start, (size_t)count * size, async, ticket);
         return;
     }
-    dlab_persist(r->out, start, (size_t)room * size, async, 0);
-    dlab_persist(r->out, r->c->log_offset, (size_t)(count - room) * size, async, ticket);
+    dlab_persist(r->out, start, (size_t)capacity * size, async, 0);
+    dlab_persist(r->out, r->c->log_offset, (size_t)(count - capacity) * size, async, ticket);
 }
 
 /* "Persistent state ... updated on stable storage before responding to RPCs" (the paper, figure 2). */

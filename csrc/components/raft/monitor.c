@@ -45,20 +45,20 @@ const dlab_field dlab_raft_metric_fields[] = {
     DLAB_END,
 };
 
-int dlab_raft_watch_open(dlab_raft_watch *x, const dlab_raft *raft, dlab_raft_metrics *m, dlab_ctx *ctx)
+int dlab_raft_monitor_open(dlab_raft_monitor *x, const dlab_raft *config, dlab_raft_metrics *m, dlab_ctx *ctx)
 {
     x->m = m;
-    x->raft = raft;
+    x->raft = config;
     x->ctx = ctx;
-    x->acknowledged = dlab_alloc(ctx, raft->clients.clients + 1, sizeof *x->acknowledged);
-    x->put_at = dlab_alloc(ctx, raft->log_slots, sizeof *x->put_at);
+    x->acknowledged = dlab_alloc(ctx, config->clients.clients + 1, sizeof *x->acknowledged);
+    x->put_at = dlab_alloc(ctx, config->log_slots, sizeof *x->put_at);
     x->repaired = x->rivals_since = -1;
     x->outage =
-        (dlab_raft_outage){ .raft = raft, .downtime = &m->downtime, .from = x->from, .until = INT64_MAX };
-    return ctx->err.code ? ctx->err.code : dlab_raft_versions_open(&x->versions, raft, ctx);
+        (dlab_raft_outage){ .raft = config, .downtime = &m->downtime, .from = x->from, .until = INT64_MAX };
+    return ctx->err.code ? ctx->err.code : dlab_raft_versions_open(&x->versions, config, ctx);
 }
 
-static void note_of_server(dlab_raft_watch *x, uint32_t node, const dlab_message *note)
+static void note_of_server(dlab_raft_monitor *x, uint32_t node, const dlab_message *note)
 {
     if (x->over) return;
     x->m->back_offs += note->kind == DLAB_RAFT_NOTE_BACKS_OFF;
@@ -66,9 +66,9 @@ static void note_of_server(dlab_raft_watch *x, uint32_t node, const dlab_message
         x->m->divergent_entries += x->last[node] + 1 - (uint32_t)note->b;
 }
 
-int dlab_raft_watch_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+int dlab_raft_monitor_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
-    dlab_raft_watch *x = arg;
+    dlab_raft_monitor *x = arg;
     const dlab_client *s = dlab_world_state(w, node);
     const uint32_t client = node - x->raft->servers;
     if (o->kind == DLAB_APPLY) dlab_raft_versions_apply(&x->versions, dlab_world_state(w, node), &o->message);
@@ -96,7 +96,7 @@ static bool all_agree(const dlab_raft *c, const dlab_world *w, uint32_t leader)
 }
 
 /* How long entries of the leader's own term wait to be committed. */
-static void note_commits(dlab_raft_watch *x, const dlab_world *w, bool new_leader)
+static void note_commits(dlab_raft_monitor *x, const dlab_world *w, bool new_leader)
 {
     const uint32_t mask = x->raft->log_slots - 1;
     const int64_t now = dlab_world_now(w);
@@ -110,7 +110,7 @@ static void note_commits(dlab_raft_watch *x, const dlab_world *w, bool new_leade
 }
 
 /* Time with several leaders at once, from the moment that the second one is elected. */
-static void note_rivals(dlab_raft_watch *x, int64_t now, uint32_t leading)
+static void note_rivals(dlab_raft_monitor *x, int64_t now, uint32_t leading)
 {
     if (x->rivals_since >= 0 && !x->over) {
         const int64_t since = x->rivals_since > x->from ? x->rivals_since : x->from;
@@ -120,7 +120,7 @@ static void note_rivals(dlab_raft_watch *x, int64_t now, uint32_t leading)
 }
 
 /* The same server leads the same term as before. */
-static void note_same_leader(dlab_raft_watch *x, const dlab_world *w)
+static void note_same_leader(dlab_raft_monitor *x, const dlab_world *w)
 {
     if (x->repaired < 0 && all_agree(x->raft, w, x->leader - 1))
         x->repaired = dlab_world_now(w) - x->led_since;
@@ -128,7 +128,7 @@ static void note_same_leader(dlab_raft_watch *x, const dlab_world *w)
 }
 
 /* Who leads the highest term. */
-static __attribute__((noinline)) void look_at_all(dlab_raft_watch *x, const dlab_world *w)
+static __attribute__((noinline)) void look_at_all(dlab_raft_monitor *x, const dlab_world *w)
 {
     const dlab_raft *c = x->raft;
     uint32_t leader = 0, term = 0, leading = 0;
@@ -161,7 +161,7 @@ static __attribute__((noinline)) void look_at_all(dlab_raft_watch *x, const dlab
 }
 
 /* An event changes one node, and seldom who leads. */
-void dlab_raft_watch_leader(dlab_raft_watch *x, dlab_world *w)
+void dlab_raft_monitor_leader(dlab_raft_monitor *x, dlab_world *w)
 {
     const uint32_t i = w->actor;
     if (!x->settled || i == DLAB_NO_NODE) {
@@ -191,7 +191,7 @@ uint32_t dlab_raft_commit(const dlab_raft *c, const dlab_world *w)
     return most;
 }
 
-static void count_outages(dlab_raft_watch *x, int64_t now)
+static void count_outages(dlab_raft_monitor *x, int64_t now)
 {
     const dlab_raft *c = x->raft;
     const dlab_raft_outage *o = &x->outage;
@@ -202,7 +202,7 @@ static void count_outages(dlab_raft_watch *x, int64_t now)
     x->m->leaderless.num = (double)(o->unserved - (x->from > 0 ? o->start_up : 0)) * 1e-9;
 }
 
-void dlab_raft_watch_stop(dlab_raft_watch *x, const dlab_world *w, int64_t now)
+void dlab_raft_monitor_stop(dlab_raft_monitor *x, const dlab_world *w, int64_t now)
 {
     const dlab_raft *c = x->raft;
     dlab_raft_metrics *m = x->m;
@@ -216,7 +216,7 @@ void dlab_raft_watch_stop(dlab_raft_watch *x, const dlab_world *w, int64_t now)
     x->over = true;
 }
 
-int dlab_raft_watch_end(dlab_raft_watch *x, const dlab_world *w)
+int dlab_raft_monitor_end(dlab_raft_monitor *x, const dlab_world *w)
 {
     if (x->ended) return DLAB_OK;
     x->ended = true;

@@ -16,7 +16,7 @@ typedef struct dlab_raft_metrics {
 } dlab_raft_metrics;
 extern const dlab_field dlab_raft_metric_fields[];
 
-typedef struct dlab_raft_watch {
+typedef struct dlab_raft_monitor {
     const dlab_raft *raft;
     dlab_ctx *ctx;
     int64_t from;           /* measure from this time on: ns */
@@ -33,21 +33,22 @@ typedef struct dlab_raft_watch {
     bool over;    /* measurement has ended */
     bool ended;   /* `lost` is counted */
     bool settled; /* the last look found no news and no rivals; whoever strikes between events clears it */
-} dlab_raft_watch;
+} dlab_raft_monitor;
 
-int dlab_raft_watch_open(dlab_raft_watch *watch, const dlab_raft *raft, dlab_raft_metrics *m, dlab_ctx *ctx);
+int dlab_raft_monitor_open(dlab_raft_monitor *monitor, const dlab_raft *raft, dlab_raft_metrics *m,
+                           dlab_ctx *ctx);
 
 /* Hooks of the world. */
-int dlab_raft_watch_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
-void dlab_raft_watch_leader(dlab_raft_watch *watch, dlab_world *w);
+int dlab_raft_monitor_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
+void dlab_raft_monitor_leader(dlab_raft_monitor *monitor, dlab_world *w);
 
 /* The highest commit index of all servers. */
 uint32_t dlab_raft_commit(const dlab_raft *raft, const dlab_world *w);
 
 /* Measurement ends; all metrics but `lost`, `downtime` and `repair_time` are complete. */
-void dlab_raft_watch_stop(dlab_raft_watch *watch, const dlab_world *w, int64_t now);
+void dlab_raft_monitor_stop(dlab_raft_monitor *monitor, const dlab_world *w, int64_t now);
 
 /* The run that the user has asked for is over: count what is lost. Later calls do nothing. */
-int dlab_raft_watch_end(dlab_raft_watch *watch, const dlab_world *w);
+int dlab_raft_monitor_end(dlab_raft_monitor *monitor, const dlab_world *w);
 
 #endif

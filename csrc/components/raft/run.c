@@ -22,24 +22,24 @@ static const dlab_table changes_table = { .name = "changes",
                                           .columns = change_columns,
                                           .row_size = sizeof(dlab_raft_change) };
 
-const dlab_field dlab_raft_drive_fields[] = {
-    DLAB_FIELD(dlab_raft_drive_params, change_rate, .unit = "1/s", .min = 0, .max = 1000, .low = 0, .high = 1,
-               .group = "Operation",
+const dlab_field dlab_raft_driver_fields[] = {
+    DLAB_FIELD(dlab_raft_driver_params, change_rate, .unit = "1/s", .min = 0, .max = 1000, .low = 0,
+               .high = 1, .group = "Operation",
                .doc = "Rate of membership changes: a random server is added, promoted or removed."),
-    DLAB_FIELD(dlab_raft_drive_params, changes, .table = &changes_table,
+    DLAB_FIELD(dlab_raft_driver_params, changes, .table = &changes_table,
                .doc = "Membership changes and leadership transfers that an operator requests, and when."),
-    DLAB_FIELD(dlab_raft_drive_params, leader_crash, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY),
+    DLAB_FIELD(dlab_raft_driver_params, leader_crash, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY),
                .min = 0, .max = 1e6, .low = 0.5, .high = 5,
                .doc = "Time at which the leader crashes, plus up to one heartbeat interval. It restarts when "
                       "the faults end."),
-    DLAB_FIELD(dlab_raft_drive_params, stale_followers, .dflt = 0, .min = 0, .max = DLAB_RAFT_SERVERS_MAX,
+    DLAB_FIELD(dlab_raft_driver_params, stale_followers, .dflt = 0, .min = 0, .max = DLAB_RAFT_SERVERS_MAX,
                .low = 0, .high = 2,
                .doc =
                    "Number of followers that miss entries before leader_crash, each one more than the next, "
                    "so that logs differ."),
-    DLAB_FIELD(dlab_raft_drive_params, stop_at_leader,
+    DLAB_FIELD(dlab_raft_driver_params, stop_at_leader,
                .doc = "End the run when there is a leader again after leader_crash."),
-    DLAB_FIELD(dlab_raft_drive_params, sample_interval, .unit = "s", .display = "ms", .log_scale = true,
+    DLAB_FIELD(dlab_raft_driver_params, sample_interval, .unit = "s", .display = "ms", .log_scale = true,
                .dflt = 0.05, .min = 1e-4, .max = 1e3, .low = 0.01, .high = 1,
                .doc = "Time between rows of the output tables cluster and servers."),
     DLAB_END,
@@ -88,14 +88,14 @@ const dlab_table dlab_raft_tables[] = {
 enum { EVENT_SAMPLE = DLAB_EVENT_MODEL, EVENT_CHANGE, EVENT_CHURN, EVENT_LEADER_CRASH, EVENT_PROPOSE };
 enum { AWAIT_BEAT, BEAT, CRASH }; /* what a leader that is to crash does next */
 
-uint32_t dlab_raft_leader(const dlab_raft_drive *x)
+uint32_t dlab_raft_leader(const dlab_raft_driver *x)
 {
     dlab_view view;
     dlab_world_view(x->world, &view);
     return x->core->leader(x->core, &view);
 }
 
-static int sample(dlab_raft_drive *x, const dlab_event *e)
+static int sample(dlab_raft_driver *x, const dlab_event *e)
 {
     const uint32_t leader = dlab_raft_leader(x), servers = x->raft->servers;
     const double time = (double)e->time * 1e-9;
@@ -129,7 +129,7 @@ static int sample(dlab_raft_drive *x, const dlab_event *e)
     return dlab_world_at(x->world, e->time + dlab_ns(x->p->sample_interval), EVENT_SAMPLE, 0, 0, 0);
 }
 
-static int ask_leader(dlab_raft_drive *x, unsigned ask, uint32_t what)
+static int ask_leader(dlab_raft_driver *x, unsigned ask, uint32_t what)
 {
     const uint32_t leader = dlab_raft_leader(x);
     if (leader == DLAB_NO_NODE) return DLAB_OK;
@@ -137,14 +137,14 @@ static int ask_leader(dlab_raft_drive *x, unsigned ask, uint32_t what)
 }
 
 /* After heal_time a cluster can show its progress also if clients give up before they find the leader. */
-static int propose(dlab_raft_drive *x, const dlab_event *e)
+static int propose(dlab_raft_driver *x, const dlab_event *e)
 {
     if (ask_leader(x, DLAB_RAFT_ASK_APPEND_NOOP, 0)) return x->ctx->err.code;
     return dlab_world_at(x->world, e->time + x->raft->election_timeout_max_ns, EVENT_PROPOSE, 0, 0, 0);
 }
 
 /* A random change that leaves a voter: somebody out comes in, a learner is promoted, a voter goes. */
-static int churn(dlab_raft_drive *x, const dlab_event *e)
+static int churn(dlab_raft_driver *x, const dlab_event *e)
 {
     const uint32_t leader = dlab_raft_leader(x), node = (uint32_t)dlab_rng_below(&x->rng, x->raft->servers);
     const uint64_t kind = dlab_rng_below(&x->rng, 3);
@@ -162,20 +162,20 @@ static int churn(dlab_raft_drive *x, const dlab_event *e)
 }
 
 /* Those that vote at the start; outsiders come after them. */
-static uint32_t voters(const dlab_raft_drive *x)
+static uint32_t voters(const dlab_raft_driver *x)
 {
     return (uint32_t)__builtin_popcount(x->raft->members.voters);
 }
 
 /* Follower number k, from the last voter on, loses the appends of the leader, or none any more. */
-static int set_behind(dlab_raft_drive *x, uint32_t k, int by)
+static int set_behind(dlab_raft_driver *x, uint32_t k, int by)
 {
     const uint32_t last = voters(x) - 1 - k, follower = last - (last <= x->doomed);
     return dlab_net_gray(&x->world->net, x->doomed,
                          (dlab_gray){ .kind = DLAB_RAFT_APPEND, .peer = follower, .share = 1 }, by);
 }
 
-static int let_catch_up(dlab_raft_drive *x)
+static int let_catch_up(dlab_raft_driver *x)
 {
     for (; x->behind > 0; x->behind--)
         if (set_behind(x, x->behind - 1, -1)) return x->ctx->err.code;
@@ -183,7 +183,7 @@ static int let_catch_up(dlab_raft_drive *x)
 }
 
 /* Before anything else has happened, or when the leader has changed. */
-static int begin_crash(dlab_raft_drive *x, int64_t when)
+static int begin_crash(dlab_raft_driver *x, int64_t when)
 {
     if (let_catch_up(x)) return x->ctx->err.code;
     return dlab_world_at(x->world, when, EVENT_LEADER_CRASH, 0, AWAIT_BEAT, 0);
@@ -192,7 +192,7 @@ static int begin_crash(dlab_raft_drive *x, int64_t when)
 /* The paper's experiment (section 9.3): "the servers in each trial had different log lengths", so in each
  * interval before one more follower misses an entry; after a "synchronized broadcast of heartbeat RPCs" "the
  * leader was crashed uniformly randomly within its heartbeat interval". */
-static int crash_leader(dlab_raft_drive *x, const dlab_event *e)
+static int crash_leader(dlab_raft_driver *x, const dlab_event *e)
 {
     dlab_world *w = x->world;
     const uint32_t leader = dlab_raft_leader(x);
@@ -220,9 +220,9 @@ static int crash_leader(dlab_raft_drive *x, const dlab_event *e)
     return dlab_world_at(w, dies, EVENT_LEADER_CRASH, 0, CRASH, 0);
 }
 
-int dlab_raft_drive_event(void *arg, dlab_world *w, const dlab_event *e)
+int dlab_raft_driver_event(void *arg, dlab_world *w, const dlab_event *e)
 {
-    dlab_raft_drive *x = arg;
+    dlab_raft_driver *x = arg;
     const dlab_raft_change *change;
     switch (e->kind) {
     case EVENT_SAMPLE: return sample(x, e);
@@ -239,47 +239,47 @@ int dlab_raft_drive_event(void *arg, dlab_world *w, const dlab_event *e)
     }
 }
 
-int dlab_raft_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *output)
+int dlab_raft_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *output)
 {
-    return dlab_raft_watch_output(&((dlab_raft_drive *)arg)->watch, w, node, output);
+    return dlab_raft_monitor_output(&((dlab_raft_driver *)arg)->monitor, w, node, output);
 }
 
-bool dlab_raft_drive_after(void *arg, dlab_world *w)
+bool dlab_raft_driver_after(void *arg, dlab_world *w)
 {
-    dlab_raft_drive *x = arg;
-    dlab_raft_watch_leader(&x->watch, w);
-    return x->p->stop_at_leader && x->leader_died && x->watch.leader != 0;
+    dlab_raft_driver *x = arg;
+    dlab_raft_monitor_leader(&x->monitor, w);
+    return x->p->stop_at_leader && x->leader_died && x->monitor.leader != 0;
 }
 
-uint64_t dlab_raft_drive_done(void *arg, const dlab_world *w)
+uint64_t dlab_raft_driver_done(void *arg, const dlab_world *w)
 {
-    return dlab_raft_commit(((dlab_raft_drive *)arg)->raft, w);
+    return dlab_raft_commit(((dlab_raft_driver *)arg)->raft, w);
 }
 
-void dlab_raft_drive_measured(void *arg, dlab_world *w, int64_t end)
+void dlab_raft_driver_measured(void *arg, dlab_world *w, int64_t end)
 {
-    dlab_raft_watch_stop(&((dlab_raft_drive *)arg)->watch, w, end);
+    dlab_raft_monitor_stop(&((dlab_raft_driver *)arg)->monitor, w, end);
 }
 
-int dlab_raft_drive_heal(void *arg, dlab_world *w)
+int dlab_raft_driver_heal(void *arg, dlab_world *w)
 {
-    dlab_raft_drive *x = arg;
+    dlab_raft_driver *x = arg;
     /* Where all servers are down, the last event may be long before the end of the faults. */
     if (dlab_world_run(w, x->faults_until, false) ||
         dlab_world_at(w, x->heals_until + 1, EVENT_PROPOSE, 0, 0, 0))
         return x->ctx->err.code;
     x->calm = true;
-    x->watch.settled = false;
+    x->monitor.settled = false;
     if (let_catch_up(x)) return x->ctx->err.code;
     if (!x->leader_died || w->nodes[x->doomed].status != DLAB_NODE_DOWN) return DLAB_OK;
     return dlab_world_restart(w, x->doomed);
 }
 
-int dlab_raft_drive_deafen(void *arg, dlab_world *w)
+int dlab_raft_driver_deafen(void *arg, dlab_world *w)
 {
-    dlab_raft_drive *x = arg;
+    dlab_raft_driver *x = arg;
     const uint32_t leader = dlab_raft_leader(x);
-    if (dlab_raft_watch_end(&x->watch, w)) return x->ctx->err.code;
+    if (dlab_raft_monitor_end(&x->monitor, w)) return x->ctx->err.code;
     if (leader == DLAB_NO_NODE) return DLAB_OK;
     const dlab_raft_live *v = dlab_raft_live_of(x->raft, dlab_world_state(w, leader));
     const uint32_t others = (v->members.voters | v->members.outgoing) & ~(UINT32_C(1) << leader);
@@ -293,8 +293,8 @@ int dlab_raft_drive_deafen(void *arg, dlab_world *w)
     return DLAB_OK;
 }
 
-int dlab_raft_drive_check(const dlab_raft_drive_params *p, int64_t servers, const dlab_pool *pool,
-                          dlab_error *err)
+int dlab_raft_driver_check(const dlab_raft_driver_params *p, int64_t servers, const dlab_pool *pool,
+                           dlab_error *err)
 {
     if (p->changes.count == 0 || p->changes.table >= pool->count) return DLAB_OK;
     for (size_t k = 0; k < p->changes.count; k++) {
@@ -308,9 +308,9 @@ int dlab_raft_drive_check(const dlab_raft_drive_params *p, int64_t servers, cons
     return DLAB_OK;
 }
 
-int dlab_raft_drive_begin(void *arg, dlab_world *w)
+int dlab_raft_driver_begin(void *arg, dlab_world *w)
 {
-    dlab_raft_drive *x = arg;
+    dlab_raft_driver *x = arg;
     const double churn = x->p->change_rate;
     x->world = w;
     x->changes = dlab_table_rows(x->ctx, &changes_table, x->p->changes, &x->change_count);

@@ -85,14 +85,14 @@ static void detail(const dlab_core *core, const dlab_message *message, const voi
 }
 
 /* Each client reads and writes at each server. */
-static void let_clients_ask(const dlab_raft *c, dlab_raft_subject *s)
+static void let_clients_ask(const dlab_raft *c, dlab_raft_search_target *s)
 {
     for (uint32_t client = 0; client < c->clients.clients; client++)
         for (uint32_t server = 0; server < c->servers; server++)
-            for (uint32_t kind = 0; kind < 2 && s->subject.request_count < DLAB_CLUSTER_REQUESTS_MAX; kind++)
-                s->requests[s->subject.request_count++] = (dlab_request){ .node = c->servers + client,
-                                                                          .kind = DLAB_RAFT_ASK_READ + kind,
-                                                                          .a = server };
+            for (uint32_t kind = 0; kind < 2 && s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX; kind++)
+                s->requests[s->target.request_count++] = (dlab_request){ .node = c->servers + client,
+                                                                         .kind = DLAB_RAFT_ASK_READ + kind,
+                                                                         .a = server };
 }
 
 enum {
@@ -102,16 +102,16 @@ enum {
 
 /* An operator asks it of each server; where the request names a node, who begins outside is added and who
  * begins as a voter is removed. */
-static void let_operator_ask(const dlab_raft *c, dlab_raft_subject *s, uint32_t kind)
+static void let_operator_ask(const dlab_raft *c, dlab_raft_search_target *s, uint32_t kind)
 {
     const uint32_t bit = UINT32_C(1) << kind, all = raft_bit(c->servers) - 1;
     const uint32_t nodes = (bit & OF_VOTERS) != 0      ? c->members.voters
                            : (bit & OF_OUTSIDERS) != 0 ? all & ~c->members.voters
                                                        : 1;
     for (uint32_t server = 0; server < c->servers; server++)
-        for (uint32_t left = nodes; left != 0 && s->subject.request_count < DLAB_CLUSTER_REQUESTS_MAX;
+        for (uint32_t left = nodes; left != 0 && s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX;
              left &= left - 1)
-            s->requests[s->subject.request_count++] =
+            s->requests[s->target.request_count++] =
                 (dlab_request){ .node = server, .kind = kind, .a = (uint32_t)__builtin_ctz(left) };
 }
 
@@ -138,7 +138,7 @@ static const char *requests_text(const dlab_raft *c, uint32_t asks)
 #undef CHANGE
 }
 
-void dlab_raft_subject_open(dlab_raft_subject *s, const dlab_raft *like)
+void dlab_raft_search_target_open(dlab_raft_search_target *s, const dlab_raft *like)
 {
     const bool change = like->members.voters != raft_bit(like->servers) - 1;
     const uint32_t asks = s->asks | (change ? (uint32_t)DLAB_RAFT_ASK_CHANGES : 0u);
@@ -146,7 +146,7 @@ void dlab_raft_subject_open(dlab_raft_subject *s, const dlab_raft *like)
     s->raft.remembered = 64;
     dlab_raft_lay_out(&s->raft);
     s->core = dlab_raft_core(&s->raft);
-    s->subject =
+    s->target =
         (dlab_subject){ .core = &s->core,
                         .servers = s->raft.servers,
                         .clients = s->raft.clients.clients > 0 ? &s->raft.clients : NULL,
@@ -158,9 +158,9 @@ void dlab_raft_subject_open(dlab_raft_subject *s, const dlab_raft *like)
                         .age = dlab_raft_age };
     const bool alike = is_symmetric(&s->raft, asks);
     if (alike) {
-        s->subject.rename_node = rename_node;
-        s->subject.rename_message = rename_message;
-        s->subject.rename_ghost = dlab_raft_rename_ghost;
+        s->target.rename_node = rename_node;
+        s->target.rename_message = rename_message;
+        s->target.rename_ghost = dlab_raft_rename_ghost;
     }
     let_clients_ask(&s->raft, s);
     for (uint32_t kind = 0; asks >> kind != 0; kind++)

@@ -8,20 +8,20 @@
 /* Requests that add and remove members. */
 enum { DLAB_RAFT_ASK_CHANGES = 1 << DLAB_RAFT_ASK_ADD_VOTER | 1 << DLAB_RAFT_ASK_REMOVE };
 
-typedef struct dlab_raft_subject {
+typedef struct dlab_raft_search_target {
     /* Set before it is opened: the DLAB_RAFT_ASK_* (as bits) that an operator may ask of each server besides
      * adding and removing members where there are outsiders. Not: joint changes. */
     uint32_t asks;
     dlab_raft raft;
     dlab_core core;
-    dlab_subject subject;
+    dlab_subject target;
     dlab_request requests[DLAB_CLUSTER_REQUESTS_MAX];
-} dlab_raft_subject;
+} dlab_raft_search_target;
 
 /* Move the times that a server has stored into the past. */
 void dlab_raft_age(const dlab_core *core, uint32_t node, void *state, int64_t ns);
 
 /* It keeps pointers to itself, so it must not be moved. */
-void dlab_raft_subject_open(dlab_raft_subject *s, const dlab_raft *like);
+void dlab_raft_search_target_open(dlab_raft_search_target *s, const dlab_raft *like);
 
 #endif

@@ -3,17 +3,17 @@
 
 #include "components/raft/stale.h"
 
-enum { ROOM_FIRST = 64 };
+enum { CAPACITY_FIRST = 64 };
 
-int dlab_raft_versions_open(dlab_raft_versions *v, const dlab_raft *raft, dlab_ctx *ctx)
+int dlab_raft_versions_open(dlab_raft_versions *v, const dlab_raft *config, dlab_ctx *ctx)
 {
-    const size_t clients = raft->clients.clients + 1u;
-    *v = (dlab_raft_versions){ .raft = raft, .ctx = ctx };
-    v->current = dlab_alloc(ctx, raft->clients.keys, sizeof *v->current);
-    v->known = dlab_alloc(ctx, raft->clients.keys, sizeof *v->known);
+    const size_t clients = config->clients.clients + 1u;
+    *v = (dlab_raft_versions){ .raft = config, .ctx = ctx };
+    v->current = dlab_alloc(ctx, config->clients.keys, sizeof *v->current);
+    v->known = dlab_alloc(ctx, config->clients.keys, sizeof *v->known);
     v->least = dlab_alloc(ctx, clients, sizeof *v->least);
     v->of = dlab_alloc(ctx, clients, sizeof *v->of);
-    v->room = dlab_alloc(ctx, clients, sizeof *v->room);
+    v->capacity = dlab_alloc(ctx, clients, sizeof *v->capacity);
     return ctx->err.code;
 }
 
@@ -22,15 +22,15 @@ static uint32_t *place(dlab_raft_versions *v, uint32_t value, bool makes)
 {
     const uint32_t client = (value >> DLAB_CLIENT_NUMBER_BITS) - 1, number = value & DLAB_CLIENT_NUMBER_MASK;
     if (value == 0 || client >= v->raft->clients.clients) return NULL;
-    if (number < v->room[client]) return &v->of[client][number];
+    if (number < v->capacity[client]) return &v->of[client][number];
     if (!makes) return NULL;
-    uint32_t room = v->room[client] > 0 ? v->room[client] : ROOM_FIRST;
-    while (room <= number) room *= 2;
-    uint32_t *wider = dlab_alloc(v->ctx, room, sizeof *wider);
+    uint32_t capacity = v->capacity[client] > 0 ? v->capacity[client] : CAPACITY_FIRST;
+    while (capacity <= number) capacity *= 2;
+    uint32_t *wider = dlab_alloc(v->ctx, capacity, sizeof *wider);
     if (wider == NULL) return NULL;
-    if (v->room[client] > 0) memcpy(wider, v->of[client], v->room[client] * sizeof *wider);
+    if (v->capacity[client] > 0) memcpy(wider, v->of[client], v->capacity[client] * sizeof *wider);
     v->of[client] = wider;
-    v->room[client] = room;
+    v->capacity[client] = capacity;
     return &wider[number];
 }
 

@@ -10,12 +10,12 @@
 typedef struct dlab_raft_versions {
     const dlab_raft *raft;
     dlab_ctx *ctx;
-    uint32_t applied;  /* highest index that any server has applied */
-    uint32_t *current; /* by key: its version */
-    uint32_t *known;   /* by key: newest version that was acknowledged */
-    uint32_t *least;   /* by client: what its read has to see at least */
-    uint32_t **of;     /* by client: versions of the values it wrote, by their number; 0: not applied */
-    uint32_t *room;    /* by client */
+    uint32_t applied;   /* highest index that any server has applied */
+    uint32_t *current;  /* by key: its version */
+    uint32_t *known;    /* by key: newest version that was acknowledged */
+    uint32_t *least;    /* by client: what its read has to see at least */
+    uint32_t **of;      /* by client: versions of the values it wrote, by their number; 0: not applied */
+    uint32_t *capacity; /* by client */
 } dlab_raft_versions;
 
 int dlab_raft_versions_open(dlab_raft_versions *v, const dlab_raft *raft, dlab_ctx *ctx);

@@ -34,7 +34,7 @@ static int open_ddsketch(dlab_sketch *s)
     return s->ctx->err.code;
 }
 
-static void clear(dlab_sketch *s)
+static void ddsketch_clear(dlab_sketch *s)
 {
     dlab_ddsketch *d = &s->as.ddsketch;
     if (d->low <= d->high)
@@ -85,7 +85,7 @@ static int64_t bucket_by_logarithm(const dlab_ddsketch *d, int64_t value)
     return (int64_t)ceil(dlab_log((double)value) / d->log_gamma);
 }
 
-static inline int64_t bucket_of(const dlab_ddsketch *d, int64_t value)
+static inline int64_t ddsketch_bucket_of(const dlab_ddsketch *d, int64_t value)
 {
     if (d->borders == NULL) return bucket_by_logarithm(d, value);
     const uint32_t index = dlab_histogram_index(value);
@@ -98,7 +98,7 @@ static inline int64_t bucket_of(const dlab_ddsketch *d, int64_t value)
     return b->bucket + (value > b->last);
 }
 
-static int add(dlab_sketch *s, const int64_t *values, size_t n)
+static int ddsketch_add(dlab_sketch *s, const int64_t *values, size_t n)
 {
     dlab_ddsketch *d = &s->as.ddsketch;
     if (d->borders == NULL && s->is->relative_accuracy >= error_for_borders) {
@@ -107,12 +107,12 @@ static int add(dlab_sketch *s, const int64_t *values, size_t n)
     }
     for (size_t i = 0; i < n; i++) {
         if (values[i] <= 0) d->zeros++;
-        else count(d, s->is->bins, bucket_of(d, values[i]), 1);
+        else count(d, s->is->bins, ddsketch_bucket_of(d, values[i]), 1);
     }
     return DLAB_OK;
 }
 
-static int merge(dlab_sketch *into, dlab_sketch *from)
+static int ddsketch_merge(dlab_sketch *into, dlab_sketch *from)
 {
     const dlab_ddsketch *f = &from->as.ddsketch;
     into->as.ddsketch.zeros += f->zeros;
@@ -122,7 +122,7 @@ static int merge(dlab_sketch *into, dlab_sketch *from)
     return DLAB_OK;
 }
 
-static double quantile(dlab_sketch *s, double q)
+static double ddsketch_quantile(dlab_sketch *s, double q)
 {
     const dlab_ddsketch *d = &s->as.ddsketch;
     const uint64_t rank = (uint64_t)dlab_quantile_rank(s->count, q);
@@ -133,10 +133,11 @@ static double quantile(dlab_sketch *s, double q)
     return 2 * dlab_exp((double)i * d->log_gamma) / (d->gamma + 1);
 }
 
-static double bytes(dlab_sketch *s)
+static double ddsketch_bytes(dlab_sketch *s)
 {
     const dlab_ddsketch *d = &s->as.ddsketch;
     return 8 * (double)(d->high - d->low + 2); /* and the counter of zeros */
 }
 
-const dlab_sketch_kind dlab_ddsketch_kind = { open_ddsketch, clear, add, merge, quantile, bytes };
+const dlab_sketch_kind dlab_ddsketch_kind = { open_ddsketch,  ddsketch_clear,    ddsketch_add,
+                                              ddsketch_merge, ddsketch_quantile, ddsketch_bytes };

@@ -4,9 +4,9 @@
 
 static int open_hdr(dlab_sketch *s) { return dlab_histogram_open(&s->as.hdr, &s->ctx->arena, &s->ctx->err); }
 
-static void clear(dlab_sketch *s) { dlab_histogram_clear(&s->as.hdr); }
+static void hdr_clear(dlab_sketch *s) { dlab_histogram_clear(&s->as.hdr); }
 
-static int add(dlab_sketch *s, const int64_t *values, size_t n)
+static int hdr_add(dlab_sketch *s, const int64_t *values, size_t n)
 {
     dlab_histogram_record_all(&s->as.hdr, values, n);
     return DLAB_OK;
@@ -22,19 +22,19 @@ static dlab_histogram packed(const dlab_histogram *h)
     return p;
 }
 
-static int merge(dlab_sketch *into, dlab_sketch *from)
+static int hdr_merge(dlab_sketch *into, dlab_sketch *from)
 {
     const dlab_histogram p = packed(&from->as.hdr);
     dlab_histogram_merge(&into->as.hdr, &p, from->as.hdr.cells.counts + p.first);
     return DLAB_OK;
 }
 
-static double quantile(dlab_sketch *s, double q)
+static double hdr_quantile(dlab_sketch *s, double q)
 {
     const dlab_histogram p = packed(&s->as.hdr);
     return dlab_histogram_quantile(&p, s->as.hdr.cells.counts + p.first, q);
 }
 
-static double bytes(dlab_sketch *s) { return 8 * (double)packed(&s->as.hdr).used; }
+static double hdr_bytes(dlab_sketch *s) { return 8 * (double)packed(&s->as.hdr).used; }
 
-const dlab_sketch_kind dlab_hdr_kind = { open_hdr, clear, add, merge, quantile, bytes };
+const dlab_sketch_kind dlab_hdr_kind = { open_hdr, hdr_clear, hdr_add, hdr_merge, hdr_quantile, hdr_bytes };

@@ -49,7 +49,7 @@ int dlab_sketch_check(const dlab_sketch_params *p, const dlab_pool *pool, dlab_e
 
 typedef struct dlab_exact {
     int64_t *values;
-    size_t room;
+    size_t capacity;
 } dlab_exact;
 
 typedef struct dlab_buckets {

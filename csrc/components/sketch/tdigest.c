@@ -34,7 +34,7 @@ static int open_tdigest(dlab_sketch *s)
     return s->ctx->err.code;
 }
 
-static void clear(dlab_sketch *s)
+static void tdigest_clear(dlab_sketch *s)
 {
     dlab_tdigest *t = &s->as.tdigest;
     t->n = t->n_waiting = 0;
@@ -126,7 +126,7 @@ static void wait_for_merge(dlab_sketch *s, double mean, double weight)
     t->waiting[t->n_waiting++] = (dlab_centroid){ mean, weight };
 }
 
-static int add(dlab_sketch *s, const int64_t *values, size_t n)
+static int tdigest_add(dlab_sketch *s, const int64_t *values, size_t n)
 {
     dlab_tdigest *t = &s->as.tdigest;
     for (size_t i = 0; i < n; i++) {
@@ -138,7 +138,7 @@ static int add(dlab_sketch *s, const int64_t *values, size_t n)
     return DLAB_OK;
 }
 
-static int merge(dlab_sketch *into, dlab_sketch *from)
+static int tdigest_merge(dlab_sketch *into, dlab_sketch *from)
 {
     dlab_tdigest *t = &into->as.tdigest;
     const dlab_tdigest *f = &from->as.tdigest;
@@ -149,7 +149,7 @@ static int merge(dlab_sketch *into, dlab_sketch *from)
     return DLAB_OK;
 }
 
-static double quantile(dlab_sketch *s, double q)
+static double tdigest_quantile(dlab_sketch *s, double q)
 {
     const dlab_tdigest *t = &s->as.tdigest;
     compress(s);
@@ -166,10 +166,11 @@ static double quantile(dlab_sketch *s, double q)
     return t->max;
 }
 
-static double bytes(dlab_sketch *s)
+static double tdigest_bytes(dlab_sketch *s)
 {
     compress(s);
     return 16 * (double)s->as.tdigest.n;
 }
 
-const dlab_sketch_kind dlab_tdigest_kind = { open_tdigest, clear, add, merge, quantile, bytes };
+const dlab_sketch_kind dlab_tdigest_kind = { open_tdigest,  tdigest_clear,    tdigest_add,
+                                             tdigest_merge, tdigest_quantile, tdigest_bytes };

@@ -177,7 +177,7 @@ typedef struct finite_sums {
     double sum, waiting, empty;
 } finite_sums;
 
-static finite_sums finite_room(const md1 *q, int64_t capacity)
+static finite_sums finite_capacity(const md1 *q, int64_t capacity)
 {
     const int k = (int)capacity;
     const bool falling = q->eta > 0;
@@ -205,7 +205,7 @@ dlab_queue dlab_md1k(double arrival_rate, double service, int64_t capacity)
     if (capacity > 1) {
         /* Above 30 an empty system is rarer than 1e-13: the server never rests, excess is lost. */
         md1_init(&table, fmin(rho, 30));
-        const finite_sums f = finite_room(&table, capacity);
+        const finite_sums f = finite_capacity(&table, capacity);
         const double all = f.empty + rho * f.sum;
         /* 1 - 1 / (p0 + rho) directly, unless it cancels: then by the tail of the endless room (Tijms). */
         const double flow = f.empty + (rho - 1) * f.sum;
@@ -235,7 +235,7 @@ double dlab_md1k_state(double arrival_rate, double service, int64_t capacity, in
     if (n == 0 || n > capacity) return n == 0 ? 1 - q.utilisation : 0;
     if (n == capacity) return q.loss;
     md1_init(&table, fmin(rho, 30));
-    const finite_sums f = finite_room(&table, capacity);
+    const finite_sums f = finite_capacity(&table, capacity);
     const double top = table.eta > 0 ? 0 : (double)(capacity - 1);
     const double weight = table.level[n < LEVELS ? n : LEVELS] * exp(table.eta * (top - (double)n));
     return weight / (f.empty + rho * f.sum);

@@ -16,63 +16,66 @@ typedef struct mixed {
     double p[2], rate[2];
 } mixed;
 
-static mixed balanced(dlab_law law)
+static mixed balanced(dlab_law distribution)
 {
-    const double root = sqrt((law.scv - 1) / (law.scv + 1));
-    mixed h = { .p = { 0.5 * (1 + root), 1 / ((law.scv + 1) * (1 + root)) } };
-    for (int i = 0; i < 2; i++) h.rate[i] = 2 * h.p[i] / law.mean;
+    const double root = sqrt((distribution.scv - 1) / (distribution.scv + 1));
+    mixed h = { .p = { 0.5 * (1 + root), 1 / ((distribution.scv + 1) * (1 + root)) } };
+    for (int i = 0; i < 2; i++) h.rate[i] = 2 * h.p[i] / distribution.mean;
     return h;
 }
 
-static bool is_law(dlab_law law)
+static bool is_distribution(dlab_law distribution)
 {
-    return law.mean > 0 && law.mean < INFINITY && law.scv >= 0 && law.scv < INFINITY;
+    return distribution.mean > 0 && distribution.mean < INFINITY && distribution.scv >= 0 &&
+           distribution.scv < INFINITY;
 }
 
-double dlab_law_pdf(dlab_law law, double x)
+double dlab_law_pdf(dlab_law distribution, double x)
 {
-    if (!is_law(law) || law.scv < scv_min || isnan(x)) return NAN;
+    if (!is_distribution(distribution) || distribution.scv < scv_min || isnan(x)) return NAN;
     if (x < 0 || isinf(x)) return 0;
-    if (law.scv > 1) {
-        const mixed h = balanced(law);
+    if (distribution.scv > 1) {
+        const mixed h = balanced(distribution);
         return h.p[0] * h.rate[0] * exp(-h.rate[0] * x) + h.p[1] * h.rate[1] * exp(-h.rate[1] * x);
     }
-    const double shape = 1 / law.scv, scale = law.mean * law.scv;
+    const double shape = 1 / distribution.scv, scale = distribution.mean * distribution.scv;
     if (shape == 1) return exp(-x / scale) / scale;
     return x == 0 ? 0 : dlab_gamma_term(shape, x / scale) * shape / x;
 }
 
-double dlab_law_tail(dlab_law law, double x)
+double dlab_law_tail(dlab_law distribution, double x)
 {
-    if (!is_law(law) || isnan(x)) return NAN;
+    if (!is_distribution(distribution) || isnan(x)) return NAN;
     if (x < 0) return 1;
-    if (law.scv < scv_min) return x < law.mean;
-    if (law.scv == 1) return exp(-x / law.mean);
-    if (law.scv < 1) return dlab_gamma_q(1 / law.scv, x / (law.mean * law.scv));
-    const mixed h = balanced(law);
+    if (distribution.scv < scv_min) return x < distribution.mean;
+    if (distribution.scv == 1) return exp(-x / distribution.mean);
+    if (distribution.scv < 1)
+        return dlab_gamma_q(1 / distribution.scv, x / (distribution.mean * distribution.scv));
+    const mixed h = balanced(distribution);
     return h.p[0] * exp(-h.rate[0] * x) + h.p[1] * exp(-h.rate[1] * x);
 }
 
 typedef struct tail_target {
-    dlab_law law;
+    dlab_law distribution;
     double log_tail;
 } tail_target;
 
 static double tail_miss(double x, void *data)
 {
     const tail_target *t = data;
-    return log(dlab_law_tail(t->law, x)) - t->log_tail;
+    return log(dlab_law_tail(t->distribution, x)) - t->log_tail;
 }
 
-double dlab_law_quantile(dlab_law law, double p)
+double dlab_law_quantile(dlab_law distribution, double p)
 {
-    if (!is_law(law) || !(p >= 0) || !(p <= 1)) return NAN;
-    if (law.scv < scv_min) return law.mean;
-    if (law.scv == 1) return -law.mean * log1p(-p);
-    if (law.scv < 1) return law.mean * law.scv * dlab_gamma_p_inverse(1 / law.scv, p);
+    if (!is_distribution(distribution) || !(p >= 0) || !(p <= 1)) return NAN;
+    if (distribution.scv < scv_min) return distribution.mean;
+    if (distribution.scv == 1) return -distribution.mean * log1p(-p);
+    if (distribution.scv < 1)
+        return distribution.mean * distribution.scv * dlab_gamma_p_inverse(1 / distribution.scv, p);
     if (p == 0 || p == 1) return p == 0 ? 0 : INFINITY;
-    const mixed h = balanced(law);
-    tail_target t = { law, log1p(-p) };
+    const mixed h = balanced(distribution);
+    tail_target t = { distribution, log1p(-p) };
     return dlab_root(tail_miss, &t, -t.log_tail / h.rate[0] * 0.999, -t.log_tail / h.rate[1] * 1.001, 0);
 }
 
@@ -83,27 +86,27 @@ static double exponential_partial(int k, double rate, double x)
     return factor * dlab_gamma_p(k + 1, rate * x);
 }
 
-double dlab_law_partial(dlab_law law, int moment, double x)
+double dlab_law_partial(dlab_law distribution, int moment, double x)
 {
-    if (!is_law(law) || moment < 0 || moment > 2 || isnan(x)) return NAN;
+    if (!is_distribution(distribution) || moment < 0 || moment > 2 || isnan(x)) return NAN;
     if (x <= 0) return 0;
-    if (law.scv < scv_min) return x < law.mean ? 0 : pow(law.mean, moment);
-    if (law.scv > 1) {
-        const mixed h = balanced(law);
+    if (distribution.scv < scv_min) return x < distribution.mean ? 0 : pow(distribution.mean, moment);
+    if (distribution.scv > 1) {
+        const mixed h = balanced(distribution);
         return h.p[0] * exponential_partial(moment, h.rate[0], x) +
                h.p[1] * exponential_partial(moment, h.rate[1], x);
     }
-    const double shape = 1 / law.scv, scale = law.mean * law.scv;
+    const double shape = 1 / distribution.scv, scale = distribution.mean * distribution.scv;
     double factor = 1;
     for (int i = 0; i < moment; i++) factor *= scale * (shape + i);
     return factor * dlab_gamma_p(shape + moment, x / scale);
 }
 
-double dlab_law_log_laplace(dlab_law law, double s)
+double dlab_law_log_laplace(dlab_law distribution, double s)
 {
-    if (!is_law(law) || !(s >= 0)) return NAN;
-    if (law.scv < scv_min) return -s * law.mean;
-    if (law.scv <= 1) return -log1p(s * law.mean * law.scv) / law.scv;
-    const mixed h = balanced(law);
+    if (!is_distribution(distribution) || !(s >= 0)) return NAN;
+    if (distribution.scv < scv_min) return -s * distribution.mean;
+    if (distribution.scv <= 1) return -log1p(s * distribution.mean * distribution.scv) / distribution.scv;
+    const mixed h = balanced(distribution);
     return log1p(-s * (h.p[0] / (h.rate[0] + s) + h.p[1] / (h.rate[1] + s)));
 }

@@ -16,7 +16,10 @@ static const dlab_queue undefined = { NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN };
 
 static bool is_rate(double x) { return x > 0 && x < INFINITY; }
 
-static bool is_law(dlab_law law) { return is_rate(law.mean) && law.scv >= 0 && law.scv < INFINITY; }
+static bool is_distribution(dlab_law distribution)
+{
+    return is_rate(distribution.mean) && distribution.scv >= 0 && distribution.scv < INFINITY;
+}
 
 /* One server whose mean wait is known: the rest is Little's law. */
 static dlab_queue single_server(double arrival_rate, double service_mean, double wait)
@@ -35,7 +38,7 @@ static dlab_queue single_server(double arrival_rate, double service_mean, double
 dlab_queue dlab_mg1(double arrival_rate, dlab_law service)
 {
     const bool heavy = is_rate(service.mean) && service.scv == INFINITY; /* then the mean wait is infinite */
-    if (!is_rate(arrival_rate) || !(heavy || is_law(service))) return undefined;
+    if (!is_rate(arrival_rate) || !(heavy || is_distribution(service))) return undefined;
     const double load = arrival_rate * service.mean;
     return single_server(arrival_rate, service.mean,
                          load * service.mean * (1 + service.scv) / (2 * (1 - load)));
@@ -52,7 +55,7 @@ double dlab_mg1_wait_square(double arrival_rate, double mean, double square, dou
 
 dlab_queue dlab_mg1_batch_arrivals(double arrival_rate, dlab_law service, int64_t batch)
 {
-    if (!is_rate(arrival_rate) || !is_law(service) || batch < 1) return undefined;
+    if (!is_rate(arrival_rate) || !is_distribution(service) || batch < 1) return undefined;
     const double load = arrival_rate * service.mean, others = (double)(batch - 1);
     /* To the wait of M/G/1 the jobs of its own batch before it add (b - 1) E[S] / 2, amplified as all work
      * is: (b - 1) E[S] / (2 (1 - rho)). */
@@ -81,7 +84,7 @@ dlab_queue dlab_mginf(double arrival_rate, double service_mean)
 }
 
 typedef struct arrivals {
-    dlab_law law;
+    dlab_law distribution;
     double service_rate;
 } arrivals;
 
@@ -89,14 +92,14 @@ typedef struct arrivals {
 static double sigma_miss(double delta, void *data)
 {
     const arrivals *a = data;
-    return log1p(-delta) - dlab_law_log_laplace(a->law, a->service_rate * delta);
+    return log1p(-delta) - dlab_law_log_laplace(a->distribution, a->service_rate * delta);
 }
 
 /* 1 - sigma, with all its digits near saturation too; 0 without a steady state. */
 static double gim1_delta(dlab_law interarrival, double service_rate)
 {
     arrivals a = { interarrival, service_rate };
-    if (!is_law(interarrival) || !is_rate(service_rate)) return NAN;
+    if (!is_distribution(interarrival) || !is_rate(service_rate)) return NAN;
     if (!(interarrival.mean * service_rate > 1)) return 0;
     if (interarrival.scv == 1) return 1 - 1 / (interarrival.mean * service_rate);
     double low = 0.5;

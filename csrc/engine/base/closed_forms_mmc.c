@@ -88,15 +88,15 @@ double dlab_mmc_latency_tail(double arrival_rate, double service_rate, int64_t s
 }
 
 /* The same tail as a single exponential and a factor: exp(-slow t) (1 + extra (1 - exp(-gap t)) / gap). */
-typedef struct latency_law {
+typedef struct latency_distribution {
     double slow, gap, extra, log_tail;
-} latency_law;
+} latency_distribution;
 
 /* Logarithm of the tail over the wanted one. It is convex everywhere or concave everywhere, so Newton's steps
  * approach the root from one side. */
 static double latency_miss(double t, double *slope, void *data)
 {
-    const latency_law *l = data;
+    const latency_distribution *l = data;
     const double faded = l->gap * t > 1e-300 ? -expm1(-l->gap * t) : 0;
     const double more = l->extra * (faded > 0 ? faded / l->gap : t);
     if (more > -0.5) {
@@ -113,7 +113,8 @@ static double latency_miss(double t, double *slope, void *data)
 static double latency_quantile(const dlab_queue *q, double service_rate, double spare, double ends)
 {
     const double gap = fabs(spare - service_rate), waits = q->wait_probability * service_rate;
-    latency_law l = { fmin(spare, service_rate), gap, waits - (spare < service_rate ? gap : 0), -ends };
+    latency_distribution l = { fmin(spare, service_rate), gap, waits - (spare < service_rate ? gap : 0),
+                               -ends };
     if (ends == 0 || isinf(ends)) return ends;
     /* A job takes at least its service, and the factor of the tail is at most 1 + slow t. */
     const double least = ends / service_rate, most = (2 * ends + 0.4) / l.slow;

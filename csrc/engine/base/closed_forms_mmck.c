@@ -22,20 +22,21 @@
 enum { SERVERS_MAX = 10000000 };
 static const double capacity_max = 1e10, negligible = 1e-18;
 
-typedef struct room {
+typedef struct space {
     double arrival_rate, service_rate, c, m; /* m places to wait */
     double load, d;                          /* d = log(load / c), the step of the geometric series */
     double below;                            /* weight of the states below c, where state c weighs 1 */
     int64_t servers;
-} room;
+} space;
 
 static const dlab_queue undefined = { NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN };
 
-static bool room_init(room *s, double arrival_rate, double service_rate, int64_t servers, int64_t capacity)
+static bool capacity_init(space *s, double arrival_rate, double service_rate, int64_t servers,
+                          int64_t capacity)
 {
     if (!(arrival_rate > 0) || !(service_rate > 0) || servers < 1 || servers > SERVERS_MAX) return false;
     if (capacity < servers || !((double)capacity <= capacity_max)) return false;
-    *s = (room){ .arrival_rate = arrival_rate, .service_rate = service_rate, .servers = servers };
+    *s = (space){ .arrival_rate = arrival_rate, .service_rate = service_rate, .servers = servers };
     s->c = (double)servers;
     s->m = (double)(capacity - servers);
     s->load = arrival_rate / service_rate;
@@ -79,21 +80,21 @@ static double series_mean(double d, double n)
 
 /* Weight of all states with n places filled or free to fill (n terms from c on), scaled so that the largest
  * term of the series is 1. */
-static double scaled_total(const room *s, double n)
+static double scaled_total(const space *s, double n)
 {
     const double scale = s->d > 0 ? exp(-(n - 1) * s->d) : 1;
     return (scale > 0 ? s->below * scale : 0) + series(s->d, n);
 }
 
-static double queue_state(const room *s, double j)
+static double queue_state(const space *s, double j)
 {
     return exp((s->d > 0 ? j - s->m : j) * s->d) / scaled_total(s, s->m + 1);
 }
 
 dlab_queue dlab_mmck(double arrival_rate, double service_rate, int64_t servers, int64_t capacity)
 {
-    room s;
-    if (!room_init(&s, arrival_rate, service_rate, servers, capacity)) return undefined;
+    space s;
+    if (!capacity_init(&s, arrival_rate, service_rate, servers, capacity)) return undefined;
     const double n = s.m + 1, all = scaled_total(&s, n);
     dlab_queue q = { .loss = queue_state(&s, s.m) };
     /* Accepted share: the total without its last state over the total; both on the scale of the total. */
@@ -115,8 +116,8 @@ dlab_queue dlab_mmck(double arrival_rate, double service_rate, int64_t servers, 
 
 double dlab_mmck_state(double arrival_rate, double service_rate, int64_t servers, int64_t capacity, int64_t n)
 {
-    room s;
-    if (!room_init(&s, arrival_rate, service_rate, servers, capacity) || n < 0) return NAN;
+    space s;
+    if (!capacity_init(&s, arrival_rate, service_rate, servers, capacity) || n < 0) return NAN;
     if (n > capacity) return 0;
     if (n >= servers) return queue_state(&s, (double)(n - servers));
     if (s.load <= s.c) {
@@ -162,7 +163,7 @@ static double places_left(const departures *s, double i) { return series(s->step
 static double places_passed(const departures *s, double i) { return series(s->step, fmin(i, s->places)); }
 
 /* P(wait > t) of an accepted job; m > 0. */
-static double wait_tail(const room *s, double t)
+static double wait_tail(const space *s, double t)
 {
     const double x = s->c * s->service_rate * t;
     if (x == 0) return series(s->d, s->m) / scaled_total(s, s->m);
@@ -179,7 +180,7 @@ static double wait_tail(const room *s, double t)
 
 /* What the own service adds to P(latency > t) of those who waited and have started: with k - 1 ahead in line,
  * a factor (c / (c - 1))^k times the chance of k departures at rate (c - 1) mu. */
-static double started_tail(const room *s, double t)
+static double started_tail(const space *s, double t)
 {
     const double y = (s->c - 1) * s->service_rate * t;
     if (y == 0) return 0;
@@ -200,7 +201,7 @@ static double started_tail(const room *s, double t)
     return departures_sum(&sum, scale);
 }
 
-static double latency_tail(const room *s, double t)
+static double latency_tail(const space *s, double t)
 {
     const double own = exp(-s->service_rate * t);
     if (s->m == 0) return own;
@@ -225,7 +226,7 @@ static double latency_tail(const room *s, double t)
 
 /* P(latency <= t) with one server: more departures than jobs ahead. Positive terms, so that the few in time
  * behind a long line are counted exactly. */
-static double single_latency_cdf(const room *s, double t)
+static double single_latency_cdf(const space *s, double t)
 {
     const double x = s->service_rate * t, up = fmax(s->d, 0), places = s->m + 1;
     if (x == 0) return 0;
@@ -244,8 +245,8 @@ static double single_latency_cdf(const room *s, double t)
 double dlab_mmck_latency_cdf(double arrival_rate, double service_rate, int64_t servers, int64_t capacity,
                              double t)
 {
-    room s;
-    if (!room_init(&s, arrival_rate, service_rate, servers, capacity) || isnan(t)) return NAN;
+    space s;
+    if (!capacity_init(&s, arrival_rate, service_rate, servers, capacity) || isnan(t)) return NAN;
     if (t < 0) return 0;
     if (isinf(t)) return 1;
     if (s.m == 0 || !isfinite(s.below)) return -expm1(-service_rate * t);
@@ -255,8 +256,8 @@ double dlab_mmck_latency_cdf(double arrival_rate, double service_rate, int64_t s
 double dlab_mmck_wait_tail(double arrival_rate, double service_rate, int64_t servers, int64_t capacity,
                            double t)
 {
-    room s;
-    if (!room_init(&s, arrival_rate, service_rate, servers, capacity) || isnan(t)) return NAN;
+    space s;
+    if (!capacity_init(&s, arrival_rate, service_rate, servers, capacity) || isnan(t)) return NAN;
     if (t < 0) return 1;
     return s.m == 0 || isinf(t) || !isfinite(s.below) ? 0 : fmin(1, wait_tail(&s, t));
 }
@@ -264,16 +265,16 @@ double dlab_mmck_wait_tail(double arrival_rate, double service_rate, int64_t ser
 double dlab_mmck_latency_tail(double arrival_rate, double service_rate, int64_t servers, int64_t capacity,
                               double t)
 {
-    room s;
-    if (!room_init(&s, arrival_rate, service_rate, servers, capacity) || isnan(t)) return NAN;
+    space s;
+    if (!capacity_init(&s, arrival_rate, service_rate, servers, capacity) || isnan(t)) return NAN;
     if (t < 0) return 1;
     if (isinf(t)) return 0;
     return isfinite(s.below) ? fmin(1, latency_tail(&s, t)) : exp(-service_rate * t);
 }
 
 typedef struct target {
-    room s;
-    double (*tail)(const room *s, double t);
+    space s;
+    double (*tail)(const space *s, double t);
     double log_tail;
 } target;
 
@@ -297,7 +298,8 @@ double dlab_mmck_wait_quantile(double arrival_rate, double service_rate, int64_t
                                double p)
 {
     target a = { .tail = wait_tail, .log_tail = log1p(-p) };
-    if (!room_init(&a.s, arrival_rate, service_rate, servers, capacity) || !(p >= 0) || !(p <= 1)) return NAN;
+    if (!capacity_init(&a.s, arrival_rate, service_rate, servers, capacity) || !(p >= 0) || !(p <= 1))
+        return NAN;
     if (a.s.m == 0 || !isfinite(a.s.below) || 1 - p >= wait_tail(&a.s, 0)) return 0;
     return p == 1 ? INFINITY : tail_inverse(&a, 0);
 }
@@ -306,7 +308,8 @@ double dlab_mmck_latency_quantile(double arrival_rate, double service_rate, int6
                                   double p)
 {
     target a = { .tail = latency_tail, .log_tail = log1p(-p) };
-    if (!room_init(&a.s, arrival_rate, service_rate, servers, capacity) || !(p >= 0) || !(p <= 1)) return NAN;
+    if (!capacity_init(&a.s, arrival_rate, service_rate, servers, capacity) || !(p >= 0) || !(p <= 1))
+        return NAN;
     if (p == 0 || p == 1) return p == 0 ? 0 : INFINITY;
     if (a.s.m == 0 || !isfinite(a.s.below)) return -log1p(-p) / service_rate;
     return tail_inverse(&a, -log1p(-p) / service_rate * (1 - 1e-9)); /* at least the service itself */

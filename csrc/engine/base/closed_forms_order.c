@@ -17,9 +17,10 @@
 
 static const double tolerance = 1e-12;
 
-static bool is_law(dlab_law law)
+static bool is_distribution(dlab_law distribution)
 {
-    return law.mean > 0 && law.mean < INFINITY && law.scv >= 0 && law.scv < INFINITY;
+    return distribution.mean > 0 && distribution.mean < INFINITY && distribution.scv >= 0 &&
+           distribution.scv < INFINITY;
 }
 
 dlab_queue dlab_mg1_ps(double arrival_rate, double service_mean)
@@ -87,7 +88,7 @@ static double over_sizes(dlab_function *f, srpt *s, double end)
 
 double dlab_mg1_srpt(double arrival_rate, dlab_law service)
 {
-    if (!(arrival_rate > 0) || isinf(arrival_rate) || !is_law(service)) return NAN;
+    if (!(arrival_rate > 0) || isinf(arrival_rate) || !is_distribution(service)) return NAN;
     if (!(arrival_rate * service.mean < 1)) return INFINITY;
     if (isnan(dlab_law_pdf(service, service.mean))) return dlab_mg1(arrival_rate, service).latency;
     srpt s = { arrival_rate, service };
@@ -97,7 +98,7 @@ double dlab_mg1_srpt(double arrival_rate, dlab_law service)
 
 double dlab_mg1_srpt_latency(double arrival_rate, dlab_law service, double size)
 {
-    if (!(arrival_rate > 0) || isinf(arrival_rate) || !is_law(service) || !(size >= 0)) return NAN;
+    if (!(arrival_rate > 0) || isinf(arrival_rate) || !is_distribution(service) || !(size >= 0)) return NAN;
     srpt s = { arrival_rate, service };
     if (isinf(size) || !(free_above(&s, size) > 0)) return INFINITY;
     return srpt_wait(&s, size) + over_sizes(slowness, &s, size);
@@ -109,7 +110,7 @@ static bool are_classes(size_t n, const double *arrival_rate, const dlab_law *se
     bool good = true;
     for (size_t i = 0; i < n; i++) {
         out[i] = NAN;
-        good = good && arrival_rate[i] >= 0 && arrival_rate[i] < INFINITY && is_law(service[i]);
+        good = good && arrival_rate[i] >= 0 && arrival_rate[i] < INFINITY && is_distribution(service[i]);
     }
     return good;
 }

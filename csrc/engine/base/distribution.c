@@ -36,7 +36,7 @@ const char *const dlab_distribution_names[] = {
         name, 0, 1  \
     }
 
-const dlab_law_bound dlab_law_bounds[DLAB_DIST_KINDS][DLAB_LAW_PARAMETERS] = {
+const dlab_distribution_bound dlab_distribution_bounds[DLAB_DIST_KINDS][DLAB_DISTRIBUTION_PARAMETERS] = {
     [DLAB_DIST_CONSTANT] = { ANY("value") },
     [DLAB_DIST_UNIFORM] = { ANY("low"), ANY("high") },
     [DLAB_DIST_EXPONENTIAL] = { POSITIVE("mean") },
@@ -81,14 +81,14 @@ static int check_together(const dlab_distribution *d, dlab_error *err)
     }
 }
 
-int dlab_law_check(const dlab_distribution *d, dlab_error *err)
+int dlab_distribution_check_parameters(const dlab_distribution *d, dlab_error *err)
 {
     if (d->kind < 0 || d->kind >= DLAB_DIST_KINDS)
         return dlab_fail(err, DLAB_ERANGE, "distribution kind %" PRId32 " is outside [0, %d]", d->kind,
                          DLAB_DIST_KINDS - 1);
     const char *const name = dlab_distribution_names[d->kind];
-    const dlab_law_bound *const bounds = dlab_law_bounds[d->kind];
-    for (int i = 0; i < DLAB_LAW_PARAMETERS && bounds[i].name != NULL; i++)
+    const dlab_distribution_bound *const bounds = dlab_distribution_bounds[d->kind];
+    for (int i = 0; i < DLAB_DISTRIBUTION_PARAMETERS && bounds[i].name != NULL; i++)
         if (!(d->p[i] >= bounds[i].min && d->p[i] <= bounds[i].max))
             return dlab_fail(err, DLAB_ERANGE, "%s: %s = %g is outside [%g, %g]", name, bounds[i].name,
                              d->p[i], bounds[i].min, bounds[i].max);
@@ -107,7 +107,7 @@ static const void *rows(const dlab_distribution *d, const dlab_pool *pool, size_
     return (const char *)table->rows + d->first * row_size;
 }
 
-const dlab_part *dlab_law_parts(const dlab_distribution *d, const dlab_pool *pool)
+const dlab_part *dlab_distribution_parts(const dlab_distribution *d, const dlab_pool *pool)
 {
     const dlab_part *const parts = d->count <= DLAB_PARTS_MAX ? rows(d, pool, sizeof(dlab_part)) : NULL;
     for (uint32_t i = 0; parts != NULL && i < d->count; i++)
@@ -115,7 +115,7 @@ const dlab_part *dlab_law_parts(const dlab_distribution *d, const dlab_pool *poo
     return parts;
 }
 
-const double *dlab_law_samples(const dlab_distribution *d, const dlab_pool *pool)
+const double *dlab_distribution_samples(const dlab_distribution *d, const dlab_pool *pool)
 {
     return rows(d, pool, sizeof(double));
 }
@@ -131,7 +131,7 @@ static int missing(const dlab_distribution *d, const char *what, dlab_error *err
  * many a run, so only the ends are looked at here. */
 static int check_samples(const dlab_distribution *d, const dlab_pool *pool, dlab_error *err)
 {
-    const double *const samples = dlab_law_samples(d, pool);
+    const double *const samples = dlab_distribution_samples(d, pool);
     if (samples == NULL) return missing(d, "samples", err);
     const double first = samples[0], last = samples[d->count - 1];
     if (first >= -VALUE_MAX && last <= VALUE_MAX && first <= last) return DLAB_OK;
@@ -147,7 +147,7 @@ static int check_part(const dlab_part *part, const dlab_pool *pool, dlab_error *
                          VALUE_MAX);
     if (d->kind == DLAB_DIST_MIXTURE)
         return dlab_fail(err, DLAB_EINVAL, "mixture: a part is a mixture itself; write its parts out");
-    const int code = dlab_law_check(d, err);
+    const int code = dlab_distribution_check_parameters(d, err);
     if (code != DLAB_OK || d->kind != DLAB_DIST_EMPIRICAL) return code;
     return check_samples(d, pool, err);
 }
@@ -174,11 +174,11 @@ int dlab_distribution_check(const dlab_distribution *d, const dlab_pool *pool, c
     if (d->kind == -1) return DLAB_OK; /* off; whether a field may be off is its own affair */
     dlab_error why;                    /* its text is long to zero, and hardly ever needed */
     why.code = DLAB_OK;
-    int code = dlab_law_check(d, &why);
+    int code = dlab_distribution_check_parameters(d, &why);
     if (code == DLAB_OK) code = check_references(d, pool, &why);
     if (code != DLAB_OK) return dlab_fail(err, code, "%s: %s", name, why.text);
     const char *const kind = dlab_distribution_names[d->kind];
-    const double least = dlab_law_low(d, pool);
+    const double least = dlab_distribution_low(d, pool);
     if (least < low)
         return dlab_fail(err, DLAB_ERANGE, "%s: %s reaches down to %g, below %g", name, kind, least, low);
     if (isnan(min) && isnan(max)) return DLAB_OK;
@@ -199,9 +199,9 @@ __attribute__((format(printf, 2, 3))) static void put(writer *w, const char *for
 {
     va_list arguments;
     va_start(arguments, format);
-    const bool room = w->length < w->size;
-    char *const at = room ? w->text + w->length : NULL;
-    const int n = vsnprintf(at, room ? w->size - w->length : 0, format, arguments);
+    const bool capacity = w->length < w->size;
+    char *const at = capacity ? w->text + w->length : NULL;
+    const int n = vsnprintf(at, capacity ? w->size - w->length : 0, format, arguments);
     va_end(arguments);
     if (n > 0) w->length += (size_t)n;
 }
@@ -219,10 +219,10 @@ static void put_number(writer *w, double x)
     put(w, "%s", text);
 }
 
-static void put_law(writer *w, const dlab_distribution *d)
+static void put_shape(writer *w, const dlab_distribution *d)
 {
-    const dlab_law_bound *const bounds = dlab_law_bounds[d->kind];
-    for (int i = 0; i < DLAB_LAW_PARAMETERS && bounds[i].name != NULL; i++) {
+    const dlab_distribution_bound *const bounds = dlab_distribution_bounds[d->kind];
+    for (int i = 0; i < DLAB_DISTRIBUTION_PARAMETERS && bounds[i].name != NULL; i++) {
         put(w, i == 0 ? "%s=" : ", %s=", bounds[i].name);
         put_number(w, d->p[i]);
     }
@@ -237,8 +237,8 @@ static void put_distribution(writer *w, const dlab_distribution *d, const dlab_p
         return;
     }
     put(w, "%s(", dlab_distribution_names[d->kind]);
-    put_law(w, d);
-    const dlab_part *const parts = d->kind == DLAB_DIST_MIXTURE ? dlab_law_parts(d, pool) : NULL;
+    put_shape(w, d);
+    const dlab_part *const parts = d->kind == DLAB_DIST_MIXTURE ? dlab_distribution_parts(d, pool) : NULL;
     for (uint32_t i = 0; parts != NULL && i < d->count; i++) {
         if (i > 0) put(w, ", ");
         put_number(w, parts[i].weight);

@@ -17,7 +17,7 @@ static double normal_cdf(const dlab_distribution *d, double x)
 {
     if (x < d->p[2]) return 0;
     if (x >= d->p[3]) return 1;
-    const dlab_truncation n = dlab_law_truncation(d);
+    const dlab_truncation n = dlab_distribution_truncation(d);
     const double z = (x - d->p[0]) / n.scale;
     const double whole = below(-n.start) - (isinf(n.width) ? 0 : below(-n.start - n.width));
     const double left = (below(-n.start) - below(-z)) / whole;
@@ -61,7 +61,7 @@ static double empirical_cdf(const double *x, uint32_t n, double shift, double va
 
 static double mixture_cdf(const dlab_distribution *d, const dlab_pool *pool, double x)
 {
-    const dlab_part *const parts = dlab_law_parts(d, pool);
+    const dlab_part *const parts = dlab_distribution_parts(d, pool);
     double sum = 0, weight = 0;
     for (uint32_t i = 0; parts != NULL && i < d->count; i++) {
         weight += parts[i].weight;
@@ -88,7 +88,8 @@ double dlab_distribution_cdf(const dlab_distribution *d, const dlab_pool *pool, 
     case DLAB_DIST_PARETO: return pareto_cdf(p, x);
     case DLAB_DIST_BIMODAL:
         return (1 - p[2]) * (value >= p[0] + d->shift) + p[2] * (value >= p[1] + d->shift);
-    case DLAB_DIST_EMPIRICAL: return empirical_cdf(dlab_law_samples(d, pool), d->count, d->shift, value);
+    case DLAB_DIST_EMPIRICAL:
+        return empirical_cdf(dlab_distribution_samples(d, pool), d->count, d->shift, value);
     case DLAB_DIST_MIXTURE: return mixture_cdf(d, pool, x);
     default: return NAN;
     }
@@ -103,7 +104,7 @@ static double gamma_tail(double shape, double scale, double x)
 
 static double mixture_tail(const dlab_distribution *d, const dlab_pool *pool, double x)
 {
-    const dlab_part *const parts = dlab_law_parts(d, pool);
+    const dlab_part *const parts = dlab_distribution_parts(d, pool);
     double sum = 0, weight = 0;
     for (uint32_t i = 0; parts != NULL && i < d->count; i++) {
         weight += parts[i].weight;
@@ -147,7 +148,7 @@ static double bisect(const dlab_distribution *d, const dlab_pool *pool, double p
 /* A quantile of a mixture lies between the least and the greatest of its parts' quantiles. */
 static double mixture_quantile(const dlab_distribution *d, const dlab_pool *pool, double p)
 {
-    const dlab_part *const parts = dlab_law_parts(d, pool);
+    const dlab_part *const parts = dlab_distribution_parts(d, pool);
     double low = INFINITY, high = -INFINITY;
     for (uint32_t i = 0; parts != NULL && i < d->count; i++) {
         const double q = dlab_distribution_quantile(&parts[i].distribution, pool, p);
@@ -176,7 +177,7 @@ static double quantile(const dlab_distribution *d, const dlab_pool *pool, double
     }
     case DLAB_DIST_BIMODAL: return (q <= (p[0] < p[1] ? 1 - p[2] : p[2])) == (p[0] < p[1]) ? p[0] : p[1];
     case DLAB_DIST_EMPIRICAL: {
-        const double *const x = dlab_law_samples(d, pool);
+        const double *const x = dlab_distribution_samples(d, pool);
         if (x == NULL) return NAN;
         const double rank = ceil(q * d->count);
         return x[rank < 1 ? 0 : (uint32_t)rank - 1];
@@ -188,7 +189,7 @@ static double quantile(const dlab_distribution *d, const dlab_pool *pool, double
 double dlab_distribution_quantile(const dlab_distribution *d, const dlab_pool *pool, double p)
 {
     if (!(p >= 0 && p <= 1) || d->kind < 0 || d->kind >= DLAB_DIST_KINDS) return NAN;
-    const double low = dlab_law_low(d, pool), high = dlab_law_high(d, pool);
+    const double low = dlab_distribution_low(d, pool), high = dlab_distribution_high(d, pool);
     if (p == 0 || low == high) return low;
     if (p == 1) return high;
     if (d->kind != DLAB_DIST_MIXTURE && d->kind != DLAB_DIST_NORMAL && d->kind != DLAB_DIST_HYPEREXPONENTIAL)

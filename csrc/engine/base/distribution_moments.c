@@ -11,7 +11,7 @@
 #include <math.h>
 #include <stdbool.h>
 
-double dlab_law_decay(double y)
+double dlab_distribution_decay(double y)
 {
     if (y > 1 || y < -1) return (1 - dlab_exp(-y)) / y;
     double term = 1, sum = 1; /* 1 - y/2! + y^2/3! - ... */
@@ -23,7 +23,7 @@ double dlab_law_decay(double y)
 }
 
 /* Stirling's series at y >= 16, brought down to x by the recurrence. Its first omitted term is 1e-16. */
-double dlab_law_gamma(double x)
+double dlab_distribution_gamma(double x)
 {
     double down = 1, y = x;
     while (y < 16) down *= y++;
@@ -33,7 +33,7 @@ double dlab_law_gamma(double x)
     return root_two_pi * dlab_pow(y, y - 0.5) * dlab_exp(series - y) / down;
 }
 
-dlab_truncation dlab_law_truncation(const dlab_distribution *d)
+dlab_truncation dlab_distribution_truncation(const dlab_distribution *d)
 {
     const double mean = d->p[0], sd = d->p[1];
     const double a = (d->p[2] - mean) / sd, b = (d->p[3] - mean) / sd;
@@ -81,7 +81,7 @@ static double pareto_moment(const double *p, int m)
     const double alpha = p[0], power = m == 1 ? p[1] : p[1] * p[1];
     if (isinf(p[2])) return alpha > m ? power * alpha / (alpha - m) : INFINITY;
     const double span = dlab_log(p[2] / p[1]);
-    return power * dlab_law_decay((alpha - m) * span) / dlab_law_decay(alpha * span);
+    return power * dlab_distribution_decay((alpha - m) * span) / dlab_distribution_decay(alpha * span);
 }
 
 static double sample_mean(const double *x, uint32_t n)
@@ -104,7 +104,7 @@ static double moment(const dlab_distribution *d, const dlab_pool *pool, bool spr
 
 static double mixture_moment(const dlab_distribution *d, const dlab_pool *pool, bool spread)
 {
-    const dlab_part *const parts = dlab_law_parts(d, pool);
+    const dlab_part *const parts = dlab_distribution_parts(d, pool);
     if (parts == NULL) return NAN;
     double weight = 0, mean = 0, variance = 0;
     for (uint32_t i = 0; i < d->count; i++) {
@@ -136,7 +136,7 @@ static double moment(const dlab_distribution *d, const dlab_pool *pool, bool spr
     case DLAB_DIST_GAMMA: return spread ? p[0] * p[1] * p[1] : p[0] * p[1];
     case DLAB_DIST_ERLANG: return spread ? p[1] * p[1] / p[0] : p[1];
     case DLAB_DIST_NORMAL: {
-        const dlab_truncation n = dlab_law_truncation(d);
+        const dlab_truncation n = dlab_distribution_truncation(d);
         normal_moments(&n, &mean, &variance);
         mean = p[0] + n.scale * mean;
         variance *= p[1] * p[1];
@@ -145,13 +145,13 @@ static double moment(const dlab_distribution *d, const dlab_pool *pool, bool spr
     case DLAB_DIST_LOGNORMAL: {
         const double s2 = p[1] * p[1];
         mean = p[0] * dlab_exp(0.5 * s2);
-        variance = mean * mean * s2 * dlab_law_decay(-s2);
+        variance = mean * mean * s2 * dlab_distribution_decay(-s2);
         break;
     }
     case DLAB_DIST_WEIBULL: {
-        const double first = dlab_law_gamma(1 + 1 / p[0]);
+        const double first = dlab_distribution_gamma(1 + 1 / p[0]);
         mean = p[1] * first;
-        variance = p[1] * p[1] * (dlab_law_gamma(1 + 2 / p[0]) - first * first);
+        variance = p[1] * p[1] * (dlab_distribution_gamma(1 + 2 / p[0]) - first * first);
         break;
     }
     case DLAB_DIST_PARETO:
@@ -163,8 +163,8 @@ static double moment(const dlab_distribution *d, const dlab_pool *pool, bool spr
         variance = p[2] * (1 - p[2]) * (p[1] - p[0]) * (p[1] - p[0]);
         break;
     case DLAB_DIST_EMPIRICAL:
-        return spread ? sample_variance(dlab_law_samples(d, pool), d->count)
-                      : sample_mean(dlab_law_samples(d, pool), d->count);
+        return spread ? sample_variance(dlab_distribution_samples(d, pool), d->count)
+                      : sample_mean(dlab_distribution_samples(d, pool), d->count);
     case DLAB_DIST_MIXTURE: return mixture_moment(d, pool, spread);
     default: break;
     }
@@ -203,18 +203,18 @@ static void support(const dlab_distribution *d, const dlab_pool *pool, double en
         ends[1] = p[2] == 0 ? p[0] : p[2] == 1 ? p[1] : fmax(p[0], p[1]);
         break;
     case DLAB_DIST_EMPIRICAL: {
-        const double *const x = dlab_law_samples(d, pool);
+        const double *const x = dlab_distribution_samples(d, pool);
         ends[0] = x != NULL ? x[0] : NAN;
         ends[1] = x != NULL ? x[d->count - 1] : NAN;
         break;
     }
     case DLAB_DIST_MIXTURE: {
-        const dlab_part *const parts = dlab_law_parts(d, pool);
+        const dlab_part *const parts = dlab_distribution_parts(d, pool);
         ends[0] = parts != NULL ? INFINITY : NAN;
         ends[1] = parts != NULL ? -INFINITY : NAN;
         for (uint32_t i = 0; parts != NULL && i < d->count; i++) {
-            ends[0] = fmin(ends[0], dlab_law_low(&parts[i].distribution, pool));
-            ends[1] = fmax(ends[1], dlab_law_high(&parts[i].distribution, pool));
+            ends[0] = fmin(ends[0], dlab_distribution_low(&parts[i].distribution, pool));
+            ends[1] = fmax(ends[1], dlab_distribution_high(&parts[i].distribution, pool));
         }
         break;
     }
@@ -222,14 +222,14 @@ static void support(const dlab_distribution *d, const dlab_pool *pool, double en
     }
 }
 
-double dlab_law_low(const dlab_distribution *d, const dlab_pool *pool)
+double dlab_distribution_low(const dlab_distribution *d, const dlab_pool *pool)
 {
     double ends[2];
     support(d, pool, ends);
     return ends[0] + d->shift;
 }
 
-double dlab_law_high(const dlab_distribution *d, const dlab_pool *pool)
+double dlab_distribution_high(const dlab_distribution *d, const dlab_pool *pool)
 {
     double ends[2];
     support(d, pool, ends);

@@ -20,15 +20,15 @@ enum { TEXT_MAX = 16384, TOKEN_MAX = 80, ARGUMENTS_MAX = 8 };
 
 #define NORMAL_P99 2.3263478740408408 /* the 99th percentile of the standard normal */
 
-typedef int conversion(double p[DLAB_LAW_PARAMETERS], dlab_error *err);
+typedef int conversion(double p[DLAB_DISTRIBUTION_PARAMETERS], dlab_error *err);
 
 /* A way to write a law: names in positional order; units: u that of the field, n none. */
 typedef struct form {
     int kind, required, total;
-    const char *names[DLAB_LAW_PARAMETERS];
+    const char *names[DLAB_DISTRIBUTION_PARAMETERS];
     const char *units;
     conversion *convert; /* NULL: these are the canonical parameters */
-    double defaults[DLAB_LAW_PARAMETERS];
+    double defaults[DLAB_DISTRIBUTION_PARAMETERS];
 } form;
 
 static int outside(dlab_error *err, const char *name, double value, double min, double max)
@@ -37,7 +37,7 @@ static int outside(dlab_error *err, const char *name, double value, double min, 
 }
 
 /* Balanced means: the rare slow branch and the frequent fast one carry half of the mean each. */
-static int hyperexponential_scv(double p[DLAB_LAW_PARAMETERS], dlab_error *err)
+static int hyperexponential_scv(double p[DLAB_DISTRIBUTION_PARAMETERS], dlab_error *err)
 {
     const double mean = p[0], scv = p[1];
     if (!(scv >= 1 && scv <= 1e6)) return outside(err, "scv", scv, 1, 1e6);
@@ -47,7 +47,7 @@ static int hyperexponential_scv(double p[DLAB_LAW_PARAMETERS], dlab_error *err)
     return DLAB_OK;
 }
 
-static int gamma_scv(double p[DLAB_LAW_PARAMETERS], dlab_error *err)
+static int gamma_scv(double p[DLAB_DISTRIBUTION_PARAMETERS], dlab_error *err)
 {
     const double mean = p[0], scv = p[1];
     if (!(scv >= 1e-9 && scv <= 1e3)) return outside(err, "scv", scv, 1e-9, 1e3);
@@ -56,7 +56,7 @@ static int gamma_scv(double p[DLAB_LAW_PARAMETERS], dlab_error *err)
     return DLAB_OK;
 }
 
-static int lognormal_p99(double p[DLAB_LAW_PARAMETERS], dlab_error *err)
+static int lognormal_p99(double p[DLAB_DISTRIBUTION_PARAMETERS], dlab_error *err)
 {
     if (!(p[0] > 0)) return outside(err, "median", p[0], 1e-18, 1e18);
     if (!(p[1] >= p[0])) return outside(err, "p99", p[1], p[0], 1e18);
@@ -64,7 +64,7 @@ static int lognormal_p99(double p[DLAB_LAW_PARAMETERS], dlab_error *err)
     return DLAB_OK;
 }
 
-static int lognormal_scv(double p[DLAB_LAW_PARAMETERS], dlab_error *err)
+static int lognormal_scv(double p[DLAB_DISTRIBUTION_PARAMETERS], dlab_error *err)
 {
     const double mean = p[0], scv = p[1];
     if (!(scv >= 0 && scv <= 1e9)) return outside(err, "scv", scv, 0, 1e9);
@@ -73,12 +73,12 @@ static int lognormal_scv(double p[DLAB_LAW_PARAMETERS], dlab_error *err)
     return DLAB_OK;
 }
 
-static int weibull_mean(double p[DLAB_LAW_PARAMETERS], dlab_error *err)
+static int weibull_mean(double p[DLAB_DISTRIBUTION_PARAMETERS], dlab_error *err)
 {
-    const dlab_law_bound *const shape = &dlab_law_bounds[DLAB_DIST_WEIBULL][0];
+    const dlab_distribution_bound *const shape = &dlab_distribution_bounds[DLAB_DIST_WEIBULL][0];
     if (!(p[0] >= shape->min && p[0] <= shape->max))
         return outside(err, shape->name, p[0], shape->min, shape->max);
-    p[1] /= dlab_law_gamma(1 + 1 / p[0]);
+    p[1] /= dlab_distribution_gamma(1 + 1 / p[0]);
     return DLAB_OK;
 }
 
@@ -213,7 +213,7 @@ static int position(const form *f, const char *name)
 /* Which argument is which parameter of a form; false where they do not fit. */
 static bool assign(const form *f, const argument *arguments, int count, const argument *slots[])
 {
-    for (int i = 0; i < DLAB_LAW_PARAMETERS; i++) slots[i] = NULL;
+    for (int i = 0; i < DLAB_DISTRIBUTION_PARAMETERS; i++) slots[i] = NULL;
     for (int i = 0; i < count; i++) {
         const bool named = arguments[i].name[0] != '\0';
         const int at = named ? position(f, arguments[i].name) : i;
@@ -255,40 +255,41 @@ static bool is_among(const char *name, const char *const names[], int n)
 /* Say why no form of the law fits. */
 static int misfit(const reader *r, int kind, const argument *arguments, int count)
 {
-    const char *const law = dlab_distribution_names[kind], *names[DLAB_LAW_PARAMETERS * 3];
+    const char *const distribution = dlab_distribution_names[kind], *names[DLAB_DISTRIBUTION_PARAMETERS * 3];
     char ways[200];
     const int n = list_forms(kind, ways, sizeof ways, names);
     for (int i = 0; i < count; i++) {
         const char *const name = arguments[i].name, *const previous = i > 0 ? arguments[i - 1].name : "";
         if (name[0] == '\0' && previous[0] != '\0')
-            return dlab_fail(r->err, DLAB_EINVAL, "%s: a value without a name follows %s", law, previous);
+            return dlab_fail(r->err, DLAB_EINVAL, "%s: a value without a name follows %s", distribution,
+                             previous);
         if (name[0] == '\0') continue;
         if (!is_among(name, names, n)) {
             const char *const nearest = dlab_nearest_name(name, names, n), *const hint = ", the nearest is ";
-            return dlab_fail(r->err, DLAB_ENAME, "%s has no parameter '%.30s'%s%s; it takes %s", law, name,
-                             nearest != NULL ? hint : "", nearest != NULL ? nearest : "", ways);
+            return dlab_fail(r->err, DLAB_ENAME, "%s has no parameter '%.30s'%s%s; it takes %s", distribution,
+                             name, nearest != NULL ? hint : "", nearest != NULL ? nearest : "", ways);
         }
         for (int k = 0; k < i; k++)
             if (strcmp(arguments[k].name, name) == 0)
-                return dlab_fail(r->err, DLAB_EINVAL, "%s is given %s twice", law, name);
+                return dlab_fail(r->err, DLAB_EINVAL, "%s is given %s twice", distribution, name);
     }
-    return dlab_fail(r->err, DLAB_EINVAL, "%s takes %s; the %d parameter%s given do%s not fit", law, ways,
-                     count, count == 1 ? "" : "s", count == 1 ? "es" : "");
+    return dlab_fail(r->err, DLAB_EINVAL, "%s takes %s; the %d parameter%s given do%s not fit", distribution,
+                     ways, count, count == 1 ? "" : "s", count == 1 ? "es" : "");
 }
 
 static int read_form(const reader *r, const form *f, const argument *const slots[], dlab_distribution *out)
 {
-    const char *const law = dlab_distribution_names[f->kind];
+    const char *const distribution = dlab_distribution_names[f->kind];
     dlab_error why = { .code = DLAB_OK };
     for (int i = 0; i < f->total; i++) {
         out->p[i] = f->defaults[i];
         if (slots[i] == NULL) continue;
         const char *const unit = f->units[i] == 'u' ? r->unit : NULL;
         if (dlab_quantity_parse(slots[i]->value, unit, &out->p[i], &why) != DLAB_OK)
-            return dlab_fail(r->err, why.code, "%s: %s: %s", law, f->names[i], why.text);
+            return dlab_fail(r->err, why.code, "%s: %s: %s", distribution, f->names[i], why.text);
     }
     if (f->convert != NULL && f->convert(out->p, &why) != DLAB_OK)
-        return dlab_fail(r->err, why.code, "%s: %s", law, why.text);
+        return dlab_fail(r->err, why.code, "%s: %s", distribution, why.text);
     if (f->kind != DLAB_DIST_EMPIRICAL) return DLAB_OK;
     uint32_t *const places[] = { &out->table, &out->first, &out->count };
     for (int i = 0; i < f->total; i++) {
@@ -302,10 +303,10 @@ static int read_form(const reader *r, const form *f, const argument *const slots
     return DLAB_OK;
 }
 
-static int take_law(reader *r, int kind, dlab_distribution *out)
+static int take_shape(reader *r, int kind, dlab_distribution *out)
 {
     argument arguments[ARGUMENTS_MAX];
-    const argument *slots[DLAB_LAW_PARAMETERS];
+    const argument *slots[DLAB_DISTRIBUTION_PARAMETERS];
     int count;
     const int code = take_arguments(r, arguments, &count);
     if (code != DLAB_OK) return code;
@@ -358,7 +359,7 @@ static int take_named(reader *r, size_t n, bool is_part, dlab_distribution *out)
         if (strcmp(name, dlab_distribution_names[kind]) != 0) continue;
         r->at += n;
         if (!accept(r, '(')) return expected(r, "'('");
-        if (kind != DLAB_DIST_MIXTURE) return take_law(r, kind, out);
+        if (kind != DLAB_DIST_MIXTURE) return take_shape(r, kind, out);
         if (!is_part) return take_mixture(r, out);
         return dlab_fail(r->err, DLAB_EINVAL, "mixture: a part is a mixture itself; write its parts out");
     }
@@ -393,7 +394,7 @@ static int take_distribution(reader *r, bool is_part, dlab_distribution *out)
         if (code != DLAB_OK) return code;
         if (!plus) out->shift = -out->shift;
     }
-    return dlab_law_check(out, r->err);
+    return dlab_distribution_check_parameters(out, r->err);
 }
 
 int dlab_distribution_parse(const char *text, const char *unit, dlab_buffer *parts, dlab_memory *memory,

@@ -64,18 +64,18 @@ static size_t rounded(size_t size) { return size == 0 ? LINE : (size + LINE - 1)
 /* A chunk for at least size bytes; calloc gives zeroed pages without touching them. */
 static chunk *make_chunk(dlab_arena *arena, size_t size, dlab_error *err)
 {
-    size_t room = CHUNK_FIRST;
+    size_t space = CHUNK_FIRST;
     for (const chunk *c = arena->first; c != NULL; c = c->next)
-        while (room < CHUNK_MAX && room <= c->size) room *= 2;
-    if (room < size) room = size;
+        while (space < CHUNK_MAX && space <= c->size) space *= 2;
+    if (space < size) space = size;
     size_t total;
-    if (__builtin_add_overflow(room, sizeof(chunk) + LINE, &total)) return refused(size, err);
+    if (__builtin_add_overflow(space, sizeof(chunk) + LINE, &total)) return refused(size, err);
     if (!allowed(arena->memory, 0, err)) return NULL;
     chunk *const c = calloc(1, total);
     if (c == NULL) return refused(total, err);
     char *const after = (char *)(c + 1);
     c->bytes = after + (LINE - (uintptr_t)after % LINE) % LINE;
-    c->size = room;
+    c->size = space;
     return c;
 }
 

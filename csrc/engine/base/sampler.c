@@ -319,7 +319,7 @@ static void set_gamma(dlab_sampler *s, double shape, double scale)
  * (more than 2.5 wide), a uniform where little is left or the density hardly falls, else the tail. */
 static void set_normal(dlab_sampler *s, const dlab_distribution *d, double scale)
 {
-    const dlab_truncation n = dlab_law_truncation(d);
+    const dlab_truncation n = dlab_distribution_truncation(d);
     const double edge = scale * n.edge, sd = scale * n.scale;
     const double step = 2 / (n.start + sqrt(n.start * n.start + 4)); /* 1 / r */
     if (isinf(n.start) || (n.start < 0 && n.width > 2.5)) {
@@ -341,11 +341,11 @@ static void set_pareto(dlab_sampler *s, const double *p, double scale)
         return;
     }
     const double span = p[0] * dlab_log(p[2] / p[1]); /* the share below high is 1 - exp(-span) */
-    set(s, PARETO_BOUNDED, step, scale * p[1], span * dlab_law_decay(span), scale * p[2]);
+    set(s, PARETO_BOUNDED, step, scale * p[1], span * dlab_distribution_decay(span), scale * p[2]);
 }
 
 /* Everything but mixtures; the values are multiplied by scale. */
-static void set_law(dlab_sampler *s, const dlab_distribution *d, const dlab_pool *pool, double scale)
+static void set_distribution(dlab_sampler *s, const dlab_distribution *d, const dlab_pool *pool, double scale)
 {
     const double *const p = d->p;
     set(s, d->kind, scale * p[0], scale * p[1], 0, 0);
@@ -362,7 +362,7 @@ static void set_law(dlab_sampler *s, const dlab_distribution *d, const dlab_pool
     case DLAB_DIST_BIMODAL: set(s, d->kind, scale * p[0], scale * p[1], p[2], 0); break;
     case DLAB_DIST_EMPIRICAL:
         set(s, d->kind, scale, 0, 0, 0);
-        s->samples = dlab_law_samples(d, pool);
+        s->samples = dlab_distribution_samples(d, pool);
         s->count = d->count;
         break;
     default: break; /* constant, exponential */
@@ -372,7 +372,7 @@ static void set_law(dlab_sampler *s, const dlab_distribution *d, const dlab_pool
 static int set_mixture(dlab_sampler *s, const dlab_distribution *d, const dlab_pool *pool, double scale,
                        dlab_arena *arena, dlab_error *err)
 {
-    const dlab_part *const parts = dlab_law_parts(d, pool);
+    const dlab_part *const parts = dlab_distribution_parts(d, pool);
     dlab_error why = { .code = DLAB_OK };
     dlab_sampler *const samplers = dlab_arena_alloc(arena, d->count, sizeof(dlab_sampler), &why);
     double *const thresholds = dlab_arena_alloc(arena, d->count, sizeof(double), &why);
@@ -382,7 +382,7 @@ static int set_mixture(dlab_sampler *s, const dlab_distribution *d, const dlab_p
     for (uint32_t i = 0; i < d->count; i++) {
         sum += parts[i].weight;
         thresholds[i] = sum / total;
-        set_law(&samplers[i], &parts[i].distribution, pool, scale);
+        set_distribution(&samplers[i], &parts[i].distribution, pool, scale);
         samplers[i].ns = s->ns;
     }
     s->kind = DLAB_DIST_MIXTURE;
@@ -410,7 +410,7 @@ int dlab_sampler_init(dlab_sampler *s, const dlab_distribution *d, const dlab_po
         scale = mean / own;
     }
     if (d->kind == DLAB_DIST_MIXTURE) return set_mixture(s, d, pool, scale, arena, err);
-    set_law(s, d, pool, scale);
+    set_distribution(s, d, pool, scale);
     return DLAB_OK;
 }
 

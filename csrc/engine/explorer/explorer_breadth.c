@@ -207,7 +207,7 @@ static int prepare(search *s)
 {
     dlab_error err = { .code = DLAB_OK };
     const uint64_t slack = (uint64_t)SLACK * DLAB_BLOCK_STATES * s->worker_count;
-    while (s->distinct + slack > dlab_visited_room(&s->visited)) {
+    while (s->distinct + slack > dlab_visited_capacity(&s->visited)) {
         if (bytes_used(s) + dlab_visited_next(&s->visited) * sizeof(uint64_t) > bytes_max(s) ||
             dlab_visited_open(&s->bigger, dlab_visited_next(&s->visited), &s->memory, &err))
             return DLAB_EXPLORER_LIMIT_MEMORY;
@@ -221,7 +221,7 @@ static int prepare(search *s)
         worker *w = &s->workers[k];
         w->found = w->inserted = 0;
         w->crowded = false;
-        w->quota = (dlab_visited_room(&s->visited) - s->distinct) / s->worker_count;
+        w->quota = (dlab_visited_capacity(&s->visited) - s->distinct) / s->worker_count;
         /* The table never gets full: whoever stops has at most two batches left to look up. */
         w->most = (s->visited.capacity / 16 * 15 - s->distinct) / s->worker_count - 2 * (uint64_t)BATCH;
         w->memory.budget = w->memory.used + (bytes_max(s) - used) / s->worker_count;

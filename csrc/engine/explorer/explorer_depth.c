@@ -145,7 +145,7 @@ static bool plan(search *s, uint64_t place, bool found, frame *f)
 }
 
 /* A state that was not met before. */
-static int judge(search *s)
+static int check(search *s)
 {
     dlab_exploration *x = s->x;
     if (!x->schedules) x->distinct++;
@@ -169,7 +169,7 @@ static int enter(search *s, frame *from, dlab_choice action)
         place = dlab_known_place(&s->known, fingerprint, &found, &s->memory, NULL);
         if (place == UINT64_MAX) return DLAB_EXPLORER_LIMIT_MEMORY;
     }
-    const int limit = found ? DLAB_EXPLORER_LIMIT_NONE : judge(s);
+    const int limit = found ? DLAB_EXPLORER_LIMIT_NONE : check(s);
     if (found && x->bug == DLAB_EXPLORER_BUG_REVISIT_COUNTED_AS_NEW) x->distinct++;
     if (limit != DLAB_EXPLORER_LIMIT_NONE || x->broken != -1) return limit;
     if (found && s->known.asleep == NULL && s->known.depths == NULL) return limit;

@@ -71,7 +71,7 @@ static void mark_able(search *s, uint32_t state)
 }
 
 /* Has a finished component a fair cycle? Then remember its nearest state, if there is no nearer one. */
-static void judge(search *s, const uint32_t *states, uint32_t count, uint32_t component)
+static void check(search *s, const uint32_t *states, uint32_t count, uint32_t component)
 {
     uint32_t nearest = NOWHERE;
     bool cycle = false;
@@ -105,7 +105,7 @@ static void leave(search *s, call c)
     while (base > 0 && s->component[s->stack[base - 1]] >= own) base--;
     for (uint32_t i = base; i <= top; i++) s->component[s->stack[i]] = s->next;
     s->index -= top + 1 - base;
-    judge(s, s->stack + base, top + 1 - base, s->next--);
+    check(s, s->stack + base, top + 1 - base, s->next--);
     s->height = base;
 }
 

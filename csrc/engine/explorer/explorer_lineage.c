@@ -45,7 +45,7 @@ typedef struct lineage {
     level levels[FAULTS_MAX];
     uint64_t tried[GUESSES]; /* runs */
     trial trials[TRIALS];
-    unsigned char *room;       /* for the trials */
+    unsigned char *capacity;   /* for the trials */
     dlab_replay old;           /* the run that is repeated */
     fault fault;               /* with this */
     dlab_choice late, restart; /* DLAB_CHOICE_NONE: none */
@@ -357,10 +357,10 @@ static int all_runs(lineage *l)
 static size_t open_trials(lineage *l)
 {
     const size_t state = (l->runs.m->size + 15) / 8 * 8, names = l->runs.m->actions_max * sizeof(dlab_choice);
-    l->room = dlab_memory_zeroed(&l->runs.memory, TRIALS * (state + names), NULL);
-    if (l->room == NULL) return 0;
+    l->capacity = dlab_memory_zeroed(&l->runs.memory, TRIALS * (state + names), NULL);
+    if (l->capacity == NULL) return 0;
     for (int i = 0; i < TRIALS; i++) {
-        unsigned char *at = l->room + (size_t)i * (state + names);
+        unsigned char *at = l->capacity + (size_t)i * (state + names);
         l->trials[i] = (trial){ .state = at, .actions = (dlab_choice *)(void *)(at + state) };
     }
     return TRIALS * (state + names);
@@ -368,21 +368,21 @@ static size_t open_trials(lineage *l)
 
 int dlab_explore_lineage(dlab_exploration *x, dlab_error *err)
 {
-    lineage l = { .room = NULL };
+    lineage l = { .capacity = NULL };
     (void)err;
     const int code = dlab_runs_open(&l.runs, x);
     dlab_memory *memory = &l.runs.memory;
-    const size_t room = code == DLAB_OK ? open_trials(&l) : 0;
+    const size_t capacity = code == DLAB_OK ? open_trials(&l) : 0;
     for (int i = 0; i < FAULTS_MAX; i++) {
         l.levels[i].schedule = (dlab_choices){ .memory = memory, .most = SIZE_MAX };
         l.levels[i].faults.row_size = sizeof(fault);
     }
-    if (room > 0) x->limit = all_runs(&l);
+    if (capacity > 0) x->limit = all_runs(&l);
     for (int i = 0; i < FAULTS_MAX; i++) {
         dlab_choices_free(&l.levels[i].schedule);
         dlab_buffer_free(&l.levels[i].faults, memory);
     }
-    dlab_memory_free(memory, l.room, room);
+    dlab_memory_free(memory, l.capacity, capacity);
     dlab_runs_close(&l.runs);
     return DLAB_OK;
 }

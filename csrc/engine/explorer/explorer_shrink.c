@@ -343,11 +343,11 @@ void dlab_explorer_shrink(dlab_exploration *x)
         const size_t before = s.steps;
         replace_tails(&s);
         if (s.steps < before) delete_entries(&s);
-        const size_t room = x->broken >= 0 ? open_middle(&s) : 0;
+        const size_t capacity = x->broken >= 0 ? open_middle(&s) : 0;
         s.work_max = s.work + MIDDLE_WORK;
-        for (bool again = room > 0; again;)
+        for (bool again = capacity > 0; again;)
             again = delete_stretches(&s) || replace_middles(&s) || replace_pairs(&s);
-        dlab_memory_free(&s.memory, s.actions, room);
+        dlab_memory_free(&s.memory, s.actions, capacity);
     }
     dlab_choices_free(&s.trial);
     dlab_choices_free(&s.record);

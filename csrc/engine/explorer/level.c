@@ -46,12 +46,12 @@ size_t dlab_unpack(const unsigned char *in, unsigned char *state)
     return (size_t)(at - in);
 }
 
-static size_t room(const dlab_level *f) { return DLAB_BLOCK_STATES * dlab_packed_most(f->size); }
+static size_t capacity(const dlab_level *f) { return DLAB_BLOCK_STATES * dlab_packed_most(f->size); }
 
 int dlab_level_open(dlab_level *f, size_t size, dlab_memory *memory, dlab_error *err)
 {
     *f = (dlab_level){ .size = size, .memory = memory, .blocks = { .row_size = sizeof(dlab_block *) } };
-    f->open = dlab_memory_zeroed(memory, room(f), err);
+    f->open = dlab_memory_zeroed(memory, capacity(f), err);
     return f->open == NULL ? DLAB_ENOMEM : DLAB_OK;
 }
 
@@ -61,7 +61,7 @@ void dlab_level_close(dlab_level *f)
     for (size_t i = 0; i < f->blocks.count; i++) dlab_block_free(blocks[i], f->memory);
     if (f->memory == NULL) return;
     dlab_buffer_free(&f->blocks, f->memory);
-    dlab_memory_free(f->memory, f->open, room(f));
+    dlab_memory_free(f->memory, f->open, capacity(f));
 }
 
 int dlab_level_finish(dlab_level *f, dlab_error *err)

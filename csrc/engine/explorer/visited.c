@@ -46,7 +46,7 @@ void dlab_visited_fill(dlab_visited *to, const dlab_visited *from, uint64_t firs
 int dlab_visited_reserve(dlab_visited *v, uint64_t count, dlab_memory *memory, dlab_error *err)
 {
     dlab_visited bigger;
-    if (count < dlab_visited_room(v)) return DLAB_OK;
+    if (count < dlab_visited_capacity(v)) return DLAB_OK;
     if (dlab_visited_open(&bigger, dlab_visited_next(v), memory, err)) return DLAB_ENOMEM;
     dlab_visited_fill(&bigger, v, 0, v->capacity);
     dlab_visited_close(v, memory);

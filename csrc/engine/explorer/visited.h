@@ -26,7 +26,7 @@ void dlab_visited_fill(dlab_visited *to, const dlab_visited *from, uint64_t firs
 int dlab_visited_reserve(dlab_visited *v, uint64_t count, dlab_memory *memory, dlab_error *err);
 
 /* States that fit: the table is at most four fifths full. */
-static inline uint64_t dlab_visited_room(const dlab_visited *v) { return v->capacity / 5 * 4; }
+static inline uint64_t dlab_visited_capacity(const dlab_visited *v) { return v->capacity / 5 * 4; }
 static inline uint64_t dlab_visited_next(const dlab_visited *v) { return v->capacity / 5 * 7; }
 
 static inline uint64_t dlab_visited_home(const dlab_visited *v, uint64_t fingerprint)

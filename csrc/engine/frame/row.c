@@ -150,7 +150,7 @@ static int set_with_samples(const dlab_field *f, void *row, const char *text, dl
     if (update_parts(tables, err)) return err->code;
     char *const copy = dlab_copy_text(text, &tables->memory, &size, err), *at = copy, *begin;
     while (err->code == DLAB_OK && (begin = strstr(at, SAMPLES)) != NULL) {
-        char *end = strchr(begin, ')'), law[48];
+        char *end = strchr(begin, ')'), distribution[48];
         dlab_ref ref = { .count = 0 };
         if (end == NULL) {
             (void)dlab_fail(err, DLAB_ETYPE, "%s: expected ')' after the samples", f->name);
@@ -158,9 +158,10 @@ static int set_with_samples(const dlab_field *f, void *row, const char *text, dl
         }
         *end = '\0';
         if (read_samples(f, begin + strlen(SAMPLES), tables, &ref, err)) break;
-        const int length = snprintf(law, sizeof law, "empirical(%u, 0, %u)", ref.table, ref.count);
+        const int length =
+            snprintf(distribution, sizeof distribution, "empirical(%u, 0, %u)", ref.table, ref.count);
         if (begin > at) (void)dlab_buffer_push(&made, &tables->memory, at, (size_t)(begin - at), err);
-        (void)dlab_buffer_push(&made, &tables->memory, law, (size_t)length, err);
+        (void)dlab_buffer_push(&made, &tables->memory, distribution, (size_t)length, err);
         at = end + 1;
     }
     if (err->code == DLAB_OK && dlab_buffer_push(&made, &tables->memory, at, strlen(at) + 1, err) == DLAB_OK)

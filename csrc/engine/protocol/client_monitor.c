@@ -190,7 +190,7 @@ bool dlab_client_watch_in_vain(const dlab_client_watch *x, const dlab_world *w,
 /* One check charges its states to the run: 1 us is about ten of them. */
 static bool charge(void *arg, uint64_t states) { return dlab_step(arg, states / 8 + 1) != DLAB_OK; }
 
-static int judge(dlab_client_watch *x, const dlab_world *w, int32_t *verdict)
+static int evaluate(dlab_client_watch *x, const dlab_world *w, int32_t *verdict)
 {
     const int64_t now = dlab_world_now(w) < x->until ? dlab_world_now(w) : x->until;
     dlab_check_result result = { 0 };
@@ -216,7 +216,7 @@ static int judge(dlab_client_watch *x, const dlab_world *w, int32_t *verdict)
 int dlab_client_watch_judge(dlab_client_watch *x, const dlab_world *w, int32_t *verdict)
 {
     const dlab_ctx *ctx = x->ctx;
-    const int code = judge(x, w, verdict);
+    const int code = evaluate(x, w, verdict);
     if (code != DLAB_ELIMIT || ctx->steps >= ctx->steps_max) return code; /* not for want of memory */
     const dlab_error why = ctx->err;
     x->ctx->err.code = DLAB_OK;

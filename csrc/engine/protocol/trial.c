@@ -299,7 +299,7 @@ static int heal(dlab_trial *t, demand *d, bool *stuck)
     return end;
 }
 
-static int judge(dlab_trial *t)
+static int check(dlab_trial *t)
 {
     int32_t verdict = DLAB_VERDICT_UNKNOWN;
     if (t->clients != NULL && dlab_client_watch_judge(&t->watch, &t->world, &verdict)) return -1;
@@ -333,7 +333,7 @@ static void conclude(const demand *d, bool stuck)
 
 /* --- */
 
-static int open_watch(dlab_trial *t, dlab_ctx *ctx)
+static int open_monitor(dlab_trial *t, dlab_ctx *ctx)
 {
     dlab_client_watch *x = &t->watch;
     x->rules = t->clients;
@@ -353,7 +353,7 @@ static int open_trial(dlab_trial *t, dlab_ctx *ctx)
     dlab_fault_row rows[DLAB_FAULT_RATES + DLAB_TRIAL_PLANNED_MAX];
     size_t count = dlab_fault_rate_rows(&p->rates, rows);
     for (size_t i = 0; i < t->planned_count; i++) rows[count++] = t->planned[i];
-    if (t->clients != NULL && open_watch(t, ctx)) return ctx->err.code;
+    if (t->clients != NULL && open_monitor(t, ctx)) return ctx->err.code;
     t->setup = (dlab_world_setup){ .core = t->core,
                                    .network = &p->network,
                                    .clocks = &p->clocks,
@@ -392,7 +392,7 @@ int dlab_trial_run(dlab_trial *t, dlab_ctx *ctx)
     if (end < 0) return ctx->err.code;
     if (measures_healing(p)) measure(t, end != 0 || !heals);
 
-    if (judge(t) < 0 || (heals && end == 0 && probe_unseen(&d, &stuck) < 0)) return ctx->err.code;
+    if (check(t) < 0 || (heals && end == 0 && probe_unseen(&d, &stuck) < 0)) return ctx->err.code;
     conclude(&d, stuck);
     return DLAB_OK;
 }

@@ -95,7 +95,7 @@ static bool push_out(dlab_disk *d)
     return true;
 }
 
-static int room_for_write(dlab_disk *d, dlab_ctx *ctx)
+static int capacity_for_write(dlab_disk *d, dlab_ctx *ctx)
 {
     if (d->count < d->capacity) return DLAB_OK;
     if (d->capacity == DLAB_DISK_WRITES_MAX) {
@@ -113,7 +113,7 @@ static int room_for_write(dlab_disk *d, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-static int room_for_bytes(dlab_disk *d, uint32_t length, dlab_ctx *ctx)
+static int capacity_for_bytes(dlab_disk *d, uint32_t length, dlab_ctx *ctx)
 {
     size_t capacity = d->bytes_capacity == 0 ? BYTES_FIRST : d->bytes_capacity;
     while (capacity < DLAB_DISK_BYTES_MAX && capacity - d->bytes_used < length) capacity *= 2;
@@ -181,10 +181,10 @@ int dlab_disk_put(dlab_disk *d, int64_t now, uint32_t offset, const void *bytes,
         return dlab_fail(&ctx->err, DLAB_EINVAL,
                          "node %u writes %u bytes at %u, outside its disk of %zu bytes", d->node, length,
                          offset, d->size);
-    if (room_for_write(d, ctx)) return ctx->err.code;
+    if (capacity_for_write(d, ctx)) return ctx->err.code;
     const uint8_t status = attempt(d, &offset, length);
     if (status != DLAB_DISK_OK) length = 0;
-    if (room_for_bytes(d, length, ctx)) return ctx->err.code;
+    if (capacity_for_bytes(d, length, ctx)) return ctx->err.code;
     /* A full disk says so at once; that a write failed comes to light when it is synced. */
     *done = status == DLAB_DISK_FULL ? now : join(d, now);
     d->writes[(d->first + d->count) & (d->capacity - 1)] = (dlab_disk_write){ .ticket = ticket,

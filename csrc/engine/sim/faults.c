@@ -146,7 +146,7 @@ static bool find_victim(const dlab_faults *f, const dlab_fault *p, dlab_rng *rng
 }
 
 /* Tell the host, once for each change. */
-static int strike(dlab_faults *f, dlab_fault *p, bool begins)
+static int inject(dlab_faults *f, dlab_fault *p, bool begins)
 {
     if (p->striking == begins) return DLAB_OK;
     p->striking = begins;
@@ -166,7 +166,7 @@ static int toggle(dlab_faults *f, size_t k)
 {
     dlab_fault *p = &f->processes[k];
     if (!p->active || p->toggle_at != f->host.now(f->host.self)) return DLAB_OK;
-    const int code = strike(f, p, !p->striking);
+    const int code = inject(f, p, !p->striking);
     return code ? code : plan_toggle(f, k);
 }
 
@@ -182,9 +182,9 @@ int dlab_faults_begin(dlab_faults *f, size_t k)
     if (f->healed || p->active) return DLAB_OK;
     p->order = ++f->begun;
     if (!find_victim(f, p, &whom, &victim)) return plan_next(f, k);
-    dlab_blow_aim(&p->blow, row, f->host.nodes, victim, &whom);
+    dlab_fault_aim(&p->blow, row, f->host.nodes, victim, &whom);
     p->active = true;
-    if (strike(f, p, true)) return err->code;
+    if (inject(f, p, true)) return err->code;
     if (is_instant(row->kind)) {
         p->active = p->striking = false;
         return plan_next(f, k);
@@ -201,7 +201,7 @@ int dlab_faults_end(dlab_faults *f, size_t k)
     dlab_fault *p = &f->processes[k];
     if (!p->active) return DLAB_OK;
     p->active = false;
-    return strike(f, p, false) ? err->code : plan_next(f, k);
+    return inject(f, p, false) ? err->code : plan_next(f, k);
 }
 
 int dlab_faults_heal(dlab_faults *f)

@@ -238,7 +238,7 @@ static void draw_minority(dlab_blow *b, dlab_rng *rng)
     }
 }
 
-void dlab_blow_aim(dlab_blow *b, const dlab_fault_row *row, uint32_t nodes, uint32_t victim, dlab_rng *rng)
+void dlab_fault_aim(dlab_blow *b, const dlab_fault_row *row, uint32_t nodes, uint32_t victim, dlab_rng *rng)
 {
     *b = (dlab_blow){ .kind = row->kind, .nodes = nodes, .victim = victim, .peer = DLAB_NO_NODE };
     if (row->peer >= 0) b->peer = (uint32_t)row->peer;
@@ -253,13 +253,13 @@ void dlab_blow_aim(dlab_blow *b, const dlab_fault_row *row, uint32_t nodes, uint
     }
 }
 
-bool dlab_blow_is_local(const dlab_blow *b)
+bool dlab_fault_is_local(const dlab_blow *b)
 {
     return b->kind != DLAB_FAULT_PARTITION && b->kind != DLAB_FAULT_BRIDGE &&
            b->kind != DLAB_FAULT_MAJORITY_RING;
 }
 
-bool dlab_blow_strikes(const dlab_blow *b, uint32_t from, uint32_t to)
+bool dlab_fault_affects(const dlab_blow *b, uint32_t from, uint32_t to)
 {
     const uint32_t n = b->nodes, v = b->victim, majority = n / 2 + 1;
     if (from == to) return false;

@@ -109,37 +109,40 @@ int dlab_network_check(const dlab_network *p, uint32_t nodes, const dlab_pool *p
 }
 
 /* What can a message of these links skip? */
-static void classify(dlab_link_law *law)
+static void classify(dlab_link_law *link_kind)
 {
-    const double odds[] = { law->loss, law->duplicate, law->reorder, law->corrupt };
-    law->chances = false;
-    law->plain = !law->fifo && law->ns_per_byte == 0;
+    const double odds[] = { link_kind->loss, link_kind->duplicate, link_kind->reorder, link_kind->corrupt };
+    link_kind->chances = false;
+    link_kind->plain = !link_kind->fifo && link_kind->ns_per_byte == 0;
     for (int k = 0; k < 4; k++) {
-        law->chances = law->chances || odds[k] > 0;
-        law->falls_below[k] = (uint64_t)ceil(odds[k] * 0x1p32);
+        link_kind->chances = link_kind->chances || odds[k] > 0;
+        link_kind->falls_below[k] = (uint64_t)ceil(odds[k] * 0x1p32);
     }
 }
 
-static int delay_of(dlab_link_law *law, const dlab_distribution *delay, dlab_ctx *ctx)
+static int delay_of(dlab_link_law *link_kind, const dlab_distribution *delay, dlab_ctx *ctx)
 {
-    if (dlab_sampler_init(&law->delay, delay, ctx->pool, 0, &ctx->arena, &ctx->err)) return ctx->err.code;
+    if (dlab_sampler_init(&link_kind->delay, delay, ctx->pool, 0, &ctx->arena, &ctx->err))
+        return ctx->err.code;
     dlab_rng none = { { 0 } };
-    if (law->delay.kind == DLAB_DIST_CONSTANT) law->constant = dlab_sample_ns(&law->delay, &none);
+    if (link_kind->delay.kind == DLAB_DIST_CONSTANT)
+        link_kind->constant = dlab_sample_ns(&link_kind->delay, &none);
     return DLAB_OK;
 }
 
-static int law_of(dlab_link_law *law, const dlab_link_row *row, dlab_ctx *ctx)
+static int link_kind_of(dlab_link_law *link_kind, const dlab_link_row *row, dlab_ctx *ctx)
 {
-    if (delay_of(law, &row->delay, ctx)) return ctx->err.code;
-    law->loss = row->loss;
-    law->duplicate = row->duplicate;
-    law->reorder = row->reorder;
-    law->corrupt = row->corrupt;
-    law->ns_per_byte = isinf(row->bandwidth) ? 0 : 1e9 / row->bandwidth;
-    const double queue = row->link_queue * law->ns_per_byte;
-    law->queue_ns = queue < (double)DLAB_TIME_MAX ? (int64_t)queue : INT64_MAX; /* NaN: no limit of either */
-    law->fifo = row->ordering == DLAB_ORDERING_FIFO;
-    classify(law);
+    if (delay_of(link_kind, &row->delay, ctx)) return ctx->err.code;
+    link_kind->loss = row->loss;
+    link_kind->duplicate = row->duplicate;
+    link_kind->reorder = row->reorder;
+    link_kind->corrupt = row->corrupt;
+    link_kind->ns_per_byte = isinf(row->bandwidth) ? 0 : 1e9 / row->bandwidth;
+    const double queue = row->link_queue * link_kind->ns_per_byte;
+    link_kind->queue_ns =
+        queue < (double)DLAB_TIME_MAX ? (int64_t)queue : INT64_MAX; /* NaN: no limit of either */
+    link_kind->fifo = row->ordering == DLAB_ORDERING_FIFO;
+    classify(link_kind);
     return DLAB_OK;
 }
 
@@ -178,40 +181,42 @@ int dlab_net_open(dlab_net *net, const dlab_network *p, uint32_t nodes, dlab_ctx
     net->links = dlab_alloc(ctx, (size_t)nodes * nodes, sizeof *net->links);
     net->laws = dlab_alloc(ctx, count + 1, sizeof *net->laws);
     net->law_count = (uint32_t)count + 1;
-    if (net->links == NULL || net->laws == NULL || law_of(&net->laws[0], &all, ctx)) return ctx->err.code;
+    if (net->links == NULL || net->laws == NULL || link_kind_of(&net->laws[0], &all, ctx))
+        return ctx->err.code;
     for (size_t k = 0; k < count; k++)
-        if (law_of(&net->laws[k + 1], &rows[k], ctx) || lay(net, &rows[k], (uint32_t)k)) return ctx->err.code;
+        if (link_kind_of(&net->laws[k + 1], &rows[k], ctx) || lay(net, &rows[k], (uint32_t)k))
+            return ctx->err.code;
     return DLAB_OK;
 }
 
 /* One more law, at first that of a link. */
-static dlab_link_law *add_law(dlab_net *net, const dlab_link *like)
+static dlab_link_law *add_link_kind(dlab_net *net, const dlab_link *like)
 {
     const uint32_t n = net->law_count;
-    dlab_link_law *laws = dlab_alloc(net->ctx, (size_t)n + 1, sizeof *laws);
-    if (laws == NULL || DLAB_CHECK(&net->ctx->err, like->sent == 0)) return NULL;
-    memcpy(laws, net->laws, n * sizeof *laws);
-    laws[n] = laws[like->law];
-    net->laws = laws;
+    dlab_link_law *link_kinds = dlab_alloc(net->ctx, (size_t)n + 1, sizeof *link_kinds);
+    if (link_kinds == NULL || DLAB_CHECK(&net->ctx->err, like->sent == 0)) return NULL;
+    memcpy(link_kinds, net->laws, n * sizeof *link_kinds);
+    link_kinds[n] = link_kinds[like->law];
+    net->laws = link_kinds;
     net->law_count = n + 1;
-    return &laws[n];
+    return &link_kinds[n];
 }
 
 int dlab_net_set_loss(dlab_net *net, uint32_t from, uint32_t to, double loss)
 {
     dlab_link *link = dlab_net_link(net, from, to);
-    dlab_link_law *law = add_law(net, link);
-    if (law == NULL) return net->ctx->err.code;
-    law->loss = loss;
-    classify(law);
+    dlab_link_law *link_kind = add_link_kind(net, link);
+    if (link_kind == NULL) return net->ctx->err.code;
+    link_kind->loss = loss;
+    classify(link_kind);
     link->law = net->law_count - 1;
     return DLAB_OK;
 }
 
 int dlab_net_set_delay(dlab_net *net, uint32_t node, const dlab_distribution *delay)
 {
-    dlab_link_law *law = add_law(net, dlab_net_link(net, node, node));
-    if (law == NULL || delay_of(law, delay, net->ctx)) return net->ctx->err.code;
+    dlab_link_law *link_kind = add_link_kind(net, dlab_net_link(net, node, node));
+    if (link_kind == NULL || delay_of(link_kind, delay, net->ctx)) return net->ctx->err.code;
     for (uint32_t i = 0; i < net->nodes; i++)
         dlab_net_link(net, node, i)->law = dlab_net_link(net, i, node)->law = net->law_count - 1;
     return DLAB_OK;
@@ -220,26 +225,28 @@ int dlab_net_set_delay(dlab_net *net, uint32_t node, const dlab_distribution *de
 int dlab_net_add_delay(dlab_net *net, const dlab_distribution *delay, uint32_t *number)
 {
     const dlab_link like = { .law = 0 };
-    dlab_link_law *law = add_law(net, &like);
-    if (law == NULL || delay_of(law, delay, net->ctx)) return net->ctx->err.code;
+    dlab_link_law *link_kind = add_link_kind(net, &like);
+    if (link_kind == NULL || delay_of(link_kind, delay, net->ctx)) return net->ctx->err.code;
     *number = net->law_count - 1;
     return DLAB_OK;
 }
 
 bool dlab_net_is_ideal(const dlab_net *net)
 {
-    const dlab_link_law *law = &net->laws[0];
-    return net->law_count == 1 && law->loss == 0 && law->corrupt == 0 && law->ns_per_byte == 0;
+    const dlab_link_law *link_kind = &net->laws[0];
+    return net->law_count == 1 && link_kind->loss == 0 && link_kind->corrupt == 0 &&
+           link_kind->ns_per_byte == 0;
 }
 
 int dlab_net_make_ideal(dlab_net *net)
 {
     const dlab_link like = { .law = 0 };
-    dlab_link_law *law = add_law(net, &like);
-    if (law == NULL) return net->ctx->err.code;
-    law->loss = law->duplicate = law->reorder = law->corrupt = law->ns_per_byte = 0;
-    law->queue_ns = INT64_MAX;
-    classify(law);
+    dlab_link_law *link_kind = add_link_kind(net, &like);
+    if (link_kind == NULL) return net->ctx->err.code;
+    link_kind->loss = link_kind->duplicate = link_kind->reorder = link_kind->corrupt =
+        link_kind->ns_per_byte = 0;
+    link_kind->queue_ns = INT64_MAX;
+    classify(link_kind);
     for (uint32_t from = 0; from < net->nodes; from++) {
         if (dlab_step(net->ctx, 1 + net->nodes / 256)) return net->ctx->err.code;
         for (uint32_t to = 0; to < net->nodes; to++) {

@@ -54,7 +54,7 @@ static bool make_busy(dlab_net *net, dlab_link *link)
 
 /* Move the stream past the next messages that the chances spare, `most` at most; how many they are. Loss is
  * mostly the only chance, and takes fewer registers to look for. */
-static inline uint32_t pass_spared(dlab_link_chances *c, const dlab_link_law *law, bool only_loss,
+static inline uint32_t pass_spared(dlab_link_chances *c, const dlab_link_law *link_kind, bool only_loss,
                                    uint32_t most)
 {
     dlab_rng rng = c->rng;
@@ -62,9 +62,9 @@ static inline uint32_t pass_spared(dlab_link_chances *c, const dlab_link_law *la
     for (; count < most; count++) {
         dlab_rng next = rng;
         if (only_loss) {
-            if ((uint32_t)dlab_rng_u64(&next) < law->falls_below[0]) break;
+            if ((uint32_t)dlab_rng_u64(&next) < link_kind->falls_below[0]) break;
             (void)dlab_rng_u64(&next);
-        } else if (!dlab_link_spares(law, &next)) {
+        } else if (!dlab_link_spares(link_kind, &next)) {
             break;
         }
         rng = next;
@@ -78,32 +78,34 @@ static inline uint32_t pass_spared(dlab_link_chances *c, const dlab_link_law *la
  * among frequent chances there are no long runs of spared messages. */
 static bool may_draw_ahead(const dlab_net *net, const dlab_message *m, const dlab_link *link)
 {
-    const dlab_link_law *law = &net->laws[link->law];
+    const dlab_link_law *link_kind = &net->laws[link->law];
     if (link->sent < BUSY_FROM) return false;
-    if (law->chances && (net->chooser != NULL || net->chances == NULL ||
-                         net->chances[link - net->links].drawn != link->sent ||
-                         law->loss + law->duplicate + law->reorder + law->corrupt > 0.15))
+    if (link_kind->chances &&
+        (net->chooser != NULL || net->chances == NULL ||
+         net->chances[link - net->links].drawn != link->sent ||
+         link_kind->loss + link_kind->duplicate + link_kind->reorder + link_kind->corrupt > 0.15))
         return false;
-    return link->plain || (law->queue_ns == INT64_MAX && is_calm(net, m->from, m->to));
+    return link->plain || (link_kind->queue_ns == INT64_MAX && is_calm(net, m->from, m->to));
 }
 
 /* Up to the next message that is not spared, and for at most half as many as the link has carried. */
 static __attribute__((noinline)) void draw_ahead(dlab_net *net, dlab_link *link)
 {
-    const dlab_link_law *law = &net->laws[link->law];
+    const dlab_link_law *link_kind = &net->laws[link->law];
     if (link->ahead == 0 && !make_busy(net, link)) return;
     dlab_link_ahead *ahead = &net->ahead[link->ahead - 1u];
     uint32_t count = link->sent / 2 < DLAB_AHEAD_MAX ? link->sent / 2 : DLAB_AHEAD_MAX;
-    if (law->chances) {
+    if (link_kind->chances) {
         dlab_link_chances *c = &net->chances[link - net->links];
         ahead->chances = c->rng;
-        count = law->duplicate + law->reorder + law->corrupt == 0 ? pass_spared(c, law, true, count)
-                                                                  : pass_spared(c, law, false, count);
+        count = link_kind->duplicate + link_kind->reorder + link_kind->corrupt == 0
+                    ? pass_spared(c, link_kind, true, count)
+                    : pass_spared(c, link_kind, false, count);
     }
     ahead->law = link->law;
     ahead->count = count;
     ahead->rng = link->rng;
-    dlab_sample_fill_ns(&law->delay, &link->rng, ahead->delays + (DLAB_AHEAD_MAX - count), count);
+    dlab_sample_fill_ns(&link_kind->delay, &link->rng, ahead->delays + (DLAB_AHEAD_MAX - count), count);
     link->left = (uint8_t)count;
 }
 
@@ -112,15 +114,15 @@ static void take_back(dlab_net *net, dlab_link *link)
 {
     if (link->left == 0) return;
     dlab_link_ahead *ahead = &net->ahead[link->ahead - 1u];
-    const dlab_link_law *law = &net->laws[ahead->law];
+    const dlab_link_law *link_kind = &net->laws[ahead->law];
     const uint32_t used = ahead->count - link->left;
-    if (law->chances) {
+    if (link_kind->chances) {
         dlab_link_chances *c = &net->chances[link - net->links];
         *c = (dlab_link_chances){ ahead->chances, c->drawn - ahead->count };
-        (void)pass_spared(c, law, false, used);
+        (void)pass_spared(c, link_kind, false, used);
     }
     link->rng = ahead->rng;
-    dlab_sample_fill_ns(&law->delay, &link->rng, ahead->delays, used);
+    dlab_sample_fill_ns(&link_kind->delay, &link->rng, ahead->delays, used);
     link->left = 0;
 }
 
@@ -191,37 +193,37 @@ static double gray_share(const dlab_net *net, const dlab_message *m)
     return 1 - kept;
 }
 
-static int64_t one_delay(const dlab_link_law *law, const dlab_link_trouble *t, dlab_rng *rng)
+static int64_t one_delay(const dlab_link_law *link_kind, const dlab_link_trouble *t, dlab_rng *rng)
 {
-    const int64_t delay = dlab_link_delay(law, rng);
+    const int64_t delay = dlab_link_delay(link_kind, rng);
     if (t->slow == 0) return delay;
     const double slowed = (double)delay * t->slow;
     return slowed < (double)DLAB_TIME_MAX ? (int64_t)(slowed + 0.5) : DLAB_TIME_MAX;
 }
 
 /* A delay beside the link's own stream. */
-static int64_t extra_delay(const dlab_link_law *law, const dlab_link_trouble *t, const uint64_t words[2],
-                           uint64_t purpose)
+static int64_t extra_delay(const dlab_link_law *link_kind, const dlab_link_trouble *t,
+                           const uint64_t words[2], uint64_t purpose)
 {
     dlab_rng rng;
     dlab_rng_seed(&rng, words[0], words[1], purpose);
-    return one_delay(law, t, &rng);
+    return one_delay(link_kind, t, &rng);
 }
 
 /* When the last byte of a message sent now has left the wire; -1: the queue is full. */
-static int64_t leave(dlab_link *link, const dlab_link_law *law, int64_t now, uint32_t bytes)
+static int64_t leave(dlab_link *link, const dlab_link_law *link_kind, int64_t now, uint32_t bytes)
 {
-    if (law->ns_per_byte == 0) return now;
+    if (link_kind->ns_per_byte == 0) return now;
     const int64_t start = now > link->free_at ? now : link->free_at;
-    if (start - now > law->queue_ns) return -1;
-    link->free_at = dlab_later(start, (int64_t)(bytes * law->ns_per_byte + 0.5));
+    if (start - now > link_kind->queue_ns) return -1;
+    link->free_at = dlab_later(start, (int64_t)(bytes * link_kind->ns_per_byte + 0.5));
     return link->free_at;
 }
 
 /* An arrival is promised; on a fifo link not before an earlier one. */
-static int64_t promise(dlab_link *link, const dlab_link_law *law, int64_t arrive)
+static int64_t promise(dlab_link *link, const dlab_link_law *link_kind, int64_t arrive)
 {
-    if (!law->fifo) return arrive;
+    if (!link_kind->fifo) return arrive;
     if (link->last_at < arrive) link->last_at = arrive;
     return link->last_at;
 }
@@ -229,16 +231,17 @@ static int64_t promise(dlab_link *link, const dlab_link_law *law, int64_t arrive
 bool dlab_net_send_spared(dlab_net *net, int64_t now, const dlab_message *m, int64_t *arrive)
 {
     dlab_link *link = dlab_net_link(net, m->from, m->to);
-    const dlab_link_law *law = &net->laws[link->law];
+    const dlab_link_law *link_kind = &net->laws[link->law];
     if (link->left > 0 && net->ahead[link->ahead - 1u].law != link->law) take_back(net, link);
     if (link->left == 0 && may_draw_ahead(net, m, link)) draw_ahead(net, link);
     if (link->left > 0) {
         const int64_t delay = net->ahead[link->ahead - 1u].delays[DLAB_AHEAD_MAX - link->left--];
-        *arrive =
-            link->plain ? now + delay : promise(link, law, dlab_later(leave(link, law, now, m->wire), delay));
+        *arrive = link->plain
+                      ? now + delay
+                      : promise(link, link_kind, dlab_later(leave(link, link_kind, now, m->wire), delay));
     } else {
-        if (!link->plain || (law->chances && !dlab_net_is_spared(net, link, law))) return false;
-        *arrive = now + dlab_link_delay(law, &link->rng);
+        if (!link->plain || (link_kind->chances && !dlab_net_is_spared(net, link, link_kind))) return false;
+        *arrive = now + dlab_link_delay(link_kind, &link->rng);
     }
     dlab_net_count(net, link, m);
     return true;
@@ -247,29 +250,30 @@ bool dlab_net_send_spared(dlab_net *net, int64_t now, const dlab_message *m, int
 static int fate_of(dlab_net *net, int64_t now, const dlab_message *m, uint64_t name, dlab_fate *fate)
 {
     dlab_link *link = dlab_net_link(net, m->from, m->to);
-    const dlab_link_law *law = &net->laws[link->law];
+    const dlab_link_law *link_kind = &net->laws[link->law];
     const dlab_link_trouble *t = trouble_of(net, m->from, m->to);
-    const double gray = gray_share(net, m), loss = 1 - (1 - law->loss) * (1 - t->loss);
-    const int64_t delay = one_delay(law, t, &link->rng);
+    const double gray = gray_share(net, m), loss = 1 - (1 - link_kind->loss) * (1 - t->loss);
+    const int64_t delay = one_delay(link_kind, t, &link->rng);
     uint64_t words[2] = { 0, 0 };
-    if ((law->chances || loss > 0 || gray > 0) && draw_chances(net, m, words)) return net->ctx->err.code;
+    if ((link_kind->chances || loss > 0 || gray > 0) && draw_chances(net, m, words))
+        return net->ctx->err.code;
 
     const bool sends = !falls(net, words, NO_QUARTER, DLAB_COIN_GRAY, name, gray);
-    const int64_t left = sends ? leave(link, law, now, m->wire) : 0;
+    const int64_t left = sends ? leave(link, link_kind, now, m->wire) : 0;
     if (!sends) fate->lost = DLAB_DROP_GRAY;
     else if (left < 0) fate->lost = DLAB_DROP_QUEUE;
     else if (link->cut != 0) fate->lost = DLAB_DROP_CUT;
     else if (falls(net, words, LOSE, DLAB_COIN_LOSE, name, loss)) fate->lost = DLAB_DROP_LOSS;
-    else fate->corrupt = falls(net, words, CORRUPT, DLAB_COIN_CORRUPT, name, law->corrupt);
+    else fate->corrupt = falls(net, words, CORRUPT, DLAB_COIN_CORRUPT, name, link_kind->corrupt);
     if (fate->corrupt && net->p->checksum) fate->lost = DLAB_DROP_CORRUPT;
     if (fate->lost >= 0) return DLAB_OK;
 
     fate->arrive = dlab_later(left, delay);
-    if (falls(net, words, REORDER, DLAB_COIN_REORDER, name, law->reorder))
-        fate->arrive = dlab_later(fate->arrive, extra_delay(law, t, words, OF_REORDER));
-    fate->arrive = promise(link, law, fate->arrive);
-    if (falls(net, words, AGAIN, DLAB_COIN_AGAIN, name, law->duplicate)) {
-        fate->copy = promise(link, law, dlab_later(left, extra_delay(law, t, words, OF_COPY)));
+    if (falls(net, words, REORDER, DLAB_COIN_REORDER, name, link_kind->reorder))
+        fate->arrive = dlab_later(fate->arrive, extra_delay(link_kind, t, words, OF_REORDER));
+    fate->arrive = promise(link, link_kind, fate->arrive);
+    if (falls(net, words, AGAIN, DLAB_COIN_AGAIN, name, link_kind->duplicate)) {
+        fate->copy = promise(link, link_kind, dlab_later(left, extra_delay(link_kind, t, words, OF_COPY)));
         if (fate->copy == 0) fate->copy = 1;
     }
     return DLAB_OK;

@@ -39,7 +39,7 @@ static void shift_segments(dlab_scheduler *s, size_t by)
 }
 
 /* Room at the tail: slide everything to the front when half the array is behind the head, else grow. */
-static __attribute__((noinline)) bool make_room(dlab_scheduler *s)
+static __attribute__((noinline)) bool reserve(dlab_scheduler *s)
 {
     const size_t count = s->tail - s->head;
     if (count > s->capacity / 2) {
@@ -164,7 +164,7 @@ static inline void insert_at_back(dlab_scheduler *s, size_t run, dlab_entry entr
 
 static __attribute__((noinline)) bool insert_among_many(dlab_scheduler *s, dlab_entry entry)
 {
-    if (s->tail == s->capacity && !make_room(s)) return false;
+    if (s->tail == s->capacity && !reserve(s)) return false;
     const size_t run = dlab_run_end(s) - s->head;
     if (!insert_at_front(s, run, entry)) insert_at_back(s, run, entry);
     if (dlab_run_end(s) - s->head > RUN_MAX) cut_run(s);

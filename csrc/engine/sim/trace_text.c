@@ -22,9 +22,9 @@ typedef struct line {
 __attribute__((format(printf, 2, 3))) static void say(line *l, const char *format, ...)
 {
     va_list args;
-    const size_t room = l->length < l->size ? l->size - l->length : 0;
+    const size_t capacity = l->length < l->size ? l->size - l->length : 0;
     va_start(args, format);
-    const int more = vsnprintf(room > 0 ? l->text + l->length : NULL, room, format, args);
+    const int more = vsnprintf(capacity > 0 ? l->text + l->length : NULL, capacity, format, args);
     va_end(args);
     if (more > 0) l->length += (size_t)more;
 }
@@ -112,7 +112,7 @@ static void say_timer(line *l, const dlab_trace_schema *s, const dlab_record *r)
     if (r->type == DLAB_TRACE_SET) say_time(l, ", due at %s ms", (int64_t)r->b);
 }
 
-static void say_life(line *l, const char *verb, const dlab_record *r)
+static void say_incarnation(line *l, const char *verb, const dlab_record *r)
 {
     say(l, "%s (disk ", verb);
     say_name(l, dlab_trace_keeps, r->a);
@@ -182,8 +182,8 @@ int dlab_record_format(const dlab_trace_schema *schema, const uint16_t *roles, u
     case DLAB_TRACE_CANCEL:
     case DLAB_TRACE_FIRE: say_timer(&l, s, r); break;
     case DLAB_TRACE_START: say(&l, "starts"); break;
-    case DLAB_TRACE_CRASH: say_life(&l, "crashes", r); break;
-    case DLAB_TRACE_RESTART: say_life(&l, "restarts", r); break;
+    case DLAB_TRACE_CRASH: say_incarnation(&l, "crashes", r); break;
+    case DLAB_TRACE_RESTART: say_incarnation(&l, "restarts", r); break;
     case DLAB_TRACE_PAUSE: say(&l, "pauses"); break;
     case DLAB_TRACE_WAKE: say(&l, "wakes"); break;
     case DLAB_TRACE_PERSIST:

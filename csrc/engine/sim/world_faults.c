@@ -13,12 +13,12 @@ static int each_link(dlab_faults *f, dlab_world *w, const dlab_fault *p, int by,
                      int (*act)(dlab_faults *, dlab_world *, const dlab_fault *, uint32_t, uint32_t, int))
 {
     const uint32_t n = w->fault_nodes, v = p->blow.victim;
-    const bool local = dlab_blow_is_local(&p->blow);
+    const bool local = dlab_fault_is_local(&p->blow);
     for (uint32_t from = 0; from < n; from++) {
         const bool one = local && from != v;
         if (dlab_step(w->ctx, 1 + (one ? 0 : n / 64))) return w->ctx->err.code;
         for (uint32_t to = one ? v : 0; to < (one ? v + 1 : n); to++)
-            if (dlab_blow_strikes(&p->blow, from, to) && act(f, w, p, from, to, by)) return w->ctx->err.code;
+            if (dlab_fault_affects(&p->blow, from, to) && act(f, w, p, from, to, by)) return w->ctx->err.code;
     }
     return DLAB_OK;
 }
@@ -39,8 +39,8 @@ static int cut_guests(dlab_world *w, const dlab_fault *p, int by)
         const uint32_t host = beside[guest - n];
         if (dlab_step(w->ctx, 1 + n / 32)) return w->ctx->err.code;
         for (uint32_t i = 0; i < n; i++) {
-            if (dlab_blow_strikes(&p->blow, host, i)) dlab_net_cut(&w->net, guest, i, by);
-            if (dlab_blow_strikes(&p->blow, i, host)) dlab_net_cut(&w->net, i, guest, by);
+            if (dlab_fault_affects(&p->blow, host, i)) dlab_net_cut(&w->net, guest, i, by);
+            if (dlab_fault_affects(&p->blow, i, host)) dlab_net_cut(&w->net, i, guest, by);
         }
     }
     return DLAB_OK;
@@ -62,7 +62,7 @@ static int settle_link(dlab_faults *f, dlab_world *w, const dlab_fault *p, uint3
     if (dlab_step(w->ctx, f->count / 64)) return w->ctx->err.code;
     for (size_t k = 0; k < f->count; k++) {
         const dlab_fault *q = &f->processes[k];
-        if (!q->active || q->blow.kind != p->blow.kind || !dlab_blow_strikes(&q->blow, from, to)) continue;
+        if (!q->active || q->blow.kind != p->blow.kind || !dlab_fault_affects(&q->blow, from, to)) continue;
         product *= slow ? f->rows[q->row].amount : 1 - f->rows[q->row].amount;
     }
     return slow ? dlab_net_slow(&w->net, from, to, product)
@@ -111,7 +111,7 @@ static int settle_drift(dlab_faults *f, dlab_world *w, uint32_t node, int by)
 }
 
 /* A fault of this kind begins (by = 1) or ends (-1). */
-static int strike(dlab_faults *f, dlab_world *w, const dlab_fault *p, int by)
+static int inject(dlab_faults *f, dlab_world *w, const dlab_fault *p, int by)
 {
     const dlab_fault_row *row = &f->rows[p->row];
     const uint32_t node = p->blow.victim;
@@ -144,7 +144,7 @@ static int strike(dlab_faults *f, dlab_world *w, const dlab_fault *p, int by)
     }
 }
 
-static int strike_and_tell(void *self, dlab_faults *f, const dlab_fault *p, bool begins)
+static int inject_and_tell(void *self, dlab_faults *f, const dlab_fault *p, bool begins)
 {
     dlab_world *w = self;
     const int32_t kind = p->blow.kind;
@@ -153,7 +153,7 @@ static int strike_and_tell(void *self, dlab_faults *f, const dlab_fault *p, bool
     if (!told)
         dlab_world_tell(w, begins ? DLAB_TRACE_FAULT : DLAB_TRACE_HEAL, (unsigned)kind, p->blow.victim,
                         p->blow.peer, 0, p->row, 0);
-    return strike(f, w, p, begins ? 1 : -1);
+    return inject(f, w, p, begins ? 1 : -1);
 }
 
 static int64_t now(void *self) { return dlab_world_now(self); }
@@ -181,7 +181,7 @@ int dlab_world_open_faults(dlab_world *w)
                                    .kinds = w->disks != NULL ? UINT32_MAX : ~DLAB_FAULTS_OF_DISKS,
                                    .now = now,
                                    .at = at,
-                                   .strike = strike_and_tell,
+                                   .strike = inject_and_tell,
                                    .leader = w->core->leader != NULL ? leader : NULL };
     return dlab_faults_open(&w->faults, setup->faults, setup->more_faults, setup->more_fault_count, &host);
 }

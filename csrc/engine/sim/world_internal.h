@@ -45,10 +45,10 @@ static inline size_t dlab_world_durable(const dlab_world *w, uint32_t node)
 }
 
 /* A write that waits for its disk, or processing, is an event of one life of its node. */
-enum { DLAB_LIFE_SHIFT = 40 };
-static inline uint64_t dlab_life_word(const dlab_node *node, uint64_t what)
+enum { DLAB_INCARNATION_SHIFT = 40 };
+static inline uint64_t dlab_incarnation_word(const dlab_node *node, uint64_t what)
 {
-    return (uint64_t)node->lives << DLAB_LIFE_SHIFT | what;
+    return (uint64_t)node->lives << DLAB_INCARNATION_SHIFT | what;
 }
 
 static inline bool dlab_world_picks(const dlab_world *w)

@@ -9,9 +9,9 @@
  * clocks and changed links together take a twentieth of the time, so one flag for them would gain less. */
 #include "engine/sim/world_outputs.h"
 
-static bool of_this_life(const dlab_node *node, uint64_t word)
+static bool of_this_incarnation(const dlab_node *node, uint64_t word)
 {
-    return node->status != DLAB_NODE_DOWN && word >> DLAB_LIFE_SHIFT == node->lives;
+    return node->status != DLAB_NODE_DOWN && word >> DLAB_INCARNATION_SHIFT == node->lives;
 }
 
 static void tell_lane(dlab_world *w, uint32_t i)
@@ -173,7 +173,7 @@ int dlab_world_go_on(dlab_world *w, uint32_t i)
         const double ns = (double)dlab_sample_ns(&w->processing, &node->rng) * node->slow;
         node->busy = true;
         if (dlab_world_at(w, w->scheduler.now + (int64_t)(ns > 0 ? ns : 0), DLAB_EVENT_READY, i,
-                          dlab_life_word(node, 0), 0))
+                          dlab_incarnation_word(node, 0), 0))
             return w->ctx->err.code;
     }
     return DLAB_OK;
@@ -214,7 +214,7 @@ int dlab_world_resume(dlab_world *w, uint32_t i)
 int dlab_world_ready(dlab_world *w, const dlab_event *event)
 {
     dlab_node *node = &w->nodes[event->node];
-    if (!of_this_life(node, event->a)) return DLAB_OK;
+    if (!of_this_incarnation(node, event->a)) return DLAB_OK;
     node->ready = node->status == DLAB_NODE_PAUSED;
     return node->ready ? DLAB_OK : dlab_world_resume(w, event->node);
 }
@@ -223,8 +223,8 @@ int dlab_world_persisted(dlab_world *w, const dlab_event *event)
 {
     const uint32_t i = event->node;
     dlab_node *node = &w->nodes[i];
-    const uint64_t word = event->a & ((UINT64_C(1) << DLAB_LIFE_SHIFT) - 1);
-    if (!of_this_life(node, event->a)) return DLAB_OK;
+    const uint64_t word = event->a & ((UINT64_C(1) << DLAB_INCARNATION_SHIFT) - 1);
+    if (!of_this_incarnation(node, event->a)) return DLAB_OK;
     const int status =
         w->disks == NULL ? DLAB_DISK_OK : dlab_disk_done(&w->disks[i], w->scheduler.now, word >> 1);
     if (status < 0) return DLAB_OK; /* a crash took the write */

@@ -87,7 +87,8 @@ int dlab_world_persist(dlab_world *w, uint32_t i, const dlab_outputs *out, uint3
                              &at, w->ctx)) {
         return w->ctx->err.code;
     }
-    if (dlab_world_at(w, at, DLAB_EVENT_PERSISTED, i, dlab_life_word(node, write << 1 | o->async), o->ticket))
+    if (dlab_world_at(w, at, DLAB_EVENT_PERSISTED, i, dlab_incarnation_word(node, write << 1 | o->async),
+                      o->ticket))
         return w->ctx->err.code;
     return *waits ? hold(w, i, out, k + 1) : DLAB_OK;
 }
@@ -98,8 +99,8 @@ int dlab_world_die(dlab_world *w, uint32_t i, const dlab_output *o)
     if (dlab_world_crash(w, i, DLAB_KEEP_SYNCED)) return w->ctx->err.code;
     if (o->most < 0) return DLAB_OK;
     const int64_t down = o->least + (int64_t)(u * (double)(o->most - o->least));
-    const int64_t now = w->scheduler.now, room = DLAB_TIME_MAX - now;
-    return dlab_world_at(w, now + (down < room ? down : room), DLAB_EVENT_RESTART, i, 0, 0);
+    const int64_t now = w->scheduler.now, capacity = DLAB_TIME_MAX - now;
+    return dlab_world_at(w, now + (down < capacity ? down : capacity), DLAB_EVENT_RESTART, i, 0, 0);
 }
 
 int dlab_world_carry(dlab_world *w, uint32_t i, const dlab_outputs *out, uint32_t next)

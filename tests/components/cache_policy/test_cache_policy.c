@@ -11,19 +11,19 @@
 
 enum { KEYS = 40, STEPS = 2000, LARGEST = 12 };
 
-typedef struct ledger {
+typedef struct accounts {
     dlab_cache cache;
     bool held[KEYS];
     int64_t rank[KEYS], filled, incoming; /* the lowest rank leaves first */
     uint64_t evictions;
-} ledger;
+} accounts;
 
-static int64_t size_of(const ledger *l, uint32_t key)
+static int64_t size_of(const accounts *l, uint32_t key)
 {
     return l->cache.sizes != NULL ? l->cache.sizes[key] : 1;
 }
 
-static void drop(ledger *l, uint32_t key)
+static void drop(accounts *l, uint32_t key)
 {
     if (l->held[key]) l->filled -= size_of(l, key);
     l->held[key] = false;
@@ -31,7 +31,7 @@ static void drop(ledger *l, uint32_t key)
 
 static void evicted(void *user, uint32_t key)
 {
-    ledger *l = user;
+    accounts *l = user;
     assert_true(key < KEYS && l->held[key]);
     assert_true(l->filled + l->incoming > l->cache.capacity);
     for (uint32_t k = 0; k < KEYS; k++) assert_true(!l->held[k] || l->rank[k] >= l->rank[key]);
@@ -39,7 +39,7 @@ static void evicted(void *user, uint32_t key)
     l->evictions++;
 }
 
-static int64_t rank_after(const ledger *l, uint32_t key, int64_t step)
+static int64_t rank_after(const accounts *l, uint32_t key, int64_t step)
 {
     switch (l->cache.policy) {
     case DLAB_EVICT_LRU: return step;
@@ -50,7 +50,7 @@ static int64_t rank_after(const ledger *l, uint32_t key, int64_t step)
     }
 }
 
-static void request(ledger *l, uint32_t key, int64_t step)
+static void request(accounts *l, uint32_t key, int64_t step)
 {
     const int64_t rank = rank_after(l, key, step);
     if (l->held[key]) {
@@ -71,7 +71,7 @@ static void try_cache(int32_t policy, int64_t capacity, const int64_t *sizes)
     dlab_ctx ctx = {
         .key = 7, .arena = { .memory = &memory }, .steps_max = UINT64_MAX, .poll_at = UINT64_MAX
     };
-    ledger l = { .cache = { .policy = policy, .keys = KEYS, .capacity = capacity, .sizes = sizes } };
+    accounts l = { .cache = { .policy = policy, .keys = KEYS, .capacity = capacity, .sizes = sizes } };
     dlab_rng rng;
     l.cache.evicted = evicted;
     l.cache.user = &l;
@@ -98,7 +98,7 @@ static void try_cache(int32_t policy, int64_t capacity, const int64_t *sizes)
     dlab_arena_free(&ctx.arena);
 }
 
-static void every_policy_keeps_its_books(void **state)
+static void every_policy_keeps_its_accounts(void **state)
 {
     static const int64_t capacities[] = { 1, 2, 9, 10, 20, KEYS, 100, 1000 };
     int64_t sizes[KEYS];
@@ -113,6 +113,6 @@ static void every_policy_keeps_its_books(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = { cmocka_unit_test(every_policy_keeps_its_books) };
+    const struct CMUnitTest tests[] = { cmocka_unit_test(every_policy_keeps_its_accounts) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

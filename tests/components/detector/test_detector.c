@@ -87,7 +87,7 @@ static void chen_expects_the_next_heartbeat_after_the_mean_offset(void **state)
 }
 
 /* P(Z > z) = 10^-8 at z = 5.612001; mean and deviation of what was heard, 250 ms before anything was. */
-static void phi_waits_for_its_share_of_a_normal_law(void **state)
+static void phi_waits_for_its_share_of_a_normal_distribution(void **state)
 {
     static const int64_t heard[][3] = {
         { 1, 1000, 1000 + 1000 + 1403 }, /* deviation a quarter of the interval */
@@ -108,10 +108,10 @@ static double tail(const dlab_distribution *delay, double loss, double x)
 static void the_law_is_that_of_chen_toueg_and_aguilera(void **state)
 {
     static const double timeouts[] = { 0.04, 0.2, 1, 2.5 }, losses[] = { 0, 0.01, 0.3 };
-    const dlab_distribution laws[] = { { .kind = DLAB_DIST_LOGNORMAL, .p = { 0.02, 1 } },
-                                       { .kind = DLAB_DIST_EXPONENTIAL, .p = { 0.7 } } };
+    const dlab_distribution distributions[] = { { .kind = DLAB_DIST_LOGNORMAL, .p = { 0.02, 1 } },
+                                                { .kind = DLAB_DIST_EXPONENTIAL, .p = { 0.7 } } };
     (void)state;
-    for (size_t law = 0; law < 2; law++)
+    for (size_t theory = 0; theory < 2; theory++)
         for (size_t t = 0; t < 4; t++)
             for (size_t l = 0; l < 3; l++) {
                 enum { PIECES = 20000 };
@@ -121,16 +121,18 @@ static void the_law_is_that_of_chen_toueg_and_aguilera(void **state)
                 dlab_detector_qos q;
                 double late = 0;
                 r.timeout = timeouts[t];
-                assert_int_equal(dlab_detector_theory(&r, 1, losses[l], &laws[law], &q, &ctx), DLAB_OK);
+                assert_int_equal(dlab_detector_theory(&r, 1, losses[l], &distributions[theory], &q, &ctx),
+                                 DLAB_OK);
                 for (int k = 0; k < PIECES; k++) {
                     double all = 1;
                     for (int j = 0; j <= 3; j++)
-                        all *= tail(&laws[law], losses[l], timeouts[t] + (k + 0.5) / PIECES - j);
+                        all *= tail(&distributions[theory], losses[l], timeouts[t] + (k + 0.5) / PIECES - j);
                     late += all / PIECES;
                 }
                 assert_true(fabs(1 - q.accuracy - late) < 1e-6);
                 if (timeouts[t] < 1)
-                    assert_true(fabs(q.false_suspicion - tail(&laws[law], losses[l], timeouts[t])) < 1e-12);
+                    assert_true(fabs(q.false_suspicion -
+                                     tail(&distributions[theory], losses[l], timeouts[t])) < 1e-12);
                 if (q.mistake_rate > 0)
                     assert_true(fabs(q.mistake_rate * q.mistake_duration - (1 - q.accuracy)) < 1e-9);
             }
@@ -139,10 +141,10 @@ static void the_law_is_that_of_chen_toueg_and_aguilera(void **state)
     dlab_ctx ctx = context(&memory);
     const dlab_detector_params r = rule(DLAB_DETECTOR_FIXED, DLAB_TIMER_FROM_SEND);
     dlab_detector_qos q;
-    assert_int_equal(dlab_detector_theory(&r, 1, 0, &laws[0], &q, &ctx), DLAB_OK);
+    assert_int_equal(dlab_detector_theory(&r, 1, 0, &distributions[0], &q, &ctx), DLAB_OK);
     assert_true(fabs(1 / q.false_suspicion - 94) < 0.5);
     const dlab_detector_params other = rule(DLAB_DETECTOR_PHI, 0);
-    assert_int_equal(dlab_detector_theory(&other, 1, 0, &laws[0], &q, &ctx), DLAB_OK);
+    assert_int_equal(dlab_detector_theory(&other, 1, 0, &distributions[0], &q, &ctx), DLAB_OK);
     assert_true(isnan(q.accuracy));
 }
 
@@ -179,7 +181,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_fixed_timeout_follows_the_clock_or_the_last_arrival),
         cmocka_unit_test(chen_expects_the_next_heartbeat_after_the_mean_offset),
-        cmocka_unit_test(phi_waits_for_its_share_of_a_normal_law),
+        cmocka_unit_test(phi_waits_for_its_share_of_a_normal_distribution),
         cmocka_unit_test(the_law_is_that_of_chen_toueg_and_aguilera),
         cmocka_unit_test(trouble_takes_its_share_of_time),
     };

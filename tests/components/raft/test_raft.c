@@ -208,7 +208,7 @@ static void a_server_brings_its_past_once(void **state)
         const dlab_raft_live *v = dlab_raft_live_of(&s->raft, s->state);
         const uint32_t terms[2][6] = { { 1, 3, 3, 5 }, { 1, 2, 2, 2, 4, 4 } }, last = stray ? 6 : 4;
         assert_non_null(find(s, DLAB_PERSIST, 0));
-        for (int life = 0; life < 2; life++) {
+        for (int incarnation = 0; incarnation < 2; incarnation++) {
             assert_int_equal(dlab_raft_hard_of(s->state)->term, 5);
             assert_int_equal(v->last, last);
             assert_int_equal(v->stable, last);

@@ -13,7 +13,7 @@
 
 enum { MS = 1000000 };
 
-static int strike(void *arg, dlab_world *w, const dlab_event *e)
+static int inject(void *arg, dlab_world *w, const dlab_event *e)
 {
     (void)arg;
     switch (e->a) {
@@ -27,7 +27,7 @@ static int strike(void *arg, dlab_world *w, const dlab_event *e)
     }
 }
 
-static void plan_strikes(stage *s)
+static void plan_faults(stage *s)
 {
     dlab_rng rng;
     dlab_rng_open(&rng, s->ctx.key, DLAB_PURPOSE_FAULT, 0);
@@ -40,16 +40,16 @@ static void plan_strikes(stage *s)
     }
 }
 
-static void open_watch(dlab_raft_watch *x, const dlab_raft *raft, dlab_raft_metrics *m, dlab_ctx *ctx)
+static void open_monitor(dlab_raft_monitor *x, const dlab_raft *raft, dlab_raft_metrics *m, dlab_ctx *ctx)
 {
     memset(x, 0, sizeof *x);
     memset(m, 0, sizeof *m);
     assert_int_equal(dlab_histogram_open(&m->commit_latency, &ctx->arena, &ctx->err), DLAB_OK);
     assert_int_equal(dlab_histogram_open(&m->downtime, &ctx->arena, &ctx->err), DLAB_OK);
-    assert_int_equal(dlab_raft_watch_open(x, raft, m, ctx), DLAB_OK);
+    assert_int_equal(dlab_raft_monitor_open(x, raft, m, ctx), DLAB_OK);
 }
 
-static void assert_same(const dlab_raft_watch *x, const dlab_raft_watch *y)
+static void assert_same(const dlab_raft_monitor *x, const dlab_raft_monitor *y)
 {
     assert_memory_equal(x->last, y->last, sizeof x->last);
     assert_true(x->leader == y->leader && x->repaired == y->repaired && x->m->leaders == y->m->leaders);
@@ -66,7 +66,7 @@ static void a_look_at_the_actor_sees_all(void **state)
     (void)state;
     for (uint64_t key = 0; key < 20; key++) {
         dlab_raft raft = small_raft();
-        dlab_raft_watch quick, thorough;
+        dlab_raft_monitor quick, thorough;
         dlab_raft_metrics m[2];
         stage s;
         raft.clients.think_ns = 40 * MS;
@@ -75,15 +75,15 @@ static void a_look_at_the_actor_sees_all(void **state)
         dlab_raft_lay_out(&raft);
         set_stage(&s, dlab_raft_core(&raft), "exponential(2ms)", key);
         s.setup.trace_table = -1;
-        s.setup.on_event = strike;
+        s.setup.on_event = inject;
         open_stage(&s);
-        plan_strikes(&s);
-        open_watch(&quick, &raft, &m[0], &s.ctx);
-        open_watch(&thorough, &raft, &m[1], &s.ctx);
+        plan_faults(&s);
+        open_monitor(&quick, &raft, &m[0], &s.ctx);
+        open_monitor(&thorough, &raft, &m[1], &s.ctx);
         while (dlab_world_step(&s.world, INT64_C(7000) * MS) == 1) {
             thorough.settled = false;
-            dlab_raft_watch_leader(&quick, &s.world);
-            dlab_raft_watch_leader(&thorough, &s.world);
+            dlab_raft_monitor_leader(&quick, &s.world);
+            dlab_raft_monitor_leader(&thorough, &s.world);
             assert_same(&quick, &thorough);
         }
         assert_int_equal(s.ctx.err.code, DLAB_OK);

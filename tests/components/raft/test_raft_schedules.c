@@ -25,10 +25,10 @@
 
 enum { LINE = 256, OPTIONS = 1024, LINES = 200, CALM = 1000, FUTURES = 20 };
 
-static dlab_raft_subject subject; /* it must not be moved */
+static dlab_raft_search_target target; /* it must not be moved */
 
 typedef struct script {
-    char name[64], lines[LINES][LINE], promise[LINE];
+    char name[64], lines[LINES][LINE], invariant[LINE];
     uint32_t count, asks;
     dlab_raft raft;
     dlab_scope scope;
@@ -124,7 +124,7 @@ static script read_script(const char *folder, const char *file)
         while (end > 0 && line[end - 1] == ' ') line[--end] = '\0';
         if (end == 0) continue;
         if (first[0] == '\0') memcpy(first, line, sizeof first);
-        else if (strncmp(line, "BROKEN: ", 8) == 0) memcpy(s.promise, line + 8, sizeof s.promise - 8);
+        else if (strncmp(line, "BROKEN: ", 8) == 0) memcpy(s.invariant, line + 8, sizeof s.invariant - 8);
         else {
             assert_true(s.count < LINES);
             memcpy(s.lines[s.count++], line, sizeof line);
@@ -195,9 +195,9 @@ static int run(script *s, int32_t bug)
     dlab_error err = { .code = DLAB_OK };
     dlab_cluster *cluster;
     s->raft.bug = bug;
-    subject.asks = s->asks;
-    dlab_raft_subject_open(&subject, &s->raft);
-    if (dlab_cluster_open(&cluster, &subject.subject, &s->scope, 0, &err)) fail_msg("%s", err.text);
+    target.asks = s->asks;
+    dlab_raft_search_target_open(&target, &s->raft);
+    if (dlab_cluster_open(&cluster, &target.target, &s->scope, 0, &err)) fail_msg("%s", err.text);
     const dlab_machine *m = dlab_cluster_machine(cluster);
     unsigned char *state = calloc(1, m->size);
     m->init(m, state);
@@ -213,7 +213,7 @@ static int run(script *s, int32_t bug)
         broken = m->check(m, state);
         if (broken >= 0 && i + 1 < s->count) fail_msg("%s: broken after %u lines already", s->name, i + 1);
     }
-    if (strcmp(s->promise, "progress") == 0 && broken < 0 && is_stuck(m, state, bug))
+    if (strcmp(s->invariant, "progress") == 0 && broken < 0 && is_stuck(m, state, bug))
         broken = DLAB_RAFT_BROKEN_PROGRESS;
     free(state);
     dlab_cluster_close(cluster);
@@ -234,7 +234,7 @@ static void each_bug_is_shown(void **state)
         *s = read_script(folder, entry->d_name);
         const int broken = run(s, s->raft.bug);
         if (broken < 0) fail_msg("%s breaks nothing", s->name);
-        assert_string_equal(dlab_raft_schema.invariants[broken], s->promise);
+        assert_string_equal(dlab_raft_schema.invariants[broken], s->invariant);
         shown[s->raft.bug] = true;
         assert_int_equal(run(s, 0), -1);
         free(s);

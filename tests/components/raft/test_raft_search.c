@@ -15,7 +15,7 @@
 #include "raft_small.h"
 #include "stage.h"
 
-static dlab_raft_subject subject; /* it must not be moved */
+static dlab_raft_search_target target; /* it must not be moved */
 
 static dlab_raft tiny_raft(int32_t bug)
 {
@@ -34,8 +34,8 @@ static dlab_cluster *open_cluster(const dlab_raft *raft, const dlab_scope *scope
 {
     dlab_cluster *cluster;
     dlab_error err = { .code = DLAB_OK };
-    dlab_raft_subject_open(&subject, raft);
-    if (dlab_cluster_open(&cluster, &subject.subject, scope, 0, &err)) fail_msg("%s", err.text);
+    dlab_raft_search_target_open(&target, raft);
+    if (dlab_cluster_open(&cluster, &target.target, scope, 0, &err)) fail_msg("%s", err.text);
     return cluster;
 }
 
@@ -56,7 +56,7 @@ typedef struct whole {
 
 static void step(whole *w, uint32_t node, dlab_input in)
 {
-    const dlab_core *core = &subject.core;
+    const dlab_core *core = &target.core;
     static dlab_output at[2048];
     static unsigned char bytes[1 << 18];
     dlab_outputs out = { .at = at, .bytes = bytes, .count_max = 2048, .bytes_max = sizeof bytes };
@@ -91,7 +91,7 @@ static void look(whole *w, uint32_t actor)
                              .running = running,
                              .nodes = SERVERS,
                              .actor = actor };
-    assert_int_equal(subject.core.check(&subject.core, &view), -1);
+    assert_int_equal(target.core.check(&target.core, &view), -1);
 }
 
 static whole *known;
@@ -139,7 +139,7 @@ static void try_nodes(const whole *from)
         whole w = *from;
         if (from->down[i] != 0) {
             w.down[i] = 0;
-            memcpy(w.states[i], w.disks[i], subject.core.durable);
+            memcpy(w.states[i], w.disks[i], target.core.durable);
             step(&w, i, (dlab_input){ .kind = DLAB_ON_START, .restarted = true });
         } else if (from->crashes > 0) {
             w.crashes--;
@@ -165,8 +165,8 @@ static void a_plain_enumeration_finds_the_same_states(void **state)
         dlab_error err = { .code = DLAB_OK };
         assert_int_equal(dlab_explore(&x, &err), DLAB_OK);
         assert_int_equal(x.verdict, DLAB_VERDICT_YES);
-        assert_true(subject.core.state_bytes <= STATE && subject.core.durable <= DISK &&
-                    subject.core.ghost_bytes <= GHOST);
+        assert_true(target.core.state_bytes <= STATE && target.core.durable <= DISK &&
+                    target.core.ghost_bytes <= GHOST);
         known_max = (uint32_t)x.distinct + 1;
         known = calloc(known_max, sizeof *known);
         hashes = calloc(known_max, sizeof *hashes);
@@ -261,7 +261,7 @@ static void a_counterexample_breaks_the_simulation_too(void **state)
         stage s;
         dlab_replay replay;
         dlab_replay_open(&replay, dlab_choices_list(&x.schedule), x.schedule.list.count);
-        set_stage(&s, subject.core, "1ms", 1);
+        set_stage(&s, target.core, "1ms", 1);
         s.ctx.chooser = &replay.base;
         open_stage(&s);
         while (replay.next < replay.count && dlab_world_step(&s.world, INT64_MAX) > 0) continue;

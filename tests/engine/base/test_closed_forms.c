@@ -130,7 +130,7 @@ static void erlang_a_against_its_chain(void **state)
 
 /* --- M/M/c and M/M/c/K --- */
 
-static void mmc_states_and_laws_are_one_story(void **state)
+static void mmc_states_and_distributions_are_one_story(void **state)
 {
     (void)state;
     const double loads[] = { 0.05, 0.5, 0.75, 0.9, 0.99 };
@@ -403,7 +403,7 @@ int main(void)
         cmocka_unit_test(erlang_inverses),
         cmocka_unit_test(erlang_c_and_its_limit),
         cmocka_unit_test(erlang_a_against_its_chain),
-        cmocka_unit_test(mmc_states_and_laws_are_one_story),
+        cmocka_unit_test(mmc_states_and_distributions_are_one_story),
         cmocka_unit_test(mmc_quantiles_at_once_and_near_zero),
         cmocka_unit_test(mmc_latency_tail_integrates_to_the_mean),
         cmocka_unit_test(mmck_against_its_chain),

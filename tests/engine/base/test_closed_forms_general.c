@@ -26,24 +26,24 @@ static double density_times_power(double x, void *data)
     return pow(x, k[2]) * dlab_law_pdf((dlab_law){ k[0], k[1] }, x);
 }
 
-static void laws_have_the_moments_they_promise(void **state)
+static void distributions_have_the_moments_they_promise(void **state)
 {
     (void)state;
     const double scvs[] = { 0.04, 0.3, 1, 2.5, 40 };
     for (size_t i = 0; i < 5; i++) {
-        const dlab_law law = { 0.7, scvs[i] };
+        const dlab_law distribution = { 0.7, scvs[i] };
         for (int moment = 0; moment <= 2; moment++) {
-            double data[] = { law.mean, law.scv, moment };
-            near(dlab_law_partial(law, moment, 0.9),
+            double data[] = { distribution.mean, distribution.scv, moment };
+            near(dlab_law_partial(distribution, moment, 0.9),
                  dlab_integrate(density_times_power, data, 0, 0.9, 1e-12, NULL), 1e-9);
         }
-        near(dlab_law_partial(law, 1, 1e4), 0.7, 1e-12);
-        near(dlab_law_partial(law, 2, 1e4), 0.49 * (1 + law.scv), 1e-12);
-        near(dlab_law_partial(law, 0, 0.9) + dlab_law_tail(law, 0.9), 1, 1e-13);
+        near(dlab_law_partial(distribution, 1, 1e4), 0.7, 1e-12);
+        near(dlab_law_partial(distribution, 2, 1e4), 0.49 * (1 + distribution.scv), 1e-12);
+        near(dlab_law_partial(distribution, 0, 0.9) + dlab_law_tail(distribution, 0.9), 1, 1e-13);
         for (double p = 0.001; p < 1; p += 0.111)
-            near(dlab_law_partial(law, 0, dlab_law_quantile(law, p)), p, 1e-11);
+            near(dlab_law_partial(distribution, 0, dlab_law_quantile(distribution, p)), p, 1e-11);
         const double h = 1e-6; /* minus the mean is the slope of the transform at 0 */
-        near(-dlab_law_log_laplace(law, h) / h, 0.7, 1e-4);
+        near(-dlab_law_log_laplace(distribution, h) / h, 0.7, 1e-4);
     }
     assert_true(dlab_law_tail((dlab_law){ 2, 0 }, 1.9) == 1 && dlab_law_tail((dlab_law){ 2, 0 }, 2) == 0);
     assert_true(dlab_law_quantile((dlab_law){ 2, 0 }, 0.3) == 2 &&
@@ -192,7 +192,7 @@ static const struct {
 };
 
 /* F8: the same numbers refuse requests at a token bucket. */
-static void md1_with_a_finite_room_is_the_token_bucket(void **state)
+static void md1_with_a_finite_capacity_is_the_token_bucket(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof md1k_values / sizeof md1k_values[0]; i++) {
@@ -203,16 +203,16 @@ static void md1_with_a_finite_room_is_the_token_bucket(void **state)
         near(dlab_token_bucket_loss(md1k_values[i].rho * 50, 50, md1k_values[i].k), md1k_values[i].loss,
              1e-10);
     }
-    const double rooms[][2] = { { 0.9, 5 }, { 1.2, 10 }, { 1, 200 }, { 0.95, 100 }, { 3, 40 } };
+    const double capacities[][2] = { { 0.9, 5 }, { 1.2, 10 }, { 1, 200 }, { 0.95, 100 }, { 3, 40 } };
     for (size_t i = 0; i < 5; i++) {
         double sum = 0, mean = 0;
-        for (int64_t n = 0; n <= (int64_t)rooms[i][1]; n++) {
-            const double p = dlab_md1k_state(rooms[i][0], 1, (int64_t)rooms[i][1], n);
+        for (int64_t n = 0; n <= (int64_t)capacities[i][1]; n++) {
+            const double p = dlab_md1k_state(capacities[i][0], 1, (int64_t)capacities[i][1], n);
             sum += p;
             mean += (double)n * p;
         }
         near(sum, 1, 1e-11);
-        near(mean, dlab_md1k(rooms[i][0], 1, (int64_t)rooms[i][1]).in_system, 1e-10);
+        near(mean, dlab_md1k(capacities[i][0], 1, (int64_t)capacities[i][1]).in_system, 1e-10);
     }
     near(dlab_token_bucket_loss(0.9, 1, 5), 0.06436189718550277, 1e-12);
     /* Within rounding of saturation from below, and where the two forms of the loss meet. */
@@ -315,8 +315,8 @@ static void batches(void **state)
 static double latency_of_size(double x, void *data)
 {
     const double *k = data;
-    const dlab_law law = { k[1], k[2] };
-    return dlab_law_pdf(law, x) * dlab_mg1_srpt_latency(k[0], law, x);
+    const dlab_law distribution = { k[1], k[2] };
+    return dlab_law_pdf(distribution, x) * dlab_mg1_srpt_latency(k[0], distribution, x);
 }
 
 static void srpt_and_processor_sharing(void **state)
@@ -329,10 +329,11 @@ static void srpt_and_processor_sharing(void **state)
     for (size_t i = 0; i < 3; i++) {
         /* The mean over all sizes before the order of integration was exchanged. */
         double data[] = { 1.4, 0.5, scvs[i] };
-        const dlab_law law = { 0.5, scvs[i] };
-        near(dlab_mg1_srpt(1.4, law), dlab_integrate(latency_of_size, data, 0, 60, 1e-9, NULL), 1e-7);
-        assert_true(dlab_mg1_srpt(1.4, law) < dlab_mg1(1.4, law).latency);
-        assert_true(dlab_mg1_srpt(1.4, law) < dlab_mg1_ps(1.4, 0.5).latency);
+        const dlab_law distribution = { 0.5, scvs[i] };
+        near(dlab_mg1_srpt(1.4, distribution), dlab_integrate(latency_of_size, data, 0, 60, 1e-9, NULL),
+             1e-7);
+        assert_true(dlab_mg1_srpt(1.4, distribution) < dlab_mg1(1.4, distribution).latency);
+        assert_true(dlab_mg1_srpt(1.4, distribution) < dlab_mg1_ps(1.4, 0.5).latency);
     }
     near(dlab_mg1_ps_latency(0.8, 1, 2), 10, 1e-14);
     near(dlab_mg1_ps(0.8, 1).latency, dlab_mmc(0.8, 1, 1).latency, 1e-14);
@@ -418,14 +419,14 @@ static void nothing_cancels_far_from_a_balanced_load(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(laws_have_the_moments_they_promise),
+        cmocka_unit_test(distributions_have_the_moments_they_promise),
         cmocka_unit_test(pollaczek_khinchine_and_its_limits),
         cmocka_unit_test(gim1_solves_its_equation),
         cmocka_unit_test(fluid_spike),
         cmocka_unit_test(md1_wait_where_the_alternating_sum_explodes),
         cmocka_unit_test(md1_wait_integrates_to_pollaczek_khinchine),
         cmocka_unit_test(md1_states_to_the_far_tail),
-        cmocka_unit_test(md1_with_a_finite_room_is_the_token_bucket),
+        cmocka_unit_test(md1_with_a_finite_capacity_is_the_token_bucket),
         cmocka_unit_test(mdc_by_series_by_roots_and_by_iteration),
         cmocka_unit_test(batches),
         cmocka_unit_test(srpt_and_processor_sharing),

@@ -292,7 +292,7 @@ static void mser_says_when_a_series_is_too_short(void **state)
     assert_int_equal(dlab_warmup_cut(x, 300), 300);
 }
 
-static void the_kolmogorov_test_rejects_five_in_a_hundred_and_a_wrong_law(void **state)
+static void the_kolmogorov_test_rejects_five_in_a_hundred_and_a_wrong_distribution(void **state)
 {
     (void)state;
     enum { N = 40 };
@@ -326,7 +326,7 @@ int main(void)
         cmocka_unit_test(mser_cuts_the_ramp_and_little_more),
         cmocka_unit_test(mser_cuts_nothing_where_nothing_warms_up),
         cmocka_unit_test(mser_says_when_a_series_is_too_short),
-        cmocka_unit_test(the_kolmogorov_test_rejects_five_in_a_hundred_and_a_wrong_law),
+        cmocka_unit_test(the_kolmogorov_test_rejects_five_in_a_hundred_and_a_wrong_distribution),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

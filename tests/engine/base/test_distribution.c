@@ -369,7 +369,7 @@ static void checks_name_the_field_and_its_range(void **state)
 static void tails_keep_their_precision(void **state)
 {
     (void)state;
-    static const char *const laws[] = {
+    static const char *const distributions[] = {
         "constant(2)",
         "uniform(1, 5)",
         "exponential(3)",
@@ -383,8 +383,8 @@ static void tails_keep_their_precision(void **state)
         "pareto(1.5, 1, 9)",
         "bimodal(1, 7, 0.1) + 1",
     };
-    for (size_t i = 0; i < sizeof laws / sizeof laws[0]; i++) {
-        const dlab_distribution d = parsed(laws[i]);
+    for (size_t i = 0; i < sizeof distributions / sizeof distributions[0]; i++) {
+        const dlab_distribution d = parsed(distributions[i]);
         for (double x = -1; x < 20; x += 0.5)
             assert_true(fabs(dlab_distribution_tail(&d, NULL, x) - (1 - dlab_distribution_cdf(&d, NULL, x))) <
                         1e-14);

@@ -207,7 +207,7 @@ static void below_n_is_uniform(void **state)
 }
 
 /* Both methods, each also mirrored. The largest gap to the law is bounded as in Kolmogorov's test. */
-static void binomial_variates_follow_their_law(void **state)
+static void binomial_variates_follow_their_distribution(void **state)
 {
     (void)state;
     static const double ps[] = { 0.001, 0.14, 0.16, 0.5, 0.7, 0.98 };
@@ -252,24 +252,24 @@ static double normal(dlab_rng *rng) { return dlab_rng_normal(rng); }
 static double unit_cdf(double x) { return x < 0 ? 0 : x > 1 ? 1 : x; }
 static double exponential_cdf(double x) { return -expm1(-x); }
 
-static const struct law {
+static const struct distribution {
     const char *name;
     double (*draw)(dlab_rng *);
     double (*cdf)(double);
     double mean, variance, fourth; /* fourth central moment */
-} laws[] = {
+} distributions[] = {
     { "unit", unit, unit_cdf, 0.5, 1.0 / 12, 1.0 / 80 },
     { "exponential", exponential, exponential_cdf, 1, 1, 9 },
     { "normal", normal, dlab_normal_cdf, 0, 1, 3 },
 };
 
-static void variates_follow_their_laws(void **state)
+static void variates_follow_their_distributions(void **state)
 {
     (void)state;
     static double x[SAMPLES];
-    for (const struct law *l = laws; l < laws + 3; l++) {
+    for (const struct distribution *l = distributions; l < distributions + 3; l++) {
         dlab_rng rng;
-        dlab_rng_open(&rng, 5, DLAB_PURPOSE_SAMPLE, (uint64_t)(l - laws));
+        dlab_rng_open(&rng, 5, DLAB_PURPOSE_SAMPLE, (uint64_t)(l - distributions));
         double sum = 0, squares = 0;
         for (int i = 0; i < SAMPLES; i++) {
             x[i] = l->draw(&rng);
@@ -305,13 +305,14 @@ static void tails_and_wedges_hold_their_share(void **state)
             hits[2][k] += z < -cuts[1][k];
         }
     }
-    for (int law = 0; law < 3; law++)
+    for (int distribution = 0; distribution < 3; distribution++)
         for (int k = 0; k < CUTS; k++) {
-            const double cut = cuts[law > 0][k], p = law == 0 ? exp(-cut) : dlab_normal_cdf(-cut);
+            const double cut = cuts[distribution > 0][k],
+                         p = distribution == 0 ? exp(-cut) : dlab_normal_cdf(-cut);
             const double expected = N * p, sd = sqrt(N * p * (1 - p));
-            if (fabs(hits[law][k] - expected) > 4 * sd + 1)
-                fail_msg("law %d beyond %g: %g hits, expected %g +- %g", law, cut, hits[law][k], expected,
-                         sd);
+            if (fabs(hits[distribution][k] - expected) > 4 * sd + 1)
+                fail_msg("law %d beyond %g: %g hits, expected %g +- %g", distribution, cut,
+                         hits[distribution][k], expected, sd);
         }
 }
 
@@ -365,7 +366,7 @@ static void the_rare_paths_agree_with_the_inlined_ones(void **state)
     }
 }
 
-static void extreme_words_stay_inside_the_law(void **state)
+static void extreme_words_stay_inside_the_distribution(void **state)
 {
     (void)state;
     for (uint64_t layer = 0; layer < 256; layer++) {
@@ -453,13 +454,13 @@ int main(void)
         cmocka_unit_test(row_keys_child_keys_and_seeds_come_from_different_blocks),
         cmocka_unit_test(below_n_is_uniform),
         cmocka_unit_test(below_n_is_unbiased_where_the_naive_way_is_worst),
-        cmocka_unit_test(binomial_variates_follow_their_law),
-        cmocka_unit_test(variates_follow_their_laws),
+        cmocka_unit_test(binomial_variates_follow_their_distribution),
+        cmocka_unit_test(variates_follow_their_distributions),
         cmocka_unit_test(tails_and_wedges_hold_their_share),
         cmocka_unit_test(the_place_in_a_layer_does_not_depend_on_the_layer),
         cmocka_unit_test(ziggurat_layers_have_equal_areas),
         cmocka_unit_test(the_rare_paths_agree_with_the_inlined_ones),
-        cmocka_unit_test(extreme_words_stay_inside_the_law),
+        cmocka_unit_test(extreme_words_stay_inside_the_distribution),
         cmocka_unit_test(the_first_100000_variates_are_pinned),
         cmocka_unit_test(blocks_of_variates_are_single_ones),
         cmocka_unit_test(the_limit_of_a_layer_is_its_first_word_outside),

@@ -20,11 +20,11 @@ enum { SAMPLES = 50000, FIRST = 4 };
 
 /* A law, whether its sample variance may be judged by its sample fourth moment, and its first draws in ns
  * from key 1. One or more for every branch of the sampler. */
-static const struct law {
+static const struct distribution {
     const char *text;
     bool continuous, light;
     int64_t first[FIRST];
-} laws[] = {
+} distributions[] = {
     { "constant(5ms)", false, true, { 5000000, 5000000, 5000000, 5000000 } },
     { "uniform(1ms, 9ms)", true, true, { 4848079, 4318657, 6191733, 8035183 } },
     { "exponential(5ms)", true, true, { 1762812, 3260807, 6371693, 11729295 } },
@@ -67,7 +67,7 @@ static const struct law {
       true,
       { 1659328, 3517592, 2000000, 3444647 } },
 };
-enum { LAWS = sizeof laws / sizeof laws[0] };
+enum { DISTRIBUTIONS = sizeof distributions / sizeof distributions[0] };
 
 static const double samples[] = { 0.001, 0.002, 0.002, 0.005, 0.1 };
 
@@ -121,7 +121,7 @@ static int by_value(const void *a, const void *b)
 static void the_first_draws_are_pinned(void **state)
 {
     (void)state;
-    for (const struct law *l = laws; l < laws + LAWS; l++) {
+    for (const struct distribution *l = distributions; l < distributions + DISTRIBUTIONS; l++) {
         bench b;
         int64_t ns[FIRST];
         setup(&b, l->text, 0);
@@ -137,7 +137,7 @@ static void a_block_has_the_bits_of_single_draws_and_leaves_the_same_stream(void
 {
     (void)state;
     static const size_t sizes[] = { 0, 1, 15, 63, 64, 511, 512, 513, 1000 };
-    for (const struct law *l = laws; l < laws + LAWS; l++) {
+    for (const struct distribution *l = distributions; l < distributions + DISTRIBUTIONS; l++) {
         bench b;
         setup(&b, l->text, 0);
         dlab_rng single = b.rng;
@@ -158,7 +158,7 @@ static void draws_follow_the_distribution_function(void **state)
 {
     (void)state;
     static double x[SAMPLES];
-    for (const struct law *l = laws; l < laws + LAWS; l++) {
+    for (const struct distribution *l = distributions; l < distributions + DISTRIBUTIONS; l++) {
         if (!l->continuous) continue;
         bench b;
         setup(&b, l->text, 0);
@@ -174,7 +174,7 @@ static void draws_follow_the_distribution_function(void **state)
 static void draws_have_the_moments_and_stay_in_the_support(void **state)
 {
     (void)state;
-    for (const struct law *l = laws; l < laws + LAWS; l++) {
+    for (const struct distribution *l = distributions; l < distributions + DISTRIBUTIONS; l++) {
         bench b;
         setup(&b, l->text, 0);
         const double mean = dlab_distribution_mean(&b.d, &b.pool);
@@ -214,7 +214,7 @@ static double second_moment(double x, void *data)
 static void moments_are_the_integrals_of_the_distribution_function(void **state)
 {
     (void)state;
-    for (const struct law *l = laws; l < laws + LAWS; l++) {
+    for (const struct distribution *l = distributions; l < distributions + DISTRIBUTIONS; l++) {
         if (!l->continuous || !l->light) continue;
         bench b;
         setup(&b, l->text, 0);
@@ -236,7 +236,7 @@ static void quantiles_are_the_least_values_that_reach_the_probability(void **sta
 {
     (void)state;
     static const double ps[] = { 1e-12, 1e-4, 0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.99, 0.9999, 1 - 1e-9 };
-    for (const struct law *l = laws; l < laws + LAWS; l++) {
+    for (const struct distribution *l = distributions; l < distributions + DISTRIBUTIONS; l++) {
         bench b;
         setup(&b, l->text, 0);
         for (size_t i = 0; i < sizeof ps / sizeof ps[0]; i++) {
@@ -306,7 +306,7 @@ static void atoms_have_their_shares(void **state)
     }
 }
 
-static void degenerate_laws_are_constants(void **state)
+static void degenerate_distributions_are_constants(void **state)
 {
     (void)state;
     static const char *const texts[] = { "5ms",
@@ -334,7 +334,7 @@ static void degenerate_laws_are_constants(void **state)
 static void only_the_shape_counts_when_a_mean_is_given(void **state)
 {
     (void)state;
-    for (const struct law *l = laws; l < laws + LAWS; l++) {
+    for (const struct distribution *l = distributions; l < distributions + DISTRIBUTIONS; l++) {
         bench plain, scaled;
         setup(&plain, l->text, 0);
         const double own = dlab_distribution_mean(&plain.d, &plain.pool);
@@ -463,7 +463,7 @@ int main(void)
         cmocka_unit_test(quantiles_are_the_least_values_that_reach_the_probability),
         cmocka_unit_test(moments_that_are_infinite_are_infinite),
         cmocka_unit_test(atoms_have_their_shares),
-        cmocka_unit_test(degenerate_laws_are_constants),
+        cmocka_unit_test(degenerate_distributions_are_constants),
         cmocka_unit_test(only_the_shape_counts_when_a_mean_is_given),
         cmocka_unit_test(truncated_normals_reject_less_than_half_wherever_they_are_cut),
         cmocka_unit_test(nanoseconds_are_rounded_to_nearest_and_saturate),

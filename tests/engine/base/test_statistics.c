@@ -98,7 +98,7 @@ static void normal_quantiles_agree_with_the_table(void **state)
         assert_near(dlab_normal_quantile(1 - p), -dlab_normal_quantile(p), 1e-12);
 }
 
-static void laws_refuse_what_is_no_probability(void **state)
+static void distributions_refuse_what_is_no_probability(void **state)
 {
     (void)state;
     static const double bad[] = { -0.1, 1.1, NAN };
@@ -376,7 +376,7 @@ int main(void)
         cmocka_unit_test(t_quantiles_agree_with_the_table),
         cmocka_unit_test(t_quantile_and_cdf_invert_each_other_at_any_degree),
         cmocka_unit_test(normal_quantiles_agree_with_the_table),
-        cmocka_unit_test(laws_refuse_what_is_no_probability),
+        cmocka_unit_test(distributions_refuse_what_is_no_probability),
         cmocka_unit_test(intervals_agree_with_scipy),
         cmocka_unit_test(what_cannot_be_known_is_nan),
         cmocka_unit_test(a_large_offset_costs_no_digits),

@@ -236,7 +236,7 @@ static void paxos_chooses_a_value(void **state)
     assert_int_equal(x.depth_reached, 17);
 }
 
-static void broken_promises_are_found_as_well(void **state)
+static void broken_invariants_are_found_as_well(void **state)
 {
     const dlab_token_ring config = { .nodes = 3, .any_start = true, .bug = DLAB_TOKEN_RING_BUG_STAYS_WHITE };
     const dlab_machine m = dlab_token_ring_machine(&config);
@@ -303,7 +303,7 @@ int main(void)
         cmocka_unit_test(philosophers_wait_for_ever_or_are_too_polite),
         cmocka_unit_test(termination_is_detected_unless_nodes_stay_black),
         cmocka_unit_test(paxos_chooses_a_value),
-        cmocka_unit_test(broken_promises_are_found_as_well),
+        cmocka_unit_test(broken_invariants_are_found_as_well),
         cmocka_unit_test(limits_leave_the_verdict_open),
         cmocka_unit_test(memory_may_run_out_anywhere),
         cmocka_unit_test(a_question_without_sense_is_an_error),

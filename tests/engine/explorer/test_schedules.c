@@ -100,7 +100,7 @@ static bool independent(const dlab_machine *m, dlab_choice a, dlab_choice b)
 }
 
 /* With promises, and a wrong end is one of them; or without, to see all states. */
-static dlab_machine machine_of(const program *p, bool promises)
+static dlab_machine machine_of(const program *p, bool invariants)
 {
     static const char *const names[] = { "the variables are never 3, 3, 1", NULL };
     return (dlab_machine){ .name = "program",
@@ -112,8 +112,8 @@ static dlab_machine machine_of(const program *p, bool promises)
                            .actions = possible,
                            .step = step,
                            .promises = names,
-                           .check = promises ? check : NULL,
-                           .may_end = promises ? may_end : NULL,
+                           .check = invariants ? check : NULL,
+                           .may_end = invariants ? may_end : NULL,
                            .actor = actor,
                            .independent = independent };
 }

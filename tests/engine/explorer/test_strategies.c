@@ -90,7 +90,7 @@ static bool collect(const dlab_machine *m, const void *state)
 
 static dlab_machine machine_of(const threads *config)
 {
-    static const char *const promises[] = { "the constraints are not all met", NULL };
+    static const char *const invariants[] = { "the constraints are not all met", NULL };
     return (dlab_machine){ .name = "threads",
                            .config = config,
                            .size = sizeof(place),
@@ -100,7 +100,7 @@ static dlab_machine machine_of(const threads *config)
                            .actions = possible,
                            .step = step,
                            .check = check,
-                           .promises = promises,
+                           .promises = invariants,
                            .actor = actor,
                            .independent = independent,
                            .may_end = collect };

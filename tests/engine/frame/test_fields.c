@@ -26,14 +26,14 @@ typedef struct edge {
     double delay;
     int64_t width;
     int32_t colour;
-    dlab_distribution law;
+    dlab_distribution distribution;
 } edge;
 
 static const dlab_field edge_columns[] = {
     DLAB_FIELD(edge, delay, .unit = "s", .min = 0, .max = 10, .doc = "Delay."),
     DLAB_FIELD(edge, width, DLAB_OFF(-1), .min = 0, .max = 9, .doc = "Width."),
     DLAB_FIELD(edge, colour, .choices = colours, .doc = "Colour."),
-    DLAB_FIELD(edge, law, .unit = "s", .min = 0, .max = 10, .doc = "Law."),
+    DLAB_FIELD(edge, distribution, .unit = "s", .min = 0, .max = 10, .doc = "Law."),
     DLAB_END,
 };
 static const dlab_table edges_table = {
@@ -46,7 +46,7 @@ typedef struct params {
     bool eager;
     int32_t colour;
     uint32_t paints;
-    dlab_distribution law, hedge;
+    dlab_distribution distribution, hedge;
     dlab_ref edges;
     backoff client, server;
 } params;
@@ -60,7 +60,8 @@ static const dlab_field fields[] = {
     DLAB_FIELD(params, eager, .dflt = 1, .doc = "Eager."),
     DLAB_FIELD(params, colour, .choices = colours, .dflt = 1, .doc = "Colour."),
     DLAB_FIELD(params, paints, .choices = colours, .dflt = 5, .doc = "Paints."),
-    DLAB_FIELD(params, law, .unit = "s", .text = "exponential(10ms)", .min = 1e-6, .max = 10, .doc = "Law."),
+    DLAB_FIELD(params, distribution, .unit = "s", .text = "exponential(10ms)", .min = 1e-6, .max = 10,
+               .doc = "Law."),
     DLAB_FIELD(params, hedge, .unit = "s", .min = 1e-6, .max = 10, .optional = true, .doc = "Hedge."),
     DLAB_FIELD(params, edges, .table = &edges_table, .doc = "Edges."),
     DLAB_GROUP(params, client, backoff_fields, .group = "Retry"),
@@ -71,14 +72,14 @@ static const dlab_field fields[] = {
 typedef struct metrics {
     double delay_sum;
     int64_t width_sum, off_widths;
-    double law_sum;
+    double distribution_sum;
 } metrics;
 
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, delay_sum, .max = INFINITY, .doc = "Sum."),
     DLAB_FIELD(metrics, width_sum, .max = INFINITY, .doc = "Sum."),
     DLAB_FIELD(metrics, off_widths, .max = INFINITY, .doc = "Count."),
-    DLAB_FIELD(metrics, law_sum, .max = INFINITY, .doc = "Sum of means."),
+    DLAB_FIELD(metrics, distribution_sum, .max = INFINITY, .doc = "Sum of means."),
     DLAB_END,
 };
 
@@ -92,7 +93,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         out->delay_sum += e[i].delay;
         if (dlab_field_is_off(&edge_columns[1], &e[i])) out->off_widths++;
         else out->width_sum += e[i].width;
-        out->law_sum += dlab_distribution_mean(&e[i].law, ctx->pool);
+        out->distribution_sum += dlab_distribution_mean(&e[i].distribution, ctx->pool);
     }
     return ctx->err.code;
 }
@@ -188,10 +189,10 @@ static void text_reads_and_writes_every_type(void **state)
         assert_int_equal(set(f, cases[i][0], text), DLAB_OK); /* and back */
     }
     assert_int_equal(set(f, "law", "lognormal(median=5ms, sigma=1)"), DLAB_OK);
-    assert_int_equal(f->p.law.kind, DLAB_DIST_LOGNORMAL);
+    assert_int_equal(f->p.distribution.kind, DLAB_DIST_LOGNORMAL);
     assert_int_equal(set(f, "law", "3ms"), DLAB_OK);
-    assert_int_equal(f->p.law.kind, DLAB_DIST_CONSTANT);
-    assert_true(f->p.law.p[0] == 0.003);
+    assert_int_equal(f->p.distribution.kind, DLAB_DIST_CONSTANT);
+    assert_true(f->p.distribution.p[0] == 0.003);
     close_fixture(f);
 }
 
@@ -252,9 +253,9 @@ static void blank_cells_take_the_parameter_of_the_same_name(void **state)
     (void)state;
     fixture *f = open_fixture();
     edge rows[3] = {
-        { .delay = 0.5, .width = 4, .colour = 0, .law = { .kind = DLAB_DIST_CONSTANT, .p = { 2 } } },
-        { .delay = NAN, .width = DLAB_INT_BLANK, .colour = -1, .law = off },
-        { .delay = 1, .width = 1, .colour = 2, .law = { .kind = DLAB_DIST_CONSTANT, .p = { 3 } } },
+        { .delay = 0.5, .width = 4, .colour = 0, .distribution = { .kind = DLAB_DIST_CONSTANT, .p = { 2 } } },
+        { .delay = NAN, .width = DLAB_INT_BLANK, .colour = -1, .distribution = off },
+        { .delay = 1, .width = 1, .colour = 2, .distribution = { .kind = DLAB_DIST_CONSTANT, .p = { 3 } } },
     };
     const dlab_rows table = { rows, 3, sizeof rows[0] };
     dlab_sweep like = { .pool = { &table, 1 } };
@@ -265,7 +266,7 @@ static void blank_cells_take_the_parameter_of_the_same_name(void **state)
     assert_true(m->delay_sum == 0.5 + 0.01); /* the parameter's default */
     assert_int_equal(m->width_sum, 4);       /* no such parameter: off */
     assert_int_equal(m->off_widths, 1);
-    assert_true(fabs(m->law_sum - 2.01) < 1e-12);
+    assert_true(fabs(m->distribution_sum - 2.01) < 1e-12);
     drop(&o);
     rows[0].delay = 11; /* a cell out of range names row, table and column */
     o = run_rows(&like, &toy, &f->p, 1, 1);

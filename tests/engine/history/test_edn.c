@@ -13,18 +13,19 @@
 
 enum { GENERATORS = DLAB_GENERATOR_LIST_APPEND + 1, EDN = DLAB_NOTATION_EDN, JSON = DLAB_NOTATION_JSON };
 
-typedef struct room {
+typedef struct capacity {
     dlab_memory memory;
     dlab_history history;
     dlab_buffer nemesis;
     dlab_error err;
     dlab_history_found found;
-} room;
+} capacity;
 
-static int enter(room *r, const char *text, size_t length, dlab_history_source source)
+static int enter(capacity *r, const char *text, size_t length, dlab_history_source source)
 {
     const uint64_t fail_at = r->memory.fail_at;
-    *r = (room){ .memory = { .fail_at = fail_at }, .nemesis = { .row_size = sizeof(dlab_history_event) } };
+    *r =
+        (capacity){ .memory = { .fail_at = fail_at }, .nemesis = { .row_size = sizeof(dlab_history_event) } };
     source.text = text;
     source.length = length;
     const int code = dlab_history_open(&r->history, &r->memory, &r->err);
@@ -32,7 +33,7 @@ static int enter(room *r, const char *text, size_t length, dlab_history_source s
     return dlab_history_load(&r->history, &source, &r->nemesis, &r->found, &r->err);
 }
 
-static void leave(room *r)
+static void leave(capacity *r)
 {
     dlab_history_close(&r->history);
     dlab_buffer_free(&r->nemesis, &r->memory);
@@ -41,7 +42,7 @@ static void leave(room *r)
 
 static void refused(const char *text, dlab_history_source source, const char *expected)
 {
-    room r = { .err = { 0 } };
+    capacity r = { .err = { 0 } };
     assert_int_not_equal(enter(&r, text, strlen(text), source), DLAB_OK);
     assert_string_equal(r.err.text, expected);
     leave(&r);
@@ -51,7 +52,7 @@ static void refused(const char *text, dlab_history_source source, const char *ex
 static void value_reads(const char *value, int32_t notation, const char *expected)
 {
     char text[600], seen[200];
-    room r = { .err = { 0 } };
+    capacity r = { .err = { 0 } };
     (void)snprintf(text, sizeof text,
                    notation == EDN
                        ? "{:process 0 :type :invoke :f :write :value %s}"
@@ -79,7 +80,7 @@ static void a_vector_and_lines_are_the_same(void **state)
     };
     (void)state;
     for (int i = 0; i < 3; i++) {
-        room r = { .err = { 0 } };
+        capacity r = { .err = { 0 } };
         const dlab_history_source source = { .notation = i == 2 ? JSON : EDN };
         const int code = enter(&r, texts[i], strlen(texts[i]), source);
         assert_string_equal(r.err.text, "");
@@ -248,7 +249,7 @@ static void orders_of_lines_and_times(void **state)
     static const char text[] = "{:process 1 :type :invoke :f :read :time 5}\n"
                                "{:process 0 :type :invoke :f :write :value 1 :time 4}\n"
                                "{:process 1 :type :ok :f :read :value nil :time 7}\n";
-    room r = { .err = { 0 } };
+    capacity r = { .err = { 0 } };
     (void)state;
     dlab_history_source source = { .notation = EDN, .order = DLAB_TEXT_ORDER_LINES };
     assert_int_equal(enter(&r, text, strlen(text), source), DLAB_OK);
@@ -266,7 +267,7 @@ static void transactions_and_independent_keys(void **state)
 {
     static const char text[] = "{:process 0 :type :invoke :f :txn :value [7 [[:r :x nil] [:w :x :r]]]}\n"
                                "{:process 0 :type :ok :f :txn :value [7 [[:r :x 3] [:w :x :r]]]}\n";
-    room r = { .err = { 0 } };
+    capacity r = { .err = { 0 } };
     char seen[100];
     dlab_buffer out = { .row_size = 1 };
     (void)state;
@@ -310,7 +311,7 @@ static void same(const dlab_history *a, const dlab_history *b)
 static void round_trip(const dlab_history *h, int32_t notation)
 {
     dlab_buffer text = { .row_size = 1 };
-    room r = { .err = { 0 } };
+    capacity r = { .err = { 0 } };
     const dlab_history_style style = { .notation = notation, .timed = true };
     assert_int_equal(dlab_history_write(h, NULL, &style, &text, NULL), DLAB_OK);
     const int code = enter(&r, text.rows, text.count, (dlab_history_source){ .notation = notation });
@@ -323,7 +324,7 @@ static void round_trip(const dlab_history *h, int32_t notation)
 
 static void what_goes_out_comes_in(void **state)
 {
-    room none = { .err = { 0 } };
+    capacity none = { .err = { 0 } };
     (void)state;
     assert_int_equal(enter(&none, NULL, 0, (dlab_history_source){ .notation = EDN }), DLAB_OK);
     round_trip(&none.history, EDN);
@@ -349,7 +350,7 @@ static void what_goes_out_comes_in(void **state)
                                  " #t [1] \\a ##NaN ##-Inf 1/2 1.5M 99999999999999999999 "
                                  "\"\\\"\\\":a\\\"\\\"\" \"{\" -0.1 1e300 \"##NaN\""
                                  " \"\\u0001\" \"\" [] -9223372036854775808]}\n";
-    room r = { .err = { 0 } };
+    capacity r = { .err = { 0 } };
     assert_int_equal(enter(&r, values, strlen(values), (dlab_history_source){ .notation = EDN }), DLAB_OK);
     round_trip(&r.history, EDN);
     round_trip(&r.history, JSON);
@@ -365,7 +366,7 @@ static void each_allocation_fails_once(void **state)
     bool passed = false;
     (void)state;
     for (uint64_t at = 1; !passed; at++) {
-        room r = { .memory = { .fail_at = at } };
+        capacity r = { .memory = { .fail_at = at } };
         const int code = enter(&r, text, strlen(text), source);
         passed = code == DLAB_OK;
         if (!passed) assert_int_equal(r.err.code, DLAB_ENOMEM);
@@ -388,14 +389,14 @@ static void prefixes_and_changed_bytes(void **state)
     size_t good = 0;
     (void)state;
     for (size_t length = 0; length < sizeof text; length++) {
-        room r = { .err = { 0 } };
+        capacity r = { .err = { 0 } };
         good += enter(&r, text, length, source) == DLAB_OK;
         leave(&r);
     }
     assert_int_equal(good, 2); /* nothing at all, and all of it: never a half */
     for (size_t k = 0; k + 1 < sizeof text; k++)
         for (size_t b = 0; b + 1 < sizeof bytes; b++) {
-            room r = { .err = { 0 } };
+            capacity r = { .err = { 0 } };
             memcpy(copy, text, sizeof text);
             copy[k] = bytes[b];
             const int code = enter(&r, copy, sizeof text - 1, source);

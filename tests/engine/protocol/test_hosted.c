@@ -222,7 +222,7 @@ static void services_are_nodes(void **unused)
     close_host(&x);
 }
 
-static void each_life_gets_its_topology_and_faults_find_the_leader(void **unused)
+static void each_incarnation_gets_its_topology_and_faults_find_the_leader(void **unused)
 {
     host x = { .kind = ECHO };
     (void)unused;
@@ -391,7 +391,7 @@ int main(void)
         cmocka_unit_test(a_crash_between_two_writes_of_a_step_keeps_the_first),
         cmocka_unit_test(a_counter_survives_faults_and_its_mistakes_do_not),
         cmocka_unit_test(services_are_nodes),
-        cmocka_unit_test(each_life_gets_its_topology_and_faults_find_the_leader),
+        cmocka_unit_test(each_incarnation_gets_its_topology_and_faults_find_the_leader),
         cmocka_unit_test(an_invariant_ends_the_run),
         cmocka_unit_test(what_is_kept_does_not_change_a_run),
         cmocka_unit_test(memory_does_not_grow_with_time),

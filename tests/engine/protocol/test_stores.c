@@ -127,37 +127,37 @@ static void equal_contents_are_equal_states_and_old_states_stay(void **state)
 }
 
 /* Clients of the workload lin-kv take turns at a store; counts of the histories that pass each criterion. */
-static void judge_store(int store, int *linearizable, int *sequential)
+static void check_store(int store, int *linearizable, int *sequential)
 {
     *linearizable = *sequential = 0;
     for (uint64_t seed = 0; seed < 30; seed++) {
         bench b;
-        dlab_exam exam;
+        dlab_workload_run run;
         begin(&b, store, seed);
-        const dlab_exam_setup setup = { .nodes = 3, .clients = 3, .options = "{\"key_count\":2}" };
-        assert_false(
-            dlab_exam_open(&exam, dlab_node_workload_find("lin-kv", &b.err), &setup, &b.memory, &b.err));
+        const dlab_workload_run_setup setup = { .nodes = 3, .clients = 3, .options = "{\"key_count\":2}" };
+        assert_false(dlab_workload_run_open(&run, dlab_node_workload_find("lin-kv", &b.err), &setup,
+                                            &b.memory, &b.err));
         for (int64_t now = 0; now < 160; now += 2) {
             const int32_t client = (int32_t)dlab_rng_below(&b.rng, 3);
             const char *body;
             size_t length;
-            assert_false(dlab_exam_request(&exam, DLAB_EXAM_MAIN, client, &b.rng, &body, &length));
+            assert_false(dlab_workload_run_request(&run, DLAB_WORKLOAD_MAIN, client, &b.rng, &body, &length));
             assert_false(serve(&b, (uint32_t)client, body));
-            assert_false(dlab_exam_invoke(&exam, DLAB_EXAM_MAIN, client, now, body, length));
-            assert_false(
-                dlab_exam_reply(&exam, client, now + 1, b.stores.reply.rows, b.stores.reply.count, NULL));
+            assert_false(dlab_workload_run_invoke(&run, DLAB_WORKLOAD_MAIN, client, now, body, length));
+            assert_false(dlab_workload_run_reply(&run, client, now + 1, b.stores.reply.rows,
+                                                 b.stores.reply.count, NULL));
         }
-        dlab_exam_verdict verdict;
+        dlab_workload_run_verdict verdict;
         dlab_check_result found;
         const dlab_check_options options = { .specification = DLAB_SPECIFICATION_CAS_REGISTER,
                                              .criterion = DLAB_CRITERION_SEQUENTIAL,
                                              .fail_semantics = DLAB_FAIL_MISMATCH };
-        assert_false(dlab_exam_judge(&exam, &verdict));
-        assert_false(dlab_check_history(&exam.history, &options, &b.memory, &found, &b.err));
+        assert_false(dlab_workload_run_check(&run, &verdict));
+        assert_false(dlab_check_history(&run.history, &options, &b.memory, &found, &b.err));
         *linearizable += verdict.valid;
         *sequential += found.verdict == DLAB_VERDICT_YES;
         dlab_check_result_free(&found);
-        dlab_exam_close(&exam);
+        dlab_workload_run_close(&run);
         end(&b);
     }
 }
@@ -166,11 +166,11 @@ static void each_store_is_as_strong_as_its_name_and_no_stronger(void **state)
 {
     (void)state;
     int linearizable, sequential;
-    judge_store(DLAB_STORE_LIN_KV, &linearizable, &sequential);
+    check_store(DLAB_STORE_LIN_KV, &linearizable, &sequential);
     assert_true(linearizable == 30 && sequential == 30);
-    judge_store(DLAB_STORE_SEQ_KV, &linearizable, &sequential);
+    check_store(DLAB_STORE_SEQ_KV, &linearizable, &sequential);
     assert_true(linearizable < 5 && sequential == 30);
-    judge_store(DLAB_STORE_LWW_KV, &linearizable, &sequential);
+    check_store(DLAB_STORE_LWW_KV, &linearizable, &sequential);
     assert_true(linearizable == 0 && sequential < 5);
 }
 

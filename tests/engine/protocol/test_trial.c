@@ -167,13 +167,13 @@ static void a_quiet_trial_measures_what_is_known(void **state)
 }
 
 /* A write that was acknowledged is gone after a crash: reads say so, and the checker. */
-static void a_server_that_forgets_breaks_its_promise(void **state)
+static void a_server_that_forgets_breaks_its_invariant(void **state)
 {
     (void)state;
     for (int forgets = 0; forgets < 2; forgets++) {
         scene *s = set_scene(2);
         s->desk.forgets = forgets != 0;
-        s->params.rates = (dlab_fault_rates){ .crash_rate = 2, .restart = law("20ms") };
+        s->params.rates = (dlab_fault_rates){ .crash_rate = 2, .restart = distribution_from("20ms") };
         play(s);
         assert_int_equal(s->metrics.linearizable, forgets ? DLAB_VERDICT_NO : DLAB_VERDICT_YES);
         assert_int_equal(s->violations.violations, forgets);
@@ -189,7 +189,7 @@ static void a_no_of_the_checker_is_a_result_where_nothing_is_promised(void **sta
     scene *s = set_scene(2);
     (void)state;
     s->desk.forgets = true;
-    s->params.rates = (dlab_fault_rates){ .crash_rate = 2, .restart = law("20ms") };
+    s->params.rates = (dlab_fault_rates){ .crash_rate = 2, .restart = distribution_from("20ms") };
     s->trial.linearizable = -1;
     play(s);
     assert_int_equal(s->metrics.linearizable, DLAB_VERDICT_NO);
@@ -203,7 +203,7 @@ static void a_server_that_stays_silent_is_stuck(void **state)
     scene *s = set_scene(3);
     (void)state;
     s->desk.sulks = true;
-    s->params.rates = (dlab_fault_rates){ .crash_rate = 2, .restart = law("20ms") };
+    s->params.rates = (dlab_fault_rates){ .crash_rate = 2, .restart = distribution_from("20ms") };
     play(s);
     assert_int_equal(s->metrics.linearizable, DLAB_VERDICT_YES);
     assert_int_equal(s->metrics.stuck, 1);
@@ -227,7 +227,7 @@ static void who_gives_up_goes_on_as_another_process(void **state)
     s->stage.ctx.output_memory = &s->stage.memory;
     s->stage.ctx.output_max = SIZE_MAX;
     s->stage.ctx.wanted = 2;
-    s->params.rates = (dlab_fault_rates){ .crash_rate = 1, .restart = law("200ms") };
+    s->params.rates = (dlab_fault_rates){ .crash_rate = 1, .restart = distribution_from("200ms") };
     s->params.heal_time = 0; /* which the history has, and the metrics have not */
     play(s);
     const dlab_client_event *rows = (const void *)tables[1].rows;
@@ -291,7 +291,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_quiet_trial_measures_what_is_known),
-        cmocka_unit_test(a_server_that_forgets_breaks_its_promise),
+        cmocka_unit_test(a_server_that_forgets_breaks_its_invariant),
         cmocka_unit_test(a_no_of_the_checker_is_a_result_where_nothing_is_promised),
         cmocka_unit_test(a_server_that_stays_silent_is_stuck),
         cmocka_unit_test(who_gives_up_goes_on_as_another_process),

@@ -45,9 +45,9 @@ static void malformed_replies_get_one_sentence(void **state)
         lab l;
         char sentence[300];
         assert_int_equal(lab_open(&l, cases[k][0], 2, 2, NULL), DLAB_OK);
-        lab_ask(&l, DLAB_EXAM_MAIN, 1, "{\"type\":\"read\"}");
+        lab_ask(&l, DLAB_WORKLOAD_MAIN, 1, "{\"type\":\"read\"}");
         assert_int_equal(lab_answer(&l, 1, cases[k][1]), DLAB_HISTORY_INFO);
-        lab_judge(&l);
+        lab_check(&l);
         snprintf(sentence, sizeof sentence, "n1 answered {\"type\":\"read\"} with %s, but %s.", cases[k][1],
                  cases[k][2]);
         assert_string_equal(l.verdict.why, sentence);
@@ -62,27 +62,27 @@ static void one_node_that_lags_loses_a_message(void **state)
     (void)state;
     lab l;
     assert_int_equal(lab_open(&l, "broadcast", 2, 2, NULL), DLAB_OK);
-    lab_ask(&l, DLAB_EXAM_SETUP, 0, lab_next(&l, DLAB_EXAM_SETUP, 0, NULL));
+    lab_ask(&l, DLAB_WORKLOAD_SETUP, 0, lab_next(&l, DLAB_WORKLOAD_SETUP, 0, NULL));
     lab_answer(&l, 0, NULL);
-    lab_ask(&l, DLAB_EXAM_SETUP, 0, lab_next(&l, DLAB_EXAM_SETUP, 0, NULL));
+    lab_ask(&l, DLAB_WORKLOAD_SETUP, 0, lab_next(&l, DLAB_WORKLOAD_SETUP, 0, NULL));
     lab_answer(&l, 0, "{\"type\":\"topology_ok\"}");
-    assert_string_equal(lab_next(&l, DLAB_EXAM_SETUP, 0, NULL), "");
-    lab_ask(&l, DLAB_EXAM_MAIN, 1, "{\"message\":0,\"type\":\"broadcast\"}");
+    assert_string_equal(lab_next(&l, DLAB_WORKLOAD_SETUP, 0, NULL), "");
+    lab_ask(&l, DLAB_WORKLOAD_MAIN, 1, "{\"message\":0,\"type\":\"broadcast\"}");
     lab_answer(&l, 1, "{\"type\":\"broadcast_ok\"}");
     for (int32_t c = 0; c < 2; c++) {
-        lab_ask(&l, DLAB_EXAM_FINAL, c, lab_next(&l, DLAB_EXAM_FINAL, c, NULL));
+        lab_ask(&l, DLAB_WORKLOAD_FINAL, c, lab_next(&l, DLAB_WORKLOAD_FINAL, c, NULL));
         lab_answer(&l, c,
                    c ? "{\"messages\":[0],\"type\":\"read_ok\"}"
                      : "{\"messages\":null,\"type\":\"read_ok\"}");
     }
-    l.exam.server_messages = 3;
-    l.exam.client_messages = 9;
-    lab_judge(&l);
+    l.workload_run.server_messages = 3;
+    l.workload_run.client_messages = 9;
+    lab_check(&l);
     assert_string_equal(
         l.verdict.why, "The message 0 was acknowledged by n1 at 0.006 s, but the final read on n0 lacks it.");
     assert_true(lab_result(&l, "count") == 3 && lab_result(&l, "msgs_per_op") == 4);
     assert_true(lab_result(&l, "server_msgs_per_op") == 1);
-    assert_int_equal(dlab_history_count(&l.exam.history), 3);
+    assert_int_equal(dlab_history_count(&l.workload_run.history), 3);
     lab_close(&l);
 }
 
@@ -111,7 +111,7 @@ static void topologies_have_their_shapes(void **state)
         snprintf(wanted, sizeof wanted, "{'topology':{%s},'type':'topology'}", cases[k][1]);
         for (char *c = wanted; *c; c++) *c = *c == '\'' ? '"' : *c;
         assert_int_equal(lab_open(&l, "broadcast", 5, 5, cases[k][0]), DLAB_OK);
-        assert_string_equal(lab_next(&l, DLAB_EXAM_SETUP, 4, NULL), wanted);
+        assert_string_equal(lab_next(&l, DLAB_WORKLOAD_SETUP, 4, NULL), wanted);
         lab_close(&l);
     }
     assert_int_equal(lab_open(&l, "broadcast", 5, 5, "{\"topology\":\"star\"}"), DLAB_ENAME);
@@ -141,13 +141,13 @@ static void own_requests_are_sent_and_compared(void **state)
         const char *const bodies[] = { "{\"type\":\"a\"}", "{\"type\":\"b\"}", "{\"k\":1,\"type\":\"c\"}",
                                        "{\"type\":\"d\"}" };
         for (int32_t n = 0; n < 4; n++) {
-            const int32_t phase = n < 3 ? DLAB_EXAM_MAIN : DLAB_EXAM_FINAL, client = n == 1 || n == 2;
+            const int32_t phase = n < 3 ? DLAB_WORKLOAD_MAIN : DLAB_WORKLOAD_FINAL, client = n == 1 || n == 2;
             assert_string_equal(lab_next(&l, phase, client, NULL), bodies[n]);
             lab_ask(&l, phase, client, bodies[n]);
             lab_answer(&l, client, cases[k][0]);
         }
-        assert_string_equal(lab_next(&l, DLAB_EXAM_MAIN, 1, NULL), "");
-        lab_judge(&l);
+        assert_string_equal(lab_next(&l, DLAB_WORKLOAD_MAIN, 1, NULL), "");
+        lab_check(&l);
         assert_string_equal(l.verdict.why, cases[k][1]);
         assert_true(l.verdict.valid == (k != 1) && l.verdict.unknown == (k == 2));
         lab_close(&l);
@@ -208,27 +208,28 @@ static int examine(const dlab_node_workload *workload, uint64_t seed, uint64_t f
     lab l = { .memory = { .fail_at = fail_at } };
     dlab_rng rng;
     dlab_rng_seed(&rng, 3, 4, seed);
-    const dlab_exam_setup setup = { .nodes = 2,
-                                    .clients = 2,
-                                    .options = listed(workload->options, "requests") ? own : NULL };
-    int code = dlab_exam_open(&l.exam, workload, &setup, &l.memory, &l.err);
+    const dlab_workload_run_setup setup = { .nodes = 2,
+                                            .clients = 2,
+                                            .options = listed(workload->options, "requests") ? own : NULL };
+    int code = dlab_workload_run_open(&l.workload_run, workload, &setup, &l.memory, &l.err);
     for (int32_t k = 0; k < 14 && code == DLAB_OK; k++) {
-        const int32_t phase = k < 2 ? DLAB_EXAM_SETUP : k < 12 ? DLAB_EXAM_MAIN : DLAB_EXAM_FINAL;
+        const int32_t phase = k < 2 ? DLAB_WORKLOAD_SETUP : k < 12 ? DLAB_WORKLOAD_MAIN : DLAB_WORKLOAD_FINAL;
         const char *body;
         size_t length;
         char reply[400];
-        code = dlab_exam_request(&l.exam, phase, k % 2, &rng, &body, &length);
+        code = dlab_workload_run_request(&l.workload_run, phase, k % 2, &rng, &body, &length);
         if (code != DLAB_OK || length == 0) continue;
         const size_t reply_length = invent(body, &rng, reply, sizeof reply);
-        code = dlab_exam_invoke(&l.exam, phase, k % 2, 2 * k, body, length);
-        if (code == DLAB_OK) code = dlab_exam_reply(&l.exam, k % 2, 2 * k + 1, reply, reply_length, NULL);
+        code = dlab_workload_run_invoke(&l.workload_run, phase, k % 2, 2 * k, body, length);
+        if (code == DLAB_OK)
+            code = dlab_workload_run_reply(&l.workload_run, k % 2, 2 * k + 1, reply, reply_length, NULL);
     }
-    if (code == DLAB_OK) code = dlab_exam_judge(&l.exam, &l.verdict);
+    if (code == DLAB_OK) code = dlab_workload_run_check(&l.workload_run, &l.verdict);
     if (code == DLAB_OK && !l.verdict.valid)
         assert_true(strcmp(l.verdict.invariant, "well_formed") == 0 ||
                     listed(workload->invariants, l.verdict.invariant));
     for (int k = 0; code == DLAB_OK && k < l.verdict.count; k++)
-        assert_true(listed(dlab_exam_results, l.verdict.results[k].name) ||
+        assert_true(listed(dlab_workload_run_results, l.verdict.results[k].name) ||
                     listed(workload->results, l.verdict.results[k].name));
     if (code != (fail_at > 0 && fail_at <= l.memory.allocations ? DLAB_ENOMEM : DLAB_OK))
         fail_msg("%s, seed %d, refusal %d: code %d, %s", workload->name, (int)seed, (int)fail_at, code,

@@ -14,14 +14,15 @@ enum { MS = 1000000, LEASE = 200 * MS };
 
 static dlab_memory memory;
 static dlab_error err;
-static dlab_exam exam;
-static dlab_exam_verdict verdict;
+static dlab_workload_run run;
+static dlab_workload_run_verdict verdict;
 static int64_t now;
 
 static void begin(const char *name, int32_t nodes, const char *options)
 {
-    const dlab_exam_setup setup = { .nodes = nodes, .clients = nodes, .options = options };
-    assert_int_equal(dlab_exam_open(&exam, dlab_node_workload_find(name, &err), &setup, &memory, &err), 0);
+    const dlab_workload_run_setup setup = { .nodes = nodes, .clients = nodes, .options = options };
+    assert_int_equal(dlab_workload_run_open(&run, dlab_node_workload_find(name, &err), &setup, &memory, &err),
+                     0);
     now = 0;
 }
 
@@ -37,13 +38,14 @@ static const char *json(const char *text)
 
 static void ask(int32_t phase, int32_t client, const char *body)
 {
-    assert_int_equal(dlab_exam_invoke(&exam, phase, client, now, json(body), strlen(body)), DLAB_OK);
+    assert_int_equal(dlab_workload_run_invoke(&run, phase, client, now, json(body), strlen(body)), DLAB_OK);
 }
 
 static void answer(int32_t client, const char *body)
 {
     const size_t length = body != NULL ? strlen(body) : 0;
-    assert_int_equal(dlab_exam_reply(&exam, client, now, body != NULL ? json(body) : NULL, length, NULL), 0);
+    assert_int_equal(
+        dlab_workload_run_reply(&run, client, now, body != NULL ? json(body) : NULL, length, NULL), 0);
 }
 
 static void exchange(int32_t phase, int32_t client, const char *request, const char *reply)
@@ -55,8 +57,8 @@ static void exchange(int32_t phase, int32_t client, const char *request, const c
 /* "valid", "unknown" or the invariant. */
 static const char *judged(void)
 {
-    assert_int_equal(dlab_exam_judge(&exam, &verdict), DLAB_OK);
-    dlab_exam_close(&exam);
+    assert_int_equal(dlab_workload_run_check(&run, &verdict), DLAB_OK);
+    dlab_workload_run_close(&run);
     return !verdict.valid ? verdict.invariant : verdict.unknown ? "unknown" : "valid";
 }
 
@@ -70,11 +72,11 @@ static int result(const char *name)
 static const char *second_grant(bool released, int64_t at, const char *reply)
 {
     begin("lock", 2, NULL);
-    exchange(DLAB_EXAM_MAIN, 0, "{'key':0,'lease':0.2,'owner':1,'type':'acquire'}",
+    exchange(DLAB_WORKLOAD_MAIN, 0, "{'key':0,'lease':0.2,'owner':1,'type':'acquire'}",
              "{'token':5,'type':'acquire_ok'}");
-    if (released) ask(DLAB_EXAM_MAIN, 0, "{'key':0,'owner':1,'type':'release'}");
+    if (released) ask(DLAB_WORKLOAD_MAIN, 0, "{'key':0,'owner':1,'type':'release'}");
     now = at;
-    exchange(DLAB_EXAM_MAIN, 1, "{'key':0,'lease':0.2,'owner':2,'type':'acquire'}", reply);
+    exchange(DLAB_WORKLOAD_MAIN, 1, "{'key':0,'lease':0.2,'owner':2,'type':'acquire'}", reply);
     return judged();
 }
 
@@ -95,14 +97,15 @@ static void a_lock_is_held_until_its_release_or_the_end_of_its_lease(void **stat
 static const char *final_acquires(int64_t at, const char *reply)
 {
     begin("lock", 1, "{\"keys\":1}");
-    exchange(DLAB_EXAM_MAIN, 0, "{'key':0,'lease':0.2,'owner':0,'type':'acquire'}",
+    exchange(DLAB_WORKLOAD_MAIN, 0, "{'key':0,'lease':0.2,'owner':0,'type':'acquire'}",
              "{'token':5,'type':'acquire_ok'}");
     for (now = at;;) {
         const char *body;
         size_t length;
-        assert_int_equal(dlab_exam_request(&exam, DLAB_EXAM_FINAL, 0, NULL, &body, &length), DLAB_OK);
+        assert_int_equal(dlab_workload_run_request(&run, DLAB_WORKLOAD_FINAL, 0, NULL, &body, &length),
+                         DLAB_OK);
         if (length == 0) return judged();
-        exchange(DLAB_EXAM_FINAL, 0, body, reply);
+        exchange(DLAB_WORKLOAD_FINAL, 0, body, reply);
     }
 }
 
@@ -115,10 +118,10 @@ static void a_lock_must_be_free_in_the_end(void **state)
     assert_string_equal(final_acquires(2 * LEASE, NULL), "unknown");
 }
 
-static bool holds(const dlab_exam_call *a, const dlab_exam_call *at_reply_of)
+static bool holds(const dlab_workload_run_call *a, const dlab_workload_run_call *at_reply_of)
 {
     if (a->returned > at_reply_of->returned || at_reply_of->ret >= a->call + LEASE) return false;
-    for (const dlab_exam_call *r = a; r < dlab_exam_calls(&exam) + exam.calls.count; r++)
+    for (const dlab_workload_run_call *r = a; r < dlab_workload_run_calls(&run) + run.calls.count; r++)
         if (r->f == DLAB_F_RELEASE && r->argument.number == a->argument.number &&
             r->called < at_reply_of->returned)
             return false;
@@ -127,10 +130,11 @@ static bool holds(const dlab_exam_call *a, const dlab_exam_call *at_reply_of)
 
 static void compare_all_pairs(int *overlaps, int *inversions)
 {
-    const dlab_exam_call *const first = dlab_exam_calls(&exam), *const end = first + exam.calls.count;
-    for (const dlab_exam_call *b = first; b < end; b++) {
+    const dlab_workload_run_call *const first = dlab_workload_run_calls(&run), *const end =
+                                                                                   first + run.calls.count;
+    for (const dlab_workload_run_call *b = first; b < end; b++) {
         bool overlap = false, inversion = false;
-        for (const dlab_exam_call *a = first; a < end; a++) {
+        for (const dlab_workload_run_call *a = first; a < end; a++) {
             if (a == b || a->f != DLAB_F_ACQUIRE || b->f != DLAB_F_ACQUIRE ||
                 a->key.number != b->key.number || a->outcome != DLAB_HISTORY_OK ||
                 b->outcome != DLAB_HISTORY_OK)
@@ -145,7 +149,7 @@ static void compare_all_pairs(int *overlaps, int *inversions)
     }
 }
 
-static void the_judge_of_locks_agrees_with_all_pairs(void **state)
+static void the_check_of_locks_agrees_with_all_pairs(void **state)
 {
     (void)state;
     int clean = 0, broken = 0;
@@ -159,9 +163,10 @@ static void the_judge_of_locks_agrees_with_all_pairs(void **state)
             const char *body;
             size_t length;
             if (waits[c] == 0) {
-                assert_int_equal(dlab_exam_request(&exam, DLAB_EXAM_MAIN, c, &rng, &body, &length), DLAB_OK);
+                assert_int_equal(dlab_workload_run_request(&run, DLAB_WORKLOAD_MAIN, c, &rng, &body, &length),
+                                 DLAB_OK);
                 waits[c] = strstr(body, "acquire") != NULL ? 'a' : 'r';
-                ask(DLAB_EXAM_MAIN, c, body);
+                ask(DLAB_WORKLOAD_MAIN, c, body);
                 continue;
             }
             snprintf(reply, sizeof reply, "{'token':%d,'type':'%s_ok'}", step + (int)dlab_rng_below(&rng, 8),
@@ -187,17 +192,17 @@ static const char *commit_story(const char *vote, const char *committed, const c
     char text[200];
     begin("atomic-commit", 2, NULL);
     snprintf(text, sizeof text, "{'txn':0,'type':'commit','votes':{'n0':true,'n1':%s}}", vote);
-    exchange(DLAB_EXAM_MAIN, 0, text, "{'state':'committed','type':'commit_ok'}");
-    exchange(DLAB_EXAM_MAIN, 1, "{'txn':0,'type':'status'}", "{'state':'prepared','type':'status_ok'}");
-    exchange(DLAB_EXAM_FINAL, 0, "{'type':'read'}",
+    exchange(DLAB_WORKLOAD_MAIN, 0, text, "{'state':'committed','type':'commit_ok'}");
+    exchange(DLAB_WORKLOAD_MAIN, 1, "{'txn':0,'type':'status'}", "{'state':'prepared','type':'status_ok'}");
+    exchange(DLAB_WORKLOAD_FINAL, 0, "{'type':'read'}",
              "{'aborted':[],'committed':[0],'prepared':[],'type':'read_ok'}");
     snprintf(text, sizeof text, "{'aborted':[%s],'committed':[%s],'prepared':[%s],'type':'read_ok'}", aborted,
              committed, prepared);
-    exchange(DLAB_EXAM_FINAL, 1, "{'type':'read'}", text);
+    exchange(DLAB_WORKLOAD_FINAL, 1, "{'type':'read'}", text);
     return judged();
 }
 
-static void each_promise_of_atomic_commit_is_checked(void **state)
+static void each_invariant_of_atomic_commit_is_checked(void **state)
 {
     (void)state;
     assert_string_equal(commit_story("true", "0", "", ""), "valid");
@@ -210,9 +215,9 @@ static void each_promise_of_atomic_commit_is_checked(void **state)
     assert_string_equal(commit_story("true", "'0'", "", ""), "well_formed");
 
     begin("atomic-commit", 1, NULL); /* aborting everything proves nothing */
-    exchange(DLAB_EXAM_MAIN, 0, "{'txn':0,'type':'commit','votes':{'n0':true}}",
+    exchange(DLAB_WORKLOAD_MAIN, 0, "{'txn':0,'type':'commit','votes':{'n0':true}}",
              "{'state':'aborted','type':'commit_ok'}");
-    exchange(DLAB_EXAM_FINAL, 0, "{'type':'read'}",
+    exchange(DLAB_WORKLOAD_FINAL, 0, "{'type':'read'}",
              "{'aborted':[0],'committed':[],'prepared':[],'type':'read_ok'}");
     assert_string_equal(judged(), "unknown");
 }
@@ -224,7 +229,7 @@ static void votes_are_canonical_for_any_number_of_nodes(void **state)
         begin("atomic-commit", nodes, NULL);
         const char *body;
         size_t length;
-        assert_int_equal(dlab_exam_example(&exam, DLAB_EXAM_MAIN, 0, 1, &body, &length), DLAB_OK);
+        assert_int_equal(dlab_workload_run_example(&run, DLAB_WORKLOAD_MAIN, 0, 1, &body, &length), DLAB_OK);
         dlab_reader reader = { 0 };
         dlab_json parsed;
         dlab_json_out out = dlab_json_writer(&memory, &err);
@@ -234,7 +239,7 @@ static void votes_are_canonical_for_any_number_of_nodes(void **state)
         assert_string_equal(out.text.rows, body);
         dlab_json_release(&out);
         dlab_reader_close(&reader);
-        dlab_exam_close(&exam);
+        dlab_workload_run_close(&run);
     }
 }
 
@@ -243,8 +248,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lock_is_held_until_its_release_or_the_end_of_its_lease),
         cmocka_unit_test(a_lock_must_be_free_in_the_end),
-        cmocka_unit_test(the_judge_of_locks_agrees_with_all_pairs),
-        cmocka_unit_test(each_promise_of_atomic_commit_is_checked),
+        cmocka_unit_test(the_check_of_locks_agrees_with_all_pairs),
+        cmocka_unit_test(each_invariant_of_atomic_commit_is_checked),
         cmocka_unit_test(votes_are_canonical_for_any_number_of_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

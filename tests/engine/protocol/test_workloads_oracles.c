@@ -45,7 +45,7 @@ static op *begin(story *s, int client, bool final)
     op *const o = &s->ops[s->count++];
     *o = (op){ .read = final || below(s, 2), .final = final, .outcome = SILENT, .end = 1000 };
     s->ask(s, o, body);
-    lab_ask(&s->lab, final ? DLAB_EXAM_FINAL : DLAB_EXAM_MAIN, client, body);
+    lab_ask(&s->lab, final ? DLAB_WORKLOAD_FINAL : DLAB_WORKLOAD_MAIN, client, body);
     o->start = (int)s->lab.tick;
     return o;
 }
@@ -65,7 +65,7 @@ static void tell(story *s, const char *workload, int round, bool finals)
         if (open[c] != NULL) finish(s, c, open[c]);
     for (int c = 0; finals && c < CLIENTS; c++) open[c] = begin(s, c, true);
     for (int c = 0; finals && c < CLIENTS; c++) finish(s, c, open[c]);
-    lab_judge(&s->lab);
+    lab_check(&s->lab);
 }
 
 #define EACH(o, s) for (const op *o = (s)->ops; o < (s)->ops + (s)->count; o++)
@@ -114,7 +114,7 @@ static bool could_see(const op *r, const op *add)
     return r->read && r->outcome == OK && r->end > add->start;
 }
 
-static void judge_element(const story *s, const op *add, tally *t)
+static void check_element(const story *s, const op *add, tally *t)
 {
     int known = add->outcome == OK ? add->end : 1000, last_with = 0, last_without = 0;
     bool twice = false, lost = false, stable = false;
@@ -149,7 +149,7 @@ static void sets_agree_with_brute_force(void **state)
         int listed = 0, finals = 0;
         EACH(o, &s)
         {
-            if (!o->read) judge_element(&s, o, &t);
+            if (!o->read) check_element(&s, o, &t);
             for (int v = 0; v < VALUES && o->read; v++) listed += o->times[v];
             finals += o->final && o->outcome == OK;
         }
@@ -188,7 +188,7 @@ static void answer_counter(story *s, op *o, char *body)
 }
 
 /* Tries every subset of the adds: is the read a final sum, and is it between two sums of earlier adds? */
-static void judge_read(const story *s, const op *read, int *errors, int *impossible)
+static void check_read(const story *s, const op *read, int *errors, int *impossible)
 {
     const op *adds[OPS];
     int count = 0;
@@ -217,7 +217,7 @@ static void counters_agree_with_brute_force(void **state)
         story s = { .ask = ask_counter, .answer = answer_counter };
         tell(&s, "pn-counter", round, round % 8 != 0);
         int errors = 0, impossible = 0;
-        EACH(o, &s) if (o->read && o->outcome == OK) judge_read(&s, o, &errors, &impossible);
+        EACH(o, &s) if (o->read && o->outcome == OK) check_read(&s, o, &errors, &impossible);
         assert_true(lab_result(&s.lab, "error_count") == errors);
         assert_true(lab_result(&s.lab, "impossible_count") == impossible);
         assert_int_equal(s.lab.verdict.violations, errors + impossible);
@@ -300,10 +300,10 @@ static void an_echo_is_valid_for_equal_values_only(void **state)
             char body[100];
             assert_int_equal(lab_open(&l, "echo", 1, 1, NULL), DLAB_OK);
             snprintf(body, sizeof body, "{\"type\":\"echo\",\"echo\":%s}", spellings[a]);
-            lab_ask(&l, DLAB_EXAM_MAIN, 0, body);
+            lab_ask(&l, DLAB_WORKLOAD_MAIN, 0, body);
             snprintf(body, sizeof body, "{\"type\":\"echo_ok\",\"echo\":%s}", spellings[b]);
             lab_answer(&l, 0, body);
-            lab_judge(&l);
+            lab_check(&l);
             assert_int_equal(l.verdict.valid, a / 2 == b / 2);
             lab_close(&l);
         }

@@ -14,21 +14,22 @@
 typedef struct trial {
     dlab_memory memory;
     dlab_error err;
-    dlab_exam exam;
-    dlab_exam_verdict verdict;
+    dlab_workload_run workload_run;
+    dlab_workload_run_verdict verdict;
     int64_t now;
 } trial;
 
 static int begin(trial *t, const char *workload, const char *options, uint64_t fail_at)
 {
     *t = (trial){ .memory.fail_at = fail_at };
-    const dlab_exam_setup setup = { .nodes = 2, .clients = 3, .options = options };
-    return dlab_exam_open(&t->exam, dlab_node_workload_find(workload, &t->err), &setup, &t->memory, &t->err);
+    const dlab_workload_run_setup setup = { .nodes = 2, .clients = 3, .options = options };
+    return dlab_workload_run_open(&t->workload_run, dlab_node_workload_find(workload, &t->err), &setup,
+                                  &t->memory, &t->err);
 }
 
 static void end(trial *t)
 {
-    dlab_exam_close(&t->exam);
+    dlab_workload_run_close(&t->workload_run);
     assert_int_equal(t->memory.used, 0);
 }
 
@@ -41,13 +42,16 @@ static int play(trial *t, const char *script)
         char body[300];
         const size_t length = (size_t)(stop - script) - 2;
         for (size_t k = 0; k < length; k++) body[k] = script[k + 2] == '\'' ? '"' : script[k + 2];
-        const int32_t client = script[0] - '0', phase = script[1] == '!' ? DLAB_EXAM_FINAL : DLAB_EXAM_MAIN;
+        const int32_t client = script[0] - '0',
+                      phase = script[1] == '!' ? DLAB_WORKLOAD_FINAL : DLAB_WORKLOAD_MAIN;
         t->now += 1000000;
         if (script[1] == '>' || script[1] == '!')
-            code = dlab_exam_invoke(&t->exam, phase, client, t->now, body, length);
-        else code = dlab_exam_reply(&t->exam, client, t->now, script[1] == '?' ? NULL : body, length, NULL);
+            code = dlab_workload_run_invoke(&t->workload_run, phase, client, t->now, body, length);
+        else
+            code = dlab_workload_run_reply(&t->workload_run, client, t->now, script[1] == '?' ? NULL : body,
+                                           length, NULL);
     }
-    return code != DLAB_OK ? code : dlab_exam_judge(&t->exam, &t->verdict);
+    return code != DLAB_OK ? code : dlab_workload_run_check(&t->workload_run, &t->verdict);
 }
 
 typedef struct story {
@@ -62,7 +66,7 @@ static void tell(const char *workload, const char *options, const story *stories
         trial t;
         assert_false(begin(&t, workload, options, 0));
         if (play(&t, s->script) != DLAB_OK) fail_msg("%s", t.err.text);
-        const dlab_exam_verdict *const v = &t.verdict;
+        const dlab_workload_run_verdict *const v = &t.verdict;
         char found[200];
         int used = sprintf(found, "%s", !v->valid ? v->invariant : v->unknown ? "unknown" : "valid");
         for (int k = 0; k < v->count; k++)
@@ -242,12 +246,12 @@ static void consume(uint64_t seed, uint64_t noise, int turns)
     dlab_json_out out = dlab_json_writer(&t.memory, &t.err);
     dlab_rng_seed(&rng, seed, 0, 0);
     for (int32_t turn = 0, idle = 0; idle < 3; turn++) {
-        const int32_t phase = turn < turns ? DLAB_EXAM_MAIN : DLAB_EXAM_FINAL;
+        const int32_t phase = turn < turns ? DLAB_WORKLOAD_MAIN : DLAB_WORKLOAD_FINAL;
         const char *text;
         size_t length;
         dlab_json body;
         assert_true(turn < 10 * turns);
-        assert_false(dlab_exam_request(&t.exam, phase, turn % 3, &rng, &text, &length));
+        assert_false(dlab_workload_run_request(&t.workload_run, phase, turn % 3, &rng, &text, &length));
         idle = length == 0 ? idle + 1 : 0;
         if (length == 0) continue;
         assert_false(dlab_json_parse(&reader, text, length, &t.memory, &body, &t.err));
@@ -259,10 +263,11 @@ static void consume(uint64_t seed, uint64_t noise, int turns)
         if (noise > 0 && dlab_rng_below(&rng, noise) == 0)
             out.text.rows[dlab_rng_below(&rng, out.text.count)] =
                 "0123456789-[],:\""[dlab_rng_below(&rng, 16)];
-        assert_false(dlab_exam_invoke(&t.exam, phase, turn % 3, turn, text, length));
-        assert_false(dlab_exam_reply(&t.exam, turn % 3, turn, out.text.rows, out.text.count, NULL));
+        assert_false(dlab_workload_run_invoke(&t.workload_run, phase, turn % 3, turn, text, length));
+        assert_false(
+            dlab_workload_run_reply(&t.workload_run, turn % 3, turn, out.text.rows, out.text.count, NULL));
     }
-    assert_false(dlab_exam_judge(&t.exam, &t.verdict));
+    assert_false(dlab_workload_run_check(&t.workload_run, &t.verdict));
     if (noise == 0) assert_string_equal(t.verdict.why, "");
     assert_int_equal(t.verdict.valid, noise == 0);
     dlab_json_release(&out);

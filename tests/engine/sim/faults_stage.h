@@ -57,7 +57,7 @@ typedef struct stage {
     dlab_world world;
 } stage;
 
-static inline dlab_distribution law(const char *text)
+static inline dlab_distribution distribution_from(const char *text)
 {
     dlab_distribution d;
     assert_int_equal(dlab_distribution_parse(text, "s", NULL, NULL, &d, NULL), DLAB_OK);
@@ -76,11 +76,11 @@ static inline dlab_fault_row *add(stage *s, int32_t kind, double time, const cha
                              .duration = { .kind = -1 },
                              .amount = NAN,
                              .message = DLAB_INT_BLANK };
-    if (lasts != NULL) row->duration = law(lasts);
+    if (lasts != NULL) row->duration = distribution_from(lasts);
     return row;
 }
 
-static inline dlab_fault_row *strike(stage *s, int32_t kind, double time, const char *lasts, int64_t node,
+static inline dlab_fault_row *inject(stage *s, int32_t kind, double time, const char *lasts, int64_t node,
                                      double amount)
 {
     dlab_fault_row *row = add(s, kind, time, lasts);
@@ -102,9 +102,9 @@ static inline stage *new_stage(void)
                            .step = step,
                            .leader = leader };
     s->network = (dlab_network){
-        .delay = law("1ms"), .checksum = true, .bandwidth = INFINITY, .link_queue = INFINITY
+        .delay = distribution_from("1ms"), .checksum = true, .bandwidth = INFINITY, .link_queue = INFINITY
     };
-    s->disks = (dlab_disks){ .fsync = law("1ms"), .disk_capacity = INFINITY, .sector = 4096 };
+    s->disks = (dlab_disks){ .fsync = distribution_from("1ms"), .disk_capacity = INFINITY, .sector = 4096 };
     s->setup =
         (dlab_world_setup){ .core = &s->core, .network = &s->network, .disks = &s->disks, .trace_table = -1 };
     return s;

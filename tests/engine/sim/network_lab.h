@@ -22,7 +22,7 @@ static inline dlab_memory *memory_of_tests(void)
 
 static const dlab_model model = { .name = "test.network", .params = dlab_network_fields };
 
-static inline dlab_distribution law(const char *text)
+static inline dlab_distribution distribution_from(const char *text)
 {
     dlab_distribution d;
     assert_int_equal(dlab_distribution_parse(text, "s", NULL, NULL, &d, NULL), DLAB_OK);
@@ -31,8 +31,9 @@ static inline dlab_distribution law(const char *text)
 
 static inline dlab_network settings(const char *delay)
 {
-    return (
-        dlab_network){ .delay = law(delay), .checksum = true, .bandwidth = INFINITY, .link_queue = INFINITY };
+    return (dlab_network){
+        .delay = distribution_from(delay), .checksum = true, .bandwidth = INFINITY, .link_queue = INFINITY
+    };
 }
 
 static inline dlab_link_row blank_row(int64_t from, int64_t to)

@@ -178,7 +178,7 @@ static void the_promised_bound_holds_and_is_tight(void **state)
             }
 }
 
-static void faults_break_the_promise(void **state)
+static void faults_break_the_invariant(void **state)
 {
     (void)state;
     dlab_clocks p = parameters(100, 0, DLAB_CLOCK_SPREAD_RANDOM);
@@ -278,7 +278,7 @@ int main(void)
         cmocka_unit_test(a_timer_never_fires_early_on_its_own_clock),
         cmocka_unit_test(the_end_of_time_is_a_wall),
         cmocka_unit_test(the_promised_bound_holds_and_is_tight),
-        cmocka_unit_test(faults_break_the_promise),
+        cmocka_unit_test(faults_break_the_invariant),
         cmocka_unit_test(clocks_spread_as_told),
         cmocka_unit_test(worst_clocks_stand_at_both_ends),
         cmocka_unit_test(the_fields_say_what_is_accepted),

@@ -78,7 +78,7 @@ static void how_long_moves_neither_when_nor_whom(void **state)
     row->rate = 0.5;
     row->target = DLAB_TARGET_RANDOM;
     assert_int_equal(episodes(s, some, N), N);
-    row->duration = law("lognormal(mean=3s, scv=2)");
+    row->duration = distribution_from("lognormal(mean=3s, scv=2)");
     assert_int_equal(episodes(s, longer, N), N);
     for (int i = 0; i < N; i++) {
         const int64_t gap = some[i].begin - (i > 0 ? some[i - 1].end : 0);
@@ -97,7 +97,7 @@ static void a_row_with_time_and_rate_begins_at_its_time(void **state)
     static episode list[50];
     stage *s = new_stage();
     (void)state;
-    strike(s, DLAB_FAULT_CRASH, 7, "1s", 2, NAN)->rate = 10;
+    inject(s, DLAB_FAULT_CRASH, 7, "1s", 2, NAN)->rate = 10;
     assert_int_equal(episodes(s, list, 50), 50);
     assert_int_equal(list[0].begin, INT64_C(7000000000));
     assert_int_equal(list[0].end, INT64_C(8000000000));
@@ -134,13 +134,13 @@ static void overlapping_cuts_are_counted(void **state)
     stage *s = new_stage();
     (void)state;
     add(s, DLAB_FAULT_PARTITION, 1, "4s")->members = 3;
-    strike(s, DLAB_FAULT_ISOLATE, 3, "5s", 0, NAN);
-    strike(s, DLAB_FAULT_ONE_WAY, 4, "5s", 3, NAN);
-    strike(s, DLAB_FAULT_ONE_WAY, 4.5, "1.5s", 3, NAN)->peer = 4;
-    strike(s, DLAB_FAULT_PARTIAL, 2, "5s", 1, NAN)->peer = 4;
-    strike(s, DLAB_FAULT_BRIDGE, 6, "5s", 2, NAN);
+    inject(s, DLAB_FAULT_ISOLATE, 3, "5s", 0, NAN);
+    inject(s, DLAB_FAULT_ONE_WAY, 4, "5s", 3, NAN);
+    inject(s, DLAB_FAULT_ONE_WAY, 4.5, "1.5s", 3, NAN)->peer = 4;
+    inject(s, DLAB_FAULT_PARTIAL, 2, "5s", 1, NAN)->peer = 4;
+    inject(s, DLAB_FAULT_BRIDGE, 6, "5s", 2, NAN);
     add(s, DLAB_FAULT_MAJORITY_RING, 8, "4s");
-    strike(s, DLAB_FAULT_ISOLATE, 10, "3s", 0, NAN);
+    inject(s, DLAB_FAULT_ISOLATE, 10, "3s", 0, NAN);
     open_stage(s, 1);
     for (double at = 0.25; at < 15; at += 0.5) {
         run_to(s, at);
@@ -160,8 +160,8 @@ static void a_flapping_node_comes_and_goes(void **state)
 {
     stage *s = new_stage();
     (void)state;
-    strike(s, DLAB_FAULT_FLAPPING, 1, "3.5s", 2, 0.75);
-    strike(s, DLAB_FAULT_FLAPPING, 6, NULL, 2, 1);
+    inject(s, DLAB_FAULT_FLAPPING, 1, "3.5s", 2, 0.75);
+    inject(s, DLAB_FAULT_FLAPPING, 6, NULL, 2, 1);
     open_stage(s, 1);
     for (double at = 0.1; at < 20; at += 0.2) {
         const double one = (at - 1) / 0.75, two = at - 6;
@@ -183,7 +183,7 @@ static void a_later_fault_keeps_its_own_rhythm(void **state)
     int64_t since = 0, healed = 0;
     int seen = 0;
     (void)state;
-    strike(s, DLAB_FAULT_FLAPPING, NAN, "1.5s", 2, 1)->rate = 20;
+    inject(s, DLAB_FAULT_FLAPPING, NAN, "1.5s", 2, 1)->rate = 20;
     open_stage(s, 5);
     while (seen < 200 && dlab_world_step(&s->world, INT64_MAX) > 0) {
         const bool cut = link_of(s, 2, 0)->cut > 0;

@@ -10,7 +10,7 @@ static void a_clogged_link_holds_its_messages(void **state)
 {
     stage *s = new_stage();
     (void)state;
-    strike(s, DLAB_FAULT_CLOG, 1.05, "0.9s", 0, NAN)->peer = 1;
+    inject(s, DLAB_FAULT_CLOG, 1.05, "0.9s", 0, NAN)->peer = 1;
     open_stage(s, 1);
     run_to(s, 1.94);
     assert_int_equal(beats(s), 10);
@@ -24,10 +24,10 @@ static void a_gray_node_loses_its_beats(void **state)
 {
     stage *s = new_stage();
     (void)state;
-    strike(s, DLAB_FAULT_GRAY, 1.05, "1s", 0, 1)->message = 3;
-    strike(s, DLAB_FAULT_GRAY, 3.05, "1s", 0, 1)->message = 4;
-    strike(s, DLAB_FAULT_GRAY, 5.05, "1s", 0, 1)->peer = 1;
-    strike(s, DLAB_FAULT_GRAY, 7.05, "1s", 0, 1)->peer = 2;
+    inject(s, DLAB_FAULT_GRAY, 1.05, "1s", 0, 1)->message = 3;
+    inject(s, DLAB_FAULT_GRAY, 3.05, "1s", 0, 1)->message = 4;
+    inject(s, DLAB_FAULT_GRAY, 5.05, "1s", 0, 1)->peer = 1;
+    inject(s, DLAB_FAULT_GRAY, 7.05, "1s", 0, 1)->peer = 2;
     open_stage(s, 1);
     run_to(s, 2.95);
     assert_int_equal(beats(s), 19);
@@ -44,15 +44,15 @@ static void factors_multiply_and_shares_add_up(void **state)
 {
     stage *s = new_stage();
     (void)state;
-    strike(s, DLAB_FAULT_SLOW, 1, "4s", 1, 3);
-    strike(s, DLAB_FAULT_SLOW, 2, "5s", 1, 1.1);
-    strike(s, DLAB_FAULT_DISK_SLOW, 3, "1s", 1, 7);
-    strike(s, DLAB_FAULT_SLOW_LINK, 1, "4s", 0, 3)->peer = 1;
-    strike(s, DLAB_FAULT_SLOW_LINK, 2, "5s", 0, 1.1);
-    strike(s, DLAB_FAULT_DEGRADE, 1, "4s", 0, 0.3);
-    strike(s, DLAB_FAULT_DEGRADE, 2, "5s", 0, 0.1)->peer = 1;
-    strike(s, DLAB_FAULT_DISK_FULL, 1, "4s", 1, NAN);
-    strike(s, DLAB_FAULT_DISK_FULL, 2, "5s", 1, NAN);
+    inject(s, DLAB_FAULT_SLOW, 1, "4s", 1, 3);
+    inject(s, DLAB_FAULT_SLOW, 2, "5s", 1, 1.1);
+    inject(s, DLAB_FAULT_DISK_SLOW, 3, "1s", 1, 7);
+    inject(s, DLAB_FAULT_SLOW_LINK, 1, "4s", 0, 3)->peer = 1;
+    inject(s, DLAB_FAULT_SLOW_LINK, 2, "5s", 0, 1.1);
+    inject(s, DLAB_FAULT_DEGRADE, 1, "4s", 0, 0.3);
+    inject(s, DLAB_FAULT_DEGRADE, 2, "5s", 0, 0.1)->peer = 1;
+    inject(s, DLAB_FAULT_DISK_FULL, 1, "4s", 1, NAN);
+    inject(s, DLAB_FAULT_DISK_FULL, 2, "5s", 1, NAN);
     open_stage(s, 1);
     static const double node_slow[] = { 1, 3, 3 * 1.1, 3 * 1.1, 3 * 1.1, 1.1, 1.1, 1, 1 };
     static const double first_slow[] = { 0, 3, 3 * 1.1, 3 * 1.1, 3 * 1.1, 1.1, 1.1, 0, 0 };
@@ -78,13 +78,13 @@ static void the_latest_drift_counts(void **state)
     static const int64_t crossed[] = { 0, 300, 300, -50, -50, -50, -50, -50, 0, 0 };
     stage *s = new_stage();
     (void)state;
-    strike(s, DLAB_FAULT_CLOCK_DRIFT, 1, "6s", 0, 100);
-    strike(s, DLAB_FAULT_CLOCK_DRIFT, 3, "2s", 0, 200);
-    strike(s, DLAB_FAULT_CLOCK_DRIFT, 1, "4s", 1, 300);
-    strike(s, DLAB_FAULT_CLOCK_DRIFT, 3, "5s", 1, -50);
-    strike(s, DLAB_FAULT_CLOCK_JUMP, 2, NULL, 2, -0.25);
-    strike(s, DLAB_FAULT_CLOCK_DRIFT, 3, "4s", 3, 500); /* begins after the row below */
-    strike(s, DLAB_FAULT_CLOCK_DRIFT, 1, "8s", 3, 7);
+    inject(s, DLAB_FAULT_CLOCK_DRIFT, 1, "6s", 0, 100);
+    inject(s, DLAB_FAULT_CLOCK_DRIFT, 3, "2s", 0, 200);
+    inject(s, DLAB_FAULT_CLOCK_DRIFT, 1, "4s", 1, 300);
+    inject(s, DLAB_FAULT_CLOCK_DRIFT, 3, "5s", 1, -50);
+    inject(s, DLAB_FAULT_CLOCK_JUMP, 2, NULL, 2, -0.25);
+    inject(s, DLAB_FAULT_CLOCK_DRIFT, 3, "4s", 3, 500); /* begins after the row below */
+    inject(s, DLAB_FAULT_CLOCK_DRIFT, 1, "8s", 3, 7);
     open_stage(s, 1);
     for (int i = 0; i < 10; i++) {
         const int64_t now = i * INT64_C(1000000000) + 500000000;
@@ -102,9 +102,9 @@ static void the_leader_is_struck_or_nobody(void **state)
     stage *s = new_stage();
     (void)state;
     for (int i = 0; i < 3; i++) add(s, DLAB_FAULT_PAUSE, 2 + i, NULL)->target = DLAB_TARGET_LEADER;
-    strike(s, DLAB_FAULT_CRASH, 1.5, NULL, 0, NAN);
-    strike(s, DLAB_FAULT_CRASH, 2.5, NULL, 1, NAN);
-    for (int i = 2; i < 4; i++) strike(s, DLAB_FAULT_CRASH, 3.5, NULL, i, NAN);
+    inject(s, DLAB_FAULT_CRASH, 1.5, NULL, 0, NAN);
+    inject(s, DLAB_FAULT_CRASH, 2.5, NULL, 1, NAN);
+    for (int i = 2; i < 4; i++) inject(s, DLAB_FAULT_CRASH, 3.5, NULL, i, NAN);
     open_stage(s, 1);
     run_to(s, 10);
     assert_int_equal(s->world.nodes[2].pauses, 1); /* at 2: nodes 1 .. 4 run */
@@ -139,10 +139,10 @@ static void faults_are_told(void **state)
     size_t told = 0;
     (void)state;
     add(s, DLAB_FAULT_PARTITION, 1, "1s")->members = 1;
-    strike(s, DLAB_FAULT_CLOG, 1.5, "1s", 2, NAN)->peer = 3;
-    strike(s, DLAB_FAULT_FLAPPING, 3, "1s", 4, 0.4);
-    strike(s, DLAB_FAULT_CRASH, 5, "1s", 3, NAN)->disk = DLAB_KEEP_TORN;
-    strike(s, DLAB_FAULT_CLOCK_JUMP, 7, "1s", 1, 2);
+    inject(s, DLAB_FAULT_CLOG, 1.5, "1s", 2, NAN)->peer = 3;
+    inject(s, DLAB_FAULT_FLAPPING, 3, "1s", 4, 0.4);
+    inject(s, DLAB_FAULT_CRASH, 5, "1s", 3, NAN)->disk = DLAB_KEEP_TORN;
+    inject(s, DLAB_FAULT_CLOCK_JUMP, 7, "1s", 1, 2);
     s->setup.trace_table = 0;
     open_stage(s, 1);
     run_to(s, 10);
@@ -263,7 +263,7 @@ static void what_a_world_lacks_is_said(void **state)
 {
     stage *s = new_stage();
     (void)state;
-    strike(s, DLAB_FAULT_CRASH, 1, NULL, 9, NAN);
+    inject(s, DLAB_FAULT_CRASH, 1, NULL, 9, NAN);
     assert_int_equal(try_open(s, 1), DLAB_ERANGE);
     assert_string_equal(s->ctx.err.text, "row 0 of table 'faults': node = 9, but nodes are 0 .. 4");
     close_world(s);

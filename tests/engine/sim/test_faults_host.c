@@ -37,7 +37,7 @@ static int at(void *self, int64_t time, bool ends, uint32_t node, size_t process
 }
 
 /* Crashes are counted, so that a machine comes back when the last one has ended. */
-static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
     shop *s = self;
     const uint32_t i = fault->blow.victim;
@@ -72,7 +72,7 @@ static int open_shop(shop *s, const dlab_fault_row *rows, uint32_t count)
                                    .kinds = 1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_SLOW,
                                    .now = now,
                                    .at = at,
-                                   .strike = strike };
+                                   .strike = inject };
     if (dlab_scheduler_open(&s->scheduler, &s->memory, &s->ctx.err)) return s->ctx.err.code;
     return dlab_faults_open(&s->faults, (dlab_ref){ 0, 0, count }, NULL, 0, &host);
 }

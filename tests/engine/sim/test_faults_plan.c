@@ -35,7 +35,7 @@ static void hears(const dlab_blow *b, uint32_t *set)
     for (uint32_t to = 0; to < b->nodes; to++) {
         set[to] = 0;
         for (uint32_t from = 0; from < b->nodes; from++)
-            if (!dlab_blow_strikes(b, from, to)) set[to] |= 1u << from;
+            if (!dlab_fault_affects(b, from, to)) set[to] |= 1u << from;
     }
 }
 
@@ -44,7 +44,7 @@ static dlab_blow aim(const dlab_fault_row *row, uint32_t nodes, uint32_t victim,
     dlab_rng rng;
     dlab_blow b;
     dlab_rng_open(&rng, seed, DLAB_PURPOSE_FAULT, 0);
-    dlab_blow_aim(&b, row, nodes, victim, &rng);
+    dlab_fault_aim(&b, row, nodes, victim, &rng);
     return b;
 }
 
@@ -166,7 +166,7 @@ static void a_ring_has_a_majority_for_each(void **state)
     }
 }
 
-static void local_blows_strike_no_other_links(void **state)
+static void local_faults_strike_no_other_links(void **state)
 {
     (void)state;
     for (int32_t kind = DLAB_FAULT_CRASH; kind <= DLAB_FAULT_DISK_ROT; kind++) {
@@ -175,11 +175,11 @@ static void local_blows_strike_no_other_links(void **state)
         int beyond = 0, struck = 0;
         for (uint32_t from = 0; from < 7; from++)
             for (uint32_t to = 0; to < 7; to++) {
-                beyond += from != 1 && to != 1 && dlab_blow_strikes(&b, from, to);
-                struck += dlab_blow_strikes(&b, from, to);
-                if (from == to) assert_false(dlab_blow_strikes(&b, from, to));
+                beyond += from != 1 && to != 1 && dlab_fault_affects(&b, from, to);
+                struck += dlab_fault_affects(&b, from, to);
+                if (from == to) assert_false(dlab_fault_affects(&b, from, to));
             }
-        assert_int_equal(beyond == 0, dlab_blow_is_local(&b));
+        assert_int_equal(beyond == 0, dlab_fault_is_local(&b));
         assert_int_equal(struck > 0, kind >= DLAB_FAULT_PARTITION && kind <= DLAB_FAULT_DEGRADE);
     }
 }
@@ -306,7 +306,7 @@ int main(void)
         cmocka_unit_test(a_blank_peer_of_a_partial_partition_is_drawn),
         cmocka_unit_test(a_bridge_is_heard_by_two_halves),
         cmocka_unit_test(a_ring_has_a_majority_for_each),
-        cmocka_unit_test(local_blows_strike_no_other_links),
+        cmocka_unit_test(local_faults_strike_no_other_links),
         cmocka_unit_test(rows_are_checked),
         cmocka_unit_test(sides_and_amounts_are_checked),
         cmocka_unit_test(shapes_need_enough_nodes),

@@ -13,7 +13,7 @@
 enum { DRAWS = 200000 };
 
 /* Sum over keys of (seen - expected)^2 / expected against its mean n - 1 and variance 2 (n - 1). */
-static void check_law(int64_t n, double s)
+static void check_link_kind(int64_t n, double s)
 {
     static int64_t seen[128];
     dlab_zipf z;
@@ -38,14 +38,14 @@ static void check_law(int64_t n, double s)
         fail_msg("n=%lld s=%g: chi-square %g, df %g", (long long)n, s, chi, df);
 }
 
-static void shares_are_those_of_the_finite_law(void **state)
+static void shares_are_those_of_the_finite_distribution(void **state)
 {
     static const double exponents[] = { 0, 0.5, 0.8, 0.99, 1 - 1e-9, 1, 1 + 1e-9, 1.2, 2, 3 };
     (void)state;
     for (size_t i = 0; i < sizeof exponents / sizeof exponents[0]; i++) {
-        check_law(2, exponents[i]);
-        check_law(7, exponents[i]);
-        check_law(100, exponents[i]);
+        check_link_kind(2, exponents[i]);
+        check_link_kind(7, exponents[i]);
+        check_link_kind(100, exponents[i]);
     }
 }
 
@@ -133,7 +133,7 @@ static void equal_keys_are_drawn_as_by_the_general_way(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(shares_are_those_of_the_finite_law),
+        cmocka_unit_test(shares_are_those_of_the_finite_distribution),
         cmocka_unit_test(one_key_is_always_drawn),
         cmocka_unit_test(the_hottest_of_a_million),
         cmocka_unit_test(equal_keys_are_drawn_as_by_the_general_way),

@@ -10,15 +10,15 @@ enum { MANY = 40000 };
 
 static void delays_are_the_draws_of_the_link(void **state)
 {
-    static const char *const laws[] = { "exponential(2ms)", "lognormal(mean=0.5ms, scv=0.1)", "3ms",
-                                        "uniform(low=1ms, high=4ms)", "exponential(1ms) + 5ms" };
+    static const char *const link_kinds[] = { "exponential(2ms)", "lognormal(mean=0.5ms, scv=0.1)", "3ms",
+                                              "uniform(low=1ms, high=4ms)", "exponential(1ms) + 5ms" };
     (void)state;
-    for (size_t k = 0; k < sizeof laws / sizeof laws[0]; k++) {
+    for (size_t k = 0; k < sizeof link_kinds / sizeof link_kinds[0]; k++) {
         lab l;
         dlab_sampler sampler;
         dlab_rng rng;
         double sum = 0;
-        open_lab(&l, settings(laws[k]), NULL, 0);
+        open_lab(&l, settings(link_kinds[k]), NULL, 0);
         assert_int_equal(dlab_sampler_init(&sampler, &l.p.delay, &l.pool, 0, &l.ctx.arena, NULL), DLAB_OK);
         dlab_stream(&l.ctx, &rng, DLAB_PURPOSE_LINK, UINT64_C(2) << 32 | 3);
         for (int i = 0; i < MANY; i++) {
@@ -223,7 +223,7 @@ static void the_wire_follows_a_schedule_by_hand(void **state)
 /* One byte leaves in each microsecond; who finds more than `room` bytes there is sent away. */
 static void the_wire_meets_a_clockwork_of_bytes(void **state)
 {
-    enum { N = 3000, ROOM = 2000 };
+    enum { N = 3000, CAPACITY = 2000 };
     static int64_t at[N], arrive[N];
     static uint32_t bytes[N];
     dlab_rng rng;
@@ -232,7 +232,7 @@ static void the_wire_meets_a_clockwork_of_bytes(void **state)
     dlab_network p = settings("0ms");
     (void)state;
     p.bandwidth = 1e6;
-    p.link_queue = ROOM;
+    p.link_queue = CAPACITY;
     dlab_rng_open(&rng, 3, DLAB_PURPOSE_SAMPLE, 0);
     for (int i = 0; i < N; i++) {
         const int64_t then = now + (int64_t)dlab_rng_below(&rng, 600);
@@ -240,7 +240,7 @@ static void the_wire_meets_a_clockwork_of_bytes(void **state)
         at[i] = now;
         bytes[i] = (uint32_t)dlab_rng_below(&rng, 700);
         arrive[i] = -1;
-        if (ahead > ROOM) continue;
+        if (ahead > CAPACITY) continue;
         ahead += bytes[i];
         arrive[i] = now + ahead;
     }
@@ -293,7 +293,7 @@ static void the_last_row_that_fits_counts(void **state)
     dlab_link_row rows[] = { blank_row(-1, -1), blank_row(1, DLAB_INT_BLANK), blank_row(DLAB_INT_BLANK, 2),
                              blank_row(1, 2), blank_row(3, 0) };
     (void)state;
-    for (int i = 0; i < 5; i++) rows[i].delay = law("1ms"), rows[i].delay.p[0] *= i + 1;
+    for (int i = 0; i < 5; i++) rows[i].delay = distribution_from("1ms"), rows[i].delay.p[0] *= i + 1;
     rows[0].from = rows[0].to = DLAB_INT_BLANK;
     rows[4].delay.kind = -1;
     open_lab(&l, settings("9ms"), rows, 5);

@@ -39,9 +39,9 @@ static void toggle(lab *l, uint32_t from, uint32_t to, uint64_t what, bool on)
     assert_int_equal(code, DLAB_OK);
 }
 
-static void open_with_two_laws(lab *l, dlab_network p)
+static void open_with_two_distributions(lab *l, dlab_network p)
 {
-    const dlab_distribution far = law("exponential(40ms)");
+    const dlab_distribution far = distribution_from("exponential(40ms)");
     uint32_t number;
     open_lab(l, p, NULL, 0);
     assert_int_equal(dlab_net_add_delay(&l->net, &far, &number), DLAB_OK);
@@ -57,8 +57,8 @@ static int compare(uint64_t key)
     uint64_t what = 0;
     dlab_rng_open(&rng, key, DLAB_PURPOSE_SAMPLE, 0);
     const dlab_network p = some_network(&rng);
-    open_with_two_laws(&ahead, p);
-    open_with_two_laws(&single, p);
+    open_with_two_distributions(&ahead, p);
+    open_with_two_distributions(&single, p);
     for (int64_t k = 0; k < 1500; k++) {
         const dlab_message m = { .to = (uint16_t)(1 + dlab_rng_below(&rng, 2)), .wire = 100 };
         const int64_t now = k * 500000;

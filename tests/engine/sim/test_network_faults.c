@@ -9,12 +9,12 @@ enum { MANY = 40000 };
 
 enum { FLIGHTS_MAX = 300 };
 
-typedef struct books {
+typedef struct accounts {
     dlab_message flights[FLIGHTS_MAX];
     uint64_t count, sent, copies, delivered, lost, bytes;
-} books;
+} accounts;
 
-static void compare(const lab *l, const books *b)
+static void compare(const lab *l, const accounts *b)
 {
     const dlab_net *n = &l->net;
     assert_int_equal(n->sent, b->sent);
@@ -26,7 +26,7 @@ static void compare(const lab *l, const books *b)
     assert_int_equal(n->sent + n->duplicated, n->delivered + n->lost + n->in_flight);
 }
 
-static void book_send(lab *l, books *b, dlab_rng *rng, int64_t now)
+static void count_send(lab *l, accounts *b, dlab_rng *rng, int64_t now)
 {
     const dlab_message m = { .from = (uint16_t)dlab_rng_below(rng, NODES),
                              .to = (uint16_t)dlab_rng_below(rng, NODES),
@@ -49,7 +49,7 @@ static void book_send(lab *l, books *b, dlab_rng *rng, int64_t now)
     b->copies++;
 }
 
-static void book_arrive(lab *l, books *b, dlab_rng *rng)
+static void count_arrival(lab *l, accounts *b, dlab_rng *rng)
 {
     if (b->count == 0) return;
     const uint64_t k = dlab_rng_below(rng, b->count);
@@ -74,9 +74,9 @@ static void some_fault(lab *l, dlab_rng *rng, bool *gray)
     }
 }
 
-static void nothing_is_lost_from_the_books(void **state)
+static void nothing_is_lost_from_the_accounts(void **state)
 {
-    static books b;
+    static accounts b;
     dlab_rng rng;
     (void)state;
     dlab_rng_open(&rng, 5, DLAB_PURPOSE_SAMPLE, 0);
@@ -90,12 +90,12 @@ static void nothing_is_lost_from_the_books(void **state)
         p.ordering = run % 8 < 4 ? DLAB_ORDERING_NONE : DLAB_ORDERING_FIFO;
         open_lab(&l, p, NULL, 0);
         bool gray[NODES] = { false };
-        b = (books){ 0 };
+        b = (accounts){ 0 };
         for (int64_t step = 0; step < 3000; step++) {
             const uint64_t what = dlab_rng_below(&rng, 20);
             if (what == 0) some_fault(&l, &rng, gray);
-            else if (what < 11) book_send(&l, &b, &rng, step * 50000);
-            else book_arrive(&l, &b, &rng);
+            else if (what < 11) count_send(&l, &b, &rng, step * 50000);
+            else count_arrival(&l, &b, &rng);
             compare(&l, &b);
         }
         assert_true(b.delivered > 0 && b.lost > 0);
@@ -183,7 +183,7 @@ static void gray_and_loss_are_independent(void **state)
     close_lab(&l);
 }
 
-static void a_node_has_room_for_few_gray_faults(void **state)
+static void a_node_has_capacity_for_few_gray_faults(void **state)
 {
     lab l;
     (void)state;
@@ -345,11 +345,11 @@ static void every_allocation_may_fail(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nothing_is_lost_from_the_books),
+        cmocka_unit_test(nothing_is_lost_from_the_accounts),
         cmocka_unit_test(a_degraded_link_loses_more),
         cmocka_unit_test(a_gray_node_loses_one_kind_of_message),
         cmocka_unit_test(gray_and_loss_are_independent),
-        cmocka_unit_test(a_node_has_room_for_few_gray_faults),
+        cmocka_unit_test(a_node_has_capacity_for_few_gray_faults),
         cmocka_unit_test(cuts_are_counted),
         cmocka_unit_test(slow_links_stretch_the_same_draws),
         cmocka_unit_test(every_way_the_coins_fall),

@@ -16,7 +16,7 @@ enum { GAPS = 5000 };
 
 static dlab_memory memory;
 
-static dlab_distribution law(const char *text)
+static dlab_distribution distribution_from(const char *text)
 {
     dlab_distribution d;
     assert_int_equal(dlab_distribution_parse(text, "s", NULL, NULL, &d, NULL), DLAB_OK);
@@ -28,7 +28,7 @@ static dlab_workload workload(int profile, double rate, double peak, double peri
     return (dlab_workload){ .load = DLAB_LOAD_OPEN,
                             .profile = profile,
                             .arrival_rate = rate,
-                            .interarrival = law(gaps),
+                            .interarrival = distribution_from(gaps),
                             .peak_factor = peak,
                             .period = period,
                             .burst_share = 0.2,
@@ -57,12 +57,12 @@ static void draw(const dlab_workload *w, int64_t *gaps, size_t block)
 static void blocks_hold_what_single_draws_give(void **state)
 {
     static int64_t one[GAPS], many[GAPS];
-    static const char *const laws[] = { "exponential(1)", "gamma(mean=3, scv=2)", "1",
-                                        "hyperexponential(mean=1, scv=5)", "lognormal(mean=1, scv=2)" };
+    static const char *const link_kinds[] = { "exponential(1)", "gamma(mean=3, scv=2)", "1",
+                                              "hyperexponential(mean=1, scv=5)", "lognormal(mean=1, scv=2)" };
     (void)state;
     for (int profile = DLAB_PROFILE_STEADY; profile <= DLAB_PROFILE_BURSTS; profile++)
-        for (size_t k = 0; k < sizeof laws / sizeof laws[0]; k++) {
-            const dlab_workload w = workload(profile, 30, 1.7, 11, laws[k]);
+        for (size_t k = 0; k < sizeof link_kinds / sizeof link_kinds[0]; k++) {
+            const dlab_workload w = workload(profile, 30, 1.7, 11, link_kinds[k]);
             draw(&w, one, 1);
             for (size_t block = 7; block < 1000; block *= 6) {
                 draw(&w, many, block);

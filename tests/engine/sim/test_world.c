@@ -326,7 +326,7 @@ static void a_clogged_link_holds_and_releases(void **state)
     close_stage(&s);
 }
 
-static void a_broken_promise_is_a_result_with_a_witness(void **state)
+static void a_broken_invariant_is_a_result_with_a_witness(void **state)
 {
     const adder a = { .repeat = 20000000, .asks = 5, .limited = true };
     stage s;
@@ -457,7 +457,7 @@ int main(void)
         cmocka_unit_test(the_first_step_after_a_pause_reads_an_old_clock),
         cmocka_unit_test(timers_run_on_the_clock_of_their_node),
         cmocka_unit_test(a_clogged_link_holds_and_releases),
-        cmocka_unit_test(a_broken_promise_is_a_result_with_a_witness),
+        cmocka_unit_test(a_broken_invariant_is_a_result_with_a_witness),
         cmocka_unit_test(a_model_may_break_an_invariant_itself),
         cmocka_unit_test(small_nodes_change_nothing_but_the_memory),
     };

@@ -128,14 +128,14 @@ static void crashes_and_clocks_concern_the_timers_of_their_node(void **state)
 
 enum { ORDERS = 3000 };
 
-typedef struct ledger {
+typedef struct accounts {
     int64_t due[ORDERS + 1]; /* ns; 0: nothing is due */
     uint32_t fired;
-} ledger;
+} accounts;
 
 static int compare(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
-    ledger *l = arg;
+    accounts *l = arg;
     if (node != 0 || o->kind != DLAB_NOTE) return DLAB_OK;
     assert_int_equal(l->due[o->message.a], dlab_world_now(w));
     l->due[o->message.a] = 0;
@@ -146,7 +146,7 @@ static int compare(void *arg, dlab_world *w, uint32_t node, const dlab_output *o
 /* Thousands at once, set, set again and cancelled in random order: each fires when a plain list says. */
 static void a_crowd_of_timers_agrees_with_a_plain_list(void **state)
 {
-    static ledger l;
+    static accounts l;
     stage s;
     dlab_rng rng;
     uint32_t due = 0;

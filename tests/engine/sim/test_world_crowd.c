@@ -55,7 +55,7 @@ static void a_busy_node_is_a_queue(void **state)
     (void)state;
     assert_non_null(seen);
     set_stage(&s, server, "1ms", 7);
-    s.processing = law("exponential(10ms)");
+    s.processing = distribution_from("exponential(10ms)");
     s.setup.processing = &s.processing;
     s.setup.on_output = note_reply;
     s.setup.arg = seen;
@@ -119,15 +119,15 @@ static void crowd_stage(stage *s, uint64_t key)
     s->network.corrupt = 0.05;
     s->disks = good_disk("exponential(1ms)");
     s->setup.disks = &s->disks;
-    s->processing = law("exponential(500us)");
+    s->processing = distribution_from("exponential(500us)");
     s->setup.processing = &s->processing;
     s->setup.trace_table = -1;
 }
 
-enum { STRIKE = DLAB_EVENT_MODEL };
+enum { INJECT = DLAB_EVENT_MODEL };
 
 /* One fault begins or ends; the event says which. */
-static int strike(void *arg, dlab_world *w, const dlab_event *e)
+static int inject(void *arg, dlab_world *w, const dlab_event *e)
 {
     const uint32_t peer = (e->node + 1) % CROWD;
     (void)arg;
@@ -143,7 +143,7 @@ static int strike(void *arg, dlab_world *w, const dlab_event *e)
     }
 }
 
-static void plan_strikes(stage *s)
+static void plan_faults(stage *s)
 {
     dlab_rng rng;
     dlab_rng_open(&rng, s->ctx.key, DLAB_PURPOSE_FAULT, 0);
@@ -152,20 +152,20 @@ static void plan_strikes(stage *s)
         const uint32_t i = (uint32_t)dlab_rng_below(&rng, CROWD);
         const int64_t at = (int64_t)dlab_rng_below(&rng, 200000000),
                       lasts = (int64_t)dlab_rng_below(&rng, 30000000);
-        assert_int_equal(dlab_world_at(&s->world, at, STRIKE, i, kind, 0), DLAB_OK);
-        assert_int_equal(dlab_world_at(&s->world, at + lasts, STRIKE, i, kind + 1, 0), DLAB_OK);
+        assert_int_equal(dlab_world_at(&s->world, at, INJECT, i, kind, 0), DLAB_OK);
+        assert_int_equal(dlab_world_at(&s->world, at + lasts, INJECT, i, kind + 1, 0), DLAB_OK);
     }
 }
 
-static void nothing_leaves_the_books(void **state)
+static void nothing_leaves_the_accounts(void **state)
 {
     (void)state;
     for (uint64_t key = 0; key < 40; key++) {
         stage s;
         crowd_stage(&s, key);
-        s.setup.on_event = strike;
+        s.setup.on_event = inject;
         open_stage(&s);
-        plan_strikes(&s);
+        plan_faults(&s);
         int taken;
         while ((taken = dlab_world_step(&s.world, 250000000)) == 1) conserves(&s);
         assert_int_equal(taken, 0);
@@ -183,20 +183,20 @@ static void a_recorded_run_replays(void **state)
         dlab_chooser recorder = { .record = &choices };
         stage drawn, again;
         crowd_stage(&drawn, key);
-        drawn.setup.on_event = strike;
+        drawn.setup.on_event = inject;
         drawn.ctx.chooser = &recorder;
         open_stage(&drawn);
-        plan_strikes(&drawn);
+        plan_faults(&drawn);
         run_to(&drawn, 0.25);
         assert_int_equal(dlab_world_finish(&drawn.world), DLAB_OK);
 
         dlab_replay replay;
         dlab_replay_open(&replay, dlab_choices_list(&choices), choices.list.count);
         crowd_stage(&again, key);
-        again.setup.on_event = strike;
+        again.setup.on_event = inject;
         again.ctx.chooser = &replay.base;
         open_stage(&again);
-        plan_strikes(&again);
+        plan_faults(&again);
         while (replay.next < replay.count) assert_int_equal(dlab_world_step(&again.world, INT64_MAX), 1);
         assert_int_equal(dlab_world_finish(&again.world), DLAB_OK);
         assert_int_equal(replay.skipped, 0);
@@ -263,7 +263,7 @@ static void every_allocation_may_fail(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_busy_node_is_a_queue),    cmocka_unit_test(nothing_leaves_the_books),
+        cmocka_unit_test(a_busy_node_is_a_queue),    cmocka_unit_test(nothing_leaves_the_accounts),
         cmocka_unit_test(a_recorded_run_replays),    cmocka_unit_test(a_list_with_holes_still_runs),
         cmocka_unit_test(every_allocation_may_fail),
     };

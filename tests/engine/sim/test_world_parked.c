@@ -47,7 +47,7 @@ static dlab_core fidgets(uint64_t *const *hash)
                         .step = fidget };
 }
 
-static int strike(void *arg, dlab_world *w, const dlab_event *e)
+static int inject(void *arg, dlab_world *w, const dlab_event *e)
 {
     (void)arg;
     switch (e->a) {
@@ -72,7 +72,7 @@ static outcome live(uint64_t key, bool parks, size_t budget)
     dlab_rng rng;
     set_stage(&s, fidgets(&config), key % 4 == 0 ? "exponential(3ms)" : "3ms", key);
     s.setup.trace_table = parks ? -1 : 0;
-    s.setup.on_event = strike;
+    s.setup.on_event = inject;
     s.setup.parks_timers = parks;
     s.memory.budget = budget;
     open_stage(&s);

@@ -11,7 +11,7 @@ enum { STEPS_EACH = 48, STEPS_SHARED = 400000, LENGTH_MAX = 256 };
 
 typedef struct lister {
     dlab_txn_graph *g;
-    const uint32_t *knot; /* components under ww, wr and rw */
+    const uint32_t *scc;  /* components under ww, wr and rw */
     const uint32_t *rank; /* under ww and wr */
     uint32_t possible, found;
     int64_t allowance;
@@ -21,7 +21,7 @@ typedef struct lister {
 
 static void close_cycle(lister *s, uint32_t length)
 {
-    const dlab_ledger *l = s->g->l;
+    const dlab_isolation_index *l = s->g->l;
     const int32_t shape = dlab_txn_shape(s->path, length);
     uint32_t *involved = &l->result->involved[s->path[0].node];
     if (length <= l->options.max_cycle && !(*involved >> shape & 1))
@@ -48,7 +48,7 @@ static bool list_cycles(lister *s, uint32_t u, uint32_t limit)
         }
         const uint32_t v = g->to[e];
         s->path[top].kind = dlab_first_kind(g->kinds[e] & (FLOW | MISSED));
-        if (s->path[top].kind == 0 || s->knot[v] != s->knot[u] || s->rank[v] < s->rank[u]) continue;
+        if (s->path[top].kind == 0 || s->scc[v] != s->scc[u] || s->rank[v] < s->rank[u]) continue;
         if (v == u) close_cycle(s, top + 1);
         else if (g->seen[v] == on_path || (s->rank[v] == s->rank[u] && v > u)) continue;
         else if (top + 1 == limit) complete = false;
@@ -61,13 +61,13 @@ static bool list_cycles(lister *s, uint32_t u, uint32_t limit)
 static bool list_all(lister *s)
 {
     dlab_txn_graph *g = s->g;
-    dlab_ledger *l = g->l;
+    dlab_isolation_index *l = g->l;
     const uint32_t counted = l->options.max_cycle;
     bool complete = true;
     int64_t saved = 0;
     for (uint32_t u = 0; u < l->count; u++) {
-        if (!g->tangled[u]) continue;
-        const int64_t given = STEPS_EACH + STEPS_SHARED / g->tangled_count + saved / 4;
+        if (!g->in_cycle[u]) continue;
+        const int64_t given = STEPS_EACH + STEPS_SHARED / g->in_cycle_count + saved / 4;
         bool done = false;
         s->allowance = given;
         for (uint32_t limit = 2; !done && s->allowance > 0 && limit <= LENGTH_MAX; limit *= 2) {
@@ -76,7 +76,7 @@ static bool list_all(lister *s)
         }
         complete &= done, saved += s->allowance - saved / 4;
         if (saved < 0 || saved > 4 * STEPS_SHARED) saved = saved < 0 ? 0 : 4 * STEPS_SHARED;
-        if (dlab_ledger_halts(l, (uint64_t)(given - s->allowance))) return false;
+        if (dlab_isolation_index_halts(l, (uint64_t)(given - s->allowance))) return false;
     }
     return complete;
 }
@@ -116,15 +116,15 @@ static int first_possible(dlab_txn_graph *g, uint8_t orders)
 
 static void find_plain(dlab_txn_graph *g)
 {
-    dlab_ledger *l = g->l;
+    dlab_isolation_index *l = g->l;
     const int first = first_possible(g, 0);
     if (first == DLAB_CYCLE_SHAPES) return;
     lister *s = dlab_arena_alloc(&g->arena, 1, sizeof *s, &l->err);
-    uint32_t *knot = dlab_ledger_numbers(l, &g->arena, g->nodes);
+    uint32_t *scc = dlab_isolation_index_numbers(l, &g->arena, g->nodes);
     if (l->err.code != DLAB_OK) return;
-    s->g = g, s->knot = knot, s->rank = g->work[3];
+    s->g = g, s->scc = scc, s->rank = g->work[3];
     s->possible = (1u << (DLAB_CYCLE_SHAPES - !l->predicates)) - (1u << first);
-    (void)dlab_txn_components(g, (dlab_cycle_rule){ FLOW | MISSED, 0 }, knot);
+    (void)dlab_txn_components(g, (dlab_cycle_rule){ FLOW | MISSED, 0 }, scc);
     (void)dlab_txn_components(g, (dlab_cycle_rule){ FLOW, 0 }, g->work[3]);
     const bool complete = list_all(s);
     for (int shape = 0; shape < DLAB_CYCLE_SHAPES && l->err.code == DLAB_OK; shape++) {
@@ -139,7 +139,7 @@ static void find_plain(dlab_txn_graph *g)
 void dlab_txn_find_anomalies(dlab_txn_graph *g, uint8_t orders)
 {
     dlab_isolation_result *result = g->l->result;
-    if (g->tangled_count == 0) return;
+    if (g->in_cycle_count == 0) return;
     find_plain(g);
     for (uint8_t order = PROCESS; orders != 0 && order <= orders; order = order == PROCESS ? ORDERS : 255) {
         const uint32_t shapes = (result->found | result->found >> DLAB_CYCLE_SHAPES) & 63;
@@ -150,34 +150,34 @@ void dlab_txn_find_anomalies(dlab_txn_graph *g, uint8_t orders)
 }
 
 /* Did transaction t, which is in focus, certainly miss a write of `writer` to a key other than `seen`? */
-static bool breaks(dlab_ledger *l, uint32_t t, uint32_t writer, uint32_t seen, uint8_t *kind)
+static bool breaks(dlab_isolation_index *l, uint32_t t, uint32_t writer, uint32_t seen, uint8_t *kind)
 {
     for (uint32_t i = l->txns[writer].items; i < l->txns[writer + 1].items; i++) {
-        const dlab_ledger_key *key = &l->keys[l->items[i].key];
+        const dlab_isolation_index_key *key = &l->keys[l->items[i].key];
         *kind = key->kind == KEY_PREDICATE ? PREDICATE_RW : RW;
         if (key->txn != t || l->items[i].key == seen) continue;
         for (uint32_t r = key->read; r != NONE; r = l->reads[r].earlier) {
             const uint32_t version = l->reads[r].version;
-            if (dlab_ledger_is_loose(l, version) ? dlab_ledger_builds_on(l, i, version)
-                                                 : dlab_ledger_misses(l, &l->reads[r], i))
+            if (dlab_isolation_index_is_loose(l, version) ? dlab_isolation_index_builds_on(l, i, version)
+                                                          : dlab_isolation_index_misses(l, &l->reads[r], i))
                 return true;
         }
     }
     return false;
 }
 
-static bool find_fracture(dlab_txn_graph *g, const dlab_ledger_read *read)
+static bool find_fracture(dlab_txn_graph *g, const dlab_isolation_index_read *read)
 {
-    dlab_ledger *l = g->l;
-    const dlab_ledger_key *key = &l->keys[read->key];
+    dlab_isolation_index *l = g->l;
+    const dlab_isolation_index_key *key = &l->keys[read->key];
     uint32_t i = read->version;
     for (uint32_t row = 0; row < read->row_count || i != NONE; row++) {
         if (key->kind == KEY_PREDICATE) i = ROWS(l->rows, uint32_t)[read->rows + row];
         const uint32_t writer = l->items[i].txn;
         uint8_t kind;
         /* Whoever wrote an earlier element is an ancestor, and cannot be in the knot if this one is not. */
-        if (g->knot[writer] != g->knot[read->txn] && key->kind != KEY_PREDICATE) return false;
-        if (dlab_ledger_halts(l, l->txns[writer + 1].items - l->txns[writer].items)) return false;
+        if (g->scc[writer] != g->scc[read->txn] && key->kind != KEY_PREDICATE) return false;
+        if (dlab_isolation_index_halts(l, l->txns[writer + 1].items - l->txns[writer].items)) return false;
         if (writer != read->txn && breaks(l, read->txn, writer, read->key, &kind)) {
             dlab_hop hops[] = { { writer, WR }, { read->txn, kind } };
             dlab_isolation_witness witness = { .anomaly = DLAB_NO_ANOMALY };
@@ -185,7 +185,7 @@ static bool find_fracture(dlab_txn_graph *g, const dlab_ledger_read *read)
                 witness = dlab_txn_witness(l, hops, 2);
             witness.anomaly = DLAB_ANOMALY_FRACTURED_READ, witness.transaction = read->txn,
             witness.other = writer;
-            dlab_ledger_report(l, witness);
+            dlab_isolation_index_report(l, witness);
             return true;
         }
         i = key->incompatible ? NONE : l->items[i].before;
@@ -195,13 +195,13 @@ static bool find_fracture(dlab_txn_graph *g, const dlab_ledger_read *read)
 
 void dlab_txn_find_fractures(dlab_txn_graph *g)
 {
-    dlab_ledger *l = g->l;
+    dlab_isolation_index *l = g->l;
     const uint32_t severe = (1u << DLAB_ANOMALY_G_NONADJACENT) - 1;
     const uint64_t until = l->steps + l->options.steps_max;
     if (!((l->result->found | l->result->undecided) & severe)) return;
     for (uint32_t t = 0; t < l->count && l->err.code == DLAB_OK && l->steps < until; t++) {
-        if (!g->tangled[t] || l->txns[t + 1].reads - l->txns[t].reads < 2) continue;
-        dlab_ledger_focus(l, t);
+        if (!g->in_cycle[t] || l->txns[t + 1].reads - l->txns[t].reads < 2) continue;
+        dlab_isolation_index_focus(l, t);
         for (uint32_t r = l->txns[t].reads; r < l->txns[t + 1].reads && l->steps < until; r++)
             if (find_fracture(g, &l->reads[r])) break;
     }

@@ -34,7 +34,7 @@ static variable *variable_of(const dlab_solver *s, uint32_t literal)
 uint32_t dlab_solver_literal(dlab_solver *s, uint32_t a, uint32_t b)
 {
     const variable fresh = { { a < b ? a : b, a < b ? b : a }, { NONE, NONE }, NONE, 0, NONE, false };
-    uint32_t *number = dlab_ledger_table_at(s->l, &s->pairs, fresh.version[0], fresh.version[1]);
+    uint32_t *number = dlab_isolation_index_table_at(s->l, &s->pairs, fresh.version[0], fresh.version[1]);
     if (number != NULL && *number == NONE) {
         *number = (uint32_t)s->variables.count;
         dlab_solver_push(s, &s->variables, &fresh);

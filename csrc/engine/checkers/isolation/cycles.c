@@ -13,7 +13,7 @@ static inline uint32_t follow(const dlab_txn_graph *g, dlab_cycle_rule rule, uin
 {
     unsigned kinds = g->kinds[e] & rule.kinds;
     if (rule.opening && state & 1) kinds &= ~(unsigned)MISSED;
-    if (kinds == 0 || (g->tangled != NULL && !g->tangled[g->to[e]])) return NONE;
+    if (kinds == 0 || (g->in_cycle != NULL && !g->in_cycle[g->to[e]])) return NONE;
     const unsigned opens = kinds & rule.opening;
     *kind = dlab_first_kind(opens ? opens : kinds);
     return rule.opening ? 2 * g->to[e] + !opens : g->to[e];
@@ -52,7 +52,7 @@ static bool descend(dlab_txn_graph *g, tarjan *t, dlab_cycle_rule rule, uint32_t
             enter(g, t, rule, next);
             continue;
         }
-        if (dlab_ledger_halts(g->l, 1)) return false;
+        if (dlab_isolation_index_halts(g->l, 1)) return false;
         t->depth--;
         if (!g->via[top]) {
             t->waiting[t->waiting_count++] = state, cyclic = true;
@@ -70,10 +70,10 @@ bool dlab_txn_components(dlab_txn_graph *g, dlab_cycle_rule rule, uint32_t *comp
     tarjan t = { component, g->work[0], g->work[1], g->work[2], 0, 0, 0, 0 };
     const uint32_t states = g->l->count << (rule.opening != 0);
     bool cyclic = false;
-    if (g->tangled != NULL && g->tangled_count == 0) return false;
+    if (g->in_cycle != NULL && g->in_cycle_count == 0) return false;
     memset(component, 0, ((size_t)g->nodes << (rule.opening != 0)) * sizeof *component);
     for (uint32_t s = states; s-- > 0 && g->l->err.code == DLAB_OK;)
-        if (component[s] == 0 && (g->tangled == NULL || g->tangled[node_of(rule, s)]))
+        if (component[s] == 0 && (g->in_cycle == NULL || g->in_cycle[node_of(rule, s)]))
             cyclic |= descend(g, &t, rule, s);
     return cyclic && g->l->err.code == DLAB_OK;
 }
@@ -87,7 +87,7 @@ static uint32_t search(dlab_txn_graph *g, dlab_cycle_rule rule, uint32_t from, u
     queue[0] = from, depth[from] = 0, g->stamp++;
     for (uint32_t head = 0; head < count; head++) {
         const uint32_t state = queue[head], node = node_of(rule, state);
-        if (dlab_ledger_halts(g->l, 1 + g->first[node + 1] - g->first[node])) return 0;
+        if (dlab_isolation_index_halts(g->l, 1 + g->first[node + 1] - g->first[node])) return 0;
         for (uint32_t e = g->first[node]; e < g->first[node + 1]; e++) {
             uint8_t kind;
             const uint32_t next = follow(g, rule, state, e, &kind);
@@ -157,7 +157,7 @@ bool dlab_txn_cycle(dlab_txn_graph *g, dlab_cycle_rule rule)
         if (!inside) continue;
         const uint32_t length = search(g, rule, s, s);
         if (length > 0) keep(g, rule, s, length, 0);
-        if (dlab_ledger_halts(g->l, 1) || g->l->steps > until) break;
+        if (dlab_isolation_index_halts(g->l, 1) || g->l->steps > until) break;
         starts++;
     }
     if (rule.opening && g->l->err.code == DLAB_OK) untwist(g, rule);
@@ -169,14 +169,14 @@ int dlab_txn_cycle_closed_by(dlab_txn_graph *g, uint8_t kinds, uint8_t closing)
     const dlab_cycle_rule rule = { kinds, 0 };
     const uint32_t *component = g->work[3];
     g->walk.count = 0;
-    if (g->tangled_count == 0) return 0;
+    if (g->in_cycle_count == 0) return 0;
     (void)dlab_txn_components(g, rule, g->work[3]);
     const uint64_t began = g->l->steps;
     for (uint32_t u = 0, found = 0; u < g->l->count; u++)
-        for (uint32_t e = g->first[u]; e < g->first[u + 1] && g->tangled[u]; e++) {
+        for (uint32_t e = g->first[u]; e < g->first[u + 1] && g->in_cycle[u]; e++) {
             const uint32_t v = g->to[e];
             const uint8_t kind = dlab_first_kind(g->kinds[e] & (kinds | closing));
-            if (!(kind & closing) || g->knot[u] != g->knot[v] || component[v] < component[u]) continue;
+            if (!(kind & closing) || g->scc[u] != g->scc[v] || component[v] < component[u]) continue;
             const uint32_t length = search(g, rule, v, u);
             if (length > 0) keep(g, rule, u, length, kind), found++;
             const uint64_t spent = g->l->steps - began;

@@ -8,7 +8,7 @@ enum { FAN_MAX = 16, PREDICATE_PAIRS_MAX = 100000000 };
 
 typedef struct builder {
     dlab_txn_graph *g;
-    dlab_ledger *l;
+    dlab_isolation_index *l;
     uint8_t orders;
     bool assumed;
     uint32_t *writers; /* scratch */
@@ -31,17 +31,17 @@ static void join(builder *b, uint32_t from, uint32_t to, uint8_t kind)
 /* The writers of the versions that are known to come next; returns their number. */
 static uint32_t successors(builder *b, uint32_t k, uint32_t version)
 {
-    const dlab_ledger *l = b->l;
-    const dlab_ledger_key *key = &l->keys[k];
+    const dlab_isolation_index *l = b->l;
+    const dlab_isolation_index_key *key = &l->keys[k];
     uint32_t count = 0;
     if (!b->assumed && version == key->last) {
         for (; count < key->loose_count; count++)
             b->writers[count] = l->items[l->loose[key->loose + count]].txn;
-    } else if (!b->assumed && dlab_ledger_is_loose(l, version)) {
+    } else if (!b->assumed && dlab_isolation_index_is_loose(l, version)) {
         for (uint32_t r = l->readers_of[version]; r < l->readers_of[version + 1]; r++)
             if (l->reads[l->readers[r]].writes) b->writers[count++] = l->reads[l->readers[r]].txn;
     } else {
-        const uint32_t next = dlab_ledger_next(l, k, version);
+        const uint32_t next = dlab_isolation_index_next(l, k, version);
         if (next != NONE) b->writers[count++] = l->items[next].txn;
     }
     return count;
@@ -49,16 +49,17 @@ static uint32_t successors(builder *b, uint32_t k, uint32_t version)
 
 static void link_version(builder *b, uint32_t k, uint32_t version)
 {
-    dlab_ledger *l = b->l;
-    const uint32_t v = dlab_ledger_version(l, k, version);
+    dlab_isolation_index *l = b->l;
+    const uint32_t v = dlab_isolation_index_version(l, k, version);
     const uint32_t writer = version == NONE ? NONE : l->items[version].txn;
     const uint64_t readers = l->readers_of[v + 1] - l->readers_of[v];
     uint32_t count = l->keys[k].incompatible ? 0 : successors(b, k, version);
-    if (writer != NONE && (b->assumed || !dlab_ledger_is_loose(l, version)))
+    if (writer != NONE && (b->assumed || !dlab_isolation_index_is_loose(l, version)))
         for (uint32_t w = 0; w < count; w++) join(b, writer, b->writers[w], WW);
     if (version != NONE && l->items[version].own_after != NONE) count = 0;
     if (readers * count > FAN_MAX * (readers + count) + 4096) count = FAN_MAX / 2, b->g->thinned = true;
-    for (uint32_t r = l->readers_of[v]; r < l->readers_of[v + 1] && !dlab_ledger_halts(l, 1 + count); r++) {
+    for (uint32_t r = l->readers_of[v]; r < l->readers_of[v + 1] && !dlab_isolation_index_halts(l, 1 + count);
+         r++) {
         const uint32_t reader = l->reads[l->readers[r]].txn;
         if (writer != NONE) join(b, writer, reader, WR);
         for (uint32_t w = 0; w < count; w++) join(b, reader, b->writers[w], RW);
@@ -67,15 +68,15 @@ static void link_version(builder *b, uint32_t k, uint32_t version)
 
 static void link_predicate(builder *b, uint32_t k)
 {
-    dlab_ledger *l = b->l;
-    const dlab_ledger_key *key = &l->keys[k];
-    const uint32_t v = dlab_ledger_version(l, k, NONE);
+    dlab_isolation_index *l = b->l;
+    const dlab_isolation_index_key *key = &l->keys[k];
+    const uint32_t v = dlab_isolation_index_version(l, k, NONE);
     for (uint32_t r = l->readers_of[v]; r < l->readers_of[v + 1]; r++) {
-        const dlab_ledger_read *read = &l->reads[l->readers[r]];
-        if (dlab_ledger_halts(l, key->loose_count)) return;
+        const dlab_isolation_index_read *read = &l->reads[l->readers[r]];
+        if (dlab_isolation_index_halts(l, key->loose_count)) return;
         for (uint32_t w = 0; w < key->loose_count; w++) {
             const uint32_t item = l->loose[key->loose + w];
-            if (dlab_ledger_sees(l, read, item)) join(b, l->items[item].txn, read->txn, WR);
+            if (dlab_isolation_index_sees(l, read, item)) join(b, l->items[item].txn, read->txn, WR);
             else join(b, read->txn, l->items[item].txn, PREDICATE_RW);
         }
     }
@@ -84,7 +85,7 @@ static void link_predicate(builder *b, uint32_t k)
 /* An instant begins with the first answer after a call. */
 static void link_real_time(builder *b)
 {
-    const dlab_ledger *l = b->l;
+    const dlab_isolation_index *l = b->l;
     uint32_t instant = NONE;
     bool called = true;
     b->g->nodes = l->count;
@@ -105,11 +106,11 @@ static void link_real_time(builder *b)
 
 static void link_all(builder *b)
 {
-    dlab_ledger *l = b->l;
+    dlab_isolation_index *l = b->l;
     for (uint32_t k = 0; k < l->key_count; k++)
         if (l->keys[k].kind == KEY_PREDICATE) link_predicate(b, k);
         else link_version(b, k, NONE);
-    for (uint32_t i = 0; i < l->item_count && !dlab_ledger_halts(l, 1); i++)
+    for (uint32_t i = 0; i < l->item_count && !dlab_isolation_index_halts(l, 1); i++)
         if (l->keys[l->items[i].key].kind != KEY_PREDICATE && l->txns[l->items[i].txn].fate == FATE_COMMITTED)
             link_version(b, l->items[i].key, i);
     for (uint32_t t = 0; t < l->count && b->orders & PROCESS; t++)
@@ -134,22 +135,22 @@ static void merge(dlab_txn_graph *g)
     g->first[g->nodes] = kept;
 }
 
-static void find_knots(dlab_txn_graph *g)
+static void find_sccs(dlab_txn_graph *g)
 {
-    bool *tangled = dlab_arena_alloc(&g->arena, g->nodes + 1, sizeof *tangled, &g->l->err);
-    if (tangled == NULL) return;
-    if (dlab_txn_components(g, (dlab_cycle_rule){ FLOW | ORDERS | MISSED, 0 }, g->knot))
+    bool *in_cycle = dlab_arena_alloc(&g->arena, g->nodes + 1, sizeof *in_cycle, &g->l->err);
+    if (in_cycle == NULL) return;
+    if (dlab_txn_components(g, (dlab_cycle_rule){ FLOW | ORDERS | MISSED, 0 }, g->scc))
         for (uint32_t u = 0; u < g->nodes; u++) {
             for (uint32_t e = g->first[u]; e < g->first[u + 1]; e++)
-                tangled[u] |= g->knot[g->to[e]] == g->knot[u];
-            g->tangled_count += tangled[u];
+                in_cycle[u] |= g->scc[g->to[e]] == g->scc[u];
+            g->in_cycle_count += in_cycle[u];
         }
-    g->tangled = tangled;
+    g->in_cycle = in_cycle;
 }
 
 static int prepare(builder *b)
 {
-    dlab_ledger *l = b->l;
+    dlab_isolation_index *l = b->l;
     uint64_t pairs = 0;
     for (uint32_t r = 0; r < l->read_count && l->predicates; r++)
         if (l->keys[l->reads[r].key].kind == KEY_PREDICATE) pairs += l->keys[l->reads[r].key].loose_count;
@@ -158,9 +159,9 @@ static int prepare(builder *b)
                          "the history has %.3g pairs of a select and an insert of its predicate; at most 1e8 "
                          "can be checked: use more predicates with fewer rows each",
                          (double)pairs);
-    b->g->first = dlab_ledger_numbers(l, &b->g->arena, 2 * (size_t)l->count + 1);
-    b->writers = dlab_ledger_numbers(l, &b->g->arena, (size_t)l->item_count + l->read_count);
-    b->events = dlab_ledger_numbers(l, &b->g->arena, b->orders & REALTIME ? l->history->events : 0);
+    b->g->first = dlab_isolation_index_numbers(l, &b->g->arena, 2 * (size_t)l->count + 1);
+    b->writers = dlab_isolation_index_numbers(l, &b->g->arena, (size_t)l->item_count + l->read_count);
+    b->events = dlab_isolation_index_numbers(l, &b->g->arena, b->orders & REALTIME ? l->history->events : 0);
     for (uint32_t t = 0; t < l->count && b->orders & REALTIME && l->err.code == DLAB_OK; t++) {
         const dlab_operation *op = dlab_history_at(l->history, t);
         if (l->txns[t].fate == FATE_COMMITTED) b->events[op->called] = t + 1;
@@ -169,7 +170,7 @@ static int prepare(builder *b)
     return l->err.code;
 }
 
-int dlab_txn_graph_open(dlab_txn_graph *g, dlab_ledger *l, uint8_t orders, bool assumed)
+int dlab_txn_graph_open(dlab_txn_graph *g, dlab_isolation_index *l, uint8_t orders, bool assumed)
 {
     *g = (dlab_txn_graph){ .l = l, .arena.memory = l->memory, .nodes = l->count };
     g->walk.row_size = sizeof(dlab_hop);
@@ -181,15 +182,15 @@ int dlab_txn_graph_open(dlab_txn_graph *g, dlab_ledger *l, uint8_t orders, bool 
                          "the history has %.3g dependencies; at most 2e9 can be checked", (double)b.total);
     const size_t states = 2 * (size_t)g->nodes;
     for (uint32_t u = 0; u < g->nodes; u++) g->first[u + 2] += g->first[u + 1];
-    g->to = dlab_ledger_numbers(l, &g->arena, (size_t)b.total);
+    g->to = dlab_isolation_index_numbers(l, &g->arena, (size_t)b.total);
     g->kinds = dlab_arena_alloc(&g->arena, (size_t)b.total + 1, 1, &l->err);
-    for (int k = 0; k < 4; k++) g->work[k] = dlab_ledger_numbers(l, &g->arena, states);
-    g->seen = dlab_ledger_numbers(l, &g->arena, states);
+    for (int k = 0; k < 4; k++) g->work[k] = dlab_isolation_index_numbers(l, &g->arena, states);
+    g->seen = dlab_isolation_index_numbers(l, &g->arena, states);
     g->via = dlab_arena_alloc(&g->arena, states + 1, 1, &l->err);
-    g->knot = dlab_ledger_numbers(l, &g->arena, g->nodes);
+    g->scc = dlab_isolation_index_numbers(l, &g->arena, g->nodes);
     if (l->err.code == DLAB_OK) link_all(&b);
     if (l->err.code == DLAB_OK) merge(g);
-    if (l->err.code == DLAB_OK) find_knots(g);
+    if (l->err.code == DLAB_OK) find_sccs(g);
     return l->err.code;
 }
 

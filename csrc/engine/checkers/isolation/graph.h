@@ -26,15 +26,15 @@ typedef struct dlab_cycle_rule {
 /* The edges of node u are first[u] .. first[u + 1], one for each neighbour. The nodes behind the transactions
  * are instants: a chain of them stands for the quadratically many edges of real time. */
 typedef struct dlab_txn_graph {
-    dlab_ledger *l;
+    dlab_isolation_index *l;
     dlab_arena arena;
     uint32_t nodes;
     uint32_t *first, *to;
     uint8_t *kinds;
     bool thinned;   /* many readers each missed many writers, and only some of these rw edges are here */
-    uint32_t *knot; /* components under all edges */
-    bool *tangled;  /* by node: it lies on a cycle */
-    uint32_t tangled_count;
+    uint32_t *scc;  /* components under all edges */
+    bool *in_cycle; /* by node: it lies on a cycle */
+    uint32_t in_cycle_count;
     uint32_t *work[4]; /* by state */
     uint8_t *via;
     uint32_t *seen, stamp;
@@ -48,7 +48,7 @@ typedef struct dlab_hop {
 } dlab_hop;
 
 /* Build the graph with the given ORDERS. With `assumed`, loose versions have the order of their places. */
-int dlab_txn_graph_open(dlab_txn_graph *g, dlab_ledger *l, uint8_t orders, bool assumed);
+int dlab_txn_graph_open(dlab_txn_graph *g, dlab_isolation_index *l, uint8_t orders, bool assumed);
 void dlab_txn_graph_close(dlab_txn_graph *g);
 
 /* Number the strongly connected components of the states; edges never lead to a higher number, and earlier
@@ -64,10 +64,10 @@ int dlab_txn_cycle_closed_by(dlab_txn_graph *g, uint8_t kinds, uint8_t closing);
 
 /* The anomaly that a cycle is, and the cycle as a witness. The second may shorten it. */
 int32_t dlab_txn_shape(const dlab_hop *hops, size_t count);
-dlab_isolation_witness dlab_txn_witness(dlab_ledger *l, dlab_hop *hops, size_t count);
+dlab_isolation_witness dlab_txn_witness(dlab_isolation_index *l, dlab_hop *hops, size_t count);
 
 /* Enter a witness that has edges, unless its anomaly has one. */
-void dlab_txn_record(dlab_ledger *l, dlab_isolation_witness witness);
+void dlab_txn_record(dlab_isolation_index *l, dlab_isolation_witness witness);
 
 /* Find all anomalies that are cycles. */
 void dlab_txn_find_anomalies(dlab_txn_graph *g, uint8_t orders);

@@ -85,7 +85,7 @@ uint32_t dlab_isolation_forbidden(int level)
 
 /* The anomaly that speaks best against a level: one that the weakest implied level forbids, and of those one
  * that needs no cycle. */
-static int32_t accuser(const dlab_ledger *l, int level)
+static int32_t accuser(const dlab_isolation_index *l, int level)
 {
     const uint32_t implied = dlab_isolation_implied(level), cycles = CYCLES(G2, 2);
     for (int k = 0; k <= level; k++) {
@@ -99,7 +99,7 @@ static int32_t accuser(const dlab_ledger *l, int level)
 
 static int32_t decide(dlab_txn_graph *g, int level)
 {
-    dlab_ledger *l = g->l;
+    dlab_isolation_index *l = g->l;
     const dlab_level_rule rule = levels[level].rule;
     dlab_isolation_witness *witness = &l->result->level[level].witness;
     const int32_t anomaly = accuser(l, level);
@@ -134,7 +134,7 @@ static bool is_avoidable(const dlab_isolation_result *r, const dlab_isolation_wi
 /* Every order of the versions has a cycle. Show that of an order under which a weaker level holds. */
 static void find_witness(dlab_txn_graph *g, int level)
 {
-    dlab_ledger *l = g->l;
+    dlab_isolation_index *l = g->l;
     uint32_t untried = dlab_isolation_implied(level) & l->result->passed;
     if (take_cycle(g, level, false)) return;
     for (int k = level - 1; k >= DLAB_ISOLATION_READ_COMMITTED && l->err.code == DLAB_OK; k--) {
@@ -154,7 +154,7 @@ static void find_witness(dlab_txn_graph *g, int level)
 /* A level that failed gets the witness of a weaker one that did, or one of its own. */
 static void give_witnesses(dlab_txn_graph *g)
 {
-    dlab_ledger *l = g->l;
+    dlab_isolation_index *l = g->l;
     dlab_isolation_result *r = l->result;
     for (int level = 0; level < DLAB_ISOLATION_COUNT && l->err.code == DLAB_OK; level++) {
         const uint32_t weaker = dlab_isolation_implied(level) & r->failed & ~(1u << level);
@@ -177,7 +177,7 @@ static void give_witnesses(dlab_txn_graph *g)
 
 /* A search can lose its way among writes that nobody read, because nothing ties them to their time. Real time
  * does, so a level that stayed open may still be proved by a stronger one. Only a yes says anything. */
-static void try_real_time(dlab_ledger *l, uint32_t asked)
+static void try_real_time(dlab_isolation_index *l, uint32_t asked)
 {
     static const int timed[] = { DLAB_ISOLATION_STRONG_SNAPSHOT_ISOLATION,
                                  DLAB_ISOLATION_STRICT_SERIALIZABLE };
@@ -194,7 +194,7 @@ static void try_real_time(dlab_ledger *l, uint32_t asked)
     }
 }
 
-static void judge(dlab_ledger *l)
+static void check(dlab_isolation_index *l)
 {
     dlab_isolation_result *r = l->result;
     dlab_txn_graph g;
@@ -221,30 +221,30 @@ static void judge(dlab_ledger *l)
 }
 
 /* One pass over the history; *unknown_seen tells whether an unknown outcome was taken for a commit. */
-static int pass(dlab_ledger l, bool *unknown_seen, dlab_error *err)
+static int pass(dlab_isolation_index l, bool *unknown_seen, dlab_error *err)
 {
     dlab_isolation_result *r = l.result;
     const dlab_isolation_witness none = { DLAB_NO_ANOMALY, .transaction = NONE, .other = NONE };
     *r = (dlab_isolation_result){ .count = dlab_history_count(l.history), .arena.memory = l.memory };
     for (int k = 0; k < DLAB_ISOLATION_COUNT; k++) r->level[k].witness = none;
     for (int k = 0; k < DLAB_ANOMALY_COUNT; k++) r->anomaly[k].witness = none;
-    r->involved = dlab_ledger_numbers(&l, &r->arena, r->count);
-    if (l.err.code == DLAB_OK && dlab_ledger_open(&l) == DLAB_OK) judge(&l);
+    r->involved = dlab_isolation_index_numbers(&l, &r->arena, r->count);
+    if (l.err.code == DLAB_OK && dlab_isolation_index_open(&l) == DLAB_OK) check(&l);
     for (uint32_t t = 0; t < l.count && l.err.code == DLAB_OK; t++) {
         r->committed += l.txns[t].fate == FATE_COMMITTED;
         r->aborted += l.txns[t].fate == FATE_ABORTED;
         r->unknown += l.txns[t].fate == FATE_UNKNOWN;
     }
-    dlab_ledger_poll(&l);
+    dlab_isolation_index_poll(&l);
     r->keys = l.key_count, r->steps = l.steps, *unknown_seen = l.unknown_seen;
-    dlab_ledger_close(&l);
+    dlab_isolation_index_close(&l);
     if (l.err.code == DLAB_OK) return DLAB_OK;
     dlab_isolation_result_free(r);
     return dlab_fail(err, l.err.code, "%s", l.err.text);
 }
 
 /* Where dirty reads are allowed, a transaction that was read may still have aborted. */
-static int reconsider(dlab_ledger l, dlab_error *err)
+static int reconsider(dlab_isolation_index l, dlab_error *err)
 {
     dlab_isolation_result *r = l.result, again;
     bool unused;
@@ -280,7 +280,7 @@ static void sum_up(dlab_isolation_result *r)
 int dlab_check_transactions(const dlab_history *history, const dlab_isolation_options *options,
                             dlab_memory *memory, dlab_isolation_result *result, dlab_error *err)
 {
-    dlab_ledger l = { .history = history, .options = *options, .result = result, .memory = memory };
+    dlab_isolation_index l = { .history = history, .options = *options, .result = result, .memory = memory };
     bool unknown_seen;
     *result = (dlab_isolation_result){ .arena.memory = memory };
     if (!history->ordered && dlab_history_count(history) > 0)

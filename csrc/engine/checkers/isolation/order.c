@@ -28,12 +28,12 @@ void dlab_solver_sort(uint64_t *words, size_t count)
     }
 }
 
-int dlab_solver_order_open(dlab_solver_order *o, dlab_ledger *l, dlab_arena *arena, uint32_t nodes)
+int dlab_solver_order_open(dlab_solver_order *o, dlab_isolation_index *l, dlab_arena *arena, uint32_t nodes)
 {
     uint32_t **arrays[] = { &o->head[OUT], &o->head[IN], &o->position, &o->seen, &o->via, &o->places };
     *o = (dlab_solver_order){ .l = l, .arcs.row_size = sizeof(dlab_solver_arc) };
     for (size_t k = 0; k < sizeof arrays / sizeof *arrays; k++)
-        *arrays[k] = dlab_ledger_numbers(l, arena, nodes);
+        *arrays[k] = dlab_isolation_index_numbers(l, arena, nodes);
     o->moved = dlab_arena_alloc(arena, (size_t)nodes + 1, sizeof *o->moved, &l->err);
     for (int k = 0; k < 3 && l->err.code == DLAB_OK; k++) memset(*arrays[k], 0xff, nodes * sizeof(uint32_t));
     return l->err.code;
@@ -59,7 +59,7 @@ bool dlab_solver_order_start(dlab_solver_order *o, const uint32_t *wanted, uint3
     const dlab_solver_arc *arcs = ROWS(o->arcs, dlab_solver_arc);
     uint32_t *path = o->places, placed = 0;
     o->stamp++;
-    for (uint32_t k = 0; k < count && !dlab_ledger_halts(o->l, 1); k++) {
+    for (uint32_t k = 0; k < count && !dlab_isolation_index_halts(o->l, 1); k++) {
         uint32_t depth = 0;
         for (uint32_t next = wanted[k];;) {
             if (o->position[next] == NONE) {

@@ -7,7 +7,7 @@ enum { CHILD, EARLIER, LATER }; /* who sees it; and if that is by a ww edge of l
 
 typedef struct view {
     dlab_solver *s;
-    dlab_ledger *l;
+    dlab_isolation_index *l;
     uint32_t txn, horizon, count;
 } view;
 
@@ -15,15 +15,16 @@ static uint32_t position(const view *v, uint32_t item) { return v->s->order.posi
 
 static void find_horizon(view *v)
 {
-    dlab_ledger *l = v->l;
+    dlab_isolation_index *l = v->l;
     for (uint32_t r = l->txns[v->txn].reads; r < l->txns[v->txn + 1].reads; r++) {
-        const dlab_ledger_read *read = &l->reads[r];
-        const dlab_ledger_key *key = &l->keys[read->key];
+        const dlab_isolation_index_read *read = &l->reads[r];
+        const dlab_isolation_index_key *key = &l->keys[read->key];
         const uint32_t count = key->kind == KEY_PREDICATE ? key->loose_count : 1;
         for (uint32_t k = 0; k < count; k++) {
-            const uint32_t next = key->kind == KEY_PREDICATE ? l->loose[key->loose + k]
-                                                             : dlab_ledger_next(l, read->key, read->version);
-            if (next != NONE && position(v, next) < v->horizon && dlab_ledger_misses(l, read, next))
+            const uint32_t next = key->kind == KEY_PREDICATE
+                                      ? l->loose[key->loose + k]
+                                      : dlab_isolation_index_next(l, read->key, read->version);
+            if (next != NONE && position(v, next) < v->horizon && dlab_isolation_index_misses(l, read, next))
                 v->horizon = position(v, next);
         }
         l->steps += count;
@@ -43,9 +44,9 @@ static bool reach(view *v, uint32_t writer, uint32_t child, uint8_t kind, uint32
     return true;
 }
 
-static void reach_writers(view *v, const dlab_ledger_read *read)
+static void reach_writers(view *v, const dlab_isolation_index_read *read)
 {
-    const dlab_ledger *l = v->l;
+    const dlab_isolation_index *l = v->l;
     for (uint32_t k = 0; k < read->row_count; k++)
         (void)reach(v, l->items[ROWS(l->rows, uint32_t)[read->rows + k]].txn, read->txn, WR, NONE, NONE);
     for (uint32_t i = read->version; i != NONE && reach(v, l->items[i].txn, read->txn, WR, NONE, NONE);)
@@ -54,14 +55,15 @@ static void reach_writers(view *v, const dlab_ledger_read *read)
 
 static void widen(view *v, uint32_t t)
 {
-    const dlab_ledger *l = v->l;
+    const dlab_isolation_index *l = v->l;
     for (uint32_t r = l->txns[t].reads; r < l->txns[t + 1].reads; r++) reach_writers(v, &l->reads[r]);
     if (v->s->rule.cycles.kinds & PROCESS && l->txns[t].before != NONE)
         (void)reach(v, l->txns[t].before, t, PROCESS, NONE, NONE);
     for (uint32_t i = l->txns[t].items; i < l->txns[t + 1].items && v->s->rule.sight == SIGHT_WRITERS; i++) {
-        const uint32_t before = dlab_ledger_previous(l, i);
+        const uint32_t before = dlab_isolation_index_previous(l, i);
         if (before != NONE)
-            (void)reach(v, l->items[before].txn, t, WW, dlab_ledger_is_loose(l, before) ? before : NONE, i);
+            (void)reach(v, l->items[before].txn, t, WW,
+                        dlab_isolation_index_is_loose(l, before) ? before : NONE, i);
     }
 }
 
@@ -72,13 +74,13 @@ static void blame(dlab_solver *s, uint32_t earlier, uint32_t later)
 }
 
 /* A read missed an item whose writer is in sight. */
-static void object(view *v, const dlab_ledger_read *read, uint32_t item)
+static void object(view *v, const dlab_isolation_index_read *read, uint32_t item)
 {
     dlab_solver *s = v->s;
     const dlab_hop miss = { v->txn, v->l->keys[read->key].kind == KEY_PREDICATE ? PREDICATE_RW : RW };
     s->chain.count = s->walk.count = 0;
     dlab_solver_push(s, &s->walk, &miss);
-    if (dlab_ledger_is_loose(v->l, read->version)) blame(s, read->version, item);
+    if (dlab_isolation_index_is_loose(v->l, read->version)) blame(s, read->version, item);
     for (uint32_t t = v->l->items[item].txn; t != v->txn; t = s->parent[3 * (size_t)t + CHILD]) {
         const uint32_t *parent = s->parent + 3 * (size_t)t;
         dlab_solver_push(s, &s->walk, &(dlab_hop){ t, s->via[t] });
@@ -91,13 +93,13 @@ static void object(view *v, const dlab_ledger_read *read, uint32_t item)
 /* Do the reads from `since` on show all that a writer wrote to their keys, or something later? */
 static bool shows(view *v, uint32_t writer, uint32_t since)
 {
-    dlab_ledger *l = v->l;
+    dlab_isolation_index *l = v->l;
     for (uint32_t i = l->txns[writer].items; i < l->txns[writer + 1].items; i++) {
-        const dlab_ledger_key *key = &l->keys[l->items[i].key];
+        const dlab_isolation_index_key *key = &l->keys[l->items[i].key];
         l->steps++;
         for (uint32_t r = key->txn == v->txn ? key->read : NONE; r != NONE && r >= since;
              r = l->reads[r].earlier)
-            if (dlab_ledger_misses(l, &l->reads[r], i)) {
+            if (dlab_isolation_index_misses(l, &l->reads[r], i)) {
                 object(v, &l->reads[r], i);
                 return false;
             }
@@ -107,12 +109,12 @@ static bool shows(view *v, uint32_t writer, uint32_t since)
 
 static bool check_view(dlab_solver *s, uint32_t t)
 {
-    dlab_ledger *l = s->l;
+    dlab_isolation_index *l = s->l;
     view v = { s, l, t, s->order.position[t], 0 };
     uint32_t head = 0;
     find_horizon(&v);
     if (v.horizon == s->order.position[t]) return true;
-    dlab_ledger_focus(l, t);
+    dlab_isolation_index_focus(l, t);
     s->seen[t] = ++s->stamp;
     if (s->rule.sight == SIGHT_MONOTONIC) {
         for (uint32_t r = l->txns[t].reads; r < l->txns[t + 1].reads; r++)

@@ -22,7 +22,7 @@ static bool arc(dlab_solver *s, uint32_t from, uint32_t to, uint32_t literal)
 
 bool dlab_solver_arcs(dlab_solver *s, uint32_t a, uint32_t b, uint32_t literal)
 {
-    const dlab_ledger *l = s->l;
+    const dlab_isolation_index *l = s->l;
     const uint32_t later = l->items[b].txn;
     const uint32_t target = s->rule.cycles.opening & WW ? snapshot(s, later) : commit(s, later);
     if (a < l->item_count && !arc(s, commit(s, l->items[a].txn), target, literal)) return false;
@@ -34,9 +34,9 @@ bool dlab_solver_arcs(dlab_solver *s, uint32_t a, uint32_t b, uint32_t literal)
 }
 
 /* Give some of the loose versions of a key the order of their commits. */
-static void sort_versions(dlab_solver *s, const dlab_ledger_key *key, uint32_t from, uint32_t to)
+static void sort_versions(dlab_solver *s, const dlab_isolation_index_key *key, uint32_t from, uint32_t to)
 {
-    dlab_ledger *l = s->l;
+    dlab_isolation_index *l = s->l;
     uint32_t *loose = l->loose + key->loose + from;
     const uint32_t count = to - from;
     uint64_t *words = s->order.moved;
@@ -51,10 +51,10 @@ static void sort_versions(dlab_solver *s, const dlab_ledger_key *key, uint32_t f
 /* Choose an order for the neighbouring versions of a key whose arcs do not hold yet; true if all do. */
 static bool sweep_key(dlab_solver *s, uint32_t k, uint32_t from, uint32_t to)
 {
-    dlab_ledger *l = s->l;
-    const dlab_ledger_key *key = &l->keys[k];
+    dlab_isolation_index *l = s->l;
+    const dlab_isolation_index_key *key = &l->keys[k];
     const uint32_t *loose = l->loose + key->loose, *position = s->order.position;
-    const uint32_t known = dlab_ledger_version(l, k, key->last);
+    const uint32_t known = dlab_isolation_index_version(l, k, key->last);
     if (from == to || key->kind == KEY_PREDICATE) return true;
     sort_versions(s, key, from, to);
     bool clean = from > 0 || dlab_solver_arcs(s, known, loose[0], NONE);
@@ -79,9 +79,10 @@ static bool sweep(dlab_solver *s)
 }
 
 /* The number of a key's sorted loose versions that commit before a position, counted on from `at`. */
-static uint32_t advance(const dlab_solver *s, const dlab_ledger_key *key, uint32_t at, uint64_t position)
+static uint32_t advance(const dlab_solver *s, const dlab_isolation_index_key *key, uint32_t at,
+                        uint64_t position)
 {
-    const dlab_ledger *l = s->l;
+    const dlab_isolation_index *l = s->l;
     while (at < key->loose_count &&
            s->order.position[commit(s, l->items[l->loose[key->loose + at]].txn)] < position)
         at++;
@@ -93,11 +94,11 @@ static uint32_t advance(const dlab_solver *s, const dlab_ledger_key *key, uint32
 static void settle_windows(dlab_solver *s, uint32_t nodes)
 {
     enum { WINDOW_MIN = 512, SWEEPS_MAX = 1000 };
-    dlab_ledger *l = s->l;
+    dlab_isolation_index *l = s->l;
     const uint64_t window = WINDOW_MIN + (uint64_t)l->key_count;
     if (nodes < 4 * window || !(s->rule.cycles.kinds & RW)) return;
-    uint32_t *from = dlab_ledger_numbers(l, &s->arena, l->key_count);
-    uint32_t *to = dlab_ledger_numbers(l, &s->arena, l->key_count);
+    uint32_t *from = dlab_isolation_index_numbers(l, &s->arena, l->key_count);
+    uint32_t *to = dlab_isolation_index_numbers(l, &s->arena, l->key_count);
     for (uint32_t k = 0; k < l->key_count; k++) sort_versions(s, &l->keys[k], 0, l->keys[k].loose_count);
     for (uint64_t begin = 0; begin < nodes && !dlab_solver_is_over(s); begin += window) {
         bool clean = false;
@@ -115,12 +116,13 @@ static void settle_windows(dlab_solver *s, uint32_t nodes)
 /* The first order follows real time as far as the known arcs allow: snapshots at calls, commits at ends. */
 static bool start(dlab_solver *s, const dlab_txn_graph *g)
 {
-    dlab_ledger *l = s->l;
+    dlab_isolation_index *l = s->l;
     const dlab_cycle_rule rule = s->rule.cycles;
     const uint32_t nodes = rule.kinds & REALTIME ? g->nodes : l->count, events = l->history->events;
-    uint32_t *wanted = dlab_ledger_numbers(l, &s->arena, (size_t)events + 2 * (size_t)nodes), count = 0;
+    uint32_t *wanted = dlab_isolation_index_numbers(l, &s->arena, (size_t)events + 2 * (size_t)nodes),
+             count = 0;
     if (dlab_solver_order_open(&s->order, l, &s->arena, snapshot(s, nodes))) return true;
-    for (uint32_t u = 0; u < nodes && !dlab_ledger_halts(l, 1); u++) {
+    for (uint32_t u = 0; u < nodes && !dlab_isolation_index_halts(l, 1); u++) {
         if (rule.opening) dlab_solver_order_link(&s->order, snapshot(s, u), commit(s, u), NONE);
         for (uint32_t e = g->first[u]; e < g->first[u + 1]; e++) {
             const uint32_t kinds = g->kinds[e] & rule.kinds, v = g->to[e];
@@ -142,14 +144,14 @@ static bool start(dlab_solver *s, const dlab_txn_graph *g)
 
 int32_t dlab_solver_decide(dlab_txn_graph *g, dlab_level_rule rule, dlab_isolation_witness *witness)
 {
-    dlab_ledger *l = g->l;
+    dlab_isolation_index *l = g->l;
     dlab_solver s = { .l = l, .rule = rule, .arena.memory = l->memory };
     s.chain.row_size = sizeof(uint32_t), s.walk.row_size = sizeof(dlab_hop);
     dlab_solver_clauses_open(&s);
     if (rule.sight != SIGHT_NONE) {
-        s.queue = dlab_ledger_numbers(l, &s.arena, l->count),
-        s.seen = dlab_ledger_numbers(l, &s.arena, l->count);
-        s.parent = dlab_ledger_numbers(l, &s.arena, 3 * (size_t)l->count);
+        s.queue = dlab_isolation_index_numbers(l, &s.arena, l->count),
+        s.seen = dlab_isolation_index_numbers(l, &s.arena, l->count);
+        s.parent = dlab_isolation_index_numbers(l, &s.arena, 3 * (size_t)l->count);
         s.via = dlab_arena_alloc(&s.arena, (size_t)l->count + 1, 1, &l->err);
     }
     s.refuted = !start(&s, g);
@@ -166,7 +168,7 @@ int32_t dlab_solver_decide(dlab_txn_graph *g, dlab_level_rule rule, dlab_isolati
     dlab_buffer *buffers[] = { &s.variables, &s.trail,   &s.levels, &s.clauses, &s.uses,
                                &s.conflict,  &s.learned, &s.chain,  &s.walk,    &s.order.arcs };
     for (size_t k = 0; k < sizeof buffers / sizeof *buffers; k++) dlab_buffer_free(buffers[k], l->memory);
-    dlab_ledger_table_free(l, &s.pairs);
+    dlab_isolation_index_table_free(l, &s.pairs);
     dlab_arena_free(&s.arena);
     return holds ? DLAB_VERDICT_YES : s.refuted ? DLAB_VERDICT_NO : DLAB_VERDICT_UNKNOWN;
 }

@@ -24,7 +24,7 @@ typedef struct dlab_solver_arc {
 
 /* A topological order that is kept while arcs come and go (Pearce and Kelly, ACM JEA 11, 2006). */
 typedef struct dlab_solver_order {
-    dlab_ledger *l;
+    dlab_isolation_index *l;
     dlab_buffer arcs;
     uint32_t *head[2], *position, *seen, *via, stamp;
     uint64_t *moved;
@@ -32,11 +32,11 @@ typedef struct dlab_solver_order {
 } dlab_solver_order;
 
 typedef struct dlab_solver {
-    dlab_ledger *l;
+    dlab_isolation_index *l;
     dlab_level_rule rule;
     dlab_arena arena;
     dlab_solver_order order;
-    dlab_ledger_table pairs;
+    dlab_isolation_index_table pairs;
     dlab_buffer variables, trail, levels, clauses, uses, conflict, learned, chain, walk;
     size_t propagated;
     uint64_t until;
@@ -48,7 +48,7 @@ typedef struct dlab_solver {
 
 /* Make room for nodes; add an arc while there is no order yet; find the first order, which follows `wanted`
  * where the arcs allow it, false if they have a cycle. */
-int dlab_solver_order_open(dlab_solver_order *o, dlab_ledger *l, dlab_arena *arena, uint32_t nodes);
+int dlab_solver_order_open(dlab_solver_order *o, dlab_isolation_index *l, dlab_arena *arena, uint32_t nodes);
 void dlab_solver_order_link(dlab_solver_order *o, uint32_t from, uint32_t to, uint32_t literal);
 bool dlab_solver_order_start(dlab_solver_order *o, const uint32_t *wanted, uint32_t count);
 
@@ -84,7 +84,7 @@ int32_t dlab_solver_decide(dlab_txn_graph *g, dlab_level_rule rule, dlab_isolati
 
 static inline bool dlab_solver_is_over(dlab_solver *s)
 {
-    return dlab_ledger_halts(s->l, 1) || s->refuted || s->l->steps > s->until;
+    return dlab_isolation_index_halts(s->l, 1) || s->refuted || s->l->steps > s->until;
 }
 
 static inline void dlab_solver_push(dlab_solver *s, dlab_buffer *buffer, const void *row)

@@ -22,7 +22,7 @@ int32_t dlab_txn_shape(const dlab_hop *hops, size_t count)
 }
 
 /* Drop the instants, and the transactions inside a run of one order. */
-static size_t contract(const dlab_ledger *l, dlab_hop *hops, size_t count)
+static size_t contract(const dlab_isolation_index *l, dlab_hop *hops, size_t count)
 {
     size_t kept = 0;
     uint8_t arrived = hops[count - 1].kind;
@@ -35,7 +35,7 @@ static size_t contract(const dlab_ledger *l, dlab_hop *hops, size_t count)
 }
 
 /* Replace a stretch without rw edges by one edge of real time, where that holds. */
-static size_t cut_short(const dlab_ledger *l, dlab_hop *hops, size_t count)
+static size_t cut_short(const dlab_isolation_index *l, dlab_hop *hops, size_t count)
 {
     for (size_t k = 0; k < count; k++) {
         const dlab_operation *from = dlab_history_at(l->history, hops[k].node);
@@ -55,23 +55,24 @@ static size_t cut_short(const dlab_ledger *l, dlab_hop *hops, size_t count)
 /* How sure it is that `item` is a later version than `version` of its key. */
 enum { UNRELATED, ASSUMED, CERTAIN };
 
-static int follows(const dlab_ledger *l, uint32_t version, uint32_t item)
+static int follows(const dlab_isolation_index *l, uint32_t version, uint32_t item)
 {
     if (l->items[item].place == NONE || l->keys[l->items[item].key].incompatible) return UNRELATED;
-    if (dlab_ledger_is_loose(l, version) && dlab_ledger_builds_on(l, item, version)) return CERTAIN;
+    if (dlab_isolation_index_is_loose(l, version) && dlab_isolation_index_builds_on(l, item, version))
+        return CERTAIN;
     if (version != NONE && l->items[item].place <= l->items[version].place) return UNRELATED;
-    return dlab_ledger_is_loose(l, version) ? ASSUMED : CERTAIN;
+    return dlab_isolation_index_is_loose(l, version) ? ASSUMED : CERTAIN;
 }
 
-static int describe_ww(dlab_ledger *l, dlab_dependency *edge)
+static int describe_ww(dlab_isolation_index *l, dlab_dependency *edge)
 {
     int best = UNRELATED;
     for (uint32_t b = l->txns[edge->to + 1].items; b-- > l->txns[edge->to].items;)
         l->keys[l->items[b].key].own = b;
     for (uint32_t a = l->txns[edge->from + 1].items; a-- > l->txns[edge->from].items;) {
-        const dlab_ledger_key *key = &l->keys[l->items[a].key];
+        const dlab_isolation_index_key *key = &l->keys[l->items[a].key];
         if (key->own == NONE || l->items[key->own].txn != edge->to || key->kind == KEY_PREDICATE) continue;
-        for (uint32_t b = key->own; b != NONE && best < CERTAIN && !dlab_ledger_halts(l, 1);
+        for (uint32_t b = key->own; b != NONE && best < CERTAIN && !dlab_isolation_index_halts(l, 1);
              b = l->items[b].own_after) {
             if (follows(l, a, b) <= best) continue;
             best = follows(l, a, b);
@@ -82,21 +83,21 @@ static int describe_ww(dlab_ledger *l, dlab_dependency *edge)
 }
 
 /* An edge between a read and a write: wr or rw. */
-static void describe_read(dlab_ledger *l, dlab_dependency *edge)
+static void describe_read(dlab_isolation_index *l, dlab_dependency *edge)
 {
     const bool wr = edge->kind == DLAB_DEPENDENCY_WR;
     const uint32_t writer = wr ? edge->from : edge->to, reader = wr ? edge->to : edge->from;
     int best = UNRELATED;
-    dlab_ledger_focus(l, reader);
+    dlab_isolation_index_focus(l, reader);
     for (uint32_t i = l->txns[writer].items; i < l->txns[writer + 1].items; i++) {
-        const dlab_ledger_key *key = &l->keys[l->items[i].key];
+        const dlab_isolation_index_key *key = &l->keys[l->items[i].key];
         const bool predicate = key->kind == KEY_PREDICATE;
         if (key->txn != reader || (!wr && predicate != (edge->kind == DLAB_DEPENDENCY_PREDICATE_RW)))
             continue;
         for (uint32_t r = key->read; r != NONE && best < CERTAIN; r = l->reads[r].earlier) {
-            const dlab_ledger_read *read = &l->reads[r];
-            const int sure = wr          ? dlab_ledger_sees(l, read, i) + (read->version == i)
-                             : predicate ? CERTAIN * dlab_ledger_misses(l, read, i)
+            const dlab_isolation_index_read *read = &l->reads[r];
+            const int sure = wr          ? dlab_isolation_index_sees(l, read, i) + (read->version == i)
+                             : predicate ? CERTAIN * dlab_isolation_index_misses(l, read, i)
                                          : follows(l, read->version, i);
             if (sure <= best) continue;
             best = sure, edge->key = key->name;
@@ -106,7 +107,7 @@ static void describe_read(dlab_ledger *l, dlab_dependency *edge)
     }
 }
 
-dlab_isolation_witness dlab_txn_witness(dlab_ledger *l, dlab_hop *hops, size_t count)
+dlab_isolation_witness dlab_txn_witness(dlab_isolation_index *l, dlab_hop *hops, size_t count)
 {
     count = contract(l, hops, count);
     const int32_t order = dlab_txn_shape(hops, count) / DLAB_CYCLE_SHAPES;
@@ -117,7 +118,7 @@ dlab_isolation_witness dlab_txn_witness(dlab_ledger *l, dlab_hop *hops, size_t c
     if (edges == NULL) return witness;
     for (size_t k = 1; k < count; k++)
         if (hops[k].node < hops[first].node) first = k;
-    for (size_t k = 0; k < count && !dlab_ledger_halts(l, 1); k++) {
+    for (size_t k = 0; k < count && !dlab_isolation_index_halts(l, 1); k++) {
         const dlab_hop hop = hops[(first + k) % count];
         dlab_dependency edge = { hop.node, hops[(first + k + 1) % count].node,
                                  .kind = __builtin_ctz(hop.kind) };
@@ -136,7 +137,7 @@ dlab_isolation_witness dlab_txn_witness(dlab_ledger *l, dlab_hop *hops, size_t c
     return witness;
 }
 
-void dlab_txn_record(dlab_ledger *l, dlab_isolation_witness witness)
+void dlab_txn_record(dlab_isolation_index *l, dlab_isolation_witness witness)
 {
     dlab_anomaly_result *found = &l->result->anomaly[witness.anomaly];
     if (found->witness.anomaly != DLAB_NO_ANOMALY) return;

@@ -31,7 +31,7 @@ static void mark_cut(char *text, size_t size)
     memcpy(text + end, mark, strlen(mark) + 1);
 }
 
-static int keep_explanation(dlab_judge *j, dlab_search *s)
+static int keep_explanation(dlab_linearizability_checker *j, dlab_search *s)
 {
     dlab_check_result *r = j->result;
     r->pending_count = s->pending_count;
@@ -46,7 +46,7 @@ static int keep_explanation(dlab_judge *j, dlab_search *s)
     return j->err->code;
 }
 
-static int32_t search(dlab_judge *j, const dlab_problem *p, dlab_question *q)
+static int32_t search(dlab_linearizability_checker *j, const dlab_problem *p, dlab_question *q)
 {
     dlab_check_result *r = j->result;
     dlab_search s = { .problem = p,
@@ -81,7 +81,8 @@ static int32_t search(dlab_judge *j, const dlab_problem *p, dlab_question *q)
 }
 
 /* Without search, where a theorem says how. */
-static bool decide_directly(dlab_judge *j, const dlab_problem *p, int32_t *verdict, dlab_question *q)
+static bool decide_directly(dlab_linearizability_checker *j, const dlab_problem *p, int32_t *verdict,
+                            dlab_question *q)
 {
     uint32_t count = 0;
     bool decided = false;
@@ -96,26 +97,26 @@ static bool decide_directly(dlab_judge *j, const dlab_problem *p, int32_t *verdi
     return decided;
 }
 
-static int32_t ask(dlab_judge *judge, dlab_question *question)
+static int32_t ask(dlab_linearizability_checker *check, dlab_question *question)
 {
     int32_t verdict = DLAB_VERDICT_UNKNOWN;
     dlab_problem p;
     question->order_count = 0;
-    if (dlab_problem_make(&p, &judge->plan, question->object, question->until, question->keep, &judge->arena,
-                          judge->err) == DLAB_OK) {
-        p.sequential = judge->sequential;
-        p.objects = question->object == DLAB_NONE ? judge->plan.objects : 1;
-        p.behind = dlab_problem_ties(&p, &judge->arena, judge->err);
-        if (!decide_directly(judge, &p, &verdict, question) && judge->err->code == DLAB_OK)
-            verdict = search(judge, &p, question);
+    if (dlab_problem_make(&p, &check->plan, question->object, question->until, question->keep, &check->arena,
+                          check->err) == DLAB_OK) {
+        p.sequential = check->sequential;
+        p.objects = question->object == DLAB_NONE ? check->plan.objects : 1;
+        p.behind = dlab_problem_ties(&p, &check->arena, check->err);
+        if (!decide_directly(check, &p, &verdict, question) && check->err->code == DLAB_OK)
+            verdict = search(check, &p, question);
     }
-    dlab_arena_reset(&judge->arena);
-    return judge->err->code == DLAB_OK ? verdict : DLAB_VERDICT_UNKNOWN;
+    dlab_arena_reset(&check->arena);
+    return check->err->code == DLAB_OK ? verdict : DLAB_VERDICT_UNKNOWN;
 }
 
 /* What a register may have held at first, as far as it matters: what somebody saw who was called before the
  * first write was answered. */
-static int list_beginnings(dlab_judge *j, const dlab_question *q, dlab_buffer *out)
+static int list_beginnings(dlab_linearizability_checker *j, const dlab_question *q, dlab_buffer *out)
 {
     dlab_problem p;
     uint32_t written = DLAB_NONE;
@@ -136,28 +137,28 @@ static int list_beginnings(dlab_judge *j, const dlab_question *q, dlab_buffer *o
                                    : j->err->code;
 }
 
-int32_t dlab_judge_ask(dlab_judge *judge, dlab_question *question)
+int32_t dlab_linearizability_ask(dlab_linearizability_checker *check, dlab_question *question)
 {
-    if (!judge->options->any_initial || question->explain) return ask(judge, question);
-    const uint32_t initial = judge->plan.initial;
+    if (!check->options->any_initial || question->explain) return ask(check, question);
+    const uint32_t initial = check->plan.initial;
     dlab_buffer beginnings = { .row_size = sizeof initial };
     int32_t verdict = DLAB_VERDICT_NO;
-    if (list_beginnings(judge, question, &beginnings) != DLAB_OK) verdict = DLAB_VERDICT_UNKNOWN;
-    for (uint32_t k = 0; k < beginnings.count && judge->err->code == DLAB_OK; k++) {
-        judge->plan.initial = ((const uint32_t *)(const void *)beginnings.rows)[k];
-        const int32_t one = ask(judge, question);
+    if (list_beginnings(check, question, &beginnings) != DLAB_OK) verdict = DLAB_VERDICT_UNKNOWN;
+    for (uint32_t k = 0; k < beginnings.count && check->err->code == DLAB_OK; k++) {
+        check->plan.initial = ((const uint32_t *)(const void *)beginnings.rows)[k];
+        const int32_t one = ask(check, question);
         if (one != DLAB_VERDICT_NO) verdict = one;
         if (one == DLAB_VERDICT_YES) break;
     }
-    judge->plan.initial = initial;
-    dlab_buffer_free(&beginnings, judge->memory);
-    return judge->err->code == DLAB_OK ? verdict : DLAB_VERDICT_UNKNOWN;
+    check->plan.initial = initial;
+    dlab_buffer_free(&beginnings, check->memory);
+    return check->err->code == DLAB_OK ? verdict : DLAB_VERDICT_UNKNOWN;
 }
 
 /* Orders of all objects, merged by the earliest place each operation can take effect at; within an object
  * places never fall, so a stable sort by place keeps its order. Places are below 2^32: four passes of
  * eight bits. */
-static int merge_orders(dlab_judge *j, uint32_t *order, uint32_t *places, uint32_t count)
+static int merge_orders(dlab_linearizability_checker *j, uint32_t *order, uint32_t *places, uint32_t count)
 {
     uint32_t *spare = dlab_arena_alloc(&j->arena, 2 * (size_t)count + 1, sizeof *spare, j->err);
     if (spare == NULL) return DLAB_ENOMEM;
@@ -178,7 +179,8 @@ static int merge_orders(dlab_judge *j, uint32_t *order, uint32_t *places, uint32
 }
 
 /* Object by object, or all at once: the first no decides. */
-static int32_t decide(dlab_judge *j, bool at_once, uint32_t *order, uint32_t *places, uint32_t *failed)
+static int32_t decide(dlab_linearizability_checker *j, bool at_once, uint32_t *order, uint32_t *places,
+                      uint32_t *failed)
 {
     const uint32_t questions = at_once ? j->plan.act_count > 0 : j->plan.objects;
     uint32_t count = 0;
@@ -189,7 +191,7 @@ static int32_t decide(dlab_judge *j, bool at_once, uint32_t *order, uint32_t *pl
             q.order = order + count;
             q.order_places = places + count;
         }
-        const int32_t one = dlab_judge_ask(j, &q);
+        const int32_t one = dlab_linearizability_ask(j, &q);
         if (j->err->code != DLAB_OK) return DLAB_VERDICT_UNKNOWN;
         *failed = q.object;
         count += q.order_count;
@@ -202,7 +204,7 @@ static int32_t decide(dlab_judge *j, bool at_once, uint32_t *order, uint32_t *pl
     return verdict;
 }
 
-static int judge(dlab_judge *j)
+static int check(dlab_linearizability_checker *j)
 {
     dlab_check_result *r = j->result;
     if (dlab_plan_open(&j->plan, j->plan.history, j->options, j->memory, j->err)) return j->err->code;
@@ -229,7 +231,7 @@ static int judge(dlab_judge *j)
         dlab_memory_free(j->memory, order, size);
     }
     if (j->err->code == DLAB_OK && r->verdict == DLAB_VERDICT_NO && j->options->explain)
-        (void)dlab_judge_explain(j, failed);
+        (void)dlab_linearizability_explain(j, failed);
     return j->err->code;
 }
 
@@ -237,13 +239,13 @@ int dlab_check_history(const dlab_history *history, const dlab_check_options *op
                        dlab_check_result *result, dlab_error *err)
 {
     dlab_error own = { 0 };
-    dlab_judge j = { .options = options,
-                     .memory = memory,
-                     .arena = { .memory = memory },
-                     .result = result,
-                     .err = &own,
-                     .prunings = (uint32_t)DLAB_PRUNE_ALL & ~options->switched_off,
-                     .states_max = options->states_max };
+    dlab_linearizability_checker j = { .options = options,
+                                       .memory = memory,
+                                       .arena = { .memory = memory },
+                                       .result = result,
+                                       .err = &own,
+                                       .prunings = (uint32_t)DLAB_PRUNE_ALL & ~options->switched_off,
+                                       .states_max = options->states_max };
     const size_t before = memory->used, budget = memory->budget, peak = memory->peak;
     if (options->memory_max != 0 && (budget == 0 || before + options->memory_max < budget))
         memory->budget = before + options->memory_max;
@@ -255,7 +257,7 @@ int dlab_check_history(const dlab_history *history, const dlab_check_options *op
     j.sequential =
         options->criterion == DLAB_CRITERION_SEQUENTIAL || options->bug == DLAB_CHECK_BUG_REAL_TIME_IGNORED;
     j.plan.history = history;
-    (void)judge(&j);
+    (void)check(&j);
     dlab_plan_close(&j.plan);
     dlab_arena_free(&j.arena);
     result->peak_bytes = memory->peak - before;

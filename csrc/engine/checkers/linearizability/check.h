@@ -3,7 +3,7 @@
 #define DISTLAB_CHECKERS_LINEARIZABILITY_CHECK_H
 #include "engine/checkers/linearizability/search.h"
 
-typedef struct dlab_judge {
+typedef struct dlab_linearizability_checker {
     dlab_plan plan;
     const dlab_check_options *options;
     dlab_memory *memory;
@@ -14,7 +14,7 @@ typedef struct dlab_judge {
     uint32_t prunings;
     uint64_t states_max; /* 0: no limit */
     uint64_t polled;     /* states the host was told of */
-} dlab_judge;
+} dlab_linearizability_checker;
 
 /* One question: these acts, in some legal order? */
 typedef struct dlab_question {
@@ -27,14 +27,14 @@ typedef struct dlab_question {
     uint32_t order_count;
 } dlab_question;
 
-int32_t dlab_judge_ask(dlab_judge *judge, dlab_question *question);
+int32_t dlab_linearizability_ask(dlab_linearizability_checker *check, dlab_question *question);
 
 /* window.c: the shortest beginning that fails, and a part of it that still does. */
-int dlab_judge_explain(dlab_judge *judge, uint32_t object);
+int dlab_linearizability_explain(dlab_linearizability_checker *check, uint32_t object);
 
 /* The beginning of a history of one object (DLAB_NONE: of all) up to a place. */
 typedef struct dlab_window {
-    dlab_judge *judge;
+    dlab_linearizability_checker *check;
     uint32_t object, until;
     unsigned char *keep;          /* of each act of the plan */
     uint32_t *acts, count;        /* of the window, by call */

@@ -43,7 +43,7 @@ typedef struct finder {
 
 static bool goes_on(const finder *x)
 {
-    return x->f.work < x->f.limit && !x->f.w->stopped && x->f.w->judge->err->code == DLAB_OK;
+    return x->f.work < x->f.limit && !x->f.w->stopped && x->f.w->check->err->code == DLAB_OK;
 }
 
 /* --- Trials */
@@ -191,7 +191,7 @@ static void offer_missed(finder *x)
     unsigned char *shows = memset(f->hidden, 0, f->values);
     for (uint32_t k = 0; k < seen.count; k++) {
         const dlab_value element = dlab_history_elements(f->plan->history, seen)[k];
-        const uint32_t id = dlab_value_id(&f->plan->values, element, f->w->judge->err);
+        const uint32_t id = dlab_value_id(&f->plan->values, element, f->w->check->err);
         if (id < f->values) shows[id] = 1;
     }
     for (uint32_t i = f->count; i-- > 0;)
@@ -260,8 +260,8 @@ static void search(finder *x)
 
 static int open_finder(finder *x, dlab_window *w, const dlab_act *acts)
 {
-    dlab_plan *plan = &w->judge->plan;
-    dlab_error *err = w->judge->err;
+    dlab_plan *plan = &w->check->plan;
+    dlab_error *err = w->check->err;
     const size_t n = (size_t)w->count + 1, values = plan->values.values.count;
     const uint64_t limit = WORK_LEAST + WORK_AN_ACT * n + WORK_A_STATE * w->states;
     *x = (finder){ .f = { .w = w,
@@ -284,7 +284,7 @@ static int open_finder(finder *x, dlab_window *w, const dlab_act *acts)
         x->given[i] = plan->acts[w->acts[i]];
         x->closed.shown[i] = w->keep[w->acts[i]];
         x->closed.size += x->closed.shown[i];
-        if (acts[i].source == w->judge->result->stuck) x->stuck = i;
+        if (acts[i].source == w->check->result->stuck) x->stuck = i;
     }
     return err->code;
 }
@@ -305,9 +305,9 @@ static bool prefers_excerpt(const finder *x)
 int dlab_window_focus(dlab_window *w, const dlab_act *acts)
 {
     finder x;
-    if (open_finder(&x, w, acts)) return w->judge->err->code;
+    if (open_finder(&x, w, acts)) return w->check->err->code;
     search(&x);
     for (uint32_t i = 0; i < w->count; i++) w->keep[w->acts[i]] = x.closed.shown[i];
     if (prefers_excerpt(&x)) w->excerpt = x.excerpt.shown;
-    return w->judge->err->code;
+    return w->check->err->code;
 }

@@ -7,7 +7,7 @@
 enum { ACTS_A_UNIT = 16, WORK_A_USER_STEP = 16 };
 
 /* Can real time tell that a write was replaced before an act began? */
-static bool has_real_time(const dlab_focus *f) { return !f->w->judge->sequential; }
+static bool has_real_time(const dlab_focus *f) { return !f->w->check->sequential; }
 
 /* --- Registers */
 
@@ -156,7 +156,7 @@ void dlab_focus_after(dlab_focus *f, uint32_t anchor)
 static bool leads_to_one_state(dlab_focus *f, const dlab_act *a, uint32_t *state)
 {
     const uint32_t known = (uint32_t)f->plan->user_states.spans.count;
-    dlab_error *err = f->w->judge->err;
+    dlab_error *err = f->w->check->err;
     *state = DLAB_NONE;
     for (uint32_t k = 0; k <= known; k++) {
         uint32_t count;

@@ -129,7 +129,7 @@ static uint32_t since(const shrinker *k, uint32_t f, const dlab_act *user)
 {
     const link *makers = (const link *)(const void *)k->makers.rows;
     const dlab_family family = k->plan->family;
-    if (k->w->judge->sequential || (family != DLAB_FAMILY_REGISTER && family != DLAB_FAMILY_PARTS)) return 0;
+    if (k->w->check->sequential || (family != DLAB_FAMILY_REGISTER && family != DLAB_FAMILY_PARTS)) return 0;
     if (user->kind == DLAB_ACT_NOT) return 0;
     for (uint32_t i = k->made_by[f]; i != DLAB_NONE; i = makers[i].next) /* the latest call first */
         if (k->acts[makers[i].act].returned < user->called) return k->acts[makers[i].act].called;
@@ -229,7 +229,7 @@ static void keep_takes(shrinker *k)
     for (uint32_t i = 0; i < k->w->count; i++) {
         if (k->acts[i].kind != DLAB_ACT_TAKE_ANY) continue;
         k->kept_count -= k->kept[i];
-        k->kept[i] = left-- > 0 || k->w->judge->sequential || k->w->object == DLAB_NONE;
+        k->kept[i] = left-- > 0 || k->w->check->sequential || k->w->object == DLAB_NONE;
         k->kept_count += k->kept[i];
     }
 }
@@ -249,12 +249,12 @@ static void choose_latest(shrinker *k)
 {
     const uint32_t count = k->w->count;
     k->exact = count <= EXACT;
-    for (uint32_t latest = LATEST; latest < count && !k->w->judge->sequential; latest *= 2) {
+    for (uint32_t latest = LATEST; latest < count && !k->w->check->sequential; latest *= 2) {
         memset(k->kept, 0, count);
         memset(k->needed, 0, k->facts_made);
         k->kept_count = 0;
         for (uint32_t i = 0; i < count; i++)
-            if (i + latest >= count || k->acts[i].source == k->w->judge->result->stuck) keep(k, i);
+            if (i + latest >= count || k->acts[i].source == k->w->check->result->stuck) keep(k, i);
         while (k->depth > 0) need_for(k, &k->acts[k->stack[--k->depth]]);
         keep_takes(k);
         if (part_fails(k)) return;
@@ -305,7 +305,7 @@ static void take_out(shrinker *k, uint32_t *places)
     uint32_t count = 0, piece = 1;
     for (uint32_t i = 0; i < k->w->count; i++) {
         if (k->kept[i]) places[count++] = i;
-        k->vital[i] = k->acts[i].source == k->w->judge->result->stuck;
+        k->vital[i] = k->acts[i].source == k->w->check->result->stuck;
     }
     while (piece < count) piece *= 2;
     for (; piece > 0; piece /= 2)
@@ -344,7 +344,7 @@ static int take_acts(shrinker *k)
 
 int dlab_window_shrink(dlab_window *window)
 {
-    dlab_judge *j = window->judge;
+    dlab_linearizability_checker *j = window->check;
     shrinker k = { .w = window,
                    .plan = &j->plan,
                    .err = j->err,

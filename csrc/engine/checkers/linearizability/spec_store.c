@@ -72,15 +72,15 @@ static uint32_t set_seen(dlab_search *s, dlab_value list)
     return intern(s, t->spare, count);
 }
 
-static uint32_t room_for(const dlab_search *s)
+static uint32_t capacity_for(const dlab_search *s)
 {
     const dlab_problem *p = s->problem;
-    uint32_t room = 2 > p->plan->registers ? 2 : p->plan->registers;
+    uint32_t capacity = 2 > p->plan->registers ? 2 : p->plan->registers;
     const uint32_t n = p->mandatory + p->optional, values = (uint32_t)p->plan->values.values.count;
-    if (p->plan->family == DLAB_FAMILY_SET && values + 1 > room) room = values + 1;
-    if ((p->plan->family == DLAB_FAMILY_QUEUE || p->plan->family == DLAB_FAMILY_STACK) && n + 1 > room)
-        room = n + 1;
-    return room;
+    if (p->plan->family == DLAB_FAMILY_SET && values + 1 > capacity) capacity = values + 1;
+    if ((p->plan->family == DLAB_FAMILY_QUEUE || p->plan->family == DLAB_FAMILY_STACK) && n + 1 > capacity)
+        capacity = n + 1;
+    return capacity;
 }
 
 static int open_store(dlab_search *s)
@@ -91,7 +91,7 @@ static int open_store(dlab_search *s)
     store *t = s->self = dlab_arena_alloc(s->arena, 1, sizeof *t, s->err);
     if (t == NULL) return DLAB_ENOMEM;
     dlab_words_open(&t->states, s->memory);
-    t->spare = dlab_arena_alloc(s->arena, room_for(s), sizeof *t->spare, s->err);
+    t->spare = dlab_arena_alloc(s->arena, capacity_for(s), sizeof *t->spare, s->err);
     t->wanted = dlab_arena_alloc(s->arena, (size_t)n + 1, sizeof *t->wanted, s->err);
     if (t->spare == NULL || t->wanted == NULL) return DLAB_ENOMEM;
     uint32_t count = 0;

@@ -213,7 +213,7 @@ static void write_empties(spans *s, uint32_t until)
 }
 
 /* A group: everything that can be its bottom goes around the rest. */
-static bool judge_group(spans *s, const job *j)
+static bool check_group(spans *s, const job *j)
 {
     const uint32_t first = s->place[j->left], last = s->place[j->right], from = s->gone_count;
     for (uint32_t k = j->left;; k++) {
@@ -231,7 +231,7 @@ static bool judge_group(spans *s, const job *j)
     return true;
 }
 
-static bool judge_all(spans *s)
+static bool check_all(spans *s)
 {
     uint32_t inside = 0; /* groups around the one at hand */
     split(s, 0, s->count);
@@ -247,7 +247,7 @@ static bool judge_all(spans *s)
         }
         if (inside == 0) write_empties(s, s->place[j.left]);
         const uint32_t gone = s->gone_count;
-        if (!judge_group(s, &j)) return false;
+        if (!check_group(s, &j)) return false;
         inside += s->gone_count > gone;
     }
     write_empties(s, DLAB_NONE);
@@ -272,7 +272,7 @@ static uint32_t merge(const spans *s, uint32_t *order)
     return written;
 }
 
-static bool judge(spans *s)
+static bool check(spans *s)
 {
     const size_t items = s->l->count, ends = 2 * items + 1;
     s->place = numbers(s, ends);
@@ -285,17 +285,17 @@ static bool judge(spans *s)
     s->sequence = numbers(s, 2 * items + s->l->empty_count);
     if (s->l->err->code != DLAB_OK) return false;
     find_ends(s);
-    return plant(s) && judge_all(s);
+    return plant(s) && check_all(s);
 }
 
 int32_t dlab_stack_decide(dlab_line *line, uint32_t *order, uint32_t *order_count)
 {
     spans s = { .l = line };
-    if (judge(&s) && dlab_line_find_lost(line, &s.sequence, &s.written)) {
+    if (check(&s) && dlab_line_find_lost(line, &s.sequence, &s.written)) {
         if (order != NULL) *order_count = merge(&s, order);
         return DLAB_VERDICT_YES;
     }
     if (line->unknown_takes == 0) return DLAB_VERDICT_NO;
     s = (spans){ .l = line, .loosely = true };
-    return judge(&s) ? DLAB_VERDICT_UNKNOWN : DLAB_VERDICT_NO;
+    return check(&s) ? DLAB_VERDICT_UNKNOWN : DLAB_VERDICT_NO;
 }

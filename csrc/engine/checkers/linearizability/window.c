@@ -13,12 +13,12 @@ enum { TRIAL_STATES = 1000000, ALL_TRIALS = 4000000, ACTS_A_UNIT = 16 };
 
 int32_t dlab_window_try(dlab_window *window, uint64_t *states)
 {
-    dlab_judge *j = window->judge;
+    dlab_linearizability_checker *j = window->check;
     const uint64_t limit = j->states_max, before = j->result->states;
     dlab_question q = { .object = window->object, .until = window->until, .keep = window->keep };
     if (window->stopped) return DLAB_VERDICT_UNKNOWN;
     j->states_max = before + *states;
-    const int32_t verdict = dlab_judge_ask(j, &q);
+    const int32_t verdict = dlab_linearizability_ask(j, &q);
     *states = j->result->states - before;
     j->states_max = limit;
     window->stopped = j->options->poll != NULL &&
@@ -52,10 +52,10 @@ static int collect(const dlab_window *w, uint32_t **out, size_t *count)
 {
     size_t n = 0;
     for (uint32_t i = 0; i < w->count; i++) n += is_shown(w, i);
-    *out = dlab_memory_realloc(w->judge->memory, NULL, 0, n * sizeof **out, w->judge->err);
+    *out = dlab_memory_realloc(w->check->memory, NULL, 0, n * sizeof **out, w->check->err);
     if (*out == NULL) return DLAB_ENOMEM;
     for (uint32_t i = 0; i < w->count; i++)
-        if (is_shown(w, i)) (*out)[(*count)++] = w->judge->plan.acts[w->acts[i]].source;
+        if (is_shown(w, i)) (*out)[(*count)++] = w->check->plan.acts[w->acts[i]].source;
     return DLAB_OK;
 }
 
@@ -63,30 +63,30 @@ static int collect(const dlab_window *w, uint32_t **out, size_t *count)
 static void bisect(trials *t)
 {
     dlab_window *w = t->w;
-    const dlab_plan *p = &w->judge->plan;
+    const dlab_plan *p = &w->check->plan;
     const bool all = w->object == DLAB_NONE;
     const uint32_t *returns = all ? p->all_returns : p->by_return + p->return_start[w->object];
     uint32_t low = 0, high = all ? p->answered : p->return_start[w->object + 1] - p->return_start[w->object];
     while (high > 1 && p->acts[returns[high - 2]].returned >= w->until) high--;
     t->doubtful = false;
-    while (high - low > 1 && w->judge->err->code == DLAB_OK) {
+    while (high - low > 1 && w->check->err->code == DLAB_OK) {
         const uint32_t middle = low + (high - low) / 2;
         w->until = p->acts[returns[middle - 1]].returned;
         if (fails(t)) high = middle;
         else low = middle;
     }
     w->until = p->acts[returns[high - 1]].returned;
-    w->judge->result->stuck = p->acts[returns[high - 1]].source;
-    w->judge->result->doubtful = t->doubtful;
+    w->check->result->stuck = p->acts[returns[high - 1]].source;
+    w->check->result->doubtful = t->doubtful;
 }
 
 /* Objects behind the first that fails may fail earlier in time. */
 static void find_earliest(dlab_window *w)
 {
-    const uint32_t objects = w->object == DLAB_NONE ? 0 : w->judge->plan.objects;
-    trials t = { .w = w, .left = ALL_TRIALS + 2 * w->judge->result->states };
+    const uint32_t objects = w->object == DLAB_NONE ? 0 : w->check->plan.objects;
+    trials t = { .w = w, .left = ALL_TRIALS + 2 * w->check->result->states };
     bisect(&t);
-    for (uint32_t o = w->object + 1; o < objects && w->judge->err->code == DLAB_OK; o++) {
+    for (uint32_t o = w->object + 1; o < objects && w->check->err->code == DLAB_OK; o++) {
         const uint32_t object = w->object, until = w->until;
         w->object = o;
         w->until = until - 1;
@@ -99,25 +99,25 @@ static void find_earliest(dlab_window *w)
     }
 }
 
-int dlab_judge_explain(dlab_judge *judge, uint32_t object)
+int dlab_linearizability_explain(dlab_linearizability_checker *check, uint32_t object)
 {
-    dlab_plan *p = &judge->plan;
-    dlab_check_result *r = judge->result;
-    dlab_window w = { .judge = judge, .object = object, .until = DLAB_NONE, .states = judge->result->states };
-    w.keep = dlab_arena_alloc(&p->arena, p->act_count, 1, judge->err);
-    w.acts = dlab_arena_alloc(&p->arena, p->act_count, sizeof *w.acts, judge->err);
-    if (w.keep == NULL || w.acts == NULL) return judge->err->code;
+    dlab_plan *p = &check->plan;
+    dlab_check_result *r = check->result;
+    dlab_window w = { .check = check, .object = object, .until = DLAB_NONE, .states = check->result->states };
+    w.keep = dlab_arena_alloc(&p->arena, p->act_count, 1, check->err);
+    w.acts = dlab_arena_alloc(&p->arena, p->act_count, sizeof *w.acts, check->err);
+    if (w.keep == NULL || w.acts == NULL) return check->err->code;
     memset(w.keep, 1, p->act_count);
-    if (!judge->sequential && judge->options->bug == DLAB_CHECK_BUG_NONE) find_earliest(&w);
+    if (!check->sequential && check->options->bug == DLAB_CHECK_BUG_NONE) find_earliest(&w);
     for (uint32_t i = 0; i < p->act_count; i++)
         if ((w.object == DLAB_NONE || p->acts[i].object == w.object) && p->acts[i].called <= w.until)
             w.acts[w.count++] = i;
-    if (judge->err->code == DLAB_OK && collect(&w, &r->window_operations, &r->window_count) == DLAB_OK &&
-        judge->options->shrink && dlab_window_shrink(&w) == DLAB_OK)
+    if (check->err->code == DLAB_OK && collect(&w, &r->window_operations, &r->window_count) == DLAB_OK &&
+        check->options->shrink && dlab_window_shrink(&w) == DLAB_OK)
         (void)collect(&w, &r->shrunk, &r->shrunk_count);
     r->excerpt = w.excerpt != NULL && r->shrunk_count > 0;
     dlab_question q = { .object = w.object, .until = w.until, .keep = w.keep, .explain = true };
-    if (judge->err->code == DLAB_OK) (void)dlab_judge_ask(judge, &q);
+    if (check->err->code == DLAB_OK) (void)dlab_linearizability_ask(check, &q);
     r->verdict = DLAB_VERDICT_NO;
-    return judge->err->code;
+    return check->err->code;
 }

@@ -14,7 +14,7 @@ typedef struct edge {
 
 typedef struct graph {
     const dlab_pasts *pasts;
-    const dlab_book *book;
+    const dlab_session_index *index;
     dlab_arena arena;
     dlab_buffer edges;
     uint32_t count;  /* nodes: accesses, then moments between the writes of a key */
@@ -28,27 +28,29 @@ static edge *edges(const graph *g) { return (edge *)(void *)g->edges.rows; }
 
 static void say(graph *g, uint32_t from, uint32_t to, uint32_t read)
 {
-    edge *e = dlab_buffer_append(&g->edges, g->book->memory, g->err);
+    edge *e = dlab_buffer_append(&g->edges, g->index->memory, g->err);
     if (e != NULL) *e = (edge){ from, to, read };
 }
 
 /* What reads say. Where it is known anyway, nothing needs to be said. */
 static uint64_t say_reads(graph *g, const bool *skip)
 {
-    const dlab_book *b = g->book;
+    const dlab_session_index *b = g->index;
     const dlab_pasts *p = g->pasts;
     uint64_t work = 0;
     uint32_t *unseen = dlab_arena_alloc(&g->arena, (size_t)b->session_count + 1, sizeof *unseen, g->err);
     for (uint32_t i = 0; i < b->count && g->err->code == DLAB_OK; i++) {
         const dlab_access *r = &b->at[i];
-        if (i % DLAB_BOOK_STEPS == 0) (void)dlab_book_step(b, DLAB_BOOK_STEPS, g->err);
+        if (i % DLAB_SESSION_INDEX_STEPS == 0)
+            (void)dlab_session_index_step(b, DLAB_SESSION_INDEX_STEPS, g->err);
         if (r->writes || skip[i] || r->writer == DLAB_INITIAL) continue;
         const uint32_t n =
             dlab_past_unseen(p, dlab_past_of(p, i), dlab_past_of(p, r->writer), r->key, true, unseen);
         work += n;
         for (uint32_t k = 0; k < n; k++) {
             const uint32_t u = unseen[k];
-            if (u != r->writer && !dlab_book_older(b, u, r->writer) && !dlab_past_has(p, r->writer, u))
+            if (u != r->writer && !dlab_session_index_older(b, u, r->writer) &&
+                !dlab_past_has(p, r->writer, u))
                 say(g, u, r->writer, i);
         }
     }
@@ -57,7 +59,7 @@ static uint64_t say_reads(graph *g, const bool *skip)
 
 static void say_causes(graph *g, const bool *skip)
 {
-    const dlab_book *b = g->book;
+    const dlab_session_index *b = g->index;
     for (uint32_t s = 0; s < b->session_count; s++) {
         const dlab_session *own = &b->sessions[s];
         if (own->parent != DLAB_NONE && own->parent_end > b->sessions[own->parent].first)
@@ -85,7 +87,7 @@ static int by_time(const void *x, const void *y)
  * writes that were called later come after it. */
 static void say_versions(graph *g)
 {
-    const dlab_book *b = g->book;
+    const dlab_session_index *b = g->index;
     const bool values = b->version_order == DLAB_VERSION_ORDER_VALUES;
     moment *m = dlab_arena_alloc(&g->arena, (size_t)b->write_count + 1, sizeof *m, g->err);
     for (uint32_t key = 0; key < b->keys && m != NULL; key++) {
@@ -115,7 +117,7 @@ static void say_versions(graph *g)
 }
 
 /* How many edges say_causes and say_versions make. */
-static uint64_t count_known(const dlab_book *b, const bool *skip)
+static uint64_t count_known(const dlab_session_index *b, const bool *skip)
 {
     const bool values = b->version_order == DLAB_VERSION_ORDER_VALUES;
     uint64_t count = b->count;
@@ -216,7 +218,7 @@ static int explain(graph *g, const edge *start, dlab_guarantee_result *out)
         parts[count++] = e->from;
         parts[count++] = e->read;
     }
-    dlab_book_witness(g->book, out, DLAB_WITNESS_DISAGREED, parts, count);
+    dlab_session_index_witness(g->index, out, DLAB_WITNESS_DISAGREED, parts, count);
     return DLAB_OK;
 }
 
@@ -227,19 +229,19 @@ static int blame(graph *g, dlab_guarantee_result *out)
     for (uint32_t k = 0; k < g->edges.count; k++) {
         const edge *e = &edges(g)[k];
         if (e->read == DLAB_NONE || g->part[e->from] != g->part[e->to]) continue;
-        dlab_book_break(g->book, e->read, 1u << DLAB_GUARANTEE_CAUSAL_CONVERGENCE);
-        if (first == NULL || g->book->at[e->read].called < g->book->at[first->read].called) first = e;
+        dlab_session_index_break(g->index, e->read, 1u << DLAB_GUARANTEE_CAUSAL_CONVERGENCE);
+        if (first == NULL || g->index->at[e->read].called < g->index->at[first->read].called) first = e;
     }
     return first != NULL ? explain(g, first, out) : DLAB_OK;
 }
 
-int dlab_judge_agreement(const dlab_pasts *pasts, const bool *skip, dlab_guarantee_result *out,
-                         dlab_error *err)
+int dlab_session_check_agreement(const dlab_pasts *pasts, const bool *skip, dlab_guarantee_result *out,
+                                 dlab_error *err)
 {
-    const dlab_book *b = pasts->book;
+    const dlab_session_index *b = pasts->index;
     dlab_error own = { 0 };
     graph g = { .pasts = pasts,
-                .book = b,
+                .index = b,
                 .arena = { .memory = b->memory },
                 .edges = { .row_size = sizeof(edge) },
                 .count = b->count,
@@ -252,7 +254,7 @@ int dlab_judge_agreement(const dlab_pasts *pasts, const bool *skip, dlab_guarant
         if (own.code == DLAB_OK && index_edges(&g) == DLAB_OK && find_parts(&g) == DLAB_OK)
             (void)blame(&g, out);
     }
-    if (own.code == DLAB_OK) (void)dlab_book_step(b, work + all, &own);
+    if (own.code == DLAB_OK) (void)dlab_session_index_step(b, work + all, &own);
     dlab_buffer_free(&g.edges, b->memory);
     dlab_arena_free(&g.arena);
     return own.code == DLAB_OK ? DLAB_OK : dlab_fail(err, own.code, "%s", own.text);

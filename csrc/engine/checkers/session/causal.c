@@ -13,14 +13,14 @@
 /* A write in the past of a read that replaced what it returned; DLAB_NONE: there is none. */
 static uint32_t replaced_by(const dlab_pasts *p, uint32_t read, uint32_t *unseen)
 {
-    const dlab_book *b = p->book;
+    const dlab_session_index *b = p->index;
     const uint32_t w = b->at[read].writer;
     const dlab_past of_write = w == DLAB_INITIAL ? (dlab_past){ .session = DLAB_NONE } : dlab_past_of(p, w);
     const uint32_t n = dlab_past_unseen(p, dlab_past_of(p, read), of_write, b->at[read].key, true, unseen);
     for (uint32_t k = 0; k < n; k++) {
         const uint32_t u = unseen[k];
         if (u == w) continue;
-        if (w == DLAB_INITIAL || dlab_book_older(b, w, u)) return u;
+        if (w == DLAB_INITIAL || dlab_session_index_older(b, w, u)) return u;
         if (b->version_order == DLAB_VERSION_ORDER_SESSIONS && dlab_past_has(p, u, w)) return u;
     }
     return DLAB_NONE;
@@ -28,9 +28,9 @@ static uint32_t replaced_by(const dlab_pasts *p, uint32_t read, uint32_t *unseen
 
 /* How a read depends on a write: in each session, the first read that brought the news, and what it
  * returned. Fills `parts` from the write to the read; 0: that is not to be told in so few steps. */
-static uint32_t trace(const dlab_pasts *p, uint32_t read, uint32_t write, uint32_t *parts, uint32_t room)
+static uint32_t trace(const dlab_pasts *p, uint32_t read, uint32_t write, uint32_t *parts, uint32_t capacity)
 {
-    const dlab_book *b = p->book;
+    const dlab_session_index *b = p->index;
     uint32_t count = 0;
     for (uint32_t at = read; b->at[at].session != b->at[write].session;) {
         const dlab_session *own = &b->sessions[b->at[at].session];
@@ -44,7 +44,7 @@ static uint32_t trace(const dlab_pasts *p, uint32_t read, uint32_t write, uint32
             at = own->parent_end - 1; /* its client knew */
             continue;
         }
-        if (count + 2 > room || b->at[low].writes || b->at[low].writer >= DLAB_INITIAL) return 0;
+        if (count + 2 > capacity || b->at[low].writes || b->at[low].writer >= DLAB_INITIAL) return 0;
         parts[count++] = low;
         parts[count++] = at = b->at[low].writer;
     }
@@ -56,79 +56,80 @@ static uint32_t trace(const dlab_pasts *p, uint32_t read, uint32_t write, uint32
     return count;
 }
 
-static int judge_causal(const dlab_pasts *p, bool *skip, uint32_t *unseen, dlab_error *err)
+static int check_causal(const dlab_pasts *p, bool *skip, uint32_t *unseen, dlab_error *err)
 {
-    const dlab_book *b = p->book;
+    const dlab_session_index *b = p->index;
     const uint32_t levels = 1u << DLAB_GUARANTEE_CAUSAL | 1u << DLAB_GUARANTEE_CAUSAL_CONVERGENCE;
     uint32_t first = DLAB_NONE, over = DLAB_NONE;
     int code = DLAB_OK;
     for (uint32_t s = 0; s < b->session_count && code == DLAB_OK; s++) {
         for (uint32_t i = b->sessions[s].first; i < b->sessions[s].end; i++) {
             if (b->at[i].writes || skip[i]) continue;
-            dlab_book_ask(b, i, levels);
+            dlab_session_index_ask(b, i, levels);
             const uint32_t u = replaced_by(p, i, unseen);
             if (u == DLAB_NONE) continue;
             skip[i] = true;
-            dlab_book_break(b, i, levels);
+            dlab_session_index_break(b, i, levels);
             if (first != DLAB_NONE && b->at[first].operation <= b->at[i].operation) continue;
             first = i;
             over = u;
         }
-        code = dlab_book_step(b, b->sessions[s].end - b->sessions[s].first, err);
+        code = dlab_session_index_step(b, b->sessions[s].end - b->sessions[s].first, err);
     }
     if (code != DLAB_OK || first == DLAB_NONE) return code;
     uint32_t parts[DLAB_WITNESS_MAX] = { first, over, b->at[first].writer };
     const uint32_t more = trace(p, first, over, parts + 3, DLAB_WITNESS_MAX - 3);
-    dlab_book_witness(b, &b->result->of[DLAB_GUARANTEE_CAUSAL], DLAB_WITNESS_OVERTAKEN, parts, 3 + more);
+    dlab_session_index_witness(b, &b->result->of[DLAB_GUARANTEE_CAUSAL], DLAB_WITNESS_OVERTAKEN, parts,
+                               3 + more);
     return DLAB_OK;
 }
 
 /* Leave out the reads that break a guarantee which a level contains: they count already, and what they
  * returned would put the blame on others. */
-static void leave_out(const dlab_book *b, const bool *skip, uint32_t guarantees, bool *out)
+static void leave_out(const dlab_session_index *b, const bool *skip, uint32_t guarantees, bool *out)
 {
     for (uint32_t i = 0; i < b->count; i++)
         out[i] = skip[i] | (!b->at[i].writes & ((b->result->broken[b->at[i].operation] & guarantees) != 0));
 }
 
 /* The levels that need the pasts of a traced history. */
-static int judge_levels(dlab_pasts *pasts, uint32_t asked, bool *skip, bool *left, uint32_t *unseen,
+static int check_levels(dlab_pasts *pasts, uint32_t asked, bool *skip, bool *left, uint32_t *unseen,
                         dlab_error *err)
 {
-    const dlab_book *b = pasts->book;
+    const dlab_session_index *b = pasts->index;
     dlab_guarantee_result *of = b->result->of;
     int code = DLAB_OK;
     if ((asked >> DLAB_GUARANTEE_PRAM & 1) != 0) {
         leave_out(b, skip, DLAB_IN_PRAM, left);
-        code = dlab_judge_views(pasts, left, false, &of[DLAB_GUARANTEE_PRAM], err);
+        code = dlab_session_check_views(pasts, left, false, &of[DLAB_GUARANTEE_PRAM], err);
     }
-    if (code == DLAB_OK) code = judge_causal(pasts, skip, unseen, err);
+    if (code == DLAB_OK) code = check_causal(pasts, skip, unseen, err);
     if (code == DLAB_OK && (asked >> DLAB_GUARANTEE_CAUSAL_MEMORY & 1) != 0) {
         leave_out(b, skip, DLAB_IN_MEMORY, left);
-        code = dlab_judge_views(pasts, left, true, &of[DLAB_GUARANTEE_CAUSAL_MEMORY], err);
+        code = dlab_session_check_views(pasts, left, true, &of[DLAB_GUARANTEE_CAUSAL_MEMORY], err);
     }
     if (code == DLAB_OK && (asked >> DLAB_GUARANTEE_CAUSAL_CONVERGENCE & 1) != 0) {
         leave_out(b, skip, DLAB_IN_CONVERGENCE, left);
-        code = dlab_judge_agreement(pasts, left, &of[DLAB_GUARANTEE_CAUSAL_CONVERGENCE], err);
+        code = dlab_session_check_agreement(pasts, left, &of[DLAB_GUARANTEE_CAUSAL_CONVERGENCE], err);
     }
     return code;
 }
 
-int dlab_judge_causality(const dlab_book *book, uint32_t asked, dlab_error *err)
+int dlab_session_check_causality(const dlab_session_index *index, uint32_t asked, dlab_error *err)
 {
     dlab_pasts pasts;
-    dlab_arena arena = { .memory = book->memory };
+    dlab_arena arena = { .memory = index->memory };
     dlab_guarantee_result unborn = { 0 };
-    bool *skip = dlab_arena_alloc(&arena, (size_t)book->count + 1, sizeof *skip, err);
-    bool *left = dlab_arena_alloc(&arena, (size_t)book->count + 1, sizeof *left, err);
-    uint32_t *unseen = dlab_arena_alloc(&arena, (size_t)book->session_count + 1, sizeof *unseen, err);
+    bool *skip = dlab_arena_alloc(&arena, (size_t)index->count + 1, sizeof *skip, err);
+    bool *left = dlab_arena_alloc(&arena, (size_t)index->count + 1, sizeof *left, err);
+    uint32_t *unseen = dlab_arena_alloc(&arena, (size_t)index->session_count + 1, sizeof *unseen, err);
     const bool views = (asked & (1u << DLAB_GUARANTEE_PRAM | 1u << DLAB_GUARANTEE_CAUSAL_MEMORY)) != 0;
-    int code = skip && left && unseen ? dlab_pasts_open(&pasts, book, views, &arena, err) : DLAB_ENOMEM;
+    int code = skip && left && unseen ? dlab_pasts_open(&pasts, index, views, &arena, err) : DLAB_ENOMEM;
     if (code == DLAB_OK) {
         code = dlab_pasts_trace(&pasts, skip, &unborn, err);
         for (int g = DLAB_GUARANTEE_PRAM; g <= DLAB_GUARANTEE_CAUSAL_MEMORY; g++)
-            book->result->of[g] = unborn;
-        if (code == DLAB_OK) code = judge_levels(&pasts, asked, skip, left, unseen, err);
+            index->result->of[g] = unborn;
+        if (code == DLAB_OK) code = check_levels(&pasts, asked, skip, left, unseen, err);
         dlab_pasts_close(&pasts);
     }
     dlab_arena_free(&arena);

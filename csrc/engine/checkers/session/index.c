@@ -18,7 +18,7 @@ typedef struct cell {
 } cell;
 
 typedef struct reader {
-    dlab_book *book;
+    dlab_session_index *index;
     dlab_buffer cells;
     dlab_value_ids keys, processes;
     uint32_t *slots; /* writes by key and value: cell + 1 */
@@ -34,7 +34,7 @@ static cell *cells(const reader *r) { return (cell *)(void *)r->cells.rows; }
 static void add(reader *r, uint32_t operation, dlab_value key, dlab_value value, bool writes, bool open)
 {
     const uint32_t key_id = dlab_value_id(&r->keys, key, &r->err);
-    cell *c = dlab_buffer_append(&r->cells, r->book->memory, &r->err);
+    cell *c = dlab_buffer_append(&r->cells, r->index->memory, &r->err);
     if (c == NULL) return;
     *c = (cell){ .value = value,
                  .operation = operation,
@@ -48,7 +48,7 @@ static void add(reader *r, uint32_t operation, dlab_value key, dlab_value value,
 
 static void refuse(reader *r, uint32_t operation, const char *what)
 {
-    const dlab_history *h = r->book->history;
+    const dlab_history *h = r->index->history;
     char argument[80];
     const dlab_operation *op = dlab_history_at(h, operation);
     (void)dlab_value_format(h, op->argument, argument, sizeof argument);
@@ -61,7 +61,7 @@ static void refuse(reader *r, uint32_t operation, const char *what)
 /* The parts of a transaction, one after another. */
 static void add_parts(reader *r, uint32_t operation, const dlab_operation *op, bool open)
 {
-    const dlab_history *h = r->book->history;
+    const dlab_history *h = r->index->history;
     const dlab_value all = open ? op->argument : op->result;
     const dlab_value *parts = all.kind == DLAB_VALUE_LIST ? dlab_history_elements(h, all) : NULL;
     if (parts == NULL) {
@@ -84,9 +84,9 @@ static void add_parts(reader *r, uint32_t operation, const dlab_operation *op, b
 
 static void take(reader *r, uint32_t operation)
 {
-    const dlab_history *h = r->book->history;
+    const dlab_history *h = r->index->history;
     const dlab_operation *op = dlab_history_at(h, operation);
-    const bool may = r->book->options->fail_semantics == DLAB_FAIL_MAYBE;
+    const bool may = r->index->options->fail_semantics == DLAB_FAIL_MAYBE;
     const bool open = op->outcome == DLAB_HISTORY_INFO || (op->outcome == DLAB_HISTORY_FAIL && may);
     const bool failed = op->outcome == DLAB_HISTORY_FAIL && !may;
     switch (op->f) {
@@ -123,7 +123,7 @@ static void take(reader *r, uint32_t operation)
 /* Where the write of a value to a key is, or would be. */
 static uint32_t *slot_of(const reader *r, const cell *c)
 {
-    const dlab_history *h = r->book->history;
+    const dlab_history *h = r->index->history;
     uint64_t hash = (uint64_t)c->key_id << 32 ^ (uint64_t)c->value.number ^ (uint64_t)c->value.kind << 61;
     if (c->value.kind == DLAB_VALUE_LIST) hash = (uint64_t)c->key_id << 32 ^ c->value.count;
     uint32_t at = (uint32_t)dlab_hash_mix(hash) & r->mask;
@@ -137,7 +137,7 @@ static uint32_t *slot_of(const reader *r, const cell *c)
 /* Nobody can tell which of two writes of the same value a read returned. */
 static void ambiguous(reader *r, const cell *read, const cell *first, const cell *second)
 {
-    const dlab_history *h = r->book->history;
+    const dlab_history *h = r->index->history;
     char key[60], value[60], other[80];
     (void)dlab_value_format(h, dlab_value_of(&r->keys, read->key_id), key, sizeof key);
     (void)dlab_value_format(h, read->value, value, sizeof value);
@@ -155,11 +155,11 @@ static void ambiguous(reader *r, const cell *read, const cell *first, const cell
  * list that was read of its key, which tells the order of the elements. */
 static void read_lists(reader *r)
 {
-    const dlab_history *h = r->book->history;
+    const dlab_history *h = r->index->history;
     const uint32_t n = (uint32_t)r->cells.count;
-    r->longest = dlab_arena_alloc(&r->book->arena, r->keys.values.count + 1, sizeof *r->longest, &r->err);
+    r->longest = dlab_arena_alloc(&r->index->arena, r->keys.values.count + 1, sizeof *r->longest, &r->err);
     if (r->longest == NULL) return;
-    r->book->version_order = DLAB_VERSION_ORDER_VALUES;
+    r->index->version_order = DLAB_VERSION_ORDER_VALUES;
     for (uint32_t k = 0; k < n; k++) {
         const cell *c = &cells(r)[k];
         if (!c->writes && c->value.kind == DLAB_VALUE_LIST && c->value.count > r->longest[c->key_id].count)
@@ -174,11 +174,11 @@ static void read_lists(reader *r)
         for (uint32_t i = 0; i < list.count && !c->left_out; i++)
             c->left_out =
                 !dlab_value_equal(h, dlab_history_elements(h, list)[i], dlab_history_elements(h, all)[i]);
-        r->book->ambiguous += c->left_out;
-        if (c->left_out && !r->book->options->skip_ambiguous)
+        r->index->ambiguous += c->left_out;
+        if (c->left_out && !r->index->options->skip_ambiguous)
             refuse(r, c->operation, "reads a list that a longer one of this key does not begin with");
         c->value =
-            list.count > 0 ? dlab_history_elements(h, list)[list.count - 1] : r->book->options->initial;
+            list.count > 0 ? dlab_history_elements(h, list)[list.count - 1] : r->index->options->initial;
     }
 }
 
@@ -192,7 +192,7 @@ static void number_versions(reader *r)
     for (uint32_t key = 0; key < r->keys.values.count; key++)
         for (uint32_t i = 0; i < r->longest[key].count; i++) {
             const cell element = { .key_id = key,
-                                   .value = dlab_history_elements(r->book->history, r->longest[key])[i] };
+                                   .value = dlab_history_elements(r->index->history, r->longest[key])[i] };
             const uint32_t slot = *slot_of(r, &element);
             if (slot == 0) continue;
             cells(r)[slot - 1].version = i + 1;
@@ -204,10 +204,10 @@ static void number_versions(reader *r)
 static void resolve(reader *r)
 {
     const uint32_t n = (uint32_t)r->cells.count;
-    const dlab_session_options *o = r->book->options;
+    const dlab_session_options *o = r->index->options;
     r->mask = 15;
     while (r->mask < 2 * n) r->mask = 2 * r->mask + 1;
-    r->slots = dlab_arena_alloc(&r->book->arena, (size_t)r->mask + 1, sizeof *r->slots, &r->err);
+    r->slots = dlab_arena_alloc(&r->index->arena, (size_t)r->mask + 1, sizeof *r->slots, &r->err);
     if (r->slots == NULL) return;
     for (uint32_t k = 0; k < n; k++) {
         if (!cells(r)[k].writes) continue;
@@ -217,21 +217,21 @@ static void resolve(reader *r)
             continue;
         }
         cells(r)[*slot - 1].next = k;
-        r->book->tied = r->book->version_order == DLAB_VERSION_ORDER_VALUES;
+        r->index->tied = r->index->version_order == DLAB_VERSION_ORDER_VALUES;
     }
     if (r->lists) number_versions(r);
     for (uint32_t k = 0; k < n && r->err.code == DLAB_OK; k++) {
         cell *read = &cells(r)[k];
         if (read->writes || read->left_out) continue;
         const uint32_t slot = *slot_of(r, read);
-        const bool initial = dlab_value_same(r->book->history, read->value, o->initial);
+        const bool initial = dlab_value_same(r->index->history, read->value, o->initial);
         read->writer = slot != 0 ? slot - 1 : initial ? DLAB_INITIAL : DLAB_NONE;
         if (slot == 0) continue;
         cell *write = &cells(r)[slot - 1];
         const bool unclear = initial || write->next != DLAB_NONE;
         if (unclear && !o->skip_ambiguous) ambiguous(r, read, write, initial ? NULL : &cells(r)[write->next]);
         read->left_out = unclear;
-        r->book->ambiguous += unclear;
+        r->index->ambiguous += unclear;
         write->seen = !unclear || write->seen;
     }
 }
@@ -239,7 +239,7 @@ static void resolve(reader *r)
 /* A session for each process, and one for each operation of unknown outcome that had an effect. */
 static void find_sessions(reader *r)
 {
-    dlab_book *b = r->book;
+    dlab_session_index *b = r->index;
     const size_t n = dlab_history_count(b->history);
     r->session = dlab_arena_alloc(&b->arena, n + 1, sizeof *r->session, &r->err);
     r->parent = dlab_arena_alloc(&b->arena, n + 1, sizeof *r->parent, &r->err);
@@ -279,7 +279,7 @@ static bool counts(const reader *r, const cell *c)
 /* Sort the cells into sessions; in each they keep the order of their calls. */
 static void lay_out(reader *r)
 {
-    dlab_book *b = r->book;
+    dlab_session_index *b = r->index;
     const uint32_t n = (uint32_t)r->cells.count;
     b->sessions = dlab_arena_alloc(&b->arena, (size_t)b->session_count + 1, sizeof *b->sessions, &r->err);
     b->at = dlab_arena_alloc(&b->arena, (size_t)n + 1, sizeof *b->at, &r->err);
@@ -326,7 +326,7 @@ static void lay_out(reader *r)
 /* Reads point to cells so far. And a value that somebody has seen was there. */
 static void link_reads(reader *r)
 {
-    dlab_book *b = r->book;
+    dlab_session_index *b = r->index;
     b->timely = true;
     for (uint32_t i = 0; i < b->count; i++) {
         dlab_access *read = &b->at[i];
@@ -349,7 +349,7 @@ static void link_reads(reader *r)
 /* Writes by key: in each key by session, and in the order of their calls. key_first counts writes here. */
 static void sort_writes(reader *r)
 {
-    dlab_book *b = r->book;
+    dlab_session_index *b = r->index;
     b->keys = (uint32_t)r->keys.values.count;
     uint32_t *first = b->key_first = dlab_arena_alloc(&b->arena, (size_t)b->keys + 2, sizeof *first, &r->err);
     uint32_t *next = dlab_arena_alloc(&b->arena, (size_t)b->keys + 1, sizeof *next, &r->err);
@@ -359,8 +359,8 @@ static void sort_writes(reader *r)
     b->write_count = first[b->keys + 1];
     uint32_t **all[] = { &b->writes, &b->by_call, &b->newest, &b->group_first, &b->group_session, &b->found };
     for (size_t k = 0; k < sizeof all / sizeof *all; k++) {
-        *all[k] =
-            dlab_arena_alloc(&b->arena, (size_t)b->write_count + DLAB_BOOK_AHEAD, sizeof(uint32_t), &r->err);
+        *all[k] = dlab_arena_alloc(&b->arena, (size_t)b->write_count + DLAB_SESSION_INDEX_AHEAD,
+                                   sizeof(uint32_t), &r->err);
         if (*all[k] == NULL) return;
     }
     memcpy(next, first + 1, b->keys * sizeof *next);
@@ -373,7 +373,7 @@ static void sort_writes(reader *r)
 }
 
 /* The writes of one session to one key are a group. */
-static void group(dlab_book *b)
+static void group(dlab_session_index *b)
 {
     const bool values = b->version_order == DLAB_VERSION_ORDER_VALUES;
     for (uint32_t k = 0, w = 0; k < b->keys; k++) {
@@ -398,40 +398,40 @@ static void group(dlab_book *b)
     b->group_first[b->groups] = b->write_count;
 }
 
-uint32_t dlab_book_search(const dlab_book *book, uint32_t group, uint32_t end)
+uint32_t dlab_session_index_search(const dlab_session_index *index, uint32_t group, uint32_t end)
 {
-    uint32_t at = book->group_first[group];
-    for (uint32_t n = book->group_first[group + 1] - at; n > 1; n -= n / 2)
-        at += (book->writes[at + n / 2 - 1] < end) * (n / 2);
-    return at + (book->writes[at] < end);
+    uint32_t at = index->group_first[group];
+    for (uint32_t n = index->group_first[group + 1] - at; n > 1; n -= n / 2)
+        at += (index->writes[at + n / 2 - 1] < end) * (n / 2);
+    return at + (index->writes[at] < end);
 }
 
-int dlab_book_open(dlab_book *book, const dlab_history *history, const dlab_session_options *options,
-                   dlab_memory *memory, dlab_error *err)
+int dlab_session_index_open(dlab_session_index *index, const dlab_history *history,
+                            const dlab_session_options *options, dlab_memory *memory, dlab_error *err)
 {
     const dlab_value_ids ids = { .history = history,
                                  .memory = memory,
                                  .values = { .row_size = sizeof(dlab_value) } };
-    reader r = { .book = book, .cells = { .row_size = sizeof(cell) }, .keys = ids, .processes = ids };
-    *book = (dlab_book){ .history = history,
-                         .options = options,
-                         .version_order = options->version_order,
-                         .memory = memory,
-                         .arena = { .memory = memory } };
+    reader r = { .index = index, .cells = { .row_size = sizeof(cell) }, .keys = ids, .processes = ids };
+    *index = (dlab_session_index){ .history = history,
+                                   .options = options,
+                                   .version_order = options->version_order,
+                                   .memory = memory,
+                                   .arena = { .memory = memory } };
     const size_t n = dlab_history_count(history);
     for (uint32_t i = 0; i < n && r.err.code == DLAB_OK; i++) take(&r, i);
-    if (r.err.code == DLAB_OK) (void)dlab_book_step(book, n, &r.err);
+    if (r.err.code == DLAB_OK) (void)dlab_session_index_step(index, n, &r.err);
     if (r.err.code == DLAB_OK && r.lists) read_lists(&r);
     if (r.err.code == DLAB_OK) resolve(&r);
     if (r.err.code == DLAB_OK) find_sessions(&r);
     if (r.err.code == DLAB_OK) lay_out(&r);
     if (r.err.code == DLAB_OK) link_reads(&r);
     if (r.err.code == DLAB_OK) sort_writes(&r);
-    if (r.err.code == DLAB_OK) group(book);
+    if (r.err.code == DLAB_OK) group(index);
     dlab_buffer_free(&r.cells, memory);
     dlab_value_ids_close(&r.keys);
     dlab_value_ids_close(&r.processes);
     return r.err.code == DLAB_OK ? DLAB_OK : dlab_fail(err, r.err.code, "%s", r.err.text);
 }
 
-void dlab_book_close(dlab_book *book) { dlab_arena_free(&book->arena); }
+void dlab_session_index_close(dlab_session_index *index) { dlab_arena_free(&index->arena); }

@@ -26,7 +26,7 @@ typedef struct dlab_session {
     uint32_t parent, parent_end; /* DLAB_NONE: none */
 } dlab_session;
 
-typedef struct dlab_book {
+typedef struct dlab_session_index {
     const dlab_history *history;
     const dlab_session_options *options;
     dlab_session_result *result;
@@ -42,92 +42,97 @@ typedef struct dlab_book {
     uint32_t *writes, *group_first, *key_first;
     uint32_t *newest;  /* of each of these: the write with the newest version in its group so far */
     uint32_t *by_call; /* the same writes by key, in each key in the order of their calls */
-    uint32_t *group_session, *found; /* of each group: who wrote; what dlab_book_seek returned last */
+    uint32_t *group_session,
+        *found; /* of each group: who wrote; what dlab_session_index_seek returned last */
     uint32_t write_count;
     bool timely; /* every read ends after the write that it returned was called */
     bool tied;   /* two writes to a key may have the same place in the order of versions */
-} dlab_book;
+} dlab_session_index;
 
-int dlab_book_open(dlab_book *book, const dlab_history *history, const dlab_session_options *options,
-                   dlab_memory *memory, dlab_error *err);
-void dlab_book_close(dlab_book *book);
+int dlab_session_index_open(dlab_session_index *index, const dlab_history *history,
+                            const dlab_session_options *options, dlab_memory *memory, dlab_error *err);
+void dlab_session_index_close(dlab_session_index *index);
 
 /* The place in `writes` behind the last write of a group that comes before access `end`. */
-uint32_t dlab_book_search(const dlab_book *book, uint32_t group, uint32_t end);
+uint32_t dlab_session_index_search(const dlab_session_index *index, uint32_t group, uint32_t end);
 
 /* The same. Sessions are judged from start to end, so it mostly lies a few places behind the last answer:
  * that guess takes no branch, and is checked. */
-enum { DLAB_BOOK_AHEAD = 4 };
-static inline uint32_t dlab_book_seek(const dlab_book *book, uint32_t group, uint32_t end)
+enum { DLAB_SESSION_INDEX_AHEAD = 4 };
+static inline uint32_t dlab_session_index_seek(const dlab_session_index *index, uint32_t group, uint32_t end)
 {
-    const uint32_t first = book->group_first[group], last = book->group_first[group + 1];
-    const uint32_t *writes = book->writes, *ahead = writes + book->found[group];
-    uint32_t at = book->found[group];
-    for (int k = 0; k < DLAB_BOOK_AHEAD; k++) at += ahead[k] < end;
+    const uint32_t first = index->group_first[group], last = index->group_first[group + 1];
+    const uint32_t *writes = index->writes, *ahead = writes + index->found[group];
+    uint32_t at = index->found[group];
+    for (int k = 0; k < DLAB_SESSION_INDEX_AHEAD; k++) at += ahead[k] < end;
     at = at < last ? at : last;
     if (((at < last) & (writes[at] < end)) | ((at > first) & (writes[at - (at > 0)] >= end)))
-        at = dlab_book_search(book, group, end);
-    return book->found[group] = at;
+        at = dlab_session_index_search(index, group, end);
+    return index->found[group] = at;
 }
 
 /* Has the group a write from access `from` on and before `end`? Then *write is the last one. */
-static inline bool dlab_book_last(const dlab_book *book, uint32_t group, uint32_t from, uint32_t end,
-                                  uint32_t *write)
+static inline bool dlab_session_index_last(const dlab_session_index *index, uint32_t group, uint32_t from,
+                                           uint32_t end, uint32_t *write)
 {
-    const uint32_t first = book->group_first[group];
-    const uint32_t at = book->group_first[group + 1] - first == 1 ? first + (book->writes[first] < end)
-                                                                  : dlab_book_seek(book, group, end);
-    const uint32_t last = book->writes[at - (at > first)];
+    const uint32_t first = index->group_first[group];
+    const uint32_t at = index->group_first[group + 1] - first == 1
+                            ? first + (index->writes[first] < end)
+                            : dlab_session_index_seek(index, group, end);
+    const uint32_t last = index->writes[at - (at > first)];
     *write = last;
     return (at > first) & (last >= from);
 }
 
 /* Did access a come before b in b's session, or before an operation of unknown outcome in that of its
  * client? */
-static inline bool dlab_book_before(const dlab_book *book, uint32_t a, uint32_t b)
+static inline bool dlab_session_index_before(const dlab_session_index *index, uint32_t a, uint32_t b)
 {
-    const dlab_session *s = &book->sessions[book->at[b].session];
-    return book->at[a].session == book->at[b].session ? a < b
-                                                      : book->at[a].session == s->parent && a < s->parent_end;
+    const dlab_session *s = &index->sessions[index->at[b].session];
+    return index->at[a].session == index->at[b].session
+               ? a < b
+               : index->at[a].session == s->parent && a < s->parent_end;
 }
 
 /* Is write a of a key certainly older than write b of that key? */
-static inline bool dlab_book_older(const dlab_book *book, uint32_t a, uint32_t b)
+static inline bool dlab_session_index_older(const dlab_session_index *index, uint32_t a, uint32_t b)
 {
-    const dlab_access *x = &book->at[a], *y = &book->at[b];
-    switch (book->version_order) {
+    const dlab_access *x = &index->at[a], *y = &index->at[b];
+    switch (index->version_order) {
     case DLAB_VERSION_ORDER_REAL_TIME: return x->ended < y->called;
     case DLAB_VERSION_ORDER_VALUES: return x->version < y->version;
-    default: return dlab_book_before(book, a, b);
+    default: return dlab_session_index_before(index, a, b);
     }
 }
 
 /* Loops over all accesses charge every so many. */
-enum { DLAB_BOOK_STEPS = 4096 };
+enum { DLAB_SESSION_INDEX_STEPS = 4096 };
 
 /* Charge for work; nonzero: the caller wants to stop. */
-static inline int dlab_book_step(const dlab_book *book, uint64_t operations, dlab_error *err)
+static inline int dlab_session_index_step(const dlab_session_index *index, uint64_t operations,
+                                          dlab_error *err)
 {
-    const dlab_session_options *o = book->options;
+    const dlab_session_options *o = index->options;
     if (o->poll == NULL || !o->poll(o->poll_arg, operations)) return DLAB_OK;
     return dlab_fail(err, DLAB_ESTOP, "the check was stopped");
 }
 
 /* A read is held against guarantees; it breaks them. Both are sets of bits. */
-static inline void dlab_book_ask(const dlab_book *book, uint32_t read, uint32_t guarantees)
+static inline void dlab_session_index_ask(const dlab_session_index *index, uint32_t read, uint32_t guarantees)
 {
-    book->result->asked[book->at[read].operation] |= guarantees;
+    index->result->asked[index->at[read].operation] |= guarantees;
 }
-static inline void dlab_book_break(const dlab_book *book, uint32_t read, uint32_t guarantees)
+static inline void dlab_session_index_break(const dlab_session_index *index, uint32_t read,
+                                            uint32_t guarantees)
 {
-    book->result->broken[book->at[read].operation] |= guarantees;
-    dlab_book_ask(book, read, guarantees);
+    index->result->broken[index->at[read].operation] |= guarantees;
+    dlab_session_index_ask(index, read, guarantees);
 }
 
 /* Keep what contradicts a guarantee; of several the earliest. `parts` are accesses, DLAB_INITIAL is the
  * initial value. */
-void dlab_book_witness(const dlab_book *book, dlab_guarantee_result *result, int32_t witness,
-                       const uint32_t *parts, uint32_t count);
+void dlab_session_index_witness(const dlab_session_index *index, dlab_guarantee_result *result,
+                                int32_t witness, const uint32_t *parts, uint32_t count);
 
 /* What each level contains. */
 enum {
@@ -138,9 +143,9 @@ enum {
 };
 
 /* The guarantees, each group in a file of its own. */
-int dlab_judge_sessions(const dlab_book *book, dlab_error *err);
-int dlab_judge_staleness(const dlab_book *book, dlab_error *err);
-int dlab_judge_convergence(const dlab_book *book, dlab_error *err);
-int dlab_judge_causality(const dlab_book *book, uint32_t asked, dlab_error *err);
+int dlab_session_check_sessions(const dlab_session_index *index, dlab_error *err);
+int dlab_session_check_staleness(const dlab_session_index *index, dlab_error *err);
+int dlab_session_check_convergence(const dlab_session_index *index, dlab_error *err);
+int dlab_session_check_causality(const dlab_session_index *index, uint32_t asked, dlab_error *err);
 
 #endif

@@ -8,7 +8,7 @@
 int dlab_order_open(dlab_order *order, const dlab_pasts *pasts, const bool *skip, bool causal,
                     dlab_arena *arena, dlab_error *err)
 {
-    const dlab_book *b = pasts->book;
+    const dlab_session_index *b = pasts->index;
     const size_t n = (size_t)b->count + 2;
     *order = (dlab_order){
         .pasts = pasts, .causal = causal, .skip = skip, .links = { .row_size = sizeof(dlab_link) }
@@ -45,7 +45,7 @@ int dlab_order_open(dlab_order *order, const dlab_pasts *pasts, const bool *skip
     return DLAB_OK;
 }
 
-void dlab_order_close(dlab_order *order) { dlab_buffer_free(&order->links, order->pasts->book->memory); }
+void dlab_order_close(dlab_order *order) { dlab_buffer_free(&order->links, order->pasts->index->memory); }
 
 void dlab_order_begin(dlab_order *order, uint32_t session)
 {
@@ -72,7 +72,7 @@ static void find(dlab_order *o, uint32_t access, uint32_t *count)
 /* What comes right after an access. */
 static void step_forward(dlab_order *o, uint32_t i, uint32_t limit, uint32_t *count)
 {
-    const dlab_book *b = o->pasts->book;
+    const dlab_session_index *b = o->pasts->index;
     if (i + 1 < b->sessions[b->at[i].session].end && o->rank[i + 1] <= limit) find(o, i + 1, count);
     for (uint32_t s = o->child[i]; s != 0; s = o->sibling[s - 1])
         if (o->rank[b->sessions[s - 1].first] <= limit) find(o, b->sessions[s - 1].first, count);
@@ -87,7 +87,7 @@ static void step_forward(dlab_order *o, uint32_t i, uint32_t limit, uint32_t *co
 /* What comes right before it. */
 static void step_back(dlab_order *o, uint32_t i, uint32_t limit, uint32_t *count)
 {
-    const dlab_book *b = o->pasts->book;
+    const dlab_session_index *b = o->pasts->index;
     const dlab_access *a = &b->at[i];
     const dlab_session *s = &b->sessions[a->session];
     const bool follows = s->parent != DLAB_NONE && s->parent_end > b->sessions[s->parent].first;
@@ -144,7 +144,7 @@ static bool make_way(dlab_order *o, uint32_t u, uint32_t w, dlab_error *err)
     find(o, u, &count);
     for (uint32_t k = ahead; k < count; k++) step_back(o, o->found[k], low, &count);
     o->work += count;
-    uint32_t *ranks = dlab_memory_realloc(o->pasts->book->memory, NULL, 0, count * sizeof *ranks, err);
+    uint32_t *ranks = dlab_memory_realloc(o->pasts->index->memory, NULL, 0, count * sizeof *ranks, err);
     if (ranks == NULL) return true;
     sort(o, o->found, ahead);
     sort(o, o->found + ahead, count - ahead);
@@ -152,7 +152,7 @@ static bool make_way(dlab_order *o, uint32_t u, uint32_t w, dlab_error *err)
     qsort(ranks, count, sizeof *ranks, by_number);
     for (uint32_t k = ahead; k < count; k++) give_rank(o, o->found[k], ranks[k - ahead]);
     for (uint32_t k = 0; k < ahead; k++) give_rank(o, o->found[k], ranks[count - ahead + k]);
-    dlab_memory_free(o->pasts->book->memory, ranks, count * sizeof *ranks);
+    dlab_memory_free(o->pasts->index->memory, ranks, count * sizeof *ranks);
     return true;
 }
 
@@ -166,7 +166,7 @@ void dlab_order_look(dlab_order *order, uint32_t w)
 bool dlab_order_add(dlab_order *order, uint32_t u, uint32_t w, dlab_error *err)
 {
     if (order->rank[u] > order->rank[w] && !make_way(order, u, w, err)) return false;
-    dlab_link *l = dlab_buffer_append(&order->links, order->pasts->book->memory, err);
+    dlab_link *l = dlab_buffer_append(&order->links, order->pasts->index->memory, err);
     if (l == NULL) return true;
     *l = (dlab_link){ u, w, order->from[u], order->to[w] };
     order->from[u] = order->to[w] = (uint32_t)order->links.count;

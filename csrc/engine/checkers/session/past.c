@@ -10,25 +10,26 @@ static dlab_past_node *nodes(const dlab_pasts *p) { return (dlab_past_node *)(vo
 
 static uint32_t keep(dlab_pasts *p, const dlab_past_node *node, dlab_error *err)
 {
-    dlab_past_node *kept = dlab_buffer_append(&p->nodes, p->book->memory, err);
+    dlab_past_node *kept = dlab_buffer_append(&p->nodes, p->index->memory, err);
     if (kept == NULL) return 0;
     *kept = *node;
     return (uint32_t)p->nodes.count - 1;
 }
 
-int dlab_pasts_open(dlab_pasts *pasts, const dlab_book *book, bool timed, dlab_arena *arena, dlab_error *err)
+int dlab_pasts_open(dlab_pasts *pasts, const dlab_session_index *index, bool timed, dlab_arena *arena,
+                    dlab_error *err)
 {
     *pasts = (dlab_pasts){
-        .book = book, .nodes = { .row_size = sizeof(dlab_past_node) }, .depth = 1, .timed = timed
+        .index = index, .nodes = { .row_size = sizeof(dlab_past_node) }, .depth = 1, .timed = timed
     };
-    while (book->session_count > 1u << (pasts->depth * DLAB_PAST_BITS) && pasts->depth < 8) pasts->depth++;
-    pasts->of = dlab_arena_alloc(arena, (size_t)book->count + 1, sizeof *pasts->of, err);
-    pasts->rank = dlab_arena_alloc(arena, (size_t)book->count + 1, sizeof *pasts->rank, err);
+    while (index->session_count > 1u << (pasts->depth * DLAB_PAST_BITS) && pasts->depth < 8) pasts->depth++;
+    pasts->of = dlab_arena_alloc(arena, (size_t)index->count + 1, sizeof *pasts->of, err);
+    pasts->rank = dlab_arena_alloc(arena, (size_t)index->count + 1, sizeof *pasts->rank, err);
     if (pasts->of == NULL || pasts->rank == NULL) return DLAB_ENOMEM;
-    return dlab_buffer_push(&pasts->nodes, book->memory, NULL, 1, err);
+    return dlab_buffer_push(&pasts->nodes, index->memory, NULL, 1, err);
 }
 
-void dlab_pasts_close(dlab_pasts *pasts) { dlab_buffer_free(&pasts->nodes, pasts->book->memory); }
+void dlab_pasts_close(dlab_pasts *pasts) { dlab_buffer_free(&pasts->nodes, pasts->index->memory); }
 
 /* Two different nodes that are not empty; where one of them holds all, it is that one. */
 static uint32_t join(dlab_pasts *p, uint32_t a, uint32_t b, uint32_t depth, dlab_error *err)
@@ -81,7 +82,7 @@ typedef struct search {
 /* The first group left whose session is not below this one. */
 static uint32_t group_from(const search *s, uint32_t session)
 {
-    const uint32_t *sessions = s->pasts->book->group_session;
+    const uint32_t *sessions = s->pasts->index->group_session;
     uint32_t at = s->group;
     if (at == s->end || sessions[at] >= session) return at;
     for (uint32_t n = s->end - at; n > 1; n -= n / 2) at += (sessions[at + n / 2 - 1] < session) * (n / 2);
@@ -90,21 +91,21 @@ static uint32_t group_from(const search *s, uint32_t session)
 
 static inline void look_at(search *s, uint32_t group)
 {
-    const uint32_t session = s->pasts->book->group_session[group];
-    s->count += dlab_book_last(s->pasts->book, group, dlab_past_reach(s->pasts, s->write, session),
-                               dlab_past_reach(s->pasts, s->read, session), &s->out[s->count]);
+    const uint32_t session = s->pasts->index->group_session[group];
+    s->count += dlab_session_index_last(s->pasts->index, group, dlab_past_reach(s->pasts, s->write, session),
+                                        dlab_past_reach(s->pasts, s->read, session), &s->out[s->count]);
 }
 
 static void look_in(search *s, uint32_t session)
 {
     const uint32_t group = group_from(s, session);
-    if (group < s->end && s->pasts->book->group_session[group] == session) look_at(s, group);
+    if (group < s->end && s->pasts->index->group_session[group] == session) look_at(s, group);
 }
 
 /* The groups of sessions that are further in node x than in node y. Both begin with session `first`. */
 static void compare(search *s, uint32_t x, uint32_t y, uint32_t depth, uint32_t first)
 {
-    const dlab_book *book = s->pasts->book;
+    const dlab_session_index *index = s->pasts->index;
     const uint32_t *a = nodes(s->pasts)[x].at, *b = nodes(s->pasts)[y].at;
     if (depth > 1) {
         for (uint32_t k = 0; k < DLAB_PAST_WIDTH; k++)
@@ -113,10 +114,10 @@ static void compare(search *s, uint32_t x, uint32_t y, uint32_t depth, uint32_t 
         return;
     }
     for (s->group = group_from(s, first); s->group < s->end; s->group++) {
-        const uint32_t session = book->group_session[s->group], k = session - first;
+        const uint32_t session = index->group_session[s->group], k = session - first;
         if (k >= DLAB_PAST_WIDTH) return;
         if (a[k] > b[k] && session != s->read.session && session != s->write.session)
-            s->count += dlab_book_last(book, s->group, b[k], a[k], &s->out[s->count]);
+            s->count += dlab_session_index_last(index, s->group, b[k], a[k], &s->out[s->count]);
     }
 }
 
@@ -124,11 +125,12 @@ uint32_t dlab_past_unseen(const dlab_pasts *pasts, dlab_past read, dlab_past wri
                           bool versions, uint32_t *out)
 {
     enum { FEW = 16 };
-    const dlab_book *b = pasts->book;
+    const dlab_session_index *b = pasts->index;
     search s = { pasts, read, write, b->key_first[key], b->key_first[key + 1], out, 0 };
     if (versions && b->version_order == DLAB_VERSION_ORDER_VALUES) {
         for (uint32_t g = s.group; g < s.end; g++) {
-            const uint32_t at = dlab_book_seek(b, g, dlab_past_reach(pasts, read, b->group_session[g]));
+            const uint32_t at =
+                dlab_session_index_seek(b, g, dlab_past_reach(pasts, read, b->group_session[g]));
             if (at > b->group_first[g]) out[s.count++] = b->newest[at - 1];
         }
     } else if (s.end - s.group <= FEW) {
@@ -149,7 +151,7 @@ typedef struct turn {
 /* Sessions on their way. */
 typedef struct walk {
     dlab_pasts *pasts;
-    const dlab_book *book;
+    const dlab_session_index *index;
     bool *skip;
     uint32_t *next, *past; /* of each session: its next access, its past so far */
     uint32_t *waits;       /* of each session: the access it waits for */
@@ -162,7 +164,7 @@ typedef struct walk {
 
 static void get_ready(walk *w, uint32_t session)
 {
-    const uint32_t end = w->pasts->timed ? w->book->at[w->next[session]].ended : 0;
+    const uint32_t end = w->pasts->timed ? w->index->at[w->next[session]].ended : 0;
     uint32_t at = w->count++;
     for (; at > 0 && w->ready[(at - 1) / 2].end > end; at = (at - 1) / 2)
         w->ready[at] = w->ready[(at - 1) / 2];
@@ -185,7 +187,7 @@ static uint32_t take_ready(walk *w)
     return top.session;
 }
 
-static bool done(const walk *w, uint32_t access) { return access < w->next[w->book->at[access].session]; }
+static bool done(const walk *w, uint32_t access) { return access < w->next[w->index->at[access].session]; }
 
 static void wait_for(walk *w, uint32_t session, uint32_t access)
 {
@@ -206,7 +208,7 @@ static void wake(walk *w, uint32_t access)
 /* The next access of a session, if what it needs is there. */
 static void advance(walk *w, uint32_t session)
 {
-    const dlab_book *b = w->book;
+    const dlab_session_index *b = w->index;
     const dlab_session *s = &b->sessions[session];
     const uint32_t i = w->next[session], writer = b->at[i].writer;
     uint32_t *past = &w->past[session];
@@ -229,14 +231,15 @@ static void advance(walk *w, uint32_t session)
     w->pasts->of[i] = *past;
     w->pasts->rank[i] = w->done++;
     w->next[session] = i + 1;
-    if (w->done % DLAB_BOOK_STEPS == 0) (void)dlab_book_step(b, DLAB_BOOK_STEPS, w->err);
+    if (w->done % DLAB_SESSION_INDEX_STEPS == 0)
+        (void)dlab_session_index_step(b, DLAB_SESSION_INDEX_STEPS, w->err);
     if (w->queue[i] != 0) wake(w, i);
     if (i + 1 < s->end) get_ready(w, session);
 }
 
 static int walk_open(walk *w, dlab_arena *arena)
 {
-    const size_t sessions = (size_t)w->book->session_count + 1, n = (size_t)w->book->count + 1;
+    const size_t sessions = (size_t)w->index->session_count + 1, n = (size_t)w->index->count + 1;
     uint32_t **all[] = { &w->next, &w->past, &w->waits, &w->behind };
     for (size_t k = 0; k < sizeof all / sizeof *all; k++) {
         *all[k] = dlab_arena_alloc(arena, sessions, sizeof(uint32_t), w->err);
@@ -245,10 +248,10 @@ static int walk_open(walk *w, dlab_arena *arena)
     w->queue = dlab_arena_alloc(arena, n, sizeof(uint32_t), w->err);
     w->ready = dlab_arena_alloc(arena, sessions, sizeof *w->ready, w->err);
     if (w->queue == NULL || w->ready == NULL) return DLAB_ENOMEM;
-    for (uint32_t s = 0; s < w->book->session_count; s++) {
-        w->next[s] = w->book->sessions[s].first;
+    for (uint32_t s = 0; s < w->index->session_count; s++) {
+        w->next[s] = w->index->sessions[s].first;
         w->waits[s] = DLAB_NONE;
-        if (w->next[s] < w->book->sessions[s].end) get_ready(w, s);
+        if (w->next[s] < w->index->sessions[s].end) get_ready(w, s);
     }
     return DLAB_OK;
 }
@@ -256,7 +259,7 @@ static int walk_open(walk *w, dlab_arena *arena)
 /* Everybody waits: the sessions that wait for each other go in a circle. One of their reads is let go. */
 static void break_circle(walk *w, uint32_t stuck, dlab_guarantee_result *unborn)
 {
-    const dlab_book *b = w->book;
+    const dlab_session_index *b = w->index;
     uint32_t s = stuck;
     for (uint32_t k = 0; k < b->session_count; k++) s = b->at[w->waits[s]].session; /* now it is in one */
     while (w->next[s] == b->sessions[s].end || b->at[w->next[s]].writes ||
@@ -267,18 +270,19 @@ static void break_circle(walk *w, uint32_t stuck, dlab_guarantee_result *unborn)
     while (*link != s + 1) link = &w->behind[*link - 1];
     *link = w->behind[s];
     w->skip[read] = true;
-    dlab_book_break(b, read, DLAB_CAUSAL_GUARANTEES);
-    dlab_book_witness(b, unborn, DLAB_WITNESS_UNBORN, (const uint32_t[]){ read, b->at[read].writer }, 2);
+    dlab_session_index_break(b, read, DLAB_CAUSAL_GUARANTEES);
+    dlab_session_index_witness(b, unborn, DLAB_WITNESS_UNBORN, (const uint32_t[]){ read, b->at[read].writer },
+                               2);
     w->waits[s] = DLAB_NONE;
     get_ready(w, s);
 }
 
 int dlab_pasts_trace(dlab_pasts *pasts, bool *skip, dlab_guarantee_result *unborn, dlab_error *err)
 {
-    const dlab_book *b = pasts->book;
+    const dlab_session_index *b = pasts->index;
     dlab_error own = { 0 };
     dlab_arena arena = { .memory = b->memory };
-    walk w = { .pasts = pasts, .book = b, .skip = skip, .err = &own };
+    walk w = { .pasts = pasts, .index = b, .skip = skip, .err = &own };
     for (uint32_t i = 0; i < b->count; i++) {
         const dlab_access *a = &b->at[i];
         if (a->writes) continue;
@@ -286,9 +290,9 @@ int dlab_pasts_trace(dlab_pasts *pasts, bool *skip, dlab_guarantee_result *unbor
             a->writer < DLAB_INITIAL && b->at[a->writer].session == a->session && a->writer > i;
         skip[i] = later || a->writer == DLAB_NONE;
         if (!skip[i]) continue;
-        dlab_book_break(b, i, DLAB_CAUSAL_GUARANTEES);
-        dlab_book_witness(b, unborn, later ? DLAB_WITNESS_UNBORN : DLAB_WITNESS_UNWRITTEN,
-                          (const uint32_t[]){ i, a->writer }, later ? 2 : 1);
+        dlab_session_index_break(b, i, DLAB_CAUSAL_GUARANTEES);
+        dlab_session_index_witness(b, unborn, later ? DLAB_WITNESS_UNBORN : DLAB_WITNESS_UNWRITTEN,
+                                   (const uint32_t[]){ i, a->writer }, later ? 2 : 1);
     }
     (void)walk_open(&w, &arena);
     for (uint32_t from = 0; own.code == DLAB_OK;) {
@@ -298,6 +302,6 @@ int dlab_pasts_trace(dlab_pasts *pasts, bool *skip, dlab_guarantee_result *unbor
         break_circle(&w, from, unborn);
     }
     dlab_arena_free(&arena);
-    if (own.code == DLAB_OK) return dlab_book_step(b, b->count, err);
+    if (own.code == DLAB_OK) return dlab_session_index_step(b, b->count, err);
     return dlab_fail(err, own.code, "%s", own.text);
 }

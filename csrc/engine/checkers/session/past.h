@@ -12,7 +12,7 @@ typedef struct dlab_past_node {
 } dlab_past_node;
 
 typedef struct dlab_pasts {
-    const dlab_book *book;
+    const dlab_session_index *index;
     dlab_buffer nodes;
     uint32_t depth;
     uint32_t *of;   /* of each access: its past without its own session */
@@ -25,7 +25,8 @@ typedef struct dlab_past {
     uint32_t root, session, end;
 } dlab_past;
 
-int dlab_pasts_open(dlab_pasts *pasts, const dlab_book *book, bool timed, dlab_arena *arena, dlab_error *err);
+int dlab_pasts_open(dlab_pasts *pasts, const dlab_session_index *index, bool timed, dlab_arena *arena,
+                    dlab_error *err);
 void dlab_pasts_close(dlab_pasts *pasts);
 
 /* The root of a tree that holds this one and that past. Whoever has a part of a session has what came before
@@ -50,14 +51,14 @@ static inline uint32_t dlab_past_reach(const dlab_pasts *pasts, dlab_past past, 
 /* Did a come before b, or is it b? */
 static inline bool dlab_past_has(const dlab_pasts *pasts, uint32_t b, uint32_t a)
 {
-    const dlab_access *at = pasts->book->at;
+    const dlab_access *at = pasts->index->at;
     return at[a].session == at[b].session ? a <= b : dlab_past_end(pasts, pasts->of[b], at[a].session) > a;
 }
 
 /* What came before an access. */
 static inline dlab_past dlab_past_of(const dlab_pasts *pasts, uint32_t access)
 {
-    return (dlab_past){ pasts->of[access], pasts->book->at[access].session, access };
+    return (dlab_past){ pasts->of[access], pasts->index->at[access].session, access };
 }
 
 /* Of the writes to a key, those that come before `read` and may be newer than the write that it returned:
@@ -72,9 +73,9 @@ uint32_t dlab_past_unseen(const dlab_pasts *pasts, dlab_past read, dlab_past wri
 int dlab_pasts_trace(dlab_pasts *pasts, bool *skip, dlab_guarantee_result *unborn, dlab_error *err);
 
 /* Causal convergence and the views of single processes, with the pasts of a traced history. */
-int dlab_judge_agreement(const dlab_pasts *pasts, const bool *skip, dlab_guarantee_result *out,
-                         dlab_error *err);
-int dlab_judge_views(dlab_pasts *pasts, const bool *skip, bool causal, dlab_guarantee_result *out,
-                     dlab_error *err);
+int dlab_session_check_agreement(const dlab_pasts *pasts, const bool *skip, dlab_guarantee_result *out,
+                                 dlab_error *err);
+int dlab_session_check_views(dlab_pasts *pasts, const bool *skip, bool causal, dlab_guarantee_result *out,
+                             dlab_error *err);
 
 #endif

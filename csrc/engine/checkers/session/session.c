@@ -4,12 +4,12 @@
 
 #include "engine/checkers/session/index.h"
 
-void dlab_book_witness(const dlab_book *book, dlab_guarantee_result *result, int32_t witness,
-                       const uint32_t *parts, uint32_t count)
+void dlab_session_index_witness(const dlab_session_index *index, dlab_guarantee_result *result,
+                                int32_t witness, const uint32_t *parts, uint32_t count)
 {
     uint32_t latest = 0, known = 0, operations[DLAB_WITNESS_MAX];
     for (uint32_t k = 0; k < count; k++) {
-        operations[k] = parts[k] == DLAB_INITIAL ? DLAB_NO_EVENT : book->at[parts[k]].operation;
+        operations[k] = parts[k] == DLAB_INITIAL ? DLAB_NO_EVENT : index->at[parts[k]].operation;
         if (operations[k] != DLAB_NO_EVENT && operations[k] > latest) latest = operations[k];
     }
     for (uint32_t k = 0; k < result->count; k++)
@@ -41,7 +41,7 @@ static int check_options(const dlab_history *h, const dlab_session_options *o, d
     return DLAB_OK;
 }
 
-static void *table(const dlab_book *b, size_t rows, size_t size, int fill, dlab_error *err)
+static void *table(const dlab_session_index *b, size_t rows, size_t size, int fill, dlab_error *err)
 {
     void *made = dlab_memory_realloc(b->memory, NULL, 0, rows * size, err);
     if (made != NULL) memset(made, fill, rows * size);
@@ -49,7 +49,7 @@ static void *table(const dlab_book *b, size_t rows, size_t size, int fill, dlab_
 }
 
 /* What the history is made of, and the tables by operation. */
-static int describe(dlab_book *b, dlab_session_result *out, dlab_error *err)
+static int describe(dlab_session_index *b, dlab_session_result *out, dlab_error *err)
 {
     const size_t n = dlab_history_count(b->history);
     b->result = out;
@@ -121,23 +121,23 @@ int dlab_check_sessions(const dlab_history *history, const dlab_session_options 
         LEVELS = 1 << DLAB_GUARANTEE_PRAM | 1 << DLAB_GUARANTEE_CAUSAL_CONVERGENCE |
                  1 << DLAB_GUARANTEE_CAUSAL_MEMORY
     };
-    dlab_book book;
+    dlab_session_index index;
     const uint32_t asked = options->guarantees != 0 ? options->guarantees : DLAB_ALL_GUARANTEES;
     const bool timed = options->version_order != DLAB_VERSION_ORDER_SESSIONS;
     *result = (dlab_session_result){ .memory = memory };
     int code = check_options(history, options, err);
     if (code != DLAB_OK) return code;
-    code = dlab_book_open(&book, history, options, memory, err);
-    if (code == DLAB_OK) code = describe(&book, result, err);
+    code = dlab_session_index_open(&index, history, options, memory, err);
+    if (code == DLAB_OK) code = describe(&index, result, err);
     if (code == DLAB_OK && (asked & (DLAB_SESSION_GUARANTEES | LEVELS)) != 0)
-        code = dlab_judge_sessions(&book, err);
+        code = dlab_session_check_sessions(&index, err);
     if (code == DLAB_OK && (asked & DLAB_CAUSAL_GUARANTEES) != 0)
-        code = dlab_judge_causality(&book, asked, err);
+        code = dlab_session_check_causality(&index, asked, err);
     if (code == DLAB_OK && timed && (asked >> DLAB_GUARANTEE_BOUNDED_STALENESS & 1) != 0)
-        code = dlab_judge_staleness(&book, err);
+        code = dlab_session_check_staleness(&index, err);
     if (code == DLAB_OK && timed && (asked >> DLAB_GUARANTEE_CONVERGENCE & 1) != 0)
-        code = dlab_judge_convergence(&book, err);
-    dlab_book_close(&book);
+        code = dlab_session_check_convergence(&index, err);
+    dlab_session_index_close(&index);
     if (code != DLAB_OK) {
         dlab_session_result_free(result);
         return code;

@@ -23,7 +23,7 @@ static int by_order(const void *x, const void *y)
 }
 
 /* The versions of a key from the oldest to the newest. */
-static uint32_t line_up(const dlab_book *b, uint32_t key, version *v)
+static uint32_t line_up(const dlab_session_index *b, uint32_t key, version *v)
 {
     const uint32_t first = b->group_first[b->key_first[key]], end = b->group_first[b->key_first[key + 1]];
     const bool values = b->version_order == DLAB_VERSION_ORDER_VALUES;
@@ -47,7 +47,7 @@ static uint32_t line_up(const dlab_book *b, uint32_t key, version *v)
 }
 
 /* The first version that is certainly newer than what a read returned. */
-static uint32_t newer(const dlab_book *b, const version *v, uint32_t n, uint32_t writer)
+static uint32_t newer(const dlab_session_index *b, const version *v, uint32_t n, uint32_t writer)
 {
     const bool values = b->version_order == DLAB_VERSION_ORDER_VALUES;
     if (writer == DLAB_INITIAL || n == 0) return 0;
@@ -57,7 +57,7 @@ static uint32_t newer(const dlab_book *b, const version *v, uint32_t n, uint32_t
     return at + (v[at].order <= least);
 }
 
-static void judge_read(const dlab_book *b, const version *v, uint32_t n, uint32_t i, uint64_t *work)
+static void check_read(const dlab_session_index *b, const version *v, uint32_t n, uint32_t i, uint64_t *work)
 {
     const dlab_session_options *o = b->options;
     const dlab_access *r = &b->at[i];
@@ -67,7 +67,7 @@ static void judge_read(const dlab_book *b, const version *v, uint32_t n, uint32_
     uint32_t k = newer(b, v, n, r->writer);
     int64_t *staleness = &out->staleness[r->operation], *behind = &out->behind[r->operation];
     if (*staleness < 0) *staleness = *behind = 0;
-    dlab_book_ask(b, i, guarantee);
+    dlab_session_index_ask(b, i, guarantee);
     if (k == n || v[v[k].soonest].ended >= r->called) return;
     const version *first = &v[v[k].soonest];
     int64_t count = 0;
@@ -77,29 +77,30 @@ static void judge_read(const dlab_book *b, const version *v, uint32_t n, uint32_
     if (count > *behind) *behind = count;
     const bool old = o->staleness_bound == 0 || age > o->staleness_bound;
     if (!old && (o->versions_bound == 0 || count <= o->versions_bound)) return;
-    dlab_book_break(b, i, guarantee);
-    dlab_book_witness(b, &out->of[DLAB_GUARANTEE_BOUNDED_STALENESS], DLAB_WITNESS_STALE,
-                      (const uint32_t[]){ first->write, i, r->writer }, 3);
+    dlab_session_index_break(b, i, guarantee);
+    dlab_session_index_witness(b, &out->of[DLAB_GUARANTEE_BOUNDED_STALENESS], DLAB_WITNESS_STALE,
+                               (const uint32_t[]){ first->write, i, r->writer }, 3);
 }
 
-int dlab_judge_staleness(const dlab_book *book, dlab_error *err)
+int dlab_session_check_staleness(const dlab_session_index *index, dlab_error *err)
 {
-    dlab_arena arena = { .memory = book->memory };
-    const size_t keys = (size_t)book->keys + 1;
+    dlab_arena arena = { .memory = index->memory };
+    const size_t keys = (size_t)index->keys + 1;
     uint32_t *first = dlab_arena_alloc(&arena, keys + 1, sizeof *first, err); /* reads of each key */
-    uint32_t *reads = dlab_arena_alloc(&arena, (size_t)book->count + 1, sizeof *reads, err);
-    version *versions = dlab_arena_alloc(&arena, (size_t)book->write_count + 1, sizeof *versions, err);
+    uint32_t *reads = dlab_arena_alloc(&arena, (size_t)index->count + 1, sizeof *reads, err);
+    version *versions = dlab_arena_alloc(&arena, (size_t)index->write_count + 1, sizeof *versions, err);
     int code = first != NULL && reads != NULL && versions != NULL ? DLAB_OK : DLAB_ENOMEM;
-    for (uint32_t i = 0; i < book->count && code == DLAB_OK; i++)
-        if (!book->at[i].writes && book->at[i].writer != DLAB_NONE) first[book->at[i].key + 2]++;
+    for (uint32_t i = 0; i < index->count && code == DLAB_OK; i++)
+        if (!index->at[i].writes && index->at[i].writer != DLAB_NONE) first[index->at[i].key + 2]++;
     for (uint32_t k = 2; k < keys + 1 && code == DLAB_OK; k++) first[k] += first[k - 1];
-    for (uint32_t i = 0; i < book->count && code == DLAB_OK; i++)
-        if (!book->at[i].writes && book->at[i].writer != DLAB_NONE) reads[first[book->at[i].key + 1]++] = i;
-    for (uint32_t k = 0; k < book->keys && code == DLAB_OK; k++) {
-        const uint32_t n = line_up(book, k, versions);
+    for (uint32_t i = 0; i < index->count && code == DLAB_OK; i++)
+        if (!index->at[i].writes && index->at[i].writer != DLAB_NONE)
+            reads[first[index->at[i].key + 1]++] = i;
+    for (uint32_t k = 0; k < index->keys && code == DLAB_OK; k++) {
+        const uint32_t n = line_up(index, k, versions);
         uint64_t work = 0;
-        for (uint32_t i = first[k]; i < first[k + 1]; i++) judge_read(book, versions, n, reads[i], &work);
-        code = dlab_book_step(book, work + n + first[k + 1] - first[k], err);
+        for (uint32_t i = first[k]; i < first[k + 1]; i++) check_read(index, versions, n, reads[i], &work);
+        code = dlab_session_index_step(index, work + n + first[k + 1] - first[k], err);
     }
     dlab_arena_free(&arena);
     return code;
@@ -112,40 +113,40 @@ typedef struct ending {
     bool written, any;
 } ending;
 
-static bool is_late(const dlab_book *b, const ending *e, uint32_t i)
+static bool is_late(const dlab_session_index *b, const ending *e, uint32_t i)
 {
     const dlab_access *r = &b->at[i];
     if (r->writes || r->writer == DLAB_NONE || !e->written || r->called < e->ended) return false;
     return dlab_history_at(b->history, r->operation)->call - e->quiet >= b->options->staleness_bound;
 }
 
-int dlab_judge_convergence(const dlab_book *book, dlab_error *err)
+int dlab_session_check_convergence(const dlab_session_index *index, dlab_error *err)
 {
-    dlab_arena arena = { .memory = book->memory };
-    dlab_guarantee_result *out = &book->result->of[DLAB_GUARANTEE_CONVERGENCE];
+    dlab_arena arena = { .memory = index->memory };
+    dlab_guarantee_result *out = &index->result->of[DLAB_GUARANTEE_CONVERGENCE];
     const uint32_t guarantee = 1u << DLAB_GUARANTEE_CONVERGENCE;
-    ending *keys = dlab_arena_alloc(&arena, (size_t)book->keys + 1, sizeof *keys, err);
+    ending *keys = dlab_arena_alloc(&arena, (size_t)index->keys + 1, sizeof *keys, err);
     if (keys == NULL) return DLAB_ENOMEM;
-    for (uint32_t i = 0; i < book->count; i++) {
-        const dlab_access *w = &book->at[i];
+    for (uint32_t i = 0; i < index->count; i++) {
+        const dlab_access *w = &index->at[i];
         ending *e = &keys[w->key];
         if (!w->writes || (e->written && w->ended < e->ended)) continue;
         *e = (ending){ .quiet = w->end_time, .ended = w->ended, .written = true };
     }
-    for (uint32_t i = 0; i < book->count; i++) {
-        ending *e = &keys[book->at[i].key];
-        if (!is_late(book, e, i)) continue;
-        if (!e->any || book->at[i].called > book->at[e->read].called) e->read = i;
+    for (uint32_t i = 0; i < index->count; i++) {
+        ending *e = &keys[index->at[i].key];
+        if (!is_late(index, e, i)) continue;
+        if (!e->any || index->at[i].called > index->at[e->read].called) e->read = i;
         e->any = true;
     }
-    for (uint32_t i = 0; i < book->count; i++) {
-        const ending *e = &keys[book->at[i].key];
-        if (!is_late(book, e, i) || e->read == i) continue;
-        dlab_book_ask(book, i, guarantee);
-        if (book->at[i].writer == book->at[e->read].writer) continue;
-        dlab_book_break(book, i, guarantee);
-        dlab_book_witness(book, out, DLAB_WITNESS_DIVERGED, (const uint32_t[]){ i, e->read }, 2);
+    for (uint32_t i = 0; i < index->count; i++) {
+        const ending *e = &keys[index->at[i].key];
+        if (!is_late(index, e, i) || e->read == i) continue;
+        dlab_session_index_ask(index, i, guarantee);
+        if (index->at[i].writer == index->at[e->read].writer) continue;
+        dlab_session_index_break(index, i, guarantee);
+        dlab_session_index_witness(index, out, DLAB_WITNESS_DIVERGED, (const uint32_t[]){ i, e->read }, 2);
     }
     dlab_arena_free(&arena);
-    return dlab_book_step(book, book->count, err);
+    return dlab_session_index_step(index, index->count, err);
 }

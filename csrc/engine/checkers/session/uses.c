@@ -11,7 +11,7 @@ static void add_up(uint32_t *counts, size_t n)
     for (size_t k = 0; k < n; k++) counts[k + 1] += counts[k];
 }
 
-int dlab_uses_count(dlab_uses *uses, const dlab_book *b, dlab_arena *arena, dlab_error *err)
+int dlab_uses_count(dlab_uses *uses, const dlab_session_index *b, dlab_arena *arena, dlab_error *err)
 {
     const size_t lists = 2 * (size_t)b->keys;
     *uses = (dlab_uses){ .first = dlab_arena_alloc(arena, lists + 2, sizeof *uses->first, err) };
@@ -22,7 +22,7 @@ int dlab_uses_count(dlab_uses *uses, const dlab_book *b, dlab_arena *arena, dlab
 }
 
 /* The accesses that are uses, in the order of their authors. */
-static uint32_t *by_author(const dlab_book *b, size_t count, dlab_arena *arena, dlab_error *err)
+static uint32_t *by_author(const dlab_session_index *b, size_t count, dlab_arena *arena, dlab_error *err)
 {
     uint32_t *next = dlab_arena_alloc(arena, (size_t)b->session_count + 1, sizeof *next, err);
     uint32_t *sorted = dlab_arena_take(arena, count, sizeof *sorted, err);
@@ -35,7 +35,7 @@ static uint32_t *by_author(const dlab_book *b, size_t count, dlab_arena *arena, 
     return sorted;
 }
 
-static int find_debuts(dlab_uses *uses, const dlab_book *b, dlab_arena *arena, dlab_error *err)
+static int find_debuts(dlab_uses *uses, const dlab_session_index *b, dlab_arena *arena, dlab_error *err)
 {
     const size_t lists = 2 * (size_t)b->keys;
     uint32_t *last = dlab_arena_alloc(arena, lists, sizeof *last, err); /* session + 1 */
@@ -59,7 +59,7 @@ static int find_debuts(dlab_uses *uses, const dlab_book *b, dlab_arena *arena, d
     return DLAB_OK;
 }
 
-int dlab_uses_sort(dlab_uses *uses, const dlab_book *b, dlab_arena *arena, dlab_error *err)
+int dlab_uses_sort(dlab_uses *uses, const dlab_session_index *b, dlab_arena *arena, dlab_error *err)
 {
     const size_t lists = 2 * (size_t)b->keys, count = uses->first[lists];
     const uint32_t *sorted = by_author(b, count, arena, err);

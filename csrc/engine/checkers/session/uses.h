@@ -25,20 +25,20 @@ typedef struct dlab_uses {
 } dlab_uses;
 
 /* The session of a write; if its outcome is unknown, that of its client, on whose writes it bears too. */
-static inline uint32_t dlab_author_of(const dlab_book *b, uint32_t write)
+static inline uint32_t dlab_author_of(const dlab_session_index *b, uint32_t write)
 {
     const uint32_t session = b->at[write].session, parent = b->sessions[session].parent;
     return parent != DLAB_NONE ? parent : session;
 }
 
 /* The version of a write, or when it was called. */
-static inline int64_t dlab_order_of(const dlab_book *b, const dlab_access *write)
+static inline int64_t dlab_order_of(const dlab_session_index *b, const dlab_access *write)
 {
     return b->version_order == DLAB_VERSION_ORDER_VALUES ? write->version : write->called;
 }
 
 /* Fill `first`; fill the rest. */
-int dlab_uses_count(dlab_uses *uses, const dlab_book *book, dlab_arena *arena, dlab_error *err);
-int dlab_uses_sort(dlab_uses *uses, const dlab_book *book, dlab_arena *arena, dlab_error *err);
+int dlab_uses_count(dlab_uses *uses, const dlab_session_index *index, dlab_arena *arena, dlab_error *err);
+int dlab_uses_sort(dlab_uses *uses, const dlab_session_index *index, dlab_arena *arena, dlab_error *err);
 
 #endif

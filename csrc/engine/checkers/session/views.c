@@ -15,7 +15,7 @@ enum { FEW_LINKS = 256 };
 
 typedef struct view {
     dlab_pasts *pasts;
-    const dlab_book *book;
+    const dlab_session_index *index;
     dlab_order order;
     bool causal;
     uint32_t session;
@@ -33,7 +33,7 @@ typedef struct view {
 /* What comes before an access in this view, links left aside. */
 static dlab_past past_of(const view *v, uint32_t access)
 {
-    const uint32_t session = v->book->at[access].session;
+    const uint32_t session = v->index->at[access].session;
     const uint32_t root = v->causal               ? v->pasts->of[access]
                           : session == v->session ? v->own[access]
                                                   : v->alone[session];
@@ -42,21 +42,21 @@ static dlab_past past_of(const view *v, uint32_t access)
 
 static bool comes_before(const view *v, uint32_t access, dlab_past past)
 {
-    return access < dlab_past_reach(v->pasts, past, v->book->at[access].session);
+    return access < dlab_past_reach(v->pasts, past, v->index->at[access].session);
 }
 
-static bool holds(const view *v, uint32_t access) { return access < v->end[v->book->at[access].session]; }
+static bool holds(const view *v, uint32_t access) { return access < v->end[v->index->at[access].session]; }
 
 static void remember(view *v, uint32_t access)
 {
-    uint32_t *last = dlab_buffer_append(&v->to_do, v->book->memory, v->err);
+    uint32_t *last = dlab_buffer_append(&v->to_do, v->index->memory, v->err);
     if (last != NULL) *last = access;
 }
 
 /* More of a session comes before the read at hand; so does what is linked to it. */
 static inline void raise_end(view *v, uint32_t session, uint32_t end)
 {
-    const uint32_t from = v->end[session] > 0 ? v->end[session] : v->book->sessions[session].first;
+    const uint32_t from = v->end[session] > 0 ? v->end[session] : v->index->sessions[session].first;
     if (end <= v->end[session]) return;
     v->end[session] = end;
     if (v->few) return;
@@ -73,7 +73,7 @@ static void raise_all(view *v, uint32_t root, uint32_t known, uint32_t depth, ui
     if (root == known) return;
     const dlab_past_node *nodes = (const dlab_past_node *)(const void *)v->pasts->nodes.rows;
     const uint32_t *x = nodes[root].at, *y = nodes[known].at;
-    const uint32_t sessions = v->book->session_count,
+    const uint32_t sessions = v->index->session_count,
                    width = sessions < DLAB_PAST_WIDTH ? sessions : DLAB_PAST_WIDTH;
     for (uint32_t k = 0; k < width; k++) {
         const uint32_t at = session << DLAB_PAST_BITS | k;
@@ -111,7 +111,7 @@ static void take_in(view *v, uint32_t access, uint32_t known)
 /* Writes to a key that come before a read, and not plainly before the write that it returned. */
 static uint32_t find_unseen(view *v, uint32_t read, bool first_round)
 {
-    const dlab_book *b = v->book;
+    const dlab_session_index *b = v->index;
     const uint32_t w = b->at[read].writer, key = b->at[read].key;
     const dlab_past write = w == DLAB_INITIAL ? (dlab_past){ .session = DLAB_NONE } : past_of(v, w);
     uint32_t count = 0;
@@ -119,17 +119,17 @@ static uint32_t find_unseen(view *v, uint32_t read, bool first_round)
     const uint32_t first = b->key_first[key], end = b->key_first[key + 1];
     for (uint32_t g = first; g < end; g++) {
         const uint32_t session = b->group_session[g];
-        count += dlab_book_last(b, g, dlab_past_reach(v->pasts, write, session), v->end[session],
-                                &v->unseen[count]);
+        count += dlab_session_index_last(b, g, dlab_past_reach(v->pasts, write, session), v->end[session],
+                                         &v->unseen[count]);
     }
     v->work += end - first;
     return count;
 }
 
 /* When w first came before a read of this session, u did not. */
-static bool is_news(const view *v, uint32_t u, uint32_t w, uint32_t read)
+static bool is_new(const view *v, uint32_t u, uint32_t w, uint32_t read)
 {
-    uint32_t low = v->book->sessions[v->session].first, high = read;
+    uint32_t low = v->index->sessions[v->session].first, high = read;
     while (low < high) {
         const uint32_t middle = low + (high - low) / 2;
         if (comes_before(v, w, past_of(v, middle))) high = middle;
@@ -140,9 +140,9 @@ static bool is_news(const view *v, uint32_t u, uint32_t w, uint32_t read)
 
 /* Gives the write that refutes a read, or DLAB_NONE; *again: reads before it have to be looked at once
  * more. */
-static uint32_t judge_read(view *v, uint32_t i, bool first_round, bool *again)
+static uint32_t check_read(view *v, uint32_t i, bool first_round, bool *again)
 {
-    const uint32_t w = v->book->at[i].writer, n = find_unseen(v, i, first_round);
+    const uint32_t w = v->index->at[i].writer, n = find_unseen(v, i, first_round);
     uint32_t unlinked = 0;
     if (w == DLAB_INITIAL) return n > 0 ? v->unseen[0] : DLAB_NONE;
     if (n > 0) dlab_order_look(&v->order, w);
@@ -153,15 +153,15 @@ static uint32_t judge_read(view *v, uint32_t i, bool first_round, bool *again)
     for (uint32_t k = 0; k < unlinked; k++) {
         const uint32_t u = v->unseen[k];
         if (!dlab_order_add(&v->order, u, w, v->err)) return u;
-        if (!*again) *again = !first_round || is_news(v, u, w, i);
+        if (!*again) *again = !first_round || is_new(v, u, w, i);
     }
     v->work += n;
     return DLAB_NONE;
 }
 
-static int judge_session(view *v, const bool *skip, dlab_guarantee_result *out)
+static int check_session(view *v, const bool *skip, dlab_guarantee_result *out)
 {
-    const dlab_book *b = v->book;
+    const dlab_session_index *b = v->index;
     const dlab_session *s = &b->sessions[v->session];
     const uint32_t level = 1u << (v->causal ? DLAB_GUARANTEE_CAUSAL_MEMORY : DLAB_GUARANTEE_PRAM);
     bool again = true;
@@ -175,14 +175,15 @@ static int judge_session(view *v, const bool *skip, dlab_guarantee_result *out)
             if (!first) take_in(v, i, known);
             known = past_of(v, i).root;
             if (b->at[i].writes || skip[i] || v->bad[i]) continue;
-            dlab_book_ask(b, i, level);
-            const uint32_t u = judge_read(v, i, first, &again);
+            dlab_session_index_ask(b, i, level);
+            const uint32_t u = check_read(v, i, first, &again);
             if (u == DLAB_NONE) continue;
             v->bad[i] = true;
-            dlab_book_break(b, i, level);
-            dlab_book_witness(b, out, DLAB_WITNESS_NO_VIEW, (const uint32_t[]){ i, u, b->at[i].writer }, 3);
+            dlab_session_index_break(b, i, level);
+            dlab_session_index_witness(b, out, DLAB_WITNESS_NO_VIEW,
+                                       (const uint32_t[]){ i, u, b->at[i].writer }, 3);
         }
-        (void)dlab_book_step(b, v->work + v->order.work, v->err);
+        (void)dlab_session_index_step(b, v->work + v->order.work, v->err);
         v->work = v->order.work = 0;
     }
     return v->err->code;
@@ -191,7 +192,7 @@ static int judge_session(view *v, const bool *skip, dlab_guarantee_result *out)
 /* PRAM: what the reads of each session have shown it, without the reads of others. */
 static void trace_own(view *v, const bool *skip)
 {
-    const dlab_book *b = v->book;
+    const dlab_session_index *b = v->index;
     for (uint32_t s = 0; s < b->session_count; s++) {
         const dlab_session *own = &b->sessions[s];
         if (own->parent != DLAB_NONE && own->parent_end > b->sessions[own->parent].first)
@@ -211,15 +212,15 @@ static void trace_own(view *v, const bool *skip)
     }
 }
 
-int dlab_judge_views(dlab_pasts *pasts, const bool *skip, bool causal, dlab_guarantee_result *out,
-                     dlab_error *err)
+int dlab_session_check_views(dlab_pasts *pasts, const bool *skip, bool causal, dlab_guarantee_result *out,
+                             dlab_error *err)
 {
-    const dlab_book *b = pasts->book;
+    const dlab_session_index *b = pasts->index;
     dlab_error own = { 0 };
     dlab_arena arena = { .memory = b->memory };
     const size_t sessions = (size_t)b->session_count + 1, n = (size_t)b->count + 1;
     view v = { .pasts = pasts,
-               .book = b,
+               .index = b,
                .causal = causal,
                .alone = dlab_arena_alloc(&arena, sessions, sizeof(uint32_t), &own),
                .own = dlab_arena_alloc(&arena, n, sizeof(uint32_t), &own),
@@ -231,7 +232,7 @@ int dlab_judge_views(dlab_pasts *pasts, const bool *skip, bool causal, dlab_guar
     if (own.code == DLAB_OK) (void)dlab_order_open(&v.order, pasts, skip, causal, &arena, &own);
     if (own.code == DLAB_OK && !causal) trace_own(&v, skip);
     for (; v.session < b->session_count && own.code == DLAB_OK; v.session++)
-        (void)judge_session(&v, skip, out);
+        (void)check_session(&v, skip, out);
     dlab_buffer_free(&v.to_do, b->memory);
     if (v.order.pasts != NULL) dlab_order_close(&v.order);
     dlab_arena_free(&arena);

@@ -51,7 +51,7 @@ static uint64_t outline(const dlab_machine *m, const void *state)
     const head *h = state;
     uint64_t hash = (uint64_t)h->operations << 16 | (uint64_t)h->crashes << 8 | h->partitions;
     for (uint32_t i = 0; i < c->nodes; i++) {
-        const life *l = life_at(c, nodes_of(c, state)[i]);
+        const incarnation *l = incarnation_at(c, nodes_of(c, state)[i]);
         hash = dlab_fingerprint_mix(hash + l->outline + ((uint64_t)l->writes << 56)) + i + 1;
     }
     return dlab_fingerprint_mix(hash * UINT64_C(0xff51afd7ed558ccd));
@@ -69,7 +69,7 @@ static bool is_cut(const head *h, uint64_t message)
 static bool may_all_tick(const dlab_cluster *c, const void *state)
 {
     for (uint32_t i = 0; i < c->nodes; i++)
-        if (life_at(c, nodes_of(c, state)[i])->overdue != 0) return false;
+        if (incarnation_at(c, nodes_of(c, state)[i])->overdue != 0) return false;
     return true;
 }
 
@@ -78,8 +78,8 @@ static bool may_all_tick(const dlab_cluster *c, const void *state)
 static bool may_tick(const dlab_cluster *c, const void *state, uint32_t node)
 {
     const uint8_t *ticks = ticks_of(c, state);
-    const life *l = life_at(c, nodes_of(c, state)[node]);
-    for (uint32_t i = 0; i < c->subject->servers; i++)
+    const incarnation *l = incarnation_at(c, nodes_of(c, state)[node]);
+    for (uint32_t i = 0; i < c->target->servers; i++)
         if (ticks[node] + 1 - ticks[i] > c->scope.ticks_apart) return false;
     return l->overdue == 0;
 }
@@ -87,7 +87,7 @@ static bool may_tick(const dlab_cluster *c, const void *state, uint32_t node)
 static uint32_t offer_node(const dlab_cluster *c, const void *state, uint32_t i, dlab_choice *out)
 {
     const head *h = state;
-    const life *l = life_at(c, nodes_of(c, state)[i]);
+    const incarnation *l = incarnation_at(c, nodes_of(c, state)[i]);
     uint32_t n = 0;
     if (l->writes > 0) out[n++] = dlab_choice_at(DLAB_CHOICE_PERSISTED, i, 0);
     const unsigned may = (unsigned)l->ripe & ~c->still & (h->timeouts > 0 ? 0xffffu : (unsigned)l->due);
@@ -96,7 +96,7 @@ static uint32_t offer_node(const dlab_cluster *c, const void *state, uint32_t i,
     const alarm *alarms = (const alarm *)(const void *)(l + 1);
     for (uint32_t k = 0; k < l->alarms && h->timeouts > 0; k++)
         out[n++] = dlab_choice_at(DLAB_CHOICE_TIMER, i, alarms[k].timer + ALARM * (k + 1));
-    if (c->tick_ns > 0 && i < c->subject->servers && may_tick(c, state, i))
+    if (c->tick_ns > 0 && i < c->target->servers && may_tick(c, state, i))
         out[n++] = dlab_choice_at(DLAB_CHOICE_TICK, i, 0);
     if (l->down != 0) out[n++] = dlab_choice_at(DLAB_CHOICE_RESTART, i, 0);
     return n;
@@ -106,10 +106,10 @@ static uint32_t offer_node(const dlab_cluster *c, const void *state, uint32_t i,
 static uint32_t offer_requests(const dlab_cluster *c, const void *state, dlab_choice *out)
 {
     uint32_t n = 0;
-    for (uint32_t k = 0; k < c->subject->request_count; k++) {
-        const uint32_t node = c->subject->requests[k].node;
-        const life *l = life_at(c, nodes_of(c, state)[node]);
-        if (l->down == 0 && (node < c->subject->servers || (l->armed & c->still) != 0))
+    for (uint32_t k = 0; k < c->target->request_count; k++) {
+        const uint32_t node = c->target->requests[k].node;
+        const incarnation *l = incarnation_at(c, nodes_of(c, state)[node]);
+        if (l->down == 0 && (node < c->target->servers || (l->armed & c->still) != 0))
             out[n++] = dlab_choice_at(DLAB_CHOICE_REQUEST, node, k);
     }
     return n;
@@ -119,8 +119,8 @@ static uint32_t offer_faults(const dlab_cluster *c, const void *state, dlab_choi
 {
     const head *h = state;
     uint32_t n = 0;
-    for (uint32_t i = 0; i < c->subject->servers; i++) {
-        const life *l = life_at(c, nodes_of(c, state)[i]);
+    for (uint32_t i = 0; i < c->target->servers; i++) {
+        const incarnation *l = incarnation_at(c, nodes_of(c, state)[i]);
         if (l->down == 0 && h->crashes > 0) {
             out[n++] = dlab_choice_at(DLAB_CHOICE_CRASH, i, 0);
             if (c->scope.torn_writes && l->writes > 0) out[n++] = dlab_choice_at(DLAB_CHOICE_CRASH, i, 1);
@@ -143,7 +143,7 @@ static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *o
     uint32_t n = 0;
     for (uint32_t i = 0; i < h->messages; i++) {
         if (i > 0 && messages[i] == messages[i - 1]) continue;
-        if (life_at(c, nodes_of(c, state)[receiver(messages[i])])->down != 0 || is_cut(h, messages[i]))
+        if (incarnation_at(c, nodes_of(c, state)[receiver(messages[i])])->down != 0 || is_cut(h, messages[i]))
             continue;
         out[n++] = dlab_choice_of(DLAB_CHOICE_DELIVER, messages[i]);
     }
@@ -193,7 +193,7 @@ static void tick(const dlab_cluster *c, void *state, uint32_t node)
 {
     uint8_t *ticks = ticks_of(c, state), slowest = UINT8_MAX;
     ticks[node]++;
-    const uint32_t servers = c->subject->servers;
+    const uint32_t servers = c->target->servers;
     for (uint32_t i = 0; i < servers; i++) slowest = ticks[i] < slowest ? ticks[i] : slowest;
     for (uint32_t i = 0; i < servers; i++) ticks[i] = (uint8_t)(ticks[i] - slowest);
 }
@@ -214,7 +214,7 @@ static bool is_stale(dlab_cluster *c, const head *h, uint64_t message)
     const dlab_choice action = dlab_choice_of(DLAB_CHOICE_DELIVER, message);
     const uint64_t key = question(action, (uint64_t)(node + 1) << 32 | before);
     uint64_t done;
-    if (life_at(c, before)->down != 0) return false;
+    if (incarnation_at(c, before)->down != 0) return false;
     if (!dlab_store_knows(&c->store, key, &done)) {
         bool asked = false;
         bench *b = dlab_cluster_take_bench(c);
@@ -259,14 +259,14 @@ static int run(dlab_cluster *c, head *h, uint32_t node, dlab_choice action, dlab
             h->ghost = (uint32_t)verdict;
             h->broken = (uint8_t)(verdict >> 32);
         } else if ((b == NULL && (b = dlab_cluster_take_bench(c)) == NULL) ||
-                   dlab_cluster_judge(c, b, h, numbers, node, (uint32_t)done) ||
+                   dlab_cluster_check(c, b, h, numbers, node, (uint32_t)done) ||
                    dlab_store_answer(&c->store, question_, (uint64_t)h->broken << 32 | h->ghost)) {
             code = DLAB_ELIMIT;
         }
     }
     if (d != NULL) launch(c, h, d);
     if (b != NULL) atomic_flag_clear_explicit(&b->busy, memory_order_release);
-    if (c->subject->stale_stays_stale && code == DLAB_OK) drop_stale(c, h);
+    if (c->target->stale_stays_stale && code == DLAB_OK) drop_stale(c, h);
     return code;
 }
 
@@ -294,7 +294,7 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
         break;
     case DLAB_CHOICE_TIMER: {
         const uint32_t timer = (uint32_t)(what >> 16);
-        const bool free = timer < ALARM && (life_at(c, nodes_of(c, h)[node])->due >> timer & 1) != 0;
+        const bool free = timer < ALARM && (incarnation_at(c, nodes_of(c, h)[node])->due >> timer & 1) != 0;
         if (!free) h->timeouts--;
         break;
     }
@@ -324,14 +324,14 @@ static int check(const dlab_machine *m, const void *state)
 static bool nobody_waits(const dlab_machine *m, const void *state)
 {
     const dlab_cluster *c = cluster_of(m);
-    for (uint32_t i = c->subject->servers; i < c->nodes; i++)
-        if ((life_at(c, nodes_of(c, state)[i])->armed & c->still) == 0) return false;
+    for (uint32_t i = c->target->servers; i < c->nodes; i++)
+        if ((incarnation_at(c, nodes_of(c, state)[i])->armed & c->still) == 0) return false;
     return true;
 }
 
 /* --- Opening */
 
-static int check_subject(const dlab_subject *s, const dlab_scope *scope, dlab_error *err)
+static int check_target(const dlab_subject *s, const dlab_scope *scope, dlab_error *err)
 {
     const dlab_core *core = s->core;
     if (core->nodes > DLAB_CLUSTER_NODES_MAX)
@@ -371,12 +371,12 @@ static void lay_out(dlab_cluster *c)
     c->nodes_offset = sizeof(head);
     c->ticks_offset = c->nodes_offset + ((4 * c->nodes + 7) & ~(size_t)7);
     c->messages_offset = c->ticks_offset + (c->tick_ns > 0 ? (c->nodes + 7) & ~(size_t)7 : 0);
-    c->room = core->state_bytes + 2 * core->durable + 4096;
-    c->ghost_bytes = words + (c->subject->linearizable >= 0 ? sizeof(past) : 0);
-    c->piece_max = dlab_packed_most(c->room > c->ghost_bytes ? c->room : c->ghost_bytes) + sizeof(life) +
-                   ALARMS_MAX * sizeof(alarm) + core->bytes_max +
+    c->capacity = core->state_bytes + 2 * core->durable + 4096;
+    c->ghost_bytes = words + (c->target->linearizable >= 0 ? sizeof(past) : 0);
+    c->piece_max = dlab_packed_most(c->capacity > c->ghost_bytes ? c->capacity : c->ghost_bytes) +
+                   sizeof(incarnation) + ALARMS_MAX * sizeof(alarm) + core->bytes_max +
                    core->outputs_max * (sizeof(dlab_message) + sizeof(tell)) + 64;
-    if (c->subject->clients != NULL) c->still = UINT32_C(1) << c->subject->clients->timers;
+    if (c->target->clients != NULL) c->still = UINT32_C(1) << c->target->clients->timers;
     for (uint32_t i = 0; i < c->nodes; i++) {
         c->now[i] = now_ns;
         c->roles[i] = (uint16_t)(core->role != NULL ? core->role(core, i) : 0);
@@ -394,18 +394,18 @@ static void lay_out(dlab_cluster *c)
                                  .promises = core->schema != NULL ? core->schema->invariants : NULL,
                                  .describe = dlab_cluster_describe,
                                  .length = length,
-                                 .outline = c->subject->outline != NULL ? outline : NULL,
+                                 .outline = c->target->outline != NULL ? outline : NULL,
                                  .actor = dlab_cluster_actor,
                                  .fault = dlab_cluster_fault,
-                                 .goal = c->subject->clients != NULL ? nobody_waits : NULL,
+                                 .goal = c->target->clients != NULL ? nobody_waits : NULL,
                                  .ends = true,
                                  .unordered = true,
-                                 .scope_entries = scope_entries(c->subject),
-                                 .requests = c->subject->requests_text,
-                                 .caveat = caveat(c->subject),
-                                 .operations_max = c->subject->operations_max,
+                                 .scope_entries = scope_entries(c->target),
+                                 .requests = c->target->requests_text,
+                                 .caveat = caveat(c->target),
+                                 .operations_max = c->target->operations_max,
                                  .crowded = crowded,
-                                 .canonical = c->subject->rename_node != NULL ? dlab_cluster_canonical : NULL,
+                                 .canonical = c->target->rename_node != NULL ? dlab_cluster_canonical : NULL,
                                  .memory = &c->store.memory };
 }
 
@@ -434,25 +434,25 @@ static int begin(dlab_cluster *c, dlab_error *err)
         if (done) nodes_of(c, h)[i] = d->after;
     }
     for (uint32_t i = 0; i < c->nodes && done; i++)
-        done = dlab_cluster_judge(c, b, h, nodes_of(c, h), i, deeds[i]) == DLAB_OK;
+        done = dlab_cluster_check(c, b, h, nodes_of(c, h), i, deeds[i]) == DLAB_OK;
     atomic_flag_clear(&b->busy);
     return done ? DLAB_OK
                 : dlab_fail(err, DLAB_ELIMIT, "%s: its nodes do not start within the limits of a cluster",
                             c->core->name);
 }
 
-int dlab_cluster_open(dlab_cluster **cluster, const dlab_subject *subject, const dlab_scope *scope,
+int dlab_cluster_open(dlab_cluster **cluster, const dlab_subject *target, const dlab_scope *scope,
                       size_t memory_max, dlab_error *err)
 {
     dlab_memory memory = { .budget = 0 };
     *cluster = NULL;
-    if (check_subject(subject, scope, err)) return err != NULL ? err->code : DLAB_EINVAL;
+    if (check_target(target, scope, err)) return err != NULL ? err->code : DLAB_EINVAL;
     dlab_cluster *c = dlab_memory_zeroed(&memory, sizeof *c, err);
     if (c == NULL) return DLAB_ENOMEM;
     *cluster = c;
     c->memory = memory;
-    c->subject = subject;
-    c->core = subject->core;
+    c->target = target;
+    c->core = target->core;
     c->scope = *scope;
     c->tick_ns = (int64_t)(scope->tick * 1e9 + 0.5);
     atomic_flag_clear(&c->opening);
@@ -469,7 +469,7 @@ int dlab_cluster_open(dlab_cluster **cluster, const dlab_subject *subject, const
 static void close_bench(dlab_cluster *c, bench *b)
 {
     const dlab_core *core = c->core;
-    dlab_memory_free(&c->memory, b->bytes, c->room + 8);
+    dlab_memory_free(&c->memory, b->bytes, c->capacity + 8);
     dlab_memory_free(&c->memory, b->packed, c->piece_max);
     dlab_memory_free(&c->memory, b->states, c->nodes * (core->state_bytes + 8));
     dlab_memory_free(&c->memory, b->ghost, c->ghost_bytes + 8);

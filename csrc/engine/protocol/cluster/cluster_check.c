@@ -12,7 +12,7 @@ static void load_states(const dlab_cluster *c, bench *b, const uint32_t *numbers
         if (b->loaded[i] == numbers[i]) continue;
         dlab_cluster_load(c, b, numbers[i]);
         memcpy(b->states + i * stride, b->bytes, stride);
-        b->running[i] = b->life.down == 0;
+        b->running[i] = b->incarnation.down == 0;
         b->loaded[i] = numbers[i];
     }
 }
@@ -20,7 +20,7 @@ static void load_states(const dlab_cluster *c, bench *b, const uint32_t *numbers
 /* The core and the history hear what the node has told. */
 static int hear(dlab_cluster *c, bench *b, uint32_t actor, const deed *d)
 {
-    const dlab_client_rules *rules = c->subject->clients;
+    const dlab_client_rules *rules = c->target->clients;
     past *p = (past *)(void *)(b->ghost + c->ghost_bytes - sizeof *p);
     const unsigned char *at = (const unsigned char *)(d + 1) + d->sends * sizeof(uint64_t);
     for (uint32_t i = 0; i < d->tells; i++) {
@@ -35,8 +35,7 @@ static int hear(dlab_cluster *c, bench *b, uint32_t actor, const deed *d)
                                              .body = t + 1 } };
         at += sizeof *t + ((t->length + 7u) & ~7u);
         if (o.kind != DLAB_NOTE && c->core->observe != NULL) c->core->observe(c->core, b->ghost, actor, &o);
-        if (o.kind == DLAB_NOTE && rules != NULL && c->subject->linearizable >= 0 &&
-            actor >= rules->servers &&
+        if (o.kind == DLAB_NOTE && rules != NULL && c->target->linearizable >= 0 && actor >= rules->servers &&
             dlab_past_note(p, rules, actor - rules->servers,
                            (const dlab_client *)(const void *)(b->states + actor * c->core->state_bytes),
                            o.message.kind))
@@ -55,12 +54,12 @@ static int broken(const dlab_cluster *c, bench *b, uint32_t actor)
                              .nodes = c->nodes,
                              .actor = actor };
     const int found = c->core->check != NULL ? c->core->check(c->core, &view) : -1;
-    if (found >= 0 || c->subject->linearizable < 0 || actor < c->subject->servers) return found;
+    if (found >= 0 || c->target->linearizable < 0 || actor < c->target->servers) return found;
     const past *p = (const past *)(const void *)(b->ghost + c->ghost_bytes - sizeof *p);
-    return dlab_past_is_linearizable(p) ? -1 : c->subject->linearizable;
+    return dlab_past_is_linearizable(p) ? -1 : c->target->linearizable;
 }
 
-int dlab_cluster_judge(dlab_cluster *c, bench *b, head *h, const uint32_t *numbers, uint32_t actor,
+int dlab_cluster_check(dlab_cluster *c, bench *b, head *h, const uint32_t *numbers, uint32_t actor,
                        uint32_t number)
 {
     static const deed nothing = { .after = 0 };

@@ -32,14 +32,14 @@ enum { DEAF = 32 };
 
 /* A node as the store keeps it: this, its alarms, and packed its state, its disk and what is being
  * written. */
-typedef struct life {
+typedef struct incarnation {
     uint32_t size;          /* of these three */
     uint16_t armed, due;    /* timers that run; those of them that fire at once and cost no timeout */
     uint16_t ripe, overdue; /* that may fire now; without which the clock may not tick */
     uint8_t down, writes, alarms, unused;
     uint8_t least[DLAB_TIMERS_MAX], most[DLAB_TIMERS_MAX]; /* ticks left */
     uint64_t outline;                                      /* see dlab_subject */
-} life;
+} incarnation;
 typedef struct alarm {
     uint64_t ticket;
     uint32_t timer, unused;
@@ -79,7 +79,7 @@ typedef struct past {
 /* Room to carry out a step; one thread at a time uses it. */
 typedef struct bench {
     atomic_flag busy;
-    life life;
+    incarnation incarnation;
     alarm alarms[ALARMS_MAX];
     unsigned char *bytes;  /* of one node: state, disk, writes */
     unsigned char *packed; /* a piece for the store */
@@ -93,12 +93,12 @@ typedef struct bench {
 
 struct dlab_cluster {
     dlab_machine machine;
-    const dlab_subject *subject;
+    const dlab_subject *target;
     const dlab_core *core;
     dlab_scope scope;
     uint32_t nodes;
     size_t nodes_offset, ticks_offset, messages_offset;
-    size_t room, ghost_bytes, piece_max; /* room: bytes of a node on a bench */
+    size_t capacity, ghost_bytes, piece_max; /* room: bytes of a node on a bench */
     int64_t tick_ns;
     uint32_t still; /* timers of clients that never fire: operations are asked of them instead */
     int64_t now[DLAB_CLUSTER_NODES_MAX];
@@ -139,7 +139,7 @@ static inline uint64_t question(uint64_t a, uint64_t b)
     return key == 0 ? 1 : key;
 }
 
-static inline const life *life_at(const dlab_cluster *c, uint32_t number)
+static inline const incarnation *incarnation_at(const dlab_cluster *c, uint32_t number)
 {
     return dlab_store_at(&c->store, number);
 }
@@ -167,7 +167,7 @@ const dlab_message *dlab_cluster_message(const dlab_cluster *c, uint64_t name);
 
 /* cluster_check.c: after a deed of a node: the ghost brought up to date, and the promise that is broken
  * now. */
-int dlab_cluster_judge(dlab_cluster *c, bench *b, head *h, const uint32_t *numbers, uint32_t actor,
+int dlab_cluster_check(dlab_cluster *c, bench *b, head *h, const uint32_t *numbers, uint32_t actor,
                        uint32_t deed);
 
 /* cluster_past.c: a client has noted this; is what clients saw linearizable? */

@@ -22,7 +22,7 @@ static bench *open_bench(dlab_cluster *c)
 {
     bench *b = dlab_memory_zeroed(&c->memory, sizeof *b, NULL);
     if (b == NULL) return NULL;
-    b->bytes = dlab_memory_zeroed(&c->memory, c->room + 8, NULL);
+    b->bytes = dlab_memory_zeroed(&c->memory, c->capacity + 8, NULL);
     b->packed = dlab_memory_zeroed(&c->memory, c->piece_max, NULL);
     b->states = dlab_memory_zeroed(&c->memory, c->nodes * (c->core->state_bytes + 8), NULL);
     b->ghost = dlab_memory_zeroed(&c->memory, c->ghost_bytes + 8, NULL);
@@ -50,9 +50,9 @@ bench *dlab_cluster_take_bench(dlab_cluster *c)
 
 void dlab_cluster_load(const dlab_cluster *c, bench *b, uint32_t number)
 {
-    const life *l = life_at(c, number);
+    const incarnation *l = incarnation_at(c, number);
     const alarm *alarms = (const alarm *)(const void *)(l + 1);
-    b->life = *l;
+    b->incarnation = *l;
     memcpy(b->alarms, alarms, l->alarms * sizeof *alarms);
     (void)dlab_unpack((const unsigned char *)(alarms + l->alarms), b->bytes);
 }
@@ -60,12 +60,12 @@ void dlab_cluster_load(const dlab_cluster *c, bench *b, uint32_t number)
 /* Pack the node at `start`, where there is room for it. */
 uint32_t dlab_cluster_save(dlab_cluster *c, const bench *b, unsigned char *start)
 {
-    const size_t alarms = b->life.alarms * sizeof(alarm);
+    const size_t alarms = b->incarnation.alarms * sizeof(alarm);
     unsigned char *at = start;
-    memcpy(at, &b->life, sizeof b->life);
-    memcpy(at + sizeof b->life, b->alarms, alarms);
-    at += sizeof b->life + alarms;
-    at += dlab_pack(b->bytes, b->life.size, at);
+    memcpy(at, &b->incarnation, sizeof b->incarnation);
+    memcpy(at + sizeof b->incarnation, b->alarms, alarms);
+    at += sizeof b->incarnation + alarms;
+    at += dlab_pack(b->bytes, b->incarnation.size, at);
     return dlab_store_keep(&c->store, start, (size_t)(at - start));
 }
 
@@ -82,7 +82,7 @@ static uint8_t ticks(const dlab_cluster *c, int64_t ns)
 }
 
 /* Which timers may fire, and which must before more time passes. */
-static void look_at_timers(const dlab_cluster *c, life *l)
+static void look_at_timers(const dlab_cluster *c, incarnation *l)
 {
     l->ripe = l->overdue = 0;
     for (uint32_t t = 0; t < c->core->timers; t++) {
@@ -92,7 +92,7 @@ static void look_at_timers(const dlab_cluster *c, life *l)
     }
 }
 
-static void disarm(life *l, uint32_t timer)
+static void disarm(incarnation *l, uint32_t timer)
 {
     const uint16_t others = (uint16_t) ~(1u << timer);
     l->armed &= others;
@@ -102,7 +102,7 @@ static void disarm(life *l, uint32_t timer)
 
 static bool arm(const dlab_cluster *c, bench *b, const dlab_output *o)
 {
-    life *l = &b->life;
+    incarnation *l = &b->incarnation;
     if (o->ticket == 0) {
         disarm(l, o->timer);
         l->armed = (uint16_t)(l->armed | 1u << o->timer);
@@ -120,7 +120,7 @@ static bool arm(const dlab_cluster *c, bench *b, const dlab_output *o)
 
 static void cancel(bench *b, uint32_t timer, uint64_t ticket)
 {
-    life *l = &b->life;
+    incarnation *l = &b->incarnation;
     if (ticket == 0) {
         disarm(l, timer);
         return;
@@ -139,13 +139,13 @@ static bool write_later(const dlab_cluster *c, bench *b, const dlab_output *o)
 {
     const writing w = { o->ticket, o->offset, o->length };
     const size_t size = sizeof w + ((o->length + 7u) & ~7u);
-    if (b->life.writes == WRITES_MAX || b->life.size + size > c->room) return false;
-    unsigned char *at = b->bytes + b->life.size;
+    if (b->incarnation.writes == WRITES_MAX || b->incarnation.size + size > c->capacity) return false;
+    unsigned char *at = b->bytes + b->incarnation.size;
     memset(at, 0, size);
     memcpy(at, &w, sizeof w);
     memcpy(at + sizeof w, b->bytes + o->offset, o->length);
-    b->life.size += (uint32_t)size;
-    b->life.writes++;
+    b->incarnation.size += (uint32_t)size;
+    b->incarnation.writes++;
     return true;
 }
 
@@ -164,23 +164,23 @@ static uint64_t end_write(const dlab_cluster *c, bench *b)
     unsigned char *at = writes(c, b);
     memcpy(&w, at, sizeof w);
     memcpy(disk(c, b) + w.offset, at + sizeof w, w.length);
-    const size_t size = sizeof w + ((w.length + 7u) & ~7u), end = b->life.size;
+    const size_t size = sizeof w + ((w.length + 7u) & ~7u), end = b->incarnation.size;
     memmove(at, at + size, (size_t)(b->bytes + end - at) - size);
-    b->life.size -= (uint32_t)size;
-    b->life.writes--;
+    b->incarnation.size -= (uint32_t)size;
+    b->incarnation.writes--;
     return w.ticket;
 }
 
 /* Memory is gone, and what was being written; or the first half of the first write is on the disk. */
 static void crash(const dlab_cluster *c, bench *b, bool torn)
 {
-    if (torn && b->life.writes > 0) {
+    if (torn && b->incarnation.writes > 0) {
         writing w;
         memcpy(&w, writes(c, b), sizeof w);
         memcpy(disk(c, b) + w.offset, writes(c, b) + sizeof w, w.length / 2);
     }
     memset(b->bytes, 0, c->core->state_bytes);
-    b->life = (life){ .size = (uint32_t)(c->core->state_bytes + c->core->durable), .down = 1 };
+    b->incarnation = (incarnation){ .size = (uint32_t)(c->core->state_bytes + c->core->durable), .down = 1 };
 }
 
 /* --- Steps */
@@ -307,9 +307,9 @@ static bool feed_message(dlab_cluster *c, bench *b, uint32_t node, uint64_t name
  * 101. */
 static bool feed_request(dlab_cluster *c, bench *b, uint32_t node, uint32_t k, witness *w, deed *d)
 {
-    const dlab_request *r = &c->subject->requests[k];
-    const dlab_client_rules *rules = c->subject->clients;
-    const bool writes_value = rules != NULL && node >= c->subject->servers && r->kind != rules->requests;
+    const dlab_request *r = &c->target->requests[k];
+    const dlab_client_rules *rules = c->target->clients;
+    const bool writes_value = rules != NULL && node >= c->target->servers && r->kind != rules->requests;
     const uint32_t number =
         writes_value ? 100 * (node - rules->servers) + ((const dlab_client *)(void *)b->bytes)->sequence + 1
                      : 0;
@@ -330,8 +330,8 @@ static bool fire(dlab_cluster *c, bench *b, uint32_t node, uint32_t what, witnes
 
 static bool tick(const dlab_cluster *c, bench *b, uint32_t node)
 {
-    life *l = &b->life;
-    if (l->down == 0) c->subject->age(c->core, node, b->bytes, c->tick_ns);
+    incarnation *l = &b->incarnation;
+    if (l->down == 0) c->target->age(c->core, node, b->bytes, c->tick_ns);
     for (uint32_t t = 0; t < c->core->timers; t++) {
         l->least[t] = (uint8_t)(l->least[t] - (l->least[t] > 0));
         l->most[t] = (uint8_t)(l->most[t] - (l->most[t] > 0));
@@ -341,7 +341,7 @@ static bool tick(const dlab_cluster *c, bench *b, uint32_t node)
 
 static bool restart(dlab_cluster *c, bench *b, uint32_t node, witness *w, deed *d)
 {
-    b->life.down = 0;
+    b->incarnation.down = 0;
     memcpy(b->bytes, disk(c, b), c->core->durable);
     return feed(c, b, node, (dlab_input){ .kind = DLAB_ON_START, .restarted = true }, w, d);
 }
@@ -374,16 +374,17 @@ uint32_t dlab_cluster_deed(dlab_cluster *c, bench *b, uint32_t node, uint32_t be
     if (before != 0) {
         dlab_cluster_load(c, b, before);
     } else {
-        memset(b->bytes, 0, c->room);
-        b->life = (life){ .size = (uint32_t)(c->core->state_bytes + c->core->durable) };
+        memset(b->bytes, 0, c->capacity);
+        b->incarnation = (incarnation){ .size = (uint32_t)(c->core->state_bytes + c->core->durable) };
     }
     b->piece = 0;
     (void)add(b, &d, sizeof d);
     const bool done = act(c, b, node, action, &w, &d);
     *asked = w.asked;
-    look_at_timers(c, &b->life);
-    b->life.outline =
-        b->life.down == 0 && c->subject->outline != NULL ? c->subject->outline(c->core, node, b->bytes) : 0;
+    look_at_timers(c, &b->incarnation);
+    b->incarnation.outline = b->incarnation.down == 0 && c->target->outline != NULL
+                                 ? c->target->outline(c->core, node, b->bytes)
+                                 : 0;
     if (done) d.after = dlab_cluster_save(c, b, b->packed + b->piece); /* behind the deed */
     if (d.after == 0) return 0;
     memcpy(b->packed, &d, sizeof d);

@@ -33,7 +33,7 @@ static bool permute(uint16_t *to, uint32_t n)
 /* Servers in front of the interchangeable ones keep their names. */
 static bool permute_alike(const dlab_cluster *c, uint16_t *to)
 {
-    return permute(to + c->subject->alike, c->subject->servers - c->subject->alike);
+    return permute(to + c->target->alike, c->target->servers - c->target->alike);
 }
 
 static void identity(uint16_t *to, uint32_t n)
@@ -51,18 +51,17 @@ static uint64_t word_of(const uint16_t *to, uint32_t n)
 /* Node i under its new name; 0: no memory. */
 static uint32_t rename_node(dlab_cluster *c, uint32_t node, uint32_t number, const uint16_t *to)
 {
-    const uint64_t key =
-        question(word_of(to, c->subject->servers) << 8 | node, (uint64_t)NODE << 32 | number);
+    const uint64_t key = question(word_of(to, c->target->servers) << 8 | node, (uint64_t)NODE << 32 | number);
     uint64_t known = 0;
     if (dlab_store_knows(&c->store, key, &known)) return (uint32_t)known;
     bench *b = dlab_cluster_take_bench(c);
     if (b == NULL) return 0;
     dlab_cluster_load(c, b, number);
-    if (b->life.down == 0) c->subject->rename_node(c->core, node, b->bytes, to);
+    if (b->incarnation.down == 0) c->target->rename_node(c->core, node, b->bytes, to);
     unsigned char *disk = b->bytes + c->core->state_bytes, *started = b->packed;
     memset(started, 0, c->core->state_bytes);
     memcpy(started, disk, c->core->durable);
-    c->subject->rename_node(c->core, node, started, to);
+    c->target->rename_node(c->core, node, started, to);
     memcpy(disk, started, c->core->durable);
     known = dlab_cluster_save(c, b, b->packed);
     atomic_flag_clear_explicit(&b->busy, memory_order_release);
@@ -75,7 +74,7 @@ static uint64_t signature(dlab_cluster *c, uint32_t node, uint32_t number)
     uint64_t known = UINT64_MAX;
     uint16_t to[DLAB_CLUSTER_NODES_MAX];
     if (dlab_store_knows(&c->store, key, &known)) return known;
-    identity(to, c->subject->servers);
+    identity(to, c->target->servers);
     do {
         const uint64_t found = question(rename_node(c, node, number, to), to[node]);
         known = found < known ? found : known;
@@ -86,13 +85,13 @@ static uint64_t signature(dlab_cluster *c, uint32_t node, uint32_t number)
 
 static uint32_t rename_ghost(dlab_cluster *c, uint32_t number, const uint16_t *to)
 {
-    const uint64_t key = question(word_of(to, c->subject->servers), (uint64_t)GHOST << 32 | number);
+    const uint64_t key = question(word_of(to, c->target->servers), (uint64_t)GHOST << 32 | number);
     uint64_t known = 0;
     if (dlab_store_knows(&c->store, key, &known)) return (uint32_t)known;
     bench *b = dlab_cluster_take_bench(c);
     if (b == NULL) return 0;
     (void)dlab_unpack(dlab_store_at(&c->store, number), b->ghost);
-    c->subject->rename_ghost(c->core, b->ghost, to);
+    c->target->rename_ghost(c->core, b->ghost, to);
     known = dlab_store_keep(&c->store, b->packed, dlab_pack(b->ghost, c->ghost_bytes, b->packed));
     atomic_flag_clear_explicit(&b->busy, memory_order_release);
     return known != 0 && dlab_store_answer(&c->store, key, known) == DLAB_OK ? (uint32_t)known : 0;
@@ -100,7 +99,7 @@ static uint32_t rename_ghost(dlab_cluster *c, uint32_t number, const uint16_t *t
 
 static uint64_t rename_message(dlab_cluster *c, uint64_t sent, const uint16_t *to)
 {
-    const uint64_t key = question(word_of(to, c->subject->servers) << 4 | MESSAGE, sent);
+    const uint64_t key = question(word_of(to, c->target->servers) << 4 | MESSAGE, sent);
     uint64_t known = 0;
     if (dlab_store_knows(&c->store, key, &known)) return known;
     bench *b = dlab_cluster_take_bench(c);
@@ -108,7 +107,7 @@ static uint64_t rename_message(dlab_cluster *c, uint64_t sent, const uint16_t *t
     dlab_message m = *dlab_cluster_message(c, sent & DLAB_CHOICE_WHAT_MASK);
     memcpy(b->outputs.bytes, dlab_cluster_message(c, sent & DLAB_CHOICE_WHAT_MASK) + 1, m.length);
     m.body = b->outputs.bytes;
-    c->subject->rename_message(c->core, &m, b->outputs.bytes, to);
+    c->target->rename_message(c->core, &m, b->outputs.bytes, to);
     b->piece = 0;
     known = dlab_cluster_keep_message(c, b, &m);
     atomic_flag_clear_explicit(&b->busy, memory_order_release);
@@ -119,7 +118,7 @@ static uint64_t rename_message(dlab_cluster *c, uint64_t sent, const uint16_t *t
 static void rename_all(dlab_cluster *c, const void *state, void *out, const uint16_t *to)
 {
     const head *h = state;
-    const uint32_t servers = c->subject->servers, node = (h->cut & 31u) - 1;
+    const uint32_t servers = c->target->servers, node = (h->cut & 31u) - 1;
     const uint64_t *from = messages_of(c, state);
     uint64_t *messages = messages_of(c, out);
     memcpy(out, state, c->messages_offset);
@@ -140,7 +139,7 @@ size_t dlab_cluster_canonical(const dlab_machine *m, const void *state, void *ou
 {
     dlab_cluster *c = cluster_of(m);
     const size_t size = dlab_machine_length(m, state);
-    const uint32_t servers = c->subject->servers, alike = c->subject->alike;
+    const uint32_t servers = c->target->servers, alike = c->target->alike;
     _Alignas(8) unsigned char other[4096];
     uint64_t signs[DLAB_CLUSTER_NODES_MAX];
     uint16_t to[DLAB_CLUSTER_NODES_MAX];

@@ -99,7 +99,7 @@ static int tell_lane(teller *t, uint32_t node, uint32_t number)
 {
     const dlab_core *core = t->c->core;
     dlab_record r = { .type = DLAB_TRACE_STATE, .node = (uint16_t)node, .peer = DLAB_NO_NODE };
-    if (core->lane == NULL || life_at(t->c, number)->down != 0) return DLAB_OK;
+    if (core->lane == NULL || incarnation_at(t->c, number)->down != 0) return DLAB_OK;
     bench *b = dlab_cluster_take_bench(t->c);
     if (b == NULL) return dlab_fail(t->err, DLAB_ENOMEM, "no memory for a trace");
     dlab_cluster_load(t->c, b, number);
@@ -132,7 +132,7 @@ static int tell_deed(teller *t, uint32_t node, uint32_t before, uint32_t after, 
 static int tell_event(teller *t, uint32_t node, const uint32_t *before, dlab_choice action)
 {
     const uint32_t index = (uint32_t)(dlab_choice_what(action) >> 16);
-    const dlab_request *request = &t->c->subject->requests[index & 0xffu];
+    const dlab_request *request = &t->c->target->requests[index & 0xffu];
     dlab_record r = { .node = (uint16_t)node, .peer = DLAB_NO_NODE };
     switch (dlab_choice_kind(action)) {
     case DLAB_CHOICE_TIMER:
@@ -140,7 +140,8 @@ static int tell_event(teller *t, uint32_t node, const uint32_t *before, dlab_cho
         r.label = (uint16_t)(index & 0xffu);
         r.b = (uint64_t)t->time;
         if (index >> 8 != 0)
-            r.a = (uint32_t)((const alarm *)(const void *)(life_at(t->c, before[node]) + 1))[(index >> 8) - 1]
+            r.a = (uint32_t)((const alarm *)(const void *)(incarnation_at(t->c, before[node]) +
+                                                           1))[(index >> 8) - 1]
                       .ticket;
         break;
     case DLAB_CHOICE_PERSISTED: r.type = DLAB_TRACE_PERSISTED; break;

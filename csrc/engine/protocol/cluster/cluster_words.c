@@ -48,8 +48,8 @@ void dlab_cluster_describe(const dlab_machine *m, dlab_choice action, char *text
                            .b = message->b };
         describe_record(c, &r, text, size);
         size_t used = strlen(text);
-        if (c->subject->detail != NULL)
-            c->subject->detail(c->core, message, message + 1, text + used, size - used);
+        if (c->target->detail != NULL)
+            c->target->detail(c->core, message, message + 1, text + used, size - used);
         used = strlen(text);
         if (kind == CHOICE_DELIVER_COPY)
             (void)snprintf(text + used, size - used, ", a copy stays on its way");
@@ -66,7 +66,7 @@ void dlab_cluster_describe(const dlab_machine *m, dlab_choice action, char *text
         r.label = (uint16_t)(kind == DLAB_CHOICE_TIMER ? index & 0xffu : 0);
         if (kind == DLAB_CHOICE_CRASH) r.a = index != 0 ? DLAB_KEEP_TORN : DLAB_KEEP_SYNCED;
         if (kind == DLAB_CHOICE_REQUEST) {
-            const dlab_request *request = &c->subject->requests[index & 0xffu];
+            const dlab_request *request = &c->target->requests[index & 0xffu];
             r.label = (uint16_t)request->kind;
             r.a = request->a;
             r.b = request->b;

@@ -13,7 +13,7 @@ static const char *const coins[] = {
 
 static void forget(dlab_hosted *h)
 {
-    dlab_exam_close(&h->exam);
+    dlab_workload_run_close(&h->workload_run);
     if (h->stores.memory != NULL) dlab_stores_close(&h->stores);
     if (h->reader.memory != NULL) dlab_reader_close(&h->reader);
     h->stores = (dlab_stores){ .memory = NULL };
@@ -124,7 +124,7 @@ int dlab_hosted_begin(dlab_hosted *h, const hosted_params *p, hosted_run *run)
     h->run = run;
     dlab_stores_open(&h->stores, &h->memory);
     if (count_clients(h) || name_nodes(h) || begin_lists(h) ||
-        (h->workload != NULL && dlab_hosted_open_exam(h)))
+        (h->workload != NULL && dlab_hosted_open_workload(h)))
         return h->err.code;
     h->core = dlab_hosted_core(h);
     return h->host.begin != NULL ? dlab_hosted_heed(h, h->host.begin(h->host.arg, h, h->servers)) : DLAB_OK;

@@ -40,11 +40,12 @@ static int ask(const turn *t, int32_t phase, dlab_bytes body)
 {
     dlab_hosted *h = t->h;
     dlab_piece *sent = dlab_hosted_number(h, body, ++t->self->turn);
-    if (sent == NULL || dlab_exam_invoke(&h->exam, phase, t->number, t->now, body.at, body.length))
+    if (sent == NULL ||
+        dlab_workload_run_invoke(&h->workload_run, phase, t->number, t->now, body.at, body.length))
         return h->err.code;
     t->self->state = sent->key;
     t->client->since = t->now;
-    t->client->final = phase == DLAB_EXAM_FINAL;
+    t->client->final = phase == DLAB_WORKLOAD_FINAL;
     const int64_t patience = dlab_ns(h->p.op_timeout);
     dlab_hosted_post(t->out, (uint32_t)t->number % h->servers, sent);
     dlab_set_timer(t->out, TIMER_WAIT, patience, patience);
@@ -57,13 +58,14 @@ static int go_on(const turn *t)
     dlab_hosted *h = t->h;
     const dlab_trial_params *p = &h->p.trial;
     const int64_t settled = dlab_ns(p->duration + p->heal_time / 2);
-    const int32_t phase = t->now < settled ? DLAB_EXAM_MAIN : DLAB_EXAM_FINAL;
+    const int32_t phase = t->now < settled ? DLAB_WORKLOAD_MAIN : DLAB_WORKLOAD_FINAL;
     const bool rests = h->workload->final_reads && t->now >= dlab_ns(p->duration) && t->now < settled;
     dlab_bytes body = { NULL, 0 };
-    if (!rests && dlab_exam_request(&h->exam, phase, t->number, t->rng, &body.at, &body.length))
+    if (!rests &&
+        dlab_workload_run_request(&h->workload_run, phase, t->number, t->rng, &body.at, &body.length))
         return h->err.code;
     if (body.length > 0) return ask(t, phase, body);
-    if (phase == DLAB_EXAM_FINAL) h->run->finished++;
+    if (phase == DLAB_WORKLOAD_FINAL) h->run->finished++;
     else dlab_set_timer(t->out, TIMER_THINK, settled - t->now + 1, settled - t->now + 1);
     return DLAB_OK;
 }
@@ -106,7 +108,7 @@ static int end(const turn *t, dlab_piece *reply)
     dlab_hosted *h = t->h;
     const dlab_bytes body = bytes_of(reply);
     int32_t outcome;
-    if (dlab_exam_reply(&h->exam, t->number, t->now, body.at, body.length, &outcome) ||
+    if (dlab_workload_run_reply(&h->workload_run, t->number, t->now, body.at, body.length, &outcome) ||
         tell(t, outcome, reply))
         return h->err.code;
     count(t, outcome, reply);

@@ -135,11 +135,11 @@ struct dlab_hosted {
     dlab_buffer lists[DLAB_PIECE_LISTS]; /* dlab_label, each ended by a NULL name */
     dlab_trace_schema schema;
     dlab_stores stores;
-    dlab_exam exam;
+    dlab_workload_run workload_run;
     dlab_buffer setup; /* hosted_request */
     dlab_reader reader;
     dlab_json_out text, results;
-    dlab_exam_verdict verdict;
+    dlab_workload_run_verdict verdict;
     dlab_hosted_outcome outcome;
 };
 
@@ -171,10 +171,10 @@ dlab_core dlab_hosted_core(dlab_hosted *h);
 /* hosted_workload.c: find the workload; open h->exam, and list what it sets up; a body with a msg_id; is this
  * the reply to request `turn`; judge h->exam into the outcome; the index of an invariant of the workload. */
 int dlab_hosted_choose_workload(dlab_hosted *h, dlab_error *err);
-int dlab_hosted_open_exam(dlab_hosted *h);
+int dlab_hosted_open_workload(dlab_hosted *h);
 dlab_piece *dlab_hosted_number(dlab_hosted *h, dlab_bytes body, uint32_t turn);
 bool dlab_hosted_answers(dlab_hosted *h, uint64_t key, uint32_t turn);
-int dlab_hosted_conclude(dlab_hosted *h, int broken, bool judges);
+int dlab_hosted_conclude(dlab_hosted *h, int broken, bool checks);
 int dlab_hosted_invariant(const dlab_hosted *h, const char *name);
 
 /* hosted_clients.c: the step of a client. */

@@ -171,7 +171,7 @@ static bool after(void *arg, dlab_world *w)
 static void read_to_the_end(dlab_hosted *h, dlab_world *w)
 {
     const dlab_trial_params *p = &h->p.trial;
-    const int64_t until = dlab_ns(p->duration + p->heal_time + 2 * DLAB_EXAM_TRIES * h->p.op_timeout);
+    const int64_t until = dlab_ns(p->duration + p->heal_time + 2 * DLAB_WORKLOAD_TRIES * h->p.op_timeout);
     if (p->heal_time <= 0 || h->workload == NULL || !h->workload->final_reads) return;
     while (!after(h, w) && w->broken < 0 && dlab_world_step(w, until) > 0) continue;
 }
@@ -183,8 +183,8 @@ static void count_messages(dlab_hosted *h, const dlab_world *w)
         for (uint32_t i = 0; i < h->servers; i++)
             of_clients +=
                 (int64_t)dlab_net_link(&w->net, client, i)->sent + dlab_net_link(&w->net, i, client)->sent;
-    h->exam.client_messages = of_clients;
-    h->exam.server_messages = (int64_t)w->net.sent - of_clients;
+    h->workload_run.client_messages = of_clients;
+    h->workload_run.server_messages = (int64_t)w->net.sent - of_clients;
 }
 
 static double result(const dlab_hosted *h, const char *name)
@@ -216,7 +216,8 @@ static void measure(dlab_hosted *h, const dlab_world *w)
     m->bytes = (double)w->net.bytes;
     if (m->operations > 0) {
         m->messages_per_op = (dlab_ratio){ (double)m->messages, (double)m->operations };
-        m->server_messages_per_op = (dlab_ratio){ (double)h->exam.server_messages, (double)m->operations };
+        m->server_messages_per_op =
+            (dlab_ratio){ (double)h->workload_run.server_messages, (double)m->operations };
     }
     m->stable_latency_median = result(h, "stable_latency_p50");
     m->stable_latency_max = result(h, "stable_latency_max");

@@ -46,31 +46,32 @@ static int charge(void *user, uint64_t work)
 /* Replies to the setup go nowhere, so a workload may ask again: that is its end, too. */
 static int set_up(dlab_hosted *h, int32_t client)
 {
-    dlab_exam *const exam = &h->exam;
+    dlab_workload_run *const run = &h->workload_run;
     hosted_request last = { .client = (uint32_t)client };
     for (int64_t turn = 0; turn < SETUP_MAX; turn++) {
         dlab_bytes body;
-        if (dlab_exam_example(exam, DLAB_EXAM_SETUP, client, turn, &body.at, &body.length)) break;
+        if (dlab_workload_run_example(run, DLAB_WORKLOAD_SETUP, client, turn, &body.at, &body.length)) break;
         dlab_piece *piece = body.length > 0 ? dlab_hosted_number(h, body, 0) : NULL;
         if (piece == NULL || piece == last.body) return h->err.code;
         piece->pinned = true;
         last.body = piece;
         if (dlab_buffer_push(&h->setup, &h->memory, &last, 1, &h->err) ||
-            dlab_exam_invoke(exam, DLAB_EXAM_SETUP, client, 0, body.at, body.length) ||
-            dlab_exam_reply(exam, client, 0, NULL, 0, NULL))
+            dlab_workload_run_invoke(run, DLAB_WORKLOAD_SETUP, client, 0, body.at, body.length) ||
+            dlab_workload_run_reply(run, client, 0, NULL, 0, NULL))
             break;
     }
     return dlab_hosted_fail(h, DLAB_EBROKEN, "the setup of the workload does not end");
 }
 
-int dlab_hosted_open_exam(dlab_hosted *h)
+int dlab_hosted_open_workload(dlab_hosted *h)
 {
-    const dlab_exam_setup wanted = { .nodes = (int32_t)h->servers,
-                                     .clients = (int32_t)h->clients,
-                                     .options = h->host.options,
-                                     .step = charge,
-                                     .user = h };
-    if (dlab_exam_open(&h->exam, h->workload, &wanted, &h->memory, &h->err)) return h->err.code;
+    const dlab_workload_run_setup wanted = { .nodes = (int32_t)h->servers,
+                                             .clients = (int32_t)h->clients,
+                                             .options = h->host.options,
+                                             .step = charge,
+                                             .user = h };
+    if (dlab_workload_run_open(&h->workload_run, h->workload, &wanted, &h->memory, &h->err))
+        return h->err.code;
     for (int32_t client = 0; client < wanted.clients; client++)
         if (set_up(h, client)) return h->err.code;
     return DLAB_OK;
@@ -103,12 +104,12 @@ static int write_results(dlab_hosted *h)
 }
 
 /* A final read that lacks something proves nothing if a timer, of gossip say, could not fire before it. */
-static void allow_for_timers(const dlab_hosted *h, dlab_exam_verdict *v)
+static void allow_for_timers(const dlab_hosted *h, dlab_workload_run_verdict *v)
 {
     const double timer = dlab_seconds(h->run->longest_timer), settling = h->p.trial.heal_time / 2;
     if (v->valid || v->invariant == NULL || timer <= settling) return;
     if (strcmp(v->invariant, "nothing_lost") != 0 && strcmp(v->invariant, "final_sum") != 0) return;
-    char found[DLAB_EXAM_WHY];
+    char found[DLAB_WORKLOAD_WHY];
     memcpy(found, v->why, sizeof found);
     v->valid = v->unknown = true;
     v->violations = 0;
@@ -119,17 +120,18 @@ static void allow_for_timers(const dlab_hosted *h, dlab_exam_verdict *v)
                    found, settling, timer);
 }
 
-int dlab_hosted_conclude(dlab_hosted *h, int broken, bool judges)
+int dlab_hosted_conclude(dlab_hosted *h, int broken, bool checks)
 {
-    dlab_exam_verdict *v = &h->verdict;
+    dlab_workload_run_verdict *v = &h->verdict;
     dlab_hosted_outcome *o = &h->outcome;
-    *v = (dlab_exam_verdict){ .valid = true };
+    *v = (dlab_workload_run_verdict){ .valid = true };
     if (h->workload != NULL) {
-        if (judges ? dlab_exam_judge(&h->exam, v) : dlab_history_complete(&h->exam.history, &h->err))
+        if (checks ? dlab_workload_run_check(&h->workload_run, v)
+                   : dlab_history_complete(&h->workload_run.history, &h->err))
             return h->err.code;
-        if (!judges) dlab_exam_unknown(v, "The history was not checked.");
+        if (!checks) dlab_workload_run_unknown(v, "The history was not checked.");
         if (h->run != NULL) allow_for_timers(h, v);
-        o->history = &h->exam.history;
+        o->history = &h->workload_run.history;
     }
     if (broken >= 0 && v->valid)
         (void)snprintf(v->why, sizeof v->why, "The invariant %.200s was violated.", h->invariants[broken]);

@@ -38,7 +38,7 @@ static bool gives_up(dlab_choice action)
 }
 
 /* The letter that an action is about; 0: it is about a server. */
-static uint32_t subject_of(const dlab_searched *s, dlab_choice action)
+static uint32_t search_target_of(const dlab_searched *s, dlab_choice action)
 {
     const unsigned kind = dlab_choice_kind(action);
     if (kind == CHOICE_ASK) return 0;
@@ -47,7 +47,7 @@ static uint32_t subject_of(const dlab_searched *s, dlab_choice action)
     return dlab_searched_named(s, dlab_choice_of(DLAB_CHOICE_DELIVER, action));
 }
 
-static bool is_cut(const world *w, const letter *l)
+static bool is_cut(const world *w, const message *l)
 {
     const uint32_t node = (w->cut & (DEAF - 1u)) - 1;
     return w->cut != 0 && (l->to == node || ((w->cut & DEAF) == 0 && l->from == node));
@@ -97,7 +97,7 @@ static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *o
         return n;
     }
     for (uint32_t i = 0; i < w->messages; i++) {
-        const letter *l = letter_at(s, flight[i]);
+        const message *l = message_at(s, flight[i]);
         if ((i == 0 || flight[i] != flight[i - 1]) && !is_down(s, w, l->to) && !is_cut(w, l) &&
             !is_idle(s, w, DLAB_SEARCHED_MESSAGE, l->to, flight[i]))
             out[n++] = l->choice;
@@ -107,7 +107,7 @@ static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *o
         const server *node = server_of(s, w, i);
         for (uint32_t k = 0; k < node->count && w->timeouts > 0; k++)
             if (!is_idle(s, w, DLAB_SEARCHED_TIMER, i, node->timers[k]))
-                out[n++] = letter_at(s, node->timers[k])->choice;
+                out[n++] = message_at(s, node->timers[k])->choice;
         if (node->down != 0) out[n++] = dlab_choice_at(DLAB_CHOICE_RESTART, i, 0);
     }
     n += offer_requests(s, w, out + n);
@@ -134,7 +134,8 @@ static void begin(dlab_searched *s, world *w)
     for (uint32_t c = 0; c < s->setup.clients; c++)
         while (sets_up(s, w, c) && dlab_searched_scripted(s, w, c) != 0 &&
                is_certain(s, w, DLAB_SEARCHED_MESSAGE, c % s->setup.servers, dlab_searched_scripted(s, w, c)))
-            (void)dlab_searched_ask(s, w, c, DLAB_EXAM_SETUP, dlab_searched_scripted(s, w, c), false, NULL);
+            (void)dlab_searched_ask(s, w, c, DLAB_WORKLOAD_SETUP, dlab_searched_scripted(s, w, c), false,
+                                    NULL);
 }
 
 static void init(const dlab_machine *m, void *state)
@@ -159,9 +160,9 @@ static void land(const dlab_searched *s, world *w, uint32_t number)
 
 static int request(dlab_searched *s, world *w, uint32_t number, bool copy, dlab_chooser *chooser)
 {
-    const uint32_t client = letter_at(s, number)->from - s->setup.servers;
-    const int32_t phase = sets_up(s, w, client) ? DLAB_EXAM_SETUP : DLAB_EXAM_MAIN;
-    if (phase == DLAB_EXAM_MAIN) w->operations--;
+    const uint32_t client = message_at(s, number)->from - s->setup.servers;
+    const int32_t phase = sets_up(s, w, client) ? DLAB_WORKLOAD_SETUP : DLAB_WORKLOAD_MAIN;
+    if (phase == DLAB_WORKLOAD_MAIN) w->operations--;
     if (is_waiting(w, client)) {
         w->timeouts--;
         dlab_searched_say(s, DLAB_SEARCHED_GIVE_UP, s->setup.servers + client, 0, 0);
@@ -174,8 +175,8 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
 {
     dlab_searched *s = searched_of(m);
     world *w = state;
-    const uint32_t number = subject_of(s, action);
-    const uint32_t node = number != 0 ? letter_at(s, number)->to : (uint32_t)(action & 0xffffu);
+    const uint32_t number = search_target_of(s, action);
+    const uint32_t node = number != 0 ? message_at(s, number)->to : (uint32_t)(action & 0xffffu);
     const bool deaf = dlab_choice_what(action) >> 16 != 0;
     dlab_searched_say(s, DLAB_SEARCHED_CHOICE, node, 0, 0);
     w->cut &= (uint8_t)~ASKING;
@@ -215,7 +216,7 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
 
 static int check(const dlab_machine *m, const void *state)
 {
-    return dlab_searched_judge(searched_of(m), state);
+    return dlab_searched_check(searched_of(m), state);
 }
 
 /* --- Words */
@@ -237,7 +238,7 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
                                          [DLAB_CHOICE_HEAL] = "is connected again" };
     const dlab_searched *s = searched_of(m);
     const unsigned kind = dlab_choice_kind(action);
-    const uint32_t number = subject_of(s, action);
+    const uint32_t number = search_target_of(s, action);
     char to[NAME_BYTES], from[NAME_BYTES];
     if (kind == CHOICE_ASK) {
         (void)snprintf(text, size, "a client is about to send a request");
@@ -249,7 +250,7 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
                        deaf ? "hears nobody" : verbs[kind]);
         return;
     }
-    const letter *l = letter_at(s, number);
+    const message *l = message_at(s, number);
     char before[2 * NAME_BYTES] = "";
     if (gives_up(action)) (void)snprintf(before, sizeof before, "%s gives up; ", name_of(s, l->from, from));
     if (kind == DLAB_CHOICE_TIMER)
@@ -264,10 +265,10 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
 static uint32_t actor(const dlab_machine *m, dlab_choice action)
 {
     const dlab_searched *s = searched_of(m);
-    const uint32_t number = subject_of(s, action);
+    const uint32_t number = search_target_of(s, action);
     if (dlab_choice_kind(action) == CHOICE_ASK) return s->setup.servers * s->nodes; /* as the first client */
     if (number == 0) return s->nodes * s->nodes + (uint32_t)(action & 0xffffu);
-    const letter *l = letter_at(s, number);
+    const message *l = message_at(s, number);
     return (dlab_choice_kind(action) == DLAB_CHOICE_TIMER ? s->nodes : l->from) * s->nodes + l->to;
 }
 
@@ -291,24 +292,24 @@ static int check_setup(const dlab_searched_setup *setup, const dlab_scope *scope
     return DLAB_CHECK(err, scope->in_flight <= FLIGHT_MAX && scope->operations <= SCRIPT_MAX - SETUPS_MAX);
 }
 
-static int list_promises(dlab_searched *s)
+static int list_invariants(dlab_searched *s)
 {
     int n = 0;
     for (const char *const *name = s->setup.host.invariants; name != NULL && *name != NULL; name++) {
         if (n == DLAB_SEARCHED_INVARIANTS_MAX)
             return dlab_fail(&s->err, DLAB_ERANGE, "a search takes at most %d invariants", n);
-        s->promises[n++] = *name;
+        s->invariant_names[n++] = *name;
     }
     s->invariants = n;
-    s->promises[n++] = "no_exception";
+    s->invariant_names[n++] = "no_exception";
     if (s->setup.workload == NULL) return DLAB_OK;
     s->workload = dlab_node_workload_find(s->setup.workload, &s->err);
     if (s->workload == NULL) return s->err.code;
     s->alphabet = s->workload->alphabet;
     s->report.settles = s->workload->final_reads && s->setup.settle > 0;
-    s->promises[n++] = "well_formed";
-    for (const char *const *name = s->workload->invariants; *name != NULL && n < PROMISES_MAX; name++)
-        s->promises[n++] = *name;
+    s->invariant_names[n++] = "well_formed";
+    for (const char *const *name = s->workload->invariants; *name != NULL && n < INVARIANTS_MAX; name++)
+        s->invariant_names[n++] = *name;
     return DLAB_OK;
 }
 
@@ -341,7 +342,7 @@ static void lay_out(dlab_searched *s)
                         .actions = actions,
                         .step = step,
                         .check = check,
-                        .promises = s->promises,
+                        .promises = s->invariant_names,
                         .describe = describe,
                         .length = length,
                         .outline = outline,
@@ -376,7 +377,7 @@ int dlab_searched_open(dlab_searched **out, const dlab_searched_setup *setup,
     dlab_stores_open(&s->stores, &s->store.memory);
     s->stores.first_coin = FIRST_STORE_COIN;
     if (code != DLAB_OK) return code;
-    if (list_promises(s) || dlab_searched_write_scripts(s)) return pass_on(s, err);
+    if (list_invariants(s) || dlab_searched_write_scripts(s)) return pass_on(s, err);
     const bool chooses = s->alphabet != NULL && s->replay == NULL;
     const bool exhaustive = search->options.strategy == DLAB_STRATEGY_BREADTH_FIRST ||
                             search->options.strategy == DLAB_STRATEGY_DEPTH_FIRST;
@@ -410,8 +411,8 @@ static bool must_stop(void *arg, size_t done)
 void dlab_searched_prepare(dlab_searched *s, dlab_schedule_search *search)
 {
     s->caller = search->host;
-    s->watch = (dlab_host){ must_stop, s };
-    search->host = &s->watch;
+    s->monitor = (dlab_host){ must_stop, s };
+    search->host = &s->monitor;
     search->model = &s->model;
     search->params = s;
     search->threads = 1;

@@ -62,11 +62,11 @@ typedef struct dlab_searched_event {
 } dlab_searched_event;
 
 typedef struct dlab_searched_outcome {
-    uint32_t life, view; /* the server from now on; the part of it that invariants see */
-    uint32_t tag;        /* comes back when a schedule is told */
-    bool down;           /* unless the input was a crash, this takes one; such outcomes come last */
-    bool raised;         /* the handler has failed, which breaks the promise "no_exception" */
-    size_t bytes;        /* of the host's memory, for the budget */
+    uint32_t incarnation, view; /* the server from now on; the part of it that invariants see */
+    uint32_t tag;               /* comes back when a schedule is told */
+    bool down;                  /* unless the input was a crash, this takes one; such outcomes come last */
+    bool raised;                /* the handler has failed, which breaks the promise "no_exception" */
+    size_t bytes;               /* of the host's memory, for the budget */
 } dlab_searched_outcome;
 
 /* Nonzero from a callback ends the search; the host keeps the reason, and is not called again. */

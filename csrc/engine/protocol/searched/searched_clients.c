@@ -12,12 +12,12 @@ enum {
 
 int dlab_searched_sit(dlab_searched *s, sitting *t)
 {
-    const dlab_exam_setup setup = { .nodes = (int32_t)s->setup.servers,
-                                    .clients = (int32_t)s->setup.clients,
-                                    .options = s->setup.options };
+    const dlab_workload_run_setup setup = { .nodes = (int32_t)s->setup.servers,
+                                            .clients = (int32_t)s->setup.clients,
+                                            .options = s->setup.options };
     t->past = 0;
     t->count = 0;
-    return dlab_exam_open(&t->exam, s->workload, &setup, &s->store.memory, &s->err);
+    return dlab_workload_run_open(&t->workload_run, s->workload, &setup, &s->store.memory, &s->err);
 }
 
 /* A checker asks only which calls ended before which began. So calls that follow each other are kept in the
@@ -74,7 +74,7 @@ int dlab_searched_hear(dlab_searched *s, world *w, uint32_t client, uint32_t num
 {
     if (number != 0) dlab_searched_say(s, DLAB_SEARCHED_MESSAGE, 0, number, 0);
     if (!is_waiting(w, client)) return DLAB_OK;
-    if (number != 0 && letter_at(s, number)->in_reply_to != turns_of(s, w)[client]) return DLAB_OK;
+    if (number != 0 && message_at(s, number)->in_reply_to != turns_of(s, w)[client]) return DLAB_OK;
     return note(s, w, client, 0, number);
 }
 
@@ -91,31 +91,34 @@ int dlab_searched_catch_up(dlab_searched *s, sitting *t, uint32_t number)
     const int64_t *told = (const int64_t *)(const void *)s->times.rows;
     const int64_t now = s->told != NULL ? told[t->count] : STEP_NS * (int64_t)t->count;
     t->count++;
-    if (p->letter == 0) return dlab_exam_reply(&t->exam, (int32_t)p->client, now, NULL, 0, NULL);
-    const letter *l = letter_at(s, p->letter);
+    if (p->message == 0)
+        return dlab_workload_run_reply(&t->workload_run, (int32_t)p->client, now, NULL, 0, NULL);
+    const message *l = message_at(s, p->message);
     if (is_call(s, p))
-        return dlab_exam_invoke(&t->exam, (int32_t)p->phase, (int32_t)p->client, now, l->text, l->length);
-    return dlab_exam_reply(&t->exam, (int32_t)p->client, now, l->text, l->length, NULL);
+        return dlab_workload_run_invoke(&t->workload_run, (int32_t)p->phase, (int32_t)p->client, now, l->text,
+                                        l->length);
+    return dlab_workload_run_reply(&t->workload_run, (int32_t)p->client, now, l->text, l->length, NULL);
 }
 
 static int verdict_on(dlab_searched *s, sitting *t, uint32_t number)
 {
-    dlab_exam_verdict verdict;
-    if (dlab_searched_catch_up(s, t, number) || dlab_exam_judge(&t->exam, &verdict)) return -1;
-    dlab_searched_tally(s, &t->exam);
+    dlab_workload_run_verdict verdict;
+    if (dlab_searched_catch_up(s, t, number) || dlab_workload_run_check(&t->workload_run, &verdict))
+        return -1;
+    dlab_searched_tally(s, &t->workload_run);
     if (verdict.valid) return -1;
     (void)snprintf(s->why, sizeof s->why, "%s", verdict.why);
-    for (int k = s->invariants + 1; s->promises[k] != NULL; k++)
-        if (strcmp(s->promises[k], verdict.invariant) == 0) return k;
+    for (int k = s->invariants + 1; s->invariant_names[k] != NULL; k++)
+        if (strcmp(s->invariant_names[k], verdict.invariant) == 0) return k;
     (void)dlab_fail(&s->err, DLAB_EBROKEN, "%s does not list %s", s->workload->name, verdict.invariant);
     return -1;
 }
 
-static int judge_past(dlab_searched *s, const world *w)
+static int check_past(dlab_searched *s, const world *w)
 {
     sitting t;
     const int broken = dlab_searched_sit(s, &t) == DLAB_OK ? verdict_on(s, &t, w->past) : -1;
-    dlab_exam_close(&t.exam);
+    dlab_workload_run_close(&t.workload_run);
     return broken;
 }
 
@@ -130,7 +133,7 @@ static void drain(dlab_searched *s, world *w)
 {
     for (size_t i = 0; i < s->queue.count && i < DELIVERIES_MAX && goes_on(s, w); i++) {
         const uint32_t number = ((const uint32_t *)(const void *)s->queue.rows)[i];
-        (void)dlab_searched_run(s, w, DLAB_SEARCHED_MESSAGE, letter_at(s, number)->to, number, NULL);
+        (void)dlab_searched_run(s, w, DLAB_SEARCHED_MESSAGE, message_at(s, number)->to, number, NULL);
     }
     s->queue.count = 0;
 }
@@ -167,11 +170,12 @@ static void read_finally(dlab_searched *s, world *w, sitting *t, uint32_t client
          turn++) {
         const char *body;
         size_t length;
-        if (dlab_exam_example(&t->exam, DLAB_EXAM_FINAL, (int32_t)client, turn, &body, &length) ||
+        if (dlab_workload_run_example(&t->workload_run, DLAB_WORKLOAD_FINAL, (int32_t)client, turn, &body,
+                                      &length) ||
             length == 0)
             return;
         const uint32_t number = dlab_searched_request(s, client, turns_of(s, w)[client], body, length);
-        if (number == 0 || dlab_searched_ask(s, w, client, DLAB_EXAM_FINAL, number, false, NULL)) return;
+        if (number == 0 || dlab_searched_ask(s, w, client, DLAB_WORKLOAD_FINAL, number, false, NULL)) return;
         drain(s, w);
         for (uint32_t k = 0; k < s->setup.settle && is_waiting(w, client) && fire_all(s, w);) k++;
         (void)dlab_searched_hear(s, w, client, 0);
@@ -187,7 +191,7 @@ static void settle(dlab_searched *s, world *w, sitting *t)
     for (uint32_t c = 0; c < s->setup.clients && goes_on(s, w); c++) read_finally(s, w, t, c);
 }
 
-static int judge_settled(dlab_searched *s, const world *from)
+static int check_settled(dlab_searched *s, const world *from)
 {
     world *w = dlab_memory_zeroed(&s->store.memory, s->machine.size, &s->err);
     sitting t;
@@ -203,7 +207,7 @@ static int judge_settled(dlab_searched *s, const world *from)
     s->settling = false;
     s->round = 0;
     const int broken = w->raised != 0 ? s->invariants : goes_on(s, w) ? verdict_on(s, &t, w->past) : -1;
-    dlab_exam_close(&t.exam);
+    dlab_workload_run_close(&t.workload_run);
     dlab_memory_free(&s->store.memory, w, s->machine.size);
     return broken;
 }
@@ -216,7 +220,7 @@ static uint64_t views_of(const dlab_searched *s, const world *w, uint32_t *views
     return dlab_fingerprint64(views, 4 * s->setup.servers);
 }
 
-static int judge_views(dlab_searched *s, const world *w)
+static int check_views(dlab_searched *s, const world *w)
 {
     uint32_t views[DLAB_SEARCHED_SERVERS_MAX];
     int broken = -1;
@@ -230,7 +234,7 @@ static int judge_views(dlab_searched *s, const world *w)
 
 /* What has failed is judged again for a listener, who wants to know how. */
 static int remembered(dlab_searched *s, const world *w, uint64_t key,
-                      int (*judge)(dlab_searched *, const world *))
+                      int (*check)(dlab_searched *, const world *))
 {
     uint64_t known;
     if (dlab_store_knows(&s->store, key, &known) && (known == 0 || s->told == NULL)) return (int)known - 1;
@@ -239,7 +243,7 @@ static int remembered(dlab_searched *s, const world *w, uint64_t key,
     const size_t before = told != NULL ? told->count : 0;
     const size_t times = s->times.count;
     const int64_t now = s->now;
-    const int broken = judge(s, w);
+    const int broken = check(s, w);
     if (told != NULL && broken < 0) {
         told->count = before;
         s->times.count = times;
@@ -254,17 +258,17 @@ static bool may_settle(const dlab_searched *s, const world *w)
     return s->setup.needed < 0 ? made > 0 : made == s->setup.needed && w->waiting == 0;
 }
 
-int dlab_searched_judge(dlab_searched *s, const world *w)
+int dlab_searched_check(dlab_searched *s, const world *w)
 {
     uint32_t views[DLAB_SEARCHED_SERVERS_MAX];
     int broken = w->raised != 0 ? s->invariants : -1;
     if (broken >= 0 || w->started < s->setup.servers || (w->cut & ASKING) != 0) return broken;
     if (s->invariants > 0)
-        broken = remembered(s, w, key_of(ASK_INVARIANTS, views_of(s, w, views), 0), judge_views);
-    if (broken < 0 && w->past != 0) broken = remembered(s, w, key_of(ASK_PAST, w->past, 0), judge_past);
+        broken = remembered(s, w, key_of(ASK_INVARIANTS, views_of(s, w, views), 0), check_views);
+    if (broken < 0 && w->past != 0) broken = remembered(s, w, key_of(ASK_PAST, w->past, 0), check_past);
     if (broken >= 0 || !s->report.settles || !may_settle(s, w)) return broken;
     const size_t skipped = offsetof(world, raised);
     const uint64_t all =
         dlab_fingerprint64((const char *)w + skipped, sizeof *w - skipped + 4 * s->messages_at);
-    return remembered(s, w, key_of(ASK_SETTLED, all, 0), judge_settled);
+    return remembered(s, w, key_of(ASK_SETTLED, all, 0), check_settled);
 }

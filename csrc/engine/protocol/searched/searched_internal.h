@@ -13,7 +13,7 @@ enum {
     SCRIPT_MAX = SETUPS_MAX + 30, /* with the most operations of a scope */
     OFFERS_MAX = 128,             /* requests among which one client chooses */
     FLIGHT_MAX = 200,             /* the largest in_flight */
-    PROMISES_MAX = DLAB_SEARCHED_INVARIANTS_MAX + 50,
+    INVARIANTS_MAX = DLAB_SEARCHED_INVARIANTS_MAX + 50,
     FIRST_STORE_COIN = DLAB_COIN_OWN + 1, /* after the one that chooses an outcome */
     STEP_NS = 1000000,
     DEAF = 32,
@@ -31,17 +31,17 @@ enum {
 };
 
 /* A message, or the name of a timer. */
-typedef struct letter {
+typedef struct message {
     dlab_choice choice;  /* that delivers or fires it */
     int64_t in_reply_to; /* of a message to a client; 0: none */
     uint16_t from, to;
     uint32_t length;
     char text[];
-} letter;
+} message;
 
 /* A server. */
 typedef struct server {
-    uint32_t life, view, down, count;
+    uint32_t incarnation, view, down, count;
     uint32_t timers[];
 } server;
 
@@ -57,13 +57,13 @@ typedef struct deeds {
 
 /* What clients have seen: the last event, and all before it. */
 typedef struct past {
-    uint32_t before, letter; /* letter 0: the client gave up */
+    uint32_t before, message; /* letter 0: the client gave up */
     uint32_t client, phase;
 } past;
 
 /* An exam, and the past that it has been told. */
 typedef struct sitting {
-    dlab_exam exam;
+    dlab_workload_run workload_run;
     uint32_t past;
     size_t count; /* of its events */
 } sitting;
@@ -87,23 +87,23 @@ struct dlab_searched {
     dlab_searched_setup setup;
     dlab_scope scope;
     const dlab_node_workload *workload;
-    const dlab_exam_alphabet *alphabet; /* NULL: clients follow scripts */
-    const dlab_choice *replay;          /* the schedule that was given; NULL: none */
+    const dlab_workload_run_alphabet *alphabet; /* NULL: clients follow scripts */
+    const dlab_choice *replay;                  /* the schedule that was given; NULL: none */
     size_t replay_count;
     bool prunes; /* steps without effect are not offered */
     /* A request takes two steps: that there is one, and which. Otherwise a strategy that draws one of all
      * possible actions would spend its operations on the first steps. */
     bool halves;
-    const char *promises[PROMISES_MAX + 1]; /* the host's, no_exception, the workload's */
-    int invariants;                         /* of the host */
-    uint32_t services, nodes;               /* the first service; all nodes */
-    uint32_t messages_at;                   /* in `numbers` */
+    const char *invariant_names[INVARIANTS_MAX + 1]; /* the host's, no_exception, the workload's */
+    int invariants;                                  /* of the host */
+    uint32_t services, nodes;                        /* the first service; all nodes */
+    uint32_t messages_at;                            /* in `numbers` */
     uint32_t scripts[DLAB_SEARCHED_CLIENTS_MAX][SCRIPT_MAX + 1], setups[DLAB_SEARCHED_CLIENTS_MAX];
     dlab_store store;
     dlab_stores stores;
     dlab_error err; /* the first; nothing new is carried out after it */
     bool host_failed;
-    dlab_host watch; /* stops the explorer at an error, or when the caller does */
+    dlab_host monitor; /* stops the explorer at an error, or when the caller does */
     const dlab_host *caller;
     dlab_reader reader;
     dlab_json_out out;
@@ -118,14 +118,14 @@ struct dlab_searched {
     int64_t now;       /* of what is told */
     dlab_buffer times; /* int64_t: when each event of the past was told */
     dlab_searched_report report;
-    char why[DLAB_EXAM_WHY], words[DLAB_EXAM_WHY];
+    char why[DLAB_WORKLOAD_WHY], words[DLAB_WORKLOAD_WHY];
 };
 
 static inline dlab_searched *searched_of(const dlab_machine *m)
 {
     return (dlab_searched *)(uintptr_t)m->config;
 }
-static inline const letter *letter_at(const dlab_searched *s, uint32_t number)
+static inline const message *message_at(const dlab_searched *s, uint32_t number)
 {
     return dlab_store_at(&s->store, number);
 }
@@ -148,7 +148,7 @@ static inline bool is_down(const dlab_searched *s, const world *w, uint32_t node
 }
 static inline bool is_call(const dlab_searched *s, const past *p)
 {
-    return p->letter != 0 && letter_at(s, p->letter)->to < s->setup.servers;
+    return p->message != 0 && message_at(s, p->message)->to < s->setup.servers;
 }
 static inline bool is_waiting(const world *w, uint32_t client) { return (w->waiting >> client & 1) != 0; }
 static inline bool sets_up(const dlab_searched *s, const world *w, uint32_t client)
@@ -157,7 +157,7 @@ static inline bool sets_up(const dlab_searched *s, const world *w, uint32_t clie
 }
 
 /* The key of a question to the store. */
-enum { ASK_LETTER = 1, ASK_DEEDS, ASK_INVARIANTS, ASK_PAST, ASK_SETTLED, ASK_OFFERS, ASK_SEQUENTIAL };
+enum { ASK_MESSAGE = 1, ASK_DEEDS, ASK_INVARIANTS, ASK_PAST, ASK_SETTLED, ASK_OFFERS, ASK_SEQUENTIAL };
 static inline uint64_t key_of(unsigned question, uint64_t a, uint64_t b)
 {
     const uint64_t words[] = { question, a, b };
@@ -167,8 +167,8 @@ static inline uint64_t key_of(unsigned question, uint64_t a, uint64_t b)
 /* searched_steps.c. Whatever fails notes it in s->err, and returns 0, NULL or the code. */
 uint32_t dlab_searched_keep(dlab_searched *s, const void *bytes, size_t size);
 int dlab_searched_remember(dlab_searched *s, uint64_t key, uint64_t value);
-uint32_t dlab_searched_letter(dlab_searched *s, unsigned kind, uint32_t from, uint32_t to, const char *text,
-                              size_t length);
+uint32_t dlab_searched_message(dlab_searched *s, unsigned kind, uint32_t from, uint32_t to, const char *text,
+                               size_t length);
 uint32_t dlab_searched_named(const dlab_searched *s, dlab_choice choice);  /* its letter; 0: none */
 void dlab_searched_fly(const dlab_searched *s, world *w, uint32_t number); /* there must be room */
 void dlab_searched_say(dlab_searched *s, unsigned kind, uint32_t node, uint32_t number, uint32_t tag);
@@ -186,7 +186,7 @@ uint32_t dlab_searched_request(dlab_searched *s, uint32_t client, uint32_t turn,
                                size_t length);
 uint32_t dlab_searched_scripted(const dlab_searched *s, const world *w, uint32_t client);
 uint32_t dlab_searched_offer(dlab_searched *s, const world *w, dlab_choice *out);
-void dlab_searched_tally(dlab_searched *s, const dlab_exam *exam);
+void dlab_searched_tally(dlab_searched *s, const dlab_workload_run *run);
 
 /* searched_clients.c: open an exam, which must be closed in any case; tell it a past; a client sends a
  * request; a server restarts; a client gets a letter (0: it gives up); the promise that is broken in a state,
@@ -197,6 +197,6 @@ int dlab_searched_ask(dlab_searched *s, world *w, uint32_t client, int32_t phase
                       dlab_chooser *chooser);
 int dlab_searched_restart(dlab_searched *s, world *w, uint32_t node, dlab_chooser *chooser);
 int dlab_searched_hear(dlab_searched *s, world *w, uint32_t client, uint32_t number);
-int dlab_searched_judge(dlab_searched *s, const world *w);
+int dlab_searched_check(dlab_searched *s, const world *w);
 
 #endif

@@ -19,18 +19,20 @@ uint32_t dlab_searched_request(dlab_searched *s, uint32_t client, uint32_t turn,
     if (dlab_json_parse(&s->reader, text, length, &s->store.memory, &body, &s->err) ||
         dlab_json_copy_with(&s->out, body, "msg_id", turn + 1))
         return 0;
-    return dlab_searched_letter(s, DLAB_CHOICE_DELIVER, s->setup.servers + client, client % s->setup.servers,
-                                (const char *)s->out.text.rows, s->out.text.count);
+    return dlab_searched_message(s, DLAB_CHOICE_DELIVER, s->setup.servers + client, client % s->setup.servers,
+                                 (const char *)s->out.text.rows, s->out.text.count);
 }
 
 /* Append a phase to the script of a client, which has `count` requests: the new count. */
 static uint32_t write_phase(dlab_searched *s, sitting *t, uint32_t client, int32_t phase, uint32_t count)
 {
-    const int64_t most = phase == DLAB_EXAM_SETUP ? SETUPS_MAX : s->scope.operations;
+    const int64_t most = phase == DLAB_WORKLOAD_SETUP ? SETUPS_MAX : s->scope.operations;
     for (int64_t turn = 0; turn < most && s->err.code == DLAB_OK; turn++, count++) {
         const char *body;
         size_t length;
-        if (dlab_exam_example(&t->exam, phase, (int32_t)client, turn, &body, &length) || length == 0) break;
+        if (dlab_workload_run_example(&t->workload_run, phase, (int32_t)client, turn, &body, &length) ||
+            length == 0)
+            break;
         s->scripts[client][count] = dlab_searched_request(s, client, count, body, length);
     }
     return count;
@@ -40,12 +42,12 @@ static void describe(dlab_searched *s, sitting *t)
 {
     const char *words;
     size_t length;
-    if (dlab_exam_describe(&t->exam, &words, &length)) return;
+    if (dlab_workload_run_describe(&t->workload_run, &words, &length)) return;
     (void)snprintf(s->words, sizeof s->words, "%s", words);
     s->report.requests = (dlab_searched_requests){ .words = s->words,
                                                    .types = s->alphabet->types,
                                                    .options = s->alphabet->options,
-                                                   .keys_max = DLAB_EXAM_KEYS_MAX };
+                                                   .keys_max = DLAB_WORKLOAD_KEYS_MAX };
 }
 
 int dlab_searched_write_scripts(dlab_searched *s)
@@ -54,11 +56,11 @@ int dlab_searched_write_scripts(dlab_searched *s)
     sitting t;
     (void)dlab_searched_sit(s, &t);
     for (uint32_t c = 0; c < s->setup.clients && s->err.code == DLAB_OK; c++) {
-        s->setups[c] = write_phase(s, &t, c, DLAB_EXAM_SETUP, 0);
-        (void)write_phase(s, &t, c, DLAB_EXAM_MAIN, s->setups[c]);
+        s->setups[c] = write_phase(s, &t, c, DLAB_WORKLOAD_SETUP, 0);
+        (void)write_phase(s, &t, c, DLAB_WORKLOAD_MAIN, s->setups[c]);
     }
     if (s->alphabet != NULL && s->err.code == DLAB_OK) describe(s, &t);
-    dlab_exam_close(&t.exam);
+    dlab_workload_run_close(&t.workload_run);
     return s->err.code;
 }
 
@@ -80,7 +82,7 @@ static void add(dlab_searched *s, offers *all, uint32_t number)
 static bool is_given(const dlab_searched *s, uint32_t number)
 {
     for (size_t k = 0; k < s->replay_count; k++)
-        if (dlab_choice_what(s->replay[k]) == dlab_choice_what(letter_at(s, number)->choice)) return true;
+        if (dlab_choice_what(s->replay[k]) == dlab_choice_what(message_at(s, number)->choice)) return true;
     return false;
 }
 
@@ -98,8 +100,8 @@ static pace pace_of(const dlab_searched *s, const world *w)
         const past *p = dlab_store_at(&s->store, number);
         uint64_t known;
         open += is_call(s, p) ? -1 : 1;
-        found.concurrent |= open > 1 || p->letter == 0;
-        found.sequential |= dlab_store_knows(&s->store, key_of(ASK_SEQUENTIAL, p->letter, 0), &known);
+        found.concurrent |= open > 1 || p->message == 0;
+        found.sequential |= dlab_store_knows(&s->store, key_of(ASK_SEQUENTIAL, p->message, 0), &known);
         number = p->before;
     }
     return found;
@@ -108,13 +110,13 @@ static pace pace_of(const dlab_searched *s, const world *w)
 static void list_offers(dlab_searched *s, sitting *t, pace so_far, uint32_t client, uint32_t turn,
                         offers *all)
 {
-    static const char ends[] = { DLAB_EXAM_END_OVERLAPS, DLAB_EXAM_END_SEQUENTIAL, 0 };
+    static const char ends[] = { DLAB_WORKLOAD_END_OVERLAPS, DLAB_WORKLOAD_END_SEQUENTIAL, 0 };
     const char *bodies;
     size_t length;
-    if (dlab_exam_offer(&t->exam, (int32_t)client, &bodies, &length)) return;
+    if (dlab_workload_run_offer(&t->workload_run, (int32_t)client, &bodies, &length)) return;
     for (const char *end; (end = strpbrk(bodies, ends)) != NULL; bodies = end + 1) {
         const uint32_t number = dlab_searched_request(s, client, turn, bodies, (size_t)(end - bodies));
-        const bool sequential = *end == DLAB_EXAM_END_SEQUENTIAL;
+        const bool sequential = *end == DLAB_WORKLOAD_END_SEQUENTIAL;
         if (number == 0 || (sequential && dlab_searched_remember(s, key_of(ASK_SEQUENTIAL, number, 0), 1)))
             return;
         if (!so_far.concurrent || !(sequential || so_far.sequential) || is_given(s, number))
@@ -139,7 +141,7 @@ static const offers *offers_of(dlab_searched *s, const world *w, uint32_t client
             list_offers(s, &t, so_far, c, turns_of(s, w)[c], &all);
             kept[c] = dlab_searched_keep(s, &all, offsetof(offers, at) + 4 * all.count);
         }
-        dlab_exam_close(&t.exam);
+        dlab_workload_run_close(&t.workload_run);
         known = s->err.code == DLAB_OK ? dlab_searched_keep(s, kept, 4 * s->setup.clients) : 0;
         if (known == 0 || dlab_searched_remember(s, key_of(ASK_OFFERS, w->past, 0), known)) return NULL;
     }
@@ -161,7 +163,7 @@ static uint32_t offer_to(dlab_searched *s, const world *w, uint32_t client, bool
     unsigned kind = copy ? CHOICE_REQUEST_COPY : DLAB_CHOICE_REQUEST;
     if (s->alphabet == NULL || sets_up(s, w, client)) {
         const uint32_t number = dlab_searched_scripted(s, w, client);
-        if (number != 0) *out = dlab_choice_of(kind, letter_at(s, number)->choice);
+        if (number != 0) *out = dlab_choice_of(kind, message_at(s, number)->choice);
         return number != 0;
     }
     const offers *all = may_choose(s, w, client) ? offers_of(s, w, client) : NULL;
@@ -170,7 +172,7 @@ static uint32_t offer_to(dlab_searched *s, const world *w, uint32_t client, bool
     /* A strategy that prefers the first action should not send the same request all the time. */
     const uint32_t first = s->halves ? turns_of(s, w)[client] - s->setups[client] : 0;
     for (uint32_t k = 0; k < all->count; k++)
-        out[k] = dlab_choice_of(kind, letter_at(s, all->at[(first + k) % all->count])->choice);
+        out[k] = dlab_choice_of(kind, message_at(s, all->at[(first + k) % all->count])->choice);
     return all->count;
 }
 
@@ -190,12 +192,13 @@ uint32_t dlab_searched_offer(dlab_searched *s, const world *w, dlab_choice *out)
 /* --- The report */
 
 /* Where the report counts a call; NULL: nowhere. A request of an alphabet has only one field "type". */
-static dlab_searched_reach *reach_of(dlab_searched *s, const dlab_exam *exam, const dlab_exam_call *call)
+static dlab_searched_reach *reach_of(dlab_searched *s, const dlab_workload_run *run,
+                                     const dlab_workload_run_call *call)
 {
     static const char field[] = "\"type\":\"";
     dlab_searched_requests *report = &s->report.requests;
-    if (call->phase != DLAB_EXAM_MAIN || s->alphabet == NULL) return NULL;
-    const char *type = strstr(dlab_history_text(&exam->history, call->request, &(size_t){ 0 }), field);
+    if (call->phase != DLAB_WORKLOAD_MAIN || s->alphabet == NULL) return NULL;
+    const char *type = strstr(dlab_history_text(&run->history, call->request, &(size_t){ 0 }), field);
     for (int k = 0; type != NULL && k < DLAB_SEARCHED_TYPES_MAX && report->types[k] != NULL; k++) {
         const char *name = type + sizeof field - 1;
         const size_t length = strlen(report->types[k]);
@@ -204,17 +207,17 @@ static dlab_searched_reach *reach_of(dlab_searched *s, const dlab_exam *exam, co
     return NULL;
 }
 
-void dlab_searched_tally(dlab_searched *s, const dlab_exam *exam)
+void dlab_searched_tally(dlab_searched *s, const dlab_workload_run *run)
 {
     dlab_searched_requests *report = &s->report.requests;
     dlab_searched_reach final = { 0, 0 };
     uint32_t made = 0, answered = 0;
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *call = &dlab_exam_calls(exam)[k];
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *call = &dlab_workload_run_calls(run)[k];
         const bool ok = call->outcome == DLAB_HISTORY_OK, replied = ok || call->error >= 0;
-        made += call->phase == DLAB_EXAM_MAIN;
-        answered += call->phase == DLAB_EXAM_MAIN && replied;
-        dlab_searched_reach *reach = call->phase == DLAB_EXAM_FINAL ? &final : reach_of(s, exam, call);
+        made += call->phase == DLAB_WORKLOAD_MAIN;
+        answered += call->phase == DLAB_WORKLOAD_MAIN && replied;
+        dlab_searched_reach *reach = call->phase == DLAB_WORKLOAD_FINAL ? &final : reach_of(s, run, call);
         if (reach == NULL) continue;
         reach->sent |= UINT32_C(1) << call->node;
         if (s->workload->any_reply ? replied : ok) reach->succeeded |= UINT32_C(1) << call->node;

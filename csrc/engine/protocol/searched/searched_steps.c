@@ -36,16 +36,16 @@ static uint32_t keep_both(dlab_searched *s, const void *head, size_t size, const
 uint32_t dlab_searched_named(const dlab_searched *s, dlab_choice choice)
 {
     uint64_t number;
-    return dlab_store_knows(&s->store, key_of(ASK_LETTER, choice, 0), &number) ? (uint32_t)number : 0;
+    return dlab_store_knows(&s->store, key_of(ASK_MESSAGE, choice, 0), &number) ? (uint32_t)number : 0;
 }
 
-uint32_t dlab_searched_letter(dlab_searched *s, unsigned kind, uint32_t from, uint32_t to, const char *text,
-                              size_t length)
+uint32_t dlab_searched_message(dlab_searched *s, unsigned kind, uint32_t from, uint32_t to, const char *text,
+                               size_t length)
 {
-    letter l = { .choice = dlab_choice_of(kind, dlab_fingerprint56((uint64_t)from << 16 | to, text, length)),
-                 .from = (uint16_t)from,
-                 .to = (uint16_t)to,
-                 .length = (uint32_t)length };
+    message l = { .choice = dlab_choice_of(kind, dlab_fingerprint56((uint64_t)from << 16 | to, text, length)),
+                  .from = (uint16_t)from,
+                  .to = (uint16_t)to,
+                  .length = (uint32_t)length };
     uint32_t number = dlab_searched_named(s, l.choice);
     if (number != 0) return number;
     if (length > DLAB_SEARCHED_BODY_MAX) {
@@ -59,13 +59,13 @@ uint32_t dlab_searched_letter(dlab_searched *s, unsigned kind, uint32_t from, ui
         if (!dlab_json_int(dlab_json_get(body, "in_reply_to"), &l.in_reply_to)) l.in_reply_to = 0;
     }
     number = keep_both(s, &l, sizeof l, text, length);
-    return number == 0 || dlab_searched_remember(s, key_of(ASK_LETTER, l.choice, 0), number) ? 0 : number;
+    return number == 0 || dlab_searched_remember(s, key_of(ASK_MESSAGE, l.choice, 0), number) ? 0 : number;
 }
 
 static dlab_searched_event event_of(const dlab_searched *s, unsigned kind, uint32_t node, uint32_t number)
 {
     if (number == 0) return (dlab_searched_event){ .kind = kind, .from = node, .to = node, .text = "" };
-    const letter *l = letter_at(s, number);
+    const message *l = message_at(s, number);
     return (dlab_searched_event){
         .kind = kind, .from = l->from, .to = l->to, .text = l->text, .length = l->length
     };
@@ -90,7 +90,7 @@ void dlab_searched_say(dlab_searched *s, unsigned kind, uint32_t node, uint32_t 
 int dlab_searched_send(dlab_searched *s, uint32_t to, const char *body, size_t length)
 {
     if (DLAB_CHECK(&s->err, to < s->nodes)) return s->err.code;
-    const uint32_t number = dlab_searched_letter(s, DLAB_CHOICE_DELIVER, s->acting, to, body, length);
+    const uint32_t number = dlab_searched_message(s, DLAB_CHOICE_DELIVER, s->acting, to, body, length);
     return number == 0 ? s->err.code : dlab_buffer_push(&s->sends, &s->store.memory, &number, 1, &s->err);
 }
 
@@ -99,7 +99,7 @@ int dlab_searched_timer(dlab_searched *s, const char *name, size_t length)
     if (s->timers.count == DLAB_SEARCHED_TIMERS_MAX)
         return dlab_fail(&s->err, DLAB_ERANGE, "n%u has more than %d timers running, too many for a search",
                          s->acting, DLAB_SEARCHED_TIMERS_MAX);
-    const uint32_t number = dlab_searched_letter(s, DLAB_CHOICE_TIMER, s->acting, s->acting, name, length);
+    const uint32_t number = dlab_searched_message(s, DLAB_CHOICE_TIMER, s->acting, s->acting, name, length);
     return number == 0 ? s->err.code : dlab_buffer_push(&s->timers, &s->store.memory, &number, 1, &s->err);
 }
 
@@ -109,7 +109,7 @@ int dlab_searched_end(dlab_searched *s, const dlab_searched_outcome *o)
     if (DLAB_CHECK(&s->err, s->given.count < DLAB_SEARCHED_OUTCOMES_MAX)) return s->err.code;
     if (o->bytes > memory->budget - memory->used) return full(s);
     memory->used += o->bytes;
-    const server after = { o->life, o->view, o->down, (uint32_t)s->timers.count };
+    const server after = { o->incarnation, o->view, o->down, (uint32_t)s->timers.count };
     const deed d = { keep_both(s, &after, sizeof after, s->timers.rows, 4 * s->timers.count), o->tag,
                      o->raised, (uint32_t)s->sends.count };
     s->given.at[s->given.count++] = keep_both(s, &d, sizeof d, s->sends.rows, 4 * s->sends.count);
@@ -126,7 +126,7 @@ const deeds *dlab_searched_deeds(dlab_searched *s, const world *w, unsigned kind
     if (dlab_store_knows(&s->store, key, &known)) return dlab_store_at(&s->store, (uint32_t)known);
     if (s->err.code != DLAB_OK) return NULL;
     dlab_searched_event input = event_of(s, kind, node, number);
-    input.number = w->numbers[node] != 0 ? server_of(s, w, node)->life : 0;
+    input.number = w->numbers[node] != 0 ? server_of(s, w, node)->incarnation : 0;
     s->acting = node;
     s->given.count = 0;
     if (s->setup.host.step(s->setup.host.arg, s, &input) != DLAB_OK && s->err.code == DLAB_OK) {
@@ -143,7 +143,7 @@ const deeds *dlab_searched_deeds(dlab_searched *s, const world *w, unsigned kind
 void dlab_searched_fly(const dlab_searched *s, world *w, uint32_t number)
 {
     uint32_t *flight = flight_of(s, w), i = w->messages++;
-    for (; i > 0 && letter_at(s, flight[i - 1])->choice > letter_at(s, number)->choice; i--)
+    for (; i > 0 && message_at(s, flight[i - 1])->choice > message_at(s, number)->choice; i--)
         flight[i] = flight[i - 1];
     flight[i] = number;
 }
@@ -153,11 +153,11 @@ static int launch(dlab_searched *s, world *w, const uint32_t *sends, uint32_t co
 {
     int64_t needed = w->messages;
     int code = DLAB_OK;
-    for (uint32_t k = 0; k < count; k++) needed += !is_client(s, letter_at(s, sends[k])->to);
+    for (uint32_t k = 0; k < count; k++) needed += !is_client(s, message_at(s, sends[k])->to);
     for (uint32_t k = 0; k < count && code == DLAB_OK; k++) {
         dlab_searched_say(s, DLAB_SEARCHED_SEND, 0, sends[k], 0);
-        if (is_client(s, letter_at(s, sends[k])->to)) {
-            code = dlab_searched_hear(s, w, letter_at(s, sends[k])->to - s->setup.servers, sends[k]);
+        if (is_client(s, message_at(s, sends[k])->to)) {
+            code = dlab_searched_hear(s, w, message_at(s, sends[k])->to - s->setup.servers, sends[k]);
         } else if (s->settling) {
             code = dlab_buffer_push(&s->queue, &s->store.memory, &sends[k], 1, &s->err);
         } else if (needed <= s->scope.in_flight) {
@@ -181,7 +181,7 @@ const char *dlab_searched_coin(dlab_choice choice)
 
 static int serve(dlab_searched *s, world *w, uint32_t number, dlab_chooser *chooser)
 {
-    const letter *l = letter_at(s, number);
+    const message *l = message_at(s, number);
     const uint32_t store = l->to - s->services;
     dlab_replay quiet;
     dlab_rng rng;
@@ -191,8 +191,8 @@ static int serve(dlab_searched *s, world *w, uint32_t number, dlab_chooser *choo
                                          &rng };
     dlab_searched_say(s, DLAB_SEARCHED_MESSAGE, 0, number, 0);
     if (dlab_store_serve(&s->stores, (int)store, &w->services[store], &request, &s->err)) return s->err.code;
-    const uint32_t reply = dlab_searched_letter(s, DLAB_CHOICE_DELIVER, l->to, l->from,
-                                                (const char *)s->stores.reply.rows, s->stores.reply.count);
+    const uint32_t reply = dlab_searched_message(s, DLAB_CHOICE_DELIVER, l->to, l->from,
+                                                 (const char *)s->stores.reply.rows, s->stores.reply.count);
     return reply == 0 ? s->err.code : launch(s, w, &reply, 1);
 }
 

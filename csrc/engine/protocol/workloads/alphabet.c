@@ -1,32 +1,32 @@
 /* See workload.h. What the alphabets of the workloads share. */
 #include "engine/protocol/workloads/workload.h"
 
-void dlab_exam_end(dlab_json_out *out, bool overlaps)
+void dlab_workload_run_end(dlab_json_out *out, bool overlaps)
 {
-    (void)dlab_json_printf(out, "%c", overlaps ? DLAB_EXAM_END_OVERLAPS : DLAB_EXAM_END_SEQUENTIAL);
+    (void)dlab_json_printf(out, "%c", overlaps ? DLAB_WORKLOAD_END_OVERLAPS : DLAB_WORKLOAD_END_SEQUENTIAL);
 }
 
-int64_t dlab_exam_keys(const dlab_exam *exam, const char *option)
+int64_t dlab_workload_run_keys(const dlab_workload_run *run, const char *option)
 {
     int64_t keys;
-    if (!dlab_json_int(dlab_json_get(exam->options, option), &keys)) return DLAB_EXAM_KEYS;
-    return keys < DLAB_EXAM_KEYS_MAX ? keys : DLAB_EXAM_KEYS_MAX;
+    if (!dlab_json_int(dlab_json_get(run->options, option), &keys)) return DLAB_WORKLOAD_KEYS;
+    return keys < DLAB_WORKLOAD_KEYS_MAX ? keys : DLAB_WORKLOAD_KEYS_MAX;
 }
 
-const char *dlab_exam_key_words(int64_t keys)
+const char *dlab_workload_run_key_words(int64_t keys)
 {
-    static const char *const words[DLAB_EXAM_KEYS_MAX] = { "0", "0 or 1", "0 to 2", "0 to 3", "0 to 4" };
+    static const char *const words[DLAB_WORKLOAD_KEYS_MAX] = { "0", "0 or 1", "0 to 2", "0 to 3", "0 to 4" };
     return words[keys - 1];
 }
 
-bool dlab_exam_key_overlaps(const dlab_exam *exam, const char *option, int64_t key)
+bool dlab_workload_run_key_overlaps(const dlab_workload_run *run, const char *option, int64_t key)
 {
-    return key == 0 || dlab_json_get(exam->options, option).node != NULL;
+    return key == 0 || dlab_json_get(run->options, option).node != NULL;
 }
 
-void dlab_exam_describe_keys(const dlab_exam *exam, const char *option, dlab_json_out *out)
+void dlab_workload_run_describe_keys(const dlab_workload_run *run, const char *option, dlab_json_out *out)
 {
-    if (dlab_exam_key_overlaps(exam, option, 1)) return;
+    if (dlab_workload_run_key_overlaps(run, option, 1)) return;
     (void)dlab_json_printf(
         out, ". Key 1 is used only in schedules without concurrent requests, unless you set %s", option);
 }

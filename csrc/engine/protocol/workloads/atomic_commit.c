@@ -33,25 +33,25 @@ typedef struct state {
     uint32_t ids[STATES];     /* of state_names in the history */
 } state;
 
-static int open_exam(dlab_exam *exam)
+static int open_workload_run(dlab_workload_run *run)
 {
-    state *const s = exam->state;
+    state *const s = run->state;
     *s = (state){ .refusal_percent = 20, .transactions = { .row_size = sizeof(transaction) } };
-    int code = dlab_exam_option_int(exam, "refusal_percent", 0, 100, &s->refusal_percent);
+    int code = dlab_workload_run_option_int(run, "refusal_percent", 0, 100, &s->refusal_percent);
     for (int k = 0; k < STATES && code == DLAB_OK; k++)
-        code = dlab_history_intern(&exam->history, state_names[k], strlen(state_names[k]), &s->ids[k],
-                                   exam->err);
+        code =
+            dlab_history_intern(&run->history, state_names[k], strlen(state_names[k]), &s->ids[k], run->err);
     if (code != DLAB_OK) return code;
-    s->has_read = dlab_memory_zeroed(exam->memory, (size_t)exam->setup.nodes * sizeof(bool), exam->err);
-    return s->has_read != NULL ? DLAB_OK : exam->err->code;
+    s->has_read = dlab_memory_zeroed(run->memory, (size_t)run->setup.nodes * sizeof(bool), run->err);
+    return s->has_read != NULL ? DLAB_OK : run->err->code;
 }
 
-static void close_exam(dlab_exam *exam)
+static void close_workload_run(dlab_workload_run *run)
 {
-    state *const s = exam->state;
-    dlab_buffer_free(&s->transactions, exam->memory);
+    state *const s = run->state;
+    dlab_buffer_free(&s->transactions, run->memory);
     if (s->has_read != NULL)
-        dlab_memory_free(exam->memory, s->has_read, (size_t)exam->setup.nodes * sizeof(bool));
+        dlab_memory_free(run->memory, s->has_read, (size_t)run->setup.nodes * sizeof(bool));
 }
 
 /* The node after this one in the order of their names: n0, n1, n10, n11, n2. NOBODY after the last. */
@@ -65,10 +65,10 @@ static int32_t next_by_name(int32_t node, int32_t nodes)
     return node + 1;
 }
 
-static int commit(const dlab_exam *exam, int64_t txn, int32_t against, dlab_json_out *out)
+static int commit(const dlab_workload_run *run, int64_t txn, int32_t against, dlab_json_out *out)
 {
     dlab_json_printf(out, "{\"txn\":%" PRId64 ",\"type\":\"commit\",\"votes\":", txn);
-    for (int32_t n = 0; n != NOBODY; n = next_by_name(n, exam->setup.nodes))
+    for (int32_t n = 0; n != NOBODY; n = next_by_name(n, run->setup.nodes))
         dlab_json_printf(out, "%s\"n%d\":%s", n == 0 ? "{" : ",", n, n == against ? "false" : "true");
     return dlab_json_printf(out, "}}");
 }
@@ -78,26 +78,25 @@ static int status(int64_t txn, dlab_json_out *out)
     return dlab_json_printf(out, "{\"txn\":%" PRId64 ",\"type\":\"status\"}", txn);
 }
 
-static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
                    dlab_json_out *out)
 {
-    const state *const s = exam->state;
-    const int32_t nodes = exam->setup.nodes;
+    const state *const s = run->state;
+    const int32_t nodes = run->setup.nodes;
     const size_t count = s->transactions.count;
-    if (phase == DLAB_EXAM_FINAL && client < nodes && !s->has_read[client] && turn < FINAL_ATTEMPTS)
+    if (phase == DLAB_WORKLOAD_FINAL && client < nodes && !s->has_read[client] && turn < FINAL_ATTEMPTS)
         return dlab_json_printf(out, "{\"type\":\"read\"}");
-    if (phase != DLAB_EXAM_MAIN) return DLAB_OK;
+    if (phase != DLAB_WORKLOAD_MAIN) return DLAB_OK;
     if (count > 0 && dlab_rng_unit(rng) < 0.4)
         return status((int64_t)(count - 1 - dlab_rng_below(rng, count < RECENT ? count : RECENT)), out);
     const bool refused = (int64_t)dlab_rng_below(rng, 100) < s->refusal_percent;
-    return commit(exam, (int64_t)count, refused ? (int32_t)dlab_rng_below(rng, (uint64_t)nodes) : NOBODY,
-                  out);
+    return commit(run, (int64_t)count, refused ? (int32_t)dlab_rng_below(rng, (uint64_t)nodes) : NOBODY, out);
 }
 
 /* Client 0 asks for a transaction that can commit and one that cannot. Client 1 asks about the first. */
-static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
 {
-    if (client == 0 && turn < 2) return commit(exam, turn, turn == 0 ? NOBODY : exam->setup.nodes - 1, out);
+    if (client == 0 && turn < 2) return commit(run, turn, turn == 0 ? NOBODY : run->setup.nodes - 1, out);
     return client == 1 && turn == 0 ? status(0, out) : DLAB_OK;
 }
 
@@ -109,66 +108,67 @@ static transaction *transaction_of(const state *s, int64_t txn)
 
 /* The states of transactions multiply, which a search of two nodes can afford. A larger one combines them
  * freely only if it is given additional clients. */
-static bool combines_freely(const dlab_exam *exam)
+static bool combines_freely(const dlab_workload_run *run)
 {
-    return exam->setup.nodes <= 2 || exam->setup.clients > exam->setup.nodes;
+    return run->setup.nodes <= 2 || run->setup.clients > run->setup.nodes;
 }
 
-static const dlab_exam_call *first_commit(const dlab_exam *exam)
+static const dlab_workload_run_call *first_commit(const dlab_workload_run *run)
 {
-    for (size_t k = 0; k < exam->calls.count; k++)
-        if (dlab_exam_calls(exam)[k].argument.kind == DLAB_VALUE_BOOL) return &dlab_exam_calls(exam)[k];
+    for (size_t k = 0; k < run->calls.count; k++)
+        if (dlab_workload_run_calls(run)[k].argument.kind == DLAB_VALUE_BOOL)
+            return &dlab_workload_run_calls(run)[k];
     return NULL;
 }
 
-static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)
 {
-    const state *const s = exam->state;
-    const dlab_exam_call *const first = combines_freely(exam) ? NULL : first_commit(exam);
+    const state *const s = run->state;
+    const dlab_workload_run_call *const first = combines_freely(run) ? NULL : first_commit(run);
     const bool may_commit = first == NULL || (first->client == client && first->argument.number != 0);
-    for (int32_t against = first == NULL ? NOBODY : 0; may_commit && against < exam->setup.nodes; against++) {
-        (void)commit(exam, fresh, against, out);
-        dlab_exam_end(out, first == NULL);
+    for (int32_t against = first == NULL ? NOBODY : 0; may_commit && against < run->setup.nodes; against++) {
+        (void)commit(run, fresh, against, out);
+        dlab_workload_run_end(out, first == NULL);
     }
     for (int64_t txn = 0; (size_t)txn < s->transactions.count; txn++) {
         if (!transaction_of(s, txn)->requested) continue;
         (void)status(txn, out);
-        dlab_exam_end(out, true);
+        dlab_workload_run_end(out, true);
     }
 }
 
-static void describe(const dlab_exam *exam, dlab_json_out *out)
+static void describe(const dlab_workload_run *run, dlab_json_out *out)
 {
     (void)dlab_json_printf(out, "the commit of a new transaction that no node or any one node votes against, "
                                 "or the status of an earlier one");
-    if (!combines_freely(exam))
+    if (!combines_freely(run))
         (void)dlab_json_printf(out, ". Further transactions follow only a unanimous first one, from its "
                                     "client, one at a time and with a vote against them; for any "
                                     "combination, search two nodes or set clients above the number of nodes");
 }
 
-static const dlab_exam_alphabet alphabet = { (const char *const[]){ "commit", "status", NULL }, NULL, offer,
-                                             describe };
+static const dlab_workload_run_alphabet alphabet = { (const char *const[]){ "commit", "status", NULL }, NULL,
+                                                     offer, describe };
 
 /* In the history the key is the transaction, and the argument of a commit says whether all can commit. */
-static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+static int invoke(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body)
 {
-    state *const s = exam->state;
+    state *const s = run->state;
     if (call->f == DLAB_F_READ) return DLAB_OK;
     int64_t txn;
     if (!dlab_json_int(dlab_json_get(body, "txn"), &txn) || txn < 0 || txn >= TRANSACTIONS_MAX)
-        return dlab_fail(exam->err, DLAB_ERANGE, "txn must be an integer from 0 to %d", TRANSACTIONS_MAX - 1);
+        return dlab_fail(run->err, DLAB_ERANGE, "txn must be an integer from 0 to %d", TRANSACTIONS_MAX - 1);
     call->key = dlab_int(txn);
     const transaction fresh = { .against = NOBODY, .reported_by = { NOBODY, NOBODY, NOBODY, NOBODY } };
     while (transaction_of(s, txn) == NULL) {
-        const int code = dlab_buffer_push(&s->transactions, exam->memory, &fresh, 1, exam->err);
+        const int code = dlab_buffer_push(&s->transactions, run->memory, &fresh, 1, run->err);
         if (code != DLAB_OK) return code;
     }
     if (!dlab_json_says(dlab_json_get(body, "type"), "commit")) return DLAB_OK;
     transaction *const t = transaction_of(s, txn);
     t->requested = true;
     dlab_json name = dlab_json_first(dlab_json_get(body, "votes"));
-    for (int32_t n = 0; n != NOBODY && name.node != NULL; n = next_by_name(n, exam->setup.nodes)) {
+    for (int32_t n = 0; n != NOBODY && name.node != NULL; n = next_by_name(n, run->setup.nodes)) {
         const dlab_json vote = dlab_json_next(name);
         if (vote.node->number == 0) t->against = n;
         name = dlab_json_next(vote);
@@ -178,9 +178,9 @@ static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
 }
 
 /* The result of a read is [committed, aborted, prepared]. */
-static int take_lists(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+static int take_lists(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body)
 {
-    state *const s = exam->state;
+    state *const s = run->state;
     dlab_value lists[UNKNOWN];
     for (int k = 0; k < UNKNOWN; k++) {
         const dlab_json list = dlab_json_get(body, state_names[k]);
@@ -188,27 +188,29 @@ static int take_lists(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
         for (dlab_json e = dlab_json_first(list); good && e.node != NULL; e = dlab_json_next(e))
             good = dlab_json_is(e, DLAB_NODE_INT);
         if (!good)
-            return dlab_exam_malformed(exam, call, "\"%s\" must be a list of integers", state_names[k]);
-        const int code = dlab_exam_value(exam, list, &lists[k]);
+            return dlab_workload_run_malformed(run, call, "\"%s\" must be a list of integers",
+                                               state_names[k]);
+        const int code = dlab_workload_run_value(run, list, &lists[k]);
         if (code != DLAB_OK) return code;
     }
-    s->has_read[call->node] |= call->phase == DLAB_EXAM_FINAL;
-    return dlab_history_list(&exam->history, lists, UNKNOWN, &call->result, exam->err);
+    s->has_read[call->node] |= call->phase == DLAB_WORKLOAD_FINAL;
+    return dlab_history_list(&run->history, lists, UNKNOWN, &call->result, run->err);
 }
 
-static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json asked, dlab_json body)
+static int reply(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json asked, dlab_json body)
 {
-    const state *const s = exam->state;
+    const state *const s = run->state;
     if (call->outcome != DLAB_HISTORY_OK) return DLAB_OK;
-    if (call->f == DLAB_F_READ) return take_lists(exam, call, body);
+    if (call->f == DLAB_F_READ) return take_lists(run, call, body);
     const bool decides = dlab_json_says(dlab_json_get(asked, "type"), "commit");
     for (int k = 0; k < (decides ? PREPARED : STATES); k++) {
         if (!dlab_json_says(dlab_json_get(body, "state"), state_names[k])) continue;
         call->result = dlab_text(s->ids[k]);
         return DLAB_OK;
     }
-    return dlab_exam_malformed(exam, call, "\"state\" must be \"committed\"%s",
-                               decides ? " or \"aborted\"" : ", \"aborted\", \"prepared\" or \"unknown\"");
+    return dlab_workload_run_malformed(run, call, "\"state\" must be \"committed\"%s",
+                                       decides ? " or \"aborted\""
+                                               : ", \"aborted\", \"prepared\" or \"unknown\"");
 }
 
 static void report(transaction *t, int what, int32_t node)
@@ -216,22 +218,23 @@ static void report(transaction *t, int what, int32_t node)
     if (t->reported_by[what] == NOBODY) t->reported_by[what] = node;
 }
 
-static void take_read(dlab_exam *exam, const dlab_exam_call *call, dlab_exam_verdict *verdict)
+static void take_read(dlab_workload_run *run, const dlab_workload_run_call *call,
+                      dlab_workload_run_verdict *verdict)
 {
-    const state *const s = exam->state;
-    const bool final = call->phase == DLAB_EXAM_FINAL;
+    const state *const s = run->state;
+    const bool final = call->phase == DLAB_WORKLOAD_FINAL;
     for (int what = 0; what < (final ? UNKNOWN : PREPARED); what++) {
-        const dlab_value list = dlab_history_elements(&exam->history, call->result)[what];
+        const dlab_value list = dlab_history_elements(&run->history, call->result)[what];
         for (uint32_t k = 0; k < list.count; k++) {
-            const int64_t txn = dlab_history_elements(&exam->history, list)[k].number;
+            const int64_t txn = dlab_history_elements(&run->history, list)[k].number;
             transaction *const t = transaction_of(s, txn);
             if (t != NULL) {
                 report(t, what, call->node);
                 t->listed = call->called + 1;
             } else if (what != ABORTED) {
-                dlab_exam_violation(verdict, "validity",
-                                    "n%d has %s transaction %" PRId64 ", which no client requested.",
-                                    call->node, state_names[what], txn);
+                dlab_workload_run_violation(verdict, "validity",
+                                            "n%d has %s transaction %" PRId64 ", which no client requested.",
+                                            call->node, state_names[what], txn);
             }
         }
     }
@@ -240,29 +243,31 @@ static void take_read(dlab_exam *exam, const dlab_exam_call *call, dlab_exam_ver
             report(transaction_of(s, txn), UNKNOWN, call->node);
 }
 
-static void judge_safety(const transaction *t, int64_t txn, dlab_exam_verdict *verdict)
+static void check_safety(const transaction *t, int64_t txn, dlab_workload_run_verdict *verdict)
 {
     const int32_t *const by = t->reported_by;
     if (by[COMMITTED] == NOBODY) return;
     char start[80];
     snprintf(start, sizeof start, "n%d reported transaction %" PRId64 " as committed", by[COMMITTED], txn);
-    if (!t->requested) dlab_exam_violation(verdict, "validity", "%s, but no client requested it.", start);
+    if (!t->requested)
+        dlab_workload_run_violation(verdict, "validity", "%s, but no client requested it.", start);
     else if (t->against != NOBODY)
-        dlab_exam_violation(verdict, "validity", "%s, but n%d was unable to commit it.", start, t->against);
+        dlab_workload_run_violation(verdict, "validity", "%s, but n%d was unable to commit it.", start,
+                                    t->against);
     else if (by[ABORTED] != NOBODY)
-        dlab_exam_violation(verdict, "agreement", "%s, and n%d as aborted.", start, by[ABORTED]);
+        dlab_workload_run_violation(verdict, "agreement", "%s, and n%d as aborted.", start, by[ABORTED]);
     else if (by[UNKNOWN] != NOBODY)
-        dlab_exam_violation(verdict, "agreement", "%s, but at the end n%d does not know it.", start,
-                            by[UNKNOWN]);
+        dlab_workload_run_violation(verdict, "agreement", "%s, but at the end n%d does not know it.", start,
+                                    by[UNKNOWN]);
 }
 
 /* The final reads alone can satisfy the invariants, so commit and status must be seen to work too. */
-static void need_answers(const dlab_exam *exam, dlab_exam_verdict *verdict)
+static void need_answers(const dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    const state *const s = exam->state;
+    const state *const s = run->state;
     size_t tried[2] = { 0 }, succeeded[2] = { 0 }, known = 0, missed = 0;
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
         if (call->f == DLAB_F_READ) continue;
         const bool commits = call->argument.kind == DLAB_VALUE_BOOL, ok = call->outcome == DLAB_HISTORY_OK;
         tried[commits]++;
@@ -271,48 +276,49 @@ static void need_answers(const dlab_exam *exam, dlab_exam_verdict *verdict)
         if (call->result.number != s->ids[UNKNOWN]) known++;
         else missed += transaction_of(s, call->key.number)->reported_by[COMMITTED] != NOBODY;
     }
-    dlab_exam_need_some("commit", tried[true], succeeded[true], verdict);
-    dlab_exam_need_some("status", tried[false], succeeded[false], verdict);
-    if (missed >= DLAB_EXAM_FEW && known == 0)
-        dlab_exam_unknown(verdict,
-                          "Every status was \"unknown\", also %zu times for a transaction that committed, so "
-                          "that type of request is unchecked.",
-                          missed);
+    dlab_workload_run_need_some("commit", tried[true], succeeded[true], verdict);
+    dlab_workload_run_need_some("status", tried[false], succeeded[false], verdict);
+    if (missed >= DLAB_WORKLOAD_FEW && known == 0)
+        dlab_workload_run_unknown(
+            verdict,
+            "Every status was \"unknown\", also %zu times for a transaction that committed, so "
+            "that type of request is unchecked.",
+            missed);
 }
 
-static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+static int check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    const state *const s = exam->state;
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+    const state *const s = run->state;
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
         if (call->outcome != DLAB_HISTORY_OK) continue;
-        const int code = dlab_exam_step(exam, call->f == DLAB_F_READ ? s->transactions.count : 1);
+        const int code = dlab_workload_run_step(run, call->f == DLAB_F_READ ? s->transactions.count : 1);
         if (code != DLAB_OK) return code;
-        if (call->f == DLAB_F_READ) take_read(exam, call, verdict);
+        if (call->f == DLAB_F_READ) take_read(run, call, verdict);
         for (int what = COMMITTED; call->f != DLAB_F_READ && what <= ABORTED; what++)
             if (call->result.number == s->ids[what])
                 report(transaction_of(s, call->key.number), what, call->node);
     }
     const int64_t count = (int64_t)s->transactions.count;
-    for (int64_t txn = 0; txn < count; txn++) judge_safety(transaction_of(s, txn), txn, verdict);
+    for (int64_t txn = 0; txn < count; txn++) check_safety(transaction_of(s, txn), txn, verdict);
     double totals[UNKNOWN] = { 0 };
     for (int64_t txn = 0; txn < count; txn++) {
         const int32_t *const by = transaction_of(s, txn)->reported_by;
         for (int what = 0; what < UNKNOWN; what++) totals[what] += by[what] != NOBODY;
         if (by[PREPARED] != NOBODY)
-            dlab_exam_violation(
+            dlab_workload_run_violation(
                 verdict, "termination",
                 "After the faults had ended, n%d was still in doubt about transaction %" PRId64 ".",
                 by[PREPARED], txn);
     }
-    dlab_exam_result(verdict, "committed_count", totals[COMMITTED]);
-    dlab_exam_result(verdict, "aborted_count", totals[ABORTED]);
-    dlab_exam_result(verdict, "in_doubt_count", totals[PREPARED]);
+    dlab_workload_run_result(verdict, "committed_count", totals[COMMITTED]);
+    dlab_workload_run_result(verdict, "aborted_count", totals[ABORTED]);
+    dlab_workload_run_result(verdict, "in_doubt_count", totals[PREPARED]);
     if (totals[COMMITTED] == 0 && s->refusal_percent < 100)
-        dlab_exam_unknown(verdict, "No transaction was committed, so there is nothing to check.");
-    for (int32_t n = 0; n < exam->setup.nodes; n++)
-        if (!s->has_read[n]) dlab_exam_unknown(verdict, "n%d answered no final read.", n);
-    need_answers(exam, verdict);
+        dlab_workload_run_unknown(verdict, "No transaction was committed, so there is nothing to check.");
+    for (int32_t n = 0; n < run->setup.nodes; n++)
+        if (!s->has_read[n]) dlab_workload_run_unknown(verdict, "n%d answered no final read.", n);
+    need_answers(run, verdict);
     return DLAB_OK;
 }
 
@@ -324,12 +330,12 @@ const dlab_node_workload dlab_atomic_commit_workload = {
     .results = (const char *const[]){ "committed_count", "aborted_count", "in_doubt_count", NULL },
     .state_size = sizeof(state),
     .final_reads = true,
-    .open = open_exam,
-    .close = close_exam,
+    .open = open_workload_run,
+    .close = close_workload_run,
     .request = request,
     .alphabet = &alphabet,
     .example = example,
     .invoke = invoke,
     .reply = reply,
-    .judge = judge,
+    .check = check,
 };

@@ -146,9 +146,9 @@ int dlab_json_copy_with(dlab_json_out *out, dlab_json object, const char *name, 
 {
     enum { FEW = 16 };
     member few[FEW], *members = few;
-    const size_t room = dlab_json_count(object) + 1;
+    const size_t capacity = dlab_json_count(object) + 1;
     if (out->code != DLAB_OK) return out->code;
-    if (room > FEW) members = dlab_memory_zeroed(out->memory, room * sizeof(member), out->err);
+    if (capacity > FEW) members = dlab_memory_zeroed(out->memory, capacity * sizeof(member), out->err);
     if (members == NULL) return out->code = out->err != NULL ? out->err->code : DLAB_ENOMEM;
     size_t count = 0;
     for (dlab_json key = dlab_json_first(object); key.node != NULL; key = dlab_json_next(dlab_json_next(key)))
@@ -165,7 +165,7 @@ int dlab_json_copy_with(dlab_json_out *out, dlab_json object, const char *name, 
         if (members[k].value.node != NULL) dlab_json_copy(out, members[k].value);
         else dlab_json_printf(out, "%" PRId64, number);
     }
-    if (members != few) dlab_memory_free(out->memory, members, room * sizeof(member));
+    if (members != few) dlab_memory_free(out->memory, members, capacity * sizeof(member));
     return dlab_json_raw(out, "}", 1);
 }
 

@@ -17,9 +17,9 @@ typedef struct counter {
     char why[200];          /* of the first */
 } counter;
 
-static int open_signed(dlab_exam *exam)
+static int open_signed(dlab_workload_run *run)
 {
-    ((counter *)exam->state)->least_delta = -DELTA_MAX;
+    ((counter *)run->state)->least_delta = -DELTA_MAX;
     return DLAB_OK;
 }
 
@@ -30,72 +30,74 @@ static int ask_add(int64_t delta, dlab_json_out *out)
 
 static int ask_read(dlab_json_out *out) { return dlab_json_printf(out, "{\"type\":\"read\"}"); }
 
-static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
                    dlab_json_out *out)
 {
-    const int64_t least = ((const counter *)exam->state)->least_delta;
-    if (phase != DLAB_EXAM_MAIN)
-        return phase == DLAB_EXAM_FINAL && dlab_exam_until_ok(exam, phase, client, turn) ? ask_read(out)
-                                                                                         : DLAB_OK;
+    const int64_t least = ((const counter *)run->state)->least_delta;
+    if (phase != DLAB_WORKLOAD_MAIN)
+        return phase == DLAB_WORKLOAD_FINAL && dlab_workload_run_until_ok(run, phase, client, turn)
+                   ? ask_read(out)
+                   : DLAB_OK;
     if (dlab_rng_below(rng, 2) == 0) return ask_read(out);
     return ask_add(least + (int64_t)dlab_rng_below(rng, (uint64_t)(DELTA_MAX - least)), out);
 }
 
 /* The first client adds 1 (and then -4, if it may); the second adds 2 and reads. Each subset has its own
  * sum. */
-static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
 {
     if (client < 2 && turn == 0) return ask_add(client + 1, out);
-    if (client == 0 && turn == 1 && ((const counter *)exam->state)->least_delta < 0) return ask_add(-4, out);
-    return client == (exam->setup.clients > 1) && turn == 1 ? ask_read(out) : DLAB_OK;
+    if (client == 0 && turn == 1 && ((const counter *)run->state)->least_delta < 0) return ask_add(-4, out);
+    return client == (run->setup.clients > 1) && turn == 1 ? ask_read(out) : DLAB_OK;
 }
 
 /* Neighboring requests have different deltas, so that one which is lost does not hide one counted twice. */
-static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)
 {
     (void)client;
     const int64_t delta = 1 + fresh % (DELTA_MAX - 1);
     (void)ask_add(delta, out);
-    dlab_exam_end(out, true);
-    if (((const counter *)exam->state)->least_delta < 0) {
+    dlab_workload_run_end(out, true);
+    if (((const counter *)run->state)->least_delta < 0) {
         (void)ask_add(-delta - 1, out);
-        dlab_exam_end(out, true);
+        dlab_workload_run_end(out, true);
     }
     (void)ask_read(out);
-    dlab_exam_end(out, true);
+    dlab_workload_run_end(out, true);
 }
 
-static void describe(const dlab_exam *exam, dlab_json_out *out)
+static void describe(const dlab_workload_run *run, dlab_json_out *out)
 {
-    const bool subtracts = ((const counter *)exam->state)->least_delta < 0;
+    const bool subtracts = ((const counter *)run->state)->least_delta < 0;
     (void)dlab_json_printf(out, "a read or an add; each add is tried with only one positive %sdelta",
                            subtracts ? "and one negative " : "");
 }
 
-static const dlab_exam_alphabet alphabet = { (const char *const[]){ "add", "read", NULL }, NULL, offer,
-                                             describe };
+static const dlab_workload_run_alphabet alphabet = { (const char *const[]){ "add", "read", NULL }, NULL,
+                                                     offer, describe };
 
-static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+static int invoke(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body)
 {
     if (call->f != DLAB_F_ADD) return DLAB_OK;
-    counter *const s = exam->state;
+    counter *const s = run->state;
     int64_t delta = 0;
     const bool given = dlab_json_int(dlab_json_get(body, "delta"), &delta);
-    const int code = DLAB_CHECK(exam->err, given && delta >= -DELTA_MAX && delta <= DELTA_MAX);
+    const int code = DLAB_CHECK(run->err, given && delta >= -DELTA_MAX && delta <= DELTA_MAX);
     if (code != DLAB_OK) return code;
     call->argument = dlab_int(delta);
     *(delta < 0 ? &s->floor : &s->ceiling) += delta;
     return DLAB_OK;
 }
 
-static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json asked, dlab_json body)
+static int reply(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json asked, dlab_json body)
 {
     (void)asked;
     if (call->outcome != DLAB_HISTORY_OK || call->f != DLAB_F_READ) return DLAB_OK;
-    counter *const s = exam->state;
+    counter *const s = run->state;
     int64_t value;
     if (!dlab_json_int(dlab_json_get(body, "value"), &value))
-        return dlab_exam_malformed(exam, call, "the reply needs a 64-bit integer in the field \"value\"");
+        return dlab_workload_run_malformed(run, call,
+                                           "the reply needs a 64-bit integer in the field \"value\"");
     call->result = dlab_int(value);
     if ((value < s->floor || value > s->ceiling) && s->impossible++ == 0)
         snprintf(s->why, sizeof s->why,
@@ -113,11 +115,11 @@ typedef struct sums {
     int64_t *left;
 } sums;
 
-static sums count_adds(const dlab_exam *exam)
+static sums count_adds(const dlab_workload_run *run)
 {
     sums s = { 0 };
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
         const int64_t delta = call->argument.number;
         if (call->f == DLAB_F_ADD && call->outcome == DLAB_HISTORY_OK) s.acknowledged += delta;
         if (call->f != DLAB_F_ADD || call->outcome != DLAB_HISTORY_INFO) continue;
@@ -142,50 +144,50 @@ static void find_sums(sums *s)
         }
 }
 
-static void report(const sums *s, const dlab_exam_call *read, dlab_exam_verdict *verdict)
+static void report(const sums *s, const dlab_workload_run_call *read, dlab_workload_run_verdict *verdict)
 {
     char rest[160] = "";
     if (s->least < s->most)
         snprintf(rest, sizeof rest,
                  ", and no subset of the %" PRId64 " with an unknown outcome explains the difference",
                  s->unknown);
-    dlab_exam_violation(verdict, "final_sum",
-                        "The final read on n%d returned %" PRId64
-                        ", but the acknowledged adds sum to %" PRId64 "%s.",
-                        read->node, read->result.number, s->acknowledged, rest);
+    dlab_workload_run_violation(verdict, "final_sum",
+                                "The final read on n%d returned %" PRId64
+                                ", but the acknowledged adds sum to %" PRId64 "%s.",
+                                read->node, read->result.number, s->acknowledged, rest);
 }
 
 /* A counter that stays at 0, or moves in one direction only, has an easier task. */
-static void need_adds(const dlab_exam *exam, dlab_exam_verdict *verdict)
+static void need_adds(const dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
     size_t tried[2] = { 0 }, succeeded[2] = { 0 };
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
         if (call->f != DLAB_F_ADD || call->argument.number == 0) continue;
         tried[call->argument.number < 0]++;
         succeeded[call->argument.number < 0] += call->outcome == DLAB_HISTORY_OK;
     }
-    dlab_exam_need_success(exam, DLAB_F_ADD, DLAB_EXAM_FEW, verdict);
-    dlab_exam_need_some("add of a positive delta", tried[0], succeeded[0], verdict);
-    dlab_exam_need_some("add of a negative delta", tried[1], succeeded[1], verdict);
+    dlab_workload_run_need_success(run, DLAB_F_ADD, DLAB_WORKLOAD_FEW, verdict);
+    dlab_workload_run_need_some("add of a positive delta", tried[0], succeeded[0], verdict);
+    dlab_workload_run_need_some("add of a negative delta", tried[1], succeeded[1], verdict);
 }
 
-static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+static int check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    const counter *const state = exam->state;
+    const counter *const state = run->state;
     if (state->impossible > 0) {
-        dlab_exam_violation(verdict, "possible_reads", "%s", state->why);
+        dlab_workload_run_violation(verdict, "possible_reads", "%s", state->why);
         verdict->violations += state->impossible - 1;
     }
-    sums s = count_adds(exam);
+    sums s = count_adds(run);
     const size_t bytes = (size_t)(s.most - s.least + 1) * sizeof(int64_t);
-    s.left = dlab_memory_zeroed(exam->memory, bytes, exam->err);
-    if (s.left == NULL) return exam->err->code;
+    s.left = dlab_memory_zeroed(run->memory, bytes, run->err);
+    if (s.left == NULL) return run->err->code;
     find_sums(&s);
     int64_t errors = 0, least = INT64_MAX, most = INT64_MIN;
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
-        if (call->phase != DLAB_EXAM_FINAL || call->outcome != DLAB_HISTORY_OK) continue;
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
+        if (call->phase != DLAB_WORKLOAD_FINAL || call->outcome != DLAB_HISTORY_OK) continue;
         const int64_t value = call->result.number;
         least = value < least ? value : least;
         most = value > most ? value : most;
@@ -193,17 +195,17 @@ static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
         errors++;
         report(&s, call, verdict);
     }
-    dlab_memory_free(exam->memory, s.left, bytes);
-    dlab_exam_result(verdict, "error_count", (double)errors);
-    dlab_exam_result(verdict, "impossible_count", (double)state->impossible);
-    dlab_exam_result(verdict, "acceptable_min", (double)s.least);
-    dlab_exam_result(verdict, "acceptable_max", (double)s.most);
+    dlab_memory_free(run->memory, s.left, bytes);
+    dlab_workload_run_result(verdict, "error_count", (double)errors);
+    dlab_workload_run_result(verdict, "impossible_count", (double)state->impossible);
+    dlab_workload_run_result(verdict, "acceptable_min", (double)s.least);
+    dlab_workload_run_result(verdict, "acceptable_max", (double)s.most);
     if (least <= most) {
-        dlab_exam_result(verdict, "final_read_min", (double)least);
-        dlab_exam_result(verdict, "final_read_max", (double)most);
+        dlab_workload_run_result(verdict, "final_read_min", (double)least);
+        dlab_workload_run_result(verdict, "final_read_max", (double)most);
     }
-    dlab_exam_need_final_reads(exam, verdict);
-    need_adds(exam, verdict);
+    dlab_workload_run_need_final_reads(run, verdict);
+    need_adds(run, verdict);
     return DLAB_OK;
 }
 
@@ -216,7 +218,7 @@ static const char *const results[] = {
 #define SHARED                                                                                        \
     .invariants = invariants, .results = results, .state_size = sizeof(counter), .final_reads = true, \
     .request = request, .alphabet = &alphabet, .example = example, .invoke = invoke, .reply = reply,  \
-    .judge = judge
+    .check = check
 
 const dlab_node_workload dlab_g_counter_workload = {
     .name = "g-counter",

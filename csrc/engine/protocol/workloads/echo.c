@@ -8,63 +8,63 @@ static int ask(int32_t client, int64_t turn, dlab_json_out *out)
     return dlab_json_printf(out, "{\"echo\":\"hello %" PRId64 " from c%d\",\"type\":\"echo\"}", turn, client);
 }
 
-static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
                    dlab_json_out *out)
 {
-    (void)exam, (void)rng;
-    return phase == DLAB_EXAM_MAIN ? ask(client, turn, out) : DLAB_OK;
+    (void)run, (void)rng;
+    return phase == DLAB_WORKLOAD_MAIN ? ask(client, turn, out) : DLAB_OK;
 }
 
-static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
 {
-    (void)exam;
+    (void)run;
     return turn < 2 ? ask(client, turn, out) : DLAB_OK;
 }
 
-static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)
 {
-    (void)ask(client, fresh / exam->setup.clients, out);
-    dlab_exam_end(out, true);
+    (void)ask(client, fresh / run->setup.clients, out);
+    dlab_workload_run_end(out, true);
 }
 
-static void describe(const dlab_exam *exam, dlab_json_out *out)
+static void describe(const dlab_workload_run *run, dlab_json_out *out)
 {
-    (void)exam;
+    (void)run;
     (void)dlab_json_printf(out, "an echo of a new text");
 }
 
-static const dlab_exam_alphabet alphabet = { (const char *const[]){ "echo", NULL }, NULL, offer, describe };
+static const dlab_workload_run_alphabet alphabet = { (const char *const[]){ "echo", NULL }, NULL, offer,
+                                                     describe };
 
-static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+static int invoke(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body)
 {
-    return dlab_exam_value(exam, dlab_json_get(body, "echo"), &call->argument);
+    return dlab_workload_run_value(run, dlab_json_get(body, "echo"), &call->argument);
 }
 
-static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json asked, dlab_json body)
+static int reply(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json asked, dlab_json body)
 {
     (void)asked;
     if (call->outcome != DLAB_HISTORY_OK) return DLAB_OK;
     const dlab_json echo = dlab_json_get(body, "echo");
-    if (echo.node == NULL) return dlab_exam_malformed(exam, call, "the field \"echo\" is missing");
-    return dlab_exam_value(exam, echo, &call->result);
+    if (echo.node == NULL) return dlab_workload_run_malformed(run, call, "the field \"echo\" is missing");
+    return dlab_workload_run_value(run, echo, &call->result);
 }
 
-static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+static int check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
     double errors = 0;
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
-        if (call->outcome != DLAB_HISTORY_OK ||
-            dlab_value_equal(&exam->history, call->argument, call->result))
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
+        if (call->outcome != DLAB_HISTORY_OK || dlab_value_equal(&run->history, call->argument, call->result))
             continue;
         char sent[120], received[120];
-        dlab_value_format(&exam->history, call->argument, sent, sizeof sent);
-        dlab_value_format(&exam->history, call->result, received, sizeof received);
-        dlab_exam_violation(verdict, "same_echo", "n%d was asked to echo %s, but replied %s.", call->node,
-                            sent, received);
+        dlab_value_format(&run->history, call->argument, sent, sizeof sent);
+        dlab_value_format(&run->history, call->result, received, sizeof received);
+        dlab_workload_run_violation(verdict, "same_echo", "n%d was asked to echo %s, but replied %s.",
+                                    call->node, sent, received);
         errors++;
     }
-    dlab_exam_result(verdict, "error_count", errors);
+    dlab_workload_run_result(verdict, "error_count", errors);
     return DLAB_OK;
 }
 
@@ -78,5 +78,5 @@ const dlab_node_workload dlab_echo_workload = {
     .example = example,
     .invoke = invoke,
     .reply = reply,
-    .judge = judge,
+    .check = check,
 };

@@ -36,30 +36,30 @@ typedef struct state {
     bool drawn; /* `request` has made a send; a search makes its own */
 } state;
 
-static consumer *consumer_of(const dlab_exam *exam, int32_t client)
+static consumer *consumer_of(const dlab_workload_run *run, int32_t client)
 {
-    return (consumer *)(void *)((state *)exam->state)->consumers.rows + client;
+    return (consumer *)(void *)((state *)run->state)->consumers.rows + client;
 }
 
 static int64_t *ends_of(const state *s) { return (int64_t *)(void *)s->ends.rows; }
 
-static int open_logs(dlab_exam *exam)
+static int open_logs(dlab_workload_run *run)
 {
-    state *const s = exam->state;
+    state *const s = run->state;
     s->consumers.row_size = sizeof(consumer);
     s->ends.row_size = sizeof(int64_t);
-    int code = dlab_key_pool_open(&s->keys, exam, KEY_COUNT, "max_writes_per_key", WRITES_PER_KEY);
+    int code = dlab_key_pool_open(&s->keys, run, KEY_COUNT, "max_writes_per_key", WRITES_PER_KEY);
     for (int k = 0; k < DLAB_LOG_REQUESTS && code == DLAB_OK; k++)
-        code = dlab_history_intern(&exam->history, types[k], strlen(types[k]), &s->f[k], exam->err);
+        code = dlab_history_intern(&run->history, types[k], strlen(types[k]), &s->f[k], run->err);
     if (code != DLAB_OK) return code;
-    return dlab_buffer_push(&s->consumers, exam->memory, NULL, (size_t)exam->setup.clients, exam->err);
+    return dlab_buffer_push(&s->consumers, run->memory, NULL, (size_t)run->setup.clients, run->err);
 }
 
-static void close_logs(dlab_exam *exam)
+static void close_logs(dlab_workload_run *run)
 {
-    state *const s = exam->state;
-    dlab_buffer_free(&s->consumers, exam->memory);
-    dlab_buffer_free(&s->ends, exam->memory);
+    state *const s = run->state;
+    dlab_buffer_free(&s->consumers, run->memory);
+    dlab_buffer_free(&s->ends, run->memory);
 }
 
 static void assign(consumer *c, int64_t key)
@@ -133,13 +133,14 @@ static int ask_searched(const state *s, consumer *c, int64_t turn, dlab_json_out
     return DLAB_OK;
 }
 
-static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
                    dlab_json_out *out)
 {
-    state *const s = exam->state;
-    consumer *const c = consumer_of(exam, client);
-    if (phase == DLAB_EXAM_SETUP || (phase == DLAB_EXAM_FINAL && client >= exam->setup.nodes)) return DLAB_OK;
-    if (phase == DLAB_EXAM_FINAL) return s->drawn ? ask_final(s, c, out) : ask_searched(s, c, turn, out);
+    state *const s = run->state;
+    consumer *const c = consumer_of(run, client);
+    if (phase == DLAB_WORKLOAD_SETUP || (phase == DLAB_WORKLOAD_FINAL && client >= run->setup.nodes))
+        return DLAB_OK;
+    if (phase == DLAB_WORKLOAD_FINAL) return s->drawn ? ask_final(s, c, out) : ask_searched(s, c, turn, out);
 
     for (int k = 0; k < c->count; k++)
         if (c->at[k].uncommitted) return ask_offsets(c, true, out);
@@ -150,78 +151,78 @@ static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn,
     const dlab_key_slot slot = dlab_key_pool_draw(&s->keys, rng, true);
     s->drawn = true;
     const size_t missing = (size_t)s->keys.next - s->ends.count;
-    const int code =
-        missing > 0 ? dlab_buffer_push(&s->ends, exam->memory, NULL, missing, exam->err) : DLAB_OK;
+    const int code = missing > 0 ? dlab_buffer_push(&s->ends, run->memory, NULL, missing, run->err) : DLAB_OK;
     return code != DLAB_OK ? code : ask_send(out, slot.key, slot.uses);
 }
 
 /* Everybody sends to one log, and the first client looks at it. */
-static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
 {
-    (void)exam;
+    (void)run;
     if (turn == 0) return ask_send(out, 0, client + 1);
     return turn == 1 && client == 0 ? ask_logs(out, DLAB_LOG_POLL, 0, 0, 0) : DLAB_OK;
 }
 
 /* The number of a key that is a text in the history. */
-static uint64_t key_number(const dlab_exam *exam, dlab_value key)
+static uint64_t key_number(const dlab_workload_run *run, dlab_value key)
 {
-    return strtoull(dlab_history_text(&exam->history, (uint32_t)key.number, &(size_t){ 0 }), NULL, 10);
+    return strtoull(dlab_history_text(&run->history, (uint32_t)key.number, &(size_t){ 0 }), NULL, 10);
 }
 
 /* Any client may go on where a poll has ended, and its own client may commit what it has brought. A poll that
  * began further on would look to the checker as if messages were lost. */
-static void offer_after(const dlab_exam *exam, const dlab_exam_call *poll, int32_t client, dlab_json_out *out)
+static void offer_after(const dlab_workload_run *run, const dlab_workload_run_call *poll, int32_t client,
+                        dlab_json_out *out)
 {
-    const dlab_history *const h = &exam->history;
+    const dlab_history *const h = &run->history;
     for (uint32_t k = 0; k < poll->result.count; k++) {
         const dlab_value *const pair = dlab_history_elements(h, dlab_history_elements(h, poll->result)[k]);
-        const int64_t key = (int64_t)key_number(exam, pair[0]);
-        if (pair[1].count == 0 || key < 0 || key >= dlab_exam_keys(exam, "key_count")) continue;
+        const int64_t key = (int64_t)key_number(run, pair[0]);
+        if (pair[1].count == 0 || key < 0 || key >= dlab_workload_run_keys(run, "key_count")) continue;
         const dlab_value last = dlab_history_elements(h, pair[1])[pair[1].count - 1];
         const int64_t offset = dlab_history_elements(h, last)[0].number;
         (void)ask_logs(out, DLAB_LOG_POLL, key, key, offset < INT64_MAX - 1 ? offset + 1 : offset);
-        dlab_exam_end(out, true);
+        dlab_workload_run_end(out, true);
         if (poll->client != client) continue;
         (void)ask_logs(out, DLAB_LOG_COMMIT, key, key, offset);
-        dlab_exam_end(out, true);
+        dlab_workload_run_end(out, true);
     }
 }
 
-static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)
 {
-    const uint32_t *const f = ((const state *)exam->state)->f;
-    const int64_t keys = dlab_exam_keys(exam, "key_count");
+    const uint32_t *const f = ((const state *)run->state)->f;
+    const int64_t keys = dlab_workload_run_keys(run, "key_count");
     for (int64_t key = 0; key < keys; key++) {
         (void)ask_send(out, key, fresh + 1);
-        dlab_exam_end(out, dlab_exam_key_overlaps(exam, "key_count", key));
+        dlab_workload_run_end(out, dlab_workload_run_key_overlaps(run, "key_count", key));
     }
     (void)ask_logs(out, DLAB_LOG_POLL, 0, keys - 1, 0);
-    dlab_exam_end(out, true);
+    dlab_workload_run_end(out, true);
     for (int64_t key = 0; key < keys; key++)
         (void)dlab_json_printf(out, "%s\"%" PRId64 "\"", key == 0 ? "{\"keys\":[" : ",", key);
     (void)dlab_json_printf(out, "],\"type\":\"list_committed_offsets\"}");
-    dlab_exam_end(out, true);
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+    dlab_workload_run_end(out, true);
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
         if (call->f == f[DLAB_LOG_POLL] && call->outcome == DLAB_HISTORY_OK)
-            offer_after(exam, call, client, out);
+            offer_after(run, call, client, out);
     }
 }
 
-static void describe(const dlab_exam *exam, dlab_json_out *out)
+static void describe(const dlab_workload_run *run, dlab_json_out *out)
 {
     (void)dlab_json_printf(
         out,
         "a send of a new message to log %s, a poll of all logs from the start or of one log from where a "
         "poll ended, a commit_offsets of what the client has polled, or a list_committed_offsets of all logs",
-        dlab_exam_key_words(dlab_exam_keys(exam, "key_count")));
-    dlab_exam_describe_keys(exam, "key_count", out);
+        dlab_workload_run_key_words(dlab_workload_run_keys(run, "key_count")));
+    dlab_workload_run_describe_keys(run, "key_count", out);
     (void)dlab_json_printf(out, ". A poll may be stale, and a list of committed offsets may miss commits");
 }
 
-static const dlab_exam_alphabet alphabet = { types, (const char *const[]){ "key_count", NULL }, offer,
-                                             describe };
+static const dlab_workload_run_alphabet alphabet = { types, (const char *const[]){ "key_count", NULL }, offer,
+                                                     describe };
 
 static bool is_offset(dlab_json value)
 {
@@ -245,66 +246,67 @@ static bool is_object_of(dlab_json object, bool (*fits)(dlab_json))
     return true;
 }
 
-static int pairs_of(dlab_exam *exam, dlab_json object, dlab_value *list)
+static int pairs_of(dlab_workload_run *run, dlab_json object, dlab_value *list)
 {
     dlab_buffer pairs = { .row_size = sizeof(dlab_value) };
     int code = DLAB_OK;
     for (dlab_json e = dlab_json_first(object); e.node != NULL && code == DLAB_OK;) {
         dlab_value both[2], pair;
         for (int k = 0; k < 2 && code == DLAB_OK; k++, e = dlab_json_next(e))
-            code = dlab_exam_value(exam, e, &both[k]);
-        if (code == DLAB_OK) code = dlab_history_list(&exam->history, both, 2, &pair, exam->err);
-        if (code == DLAB_OK) code = dlab_buffer_push(&pairs, exam->memory, &pair, 1, exam->err);
+            code = dlab_workload_run_value(run, e, &both[k]);
+        if (code == DLAB_OK) code = dlab_history_list(&run->history, both, 2, &pair, run->err);
+        if (code == DLAB_OK) code = dlab_buffer_push(&pairs, run->memory, &pair, 1, run->err);
     }
     if (code == DLAB_OK)
-        code = dlab_history_list(&exam->history, (const dlab_value *)(void *)pairs.rows, pairs.count, list,
-                                 exam->err);
-    dlab_buffer_free(&pairs, exam->memory);
+        code = dlab_history_list(&run->history, (const dlab_value *)(void *)pairs.rows, pairs.count, list,
+                                 run->err);
+    dlab_buffer_free(&pairs, run->memory);
     return code;
 }
 
 /* The final polls of a search cover the logs up to the highest that it has sent to. */
-static int note_log(dlab_exam *exam, uint64_t key)
+static int note_log(dlab_workload_run *run, uint64_t key)
 {
-    state *const s = exam->state;
-    if (key >= DLAB_EXAM_KEYS_MAX || key < s->ends.count) return DLAB_OK;
-    return dlab_buffer_push(&s->ends, exam->memory, NULL, (size_t)key + 1 - s->ends.count, exam->err);
+    state *const s = run->state;
+    if (key >= DLAB_WORKLOAD_KEYS_MAX || key < s->ends.count) return DLAB_OK;
+    return dlab_buffer_push(&s->ends, run->memory, NULL, (size_t)key + 1 - s->ends.count, run->err);
 }
 
-static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+static int invoke(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body)
 {
-    const uint32_t *const f = ((const state *)exam->state)->f;
+    const uint32_t *const f = ((const state *)run->state)->f;
     const dlab_json key = dlab_json_get(body, "key"), message = dlab_json_get(body, "msg");
     const dlab_json offsets = dlab_json_get(body, "offsets"), keys = dlab_json_get(body, "keys");
     if (call->f == f[DLAB_LOG_LIST] && dlab_json_is(keys, DLAB_NODE_LIST))
-        return dlab_exam_value(exam, keys, &call->argument);
+        return dlab_workload_run_value(run, keys, &call->argument);
     if ((call->f == f[DLAB_LOG_POLL] || call->f == f[DLAB_LOG_COMMIT]) && is_object_of(offsets, is_offset))
-        return pairs_of(exam, offsets, &call->argument);
+        return pairs_of(run, offsets, &call->argument);
     if (call->f != f[DLAB_LOG_SEND] || !dlab_json_is(key, DLAB_NODE_TEXT) || message.node == NULL ||
         dlab_json_is(message, DLAB_NODE_LIST))
-        return dlab_fail(exam->err, DLAB_EINVAL,
+        return dlab_fail(run->err, DLAB_EINVAL,
                          "a request of kafka must be send (key, a msg that is no list), poll (offsets), "
                          "commit_offsets (offsets) or list_committed_offsets (keys)");
-    int code = dlab_exam_value(exam, key, &call->key);
-    if (code == DLAB_OK) code = note_log(exam, key_number(exam, call->key));
-    return code != DLAB_OK ? code : dlab_exam_value(exam, message, &call->argument);
+    int code = dlab_workload_run_value(run, key, &call->key);
+    if (code == DLAB_OK) code = note_log(run, key_number(run, call->key));
+    return code != DLAB_OK ? code : dlab_workload_run_value(run, message, &call->argument);
 }
 
-static int sent(dlab_exam *exam, dlab_exam_call *call, dlab_json offset)
+static int sent(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json offset)
 {
-    const state *const s = exam->state;
-    if (!is_offset(offset)) return dlab_exam_malformed(exam, call, "\"offset\" must be an integer from 0 on");
+    const state *const s = run->state;
+    if (!is_offset(offset))
+        return dlab_workload_run_malformed(run, call, "\"offset\" must be an integer from 0 on");
     call->result = dlab_int(offset.node->number);
-    const uint64_t key = key_number(exam, call->key);
+    const uint64_t key = key_number(run, call->key);
     if (key < s->ends.count && ends_of(s)[key] <= call->result.number)
         ends_of(s)[key] = call->result.number + 1;
     return DLAB_OK;
 }
 
-static int polled(dlab_exam *exam, dlab_exam_call *call, consumer *c, dlab_json logs)
+static int polled(dlab_workload_run *run, dlab_workload_run_call *call, consumer *c, dlab_json logs)
 {
     if (!is_object_of(logs, is_log))
-        return dlab_exam_malformed(exam, call, "\"msgs\" must map keys to lists of [offset, message]");
+        return dlab_workload_run_malformed(run, call, "\"msgs\" must map keys to lists of [offset, message]");
     c->fruitless++;
     for (position *p = c->at; p < c->at + c->count; p++)
         for (dlab_json e = dlab_json_first(dlab_json_get(logs, p->name)); e.node != NULL;
@@ -315,38 +317,39 @@ static int polled(dlab_exam *exam, dlab_exam_call *call, consumer *c, dlab_json 
             p->uncommitted = true;
             c->fruitless = 0;
         }
-    return pairs_of(exam, logs, &call->result);
+    return pairs_of(run, logs, &call->result);
 }
 
-static int listed(dlab_exam *exam, dlab_exam_call *call, consumer *c, dlab_json offsets)
+static int listed(dlab_workload_run *run, dlab_workload_run_call *call, consumer *c, dlab_json offsets)
 {
     if (!is_object_of(offsets, is_offset))
-        return dlab_exam_malformed(exam, call, "\"offsets\" must map keys to integers from 0 on");
+        return dlab_workload_run_malformed(run, call, "\"offsets\" must map keys to integers from 0 on");
     for (position *p = c->at; p < c->at + c->count; p++)
         (void)dlab_json_int(dlab_json_get(offsets, p->name), &p->next);
-    return pairs_of(exam, offsets, &call->result);
+    return pairs_of(run, offsets, &call->result);
 }
 
-static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json body, dlab_json answer)
+static int reply(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body, dlab_json answer)
 {
-    const uint32_t *const f = ((const state *)exam->state)->f;
-    consumer *const c = consumer_of(exam, call->client);
+    const uint32_t *const f = ((const state *)run->state)->f;
+    consumer *const c = consumer_of(run, call->client);
     (void)body;
     int code = DLAB_OK;
     if (call->outcome == DLAB_HISTORY_OK) {
-        if (call->f == f[DLAB_LOG_SEND]) code = sent(exam, call, dlab_json_get(answer, "offset"));
-        if (call->f == f[DLAB_LOG_POLL]) code = polled(exam, call, c, dlab_json_get(answer, "msgs"));
-        if (call->f == f[DLAB_LOG_LIST]) code = listed(exam, call, c, dlab_json_get(answer, "offsets"));
+        if (call->f == f[DLAB_LOG_SEND]) code = sent(run, call, dlab_json_get(answer, "offset"));
+        if (call->f == f[DLAB_LOG_POLL]) code = polled(run, call, c, dlab_json_get(answer, "msgs"));
+        if (call->f == f[DLAB_LOG_LIST]) code = listed(run, call, c, dlab_json_get(answer, "offsets"));
     }
     c->failed = call->outcome == DLAB_HISTORY_OK ? 0 : c->failed + 1;
     return code;
 }
 
-static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+static int check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    const uint32_t *const f = ((const state *)exam->state)->f;
-    for (int k = 0; k < DLAB_LOG_REQUESTS; k++) dlab_exam_need_success(exam, f[k], DLAB_EXAM_FEW, verdict);
-    return dlab_log_judge(exam, f, verdict);
+    const uint32_t *const f = ((const state *)run->state)->f;
+    for (int k = 0; k < DLAB_LOG_REQUESTS; k++)
+        dlab_workload_run_need_success(run, f[k], DLAB_WORKLOAD_FEW, verdict);
+    return dlab_log_check_delivery(run, f, verdict);
 }
 
 const dlab_node_workload dlab_kafka_workload = {
@@ -364,5 +367,5 @@ const dlab_node_workload dlab_kafka_workload = {
     .example = example,
     .invoke = invoke,
     .reply = reply,
-    .judge = judge,
+    .check = check,
 };

@@ -31,6 +31,7 @@ enum { DLAB_LOG_SEND, DLAB_LOG_POLL, DLAB_LOG_COMMIT, DLAB_LOG_LIST, DLAB_LOG_RE
 extern const char *const dlab_log_anomalies[];
 
 /* Count the cases of each anomaly; `f` has the history's id of each type of request. */
-int dlab_log_judge(dlab_exam *exam, const uint32_t f[DLAB_LOG_REQUESTS], dlab_exam_verdict *verdict);
+int dlab_log_check_delivery(dlab_workload_run *run, const uint32_t f[DLAB_LOG_REQUESTS],
+                            dlab_workload_run_verdict *verdict);
 
 #endif

@@ -32,12 +32,12 @@ enum { SENT, ACKNOWLEDGED, POLLED, FINAL_POLL, COMMITTED, LISTED, UNLISTED };
 typedef struct row {
     int64_t key, offset; /* key: id of its text; offset: -1 of SENT, and what FINAL_POLL asked for */
     dlab_value message;
-    const dlab_exam_call *call;
+    const dlab_workload_run_call *call;
     int kind;
 } row;
 
 typedef struct audit {
-    dlab_exam *exam;
+    dlab_workload_run *workload_run;
     const uint32_t *f;
     dlab_buffer log;     /* ACKNOWLEDGED and POLLED, by key and offset */
     dlab_buffer fates;   /* these and SENT, by key and message */
@@ -96,7 +96,8 @@ static const row *rows_of(const dlab_buffer *table) { return (const row *)(const
 
 static void add(audit *a, dlab_buffer *table, row r)
 {
-    if (a->code == DLAB_OK) a->code = dlab_buffer_push(table, a->exam->memory, &r, 1, a->exam->err);
+    if (a->code == DLAB_OK)
+        a->code = dlab_buffer_push(table, a->workload_run->memory, &r, 1, a->workload_run->err);
 }
 
 /* The first row of a key at this offset or a higher one; NULL if there is none. */
@@ -114,7 +115,7 @@ static const row *first_from(const dlab_buffer *table, int64_t key, int64_t offs
 
 static dlab_value element(const audit *a, dlab_value list, uint32_t k)
 {
-    return dlab_history_elements(&a->exam->history, list)[k];
+    return dlab_history_elements(&a->workload_run->history, list)[k];
 }
 
 /* The value of a key in a list of pairs; nil if there is none. */
@@ -132,7 +133,7 @@ typedef struct words {
 static words show(const audit *a, dlab_value value)
 {
     words w;
-    (void)dlab_value_format(&a->exam->history, value, w.text, sizeof w.text);
+    (void)dlab_value_format(&a->workload_run->history, value, w.text, sizeof w.text);
     return w;
 }
 
@@ -151,7 +152,7 @@ __attribute__((format(printf, 4, 5))) static void report(audit *a, int anomaly, 
                    (double)r->call->ret * 1e-9);
 }
 
-static void collect(audit *a, const dlab_exam_call *call)
+static void collect(audit *a, const dlab_workload_run_call *call)
 {
     const bool ok = call->outcome == DLAB_HISTORY_OK;
     if (call->f == a->f[DLAB_LOG_SEND]) {
@@ -161,7 +162,7 @@ static void collect(audit *a, const dlab_exam_call *call)
         return;
     }
     const bool commit = call->f == a->f[DLAB_LOG_COMMIT], poll = call->f == a->f[DLAB_LOG_POLL];
-    const bool last = poll && ok && call->phase == DLAB_EXAM_FINAL;
+    const bool last = poll && ok && call->phase == DLAB_WORKLOAD_FINAL;
     for (uint32_t k = 0; (commit || last) && k < call->argument.count; k++) {
         const dlab_value pair = element(a, call->argument, k);
         const row r = { element(a, pair, 0).number, element(a, pair, 1).number, dlab_nil(), call,
@@ -248,7 +249,7 @@ static void check_fates(audit *a)
 }
 
 /* What one poll returned of one log. Nothing is known of where it should begin if it did not ask for it. */
-static void check_poll(audit *a, const dlab_exam_call *call, int64_t key, dlab_value got)
+static void check_poll(audit *a, const dlab_workload_run_call *call, int64_t key, dlab_value got)
 {
     const row here = { .key = key, .call = call };
     const dlab_value asked = member(a, call->argument, key);
@@ -292,7 +293,7 @@ static void check_commits(audit *a)
             highest = -1;
             acknowledged = DLAB_NO_EVENT;
         }
-        const dlab_exam_call *const call = r[k].call;
+        const dlab_workload_run_call *const call = r[k].call;
         if (r[k].kind == COMMITTED && call->outcome == DLAB_HISTORY_OK && call->returned < acknowledged)
             acknowledged = call->returned;
         a->listed += r[k].kind == LISTED;
@@ -312,8 +313,8 @@ static void check(audit *a)
     check_fates(a);
     check_sends(a);
     check_commits(a);
-    for (size_t k = 0; k < a->exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(a->exam)[k];
+    for (size_t k = 0; k < a->workload_run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(a->workload_run)[k];
         if (call->f != a->f[DLAB_LOG_POLL] || call->outcome != DLAB_HISTORY_OK) continue;
         for (uint32_t m = 0; m < call->result.count; m++) {
             const dlab_value pair = element(a, call->result, m);
@@ -322,34 +323,35 @@ static void check(audit *a)
     }
 }
 
-int dlab_log_judge(dlab_exam *exam, const uint32_t f[DLAB_LOG_REQUESTS], dlab_exam_verdict *verdict)
+int dlab_log_check_delivery(dlab_workload_run *run, const uint32_t f[DLAB_LOG_REQUESTS],
+                            dlab_workload_run_verdict *verdict)
 {
     enum { TABLES = 5 };
-    audit a = { .exam = exam, .f = f };
+    audit a = { .workload_run = run, .f = f };
     dlab_buffer *const tables[TABLES] = { &a.log, &a.fates, &a.sends, &a.commits, &a.finals };
     int (*const orders[TABLES])(const void *, const void *) = { by_offset, by_message, by_client, by_time,
                                                                 by_offset };
     for (int k = 0; k < TABLES; k++) tables[k]->row_size = sizeof(row);
-    for (size_t k = 0; k < exam->calls.count; k++) collect(&a, &dlab_exam_calls(exam)[k]);
+    for (size_t k = 0; k < run->calls.count; k++) collect(&a, &dlab_workload_run_calls(run)[k]);
     for (int k = 0; k < TABLES && a.code == DLAB_OK; k++) {
         if (tables[k]->count > 0) qsort(tables[k]->rows, tables[k]->count, sizeof(row), orders[k]);
-        a.code = dlab_exam_step(exam, tables[k]->count);
+        a.code = dlab_workload_run_step(run, tables[k]->count);
     }
     if (a.code == DLAB_OK) check(&a);
-    for (int k = 0; k < TABLES; k++) dlab_buffer_free(tables[k], exam->memory);
+    for (int k = 0; k < TABLES; k++) dlab_buffer_free(tables[k], run->memory);
 
     for (int k = 0; k < ANOMALIES; k++) {
-        dlab_exam_result(verdict, dlab_log_anomalies[k], (double)a.cases[k]);
+        dlab_workload_run_result(verdict, dlab_log_anomalies[k], (double)a.cases[k]);
         if (a.cases[k] == 0) continue;
-        dlab_exam_violation(verdict, dlab_log_anomalies[k], "%s", a.why[k]);
+        dlab_workload_run_violation(verdict, dlab_log_anomalies[k], "%s", a.why[k]);
         verdict->violations += a.cases[k] - 1;
     }
     if (a.unasked > 0)
-        dlab_exam_unknown(verdict,
-                          "The final polls ended before they reached %" PRId64 " acknowledged messages.",
-                          a.unasked);
+        dlab_workload_run_unknown(
+            verdict, "The final polls ended before they reached %" PRId64 " acknowledged messages.",
+            a.unasked);
     if (a.listed == 0 && a.forgotten >= STALE_LISTS)
-        dlab_exam_unknown(verdict,
-                          "No committed offset was ever listed, although commits were acknowledged.");
+        dlab_workload_run_unknown(verdict,
+                                  "No committed offset was ever listed, although commits were acknowledged.");
     return a.code;
 }

@@ -17,11 +17,11 @@ typedef struct dlab_key_pool {
 } dlab_key_pool;
 
 /* The options key_count and `share_name` replace the given defaults. */
-static inline int dlab_key_pool_open(dlab_key_pool *pool, dlab_exam *exam, int64_t count,
+static inline int dlab_key_pool_open(dlab_key_pool *pool, dlab_workload_run *run, int64_t count,
                                      const char *share_name, int64_t share)
 {
-    int code = dlab_exam_option_int(exam, "key_count", 1, DLAB_KEY_POOL_MAX, &count);
-    if (code == DLAB_OK) code = dlab_exam_option_int(exam, share_name, 1, INT32_MAX, &share);
+    int code = dlab_workload_run_option_int(run, "key_count", 1, DLAB_KEY_POOL_MAX, &count);
+    if (code == DLAB_OK) code = dlab_workload_run_option_int(run, share_name, 1, INT32_MAX, &share);
     if (code != DLAB_OK) return code;
     pool->count = pool->next = count;
     pool->share = share;

@@ -13,9 +13,9 @@
 enum { VALUES = 5, NO_KEY = 20, KEY_COUNT = 3, OPS_PER_KEY = 60, STATES_MAX = 2000000, SHOWN_MAX = 5 };
 enum { CAS_TRIES = 60 }; /* most of them rightly find another value */
 
-static int open_keys(dlab_exam *exam)
+static int open_keys(dlab_workload_run *run)
 {
-    return dlab_key_pool_open(exam->state, exam, KEY_COUNT, "ops_per_key", OPS_PER_KEY);
+    return dlab_key_pool_open(run->state, run, KEY_COUNT, "ops_per_key", OPS_PER_KEY);
 }
 
 static int ask(dlab_json_out *out, uint32_t f, int64_t key, int from, int to)
@@ -27,93 +27,95 @@ static int ask(dlab_json_out *out, uint32_t f, int64_t key, int from, int to)
                             to);
 }
 
-static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
                    dlab_json_out *out)
 {
     static const uint32_t mix[] = { DLAB_F_READ, DLAB_F_READ, DLAB_F_WRITE, DLAB_F_CAS, DLAB_F_CAS };
     (void)client, (void)turn;
-    if (phase != DLAB_EXAM_MAIN) return DLAB_OK;
-    const int64_t key = dlab_key_pool_draw(exam->state, rng, true).key;
+    if (phase != DLAB_WORKLOAD_MAIN) return DLAB_OK;
+    const int64_t key = dlab_key_pool_draw(run->state, rng, true).key;
     const uint32_t f = mix[dlab_rng_below(rng, sizeof mix / sizeof *mix)];
     const int from = (int)dlab_rng_below(rng, VALUES);
     return ask(out, f, key, from, (int)dlab_rng_below(rng, VALUES));
 }
 
 /* The first client writes and reads; the others race to replace its value. */
-static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
 {
-    (void)exam;
+    (void)run;
     if (turn == 0) return ask(out, client == 0 ? DLAB_F_WRITE : DLAB_F_CAS, 0, 1, client + 1);
     return turn == 1 && client == 0 ? ask(out, DLAB_F_READ, 0, 0, 0) : DLAB_OK;
 }
 
 /* The value that a call tries to store under this key; -1: none. */
-static int64_t stored_by(const dlab_exam *exam, const dlab_exam_call *call, int64_t key)
+static int64_t stored_by(const dlab_workload_run *run, const dlab_workload_run_call *call, int64_t key)
 {
     if (call->f == DLAB_F_READ || call->key.number != key) return -1;
     if (call->f == DLAB_F_WRITE) return call->argument.number;
-    return dlab_history_elements(&exam->history, call->argument)[1].number;
+    return dlab_history_elements(&run->history, call->argument)[1].number;
 }
 
-static bool was_sent(const dlab_exam *exam, int64_t key, int64_t value)
+static bool was_sent(const dlab_workload_run *run, int64_t key, int64_t value)
 {
-    for (size_t k = 0; k < exam->calls.count; k++)
-        if (stored_by(exam, &dlab_exam_calls(exam)[k], key) == value) return true;
+    for (size_t k = 0; k < run->calls.count; k++)
+        if (stored_by(run, &dlab_workload_run_calls(run)[k], key) == value) return true;
     return false;
 }
 
-static void offer_one(const dlab_exam *exam, dlab_json_out *out, uint32_t f, int64_t key, int64_t from,
+static void offer_one(const dlab_workload_run *run, dlab_json_out *out, uint32_t f, int64_t key, int64_t from,
                       int64_t to)
 {
     (void)ask(out, f, key, (int)from, (int)to);
-    dlab_exam_end(out, dlab_exam_key_overlaps(exam, "key_count", key));
+    dlab_workload_run_end(out, dlab_workload_run_key_overlaps(run, "key_count", key));
 }
 
 /* One value that nobody has sent stands for all of them. */
-static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)
 {
     (void)client;
-    for (int64_t key = 0; key < dlab_exam_keys(exam, "key_count"); key++) {
-        offer_one(exam, out, DLAB_F_WRITE, key, 0, fresh);
-        offer_one(exam, out, DLAB_F_READ, key, 0, 0);
-        for (size_t k = 0; k < exam->calls.count; k++) {
-            const int64_t sent = stored_by(exam, &dlab_exam_calls(exam)[k], key);
-            if (sent >= 0) offer_one(exam, out, DLAB_F_CAS, key, sent, fresh);
+    for (int64_t key = 0; key < dlab_workload_run_keys(run, "key_count"); key++) {
+        offer_one(run, out, DLAB_F_WRITE, key, 0, fresh);
+        offer_one(run, out, DLAB_F_READ, key, 0, 0);
+        for (size_t k = 0; k < run->calls.count; k++) {
+            const int64_t sent = stored_by(run, &dlab_workload_run_calls(run)[k], key);
+            if (sent >= 0) offer_one(run, out, DLAB_F_CAS, key, sent, fresh);
         }
         int64_t other = 0;
-        while (other == fresh || was_sent(exam, key, other)) other++;
-        offer_one(exam, out, DLAB_F_CAS, key, other, fresh);
+        while (other == fresh || was_sent(run, key, other)) other++;
+        offer_one(run, out, DLAB_F_CAS, key, other, fresh);
     }
 }
 
-static void describe(const dlab_exam *exam, dlab_json_out *out)
+static void describe(const dlab_workload_run *run, dlab_json_out *out)
 {
     (void)dlab_json_printf(out,
                            "a read, write or cas of key %s; no value is written twice, and a cas expects any "
                            "value that was sent before, or one that was not",
-                           dlab_exam_key_words(dlab_exam_keys(exam, "key_count")));
-    dlab_exam_describe_keys(exam, "key_count", out);
+                           dlab_workload_run_key_words(dlab_workload_run_keys(run, "key_count")));
+    dlab_workload_run_describe_keys(run, "key_count", out);
     (void)dlab_json_printf(out, ". A cas that fails must change nothing, but whether it had to fail is not "
                                 "checked");
 }
 
-static const dlab_exam_alphabet alphabet = { (const char *const[]){ "read", "write", "cas", NULL },
-                                             (const char *const[]){ "key_count", NULL }, offer, describe };
+static const dlab_workload_run_alphabet alphabet = { (const char *const[]){ "read", "write", "cas", NULL },
+                                                     (const char *const[]){ "key_count", NULL }, offer,
+                                                     describe };
 
-static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+static int invoke(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body)
 {
     if (call->f != DLAB_F_READ && call->f != DLAB_F_WRITE && call->f != DLAB_F_CAS)
-        return dlab_fail(exam->err, DLAB_EINVAL, "a request of lin-kv must have the type read, write or cas");
-    int code = dlab_exam_value(exam, dlab_json_get(body, "key"), &call->key);
+        return dlab_fail(run->err, DLAB_EINVAL, "a request of lin-kv must have the type read, write or cas");
+    int code = dlab_workload_run_value(run, dlab_json_get(body, "key"), &call->key);
     if (code != DLAB_OK || call->f == DLAB_F_READ) return code;
-    if (call->f == DLAB_F_WRITE) return dlab_exam_value(exam, dlab_json_get(body, "value"), &call->argument);
+    if (call->f == DLAB_F_WRITE)
+        return dlab_workload_run_value(run, dlab_json_get(body, "value"), &call->argument);
     dlab_value pair[2];
-    code = dlab_exam_value(exam, dlab_json_get(body, "from"), &pair[0]);
-    if (code == DLAB_OK) code = dlab_exam_value(exam, dlab_json_get(body, "to"), &pair[1]);
-    return code != DLAB_OK ? code : dlab_history_list(&exam->history, pair, 2, &call->argument, exam->err);
+    code = dlab_workload_run_value(run, dlab_json_get(body, "from"), &pair[0]);
+    if (code == DLAB_OK) code = dlab_workload_run_value(run, dlab_json_get(body, "to"), &pair[1]);
+    return code != DLAB_OK ? code : dlab_history_list(&run->history, pair, 2, &call->argument, run->err);
 }
 
-static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json body, dlab_json answer)
+static int reply(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body, dlab_json answer)
 {
     (void)body;
     if (call->f != DLAB_F_READ) return DLAB_OK;
@@ -122,8 +124,8 @@ static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json body, dlab_jso
         return DLAB_OK;
     }
     const dlab_json value = dlab_json_get(answer, "value");
-    if (value.node == NULL) return dlab_exam_malformed(exam, call, "\"value\" is missing");
-    return dlab_exam_value(exam, value, &call->result);
+    if (value.node == NULL) return dlab_workload_run_malformed(run, call, "\"value\" is missing");
+    return dlab_workload_run_value(run, value, &call->result);
 }
 
 /* Keys that are lists all compare equal here; the checker tells them apart. */
@@ -143,13 +145,13 @@ static int by_key_and_call(const void *x, const void *y)
 }
 
 /* One operation in words. Its process is the index of its call. */
-static void tell(const dlab_exam *exam, const dlab_operation *op, char *text, size_t size)
+static void tell(const dlab_workload_run *run, const dlab_operation *op, char *text, size_t size)
 {
-    const dlab_exam_call *const call = &dlab_exam_calls(exam)[op->process];
+    const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[op->process];
     char value[40];
-    (void)dlab_value_format(&exam->history, op->f == DLAB_F_READ ? op->result : op->argument, value,
+    (void)dlab_value_format(&run->history, op->f == DLAB_F_READ ? op->result : op->argument, value,
                             sizeof value);
-    const char *const verb = dlab_history_text(&exam->history, op->f, &(size_t){ 0 });
+    const char *const verb = dlab_history_text(&run->history, op->f, &(size_t){ 0 });
     if (op->outcome == DLAB_HISTORY_OK)
         (void)snprintf(text, size, "%s %s at n%d (%.4f to %.4f s)", verb, value, call->node,
                        (double)call->call * 1e-9, (double)call->ret * 1e-9);
@@ -158,43 +160,45 @@ static void tell(const dlab_exam *exam, const dlab_operation *op, char *text, si
                        (double)call->call * 1e-9);
 }
 
-static void accuse(const dlab_exam *exam, const dlab_history *part, const dlab_check_result *found,
-                   dlab_exam_verdict *verdict)
+static void accuse(const dlab_workload_run *run, const dlab_history *part, const dlab_check_result *found,
+                   dlab_workload_run_verdict *verdict)
 {
     char key[40], stuck[100], others[SHOWN_MAX * 80] = "";
     (void)dlab_value_format(part, dlab_history_at(part, found->stuck)->key, key, sizeof key);
-    tell(exam, dlab_history_at(part, found->stuck), stuck, sizeof stuck);
+    tell(run, dlab_history_at(part, found->stuck), stuck, sizeof stuck);
     const size_t first = found->shrunk_count > SHOWN_MAX ? found->shrunk_count - SHOWN_MAX : 0;
     size_t used = 0;
     for (size_t k = first; k < found->shrunk_count && used < sizeof others; k++) {
         char one[100];
         if (found->shrunk[k] == found->stuck) continue;
-        tell(exam, dlab_history_at(part, found->shrunk[k]), one, sizeof one);
+        tell(run, dlab_history_at(part, found->shrunk[k]), one, sizeof one);
         used += (size_t)snprintf(others + used, sizeof others - used, "%s%s", used > 0 ? ", " : "", one);
     }
-    dlab_exam_violation(verdict, "linearizable", "Key %s is not linearizable: %s %s%s%s.", key, stuck,
-                        used > 0 ? "fits into no order with " : "found a value that nobody had written",
-                        first > 0 ? "earlier requests and " : "", others);
+    dlab_workload_run_violation(verdict, "linearizable", "Key %s is not linearizable: %s %s%s%s.", key, stuck,
+                                used > 0 ? "fits into no order with "
+                                         : "found a value that nobody had written",
+                                first > 0 ? "earlier requests and " : "", others);
 }
 
 typedef struct charge {
-    dlab_exam *exam;
+    dlab_workload_run *workload_run;
     int code;
 } charge;
 
 static bool poll(void *arg, uint64_t states)
 {
     charge *c = arg;
-    return (c->code = dlab_exam_step(c->exam, states)) != DLAB_OK;
+    return (c->code = dlab_workload_run_step(c->workload_run, states)) != DLAB_OK;
 }
 
 /* The operations of one key as a history that borrows the texts and lists of the whole. */
-static int judge_key(dlab_exam *exam, dlab_operation *ops, size_t count, dlab_exam_verdict *verdict)
+static int check_key(dlab_workload_run *run, dlab_operation *ops, size_t count,
+                     dlab_workload_run_verdict *verdict)
 {
-    dlab_history part = exam->history;
+    dlab_history part = run->history;
     part.operations = (dlab_buffer){ (char *)ops, count, count, sizeof *ops };
     part.ordered = false;
-    charge charged = { exam, dlab_exam_step(exam, count) };
+    charge charged = { run, dlab_workload_run_step(run, count) };
     const dlab_check_options options = { .specification = DLAB_SPECIFICATION_CAS_REGISTER,
                                          .states_max = STATES_MAX + 100 * (uint64_t)count,
                                          .explain = verdict->valid,
@@ -202,24 +206,24 @@ static int judge_key(dlab_exam *exam, dlab_operation *ops, size_t count, dlab_ex
                                          .poll = poll,
                                          .poll_arg = &charged };
     dlab_check_result found;
-    int code = charged.code != DLAB_OK ? charged.code : dlab_history_complete(&part, exam->err);
-    if (code == DLAB_OK) code = dlab_check_history(&part, &options, exam->memory, &found, exam->err);
+    int code = charged.code != DLAB_OK ? charged.code : dlab_history_complete(&part, run->err);
+    if (code == DLAB_OK) code = dlab_check_history(&part, &options, run->memory, &found, run->err);
     if (code != DLAB_OK) return code;
     if (found.verdict == DLAB_VERDICT_UNKNOWN)
-        dlab_exam_unknown(verdict, "The search for an order of one key's requests was too large; "
-                                   "lower ops_per_key or the number of clients.");
-    else if (found.verdict == DLAB_VERDICT_NO && verdict->valid) accuse(exam, &part, &found, verdict);
+        dlab_workload_run_unknown(verdict, "The search for an order of one key's requests was too large; "
+                                           "lower ops_per_key or the number of clients.");
+    else if (found.verdict == DLAB_VERDICT_NO && verdict->valid) accuse(run, &part, &found, verdict);
     else if (found.verdict == DLAB_VERDICT_NO) verdict->violations++;
     dlab_check_result_free(&found);
     return charged.code;
 }
 
-static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+static int evaluate(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
     dlab_buffer rows = { .row_size = sizeof(dlab_operation) };
     int code = DLAB_OK;
-    for (size_t k = 0; k < exam->calls.count && code == DLAB_OK; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+    for (size_t k = 0; k < run->calls.count && code == DLAB_OK; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
         /* Places serve as times: unlike times, no two are equal. */
         const dlab_operation op = { .process = (int64_t)k,
                                     .call = call->called,
@@ -230,7 +234,7 @@ static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
                                     .f = call->f,
                                     .outcome = call->outcome,
                                     .called = call->called };
-        if (!call->hidden) code = dlab_buffer_push(&rows, exam->memory, &op, 1, exam->err);
+        if (!call->hidden) code = dlab_buffer_push(&rows, run->memory, &op, 1, run->err);
     }
     dlab_operation *const ops = (dlab_operation *)(void *)rows.rows;
     if (rows.count > 0) qsort(ops, rows.count, sizeof *ops, by_key_and_call);
@@ -238,14 +242,14 @@ static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
     double keys = 0;
     for (size_t first = 0, end = 0; first < rows.count && code == DLAB_OK; first = end, keys++) {
         while (end < rows.count && by_key(&ops[first], &ops[end]) == 0) end++;
-        code = judge_key(exam, ops + first, end - first, verdict);
+        code = check_key(run, ops + first, end - first, verdict);
     }
-    dlab_buffer_free(&rows, exam->memory);
-    dlab_exam_need_success(exam, DLAB_F_WRITE, DLAB_EXAM_FEW, verdict);
-    dlab_exam_need_success(exam, DLAB_F_READ, DLAB_EXAM_FEW, verdict);
-    dlab_exam_need_success(exam, DLAB_F_CAS, CAS_TRIES, verdict);
-    dlab_exam_result(verdict, "keys_checked", keys);
-    dlab_exam_result(verdict, "failures", (double)(verdict->violations - before));
+    dlab_buffer_free(&rows, run->memory);
+    dlab_workload_run_need_success(run, DLAB_F_WRITE, DLAB_WORKLOAD_FEW, verdict);
+    dlab_workload_run_need_success(run, DLAB_F_READ, DLAB_WORKLOAD_FEW, verdict);
+    dlab_workload_run_need_success(run, DLAB_F_CAS, CAS_TRIES, verdict);
+    dlab_workload_run_result(verdict, "keys_checked", keys);
+    dlab_workload_run_result(verdict, "failures", (double)(verdict->violations - before));
     return code;
 }
 
@@ -262,5 +266,5 @@ const dlab_node_workload dlab_lin_kv_workload = {
     .example = example,
     .invoke = invoke,
     .reply = reply,
-    .judge = judge,
+    .check = evaluate,
 };

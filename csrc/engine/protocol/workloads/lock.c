@@ -51,23 +51,23 @@ typedef struct state {
         undetermined; /* keys that were refused and never granted; that gave no clear answer */
 } state;
 
-static int open_exam(dlab_exam *exam)
+static int open_workload_run(dlab_workload_run *run)
 {
-    state *const s = exam->state;
+    state *const s = run->state;
     *s = (state){ .keys = 2, .lease_ms = 200 };
-    int code = dlab_exam_option_int(exam, "keys", 1, KEYS_MAX, &s->keys);
-    if (code == DLAB_OK) code = dlab_exam_option_int(exam, "lease_ms", 1, 3600000, &s->lease_ms);
+    int code = dlab_workload_run_option_int(run, "keys", 1, KEYS_MAX, &s->keys);
+    if (code == DLAB_OK) code = dlab_workload_run_option_int(run, "lease_ms", 1, 3600000, &s->lease_ms);
     if (code != DLAB_OK) return code;
     s->clients =
-        dlab_memory_zeroed(exam->memory, (size_t)exam->setup.clients * sizeof(client_claims), exam->err);
-    return s->clients != NULL ? DLAB_OK : exam->err->code;
+        dlab_memory_zeroed(run->memory, (size_t)run->setup.clients * sizeof(client_claims), run->err);
+    return s->clients != NULL ? DLAB_OK : run->err->code;
 }
 
-static void close_exam(dlab_exam *exam)
+static void close_workload_run(dlab_workload_run *run)
 {
-    const state *const s = exam->state;
+    const state *const s = run->state;
     if (s->clients != NULL)
-        dlab_memory_free(exam->memory, s->clients, (size_t)exam->setup.clients * sizeof(client_claims));
+        dlab_memory_free(run->memory, s->clients, (size_t)run->setup.clients * sizeof(client_claims));
 }
 
 static int acquire(int64_t key, int64_t owner, int64_t lease_ms, dlab_json_out *out)
@@ -87,16 +87,16 @@ static int release(claim c, dlab_json_out *out)
                             c.owner);
 }
 
-static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
                    dlab_json_out *out)
 {
     (void)turn;
-    const state *const s = exam->state;
+    const state *const s = run->state;
     const client_claims *const c = &s->clients[client];
-    const int64_t owner = (int64_t)exam->calls.count * exam->setup.clients + client;
-    if (phase == DLAB_EXAM_FINAL && client == 0 && s->leased && s->final_key < s->keys)
+    const int64_t owner = (int64_t)run->calls.count * run->setup.clients + client;
+    if (phase == DLAB_WORKLOAD_FINAL && client == 0 && s->leased && s->final_key < s->keys)
         return s->releases == 0 ? acquire(s->final_key, owner, s->lease_ms, out) : release(c->current, out);
-    if (phase != DLAB_EXAM_MAIN) return DLAB_OK;
+    if (phase != DLAB_WORKLOAD_MAIN) return DLAB_OK;
     if (c->current.open && dlab_rng_unit(rng) < (c->current.refused ? 0.05 : 0.7))
         return release(c->current, out);
     if (c->earlier.open && dlab_rng_unit(rng) < 0.2) return release(c->earlier, out);
@@ -104,58 +104,58 @@ static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn,
 }
 
 /* Client 0 takes the lock and keeps it. The others take it, give it back and take it again. */
-static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
 {
     if (turn > (client == 0 ? 0 : 2)) return DLAB_OK;
     if (turn == 1) return release((claim){ .owner = client }, out);
-    return acquire(0, turn * exam->setup.clients + client, 0, out);
+    return acquire(0, turn * run->setup.clients + client, 0, out);
 }
 
-static bool was_released(const dlab_exam *exam, int64_t owner)
+static bool was_released(const dlab_workload_run *run, int64_t owner)
 {
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
         if (call->f == DLAB_F_RELEASE && call->argument.number == owner) return true;
     }
     return false;
 }
 
-static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)
 {
-    for (int64_t key = 0; key < dlab_exam_keys(exam, "keys"); key++) {
+    for (int64_t key = 0; key < dlab_workload_run_keys(run, "keys"); key++) {
         (void)acquire(key, fresh, 0, out);
-        dlab_exam_end(out, dlab_exam_key_overlaps(exam, "keys", key));
+        dlab_workload_run_end(out, dlab_workload_run_key_overlaps(run, "keys", key));
     }
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
         const claim asked = { .key = call->key.number, .owner = call->argument.number };
-        if (call->client != client || call->f != DLAB_F_ACQUIRE || was_released(exam, asked.owner)) continue;
+        if (call->client != client || call->f != DLAB_F_ACQUIRE || was_released(run, asked.owner)) continue;
         (void)release(asked, out);
-        dlab_exam_end(out, true);
+        dlab_workload_run_end(out, true);
     }
 }
 
-static void describe(const dlab_exam *exam, dlab_json_out *out)
+static void describe(const dlab_workload_run *run, dlab_json_out *out)
 {
     (void)dlab_json_printf(out,
                            "an acquire of lock %s, or the release of an earlier acquire of the same client, "
                            "granted or not; leases never end, so availability is not checked",
-                           dlab_exam_key_words(dlab_exam_keys(exam, "keys")));
-    dlab_exam_describe_keys(exam, "keys", out);
+                           dlab_workload_run_key_words(dlab_workload_run_keys(run, "keys")));
+    dlab_workload_run_describe_keys(run, "keys", out);
 }
 
-static const dlab_exam_alphabet alphabet = { (const char *const[]){ "acquire", "release", NULL },
-                                             (const char *const[]){ "keys", NULL }, offer, describe };
+static const dlab_workload_run_alphabet alphabet = { (const char *const[]){ "acquire", "release", NULL },
+                                                     (const char *const[]){ "keys", NULL }, offer, describe };
 
 /* In the history the argument is the owner, and the result of an acquire is the token. */
-static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+static int invoke(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body)
 {
-    state *const s = exam->state;
+    state *const s = run->state;
     client_claims *const c = &s->clients[call->client];
     claim asked = { .open = true };
     if (!dlab_json_int(dlab_json_get(body, "key"), &asked.key) ||
         !dlab_json_int(dlab_json_get(body, "owner"), &asked.owner))
-        return dlab_fail(exam->err, DLAB_EINVAL, "a request for a lock needs the integers key and owner");
+        return dlab_fail(run->err, DLAB_EINVAL, "a request for a lock needs the integers key and owner");
     call->key = dlab_int(asked.key);
     call->argument = dlab_int(asked.owner);
     if (call->f != DLAB_F_ACQUIRE) {
@@ -184,10 +184,10 @@ static void end_final_attempt(state *s, int32_t outcome)
     s->attempts = 0;
 }
 
-static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json asked, dlab_json body)
+static int reply(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json asked, dlab_json body)
 {
     (void)asked;
-    state *const s = exam->state;
+    state *const s = run->state;
     if (call->f != DLAB_F_ACQUIRE) {
         if (s->releases > 0) s->releases = call->outcome == DLAB_HISTORY_INFO ? s->releases - 1 : 0;
         return DLAB_OK;
@@ -195,10 +195,10 @@ static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json asked, dlab_js
     int64_t token;
     if (call->outcome == DLAB_HISTORY_OK) {
         if (dlab_json_int(dlab_json_get(body, "token"), &token)) call->result = dlab_int(token);
-        else dlab_exam_malformed(exam, call, "\"token\" must be an integer");
+        else dlab_workload_run_malformed(run, call, "\"token\" must be an integer");
     }
     s->clients[call->client].current.refused = call->outcome == DLAB_HISTORY_FAIL;
-    if (call->phase == DLAB_EXAM_FINAL) end_final_attempt(s, call->outcome);
+    if (call->phase == DLAB_WORKLOAD_FINAL) end_final_attempt(s, call->outcome);
     return DLAB_OK;
 }
 
@@ -224,13 +224,13 @@ static int by_token(const void *a, const void *b)
 }
 
 /* All acquires that succeeded, each with the time for which its owner held the lock. */
-static int collect(dlab_exam *exam, dlab_buffer *found)
+static int collect(dlab_workload_run *run, dlab_buffer *found)
 {
-    const state *const s = exam->state;
-    const dlab_exam_call *const calls = dlab_exam_calls(exam);
-    int code = dlab_exam_step(exam, exam->calls.count);
-    for (size_t k = 0; k < exam->calls.count && code == DLAB_OK; k++) {
-        const dlab_exam_call *const call = &calls[k];
+    const state *const s = run->state;
+    const dlab_workload_run_call *const calls = dlab_workload_run_calls(run);
+    int code = dlab_workload_run_step(run, run->calls.count);
+    for (size_t k = 0; k < run->calls.count && code == DLAB_OK; k++) {
+        const dlab_workload_run_call *const call = &calls[k];
         if (call->f != DLAB_F_ACQUIRE || call->outcome != DLAB_HISTORY_OK) continue;
         const grant g = { .key = call->key.number,
                           .owner = call->argument.number,
@@ -239,11 +239,11 @@ static int collect(dlab_exam *exam, dlab_buffer *found)
                           .called = call->called,
                           .from = { call->ret, call->returned },
                           .until = { s->leased ? call->call + s->lease_ms * 1000000 : DLAB_NEVER, 0 } };
-        code = dlab_buffer_push(found, exam->memory, &g, 1, exam->err);
+        code = dlab_buffer_push(found, run->memory, &g, 1, run->err);
     }
     if (code != DLAB_OK || found->count == 0) return code;
     qsort(found->rows, found->count, sizeof(grant), by_owner);
-    for (size_t k = 0; k < exam->calls.count; k++) {
+    for (size_t k = 0; k < run->calls.count; k++) {
         if (calls[k].f != DLAB_F_RELEASE) continue;
         const grant wanted = { .key = calls[k].key.number, .owner = calls[k].argument.number };
         grant *const g = bsearch(&wanted, found->rows, found->count, sizeof(grant), by_owner);
@@ -266,7 +266,7 @@ static const grant *highest_before_call(const grant *grants, size_t k)
 }
 
 /* The grants of one key, in the order of their replies. */
-static void judge_key(grant *grants, size_t count, dlab_exam_verdict *verdict, double *overlaps,
+static void check_key(grant *grants, size_t count, dlab_workload_run_verdict *verdict, double *overlaps,
                       double *inversions)
 {
     const grant *longest = NULL, *highest_held = NULL;
@@ -274,21 +274,21 @@ static void judge_key(grant *grants, size_t count, dlab_exam_verdict *verdict, d
         grant *const g = &grants[k];
         const bool held = before(g->from, g->until);
         if (held && longest != NULL && before(g->from, longest->until)) {
-            dlab_exam_violation(verdict, "mutual_exclusion",
-                                "c%d got lock %" PRId64 " (owner %" PRId64 ", token %" PRId64
-                                ") while c%d still held it (owner %" PRId64 ", token %" PRId64 ").",
-                                g->client, g->key, g->owner, g->token, longest->client, longest->owner,
-                                longest->token);
+            dlab_workload_run_violation(verdict, "mutual_exclusion",
+                                        "c%d got lock %" PRId64 " (owner %" PRId64 ", token %" PRId64
+                                        ") while c%d still held it (owner %" PRId64 ", token %" PRId64 ").",
+                                        g->client, g->key, g->owner, g->token, longest->client,
+                                        longest->owner, longest->token);
             ++*overlaps;
         }
         const grant *above = highest_before_call(grants, k);
         if (held && highest_held != NULL && (above == NULL || highest_held->token > above->token))
             above = highest_held;
         if (above != NULL && above->token > g->token) {
-            dlab_exam_violation(verdict, "fencing",
-                                "c%d got lock %" PRId64 " with token %" PRId64
-                                " after c%d had got it with the higher token %" PRId64 ".",
-                                g->client, g->key, g->token, above->client, above->token);
+            dlab_workload_run_violation(verdict, "fencing",
+                                        "c%d got lock %" PRId64 " with token %" PRId64
+                                        " after c%d had got it with the higher token %" PRId64 ".",
+                                        g->client, g->key, g->token, above->client, above->token);
             ++*inversions;
         }
         const bool is_highest = k == 0 || g->token > grants[grants[k - 1].highest].token;
@@ -298,50 +298,52 @@ static void judge_key(grant *grants, size_t count, dlab_exam_verdict *verdict, d
     }
 }
 
-static void judge_grants(grant *grants, size_t count, dlab_exam_verdict *verdict)
+static void check_grants(grant *grants, size_t count, dlab_workload_run_verdict *verdict)
 {
     double overlaps = 0, inversions = 0, duplicates = 0;
     if (count > 0) qsort(grants, count, sizeof(grant), by_reply);
     for (size_t first = 0, end = 0; first < count; first = end) {
         while (end < count && grants[end].key == grants[first].key) end++;
-        judge_key(grants + first, end - first, verdict, &overlaps, &inversions);
+        check_key(grants + first, end - first, verdict, &overlaps, &inversions);
     }
     if (count > 0) qsort(grants, count, sizeof(grant), by_token);
     for (size_t k = 1; k < count; k++) {
         const grant *const a = &grants[k - 1], *const b = &grants[k];
         if (a->key != b->key || a->token != b->token) continue;
-        dlab_exam_violation(verdict, "fencing",
-                            "Lock %" PRId64 " was granted twice with token %" PRId64 ": to c%d and to c%d.",
-                            a->key, a->token, a->client, b->client);
+        dlab_workload_run_violation(verdict, "fencing",
+                                    "Lock %" PRId64 " was granted twice with token %" PRId64
+                                    ": to c%d and to c%d.",
+                                    a->key, a->token, a->client, b->client);
         duplicates++;
     }
-    dlab_exam_result(verdict, "acquired_count", (double)count);
-    dlab_exam_result(verdict, "overlap_count", overlaps);
-    dlab_exam_result(verdict, "out_of_order_count", inversions);
-    dlab_exam_result(verdict, "duplicated_count", duplicates);
+    dlab_workload_run_result(verdict, "acquired_count", (double)count);
+    dlab_workload_run_result(verdict, "overlap_count", overlaps);
+    dlab_workload_run_result(verdict, "out_of_order_count", inversions);
+    dlab_workload_run_result(verdict, "duplicated_count", duplicates);
 }
 
 /* A server that restarts as the faults end may wait for a whole lease again, so two must have passed. */
-static void judge_availability(dlab_exam *exam, dlab_exam_verdict *verdict)
+static void check_availability(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    const state *const s = exam->state;
+    const state *const s = run->state;
     int64_t last = 0, final = DLAB_NEVER;
-    for (size_t k = 0; k < exam->calls.count && final == DLAB_NEVER; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
-        if (call->phase == DLAB_EXAM_FINAL) final = call->call;
+    for (size_t k = 0; k < run->calls.count && final == DLAB_NEVER; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
+        if (call->phase == DLAB_WORKLOAD_FINAL) final = call->call;
         else if (call->f == DLAB_F_ACQUIRE) last = call->call;
     }
     if (s->stuck > 0 && final - last >= 2 * s->lease_ms * 1000000)
-        dlab_exam_violation(verdict, "availability",
-                            "Lock %" PRId64 " was still refused %.3g s after the last request for a lease of "
-                            "%.3g s.",
-                            s->stuck_key, (double)(final - last) * 1e-9, (double)s->lease_ms * 1e-3);
+        dlab_workload_run_violation(verdict, "availability",
+                                    "Lock %" PRId64
+                                    " was still refused %.3g s after the last request for a lease of "
+                                    "%.3g s.",
+                                    s->stuck_key, (double)(final - last) * 1e-9, (double)s->lease_ms * 1e-3);
     else if (s->stuck > 0)
-        dlab_exam_unknown(verdict,
-                          "A lease may still have run at the end; heal_time must exceed two leases.");
+        dlab_workload_run_unknown(verdict,
+                                  "A lease may still have run at the end; heal_time must exceed two leases.");
     else if (s->undetermined > 0)
-        dlab_exam_unknown(verdict,
-                          "No final attempt to acquire a lock succeeded, and the first got no reply.");
+        dlab_workload_run_unknown(
+            verdict, "No final attempt to acquire a lock succeeded, and the first got no reply.");
 }
 
 /* The last grant of a key, in the order of calls. */
@@ -352,15 +354,15 @@ typedef struct lease {
 
 /* Leases alone keep the invariants, so a service that refuses or ignores releases would pass. A late release
  * may fail, and a free lock may be refused now and then: only what never works is reported. */
-static int need_releases(dlab_exam *exam, dlab_exam_verdict *verdict)
+static int need_releases(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    const state *const s = exam->state;
+    const state *const s = run->state;
     const size_t bytes = (size_t)s->keys * sizeof(lease);
-    lease *const leases = dlab_memory_zeroed(exam->memory, bytes, exam->err);
-    if (leases == NULL) return exam->err->code;
+    lease *const leases = dlab_memory_zeroed(run->memory, bytes, run->err);
+    if (leases == NULL) return run->err->code;
     size_t timely = 0, released = 0, refused = 0, reused = 0;
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
         if (call->key.number < 0 || call->key.number >= s->keys) continue;
         lease *const last = &leases[call->key.number];
         const bool ok = call->outcome == DLAB_HISTORY_OK;
@@ -377,26 +379,27 @@ static int need_releases(dlab_exam *exam, dlab_exam_verdict *verdict)
             last->freed = DLAB_NEVER;
         }
     }
-    dlab_memory_free(exam->memory, leases, bytes);
-    dlab_exam_need_some("release by a holder", timely, released, verdict);
-    if (refused >= DLAB_EXAM_FEW && reused == 0)
-        dlab_exam_unknown(verdict,
-                          "No released lock was granted again before its lease ended (%zu were refused), so "
-                          "release seems to have no effect.",
-                          refused);
+    dlab_memory_free(run->memory, leases, bytes);
+    dlab_workload_run_need_some("release by a holder", timely, released, verdict);
+    if (refused >= DLAB_WORKLOAD_FEW && reused == 0)
+        dlab_workload_run_unknown(
+            verdict,
+            "No released lock was granted again before its lease ended (%zu were refused), so "
+            "release seems to have no effect.",
+            refused);
     return DLAB_OK;
 }
 
-static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+static int check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
     dlab_buffer grants = { .row_size = sizeof(grant) };
-    const int code = collect(exam, &grants);
+    const int code = collect(run, &grants);
     if (code == DLAB_OK) {
-        judge_grants((grant *)(void *)grants.rows, grants.count, verdict);
-        judge_availability(exam, verdict);
+        check_grants((grant *)(void *)grants.rows, grants.count, verdict);
+        check_availability(run, verdict);
     }
-    dlab_buffer_free(&grants, exam->memory);
-    return code == DLAB_OK ? need_releases(exam, verdict) : code;
+    dlab_buffer_free(&grants, run->memory);
+    return code == DLAB_OK ? need_releases(run, verdict) : code;
 }
 
 const dlab_node_workload dlab_lock_workload = {
@@ -408,12 +411,12 @@ const dlab_node_workload dlab_lock_workload = {
                                       "duplicated_count", NULL },
     .state_size = sizeof(state),
     .final_reads = true,
-    .open = open_exam,
-    .close = close_exam,
+    .open = open_workload_run,
+    .close = close_workload_run,
     .request = request,
     .alphabet = &alphabet,
     .example = example,
     .invoke = invoke,
     .reply = reply,
-    .judge = judge,
+    .check = check,
 };

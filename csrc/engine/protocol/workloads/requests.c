@@ -30,14 +30,14 @@ typedef struct script {
     dlab_buffer entries, lines;
     dlab_json_out wanted, got;
     int64_t wrong;
-    char why[DLAB_EXAM_WHY];
+    char why[DLAB_WORKLOAD_WHY];
 } script;
 
 static entry *entries(const script *s) { return (entry *)(void *)s->entries.rows; }
 
 static line *line_of(const script *s, int32_t phase, int32_t client)
 {
-    return (line *)(void *)s->lines.rows + 2 * client + (phase == DLAB_EXAM_FINAL);
+    return (line *)(void *)s->lines.rows + 2 * client + (phase == DLAB_WORKLOAD_FINAL);
 }
 
 /* Turns mostly come in order, so the walk goes on where it stopped. */
@@ -53,24 +53,24 @@ static entry *entry_of(const script *s, int32_t phase, int32_t client, int64_t t
 }
 
 /* The number in an id such as "n2", if it is below count; else -1. */
-static int32_t number_of(dlab_json id, char letter, int32_t count)
+static int32_t number_of(dlab_json id, char message, int32_t count)
 {
     for (int32_t k = 0; k < count; k++) {
         char name[16];
-        snprintf(name, sizeof name, "%c%d", letter, k);
+        snprintf(name, sizeof name, "%c%d", message, k);
         if (dlab_json_says(id, name)) return k;
     }
     return -1;
 }
 
-static int bad_entry(dlab_exam *exam, const char *problem)
+static int bad_entry(dlab_workload_run *run, const char *problem)
 {
-    const script *const s = exam->state;
-    return dlab_fail(exam->err, DLAB_EINVAL, "the request at index %zu of the workload %s", s->entries.count,
+    const script *const s = run->state;
+    return dlab_fail(run->err, DLAB_EINVAL, "the request at index %zu of the workload %s", s->entries.count,
                      problem);
 }
 
-static int add_entry(dlab_exam *exam, dlab_json given)
+static int add_entry(dlab_workload_run *run, dlab_json given)
 {
     entry e = { .body = given };
     dlab_json dest = { 0 }, sender = { 0 }, final = { 0 };
@@ -85,39 +85,39 @@ static int add_entry(dlab_exam *exam, dlab_json given)
         const int known =
             1 + (dest.node != NULL) + (sender.node != NULL) + (final.node != NULL) + (e.expect.node != NULL);
         if (dlab_json_count(given) != (size_t)known)
-            return bad_entry(exam, "may have only the keys body, src, dest, expect and final");
+            return bad_entry(run, "may have only the keys body, src, dest, expect and final");
     }
     if (!dlab_json_is(dlab_json_get(e.body, "type"), DLAB_NODE_TEXT))
-        return bad_entry(exam, "needs a body with a type, such as {\"type\": \"read\"}");
+        return bad_entry(run, "needs a body with a type, such as {\"type\": \"read\"}");
     if (e.expect.node != NULL && !dlab_json_is(e.expect, DLAB_NODE_MAP))
-        return bad_entry(exam, "must give \"expect\" as fields of the reply, such as {\"value\": 1}");
+        return bad_entry(run, "must give \"expect\" as fields of the reply, such as {\"value\": 1}");
     if (final.node != NULL && !dlab_json_is(final, DLAB_NODE_BOOL))
-        return bad_entry(exam, "must give \"final\" as true or false");
-    const int32_t node = dest.node != NULL ? number_of(dest, 'n', exam->setup.nodes) : 0;
-    if (node < 0) return bad_entry(exam, "must go to a node of the cluster, such as \"n0\"");
-    const int32_t client = sender.node != NULL ? number_of(sender, 'c', exam->setup.clients) : node;
-    if (client < 0 || client >= exam->setup.clients)
-        return bad_entry(exam,
+        return bad_entry(run, "must give \"final\" as true or false");
+    const int32_t node = dest.node != NULL ? number_of(dest, 'n', run->setup.nodes) : 0;
+    if (node < 0) return bad_entry(run, "must go to a node of the cluster, such as \"n0\"");
+    const int32_t client = sender.node != NULL ? number_of(sender, 'c', run->setup.clients) : node;
+    if (client < 0 || client >= run->setup.clients)
+        return bad_entry(run,
                          "must come from a client that exists, such as \"c0\"; `clients` sets their number");
-    if (dest.node != NULL && client % exam->setup.nodes != node)
-        return bad_entry(exam, "has a src that does not talk to its dest: client k talks to node k % nodes");
+    if (dest.node != NULL && client % run->setup.nodes != node)
+        return bad_entry(run, "has a src that does not talk to its dest: client k talks to node k % nodes");
     e.line = 2 * (size_t)client + (final.node != NULL && final.node->number != 0);
-    return dlab_buffer_push(&((script *)exam->state)->entries, exam->memory, &e, 1, exam->err);
+    return dlab_buffer_push(&((script *)run->state)->entries, run->memory, &e, 1, run->err);
 }
 
-static int open_script(dlab_exam *exam)
+static int open_script(dlab_workload_run *run)
 {
-    script *const s = exam->state;
+    script *const s = run->state;
     s->entries.row_size = sizeof(entry);
     s->lines.row_size = sizeof(line);
-    s->wanted = s->got = dlab_json_writer(exam->memory, exam->err);
-    const dlab_json list = dlab_json_get(exam->options, "requests");
+    s->wanted = s->got = dlab_json_writer(run->memory, run->err);
+    const dlab_json list = dlab_json_get(run->options, "requests");
     if (!dlab_json_is(list, DLAB_NODE_LIST))
-        return dlab_fail(exam->err, DLAB_EINVAL,
+        return dlab_fail(run->err, DLAB_EINVAL,
                          "expected a list of requests, such as [{\"type\": \"read\"}]");
-    int code = dlab_buffer_push(&s->lines, exam->memory, NULL, 2 * (size_t)exam->setup.clients, exam->err);
+    int code = dlab_buffer_push(&s->lines, run->memory, NULL, 2 * (size_t)run->setup.clients, run->err);
     for (dlab_json e = dlab_json_first(list); e.node != NULL && code == DLAB_OK; e = dlab_json_next(e))
-        code = add_entry(exam, e);
+        code = add_entry(run, e);
     for (size_t k = s->entries.count; k > 0 && code == DLAB_OK; k--) {
         line *const l = (line *)(void *)s->lines.rows + entries(s)[k - 1].line;
         entries(s)[k - 1].next = l->first;
@@ -126,34 +126,34 @@ static int open_script(dlab_exam *exam)
     return code;
 }
 
-static void close_script(dlab_exam *exam)
+static void close_script(dlab_workload_run *run)
 {
-    script *const s = exam->state;
-    dlab_buffer_free(&s->entries, exam->memory);
-    dlab_buffer_free(&s->lines, exam->memory);
+    script *const s = run->state;
+    dlab_buffer_free(&s->entries, run->memory);
+    dlab_buffer_free(&s->lines, run->memory);
     dlab_json_release(&s->wanted);
     dlab_json_release(&s->got);
 }
 
-static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
                    dlab_json_out *out)
 {
     (void)rng;
-    const entry *const e = phase != DLAB_EXAM_SETUP ? entry_of(exam->state, phase, client, turn) : NULL;
+    const entry *const e = phase != DLAB_WORKLOAD_SETUP ? entry_of(run->state, phase, client, turn) : NULL;
     return e != NULL ? dlab_json_copy(out, e->body) : DLAB_OK;
 }
 
-static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
 {
-    return request(exam, DLAB_EXAM_MAIN, client, turn, NULL, out);
+    return request(run, DLAB_WORKLOAD_MAIN, client, turn, NULL, out);
 }
 
-static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+static int invoke(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body)
 {
-    return dlab_exam_value(exam, body, &call->argument);
+    return dlab_workload_run_value(run, body, &call->argument);
 }
 
-static int compare(script *s, const dlab_exam_call *call, const entry *e, dlab_json body)
+static int compare(script *s, const dlab_workload_run_call *call, const entry *e, dlab_json body)
 {
     for (dlab_json key = dlab_json_first(e->expect); key.node != NULL;
          key = dlab_json_next(dlab_json_next(key))) {
@@ -178,22 +178,22 @@ static int compare(script *s, const dlab_exam_call *call, const entry *e, dlab_j
     return DLAB_OK;
 }
 
-static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json asked, dlab_json body)
+static int reply(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json asked, dlab_json body)
 {
     (void)asked;
-    script *const s = exam->state;
+    script *const s = run->state;
     entry *const e = entry_of(s, call->phase, call->client, line_of(s, call->phase, call->client)->ended++);
     if (body.node == NULL || e == NULL) return DLAB_OK;
     e->answered = true;
     const int code = compare(s, call, e, body);
-    return code != DLAB_OK ? code : dlab_exam_value(exam, body, &call->result);
+    return code != DLAB_OK ? code : dlab_workload_run_value(run, body, &call->result);
 }
 
-static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+static int check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    const script *const s = exam->state;
+    const script *const s = run->state;
     if (s->wrong > 0) {
-        dlab_exam_violation(verdict, "expected_replies", "%s", s->why);
+        dlab_workload_run_violation(verdict, "expected_replies", "%s", s->why);
         verdict->violations += s->wrong - 1;
     }
     verdict->unknown = false; /* the list may be empty, or expect nothing but errors */
@@ -203,11 +203,11 @@ static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
         if (entries(s)[k].answered) continue;
         unanswered++;
         if (entries(s)[k].expect.node != NULL)
-            dlab_exam_unknown(verdict,
-                              "The request at index %zu got no reply to compare with what was expected.", k);
+            dlab_workload_run_unknown(
+                verdict, "The request at index %zu got no reply to compare with what was expected.", k);
     }
-    dlab_exam_result(verdict, "error_count", (double)s->wrong);
-    dlab_exam_result(verdict, "unanswered_count", unanswered);
+    dlab_workload_run_result(verdict, "error_count", (double)s->wrong);
+    dlab_workload_run_result(verdict, "unanswered_count", unanswered);
     return DLAB_OK;
 }
 
@@ -225,6 +225,6 @@ const dlab_node_workload dlab_requests_workload = {
     .example = example,
     .invoke = invoke,
     .reply = reply,
-    .judge = judge,
+    .check = check,
     .any_reply = true,
 };

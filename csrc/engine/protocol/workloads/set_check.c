@@ -31,22 +31,22 @@ const char *const dlab_set_results[] = { "attempt_count",
 
 typedef struct element {
     int64_t value;
-    const dlab_exam_call *add, *known;      /* known: the call whose return first proved that it exists */
-    const dlab_exam_call *present, *absent; /* the reads that began last, with and without it */
-    const dlab_exam_call *seen;             /* the read that is being looked at, if it contains it */
+    const dlab_workload_run_call *add, *known; /* known: the call whose return first proved that it exists */
+    const dlab_workload_run_call *present, *absent; /* the reads that began last, with and without it */
+    const dlab_workload_run_call *seen;             /* the read that is being looked at, if it contains it */
     bool duplicated;
 } element;
 
 typedef struct check {
-    dlab_exam *exam;
-    dlab_exam_verdict *verdict;
+    dlab_workload_run *workload_run;
+    dlab_workload_run_verdict *verdict;
     const char *noun;
     element *elements; /* by value */
     element **waiting; /* those without an absent read so far */
     double *latencies; /* of stable elements from the front, of lost ones from the back */
     size_t count, waiting_count;
-    double unexpected, duplicated;                           /* times read; elements */
-    const dlab_exam_call *unexpected_read, *duplicated_read; /* the earliest */
+    double unexpected, duplicated;                                   /* times read; elements */
+    const dlab_workload_run_call *unexpected_read, *duplicated_read; /* the earliest */
     dlab_value unexpected_value, duplicated_value;
 } check;
 
@@ -73,9 +73,9 @@ static element *find(const check *c, dlab_value value)
 
 /* Reads come here from the last to the first. An element stays in `waiting` only while the reads contain it
  * or ended before its add began, so a read costs about as much as it is long. */
-static void take_read(check *c, const dlab_exam_call *read)
+static void take_read(check *c, const dlab_workload_run_call *read)
 {
-    const dlab_value *const values = dlab_history_elements(&c->exam->history, read->result);
+    const dlab_value *const values = dlab_history_elements(&c->workload_run->history, read->result);
     for (uint32_t k = 0; k < read->result.count; k++) {
         element *const e = find(c, values[k]);
         if (e == NULL || e->add->called > read->returned || e->add->outcome == DLAB_HISTORY_FAIL) {
@@ -104,42 +104,43 @@ static void take_read(check *c, const dlab_exam_call *read)
 }
 
 /* Seconds from being known until just after this read began. */
-static double latency(const element *e, const dlab_exam_call *read)
+static double latency(const element *e, const dlab_workload_run_call *read)
 {
     const bool after = read != NULL && read->called > e->known->returned;
     return after ? (double)(read->call + 1 - e->known->ret) / 1e9 : 0;
 }
 
-static void add_quantiles(dlab_exam_verdict *verdict, const char *const *names, double *values, size_t count)
+static void add_quantiles(dlab_workload_run_verdict *verdict, const char *const *names, double *values,
+                          size_t count)
 {
     static const size_t percents[POINTS] = { 0, 50, 95, 99, 100 };
     qsort(values, count, sizeof(double), by_size);
     for (int k = 0; k < POINTS && count > 0; k++) {
         const size_t rank = (size_t)((uint64_t)count * percents[k] / 100);
-        dlab_exam_result(verdict, names[k], values[rank < count ? rank : count - 1]);
+        dlab_workload_run_result(verdict, names[k], values[rank < count ? rank : count - 1]);
     }
 }
 
 static void report_reads(const check *c)
 {
     char value[120];
-    const dlab_exam_call *read = c->unexpected_read;
+    const dlab_workload_run_call *read = c->unexpected_read;
     if (read != NULL) {
         const element *const e = find(c, c->unexpected_value);
-        dlab_value_format(&c->exam->history, c->unexpected_value, value, sizeof value);
-        dlab_exam_violation(c->verdict, "nothing_unexpected",
-                            "A read on n%d returned the %s %s at %.6g s, but %s.", read->node, c->noun, value,
-                            (double)read->ret / 1e9,
-                            e != NULL && e->add->called < read->returned
-                                ? "the request that sent it was refused with a definite error"
-                                : "no client had sent it");
+        dlab_value_format(&c->workload_run->history, c->unexpected_value, value, sizeof value);
+        dlab_workload_run_violation(c->verdict, "nothing_unexpected",
+                                    "A read on n%d returned the %s %s at %.6g s, but %s.", read->node,
+                                    c->noun, value, (double)read->ret / 1e9,
+                                    e != NULL && e->add->called < read->returned
+                                        ? "the request that sent it was refused with a definite error"
+                                        : "no client had sent it");
         c->verdict->violations += (int64_t)c->unexpected - 1;
     }
     read = c->duplicated_read;
     if (read != NULL) {
-        dlab_exam_violation(c->verdict, "no_duplicates",
-                            "A read on n%d returned the %s %" PRId64 " twice at %.6g s.", read->node, c->noun,
-                            c->duplicated_value.number, (double)read->ret / 1e9);
+        dlab_workload_run_violation(c->verdict, "no_duplicates",
+                                    "A read on n%d returned the %s %" PRId64 " twice at %.6g s.", read->node,
+                                    c->noun, c->duplicated_value.number, (double)read->ret / 1e9);
         c->verdict->violations += (int64_t)c->duplicated - 1;
     }
 }
@@ -149,14 +150,14 @@ static void conclude(check *c)
     size_t stable = 0, lost = 0, stale = 0;
     report_reads(c);
     for (const element *e = c->elements; e < c->elements + c->count; e++) {
-        if (e->known != NULL && e->absent != NULL && e->absent->phase == DLAB_EXAM_FINAL &&
+        if (e->known != NULL && e->absent != NULL && e->absent->phase == DLAB_WORKLOAD_FINAL &&
             e->absent->called > e->known->returned) {
             c->latencies[c->count - ++lost] = latency(e, e->present);
-            dlab_exam_violation(c->verdict, "nothing_lost",
-                                "The %s %" PRId64
-                                " was %s n%d at %.6g s, but the final read on n%d lacks it.",
-                                c->noun, e->value, e->known == e->add ? "acknowledged by" : "read from",
-                                e->known->node, (double)e->known->ret / 1e9, e->absent->node);
+            dlab_workload_run_violation(
+                c->verdict, "nothing_lost",
+                "The %s %" PRId64 " was %s n%d at %.6g s, but the final read on n%d lacks it.", c->noun,
+                e->value, e->known == e->add ? "acknowledged by" : "read from", e->known->node,
+                (double)e->known->ret / 1e9, e->absent->node);
         } else if (e->present != NULL && (e->absent == NULL || e->absent->called < e->present->called)) {
             c->latencies[stable] = latency(e, e->absent);
             stale += c->latencies[stable++] > 0;
@@ -166,25 +167,25 @@ static void conclude(check *c)
                                     (double)lost,     (double)(c->count - stable - lost),
                                     (double)stale,    c->duplicated,
                                     c->unexpected };
-    for (int k = 0; k < COUNTS; k++) dlab_exam_result(c->verdict, dlab_set_results[k], counts[k]);
+    for (int k = 0; k < COUNTS; k++) dlab_workload_run_result(c->verdict, dlab_set_results[k], counts[k]);
     add_quantiles(c->verdict, dlab_set_results + COUNTS, c->latencies, stable);
     add_quantiles(c->verdict, dlab_set_results + COUNTS + POINTS, c->latencies + c->count - lost, lost);
-    dlab_exam_need_final_reads(c->exam, c->verdict);
+    dlab_workload_run_need_final_reads(c->workload_run, c->verdict);
     if (stable == 0)
-        dlab_exam_unknown(c->verdict, "No %s was ever read, so there is nothing to check.", c->noun);
+        dlab_workload_run_unknown(c->verdict, "No %s was ever read, so there is nothing to check.", c->noun);
 }
 
-int dlab_set_judge(dlab_exam *exam, const char *noun, dlab_exam_verdict *verdict)
+int dlab_set_check(dlab_workload_run *run, const char *noun, dlab_workload_run_verdict *verdict)
 {
-    const dlab_exam_call *const calls = dlab_exam_calls(exam);
-    const size_t room = exam->calls.count + 1;
-    const size_t bytes = room * (sizeof(element) + sizeof(double) + sizeof(element *));
-    check c = { .exam = exam, .verdict = verdict, .noun = noun };
-    c.elements = dlab_memory_zeroed(exam->memory, bytes, exam->err);
-    if (c.elements == NULL) return exam->err->code;
-    c.latencies = (double *)(void *)(c.elements + room);
-    c.waiting = (element **)(void *)(c.latencies + room);
-    for (size_t k = 0; k < exam->calls.count; k++)
+    const dlab_workload_run_call *const calls = dlab_workload_run_calls(run);
+    const size_t capacity = run->calls.count + 1;
+    const size_t bytes = capacity * (sizeof(element) + sizeof(double) + sizeof(element *));
+    check c = { .workload_run = run, .verdict = verdict, .noun = noun };
+    c.elements = dlab_memory_zeroed(run->memory, bytes, run->err);
+    if (c.elements == NULL) return run->err->code;
+    c.latencies = (double *)(void *)(c.elements + capacity);
+    c.waiting = (element **)(void *)(c.latencies + capacity);
+    for (size_t k = 0; k < run->calls.count; k++)
         if (!calls[k].hidden && calls[k].f != DLAB_F_READ)
             c.elements[c.count++] =
                 (element){ .value = calls[k].argument.number,
@@ -194,12 +195,12 @@ int dlab_set_judge(dlab_exam *exam, const char *noun, dlab_exam_verdict *verdict
     for (; c.waiting_count < c.count; c.waiting_count++)
         c.waiting[c.waiting_count] = &c.elements[c.waiting_count];
     int code = DLAB_OK;
-    for (size_t k = exam->calls.count; k-- > 0 && code == DLAB_OK;) {
+    for (size_t k = run->calls.count; k-- > 0 && code == DLAB_OK;) {
         if (calls[k].f != DLAB_F_READ || calls[k].outcome != DLAB_HISTORY_OK) continue;
         take_read(&c, &calls[k]);
-        code = dlab_exam_step(exam, 1 + (calls[k].result.count + c.waiting_count) / 16);
+        code = dlab_workload_run_step(run, 1 + (calls[k].result.count + c.waiting_count) / 16);
     }
     if (code == DLAB_OK) conclude(&c);
-    dlab_memory_free(exam->memory, c.elements, bytes);
+    dlab_memory_free(run->memory, c.elements, bytes);
     return code;
 }

@@ -7,6 +7,6 @@ extern const char *const dlab_set_invariants[], *const dlab_set_results[];
 
 /* Every call that is not hidden is a read (DLAB_F_READ) whose result is a list, or adds its argument, an
  * integer that no other call adds. `noun` is what sentences call an element. */
-int dlab_set_judge(dlab_exam *exam, const char *noun, dlab_exam_verdict *verdict);
+int dlab_set_check(dlab_workload_run *run, const char *noun, dlab_workload_run_verdict *verdict);
 
 #endif

@@ -26,40 +26,40 @@ static bool adjacent(int32_t topology, int32_t nodes, int32_t a, int32_t b)
     return high == low + side || (high == low + 1 && high % side != 0);
 }
 
-static int open_broadcast(dlab_exam *exam)
+static int open_broadcast(dlab_workload_run *run)
 {
-    sets *const s = exam->state;
-    *s = (sets){ "broadcast", "message", "messages", 0, dlab_json_writer(exam->memory, exam->err) };
+    sets *const s = run->state;
+    *s = (sets){ "broadcast", "message", "messages", 0, dlab_json_writer(run->memory, run->err) };
     int32_t topology = GRID;
-    int code = dlab_exam_option_choice(exam, "topology", topologies, &topology);
+    int code = dlab_workload_run_option_choice(run, "topology", topologies, &topology);
     if (code != DLAB_OK) return code;
-    dlab_json_out text = dlab_json_writer(exam->memory, exam->err);
+    dlab_json_out text = dlab_json_writer(run->memory, run->err);
     dlab_json_printf(&text, "{\"type\":\"topology\",\"topology\":{");
-    for (int32_t a = 0; a < exam->setup.nodes; a++) {
+    for (int32_t a = 0; a < run->setup.nodes; a++) {
         dlab_json_printf(&text, "%s\"n%d\":[", a > 0 ? "," : "", a);
-        for (int32_t b = 0, listed = 0; b < exam->setup.nodes; b++)
-            if (adjacent(topology, exam->setup.nodes, a, b))
+        for (int32_t b = 0, listed = 0; b < run->setup.nodes; b++)
+            if (adjacent(topology, run->setup.nodes, a, b))
                 dlab_json_printf(&text, "%s\"n%d\"", listed++ > 0 ? "," : "", b);
         dlab_json_printf(&text, "]");
     }
     code = dlab_json_printf(&text, "}}");
-    dlab_reader reader = { .memory = exam->memory };
+    dlab_reader reader = { .memory = run->memory };
     dlab_json body;
     if (code == DLAB_OK)
-        code = dlab_json_parse(&reader, text.text.rows, text.text.count, exam->memory, &body, exam->err);
+        code = dlab_json_parse(&reader, text.text.rows, text.text.count, run->memory, &body, run->err);
     if (code == DLAB_OK) code = dlab_json_copy(&s->topology, body); /* "n10" comes before "n2" */
     dlab_reader_close(&reader);
     dlab_json_release(&text);
     return code;
 }
 
-static int open_set(dlab_exam *exam)
+static int open_set(dlab_workload_run *run)
 {
-    *(sets *)exam->state = (sets){ "add", "element", "value", 0, dlab_json_writer(exam->memory, exam->err) };
+    *(sets *)run->state = (sets){ "add", "element", "value", 0, dlab_json_writer(run->memory, run->err) };
     return DLAB_OK;
 }
 
-static void close_sets(dlab_exam *exam) { dlab_json_release(&((sets *)exam->state)->topology); }
+static void close_sets(dlab_workload_run *run) { dlab_json_release(&((sets *)run->state)->topology); }
 
 static int ask_add(const sets *s, int64_t value, dlab_json_out *out)
 {
@@ -68,86 +68,88 @@ static int ask_add(const sets *s, int64_t value, dlab_json_out *out)
 
 static int ask_read(dlab_json_out *out) { return dlab_json_printf(out, "{\"type\":\"read\"}"); }
 
-static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
                    dlab_json_out *out)
 {
-    sets *const s = exam->state;
-    if (phase == DLAB_EXAM_MAIN)
+    sets *const s = run->state;
+    if (phase == DLAB_WORKLOAD_MAIN)
         return dlab_rng_below(rng, 2) == 0 ? ask_add(s, s->next++, out) : ask_read(out);
-    if (!dlab_exam_until_ok(exam, phase, client, turn)) return DLAB_OK;
-    if (phase == DLAB_EXAM_FINAL) return ask_read(out);
-    return client < exam->setup.nodes ? dlab_json_raw(out, s->topology.text.rows, s->topology.text.count)
-                                      : DLAB_OK;
+    if (!dlab_workload_run_until_ok(run, phase, client, turn)) return DLAB_OK;
+    if (phase == DLAB_WORKLOAD_FINAL) return ask_read(out);
+    return client < run->setup.nodes ? dlab_json_raw(out, s->topology.text.rows, s->topology.text.count)
+                                     : DLAB_OK;
 }
 
 /* The first two clients add one element each; the second then reads. */
-static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
 {
-    if (client < 2 && turn == 0) return ask_add(exam->state, client, out);
-    return client == (exam->setup.clients > 1) && turn == 1 ? ask_read(out) : DLAB_OK;
+    if (client < 2 && turn == 0) return ask_add(run->state, client, out);
+    return client == (run->setup.clients > 1) && turn == 1 ? ask_read(out) : DLAB_OK;
 }
 
-static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)
 {
     (void)client;
-    (void)ask_add(exam->state, fresh, out);
-    dlab_exam_end(out, true);
+    (void)ask_add(run->state, fresh, out);
+    dlab_workload_run_end(out, true);
     (void)ask_read(out);
-    dlab_exam_end(out, true);
+    dlab_workload_run_end(out, true);
 }
 
-static void describe(const dlab_exam *exam, dlab_json_out *out)
+static void describe(const dlab_workload_run *run, dlab_json_out *out)
 {
-    const sets *const s = exam->state;
+    const sets *const s = run->state;
     (void)dlab_json_printf(out, "a read, or one %s of a new %s", s->add, s->element);
 }
 
-static const dlab_exam_alphabet broadcast_alphabet = { (const char *const[]){ "broadcast", "read", NULL },
-                                                       (const char *const[]){ "topology", NULL }, offer,
-                                                       describe };
-static const dlab_exam_alphabet set_alphabet = { (const char *const[]){ "add", "read", NULL }, NULL, offer,
-                                                 describe };
+static const dlab_workload_run_alphabet broadcast_alphabet = {
+    (const char *const[]){ "broadcast", "read", NULL }, (const char *const[]){ "topology", NULL }, offer,
+    describe
+};
+static const dlab_workload_run_alphabet set_alphabet = { (const char *const[]){ "add", "read", NULL }, NULL,
+                                                         offer, describe };
 
-static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+static int invoke(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body)
 {
     if (call->hidden || call->f == DLAB_F_READ) return DLAB_OK;
     call->f = DLAB_F_ADD; /* also for broadcast: its history is that of a set */
-    return dlab_exam_value(exam, dlab_json_get(body, ((const sets *)exam->state)->element), &call->argument);
+    return dlab_workload_run_value(run, dlab_json_get(body, ((const sets *)run->state)->element),
+                                   &call->argument);
 }
 
-static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json asked, dlab_json body)
+static int reply(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json asked, dlab_json body)
 {
     (void)asked;
     if (call->outcome != DLAB_HISTORY_OK || call->f != DLAB_F_READ) return DLAB_OK;
-    const char *const field = ((const sets *)exam->state)->elements;
+    const char *const field = ((const sets *)run->state)->elements;
     const dlab_json list = dlab_json_get(body, field);
     /* Programs in Go and Clojure write null for an empty list. */
     if (dlab_json_is(list, DLAB_NODE_NIL))
-        return dlab_history_list(&exam->history, NULL, 0, &call->result, exam->err);
+        return dlab_history_list(&run->history, NULL, 0, &call->result, run->err);
     if (!dlab_json_is(list, DLAB_NODE_LIST))
-        return dlab_exam_malformed(exam, call, "the reply needs a list in the field \"%s\"", field);
-    return dlab_exam_value(exam, list, &call->result);
+        return dlab_workload_run_malformed(run, call, "the reply needs a list in the field \"%s\"", field);
+    return dlab_workload_run_value(run, list, &call->result);
 }
 
-static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+static int check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    const sets *const s = exam->state;
-    const int code = dlab_set_judge(exam, s->element, verdict);
+    const sets *const s = run->state;
+    const int code = dlab_set_check(run, s->element, verdict);
     size_t tried = 0, succeeded = 0;
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
         if (call->hidden || call->f != DLAB_F_ADD) continue;
         tried++;
         succeeded += call->outcome == DLAB_HISTORY_OK;
     }
-    dlab_exam_need_some(s->add, tried, succeeded, verdict);
+    dlab_workload_run_need_some(s->add, tried, succeeded, verdict);
     return code;
 }
 
 #define SHARED                                                                                          \
     .invariants = dlab_set_invariants, .results = dlab_set_results, .state_size = sizeof(sets),         \
     .final_reads = true, .close = close_sets, .request = request, .example = example, .invoke = invoke, \
-    .reply = reply, .judge = judge
+    .reply = reply, .check = check
 
 const dlab_node_workload dlab_broadcast_workload = {
     .name = "broadcast",

@@ -41,7 +41,7 @@ static const char *const labels[] = {
 };
 
 /* Maelstrom writes the names with hyphens. */
-static int add_level(dlab_exam *exam, dlab_json given)
+static int add_level(dlab_workload_run *run, dlab_json given)
 {
     size_t length = 0;
     const char *const text = dlab_json_text(given, &length);
@@ -50,34 +50,35 @@ static int add_level(dlab_exam *exam, dlab_json given)
         name[k] = text[k] == '-' ? '_' : text[k];
     for (int level = 0; level < DLAB_ISOLATION_COUNT; level++) {
         if (strcmp(name, levels[level]) != 0) continue;
-        ((state *)exam->state)->levels |= 1u << level;
+        ((state *)run->state)->levels |= 1u << level;
         return DLAB_OK;
     }
     const char *const near = dlab_nearest_name(name, levels, DLAB_ISOLATION_COUNT);
-    return dlab_fail(exam->err, DLAB_ENAME,
+    return dlab_fail(run->err, DLAB_ENAME,
                      "consistency_models must be an isolation level such as '%s', or a list of levels",
                      near != NULL ? near : "read_committed");
 }
 
-static int open_registers(dlab_exam *exam)
+static int open_registers(dlab_workload_run *run)
 {
-    state *const s = exam->state;
+    state *const s = run->state;
     s->length = LENGTH;
-    int code = dlab_key_pool_open(&s->keys, exam, KEY_COUNT, "max_writes_per_key", WRITES_PER_KEY);
-    if (code == DLAB_OK) code = dlab_exam_option_int(exam, "max_txn_length", 1, LENGTH_MAX, &s->length);
-    const dlab_json given = dlab_json_get(exam->options, "consistency_models");
+    int code = dlab_key_pool_open(&s->keys, run, KEY_COUNT, "max_writes_per_key", WRITES_PER_KEY);
+    if (code == DLAB_OK)
+        code = dlab_workload_run_option_int(run, "max_txn_length", 1, LENGTH_MAX, &s->length);
+    const dlab_json given = dlab_json_get(run->options, "consistency_models");
     if (given.node == NULL) s->levels = 1u << DLAB_ISOLATION_STRICT_SERIALIZABLE;
     if (given.node == NULL || code != DLAB_OK) return code;
-    if (!dlab_json_is(given, DLAB_NODE_LIST) || dlab_json_count(given) == 0) return add_level(exam, given);
+    if (!dlab_json_is(given, DLAB_NODE_LIST) || dlab_json_count(given) == 0) return add_level(run, given);
     for (dlab_json e = dlab_json_first(given); e.node != NULL && code == DLAB_OK; e = dlab_json_next(e))
-        code = add_level(exam, e);
+        code = add_level(run, e);
     return code;
 }
 
-static int open_lists(dlab_exam *exam)
+static int open_lists(dlab_workload_run *run)
 {
-    ((state *)exam->state)->lists = true;
-    return open_registers(exam);
+    ((state *)run->state)->lists = true;
+    return open_registers(run);
 }
 
 static void put_write(const state *s, dlab_json_out *out, int64_t key, int64_t value)
@@ -85,12 +86,12 @@ static void put_write(const state *s, dlab_json_out *out, int64_t key, int64_t v
     (void)dlab_json_printf(out, "[\"%s\",%" PRId64 ",%" PRId64 "]", s->lists ? "append" : "w", key, value);
 }
 
-static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
                    dlab_json_out *out)
 {
-    state *const s = exam->state;
+    state *const s = run->state;
     (void)client, (void)turn;
-    if (phase != DLAB_EXAM_MAIN) return DLAB_OK;
+    if (phase != DLAB_WORKLOAD_MAIN) return DLAB_OK;
     (void)dlab_json_printf(out, "{\"txn\":[");
     for (uint64_t left = 1 + dlab_rng_below(rng, (uint64_t)s->length); left > 0; left--) {
         const bool writes = dlab_rng_below(rng, 2) == 1;
@@ -103,11 +104,11 @@ static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn,
 }
 
 /* Everybody reads two keys and writes one, which invites write skew and lost updates; one looks again. */
-static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
 {
     if (turn > (client == 0 ? 1 : 0)) return DLAB_OK;
     (void)dlab_json_printf(out, "{\"txn\":[[\"r\",0,null],[\"r\",1,null]%s", turn == 0 ? "," : "");
-    if (turn == 0) put_write(exam->state, out, client % 2, client + 1);
+    if (turn == 0) put_write(run->state, out, client % 2, client + 1);
     return dlab_json_printf(out, "],\"type\":\"txn\"}");
 }
 
@@ -115,56 +116,56 @@ static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out 
  * show each anomaly of two transactions: "rRw" with "rRW" write skew, with itself a lost update, "wW" with
  * "rR" a fractured read, "wrw" an intermediate or a wrong internal read. Where those of three steps do not
  * fit, their parts take their place. */
-static const char *const *shapes_of(const dlab_exam *exam)
+static const char *const *shapes_of(const dlab_workload_run *run)
 {
     static const char *const one_step[] = { "w", "r", NULL };
     static const char *const two_steps[] = { "w", "r", "rw", "wr", "ww", "wW", "rR", "Rw", "rW", NULL };
     static const char *const one_key[] = { "w", "r", "rw", "wrw", NULL };
     static const char *const all[] = { "w", "r", "wrw", "wW", "rR", "rRw", "rRW", NULL };
-    const int64_t length = ((const state *)exam->state)->length;
+    const int64_t length = ((const state *)run->state)->length;
     if (length < 3) return length == 1 ? one_step : two_steps;
-    return dlab_exam_keys(exam, "key_count") == 1 ? one_key : all;
+    return dlab_workload_run_keys(run, "key_count") == 1 ? one_key : all;
 }
 
 static bool has_two_keys(const char *shape) { return strpbrk(shape, "RW") != NULL; }
 static bool is_write(char step) { return step == 'w' || step == 'W'; }
 
 /* By default, only the transactions with two keys overlap. */
-static bool all_overlap(const dlab_exam *exam)
+static bool all_overlap(const dlab_workload_run *run)
 {
-    return dlab_exam_key_overlaps(exam, "key_count", 1) || ((const state *)exam->state)->length < 3;
+    return dlab_workload_run_key_overlaps(run, "key_count", 1) || ((const state *)run->state)->length < 3;
 }
 
 /* A transaction writes at most twice. */
-static void offer_one(const dlab_exam *exam, const char *shape, int64_t low, int64_t high, int64_t fresh,
-                      dlab_json_out *out)
+static void offer_one(const dlab_workload_run *run, const char *shape, int64_t low, int64_t high,
+                      int64_t fresh, dlab_json_out *out)
 {
     int64_t value = 2 * fresh + 1;
     for (const char *step = shape; *step != '\0'; step++) {
         const int64_t key = *step == 'R' || *step == 'W' ? high : low;
         (void)dlab_json_printf(out, "%s", step == shape ? "{\"txn\":[" : ",");
-        if (is_write(*step)) put_write(exam->state, out, key, value++);
+        if (is_write(*step)) put_write(run->state, out, key, value++);
         else (void)dlab_json_printf(out, "[\"r\",%" PRId64 ",null]", key);
     }
     (void)dlab_json_printf(out, "],\"type\":\"txn\"}");
-    dlab_exam_end(out, all_overlap(exam) || has_two_keys(shape));
+    dlab_workload_run_end(out, all_overlap(run) || has_two_keys(shape));
 }
 
-static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)
 {
     (void)client;
-    const int64_t keys = dlab_exam_keys(exam, "key_count");
-    for (const char *const *shape = shapes_of(exam); *shape != NULL; shape++)
+    const int64_t keys = dlab_workload_run_keys(run, "key_count");
+    for (const char *const *shape = shapes_of(run); *shape != NULL; shape++)
         for (int64_t low = 0; low < keys; low++)
             for (int64_t high = low; high < keys; high++)
-                if (has_two_keys(*shape) == (low < high)) offer_one(exam, *shape, low, high, fresh, out);
+                if (has_two_keys(*shape) == (low < high)) offer_one(run, *shape, low, high, fresh, out);
 }
 
-static void describe(const dlab_exam *exam, dlab_json_out *out)
+static void describe(const dlab_workload_run *run, dlab_json_out *out)
 {
-    const int64_t keys = dlab_exam_keys(exam, "key_count");
+    const int64_t keys = dlab_workload_run_keys(run, "key_count");
     (void)dlab_json_printf(out, "one of the transactions");
-    for (const char *const *shape = shapes_of(exam); *shape != NULL; shape++) {
+    for (const char *const *shape = shapes_of(run); *shape != NULL; shape++) {
         if (keys == 1 && has_two_keys(*shape)) continue;
         for (const char *step = *shape; *step != '\0'; step++)
             (void)dlab_json_printf(out, " %c(%c)", is_write(*step) ? 'w' : 'r',
@@ -172,63 +173,63 @@ static void describe(const dlab_exam *exam, dlab_json_out *out)
         (void)dlab_json_printf(out, ",");
     }
     (void)dlab_json_printf(out, " where %s %s and w %s a new value",
-                           keys == 1 ? "x is key" : "x < y are keys", dlab_exam_key_words(keys),
-                           ((const state *)exam->state)->lists ? "appends" : "writes");
-    if (!all_overlap(exam))
+                           keys == 1 ? "x is key" : "x < y are keys", dlab_workload_run_key_words(keys),
+                           ((const state *)run->state)->lists ? "appends" : "writes");
+    if (!all_overlap(run))
         (void)dlab_json_printf(out, ". Transactions of one key are used only in schedules without concurrent "
                                     "requests, unless you set key_count");
 }
 
-static const dlab_exam_alphabet alphabet = {
+static const dlab_workload_run_alphabet alphabet = {
     (const char *const[]){ "txn", NULL },
     (const char *const[]){ "consistency_models", "key_count", "max_txn_length", NULL }, offer, describe
 };
 
-static int invoke(dlab_exam *exam, dlab_exam_call *call, dlab_json body)
+static int invoke(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body)
 {
     const dlab_json steps = dlab_json_get(body, "txn");
     if (call->f == DLAB_F_TXN && dlab_json_is(steps, DLAB_NODE_LIST))
-        return dlab_exam_value(exam, steps, &call->argument);
-    return dlab_fail(exam->err, DLAB_EINVAL, "a request of %s must have the type txn and a list \"txn\"",
-                     exam->workload->name);
+        return dlab_workload_run_value(run, steps, &call->argument);
+    return dlab_fail(run->err, DLAB_EINVAL, "a request of %s must have the type txn and a list \"txn\"",
+                     run->workload->name);
 }
 
-static bool can_be_read(const dlab_exam *exam, dlab_value value)
+static bool can_be_read(const dlab_workload_run *run, dlab_value value)
 {
     if (value.kind == DLAB_VALUE_NIL) return true;
-    if (!((const state *)exam->state)->lists) return value.kind == DLAB_VALUE_INT;
+    if (!((const state *)run->state)->lists) return value.kind == DLAB_VALUE_INT;
     if (value.kind != DLAB_VALUE_LIST) return false;
     for (uint32_t k = 0; k < value.count; k++)
-        if (dlab_history_elements(&exam->history, value)[k].kind != DLAB_VALUE_INT) return false;
+        if (dlab_history_elements(&run->history, value)[k].kind != DLAB_VALUE_INT) return false;
     return true;
 }
 
-static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json body, dlab_json answer)
+static int reply(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json body, dlab_json answer)
 {
-    const dlab_history *const h = &exam->history;
+    const dlab_history *const h = &run->history;
     (void)body;
     if (call->outcome != DLAB_HISTORY_OK) return DLAB_OK;
     dlab_value done;
-    const int code = dlab_exam_value(exam, dlab_json_get(answer, "txn"), &done);
+    const int code = dlab_workload_run_value(run, dlab_json_get(answer, "txn"), &done);
     if (code != DLAB_OK) return code;
     if (done.kind != DLAB_VALUE_LIST || done.count != call->argument.count)
-        return dlab_exam_malformed(exam, call, "\"txn\" must list the steps of the request");
+        return dlab_workload_run_malformed(run, call, "\"txn\" must list the steps of the request");
     for (uint32_t k = 0; k < done.count; k++) {
         const dlab_value asked = dlab_history_elements(h, call->argument)[k];
         const dlab_value step = dlab_history_elements(h, done)[k];
         if (step.kind != DLAB_VALUE_LIST || step.count != 3 || asked.count != 3)
-            return dlab_exam_malformed(exam, call, "each step must be a list [function, key, value]");
+            return dlab_workload_run_malformed(run, call, "each step must be a list [function, key, value]");
         const dlab_value *const before = dlab_history_elements(h, asked);
         const dlab_value *const after = dlab_history_elements(h, step);
         const bool reads = dlab_value_equal(h, before[0], dlab_text(DLAB_F_R));
         for (int part = 0; part < (reads ? 2 : 3); part++)
             if (!dlab_value_equal(h, before[part], after[part]))
-                return dlab_exam_malformed(exam, call,
-                                           "only the values of reads may differ from the request");
-        if (reads && !can_be_read(exam, after[2]))
-            return dlab_exam_malformed(exam, call, "a read must return null or %s",
-                                       ((const state *)exam->state)->lists ? "a list of integers"
-                                                                           : "an integer");
+                return dlab_workload_run_malformed(run, call,
+                                                   "only the values of reads may differ from the request");
+        if (reads && !can_be_read(run, after[2]))
+            return dlab_workload_run_malformed(run, call, "a read must return null or %s",
+                                               ((const state *)run->state)->lists ? "a list of integers"
+                                                                                  : "an integer");
     }
     call->result = done;
     return DLAB_OK;
@@ -236,28 +237,28 @@ static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json body, dlab_jso
 
 static bool poll(void *arg, uint64_t steps)
 {
-    dlab_exam *const exam = arg;
-    return (((state *)exam->state)->stopped = dlab_exam_step(exam, steps)) != DLAB_OK;
+    dlab_workload_run *const run = arg;
+    return (((state *)run->state)->stopped = dlab_workload_run_step(run, steps)) != DLAB_OK;
 }
 
-static void accuse(const dlab_exam *exam, int level, const dlab_isolation_witness *witness,
-                   dlab_exam_verdict *verdict)
+static void accuse(const dlab_workload_run *run, int level, const dlab_isolation_witness *witness,
+                   dlab_workload_run_verdict *verdict)
 {
-    char story[DLAB_EXAM_WHY - 160];
-    if (dlab_isolation_explain(&exam->history, witness, story, sizeof story) >= (int)sizeof story)
+    char story[DLAB_WORKLOAD_WHY - 160];
+    if (dlab_isolation_explain(&run->history, witness, story, sizeof story) >= (int)sizeof story)
         memcpy(story + sizeof story - 4, "...", 4);
-    dlab_exam_violation(verdict, levels[level], "The history breaks %s with %s (Tk is its operation k). %s",
-                        levels[level], witness->anomaly >= 0 ? labels[witness->anomaly] : "an anomaly",
-                        story);
+    dlab_workload_run_violation(verdict, levels[level],
+                                "The history breaks %s with %s (Tk is its operation k). %s", levels[level],
+                                witness->anomaly >= 0 ? labels[witness->anomaly] : "an anomaly", story);
 }
 
 /* Nodes that commit only reads, or only writes, keep every level without storing anything. */
-static void need_both_steps(const dlab_exam *exam, dlab_exam_verdict *verdict)
+static void need_both_steps(const dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    const dlab_history *const h = &exam->history;
+    const dlab_history *const h = &run->history;
     size_t asked[2] = { 0 }, done[2] = { 0 }; /* writes, reads */
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
         for (uint32_t m = 0; m < call->argument.count; m++) {
             const dlab_value step = dlab_history_elements(h, call->argument)[m];
             if (step.kind != DLAB_VALUE_LIST || step.count == 0) continue;
@@ -267,32 +268,34 @@ static void need_both_steps(const dlab_exam *exam, dlab_exam_verdict *verdict)
         }
     }
     for (int reads = 0; reads < 2; reads++)
-        if (asked[reads] >= DLAB_EXAM_FEW && done[reads] == 0)
-            dlab_exam_unknown(verdict, "No transaction that %s succeeded, so there is nothing to check.",
-                              reads ? "reads" : "writes");
+        if (asked[reads] >= DLAB_WORKLOAD_FEW && done[reads] == 0)
+            dlab_workload_run_unknown(verdict,
+                                      "No transaction that %s succeeded, so there is nothing to check.",
+                                      reads ? "reads" : "writes");
 }
 
-static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+static int check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    const state *const s = exam->state;
-    const dlab_isolation_options options = { .levels = s->levels, .poll = poll, .poll_arg = exam };
+    const state *const s = run->state;
+    const dlab_isolation_options options = { .levels = s->levels, .poll = poll, .poll_arg = run };
     dlab_isolation_result found;
-    const int code = dlab_check_transactions(&exam->history, &options, exam->memory, &found, exam->err);
+    const int code = dlab_check_transactions(&run->history, &options, run->memory, &found, run->err);
     if (code != DLAB_OK) return s->stopped != DLAB_OK ? s->stopped : code;
     for (int k = 0; k < DLAB_ANOMALY_COUNT; k++)
-        dlab_exam_result(verdict, anomalies[k],
-                         (found.undecided >> k & 1) != 0 ? (double)NAN : (double)found.anomaly[k].count);
+        dlab_workload_run_result(verdict, anomalies[k],
+                                 (found.undecided >> k & 1) != 0 ? (double)NAN
+                                                                 : (double)found.anomaly[k].count);
     for (int level = 0; level < DLAB_ISOLATION_COUNT; level++) {
         if ((s->levels >> level & 1) == 0) continue;
         if (found.level[level].verdict == DLAB_VERDICT_NO)
-            accuse(exam, level, &found.level[level].witness, verdict);
+            accuse(run, level, &found.level[level].witness, verdict);
         if (found.level[level].verdict == DLAB_VERDICT_UNKNOWN)
-            dlab_exam_unknown(verdict,
-                              "The search for an order that keeps %s was too large; use a shorter run.",
-                              levels[level]);
+            dlab_workload_run_unknown(
+                verdict, "The search for an order that keeps %s was too large; use a shorter run.",
+                levels[level]);
     }
     dlab_isolation_result_free(&found);
-    need_both_steps(exam, verdict);
+    need_both_steps(run, verdict);
     return DLAB_OK;
 }
 
@@ -312,7 +315,7 @@ const dlab_node_workload dlab_txn_list_append_workload = {
     .example = example,
     .invoke = invoke,
     .reply = reply,
-    .judge = judge,
+    .check = check,
 };
 
 const dlab_node_workload dlab_txn_rw_register_workload = {
@@ -328,5 +331,5 @@ const dlab_node_workload dlab_txn_rw_register_workload = {
     .example = example,
     .invoke = invoke,
     .reply = reply,
-    .judge = judge,
+    .check = check,
 };

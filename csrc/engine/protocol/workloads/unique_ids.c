@@ -13,73 +13,73 @@ typedef struct owner {
     size_t call, count;
 } owner;
 
-static int open_ids(dlab_exam *exam)
+static int open_ids(dlab_workload_run *run)
 {
-    ((ids *)exam->state)->owners.row_size = sizeof(owner);
+    ((ids *)run->state)->owners.row_size = sizeof(owner);
     return DLAB_OK;
 }
 
-static void close_ids(dlab_exam *exam) { dlab_buffer_free(&((ids *)exam->state)->owners, exam->memory); }
+static void close_ids(dlab_workload_run *run) { dlab_buffer_free(&((ids *)run->state)->owners, run->memory); }
 
-static int request(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+static int request(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
                    dlab_json_out *out)
 {
-    (void)exam, (void)client, (void)turn, (void)rng;
-    return phase == DLAB_EXAM_MAIN ? dlab_json_printf(out, "{\"type\":\"generate\"}") : DLAB_OK;
+    (void)run, (void)client, (void)turn, (void)rng;
+    return phase == DLAB_WORKLOAD_MAIN ? dlab_json_printf(out, "{\"type\":\"generate\"}") : DLAB_OK;
 }
 
-static int example(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out)
+static int example(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out)
 {
-    return turn < 2 ? request(exam, DLAB_EXAM_MAIN, client, turn, NULL, out) : DLAB_OK;
+    return turn < 2 ? request(run, DLAB_WORKLOAD_MAIN, client, turn, NULL, out) : DLAB_OK;
 }
 
-static void offer(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out)
+static void offer(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out)
 {
-    (void)request(exam, DLAB_EXAM_MAIN, client, fresh, NULL, out);
-    dlab_exam_end(out, true);
+    (void)request(run, DLAB_WORKLOAD_MAIN, client, fresh, NULL, out);
+    dlab_workload_run_end(out, true);
 }
 
-static void describe(const dlab_exam *exam, dlab_json_out *out)
+static void describe(const dlab_workload_run *run, dlab_json_out *out)
 {
-    (void)exam;
+    (void)run;
     (void)dlab_json_printf(out, "a generate");
 }
 
-static const dlab_exam_alphabet alphabet = { (const char *const[]){ "generate", NULL }, NULL, offer,
-                                             describe };
+static const dlab_workload_run_alphabet alphabet = { (const char *const[]){ "generate", NULL }, NULL, offer,
+                                                     describe };
 
-static int reply(dlab_exam *exam, dlab_exam_call *call, dlab_json asked, dlab_json body)
+static int reply(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json asked, dlab_json body)
 {
     (void)asked;
     if (call->outcome != DLAB_HISTORY_OK) return DLAB_OK;
     const dlab_json id = dlab_json_get(body, "id");
-    if (id.node == NULL) return dlab_exam_malformed(exam, call, "the field \"id\" is missing");
-    ids *const s = exam->state;
-    dlab_json_out text = dlab_json_writer(exam->memory, exam->err);
+    if (id.node == NULL) return dlab_workload_run_malformed(run, call, "the field \"id\" is missing");
+    ids *const s = run->state;
+    dlab_json_out text = dlab_json_writer(run->memory, run->err);
     uint32_t key = 0;
     int code = dlab_json_copy(&text, id);
     if (code == DLAB_OK)
-        code = dlab_history_intern(&exam->history, text.text.rows, text.text.count, &key, exam->err);
+        code = dlab_history_intern(&run->history, text.text.rows, text.text.count, &key, run->err);
     dlab_json_release(&text);
     if (code == DLAB_OK && key >= s->owners.count)
-        code = dlab_buffer_push(&s->owners, exam->memory, NULL, key + 1 - s->owners.count, exam->err);
+        code = dlab_buffer_push(&s->owners, run->memory, NULL, key + 1 - s->owners.count, run->err);
     if (code != DLAB_OK) return code;
     owner *const o = (owner *)(void *)s->owners.rows + key;
-    const size_t index = (size_t)(call - dlab_exam_calls(exam));
+    const size_t index = (size_t)(call - dlab_workload_run_calls(run));
     if (o->count++ == 0) o->call = index;
     if (o->count == 2 && s->duplicated++ == 0) {
         s->first = o->call;
         s->second = index;
     }
-    return dlab_exam_value(exam, id, &call->result);
+    return dlab_workload_run_value(run, id, &call->result);
 }
 
-static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+static int check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    const ids *const s = exam->state;
-    const dlab_exam_call *const calls = dlab_exam_calls(exam);
+    const ids *const s = run->state;
+    const dlab_workload_run_call *const calls = dlab_workload_run_calls(run);
     double acknowledged = 0, least = NAN, most = NAN;
-    for (size_t k = 0; k < exam->calls.count; k++) {
+    for (size_t k = 0; k < run->calls.count; k++) {
         if (calls[k].outcome != DLAB_HISTORY_OK) continue;
         acknowledged++;
         if (calls[k].result.kind != DLAB_VALUE_INT) continue;
@@ -88,19 +88,19 @@ static int judge(dlab_exam *exam, dlab_exam_verdict *verdict)
         if (!(id <= most)) most = id;
     }
     if (s->duplicated > 0) {
-        const dlab_exam_call *const a = &calls[s->first], *const b = &calls[s->second];
+        const dlab_workload_run_call *const a = &calls[s->first], *const b = &calls[s->second];
         char id[120];
-        dlab_value_format(&exam->history, a->result, id, sizeof id);
-        dlab_exam_violation(verdict, "unique_ids",
-                            "The id %s was given out twice: by n%d at %.6g s and by n%d at %.6g s.", id,
-                            a->node, (double)a->ret * 1e-9, b->node, (double)b->ret * 1e-9);
+        dlab_value_format(&run->history, a->result, id, sizeof id);
+        dlab_workload_run_violation(verdict, "unique_ids",
+                                    "The id %s was given out twice: by n%d at %.6g s and by n%d at %.6g s.",
+                                    id, a->node, (double)a->ret * 1e-9, b->node, (double)b->ret * 1e-9);
         verdict->violations += (int64_t)s->duplicated - 1;
     }
-    dlab_exam_result(verdict, "attempted_count", (double)exam->calls.count);
-    dlab_exam_result(verdict, "acknowledged_count", acknowledged);
-    dlab_exam_result(verdict, "duplicated_count", s->duplicated);
-    dlab_exam_result(verdict, "range_min", least);
-    dlab_exam_result(verdict, "range_max", most);
+    dlab_workload_run_result(verdict, "attempted_count", (double)run->calls.count);
+    dlab_workload_run_result(verdict, "acknowledged_count", acknowledged);
+    dlab_workload_run_result(verdict, "duplicated_count", s->duplicated);
+    dlab_workload_run_result(verdict, "range_min", least);
+    dlab_workload_run_result(verdict, "range_max", most);
     return DLAB_OK;
 }
 
@@ -117,5 +117,5 @@ const dlab_node_workload dlab_unique_ids_workload = {
     .alphabet = &alphabet,
     .example = example,
     .reply = reply,
-    .judge = judge,
+    .check = check,
 };

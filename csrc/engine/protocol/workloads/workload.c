@@ -18,13 +18,14 @@ const dlab_node_workload *const dlab_node_workloads[] = {
     NULL
 };
 
-const char *const dlab_exam_results[] = { "count",       "ok_count",    "fail_count",         "info_count",
-                                          "ok_fraction", "msgs_per_op", "server_msgs_per_op", NULL };
+const char *const dlab_workload_run_results[] = {
+    "count", "ok_count", "fail_count", "info_count", "ok_fraction", "msgs_per_op", "server_msgs_per_op", NULL
+};
 
 enum { QUOTED_MAX = 160 }; /* bytes of a body in a sentence */
 
-struct dlab_exam_client {
-    int64_t process, turns[DLAB_EXAM_FINAL + 1];
+struct dlab_workload_run_client {
+    int64_t process, turns[DLAB_WORKLOAD_FINAL + 1];
     size_t open; /* index of its open call + 1; 0: none */
     size_t last; /* the same for its last call that has ended */
 };
@@ -49,115 +50,115 @@ const dlab_node_workload *dlab_node_workload_find(const char *name, dlab_error *
     return NULL;
 }
 
-static int check_options(dlab_exam *exam)
+static int check_options(dlab_workload_run *run)
 {
-    const char *const *const names = exam->workload->options;
-    dlab_json key = dlab_json_first(exam->options);
+    const char *const *const names = run->workload->options;
+    dlab_json key = dlab_json_first(run->options);
     for (; key.node != NULL; key = dlab_json_next(dlab_json_next(key))) {
         bool known = false;
         for (int k = 0; names != NULL && names[k] != NULL; k++) known |= dlab_json_says(key, names[k]);
         if (known) continue;
         char all[DLAB_ERROR_TEXT];
         join(names, all, sizeof all);
-        return dlab_fail(exam->err, DLAB_ENAME, "the workload %s has no option '%.*s'; its options: %s",
-                         exam->workload->name, (int)key.node->length, dlab_node_text(key.reader, key.node),
+        return dlab_fail(run->err, DLAB_ENAME, "the workload %s has no option '%.*s'; its options: %s",
+                         run->workload->name, (int)key.node->length, dlab_node_text(key.reader, key.node),
                          all);
     }
     return DLAB_OK;
 }
 
-int dlab_exam_open(dlab_exam *exam, const dlab_node_workload *workload, const dlab_exam_setup *setup,
-                   dlab_memory *memory, dlab_error *err)
+int dlab_workload_run_open(dlab_workload_run *run, const dlab_node_workload *workload,
+                           const dlab_workload_run_setup *setup, dlab_memory *memory, dlab_error *err)
 {
-    *exam = (dlab_exam){ .workload = workload,
-                         .setup = *setup,
-                         .memory = memory,
-                         .err = err,
-                         .calls = { .row_size = sizeof(dlab_exam_call) },
-                         .out = dlab_json_writer(memory, err),
-                         .scratch = dlab_json_writer(memory, err) };
+    *run = (dlab_workload_run){ .workload = workload,
+                                .setup = *setup,
+                                .memory = memory,
+                                .err = err,
+                                .calls = { .row_size = sizeof(dlab_workload_run_call) },
+                                .out = dlab_json_writer(memory, err),
+                                .scratch = dlab_json_writer(memory, err) };
     if (setup->nodes < 1 || setup->clients < 1)
         return dlab_fail(err, DLAB_ERANGE, "a workload needs at least one node and one client");
     const char *const options = setup->options != NULL ? setup->options : "{}";
-    int code = dlab_history_open(&exam->history, memory, err);
+    int code = dlab_history_open(&run->history, memory, err);
     if (code == DLAB_OK)
-        code = dlab_json_parse(&exam->option_reader, options, strlen(options), memory, &exam->options, err);
-    if (code == DLAB_OK) code = check_options(exam);
+        code = dlab_json_parse(&run->option_reader, options, strlen(options), memory, &run->options, err);
+    if (code == DLAB_OK) code = check_options(run);
     if (code != DLAB_OK) return code;
-    exam->clients = dlab_memory_zeroed(memory, (size_t)setup->clients * sizeof *exam->clients, err);
-    if (exam->clients == NULL) return err->code;
-    for (int32_t c = 0; c < setup->clients; c++) exam->clients[c].process = c;
-    exam->state = dlab_memory_zeroed(memory, workload->state_size + 1, err);
-    if (exam->state == NULL) return err->code;
-    return workload->open != NULL ? workload->open(exam) : DLAB_OK;
+    run->clients = dlab_memory_zeroed(memory, (size_t)setup->clients * sizeof *run->clients, err);
+    if (run->clients == NULL) return err->code;
+    for (int32_t c = 0; c < setup->clients; c++) run->clients[c].process = c;
+    run->state = dlab_memory_zeroed(memory, workload->state_size + 1, err);
+    if (run->state == NULL) return err->code;
+    return workload->open != NULL ? workload->open(run) : DLAB_OK;
 }
 
-void dlab_exam_close(dlab_exam *exam)
+void dlab_workload_run_close(dlab_workload_run *run)
 {
-    if (exam->workload == NULL) return;
-    if (exam->state != NULL) {
-        if (exam->workload->close != NULL) exam->workload->close(exam);
-        dlab_memory_free(exam->memory, exam->state, exam->workload->state_size + 1);
+    if (run->workload == NULL) return;
+    if (run->state != NULL) {
+        if (run->workload->close != NULL) run->workload->close(run);
+        dlab_memory_free(run->memory, run->state, run->workload->state_size + 1);
     }
-    if (exam->clients != NULL)
-        dlab_memory_free(exam->memory, exam->clients, (size_t)exam->setup.clients * sizeof *exam->clients);
-    dlab_reader *const readers[] = { &exam->option_reader, &exam->request_reader, &exam->reply_reader };
+    if (run->clients != NULL)
+        dlab_memory_free(run->memory, run->clients, (size_t)run->setup.clients * sizeof *run->clients);
+    dlab_reader *const readers[] = { &run->option_reader, &run->request_reader, &run->reply_reader };
     for (int k = 0; k < 3; k++)
         if (readers[k]->memory != NULL) dlab_reader_close(readers[k]);
-    dlab_json_release(&exam->out);
-    dlab_json_release(&exam->scratch);
-    dlab_buffer_free(&exam->calls, exam->memory);
-    if (exam->history.memory != NULL) dlab_history_close(&exam->history);
-    *exam = (dlab_exam){ 0 };
+    dlab_json_release(&run->out);
+    dlab_json_release(&run->scratch);
+    dlab_buffer_free(&run->calls, run->memory);
+    if (run->history.memory != NULL) dlab_history_close(&run->history);
+    *run = (dlab_workload_run){ 0 };
 }
 
-static int written(dlab_exam *exam, int code, const char **body, size_t *length)
+static int written(dlab_workload_run *run, int code, const char **body, size_t *length)
 {
-    *length = exam->out.text.count;
-    *body = *length > 0 ? exam->out.text.rows : "";
-    return code != DLAB_OK ? code : exam->out.code;
+    *length = run->out.text.count;
+    *body = *length > 0 ? run->out.text.rows : "";
+    return code != DLAB_OK ? code : run->out.code;
 }
 
-int dlab_exam_request(dlab_exam *exam, int32_t phase, int32_t client, dlab_rng *rng, const char **body,
-                      size_t *length)
+int dlab_workload_run_request(dlab_workload_run *run, int32_t phase, int32_t client, dlab_rng *rng,
+                              const char **body, size_t *length)
 {
-    dlab_json_clear(&exam->out);
-    const int64_t turn = exam->clients[client].turns[phase];
-    return written(exam, exam->workload->request(exam, phase, client, turn, rng, &exam->out), body, length);
+    dlab_json_clear(&run->out);
+    const int64_t turn = run->clients[client].turns[phase];
+    return written(run, run->workload->request(run, phase, client, turn, rng, &run->out), body, length);
 }
 
-int dlab_exam_example(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, const char **body,
-                      size_t *length)
+int dlab_workload_run_example(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn,
+                              const char **body, size_t *length)
 {
-    const dlab_node_workload *const workload = exam->workload;
+    const dlab_node_workload *const workload = run->workload;
     dlab_rng rng;
     dlab_rng_seed(&rng, (uint64_t)phase, (uint64_t)client, (uint64_t)turn);
-    dlab_json_clear(&exam->out);
+    dlab_json_clear(&run->out);
     int code = DLAB_OK;
-    if (phase != DLAB_EXAM_MAIN) code = workload->request(exam, phase, client, turn, &rng, &exam->out);
-    else if (workload->example != NULL) code = workload->example(exam, client, turn, &exam->out);
-    return written(exam, code, body, length);
+    if (phase != DLAB_WORKLOAD_MAIN) code = workload->request(run, phase, client, turn, &rng, &run->out);
+    else if (workload->example != NULL) code = workload->example(run, client, turn, &run->out);
+    return written(run, code, body, length);
 }
 
-int dlab_exam_offer(dlab_exam *exam, int32_t client, const char **bodies, size_t *length)
+int dlab_workload_run_offer(dlab_workload_run *run, int32_t client, const char **bodies, size_t *length)
 {
-    const int64_t fresh = exam->clients[client].turns[DLAB_EXAM_MAIN] * exam->setup.clients + client;
-    dlab_json_clear(&exam->out);
-    exam->workload->alphabet->offer(exam, client, fresh, &exam->out);
-    return written(exam, DLAB_OK, bodies, length);
+    const int64_t fresh = run->clients[client].turns[DLAB_WORKLOAD_MAIN] * run->setup.clients + client;
+    dlab_json_clear(&run->out);
+    run->workload->alphabet->offer(run, client, fresh, &run->out);
+    return written(run, DLAB_OK, bodies, length);
 }
 
-int dlab_exam_describe(dlab_exam *exam, const char **words, size_t *length)
+int dlab_workload_run_describe(dlab_workload_run *run, const char **words, size_t *length)
 {
-    dlab_json_clear(&exam->out);
-    exam->workload->alphabet->describe(exam, &exam->out);
-    return written(exam, DLAB_OK, words, length);
+    dlab_json_clear(&run->out);
+    run->workload->alphabet->describe(run, &run->out);
+    return written(run, DLAB_OK, words, length);
 }
 
-static int record(dlab_exam *exam, const dlab_exam_call *call, int64_t now)
+static int record(dlab_workload_run *run, const dlab_workload_run_call *call, int64_t now)
 {
     if (call->hidden) return DLAB_OK;
-    struct dlab_exam_client *const client = &exam->clients[call->client];
+    struct dlab_workload_run_client *const client = &run->clients[call->client];
     const dlab_history_event event = { .time = now,
                                        .process = client->process,
                                        .key = call->key,
@@ -165,87 +166,90 @@ static int record(dlab_exam *exam, const dlab_exam_call *call, int64_t now)
                                            call->outcome == DLAB_HISTORY_OK ? call->result : call->argument,
                                        .f = call->f,
                                        .type = call->outcome };
-    if (call->outcome == DLAB_HISTORY_INFO) client->process += exam->setup.clients;
-    return dlab_history_event_add(&exam->history, &event, exam->err);
+    if (call->outcome == DLAB_HISTORY_INFO) client->process += run->setup.clients;
+    return dlab_history_event_add(&run->history, &event, run->err);
 }
 
-int dlab_exam_invoke(dlab_exam *exam, int32_t phase, int32_t client, int64_t now, const char *body,
-                     size_t length)
+int dlab_workload_run_invoke(dlab_workload_run *run, int32_t phase, int32_t client, int64_t now,
+                             const char *body, size_t length)
 {
-    dlab_exam_call call = { .client = client,
-                            .node = client % exam->setup.nodes,
-                            .phase = phase,
-                            .outcome = DLAB_HISTORY_INVOKE,
-                            .call = now,
-                            .ret = DLAB_NEVER,
-                            .called = exam->places++,
-                            .returned = DLAB_NO_EVENT,
-                            .error = -1,
-                            .hidden = phase == DLAB_EXAM_SETUP };
+    dlab_workload_run_call call = { .client = client,
+                                    .node = client % run->setup.nodes,
+                                    .phase = phase,
+                                    .outcome = DLAB_HISTORY_INVOKE,
+                                    .call = now,
+                                    .ret = DLAB_NEVER,
+                                    .called = run->places++,
+                                    .returned = DLAB_NO_EVENT,
+                                    .error = -1,
+                                    .hidden = phase == DLAB_WORKLOAD_SETUP };
     dlab_json request;
-    int code = DLAB_CHECK(exam->err, exam->clients[client].open == 0);
+    int code = DLAB_CHECK(run->err, run->clients[client].open == 0);
     if (code == DLAB_OK)
-        code = dlab_json_parse(&exam->request_reader, body, length, exam->memory, &request, exam->err);
+        code = dlab_json_parse(&run->request_reader, body, length, run->memory, &request, run->err);
     if (code != DLAB_OK) return code;
     size_t type_length;
     const char *const type = dlab_json_text(dlab_json_get(request, "type"), &type_length);
-    if (type == NULL) return dlab_fail(exam->err, DLAB_EINVAL, "a request needs a \"type\" that is a string");
-    code = dlab_history_intern(&exam->history, body, length, &call.request, exam->err);
-    if (code == DLAB_OK) code = dlab_history_intern(&exam->history, type, type_length, &call.f, exam->err);
-    if (code == DLAB_OK && exam->workload->invoke != NULL)
-        code = exam->workload->invoke(exam, &call, request);
-    if (code == DLAB_OK) code = dlab_buffer_push(&exam->calls, exam->memory, &call, 1, exam->err);
+    if (type == NULL) return dlab_fail(run->err, DLAB_EINVAL, "a request needs a \"type\" that is a string");
+    code = dlab_history_intern(&run->history, body, length, &call.request, run->err);
+    if (code == DLAB_OK) code = dlab_history_intern(&run->history, type, type_length, &call.f, run->err);
+    if (code == DLAB_OK && run->workload->invoke != NULL) code = run->workload->invoke(run, &call, request);
+    if (code == DLAB_OK) code = dlab_buffer_push(&run->calls, run->memory, &call, 1, run->err);
     if (code != DLAB_OK) return code;
-    exam->clients[client].open = exam->calls.count;
-    exam->clients[client].turns[phase]++;
-    return record(exam, &call, now);
+    run->clients[client].open = run->calls.count;
+    run->clients[client].turns[phase]++;
+    return record(run, &call, now);
 }
 
-static const dlab_exam_call *last_call(const dlab_exam *exam, int32_t phase, int32_t client)
+static const dlab_workload_run_call *last_call(const dlab_workload_run *run, int32_t phase, int32_t client)
 {
-    const size_t last = exam->clients[client].last;
-    return last > 0 && dlab_exam_calls(exam)[last - 1].phase == phase ? &dlab_exam_calls(exam)[last - 1]
-                                                                      : NULL;
+    const size_t last = run->clients[client].last;
+    return last > 0 && dlab_workload_run_calls(run)[last - 1].phase == phase
+               ? &dlab_workload_run_calls(run)[last - 1]
+               : NULL;
 }
 
-bool dlab_exam_until_ok(const dlab_exam *exam, int32_t phase, int32_t client, int64_t turn)
+bool dlab_workload_run_until_ok(const dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn)
 {
-    const dlab_exam_call *const last = last_call(exam, phase, client);
-    return turn == 0 || (turn < DLAB_EXAM_TRIES && last != NULL && last->outcome != DLAB_HISTORY_OK);
+    const dlab_workload_run_call *const last = last_call(run, phase, client);
+    return turn == 0 || (turn < DLAB_WORKLOAD_TRIES && last != NULL && last->outcome != DLAB_HISTORY_OK);
 }
 
-void dlab_exam_need_final_reads(const dlab_exam *exam, dlab_exam_verdict *verdict)
+void dlab_workload_run_need_final_reads(const dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    for (int32_t node = 0; node < exam->setup.nodes; node++) {
+    for (int32_t node = 0; node < run->setup.nodes; node++) {
         bool read = false;
-        for (int32_t client = node; client < exam->setup.clients; client += exam->setup.nodes) {
-            const dlab_exam_call *const last = last_call(exam, DLAB_EXAM_FINAL, client);
+        for (int32_t client = node; client < run->setup.clients; client += run->setup.nodes) {
+            const dlab_workload_run_call *const last = last_call(run, DLAB_WORKLOAD_FINAL, client);
             read |= last != NULL && last->outcome == DLAB_HISTORY_OK;
         }
         if (!read)
-            dlab_exam_unknown(verdict, "No final read succeeded on n%d, so its state is unchecked.", node);
+            dlab_workload_run_unknown(verdict, "No final read succeeded on n%d, so its state is unchecked.",
+                                      node);
     }
 }
 
-void dlab_exam_need_success(const dlab_exam *exam, uint32_t f, size_t tries, dlab_exam_verdict *verdict)
+void dlab_workload_run_need_success(const dlab_workload_run *run, uint32_t f, size_t tries,
+                                    dlab_workload_run_verdict *verdict)
 {
     size_t asked = 0, length;
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        const dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+    for (size_t k = 0; k < run->calls.count; k++) {
+        const dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
         if (call->f == f && call->outcome == DLAB_HISTORY_OK) return;
         asked += call->f == f;
     }
     if (asked < tries) return;
-    const char *const type = dlab_history_text(&exam->history, f, &length);
-    dlab_exam_unknown(verdict, "No %.*s succeeded (%zu tried), so that type of request is unchecked.",
-                      (int)length, type, asked);
+    const char *const type = dlab_history_text(&run->history, f, &length);
+    dlab_workload_run_unknown(verdict, "No %.*s succeeded (%zu tried), so that type of request is unchecked.",
+                              (int)length, type, asked);
 }
 
-void dlab_exam_need_some(const char *what, size_t tried, size_t succeeded, dlab_exam_verdict *verdict)
+void dlab_workload_run_need_some(const char *what, size_t tried, size_t succeeded,
+                                 dlab_workload_run_verdict *verdict)
 {
-    if (tried >= DLAB_EXAM_FEW && succeeded == 0)
-        dlab_exam_unknown(verdict, "No %s succeeded (%zu tried), so that type of request is unchecked.", what,
-                          tried);
+    if (tried >= DLAB_WORKLOAD_FEW && succeeded == 0)
+        dlab_workload_run_unknown(
+            verdict, "No %s succeeded (%zu tried), so that type of request is unchecked.", what, tried);
 }
 
 /* Maelstrom's doc/protocol.md: 0 (timeout), 13 (crash) and codes of the user's own are indefinite. */
@@ -262,25 +266,25 @@ static void quote(char quoted[QUOTED_MAX + 4], const char *text, size_t length)
     snprintf(quoted, QUOTED_MAX + 4, "%.*s%s", (int)shown, text, shown < length ? "..." : "");
 }
 
-int dlab_exam_malformed(dlab_exam *exam, dlab_exam_call *call, const char *format, ...)
+int dlab_workload_run_malformed(dlab_workload_run *run, dlab_workload_run_call *call, const char *format, ...)
 {
     call->outcome = DLAB_HISTORY_INFO;
-    if (exam->malformed++ > 0) return DLAB_OK;
+    if (run->malformed++ > 0) return DLAB_OK;
     char what[200], request[QUOTED_MAX + 4], reply[QUOTED_MAX + 4];
     va_list args;
     va_start(args, format);
     vsnprintf(what, sizeof what, format, args);
     va_end(args);
     size_t length;
-    const char *const text = dlab_history_text(&exam->history, call->request, &length);
+    const char *const text = dlab_history_text(&run->history, call->request, &length);
     quote(request, text, length);
-    quote(reply, exam->reply_text, exam->reply_length);
-    snprintf(exam->malformed_why, sizeof exam->malformed_why, "n%d answered %s with %s, but %s.", call->node,
+    quote(reply, run->reply_text, run->reply_length);
+    snprintf(run->malformed_why, sizeof run->malformed_why, "n%d answered %s with %s, but %s.", call->node,
              request, reply, what);
     return DLAB_OK;
 }
 
-static void classify(dlab_exam *exam, dlab_exam_call *call, dlab_json request, dlab_json reply)
+static void classify(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json request, dlab_json reply)
 {
     size_t asked_length, length;
     const char *const asked = dlab_json_text(dlab_json_get(request, "type"), &asked_length);
@@ -288,51 +292,51 @@ static void classify(dlab_exam *exam, dlab_exam_call *call, dlab_json request, d
     const char *const type = dlab_json_text(member, &length);
     if (dlab_json_says(member, "error")) {
         if (!dlab_json_int(dlab_json_get(reply, "code"), &call->error))
-            dlab_exam_malformed(exam, call, "an error needs an integer \"code\"");
+            dlab_workload_run_malformed(run, call, "an error needs an integer \"code\"");
         else if (dlab_error_is_definite(call->error)) call->outcome = DLAB_HISTORY_FAIL;
-    } else if (type != NULL && (exam->workload->any_reply ||
+    } else if (type != NULL && (run->workload->any_reply ||
                                 (length == asked_length + 3 && memcmp(type, asked, asked_length) == 0 &&
                                  memcmp(type + asked_length, "_ok", 3) == 0))) {
         call->outcome = DLAB_HISTORY_OK;
     } else {
-        dlab_exam_malformed(exam, call, "the type must be \"%.*s_ok\" or \"error\"", (int)asked_length,
-                            asked);
+        dlab_workload_run_malformed(run, call, "the type must be \"%.*s_ok\" or \"error\"", (int)asked_length,
+                                    asked);
     }
 }
 
-int dlab_exam_reply(dlab_exam *exam, int32_t client, int64_t now, const char *body, size_t length,
-                    int32_t *outcome)
+int dlab_workload_run_reply(dlab_workload_run *run, int32_t client, int64_t now, const char *body,
+                            size_t length, int32_t *outcome)
 {
-    int code = DLAB_CHECK(exam->err, exam->clients[client].open != 0);
+    int code = DLAB_CHECK(run->err, run->clients[client].open != 0);
     if (code != DLAB_OK) return code;
-    dlab_exam_call *const call = &dlab_exam_calls(exam)[exam->clients[client].open - 1];
-    exam->clients[client].last = exam->clients[client].open;
-    exam->clients[client].open = 0;
+    dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[run->clients[client].open - 1];
+    run->clients[client].last = run->clients[client].open;
+    run->clients[client].open = 0;
     call->ret = now;
-    call->returned = exam->places++;
+    call->returned = run->places++;
     call->outcome = DLAB_HISTORY_INFO;
     call->result = call->argument;
-    exam->reply_text = body != NULL ? body : "";
-    exam->reply_length = body != NULL ? length : 0;
+    run->reply_text = body != NULL ? body : "";
+    run->reply_length = body != NULL ? length : 0;
     size_t asked_length;
-    const char *const asked = dlab_history_text(&exam->history, call->request, &asked_length);
+    const char *const asked = dlab_history_text(&run->history, call->request, &asked_length);
     dlab_json request, reply = { 0 };
-    code = dlab_json_parse(&exam->request_reader, asked, asked_length, exam->memory, &request, exam->err);
+    code = dlab_json_parse(&run->request_reader, asked, asked_length, run->memory, &request, run->err);
     if (code == DLAB_OK && body != NULL) {
         dlab_error problem = { 0 };
-        code = dlab_json_parse(&exam->reply_reader, body, length, exam->memory, &reply, &problem);
-        exam->reply_reader.err = exam->err;
-        if (code == DLAB_ENOMEM || code == DLAB_ELIMIT) return dlab_fail(exam->err, code, "%s", problem.text);
-        if (code == DLAB_OK) classify(exam, call, request, reply);
-        else code = dlab_exam_malformed(exam, call, "a reply must be one JSON object");
+        code = dlab_json_parse(&run->reply_reader, body, length, run->memory, &reply, &problem);
+        run->reply_reader.err = run->err;
+        if (code == DLAB_ENOMEM || code == DLAB_ELIMIT) return dlab_fail(run->err, code, "%s", problem.text);
+        if (code == DLAB_OK) classify(run, call, request, reply);
+        else code = dlab_workload_run_malformed(run, call, "a reply must be one JSON object");
     }
-    if (code == DLAB_OK && exam->workload->reply != NULL)
-        code = exam->workload->reply(exam, call, request, reply);
+    if (code == DLAB_OK && run->workload->reply != NULL)
+        code = run->workload->reply(run, call, request, reply);
     if (outcome != NULL) *outcome = call->outcome;
-    return code != DLAB_OK ? code : record(exam, call, now);
+    return code != DLAB_OK ? code : record(run, call, now);
 }
 
-int dlab_exam_value(dlab_exam *exam, dlab_json json, dlab_value *value)
+int dlab_workload_run_value(dlab_workload_run *run, dlab_json json, dlab_value *value)
 {
     *value = dlab_nil();
     if (json.node == NULL || json.node->kind == DLAB_NODE_NIL) return DLAB_OK;
@@ -346,13 +350,13 @@ int dlab_exam_value(dlab_exam *exam, dlab_json json, dlab_value *value)
         dlab_buffer values = { .row_size = sizeof(dlab_value) };
         for (dlab_json e = dlab_json_first(json); e.node != NULL && code == DLAB_OK; e = dlab_json_next(e)) {
             dlab_value element;
-            code = dlab_exam_value(exam, e, &element);
-            if (code == DLAB_OK) code = dlab_buffer_push(&values, exam->memory, &element, 1, exam->err);
+            code = dlab_workload_run_value(run, e, &element);
+            if (code == DLAB_OK) code = dlab_buffer_push(&values, run->memory, &element, 1, run->err);
         }
         if (code == DLAB_OK)
-            code = dlab_history_list(&exam->history, (const dlab_value *)(void *)values.rows, values.count,
-                                     value, exam->err);
-        dlab_buffer_free(&values, exam->memory);
+            code = dlab_history_list(&run->history, (const dlab_value *)(void *)values.rows, values.count,
+                                     value, run->err);
+        dlab_buffer_free(&values, run->memory);
         return code;
     }
     /* A string that looks like an object, a number or a quoted string keeps its quotes: they stay
@@ -360,30 +364,32 @@ int dlab_exam_value(dlab_exam *exam, dlab_json json, dlab_value *value)
     size_t length;
     const char *text = dlab_json_text(json, &length);
     if (text == NULL || (length > 0 && memchr("{\"#", text[0], 3) != NULL)) {
-        dlab_json_clear(&exam->scratch);
-        if (text == NULL && json.node->kind != DLAB_NODE_MAP) dlab_json_raw(&exam->scratch, "##", 2);
-        code = dlab_json_copy(&exam->scratch, json);
-        text = exam->scratch.text.rows;
-        length = exam->scratch.text.count;
+        dlab_json_clear(&run->scratch);
+        if (text == NULL && json.node->kind != DLAB_NODE_MAP) dlab_json_raw(&run->scratch, "##", 2);
+        code = dlab_json_copy(&run->scratch, json);
+        text = run->scratch.text.rows;
+        length = run->scratch.text.count;
     }
     uint32_t id = 0;
-    if (code == DLAB_OK) code = dlab_history_intern(&exam->history, text, length, &id, exam->err);
+    if (code == DLAB_OK) code = dlab_history_intern(&run->history, text, length, &id, run->err);
     *value = dlab_text(id);
     return code;
 }
 
-int dlab_exam_option_int(dlab_exam *exam, const char *name, int64_t least, int64_t most, int64_t *value)
+int dlab_workload_run_option_int(dlab_workload_run *run, const char *name, int64_t least, int64_t most,
+                                 int64_t *value)
 {
-    const dlab_json given = dlab_json_get(exam->options, name);
+    const dlab_json given = dlab_json_get(run->options, name);
     if (given.node == NULL || (dlab_json_int(given, value) && *value >= least && *value <= most))
         return DLAB_OK;
-    return dlab_fail(exam->err, DLAB_ERANGE, "%s must be an integer from %" PRId64 " to %" PRId64, name,
-                     least, most);
+    return dlab_fail(run->err, DLAB_ERANGE, "%s must be an integer from %" PRId64 " to %" PRId64, name, least,
+                     most);
 }
 
-int dlab_exam_option_choice(dlab_exam *exam, const char *name, const char *const *names, int32_t *value)
+int dlab_workload_run_option_choice(dlab_workload_run *run, const char *name, const char *const *names,
+                                    int32_t *value)
 {
-    const dlab_json given = dlab_json_get(exam->options, name);
+    const dlab_json given = dlab_json_get(run->options, name);
     if (given.node == NULL) return DLAB_OK;
     for (int32_t k = 0; names[k] != NULL; k++) {
         if (!dlab_json_says(given, names[k])) continue;
@@ -392,19 +398,20 @@ int dlab_exam_option_choice(dlab_exam *exam, const char *name, const char *const
     }
     char all[DLAB_ERROR_TEXT];
     join(names, all, sizeof all);
-    return dlab_fail(exam->err, DLAB_ENAME, "%s must be one of %s", name, all);
+    return dlab_fail(run->err, DLAB_ENAME, "%s must be one of %s", name, all);
 }
 
-void dlab_exam_result(dlab_exam_verdict *verdict, const char *name, double value)
+void dlab_workload_run_result(dlab_workload_run_verdict *verdict, const char *name, double value)
 {
     int32_t k = 0;
     while (k < verdict->count && strcmp(verdict->results[k].name, name) != 0) k++;
-    if (k == DLAB_EXAM_RESULTS) return;
+    if (k == DLAB_WORKLOAD_RESULTS) return;
     if (k == verdict->count) verdict->results[verdict->count++].name = name;
     verdict->results[k].value = value;
 }
 
-void dlab_exam_violation(dlab_exam_verdict *verdict, const char *invariant, const char *format, ...)
+void dlab_workload_run_violation(dlab_workload_run_verdict *verdict, const char *invariant,
+                                 const char *format, ...)
 {
     verdict->violations++;
     if (!verdict->valid) return;
@@ -416,7 +423,7 @@ void dlab_exam_violation(dlab_exam_verdict *verdict, const char *invariant, cons
     va_end(args);
 }
 
-void dlab_exam_unknown(dlab_exam_verdict *verdict, const char *format, ...)
+void dlab_workload_run_unknown(dlab_workload_run_verdict *verdict, const char *format, ...)
 {
     if (!verdict->valid || verdict->unknown) return;
     verdict->unknown = true;
@@ -426,29 +433,29 @@ void dlab_exam_unknown(dlab_exam_verdict *verdict, const char *format, ...)
     va_end(args);
 }
 
-int dlab_exam_judge(dlab_exam *exam, dlab_exam_verdict *verdict)
+int dlab_workload_run_check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
-    *verdict = (dlab_exam_verdict){ .valid = true };
+    *verdict = (dlab_workload_run_verdict){ .valid = true };
     double count = 0, by_outcome[DLAB_HISTORY_INFO + 1] = { 0 };
-    for (size_t k = 0; k < exam->calls.count; k++) {
-        dlab_exam_call *const call = &dlab_exam_calls(exam)[k];
+    for (size_t k = 0; k < run->calls.count; k++) {
+        dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
         if (call->outcome == DLAB_HISTORY_INVOKE) call->outcome = DLAB_HISTORY_INFO;
         count += !call->hidden;
         by_outcome[call->outcome] += !call->hidden;
     }
     const double ok = by_outcome[DLAB_HISTORY_OK], ops = count > 0 ? count : (double)NAN;
-    const double servers = (double)exam->server_messages, all = servers + (double)exam->client_messages;
+    const double servers = (double)run->server_messages, all = servers + (double)run->client_messages;
     const double values[] = {
         count,     ok,           by_outcome[DLAB_HISTORY_FAIL], by_outcome[DLAB_HISTORY_INFO], ok / ops,
         all / ops, servers / ops
     };
-    for (int k = 0; dlab_exam_results[k] != NULL; k++)
-        dlab_exam_result(verdict, dlab_exam_results[k], values[k]);
-    for (const char *const *name = exam->workload->results; name != NULL && *name != NULL; name++)
-        dlab_exam_result(verdict, *name, (double)NAN);
-    if (exam->malformed > 0) dlab_exam_violation(verdict, "well_formed", "%s", exam->malformed_why);
-    verdict->violations = exam->malformed;
-    int code = dlab_history_complete(&exam->history, exam->err);
-    if (ok == 0) dlab_exam_unknown(verdict, "No request succeeded, so there is nothing to check.");
-    return code != DLAB_OK ? code : exam->workload->judge(exam, verdict);
+    for (int k = 0; dlab_workload_run_results[k] != NULL; k++)
+        dlab_workload_run_result(verdict, dlab_workload_run_results[k], values[k]);
+    for (const char *const *name = run->workload->results; name != NULL && *name != NULL; name++)
+        dlab_workload_run_result(verdict, *name, (double)NAN);
+    if (run->malformed > 0) dlab_workload_run_violation(verdict, "well_formed", "%s", run->malformed_why);
+    verdict->violations = run->malformed;
+    int code = dlab_history_complete(&run->history, run->err);
+    if (ok == 0) dlab_workload_run_unknown(verdict, "No request succeeded, so there is nothing to check.");
+    return code != DLAB_OK ? code : run->workload->check(run, verdict);
 }

@@ -17,13 +17,13 @@
 
 #include "engine/protocol/workloads/body.h"
 
-enum { DLAB_EXAM_SETUP, DLAB_EXAM_MAIN, DLAB_EXAM_FINAL };
-enum { DLAB_EXAM_RESULTS = 48, DLAB_EXAM_WHY = 600 };
+enum { DLAB_WORKLOAD_SETUP, DLAB_WORKLOAD_MAIN, DLAB_WORKLOAD_FINAL };
+enum { DLAB_WORKLOAD_RESULTS = 48, DLAB_WORKLOAD_WHY = 600 };
 
-typedef struct dlab_exam dlab_exam;
+typedef struct dlab_workload_run dlab_workload_run;
 
 /* One request and what became of it. */
-typedef struct dlab_exam_call {
+typedef struct dlab_workload_run_call {
     int32_t client, node, phase;
     int32_t outcome;           /* DLAB_HISTORY_OK, _FAIL, _INFO; _INVOKE while it is open */
     int64_t call, ret;         /* ns; ret is DLAB_NEVER while it is open */
@@ -33,33 +33,33 @@ typedef struct dlab_exam_call {
     uint32_t f;                /* in the history: by default the request's type */
     dlab_value key, argument, result;
     bool hidden; /* not in the history and not counted; by default so in SETUP */
-} dlab_exam_call;
+} dlab_workload_run_call;
 
-typedef struct dlab_exam_verdict {
+typedef struct dlab_workload_run_verdict {
     bool valid;
-    bool unknown;            /* nothing is wrong, but the evidence does not suffice (no final read, say) */
-    int64_t violations;      /* how many things are wrong */
-    const char *invariant;   /* the first that is violated, one of the workload's or "well_formed"; or NULL */
-    char why[DLAB_EXAM_WHY]; /* one sentence, if not valid or unknown */
+    bool unknown;          /* nothing is wrong, but the evidence does not suffice (no final read, say) */
+    int64_t violations;    /* how many things are wrong */
+    const char *invariant; /* the first that is violated, one of the workload's or "well_formed"; or NULL */
+    char why[DLAB_WORKLOAD_WHY]; /* one sentence, if not valid or unknown */
     int32_t count;
     struct {
         const char *name; /* Maelstrom's key with _ for -; a static text */
         double value;     /* times in s */
-    } results[DLAB_EXAM_RESULTS];
-} dlab_exam_verdict;
+    } results[DLAB_WORKLOAD_RESULTS];
+} dlab_workload_run_verdict;
 
 /* The requests among which the clients of a search choose in MAIN. Requests that overlap in time multiply the
  * states, so an alphabet may keep some to the schedules in which each request waits for the one before. */
-typedef struct dlab_exam_alphabet {
+typedef struct dlab_workload_run_alphabet {
     const char *const *types;   /* of these requests; ends with NULL */
     const char *const *options; /* those that a search follows; ends with NULL; or NULL */
     /* Write every body that the client may send next, each followed by dlab_exam_end. `fresh` is a number,
      * from 0, that no other request of the schedule gets. The set of bodies may depend on the calls so far,
      * but not on their order. */
-    void (*offer)(dlab_exam *exam, int32_t client, int64_t fresh, dlab_json_out *out);
+    void (*offer)(dlab_workload_run *run, int32_t client, int64_t fresh, dlab_json_out *out);
     /* The same in words, which end the sentence "A request is ...". */
-    void (*describe)(const dlab_exam *exam, dlab_json_out *out);
-} dlab_exam_alphabet;
+    void (*describe)(const dlab_workload_run *run, dlab_json_out *out);
+} dlab_workload_run_alphabet;
 
 /* Functions return a code, with the text in exam->err. Only `request` and `judge` are required. */
 typedef struct dlab_node_workload {
@@ -69,55 +69,55 @@ typedef struct dlab_node_workload {
     const char *const *results;    /* names of the results that `judge` adds; ends with NULL; or NULL */
     size_t state_size;             /* exam->state: so many bytes, zeroed */
     bool final_reads;              /* it has requests in FINAL */
-    int (*open)(dlab_exam *exam);
-    void (*close)(dlab_exam *exam); /* also after a failed open */
+    int (*open)(dlab_workload_run *run);
+    void (*close)(dlab_workload_run *run); /* also after a failed open */
     /* Write the client's next body in canonical form; write nothing if it has none in this phase.
      * `turn` counts the calls that this client has invoked in this phase. */
-    int (*request)(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
+    int (*request)(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn, dlab_rng *rng,
                    dlab_json_out *out);
-    const dlab_exam_alphabet *alphabet;
+    const dlab_workload_run_alphabet *alphabet;
     /* A fixed script for each client in MAIN, a function of its arguments and the options alone; writes
      * nothing at its end. A search follows it if there is no alphabet. Otherwise only a replay accepts these
      * requests, which the schedules of version 0.1 consist of. */
-    int (*example)(dlab_exam *exam, int32_t client, int64_t turn, dlab_json_out *out);
+    int (*example)(dlab_workload_run *run, int32_t client, int64_t turn, dlab_json_out *out);
     /* Set f, key and argument of the call for the history. */
-    int (*invoke)(dlab_exam *exam, dlab_exam_call *call, dlab_json request);
+    int (*invoke)(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json request);
     /* Called for every end of a call. outcome is set: OK for the type <request>_ok, FAIL for a definite
      * error, INFO for another error or a time-out (reply is missing). Set result (by default the argument);
-     * change outcome if needed; call dlab_exam_malformed if a field is wrong. */
-    int (*reply)(dlab_exam *exam, dlab_exam_call *call, dlab_json request, dlab_json reply);
+     * change outcome if needed; call dlab_workload_run_malformed if a field is wrong. */
+    int (*reply)(dlab_workload_run *run, dlab_workload_run_call *call, dlab_json request, dlab_json reply);
     /* The history is complete, the verdict valid so far. Must accept a run that ends at any point. */
-    int (*judge)(dlab_exam *exam, dlab_exam_verdict *verdict);
+    int (*check)(dlab_workload_run *run, dlab_workload_run_verdict *verdict);
     bool any_reply; /* a reply may have any type */
 } dlab_node_workload;
 
-typedef struct dlab_exam_setup {
+typedef struct dlab_workload_run_setup {
     int32_t nodes, clients;
     const char *options; /* a JSON object such as {"topology":"line"}, or NULL */
     /* Asked now and then during long checks; a nonzero code ends them. May be NULL. */
     int (*step)(void *user, uint64_t work);
     void *user;
-} dlab_exam_setup;
+} dlab_workload_run_setup;
 
-struct dlab_exam {
+struct dlab_workload_run {
     const dlab_node_workload *workload;
-    dlab_exam_setup setup;
+    dlab_workload_run_setup setup;
     dlab_json options;
     void *state;
     dlab_memory *memory;
     dlab_error *err;
     dlab_history history; /* a client gets a new process (its old one + clients) after an unknown outcome */
-    dlab_buffer calls;    /* dlab_exam_call, in the order of their calls */
+    dlab_buffer calls;    /* dlab_workload_run_call, in the order of their calls */
     int64_t server_messages, client_messages; /* sent; the driver sets them before it judges */
     /* Private. */
-    struct dlab_exam_client *clients;
+    struct dlab_workload_run_client *clients;
     dlab_reader option_reader, request_reader, reply_reader;
     dlab_json_out out, scratch;
     uint32_t places;
     const char *reply_text;
     size_t reply_length;
     int64_t malformed;
-    char malformed_why[DLAB_EXAM_WHY];
+    char malformed_why[DLAB_WORKLOAD_WHY];
 };
 
 /* All workloads (list.h), ending with NULL; and the one of a name, or NULL and DLAB_ENAME. */
@@ -125,100 +125,105 @@ extern const dlab_node_workload *const dlab_node_workloads[];
 const dlab_node_workload *dlab_node_workload_find(const char *name, dlab_error *err);
 
 /* For drivers. An open exam must not be moved; memory and err outlive it. Close it even if open failed. */
-int dlab_exam_open(dlab_exam *exam, const dlab_node_workload *workload, const dlab_exam_setup *setup,
-                   dlab_memory *memory, dlab_error *err);
-void dlab_exam_close(dlab_exam *exam);
+int dlab_workload_run_open(dlab_workload_run *run, const dlab_node_workload *workload,
+                           const dlab_workload_run_setup *setup, dlab_memory *memory, dlab_error *err);
+void dlab_workload_run_close(dlab_workload_run *run);
 
 /* The next body of a client, valid until the next of these two calls; *length is 0 if there is none. */
-int dlab_exam_request(dlab_exam *exam, int32_t phase, int32_t client, dlab_rng *rng, const char **body,
-                      size_t *length);
+int dlab_workload_run_request(dlab_workload_run *run, int32_t phase, int32_t client, dlab_rng *rng,
+                              const char **body, size_t *length);
 
 /* The same for the explorer: request number `turn` of a client in a phase, whatever has been invoked. */
-int dlab_exam_example(dlab_exam *exam, int32_t phase, int32_t client, int64_t turn, const char **body,
-                      size_t *length);
+int dlab_workload_run_example(dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn,
+                              const char **body, size_t *length);
 
 /* The bodies of the alphabet that a client may send next, each with its end; the alphabet in words.
  * Both are valid as long as the body of dlab_exam_request. */
-int dlab_exam_offer(dlab_exam *exam, int32_t client, const char **bodies, size_t *length);
-int dlab_exam_describe(dlab_exam *exam, const char **words, size_t *length);
+int dlab_workload_run_offer(dlab_workload_run *run, int32_t client, const char **bodies, size_t *length);
+int dlab_workload_run_describe(dlab_workload_run *run, const char **words, size_t *length);
 
 /* The client, which has no open call, sends this body now (ns, never decreasing). */
-int dlab_exam_invoke(dlab_exam *exam, int32_t phase, int32_t client, int64_t now, const char *body,
-                     size_t length);
+int dlab_workload_run_invoke(dlab_workload_run *run, int32_t phase, int32_t client, int64_t now,
+                             const char *body, size_t length);
 
 /* The reply to the client's open call; body NULL: it gave up. A malformed reply is a result, not an error.
  * *outcome (may be NULL) is DLAB_HISTORY_OK, _FAIL or _INFO. */
-int dlab_exam_reply(dlab_exam *exam, int32_t client, int64_t now, const char *body, size_t length,
-                    int32_t *outcome);
+int dlab_workload_run_reply(dlab_workload_run *run, int32_t client, int64_t now, const char *body,
+                            size_t length, int32_t *outcome);
 
-/* Once, at the end; open calls get an unknown outcome. The results are first those of dlab_exam_results (ends
+/* Once, at the end; open calls get an unknown outcome. The results are first those of dlab_workload_run_results (ends
  * with NULL), then the workload's, always all of them; NaN where there is no value. */
-int dlab_exam_judge(dlab_exam *exam, dlab_exam_verdict *verdict);
-extern const char *const dlab_exam_results[];
+int dlab_workload_run_check(dlab_workload_run *run, dlab_workload_run_verdict *verdict);
+extern const char *const dlab_workload_run_results[];
 
 /* For workloads. */
-static inline dlab_exam_call *dlab_exam_calls(const dlab_exam *exam)
+static inline dlab_workload_run_call *dlab_workload_run_calls(const dlab_workload_run *run)
 {
-    return (dlab_exam_call *)(void *)exam->calls.rows;
+    return (dlab_workload_run_call *)(void *)run->calls.rows;
 }
 
 /* For alphabets: end a body, and say whether it may be in a schedule in which requests overlap. */
-enum { DLAB_EXAM_END_OVERLAPS = '\n', DLAB_EXAM_END_SEQUENTIAL = '\t' };
-void dlab_exam_end(dlab_json_out *out, bool overlaps);
+enum { DLAB_WORKLOAD_END_OVERLAPS = '\n', DLAB_WORKLOAD_END_SEQUENTIAL = '\t' };
+void dlab_workload_run_end(dlab_json_out *out, bool overlaps);
 
 /* The number of keys in a search: the value of this option, at most DLAB_EXAM_KEYS_MAX. If it is not given,
- * there are DLAB_EXAM_KEYS, and only requests for key 0 overlap. */
-enum { DLAB_EXAM_KEYS = 2, DLAB_EXAM_KEYS_MAX = 5 };
-int64_t dlab_exam_keys(const dlab_exam *exam, const char *option);
-bool dlab_exam_key_overlaps(const dlab_exam *exam, const char *option, int64_t key);
+ * there are DLAB_WORKLOAD_KEYS, and only requests for key 0 overlap. */
+enum { DLAB_WORKLOAD_KEYS = 2, DLAB_WORKLOAD_KEYS_MAX = 5 };
+int64_t dlab_workload_run_keys(const dlab_workload_run *run, const char *option);
+bool dlab_workload_run_key_overlaps(const dlab_workload_run *run, const char *option, int64_t key);
 
 /* The keys in words, such as "0 or 1"; append a sentence on those that do not overlap, if there are any. */
-const char *dlab_exam_key_words(int64_t keys);
-void dlab_exam_describe_keys(const dlab_exam *exam, const char *option, dlab_json_out *out);
+const char *dlab_workload_run_key_words(int64_t keys);
+void dlab_workload_run_describe_keys(const dlab_workload_run *run, const char *option, dlab_json_out *out);
 
 /* For a single request in SETUP or FINAL: should the client send it in this turn? Yes at first, and again,
- * DLAB_EXAM_TRIES times in all, while its last attempt has not succeeded. */
-enum { DLAB_EXAM_TRIES = 32 };
-bool dlab_exam_until_ok(const dlab_exam *exam, int32_t phase, int32_t client, int64_t turn);
+ * DLAB_WORKLOAD_TRIES times in all, while its last attempt has not succeeded. */
+enum { DLAB_WORKLOAD_TRIES = 32 };
+bool dlab_workload_run_until_ok(const dlab_workload_run *run, int32_t phase, int32_t client, int64_t turn);
 
-/* Call dlab_exam_unknown if some node has no successful call in FINAL. */
-void dlab_exam_need_final_reads(const dlab_exam *exam, dlab_exam_verdict *verdict);
+/* Call dlab_workload_run_unknown if some node has no successful call in FINAL. */
+void dlab_workload_run_need_final_reads(const dlab_workload_run *run, dlab_workload_run_verdict *verdict);
 
-/* Call dlab_exam_unknown if clients made `tries` or more requests with this f and none succeeded: nodes that
+/* Call dlab_workload_run_unknown if clients made `tries` or more requests with this f and none succeeded: nodes that
  * refuse one type of request would otherwise pass every check of it. */
-enum { DLAB_EXAM_FEW = 5 }; /* fewer failures may be bad luck */
-void dlab_exam_need_success(const dlab_exam *exam, uint32_t f, size_t tries, dlab_exam_verdict *verdict);
-/* The same with DLAB_EXAM_FEW tries, for requests that the workload has counted and calls `what`. */
-void dlab_exam_need_some(const char *what, size_t tried, size_t succeeded, dlab_exam_verdict *verdict);
+enum { DLAB_WORKLOAD_FEW = 5 }; /* fewer failures may be bad luck */
+void dlab_workload_run_need_success(const dlab_workload_run *run, uint32_t f, size_t tries,
+                                    dlab_workload_run_verdict *verdict);
+/* The same with DLAB_WORKLOAD_FEW tries, for requests that the workload has counted and calls `what`. */
+void dlab_workload_run_need_some(const char *what, size_t tried, size_t succeeded,
+                                 dlab_workload_run_verdict *verdict);
 
 /* Does this code of an error reply promise that the request had no effect? */
 bool dlab_error_is_definite(int64_t code);
 
 /* Note that the reply being read is wrong, and make the outcome unknown; returns DLAB_OK. The text ends the
  * sentence `n1 answered REQUEST with REPLY, but ...`, for example `"value" must be an integer`. */
-__attribute__((format(printf, 3, 4))) int dlab_exam_malformed(dlab_exam *exam, dlab_exam_call *call,
-                                                              const char *format, ...);
+__attribute__((format(printf, 3, 4))) int
+dlab_workload_run_malformed(dlab_workload_run *run, dlab_workload_run_call *call, const char *format, ...);
 
 /* A JSON value as a value of the history. Objects and fractions become their canonical text. */
-int dlab_exam_value(dlab_exam *exam, dlab_json json, dlab_value *value);
+int dlab_workload_run_value(dlab_workload_run *run, dlab_json json, dlab_value *value);
 
 /* An option: an integer in a range, or the index of one of `names` (ends with NULL). *value stays if the
  * option is not given. */
-int dlab_exam_option_int(dlab_exam *exam, const char *name, int64_t least, int64_t most, int64_t *value);
-int dlab_exam_option_choice(dlab_exam *exam, const char *name, const char *const *names, int32_t *value);
+int dlab_workload_run_option_int(dlab_workload_run *run, const char *name, int64_t least, int64_t most,
+                                 int64_t *value);
+int dlab_workload_run_option_choice(dlab_workload_run *run, const char *name, const char *const *names,
+                                    int32_t *value);
 
 /* Charge work to the driver, so that it can stop a long check. */
-static inline int dlab_exam_step(dlab_exam *exam, uint64_t work)
+static inline int dlab_workload_run_step(dlab_workload_run *run, uint64_t work)
 {
-    return exam->setup.step != NULL ? exam->setup.step(exam->setup.user, work) : DLAB_OK;
+    return run->setup.step != NULL ? run->setup.step(run->setup.user, work) : DLAB_OK;
 }
 
 /* Set a result; count one violation (the first gives invariant and sentence); say that evidence is
  * lacking. */
-void dlab_exam_result(dlab_exam_verdict *verdict, const char *name, double value);
-__attribute__((format(printf, 3, 4))) void
-dlab_exam_violation(dlab_exam_verdict *verdict, const char *invariant, const char *format, ...);
-__attribute__((format(printf, 2, 3))) void dlab_exam_unknown(dlab_exam_verdict *verdict, const char *format,
-                                                             ...);
+void dlab_workload_run_result(dlab_workload_run_verdict *verdict, const char *name, double value);
+__attribute__((format(printf, 3, 4))) void dlab_workload_run_violation(dlab_workload_run_verdict *verdict,
+                                                                       const char *invariant,
+                                                                       const char *format, ...);
+__attribute__((format(printf, 2, 3))) void dlab_workload_run_unknown(dlab_workload_run_verdict *verdict,
+                                                                     const char *format, ...);
 
 #endif

@@ -121,8 +121,10 @@ static void explain(const dlab_dag_params *p, dlab_ctx *ctx)
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_dag_law law = dlab_dag_expect(&p->job, ctx->pool);
-    const double known[] = { law.mean, law.p50, law.p90, law.p99, law.work, law.expired_fraction };
+    const dlab_dag_theory exact = dlab_dag_expect(&p->job, ctx->pool);
+    const double known[] = {
+        exact.mean, exact.p50, exact.p90, exact.p99, exact.work, exact.expired_fraction
+    };
     const bool timed =
         dlab_assume(ctx, p->shuffle.records == 0, "makespan work expired_fraction", "records = 0");
     for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) values[k] = timed ? known[k] : NAN;

@@ -156,9 +156,9 @@ static int draw_keys(dlab_demand *d, const dlab_demand_params *p, dlab_ctx *ctx)
     double scan_at = gap;
     int64_t scanned = 0;
     numbering n = { 0 };
-    dlab_zipf law;
+    dlab_zipf distribution;
     dlab_rng rng;
-    if (ctx->err.code || dlab_zipf_init(&law, p->keys, p->zipf, &ctx->err) ||
+    if (ctx->err.code || dlab_zipf_init(&distribution, p->keys, p->zipf, &ctx->err) ||
         (!few && open_numbering(&n, d->count, ctx)))
         return ctx->err.code;
     dlab_stream(ctx, &rng, dlab_purpose_of("caching.eviction.keys"), 0);
@@ -172,7 +172,7 @@ static int draw_keys(dlab_demand *d, const dlab_demand_params *p, dlab_ctx *ctx)
             const uint32_t own = -(uint32_t)(dlab_rng_u64(&rng) >> 32 < cells[at].keep);
             key = (at & own) | (cells[at].other & ~own);
         } else {
-            key = dlab_zipf_draw(&law, &rng);
+            key = dlab_zipf_draw(&distribution, &rng);
         }
         d->key[i] = few ? (uint32_t)key : number_of(&n, key);
     }

@@ -73,13 +73,13 @@ typedef struct dlab_curve_row {
 int dlab_stack_curve(const dlab_demand *d, bool in_bytes, int table, dlab_ctx *ctx);
 
 /* Independent requests for keys with Zipf popularity, in the steady state. */
-typedef struct dlab_cache_law {
+typedef struct dlab_cache_theory {
     double hit_ratio;
     double lifetime; /* the characteristic time in requests; NaN where it was not needed */
-} dlab_cache_law;
+} dlab_cache_theory;
 
 /* LRU, or else FIFO and random eviction, for capacity < keys: exact for few keys, else approximated. */
-dlab_cache_law dlab_cache_expect(int64_t keys, double zipf, int64_t capacity, bool lru);
+dlab_cache_theory dlab_cache_expect(int64_t keys, double zipf, int64_t capacity, bool lru);
 
 /* The hit ratio if every entry stays for `lifetime` requests after it was stored. */
 double dlab_cache_expect_expiry(int64_t keys, double zipf, double lifetime);

@@ -154,10 +154,10 @@ static const bool *most_popular(const params *p, const replay *r, dlab_ctx *ctx)
 {
     const dlab_demand *d = &r->demand;
     bool *admitted = dlab_alloc(ctx, d->keys, sizeof *admitted);
-    int64_t room = r->cache.capacity;
+    int64_t capacity = r->cache.capacity;
     if (p->demand.requests.count == 0 && p->memory == 0 && p->demand.scan_keys == 0) {
         for (uint32_t k = 0; dlab_goes_on(ctx, k, d->keys); k++)
-            admitted[k] = (d->rank != NULL ? d->rank[k] : k) < room;
+            admitted[k] = (d->rank != NULL ? d->rank[k] : k) < capacity;
         return admitted;
     }
     uint64_t *order = dlab_alloc(ctx, d->keys, sizeof *order); /* requests for other keys, then the key */
@@ -167,8 +167,8 @@ static const bool *most_popular(const params *p, const replay *r, dlab_ctx *ctx)
     for (uint32_t k = 0; dlab_goes_on(ctx, k, d->keys); k++) {
         const uint32_t key = (uint32_t)order[k];
         const int64_t size = p->memory > 0 ? d->size[key] : 1;
-        admitted[key] = size <= room;
-        if (admitted[key]) room -= size;
+        admitted[key] = size <= capacity;
+        if (admitted[key]) capacity -= size;
     }
     return admitted;
 }
@@ -296,13 +296,13 @@ static bool is_warm(const params *p, const dlab_pool *pool)
 {
     const dlab_demand_params *d = &p->demand;
     const double warmup = dlab_demand_warmup(d);
-    const double room =
+    const double capacity =
         p->memory > 0 ? p->memory / dlab_distribution_mean(&d->object_size, pool) : (double)p->capacity;
     if (p->policy == POPULAR && !isfinite(p->ttl)) return true;
     return warmup >= p->ttl * d->arrival_rate ||
            warmup * d->scan_fraction +
                    dlab_cache_expect_distinct(d->keys, d->zipf, warmup * (1 - d->scan_fraction)) >=
-               0.99 * fmin(room, (double)d->keys);
+               0.99 * fmin(capacity, (double)d->keys);
 }
 
 /* Without any warm-up, does the filling take more than a twentieth of the run? */
@@ -358,41 +358,42 @@ static double steps(const void *params_, const dlab_pool *pool)
 
 static const char *const theory_columns[] = { "hit_ratio", "miss_ratio", "eviction_age", NULL };
 
-static dlab_cache_law expect(const params *p, dlab_ctx *ctx)
+static dlab_cache_theory expect(const params *p, dlab_ctx *ctx)
 {
     const dlab_demand_params *d = &p->demand;
     const bool lru = p->policy == DLAB_EVICT_LRU, expires = isfinite(p->ttl);
     const double ttl = p->ttl * d->arrival_rate;
-    dlab_cache_law law = { NAN, NAN };
+    dlab_cache_theory theory = { NAN, NAN };
     if (!dlab_assume(ctx, d->requests.count == 0 && d->scan_fraction == 0, NULL,
                      "independent requests: no recorded requests, and scan_fraction = 0") ||
         !dlab_assume(ctx, p->memory == 0, NULL, "a capacity in entries, not a limit on memory") ||
         !dlab_assume(ctx, !is_measured_cold(p, ctx->pool), NULL,
                      "a cache that is warm: warmup_fraction above 0, or a larger request_count"))
-        return law;
+        return theory;
     dlab_explain_nan(ctx, "eviction_age", "policy = lru, and more keys than 12 and than the capacity");
     dlab_explain_nan(ctx, "hit_ratio miss_ratio",
                      expires ? "with a ttl that all keys fit, or that entries expire before LRU evicts them "
                                "(among more than 12 keys)"
                              : "the policy lru, fifo, random or popular, or that all keys fit");
-    if (p->capacity >= d->keys) law.hit_ratio = expires ? dlab_cache_expect_expiry(d->keys, d->zipf, ttl) : 1;
+    if (p->capacity >= d->keys)
+        theory.hit_ratio = expires ? dlab_cache_expect_expiry(d->keys, d->zipf, ttl) : 1;
     else if (p->policy == POPULAR && !expires)
-        law.hit_ratio = dlab_cache_expect_top(d->keys, d->zipf, p->capacity);
+        theory.hit_ratio = dlab_cache_expect_top(d->keys, d->zipf, p->capacity);
     else if (lru || (!expires && (p->policy == DLAB_EVICT_FIFO || p->policy == DLAB_EVICT_RANDOM)))
-        law = dlab_cache_expect(d->keys, d->zipf, p->capacity, lru);
+        theory = dlab_cache_expect(d->keys, d->zipf, p->capacity, lru);
     /* Entries that expire before LRU would evict them behave as in an unlimited cache. */
     if (expires && p->capacity < d->keys)
-        law.hit_ratio = ttl <= law.lifetime ? dlab_cache_expect_expiry(d->keys, d->zipf, ttl) : NAN;
-    if (!lru) law.lifetime = NAN;
-    return law;
+        theory.hit_ratio = ttl <= theory.lifetime ? dlab_cache_expect_expiry(d->keys, d->zipf, ttl) : NAN;
+    if (!lru) theory.lifetime = NAN;
+    return theory;
 }
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_cache_law law = expect(params_, ctx);
-    values[0] = law.hit_ratio;
-    values[1] = 1 - law.hit_ratio;
-    values[2] = law.lifetime;
+    const dlab_cache_theory exact = expect(params_, ctx);
+    values[0] = exact.hit_ratio;
+    values[1] = 1 - exact.hit_ratio;
+    values[2] = exact.lifetime;
     return dlab_step(ctx, 1000);
 }
 

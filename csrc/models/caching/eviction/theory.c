@@ -12,31 +12,31 @@
 
 enum { HEAD = 2000, PANELS = 100, EXACT_KEYS = 12 };
 
-typedef struct law {
+typedef struct own_theory {
     int64_t keys;
     double zipf, harmonic, lifetime, capacity;
     bool lru;
-} law;
+} own_theory;
 
-typedef double term(const law *l, double weight);
+typedef double term(const own_theory *l, double weight);
 
-static double itself(const law *l, double weight)
+static double itself(const own_theory *l, double weight)
 {
     (void)l;
     return weight;
 }
 
-static double held(const law *l, double weight)
+static double held(const own_theory *l, double weight)
 {
     const double requests = weight / l->harmonic * l->lifetime;
     return l->lru ? -expm1(-requests) : requests / (1 + requests);
 }
 
-static double hit(const law *l, double weight) { return weight / l->harmonic * held(l, weight); }
+static double hit(const own_theory *l, double weight) { return weight / l->harmonic * held(l, weight); }
 
 /* The sum of f(k^-zipf) over the first `count` keys. Beyond the head, the terms change so slowly that the
  * sum is their integral (three Gauss points a panel in log k) with the first Euler-Maclaurin correction. */
-static double sum_of(const law *l, term *f, int64_t count)
+static double sum_of(const own_theory *l, term *f, int64_t count)
 {
     const int64_t head = count > 2 * HEAD ? HEAD : count;
     double sum = 0;
@@ -53,23 +53,23 @@ static double sum_of(const law *l, term *f, int64_t count)
     return sum + (first - last) / 24;
 }
 
-static law law_of(int64_t keys, double zipf, bool lru, double lifetime)
+static own_theory theory_of(int64_t keys, double zipf, bool lru, double lifetime)
 {
-    law l = { .keys = keys, .zipf = zipf, .lru = lru, .lifetime = lifetime };
+    own_theory l = { .keys = keys, .zipf = zipf, .lru = lru, .lifetime = lifetime };
     l.harmonic = sum_of(&l, itself, keys);
     return l;
 }
 
 static double excess(double log_lifetime, void *data)
 {
-    law *l = data;
+    own_theory *l = data;
     l->lifetime = exp(log_lifetime);
     return log(sum_of(l, held, l->keys) / l->capacity);
 }
 
 /* The weight of a set of keys is the probability that it is the top of the LRU stack, or for FIFO the product
  * of its probabilities. */
-static double exact_hit_ratio(const law *l)
+static double exact_hit_ratio(const own_theory *l)
 {
     double p[EXACT_KEYS], weight[1 << EXACT_KEYS] = { 1 }, hits = 0, total = 0;
     for (int k = 0; k < l->keys; k++) p[k] = pow(k + 1, -l->zipf) / l->harmonic;
@@ -86,31 +86,31 @@ static double exact_hit_ratio(const law *l)
     return hits / total;
 }
 
-dlab_cache_law dlab_cache_expect(int64_t keys, double zipf, int64_t capacity, bool lru)
+dlab_cache_theory dlab_cache_expect(int64_t keys, double zipf, int64_t capacity, bool lru)
 {
-    law l = law_of(keys, zipf, lru, 0);
+    own_theory l = theory_of(keys, zipf, lru, 0);
     l.capacity = (double)capacity;
-    if (keys <= EXACT_KEYS) return (dlab_cache_law){ exact_hit_ratio(&l), NAN };
+    if (keys <= EXACT_KEYS) return (dlab_cache_theory){ exact_hit_ratio(&l), NAN };
     /* After `longest`, even the rarest key is held with a probability above capacity / keys. */
     const double longest = 2 * l.harmonic * pow((double)keys, zipf + 1);
     l.lifetime = exp(dlab_root(excess, &l, log(l.capacity / 2), log(longest), 1e-13));
-    return (dlab_cache_law){ fmin(sum_of(&l, hit, keys), 1), l.lifetime };
+    return (dlab_cache_theory){ fmin(sum_of(&l, hit, keys), 1), l.lifetime };
 }
 
 double dlab_cache_expect_expiry(int64_t keys, double zipf, double lifetime)
 {
-    const law l = law_of(keys, zipf, false, lifetime);
+    const own_theory l = theory_of(keys, zipf, false, lifetime);
     return fmin(sum_of(&l, hit, keys), 1);
 }
 
 double dlab_cache_expect_top(int64_t keys, double zipf, int64_t count)
 {
-    const law l = law_of(keys, zipf, false, 0);
+    const own_theory l = theory_of(keys, zipf, false, 0);
     return count >= keys ? 1 : fmin(sum_of(&l, itself, count) / l.harmonic, 1);
 }
 
 double dlab_cache_expect_distinct(int64_t keys, double zipf, double requests)
 {
-    const law l = law_of(keys, zipf, true, requests);
+    const own_theory l = theory_of(keys, zipf, true, requests);
     return sum_of(&l, held, keys);
 }

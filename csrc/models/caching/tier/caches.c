@@ -113,7 +113,7 @@ void dlab_tier_stored(tier *t, slot *s, const job *j)
     if (s->entry.version >= s->told) return;
     t->m->stale_sets += measured(t, j);
     dlab_tier_note(t, DLAB_TRACE_NOTE, NOTE_STALE, s->node, j->key, j->version);
-    if (t->promises_order) dlab_break(&t->m->invariants, TIER_NO_STALE_SET);
+    if (t->guarantees_order) dlab_break(&t->m->invariants, TIER_NO_STALE_SET);
 }
 
 void dlab_tier_empty(tier *t, uint32_t node)
@@ -127,20 +127,20 @@ void dlab_tier_empty(tier *t, uint32_t node)
 
 /* In the steady state a key is cached for a mean life and then absent until its next read. The age of an
  * entry has a density proportional to the probability that no write has deleted it. */
-static int64_t remaining_life(tier *t, uint32_t key, double reads, double writes)
+static int64_t remaining_lifetime(tier *t, uint32_t key, double reads, double writes)
 {
     const dlab_tier_params *p = t->p;
-    const int64_t life_ns = dlab_tier_lifetime(t, key, 0);
-    if (p->initial_cache == TIER_LOADED || life_ns == 0) return life_ns;
+    const int64_t lifetime_ns = dlab_tier_lifetime(t, key, 0);
+    if (p->initial_cache == TIER_LOADED || lifetime_ns == 0) return lifetime_ns;
     dlab_tier_params drawn = *p;
-    drawn.ttl = life_ns == DLAB_TIME_MAX ? 0 : dlab_seconds(life_ns);
+    drawn.ttl = lifetime_ns == DLAB_TIME_MAX ? 0 : dlab_seconds(lifetime_ns);
     const double deletes = p->invalidate == TIER_DELETE && !dlab_tier_writes_via_cache(p) ? writes : 0;
-    const double life = dlab_tier_mean_life(&drawn, deletes);
-    if (reads == 0 || dlab_rng_unit(&t->lifetimes) < 1 / (1 + reads * life)) return 0;
-    if (life_ns == DLAB_TIME_MAX) return life_ns;
+    const double lifetime = dlab_tier_mean_lifetime(&drawn, deletes);
+    if (reads == 0 || dlab_rng_unit(&t->lifetimes) < 1 / (1 + reads * lifetime)) return 0;
+    if (lifetime_ns == DLAB_TIME_MAX) return lifetime_ns;
     const double u = dlab_rng_unit(&t->lifetimes);
-    const double age = deletes > 0 ? -dlab_log1p(-u * life * deletes) / deletes : u * life;
-    return life_ns - dlab_ns(fmin(age, drawn.ttl));
+    const double age = deletes > 0 ? -dlab_log1p(-u * lifetime * deletes) / deletes : u * lifetime;
+    return lifetime_ns - dlab_ns(fmin(age, drawn.ttl));
 }
 
 /* A bounded level begins with the most popular keys that fit, the most popular stored last. */
@@ -156,13 +156,13 @@ static void preload(tier *t)
         const double share = top * dlab_pow(key + 1.0, -p->zipf);
         for (uint32_t k = 0; k < caches * variants; k++) {
             if (dlab_step(t->ctx, 1)) return;
-            const int64_t life_ns =
-                remaining_life(t, key, p->read_rate * share / caches / variants, p->write_rate * share);
-            if (life_ns <= 0) continue;
+            const int64_t lifetime_ns =
+                remaining_lifetime(t, key, p->read_rate * share / caches / variants, p->write_rate * share);
+            if (lifetime_ns <= 0) continue;
             const uint32_t node = dlab_tier_cache_of(t, t->inner, k % sites, key, k % caches / sites);
             slot *s = dlab_tier_slot(t, node, key * variants + k / caches);
             if (s == NULL) return;
-            (void)dlab_tier_fill(&t->rules, &s->entry, 0, 0, life_ns);
+            (void)dlab_tier_fill(&t->rules, &s->entry, 0, 0, lifetime_ns);
             s->fetch_ns = dlab_ns(fetch);
             dlab_tier_used(t, s);
         }

@@ -4,7 +4,7 @@
 static void crash(tier *t, uint32_t node)
 {
     server *s = &t->servers[node];
-    s->life++;
+    s->lifetime++;
     if (node == ORIGIN) return;
     dlab_tier_empty(t, node);
     if (s->unsaved > 0) dlab_tier_note(t, DLAB_TRACE_NOTE, NOTE_LOST, node, s->unsaved, 0);
@@ -17,7 +17,7 @@ static void crash(tier *t, uint32_t node)
     s->unsaved = s->free_ns = 0;
 }
 
-static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
     tier *t = self;
     const uint32_t node = fault->blow.victim;
@@ -60,7 +60,7 @@ int dlab_tier_open_faults(tier *t)
                                    .kinds = TIER_FAULTS,
                                    .now = time_now,
                                    .at = at_time,
-                                   .strike = strike };
+                                   .strike = inject };
     const dlab_fault_rates rates = { .crash_rate = p->crash_rate, .restart = p->restart };
     dlab_fault_row each[DLAB_FAULT_RATES];
     const size_t count = dlab_fault_rate_rows(&rates, each) * (t->nodes - 1);

@@ -61,7 +61,7 @@ struct job {
     int64_t begun_ns, source_ns, expiry_ns, process;
     uint32_t key, item, client, edge, node, from, to, message_id;
     uint32_t version, due, value, held; /* due: acknowledged when it began; held: 1 + version to revalidate */
-    uint32_t origin_life, home, home_life, count; /* count: notices under way, or writes in a flush */
+    uint32_t origin_lifetime, home, home_lifetime, count; /* count: notices under way, or writes in a flush */
     int level, kind, message, next_message;
     bool failed, counted, travels, committed;
     ticket tickets[TIER_LEVELS_MAX];
@@ -74,7 +74,7 @@ typedef struct line {
 
 typedef struct server {
     int crashed, isolated, paused;
-    uint32_t life; /* grows with each crash */
+    uint32_t lifetime; /* grows with each crash */
     double slow, errors;
     int64_t free_ns, unsaved;
     line parked;
@@ -87,7 +87,7 @@ typedef struct server {
 typedef struct record {
     int64_t replaced_ns; /* when the first value was */
     uint32_t stored, latest, acknowledged;
-    uint32_t buffered, life, batch; /* write_behind: newest version, in which life, writes to flush */
+    uint32_t buffered, lifetime, batch; /* write_behind: newest version, in which life, writes to flush */
     bool listed, stale;
 } record;
 
@@ -106,7 +106,7 @@ struct tier {
     dlab_tier_metrics *m;
     dlab_ctx *ctx;
     dlab_tier_rules rules;
-    bool promises_order, promises_one_flight, resets_flush, ended;
+    bool guarantees_order, guarantees_one_flight, resets_flush, ended;
     dlab_scheduler scheduler;
     dlab_faults faults;
     dlab_fault_row *crash_rows;

@@ -140,7 +140,10 @@ static void serve(tier *t, job *j)
 }
 
 /* A crash of the origin fails all that it had accepted. */
-static bool outlived(const tier *t, const job *j) { return j->origin_life != t->servers[ORIGIN].life; }
+static bool outlived(const tier *t, const job *j)
+{
+    return j->origin_lifetime != t->servers[ORIGIN].lifetime;
+}
 
 static void end_work(tier *t, job *j)
 {
@@ -172,7 +175,7 @@ void dlab_tier_at_origin(tier *t, job *j)
         leave_origin(t, j);
         return;
     }
-    j->origin_life = t->servers[ORIGIN].life;
+    j->origin_lifetime = t->servers[ORIGIN].lifetime;
     t->recomputes += is_fetch(j);
     if (t->recomputes > t->row.peak_recomputes) t->row.peak_recomputes = t->recomputes;
     if (measuring(t) && t->recomputes > t->m->peak_recomputes) t->m->peak_recomputes = t->recomputes;

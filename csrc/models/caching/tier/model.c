@@ -79,11 +79,11 @@ static double steps(const void *params_, const dlab_pool *pool)
            (double)p->keys * (p->initial_cache == TIER_COLD ? 1 : 3 * copies);
 }
 
-static const char *const theory_columns[] = { DLAB_TIER_LAWS, NULL };
+static const char *const theory_columns[] = { DLAB_TIER_DISTRIBUTIONS, NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    return dlab_tier_law(&((const params *)params_)->tier, values, ctx);
+    return dlab_tier_theory(&((const params *)params_)->tier, values, ctx);
 }
 
 static int target(const void *params_, struct dlab_target *out, dlab_arena *arena, dlab_error *err)

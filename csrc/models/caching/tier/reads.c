@@ -1,7 +1,7 @@
 /* The way of a read: inwards until a level has the key, and back. See tier.h. */
 #include "models/caching/tier/internal.h"
 
-static stage arrive, come_back;
+static stage reads_arrive, come_back;
 
 /* A reader asks one of the copies; if that one is down, the next. */
 static uint32_t choose_cache(tier *t, const job *j)
@@ -19,7 +19,7 @@ static uint32_t choose_cache(tier *t, const job *j)
 
 static void go_in(tier *t, job *j)
 {
-    if (++j->level <= t->inner) dlab_tier_send(t, j, choose_cache(t, j), MESSAGE_GET, arrive);
+    if (++j->level <= t->inner) dlab_tier_send(t, j, choose_cache(t, j), MESSAGE_GET, reads_arrive);
     else dlab_tier_send(t, j, ORIGIN, MESSAGE_FETCH, dlab_tier_at_origin);
 }
 
@@ -55,7 +55,7 @@ static void fetch(tier *t, job *j, slot *s, bool was_fetching)
 {
     j->tickets[j->level] = (ticket){ .slot = s, .since_ns = now(t), .generation = s->entry.generation };
     j->held = s->entry.present ? s->entry.version + 1 : 0;
-    if (t->promises_one_flight && was_fetching) dlab_break(&t->m->invariants, TIER_SINGLE_FLIGHT);
+    if (t->guarantees_one_flight && was_fetching) dlab_break(&t->m->invariants, TIER_SINGLE_FLIGHT);
     if (j->level == t->inner && measured(t, j)) {
         t->m->herd_size.num++;
         t->m->herd_size.den += s->fetches == 0;
@@ -88,14 +88,14 @@ static void join(tier *t, job *j, job *fetcher)
 }
 
 /* No value is served for longer than its lifetime after the longest way that any value had to a cache. */
-static void judge_age(tier *t, const job *j)
+static void check_age(tier *t, const job *j)
 {
     const dlab_tier_params *p = t->p;
     const record *r = &t->records[j->key];
     if (j->version >= r->latest || p->ttl == 0 || p->pattern == TIER_WRITE_BEHIND) return;
     const int64_t replaced_ns = j->version == 0 ? r->replaced_ns : revision_of(t, j->version)->replaced_ns;
-    const double life = fmax(p->ttl, p->negative_ttl) * (1 + p->ttl_jitter) + p->stale_while_revalidate;
-    const double bound = (life + dlab_seconds(t->transit_ns)) * (p->age_counts ? 1 : (double)p->levels);
+    const double lifetime = fmax(p->ttl, p->negative_ttl) * (1 + p->ttl_jitter) + p->stale_while_revalidate;
+    const double bound = (lifetime + dlab_seconds(t->transit_ns)) * (p->age_counts ? 1 : (double)p->levels);
     if (dlab_seconds(now(t) - replaced_ns) > bound) dlab_break(&t->m->invariants, TIER_STALENESS_BOUND);
 }
 
@@ -104,7 +104,7 @@ static void answer(tier *t, job *j, uint32_t version, int64_t expiry_ns)
     j->version = version;
     j->expiry_ns = expiry_ns;
     j->source_ns = now(t);
-    judge_age(t, j);
+    check_age(t, j);
     count(t, j, true, false);
     dlab_tier_go_out(t, j);
 }
@@ -167,7 +167,7 @@ static void take_turn(tier *t, job *j)
     else look_up(t, j);
 }
 
-static void arrive(tier *t, job *j)
+static void reads_arrive(tier *t, job *j)
 {
     server *s = &t->servers[j->node];
     if (t->p->cache_service.kind < 0 || s->crashed > 0 || s->isolated > 0) {
@@ -185,9 +185,9 @@ static void fill(tier *t, job *j, const ticket *k)
 {
     slot *s = k->slot;
     const server *cache = &t->servers[s->node];
-    const int64_t life_ns = dlab_tier_lifetime(t, j->key, j->version);
-    if (j->expiry_ns == 0 || !t->p->age_counts) j->expiry_ns = dlab_later(life_ns, now(t));
-    if (j->failed || life_ns == 0 || cache->crashed > 0 || cache->isolated > 0 ||
+    const int64_t lifetime_ns = dlab_tier_lifetime(t, j->key, j->version);
+    if (j->expiry_ns == 0 || !t->p->age_counts) j->expiry_ns = dlab_later(lifetime_ns, now(t));
+    if (j->failed || lifetime_ns == 0 || cache->crashed > 0 || cache->isolated > 0 ||
         (t->p->pattern == TIER_CACHE_ASIDE && late(t, j))) {
         dlab_tier_release(&s->entry, k->generation);
     } else if (dlab_tier_fill(&t->rules, &s->entry, k->generation, j->version, j->expiry_ns)) {

@@ -14,7 +14,7 @@ static void note_history(tier *t, const job *j, int32_t type, int64_t value)
     (void)dlab_emit(t->ctx, TIER_HISTORY_TABLE, &e);
 }
 
-static void judge_read(tier *t, const job *j)
+static void check_read(tier *t, const job *j)
 {
     const record *r = &t->records[j->key];
     const bool stale = j->version < j->due;
@@ -44,7 +44,7 @@ void dlab_tier_finish(tier *t, job *j)
     dlab_ratio_add(&t->m->success_ratio, good, measured(t, j));
     if (measured(t, j) && !j->failed)
         dlab_histogram_record(reads ? &t->m->read_latency : &t->m->write_latency, now(t) - j->begun_ns);
-    if (good && reads) judge_read(t, j);
+    if (good && reads) check_read(t, j);
     if (good && !reads && j->version > r->acknowledged) r->acknowledged = j->version;
     dlab_tier_free_job(t, j);
 }
@@ -208,12 +208,12 @@ static int open_draws(tier *t)
                                   &t->work,  &t->lifetimes, &t->coins };
     dlab_sampler *const samplers[] = { &t->recompute, &t->revalidation, &t->write_time, &t->delay,
                                        &t->cache_service };
-    const dlab_distribution *const laws[] = { &p->recompute, &p->revalidation, &p->write_time, &p->delay,
-                                              &p->cache_service };
+    const dlab_distribution *const distributions[] = { &p->recompute, &p->revalidation, &p->write_time,
+                                                       &p->delay, &p->cache_service };
     for (size_t k = 0; k < sizeof streams / sizeof *streams; k++)
         dlab_stream(ctx, streams[k], dlab_purpose_of("caching.tier.draws"), k);
-    for (size_t k = 0; k < sizeof laws / sizeof *laws; k++)
-        if (dlab_sampler_init_optional(samplers[k], laws[k], ctx->pool, &ctx->arena, &ctx->err))
+    for (size_t k = 0; k < sizeof distributions / sizeof *distributions; k++)
+        if (dlab_sampler_init_optional(samplers[k], distributions[k], ctx->pool, &ctx->arena, &ctx->err))
             return ctx->err.code;
     t->salt = dlab_rng_u64(&t->routes);
     return dlab_zipf_init(&t->zipf, p->keys, p->zipf, &ctx->err);
@@ -221,7 +221,7 @@ static int open_draws(tier *t)
 
 /* Leases order the fills of one cache. They promise nothing about updates, or about a level further in that
  * has missed a write. */
-static void make_promises(tier *t)
+static void make_invariants(tier *t)
 {
     const dlab_tier_params *p = t->p;
     const dlab_tier_rules meant = dlab_tier_rules_of(p, (dlab_tier_bugs){ 0 });
@@ -229,8 +229,8 @@ static void make_promises(tier *t)
     const bool all_told = p->invalidate_loss == 0 && faultless && p->change == 0;
     const bool one_home = !dlab_tier_writes_via_cache(p) || p->pattern == TIER_WRITE_BEHIND ||
                           dlab_tier_sites(p, t->inner) == 1;
-    t->promises_one_flight = meant.one_flight;
-    t->promises_order =
+    t->guarantees_one_flight = meant.one_flight;
+    t->guarantees_order =
         meant.versions || (meant.guards_fills && !meant.updates && one_home && (p->levels == 1 || all_told));
 }
 
@@ -249,7 +249,7 @@ int dlab_tier_run(const dlab_tier_params *p, dlab_tier_bugs bugs, dlab_tier_metr
                .row_end_ns = dlab_ns(fmin(p->interval, p->duration)),
                .revisions.row_size = sizeof(revision),
                .dirty.row_size = sizeof(uint32_t) };
-    make_promises(&t);
+    make_invariants(&t);
     if (open_draws(&t) || dlab_step(ctx, (uint64_t)p->keys / 32)) return ctx->err.code;
     t.records = dlab_alloc(ctx, (size_t)p->keys, sizeof(record));
     t.sessions = dlab_alloc(ctx, (size_t)p->clients, sizeof(session));

@@ -9,12 +9,12 @@
 
 #include "models/caching/tier/tier.h"
 
-enum { CLIENTS_MAX = 6, LIFE = 2 };
+enum { CLIENTS_MAX = 6, LIFETIME = 2 };
 enum { READ = DLAB_CHOICE_PRIVATE, WRITE, STEP, EARLY, FLUSH, TICK, LOSE, CRASH };
 enum { IDLE, FETCHING, FILLING, WAITING, TELLING };
 enum { FRESHNESS, SINGLE_FLIGHT, STALENESS_BOUND, NOTHING_LOST };
-static const char *const promises[] = { "freshness", "single flight", "staleness bound", "nothing lost",
-                                        NULL };
+static const char *const invariants[] = { "freshness", "single flight", "staleness bound", "nothing lost",
+                                          NULL };
 
 /* What a client does; # stands for a version. */
 #define RESULTS(X)                                                      \
@@ -36,7 +36,7 @@ enum { RESULTS(DLAB_CODE) };
 typedef struct config {
     dlab_tier_params p;
     dlab_tier_rules rules;
-    bool promises_one_flight;
+    bool guarantees_one_flight;
     dlab_scope scope;
 } config;
 
@@ -54,21 +54,24 @@ typedef struct outcome {
     unsigned result, version;
 } outcome;
 
-static int64_t expiry(const config *c, const state *s) { return c->p.ttl > 0 ? s->ticks + LIFE : INT32_MAX; }
+static int64_t expiry(const config *c, const state *s)
+{
+    return c->p.ttl > 0 ? s->ticks + LIFETIME : INT32_MAX;
+}
 
-static outcome look_up(const config *c, state *s, uint32_t k, int64_t early)
+static outcome search_look_up(const config *c, state *s, uint32_t k, int64_t early)
 {
     if (s->latest > s->stored) return (outcome){ HITS, s->latest };
     const bool was_fetching = s->entry.fetching && (c->rules.lease == 0 || s->ticks < s->entry.lease_end);
     const int verdict = dlab_tier_look_up(&c->rules, &s->entry, s->ticks, early);
-    if (verdict <= TIER_REFRESH && c->p.ttl > 0 && s->ticks >= s->stored_at + LIFE + c->rules.grace)
+    if (verdict <= TIER_REFRESH && c->p.ttl > 0 && s->ticks >= s->stored_at + LIFETIME + c->rules.grace)
         s->broken = 1 + STALENESS_BOUND;
     if (verdict == TIER_HIT) return (outcome){ HITS, s->entry.version };
     if (verdict == TIER_WAIT) {
         s->clients[k] = (client){ .position = WAITING, .fetcher = s->fetcher };
         return (outcome){ WAITS, 0 };
     }
-    if (was_fetching && c->promises_one_flight) s->broken = 1 + SINGLE_FLIGHT;
+    if (was_fetching && c->guarantees_one_flight) s->broken = 1 + SINGLE_FLIGHT;
     s->clients[k] = (client){ .position = FETCHING, .generation = (uint8_t)s->entry.generation };
     s->fetcher = (uint8_t)k;
     return (outcome){ verdict == TIER_REFRESH ? REFRESHES
@@ -77,7 +80,7 @@ static outcome look_up(const config *c, state *s, uint32_t k, int64_t early)
                       s->entry.version };
 }
 
-static outcome tell(const config *c, state *s, uint32_t version)
+static outcome search_tell(const config *c, state *s, uint32_t version)
 {
     const bool own = dlab_tier_writes_via_cache(&c->p);
     if (!own && c->p.invalidate == TIER_SILENT) return (outcome){ IS_SILENT, 0 };
@@ -90,7 +93,7 @@ static outcome tell(const config *c, state *s, uint32_t version)
 static outcome write_value(const config *c, state *s, uint32_t k)
 {
     s->latest++;
-    if (c->p.pattern == TIER_WRITE_BEHIND) return (outcome){ BUFFERS, tell(c, s, s->latest).version };
+    if (c->p.pattern == TIER_WRITE_BEHIND) return (outcome){ BUFFERS, search_tell(c, s, s->latest).version };
     s->stored = s->latest;
     s->clients[k] = (client){ .position = TELLING, .version = s->latest };
     return (outcome){ COMMITS, s->latest };
@@ -105,7 +108,7 @@ static outcome go_on(const config *c, state *s, uint32_t k)
         return (outcome){ FETCHES, s->stored };
     }
     s->clients[k] = (client){ 0 };
-    if (was.position == TELLING) return tell(c, s, was.version);
+    if (was.position == TELLING) return search_tell(c, s, was.version);
     for (client *w = s->clients; w < s->clients + CLIENTS_MAX; w++)
         if (w->position == WAITING && w->fetcher == k) *w = (client){ 0 };
     if (!dlab_tier_fill(&c->rules, &s->entry, was.generation, was.version, expiry(c, s)))
@@ -115,7 +118,7 @@ static outcome go_on(const config *c, state *s, uint32_t k)
 }
 
 /* A write that goes through the cache is not told to its next life. */
-static void crash(const config *c, state *s)
+static void search_crash(const config *c, state *s)
 {
     s->crashes++;
     dlab_tier_forget(&s->entry);
@@ -128,14 +131,14 @@ static outcome act(const config *c, state *s, unsigned kind, uint32_t k)
 {
     if (kind == READ || kind == EARLY || kind == WRITE) s->started++;
     switch (kind) {
-    case READ: return look_up(c, s, k, 0);
-    case EARLY: return look_up(c, s, k, LIFE);
+    case READ: return search_look_up(c, s, k, 0);
+    case EARLY: return search_look_up(c, s, k, LIFETIME);
     case WRITE: return write_value(c, s, k);
     case STEP: return go_on(c, s, k);
     case LOSE: s->clients[k] = (client){ 0 }; break;
     case FLUSH: s->stored = s->latest; break;
     case TICK: s->ticks++; break;
-    default: crash(c, s);
+    default: search_crash(c, s);
     }
     return (outcome){ IS_SILENT, 0 };
 }
@@ -196,7 +199,7 @@ static bool at_rest(const dlab_machine *m, const void *state_)
 }
 
 /* Freshness: when no request is under way, the cache has no old value to serve. */
-static int check(const dlab_machine *m, const void *state_)
+static int search_check(const dlab_machine *m, const void *state_)
 {
     const config *c = m->config;
     const state *s = state_;
@@ -251,10 +254,10 @@ int dlab_tier_target(const dlab_tier_params *p, dlab_tier_bugs bugs, dlab_target
     config *c = dlab_arena_alloc(arena, 1, sizeof *c, err);
     if (c == NULL) return err->code;
     c->p = *p;
-    c->promises_one_flight = dlab_tier_rules_of(p, (dlab_tier_bugs){ 0 }).one_flight;
+    c->guarantees_one_flight = dlab_tier_rules_of(p, (dlab_tier_bugs){ 0 }).one_flight;
     c->rules = dlab_tier_rules_of(p, bugs);
-    c->rules.lease = c->rules.lease > 0 ? LIFE : 0;
-    c->rules.sliding = c->rules.sliding > 0 ? LIFE : 0;
+    c->rules.lease = c->rules.lease > 0 ? LIFETIME : 0;
+    c->rules.sliding = c->rules.sliding > 0 ? LIFETIME : 0;
     c->rules.grace = c->rules.grace > 0;
     c->rules.ahead = c->rules.ahead > 0;
     *out = (dlab_target){ .scope = &c->scope };
@@ -268,8 +271,8 @@ int dlab_tier_target(const dlab_tier_params *p, dlab_tier_bugs bugs, dlab_target
         .init = init,
         .actions = actions,
         .step = step,
-        .check = check,
-        .promises = promises,
+        .check = search_check,
+        .promises = invariants,
         .describe = describe,
         .actor = actor,
         .unordered = true,

@@ -5,13 +5,13 @@
 
 #include "models/caching/tier/internal.h"
 
-enum { HIT_RATIO, EDGE_HIT_RATIO, ORIGIN_RATE, HERD_SIZE, LOST_PER_CRASH, LAWS };
+enum { HIT_RATIO, EDGE_HIT_RATIO, ORIGIN_RATE, HERD_SIZE, LOST_PER_CRASH, DISTRIBUTIONS };
 enum { MANY_CYCLES = 200 };
 
 /* (1 - e^-x) / x, which is 1 at 0. */
 static double fading(double x) { return x < 1e-5 ? 1 - x / 2 : (1 - dlab_exp(-x)) / x; }
 
-double dlab_tier_mean_life(const dlab_tier_params *p, double write_rate)
+double dlab_tier_mean_lifetime(const dlab_tier_params *p, double write_rate)
 {
     if (p->ttl == 0) return write_rate > 0 ? 1 / write_rate : INFINITY;
     return p->ttl * fading(write_rate * p->ttl);
@@ -39,10 +39,12 @@ static void sum_cycles(const dlab_tier_params *p, double fetch, double *values, 
     for (int64_t k = 1; k <= p->keys && !dlab_step(ctx, 1); k++) total += dlab_pow((double)k, -p->zipf);
     for (int64_t k = 1; k <= p->keys && !dlab_step(ctx, 1); k++) {
         const double share = dlab_pow((double)k, -p->zipf) / total, rate = p->read_rate * share / caches;
-        const double life = dlab_tier_mean_life(p, p->invalidate == TIER_DELETE ? p->write_rate * share : 0);
-        const double served = rate * (life + (waits ? 0 : fetch * (1 - fading(rate * fetch))));
+        const double lifetime =
+            dlab_tier_mean_lifetime(p, p->invalidate == TIER_DELETE ? p->write_rate * share : 0);
+        const double served = rate * (lifetime + (waits ? 0 : fetch * (1 - fading(rate * fetch))));
         const double reads = 1 + rate * fetch + served, cycles = p->read_rate * share / reads;
-        const double first_misses = p->levels == 2 ? (edges - 1) * (1 - dlab_exp(-rate * life / edges)) : 0;
+        const double first_misses =
+            p->levels == 2 ? (edges - 1) * (1 - dlab_exp(-rate * lifetime / edges)) : 0;
         hits += share * served / reads;
         edge_hits += share * (served - first_misses) / reads;
         fetches += cycles * (waits ? 1 : 1 + rate * fetch);
@@ -88,9 +90,9 @@ static bool has_cycles(const dlab_tier_params *p, double fetch, dlab_ctx *ctx)
                "that writes leave the cache alone, or always delete entries whose fetches take no time");
 }
 
-int dlab_tier_law(const dlab_tier_params *p, double *values, dlab_ctx *ctx)
+int dlab_tier_theory(const dlab_tier_params *p, double *values, dlab_ctx *ctx)
 {
-    for (int k = 0; k < LAWS; k++) values[k] = NAN;
+    for (int k = 0; k < DISTRIBUTIONS; k++) values[k] = NAN;
     if (!dlab_assume(ctx, p->workers == 0 && p->faults.count == 0, NULL,
                      "no faults, and no limit on workers"))
         return DLAB_OK;

@@ -106,10 +106,10 @@ int dlab_tier_target(const dlab_tier_params *p, dlab_tier_bugs bugs, struct dlab
                      dlab_arena *arena, dlab_error *err);
 
 /* Closed forms for these columns; NaN where none holds. */
-#define DLAB_TIER_LAWS "hit_ratio", "edge_hit_ratio", "origin_rate", "herd_size", "lost_per_crash"
-int dlab_tier_law(const dlab_tier_params *p, double *values, dlab_ctx *ctx);
+#define DLAB_TIER_DISTRIBUTIONS "hit_ratio", "edge_hit_ratio", "origin_rate", "herd_size", "lost_per_crash"
+int dlab_tier_theory(const dlab_tier_params *p, double *values, dlab_ctx *ctx);
 
 /* The mean time until an entry expires or is deleted, if its key is written at this rate. */
-double dlab_tier_mean_life(const dlab_tier_params *p, double write_rate);
+double dlab_tier_mean_lifetime(const dlab_tier_params *p, double write_rate);
 
 #endif

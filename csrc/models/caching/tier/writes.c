@@ -84,7 +84,7 @@ static void tell_caches(tier *t, job *j)
 {
     j->level = t->inner + 1;
     if (j->home != ORIGIN && !j->failed) {
-        j->failed = t->servers[j->home].life != j->home_life;
+        j->failed = t->servers[j->home].lifetime != j->home_lifetime;
         if (!j->failed) tell(t, j, j->home, true);
     }
     if (j->failed) reply(t, j);
@@ -94,14 +94,14 @@ static void tell_caches(tier *t, job *j)
 uint32_t dlab_tier_buffered(const tier *t, uint32_t key, uint32_t node)
 {
     const record *r = &t->records[key];
-    return r->buffered > r->stored && r->life == t->servers[node].life ? r->buffered : 0;
+    return r->buffered > r->stored && r->lifetime == t->servers[node].lifetime ? r->buffered : 0;
 }
 
-static void mark_dirty(tier *t, uint32_t key, uint32_t life, uint32_t writes)
+static void mark_dirty(tier *t, uint32_t key, uint32_t lifetime, uint32_t writes)
 {
     record *r = &t->records[key];
-    r->batch = (r->life == life ? r->batch : 0) + writes;
-    r->life = life;
+    r->batch = (r->lifetime == lifetime ? r->batch : 0) + writes;
+    r->lifetime = lifetime;
     if (!r->listed) (void)dlab_buffer_push(&t->dirty, t->ctx->arena.memory, &key, 1, &t->ctx->err);
     r->listed = true;
 }
@@ -109,14 +109,14 @@ static void mark_dirty(tier *t, uint32_t key, uint32_t life, uint32_t writes)
 static void at_home(tier *t, job *j)
 {
     server *home = &t->servers[j->home];
-    j->home_life = home->life;
+    j->home_lifetime = home->lifetime;
     j->failed = dlab_tier_refuses(t, j->home);
     if (j->failed) {
         reply(t, j);
     } else if (t->p->pattern == TIER_WRITE_THROUGH) {
         dlab_tier_send(t, j, ORIGIN, MESSAGE_WRITE, dlab_tier_at_origin);
     } else if (commit(t, j)) {
-        mark_dirty(t, j->key, home->life, 1);
+        mark_dirty(t, j->key, home->lifetime, 1);
         t->records[j->key].buffered = j->version;
         home->unsaved++;
         t->unsaved++;
@@ -140,9 +140,9 @@ static void flushed(tier *t, job *j)
 {
     server *home = &t->servers[j->home];
     record *r = &t->records[j->key];
-    if (home->life == j->home_life && j->failed) {
-        mark_dirty(t, j->key, home->life, j->count);
-    } else if (home->life == j->home_life) {
+    if (home->lifetime == j->home_lifetime && j->failed) {
+        mark_dirty(t, j->key, home->lifetime, j->count);
+    } else if (home->lifetime == j->home_lifetime) {
         if (j->version > r->stored) r->stored = j->version;
         home->unsaved -= j->count;
         t->unsaved -= j->count;
@@ -178,10 +178,10 @@ void dlab_tier_flush(tier *t)
                             .key = keys[k],
                             .node = node,
                             .home = node,
-                            .home_life = r->life,
+                            .home_lifetime = r->lifetime,
                             .version = r->buffered,
                             .count = r->batch };
-        job *j = r->life == home->life ? dlab_tier_new_job(t, flush) : NULL;
+        job *j = r->lifetime == home->lifetime ? dlab_tier_new_job(t, flush) : NULL;
         if (j != NULL) dlab_tier_send(t, j, ORIGIN, MESSAGE_WRITE, dlab_tier_at_origin);
         r->listed = false;
         r->batch = 0;

@@ -104,7 +104,7 @@ static const dlab_field metric_fields[] = {
 };
 
 enum { HISTORY_TABLE };
-static const dlab_table output_tables[] = { DLAB_JUDGED_TABLE, { .name = NULL } };
+static const dlab_table output_tables[] = { DLAB_CHECKED_TABLE, { .name = NULL } };
 
 static int32_t specification_of(const params *p)
 {
@@ -208,7 +208,7 @@ static void write_metrics(const dlab_check_result *r, uint64_t planted, bool bad
     out->shrunk_ops = r->shrunk_count > 0 ? (double)r->shrunk_count : NAN;
 }
 
-static int judge(const params *p, const dlab_history *h, uint64_t planted, metrics *out, dlab_ctx *ctx)
+static int evaluate(const params *p, const dlab_history *h, uint64_t planted, metrics *out, dlab_ctx *ctx)
 {
     const dlab_check_options options = { .specification = specification_of(p),
                                          .criterion = p->criterion,
@@ -227,7 +227,7 @@ static int judge(const params *p, const dlab_history *h, uint64_t planted, metri
     const bool bad = registers && p->criterion == DLAB_CRITERION_LINEARIZABILITY && proven_bad(h, p, ctx);
     write_metrics(&r, planted, bad, out);
     if (ctx->err.code == DLAB_OK && dlab_wants(ctx, HISTORY_TABLE))
-        (void)dlab_judged_emit(h, &r, HISTORY_TABLE, ctx);
+        (void)dlab_checked_emit(h, &r, HISTORY_TABLE, ctx);
     dlab_check_result_free(&r);
     return ctx->err.code;
 }
@@ -242,7 +242,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (dlab_history_open(&h, ctx->arena.memory, &ctx->err)) return ctx->err.code;
     dlab_stream(ctx, &rng, DLAB_PURPOSE_CLIENT, 0);
     if (dlab_generate_history(&p->made, &rng, &h, &planted, &ctx->err) == DLAB_OK)
-        (void)judge(p, &h, planted, metrics_, ctx);
+        (void)evaluate(p, &h, planted, metrics_, ctx);
     if (ctx->err.code == DLAB_OK && planted == 0) (void)read_by_eye(p, &h, metrics_, ctx);
     dlab_history_close(&h);
     return ctx->err.code;

@@ -58,7 +58,7 @@ static const dlab_table event_table = {
     .row_size = sizeof(dlab_client_event)
 };
 
-#define GUARANTEE_NAME(code, name, promise) name,
+#define GUARANTEE_NAME(code, name, guarantee) name,
 static const char *const guarantee_names[] = { DLAB_GUARANTEES(GUARANTEE_NAME) NULL };
 
 static const dlab_field param_fields[] = {
@@ -100,12 +100,12 @@ typedef struct metrics {
     dlab_ratio missed, false_alarms;
 } metrics;
 
-#define BROKEN_SHARE(code, name_, promise)                                              \
+#define BROKEN_SHARE(code, name_, guarantee)                                            \
     { .name = name_,                                                                    \
       .offset = offsetof(metrics, broken) + DLAB_GUARANTEE_##code * sizeof(dlab_ratio), \
       .type = DLAB_RATIO,                                                               \
       DLAB_MEASURED_SHARE,                                                              \
-      .doc = "Share of the operations concerned that break the guarantee that " promise "." },
+      .doc = "Share of the operations concerned that break the guarantee that " guarantee "." },
 
 static const dlab_field metric_fields[] = {
     DLAB_GUARANTEES(BROKEN_SHARE) DLAB_FIELD(metrics, violations, DLAB_COUNTED,

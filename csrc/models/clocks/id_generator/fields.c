@@ -4,8 +4,8 @@
 const dlab_field dlab_id_fields[] = {
     DLAB_FIELD(dlab_id_params, scheme, .choices = DLAB_NAMES(DLAB_ID_SCHEMES), .group = "Ids",
                .doc = "Layout of the ids and the rule by which they are made."),
-    DLAB_FIELD(dlab_id_params, ids, .dflt = 100000, .min = 1, .max = DLAB_IDS_MAX, .low = 1000, .high = 1e6,
-               .log_scale = true, .doc = "Number of ids that are requested."),
+    DLAB_FIELD(dlab_id_params, ids, .dflt = 100000, .min = 1, .max = DLAB_ID_GENERATOR_MAX, .low = 1000,
+               .high = 1e6, .log_scale = true, .doc = "Number of ids that are requested."),
     DLAB_FIELD(dlab_id_params, arrival_rate, .unit = "1/s", .dflt = 10000, .min = 1e-3, .max = 1e9,
                .low = 100, .high = 1e6, .log_scale = true,
                .doc =
@@ -52,8 +52,8 @@ const dlab_field dlab_id_fields[] = {
             "Number of leaf pages that fit into memory; the least recently used one is evicted. None: all."),
     DLAB_FIELD(dlab_id_params, fill_factor, .dflt = 0.9, .min = 0.1, .max = 1, .low = 0.5, .high = 1,
                .doc = "Share of the ids that a split of the last page leaves on it; other pages are halved."),
-    DLAB_FIELD(dlab_id_params, flush_inserts, .dflt = 1000, .min = 1, .max = DLAB_IDS_MAX, .low = 100,
-               .high = 1e5, .log_scale = true,
+    DLAB_FIELD(dlab_id_params, flush_inserts, .dflt = 1000, .min = 1, .max = DLAB_ID_GENERATOR_MAX,
+               .low = 100, .high = 1e5, .log_scale = true,
                .doc = "Number of inserts between two flushes. A page that changes several times between them "
                       "counts once."),
     DLAB_FIELD(dlab_id_params, lifetime_ids, .dflt = 1e12, .min = 1, .max = 9e15, .low = 1e6, .high = 1e15,

@@ -38,7 +38,7 @@ enum { DLAB_ID_SCHEMES(DLAB_CODE) };
 enum { DLAB_ID_WORKERS(DLAB_CODE) };
 enum { DLAB_ID_BLOCKED(DLAB_CODE) };
 
-enum { DLAB_IDS_MAX = 1000000000, DLAB_ID_GENERATORS_MAX = 10000, DLAB_PAGE_FANOUT_MAX = 10000 };
+enum { DLAB_ID_GENERATOR_MAX = 1000000000, DLAB_ID_GENERATORS_MAX = 10000, DLAB_PAGE_FANOUT_MAX = 10000 };
 
 /* Parameters, as a model holds them: DLAB_GROUP(params, ids, dlab_id_fields). */
 typedef struct dlab_id_params {
@@ -65,7 +65,7 @@ typedef struct dlab_id_params {
 extern const dlab_field dlab_id_fields[];
 
 /* Refuse parameters that contradict each other. */
-int dlab_ids_check(const dlab_id_params *p, dlab_error *err);
+int dlab_id_generator_check(const dlab_id_params *p, dlab_error *err);
 
 typedef struct dlab_id {
     uint64_t high, low;
@@ -94,26 +94,26 @@ typedef struct dlab_id_mistakes {
 } dlab_id_mistakes;
 
 /* Issue all ids, in the order of their times; NULL with the error set. */
-dlab_issued *dlab_ids_issue(const dlab_id_params *p, dlab_id_mistakes mistakes, dlab_id_metrics *out,
-                            dlab_ctx *ctx);
+dlab_issued *dlab_id_generator_issue(const dlab_id_params *p, dlab_id_mistakes mistakes, dlab_id_metrics *out,
+                                     dlab_ctx *ctx);
 
 /* Rank the ids; count duplicates and ids that sort before earlier ones. */
-int dlab_ids_order(dlab_issued *ids, size_t count, dlab_id_metrics *out, dlab_ctx *ctx);
+int dlab_id_generator_order(dlab_issued *ids, size_t count, dlab_id_metrics *out, dlab_ctx *ctx);
 
 /* Insert the ids into the index. page[i], if wanted, is the leaf page that has id i. */
-int dlab_ids_insert(const dlab_id_params *p, const dlab_issued *ids, dlab_id_metrics *out, uint32_t *page,
-                    dlab_ctx *ctx);
+int dlab_id_generator_insert(const dlab_id_params *p, const dlab_issued *ids, dlab_id_metrics *out,
+                             uint32_t *page, dlab_ctx *ctx);
 
 /* Closed forms in the order of the columns; NaN where none holds. */
-#define DLAB_ID_LAW_COLUMNS                                                                    \
+#define DLAB_ID_THEORY_COLUMNS                                                                 \
     "duplicates", "collision", "first_duplicate", "inversions", "tick_overflow", "throughput", \
         "latency_mean", "pages_dirtied", "page_fill", "pages_read"
-enum { DLAB_ID_LAWS = 10 };
-void dlab_ids_law(const dlab_id_params *p, double values[DLAB_ID_LAWS]);
+enum { DLAB_ID_THEORIES = 10 };
+void dlab_id_generator_theory(const dlab_id_params *p, double values[DLAB_ID_THEORIES]);
 
 /* The birthday bound over the lifetime of a system, for random ids: the probability of a duplicate among
  * lifetime_ids, and the number of ids at which it reaches `risk`; NaN for other schemes. */
-void dlab_ids_lifetime(const dlab_id_params *p, dlab_id_metrics *out);
+void dlab_id_generator_lifetime(const dlab_id_params *p, dlab_id_metrics *out);
 
 /* An id as its scheme writes it: a decimal number, 26 letters and digits of a ULID, the five groups of a
  * UUID, or hexadecimal digits. */
@@ -136,7 +136,7 @@ typedef struct dlab_id_key {
 int dlab_id_sort(dlab_id_key *keys, dlab_id_key *aside, size_t count, dlab_ctx *ctx);
 
 /* The keys of all ids, sorted; NULL with the error set. */
-const dlab_id_key *dlab_ids_sorted(const dlab_issued *ids, size_t count, dlab_ctx *ctx);
+const dlab_id_key *dlab_id_generator_sorted(const dlab_issued *ids, size_t count, dlab_ctx *ctx);
 
 /* Are the ids spread evenly over the index, instead of growing with time? */
 static inline bool dlab_id_is_spread(const dlab_id_params *p)

@@ -250,8 +250,8 @@ static dlab_issued *in_order(const dlab_issued *ids, size_t count, dlab_ctx *ctx
     return sorted;
 }
 
-dlab_issued *dlab_ids_issue(const dlab_id_params *p, dlab_id_mistakes mistakes, dlab_id_metrics *out,
-                            dlab_ctx *ctx)
+dlab_issued *dlab_id_generator_issue(const dlab_id_params *p, dlab_id_mistakes mistakes, dlab_id_metrics *out,
+                                     dlab_ctx *ctx)
 {
     const size_t count = (size_t)p->ids;
     const bool synced = !isinf(p->clocks.sync_interval);
@@ -308,7 +308,7 @@ dlab_issued *dlab_ids_issue(const dlab_id_params *p, dlab_id_mistakes mistakes, 
 
 /* --- Parameters --- */
 
-int dlab_ids_check(const dlab_id_params *p, dlab_error *err)
+int dlab_id_generator_check(const dlab_id_params *p, dlab_error *err)
 {
     const double duration = (double)p->ids / p->arrival_rate;
     const int64_t bits = 63 - p->worker_bits - p->sequence_bits;

@@ -82,17 +82,18 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const size_t count = (size_t)p->ids.ids;
     uint32_t *pages = NULL;
     if (dlab_wants(ctx, 0) && (pages = dlab_alloc(ctx, count, sizeof *pages)) == NULL) return ctx->err.code;
-    dlab_issued *ids = dlab_ids_issue(&p->ids, mistakes, out, ctx);
-    if (ids == NULL || dlab_ids_order(ids, count, out, ctx) || dlab_ids_insert(&p->ids, ids, out, pages, ctx))
+    dlab_issued *ids = dlab_id_generator_issue(&p->ids, mistakes, out, ctx);
+    if (ids == NULL || dlab_id_generator_order(ids, count, out, ctx) ||
+        dlab_id_generator_insert(&p->ids, ids, out, pages, ctx))
         return ctx->err.code;
-    dlab_ids_lifetime(&p->ids, out);
+    dlab_id_generator_lifetime(&p->ids, out);
     return pages != NULL ? tell_ids(&p->ids, ids, pages, ctx) : DLAB_OK;
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     (void)pool;
-    return dlab_ids_check(&((const params *)params_)->ids, err);
+    return dlab_id_generator_check(&((const params *)params_)->ids, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -117,11 +118,11 @@ static double steps(const void *params_, const dlab_pool *pool)
     return 1.2 * (double)((const params *)params_)->ids.ids;
 }
 
-static const char *const theory_columns[] = { DLAB_ID_LAW_COLUMNS, NULL };
+static const char *const theory_columns[] = { DLAB_ID_THEORY_COLUMNS, NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    dlab_ids_law(&((const params *)params_)->ids, values);
+    dlab_id_generator_theory(&((const params *)params_)->ids, values);
     dlab_explain_nan(ctx, "duplicates",
                      "ids that are wholly random, one generator, a sequence, or snowflake ids (if workers "
                      "share ids: perfect clocks and a sequence that is never used up)");

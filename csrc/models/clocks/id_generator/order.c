@@ -3,9 +3,9 @@
 
 /* From the highest id down, `earliest` is the first one issued of those so far. An id that was issued after
  * it is out of order, and a reader has to look back that far. */
-int dlab_ids_order(dlab_issued *ids, size_t count, dlab_id_metrics *out, dlab_ctx *ctx)
+int dlab_id_generator_order(dlab_issued *ids, size_t count, dlab_id_metrics *out, dlab_ctx *ctx)
 {
-    const dlab_id_key *keys = dlab_ids_sorted(ids, count, ctx);
+    const dlab_id_key *keys = dlab_id_generator_sorted(ids, count, ctx);
     if (keys == NULL) return ctx->err.code;
     int64_t first = INT64_MAX, backs[DLAB_ID_BLOCK];
     uint64_t earliest = UINT64_MAX, late = 0;

@@ -37,7 +37,7 @@ typedef struct tree {
     uint32_t *page_of;   /* by rank */
     bool *inserted;      /* by rank */
     page *pages;
-    size_t count, room;          /* of the pages */
+    size_t count, capacity;      /* of the pages */
     dlab_id_key *keys, *aside;   /* of one page */
     double in_memory, rows_then; /* inserts that a page stays in memory, and for how many rows */
     dlab_rng rng;
@@ -129,9 +129,9 @@ static uint32_t cut_by_rank(const tree *t, const page *p, uint32_t left, uint32_
     }
 }
 
-static int make_room(tree *t)
+static int reserve(tree *t)
 {
-    page *pages = dlab_alloc(t->ctx, t->room *= 2, sizeof *pages);
+    page *pages = dlab_alloc(t->ctx, t->capacity *= 2, sizeof *pages);
     if (pages == NULL) return t->ctx->err.code;
     t->pages = memcpy(pages, t->pages, t->count * sizeof *pages);
     return DLAB_OK;
@@ -139,7 +139,7 @@ static int make_room(tree *t)
 
 static int split(tree *t, uint32_t number)
 {
-    if (t->count == t->room && make_room(t)) return t->ctx->err.code;
+    if (t->count == t->capacity && reserve(t)) return t->ctx->err.code;
     page *p = &t->pages[number];
     page fresh = *p;
     const uint32_t left = (uint32_t)dlab_id_rows_left(t->p, p->is_last), right = p->rows - left;
@@ -180,8 +180,8 @@ static int open_tree(tree *t, const dlab_issued *ids)
     t->page_of = dlab_alloc(t->ctx, count, sizeof *t->page_of);
     t->inserted = dlab_alloc(t->ctx, count, sizeof *t->inserted);
     /* Between old rows, each id may hit a page of its own. Most runs split fewer pages than this. */
-    t->room = (between ? count : 0) + count / most * 3 + 1;
-    t->pages = dlab_alloc(t->ctx, t->room, sizeof *t->pages);
+    t->capacity = (between ? count : 0) + count / most * 3 + 1;
+    t->pages = dlab_alloc(t->ctx, t->capacity, sizeof *t->pages);
     t->keys = dlab_alloc(t->ctx, most, sizeof *t->keys);
     t->aside = dlab_alloc(t->ctx, most, sizeof *t->aside);
     if (between) t->place = places(t->p, ids, t->ctx);
@@ -217,8 +217,8 @@ static bool is_read(tree *t, page *home, uint32_t i)
     return age > t->in_memory;
 }
 
-int dlab_ids_insert(const dlab_id_params *p, const dlab_issued *ids, dlab_id_metrics *out, uint32_t *pages,
-                    dlab_ctx *ctx)
+int dlab_id_generator_insert(const dlab_id_params *p, const dlab_issued *ids, dlab_id_metrics *out,
+                             uint32_t *pages, dlab_ctx *ctx)
 {
     tree t = { .p = p, .ctx = ctx };
     uint64_t splits = 0, changed = 0, reads = 0;
@@ -243,10 +243,10 @@ int dlab_ids_insert(const dlab_id_params *p, const dlab_issued *ids, dlab_id_met
         if (dlab_step(ctx, (i & 7) == 0)) return ctx->err.code;
     }
     const double all_pages = fmax(old_pages(p) + !dlab_id_is_spread(p), (double)first) + (double)splits,
-                 all_rows = (double)p->rows + (double)p->ids, room = all_pages * (double)p->page_fanout;
+                 all_rows = (double)p->rows + (double)p->ids, capacity = all_pages * (double)p->page_fanout;
     out->pages_dirtied = (dlab_ratio){ (double)changed, (double)p->ids / 1000 };
     out->pages_read = (dlab_ratio){ (double)reads, (double)p->ids / 1000 };
     out->page_splits = (dlab_ratio){ (double)splits, (double)p->ids / 1000 };
-    out->page_fill = (dlab_ratio){ fmin(all_rows, room), room };
+    out->page_fill = (dlab_ratio){ fmin(all_rows, capacity), capacity };
     return DLAB_OK;
 }

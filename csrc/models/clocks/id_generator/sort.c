@@ -71,11 +71,11 @@ static int varying_fields(const dlab_issued *ids, size_t count, field fields[FIE
         varies[0] |= ids[i].id.high ^ ids[0].id.high;
         varies[1] |= ids[i].id.low ^ ids[0].id.low;
     }
-    int found = 0, room = 63;
+    int found = 0, capacity = 63;
     for (int half = 0; half < 2; half++)
-        for (int bit = 64; bit > 0 && room > 0 && found < FIELDS_MAX; bit--) {
+        for (int bit = 64; bit > 0 && capacity > 0 && found < FIELDS_MAX; bit--) {
             const int top = bit;
-            for (; bit > 0 && room > 0 && (varies[half] >> (bit - 1) & 1); bit--) room--;
+            for (; bit > 0 && capacity > 0 && (varies[half] >> (bit - 1) & 1); bit--) capacity--;
             if (bit < top) fields[found++] = (field){ half == 1, bit, top - bit };
         }
     return found;
@@ -92,7 +92,7 @@ static void append_field(uint64_t *digests, const dlab_issued *ids, size_t count
 /* The passes of the counting sort cost no steps, but with millions of ids they must let a run be stopped. */
 static bool is_stopped(dlab_ctx *ctx, size_t i) { return (i + 1) % POLL_IDS == 0 && dlab_step_slow(ctx); }
 
-const dlab_id_key *dlab_ids_sorted(const dlab_issued *ids, size_t count, dlab_ctx *ctx)
+const dlab_id_key *dlab_id_generator_sorted(const dlab_issued *ids, size_t count, dlab_ctx *ctx)
 {
     dlab_id_key *keys = dlab_alloc(ctx, count, sizeof *keys);
     void *aside = dlab_alloc(ctx, count, sizeof *keys);

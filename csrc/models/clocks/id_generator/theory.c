@@ -153,15 +153,15 @@ static spread spread_over(const dlab_id_params *p, double rows, double inserts)
 
 double dlab_id_inserts_in_memory(const dlab_id_params *p, double rows)
 {
-    const double room = (double)p->cache_pages;
+    const double capacity = (double)p->cache_pages;
     if (p->cache_pages == 0) return INFINITY;
-    if (!dlab_id_is_spread(p)) return room * (double)dlab_id_rows_left(p, true);
-    if (rows < 1 || spread_over(p, rows, 0).pages <= room) return INFINITY;
-    double low = 0, high = room;
-    while (spread_over(p, rows, high).hit < room) low = high, high *= 2;
+    if (!dlab_id_is_spread(p)) return capacity * (double)dlab_id_rows_left(p, true);
+    if (rows < 1 || spread_over(p, rows, 0).pages <= capacity) return INFINITY;
+    double low = 0, high = capacity;
+    while (spread_over(p, rows, high).hit < capacity) low = high, high *= 2;
     for (int i = 0; i < 40; i++) {
         const double middle = (low + high) / 2;
-        if (spread_over(p, rows, middle).hit < room) low = middle;
+        if (spread_over(p, rows, middle).hit < capacity) low = middle;
         else high = middle;
     }
     return high;
@@ -188,7 +188,7 @@ static void appended_pages(const dlab_id_params *p, double *dirtied, double *fil
     *fill = (n + (double)p->rows) / (((double)p->rows / left + 1 + splits) * most);
 }
 
-void dlab_ids_law(const dlab_id_params *p, double values[DLAB_ID_LAWS])
+void dlab_id_generator_theory(const dlab_id_params *p, double values[DLAB_ID_THEORIES])
 {
     const bool is_spread = dlab_id_is_spread(p), snowflake = p->scheme == DLAB_ID_SNOWFLAKE,
                shared = snowflake && p->worker_ids == DLAB_WORKER_SAME && p->generators > 1;
@@ -205,7 +205,7 @@ void dlab_ids_law(const dlab_id_params *p, double values[DLAB_ID_LAWS])
     if (!is_spread && unique && values[3] == 0) appended_pages(p, &values[7], &values[8]);
 }
 
-void dlab_ids_lifetime(const dlab_id_params *p, dlab_id_metrics *out)
+void dlab_id_generator_lifetime(const dlab_id_params *p, dlab_id_metrics *out)
 {
     const double values = values_of(p), even = -log1p(-p->risk);
     out->lifetime_collision = out->ids_at_risk = NAN;

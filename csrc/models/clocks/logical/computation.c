@@ -53,11 +53,11 @@ enum { WHEN, WHO, WHAT, WHOM, TRAVEL, STREAMS };
 
 enum { STEP, ARRIVAL };
 
-typedef struct process {
+typedef struct computation_process {
     dlab_clock clock;
     int64_t lowest, highest;                  /* offset of its clock from true time */
     uint32_t latest, first, last, mail_count; /* its latest event; the messages that wait for it */
-} process;
+} computation_process;
 
 typedef struct machine {
     dlab_computation *c;
@@ -65,7 +65,7 @@ typedef struct machine {
     dlab_scheduler scheduler;
     dlab_rng rng[STREAMS];
     dlab_sampler delay;
-    process *processes;
+    computation_process *processes;
     uint32_t *next; /* the message that waits behind each one */
     uint64_t steps;
     bool jumped;
@@ -88,7 +88,7 @@ static int64_t ticks(const dlab_computation *c, int64_t wall)
     return wall / c->tick_ns - (wall % c->tick_ns < 0);
 }
 
-static void note_offset(process *p, int64_t now)
+static void note_offset(computation_process *p, int64_t now)
 {
     const int64_t offset = dlab_clock_wall(&p->clock, now) - now;
     if (offset < p->lowest) p->lowest = offset;
@@ -116,7 +116,7 @@ static void stamp(const dlab_computation *c, dlab_happening *e, const dlab_happe
 static void happen(machine *m, uint32_t at, uint32_t kind, uint32_t peer, uint32_t cause)
 {
     dlab_computation *c = m->c;
-    process *p = &m->processes[at];
+    computation_process *p = &m->processes[at];
     const int64_t now = m->scheduler.now;
     dlab_happening *e = &c->events[c->count];
     *e = (dlab_happening){ .time = now,
@@ -151,7 +151,7 @@ static bool receive(machine *m, uint32_t at, uint32_t message)
 }
 
 /* Take the k-th message that waits for a process. */
-static uint32_t take(machine *m, process *p, uint32_t k)
+static uint32_t take(machine *m, computation_process *p, uint32_t k)
 {
     uint32_t before = DLAB_NO_HAPPENING, message = p->first;
     for (; k > 0; k--) {
@@ -186,7 +186,7 @@ static int step(machine *m)
     dlab_chooser *chooser = m->ctx->chooser;
     const uint64_t about = ++m->steps << 14;
     const uint32_t at = dlab_pick(m->ctx, &m->rng[WHO], DLAB_COIN_PROCESS, m->steps, c->processes);
-    process *p = &m->processes[at];
+    computation_process *p = &m->processes[at];
     const bool any = c->p->receive == DLAB_RECEIVE_ANY_TIME;
     while (p->mail_count > 0) {
         if (any && dlab_coin(chooser, &m->rng[WHAT],
@@ -206,7 +206,7 @@ static int step(machine *m)
 
 static void arrive(machine *m, uint32_t at, uint32_t message)
 {
-    process *p = &m->processes[at];
+    computation_process *p = &m->processes[at];
     if (m->c->p->receive == DLAB_RECEIVE_ARRIVAL) {
         (void)receive(m, at, message);
         return;
@@ -225,7 +225,7 @@ static int plan_step(machine *m)
     return dlab_schedule(&m->scheduler, &next, 1).word == 0 ? m->ctx->err.code : DLAB_OK;
 }
 
-static int run(machine *m)
+static int computation_run(machine *m)
 {
     dlab_event event;
     if (plan_step(m)) return m->ctx->err.code;
@@ -258,8 +258,8 @@ static int open(machine *m)
     dlab_stream(ctx, &m->rng[WHOM], dlab_purpose_of("clocks.causality.whom"), 0);
     dlab_stream(ctx, &m->rng[TRAVEL], dlab_purpose_of("clocks.causality.travel"), 0);
     for (uint32_t k = 0; k < c->processes; k++) {
-        process *p = &m->processes[k];
-        *p = (process){ .latest = DLAB_NO_HAPPENING, .lowest = INT64_MAX, .highest = INT64_MIN };
+        computation_process *p = &m->processes[k];
+        *p = (computation_process){ .latest = DLAB_NO_HAPPENING, .lowest = INT64_MAX, .highest = INT64_MIN };
         dlab_clock_open(&p->clock, &clocks, ctx, k);
         note_offset(p, 0);
     }
@@ -271,7 +271,7 @@ static int64_t difference(const machine *m)
 {
     int64_t lowest = INT64_MAX, highest = INT64_MIN;
     for (uint32_t k = 0; k < m->c->processes; k++) {
-        process *p = &m->processes[k];
+        computation_process *p = &m->processes[k];
         note_offset(p, m->scheduler.now);
         if (p->lowest < lowest) lowest = p->lowest;
         if (p->highest > highest) highest = p->highest;
@@ -283,7 +283,7 @@ int dlab_computation_run(dlab_computation *c, dlab_ctx *ctx)
 {
     machine m = { .c = c, .ctx = ctx };
     if (dlab_scheduler_open(&m.scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK && open(&m) == DLAB_OK &&
-        run(&m) == DLAB_OK)
+        computation_run(&m) == DLAB_OK)
         c->clock_difference = difference(&m);
     ctx->fingerprint = m.scheduler.fingerprint;
     dlab_scheduler_close(&m.scheduler);

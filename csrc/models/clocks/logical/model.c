@@ -307,14 +307,14 @@ static bool is_exact(const params *p)
     return p->vector == DLAB_VECTOR_CHANGES ? keeps_order(&p->computation) : p->vector != DLAB_VECTOR_PRUNED;
 }
 
-static int judge(judged *j, metrics *m, dlab_ctx *ctx)
+static int evaluate(judged *j, metrics *m, dlab_ctx *ctx)
 {
     const params *p = j->p;
     dlab_verdict v = { 0 };
     if (dlab_truth_find(&j->truth, &j->computation, ctx) ||
         (p->scheme == DLAB_SCHEME_VECTOR && dlab_vectors_stamp(&j->vectors, &j->computation, ctx)) ||
-        dlab_judge_order(&v, p->scheme, &j->computation, &j->truth, &j->vectors, ctx) ||
-        dlab_judge_snapshots(&m->broken_snapshots, p->scheme, &j->computation, ctx))
+        dlab_logical_check_order(&v, p->scheme, &j->computation, &j->truth, &j->vectors, ctx) ||
+        dlab_logical_check_snapshots(&m->broken_snapshots, p->scheme, &j->computation, ctx))
         return ctx->err.code;
     const double ordered = (double)(v.causal - v.missed + v.concurrent_ordered);
     m->false_order = (dlab_ratio){ (double)v.concurrent_ordered, ordered };
@@ -344,7 +344,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (j.siblings == NULL || dlab_computation_run(&j.computation, ctx)) return ctx->err.code;
     check_timestamps(&j.computation, m);
     if (dlab_versions_run(&p->versions, &j.computation, GETS_TABLE, j.siblings, &m->versions, ctx) ||
-        judge(&j, m, ctx))
+        evaluate(&j, m, ctx))
         return ctx->err.code;
     const int32_t policy = p->versions.siblings_policy;
     if ((policy == DLAB_VERSIONS_DVV || policy == DLAB_VERSIONS_CLIENTS) &&

@@ -96,19 +96,19 @@ static bool is_less(const dlab_vectors *v, const dlab_computation *c, uint32_t a
 }
 
 /* Timestamps that are numbers, the first word before the second. */
-typedef struct stamp {
+typedef struct order_stamp {
     int64_t first;
     uint32_t second;
-} stamp;
+} order_stamp;
 
-static stamp stamp_of(const dlab_happening *e, int32_t scheme)
+static order_stamp stamp_of(const dlab_happening *e, int32_t scheme)
 {
-    return scheme == DLAB_SCHEME_HLC    ? (stamp){ e->hlc, e->hlc_counter }
-           : scheme == DLAB_SCHEME_WALL ? (stamp){ e->wall, 0 }
-                                        : (stamp){ e->lamport, 0 };
+    return scheme == DLAB_SCHEME_HLC    ? (order_stamp){ e->hlc, e->hlc_counter }
+           : scheme == DLAB_SCHEME_WALL ? (order_stamp){ e->wall, 0 }
+                                        : (order_stamp){ e->lamport, 0 };
 }
 
-static bool is_before(stamp a, stamp b)
+static bool is_before(order_stamp a, order_stamp b)
 {
     return a.first < b.first || (a.first == b.first && a.second < b.second);
 }
@@ -129,11 +129,11 @@ static relation compare_vectors(const dlab_vectors *v, const dlab_computation *c
     return r;
 }
 
-static relation compare_stamps(const stamp *stamps, uint32_t first, uint32_t n, stamp b)
+static relation compare_stamps(const order_stamp *stamps, uint32_t first, uint32_t n, order_stamp b)
 {
     relation r = { 0, 0 };
     for (uint32_t k = 0; k < n; k++) {
-        const stamp a = stamps[first + k];
+        const order_stamp a = stamps[first + k];
         const uint64_t same = a.first == b.first;
         r.before |= (uint64_t)((a.first < b.first) | (same & (a.second < b.second))) << k;
         r.after |= (uint64_t)((a.first > b.first) | (same & (a.second > b.second))) << k;
@@ -151,11 +151,11 @@ static void count(dlab_verdict *out, uint64_t causal, relation says, uint32_t n)
     out->reversed += (uint64_t)__builtin_popcountll(causal & says.after);
 }
 
-int dlab_judge_order(dlab_verdict *verdict, int32_t scheme, const dlab_computation *c, const dlab_truth *t,
-                     const dlab_vectors *v, dlab_ctx *ctx)
+int dlab_logical_check_order(dlab_verdict *verdict, int32_t scheme, const dlab_computation *c,
+                             const dlab_truth *t, const dlab_vectors *v, dlab_ctx *ctx)
 {
     const bool vector = scheme == DLAB_SCHEME_VECTOR;
-    stamp *stamps = dlab_alloc(ctx, c->count, sizeof *stamps);
+    order_stamp *stamps = dlab_alloc(ctx, c->count, sizeof *stamps);
     if (stamps == NULL) return ctx->err.code;
     for (uint32_t b = 0; b < c->count; b++) {
         stamps[b] = stamp_of(&c->events[b], scheme);
@@ -173,25 +173,25 @@ int dlab_judge_order(dlab_verdict *verdict, int32_t scheme, const dlab_computati
 
 /* A snapshot with an event but without its direct cause: its time is in [effect, cause). */
 typedef struct gap {
-    stamp effect, cause;
+    order_stamp effect, cause;
 } gap;
 
-int dlab_judge_snapshots(dlab_ratio *broken, int32_t scheme, const dlab_computation *c, dlab_ctx *ctx)
+int dlab_logical_check_snapshots(dlab_ratio *broken, int32_t scheme, const dlab_computation *c, dlab_ctx *ctx)
 {
     size_t gaps_count = 0;
     gap *gaps = dlab_alloc(ctx, 2 * (size_t)c->count, sizeof *gaps);
     if (gaps == NULL || scheme == DLAB_SCHEME_VECTOR) return ctx->err.code;
     for (uint32_t e = 0; e < c->count; e++) {
         const uint32_t from[] = { c->events[e].earlier, c->events[e].cause };
-        const stamp effect = stamp_of(&c->events[e], scheme);
+        const order_stamp effect = stamp_of(&c->events[e], scheme);
         for (int k = 0; k < 2; k++) {
             if (from[k] == DLAB_NO_HAPPENING) continue;
-            const stamp cause = stamp_of(&c->events[from[k]], scheme);
+            const order_stamp cause = stamp_of(&c->events[from[k]], scheme);
             if (is_before(effect, cause)) gaps[gaps_count++] = (gap){ effect, cause };
         }
     }
     for (uint32_t e = 0; e < c->count; e++) {
-        const stamp at = stamp_of(&c->events[e], scheme);
+        const order_stamp at = stamp_of(&c->events[e], scheme);
         size_t k = 0;
         while (k < gaps_count && (is_before(at, gaps[k].effect) || !is_before(at, gaps[k].cause))) k++;
         dlab_ratio_add(broken, k < gaps_count, 1);

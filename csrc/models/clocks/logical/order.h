@@ -55,11 +55,12 @@ typedef struct dlab_verdict {
     uint64_t concurrent, concurrent_ordered; /* pairs that are concurrent; ... that timestamps put in order */
     uint64_t causal, missed, reversed; /* pairs of cause and effect; ... not in order; ... in reverse order */
 } dlab_verdict;
-int dlab_judge_order(dlab_verdict *verdict, int32_t scheme, const dlab_computation *c, const dlab_truth *t,
-                     const dlab_vectors *v, dlab_ctx *ctx);
+int dlab_logical_check_order(dlab_verdict *verdict, int32_t scheme, const dlab_computation *c,
+                             const dlab_truth *t, const dlab_vectors *v, dlab_ctx *ctx);
 
 /* A snapshot at the time of an event has every event whose timestamp is not later. This is the share of
  * snapshots that lack a cause of an event they have; NaN for vectors, which are no points in time. */
-int dlab_judge_snapshots(dlab_ratio *broken, int32_t scheme, const dlab_computation *c, dlab_ctx *ctx);
+int dlab_logical_check_snapshots(dlab_ratio *broken, int32_t scheme, const dlab_computation *c,
+                                 dlab_ctx *ctx);
 
 #endif

@@ -5,15 +5,17 @@
 
 #include <distlab/vocabulary.h>
 
-#define PARAM(m, ...) DLAB_FIELD(dlab_versions_params, m, __VA_ARGS__)
+#define VERSIONS_PARAM(m, ...) DLAB_FIELD(dlab_versions_params, m, __VA_ARGS__)
 const dlab_field dlab_versions_fields[] = {
-    PARAM(clients, .dflt = 10, .min = 0, .max = 10000, .low = 1, .high = 50, .group = "Replicated value",
-          .doc = "Number of clients that read and write one replicated value in local events. Each uses one "
-                 "process."),
-    PARAM(siblings_policy, .choices = DLAB_NAMES(DLAB_VERSION_POLICIES), .dflt = DLAB_VERSIONS_DVV,
-          .doc = "How replicas decide which version replaces which. vv: a version vector for each version, "
-                 "with an entry for each process; vv_shared: one version vector for all siblings; "
-                 "vv_clients: as vv, with an entry for each client; dvv: dotted version vectors."),
+    VERSIONS_PARAM(
+        clients, .dflt = 10, .min = 0, .max = 10000, .low = 1, .high = 50, .group = "Replicated value",
+        .doc = "Number of clients that read and write one replicated value in local events. Each uses one "
+               "process."),
+    VERSIONS_PARAM(
+        siblings_policy, .choices = DLAB_NAMES(DLAB_VERSION_POLICIES), .dflt = DLAB_VERSIONS_DVV,
+        .doc = "How replicas decide which version replaces which. vv: a version vector for each version, "
+               "with an entry for each process; vv_shared: one version vector for all siblings; "
+               "vv_clients: as vv, with an entry for each client; dvv: dotted version vectors."),
     DLAB_END,
 };
 
@@ -225,7 +227,7 @@ static int act(store *s, dlab_happening *e, uint32_t about, dlab_rng *rng, int t
     return s->has_read[client] ? get(s, e, client, table, m) : put(s, e->process, client);
 }
 
-static int open(store *s, const dlab_computation *c)
+static int versions_open(store *s, const dlab_computation *c)
 {
     dlab_ctx *ctx = s->ctx;
     uint32_t local = 0;
@@ -257,7 +259,7 @@ int dlab_versions_run(const dlab_versions_params *p, dlab_computation *c, int ge
     dlab_rng rng;
     if (p->clients == 0) return DLAB_OK;
     dlab_stream(ctx, &rng, dlab_purpose_of("clocks.causality.clients"), 0);
-    if (open(&s, c)) return ctx->err.code;
+    if (versions_open(&s, c)) return ctx->err.code;
     for (uint32_t e = 0; e < c->count; e++) {
         dlab_happening *event = &c->events[e];
         bag *here = &s.replicas[event->process];

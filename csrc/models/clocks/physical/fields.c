@@ -4,7 +4,7 @@
 
 #include "models/clocks/physical/physical.h"
 
-#define S dlab_discipline_params
+#define S dlab_physical_params
 
 static const dlab_field clock_fields[] = {
     DLAB_FIELD(dlab_clocks, drift, .unit = "ppm", .dflt = 50, .min = -DLAB_DRIFT_MAX, .max = DLAB_DRIFT_MAX,
@@ -28,7 +28,7 @@ static const dlab_field clock_fields[] = {
     DLAB_END,
 };
 
-const dlab_field dlab_discipline_fields[] = {
+const dlab_field dlab_physical_fields[] = {
     DLAB_GROUP(S, clocks, clock_fields),
     DLAB_FIELD(S, sync, .choices = DLAB_NAMES(DLAB_SYNCS),
                .doc =

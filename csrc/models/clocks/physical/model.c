@@ -36,7 +36,7 @@ DLAB_DEFINE_INVARIANTS(INVARIANTS);
 
 typedef struct params {
     int64_t nodes;
-    dlab_discipline_params discipline;
+    dlab_physical_params discipline;
     dlab_order_params order;
     double duration, warmup, sample_interval;
     int32_t bug;
@@ -45,7 +45,7 @@ typedef struct params {
 static const dlab_field param_fields[] = {
     DLAB_FIELD(params, nodes, .dflt = 5, .min = 1, .max = 10000, .low = 2, .high = 10, .group = "Nodes",
                .doc = "Number of nodes, each with its own clock."),
-    DLAB_GROUP(params, discipline, dlab_discipline_fields),
+    DLAB_GROUP(params, discipline, dlab_physical_fields),
     DLAB_GROUP(params, order, dlab_order_fields),
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 3600, .min = 1e-3, .max = 1e6, .low = 1000, .high = 1e5,
                .log_scale = true, .group = "Run", .doc = "Simulated time."),
@@ -135,7 +135,7 @@ static const dlab_table output_tables[] = {
 static double bound_of(int64_t ns) { return ns == INT64_MAX ? NAN : dlab_seconds(ns); }
 
 /* All clocks of a run, at true time 0. */
-static dlab_kept_clock *open_clocks(const params *p, const dlab_discipline *d, dlab_ctx *ctx)
+static dlab_kept_clock *open_clocks(const params *p, const dlab_physical *d, dlab_ctx *ctx)
 {
     dlab_kept_clock *clocks = dlab_alloc(ctx, (size_t)p->nodes, sizeof *clocks);
     if (clocks == NULL || dlab_step(ctx, (uint64_t)p->nodes / 4)) return NULL;
@@ -215,10 +215,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_discipline d;
-    const dlab_discipline_bugs mistakes = { .half_rtt_not_added = p->bug == BUG_HALF_RTT_NOT_ADDED,
-                                            .bound_not_widened = p->bug == BUG_BOUND_NOT_WIDENED_BY_DRIFT };
-    if (dlab_discipline_open(&d, &p->discipline, mistakes, ctx)) return ctx->err.code;
+    dlab_physical d;
+    const dlab_physical_bugs mistakes = { .half_rtt_not_added = p->bug == BUG_HALF_RTT_NOT_ADDED,
+                                          .bound_not_widened = p->bug == BUG_BOUND_NOT_WIDENED_BY_DRIFT };
+    if (dlab_physical_open(&d, &p->discipline, mistakes, ctx)) return ctx->err.code;
     const reader r = { open_clocks(p, &d, ctx), dlab_ns(p->warmup), m, ctx };
     if (r.clocks == NULL || read_clocks(p, &r) || p->order.write_gap.kind < 0) return ctx->err.code;
     dlab_order writes = { .p = &p->order,
@@ -243,7 +243,7 @@ typedef struct work {
 
 static work work_of(const params *p, const dlab_pool *pool)
 {
-    const dlab_discipline_params *d = &p->discipline;
+    const dlab_physical_params *d = &p->discipline;
     const double nodes = (double)p->nodes;
     work w = { p->duration / p->sample_interval * nodes,
                p->duration / d->clocks.sync_interval * nodes * (double)d->samples, 0 };
@@ -301,10 +301,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         dlab_explain_nan(ctx, "sync_error offset error_bound",
                          "regular synchronisations without loss, jumps, leap seconds or rate correction, "
                          "whose queueing is constant, or exponential with one sample");
-        const dlab_discipline_law law = dlab_discipline_theory(&p->discipline, p->nodes, ctx->pool);
-        values[0] = law.sync_error;
-        values[1] = law.offset;
-        values[2] = law.error_bound;
+        const dlab_physical_theory exact = dlab_physical_theory_of(&p->discipline, p->nodes, ctx->pool);
+        values[0] = exact.sync_error;
+        values[1] = exact.offset;
+        values[2] = exact.error_bound;
     }
     if (settled && dlab_assume(ctx, many, NULL, "more than 100 measured writes")) {
         dlab_explain_nan(
@@ -317,11 +317,11 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         dlab_explain_nan(ctx, "lost_updates",
                          "clocks with constant offsets (no drift, jumps, loss, random queueing or GPS), an "
                          "exponential write_gap, and writes that take no time");
-        const dlab_order_law law = dlab_order_theory(&p->order, &p->discipline, p->nodes, ctx->pool);
-        values[3] = law.inversions;
-        values[4] = law.lost_updates;
-        values[5] = law.latency;
-        values[6] = law.throughput;
+        const dlab_order_theory exact = dlab_order_theory_of(&p->order, &p->discipline, p->nodes, ctx->pool);
+        values[3] = exact.inversions;
+        values[4] = exact.lost_updates;
+        values[5] = exact.latency;
+        values[6] = exact.throughput;
     }
     return DLAB_OK;
 }

@@ -52,15 +52,15 @@ int dlab_order_run(dlab_order *order, dlab_ctx *ctx);
 
 /* Writes in a run of this many seconds, at most. Clocks are first set after half an interval on average.
  * Until then they claim the skew as their bound, which may be 0. */
-double dlab_order_writes(const dlab_order_params *p, const dlab_discipline_params *d, double duration,
+double dlab_order_writes(const dlab_order_params *p, const dlab_physical_params *d, double duration,
                          const dlab_pool *pool);
 
 /* Closed forms of the metrics; NaN where there is none. Order: for clocks that do not drift. For two clocks
  * that differ by x, (1 - exp(-x / gap)) / 2 of successive writes with exponential gaps are out of order. */
-typedef struct dlab_order_law {
+typedef struct dlab_order_theory {
     double inversions, lost_updates, latency, throughput;
-} dlab_order_law;
-dlab_order_law dlab_order_theory(const dlab_order_params *p, const dlab_discipline_params *d, int64_t nodes,
-                                 const dlab_pool *pool);
+} dlab_order_theory;
+dlab_order_theory dlab_order_theory_of(const dlab_order_params *p, const dlab_physical_params *d,
+                                       int64_t nodes, const dlab_pool *pool);
 
 #endif

@@ -6,15 +6,15 @@
 
 #include "models/clocks/physical/order.h"
 
-typedef struct offsets {
+typedef struct theory_offsets {
     double nodes, off, busy; /* s; busy: how long a write takes */
     bool worst;
     const dlab_distribution *gap;
     const dlab_pool *pool;
-} offsets;
+} theory_offsets;
 
 /* P(the next write gets its timestamp before the clocks' difference has passed). */
-static double too_soon(const offsets *o, double difference)
+static double too_soon(const theory_offsets *o, double difference)
 {
     return difference > o->busy ? dlab_distribution_cdf(o->gap, o->pool, difference - o->busy) : 0;
 }
@@ -22,11 +22,11 @@ static double too_soon(const offsets *o, double difference)
 /* The difference of two offsets that are uniform within +-off has the density (2 off - x) / (4 off^2). */
 static double at_difference(double x, void *data)
 {
-    const offsets *o = data;
+    const theory_offsets *o = data;
     return (2 * o->off - x) / (4 * o->off * o->off) * too_soon(o, x);
 }
 
-static double inversions(offsets o)
+static double inversions(theory_offsets o)
 {
     const double ahead = ceil(o.nodes / 2);
     o.off = fabs(o.off);
@@ -39,13 +39,13 @@ static double inversions(offsets o)
  * writes are a Poisson process of rate 1 / (nodes gap). */
 static double by_all_others(double y, void *data)
 {
-    const offsets *o = data;
+    const theory_offsets *o = data;
     const double between = o->nodes * o->gap->p[0], width = 2 * o->off;
     const double by_one = (y + o->off) / width - between / width * expm1(-(o->off - y) / between);
     return pow(by_one, o->nodes - 1) / width;
 }
 
-static double lost_updates(offsets o)
+static double lost_updates(theory_offsets o)
 {
     const double even = ceil(o.nodes / 2), fast = o.off > 0 ? even : o.nodes - even;
     if (o.gap->kind != DLAB_DIST_EXPONENTIAL || o.gap->shift != 0 || o.busy > 0) return NAN;
@@ -55,7 +55,7 @@ static double lost_updates(offsets o)
     return 1 - dlab_integrate(by_all_others, &o, -o.off, o.off, 1e-9, NULL);
 }
 
-double dlab_order_writes(const dlab_order_params *p, const dlab_discipline_params *d, double duration,
+double dlab_order_writes(const dlab_order_params *p, const dlab_physical_params *d, double duration,
                          const dlab_pool *pool)
 {
     const double gap = dlab_time_mean(&p->write_gap, pool), copied = dlab_time_mean(&p->replication, pool),
@@ -63,7 +63,7 @@ double dlab_order_writes(const dlab_order_params *p, const dlab_discipline_param
                  early = fmin(duration, d->clocks.sync_interval / 2),
                  before = early / (gap + fmax(copied, factor * fabs(d->clocks.skew)));
     if (early == duration) return before;
-    return before + (duration - early) / (gap + fmax(copied, factor * dlab_discipline_bound_min(d)));
+    return before + (duration - early) / (gap + fmax(copied, factor * dlab_physical_bound_min(d)));
 }
 
 /* With a growing bound, the closed form takes waits as short against the interval between synchronisations,
@@ -92,7 +92,7 @@ static double wait_for_syncs(double e, double wait, double interval)
 }
 
 /* Does each synchronisation leave the same bound? */
-static bool has_constant_bound(const dlab_discipline_params *d)
+static bool has_constant_bound(const dlab_physical_params *d)
 {
     return d->sync == DLAB_SYNC_GPS ||
            ((d->sync == DLAB_SYNC_PTP || dlab_time_is_constant(&d->queueing)) &&
@@ -106,53 +106,54 @@ static double at_level(const dlab_distribution *time, const dlab_pool *pool, dou
     return time->kind < 0 ? 0 : dlab_distribution_quantile(time, pool, level);
 }
 
-static void theory_of_waits(const dlab_order_params *p, const dlab_discipline_params *d, int64_t nodes,
-                            const dlab_pool *pool, dlab_order_law *law)
+static void theory_of_waits(const dlab_order_params *p, const dlab_physical_params *d, int64_t nodes,
+                            const dlab_pool *pool, dlab_order_theory *theory)
 {
     const double interval = d->clocks.sync_interval, drift = 1e-6 * fabs(d->clocks.drift),
                  gap = dlab_time_mean(&p->write_gap, pool), copied = dlab_time_mean(&p->replication, pool),
                  factor = p->wait_factor / (1 - (p->wait_factor - 1) * drift), /* the bound grows meanwhile */
-        bound = dlab_discipline_theory(d, nodes, pool).error_bound;
+        bound = dlab_physical_theory_of(d, nodes, pool).error_bound;
     const double shortest = factor * (bound - drift * interval / 2), slope = factor * drift * interval;
     /* A write takes the longer of wait and replication. If either can be longer, its mean exceeds both. */
     const double varying = has_constant_bound(d) ? 0
                                                  : at_level(&d->queueing, pool, 1 - RARE) +
                                                        at_level(&d->service, pool, 1 - RARE);
     if (!p->commit_wait || shortest + slope + factor * varying <= at_level(&p->replication, pool, RARE)) {
-        law->latency = copied;
-        law->throughput = 1 / (gap + copied);
+        theory->latency = copied;
+        theory->throughput = 1 / (gap + copied);
     } else if (!isnan(bound) && has_constant_bound(d) && dlab_time_is_constant(&p->replication) &&
                copied <= shortest) {
         const double mean = gap + shortest + slope / 2;
         const bool forgets = p->write_gap.kind == DLAB_DIST_EXPONENTIAL;
         if (slope > 0 && (shortest + slope + (forgets ? 0 : gap)) * CYCLES_MIN > interval) return;
         cycle c = { (double)nodes, (gap + shortest) / mean, slope / mean };
-        law->latency = mean / dlab_integrate(transform, &c, 0, INFINITY, 1e-10, NULL) - gap;
+        theory->latency = mean / dlab_integrate(transform, &c, 0, INFINITY, 1e-10, NULL) - gap;
         if (d->sync == DLAB_SYNC_GPS && d->clocks.clock_spread == DLAB_CLOCK_SPREAD_RANDOM && drift == 0)
-            law->latency += wait_for_syncs(d->clocks.clock_error, shortest, interval);
-        law->throughput = 1 / (gap + law->latency);
+            theory->latency += wait_for_syncs(d->clocks.clock_error, shortest, interval);
+        theory->throughput = 1 / (gap + theory->latency);
     }
 }
 
-dlab_order_law dlab_order_theory(const dlab_order_params *p, const dlab_discipline_params *d, int64_t nodes,
-                                 const dlab_pool *pool)
+dlab_order_theory dlab_order_theory_of(const dlab_order_params *p, const dlab_physical_params *d,
+                                       int64_t nodes, const dlab_pool *pool)
 {
     const bool alone = isinf(d->clocks.sync_interval), gps = !alone && d->sync == DLAB_SYNC_GPS;
-    dlab_order_law law = { NAN, NAN, NAN, NAN };
-    if (p->write_gap.kind < 0) return law;
-    theory_of_waits(p, d, nodes, pool, &law);
+    dlab_order_theory theory = { NAN, NAN, NAN, NAN };
+    if (p->write_gap.kind < 0) return theory;
+    theory_of_waits(p, d, nodes, pool, &theory);
     if (d->clocks.drift != 0 || d->jump_rate > 0 || d->leap != DLAB_LEAP_NONE || d->loss > 0 ||
-        isnan(law.latency) || !dlab_time_is_constant(&p->replication) || (!alone && !has_constant_bound(d)))
-        return law;
-    const offsets o = { .nodes = (double)nodes,
-                        .off = alone ? d->clocks.skew
-                               : gps ? d->clocks.clock_error
-                                     : d->path_asymmetry * d->rtt / 2,
-                        .busy = law.latency,
-                        .worst = d->clocks.clock_spread == DLAB_CLOCK_SPREAD_WORST || (!alone && !gps),
-                        .gap = &p->write_gap,
-                        .pool = pool };
-    law.inversions = inversions(o);
-    if (!gps) law.lost_updates = lost_updates(o);
-    return law;
+        isnan(theory.latency) || !dlab_time_is_constant(&p->replication) ||
+        (!alone && !has_constant_bound(d)))
+        return theory;
+    const theory_offsets o = { .nodes = (double)nodes,
+                               .off = alone ? d->clocks.skew
+                                      : gps ? d->clocks.clock_error
+                                            : d->path_asymmetry * d->rtt / 2,
+                               .busy = theory.latency,
+                               .worst = d->clocks.clock_spread == DLAB_CLOCK_SPREAD_WORST || (!alone && !gps),
+                               .gap = &p->write_gap,
+                               .pool = pool };
+    theory.inversions = inversions(o);
+    if (!gps) theory.lost_updates = lost_updates(o);
+    return theory;
 }

@@ -31,8 +31,8 @@ enum { DLAB_SYNCS(DLAB_CODE) };
 enum { DLAB_SYNC_FILTERS(DLAB_CODE) };
 enum { DLAB_LEAPS(DLAB_CODE) };
 
-/* Parameters, as a model holds them: DLAB_GROUP(params, discipline, dlab_discipline_fields). */
-typedef struct dlab_discipline_params {
+/* Parameters, as a model holds them: DLAB_GROUP(params, discipline, dlab_physical_fields). */
+typedef struct dlab_physical_params {
     dlab_clocks clocks;
     int32_t sync;
     double rtt, path_asymmetry;
@@ -44,23 +44,23 @@ typedef struct dlab_discipline_params {
     double jump_rate, jump; /* 1/s, s */
     int32_t leap;
     double leap_time, leap_smear;
-} dlab_discipline_params;
-extern const dlab_field dlab_discipline_fields[];
+} dlab_physical_params;
+extern const dlab_field dlab_physical_fields[];
 
 /* Planted bugs. */
-typedef struct dlab_discipline_bugs {
+typedef struct dlab_physical_bugs {
     bool half_rtt_not_added, bound_not_widened;
-} dlab_discipline_bugs;
+} dlab_physical_bugs;
 
 /* What all clocks of a run share. */
-typedef struct dlab_discipline {
-    const dlab_discipline_params *p;
-    dlab_discipline_bugs bugs;
+typedef struct dlab_physical {
+    const dlab_physical_params *p;
+    dlab_physical_bugs bugs;
     dlab_ctx *ctx;
     dlab_sampler queueing, service;
     int64_t interval, half_rtt; /* ns */
     double exchange_loss;
-} dlab_discipline;
+} dlab_physical;
 
 /* The result of one exchange, ns: what to add to the clock, and the round trip without the server's time. */
 typedef struct dlab_exchange {
@@ -74,7 +74,7 @@ static inline dlab_exchange dlab_exchange_of(int64_t t1, int64_t t2, int64_t t3,
 }
 
 typedef struct dlab_kept_clock {
-    const dlab_discipline *by;
+    const dlab_physical *by;
     dlab_clock clock;
     uint32_t node;
     uint64_t syncs;                       /* so far */
@@ -90,9 +90,9 @@ typedef struct dlab_kept_clock {
 /* What dlab_kept_clock_step did. */
 enum { DLAB_CLOCK_RESTS, DLAB_CLOCK_SYNCED, DLAB_CLOCK_CHANGED };
 
-int dlab_discipline_open(dlab_discipline *d, const dlab_discipline_params *p, dlab_discipline_bugs bugs,
-                         dlab_ctx *ctx);
-void dlab_kept_clock_open(dlab_kept_clock *k, const dlab_discipline *d, uint32_t node);
+int dlab_physical_open(dlab_physical *d, const dlab_physical_params *p, dlab_physical_bugs bugs,
+                       dlab_ctx *ctx);
+void dlab_kept_clock_open(dlab_kept_clock *k, const dlab_physical *d, uint32_t node);
 
 /* When something next happens to the clock. */
 static inline int64_t dlab_kept_clock_due(const dlab_kept_clock *k)
@@ -116,7 +116,7 @@ int dlab_kept_clock_advance(dlab_kept_clock *k, int64_t now);
 
 /* What the node takes for the time of day, leap second included; and what the time of day is. */
 int64_t dlab_kept_clock_reads(const dlab_kept_clock *k, int64_t now);
-int64_t dlab_time_of_day(const dlab_discipline *d, int64_t now);
+int64_t dlab_time_of_day(const dlab_physical *d, int64_t now);
 
 /* Half the width of the interval that it claims; INT64_MAX: it claims none. */
 static inline int64_t dlab_kept_clock_error(const dlab_kept_clock *k, int64_t now)
@@ -137,13 +137,13 @@ static inline double dlab_time_mean(const dlab_distribution *d, const dlab_pool 
 /* Closed forms in the steady state, s: mean distance from true time right after a synchronisation and at any
  * time, and the mean bound. NaN where there is none: with losses, jumps, leap seconds and rate corrections,
  * and with several samples that differ. */
-typedef struct dlab_discipline_law {
+typedef struct dlab_physical_theory {
     double sync_error, offset, error_bound;
-} dlab_discipline_law;
-dlab_discipline_law dlab_discipline_theory(const dlab_discipline_params *p, int64_t nodes,
-                                           const dlab_pool *pool);
+} dlab_physical_theory;
+dlab_physical_theory dlab_physical_theory_of(const dlab_physical_params *p, int64_t nodes,
+                                             const dlab_pool *pool);
 
 /* Time for the parts of one exchange that are always the same, s; and the bound that it leaves at least. */
-double dlab_discipline_bound_min(const dlab_discipline_params *p);
+double dlab_physical_bound_min(const dlab_physical_params *p);
 
 #endif

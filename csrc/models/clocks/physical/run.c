@@ -13,10 +13,10 @@ static int64_t away(int64_t now, double ns)
     return ns < (double)(DLAB_TIME_MAX - now) ? now + (int64_t)(ns + 0.5) : DLAB_TIME_MAX;
 }
 
-int dlab_discipline_open(dlab_discipline *d, const dlab_discipline_params *p, dlab_discipline_bugs bugs,
-                         dlab_ctx *ctx)
+int dlab_physical_open(dlab_physical *d, const dlab_physical_params *p, dlab_physical_bugs bugs,
+                       dlab_ctx *ctx)
 {
-    *d = (dlab_discipline){ .p = p, .bugs = bugs, .ctx = ctx, .half_rtt = dlab_ns(p->rtt / 2) };
+    *d = (dlab_physical){ .p = p, .bugs = bugs, .ctx = ctx, .half_rtt = dlab_ns(p->rtt / 2) };
     d->interval = isinf(p->clocks.sync_interval) ? INT64_MAX : dlab_ns(p->clocks.sync_interval);
     d->exchange_loss = 1 - (1 - p->loss) * (1 - p->loss);
     (void)dlab_sampler_init_optional(&d->queueing, &p->queueing, ctx->pool, &ctx->arena, &ctx->err);
@@ -30,7 +30,7 @@ static void await_jump(dlab_kept_clock *k, int64_t now)
     k->jumps_at = rate > 0 ? away(now, 1e9 * dlab_rng_exponential(&k->jumps) / rate) : INT64_MAX;
 }
 
-void dlab_kept_clock_open(dlab_kept_clock *k, const dlab_discipline *d, uint32_t node)
+void dlab_kept_clock_open(dlab_kept_clock *k, const dlab_physical *d, uint32_t node)
 {
     const dlab_ctx *ctx = d->ctx;
     *k = (dlab_kept_clock){ .by = d, .node = node, .ends_at = INT64_MAX, .corrected_at = -1 };
@@ -53,7 +53,7 @@ static int64_t draw(const dlab_sampler *sampler, dlab_rng *rng)
 /* One way of the odd nodes is as long as the other way of the even ones. */
 static int64_t way(dlab_kept_clock *k, bool there)
 {
-    const dlab_discipline *d = k->by;
+    const dlab_physical *d = k->by;
     const double longer = (k->node % 2 == 0) == there ? d->p->path_asymmetry : -d->p->path_asymmetry;
     const int64_t queued = draw(&d->queueing, &k->link);
     return (int64_t)((1 + longer) * (double)d->half_rtt + 0.5) + (d->p->sync == DLAB_SYNC_PTP ? 0 : queued);
@@ -62,7 +62,7 @@ static int64_t way(dlab_kept_clock *k, bool there)
 /* One exchange that begins at `now`; *end: when its reply is there. */
 static dlab_exchange ask(dlab_kept_clock *k, int64_t now, int64_t *end)
 {
-    const dlab_discipline *d = k->by;
+    const dlab_physical *d = k->by;
     const int64_t t1 = dlab_clock_wall(&k->clock, now);
     const int64_t t2 = now + way(k, true), t3 = t2 + draw(&d->service, &k->link);
     *end = t3 + way(k, false);
@@ -76,7 +76,7 @@ static dlab_exchange ask(dlab_kept_clock *k, int64_t now, int64_t *end)
 /* All exchanges of one synchronisation. Its result is applied when the last reply is there. */
 static void begin(dlab_kept_clock *k, int64_t now)
 {
-    const dlab_discipline *d = k->by;
+    const dlab_physical *d = k->by;
     int64_t at = now, offsets = 0, trips = 0, count = 0;
     k->began = k->first = now;
     k->begins_at = INT64_MAX;
@@ -103,7 +103,7 @@ static void begin(dlab_kept_clock *k, int64_t now)
  * knows no more than that its quartz is within the drift, so its bound has to grow faster by as much. */
 static void correct_rate(dlab_kept_clock *k, int64_t now, int64_t offset)
 {
-    const dlab_discipline *d = k->by;
+    const dlab_physical *d = k->by;
     const double most = fabs(d->p->clocks.drift);
     if (d->p->rate_correction > 0 && k->corrected_at >= 0 && now > k->corrected_at) {
         const double fast_by = -1e6 * (double)offset / (double)(now - k->corrected_at);
@@ -118,7 +118,7 @@ static void correct_rate(dlab_kept_clock *k, int64_t now, int64_t offset)
  * the exchange began. */
 static int finish(dlab_kept_clock *k, int64_t now)
 {
-    const dlab_discipline *d = k->by;
+    const dlab_physical *d = k->by;
     const dlab_clocks *clocks = &d->p->clocks;
     k->ends_at = INT64_MAX;
     k->begins_at = dlab_clock_after(&k->clock, k->began, d->interval);
@@ -166,7 +166,7 @@ int dlab_kept_clock_advance(dlab_kept_clock *k, int64_t now)
 
 /* A clock that keeps counting shows this at a leap second: the last second again, or a slower day around it
  * (linear, as Google's and Amazon's time servers do it). */
-static int64_t leap(const dlab_discipline *d, bool smears, int64_t count)
+static int64_t leap(const dlab_physical *d, bool smears, int64_t count)
 {
     const int64_t end = dlab_ns(d->p->leap_time);
     if (!smears) return count >= end ? count - SECOND : count;
@@ -182,7 +182,7 @@ int64_t dlab_kept_clock_reads(const dlab_kept_clock *k, int64_t now)
     return leap(k->by, how == DLAB_LEAP_SMEAR || (how == DLAB_LEAP_MIXED && k->node % 2 == 1), count);
 }
 
-int64_t dlab_time_of_day(const dlab_discipline *d, int64_t now)
+int64_t dlab_time_of_day(const dlab_physical *d, int64_t now)
 {
     return d->p->leap == DLAB_LEAP_NONE ? now : leap(d, d->p->leap == DLAB_LEAP_SMEAR, now);
 }

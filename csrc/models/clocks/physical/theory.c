@@ -58,13 +58,13 @@ static double over_ages(ages x, bool worst, double from, double to)
            (x.drift * (to - from));
 }
 
-double dlab_discipline_bound_min(const dlab_discipline_params *p)
+double dlab_physical_bound_min(const dlab_physical_params *p)
 {
     return p->sync == DLAB_SYNC_GPS ? p->clocks.clock_error : p->rtt / 2;
 }
 
 /* The noise of one exchange; false: it has no closed form. */
-static bool noise_of(const dlab_discipline_params *p, noise *n)
+static bool noise_of(const dlab_physical_params *p, noise *n)
 {
     const dlab_distribution *q = &p->queueing;
     *n = (noise){ NOTHING, 0 };
@@ -79,38 +79,38 @@ static bool noise_of(const dlab_discipline_params *p, noise *n)
     return p->samples == 1 && q->kind == DLAB_DIST_EXPONENTIAL;
 }
 
-dlab_discipline_law dlab_discipline_theory(const dlab_discipline_params *p, int64_t nodes,
-                                           const dlab_pool *pool)
+dlab_physical_theory dlab_physical_theory_of(const dlab_physical_params *p, int64_t nodes,
+                                             const dlab_pool *pool)
 {
     const dlab_clocks *c = &p->clocks;
     const bool worst = c->clock_spread == DLAB_CLOCK_SPREAD_WORST, gps = p->sync == DLAB_SYNC_GPS;
-    dlab_discipline_law law = { NAN, NAN, NAN };
+    dlab_physical_theory theory = { NAN, NAN, NAN };
     noise n;
     if (isinf(c->sync_interval) || p->loss > 0 || p->rate_correction > 0 || p->jump_rate > 0 ||
         p->leap != DLAB_LEAP_NONE || !noise_of(p, &n))
-        return law;
+        return theory;
     const double served = gps ? 0 : dlab_time_mean(&p->service, pool), drift = 1e-6 * c->drift,
                  queued = p->sync == DLAB_SYNC_PTP ? 0 : 2 * dlab_time_mean(&p->queueing, pool),
                  trip = gps ? 0 : p->rtt + queued, counted = p->sync == DLAB_SYNC_CRISTIAN ? served : 0,
                  exchange = trip + served;
-    if (!gps && exchange * (double)p->samples > c->sync_interval) return law; /* never at rest */
-    law.sync_error = law.offset = 0;
+    if (!gps && exchange * (double)p->samples > c->sync_interval) return theory; /* never at rest */
+    theory.sync_error = theory.offset = 0;
     for (int odd = 0; odd < 2; odd++) {
         const double sign = odd ? -1 : 1, share = (double)((nodes + !odd) / 2) / (double)nodes;
         const double bias =
             gps ? (worst ? sign * c->clock_error : 0) : (sign * p->path_asymmetry * p->rtt + counted) / 2;
         const ages x = { n, bias, worst ? sign * drift : fabs(drift) };
         const double from = exchange / 2; /* it drifts during the exchange, and half of that is noticed */
-        law.sync_error +=
+        theory.sync_error +=
             share * (worst ? distance(n, bias + x.drift * from) : over_drifts(from, (void *)&x));
-        law.offset += share * over_ages(x, worst, from, from + c->sync_interval);
+        theory.offset += share * over_ages(x, worst, from, from + c->sync_interval);
     }
     /* The best of several samples has aged by the time it is used. */
     if (!gps && p->samples > 1 && drift != 0) {
-        law.sync_error = NAN;
-        if (exchange * (double)p->samples > 0.02 * c->sync_interval) law.offset = NAN;
+        theory.sync_error = NAN;
+        if (exchange * (double)p->samples > 0.02 * c->sync_interval) theory.offset = NAN;
     }
-    law.error_bound = dlab_discipline_bound_min(p) + (queued + counted) / 2 * !gps +
-                      fabs(drift) * (exchange + c->sync_interval / 2);
-    return law;
+    theory.error_bound = dlab_physical_bound_min(p) + (queued + counted) / 2 * !gps +
+                         fabs(drift) * (exchange + c->sync_interval / 2);
+    return theory;
 }

@@ -90,11 +90,11 @@ void dlab_binary_hear(const dlab_binary *c, dlab_binary_state *s, uint32_t i, ui
                       dlab_binary_chance *chance);
 void dlab_binary_timer(const dlab_binary *c, dlab_binary_state *s, uint32_t i, dlab_binary_chance *chance);
 
-#define DLAB_BINARY_PROMISES(X) \
+#define DLAB_BINARY_INVARIANTS(X) \
     X(AGREEMENT, "agreement") X(VALIDITY, "validity") X(TERMINATION, "termination")
 enum {
 #define X(code, name) DLAB_BINARY_##code,
-    DLAB_BINARY_PROMISES(X)
+    DLAB_BINARY_INVARIANTS(X)
 #undef X
 };
 /* The promise that a state breaks, -1: none. Termination is asked where nothing is possible any more. */

@@ -40,7 +40,7 @@ enum { EXACT_MAX = 4, DEPTH_MAX = 1000, ROUNDS_MAX = 1000000 };
       RACE)                                                                                                 \
     X(STOPS_AT_ONCE, "stops_at_once", "A process stops as soon as it has decided.", "termination", RACE)
 DLAB_DEFINE_BUGS(BUGS);
-DLAB_DEFINE_INVARIANTS(DLAB_BINARY_PROMISES);
+DLAB_DEFINE_INVARIANTS(DLAB_BINARY_INVARIANTS);
 
 #define METHODS(X) X(SIMULATION, "simulation") X(EXACT, "exact")
 enum { METHODS(DLAB_CODE) };
@@ -415,11 +415,11 @@ static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
     const double each = 1 + (double)(p->processes * p->processes) / 16, most = (double)p->rounds_max;
-    double law[2], rounds = 4;
+    double exact[2], rounds = 4;
     (void)pool;
     if (p->method == EXACT) return search_steps(p);
-    (void)theory(p, law, NULL);
-    if (!isnan(law[0])) rounds = law[0];
+    (void)theory(p, exact, NULL);
+    if (!isnan(exact[0])) rounds = exact[0];
     else if (p->timeout > 0 && p->adversary == DLAB_SCHEDULE_BIVALENT)
         rounds += p->timeout_growth == DOUBLING ? log2(1 + p->gst / p->timeout) : p->gst / p->timeout / 2;
     return each * fmin(rounds, most);

@@ -7,7 +7,7 @@
 
 enum { INPUTS = DLAB_CHOICE_PRIVATE, HEAR, TIMER };
 
-static const dlab_binary *config_of(const dlab_machine *m) { return m->config; }
+static const dlab_binary *search_config_of(const dlab_machine *m) { return m->config; }
 static uint32_t part(dlab_choice action, unsigned from) { return (uint32_t)(action >> from & 255u); }
 
 static void init(const dlab_machine *m, void *s)
@@ -26,7 +26,7 @@ static bool may_act(const dlab_binary *c, const dlab_binary_state *s, uint32_t i
 
 static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *out)
 {
-    const dlab_binary *c = config_of(m);
+    const dlab_binary *c = search_config_of(m);
     const dlab_binary_state *s = state;
     uint32_t n = 0;
     if (s->inputs != 0 && dlab_binary_ended(c, s)) return 0;
@@ -57,34 +57,39 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
 {
     dlab_binary_chance chance = { .chooser = chooser };
     switch (dlab_choice_kind(action)) {
-    case INPUTS: dlab_binary_start(config_of(m), state, (uint32_t)dlab_choice_what(action), &chance); break;
-    case HEAR: dlab_binary_hear(config_of(m), state, part(action, 0), part(action, 8), &chance); break;
-    default: dlab_binary_timer(config_of(m), state, part(action, 0), &chance);
+    case INPUTS:
+        dlab_binary_start(search_config_of(m), state, (uint32_t)dlab_choice_what(action), &chance);
+        break;
+    case HEAR: dlab_binary_hear(search_config_of(m), state, part(action, 0), part(action, 8), &chance); break;
+    default: dlab_binary_timer(search_config_of(m), state, part(action, 0), &chance);
     }
     return DLAB_OK;
 }
 
-static int check(const dlab_machine *m, const void *state) { return dlab_binary_check(config_of(m), state); }
+static int search_check(const dlab_machine *m, const void *state)
+{
+    return dlab_binary_check(search_config_of(m), state);
+}
 static bool may_end(const dlab_machine *m, const void *state)
 {
-    return dlab_binary_ended(config_of(m), state);
+    return dlab_binary_ended(search_config_of(m), state);
 }
 static bool goal(const dlab_machine *m, const void *state)
 {
     const dlab_binary_state *s = state;
-    for (uint32_t i = 0; i < config_of(m)->processes; i++)
+    for (uint32_t i = 0; i < search_config_of(m)->processes; i++)
         if (s->process[i].decided != 0) return true;
     return false;
 }
 
 #define NAME(code, name) name,
-static const char *const promises[] = { DLAB_BINARY_PROMISES(NAME) NULL };
+static const char *const invariants[] = { DLAB_BINARY_INVARIANTS(NAME) NULL };
 
 static void describe(const dlab_machine *m, dlab_choice action, char *text, size_t size)
 {
     static const char *const messages[2][4] = { { "", "report 0", "report 1", "" },
                                                 { "", "proposal 0", "proposal 1", "no proposal" } };
-    const uint32_t n = config_of(m)->processes;
+    const uint32_t n = search_config_of(m)->processes;
     char inputs[DLAB_BINARY_MAX + 1] = "";
     switch (dlab_choice_kind(action)) {
     case INPUTS:
@@ -108,7 +113,7 @@ static uint32_t actor(const dlab_machine *m, dlab_choice action)
 
 static int valid(const dlab_machine *m, dlab_error *err)
 {
-    const dlab_binary *c = config_of(m);
+    const dlab_binary *c = search_config_of(m);
     if (dlab_machine_within(m, "processes", c->processes, 2, DLAB_BINARY_MAX, err) ||
         dlab_machine_within(m, "faults", c->faults, 0, (c->processes - 1) / 2, err))
         return DLAB_ERANGE;
@@ -128,8 +133,8 @@ dlab_machine dlab_binary_machine(const dlab_binary *config)
         .init = init,
         .actions = actions,
         .step = step,
-        .check = check,
-        .promises = promises,
+        .check = search_check,
+        .promises = invariants,
         .describe = describe,
         .actor = actor,
         .unordered = true,

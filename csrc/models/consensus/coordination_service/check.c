@@ -14,15 +14,15 @@ typedef struct ghost {
     told clients[];
 } ghost;
 
-static size_t aligned(size_t bytes) { return (bytes + 15u) & ~(size_t)15u; }
-static ghost *ghost_of(const dlab_keeper *k, void *memory)
+static size_t check_aligned(size_t bytes) { return (bytes + 15u) & ~(size_t)15u; }
+static ghost *ghost_of(const dlab_coordination_service *k, void *memory)
 {
-    return (ghost *)(void *)((unsigned char *)memory + aligned(k->core.ghost_bytes));
+    return (ghost *)(void *)((unsigned char *)memory + check_aligned(k->core.ghost_bytes));
 }
 
-size_t dlab_keeper_ghost_bytes(const dlab_keeper *k)
+size_t dlab_coordination_service_ghost_bytes(const dlab_coordination_service *k)
 {
-    return aligned(k->core.ghost_bytes) + sizeof(ghost) + k->clients * sizeof(told);
+    return check_aligned(k->core.ghost_bytes) + sizeof(ghost) + k->clients * sizeof(told);
 }
 
 /* A leader that has committed an entry of its term knows everything that was acknowledged in this term and
@@ -32,33 +32,34 @@ static bool is_stale(const told *c, uint32_t term, uint32_t revision)
     return term >= c->term && revision < c->least;
 }
 
-void dlab_keeper_observe(const dlab_core *core, void *memory, uint32_t node, const dlab_output *o)
+void dlab_coordination_service_observe(const dlab_core *core, void *memory, uint32_t node,
+                                       const dlab_output *o)
 {
-    const dlab_keeper *k = core->config;
+    const dlab_coordination_service *k = core->config;
     ghost *g = ghost_of(k, memory);
     k->core.observe(core, memory, node, o);
     if (o->kind != DLAB_APPLY || node < k->raft.servers) return;
     told *c = &g->clients[node - k->raft.servers];
     const uint32_t a = o->message.a, revision = (uint32_t)o->message.b;
     switch (o->message.kind) {
-    case DLAB_KEEPER_ACKNOWLEDGED:
+    case DLAB_COORDINATION_SERVICE_ACKNOWLEDGED:
         if (revision > g->acknowledged) g->acknowledged = revision;
         if (a > g->term) g->term = a;
         return;
-    case DLAB_KEEPER_SYNCS:
+    case DLAB_COORDINATION_SERVICE_SYNCS:
         c->least = g->acknowledged;
         c->term = g->term;
         return;
-    case DLAB_KEEPER_SEES:
-        if (k->p.read == DLAB_KEEPER_READ_SYNC && is_stale(c, a, revision))
-            g->broken = DLAB_KEEPER_BROKEN_SYNC + 1;
+    case DLAB_COORDINATION_SERVICE_SEES:
+        if (k->p.read == DLAB_COORDINATION_SERVICE_READ_SYNC && is_stale(c, a, revision))
+            g->broken = DLAB_COORDINATION_SERVICE_BROKEN_SYNC + 1;
         return;
-    case DLAB_KEEPER_SEES_BOTH:
-        if (k->p.transactions == DLAB_KEEPER_TRANSACTIONS_ALL && o->message.b != a)
-            g->broken = DLAB_KEEPER_BROKEN_TRANSACTION + 1;
+    case DLAB_COORDINATION_SERVICE_SEES_BOTH:
+        if (k->p.transactions == DLAB_COORDINATION_SERVICE_TRANSACTIONS_ALL && o->message.b != a)
+            g->broken = DLAB_COORDINATION_SERVICE_BROKEN_TRANSACTION + 1;
         return;
-    case DLAB_KEEPER_LEARNS:
-        if (revision < c->learned) g->broken = DLAB_KEEPER_BROKEN_ORDER + 1;
+    case DLAB_COORDINATION_SERVICE_LEARNS:
+        if (revision < c->learned) g->broken = DLAB_COORDINATION_SERVICE_BROKEN_ORDER + 1;
         c->learned = revision;
         return;
     default: return;
@@ -66,34 +67,37 @@ void dlab_keeper_observe(const dlab_core *core, void *memory, uint32_t node, con
 }
 
 /* Every node with an owner belongs to a session that is open. Only the end of a session can change that. */
-static bool has_orphans(const dlab_keeper *k, const dlab_view *view, ghost *g, uint32_t server)
+static bool has_orphans(const dlab_coordination_service *k, const dlab_view *view, ghost *g, uint32_t server)
 {
-    const dlab_keeper_tree *tree = dlab_keeper_tree_of(k, dlab_view_node(view, server));
-    const dlab_keeper_node *nodes = keeper_nodes(k, tree);
+    const dlab_coordination_service_tree *tree =
+        dlab_coordination_service_tree_of(k, dlab_view_node(view, server));
+    const dlab_coordination_service_node *nodes = coordination_nodes(k, tree);
     if (!view->running[server] || g->ended[server] == tree->ended) return false;
     g->ended[server] = tree->ended;
     for (uint32_t i = 0; i < tree->count; i++)
         if (nodes[i].owner != 0 &&
-            dlab_keeper_session_place(tree, nodes[i].client, nodes[i].owner) == DLAB_KEEPER_SESSIONS)
+            dlab_coordination_service_session_place(tree, nodes[i].client, nodes[i].owner) ==
+                DLAB_COORDINATION_SERVICE_SESSIONS)
             return true;
     return false;
 }
 
 /* A client that is connected and waits for its watch: its server has the watch, or has sent the event. */
-static bool waits_in_vain(const dlab_keeper *k, const dlab_view *view, uint32_t client)
+static bool waits_in_vain(const dlab_coordination_service *k, const dlab_view *view, uint32_t client)
 {
-    const dlab_keeper_client *s = dlab_keeper_client_of(k, dlab_view_node(view, k->raft.servers + client));
-    if (!s->connected || s->pending || s->watch == 0 || s->phase != DLAB_KEEPER_WAIT ||
+    const dlab_coordination_service_client *s =
+        dlab_coordination_service_client_of(k, dlab_view_node(view, k->raft.servers + client));
+    if (!s->connected || s->pending || s->watch == 0 || s->phase != DLAB_COORDINATION_SERVICE_WAIT ||
         !view->running[s->server] || !view->running[k->raft.servers + client])
         return false;
     void *state = (void *)(uintptr_t)dlab_view_node(view, s->server);
-    const dlab_keeper_link *l = &keeper_at(k, s->server, state).links[client];
+    const dlab_coordination_service_link *l = &coordination_at(k, s->server, state).links[client];
     return l->connection == s->connection && l->watch != s->watch && l->fired != s->watch;
 }
 
-int dlab_keeper_check(const dlab_core *core, const dlab_view *view)
+int dlab_coordination_service_check(const dlab_core *core, const dlab_view *view)
 {
-    const dlab_keeper *k = core->config;
+    const dlab_coordination_service *k = core->config;
     const uint32_t servers = k->raft.servers;
     ghost *g = ghost_of(k, view->ghost);
     const int broken = k->core.check(core, view);
@@ -101,8 +105,9 @@ int dlab_keeper_check(const dlab_core *core, const dlab_view *view)
     if (g->broken != 0) return (int)g->broken - 1;
     const bool all = view->actor == DLAB_NO_NODE;
     for (uint32_t i = all ? 0 : view->actor; i < (all ? view->nodes : view->actor + 1); i++) {
-        if (i < servers && has_orphans(k, view, g, i)) return DLAB_KEEPER_BROKEN_EPHEMERAL;
-        if (i >= servers && waits_in_vain(k, view, i - servers)) return DLAB_KEEPER_BROKEN_WATCH;
+        if (i < servers && has_orphans(k, view, g, i)) return DLAB_COORDINATION_SERVICE_BROKEN_EPHEMERAL;
+        if (i >= servers && waits_in_vain(k, view, i - servers))
+            return DLAB_COORDINATION_SERVICE_BROKEN_WATCH;
     }
     return -1;
 }

@@ -4,185 +4,195 @@
  * says so: until then a client that was paused believes what it believed before. */
 #include "models/consensus/coordination_service/internal.h"
 
-static keeper_client client_at(const dlab_keeper *k, uint32_t node, void *state, const dlab_input *in,
-                               dlab_outputs *out)
+static coordination_client client_at(const dlab_coordination_service *k, uint32_t node, void *state,
+                                     const dlab_input *in, dlab_outputs *out)
 {
-    return (keeper_client){ .k = k,
-                            .me = node,
-                            .op = state,
-                            .s = (dlab_keeper_client *)(void *)((unsigned char *)state + k->client_offset),
-                            .in = in,
-                            .out = out };
+    return (coordination_client){ .k = k,
+                                  .me = node,
+                                  .op = state,
+                                  .s = (dlab_coordination_service_client *)(void *)((unsigned char *)state +
+                                                                                    k->client_offset),
+                                  .in = in,
+                                  .out = out };
 }
 
 /* The request under way is the one that sets the watch. */
-static bool sets_watch(const dlab_keeper_client *s) { return s->pending && s->sequence == s->watch; }
-
-static void send(keeper_client *x, uint32_t kind, uint32_t a, uint64_t b)
+static bool sets_watch(const dlab_coordination_service_client *s)
 {
-    const dlab_keeper_client *s = x->s;
-    const dlab_keeper_body body = { .connection = s->connection,
-                                    .session = s->session,
-                                    .revision = s->seen,
-                                    .kind = s->kind,
-                                    .directory = s->directory,
-                                    .watch = sets_watch(s) ? 0 : s->watch,
-                                    .watch_directory = s->watch_directory,
-                                    .watch_name = s->watch_name,
-                                    .modified = s->watch_modified };
+    return s->pending && s->sequence == s->watch;
+}
+
+static void send(coordination_client *x, uint32_t kind, uint32_t a, uint64_t b)
+{
+    const dlab_coordination_service_client *s = x->s;
+    const dlab_coordination_service_body body = { .connection = s->connection,
+                                                  .session = s->session,
+                                                  .revision = s->seen,
+                                                  .kind = s->kind,
+                                                  .directory = s->directory,
+                                                  .watch = sets_watch(s) ? 0 : s->watch,
+                                                  .watch_directory = s->watch_directory,
+                                                  .watch_name = s->watch_name,
+                                                  .modified = s->watch_modified };
     dlab_message *m = dlab_send(x->out, s->server, kind, a, b, &body, sizeof body);
-    if (kind != DLAB_KEEPER_ASK) return;
-    const uint32_t values = s->kind == DLAB_KEEPER_TRANSACT                            ? 2
-                            : s->kind == DLAB_KEEPER_SET || s->kind == DLAB_KEEPER_CAS ? 1
-                                                                                       : 0;
+    if (kind != DLAB_COORDINATION_SERVICE_ASK) return;
+    const uint32_t values =
+        s->kind == DLAB_COORDINATION_SERVICE_TRANSACT                                          ? 2
+        : s->kind == DLAB_COORDINATION_SERVICE_SET || s->kind == DLAB_COORDINATION_SERVICE_CAS ? 1
+                                                                                               : 0;
     if (values > 0) m->wire = (uint32_t)fmin(64 + values * x->k->p.value_bytes, UINT32_MAX);
 }
 
-static void again(keeper_client *x)
+static void again(coordination_client *x)
 {
-    dlab_set_timer(x->out, DLAB_KEEPER_TIMER_AGAIN, x->k->retry_ns, x->k->retry_ns);
+    dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_AGAIN, x->k->retry_ns, x->k->retry_ns);
 }
 
-static void connect(keeper_client *x, bool elsewhere)
+static void connect(coordination_client *x, bool elsewhere)
 {
-    dlab_keeper_client *s = x->s;
+    dlab_coordination_service_client *s = x->s;
     if (elsewhere) s->server = (s->server + 1) % x->k->raft.servers;
     s->connection++;
     s->connected = false;
-    send(x, DLAB_KEEPER_CONNECT, s->session, sets_watch(s) ? 0 : s->watch);
+    send(x, DLAB_COORDINATION_SERVICE_CONNECT, s->session, sets_watch(s) ? 0 : s->watch);
     again(x);
 }
 
-static void ping(keeper_client *x)
+static void ping(coordination_client *x)
 {
     const int64_t third = x->k->session_ns / 3;
-    send(x, DLAB_KEEPER_PING, x->s->session, 0);
-    dlab_set_timer(x->out, DLAB_KEEPER_TIMER_PING_DUE, third, third);
+    send(x, DLAB_COORDINATION_SERVICE_PING, x->s->session, 0);
+    dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_PING_DUE, third, third);
 }
 
-void dlab_keeper_request(keeper_client *x, uint32_t kind, uint32_t directory, uint64_t value)
+void dlab_coordination_service_request(coordination_client *x, uint32_t kind, uint32_t directory,
+                                       uint64_t value)
 {
-    dlab_keeper_client *s = x->s;
+    dlab_coordination_service_client *s = x->s;
     s->sequence++;
     s->kind = (uint16_t)kind;
     s->directory = (uint16_t)directory;
     s->value = value;
     s->pending = true;
     if (!s->connected) return; /* it goes out when there is a connection */
-    send(x, DLAB_KEEPER_ASK, s->sequence, value);
+    send(x, DLAB_COORDINATION_SERVICE_ASK, s->sequence, value);
     again(x);
 }
 
 /* What was bound to the session is gone. */
-static void lose_session(keeper_client *x)
+static void lose_session(coordination_client *x)
 {
-    dlab_keeper_client *s = x->s;
-    dlab_remark(x->out, DLAB_KEEPER_NOTE_LOST, s->session, 0);
+    dlab_coordination_service_client *s = x->s;
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_LOST, s->session, 0);
     s->session = 0;
-    dlab_keeper_recipe_lost(x);
-    dlab_keeper_request(x, DLAB_KEEPER_OPEN, 0, 0);
+    dlab_coordination_service_recipe_lost(x);
+    dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_OPEN, 0, 0);
 }
 
-static void connected(keeper_client *x, const dlab_keeper_body *body)
+static void connected(coordination_client *x, const dlab_coordination_service_body *body)
 {
-    dlab_keeper_client *s = x->s;
+    dlab_coordination_service_client *s = x->s;
     if (s->connected) return;
     s->connected = true;
     s->heard_at = x->in->now;
-    if (body->status == DLAB_KEEPER_ENDED) {
+    if (body->status == DLAB_COORDINATION_SERVICE_ENDED) {
         lose_session(x);
     } else if (s->pending) {
-        send(x, DLAB_KEEPER_ASK, s->sequence, s->value);
+        send(x, DLAB_COORDINATION_SERVICE_ASK, s->sequence, s->value);
         again(x);
     } else if (s->session == 0) {
-        dlab_keeper_request(x, DLAB_KEEPER_OPEN, 0, 0);
+        dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_OPEN, 0, 0);
     } else {
-        dlab_cancel_timer(x->out, DLAB_KEEPER_TIMER_AGAIN);
+        dlab_cancel_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_AGAIN);
     }
     if (s->session != 0) ping(x);
 }
 
-static void take_reply(keeper_client *x, const dlab_message *m)
+static void take_reply(coordination_client *x, const dlab_message *m)
 {
-    dlab_keeper_client *s = x->s;
-    const dlab_keeper_body *body = m->body;
+    dlab_coordination_service_client *s = x->s;
+    const dlab_coordination_service_body *body = m->body;
     if (!s->pending || m->a != s->sequence) return;
-    if (s->kind == DLAB_KEEPER_OPEN && body->status != DLAB_KEEPER_OK) {
+    if (s->kind == DLAB_COORDINATION_SERVICE_OPEN && body->status != DLAB_COORDINATION_SERVICE_OK) {
         s->sequence++; /* ask anew, later: old sessions have to end first */
         return;
     }
     s->pending = false;
     if (body->revision > s->seen) s->seen = body->revision;
-    dlab_cancel_timer(x->out, DLAB_KEEPER_TIMER_AGAIN);
-    if (s->kind == DLAB_KEEPER_OPEN) {
+    dlab_cancel_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_AGAIN);
+    if (s->kind == DLAB_COORDINATION_SERVICE_OPEN) {
         s->session = (uint32_t)m->b;
         ping(x);
-        dlab_keeper_recipe_begin(x);
-    } else if (body->status == DLAB_KEEPER_ENDED) {
+        dlab_coordination_service_recipe_begin(x);
+    } else if (body->status == DLAB_COORDINATION_SERVICE_ENDED) {
         lose_session(x);
     } else {
-        if (s->directory == DLAB_KEEPER_DATA)
-            dlab_apply(x->out, s->kind >= DLAB_KEEPER_GET ? DLAB_KEEPER_SEES : DLAB_KEEPER_ACKNOWLEDGED,
-                       body->term, s->kind >= DLAB_KEEPER_GET ? body->revision : body->modified);
-        dlab_keeper_recipe_reply(x, body->status, m->b, body->modified);
+        if (s->directory == DLAB_COORDINATION_SERVICE_DATA)
+            dlab_apply(x->out,
+                       s->kind >= DLAB_COORDINATION_SERVICE_GET ? DLAB_COORDINATION_SERVICE_SEES
+                                                                : DLAB_COORDINATION_SERVICE_ACKNOWLEDGED,
+                       body->term,
+                       s->kind >= DLAB_COORDINATION_SERVICE_GET ? body->revision : body->modified);
+        dlab_coordination_service_recipe_reply(x, body->status, m->b, body->modified);
     }
 }
 
-static void take_changed(keeper_client *x, const dlab_message *m)
+static void take_changed(coordination_client *x, const dlab_message *m)
 {
-    dlab_keeper_client *s = x->s;
-    const dlab_keeper_body *body = m->body;
+    dlab_coordination_service_client *s = x->s;
+    const dlab_coordination_service_body *body = m->body;
     if (s->watch == 0 || m->a != s->watch) return;
     if (body->revision > s->seen) s->seen = body->revision;
     s->early = sets_watch(s);
     if (s->early) return;
     /* A stream says from which revision on it reports: none may be missing. */
-    if (x->k->p.system == DLAB_KEEPER_ETCD && s->watch_directory == DLAB_KEEPER_DATA &&
-        body->modified != s->watch_modified && body->status == DLAB_KEEPER_OK) {
+    if (x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD &&
+        s->watch_directory == DLAB_COORDINATION_SERVICE_DATA && body->modified != s->watch_modified &&
+        body->status == DLAB_COORDINATION_SERVICE_OK) {
         if (body->modified > s->watch_modified) connect(x, false);
         return;
     }
-    dlab_keeper_recipe_woken(x, body->status, m->b);
+    dlab_coordination_service_recipe_woken(x, body->status, m->b);
 }
 
-static void take_message(keeper_client *x, const dlab_message *m)
+static void take_message(coordination_client *x, const dlab_message *m)
 {
-    const dlab_keeper_body *body = m->body;
-    if (m->kind < DLAB_KEEPER_CONNECT || body->connection != x->s->connection) return;
+    const dlab_coordination_service_body *body = m->body;
+    if (m->kind < DLAB_COORDINATION_SERVICE_CONNECT || body->connection != x->s->connection) return;
     x->s->heard_at = x->in->now;
     switch (m->kind) {
-    case DLAB_KEEPER_CONNECTED: connected(x, body); return;
-    case DLAB_KEEPER_REPLY: take_reply(x, m); return;
-    case DLAB_KEEPER_CHANGED: take_changed(x, m); return;
+    case DLAB_COORDINATION_SERVICE_CONNECTED: connected(x, body); return;
+    case DLAB_COORDINATION_SERVICE_REPLY: take_reply(x, m); return;
+    case DLAB_COORDINATION_SERVICE_CHANGED: take_changed(x, m); return;
     default: break;
     }
-    if (body->status == DLAB_KEEPER_GONE) connect(x, true);
-    else if (body->status == DLAB_KEEPER_ENDED && m->a == x->s->session) lose_session(x);
+    if (body->status == DLAB_COORDINATION_SERVICE_GONE) connect(x, true);
+    else if (body->status == DLAB_COORDINATION_SERVICE_ENDED && m->a == x->s->session) lose_session(x);
 }
 
-static void take_timer(keeper_client *x, uint32_t timer)
+static void take_timer(coordination_client *x, uint32_t timer)
 {
-    dlab_keeper_client *s = x->s;
-    if (timer == DLAB_KEEPER_TIMER_ACT) {
-        dlab_keeper_recipe_act(x);
-    } else if (timer == DLAB_KEEPER_TIMER_PING_DUE) {
+    dlab_coordination_service_client *s = x->s;
+    if (timer == DLAB_COORDINATION_SERVICE_TIMER_ACT) {
+        dlab_coordination_service_recipe_act(x);
+    } else if (timer == DLAB_COORDINATION_SERVICE_TIMER_PING_DUE) {
         if (!s->connected || s->session == 0) return;
         if (x->in->now - s->heard_at > x->k->session_ns / 3 * 2) connect(x, true);
         else ping(x);
     } else if (!s->connected) {
         connect(x, true);
     } else if (s->pending) {
-        send(x, DLAB_KEEPER_ASK, s->sequence, s->value);
+        send(x, DLAB_COORDINATION_SERVICE_ASK, s->sequence, s->value);
         again(x);
     }
 }
 
 /* Numbers of requests and connections go on after a crash: they begin at the time, in tenths of a
  * millisecond. */
-void dlab_keeper_client_step(const dlab_keeper *k, uint32_t node, void *state, const dlab_input *in,
-                             dlab_outputs *out)
+void dlab_coordination_service_client_step(const dlab_coordination_service *k, uint32_t node, void *state,
+                                           const dlab_input *in, dlab_outputs *out)
 {
-    keeper_client x = client_at(k, node, state, in, out);
+    coordination_client x = client_at(k, node, state, in, out);
     if (in->kind == DLAB_ON_START) {
         x.s->server = node % k->raft.servers;
         x.s->sequence = x.s->connection = (uint32_t)(in->now / 100000);

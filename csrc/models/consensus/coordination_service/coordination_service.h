@@ -20,115 +20,129 @@
 #include "components/raft/raft.h"
 
 /* Sessions of one client that may be open at once: it has crashed, and they have not ended yet. */
-enum { DLAB_KEEPER_SESSIONS = 2 };
+enum { DLAB_COORDINATION_SERVICE_SESSIONS = 2 };
 
-#define DLAB_KEEPER_OWN_MESSAGES(X)                            \
-    X(DLAB_KEEPER_CONNECT, "connect", "session", "watch")      \
-    X(DLAB_KEEPER_CONNECTED, "connected", "session")           \
-    X(DLAB_KEEPER_PING, "ping", "session")                     \
-    X(DLAB_KEEPER_PONG, "pong", "session")                     \
-    X(DLAB_KEEPER_ASK, "request", "sequence", "value")         \
-    X(DLAB_KEEPER_REPLY, "reply", "sequence", "value")         \
-    X(DLAB_KEEPER_CHANGED, "watch event", "watch", "revision") \
-    X(DLAB_KEEPER_TOUCH, "session is alive", "session")        \
-    X(DLAB_KEEPER_SYNC, "sync", "client", "sequence")          \
-    X(DLAB_KEEPER_SYNCED, "synced", "client", "index")
-#define DLAB_KEEPER_OWN_TIMERS(X)               \
-    X(DLAB_KEEPER_TIMER_EXPIRY, "expiry check") \
-    X(DLAB_KEEPER_TIMER_ACT, "next step")       \
-    X(DLAB_KEEPER_TIMER_AGAIN, "ask again")     \
-    X(DLAB_KEEPER_TIMER_PING_DUE, "ping")       \
-    X(DLAB_KEEPER_TIMER_NOTIFY, "next watcher")
+#define DLAB_COORDINATION_SERVICE_OWN_MESSAGES(X)                            \
+    X(DLAB_COORDINATION_SERVICE_CONNECT, "connect", "session", "watch")      \
+    X(DLAB_COORDINATION_SERVICE_CONNECTED, "connected", "session")           \
+    X(DLAB_COORDINATION_SERVICE_PING, "ping", "session")                     \
+    X(DLAB_COORDINATION_SERVICE_PONG, "pong", "session")                     \
+    X(DLAB_COORDINATION_SERVICE_ASK, "request", "sequence", "value")         \
+    X(DLAB_COORDINATION_SERVICE_REPLY, "reply", "sequence", "value")         \
+    X(DLAB_COORDINATION_SERVICE_CHANGED, "watch event", "watch", "revision") \
+    X(DLAB_COORDINATION_SERVICE_TOUCH, "session is alive", "session")        \
+    X(DLAB_COORDINATION_SERVICE_SYNC, "sync", "client", "sequence")          \
+    X(DLAB_COORDINATION_SERVICE_SYNCED, "synced", "client", "index")
+#define DLAB_COORDINATION_SERVICE_OWN_TIMERS(X)               \
+    X(DLAB_COORDINATION_SERVICE_TIMER_EXPIRY, "expiry check") \
+    X(DLAB_COORDINATION_SERVICE_TIMER_ACT, "next step")       \
+    X(DLAB_COORDINATION_SERVICE_TIMER_AGAIN, "ask again")     \
+    X(DLAB_COORDINATION_SERVICE_TIMER_PING_DUE, "ping")       \
+    X(DLAB_COORDINATION_SERVICE_TIMER_NOTIFY, "next watcher")
 /* What a client asks for: the first ones go through the log, the others read. Then what it is told. */
-#define DLAB_KEEPER_OWN_OPERATIONS(X)                                     \
-    X(DLAB_KEEPER_OPEN, "open session", "index", "command")               \
-    X(DLAB_KEEPER_CLOSE, "end session", "index", "command")               \
-    X(DLAB_KEEPER_CREATE, "create", "index", "command")                   \
-    X(DLAB_KEEPER_DELETE, "delete", "index", "command")                   \
-    X(DLAB_KEEPER_SET, "set", "index", "command")                         \
-    X(DLAB_KEEPER_CAS, "compare and set", "index", "command")             \
-    X(DLAB_KEEPER_TRANSACT, "transaction", "index", "command")            \
-    X(DLAB_KEEPER_COMPACT, "compact", "index", "command")                 \
-    X(DLAB_KEEPER_MAINTAIN, "compact and defragment", "index", "command") \
-    X(DLAB_KEEPER_GET, "get", "index", "command")                         \
-    X(DLAB_KEEPER_EXISTS, "exists", "index", "command")                   \
-    X(DLAB_KEEPER_BEFORE, "node before", "index", "command")              \
-    X(DLAB_KEEPER_COUNT, "count", "index", "command")                     \
-    X(DLAB_KEEPER_GET_BOTH, "get both", "index", "command")               \
-    X(DLAB_KEEPER_ACKNOWLEDGED, "write acknowledged", "term", "revision") \
-    X(DLAB_KEEPER_SYNCS, "syncs", "sequence")                             \
-    X(DLAB_KEEPER_SEES, "sees", "term", "revision")                       \
-    X(DLAB_KEEPER_LEARNS, "learns a value", "changes", "revision")        \
-    X(DLAB_KEEPER_SEES_BOTH, "sees both keys", "left", "arrived")
-#define DLAB_KEEPER_OWN_NOTES(X)                                             \
-    X(DLAB_KEEPER_NOTE_WANTS, "begins", "round")                             \
-    X(DLAB_KEEPER_NOTE_HOLDS, "holds it", "round", "node")                   \
-    X(DLAB_KEEPER_NOTE_RELEASES, "gives it up", "round", "node")             \
-    X(DLAB_KEEPER_NOTE_WOKEN, "is woken", "watch", "revision")               \
-    X(DLAB_KEEPER_NOTE_TRIES, "tries", "round")                              \
-    X(DLAB_KEEPER_NOTE_LOST, "learns that its session has ended", "session") \
-    X(DLAB_KEEPER_NOTE_LISTS, "lists again", "revision")                     \
-    X(DLAB_KEEPER_NOTE_REFUSED, "write refused", "revision")                 \
-    X(DLAB_KEEPER_NOTE_ENDS, "ends a session", "client", "session")          \
-    X(DLAB_KEEPER_NOTE_CHANGES, "changes", "value", "revision")
-#define DLAB_KEEPER_OWN_LANES(X)                  \
-    X(DLAB_KEEPER_LANE_AWAY, "not connected")     \
-    X(DLAB_KEEPER_LANE_IDLE, "idle")              \
-    X(DLAB_KEEPER_LANE_WAITS, "waiting", "round") \
-    X(DLAB_KEEPER_LANE_HOLDS, "holder", "round")
-#define DLAB_KEEPER_OWN_INVARIANTS(X)                                               \
-    X(DLAB_KEEPER_BROKEN_EPHEMERAL, "an ephemeral node ends with its session")      \
-    X(DLAB_KEEPER_BROKEN_WATCH, "a watch is kept until it fires")                   \
-    X(DLAB_KEEPER_BROKEN_ORDER, "watches report changes in the order of revisions") \
-    X(DLAB_KEEPER_BROKEN_SYNC, "a read after sync sees every acknowledged write")   \
-    X(DLAB_KEEPER_BROKEN_TRANSACTION, "nobody sees half of a transaction")
+#define DLAB_COORDINATION_SERVICE_OWN_OPERATIONS(X)                                     \
+    X(DLAB_COORDINATION_SERVICE_OPEN, "open session", "index", "command")               \
+    X(DLAB_COORDINATION_SERVICE_CLOSE, "end session", "index", "command")               \
+    X(DLAB_COORDINATION_SERVICE_CREATE, "create", "index", "command")                   \
+    X(DLAB_COORDINATION_SERVICE_DELETE, "delete", "index", "command")                   \
+    X(DLAB_COORDINATION_SERVICE_SET, "set", "index", "command")                         \
+    X(DLAB_COORDINATION_SERVICE_CAS, "compare and set", "index", "command")             \
+    X(DLAB_COORDINATION_SERVICE_TRANSACT, "transaction", "index", "command")            \
+    X(DLAB_COORDINATION_SERVICE_COMPACT, "compact", "index", "command")                 \
+    X(DLAB_COORDINATION_SERVICE_MAINTAIN, "compact and defragment", "index", "command") \
+    X(DLAB_COORDINATION_SERVICE_GET, "get", "index", "command")                         \
+    X(DLAB_COORDINATION_SERVICE_EXISTS, "exists", "index", "command")                   \
+    X(DLAB_COORDINATION_SERVICE_BEFORE, "node before", "index", "command")              \
+    X(DLAB_COORDINATION_SERVICE_COUNT, "count", "index", "command")                     \
+    X(DLAB_COORDINATION_SERVICE_GET_BOTH, "get both", "index", "command")               \
+    X(DLAB_COORDINATION_SERVICE_ACKNOWLEDGED, "write acknowledged", "term", "revision") \
+    X(DLAB_COORDINATION_SERVICE_SYNCS, "syncs", "sequence")                             \
+    X(DLAB_COORDINATION_SERVICE_SEES, "sees", "term", "revision")                       \
+    X(DLAB_COORDINATION_SERVICE_LEARNS, "learns a value", "changes", "revision")        \
+    X(DLAB_COORDINATION_SERVICE_SEES_BOTH, "sees both keys", "left", "arrived")
+#define DLAB_COORDINATION_SERVICE_OWN_NOTES(X)                                             \
+    X(DLAB_COORDINATION_SERVICE_NOTE_WANTS, "begins", "round")                             \
+    X(DLAB_COORDINATION_SERVICE_NOTE_HOLDS, "holds it", "round", "node")                   \
+    X(DLAB_COORDINATION_SERVICE_NOTE_RELEASES, "gives it up", "round", "node")             \
+    X(DLAB_COORDINATION_SERVICE_NOTE_WOKEN, "is woken", "watch", "revision")               \
+    X(DLAB_COORDINATION_SERVICE_NOTE_TRIES, "tries", "round")                              \
+    X(DLAB_COORDINATION_SERVICE_NOTE_LOST, "learns that its session has ended", "session") \
+    X(DLAB_COORDINATION_SERVICE_NOTE_LISTS, "lists again", "revision")                     \
+    X(DLAB_COORDINATION_SERVICE_NOTE_REFUSED, "write refused", "revision")                 \
+    X(DLAB_COORDINATION_SERVICE_NOTE_ENDS, "ends a session", "client", "session")          \
+    X(DLAB_COORDINATION_SERVICE_NOTE_CHANGES, "changes", "value", "revision")
+#define DLAB_COORDINATION_SERVICE_OWN_LANES(X)                  \
+    X(DLAB_COORDINATION_SERVICE_LANE_AWAY, "not connected")     \
+    X(DLAB_COORDINATION_SERVICE_LANE_IDLE, "idle")              \
+    X(DLAB_COORDINATION_SERVICE_LANE_WAITS, "waiting", "round") \
+    X(DLAB_COORDINATION_SERVICE_LANE_HOLDS, "holder", "round")
+#define DLAB_COORDINATION_SERVICE_OWN_INVARIANTS(X)                                               \
+    X(DLAB_COORDINATION_SERVICE_BROKEN_EPHEMERAL, "an ephemeral node ends with its session")      \
+    X(DLAB_COORDINATION_SERVICE_BROKEN_WATCH, "a watch is kept until it fires")                   \
+    X(DLAB_COORDINATION_SERVICE_BROKEN_ORDER, "watches report changes in the order of revisions") \
+    X(DLAB_COORDINATION_SERVICE_BROKEN_SYNC, "a read after sync sees every acknowledged write")   \
+    X(DLAB_COORDINATION_SERVICE_BROKEN_TRANSACTION, "nobody sees half of a transaction")
 /* Codes go on where Raft's end. */
-#define DLAB_KEEPER_MESSAGES(X) DLAB_RAFT_MESSAGES(X) DLAB_KEEPER_OWN_MESSAGES(X)
-#define DLAB_KEEPER_TIMERS(X) DLAB_RAFT_TIMERS(X) DLAB_KEEPER_OWN_TIMERS(X)
-#define DLAB_KEEPER_OPERATIONS(X) DLAB_RAFT_OPERATIONS(X) DLAB_KEEPER_OWN_OPERATIONS(X)
-#define DLAB_KEEPER_NOTES(X) DLAB_RAFT_NOTES(X) DLAB_KEEPER_OWN_NOTES(X)
-#define DLAB_KEEPER_LANES(X) DLAB_RAFT_ROLES(X) DLAB_KEEPER_OWN_LANES(X)
-#define DLAB_KEEPER_INVARIANTS(X) DLAB_RAFT_INVARIANTS(X) DLAB_KEEPER_OWN_INVARIANTS(X)
-enum { DLAB_KEEPER_MESSAGES_LAST_OF_RAFT = DLAB_RAFT_MESSAGE_KINDS - 1, DLAB_KEEPER_OWN_MESSAGES(DLAB_CODE) };
+#define DLAB_COORDINATION_SERVICE_MESSAGES(X) DLAB_RAFT_MESSAGES(X) DLAB_COORDINATION_SERVICE_OWN_MESSAGES(X)
+#define DLAB_COORDINATION_SERVICE_TIMERS(X) DLAB_RAFT_TIMERS(X) DLAB_COORDINATION_SERVICE_OWN_TIMERS(X)
+#define DLAB_COORDINATION_SERVICE_OPERATIONS(X) \
+    DLAB_RAFT_OPERATIONS(X) DLAB_COORDINATION_SERVICE_OWN_OPERATIONS(X)
+#define DLAB_COORDINATION_SERVICE_NOTES(X) DLAB_RAFT_NOTES(X) DLAB_COORDINATION_SERVICE_OWN_NOTES(X)
+#define DLAB_COORDINATION_SERVICE_LANES(X) DLAB_RAFT_ROLES(X) DLAB_COORDINATION_SERVICE_OWN_LANES(X)
+#define DLAB_COORDINATION_SERVICE_INVARIANTS(X) \
+    DLAB_RAFT_INVARIANTS(X) DLAB_COORDINATION_SERVICE_OWN_INVARIANTS(X)
 enum {
-    DLAB_KEEPER_TIMERS_LAST_OF_RAFT = DLAB_RAFT_TIMER_COUNT - 1,
-    DLAB_KEEPER_OWN_TIMERS(DLAB_CODE) DLAB_KEEPER_TIMER_COUNT
-};
-enum { DLAB_KEEPER_OPERATIONS_LAST_OF_RAFT = DLAB_RAFT_OP_CONFIG, DLAB_KEEPER_OWN_OPERATIONS(DLAB_CODE) };
-enum { DLAB_KEEPER_NOTES_LAST_OF_RAFT = DLAB_RAFT_NOTE_BACKS_OFF, DLAB_KEEPER_OWN_NOTES(DLAB_CODE) };
-enum { DLAB_KEEPER_LANES_LAST_OF_RAFT = DLAB_RAFT_ROLE_WAITING, DLAB_KEEPER_OWN_LANES(DLAB_CODE) };
-enum {
-    DLAB_KEEPER_INVARIANTS_LAST_OF_RAFT = DLAB_RAFT_BROKEN_PROGRESS,
-    DLAB_KEEPER_OWN_INVARIANTS(DLAB_CODE)
+    DLAB_COORDINATION_SERVICE_MESSAGES_LAST_OF_RAFT = DLAB_RAFT_MESSAGE_KINDS - 1,
+    DLAB_COORDINATION_SERVICE_OWN_MESSAGES(DLAB_CODE)
 };
 enum {
-    DLAB_KEEPER_BUG_NONE,
-    DLAB_KEEPER_BUG_EPHEMERAL,
-    DLAB_KEEPER_BUG_WATCH,
-    DLAB_KEEPER_BUG_SYNC,
-    DLAB_KEEPER_BUG_HALF
+    DLAB_COORDINATION_SERVICE_TIMERS_LAST_OF_RAFT = DLAB_RAFT_TIMER_COUNT - 1,
+    DLAB_COORDINATION_SERVICE_OWN_TIMERS(DLAB_CODE) DLAB_COORDINATION_SERVICE_TIMER_COUNT
+};
+enum {
+    DLAB_COORDINATION_SERVICE_OPERATIONS_LAST_OF_RAFT = DLAB_RAFT_OP_CONFIG,
+    DLAB_COORDINATION_SERVICE_OWN_OPERATIONS(DLAB_CODE)
+};
+enum {
+    DLAB_COORDINATION_SERVICE_NOTES_LAST_OF_RAFT = DLAB_RAFT_NOTE_BACKS_OFF,
+    DLAB_COORDINATION_SERVICE_OWN_NOTES(DLAB_CODE)
+};
+enum {
+    DLAB_COORDINATION_SERVICE_LANES_LAST_OF_RAFT = DLAB_RAFT_ROLE_WAITING,
+    DLAB_COORDINATION_SERVICE_OWN_LANES(DLAB_CODE)
+};
+enum {
+    DLAB_COORDINATION_SERVICE_INVARIANTS_LAST_OF_RAFT = DLAB_RAFT_BROKEN_PROGRESS,
+    DLAB_COORDINATION_SERVICE_OWN_INVARIANTS(DLAB_CODE)
+};
+enum {
+    DLAB_COORDINATION_SERVICE_BUG_NONE,
+    DLAB_COORDINATION_SERVICE_BUG_EPHEMERAL,
+    DLAB_COORDINATION_SERVICE_BUG_WATCH,
+    DLAB_COORDINATION_SERVICE_BUG_SYNC,
+    DLAB_COORDINATION_SERVICE_BUG_HALF
 };
 
 /* Directories of the tree. */
 enum {
-    DLAB_KEEPER_LOCK = 1, /* contenders for a lock or for leadership */
-    DLAB_KEEPER_DATA,     /* the value that clients read and write */
-    DLAB_KEEPER_BARRIER,  /* who has arrived, in odd and even rounds */
-    DLAB_KEEPER_BARRIER_EVEN,
-    DLAB_KEEPER_READY, /* rounds that everybody has reached */
-    DLAB_KEEPER_LEFT,  /* two keys that change together */
-    DLAB_KEEPER_ARRIVED,
-    DLAB_KEEPER_DIRECTORIES
+    DLAB_COORDINATION_SERVICE_LOCK = 1, /* contenders for a lock or for leadership */
+    DLAB_COORDINATION_SERVICE_DATA,     /* the value that clients read and write */
+    DLAB_COORDINATION_SERVICE_BARRIER,  /* who has arrived, in odd and even rounds */
+    DLAB_COORDINATION_SERVICE_BARRIER_EVEN,
+    DLAB_COORDINATION_SERVICE_READY, /* rounds that everybody has reached */
+    DLAB_COORDINATION_SERVICE_LEFT,  /* two keys that change together */
+    DLAB_COORDINATION_SERVICE_ARRIVED,
+    DLAB_COORDINATION_SERVICE_DIRECTORIES
 };
 
 /* A node of the tree: `owner` is the session that it ends with, 0: none. */
-typedef struct dlab_keeper_node {
+typedef struct dlab_coordination_service_node {
     uint32_t directory, name, owner, client, value, modified;
-} dlab_keeper_node;
+} dlab_coordination_service_node;
 
-/* The replicated state; sessions (DLAB_KEEPER_SESSIONS of each client; ids are log indexes) and nodes, sorted
+/* The replicated state; sessions (DLAB_COORDINATION_SERVICE_SESSIONS of each client; ids are log indexes) and nodes, sorted
  * by directory and name, lie behind it. */
-typedef struct dlab_keeper_tree {
+typedef struct dlab_coordination_service_tree {
     uint32_t revision, compacted,
         noted;      /* noted: revision at the last compaction, which the next one reaches */
     uint32_t index; /* of the last command */
@@ -136,10 +150,10 @@ typedef struct dlab_keeper_tree {
     uint32_t versions, recent, kept; /* in etcd's file: all, those since the last compaction; nodes then */
     uint32_t late, unused; /* planted bug: the second half of a transaction, executed with the next command */
     uint64_t allocated; /* bytes of the data; compaction frees pages in etcd's file but does not shrink it */
-} dlab_keeper_tree;
+} dlab_coordination_service_tree;
 
 /* A client's connection, as its server knows it. */
-typedef struct dlab_keeper_link {
+typedef struct dlab_coordination_service_link {
     uint32_t connection, session;  /* 0: none */
     uint32_t request, index, term; /* what it waits for; of a read the index up to which a sync reaches */
     uint16_t kind, directory;
@@ -147,31 +161,31 @@ typedef struct dlab_keeper_link {
     uint32_t watch, fired;                      /* ids; 0: none */
     uint32_t watch_directory, watch_name, told; /* told: revision up to which a stream has been sent */
     uint32_t due;                               /* revision + 1 of an event that waits to be sent; 0: none */
-} dlab_keeper_link;
+} dlab_coordination_service_link;
 
 /* Behind Raft's block at a server: not durable. Behind it: links, and when each session was heard of. */
-typedef struct dlab_keeper_live {
+typedef struct dlab_coordination_service_live {
     uint32_t index;  /* last command executed here */
     uint32_t term;   /* in which it leads and sessions are timed; 0: none */
     uint32_t syncs;  /* reads that wait */
     uint32_t stream; /* persistent watches have something to tell */
     uint32_t turn;   /* client + 1 whose watchers are being notified; 0: none */
     int64_t compacted_at, alarm_at;
-} dlab_keeper_live;
+} dlab_coordination_service_live;
 
 /* Phases of a client: between rounds; asking; the counter is read, compare-and-set follows; until its watch
  * fires; it has what it wanted; it is through. */
 enum {
-    DLAB_KEEPER_REST,
-    DLAB_KEEPER_BUSY,
-    DLAB_KEEPER_HAS_READ,
-    DLAB_KEEPER_WAIT,
-    DLAB_KEEPER_HOLD,
-    DLAB_KEEPER_DONE
+    DLAB_COORDINATION_SERVICE_REST,
+    DLAB_COORDINATION_SERVICE_BUSY,
+    DLAB_COORDINATION_SERVICE_HAS_READ,
+    DLAB_COORDINATION_SERVICE_WAIT,
+    DLAB_COORDINATION_SERVICE_HOLD,
+    DLAB_COORDINATION_SERVICE_DONE
 };
 
 /* A client, behind its dlab_client, which tells operations on data to the history. */
-typedef struct dlab_keeper_client {
+typedef struct dlab_coordination_service_client {
     uint32_t session, connection, server, sequence;
     bool connected, pending;  /* pending: a request waits for its reply */
     bool early, wants;        /* early: its watch fired before the reply; wants: the round has begun */
@@ -184,25 +198,31 @@ typedef struct dlab_keeper_client {
     uint32_t writes;              /* values written so far */
     uint32_t step, left, arrived; /* of a move between two keys, and what they held */
     int64_t heard_at;
-} dlab_keeper_client;
+} dlab_coordination_service_client;
 
 /* Body of every message between a client and its server. */
-typedef struct dlab_keeper_body {
+typedef struct dlab_coordination_service_body {
     uint32_t connection, session, revision, term;
     uint16_t kind, directory, status, client;
     uint32_t watch, watch_directory, watch_name, modified; /* modified: of the node that was read; from: */
-} dlab_keeper_body;
-enum { DLAB_KEEPER_OK, DLAB_KEEPER_FAILED, DLAB_KEEPER_ENDED, DLAB_KEEPER_COMPACTED, DLAB_KEEPER_GONE };
+} dlab_coordination_service_body;
+enum {
+    DLAB_COORDINATION_SERVICE_OK,
+    DLAB_COORDINATION_SERVICE_FAILED,
+    DLAB_COORDINATION_SERVICE_ENDED,
+    DLAB_COORDINATION_SERVICE_COMPACTED,
+    DLAB_COORDINATION_SERVICE_GONE
+};
 
 /* Values of commands that failed for these reasons: the session has ended; the alarm for space is on. */
-enum { DLAB_KEEPER_NO_SESSION = 0x7fffffff, DLAB_KEEPER_NO_ROOM = 0x7ffffffe };
+enum { DLAB_COORDINATION_SERVICE_NO_SESSION = 0x7fffffff, DLAB_COORDINATION_SERVICE_NO_SPACE = 0x7ffffffe };
 
 /* One service: read-only during a run. `raft` stands first: Raft's core takes this struct as its own. */
-typedef struct dlab_keeper {
+typedef struct dlab_coordination_service {
     dlab_raft raft;
     dlab_raft_service service;
     dlab_core core; /* Raft's own */
-    dlab_keeper_params p;
+    dlab_coordination_service_params p;
     dlab_client_rules rules;  /* of the history */
     const dlab_sampler *hold; /* NULL: it takes no time */
     int32_t bug;
@@ -211,27 +231,30 @@ typedef struct dlab_keeper {
     int64_t poll_ns;   /* 0: never */
     int64_t notify_ns; /* for each watcher */
     uint32_t live_offset, client_offset;
-} dlab_keeper;
+} dlab_coordination_service;
 
 /* The service of these parameters with `servers` servers, `clients` clients that begin at `start` s, and a
  * planted bug. It keeps pointers to itself, so it must not be moved. */
-void dlab_keeper_open(dlab_keeper *k, const dlab_keeper_params *p, uint32_t servers, uint32_t clients,
-                      double start, int32_t bug);
-dlab_core dlab_keeper_core(const dlab_keeper *k);
+void dlab_coordination_service_open(dlab_coordination_service *k, const dlab_coordination_service_params *p,
+                                    uint32_t servers, uint32_t clients, double start, int32_t bug);
+dlab_core dlab_coordination_service_core(const dlab_coordination_service *k);
 /* For how many watchers this client stands. */
-uint32_t dlab_keeper_watchers(const dlab_keeper *k, uint32_t client);
+uint32_t dlab_coordination_service_watchers(const dlab_coordination_service *k, uint32_t client);
 /* Again, after a change of k->raft.p. */
-void dlab_keeper_lay_out(dlab_keeper *k);
+void dlab_coordination_service_lay_out(dlab_coordination_service *k);
 
-static inline dlab_keeper_tree *dlab_keeper_tree_of(const dlab_keeper *k, const void *state)
+static inline dlab_coordination_service_tree *
+dlab_coordination_service_tree_of(const dlab_coordination_service *k, const void *state)
 {
     return dlab_raft_service_of(&k->raft, state);
 }
-static inline const dlab_keeper_client *dlab_keeper_client_of(const dlab_keeper *k, const void *state)
+static inline const dlab_coordination_service_client *
+dlab_coordination_service_client_of(const dlab_coordination_service *k, const void *state)
 {
-    return (const dlab_keeper_client *)(const void *)((const unsigned char *)state + k->client_offset);
+    return (const dlab_coordination_service_client *)(const void *)((const unsigned char *)state +
+                                                                    k->client_offset);
 }
 
-extern const dlab_trace_schema dlab_keeper_schema;
+extern const dlab_trace_schema dlab_coordination_service_schema;
 
 #endif

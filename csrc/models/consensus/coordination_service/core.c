@@ -7,19 +7,21 @@
 enum { SNAPSHOT_EVERY = 64, BURST = 8 };
 
 #define NODES(X) X(SERVER, "server") X(CLIENT, "client")
-const dlab_trace_schema dlab_keeper_schema = { .messages = DLAB_LABELS(DLAB_KEEPER_MESSAGES),
-                                               .timers = DLAB_LABELS(DLAB_KEEPER_TIMERS),
-                                               .requests = DLAB_LABELS(DLAB_RAFT_REQUESTS),
-                                               .applies = DLAB_LABELS(DLAB_KEEPER_OPERATIONS),
-                                               .notes = DLAB_LABELS(DLAB_KEEPER_NOTES),
-                                               .states = DLAB_LABELS(DLAB_KEEPER_LANES),
-                                               .roles = DLAB_NAMES(NODES),
-                                               .invariants = DLAB_NAMES(DLAB_KEEPER_INVARIANTS) };
+const dlab_trace_schema dlab_coordination_service_schema = {
+    .messages = DLAB_LABELS(DLAB_COORDINATION_SERVICE_MESSAGES),
+    .timers = DLAB_LABELS(DLAB_COORDINATION_SERVICE_TIMERS),
+    .requests = DLAB_LABELS(DLAB_RAFT_REQUESTS),
+    .applies = DLAB_LABELS(DLAB_COORDINATION_SERVICE_OPERATIONS),
+    .notes = DLAB_LABELS(DLAB_COORDINATION_SERVICE_NOTES),
+    .states = DLAB_LABELS(DLAB_COORDINATION_SERVICE_LANES),
+    .roles = DLAB_NAMES(NODES),
+    .invariants = DLAB_NAMES(DLAB_COORDINATION_SERVICE_INVARIANTS)
+};
 
 static uint32_t aligned(size_t bytes) { return (uint32_t)((bytes + 15u) & ~(size_t)15u); }
 
 /* What etcd and ZooKeeper run with, as far as nobody asks about it. */
-static dlab_raft_params raft_params(const dlab_keeper_params *p, uint32_t clients)
+static dlab_raft_params raft_params(const dlab_coordination_service_params *p, uint32_t clients)
 {
     return (dlab_raft_params){ .read_mode = DLAB_RAFT_READ_INDEX_MODE,
                                .reads_anywhere = true,
@@ -45,11 +47,11 @@ static dlab_raft_params raft_params(const dlab_keeper_params *p, uint32_t client
                                .chunk_bytes = 4096 };
 }
 
-static void set_times(dlab_keeper *k, double start)
+static void set_times(dlab_coordination_service *k, double start)
 {
-    const dlab_keeper_params *p = &k->p;
-    k->session_ns = dlab_ns(dlab_keeper_granted(p));
-    k->expiry_ns = dlab_ns(dlab_keeper_expiry_step(p));
+    const dlab_coordination_service_params *p = &k->p;
+    k->session_ns = dlab_ns(dlab_coordination_service_granted(p));
+    k->expiry_ns = dlab_ns(dlab_coordination_service_expiry_step(p));
     k->start_ns = dlab_ns(start);
     k->restart_ns = dlab_ns(p->client_restart);
     k->retry_ns = dlab_ns(p->retry_timeout);
@@ -58,22 +60,23 @@ static void set_times(dlab_keeper *k, double start)
     k->poll_ns = isfinite(p->poll_interval) ? dlab_ns(p->poll_interval) : 0;
 }
 
-uint32_t dlab_keeper_watchers(const dlab_keeper *k, uint32_t client)
+uint32_t dlab_coordination_service_watchers(const dlab_coordination_service *k, uint32_t client)
 {
     const uint32_t all = (uint32_t)k->p.watch_fanout, watching = k->clients - 1;
-    if (all == 0 || k->p.recipe != DLAB_KEEPER_RECIPE_CONFIG) return 1;
+    if (all == 0 || k->p.recipe != DLAB_COORDINATION_SERVICE_RECIPE_CONFIG) return 1;
     return client == 0 ? 0 : all / watching + (client <= all % watching);
 }
 
-void dlab_keeper_lay_out(dlab_keeper *k)
+void dlab_coordination_service_lay_out(dlab_coordination_service *k)
 {
-    k->nodes_max = k->clients * DLAB_KEEPER_SESSIONS + 16;
-    k->service =
-        (dlab_raft_service){ .bytes = (uint32_t)(sizeof(dlab_keeper_tree) +
-                                                 k->clients * DLAB_KEEPER_SESSIONS * sizeof(uint32_t) +
-                                                 (k->nodes_max + 1) * sizeof(dlab_keeper_node)),
-                             .execute = dlab_keeper_execute,
-                             .answer = dlab_keeper_answer };
+    k->nodes_max = k->clients * DLAB_COORDINATION_SERVICE_SESSIONS + 16;
+    k->service = (dlab_raft_service){
+        .bytes = (uint32_t)(sizeof(dlab_coordination_service_tree) +
+                            k->clients * DLAB_COORDINATION_SERVICE_SESSIONS * sizeof(uint32_t) +
+                            (k->nodes_max + 1) * sizeof(dlab_coordination_service_node)),
+        .execute = dlab_coordination_service_execute,
+        .answer = dlab_coordination_service_answer
+    };
     k->raft.service = &k->service;
     dlab_raft_lay_out(&k->raft);
     k->core = dlab_raft_core(&k->raft);
@@ -81,66 +84,69 @@ void dlab_keeper_lay_out(dlab_keeper *k)
     k->client_offset = aligned(dlab_client_bytes(&k->rules));
 }
 
-void dlab_keeper_open(dlab_keeper *k, const dlab_keeper_params *p, uint32_t servers, uint32_t clients,
-                      double start, int32_t bug)
+void dlab_coordination_service_open(dlab_coordination_service *k, const dlab_coordination_service_params *p,
+                                    uint32_t servers, uint32_t clients, double start, int32_t bug)
 {
-    *k = (dlab_keeper){ .p = *p, .clients = clients, .bug = bug };
-    k->p.read = dlab_keeper_read_mode(p);
+    *k = (dlab_coordination_service){ .p = *p, .clients = clients, .bug = bug };
+    k->p.read = dlab_coordination_service_read_mode(p);
     /* One more client for Raft: the leader, which ends sessions. Keys are directories. */
-    k->raft = (dlab_raft){
-        .p = raft_params(p, clients),
-        .servers = servers,
-        .clients = { .servers = servers, .clients = clients + 1, .keys = DLAB_KEEPER_DIRECTORIES },
-        .shares_writes = true,
-        .members = { .voters = (UINT32_C(1) << servers) - 1 }
-    };
+    k->raft = (dlab_raft){ .p = raft_params(p, clients),
+                           .servers = servers,
+                           .clients = { .servers = servers,
+                                        .clients = clients + 1,
+                                        .keys = DLAB_COORDINATION_SERVICE_DIRECTORIES },
+                           .shares_writes = true,
+                           .members = { .voters = (UINT32_C(1) << servers) - 1 } };
     k->rules = (dlab_client_rules){
         .servers = servers, .clients = clients, .keys = 1, .notes = DLAB_RAFT_NOTE_INVOKE
     };
     set_times(k, start);
-    dlab_keeper_lay_out(k);
+    dlab_coordination_service_lay_out(k);
 }
 
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
-    const dlab_keeper *k = core->config;
-    if (node < k->raft.servers) dlab_keeper_server_step(core, node, state, in, out);
-    else dlab_keeper_client_step(k, node, state, in, out);
+    const dlab_coordination_service *k = core->config;
+    if (node < k->raft.servers) dlab_coordination_service_server_step(core, node, state, in, out);
+    else dlab_coordination_service_client_step(k, node, state, in, out);
 }
 
 static uint32_t lane_of(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
 {
-    const dlab_keeper *k = core->config;
+    const dlab_coordination_service *k = core->config;
     if (node < k->raft.servers) return k->core.lane(core, node, state, a, b);
-    const dlab_keeper_client *s = dlab_keeper_client_of(k, state);
+    const dlab_coordination_service_client *s = dlab_coordination_service_client_of(k, state);
     *a = s->round + 1;
-    if (s->phase == DLAB_KEEPER_HOLD) return DLAB_KEEPER_LANE_HOLDS;
-    if (!s->connected || s->session == 0) return DLAB_KEEPER_LANE_AWAY;
-    const bool waits = s->phase != DLAB_KEEPER_REST && s->phase != DLAB_KEEPER_DONE;
-    return waits ? DLAB_KEEPER_LANE_WAITS : DLAB_KEEPER_LANE_IDLE;
+    if (s->phase == DLAB_COORDINATION_SERVICE_HOLD) return DLAB_COORDINATION_SERVICE_LANE_HOLDS;
+    if (!s->connected || s->session == 0) return DLAB_COORDINATION_SERVICE_LANE_AWAY;
+    const bool waits =
+        s->phase != DLAB_COORDINATION_SERVICE_REST && s->phase != DLAB_COORDINATION_SERVICE_DONE;
+    return waits ? DLAB_COORDINATION_SERVICE_LANE_WAITS : DLAB_COORDINATION_SERVICE_LANE_IDLE;
 }
 
-dlab_core dlab_keeper_core(const dlab_keeper *k)
+dlab_core dlab_coordination_service_core(const dlab_coordination_service *k)
 {
     const uint32_t n = k->clients;
-    const size_t server = k->live_offset + sizeof(dlab_keeper_live) +
-                          n * (DLAB_KEEPER_SESSIONS * sizeof(int64_t) + sizeof(dlab_keeper_link));
-    const size_t client = k->client_offset + sizeof(dlab_keeper_client);
+    const size_t server =
+        k->live_offset + sizeof(dlab_coordination_service_live) +
+        n * (DLAB_COORDINATION_SERVICE_SESSIONS * sizeof(int64_t) + sizeof(dlab_coordination_service_link));
+    const size_t client = k->client_offset + sizeof(dlab_coordination_service_client);
     dlab_core core = k->core;
     core.name = "keeper";
     core.nodes = k->raft.servers + n;
-    core.timers = DLAB_KEEPER_TIMER_COUNT;
+    core.timers = DLAB_COORDINATION_SERVICE_TIMER_COUNT;
     core.state_bytes = aligned(server > client ? server : client);
     core.small_bytes = client;
-    core.ghost_bytes = dlab_keeper_ghost_bytes(k);
+    core.ghost_bytes = dlab_coordination_service_ghost_bytes(k);
     /* Some commands of the leader's own, and for each client an answer and an event. */
     core.outputs_max = BURST * core.outputs_max + 3 * n;
-    core.bytes_max = BURST * core.bytes_max + 3 * n * (uint32_t)sizeof(dlab_keeper_body);
-    if (core.body_max < sizeof(dlab_keeper_body)) core.body_max = sizeof(dlab_keeper_body);
-    core.schema = &dlab_keeper_schema;
+    core.bytes_max = BURST * core.bytes_max + 3 * n * (uint32_t)sizeof(dlab_coordination_service_body);
+    if (core.body_max < sizeof(dlab_coordination_service_body))
+        core.body_max = sizeof(dlab_coordination_service_body);
+    core.schema = &dlab_coordination_service_schema;
     core.step = step;
-    core.observe = dlab_keeper_observe;
-    core.check = dlab_keeper_check;
+    core.observe = dlab_coordination_service_observe;
+    core.check = dlab_coordination_service_check;
     core.lane = lane_of;
     return core;
 }

@@ -5,108 +5,118 @@
 
 #define WAIT .unit = "s", .min = 0, .max = 1e6
 #define PERIOD .unit = "s", .min = 1e-3, .max = 1e6, .log_scale = true
-const dlab_field dlab_keeper_fields[] = {
+const dlab_field dlab_coordination_service_fields[] = {
     DLAB_FIELD(
-        dlab_keeper_params, recipe, .choices = DLAB_NAMES(DLAB_KEEPER_RECIPES), .group = "Recipe",
+        dlab_coordination_service_params, recipe, .choices = DLAB_NAMES(DLAB_COORDINATION_SERVICE_RECIPES),
+        .group = "Recipe",
         .doc =
             "What the clients do. lock: each waits for the node before its own; herd_lock: all wait "
             "for one node; leader: like lock, but the winner leads until it crashes; config: one "
             "client changes a value that the others watch; barrier: all wait until everyone has "
             "arrived; cas: each increments a counter by compare-and-set; transfer: each moves one unit from "
             "one key to another."),
-    DLAB_FIELD(dlab_keeper_params, rounds, .dflt = 1, DLAB_OFF(0), .min = 1, .max = 1e6, .low = 1,
-               .high = 100, .log_scale = true,
+    DLAB_FIELD(dlab_coordination_service_params, rounds, .dflt = 1, DLAB_OFF(0), .min = 1, .max = 1e6,
+               .low = 1, .high = 100, .log_scale = true,
                .doc = "Number of times each client takes part. None: until duration ends. Leaders and config "
                       "always go on."),
-    DLAB_FIELD(dlab_keeper_params, hold, WAIT, .text = "100ms", .low = 0.01, .high = 60, .log_scale = true,
+    DLAB_FIELD(dlab_coordination_service_params, hold, WAIT, .text = "100ms", .low = 0.01, .high = 60,
+               .log_scale = true,
                .doc = "Time for which a client holds the lock, leads, or stays behind the barrier."),
-    DLAB_FIELD(dlab_keeper_params, interval, PERIOD, .dflt = 0.1, .low = 0.01, .high = 10,
+    DLAB_FIELD(dlab_coordination_service_params, interval, PERIOD, .dflt = 0.1, .low = 0.01, .high = 10,
                .doc =
                    "Time between changes with recipe=config. With recipe=cas, attempts start at multiples "
                    "of it, so that all clients read before one writes. With recipe=transfer, mean time until "
                    "a client reads the keys and tries to move a unit."),
-    DLAB_FIELD(dlab_keeper_params, poll_interval, PERIOD, DLAB_OFF(INFINITY), .dflt = INFINITY, .low = 0.01,
-               .high = 10,
+    DLAB_FIELD(dlab_coordination_service_params, poll_interval, PERIOD, DLAB_OFF(INFINITY), .dflt = INFINITY,
+               .low = 0.01, .high = 10,
                .doc = "Time between reads of a watching client, with recipe=config. None: it reads only when "
                       "its watch fires."),
-    DLAB_FIELD(dlab_keeper_params, transactions, .choices = DLAB_NAMES(DLAB_KEEPER_TRANSACTIONS),
+    DLAB_FIELD(dlab_coordination_service_params, transactions,
+               .choices = DLAB_NAMES(DLAB_COORDINATION_SERVICE_TRANSACTIONS),
                .doc =
                    "What clients do in one transaction with recipe=transfer. all: change both keys, and read "
                    "both; writes: change both, but read one after the other; none: change and read one after "
                    "the other."),
-    DLAB_FIELD(dlab_keeper_params, watch_fanout, DLAB_OFF(0), .dflt = 0, .min = 1, .max = 1e6, .low = 10,
-               .high = 1e5, .log_scale = true,
+    DLAB_FIELD(dlab_coordination_service_params, watch_fanout, DLAB_OFF(0), .dflt = 0, .min = 1, .max = 1e6,
+               .low = 10, .high = 1e5, .log_scale = true,
                .doc =
                    "Number of watchers that each change notifies, with recipe=config. They are spread evenly "
                    "over all clients but the one that writes. None: one for each of these clients."),
-    DLAB_FIELD(dlab_keeper_params, client_restart, WAIT, .dflt = 1, .low = 0.1, .high = 60, .log_scale = true,
-               .doc = "Time until a leader that crashed is back, with recipe=leader."),
-    DLAB_FIELD(dlab_keeper_params, system, .choices = DLAB_NAMES(DLAB_KEEPER_SYSTEMS), .group = "Service",
+    DLAB_FIELD(dlab_coordination_service_params, client_restart, WAIT, .dflt = 1, .low = 0.1, .high = 60,
+               .log_scale = true, .doc = "Time until a leader that crashed is back, with recipe=leader."),
+    DLAB_FIELD(dlab_coordination_service_params, system,
+               .choices = DLAB_NAMES(DLAB_COORDINATION_SERVICE_SYSTEMS), .group = "Service",
                .doc = "Whose rules apply. zookeeper: watches fire once, timeouts are 2 to 20 ticks, sessions "
                       "expire at ticks; etcd: watches report every change, leases last at least 2 s and are "
                       "checked twice a second, and there is a space quota."),
-    DLAB_FIELD(dlab_keeper_params, read, .choices = DLAB_NAMES(DLAB_KEEPER_READS),
+    DLAB_FIELD(dlab_coordination_service_params, read, .choices = DLAB_NAMES(DLAB_COORDINATION_SERVICE_READS),
                .doc =
                    "How reads are served. auto: as the system does unless told otherwise, serializable for "
                    "ZooKeeper and linearizable for etcd; serializable: by the client's server, which may lag "
                    "behind; sync: "
                    "likewise, after it has caught up with the leader; linearizable: after the leader has "
                    "heard from a majority. ZooKeeper offers the first two, etcd the first and the last."),
-    DLAB_FIELD(dlab_keeper_params, session_timeout, PERIOD, .dflt = 10, .low = 4, .high = 40,
+    DLAB_FIELD(dlab_coordination_service_params, session_timeout, PERIOD, .dflt = 10, .low = 4, .high = 40,
                .doc = "Requested time after which the session, or lease, of a silent client ends."),
-    DLAB_FIELD(dlab_keeper_params, tick_time, PERIOD, .dflt = 2, .low = 0.1, .high = 5,
+    DLAB_FIELD(dlab_coordination_service_params, tick_time, PERIOD, .dflt = 2, .low = 0.1, .high = 5,
                .doc = "Unit of time of ZooKeeper servers (tickTime)."),
-    DLAB_FIELD(dlab_keeper_params, notify_time, .unit = "s", .display = "us", .min = 0, .max = 1,
-               .high = 1e-3,
+    DLAB_FIELD(dlab_coordination_service_params, notify_time, .unit = "s", .display = "us", .min = 0,
+               .max = 1, .high = 1e-3,
                .doc = "Time that a server takes to notify one watcher. It notifies them one after another."),
-    DLAB_FIELD(dlab_keeper_params, retry_timeout, PERIOD, .display = "ms", .dflt = 0.3, .low = 0.05,
-               .high = 10, .doc = "Time without a reply after which a client sends its request again."),
-    DLAB_FIELD(dlab_keeper_params, election_timeout, PERIOD, .display = "ms", .dflt = 1, .low = 0.1,
-               .high = 5, .doc = "Shortest election timeout of the servers. The longest one is twice that."),
-    DLAB_FIELD(dlab_keeper_params, heartbeat_interval, PERIOD, .display = "ms", .dflt = 0.1, .low = 0.01,
-               .high = 1, .doc = "Time between heartbeats of the leading server."),
-    DLAB_FIELD(dlab_keeper_params, compaction, PERIOD, DLAB_OFF(INFINITY), .dflt = 300, .low = 10,
-               .high = 3600, .group = "History",
+    DLAB_FIELD(dlab_coordination_service_params, retry_timeout, PERIOD, .display = "ms", .dflt = 0.3,
+               .low = 0.05, .high = 10,
+               .doc = "Time without a reply after which a client sends its request again."),
+    DLAB_FIELD(dlab_coordination_service_params, election_timeout, PERIOD, .display = "ms", .dflt = 1,
+               .low = 0.1, .high = 5,
+               .doc = "Shortest election timeout of the servers. The longest one is twice that."),
+    DLAB_FIELD(dlab_coordination_service_params, heartbeat_interval, PERIOD, .display = "ms", .dflt = 0.1,
+               .low = 0.01, .high = 1, .doc = "Time between heartbeats of the leading server."),
+    DLAB_FIELD(dlab_coordination_service_params, compaction, PERIOD, DLAB_OFF(INFINITY), .dflt = 300,
+               .low = 10, .high = 3600, .group = "History",
                .doc =
                    "Time between compactions with system=etcd. Each removes the history before the previous "
                    "one, as Kubernetes does. None: never."),
-    DLAB_FIELD(dlab_keeper_params, value_bytes, DLAB_BYTES, .dflt = 1024, .low = 100, .high = 1e6,
-               .doc = "Size of a stored value, with its key."),
-    DLAB_FIELD(dlab_keeper_params, space_quota, DLAB_BYTES, .dflt = 2147483648.0, .low = 1e5, .high = 8e9,
+    DLAB_FIELD(dlab_coordination_service_params, value_bytes, DLAB_BYTES, .dflt = 1024, .low = 100,
+               .high = 1e6, .doc = "Size of a stored value, with its key."),
+    DLAB_FIELD(dlab_coordination_service_params, space_quota, DLAB_BYTES, .dflt = 2147483648.0, .low = 1e5,
+               .high = 8e9,
                .doc =
                    "Database size above which etcd raises an alarm and refuses writes other than deletes."),
-    DLAB_FIELD(
-        dlab_keeper_params, repair_time, PERIOD, DLAB_OFF(INFINITY), .dflt = INFINITY, .low = 1, .high = 3600,
-        .doc = "Time from the alarm until an operator compacts, defragments and clears it. None: never."),
+    DLAB_FIELD(dlab_coordination_service_params, repair_time, PERIOD, DLAB_OFF(INFINITY), .dflt = INFINITY,
+               .low = 1, .high = 3600,
+               .doc =
+                   "Time from the alarm until an operator compacts, defragments and clears it. None: never."),
     DLAB_END,
 };
 
-int dlab_keeper_params_check(const dlab_keeper_params *p, dlab_error *err)
+int dlab_coordination_service_params_check(const dlab_coordination_service_params *p, dlab_error *err)
 {
-    if (p->system == DLAB_KEEPER_ZOOKEEPER && p->read == DLAB_KEEPER_READ_LINEARIZABLE)
+    if (p->system == DLAB_COORDINATION_SERVICE_ZOOKEEPER &&
+        p->read == DLAB_COORDINATION_SERVICE_READ_LINEARIZABLE)
         return dlab_fail(err, DLAB_EINVAL,
                          "ZooKeeper has no read = linearizable; use sync or serializable, or system = etcd");
-    if (p->system == DLAB_KEEPER_ETCD && p->read == DLAB_KEEPER_READ_SYNC)
+    if (p->system == DLAB_COORDINATION_SERVICE_ETCD && p->read == DLAB_COORDINATION_SERVICE_READ_SYNC)
         return dlab_fail(err, DLAB_EINVAL,
                          "etcd has no read = sync; use linearizable or serializable, or system = zookeeper");
     return DLAB_OK;
 }
 
-int32_t dlab_keeper_read_mode(const dlab_keeper_params *p)
+int32_t dlab_coordination_service_read_mode(const dlab_coordination_service_params *p)
 {
-    if (p->read != DLAB_KEEPER_READ_AUTO) return p->read;
-    return p->system == DLAB_KEEPER_ETCD ? DLAB_KEEPER_READ_LINEARIZABLE : DLAB_KEEPER_READ_SERIALIZABLE;
+    if (p->read != DLAB_COORDINATION_SERVICE_READ_AUTO) return p->read;
+    return p->system == DLAB_COORDINATION_SERVICE_ETCD ? DLAB_COORDINATION_SERVICE_READ_LINEARIZABLE
+                                                       : DLAB_COORDINATION_SERVICE_READ_SERIALIZABLE;
 }
 
 /* ZooKeeper clamps what a client asks for to 2 to 20 ticks; an etcd lease lasts at least 2 s. */
-double dlab_keeper_granted(const dlab_keeper_params *p)
+double dlab_coordination_service_granted(const dlab_coordination_service_params *p)
 {
-    const double least = p->system == DLAB_KEEPER_ETCD ? 2 : 2 * p->tick_time;
-    const double most = p->system == DLAB_KEEPER_ETCD ? INFINITY : 20 * p->tick_time;
+    const double least = p->system == DLAB_COORDINATION_SERVICE_ETCD ? 2 : 2 * p->tick_time;
+    const double most = p->system == DLAB_COORDINATION_SERVICE_ETCD ? INFINITY : 20 * p->tick_time;
     return p->session_timeout < least ? least : p->session_timeout > most ? most : p->session_timeout;
 }
 
-double dlab_keeper_expiry_step(const dlab_keeper_params *p)
+double dlab_coordination_service_expiry_step(const dlab_coordination_service_params *p)
 {
-    return p->system == DLAB_KEEPER_ETCD ? 0.5 : p->tick_time;
+    return p->system == DLAB_COORDINATION_SERVICE_ETCD ? 0.5 : p->tick_time;
 }

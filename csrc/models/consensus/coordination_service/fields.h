@@ -1,33 +1,34 @@
 /* The parameters of the coordination service and of its clients, as a model splices them:
- * DLAB_GROUP(params, keeper, dlab_keeper_fields). */
+ * DLAB_GROUP(params, keeper, dlab_coordination_service_fields). */
 #ifndef DISTLAB_CONSENSUS_COORDINATION_SERVICE_FIELDS_H
 #define DISTLAB_CONSENSUS_COORDINATION_SERVICE_FIELDS_H
 #include <distlab/model.h>
 
-#define DLAB_KEEPER_SYSTEMS(X) X(DLAB_KEEPER_ZOOKEEPER, "zookeeper") X(DLAB_KEEPER_ETCD, "etcd")
-#define DLAB_KEEPER_RECIPES(X)                   \
-    X(DLAB_KEEPER_RECIPE_LOCK, "lock")           \
-    X(DLAB_KEEPER_RECIPE_HERD_LOCK, "herd_lock") \
-    X(DLAB_KEEPER_RECIPE_LEADER, "leader")       \
-    X(DLAB_KEEPER_RECIPE_CONFIG, "config")       \
-    X(DLAB_KEEPER_RECIPE_BARRIER, "barrier")     \
-    X(DLAB_KEEPER_RECIPE_CAS, "cas")             \
-    X(DLAB_KEEPER_RECIPE_TRANSFER, "transfer")
-#define DLAB_KEEPER_TRANSACTIONS(X)              \
-    X(DLAB_KEEPER_TRANSACTIONS_ALL, "all")       \
-    X(DLAB_KEEPER_TRANSACTIONS_WRITES, "writes") \
-    X(DLAB_KEEPER_TRANSACTIONS_NONE, "none")
-#define DLAB_KEEPER_READS(X)                         \
-    X(DLAB_KEEPER_READ_AUTO, "auto")                 \
-    X(DLAB_KEEPER_READ_SERIALIZABLE, "serializable") \
-    X(DLAB_KEEPER_READ_SYNC, "sync")                 \
-    X(DLAB_KEEPER_READ_LINEARIZABLE, "linearizable")
-enum { DLAB_KEEPER_SYSTEMS(DLAB_CODE) };
-enum { DLAB_KEEPER_RECIPES(DLAB_CODE) };
-enum { DLAB_KEEPER_READS(DLAB_CODE) };
-enum { DLAB_KEEPER_TRANSACTIONS(DLAB_CODE) };
+#define DLAB_COORDINATION_SERVICE_SYSTEMS(X) \
+    X(DLAB_COORDINATION_SERVICE_ZOOKEEPER, "zookeeper") X(DLAB_COORDINATION_SERVICE_ETCD, "etcd")
+#define DLAB_COORDINATION_SERVICE_RECIPES(X)                   \
+    X(DLAB_COORDINATION_SERVICE_RECIPE_LOCK, "lock")           \
+    X(DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK, "herd_lock") \
+    X(DLAB_COORDINATION_SERVICE_RECIPE_LEADER, "leader")       \
+    X(DLAB_COORDINATION_SERVICE_RECIPE_CONFIG, "config")       \
+    X(DLAB_COORDINATION_SERVICE_RECIPE_BARRIER, "barrier")     \
+    X(DLAB_COORDINATION_SERVICE_RECIPE_CAS, "cas")             \
+    X(DLAB_COORDINATION_SERVICE_RECIPE_TRANSFER, "transfer")
+#define DLAB_COORDINATION_SERVICE_TRANSACTIONS(X)              \
+    X(DLAB_COORDINATION_SERVICE_TRANSACTIONS_ALL, "all")       \
+    X(DLAB_COORDINATION_SERVICE_TRANSACTIONS_WRITES, "writes") \
+    X(DLAB_COORDINATION_SERVICE_TRANSACTIONS_NONE, "none")
+#define DLAB_COORDINATION_SERVICE_READS(X)                         \
+    X(DLAB_COORDINATION_SERVICE_READ_AUTO, "auto")                 \
+    X(DLAB_COORDINATION_SERVICE_READ_SERIALIZABLE, "serializable") \
+    X(DLAB_COORDINATION_SERVICE_READ_SYNC, "sync")                 \
+    X(DLAB_COORDINATION_SERVICE_READ_LINEARIZABLE, "linearizable")
+enum { DLAB_COORDINATION_SERVICE_SYSTEMS(DLAB_CODE) };
+enum { DLAB_COORDINATION_SERVICE_RECIPES(DLAB_CODE) };
+enum { DLAB_COORDINATION_SERVICE_READS(DLAB_CODE) };
+enum { DLAB_COORDINATION_SERVICE_TRANSACTIONS(DLAB_CODE) };
 
-typedef struct dlab_keeper_params {
+typedef struct dlab_coordination_service_params {
     int32_t recipe, system, read, transactions;
     int64_t rounds;
     dlab_distribution hold;
@@ -38,17 +39,17 @@ typedef struct dlab_keeper_params {
     double value_bytes, space_quota;                  /* bytes */
     int64_t watch_fanout;                             /* 0: one watcher a client */
     double notify_time;                               /* s */
-} dlab_keeper_params;
-extern const dlab_field dlab_keeper_fields[];
+} dlab_coordination_service_params;
+extern const dlab_field dlab_coordination_service_fields[];
 
 /* Refuses reads that the system does not offer. */
-int dlab_keeper_params_check(const dlab_keeper_params *p, dlab_error *err);
+int dlab_coordination_service_params_check(const dlab_coordination_service_params *p, dlab_error *err);
 
 /* How reads are served: never DLAB_KEEPER_READ_AUTO. */
-int32_t dlab_keeper_read_mode(const dlab_keeper_params *p);
+int32_t dlab_coordination_service_read_mode(const dlab_coordination_service_params *p);
 
 /* How long a silent session lives, as the server grants it, and how often the leader looks: s. */
-double dlab_keeper_granted(const dlab_keeper_params *p);
-double dlab_keeper_expiry_step(const dlab_keeper_params *p);
+double dlab_coordination_service_granted(const dlab_coordination_service_params *p);
+double dlab_coordination_service_expiry_step(const dlab_coordination_service_params *p);
 
 #endif

@@ -36,12 +36,12 @@
 #define DURATION_MAX 1e6
 
 DLAB_DEFINE_BUGS(BUGS);
-DLAB_DEFINE_VIOLATION_FIELDS(DLAB_KEEPER_INVARIANTS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_COORDINATION_SERVICE_INVARIANTS);
 
 typedef struct params {
     int64_t nodes, clients;
-    dlab_keeper_params keeper;
-    dlab_keeper_pauses pauses;
+    dlab_coordination_service_params keeper;
+    dlab_coordination_service_pauses pauses;
     dlab_distribution delay, fsync;
     dlab_clocks clocks;
     dlab_fault_rates rates;
@@ -51,7 +51,7 @@ typedef struct params {
 } params;
 
 typedef struct metrics {
-    dlab_keeper_metrics keeper;
+    dlab_coordination_service_metrics keeper;
     dlab_trial_metrics trial;
     dlab_staleness staleness;
     dlab_violations invariants;
@@ -60,8 +60,8 @@ typedef struct metrics {
 static const dlab_field param_fields[] = {
     DLAB_FIELD(params, clients, .dflt = 100, .min = 1, .max = DLAB_CLIENTS_MAX, .low = 1, .high = 200,
                .log_scale = true, .group = "Recipe", .doc = "Number of clients."),
-    DLAB_GROUP(params, keeper, dlab_keeper_fields),
-    DLAB_GROUP(params, pauses, dlab_keeper_pause_fields),
+    DLAB_GROUP(params, keeper, dlab_coordination_service_fields),
+    DLAB_GROUP(params, pauses, dlab_coordination_service_pause_fields),
     DLAB_FIELD(params, nodes, .dflt = 3, .min = 1, .max = DLAB_RAFT_SERVERS_MAX, .low = 1, .high = 7,
                .group = "Servers", .doc = "Number of servers."),
     DLAB_FIELD(params, delay, DLAB_TIME, .text = "0.5ms", .low = 1e-4, .high = 0.1,
@@ -84,7 +84,7 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, keeper, dlab_keeper_metric_fields),
+    DLAB_GROUP(metrics, keeper, dlab_coordination_service_metric_fields),
     DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
     DLAB_GROUP(metrics, staleness, dlab_staleness_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
@@ -102,15 +102,15 @@ static double round_trip(const params *p, const dlab_pool *pool)
 /* When the last client is through, if nothing disturbs them and a request takes `trip`. */
 static double time_for_rounds(const params *p, double trip, const dlab_pool *pool)
 {
-    const dlab_keeper_params *k = &p->keeper;
+    const dlab_coordination_service_params *k = &p->keeper;
     const double rounds = k->rounds > 0 ? (double)k->rounds : INFINITY, n = (double)p->clients;
     const double turn = dlab_distribution_mean(&k->hold, pool) + trip;
     switch (k->recipe) {
-    case DLAB_KEEPER_RECIPE_LOCK:
-    case DLAB_KEEPER_RECIPE_HERD_LOCK: return p->warmup + rounds * n * turn;
-    case DLAB_KEEPER_RECIPE_BARRIER: return p->warmup + rounds * turn;
-    case DLAB_KEEPER_RECIPE_CAS: return p->warmup + rounds * n * fmax(k->interval, trip);
-    case DLAB_KEEPER_RECIPE_TRANSFER: return p->warmup + rounds * (k->interval + n * trip);
+    case DLAB_COORDINATION_SERVICE_RECIPE_LOCK:
+    case DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK: return p->warmup + rounds * n * turn;
+    case DLAB_COORDINATION_SERVICE_RECIPE_BARRIER: return p->warmup + rounds * turn;
+    case DLAB_COORDINATION_SERVICE_RECIPE_CAS: return p->warmup + rounds * n * fmax(k->interval, trip);
+    case DLAB_COORDINATION_SERVICE_RECIPE_TRANSFER: return p->warmup + rounds * (k->interval + n * trip);
     default: return INFINITY;
     }
 }
@@ -127,9 +127,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_keeper k;
-    dlab_keeper_open(&k, &p->keeper, (uint32_t)p->nodes, (uint32_t)p->clients, p->warmup, p->bug);
-    const dlab_core core = dlab_keeper_core(&k);
+    dlab_coordination_service k;
+    dlab_coordination_service_open(&k, &p->keeper, (uint32_t)p->nodes, (uint32_t)p->clients, p->warmup,
+                                   p->bug);
+    const dlab_core core = dlab_coordination_service_core(&k);
     /* Sessions are TCP connections: what is sent arrives, in order. */
     const dlab_trial_params around = { .network = { .delay = p->delay,
                                                     .bandwidth = INFINITY,
@@ -145,10 +146,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const dlab_disks disks = {
         .fsync = p->fsync, .group_commit = true, .disk_capacity = INFINITY, .sector = 512
     };
-    dlab_keeper_drive drive = {
+    dlab_coordination_service_driver driver = {
         .k = &k, .p = &p->pauses, .m = &m->keeper, .ctx = ctx, .from = dlab_ns(p->warmup)
     };
-    const bool promised = k.p.read == DLAB_KEEPER_READ_LINEARIZABLE;
+    const bool promised = k.p.read == DLAB_COORDINATION_SERVICE_READ_LINEARIZABLE;
     dlab_trial trial = { .params = &around,
                          .core = &core,
                          .servers = k.raft.servers,
@@ -162,19 +163,19 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .progress = -1,
                          .metrics = &m->trial,
                          .violations = &m->invariants,
-                         .arg = &drive,
-                         .begin = dlab_keeper_drive_begin,
-                         .on_output = dlab_keeper_drive_output,
-                         .on_event = dlab_keeper_drive_event,
-                         .after = dlab_keeper_drive_after,
+                         .arg = &driver,
+                         .begin = dlab_coordination_service_driver_begin,
+                         .on_output = dlab_coordination_service_driver_output,
+                         .on_event = dlab_coordination_service_driver_event,
+                         .after = dlab_coordination_service_driver_after,
                          .parks_timers = true };
     dlab_sampler hold;
     if (dlab_sampler_init_optional(&hold, &p->keeper.hold, ctx->pool, &ctx->arena, &ctx->err))
         return ctx->err.code;
     k.hold = &hold;
-    int code = dlab_keeper_drive_open(&drive);
+    int code = dlab_coordination_service_driver_open(&driver);
     if (code == DLAB_OK) code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) dlab_keeper_drive_end(&drive, &trial.world);
+    if (code == DLAB_OK) dlab_coordination_service_driver_end(&driver, &trial.world);
     return dlab_trial_close(&trial, code);
 }
 
@@ -192,14 +193,14 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (p->rates.partition_rate > 0 && p->nodes < 2)
         return dlab_fail(err, DLAB_EINVAL, "partition_rate = %g needs at least 2 servers, but nodes = %lld",
                          p->rates.partition_rate, (long long)p->nodes);
-    if (dlab_keeper_params_check(&p->keeper, err)) return err->code;
+    if (dlab_coordination_service_params_check(&p->keeper, err)) return err->code;
     return dlab_faults_check_plan(p->faults, (uint32_t)p->nodes, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
-    const double granted = dlab_keeper_granted(&p->keeper);
+    const double granted = dlab_coordination_service_granted(&p->keeper);
     const double needed = time_for_rounds(p, 0, pool);
     const int64_t fanout = p->keeper.watch_fanout, watchers = fanout > 0 ? fanout : p->clients - 1;
     const double notifying = (double)watchers * p->keeper.notify_time / (double)p->nodes;
@@ -211,11 +212,11 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                        "heartbeat_interval = %g s is not below election_timeout = %g s: no leader can stay "
                        "elected",
                        p->keeper.heartbeat_interval, p->keeper.election_timeout);
-    else if (dlab_keeper_pauses_in_vain(&p->pauses))
+    else if (dlab_coordination_service_pauses_in_vain(&p->pauses))
         (void)snprintf(text, size, "client_pause has no effect while client_pause_rate is 0");
-    else if (p->keeper.watch_fanout > 0 && p->keeper.recipe != DLAB_KEEPER_RECIPE_CONFIG)
+    else if (p->keeper.watch_fanout > 0 && p->keeper.recipe != DLAB_COORDINATION_SERVICE_RECIPE_CONFIG)
         (void)snprintf(text, size, "watch_fanout has an effect with recipe = config only");
-    else if (p->keeper.recipe == DLAB_KEEPER_RECIPE_CONFIG && notifying > p->keeper.interval)
+    else if (p->keeper.recipe == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG && notifying > p->keeper.interval)
         (void)snprintf(
             text, size,
             "a server takes %g s to notify its watchers, longer than interval = %g s: they fall behind",
@@ -233,16 +234,17 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
-    const dlab_keeper_params *k = &p->keeper;
+    const dlab_coordination_service_params *k = &p->keeper;
     const double n = (double)p->clients, servers = (double)p->nodes;
     const double hold = dlab_distribution_mean(&k->hold, pool);
     const double time = fmin(length_of(p, pool), time_for_rounds(p, 0, pool)),
                  active = fmax(time - p->warmup, 0);
-    const bool crowd = k->recipe == DLAB_KEEPER_RECIPE_HERD_LOCK || k->recipe >= DLAB_KEEPER_RECIPE_CAS ||
-                       k->recipe == DLAB_KEEPER_RECIPE_CONFIG;
-    const double turn = k->recipe <= DLAB_KEEPER_RECIPE_LEADER ? hold : k->interval;
+    const bool crowd = k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK ||
+                       k->recipe >= DLAB_COORDINATION_SERVICE_RECIPE_CAS ||
+                       k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG;
+    const double turn = k->recipe <= DLAB_COORDINATION_SERVICE_RECIPE_LEADER ? hold : k->interval;
     const double turns = active / fmax(turn, 1e-3);
-    return time * (servers * 3 / k->heartbeat_interval + 12 * n / dlab_keeper_granted(k)) +
+    return time * (servers * 3 / k->heartbeat_interval + 12 * n / dlab_coordination_service_granted(k)) +
            turns * (12 + (crowd ? 3 * n : 0));
 }
 
@@ -259,10 +261,11 @@ static const dlab_recipe recipes[] = {
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
     const params *p = params_;
-    dlab_keeper_subject *s = dlab_arena_alloc(arena, 1, sizeof *s, err);
+    dlab_coordination_service_search_target *s = dlab_arena_alloc(arena, 1, sizeof *s, err);
     if (s == NULL) return DLAB_ENOMEM;
-    dlab_keeper_subject_open(s, &p->keeper, (uint32_t)p->nodes, (uint32_t)p->clients, p->bug);
-    out->subject = &s->subject;
+    dlab_coordination_service_search_target_open(s, &p->keeper, (uint32_t)p->nodes, (uint32_t)p->clients,
+                                                 p->bug);
+    out->subject = &s->target;
     return DLAB_OK;
 }
 
@@ -272,8 +275,8 @@ static const char *const theory_columns[] = { "notifications", "attempts", "upda
  * reading the value again two more. Followers hear of a change one delay after the leader. */
 static void theory_of_watchers(const params *p, double *values, dlab_ctx *ctx)
 {
-    const dlab_keeper_params *k = &p->keeper;
-    const bool etcd = k->system == DLAB_KEEPER_ETCD;
+    const dlab_coordination_service_params *k = &p->keeper;
+    const bool etcd = k->system == DLAB_COORDINATION_SERVICE_ETCD;
     const double servers = (double)p->nodes, clients = (double)(p->clients - 1);
     const double all = k->watch_fanout > 0 ? (double)k->watch_fanout : clients;
     const double delay = dlab_distribution_mean(&p->delay, ctx->pool), trip = round_trip(p, ctx->pool);
@@ -284,7 +287,8 @@ static void theory_of_watchers(const params *p, double *values, dlab_ctx *ctx)
         (changes - 1) * k->interval + busy + trip > time || (etcd && p->nodes > 1))
         return;
     values[0] = changes * all;
-    if (fmod(all, clients) == 0 && fmod(clients, servers) == 0 && k->read != DLAB_KEEPER_READ_SYNC)
+    if (fmod(all, clients) == 0 && fmod(clients, servers) == 0 &&
+        k->read != DLAB_COORDINATION_SERVICE_READ_SYNC)
         values[2] = (etcd ? 1 : 3) * delay + (servers - 1) / servers * delay +
                     (busy + k->notify_time * all / clients) / 2;
 }
@@ -294,12 +298,13 @@ static void theory_of_watchers(const params *p, double *values, dlab_ctx *ctx)
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_keeper_params *k = &p->keeper;
-    const double n = (double)p->clients, woken = k->recipe == DLAB_KEEPER_RECIPE_HERD_LOCK ? n : 1;
+    const dlab_coordination_service_params *k = &p->keeper;
+    const double n = (double)p->clients,
+                 woken = k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK ? n : 1;
     const double trip = round_trip(p, ctx->pool) + woken * k->notify_time;
-    const double round =
-        trip +
-        (k->recipe == DLAB_KEEPER_RECIPE_CAS ? k->interval : dlab_distribution_mean(&k->hold, ctx->pool));
+    const double round = trip + (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_CAS
+                                     ? k->interval
+                                     : dlab_distribution_mean(&k->hold, ctx->pool));
     const bool calm = p->pauses.client_pause_rate == 0 && p->faults.count == 0 &&
                       p->rates.crash_rate + p->rates.partition_rate + p->rates.pause_rate == 0 &&
                       p->clocks.drift == 0 && p->delay.kind == DLAB_DIST_CONSTANT &&
@@ -322,13 +327,14 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         ctx, "notifications",
         "a lock with one round that is slow against a round trip and ends in time, or recipe = config with "
         "watchers that do not poll and finish before the next change (with etcd: one node)");
-    if (calm && k->recipe == DLAB_KEEPER_RECIPE_CONFIG) theory_of_watchers(p, values, ctx);
+    if (calm && k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG) theory_of_watchers(p, values, ctx);
     if (!calm || !fits) return DLAB_OK;
-    if (k->recipe == DLAB_KEEPER_RECIPE_LOCK) values[0] = n - 1;
-    if (k->recipe == DLAB_KEEPER_RECIPE_HERD_LOCK) values[0] = pairs;
+    if (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_LOCK) values[0] = n - 1;
+    if (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK) values[0] = pairs;
     /* Reads at etcd's followers take longer than at its leader: the tries of a counter fall out of step. */
-    const bool in_step = k->system != DLAB_KEEPER_ETCD || p->nodes == 1;
-    if (k->recipe == DLAB_KEEPER_RECIPE_HERD_LOCK || (k->recipe == DLAB_KEEPER_RECIPE_CAS && in_step))
+    const bool in_step = k->system != DLAB_COORDINATION_SERVICE_ETCD || p->nodes == 1;
+    if (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK ||
+        (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_CAS && in_step))
         values[1] = pairs + n;
     return DLAB_OK;
 }
@@ -349,7 +355,7 @@ const dlab_model dlab_consensus_coordination_service = {
     .source = "Hunt et al., ZooKeeper (USENIX ATC 2010); ZooKeeper 3.9 and etcd 3.6 documentation",
     .outputs = output_tables,
     .bugs = bugs,
-    .trace = &dlab_keeper_schema,
+    .trace = &dlab_coordination_service_schema,
     .check = check,
     .warn = warn,
     .steps = steps,

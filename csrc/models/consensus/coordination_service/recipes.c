@@ -7,48 +7,53 @@
  * client writes, the others read and watch. */
 #include "models/consensus/coordination_service/internal.h"
 
-static int32_t recipe(const keeper_client *x) { return x->k->p.recipe; }
-static bool queues(const keeper_client *x)
+static int32_t recipe(const coordination_client *x) { return x->k->p.recipe; }
+static bool queues(const coordination_client *x)
 {
-    return recipe(x) == DLAB_KEEPER_RECIPE_LOCK || recipe(x) == DLAB_KEEPER_RECIPE_LEADER;
+    return recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_LOCK ||
+           recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_LEADER;
 }
-static bool writes(const keeper_client *x)
+static bool writes(const coordination_client *x)
 {
-    return recipe(x) == DLAB_KEEPER_RECIPE_CONFIG && x->me == x->k->raft.servers;
+    return recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG && x->me == x->k->raft.servers;
 }
 
-static void act_after(keeper_client *x, int64_t ns) { dlab_set_timer(x->out, DLAB_KEEPER_TIMER_ACT, ns, ns); }
+static void act_after(coordination_client *x, int64_t ns)
+{
+    dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_ACT, ns, ns);
+}
 
 /* The next time at which everybody tries, on its own clock; moves between two keys begin at random times. */
-static void try_next(keeper_client *x)
+static void try_next(coordination_client *x)
 {
     const int64_t since = x->in->now - x->k->start_ns, wait = since < 0 ? -since : 0;
-    if (recipe(x) == DLAB_KEEPER_RECIPE_TRANSFER)
-        dlab_set_timer(x->out, DLAB_KEEPER_TIMER_ACT, wait, wait + 2 * x->k->pace_ns);
+    if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_TRANSFER)
+        dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_ACT, wait, wait + 2 * x->k->pace_ns);
     else act_after(x, since < 0 ? -since : x->k->pace_ns - since % x->k->pace_ns);
 }
 
 /* --- Requests */
 
-static void create(keeper_client *x, uint32_t directory, uint32_t session, uint32_t name)
+static void create(coordination_client *x, uint32_t directory, uint32_t session, uint32_t name)
 {
-    dlab_keeper_request(x, DLAB_KEEPER_CREATE, directory, (uint64_t)session << 32 | name);
+    dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_CREATE, directory,
+                                      (uint64_t)session << 32 | name);
 }
 
 /* Look at a node, and watch it from then on. */
-static void look(keeper_client *x, uint32_t kind, uint32_t directory, uint32_t name)
+static void look(coordination_client *x, uint32_t kind, uint32_t directory, uint32_t name)
 {
-    dlab_keeper_client *s = x->s;
+    dlab_coordination_service_client *s = x->s;
     s->watch = s->sequence + 1;
     s->watch_directory = directory;
     s->watch_name = name;
     s->watch_modified = 0;
     s->early = false;
-    dlab_keeper_request(x, kind, directory, (uint64_t)s->watch << 32 | name);
+    dlab_coordination_service_request(x, kind, directory, (uint64_t)s->watch << 32 | name);
 }
 
 /* An operation on the value begins, or has ended: the history wants to know. */
-static void begin_operation(keeper_client *x, uint32_t kind, uint64_t value)
+static void begin_operation(coordination_client *x, uint32_t kind, uint64_t value)
 {
     x->op->kind = kind;
     x->op->value = value;
@@ -57,7 +62,7 @@ static void begin_operation(keeper_client *x, uint32_t kind, uint64_t value)
     dlab_remark(x->out, DLAB_RAFT_NOTE_INVOKE, x->op->sequence, value);
 }
 
-static void end_operation(keeper_client *x, bool known, bool failed, uint64_t value, uint32_t version)
+static void end_operation(coordination_client *x, bool known, bool failed, uint64_t value, uint32_t version)
 {
     if (!x->op->waiting) return;
     x->op->waiting = 0;
@@ -68,16 +73,19 @@ static void end_operation(keeper_client *x, bool known, bool failed, uint64_t va
     else dlab_remark(x->out, DLAB_RAFT_NOTE_GAVE_UP, x->op->sequence, 0);
 }
 
-static void read_value(keeper_client *x, bool watches)
+static void read_value(coordination_client *x, bool watches)
 {
     begin_operation(x, DLAB_CLIENT_READ, 0);
-    if (x->k->p.read == DLAB_KEEPER_READ_SYNC) dlab_apply(x->out, DLAB_KEEPER_SYNCS, x->op->sequence, 0);
-    if (watches) look(x, DLAB_KEEPER_GET, DLAB_KEEPER_DATA, 1);
-    else dlab_keeper_request(x, DLAB_KEEPER_GET, DLAB_KEEPER_DATA, 1);
+    if (x->k->p.read == DLAB_COORDINATION_SERVICE_READ_SYNC)
+        dlab_apply(x->out, DLAB_COORDINATION_SERVICE_SYNCS, x->op->sequence, 0);
+    if (watches) look(x, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_DATA, 1);
+    else
+        dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_DATA,
+                                          1);
 }
 
 /* No value is written twice. */
-static uint32_t new_value(keeper_client *x)
+static uint32_t new_value(coordination_client *x)
 {
     const uint32_t number = ++x->s->writes & DLAB_CLIENT_NUMBER_MASK;
     return (x->me - x->k->raft.servers + 1) << DLAB_CLIENT_NUMBER_BITS | number;
@@ -85,112 +93,122 @@ static uint32_t new_value(keeper_client *x)
 
 /* --- Rounds */
 
-static void hold(keeper_client *x)
+static void hold(coordination_client *x)
 {
-    x->s->phase = DLAB_KEEPER_HOLD;
+    x->s->phase = DLAB_COORDINATION_SERVICE_HOLD;
     x->s->wants = false;
     x->s->watch = 0;
-    dlab_remark(x->out, DLAB_KEEPER_NOTE_HOLDS, x->s->round + 1, x->s->node);
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_HOLDS, x->s->round + 1, x->s->node);
     act_after(x, x->k->hold != NULL ? dlab_sample_wait(x->k->hold, x->in->rng) : 0);
 }
 
-static void end_round(keeper_client *x)
+static void end_round(coordination_client *x)
 {
-    dlab_keeper_client *s = x->s;
+    dlab_coordination_service_client *s = x->s;
     s->round++;
     s->node = 0;
-    s->phase = x->k->p.rounds > 0 && s->round >= x->k->p.rounds ? DLAB_KEEPER_DONE : DLAB_KEEPER_REST;
-    if (s->phase != DLAB_KEEPER_REST) return;
-    if (recipe(x) >= DLAB_KEEPER_RECIPE_CAS) try_next(x);
+    s->phase = x->k->p.rounds > 0 && s->round >= x->k->p.rounds ? DLAB_COORDINATION_SERVICE_DONE
+                                                                : DLAB_COORDINATION_SERVICE_REST;
+    if (s->phase != DLAB_COORDINATION_SERVICE_REST) return;
+    if (recipe(x) >= DLAB_COORDINATION_SERVICE_RECIPE_CAS) try_next(x);
     else act_after(x, 0);
 }
 
-static uint32_t barrier_of(const keeper_client *x) { return DLAB_KEEPER_BARRIER + x->s->round % 2; }
-
-static void ask_again(keeper_client *x)
+static uint32_t barrier_of(const coordination_client *x)
 {
-    dlab_keeper_client *s = x->s;
-    s->phase = DLAB_KEEPER_BUSY;
-    if (recipe(x) == DLAB_KEEPER_RECIPE_HERD_LOCK) {
-        dlab_remark(x->out, DLAB_KEEPER_NOTE_TRIES, s->round + 1, 0);
-        create(x, DLAB_KEEPER_LOCK, s->session, 1);
-    } else if (recipe(x) == DLAB_KEEPER_RECIPE_BARRIER && s->node != 0) { /* it is there already */
-        dlab_keeper_request(x, DLAB_KEEPER_COUNT, barrier_of(x), s->node);
-    } else if (recipe(x) == DLAB_KEEPER_RECIPE_BARRIER) {
+    return DLAB_COORDINATION_SERVICE_BARRIER + x->s->round % 2;
+}
+
+static void ask_again(coordination_client *x)
+{
+    dlab_coordination_service_client *s = x->s;
+    s->phase = DLAB_COORDINATION_SERVICE_BUSY;
+    if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK) {
+        dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_TRIES, s->round + 1, 0);
+        create(x, DLAB_COORDINATION_SERVICE_LOCK, s->session, 1);
+    } else if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_BARRIER &&
+               s->node != 0) { /* it is there already */
+        dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_COUNT, barrier_of(x), s->node);
+    } else if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_BARRIER) {
         create(x, barrier_of(x), s->session, 0);
     } else {
-        create(x, DLAB_KEEPER_LOCK, s->session, 0);
+        create(x, DLAB_COORDINATION_SERVICE_LOCK, s->session, 0);
     }
 }
 
-static void begin_round(keeper_client *x)
+static void begin_round(coordination_client *x)
 {
-    dlab_keeper_client *s = x->s;
-    if (!writes(x) && dlab_keeper_watchers(x->k, x->me - x->k->raft.servers) == 0) {
-        s->phase = DLAB_KEEPER_DONE; /* nobody watches here */
+    dlab_coordination_service_client *s = x->s;
+    if (!writes(x) && dlab_coordination_service_watchers(x->k, x->me - x->k->raft.servers) == 0) {
+        s->phase = DLAB_COORDINATION_SERVICE_DONE; /* nobody watches here */
         return;
     }
-    if (!s->wants && !(recipe(x) == DLAB_KEEPER_RECIPE_CONFIG))
-        dlab_remark(x->out, DLAB_KEEPER_NOTE_WANTS, s->round + 1, 0);
+    if (!s->wants && !(recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG))
+        dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_WANTS, s->round + 1, 0);
     s->wants = true;
-    s->phase = DLAB_KEEPER_BUSY;
+    s->phase = DLAB_COORDINATION_SERVICE_BUSY;
     if (writes(x)) {
         const uint32_t value = new_value(x);
         begin_operation(x, DLAB_CLIENT_WRITE, value);
-        dlab_keeper_request(x, DLAB_KEEPER_SET, DLAB_KEEPER_DATA, value);
-    } else if (recipe(x) == DLAB_KEEPER_RECIPE_CONFIG) {
+        dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_SET, DLAB_COORDINATION_SERVICE_DATA,
+                                          value);
+    } else if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG) {
         read_value(x, true);
-    } else if (recipe(x) == DLAB_KEEPER_RECIPE_CAS) {
+    } else if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CAS) {
         read_value(x, false);
-    } else if (recipe(x) == DLAB_KEEPER_RECIPE_TRANSFER) {
-        dlab_keeper_transfer_begin(x);
+    } else if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_TRANSFER) {
+        dlab_coordination_service_transfer_begin(x);
     } else {
         ask_again(x);
     }
 }
 
 /* The counter is what was read plus one; as values tell who wrote them, each is a new number. */
-static void replace(keeper_client *x)
+static void replace(coordination_client *x)
 {
     const uint64_t value = x->op->answer << 32 | new_value(x);
-    x->s->phase = DLAB_KEEPER_BUSY;
-    dlab_remark(x->out, DLAB_KEEPER_NOTE_TRIES, x->s->round + 1, 0);
+    x->s->phase = DLAB_COORDINATION_SERVICE_BUSY;
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_TRIES, x->s->round + 1, 0);
     begin_operation(x, DLAB_CLIENT_CAS, value);
-    dlab_keeper_request(x, DLAB_KEEPER_CAS, DLAB_KEEPER_DATA, value);
+    dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_CAS, DLAB_COORDINATION_SERVICE_DATA,
+                                      value);
 }
 
 /* A leader leads until it crashes; nobody else is asked to give anything back. */
-static void release(keeper_client *x)
+static void release(coordination_client *x)
 {
-    dlab_keeper_client *s = x->s;
-    dlab_remark(x->out, DLAB_KEEPER_NOTE_RELEASES, s->round + 1, s->node);
-    if (recipe(x) == DLAB_KEEPER_RECIPE_LEADER) {
+    dlab_coordination_service_client *s = x->s;
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_RELEASES, s->round + 1, s->node);
+    if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_LEADER) {
         dlab_die(x->out, x->k->restart_ns, x->k->restart_ns);
         return;
     }
-    const uint32_t directory = recipe(x) == DLAB_KEEPER_RECIPE_BARRIER ? barrier_of(x) : DLAB_KEEPER_LOCK;
-    s->phase = DLAB_KEEPER_BUSY;
-    dlab_keeper_request(x, DLAB_KEEPER_DELETE, directory, (uint64_t)s->session << 32 | s->node);
+    const uint32_t directory = recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_BARRIER
+                                   ? barrier_of(x)
+                                   : DLAB_COORDINATION_SERVICE_LOCK;
+    s->phase = DLAB_COORDINATION_SERVICE_BUSY;
+    dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_DELETE, directory,
+                                      (uint64_t)s->session << 32 | s->node);
 }
 
-void dlab_keeper_recipe_begin(keeper_client *x)
+void dlab_coordination_service_recipe_begin(coordination_client *x)
 {
     const int64_t wait = x->k->start_ns - x->in->now;
-    if (x->s->phase != DLAB_KEEPER_REST) return;
-    if (recipe(x) == DLAB_KEEPER_RECIPE_TRANSFER) try_next(x);
+    if (x->s->phase != DLAB_COORDINATION_SERVICE_REST) return;
+    if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_TRANSFER) try_next(x);
     else act_after(x, wait > 0 ? wait : 0);
 }
 
-void dlab_keeper_recipe_act(keeper_client *x)
+void dlab_coordination_service_recipe_act(coordination_client *x)
 {
     if (x->s->session == 0) return; /* it begins when there is a session again */
     switch (x->s->phase) {
-    case DLAB_KEEPER_REST: begin_round(x); return;
-    case DLAB_KEEPER_HAS_READ: replace(x); return;
-    case DLAB_KEEPER_HOLD: release(x); return;
-    case DLAB_KEEPER_WAIT:
-        if (recipe(x) != DLAB_KEEPER_RECIPE_CONFIG) return;
-        x->s->phase = DLAB_KEEPER_BUSY;
+    case DLAB_COORDINATION_SERVICE_REST: begin_round(x); return;
+    case DLAB_COORDINATION_SERVICE_HAS_READ: replace(x); return;
+    case DLAB_COORDINATION_SERVICE_HOLD: release(x); return;
+    case DLAB_COORDINATION_SERVICE_WAIT:
+        if (recipe(x) != DLAB_COORDINATION_SERVICE_RECIPE_CONFIG) return;
+        x->s->phase = DLAB_COORDINATION_SERVICE_BUSY;
         read_value(x, true);
         return;
     default: return;
@@ -198,144 +216,154 @@ void dlab_keeper_recipe_act(keeper_client *x)
 }
 
 /* A holder stops when it learns of it; whoever waited starts again. A stream of etcd needs no session. */
-void dlab_keeper_recipe_lost(keeper_client *x)
+void dlab_coordination_service_recipe_lost(coordination_client *x)
 {
-    dlab_keeper_client *s = x->s;
-    const bool streams = x->k->p.system == DLAB_KEEPER_ETCD && recipe(x) == DLAB_KEEPER_RECIPE_CONFIG;
-    const bool held = s->phase == DLAB_KEEPER_HOLD, gives = s->pending && s->kind == DLAB_KEEPER_DELETE;
+    dlab_coordination_service_client *s = x->s;
+    const bool streams = x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD &&
+                         recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG;
+    const bool held = s->phase == DLAB_COORDINATION_SERVICE_HOLD,
+               gives = s->pending && s->kind == DLAB_COORDINATION_SERVICE_DELETE;
     end_operation(x, false, false, 0, 0);
     s->node = s->step = 0;
-    if (s->phase == DLAB_KEEPER_DONE || (streams && s->phase == DLAB_KEEPER_WAIT)) return;
+    if (s->phase == DLAB_COORDINATION_SERVICE_DONE || (streams && s->phase == DLAB_COORDINATION_SERVICE_WAIT))
+        return;
     s->watch = 0;
-    if (held) dlab_remark(x->out, DLAB_KEEPER_NOTE_RELEASES, s->round + 1, 0);
+    if (held) dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_RELEASES, s->round + 1, 0);
     s->round += held || gives;
-    const bool ends = x->k->p.rounds > 0 && recipe(x) != DLAB_KEEPER_RECIPE_LEADER;
-    s->phase = ends && s->round >= x->k->p.rounds ? DLAB_KEEPER_DONE : DLAB_KEEPER_REST;
+    const bool ends = x->k->p.rounds > 0 && recipe(x) != DLAB_COORDINATION_SERVICE_RECIPE_LEADER;
+    s->phase =
+        ends && s->round >= x->k->p.rounds ? DLAB_COORDINATION_SERVICE_DONE : DLAB_COORDINATION_SERVICE_REST;
 }
 
 /* --- Replies */
 
-static void try_later(keeper_client *x)
+static void try_later(coordination_client *x)
 {
-    dlab_remark(x->out, DLAB_KEEPER_NOTE_REFUSED, x->s->seen, 0);
-    x->s->phase = DLAB_KEEPER_REST;
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_REFUSED, x->s->seen, 0);
+    x->s->phase = DLAB_COORDINATION_SERVICE_REST;
     try_next(x);
 }
 
-static void created(keeper_client *x, uint32_t status, uint32_t name)
+static void created(coordination_client *x, uint32_t status, uint32_t name)
 {
-    dlab_keeper_client *s = x->s;
-    const bool made = status == DLAB_KEEPER_OK;
-    if (name == DLAB_KEEPER_NO_ROOM) {
+    dlab_coordination_service_client *s = x->s;
+    const bool made = status == DLAB_COORDINATION_SERVICE_OK;
+    if (name == DLAB_COORDINATION_SERVICE_NO_SPACE) {
         try_later(x);
-    } else if (s->directory == DLAB_KEEPER_READY) {
+    } else if (s->directory == DLAB_COORDINATION_SERVICE_READY) {
         hold(x);
-    } else if (recipe(x) == DLAB_KEEPER_RECIPE_HERD_LOCK) {
+    } else if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK) {
         s->node = made ? 1 : 0;
         if (made) hold(x);
-        else look(x, DLAB_KEEPER_EXISTS, DLAB_KEEPER_LOCK, 1);
+        else look(x, DLAB_COORDINATION_SERVICE_EXISTS, DLAB_COORDINATION_SERVICE_LOCK, 1);
     } else {
         s->node = name;
-        dlab_keeper_request(x, queues(x) ? DLAB_KEEPER_BEFORE : DLAB_KEEPER_COUNT, s->directory, name);
+        dlab_coordination_service_request(
+            x, queues(x) ? DLAB_COORDINATION_SERVICE_BEFORE : DLAB_COORDINATION_SERVICE_COUNT, s->directory,
+            name);
     }
 }
 
 /* Whose turn is it, and is everybody here? */
-static void listed(keeper_client *x, uint32_t value)
+static void listed(coordination_client *x, uint32_t value)
 {
-    dlab_keeper_client *s = x->s;
-    if (s->kind == DLAB_KEEPER_BEFORE) {
+    dlab_coordination_service_client *s = x->s;
+    if (s->kind == DLAB_COORDINATION_SERVICE_BEFORE) {
         if (value == 0) hold(x);
-        else look(x, DLAB_KEEPER_EXISTS, DLAB_KEEPER_LOCK, value);
+        else look(x, DLAB_COORDINATION_SERVICE_EXISTS, DLAB_COORDINATION_SERVICE_LOCK, value);
     } else if (value >= x->k->clients) {
-        create(x, DLAB_KEEPER_READY, 0, s->round + 1);
+        create(x, DLAB_COORDINATION_SERVICE_READY, 0, s->round + 1);
     } else {
-        look(x, DLAB_KEEPER_EXISTS, DLAB_KEEPER_READY, s->round + 1);
+        look(x, DLAB_COORDINATION_SERVICE_EXISTS, DLAB_COORDINATION_SERVICE_READY, s->round + 1);
     }
 }
 
 /* It has been looked for: wait for its watch, unless there is no reason to. */
-static void looked(keeper_client *x, bool exists, uint32_t modified)
+static void looked(coordination_client *x, bool exists, uint32_t modified)
 {
-    dlab_keeper_client *s = x->s;
-    const bool ready = s->directory == DLAB_KEEPER_READY;
+    dlab_coordination_service_client *s = x->s;
+    const bool ready = s->directory == DLAB_COORDINATION_SERVICE_READY;
     s->watch_modified = modified;
     if (ready && exists) {
         hold(x);
     } else if (exists || ready) {
-        s->phase = DLAB_KEEPER_WAIT;
-        if (s->early) dlab_keeper_recipe_woken(x, DLAB_KEEPER_OK, modified);
+        s->phase = DLAB_COORDINATION_SERVICE_WAIT;
+        if (s->early) dlab_coordination_service_recipe_woken(x, DLAB_COORDINATION_SERVICE_OK, modified);
     } else {
         s->watch = 0;
-        if (queues(x)) dlab_keeper_request(x, DLAB_KEEPER_BEFORE, DLAB_KEEPER_LOCK, s->node);
+        if (queues(x))
+            dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_BEFORE,
+                                              DLAB_COORDINATION_SERVICE_LOCK, s->node);
         else ask_again(x);
     }
 }
 
-static void got_value(keeper_client *x, uint32_t value, uint32_t modified)
+static void got_value(coordination_client *x, uint32_t value, uint32_t modified)
 {
-    dlab_keeper_client *s = x->s;
+    dlab_coordination_service_client *s = x->s;
     end_operation(x, true, false, value, modified);
-    if (recipe(x) == DLAB_KEEPER_RECIPE_CAS) {
-        s->phase = DLAB_KEEPER_HAS_READ;
+    if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CAS) {
+        s->phase = DLAB_COORDINATION_SERVICE_HAS_READ;
         act_after(x, 0);
         return;
     }
-    s->phase = s->early ? DLAB_KEEPER_REST : DLAB_KEEPER_WAIT;
+    s->phase = s->early ? DLAB_COORDINATION_SERVICE_REST : DLAB_COORDINATION_SERVICE_WAIT;
     s->watch_modified = modified;
-    dlab_apply(x->out, DLAB_KEEPER_LEARNS, 1, modified);
+    dlab_apply(x->out, DLAB_COORDINATION_SERVICE_LEARNS, 1, modified);
     if (s->early) act_after(x, 0);
     else if (x->k->poll_ns > 0) act_after(x, x->k->poll_ns);
 }
 
 /* The round is over: there is nothing to give back. */
-static void succeed(keeper_client *x)
+static void succeed(coordination_client *x)
 {
     x->s->wants = false;
-    dlab_remark(x->out, DLAB_KEEPER_NOTE_HOLDS, x->s->round + 1, 0);
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_HOLDS, x->s->round + 1, 0);
     end_round(x);
 }
 
-static void wrote(keeper_client *x, uint32_t status, uint32_t value, uint32_t modified)
+static void wrote(coordination_client *x, uint32_t status, uint32_t value, uint32_t modified)
 {
-    const bool refused = status != DLAB_KEEPER_OK && value == DLAB_KEEPER_NO_ROOM,
-               ok = status == DLAB_KEEPER_OK;
+    const bool refused =
+                   status != DLAB_COORDINATION_SERVICE_OK && value == DLAB_COORDINATION_SERVICE_NO_SPACE,
+               ok = status == DLAB_COORDINATION_SERVICE_OK;
     end_operation(x, !refused, !ok, value, modified);
     if (refused) {
         try_later(x);
-    } else if (x->s->kind == DLAB_KEEPER_CAS && ok) {
+    } else if (x->s->kind == DLAB_COORDINATION_SERVICE_CAS && ok) {
         succeed(x);
     } else {
-        x->s->phase = DLAB_KEEPER_REST;
+        x->s->phase = DLAB_COORDINATION_SERVICE_REST;
         try_next(x);
     }
 }
 
-static void moved(keeper_client *x, int outcome)
+static void moved(coordination_client *x, int outcome)
 {
-    if (outcome == DLAB_KEEPER_MOVED) {
+    if (outcome == DLAB_COORDINATION_SERVICE_MOVED) {
         succeed(x);
-    } else if (outcome == DLAB_KEEPER_REFUSED) {
+    } else if (outcome == DLAB_COORDINATION_SERVICE_REFUSED) {
         try_later(x);
-    } else if (outcome == DLAB_KEEPER_FAILS) {
-        x->s->phase = DLAB_KEEPER_REST;
+    } else if (outcome == DLAB_COORDINATION_SERVICE_FAILS) {
+        x->s->phase = DLAB_COORDINATION_SERVICE_REST;
         try_next(x);
     }
 }
 
-void dlab_keeper_recipe_reply(keeper_client *x, uint32_t status, uint64_t value, uint32_t modified)
+void dlab_coordination_service_recipe_reply(coordination_client *x, uint32_t status, uint64_t value,
+                                            uint32_t modified)
 {
-    if (recipe(x) == DLAB_KEEPER_RECIPE_TRANSFER) {
-        moved(x, dlab_keeper_transfer_reply(x, status, value));
+    if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_TRANSFER) {
+        moved(x, dlab_coordination_service_transfer_reply(x, status, value));
         return;
     }
     switch (x->s->kind) {
-    case DLAB_KEEPER_CREATE: created(x, status, (uint32_t)value); return;
-    case DLAB_KEEPER_BEFORE:
-    case DLAB_KEEPER_COUNT: listed(x, (uint32_t)value); return;
-    case DLAB_KEEPER_EXISTS: looked(x, value != 0, modified); return;
-    case DLAB_KEEPER_GET: got_value(x, (uint32_t)value, modified); return;
-    case DLAB_KEEPER_DELETE: end_round(x); return;
+    case DLAB_COORDINATION_SERVICE_CREATE: created(x, status, (uint32_t)value); return;
+    case DLAB_COORDINATION_SERVICE_BEFORE:
+    case DLAB_COORDINATION_SERVICE_COUNT: listed(x, (uint32_t)value); return;
+    case DLAB_COORDINATION_SERVICE_EXISTS: looked(x, value != 0, modified); return;
+    case DLAB_COORDINATION_SERVICE_GET: got_value(x, (uint32_t)value, modified); return;
+    case DLAB_COORDINATION_SERVICE_DELETE: end_round(x); return;
     default: wrote(x, status, (uint32_t)value, modified);
     }
 }
@@ -344,33 +372,35 @@ void dlab_keeper_recipe_reply(keeper_client *x, uint32_t status, uint64_t value,
 
 /* An event of etcd brings the value along, and the next one comes by itself; after a compaction, and in
  * ZooKeeper after every event, the client reads again. */
-static void value_changed(keeper_client *x, uint32_t status, uint64_t event)
+static void value_changed(coordination_client *x, uint32_t status, uint64_t event)
 {
-    dlab_keeper_client *s = x->s;
-    const bool streams = x->k->p.system == DLAB_KEEPER_ETCD;
-    if (streams && status == DLAB_KEEPER_OK) {
+    dlab_coordination_service_client *s = x->s;
+    const bool streams = x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD;
+    if (streams && status == DLAB_COORDINATION_SERVICE_OK) {
         const uint32_t modified = (uint32_t)(event >> 32);
-        dlab_apply(x->out, DLAB_KEEPER_LEARNS, modified - s->watch_modified, modified);
+        dlab_apply(x->out, DLAB_COORDINATION_SERVICE_LEARNS, modified - s->watch_modified, modified);
         s->watch_modified = modified;
         return;
     }
-    if (streams) dlab_remark(x->out, DLAB_KEEPER_NOTE_LISTS, s->watch_modified, 0);
+    if (streams) dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_LISTS, s->watch_modified, 0);
     read_value(x, true);
-    s->phase = DLAB_KEEPER_BUSY;
+    s->phase = DLAB_COORDINATION_SERVICE_BUSY;
 }
 
-void dlab_keeper_recipe_woken(keeper_client *x, uint32_t status, uint64_t event)
+void dlab_coordination_service_recipe_woken(coordination_client *x, uint32_t status, uint64_t event)
 {
-    dlab_keeper_client *s = x->s;
-    if (s->phase != DLAB_KEEPER_WAIT) return;
-    dlab_remark(x->out, DLAB_KEEPER_NOTE_WOKEN, s->watch, event);
-    if (recipe(x) == DLAB_KEEPER_RECIPE_CONFIG) {
+    dlab_coordination_service_client *s = x->s;
+    if (s->phase != DLAB_COORDINATION_SERVICE_WAIT) return;
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_WOKEN, s->watch, event);
+    if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG) {
         value_changed(x, status, event);
         return;
     }
     s->watch = 0;
-    s->phase = DLAB_KEEPER_BUSY;
-    if (recipe(x) == DLAB_KEEPER_RECIPE_BARRIER) hold(x);
-    else if (queues(x)) dlab_keeper_request(x, DLAB_KEEPER_BEFORE, DLAB_KEEPER_LOCK, s->node);
+    s->phase = DLAB_COORDINATION_SERVICE_BUSY;
+    if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_BARRIER) hold(x);
+    else if (queues(x))
+        dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_BEFORE, DLAB_COORDINATION_SERVICE_LOCK,
+                                          s->node);
     else ask_again(x);
 }

@@ -3,66 +3,68 @@
 
 #include <distlab/vocabulary.h>
 
-const dlab_field dlab_keeper_pause_fields[] = {
-    DLAB_FIELD(dlab_keeper_pauses, client_pause, .unit = "s", .min = 0, .max = 1e6, .log_scale = true,
-               .text = "lognormal(median=100ms, sigma=1.5)", .low = 0.1, .high = 60, .group = "Clients",
-               .doc = "Length of a client's pauses, such as garbage collection."),
-    DLAB_FIELD(dlab_keeper_pauses, client_pause_rate, .unit = "1/s", .max = 1e3, .high = 0.1,
+const dlab_field dlab_coordination_service_pause_fields[] = {
+    DLAB_FIELD(dlab_coordination_service_pauses, client_pause, .unit = "s", .min = 0, .max = 1e6,
+               .log_scale = true, .text = "lognormal(median=100ms, sigma=1.5)", .low = 0.1, .high = 60,
+               .group = "Clients", .doc = "Length of a client's pauses, such as garbage collection."),
+    DLAB_FIELD(dlab_coordination_service_pauses, client_pause_rate, .unit = "1/s", .max = 1e3, .high = 0.1,
                .doc = "Pauses of each client per second of running time."),
     DLAB_END,
 };
 
-bool dlab_keeper_pauses_in_vain(const dlab_keeper_pauses *p)
+bool dlab_coordination_service_pauses_in_vain(const dlab_coordination_service_pauses *p)
 {
-    dlab_keeper_pauses usual = { .client_pause_rate = 0 };
+    dlab_coordination_service_pauses usual = { .client_pause_rate = 0 };
     const dlab_distribution *a = &p->client_pause, *b = &usual.client_pause;
-    if (p->client_pause_rate > 0 || dlab_field_set_default(&dlab_keeper_pause_fields[0], &usual, NULL))
+    if (p->client_pause_rate > 0 ||
+        dlab_field_set_default(&dlab_coordination_service_pause_fields[0], &usual, NULL))
         return false;
     return a->kind != b->kind || a->shift != b->shift || memcmp(a->p, b->p, sizeof a->p) != 0;
 }
 
 #define LATENCY .unit = "s", .display = "ms", .max = INFINITY
-const dlab_field dlab_keeper_metric_fields[] = {
-    DLAB_FIELD(dlab_keeper_metrics, notifications, DLAB_COUNTED,
+const dlab_field dlab_coordination_service_metric_fields[] = {
+    DLAB_FIELD(dlab_coordination_service_metrics, notifications, DLAB_COUNTED,
                .doc = "Watch events that clients received."),
-    DLAB_FIELD(dlab_keeper_metrics, acquired, DLAB_COUNTED,
+    DLAB_FIELD(dlab_coordination_service_metrics, acquired, DLAB_COUNTED,
                .doc = "Times that a client got the lock or leadership, passed the barrier, incremented the "
                       "counter, or moved a unit."),
-    DLAB_FIELD(dlab_keeper_metrics, finished, DLAB_COUNTED,
+    DLAB_FIELD(dlab_coordination_service_metrics, finished, DLAB_COUNTED,
                .doc = "Clients that had all their rounds before the run ended. 0 if clients always go on."),
-    DLAB_FIELD(dlab_keeper_metrics, attempts, DLAB_COUNTED,
+    DLAB_FIELD(dlab_coordination_service_metrics, attempts, DLAB_COUNTED,
                .doc = "Compare-and-sets with recipe=cas; attempted moves with recipe=transfer; attempts to "
                       "create the node with recipe=herd_lock."),
-    DLAB_FIELD(dlab_keeper_metrics, acquire_latency, LATENCY,
+    DLAB_FIELD(dlab_coordination_service_metrics, acquire_latency, LATENCY,
                .doc = "Time from the start of a client's round until it got what it wanted."),
-    DLAB_FIELD(dlab_keeper_metrics, handoff, LATENCY,
+    DLAB_FIELD(dlab_coordination_service_metrics, handoff, LATENCY,
                .doc = "Time from the release of the lock, or the crash of the leader, to the next holder."),
-    DLAB_FIELD(dlab_keeper_metrics, update_lag, LATENCY,
+    DLAB_FIELD(dlab_coordination_service_metrics, update_lag, LATENCY,
                .doc = "Time from a change of the value to a watching client's knowledge of it, with "
                       "recipe=config."),
-    DLAB_FIELD(dlab_keeper_metrics, torn_reads, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_coordination_service_metrics, torn_reads, DLAB_MEASURED_SHARE,
                .doc =
                    "Fraction of reads that saw one half of a move between two keys, with recipe=transfer."),
-    DLAB_FIELD(dlab_keeper_metrics, two_holders, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(dlab_coordination_service_metrics, two_holders, .unit = "s", .max = INFINITY,
                .doc = "Time in which two or more clients believed that they held the lock, or led."),
-    DLAB_FIELD(dlab_keeper_metrics, expired_sessions, DLAB_COUNTED, .doc = "Sessions that expired."),
-    DLAB_FIELD(dlab_keeper_metrics, false_expiries, DLAB_COUNTED,
+    DLAB_FIELD(dlab_coordination_service_metrics, expired_sessions, DLAB_COUNTED,
+               .doc = "Sessions that expired."),
+    DLAB_FIELD(dlab_coordination_service_metrics, false_expiries, DLAB_COUNTED,
                .doc = "Expired sessions of clients that had not crashed."),
-    DLAB_FIELD(dlab_keeper_metrics, elections, DLAB_COUNTED,
+    DLAB_FIELD(dlab_coordination_service_metrics, elections, DLAB_COUNTED,
                .doc = "Elections that a server won after warmup."),
-    DLAB_FIELD(dlab_keeper_metrics, relists, DLAB_COUNTED,
+    DLAB_FIELD(dlab_coordination_service_metrics, relists, DLAB_COUNTED,
                .doc = "Times that a watching client had to read everything again, because the history it "
                       "missed had been compacted."),
-    DLAB_FIELD(dlab_keeper_metrics, refused_writes, DLAB_COUNTED,
+    DLAB_FIELD(dlab_coordination_service_metrics, refused_writes, DLAB_COUNTED,
                .doc = "Writes that failed because of the space quota."),
-    DLAB_FIELD(dlab_keeper_metrics, memory, .unit = "byte", .max = INFINITY,
+    DLAB_FIELD(dlab_coordination_service_metrics, memory, .unit = "byte", .max = INFINITY,
                .doc = "Size of the database at the end, with its history."),
     DLAB_END,
 };
 
 enum { EVENT_PAUSE = DLAB_EVENT_MODEL, EVENT_WAKE };
 
-int dlab_keeper_drive_open(dlab_keeper_drive *d)
+int dlab_coordination_service_driver_open(dlab_coordination_service_driver *d)
 {
     const uint32_t n = d->k->clients;
     dlab_ctx *ctx = d->ctx;
@@ -71,7 +73,7 @@ int dlab_keeper_drive_open(dlab_keeper_drive *d)
     d->had = dlab_alloc(ctx, n, sizeof *d->had);
     d->ended = dlab_alloc(ctx, n, sizeof *d->ended);
     d->learned = dlab_alloc(ctx, n, sizeof *d->learned);
-    d->written_at = dlab_alloc(ctx, DLAB_KEEPER_WRITES_KEPT, sizeof *d->written_at);
+    d->written_at = dlab_alloc(ctx, DLAB_COORDINATION_SERVICE_WRITES_KEPT, sizeof *d->written_at);
     d->released_at = d->two_since = -1;
     if (ctx->err.code ||
         dlab_sampler_init_optional(&d->pause, &d->p->client_pause, ctx->pool, &ctx->arena, &ctx->err))
@@ -83,24 +85,24 @@ int dlab_keeper_drive_open(dlab_keeper_drive *d)
 
 /* --- Pauses */
 
-static int plan_pause(dlab_keeper_drive *d, dlab_world *w, uint32_t client)
+static int plan_pause(dlab_coordination_service_driver *d, dlab_world *w, uint32_t client)
 {
     const double gap = dlab_rng_exponential(&d->rngs[client]) / d->p->client_pause_rate;
     const int64_t at = dlab_world_now(w) + dlab_ns(gap < 1e6 ? gap : 1e6);
     return dlab_world_at(w, at, EVENT_PAUSE, d->k->raft.servers + client, 0, 0);
 }
 
-int dlab_keeper_drive_begin(void *arg, dlab_world *w)
+int dlab_coordination_service_driver_begin(void *arg, dlab_world *w)
 {
-    dlab_keeper_drive *d = arg;
+    dlab_coordination_service_driver *d = arg;
     for (uint32_t i = 0; d->p->client_pause_rate > 0 && i < d->k->clients; i++)
         if (plan_pause(d, w, i)) return d->ctx->err.code;
     return DLAB_OK;
 }
 
-int dlab_keeper_drive_event(void *arg, dlab_world *w, const dlab_event *event)
+int dlab_coordination_service_driver_event(void *arg, dlab_world *w, const dlab_event *event)
 {
-    dlab_keeper_drive *d = arg;
+    dlab_coordination_service_driver *d = arg;
     const uint32_t client = event->node - d->k->raft.servers;
     if (event->kind == EVENT_WAKE)
         return dlab_world_wake(w, event->node) ? d->ctx->err.code : plan_pause(d, w, client);
@@ -111,26 +113,31 @@ int dlab_keeper_drive_event(void *arg, dlab_world *w, const dlab_event *event)
 
 /* --- What is measured */
 
-static bool is_exclusive(const dlab_keeper_drive *d) { return d->k->p.recipe <= DLAB_KEEPER_RECIPE_LEADER; }
+static bool is_exclusive(const dlab_coordination_service_driver *d)
+{
+    return d->k->p.recipe <= DLAB_COORDINATION_SERVICE_RECIPE_LEADER;
+}
 
 static void record(dlab_histogram *h, int64_t ns) { dlab_histogram_record(h, ns > 0 ? ns : 0); }
 
-static void ends_round(dlab_keeper_drive *d, uint32_t client)
+static void ends_round(dlab_coordination_service_driver *d, uint32_t client)
 {
-    d->m->finished += ++d->had[client] == d->k->p.rounds && d->k->p.recipe != DLAB_KEEPER_RECIPE_LEADER;
+    d->m->finished +=
+        ++d->had[client] == d->k->p.rounds && d->k->p.recipe != DLAB_COORDINATION_SERVICE_RECIPE_LEADER;
 }
 
-static void holds(dlab_keeper_drive *d, int64_t now, uint32_t client)
+static void holds(dlab_coordination_service_driver *d, int64_t now, uint32_t client)
 {
     d->m->acquired++;
-    if (d->k->p.recipe >= DLAB_KEEPER_RECIPE_CAS) ends_round(d, client); /* nothing to give back */
+    if (d->k->p.recipe >= DLAB_COORDINATION_SERVICE_RECIPE_CAS)
+        ends_round(d, client); /* nothing to give back */
     record(&d->m->acquire_latency, now - d->wanted_at[client]);
     if (!is_exclusive(d)) return;
     if (d->holders == 0 && d->released_at >= 0) record(&d->m->handoff, now - d->released_at);
     if (++d->holders == 2) d->two_since = now;
 }
 
-static void releases(dlab_keeper_drive *d, int64_t now, uint32_t client)
+static void releases(dlab_coordination_service_driver *d, int64_t now, uint32_t client)
 {
     ends_round(d, client);
     if (!is_exclusive(d)) return;
@@ -142,66 +149,72 @@ static void releases(dlab_keeper_drive *d, int64_t now, uint32_t client)
 }
 
 /* Every server reports it: the first one counts. */
-static void session_ends(dlab_keeper_drive *d, const dlab_world *w, uint32_t node, uint32_t session)
+static void session_ends(dlab_coordination_service_driver *d, const dlab_world *w, uint32_t node,
+                         uint32_t session)
 {
     const uint32_t client = node - d->k->raft.servers;
     if (session <= d->ended[client]) return;
     d->ended[client] = session;
     d->m->expired_sessions++;
-    d->m->false_expiries += w->nodes[node].status != DLAB_NODE_DOWN &&
-                            dlab_keeper_client_of(d->k, dlab_world_state(w, node))->session == session;
+    d->m->false_expiries +=
+        w->nodes[node].status != DLAB_NODE_DOWN &&
+        dlab_coordination_service_client_of(d->k, dlab_world_state(w, node))->session == session;
 }
 
-static void changes(dlab_keeper_drive *d, int64_t now, uint32_t revision)
+static void changes(dlab_coordination_service_driver *d, int64_t now, uint32_t revision)
 {
     if (revision <= d->written) return;
     d->written = revision;
-    d->written_at[revision % DLAB_KEEPER_WRITES_KEPT] = now;
+    d->written_at[revision % DLAB_COORDINATION_SERVICE_WRITES_KEPT] = now;
 }
 
 /* A client has the value of this revision, after so many changes. What it knew already is no news, nor is
  * what it finds when it reads for the first time. */
-static void learns(dlab_keeper_drive *d, int64_t now, uint32_t client, uint32_t changes, uint32_t revision)
+static void learns(dlab_coordination_service_driver *d, int64_t now, uint32_t client, uint32_t changes,
+                   uint32_t revision)
 {
     const uint32_t knew = d->learned[client];
     /* One message of a stream can hold several events. */
-    d->m->notifications += changes > 1 ? (changes - 1) * (int64_t)dlab_keeper_watchers(d->k, client) : 0;
+    d->m->notifications +=
+        changes > 1 ? (changes - 1) * (int64_t)dlab_coordination_service_watchers(d->k, client) : 0;
     d->learned[client] = revision;
     /* What it learns at last can be several changes, and each has its own age. */
     for (uint32_t r = knew + 1; knew > 0 && r <= revision; r++)
-        if (d->written - r < DLAB_KEEPER_WRITES_KEPT)
-            record(&d->m->update_lag, now - d->written_at[r % DLAB_KEEPER_WRITES_KEPT]);
+        if (d->written - r < DLAB_COORDINATION_SERVICE_WRITES_KEPT)
+            record(&d->m->update_lag, now - d->written_at[r % DLAB_COORDINATION_SERVICE_WRITES_KEPT]);
 }
 
-int dlab_keeper_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+int dlab_coordination_service_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
-    dlab_keeper_drive *d = arg;
+    dlab_coordination_service_driver *d = arg;
     const int64_t now = dlab_world_now(w);
     const uint32_t client = node - d->k->raft.servers;
-    if (o->kind == DLAB_APPLY && o->message.kind == DLAB_KEEPER_LEARNS)
+    if (o->kind == DLAB_APPLY && o->message.kind == DLAB_COORDINATION_SERVICE_LEARNS)
         learns(d, now, client, o->message.a, (uint32_t)o->message.b);
-    if (o->kind == DLAB_APPLY && o->message.kind == DLAB_KEEPER_SEES_BOTH) {
+    if (o->kind == DLAB_APPLY && o->message.kind == DLAB_COORDINATION_SERVICE_SEES_BOTH) {
         d->m->torn_reads.num += o->message.a != o->message.b;
         d->m->torn_reads.den++;
     }
     if (o->kind != DLAB_NOTE) return DLAB_OK;
     switch (o->message.kind) {
-    case DLAB_KEEPER_NOTE_WANTS: d->wanted_at[client] = now; break;
-    case DLAB_KEEPER_NOTE_HOLDS: holds(d, now, client); break;
-    case DLAB_KEEPER_NOTE_RELEASES: releases(d, now, client); break;
-    case DLAB_KEEPER_NOTE_WOKEN: d->m->notifications += dlab_keeper_watchers(d->k, client); break;
-    case DLAB_KEEPER_NOTE_TRIES: d->m->attempts++; break;
-    case DLAB_KEEPER_NOTE_LISTS: d->m->relists++; break;
-    case DLAB_KEEPER_NOTE_REFUSED: d->m->refused_writes++; break;
-    case DLAB_KEEPER_NOTE_ENDS: session_ends(d, w, o->message.a, (uint32_t)o->message.b); break;
-    case DLAB_KEEPER_NOTE_CHANGES: changes(d, now, (uint32_t)o->message.b); break;
+    case DLAB_COORDINATION_SERVICE_NOTE_WANTS: d->wanted_at[client] = now; break;
+    case DLAB_COORDINATION_SERVICE_NOTE_HOLDS: holds(d, now, client); break;
+    case DLAB_COORDINATION_SERVICE_NOTE_RELEASES: releases(d, now, client); break;
+    case DLAB_COORDINATION_SERVICE_NOTE_WOKEN:
+        d->m->notifications += dlab_coordination_service_watchers(d->k, client);
+        break;
+    case DLAB_COORDINATION_SERVICE_NOTE_TRIES: d->m->attempts++; break;
+    case DLAB_COORDINATION_SERVICE_NOTE_LISTS: d->m->relists++; break;
+    case DLAB_COORDINATION_SERVICE_NOTE_REFUSED: d->m->refused_writes++; break;
+    case DLAB_COORDINATION_SERVICE_NOTE_ENDS: session_ends(d, w, o->message.a, (uint32_t)o->message.b); break;
+    case DLAB_COORDINATION_SERVICE_NOTE_CHANGES: changes(d, now, (uint32_t)o->message.b); break;
     default: break;
     }
     return DLAB_OK;
 }
 
 /* Each term has one leader at most. */
-static void look_for_leader(dlab_keeper_drive *d, const dlab_world *w)
+static void look_for_leader(dlab_coordination_service_driver *d, const dlab_world *w)
 {
     const dlab_raft *raft = &d->k->raft;
     for (uint32_t i = 0; i < raft->servers; i++) {
@@ -214,18 +227,19 @@ static void look_for_leader(dlab_keeper_drive *d, const dlab_world *w)
 }
 
 /* Everybody has had their rounds. */
-bool dlab_keeper_drive_after(void *arg, dlab_world *w)
+bool dlab_coordination_service_driver_after(void *arg, dlab_world *w)
 {
-    dlab_keeper_drive *d = arg;
+    dlab_coordination_service_driver *d = arg;
     look_for_leader(d, w);
     return d->m->finished == d->k->clients;
 }
 
-void dlab_keeper_drive_end(dlab_keeper_drive *d, const dlab_world *w)
+void dlab_coordination_service_driver_end(dlab_coordination_service_driver *d, const dlab_world *w)
 {
     if (d->two_since >= 0) d->m->two_holders += (double)(dlab_world_now(w) - d->two_since) * 1e-9;
     for (uint32_t i = 0; i < d->k->raft.servers; i++) {
-        const double bytes = (double)dlab_keeper_tree_of(d->k, dlab_world_state(w, i))->allocated;
+        const double bytes =
+            (double)dlab_coordination_service_tree_of(d->k, dlab_world_state(w, i))->allocated;
         if (bytes > d->m->memory) d->m->memory = bytes;
     }
 }

@@ -6,30 +6,30 @@
 
 #include "models/consensus/coordination_service/coordination_service.h"
 
-/* As models hold them: DLAB_GROUP(params, pauses, dlab_keeper_pause_fields), and metrics likewise. */
-typedef struct dlab_keeper_pauses {
+/* As models hold them: DLAB_GROUP(params, pauses, dlab_coordination_service_pause_fields), and metrics likewise. */
+typedef struct dlab_coordination_service_pauses {
     dlab_distribution client_pause;
     double client_pause_rate;
-} dlab_keeper_pauses;
-extern const dlab_field dlab_keeper_pause_fields[];
+} dlab_coordination_service_pauses;
+extern const dlab_field dlab_coordination_service_pause_fields[];
 /* Has somebody chosen the length of pauses that never come? */
-bool dlab_keeper_pauses_in_vain(const dlab_keeper_pauses *p);
+bool dlab_coordination_service_pauses_in_vain(const dlab_coordination_service_pauses *p);
 
-typedef struct dlab_keeper_metrics {
+typedef struct dlab_coordination_service_metrics {
     int64_t acquired, finished, notifications, attempts;
     dlab_histogram acquire_latency, handoff, update_lag;
     double two_holders;
     dlab_ratio torn_reads;
     int64_t expired_sessions, false_expiries, elections, relists, refused_writes;
     double memory;
-} dlab_keeper_metrics;
-extern const dlab_field dlab_keeper_metric_fields[];
+} dlab_coordination_service_metrics;
+extern const dlab_field dlab_coordination_service_metric_fields[];
 
-enum { DLAB_KEEPER_WRITES_KEPT = 4096 };
-typedef struct dlab_keeper_drive {
-    const dlab_keeper *k;
-    const dlab_keeper_pauses *p;
-    dlab_keeper_metrics *m;
+enum { DLAB_COORDINATION_SERVICE_WRITES_KEPT = 4096 };
+typedef struct dlab_coordination_service_driver {
+    const dlab_coordination_service *k;
+    const dlab_coordination_service_pauses *p;
+    dlab_coordination_service_metrics *m;
     dlab_ctx *ctx;
     int64_t from; /* ns: measure from then on */
     dlab_sampler pause;
@@ -42,15 +42,15 @@ typedef struct dlab_keeper_drive {
     uint32_t written;    /* latest revision of the value */
     uint32_t term;       /* of the latest leader */
     int64_t holders, released_at, two_since;
-} dlab_keeper_drive;
+} dlab_coordination_service_driver;
 
-int dlab_keeper_drive_open(dlab_keeper_drive *d);
+int dlab_coordination_service_driver_open(dlab_coordination_service_driver *d);
 
 /* Hooks of a trial. */
-int dlab_keeper_drive_begin(void *arg, dlab_world *w);
-int dlab_keeper_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
-int dlab_keeper_drive_event(void *arg, dlab_world *w, const dlab_event *event);
-bool dlab_keeper_drive_after(void *arg, dlab_world *w);
-void dlab_keeper_drive_end(dlab_keeper_drive *d, const dlab_world *w);
+int dlab_coordination_service_driver_begin(void *arg, dlab_world *w);
+int dlab_coordination_service_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
+int dlab_coordination_service_driver_event(void *arg, dlab_world *w, const dlab_event *event);
+bool dlab_coordination_service_driver_after(void *arg, dlab_world *w);
+void dlab_coordination_service_driver_end(dlab_coordination_service_driver *d, const dlab_world *w);
 
 #endif

@@ -6,45 +6,48 @@
 
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 {
-    const dlab_keeper *k = core->config;
+    const dlab_coordination_service *k = core->config;
     if (node >= k->raft.servers) {
-        dlab_keeper_client *s = (dlab_keeper_client *)(void *)((unsigned char *)state + k->client_offset);
+        dlab_coordination_service_client *s =
+            (dlab_coordination_service_client *)(void *)((unsigned char *)state + k->client_offset);
         s->heard_at = dlab_older(s->heard_at, ns);
         return;
     }
-    const keeper x = keeper_at(k, node, state);
+    const keeper x = coordination_at(k, node, state);
     dlab_raft_age(core, node, state, ns);
     x.live->compacted_at = dlab_older(x.live->compacted_at, ns);
     x.live->alarm_at = dlab_older(x.live->alarm_at, ns);
-    for (uint32_t i = 0; i < k->clients * DLAB_KEEPER_SESSIONS; i++) x.heard[i] = dlab_older(x.heard[i], ns);
+    for (uint32_t i = 0; i < k->clients * DLAB_COORDINATION_SERVICE_SESSIONS; i++)
+        x.heard[i] = dlab_older(x.heard[i], ns);
 }
 
 /* Who leads, what is committed, what the tree holds; of a client how far it has come. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
-    const dlab_keeper *k = core->config;
+    const dlab_coordination_service *k = core->config;
     if (node >= k->raft.servers) {
-        const dlab_keeper_client *s = dlab_keeper_client_of(k, state);
+        const dlab_coordination_service_client *s = dlab_coordination_service_client_of(k, state);
         return (uint64_t)s->phase << 48 | (uint64_t)s->kind << 32 | (uint64_t)s->connected << 24 | s->session;
     }
     const dlab_raft_live *v = dlab_raft_live_of(&k->raft, state);
-    const dlab_keeper_tree *tree = dlab_keeper_tree_of(k, state);
+    const dlab_coordination_service_tree *tree = dlab_coordination_service_tree_of(k, state);
     const uint64_t words[] = { v->role, (uint64_t)v->last << 32 | v->commit,
                                (uint64_t)tree->revision << 32 | tree->ended, tree->count };
     return dlab_fingerprint56(0, words, sizeof words);
 }
 
-void dlab_keeper_subject_open(dlab_keeper_subject *s, const dlab_keeper_params *p, uint32_t servers,
-                              uint32_t clients, int32_t bug)
+void dlab_coordination_service_search_target_open(dlab_coordination_service_search_target *s,
+                                                  const dlab_coordination_service_params *p, uint32_t servers,
+                                                  uint32_t clients, int32_t bug)
 {
-    dlab_keeper_open(&s->keeper, p, servers, clients, 0, bug);
+    dlab_coordination_service_open(&s->keeper, p, servers, clients, 0, bug);
     s->keeper.raft.remembered = 64;
     s->keeper.raft.p.log_capacity = 64;
     s->keeper.raft.p.snapshot_every = 63;
     s->keeper.raft.p.pre_vote = s->keeper.raft.p.check_quorum = false;
-    dlab_keeper_lay_out(&s->keeper);
-    s->core = dlab_keeper_core(&s->keeper);
-    s->subject = (dlab_subject){
+    dlab_coordination_service_lay_out(&s->keeper);
+    s->core = dlab_coordination_service_core(&s->keeper);
+    s->target = (dlab_subject){
         .core = &s->core,
         .servers = servers,
         .linearizable = -1,

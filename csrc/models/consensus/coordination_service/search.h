@@ -5,14 +5,15 @@
 
 #include "models/consensus/coordination_service/coordination_service.h"
 
-typedef struct dlab_keeper_subject {
-    dlab_keeper keeper;
+typedef struct dlab_coordination_service_search_target {
+    dlab_coordination_service keeper;
     dlab_core core;
-    dlab_subject subject;
-} dlab_keeper_subject;
+    dlab_subject target;
+} dlab_coordination_service_search_target;
 
 /* It keeps pointers to itself, so it must not be moved. Clients begin at once. */
-void dlab_keeper_subject_open(dlab_keeper_subject *s, const dlab_keeper_params *p, uint32_t servers,
-                              uint32_t clients, int32_t bug);
+void dlab_coordination_service_search_target_open(dlab_coordination_service_search_target *s,
+                                                  const dlab_coordination_service_params *p, uint32_t servers,
+                                                  uint32_t clients, int32_t bug);
 
 #endif

@@ -33,46 +33,52 @@ static void submit(keeper *x, uint32_t client, uint32_t kind, uint32_t directory
 
 static void serve_read(keeper *x, uint32_t client)
 {
-    dlab_keeper_link *l = &x->links[client];
-    dlab_keeper_body body = { .term = l->term };
+    dlab_coordination_service_link *l = &x->links[client];
+    dlab_coordination_service_body body = { .term = l->term };
     const uint32_t name = (uint32_t)l->value, watch = (uint32_t)(l->value >> 32);
-    const uint64_t value = dlab_keeper_look(x->k, x->tree, l->kind, l->directory, name, &body.modified);
+    const uint64_t value =
+        dlab_coordination_service_look(x->k, x->tree, l->kind, l->directory, name, &body.modified);
     /* As in ZooKeeper, reading a node that is not there leaves no watch; the barrier asks whether its node
      * exists, which does. */
-    const bool sets = watch != 0 && (body.modified != 0 || l->directory == DLAB_KEEPER_READY ||
-                                     l->directory == DLAB_KEEPER_DATA);
+    const bool sets = watch != 0 && (body.modified != 0 || l->directory == DLAB_COORDINATION_SERVICE_READY ||
+                                     l->directory == DLAB_COORDINATION_SERVICE_DATA);
     /* A request that arrives behind a later one does not bring its watch back. */
     const bool late = watch < l->watch || watch < l->fired;
-    if (sets && !late) dlab_keeper_set_watch(x, client, watch, l->directory, name);
-    dlab_keeper_send(x, client, DLAB_KEEPER_REPLY, l->request, value, &body);
+    if (sets && !late) dlab_coordination_service_set_watch(x, client, watch, l->directory, name);
+    dlab_coordination_service_send(x, client, DLAB_COORDINATION_SERVICE_REPLY, l->request, value, &body);
     l->request = 0;
 }
 
 /* Raft has executed a command of the client that waits here, or lets its read begin. */
-void dlab_keeper_answer(const dlab_raft *raft, uint32_t server, void *state, const dlab_raft_command *result,
-                        uint32_t sequence, uint64_t value, dlab_outputs *out)
+void dlab_coordination_service_answer(const dlab_raft *raft, uint32_t server, void *state,
+                                      const dlab_raft_command *result, uint32_t sequence, uint64_t value,
+                                      dlab_outputs *out)
 {
-    keeper x = keeper_at((const dlab_keeper *)(const void *)raft, server, state);
+    keeper x = coordination_at((const dlab_coordination_service *)(const void *)raft, server, state);
     const uint32_t client = result->client - raft->servers;
     x.out = out;
     if (client >= x.k->clients || x.links[client].request != sequence ||
         result->status > DLAB_RAFT_RESULT_FAILED)
         return; /* the client asks again when it cannot be taken now */
-    dlab_keeper_link *l = &x.links[client];
-    if (l->kind >= DLAB_KEEPER_GET) {
+    dlab_coordination_service_link *l = &x.links[client];
+    if (l->kind >= DLAB_COORDINATION_SERVICE_GET) {
         l->term = term_of(&x);
         serve_read(&x, client);
         return;
     }
-    dlab_keeper_body body = { .status =
-                                  result->status == DLAB_RAFT_RESULT_OK ? DLAB_KEEPER_OK : DLAB_KEEPER_FAILED,
-                              .modified = (uint32_t)(value >> 32),
-                              .term = term_of(&x) };
-    if (body.status == DLAB_KEEPER_FAILED && (uint32_t)value == DLAB_KEEPER_NO_SESSION)
-        body.status = DLAB_KEEPER_ENDED;
-    if (l->kind == DLAB_KEEPER_OPEN && body.status == DLAB_KEEPER_OK) l->session = (uint32_t)value;
+    dlab_coordination_service_body body = { .status = result->status == DLAB_RAFT_RESULT_OK
+                                                          ? DLAB_COORDINATION_SERVICE_OK
+                                                          : DLAB_COORDINATION_SERVICE_FAILED,
+                                            .modified = (uint32_t)(value >> 32),
+                                            .term = term_of(&x) };
+    if (body.status == DLAB_COORDINATION_SERVICE_FAILED &&
+        (uint32_t)value == DLAB_COORDINATION_SERVICE_NO_SESSION)
+        body.status = DLAB_COORDINATION_SERVICE_ENDED;
+    if (l->kind == DLAB_COORDINATION_SERVICE_OPEN && body.status == DLAB_COORDINATION_SERVICE_OK)
+        l->session = (uint32_t)value;
     l->request = 0;
-    dlab_keeper_send(&x, client, DLAB_KEEPER_REPLY, sequence, (uint32_t)value, &body);
+    dlab_coordination_service_send(&x, client, DLAB_COORDINATION_SERVICE_REPLY, sequence, (uint32_t)value,
+                                   &body);
 }
 
 /* --- Sync: the server catches up with what the leader has committed. The leader asks nobody whether it still
@@ -81,7 +87,7 @@ void dlab_keeper_answer(const dlab_raft *raft, uint32_t server, void *state, con
 static void caught_up(keeper *x)
 {
     for (uint32_t i = 0; i < x->k->clients; i++) {
-        dlab_keeper_link *l = &x->links[i];
+        dlab_coordination_service_link *l = &x->links[i];
         if (l->request == 0 || l->index == 0 || raft_of(x)->applied < l->index) continue;
         l->index = 0;
         x->live->syncs--;
@@ -91,8 +97,8 @@ static void caught_up(keeper *x)
 
 static void synced(keeper *x, uint32_t client, uint32_t sequence, uint32_t index, uint32_t term)
 {
-    dlab_keeper_link *l = &x->links[client];
-    if (l->request != sequence || l->index != 0 || l->kind < DLAB_KEEPER_GET) return;
+    dlab_coordination_service_link *l = &x->links[client];
+    if (l->request != sequence || l->index != 0 || l->kind < DLAB_COORDINATION_SERVICE_GET) return;
     l->index = index;
     l->term = term;
     x->live->syncs++;
@@ -100,7 +106,7 @@ static void synced(keeper *x, uint32_t client, uint32_t sequence, uint32_t index
 
 static bool knows_commit(const keeper *x)
 {
-    return keeper_leads(x) && raft_of(x)->commit >= raft_of(x)->term_start;
+    return coordination_leads(x) && raft_of(x)->commit >= raft_of(x)->term_start;
 }
 
 static void sync(keeper *x, uint32_t client, uint32_t sequence)
@@ -108,26 +114,29 @@ static void sync(keeper *x, uint32_t client, uint32_t sequence)
     const uint32_t leader = raft_of(x)->leader;
     if (knows_commit(x)) synced(x, client, sequence, raft_of(x)->commit, term_of(x));
     else if (leader != 0 && leader != x->me + 1)
-        dlab_send(x->out, leader - 1, DLAB_KEEPER_SYNC, client, sequence, NULL, 0);
+        dlab_send(x->out, leader - 1, DLAB_COORDINATION_SERVICE_SYNC, client, sequence, NULL, 0);
 }
 
 static void take_sync(keeper *x, const dlab_message *m)
 {
     const uint32_t body[] = { (uint32_t)m->b, term_of(x) };
     if (knows_commit(x))
-        dlab_send(x->out, m->from, DLAB_KEEPER_SYNCED, m->a, raft_of(x)->commit, body, sizeof body);
+        dlab_send(x->out, m->from, DLAB_COORDINATION_SERVICE_SYNCED, m->a, raft_of(x)->commit, body,
+                  sizeof body);
 }
 
 /* --- Requests */
 
 static void take_read(keeper *x, uint32_t client)
 {
-    dlab_keeper_link *l = &x->links[client];
-    const bool data = l->directory == DLAB_KEEPER_DATA || l->directory >= DLAB_KEEPER_LEFT;
-    const int32_t mode = data ? x->k->p.read : DLAB_KEEPER_READ_SERIALIZABLE;
-    if (mode == DLAB_KEEPER_READ_LINEARIZABLE) {
+    dlab_coordination_service_link *l = &x->links[client];
+    const bool data =
+        l->directory == DLAB_COORDINATION_SERVICE_DATA || l->directory >= DLAB_COORDINATION_SERVICE_LEFT;
+    const int32_t mode = data ? x->k->p.read : DLAB_COORDINATION_SERVICE_READ_SERIALIZABLE;
+    if (mode == DLAB_COORDINATION_SERVICE_READ_LINEARIZABLE) {
         submit(x, client, DLAB_RAFT_OP_READ, 0, l->request, 0);
-    } else if (mode == DLAB_KEEPER_READ_SYNC && x->k->bug != DLAB_KEEPER_BUG_SYNC) {
+    } else if (mode == DLAB_COORDINATION_SERVICE_READ_SYNC &&
+               x->k->bug != DLAB_COORDINATION_SERVICE_BUG_SYNC) {
         sync(x, client, l->request);
     } else {
         l->term = term_of(x);
@@ -136,19 +145,20 @@ static void take_read(keeper *x, uint32_t client)
 }
 
 /* A server that has restarted knows no connections: the client hears so at once. */
-static bool is_connected(keeper *x, uint32_t client, const dlab_keeper_body *asked)
+static bool is_connected(keeper *x, uint32_t client, const dlab_coordination_service_body *asked)
 {
-    dlab_keeper_body body = { .status = DLAB_KEEPER_GONE, .connection = asked->connection };
+    dlab_coordination_service_body body = { .status = DLAB_COORDINATION_SERVICE_GONE,
+                                            .connection = asked->connection };
     if (asked->connection > x->links[client].connection)
-        dlab_keeper_send(x, client, DLAB_KEEPER_PONG, 0, 0, &body);
+        dlab_coordination_service_send(x, client, DLAB_COORDINATION_SERVICE_PONG, 0, 0, &body);
     return asked->connection == x->links[client].connection;
 }
 
 static void take_ask(keeper *x, const dlab_message *m)
 {
     const uint32_t client = m->from - x->k->raft.servers;
-    const dlab_keeper_body *body = m->body;
-    dlab_keeper_link *l = &x->links[client];
+    const dlab_coordination_service_body *body = m->body;
+    dlab_coordination_service_link *l = &x->links[client];
     if (!is_connected(x, client, body)) return;
     if (l->index != 0) x->live->syncs--;
     l->index = 0;
@@ -156,14 +166,14 @@ static void take_ask(keeper *x, const dlab_message *m)
     l->kind = body->kind;
     l->directory = body->directory;
     l->value = m->b;
-    if (l->kind >= DLAB_KEEPER_GET) {
+    if (l->kind >= DLAB_COORDINATION_SERVICE_GET) {
         take_read(x, client);
         return;
     }
     const dlab_raft_session *s = dlab_raft_session_of(&x->k->raft, x->state, client);
     if (s->sequence == m->a) { /* it was executed, and the reply is lost */
         const dlab_raft_command result = { .client = m->from, .status = (uint16_t)s->result };
-        dlab_keeper_answer(&x->k->raft, x->me, x->state, &result, m->a, s->value, x->out);
+        dlab_coordination_service_answer(&x->k->raft, x->me, x->state, &result, m->a, s->value, x->out);
         return;
     }
     submit(x, client, l->kind, l->directory, m->a, m->b);
@@ -171,27 +181,29 @@ static void take_ask(keeper *x, const dlab_message *m)
 
 /* --- Sessions */
 
-void dlab_keeper_touch(keeper *x, uint32_t client, uint32_t session)
+void dlab_coordination_service_touch(keeper *x, uint32_t client, uint32_t session)
 {
     const uint32_t leader = raft_of(x)->leader;
-    const uint32_t place = dlab_keeper_session_place(x->tree, client, session);
-    if (keeper_leads(x)) {
-        if (place < DLAB_KEEPER_SESSIONS) x->heard[client * DLAB_KEEPER_SESSIONS + place] = x->in->now;
+    const uint32_t place = dlab_coordination_service_session_place(x->tree, client, session);
+    if (coordination_leads(x)) {
+        if (place < DLAB_COORDINATION_SERVICE_SESSIONS)
+            x->heard[client * DLAB_COORDINATION_SERVICE_SESSIONS + place] = x->in->now;
     } else if (leader != 0) {
-        dlab_send(x->out, leader - 1, DLAB_KEEPER_TOUCH, session, client, NULL, 0);
+        dlab_send(x->out, leader - 1, DLAB_COORDINATION_SERVICE_TOUCH, session, client, NULL, 0);
     }
 }
 
 static void take_ping(keeper *x, const dlab_message *m)
 {
     const uint32_t client = m->from - x->k->raft.servers, session = m->a;
-    const dlab_keeper_body *asked = m->body;
+    const dlab_coordination_service_body *asked = m->body;
     if (!is_connected(x, client, asked) || raft_of(x)->leader == 0) return;
-    dlab_keeper_body body = { .status = DLAB_KEEPER_OK };
-    if (dlab_keeper_session_place(x->tree, client, session) < DLAB_KEEPER_SESSIONS)
-        dlab_keeper_touch(x, client, session);
-    else if (x->tree->index >= session) body.status = DLAB_KEEPER_ENDED;
-    dlab_keeper_send(x, client, DLAB_KEEPER_PONG, session, 0, &body);
+    dlab_coordination_service_body body = { .status = DLAB_COORDINATION_SERVICE_OK };
+    if (dlab_coordination_service_session_place(x->tree, client, session) <
+        DLAB_COORDINATION_SERVICE_SESSIONS)
+        dlab_coordination_service_touch(x, client, session);
+    else if (x->tree->index >= session) body.status = DLAB_COORDINATION_SERVICE_ENDED;
+    dlab_coordination_service_send(x, client, DLAB_COORDINATION_SERVICE_PONG, session, 0, &body);
 }
 
 /* A command of the leader's own: nobody waits for it. */
@@ -203,7 +215,7 @@ static void propose(keeper *x, uint32_t kind, uint64_t value)
 /* "A new leader restarts every lease": what the old one had heard is not known here. */
 static void begin_term(keeper *x)
 {
-    const uint32_t n = x->k->clients * DLAB_KEEPER_SESSIONS;
+    const uint32_t n = x->k->clients * DLAB_COORDINATION_SERVICE_SESSIONS;
     x->live->term = term_of(x);
     x->live->compacted_at = x->in->now;
     for (uint32_t i = 0; i < n; i++) x->heard[i] = x->in->now;
@@ -211,17 +223,19 @@ static void begin_term(keeper *x)
 
 static void end_silent_sessions(keeper *x)
 {
-    const uint32_t *open = keeper_sessions(x->tree);
+    const uint32_t *open = coordination_sessions(x->tree);
     uint32_t ended = 0;
-    for (uint32_t i = 0; i < x->k->clients * DLAB_KEEPER_SESSIONS && ended < ENDED_MAX; i++) {
+    for (uint32_t i = 0; i < x->k->clients * DLAB_COORDINATION_SERVICE_SESSIONS && ended < ENDED_MAX; i++) {
         if (open[i] == 0) continue;
         if (x->heard[i] == 0) x->heard[i] = x->in->now;
         if (x->in->now - x->heard[i] < x->k->session_ns) continue;
         x->heard[i] += x->k->expiry_ns; /* try again then, if this one is lost */
-        propose(x, DLAB_KEEPER_CLOSE, (uint64_t)(i / DLAB_KEEPER_SESSIONS) << 32 | open[i]);
+        propose(x, DLAB_COORDINATION_SERVICE_CLOSE,
+                (uint64_t)(i / DLAB_COORDINATION_SERVICE_SESSIONS) << 32 | open[i]);
         ended++;
     }
-    if (ended == ENDED_MAX) dlab_set_timer(x->out, DLAB_KEEPER_TIMER_EXPIRY, 0, 0); /* the others */
+    if (ended == ENDED_MAX)
+        dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_EXPIRY, 0, 0); /* the others */
 }
 
 static bool is_due(const keeper *x, int64_t since, double seconds)
@@ -231,20 +245,20 @@ static bool is_due(const keeper *x, int64_t since, double seconds)
 
 static void look_after_history(keeper *x)
 {
-    const dlab_keeper_params *p = &x->k->p;
-    if (p->system != DLAB_KEEPER_ETCD) return;
+    const dlab_coordination_service_params *p = &x->k->p;
+    if (p->system != DLAB_COORDINATION_SERVICE_ETCD) return;
     if (is_due(x, x->live->compacted_at, p->compaction)) {
         x->live->compacted_at = x->in->now;
-        propose(x, DLAB_KEEPER_COMPACT, 0);
+        propose(x, DLAB_COORDINATION_SERVICE_COMPACT, 0);
     }
     if (x->tree->alarm == 0) x->live->alarm_at = x->in->now;
-    else if (is_due(x, x->live->alarm_at, p->repair_time)) propose(x, DLAB_KEEPER_MAINTAIN, 0);
+    else if (is_due(x, x->live->alarm_at, p->repair_time)) propose(x, DLAB_COORDINATION_SERVICE_MAINTAIN, 0);
 }
 
 static void expiry_due(keeper *x)
 {
-    dlab_set_timer(x->out, DLAB_KEEPER_TIMER_EXPIRY, x->k->expiry_ns, x->k->expiry_ns);
-    if (!keeper_leads(x)) return;
+    dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_EXPIRY, x->k->expiry_ns, x->k->expiry_ns);
+    if (!coordination_leads(x)) return;
     if (x->live->term != term_of(x)) begin_term(x);
     end_silent_sessions(x);
     look_after_history(x);
@@ -255,23 +269,23 @@ static void expiry_due(keeper *x)
 static bool take_own(keeper *x)
 {
     const dlab_message *m = x->in->message;
-    if (x->in->kind == DLAB_ON_TIMER && x->in->timer == DLAB_KEEPER_TIMER_EXPIRY) {
+    if (x->in->kind == DLAB_ON_TIMER && x->in->timer == DLAB_COORDINATION_SERVICE_TIMER_EXPIRY) {
         expiry_due(x);
         return true;
     }
-    if (x->in->kind == DLAB_ON_TIMER && x->in->timer == DLAB_KEEPER_TIMER_NOTIFY) {
-        dlab_keeper_notify(x);
+    if (x->in->kind == DLAB_ON_TIMER && x->in->timer == DLAB_COORDINATION_SERVICE_TIMER_NOTIFY) {
+        dlab_coordination_service_notify(x);
         return true;
     }
-    if (x->in->kind != DLAB_ON_MESSAGE || m->kind < DLAB_KEEPER_CONNECT) return false;
+    if (x->in->kind != DLAB_ON_MESSAGE || m->kind < DLAB_COORDINATION_SERVICE_CONNECT) return false;
     switch (m->kind) {
-    case DLAB_KEEPER_CONNECT: dlab_keeper_take_connect(x, m); break;
-    case DLAB_KEEPER_PING: take_ping(x, m); break;
-    case DLAB_KEEPER_ASK: take_ask(x, m); break;
-    case DLAB_KEEPER_TOUCH:
-        if (keeper_leads(x)) dlab_keeper_touch(x, (uint32_t)m->b, m->a);
+    case DLAB_COORDINATION_SERVICE_CONNECT: dlab_coordination_service_take_connect(x, m); break;
+    case DLAB_COORDINATION_SERVICE_PING: take_ping(x, m); break;
+    case DLAB_COORDINATION_SERVICE_ASK: take_ask(x, m); break;
+    case DLAB_COORDINATION_SERVICE_TOUCH:
+        if (coordination_leads(x)) dlab_coordination_service_touch(x, (uint32_t)m->b, m->a);
         break;
-    case DLAB_KEEPER_SYNC: take_sync(x, m); break;
+    case DLAB_COORDINATION_SERVICE_SYNC: take_sync(x, m); break;
     default: {
         const uint32_t *body = m->body;
         synced(x, m->a, body[0], (uint32_t)m->b, body[1]);
@@ -280,10 +294,10 @@ static bool take_own(keeper *x)
     return true;
 }
 
-void dlab_keeper_server_step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
-                             dlab_outputs *out)
+void dlab_coordination_service_server_step(const dlab_core *core, uint32_t node, void *state,
+                                           const dlab_input *in, dlab_outputs *out)
 {
-    keeper x = keeper_at(core->config, node, state);
+    keeper x = coordination_at(core->config, node, state);
     x.core = core;
     x.in = in;
     x.out = out;
@@ -291,7 +305,7 @@ void dlab_keeper_server_step(const dlab_core *core, uint32_t node, void *state, 
     if (!take_own(&x)) x.k->core.step(core, node, state, in, out);
     if (in->kind == DLAB_ON_START) {
         x.live->index = x.tree->index;
-        dlab_set_timer(out, DLAB_KEEPER_TIMER_EXPIRY, x.k->expiry_ns, x.k->expiry_ns);
+        dlab_set_timer(out, DLAB_COORDINATION_SERVICE_TIMER_EXPIRY, x.k->expiry_ns, x.k->expiry_ns);
     }
     if (x.live->index != x.tree->index) { /* a snapshot replaced the tree: no watch has seen these changes */
         x.live->index = x.tree->index;
@@ -299,5 +313,5 @@ void dlab_keeper_server_step(const dlab_core *core, uint32_t node, void *state, 
         memset(x.links, 0, x.k->clients * sizeof *x.links);
     }
     if (x.live->syncs > 0) caught_up(&x);
-    if (x.live->stream) dlab_keeper_stream(&x);
+    if (x.live->stream) dlab_coordination_service_stream(&x);
 }

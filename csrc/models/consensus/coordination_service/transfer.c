@@ -9,75 +9,81 @@
 
 enum { LOOKS, LOOKS_AT_SECOND, MOVES, TAKES, ADDS, LOOKS_AGAIN };
 
-static void ask(keeper_client *x, uint32_t step, uint32_t kind, uint32_t directory, uint64_t value)
+static void ask(coordination_client *x, uint32_t step, uint32_t kind, uint32_t directory, uint64_t value)
 {
     x->s->step = step;
-    dlab_keeper_request(x, kind, directory, value);
+    dlab_coordination_service_request(x, kind, directory, value);
 }
 
-static void change(keeper_client *x, uint32_t step, uint32_t kind, uint32_t directory, uint32_t old)
+static void change(coordination_client *x, uint32_t step, uint32_t kind, uint32_t directory, uint32_t old)
 {
     ask(x, step, kind, directory, (uint64_t)old << 32 | (old + 1));
 }
 
 /* It knows what the keys hold, or held a moment ago. */
-static void move(keeper_client *x)
+static void move(coordination_client *x)
 {
-    const dlab_keeper_client *s = x->s;
-    dlab_remark(x->out, DLAB_KEEPER_NOTE_TRIES, s->round + 1, 0);
-    if (x->k->p.transactions == DLAB_KEEPER_TRANSACTIONS_NONE)
-        change(x, TAKES, DLAB_KEEPER_CAS, DLAB_KEEPER_LEFT, s->left);
-    else change(x, MOVES, DLAB_KEEPER_TRANSACT, DLAB_KEEPER_LEFT, s->left);
+    const dlab_coordination_service_client *s = x->s;
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_TRIES, s->round + 1, 0);
+    if (x->k->p.transactions == DLAB_COORDINATION_SERVICE_TRANSACTIONS_NONE)
+        change(x, TAKES, DLAB_COORDINATION_SERVICE_CAS, DLAB_COORDINATION_SERVICE_LEFT, s->left);
+    else change(x, MOVES, DLAB_COORDINATION_SERVICE_TRANSACT, DLAB_COORDINATION_SERVICE_LEFT, s->left);
 }
 
-void dlab_keeper_transfer_begin(keeper_client *x)
+void dlab_coordination_service_transfer_begin(coordination_client *x)
 {
-    const bool once = x->k->p.transactions == DLAB_KEEPER_TRANSACTIONS_ALL;
-    if (x->s->step == ADDS) ask(x, LOOKS_AGAIN, DLAB_KEEPER_GET, DLAB_KEEPER_ARRIVED, 1);
-    else ask(x, LOOKS, once ? DLAB_KEEPER_GET_BOTH : DLAB_KEEPER_GET, DLAB_KEEPER_LEFT, 1);
+    const bool once = x->k->p.transactions == DLAB_COORDINATION_SERVICE_TRANSACTIONS_ALL;
+    if (x->s->step == ADDS)
+        ask(x, LOOKS_AGAIN, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_ARRIVED, 1);
+    else
+        ask(x, LOOKS, once ? DLAB_COORDINATION_SERVICE_GET_BOTH : DLAB_COORDINATION_SERVICE_GET,
+            DLAB_COORDINATION_SERVICE_LEFT, 1);
 }
 
-static void has_read(keeper_client *x, uint32_t left, uint32_t arrived)
+static void has_read(coordination_client *x, uint32_t left, uint32_t arrived)
 {
     x->s->left = left;
     x->s->arrived = arrived;
-    dlab_apply(x->out, DLAB_KEEPER_SEES_BOTH, left, arrived);
+    dlab_apply(x->out, DLAB_COORDINATION_SERVICE_SEES_BOTH, left, arrived);
     move(x);
 }
 
-int dlab_keeper_transfer_reply(keeper_client *x, uint32_t status, uint64_t value)
+int dlab_coordination_service_transfer_reply(coordination_client *x, uint32_t status, uint64_t value)
 {
-    dlab_keeper_client *s = x->s;
-    const bool ok = status == DLAB_KEEPER_OK, no_room = !ok && (uint32_t)value == DLAB_KEEPER_NO_ROOM;
+    dlab_coordination_service_client *s = x->s;
+    const bool ok = status == DLAB_COORDINATION_SERVICE_OK,
+               no_space = !ok && (uint32_t)value == DLAB_COORDINATION_SERVICE_NO_SPACE;
     switch (s->step) {
     case LOOKS:
-        if (s->kind == DLAB_KEEPER_GET_BOTH) {
+        if (s->kind == DLAB_COORDINATION_SERVICE_GET_BOTH) {
             has_read(x, (uint32_t)(value >> 32), (uint32_t)value);
         } else {
             s->left = (uint32_t)value;
-            ask(x, LOOKS_AT_SECOND, DLAB_KEEPER_GET, DLAB_KEEPER_ARRIVED, 1);
+            ask(x, LOOKS_AT_SECOND, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_ARRIVED, 1);
         }
-        return DLAB_KEEPER_GOES_ON;
-    case LOOKS_AT_SECOND: has_read(x, s->left, (uint32_t)value); return DLAB_KEEPER_GOES_ON;
+        return DLAB_COORDINATION_SERVICE_GOES_ON;
+    case LOOKS_AT_SECOND: has_read(x, s->left, (uint32_t)value); return DLAB_COORDINATION_SERVICE_GOES_ON;
     case LOOKS_AGAIN:
         s->arrived = (uint32_t)value;
-        change(x, ADDS, DLAB_KEEPER_CAS, DLAB_KEEPER_ARRIVED, s->arrived);
-        return DLAB_KEEPER_GOES_ON;
+        change(x, ADDS, DLAB_COORDINATION_SERVICE_CAS, DLAB_COORDINATION_SERVICE_ARRIVED, s->arrived);
+        return DLAB_COORDINATION_SERVICE_GOES_ON;
     case TAKES:
         if (!ok) break;
-        change(x, ADDS, DLAB_KEEPER_CAS, DLAB_KEEPER_ARRIVED, s->arrived);
-        return DLAB_KEEPER_GOES_ON;
+        change(x, ADDS, DLAB_COORDINATION_SERVICE_CAS, DLAB_COORDINATION_SERVICE_ARRIVED, s->arrived);
+        return DLAB_COORDINATION_SERVICE_GOES_ON;
     case ADDS: /* half of the move is done: this one has to follow */
-        if (no_room) return DLAB_KEEPER_REFUSED;
-        if (!ok) ask(x, LOOKS_AGAIN, DLAB_KEEPER_GET, DLAB_KEEPER_ARRIVED, 1);
+        if (no_space) return DLAB_COORDINATION_SERVICE_REFUSED;
+        if (!ok) ask(x, LOOKS_AGAIN, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_ARRIVED, 1);
         else s->step = LOOKS;
-        return ok ? DLAB_KEEPER_MOVED : DLAB_KEEPER_GOES_ON;
+        return ok ? DLAB_COORDINATION_SERVICE_MOVED : DLAB_COORDINATION_SERVICE_GOES_ON;
     default: /* etcd's transaction has a list for this case, too: it reads the keys for the next try */
-        if (ok || no_room || x->k->p.system != DLAB_KEEPER_ETCD) break;
+        if (ok || no_space || x->k->p.system != DLAB_COORDINATION_SERVICE_ETCD) break;
         s->left = (uint32_t)value;
         move(x);
-        return DLAB_KEEPER_GOES_ON;
+        return DLAB_COORDINATION_SERVICE_GOES_ON;
     }
     s->step = LOOKS;
-    return ok ? DLAB_KEEPER_MOVED : no_room ? DLAB_KEEPER_REFUSED : DLAB_KEEPER_FAILS;
+    return ok         ? DLAB_COORDINATION_SERVICE_MOVED
+           : no_space ? DLAB_COORDINATION_SERVICE_REFUSED
+                      : DLAB_COORDINATION_SERVICE_FAILS;
 }

@@ -3,50 +3,55 @@
 #include "models/consensus/coordination_service/internal.h"
 
 /* Where the node is, or would be. */
-static uint32_t place_of(const dlab_keeper *k, const dlab_keeper_tree *tree, uint32_t directory,
-                         uint32_t name)
+static uint32_t place_of(const dlab_coordination_service *k, const dlab_coordination_service_tree *tree,
+                         uint32_t directory, uint32_t name)
 {
-    const dlab_keeper_node *nodes = keeper_nodes(k, tree);
+    const dlab_coordination_service_node *nodes = coordination_nodes(k, tree);
     uint32_t low = 0, high = tree->count;
     while (low < high) {
         const uint32_t middle = (low + high) / 2;
-        const dlab_keeper_node *n = &nodes[middle];
+        const dlab_coordination_service_node *n = &nodes[middle];
         if (n->directory < directory || (n->directory == directory && n->name < name)) low = middle + 1;
         else high = middle;
     }
     return low;
 }
 
-const dlab_keeper_node *dlab_keeper_find(const dlab_keeper *k, const dlab_keeper_tree *tree,
-                                         uint32_t directory, uint32_t name)
+const dlab_coordination_service_node *
+dlab_coordination_service_find(const dlab_coordination_service *k, const dlab_coordination_service_tree *tree,
+                               uint32_t directory, uint32_t name)
 {
     const uint32_t place = place_of(k, tree, directory, name);
-    const dlab_keeper_node *n = &keeper_nodes(k, tree)[place];
+    const dlab_coordination_service_node *n = &coordination_nodes(k, tree)[place];
     return place < tree->count && n->directory == directory && n->name == name ? n : NULL;
 }
 
-uint32_t dlab_keeper_session_place(const dlab_keeper_tree *tree, uint32_t client, uint32_t session)
+uint32_t dlab_coordination_service_session_place(const dlab_coordination_service_tree *tree, uint32_t client,
+                                                 uint32_t session)
 {
-    const uint32_t *open = keeper_sessions(tree) + client * DLAB_KEEPER_SESSIONS;
+    const uint32_t *open = coordination_sessions(tree) + client * DLAB_COORDINATION_SERVICE_SESSIONS;
     uint32_t place = 0;
-    while (place < DLAB_KEEPER_SESSIONS && open[place] != session) place++;
+    while (place < DLAB_COORDINATION_SERVICE_SESSIONS && open[place] != session) place++;
     return place;
 }
 
-uint64_t dlab_keeper_look(const dlab_keeper *k, const dlab_keeper_tree *tree, uint32_t kind,
-                          uint32_t directory, uint32_t name, uint32_t *modified)
+uint64_t dlab_coordination_service_look(const dlab_coordination_service *k,
+                                        const dlab_coordination_service_tree *tree, uint32_t kind,
+                                        uint32_t directory, uint32_t name, uint32_t *modified)
 {
-    const dlab_keeper_node *nodes = keeper_nodes(k, tree), *n = dlab_keeper_find(k, tree, directory, name);
+    const dlab_coordination_service_node *nodes = coordination_nodes(k, tree),
+                                         *n = dlab_coordination_service_find(k, tree, directory, name);
     *modified = n != NULL ? n->modified : 0;
     const uint64_t value = n != NULL ? n->value : 0;
-    if (kind == DLAB_KEEPER_GET) return value;
-    if (kind == DLAB_KEEPER_GET_BOTH) {
+    if (kind == DLAB_COORDINATION_SERVICE_GET) return value;
+    if (kind == DLAB_COORDINATION_SERVICE_GET_BOTH) {
         uint32_t other;
-        return value << 32 | dlab_keeper_look(k, tree, DLAB_KEEPER_GET, directory + 1, name, &other);
+        return value << 32 | dlab_coordination_service_look(k, tree, DLAB_COORDINATION_SERVICE_GET,
+                                                            directory + 1, name, &other);
     }
-    if (kind == DLAB_KEEPER_EXISTS) return n != NULL;
+    if (kind == DLAB_COORDINATION_SERVICE_EXISTS) return n != NULL;
     const uint32_t first = place_of(k, tree, directory, 0);
-    if (kind == DLAB_KEEPER_COUNT) return place_of(k, tree, directory + 1, 0) - first;
+    if (kind == DLAB_COORDINATION_SERVICE_COUNT) return place_of(k, tree, directory + 1, 0) - first;
     const uint32_t place = place_of(k, tree, directory, name);
     return place > first ? nodes[place - 1].name : 0;
 }
@@ -54,33 +59,33 @@ uint64_t dlab_keeper_look(const dlab_keeper *k, const dlab_keeper_tree *tree, ui
 /* --- Changes */
 
 /* ZooKeeper has the latest data only. etcd also has every older version that has not been compacted. */
-static void measure(const dlab_keeper *k, dlab_keeper_tree *tree)
+static void measure(const dlab_coordination_service *k, dlab_coordination_service_tree *tree)
 {
-    const bool etcd = k->p.system == DLAB_KEEPER_ETCD;
+    const bool etcd = k->p.system == DLAB_COORDINATION_SERVICE_ETCD;
     const uint64_t bytes = (etcd ? tree->versions : tree->count) * (uint64_t)k->p.value_bytes;
     if (!etcd || bytes > tree->allocated) tree->allocated = bytes;
 }
 
 /* etcd's servers refuse a write for which the quota has no room, and raise the alarm: from then on nothing is
  * written until somebody has repaired it (etcd, api/v3rpc/quota.go). */
-static bool has_room(keeper *x, uint32_t values)
+static bool has_capacity(keeper *x, uint32_t values)
 {
-    const dlab_keeper_params *p = &x->k->p;
-    if (p->system == DLAB_KEEPER_ETCD &&
+    const dlab_coordination_service_params *p = &x->k->p;
+    if (p->system == DLAB_COORDINATION_SERVICE_ETCD &&
         (double)x->tree->allocated + values * p->value_bytes > p->space_quota)
         x->tree->alarm = 1;
     return !x->tree->alarm;
 }
 
-static void report(keeper *x, const dlab_keeper_node *node)
+static void report(keeper *x, const dlab_coordination_service_node *node)
 {
-    dlab_keeper_changed(x, node, x->tree->revision);
+    dlab_coordination_service_changed(x, node, x->tree->revision);
 }
 
 static void remove_node(keeper *x, uint32_t place)
 {
-    dlab_keeper_node *nodes = keeper_nodes(x->k, x->tree);
-    const dlab_keeper_node gone = nodes[place];
+    dlab_coordination_service_node *nodes = coordination_nodes(x->k, x->tree);
+    const dlab_coordination_service_node gone = nodes[place];
     x->tree->revision++;
     x->tree->count--;
     memmove(&nodes[place], &nodes[place + 1], (x->tree->count - place) * sizeof *nodes);
@@ -92,17 +97,17 @@ static void remove_node(keeper *x, uint32_t place)
 /* "All of its ephemeral nodes will be deleted" when a session ends (ZooKeeper programmer's guide). */
 static uint32_t end_session(keeper *x, uint32_t client, uint32_t session)
 {
-    dlab_keeper_tree *tree = x->tree;
-    const uint32_t place = dlab_keeper_session_place(tree, client, session);
-    if (place == DLAB_KEEPER_SESSIONS || session == 0) return DLAB_RAFT_RESULT_FAILED;
-    keeper_sessions(tree)[client * DLAB_KEEPER_SESSIONS + place] = 0;
-    x->heard[client * DLAB_KEEPER_SESSIONS + place] = 0;
+    dlab_coordination_service_tree *tree = x->tree;
+    const uint32_t place = dlab_coordination_service_session_place(tree, client, session);
+    if (place == DLAB_COORDINATION_SERVICE_SESSIONS || session == 0) return DLAB_RAFT_RESULT_FAILED;
+    coordination_sessions(tree)[client * DLAB_COORDINATION_SERVICE_SESSIONS + place] = 0;
+    x->heard[client * DLAB_COORDINATION_SERVICE_SESSIONS + place] = 0;
     tree->ended++;
-    dlab_keeper_drop(x, client, session);
-    dlab_remark(x->out, DLAB_KEEPER_NOTE_ENDS, client + x->k->raft.servers, session);
-    if (x->k->bug == DLAB_KEEPER_BUG_EPHEMERAL) return DLAB_RAFT_RESULT_OK;
+    dlab_coordination_service_drop(x, client, session);
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_ENDS, client + x->k->raft.servers, session);
+    if (x->k->bug == DLAB_COORDINATION_SERVICE_BUG_EPHEMERAL) return DLAB_RAFT_RESULT_OK;
     for (uint32_t i = 0; i < tree->count;) {
-        if (keeper_nodes(x->k, tree)[i].owner == session) remove_node(x, i);
+        if (coordination_nodes(x->k, tree)[i].owner == session) remove_node(x, i);
         else i++;
     }
     return DLAB_RAFT_RESULT_OK;
@@ -111,20 +116,20 @@ static uint32_t end_session(keeper *x, uint32_t client, uint32_t session)
 static uint32_t open_session(keeper *x, const dlab_raft_entry *e, uint32_t *value)
 {
     const uint32_t client = e->client - x->k->raft.servers;
-    const uint32_t place = dlab_keeper_session_place(x->tree, client, 0);
-    if (place == DLAB_KEEPER_SESSIONS || x->tree->alarm)
+    const uint32_t place = dlab_coordination_service_session_place(x->tree, client, 0);
+    if (place == DLAB_COORDINATION_SERVICE_SESSIONS || x->tree->alarm)
         return DLAB_RAFT_RESULT_FAILED; /* until an old one has ended */
-    keeper_sessions(x->tree)[client * DLAB_KEEPER_SESSIONS + place] = *value = e->index;
-    x->heard[client * DLAB_KEEPER_SESSIONS + place] = 0;
+    coordination_sessions(x->tree)[client * DLAB_COORDINATION_SERVICE_SESSIONS + place] = *value = e->index;
+    x->heard[client * DLAB_COORDINATION_SERVICE_SESSIONS + place] = 0;
     return DLAB_RAFT_RESULT_OK;
 }
 
 /* With the revision of the command. */
-static void write_node(keeper *x, const dlab_keeper_node *node)
+static void write_node(keeper *x, const dlab_coordination_service_node *node)
 {
-    dlab_keeper_node *nodes = keeper_nodes(x->k, x->tree);
+    dlab_coordination_service_node *nodes = coordination_nodes(x->k, x->tree);
     const uint32_t place = place_of(x->k, x->tree, node->directory, node->name);
-    const bool there = dlab_keeper_find(x->k, x->tree, node->directory, node->name) != NULL;
+    const bool there = dlab_coordination_service_find(x->k, x->tree, node->directory, node->name) != NULL;
     if (!there) {
         memmove(&nodes[place + 1], &nodes[place], (x->tree->count - place) * sizeof *nodes);
         x->tree->count++;
@@ -137,7 +142,7 @@ static void write_node(keeper *x, const dlab_keeper_node *node)
     report(x, &nodes[place]);
 }
 
-static void put_node(keeper *x, const dlab_keeper_node *node)
+static void put_node(keeper *x, const dlab_coordination_service_node *node)
 {
     x->tree->revision++;
     write_node(x, node);
@@ -147,27 +152,30 @@ static void put_node(keeper *x, const dlab_keeper_node *node)
  * left it. */
 static void forget_round(keeper *x, uint32_t round)
 {
-    const dlab_keeper_node *old =
-        round > 2 ? dlab_keeper_find(x->k, x->tree, DLAB_KEEPER_READY, round - 2) : NULL;
-    if (old != NULL) remove_node(x, (uint32_t)(old - keeper_nodes(x->k, x->tree)));
+    const dlab_coordination_service_node *old =
+        round > 2 ? dlab_coordination_service_find(x->k, x->tree, DLAB_COORDINATION_SERVICE_READY, round - 2)
+                  : NULL;
+    if (old != NULL) remove_node(x, (uint32_t)(old - coordination_nodes(x->k, x->tree)));
 }
 
 /* value: session << 32 | name; session 0: the node outlives its client; name 0: the next number. */
-static uint32_t create(keeper *x, const dlab_raft_entry *e, uint32_t *value)
+static uint32_t tree_create(keeper *x, const dlab_raft_entry *e, uint32_t *value)
 {
-    dlab_keeper_tree *tree = x->tree;
+    dlab_coordination_service_tree *tree = x->tree;
     const uint32_t client = e->client - x->k->raft.servers, owner = (uint32_t)(e->value >> 32);
     uint32_t name = (uint32_t)e->value;
-    *value = DLAB_KEEPER_NO_SESSION;
-    if (owner != 0 && dlab_keeper_session_place(tree, client, owner) == DLAB_KEEPER_SESSIONS)
+    *value = DLAB_COORDINATION_SERVICE_NO_SESSION;
+    if (owner != 0 &&
+        dlab_coordination_service_session_place(tree, client, owner) == DLAB_COORDINATION_SERVICE_SESSIONS)
         return DLAB_RAFT_RESULT_FAILED;
-    *value = DLAB_KEEPER_NO_ROOM;
-    if (tree->count == x->k->nodes_max || !has_room(x, 1)) return DLAB_RAFT_RESULT_FAILED;
+    *value = DLAB_COORDINATION_SERVICE_NO_SPACE;
+    if (tree->count == x->k->nodes_max || !has_capacity(x, 1)) return DLAB_RAFT_RESULT_FAILED;
     *value = 0;
     if (name == 0) name = ++tree->names;
-    else if (dlab_keeper_find(x->k, tree, e->key, name) != NULL) return DLAB_RAFT_RESULT_FAILED;
-    if (e->key == DLAB_KEEPER_READY) forget_round(x, name);
-    put_node(x, &(dlab_keeper_node){ .directory = e->key, .name = name, .owner = owner, .client = client });
+    else if (dlab_coordination_service_find(x->k, tree, e->key, name) != NULL) return DLAB_RAFT_RESULT_FAILED;
+    if (e->key == DLAB_COORDINATION_SERVICE_READY) forget_round(x, name);
+    put_node(x, &(dlab_coordination_service_node){
+                    .directory = e->key, .name = name, .owner = owner, .client = client });
     *value = name;
     return DLAB_RAFT_RESULT_OK;
 }
@@ -175,9 +183,10 @@ static uint32_t create(keeper *x, const dlab_raft_entry *e, uint32_t *value)
 /* value: session << 32 | name: the client's own node, not one that another has made since. */
 static uint32_t delete_own(keeper *x, const dlab_raft_entry *e)
 {
-    const dlab_keeper_node *n = dlab_keeper_find(x->k, x->tree, e->key, (uint32_t)e->value);
+    const dlab_coordination_service_node *n =
+        dlab_coordination_service_find(x->k, x->tree, e->key, (uint32_t)e->value);
     if (n == NULL || n->owner != e->value >> 32) return DLAB_RAFT_RESULT_FAILED;
-    remove_node(x, (uint32_t)(n - keeper_nodes(x->k, x->tree)));
+    remove_node(x, (uint32_t)(n - coordination_nodes(x->k, x->tree)));
     return DLAB_RAFT_RESULT_OK;
 }
 
@@ -185,19 +194,21 @@ static uint32_t delete_own(keeper *x, const dlab_raft_entry *e)
 static uint32_t set(keeper *x, const dlab_raft_entry *e, uint32_t *value)
 {
     uint32_t modified;
-    *value = (uint32_t)dlab_keeper_look(x->k, x->tree, DLAB_KEEPER_GET, e->key, 1, &modified);
-    if (e->kind == DLAB_KEEPER_CAS && *value != e->value >> 32) return DLAB_RAFT_RESULT_FAILED;
-    *value = DLAB_KEEPER_NO_ROOM;
-    if (!has_room(x, 1)) return DLAB_RAFT_RESULT_FAILED;
-    put_node(x, &(dlab_keeper_node){ .directory = e->key, .name = 1, .value = (uint32_t)e->value });
-    dlab_remark(x->out, DLAB_KEEPER_NOTE_CHANGES, (uint32_t)e->value, x->tree->revision);
+    *value = (uint32_t)dlab_coordination_service_look(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET, e->key, 1,
+                                                      &modified);
+    if (e->kind == DLAB_COORDINATION_SERVICE_CAS && *value != e->value >> 32) return DLAB_RAFT_RESULT_FAILED;
+    *value = DLAB_COORDINATION_SERVICE_NO_SPACE;
+    if (!has_capacity(x, 1)) return DLAB_RAFT_RESULT_FAILED;
+    put_node(
+        x, &(dlab_coordination_service_node){ .directory = e->key, .name = 1, .value = (uint32_t)e->value });
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_CHANGES, (uint32_t)e->value, x->tree->revision);
     *value = (uint32_t)e->value;
     return DLAB_RAFT_RESULT_OK;
 }
 
 static void write_half(keeper *x, uint32_t directory, uint32_t value)
 {
-    write_node(x, &(dlab_keeper_node){ .directory = directory, .name = 1, .value = value });
+    write_node(x, &(dlab_coordination_service_node){ .directory = directory, .name = 1, .value = value });
 }
 
 /* Compare both keys, then change both, with one revision. value: expected << 32 | new. If a comparison fails,
@@ -207,16 +218,16 @@ static uint32_t transact(keeper *x, const dlab_raft_entry *e, uint32_t *value)
 {
     const uint32_t expected = (uint32_t)(e->value >> 32), new = (uint32_t)e->value;
     uint32_t modified;
-    const uint64_t both =
-        dlab_keeper_look(x->k, x->tree, DLAB_KEEPER_GET_BOTH, DLAB_KEEPER_LEFT, 1, &modified);
+    const uint64_t both = dlab_coordination_service_look(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET_BOTH,
+                                                         DLAB_COORDINATION_SERVICE_LEFT, 1, &modified);
     *value = (uint32_t)(both >> 32);
     if (both != ((uint64_t)expected << 32 | expected)) return DLAB_RAFT_RESULT_FAILED;
-    *value = DLAB_KEEPER_NO_ROOM;
-    if (!has_room(x, 2)) return DLAB_RAFT_RESULT_FAILED;
+    *value = DLAB_COORDINATION_SERVICE_NO_SPACE;
+    if (!has_capacity(x, 2)) return DLAB_RAFT_RESULT_FAILED;
     x->tree->revision++;
-    write_half(x, DLAB_KEEPER_LEFT, new);
-    if (x->k->bug == DLAB_KEEPER_BUG_HALF) x->tree->late = new;
-    else write_half(x, DLAB_KEEPER_ARRIVED, new);
+    write_half(x, DLAB_COORDINATION_SERVICE_LEFT, new);
+    if (x->k->bug == DLAB_COORDINATION_SERVICE_BUG_HALF) x->tree->late = new;
+    else write_half(x, DLAB_COORDINATION_SERVICE_ARRIVED, new);
     *value = new;
     return DLAB_RAFT_RESULT_OK;
 }
@@ -224,7 +235,7 @@ static uint32_t transact(keeper *x, const dlab_raft_entry *e, uint32_t *value)
 /* Compaction removes history; only defragmentation returns its space (etcd maintenance guide). */
 static uint32_t clean(keeper *x, bool everything)
 {
-    dlab_keeper_tree *tree = x->tree;
+    dlab_coordination_service_tree *tree = x->tree;
     tree->compacted = everything ? tree->revision : tree->noted;
     tree->noted = tree->revision;
     tree->versions = everything ? tree->count : tree->kept + tree->recent;
@@ -238,24 +249,26 @@ static uint32_t clean(keeper *x, bool everything)
 }
 
 /* The result: revision << 32 | value. */
-uint32_t dlab_keeper_execute(const dlab_raft *raft, uint32_t server, void *state, const dlab_raft_entry *e,
-                             uint64_t *value, dlab_outputs *out)
+uint32_t dlab_coordination_service_execute(const dlab_raft *raft, uint32_t server, void *state,
+                                           const dlab_raft_entry *e, uint64_t *value, dlab_outputs *out)
 {
-    keeper x = keeper_at((const dlab_keeper *)(const void *)raft, server, state);
+    keeper x = coordination_at((const dlab_coordination_service *)(const void *)raft, server, state);
     uint32_t got = 0, result = DLAB_RAFT_RESULT_OK;
     x.out = out;
     x.tree->index = x.live->index = e->index;
-    if (x.tree->late != 0) write_half(&x, DLAB_KEEPER_ARRIVED, x.tree->late);
+    if (x.tree->late != 0) write_half(&x, DLAB_COORDINATION_SERVICE_ARRIVED, x.tree->late);
     x.tree->late = 0;
     switch (e->kind) {
-    case DLAB_KEEPER_OPEN: result = open_session(&x, e, &got); break;
-    case DLAB_KEEPER_CLOSE: result = end_session(&x, (uint32_t)(e->value >> 32), (uint32_t)e->value); break;
-    case DLAB_KEEPER_CREATE: result = create(&x, e, &got); break;
-    case DLAB_KEEPER_DELETE: result = delete_own(&x, e); break;
-    case DLAB_KEEPER_SET:
-    case DLAB_KEEPER_CAS: result = set(&x, e, &got); break;
-    case DLAB_KEEPER_TRANSACT: result = transact(&x, e, &got); break;
-    default: result = clean(&x, e->kind == DLAB_KEEPER_MAINTAIN);
+    case DLAB_COORDINATION_SERVICE_OPEN: result = open_session(&x, e, &got); break;
+    case DLAB_COORDINATION_SERVICE_CLOSE:
+        result = end_session(&x, (uint32_t)(e->value >> 32), (uint32_t)e->value);
+        break;
+    case DLAB_COORDINATION_SERVICE_CREATE: result = tree_create(&x, e, &got); break;
+    case DLAB_COORDINATION_SERVICE_DELETE: result = delete_own(&x, e); break;
+    case DLAB_COORDINATION_SERVICE_SET:
+    case DLAB_COORDINATION_SERVICE_CAS: result = set(&x, e, &got); break;
+    case DLAB_COORDINATION_SERVICE_TRANSACT: result = transact(&x, e, &got); break;
+    default: result = clean(&x, e->kind == DLAB_COORDINATION_SERVICE_MAINTAIN);
     }
     *value = (uint64_t)x.tree->revision << 32 | got;
     return result;

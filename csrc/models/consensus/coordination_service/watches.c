@@ -3,26 +3,29 @@
  * it needs history that has been compacted. */
 #include "models/consensus/coordination_service/internal.h"
 
-void dlab_keeper_send(keeper *x, uint32_t client, uint32_t kind, uint32_t a, uint64_t b,
-                      dlab_keeper_body *body)
+void dlab_coordination_service_send(keeper *x, uint32_t client, uint32_t kind, uint32_t a, uint64_t b,
+                                    dlab_coordination_service_body *body)
 {
     if (body->connection == 0) body->connection = x->links[client].connection;
     body->revision = x->tree->revision;
     dlab_message *m = dlab_send(x->out, x->k->raft.servers + client, kind, a, b, body, sizeof *body);
-    if (kind == DLAB_KEEPER_CHANGED) m->wire *= dlab_keeper_watchers(x->k, client);
+    if (kind == DLAB_COORDINATION_SERVICE_CHANGED)
+        m->wire *= dlab_coordination_service_watchers(x->k, client);
 }
 
-static bool streams(const keeper *x, const dlab_keeper_link *l)
+static bool streams(const keeper *x, const dlab_coordination_service_link *l)
 {
-    return x->k->p.system == DLAB_KEEPER_ETCD && l->watch_directory == DLAB_KEEPER_DATA;
+    return x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD &&
+           l->watch_directory == DLAB_COORDINATION_SERVICE_DATA;
 }
 
 /* The revision of the value that a stream has not reported yet, 0: none. */
-static uint32_t untold(const keeper *x, const dlab_keeper_link *l, uint64_t *value)
+static uint32_t untold(const keeper *x, const dlab_coordination_service_link *l, uint64_t *value)
 {
     uint32_t modified;
     if (l->watch == 0 || !streams(x, l)) return 0;
-    *value = dlab_keeper_look(x->k, x->tree, DLAB_KEEPER_GET, l->watch_directory, l->watch_name, &modified);
+    *value = dlab_coordination_service_look(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET, l->watch_directory,
+                                            l->watch_name, &modified);
     return modified > l->told ? modified : 0;
 }
 
@@ -35,27 +38,27 @@ static void next_turn(keeper *x, uint32_t first)
     x->live->turn = 0;
     for (uint32_t i = 0; i < n && x->live->turn == 0; i++) {
         const uint32_t client = (first + i) % n;
-        const dlab_keeper_link *l = &x->links[client];
+        const dlab_coordination_service_link *l = &x->links[client];
         if (l->due == 0 && untold(x, l, &value) == 0) continue;
-        const int64_t time = dlab_keeper_watchers(x->k, client) * x->k->notify_ns;
+        const int64_t time = dlab_coordination_service_watchers(x->k, client) * x->k->notify_ns;
         x->live->turn = client + 1;
-        dlab_set_timer(x->out, DLAB_KEEPER_TIMER_NOTIFY, time, time);
+        dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_NOTIFY, time, time);
     }
 }
 
 static void send_event(keeper *x, uint32_t client)
 {
-    dlab_keeper_link *l = &x->links[client];
+    dlab_coordination_service_link *l = &x->links[client];
     const uint32_t revision = l->due - 1; /* 0: the node is gone */
-    dlab_keeper_body body = { .modified = revision };
-    dlab_keeper_send(x, client, DLAB_KEEPER_CHANGED, l->fired, revision, &body);
+    dlab_coordination_service_body body = { .modified = revision };
+    dlab_coordination_service_send(x, client, DLAB_COORDINATION_SERVICE_CHANGED, l->fired, revision, &body);
     l->due = 0;
 }
 
 /* What fires once is gone. */
 static void fire(keeper *x, uint32_t client, uint32_t revision)
 {
-    dlab_keeper_link *l = &x->links[client];
+    dlab_coordination_service_link *l = &x->links[client];
     l->fired = l->watch;
     l->watch = 0;
     l->due = revision + 1;
@@ -63,10 +66,11 @@ static void fire(keeper *x, uint32_t client, uint32_t revision)
     else if (x->live->turn == 0) next_turn(x, client);
 }
 
-void dlab_keeper_changed(keeper *x, const dlab_keeper_node *node, uint32_t revision)
+void dlab_coordination_service_changed(keeper *x, const dlab_coordination_service_node *node,
+                                       uint32_t revision)
 {
     for (uint32_t i = 0; i < x->k->clients; i++) {
-        const dlab_keeper_link *l = &x->links[i];
+        const dlab_coordination_service_link *l = &x->links[i];
         if (l->watch == 0 || l->watch_name != node->name || l->watch_directory != node->directory) continue;
         if (streams(x, l)) x->live->stream = 1;
         else fire(x, i, revision);
@@ -77,22 +81,23 @@ void dlab_keeper_changed(keeper *x, const dlab_keeper_node *node, uint32_t revis
  * changes there were. Each write of the value has a revision of its own. */
 static void tell(keeper *x, uint32_t client)
 {
-    dlab_keeper_link *l = &x->links[client];
+    dlab_coordination_service_link *l = &x->links[client];
     uint64_t value;
     const uint32_t modified = untold(x, l, &value);
     if (modified == 0) return;
-    dlab_keeper_body body = { .status = DLAB_KEEPER_OK, .modified = l->told };
+    dlab_coordination_service_body body = { .status = DLAB_COORDINATION_SERVICE_OK, .modified = l->told };
     if (l->told < x->tree->compacted) {
-        body.status = DLAB_KEEPER_COMPACTED;
+        body.status = DLAB_COORDINATION_SERVICE_COMPACTED;
         l->fired = l->watch;
         l->watch = 0;
     }
     l->told = modified;
-    dlab_keeper_send(x, client, DLAB_KEEPER_CHANGED, body.status == DLAB_KEEPER_OK ? l->watch : l->fired,
-                     (uint64_t)modified << 32 | value, &body);
+    dlab_coordination_service_send(x, client, DLAB_COORDINATION_SERVICE_CHANGED,
+                                   body.status == DLAB_COORDINATION_SERVICE_OK ? l->watch : l->fired,
+                                   (uint64_t)modified << 32 | value, &body);
 }
 
-void dlab_keeper_stream(keeper *x)
+void dlab_coordination_service_stream(keeper *x)
 {
     x->live->stream = 0;
     for (uint32_t i = 0; x->k->notify_ns == 0 && i < x->k->clients; i++) tell(x, i);
@@ -100,7 +105,7 @@ void dlab_keeper_stream(keeper *x)
 }
 
 /* The watchers of one client have been notified. */
-void dlab_keeper_notify(keeper *x)
+void dlab_coordination_service_notify(keeper *x)
 {
     const uint32_t client = x->live->turn - 1;
     if (x->live->turn == 0) return;
@@ -109,19 +114,21 @@ void dlab_keeper_notify(keeper *x)
     next_turn(x, client + 1);
 }
 
-void dlab_keeper_set_watch(keeper *x, uint32_t client, uint32_t id, uint32_t directory, uint32_t name)
+void dlab_coordination_service_set_watch(keeper *x, uint32_t client, uint32_t id, uint32_t directory,
+                                         uint32_t name)
 {
-    dlab_keeper_link *l = &x->links[client];
+    dlab_coordination_service_link *l = &x->links[client];
     l->watch = id;
     l->watch_directory = directory;
     l->watch_name = name;
-    (void)dlab_keeper_look(x->k, x->tree, DLAB_KEEPER_GET, directory, name, &l->told);
+    (void)dlab_coordination_service_look(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET, directory, name,
+                                         &l->told);
 }
 
 /* The session has ended: so does the connection that it uses here. */
-void dlab_keeper_drop(keeper *x, uint32_t client, uint32_t session)
+void dlab_coordination_service_drop(keeper *x, uint32_t client, uint32_t session)
 {
-    dlab_keeper_link *l = &x->links[client];
+    dlab_coordination_service_link *l = &x->links[client];
     if (l->session != session) return;
     if (l->index != 0) x->live->syncs--;
     memset(l, 0, sizeof *l);
@@ -129,36 +136,38 @@ void dlab_keeper_drop(keeper *x, uint32_t client, uint32_t session)
 
 /* The client has moved here with a watch: "the client will register the watches with the new server"; what
  * has changed since is reported at once. */
-static void renew_watch(keeper *x, uint32_t client, const dlab_keeper_body *body)
+static void renew_watch(keeper *x, uint32_t client, const dlab_coordination_service_body *body)
 {
     uint32_t modified;
-    if (body->watch == 0 || x->k->bug == DLAB_KEEPER_BUG_WATCH) return;
-    dlab_keeper_set_watch(x, client, body->watch, body->watch_directory, body->watch_name);
-    (void)dlab_keeper_look(x->k, x->tree, DLAB_KEEPER_EXISTS, body->watch_directory, body->watch_name,
-                           &modified);
+    if (body->watch == 0 || x->k->bug == DLAB_COORDINATION_SERVICE_BUG_WATCH) return;
+    dlab_coordination_service_set_watch(x, client, body->watch, body->watch_directory, body->watch_name);
+    (void)dlab_coordination_service_look(x->k, x->tree, DLAB_COORDINATION_SERVICE_EXISTS,
+                                         body->watch_directory, body->watch_name, &modified);
     if (streams(x, &x->links[client])) {
         x->links[client].told = body->modified;
-        dlab_keeper_stream(x);
+        dlab_coordination_service_stream(x);
     } else if (modified != body->modified) {
         fire(x, client, modified);
     }
 }
 
 /* A server that knows no leader, or less than the client has seen, is no server for it: no answer. */
-void dlab_keeper_take_connect(keeper *x, const dlab_message *m)
+void dlab_coordination_service_take_connect(keeper *x, const dlab_message *m)
 {
     const uint32_t client = m->from - x->k->raft.servers;
-    const dlab_keeper_body *body = m->body;
-    dlab_keeper_link *l = &x->links[client];
-    const bool open = body->session == 0 ||
-                      dlab_keeper_session_place(x->tree, client, body->session) < DLAB_KEEPER_SESSIONS;
+    const dlab_coordination_service_body *body = m->body;
+    dlab_coordination_service_link *l = &x->links[client];
+    const bool open =
+        body->session == 0 || dlab_coordination_service_session_place(x->tree, client, body->session) <
+                                  DLAB_COORDINATION_SERVICE_SESSIONS;
     if (dlab_raft_live_of(&x->k->raft, x->state)->leader == 0 || body->connection <= l->connection ||
         x->tree->revision < body->revision || (!open && x->tree->index < body->session))
         return;
     if (l->index != 0) x->live->syncs--;
-    *l = (dlab_keeper_link){ .connection = body->connection, .session = body->session };
-    dlab_keeper_body answer = { .status = open ? DLAB_KEEPER_OK : DLAB_KEEPER_ENDED };
-    dlab_keeper_send(x, client, DLAB_KEEPER_CONNECTED, body->session, 0, &answer);
-    if (open || x->k->p.system == DLAB_KEEPER_ETCD) renew_watch(x, client, body);
-    if (open && body->session != 0) dlab_keeper_touch(x, client, body->session);
+    *l = (dlab_coordination_service_link){ .connection = body->connection, .session = body->session };
+    dlab_coordination_service_body answer = { .status = open ? DLAB_COORDINATION_SERVICE_OK
+                                                             : DLAB_COORDINATION_SERVICE_ENDED };
+    dlab_coordination_service_send(x, client, DLAB_COORDINATION_SERVICE_CONNECTED, body->session, 0, &answer);
+    if (open || x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD) renew_watch(x, client, body);
+    if (open && body->session != 0) dlab_coordination_service_touch(x, client, body->session);
 }

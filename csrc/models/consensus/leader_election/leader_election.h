@@ -25,97 +25,102 @@
 #include <distlab/core.h>
 #include <distlab/model.h>
 
-#define DLAB_ELECTION_ALGORITHMS(X)                             \
-    X(DLAB_ELECTION_BULLY, "bully")                             \
-    X(DLAB_ELECTION_RING, "ring")                               \
-    X(DLAB_ELECTION_HIRSCHBERG_SINCLAIR, "hirschberg_sinclair") \
-    X(DLAB_ELECTION_LEASE, "lease")                             \
-    X(DLAB_ELECTION_LOCK, "lock")                               \
-    X(DLAB_ELECTION_STATIC_PRIORITY, "static_priority")
-#define DLAB_ELECTION_ROLES(X)         \
-    X(DLAB_ELECTION_ROLE_NODE, "node") \
-    X(DLAB_ELECTION_ROLE_STORE, "store")
+#define DLAB_LEADER_ELECTION_ALGORITHMS(X)                             \
+    X(DLAB_LEADER_ELECTION_BULLY, "bully")                             \
+    X(DLAB_LEADER_ELECTION_RING, "ring")                               \
+    X(DLAB_LEADER_ELECTION_HIRSCHBERG_SINCLAIR, "hirschberg_sinclair") \
+    X(DLAB_LEADER_ELECTION_LEASE, "lease")                             \
+    X(DLAB_LEADER_ELECTION_LOCK, "lock")                               \
+    X(DLAB_LEADER_ELECTION_STATIC_PRIORITY, "static_priority")
+#define DLAB_LEADER_ELECTION_ROLES(X)         \
+    X(DLAB_LEADER_ELECTION_ROLE_NODE, "node") \
+    X(DLAB_LEADER_ELECTION_ROLE_STORE, "store")
 
 /* X(CODE, name, what a says, what b says, what it is counted as). */
-#define DLAB_ELECTION_MESSAGES(X)                                                  \
-    X(DLAB_ELECTION_MESSAGE_ELECTION, "election", "id", NULL, ELECTS)              \
-    X(DLAB_ELECTION_MESSAGE_ANSWER, "answer", "id", NULL, ELECTS)                  \
-    X(DLAB_ELECTION_MESSAGE_COORDINATOR, "coordinator", "id", NULL, ANNOUNCES)     \
-    X(DLAB_ELECTION_MESSAGE_CANDIDATE, "candidate", "id", "hops", ELECTS)          \
-    X(DLAB_ELECTION_MESSAGE_PROBE, "probe", "id", NULL, ELECTS)                    \
-    X(DLAB_ELECTION_MESSAGE_PROBE_REPLY, "probe reply", "id", NULL, ELECTS)        \
-    X(DLAB_ELECTION_MESSAGE_ANNOUNCEMENT, "announcement", "id", "hops", ANNOUNCES) \
-    X(DLAB_ELECTION_MESSAGE_ASK, "ask", "id", NULL, ELECTS)                        \
-    X(DLAB_ELECTION_MESSAGE_GRANTED, "granted", "id", NULL, ELECTS)                \
-    X(DLAB_ELECTION_MESSAGE_HELD, "held", "by", NULL, ELECTS)                      \
-    X(DLAB_ELECTION_MESSAGE_FREE, "free", NULL, NULL, ELECTS)                      \
-    X(DLAB_ELECTION_MESSAGE_RENEW, "renew", "id", NULL, RENEWS)                    \
-    X(DLAB_ELECTION_MESSAGE_RENEWED, "renewed", "id", NULL, RENEWS)                \
-    X(DLAB_ELECTION_MESSAGE_REFUSED, "refused", "id", NULL, RENEWS)
-#define DLAB_ELECTION_TIMERS(X)               \
-    X(DLAB_ELECTION_TIMER_OUTCOME, "outcome") \
-    X(DLAB_ELECTION_TIMER_RENEWAL, "renewal") \
-    X(DLAB_ELECTION_TIMER_LEASE, "lease end") \
-    X(DLAB_ELECTION_TIMER_RETRY, "retry")     \
-    X(DLAB_ELECTION_TIMER_EXPIRY, "expiry")
+#define DLAB_LEADER_ELECTION_MESSAGES(X)                                                  \
+    X(DLAB_LEADER_ELECTION_MESSAGE_ELECTION, "election", "id", NULL, ELECTS)              \
+    X(DLAB_LEADER_ELECTION_MESSAGE_ANSWER, "answer", "id", NULL, ELECTS)                  \
+    X(DLAB_LEADER_ELECTION_MESSAGE_COORDINATOR, "coordinator", "id", NULL, ANNOUNCES)     \
+    X(DLAB_LEADER_ELECTION_MESSAGE_CANDIDATE, "candidate", "id", "hops", ELECTS)          \
+    X(DLAB_LEADER_ELECTION_MESSAGE_PROBE, "probe", "id", NULL, ELECTS)                    \
+    X(DLAB_LEADER_ELECTION_MESSAGE_PROBE_REPLY, "probe reply", "id", NULL, ELECTS)        \
+    X(DLAB_LEADER_ELECTION_MESSAGE_ANNOUNCEMENT, "announcement", "id", "hops", ANNOUNCES) \
+    X(DLAB_LEADER_ELECTION_MESSAGE_ASK, "ask", "id", NULL, ELECTS)                        \
+    X(DLAB_LEADER_ELECTION_MESSAGE_GRANTED, "granted", "id", NULL, ELECTS)                \
+    X(DLAB_LEADER_ELECTION_MESSAGE_HELD, "held", "by", NULL, ELECTS)                      \
+    X(DLAB_LEADER_ELECTION_MESSAGE_FREE, "free", NULL, NULL, ELECTS)                      \
+    X(DLAB_LEADER_ELECTION_MESSAGE_RENEW, "renew", "id", NULL, RENEWS)                    \
+    X(DLAB_LEADER_ELECTION_MESSAGE_RENEWED, "renewed", "id", NULL, RENEWS)                \
+    X(DLAB_LEADER_ELECTION_MESSAGE_REFUSED, "refused", "id", NULL, RENEWS)
+#define DLAB_LEADER_ELECTION_TIMERS(X)               \
+    X(DLAB_LEADER_ELECTION_TIMER_OUTCOME, "outcome") \
+    X(DLAB_LEADER_ELECTION_TIMER_RENEWAL, "renewal") \
+    X(DLAB_LEADER_ELECTION_TIMER_LEASE, "lease end") \
+    X(DLAB_LEADER_ELECTION_TIMER_RETRY, "retry")     \
+    X(DLAB_LEADER_ELECTION_TIMER_EXPIRY, "expiry")
 /* What the failure detector tells a node; b: it starts an election. */
-#define DLAB_ELECTION_REQUESTS(X)                          \
-    X(DLAB_ELECTION_REQUEST_SUSPECT, "to suspect", "node") \
-    X(DLAB_ELECTION_REQUEST_TRUST, "to trust", "node")     \
-    X(DLAB_ELECTION_REQUEST_BEGIN, "to begin")
-#define DLAB_ELECTION_APPLIES(X)                \
-    X(DLAB_ELECTION_APPLY_LEADS, "leads", "id") \
-    X(DLAB_ELECTION_APPLY_STOPS, "stops leading", "id")
-#define DLAB_ELECTION_STATES(X)                     \
-    X(DLAB_ELECTION_STATE_IDLE, "knows no leader")  \
-    X(DLAB_ELECTION_STATE_FOLLOWS, "follows", "id") \
-    X(DLAB_ELECTION_STATE_ELECTING, "electing")     \
-    X(DLAB_ELECTION_STATE_LEADS, "leads", "id")     \
-    X(DLAB_ELECTION_STATE_FREE, "free")             \
-    X(DLAB_ELECTION_STATE_HELD, "held", "by")
-#define DLAB_ELECTION_INVARIANTS(X) X(DLAB_ELECTION_INVARIANT_ONE_LEADER, "one_leader")
+#define DLAB_LEADER_ELECTION_REQUESTS(X)                          \
+    X(DLAB_LEADER_ELECTION_REQUEST_SUSPECT, "to suspect", "node") \
+    X(DLAB_LEADER_ELECTION_REQUEST_TRUST, "to trust", "node")     \
+    X(DLAB_LEADER_ELECTION_REQUEST_BEGIN, "to begin")
+#define DLAB_LEADER_ELECTION_APPLIES(X)                \
+    X(DLAB_LEADER_ELECTION_APPLY_LEADS, "leads", "id") \
+    X(DLAB_LEADER_ELECTION_APPLY_STOPS, "stops leading", "id")
+#define DLAB_LEADER_ELECTION_STATES(X)                     \
+    X(DLAB_LEADER_ELECTION_STATE_IDLE, "knows no leader")  \
+    X(DLAB_LEADER_ELECTION_STATE_FOLLOWS, "follows", "id") \
+    X(DLAB_LEADER_ELECTION_STATE_ELECTING, "electing")     \
+    X(DLAB_LEADER_ELECTION_STATE_LEADS, "leads", "id")     \
+    X(DLAB_LEADER_ELECTION_STATE_FREE, "free")             \
+    X(DLAB_LEADER_ELECTION_STATE_HELD, "held", "by")
+#define DLAB_LEADER_ELECTION_INVARIANTS(X) X(DLAB_LEADER_ELECTION_INVARIANT_ONE_LEADER, "one_leader")
 
-enum { DLAB_ELECTION_ALGORITHMS(DLAB_CODE) };
-enum { DLAB_ELECTION_ROLES(DLAB_CODE) };
-enum { DLAB_ELECTION_MESSAGES(DLAB_CODE) DLAB_ELECTION_MESSAGE_COUNT };
-enum { DLAB_ELECTION_TIMERS(DLAB_CODE) DLAB_ELECTION_TIMER_COUNT };
-enum { DLAB_ELECTION_REQUESTS(DLAB_CODE) };
-enum { DLAB_ELECTION_APPLIES(DLAB_CODE) };
-enum { DLAB_ELECTION_STATES(DLAB_CODE) };
-enum { DLAB_ELECTION_INVARIANTS(DLAB_CODE) };
+enum { DLAB_LEADER_ELECTION_ALGORITHMS(DLAB_CODE) };
+enum { DLAB_LEADER_ELECTION_ROLES(DLAB_CODE) };
+enum { DLAB_LEADER_ELECTION_MESSAGES(DLAB_CODE) DLAB_LEADER_ELECTION_MESSAGE_COUNT };
+enum { DLAB_LEADER_ELECTION_TIMERS(DLAB_CODE) DLAB_LEADER_ELECTION_TIMER_COUNT };
+enum { DLAB_LEADER_ELECTION_REQUESTS(DLAB_CODE) };
+enum { DLAB_LEADER_ELECTION_APPLIES(DLAB_CODE) };
+enum { DLAB_LEADER_ELECTION_STATES(DLAB_CODE) };
+enum { DLAB_LEADER_ELECTION_INVARIANTS(DLAB_CODE) };
 
 /* What a message is counted as. */
-enum { DLAB_ELECTION_ELECTS, DLAB_ELECTION_ANNOUNCES, DLAB_ELECTION_RENEWS, DLAB_ELECTION_PURPOSES };
+enum {
+    DLAB_LEADER_ELECTION_ELECTS,
+    DLAB_LEADER_ELECTION_ANNOUNCES,
+    DLAB_LEADER_ELECTION_RENEWS,
+    DLAB_LEADER_ELECTION_PURPOSES
+};
 
-enum { DLAB_ELECTION_NODES_MAX = 512 };
+enum { DLAB_LEADER_ELECTION_NODES_MAX = 512 };
 
-/* Parameters of the algorithms, as a model holds them: DLAB_GROUP(params, election, dlab_election_fields).
+/* Parameters of the algorithms, as a model holds them: DLAB_GROUP(params, election, dlab_leader_election_fields).
  * The core reads them from this very struct. */
-typedef struct dlab_election_params {
+typedef struct dlab_leader_election_params {
     int32_t algorithm;
     double timeout, ttl, renew; /* s */
     double lease_margin;
-} dlab_election_params;
-extern const dlab_field dlab_election_fields[];
+} dlab_leader_election_params;
+extern const dlab_field dlab_leader_election_fields[];
 
 /* Rules across them: for the check() of a model. */
-int dlab_election_params_check(const dlab_election_params *p, dlab_error *err);
+int dlab_leader_election_params_check(const dlab_leader_election_params *p, dlab_error *err);
 
 /* One election, read-only during a run. */
-typedef struct dlab_election {
-    dlab_election_params p;
+typedef struct dlab_leader_election {
+    dlab_leader_election_params p;
     uint32_t nodes;                    /* without the store, which is the node behind them */
     bool cold;                         /* nobody leads at the start; else the highest id does */
     bool drops_own_id, forgets_margin; /* planted bugs */
     const uint16_t *ids;               /* of each node */
     const uint16_t *owners;            /* [id]: the node */
-    /* From dlab_election_set_times; held: how long a holder leads after it asked, on its clock. */
+    /* From dlab_leader_election_set_times; held: how long a holder leads after it asked, on its clock. */
     int64_t timeout_ns, ttl_ns, renew_ns, held_ns;
-} dlab_election;
-void dlab_election_set_times(dlab_election *e);
+} dlab_leader_election;
+void dlab_leader_election_set_times(dlab_leader_election *e);
 
 /* State of a node. */
-typedef struct dlab_election_node {
+typedef struct dlab_leader_election_node {
     uint32_t leader; /* the id it follows, 0: it knows none */
     uint32_t leads, electing;
     uint32_t candidate; /* its own id is in the race */
@@ -123,56 +128,58 @@ typedef struct dlab_election_node {
     uint32_t phase, replies;
     int64_t asked; /* local time at which it asked for the lease it holds */
     unsigned char suspects[];
-} dlab_election_node;
+} dlab_leader_election_node;
 
 /* State of the store. */
-typedef struct dlab_election_store {
+typedef struct dlab_leader_election_store {
     uint32_t holder;  /* node + 1; 0: nobody */
     uint32_t renewed; /* the holder has renewed, so it has heard that it holds */
     uint32_t waiting;
     int64_t until; /* local time */
     uint16_t queue[];
-} dlab_election_store;
+} dlab_leader_election_store;
 
-extern const dlab_trace_schema dlab_election_schema;
+extern const dlab_trace_schema dlab_leader_election_schema;
 
 /* What a kind of message is counted as. */
-int dlab_election_purpose(unsigned kind);
+int dlab_leader_election_purpose(unsigned kind);
 
 /* Has it a store behind its nodes? */
-static inline bool dlab_election_has_store(const dlab_election *e)
+static inline bool dlab_leader_election_has_store(const dlab_leader_election *e)
 {
-    return e->p.algorithm == DLAB_ELECTION_LEASE || e->p.algorithm == DLAB_ELECTION_LOCK;
+    return e->p.algorithm == DLAB_LEADER_ELECTION_LEASE || e->p.algorithm == DLAB_LEADER_ELECTION_LOCK;
 }
 
 /* The core of these numbers; both must outlive the run. A driver that watches what is sent may put its own
  * step and config in place, and call dlab_election_step. */
-dlab_core dlab_election_core(const dlab_election *e);
-void dlab_election_step(const dlab_election *e, uint32_t node, void *state, const dlab_input *in,
-                        dlab_outputs *out);
+dlab_core dlab_leader_election_core(const dlab_leader_election *e);
+void dlab_leader_election_step(const dlab_leader_election *e, uint32_t node, void *state,
+                               const dlab_input *in, dlab_outputs *out);
 
 /* Parts of it: by algorithm, and what they share. */
-typedef struct dlab_election_turn { /* one step of one node */
-    const dlab_election *e;
-    dlab_election_node *v;
+typedef struct dlab_leader_election_step_context { /* one step of one node */
+    const dlab_leader_election *e;
+    dlab_leader_election_node *v;
     uint32_t node, id;
     dlab_outputs *out;
-} dlab_election_turn;
+} dlab_leader_election_step_context;
 
-void dlab_election_lead(const dlab_election_turn *t);
-void dlab_election_stop(const dlab_election_turn *t);
-void dlab_election_follow(const dlab_election_turn *t, uint32_t id);
+void dlab_leader_election_lead(const dlab_leader_election_step_context *t);
+void dlab_leader_election_stop(const dlab_leader_election_step_context *t);
+void dlab_leader_election_follow(const dlab_leader_election_step_context *t, uint32_t id);
 
-void dlab_election_bully_begin(const dlab_election_turn *t);
-void dlab_election_bully_hear(const dlab_election_turn *t, const dlab_message *m);
-void dlab_election_bully_timeout(const dlab_election_turn *t);
-void dlab_election_ring_begin(const dlab_election_turn *t);
-void dlab_election_ring_hear(const dlab_election_turn *t, const dlab_message *m);
-void dlab_election_ask(const dlab_election_turn *t, int64_t now);
-void dlab_election_hold(const dlab_election_turn *t, int64_t asked, int64_t now);
-void dlab_election_hear_store(const dlab_election_turn *t, const dlab_message *m, int64_t now);
-void dlab_election_store_timer(const dlab_election_turn *t, uint32_t timer, int64_t now);
-void dlab_election_store_step(const dlab_election *e, dlab_election_store *s, const dlab_input *in,
-                              dlab_outputs *out);
+void dlab_leader_election_bully_begin(const dlab_leader_election_step_context *t);
+void dlab_leader_election_bully_hear(const dlab_leader_election_step_context *t, const dlab_message *m);
+void dlab_leader_election_bully_timeout(const dlab_leader_election_step_context *t);
+void dlab_leader_election_ring_begin(const dlab_leader_election_step_context *t);
+void dlab_leader_election_ring_hear(const dlab_leader_election_step_context *t, const dlab_message *m);
+void dlab_leader_election_ask(const dlab_leader_election_step_context *t, int64_t now);
+void dlab_leader_election_hold(const dlab_leader_election_step_context *t, int64_t asked, int64_t now);
+void dlab_leader_election_hear_store(const dlab_leader_election_step_context *t, const dlab_message *m,
+                                     int64_t now);
+void dlab_leader_election_store_timer(const dlab_leader_election_step_context *t, uint32_t timer,
+                                      int64_t now);
+void dlab_leader_election_store_step(const dlab_leader_election *e, dlab_leader_election_store *s,
+                                     const dlab_input *in, dlab_outputs *out);
 
 #endif

@@ -30,10 +30,10 @@ DLAB_DEFINE_BUGS(BUGS);
 typedef struct params {
     int64_t nodes;
     int32_t id_order;
-    dlab_election_params election;
+    dlab_leader_election_params election;
     dlab_distribution delay;
     double loss;
-    dlab_election_drive_params drive;
+    dlab_leader_election_driver_params driver;
     dlab_clocks clocks;
     double duration;
     dlab_ref faults;
@@ -41,21 +41,21 @@ typedef struct params {
 } params;
 
 typedef struct metrics {
-    dlab_election_metrics election;
+    dlab_leader_election_metrics election;
     int64_t violations;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_FIELD(params, nodes, .dflt = 10, .min = 2, .max = DLAB_ELECTION_NODES_MAX, .low = 3, .high = 100,
-               .log_scale = true, .group = "Election",
+    DLAB_FIELD(params, nodes, .dflt = 10, .min = 2, .max = DLAB_LEADER_ELECTION_NODES_MAX, .low = 3,
+               .high = 100, .log_scale = true, .group = "Election",
                .doc = "Number of nodes that may lead, not counting the store."),
-    DLAB_FIELD(params, id_order, .choices = DLAB_NAMES(DLAB_ELECTION_ORDERS),
+    DLAB_FIELD(params, id_order, .choices = DLAB_NAMES(DLAB_LEADER_ELECTION_ORDERS),
                .doc = "Order of ids around the ring, in the direction in which messages travel."),
-    DLAB_GROUP(params, election, dlab_election_fields),
+    DLAB_GROUP(params, election, dlab_leader_election_fields),
     DLAB_FIELD(params, delay, DLAB_TIME, .text = "5ms", .low = 1e-4, .high = 0.1, .group = "Network",
                .doc = "One-way delay of a message."),
     DLAB_FIELD(params, loss, DLAB_SHARE, .high = 0.1, .doc = "Probability that a message is lost."),
-    DLAB_GROUP(params, drive, dlab_election_drive_fields),
+    DLAB_GROUP(params, driver, dlab_leader_election_driver_fields),
     DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e6, .low = 30, .high = 3600,
@@ -65,7 +65,7 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, election, dlab_election_metric_fields),
+    DLAB_GROUP(metrics, election, dlab_leader_election_metric_fields),
     DLAB_FIELD(metrics, violations, DLAB_COUNTED,
                .doc = "Events after which two nodes led at once, with algorithm=lease. No other algorithm "
                       "promises a single leader."),
@@ -76,8 +76,8 @@ static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, { .name = NULL } }
 
 /* What the core takes for its election, and who counts the messages. */
 typedef struct site {
-    dlab_election election;
-    dlab_election_drive *drive;
+    dlab_leader_election election;
+    dlab_leader_election_driver *driver;
 } site;
 
 static void counted_step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
@@ -85,25 +85,25 @@ static void counted_step(const dlab_core *core, uint32_t node, void *state, cons
 {
     const site *x = core->config;
     const uint32_t before = out->count;
-    dlab_election_step(&x->election, node, state, in, out);
-    dlab_election_drive_tally(x->drive, out, before);
+    dlab_leader_election_step(&x->election, node, state, in, out);
+    dlab_leader_election_driver_tally(x->driver, out, before);
 }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_election_drive drive = { .p = &p->drive, .m = &m->election };
+    dlab_leader_election_driver driver = { .p = &p->driver, .m = &m->election };
     site x = { .election = { .p = p->election,
                              .nodes = (uint32_t)p->nodes,
-                             .cold = p->drive.failure == DLAB_ELECTION_FAILURE_COLD_START,
+                             .cold = p->driver.failure == DLAB_LEADER_ELECTION_FAILURE_COLD_START,
                              .drops_own_id = p->bug == BUG_RING_DROPS_OWN_ID,
                              .forgets_margin = p->bug == BUG_EXPIRY_WITHOUT_DRIFT_MARGIN },
-               .drive = &drive };
-    drive.election = &x.election;
-    dlab_election_set_times(&x.election);
-    if (dlab_election_drive_open(&drive, p->id_order, ctx)) return ctx->err.code;
-    dlab_core core = dlab_election_core(&x.election);
+               .driver = &driver };
+    driver.election = &x.election;
+    dlab_leader_election_set_times(&x.election);
+    if (dlab_leader_election_driver_open(&driver, p->id_order, ctx)) return ctx->err.code;
+    dlab_core core = dlab_leader_election_core(&x.election);
     core.step = counted_step;
     const dlab_trial_params around = {
         .network = { .delay = p->delay, .loss = p->loss, .bandwidth = INFINITY, .link_queue = INFINITY },
@@ -114,17 +114,17 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     dlab_trial trial = { .params = &around,
                          .core = &core,
                          .servers = x.election.nodes,
-                         .arg = &drive,
-                         .begin = dlab_election_drive_begin,
-                         .on_output = dlab_election_drive_output,
-                         .on_event = dlab_election_drive_event,
-                         .after = dlab_election_drive_after,
+                         .arg = &driver,
+                         .begin = dlab_leader_election_driver_begin,
+                         .on_output = dlab_leader_election_driver_output,
+                         .on_event = dlab_leader_election_driver_event,
+                         .after = dlab_leader_election_driver_after,
                          .parks_timers = true };
-    if (dlab_election_has_store(&x.election))
+    if (dlab_leader_election_has_store(&x.election))
         trial.leases =
             (dlab_lease_roles){ .holders = trial.servers, .first_grantor = trial.servers, .grantors = 1 };
     const int code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) dlab_election_drive_end(&drive, &trial.world, dlab_ns(p->duration));
+    if (code == DLAB_OK) dlab_leader_election_driver_end(&driver, &trial.world, dlab_ns(p->duration));
     if (code == DLAB_OK) m->violations = (int64_t)trial.world.broken_count;
     return dlab_trial_close(&trial, code);
 }
@@ -132,7 +132,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    if (dlab_election_params_check(&p->election, err)) return err->code;
+    if (dlab_leader_election_params_check(&p->election, err)) return err->code;
     return dlab_faults_check_plan(p->faults, (uint32_t)p->nodes, pool, err);
 }
 
@@ -141,9 +141,9 @@ static double least_wait(const params *p, const dlab_pool *pool)
 {
     const double delay = dlab_distribution_mean(&p->delay, pool);
     switch (p->election.algorithm) {
-    case DLAB_ELECTION_BULLY: return 2 * delay;
-    case DLAB_ELECTION_RING:
-    case DLAB_ELECTION_HIRSCHBERG_SINCLAIR: return delay;
+    case DLAB_LEADER_ELECTION_BULLY: return 2 * delay;
+    case DLAB_LEADER_ELECTION_RING:
+    case DLAB_LEADER_ELECTION_HIRSCHBERG_SINCLAIR: return delay;
     default: return 0;
     }
 }
@@ -151,9 +151,9 @@ static double least_wait(const params *p, const dlab_pool *pool)
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
-    const dlab_election_params *e = &p->election;
-    const bool fails = p->drive.failure <= DLAB_ELECTION_FAILURE_CUT_OFF;
-    const double when = dlab_distribution_mean(&p->drive.failure_time, pool), wait = least_wait(p, pool);
+    const dlab_leader_election_params *e = &p->election;
+    const bool fails = p->driver.failure <= DLAB_LEADER_ELECTION_FAILURE_CUT_OFF;
+    const double when = dlab_distribution_mean(&p->driver.failure_time, pool), wait = least_wait(p, pool);
     const double margin = dlab_clocks_margin(&p->clocks);
     if (wait > 0 && wait >= e->timeout)
         (void)snprintf(text, size, "timeout = %g s is not above %g s: elections restart before they can end",
@@ -163,12 +163,12 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             text, size,
             "failure_time, %g s on average, is not before duration = %g s: hardly any leader fails", when,
             p->duration);
-    else if (!dlab_election_has_store(&(dlab_election){ .p = *e }) &&
+    else if (!dlab_leader_election_has_store(&(dlab_leader_election){ .p = *e }) &&
              dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_CRASH))
         (void)snprintf(
             text, size,
             "no failure detector notices a crash of the fault plan; it notices that of failure=crash");
-    else if (e->algorithm == DLAB_ELECTION_LEASE && e->lease_margin < margin)
+    else if (e->algorithm == DLAB_LEADER_ELECTION_LEASE && e->lease_margin < margin)
         (void)snprintf(
             text, size,
             "lease_margin = %g is below 2 d / (1 + d) = %g for clocks that drift by d: two nodes may "
@@ -182,8 +182,8 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
-    const double wrong = p->drive.false_suspicion * (double)p->nodes * p->duration;
-    const bool store = dlab_election_has_store(&(dlab_election){ .p = p->election });
+    const double wrong = p->driver.false_suspicion * (double)p->nodes * p->duration;
+    const bool store = dlab_leader_election_has_store(&(dlab_leader_election){ .p = p->election });
     (void)pool;
     return 2 * (double)p->nodes + wrong * 4 + (store ? 3 * p->duration / p->election.renew : 0);
 }
@@ -194,29 +194,30 @@ static const char *const theory_columns[] = { "election_messages", "announcement
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_election_case c = { .election = &p->election,
-                                   .drive = &p->drive,
-                                   .order = p->id_order,
-                                   .nodes = p->nodes,
-                                   .duration = p->duration,
-                                   .delay = dlab_distribution_mean(&p->delay, ctx->pool),
-                                   .detection = dlab_distribution_mean(&p->drive.detection, ctx->pool),
-                                   .mistake = dlab_distribution_mean(&p->drive.mistake, ctx->pool),
-                                   .constant_delay = p->delay.kind == DLAB_DIST_CONSTANT,
-                                   .undisturbed =
-                                       p->loss == 0 && p->faults.count == 0 && p->clocks.drift == 0 };
-    const dlab_election_law l = dlab_election_theory(&c);
+    const dlab_leader_election_case c = { .election = &p->election,
+                                          .driver = &p->driver,
+                                          .order = p->id_order,
+                                          .nodes = p->nodes,
+                                          .duration = p->duration,
+                                          .delay = dlab_distribution_mean(&p->delay, ctx->pool),
+                                          .detection =
+                                              dlab_distribution_mean(&p->driver.detection, ctx->pool),
+                                          .mistake = dlab_distribution_mean(&p->driver.mistake, ctx->pool),
+                                          .constant_delay = p->delay.kind == DLAB_DIST_CONSTANT,
+                                          .undisturbed =
+                                              p->loss == 0 && p->faults.count == 0 && p->clocks.drift == 0 };
+    const dlab_leader_election_theory l = dlab_leader_election_theory_of(&c);
     dlab_assume(ctx, c.undisturbed, NULL, "no faults, loss or drift");
     dlab_explain_nan(
         ctx, "overlap",
         "a closed form of election_messages, or static priorities with exponential mistakes and no failure");
-    dlab_assume(ctx, c.constant_delay && p->drive.detection.kind == DLAB_DIST_CONSTANT, NULL,
+    dlab_assume(ctx, c.constant_delay && p->driver.detection.kind == DLAB_DIST_CONSTANT, NULL,
                 "that delay and detection are constant");
-    dlab_assume(ctx, p->drive.false_suspicion == 0 && p->drive.outage.kind < 0, NULL,
+    dlab_assume(ctx, p->driver.false_suspicion == 0 && p->driver.outage.kind < 0, NULL,
                 "no false suspicions, and that a failed node stays down");
     dlab_assume(ctx,
-                p->drive.failure == DLAB_ELECTION_FAILURE_CRASH ||
-                    p->drive.failure == DLAB_ELECTION_FAILURE_COLD_START,
+                p->driver.failure == DLAB_LEADER_ELECTION_FAILURE_CRASH ||
+                    p->driver.failure == DLAB_LEADER_ELECTION_FAILURE_COLD_START,
                 NULL, "a crash or a cold start");
     dlab_explain_nan(
         ctx, "announcements",
@@ -247,7 +248,7 @@ const dlab_model dlab_consensus_leader_election = {
               "Sinclair (CACM 23(11), 1980); Gray and Cheriton, Leases (SOSP 1989)",
     .outputs = output_tables,
     .bugs = bugs,
-    .trace = &dlab_election_schema,
+    .trace = &dlab_leader_election_schema,
     .theory_columns = theory_columns,
     .check = check,
     .warn = warn,

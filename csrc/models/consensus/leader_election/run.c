@@ -8,48 +8,49 @@
 #include "models/consensus/leader_election/run.h"
 #include "engine/sim/reach.h"
 
-#define LAW .unit = "s", .min = 0, .max = 1e6, .log_scale = true
-const dlab_field dlab_election_drive_fields[] = {
-    DLAB_FIELD(dlab_election_drive_params, failure, .choices = DLAB_NAMES(DLAB_ELECTION_FAILURES),
-               .group = "Failure",
+#define THEORY .unit = "s", .min = 0, .max = 1e6, .log_scale = true
+const dlab_field dlab_leader_election_driver_fields[] = {
+    DLAB_FIELD(dlab_leader_election_driver_params, failure,
+               .choices = DLAB_NAMES(DLAB_LEADER_ELECTION_FAILURES), .group = "Failure",
                .doc =
                    "What happens to the leader. crash: it crashes; cut_off: it keeps running, but no message "
                    "reaches it or leaves it; cold_start: there is no leader at the start; none: nothing."),
-    DLAB_FIELD(dlab_election_drive_params, failure_time, LAW, .text = "uniform(low=20s, high=23s)", .low = 1,
-               .high = 60, .doc = "Time at which the leader fails, if there is a leader then."),
-    DLAB_FIELD(dlab_election_drive_params, outage, LAW, .optional = true, .low = 1, .high = 600,
+    DLAB_FIELD(dlab_leader_election_driver_params, failure_time, THEORY, .text = "uniform(low=20s, high=23s)",
+               .low = 1, .high = 60, .doc = "Time at which the leader fails, if there is a leader then."),
+    DLAB_FIELD(dlab_leader_election_driver_params, outage, THEORY, .optional = true, .low = 1, .high = 600,
                .doc = "Duration of the failure. None: until the end of the run."),
     DLAB_FIELD(
-        dlab_election_drive_params, starters, .choices = DLAB_NAMES(DLAB_ELECTION_STARTERS),
+        dlab_leader_election_driver_params, starters, .choices = DLAB_NAMES(DLAB_LEADER_ELECTION_STARTERS),
         .doc = "Which of the remaining nodes start an election when they notice the failure, or in a cold "
                "start."),
-    DLAB_FIELD(dlab_election_drive_params, detection, LAW, .text = "1s", .low = 0.01, .high = 60,
+    DLAB_FIELD(dlab_leader_election_driver_params, detection, THEORY, .text = "1s", .low = 0.01, .high = 60,
                .group = "Detector",
                .doc = "Time until the failure detector of a node notices a failure, or its end."),
-    DLAB_FIELD(dlab_election_drive_params, false_suspicion, .unit = "1/s", .max = 1e3, .high = 0.1,
+    DLAB_FIELD(dlab_leader_election_driver_params, false_suspicion, .unit = "1/s", .max = 1e3, .high = 0.1,
                .doc = "Rate at which the failure detector of a node suspects a healthy leader."),
-    DLAB_FIELD(dlab_election_drive_params, mistake, LAW, .text = "exponential(1s)", .low = 0.1, .high = 60,
-               .doc = "Duration of such a mistake."),
+    DLAB_FIELD(dlab_leader_election_driver_params, mistake, THEORY, .text = "exponential(1s)", .low = 0.1,
+               .high = 60, .doc = "Duration of such a mistake."),
     DLAB_END,
 };
 
-const dlab_field dlab_election_metric_fields[] = {
-    DLAB_FIELD(dlab_election_metrics, messages, DLAB_COUNTED, .doc = "Messages sent, including lost ones."),
-    DLAB_FIELD(dlab_election_metrics, election_messages, DLAB_COUNTED,
+const dlab_field dlab_leader_election_metric_fields[] = {
+    DLAB_FIELD(dlab_leader_election_metrics, messages, DLAB_COUNTED,
+               .doc = "Messages sent, including lost ones."),
+    DLAB_FIELD(dlab_leader_election_metrics, election_messages, DLAB_COUNTED,
                .doc =
                    "Messages of elections: candidacies and answers, requests to the store and its replies."),
-    DLAB_FIELD(dlab_election_metrics, announcements, DLAB_COUNTED,
+    DLAB_FIELD(dlab_leader_election_metrics, announcements, DLAB_COUNTED,
                .doc = "Messages that announce the new leader. All other messages are renewals."),
     DLAB_FIELD(
-        dlab_election_metrics, unavailability, .unit = "s", .max = INFINITY,
+        dlab_leader_election_metrics, unavailability, .unit = "s", .max = INFINITY,
         .doc = "Time in which most nodes cannot reach a leader: there is none, or it is paused or cut off."),
-    DLAB_FIELD(dlab_election_metrics, overlap, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(dlab_leader_election_metrics, overlap, .unit = "s", .max = INFINITY,
                .doc = "Time with two or more leaders."),
-    DLAB_FIELD(dlab_election_metrics, downtime, .unit = "s", .display = "ms", .max = INFINITY,
+    DLAB_FIELD(dlab_leader_election_metrics, downtime, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Length of each such period that ends before the run does."),
-    DLAB_FIELD(dlab_election_metrics, churn, DLAB_COUNTED,
+    DLAB_FIELD(dlab_leader_election_metrics, churn, DLAB_COUNTED,
                .doc = "Number of times a node became leader, not counting the first."),
-    DLAB_FIELD(dlab_election_metrics, agreed, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_leader_election_metrics, agreed, DLAB_MEASURED_SHARE,
                .doc =
                    "Fraction of the nodes running at the end that follow the highest leader there is then. A "
                    "node that waits for a lock knows only the holder it was told of."),
@@ -62,14 +63,15 @@ enum { EVENT_FAIL = DLAB_EVENT_MODEL, EVENT_BACK, EVENT_TELL, EVENT_WRONG, EVENT
 #define STREAM_IDS (UINT64_C(1) << 32)
 #define STREAM_FAILURE (UINT64_C(2) << 32)
 
-static void deal_ids(dlab_election_drive *d, int32_t order)
+static void deal_ids(dlab_leader_election_driver *d, int32_t order)
 {
     const uint32_t n = d->election->nodes;
     dlab_rng rng;
     dlab_stream(d->ctx, &rng, DLAB_PURPOSE_DETECTOR, STREAM_IDS);
     for (uint32_t i = 0; i < n; i++)
-        d->ids[i] = (uint16_t)(order == DLAB_ELECTION_ORDER_DESCENDING ? n - i : i + 1);
-    for (uint32_t i = n - 1; order == DLAB_ELECTION_ORDER_RANDOM && i > 0; i--) { /* Fisher and Yates */
+        d->ids[i] = (uint16_t)(order == DLAB_LEADER_ELECTION_ORDER_DESCENDING ? n - i : i + 1);
+    for (uint32_t i = n - 1; order == DLAB_LEADER_ELECTION_ORDER_RANDOM && i > 0;
+         i--) { /* Fisher and Yates */
         const uint32_t k = (uint32_t)dlab_rng_below(&rng, i + 1);
         const uint16_t id = d->ids[i];
         d->ids[i] = d->ids[k];
@@ -79,9 +81,9 @@ static void deal_ids(dlab_election_drive *d, int32_t order)
 }
 
 /* The laws of the parameters. */
-static int open_samplers(dlab_election_drive *d, dlab_ctx *ctx)
+static int open_samplers(dlab_leader_election_driver *d, dlab_ctx *ctx)
 {
-    const dlab_election_drive_params *p = d->p;
+    const dlab_leader_election_driver_params *p = d->p;
     return dlab_sampler_init_optional(&d->failure_time, &p->failure_time, ctx->pool, &ctx->arena,
                                       &ctx->err) ||
            dlab_sampler_init_optional(&d->outage, &p->outage, ctx->pool, &ctx->arena, &ctx->err) ||
@@ -89,7 +91,7 @@ static int open_samplers(dlab_election_drive *d, dlab_ctx *ctx)
            dlab_sampler_init_optional(&d->mistake, &p->mistake, ctx->pool, &ctx->arena, &ctx->err);
 }
 
-int dlab_election_drive_open(dlab_election_drive *d, int32_t order, dlab_ctx *ctx)
+int dlab_leader_election_driver_open(dlab_leader_election_driver *d, int32_t order, dlab_ctx *ctx)
 {
     const uint32_t n = d->election->nodes;
     d->ctx = ctx;
@@ -110,14 +112,14 @@ int dlab_election_drive_open(dlab_election_drive *d, int32_t order, dlab_ctx *ct
 /* --- The failure and what is said about it */
 
 /* The one that starts an election among those that have not failed; DLAB_NO_NODE: each does. */
-static uint32_t starter(dlab_election_drive *d)
+static uint32_t starter(dlab_leader_election_driver *d)
 {
     const uint32_t n = d->election->nodes;
     const uint32_t out = d->struck == DLAB_NO_NODE ? 0 : d->ids[d->struck]; /* this id is not in it */
     const uint32_t all = n - (out > 0);
-    if (d->p->starters == DLAB_ELECTION_STARTERS_ALL || all == 0) return DLAB_NO_NODE;
-    uint32_t rank = d->p->starters == DLAB_ELECTION_STARTERS_HIGHEST ? all
-                    : d->p->starters == DLAB_ELECTION_STARTERS_LOWEST
+    if (d->p->starters == DLAB_LEADER_ELECTION_STARTERS_ALL || all == 0) return DLAB_NO_NODE;
+    uint32_t rank = d->p->starters == DLAB_LEADER_ELECTION_STARTERS_HIGHEST ? all
+                    : d->p->starters == DLAB_LEADER_ELECTION_STARTERS_LOWEST
                         ? 1
                         : 1 + (uint32_t)dlab_rng_below(&d->rng, all);
     if (out > 0 && rank >= out) rank++;
@@ -125,7 +127,7 @@ static uint32_t starter(dlab_election_drive *d)
 }
 
 /* The detectors of all others notice, each in its time, that the struck one is gone or back. */
-static int tell_all(dlab_election_drive *d, dlab_world *w, unsigned kind)
+static int tell_all(dlab_leader_election_driver *d, dlab_world *w, unsigned kind)
 {
     const uint32_t first = starter(d), n = d->election->nodes;
     for (uint32_t i = 0; i < n; i++) {
@@ -155,7 +157,7 @@ static void cut(dlab_world *w, uint32_t node, int by)
 }
 
 /* Who leads now, the best of them. */
-static uint32_t who_leads(const dlab_election_drive *d)
+static uint32_t who_leads(const dlab_leader_election_driver *d)
 {
     uint32_t best = DLAB_NO_NODE;
     for (uint32_t k = 0; k < d->leading_count; k++)
@@ -163,78 +165,78 @@ static uint32_t who_leads(const dlab_election_drive *d)
     return best;
 }
 
-static int fail(dlab_election_drive *d, dlab_world *w)
+static int fail(dlab_leader_election_driver *d, dlab_world *w)
 {
     d->struck = who_leads(d);
     if (d->struck == DLAB_NO_NODE) return DLAB_OK;
-    if (d->p->failure == DLAB_ELECTION_FAILURE_CUT_OFF) cut(w, d->struck, 1);
+    if (d->p->failure == DLAB_LEADER_ELECTION_FAILURE_CUT_OFF) cut(w, d->struck, 1);
     else if (dlab_world_crash(w, d->struck, DLAB_KEEP_NOTHING)) return d->ctx->err.code;
     if (d->p->outage.kind >= 0 && dlab_world_at(w, dlab_world_later(w, dlab_sample_wait(&d->outage, &d->rng)),
                                                 EVENT_BACK, d->struck, 0, 0))
         return d->ctx->err.code;
-    return tell_all(d, w, DLAB_ELECTION_REQUEST_SUSPECT);
+    return tell_all(d, w, DLAB_LEADER_ELECTION_REQUEST_SUSPECT);
 }
 
-static int come_back(dlab_election_drive *d, dlab_world *w)
+static int come_back(dlab_leader_election_driver *d, dlab_world *w)
 {
-    if (tell_all(d, w, DLAB_ELECTION_REQUEST_TRUST)) return d->ctx->err.code;
+    if (tell_all(d, w, DLAB_LEADER_ELECTION_REQUEST_TRUST)) return d->ctx->err.code;
     const uint32_t node = d->struck;
     d->struck = DLAB_NO_NODE;
     const int64_t at =
         dlab_world_later(w, dlab_sample_wait(&d->detection, &d->rngs[node])); /* it sees the others again */
-    if (dlab_world_at(w, at, EVENT_TELL, node, (uint64_t)node << 1 | 1, DLAB_ELECTION_REQUEST_BEGIN))
+    if (dlab_world_at(w, at, EVENT_TELL, node, (uint64_t)node << 1 | 1, DLAB_LEADER_ELECTION_REQUEST_BEGIN))
         return d->ctx->err.code;
-    if (d->p->failure != DLAB_ELECTION_FAILURE_CUT_OFF) return dlab_world_restart(w, node);
+    if (d->p->failure != DLAB_LEADER_ELECTION_FAILURE_CUT_OFF) return dlab_world_restart(w, node);
     cut(w, node, -1);
     return DLAB_OK;
 }
 
 /* --- What is said wrongly */
 
-static int plan_wrong(dlab_election_drive *d, dlab_world *w, uint32_t node)
+static int plan_wrong(dlab_leader_election_driver *d, dlab_world *w, uint32_t node)
 {
     const double ns = dlab_rng_exponential(&d->rngs[node]) / d->p->false_suspicion * 1e9;
     return dlab_world_at(w, dlab_world_later(w, ns < 9e18 ? (int64_t)ns : INT64_MAX), EVENT_WRONG, node, 0,
                          0);
 }
 
-static int suspect_wrongly(dlab_election_drive *d, dlab_world *w, uint32_t node)
+static int suspect_wrongly(dlab_leader_election_driver *d, dlab_world *w, uint32_t node)
 {
     const uint32_t leader = who_leads(d);
     if (leader == DLAB_NO_NODE || leader == node || leader == d->struck) return plan_wrong(d, w, node);
-    if (tell(w, node, DLAB_ELECTION_REQUEST_SUSPECT, leader, true)) return d->ctx->err.code;
+    if (tell(w, node, DLAB_LEADER_ELECTION_REQUEST_SUSPECT, leader, true)) return d->ctx->err.code;
     return dlab_world_at(w, dlab_world_later(w, dlab_sample_wait(&d->mistake, &d->rngs[node])), EVENT_RIGHT,
                          node, leader, 0);
 }
 
-static int trust_again(dlab_election_drive *d, dlab_world *w, const dlab_event *event)
+static int trust_again(dlab_leader_election_driver *d, dlab_world *w, const dlab_event *event)
 {
     const uint32_t about = (uint32_t)event->a;
-    if (about != d->struck && tell(w, event->node, DLAB_ELECTION_REQUEST_TRUST, about, true))
+    if (about != d->struck && tell(w, event->node, DLAB_LEADER_ELECTION_REQUEST_TRUST, about, true))
         return d->ctx->err.code;
     return plan_wrong(d, w, event->node);
 }
 
-int dlab_election_drive_begin(void *arg, dlab_world *w)
+int dlab_leader_election_driver_begin(void *arg, dlab_world *w)
 {
-    dlab_election_drive *d = arg;
+    dlab_leader_election_driver *d = arg;
     const uint32_t n = d->election->nodes;
-    if (d->p->failure <= DLAB_ELECTION_FAILURE_CUT_OFF &&
+    if (d->p->failure <= DLAB_LEADER_ELECTION_FAILURE_CUT_OFF &&
         dlab_world_at(w, dlab_world_later(w, dlab_sample_wait(&d->failure_time, &d->rng)), EVENT_FAIL, 0, 0,
                       0))
         return d->ctx->err.code;
     const uint32_t first = starter(d);
-    for (uint32_t i = 0; d->p->failure == DLAB_ELECTION_FAILURE_COLD_START && i < n; i++)
-        if ((first == DLAB_NO_NODE || i == first) && tell(w, i, DLAB_ELECTION_REQUEST_BEGIN, 0, true))
+    for (uint32_t i = 0; d->p->failure == DLAB_LEADER_ELECTION_FAILURE_COLD_START && i < n; i++)
+        if ((first == DLAB_NO_NODE || i == first) && tell(w, i, DLAB_LEADER_ELECTION_REQUEST_BEGIN, 0, true))
             return d->ctx->err.code;
     for (uint32_t i = 0; d->p->false_suspicion > 0 && i < n; i++)
         if (plan_wrong(d, w, i)) return d->ctx->err.code;
     return DLAB_OK;
 }
 
-int dlab_election_drive_event(void *arg, dlab_world *w, const dlab_event *event)
+int dlab_leader_election_driver_event(void *arg, dlab_world *w, const dlab_event *event)
 {
-    dlab_election_drive *d = arg;
+    dlab_leader_election_driver *d = arg;
     switch (event->kind) {
     case EVENT_FAIL: return fail(d, w);
     case EVENT_BACK: return come_back(d, w);
@@ -243,7 +245,7 @@ int dlab_election_drive_event(void *arg, dlab_world *w, const dlab_event *event)
     default: break;
     }
     const uint32_t about = (uint32_t)(event->a >> 1);
-    const bool gone = event->b == DLAB_ELECTION_REQUEST_SUSPECT;
+    const bool gone = event->b == DLAB_LEADER_ELECTION_REQUEST_SUSPECT;
     if (gone != (about == d->struck)) return DLAB_OK; /* no longer true */
     return tell(w, event->node, (unsigned)event->b, about, (event->a & 1u) != 0);
 }
@@ -251,21 +253,21 @@ int dlab_election_drive_event(void *arg, dlab_world *w, const dlab_event *event)
 /* --- The books */
 
 /* Until `now` the books are complete. */
-static void advance(dlab_election_drive *d, int64_t now)
+static void advance(dlab_leader_election_driver *d, int64_t now)
 {
     if (!d->served) d->unavailable += now - d->at;
     if (d->leading_count > 1) d->double_led += now - d->at;
     d->at = now;
 }
 
-static uint32_t count_awake(const dlab_election_drive *d, const dlab_world *w)
+static uint32_t count_awake(const dlab_leader_election_driver *d, const dlab_world *w)
 {
     uint32_t awake = 0;
     for (uint32_t k = 0; k < d->leading_count; k++) awake += w->nodes[d->leading[k]].status == DLAB_NODE_UP;
     return awake;
 }
 
-static bool most_reach_a_leader(const dlab_election_drive *d, const dlab_world *w)
+static bool most_reach_a_leader(const dlab_leader_election_driver *d, const dlab_world *w)
 {
     const uint32_t n = d->election->nodes;
     uint32_t reach = 0;
@@ -281,7 +283,7 @@ static bool most_reach_a_leader(const dlab_election_drive *d, const dlab_world *
     return 2 * reach > n;
 }
 
-static void note_service(dlab_election_drive *d, const dlab_world *w)
+static void note_service(dlab_leader_election_driver *d, const dlab_world *w)
 {
     const int64_t now = dlab_world_now(w);
     d->blocks = w->net.blocks;
@@ -295,14 +297,14 @@ static void note_service(dlab_election_drive *d, const dlab_world *w)
     d->served = served;
 }
 
-static void end_reign(dlab_election_drive *d, const dlab_world *w, uint32_t k)
+static void end_reign(dlab_leader_election_driver *d, const dlab_world *w, uint32_t k)
 {
     advance(d, dlab_world_now(w));
     d->leading[k] = d->leading[--d->leading_count];
     note_service(d, w);
 }
 
-static void begin_reign(dlab_election_drive *d, const dlab_world *w, uint32_t node)
+static void begin_reign(dlab_leader_election_driver *d, const dlab_world *w, uint32_t node)
 {
     advance(d, dlab_world_now(w));
     d->leading[d->leading_count++] = node;
@@ -310,9 +312,9 @@ static void begin_reign(dlab_election_drive *d, const dlab_world *w, uint32_t no
     note_service(d, w);
 }
 
-bool dlab_election_drive_after(void *arg, dlab_world *w)
+bool dlab_leader_election_driver_after(void *arg, dlab_world *w)
 {
-    dlab_election_drive *d = arg;
+    dlab_leader_election_driver *d = arg;
     for (uint32_t k = d->leading_count; k-- > 0;)
         if (w->nodes[d->leading[k]].status == DLAB_NODE_DOWN) end_reign(d, w, k);
     if (d->blocks != w->net.blocks || d->faults != w->faults.begun || d->awake != count_awake(d, w) ||
@@ -321,12 +323,12 @@ bool dlab_election_drive_after(void *arg, dlab_world *w)
     return false;
 }
 
-int dlab_election_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+int dlab_leader_election_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
-    dlab_election_drive *d = arg;
+    dlab_leader_election_driver *d = arg;
     if (o->kind != DLAB_APPLY) return DLAB_OK;
-    (void)dlab_election_drive_after(d, w); /* a crash and a restart may lie behind one event */
-    if (o->message.kind == DLAB_ELECTION_APPLY_LEADS) {
+    (void)dlab_leader_election_driver_after(d, w); /* a crash and a restart may lie behind one event */
+    if (o->message.kind == DLAB_LEADER_ELECTION_APPLY_LEADS) {
         begin_reign(d, w, node);
         return DLAB_OK;
     }
@@ -338,37 +340,37 @@ int dlab_election_drive_output(void *arg, dlab_world *w, uint32_t node, const dl
     return DLAB_OK;
 }
 
-void dlab_election_drive_tally(dlab_election_drive *d, const dlab_outputs *out, uint32_t from)
+void dlab_leader_election_driver_tally(dlab_leader_election_driver *d, const dlab_outputs *out, uint32_t from)
 {
     for (uint32_t k = from; k < out->count; k++)
-        if (out->at[k].kind == DLAB_SEND) d->sent[dlab_election_purpose(out->at[k].message.kind)]++;
+        if (out->at[k].kind == DLAB_SEND) d->sent[dlab_leader_election_purpose(out->at[k].message.kind)]++;
 }
 
 /* Who of those that run follows the best leader? */
-static dlab_ratio agreement(const dlab_election *e, const dlab_world *w)
+static dlab_ratio agreement(const dlab_leader_election *e, const dlab_world *w)
 {
     dlab_ratio agreed = { 0, 0 };
     uint32_t best = 0;
     for (uint32_t i = 0; i < e->nodes; i++) {
-        const dlab_election_node *v = dlab_world_state(w, i);
+        const dlab_leader_election_node *v = dlab_world_state(w, i);
         if (w->running[i] && v->leads && e->ids[i] > best) best = e->ids[i];
     }
     for (uint32_t i = 0; i < e->nodes; i++) {
-        const dlab_election_node *v = dlab_world_state(w, i);
+        const dlab_leader_election_node *v = dlab_world_state(w, i);
         agreed.den += w->running[i];
         agreed.num += w->running[i] && best > 0 && v->leader == best;
     }
     return agreed;
 }
 
-void dlab_election_drive_end(dlab_election_drive *d, const dlab_world *w, int64_t now)
+void dlab_leader_election_driver_end(dlab_leader_election_driver *d, const dlab_world *w, int64_t now)
 {
-    dlab_election_metrics *m = d->m;
+    dlab_leader_election_metrics *m = d->m;
     advance(d, now);
     m->agreed = agreement(d->election, w);
     m->messages = (int64_t)w->net.sent;
-    m->election_messages = (int64_t)d->sent[DLAB_ELECTION_ELECTS];
-    m->announcements = (int64_t)d->sent[DLAB_ELECTION_ANNOUNCES];
+    m->election_messages = (int64_t)d->sent[DLAB_LEADER_ELECTION_ELECTS];
+    m->announcements = (int64_t)d->sent[DLAB_LEADER_ELECTION_ANNOUNCES];
     m->unavailability = (double)d->unavailable / 1e9;
     m->overlap = (double)d->double_led / 1e9;
     m->churn = d->reigns > 0 ? (int64_t)d->reigns - 1 : 0;

@@ -6,46 +6,46 @@
 
 #include "models/consensus/leader_election/leader_election.h"
 
-#define DLAB_ELECTION_FAILURES(X)                     \
-    X(DLAB_ELECTION_FAILURE_CRASH, "crash")           \
-    X(DLAB_ELECTION_FAILURE_CUT_OFF, "cut_off")       \
-    X(DLAB_ELECTION_FAILURE_COLD_START, "cold_start") \
-    X(DLAB_ELECTION_FAILURE_NONE, "none")
-#define DLAB_ELECTION_STARTERS(X)                \
-    X(DLAB_ELECTION_STARTERS_ALL, "all")         \
-    X(DLAB_ELECTION_STARTERS_HIGHEST, "highest") \
-    X(DLAB_ELECTION_STARTERS_LOWEST, "lowest")   \
-    X(DLAB_ELECTION_STARTERS_RANDOM, "random")
-#define DLAB_ELECTION_ORDERS(X)                   \
-    X(DLAB_ELECTION_ORDER_RANDOM, "random")       \
-    X(DLAB_ELECTION_ORDER_ASCENDING, "ascending") \
-    X(DLAB_ELECTION_ORDER_DESCENDING, "descending")
+#define DLAB_LEADER_ELECTION_FAILURES(X)                     \
+    X(DLAB_LEADER_ELECTION_FAILURE_CRASH, "crash")           \
+    X(DLAB_LEADER_ELECTION_FAILURE_CUT_OFF, "cut_off")       \
+    X(DLAB_LEADER_ELECTION_FAILURE_COLD_START, "cold_start") \
+    X(DLAB_LEADER_ELECTION_FAILURE_NONE, "none")
+#define DLAB_LEADER_ELECTION_STARTERS(X)                \
+    X(DLAB_LEADER_ELECTION_STARTERS_ALL, "all")         \
+    X(DLAB_LEADER_ELECTION_STARTERS_HIGHEST, "highest") \
+    X(DLAB_LEADER_ELECTION_STARTERS_LOWEST, "lowest")   \
+    X(DLAB_LEADER_ELECTION_STARTERS_RANDOM, "random")
+#define DLAB_LEADER_ELECTION_ORDERS(X)                   \
+    X(DLAB_LEADER_ELECTION_ORDER_RANDOM, "random")       \
+    X(DLAB_LEADER_ELECTION_ORDER_ASCENDING, "ascending") \
+    X(DLAB_LEADER_ELECTION_ORDER_DESCENDING, "descending")
 
-enum { DLAB_ELECTION_FAILURES(DLAB_CODE) };
-enum { DLAB_ELECTION_STARTERS(DLAB_CODE) };
-enum { DLAB_ELECTION_ORDERS(DLAB_CODE) };
+enum { DLAB_LEADER_ELECTION_FAILURES(DLAB_CODE) };
+enum { DLAB_LEADER_ELECTION_STARTERS(DLAB_CODE) };
+enum { DLAB_LEADER_ELECTION_ORDERS(DLAB_CODE) };
 
-/* Parameters, as a model holds them: DLAB_GROUP(params, drive, dlab_election_drive_fields). */
-typedef struct dlab_election_drive_params {
+/* Parameters, as a model holds them: DLAB_GROUP(params, drive, dlab_leader_election_driver_fields). */
+typedef struct dlab_leader_election_driver_params {
     int32_t failure, starters;
     dlab_distribution failure_time, outage, detection, mistake; /* s */
     double false_suspicion;                                     /* 1/s at each node */
-} dlab_election_drive_params;
-extern const dlab_field dlab_election_drive_fields[];
+} dlab_leader_election_driver_params;
+extern const dlab_field dlab_leader_election_driver_fields[];
 
 /* Metrics, likewise. */
-typedef struct dlab_election_metrics {
+typedef struct dlab_leader_election_metrics {
     int64_t messages, election_messages, announcements, churn;
     double unavailability, overlap;
     dlab_histogram downtime;
     dlab_ratio agreed;
-} dlab_election_metrics;
-extern const dlab_field dlab_election_metric_fields[];
+} dlab_leader_election_metrics;
+extern const dlab_field dlab_leader_election_metric_fields[];
 
-typedef struct dlab_election_drive {
-    const dlab_election_drive_params *p;
-    dlab_election_metrics *m;
-    dlab_election *election;
+typedef struct dlab_leader_election_driver {
+    const dlab_leader_election_driver_params *p;
+    dlab_leader_election_metrics *m;
+    dlab_leader_election *election;
     dlab_ctx *ctx;
     dlab_sampler failure_time, outage, detection, mistake;
     dlab_rng rng;           /* of the failure */
@@ -59,23 +59,24 @@ typedef struct dlab_election_drive {
     uint32_t awake;          /* leaders that were not paused then */
     uint32_t *leading, leading_count;
     uint64_t reigns;
-    uint64_t sent[DLAB_ELECTION_PURPOSES];
-} dlab_election_drive;
+    uint64_t sent[DLAB_LEADER_ELECTION_PURPOSES];
+} dlab_leader_election_driver;
 
 /* Draw ids, open streams. Before the core is made. */
-int dlab_election_drive_open(dlab_election_drive *d, int32_t order, dlab_ctx *ctx);
+int dlab_leader_election_driver_open(dlab_leader_election_driver *d, int32_t order, dlab_ctx *ctx);
 
 /* Hooks of a trial (distlab/trial.h). begin plans the failure, the suspicions and, in a cold start, the
  * beginning. After each event leaders that are down lead no more. */
-int dlab_election_drive_begin(void *arg, dlab_world *w);
-bool dlab_election_drive_after(void *arg, dlab_world *w);
-int dlab_election_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
-int dlab_election_drive_event(void *arg, dlab_world *w, const dlab_event *event);
+int dlab_leader_election_driver_begin(void *arg, dlab_world *w);
+bool dlab_leader_election_driver_after(void *arg, dlab_world *w);
+int dlab_leader_election_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
+int dlab_leader_election_driver_event(void *arg, dlab_world *w, const dlab_event *event);
 
 /* Count what a step sends. */
-void dlab_election_drive_tally(dlab_election_drive *d, const dlab_outputs *out, uint32_t from);
+void dlab_leader_election_driver_tally(dlab_leader_election_driver *d, const dlab_outputs *out,
+                                       uint32_t from);
 
 /* The run is over at this time: complete the books. */
-void dlab_election_drive_end(dlab_election_drive *d, const dlab_world *w, int64_t now);
+void dlab_leader_election_driver_end(dlab_leader_election_driver *d, const dlab_world *w, int64_t now);
 
 #endif

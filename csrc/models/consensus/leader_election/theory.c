@@ -17,9 +17,9 @@
 #include <math.h>
 
 /* One election: messages, and s from the failure, or the start, to a leader. */
-typedef struct law {
+typedef struct own_theory {
     double messages, announcements, downtime;
-} law;
+} own_theory;
 
 static double harmonic(double m)
 {
@@ -29,48 +29,48 @@ static double harmonic(double m)
 }
 
 /* Hops from the one that starts to the best, on average. */
-static double way_to_the_best(const dlab_election_case *c, double m)
+static double way_to_the_best(const dlab_leader_election_case *c, double m)
 {
-    switch (c->drive->starters) {
-    case DLAB_ELECTION_STARTERS_HIGHEST: return 0;
-    case DLAB_ELECTION_STARTERS_RANDOM: return (m - 1) / 2; /* in any order */
+    switch (c->driver->starters) {
+    case DLAB_LEADER_ELECTION_STARTERS_HIGHEST: return 0;
+    case DLAB_LEADER_ELECTION_STARTERS_RANDOM: return (m - 1) / 2; /* in any order */
     default:
-        return c->order == DLAB_ELECTION_ORDER_RANDOM      ? m / 2
-               : c->order == DLAB_ELECTION_ORDER_ASCENDING ? m - 1
-                                                           : 1;
+        return c->order == DLAB_LEADER_ELECTION_ORDER_RANDOM      ? m / 2
+               : c->order == DLAB_LEADER_ELECTION_ORDER_ASCENDING ? m - 1
+                                                                  : 1;
     }
 }
 
-static law ring(const dlab_election_case *c, double m)
+static own_theory theory_ring(const dlab_leader_election_case *c, double m)
 {
-    law l = { .announcements = m, .downtime = c->detection + m * c->delay };
-    if (m < 2) return (law){ 0, 0, c->detection };
-    if (c->delay >= c->election->timeout) return (law){ NAN, NAN, NAN };
-    if (c->drive->starters != DLAB_ELECTION_STARTERS_ALL) {
+    own_theory l = { .announcements = m, .downtime = c->detection + m * c->delay };
+    if (m < 2) return (own_theory){ 0, 0, c->detection };
+    if (c->delay >= c->election->timeout) return (own_theory){ NAN, NAN, NAN };
+    if (c->driver->starters != DLAB_LEADER_ELECTION_STARTERS_ALL) {
         l.messages = way_to_the_best(c, m) + m;
         l.downtime = c->detection + l.messages * c->delay;
     } else {
-        l.messages = c->order == DLAB_ELECTION_ORDER_RANDOM      ? m * harmonic(m)
-                     : c->order == DLAB_ELECTION_ORDER_ASCENDING ? 2 * m - 1
-                                                                 : m * (m + 1) / 2;
+        l.messages = c->order == DLAB_LEADER_ELECTION_ORDER_RANDOM      ? m * harmonic(m)
+                     : c->order == DLAB_LEADER_ELECTION_ORDER_ASCENDING ? 2 * m - 1
+                                                                        : m * (m + 1) / 2;
     }
     return l;
 }
 
-static law bully(const dlab_election_case *c, double m)
+static own_theory bully(const dlab_leader_election_case *c, double m)
 {
-    const bool dead = c->drive->failure == DLAB_ELECTION_FAILURE_CRASH;
+    const bool dead = c->driver->failure == DLAB_LEADER_ELECTION_FAILURE_CRASH;
     const double wait = dead ? c->election->timeout : 0;
-    law l = { .announcements = m - 1, .downtime = c->detection + wait };
-    if (2 * c->delay >= c->election->timeout) return (law){ NAN, NAN, NAN };
-    switch (c->drive->starters) {
-    case DLAB_ELECTION_STARTERS_HIGHEST: l.messages = dead; break;
-    case DLAB_ELECTION_STARTERS_RANDOM: /* the means of k^2, k (k - 1) and max(k - 2, 0) for k = 1 .. m */
+    own_theory l = { .announcements = m - 1, .downtime = c->detection + wait };
+    if (2 * c->delay >= c->election->timeout) return (own_theory){ NAN, NAN, NAN };
+    switch (c->driver->starters) {
+    case DLAB_LEADER_ELECTION_STARTERS_HIGHEST: l.messages = dead; break;
+    case DLAB_LEADER_ELECTION_STARTERS_RANDOM: /* the means of k^2, k (k - 1) and max(k - 2, 0) for k = 1 .. m */
         l.messages = dead ? (m + 1) * (2 * m + 1) / 6 : (m * m - 1) / 3;
         l.announcements += dead ? 0 : (m - 1) * (m - 2) / (2 * m);
         l.downtime += (m - 1) / m * c->delay;
         break;
-    case DLAB_ELECTION_STARTERS_LOWEST:
+    case DLAB_LEADER_ELECTION_STARTERS_LOWEST:
         l.messages = dead ? m * m : m * (m - 1);
         l.announcements += dead ? 0 : m - 2;
         if (m > 1) l.downtime += c->delay;
@@ -84,30 +84,31 @@ static law bully(const dlab_election_case *c, double m)
 }
 
 /* Does the failure come with equal chance at any moment between two renewals? */
-static bool is_any_moment(const dlab_election_case *c)
+static bool is_any_moment(const dlab_leader_election_case *c)
 {
-    const dlab_distribution *d = &c->drive->failure_time;
+    const dlab_distribution *d = &c->driver->failure_time;
     const double periods = (d->p[1] - d->p[0]) / c->election->renew;
     return d->kind == DLAB_DIST_UNIFORM && fabs(periods - round(periods)) < 1e-9 &&
            d->p[0] + d->shift >= c->election->renew;
 }
 
-static double latest_failure(const dlab_election_case *c)
+static double latest_failure(const dlab_leader_election_case *c)
 {
-    const dlab_distribution *d = &c->drive->failure_time;
-    if (c->drive->failure == DLAB_ELECTION_FAILURE_COLD_START) return 0;
+    const dlab_distribution *d = &c->driver->failure_time;
+    if (c->driver->failure == DLAB_LEADER_ELECTION_FAILURE_COLD_START) return 0;
     return d->kind == DLAB_DIST_CONSTANT  ? d->p[0] + d->shift
            : d->kind == DLAB_DIST_UNIFORM ? d->p[1] + d->shift
                                           : INFINITY;
 }
 
 /* From the start everybody but the holder has asked and heard that it is held. A cold start is a race. */
-static law store(const dlab_election_case *c, double m)
+static own_theory store(const dlab_leader_election_case *c, double m)
 {
-    const bool lock = c->election->algorithm == DLAB_ELECTION_LOCK;
-    if (c->drive->failure != DLAB_ELECTION_FAILURE_CRASH || m < 1 || 2 * c->delay >= c->election->renew)
-        return (law){ NAN, NAN, NAN };
-    return (law){
+    const bool lock = c->election->algorithm == DLAB_LEADER_ELECTION_LOCK;
+    if (c->driver->failure != DLAB_LEADER_ELECTION_FAILURE_CRASH || m < 1 ||
+        2 * c->delay >= c->election->renew)
+        return (own_theory){ NAN, NAN, NAN };
+    return (own_theory){
         .messages = lock ? 2 * m + 1 : 5 * m,
         .announcements = NAN,
         .downtime =
@@ -115,39 +116,39 @@ static law store(const dlab_election_case *c, double m)
     };
 }
 
-static law of_one_election(const dlab_election_case *c)
+static own_theory of_one_election(const dlab_leader_election_case *c)
 {
-    const double m = (double)c->nodes - (c->drive->failure == DLAB_ELECTION_FAILURE_CRASH);
-    if (c->drive->failure != DLAB_ELECTION_FAILURE_CRASH &&
-        c->drive->failure != DLAB_ELECTION_FAILURE_COLD_START)
-        return (law){ NAN, NAN, NAN };
+    const double m = (double)c->nodes - (c->driver->failure == DLAB_LEADER_ELECTION_FAILURE_CRASH);
+    if (c->driver->failure != DLAB_LEADER_ELECTION_FAILURE_CRASH &&
+        c->driver->failure != DLAB_LEADER_ELECTION_FAILURE_COLD_START)
+        return (own_theory){ NAN, NAN, NAN };
     switch (c->election->algorithm) {
-    case DLAB_ELECTION_BULLY: return bully(c, m);
-    case DLAB_ELECTION_RING: return ring(c, m);
-    case DLAB_ELECTION_HIRSCHBERG_SINCLAIR: return (law){ NAN, m > 1 ? m : 0, NAN };
-    case DLAB_ELECTION_STATIC_PRIORITY: return (law){ 0, 0, c->detection };
+    case DLAB_LEADER_ELECTION_BULLY: return bully(c, m);
+    case DLAB_LEADER_ELECTION_RING: return theory_ring(c, m);
+    case DLAB_LEADER_ELECTION_HIRSCHBERG_SINCLAIR: return (own_theory){ NAN, m > 1 ? m : 0, NAN };
+    case DLAB_LEADER_ELECTION_STATIC_PRIORITY: return (own_theory){ 0, 0, c->detection };
     default: return store(c, m);
     }
 }
 
 /* Two states with rates a and b, right at first: P(wrong at t) = a / (a + b) (1 - e^-(a + b) t). */
-double dlab_election_time_wrong(double rate, double mistake, double duration)
+double dlab_leader_election_time_wrong(double rate, double mistake, double duration)
 {
     const double b = 1 / mistake, sum = rate + b;
     return rate / sum * (duration + expm1(-sum * duration) / sum);
 }
 
-dlab_election_law dlab_election_theory(const dlab_election_case *given)
+dlab_leader_election_theory dlab_leader_election_theory_of(const dlab_leader_election_case *given)
 {
-    dlab_election_case c = *given;
-    const dlab_election_drive_params *d = c.drive;
-    dlab_election_law l = { NAN, NAN, NAN, NAN };
-    if (d->failure == DLAB_ELECTION_FAILURE_COLD_START) c.detection = 0;
-    if (c.election->algorithm == DLAB_ELECTION_STATIC_PRIORITY && d->failure == DLAB_ELECTION_FAILURE_NONE &&
-        c.undisturbed && d->false_suspicion > 0 && d->mistake.kind == DLAB_DIST_EXPONENTIAL &&
-        d->mistake.shift == 0)
-        l.overlap = dlab_election_time_wrong(d->false_suspicion, c.mistake, c.duration);
-    const law one = of_one_election(&c);
+    dlab_leader_election_case c = *given;
+    const dlab_leader_election_driver_params *d = c.driver;
+    dlab_leader_election_theory l = { NAN, NAN, NAN, NAN };
+    if (d->failure == DLAB_LEADER_ELECTION_FAILURE_COLD_START) c.detection = 0;
+    if (c.election->algorithm == DLAB_LEADER_ELECTION_STATIC_PRIORITY &&
+        d->failure == DLAB_LEADER_ELECTION_FAILURE_NONE && c.undisturbed && d->false_suspicion > 0 &&
+        d->mistake.kind == DLAB_DIST_EXPONENTIAL && d->mistake.shift == 0)
+        l.overlap = dlab_leader_election_time_wrong(d->false_suspicion, c.mistake, c.duration);
+    const own_theory one = of_one_election(&c);
     const bool certain = c.undisturbed && c.constant_delay && d->false_suspicion == 0 && d->outage.kind < 0 &&
                          d->detection.kind == DLAB_DIST_CONSTANT;
     const bool ends = latest_failure(&c) + 2 * one.downtime + c.election->renew < c.duration;

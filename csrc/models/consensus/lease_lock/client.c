@@ -1,132 +1,134 @@
 /* See lease_lock.h. A client: from the request for the lock to its release. */
 #include "models/consensus/lease_lock/lease_lock.h"
 
-typedef struct turn { /* one step of one client */
-    const dlab_lock *l;
-    dlab_lock_client *c;
+typedef struct step_context { /* one step of one client */
+    const dlab_lease_lock *l;
+    dlab_lease_lock_client *c;
     int64_t now;
     dlab_outputs *out;
-} turn;
+} step_context;
 
 static uint32_t members(uint32_t set) { return (uint32_t)__builtin_popcount(set); }
 
-static void tell_stores(const turn *t, unsigned kind, uint64_t b)
+static void tell_stores(const step_context *t, unsigned kind, uint64_t b)
 {
     for (uint32_t i = 0; i < t->l->stores; i++) (void)dlab_send(t->out, i, kind, t->c->attempt, b, NULL, 0);
 }
 
-static void ask_resource(const turn *t, unsigned kind, uint32_t version)
+static void ask_resource(const step_context *t, unsigned kind, uint32_t version)
 {
-    (void)dlab_send(t->out, dlab_lock_resource(t->l), kind, version, t->c->token, NULL, 0);
+    (void)dlab_send(t->out, dlab_lease_lock_resource(t->l), kind, version, t->c->token, NULL, 0);
 }
 
-static void say(const turn *t, unsigned kind) { dlab_apply(t->out, kind, 0, t->c->token); }
+static void say(const step_context *t, unsigned kind) { dlab_apply(t->out, kind, 0, t->c->token); }
 
-static void retry_later(const turn *t)
+static void retry_later(const step_context *t)
 {
     const int64_t ns = t->l->timeout_ns;
-    dlab_set_timer(t->out, DLAB_LOCK_TIMER_RETRY, ns / 2, ns + ns / 2); /* so that rivals do not keep pace */
+    dlab_set_timer(t->out, DLAB_LEASE_LOCK_TIMER_RETRY, ns / 2,
+                   ns + ns / 2); /* so that rivals do not keep pace */
 }
 
-static bool holds(const dlab_lock_client *c) { return c->phase >= DLAB_LOCK_PHASE_READS; }
+static bool holds(const dlab_lease_lock_client *c) { return c->phase >= DLAB_LEASE_LOCK_PHASE_READS; }
 
 /* Does the lease still run, as far as this client can know? A session says nothing about that. */
-static bool relies(const turn *t)
+static bool relies(const step_context *t)
 {
-    return t->l->p.algorithm == DLAB_LOCK_SESSION || t->now - t->c->asked < t->l->held_ns;
+    return t->l->p.algorithm == DLAB_LEASE_LOCK_SESSION || t->now - t->c->asked < t->l->held_ns;
 }
 
-static void ask_for_lock(const turn *t)
+static void ask_for_lock(const step_context *t)
 {
-    dlab_lock_client *c = t->c;
+    dlab_lease_lock_client *c = t->c;
     c->attempt++;
-    c->phase = DLAB_LOCK_PHASE_ASKS;
+    c->phase = DLAB_LEASE_LOCK_PHASE_ASKS;
     c->granted = c->refused = 0;
     c->token = 0;
     c->asked = t->now;
     dlab_persist(t->out, 0, sizeof c->attempt, false, 0);
-    tell_stores(t, DLAB_LOCK_MESSAGE_ACQUIRE, 0);
+    tell_stores(t, DLAB_LEASE_LOCK_MESSAGE_ACQUIRE, 0);
     retry_later(t);
 }
 
 /* Done, with or without a write. */
-static void let_go(const turn *t)
+static void let_go(const step_context *t)
 {
-    tell_stores(t, DLAB_LOCK_MESSAGE_RELEASE, 0);
-    for (uint32_t timer = 0; timer < DLAB_LOCK_TIMER_EXPIRY; timer++) dlab_cancel_timer(t->out, timer);
-    *t->c = (dlab_lock_client){ .attempt = t->c->attempt };
-    dlab_apply(t->out, DLAB_LOCK_APPLY_IDLE, 0, 0);
+    tell_stores(t, DLAB_LEASE_LOCK_MESSAGE_RELEASE, 0);
+    for (uint32_t timer = 0; timer < DLAB_LEASE_LOCK_TIMER_EXPIRY; timer++) dlab_cancel_timer(t->out, timer);
+    *t->c = (dlab_lease_lock_client){ .attempt = t->c->attempt };
+    dlab_apply(t->out, DLAB_LEASE_LOCK_APPLY_IDLE, 0, 0);
 }
 
-static void lose(const turn *t)
+static void lose(const step_context *t)
 {
-    say(t, DLAB_LOCK_APPLY_LOSES);
+    say(t, DLAB_LEASE_LOCK_APPLY_LOSES);
     let_go(t);
 }
 
-static void begin(const turn *t)
+static void client_begin(const step_context *t)
 {
-    t->c->phase = DLAB_LOCK_PHASE_READS;
-    say(t, DLAB_LOCK_APPLY_HOLDS);
-    ask_resource(t, DLAB_LOCK_MESSAGE_READ, 0);
+    t->c->phase = DLAB_LEASE_LOCK_PHASE_READS;
+    say(t, DLAB_LEASE_LOCK_APPLY_HOLDS);
+    ask_resource(t, DLAB_LEASE_LOCK_MESSAGE_READ, 0);
     retry_later(t);
-    if (t->l->renew_ns > 0) dlab_set_timer(t->out, DLAB_LOCK_TIMER_RENEWAL, t->l->renew_ns, t->l->renew_ns);
+    if (t->l->renew_ns > 0)
+        dlab_set_timer(t->out, DLAB_LEASE_LOCK_TIMER_RENEWAL, t->l->renew_ns, t->l->renew_ns);
 }
 
 /* The last check is over; what happens between it and the write, the client cannot see. */
-static void get_ready(const turn *t)
+static void get_ready(const step_context *t)
 {
     if (!relies(t)) {
         lose(t);
         return;
     }
-    t->c->phase = DLAB_LOCK_PHASE_READY;
-    dlab_cancel_timer(t->out, DLAB_LOCK_TIMER_RETRY);
-    say(t, DLAB_LOCK_APPLY_READY);
-    dlab_set_timer(t->out, DLAB_LOCK_TIMER_WRITE, 0, 0);
+    t->c->phase = DLAB_LEASE_LOCK_PHASE_READY;
+    dlab_cancel_timer(t->out, DLAB_LEASE_LOCK_TIMER_RETRY);
+    say(t, DLAB_LEASE_LOCK_APPLY_READY);
+    dlab_set_timer(t->out, DLAB_LEASE_LOCK_TIMER_WRITE, 0, 0);
 }
 
-static void ask_whether_still_mine(const turn *t)
+static void ask_whether_still_mine(const step_context *t)
 {
-    t->c->phase = DLAB_LOCK_PHASE_CONFIRMS;
+    t->c->phase = DLAB_LEASE_LOCK_PHASE_CONFIRMS;
     t->c->granted = t->c->refused = 0;
-    tell_stores(t, DLAB_LOCK_MESSAGE_CONFIRM, 0);
+    tell_stores(t, DLAB_LEASE_LOCK_MESSAGE_CONFIRM, 0);
     retry_later(t);
 }
 
-static void granted(const turn *t, const dlab_message *m)
+static void granted(const step_context *t, const dlab_message *m)
 {
-    dlab_lock_client *c = t->c;
-    if (m->a != c->attempt || c->phase == DLAB_LOCK_PHASE_IDLE) { /* too late: it goes back */
-        (void)dlab_send(t->out, m->from, DLAB_LOCK_MESSAGE_RELEASE, m->a, 0, NULL, 0);
+    dlab_lease_lock_client *c = t->c;
+    if (m->a != c->attempt || c->phase == DLAB_LEASE_LOCK_PHASE_IDLE) { /* too late: it goes back */
+        (void)dlab_send(t->out, m->from, DLAB_LEASE_LOCK_MESSAGE_RELEASE, m->a, 0, NULL, 0);
         return;
     }
-    if (c->phase != DLAB_LOCK_PHASE_ASKS) return;
+    if (c->phase != DLAB_LEASE_LOCK_PHASE_ASKS) return;
     c->granted |= UINT32_C(1) << m->from;
     if (m->b > c->token) c->token = m->b;
-    if (members(c->granted) >= t->l->quorum && relies(t)) begin(t);
+    if (members(c->granted) >= t->l->quorum && relies(t)) client_begin(t);
 }
 
 /* Renewals that a majority has answered count. */
-static void renewed(const turn *t, const dlab_message *m)
+static void renewed(const step_context *t, const dlab_message *m)
 {
-    dlab_lock_client *c = t->c;
+    dlab_lease_lock_client *c = t->c;
     if (!holds(c) || m->a != c->attempt || m->b != c->round) return;
     c->renewed |= UINT32_C(1) << m->from;
     if (members(c->renewed) >= t->l->quorum) c->asked = c->round_asked;
 }
 
 /* Without these stores there is no majority for the lock. */
-static bool refuse(const turn *t, uint32_t store)
+static bool refuse(const step_context *t, uint32_t store)
 {
     t->c->refused |= UINT32_C(1) << store;
     return t->l->stores - members(t->c->refused) < t->l->quorum;
 }
 
-static void confirmed(const turn *t, const dlab_message *m)
+static void confirmed(const step_context *t, const dlab_message *m)
 {
-    dlab_lock_client *c = t->c;
-    if (c->phase != DLAB_LOCK_PHASE_CONFIRMS || m->a != c->attempt) return;
+    dlab_lease_lock_client *c = t->c;
+    if (c->phase != DLAB_LEASE_LOCK_PHASE_CONFIRMS || m->a != c->attempt) return;
     if (m->b == 0) {
         if (refuse(t, m->from)) lose(t);
         return;
@@ -135,97 +137,99 @@ static void confirmed(const turn *t, const dlab_message *m)
     if (members(c->granted) >= t->l->quorum) get_ready(t);
 }
 
-static void hear(const turn *t, const dlab_message *m)
+static void hear(const step_context *t, const dlab_message *m)
 {
-    dlab_lock_client *c = t->c;
+    dlab_lease_lock_client *c = t->c;
     const bool current = m->a == c->attempt, answers = m->b == c->token;
     switch (m->kind) {
-    case DLAB_LOCK_MESSAGE_GRANTED: granted(t, m); break;
-    case DLAB_LOCK_MESSAGE_TAKEN:
+    case DLAB_LEASE_LOCK_MESSAGE_GRANTED: granted(t, m); break;
+    case DLAB_LEASE_LOCK_MESSAGE_TAKEN:
         /* Who has some stores but no majority gives them back, so that a rival may have them. */
-        if (c->phase != DLAB_LOCK_PHASE_ASKS || !current || !refuse(t, m->from) || c->granted == 0) break;
-        tell_stores(t, DLAB_LOCK_MESSAGE_RELEASE, 0);
+        if (c->phase != DLAB_LEASE_LOCK_PHASE_ASKS || !current || !refuse(t, m->from) || c->granted == 0)
+            break;
+        tell_stores(t, DLAB_LEASE_LOCK_MESSAGE_RELEASE, 0);
         c->granted = 0;
         break;
-    case DLAB_LOCK_MESSAGE_RENEWED: renewed(t, m); break;
-    case DLAB_LOCK_MESSAGE_ENDED:
-        if (holds(c) && c->phase != DLAB_LOCK_PHASE_SENT && current && refuse(t, m->from)) lose(t);
+    case DLAB_LEASE_LOCK_MESSAGE_RENEWED: renewed(t, m); break;
+    case DLAB_LEASE_LOCK_MESSAGE_ENDED:
+        if (holds(c) && c->phase != DLAB_LEASE_LOCK_PHASE_SENT && current && refuse(t, m->from)) lose(t);
         break;
-    case DLAB_LOCK_MESSAGE_CONFIRMED: confirmed(t, m); break;
-    case DLAB_LOCK_MESSAGE_VALUE:
-        if (c->phase != DLAB_LOCK_PHASE_READS || !answers) break;
+    case DLAB_LEASE_LOCK_MESSAGE_CONFIRMED: confirmed(t, m); break;
+    case DLAB_LEASE_LOCK_MESSAGE_VALUE:
+        if (c->phase != DLAB_LEASE_LOCK_PHASE_READS || !answers) break;
         c->version = m->a;
-        c->phase = DLAB_LOCK_PHASE_WORKS;
-        dlab_cancel_timer(t->out, DLAB_LOCK_TIMER_RETRY);
-        dlab_set_timer(t->out, DLAB_LOCK_TIMER_WORK, 0, 0);
+        c->phase = DLAB_LEASE_LOCK_PHASE_WORKS;
+        dlab_cancel_timer(t->out, DLAB_LEASE_LOCK_TIMER_RETRY);
+        dlab_set_timer(t->out, DLAB_LEASE_LOCK_TIMER_WORK, 0, 0);
         break;
-    case DLAB_LOCK_MESSAGE_REJECTED:
-        if (c->phase == DLAB_LOCK_PHASE_READS && answers) lose(t);
-        else if (c->phase == DLAB_LOCK_PHASE_SENT && answers) let_go(t);
+    case DLAB_LEASE_LOCK_MESSAGE_REJECTED:
+        if (c->phase == DLAB_LEASE_LOCK_PHASE_READS && answers) lose(t);
+        else if (c->phase == DLAB_LEASE_LOCK_PHASE_SENT && answers) let_go(t);
         break;
-    case DLAB_LOCK_MESSAGE_WRITTEN:
-        if (c->phase == DLAB_LOCK_PHASE_SENT && answers) let_go(t);
+    case DLAB_LEASE_LOCK_MESSAGE_WRITTEN:
+        if (c->phase == DLAB_LEASE_LOCK_PHASE_SENT && answers) let_go(t);
         break;
     default: break;
     }
 }
 
 /* No answer came, or the lock was taken. A write without an answer may still arrive: it is not repeated. */
-static void retry(const turn *t)
+static void retry(const step_context *t)
 {
     switch (t->c->phase) {
-    case DLAB_LOCK_PHASE_ASKS:
-        if (t->l->p.algorithm == DLAB_LOCK_SESSION) {
-            tell_stores(t, DLAB_LOCK_MESSAGE_ACQUIRE, 0);
+    case DLAB_LEASE_LOCK_PHASE_ASKS:
+        if (t->l->p.algorithm == DLAB_LEASE_LOCK_SESSION) {
+            tell_stores(t, DLAB_LEASE_LOCK_MESSAGE_ACQUIRE, 0);
             retry_later(t);
             break;
         }
-        if (t->c->granted != 0) tell_stores(t, DLAB_LOCK_MESSAGE_RELEASE, 0);
+        if (t->c->granted != 0) tell_stores(t, DLAB_LEASE_LOCK_MESSAGE_RELEASE, 0);
         ask_for_lock(t);
         break;
-    case DLAB_LOCK_PHASE_READS:
-        ask_resource(t, DLAB_LOCK_MESSAGE_READ, 0);
+    case DLAB_LEASE_LOCK_PHASE_READS:
+        ask_resource(t, DLAB_LEASE_LOCK_MESSAGE_READ, 0);
         retry_later(t);
         break;
-    case DLAB_LOCK_PHASE_CONFIRMS: ask_whether_still_mine(t); break;
-    case DLAB_LOCK_PHASE_SENT: let_go(t); break;
+    case DLAB_LEASE_LOCK_PHASE_CONFIRMS: ask_whether_still_mine(t); break;
+    case DLAB_LEASE_LOCK_PHASE_SENT: let_go(t); break;
     default: break;
     }
 }
 
-static void ring(const turn *t, uint32_t timer)
+static void ring(const step_context *t, uint32_t timer)
 {
-    dlab_lock_client *c = t->c;
+    dlab_lease_lock_client *c = t->c;
     switch (timer) {
-    case DLAB_LOCK_TIMER_RETRY: retry(t); break;
-    case DLAB_LOCK_TIMER_RENEWAL:
+    case DLAB_LEASE_LOCK_TIMER_RETRY: retry(t); break;
+    case DLAB_LEASE_LOCK_TIMER_RENEWAL:
         c->round++;
         c->round_asked = t->now;
         c->renewed = 0;
-        tell_stores(t, DLAB_LOCK_MESSAGE_RENEW, c->round);
-        dlab_set_timer(t->out, DLAB_LOCK_TIMER_RENEWAL, t->l->renew_ns, t->l->renew_ns);
+        tell_stores(t, DLAB_LEASE_LOCK_MESSAGE_RENEW, c->round);
+        dlab_set_timer(t->out, DLAB_LEASE_LOCK_TIMER_RENEWAL, t->l->renew_ns, t->l->renew_ns);
         break;
-    case DLAB_LOCK_TIMER_WORK:
-        if (t->l->p.fencing == DLAB_LOCK_FENCED_BY_CLIENT) ask_whether_still_mine(t);
+    case DLAB_LEASE_LOCK_TIMER_WORK:
+        if (t->l->p.fencing == DLAB_LEASE_LOCK_FENCED_BY_CLIENT) ask_whether_still_mine(t);
         else get_ready(t);
         break;
-    case DLAB_LOCK_TIMER_WRITE:
-        c->phase = DLAB_LOCK_PHASE_SENT;
-        say(t, DLAB_LOCK_APPLY_SENDS);
-        ask_resource(t, DLAB_LOCK_MESSAGE_WRITE, c->version);
+    case DLAB_LEASE_LOCK_TIMER_WRITE:
+        c->phase = DLAB_LEASE_LOCK_PHASE_SENT;
+        say(t, DLAB_LEASE_LOCK_APPLY_SENDS);
+        ask_resource(t, DLAB_LEASE_LOCK_MESSAGE_WRITE, c->version);
         retry_later(t);
         break;
     default: break;
     }
 }
 
-void dlab_lock_client_step(const dlab_lock *l, dlab_lock_client *c, const dlab_input *in, dlab_outputs *out)
+void dlab_lease_lock_client_step(const dlab_lease_lock *l, dlab_lease_lock_client *c, const dlab_input *in,
+                                 dlab_outputs *out)
 {
-    const turn t = { l, c, in->now, out };
+    const step_context t = { l, c, in->now, out };
     switch (in->kind) {
-    case DLAB_ON_START: dlab_apply(out, DLAB_LOCK_APPLY_IDLE, 0, 0); break;
+    case DLAB_ON_START: dlab_apply(out, DLAB_LEASE_LOCK_APPLY_IDLE, 0, 0); break;
     case DLAB_ON_REQUEST:
-        if (c->phase == DLAB_LOCK_PHASE_IDLE) ask_for_lock(&t);
+        if (c->phase == DLAB_LEASE_LOCK_PHASE_IDLE) ask_for_lock(&t);
         break;
     case DLAB_ON_MESSAGE: hear(&t, in->message); break;
     case DLAB_ON_TIMER: ring(&t, in->timer); break;

@@ -27,117 +27,117 @@
 #include <distlab/core.h>
 #include <distlab/model.h>
 
-#define DLAB_LOCK_ALGORITHMS(X)     \
-    X(DLAB_LOCK_STORE, "store")     \
-    X(DLAB_LOCK_REDLOCK, "redlock") \
-    X(DLAB_LOCK_SESSION, "session")
-#define DLAB_LOCK_FENCINGS(X)               \
-    X(DLAB_LOCK_UNFENCED, "off")            \
-    X(DLAB_LOCK_FENCED_BY_CLIENT, "client") \
-    X(DLAB_LOCK_FENCED_BY_RESOURCE, "resource")
-#define DLAB_LOCK_RECOVERIES(X)              \
-    X(DLAB_LOCK_RECOVERY_DURABLE, "durable") \
-    X(DLAB_LOCK_RECOVERY_EMPTY, "empty")     \
-    X(DLAB_LOCK_RECOVERY_DELAYED, "delayed")
-#define DLAB_LOCK_ROLES(X)             \
-    X(DLAB_LOCK_ROLE_STORE, "store")   \
-    X(DLAB_LOCK_ROLE_CLIENT, "client") \
-    X(DLAB_LOCK_ROLE_RESOURCE, "resource")
+#define DLAB_LEASE_LOCK_ALGORITHMS(X)     \
+    X(DLAB_LEASE_LOCK_STORE, "store")     \
+    X(DLAB_LEASE_LOCK_REDLOCK, "redlock") \
+    X(DLAB_LEASE_LOCK_SESSION, "session")
+#define DLAB_LEASE_LOCK_FENCINGS(X)               \
+    X(DLAB_LEASE_LOCK_UNFENCED, "off")            \
+    X(DLAB_LEASE_LOCK_FENCED_BY_CLIENT, "client") \
+    X(DLAB_LEASE_LOCK_FENCED_BY_RESOURCE, "resource")
+#define DLAB_LEASE_LOCK_RECOVERIES(X)              \
+    X(DLAB_LEASE_LOCK_RECOVERY_DURABLE, "durable") \
+    X(DLAB_LEASE_LOCK_RECOVERY_EMPTY, "empty")     \
+    X(DLAB_LEASE_LOCK_RECOVERY_DELAYED, "delayed")
+#define DLAB_LEASE_LOCK_ROLES(X)             \
+    X(DLAB_LEASE_LOCK_ROLE_STORE, "store")   \
+    X(DLAB_LEASE_LOCK_ROLE_CLIENT, "client") \
+    X(DLAB_LEASE_LOCK_ROLE_RESOURCE, "resource")
 
-#define DLAB_LOCK_MESSAGES(X)                                        \
-    X(DLAB_LOCK_MESSAGE_ACQUIRE, "acquire", "attempt")               \
-    X(DLAB_LOCK_MESSAGE_GRANTED, "granted", "attempt", "token")      \
-    X(DLAB_LOCK_MESSAGE_TAKEN, "taken", "attempt")                   \
-    X(DLAB_LOCK_MESSAGE_RENEW, "renew", "attempt", "round")          \
-    X(DLAB_LOCK_MESSAGE_RENEWED, "renewed", "attempt", "round")      \
-    X(DLAB_LOCK_MESSAGE_ENDED, "lease ended", "attempt")             \
-    X(DLAB_LOCK_MESSAGE_RELEASE, "release", "attempt")               \
-    X(DLAB_LOCK_MESSAGE_CONFIRM, "still mine?", "attempt")           \
-    X(DLAB_LOCK_MESSAGE_CONFIRMED, "still yours", "attempt", "yes")  \
-    X(DLAB_LOCK_MESSAGE_READ, "read", NULL, "token")                 \
-    X(DLAB_LOCK_MESSAGE_VALUE, "value", "version", "token")          \
-    X(DLAB_LOCK_MESSAGE_WRITE, "write", "based on version", "token") \
-    X(DLAB_LOCK_MESSAGE_WRITTEN, "written", "version", "token")      \
-    X(DLAB_LOCK_MESSAGE_REJECTED, "rejected", NULL, "token")
-#define DLAB_LOCK_TIMERS(X)                \
-    X(DLAB_LOCK_TIMER_RETRY, "retry")      \
-    X(DLAB_LOCK_TIMER_RENEWAL, "renewal")  \
-    X(DLAB_LOCK_TIMER_WORK, "end of work") \
-    X(DLAB_LOCK_TIMER_WRITE, "write")      \
-    X(DLAB_LOCK_TIMER_EXPIRY, "lease expiry")
-#define DLAB_LOCK_REQUESTS(X)                \
-    X(DLAB_LOCK_REQUEST_UPDATE, "to update") \
-    X(DLAB_LOCK_REQUEST_SET_CLOCK, "to set its wall clock forward", NULL, "by ns")
-#define DLAB_LOCK_APPLIES(X)                                                        \
-    X(DLAB_LOCK_APPLY_GRANTS, "grant", "client", "token")                           \
-    X(DLAB_LOCK_APPLY_EXPIRES, "end of the lease", "client")                        \
-    X(DLAB_LOCK_APPLY_RELEASES, "release", "client")                                \
-    X(DLAB_LOCK_APPLY_HOLDS, "start of its hold", NULL, "token")                    \
-    X(DLAB_LOCK_APPLY_READY, "last check", NULL, "token")                           \
-    X(DLAB_LOCK_APPLY_SENDS, "its write", NULL, "token")                            \
-    X(DLAB_LOCK_APPLY_LOSES, "loss of the lock", NULL, "token")                     \
-    X(DLAB_LOCK_APPLY_IDLE, "end of its update")                                    \
-    X(DLAB_LOCK_APPLY_ACCEPTS, "write", "version", "token")                         \
-    X(DLAB_LOCK_APPLY_OVERWRITES, "write that loses an update", "version", "token") \
-    X(DLAB_LOCK_APPLY_REJECTS, "rejection of an old token", "client", "token")
-#define DLAB_LOCK_STATES(X)                               \
-    X(DLAB_LOCK_STATE_IDLE, "idle")                       \
-    X(DLAB_LOCK_STATE_WAITS, "waiting")                   \
-    X(DLAB_LOCK_STATE_HOLDS, "holding the lock", "token") \
-    X(DLAB_LOCK_STATE_FREE, "free")                       \
-    X(DLAB_LOCK_STATE_TAKEN, "taken", "by")               \
-    X(DLAB_LOCK_STATE_VERSION, "at a version", "number")
-#define DLAB_LOCK_INVARIANTS(X)                             \
-    X(DLAB_LOCK_INVARIANT_NO_LOST_UPDATE, "no_lost_update") \
-    X(DLAB_LOCK_INVARIANT_LEASE_KEPT, "lease_kept")
+#define DLAB_LEASE_LOCK_MESSAGES(X)                                        \
+    X(DLAB_LEASE_LOCK_MESSAGE_ACQUIRE, "acquire", "attempt")               \
+    X(DLAB_LEASE_LOCK_MESSAGE_GRANTED, "granted", "attempt", "token")      \
+    X(DLAB_LEASE_LOCK_MESSAGE_TAKEN, "taken", "attempt")                   \
+    X(DLAB_LEASE_LOCK_MESSAGE_RENEW, "renew", "attempt", "round")          \
+    X(DLAB_LEASE_LOCK_MESSAGE_RENEWED, "renewed", "attempt", "round")      \
+    X(DLAB_LEASE_LOCK_MESSAGE_ENDED, "lease ended", "attempt")             \
+    X(DLAB_LEASE_LOCK_MESSAGE_RELEASE, "release", "attempt")               \
+    X(DLAB_LEASE_LOCK_MESSAGE_CONFIRM, "still mine?", "attempt")           \
+    X(DLAB_LEASE_LOCK_MESSAGE_CONFIRMED, "still yours", "attempt", "yes")  \
+    X(DLAB_LEASE_LOCK_MESSAGE_READ, "read", NULL, "token")                 \
+    X(DLAB_LEASE_LOCK_MESSAGE_VALUE, "value", "version", "token")          \
+    X(DLAB_LEASE_LOCK_MESSAGE_WRITE, "write", "based on version", "token") \
+    X(DLAB_LEASE_LOCK_MESSAGE_WRITTEN, "written", "version", "token")      \
+    X(DLAB_LEASE_LOCK_MESSAGE_REJECTED, "rejected", NULL, "token")
+#define DLAB_LEASE_LOCK_TIMERS(X)                \
+    X(DLAB_LEASE_LOCK_TIMER_RETRY, "retry")      \
+    X(DLAB_LEASE_LOCK_TIMER_RENEWAL, "renewal")  \
+    X(DLAB_LEASE_LOCK_TIMER_WORK, "end of work") \
+    X(DLAB_LEASE_LOCK_TIMER_WRITE, "write")      \
+    X(DLAB_LEASE_LOCK_TIMER_EXPIRY, "lease expiry")
+#define DLAB_LEASE_LOCK_REQUESTS(X)                \
+    X(DLAB_LEASE_LOCK_REQUEST_UPDATE, "to update") \
+    X(DLAB_LEASE_LOCK_REQUEST_SET_CLOCK, "to set its wall clock forward", NULL, "by ns")
+#define DLAB_LEASE_LOCK_APPLIES(X)                                                        \
+    X(DLAB_LEASE_LOCK_APPLY_GRANTS, "grant", "client", "token")                           \
+    X(DLAB_LEASE_LOCK_APPLY_EXPIRES, "end of the lease", "client")                        \
+    X(DLAB_LEASE_LOCK_APPLY_RELEASES, "release", "client")                                \
+    X(DLAB_LEASE_LOCK_APPLY_HOLDS, "start of its hold", NULL, "token")                    \
+    X(DLAB_LEASE_LOCK_APPLY_READY, "last check", NULL, "token")                           \
+    X(DLAB_LEASE_LOCK_APPLY_SENDS, "its write", NULL, "token")                            \
+    X(DLAB_LEASE_LOCK_APPLY_LOSES, "loss of the lock", NULL, "token")                     \
+    X(DLAB_LEASE_LOCK_APPLY_IDLE, "end of its update")                                    \
+    X(DLAB_LEASE_LOCK_APPLY_ACCEPTS, "write", "version", "token")                         \
+    X(DLAB_LEASE_LOCK_APPLY_OVERWRITES, "write that loses an update", "version", "token") \
+    X(DLAB_LEASE_LOCK_APPLY_REJECTS, "rejection of an old token", "client", "token")
+#define DLAB_LEASE_LOCK_STATES(X)                               \
+    X(DLAB_LEASE_LOCK_STATE_IDLE, "idle")                       \
+    X(DLAB_LEASE_LOCK_STATE_WAITS, "waiting")                   \
+    X(DLAB_LEASE_LOCK_STATE_HOLDS, "holding the lock", "token") \
+    X(DLAB_LEASE_LOCK_STATE_FREE, "free")                       \
+    X(DLAB_LEASE_LOCK_STATE_TAKEN, "taken", "by")               \
+    X(DLAB_LEASE_LOCK_STATE_VERSION, "at a version", "number")
+#define DLAB_LEASE_LOCK_INVARIANTS(X)                             \
+    X(DLAB_LEASE_LOCK_INVARIANT_NO_LOST_UPDATE, "no_lost_update") \
+    X(DLAB_LEASE_LOCK_INVARIANT_LEASE_KEPT, "lease_kept")
 
-enum { DLAB_LOCK_ALGORITHMS(DLAB_CODE) };
-enum { DLAB_LOCK_FENCINGS(DLAB_CODE) };
-enum { DLAB_LOCK_RECOVERIES(DLAB_CODE) };
-enum { DLAB_LOCK_ROLES(DLAB_CODE) };
-enum { DLAB_LOCK_MESSAGES(DLAB_CODE) };
-enum { DLAB_LOCK_TIMERS(DLAB_CODE) DLAB_LOCK_TIMER_COUNT };
-enum { DLAB_LOCK_REQUESTS(DLAB_CODE) };
-enum { DLAB_LOCK_APPLIES(DLAB_CODE) };
-enum { DLAB_LOCK_STATES(DLAB_CODE) };
-enum { DLAB_LOCK_INVARIANTS(DLAB_CODE) };
+enum { DLAB_LEASE_LOCK_ALGORITHMS(DLAB_CODE) };
+enum { DLAB_LEASE_LOCK_FENCINGS(DLAB_CODE) };
+enum { DLAB_LEASE_LOCK_RECOVERIES(DLAB_CODE) };
+enum { DLAB_LEASE_LOCK_ROLES(DLAB_CODE) };
+enum { DLAB_LEASE_LOCK_MESSAGES(DLAB_CODE) };
+enum { DLAB_LEASE_LOCK_TIMERS(DLAB_CODE) DLAB_LEASE_LOCK_TIMER_COUNT };
+enum { DLAB_LEASE_LOCK_REQUESTS(DLAB_CODE) };
+enum { DLAB_LEASE_LOCK_APPLIES(DLAB_CODE) };
+enum { DLAB_LEASE_LOCK_STATES(DLAB_CODE) };
+enum { DLAB_LEASE_LOCK_INVARIANTS(DLAB_CODE) };
 
-enum { DLAB_LOCK_STORES_MAX = 15, DLAB_LOCK_CLIENTS_MAX = 200 };
+enum { DLAB_LEASE_LOCK_STORES_MAX = 15, DLAB_LEASE_LOCK_CLIENTS_MAX = 200 };
 
-/* Parameters of the protocol, as a model holds them: DLAB_GROUP(params, lock, dlab_lock_fields). */
-typedef struct dlab_lock_params {
+/* Parameters of the protocol, as a model holds them: DLAB_GROUP(params, lock, dlab_lease_lock_fields). */
+typedef struct dlab_lease_lock_params {
     int32_t algorithm, fencing, recovery;
     int64_t clients, stores;
     double lease, renew, lease_margin, timeout;
-} dlab_lock_params;
-extern const dlab_field dlab_lock_fields[];
+} dlab_lease_lock_params;
+extern const dlab_field dlab_lease_lock_fields[];
 
 /* Rules across them: for the check() of a model. */
-int dlab_lock_params_check(const dlab_lock_params *p, dlab_error *err);
+int dlab_lease_lock_params_check(const dlab_lease_lock_params *p, dlab_error *err);
 
 /* One lock, read-only during a run. Nodes: the stores, the clients, the resource. */
-typedef struct dlab_lock {
-    dlab_lock_params p;
+typedef struct dlab_lease_lock {
+    dlab_lease_lock_params p;
     uint32_t stores, clients, quorum;
     bool frees_for_anybody, expires_on_wall_clock;   /* planted bugs */
     int64_t lease_ns, held_ns, renew_ns, timeout_ns; /* held: how long a client relies on its lease */
-} dlab_lock;
-dlab_lock dlab_lock_of(const dlab_lock_params *p);
+} dlab_lease_lock;
+dlab_lease_lock dlab_lease_lock_of(const dlab_lease_lock_params *p);
 
-static inline uint32_t dlab_lock_resource(const dlab_lock *l) { return l->stores + l->clients; }
+static inline uint32_t dlab_lease_lock_resource(const dlab_lease_lock *l) { return l->stores + l->clients; }
 
-typedef enum dlab_lock_phase {
-    DLAB_LOCK_PHASE_IDLE,
-    DLAB_LOCK_PHASE_ASKS,  /* for the lock */
-    DLAB_LOCK_PHASE_READS, /* from here on it holds the lock */
-    DLAB_LOCK_PHASE_WORKS,
-    DLAB_LOCK_PHASE_CONFIRMS, /* asks whether it still holds it */
-    DLAB_LOCK_PHASE_READY,    /* nothing is left to do but to write */
-    DLAB_LOCK_PHASE_SENT      /* waits for the resource's answer */
-} dlab_lock_phase;
+typedef enum dlab_lease_lock_phase {
+    DLAB_LEASE_LOCK_PHASE_IDLE,
+    DLAB_LEASE_LOCK_PHASE_ASKS,  /* for the lock */
+    DLAB_LEASE_LOCK_PHASE_READS, /* from here on it holds the lock */
+    DLAB_LEASE_LOCK_PHASE_WORKS,
+    DLAB_LEASE_LOCK_PHASE_CONFIRMS, /* asks whether it still holds it */
+    DLAB_LEASE_LOCK_PHASE_READY,    /* nothing is left to do but to write */
+    DLAB_LEASE_LOCK_PHASE_SENT      /* waits for the resource's answer */
+} dlab_lease_lock_phase;
 
 /* States of the nodes. What is durable comes first. */
-typedef struct dlab_lock_client {
+typedef struct dlab_lease_lock_client {
     uint32_t attempt; /* durable: no two requests for the lock have the same number */
     uint32_t phase;
     uint32_t granted, refused; /* sets of stores */
@@ -146,50 +146,52 @@ typedef struct dlab_lock_client {
     uint32_t unused;
     uint64_t token;
     int64_t asked, round_asked; /* local time from which the lease counts; likewise of the last renewal */
-} dlab_lock_client;
+} dlab_lease_lock_client;
 
-typedef struct dlab_lock_waiting {
+typedef struct dlab_lease_lock_waiting {
     uint32_t node, attempt;
-} dlab_lock_waiting;
+} dlab_lease_lock_waiting;
 
-typedef struct dlab_lock_store {
+typedef struct dlab_lease_lock_store {
     uint32_t owner, attempt;   /* node + 1, 0: free; its own number: it grants nothing for now */
     uint64_t counter;          /* of grants: the last token */
     int64_t until, wall_until; /* ns of its clocks */
     int64_t set;               /* how far its wall clock was set forward */
     uint32_t waiting, unused;
-    dlab_lock_waiting queue[];
-} dlab_lock_store;
+    dlab_lease_lock_waiting queue[];
+} dlab_lease_lock_store;
 
-typedef struct dlab_lock_value {
+typedef struct dlab_lease_lock_value {
     uint64_t highest, written; /* tokens: the highest seen, that of the last write */
     uint32_t version, writer;
-} dlab_lock_value;
+} dlab_lease_lock_value;
 
 /* Which locks run, whatever the stores believe, and the invariant that the last event broke. */
-typedef struct dlab_lock_ghost {
-    uint32_t owner[DLAB_LOCK_STORES_MAX], broken;
-} dlab_lock_ghost;
+typedef struct dlab_lease_lock_ghost {
+    uint32_t owner[DLAB_LEASE_LOCK_STORES_MAX], broken;
+} dlab_lease_lock_ghost;
 
-extern const dlab_trace_schema dlab_lock_schema;
+extern const dlab_trace_schema dlab_lease_lock_schema;
 
 /* The core; the lock must outlive it. A driver may put its own step in place and call dlab_lock_step. */
-dlab_core dlab_lock_core(const dlab_lock *l);
-void dlab_lock_step(const dlab_lock *l, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out);
+dlab_core dlab_lease_lock_core(const dlab_lease_lock *l);
+void dlab_lease_lock_step(const dlab_lease_lock *l, uint32_t node, void *state, const dlab_input *in,
+                          dlab_outputs *out);
 
 /* Parts of it. */
-void dlab_lock_client_step(const dlab_lock *l, dlab_lock_client *c, const dlab_input *in, dlab_outputs *out);
-void dlab_lock_store_step(const dlab_lock *l, uint32_t node, dlab_lock_store *s, const dlab_input *in,
-                          dlab_outputs *out);
+void dlab_lease_lock_client_step(const dlab_lease_lock *l, dlab_lease_lock_client *c, const dlab_input *in,
+                                 dlab_outputs *out);
+void dlab_lease_lock_store_step(const dlab_lease_lock *l, uint32_t node, dlab_lease_lock_store *s,
+                                const dlab_input *in, dlab_outputs *out);
 
 /* For an explorer: each client may be asked for an update, and the wall clock of a store may be set. It keeps
  * pointers to itself, so it must not be moved. */
-typedef struct dlab_lock_subject {
-    dlab_lock lock;
+typedef struct dlab_lease_lock_search_target {
+    dlab_lease_lock lock;
     dlab_core core;
-    dlab_subject subject;
+    dlab_subject target;
     dlab_request requests[DLAB_CLUSTER_REQUESTS_MAX];
-} dlab_lock_subject;
-void dlab_lock_subject_open(dlab_lock_subject *s, const dlab_lock *lock);
+} dlab_lease_lock_search_target;
+void dlab_lease_lock_search_target_open(dlab_lease_lock_search_target *s, const dlab_lease_lock *lock);
 
 #endif

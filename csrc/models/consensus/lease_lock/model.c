@@ -29,11 +29,11 @@
       "fencing=resource sync_interval=20 clock_error=20 reps=5")
 
 DLAB_DEFINE_BUGS(BUGS);
-DLAB_DEFINE_VIOLATION_FIELDS(DLAB_LOCK_INVARIANTS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_LEASE_LOCK_INVARIANTS);
 
 typedef struct params {
-    dlab_lock_params lock;
-    dlab_lock_drive_params drive;
+    dlab_lease_lock_params lock;
+    dlab_lease_lock_driver_params driver;
     dlab_distribution delay, resource_delay;
     double loss;
     dlab_clocks clocks;
@@ -43,13 +43,13 @@ typedef struct params {
 } params;
 
 typedef struct metrics {
-    dlab_lock_metrics lock;
+    dlab_lease_lock_metrics lock;
     dlab_violations invariants;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, lock, dlab_lock_fields),
-    DLAB_GROUP(params, drive, dlab_lock_drive_fields),
+    DLAB_GROUP(params, lock, dlab_lease_lock_fields),
+    DLAB_GROUP(params, driver, dlab_lease_lock_driver_fields),
     DLAB_FIELD(params, delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1, .group = "Network",
                .doc = "One-way delay of a message between a client and a store."),
     DLAB_FIELD(params, resource_delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 10,
@@ -64,39 +64,39 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, lock, dlab_lock_metric_fields),
+    DLAB_GROUP(metrics, lock, dlab_lease_lock_metric_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
     DLAB_END,
 };
 
 static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, { .name = NULL } };
 
-static dlab_lock lock_of(const params *p)
+static dlab_lease_lock lock_of(const params *p)
 {
-    dlab_lock lock = dlab_lock_of(&p->lock);
+    dlab_lease_lock lock = dlab_lease_lock_of(&p->lock);
     lock.frees_for_anybody = p->bug == BUG_RELEASE_WITHOUT_OWNER_CHECK;
     lock.expires_on_wall_clock = p->bug == BUG_EXPIRY_ON_WALL_CLOCK;
-    if (p->bug == BUG_NO_FENCING) lock.p.fencing = DLAB_LOCK_UNFENCED;
-    if (p->bug == BUG_TOKEN_CHECKED_BY_CLIENT) lock.p.fencing = DLAB_LOCK_FENCED_BY_CLIENT;
+    if (p->bug == BUG_NO_FENCING) lock.p.fencing = DLAB_LEASE_LOCK_UNFENCED;
+    if (p->bug == BUG_TOKEN_CHECKED_BY_CLIENT) lock.p.fencing = DLAB_LEASE_LOCK_FENCED_BY_CLIENT;
     return lock;
 }
 
 /* What the core takes for its lock, and who says how long work takes. */
 typedef struct site {
-    dlab_lock lock;
-    dlab_lock_drive *drive;
+    dlab_lease_lock lock;
+    dlab_lease_lock_driver *driver;
 } site;
 
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
-    dlab_lock_drive_step(((const site *)core->config)->drive, node, state, in, out);
+    dlab_lease_lock_driver_step(((const site *)core->config)->driver, node, state, in, out);
 }
 
 /* The resource is further away than the stores. */
 static int begin(void *arg, dlab_world *w)
 {
-    const dlab_lock_drive *d = arg;
-    return dlab_net_set_delay(&w->net, dlab_lock_resource(d->lock),
+    const dlab_lease_lock_driver *d = arg;
+    return dlab_net_set_delay(&w->net, dlab_lease_lock_resource(d->lock),
                               &((const params *)w->ctx->params)->resource_delay);
 }
 
@@ -104,11 +104,11 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_lock_drive drive = { .p = &p->drive, .m = &m->lock };
-    const site x = { .lock = lock_of(p), .drive = &drive };
-    drive.lock = &x.lock;
-    if (dlab_lock_drive_open(&drive, ctx)) return ctx->err.code;
-    dlab_core core = dlab_lock_core(&x.lock);
+    dlab_lease_lock_driver driver = { .p = &p->driver, .m = &m->lock };
+    const site x = { .lock = lock_of(p), .driver = &driver };
+    driver.lock = &x.lock;
+    if (dlab_lease_lock_driver_open(&driver, ctx)) return ctx->err.code;
+    dlab_core core = dlab_lease_lock_core(&x.lock);
     core.step = step;
     const dlab_trial_params around = {
         .network = { .delay = p->delay, .loss = p->loss, .bandwidth = INFINITY, .link_queue = INFINITY },
@@ -124,30 +124,30 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         .linearizable = -1,
         .progress = -1,
         .violations = &m->invariants,
-        .arg = &drive,
+        .arg = &driver,
         .begin = begin,
-        .on_output = dlab_lock_drive_output,
-        .on_event = dlab_lock_drive_event,
-        .after = dlab_lock_drive_after,
+        .on_output = dlab_lease_lock_driver_output,
+        .on_event = dlab_lease_lock_driver_event,
+        .after = dlab_lease_lock_driver_after,
         .parks_timers = true
     };
     const int code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) dlab_lock_drive_end(&drive, &trial.world, dlab_ns(p->duration));
+    if (code == DLAB_OK) dlab_lease_lock_driver_end(&driver, &trial.world, dlab_ns(p->duration));
     return dlab_trial_close(&trial, code);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    const dlab_lock lock = lock_of(p);
-    if (dlab_lock_params_check(&p->lock, err)) return err->code;
-    return dlab_faults_check_plan(p->faults, dlab_lock_resource(&lock) + 1, pool, err);
+    const dlab_lease_lock lock = lock_of(p);
+    if (dlab_lease_lock_params_check(&p->lock, err)) return err->code;
+    return dlab_faults_check_plan(p->faults, dlab_lease_lock_resource(&lock) + 1, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
-    const dlab_lock_params *l = &p->lock;
+    const dlab_lease_lock_params *l = &p->lock;
     const double margin = dlab_clocks_margin(&p->clocks);
     const double trip =
         2 * fmax(dlab_distribution_mean(&p->delay, pool), dlab_distribution_mean(&p->resource_delay, pool));
@@ -157,17 +157,18 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             "timeout = %g s is not above a round trip of %g s: most requests are repeated or given "
             "up before the reply comes",
             l->timeout, trip);
-    else if (l->algorithm == DLAB_LOCK_REDLOCK && l->fencing == DLAB_LOCK_FENCED_BY_RESOURCE)
+    else if (l->algorithm == DLAB_LEASE_LOCK_REDLOCK && l->fencing == DLAB_LEASE_LOCK_FENCED_BY_RESOURCE)
         (void)snprintf(text, size,
                        "the stores of redlock have no common counter, so a later holder may have a lower "
                        "token: fencing does not protect every write");
-    else if (l->fencing == DLAB_LOCK_FENCED_BY_RESOURCE && l->recovery != DLAB_LOCK_RECOVERY_DURABLE &&
+    else if (l->fencing == DLAB_LEASE_LOCK_FENCED_BY_RESOURCE &&
+             l->recovery != DLAB_LEASE_LOCK_RECOVERY_DURABLE &&
              dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_CRASH))
         (void)snprintf(text, size,
                        "with recovery = %s, tokens begin at 1 again after a crash of the store: the resource "
                        "rejects all writes until they are as high as before",
-                       l->recovery == DLAB_LOCK_RECOVERY_EMPTY ? "empty" : "delayed");
-    else if (l->algorithm != DLAB_LOCK_SESSION && l->lease_margin < margin)
+                       l->recovery == DLAB_LEASE_LOCK_RECOVERY_EMPTY ? "empty" : "delayed");
+    else if (l->algorithm != DLAB_LEASE_LOCK_SESSION && l->lease_margin < margin)
         (void)snprintf(text, size,
                        "lease_margin = %g is below 2 d / (1 + d) = %g for clocks that drift by d: a client "
                        "may write after its lease has ended",
@@ -180,13 +181,14 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
-    const dlab_lock lock = lock_of(p);
-    const double think = dlab_distribution_mean(&p->drive.think_time, pool),
-                 hold = dlab_distribution_mean(&p->drive.hold, pool), updates = 1 / (hold + 1e-3);
+    const dlab_lease_lock lock = lock_of(p);
+    const double think = dlab_distribution_mean(&p->driver.think_time, pool),
+                 hold = dlab_distribution_mean(&p->driver.hold, pool), updates = 1 / (hold + 1e-3);
     const double busy = fmin((double)p->lock.clients / (think + hold + 1e-3), updates);
-    const double polls = p->lock.algorithm == DLAB_LOCK_SESSION || think > hold * (double)p->lock.clients
-                             ? 0
-                             : (double)(p->lock.clients - 1) / p->lock.timeout;
+    const double polls =
+        p->lock.algorithm == DLAB_LEASE_LOCK_SESSION || think > hold * (double)p->lock.clients
+            ? 0
+            : (double)(p->lock.clients - 1) / p->lock.timeout;
     return p->duration * (12 * busy + (double)lock.stores * (3 * polls + 3 / p->lock.renew));
 }
 
@@ -195,12 +197,12 @@ static const char *const theory_columns[] = { "overruns", "overrun_risk", NULL }
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_lock_case c = { .lock = &p->lock,
-                               .hold = &p->drive.hold,
-                               .pause = &p->drive.pause,
-                               .delay = p->delay.p[0] + p->delay.shift,
-                               .resource_delay = p->resource_delay.p[0] + p->resource_delay.shift,
-                               .pool = ctx->pool };
+    const dlab_lease_lock_case c = { .lock = &p->lock,
+                                     .hold = &p->driver.hold,
+                                     .pause = &p->driver.pause,
+                                     .delay = p->delay.p[0] + p->delay.shift,
+                                     .resource_delay = p->resource_delay.p[0] + p->resource_delay.shift,
+                                     .pool = ctx->pool };
     const bool known = p->delay.kind == DLAB_DIST_CONSTANT && p->resource_delay.kind == DLAB_DIST_CONSTANT &&
                        4 * fmax(c.delay, c.resource_delay) < p->lock.timeout && p->loss == 0 &&
                        p->faults.count == 0 && p->clocks.drift == 0;
@@ -208,17 +210,17 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                 "constant delays below a quarter of the timeout, and no faults, loss or drift");
     dlab_explain_nan(ctx, NULL,
                      "that some holders write: here all of them notice in time that their lease is over");
-    values[0] = values[1] = known ? dlab_lock_overruns(&c) : NAN;
+    values[0] = values[1] = known ? dlab_lease_lock_overruns(&c) : NAN;
     return DLAB_OK;
 }
 
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
-    const dlab_lock lock = lock_of(params_);
-    dlab_lock_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
-    if (subject == NULL) return DLAB_ENOMEM;
-    dlab_lock_subject_open(subject, &lock);
-    out->subject = &subject->subject;
+    const dlab_lease_lock lock = lock_of(params_);
+    dlab_lease_lock_search_target *search_target = dlab_arena_alloc(arena, 1, sizeof *search_target, err);
+    if (search_target == NULL) return DLAB_ENOMEM;
+    dlab_lease_lock_search_target_open(search_target, &lock);
+    out->subject = &search_target->target;
     return DLAB_OK;
 }
 
@@ -248,7 +250,7 @@ const dlab_model dlab_consensus_lease_lock = {
               "documentation); Gray and Cheriton, Leases (SOSP 1989)",
     .outputs = output_tables,
     .bugs = bugs,
-    .trace = &dlab_lock_schema,
+    .trace = &dlab_lease_lock_schema,
     .check = check,
     .warn = warn,
     .steps = steps,

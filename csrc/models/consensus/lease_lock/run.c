@@ -13,51 +13,52 @@
 #include "models/consensus/lease_lock/run.h"
 #include "engine/sim/think.h"
 
-#define LAW .unit = "s", .min = 0, .max = 1e6, .log_scale = true
-const dlab_field dlab_lock_drive_fields[] = {
-    DLAB_FIELD(dlab_lock_drive_params, think_time, LAW, .text = "exponential(10s)", .low = 0.1, .high = 100,
-               .group = "Clients", .doc = "Time from the end of an update until the client wants the next."),
-    DLAB_FIELD(dlab_lock_drive_params, hold, LAW, .text = "exponential(5s)", .low = 0.01, .high = 60,
-               .doc = "Time a client works between reading the resource and writing it."),
-    DLAB_FIELD(dlab_lock_drive_params, pause, LAW, .text = "lognormal(median=100ms, sigma=1.5)",
+#define THEORY .unit = "s", .min = 0, .max = 1e6, .log_scale = true
+const dlab_field dlab_lease_lock_driver_fields[] = {
+    DLAB_FIELD(dlab_lease_lock_driver_params, think_time, THEORY, .text = "exponential(10s)", .low = 0.1,
+               .high = 100, .group = "Clients",
+               .doc = "Time from the end of an update until the client wants the next."),
+    DLAB_FIELD(dlab_lease_lock_driver_params, hold, THEORY, .text = "exponential(5s)", .low = 0.01,
+               .high = 60, .doc = "Time a client works between reading the resource and writing it."),
+    DLAB_FIELD(dlab_lease_lock_driver_params, pause, THEORY, .text = "lognormal(median=100ms, sigma=1.5)",
                .optional = true, .low = 0.01, .high = 10,
                .doc = "Pause of the client between its last check of the lease and its write, as caused by "
                       "garbage collection. None: no pauses."),
     DLAB_END,
 };
 
-const dlab_field dlab_lock_metric_fields[] = {
+const dlab_field dlab_lease_lock_metric_fields[] = {
     DLAB_FIELD(
-        dlab_lock_metrics, overruns, DLAB_MEASURED_SHARE,
+        dlab_lease_lock_metrics, overruns, DLAB_MEASURED_SHARE,
         .doc = "Fraction of writes that were sent after the lease had ended. A lease does not end because "
                "its store is down, but it does when the store comes back and has forgotten it."),
-    DLAB_FIELD(dlab_lock_metrics, overrun_risk, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_lease_lock_metrics, overrun_risk, DLAB_MEASURED_SHARE,
                .doc = "Probability that a pause outlasts the rest of the lease, averaged over all writes. It "
                       "measures overruns too rare to count."),
-    DLAB_FIELD(dlab_lock_metrics, overlaps, DLAB_COUNTED,
+    DLAB_FIELD(dlab_lease_lock_metrics, overlaps, DLAB_COUNTED,
                .doc = "Number of times a client got the lock while another believed it still held it."),
-    DLAB_FIELD(dlab_lock_metrics, overlap, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(dlab_lease_lock_metrics, overlap, .unit = "s", .max = INFINITY,
                .doc = "Time during which two or more clients believed they held the lock."),
-    DLAB_FIELD(dlab_lock_metrics, corrupted, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_lease_lock_metrics, corrupted, DLAB_MEASURED_SHARE,
                .doc = "Fraction of accepted writes that replaced a value their client had not read."),
-    DLAB_FIELD(dlab_lock_metrics, rejected, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_lease_lock_metrics, rejected, DLAB_MEASURED_SHARE,
                .doc = "Fraction of writes that the resource rejected because of an old token."),
-    DLAB_FIELD(dlab_lock_metrics, given_up, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_lease_lock_metrics, given_up, DLAB_MEASURED_SHARE,
                .doc = "Fraction of holds that ended without a write because the client noticed that its "
                       "lease was over."),
-    DLAB_FIELD(dlab_lock_metrics, holds, DLAB_COUNTED, .doc = "Number of times a client got the lock."),
-    DLAB_FIELD(dlab_lock_metrics, throughput, DLAB_MEASURED_RATE, .doc = "Accepted writes per second."),
-    DLAB_FIELD(dlab_lock_metrics, wait, .unit = "s", .display = "ms", .max = INFINITY,
+    DLAB_FIELD(dlab_lease_lock_metrics, holds, DLAB_COUNTED, .doc = "Number of times a client got the lock."),
+    DLAB_FIELD(dlab_lease_lock_metrics, throughput, DLAB_MEASURED_RATE, .doc = "Accepted writes per second."),
+    DLAB_FIELD(dlab_lease_lock_metrics, wait, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Time from wanting the lock to getting it."),
-    DLAB_FIELD(dlab_lock_metrics, messages, DLAB_COUNTED, .doc = "Messages sent, including lost ones."),
+    DLAB_FIELD(dlab_lease_lock_metrics, messages, DLAB_COUNTED, .doc = "Messages sent, including lost ones."),
     DLAB_END,
 };
 
 enum { EVENT_PAUSE = DLAB_EVENT_MODEL, EVENT_WAKE };
 
-int dlab_lock_drive_open(dlab_lock_drive *d, dlab_ctx *ctx)
+int dlab_lease_lock_driver_open(dlab_lease_lock_driver *d, dlab_ctx *ctx)
 {
-    const dlab_lock_drive_params *p = d->p;
+    const dlab_lease_lock_driver_params *p = d->p;
     const uint32_t clients = d->lock->clients;
     d->ctx = ctx;
     d->rngs = dlab_alloc(ctx, clients, sizeof *d->rngs);
@@ -74,19 +75,19 @@ int dlab_lock_drive_open(dlab_lock_drive *d, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-static dlab_rng *rng_of(dlab_lock_drive *d, uint32_t node) { return &d->rngs[node - d->lock->stores]; }
+static dlab_rng *rng_of(dlab_lease_lock_driver *d, uint32_t node) { return &d->rngs[node - d->lock->stores]; }
 
 /* A store that has the lock itself has forgotten whose it was and waits for the end of that lease. */
-static void note_promise(dlab_lock_drive *d, uint32_t node, const dlab_lock_store *s)
+static void note_invariant(dlab_lease_lock_driver *d, uint32_t node, const dlab_lease_lock_store *s)
 {
-    if (s->owner != node + 1) d->promises[node] = (dlab_lock_promise){ s->owner, s->until };
+    if (s->owner != node + 1) d->invariants[node] = (dlab_lease_lock_invariant){ s->owner, s->until };
 }
 
-static void note_renewal(dlab_lock_drive *d, uint32_t store, const dlab_input *in)
+static void note_renewal(dlab_lease_lock_driver *d, uint32_t store, const dlab_input *in)
 {
     const dlab_message *m = in->message;
-    if (in->kind != DLAB_ON_MESSAGE || m->kind != DLAB_LOCK_MESSAGE_RENEW) return;
-    dlab_lock_write *x = &d->writes[m->from - d->lock->stores];
+    if (in->kind != DLAB_ON_MESSAGE || m->kind != DLAB_LEASE_LOCK_MESSAGE_RENEW) return;
+    dlab_lease_lock_write *x = &d->writes[m->from - d->lock->stores];
     const int64_t passed = in->now - x->at[store];
     if (x->open && m->a == x->attempt && m->b <= x->round && passed < x->left[store])
         x->left[store] = passed + d->lock->lease_ns;
@@ -94,24 +95,24 @@ static void note_renewal(dlab_lock_drive *d, uint32_t store, const dlab_input *i
 
 /* A client that restarts begins a new think time. The request that was planned before its crash still comes,
  * but it is not the one that the client waits for. */
-static bool is_left_over(const dlab_lock_drive *d, uint32_t node)
+static bool is_left_over(const dlab_lease_lock_driver *d, uint32_t node)
 {
     return dlab_world_now(d->world) < d->asked[node - d->lock->stores];
 }
 
-void dlab_lock_drive_step(dlab_lock_drive *d, uint32_t node, void *state, const dlab_input *in,
-                          dlab_outputs *out)
+void dlab_lease_lock_driver_step(dlab_lease_lock_driver *d, uint32_t node, void *state, const dlab_input *in,
+                                 dlab_outputs *out)
 {
     const uint32_t before = out->count;
     if (in->kind == DLAB_ON_REQUEST && is_left_over(d, node)) return;
-    dlab_lock_step(d->lock, node, state, in, out);
+    dlab_lease_lock_step(d->lock, node, state, in, out);
     if (node < d->lock->stores) {
-        note_promise(d, node, state);
+        note_invariant(d, node, state);
         note_renewal(d, node, in);
     }
     for (uint32_t k = before; k < out->count; k++) {
         dlab_output *o = &out->at[k];
-        if (o->kind == DLAB_SET_TIMER && o->timer == DLAB_LOCK_TIMER_WORK)
+        if (o->kind == DLAB_SET_TIMER && o->timer == DLAB_LEASE_LOCK_TIMER_WORK)
             o->least = o->most = dlab_sample_wait(&d->hold, rng_of(d, node));
     }
 }
@@ -120,12 +121,12 @@ void dlab_lock_drive_step(dlab_lock_drive *d, uint32_t node, void *state, const 
 
 /* The rest of a client's lease at one store, ns of the store's clock. A store that is down and still knows
  * the lease will count it from its beginning when it is back. */
-static int64_t promised(const dlab_lock_drive *d, const dlab_world *w, uint32_t store, uint32_t node)
+static int64_t promised(const dlab_lease_lock_driver *d, const dlab_world *w, uint32_t store, uint32_t node)
 {
-    const dlab_lock_promise *p = &d->promises[store];
+    const dlab_lease_lock_invariant *p = &d->invariants[store];
     const dlab_node *n = &w->nodes[store];
     if (p->owner != node + 1) return 0;
-    if (n->status == DLAB_NODE_DOWN && d->lock->p.recovery == DLAB_LOCK_RECOVERY_DURABLE &&
+    if (n->status == DLAB_NODE_DOWN && d->lock->p.recovery == DLAB_LEASE_LOCK_RECOVERY_DURABLE &&
         n->keep != DLAB_KEEP_NOTHING)
         return d->lock->lease_ns;
     return p->until - dlab_clock_mono(&n->clock, dlab_world_now(w));
@@ -133,9 +134,9 @@ static int64_t promised(const dlab_lock_drive *d, const dlab_world *w, uint32_t 
 
 /* True time until the stores that hold the lock for a client are no majority any more, from the rest of its
  * lease at each of them; 0: they are not. */
-static int64_t majority(const dlab_lock_drive *d, const dlab_world *w, const int64_t *rest)
+static int64_t majority(const dlab_lease_lock_driver *d, const dlab_world *w, const int64_t *rest)
 {
-    int64_t left[DLAB_LOCK_STORES_MAX];
+    int64_t left[DLAB_LEASE_LOCK_STORES_MAX];
     const int64_t now = dlab_world_now(w);
     for (uint32_t i = 0; i < d->lock->stores; i++) {
         const int64_t ns = dlab_clock_after(&w->nodes[i].clock, now, rest[i]) - now;
@@ -146,15 +147,15 @@ static int64_t majority(const dlab_lock_drive *d, const dlab_world *w, const int
     return left[d->lock->quorum - 1];
 }
 
-static bool lease_is_over(const dlab_lock_drive *d, const dlab_world *w, uint32_t node)
+static bool lease_is_over(const dlab_lease_lock_driver *d, const dlab_world *w, uint32_t node)
 {
-    int64_t rest[DLAB_LOCK_STORES_MAX];
+    int64_t rest[DLAB_LEASE_LOCK_STORES_MAX];
     for (uint32_t i = 0; i < d->lock->stores; i++) rest[i] = promised(d, w, i, node);
     return majority(d, w, rest) == 0;
 }
 
 /* No renewal from before the pause is on its way any more. */
-static void weigh(dlab_lock_drive *d, const dlab_world *w, dlab_lock_write *x)
+static void weigh(dlab_lease_lock_driver *d, const dlab_world *w, dlab_lease_lock_write *x)
 {
     if (!x->open) return;
     const int64_t left = majority(d, w, x->left);
@@ -165,21 +166,21 @@ static void weigh(dlab_lock_drive *d, const dlab_world *w, dlab_lock_write *x)
         d->m->overrun_risk.num += dlab_distribution_tail(&d->p->pause, d->ctx->pool, dlab_seconds(left));
 }
 
-static void open_write(dlab_lock_drive *d, const dlab_world *w, uint32_t node)
+static void open_write(dlab_lease_lock_driver *d, const dlab_world *w, uint32_t node)
 {
-    const dlab_lock_client *c = dlab_world_state(w, node);
-    dlab_lock_write *x = &d->writes[node - d->lock->stores];
+    const dlab_lease_lock_client *c = dlab_world_state(w, node);
+    dlab_lease_lock_write *x = &d->writes[node - d->lock->stores];
     weigh(d, w, x);
-    *x = (dlab_lock_write){ .attempt = c->attempt, .round = c->round, .open = true };
+    *x = (dlab_lease_lock_write){ .attempt = c->attempt, .round = c->round, .open = true };
     for (uint32_t i = 0; i < d->lock->stores; i++) {
         x->at[i] = dlab_clock_mono(&w->nodes[i].clock, dlab_world_now(w));
         x->left[i] = promised(d, w, i, node);
     }
 }
 
-int dlab_lock_drive_event(void *arg, dlab_world *w, const dlab_event *event)
+int dlab_lease_lock_driver_event(void *arg, dlab_world *w, const dlab_event *event)
 {
-    dlab_lock_drive *d = arg;
+    dlab_lease_lock_driver *d = arg;
     if (event->kind == EVENT_WAKE) return dlab_world_wake(w, event->node);
     const int64_t at = dlab_world_later(w, dlab_sample_wait(&d->pause, rng_of(d, event->node)));
     return dlab_world_pause(w, event->node) || dlab_world_at(w, at, EVENT_WAKE, event->node, 0, 0)
@@ -190,7 +191,7 @@ int dlab_lock_drive_event(void *arg, dlab_world *w, const dlab_event *event)
 /* --- The books */
 
 /* From one end of a belief to the next. */
-static void advance(dlab_lock_drive *d, int64_t now)
+static void advance(dlab_lease_lock_driver *d, int64_t now)
 {
     while (d->at < now) {
         uint32_t believers = 0;
@@ -208,16 +209,17 @@ static void advance(dlab_lock_drive *d, int64_t now)
 
 /* A client counts its lease on its own clock, which stands still for it during a pause. The holder of a
  * session has no such clock. */
-static int64_t believes_until(const dlab_lock_drive *d, const dlab_world *w, uint32_t node)
+static int64_t believes_until(const dlab_lease_lock_driver *d, const dlab_world *w, uint32_t node)
 {
-    const dlab_lock_client *c = dlab_world_state(w, node);
+    const dlab_lease_lock_client *c = dlab_world_state(w, node);
     const dlab_node *n = &w->nodes[node];
     const int64_t now = dlab_world_now(w);
-    if (d->lock->p.algorithm == DLAB_LOCK_SESSION || n->status == DLAB_NODE_PAUSED) return DLAB_TIME_MAX;
+    if (d->lock->p.algorithm == DLAB_LEASE_LOCK_SESSION || n->status == DLAB_NODE_PAUSED)
+        return DLAB_TIME_MAX;
     return dlab_clock_after(&n->clock, now, c->asked + d->lock->held_ns - dlab_clock_mono(&n->clock, now));
 }
 
-static void begin_hold(dlab_lock_drive *d, int64_t now, uint32_t node)
+static void begin_hold(dlab_lease_lock_driver *d, int64_t now, uint32_t node)
 {
     int64_t *asked = &d->asked[node - d->lock->stores];
     bool overlaps = false;
@@ -226,19 +228,19 @@ static void begin_hold(dlab_lock_drive *d, int64_t now, uint32_t node)
     dlab_histogram_record(&d->m->wait, now - *asked);
     d->m->holds++;
     d->m->overlaps += overlaps;
-    d->holding[d->holding_count++] = (dlab_lock_holder){ node, DLAB_TIME_MAX };
+    d->holding[d->holding_count++] = (dlab_lease_lock_holder){ node, DLAB_TIME_MAX };
 }
 
-static void end_hold(dlab_lock_drive *d, int64_t now, uint32_t k)
+static void end_hold(dlab_lease_lock_driver *d, int64_t now, uint32_t k)
 {
     advance(d, now);
     d->holding[k] = d->holding[--d->holding_count];
 }
 
 /* Any event may renew a lease, pause a client or wake it. A crashed client believes nothing. */
-bool dlab_lock_drive_after(void *arg, dlab_world *w)
+bool dlab_lease_lock_driver_after(void *arg, dlab_world *w)
 {
-    dlab_lock_drive *d = arg;
+    dlab_lease_lock_driver *d = arg;
     if (d->holding_count > 0) advance(d, dlab_world_now(w));
     for (uint32_t k = d->holding_count; k-- > 0;) {
         const uint32_t node = d->holding[k].node;
@@ -248,7 +250,7 @@ bool dlab_lock_drive_after(void *arg, dlab_world *w)
     return false;
 }
 
-static int want_again(dlab_lock_drive *d, dlab_world *w, uint32_t node)
+static int want_again(dlab_lease_lock_driver *d, dlab_world *w, uint32_t node)
 {
     dlab_rng *rng = rng_of(d, node);
     const int64_t think = dlab_world_now(w) == 0 ? dlab_think_first(&d->p->think_time, &d->think_time, rng)
@@ -258,37 +260,37 @@ static int want_again(dlab_lock_drive *d, dlab_world *w, uint32_t node)
         if (d->holding[k].node == node) end_hold(d, dlab_world_now(w), k);
     d->world = w;
     d->asked[node - d->lock->stores] = at;
-    return dlab_world_request(w, node, at, 0, DLAB_LOCK_REQUEST_UPDATE, 0, 0);
+    return dlab_world_request(w, node, at, 0, DLAB_LEASE_LOCK_REQUEST_UPDATE, 0, 0);
 }
 
-int dlab_lock_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+int dlab_lease_lock_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
-    dlab_lock_drive *d = arg;
-    dlab_lock_metrics *m = d->m;
+    dlab_lease_lock_driver *d = arg;
+    dlab_lease_lock_metrics *m = d->m;
     if (o->kind != DLAB_APPLY) return DLAB_OK;
     switch (o->message.kind) {
-    case DLAB_LOCK_APPLY_IDLE: return want_again(d, w, node);
-    case DLAB_LOCK_APPLY_HOLDS: begin_hold(d, dlab_world_now(w), node); break;
-    case DLAB_LOCK_APPLY_READY:
+    case DLAB_LEASE_LOCK_APPLY_IDLE: return want_again(d, w, node);
+    case DLAB_LEASE_LOCK_APPLY_HOLDS: begin_hold(d, dlab_world_now(w), node); break;
+    case DLAB_LEASE_LOCK_APPLY_READY:
         open_write(d, w, node);
         if (d->p->pause.kind >= 0) return dlab_world_at(w, dlab_world_now(w), EVENT_PAUSE, node, 0, 0);
         break;
-    case DLAB_LOCK_APPLY_SENDS:
+    case DLAB_LEASE_LOCK_APPLY_SENDS:
         m->overruns.den++;
         m->overruns.num += lease_is_over(d, w, node);
         break;
-    case DLAB_LOCK_APPLY_LOSES: m->given_up.num++; break;
-    case DLAB_LOCK_APPLY_ACCEPTS: d->accepted++; break;
-    case DLAB_LOCK_APPLY_OVERWRITES: d->overwritten++; break;
-    case DLAB_LOCK_APPLY_REJECTS: m->rejected.num++; break;
+    case DLAB_LEASE_LOCK_APPLY_LOSES: m->given_up.num++; break;
+    case DLAB_LEASE_LOCK_APPLY_ACCEPTS: d->accepted++; break;
+    case DLAB_LEASE_LOCK_APPLY_OVERWRITES: d->overwritten++; break;
+    case DLAB_LEASE_LOCK_APPLY_REJECTS: m->rejected.num++; break;
     default: break;
     }
     return DLAB_OK;
 }
 
-void dlab_lock_drive_end(dlab_lock_drive *d, const dlab_world *w, int64_t now)
+void dlab_lease_lock_driver_end(dlab_lease_lock_driver *d, const dlab_world *w, int64_t now)
 {
-    dlab_lock_metrics *m = d->m;
+    dlab_lease_lock_metrics *m = d->m;
     const double writes = (double)(d->accepted + d->overwritten);
     advance(d, now);
     for (uint32_t i = 0; i < d->lock->clients; i++) weigh(d, w, &d->writes[i]);

@@ -3,13 +3,13 @@
 
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 {
-    const dlab_lock *l = core->config;
+    const dlab_lease_lock *l = core->config;
     if (node < l->stores) {
-        dlab_lock_store *s = state;
+        dlab_lease_lock_store *s = state;
         s->until = dlab_older(s->until, ns);
         s->wall_until = dlab_older(s->wall_until, ns);
-    } else if (node < dlab_lock_resource(l)) {
-        dlab_lock_client *c = state;
+    } else if (node < dlab_lease_lock_resource(l)) {
+        dlab_lease_lock_client *c = state;
         c->asked = dlab_older(c->asked, ns);
         c->round_asked = dlab_older(c->round_asked, ns);
     }
@@ -18,17 +18,17 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 /* Who holds the lock, how far each client is, what the resource has seen. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
-    const dlab_lock *l = core->config;
-    if (node < l->stores) return ((const dlab_lock_store *)state)->owner;
-    if (node == dlab_lock_resource(l)) return ((const dlab_lock_value *)state)->version;
-    return ((const dlab_lock_client *)state)->phase;
+    const dlab_lease_lock *l = core->config;
+    if (node < l->stores) return ((const dlab_lease_lock_store *)state)->owner;
+    if (node == dlab_lease_lock_resource(l)) return ((const dlab_lease_lock_value *)state)->version;
+    return ((const dlab_lease_lock_client *)state)->phase;
 }
 
-void dlab_lock_subject_open(dlab_lock_subject *s, const dlab_lock *lock)
+void dlab_lease_lock_search_target_open(dlab_lease_lock_search_target *s, const dlab_lease_lock *lock)
 {
     s->lock = *lock;
-    s->core = dlab_lock_core(&s->lock);
-    s->subject =
+    s->core = dlab_lease_lock_core(&s->lock);
+    s->target =
         (dlab_subject){ .core = &s->core,
                         .servers = s->core.nodes,
                         .linearizable = -1,
@@ -38,14 +38,14 @@ void dlab_lock_subject_open(dlab_lock_subject *s, const dlab_lock *lock)
                             "expire by a wall clock, it may instead set the clock of a store.",
                         .age = age,
                         .outline = outline };
-    const uint32_t stores = lock->stores, all = dlab_lock_resource(lock);
+    const uint32_t stores = lock->stores, all = dlab_lease_lock_resource(lock);
     /* Only a store that ends leases by its wall clock reads it: for others, setting it multiplies the states
      * and changes nothing. */
     const uint32_t first = lock->expires_on_wall_clock ? 0 : stores;
-    for (uint32_t node = first; node < all && s->subject.request_count < DLAB_CLUSTER_REQUESTS_MAX; node++)
-        s->requests[s->subject.request_count++] =
+    for (uint32_t node = first; node < all && s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX; node++)
+        s->requests[s->target.request_count++] =
             node < stores ? (dlab_request){ .node = node,
-                                            .kind = DLAB_LOCK_REQUEST_SET_CLOCK,
+                                            .kind = DLAB_LEASE_LOCK_REQUEST_SET_CLOCK,
                                             .b = (uint64_t)lock->lease_ns }
-                          : (dlab_request){ .node = node, .kind = DLAB_LOCK_REQUEST_UPDATE };
+                          : (dlab_request){ .node = node, .kind = DLAB_LEASE_LOCK_REQUEST_UPDATE };
 }

@@ -3,45 +3,45 @@
 
 #include "models/consensus/lease_lock/lease_lock.h"
 
-typedef struct turn { /* one step of one store */
-    const dlab_lock *l;
-    dlab_lock_store *s;
+typedef struct store_context { /* one step of one store */
+    const dlab_lease_lock *l;
+    dlab_lease_lock_store *s;
     const dlab_input *in;
     dlab_outputs *out;
-} turn;
+} store_context;
 
-static void answer(const turn *t, uint32_t to, unsigned kind, uint32_t attempt, uint64_t b)
+static void answer(const store_context *t, uint32_t to, unsigned kind, uint32_t attempt, uint64_t b)
 {
     (void)dlab_send(t->out, to, kind, attempt, b, NULL, 0);
 }
 
-static void save(const turn *t)
+static void save(const store_context *t)
 {
-    if (t->l->p.recovery == DLAB_LOCK_RECOVERY_DURABLE)
-        dlab_persist(t->out, 0, offsetof(dlab_lock_store, counter) + sizeof t->s->counter, false, 0);
+    if (t->l->p.recovery == DLAB_LEASE_LOCK_RECOVERY_DURABLE)
+        dlab_persist(t->out, 0, offsetof(dlab_lease_lock_store, counter) + sizeof t->s->counter, false, 0);
 }
 
-static int64_t wall(const turn *t) { return t->in->wall + t->s->set; }
+static int64_t wall(const store_context *t) { return t->in->wall + t->s->set; }
 
-static void count_down(const turn *t)
+static void count_down(const store_context *t)
 {
     t->s->until = t->in->now + t->l->lease_ns;
     if (t->l->expires_on_wall_clock) t->s->wall_until = wall(t) + t->l->lease_ns;
-    dlab_set_timer(t->out, DLAB_LOCK_TIMER_EXPIRY, t->l->lease_ns, t->l->lease_ns);
+    dlab_set_timer(t->out, DLAB_LEASE_LOCK_TIMER_EXPIRY, t->l->lease_ns, t->l->lease_ns);
 }
 
-static void grant(const turn *t, uint32_t node, uint32_t attempt)
+static void grant(const store_context *t, uint32_t node, uint32_t attempt)
 {
     t->s->owner = node + 1;
     t->s->attempt = attempt;
     t->s->counter++;
     save(t);
     count_down(t);
-    dlab_apply(t->out, DLAB_LOCK_APPLY_GRANTS, node, t->s->counter);
-    answer(t, node, DLAB_LOCK_MESSAGE_GRANTED, attempt, t->s->counter);
+    dlab_apply(t->out, DLAB_LEASE_LOCK_APPLY_GRANTS, node, t->s->counter);
+    answer(t, node, DLAB_LEASE_LOCK_MESSAGE_GRANTED, attempt, t->s->counter);
 }
 
-static void leave_queue(dlab_lock_store *s, uint32_t node)
+static void leave_queue(dlab_lease_lock_store *s, uint32_t node)
 {
     uint32_t kept = 0;
     for (uint32_t k = 0; k < s->waiting; k++)
@@ -51,60 +51,63 @@ static void leave_queue(dlab_lock_store *s, uint32_t node)
 }
 
 /* The lock is free: the next in the queue of sessions has it. */
-static void hand_on(const turn *t)
+static void hand_on(const store_context *t)
 {
-    dlab_lock_store *s = t->s;
+    dlab_lease_lock_store *s = t->s;
     s->owner = s->attempt = 0;
     s->until = s->wall_until = 0;
     if (s->waiting == 0) {
-        dlab_cancel_timer(t->out, DLAB_LOCK_TIMER_EXPIRY);
+        dlab_cancel_timer(t->out, DLAB_LEASE_LOCK_TIMER_EXPIRY);
         save(t);
         return;
     }
-    const dlab_lock_waiting first = s->queue[0];
+    const dlab_lease_lock_waiting first = s->queue[0];
     leave_queue(s, first.node);
     grant(t, first.node, first.attempt);
 }
 
-static void wait_in_line(dlab_lock_store *s, uint32_t node, uint32_t attempt)
+static void wait_in_line(dlab_lease_lock_store *s, uint32_t node, uint32_t attempt)
 {
     for (uint32_t k = 0; k < s->waiting; k++) {
         if (s->queue[k].node != node) continue;
         s->queue[k].attempt = attempt;
         return;
     }
-    s->queue[s->waiting++] = (dlab_lock_waiting){ node, attempt };
+    s->queue[s->waiting++] = (dlab_lease_lock_waiting){ node, attempt };
 }
 
-static void asked(const turn *t, const dlab_message *m, bool owns)
+static void asked(const store_context *t, const dlab_message *m, bool owns)
 {
-    dlab_lock_store *s = t->s;
+    dlab_lease_lock_store *s = t->s;
     const bool over = t->l->expires_on_wall_clock && wall(t) >= s->wall_until;
     if (owns) {
-        answer(t, m->from, DLAB_LOCK_MESSAGE_GRANTED, m->a, s->counter);
+        answer(t, m->from, DLAB_LEASE_LOCK_MESSAGE_GRANTED, m->a, s->counter);
     } else if (s->owner == 0 || over) {
         grant(t, m->from, m->a);
     } else {
-        if (t->l->p.algorithm == DLAB_LOCK_SESSION) wait_in_line(s, m->from, m->a);
-        answer(t, m->from, DLAB_LOCK_MESSAGE_TAKEN, m->a, 0);
+        if (t->l->p.algorithm == DLAB_LEASE_LOCK_SESSION) wait_in_line(s, m->from, m->a);
+        answer(t, m->from, DLAB_LEASE_LOCK_MESSAGE_TAKEN, m->a, 0);
     }
 }
 
-static void hear(const turn *t, const dlab_message *m)
+static void store_hear(const store_context *t, const dlab_message *m)
 {
-    dlab_lock_store *s = t->s;
+    dlab_lease_lock_store *s = t->s;
     const bool owns = s->owner == m->from + 1u && s->attempt == m->a;
     switch (m->kind) {
-    case DLAB_LOCK_MESSAGE_ACQUIRE: asked(t, m, owns); break;
-    case DLAB_LOCK_MESSAGE_RENEW:
+    case DLAB_LEASE_LOCK_MESSAGE_ACQUIRE: asked(t, m, owns); break;
+    case DLAB_LEASE_LOCK_MESSAGE_RENEW:
         if (owns) count_down(t);
-        answer(t, m->from, owns ? DLAB_LOCK_MESSAGE_RENEWED : DLAB_LOCK_MESSAGE_ENDED, m->a, m->b);
+        answer(t, m->from, owns ? DLAB_LEASE_LOCK_MESSAGE_RENEWED : DLAB_LEASE_LOCK_MESSAGE_ENDED, m->a,
+               m->b);
         break;
-    case DLAB_LOCK_MESSAGE_CONFIRM: answer(t, m->from, DLAB_LOCK_MESSAGE_CONFIRMED, m->a, owns); break;
-    case DLAB_LOCK_MESSAGE_RELEASE:
+    case DLAB_LEASE_LOCK_MESSAGE_CONFIRM:
+        answer(t, m->from, DLAB_LEASE_LOCK_MESSAGE_CONFIRMED, m->a, owns);
+        break;
+    case DLAB_LEASE_LOCK_MESSAGE_RELEASE:
         leave_queue(s, m->from);
         if (!owns && !(t->l->frees_for_anybody && s->owner != 0)) break;
-        dlab_apply(t->out, DLAB_LOCK_APPLY_RELEASES, m->from, 0);
+        dlab_apply(t->out, DLAB_LEASE_LOCK_APPLY_RELEASES, m->from, 0);
         hand_on(t);
         break;
     default: break;
@@ -112,22 +115,22 @@ static void hear(const turn *t, const dlab_message *m)
 }
 
 /* It cannot know how long it was down, so a lease begins again. */
-static void start(const turn *t, uint32_t node)
+static void start(const store_context *t, uint32_t node)
 {
-    if (t->in->restarted && t->l->p.recovery == DLAB_LOCK_RECOVERY_DELAYED) t->s->owner = node + 1;
+    if (t->in->restarted && t->l->p.recovery == DLAB_LEASE_LOCK_RECOVERY_DELAYED) t->s->owner = node + 1;
     if (t->s->owner != 0) count_down(t);
 }
 
-void dlab_lock_store_step(const dlab_lock *l, uint32_t node, dlab_lock_store *s, const dlab_input *in,
-                          dlab_outputs *out)
+void dlab_lease_lock_store_step(const dlab_lease_lock *l, uint32_t node, dlab_lease_lock_store *s,
+                                const dlab_input *in, dlab_outputs *out)
 {
-    const turn t = { l, s, in, out };
+    const store_context t = { l, s, in, out };
     switch (in->kind) {
     case DLAB_ON_START: start(&t, node); break;
     case DLAB_ON_REQUEST: s->set += (int64_t)in->message->b; break;
-    case DLAB_ON_MESSAGE: hear(&t, in->message); break;
+    case DLAB_ON_MESSAGE: store_hear(&t, in->message); break;
     case DLAB_ON_TIMER:
-        dlab_apply(out, DLAB_LOCK_APPLY_EXPIRES, s->owner - 1, 0);
+        dlab_apply(out, DLAB_LEASE_LOCK_APPLY_EXPIRES, s->owner - 1, 0);
         hand_on(&t);
         break;
     default: break;

@@ -3,7 +3,7 @@
  * wait for a timeout. */
 #include "models/consensus/paxos/internal.h"
 
-static void answer(const paxos_turn *t, unsigned kind, uint64_t b)
+static void answer(const step_context *t, unsigned kind, uint64_t b)
 {
     dlab_send(t->out, t->in->message->from, kind, t->in->message->a, b, NULL, 0);
 }
@@ -12,7 +12,7 @@ static void answer(const paxos_turn *t, unsigned kind, uint64_t b)
  * it has already responded, then it responds to the request with a promise not to accept any more proposals
  * numbered less than n and with the highest-numbered proposal (if any) that it has accepted" (section 2.2).
  * A request that arrives twice is answered twice. */
-static void take_prepare(const paxos_turn *t, paxos_acceptor *s, uint32_t ballot)
+static void take_prepare(const step_context *t, paxos_acceptor *s, uint32_t ballot)
 {
     if (ballot < s->promised) {
         answer(t, DLAB_PAXOS_REFUSED, s->promised);
@@ -30,7 +30,7 @@ static void take_prepare(const paxos_turn *t, paxos_acceptor *s, uint32_t ballot
 
 /* "If an acceptor receives an accept request for a proposal numbered n, it accepts the proposal unless it has
  * already responded to a prepare request having a number greater than n." */
-static void take_accept(const paxos_turn *t, paxos_acceptor *s, uint32_t ballot, uint64_t value)
+static void take_accept(const step_context *t, paxos_acceptor *s, uint32_t ballot, uint64_t value)
 {
     const uint32_t least = t->c->mistake == DLAB_PAXOS_FORGETS_PROMISE ? s->voted : s->promised;
     if (ballot < least) {
@@ -45,7 +45,7 @@ static void take_accept(const paxos_turn *t, paxos_acceptor *s, uint32_t ballot,
     answer(t, DLAB_PAXOS_ACCEPTED, value);
 }
 
-void dlab_paxos_acceptor_step(const paxos_turn *t, paxos_acceptor *s)
+void dlab_paxos_acceptor_step(const step_context *t, paxos_acceptor *s)
 {
     const dlab_message *m = t->in->message;
     if (t->in->kind != DLAB_ON_MESSAGE) return;

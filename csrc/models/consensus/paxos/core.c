@@ -85,7 +85,7 @@ static uint32_t role(const dlab_core *core, uint32_t node)
 
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
-    const paxos_turn t = { core->config, node, in, out };
+    const step_context t = { core->config, node, in, out };
     if (in->kind == DLAB_ON_MESSAGE && in->message->corrupt) return; /* every message carries a checksum */
     if (t.c->p.protocol == DLAB_PAXOS_MULTI) dlab_paxos_log_step(t.c, node, state, in, out);
     else if (t.c->p.protocol == DLAB_PAXOS_CAS) dlab_paxos_register_step(t.c, node, state, in, out);
@@ -143,10 +143,10 @@ static uint32_t leader(const dlab_core *core, const dlab_view *view)
 typedef struct decree {
     uint64_t index, value;
 } decree;
-typedef struct ghost {
+typedef struct core_ghost {
     uint64_t apart;
     decree known[];
-} ghost;
+} core_ghost;
 
 static uint32_t remembered(const dlab_paxos_group *c)
 {
@@ -157,7 +157,7 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
 {
     const dlab_paxos_group *c = core->config;
     const uint64_t index = c->p.protocol == DLAB_PAXOS_SINGLE ? 1 : o->message.a;
-    ghost *g = ghost_;
+    core_ghost *g = ghost_;
     decree *known = &g->known[index % remembered(c)];
     (void)node;
     if (o->kind != DLAB_APPLY) return;
@@ -165,10 +165,10 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
     if (known->index == index && known->value != o->message.b) g->apart = 1;
 }
 
-static int check(const dlab_core *core, const dlab_view *view)
+static int core_check(const dlab_core *core, const dlab_view *view)
 {
     (void)core;
-    return ((const ghost *)view->ghost)->apart != 0 ? DLAB_PAXOS_BROKEN_AGREEMENT : -1;
+    return ((const core_ghost *)view->ghost)->apart != 0 ? DLAB_PAXOS_BROKEN_AGREEMENT : -1;
 }
 
 /* Most outputs of a step, and bytes of their bodies. A new leader sends every entry to each acceptor, and
@@ -197,7 +197,7 @@ dlab_core dlab_paxos_core(const dlab_paxos_group *c)
                                                                 : DLAB_PAXOS_TIMER_COUNT,
                         .state_bytes = c->state_bytes,
                         .durable = c->durable,
-                        .ghost_bytes = sizeof(ghost) + remembered(c) * sizeof(decree),
+                        .ghost_bytes = sizeof(core_ghost) + remembered(c) * sizeof(decree),
                         .outputs_max = outputs,
                         .bytes_max = bytes,
                         .body_max = protocol == DLAB_PAXOS_SINGLE  ? sizeof(uint32_t)
@@ -206,7 +206,7 @@ dlab_core dlab_paxos_core(const dlab_paxos_group *c)
                         .schema = &dlab_paxos_schema,
                         .step = step,
                         .observe = observe,
-                        .check = check,
+                        .check = core_check,
                         .role = role,
                         .lane = lane,
                         .leader = leader };

@@ -22,12 +22,12 @@ typedef struct paxos_proposer {
 enum { PAXOS_DURABLE = offsetof(paxos_proposer, phase) };
 _Static_assert(sizeof(paxos_acceptor) <= PAXOS_DURABLE, "an acceptor fits into what disks keep");
 
-typedef struct paxos_turn {
+typedef struct step_context {
     const dlab_paxos_group *c;
     uint32_t node;
     const dlab_input *in;
     dlab_outputs *out;
-} paxos_turn;
+} step_context;
 
 /* An acceptor among bits. */
 static inline uint32_t paxos_bit(const dlab_paxos_group *c, uint32_t node)
@@ -50,7 +50,7 @@ static inline int64_t paxos_wait(const dlab_paxos_group *c, dlab_rng *rng)
 /* The next ballot of a proposer: above `most`, and no other proposer's. */
 uint32_t dlab_paxos_next_ballot(const dlab_paxos_group *c, uint32_t node, uint32_t most);
 
-void dlab_paxos_proposer_step(const paxos_turn *t, paxos_proposer *s);
-void dlab_paxos_acceptor_step(const paxos_turn *t, paxos_acceptor *s);
+void dlab_paxos_proposer_step(const step_context *t, paxos_proposer *s);
+void dlab_paxos_acceptor_step(const step_context *t, paxos_acceptor *s);
 
 #endif

@@ -33,7 +33,7 @@ typedef struct paxos_live {
 } paxos_live;
 
 /* One step of one node. */
-typedef struct log_turn {
+typedef struct log_step_context {
     const dlab_paxos_group *c;
     uint32_t node;
     paxos_log *log;
@@ -42,7 +42,7 @@ typedef struct log_turn {
     paxos_live *live;
     const dlab_input *in;
     dlab_outputs *out;
-} log_turn;
+} log_step_context;
 
 /* Bodies: a promise has a snapshot and the entries behind it. */
 typedef struct log_promise {
@@ -53,16 +53,16 @@ typedef struct log_command {
 } log_command;
 enum { LOG_OK, LOG_FAILED, LOG_NOT_LEADER };
 
-static inline paxos_entry *log_at(const log_turn *t, uint32_t index)
+static inline paxos_entry *log_at(const log_step_context *t, uint32_t index)
 {
     return &t->ring[index % t->c->window];
 }
-static inline uint32_t log_bit(const log_turn *t) { return paxos_bit(t->c, t->in->message->from); }
+static inline uint32_t log_bit(const log_step_context *t) { return paxos_bit(t->c, t->in->message->from); }
 
 void dlab_paxos_log_step(const dlab_paxos_group *c, uint32_t node, void *state, const dlab_input *in,
                          dlab_outputs *out);
-void dlab_paxos_log_acceptor_step(const log_turn *t);
-void dlab_paxos_log_proposer_step(const log_turn *t);
+void dlab_paxos_log_acceptor_step(const log_step_context *t);
+void dlab_paxos_log_proposer_step(const log_step_context *t);
 void dlab_paxos_log_client_step(const dlab_paxos_group *c, uint32_t node, void *state, const dlab_input *in,
                                 dlab_outputs *out);
 void dlab_paxos_client_send(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out);
@@ -73,9 +73,9 @@ void dlab_paxos_register_step(const dlab_paxos_group *c, uint32_t node, void *st
 void dlab_paxos_register_lay_out(dlab_paxos_group *c);
 
 /* The registers: execute the entry behind the last one, or answer from them. */
-void dlab_paxos_log_execute(const log_turn *t, const paxos_entry *e);
-void dlab_paxos_log_answer(const log_turn *t, uint32_t client, uint32_t sequence, unsigned status,
+void dlab_paxos_log_execute(const log_step_context *t, const paxos_entry *e);
+void dlab_paxos_log_answer(const log_step_context *t, uint32_t client, uint32_t sequence, unsigned status,
                            uint64_t value);
-uint64_t dlab_paxos_log_read(const log_turn *t, uint32_t key);
+uint64_t dlab_paxos_log_read(const log_step_context *t, uint32_t key);
 
 #endif

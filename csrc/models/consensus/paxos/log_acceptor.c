@@ -1,15 +1,18 @@
 /* Multi-Paxos: acceptors. One promise holds for all entries. */
 #include "models/consensus/paxos/log.h"
 
-static void answer(const log_turn *t, unsigned kind, uint64_t b)
+static void acceptor_answer(const log_step_context *t, unsigned kind, uint64_t b)
 {
     dlab_send(t->out, t->in->message->from, kind, t->in->message->a, b, NULL, 0);
 }
 
-static void save_ballot(const log_turn *t) { dlab_persist(t->out, 0, sizeof t->log->ballot, false, 0); }
+static void save_ballot(const log_step_context *t)
+{
+    dlab_persist(t->out, 0, sizeof t->log->ballot, false, 0);
+}
 
 /* The snapshot, and every vote behind it. */
-static void promise(const log_turn *t)
+static void promise(const log_step_context *t)
 {
     unsigned char *body = t->out->bytes + t->out->bytes_max - t->c->durable; /* room at the end */
     log_promise *head = (log_promise *)(void *)body;
@@ -29,11 +32,11 @@ static void promise(const log_turn *t)
 
 /* While a lease lasts, nobody but its holder is promised anything, and nobody is refused either: the others
  * would only ask again. */
-static void take_prepare(const log_turn *t, const dlab_message *m)
+static void acceptor_take_prepare(const log_step_context *t, const dlab_message *m)
 {
     if (t->in->now < t->live->until && m->from + 1u != t->live->leader) return;
     if (m->a < t->log->ballot) {
-        answer(t, DLAB_PAXOS_REFUSED, t->log->ballot);
+        acceptor_answer(t, DLAB_PAXOS_REFUSED, t->log->ballot);
         return;
     }
     t->log->ballot = m->a;
@@ -41,16 +44,16 @@ static void take_prepare(const log_turn *t, const dlab_message *m)
     promise(t);
 }
 
-static void take_accept(const log_turn *t, const dlab_message *m)
+static void acceptor_take_accept(const log_step_context *t, const dlab_message *m)
 {
     const bool forgets = t->c->mistake == DLAB_PAXOS_FORGETS_PROMISE;
     const uint32_t index = (uint32_t)m->b;
     if (m->a < t->log->ballot && !forgets) {
-        answer(t, DLAB_PAXOS_REFUSED, t->log->ballot);
+        acceptor_answer(t, DLAB_PAXOS_REFUSED, t->log->ballot);
         return;
     }
     if (index > t->log->applied + t->c->window) {
-        answer(t, DLAB_PAXOS_BEHIND, t->log->applied);
+        acceptor_answer(t, DLAB_PAXOS_BEHIND, t->log->applied);
         return;
     }
     if (m->a > t->log->ballot) {
@@ -62,11 +65,11 @@ static void take_accept(const log_turn *t, const dlab_message *m)
         memcpy(e, m->body, sizeof *e);
         dlab_persist(t->out, (size_t)((unsigned char *)e - (unsigned char *)t->log), sizeof *e, false, 0);
     }
-    answer(t, DLAB_PAXOS_LOG_ACCEPTED, index);
+    acceptor_answer(t, DLAB_PAXOS_LOG_ACCEPTED, index);
 }
 
 /* What is in a snapshot is chosen, whoever sends it. */
-static void take_snapshot(const log_turn *t, const dlab_message *m)
+static void take_snapshot(const log_step_context *t, const dlab_message *m)
 {
     if (m->b <= t->log->applied) return;
     t->log->applied = (uint32_t)m->b;
@@ -74,26 +77,26 @@ static void take_snapshot(const log_turn *t, const dlab_message *m)
     dlab_persist(t->out, 0, t->c->ring_offset, false, 0);
 }
 
-static void renew_lease(const log_turn *t, const dlab_message *m)
+static void renew_lease(const log_step_context *t, const dlab_message *m)
 {
     if (m->a < t->log->ballot) {
-        answer(t, DLAB_PAXOS_REFUSED, t->log->ballot);
+        acceptor_answer(t, DLAB_PAXOS_REFUSED, t->log->ballot);
         return;
     }
     t->live->leader = m->from + 1u;
     t->live->until = t->in->now + dlab_ns(t->c->p.lease);
-    answer(t, DLAB_PAXOS_LEASE, m->b);
+    acceptor_answer(t, DLAB_PAXOS_LEASE, m->b);
 }
 
-void dlab_paxos_log_acceptor_step(const log_turn *t)
+void dlab_paxos_log_acceptor_step(const log_step_context *t)
 {
     const dlab_message *m = t->in->message;
     if (t->in->kind == DLAB_ON_START && t->in->restarted && t->c->p.lease > 0) /* it may have granted one */
         t->live->until = t->in->now + dlab_ns(t->c->p.lease);
     if (t->in->kind != DLAB_ON_MESSAGE) return;
     switch (m->kind) {
-    case DLAB_PAXOS_PREPARE: take_prepare(t, m); return;
-    case DLAB_PAXOS_LOG_ACCEPT: take_accept(t, m); return;
+    case DLAB_PAXOS_PREPARE: acceptor_take_prepare(t, m); return;
+    case DLAB_PAXOS_LOG_ACCEPT: acceptor_take_accept(t, m); return;
     case DLAB_PAXOS_SNAPSHOT: take_snapshot(t, m); return;
     case DLAB_PAXOS_HEARTBEAT: renew_lease(t, m); return;
     default: return;

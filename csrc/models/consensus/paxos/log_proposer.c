@@ -1,19 +1,22 @@
 /* Multi-Paxos: proposers. One of them leads; the others wait for its heartbeats to stop. */
 #include "models/consensus/paxos/log.h"
 
-static int64_t random_wait(const log_turn *t) { return paxos_wait(t->c, t->in->rng); }
+static int64_t random_wait(const log_step_context *t) { return paxos_wait(t->c, t->in->rng); }
 
-static void wait(const log_turn *t, int64_t ns) { dlab_set_timer(t->out, DLAB_PAXOS_TIMER_BALLOT, ns, ns); }
+static void wait(const log_step_context *t, int64_t ns)
+{
+    dlab_set_timer(t->out, DLAB_PAXOS_TIMER_BALLOT, ns, ns);
+}
 
-static void send_all(const log_turn *t, uint32_t acceptors, unsigned kind, uint64_t b, const void *body,
-                     uint32_t length)
+static void send_all(const log_step_context *t, uint32_t acceptors, unsigned kind, uint64_t b,
+                     const void *body, uint32_t length)
 {
     for (uint32_t i = 0; i < t->c->p.acceptors; i++)
         if ((acceptors >> i & 1) != 0)
             dlab_send(t->out, (uint32_t)t->c->p.proposers + i, kind, t->log->ballot, b, body, length);
 }
 
-static void tell_proposers(const log_turn *t, unsigned kind, uint64_t b)
+static void tell_proposers(const log_step_context *t, unsigned kind, uint64_t b)
 {
     for (uint32_t i = 0; i < t->c->p.proposers; i++)
         if (i != t->node) dlab_send(t->out, i, kind, t->log->ballot, b, NULL, 0);
@@ -21,7 +24,7 @@ static void tell_proposers(const log_turn *t, unsigned kind, uint64_t b)
 
 /* --- Phase 1, for the whole log */
 
-static void begin(const log_turn *t)
+static void begin(const log_step_context *t)
 {
     paxos_live *v = t->live;
     const uint32_t most = v->seen > t->log->ballot ? v->seen : t->log->ballot;
@@ -36,7 +39,7 @@ static void begin(const log_turn *t)
     wait(t, dlab_ns(t->c->p.timeout) + random_wait(t));
 }
 
-static void follow(const log_turn *t, uint32_t ballot, uint32_t leader, int64_t ns)
+static void follow(const log_step_context *t, uint32_t ballot, uint32_t leader, int64_t ns)
 {
     paxos_live *v = t->live;
     if (ballot > v->seen) v->seen = ballot;
@@ -49,7 +52,7 @@ static void follow(const log_turn *t, uint32_t ballot, uint32_t leader, int64_t 
 }
 
 /* The entry of the highest ballot counts, for each index. */
-static void adopt(const log_turn *t, const paxos_entry *e)
+static void adopt(const log_step_context *t, const paxos_entry *e)
 {
     const dlab_paxos_mistake mistake = t->c->mistake;
     paxos_entry *known = log_at(t, e->index);
@@ -61,7 +64,7 @@ static void adopt(const log_turn *t, const paxos_entry *e)
 
 /* --- Phase 2, for each entry */
 
-static void propose(const log_turn *t, uint32_t index)
+static void propose(const log_step_context *t, uint32_t index)
 {
     paxos_entry *e = log_at(t, index);
     e->ballot = t->log->ballot;
@@ -71,7 +74,7 @@ static void propose(const log_turn *t, uint32_t index)
 
 /* A round of heartbeats: entries that were on their way at the last one are sent again where they are
  * missing, and so are snapshots. */
-static void beat(const log_turn *t)
+static void beat(const log_step_context *t)
 {
     paxos_live *v = t->live;
     const int64_t interval = dlab_ns(t->c->p.heartbeat_interval);
@@ -94,7 +97,7 @@ static void beat(const log_turn *t)
 
 /* The leader fills gaps "by proposing ... a special "no-op" command that leaves the state unchanged"
  * (section 3). */
-static void lead(const log_turn *t)
+static void lead(const log_step_context *t)
 {
     paxos_live *v = t->live;
     uint32_t last = t->log->applied;
@@ -117,7 +120,7 @@ static void lead(const log_turn *t)
     beat(t);
 }
 
-static void take_promise(const log_turn *t, const dlab_message *m)
+static void take_promise(const log_step_context *t, const dlab_message *m)
 {
     const log_promise *head = m->body;
     const unsigned char *machine = (const unsigned char *)(head + 1);
@@ -133,7 +136,7 @@ static void take_promise(const log_turn *t, const dlab_message *m)
 }
 
 /* Entries are executed in order, however they are chosen. */
-static void take_accepted(const log_turn *t, const dlab_message *m)
+static void take_accepted(const log_step_context *t, const dlab_message *m)
 {
     const int64_t needed = paxos_needed(t->c);
     paxos_live *v = t->live;
@@ -156,12 +159,12 @@ static void take_accepted(const log_turn *t, const dlab_message *m)
 
 /* A leader whose lease lasts has seen every entry that was ever confirmed, once those before its own are
  * executed. */
-static bool may_answer(const log_turn *t)
+static bool may_answer(const log_step_context *t)
 {
     return t->in->now < t->live->until && t->log->applied + 1 >= t->live->start;
 }
 
-static void take_command(const log_turn *t, const dlab_message *m)
+static void take_command(const log_step_context *t, const dlab_message *m)
 {
     const log_command *body = m->body;
     paxos_live *v = t->live;
@@ -182,7 +185,7 @@ static void take_command(const log_turn *t, const dlab_message *m)
 
 /* --- */
 
-static void take_lease(const log_turn *t, const dlab_message *m)
+static void take_lease(const log_step_context *t, const dlab_message *m)
 {
     const dlab_paxos_params *p = &t->c->p;
     paxos_live *v = t->live;
@@ -193,7 +196,7 @@ static void take_lease(const log_turn *t, const dlab_message *m)
         v->until = v->asked + dlab_ns(p->lease * (1 - p->lease_margin));
 }
 
-static void take_message(const log_turn *t, const dlab_message *m)
+static void take_message(const log_step_context *t, const dlab_message *m)
 {
     paxos_live *v = t->live;
     const uint32_t own = t->log->ballot;
@@ -222,7 +225,7 @@ static void take_message(const log_turn *t, const dlab_message *m)
     else if (m->kind == DLAB_PAXOS_LEASE) take_lease(t, m);
 }
 
-void dlab_paxos_log_proposer_step(const log_turn *t)
+void dlab_paxos_log_proposer_step(const log_step_context *t)
 {
     const dlab_input *in = t->in;
     if (in->kind == DLAB_ON_MESSAGE) take_message(t, in->message);

@@ -124,7 +124,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         return ctx->err.code;
     group.backoff = &backoff;
     const dlab_core core = dlab_paxos_core(&group);
-    dlab_paxos_drive drive = {
+    dlab_paxos_driver driver = {
         .group = &group, .m = &m->paxos, .latency = &m->trial.latency, .stagger = p->stagger
     };
     const bool single = p->paxos.protocol == DLAB_PAXOS_SINGLE;
@@ -136,14 +136,14 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .progress = promises_progress(p, ctx->pool) ? DLAB_PAXOS_BROKEN_PROGRESS : -1,
                          .metrics = &m->trial,
                          .violations = &m->invariants,
-                         .arg = &drive,
-                         .begin = dlab_paxos_drive_begin,
-                         .on_output = dlab_paxos_drive_output,
-                         .after = dlab_paxos_drive_after,
-                         .done = single ? dlab_paxos_drive_done : NULL,
+                         .arg = &driver,
+                         .begin = dlab_paxos_driver_begin,
+                         .on_output = dlab_paxos_driver_output,
+                         .after = dlab_paxos_driver_after,
+                         .done = single ? dlab_paxos_driver_done : NULL,
                          .parks_timers = true,
                          .patience = BALLOTS * ballot_time(p, ctx->pool),
-                         .measured = dlab_paxos_drive_measured };
+                         .measured = dlab_paxos_driver_measured };
     if (p->paxos.lease > 0 && p->paxos.protocol == DLAB_PAXOS_MULTI)
         trial.leases = (dlab_lease_roles){ .first_grantor = (uint32_t)p->paxos.proposers,
                                            .grantors = (uint32_t)p->paxos.acceptors };
@@ -220,8 +220,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const dlab_distribution *delay = &p->trial.network.delay;
     const bool even =
         delay->kind == DLAB_DIST_CONSTANT && dlab_trial_is_quiet(&p->trial) && p->trial.clocks.drift == 0;
-    const dlab_paxos_law l = dlab_paxos_theory(&p->paxos, p->stagger, even ? delay->p[0] : NAN,
-                                               dlab_trial_measured_until(&p->trial));
+    const dlab_paxos_theory l = dlab_paxos_theory_of(&p->paxos, p->stagger, even ? delay->p[0] : NAN,
+                                                     dlab_trial_measured_until(&p->trial));
     dlab_assume(ctx, even, NULL,
                 "a constant delay, no faults or drift, and a perfect network: no loss, duplicate, reorder, "
                 "corrupt, links or bandwidth");
@@ -256,10 +256,10 @@ static const dlab_recipe recipes[] = {
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
     const dlab_paxos_group group = group_of(params_);
-    dlab_paxos_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
-    if (subject == NULL) return DLAB_ENOMEM;
-    dlab_paxos_subject_open(subject, &group);
-    out->subject = &subject->subject;
+    dlab_paxos_search_target *search_target = dlab_arena_alloc(arena, 1, sizeof *search_target, err);
+    if (search_target == NULL) return DLAB_ENOMEM;
+    dlab_paxos_search_target_open(search_target, &group);
+    out->subject = &search_target->target;
     return DLAB_OK;
 }
 

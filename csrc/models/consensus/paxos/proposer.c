@@ -6,9 +6,9 @@ static bool is_running(const paxos_proposer *s)
     return s->phase == PAXOS_PREPARING || s->phase == PAXOS_PROPOSING;
 }
 
-static void save(const paxos_turn *t) { dlab_persist(t->out, 0, PAXOS_DURABLE, false, 0); }
+static void save(const step_context *t) { dlab_persist(t->out, 0, PAXOS_DURABLE, false, 0); }
 
-static void ask_acceptors(const paxos_turn *t, paxos_proposer *s, unsigned kind, uint64_t value)
+static void ask_acceptors(const step_context *t, paxos_proposer *s, unsigned kind, uint64_t value)
 {
     const uint32_t proposers = (uint32_t)t->c->p.proposers;
     const int64_t timeout = dlab_ns(t->c->p.timeout);
@@ -25,7 +25,7 @@ uint32_t dlab_paxos_next_ballot(const dlab_paxos_group *c, uint32_t node, uint32
     return own > most ? own : own + n;
 }
 
-static void begin(const paxos_turn *t, paxos_proposer *s)
+static void proposer_begin(const step_context *t, paxos_proposer *s)
 {
     s->ballot = dlab_paxos_next_ballot(t->c, t->node, s->seen > s->ballot ? s->seen : s->ballot);
     s->phase = PAXOS_PREPARING;
@@ -39,7 +39,7 @@ static void begin(const paxos_turn *t, paxos_proposer *s)
 }
 
 /* There is a higher ballot. This one may still succeed if acceptors were asked for their votes already. */
-static void back_off(const paxos_turn *t, paxos_proposer *s)
+static void back_off(const step_context *t, paxos_proposer *s)
 {
     const int64_t wait = paxos_wait(t->c, t->in->rng);
     if (s->phase != PAXOS_PROPOSING) {
@@ -59,7 +59,8 @@ static void hear_of(paxos_proposer *s, uint32_t ballot)
 /* "If the proposer receives a response to its prepare requests ... from a majority of acceptors, then it
  * sends an accept request ... with a value v, where v is the value of the highest-numbered proposal among the
  * responses, or is any value if the responses reported no proposals" (section 2.2). */
-static void take_promise(const paxos_turn *t, paxos_proposer *s, uint32_t bit, uint32_t voted, uint64_t value)
+static void proposer_take_promise(const step_context *t, paxos_proposer *s, uint32_t bit, uint32_t voted,
+                                  uint64_t value)
 {
     const dlab_paxos_mistake mistake = t->c->mistake;
     const bool counts = mistake == DLAB_PAXOS_ADOPTS_FIRST ? s->voted == 0 : mistake != DLAB_PAXOS_ADOPTS_OWN;
@@ -75,7 +76,7 @@ static void take_promise(const paxos_turn *t, paxos_proposer *s, uint32_t bit, u
     ask_acceptors(t, s, DLAB_PAXOS_ACCEPT, s->value);
 }
 
-static void take_accepted(const paxos_turn *t, paxos_proposer *s, uint32_t bit)
+static void proposer_take_accepted(const step_context *t, paxos_proposer *s, uint32_t bit)
 {
     const int64_t needed = paxos_needed(t->c);
     if (s->phase != PAXOS_PROPOSING && (s->phase != PAXOS_WAITING || s->value == 0)) return;
@@ -87,7 +88,7 @@ static void take_accepted(const paxos_turn *t, paxos_proposer *s, uint32_t bit)
     dlab_apply(t->out, DLAB_PAXOS_CHOSEN, s->ballot, s->value);
 }
 
-static void take_message(const paxos_turn *t, paxos_proposer *s, const dlab_message *m)
+static void proposer_take_message(const step_context *t, paxos_proposer *s, const dlab_message *m)
 {
     if (m->kind == DLAB_PAXOS_PREPARE) { /* of another proposer */
         hear_of(s, m->a);
@@ -97,29 +98,29 @@ static void take_message(const paxos_turn *t, paxos_proposer *s, const dlab_mess
     const uint32_t bit = paxos_bit(t->c, m->from);
     if (m->a != s->ballot) return;
     if (m->kind == DLAB_PAXOS_PROMISE) {
-        take_promise(t, s, bit, 0, 0);
+        proposer_take_promise(t, s, bit, 0, 0);
     } else if (m->kind == DLAB_PAXOS_REPORT) {
         uint32_t voted;
         memcpy(&voted, m->body, sizeof voted);
-        take_promise(t, s, bit, voted, m->b);
+        proposer_take_promise(t, s, bit, voted, m->b);
     } else if (m->kind == DLAB_PAXOS_ACCEPTED) {
-        take_accepted(t, s, bit);
+        proposer_take_accepted(t, s, bit);
     } else if (is_running(s)) {
         hear_of(s, (uint32_t)m->b);
         back_off(t, s);
     }
 }
 
-void dlab_paxos_proposer_step(const paxos_turn *t, paxos_proposer *s)
+void dlab_paxos_proposer_step(const step_context *t, paxos_proposer *s)
 {
     const dlab_input *in = t->in;
     if (in->kind == DLAB_ON_MESSAGE) {
-        take_message(t, s, in->message);
+        proposer_take_message(t, s, in->message);
     } else if (in->kind == DLAB_ON_TIMER) {
-        begin(t, s);
+        proposer_begin(t, s);
     } else if (in->kind == DLAB_ON_REQUEST && s->own == 0) {
         s->own = in->message->b;
-        begin(t, s);
+        proposer_begin(t, s);
     } else if (in->kind == DLAB_ON_START && s->own != 0) { /* after a crash */
         back_off(t, s);
     }

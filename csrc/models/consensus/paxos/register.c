@@ -36,12 +36,12 @@ typedef struct about { /* the body of every message between proposers and accept
     uint32_t done[];
 } about;
 
-typedef struct lead {      /* of a proposer, for each register, if one round trip can be enough */
-    uint32_t ballot, next; /* its last accept, and the ballot that this one asked a promise for */
+typedef struct register_lead { /* of a proposer, for each register, if one round trip can be enough */
+    uint32_t ballot, next;     /* its last accept, and the ballot that this one asked a promise for */
     uint32_t heard, unused;
     uint64_t value;
     uint32_t done[];
-} lead;
+} register_lead;
 
 typedef struct turn {
     const dlab_paxos_group *c;
@@ -70,12 +70,12 @@ static attempt *attempt_of(const turn *t, uint32_t client)
 
 static uint32_t lead_bytes(const dlab_paxos_group *c)
 {
-    return c->p.one_round_trip ? (uint32_t)offsetof(lead, value) + content_bytes(c) : 0;
+    return c->p.one_round_trip ? (uint32_t)offsetof(register_lead, value) + content_bytes(c) : 0;
 }
-static lead *lead_of(const turn *t, uint32_t key)
+static register_lead *lead_of(const turn *t, uint32_t key)
 {
     const uint32_t attempts = t->c->clients.clients * attempt_bytes(t->c);
-    return (lead *)(void *)(t->state + t->c->durable + attempts + key * lead_bytes(t->c));
+    return (register_lead *)(void *)(t->state + t->c->durable + attempts + key * lead_bytes(t->c));
 }
 
 /* A message about the register of an operation, with its content if it has one. */
@@ -139,7 +139,7 @@ static uint32_t new_ballot(const turn *t)
 static uint32_t next_of(const turn *t, const attempt *s)
 {
     if (!t->c->p.one_round_trip) return 0;
-    lead *l = lead_of(t, s->key);
+    register_lead *l = lead_of(t, s->key);
     l->ballot = s->ballot;
     l->next = new_ballot(t);
     l->heard = 0;
@@ -176,7 +176,7 @@ static bool goes_on(const turn *t, uint32_t client)
 {
     attempt *s = attempt_of(t, client);
     if (!t->c->p.one_round_trip) return false;
-    const lead *l = lead_of(t, s->key);
+    const register_lead *l = lead_of(t, s->key);
     if (__builtin_popcount(l->heard) < t->c->p.phase1_quorum) return false;
     dlab_remark(t->out, DLAB_PAXOS_NOTE_BALLOT, l->next, 0);
     s->ballot = l->next;
@@ -188,7 +188,7 @@ static bool goes_on(const turn *t, uint32_t client)
     return true;
 }
 
-static void begin(const turn *t, uint32_t client)
+static void register_begin(const turn *t, uint32_t client)
 {
     attempt *s = attempt_of(t, client);
     if (goes_on(t, client)) return;
@@ -212,12 +212,12 @@ static void leave(const turn *t, uint32_t client)
     for (uint32_t i = 1; i < clients; i++) {
         const uint32_t next = (client + i) % clients;
         if (attempt_of(t, next)->phase != IN_LINE || attempt_of(t, next)->key != s->key) continue;
-        begin(t, next);
+        register_begin(t, next);
         return;
     }
 }
 
-static void take_command(const turn *t, const dlab_message *m)
+static void register_take_command(const turn *t, const dlab_message *m)
 {
     const log_command *body = m->body;
     const uint32_t client = body->client - t->c->clients.servers;
@@ -233,10 +233,10 @@ static void take_command(const turn *t, const dlab_message *m)
         const attempt *other = attempt_of(t, i);
         if (other->phase != IDLE && other->phase != IN_LINE && other->key == s->key) return;
     }
-    begin(t, client);
+    register_begin(t, client);
 }
 
-static void back_off(const turn *t, uint32_t client)
+static void register_back_off(const turn *t, uint32_t client)
 {
     const int64_t wait = paxos_wait(t->c, t->in->rng);
     attempt_of(t, client)->phase = PAXOS_WAITING;
@@ -260,7 +260,7 @@ static void take_content(const turn *t, uint32_t client, const dlab_message *m)
     ask(t, client, DLAB_PAXOS_CHANGE);
 }
 
-static void take_accepted(const turn *t, uint32_t client, const dlab_message *m)
+static void register_take_accepted(const turn *t, uint32_t client, const dlab_message *m)
 {
     const int64_t needed = paxos_needed(t->c);
     attempt *s = attempt_of(t, client);
@@ -277,7 +277,7 @@ static void take_accepted(const turn *t, uint32_t client, const dlab_message *m)
 /* Who accepts promises the next ballot; who refuses has promised a higher one to somebody else. */
 static void take_next(const turn *t, uint32_t key, const dlab_message *m)
 {
-    lead *l = lead_of(t, key);
+    register_lead *l = lead_of(t, key);
     if (m->a != l->ballot) return;
     if (m->kind == DLAB_PAXOS_ACCEPTED) l->heard |= paxos_bit(t->c, m->from);
     if (m->kind == DLAB_PAXOS_REFUSED) l->ballot = l->heard = 0;
@@ -290,14 +290,14 @@ static void hear_rival(const turn *t, const dlab_message *m)
     if (m->a > ballots(t)[1]) ballots(t)[1] = m->a;
     for (uint32_t i = 0; i < t->c->clients.clients; i++) {
         const attempt *s = attempt_of(t, i);
-        if (s->phase == PAXOS_PREPARING && s->key == said->key && m->a > s->ballot) back_off(t, i);
+        if (s->phase == PAXOS_PREPARING && s->key == said->key && m->a > s->ballot) register_back_off(t, i);
     }
 }
 
-static void take_message(const turn *t, const dlab_message *m)
+static void register_take_message(const turn *t, const dlab_message *m)
 {
     if (m->kind == DLAB_PAXOS_COMMAND) {
-        take_command(t, m);
+        register_take_command(t, m);
         return;
     }
     if (m->kind == DLAB_PAXOS_PREPARE) {
@@ -310,10 +310,11 @@ static void take_message(const turn *t, const dlab_message *m)
     if (t->c->p.one_round_trip) take_next(t, said->key, m);
     if (m->a != s->ballot) return;
     if (m->kind == DLAB_PAXOS_CONTENT && s->phase == PAXOS_PREPARING) take_content(t, client, m);
-    else if (m->kind == DLAB_PAXOS_ACCEPTED && s->phase == PAXOS_PROPOSING) take_accepted(t, client, m);
+    else if (m->kind == DLAB_PAXOS_ACCEPTED && s->phase == PAXOS_PROPOSING)
+        register_take_accepted(t, client, m);
     else if (m->kind == DLAB_PAXOS_REFUSED && (s->phase == PAXOS_PREPARING || s->phase == PAXOS_PROPOSING)) {
         if (m->b > ballots(t)[1]) ballots(t)[1] = (uint32_t)m->b;
-        back_off(t, client);
+        register_back_off(t, client);
     }
 }
 
@@ -323,8 +324,8 @@ void dlab_paxos_register_step(const dlab_paxos_group *c, uint32_t node, void *st
     const turn t = { c, node, state, in, out };
     if (node >= c->clients.servers) dlab_paxos_log_client_step(c, node, state, in, out);
     else if (node >= c->p.proposers && in->kind == DLAB_ON_MESSAGE) take_request(&t, in->message);
-    else if (in->kind == DLAB_ON_MESSAGE) take_message(&t, in->message);
-    else if (in->kind == DLAB_ON_TIMER) begin(&t, (uint32_t)in->ticket - 1);
+    else if (in->kind == DLAB_ON_MESSAGE) register_take_message(&t, in->message);
+    else if (in->kind == DLAB_ON_TIMER) register_begin(&t, (uint32_t)in->ticket - 1);
 }
 
 void dlab_paxos_register_lay_out(dlab_paxos_group *c)

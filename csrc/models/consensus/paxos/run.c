@@ -18,11 +18,11 @@ const dlab_field dlab_paxos_metric_fields[] = {
     DLAB_END,
 };
 
-static int64_t start_of(const dlab_paxos_drive *d, uint32_t node) { return dlab_ns(d->stagger * node); }
+static int64_t start_of(const dlab_paxos_driver *d, uint32_t node) { return dlab_ns(d->stagger * node); }
 
-int dlab_paxos_drive_begin(void *arg, dlab_world *w)
+int dlab_paxos_driver_begin(void *arg, dlab_world *w)
 {
-    dlab_paxos_drive *d = arg;
+    dlab_paxos_driver *d = arg;
     const bool single = d->group->p.protocol == DLAB_PAXOS_SINGLE;
     for (uint32_t i = 0; single && i < d->group->p.proposers; i++)
         if (dlab_world_request(w, i, start_of(d, i), i + 1, DLAB_PAXOS_PROPOSE, 0, i + 1))
@@ -31,7 +31,7 @@ int dlab_paxos_drive_begin(void *arg, dlab_world *w)
 }
 
 /* A ballot has started, or an acceptor has voted in it. The first one with a quorum of votes counts. */
-static void count(dlab_paxos_drive *d, uint32_t node, const dlab_message *note)
+static void count(dlab_paxos_driver *d, uint32_t node, const dlab_message *note)
 {
     const bool starts = note->kind == DLAB_PAXOS_NOTE_BALLOT;
     const uint32_t ballot = starts ? note->a : (uint32_t)note->b;
@@ -46,7 +46,7 @@ static void count(dlab_paxos_drive *d, uint32_t node, const dlab_message *note)
 }
 
 /* A value is chosen once a quorum has voted for it in one ballot, whether anybody learns of it or not. */
-static void judge(dlab_paxos_drive *d, dlab_world *w, uint32_t node, uint32_t ballot, uint32_t value)
+static void run_check(dlab_paxos_driver *d, dlab_world *w, uint32_t node, uint32_t ballot, uint32_t value)
 {
     dlab_paxos_vote *v = &d->votes[ballot % DLAB_PAXOS_TALLIES][value];
     if (v->ballot != ballot) *v = (dlab_paxos_vote){ .ballot = ballot };
@@ -56,12 +56,13 @@ static void judge(dlab_paxos_drive *d, dlab_world *w, uint32_t node, uint32_t ba
     d->chosen = value;
 }
 
-int dlab_paxos_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+int dlab_paxos_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
-    dlab_paxos_drive *d = arg;
+    dlab_paxos_driver *d = arg;
     const uint64_t bit = UINT64_C(1) << (node & 63u);
     if (o->kind == DLAB_NOTE) {
-        if (o->message.kind == DLAB_PAXOS_NOTE_VOTE) judge(d, w, node, (uint32_t)o->message.b, o->message.a);
+        if (o->message.kind == DLAB_PAXOS_NOTE_VOTE)
+            run_check(d, w, node, (uint32_t)o->message.b, o->message.a);
         if (d->over) return DLAB_OK;
         if (o->message.kind <= DLAB_PAXOS_NOTE_VOTE) count(d, node, &o->message);
         d->m->leaders += o->message.kind == DLAB_PAXOS_NOTE_LEADS;
@@ -73,22 +74,22 @@ int dlab_paxos_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_
     return DLAB_OK;
 }
 
-bool dlab_paxos_drive_after(void *arg, dlab_world *w)
+bool dlab_paxos_driver_after(void *arg, dlab_world *w)
 {
-    const dlab_paxos_drive *d = arg;
+    const dlab_paxos_driver *d = arg;
     (void)w;
     return d->learned + 1 == UINT64_C(1) << d->group->p.proposers;
 }
 
-uint64_t dlab_paxos_drive_done(void *arg, const dlab_world *w)
+uint64_t dlab_paxos_driver_done(void *arg, const dlab_world *w)
 {
     (void)w;
-    return ((const dlab_paxos_drive *)arg)->learned;
+    return ((const dlab_paxos_driver *)arg)->learned;
 }
 
-void dlab_paxos_drive_measured(void *arg, dlab_world *w, int64_t end)
+void dlab_paxos_driver_measured(void *arg, dlab_world *w, int64_t end)
 {
-    dlab_paxos_drive *d = arg;
+    dlab_paxos_driver *d = arg;
     (void)w;
     (void)end;
     d->over = true;

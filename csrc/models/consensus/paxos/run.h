@@ -25,7 +25,7 @@ typedef struct dlab_paxos_vote {
     uint32_t ballot, votes;
 } dlab_paxos_vote;
 
-typedef struct dlab_paxos_drive {
+typedef struct dlab_paxos_driver {
     const dlab_paxos_group *group;
     dlab_paxos_metrics *m;
     dlab_histogram *latency;
@@ -35,21 +35,22 @@ typedef struct dlab_paxos_drive {
     dlab_paxos_vote votes[DLAB_PAXOS_TALLIES][DLAB_PAXOS_PROPOSERS_MAX + 1]; /* by ballot and value */
     uint32_t chosen;                                                         /* value; 0: none yet */
     bool over;                                                               /* measurement has ended */
-} dlab_paxos_drive;
+} dlab_paxos_driver;
 
 /* Hooks of a trial (distlab/trial.h), with the drive as their argument. With a single decree it is over when
  * everybody knows. */
-int dlab_paxos_drive_begin(void *arg, dlab_world *w);
-int dlab_paxos_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
-bool dlab_paxos_drive_after(void *arg, dlab_world *w);
-uint64_t dlab_paxos_drive_done(void *arg, const dlab_world *w);
-void dlab_paxos_drive_measured(void *arg, dlab_world *w, int64_t end);
+int dlab_paxos_driver_begin(void *arg, dlab_world *w);
+int dlab_paxos_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
+bool dlab_paxos_driver_after(void *arg, dlab_world *w);
+uint64_t dlab_paxos_driver_done(void *arg, const dlab_world *w);
+void dlab_paxos_driver_measured(void *arg, dlab_world *w, int64_t end);
 
 /* Closed forms for undisturbed runs in which every message takes the same time, delay (s): NaN where none
  * holds. */
-typedef struct dlab_paxos_law {
+typedef struct dlab_paxos_theory {
     double rounds, livelock, latency;
-} dlab_paxos_law;
-dlab_paxos_law dlab_paxos_theory(const dlab_paxos_params *p, double stagger, double delay, double duration);
+} dlab_paxos_theory;
+dlab_paxos_theory dlab_paxos_theory_of(const dlab_paxos_params *p, double stagger, double delay,
+                                       double duration);
 
 #endif

@@ -79,51 +79,51 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
     v->until = dlab_older(v->until, ns);
 }
 
-static void open_single(dlab_paxos_subject *s)
+static void open_single(dlab_paxos_search_target *s)
 {
     const uint32_t proposers = (uint32_t)s->group.p.proposers;
     for (uint32_t i = 0; i < proposers; i++)
         s->requests[i] = (dlab_request){ .node = i, .kind = DLAB_PAXOS_PROPOSE, .b = i + 1 };
-    s->subject.request_count = proposers;
-    s->subject.requests_text = "Each operation asks any proposer to propose a value of its own.";
-    s->subject.detail = detail;
-    s->subject.outline = outline;
-    s->subject.stale_stays_stale = s->group.p.retry == DLAB_PAXOS_RETRY_NACK;
-    s->subject.alike = proposers;
-    s->subject.rename_node = rename_node;
-    s->subject.rename_message = rename_message;
-    s->subject.rename_ghost = rename_ghost;
+    s->target.request_count = proposers;
+    s->target.requests_text = "Each operation asks any proposer to propose a value of its own.";
+    s->target.detail = detail;
+    s->target.outline = outline;
+    s->target.stale_stays_stale = s->group.p.retry == DLAB_PAXOS_RETRY_NACK;
+    s->target.alike = proposers;
+    s->target.rename_node = rename_node;
+    s->target.rename_message = rename_message;
+    s->target.rename_ghost = rename_ghost;
 }
 
 /* Each client reads and writes at each proposer. */
-static void open_clients(dlab_paxos_subject *s)
+static void open_clients(dlab_paxos_search_target *s)
 {
     const dlab_paxos_group *c = &s->group;
-    s->subject.clients = &c->clients;
-    s->subject.requests_text =
+    s->target.clients = &c->clients;
+    s->target.requests_text =
         "Each operation is a read or a write of one key, by any client at any proposer.";
-    s->subject.outline = outline_of_clients;
-    s->subject.linearizable = DLAB_PAXOS_BROKEN_LINEARIZABLE;
+    s->target.outline = outline_of_clients;
+    s->target.linearizable = DLAB_PAXOS_BROKEN_LINEARIZABLE;
     for (uint32_t client = 0; client < c->clients.clients; client++)
         for (uint32_t proposer = 0; proposer < c->p.proposers; proposer++)
-            for (uint32_t kind = 0; kind < 2 && s->subject.request_count < DLAB_CLUSTER_REQUESTS_MAX; kind++)
-                s->requests[s->subject.request_count++] = (dlab_request){ .node = c->clients.servers + client,
-                                                                          .kind = DLAB_PAXOS_ASK_READ + kind,
-                                                                          .a = proposer };
+            for (uint32_t kind = 0; kind < 2 && s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX; kind++)
+                s->requests[s->target.request_count++] = (dlab_request){ .node = c->clients.servers + client,
+                                                                         .kind = DLAB_PAXOS_ASK_READ + kind,
+                                                                         .a = proposer };
 }
 
-void dlab_paxos_subject_open(dlab_paxos_subject *s, const dlab_paxos_group *like)
+void dlab_paxos_search_target_open(dlab_paxos_search_target *s, const dlab_paxos_group *like)
 {
     s->group = *like;
     s->group.backoff = NULL;
     s->group.window = 8;
     dlab_paxos_lay_out(&s->group);
     s->core = dlab_paxos_core(&s->group);
-    s->subject = (dlab_subject){ .core = &s->core,
-                                 .servers = s->group.clients.servers,
-                                 .linearizable = -1,
-                                 .requests = s->requests,
-                                 .age = age };
+    s->target = (dlab_subject){ .core = &s->core,
+                                .servers = s->group.clients.servers,
+                                .linearizable = -1,
+                                .requests = s->requests,
+                                .age = age };
     if (like->p.protocol == DLAB_PAXOS_SINGLE) open_single(s);
     else open_clients(s);
 }

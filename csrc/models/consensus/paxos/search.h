@@ -6,14 +6,14 @@
 #include "models/consensus/paxos/paxos.h"
 
 /* It holds pointers to itself, so it must not be moved. */
-typedef struct dlab_paxos_subject {
+typedef struct dlab_paxos_search_target {
     dlab_paxos_group group;
     dlab_core core;
-    dlab_subject subject;
+    dlab_subject target;
     dlab_request requests[DLAB_CLUSTER_REQUESTS_MAX];
-} dlab_paxos_subject;
+} dlab_paxos_search_target;
 
 /* Like this group, whose times do not matter. */
-void dlab_paxos_subject_open(dlab_paxos_subject *s, const dlab_paxos_group *like);
+void dlab_paxos_search_target_open(dlab_paxos_search_target *s, const dlab_paxos_group *like);
 
 #endif

@@ -3,11 +3,11 @@
 
 /* --- Registers and sessions */
 
-static uint64_t *registers(const log_turn *t) { return (uint64_t *)(void *)t->machine; }
+static uint64_t *registers(const log_step_context *t) { return (uint64_t *)(void *)t->machine; }
 
-uint64_t dlab_paxos_log_read(const log_turn *t, uint32_t key) { return registers(t)[key]; }
+uint64_t dlab_paxos_log_read(const log_step_context *t, uint32_t key) { return registers(t)[key]; }
 
-void dlab_paxos_log_answer(const log_turn *t, uint32_t client, uint32_t sequence, unsigned status,
+void dlab_paxos_log_answer(const log_step_context *t, uint32_t client, uint32_t sequence, unsigned status,
                            uint64_t value)
 {
     const log_command body = { .status = (uint16_t)status, .key = (uint16_t)t->live->leader };
@@ -15,7 +15,7 @@ void dlab_paxos_log_answer(const log_turn *t, uint32_t client, uint32_t sequence
 }
 
 /* A command that is in the log twice is executed once. */
-void dlab_paxos_log_execute(const log_turn *t, const paxos_entry *e)
+void dlab_paxos_log_execute(const log_step_context *t, const paxos_entry *e)
 {
     const dlab_client_rules *rules = &t->c->clients;
     if (e->kind == 0) return;
@@ -66,14 +66,14 @@ void dlab_paxos_log_step(const dlab_paxos_group *c, uint32_t node, void *state, 
                          dlab_outputs *out)
 {
     unsigned char *bytes = state;
-    const log_turn t = { .c = c,
-                         .node = node,
-                         .log = state,
-                         .machine = bytes + sizeof(paxos_log),
-                         .ring = (paxos_entry *)(void *)(bytes + c->ring_offset),
-                         .live = (paxos_live *)(void *)(bytes + c->durable),
-                         .in = in,
-                         .out = out };
+    const log_step_context t = { .c = c,
+                                 .node = node,
+                                 .log = state,
+                                 .machine = bytes + sizeof(paxos_log),
+                                 .ring = (paxos_entry *)(void *)(bytes + c->ring_offset),
+                                 .live = (paxos_live *)(void *)(bytes + c->durable),
+                                 .in = in,
+                                 .out = out };
     if (node >= c->clients.servers) dlab_paxos_log_client_step(c, node, state, in, out);
     else if (node >= c->p.proposers) dlab_paxos_log_acceptor_step(&t);
     else dlab_paxos_log_proposer_step(&t);

@@ -22,21 +22,23 @@ static double chance_to_wait_longer(const dlab_distribution *backoff, double d)
     return high <= d ? 0 : low >= d ? 1 : (high - d) / (high - low);
 }
 
-dlab_paxos_law dlab_paxos_theory(const dlab_paxos_params *p, double stagger, double delay, double duration)
+dlab_paxos_theory dlab_paxos_theory_of(const dlab_paxos_params *p, double stagger, double delay,
+                                       double duration)
 {
-    const dlab_paxos_law unknown = { NAN, NAN, NAN };
+    const dlab_paxos_theory unknown = { NAN, NAN, NAN };
     const double last = stagger * (double)(p->proposers - 1); /* starts at that time */
     if (p->timeout <= 4 * delay || duration <= last + 4 * delay || !(delay > 0)) return unknown;
     /* A client asks the leader, and the leader the acceptors. */
-    if (p->protocol == DLAB_PAXOS_MULTI) return (dlab_paxos_law){ NAN, NAN, p->lease > 0 ? NAN : 4 * delay };
+    if (p->protocol == DLAB_PAXOS_MULTI)
+        return (dlab_paxos_theory){ NAN, NAN, p->lease > 0 ? NAN : 4 * delay };
     if (p->protocol == DLAB_PAXOS_CAS) return unknown; /* who meets whom on a register? */
-    if (p->proposers == 1 || stagger > 2 * delay) return (dlab_paxos_law){ 1, 0, 4 * delay };
+    if (p->proposers == 1 || stagger > 2 * delay) return (dlab_paxos_theory){ 1, 0, 4 * delay };
     if (last >= 2 * delay) return unknown;
-    if (p->retry == DLAB_PAXOS_RETRY_NACK) return (dlab_paxos_law){ (double)p->proposers, 0, NAN };
+    if (p->retry == DLAB_PAXOS_RETRY_NACK) return (dlab_paxos_theory){ (double)p->proposers, 0, NAN };
     const double chance = chance_to_wait_longer(&p->backoff, delay);
     if (p->proposers > 2 || isnan(chance)) return unknown;
-    if (chance == 0) return (dlab_paxos_law){ NAN, 1, NAN };
+    if (chance == 0) return (dlab_paxos_theory){ NAN, 1, NAN };
     /* So long that hardly any run ends before. */
     const double round = 2 * delay + dlab_distribution_mean(&p->backoff, NULL);
-    return duration * chance > 50 * round ? (dlab_paxos_law){ 1 + 1 / chance, 0, NAN } : unknown;
+    return duration * chance > 50 * round ? (dlab_paxos_theory){ 1 + 1 / chance, 0, NAN } : unknown;
 }

@@ -24,7 +24,7 @@ typedef struct params {
     dlab_raft_params raft;
     dlab_distribution processing;
     dlab_disks disks;
-    dlab_raft_drive_params drive;
+    dlab_raft_driver_params driver;
     dlab_trial_params trial;
     int32_t bug;
 } params;
@@ -46,7 +46,7 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, processing, DLAB_TIME, .optional = true, .low = 1e-6, .high = 1e-2, .group = "Servers",
                .doc = "Time a node takes to process a message or timer. None: no time."),
     DLAB_GROUP(params, disks, dlab_disk_fields, .group = "Disks"),
-    DLAB_GROUP(params, drive, dlab_raft_drive_fields),
+    DLAB_GROUP(params, driver, dlab_raft_driver_fields),
     DLAB_GROUP(params, trial, dlab_trial_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
@@ -107,13 +107,13 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const bool local = p->raft.read_mode == DLAB_RAFT_READ_LOCAL_MODE;
     const bool live =
         timers_allow_progress(p, ctx->pool) && isinf(p->disks.disk_capacity); /* or disks fill */
-    dlab_raft_drive drive = { .p = &p->drive,
-                              .raft = &raft,
-                              .core = &core,
-                              .ctx = ctx,
-                              .watch = { .from = dlab_ns(p->trial.warmup) },
-                              .faults_until = dlab_ns(p->trial.duration),
-                              .heals_until = dlab_ns(p->trial.duration) + dlab_ns(p->trial.heal_time) };
+    dlab_raft_driver driver = { .p = &p->driver,
+                                .raft = &raft,
+                                .core = &core,
+                                .ctx = ctx,
+                                .monitor = { .from = dlab_ns(p->trial.warmup) },
+                                .faults_until = dlab_ns(p->trial.duration),
+                                .heals_until = dlab_ns(p->trial.duration) + dlab_ns(p->trial.heal_time) };
     dlab_trial trial = { .params = &p->trial,
                          .core = &core,
                          .servers = raft.servers,
@@ -125,21 +125,21 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .progress = live ? DLAB_RAFT_BROKEN_PROGRESS : -1,
                          .metrics = &m->trial,
                          .violations = &m->invariants,
-                         .arg = &drive,
-                         .begin = dlab_raft_drive_begin,
-                         .on_output = dlab_raft_drive_output,
-                         .on_event = dlab_raft_drive_event,
-                         .after = dlab_raft_drive_after,
-                         .heal = dlab_raft_drive_heal,
-                         .shake = live ? dlab_raft_drive_deafen : NULL,
-                         .done = dlab_raft_drive_done,
+                         .arg = &driver,
+                         .begin = dlab_raft_driver_begin,
+                         .on_output = dlab_raft_driver_output,
+                         .on_event = dlab_raft_driver_event,
+                         .after = dlab_raft_driver_after,
+                         .heal = dlab_raft_driver_heal,
+                         .shake = live ? dlab_raft_driver_deafen : NULL,
+                         .done = dlab_raft_driver_done,
                          .parks_timers = true,
                          .patience = ELECTION_ROUNDS * election_round(p, ctx->pool),
-                         .measured = dlab_raft_drive_measured };
+                         .measured = dlab_raft_driver_measured };
     if (p->raft.read_mode == DLAB_RAFT_READ_LEASE_MODE) trial.leases.peers = (uint32_t)p->nodes;
-    int code = dlab_raft_watch_open(&drive.watch, &raft, &m->raft, ctx);
+    int code = dlab_raft_monitor_open(&driver.monitor, &raft, &m->raft, ctx);
     if (code == DLAB_OK) code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) code = dlab_raft_watch_end(&drive.watch, &trial.world);
+    if (code == DLAB_OK) code = dlab_raft_monitor_end(&driver.monitor, &trial.world);
     return dlab_trial_close(&trial, code);
 }
 
@@ -152,14 +152,14 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
                          DLAB_RAFT_SERVERS_MAX);
     if (dlab_retrying_clients_check(&p->clients, err) || dlab_raft_params_check(&p->raft, p->nodes, err))
         return err->code;
-    if (dlab_raft_drive_check(&p->drive, servers, pool, err)) return err->code;
+    if (dlab_raft_driver_check(&p->driver, servers, pool, err)) return err->code;
     return dlab_trial_check(&p->trial, servers, servers + p->clients.basic.clients, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
-    const dlab_raft_drive_params *d = &p->drive;
+    const dlab_raft_driver_params *d = &p->driver;
     const double heartbeat = p->raft.heartbeat_interval, timeout = p->raft.election_timeout;
     if (!isfinite(d->leader_crash) && (d->stop_at_leader || d->stale_followers > 0))
         (void)snprintf(text, size, "stop_at_leader and stale_followers have no effect without leader_crash");
@@ -209,12 +209,12 @@ static double steps(const void *params_, const dlab_pool *pool)
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
     const dlab_raft raft = raft_of(params_);
-    dlab_raft_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
-    if (subject == NULL) return DLAB_ENOMEM;
-    subject->asks = ((const params *)params_)->drive.change_rate > 0 ? DLAB_RAFT_ASK_CHANGES : 0;
-    if (raft.clients.clients == 0) subject->asks |= UINT32_C(1) << DLAB_RAFT_ASK_APPEND_NOOP;
-    dlab_raft_subject_open(subject, &raft);
-    out->subject = &subject->subject;
+    dlab_raft_search_target *search_target = dlab_arena_alloc(arena, 1, sizeof *search_target, err);
+    if (search_target == NULL) return DLAB_ENOMEM;
+    search_target->asks = ((const params *)params_)->driver.change_rate > 0 ? DLAB_RAFT_ASK_CHANGES : 0;
+    if (raft.clients.clients == 0) search_target->asks |= UINT32_C(1) << DLAB_RAFT_ASK_APPEND_NOOP;
+    dlab_raft_search_target_open(search_target, &raft);
+    out->subject = &search_target->target;
     return DLAB_OK;
 }
 

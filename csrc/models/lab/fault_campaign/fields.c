@@ -95,22 +95,22 @@ const dlab_table dlab_designs_table = { .name = "designs",
                                         .columns = design_columns,
                                         .row_size = sizeof(dlab_design_row) };
 
-#define STRIKE(what) "faults+=(time=1s, duration=2s, target=random, kind=" what ")"
+#define INJECT(what) "faults+=(time=1s, duration=2s, target=random, kind=" what ")"
 
 const dlab_gate_item *dlab_gate_items(int32_t gate)
 {
     static const dlab_gate_item items[][7] = {
-        [DLAB_GATE_SERVICE] = { { "crash", STRIKE("crash"), 3, true },
-                                { "hang", STRIKE("pause"), 2, false },
-                                { "slow", STRIKE("slow, amount=10"), 2, false },
-                                { "errors", STRIKE("gray, amount=0.5"), 2, false },
+        [DLAB_GATE_SERVICE] = { { "crash", INJECT("crash"), 3, true },
+                                { "hang", INJECT("pause"), 2, false },
+                                { "slow", INJECT("slow, amount=10"), 2, false },
+                                { "errors", INJECT("gray, amount=0.5"), 2, false },
                                 { "surge", "arrival_rate*=2", 1, false } },
-        [DLAB_GATE_CLUSTER] = { { "crash", STRIKE("crash"), 3, true },
-                                { "isolate", STRIKE("isolate"), 3, true },
-                                { "pause", STRIKE("pause"), 1, false },
-                                { "one_way", STRIKE("one_way"), 1, false },
-                                { "loss", STRIKE("degrade, amount=0.3"), 1, false },
-                                { "slow_link", STRIKE("slow_link, amount=10"), 1, false } },
+        [DLAB_GATE_CLUSTER] = { { "crash", INJECT("crash"), 3, true },
+                                { "isolate", INJECT("isolate"), 3, true },
+                                { "pause", INJECT("pause"), 1, false },
+                                { "one_way", INJECT("one_way"), 1, false },
+                                { "loss", INJECT("degrade, amount=0.3"), 1, false },
+                                { "slow_link", INJECT("slow_link, amount=10"), 1, false } },
     };
     return items[gate];
 }

@@ -23,7 +23,7 @@
       "losses_equal_ledger", "policy=random actions=12 reps=4")
 DLAB_DEFINE_BUGS(BUGS);
 
-#define INVARIANTS(X) X(TELEMETRY_BLIND, "telemetry_blind") X(LOSSES_EQUAL_LEDGER, "losses_equal_ledger")
+#define INVARIANTS(X) X(TELEMETRY_BLIND, "telemetry_blind") X(LOSSES_EQUAL_ACCOUNTS, "losses_equal_ledger")
 DLAB_DEFINE_INVARIANTS(INVARIANTS);
 
 /* Points of the score, and the number of lost writes that costs a quarter of them. */
@@ -137,16 +137,16 @@ static void check_invariants(const dlab_drill *d, metrics *m)
     for (size_t i = 0; i < d->record->lines.count; i++)
         if (lines[i].sentence == DLAB_DRILL_INJECTED) dlab_break(&m->invariants, INVARIANT_TELEMETRY_BLIND);
     if (m->acknowledged_lost != d->lost || (!isnan(d->recounted) && m->acknowledged_lost != d->recounted))
-        dlab_break(&m->invariants, INVARIANT_LOSSES_EQUAL_LEDGER);
+        dlab_break(&m->invariants, INVARIANT_LOSSES_EQUAL_ACCOUNTS);
 }
 
 static void grade(const params *p, const dlab_drill_game *g, metrics *m)
 {
     const dlab_drill *d = &g->drill;
-    const dlab_playbook *book = d->playbook;
+    const dlab_playbook *playbook = d->playbook;
     const dlab_drill_harm harm = dlab_drill_harm_of(d);
-    const bool cause = strcmp(g->cause, book->causes[d->cause].name) == 0;
-    const bool place = cause && (d->place < 0 || strcmp(g->place, book->places[d->place].name) == 0);
+    const bool cause = strcmp(g->cause, playbook->causes[d->cause].name) == 0;
+    const bool place = cause && (d->place < 0 || strcmp(g->place, playbook->places[d->place].name) == 0);
     dlab_ratio_add(&m->cause_correct, cause, 1);
     dlab_ratio_add(&m->place_correct, place, 1);
     dlab_ratio_add(&m->mitigated, harm.mitigated, 1);
@@ -157,10 +157,11 @@ static void grade(const params *p, const dlab_drill_game *g, metrics *m)
                       : harm.late < g->untreated.late ? 1 - harm.late / g->untreated.late
                                                       : 0;
     m->moves_made = (int64_t)g->turn_count;
-    for (size_t k = 0; k < d->move_count; k++) m->unsafe_moves += book->actions[d->moves[k].action].unsafe;
+    for (size_t k = 0; k < d->move_count; k++)
+        m->unsafe_moves += playbook->actions[d->moves[k].action].unsafe;
     m->acknowledged_lost = p->bug == BUG_UNSAFE_ACTION_FREE ? fmin(d->lost, g->lost_untreated) : d->lost;
 
-    const double speed = 1 - harm.time_to_mitigate / (book->duration - book->paged);
+    const double speed = 1 - harm.time_to_mitigate / (playbook->duration - playbook->paged);
     const double points =
         CAUSE_POINTS * cause + PLACE_POINTS * place + HARM_POINTS * m->harm_averted + SPEED_POINTS * speed;
     m->score = points * (1 - m->acknowledged_lost / (2 * (m->acknowledged_lost + LOSS_SCALE)));
@@ -203,32 +204,34 @@ static int refuse(dlab_error *err, const char *what, const char *name, const voi
 }
 #define REFUSE(what, name, list, set) refuse(err, what, name, list, sizeof *(list), set)
 
-static int check_move(const dlab_playbook *book, const move_row *row, const dlab_pool *pool, dlab_error *err)
+static int check_move(const dlab_playbook *playbook, const move_row *row, const dlab_pool *pool,
+                      dlab_error *err)
 {
     const char *action = dlab_phrase_text(pool, row->action), *target = dlab_phrase_text(pool, row->target);
-    const int32_t k = DLAB_DRILL_FIND(book->actions, action), place = DLAB_DRILL_FIND(book->places, target);
-    if (k < 0) return REFUSE("moves: action", action, book->actions, UINT64_MAX);
-    const uint64_t targets = book->actions[k].targets;
+    const int32_t k = DLAB_DRILL_FIND(playbook->actions, action),
+                  place = DLAB_DRILL_FIND(playbook->places, target);
+    if (k < 0) return REFUSE("moves: action", action, playbook->actions, UINT64_MAX);
+    const uint64_t targets = playbook->actions[k].targets;
     if (targets == 0 && *target != '\0')
         return dlab_fail(err, DLAB_EINVAL, "moves: %s takes no target", action);
     if (targets != 0 && (place < 0 || (targets & DLAB_PLACE(place)) == 0))
-        return REFUSE("moves: target", target, book->places, targets);
-    if (row->time >= book->duration)
+        return REFUSE("moves: target", target, playbook->places, targets);
+    if (row->time >= playbook->duration)
         return dlab_fail(err, DLAB_EINVAL, "moves: time = %g s, but the drill ends at %g s", row->time,
-                         book->duration);
+                         playbook->duration);
     return DLAB_OK;
 }
 
 /* What is asked: move k, or for k = -2 the cause and for k = -1 the place. */
-static int check_part(const params *p, const dlab_playbook *book, int64_t k, const dlab_pool *pool,
+static int check_part(const params *p, const dlab_playbook *playbook, int64_t k, const dlab_pool *pool,
                       dlab_error *err)
 {
     const char *cause = dlab_phrase_text(pool, p->cause), *place = dlab_phrase_text(pool, p->place);
-    if (k >= 0) return check_move(book, moves_of(p, pool) + k, pool, err);
-    if (k == -2 && *cause != '\0' && DLAB_DRILL_FIND(book->causes, cause) < 0)
-        return REFUSE("cause", cause, book->causes, UINT64_MAX);
-    if (k == -1 && *place != '\0' && DLAB_DRILL_FIND(book->places, place) < 0)
-        return REFUSE("place", place, book->places, UINT64_MAX);
+    if (k >= 0) return check_move(playbook, moves_of(p, pool) + k, pool, err);
+    if (k == -2 && *cause != '\0' && DLAB_DRILL_FIND(playbook->causes, cause) < 0)
+        return REFUSE("cause", cause, playbook->causes, UINT64_MAX);
+    if (k == -1 && *place != '\0' && DLAB_DRILL_FIND(playbook->places, place) < 0)
+        return REFUSE("place", place, playbook->places, UINT64_MAX);
     return DLAB_OK;
 }
 

@@ -27,17 +27,17 @@ int dlab_drill_open(dlab_drill_game *g)
     dlab_stream(d->ctx, &rng, dlab_purpose_of("lab.drill.playbook"), 0);
     g->drawn =
         g->choice < DLAB_PLAYBOOK_UNKNOWN ? g->choice : (int32_t)dlab_rng_below(&rng, DLAB_PLAYBOOK_UNKNOWN);
-    const dlab_playbook *book = d->playbook = dlab_playbooks[g->drawn];
+    const dlab_playbook *playbook = d->playbook = dlab_playbooks[g->drawn];
 
     dlab_stream(d->ctx, &rng, dlab_purpose_of("lab.drill.incident"), 0);
     d->key = dlab_child_key(d->ctx->key, 0);
     d->moves = g->moves;
     d->cause = draw_cause(d, &rng);
-    d->place = dlab_drill_pick(&rng, book->causes[d->cause].places);
-    d->start = book->paged * (0.4 + 0.3 * dlab_rng_unit(&rng));
-    d->present = DLAB_PLACES(0, DLAB_DRILL_LENGTH(book->places) - 1);
-    d->state = dlab_alloc(d->ctx, 1, book->state_size + 1);
-    if (d->state == NULL || (book->draw != NULL && book->draw(d, &rng))) return d->ctx->err.code;
+    d->place = dlab_drill_pick(&rng, playbook->causes[d->cause].places);
+    d->start = playbook->paged * (0.4 + 0.3 * dlab_rng_unit(&rng));
+    d->present = DLAB_PLACES(0, DLAB_DRILL_LENGTH(playbook->places) - 1);
+    d->state = dlab_alloc(d->ctx, 1, playbook->state_size + 1);
+    if (d->state == NULL || (playbook->draw != NULL && playbook->draw(d, &rng))) return d->ctx->err.code;
     g->stale = true;
     if (dlab_drill_settle(g)) return d->ctx->err.code;
     g->untreated = dlab_drill_harm_of(d);
@@ -62,41 +62,41 @@ static double free_at(const dlab_drill_game *g)
 void dlab_drill_make(dlab_drill_game *g, double time, const char *action_name, const char *target_name)
 {
     dlab_drill *d = &g->drill;
-    const dlab_playbook *book = d->playbook;
-    const int32_t action = DLAB_DRILL_FIND(book->actions, action_name);
-    const int32_t target = DLAB_DRILL_FIND(book->places, target_name);
+    const dlab_playbook *playbook = d->playbook;
+    const int32_t action = DLAB_DRILL_FIND(playbook->actions, action_name);
+    const int32_t target = DLAB_DRILL_FIND(playbook->places, target_name);
     time = fmax(time, free_at(g));
-    if (g->turn_count == g->budget || time >= book->duration) return;
+    if (g->turn_count == g->budget || time >= playbook->duration) return;
     dlab_drill_turn *turn = &g->turns[g->turn_count++];
-    *turn = (dlab_drill_turn){ time, time + book->interval, action_name, target_name, false };
+    *turn = (dlab_drill_turn){ time, time + playbook->interval, action_name, target_name, false };
     if (action < 0) return;
-    const dlab_drill_action *a = &book->actions[action];
+    const dlab_drill_action *a = &playbook->actions[action];
     const bool aimed = a->targets == 0 ? *target_name == '\0'
                                        : target >= 0 && (a->targets & d->present & DLAB_PLACE(target)) != 0;
     turn->done = time + a->takes;
-    turn->applied = aimed && turn->done < book->duration;
+    turn->applied = aimed && turn->done < playbook->duration;
     if (!turn->applied) return;
     g->moves[d->move_count++] = (dlab_drill_move){ time, turn->done, action, target };
-    g->stale = g->stale || !a->probe || book->probe == NULL;
+    g->stale = g->stale || !a->probe || playbook->probe == NULL;
 }
 
 int dlab_drill_settle(dlab_drill_game *g)
 {
     dlab_drill *d = &g->drill;
-    const dlab_playbook *book = d->playbook;
+    const dlab_playbook *playbook = d->playbook;
     dlab_error *err = &d->ctx->err;
     if (!g->stale && g->answered == d->move_count) return DLAB_OK;
     if (g->stale) {
         dlab_drill_forget(d);
         d->lost = 0, d->recounted = NAN;
         g->answered = 0, g->stale = false;
-        const int code = book->simulate(d);
+        const int code = playbook->simulate(d);
         if (err->code != DLAB_OK || DLAB_CHECK(err, code == DLAB_OK)) return err->code;
         dlab_drill_distract(d);
     }
     for (; g->answered < d->move_count; g->answered++)
-        if (book->probe != NULL && book->actions[g->moves[g->answered].action].probe &&
-            book->probe(d, g->answered))
+        if (playbook->probe != NULL && playbook->actions[g->moves[g->answered].action].probe &&
+            playbook->probe(d, g->answered))
             return err->code;
     dlab_drill_sort(d);
     if (err->code != DLAB_OK) return err->code;
@@ -141,29 +141,29 @@ static void diagnose(dlab_drill_game *g, int32_t cause, int32_t place)
 
 static int follow(dlab_drill_game *g, const dlab_drill_plan *plan, double now)
 {
-    const dlab_playbook *book = g->drill.playbook;
+    const dlab_playbook *playbook = g->drill.playbook;
     diagnose(g, plan->cause, plan->place);
     for (size_t k = 0; k < plan->count; k++) {
-        const dlab_drill_action *action = &book->actions[plan->moves[k].action];
+        const dlab_drill_action *action = &playbook->actions[plan->moves[k].action];
         const int32_t target = action->targets != 0 ? plan->moves[k].target : DLAB_DRILL_NONE;
-        dlab_drill_make(g, now, action->name, dlab_drill_place_name(book, target));
+        dlab_drill_make(g, now, action->name, dlab_drill_place_name(playbook, target));
     }
     return dlab_drill_settle(g);
 }
 
 static int play_reference(dlab_drill_game *g)
 {
-    const dlab_playbook *book = g->drill.playbook;
+    const dlab_playbook *playbook = g->drill.playbook;
     dlab_drill_plan plan = { .cause = DLAB_DRILL_NONE, .place = DLAB_DRILL_NONE };
-    for (double now = book->paged;;) {
+    for (double now = playbook->paged;;) {
         const dlab_drill_view view = view_at(g, now);
         const size_t before = g->turn_count;
         plan.count = 0;
-        book->reference(&view, &plan);
+        playbook->reference(&view, &plan);
         if (follow(g, &plan, now) || dlab_step(g->drill.ctx, 1 + view.sample_count / 100))
             return g->drill.ctx->err.code;
-        if (now >= book->duration) return DLAB_OK;
-        now = fmin(book->duration, g->turn_count > before ? free_at(g) : now + book->interval);
+        if (now >= playbook->duration) return DLAB_OK;
+        now = fmin(playbook->duration, g->turn_count > before ? free_at(g) : now + playbook->interval);
     }
 }
 
@@ -171,19 +171,19 @@ static int play_reference(dlab_drill_game *g)
 static int play_random(dlab_drill_game *g)
 {
     const dlab_drill *d = &g->drill;
-    const dlab_playbook *book = d->playbook;
+    const dlab_playbook *playbook = d->playbook;
     dlab_drill_plan plan = { .cause = DLAB_DRILL_NONE, .place = DLAB_DRILL_NONE };
     dlab_rng rng;
     dlab_stream(d->ctx, &rng, dlab_purpose_of("lab.drill.random"), 0);
     const uint64_t guess = dlab_rng_below(&rng, (uint64_t)dlab_drill_offers(g->choice));
     const char *cause = dlab_drill_offered(g->choice, (int32_t)guess)->name;
-    const int32_t own = DLAB_DRILL_FIND(book->causes, cause);
-    if (own >= 0) plan.place = dlab_drill_pick(&rng, book->causes[own].places & d->present);
+    const int32_t own = DLAB_DRILL_FIND(playbook->causes, cause);
+    if (own >= 0) plan.place = dlab_drill_pick(&rng, playbook->causes[own].places & d->present);
     for (size_t k = 0; k < g->budget; k++) {
-        const int32_t action = (int32_t)dlab_rng_below(&rng, (uint64_t)DLAB_DRILL_LENGTH(book->actions));
-        dlab_drill_do(&plan, action, dlab_drill_pick(&rng, book->actions[action].targets & d->present));
+        const int32_t action = (int32_t)dlab_rng_below(&rng, (uint64_t)DLAB_DRILL_LENGTH(playbook->actions));
+        dlab_drill_do(&plan, action, dlab_drill_pick(&rng, playbook->actions[action].targets & d->present));
     }
-    const int code = follow(g, &plan, book->paged);
+    const int code = follow(g, &plan, playbook->paged);
     g->cause = cause;
     return code;
 }
@@ -216,19 +216,19 @@ int dlab_drill_play(dlab_drill_game *g, int32_t policy)
 
 dlab_drill_harm dlab_drill_harm_of(const dlab_drill *d)
 {
-    const dlab_playbook *book = d->playbook;
+    const dlab_playbook *playbook = d->playbook;
     const dlab_drill_tally *tallies = (const void *)d->record->tallies.rows;
     dlab_drill_harm harm = { .mitigated = true };
-    double last = book->paged;
+    double last = playbook->paged;
     for (size_t i = 0; i < d->record->tallies.count; i++) {
         const dlab_drill_tally *t = &tallies[i];
         harm.users += t->users;
         harm.harmed += t->harmed;
-        if (t->time <= book->paged + SLACK || t->harmed <= book->tolerance * t->users) continue;
+        if (t->time <= playbook->paged + SLACK || t->harmed <= playbook->tolerance * t->users) continue;
         harm.late += t->harmed;
         last = t->time;
     }
-    harm.mitigated = last <= book->duration - CALM_INTERVALS * book->interval + SLACK;
-    harm.time_to_mitigate = (harm.mitigated ? last : book->duration) - book->paged;
+    harm.mitigated = last <= playbook->duration - CALM_INTERVALS * playbook->interval + SLACK;
+    harm.time_to_mitigate = (harm.mitigated ? last : playbook->duration) - playbook->paged;
     return harm;
 }

@@ -6,14 +6,14 @@
 
 #include "components/raft/search.h"
 
-#define NAME(code, name, ...) name,
-static const char *const system_names[] = { DLAB_SYSTEMS(NAME) NULL };
-static const char *const bugs[] = { "none", DLAB_SYSTEM_BUGS(NAME) NULL };
+#define TARGETS_NAME(code, name, ...) name,
+static const char *const system_names[] = { DLAB_SYSTEMS(TARGETS_NAME) NULL };
+static const char *const targets_bugs[] = { "none", DLAB_SYSTEM_BUGS(TARGETS_NAME) NULL };
 
 const dlab_field dlab_system_choice_fields[] = {
     DLAB_FIELD(dlab_system_choice, system, .choices = system_names, .group = "System",
                .doc = "The system whose schedules are explored."),
-    DLAB_FIELD(dlab_system_choice, system_bug, .choices = bugs, .doc = "A mistake in that system."),
+    DLAB_FIELD(dlab_system_choice, system_bug, .choices = targets_bugs, .doc = "A mistake in that system."),
     DLAB_FIELD(
         dlab_system_choice, processes, .dflt = -1, DLAB_OFF(-1), .min = 2, .max = 16, .low = 2, .high = 8,
         .doc = "Number of managers, acceptors, philosophers, nodes, threads or servers. None: a number "
@@ -36,12 +36,12 @@ const dlab_field dlab_system_choice_fields[] = {
 /* The bugs of a system in its own numbers; NULL: it has none. */
 static const char *const *bugs_of(int32_t system)
 {
-    static const char *const paxos[] = { DLAB_PAXOS_BUGS(NAME) NULL };
-    static const char *const philosophers[] = { DLAB_PHILOSOPHERS_BUGS(NAME) NULL };
-    static const char *const token_ring[] = { DLAB_TOKEN_RING_BUGS(NAME) NULL };
-    static const char *const bounded_buffer[] = { DLAB_BOUNDED_BUFFER_BUGS(NAME) NULL };
-    static const char *const threads[] = { DLAB_THREADS_BUGS(NAME) NULL };
-    static const char *const raft[] = { DLAB_RAFT_BUGS(NAME) NULL };
+    static const char *const paxos[] = { DLAB_PAXOS_BUGS(TARGETS_NAME) NULL };
+    static const char *const philosophers[] = { DLAB_PHILOSOPHERS_BUGS(TARGETS_NAME) NULL };
+    static const char *const token_ring[] = { DLAB_TOKEN_RING_BUGS(TARGETS_NAME) NULL };
+    static const char *const bounded_buffer[] = { DLAB_BOUNDED_BUFFER_BUGS(TARGETS_NAME) NULL };
+    static const char *const threads[] = { DLAB_THREADS_BUGS(TARGETS_NAME) NULL };
+    static const char *const raft[] = { DLAB_RAFT_BUGS(TARGETS_NAME) NULL };
     static const char *const *const known[] = {
         [DLAB_SYSTEM_PAXOS] = paxos,           [DLAB_SYSTEM_PHILOSOPHERS] = philosophers,
         [DLAB_SYSTEM_TOKEN_RING] = token_ring, [DLAB_SYSTEM_BOUNDED_BUFFER] = bounded_buffer,
@@ -56,7 +56,7 @@ static int32_t own_bug(const dlab_system_choice *c)
     if (c->system_bug == 0) return 0;
     const char *const *names = bugs_of(c->system);
     for (int32_t i = 0; names != NULL && names[i] != NULL; i++)
-        if (strcmp(names[i], bugs[c->system_bug]) == 0) return i;
+        if (strcmp(names[i], targets_bugs[c->system_bug]) == 0) return i;
     return -1;
 }
 
@@ -76,7 +76,7 @@ int dlab_system_choice_check(const dlab_system_choice *c, dlab_error *err)
         for (size_t i = 1, at = 4; names != NULL && names[i] != NULL && at < sizeof text; i++)
             at += (size_t)snprintf(text + at, sizeof text - at, ", %s", names[i]);
         return dlab_fail(err, DLAB_EINVAL, "system_bug = %s is not a mistake of %s; there are %s",
-                         bugs[c->system_bug], system_names[c->system], text);
+                         targets_bugs[c->system_bug], system_names[c->system], text);
     }
     const int64_t needed = c->head_start + c->constraints / 2 + 1;
     if (c->system == DLAB_SYSTEM_THREADS && c->head_start >= 0 && c->steps < needed)
@@ -131,10 +131,10 @@ static int open_raft(const dlab_system_choice *c, dlab_target *out, dlab_arena *
                                     .uncommitted_bytes = 1 << 20,
                                     .chunk_bytes = 4096,
                                     .command_bytes = 64 } };
-    dlab_raft_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
-    if (subject == NULL) return DLAB_ENOMEM;
-    dlab_raft_subject_open(subject, &raft);
-    out->subject = &subject->subject;
+    dlab_raft_search_target *target = dlab_arena_alloc(arena, 1, sizeof *target, err);
+    if (target == NULL) return DLAB_ENOMEM;
+    dlab_raft_search_target_open(target, &raft);
+    out->subject = &target->target;
     return DLAB_OK;
 }
 

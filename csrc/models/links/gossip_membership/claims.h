@@ -20,12 +20,12 @@ enum {
 };
 
 /* X(CODE, name) */
-#define DLAB_CLAIM_PROMISES(X)                                      \
+#define DLAB_CLAIM_INVARIANTS(X)                                    \
     X(INCARNATIONS_GROW, "no view returns to an older incarnation") \
     X(REFUTATIONS_WIN, "a refutation overrides the claim it answers")
 enum {
 #define X(code, name) DLAB_CLAIM_##code,
-    DLAB_CLAIM_PROMISES(X)
+    DLAB_CLAIM_INVARIANTS(X)
 #undef X
 };
 
@@ -40,11 +40,11 @@ static inline dlab_opinion dlab_claim_opinion(dlab_claim c) { return (dlab_opini
 static inline uint32_t dlab_claim_incarnation(dlab_claim c) { return c >> 2; }
 
 /* Does somebody who holds one claim about a member adopt another one? */
-static inline bool dlab_claim_wins(dlab_claim news, dlab_claim held, int32_t bug)
+static inline bool dlab_claim_wins(dlab_claim update, dlab_claim held, int32_t bug)
 {
-    if (bug == DLAB_CLAIM_BUG_DEAD_OVERRIDES_NEWER_ALIVE && dlab_claim_opinion(news) == DLAB_MEMBER_DEAD)
-        return dlab_claim_opinion(held) != DLAB_MEMBER_DEAD || news > held;
-    return news > held;
+    if (bug == DLAB_CLAIM_BUG_DEAD_OVERRIDES_NEWER_ALIVE && dlab_claim_opinion(update) == DLAB_MEMBER_DEAD)
+        return dlab_claim_opinion(held) != DLAB_MEMBER_DEAD || update > held;
+    return update > held;
 }
 
 /* Must a live member answer this claim about itself? */

@@ -76,13 +76,14 @@ const dlab_field dlab_gossip_fields[] = {
 
 int dlab_gossip_cut(const dlab_gossip_params *p, int64_t *length, dlab_ctx *ctx)
 {
-    dlab_sampler law;
+    dlab_sampler distribution;
     dlab_rng rng;
     *length = 0;
     if (!dlab_gossip_is_cut(p)) return DLAB_OK;
-    if (dlab_sampler_init(&law, &p->partition, ctx->pool, 0, &ctx->arena, &ctx->err)) return ctx->err.code;
+    if (dlab_sampler_init(&distribution, &p->partition, ctx->pool, 0, &ctx->arena, &ctx->err))
+        return ctx->err.code;
     dlab_stream(ctx, &rng, DLAB_PURPOSE_FAULT, 1);
-    *length = dlab_sample_ns(&law, &rng);
+    *length = dlab_sample_ns(&distribution, &rng);
     return DLAB_OK;
 }
 

@@ -113,14 +113,14 @@ double dlab_rumour_mean_field(const dlab_gossip_params *p, double informed);
 
 /* Expected number of rounds until all know it, from the exact distribution of each round. NaN where it is not
  * known, or takes too long to compute. */
-int dlab_rumour_law(const dlab_gossip_params *p, double *rounds, dlab_ctx *ctx);
+int dlab_rumour_theory(const dlab_gossip_params *p, double *rounds, dlab_ctx *ctx);
 
 /* Share of many nodes that never learn a rumour; NaN where it is not known. */
 double dlab_rumour_residue(const dlab_gossip_params *p);
 
 /* Expected number of probe intervals from a crash to the first probe of the crashed node, counting the one
  * that this probe falls into. */
-double dlab_probe_law(int64_t nodes, int32_t order);
+double dlab_probe_theory(int64_t nodes, int32_t order);
 
 /* Probability that a probe of a running node fails although others are asked to help. */
 double dlab_probe_failure(const dlab_gossip_params *p);

@@ -40,7 +40,7 @@ typedef struct metrics {
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, rumour, dlab_rumour_metric_fields),
     DLAB_GROUP(metrics, swim, dlab_swim_metric_fields),
-    DLAB_GROUP(metrics, swim.promises, violation_fields),
+    DLAB_GROUP(metrics, swim.invariants, violation_fields),
     DLAB_END,
 };
 
@@ -135,10 +135,11 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                      "and few enough nodes for the Markov chain");
     if (p->simulate != DLAB_GOSSIP_PART_RUMOUR && fair && p->crashes == 0 && p->nodes > 2 && !p->lifeguard)
         values[3] = dlab_probe_failure(p);
-    if (p->simulate != DLAB_GOSSIP_PART_RUMOUR && calm) values[1] = dlab_probe_law(p->nodes, p->probe_order);
+    if (p->simulate != DLAB_GOSSIP_PART_RUMOUR && calm)
+        values[1] = dlab_probe_theory(p->nodes, p->probe_order);
     if (p->simulate == DLAB_GOSSIP_PART_MEMBERSHIP) return DLAB_OK;
     values[2] = dlab_rumour_residue(p);
-    return dlab_rumour_law(p, &values[0], ctx);
+    return dlab_rumour_theory(p, &values[0], ctx);
 }
 
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)

@@ -11,9 +11,9 @@
 
 #include <distlab/numerics.h>
 
-enum { LAW_NODES_MAX = 1024 };
+enum { THEORY_NODES_MAX = 1024 };
 static const double NEGLIGIBLE = 1e-25;
-static const double LAW_WORK = 3e8; /* multiplications */
+static const double THEORY_WORK = 3e8; /* multiplications */
 
 typedef struct chain {
     double nodes, push, pull; /* probabilities that a message pushed, and one asked for, gets through */
@@ -89,13 +89,13 @@ static double ask_all(double weight, uint32_t n, double p, const double *left, b
     return sum;
 }
 
-int dlab_rumour_law(const dlab_gossip_params *p, double *rounds, dlab_ctx *ctx)
+int dlab_rumour_theory(const dlab_gossip_params *p, double *rounds, dlab_ctx *ctx)
 {
     const uint32_t n = (uint32_t)p->nodes;
     const chain c = chain_of(p);
     const double work = 5 * (double)n * n * sqrt((double)n) * (c.push > 0 ? (double)p->fanout : 1);
     *rounds = NAN;
-    if (!has_chain(p) || n > LAW_NODES_MAX || work > LAW_WORK || p->loss == 1) return DLAB_OK;
+    if (!has_chain(p) || n > THEORY_NODES_MAX || work > THEORY_WORK || p->loss == 1) return DLAB_OK;
     double *left = dlab_alloc(ctx, n + 2, sizeof *left), *hits = dlab_alloc(ctx, n + 2, sizeof *hits);
     if (left == NULL || hits == NULL) return ctx->err.code;
     for (uint32_t k = n - 1; k >= 1; k--) { /* left[k]: expected rounds if k nodes know it */
@@ -141,7 +141,7 @@ double dlab_rumour_residue(const dlab_gossip_params *p)
  * with probability (1 - 1/m)^k, so the first probe comes after e/(e - 1) intervals if there are many nodes.
  * In a random order that begins anew after m probes, an observer that is `done` probes into its order has
  * probed the node already with probability done/m, and then needs the next order. */
-double dlab_probe_law(int64_t nodes, int32_t order)
+double dlab_probe_theory(int64_t nodes, int32_t order)
 {
     const double m = (double)nodes - 1;
     if (order == DLAB_PROBE_RANDOM) return m == 1 ? 1 : -1 / expm1(m * log1p(-1 / m));
@@ -163,5 +163,6 @@ double dlab_probe_law(int64_t nodes, int32_t order)
 /* Ping and answer must arrive, or the four messages by way of a helper (SWIM, section 3.1). */
 double dlab_probe_failure(const dlab_gossip_params *p)
 {
-    return dlab_law_any(p->loss, 2) * pow(dlab_law_any(p->loss, 4), (double)p->indirect_probes);
+    return dlab_distribution_any(p->loss, 2) *
+           pow(dlab_distribution_any(p->loss, 4), (double)p->indirect_probes);
 }

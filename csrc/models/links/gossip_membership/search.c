@@ -12,7 +12,7 @@
 #include "models/links/gossip_membership/swim_bench.h"
 
 /* With at most three contacts in a round, a round has at most 27 results; a first probe has 18. */
-enum { CONTACTS_MAX = 3, RESULTS_MAX = 27, TIMERS = 5, NEWS_NAMED = 4, NOBODY = SWIM_NODES };
+enum { CONTACTS_MAX = 3, RESULTS_MAX = 27, TIMERS = 5, UPDATE_NAMED = 4, SEARCH_NOBODY = SWIM_NODES };
 enum { DELIVER = DLAB_CHOICE_PRIVATE, TIMER, COPY, CRASH, RESTART };
 
 typedef struct config {
@@ -57,10 +57,11 @@ static local local_of(dlab_choice action)
 /* Receiver, sender, kind, the node that it is about, a part of the ticket, and the first pieces of news. */
 static uint64_t message_words(const swim_message *m)
 {
-    const uint32_t other = m->kind == DLAB_LETTER_ASK ? m->about : m->origin;
+    const uint32_t other = m->kind == DLAB_SWIM_MESSAGE_ASK ? m->about : m->origin;
     uint64_t name = m->to | (uint32_t)m->from << 2 | (uint32_t)m->kind << 4 | other << 7 |
                     (m->ticket & 15u) << 9 | (uint32_t)m->count << 13;
-    for (uint32_t k = 0; k < NEWS_NAMED; k++) name |= (uint64_t)m->news[k].member_and_claim << (16 + 8 * k);
+    for (uint32_t k = 0; k < UPDATE_NAMED; k++)
+        name |= (uint64_t)m->update[k].member_and_claim << (16 + 8 * k);
     return name;
 }
 
@@ -86,7 +87,7 @@ static void open_bench(const dlab_machine *m, dlab_swim_bench *b)
 static int start(dlab_swim_bench *b, uint32_t node, uint32_t seed, bool again)
 {
     b->fixed_draws = true;
-    const int code = again ? dlab_swim_come_back(&b->swim, node, seed == NOBODY ? UINT32_MAX : seed)
+    const int code = again ? dlab_swim_come_back(&b->swim, node, seed == SEARCH_NOBODY ? UINT32_MAX : seed)
                            : dlab_swim_start(&b->swim, node);
     b->nodes[node].stride = 0;
     return code;
@@ -97,7 +98,7 @@ static void init(const dlab_machine *m, void *state)
     dlab_swim_bench b;
     open_bench(m, &b);
     dlab_swim_bench_load(&b, state);
-    for (uint32_t i = 0; i < b.swim.count; i++) (void)start(&b, i, NOBODY, false);
+    for (uint32_t i = 0; i < b.swim.count; i++) (void)start(&b, i, SEARCH_NOBODY, false);
     (void)dlab_swim_bench_save(&b);
     memcpy(state, &b.state, swim_state_length(&b.state));
 }
@@ -226,7 +227,7 @@ static uint32_t offer_timers(const config *c, dlab_swim_bench *b, const swim_sta
         const bool of_probe = event == DLAB_SWIM_PROBE || event == DLAB_SWIM_TIMEOUT;
         const local l = { .node = node,
                           .event = event,
-                          .other = of_probe && member->waiting ? member->target : NOBODY };
+                          .other = of_probe && member->waiting ? member->target : SEARCH_NOBODY };
         if ((member->timers >> event & 1) == 0) continue;
         if ((is_round(event) && s->operations >= c->scope.operations) || (is_timeout(s, l) && !may_time_out))
             continue;
@@ -264,7 +265,7 @@ static uint32_t offer_lives(const config *c, const swim_state *s, dlab_choice *o
         }
         for (uint32_t seed = 0; seed < nodes; seed++)
             if (!s->members[seed].down) out[n++] = local_name(RESTART, (local){ .node = i, .other = seed });
-        out[n++] = local_name(RESTART, (local){ .node = i, .other = NOBODY });
+        out[n++] = local_name(RESTART, (local){ .node = i, .other = SEARCH_NOBODY });
     }
     return n;
 }
@@ -309,7 +310,7 @@ static void describe_timer(local l, char *text, size_t size)
         (void)snprintf(text, size, "node %u has suspected node %u for too long: dead", l.node, l.other);
         return;
     }
-    if (l.other == NOBODY) at = snprintf(text, size, "node %u %s", l.node, deeds[l.event]);
+    if (l.other == SEARCH_NOBODY) at = snprintf(text, size, "node %u %s", l.node, deeds[l.event]);
     else
         at = snprintf(text, size, "node %u gets no answer from node %u%s and %s", l.node, l.other,
                       l.event == DLAB_SWIM_PROBE ? ", suspects it" : "", deeds[l.event]);
@@ -330,8 +331,9 @@ static void describe_message(dlab_choice action, char *text, size_t size)
     size_t at = (size_t)snprintf(text, size, "node %u < %s%s from %u", to,
                                  dlab_choice_kind(action) == COPY ? "a copy of " : "", kinds[kind],
                                  bits(action, 2, 2));
-    if (kind == DLAB_LETTER_ASK && at < size) at += (size_t)snprintf(text + at, size - at, " for %u", other);
-    for (uint32_t k = 0; k < bits(action, 13, 3) && k < NEWS_NAMED && at < size; k++) {
+    if (kind == DLAB_SWIM_MESSAGE_ASK && at < size)
+        at += (size_t)snprintf(text + at, size - at, " for %u", other);
+    for (uint32_t k = 0; k < bits(action, 13, 3) && k < UPDATE_NAMED && at < size; k++) {
         const dlab_claim claim = bits(action, 16 + 8 * k, SWIM_CLAIM_BITS);
         if (k > 0 && bits(action, 16 + 8 * k, 8) == bits(action, 16, 8)) continue;
         at += (size_t)snprintf(text + at, size - at, "%s node %u is %s (incarnation %u)", k == 0 ? ":" : ",",
@@ -348,7 +350,8 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
     if (kind == TIMER) describe_timer(l, text, size);
     else if (kind == CRASH) (void)snprintf(text, size, "node %u crashes", l.node);
     else if (kind != RESTART) describe_message(action, text, size);
-    else if (l.other == NOBODY) (void)snprintf(text, size, "node %u restarts and reaches nobody", l.node);
+    else if (l.other == SEARCH_NOBODY)
+        (void)snprintf(text, size, "node %u restarts and reaches nobody", l.node);
     else (void)snprintf(text, size, "node %u restarts with the list of node %u", l.node, l.other);
 }
 
@@ -372,7 +375,7 @@ static size_t length(const dlab_machine *m, const void *state)
     return swim_state_length(state);
 }
 
-static int check(const dlab_machine *m, const void *state)
+static int search_check(const dlab_machine *m, const void *state)
 {
     (void)m;
     return ((const swim_state *)state)->broken - 1;
@@ -397,7 +400,7 @@ static int valid(const dlab_machine *m, dlab_error *err)
 
 int dlab_swim_target(const dlab_gossip_params *p, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
-    static const char *const promises[] = { DLAB_CLAIM_PROMISES(DLAB_NAME_) NULL };
+    static const char *const invariants[] = { DLAB_CLAIM_INVARIANTS(DLAB_NAME_) NULL };
     config *c = dlab_arena_alloc(arena, 1, sizeof *c, err);
     if (c == NULL) return err->code;
     c->p = *p;
@@ -415,8 +418,8 @@ int dlab_swim_target(const dlab_gossip_params *p, dlab_target *out, dlab_arena *
         .init = init,
         .actions = actions,
         .step = step,
-        .check = check,
-        .promises = promises,
+        .check = search_check,
+        .promises = invariants,
         .describe = describe,
         .length = length,
         .actor = actor,

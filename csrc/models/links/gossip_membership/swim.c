@@ -20,13 +20,13 @@ int dlab_swim_start(dlab_swim *s, uint32_t node)
     dlab_swim_node *n = &s->nodes[node];
     const int64_t now = s->scheduler.now;
     dlab_swim_enter_order(s, node);
-    if (dlab_swim_plan(s, now + within(n, s->interval), DLAB_SWIM_PROBE, node, n->life, 0))
+    if (dlab_swim_plan(s, now + within(n, s->interval), DLAB_SWIM_PROBE, node, n->restarts, 0))
         return s->ctx->err.code;
     if (isfinite(s->p->sync_interval) &&
-        dlab_swim_plan(s, now + within(n, ns_of(s->p->sync_interval)), DLAB_SWIM_SYNC, node, n->life, 0))
+        dlab_swim_plan(s, now + within(n, ns_of(s->p->sync_interval)), DLAB_SWIM_SYNC, node, n->restarts, 0))
         return s->ctx->err.code;
-    if (isfinite(s->p->rejoin_interval) &&
-        dlab_swim_plan(s, now + within(n, ns_of(s->p->rejoin_interval)), DLAB_SWIM_REJOIN, node, n->life, 0))
+    if (isfinite(s->p->rejoin_interval) && dlab_swim_plan(s, now + within(n, ns_of(s->p->rejoin_interval)),
+                                                          DLAB_SWIM_REJOIN, node, n->restarts, 0))
         return s->ctx->err.code;
     return s->carriers > 0 ? dlab_swim_wake_gossip(s, node) : DLAB_OK;
 }
@@ -35,14 +35,14 @@ int dlab_swim_start(dlab_swim *s, uint32_t node)
 static int open_slow(dlab_swim *s)
 {
     const uint64_t slow = (uint64_t)s->p->slow_nodes, n = s->count;
-    const dlab_trouble_params law = { .rate = s->p->slow_rate, .length = s->p->slow };
+    const dlab_trouble_params distribution = { .rate = s->p->slow_rate, .length = s->p->slow };
     s->troubles = dlab_alloc(s->ctx, slow + 1, sizeof *s->troubles);
     if (s->troubles == NULL) return s->ctx->err.code;
     for (uint64_t i = 0, k = 0; i < n; i++) {
         s->nodes[i].slow = -1;
         if ((i + 1) * slow / n == i * slow / n) continue;
         s->nodes[i].slow = (int32_t)k;
-        if (dlab_trouble_open(&s->troubles[k++], &law, DLAB_PURPOSE_PAUSE, i, s->ctx))
+        if (dlab_trouble_open(&s->troubles[k++], &distribution, DLAB_PURPOSE_PAUSE, i, s->ctx))
             return s->ctx->err.code;
     }
     return DLAB_OK;
@@ -98,7 +98,7 @@ int dlab_swim_take(dlab_swim *s, const dlab_event *event)
     case DLAB_SWIM_PROBE: return dlab_swim_probe(s, event);
     case DLAB_SWIM_TIMEOUT: return dlab_swim_timeout(s, event);
     case DLAB_SWIM_NACK: return dlab_swim_nack(s, event);
-    case DLAB_SWIM_LETTER: return dlab_swim_letter(s, event);
+    case DLAB_SWIM_MESSAGE: return dlab_swim_message(s, event);
     case DLAB_SWIM_GOSSIP: return dlab_swim_gossip(s, event);
     case DLAB_SWIM_SUSPECTED: return dlab_swim_suspected(s, event);
     case DLAB_SWIM_SYNC: return dlab_swim_sync(s, event);

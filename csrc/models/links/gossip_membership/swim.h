@@ -24,7 +24,7 @@ typedef struct dlab_swim_metrics {
     dlab_histogram detection_time, agreement_time;
     int64_t false_suspicions, false_positives, healthy_accused;
     dlab_ratio failed_probes, divergence, wrong_views, message_rate;
-    dlab_violations promises; /* broken: 1 + a promise of claims.h */
+    dlab_violations invariants; /* broken: 1 + a promise of claims.h */
 } dlab_swim_metrics;
 extern const dlab_field dlab_swim_metric_fields[];
 

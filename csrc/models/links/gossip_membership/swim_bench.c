@@ -65,12 +65,13 @@ static void load_member(dlab_swim_bench *b, uint32_t i, const swim_member *m)
                            .start = m->start,
                            .stride = m->stride,
                            .place = m->place,
-                           .news_count = m->news_count,
-                           .news_capacity = SWIM_NODES,
+                           .updates_count = m->updates_count,
+                           .updates_capacity = SWIM_NODES,
                            .slow = -1,
-                           .news = b->news[i] };
-    for (uint32_t k = 0; k < m->news_count; k++)
-        n->news[k] = (dlab_news){ m->news[k].member, m->news[k].claim, m->news[k].from, m->news[k].sent };
+                           .update = b->update[i] };
+    for (uint32_t k = 0; k < m->updates_count; k++)
+        n->update[k] = (dlab_swim_update){ m->update[k].member, m->update[k].claim, m->update[k].from,
+                                           m->update[k].sent };
     for (uint32_t member = 0; member < s->count; member++) {
         b->blocks[member].cells[i] = m->view[member] + 1u;
         n->dead += dlab_claim_opinion(m->view[member]) == DLAB_MEMBER_DEAD;
@@ -78,7 +79,7 @@ static void load_member(dlab_swim_bench *b, uint32_t i, const swim_member *m)
     b->running[i] = !m->down;
     b->dead_to[i] = SWIM_NODES; /* it is only counted up and down */
     s->up += !m->down;
-    s->carriers += m->news_count > 0;
+    s->carriers += m->updates_count > 0;
     if (s->p->lifeguard) load_suspicions(s, i, m);
 }
 
@@ -88,10 +89,10 @@ void dlab_swim_bench_load(dlab_swim_bench *b, const swim_state *state)
     memcpy(&b->state, state, swim_state_length(state));
     b->fixed_draws = b->crowded = false;
     b->draws.count = b->contacted = 0;
-    b->metrics.promises = (dlab_violations){ 0 };
-    b->letters[0].next = &b->letters[1];
-    b->letters[1].next = NULL;
-    s->free_letters = b->letters;
+    b->metrics.invariants = (dlab_violations){ 0 };
+    b->messages[0].next = &b->messages[1];
+    b->messages[1].next = NULL;
+    s->free_messages = b->messages;
     s->up = s->carriers = 0;
     s->record_count = 0;
     s->messages = 0;
@@ -109,8 +110,9 @@ static bool is_void(const dlab_swim_bench *b, const swim_message *m)
     const bool awaited = origin->waiting && origin->ticket == m->ticket;
     if (m->kind == SWIM_NACK_TIMER) return !awaited;
     if (m->count > 0) return false;
-    if (m->kind == DLAB_LETTER_ACK || m->kind == DLAB_LETTER_NACK) return m->to == m->origin && !awaited;
-    return m->kind == DLAB_LETTER_GOSSIP;
+    if (m->kind == DLAB_SWIM_MESSAGE_ACK || m->kind == DLAB_SWIM_MESSAGE_NACK)
+        return m->to == m->origin && !awaited;
+    return m->kind == DLAB_SWIM_MESSAGE_GOSSIP;
 }
 
 static void launch(dlab_swim_bench *b, const swim_message *m)
@@ -128,30 +130,31 @@ static void launch(dlab_swim_bench *b, const swim_message *m)
 }
 
 /* Who has made a claim matters only to Lifeguard, and only for a suspicion. */
-static uint8_t claimant(const dlab_swim *s, const dlab_news *news)
+static uint8_t claimant(const dlab_swim *s, const dlab_swim_update *update)
 {
-    return s->p->lifeguard && dlab_claim_opinion(news->claim) == DLAB_MEMBER_SUSPECT ? (uint8_t)news->from
-                                                                                     : 0;
+    return s->p->lifeguard && dlab_claim_opinion(update->claim) == DLAB_MEMBER_SUSPECT ? (uint8_t)update->from
+                                                                                       : 0;
 }
 
-static void send(dlab_swim_bench *b, dlab_letter *letter, uint32_t to)
+static void send(dlab_swim_bench *b, dlab_swim_message_kind *message, uint32_t to)
 {
-    const bool of_probe = letter->kind <= DLAB_LETTER_NACK;
-    swim_message m = { .kind = (uint8_t)letter->kind,
+    const bool of_probe = message->kind <= DLAB_SWIM_MESSAGE_NACK;
+    swim_message m = { .kind = (uint8_t)message->kind,
                        .to = (uint8_t)to,
-                       .from = (uint8_t)letter->from,
-                       .about = letter->kind == DLAB_LETTER_ASK ? (uint8_t)letter->about : 0,
-                       .origin = of_probe ? (uint8_t)letter->origin : 0,
-                       .ticket = of_probe ? (uint8_t)letter->ticket : 0,
-                       .count = (uint8_t)letter->count };
-    for (uint32_t k = 0; k < letter->count; k++) {
-        const dlab_news *news = &letter->news[k];
-        m.news[k].member_and_claim = (uint8_t)(news->member << SWIM_CLAIM_BITS | (news->claim & CLAIM_MASK));
-        m.news[k].from = claimant(&b->swim, news);
+                       .from = (uint8_t)message->from,
+                       .about = message->kind == DLAB_SWIM_MESSAGE_ASK ? (uint8_t)message->about : 0,
+                       .origin = of_probe ? (uint8_t)message->origin : 0,
+                       .ticket = of_probe ? (uint8_t)message->ticket : 0,
+                       .count = (uint8_t)message->count };
+    for (uint32_t k = 0; k < message->count; k++) {
+        const dlab_swim_update *update = &message->update[k];
+        m.update[k].member_and_claim =
+            (uint8_t)(update->member << SWIM_CLAIM_BITS | (update->claim & CLAIM_MASK));
+        m.update[k].from = claimant(&b->swim, update);
     }
     launch(b, &m);
-    letter->next = b->swim.free_letters;
-    b->swim.free_letters = letter;
+    message->next = b->swim.free_messages;
+    b->swim.free_messages = message;
 }
 
 void dlab_swim_bench_plan(dlab_swim *s, const dlab_event *event)
@@ -159,7 +162,7 @@ void dlab_swim_bench_plan(dlab_swim *s, const dlab_event *event)
     dlab_swim_bench *b = s->bench;
     swim_member *m = &b->state.members[event->node];
     switch (event->kind) {
-    case DLAB_SWIM_LETTER: send(b, (dlab_letter *)(uintptr_t)event->a, event->node); break;
+    case DLAB_SWIM_MESSAGE: send(b, (dlab_swim_message_kind *)(uintptr_t)event->a, event->node); break;
     case DLAB_SWIM_SUSPECTED: m->watched[event->a] = (uint8_t)event->b; break;
     case DLAB_SWIM_NACK:
         launch(b, &(swim_message){ .kind = SWIM_NACK_TIMER,
@@ -193,17 +196,17 @@ dlab_event dlab_swim_bench_land(dlab_swim_bench *b, uint32_t i, bool copy_stays)
     if (!copy_stays) memmove(&state->flight[i], &state->flight[i + 1], (--state->flying - i) * sizeof m);
     if (m.kind == SWIM_NACK_TIMER)
         return (dlab_event){ .kind = DLAB_SWIM_NACK, .node = m.to, .a = m.origin, .b = m.ticket };
-    dlab_letter *letter = dlab_swim_write(&b->swim, m.from, m.kind);
-    letter->about = m.about;
-    letter->origin = m.origin;
-    letter->ticket = m.ticket;
-    for (; letter->count < m.count; letter->count++) {
-        const unsigned both = m.news[letter->count].member_and_claim;
-        letter->news[letter->count] = (dlab_news){ .member = both >> SWIM_CLAIM_BITS,
-                                                   .claim = both & CLAIM_MASK,
-                                                   .from = m.news[letter->count].from };
+    dlab_swim_message_kind *message = dlab_swim_write(&b->swim, m.from, m.kind);
+    message->about = m.about;
+    message->origin = m.origin;
+    message->ticket = m.ticket;
+    for (; message->count < m.count; message->count++) {
+        const unsigned both = m.update[message->count].member_and_claim;
+        message->update[message->count] = (dlab_swim_update){ .member = both >> SWIM_CLAIM_BITS,
+                                                              .claim = both & CLAIM_MASK,
+                                                              .from = m.update[message->count].from };
     }
-    return (dlab_event){ .kind = DLAB_SWIM_LETTER, .node = m.to, .a = (uintptr_t)letter };
+    return (dlab_event){ .kind = DLAB_SWIM_MESSAGE, .node = m.to, .a = (uintptr_t)message };
 }
 
 /* --- Back into a state */
@@ -247,10 +250,10 @@ static void save_member(dlab_swim_bench *b, uint32_t i)
         m->timers = before.timers;
     }
     save_probes(s, n, m);
-    for (; m->news_count < n->news_count; m->news_count++) {
-        const dlab_news *news = &n->news[m->news_count];
-        m->news[m->news_count] = (swim_news){ (uint8_t)news->member, (uint8_t)news->claim, claimant(s, news),
-                                              (uint8_t)news->sent };
+    for (; m->updates_count < n->updates_count; m->updates_count++) {
+        const dlab_swim_update *update = &n->update[m->updates_count];
+        m->update[m->updates_count] = (swim_update){ (uint8_t)update->member, (uint8_t)update->claim,
+                                                     claimant(s, update), (uint8_t)update->sent };
     }
     for (uint32_t member = 0; member < s->count && member < SWIM_NODES; member++) {
         m->view[member] = (uint8_t)(b->blocks[member].cells[i] - 1);
@@ -272,6 +275,6 @@ bool dlab_swim_bench_save(dlab_swim_bench *b)
     for (uint32_t i = 0; i < state->flying; i++)
         if (!is_void(b, &state->flight[i])) state->flight[kept++] = state->flight[i];
     state->flying = (uint8_t)kept;
-    state->broken = (uint8_t)b->metrics.promises.broken;
+    state->broken = (uint8_t)b->metrics.invariants.broken;
     return fits;
 }

@@ -6,23 +6,23 @@
 
 enum {
     SWIM_NODES = DLAB_SWIM_SEARCHED_MAX,
-    SWIM_NEWS = SWIM_NODES + 1, /* in a message: one for each member, and a ping repeats a suspicion */
-    SWIM_FLIGHT = 32,           /* messages that a state has space for */
+    SWIM_UPDATES = SWIM_NODES + 1, /* in a message: one for each member, and a ping repeats a suspicion */
+    SWIM_FLIGHT = 32,              /* messages that a state has space for */
     SWIM_CLAIM_BITS = 6,
     SWIM_DRAWS = 12, /* in one step, of those with more than one result */
-    SWIM_NACK_TIMER = DLAB_LETTER_QUESTION + 1
+    SWIM_NACK_TIMER = DLAB_SWIM_MESSAGE_QUESTION + 1
 };
 
-typedef struct swim_news {
+typedef struct swim_update {
     uint8_t member, claim, from, sent;
-} swim_news;
+} swim_update;
 
 /* A message on its way. The timer of a helper is kept as one, of kind SWIM_NACK_TIMER, to the helper. */
 typedef struct swim_message {
     uint8_t kind, to, from, about, origin, ticket, count, unused;
     struct {
         uint8_t member_and_claim, from;
-    } news[SWIM_NEWS];
+    } update[SWIM_UPDATES];
 } swim_message;
 
 typedef struct swim_member {
@@ -33,8 +33,8 @@ typedef struct swim_member {
     uint8_t view[SWIM_NODES];
     uint8_t watched[SWIM_NODES];   /* the claim whose suspicion timer runs; 0: none */
     uint8_t witnesses[SWIM_NODES]; /* Lifeguard: a bit for each node that shares this suspicion */
-    uint8_t news_count;
-    swim_news news[SWIM_NODES];
+    uint8_t updates_count;
+    swim_update update[SWIM_NODES];
 } swim_member;
 
 /* What no longer matters is zero, and messages are sorted, so that equal states have equal bytes. */
@@ -71,9 +71,9 @@ typedef struct dlab_swim_bench {
     dlab_swim_node nodes[SWIM_NODES];
     bool running[SWIM_NODES];
     uint32_t dead_to[SWIM_NODES], disputed[SWIM_NODES];
-    dlab_news news[SWIM_NODES][SWIM_NODES];
+    dlab_swim_update update[SWIM_NODES][SWIM_NODES];
     dlab_opinion_block blocks[SWIM_NODES], *rows[SWIM_NODES], **differ[SWIM_NODES];
-    dlab_letter letters[2]; /* one that has arrived, and one that is sent */
+    dlab_swim_message_kind messages[2]; /* one that has arrived, and one that is sent */
     dlab_suspicion_record records[2 * SWIM_NODES * SWIM_NODES];
 } dlab_swim_bench;
 

@@ -8,21 +8,21 @@
 #include "models/links/gossip_membership/swim.h"
 
 enum {
-    DLAB_NEWS_IN_LETTER = 16,  /* about what fits into a packet of 1400 bytes */
-    DLAB_NEWS_QUEUE_MAX = 512, /* a node forgets what it has sent most often if it has more */
-    DLAB_WITNESSES_MAX = 3,    /* that make a suspicion end soonest: K of the Lifeguard paper */
-    DLAB_AWARENESS_MAX = 7     /* a node that doubts itself probes up to eight times less often */
+    DLAB_SWIM_UPDATES_IN_MESSAGE = 16, /* about what fits into a packet of 1400 bytes */
+    DLAB_SWIM_UPDATE_QUEUE_MAX = 512,  /* a node forgets what it has sent most often if it has more */
+    DLAB_WITNESSES_MAX = 3,            /* that make a suspicion end soonest: K of the Lifeguard paper */
+    DLAB_AWARENESS_MAX = 7             /* a node that doubts itself probes up to eight times less often */
 };
 
 /* A piece of news: a claim about a member, and who claims it. */
-typedef struct dlab_news {
+typedef struct dlab_swim_update {
     uint32_t member;
     dlab_claim claim;
     uint32_t from, sent;
-} dlab_news;
+} dlab_swim_update;
 
 /* X(CODE, what it says) */
-#define DLAB_LETTERS(X)                                    \
+#define SWIM_MESSAGE_SWIM_MESSAGES(X)                      \
     X(PING, "are you there?")                              \
     X(ACK, "I am")                                         \
     X(ASK, "please ping somebody for me")                  \
@@ -30,23 +30,23 @@ typedef struct dlab_news {
     X(GOSSIP, "my news")                                   \
     X(QUESTION, "my news, if this is push_pull; and what is yours?")
 enum {
-#define X(code, text) DLAB_LETTER_##code,
-    DLAB_LETTERS(X)
+#define X(code, text) DLAB_SWIM_MESSAGE_##code,
+    SWIM_MESSAGE_SWIM_MESSAGES(X)
 #undef X
 };
 
-typedef struct dlab_letter {
-    struct dlab_letter *next;
+typedef struct dlab_swim_message_kind {
+    struct dlab_swim_message_kind *next;
     uint32_t kind, from, about; /* about: whom to ping */
     uint32_t origin, ticket;    /* the probe that it belongs to, and whose it is */
     uint32_t count;
-    dlab_news news[DLAB_NEWS_IN_LETTER];
-} dlab_letter;
+    dlab_swim_update update[DLAB_SWIM_UPDATES_IN_MESSAGE];
+} dlab_swim_message_kind;
 
 typedef struct dlab_swim_node {
-    uint32_t incarnation, life; /* life: events of an earlier one are void */
-    uint32_t awareness;         /* Lifeguard: how much it doubts itself */
-    uint32_t dead;              /* members that it holds dead */
+    uint32_t incarnation, restarts; /* life: events of an earlier one are void */
+    uint32_t awareness;             /* Lifeguard: how much it doubts itself */
+    uint32_t dead;                  /* members that it holds dead */
     uint32_t target, ticket, asked, nacks;
     bool waiting;                  /* for an answer of the target */
     bool gossips;                  /* its next round of gossip is planned */
@@ -54,9 +54,9 @@ typedef struct dlab_swim_node {
     bool agreed;                   /* ... and all have heard it */
     bool probed;                   /* ... and somebody has probed it */
     uint32_t start, stride, place; /* its order of probes */
-    uint32_t news_count, news_capacity;
+    uint32_t updates_count, updates_capacity;
     int32_t slow; /* index of its trouble; -1: it is never slow */
-    dlab_news *news;
+    dlab_swim_update *update;
     int64_t since;      /* it runs, or does not, since then */
     int64_t phase;      /* of its gossip */
     int64_t last_tick;  /* of its gossip */
@@ -93,7 +93,7 @@ typedef struct dlab_swim {
     uint32_t carriers; /* nodes with news */
     bool cut;
     int64_t begin, end, interval, timeout, hop, period, suspicion;
-    dlab_letter *free_letters;
+    dlab_swim_message_kind *free_messages;
     dlab_trouble *troubles;
     dlab_sampler restart;
     dlab_rng fate;
@@ -109,7 +109,7 @@ typedef struct dlab_swim {
     X(PROBE, "a node probes the next one")                \
     X(TIMEOUT, "it has waited long enough for an answer") \
     X(NACK, "a helper has heard nothing")                 \
-    X(LETTER, "a letter arrives")                         \
+    X(MESSAGE, "a letter arrives")                        \
     X(GOSSIP, "a node's round of gossip")                 \
     X(SUSPECTED, "a node has suspected another too long") \
     X(SYNC, "a node exchanges its list with another")     \
@@ -176,23 +176,24 @@ dlab_swim dlab_swim_of(const dlab_gossip_params *p);
 int dlab_swim_start(dlab_swim *s, uint32_t node);
 
 /* swim_updates.c: what a node makes of what it hears */
-int dlab_swim_hear(dlab_swim *s, uint32_t node, const dlab_news *news);
+int dlab_swim_hear(dlab_swim *s, uint32_t node, const dlab_swim_update *update);
 int dlab_swim_suspected(dlab_swim *s, const dlab_event *event); /* for too long */
-void dlab_swim_take_news(dlab_swim *s, uint32_t node, dlab_letter *letter);
-int dlab_swim_queue_news(dlab_swim *s, uint32_t node, const dlab_news *news);
-void dlab_swim_drop_news(dlab_swim *s, uint32_t node);
+void dlab_swim_take_updates(dlab_swim *s, uint32_t node, dlab_swim_message_kind *message);
+int dlab_swim_queue_updates(dlab_swim *s, uint32_t node, const dlab_swim_update *update);
+void dlab_swim_drop_updates(dlab_swim *s, uint32_t node);
 void dlab_swim_close_records(dlab_swim *s);
-int dlab_swim_watch_suspect(dlab_swim *s, uint32_t node, const dlab_news *news);
+int dlab_swim_monitor_suspect(dlab_swim *s, uint32_t node, const dlab_swim_update *update);
 /* The record of a suspicion, or the free place where it belongs; *key is its key. */
 dlab_suspicion_record *dlab_swim_record(const dlab_swim *s, uint32_t node, uint32_t member, uint64_t *key);
 
 /* swim_messages.c: probes and gossip */
-dlab_letter *dlab_swim_write(dlab_swim *s, uint32_t from, uint32_t kind); /* NULL with the error set */
-int dlab_swim_send(dlab_swim *s, dlab_letter *letter, uint32_t to);
+dlab_swim_message_kind *dlab_swim_write(dlab_swim *s, uint32_t from,
+                                        uint32_t kind); /* NULL with the error set */
+int dlab_swim_send(dlab_swim *s, dlab_swim_message_kind *message, uint32_t to);
 int dlab_swim_probe(dlab_swim *s, const dlab_event *event);
 int dlab_swim_timeout(dlab_swim *s, const dlab_event *event);
 int dlab_swim_nack(dlab_swim *s, const dlab_event *event);
-int dlab_swim_letter(dlab_swim *s, const dlab_event *event);
+int dlab_swim_message(dlab_swim *s, const dlab_event *event);
 int dlab_swim_gossip(dlab_swim *s, const dlab_event *event);
 int dlab_swim_wake_gossip(dlab_swim *s, uint32_t node); /* this node has news now */
 int dlab_swim_plan_gossip(dlab_swim *s, uint32_t node);

@@ -19,14 +19,14 @@ static dlab_claim says(const dlab_swim *s, uint32_t node, uint32_t member)
  * member can still answer. As in memberlist, it then passes the suspicion on as its own. */
 static int read_entry(dlab_swim *s, uint32_t reader, uint32_t member, dlab_claim claim)
 {
-    const dlab_news news = {
+    const dlab_swim_update update = {
         .member = member,
         .claim = dlab_claim_opinion(claim) == DLAB_MEMBER_DEAD
                      ? dlab_claim_of(dlab_claim_incarnation(claim), DLAB_MEMBER_SUSPECT)
                      : claim,
         .from = reader,
     };
-    return claim == says(s, reader, member) ? DLAB_OK : dlab_swim_hear(s, reader, &news);
+    return claim == says(s, reader, member) ? DLAB_OK : dlab_swim_hear(s, reader, &update);
 }
 
 static int exchange_entry(dlab_swim *s, uint32_t a, uint32_t b, uint32_t member)
@@ -48,15 +48,19 @@ static int exchange(dlab_swim *s, uint32_t a, uint32_t b)
     return DLAB_OK;
 }
 
-static int64_t ns_of(double seconds) { return seconds < 9e9 ? (int64_t)(seconds * 1e9) : INT64_MAX / 2; }
+static int64_t membership_ns_of(double seconds)
+{
+    return seconds < 9e9 ? (int64_t)(seconds * 1e9) : INT64_MAX / 2;
+}
 
 int dlab_swim_sync(dlab_swim *s, const dlab_event *event)
 {
     const uint32_t node = event->node;
-    if (!s->running[node] || event->a != s->nodes[node].life) return DLAB_OK;
+    if (!s->running[node] || event->a != s->nodes[node].restarts) return DLAB_OK;
     const uint32_t other = dlab_swim_other(s, node, UINT32_MAX);
     if (other != UINT32_MAX && can_talk(s, node, other) && exchange(s, node, other)) return s->ctx->err.code;
-    return dlab_swim_plan(s, event->time + ns_of(s->p->sync_interval), DLAB_SWIM_SYNC, node, event->a, 0);
+    return dlab_swim_plan(s, event->time + membership_ns_of(s->p->sync_interval), DLAB_SWIM_SYNC, node,
+                          event->a, 0);
 }
 
 /* An error ends the draws too. */
@@ -73,14 +77,15 @@ int dlab_swim_rejoin(dlab_swim *s, const dlab_event *event)
 {
     const uint32_t node = event->node;
     dlab_swim_node *n = &s->nodes[node];
-    if (!s->running[node] || event->a != n->life) return DLAB_OK;
+    if (!s->running[node] || event->a != n->restarts) return DLAB_OK;
     const double chance = (double)n->dead / (double)(s->count - n->dead);
     if (n->dead > 0 && (s->bench != NULL || dlab_rng_unit(&n->choices) < chance)) {
         const uint32_t other = dlab_swim_draw(s, node, s->count, is_dead, 0);
         if (s->ctx->err.code != DLAB_OK) return s->ctx->err.code;
         if (can_talk(s, node, other) && exchange(s, node, other)) return s->ctx->err.code;
     }
-    return dlab_swim_plan(s, event->time + ns_of(s->p->rejoin_interval), DLAB_SWIM_REJOIN, node, event->a, 0);
+    return dlab_swim_plan(s, event->time + membership_ns_of(s->p->rejoin_interval), DLAB_SWIM_REJOIN, node,
+                          event->a, 0);
 }
 
 /* The opinions of a node count no longer (by = -1), or again (by = 1). */
@@ -104,9 +109,9 @@ int dlab_swim_stop(dlab_swim *s, uint32_t node)
     dlab_swim_count_questions(s, node);
     dlab_swim_sum_views(s);
     if (count_views_of(s, node, -1)) return s->ctx->err.code;
-    dlab_swim_drop_news(s, node);
+    dlab_swim_drop_updates(s, node);
     dlab_swim_move_member(s, node, false);
-    n->life++;
+    n->restarts++;
     n->since = s->scheduler.now;
     n->waiting = n->gossips = n->detected = n->agreed = n->probed = false;
     for (uint32_t member = 0; member < s->count; member++) dlab_swim_note_agreement(s, member);
@@ -119,7 +124,8 @@ int dlab_swim_crash(dlab_swim *s, const dlab_event *event)
     const bool returns = event->kind == DLAB_SWIM_CHURN;
     if (returns) {
         const double wait = dlab_rng_exponential(&s->fate) / s->p->churn;
-        if (dlab_swim_plan(s, event->time + ns_of(wait), DLAB_SWIM_CHURN, 0, 0, 0)) return s->ctx->err.code;
+        if (dlab_swim_plan(s, event->time + membership_ns_of(wait), DLAB_SWIM_CHURN, 0, 0, 0))
+            return s->ctx->err.code;
     }
     if (s->up <= 1) return DLAB_OK;
     uint32_t node;
@@ -127,7 +133,7 @@ int dlab_swim_crash(dlab_swim *s, const dlab_event *event)
     while (!s->running[node]);
     if (dlab_swim_stop(s, node) || !returns) return s->ctx->err.code;
     const int64_t down = dlab_sample_ns(&s->restart, &s->fate);
-    return dlab_swim_plan(s, event->time + down, DLAB_SWIM_RESTART, node, s->nodes[node].life, 0);
+    return dlab_swim_plan(s, event->time + down, DLAB_SWIM_RESTART, node, s->nodes[node].restarts, 0);
 }
 
 int dlab_swim_restart(dlab_swim *s, const dlab_event *event)
@@ -145,7 +151,7 @@ int dlab_swim_come_back(dlab_swim *s, uint32_t node, uint32_t seed)
 {
     dlab_swim_node *n = &s->nodes[node];
     dlab_swim_sum_views(s);
-    n->life++;
+    n->restarts++;
     n->incarnation = n->awareness = 0;
     n->since = n->last_tick = s->scheduler.now;
     for (uint32_t k = 0; k < s->views.disputed_count && seed != UINT32_MAX; k++) {
@@ -156,11 +162,11 @@ int dlab_swim_come_back(dlab_swim *s, uint32_t node, uint32_t seed)
     dlab_swim_move_member(s, node, true);
     if (count_views_of(s, node, 1) || dlab_swim_start(s, node)) return s->ctx->err.code;
     for (uint32_t k = 0; k < s->views.disputed_count; k++) {
-        const dlab_news news = { .member = s->views.disputed[k],
-                                 .claim = dlab_opinions_get(&s->views, node, s->views.disputed[k]),
-                                 .from = node };
-        if (news.member != node && dlab_claim_opinion(news.claim) == DLAB_MEMBER_SUSPECT &&
-            dlab_swim_watch_suspect(s, node, &news))
+        const dlab_swim_update update = { .member = s->views.disputed[k],
+                                          .claim = dlab_opinions_get(&s->views, node, s->views.disputed[k]),
+                                          .from = node };
+        if (update.member != node && dlab_claim_opinion(update.claim) == DLAB_MEMBER_SUSPECT &&
+            dlab_swim_monitor_suspect(s, node, &update))
             return s->ctx->err.code;
     }
     return seed == UINT32_MAX ? DLAB_OK : exchange_entry(s, node, seed, node);

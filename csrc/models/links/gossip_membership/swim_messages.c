@@ -1,43 +1,43 @@
 /* Probes and gossip: who writes to whom, and what is answered. */
 #include "models/links/gossip_membership/swim_internal.h"
 
-enum { LETTERS = 32 };
+enum { MESSAGES = 32 };
 static const double NACK_AFTER = 0.8; /* of the timeout, as in Lifeguard */
 
-dlab_letter *dlab_swim_write(dlab_swim *s, uint32_t from, uint32_t kind)
+dlab_swim_message_kind *dlab_swim_write(dlab_swim *s, uint32_t from, uint32_t kind)
 {
-    if (s->free_letters == NULL) {
-        dlab_letter *more = dlab_alloc(s->ctx, LETTERS, sizeof *more);
+    if (s->free_messages == NULL) {
+        dlab_swim_message_kind *more = dlab_alloc(s->ctx, MESSAGES, sizeof *more);
         if (more == NULL) return NULL;
-        for (int i = 0; i < LETTERS; i++) {
-            more[i].next = s->free_letters;
-            s->free_letters = &more[i];
+        for (int i = 0; i < MESSAGES; i++) {
+            more[i].next = s->free_messages;
+            s->free_messages = &more[i];
         }
     }
-    dlab_letter *letter = s->free_letters;
-    s->free_letters = letter->next;
-    letter->kind = kind;
-    letter->from = from;
-    letter->count = 0;
-    return letter;
+    dlab_swim_message_kind *message = s->free_messages;
+    s->free_messages = message->next;
+    message->kind = kind;
+    message->from = from;
+    message->count = 0;
+    return message;
 }
 
-static void discard(dlab_swim *s, dlab_letter *letter)
+static void discard(dlab_swim *s, dlab_swim_message_kind *message)
 {
-    letter->next = s->free_letters;
-    s->free_letters = letter;
+    message->next = s->free_messages;
+    s->free_messages = message;
 }
 
-int dlab_swim_send(dlab_swim *s, dlab_letter *letter, uint32_t to)
+int dlab_swim_send(dlab_swim *s, dlab_swim_message_kind *message, uint32_t to)
 {
-    dlab_swim_node *n = &s->nodes[letter->from];
-    const bool only_asks = letter->kind == DLAB_LETTER_QUESTION && s->p->mode == DLAB_GOSSIP_PULL;
-    if (!only_asks) dlab_swim_take_news(s, letter->from, letter);
+    dlab_swim_node *n = &s->nodes[message->from];
+    const bool only_asks = message->kind == DLAB_SWIM_MESSAGE_QUESTION && s->p->mode == DLAB_GOSSIP_PULL;
+    if (!only_asks) dlab_swim_take_updates(s, message->from, message);
     s->messages++;
     const bool lost = s->p->loss > 0 && dlab_rng_unit(&n->chances) < s->p->loss;
-    if (!lost && s->running[to] && dlab_swim_connected(s, letter->from, to))
-        return dlab_swim_plan(s, s->scheduler.now + s->hop, DLAB_SWIM_LETTER, to, (uintptr_t)letter, 0);
-    discard(s, letter);
+    if (!lost && s->running[to] && dlab_swim_connected(s, message->from, to))
+        return dlab_swim_plan(s, s->scheduler.now + s->hop, DLAB_SWIM_MESSAGE, to, (uintptr_t)message, 0);
+    discard(s, message);
     return DLAB_OK;
 }
 
@@ -120,13 +120,14 @@ static int suspect(dlab_swim *s, uint32_t node)
     const dlab_claim held = dlab_opinions_get(&s->views, node, n->target);
     if (s->p->lifeguard) be_aware(n, n->asked > 0 ? (int)n->asked - (int)n->nacks : 1);
     if (dlab_claim_opinion(held) == DLAB_MEMBER_DEAD) return DLAB_OK;
-    const dlab_news news = { .member = n->target,
-                             .claim = dlab_claim_of(dlab_claim_incarnation(held), DLAB_MEMBER_SUSPECT),
-                             .from = node };
+    const dlab_swim_update update = { .member = n->target,
+                                      .claim =
+                                          dlab_claim_of(dlab_claim_incarnation(held), DLAB_MEMBER_SUSPECT),
+                                      .from = node };
     if (dlab_claim_opinion(held) == DLAB_MEMBER_ALIVE && s->running[n->target] &&
         dlab_swim_connected(s, node, n->target) && s->scheduler.now >= s->begin)
         s->m->false_suspicions++;
-    return dlab_swim_hear(s, node, &news);
+    return dlab_swim_hear(s, node, &update);
 }
 
 /* Has anybody probed a crashed member yet? */
@@ -142,14 +143,14 @@ int dlab_swim_probe(dlab_swim *s, const dlab_event *event)
 {
     const uint32_t node = event->node;
     dlab_swim_node *n = &s->nodes[node];
-    if (!s->running[node] || event->a != n->life) return DLAB_OK;
+    if (!s->running[node] || event->a != n->restarts) return DLAB_OK;
     if (n->ticket > 0 && s->running[n->target] && dlab_swim_connected(s, node, n->target) &&
         event->time >= s->begin)
         dlab_ratio_add(&s->m->failed_probes, n->waiting, 1);
     if (n->waiting && suspect(s, node)) return s->ctx->err.code;
     n->waiting = false;
     if (dlab_swim_plan(s, event->time + s->interval * (1 + (int64_t)n->awareness), DLAB_SWIM_PROBE, node,
-                       n->life, 0))
+                       n->restarts, 0))
         return s->ctx->err.code;
     const uint32_t target = next_target(s, node);
     if (target == UINT32_MAX) return DLAB_OK;
@@ -158,15 +159,15 @@ int dlab_swim_probe(dlab_swim *s, const dlab_event *event)
     n->waiting = true;
     n->asked = n->nacks = 0;
     note_probe(s, target);
-    dlab_letter *ping = dlab_swim_write(s, node, DLAB_LETTER_PING);
+    dlab_swim_message_kind *ping = dlab_swim_write(s, node, DLAB_SWIM_MESSAGE_PING);
     if (ping == NULL) return s->ctx->err.code;
     ping->origin = node;
     ping->ticket = n->ticket;
     const dlab_claim held = dlab_opinions_get(&s->views, node, target);
     if (dlab_claim_opinion(held) == DLAB_MEMBER_SUSPECT) /* so that it can refute at once */
-        ping->news[ping->count++] = (dlab_news){ .member = target, .claim = held, .from = node };
-    return dlab_swim_send(s, ping, target) ||
-                   dlab_swim_plan(s, event->time + s->timeout, DLAB_SWIM_TIMEOUT, node, n->ticket, n->life)
+        ping->update[ping->count++] = (dlab_swim_update){ .member = target, .claim = held, .from = node };
+    return dlab_swim_send(s, ping, target) || dlab_swim_plan(s, event->time + s->timeout, DLAB_SWIM_TIMEOUT,
+                                                             node, n->ticket, n->restarts)
                ? s->ctx->err.code
                : DLAB_OK;
 }
@@ -175,11 +176,11 @@ int dlab_swim_timeout(dlab_swim *s, const dlab_event *event)
 {
     const uint32_t node = event->node;
     dlab_swim_node *n = &s->nodes[node];
-    if (!n->waiting || event->a != n->ticket || event->b != n->life || !s->running[node]) return DLAB_OK;
+    if (!n->waiting || event->a != n->ticket || event->b != n->restarts || !s->running[node]) return DLAB_OK;
     for (int64_t k = 0; k < s->p->indirect_probes; k++) {
         const uint32_t helper = dlab_swim_other(s, node, n->target);
         if (helper == UINT32_MAX) return DLAB_OK;
-        dlab_letter *ask = dlab_swim_write(s, node, DLAB_LETTER_ASK);
+        dlab_swim_message_kind *ask = dlab_swim_write(s, node, DLAB_SWIM_MESSAGE_ASK);
         if (ask == NULL) return s->ctx->err.code;
         ask->origin = node;
         ask->ticket = n->ticket;
@@ -193,11 +194,11 @@ int dlab_swim_timeout(dlab_swim *s, const dlab_event *event)
 /* Send a short letter that belongs to a probe. */
 static int reply(dlab_swim *s, uint32_t from, uint32_t kind, uint32_t to, uint32_t origin, uint32_t ticket)
 {
-    dlab_letter *letter = dlab_swim_write(s, from, kind);
-    if (letter == NULL) return s->ctx->err.code;
-    letter->origin = origin;
-    letter->ticket = ticket;
-    return dlab_swim_send(s, letter, to);
+    dlab_swim_message_kind *message = dlab_swim_write(s, from, kind);
+    if (message == NULL) return s->ctx->err.code;
+    message->origin = origin;
+    message->ticket = ticket;
+    return dlab_swim_send(s, message, to);
 }
 
 /* A helper tells that it is there, though the target does not answer. Only then: the probe still waits. */
@@ -206,53 +207,53 @@ int dlab_swim_nack(dlab_swim *s, const dlab_event *event)
     const uint32_t origin = (uint32_t)event->a, ticket = (uint32_t)event->b;
     const dlab_swim_node *n = &s->nodes[origin];
     if (!s->running[event->node] || !n->waiting || n->ticket != ticket) return DLAB_OK;
-    return reply(s, event->node, DLAB_LETTER_NACK, origin, origin, ticket);
+    return reply(s, event->node, DLAB_SWIM_MESSAGE_NACK, origin, origin, ticket);
 }
 
 /* Somebody asks this node to probe another one. */
-static int help(dlab_swim *s, uint32_t node, const dlab_letter *ask)
+static int help(dlab_swim *s, uint32_t node, const dlab_swim_message_kind *ask)
 {
-    if (reply(s, node, DLAB_LETTER_PING, ask->about, ask->origin, ask->ticket)) return s->ctx->err.code;
+    if (reply(s, node, DLAB_SWIM_MESSAGE_PING, ask->about, ask->origin, ask->ticket)) return s->ctx->err.code;
     if (!s->p->lifeguard) return DLAB_OK;
     return dlab_swim_plan(s, s->scheduler.now + (int64_t)(NACK_AFTER * (double)s->timeout), DLAB_SWIM_NACK,
                           node, ask->origin, ask->ticket);
 }
 
-static int answer(dlab_swim *s, uint32_t node, const dlab_letter *letter)
+static int answer(dlab_swim *s, uint32_t node, const dlab_swim_message_kind *message)
 {
     dlab_swim_node *n = &s->nodes[node];
-    const bool mine = letter->origin == node && letter->ticket == n->ticket && n->waiting;
-    switch (letter->kind) {
-    case DLAB_LETTER_PING:
-        return reply(s, node, DLAB_LETTER_ACK, letter->from, letter->origin, letter->ticket);
-    case DLAB_LETTER_ACK:
-        if (letter->origin != node)
-            return reply(s, node, DLAB_LETTER_ACK, letter->origin, letter->origin, letter->ticket);
+    const bool mine = message->origin == node && message->ticket == n->ticket && n->waiting;
+    switch (message->kind) {
+    case DLAB_SWIM_MESSAGE_PING:
+        return reply(s, node, DLAB_SWIM_MESSAGE_ACK, message->from, message->origin, message->ticket);
+    case DLAB_SWIM_MESSAGE_ACK:
+        if (message->origin != node)
+            return reply(s, node, DLAB_SWIM_MESSAGE_ACK, message->origin, message->origin, message->ticket);
         if (!mine) return DLAB_OK;
         n->waiting = false;
         if (s->p->lifeguard) be_aware(n, -1);
         return DLAB_OK;
-    case DLAB_LETTER_ASK: return help(s, node, letter);
-    case DLAB_LETTER_NACK: n->nacks += mine; return DLAB_OK;
-    case DLAB_LETTER_QUESTION: return reply(s, node, DLAB_LETTER_GOSSIP, letter->from, node, 0);
+    case DLAB_SWIM_MESSAGE_ASK: return help(s, node, message);
+    case DLAB_SWIM_MESSAGE_NACK: n->nacks += mine; return DLAB_OK;
+    case DLAB_SWIM_MESSAGE_QUESTION: return reply(s, node, DLAB_SWIM_MESSAGE_GOSSIP, message->from, node, 0);
     default: return DLAB_OK;
     }
 }
 
-int dlab_swim_letter(dlab_swim *s, const dlab_event *event)
+int dlab_swim_message(dlab_swim *s, const dlab_event *event)
 {
-    dlab_letter *letter = (dlab_letter *)(uintptr_t)event->a;
+    dlab_swim_message_kind *message = (dlab_swim_message_kind *)(uintptr_t)event->a;
     const dlab_swim_node *n = &s->nodes[event->node];
     if (n->slow >= 0 && s->running[event->node] && dlab_trouble_at(&s->troubles[n->slow], event->time))
-        return dlab_swim_plan(s, dlab_trouble_change(&s->troubles[n->slow], event->time), DLAB_SWIM_LETTER,
+        return dlab_swim_plan(s, dlab_trouble_change(&s->troubles[n->slow], event->time), DLAB_SWIM_MESSAGE,
                               event->node, event->a, 0);
     int code = DLAB_OK;
     if (s->running[event->node]) {
-        for (uint32_t k = 0; k < letter->count && code == DLAB_OK; k++)
-            code = dlab_swim_hear(s, event->node, &letter->news[k]);
-        if (code == DLAB_OK) code = answer(s, event->node, letter);
+        for (uint32_t k = 0; k < message->count && code == DLAB_OK; k++)
+            code = dlab_swim_hear(s, event->node, &message->update[k]);
+        if (code == DLAB_OK) code = answer(s, event->node, message);
     }
-    discard(s, letter);
+    discard(s, message);
     return code;
 }
 
@@ -269,7 +270,7 @@ int dlab_swim_plan_gossip(dlab_swim *s, uint32_t node)
     dlab_swim_count_questions(s, node);
     n->gossips = true;
     const int64_t rounds = now < n->phase ? 0 : (now - n->phase) / s->period + 1;
-    return dlab_swim_plan(s, n->phase + rounds * s->period, DLAB_SWIM_GOSSIP, node, n->life, 0);
+    return dlab_swim_plan(s, n->phase + rounds * s->period, DLAB_SWIM_GOSSIP, node, n->restarts, 0);
 }
 
 int dlab_swim_wake_gossip(dlab_swim *s, uint32_t node)
@@ -299,21 +300,22 @@ int dlab_swim_gossip(dlab_swim *s, const dlab_event *event)
     const uint32_t node = event->node;
     const bool asks = everybody_asks(s);
     dlab_swim_node *n = &s->nodes[node];
-    if (!s->running[node] || event->a != n->life) return DLAB_OK;
+    if (!s->running[node] || event->a != n->restarts) return DLAB_OK;
     n->last_tick = event->time;
     n->gossips = false;
-    if (asks ? s->carriers == 0 : n->news_count == 0) {
+    if (asks ? s->carriers == 0 : n->updates_count == 0) {
         if (asks) n->last_tick--; /* this round is counted later */
         return DLAB_OK;
     }
     for (int64_t f = 0; f < s->p->fanout; f++) {
         const uint32_t to = dlab_swim_other(s, node, UINT32_MAX);
         if (to == UINT32_MAX) break;
-        if (!asks && n->news_count == 0) break;
-        dlab_letter *letter = dlab_swim_write(s, node, asks ? DLAB_LETTER_QUESTION : DLAB_LETTER_GOSSIP);
-        if (letter == NULL) return s->ctx->err.code;
-        if (dlab_swim_send(s, letter, to)) return s->ctx->err.code;
+        if (!asks && n->updates_count == 0) break;
+        dlab_swim_message_kind *message =
+            dlab_swim_write(s, node, asks ? DLAB_SWIM_MESSAGE_QUESTION : DLAB_SWIM_MESSAGE_GOSSIP);
+        if (message == NULL) return s->ctx->err.code;
+        if (dlab_swim_send(s, message, to)) return s->ctx->err.code;
     }
     n->gossips = true;
-    return dlab_swim_plan(s, event->time + s->period, DLAB_SWIM_GOSSIP, node, n->life, 0);
+    return dlab_swim_plan(s, event->time + s->period, DLAB_SWIM_GOSSIP, node, n->restarts, 0);
 }

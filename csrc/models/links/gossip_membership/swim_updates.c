@@ -4,7 +4,7 @@
 
 #include "models/links/gossip_membership/swim_internal.h"
 
-enum { FIRST_RECORDS = 64, FIRST_NEWS = 8 };
+enum { FIRST_RECORDS = 64, FIRST_UPDATES = 8 };
 
 static uint64_t key_of(uint32_t node, uint32_t member) { return (uint64_t)(node + 1) << 32 | member; }
 
@@ -73,25 +73,25 @@ static int64_t patience(const dlab_swim *s, uint32_t confirmations)
     return (int64_t)(most - part * (most - least));
 }
 
-int dlab_swim_watch_suspect(dlab_swim *s, uint32_t node, const dlab_news *news)
+int dlab_swim_monitor_suspect(dlab_swim *s, uint32_t node, const dlab_swim_update *update)
 {
     const dlab_event event = { .time = s->scheduler.now + (s->p->lifeguard ? patience(s, 0) : s->suspicion),
                                .kind = DLAB_SWIM_SUSPECTED,
                                .node = node,
-                               .a = news->member,
-                               .b = (uint64_t)s->nodes[node].life << 32 | news->claim };
+                               .a = update->member,
+                               .b = (uint64_t)s->nodes[node].restarts << 32 | update->claim };
     dlab_handle timer = { 0 }; /* in a search it matches no event: time does not matter there */
     if (s->bench != NULL) dlab_swim_bench_plan(s, &event);
     else timer = dlab_schedule(&s->scheduler, &event, 1);
     if (s->bench == NULL && timer.word == 0) return s->ctx->err.code;
     if (!s->p->lifeguard) return DLAB_OK;
     if (grow(s)) return s->ctx->err.code;
-    dlab_suspicion_record *record = find(s, key_of(node, news->member));
+    dlab_suspicion_record *record = find(s, key_of(node, update->member));
     if (record->key != 0) (void)dlab_cancel(&s->scheduler, record->timer);
     else s->record_count++;
-    *record = (dlab_suspicion_record){ .key = key_of(node, news->member),
-                                       .claim = news->claim,
-                                       .witnesses = { news->from },
+    *record = (dlab_suspicion_record){ .key = key_of(node, update->member),
+                                       .claim = update->claim,
+                                       .witnesses = { update->from },
                                        .begun = s->scheduler.now,
                                        .timer = timer };
     return DLAB_OK;
@@ -107,72 +107,73 @@ static void stop_watching(dlab_swim *s, uint32_t node, uint32_t member)
 }
 
 /* Somebody else suspects the member too. */
-static int confirm(dlab_swim *s, uint32_t node, const dlab_news *news)
+static int confirm(dlab_swim *s, uint32_t node, const dlab_swim_update *update)
 {
     if (!s->p->lifeguard) return DLAB_OK;
-    dlab_suspicion_record *record = find(s, key_of(node, news->member));
-    if (record->key == 0 || record->claim != news->claim || record->confirmations >= s->witnesses)
+    dlab_suspicion_record *record = find(s, key_of(node, update->member));
+    if (record->key == 0 || record->claim != update->claim || record->confirmations >= s->witnesses)
         return DLAB_OK;
     for (uint32_t k = 0; k <= record->confirmations; k++)
-        if (record->witnesses[k] == news->from) return DLAB_OK;
-    record->witnesses[++record->confirmations] = news->from;
+        if (record->witnesses[k] == update->from) return DLAB_OK;
+    record->witnesses[++record->confirmations] = update->from;
     const int64_t at = record->begun + patience(s, record->confirmations);
     record->timer = dlab_rearm(&s->scheduler, record->timer, at > s->scheduler.now ? at : s->scheduler.now);
-    return s->ctx->err.code != DLAB_OK ? s->ctx->err.code : dlab_swim_queue_news(s, node, news);
+    return s->ctx->err.code != DLAB_OK ? s->ctx->err.code : dlab_swim_queue_updates(s, node, update);
 }
 
 /* Put news in front of what has been sent before. News about the same member takes the place of older. */
-int dlab_swim_queue_news(dlab_swim *s, uint32_t node, const dlab_news *news)
+int dlab_swim_queue_updates(dlab_swim *s, uint32_t node, const dlab_swim_update *update)
 {
     dlab_swim_node *n = &s->nodes[node];
-    const bool first = n->news_count == 0;
+    const bool first = n->updates_count == 0;
     uint32_t at = 0;
-    while (at < n->news_count && n->news[at].member != news->member) at++;
-    if (at == n->news_count && at == n->news_capacity && at < DLAB_NEWS_QUEUE_MAX) {
-        const uint32_t capacity = at > 0 ? 2 * at : FIRST_NEWS;
-        dlab_news *more = dlab_alloc(s->ctx, capacity, sizeof *more);
+    while (at < n->updates_count && n->update[at].member != update->member) at++;
+    if (at == n->updates_count && at == n->updates_capacity && at < DLAB_SWIM_UPDATE_QUEUE_MAX) {
+        const uint32_t capacity = at > 0 ? 2 * at : FIRST_UPDATES;
+        dlab_swim_update *more = dlab_alloc(s->ctx, capacity, sizeof *more);
         if (more == NULL) return s->ctx->err.code;
-        if (at > 0) memcpy(more, n->news, at * sizeof *more);
-        n->news = more;
-        n->news_capacity = capacity;
+        if (at > 0) memcpy(more, n->update, at * sizeof *more);
+        n->update = more;
+        n->updates_capacity = capacity;
     }
-    if (at == DLAB_NEWS_QUEUE_MAX) at--;
-    else if (at == n->news_count) n->news_count++;
-    memmove(n->news + 1, n->news, at * sizeof *n->news);
-    n->news[0] = *news;
-    n->news[0].sent = 0;
+    if (at == DLAB_SWIM_UPDATE_QUEUE_MAX) at--;
+    else if (at == n->updates_count) n->updates_count++;
+    memmove(n->update + 1, n->update, at * sizeof *n->update);
+    n->update[0] = *update;
+    n->update[0].sent = 0;
     s->carriers += first;
     return first ? dlab_swim_wake_gossip(s, node) : DLAB_OK;
 }
 
-void dlab_swim_drop_news(dlab_swim *s, uint32_t node)
+void dlab_swim_drop_updates(dlab_swim *s, uint32_t node)
 {
-    s->carriers -= s->nodes[node].news_count > 0;
-    s->nodes[node].news_count = 0;
+    s->carriers -= s->nodes[node].updates_count > 0;
+    s->nodes[node].updates_count = 0;
 }
 
 /* The news that has been sent least often goes into the letter. The list is in that order. */
-void dlab_swim_take_news(dlab_swim *s, uint32_t node, dlab_letter *letter)
+void dlab_swim_take_updates(dlab_swim *s, uint32_t node, dlab_swim_message_kind *message)
 {
     dlab_swim_node *n = &s->nodes[node];
-    const uint32_t room = DLAB_NEWS_IN_LETTER - letter->count;
-    const uint32_t taken = n->news_count < room ? n->news_count : room;
+    const uint32_t capacity = DLAB_SWIM_UPDATES_IN_MESSAGE - message->count;
+    const uint32_t taken = n->updates_count < capacity ? n->updates_count : capacity;
     if (taken == 0) return;
-    dlab_news *sent = letter->news + letter->count;
-    memcpy(sent, n->news, taken * sizeof *n->news);
-    letter->count += taken;
+    dlab_swim_update *sent = message->update + message->count;
+    memcpy(sent, n->update, taken * sizeof *n->update);
+    message->count += taken;
     uint32_t next = taken, at = 0; /* merge what was sent into what was not */
     for (uint32_t k = 0; k < taken; k++) {
-        while (next < n->news_count && n->news[next].sent <= sent[k].sent) n->news[at++] = n->news[next++];
-        n->news[at] = sent[k];
-        n->news[at++].sent++;
+        while (next < n->updates_count && n->update[next].sent <= sent[k].sent)
+            n->update[at++] = n->update[next++];
+        n->update[at] = sent[k];
+        n->update[at++].sent++;
     }
-    while (n->news_count > 0 && n->news[n->news_count - 1].sent >= s->send_limit) n->news_count--;
-    s->carriers -= n->news_count == 0;
+    while (n->updates_count > 0 && n->update[n->updates_count - 1].sent >= s->send_limit) n->updates_count--;
+    s->carriers -= n->updates_count == 0;
 }
 
 /* A claim about the node itself: it refutes what hurts it. */
-static int answer(dlab_swim *s, uint32_t node, dlab_claim heard)
+static int updates_answer(dlab_swim *s, uint32_t node, dlab_claim heard)
 {
     dlab_swim_node *n = &s->nodes[node];
     if (!dlab_claim_hurts(heard, n->incarnation)) return DLAB_OK;
@@ -181,33 +182,33 @@ static int answer(dlab_swim *s, uint32_t node, dlab_claim heard)
         return dlab_fail(&s->ctx->err, DLAB_ELIMIT, "a node has refuted more than %d claims",
                          DLAB_INCARNATION_MAX);
     if (s->p->lifeguard && n->awareness < DLAB_AWARENESS_MAX) n->awareness++;
-    const dlab_news news = { .member = node,
-                             .claim = dlab_claim_of(n->incarnation, DLAB_MEMBER_ALIVE),
-                             .from = node };
-    if (!dlab_claim_wins(news.claim, heard, s->p->bug))
-        dlab_break(&s->m->promises, 1 + DLAB_CLAIM_REFUTATIONS_WIN);
-    return dlab_swim_queue_news(s, node, &news);
+    const dlab_swim_update update = { .member = node,
+                                      .claim = dlab_claim_of(n->incarnation, DLAB_MEMBER_ALIVE),
+                                      .from = node };
+    if (!dlab_claim_wins(update.claim, heard, s->p->bug))
+        dlab_break(&s->m->invariants, 1 + DLAB_CLAIM_REFUTATIONS_WIN);
+    return dlab_swim_queue_updates(s, node, &update);
 }
 
-int dlab_swim_hear(dlab_swim *s, uint32_t node, const dlab_news *news)
+int dlab_swim_hear(dlab_swim *s, uint32_t node, const dlab_swim_update *update)
 {
-    if (news->member == node) return answer(s, node, news->claim);
-    const dlab_claim held = dlab_opinions_get(&s->views, node, news->member);
-    const dlab_opinion opinion = dlab_claim_opinion(news->claim);
-    if (!dlab_claim_wins(news->claim, held, s->p->bug))
-        return held == news->claim && opinion == DLAB_MEMBER_SUSPECT ? confirm(s, node, news) : DLAB_OK;
-    if (dlab_claim_incarnation(news->claim) < dlab_claim_incarnation(held))
-        dlab_break(&s->m->promises, 1 + DLAB_CLAIM_INCARNATIONS_GROW);
+    if (update->member == node) return updates_answer(s, node, update->claim);
+    const dlab_claim held = dlab_opinions_get(&s->views, node, update->member);
+    const dlab_opinion opinion = dlab_claim_opinion(update->claim);
+    if (!dlab_claim_wins(update->claim, held, s->p->bug))
+        return held == update->claim && opinion == DLAB_MEMBER_SUSPECT ? confirm(s, node, update) : DLAB_OK;
+    if (dlab_claim_incarnation(update->claim) < dlab_claim_incarnation(held))
+        dlab_break(&s->m->invariants, 1 + DLAB_CLAIM_INCARNATIONS_GROW);
     const int dead = (opinion == DLAB_MEMBER_DEAD) - (dlab_claim_opinion(held) == DLAB_MEMBER_DEAD);
-    if (dlab_opinions_set(&s->views, node, news->member, news->claim)) return s->ctx->err.code;
+    if (dlab_opinions_set(&s->views, node, update->member, update->claim)) return s->ctx->err.code;
     if (dead != 0) {
         s->nodes[node].dead += (uint32_t)dead;
-        dlab_swim_count_dead(s, news->member, dead);
+        dlab_swim_count_dead(s, update->member, dead);
     }
-    if (opinion == DLAB_MEMBER_SUSPECT && dlab_swim_watch_suspect(s, node, news)) return s->ctx->err.code;
+    if (opinion == DLAB_MEMBER_SUSPECT && dlab_swim_monitor_suspect(s, node, update)) return s->ctx->err.code;
     if (opinion != DLAB_MEMBER_SUSPECT && dlab_claim_opinion(held) == DLAB_MEMBER_SUSPECT)
-        stop_watching(s, node, news->member);
-    return dlab_swim_queue_news(s, node, news);
+        stop_watching(s, node, update->member);
+    return dlab_swim_queue_updates(s, node, update);
 }
 
 int dlab_swim_suspected(dlab_swim *s, const dlab_event *event)
@@ -215,12 +216,12 @@ int dlab_swim_suspected(dlab_swim *s, const dlab_event *event)
     const uint32_t node = event->node, member = (uint32_t)event->a;
     const dlab_claim claim = (dlab_claim)event->b;
     if (s->p->lifeguard) forget(s, find(s, key_of(node, member)));
-    if (!s->running[node] || s->nodes[node].life != event->b >> 32 ||
+    if (!s->running[node] || s->nodes[node].restarts != event->b >> 32 ||
         dlab_opinions_get(&s->views, node, member) != claim)
         return DLAB_OK;
-    const dlab_news news = { .member = member,
-                             .claim = dlab_claim_of(dlab_claim_incarnation(claim), DLAB_MEMBER_DEAD),
-                             .from = node };
-    dlab_swim_declared(s, node, member, news.claim);
-    return dlab_swim_hear(s, node, &news);
+    const dlab_swim_update update = { .member = member,
+                                      .claim = dlab_claim_of(dlab_claim_incarnation(claim), DLAB_MEMBER_DEAD),
+                                      .from = node };
+    dlab_swim_declared(s, node, member, update.claim);
+    return dlab_swim_hear(s, node, &update);
 }

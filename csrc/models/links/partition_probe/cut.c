@@ -89,7 +89,7 @@ dlab_survival dlab_reach_survival(const dlab_reach *reach)
     return s;
 }
 
-int dlab_cut_law_of(uint32_t nodes, double q, dlab_cut_law *law, dlab_ctx *ctx)
+int dlab_cut_theory_of(uint32_t nodes, double q, dlab_cut_theory *theory, dlab_ctx *ctx)
 {
     enum { N = DLAB_CUT_NODES_MAX };
     const uint32_t majority = nodes / 2 + 1;
@@ -105,14 +105,14 @@ int dlab_cut_law_of(uint32_t nodes, double q, dlab_cut_law *law, dlab_ctx *ctx)
             for (uint32_t j = 1; j <= u; j++) sum += dlab_binomial_pmf(j, u, hit) * all[(u - j) * N + j];
             all[u * N + a] = sum;
         }
-    *law = (dlab_cut_law){ .connected = nodes > 1 ? all[(nodes - 1) * N + 1] : 1 };
+    *theory = (dlab_cut_theory){ .connected = nodes > 1 ? all[(nodes - 1) * N + 1] : 1 };
     double ways = 1; /* to choose a component of m nodes */
     for (uint32_t m = 1; m <= nodes; m++) {
         ways *= (double)(nodes - m + 1) / m;
         if (m < majority) continue;
         const double inside = m > 1 ? all[(m - 1) * N + 1] : 1;
-        law->majority += ways * inside * pow(q, (double)m * (nodes - m));
+        theory->majority += ways * inside * pow(q, (double)m * (nodes - m));
     }
-    law->quorum = 1 - (majority > 1 ? dlab_binomial_cdf(majority - 2, nodes - 1, 1 - q) : 0);
+    theory->quorum = 1 - (majority > 1 ? dlab_binomial_cdf(majority - 2, nodes - 1, 1 - q) : 0);
     return DLAB_OK;
 }

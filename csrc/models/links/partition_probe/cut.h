@@ -91,10 +91,10 @@ void dlab_cuts_draw(dlab_cuts *cuts, dlab_rng *rng, dlab_reach *reach);
 
 /* n nodes, each link down with probability q, independently: probabilities that all are connected, that some
  * majority is, and that a given node reaches a majority directly. */
-typedef struct dlab_cut_law {
+typedef struct dlab_cut_theory {
     double connected, majority, quorum;
-} dlab_cut_law;
+} dlab_cut_theory;
 
-int dlab_cut_law_of(uint32_t nodes, double q, dlab_cut_law *law, dlab_ctx *ctx);
+int dlab_cut_theory_of(uint32_t nodes, double q, dlab_cut_theory *theory, dlab_ctx *ctx);
 
 #endif

@@ -24,6 +24,6 @@ extern const dlab_field dlab_cut_columns[];
 
 /* Judge what a cut has left: count it with its weight, and fill the row but for `cut`, shape and
  * diagnosis. */
-void dlab_cut_judge(const dlab_reach *left, double weight, dlab_cut_metrics *metrics, dlab_cut_row *row);
+void dlab_cut_check(const dlab_reach *left, double weight, dlab_cut_metrics *metrics, dlab_cut_row *row);
 
 #endif

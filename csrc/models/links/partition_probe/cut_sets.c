@@ -86,8 +86,8 @@ bool dlab_cuts_next(dlab_cuts *cuts)
     if (cuts->p.cut_links < 0) return ++cuts->mask < UINT64_C(1) << cuts->count;
     /* The next combination in dictionary order: move the last link that can move. */
     uint32_t k = (uint32_t)cuts->p.cut_links;
-    const uint32_t room = cuts->count - k;
-    while (k > 0 && cuts->order[k - 1] == k - 1 + room) k--;
+    const uint32_t capacity = cuts->count - k;
+    while (k > 0 && cuts->order[k - 1] == k - 1 + capacity) k--;
     if (k == 0) return false;
     uint32_t link = ++cuts->order[k - 1];
     for (; k < (uint32_t)cuts->p.cut_links; k++) cuts->order[k] = ++link;

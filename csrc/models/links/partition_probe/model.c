@@ -200,7 +200,7 @@ static int probe_all(trial *t)
     return DLAB_OK;
 }
 
-static int judge_verdicts(trial *t)
+static int check_verdicts(trial *t)
 {
     metrics *m = t->m;
     const int64_t n = t->p->cut.nodes;
@@ -221,14 +221,14 @@ static int judge_verdicts(trial *t)
     return DLAB_OK;
 }
 
-static int judge_survival(trial *t)
+static int check_survival(trial *t)
 {
     const dlab_cut_params *cut = &t->p->cut;
     metrics *m = t->m;
     dlab_cut_row row;
     dlab_reach left = t->left;
     if (!dlab_cut_stops(cut, cut->message_size)) dlab_reach_whole(&left, left.nodes);
-    dlab_cut_judge(&left, t->weight, &m->left, &row);
+    dlab_cut_check(&left, t->weight, &m->left, &row);
     row.cut = t->number;
     row.shape = dlab_reach_shape(&t->truth);
     row.diagnosis = dlab_reach_shape(&t->said);
@@ -255,7 +255,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
             dlab_stream(ctx, &rng, DLAB_PURPOSE_FAULT, (uint64_t)t.number);
             dlab_cuts_draw(&cuts, &rng, &t.left);
         }
-        if (probe_all(&t) || judge_verdicts(&t) || judge_survival(&t)) return ctx->err.code;
+        if (probe_all(&t) || check_verdicts(&t) || check_survival(&t)) return ctx->err.code;
         t.number++;
     } while (all ? dlab_cuts_next(&cuts) : t.number < p->trials);
     m->link_sets = t.number;
@@ -354,7 +354,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const params *p = params_;
     const dlab_cuts cuts = dlab_cuts_of(&p->cut);
     const double n = cuts.nodes, r = n - agents_of(p);
-    dlab_cut_law law;
+    dlab_cut_theory exact;
     for (int i = 0; theory_columns[i] != NULL; i++) values[i] = NAN;
     values[2] = 1 - r * (r - 1) / (n * (n - 1));
     theory_of_verdicts(p, &values[0], &values[1], &values[3]);
@@ -372,8 +372,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         cuts.zones == cuts.nodes && p->cut.kind != DLAB_CUT_COMPLETE && p->cut.cut_links < 0;
     if (!all_alike || !dlab_cut_stops(&p->cut, p->cut.message_size)) return DLAB_OK;
     const double one = p->cut.cut_probability, down = cuts.directed ? 1 - (1 - one) * (1 - one) : one;
-    if (dlab_cut_law_of(cuts.nodes, down, &law, ctx)) return ctx->err.code;
-    values[4] = law.connected, values[5] = law.majority, values[6] = law.quorum;
+    if (dlab_cut_theory_of(cuts.nodes, down, &exact, ctx)) return ctx->err.code;
+    values[4] = exact.connected, values[5] = exact.majority, values[6] = exact.quorum;
     return DLAB_OK;
 }
 

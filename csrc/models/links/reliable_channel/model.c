@@ -54,8 +54,8 @@ typedef struct metrics {
 #define CHANCE DLAB_SHARE, .high = 0.2
 static const dlab_field param_fields[] = {
     DLAB_FIELD(
-        params, protocol, .choices = DLAB_NAMES(DLAB_CHANNEL_PROTOCOLS), .dflt = DLAB_CHANNEL_AIMD,
-        .group = "Protocol",
+        params, protocol, .choices = DLAB_NAMES(DLAB_RELIABLE_CHANNEL_PROTOCOLS),
+        .dflt = DLAB_RELIABLE_CHANNEL_AIMD, .group = "Protocol",
         .doc =
             "How lost packets are repeated. aimd: as TCP does; two_generals: no transfer, but the question "
             "whether two sides can be sure to agree."),
@@ -129,11 +129,14 @@ static const dlab_field metric_fields[] = {
 static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, { .name = NULL } };
 
 /* Seconds on the wire of a packet with this payload. */
-static double wire(const params *p, double payload) { return (payload + DLAB_CHANNEL_HEADER) / p->bandwidth; }
+static double wire(const params *p, double payload)
+{
+    return (payload + DLAB_RELIABLE_CHANNEL_HEADER) / p->bandwidth;
+}
 
 static int64_t window_of(const params *p)
 {
-    return p->protocol == DLAB_CHANNEL_STOP_AND_WAIT ? 1 : p->send_window;
+    return p->protocol == DLAB_RELIABLE_CHANNEL_STOP_AND_WAIT ? 1 : p->send_window;
 }
 
 static double loss_of_acks(const params *p) { return p->ack_loss >= 0 ? p->ack_loss : p->loss; }
@@ -152,7 +155,7 @@ static void tell_limits(const params *p, metrics *m)
     const double mss = (double)p->mss, window = (double)window_of(p);
     double rate = fmin(1 / wire(p, mss), window / round_trip(p));
     m->window_limit = sqrt(1.5 / p->loss);
-    if (p->protocol == DLAB_CHANNEL_AIMD) rate = fmin(rate, m->window_limit / p->rtt);
+    if (p->protocol == DLAB_RELIABLE_CHANNEL_AIMD) rate = fmin(rate, m->window_limit / p->rtt);
     m->transfer_rate_limit = rate * mss;
 }
 
@@ -176,7 +179,7 @@ static int note_end(void *arg, dlab_world *w, uint32_t node, const dlab_output *
 static double repetition_time(const params *p)
 {
     const double packets = fmin((double)window_of(p), ceil(p->payload / (double)p->mss));
-    return p->protocol == DLAB_CHANNEL_AIMD ? 0 : packets * wire(p, (double)p->mss);
+    return p->protocol == DLAB_RELIABLE_CHANNEL_AIMD ? 0 : packets * wire(p, (double)p->mss);
 }
 
 /* Copies that are made faster than the link sends them delay the next packet, which is copied even more. */
@@ -189,10 +192,10 @@ static int refuse_collapse(const params *p, dlab_error *err)
                      timeout_of(p), repetition_time(p));
 }
 
-static int transfer(const params *p, dlab_channel *channel, metrics *m, dlab_ctx *ctx)
+static int transfer(const params *p, dlab_reliable_channel *channel, metrics *m, dlab_ctx *ctx)
 {
     int64_t end = -1;
-    dlab_core core = dlab_channel_core(channel);
+    dlab_core core = dlab_reliable_channel_core(channel);
     dlab_world w;
     const dlab_network network = { .delay = { .kind = DLAB_DIST_CONSTANT, .p = { p->rtt / 2 } },
                                    .loss = p->loss,
@@ -208,7 +211,8 @@ static int transfer(const params *p, dlab_channel *channel, metrics *m, dlab_ctx
                                      .parks_timers = true };
     int code = dlab_world_open(&w, &setup, ctx);
     if (code == DLAB_OK && p->ack_loss >= 0) code = dlab_net_set_loss(&w.net, 1, 0, p->ack_loss);
-    if (code == DLAB_OK) code = dlab_world_request(&w, 0, 0, 1, DLAB_CHANNEL_TRANSFER, channel->packets, 0);
+    if (code == DLAB_OK)
+        code = dlab_world_request(&w, 0, 0, 1, DLAB_RELIABLE_CHANNEL_TRANSFER, channel->packets, 0);
     while (code == DLAB_OK && end < 0) {
         const int taken = dlab_world_step(&w, INT64_MAX);
         if (taken == 0) break; /* whoever decides in place of chance lets nothing more happen */
@@ -216,7 +220,7 @@ static int transfer(const params *p, dlab_channel *channel, metrics *m, dlab_ctx
     }
     if (code == DLAB_ELIMIT && w.flight_count == DLAB_FLIGHTS_MAX) code = refuse_collapse(p, &ctx->err);
     if (code == DLAB_OK) {
-        const dlab_channel_sender *s = dlab_world_state(&w, 0);
+        const dlab_reliable_channel_sender *s = dlab_world_state(&w, 0);
         const double time = (double)(end < 0 ? dlab_world_now(&w) : end) * 1e-9;
         m->transfer_rate = (dlab_ratio){ end < 0 ? 0 : p->payload, time };
         const double busy = end < 0 || isinf(p->bandwidth) ? 0 : p->payload / p->bandwidth;
@@ -238,22 +242,23 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const params *p = params_;
     metrics *m = metrics_;
     m->lone_attack = m->joint_attack = m->safe_rules = NAN;
-    if (p->protocol == DLAB_CHANNEL_TWO_GENERALS) {
+    if (p->protocol == DLAB_RELIABLE_CHANNEL_TWO_GENERALS) {
         agree(p, m);
         return dlab_step(ctx, 10);
     }
     const double packets = packets_of(p);
-    dlab_channel channel = { .protocol = p->protocol,
-                             .packets = (uint32_t)packets,
-                             .window = (uint32_t)window_of(p),
-                             .mss = (uint32_t)p->mss,
-                             .last = (uint32_t)(p->payload - (packets - 1) * (double)p->mss),
-                             .numbers = UINT64_C(1)
-                                        << (p->protocol == DLAB_CHANNEL_AIMD ? 32 : p->sequence_bits),
-                             .handshake = dlab_ns((double)p->handshake_rtts * p->rtt),
-                             .timeout = dlab_ns(timeout_of(p)),
-                             .repeated_ack_counts = p->bug == BUG_DUPLICATE_ACK_ADVANCES };
-    if (p->bug == BUG_WINDOW_OVER_HALF && p->protocol == DLAB_CHANNEL_SELECTIVE_REPEAT)
+    dlab_reliable_channel channel = {
+        .protocol = p->protocol,
+        .packets = (uint32_t)packets,
+        .window = (uint32_t)window_of(p),
+        .mss = (uint32_t)p->mss,
+        .last = (uint32_t)(p->payload - (packets - 1) * (double)p->mss),
+        .numbers = UINT64_C(1) << (p->protocol == DLAB_RELIABLE_CHANNEL_AIMD ? 32 : p->sequence_bits),
+        .handshake = dlab_ns((double)p->handshake_rtts * p->rtt),
+        .timeout = dlab_ns(timeout_of(p)),
+        .repeated_ack_counts = p->bug == BUG_DUPLICATE_ACK_ADVANCES
+    };
+    if (p->bug == BUG_WINDOW_OVER_HALF && p->protocol == DLAB_RELIABLE_CHANNEL_SELECTIVE_REPEAT)
         channel.numbers = channel.window + 1;
     tell_limits(p, m);
     return transfer(p, &channel, m, ctx);
@@ -265,8 +270,9 @@ static double transmissions_each(const params *p)
 {
     const double window = fmin((double)window_of(p), packets_of(p));
     const double arrives = 1 - p->loss, known = arrives * (1 - loss_of_acks(p));
-    const double hasty = p->protocol == DLAB_CHANNEL_AIMD ? 1 : fmax(1, round_trip(p) / timeout_of(p));
-    if (p->protocol != DLAB_CHANNEL_GO_BACK_N) return hasty / known;
+    const double hasty =
+        p->protocol == DLAB_RELIABLE_CHANNEL_AIMD ? 1 : fmax(1, round_trip(p) / timeout_of(p));
+    if (p->protocol != DLAB_RELIABLE_CHANNEL_GO_BACK_N) return hasty / known;
     return hasty * (1 + window * p->loss / arrives + (1 / known - 1) / window);
 }
 
@@ -275,7 +281,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     const params *p = params_;
     const double numbers = ldexp(1, (int)p->sequence_bits);
     (void)pool;
-    if (p->protocol == DLAB_CHANNEL_TWO_GENERALS) return DLAB_OK;
+    if (p->protocol == DLAB_RELIABLE_CHANNEL_TWO_GENERALS) return DLAB_OK;
     if (p->loss == 1 || loss_of_acks(p) == 1)
         return dlab_fail(err, DLAB_EINVAL, "with a loss of 1 the transfer never ends");
     const double each = transmissions_each(p), sent = packets_of(p) * each;
@@ -285,12 +291,12 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
                          "the transfer needs about %.3g transmissions, %.3g for each packet; at most %.0e: "
                          "use a smaller payload%s or less loss",
                          sent, each, most, timeout_of(p) < round_trip(p) ? ", a longer timeout" : "");
-    if (p->protocol == DLAB_CHANNEL_GO_BACK_N && (double)p->send_window > numbers - 1)
+    if (p->protocol == DLAB_RELIABLE_CHANNEL_GO_BACK_N && (double)p->send_window > numbers - 1)
         return dlab_fail(err, DLAB_EINVAL,
                          "send_window = %lld needs more than sequence_bits = %lld (go_back_n: at most "
                          "2^bits - 1 packets)",
                          (long long)p->send_window, (long long)p->sequence_bits);
-    if (p->protocol == DLAB_CHANNEL_SELECTIVE_REPEAT && (double)p->send_window > numbers / 2)
+    if (p->protocol == DLAB_RELIABLE_CHANNEL_SELECTIVE_REPEAT && (double)p->send_window > numbers / 2)
         return dlab_fail(err, DLAB_EINVAL,
                          "send_window = %lld needs more than sequence_bits = %lld (selective_repeat: at "
                          "most half of the numbers)",
@@ -302,7 +308,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 {
     const params *p = params_;
     (void)pool;
-    if (p->protocol == DLAB_CHANNEL_TWO_GENERALS) return false;
+    if (p->protocol == DLAB_RELIABLE_CHANNEL_TWO_GENERALS) return false;
     if (p->timeout >= round_trip(p))
         return p->timeout < repetition_time(p) &&
                snprintf(text, size,
@@ -319,7 +325,7 @@ static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
     (void)pool;
-    return p->protocol == DLAB_CHANNEL_TWO_GENERALS ? 10 : 2 * packets_of(p) * transmissions_each(p);
+    return p->protocol == DLAB_RELIABLE_CHANNEL_TWO_GENERALS ? 10 : 2 * packets_of(p) * transmissions_each(p);
 }
 
 static const char *const theory_columns[] = { "transfer_rate", "utilisation", "completion_time",
@@ -331,7 +337,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const params *p = params_;
     const double n = packets_of(p), q = 1 - (1 - p->loss) * (1 - loss_of_acks(p));
     for (int i = 0; i < 4; i++) values[i] = NAN;
-    if (!dlab_assume(ctx, p->protocol == DLAB_CHANNEL_STOP_AND_WAIT, NULL, "protocol = stop_and_wait") ||
+    if (!dlab_assume(ctx, p->protocol == DLAB_RELIABLE_CHANNEL_STOP_AND_WAIT, NULL,
+                     "protocol = stop_and_wait") ||
         !dlab_assume(ctx, p->reorder == 0 && timeout_of(p) >= round_trip(p), NULL,
                      "reorder = 0 and a timeout of at least a round trip") ||
         !dlab_assume(ctx, p->duplicate == 0 || loss_of_acks(p) == 0, NULL,
@@ -365,7 +372,7 @@ const dlab_model dlab_links_reliable_channel = {
               "Ott (ACM CCR 27(3), 1997); Gray, Notes on Data Base Operating Systems (1978)",
     .outputs = output_tables,
     .bugs = bugs,
-    .trace = &dlab_channel_schema,
+    .trace = &dlab_reliable_channel_schema,
     .check = check,
     .warn = warn,
     .steps = steps,

@@ -16,48 +16,50 @@
 #define DISTLAB_LINKS_RELIABLE_CHANNEL_RELIABLE_CHANNEL_H
 #include <distlab/core.h>
 
-#define DLAB_CHANNEL_PROTOCOLS(X)                        \
-    X(DLAB_CHANNEL_STOP_AND_WAIT, "stop_and_wait")       \
-    X(DLAB_CHANNEL_GO_BACK_N, "go_back_n")               \
-    X(DLAB_CHANNEL_SELECTIVE_REPEAT, "selective_repeat") \
-    X(DLAB_CHANNEL_AIMD, "aimd")                         \
-    X(DLAB_CHANNEL_TWO_GENERALS, "two_generals")
-enum { DLAB_CHANNEL_PROTOCOLS(DLAB_CODE) };
+#define DLAB_RELIABLE_CHANNEL_PROTOCOLS(X)                        \
+    X(DLAB_RELIABLE_CHANNEL_STOP_AND_WAIT, "stop_and_wait")       \
+    X(DLAB_RELIABLE_CHANNEL_GO_BACK_N, "go_back_n")               \
+    X(DLAB_RELIABLE_CHANNEL_SELECTIVE_REPEAT, "selective_repeat") \
+    X(DLAB_RELIABLE_CHANNEL_AIMD, "aimd")                         \
+    X(DLAB_RELIABLE_CHANNEL_TWO_GENERALS, "two_generals")
+enum { DLAB_RELIABLE_CHANNEL_PROTOCOLS(DLAB_CODE) };
 
-#define DLAB_CHANNEL_ROLES(X) X(DLAB_CHANNEL_SENDER, "sender") X(DLAB_CHANNEL_RECEIVER, "receiver")
-#define DLAB_CHANNEL_MESSAGES(X)           \
-    X(DLAB_CHANNEL_DATA, "data", "number") \
-    X(DLAB_CHANNEL_ACK, "ack", "number")
-#define DLAB_CHANNEL_TIMERS(X) X(DLAB_CHANNEL_CONNECTED, "connected") X(DLAB_CHANNEL_TIMEOUT, "timeout")
-#define DLAB_CHANNEL_REQUESTS(X) X(DLAB_CHANNEL_TRANSFER, "transfer", "packets")
-#define DLAB_CHANNEL_APPLIES(X) X(DLAB_CHANNEL_DELIVER, "packet", "index")
-#define DLAB_CHANNEL_INVARIANTS(X)                   \
-    X(DLAB_CHANNEL_PAYLOAD_INTACT, "payload_intact") \
-    X(DLAB_CHANNEL_DONE_MEANS_RECEIVED, "done_means_received")
-enum { DLAB_CHANNEL_ROLES(DLAB_CODE) };
-enum { DLAB_CHANNEL_MESSAGES(DLAB_CODE) };
-enum { DLAB_CHANNEL_TIMERS(DLAB_CODE) DLAB_CHANNEL_TIMER_COUNT };
-enum { DLAB_CHANNEL_REQUESTS(DLAB_CODE) };
-enum { DLAB_CHANNEL_APPLIES(DLAB_CODE) };
-enum { DLAB_CHANNEL_INVARIANTS(DLAB_CODE) };
+#define DLAB_RELIABLE_CHANNEL_ROLES(X) \
+    X(DLAB_RELIABLE_CHANNEL_SENDER, "sender") X(DLAB_RELIABLE_CHANNEL_RECEIVER, "receiver")
+#define DLAB_RELIABLE_CHANNEL_MESSAGES(X)           \
+    X(DLAB_RELIABLE_CHANNEL_DATA, "data", "number") \
+    X(DLAB_RELIABLE_CHANNEL_ACK, "ack", "number")
+#define DLAB_RELIABLE_CHANNEL_TIMERS(X) \
+    X(DLAB_RELIABLE_CHANNEL_CONNECTED, "connected") X(DLAB_RELIABLE_CHANNEL_TIMEOUT, "timeout")
+#define DLAB_RELIABLE_CHANNEL_REQUESTS(X) X(DLAB_RELIABLE_CHANNEL_TRANSFER, "transfer", "packets")
+#define DLAB_RELIABLE_CHANNEL_APPLIES(X) X(DLAB_RELIABLE_CHANNEL_DELIVER, "packet", "index")
+#define DLAB_RELIABLE_CHANNEL_INVARIANTS(X)                   \
+    X(DLAB_RELIABLE_CHANNEL_PAYLOAD_INTACT, "payload_intact") \
+    X(DLAB_RELIABLE_CHANNEL_DONE_MEANS_RECEIVED, "done_means_received")
+enum { DLAB_RELIABLE_CHANNEL_ROLES(DLAB_CODE) };
+enum { DLAB_RELIABLE_CHANNEL_MESSAGES(DLAB_CODE) };
+enum { DLAB_RELIABLE_CHANNEL_TIMERS(DLAB_CODE) DLAB_RELIABLE_CHANNEL_TIMER_COUNT };
+enum { DLAB_RELIABLE_CHANNEL_REQUESTS(DLAB_CODE) };
+enum { DLAB_RELIABLE_CHANNEL_APPLIES(DLAB_CODE) };
+enum { DLAB_RELIABLE_CHANNEL_INVARIANTS(DLAB_CODE) };
 
 enum {
-    DLAB_CHANNEL_HEADER = 40
+    DLAB_RELIABLE_CHANNEL_HEADER = 40
 }; /* bytes of a packet besides its payload, and of an acknowledgement: IP, TCP */
 
 /* One transfer, read-only. */
-typedef struct dlab_channel {
+typedef struct dlab_reliable_channel {
     int32_t protocol;
     uint32_t packets, window;   /* to be sent; at most under way */
     uint32_t mss, last;         /* payload of a packet, and of the last one, bytes */
     uint64_t numbers;           /* sequence numbers */
     int64_t handshake, timeout; /* ns */
     bool repeated_ack_counts;   /* planted bug */
-    uint32_t room;              /* cells for packets: a power of two, at least `window` */
-} dlab_channel;
+    uint32_t capacity;          /* cells for packets: a power of two, at least `window` */
+} dlab_reliable_channel;
 
 /* What the sender knows; packets base .. next - 1 are under way. */
-typedef struct dlab_channel_sender {
+typedef struct dlab_reliable_channel_sender {
     uint64_t base, next, ticket;
     uint64_t sent;                 /* transmissions, repeated ones included */
     uint64_t in_flight, lost_from; /* aimd: not known to be lost; no lost packet is before */
@@ -69,17 +71,17 @@ typedef struct dlab_channel_sender {
     int64_t since;          /* ... up to this moment */
     uint32_t timeouts;      /* in a row */
     bool done;
-    struct dlab_channel_cell {
+    struct dlab_reliable_channel_cell {
         uint64_t order;  /* transmission in which it was sent last */
         uint64_t packet; /* sent in transmission number i, at [i mod room] */
         uint32_t status;
     } cells[];
-} dlab_channel_sender;
+} dlab_reliable_channel_sender;
 
-extern const dlab_trace_schema dlab_channel_schema;
+extern const dlab_trace_schema dlab_reliable_channel_schema;
 
 /* Fill in `room`; then the core of this transfer. */
-dlab_core dlab_channel_core(dlab_channel *channel);
+dlab_core dlab_reliable_channel_core(dlab_reliable_channel *channel);
 
 /* The Two Generals: each message of a chain is sent only when the one before has arrived, so that `arrived`
  * of `messages` get through. A general attacks or not, by a rule that knows only how many messages reached

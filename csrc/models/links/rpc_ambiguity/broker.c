@@ -51,7 +51,7 @@ static void go_on(const dlab_rpc *rpc, dlab_rpc_broker *b, int64_t now, dlab_out
 
 static void accept(const dlab_rpc *rpc, dlab_rpc_broker *b, const dlab_message *m, dlab_outputs *out)
 {
-    if (b->count == rpc->room) {
+    if (b->count == rpc->capacity) {
         dlab_remark(out, DLAB_RPC_NOTE_FULL, m->a, 0);
         (void)dlab_send(out, 0, DLAB_RPC_MESSAGE_REFUSED, m->a, m->b, NULL, 0);
         return;

@@ -52,7 +52,7 @@ static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, ui
         return broker->count > 0 ? DLAB_RPC_STATE_HOLDING : DLAB_RPC_STATE_IDLE;
     }
     const dlab_rpc_executor *e = volatile_of(rpc, state);
-    *a = e->executing ? e->jobs[e->first % rpc->room].call : 0;
+    *a = e->executing ? e->jobs[e->first % rpc->capacity].call : 0;
     return e->executing ? DLAB_RPC_STATE_EXECUTING : DLAB_RPC_STATE_IDLE;
 }
 
@@ -75,7 +75,7 @@ static void observe(const dlab_core *core, void *ghost, uint32_t node, const dla
     g->open += (uint32_t)(*call == DLAB_RPC_GHOST_OK) - (uint32_t)was_open;
 }
 
-bool dlab_rpc_promises(const dlab_rpc *rpc, int invariant)
+bool dlab_rpc_invariants(const dlab_rpc *rpc, int invariant)
 {
     if (invariant == DLAB_RPC_INVARIANT_KEY_MEANS_ONCE)
         return rpc->p.dedup == DLAB_RPC_DEDUP_KEY && rpc->p.dedup_durable;
@@ -84,7 +84,7 @@ bool dlab_rpc_promises(const dlab_rpc *rpc, int invariant)
 
 /* Each call that was told ok is executed, or somebody still holds it: so there are never more open ones than
  * jobs and messages held. */
-static int check(const dlab_core *core, const dlab_view *view)
+static int core_check(const dlab_core *core, const dlab_view *view)
 {
     const dlab_rpc *rpc = core->config;
     const dlab_rpc_ghost *g = view->ghost;
@@ -92,9 +92,9 @@ static int check(const dlab_core *core, const dlab_view *view)
     uint32_t held = e->count;
     if (rpc->p.medium != DLAB_RPC_MEDIUM_CALL)
         held += ((const dlab_rpc_broker *)dlab_view_node(view, 1))->count;
-    if (g->open > held && dlab_rpc_promises(rpc, DLAB_RPC_INVARIANT_OK_MEANS_EXECUTED))
+    if (g->open > held && dlab_rpc_invariants(rpc, DLAB_RPC_INVARIANT_OK_MEANS_EXECUTED))
         return DLAB_RPC_INVARIANT_OK_MEANS_EXECUTED;
-    if (g->twice && dlab_rpc_promises(rpc, DLAB_RPC_INVARIANT_KEY_MEANS_ONCE))
+    if (g->twice && dlab_rpc_invariants(rpc, DLAB_RPC_INVARIANT_KEY_MEANS_ONCE))
         return DLAB_RPC_INVARIANT_KEY_MEANS_ONCE;
     return -1;
 }
@@ -114,10 +114,10 @@ int dlab_rpc_open(dlab_rpc *rpc, const dlab_rpc_params *params, int64_t calls, d
         dlab_sampler_init_optional(&rpc->backoff, &params->backoff, ctx->pool, &ctx->arena, &ctx->err))
         return ctx->err.code;
     const uint64_t most = (uint64_t)rpc->calls * rpc->attempts;
-    rpc->room = most < DLAB_RPC_ROOM_MAX ? (uint32_t)most : DLAB_RPC_ROOM_MAX;
+    rpc->capacity = most < DLAB_RPC_CAPACITY_MAX ? (uint32_t)most : DLAB_RPC_CAPACITY_MAX;
     const size_t keys = rpc->p.dedup != DLAB_RPC_DEDUP_NONE ? rpc->calls * sizeof(int64_t) : 0;
-    const size_t jobs = (sizeof(dlab_rpc_executor) + rpc->room * sizeof(dlab_rpc_job) + 7u) & ~(size_t)7u;
-    const size_t held = sizeof(dlab_rpc_broker) + rpc->room * sizeof(dlab_rpc_held);
+    const size_t jobs = (sizeof(dlab_rpc_executor) + rpc->capacity * sizeof(dlab_rpc_job) + 7u) & ~(size_t)7u;
+    const size_t held = sizeof(dlab_rpc_broker) + rpc->capacity * sizeof(dlab_rpc_held);
     rpc->durable = larger(rpc->p.dedup_durable ? keys : 0, rpc->p.medium != DLAB_RPC_MEDIUM_CALL ? held : 0);
     rpc->volatile_keys = rpc->durable + jobs;
     const size_t executor = rpc->volatile_keys + (rpc->p.dedup_durable ? 0 : keys);
@@ -133,7 +133,7 @@ int dlab_rpc_open(dlab_rpc *rpc, const dlab_rpc_params *params, int64_t calls, d
                          .schema = &dlab_rpc_schema,
                          .step = step,
                          .observe = observe,
-                         .check = check,
+                         .check = core_check,
                          .role = role,
                          .lane = lane };
     return DLAB_OK;

@@ -4,7 +4,7 @@
 
 static dlab_rpc_job *front(const dlab_rpc *rpc, dlab_rpc_executor *e)
 {
-    return &e->jobs[e->first % rpc->room];
+    return &e->jobs[e->first % rpc->capacity];
 }
 
 static int64_t *key_of(const dlab_rpc *rpc, void *state, uint32_t call)
@@ -113,15 +113,15 @@ static void receive(const dlab_rpc *rpc, void *state, const dlab_input *in, dlab
     const bool keyed =
         m->kind == DLAB_RPC_MESSAGE_KEYED_REQUEST || m->kind == DLAB_RPC_MESSAGE_KEYED_DELIVERY;
     const bool call = rpc->p.medium == DLAB_RPC_MEDIUM_CALL;
-    if (e->count == rpc->room) {
+    if (e->count == rpc->capacity) {
         dlab_remark(out, DLAB_RPC_NOTE_FULL, m->a, 0);
         if (call) (void)dlab_send(out, 0, DLAB_RPC_MESSAGE_REFUSED, m->a, m->b, NULL, 0);
         return;
     }
-    e->jobs[(e->first + e->count++) % rpc->room] = (dlab_rpc_job){ .call = m->a,
-                                                                   .position = call ? 0 : (uint32_t)m->b,
-                                                                   .attempt = call ? (uint16_t)m->b : 0,
-                                                                   .keyed = keyed };
+    e->jobs[(e->first + e->count++) % rpc->capacity] = (dlab_rpc_job){ .call = m->a,
+                                                                       .position = call ? 0 : (uint32_t)m->b,
+                                                                       .attempt = call ? (uint16_t)m->b : 0,
+                                                                       .keyed = keyed };
     if (!e->executing && e->count == 1) take_up(rpc, state, in, out);
 }
 

@@ -91,7 +91,7 @@ typedef struct made {
 } made;
 
 /* The run: the client's user, and the books. */
-typedef struct books {
+typedef struct accounts {
     dlab_ctx *ctx;
     made *calls;
     uint32_t count, current; /* calls wanted; the one being made, or next to be made */
@@ -100,11 +100,11 @@ typedef struct books {
     uint64_t set_aside;
     dlab_sampler think;
     dlab_rng rng;
-} books;
+} accounts;
 
 enum { EVENT_CALL = DLAB_EVENT_MODEL };
 
-static void close_call(books *b, dlab_world *w, int32_t outcome, uint32_t attempts)
+static void close_call(accounts *b, dlab_world *w, int32_t outcome, uint32_t attempts)
 {
     made *call = &b->calls[b->current++];
     call->end = dlab_world_now(w);
@@ -118,7 +118,7 @@ static void close_call(books *b, dlab_world *w, int32_t outcome, uint32_t attemp
 
 static int begin_call(void *arg, dlab_world *w, const dlab_event *event)
 {
-    books *b = arg;
+    accounts *b = arg;
     b->calls[b->current].start = event->time;
     if (w->nodes[0].status == DLAB_NODE_DOWN) {
         close_call(b, w, DLAB_RPC_OUTCOME_ABANDONED, 0);
@@ -131,7 +131,7 @@ static int begin_call(void *arg, dlab_world *w, const dlab_event *event)
 
 static int note(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
-    books *b = arg;
+    accounts *b = arg;
     const uint32_t call = o->message.a;
     (void)node;
     if (o->kind == DLAB_APPLY && o->message.kind == DLAB_RPC_APPLY_EXECUTE) {
@@ -146,7 +146,7 @@ static int note(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 }
 
 /* Make all calls, end the faults, and wait for what is still on its way. */
-static int run_world(dlab_world *w, books *b)
+static int run_world(dlab_world *w, accounts *b)
 {
     if (dlab_world_at(w, 0, EVENT_CALL, 0, 0, 0)) return b->ctx->err.code;
     while (b->current < b->count) {
@@ -168,10 +168,10 @@ static int set_losses(dlab_world *w, const params *p, const dlab_core *core)
     return DLAB_OK;
 }
 
-static int measure(const dlab_rpc *rpc, const dlab_world *w, const books *b, metrics *m)
+static int measure(const dlab_rpc *rpc, const dlab_world *w, const accounts *b, metrics *m)
 {
-    const bool ok_means_executed = dlab_rpc_promises(rpc, DLAB_RPC_INVARIANT_OK_MEANS_EXECUTED);
-    const bool key_means_once = dlab_rpc_promises(rpc, DLAB_RPC_INVARIANT_KEY_MEANS_ONCE);
+    const bool ok_means_executed = dlab_rpc_invariants(rpc, DLAB_RPC_INVARIANT_OK_MEANS_EXECUTED);
+    const bool key_means_once = dlab_rpc_invariants(rpc, DLAB_RPC_INVARIANT_KEY_MEANS_ONCE);
     for (uint32_t k = 0; k < b->current; k++) {
         const made *c = &b->calls[k];
         const bool executed = c->executions > 0, ok = c->outcome == DLAB_RPC_OUTCOME_OK;
@@ -200,7 +200,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     dlab_rpc rpc;
-    books b = { .ctx = ctx, .count = (uint32_t)p->calls };
+    accounts b = { .ctx = ctx, .count = (uint32_t)p->calls };
     dlab_core core;
     dlab_world w;
     const dlab_network network = { .delay = p->rpc.delay, .bandwidth = INFINITY, .link_queue = INFINITY };
@@ -264,24 +264,24 @@ static const char *const theory_columns[] = {
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    dlab_rpc_law law;
+    dlab_rpc_theory call_theory;
     const bool exact =
-        p->faults.count == 0 && dlab_rpc_exact(&p->rpc, p->calls, &p->think_time, ctx->pool, &law);
+        p->faults.count == 0 && dlab_rpc_exact(&p->rpc, p->calls, &p->think_time, ctx->pool, &call_theory);
     dlab_assume(ctx, p->faults.count == 0, NULL, "no faults");
     dlab_assume(ctx, exact, NULL,
                 "attempts that do not overlap: each is answered, and a crashed server is back, before the "
                 "next; and keys that last for a whole call or never until a retry");
     dlab_explain_nan(ctx, "executed_given_timeout", "that calls can time out");
     dlab_explain_nan(ctx, "executed_given_error", "that calls can end in an error");
-    const double known[] = { law.executed_given_timeout,
-                             law.executed_given_error,
-                             law.executions,
-                             law.lost,
-                             law.duplicated,
-                             law.ok,
-                             law.error,
-                             law.timeout,
-                             law.attempts };
+    const double known[] = { call_theory.executed_given_timeout,
+                             call_theory.executed_given_error,
+                             call_theory.executions,
+                             call_theory.lost,
+                             call_theory.duplicated,
+                             call_theory.ok,
+                             call_theory.error,
+                             call_theory.timeout,
+                             call_theory.attempts };
     for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) values[k] = exact ? known[k] : NAN;
     return DLAB_OK;
 }

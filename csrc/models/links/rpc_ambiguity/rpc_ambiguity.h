@@ -86,8 +86,8 @@ enum { DLAB_RPC_INVARIANTS(DLAB_CODE) };
 enum { DLAB_RPC_COIN_BEFORE = DLAB_COIN_OWN, DLAB_RPC_COIN_AFTER };
 
 enum {
-    DLAB_RPC_ROOM_MAX = 1024, /* jobs an executor, messages a broker holds; one more is refused */
-    DLAB_RPC_BATCH = 16       /* messages sent again, or jobs answered from memory, in one step */
+    DLAB_RPC_CAPACITY_MAX = 1024, /* jobs an executor, messages a broker holds; one more is refused */
+    DLAB_RPC_BATCH = 16           /* messages sent again, or jobs answered from memory, in one step */
 };
 
 /* The protocol with its parameters, read-only during a run. */
@@ -97,7 +97,7 @@ typedef struct dlab_rpc {
     int64_t timeout, visibility, dedup_ttl; /* ns */
     dlab_sampler service, restart, backoff;
     bool replies_first, retries_unkeyed; /* planted bugs */
-    uint32_t room;                       /* jobs an executor, messages a broker holds in this run */
+    uint32_t capacity;                   /* jobs an executor, messages a broker holds in this run */
     size_t durable, volatile_keys;       /* where they lie in a state */
 } dlab_rpc;
 
@@ -152,7 +152,7 @@ int dlab_rpc_open(dlab_rpc *rpc, const dlab_rpc_params *params, int64_t calls, d
 
 /* Is the invariant promised? ok_means_executed: unless acknowledged before execution; key_means_once: with
  * durable keys that never expire. */
-bool dlab_rpc_promises(const dlab_rpc *rpc, int invariant);
+bool dlab_rpc_invariants(const dlab_rpc *rpc, int invariant);
 
 /* Node of the server or worker, and the node it answers. */
 static inline uint32_t dlab_rpc_executor_node(const dlab_rpc *rpc)
@@ -179,14 +179,14 @@ static inline int64_t dlab_rpc_draw(const dlab_sampler *sampler, dlab_rng *rng, 
 }
 
 /* Probabilities of one call, and means. */
-typedef struct dlab_rpc_law {
+typedef struct dlab_rpc_theory {
     double ok, error, timeout;                           /* how it ends */
     double executed_given_timeout, executed_given_error; /* NaN: it never ends so */
     double lost, duplicated, executions, attempts;
-} dlab_rpc_law;
+} dlab_rpc_theory;
 
 /* The exact law of one of `calls` calls; false where none is known: theory.c says when and why. */
 bool dlab_rpc_exact(const dlab_rpc_params *params, int64_t calls, const dlab_distribution *think_time,
-                    const dlab_pool *pool, dlab_rpc_law *law);
+                    const dlab_pool *pool, dlab_rpc_theory *call_theory);
 
 #endif

@@ -37,7 +37,7 @@ typedef struct ends {
     double at[3][TIMES], executions, attempts;
 } ends;
 
-static void conclude(const ends *e, dlab_rpc_law *law)
+static void conclude(const ends *e, dlab_rpc_theory *call_theory)
 {
     double by[3], lost = 0, duplicated = 0;
     for (int o = 0; o < 3; o++) {
@@ -46,7 +46,7 @@ static void conclude(const ends *e, dlab_rpc_law *law)
         duplicated += e->at[o][2];
     }
     const double *timeout = e->at[DLAB_RPC_OUTCOME_TIMEOUT], *error = e->at[DLAB_RPC_OUTCOME_ERROR];
-    *law = (dlab_rpc_law){
+    *call_theory = (dlab_rpc_theory){
         .ok = by[DLAB_RPC_OUTCOME_OK],
         .error = by[DLAB_RPC_OUTCOME_ERROR],
         .timeout = by[DLAB_RPC_OUTCOME_TIMEOUT],
@@ -187,7 +187,7 @@ static bool messages_are_apart(const dlab_rpc_params *rpc, int64_t calls_made, s
                  messages = (double)calls_made * attempts;
     const double settled =
         (1 - rpc->request_loss) * (1 - rpc->reply_loss) * (1 - rpc->crash_before) * (1 - rpc->crash_after);
-    if (!(rpc->timeout > 2 * delay.most) || messages > DLAB_RPC_ROOM_MAX) return false;
+    if (!(rpc->timeout > 2 * delay.most) || messages > DLAB_RPC_CAPACITY_MAX) return false;
     if (!(again > 2 * delay.most + (attempts + 1) * service.most)) return false;
     if (calls_made > 1 && !(think.least > service.most + delay.most)) return false;
     if (rpc->crash_before <= 0 && rpc->crash_after <= 0) return true;
@@ -209,7 +209,7 @@ static int key_lives(const dlab_rpc_params *rpc, span delay, span service, span 
 }
 
 bool dlab_rpc_exact(const dlab_rpc_params *rpc, int64_t calls_made, const dlab_distribution *think_time,
-                    const dlab_pool *pool, dlab_rpc_law *law)
+                    const dlab_pool *pool, dlab_rpc_theory *call_theory)
 {
     const span delay = span_of(&rpc->delay, pool), service = span_of(&rpc->service, pool);
     const span restart = span_of(&rpc->restart, pool), backoff = span_of(&rpc->backoff, pool);
@@ -227,6 +227,6 @@ bool dlab_rpc_exact(const dlab_rpc_params *rpc, int64_t calls_made, const dlab_d
              : !messages_are_apart(rpc, calls_made, delay, service, restart, think))
         return false;
     (call ? calls : publications)(rpc, rpc->request_loss, rpc->reply_loss, keyed, &e);
-    conclude(&e, law);
+    conclude(&e, call_theory);
     return true;
 }

@@ -13,31 +13,31 @@
 #define DISTLAB_MESSAGING_EVENT_STORE_EVENT_STORE_H
 #include <distlab/vocabulary.h>
 
-#define SOURCING_ORDERS(X)                \
-    X(SOURCING_BY_AGGREGATE, "aggregate") \
-    X(SOURCING_GLOBAL, "global")
+#define EVENT_STORE_ORDERS(X)                \
+    X(EVENT_STORE_BY_AGGREGATE, "aggregate") \
+    X(EVENT_STORE_GLOBAL, "global")
 
-#define SOURCING_READS(X)                            \
-    X(SOURCING_PROJECTION, "projection")             \
-    X(SOURCING_WAIT_FOR_VERSION, "wait_for_version") \
-    X(SOURCING_STREAM, "stream")
+#define EVENT_STORE_READS(X)                            \
+    X(EVENT_STORE_PROJECTION, "projection")             \
+    X(EVENT_STORE_WAIT_FOR_VERSION, "wait_for_version") \
+    X(EVENT_STORE_STREAM, "stream")
 
-#define SOURCING_INVARIANTS(X)                         \
-    X(SOURCING_FOLD_EQUALS_STATE, "fold_equals_state") \
-    X(SOURCING_STORED_ONCE, "stored_once")             \
-    X(SOURCING_READ_YOUR_WRITES, "read_your_writes")
+#define EVENT_STORE_INVARIANTS(X)                         \
+    X(EVENT_STORE_FOLD_EQUALS_STATE, "fold_equals_state") \
+    X(EVENT_STORE_STORED_ONCE, "stored_once")             \
+    X(EVENT_STORE_READ_YOUR_WRITES, "read_your_writes")
 
-enum { SOURCING_ORDERS(DLAB_CODE) };
-enum { SOURCING_READS(DLAB_CODE) };
-enum { SOURCING_NONE_BROKEN, SOURCING_INVARIANTS(DLAB_CODE) };
-enum { SOURCING_EVENTS_TABLE, SOURCING_HISTORY_TABLE };
-enum { SOURCING_PROJECTIONS_MAX = 32 };
+enum { EVENT_STORE_ORDERS(DLAB_CODE) };
+enum { EVENT_STORE_READS(DLAB_CODE) };
+enum { EVENT_STORE_NONE_BROKEN, EVENT_STORE_INVARIANTS(DLAB_CODE) };
+enum { EVENT_STORE_EVENTS_TABLE, EVENT_STORE_HISTORY_TABLE };
+enum { EVENT_STORE_PROJECTIONS_MAX = 32 };
 
 /* Defaults, in seconds. */
-#define SOURCING_TIMEOUT 0.1
-#define SOURCING_UPCAST_TIME 1e-5
+#define EVENT_STORE_TIMEOUT 0.1
+#define EVENT_STORE_UPCAST_TIME 1e-5
 
-typedef struct dlab_sourcing_params {
+typedef struct dlab_event_store_params {
     int64_t commands;
     double command_rate;
     int64_t aggregates;
@@ -65,9 +65,9 @@ typedef struct dlab_sourcing_params {
 
     double crash_mttf, checkpoint_interval, checkpoint_cost, restart_time;
     int64_t crashes;
-} dlab_sourcing_params;
+} dlab_event_store_params;
 
-typedef struct dlab_sourcing_metrics {
+typedef struct dlab_event_store_metrics {
     dlab_histogram latency, load_latency, replayed;
     dlab_ratio conflict_fraction, success_ratio;
     int64_t conflicts, committed, duplicates, overdrafts, snapshots;
@@ -80,42 +80,42 @@ typedef struct dlab_sourcing_metrics {
     dlab_histogram lost_work;
     double recovery_time, young_interval, best_interval;
     dlab_violations invariants;
-} dlab_sourcing_metrics;
+} dlab_event_store_metrics;
 
 /* A row of the output table `events`. */
-typedef struct dlab_sourcing_row {
+typedef struct dlab_event_store_row {
     double time;
     int64_t aggregate, version, command, amount, balance;
     bool snapshot;
-} dlab_sourcing_row;
+} dlab_event_store_row;
 
-typedef struct dlab_sourcing_bugs {
+typedef struct dlab_event_store_bugs {
     bool appends_unchecked, waits_for_loaded_version;
-} dlab_sourcing_bugs;
+} dlab_event_store_bugs;
 
-extern const dlab_field dlab_sourcing_fields[], dlab_sourcing_metric_fields[];
-extern const dlab_table dlab_sourcing_tables[];
+extern const dlab_field dlab_event_store_fields[], dlab_event_store_metric_fields[];
+extern const dlab_table dlab_event_store_tables[];
 
 /* Simulate commands, projections and reads, and hold every version against the fold of its events. */
-int dlab_sourcing_run(const dlab_sourcing_params *p, dlab_sourcing_bugs bugs, dlab_sourcing_metrics *m,
-                      dlab_ctx *ctx);
+int dlab_event_store_run(const dlab_event_store_params *p, dlab_event_store_bugs bugs,
+                         dlab_event_store_metrics *m, dlab_ctx *ctx);
 
 /* Simulate a process that takes checkpoints and crashes. */
-int dlab_sourcing_recover(const dlab_sourcing_params *p, dlab_sourcing_metrics *m, dlab_ctx *ctx);
+int dlab_event_store_recover(const dlab_event_store_params *p, dlab_event_store_metrics *m, dlab_ctx *ctx);
 
 /* The closed forms of these columns, in this order; NaN where none holds. */
-#define SOURCING_LAWS \
+#define EVENT_STORE_THEORIES \
     "replayed_mean", "conflict_fraction", "read_your_writes", "wasted_fraction", "lost_work_mean"
-int dlab_sourcing_law(const dlab_sourcing_params *p, double *values, dlab_ctx *ctx);
+int dlab_event_store_theory(const dlab_event_store_params *p, double *values, dlab_ctx *ctx);
 
 /* Seconds to replay one of the events that exist before the run. */
-static inline double dlab_sourcing_old_cost(const dlab_sourcing_params *p)
+static inline double dlab_event_store_old_cost(const dlab_event_store_params *p)
 {
     return 1 / p->replay_rate + (double)p->upcasters * p->upcast_time;
 }
 
 /* Nanoseconds, at most DLAB_TIME_MAX. */
-static inline int64_t dlab_sourcing_ns(double seconds)
+static inline int64_t dlab_event_store_ns(double seconds)
 {
     return seconds < dlab_seconds(DLAB_TIME_MAX) - 1 ? dlab_ns(seconds) : DLAB_TIME_MAX;
 }

@@ -19,48 +19,50 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_sourcing_params store;
+    dlab_event_store_params store;
     int32_t bug;
 } params;
 
 typedef struct metrics {
-    dlab_sourcing_metrics store;
+    dlab_event_store_metrics store;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, store, dlab_sourcing_fields),
+    DLAB_GROUP(params, store, dlab_event_store_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, store, dlab_sourcing_metric_fields),
+    DLAB_GROUP(metrics, store, dlab_event_store_metric_fields),
     DLAB_END,
 };
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    dlab_sourcing_metrics *m = &((metrics *)metrics_)->store;
-    const dlab_sourcing_bugs planted = { .appends_unchecked = p->bug == BUG_APPEND_WITHOUT_EXPECTED_VERSION,
-                                         .waits_for_loaded_version = p->bug == BUG_WAIT_FOR_LOADED_VERSION };
-    if (dlab_sourcing_run(&p->store, planted, m, ctx)) return ctx->err.code;
-    return dlab_sourcing_recover(&p->store, m, ctx);
+    dlab_event_store_metrics *m = &((metrics *)metrics_)->store;
+    const dlab_event_store_bugs planted = { .appends_unchecked =
+                                                p->bug == BUG_APPEND_WITHOUT_EXPECTED_VERSION,
+                                            .waits_for_loaded_version =
+                                                p->bug == BUG_WAIT_FOR_LOADED_VERSION };
+    if (dlab_event_store_run(&p->store, planted, m, ctx)) return ctx->err.code;
+    return dlab_event_store_recover(&p->store, m, ctx);
 }
 
 static const char *unused_setting(const params *all)
 {
-    const dlab_sourcing_params *p = &all->store;
-    if (all->bug == BUG_WAIT_FOR_LOADED_VERSION && p->read_source != SOURCING_WAIT_FOR_VERSION)
+    const dlab_event_store_params *p = &all->store;
+    if (all->bug == BUG_WAIT_FOR_LOADED_VERSION && p->read_source != EVENT_STORE_WAIT_FOR_VERSION)
         return "bug = wait_for_loaded_version has no effect unless read_source = wait_for_version";
-    if (p->wait_limit > 0 && p->read_source != SOURCING_WAIT_FOR_VERSION)
+    if (p->wait_limit > 0 && p->read_source != EVENT_STORE_WAIT_FOR_VERSION)
         return "wait_limit has no effect unless read_source = wait_for_version";
     if (p->discard_snapshots && p->snapshot_every == 0)
         return "discard_snapshots has no effect without snapshots: set snapshot_every";
     if (!p->deduplicate && p->reply_loss == 0) return "deduplicate has no effect unless reply_loss > 0";
-    if (p->timeout != SOURCING_TIMEOUT && p->reply_loss == 0)
+    if (p->timeout != EVENT_STORE_TIMEOUT && p->reply_loss == 0)
         return "timeout has no effect unless reply_loss > 0";
-    if (p->upcast_time != SOURCING_UPCAST_TIME && p->upcasters == 0)
+    if (p->upcast_time != EVENT_STORE_UPCAST_TIME && p->upcasters == 0)
         return "upcast_time has no effect unless upcasters > 0";
     return NULL;
 }
@@ -74,17 +76,17 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_sourcing_params *p = &((const params *)params_)->store;
+    const dlab_event_store_params *p = &((const params *)params_)->store;
     (void)pool;
     return (double)p->commands * (4 + 1 / (1 - p->reply_loss)) + (double)(p->aggregates / 8 + p->crashes);
 }
 
-static const char *const theory_columns[] = { SOURCING_LAWS, NULL };
+static const char *const theory_columns[] = { EVENT_STORE_THEORIES, NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     dlab_explain_nan(ctx, "wasted_fraction lost_work", "crashes above 0");
-    return dlab_sourcing_law(&((const params *)params_)->store, values, ctx);
+    return dlab_event_store_theory(&((const params *)params_)->store, values, ctx);
 }
 
 const dlab_model dlab_messaging_event_store = {
@@ -101,7 +103,7 @@ const dlab_model dlab_messaging_event_store = {
                   "and reads, and the contents of old schemas (upcasting only takes time)",
     .source = "Fowler, Event Sourcing (2005); Young, CACM 17(9) (1974); Daly, Future Generation Computer "
               "Systems 22(3) (2006); documentation of KurrentDB",
-    .outputs = dlab_sourcing_tables,
+    .outputs = dlab_event_store_tables,
     .bugs = bugs,
     .warn = warn,
     .steps = steps,

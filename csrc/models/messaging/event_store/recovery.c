@@ -10,7 +10,7 @@
 /* The waste is least where x + c = -log(1 - x), with interval x and cost c as multiples of crash_mttf. */
 static double slope(double x, void *cost) { return x + *(const double *)cost + dlab_log1p(-x); }
 
-static double best_interval(const dlab_sourcing_params *p)
+static double best_interval(const dlab_event_store_params *p)
 {
     double cost = p->checkpoint_cost / p->crash_mttf;
     const double high = fmin(2 * sqrt(cost), 1 - 1e-15);
@@ -18,7 +18,7 @@ static double best_interval(const dlab_sourcing_params *p)
     return p->crash_mttf * dlab_root(slope, &cost, 0, high, 1e-13 * high);
 }
 
-int dlab_sourcing_recover(const dlab_sourcing_params *p, dlab_sourcing_metrics *m, dlab_ctx *ctx)
+int dlab_event_store_recover(const dlab_event_store_params *p, dlab_event_store_metrics *m, dlab_ctx *ctx)
 {
     const double period = p->checkpoint_interval + p->checkpoint_cost;
     double to_redo = 0, recovering = 0;
@@ -26,14 +26,14 @@ int dlab_sourcing_recover(const dlab_sourcing_params *p, dlab_sourcing_metrics *
     dlab_rng rng;
     dlab_stream(ctx, &rng, dlab_purpose_of("messaging.sourcing.crashes"), 0);
     for (int64_t crash = 0; crash < p->crashes && !dlab_step(ctx, 1); crash++) {
-        const double life = p->crash_mttf * dlab_rng_exponential(&rng);
-        const double running = fmax(life - p->restart_time, 0), checkpoints = floor(running / period);
+        const double lifetime = p->crash_mttf * dlab_rng_exponential(&rng);
+        const double running = fmax(lifetime - p->restart_time, 0), checkpoints = floor(running / period);
         const double lost = fmin(fmax(running - checkpoints * period, 0), p->checkpoint_interval);
-        m->wasted_fraction.num += fmax(life - checkpoints * p->checkpoint_interval, 0);
-        m->wasted_fraction.den += life;
-        dlab_histogram_record(&m->lost_work, dlab_sourcing_ns(lost));
-        if (life < p->restart_time + to_redo) {
-            recovering += crash > 0 ? life : 0;
+        m->wasted_fraction.num += fmax(lifetime - checkpoints * p->checkpoint_interval, 0);
+        m->wasted_fraction.den += lifetime;
+        dlab_histogram_record(&m->lost_work, dlab_event_store_ns(lost));
+        if (lifetime < p->restart_time + to_redo) {
+            recovering += crash > 0 ? lifetime : 0;
             continue;
         }
         if (crash > 0) dlab_ratio_add(&recovery, recovering + p->restart_time + to_redo, 1);

@@ -6,7 +6,7 @@
 #include "models/messaging/event_store/event_store.h"
 
 enum { ARRIVE, LOAD, APPEND, ASK, LOOK, LOOK_AGAIN, ANSWER };
-enum { SERVICE, STORE, LAG, THINK, LENGTH, LAWS };
+enum { SERVICE, STORE, LAG, THINK, LENGTH, DISTRIBUTIONS };
 enum { AMOUNT, LOSS, SKIP, CHOICE, AGGREGATE, COINS };
 enum { READ, WRITE }; /* as in the history */
 enum { AMOUNT_MAX = 100 };
@@ -40,13 +40,13 @@ typedef struct command {
 } command;
 
 typedef struct simulation {
-    const dlab_sourcing_params *p;
-    dlab_sourcing_bugs bugs;
-    dlab_sourcing_metrics *m;
+    const dlab_event_store_params *p;
+    dlab_event_store_bugs bugs;
+    dlab_event_store_metrics *m;
     dlab_ctx *ctx;
     dlab_scheduler scheduler;
-    dlab_sampler samplers[LAWS];
-    dlab_rng times[LAWS], coins[COINS], arrivals;
+    dlab_sampler samplers[DISTRIBUTIONS];
+    dlab_rng times[DISTRIBUTIONS], coins[COINS], arrivals;
     dlab_zipf zipf;
     dlab_buffer log; /* of event */
     aggregate *aggregates;
@@ -66,7 +66,10 @@ static view *view_of(const simulation *s, uint32_t key, uint32_t projection)
     return &s->views[key * (size_t)s->p->projections + projection];
 }
 
-static int64_t draw(simulation *s, int law) { return dlab_sample_wait(&s->samplers[law], &s->times[law]); }
+static int64_t draw(simulation *s, int theory)
+{
+    return dlab_sample_wait(&s->samplers[theory], &s->times[theory]);
+}
 
 static bool happens(simulation *s, int coin, double probability)
 {
@@ -82,7 +85,7 @@ static void post(simulation *s, uint32_t kind, uint32_t id, int64_t delay_ns)
 /* Each command is a session of its own: it writes its number, and reads that of the last event it sees. */
 static void note(simulation *s, uint32_t id, int32_t type, int32_t f, int64_t value)
 {
-    if (!dlab_wants(s->ctx, SOURCING_HISTORY_TABLE)) return;
+    if (!dlab_wants(s->ctx, EVENT_STORE_HISTORY_TABLE)) return;
     const dlab_client_event row = { .time = dlab_seconds(s->scheduler.now),
                                     .process = id,
                                     .type = type,
@@ -90,19 +93,19 @@ static void note(simulation *s, uint32_t id, int32_t type, int32_t f, int64_t va
                                     .key = s->commands[id].aggregate,
                                     .value = value,
                                     .expected = -1 };
-    (void)dlab_emit(s->ctx, SOURCING_HISTORY_TABLE, &row);
+    (void)dlab_emit(s->ctx, EVENT_STORE_HISTORY_TABLE, &row);
 }
 
-static int64_t replay_ns(const dlab_sourcing_params *p, const aggregate *a)
+static int64_t replay_ns(const dlab_event_store_params *p, const aggregate *a)
 {
     const int64_t old = a->initial > a->snapshot_version ? a->initial - a->snapshot_version : 0;
     const int64_t recent = a->version - a->snapshot_version - old;
-    return dlab_sourcing_ns((double)old * dlab_sourcing_old_cost(p) + (double)recent / p->replay_rate);
+    return dlab_event_store_ns((double)old * dlab_event_store_old_cost(p) + (double)recent / p->replay_rate);
 }
 
 static void post_arrival(simulation *s, uint32_t id)
 {
-    post(s, ARRIVE, id, dlab_sourcing_ns(dlab_rng_exponential(&s->arrivals) / s->p->command_rate));
+    post(s, ARRIVE, id, dlab_event_store_ns(dlab_rng_exponential(&s->arrivals) / s->p->command_rate));
 }
 
 static void arrive(simulation *s, uint32_t id)
@@ -144,8 +147,8 @@ static void project(simulation *s, uint32_t key, event *e, const event *before)
     for (uint32_t k = 0; k < s->p->projections; k++) {
         int64_t visible = dlab_later(now, draw(s, LAG));
         if (before->visible_ns[k] > visible) visible = before->visible_ns[k];
-        if (k == 0 && s->p->rebuild_in_place && dlab_sourcing_ns(s->rebuilt) > visible)
-            visible = dlab_sourcing_ns(s->rebuilt);
+        if (k == 0 && s->p->rebuild_in_place && dlab_event_store_ns(s->rebuilt) > visible)
+            visible = dlab_event_store_ns(s->rebuilt);
         e->visible_ns[k] = visible;
         dlab_histogram_record(&s->m->lag, visible - now);
         if (!happens(s, SKIP, s->p->skip_probability)) view_of(s, key, k)->balance += e->amount;
@@ -154,7 +157,7 @@ static void project(simulation *s, uint32_t key, event *e, const event *before)
 
 static void store(simulation *s, uint32_t id)
 {
-    const dlab_sourcing_params *p = s->p;
+    const dlab_event_store_params *p = s->p;
     command *c = &s->commands[id];
     aggregate *a = &s->aggregates[c->aggregate];
     const uint32_t number = (uint32_t)s->log.count;
@@ -164,7 +167,8 @@ static void store(simulation *s, uint32_t id)
     e->command = id;
     e->amount = c->amount;
     e->balance = c->balance;
-    project(s, c->aggregate, e, event_at(s, p->projection_order == SOURCING_GLOBAL ? number - 1 : a->last));
+    project(s, c->aggregate, e,
+            event_at(s, p->projection_order == EVENT_STORE_GLOBAL ? number - 1 : a->last));
     if (a->last != 0) event_at(s, a->last)->next = number;
     else a->first = number;
     s->m->committed++;
@@ -178,9 +182,9 @@ static void store(simulation *s, uint32_t id)
     if (snapshot) a->snapshot_version = a->version;
     s->m->snapshots += snapshot;
     dlab_ratio_add(&s->m->written_bytes, p->event_bytes + (snapshot ? p->snapshot_bytes : 0), 1);
-    const dlab_sourcing_row row = { s->last_append, c->aggregate, a->version, id,
-                                    c->amount,      c->balance,   snapshot };
-    if (dlab_wants(s->ctx, SOURCING_EVENTS_TABLE)) (void)dlab_emit(s->ctx, SOURCING_EVENTS_TABLE, &row);
+    const dlab_event_store_row row = { s->last_append, c->aggregate, a->version, id,
+                                       c->amount,      c->balance,   snapshot };
+    if (dlab_wants(s->ctx, EVENT_STORE_EVENTS_TABLE)) (void)dlab_emit(s->ctx, EVENT_STORE_EVENTS_TABLE, &row);
 }
 
 static void append(simulation *s, uint32_t id)
@@ -220,11 +224,11 @@ static void ask(simulation *s, uint32_t id)
 static void answer(simulation *s, uint32_t id)
 {
     const command *c = &s->commands[id];
-    const bool promised = s->p->read_source != SOURCING_PROJECTION && s->p->wait_limit == 0;
+    const bool promised = s->p->read_source != EVENT_STORE_PROJECTION && s->p->wait_limit == 0;
     dlab_histogram_record(&s->m->read_latency, s->scheduler.now - c->began_ns);
     dlab_ratio_add(&s->m->read_your_writes, c->seen < c->stored, 1);
     dlab_ratio_add(&s->m->stale_fraction, c->seen < c->latest, 1);
-    if (promised && c->seen < c->stored) dlab_break(&s->m->invariants, SOURCING_READ_YOUR_WRITES);
+    if (promised && c->seen < c->stored) dlab_break(&s->m->invariants, EVENT_STORE_READ_YOUR_WRITES);
     note(s, id, DLAB_HISTORY_OK, READ, event_at(s, c->seen)->command);
 }
 
@@ -243,7 +247,7 @@ static void read_projection(simulation *s, uint32_t id)
 static void look(simulation *s, uint32_t id)
 {
     command *c = &s->commands[id];
-    if (s->p->read_source == SOURCING_STREAM) {
+    if (s->p->read_source == EVENT_STORE_STREAM) {
         c->seen = s->aggregates[c->aggregate].last;
         post(s, ANSWER, id, replay_ns(s->p, &s->aggregates[c->aggregate]));
         return;
@@ -251,19 +255,20 @@ static void look(simulation *s, uint32_t id)
     const uint32_t wanted = s->bugs.waits_for_loaded_version ? c->loaded : c->stored;
     const int64_t wait = event_at(s, wanted)->visible_ns[c->projection] - s->scheduler.now;
     const int64_t limit = s->p->wait_limit > 0 ? dlab_ns(s->p->wait_limit) : DLAB_TIME_MAX;
-    if (s->p->read_source == SOURCING_PROJECTION || wait <= 0) read_projection(s, id);
+    if (s->p->read_source == EVENT_STORE_PROJECTION || wait <= 0) read_projection(s, id);
     else post(s, LOOK_AGAIN, id, wait < limit ? wait : limit);
 }
 
 static int begin(simulation *s)
 {
-    const dlab_sourcing_params *p = s->p;
+    const dlab_event_store_params *p = s->p;
     dlab_ctx *ctx = s->ctx;
-    const dlab_distribution *laws[LAWS] = { &p->service, &p->store_delay, &p->projection_lag, &p->think_time,
-                                            &p->initial_events };
-    for (unsigned k = 0; k < LAWS; k++) {
+    const dlab_distribution *distributions[DISTRIBUTIONS] = { &p->service, &p->store_delay,
+                                                              &p->projection_lag, &p->think_time,
+                                                              &p->initial_events };
+    for (unsigned k = 0; k < DISTRIBUTIONS; k++) {
         dlab_stream(ctx, &s->times[k], dlab_purpose_of("messaging.sourcing.times"), k);
-        if (dlab_sampler_init(&s->samplers[k], laws[k], ctx->pool, 0, &ctx->arena, &ctx->err))
+        if (dlab_sampler_init(&s->samplers[k], distributions[k], ctx->pool, 0, &ctx->arena, &ctx->err))
             return ctx->err.code;
     }
     for (unsigned k = 0; k < COINS; k++)
@@ -279,7 +284,7 @@ static int begin(simulation *s)
         a->version = a->initial = (int64_t)fmin(fmax(length, 0), LENGTH_MAX);
         if (p->snapshot_every > 0 && !p->discard_snapshots)
             a->snapshot_version = a->initial - a->initial % p->snapshot_every;
-        s->rebuilt += (double)a->initial * dlab_sourcing_old_cost(p);
+        s->rebuilt += (double)a->initial * dlab_event_store_old_cost(p);
     }
     s->log.row_size = sizeof(event) + (size_t)p->projections * sizeof(int64_t);
     return dlab_buffer_push(&s->log, ctx->arena.memory, NULL, 1, &ctx->err);
@@ -290,17 +295,17 @@ static int begin(simulation *s)
 static void audit_stream(const simulation *s, uint32_t key)
 {
     const aggregate *a = &s->aggregates[key];
-    dlab_sourcing_metrics *m = s->m;
+    dlab_event_store_metrics *m = s->m;
     int64_t fold = 0;
     for (uint32_t number = a->first; number != 0; number = event_at(s, number)->next) {
         const event *e = event_at(s, number);
         fold += e->amount;
         m->overdrafts += e->amount < 0 && fold < 0;
-        if (fold != e->balance) dlab_break(&m->invariants, SOURCING_FOLD_EQUALS_STATE);
+        if (fold != e->balance) dlab_break(&m->invariants, EVENT_STORE_FOLD_EQUALS_STATE);
         if (s->p->deduplicate && s->commands[e->command].stored != number)
-            dlab_break(&m->invariants, SOURCING_STORED_ONCE);
+            dlab_break(&m->invariants, EVENT_STORE_STORED_ONCE);
     }
-    if (fold != a->balance) dlab_break(&m->invariants, SOURCING_FOLD_EQUALS_STATE);
+    if (fold != a->balance) dlab_break(&m->invariants, EVENT_STORE_FOLD_EQUALS_STATE);
     for (uint32_t k = 0; a->first != 0 && k < s->p->projections; k++)
         dlab_ratio_add(&m->divergent_fraction, view_of(s, key, k)->balance != fold, 1);
     m->storage_bytes +=
@@ -310,14 +315,14 @@ static void audit_stream(const simulation *s, uint32_t key)
 /* If the commands end first, the rebuild goes on against events that arrive as they did in the run. */
 static double rebuild_time(const simulation *s)
 {
-    const dlab_sourcing_params *p = s->p;
+    const dlab_event_store_params *p = s->p;
     const double busy = p->command_rate * (double)s->m->committed / (double)p->commands / p->replay_rate;
     if (s->caught_up) return s->rebuilt;
     return busy < 1 ? s->last_append + (s->rebuilt - s->last_append) / (1 - busy) : NAN;
 }
 
-int dlab_sourcing_run(const dlab_sourcing_params *p, dlab_sourcing_bugs bugs, dlab_sourcing_metrics *m,
-                      dlab_ctx *ctx)
+int dlab_event_store_run(const dlab_event_store_params *p, dlab_event_store_bugs bugs,
+                         dlab_event_store_metrics *m, dlab_ctx *ctx)
 {
     static void (*const handlers[])(simulation *, uint32_t) = {
         [ARRIVE] = arrive, [LOAD] = load, [APPEND] = append,

@@ -11,30 +11,30 @@ enum { REPLAYED, CONFLICTS, MISSES, WASTE, LOST_WORK };
 static const double RARE_CONFLICTS = 0.01;
 
 typedef struct lag {
-    const dlab_distribution *law;
+    const dlab_distribution *distribution;
     const dlab_pool *pool;
 } lag;
 
 static double lag_tail(double x, void *data)
 {
     const lag *l = data;
-    return dlab_distribution_tail(l->law, l->pool, x);
+    return dlab_distribution_tail(l->distribution, l->pool, x);
 }
 
 static bool is_constant(const dlab_distribution *d) { return d->kind == DLAB_DIST_CONSTANT; }
 
 /* About how long a stream must stay unchanged for an append to succeed; exact if nothing is replayed. */
-static double window_of(const dlab_sourcing_params *p, const dlab_pool *pool)
+static double window_of(const dlab_event_store_params *p, const dlab_pool *pool)
 {
     const double length = dlab_distribution_mean(&p->initial_events, pool) + (double)p->commands;
     const bool snapshots = p->snapshot_every > 0 && !p->discard_snapshots;
     const double replayed = snapshots ? fmin((double)(p->snapshot_every - 1) / 2, length) : length;
-    return replayed * dlab_sourcing_old_cost(p) + dlab_distribution_mean(&p->service, pool) +
+    return replayed * dlab_event_store_old_cost(p) + dlab_distribution_mean(&p->service, pool) +
            dlab_distribution_mean(&p->store_delay, pool);
 }
 
 /* Is every distance from the last snapshot equally likely? Then it stays so as the streams grow. */
-static bool evenly_aged(const dlab_sourcing_params *p)
+static bool evenly_aged(const dlab_event_store_params *p)
 {
     const dlab_distribution *d = &p->initial_events;
     return p->snapshot_every > 0 && !p->discard_snapshots && d->kind == DLAB_DIST_UNIFORM &&
@@ -43,7 +43,7 @@ static bool evenly_aged(const dlab_sourcing_params *p)
 
 /* Daly (2006): an interval t with a checkpoint c takes M e^(R/M) (e^((t+c)/M) - 1) on average. The time since
  * the last checkpoint at a crash is exponential, cut off at t + c. */
-static void expect_recovery(const dlab_sourcing_params *p, double *values)
+static void expect_recovery(const dlab_event_store_params *p, double *values)
 {
     const double t = p->checkpoint_interval / p->crash_mttf, period = t + p->checkpoint_cost / p->crash_mttf;
     const double restarts = dlab_exp(-p->restart_time / p->crash_mttf);
@@ -54,7 +54,7 @@ static void expect_recovery(const dlab_sourcing_params *p, double *values)
         p->crash_mttf * restarts * (dlab_gamma_p(2, t) + t * dlab_exp(-t) * checkpoint_fails) / fails;
 }
 
-int dlab_sourcing_law(const dlab_sourcing_params *p, double *values, dlab_ctx *ctx)
+int dlab_event_store_theory(const dlab_event_store_params *p, double *values, dlab_ctx *ctx)
 {
     for (int k = REPLAYED; k <= LOST_WORK; k++) values[k] = NAN;
     if (p->crashes > 0) expect_recovery(p, values);
@@ -62,7 +62,7 @@ int dlab_sourcing_law(const dlab_sourcing_params *p, double *values, dlab_ctx *c
     /* An event is visible if it is ready itself and no earlier one is still on its way. The number of those
      * is Poisson, with a mean of their rate times the integral of the tail of the lag beyond the read. */
     lag l = { &p->projection_lag, ctx->pool };
-    const double window = window_of(p, ctx->pool), mean_lag = dlab_distribution_mean(l.law, l.pool);
+    const double window = window_of(p, ctx->pool), mean_lag = dlab_distribution_mean(l.distribution, l.pool);
     const double gap = dlab_distribution_mean(&p->think_time, ctx->pool) +
                        dlab_distribution_mean(&p->store_delay, ctx->pool);
     double error = 0, total = 0, conflicts = 0, unhindered = 0;
@@ -75,7 +75,7 @@ int dlab_sourcing_law(const dlab_sourcing_params *p, double *values, dlab_ctx *c
         /* After an append, the next one is that of the first command to load: 1 / rate + window later. */
         conflicts += share * rate * window / (1 + rate * window);
         unhindered +=
-            share * dlab_exp(-beyond * (p->projection_order == SOURCING_GLOBAL ? p->command_rate : rate));
+            share * dlab_exp(-beyond * (p->projection_order == EVENT_STORE_GLOBAL ? p->command_rate : rate));
     }
 
     const double duration = (double)p->commands / p->command_rate;
@@ -93,9 +93,9 @@ int dlab_sourcing_law(const dlab_sourcing_params *p, double *values, dlab_ctx *c
     if (p->retries == 0 && p->snapshot_every == 1 && !p->discard_snapshots && is_constant(&p->service) &&
         is_constant(&p->store_delay) && duration > 1000 * window)
         values[CONFLICTS] = conflicts;
-    if (p->read_source == SOURCING_PROJECTION && !p->rebuild_in_place && is_constant(&p->think_time) &&
+    if (p->read_source == EVENT_STORE_PROJECTION && !p->rebuild_in_place && is_constant(&p->think_time) &&
         is_constant(&p->store_delay) && conflicts < RARE_CONFLICTS && duration > 100 * mean_lag &&
-        dlab_distribution_scv(l.law, l.pool) < 4)
+        dlab_distribution_scv(l.distribution, l.pool) < 4)
         values[MISSES] = fmax(1 - (1 - lag_tail(gap, &l)) * unhindered, 0);
     return DLAB_OK;
 }

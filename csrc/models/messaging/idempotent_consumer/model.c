@@ -21,38 +21,38 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_inbox_params inbox;
+    dlab_idempotent_consumer_params inbox;
     int32_t bug;
 } params;
 
 typedef struct metrics {
-    dlab_inbox_metrics inbox;
+    dlab_idempotent_consumer_metrics inbox;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, inbox, dlab_inbox_fields),
+    DLAB_GROUP(params, inbox, dlab_idempotent_consumer_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, inbox, dlab_inbox_metric_fields),
+    DLAB_GROUP(metrics, inbox, dlab_idempotent_consumer_metric_fields),
     DLAB_END,
 };
 
 static const dlab_table outputs[] = {
     { .name = "steps",
       .doc = "Every step of every delivery, in order.",
-      .columns = dlab_inbox_columns,
-      .row_size = sizeof(dlab_inbox_row) },
+      .columns = dlab_idempotent_consumer_columns,
+      .row_size = sizeof(dlab_idempotent_consumer_row) },
     { .name = NULL },
 };
 
-static dlab_inbox_params with_bug(const params *p)
+static dlab_idempotent_consumer_params with_bug(const params *p)
 {
-    dlab_inbox_params design = p->inbox;
-    if (p->bug == BUG_CHECK_THEN_ACT) design.guard = INBOX_CHECK_THEN_ACT;
-    if (p->bug == BUG_RECORD_BEFORE_EFFECT) design.guard = INBOX_RECORD_FIRST;
+    dlab_idempotent_consumer_params design = p->inbox;
+    if (p->bug == BUG_CHECK_THEN_ACT) design.guard = CONSUMER_CHECK_THEN_ACT;
+    if (p->bug == BUG_RECORD_BEFORE_EFFECT) design.guard = CONSUMER_RECORD_FIRST;
     if (p->bug == BUG_WINDOW_TOO_SHORT) design.dedup_window /= 10;
     return design;
 }
@@ -60,15 +60,15 @@ static dlab_inbox_params with_bug(const params *p)
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_inbox_params design = with_bug(p);
-    return dlab_inbox_run(&design, &p->inbox, &((metrics *)metrics_)->inbox, ctx);
+    const dlab_idempotent_consumer_params design = with_bug(p);
+    return dlab_idempotent_consumer_run(&design, &p->inbox, &((metrics *)metrics_)->inbox, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    const dlab_inbox_params *p = &((const params *)params_)->inbox;
+    const dlab_idempotent_consumer_params *p = &((const params *)params_)->inbox;
     (void)pool;
-    if (p->compare_payload && p->store != INBOX_TABLE && p->store != INBOX_WINDOW)
+    if (p->compare_payload && p->store != CONSUMER_TABLE && p->store != CONSUMER_WINDOW)
         return dlab_fail(err, DLAB_EINVAL,
                          "compare_payload needs a store that can hold payloads: use store = table or window");
     return DLAB_OK;
@@ -76,30 +76,30 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_inbox_params design = with_bug(params_);
+    const dlab_idempotent_consumer_params design = with_bug(params_);
     (void)pool;
-    return design.store == INBOX_TABLE && design.dedup_window != INBOX_DEFAULT_WINDOW &&
+    return design.store == CONSUMER_TABLE && design.dedup_window != CONSUMER_DEFAULT_WINDOW &&
            snprintf(text, size, "dedup_window has no effect if store = table: set store = window") > 0;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_inbox_params *p = &((const params *)params_)->inbox;
+    const dlab_idempotent_consumer_params *p = &((const params *)params_)->inbox;
     (void)pool;
     return 4 * (double)p->commands * (1 + p->duplicate + p->crash_probability * (double)p->crashes_max);
 }
 
-static const char *const theory_columns[] = { DLAB_INBOX_LAWS, NULL };
+static const char *const theory_columns[] = { DLAB_IDEMPOTENT_CONSUMER_THEORIES, NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    return dlab_inbox_law(&((const params *)params_)->inbox, values, ctx);
+    return dlab_idempotent_consumer_theory(&((const params *)params_)->inbox, values, ctx);
 }
 
 static int target(const void *params_, struct dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
-    const dlab_inbox_params design = with_bug(params_);
-    return dlab_inbox_target(&design, out, arena, err);
+    const dlab_idempotent_consumer_params design = with_bug(params_);
+    return dlab_idempotent_consumer_target(&design, out, arena, err);
 }
 
 /* A search has no clock, so the length of a window makes no difference to it. */

@@ -12,44 +12,44 @@ enum { SEND, STEP, LOOKUP, FORGET }; /* events, in their order at equal times */
 enum { COIN_CONCURRENT = DLAB_COIN_OWN, COIN_REUSE, COIN_CRASH };
 enum { EVICTION_STEPS = 20, WORDS_PER_STEP = 512 };
 
-typedef struct command {
-    dlab_inbox_command ledger;
+typedef struct run_command {
+    dlab_idempotent_consumer_command ledger;
     uint32_t key, account, crashes;
     bool looked_up;
     int64_t looked_up_at;
-} command;
+} run_command;
 
 typedef struct entry {
-    dlab_inbox_key key;
+    dlab_idempotent_consumer_key key;
     int64_t held_until; /* end of the lease, or next step of the transaction */
 } entry;
 
 typedef struct delivery {
     uint32_t command, number;
-    dlab_inbox_worker worker;
+    dlab_idempotent_consumer_worker worker;
     int64_t added_ns;
 } delivery;
 
-typedef struct timer {
+typedef struct run_timer {
     dlab_sampler sampler;
     dlab_rng rng;
-} timer;
+} run_timer;
 
 typedef struct simulation {
-    const dlab_inbox_params *p, *intended;
-    dlab_inbox_metrics *m;
+    const dlab_idempotent_consumer_params *p, *intended;
+    dlab_idempotent_consumer_metrics *m;
     dlab_ctx *ctx;
     dlab_scheduler scheduler;
-    command *commands;
+    run_command *commands;
     entry *entries;
-    dlab_inbox_account *accounts;
-    dlab_key_filter filters[INBOX_GENERATIONS_MAX];
+    dlab_idempotent_consumer_account *accounts;
+    dlab_key_filter filters[CONSUMER_GENERATIONS_MAX];
     int64_t generation, stored, stored_max;
-    timer delay, redelivery, reorder, service, store;
+    run_timer delay, redelivery, reorder, service, store;
     dlab_rng account_rng, coins[COIN_CRASH + 1];
 } simulation;
 
-static int64_t draw(timer *t) { return dlab_sample_wait(&t->sampler, &t->rng); }
+static int64_t draw(run_timer *t) { return dlab_sample_wait(&t->sampler, &t->rng); }
 
 static bool coin(simulation *s, unsigned decides, uint64_t about, double p)
 {
@@ -73,11 +73,11 @@ static delivery delivery_of(const dlab_event *e)
 /* Begin the next step, and return when it ends. */
 static int64_t proceed(simulation *s, delivery d, int64_t from)
 {
-    const unsigned parts = dlab_inbox_next(s->p, &d.worker);
-    const int64_t added = parts != 0 && parts != INBOX_APPLY ? draw(&s->store) : 0;
-    const int64_t end = dlab_later(dlab_later(from, added), parts & INBOX_APPLY ? draw(&s->service) : 0);
+    const unsigned parts = dlab_idempotent_consumer_next(s->p, &d.worker);
+    const int64_t added = parts != 0 && parts != CONSUMER_APPLY ? draw(&s->store) : 0;
+    const int64_t end = dlab_later(dlab_later(from, added), parts & CONSUMER_APPLY ? draw(&s->service) : 0);
     d.added_ns = dlab_later(d.added_ns, added);
-    post(s, parts & INBOX_CHECK ? LOOKUP : STEP, end, d);
+    post(s, parts & CONSUMER_CHECK ? LOOKUP : STEP, end, d);
     return end;
 }
 
@@ -88,10 +88,11 @@ static void deliver(simulation *s, uint32_t i, int64_t time)
 
 static void send(simulation *s, uint32_t i, int64_t now)
 {
-    const dlab_inbox_params *p = s->p;
-    command *c = &s->commands[i];
+    const dlab_idempotent_consumer_params *p = s->p;
+    run_command *c = &s->commands[i];
     c->account = (uint32_t)dlab_rng_below(&s->account_rng, (uint64_t)p->accounts);
-    c->ledger = (dlab_inbox_command){ .payload = i, .version = ++s->accounts[c->account].source };
+    c->ledger =
+        (dlab_idempotent_consumer_command){ .payload = i, .version = ++s->accounts[c->account].source };
     c->key = i > 0 && c[-1].key == i - 1 && coin(s, COIN_REUSE, i, p->key_reuse) ? i - 1 : i;
     int64_t time = dlab_later(now, draw(&s->delay));
     if (coin(s, DLAB_COIN_REORDER, i, p->reorder)) time = dlab_later(time, draw(&s->reorder));
@@ -120,18 +121,18 @@ static void rotate(simulation *s, int64_t now)
 static void refresh(simulation *s, uint32_t key, int64_t now)
 {
     entry *e = &s->entries[key];
-    if (e->key.state == INBOX_HELD && s->p->guard == INBOX_LEASE && now >= e->held_until)
-        e->key.state = INBOX_FREE;
-    if (e->key.state == INBOX_HELD || !dlab_inbox_filters(s->p)) return;
+    if (e->key.state == CONSUMER_HELD && s->p->guard == CONSUMER_LEASE && now >= e->held_until)
+        e->key.state = CONSUMER_FREE;
+    if (e->key.state == CONSUMER_HELD || !dlab_idempotent_consumer_filters(s->p)) return;
     rotate(s, now);
-    e->key.state = INBOX_FREE;
+    e->key.state = CONSUMER_FREE;
     for (int64_t g = 0; g < s->p->generations; g++)
-        if (dlab_key_filter_has(&s->filters[g], s->ctx->key + key)) e->key.state = INBOX_DONE;
+        if (dlab_key_filter_has(&s->filters[g], s->ctx->key + key)) e->key.state = CONSUMER_DONE;
 }
 
 static void remember(simulation *s, uint32_t key, int64_t now)
 {
-    if (dlab_inbox_filters(s->p)) {
+    if (dlab_idempotent_consumer_filters(s->p)) {
         rotate(s, now);
         if (dlab_key_filter_add(&s->filters[s->generation % s->p->generations], s->ctx->key + key)) return;
         s->m->evicted_keys++;
@@ -139,84 +140,90 @@ static void remember(simulation *s, uint32_t key, int64_t now)
         return;
     }
     if (++s->stored > s->stored_max) s->stored_max = s->stored;
-    if (s->p->store == INBOX_WINDOW)
+    if (s->p->store == CONSUMER_WINDOW)
         post(s, FORGET, dlab_later(now, dlab_ns(s->p->dedup_window)), (delivery){ .command = key });
 }
 
 /* Does the design rule out a second effect this long after the first lookup? */
-static bool promises_once(const dlab_inbox_params *p, int64_t age)
+static bool guarantees_once(const dlab_idempotent_consumer_params *p, int64_t age)
 {
     const bool atomic =
-        p->guard == INBOX_RECORD_FIRST || (p->guard == INBOX_TRANSACTION && !p->external_effect);
+        p->guard == CONSUMER_RECORD_FIRST || (p->guard == CONSUMER_TRANSACTION && !p->external_effect);
     return atomic &&
-           (p->store == INBOX_TABLE || (p->store == INBOX_WINDOW && age < dlab_ns(p->dedup_window)));
+           (p->store == CONSUMER_TABLE || (p->store == CONSUMER_WINDOW && age < dlab_ns(p->dedup_window)));
 }
 
-static bool promises_no_loss(const dlab_inbox_params *p)
+static bool guarantees_no_loss(const dlab_idempotent_consumer_params *p)
 {
-    if (p->operation == INBOX_CAS || p->operation == INBOX_ADD_IF_NEWER || dlab_inbox_filters(p))
+    if (p->operation == CONSUMER_CAS || p->operation == CONSUMER_ADD_IF_NEWER ||
+        dlab_idempotent_consumer_filters(p))
         return false;
-    return p->store == INBOX_NO_STORE ||
-           (p->guard != INBOX_RECORD_FIRST && (p->key_reuse == 0 || p->compare_payload));
+    return p->store == CONSUMER_NO_STORE ||
+           (p->guard != CONSUMER_RECORD_FIRST && (p->key_reuse == 0 || p->compare_payload));
 }
 
 static void observe(simulation *s, const delivery *d, unsigned parts, int result, int64_t now)
 {
-    command *c = &s->commands[d->command];
-    const dlab_inbox_row row = { dlab_seconds(now), d->command, d->number,
-                                 c->account,        result,     s->accounts[c->account].balance };
+    run_command *c = &s->commands[d->command];
+    const dlab_idempotent_consumer_row row = {
+        dlab_seconds(now), d->command, d->number, c->account, result, s->accounts[c->account].balance
+    };
     if (dlab_wants(s->ctx, 0) && dlab_emit(s->ctx, 0, &row)) return;
-    if (result == INBOX_CRASHED || result == INBOX_BLOCKED) return;
+    if (result == CONSUMER_CRASHED || result == CONSUMER_BLOCKED) return;
     if (!c->looked_up) {
-        dlab_ratio_add(&s->m->false_drops, result == INBOX_SKIPPED, 1);
+        dlab_ratio_add(&s->m->false_drops, result == CONSUMER_SKIPPED, 1);
         c->looked_up = true;
         c->looked_up_at = now;
     }
-    if ((parts & INBOX_APPLY) && c->ledger.passes > 1 && promises_once(s->intended, now - c->looked_up_at))
-        dlab_break(&s->m->invariants, INBOX_AT_MOST_ONCE);
-    if (result == INBOX_FETCHED) dlab_ratio_add(&s->m->newer_reads, d->worker.fetched > c->ledger.version, 1);
-    if (result == INBOX_ACKNOWLEDGED) dlab_histogram_record(&s->m->added_latency, d->added_ns);
+    if ((parts & CONSUMER_APPLY) && c->ledger.passes > 1 &&
+        guarantees_once(s->intended, now - c->looked_up_at))
+        dlab_break(&s->m->invariants, CONSUMER_AT_MOST_ONCE);
+    if (result == CONSUMER_FETCHED)
+        dlab_ratio_add(&s->m->newer_reads, d->worker.fetched > c->ledger.version, 1);
+    if (result == CONSUMER_ACKNOWLEDGED) dlab_histogram_record(&s->m->added_latency, d->added_ns);
 }
 
 static void step(simulation *s, delivery d, int64_t now)
 {
-    const dlab_inbox_params *p = s->p;
-    command *c = &s->commands[d.command];
+    const dlab_idempotent_consumer_params *p = s->p;
+    run_command *c = &s->commands[d.command];
     entry *e = &s->entries[c->key];
-    const unsigned parts = dlab_inbox_next(p, &d.worker);
-    if (parts & INBOX_CHECK) refresh(s, c->key, now);
-    const bool known = e->key.state == INBOX_DONE,
-               waits = (parts & INBOX_CHECK) && e->key.state == INBOX_HELD;
+    const unsigned parts = dlab_idempotent_consumer_next(p, &d.worker);
+    if (parts & CONSUMER_CHECK) refresh(s, c->key, now);
+    const bool known = e->key.state == CONSUMER_DONE,
+               waits = (parts & CONSUMER_CHECK) && e->key.state == CONSUMER_HELD;
     const bool crashes =
         !waits && c->crashes < p->crashes_max &&
         coin(s, COIN_CRASH, (uint64_t)d.command << 16 | d.number << 8 | parts, p->crash_probability);
-    const int result = dlab_inbox_step(
-        p, (dlab_inbox_turn){ &d.worker, &c->ledger, &e->key, &s->accounts[c->account] }, crashes);
-    if (!known && e->key.state == INBOX_DONE) remember(s, c->key, now);
+    const int result = dlab_idempotent_consumer_step(
+        p,
+        (dlab_idempotent_consumer_step_context){ &d.worker, &c->ledger, &e->key, &s->accounts[c->account] },
+        crashes);
+    if (!known && e->key.state == CONSUMER_DONE) remember(s, c->key, now);
     observe(s, &d, parts, result, now);
-    if (result == INBOX_CRASHED) {
+    if (result == CONSUMER_CRASHED) {
         c->crashes++;
         deliver(s, d.command, dlab_later(now, draw(&s->redelivery)));
-    } else if (result == INBOX_BLOCKED) {
+    } else if (result == CONSUMER_BLOCKED) {
         d.added_ns = dlab_later(d.added_ns, e->held_until - now);
         post(s, LOOKUP, e->held_until, d);
-    } else if (result != INBOX_ACKNOWLEDGED) {
+    } else if (result != CONSUMER_ACKNOWLEDGED) {
         const int64_t end = proceed(s, d, now);
-        if (p->guard == INBOX_TRANSACTION) e->held_until = end;
-        else if (result == INBOX_CLAIMED) e->held_until = dlab_later(now, dlab_ns(p->lease));
+        if (p->guard == CONSUMER_TRANSACTION) e->held_until = end;
+        else if (result == CONSUMER_CLAIMED) e->held_until = dlab_later(now, dlab_ns(p->lease));
     }
 }
 
 static int begin(simulation *s)
 {
-    const dlab_inbox_params *p = s->p;
+    const dlab_idempotent_consumer_params *p = s->p;
     dlab_ctx *ctx = s->ctx;
-    timer *timers[] = { &s->delay, &s->redelivery, &s->reorder, &s->service, &s->store };
-    const dlab_distribution *laws[] = { &p->delay, &p->duplicate_delay, &p->reorder_delay, &p->service,
-                                        &p->store_delay };
+    run_timer *timers[] = { &s->delay, &s->redelivery, &s->reorder, &s->service, &s->store };
+    const dlab_distribution *distributions[] = { &p->delay, &p->duplicate_delay, &p->reorder_delay,
+                                                 &p->service, &p->store_delay };
     for (size_t i = 0; i < sizeof timers / sizeof *timers; i++) {
         dlab_stream(ctx, &timers[i]->rng, dlab_purpose_of("messaging.inbox.times"), i);
-        if (dlab_sampler_init(&timers[i]->sampler, laws[i], ctx->pool, 0, &ctx->arena, &ctx->err))
+        if (dlab_sampler_init(&timers[i]->sampler, distributions[i], ctx->pool, 0, &ctx->arena, &ctx->err))
             return ctx->err.code;
     }
     for (unsigned i = 0; i <= COIN_CRASH; i++) dlab_stream(ctx, &s->coins[i], DLAB_PURPOSE_CHANCE, i);
@@ -224,9 +231,9 @@ static int begin(simulation *s)
     s->commands = dlab_alloc(ctx, (size_t)p->commands, sizeof *s->commands);
     s->entries = dlab_alloc(ctx, (size_t)p->commands, sizeof *s->entries);
     s->accounts = dlab_alloc(ctx, (size_t)p->accounts, sizeof *s->accounts);
-    for (int64_t g = 0; dlab_inbox_filters(p) && g < p->generations && !ctx->err.code; g++) {
+    for (int64_t g = 0; dlab_idempotent_consumer_filters(p) && g < p->generations && !ctx->err.code; g++) {
         dlab_key_filter *f = &s->filters[g];
-        *f = dlab_key_filter_shape(p->store == INBOX_CUCKOO, (double)p->filter_keys, p->filter_error);
+        *f = dlab_key_filter_shape(p->store == CONSUMER_CUCKOO, (double)p->filter_keys, p->filter_error);
         if (dlab_step(ctx, f->words / WORDS_PER_STEP)) break;
         f->cells = dlab_alloc(ctx, (size_t)f->words, sizeof *f->cells);
         s->m->memory += (double)((f->bits + 7) / 8);
@@ -236,29 +243,30 @@ static int begin(simulation *s)
 
 static void audit(const simulation *s)
 {
-    const dlab_inbox_params *p = s->p;
-    dlab_inbox_metrics *m = s->m;
-    for (const command *c = s->commands; c < s->commands + p->commands; c++) {
-        const dlab_inbox_command *l = &c->ledger;
+    const dlab_idempotent_consumer_params *p = s->p;
+    dlab_idempotent_consumer_metrics *m = s->m;
+    for (const run_command *c = s->commands; c < s->commands + p->commands; c++) {
+        const dlab_idempotent_consumer_command *l = &c->ledger;
         m->deliveries += l->deliveries;
         m->missed_duplicates.num += l->passes - (l->passes > 0);
         m->double_effects += l->effects - (l->effects > 0);
         m->mismatches += l->rejected && l->passes == 0;
-        if (!dlab_inbox_lost(p, l, &s->accounts[c->account])) continue;
+        if (!dlab_idempotent_consumer_lost(p, l, &s->accounts[c->account])) continue;
         m->lost++;
-        if (promises_no_loss(s->intended)) dlab_break(&m->invariants, INBOX_NOTHING_LOST);
+        if (guarantees_no_loss(s->intended)) dlab_break(&m->invariants, CONSUMER_NOTHING_LOST);
     }
     m->missed_duplicates.den = (double)(m->deliveries - p->commands);
-    for (const dlab_inbox_account *a = s->accounts; a < s->accounts + p->accounts; a++) {
+    for (const dlab_idempotent_consumer_account *a = s->accounts; a < s->accounts + p->accounts; a++) {
         m->balance += a->balance;
         m->ledger_error += llabs((int64_t)a->balance - a->source);
         dlab_ratio_add(&m->wrong_accounts, a->balance != a->source, 1);
     }
-    m->memory += (double)s->stored_max * (p->key_bytes + (p->compare_payload ? INBOX_DIGEST_BYTES : 0));
+    m->memory += (double)s->stored_max * (p->key_bytes + (p->compare_payload ? CONSUMER_DIGEST_BYTES : 0));
 }
 
-int dlab_inbox_run(const dlab_inbox_params *p, const dlab_inbox_params *intended, dlab_inbox_metrics *m,
-                   dlab_ctx *ctx)
+int dlab_idempotent_consumer_run(const dlab_idempotent_consumer_params *p,
+                                 const dlab_idempotent_consumer_params *intended,
+                                 dlab_idempotent_consumer_metrics *m, dlab_ctx *ctx)
 {
     simulation s = { .p = p, .intended = intended, .m = m, .ctx = ctx };
     if (begin(&s)) return ctx->err.code;
@@ -267,7 +275,7 @@ int dlab_inbox_run(const dlab_inbox_params *p, const dlab_inbox_params *intended
         if (e.kind == SEND) {
             send(&s, e.node, e.time);
         } else if (e.kind == FORGET) {
-            s.entries[e.node].key.state = INBOX_FREE;
+            s.entries[e.node].key.state = CONSUMER_FREE;
             s.stored--;
         } else {
             step(&s, delivery_of(&e), e.time);

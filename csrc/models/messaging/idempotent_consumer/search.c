@@ -11,21 +11,21 @@
 #include "models/messaging/idempotent_consumer/idempotent_consumer.h"
 
 enum { COMMANDS_MAX = 4, COPIES_MAX = 3, WORKERS = COMMANDS_MAX + COPIES_MAX };
-enum { SEND = DLAB_CHOICE_PRIVATE, STEP, COPY, CRASH, EXPIRE, MISTAKE };
+enum { SEARCH_SEND = DLAB_CHOICE_PRIVATE, SEARCH_STEP, COPY, CRASH, EXPIRE, MISTAKE };
 enum { AT_MOST_ONCE, NOTHING_LOST, RIGHT_BALANCE };
-static const char *const promises[] = { "at most once", "nothing lost", "right balance", NULL };
+static const char *const invariants[] = { "at most once", "nothing lost", "right balance", NULL };
 
 typedef struct config {
-    dlab_inbox_params p;
+    dlab_idempotent_consumer_params p;
     dlab_scope scope;
 } config;
 
 /* Worker i has the first delivery of command i; the workers after those have the copies. */
 typedef struct state {
-    dlab_inbox_account account;
-    dlab_inbox_command commands[COMMANDS_MAX];
-    dlab_inbox_key keys[COMMANDS_MAX];
-    dlab_inbox_worker workers[WORKERS];
+    dlab_idempotent_consumer_account account;
+    dlab_idempotent_consumer_command commands[COMMANDS_MAX];
+    dlab_idempotent_consumer_key keys[COMMANDS_MAX];
+    dlab_idempotent_consumer_worker workers[WORKERS];
     uint8_t handles[WORKERS];     /* 1 + command; 0: idle */
     uint8_t holder[COMMANDS_MAX]; /* 1 + the running worker that holds the key; 0: none */
     uint8_t copies, crashes, timeouts, mistakes;
@@ -45,25 +45,27 @@ static uint32_t key_of(const config *c, uint32_t command)
 static int work(const config *c, state *s, uint32_t w, bool crashes)
 {
     const uint32_t i = s->handles[w] - 1u, k = key_of(c, i);
-    const int result = dlab_inbox_step(
-        &c->p, (dlab_inbox_turn){ &s->workers[w], &s->commands[i], &s->keys[k], &s->account }, crashes);
-    if (result == INBOX_CLAIMED) s->holder[k] = (uint8_t)(w + 1);
-    if (s->keys[k].state != INBOX_HELD || (crashes && s->holder[k] == w + 1)) s->holder[k] = 0;
-    if (crashes || result == INBOX_ACKNOWLEDGED) s->workers[w] = (dlab_inbox_worker){ 0, 0 };
-    if (result == INBOX_ACKNOWLEDGED) s->handles[w] = 0;
+    const int result = dlab_idempotent_consumer_step(
+        &c->p,
+        (dlab_idempotent_consumer_step_context){ &s->workers[w], &s->commands[i], &s->keys[k], &s->account },
+        crashes);
+    if (result == CONSUMER_CLAIMED) s->holder[k] = (uint8_t)(w + 1);
+    if (s->keys[k].state != CONSUMER_HELD || (crashes && s->holder[k] == w + 1)) s->holder[k] = 0;
+    if (crashes || result == CONSUMER_ACKNOWLEDGED) s->workers[w] = (dlab_idempotent_consumer_worker){ 0, 0 };
+    if (result == CONSUMER_ACKNOWLEDGED) s->handles[w] = 0;
     return result;
 }
 
 static bool abandoned(const state *s, uint32_t k)
 {
-    return s->keys[k].state == INBOX_HELD && s->holder[k] == 0;
+    return s->keys[k].state == CONSUMER_HELD && s->holder[k] == 0;
 }
 
 static bool may_expire(const config *c, const state *s, uint32_t k)
 {
     if (abandoned(s, k)) return true;
-    if (s->keys[k].state == INBOX_FREE || s->timeouts >= c->scope.timeouts) return false;
-    return s->keys[k].state == INBOX_HELD ? c->p.guard == INBOX_LEASE : c->p.store != INBOX_TABLE;
+    if (s->keys[k].state == CONSUMER_FREE || s->timeouts >= c->scope.timeouts) return false;
+    return s->keys[k].state == CONSUMER_HELD ? c->p.guard == CONSUMER_LEASE : c->p.store != CONSUMER_TABLE;
 }
 
 static void init(const dlab_machine *m, void *state_)
@@ -71,7 +73,7 @@ static void init(const dlab_machine *m, void *state_)
     state *s = state_;
     (void)m;
     for (uint32_t i = 0; i < COMMANDS_MAX; i++)
-        s->commands[i] = (dlab_inbox_command){ .payload = i, .version = i + 1 };
+        s->commands[i] = (dlab_idempotent_consumer_command){ .payload = i, .version = i + 1 };
 }
 
 static uint32_t actions(const dlab_machine *m, const void *state_, dlab_choice *out)
@@ -84,37 +86,37 @@ static uint32_t actions(const dlab_machine *m, const void *state_, dlab_choice *
         if (s->handles[w] == 0) continue;
         state trial = *s;
         const int result = work(c, &trial, w, false);
-        if (result == INBOX_BLOCKED) continue;
-        out[n++] = name(STEP, w, s->handles[w] - 1u, result);
-        if (s->crashes < c->scope.crashes) out[n++] = name(CRASH, w, s->handles[w] - 1u, INBOX_CRASHED);
+        if (result == CONSUMER_BLOCKED) continue;
+        out[n++] = name(SEARCH_STEP, w, s->handles[w] - 1u, result);
+        if (s->crashes < c->scope.crashes) out[n++] = name(CRASH, w, s->handles[w] - 1u, CONSUMER_CRASHED);
     }
     if (sent < c->p.commands && (sent == 0 || c->p.reorder > 0 || s->handles[sent - 1] == 0))
-        out[n++] = name(SEND, sent, sent, 0);
+        out[n++] = name(SEARCH_SEND, sent, sent, 0);
     for (uint32_t i = 0; i < sent; i++) {
         if (s->copies < c->scope.duplicates) out[n++] = name(COPY, (uint32_t)c->p.commands + s->copies, i, 0);
-        if (may_expire(c, s, i)) out[n++] = name(EXPIRE, i, i, s->keys[i].state == INBOX_HELD);
-        if (dlab_inbox_filters(&c->p) && s->mistakes == 0 && s->keys[i].state == INBOX_FREE)
+        if (may_expire(c, s, i)) out[n++] = name(EXPIRE, i, i, s->keys[i].state == CONSUMER_HELD);
+        if (dlab_idempotent_consumer_filters(&c->p) && s->mistakes == 0 && s->keys[i].state == CONSUMER_FREE)
             out[n++] = name(MISTAKE, i, i, 0);
     }
     return n;
 }
 
-static int step(const dlab_machine *m, void *state_, dlab_choice action, dlab_chooser *chooser)
+static int search_step(const dlab_machine *m, void *state_, dlab_choice action, dlab_chooser *chooser)
 {
     state *s = state_;
     const unsigned kind = dlab_choice_kind(action), w = part(action, 0), i = part(action, 1);
     (void)chooser;
-    if (kind == SEND || kind == COPY) {
-        if (kind == SEND) s->account.source++;
+    if (kind == SEARCH_SEND || kind == COPY) {
+        if (kind == SEARCH_SEND) s->account.source++;
         else s->copies++;
         s->handles[w] = (uint8_t)(i + 1);
     } else if (kind == EXPIRE) {
         if (!abandoned(s, i)) s->timeouts++;
-        s->keys[i].state = INBOX_FREE;
+        s->keys[i].state = CONSUMER_FREE;
         s->holder[i] = 0;
     } else if (kind == MISTAKE) {
         s->mistakes++;
-        s->keys[i].state = INBOX_DONE;
+        s->keys[i].state = CONSUMER_DONE;
     } else {
         if (kind == CRASH) s->crashes++;
         work(m->config, s, w, kind == CRASH);
@@ -132,16 +134,16 @@ static bool may_end(const dlab_machine *m, const void *state_)
 }
 
 /* The account is audited whenever no delivery is under way. */
-static int check(const dlab_machine *m, const void *state_)
+static int search_check(const dlab_machine *m, const void *state_)
 {
     const config *c = m->config;
     const state *s = state_;
     bool rejected = false;
     for (uint32_t i = 0; i < s->account.source; i++)
-        if (c->p.operation == INBOX_ADD && s->commands[i].effects > 1) return AT_MOST_ONCE;
+        if (c->p.operation == CONSUMER_ADD && s->commands[i].effects > 1) return AT_MOST_ONCE;
     if (!may_end(m, s)) return -1;
     for (uint32_t i = 0; i < s->account.source; i++) {
-        if (dlab_inbox_lost(&c->p, &s->commands[i], &s->account)) return NOTHING_LOST;
+        if (dlab_idempotent_consumer_lost(&c->p, &s->commands[i], &s->account)) return NOTHING_LOST;
         rejected |= s->commands[i].rejected != 0;
     }
     return rejected || s->account.balance == s->account.source ? -1 : RIGHT_BALANCE;
@@ -150,12 +152,12 @@ static int check(const dlab_machine *m, const void *state_)
 static void describe(const dlab_machine *m, dlab_choice action, char *text, size_t size)
 {
 #define X(code, name, words) words,
-    static const char *const results[] = { DLAB_INBOX_RESULTS(X) };
+    static const char *const results[] = { DLAB_IDEMPOTENT_CONSUMER_RESULTS(X) };
 #undef X
     const unsigned kind = dlab_choice_kind(action), command = part(action, 1) + 1, result = part(action, 2);
     const int worker = 'A' + (int)part(action, 0);
     (void)m;
-    if (kind == SEND || kind == COPY)
+    if (kind == SEARCH_SEND || kind == COPY)
         (void)snprintf(text, size, "worker %c receives %scommand %u", worker,
                        kind == COPY ? "a copy of " : "", command);
     else if (kind == EXPIRE)
@@ -163,7 +165,8 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
     else if (kind == MISTAKE)
         (void)snprintf(text, size, "other keys in the filter match that of command %u", command);
     else
-        (void)snprintf(text, size, "worker %c %s%s", worker, result <= INBOX_CRASHED ? results[result] : "?",
+        (void)snprintf(text, size, "worker %c %s%s", worker,
+                       result <= CONSUMER_CRASHED ? results[result] : "?",
                        kind == CRASH ? ", and receives its command again" : "");
 }
 
@@ -186,7 +189,8 @@ static int valid(const dlab_machine *m, dlab_error *err)
     return dlab_machine_within(m, "duplicates", (uint32_t)c->scope.duplicates, 0, COPIES_MAX, err);
 }
 
-int dlab_inbox_target(const dlab_inbox_params *p, dlab_target *out, dlab_arena *arena, dlab_error *err)
+int dlab_idempotent_consumer_target(const dlab_idempotent_consumer_params *p, dlab_target *out,
+                                    dlab_arena *arena, dlab_error *err)
 {
     config *c = dlab_arena_alloc(arena, 1, sizeof *c, err);
     if (c == NULL) return err->code;
@@ -201,9 +205,9 @@ int dlab_inbox_target(const dlab_inbox_params *p, dlab_target *out, dlab_arena *
                         .valid = valid,
                         .init = init,
                         .actions = actions,
-                        .step = step,
-                        .check = check,
-                        .promises = promises,
+                        .step = search_step,
+                        .check = search_check,
+                        .promises = invariants,
                         .describe = describe,
                         .actor = actor,
                         .unordered = true,

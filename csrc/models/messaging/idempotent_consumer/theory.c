@@ -13,23 +13,24 @@ static double constant(const dlab_distribution *d)
 }
 
 /* Time from the lookup of a key until it is recorded. */
-static double exposure(const dlab_inbox_params *p)
+static double exposure(const dlab_idempotent_consumer_params *p)
 {
-    if (p->guard == INBOX_RECORD_FIRST) return 0;
-    return constant(&p->service) + (p->operation == INBOX_FETCH ? 2 : 1) * constant(&p->store_delay);
+    if (p->guard == CONSUMER_RECORD_FIRST) return 0;
+    return constant(&p->service) + (p->operation == CONSUMER_FETCH ? 2 : 1) * constant(&p->store_delay);
 }
 
 /* A duplicate passes after its key has expired or, if nothing locks the key, before it is recorded. */
-static double missed(const dlab_inbox_params *p, const dlab_pool *pool)
+static double missed(const dlab_idempotent_consumer_params *p, const dlab_pool *pool)
 {
     const double gap = exposure(p), later = 1 - p->concurrent_share, half_ns = 0.5e-9;
-    if (p->store == INBOX_NO_STORE) return 1;
-    if (dlab_inbox_filters(p) || p->guard == INBOX_LEASE || isnan(gap + constant(&p->store_delay)))
+    if (p->store == CONSUMER_NO_STORE) return 1;
+    if (dlab_idempotent_consumer_filters(p) || p->guard == CONSUMER_LEASE ||
+        isnan(gap + constant(&p->store_delay)))
         return NAN;
     double share = 0;
-    if (p->store == INBOX_WINDOW)
+    if (p->store == CONSUMER_WINDOW)
         share += later * dlab_distribution_tail(&p->duplicate_delay, pool, p->dedup_window + gap + half_ns);
-    if (p->guard == INBOX_CHECK_THEN_ACT && gap > 0)
+    if (p->guard == CONSUMER_CHECK_THEN_ACT && gap > 0)
         share +=
             p->concurrent_share + later * dlab_distribution_cdf(&p->duplicate_delay, pool, gap - half_ns);
     return share;
@@ -37,9 +38,9 @@ static double missed(const dlab_inbox_params *p, const dlab_pool *pool)
 
 /* The false-positive probability, averaged while the filters fill. A dropped key is not added; in a Bloom
  * filter that itself reported the key, adding it would have changed nothing. */
-static double false_drops(const dlab_inbox_params *p, dlab_ctx *ctx)
+static double false_drops(const dlab_idempotent_consumer_params *p, dlab_ctx *ctx)
 {
-    if (!dlab_inbox_filters(p)) return 0;
+    if (!dlab_idempotent_consumer_filters(p)) return 0;
     const double n = (double)p->commands, first = constant(&p->delay) + constant(&p->store_delay);
     const double keys = fmin(fmin(n, (double)p->filter_keys), p->arrival_rate * p->dedup_window);
     const bool rotates = first + (n - 1) / p->arrival_rate >= p->dedup_window;
@@ -47,8 +48,8 @@ static double false_drops(const dlab_inbox_params *p, dlab_ctx *ctx)
         (rotates && p->duplicate > 0))
         return NAN;
     const dlab_key_filter f =
-        dlab_key_filter_shape(p->store == INBOX_CUCKOO, (double)p->filter_keys, p->filter_error);
-    double errors[INBOX_GENERATIONS_MAX] = { 0 }, held = 0, passes_older = 1, sum = 0;
+        dlab_key_filter_shape(p->store == CONSUMER_CUCKOO, (double)p->filter_keys, p->filter_error);
+    double errors[CONSUMER_GENERATIONS_MAX] = { 0 }, held = 0, passes_older = 1, sum = 0;
     for (int64_t i = 0, current = 0; i < p->commands && !dlab_step(ctx, 1); i++) {
         const int64_t slot = (int64_t)((first + (double)i / p->arrival_rate) / p->dedup_window);
         if (slot != current) {
@@ -59,18 +60,19 @@ static double false_drops(const dlab_inbox_params *p, dlab_ctx *ctx)
         }
         const double error = errors[slot % p->generations] = dlab_key_filter_error(&f, held);
         sum += 1 - passes_older + passes_older * error;
-        held += passes_older * (p->store == INBOX_CUCKOO ? 1 - error : 1);
+        held += passes_older * (p->store == CONSUMER_CUCKOO ? 1 - error : 1);
     }
     return sum / n;
 }
 
 /* A callback sees a newer balance if a command that was sent meanwhile has the same account. The last
  * commands of a run have fewer successors. */
-static double newer_reads(const dlab_inbox_params *p)
+static double newer_reads(const dlab_idempotent_consumer_params *p)
 {
-    const double lag = constant(&p->delay) + (p->store == INBOX_NO_STORE ? 1 : 2) * constant(&p->store_delay);
-    if (p->operation != INBOX_FETCH || p->duplicate > 0 || p->reorder > 0 || dlab_inbox_filters(p) ||
-        isnan(lag))
+    const double lag =
+        constant(&p->delay) + (p->store == CONSUMER_NO_STORE ? 1 : 2) * constant(&p->store_delay);
+    if (p->operation != CONSUMER_FETCH || p->duplicate > 0 || p->reorder > 0 ||
+        dlab_idempotent_consumer_filters(p) || isnan(lag))
         return NAN;
     const double n = (double)p->commands, accounts = (double)p->accounts;
     const double meanwhile = fmin(n, (double)(dlab_ns(lag) / dlab_ns(1 / p->arrival_rate)));
@@ -78,7 +80,7 @@ static double newer_reads(const dlab_inbox_params *p)
     return fmax(0, 1 - ((n - meanwhile) * unchanged + accounts * (1 - unchanged)) / n);
 }
 
-int dlab_inbox_law(const dlab_inbox_params *p, double *values, dlab_ctx *ctx)
+int dlab_idempotent_consumer_theory(const dlab_idempotent_consumer_params *p, double *values, dlab_ctx *ctx)
 {
     values[MISSED] = values[FALSE_DROPS] = values[BALANCE] = values[NEWER_READS] = NAN;
     if (!dlab_assume(ctx, p->crash_probability == 0 && p->key_reuse == 0, NULL,
@@ -96,8 +98,9 @@ int dlab_inbox_law(const dlab_inbox_params *p, double *values, dlab_ctx *ctx)
     const double share = missed(p, ctx->pool);
     if (p->duplicate > 0) values[MISSED] = share;
     values[FALSE_DROPS] = false_drops(p, ctx);
-    if (p->operation == INBOX_ADD) values[BALANCE] = (double)p->commands * (1 + p->duplicate * share);
-    if (p->operation == INBOX_UPSERT && !dlab_inbox_filters(p)) values[BALANCE] = (double)p->commands;
+    if (p->operation == CONSUMER_ADD) values[BALANCE] = (double)p->commands * (1 + p->duplicate * share);
+    if (p->operation == CONSUMER_UPSERT && !dlab_idempotent_consumer_filters(p))
+        values[BALANCE] = (double)p->commands;
     values[NEWER_READS] = newer_reads(p);
     return ctx->err.code;
 }

@@ -128,7 +128,7 @@ uint32_t dlab_outbox_trace(pipeline *s, dlab_trace_row item);
 void dlab_outbox_trace_read(pipeline *s, uint32_t step, uint32_t from, uint32_t to, int64_t a, int64_t b);
 /* Emit a row of the table `progress`; fill in the metrics at the end. */
 void dlab_outbox_report(pipeline *s);
-void dlab_outbox_judge(pipeline *s, bool at_rest);
+void dlab_outbox_check_delivery(pipeline *s, bool at_rest);
 
 /* writer.c: start a request; take its next step. */
 void dlab_outbox_writer_begin(pipeline *s, int32_t number);

@@ -104,7 +104,7 @@ static const char *const theory_columns[] = { "divergent_fraction", "publish_lat
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_outbox_law law = dlab_outbox_expect(&((const params *)params_)->outbox, ctx->pool);
+    const dlab_outbox_theory exact = dlab_outbox_expect(&((const params *)params_)->outbox, ctx->pool);
     dlab_explain_nan(ctx, "divergent_fraction",
                      "dual writes by two writers to a new key each time, with exponential delays, that "
                      "finish in time without errors, crashes, deletions or versions");
@@ -117,8 +117,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_explain_nan(
         ctx, "snapshot_time",
         "one initial snapshot that ends well within drain_limit, disturbed only by a crash_rate");
-    const double known[] = { law.divergent_fraction, law.publish_latency, law.lost_events, law.ghost_events,
-                             law.snapshot_time };
+    const double known[] = { exact.divergent_fraction, exact.publish_latency, exact.lost_events,
+                             exact.ghost_events, exact.snapshot_time };
     for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) values[k] = known[k];
     return DLAB_OK;
 }

@@ -98,9 +98,9 @@ typedef struct dlab_outbox_fate {
 } dlab_outbox_fate;
 
 /* Expected values; NaN where no closed form holds. */
-typedef struct dlab_outbox_law {
+typedef struct dlab_outbox_theory {
     double divergent_fraction, publish_latency, lost_events, ghost_events, snapshot_time;
-} dlab_outbox_law;
+} dlab_outbox_theory;
 
 extern const dlab_field dlab_outbox_fields[], dlab_outbox_metric_fields[];
 extern const dlab_table dlab_outbox_tables[];
@@ -120,6 +120,6 @@ int dlab_outbox_run(const dlab_outbox_params *p, dlab_outbox_bugs bugs, dlab_out
                     dlab_ctx *ctx);
 
 /* The closed forms for these parameters. */
-dlab_outbox_law dlab_outbox_expect(const dlab_outbox_params *p, const dlab_pool *pool);
+dlab_outbox_theory dlab_outbox_expect(const dlab_outbox_params *p, const dlab_pool *pool);
 
 #endif

@@ -64,7 +64,7 @@ static void count_fate(pipeline *s, int64_t number)
     }
 }
 
-static void check_promises(const pipeline *s, bool settled)
+static void check_invariants(const pipeline *s, bool settled)
 {
     const dlab_outbox_params *p = s->p;
     dlab_outbox_metrics *m = s->m;
@@ -79,7 +79,7 @@ static void check_promises(const pipeline *s, bool settled)
     if (m->lost_events > 0 && !skipped) dlab_break(&m->invariants, OUTBOX_NOTHING_LOST);
 }
 
-void dlab_outbox_judge(pipeline *s, bool at_rest)
+void dlab_outbox_check_delivery(pipeline *s, bool at_rest)
 {
     dlab_outbox_metrics *m = s->m;
     bool settled = at_rest;
@@ -96,6 +96,6 @@ void dlab_outbox_judge(pipeline *s, bool at_rest)
         if (r->touched) dlab_ratio_add(&m->divergent_fraction, r->source != r->sink, 1);
     dlab_ratio_add(&m->settled, settled, 1);
     if (s->snapshot.chunks == 0 || s->snapshot.stored < s->snapshot.chunks) m->snapshot_time = NAN;
-    if (s->relays > 0) check_promises(s, settled);
+    if (s->relays > 0) check_invariants(s, settled);
     dlab_outbox_report(s);
 }

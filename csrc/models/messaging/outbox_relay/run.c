@@ -176,7 +176,7 @@ int dlab_outbox_run(const dlab_outbox_params *p, dlab_outbox_bugs bugs, dlab_out
         plan_arrival(&s);
         simulate(&s);
     }
-    if (!ctx->err.code) dlab_outbox_judge(&s, at_rest(&s));
+    if (!ctx->err.code) dlab_outbox_check_delivery(&s, at_rest(&s));
     ctx->fingerprint = s.scheduler.fingerprint;
     for (uint32_t k = 0; k < s.reader_count; k++) dlab_buffer_free(&s.readers[k].queue, ctx->arena.memory);
     dlab_scheduler_close(&s.scheduler);

@@ -75,27 +75,27 @@ static bool writers_finish(const dlab_outbox_params *p, const dlab_pool *pool)
            dlab_distribution_tail(&p->broker_delay, pool, step) < NEGLIGIBLE;
 }
 
-dlab_outbox_law dlab_outbox_expect(const dlab_outbox_params *p, const dlab_pool *pool)
+dlab_outbox_theory dlab_outbox_expect(const dlab_outbox_params *p, const dlab_pool *pool)
 {
-    dlab_outbox_law law = { NAN, NAN, NAN, NAN, NAN };
+    dlab_outbox_theory theory = { NAN, NAN, NAN, NAN, NAN };
     const bool smooth = p->broker_error == 0 && p->reply_loss == 0 && p->step_stall == 0;
     if (p->pattern >= OUTBOX_POLLING) {
-        law.ghost_events = 0;
-        if (p->on_purge != OUTBOX_SKIP) law.lost_events = 0;
-        if (smooth && !crashes(p, OUTBOX_RELAY)) law.publish_latency = latency(p, pool);
-        if (smooth) law.snapshot_time = snapshot_time(p, pool);
-        return law;
+        theory.ghost_events = 0;
+        if (p->on_purge != OUTBOX_SKIP) theory.lost_events = 0;
+        if (smooth && !crashes(p, OUTBOX_RELAY)) theory.publish_latency = latency(p, pool);
+        if (smooth) theory.snapshot_time = snapshot_time(p, pool);
+        return theory;
     }
-    if (crashes(p, OUTBOX_WRITER) || !writers_finish(p, pool)) return law;
+    if (crashes(p, OUTBOX_WRITER) || !writers_finish(p, pool)) return theory;
     if (smooth && !crashes(p, OUTBOX_SINK) && (double)p->events * p->sink_time < p->drain_limit / 2)
-        law.divergent_fraction = race(p, pool);
-    if (p->client_retry || p->fault_limit >= 0) return law;
+        theory.divergent_fraction = race(p, pool);
+    if (p->client_retry || p->fault_limit >= 0) return theory;
 
     /* An event is lost if every attempt is refused, and a ghost if all fail but not all are refused. */
     const double attempts = (double)p->retries + 1, refused = dlab_pow(p->broker_error, attempts);
     const double failed = dlab_pow(p->broker_error + (1 - p->broker_error) * p->reply_loss, attempts);
     const bool database = p->pattern == OUTBOX_DATABASE_FIRST;
-    law.lost_events = database ? (double)p->events * refused : 0;
-    law.ghost_events = database ? 0 : (double)p->events * (failed - refused);
-    return law;
+    theory.lost_events = database ? (double)p->events * refused : 0;
+    theory.ghost_events = database ? 0 : (double)p->events * (failed - refused);
+    return theory;
 }

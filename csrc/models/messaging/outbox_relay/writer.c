@@ -17,7 +17,7 @@ static uint32_t node_of(const pipeline *s, int32_t number)
 }
 
 /* Trace the sending of a step's request, or with its message number the arrival. */
-static uint32_t trace(pipeline *s, int32_t number, uint32_t step, uint32_t message)
+static uint32_t writer_trace(pipeline *s, int32_t number, uint32_t step, uint32_t message)
 {
     const uint32_t writer = node_of(s, number), store = step == STEP_PUBLISH ? s->broker_node : DATABASE_NODE;
     return dlab_outbox_trace(s, (dlab_trace_row){ 0, message ? DLAB_TRACE_DELIVER : DLAB_TRACE_SEND, step,
@@ -25,7 +25,7 @@ static uint32_t trace(pipeline *s, int32_t number, uint32_t step, uint32_t messa
                                                   s->changes[number].key, number });
 }
 
-static void request(pipeline *s, int32_t number, int64_t wait_ns)
+static void writer_request(pipeline *s, int32_t number, int64_t wait_ns)
 {
     const int32_t pattern = s->bugs.publishes_early && s->relays > 0 ? OUTBOX_IN_TRANSACTION : s->p->pattern;
     const uint32_t step = programs[pattern][s->changes[number].done];
@@ -35,7 +35,7 @@ static void request(pipeline *s, int32_t number, int64_t wait_ns)
                                    : step == STEP_COMMIT ? &s->transaction_time
                                                          : &s->broker_delay;
         wait_ns = dlab_later(wait_ns, dlab_outbox_delay(s, time));
-        message = trace(s, number, step, 0);
+        message = writer_trace(s, number, step, 0);
     }
     plan(s, wait_ns, step, (uint32_t)number, message);
 }
@@ -43,7 +43,7 @@ static void request(pipeline *s, int32_t number, int64_t wait_ns)
 static void advance(pipeline *s, int32_t number)
 {
     s->changes[number].done++;
-    request(s, number, 0);
+    writer_request(s, number, 0);
 }
 
 static void grant(pipeline *s, row *r, int32_t number)
@@ -99,7 +99,8 @@ static void publish(pipeline *s, int32_t number)
     const attempt a = dlab_outbox_attempt(s);
     if (a.stored) dlab_outbox_publish(s, number, false);
     if (a.acknowledged) advance(s, number);
-    else if (s->changes[number].failures++ < s->p->retries) request(s, number, dlab_ns(s->p->retry_delay));
+    else if (s->changes[number].failures++ < s->p->retries)
+        writer_request(s, number, dlab_ns(s->p->retry_delay));
     else give_up(s, number);
 }
 
@@ -109,7 +110,7 @@ void dlab_outbox_writer_begin(pipeline *s, int32_t number)
     c->done = c->failures = 0;
     c->ahead = s->relays == 0;
     c->dies_ns = dlab_later(now(s), dlab_outbox_lifetime(s, OUTBOX_WRITER, &s->coins));
-    request(s, number, 0);
+    writer_request(s, number, 0);
 }
 
 void dlab_outbox_writer_step(pipeline *s, int32_t number, uint32_t step, uint32_t message)
@@ -123,7 +124,7 @@ void dlab_outbox_writer_step(pipeline *s, int32_t number, uint32_t step, uint32_
         give_up(s, number);
         return;
     }
-    if (message != 0) trace(s, number, step, message);
+    if (message != 0) writer_trace(s, number, step, message);
     if (step == STEP_UPDATE) update(s, number);
     else if (step == STEP_COMMIT) commit(s, number);
     else if (step == STEP_PUBLISH) publish(s, number);

@@ -1,7 +1,8 @@
 /* Measurements, and the ledger that says at the end what became of every message. See queue.h. */
 #include "models/messaging/queue/internal.h"
 
-void dlab_mq_record(mq *q, int32_t type, uint32_t label, uint32_t node, int64_t peer, uint32_t id, uint32_t a)
+void dlab_queue_record(mq *q, int32_t type, uint32_t label, uint32_t node, int64_t peer, uint32_t id,
+                       uint32_t a)
 {
     if (!dlab_wants(q->ctx, TABLE_TRACE)) return;
     const dlab_trace_row row = { dlab_seconds(now(q)), type, label, node, peer, id, a, 0 };
@@ -15,9 +16,9 @@ static double measured(const mq *q, int64_t since)
     return ns > 0 ? dlab_seconds(ns) : 0;
 }
 
-void dlab_mq_count_time(mq *q, int64_t since)
+void dlab_queue_count_time(mq *q, int64_t since)
 {
-    dlab_mq_metrics *out = q->out;
+    dlab_queue_metrics *out = q->out;
     q->load.backlog = backlog(q);
     q->load.in_flight = q->count[LOCKED];
     q->load.dead_letters = q->count[DEAD];
@@ -46,7 +47,7 @@ static void count_first_effect(mq *q, const copy *c)
     if (m->id > *newest) *newest = m->id;
 }
 
-void dlab_mq_count_attempt(mq *q, uint32_t node, int32_t outcome)
+void dlab_queue_count_attempt(mq *q, uint32_t node, int32_t outcome)
 {
     const consumer *by = &q->consumers[node];
     const copy *c = by->first->copy;
@@ -54,7 +55,7 @@ void dlab_mq_count_attempt(mq *q, uint32_t node, int32_t outcome)
     const bool effect = outcome == FIRST || outcome == AGAIN;
     /* A reply is useful if its caller still waits for it. */
     const bool useful =
-        q->p->mode == MQ_RPC ? effect && m->awaited && m->attempt == c->attempt : outcome == FIRST;
+        q->p->mode == QUEUE_RPC ? effect && m->awaited && m->attempt == c->attempt : outcome == FIRST;
     q->load.goodput.num += useful;
     q->out->goodput.num += useful && measuring(q);
     dlab_ratio_add(&q->out->wasted_work, !useful, measured(q, by->began));
@@ -82,7 +83,7 @@ static int64_t reachable(mq *q)
         for (const copy *c = q->connections[node].locks; c != NULL; c = c->next) found++;
     for (uint32_t k = 0; k < q->subscription_count; k++) {
         subscription *s = &q->subscriptions[k];
-        while (!dlab_step(q->ctx, 1) && dlab_mq_take(s) != NULL) found++;
+        while (!dlab_step(q->ctx, 1) && dlab_queue_take(s) != NULL) found++;
         for (int64_t i = 0; i < q->p->sessions; i++)
             for (const copy *c = s->sessions[i].first; c != NULL; c = c->behind) found += c->state == BLOCKED;
     }
@@ -91,7 +92,7 @@ static int64_t reachable(mq *q)
 
 static void audit_copies(mq *q)
 {
-    dlab_mq_metrics *out = q->out;
+    dlab_queue_metrics *out = q->out;
     int64_t *const accounts[STATES] = {
         [DELAYED] = &out->delayed,   [BLOCKED] = &out->waiting,   [READY] = &out->waiting,
         [LOCKED] = &out->in_flight,  [DEAD] = &out->dead_letters, [ACKED] = &out->acknowledged,
@@ -101,18 +102,18 @@ static void audit_copies(mq *q)
         ++*accounts[c->state];
         fate_of(c)->kept |= c->state <= DEAD;
         fate_of(c)->acked |= c->state == ACKED;
-        if (q->p->ack == MQ_BEFORE && c->receipt > 1) dlab_break(&out->invariants, MQ_AT_MOST_ONCE);
+        if (q->p->ack == QUEUE_BEFORE && c->receipt > 1) dlab_break(&out->invariants, QUEUE_AT_MOST_ONCE);
         if (c->state == DELAYED && !dlab_matches(&q->scheduler, c->timer))
-            dlab_break(&out->invariants, MQ_CONSERVED);
+            dlab_break(&out->invariants, QUEUE_CONSERVED);
     }
-    if (reachable(q) != out->waiting + out->in_flight) dlab_break(&out->invariants, MQ_CONSERVED);
+    if (reachable(q) != out->waiting + out->in_flight) dlab_break(&out->invariants, QUEUE_CONSERVED);
 }
 
 static void audit_fate(mq *q, const message *m, const fate *f)
 {
-    dlab_mq_metrics *out = q->out;
+    dlab_queue_metrics *out = q->out;
     const bool gone = f->effects == 0 && !f->kept && f->at_consumers == 0;
-    if (gone && f->acked && q->p->ack == MQ_AFTER) dlab_break(&out->invariants, MQ_AT_LEAST_ONCE);
+    if (gone && f->acked && q->p->ack == QUEUE_AFTER) dlab_break(&out->invariants, QUEUE_AT_LEAST_ONCE);
     if (m->sent < q->from) return;
     dlab_ratio_add(&out->never, f->effects == 0, 1);
     dlab_ratio_add(&out->once, f->effects == 1, 1);
@@ -125,9 +126,9 @@ static void audit_fate(mq *q, const message *m, const fate *f)
     out->good_dead_letters += f->was_dead && !m->poison;
 }
 
-void dlab_mq_report(mq *q)
+void dlab_queue_report(mq *q)
 {
-    dlab_mq_metrics *out = q->out;
+    dlab_queue_metrics *out = q->out;
     audit_copies(q);
     for (const message *m = q->messages; m != NULL && !dlab_step(q->ctx, q->subscription_count);
          m = m->older) {

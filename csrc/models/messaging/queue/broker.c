@@ -7,16 +7,16 @@ static subscription *subscription_of(mq *q, uint32_t node)
 }
 
 /* A consumer that pulls asks again when it has finished its whole batch. */
-static bool has_room(const mq *q, const connection *to)
+static bool has_capacity(const mq *q, const connection *to)
 {
-    return to->open && to->credit >= (q->p->dispatch == MQ_PULL ? q->prefetch : 1);
+    return to->open && to->credit >= (q->p->dispatch == QUEUE_PULL ? q->prefetch : 1);
 }
 
 static void line_up(mq *q, uint32_t node)
 {
     subscription *s = subscription_of(q, node);
     connection *to = &q->connections[node];
-    if (to->in_line || !has_room(q, to)) return;
+    if (to->in_line || !has_capacity(q, to)) return;
     to->in_line = true;
     to->next = NULL;
     *(s->first == NULL ? &s->first : &s->last->next) = to;
@@ -26,12 +26,12 @@ static void line_up(mq *q, uint32_t node)
 static void lock(mq *q, copy *c, uint32_t node)
 {
     connection *to = &q->connections[node];
-    dlab_mq_move(q, c, LOCKED);
+    dlab_queue_move(q, c, LOCKED);
     c->link = &to->locks;
     c->next = to->locks;
     if (c->next != NULL) c->next->link = &c->next;
     to->locks = c;
-    if (q->p->mode != MQ_RPC) c->timer = after(q, q->p->visibility_timeout, UNLOCK, q->broker, c);
+    if (q->p->mode != QUEUE_RPC) c->timer = after(q, q->p->visibility_timeout, UNLOCK, q->broker, c);
 }
 
 static void hand_out(mq *q, copy *c, uint32_t node, int64_t arrival)
@@ -40,30 +40,30 @@ static void hand_out(mq *q, copy *c, uint32_t node, int64_t arrival)
     delivery *d = q->spare != NULL ? q->spare : carve(q, sizeof *d);
     if (d == NULL) return;
     q->spare = d->next;
-    *d = (delivery){ .copy = c, .receipt = ++c->receipt, .life = to->life };
+    *d = (delivery){ .copy = c, .receipt = ++c->receipt, .incarnation = to->incarnation };
     to->credit--;
     q->under_way++;
     q->totals[node].deliveries++;
     fate_of(c)->deliveries++;
     fate_of(c)->at_consumers++;
-    if (q->deletes_on_delivery) dlab_mq_move(q, c, ACKED);
+    if (q->deletes_on_delivery) dlab_queue_move(q, c, ACKED);
     else lock(q, c, node);
-    const bool lost = dlab_mq_loses(q, q->p->loss);
+    const bool lost = dlab_queue_loses(q, q->p->loss);
     (void)at(q, arrival, lost ? CREDIT : DELIVER, node, d,
              leaves(q, DELIVER, q->broker, node, c->message, lost));
-    (void)dlab_mq_crashes(q, q->broker, MQ_AFTER_DELIVERY);
+    (void)dlab_queue_crashes(q, q->broker, QUEUE_AFTER_DELIVERY);
 }
 
 /* Give a consumer one message, or a batch if it pulls. False if there was none. */
 static bool supply(mq *q, subscription *s, uint32_t node)
 {
     connection *to = &q->connections[node];
-    copy *c = dlab_mq_take(s);
+    copy *c = dlab_queue_take(s);
     if (c == NULL) return false;
     const int64_t arrival = hop(q, &to->downstream);
     while (c != NULL && q->ctx->err.code == DLAB_OK && !dlab_step(q->ctx, 1)) {
         hand_out(q, c, node, arrival);
-        c = q->p->dispatch == MQ_PULL && to->credit > 0 && q->broker_down == 0 ? dlab_mq_take(s) : NULL;
+        c = q->p->dispatch == QUEUE_PULL && to->credit > 0 && q->broker_down == 0 ? dlab_queue_take(s) : NULL;
     }
     return true;
 }
@@ -73,7 +73,7 @@ static void dispatch(mq *q, subscription *s)
     while (s->first != NULL && q->broker_down == 0 && q->ctx->err.code == DLAB_OK) {
         connection *to = s->first;
         const uint32_t node = (uint32_t)(to - q->connections);
-        const bool empty = has_room(q, to) && !supply(q, s, node);
+        const bool empty = has_capacity(q, to) && !supply(q, s, node);
         if (empty && isinf(q->p->idle_wait)) return;
         s->first = to->next;
         to->in_line = false;
@@ -97,50 +97,50 @@ static bool is_full(const mq *q, const message *m)
 
 static void accept_message(mq *q, message *m, uint32_t attempt)
 {
-    const dlab_mq *p = q->p;
+    const dlab_queue_settings *p = q->p;
     const bool known = m->stored_at >= 0 && now(q) - m->stored_at < dlab_ns(p->duplicate_window) &&
-                       (p->durable || m->stored_in == q->broker_life);
-    if (dlab_mq_crashes(q, q->broker, MQ_BEFORE_STORE)) return;
+                       (p->durable || m->stored_in == q->broker_incarnation);
+    if (dlab_queue_crashes(q, q->broker, QUEUE_BEFORE_STORE)) return;
     if (!known && is_full(q, m)) {
-        dlab_mq_answer(q, m, attempt, REFUSE);
+        dlab_queue_answer(q, m, attempt, REFUSE);
         return;
     }
     if (!known) {
         m->stored_at = now(q);
-        m->stored_in = q->broker_life;
+        m->stored_in = q->broker_incarnation;
         for (uint32_t k = 0; k < q->subscription_count; k++)
-            if (m->fates[k].matches) dlab_mq_store(q, m, k, attempt);
+            if (m->fates[k].matches) dlab_queue_store(q, m, k, attempt);
     }
-    if (dlab_mq_crashes(q, q->broker, MQ_AFTER_STORE)) return;
-    if (p->mode != MQ_RPC) dlab_mq_answer(q, m, attempt, CONFIRM);
-    if (!dlab_mq_crashes(q, q->broker, MQ_AFTER_CONFIRM)) dispatch_all(q);
+    if (dlab_queue_crashes(q, q->broker, QUEUE_AFTER_STORE)) return;
+    if (p->mode != QUEUE_RPC) dlab_queue_answer(q, m, attempt, CONFIRM);
+    if (!dlab_queue_crashes(q, q->broker, QUEUE_AFTER_CONFIRM)) dispatch_all(q);
 }
 
 static void on_publish(mq *q, const dlab_event *e)
 {
     message *m = subject(e);
     const uint32_t attempt = (uint32_t)e->b;
-    const bool rpc = q->p->mode == MQ_RPC;
+    const bool rpc = q->p->mode == QUEUE_RPC;
     if (!arrives(q, e, e->node, q->broker, m, q->broker_down == 0)) return;
-    if (rpc && q->connected == 0) dlab_mq_answer(q, m, attempt, REFUSE);
+    if (rpc && q->connected == 0) dlab_queue_answer(q, m, attempt, REFUSE);
     else if (rpc || !q->p->durable || !dlab_takes_time(&q->p->fsync)) accept_message(q, m, attempt);
     else
         (void)at(q, in_order(q, &q->fsync, &q->flushed_at), FLUSHED, q->broker, m,
-                 (uint64_t)q->broker_life << 32 | attempt);
+                 (uint64_t)q->broker_incarnation << 32 | attempt);
 }
 
 /* An answer counts only with the receipt of the current lock, unless late_ack is set. */
 static void settle(mq *q, const delivery *d, uint32_t kind)
 {
     copy *c = d->copy;
-    if (dlab_mq_crashes(q, q->broker, MQ_BEFORE_DELETE)) return;
+    if (dlab_queue_crashes(q, q->broker, QUEUE_BEFORE_DELETE)) return;
     if (kind == ACK && (holds_lock(d) || (q->p->late_ack && c->state <= LOCKED))) {
-        dlab_mq_move(q, c, ACKED);
-        if (q->p->mode == MQ_RPC) dlab_mq_answer(q, c->message, c->attempt, CONFIRM);
+        dlab_queue_move(q, c, ACKED);
+        if (q->p->mode == QUEUE_RPC) dlab_queue_answer(q, c->message, c->attempt, CONFIRM);
     } else if (holds_lock(d)) {
-        dlab_mq_return(q, c, kind == REJECT, true);
+        dlab_queue_return(q, c, kind == REJECT, true);
     }
-    (void)dlab_mq_crashes(q, q->broker, MQ_AFTER_DELETE);
+    (void)dlab_queue_crashes(q, q->broker, QUEUE_AFTER_DELETE);
 }
 
 static void on_answer(mq *q, const dlab_event *e)
@@ -149,8 +149,8 @@ static void on_answer(mq *q, const dlab_event *e)
     connection *from = &q->connections[e->node];
     if (e->kind != CREDIT && arrives(q, e, e->node, q->broker, d->copy->message, q->broker_down == 0))
         settle(q, d, e->kind);
-    else if (q->p->mode == MQ_RPC && holds_lock(d)) dlab_mq_move(q, d->copy, DROPPED);
-    if (d->life == from->life) {
+    else if (q->p->mode == QUEUE_RPC && holds_lock(d)) dlab_queue_move(q, d->copy, DROPPED);
+    if (d->incarnation == from->incarnation) {
         from->credit++;
         line_up(q, e->node);
     }
@@ -159,52 +159,52 @@ static void on_answer(mq *q, const dlab_event *e)
 
 static void release_locks(mq *q, connection *from)
 {
-    while (from->locks != NULL && !dlab_step(q->ctx, 1)) dlab_mq_return(q, from->locks, true, false);
+    while (from->locks != NULL && !dlab_step(q->ctx, 1)) dlab_queue_return(q, from->locks, true, false);
 }
 
 static void on_connection(mq *q, const dlab_event *e)
 {
-    const dlab_mq *p = q->p;
+    const dlab_queue_settings *p = q->p;
     connection *from = &q->connections[e->node];
     from->open = e->kind == CONNECT;
-    from->life = (uint32_t)e->b;
+    from->incarnation = (uint32_t)e->b;
     from->credit = q->prefetch;
     q->connected += from->open ? 1 : -1;
     cancel(q, &from->poll);
     if (from->open) line_up(q, e->node);
-    else if (p->crash_visible || isinf(p->visibility_timeout) || p->mode == MQ_RPC) release_locks(q, from);
-    if (p->mode == MQ_RPC && q->connected == 0) dlab_mq_wipe(q);
+    else if (p->crash_visible || isinf(p->visibility_timeout) || p->mode == QUEUE_RPC) release_locks(q, from);
+    if (p->mode == QUEUE_RPC && q->connected == 0) dlab_queue_wipe(q);
 }
 
 static void on_timer(mq *q, copy *c, uint32_t kind)
 {
     if (kind == UNLOCK) {
         note(q, NOTE_UNLOCKED, q->broker, c->message);
-        dlab_mq_return(q, c, true, false);
+        dlab_queue_return(q, c, true, false);
     } else if (kind == ADMIT) {
-        dlab_mq_admit(q, c);
+        dlab_queue_admit(q, c);
     } else {
-        dlab_mq_move(q, c, kind == EXPIRE ? EXPIRED : READY);
+        dlab_queue_move(q, c, kind == EXPIRE ? EXPIRED : READY);
     }
     dispatch(q, &q->subscriptions[c->subscription]);
 }
 
-void dlab_mq_extend_lock(mq *q, const delivery *d)
+void dlab_queue_extend_lock(mq *q, const delivery *d)
 {
-    if (!holds_lock(d) || q->p->mode == MQ_RPC) return;
+    if (!holds_lock(d) || q->p->mode == QUEUE_RPC) return;
     cancel(q, &d->copy->timer);
     d->copy->timer = after(q, q->p->visibility_timeout, UNLOCK, q->broker, d->copy);
 }
 
-void dlab_mq_broker_step(mq *q, const dlab_event *e)
+void dlab_queue_broker_step(mq *q, const dlab_event *e)
 {
     switch (e->kind) {
     case PUBLISH: on_publish(q, e); return;
     case FLUSHED:
-        if (e->b >> 32 == q->broker_life) accept_message(q, subject(e), (uint32_t)e->b);
+        if (e->b >> 32 == q->broker_incarnation) accept_message(q, subject(e), (uint32_t)e->b);
         return;
     case REDRIVE:
-        dlab_mq_redrive(q);
+        dlab_queue_redrive(q);
         dispatch_all(q);
         return;
     case ADMIT:
@@ -220,18 +220,18 @@ void dlab_mq_broker_step(mq *q, const dlab_event *e)
 }
 
 /* Locks do not survive a crash. Consumers go on with the messages that they have. */
-void dlab_mq_broker_crash(mq *q, bool begins)
+void dlab_queue_broker_crash(mq *q, bool begins)
 {
-    if (!changes_life(q, q->broker, &q->broker_down, begins)) return;
+    if (!changes_incarnation(q, q->broker, &q->broker_down, begins)) return;
     if (!begins) {
-        if (q->redriving) dlab_mq_redrive(q);
+        if (q->redriving) dlab_queue_redrive(q);
         dispatch_all(q);
         return;
     }
     const int64_t dropped = q->count[DROPPED];
-    q->broker_life++;
+    q->broker_incarnation++;
     if (q->redriving) cancel(q, &q->redrive);
-    if (!q->p->durable) dlab_mq_wipe(q);
+    if (!q->p->durable) dlab_queue_wipe(q);
     for (uint32_t node = 0; node < q->broker; node++) release_locks(q, &q->connections[node]);
     (void)dlab_step(q->ctx, q->broker / 64);
     if (measuring(q)) dlab_histogram_record(&q->out->broker_loss, q->count[DROPPED] - dropped);

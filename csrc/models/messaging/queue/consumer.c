@@ -6,7 +6,7 @@ static void renew(mq *q, uint32_t node)
 {
     consumer *c = &q->consumers[node];
     if (now(q) - c->began >= dlab_ns(q->p->lock_renewal)) return;
-    if (c->paused == 0) dlab_mq_extend_lock(q, c->first);
+    if (c->paused == 0) dlab_queue_extend_lock(q, c->first);
     c->renewal = after(q, q->p->visibility_timeout / 2, RENEW, node, NULL);
 }
 
@@ -34,14 +34,14 @@ static void begin_work(mq *q, uint32_t node)
     c->began = now(q);
     c->due = now(q) + work_time(q, c);
     c->work = at(q, c->due, WORKED, node, NULL, 0);
-    if (q->flaws.lock_starts_with_work) dlab_mq_extend_lock(q, c->first);
+    if (q->flaws.lock_starts_with_work) dlab_queue_extend_lock(q, c->first);
     renew(q, node);
 }
 
 static void end_work(mq *q, uint32_t node, int32_t outcome)
 {
     consumer *c = &q->consumers[node];
-    dlab_mq_count_attempt(q, node, outcome);
+    dlab_queue_count_attempt(q, node, outcome);
     cancel(q, &c->work);
     cancel(q, &c->renewal);
     c->working = false;
@@ -49,7 +49,7 @@ static void end_work(mq *q, uint32_t node, int32_t outcome)
 
 static bool fails(mq *q, const message *m)
 {
-    const dlab_mq *p = q->p;
+    const dlab_queue_settings *p = q->p;
     const int64_t outage_age = now(q) - dlab_ns(p->dependency_fails_at);
     if (m->poison || (outage_age >= 0 && outage_age < dlab_ns(p->dependency_outage))) return true;
     return dlab_coin(q->ctx->chooser, &q->error_rng, dlab_coin_name(DLAB_COIN_OWN, (uint64_t)q->coins++),
@@ -58,11 +58,13 @@ static bool fails(mq *q, const message *m)
 
 static void answer(mq *q, uint32_t node, bool failed)
 {
-    static const uint32_t reactions[] = { [MQ_REJECTS] = REJECT, [MQ_NACKS] = NACK, [MQ_SILENT] = CREDIT };
+    static const uint32_t reactions[] = {
+        [QUEUE_REJECTS] = REJECT, [QUEUE_NACKS] = NACK, [QUEUE_SILENT] = CREDIT
+    };
     consumer *c = &q->consumers[node];
     delivery *d = c->first;
     const uint32_t kind = q->deletes_on_delivery ? CREDIT : failed ? reactions[q->p->on_failure] : ACK;
-    const bool lost = kind != CREDIT && dlab_mq_loses(q, q->p->ack_loss);
+    const bool lost = kind != CREDIT && dlab_queue_loses(q, q->p->ack_loss);
     const uint64_t packet = kind == CREDIT ? 0 : leaves(q, kind, node, q->broker, d->copy->message, lost);
     c->first = d->next;
     (void)at(q, hop(q, &c->upstream), lost ? CREDIT : kind, node, d, packet);
@@ -71,19 +73,19 @@ static void answer(mq *q, uint32_t node, bool failed)
 static void on_worked(mq *q, uint32_t node)
 {
     const copy *c = q->consumers[node].first->copy;
-    if (dlab_mq_crashes(q, node, MQ_BEFORE_EFFECT)) return;
+    if (dlab_queue_crashes(q, node, QUEUE_BEFORE_EFFECT)) return;
     const bool failed = fails(q, c->message);
     end_work(q, node, failed ? FAILED : fate_of(c)->effects > 0 ? AGAIN : FIRST);
-    if (dlab_mq_crashes(q, node, MQ_AFTER_EFFECT)) return;
+    if (dlab_queue_crashes(q, node, QUEUE_AFTER_EFFECT)) return;
     answer(q, node, failed);
-    if (!dlab_mq_crashes(q, node, MQ_AFTER_ACK)) begin_work(q, node);
+    if (!dlab_queue_crashes(q, node, QUEUE_AFTER_ACK)) begin_work(q, node);
 }
 
 static void on_delivery(mq *q, const dlab_event *e)
 {
     consumer *c = &q->consumers[e->node];
     delivery *d = subject(e);
-    if (!arrives(q, e, q->broker, e->node, d->copy->message, d->life == c->life)) {
+    if (!arrives(q, e, q->broker, e->node, d->copy->message, d->incarnation == c->incarnation)) {
         recycle(q, d);
         return;
     }
@@ -92,32 +94,32 @@ static void on_delivery(mq *q, const dlab_event *e)
     begin_work(q, e->node);
 }
 
-void dlab_mq_consumer_step(mq *q, const dlab_event *e)
+void dlab_queue_consumer_step(mq *q, const dlab_event *e)
 {
     if (e->kind == DELIVER) on_delivery(q, e);
     else if (e->kind == WORKED) on_worked(q, e->node);
     else renew(q, e->node);
 }
 
-void dlab_mq_consumer_crash(mq *q, uint32_t node, bool begins)
+void dlab_queue_consumer_crash(mq *q, uint32_t node, bool begins)
 {
     consumer *c = &q->consumers[node];
-    if (!changes_life(q, node, &c->down, begins)) return;
+    if (!changes_incarnation(q, node, &c->down, begins)) return;
     if (c->working) end_work(q, node, INTERRUPTED);
     while (c->first != NULL) {
         delivery *d = c->first;
         c->first = d->next;
         recycle(q, d);
     }
-    (void)at(q, hop(q, &c->upstream), begins ? DISCONNECT : CONNECT, node, NULL, ++c->life);
+    (void)at(q, hop(q, &c->upstream), begins ? DISCONNECT : CONNECT, node, NULL, ++c->incarnation);
 }
 
-void dlab_mq_consumer_pause(mq *q, uint32_t node, bool begins)
+void dlab_queue_consumer_pause(mq *q, uint32_t node, bool begins)
 {
     consumer *c = &q->consumers[node];
     c->paused += begins ? 1 : -1;
     if (c->paused != (begins ? 1 : 0)) return;
-    dlab_mq_record(q, begins ? DLAB_TRACE_PAUSE : DLAB_TRACE_WAKE, DLAB_FAULT_PAUSE, node, -1, 0, 0);
+    dlab_queue_record(q, begins ? DLAB_TRACE_PAUSE : DLAB_TRACE_WAKE, DLAB_FAULT_PAUSE, node, -1, 0, 0);
     if (begins) {
         c->paused_at = now(q);
         cancel(q, &c->work);

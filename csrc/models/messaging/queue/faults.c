@@ -3,8 +3,8 @@
 
 static void set_crashed(mq *q, uint32_t node, bool begins)
 {
-    if (node == q->broker) dlab_mq_broker_crash(q, begins);
-    else dlab_mq_consumer_crash(q, node, begins);
+    if (node == q->broker) dlab_queue_broker_crash(q, begins);
+    else dlab_queue_consumer_crash(q, node, begins);
 }
 
 /* `recurs`: the next crash is drawn at the restart. */
@@ -15,11 +15,11 @@ static void crash(mq *q, uint32_t node, uint64_t recurs)
              recurs);
 }
 
-bool dlab_mq_crashes(mq *q, uint32_t node, int32_t point)
+bool dlab_queue_crashes(mq *q, uint32_t node, int32_t point)
 {
-    const dlab_mq *p = q->p;
+    const dlab_queue_settings *p = q->p;
     if (p->crash_probability == 0 || q->point_crashes >= p->crashes || q->ended) return false;
-    if (node == q->broker && p->mode == MQ_RPC) return false;
+    if (node == q->broker && p->mode == QUEUE_RPC) return false;
     const dlab_choice name = dlab_coin_name((unsigned)(DLAB_COIN_OWN + point), (uint64_t)q->coins++);
     if (!dlab_coin(q->ctx->chooser, &q->crash_rng, name, p->crash_probability)) return false;
     if (q->point_crashes++ == 0) q->out->crash_point = point;
@@ -27,7 +27,7 @@ bool dlab_mq_crashes(mq *q, uint32_t node, int32_t point)
     return true;
 }
 
-bool dlab_mq_loses(mq *q, double probability)
+bool dlab_queue_loses(mq *q, double probability)
 {
     return dlab_coin(q->ctx->chooser, &q->network_rng, dlab_coin_name(DLAB_COIN_LOSE, (uint64_t)q->coins++),
                      probability);
@@ -40,7 +40,7 @@ static void draw_broker_crash(mq *q)
     if (wait < q->p->duration) (void)at(q, now(q) + dlab_ns(wait), BROKER_CRASH, q->broker, NULL, true);
 }
 
-void dlab_mq_fault_step(mq *q, const dlab_event *e)
+void dlab_queue_fault_step(mq *q, const dlab_event *e)
 {
     if (e->kind == RESTART) {
         set_crashed(q, e->node, false);
@@ -52,12 +52,12 @@ void dlab_mq_fault_step(mq *q, const dlab_event *e)
     if (e->kind == HEAL) (void)dlab_faults_end(&q->faults, (size_t)e->b);
 }
 
-static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
     mq *q = self;
     const uint32_t node = fault->blow.victim;
-    if (fault->blow.kind == DLAB_FAULT_CRASH) dlab_mq_consumer_crash(q, node, begins);
-    else if (fault->blow.kind == DLAB_FAULT_PAUSE) dlab_mq_consumer_pause(q, node, begins);
+    if (fault->blow.kind == DLAB_FAULT_CRASH) dlab_queue_consumer_crash(q, node, begins);
+    else if (fault->blow.kind == DLAB_FAULT_PAUSE) dlab_queue_consumer_pause(q, node, begins);
     else q->consumers[node].slow = dlab_faults_factor(faults, DLAB_FAULT_SLOW, node);
     return q->ctx->err.code ? q->ctx->err.code : dlab_step(q->ctx, faults->count / 32);
 }
@@ -71,9 +71,9 @@ static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t pr
     return q->ctx->err.code;
 }
 
-int dlab_mq_open_faults(mq *q)
+int dlab_queue_open_faults(mq *q)
 {
-    const dlab_mq *p = q->p;
+    const dlab_queue_settings *p = q->p;
     const dlab_fault_host host = { .self = q,
                                    .ctx = q->ctx,
                                    .name = q->ctx->model->name,
@@ -82,7 +82,7 @@ int dlab_mq_open_faults(mq *q)
                                             1u << DLAB_FAULT_SLOW,
                                    .now = time_now,
                                    .at = at_time,
-                                   .strike = strike };
+                                   .strike = inject };
     const dlab_fault_rates rates = { .crash_rate = p->crash_rate, .restart = p->restart };
     draw_broker_crash(q);
     (void)after(q, p->broker_crash_at, BROKER_CRASH, q->broker, NULL);

@@ -9,156 +9,167 @@
 #define CHANCE DLAB_SHARE, .low = 0, .high = 0.1
 #define CRASHES .unit = "1/s", .min = 0, .max = 1000, .low = 0, .high = 1
 
-const dlab_field dlab_mq_fields[] = {
-    DLAB_FIELD(dlab_mq, mode, .choices = DLAB_NAMES(MQ_MODES), .group = "Messages",
+const dlab_field dlab_queue_fields[] = {
+    DLAB_FIELD(dlab_queue_settings, mode, .choices = DLAB_NAMES(QUEUE_MODES), .group = "Messages",
                .doc = "queue: each message goes to one consumer; pubsub: to one consumer of each "
                       "subscription; rpc: producers call the consumers directly and wait for the reply."),
-    DLAB_FIELD(dlab_mq, arrival_rate, DLAB_RATE, .dflt = 70, .low = 5, .high = 95,
+    DLAB_FIELD(dlab_queue_settings, arrival_rate, DLAB_RATE, .dflt = 70, .low = 5, .high = 95,
                .doc = "Mean number of new messages per second, from all producers."),
-    DLAB_GROUP(dlab_mq, workload, dlab_open_workload_fields),
-    DLAB_FIELD(dlab_mq, initial_messages, .min = 0, .max = 1e6, .low = 0, .high = 1000,
+    DLAB_GROUP(dlab_queue_settings, workload, dlab_open_workload_fields),
+    DLAB_FIELD(dlab_queue_settings, initial_messages, .min = 0, .max = 1e6, .low = 0, .high = 1000,
                .doc = "Number of messages that are sent at time 0."),
-    DLAB_FIELD(dlab_mq, sessions, .min = 1, .max = 1e5, .low = 1, .high = 1000, .log_scale = true,
+    DLAB_FIELD(dlab_queue_settings, sessions, .min = 1, .max = 1e5, .low = 1, .high = 1000, .log_scale = true,
                DLAB_OFF(0),
                .doc = "Number of sessions (message groups). Each is delivered in order, one message at a "
                       "time. None: no order is promised."),
-    DLAB_FIELD(dlab_mq, zipf, DLAB_ZIPF,
+    DLAB_FIELD(dlab_queue_settings, zipf, DLAB_ZIPF,
                .doc = "Zipf exponent of the traffic of the sessions, or of the producers if there are no "
                       "sessions."),
-    DLAB_FIELD(dlab_mq, urgent_share, DLAB_SHARE,
+    DLAB_FIELD(dlab_queue_settings, urgent_share, DLAB_SHARE,
                .doc = "Share of the messages with high priority. They overtake others at the broker, but "
                       "not in a session or a consumer's buffer."),
-    DLAB_FIELD(dlab_mq, consumers, .dflt = 10, .min = 1, .max = MQ_CONSUMERS_MAX, .low = 8, .high = 32,
-               .group = "Consumers", .doc = "Number of consumers of the queue, or of each subscription."),
-    DLAB_FIELD(dlab_mq, service, DLAB_TIMER, .text = "exponential(100ms)", .low = 0.01, .high = 0.13,
+    DLAB_FIELD(dlab_queue_settings, consumers, .dflt = 10, .min = 1, .max = QUEUE_CONSUMERS_MAX, .low = 8,
+               .high = 32, .group = "Consumers",
+               .doc = "Number of consumers of the queue, or of each subscription."),
+    DLAB_FIELD(dlab_queue_settings, service, DLAB_TIMER, .text = "exponential(100ms)", .low = 0.01,
+               .high = 0.13,
                .doc = "Time that a consumer needs for one attempt, drawn anew for each delivery."),
-    DLAB_FIELD(dlab_mq, dispatch, .choices = DLAB_NAMES(MQ_DISPATCHES),
+    DLAB_FIELD(dlab_queue_settings, dispatch, .choices = DLAB_NAMES(QUEUE_DISPATCHES),
                .doc = "pull: a consumer fetches a batch when it has finished the last one; push: the "
                       "broker sends messages in turn to all consumers that have room."),
-    DLAB_FIELD(dlab_mq, prefetch, .dflt = 10, .min = 1, .max = 1e6, .low = 1, .high = 1000, .log_scale = true,
-               DLAB_OFF(0),
+    DLAB_FIELD(dlab_queue_settings, prefetch, .dflt = 10, .min = 1, .max = 1e6, .low = 1, .high = 1000,
+               .log_scale = true, DLAB_OFF(0),
                .doc = "Largest number of messages at a consumer, including the one it works on. None: no "
                       "limit."),
-    DLAB_FIELD(dlab_mq, idle_wait, LIMIT, .dflt = INFINITY, .low = 0.01, .high = 20,
+    DLAB_FIELD(dlab_queue_settings, idle_wait, LIMIT, .dflt = INFINITY, .low = 0.01, .high = 20,
                .doc = "Time from a pull that finds nothing to the next pull. None: the pull waits for a "
                       "message (long polling)."),
-    DLAB_FIELD(dlab_mq, ack, .choices = DLAB_NAMES(MQ_ACKS),
+    DLAB_FIELD(dlab_queue_settings, ack, .choices = DLAB_NAMES(QUEUE_ACKS),
                .doc = "Whether a message is acknowledged after its effect (at least once) or before, as "
                       "the broker hands it out (at most once)."),
-    DLAB_FIELD(dlab_mq, on_failure, .choices = DLAB_NAMES(MQ_REACTIONS),
+    DLAB_FIELD(dlab_queue_settings, on_failure, .choices = DLAB_NAMES(QUEUE_REACTIONS),
                .doc = "What a consumer does when an attempt fails. reject: it returns the message; nack: "
                       "the same, but the delivery does not count towards max_deliveries; silent: it lets "
                       "the lock expire."),
-    DLAB_FIELD(dlab_mq, lock_renewal, SPAN, .low = 0, .high = 300,
+    DLAB_FIELD(dlab_queue_settings, lock_renewal, SPAN, .low = 0, .high = 300,
                .doc = "Time for which a consumer keeps renewing the lock of the message that it works on."
                       " Renewals arrive at once."),
-    DLAB_FIELD(dlab_mq, subscriptions, .dflt = 3, .min = 1, .max = MQ_CONSUMERS_MAX, .low = 1, .high = 10,
-               .group = "Broker", .doc = "Number of subscriptions of the topic (pubsub)."),
-    DLAB_FIELD(dlab_mq, match_share, DLAB_SHARE, .dflt = 1,
+    DLAB_FIELD(dlab_queue_settings, subscriptions, .dflt = 3, .min = 1, .max = QUEUE_CONSUMERS_MAX, .low = 1,
+               .high = 10, .group = "Broker", .doc = "Number of subscriptions of the topic (pubsub)."),
+    DLAB_FIELD(dlab_queue_settings, match_share, DLAB_SHARE, .dflt = 1,
                .doc = "Probability that a message passes the filter of a subscription (pubsub)."),
-    DLAB_FIELD(dlab_mq, visibility_timeout, LIMIT, .dflt = 30, .low = 0.3, .high = 60,
+    DLAB_FIELD(dlab_queue_settings, visibility_timeout, LIMIT, .dflt = 30, .low = 0.3, .high = 60,
                .doc = "Time from a delivery until its lock expires and the message can be delivered "
                       "again. None: until the connection closes, as in RabbitMQ."),
-    DLAB_FIELD(dlab_mq, late_ack,
+    DLAB_FIELD(dlab_queue_settings, late_ack,
                .doc = "Whether an acknowledgement deletes a message although its lock has expired. "
                       "Service Bus refuses it; SQS may do either."),
-    DLAB_FIELD(dlab_mq, durable, .dflt = 1, .doc = "Whether messages survive a crash of the broker."),
-    DLAB_FIELD(dlab_mq, fsync, DLAB_TIME, .optional = true, .low = 1e-4, .high = 0.1,
+    DLAB_FIELD(dlab_queue_settings, durable, .dflt = 1,
+               .doc = "Whether messages survive a crash of the broker."),
+    DLAB_FIELD(dlab_queue_settings, fsync, DLAB_TIME, .optional = true, .low = 1e-4, .high = 0.1,
                .doc = "Time that a durable broker needs to store a message. Writes overlap. None: no "
                       "time."),
-    DLAB_FIELD(dlab_mq, queue, .min = 1, .max = 1e8, .low = 10, .high = 1000, .log_scale = true, DLAB_OFF(0),
+    DLAB_FIELD(dlab_queue_settings, queue, .min = 1, .max = 1e8, .low = 10, .high = 1000, .log_scale = true,
+               DLAB_OFF(0),
                .doc = "Places in each queue, including locked messages; further messages are refused. "
                       "One full subscription refuses for all. None: no limit."),
-    DLAB_FIELD(dlab_mq, delivery_delay, SPAN, .low = 0, .high = 60,
+    DLAB_FIELD(dlab_queue_settings, delivery_delay, SPAN, .low = 0, .high = 60,
                .doc = "Time for which a new message stays invisible."),
-    DLAB_FIELD(dlab_mq, retention, LIMIT, .dflt = INFINITY, .low = 1, .high = 3600,
+    DLAB_FIELD(dlab_queue_settings, retention, LIMIT, .dflt = INFINITY, .low = 1, .high = 3600,
                .doc = "Age at which a message is deleted from the queue. None: never."),
-    DLAB_FIELD(dlab_mq, duplicate_window, SPAN, .low = 0, .high = 600,
+    DLAB_FIELD(dlab_queue_settings, duplicate_window, SPAN, .low = 0, .high = 600,
                .doc = "Time for which the broker recognises a message that its producer sends again."),
-    DLAB_FIELD(dlab_mq, max_deliveries, .dflt = 5, .min = 1, .max = 1e6, .low = 1, .high = 20, DLAB_OFF(0),
-               .group = "Redelivery and dead letters",
+    DLAB_FIELD(dlab_queue_settings, max_deliveries, .dflt = 5, .min = 1, .max = 1e6, .low = 1, .high = 20,
+               DLAB_OFF(0), .group = "Redelivery and dead letters",
                .doc = "Number of unsuccessful deliveries after which a message leaves the queue. None: no"
                       " limit."),
-    DLAB_FIELD(dlab_mq, redelivery_delay, SPAN, .dflt = 1, .low = 0, .high = 30,
+    DLAB_FIELD(dlab_queue_settings, redelivery_delay, SPAN, .dflt = 1, .low = 0, .high = 30,
                .doc = "Time until a message that a consumer has returned is delivered again."),
-    DLAB_FIELD(dlab_mq, redelivery_growth, .dflt = 1, .min = 1, .max = 10, .low = 1, .high = 3,
+    DLAB_FIELD(dlab_queue_settings, redelivery_growth, .dflt = 1, .min = 1, .max = 10, .low = 1, .high = 3,
                .doc = "Factor by which each further redelivery delay is longer."),
-    DLAB_FIELD(dlab_mq, redelivery_delay_max, SPAN, .dflt = 43200, .low = 1, .high = 43200,
+    DLAB_FIELD(dlab_queue_settings, redelivery_delay_max, SPAN, .dflt = 43200, .low = 1, .high = 43200,
                .doc = "Longest redelivery delay."),
-    DLAB_FIELD(dlab_mq, dead_letter, .dflt = 1,
+    DLAB_FIELD(dlab_queue_settings, dead_letter, .dflt = 1,
                .doc = "Whether a message is kept as a dead letter after max_deliveries. Otherwise it is "
                       "dropped."),
-    DLAB_FIELD(dlab_mq, dead_letter_retention, LIMIT, .dflt = INFINITY, .low = 1, .high = 3600,
+    DLAB_FIELD(dlab_queue_settings, dead_letter_retention, LIMIT, .dflt = INFINITY, .low = 1, .high = 3600,
                .doc = "Age at which a dead letter is deleted. As in SQS, its time in the queue counts "
                       "unless there are sessions. None: never."),
-    DLAB_FIELD(dlab_mq, redrive_at, MOMENT, .dflt = INFINITY, DLAB_OFF(INFINITY),
+    DLAB_FIELD(dlab_queue_settings, redrive_at, MOMENT, .dflt = INFINITY, DLAB_OFF(INFINITY),
                .doc = "Time at which the dead letters so far begin to return to the end of their queue. "
                       "None: never."),
-    DLAB_FIELD(dlab_mq, redrive_rate, .unit = "1/s", .dflt = INFINITY, .min = 1e-6, .max = 1e7, .low = 1,
-               .high = 500, .log_scale = true, DLAB_OFF(INFINITY),
+    DLAB_FIELD(dlab_queue_settings, redrive_rate, .unit = "1/s", .dflt = INFINITY, .min = 1e-6, .max = 1e7,
+               .low = 1, .high = 500, .log_scale = true, DLAB_OFF(INFINITY),
                .doc = "Dead letters that return per second. None: all at once."),
-    DLAB_FIELD(dlab_mq, producers, .dflt = 10, .min = 1, .max = 1000, .low = 1, .high = 100,
+    DLAB_FIELD(dlab_queue_settings, producers, .dflt = 10, .min = 1, .max = 1000, .low = 1, .high = 100,
                .group = "Producers", .doc = "Number of producers. Each session belongs to one of them."),
-    DLAB_FIELD(dlab_mq, timeout, DLAB_TIMER, .dflt = 5, .low = 0.1, .high = 30,
+    DLAB_FIELD(dlab_queue_settings, timeout, DLAB_TIMER, .dflt = 5, .low = 0.1, .high = 30,
                .doc = "Time that a producer waits for the broker's confirmation, or for the reply (rpc). "
                       "The work goes on after it."),
-    DLAB_GROUP(dlab_mq, retry, dlab_retry_fields),
-    DLAB_FIELD(dlab_mq, delay, DLAB_TIME, .optional = true, .low = 1e-4, .high = 0.01, .group = "Network",
+    DLAB_GROUP(dlab_queue_settings, retry, dlab_retry_fields),
+    DLAB_FIELD(dlab_queue_settings, delay, DLAB_TIME, .optional = true, .low = 1e-4, .high = 0.01,
+               .group = "Network",
                .doc = "One-way delay to or from the broker, or between caller and server (rpc). None: no "
                       "delay."),
-    DLAB_FIELD(dlab_mq, loss, CHANCE, .doc = "Probability that a delivery does not reach its consumer."),
-    DLAB_FIELD(dlab_mq, ack_loss, CHANCE, .doc = "Probability that the answer of a consumer is lost."),
-    DLAB_FIELD(dlab_mq, confirm_loss, CHANCE, .doc = "Probability that the answer to a producer is lost."),
-    DLAB_FIELD(dlab_mq, faults, DLAB_FAULTS_FIELD),
-    DLAB_FIELD(dlab_mq, poison, DLAB_SHARE, .dflt = 0.001, .low = 0, .high = 0.05,
+    DLAB_FIELD(dlab_queue_settings, loss, CHANCE,
+               .doc = "Probability that a delivery does not reach its consumer."),
+    DLAB_FIELD(dlab_queue_settings, ack_loss, CHANCE,
+               .doc = "Probability that the answer of a consumer is lost."),
+    DLAB_FIELD(dlab_queue_settings, confirm_loss, CHANCE,
+               .doc = "Probability that the answer to a producer is lost."),
+    DLAB_FIELD(dlab_queue_settings, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(dlab_queue_settings, poison, DLAB_SHARE, .dflt = 0.001, .low = 0, .high = 0.05,
                .doc = "Share of the messages for which every attempt fails."),
-    DLAB_FIELD(dlab_mq, error_probability, CHANCE,
+    DLAB_FIELD(dlab_queue_settings, error_probability, CHANCE,
                .doc = "Probability that an attempt at any other message fails."),
-    DLAB_FIELD(dlab_mq, stuck_time, SPAN, .low = 0, .high = 60,
+    DLAB_FIELD(dlab_queue_settings, stuck_time, SPAN, .low = 0, .high = 60,
                .doc = "Service time of one attempt, the first from stuck_at on. 0: none is stuck."),
-    DLAB_FIELD(dlab_mq, stuck_at, MOMENT, .dflt = 10, .doc = "Time at which one attempt gets stuck."),
-    DLAB_FIELD(dlab_mq, dependency_outage, SPAN, .low = 0, .high = 120,
+    DLAB_FIELD(dlab_queue_settings, stuck_at, MOMENT, .dflt = 10,
+               .doc = "Time at which one attempt gets stuck."),
+    DLAB_FIELD(dlab_queue_settings, dependency_outage, SPAN, .low = 0, .high = 120,
                .doc = "Time for which a dependency of the consumers is down, so that every attempt fails."),
-    DLAB_FIELD(dlab_mq, dependency_fails_at, MOMENT, .dflt = 10,
+    DLAB_FIELD(dlab_queue_settings, dependency_fails_at, MOMENT, .dflt = 10,
                .doc = "Time at which the dependency fails, from the start of the run."),
-    DLAB_FIELD(dlab_mq, crash_rate, CRASHES, .doc = "Rate at which each running consumer crashes."),
-    DLAB_FIELD(dlab_mq, crash_visible,
+    DLAB_FIELD(dlab_queue_settings, crash_rate, CRASHES,
+               .doc = "Rate at which each running consumer crashes."),
+    DLAB_FIELD(dlab_queue_settings, crash_visible,
                .doc = "Whether a consumer's crash releases its locks at once, or gives its caller an "
                       "error (rpc)."),
-    DLAB_FIELD(dlab_mq, broker_crash_rate, CRASHES, .doc = "Rate at which the running broker crashes."),
-    DLAB_FIELD(dlab_mq, broker_crash_at, MOMENT, .dflt = INFINITY, DLAB_OFF(INFINITY),
+    DLAB_FIELD(dlab_queue_settings, broker_crash_rate, CRASHES,
+               .doc = "Rate at which the running broker crashes."),
+    DLAB_FIELD(dlab_queue_settings, broker_crash_at, MOMENT, .dflt = INFINITY, DLAB_OFF(INFINITY),
                .doc = "Time of a single crash of the broker. None: no such crash."),
-    DLAB_FIELD(dlab_mq, crash_probability, CHANCE,
+    DLAB_FIELD(dlab_queue_settings, crash_probability, CHANCE,
                .doc = "Probability of a crash at each point between two steps of a consumer or the "
                       "broker. dl.enumerate tries all these points."),
-    DLAB_FIELD(dlab_mq, crashes, .dflt = 1, .min = 0, .max = 1e9, .low = 0, .high = 3,
+    DLAB_FIELD(dlab_queue_settings, crashes, .dflt = 1, .min = 0, .max = 1e9, .low = 0, .high = 3,
                .doc = "Largest number of crashes at such points."),
-    DLAB_FIELD(dlab_mq, restart, DLAB_SIMULATED, .text = "1s", .low = 0.01, .high = 60, .log_scale = true,
-               .doc = "Time until a crashed consumer or broker restarts."),
-    DLAB_FIELD(dlab_mq, duration, .unit = "s", .dflt = 30, .min = 1e-3, .max = 1e6, .low = 10, .high = 600,
-               .group = "Run", .doc = "Simulated time in which messages are sent."),
-    DLAB_FIELD(dlab_mq, warmup, DLAB_SIMULATED, .low = 0, .high = 10,
+    DLAB_FIELD(dlab_queue_settings, restart, DLAB_SIMULATED, .text = "1s", .low = 0.01, .high = 60,
+               .log_scale = true, .doc = "Time until a crashed consumer or broker restarts."),
+    DLAB_FIELD(dlab_queue_settings, duration, .unit = "s", .dflt = 30, .min = 1e-3, .max = 1e6, .low = 10,
+               .high = 600, .group = "Run", .doc = "Simulated time in which messages are sent."),
+    DLAB_FIELD(dlab_queue_settings, warmup, DLAB_SIMULATED, .low = 0, .high = 10,
                .doc = "Time at the start whose messages are not measured."),
-    DLAB_FIELD(dlab_mq, heal_time, DLAB_SIMULATED, .dflt = 600, .low = 0, .high = 3600,
+    DLAB_FIELD(dlab_queue_settings, heal_time, DLAB_SIMULATED, .dflt = 600, .low = 0, .high = 3600,
                .doc = "Longest time after duration, without crashes, in which the remaining messages are "
                       "processed."),
-    DLAB_FIELD(dlab_mq, deadline, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 60,
+    DLAB_FIELD(dlab_queue_settings, deadline, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 60,
                .doc = "Messages with a higher latency are late; they are still processed."),
-    DLAB_FIELD(dlab_mq, interval, .unit = "s", .dflt = 1, .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60,
-               .doc = "Length of the intervals in the table `load`."),
+    DLAB_FIELD(dlab_queue_settings, interval, .unit = "s", .dflt = 1, .min = 1e-3, .max = 1e6, .low = 0.1,
+               .high = 60, .doc = "Length of the intervals in the table `load`."),
     DLAB_END,
 };
 
-dlab_workload dlab_mq_workload(const dlab_mq *p)
+dlab_workload dlab_queue_workload(const dlab_queue_settings *p)
 {
     return dlab_open_workload(&p->workload, fmax(p->arrival_rate, 1e-9));
 }
 
 /* The name of a parameter that is set although only a broker could obey it. */
-static const char *needs_broker(const dlab_mq *p)
+static const char *needs_broker(const dlab_queue_settings *p)
 {
     if (p->sessions > 0) return "sessions";
-    if (p->ack == MQ_BEFORE) return "ack=before";
+    if (p->ack == QUEUE_BEFORE) return "ack=before";
     if (dlab_takes_time(&p->fsync)) return "fsync";
     if (p->lock_renewal > 0) return "lock_renewal";
     if (isfinite(p->redrive_at)) return "redrive_at";
@@ -169,20 +180,20 @@ static const char *needs_broker(const dlab_mq *p)
     return isfinite(p->idle_wait) ? "idle_wait" : NULL;
 }
 
-int dlab_mq_check(const dlab_mq *p, const dlab_pool *pool, dlab_error *err)
+int dlab_queue_check(const dlab_queue_settings *p, const dlab_pool *pool, dlab_error *err)
 {
-    const dlab_workload w = dlab_mq_workload(p);
-    const int64_t consumers = dlab_mq_subscriptions(p) * p->consumers;
+    const dlab_workload w = dlab_queue_workload(p);
+    const int64_t consumers = dlab_queue_subscriptions(p) * p->consumers;
     if (dlab_ns(p->warmup) >= dlab_ns(p->duration))
         return dlab_fail(err, DLAB_ERANGE, "warmup = %g s must be less than duration = %g s", p->warmup,
                          p->duration);
-    if (consumers > MQ_CONSUMERS_MAX)
+    if (consumers > QUEUE_CONSUMERS_MAX)
         return dlab_fail(err, DLAB_ERANGE, "subscriptions times consumers must be at most %d, got %g",
-                         MQ_CONSUMERS_MAX, (double)consumers);
-    if (p->mode == MQ_RPC && needs_broker(p) != NULL)
+                         QUEUE_CONSUMERS_MAX, (double)consumers);
+    if (p->mode == QUEUE_RPC && needs_broker(p) != NULL)
         return dlab_fail(err, DLAB_ERANGE, "%s needs a broker: use mode=queue or mode=pubsub",
                          needs_broker(p));
-    if (p->dispatch == MQ_PUSH && isfinite(p->idle_wait))
+    if (p->dispatch == QUEUE_PUSH && isfinite(p->idle_wait))
         return dlab_fail(err, DLAB_ERANGE, "idle_wait needs dispatch=pull");
     if (dlab_workload_check(&w, pool, err)) return err->code;
     return dlab_faults_check_plan(p->faults, (uint32_t)consumers, pool, err);

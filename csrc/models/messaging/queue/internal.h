@@ -84,7 +84,7 @@ typedef struct copy {
 typedef struct delivery {
     struct delivery *next;
     copy *copy;
-    uint32_t receipt, life;
+    uint32_t receipt, incarnation;
 } delivery;
 
 typedef struct consumer {
@@ -92,7 +92,7 @@ typedef struct consumer {
     dlab_handle work, renewal;
     int64_t began, due, paused_at, upstream; /* upstream: when the last packet sent arrives */
     int32_t down, paused;
-    uint32_t life;
+    uint32_t incarnation;
     bool working;
     double slow;
 } consumer;
@@ -102,7 +102,7 @@ typedef struct connection {
     struct connection *next; /* in the line of those that can take a message */
     copy *locks;
     int64_t credit, downstream;
-    uint32_t life;
+    uint32_t incarnation;
     bool open, in_line;
     dlab_handle poll;
 } connection;
@@ -151,9 +151,9 @@ typedef struct attempts_row {
 } attempts_row;
 
 typedef struct mq {
-    const dlab_mq *p;
-    dlab_mq_flaws flaws;
-    dlab_mq_metrics *out;
+    const dlab_queue_settings *p;
+    dlab_queue_flaws flaws;
+    dlab_queue_metrics *out;
     dlab_ctx *ctx;
     dlab_scheduler scheduler;
     uint32_t broker, subscription_count; /* nodes: the consumers, the broker, the producers */
@@ -173,7 +173,7 @@ typedef struct mq {
     size_t block_left;
     int64_t count[STATES], unanswered, under_way, connected, flushed_at;
     int32_t broker_down;
-    uint32_t broker_life, message_count, packets;
+    uint32_t broker_incarnation, message_count, packets;
     int64_t coins, point_crashes;
 
     dlab_workload workload;
@@ -198,7 +198,7 @@ static inline uint32_t producer_node(const mq *q, const message *m) { return q->
 static inline int64_t backlog(const mq *q) { return q->count[READY] + q->count[BLOCKED]; }
 
 enum { BLOCK_BYTES = 1 << 15 };
-_Static_assert(sizeof(message) + MQ_CONSUMERS_MAX * sizeof(fate) <= BLOCK_BYTES, "a message fits a block");
+_Static_assert(sizeof(message) + QUEUE_CONSUMERS_MAX * sizeof(fate) <= BLOCK_BYTES, "a message fits a block");
 
 /* Zeroed memory for a message, copy or delivery; NULL with the error set. */
 static inline void *carve(mq *q, size_t size)
@@ -242,56 +242,56 @@ static inline int64_t in_order(mq *q, const dlab_sampler *wait, int64_t *previou
 /* When a packet between the broker and a consumer arrives. A server is next to its listen queue. */
 static inline int64_t hop(mq *q, int64_t *previous)
 {
-    return q->p->mode == MQ_RPC ? now(q) : in_order(q, &q->delay, previous);
+    return q->p->mode == QUEUE_RPC ? now(q) : in_order(q, &q->delay, previous);
 }
 
 /* producer.c: send a new message, answer an attempt, and take one step. */
-void dlab_mq_produce(mq *q);
-void dlab_mq_answer(mq *q, message *m, uint32_t attempt, uint32_t kind);
-void dlab_mq_producer_step(mq *q, const dlab_event *e);
+void dlab_queue_produce(mq *q);
+void dlab_queue_answer(mq *q, message *m, uint32_t attempt, uint32_t kind);
+void dlab_queue_producer_step(mq *q, const dlab_event *e);
 
 /* store.c: add a copy, change its state, let it join the queue, or return it there. */
-void dlab_mq_store(mq *q, message *m, uint32_t k, uint32_t attempt);
-void dlab_mq_move(mq *q, copy *c, uint32_t state);
-void dlab_mq_admit(mq *q, copy *c);
-void dlab_mq_return(mq *q, copy *c, bool counts, bool waits);
+void dlab_queue_store(mq *q, message *m, uint32_t k, uint32_t attempt);
+void dlab_queue_move(mq *q, copy *c, uint32_t state);
+void dlab_queue_admit(mq *q, copy *c);
+void dlab_queue_return(mq *q, copy *c, bool counts, bool waits);
 /* Take the next ready copy, or NULL; lose all copies; send one dead letter back. */
-copy *dlab_mq_take(subscription *s);
-void dlab_mq_wipe(mq *q);
-void dlab_mq_redrive(mq *q);
+copy *dlab_queue_take(subscription *s);
+void dlab_queue_wipe(mq *q);
+void dlab_queue_redrive(mq *q);
 
 /* broker.c and consumer.c: one step, and a crash that begins or ends. */
-void dlab_mq_broker_step(mq *q, const dlab_event *e);
-void dlab_mq_broker_crash(mq *q, bool begins);
-void dlab_mq_consumer_step(mq *q, const dlab_event *e);
-void dlab_mq_consumer_crash(mq *q, uint32_t node, bool begins);
-void dlab_mq_consumer_pause(mq *q, uint32_t node, bool begins);
+void dlab_queue_broker_step(mq *q, const dlab_event *e);
+void dlab_queue_broker_crash(mq *q, bool begins);
+void dlab_queue_consumer_step(mq *q, const dlab_event *e);
+void dlab_queue_consumer_crash(mq *q, uint32_t node, bool begins);
+void dlab_queue_consumer_pause(mq *q, uint32_t node, bool begins);
 /* Start the visibility timeout of a delivery again, if it still holds the lock. */
-void dlab_mq_extend_lock(mq *q, const delivery *d);
+void dlab_queue_extend_lock(mq *q, const delivery *d);
 
 /* faults.c: start the plan, take one step, ask whether a node crashes here or a packet is lost. */
-int dlab_mq_open_faults(mq *q);
-void dlab_mq_fault_step(mq *q, const dlab_event *e);
-bool dlab_mq_crashes(mq *q, uint32_t node, int32_t point);
-bool dlab_mq_loses(mq *q, double probability);
+int dlab_queue_open_faults(mq *q);
+void dlab_queue_fault_step(mq *q, const dlab_event *e);
+bool dlab_queue_crashes(mq *q, uint32_t node, int32_t point);
+bool dlab_queue_loses(mq *q, double probability);
 
 /* accounting.c: a trace record, the time since the last event, the end of an attempt, and of the run. */
-void dlab_mq_record(mq *q, int32_t type, uint32_t label, uint32_t node, int64_t peer, uint32_t id,
-                    uint32_t a);
-void dlab_mq_count_time(mq *q, int64_t since);
-void dlab_mq_count_attempt(mq *q, uint32_t node, int32_t outcome);
-void dlab_mq_report(mq *q);
+void dlab_queue_record(mq *q, int32_t type, uint32_t label, uint32_t node, int64_t peer, uint32_t id,
+                       uint32_t a);
+void dlab_queue_count_time(mq *q, int64_t since);
+void dlab_queue_count_attempt(mq *q, uint32_t node, int32_t outcome);
+void dlab_queue_report(mq *q);
 
 static inline void note(mq *q, uint32_t label, uint32_t node, const message *m)
 {
-    dlab_mq_record(q, DLAB_TRACE_NOTE, label, node, -1, 0, m->id);
+    dlab_queue_record(q, DLAB_TRACE_NOTE, label, node, -1, 0, m->id);
 }
 
 /* Trace a packet as it leaves. The result goes into the upper half of its event's b. */
 static inline uint64_t leaves(mq *q, uint32_t kind, uint32_t from, uint32_t to, const message *m, bool lost)
 {
-    dlab_mq_record(q, DLAB_TRACE_SEND, kind, from, to, ++q->packets, m->id);
-    if (lost) dlab_mq_record(q, DLAB_TRACE_DROP, kind, from, to, q->packets, DLAB_DROP_LOSS);
+    dlab_queue_record(q, DLAB_TRACE_SEND, kind, from, to, ++q->packets, m->id);
+    if (lost) dlab_queue_record(q, DLAB_TRACE_DROP, kind, from, to, q->packets, DLAB_DROP_LOSS);
     return (uint64_t)q->packets << 32;
 }
 
@@ -299,8 +299,8 @@ static inline uint64_t leaves(mq *q, uint32_t kind, uint32_t from, uint32_t to, 
 static inline bool arrives(mq *q, const dlab_event *e, uint32_t from, uint32_t to, const message *m, bool up)
 {
     const uint32_t id = (uint32_t)(e->b >> 32);
-    if (up) dlab_mq_record(q, DLAB_TRACE_DELIVER, e->kind, to, from, id, m->id);
-    else dlab_mq_record(q, DLAB_TRACE_DROP, e->kind, from, to, id, DLAB_DROP_DOWN);
+    if (up) dlab_queue_record(q, DLAB_TRACE_DELIVER, e->kind, to, from, id, m->id);
+    else dlab_queue_record(q, DLAB_TRACE_DROP, e->kind, from, to, id, DLAB_DROP_DOWN);
     return up;
 }
 
@@ -310,13 +310,14 @@ static inline bool holds_lock(const delivery *d)
 }
 
 /* Count a crash that begins or ends. Crashes can overlap: true if the node goes down or comes up now. */
-static inline bool changes_life(mq *q, uint32_t node, int32_t *down, bool begins)
+static inline bool changes_incarnation(mq *q, uint32_t node, int32_t *down, bool begins)
 {
     *down += begins ? 1 : -1;
     if (*down != (begins ? 1 : 0)) return false;
     q->out->crash_count += begins && measuring(q);
-    dlab_mq_record(q, begins ? DLAB_TRACE_CRASH : DLAB_TRACE_RESTART, node == q->broker ? BROKER : CONSUMER,
-                   node, -1, 0, node == q->broker && !q->p->durable ? DLAB_KEEP_NOTHING : DLAB_KEEP_SYNCED);
+    dlab_queue_record(q, begins ? DLAB_TRACE_CRASH : DLAB_TRACE_RESTART,
+                      node == q->broker ? BROKER : CONSUMER, node, -1, 0,
+                      node == q->broker && !q->p->durable ? DLAB_KEEP_NOTHING : DLAB_KEEP_SYNCED);
     return true;
 }
 

@@ -24,36 +24,36 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_mq queue;
+    dlab_queue_settings queue;
     int32_t bug;
 } params;
 
 typedef struct metrics {
-    dlab_mq_metrics queue;
+    dlab_queue_metrics queue;
 } metrics;
 
-static const dlab_field param_fields[] = { DLAB_GROUP(params, queue, dlab_mq_fields), DLAB_BUG_FIELD,
+static const dlab_field param_fields[] = { DLAB_GROUP(params, queue, dlab_queue_fields), DLAB_BUG_FIELD,
                                            DLAB_END };
-static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, queue, dlab_mq_metric_fields), DLAB_END };
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, queue, dlab_queue_metric_fields), DLAB_END };
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_mq_flaws flaws = { .ack_on_receive = p->bug == BUG_ACK_ON_RECEIVE,
-                                  .lock_starts_with_work = p->bug == BUG_LOCK_STARTS_WITH_WORK,
-                                  .session_not_locked = p->bug == BUG_SESSION_NOT_LOCKED };
-    return dlab_mq_run(&p->queue, flaws, &((metrics *)metrics_)->queue, ctx);
+    const dlab_queue_flaws flaws = { .ack_on_receive = p->bug == BUG_ACK_ON_RECEIVE,
+                                     .lock_starts_with_work = p->bug == BUG_LOCK_STARTS_WITH_WORK,
+                                     .session_not_locked = p->bug == BUG_SESSION_NOT_LOCKED };
+    return dlab_queue_run(&p->queue, flaws, &((metrics *)metrics_)->queue, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_mq_check(&((const params *)params_)->queue, pool, err);
+    return dlab_queue_check(&((const params *)params_)->queue, pool, err);
 }
 
 /* Says which parameter is set although another one switches it off, or NULL. */
-static const char *without_effect(const dlab_mq *p)
+static const char *without_effect(const dlab_queue_settings *p)
 {
-    if (p->match_share < 1 && p->mode != MQ_PUBSUB) return "match_share has no effect without mode=pubsub";
+    if (p->match_share < 1 && p->mode != QUEUE_PUBSUB) return "match_share has no effect without mode=pubsub";
     if (isfinite(p->redrive_rate) && isinf(p->redrive_at))
         return "redrive_rate has no effect without redrive_at";
     if (isfinite(p->redrive_at) && (!p->dead_letter || p->max_deliveries == 0))
@@ -62,30 +62,30 @@ static const char *without_effect(const dlab_mq *p)
 }
 
 /* Can a message stay locked by a running consumer that will never answer? */
-static bool strands_messages(const dlab_mq *p)
+static bool strands_messages(const dlab_queue_settings *p)
 {
-    return p->mode != MQ_RPC && p->ack == MQ_AFTER && isinf(p->visibility_timeout) &&
-           (p->loss > 0 || p->ack_loss > 0 || p->on_failure == MQ_SILENT);
+    return p->mode != QUEUE_RPC && p->ack == QUEUE_AFTER && isinf(p->visibility_timeout) &&
+           (p->loss > 0 || p->ack_loss > 0 || p->on_failure == QUEUE_SILENT);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_mq *p = &((const params *)params_)->queue;
+    const dlab_queue_settings *p = &((const params *)params_)->queue;
     const double messages = (double)p->initial_messages + p->arrival_rate * p->duration;
     const double polls = (double)p->consumers * p->duration / p->idle_wait;
     (void)pool;
-    return 3 * messages + (6 * messages + polls) * (double)dlab_mq_subscriptions(p);
+    return 3 * messages + (6 * messages + polls) * (double)dlab_queue_subscriptions(p);
 }
 
 /* Is every message stored once and delivered at once, to consumers that keep running? */
-static bool undisturbed(const dlab_mq *p)
+static bool undisturbed(const dlab_queue_settings *p)
 {
     return p->faults.count == 0 && p->crash_rate == 0 && p->broker_crash_rate == 0 &&
            isinf(p->broker_crash_at) && p->crash_probability == 0 && p->dependency_outage == 0 &&
            p->stuck_time == 0 && p->loss == 0 && p->confirm_loss == 0 && p->queue == 0 && p->sessions == 0 &&
            isinf(p->retention) && isinf(p->redrive_at) && isinf(p->idle_wait) && p->delivery_delay == 0 &&
            !dlab_takes_time(&p->delay) && !dlab_takes_time(&p->fsync) &&
-           p->workload.profile == DLAB_PROFILE_STEADY && (p->mode != MQ_RPC || p->retry.max_attempts == 1);
+           p->workload.profile == DLAB_PROFILE_STEADY && (p->mode != QUEUE_RPC || p->retry.max_attempts == 1);
 }
 
 static bool exponential(const dlab_distribution *d)
@@ -93,13 +93,13 @@ static bool exponential(const dlab_distribution *d)
     return d->kind == DLAB_DIST_EXPONENTIAL && d->shift == 0;
 }
 
-static double rate_of(const dlab_mq *p)
+static double rate_of(const dlab_queue_settings *p)
 {
-    return p->arrival_rate * (p->mode == MQ_PUBSUB ? p->match_share : 1);
+    return p->arrival_rate * (p->mode == QUEUE_PUBSUB ? p->match_share : 1);
 }
 
 /* Do the consumers finish well within heal_time if a message takes this many attempts on average? */
-static bool drains(const dlab_mq *p, double mean, double attempts)
+static bool drains(const dlab_queue_settings *p, double mean, double attempts)
 {
     const double each = mean * attempts / (double)p->consumers;
     return rate_of(p) * each < 1 && p->heal_time > 100 * mean + 2 * each * (double)p->initial_messages;
@@ -107,9 +107,9 @@ static bool drains(const dlab_mq *p, double mean, double attempts)
 
 /* Probability that a lock expires, averaged over the places of a full batch: the k-th message ends after k
  * service times. NaN where the sum has no closed form here. */
-static double expiry_probability(const dlab_mq *p, double mean, dlab_ctx *ctx)
+static double expiry_probability(const dlab_queue_settings *p, double mean, dlab_ctx *ctx)
 {
-    if (isinf(p->visibility_timeout) || p->ack == MQ_BEFORE || p->mode == MQ_RPC) return 0;
+    if (isinf(p->visibility_timeout) || p->ack == QUEUE_BEFORE || p->mode == QUEUE_RPC) return 0;
     if (p->prefetch == 1) return dlab_distribution_tail(&p->service, ctx->pool, p->visibility_timeout);
     if (!exponential(&p->service) || p->prefetch == 0) return NAN;
     /* The number of messages done in time is min(N, b), where N has a Poisson distribution. */
@@ -117,10 +117,10 @@ static double expiry_probability(const dlab_mq *p, double mean, dlab_ctx *ctx)
     return fmax(dlab_gamma_q(b, done) - done / b * dlab_gamma_q(b - 1, done), 0);
 }
 
-static double expect_duplicated(const dlab_mq *p, double mean, double expiry)
+static double expect_duplicated(const dlab_queue_settings *p, double mean, double expiry)
 {
     const bool full_batches =
-        p->arrival_rate == 0 && p->mode == MQ_QUEUE && p->initial_messages == p->consumers * p->prefetch;
+        p->arrival_rate == 0 && p->mode == QUEUE_QUEUE && p->initial_messages == p->consumers * p->prefetch;
     const double again = expiry + (1 - expiry) * p->ack_loss;
     const bool holds = (p->prefetch == 1 || full_batches) && p->max_deliveries != 1 && !p->late_ack &&
                        p->lock_renewal == 0 && p->heal_time > 2 * p->visibility_timeout &&
@@ -128,19 +128,19 @@ static double expect_duplicated(const dlab_mq *p, double mean, double expiry)
     return holds ? again : NAN;
 }
 
-static double expect_dead_letters(const dlab_mq *p, double mean)
+static double expect_dead_letters(const dlab_queue_settings *p, double mean)
 {
     const double n = (double)p->max_deliveries;
     const double longest_wait =
         fmin(p->redelivery_delay * pow(p->redelivery_growth, n), p->redelivery_delay_max);
     const double attempts = p->poison * n + (1 - p->poison) * fmin(n, 1 / (1 - p->error_probability));
-    const bool holds = n > 0 && p->dead_letter && p->on_failure == MQ_REJECTS &&
+    const bool holds = n > 0 && p->dead_letter && p->on_failure == QUEUE_REJECTS &&
                        p->heal_time > 2 * n * (longest_wait + mean) && drains(p, mean, attempts);
     return holds ? p->poison + (1 - p->poison) * pow(p->error_probability, n) : NAN;
 }
 
 /* Of an M/M/c queue that starts empty. */
-static bool warn_of_start(const dlab_mq *p, const dlab_pool *pool, char *text, size_t size)
+static bool warn_of_start(const dlab_queue_settings *p, const dlab_pool *pool, char *text, size_t size)
 {
     const double rate = rate_of(p), load = rate * dlab_distribution_mean(&p->service, pool);
     const dlab_empty_start queue = { load / (double)p->consumers, 2, rate * p->warmup,
@@ -152,7 +152,7 @@ static bool warn_of_start(const dlab_mq *p, const dlab_pool *pool, char *text, s
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_mq *p = &((const params *)params_)->queue;
+    const dlab_queue_settings *p = &((const params *)params_)->queue;
     const struct {
         const char *name;
         double time;
@@ -161,7 +161,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
                     { "stuck_at", p->stuck_time > 0 ? p->stuck_at : 0 },
                     { "dependency_fails_at", p->dependency_outage > 0 ? p->dependency_fails_at : 0 } };
     const double work = (double)p->initial_messages * dlab_distribution_mean(&p->service, pool) *
-                        (p->mode == MQ_PUBSUB ? p->match_share : 1) / (double)p->consumers;
+                        (p->mode == QUEUE_PUBSUB ? p->match_share : 1) / (double)p->consumers;
     const char *unused = without_effect(p);
     if (unused != NULL) return snprintf(text, size, "%s", unused) > 0;
     if (strands_messages(p))
@@ -185,7 +185,7 @@ static const char *const theory_columns[] = { "wait_mean", "latency_mean", "dupl
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_mq *p = &((const params *)params_)->queue;
+    const dlab_queue_settings *p = &((const params *)params_)->queue;
     values[0] = values[1] = values[2] = values[3] = NAN;
     if (!dlab_assume(
             ctx, undisturbed(p), NULL,
@@ -208,11 +208,11 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const bool poisson = exponential(&p->workload.interarrival) && p->workload.arrival_times.count == 0 &&
                          p->initial_messages == 0;
     if (succeeds && in_time && poisson && exponential(&p->service) && drains(p, mean, 1) &&
-        (p->prefetch == 1 || p->consumers == 1 || p->mode == MQ_RPC)) {
+        (p->prefetch == 1 || p->consumers == 1 || p->mode == QUEUE_RPC)) {
         values[0] = dlab_mmc(rate_of(p), 1 / mean, p->consumers).wait;
         values[1] = values[0] + mean;
     }
-    if (p->mode == MQ_RPC || p->ack == MQ_BEFORE) return DLAB_OK;
+    if (p->mode == QUEUE_RPC || p->ack == QUEUE_BEFORE) return DLAB_OK;
     if (succeeds) values[2] = expect_duplicated(p, mean, expiry);
     if (in_time) values[3] = expect_dead_letters(p, mean);
     return DLAB_OK;
@@ -229,8 +229,8 @@ const dlab_model dlab_messaging_queue = {
     .leaves_out = "replication and throughput limits of the broker, crashes of producers, and several "
                   "messages of a session in one batch",
     .source = "Documentation of Amazon SQS, Azure Service Bus and RabbitMQ 4.3",
-    .outputs = dlab_mq_outputs,
-    .trace = &dlab_mq_schema,
+    .outputs = dlab_queue_outputs,
+    .trace = &dlab_queue_schema,
     .bugs = bugs,
     .check = check,
     .warn = warn,

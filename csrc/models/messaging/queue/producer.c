@@ -13,9 +13,9 @@ static void publish(mq *q, message *m)
     (void)at(q, in_order(q, &q->delay, &from->upstream), PUBLISH, node, m, packet | m->attempt);
 }
 
-void dlab_mq_produce(mq *q)
+void dlab_queue_produce(mq *q)
 {
-    const dlab_mq *p = q->p;
+    const dlab_queue_settings *p = q->p;
     dlab_rng *rng = &q->message_rng;
     message *m = carve(q, sizeof *m + q->subscription_count * sizeof(fate));
     if (m == NULL) return;
@@ -29,14 +29,14 @@ void dlab_mq_produce(mq *q)
     m->session = (uint32_t)dlab_zipf_draw(&q->zipf, rng);
     m->producer = m->session % (uint32_t)p->producers;
     for (uint32_t k = 0; k < q->subscription_count; k++)
-        m->fates[k].matches = dlab_rng_unit(rng) < p->match_share || p->mode != MQ_PUBSUB;
+        m->fates[k].matches = dlab_rng_unit(rng) < p->match_share || p->mode != QUEUE_PUBSUB;
     q->unanswered++;
     publish(q, m);
 }
 
-void dlab_mq_answer(mq *q, message *m, uint32_t attempt, uint32_t kind)
+void dlab_queue_answer(mq *q, message *m, uint32_t attempt, uint32_t kind)
 {
-    const bool lost = dlab_mq_loses(q, q->p->confirm_loss);
+    const bool lost = dlab_queue_loses(q, q->p->confirm_loss);
     const uint32_t node = producer_node(q, m);
     const uint64_t packet = leaves(q, kind, q->broker, node, m, lost);
     if (!lost) (void)at(q, in_order(q, &q->delay, &(int64_t){ 0 }), kind, node, m, packet | attempt);
@@ -58,7 +58,7 @@ static void end_attempt(mq *q, message *m, bool success)
     if (success && m->sent >= q->from) dlab_histogram_record(&q->out->response_time, now(q) - m->sent);
 }
 
-void dlab_mq_producer_step(mq *q, const dlab_event *e)
+void dlab_queue_producer_step(mq *q, const dlab_event *e)
 {
     message *m = subject(e);
     if (e->kind == RETRY) publish(q, m);

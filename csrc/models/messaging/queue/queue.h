@@ -23,36 +23,36 @@
 #include <distlab/vocabulary.h>
 #include <distlab/workload.h>
 
-#define MQ_MODES(X) X(MQ_QUEUE, "queue") X(MQ_PUBSUB, "pubsub") X(MQ_RPC, "rpc")
-#define MQ_DISPATCHES(X) X(MQ_PULL, "pull") X(MQ_PUSH, "push")
-#define MQ_ACKS(X) X(MQ_AFTER, "after") X(MQ_BEFORE, "before")
-#define MQ_REACTIONS(X) X(MQ_REJECTS, "reject") X(MQ_NACKS, "nack") X(MQ_SILENT, "silent")
-#define MQ_INVARIANTS(X)                  \
-    X(MQ_CONSERVED, "messages_conserved") \
-    X(MQ_AT_LEAST_ONCE, "at_least_once")  \
-    X(MQ_AT_MOST_ONCE, "at_most_once")    \
-    X(MQ_SESSION_ORDER, "session_order")
-#define MQ_CRASH_POINTS(X)                                                                      \
-    X(MQ_BEFORE_STORE, "before_store", "the broker crashes before it stores the message")       \
-    X(MQ_AFTER_STORE, "after_store", "the broker crashes before it confirms the message")       \
-    X(MQ_AFTER_CONFIRM, "after_confirm", "the broker crashes after it confirms the message")    \
-    X(MQ_AFTER_DELIVERY, "after_delivery", "the broker crashes after it hands the message out") \
-    X(MQ_BEFORE_EFFECT, "before_effect", "the consumer crashes before the effect")              \
-    X(MQ_AFTER_EFFECT, "after_effect", "the consumer crashes after the effect")                 \
-    X(MQ_AFTER_ACK, "after_ack", "the consumer crashes after it answers the broker")            \
-    X(MQ_BEFORE_DELETE, "before_delete", "the broker crashes before it records the answer")     \
-    X(MQ_AFTER_DELETE, "after_delete", "the broker crashes after it records the answer")
+#define QUEUE_MODES(X) X(QUEUE_QUEUE, "queue") X(QUEUE_PUBSUB, "pubsub") X(QUEUE_RPC, "rpc")
+#define QUEUE_DISPATCHES(X) X(QUEUE_PULL, "pull") X(QUEUE_PUSH, "push")
+#define QUEUE_ACKS(X) X(QUEUE_AFTER, "after") X(QUEUE_BEFORE, "before")
+#define QUEUE_REACTIONS(X) X(QUEUE_REJECTS, "reject") X(QUEUE_NACKS, "nack") X(QUEUE_SILENT, "silent")
+#define QUEUE_INVARIANTS(X)                  \
+    X(QUEUE_CONSERVED, "messages_conserved") \
+    X(QUEUE_AT_LEAST_ONCE, "at_least_once")  \
+    X(QUEUE_AT_MOST_ONCE, "at_most_once")    \
+    X(QUEUE_SESSION_ORDER, "session_order")
+#define QUEUE_CRASH_POINTS(X)                                                                      \
+    X(QUEUE_BEFORE_STORE, "before_store", "the broker crashes before it stores the message")       \
+    X(QUEUE_AFTER_STORE, "after_store", "the broker crashes before it confirms the message")       \
+    X(QUEUE_AFTER_CONFIRM, "after_confirm", "the broker crashes after it confirms the message")    \
+    X(QUEUE_AFTER_DELIVERY, "after_delivery", "the broker crashes after it hands the message out") \
+    X(QUEUE_BEFORE_EFFECT, "before_effect", "the consumer crashes before the effect")              \
+    X(QUEUE_AFTER_EFFECT, "after_effect", "the consumer crashes after the effect")                 \
+    X(QUEUE_AFTER_ACK, "after_ack", "the consumer crashes after it answers the broker")            \
+    X(QUEUE_BEFORE_DELETE, "before_delete", "the broker crashes before it records the answer")     \
+    X(QUEUE_AFTER_DELETE, "after_delete", "the broker crashes after it records the answer")
 
-enum { MQ_MODES(DLAB_CODE) };
-enum { MQ_DISPATCHES(DLAB_CODE) };
-enum { MQ_ACKS(DLAB_CODE) };
-enum { MQ_REACTIONS(DLAB_CODE) };
-enum { MQ_INTACT, MQ_INVARIANTS(DLAB_CODE) };
-enum { MQ_NO_CRASH, MQ_CRASH_POINTS(DLAB_CODE) };
-enum { MQ_CONSUMERS_MAX = 1000 }; /* of all subscriptions together */
+enum { QUEUE_MODES(DLAB_CODE) };
+enum { QUEUE_DISPATCHES(DLAB_CODE) };
+enum { QUEUE_ACKS(DLAB_CODE) };
+enum { QUEUE_REACTIONS(DLAB_CODE) };
+enum { QUEUE_INTACT, QUEUE_INVARIANTS(DLAB_CODE) };
+enum { QUEUE_NO_CRASH, QUEUE_CRASH_POINTS(DLAB_CODE) };
+enum { QUEUE_CONSUMERS_MAX = 1000 }; /* of all subscriptions together */
 
 /* Parameters. A time that is off is infinite, and a count that is off is 0. */
-typedef struct dlab_mq {
+typedef struct dlab_queue_settings {
     int32_t mode, dispatch, ack, on_failure;
     int64_t producers, initial_messages, sessions;
     double arrival_rate, zipf, urgent_share, timeout;
@@ -70,9 +70,9 @@ typedef struct dlab_mq {
     double crash_rate, broker_crash_rate, broker_crash_at, crash_probability;
     dlab_ref faults;
     double duration, warmup, heal_time, deadline, interval;
-} dlab_mq;
+} dlab_queue_settings;
 
-typedef struct dlab_mq_metrics {
+typedef struct dlab_queue_metrics {
     dlab_histogram latency, wait, urgent_wait, response_time, broker_loss;
     dlab_ratio success_ratio, goodput, late, utilisation, wasted_work, queue_length, deliveries;
     dlab_ratio never, once, duplicated, lost_share, inversions, dead_letter_share;
@@ -82,29 +82,30 @@ typedef struct dlab_mq_metrics {
     double drain_time;
     int32_t crash_point;
     dlab_violations invariants;
-} dlab_mq_metrics;
+} dlab_queue_metrics;
 
 /* Planted bugs. */
-typedef struct dlab_mq_flaws {
+typedef struct dlab_queue_flaws {
     bool ack_on_receive, lock_starts_with_work, session_not_locked;
-} dlab_mq_flaws;
+} dlab_queue_flaws;
 
-extern const dlab_field dlab_mq_fields[], dlab_mq_metric_fields[];
-extern const dlab_table dlab_mq_outputs[];
-extern const dlab_trace_schema dlab_mq_schema;
+extern const dlab_field dlab_queue_fields[], dlab_queue_metric_fields[];
+extern const dlab_table dlab_queue_outputs[];
+extern const dlab_trace_schema dlab_queue_schema;
 
-static inline int64_t dlab_mq_subscriptions(const dlab_mq *p)
+static inline int64_t dlab_queue_subscriptions(const dlab_queue_settings *p)
 {
-    return p->mode == MQ_PUBSUB ? p->subscriptions : 1;
+    return p->mode == QUEUE_PUBSUB ? p->subscriptions : 1;
 }
 
 /* The arrivals as an open workload. */
-dlab_workload dlab_mq_workload(const dlab_mq *p);
+dlab_workload dlab_queue_workload(const dlab_queue_settings *p);
 
 /* Rules across the parameters. */
-int dlab_mq_check(const dlab_mq *p, const dlab_pool *pool, dlab_error *err);
+int dlab_queue_check(const dlab_queue_settings *p, const dlab_pool *pool, dlab_error *err);
 
 /* One run. */
-int dlab_mq_run(const dlab_mq *p, dlab_mq_flaws flaws, dlab_mq_metrics *out, dlab_ctx *ctx);
+int dlab_queue_run(const dlab_queue_settings *p, dlab_queue_flaws flaws, dlab_queue_metrics *out,
+                   dlab_ctx *ctx);
 
 #endif

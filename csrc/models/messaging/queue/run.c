@@ -21,22 +21,22 @@ static void step(mq *q, const dlab_event *e)
 {
     switch (e->kind) {
     case ARRIVAL:
-        dlab_mq_produce(q);
+        dlab_queue_produce(q);
         draw_arrival(q);
         break;
     case END: end_arrivals(q); break;
     case CONFIRM:
     case REFUSE:
     case TIMEOUT:
-    case RETRY: dlab_mq_producer_step(q, e); break;
+    case RETRY: dlab_queue_producer_step(q, e); break;
     case DELIVER:
     case WORKED:
-    case RENEW: dlab_mq_consumer_step(q, e); break;
+    case RENEW: dlab_queue_consumer_step(q, e); break;
     case RESTART:
     case BROKER_CRASH:
     case FAULT:
-    case HEAL: dlab_mq_fault_step(q, e); break;
-    default: dlab_mq_broker_step(q, e);
+    case HEAL: dlab_queue_fault_step(q, e); break;
+    default: dlab_queue_broker_step(q, e);
     }
 }
 
@@ -53,7 +53,7 @@ static int simulate(mq *q)
         const int64_t before = now(q);
         dlab_event e;
         if (!dlab_next_inline(&q->scheduler, limit, &e)) break;
-        if (e.time > before) dlab_mq_count_time(q, before);
+        if (e.time > before) dlab_queue_count_time(q, before);
         step(q, &e);
     }
     return q->ctx->err.code;
@@ -61,7 +61,7 @@ static int simulate(mq *q)
 
 static int open_draws(mq *q)
 {
-    const dlab_mq *p = q->p;
+    const dlab_queue_settings *p = q->p;
     dlab_ctx *ctx = q->ctx;
     dlab_stream(ctx, &q->work_rng, DLAB_PURPOSE_SERVICE, 0);
     dlab_stream(ctx, &q->retry_rng, DLAB_PURPOSE_CLIENT, 0);
@@ -69,7 +69,7 @@ static int open_draws(mq *q)
     dlab_stream(ctx, &q->error_rng, dlab_purpose_of("messaging.queue.errors"), 0);
     dlab_stream(ctx, &q->network_rng, dlab_purpose_of("messaging.queue.network"), 0);
     dlab_stream(ctx, &q->crash_rng, dlab_purpose_of("messaging.queue.crashes"), 0);
-    q->workload = dlab_mq_workload(p);
+    q->workload = dlab_queue_workload(p);
     if (dlab_sampler_init(&q->service, &p->service, ctx->pool, 0, &ctx->arena, &ctx->err) ||
         dlab_sampler_init_optional(&q->restart, &p->restart, ctx->pool, &ctx->arena, &ctx->err) ||
         dlab_sampler_init_optional(&q->delay, &p->delay, ctx->pool, &ctx->arena, &ctx->err) ||
@@ -81,7 +81,7 @@ static int open_draws(mq *q)
 
 static int open_nodes(mq *q)
 {
-    const dlab_mq *p = q->p;
+    const dlab_queue_settings *p = q->p;
     dlab_ctx *ctx = q->ctx;
     q->producers = dlab_alloc(ctx, (size_t)p->producers, sizeof *q->producers);
     q->consumers = dlab_alloc(ctx, q->broker, sizeof *q->consumers);
@@ -99,12 +99,12 @@ static int open_nodes(mq *q)
     for (uint32_t node = 0; node < q->broker; node++) {
         q->consumers[node].slow = 1;
         q->totals[node] = (consumers_row){ .consumer = node, .subscription = node / p->consumers };
-        dlab_mq_record(q, DLAB_TRACE_START, CONSUMER, node, -1, 0, 0);
+        dlab_queue_record(q, DLAB_TRACE_START, CONSUMER, node, -1, 0, 0);
     }
-    dlab_mq_record(q, DLAB_TRACE_START, BROKER, q->broker, -1, 0, 0);
+    dlab_queue_record(q, DLAB_TRACE_START, BROKER, q->broker, -1, 0, 0);
     for (uint32_t k = 0; k < p->producers; k++) {
         if (dlab_retrier_open(&q->producers[k].retrier, &p->retry, ctx)) return ctx->err.code;
-        dlab_mq_record(q, DLAB_TRACE_START, PRODUCER, q->broker + 1 + k, -1, 0, 0);
+        dlab_queue_record(q, DLAB_TRACE_START, PRODUCER, q->broker + 1 + k, -1, 0, 0);
     }
     return dlab_intervals_open(&q->intervals, ctx, TABLE_LOAD, p->interval, &q->load, 1);
 }
@@ -118,31 +118,32 @@ static void connect_all(mq *q)
 /* Servers listen before the first call; consumers find the initial messages as a backlog. */
 static int start(mq *q)
 {
-    const dlab_mq *p = q->p;
-    if (p->mode == MQ_RPC) connect_all(q);
+    const dlab_queue_settings *p = q->p;
+    if (p->mode == QUEUE_RPC) connect_all(q);
     for (int64_t i = 0; i < p->initial_messages && q->ctx->err.code == DLAB_OK && !dlab_step(q->ctx, 1); i++)
-        dlab_mq_produce(q);
-    if (p->mode != MQ_RPC) connect_all(q);
+        dlab_queue_produce(q);
+    if (p->mode != QUEUE_RPC) connect_all(q);
     draw_arrival(q);
     (void)after(q, p->redrive_at, REDRIVE, q->broker, NULL);
     (void)after(q, p->duration, END, q->broker, NULL);
-    return q->ctx->err.code ? q->ctx->err.code : dlab_mq_open_faults(q);
+    return q->ctx->err.code ? q->ctx->err.code : dlab_queue_open_faults(q);
 }
 
-int dlab_mq_run(const dlab_mq *p, dlab_mq_flaws flaws, dlab_mq_metrics *out, dlab_ctx *ctx)
+int dlab_queue_run(const dlab_queue_settings *p, dlab_queue_flaws flaws, dlab_queue_metrics *out,
+                   dlab_ctx *ctx)
 {
     mq *q = dlab_alloc(ctx, 1, sizeof *q);
     if (q == NULL) return ctx->err.code;
     *q = (mq){ .p = p, .flaws = flaws, .out = out, .ctx = ctx };
-    q->subscription_count = (uint32_t)dlab_mq_subscriptions(p);
+    q->subscription_count = (uint32_t)dlab_queue_subscriptions(p);
     q->broker = q->subscription_count * (uint32_t)p->consumers;
-    q->prefetch = p->mode == MQ_RPC ? 1 : p->prefetch > 0 ? p->prefetch : INT64_MAX;
-    q->deletes_on_delivery = p->mode != MQ_RPC && (p->ack == MQ_BEFORE || flaws.ack_on_receive);
+    q->prefetch = p->mode == QUEUE_RPC ? 1 : p->prefetch > 0 ? p->prefetch : INT64_MAX;
+    q->deletes_on_delivery = p->mode != QUEUE_RPC && (p->ack == QUEUE_BEFORE || flaws.ack_on_receive);
     q->from = dlab_ns(p->warmup);
     q->until = dlab_ns(p->duration);
     if (!dlab_scheduler_open(&q->scheduler, ctx->arena.memory, &ctx->err) && !open_draws(q) &&
         !open_nodes(q) && !start(q) && !simulate(q))
-        dlab_mq_report(q);
+        dlab_queue_report(q);
     ctx->fingerprint = q->scheduler.fingerprint;
     for (uint32_t k = 0; q->subscriptions != NULL && k < q->subscription_count; k++)
         dlab_buffer_free(&q->subscriptions[k].ready, ctx->arena.memory);

@@ -13,7 +13,7 @@ static void push(mq *q, subscription *s, copy *c)
     heap[i] = own;
 }
 
-copy *dlab_mq_take(subscription *s)
+copy *dlab_queue_take(subscription *s)
 {
     place *heap = (void *)s->ready.rows;
     while (s->ready.count > 0) {
@@ -40,10 +40,10 @@ static session *session_of(const mq *q, const copy *c)
 static void advance(mq *q, session *s)
 {
     while (s->first != NULL && s->first->state > LOCKED) s->first = s->first->behind;
-    if (s->first != NULL && s->first->state == BLOCKED) dlab_mq_move(q, s->first, READY);
+    if (s->first != NULL && s->first->state == BLOCKED) dlab_queue_move(q, s->first, READY);
 }
 
-void dlab_mq_move(mq *q, copy *c, uint32_t state)
+void dlab_queue_move(mq *q, copy *c, uint32_t state)
 {
     subscription *s = &q->subscriptions[c->subscription];
     session *own = session_of(q, c);
@@ -56,7 +56,7 @@ void dlab_mq_move(mq *q, copy *c, uint32_t state)
         if (own != NULL) own->locked--;
     }
     if (state == LOCKED && own != NULL && own->locked++ > 0)
-        dlab_break(&q->out->invariants, MQ_SESSION_ORDER);
+        dlab_break(&q->out->invariants, QUEUE_SESSION_ORDER);
     q->count[before]--;
     q->count[state]++;
     c->state = state;
@@ -68,17 +68,17 @@ void dlab_mq_move(mq *q, copy *c, uint32_t state)
     if (own != NULL) advance(q, own);
 }
 
-void dlab_mq_admit(mq *q, copy *c)
+void dlab_queue_admit(mq *q, copy *c)
 {
     session *s = q->flaws.session_not_locked ? NULL : session_of(q, c);
     if (s != NULL) {
         *(s->first == NULL ? &s->first : &s->last->behind) = c;
         s->last = c;
     }
-    dlab_mq_move(q, c, s == NULL || s->first == c ? READY : BLOCKED);
+    dlab_queue_move(q, c, s == NULL || s->first == c ? READY : BLOCKED);
 }
 
-void dlab_mq_store(mq *q, message *m, uint32_t k, uint32_t attempt)
+void dlab_queue_store(mq *q, message *m, uint32_t k, uint32_t attempt)
 {
     copy *c = carve(q, sizeof *c);
     if (c == NULL) return;
@@ -89,14 +89,14 @@ void dlab_mq_store(mq *q, message *m, uint32_t k, uint32_t attempt)
     q->subscriptions[k].length++;
     c->expiry = after(q, q->p->retention, EXPIRE, q->broker, c);
     if (q->p->delivery_delay > 0) c->timer = after(q, q->p->delivery_delay, ADMIT, q->broker, c);
-    else dlab_mq_admit(q, c);
+    else dlab_queue_admit(q, c);
 }
 
 /* As in SQS, a dead letter keeps its age unless the queue has sessions. */
 static void bury(mq *q, copy *c)
 {
     const double age = q->p->sessions > 0 ? 0 : dlab_seconds(now(q) - c->since);
-    dlab_mq_move(q, c, DEAD);
+    dlab_queue_move(q, c, DEAD);
     note(q, NOTE_DEAD, q->broker, c->message);
     fate_of(c)->was_dead = true;
     *(q->first_dead == NULL ? &q->first_dead : &q->last_dead->next) = c;
@@ -104,37 +104,37 @@ static void bury(mq *q, copy *c)
     c->expiry = after(q, fmax(q->p->dead_letter_retention - age, 0), EXPIRE, q->broker, c);
 }
 
-void dlab_mq_return(mq *q, copy *c, bool counts, bool waits)
+void dlab_queue_return(mq *q, copy *c, bool counts, bool waits)
 {
-    const dlab_mq *p = q->p;
+    const dlab_queue_settings *p = q->p;
     c->failures += counts;
-    if (p->mode == MQ_RPC) {
-        dlab_mq_move(q, c, DROPPED);
-        if (waits || p->crash_visible) dlab_mq_answer(q, c->message, c->attempt, REFUSE);
+    if (p->mode == QUEUE_RPC) {
+        dlab_queue_move(q, c, DROPPED);
+        if (waits || p->crash_visible) dlab_queue_answer(q, c->message, c->attempt, REFUSE);
     } else if (p->max_deliveries > 0 && c->failures >= p->max_deliveries) {
         if (p->dead_letter) bury(q, c);
-        else dlab_mq_move(q, c, DROPPED);
+        else dlab_queue_move(q, c, DROPPED);
     } else if (waits && p->redelivery_delay > 0) {
         const double wait = p->redelivery_delay * dlab_pow(p->redelivery_growth, c->receipt - 1);
-        dlab_mq_move(q, c, DELAYED);
+        dlab_queue_move(q, c, DELAYED);
         c->timer = after(q, fmin(wait, p->redelivery_delay_max), REQUEUE, q->broker, c);
     } else {
-        dlab_mq_move(q, c, READY);
+        dlab_queue_move(q, c, READY);
     }
 }
 
-void dlab_mq_wipe(mq *q)
+void dlab_queue_wipe(mq *q)
 {
     for (copy *c = q->copies; c != q->wiped && !dlab_step(q->ctx, 1); c = c->older) {
         if (c->state > DEAD) continue;
-        if (q->p->mode == MQ_RPC) dlab_mq_return(q, c, false, false);
-        else dlab_mq_move(q, c, DROPPED);
+        if (q->p->mode == QUEUE_RPC) dlab_queue_return(q, c, false, false);
+        else dlab_queue_move(q, c, DROPPED);
     }
     q->wiped = q->copies;
 }
 
 /* A redrive takes only the dead letters that were there when it began. Each becomes a new copy. */
-void dlab_mq_redrive(mq *q)
+void dlab_queue_redrive(mq *q)
 {
     if (!q->redriving) q->last_to_redrive = q->last_dead;
     q->redriving = true;
@@ -143,8 +143,8 @@ void dlab_mq_redrive(mq *q)
         q->first_dead = c->next;
         if (c == q->last_to_redrive) q->last_to_redrive = NULL;
         if (c->state != DEAD) continue;
-        dlab_mq_move(q, c, REDRIVEN);
-        dlab_mq_store(q, c->message, c->subscription, c->attempt);
+        dlab_queue_move(q, c, REDRIVEN);
+        dlab_queue_store(q, c->message, c->subscription, c->attempt);
         q->redrive = after(q, 1 / q->p->redrive_rate, REDRIVE, q->broker, NULL);
         return;
     }

@@ -2,25 +2,25 @@
  * whether the change fits it; the caller works on a copy. */
 #include "models/messaging/schema_evolution/schema_evolution.h"
 
-static dlab_avro_field field_of(int32_t type, int32_t default_value)
+static dlab_schema_evolution_field field_of(int32_t type, int32_t default_value)
 {
-    return (dlab_avro_field){ .present = true,
-                              .identity = 1,
-                              .default_value = default_value,
-                              .size = 4,
-                              .branches = 1,
-                              .types = { type },
-                              .symbols = 7 };
+    return (dlab_schema_evolution_field){ .present = true,
+                                          .identity = 1,
+                                          .default_value = default_value,
+                                          .size = 4,
+                                          .branches = 1,
+                                          .types = { type },
+                                          .symbols = 7 };
 }
 
-static bool has(const dlab_avro_field *f, int32_t type)
+static bool has(const dlab_schema_evolution_field *f, int32_t type)
 {
     for (int32_t k = 0; k < f->branches; k++)
         if (f->types[k] == type) return true;
     return false;
 }
 
-static bool add_branch(dlab_avro_field *f, int32_t type)
+static bool add_branch(dlab_schema_evolution_field *f, int32_t type)
 {
     if (has(f, type) || f->branches == AVRO_BRANCHES_MAX) return false;
     int32_t k = f->branches++;
@@ -29,7 +29,7 @@ static bool add_branch(dlab_avro_field *f, int32_t type)
     return true;
 }
 
-static bool remove_branch(dlab_avro_field *f, int32_t type)
+static bool remove_branch(dlab_schema_evolution_field *f, int32_t type)
 {
     if (!has(f, type) || f->branches == 1) return false;
     int32_t kept = 0;
@@ -39,7 +39,7 @@ static bool remove_branch(dlab_avro_field *f, int32_t type)
     return true;
 }
 
-static bool replace(dlab_avro_field *f, int32_t from, int32_t to)
+static bool replace(dlab_schema_evolution_field *f, int32_t from, int32_t to)
 {
     if (!has(f, from) || has(f, to)) return false;
     for (int32_t k = 0; k < f->branches; k++)
@@ -47,10 +47,10 @@ static bool replace(dlab_avro_field *f, int32_t from, int32_t to)
     return true;
 }
 
-void dlab_avro_begin(dlab_avro_schema *schema)
+void dlab_schema_evolution_begin(dlab_schema_evolution_schema *schema)
 {
-    *schema = (dlab_avro_schema){ 0 };
-    dlab_avro_field *f = schema->fields;
+    *schema = (dlab_schema_evolution_schema){ 0 };
+    dlab_schema_evolution_field *f = schema->fields;
     f[AVRO_F_QUANTITY] = f[AVRO_F_AMOUNT] = field_of(AVRO_T_INT, 0);
     f[AVRO_F_ID] = field_of(AVRO_T_LONG, 0);
     f[AVRO_F_CUSTOMER] = field_of(AVRO_T_STRING, 0);
@@ -63,16 +63,16 @@ void dlab_avro_begin(dlab_avro_schema *schema)
     add_branch(&f[AVRO_F_AMOUNT], AVRO_T_STRING);
 }
 
-static void give_new_name(dlab_avro_name *name, bool alias)
+static void give_new_name(dlab_schema_evolution_name *name, bool alias)
 {
     if (alias) name->aliases |= UINT64_C(1) << name->number;
     name->number++;
 }
 
 /* A name that is used again gets a default, as a registry would demand, and a new meaning. */
-static bool add_field(dlab_avro_field *f, int32_t kind, int32_t type)
+static bool add_field(dlab_schema_evolution_field *f, int32_t kind, int32_t type)
 {
-    const dlab_avro_field old = *f;
+    const dlab_schema_evolution_field old = *f;
     if (old.present || (old.identity > 0) != (kind == AVRO_REUSE_NAME)) return false;
     if (type < 0) type = old.identity > 0 ? old.types[old.branches - 1] : AVRO_T_STRING;
     *f = field_of(type, kind != AVRO_ADD_FIELD);
@@ -82,7 +82,7 @@ static bool add_field(dlab_avro_field *f, int32_t kind, int32_t type)
     return true;
 }
 
-static bool change_enum(dlab_avro_field *f, int32_t kind)
+static bool change_enum(dlab_schema_evolution_field *f, int32_t kind)
 {
     const bool with_default = kind == AVRO_ADD_SYMBOL_WITH_DEFAULT || kind == AVRO_REMOVE_SYMBOL_WITH_DEFAULT;
     const int last = 31 - __builtin_clz(f->symbols);
@@ -97,7 +97,7 @@ static bool change_enum(dlab_avro_field *f, int32_t kind)
     }
 }
 
-static bool change_types(dlab_avro_field *f, int32_t kind, int32_t type)
+static bool change_types(dlab_schema_evolution_field *f, int32_t kind, int32_t type)
 {
     const int32_t last = f->types[f->branches - 1];
     const int32_t unlike = has(f, AVRO_T_STRING) || has(f, AVRO_T_BYTES) ? AVRO_T_INT : AVRO_T_STRING;
@@ -123,7 +123,7 @@ static bool change_types(dlab_avro_field *f, int32_t kind, int32_t type)
     }
 }
 
-static bool change_field(dlab_avro_field *f, int32_t kind, int32_t type)
+static bool change_field(dlab_schema_evolution_field *f, int32_t kind, int32_t type)
 {
     const bool had_default = f->default_value != 0;
     if (kind == AVRO_ADD_FIELD || kind == AVRO_ADD_FIELD_WITH_DEFAULT || kind == AVRO_REUSE_NAME)
@@ -149,16 +149,16 @@ static bool change_field(dlab_avro_field *f, int32_t kind, int32_t type)
     }
 }
 
-static bool try_slot(dlab_avro_schema *schema, dlab_avro_change change, int32_t slot)
+static bool try_slot(dlab_schema_evolution_schema *schema, dlab_schema_evolution_change change, int32_t slot)
 {
-    dlab_avro_field copy = schema->fields[slot];
+    dlab_schema_evolution_field copy = schema->fields[slot];
     if (!change_field(&copy, change.schema_change, change.type - 1)) return false;
     schema->fields[slot] = copy;
     schema->edited = slot;
     return true;
 }
 
-bool dlab_avro_apply(dlab_avro_schema *schema, dlab_avro_change change)
+bool dlab_schema_evolution_apply(dlab_schema_evolution_schema *schema, dlab_schema_evolution_change change)
 {
     if (change.schema_change == AVRO_REORDER_FIELDS) {
         schema->reversed = !schema->reversed;
@@ -176,13 +176,13 @@ bool dlab_avro_apply(dlab_avro_schema *schema, dlab_avro_change change)
 }
 
 /* Half of the changes go to the field that was changed last, if they fit it. */
-int32_t dlab_avro_mutate(dlab_avro_schema *schema, dlab_rng *rng)
+int32_t dlab_schema_evolution_mutate(dlab_schema_evolution_schema *schema, dlab_rng *rng)
 {
     for (;;) {
-        dlab_avro_change change = { 0 };
+        dlab_schema_evolution_change change = { 0 };
         change.schema_change = 1 + (int32_t)dlab_rng_below(rng, AVRO_CHANGE_COUNT - 1);
         change.type = 1 + (int32_t)dlab_rng_below(rng, AVRO_TYPE_COUNT);
         if (dlab_rng_below(rng, 2) == 0) schema->edited = (int32_t)dlab_rng_below(rng, AVRO_SLOT_COUNT);
-        if (dlab_avro_apply(schema, change)) return change.schema_change;
+        if (dlab_schema_evolution_apply(schema, change)) return change.schema_change;
     }
 }

@@ -1,8 +1,8 @@
 /* See schema_evolution.h. Parameters, metrics and tables of schema evolution. */
 #include "models/messaging/schema_evolution/schema_evolution.h"
 
-#define PARAM(...) DLAB_FIELD(dlab_avro_params, __VA_ARGS__)
-#define METRIC(...) DLAB_FIELD(dlab_avro_metrics, __VA_ARGS__)
+#define PARAM(...) DLAB_FIELD(dlab_schema_evolution_params, __VA_ARGS__)
+#define METRIC(...) DLAB_FIELD(dlab_schema_evolution_metrics, __VA_ARGS__)
 #define SPAN .unit = "s", .max = 1e9
 #define FIRST .choices = DLAB_NAMES(AVRO_FIRSTS)
 #define KIND .choices = DLAB_NAMES(AVRO_CHANGES)
@@ -13,21 +13,22 @@ static const char *const found_slots[] = { "record", AVRO_SLOTS(DLAB_NAME_) NULL
 static const char *const chosen_types[] = { "auto", AVRO_TYPES(DLAB_NAME_) NULL };
 
 static const dlab_field change_columns[] = {
-    DLAB_FIELD(dlab_avro_change, schema_change, KIND, .dflt = AVRO_ADD_FIELD, .doc = "Kind of change."),
-    DLAB_FIELD(dlab_avro_change, field, .choices = chosen_slots,
+    DLAB_FIELD(dlab_schema_evolution_change, schema_change, KIND, .dflt = AVRO_ADD_FIELD,
+               .doc = "Kind of change."),
+    DLAB_FIELD(dlab_schema_evolution_change, field, .choices = chosen_slots,
                .doc = "Field, by its first name; auto is the one changed last, or else the first that fits."),
-    DLAB_FIELD(dlab_avro_change, type, .choices = chosen_types,
+    DLAB_FIELD(dlab_schema_evolution_change, type, .choices = chosen_types,
                .doc = "Type of a new field or branch, or the result of change_type."),
-    DLAB_FIELD(dlab_avro_change, together,
+    DLAB_FIELD(dlab_schema_evolution_change, together,
                .doc = "Whether it belongs to the same version as the row before."),
     DLAB_END,
 };
 static const dlab_table changes_table = { .name = "changes",
                                           .doc = "Changes of the schema, in order.",
                                           .columns = change_columns,
-                                          .row_size = sizeof(dlab_avro_change) };
+                                          .row_size = sizeof(dlab_schema_evolution_change) };
 
-const dlab_field dlab_avro_fields[] = {
+const dlab_field dlab_schema_evolution_fields[] = {
     PARAM(mode, .choices = DLAB_NAMES(AVRO_MODES), .dflt = AVRO_MODE_BACKWARD, .group = "Schemas",
           .doc = "What the registry demands: a new version reads the latest (backward), is read by it "
                  "(forward), or both (full). Transitive modes check all versions."),
@@ -73,7 +74,7 @@ const dlab_field dlab_avro_fields[] = {
 
 DLAB_DEFINE_VIOLATION_FIELDS(AVRO_INVARIANTS);
 
-const dlab_field dlab_avro_metric_fields[] = {
+const dlab_field dlab_schema_evolution_metric_fields[] = {
     METRIC(undecodable, DLAB_COUNTED, .group = "Rollout",
            .doc = "Number of reads that could not decode their record."),
     METRIC(undecodable_fraction, DLAB_MEASURED_SHARE,
@@ -105,11 +106,11 @@ const dlab_field dlab_avro_metric_fields[] = {
            .doc = "Number of requests to the registry, without the replay."),
     METRIC(failed_lookups, DLAB_COUNTED,
            .doc = "Number of sends and reads that failed because the registry was down."),
-    DLAB_GROUP(dlab_avro_metrics, invariants, violation_fields),
+    DLAB_GROUP(dlab_schema_evolution_metrics, invariants, violation_fields),
     DLAB_END,
 };
 
-typedef dlab_avro_version_row releases_row;
+typedef dlab_schema_evolution_version_row releases_row;
 static const dlab_field releases_columns[] = {
     DLAB_FIELD(releases_row, version, DLAB_COUNTED, .doc = "Number of the version, from 1."),
     DLAB_FIELD(releases_row, schema_change, KIND, .doc = "Its last change; without meaning for version 1."),
@@ -123,7 +124,7 @@ static const dlab_field releases_columns[] = {
     DLAB_END,
 };
 
-typedef dlab_avro_pair_row pairs_row;
+typedef dlab_schema_evolution_pair_row pairs_row;
 static const dlab_field pairs_columns[] = {
     DLAB_FIELD(pairs_row, writer, DLAB_COUNTED, .doc = "Version of the writer."),
     DLAB_FIELD(pairs_row, reader, DLAB_COUNTED, .doc = "Version of the reader."),
@@ -135,7 +136,7 @@ static const dlab_field pairs_columns[] = {
     DLAB_END,
 };
 
-typedef dlab_avro_field_row schemas_row;
+typedef dlab_schema_evolution_field_row schemas_row;
 static const dlab_field schemas_columns[] = {
     DLAB_FIELD(schemas_row, version, DLAB_COUNTED, .doc = "Number of the version."),
     DLAB_FIELD(schemas_row, field, .choices = found_slots, .doc = "First name of the field."),
@@ -159,26 +160,26 @@ static const dlab_field schemas_columns[] = {
 };
 
 static const dlab_field sample_columns[] = {
-    DLAB_FIELD(dlab_avro_sample, time, .unit = "s", .max = INFINITY, .doc = "Simulated time."),
-    DLAB_FIELD(dlab_avro_sample, new_producers, DLAB_COUNTED,
+    DLAB_FIELD(dlab_schema_evolution_sample, time, .unit = "s", .max = INFINITY, .doc = "Simulated time."),
+    DLAB_FIELD(dlab_schema_evolution_sample, new_producers, DLAB_COUNTED,
                .doc = "Producers with the latest released version."),
-    DLAB_FIELD(dlab_avro_sample, new_consumers, DLAB_COUNTED,
+    DLAB_FIELD(dlab_schema_evolution_sample, new_consumers, DLAB_COUNTED,
                .doc = "Consumers with the latest released version."),
-    DLAB_FIELD(dlab_avro_sample, undecodable, DLAB_COUNTED,
+    DLAB_FIELD(dlab_schema_evolution_sample, undecodable, DLAB_COUNTED,
                .doc = "Failed reads of the records sent so far."),
-    DLAB_FIELD(dlab_avro_sample, wrong_values, DLAB_COUNTED,
+    DLAB_FIELD(dlab_schema_evolution_sample, wrong_values, DLAB_COUNTED,
                .doc = "Silently wrong reads of the records sent so far."),
     DLAB_END,
 };
 
-const dlab_table dlab_avro_tables[] = {
+const dlab_table dlab_schema_evolution_tables[] = {
     DLAB_ROWS(releases, "Each version, compared with the latest accepted one before it."),
     DLAB_ROWS(pairs, "What each version makes of the records of each other one, accepted or not."),
     DLAB_ROWS(schemas, "The fields of each version, in order."),
     { .name = "progress",
       .doc = "Upgrades and failed reads over time.",
       .columns = sample_columns,
-      .row_size = sizeof(dlab_avro_sample),
+      .row_size = sizeof(dlab_schema_evolution_sample),
       .series = true },
     { .name = NULL },
 };

@@ -16,60 +16,62 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_avro_params avro;
+    dlab_schema_evolution_params avro;
     int32_t bug;
 } params;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, avro, dlab_avro_fields),
+    DLAB_GROUP(params, avro, dlab_schema_evolution_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 typedef struct metrics {
-    dlab_avro_metrics avro;
+    dlab_schema_evolution_metrics avro;
 } metrics;
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, avro, dlab_avro_metric_fields),
+    DLAB_GROUP(metrics, avro, dlab_schema_evolution_metric_fields),
     DLAB_END,
 };
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    dlab_avro_metrics *m = &((metrics *)metrics_)->avro;
-    const dlab_avro_history *h = dlab_avro_register(&p->avro, p->bug == BUG_NON_TRANSITIVE_CHECK, ctx);
-    if (h == NULL || dlab_avro_survey(&p->avro, h, m, ctx)) return ctx->err.code;
-    return dlab_avro_roll_out(&p->avro, h, m, ctx);
+    dlab_schema_evolution_metrics *m = &((metrics *)metrics_)->avro;
+    const dlab_schema_evolution_history *h =
+        dlab_schema_evolution_register(&p->avro, p->bug == BUG_NON_TRANSITIVE_CHECK, ctx);
+    if (h == NULL || dlab_schema_evolution_survey(&p->avro, h, m, ctx)) return ctx->err.code;
+    return dlab_schema_evolution_roll_out(&p->avro, h, m, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_avro_check(&((const params *)params_)->avro, pool, err);
+    return dlab_schema_evolution_check(&((const params *)params_)->avro, pool, err);
 }
 
 /* A value other than the default has been set on purpose. */
 static bool is_set(size_t offset, double value)
 {
-    const dlab_field *field = dlab_avro_fields;
+    const dlab_field *field = dlab_schema_evolution_fields;
     while (field->offset != offset) field++;
     return value != field->dflt;
 }
-#define IS_SET(p, member) is_set(offsetof(dlab_avro_params, member), (double)(p)->member)
+#define IS_SET(p, member) is_set(offsetof(dlab_schema_evolution_params, member), (double)(p)->member)
 
-static const char *unused_setting(const dlab_avro_params *p, const dlab_pool *pool)
+static const char *unused_setting(const dlab_schema_evolution_params *p, const dlab_pool *pool)
 {
     if (p->changes.count > 0 && IS_SET(p, schema_change))
         return "schema_change has no effect when changes are listed";
-    if (!dlab_avro_is_random(p) && (IS_SET(p, versions) || IS_SET(p, changes_per_version)))
+    if (!dlab_schema_evolution_is_random(p) && (IS_SET(p, versions) || IS_SET(p, changes_per_version)))
         return "versions and changes_per_version have no effect unless schema_change = random";
     if (p->upgrade_order == AVRO_ANY_ORDER && IS_SET(p, upgrade_lead))
         return "upgrade_lead has no effect with upgrade_order = random";
     if (p->registry_outage == 0 && IS_SET(p, registry_outage_at))
         return "registry_outage_at has no effect without registry_outage";
     if (p->registry_outage > 0 &&
-        p->registry_outage_at >= dlab_avro_count(p, pool) * p->release_interval + p->consumer_delay)
+        p->registry_outage_at >=
+            dlab_schema_evolution_count(p, pool) * p->release_interval + p->consumer_delay)
         return "the run ends before the registry's outage: lower registry_outage_at";
     return NULL;
 }
@@ -82,8 +84,8 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_avro_params *p = &((const params *)params_)->avro;
-    const double count = dlab_avro_count(p, pool);
+    const dlab_schema_evolution_params *p = &((const params *)params_)->avro;
+    const double count = dlab_schema_evolution_count(p, pool);
     return count * (7 * count + (double)(p->producers * p->consumers / 100) +
                     p->release_interval * p->arrival_rate * (double)(1 + p->consumers / 16));
 }
@@ -92,14 +94,14 @@ static const char *const theory_columns[] = { "undecodable", "wrong_values", "re
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_avro_params *p = &((const params *)params_)->avro;
+    const dlab_schema_evolution_params *p = &((const params *)params_)->avro;
     values[0] = values[1] = values[2] = NAN;
-    if (!dlab_assume(ctx, !dlab_avro_is_random(p) && p->upgrade_order != AVRO_ANY_ORDER, NULL,
+    if (!dlab_assume(ctx, !dlab_schema_evolution_is_random(p) && p->upgrade_order != AVRO_ANY_ORDER, NULL,
                      "that neither schema_change nor upgrade_order is random") ||
         !dlab_assume(ctx, p->registry_outage == 0, NULL, "registry_outage = 0"))
         return DLAB_OK;
-    const dlab_avro_history *h = dlab_avro_register(p, false, ctx);
-    return h != NULL ? dlab_avro_expect(p, h, values, ctx) : ctx->err.code;
+    const dlab_schema_evolution_history *h = dlab_schema_evolution_register(p, false, ctx);
+    return h != NULL ? dlab_schema_evolution_expect(p, h, values, ctx) : ctx->err.code;
 }
 
 const dlab_model dlab_messaging_schema_evolution = {
@@ -120,7 +122,7 @@ const dlab_model dlab_messaging_schema_evolution = {
     .source =
         "Apache Avro 1.12 specification, Schema Resolution; documentation of Confluent Schema Registry 8; "
         "Kleppmann, Designing Data-Intensive Applications (2017), chapter 4",
-    .outputs = dlab_avro_tables,
+    .outputs = dlab_schema_evolution_tables,
     .bugs = bugs,
     .check = check,
     .warn = warn,

@@ -7,20 +7,22 @@ enum { RESOLVE_STEPS = 2 };
 static const char *const type_names[] = { AVRO_TYPES(DLAB_NAME_) NULL };
 static const char *const change_names[] = { AVRO_CHANGES(DLAB_NAME_) NULL };
 
-static const dlab_avro_change *rows_of(const dlab_avro_params *p, const dlab_pool *pool)
+static const dlab_schema_evolution_change *rows_of(const dlab_schema_evolution_params *p,
+                                                   const dlab_pool *pool)
 {
-    return (const dlab_avro_change *)pool->tables[p->changes.table].rows + p->changes.first;
+    return (const dlab_schema_evolution_change *)pool->tables[p->changes.table].rows + p->changes.first;
 }
 
-int32_t dlab_avro_count(const dlab_avro_params *p, const dlab_pool *pool)
+int32_t dlab_schema_evolution_count(const dlab_schema_evolution_params *p, const dlab_pool *pool)
 {
-    if (p->changes.count == 0) return dlab_avro_is_random(p) ? (int32_t)p->versions : 2;
+    if (p->changes.count == 0) return dlab_schema_evolution_is_random(p) ? (int32_t)p->versions : 2;
     int32_t count = 2;
     for (uint32_t k = 1; k < p->changes.count; k++) count += !rows_of(p, pool)[k].together;
     return count;
 }
 
-static int check_row(dlab_avro_schema *schema, dlab_avro_change row, uint32_t number, dlab_error *err)
+static int check_row(dlab_schema_evolution_schema *schema, dlab_schema_evolution_change row, uint32_t number,
+                     dlab_error *err)
 {
     const int32_t kind = row.schema_change;
     const bool typed = kind == AVRO_ADD_FIELD || kind == AVRO_ADD_FIELD_WITH_DEFAULT ||
@@ -30,29 +32,30 @@ static int check_row(dlab_avro_schema *schema, dlab_avro_change row, uint32_t nu
     if ((row.type > 0 && !typed) || (row.field > 0 && kind >= AVRO_REORDER_FIELDS))
         return dlab_fail(err, DLAB_EINVAL, "changes: row %u: %s takes no %s", number, change_names[kind],
                          row.type > 0 ? "type" : "field");
-    if (!dlab_avro_apply(schema, row))
+    if (!dlab_schema_evolution_apply(schema, row))
         return dlab_fail(err, DLAB_EINVAL, "changes: row %u: %s does not fit %s after the rows before it",
                          number, change_names[kind], row.field > 0 ? "this field" : "any field");
     return DLAB_OK;
 }
 
-int dlab_avro_check(const dlab_avro_params *p, const dlab_pool *pool, dlab_error *err)
+int dlab_schema_evolution_check(const dlab_schema_evolution_params *p, const dlab_pool *pool, dlab_error *err)
 {
     const int64_t changes =
-        dlab_avro_is_random(p) ? (p->versions - 1) * p->changes_per_version : p->changes.count;
-    if (changes > AVRO_CHANGES_MAX || dlab_avro_count(p, pool) > AVRO_VERSIONS_MAX)
+        dlab_schema_evolution_is_random(p) ? (p->versions - 1) * p->changes_per_version : p->changes.count;
+    if (changes > AVRO_CHANGES_MAX || dlab_schema_evolution_count(p, pool) > AVRO_VERSIONS_MAX)
         return dlab_fail(err, DLAB_ERANGE, "expected at most %d changes in %d versions, got %d in %d",
-                         AVRO_CHANGES_MAX, AVRO_VERSIONS_MAX, (int)changes, (int)dlab_avro_count(p, pool));
-    if (dlab_avro_lead(p) + p->rollout > p->release_interval)
+                         AVRO_CHANGES_MAX, AVRO_VERSIONS_MAX, (int)changes,
+                         (int)dlab_schema_evolution_count(p, pool));
+    if (dlab_schema_evolution_lead(p) + p->rollout > p->release_interval)
         return dlab_fail(err, DLAB_ERANGE, "upgrade_lead and rollout take %g s, but release_interval is %g s",
-                         dlab_avro_lead(p) + p->rollout, p->release_interval);
+                         dlab_schema_evolution_lead(p) + p->rollout, p->release_interval);
     if (p->consumer_delay > p->retention)
         return dlab_fail(err, DLAB_ERANGE, "consumer_delay = %g s must not exceed retention = %g s",
                          p->consumer_delay, p->retention);
     if (p->changes.count == 0 && p->schema_change == AVRO_REUSE_NAME)
         return dlab_fail(err, DLAB_EINVAL, "reuse_name needs a removed field: list both steps in changes");
-    dlab_avro_schema schema;
-    dlab_avro_begin(&schema);
+    dlab_schema_evolution_schema schema;
+    dlab_schema_evolution_begin(&schema);
     for (uint32_t k = 0; k < p->changes.count; k++) {
         const int status = check_row(&schema, rows_of(p, pool)[k], k, err);
         if (status != DLAB_OK) return status;
@@ -73,12 +76,12 @@ static bool needs_forward(int32_t mode)
 }
 
 /* The registry follows the specification, whatever decoder the consumers use. */
-static bool can_read(const dlab_avro_history *h, int32_t writer, int32_t reader)
+static bool can_read(const dlab_schema_evolution_history *h, int32_t writer, int32_t reader)
 {
-    return dlab_avro_resolve(h, writer, reader, AVRO_SPECIFICATION).outcome != AVRO_UNDECODABLE;
+    return dlab_schema_evolution_resolve(h, writer, reader, AVRO_SPECIFICATION).outcome != AVRO_UNDECODABLE;
 }
 
-static bool accepts(const dlab_avro_history *h, int32_t version, int32_t mode, bool latest_only)
+static bool accepts(const dlab_schema_evolution_history *h, int32_t version, int32_t mode, bool latest_only)
 {
     for (int32_t old = version - 1; old >= 0; old--) {
         if (!h->accepted[old]) continue;
@@ -89,28 +92,29 @@ static bool accepts(const dlab_avro_history *h, int32_t version, int32_t mode, b
     return true;
 }
 
-dlab_avro_history *dlab_avro_register(const dlab_avro_params *p, bool latest_only, dlab_ctx *ctx)
+dlab_schema_evolution_history *dlab_schema_evolution_register(const dlab_schema_evolution_params *p,
+                                                              bool latest_only, dlab_ctx *ctx)
 {
-    dlab_avro_history *h = dlab_alloc(ctx, 1, sizeof *h);
+    dlab_schema_evolution_history *h = dlab_alloc(ctx, 1, sizeof *h);
     if (h == NULL) return NULL;
-    const dlab_avro_change single = { .schema_change = p->schema_change };
-    const dlab_avro_change *rows = p->changes.count > 0 ? rows_of(p, ctx->pool) : &single;
+    const dlab_schema_evolution_change single = { .schema_change = p->schema_change };
+    const dlab_schema_evolution_change *rows = p->changes.count > 0 ? rows_of(p, ctx->pool) : &single;
     dlab_rng rng;
     dlab_stream(ctx, &rng, dlab_purpose_of("messaging.avro.changes"), 0);
-    h->count = dlab_avro_count(p, ctx->pool);
+    h->count = dlab_schema_evolution_count(p, ctx->pool);
     h->decoder = p->decoder;
     h->accepted[0] = true;
-    dlab_avro_begin(&h->schemas[0]);
+    dlab_schema_evolution_begin(&h->schemas[0]);
     uint32_t next = 0;
     for (int32_t v = 1, latest = 0; v < h->count; v++) {
-        if (dlab_avro_is_random(p)) {
+        if (dlab_schema_evolution_is_random(p)) {
             h->schemas[v] = h->schemas[latest];
             for (int64_t k = 0; k < p->changes_per_version; k++)
-                h->kinds[v] = dlab_avro_mutate(&h->schemas[v], &rng);
+                h->kinds[v] = dlab_schema_evolution_mutate(&h->schemas[v], &rng);
         } else {
             h->schemas[v] = h->schemas[v - 1];
             do {
-                dlab_avro_apply(&h->schemas[v], rows[next]);
+                dlab_schema_evolution_apply(&h->schemas[v], rows[next]);
                 h->kinds[v] = rows[next++].schema_change;
             } while (next < p->changes.count && rows[next].together);
         }
@@ -119,7 +123,8 @@ dlab_avro_history *dlab_avro_register(const dlab_avro_params *p, bool latest_onl
     }
     for (int32_t w = 0; w < h->count; w++) {
         if (dlab_step(ctx, 3u * RESOLVE_STEPS * (uint64_t)h->count)) return NULL;
-        for (int32_t r = 0; r < h->count; r++) h->verdicts[w][r] = dlab_avro_resolve(h, w, r, p->decoder);
+        for (int32_t r = 0; r < h->count; r++)
+            h->verdicts[w][r] = dlab_schema_evolution_resolve(h, w, r, p->decoder);
     }
     return h;
 }
@@ -138,7 +143,7 @@ static double count_orders(int64_t producers, int64_t consumers, bool new_reads_
     return paths[consumers];
 }
 
-static int32_t who_first(const dlab_avro_history *h, int32_t old, int32_t next, int32_t tolerated)
+static int32_t who_first(const dlab_schema_evolution_history *h, int32_t old, int32_t next, int32_t tolerated)
 {
     const bool backward = h->verdicts[old][next].outcome <= tolerated;
     const bool forward = h->verdicts[next][old].outcome <= tolerated;
@@ -153,22 +158,22 @@ static int32_t for_both(int32_t a, int32_t b)
     return b == AVRO_FIRST_EITHER || a == b ? a : AVRO_FIRST_VARIES;
 }
 
-static int emit_fields(const dlab_avro_schema *schema, int32_t version, dlab_ctx *ctx)
+static int emit_fields(const dlab_schema_evolution_schema *schema, int32_t version, dlab_ctx *ctx)
 {
     for (int32_t k = 0; k < AVRO_SLOT_COUNT && dlab_wants(ctx, AVRO_FIELDS_TABLE); k++) {
         const int32_t slot = schema->reversed ? AVRO_SLOT_COUNT - 1 - k : k;
-        const dlab_avro_field *f = &schema->fields[slot];
+        const dlab_schema_evolution_field *f = &schema->fields[slot];
         if (!f->present) continue;
-        dlab_avro_field_row row = { .version = version + 1,
-                                    .field = slot + 1,
-                                    .shape = f->shape,
-                                    .renames = f->name.number,
-                                    .aliases = (int64_t)f->name.aliases,
-                                    .record_renames = schema->name.number,
-                                    .record_aliases = (int64_t)schema->name.aliases,
-                                    .default_value = f->default_value,
-                                    .identity = f->identity,
-                                    .meaning = f->meaning };
+        dlab_schema_evolution_field_row row = { .version = version + 1,
+                                                .field = slot + 1,
+                                                .shape = f->shape,
+                                                .renames = f->name.number,
+                                                .aliases = (int64_t)f->name.aliases,
+                                                .record_renames = schema->name.number,
+                                                .record_aliases = (int64_t)schema->name.aliases,
+                                                .default_value = f->default_value,
+                                                .identity = f->identity,
+                                                .meaning = f->meaning };
         size_t used = 0, letters = 0;
         for (int32_t b = 0; b < f->branches; b++) {
             used += (size_t)snprintf(row.types.text + used, sizeof row.types.text - used, "%s%s",
@@ -186,10 +191,10 @@ static int emit_fields(const dlab_avro_schema *schema, int32_t version, dlab_ctx
 }
 
 /* Count the pairs that go wrong, and hold the mode to its promise. */
-static int survey_pair(const dlab_avro_params *p, const dlab_avro_history *h, int32_t w, int32_t r,
-                       dlab_avro_metrics *m, dlab_ctx *ctx)
+static int survey_pair(const dlab_schema_evolution_params *p, const dlab_schema_evolution_history *h,
+                       int32_t w, int32_t r, dlab_schema_evolution_metrics *m, dlab_ctx *ctx)
 {
-    const dlab_avro_verdict *v = &h->verdicts[w][r];
+    const dlab_schema_evolution_verdict *v = &h->verdicts[w][r];
     if (h->accepted[w] && h->accepted[r]) {
         bool neighbours = true;
         for (int32_t k = (w < r ? w : r) + 1; k < (w < r ? r : w); k++) neighbours &= !h->accepted[k];
@@ -199,22 +204,25 @@ static int survey_pair(const dlab_avro_params *p, const dlab_avro_history *h, in
         m->wrong_pairs += v->wrong > 0;
         if (promised && v->outcome == AVRO_UNDECODABLE) dlab_break(&m->invariants, AVRO_MODE_PROMISE);
     }
-    const dlab_avro_pair_row row = { w + 1, r + 1, v->outcome, v->field, v->undecodable, v->wrong };
+    const dlab_schema_evolution_pair_row row = {
+        w + 1, r + 1, v->outcome, v->field, v->undecodable, v->wrong
+    };
     return dlab_emit(ctx, AVRO_PAIRS_TABLE, &row);
 }
 
-int dlab_avro_survey(const dlab_avro_params *p, const dlab_avro_history *h, dlab_avro_metrics *m,
-                     dlab_ctx *ctx)
+int dlab_schema_evolution_survey(const dlab_schema_evolution_params *p,
+                                 const dlab_schema_evolution_history *h, dlab_schema_evolution_metrics *m,
+                                 dlab_ctx *ctx)
 {
     m->orders = m->safe_orders = count_orders(p->producers, p->consumers, true, true);
     for (int32_t v = 0, latest = 0; v < h->count; v++) {
         if (dlab_step(ctx, (uint64_t)(h->count + p->producers * p->consumers / 100))) return ctx->err.code;
-        dlab_avro_version_row row = { v + 1,
-                                      h->kinds[v],
-                                      h->accepted[v],
-                                      who_first(h, latest, v, AVRO_WRONG),
-                                      who_first(h, latest, v, AVRO_RIGHT),
-                                      0 };
+        dlab_schema_evolution_version_row row = { v + 1,
+                                                  h->kinds[v],
+                                                  h->accepted[v],
+                                                  who_first(h, latest, v, AVRO_WRONG),
+                                                  who_first(h, latest, v, AVRO_RIGHT),
+                                                  0 };
         row.safe_orders =
             count_orders(p->producers, p->consumers, h->verdicts[latest][v].outcome != AVRO_UNDECODABLE,
                          h->verdicts[v][latest].outcome != AVRO_UNDECODABLE);

@@ -16,8 +16,8 @@ typedef struct instance {
 } instance;
 
 typedef struct rollout {
-    const dlab_avro_params *p;
-    const dlab_avro_history *h;
+    const dlab_schema_evolution_params *p;
+    const dlab_schema_evolution_history *h;
     instance *producers, *consumers;
     int32_t stages, versions[AVRO_VERSIONS_MAX]; /* the accepted ones */
     double end;
@@ -25,9 +25,10 @@ typedef struct rollout {
 
 static instance *plan_group(const rollout *s, bool consumers, dlab_ctx *ctx)
 {
-    const dlab_avro_params *p = s->p;
+    const dlab_schema_evolution_params *p = s->p;
     const int64_t count = consumers ? p->consumers : p->producers;
-    const double wait = consumers == (p->upgrade_order == AVRO_CONSUMERS_FIRST) ? 0 : dlab_avro_lead(p);
+    const double wait =
+        consumers == (p->upgrade_order == AVRO_CONSUMERS_FIRST) ? 0 : dlab_schema_evolution_lead(p);
     instance *group = dlab_alloc(ctx, (size_t)count, sizeof *group);
     dlab_rng rng;
     dlab_stream(ctx, &rng, dlab_purpose_of("messaging.avro.upgrades"), consumers);
@@ -43,7 +44,8 @@ static instance *plan_group(const rollout *s, bool consumers, dlab_ctx *ctx)
     return group;
 }
 
-static int plan(rollout *s, const dlab_avro_params *p, const dlab_avro_history *h, dlab_ctx *ctx)
+static int plan(rollout *s, const dlab_schema_evolution_params *p, const dlab_schema_evolution_history *h,
+                dlab_ctx *ctx)
 {
     *s = (rollout){ .p = p, .h = h, .end = h->count * p->release_interval };
     for (int32_t v = 0; v < h->count; v++)
@@ -59,8 +61,8 @@ static int32_t version_at(const rollout *s, instance *who, double time)
     return s->versions[who->stage];
 }
 
-static bool look_up(const dlab_avro_params *p, instance *who, int32_t version, double time,
-                    dlab_avro_metrics *m)
+static bool look_up(const dlab_schema_evolution_params *p, instance *who, int32_t version, double time,
+                    dlab_schema_evolution_metrics *m)
 {
     if ((who->cached >> version & 1u) != 0) return true;
     m->registry_lookups++;
@@ -75,12 +77,12 @@ static bool look_up(const dlab_avro_params *p, instance *who, int32_t version, d
 static int32_t decode(const rollout *s, int32_t writer, int32_t reader, const uint32_t *values)
 {
     if (s->h->verdicts[writer][reader].outcome == AVRO_RIGHT) return AVRO_RIGHT;
-    return dlab_avro_read(s->h, writer, reader, values);
+    return dlab_schema_evolution_read(s->h, writer, reader, values);
 }
 
-static void send_record(rollout *s, double now, dlab_rng *rng, dlab_avro_metrics *m)
+static void send_record(rollout *s, double now, dlab_rng *rng, dlab_schema_evolution_metrics *m)
 {
-    const dlab_avro_params *p = s->p;
+    const dlab_schema_evolution_params *p = s->p;
     instance *producer = &s->producers[dlab_rng_below(rng, (uint64_t)p->producers)];
     const int32_t writer = version_at(s, producer, now);
     uint32_t values[AVRO_SLOT_COUNT];
@@ -113,8 +115,9 @@ static int64_t upgraded(const rollout *s, const instance *group, int64_t count, 
     return found;
 }
 
-int dlab_avro_roll_out(const dlab_avro_params *p, const dlab_avro_history *h, dlab_avro_metrics *m,
-                       dlab_ctx *ctx)
+int dlab_schema_evolution_roll_out(const dlab_schema_evolution_params *p,
+                                   const dlab_schema_evolution_history *h, dlab_schema_evolution_metrics *m,
+                                   dlab_ctx *ctx)
 {
     rollout s;
     if (plan(&s, p, h, ctx)) return ctx->err.code;
@@ -128,9 +131,9 @@ int dlab_avro_roll_out(const dlab_avro_params *p, const dlab_avro_history *h, dl
             send_record(&s, now, &rng, m);
         }
         if (!dlab_wants(ctx, AVRO_SERIES_TABLE)) continue;
-        const dlab_avro_sample sample = { until, upgraded(&s, s.producers, p->producers, until),
-                                          upgraded(&s, s.consumers, p->consumers, until), m->undecodable,
-                                          m->wrong_values };
+        const dlab_schema_evolution_sample sample = { until, upgraded(&s, s.producers, p->producers, until),
+                                                      upgraded(&s, s.consumers, p->consumers, until),
+                                                      m->undecodable, m->wrong_values };
         if (dlab_emit(ctx, AVRO_SERIES_TABLE, &sample)) return ctx->err.code;
     }
     return DLAB_OK;
@@ -144,7 +147,7 @@ static void add_overlaps(const rollout *s, const instance *producer, const insta
         const double writer_ends = producer->starts[w + 1];
         const double reader_ends = consumer->starts[r + 1] - consumer->delay;
         const double to = fmax(from, fmin(fmin(writer_ends, reader_ends), s->end));
-        const dlab_avro_verdict *v = &s->h->verdicts[s->versions[w]][s->versions[r]];
+        const dlab_schema_evolution_verdict *v = &s->h->verdicts[s->versions[w]][s->versions[r]];
         sums[0] += (to - from) * v->undecodable;
         sums[1] += (to - from) * v->wrong;
         from = to;
@@ -153,7 +156,8 @@ static void add_overlaps(const rollout *s, const instance *producer, const insta
     }
 }
 
-int dlab_avro_expect(const dlab_avro_params *p, const dlab_avro_history *h, double *values, dlab_ctx *ctx)
+int dlab_schema_evolution_expect(const dlab_schema_evolution_params *p,
+                                 const dlab_schema_evolution_history *h, double *values, dlab_ctx *ctx)
 {
     rollout s;
     double sums[3] = { 0 };

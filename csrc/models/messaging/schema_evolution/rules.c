@@ -20,18 +20,19 @@ static bool promotes(int32_t writer, int32_t reader)
 }
 
 /* Only the reader's aliases count. */
-static bool names_match(dlab_avro_name writer, dlab_avro_name reader)
+static bool names_match(dlab_schema_evolution_name writer, dlab_schema_evolution_name reader)
 {
     return writer.number == reader.number || (reader.aliases >> writer.number & 1u) != 0;
 }
 
-static bool records_match(const dlab_avro_history *h, int32_t writer, int32_t reader, int32_t decoder)
+static bool records_match(const dlab_schema_evolution_history *h, int32_t writer, int32_t reader,
+                          int32_t decoder)
 {
     return decoder == AVRO_JAVA || names_match(h->schemas[writer].name, h->schemas[reader].name);
 }
 
 /* The specification takes the first branch that matches; Java looks for the same type first. -1: none. */
-static int32_t matching_type(const dlab_avro_field *r, int32_t type, int32_t decoder)
+static int32_t matching_type(const dlab_schema_evolution_field *r, int32_t type, int32_t decoder)
 {
     for (int32_t k = 0; decoder == AVRO_JAVA && k < r->branches; k++)
         if (r->types[k] == type) return type;
@@ -41,7 +42,7 @@ static int32_t matching_type(const dlab_avro_field *r, int32_t type, int32_t dec
 }
 
 /* Equal for equal defaults. A default has the type of the first branch; only numbers and texts vary. */
-static int32_t default_key(const dlab_avro_field *f)
+static int32_t default_key(const dlab_schema_evolution_field *f)
 {
     const int32_t type = f->types[0];
     if (f->shape != AVRO_SINGLE) return -f->shape;
@@ -52,12 +53,13 @@ static int32_t default_key(const dlab_avro_field *f)
 
 /* The writer has no such field, and the reader uses its default. That is wrong if the absence stood for
  * another default in the version closest to the writer's. */
-static int32_t read_default(const dlab_avro_history *h, int32_t writer, int32_t reader, int32_t slot)
+static int32_t read_default(const dlab_schema_evolution_history *h, int32_t writer, int32_t reader,
+                            int32_t slot)
 {
-    const dlab_avro_field *r = &h->schemas[reader].fields[slot];
+    const dlab_schema_evolution_field *r = &h->schemas[reader].fields[slot];
     if (r->default_value == 0) return AVRO_UNDECODABLE;
     for (int32_t v = writer; v != reader; v += reader > writer ? 1 : -1) {
-        const dlab_avro_field *f = &h->schemas[v].fields[slot];
+        const dlab_schema_evolution_field *f = &h->schemas[v].fields[slot];
         if (h->accepted[v] && f->present && f->identity == r->identity && f->default_value != 0)
             return default_key(f) == default_key(r) ? AVRO_RIGHT : AVRO_WRONG;
     }
@@ -65,19 +67,20 @@ static int32_t read_default(const dlab_avro_history *h, int32_t writer, int32_t 
 }
 
 /* The values of a branch that can fare differently: each symbol, or a small and a large one. */
-static uint32_t cases(const dlab_avro_field *w, int32_t type)
+static uint32_t cases(const dlab_schema_evolution_field *w, int32_t type)
 {
     return type == AVRO_T_ENUM ? (uint32_t)__builtin_popcount(w->symbols) : 2;
 }
 
 /* Has the writer a value for this field of the reader, if only under another name? */
-static bool is_written(const dlab_avro_field *w, const dlab_avro_field *r)
+static bool is_written(const dlab_schema_evolution_field *w, const dlab_schema_evolution_field *r)
 {
     return w->present && (names_match(w->name, r->name) || w->identity == r->identity);
 }
 
 /* The reader skips the value and uses its default, which may happen to be equal: null, false or symbol 0. */
-static int32_t miss_value(const dlab_avro_field *w, const dlab_avro_field *r, int32_t type, uint32_t value)
+static int32_t miss_value(const dlab_schema_evolution_field *w, const dlab_schema_evolution_field *r,
+                          int32_t type, uint32_t value)
 {
     if (r->default_value == 0) return AVRO_UNDECODABLE;
     if (w->shape != AVRO_SINGLE || r->shape != AVRO_SINGLE || type != r->types[0]) return AVRO_WRONG;
@@ -86,8 +89,8 @@ static int32_t miss_value(const dlab_avro_field *w, const dlab_avro_field *r, in
     return equal || type == AVRO_T_NULL ? AVRO_RIGHT : AVRO_WRONG;
 }
 
-static int32_t read_value(const dlab_avro_field *w, const dlab_avro_field *r, int32_t type, uint32_t value,
-                          int32_t decoder)
+static int32_t read_value(const dlab_schema_evolution_field *w, const dlab_schema_evolution_field *r,
+                          int32_t type, uint32_t value, int32_t decoder)
 {
     if (!names_match(w->name, r->name)) return miss_value(w, r, type, value);
     const int32_t as = matching_type(r, type, decoder);
@@ -103,11 +106,13 @@ static int32_t read_value(const dlab_avro_field *w, const dlab_avro_field *r, in
     return type == AVRO_T_NULL || w->meaning == r->meaning ? AVRO_RIGHT : AVRO_WRONG;
 }
 
-int32_t dlab_avro_read(const dlab_avro_history *h, int32_t writer, int32_t reader, const uint32_t *values)
+int32_t dlab_schema_evolution_read(const dlab_schema_evolution_history *h, int32_t writer, int32_t reader,
+                                   const uint32_t *values)
 {
     int32_t worst = records_match(h, writer, reader, h->decoder) ? AVRO_RIGHT : AVRO_UNDECODABLE;
     for (int32_t slot = 0; slot < AVRO_SLOT_COUNT; slot++) {
-        const dlab_avro_field *w = &h->schemas[writer].fields[slot], *r = &h->schemas[reader].fields[slot];
+        const dlab_schema_evolution_field *w = &h->schemas[writer].fields[slot],
+                                          *r = &h->schemas[reader].fields[slot];
         if (!r->present) continue;
         int32_t outcome;
         if (is_written(w, r)) {
@@ -122,7 +127,8 @@ int32_t dlab_avro_read(const dlab_avro_history *h, int32_t writer, int32_t reade
     return worst;
 }
 
-static void add_shares(const dlab_avro_field *w, const dlab_avro_field *r, int32_t decoder, double *shares)
+static void add_shares(const dlab_schema_evolution_field *w, const dlab_schema_evolution_field *r,
+                       int32_t decoder, double *shares)
 {
     for (int32_t k = 0; k < w->branches; k++) {
         const uint32_t count = cases(w, w->types[k]);
@@ -131,15 +137,16 @@ static void add_shares(const dlab_avro_field *w, const dlab_avro_field *r, int32
     }
 }
 
-dlab_avro_verdict dlab_avro_resolve(const dlab_avro_history *h, int32_t writer, int32_t reader,
-                                    int32_t decoder)
+dlab_schema_evolution_verdict dlab_schema_evolution_resolve(const dlab_schema_evolution_history *h,
+                                                            int32_t writer, int32_t reader, int32_t decoder)
 {
     if (!records_match(h, writer, reader, decoder))
-        return (dlab_avro_verdict){ .undecodable = 1, .outcome = AVRO_UNDECODABLE };
-    dlab_avro_verdict verdict = { 0 };
+        return (dlab_schema_evolution_verdict){ .undecodable = 1, .outcome = AVRO_UNDECODABLE };
+    dlab_schema_evolution_verdict verdict = { 0 };
     double decodes = 1, right = 1;
     for (int32_t slot = 0; slot < AVRO_SLOT_COUNT; slot++) {
-        const dlab_avro_field *w = &h->schemas[writer].fields[slot], *r = &h->schemas[reader].fields[slot];
+        const dlab_schema_evolution_field *w = &h->schemas[writer].fields[slot],
+                                          *r = &h->schemas[reader].fields[slot];
         double shares[AVRO_UNDECODABLE + 1] = { 0 };
         if (!r->present) continue;
         if (is_written(w, r)) add_shares(w, r, decoder, shares);
@@ -148,7 +155,8 @@ dlab_avro_verdict dlab_avro_resolve(const dlab_avro_history *h, int32_t writer, 
         decodes *= (shares[AVRO_RIGHT] + shares[AVRO_WRONG]) / all;
         right *= shares[AVRO_RIGHT] / all;
         for (int32_t outcome = verdict.outcome + 1; outcome <= AVRO_UNDECODABLE; outcome++)
-            if (shares[outcome] > 0) verdict = (dlab_avro_verdict){ .outcome = outcome, .field = slot + 1 };
+            if (shares[outcome] > 0)
+                verdict = (dlab_schema_evolution_verdict){ .outcome = outcome, .field = slot + 1 };
     }
     verdict.undecodable = 1 - decodes;
     verdict.wrong = decodes - right;

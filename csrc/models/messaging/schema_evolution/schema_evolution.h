@@ -30,57 +30,57 @@ enum { AVRO_FIRSTS(DLAB_CODE) };
 enum { AVRO_VERSIONS_TABLE, AVRO_PAIRS_TABLE, AVRO_FIELDS_TABLE, AVRO_SERIES_TABLE };
 enum { AVRO_NO_INVARIANT, AVRO_INVARIANTS(DLAB_CODE) };
 
-typedef struct dlab_avro_name {
+typedef struct dlab_schema_evolution_name {
     int32_t number;   /* of renames so far */
     uint64_t aliases; /* bit k: the name after k renames */
-} dlab_avro_name;
+} dlab_schema_evolution_name;
 
-typedef struct dlab_avro_field {
+typedef struct dlab_schema_evolution_field {
     bool present, enum_default, symbols_reversed;
-    dlab_avro_name name;
+    dlab_schema_evolution_name name;
     int32_t identity;      /* 0: never used; rises when the name of a removed field is used again */
     int32_t meaning;       /* rises with the identity, and when the unit changes */
     int32_t default_value; /* 0: none */
     int32_t shape, size, branches, types[AVRO_BRANCHES_MAX];
     uint32_t symbols; /* bit k: symbol k. Symbol 0 always stays, and serves as default */
-} dlab_avro_field;
+} dlab_schema_evolution_field;
 
-typedef struct dlab_avro_schema {
-    dlab_avro_name name;
+typedef struct dlab_schema_evolution_schema {
+    dlab_schema_evolution_name name;
     bool reversed;
     int32_t edited; /* the slot that was changed last */
-    dlab_avro_field fields[AVRO_SLOT_COUNT];
-} dlab_avro_schema;
+    dlab_schema_evolution_field fields[AVRO_SLOT_COUNT];
+} dlab_schema_evolution_schema;
 
-typedef struct dlab_avro_change {
+typedef struct dlab_schema_evolution_change {
     int32_t schema_change, field, type; /* field and type: 0 is automatic, otherwise one more than the code */
     bool together;
-} dlab_avro_change;
+} dlab_schema_evolution_change;
 
 /* What becomes of one writer's records at one reader. */
-typedef struct dlab_avro_verdict {
+typedef struct dlab_schema_evolution_verdict {
     double undecodable, wrong; /* shares of the records */
     int32_t outcome, field;    /* the worst case, and one more than its slot; 0: none, or the record's name */
-} dlab_avro_verdict;
+} dlab_schema_evolution_verdict;
 
-typedef struct dlab_avro_history {
+typedef struct dlab_schema_evolution_history {
     int32_t count, decoder;
-    dlab_avro_schema schemas[AVRO_VERSIONS_MAX];
+    dlab_schema_evolution_schema schemas[AVRO_VERSIONS_MAX];
     bool accepted[AVRO_VERSIONS_MAX];
-    int32_t kinds[AVRO_VERSIONS_MAX];                                 /* the last change of each version */
-    dlab_avro_verdict verdicts[AVRO_VERSIONS_MAX][AVRO_VERSIONS_MAX]; /* by writer and reader */
-} dlab_avro_history;
+    int32_t kinds[AVRO_VERSIONS_MAX]; /* the last change of each version */
+    dlab_schema_evolution_verdict verdicts[AVRO_VERSIONS_MAX][AVRO_VERSIONS_MAX]; /* by writer and reader */
+} dlab_schema_evolution_history;
 
-typedef struct dlab_avro_params {
+typedef struct dlab_schema_evolution_params {
     int32_t mode, schema_change, decoder, upgrade_order;
     dlab_ref changes;
     int64_t versions, changes_per_version, producers, consumers;
     double rollout, upgrade_lead, release_interval, arrival_rate, consumer_delay, retention;
     double registry_outage, registry_outage_at;
     bool registry_cache;
-} dlab_avro_params;
+} dlab_schema_evolution_params;
 
-typedef struct dlab_avro_metrics {
+typedef struct dlab_schema_evolution_metrics {
     int64_t undecodable, wrong_values, messages;
     dlab_ratio undecodable_fraction;
     int64_t rejected_versions, unreadable_pairs, wrong_pairs;
@@ -89,81 +89,87 @@ typedef struct dlab_avro_metrics {
     int64_t replayed, replay_undecodable, replay_wrong_values;
     int64_t registry_lookups, failed_lookups;
     dlab_violations invariants;
-} dlab_avro_metrics;
+} dlab_schema_evolution_metrics;
 
-typedef struct dlab_avro_version_row {
+typedef struct dlab_schema_evolution_version_row {
     int64_t version;
     int32_t schema_change;
     bool accepted;
     int32_t first_to_decode, first_to_be_right;
     double safe_orders;
-} dlab_avro_version_row;
+} dlab_schema_evolution_version_row;
 
-typedef struct dlab_avro_pair_row {
+typedef struct dlab_schema_evolution_pair_row {
     int64_t writer, reader;
     int32_t outcome, field;
     double undecodable_share, wrong_share;
-} dlab_avro_pair_row;
+} dlab_schema_evolution_pair_row;
 
-typedef struct dlab_avro_field_row {
+typedef struct dlab_schema_evolution_field_row {
     int64_t version;
     int32_t field, shape;
     dlab_string types, symbols;
     int64_t renames, aliases, record_renames, record_aliases, fixed_size, default_value, identity, meaning;
     bool enum_default;
-} dlab_avro_field_row;
+} dlab_schema_evolution_field_row;
 
-typedef struct dlab_avro_sample {
+typedef struct dlab_schema_evolution_sample {
     double time;
     int64_t new_producers, new_consumers, undecodable, wrong_values;
-} dlab_avro_sample;
+} dlab_schema_evolution_sample;
 
-extern const dlab_field dlab_avro_fields[], dlab_avro_metric_fields[];
-extern const dlab_table dlab_avro_tables[];
+extern const dlab_field dlab_schema_evolution_fields[], dlab_schema_evolution_metric_fields[];
+extern const dlab_table dlab_schema_evolution_tables[];
 
 /* The outcome of one record, whose value in each slot is chosen by a random number. */
-int32_t dlab_avro_read(const dlab_avro_history *h, int32_t writer, int32_t reader, const uint32_t *values);
+int32_t dlab_schema_evolution_read(const dlab_schema_evolution_history *h, int32_t writer, int32_t reader,
+                                   const uint32_t *values);
 
 /* The outcomes of all records. Every branch of a union and every symbol is equally likely, and half of the
  * integers need all their bits. */
-dlab_avro_verdict dlab_avro_resolve(const dlab_avro_history *h, int32_t writer, int32_t reader,
-                                    int32_t decoder);
+dlab_schema_evolution_verdict dlab_schema_evolution_resolve(const dlab_schema_evolution_history *h,
+                                                            int32_t writer, int32_t reader, int32_t decoder);
 
 /* Version 1. */
-void dlab_avro_begin(dlab_avro_schema *schema);
+void dlab_schema_evolution_begin(dlab_schema_evolution_schema *schema);
 
 /* Make a change; false if it fits no field. */
-bool dlab_avro_apply(dlab_avro_schema *schema, dlab_avro_change change);
+bool dlab_schema_evolution_apply(dlab_schema_evolution_schema *schema, dlab_schema_evolution_change change);
 
 /* Make a random change that fits, and return its kind. */
-int32_t dlab_avro_mutate(dlab_avro_schema *schema, dlab_rng *rng);
+int32_t dlab_schema_evolution_mutate(dlab_schema_evolution_schema *schema, dlab_rng *rng);
 
 /* Whether the parameters fit together, and whether the changes are drawn. */
-int dlab_avro_check(const dlab_avro_params *p, const dlab_pool *pool, dlab_error *err);
-static inline bool dlab_avro_is_random(const dlab_avro_params *p)
+int dlab_schema_evolution_check(const dlab_schema_evolution_params *p, const dlab_pool *pool,
+                                dlab_error *err);
+static inline bool dlab_schema_evolution_is_random(const dlab_schema_evolution_params *p)
 {
     return p->changes.count == 0 && p->schema_change == AVRO_RANDOM;
 }
 
 /* The number of versions that are submitted, with version 1. */
-int32_t dlab_avro_count(const dlab_avro_params *p, const dlab_pool *pool);
+int32_t dlab_schema_evolution_count(const dlab_schema_evolution_params *p, const dlab_pool *pool);
 
 /* Make the versions and submit them; NULL with the error set. latest_only: the planted bug. */
-dlab_avro_history *dlab_avro_register(const dlab_avro_params *p, bool latest_only, dlab_ctx *ctx);
+dlab_schema_evolution_history *dlab_schema_evolution_register(const dlab_schema_evolution_params *p,
+                                                              bool latest_only, dlab_ctx *ctx);
 
 /* Try all pairs of accepted versions and all orders of each release, and write the tables about them. */
-int dlab_avro_survey(const dlab_avro_params *p, const dlab_avro_history *h, dlab_avro_metrics *m,
-                     dlab_ctx *ctx);
+int dlab_schema_evolution_survey(const dlab_schema_evolution_params *p,
+                                 const dlab_schema_evolution_history *h, dlab_schema_evolution_metrics *m,
+                                 dlab_ctx *ctx);
 
 /* Send and read every record of the rollouts, and replay the retained ones at the end. */
-int dlab_avro_roll_out(const dlab_avro_params *p, const dlab_avro_history *h, dlab_avro_metrics *m,
-                       dlab_ctx *ctx);
+int dlab_schema_evolution_roll_out(const dlab_schema_evolution_params *p,
+                                   const dlab_schema_evolution_history *h, dlab_schema_evolution_metrics *m,
+                                   dlab_ctx *ctx);
 
 /* The means of undecodable, wrong_values and replay_undecodable, for fixed upgrade times. */
-int dlab_avro_expect(const dlab_avro_params *p, const dlab_avro_history *h, double *values, dlab_ctx *ctx);
+int dlab_schema_evolution_expect(const dlab_schema_evolution_params *p,
+                                 const dlab_schema_evolution_history *h, double *values, dlab_ctx *ctx);
 
 /* The time from the start of the first group's rollout to that of the second. */
-static inline double dlab_avro_lead(const dlab_avro_params *p)
+static inline double dlab_schema_evolution_lead(const dlab_schema_evolution_params *p)
 {
     return p->upgrade_order == AVRO_ANY_ORDER ? 0 : p->upgrade_lead < 0 ? p->rollout : p->upgrade_lead;
 }

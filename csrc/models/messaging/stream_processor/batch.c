@@ -10,7 +10,7 @@ typedef struct event {
 /* The events of one key, in order of event time. */
 typedef struct batch {
     dlab_stream_job *j;
-    int book;
+    int account;
     dlab_stream_owner owner;
     event *e;
     size_t n;
@@ -20,13 +20,13 @@ typedef struct batch {
 static void put(const batch *b, int64_t start, int64_t end, int64_t value, bool waits)
 {
     dlab_stream_job *j = b->j;
-    const bool kept = b->book == STREAM_IN_KEPT;
+    const bool kept = b->account == STREAM_IN_KEPT;
     if (kept && waits && !j->p->final_flush && !dlab_stream_ready(j, end, j->last_watermark)) {
         j->m->results_withheld++;
         return;
     }
     const dlab_stream_result r = { start, end, value, b->owner.key, kept ? b->owner.task : 0 };
-    dlab_stream_book(j, 1u << b->book, r, 1);
+    dlab_stream_account(j, 1u << b->account, r, 1);
 }
 
 static void grid(const batch *b)
@@ -41,7 +41,7 @@ static void grid(const batch *b)
         int64_t count = 0;
         size_t k = first;
         for (; k < b->n && b->e[k].time < start + j->size; k++)
-            count += b->book == STREAM_IN_ALL || b->e[k].before < start + j->size + j->lateness;
+            count += b->account == STREAM_IN_ALL || b->e[k].before < start + j->size + j->lateness;
         dlab_stream_work(j, 1 + (k - first) / 16);
         if (count > 0) put(b, start, start + j->size, count, true);
     }
@@ -136,10 +136,10 @@ static void funnel(const batch *b)
     if (depth > 0) put(b, b->e[0].time, end, (int64_t)depth, true);
 }
 
-static void compute(batch *b, int book)
+static void compute(batch *b, int account)
 {
     const dlab_stream_params *p = b->j->p;
-    b->book = book;
+    b->account = account;
     if (b->n == 0) return;
     if (p->operation == STREAM_JOIN) pairs(b);
     else if (p->operation == STREAM_TABLE_JOIN) lookups(b);
@@ -188,7 +188,7 @@ static void go_through(batch *b, const uint32_t *order, bool all, bool kept)
 
 void dlab_stream_batch(dlab_stream_job *j)
 {
-    batch b = { .j = j, .book = STREAM_IN_KEPT, .e = dlab_stream_alloc(j, j->longest, sizeof *b.e) };
+    batch b = { .j = j, .account = STREAM_IN_KEPT, .e = dlab_stream_alloc(j, j->longest, sizeof *b.e) };
     const bool by_arrival = j->p->operation == STREAM_TABLE_JOIN && !j->p->versioned_table;
     const bool together = !by_arrival && j->by_task == j->by_key;
     if (by_arrival) lookups_by_arrival(&b);

@@ -57,16 +57,16 @@ typedef struct dlab_stream_change {
 } dlab_stream_change;
 
 /* How often a result is in the sink, in the sink without repeats, and in the two batch runs. */
-enum { STREAM_IN_SINK, STREAM_IN_ONCE, STREAM_IN_KEPT, STREAM_IN_ALL, STREAM_BOOKS };
+enum { STREAM_IN_SINK, STREAM_IN_ONCE, STREAM_IN_KEPT, STREAM_IN_ALL, STREAM_ACCOUNTS };
 typedef struct dlab_stream_tally {
     uint64_t print; /* of the result; 0: free */
-    int32_t count[STREAM_BOOKS];
+    int32_t count[STREAM_ACCOUNTS];
 } dlab_stream_tally;
 
 /* A count on its way to a tally. */
 typedef struct dlab_stream_booking {
     uint64_t print;
-    uint32_t books; /* one bit for each */
+    uint32_t accounts; /* one bit for each */
     int32_t times;
 } dlab_stream_booking;
 
@@ -78,11 +78,11 @@ typedef struct dlab_stream_position {
 } dlab_stream_position;
 
 /* An array that can grow. It may begin in the arena; what it grows into is its own, and is given back. */
-#define STREAM_ARRAY(type)  \
-    struct {                \
-        type *at;           \
-        size_t count, room; \
-        bool owned;         \
+#define STREAM_ARRAY(type)      \
+    struct {                    \
+        type *at;               \
+        size_t count, capacity; \
+        bool owned;             \
     }
 
 /* Most timers are set far ahead, so they are collected, and sorted together when the first of them is due.
@@ -132,8 +132,8 @@ typedef struct dlab_stream_job {
     STREAM_ARRAY(dlab_stream_tally) tallies;
     dlab_stream_booking bookings[4 * STREAM_AHEAD];
     size_t booked;
-    double total[STREAM_BOOKS];                      /* sum of the counts, or number of joined rows */
-    int64_t reached[STREAM_BOOKS][STREAM_STEPS_MAX]; /* journeys that get to each step */
+    double total[STREAM_ACCOUNTS];                      /* sum of the counts, or number of joined rows */
+    int64_t reached[STREAM_ACCOUNTS][STREAM_STEPS_MAX]; /* journeys that get to each step */
 } dlab_stream_job;
 
 typedef struct dlab_stream_event_row {
@@ -179,15 +179,17 @@ static inline bool dlab_stream_ready(const dlab_stream_job *j, int64_t end, int6
 void *dlab_stream_alloc(dlab_stream_job *j, size_t count, size_t size);
 
 /* The array with room for `need` rows; on failure the old one, with the status set. */
-void *dlab_stream_grow(dlab_stream_job *j, void *rows, size_t *room, bool *owned, size_t need, size_t size);
-#define STREAM_ROOM(j, array, need)                                                                          \
-    ((need) <= (array).room ||                                                                               \
-     ((array).at = dlab_stream_grow(j, (array).at, &(array).room, &(array).owned, need, sizeof *(array).at), \
-      (j)->status == DLAB_OK))
+void *dlab_stream_grow(dlab_stream_job *j, void *rows, size_t *capacity, bool *owned, size_t need,
+                       size_t size);
+#define STREAM_CAPACITY(j, array, need)                                                                      \
+    ((need) <= (array).capacity || ((array).at = dlab_stream_grow(j, (array).at, &(array).capacity,          \
+                                                                  &(array).owned, need, sizeof *(array).at), \
+                                    (j)->status == DLAB_OK))
 
-#define STREAM_FREE(j, array)                                                                                \
-    ((array).owned ? dlab_memory_free((j)->ctx->arena.memory, (array).at, (array).room * sizeof *(array).at) \
-                   : (void)0)
+#define STREAM_FREE(j, array)                                                                          \
+    ((array).owned                                                                                     \
+         ? dlab_memory_free((j)->ctx->arena.memory, (array).at, (array).capacity * sizeof *(array).at) \
+         : (void)0)
 
 /* A stable sort by rank. */
 void dlab_stream_sort(dlab_stream_job *j, dlab_stream_item *items, size_t n);
@@ -199,7 +201,7 @@ void dlab_stream_source(dlab_stream_job *j);
 static inline dlab_stream_entry *dlab_stream_touch(dlab_stream_job *j, uint32_t id)
 {
     dlab_stream_entry *x = &j->entries.at[id];
-    if (j->can_crash && x->saved != j->epoch && STREAM_ROOM(j, j->undo, j->undo.count + 1))
+    if (j->can_crash && x->saved != j->epoch && STREAM_CAPACITY(j, j->undo, j->undo.count + 1))
         j->undo.at[j->undo.count++] = (dlab_stream_undo){ *x, id };
     x->saved = j->epoch;
     return x;
@@ -240,7 +242,7 @@ void dlab_stream_write(dlab_stream_job *j, dlab_stream_result result, int32_t si
 void dlab_stream_commit(dlab_stream_job *j);
 
 /* Count a result in some books, one bit for each. The tallies have it once they are settled. */
-void dlab_stream_book(dlab_stream_job *j, unsigned books, dlab_stream_result result, int32_t times);
+void dlab_stream_account(dlab_stream_job *j, unsigned accounts, dlab_stream_result result, int32_t times);
 void dlab_stream_settle(dlab_stream_job *j);
 
 /* Does the operator refuse an event of this time that meets this watermark altogether? */

@@ -153,7 +153,7 @@ static const char *const theory_columns[] = { "dropped_fraction", "behind_fracti
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_stream_law law = dlab_stream_expect(&((const params *)params_)->job, ctx->pool);
+    const dlab_stream_theory exact = dlab_stream_expect(&((const params *)params_)->job, ctx->pool);
     dlab_explain_nan(ctx, "dropped_fraction behind_fraction",
                      "operation = count, no idle or delayed partition, no idle_timeout, and a run that is "
                      "long against the delays, the lag and the window");
@@ -162,8 +162,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_explain_nan(ctx, "join_completeness",
                      "a join or funnel of journeys that drops and evicts next to nothing, without "
                      "join_by_key (a funnel: final_flush and an exponential step_gap)");
-    const double known[] = { law.dropped_fraction, law.behind_fraction, law.windows_per_event,
-                             law.join_completeness };
+    const double known[] = { exact.dropped_fraction, exact.behind_fraction, exact.windows_per_event,
+                             exact.join_completeness };
     for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) values[k] = known[k];
     return DLAB_OK;
 }

@@ -5,10 +5,10 @@
 #include "models/messaging/stream_processor/internal.h"
 
 typedef dlab_stream_job job;
-typedef dlab_stream_event event;
-typedef dlab_stream_entry entry;
+typedef dlab_stream_event operators_event;
+typedef dlab_stream_entry operators_entry;
 
-static const entry *get(const job *j, uint32_t id) { return &j->entries.at[id]; }
+static const operators_entry *get(const job *j, uint32_t id) { return &j->entries.at[id]; }
 
 static dlab_stream_result result(const job *j, uint32_t group, int64_t start, int64_t end, int64_t value)
 {
@@ -16,7 +16,7 @@ static dlab_stream_result result(const job *j, uint32_t group, int64_t start, in
 }
 
 /* The watermark from which no event that is still accepted can need this entry. */
-static int64_t expiry(const job *j, const entry *x)
+static int64_t expiry(const job *j, const operators_entry *x)
 {
     const dlab_stream_params *p = j->p;
     int64_t longer = p->operation == STREAM_COUNT && p->window_kind == STREAM_SLIDING ? j->size : 0;
@@ -26,7 +26,7 @@ static int64_t expiry(const job *j, const entry *x)
 
 static void show(job *j, uint32_t id, int64_t value, int64_t since)
 {
-    const entry *x = get(j, id);
+    const operators_entry *x = get(j, id);
     if (value == x->shown) return;
     if (x->shown != STREAM_HIDDEN) {
         dlab_stream_write(j, result(j, x->group, x->start, x->end, x->shown), -1, STREAM_NEVER);
@@ -39,21 +39,21 @@ static void show(job *j, uint32_t id, int64_t value, int64_t since)
 /* The left side of a join has a result of its own only while it has no partner. */
 static inline void publish(job *j, uint32_t id, int64_t since)
 {
-    const entry *x = get(j, id);
+    const operators_entry *x = get(j, id);
     const bool has = x->step == 0 && (j->p->operation != STREAM_JOIN || (j->p->left_join && x->value == 0));
     const int64_t value = has && dlab_stream_ready(j, x->end, j->at.watermark) ? x->value : STREAM_HIDDEN;
     if (value != x->shown) show(j, id, value, since);
 }
 
-static inline void set(job *j, uint32_t id, int64_t value, const event *e)
+static inline void set(job *j, uint32_t id, int64_t value, const operators_event *e)
 {
     dlab_stream_edit(j, id)->value = value;
     publish(j, id, e->time);
 }
 
-static uint32_t add(job *j, uint32_t older, const event *e, int64_t start, int64_t end)
+static uint32_t add(job *j, uint32_t older, const operators_event *e, int64_t start, int64_t end)
 {
-    entry x = {
+    operators_entry x = {
         .start = start, .end = end, .shown = STREAM_HIDDEN, .group = e->group, .step = (uint8_t)e->step
     };
     x.due = end + (j->p->trigger == STREAM_FINAL ? j->lateness : 0);
@@ -69,12 +69,12 @@ static uint32_t seek(job *j, uint32_t id, int64_t start)
     return id;
 }
 
-static uint32_t place(job *j, const event *e, int64_t start)
+static uint32_t place(job *j, const operators_event *e, int64_t start)
 {
     return seek(j, get(j, e->group)->older, start);
 }
 
-static void count_on_grid(job *j, const event *e)
+static void count_on_grid(job *j, const operators_event *e)
 {
     uint32_t id = get(j, e->group)->older;
     for (int64_t start = e->time - e->time % j->advance; start + j->size > e->time; start -= j->advance) {
@@ -86,7 +86,7 @@ static void count_on_grid(job *j, const event *e)
 }
 
 /* Every event ends a window, as with RANGE ... PRECEDING in SQL. */
-static void count_sliding(job *j, const event *e)
+static void count_sliding(job *j, const operators_event *e)
 {
     const int64_t end = e->time + 1;
     const uint32_t own = add(j, place(j, e, end - j->size), e, end - j->size, end);
@@ -100,12 +100,12 @@ static void count_sliding(job *j, const event *e)
 }
 
 /* An event is a session of its own, which swallows the sessions that it overlaps. */
-static void count_session(job *j, const event *e)
+static void count_session(job *j, const operators_event *e)
 {
     int64_t start = e->time, end = e->time + j->gap, count = 1;
     uint32_t id = place(j, e, end - 1);
     while (id >= j->groups && get(j, id)->end > e->time) {
-        const entry x = *get(j, id);
+        const operators_entry x = *get(j, id);
         start = x.start < start ? x.start : start;
         end = x.end > end ? x.end : end;
         count += x.value;
@@ -116,7 +116,7 @@ static void count_session(job *j, const event *e)
     set(j, add(j, id, e, start, end), count, e);
 }
 
-static void join_streams(job *j, const event *e)
+static void join_streams(job *j, const operators_event *e)
 {
     const bool left = e->step == 0;
     const int64_t low = e->time - (left ? j->before : j->window),
@@ -124,7 +124,7 @@ static void join_streams(job *j, const event *e)
     int64_t partners = 0;
     for (uint32_t id = place(j, e, high); id >= j->groups && get(j, id)->start >= low;
          id = get(j, id)->older) {
-        const entry *x = get(j, id);
+        const operators_entry *x = get(j, id);
         if (!dlab_stream_work(j, 1)) return;
         if (x->step == e->step) continue;
         partners++;
@@ -143,14 +143,14 @@ static void store_version(job *j, uint32_t group, int64_t version)
     dlab_stream_edit(j, group)->value = version;
 }
 
-static void join_latest(job *j, const event *e)
+static void join_latest(job *j, const operators_event *e)
 {
     if (e->step == 1) store_version(j, e->group, e->time);
     else dlab_stream_write(j, result(j, e->group, e->time, e->time + 1, get(j, e->group)->value), 1, e->time);
 }
 
 /* Every entry holds the version that is valid at its time. */
-static void join_versioned(job *j, const event *e)
+static void join_versioned(job *j, const operators_event *e)
 {
     const uint32_t older = place(j, e, e->time), own = add(j, older, e, e->time, e->time + 1);
     set(j, own, e->step == 1 ? e->time : get(j, older)->value, e);
@@ -160,7 +160,7 @@ static void join_versioned(job *j, const event *e)
 }
 
 /* The first step of a journey collects the others. A step that arrives before it waits in the list. */
-static void follow_funnel(job *j, const event *e)
+static void follow_funnel(job *j, const operators_event *e)
 {
     uint32_t first = get(j, e->group)->newer;
     unsigned seen = 1u << e->step;
@@ -185,7 +185,7 @@ static void evict(job *j)
     while (j->p->state_limit > 0 && j->at.live > j->p->state_limit) {
         const uint32_t id = dlab_stream_next_timer(j, STREAM_NEVER);
         if (id == 0) return;
-        const entry *x = get(j, id);
+        const operators_entry *x = get(j, id);
         if (x->step == 0 && (j->p->operation == STREAM_FUNNEL || (j->p->left_join && x->value == 0)))
             show(j, id, x->value, STREAM_NEVER);
         dlab_stream_remove(j, id);
@@ -193,10 +193,10 @@ static void evict(job *j)
     }
 }
 
-void dlab_stream_process(job *j, const event *e)
+void dlab_stream_process(job *j, const operators_event *e)
 {
     const dlab_stream_params *p = j->p;
-    if (!STREAM_ROOM(j, j->entries, j->at.used + j->copies)) return;
+    if (!STREAM_CAPACITY(j, j->entries, j->at.used + j->copies)) return;
     if (dlab_stream_on_grid(p)) count_on_grid(j, e);
     else if (p->operation == STREAM_TABLE_JOIN && !p->versioned_table) join_latest(j, e);
     else if (e->time + j->lateness < j->at.watermark) return;
@@ -211,7 +211,7 @@ void dlab_stream_process(job *j, const event *e)
 void dlab_stream_fire(job *j, int64_t watermark)
 {
     for (uint32_t id; (id = dlab_stream_next_timer(j, j->at.watermark)) != 0;) {
-        const entry *x = get(j, id);
+        const operators_entry *x = get(j, id);
         publish(j, id, watermark == STREAM_NEVER ? STREAM_NEVER : x->end);
         if (expiry(j, x) > x->due) {
             dlab_stream_set_timer(j, id, expiry(j, x));

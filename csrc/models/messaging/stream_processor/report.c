@@ -64,7 +64,7 @@ static void describe_events(dlab_stream_job *j, int64_t *actual)
 static void compare(dlab_stream_job *j)
 {
     dlab_stream_metrics *m = j->m;
-    for (size_t k = 0; k < j->tallies.room; k++) {
+    for (size_t k = 0; k < j->tallies.capacity; k++) {
         const int32_t *count = j->tallies.at[k].count;
         m->mismatches += abs(count[STREAM_IN_SINK] - count[STREAM_IN_KEPT]);
         if (count[STREAM_IN_ONCE] != count[STREAM_IN_KEPT] && j->at.evicted == 0)

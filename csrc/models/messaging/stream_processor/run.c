@@ -133,15 +133,15 @@ static void drive(driver *d)
     checkpoint(d, 0);
 }
 
-static void run(driver *d)
+static void own_run(driver *d)
 {
     dlab_stream_job *j = &d->j;
     dlab_ctx *ctx = j->ctx;
     dlab_stream_source(j);
     if (j->status == DLAB_OK && j->p->operation == STREAM_JOIN && j->p->join_by_key)
         dlab_stream_admit_pairs(j, dlab_stream_count_pairs(j));
-    j->entries.room = 2 * (size_t)j->groups + j->copies; /* a head and one entry for each group */
-    j->entries.at = dlab_stream_alloc(j, j->entries.room, sizeof *j->entries.at);
+    j->entries.capacity = 2 * (size_t)j->groups + j->copies; /* a head and one entry for each group */
+    j->entries.at = dlab_stream_alloc(j, j->entries.capacity, sizeof *j->entries.at);
     if (j->status != DLAB_OK) return;
     for (uint32_t g = 0; g < j->groups; g++) j->entries.at[g] = (dlab_stream_entry){ .older = g, .newer = g };
     j->at = (dlab_stream_position){ .watermark = -STREAM_NEVER, .used = j->groups };
@@ -192,7 +192,7 @@ int dlab_stream_run(const dlab_stream_params *p, dlab_stream_bugs bugs, dlab_str
     j->advance =
         dlab_stream_on_grid(p) && p->window_kind == STREAM_HOPPING ? dlab_ns(p->window_advance) : j->size;
     j->copies = (size_t)(j->size / j->advance) + 1;
-    run(&d);
+    own_run(&d);
     give_back(j);
     m->recovery_time = m->crashes > 0 ? m->recovery_time / (double)m->crashes : NAN;
     m->restored_bytes = m->crashes > 0 ? m->restored_bytes / (double)m->crashes : NAN;

@@ -56,6 +56,6 @@ static void deal(item *items, item *aside, size_t n, uint32_t *first)
 void dlab_stream_sort(dlab_stream_job *j, item *items, size_t n)
 {
     if (n <= FEW) insert_all(items, items, n);
-    else if (STREAM_ROOM(j, j->aside, n) && STREAM_ROOM(j, j->counters, (size_t)1 << digit_bits(n)))
+    else if (STREAM_CAPACITY(j, j->aside, n) && STREAM_CAPACITY(j, j->counters, (size_t)1 << digit_bits(n)))
         deal(items, j->aside.at, n, j->counters.at);
 }

@@ -49,7 +49,7 @@ static inline void append(dlab_stream_job *j, source *s, int64_t time, uint32_t 
     const uint16_t partition = last == 0 ? 0 : (uint16_t)dlab_rng_below(&s->places, last + !idle);
     const int64_t arrival = time + draw(&s->delay, &s->delays) + (partition == last ? s->extra : 0);
     const size_t n = j->log.count;
-    if (!STREAM_ROOM(j, s->drafts, n + 1) || !STREAM_ROOM(j, s->arrivals, n + 1)) return;
+    if (!STREAM_CAPACITY(j, s->drafts, n + 1) || !STREAM_CAPACITY(j, s->arrivals, n + 1)) return;
     s->drafts.at[n] = (draft){ time, key, partition, step };
     s->arrivals.at[n] = ranked(&s->arrival_ranks, arrival, (uint32_t)n);
     j->log.count++;
@@ -171,10 +171,10 @@ static void arrange(dlab_stream_job *j, source *s)
     j->by_task = j->p->repartition ? j->by_key : dlab_stream_alloc(j, n, sizeof *j->by_task);
     if (j->status != DLAB_OK) return;
     j->aside.at = memory;
-    j->aside.room = n;
+    j->aside.capacity = n;
     make_groups(j, s->drafts.at, j->aside.at + n);
     sort(j, s->arrivals.at, s->arrival_ranks);
-    j->aside.room = 0;
+    j->aside.capacity = 0;
     for (uint32_t i = 0; i < n; i++) order[arrivals[i].id] = i;
     for (size_t i = 0; i < n; i++) j->by_key[i] = order[j->by_key[i]];
     for (size_t i = 0; i < n && j->by_task != j->by_key; i++) j->by_task[i] = order[j->by_task[i]];
@@ -260,7 +260,7 @@ void dlab_stream_source(dlab_stream_job *j)
     if (j->status != DLAB_OK) return;
     s.drafts.at = first;
     s.arrivals.at = second;
-    s.drafts.room = s.arrivals.room = expected;
+    s.drafts.capacity = s.arrivals.capacity = expected;
     generate(j, &s);
     arrange(j, &s);
     stamp(j);
@@ -268,7 +268,7 @@ void dlab_stream_source(dlab_stream_job *j)
     STREAM_FREE(j, s.arrivals);
     /* Both blocks have served their purpose, and the timers can use them. */
     j->aside.at = first;
-    j->aside.room = expected * sizeof(draft) / sizeof *second;
+    j->aside.capacity = expected * sizeof(draft) / sizeof *second;
     j->timers.far.at = second;
-    j->timers.far.room = expected;
+    j->timers.far.capacity = expected;
 }

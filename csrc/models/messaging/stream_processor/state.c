@@ -14,10 +14,11 @@ void *dlab_stream_alloc(dlab_stream_job *j, size_t count, size_t size)
     return rows;
 }
 
-void *dlab_stream_grow(dlab_stream_job *j, void *rows, size_t *room, bool *owned, size_t need, size_t size)
+void *dlab_stream_grow(dlab_stream_job *j, void *rows, size_t *capacity, bool *owned, size_t need,
+                       size_t size)
 {
     if (j->status != DLAB_OK) return rows;
-    const size_t wanted = need > 2 * *room + 256 ? need : 2 * *room + 256;
+    const size_t wanted = need > 2 * *capacity + 256 ? need : 2 * *capacity + 256;
     dlab_memory *memory = j->ctx->arena.memory;
     void *larger =
         dlab_memory_zeroed(memory, wanted <= SIZE_MAX / size ? wanted * size : SIZE_MAX, &j->ctx->err);
@@ -25,9 +26,9 @@ void *dlab_stream_grow(dlab_stream_job *j, void *rows, size_t *room, bool *owned
         j->status = j->ctx->err.code;
         return rows;
     }
-    if (*room > 0) memcpy(larger, rows, *room * size);
-    if (*owned) dlab_memory_free(memory, rows, *room * size);
-    *room = wanted;
+    if (*capacity > 0) memcpy(larger, rows, *capacity * size);
+    if (*owned) dlab_memory_free(memory, rows, *capacity * size);
+    *capacity = wanted;
     *owned = true;
     return larger;
 }
@@ -35,7 +36,7 @@ void *dlab_stream_grow(dlab_stream_job *j, void *rows, size_t *room, bool *owned
 static void push_near(dlab_stream_job *j, uint32_t id, int64_t due)
 {
     dlab_stream_timers *t = &j->timers;
-    if (STREAM_ROOM(j, t->heap, t->heap.count + 1))
+    if (STREAM_CAPACITY(j, t->heap, t->heap.count + 1))
         dlab_heap_push(t->heap.at, t->heap.count++, (dlab_heap_entry){ .key = due, .tie = id, .id = id });
 }
 
@@ -45,7 +46,7 @@ static void push(dlab_stream_job *j, uint32_t id, int64_t due)
     if (due < t->soonest) t->soonest = due;
     if (due <= t->horizon) {
         push_near(j, id, due);
-    } else if (STREAM_ROOM(j, t->far, t->far.count + 1)) {
+    } else if (STREAM_CAPACITY(j, t->far, t->far.count + 1)) {
         if (t->far.count == 0 || due < t->first_far) t->first_far = due;
         t->far.at[t->far.count++] = (dlab_stream_item){ due, id };
     }

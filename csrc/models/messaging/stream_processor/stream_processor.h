@@ -85,9 +85,9 @@ typedef struct dlab_stream_bugs {
 } dlab_stream_bugs;
 
 /* The closed forms; NaN where none holds. */
-typedef struct dlab_stream_law {
+typedef struct dlab_stream_theory {
     double dropped_fraction, behind_fraction, windows_per_event, join_completeness;
-} dlab_stream_law;
+} dlab_stream_theory;
 
 extern const dlab_field dlab_stream_fields[], dlab_stream_metric_fields[];
 extern const dlab_table dlab_stream_tables[];
@@ -103,7 +103,7 @@ int dlab_stream_run(const dlab_stream_params *p, dlab_stream_bugs bugs, dlab_str
                     dlab_violations *invariants, dlab_ctx *ctx);
 
 /* What theory says about these parameters. */
-dlab_stream_law dlab_stream_expect(const dlab_stream_params *p, const dlab_pool *pool);
+dlab_stream_theory dlab_stream_expect(const dlab_stream_params *p, const dlab_pool *pool);
 
 /* Does the operator count in windows that lie on a fixed grid? */
 static inline bool dlab_stream_on_grid(const dlab_stream_params *p)

@@ -15,19 +15,19 @@
 
 enum { SLICES = 2000, COARSE = 32 };
 
-typedef struct law {
+typedef struct own_theory {
     const dlab_stream_params *p;
     const dlab_pool *pool;
-} law;
+} own_theory;
 
 static double tail(double x, void *data)
 {
-    const law *l = data;
+    const own_theory *l = data;
     return dlab_distribution_tail(&l->p->delay, l->pool, x);
 }
 
 /* P(D > x + U), with U uniform on 0 .. width. Doubling pieces find a narrow tail in a wide window. */
-static double beyond(law *l, double x, double width)
+static double beyond(own_theory *l, double x, double width)
 {
     if (width == 0) return tail(x, l);
     double sum = 0, low = 0;
@@ -38,7 +38,7 @@ static double beyond(law *l, double x, double width)
 }
 
 /* A lower bound of I(g). */
-static double arrived_within(law *l, double g)
+static double arrived_within(own_theory *l, double g)
 {
     double sum = 0;
     for (int k = 0; k < COARSE; k++) sum += 1 - tail(g * k / COARSE, l);
@@ -46,7 +46,7 @@ static double arrived_within(law *l, double g)
 }
 
 /* The mean of beyond(x + G) over G, integrated by parts so that all terms are positive. */
-static double late(law *l, double x, double width)
+static double late(own_theory *l, double x, double width)
 {
     const dlab_stream_params *p = l->p;
     if (p->watermark_rule == STREAM_WALL_CLOCK) return beyond(l, x, width);
@@ -68,7 +68,7 @@ static double late(law *l, double x, double width)
 }
 
 /* Where next to nothing is dropped, a journey is found if its gaps fit into the join window. */
-static double completeness(law *l)
+static double completeness(own_theory *l)
 {
     const dlab_stream_params *p = l->p;
     const double gaps = (double)dlab_stream_depth(p) - 1;
@@ -82,10 +82,10 @@ static double completeness(law *l)
     return together * dlab_gamma_p(gaps, p->join_window / p->step_gap.p[0]);
 }
 
-dlab_stream_law dlab_stream_expect(const dlab_stream_params *p, const dlab_pool *pool)
+dlab_stream_theory dlab_stream_expect(const dlab_stream_params *p, const dlab_pool *pool)
 {
-    law l = { p, pool };
-    dlab_stream_law out = { NAN, NAN, NAN, NAN };
+    own_theory l = { p, pool };
+    dlab_stream_theory out = { NAN, NAN, NAN, NAN };
     if (dlab_stream_has_journeys(p)) out.join_completeness = completeness(&l);
     if (p->operation != STREAM_COUNT || p->event_rate == 0) return out;
     const bool grid = dlab_stream_on_grid(p);

@@ -35,7 +35,7 @@ typedef struct params {
 } params;
 
 typedef struct metrics {
-    dlab_alerting_metrics scores;
+    dlab_alert_policy_metrics scores;
     double fast_threshold, fast_budget, fast_detection;
 } metrics;
 
@@ -51,7 +51,7 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, scores, dlab_alerting_metric_fields),
+    DLAB_GROUP(metrics, scores, dlab_alert_policy_metric_fields),
     DLAB_FIELD(metrics, fast_threshold, .max = INFINITY, .may_be_nan = true,
                .doc = "Error ratio that corresponds to `fast_burn`."),
     DLAB_FIELD(metrics, fast_budget, .max = INFINITY, .may_be_nan = true,
@@ -62,9 +62,9 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-static dlab_alerting setup_of(const params *p)
+static dlab_alert_policy setup_of(const params *p)
 {
-    return (dlab_alerting){
+    return (dlab_alert_policy){
         .feed = &p->feed, .rule = &p->rule, .paging = &p->paging, .total = p->alert_scope == SCOPE_TOTAL
     };
 }
@@ -77,8 +77,8 @@ static void translate(const params *p, const dlab_pool *pool, metrics *m)
     if (rule->policy != DLAB_ALERT_BURN_RATE || isinf(rule->fast_burn)) return;
     m->fast_threshold = rule->fast_burn * (1 - rule->slo);
     m->fast_budget = rule->fast_burn * rule->fast_window / rule->slo_period;
-    const double fill = dlab_alerting_fill(m->fast_threshold, p->feed.error_ratio,
-                                           dlab_distribution_mean(&p->feed.incident_severity, pool));
+    const double fill = dlab_alert_policy_fill(m->fast_threshold, p->feed.error_ratio,
+                                               dlab_distribution_mean(&p->feed.incident_severity, pool));
     if (fill < 1 && p->feed.stream.count == 0 && p->feed.signal != DLAB_FEED_GAUGE)
         m->fast_detection = fill * rule->fast_window;
 }
@@ -87,11 +87,11 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     params p = *(const params *)params_;
     metrics *m = metrics_;
-    dlab_alerting setup = setup_of(&p);
+    dlab_alert_policy setup = setup_of(&p);
     if (p.bug == BUG_SINGLE_WINDOW_BURN) p.rule.short_share = 1;
     setup.unweighted = p.bug == BUG_AVERAGE_OF_SERVICE_RATIOS;
     translate(&p, ctx->pool, m);
-    return dlab_alerting_run(&setup, &m->scores, ctx);
+    return dlab_alert_policy_run(&setup, &m->scores, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
@@ -135,8 +135,8 @@ static double steps(const void *params_, const dlab_pool *pool)
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_alerting setup = setup_of(params_);
-    dlab_alerting_law(&setup, ctx->pool, values);
+    const dlab_alert_policy setup = setup_of(params_);
+    dlab_alert_policy_theory(&setup, ctx->pool, values);
     dlab_assume(ctx, setup.feed->stream.count == 0 && !setup.rule->alert_on_absent, NULL,
                 "a generated metric, and no alert_on_absent");
     dlab_explain_nan(ctx, "incident_share", "random incidents in a run of 200 times their length, or none");
@@ -168,11 +168,11 @@ const dlab_model dlab_observability_alert_policy = {
         "daily patterns in generated metrics, delays in collecting them, and repairs that a page starts",
     .source = "Beyer et al., The Site Reliability Workbook (2018), chapter 5; Page, Continuous Inspection "
               "Schemes (1954); Roberts, Control Chart Tests Based on Geometric Moving Averages (1959)",
-    .outputs = dlab_alerting_outputs,
+    .outputs = dlab_alert_policy_outputs,
     .bugs = bugs,
     .check = check,
     .warn = warn,
     .steps = steps,
-    .theory_columns = dlab_alerting_law_columns,
+    .theory_columns = dlab_alert_policy_theory_columns,
     .theory = theory,
 };

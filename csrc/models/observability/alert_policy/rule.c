@@ -5,33 +5,33 @@
 #include "models/observability/alert_policy/rule.h"
 
 /* A sum with its rounding error (Knuth's two-sum), so that a huge reading does not spoil later windows. */
-typedef struct sum {
+typedef struct rule_sum {
     double value, error;
-} sum;
+} rule_sum;
 
 typedef struct dlab_alert_total {
-    sum num, den;
-} total;
+    rule_sum num, den;
+} rule_total;
 
-static sum plus(sum s, double x)
+static rule_sum plus(rule_sum s, double x)
 {
     const double value = s.value + x, part = value - s.value;
-    return (sum){ value, s.error + ((s.value - (value - part)) + (x - part)) };
+    return (rule_sum){ value, s.error + ((s.value - (value - part)) + (x - part)) };
 }
 
-static double minus(sum a, sum b) { return (a.value - b.value) + (a.error - b.error); }
+static double minus(rule_sum a, rule_sum b) { return (a.value - b.value) + (a.error - b.error); }
 
 static void remember(dlab_alert *a, dlab_ratio reading)
 {
-    const total last = a->totals[a->newest];
+    const rule_total last = a->totals[a->newest];
     if (++a->newest == a->size) a->newest = 0;
-    a->totals[a->newest] = (total){ plus(last.num, reading.num), plus(last.den, reading.den) };
+    a->totals[a->newest] = (rule_total){ plus(last.num, reading.num), plus(last.den, reading.den) };
 }
 
 static dlab_ratio sum_over(const dlab_alert *a, int64_t checks)
 {
     const int64_t known = checks < a->seen ? checks : a->seen, from = a->newest - known;
-    const total *now = &a->totals[a->newest], *then = &a->totals[from < 0 ? from + a->size : from];
+    const rule_total *now = &a->totals[a->newest], *then = &a->totals[from < 0 ? from + a->size : from];
     const double earlier = (double)(checks - known);
     return (dlab_ratio){ minus(now->num, then->num) + earlier * a->before.num,
                          minus(now->den, then->den) + earlier * a->before.den };
@@ -84,7 +84,7 @@ int dlab_alert_open(dlab_alert *a, const dlab_alert_rule *rule, double interval,
     }
     a->size = 1 + (longest < checks ? longest : checks);
     if (dlab_step(ctx, 1 + (uint64_t)a->size / 64)) return ctx->err.code;
-    a->totals = dlab_alloc(ctx, (size_t)a->size, sizeof(total));
+    a->totals = dlab_alloc(ctx, (size_t)a->size, sizeof(rule_total));
     return ctx->err.code;
 }
 

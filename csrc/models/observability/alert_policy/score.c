@@ -11,8 +11,8 @@ typedef struct monitor {
 } monitor;
 
 typedef struct scorer {
-    const dlab_alerting *setup;
-    dlab_alerting_metrics *m;
+    const dlab_alert_policy *setup;
+    dlab_alert_policy_metrics *m;
     dlab_feed feed;
     dlab_pager pager;
     monitor *monitors;
@@ -43,7 +43,7 @@ static void merge_service(const scorer *s, dlab_ratio *into, dlab_ratio part)
 
 static int open_all(scorer *s)
 {
-    const dlab_alerting *setup = s->setup;
+    const dlab_alert_policy *setup = s->setup;
     const dlab_feed *f = &s->feed;
     dlab_ctx *ctx = s->ctx;
     if (dlab_feed_open(&s->feed, setup->feed, setup->rule->direction == DLAB_ALERT_BELOW, ctx))
@@ -140,7 +140,7 @@ static double record(dlab_histogram *h, int64_t from, int64_t at)
 
 static int close_incident(scorer *s, dlab_episode *e)
 {
-    dlab_alerting_metrics *m = s->m;
+    dlab_alert_policy_metrics *m = s->m;
     const dlab_incident_log_row row = { .start = clock_time(s, e->begin),
                                         .end = clock_time(s, e->end < s->feed.now ? e->end : s->feed.now),
                                         .service = e->first,
@@ -200,7 +200,7 @@ static int follow(scorer *s, dlab_episode *e)
 
 static int finish(scorer *s)
 {
-    dlab_alerting_metrics *m = s->m;
+    dlab_alert_policy_metrics *m = s->m;
     for (dlab_episode *e = s->feed.episodes; e != NULL; e = e->next)
         if (!e->blip && !e->closed && close_incident(s, e)) return s->ctx->err.code;
     for (int64_t i = 0; i < s->pager.count; i++)
@@ -217,7 +217,7 @@ static int finish(scorer *s)
     return DLAB_OK;
 }
 
-int dlab_alerting_run(const dlab_alerting *setup, dlab_alerting_metrics *m, dlab_ctx *ctx)
+int dlab_alert_policy_run(const dlab_alert_policy *setup, dlab_alert_policy_metrics *m, dlab_ctx *ctx)
 {
     scorer s = { .setup = setup, .m = m, .ctx = ctx };
     m->first_alert = NAN;

@@ -9,22 +9,22 @@
 #include "models/observability/alert_policy/pager.h"
 #include "models/observability/alert_policy/rule.h"
 
-typedef struct dlab_alerting {
+typedef struct dlab_alert_policy {
     const dlab_feed_params *feed;
     const dlab_alert_rule *rule;
     const dlab_paging *paging;
     bool total;      /* one alert on all services together, instead of one on each */
     bool unweighted; /* a planted bug: the total is the mean of the services' ratios */
-} dlab_alerting;
+} dlab_alert_policy;
 
-typedef struct dlab_alerting_metrics {
+typedef struct dlab_alert_policy_metrics {
     dlab_ratio recall, paged_share, answered_share, budget_at_page;
     dlab_histogram detection_time, page_time, reset_time;
     dlab_ratio check_precision, true_positive_rate, false_positive_rate, incident_share, alerted, metric_mean;
     int64_t incident_count, alerts, false_alerts, tickets;
     double first_alert, budget_spent;
     dlab_paging_metrics paging;
-} dlab_alerting_metrics;
+} dlab_alert_policy_metrics;
 
 enum { DLAB_ALERT_TIMELINE, DLAB_ALERT_LOG, DLAB_INCIDENT_LOG, DLAB_PAGE_LOG };
 
@@ -46,17 +46,17 @@ typedef struct dlab_incident_log_row {
     double severity, detection_time, page_time, reset_time;
 } dlab_incident_log_row;
 
-extern const dlab_field dlab_alerting_metric_fields[];
-extern const dlab_table dlab_alerting_outputs[];
+extern const dlab_field dlab_alert_policy_metric_fields[];
+extern const dlab_table dlab_alert_policy_outputs[];
 
 /* One run, for a model whose output tables are dlab_alerting_outputs. */
-int dlab_alerting_run(const dlab_alerting *setup, dlab_alerting_metrics *m, dlab_ctx *ctx);
+int dlab_alert_policy_run(const dlab_alert_policy *setup, dlab_alert_policy_metrics *m, dlab_ctx *ctx);
 
 /* Closed forms: a value for each of the columns, NaN where none holds. */
-extern const char *const dlab_alerting_law_columns[];
-void dlab_alerting_law(const dlab_alerting *setup, const dlab_pool *pool, double *values);
+extern const char *const dlab_alert_policy_theory_columns[];
+void dlab_alert_policy_theory(const dlab_alert_policy *setup, const dlab_pool *pool, double *values);
 
 /* The share of a window that an incident must fill until the window's error ratio reaches `ratio`. */
-double dlab_alerting_fill(double ratio, double error_ratio, double severity);
+double dlab_alert_policy_fill(double ratio, double error_ratio, double severity);
 
 #endif

@@ -3,15 +3,15 @@
 
 #include "models/observability/alert_policy/score.h"
 
-#define METRIC(...) DLAB_FIELD(dlab_alerting_metrics, __VA_ARGS__)
+#define METRIC(...) DLAB_FIELD(dlab_alert_policy_metrics, __VA_ARGS__)
 #define MINUTES .unit = "s", .display = "min", .max = INFINITY, .may_be_nan = true
 #define NUMBER .min = -INFINITY, .max = INFINITY, .may_be_nan = true
 
-const dlab_field dlab_alerting_metric_fields[] = {
+const dlab_field dlab_alert_policy_metric_fields[] = {
     METRIC(recall, DLAB_MEASURED_SHARE,
            .doc = "Share of incidents for which an alert fired before the run ended. In a short run, "
                   "incidents near the end lower it."),
-    DLAB_GROUP(dlab_alerting_metrics, paging, dlab_paging_metric_fields),
+    DLAB_GROUP(dlab_alert_policy_metrics, paging, dlab_paging_metric_fields),
     METRIC(paged_share, DLAB_MEASURED_SHARE, .doc = "Share of incidents for which a page was sent."),
     METRIC(answered_share, DLAB_MEASURED_SHARE, .doc = "Share of incidents for which a page was answered."),
     METRIC(detection_time, MINUTES,
@@ -87,7 +87,7 @@ static const dlab_field incident_log_columns[] = {
     DLAB_END,
 };
 
-const dlab_table dlab_alerting_outputs[] = {
+const dlab_table dlab_alert_policy_outputs[] = {
     { .name = "timeline",
       .doc = "Each alert at each check.",
       .columns = timeline_columns,

@@ -17,19 +17,19 @@
     X(DETECTION, "detection_time_mean")       \
     X(RESET, "reset_time_mean")
 enum { COLUMNS(DLAB_CODE) COLUMN_COUNT };
-const char *const dlab_alerting_law_columns[] = { COLUMNS(DLAB_NAME_) NULL };
+const char *const dlab_alert_policy_theory_columns[] = { COLUMNS(DLAB_NAME_) NULL };
 
 /* A run of this many mean incidents has forgotten that it started healthy. Lengths that vary more than
  * exponential ones take longer, in proportion to their mean residual life. */
 static const double LONG_RUN = 200;
 
-double dlab_alerting_fill(double ratio, double error_ratio, double severity)
+double dlab_alert_policy_fill(double ratio, double error_ratio, double severity)
 {
     const double rise = (1 - error_ratio) * fmin(1, severity);
     return ratio < error_ratio ? 0 : rise > 0 ? (ratio - error_ratio) / rise : INFINITY;
 }
 
-static double base_rate(const dlab_alerting *a, const dlab_feed_shape *shape, const dlab_pool *pool)
+static double base_rate(const dlab_alert_policy *a, const dlab_feed_shape *shape, const dlab_pool *pool)
 {
     const dlab_feed_params *p = a->feed;
     const double length = dlab_distribution_mean(&p->incident_duration, pool);
@@ -38,7 +38,7 @@ static double base_rate(const dlab_alerting *a, const dlab_feed_shape *shape, co
     if (shape->incidents != NULL || isfinite(p->incident_start)) return NAN;
     if (shape->incident_rate > 0 && p->duration < LONG_RUN * length * spread) return NAN;
     const double ill = isinf(length) ? 1 - healthy : shape->incident_rate * length * healthy;
-    if (a->total) return dlab_law_any(ill, services);
+    if (a->total) return dlab_distribution_any(ill, services);
     return ill * (1 + healthy * (double)p->dependents / services);
 }
 
@@ -52,7 +52,7 @@ static double healthy_mean(const dlab_feed_params *p)
 }
 
 /* The probability that one healthy reading is beyond the threshold, if readings are alike and independent. */
-static double healthy_tail(const dlab_alerting *a)
+static double healthy_tail(const dlab_alert_policy *a)
 {
     const dlab_feed_params *p = a->feed;
     const dlab_alert_rule *rule = a->rule;
@@ -71,20 +71,22 @@ static double healthy_tail(const dlab_alerting *a)
 
 /* Without incidents, a run of positive checks is a Markov chain: `memory` is the probability that a check
  * repeats the one before it. An alert needs the start of a run and `hold` more positive checks. */
-static void false_alarms(const dlab_alerting *a, double checks, double memory, double *values)
+static void false_alarms(const dlab_alert_policy *a, double checks, double memory, double *values)
 {
     const double q = values[FALSE_POSITIVES], interval = a->feed->interval;
     const double alerts = a->total ? 1 : (double)a->feed->services, start = (1 - memory) * q;
     const double hold = (double)dlab_alert_checks(a->rule->for_duration, interval);
     const double runs = checks > hold ? q + (checks - hold - 1) * (1 - q) * start : 0;
-    if (hold == 0) values[ALERTED] = dlab_law_any(q + (1 - q) * dlab_law_any(start, checks - 1), alerts);
+    if (hold == 0)
+        values[ALERTED] =
+            dlab_distribution_any(q + (1 - q) * dlab_distribution_any(start, checks - 1), alerts);
     if (!a->paging->grouping && !a->paging->inhibition && a->paging->repeat_interval == 0 &&
         a->rule->keep_firing == 0)
         values[FALSE_PAGES] = alerts * runs * pow(memory + start, hold) * 86400 / (checks * interval);
 }
 
 /* One incident without noise: the long window decides when a pair fires, the short one when it clears. */
-static void burn_times(const dlab_alerting *a, double checks, const dlab_pool *pool, double *values)
+static void burn_times(const dlab_alert_policy *a, double checks, const dlab_pool *pool, double *values)
 {
     const dlab_feed_params *p = a->feed;
     if (p->signal != DLAB_FEED_EXPECTED || p->incidents.count > 0 || p->blip_rate > 0 ||
@@ -97,7 +99,7 @@ static void burn_times(const dlab_alerting *a, double checks, const dlab_pool *p
     double on = INFINITY, off = 0;
     for (int k = DLAB_BURN_FAST; k <= DLAB_BURN_SLOW; k++) {
         const dlab_burn b = dlab_alert_burn(a->rule, k, p->interval);
-        const double fill = dlab_alerting_fill(b.ratio, p->error_ratio, severity);
+        const double fill = dlab_alert_policy_fill(b.ratio, p->error_ratio, severity);
         const double full = begin + fill * (double)b.long_checks + 1e-9;
         if (fill == 0) return;
         if (fill >= 1 - 1e-12 || full >= end) continue;
@@ -111,7 +113,7 @@ static void burn_times(const dlab_alerting *a, double checks, const dlab_pool *p
     if (off <= checks) values[RESET] = (off - end) * p->interval;
 }
 
-void dlab_alerting_law(const dlab_alerting *a, const dlab_pool *pool, double *values)
+void dlab_alert_policy_theory(const dlab_alert_policy *a, const dlab_pool *pool, double *values)
 {
     const dlab_feed_params *p = a->feed;
     const dlab_alert_rule *rule = a->rule;

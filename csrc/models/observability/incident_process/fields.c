@@ -1,11 +1,11 @@
 /* The parameters, metrics and tables of the life of incidents. See incident_process.h. */
 #include "models/observability/incident_process/incident_process.h"
 
-#define FIELD(...) DLAB_FIELD(dlab_incidents_params, __VA_ARGS__)
+#define FIELD(...) DLAB_FIELD(dlab_incident_process_params, __VA_ARGS__)
 #define PART .unit = "s", .display = "min", .max = 1e8, .low = 60, .high = 14400, .log_scale = true
 #define QUARTER (91 * 86400.0)
 
-const dlab_field dlab_incidents_fields[] = {
+const dlab_field dlab_incident_process_fields[] = {
     FIELD(incident_rate, .unit = "1/s", .dflt = 8 / QUARTER, .max = 1000, .low = 1e-7, .high = 1e-5,
           .log_scale = true, .group = "Incidents",
           .doc = "Rate of incidents before anything is fixed; by default 8 in a quarter of 91 days."),
@@ -35,7 +35,7 @@ const dlab_field dlab_incidents_fields[] = {
     FIELD(close_rate, .unit = "1/s", .dflt = 1 / 604800.0, .max = 1000, .low = 2e-7, .high = 2e-5,
           .log_scale = true,
           .doc = "Rate at which the team closes items while there are any; by default one a week."),
-    FIELD(action_order, .choices = DLAB_NAMES(INCIDENTS_ORDERS),
+    FIELD(action_order, .choices = DLAB_NAMES(INCIDENT_PROCESS_ORDERS),
           .doc = "oldest: items are closed in order; frequent: those of the cause with the most incidents so "
                  "far go first."),
     FIELD(fix_efficacy, DLAB_SHARE, .dflt = 0.7,
@@ -53,13 +53,13 @@ const dlab_field dlab_incidents_fields[] = {
     DLAB_END,
 };
 
-DLAB_DEFINE_VIOLATION_FIELDS(INCIDENTS_INVARIANTS);
+DLAB_DEFINE_VIOLATION_FIELDS(INCIDENT_PROCESS_INVARIANTS);
 
-#define METRIC(...) DLAB_FIELD(dlab_incidents_metrics, __VA_ARGS__)
+#define METRIC(...) DLAB_FIELD(dlab_incident_process_metrics, __VA_ARGS__)
 #define MINUTES .unit = "s", .display = "min", .max = INFINITY, .may_be_nan = true
 #define DAYS .unit = "s", .display = "d", .max = INFINITY, .may_be_nan = true
 
-const dlab_field dlab_incidents_metric_fields[] = {
+const dlab_field dlab_incident_process_metric_fields[] = {
     METRIC(restore_time, MINUTES,
            .doc = "Mean time to restore (MTTR): the time spent in all incidents, including open ones, "
                   "divided by the number mitigated."),
@@ -92,39 +92,44 @@ const dlab_field dlab_incidents_metric_fields[] = {
     METRIC(halved, DLAB_MEASURED_SHARE,
            .doc = "Probability that the count falls by half or more between the two halves."),
     METRIC(counts_p_value, .max = 1, .doc = "One-sided exact p-value for `count_before` and `count_after`."),
-    DLAB_GROUP(dlab_incidents_metrics, invariants, violation_fields),
+    DLAB_GROUP(dlab_incident_process_metrics, invariants, violation_fields),
     DLAB_END,
 };
 
 static const dlab_field log_columns[] = {
-    DLAB_FIELD(dlab_incidents_row, start, DAYS, .doc = "Start of the incident."),
-    DLAB_FIELD(dlab_incidents_row, detected, DAYS, .doc = "Time of the page; NaN if after the run."),
-    DLAB_FIELD(dlab_incidents_row, acknowledged, DAYS, .doc = "Start of the work; NaN if after the run."),
-    DLAB_FIELD(dlab_incidents_row, diagnosed, DAYS, .doc = "Time of the diagnosis; NaN if after the run."),
-    DLAB_FIELD(dlab_incidents_row, mitigated, DAYS, .doc = "End of the incident; NaN if it is still open."),
-    DLAB_FIELD(dlab_incidents_row, cause, DLAB_COUNTED, .doc = "Its cause; 0 is the most frequent."),
-    DLAB_FIELD(dlab_incidents_row, repeat, .max = 1, .doc = "Whether the cause has struck before."),
-    DLAB_FIELD(dlab_incidents_row, runbook, .max = 1, .doc = "Whether there was a runbook."),
+    DLAB_FIELD(dlab_incident_process_row, start, DAYS, .doc = "Start of the incident."),
+    DLAB_FIELD(dlab_incident_process_row, detected, DAYS, .doc = "Time of the page; NaN if after the run."),
+    DLAB_FIELD(dlab_incident_process_row, acknowledged, DAYS,
+               .doc = "Start of the work; NaN if after the run."),
+    DLAB_FIELD(dlab_incident_process_row, diagnosed, DAYS,
+               .doc = "Time of the diagnosis; NaN if after the run."),
+    DLAB_FIELD(dlab_incident_process_row, mitigated, DAYS,
+               .doc = "End of the incident; NaN if it is still open."),
+    DLAB_FIELD(dlab_incident_process_row, cause, DLAB_COUNTED, .doc = "Its cause; 0 is the most frequent."),
+    DLAB_FIELD(dlab_incident_process_row, repeat, .max = 1, .doc = "Whether the cause has struck before."),
+    DLAB_FIELD(dlab_incident_process_row, runbook, .max = 1, .doc = "Whether there was a runbook."),
     DLAB_END,
 };
 
 static const dlab_field backlog_columns[] = {
-    DLAB_FIELD(dlab_incidents_backlog, time, .unit = "s", .display = "d", .max = INFINITY,
+    DLAB_FIELD(dlab_incident_process_backlog, time, .unit = "s", .display = "d", .max = INFINITY,
                .doc = "Time of the change."),
-    DLAB_FIELD(dlab_incidents_backlog, open_incidents, DLAB_COUNTED, .doc = "Number of open incidents."),
-    DLAB_FIELD(dlab_incidents_backlog, actions_open, DLAB_COUNTED, .doc = "Number of open action items."),
+    DLAB_FIELD(dlab_incident_process_backlog, open_incidents, DLAB_COUNTED,
+               .doc = "Number of open incidents."),
+    DLAB_FIELD(dlab_incident_process_backlog, actions_open, DLAB_COUNTED,
+               .doc = "Number of open action items."),
     DLAB_END,
 };
 
-const dlab_table dlab_incidents_tables[] = {
+const dlab_table dlab_incident_process_tables[] = {
     { .name = "incident_log",
       .doc = "The incidents, in the order in which they began.",
       .columns = log_columns,
-      .row_size = sizeof(dlab_incidents_row) },
+      .row_size = sizeof(dlab_incident_process_row) },
     { .name = "timeline",
       .doc = "Open incidents and action items over time.",
       .columns = backlog_columns,
-      .row_size = sizeof(dlab_incidents_backlog),
+      .row_size = sizeof(dlab_incident_process_backlog),
       .series = true },
     { .name = NULL },
 };

@@ -6,7 +6,7 @@
 
 #include "models/observability/incident_process/incident_process.h"
 
-static const double INCIDENTS_MAX = 1e8, OVERLAP_MAX = 1e4;
+static const double INCIDENT_PROCESS_MAX = 1e8, OVERLAP_MAX = 1e4;
 
 #define BUGS(X)                                                                                  \
     X(NONE, "none", "The statistics as they should be.", NULL, NULL)                             \
@@ -17,44 +17,44 @@ static const double INCIDENTS_MAX = 1e8, OVERLAP_MAX = 1e4;
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_incidents_params incidents;
+    dlab_incident_process_params incidents;
     int32_t bug;
 } params;
 
 typedef struct metrics {
-    dlab_incidents_metrics incidents;
+    dlab_incident_process_metrics incidents;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, incidents, dlab_incidents_fields),
+    DLAB_GROUP(params, incidents, dlab_incident_process_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, incidents, dlab_incidents_metric_fields),
+    DLAB_GROUP(metrics, incidents, dlab_incident_process_metric_fields),
     DLAB_END,
 };
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    return dlab_incidents_run(&p->incidents, p->bug == BUG_OPEN_INCIDENTS_LEFT_OUT,
-                              &((metrics *)metrics_)->incidents, ctx);
+    return dlab_incident_process_run(&p->incidents, p->bug == BUG_OPEN_INCIDENTS_LEFT_OUT,
+                                     &((metrics *)metrics_)->incidents, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    const dlab_incidents_params *p = &((const params *)params_)->incidents;
-    const double overlap = p->incident_rate * fmin(p->duration, dlab_incidents_length(p, pool));
+    const dlab_incident_process_params *p = &((const params *)params_)->incidents;
+    const double overlap = p->incident_rate * fmin(p->duration, dlab_incident_process_length(p, pool));
     if (p->runbooks > p->root_causes)
         return dlab_fail(err, DLAB_ERANGE, "runbooks = %d must be at most root_causes = %d", (int)p->runbooks,
                          (int)p->root_causes);
-    if (p->incident_rate * p->duration > INCIDENTS_MAX)
+    if (p->incident_rate * p->duration > INCIDENT_PROCESS_MAX)
         return dlab_fail(
             err, DLAB_ERANGE,
             "%.3g incidents; at most %.0e: incident_rate is per second, so write 8 a day as \"8/d\"",
-            p->incident_rate * p->duration, INCIDENTS_MAX);
+            p->incident_rate * p->duration, INCIDENT_PROCESS_MAX);
     if (overlap > OVERLAP_MAX)
         return dlab_fail(err, DLAB_ERANGE,
                          "%.3g incidents would be open at once; at most %.0e: lower incident_rate", overlap,
@@ -64,18 +64,18 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_incidents_params *p = &((const params *)params_)->incidents;
+    const dlab_incident_process_params *p = &((const params *)params_)->incidents;
     (void)pool;
     if (p->runbooks == 0 && !p->writes_runbooks && p->runbook_factor != 0.25)
         return snprintf(text, size, "runbook_factor has no effect without runbooks or writes_runbooks") > 0;
-    if ((p->action_items == 0 || p->close_rate == 0) && p->action_order != INCIDENTS_OLDEST)
+    if ((p->action_items == 0 || p->close_rate == 0) && p->action_order != INCIDENT_PROCESS_OLDEST)
         return snprintf(text, size, "action_order has no effect while action_items or close_rate is 0") > 0;
     return false;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_incidents_params *p = &((const params *)params_)->incidents;
+    const dlab_incident_process_params *p = &((const params *)params_)->incidents;
     const double count = p->incident_rate * p->duration;
     (void)pool;
     return 1 + (2 * count + fmin(count * (double)p->action_items, p->close_rate * p->duration)) *
@@ -84,7 +84,7 @@ static double steps(const void *params_, const dlab_pool *pool)
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    return dlab_incidents_law(&((const params *)params_)->incidents, values, ctx);
+    return dlab_incident_process_theory(&((const params *)params_)->incidents, values, ctx);
 }
 
 const dlab_model dlab_observability_incident_process = {
@@ -101,11 +101,11 @@ const dlab_model dlab_observability_incident_process = {
     .source = "Beyer et al., Site Reliability Engineering (2016), chapter 15; Przyborowski and Wilenski, "
               "Homogeneity of Results in Testing Samples from Poisson Series (1940); Little, A Proof for the "
               "Queuing Formula L = lambda W (1961)",
-    .outputs = dlab_incidents_tables,
+    .outputs = dlab_incident_process_tables,
     .bugs = bugs,
     .check = check,
     .warn = warn,
     .steps = steps,
-    .theory_columns = dlab_incidents_law_columns,
+    .theory_columns = dlab_incident_process_theory_columns,
     .theory = theory,
 };

@@ -21,8 +21,8 @@ typedef struct cause {
 } cause;
 
 typedef struct history {
-    const dlab_incidents_params *p;
-    dlab_incidents_metrics *m;
+    const dlab_incident_process_params *p;
+    dlab_incident_process_metrics *m;
     dlab_ctx *ctx;
     cause *causes;
     incident *open, *spare; /* open: sorted by end */
@@ -45,7 +45,7 @@ static int64_t draw_cause(history *h)
 
 static int log_incident(history *h, int64_t k, const double *part)
 {
-    dlab_incidents_row row = {
+    dlab_incident_process_row row = {
         .start = h->now, .cause = k, .repeat = h->causes[k].seen > 1, .runbook = h->causes[k].runbook
     };
     double *const moments[] = { &row.detected, &row.acknowledged, &row.diagnosed, &row.mitigated };
@@ -54,12 +54,12 @@ static int log_incident(history *h, int64_t k, const double *part)
         time += part[i];
         *moments[i] = time <= h->p->duration ? time : NAN;
     }
-    return dlab_emit(h->ctx, INCIDENTS_LOG, &row);
+    return dlab_emit(h->ctx, INCIDENT_PROCESS_LOG, &row);
 }
 
-static int strike(history *h)
+static int inject(history *h)
 {
-    dlab_incidents_metrics *m = h->m;
+    dlab_incident_process_metrics *m = h->m;
     const int64_t k = draw_cause(h);
     cause *c = &h->causes[k];
     double part[PARTS];
@@ -81,7 +81,7 @@ static int strike(history *h)
         fresh->end += part[i];
     }
     dlab_ratio_add(&m->recurrence_share, c->seen++ > 0, 1);
-    dlab_ratio_add(&m->top_cause_share, k < INCIDENTS_TOP, 1);
+    dlab_ratio_add(&m->top_cause_share, k < INCIDENT_PROCESS_TOP, 1);
     ++*(after ? &m->incidents_after : &m->incidents_before);
     m->open_incidents++;
 
@@ -89,7 +89,7 @@ static int strike(history *h)
     while (*place != NULL && (*place)->end <= fresh->end) place = &(*place)->next;
     fresh->next = *place;
     *place = fresh;
-    return dlab_wants(h->ctx, INCIDENTS_LOG) ? log_incident(h, k, part) : DLAB_OK;
+    return dlab_wants(h->ctx, INCIDENT_PROCESS_LOG) ? log_incident(h, k, part) : DLAB_OK;
 }
 
 static void start_action(history *h)
@@ -126,7 +126,7 @@ static void mitigate(history *h)
 
 static bool goes_first(const history *h, const cause *a, const cause *b)
 {
-    if (h->p->action_order == INCIDENTS_FREQUENT && a->seen != b->seen) return a->seen > b->seen;
+    if (h->p->action_order == INCIDENT_PROCESS_FREQUENT && a->seen != b->seen) return a->seen > b->seen;
     return a->first->end < b->first->end;
 }
 
@@ -162,7 +162,7 @@ static bool agree(const history *h, double a, double b) { return fabs(a - b) <= 
 
 static void finish(history *h, bool forgets_open)
 {
-    dlab_incidents_metrics *m = h->m;
+    dlab_incident_process_metrics *m = h->m;
     m->restore_time = m->restore_time_closed;
     m->action_time = m->action_time_closed;
     if (!forgets_open) {
@@ -173,18 +173,18 @@ static void finish(history *h, bool forgets_open)
     }
     /* Little's law on a sample path: the area under the number open is the sum of the times open. */
     if (!agree(h, m->restore_time.num, h->incident_area) || !agree(h, m->action_time.num, h->action_area))
-        dlab_break(&m->invariants, INCIDENTS_LITTLE);
+        dlab_break(&m->invariants, INCIDENT_PROCESS_LITTLE);
     m->availability = fmax(0, 1 - m->time_lost / h->now);
     m->action_backlog = h->action_area / h->now;
-    m->p_value = dlab_incidents_p_value(m->incidents_before, m->incidents_after);
-    m->counts_p_value = dlab_incidents_p_value(h->p->count_before, h->p->count_after);
+    m->p_value = dlab_incident_process_p_value(m->incidents_before, m->incidents_after);
+    m->counts_p_value = dlab_incident_process_p_value(h->p->count_before, h->p->count_after);
     m->test_power = (dlab_ratio){ m->p_value <= h->p->significance, 1 };
     m->halved = (dlab_ratio){ m->incidents_before > 0 && 2 * m->incidents_after <= m->incidents_before, 1 };
 }
 
 static int prepare(history *h)
 {
-    const dlab_incidents_params *p = h->p;
+    const dlab_incident_process_params *p = h->p;
     dlab_ctx *ctx = h->ctx;
     const dlab_distribution *const parts[] = { &p->time_to_detect, &p->time_to_acknowledge,
                                                &p->time_to_diagnose, &p->time_to_mitigate };
@@ -208,17 +208,17 @@ static double next_failure(history *h)
     return rate > 0 ? h->now + dlab_rng_exponential(&h->failures) / rate : INFINITY;
 }
 
-int dlab_incidents_run(const dlab_incidents_params *p, bool forgets_open, dlab_incidents_metrics *m,
-                       dlab_ctx *ctx)
+int dlab_incident_process_run(const dlab_incident_process_params *p, bool forgets_open,
+                              dlab_incident_process_metrics *m, dlab_ctx *ctx)
 {
     history h = { .p = p, .m = m, .ctx = ctx, .next_close = INFINITY };
     if (prepare(&h)) return ctx->err.code;
-    dlab_incidents_backlog shown = { .open_incidents = -1 };
+    dlab_incident_process_backlog shown = { .open_incidents = -1 };
     for (double failure = next_failure(&h);;) {
-        if (dlab_wants(ctx, INCIDENTS_BACKLOG) &&
+        if (dlab_wants(ctx, INCIDENT_PROCESS_BACKLOG) &&
             (shown.open_incidents != m->open_incidents || shown.actions_open != m->actions_open)) {
-            shown = (dlab_incidents_backlog){ h.now, m->open_incidents, m->actions_open };
-            if (dlab_emit(ctx, INCIDENTS_BACKLOG, &shown)) return ctx->err.code;
+            shown = (dlab_incident_process_backlog){ h.now, m->open_incidents, m->actions_open };
+            if (dlab_emit(ctx, INCIDENT_PROCESS_BACKLOG, &shown)) return ctx->err.code;
         }
         const double end = h.open != NULL ? h.open->end : INFINITY;
         const double next = fmin(fmin(failure, end), h.next_close);
@@ -228,7 +228,7 @@ int dlab_incidents_run(const dlab_incidents_params *p, bool forgets_open, dlab_i
         if (next == end) {
             mitigate(&h);
         } else if (next == failure) {
-            if (strike(&h)) return ctx->err.code;
+            if (inject(&h)) return ctx->err.code;
             failure = next_failure(&h);
         } else {
             close_action(&h);

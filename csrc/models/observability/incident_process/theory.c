@@ -7,12 +7,12 @@
 static const double SETTLED = 2000;  /* a run this many times longer than its start-up is in a steady state */
 static const double COUNT_MAX = 1e4; /* the largest mean count for which the power is summed */
 
-double dlab_incidents_p_value(int64_t before, int64_t after)
+double dlab_incident_process_p_value(int64_t before, int64_t after)
 {
     return before == 0 ? 1 : dlab_binomial_cdf(after, before + after, 0.5);
 }
 
-double dlab_incidents_length(const dlab_incidents_params *p, const dlab_pool *pool)
+double dlab_incident_process_length(const dlab_incident_process_params *p, const dlab_pool *pool)
 {
     return dlab_distribution_mean(&p->time_to_detect, pool) +
            dlab_distribution_mean(&p->time_to_acknowledge, pool) +
@@ -20,21 +20,32 @@ double dlab_incidents_length(const dlab_incidents_params *p, const dlab_pool *po
            dlab_distribution_mean(&p->time_to_mitigate, pool);
 }
 
-const char *const dlab_incidents_law_columns[] = {
+const char *const dlab_incident_process_theory_columns[] = {
     "test_power",   "halved",       "recurrence_share", "top_cause_share", "diagnose_part",
     "restore_time", "availability", "action_backlog",   "action_time",     NULL
 };
-enum { POWER, HALVED, RECURRENCE, TOP, DIAGNOSE, RESTORE, AVAILABILITY, BACKLOG, ACTION_TIME, COLUMNS };
+enum {
+    POWER,
+    HALVED,
+    RECURRENCE,
+    TOP,
+    THEORY_DIAGNOSE,
+    RESTORE,
+    AVAILABILITY,
+    BACKLOG,
+    ACTION_TIME,
+    COLUMNS
+};
 
 /* Sum over the first count. The largest second count that is significant grows with it. */
-static int compare_halves(const dlab_incidents_params *p, double *values, dlab_ctx *ctx)
+static int compare_halves(const dlab_incident_process_params *p, double *values, dlab_ctx *ctx)
 {
     const double before = p->incident_rate * p->duration / 2, after = before * (1 - p->improvement);
     if (before > COUNT_MAX) return DLAB_OK;
     values[POWER] = values[HALVED] = 0;
     int64_t critical = -1;
     for (int64_t n = 1; (double)n < before + 10 * sqrt(before) + 30; n++) {
-        while (dlab_incidents_p_value(n, critical + 1) <= p->significance) critical++;
+        while (dlab_incident_process_p_value(n, critical + 1) <= p->significance) critical++;
         const double mass = dlab_poisson_pmf(n, before);
         if (critical >= 0) values[POWER] += mass * dlab_poisson_cdf(critical, after);
         values[HALVED] += mass * dlab_poisson_cdf(n / 2, after);
@@ -44,7 +55,7 @@ static int compare_halves(const dlab_incidents_params *p, double *values, dlab_c
 }
 
 /* Incidents form an M/G/infinity queue, and their action items an M/M/1 queue with batches. */
-static void steady_state(const dlab_incidents_params *p, double length, double *values)
+static void steady_state(const dlab_incident_process_params *p, double length, double *values)
 {
     if (p->improvement > 0 || p->duration < SETTLED * length) return;
     values[RESTORE] = length;
@@ -56,7 +67,7 @@ static void steady_state(const dlab_incidents_params *p, double length, double *
     values[ACTION_TIME] = values[BACKLOG] / (p->incident_rate * batch);
 }
 
-int dlab_incidents_law(const dlab_incidents_params *p, double *values, dlab_ctx *ctx)
+int dlab_incident_process_theory(const dlab_incident_process_params *p, double *values, dlab_ctx *ctx)
 {
     for (int k = 0; k < COLUMNS; k++) values[k] = NAN;
     if (!dlab_assume(
@@ -76,7 +87,7 @@ int dlab_incidents_law(const dlab_incidents_params *p, double *values, dlab_ctx 
     for (int64_t k = 1; k <= p->root_causes; k++) {
         const double share = dlab_pow((double)k, -p->zipf) / total;
         distinct += 1 - dlab_exp(-count * share);
-        top += k <= INCIDENTS_TOP ? share : 0;
+        top += k <= INCIDENT_PROCESS_TOP ? share : 0;
         covered += k <= p->runbooks ? share : 0;
     }
     values[RECURRENCE] = fmax(0, 1 - distinct / count);
@@ -84,8 +95,8 @@ int dlab_incidents_law(const dlab_incidents_params *p, double *values, dlab_ctx 
     if (!p->writes_runbooks) {
         const double unaided = dlab_distribution_mean(&p->time_to_diagnose, ctx->pool);
         const double saved = unaided * covered * (1 - p->runbook_factor);
-        values[DIAGNOSE] = unaided - saved;
-        steady_state(p, dlab_incidents_length(p, ctx->pool) - saved, values);
+        values[THEORY_DIAGNOSE] = unaided - saved;
+        steady_state(p, dlab_incident_process_length(p, ctx->pool) - saved, values);
     }
     return compare_halves(p, values, ctx);
 }

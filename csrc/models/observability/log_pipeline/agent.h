@@ -11,15 +11,15 @@
 /* The lines of one request. */
 typedef struct dlab_log_batch {
     struct dlab_log_batch *next;
-    dlab_logs_request request;
+    dlab_log_pipeline_request request;
     int64_t unread, buffered;
     double read_at, expires;
     bool incident;
 } dlab_log_batch;
 
 typedef struct dlab_log_agent {
-    const dlab_logs_params *p;
-    dlab_logs_metrics *m; /* the agent's own counters */
+    const dlab_log_pipeline_params *p;
+    dlab_log_pipeline_metrics *m; /* the agent's own counters */
     bool drops_count_as_sent;
     /* One list, oldest first. `reading` is the first batch with unread lines, `fresh` the first such batch
      * in the file that has not been rotated. */

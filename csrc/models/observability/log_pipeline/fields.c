@@ -4,25 +4,26 @@
 static const double LENGTH_MAX = 1e6, REQUESTS_MAX = 1e10;
 
 static const dlab_field feed_columns[] = {
-    DLAB_FIELD(dlab_logs_rates, time, .unit = "s", .max = 1e10, .dflt = NAN,
+    DLAB_FIELD(dlab_log_pipeline_rates, time, .unit = "s", .max = 1e10, .dflt = NAN,
                .doc = "Start of the row, in ascending order. The last row lasts as long as the one before."),
-    DLAB_FIELD(dlab_logs_rates, offered, DLAB_RATE, .dflt = NAN, .doc = "Requests per second of all hosts."),
-    DLAB_FIELD(dlab_logs_rates, failures, DLAB_RATE, .doc = "Failed requests per second; blank: 0."),
+    DLAB_FIELD(dlab_log_pipeline_rates, offered, DLAB_RATE, .dflt = NAN,
+               .doc = "Requests per second of all hosts."),
+    DLAB_FIELD(dlab_log_pipeline_rates, failures, DLAB_RATE, .doc = "Failed requests per second; blank: 0."),
     DLAB_END,
 };
 static const dlab_table feed_table = { .name = "feed",
                                        .doc = "Requests and failures over time.",
                                        .columns = feed_columns,
-                                       .row_size = sizeof(dlab_logs_rates) };
+                                       .row_size = sizeof(dlab_log_pipeline_rates) };
 
-#define FIELD(...) DLAB_FIELD(dlab_logs_params, __VA_ARGS__)
+#define FIELD(...) DLAB_FIELD(dlab_log_pipeline_params, __VA_ARGS__)
 #define NEVER DLAB_OFF(INFINITY)
 #define SIZE .unit = "byte", .min = 1, .max = 1e12, .log_scale = true
 #define SPEED .unit = "byte/s", .min = 1, .max = 1e15, .log_scale = true
 #define DAYS .unit = "s", .display = "d", .min = 1, .max = 1e9, .log_scale = true
 #define PRICE .max = 1e6, .low = 0.001, .high = 1, .log_scale = true
 
-const dlab_field dlab_logs_fields[] = {
+const dlab_field dlab_log_pipeline_fields[] = {
     FIELD(traffic, .unit = "1/s", .dflt = 20000, .min = 1e-6, .max = 1e7, .low = 1000, .high = 50000,
           .log_scale = true, .group = "Requests", .doc = "Requests per second of all hosts together."),
     FIELD(hosts, .dflt = 200, .min = 1, .max = 1e6, .low = 50, .high = 1000,
@@ -46,7 +47,7 @@ const dlab_field dlab_logs_fields[] = {
     FIELD(feed, .table = &feed_table,
           .doc = "Rates of requests and failures, such as those in the table `load` of services.graph. They "
                  "replace `traffic`, `duration` and the generated incident."),
-    FIELD(sample_by, .choices = DLAB_NAMES(LOGS_SAMPLERS), .group = "Sampling",
+    FIELD(sample_by, .choices = DLAB_NAMES(LOG_PIPELINE_SAMPLERS), .group = "Sampling",
           .doc = "request: all lines of a request or none; line: each line on its own; key: by request, "
                  "beyond a quota for each key; outcome: by request, but every failed one is kept."),
     FIELD(keep_share, DLAB_SHARE, .dflt = 1, .low = 0.01, .high = 1, .log_scale = true,
@@ -57,7 +58,7 @@ const dlab_field dlab_logs_fields[] = {
           .doc = "Skew of the traffic: the k-th key gets a share proportional to k^-zipf."),
     FIELD(key_quota, .dflt = 1, .min = 1, .max = 1e6, .low = 1, .high = 100,
           .doc = "Requests of each key that a host always keeps in each second, when `sample_by=key`."),
-    FIELD(log_source, .choices = DLAB_NAMES(LOGS_SOURCES), .group = "Agent",
+    FIELD(log_source, .choices = DLAB_NAMES(LOG_PIPELINE_SOURCES), .group = "Agent",
           .doc = "file: a full buffer pauses reading, and unread lines are lost after rotation; socket: a "
                  "full buffer drops new lines."),
     FIELD(agent_buffer, SIZE, .dflt = 67108864, .low = 1048576, .high = 1073741824,
@@ -87,7 +88,7 @@ const dlab_field dlab_logs_fields[] = {
           .doc = "Probability that a line with personal data is redacted."),
     FIELD(detector_specificity, DLAB_SHARE, .dflt = 0.999, .low = 0.99, .high = 1,
           .doc = "Probability that a line without personal data is left alone."),
-    FIELD(store_layout, .choices = DLAB_NAMES(LOGS_LAYOUTS), .group = "Store",
+    FIELD(store_layout, .choices = DLAB_NAMES(LOG_PIPELINE_LAYOUTS), .group = "Store",
           .doc = "scan: queries read all lines; index: an inverted index finds the matches; columns: queries "
                  "read some compressed columns."),
     FIELD(retention, DAYS, .dflt = 14 * 86400, .low = 86400, .high = 90 * 86400,
@@ -115,7 +116,7 @@ const dlab_field dlab_logs_fields[] = {
     DLAB_END,
 };
 
-#define BILL(name, ...) DLAB_FIELD(dlab_logs_bill, name, .max = INFINITY, __VA_ARGS__)
+#define BILL(name, ...) DLAB_FIELD(dlab_log_pipeline_bill, name, .max = INFINITY, __VA_ARGS__)
 static const dlab_field bill_fields[] = {
     BILL(bytes_per_day, .unit = "byte",
          .doc = "Lines that all hosts add to the store in a day without incident or loss. With `feed`: at "
@@ -129,11 +130,11 @@ static const dlab_field bill_fields[] = {
     DLAB_END,
 };
 
-DLAB_DEFINE_VIOLATION_FIELDS(LOGS_INVARIANTS);
+DLAB_DEFINE_VIOLATION_FIELDS(LOG_PIPELINE_INVARIANTS);
 
-#define SHARE(name, text) DLAB_FIELD(dlab_logs_metrics, name, DLAB_MEASURED_SHARE, .doc = text)
-#define COUNT(name, text) DLAB_FIELD(dlab_logs_metrics, name, DLAB_COUNTED, .doc = text)
-const dlab_field dlab_logs_metric_fields[] = {
+#define SHARE(name, text) DLAB_FIELD(dlab_log_pipeline_metrics, name, DLAB_MEASURED_SHARE, .doc = text)
+#define COUNT(name, text) DLAB_FIELD(dlab_log_pipeline_metrics, name, DLAB_COUNTED, .doc = text)
+const dlab_field dlab_log_pipeline_metric_fields[] = {
     SHARE(lost_line_share, "Share of the lines kept by the sampler that the agent reports as lost."),
     SHARE(incident_loss, "Share of the lines kept during the incident that were lost. Those that still wait "
                          "at the end (`lines_pending`) do not count as lost."),
@@ -157,16 +158,16 @@ const dlab_field dlab_logs_metric_fields[] = {
     COUNT(lines_pending, "Number of lines still in the buffer or unread at the end."),
     COUNT(pii_planted, "Number of stored lines that arrived with personal data."),
     COUNT(pii_leaked, "Number of these lines that the detector missed."),
-    DLAB_FIELD(dlab_logs_metrics, buffer_peak, .unit = "byte", .max = INFINITY,
+    DLAB_FIELD(dlab_log_pipeline_metrics, buffer_peak, .unit = "byte", .max = INFINITY,
                .doc = "Largest content of the buffer."),
-    DLAB_GROUP(dlab_logs_metrics, bill, bill_fields),
-    DLAB_GROUP(dlab_logs_metrics, invariants, violation_fields),
+    DLAB_GROUP(dlab_log_pipeline_metrics, bill, bill_fields),
+    DLAB_GROUP(dlab_log_pipeline_metrics, invariants, violation_fields),
     DLAB_END,
 };
 
-#define SECOND(name, text) DLAB_FIELD(dlab_logs_second, name, .max = INFINITY, .doc = text)
+#define SECOND(name, text) DLAB_FIELD(dlab_log_pipeline_second, name, .max = INFINITY, .doc = text)
 static const dlab_field timeline_columns[] = {
-    DLAB_FIELD(dlab_logs_second, time, .unit = "s", .max = INFINITY, .doc = "Start of the second."),
+    DLAB_FIELD(dlab_log_pipeline_second, time, .unit = "s", .max = INFINITY, .doc = "Start of the second."),
     SECOND(written, "Lines written in this second, after sampling."),
     SECOND(delivered, "How many of them reached the store by the end of the run."),
     SECOND(lost, "How many of them were lost."),
@@ -175,11 +176,11 @@ static const dlab_field timeline_columns[] = {
     DLAB_END,
 };
 
-#define LINES(name, text) DLAB_FIELD(dlab_logs_request, name, DLAB_COUNTED, .doc = text)
+#define LINES(name, text) DLAB_FIELD(dlab_log_pipeline_request, name, DLAB_COUNTED, .doc = text)
 static const dlab_field request_columns[] = {
-    DLAB_FIELD(dlab_logs_request, time, .unit = "s", .max = INFINITY, .doc = "Time of the request."),
-    DLAB_FIELD(dlab_logs_request, failed, .max = 1, .doc = "Whether it failed."),
-    DLAB_FIELD(dlab_logs_request, drifted, .max = 1, .doc = "Whether its lines have another schema."),
+    DLAB_FIELD(dlab_log_pipeline_request, time, .unit = "s", .max = INFINITY, .doc = "Time of the request."),
+    DLAB_FIELD(dlab_log_pipeline_request, failed, .max = 1, .doc = "Whether it failed."),
+    DLAB_FIELD(dlab_log_pipeline_request, drifted, .max = 1, .doc = "Whether its lines have another schema."),
     LINES(written, "Its lines before sampling."),
     LINES(kept, "Lines that the sampler kept."),
     LINES(delivered, "Lines that reached the store."),
@@ -189,36 +190,36 @@ static const dlab_field request_columns[] = {
     DLAB_END,
 };
 
-const dlab_table dlab_logs_tables[] = {
+const dlab_table dlab_log_pipeline_tables[] = {
     { .name = "timeline",
       .doc = "The fate of the lines, by the second in which they were written.",
       .columns = timeline_columns,
-      .row_size = sizeof(dlab_logs_second),
+      .row_size = sizeof(dlab_log_pipeline_second),
       .series = true },
     { .name = "request_log",
       .doc = "The requests of the simulated host, in order.",
       .columns = request_columns,
-      .row_size = sizeof(dlab_logs_request) },
+      .row_size = sizeof(dlab_log_pipeline_request) },
     { .name = NULL },
 };
 
-int dlab_logs_check(const dlab_logs_params *p, const dlab_pool *pool, dlab_error *err)
+int dlab_log_pipeline_check(const dlab_log_pipeline_params *p, const dlab_pool *pool, dlab_error *err)
 {
     if (p->agent_buffer < p->line_size)
         return dlab_fail(err, DLAB_ERANGE, "agent_buffer = %g bytes must hold at least one line of %g bytes",
                          p->agent_buffer, p->line_size);
     for (uint32_t i = 0; i + 1 < p->feed.count; i++) {
-        const dlab_logs_phase phase = dlab_logs_phase_at(p, pool, i);
+        const dlab_log_pipeline_phase phase = dlab_log_pipeline_phase_at(p, pool, i);
         if (!(phase.end > phase.begin))
             return dlab_fail(err, DLAB_EINVAL, "feed, row %u: times must increase; sort the rows by time",
                              i + 1);
     }
-    if (dlab_logs_length(p, pool) > LENGTH_MAX)
+    if (dlab_log_pipeline_length(p, pool) > LENGTH_MAX)
         return dlab_fail(err, DLAB_ERANGE, "feed spans more than %.0e s; give its times in seconds",
                          LENGTH_MAX);
-    if (dlab_logs_requests(p, pool) > REQUESTS_MAX)
+    if (dlab_log_pipeline_requests(p, pool) > REQUESTS_MAX)
         return dlab_fail(err, DLAB_ERANGE,
                          "a host gets %.3g requests; at most %.0e: add hosts or shorten the run",
-                         dlab_logs_requests(p, pool), REQUESTS_MAX);
+                         dlab_log_pipeline_requests(p, pool), REQUESTS_MAX);
     return DLAB_OK;
 }

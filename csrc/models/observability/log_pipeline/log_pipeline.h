@@ -8,18 +8,20 @@
 #define DISTLAB_OBSERVABILITY_LOG_PIPELINE_LOG_PIPELINE_H
 #include <distlab/vocabulary.h>
 
-#define LOGS_SAMPLERS(X) \
-    X(LOGS_BY_REQUEST, "request") X(LOGS_BY_LINE, "line") X(LOGS_BY_KEY, "key") X(LOGS_BY_RESULT, "outcome")
-#define LOGS_SOURCES(X) X(LOGS_FILE, "file") X(LOGS_SOCKET, "socket")
-#define LOGS_LAYOUTS(X) X(LOGS_SCAN, "scan") X(LOGS_INDEX, "index") X(LOGS_COLUMNS, "columns")
-#define LOGS_INVARIANTS(X) X(LOGS_CONSERVATION, "conservation")
-enum { LOGS_SAMPLERS(DLAB_CODE) };
-enum { LOGS_SOURCES(DLAB_CODE) };
-enum { LOGS_LAYOUTS(DLAB_CODE) };
-enum { LOGS_SOUND, LOGS_INVARIANTS(DLAB_CODE) };
-enum { LOGS_TIMELINE, LOGS_REQUEST_LOG };
+#define LOG_PIPELINE_SAMPLERS(X)          \
+    X(LOG_PIPELINE_BY_REQUEST, "request") \
+    X(LOG_PIPELINE_BY_LINE, "line") X(LOG_PIPELINE_BY_KEY, "key") X(LOG_PIPELINE_BY_RESULT, "outcome")
+#define LOG_PIPELINE_SOURCES(X) X(LOG_PIPELINE_FILE, "file") X(LOG_PIPELINE_SOCKET, "socket")
+#define LOG_PIPELINE_LAYOUTS(X) \
+    X(LOG_PIPELINE_SCAN, "scan") X(LOG_PIPELINE_INDEX, "index") X(LOG_PIPELINE_COLUMNS, "columns")
+#define LOG_PIPELINE_INVARIANTS(X) X(LOG_PIPELINE_CONSERVATION, "conservation")
+enum { LOG_PIPELINE_SAMPLERS(DLAB_CODE) };
+enum { LOG_PIPELINE_SOURCES(DLAB_CODE) };
+enum { LOG_PIPELINE_LAYOUTS(DLAB_CODE) };
+enum { LOG_PIPELINE_SOUND, LOG_PIPELINE_INVARIANTS(DLAB_CODE) };
+enum { LOG_PIPELINE_TIMELINE, LOG_PIPELINE_REQUEST_LOG };
 
-typedef struct dlab_logs_params {
+typedef struct dlab_log_pipeline_params {
     double traffic, line_size, error_ratio, incident_start, incident_length, incident_error_ratio, duration;
     int64_t hosts, request_lines, error_lines, log_keys, key_quota, flush_retries;
     dlab_ref feed;
@@ -31,64 +33,66 @@ typedef struct dlab_logs_params {
     bool schema_enforced;
     double retention, queries_per_day, query_span, scan_rate, match_share, index_overhead, index_penalty;
     double column_share, column_compression, storage_price, scan_price, index_price, column_price;
-} dlab_logs_params;
+} dlab_log_pipeline_params;
 
-typedef struct dlab_logs_bill {
+typedef struct dlab_log_pipeline_bill {
     double bytes_per_day, stored_bytes, query_time, daily_cost, break_even_queries, leaks_per_day;
-} dlab_logs_bill;
+} dlab_log_pipeline_bill;
 
-typedef struct dlab_logs_metrics {
+typedef struct dlab_log_pipeline_metrics {
     dlab_ratio lost_line_share, incident_loss, kept_line_share, errors_whole, errors_partial, error_captured;
     dlab_ratio rare_key_kept, errors_found, parse_failures, silent_misses, leak_share, detector_precision;
     int64_t failed_requests, lines_written, lines_sampled_out, lines_sent, lines_dropped, lines_rotated;
     int64_t lines_abandoned, lines_pending, pii_planted, pii_leaked;
     double buffer_peak;
-    dlab_logs_bill bill;
+    dlab_log_pipeline_bill bill;
     dlab_violations invariants;
-} dlab_logs_metrics;
+} dlab_log_pipeline_metrics;
 
 /* Rates of all hosts together, from `time` until the next row. */
-typedef struct dlab_logs_rates {
+typedef struct dlab_log_pipeline_rates {
     double time, offered, failures;
-} dlab_logs_rates;
+} dlab_log_pipeline_rates;
 
-typedef struct dlab_logs_second {
+typedef struct dlab_log_pipeline_second {
     double time, written, delivered, lost, buffered, unread;
-} dlab_logs_second;
+} dlab_log_pipeline_second;
 
-typedef struct dlab_logs_request {
+typedef struct dlab_log_pipeline_request {
     double time;
     int64_t written, kept, delivered, lost, planted, leaked;
     bool failed, drifted;
-} dlab_logs_request;
+} dlab_log_pipeline_request;
 
-typedef struct dlab_logs_bugs {
+typedef struct dlab_log_pipeline_bugs {
     bool drops_count_as_sent, samples_lines;
-} dlab_logs_bugs;
+} dlab_log_pipeline_bugs;
 
-extern const dlab_field dlab_logs_fields[], dlab_logs_metric_fields[];
-extern const dlab_table dlab_logs_tables[];
-extern const char *const dlab_logs_law_columns[];
+extern const dlab_field dlab_log_pipeline_fields[], dlab_log_pipeline_metric_fields[];
+extern const dlab_table dlab_log_pipeline_tables[];
+extern const char *const dlab_log_pipeline_theory_columns[];
 
 /* A stretch of time with constant rates, for one host. Times count from the start of the run. */
-typedef struct dlab_logs_phase {
+typedef struct dlab_log_pipeline_phase {
     double begin, end, rate, error_ratio;
     bool incident;
-} dlab_logs_phase;
+} dlab_log_pipeline_phase;
 
 /* The run consists of this many phases, some of which may be empty. */
-size_t dlab_logs_phases(const dlab_logs_params *p);
-dlab_logs_phase dlab_logs_phase_at(const dlab_logs_params *p, const dlab_pool *pool, size_t i);
+size_t dlab_log_pipeline_phases(const dlab_log_pipeline_params *p);
+dlab_log_pipeline_phase dlab_log_pipeline_phase_at(const dlab_log_pipeline_params *p, const dlab_pool *pool,
+                                                   size_t i);
 
 /* The expected number of requests of one host, and the length of the run. */
-double dlab_logs_requests(const dlab_logs_params *p, const dlab_pool *pool);
-double dlab_logs_length(const dlab_logs_params *p, const dlab_pool *pool);
+double dlab_log_pipeline_requests(const dlab_log_pipeline_params *p, const dlab_pool *pool);
+double dlab_log_pipeline_length(const dlab_log_pipeline_params *p, const dlab_pool *pool);
 
-int dlab_logs_check(const dlab_logs_params *p, const dlab_pool *pool, dlab_error *err);
-int dlab_logs_run(const dlab_logs_params *p, dlab_logs_bugs bugs, dlab_logs_metrics *m, dlab_ctx *ctx);
+int dlab_log_pipeline_check(const dlab_log_pipeline_params *p, const dlab_pool *pool, dlab_error *err);
+int dlab_log_pipeline_run(const dlab_log_pipeline_params *p, dlab_log_pipeline_bugs bugs,
+                          dlab_log_pipeline_metrics *m, dlab_ctx *ctx);
 
 /* Volume and cost of a day, and the values of dlab_logs_law_columns. */
-int dlab_logs_price(const dlab_logs_params *p, dlab_logs_bill *bill, dlab_ctx *ctx);
-int dlab_logs_law(const dlab_logs_params *p, double *values, dlab_ctx *ctx);
+int dlab_log_pipeline_price(const dlab_log_pipeline_params *p, dlab_log_pipeline_bill *bill, dlab_ctx *ctx);
+int dlab_log_pipeline_theory(const dlab_log_pipeline_params *p, double *values, dlab_ctx *ctx);
 
 #endif

@@ -18,50 +18,51 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_logs_params logs;
+    dlab_log_pipeline_params logs;
     int32_t bug;
 } params;
 
 typedef struct metrics {
-    dlab_logs_metrics logs;
+    dlab_log_pipeline_metrics logs;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, logs, dlab_logs_fields),
+    DLAB_GROUP(params, logs, dlab_log_pipeline_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, logs, dlab_logs_metric_fields),
+    DLAB_GROUP(metrics, logs, dlab_log_pipeline_metric_fields),
     DLAB_END,
 };
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_logs_bugs planted = { .drops_count_as_sent = p->bug == BUG_DROPPED_COUNTED_AS_SENT,
-                                     .samples_lines = p->bug == BUG_SAMPLED_PER_LINE_NOT_PER_REQUEST };
-    return dlab_logs_run(&p->logs, planted, &((metrics *)metrics_)->logs, ctx);
+    const dlab_log_pipeline_bugs planted = { .drops_count_as_sent = p->bug == BUG_DROPPED_COUNTED_AS_SENT,
+                                             .samples_lines =
+                                                 p->bug == BUG_SAMPLED_PER_LINE_NOT_PER_REQUEST };
+    return dlab_log_pipeline_run(&p->logs, planted, &((metrics *)metrics_)->logs, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_logs_check(&((const params *)params_)->logs, pool, err);
+    return dlab_log_pipeline_check(&((const params *)params_)->logs, pool, err);
 }
 
-static const char *unused_setting(const dlab_logs_params *p, double length)
+static const char *unused_setting(const dlab_log_pipeline_params *p, double length)
 {
-    if (p->sample_by != LOGS_BY_REQUEST && p->keep_share == 1)
+    if (p->sample_by != LOG_PIPELINE_BY_REQUEST && p->keep_share == 1)
         return "sample_by has no effect while keep_share = 1";
-    if (p->sample_by != LOGS_BY_KEY && p->key_quota != 1)
+    if (p->sample_by != LOG_PIPELINE_BY_KEY && p->key_quota != 1)
         return "key_quota has no effect unless sample_by = key";
     if (isfinite(p->backend_down_at) && p->backend_down_at >= length)
         return "backend_down_at has no effect: the run ends before it";
     if (!isfinite(p->backend_down_at) &&
         (p->backend_down_for != 30 || p->flush_retries != 1 || p->flush_retry_wait != 10))
         return "backend_down_for, flush_retries and flush_retry_wait have no effect without backend_down_at";
-    if (p->log_source == LOGS_SOCKET && (p->rotate_size != 10485760 || p->rotate_wait != 5))
+    if (p->log_source == LOG_PIPELINE_SOCKET && (p->rotate_size != 10485760 || p->rotate_wait != 5))
         return "rotate_size and rotate_wait have no effect unless log_source = file";
     if (p->feed.count > 0 && (p->traffic != 20000 || p->duration != 90))
         return "traffic and duration have no effect: feed replaces them";
@@ -72,20 +73,20 @@ static const char *unused_setting(const dlab_logs_params *p, double length)
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_logs_params *p = &((const params *)params_)->logs;
-    const char *unused = unused_setting(p, dlab_logs_length(p, pool));
+    const dlab_log_pipeline_params *p = &((const params *)params_)->logs;
+    const char *unused = unused_setting(p, dlab_log_pipeline_length(p, pool));
     return unused != NULL && snprintf(text, size, "%s", unused) > 0;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_logs_params *p = &((const params *)params_)->logs;
-    return dlab_logs_requests(p, pool) + dlab_logs_length(p, pool);
+    const dlab_log_pipeline_params *p = &((const params *)params_)->logs;
+    return dlab_log_pipeline_requests(p, pool) + dlab_log_pipeline_length(p, pool);
 }
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    return dlab_logs_law(&((const params *)params_)->logs, values, ctx);
+    return dlab_log_pipeline_theory(&((const params *)params_)->logs, values, ctx);
 }
 
 const dlab_model dlab_observability_log_pipeline = {
@@ -102,11 +103,11 @@ const dlab_model dlab_observability_log_pipeline = {
                   "of the lines",
     .source = "Documentation of Fluent Bit (backpressure, tail, scheduling and retries) and of Kubernetes "
               "(logging architecture); Lindley, The Theory of Queues with a Single Server (1952)",
-    .outputs = dlab_logs_tables,
+    .outputs = dlab_log_pipeline_tables,
     .bugs = bugs,
     .check = check,
     .warn = warn,
     .steps = steps,
-    .theory_columns = dlab_logs_law_columns,
+    .theory_columns = dlab_log_pipeline_theory_columns,
     .theory = theory,
 };

@@ -9,13 +9,13 @@ typedef struct key {
 } key;
 
 typedef struct host {
-    const dlab_logs_params *p;
-    dlab_logs_metrics *m;
+    const dlab_log_pipeline_params *p;
+    dlab_log_pipeline_metrics *m;
     dlab_ctx *ctx;
     dlab_log_agent agent;
     dlab_log_batch *spare;
     key *keys;
-    dlab_logs_second *seconds; /* NULL: not wanted */
+    dlab_log_pipeline_second *seconds; /* NULL: not wanted */
     int64_t second, second_count, received;
     bool by_line;
     dlab_rng arrivals, sampler, content;
@@ -39,21 +39,21 @@ static key *draw_key(host *h)
 }
 
 /* The number of a request's lines that the sampler keeps. */
-static int64_t sample(host *h, const dlab_logs_request *r, key *k)
+static int64_t sample(host *h, const dlab_log_pipeline_request *r, key *k)
 {
-    const dlab_logs_params *p = h->p;
+    const dlab_log_pipeline_params *p = h->p;
     if (k->second != (int64_t)r->time) *k = (key){ .below = k->below, .second = (int64_t)r->time };
-    if (p->sample_by == LOGS_BY_KEY && k->used++ < p->key_quota) return r->written;
-    if (p->sample_by == LOGS_BY_RESULT && r->failed) return r->written;
+    if (p->sample_by == LOG_PIPELINE_BY_KEY && k->used++ < p->key_quota) return r->written;
+    if (p->sample_by == LOG_PIPELINE_BY_RESULT && r->failed) return r->written;
     if (h->by_line) return some_of(&h->sampler, r->written, p->keep_share);
     return dlab_rng_unit(&h->sampler) < p->keep_share ? r->written : 0;
 }
 
 /* The store parses the lines that arrived, and a detector redacts personal data in those it accepts. */
-static void store(host *h, dlab_logs_request *r)
+static void store(host *h, dlab_log_pipeline_request *r)
 {
-    const dlab_logs_params *p = h->p;
-    dlab_logs_metrics *m = h->m;
+    const dlab_log_pipeline_params *p = h->p;
+    dlab_log_pipeline_metrics *m = h->m;
     const bool rejected = r->drifted && p->schema_enforced;
     const int64_t stored = rejected ? 0 : r->delivered;
     h->received += r->delivered;
@@ -74,8 +74,8 @@ static void store(host *h, dlab_logs_request *r)
 /* Score a request whose lines have arrived or are lost, or still wait at the end of the run. */
 static int settle(host *h, dlab_log_batch *b)
 {
-    dlab_logs_request *r = &b->request;
-    dlab_logs_metrics *m = h->m;
+    dlab_log_pipeline_request *r = &b->request;
+    dlab_log_pipeline_metrics *m = h->m;
     store(h, r);
     if (b->incident) {
         m->incident_loss.num += (double)r->lost;
@@ -84,12 +84,13 @@ static int settle(host *h, dlab_log_batch *b)
     const bool missing = r->kept < r->written || r->lost > 0 || r->drifted;
     if (r->failed) dlab_ratio_add(&m->errors_found, !missing, 1);
     if (h->seconds != NULL) {
-        dlab_logs_second *s = &h->seconds[(int64_t)r->time];
+        dlab_log_pipeline_second *s = &h->seconds[(int64_t)r->time];
         s->written += (double)r->kept;
         s->delivered += (double)r->delivered;
         s->lost += (double)r->lost;
     }
-    return dlab_wants(h->ctx, LOGS_REQUEST_LOG) ? dlab_emit(h->ctx, LOGS_REQUEST_LOG, r) : DLAB_OK;
+    return dlab_wants(h->ctx, LOG_PIPELINE_REQUEST_LOG) ? dlab_emit(h->ctx, LOG_PIPELINE_REQUEST_LOG, r)
+                                                        : DLAB_OK;
 }
 
 /* The agent stops at every whole second, whether or not somebody wants the timeline. */
@@ -122,16 +123,16 @@ static int restock(host *h)
     return DLAB_OK;
 }
 
-static int request(host *h, const dlab_logs_phase *phase, double time)
+static int request(host *h, const dlab_log_pipeline_phase *phase, double time)
 {
-    const dlab_logs_params *p = h->p;
-    dlab_logs_metrics *m = h->m;
+    const dlab_log_pipeline_params *p = h->p;
+    dlab_log_pipeline_metrics *m = h->m;
     if (advance(h, time) || restock(h)) return h->ctx->err.code;
     dlab_log_batch *b = h->spare;
     h->spare = b->next;
     *b = (dlab_log_batch){ .request.time = time, .incident = phase->incident };
 
-    dlab_logs_request *r = &b->request;
+    dlab_log_pipeline_request *r = &b->request;
     r->failed = dlab_rng_unit(&h->arrivals) < phase->error_ratio;
     r->drifted = dlab_rng_unit(&h->arrivals) < p->schema_drift;
     r->written = p->request_lines + (r->failed ? p->error_lines : 0);
@@ -152,7 +153,7 @@ static int request(host *h, const dlab_logs_phase *phase, double time)
 
 static int finish(host *h)
 {
-    dlab_logs_metrics *m = h->m;
+    dlab_log_pipeline_metrics *m = h->m;
     for (dlab_log_batch *b = h->agent.head; b != NULL; b = b->next)
         if (settle(h, b)) return h->ctx->err.code;
     const int64_t kept = m->lines_written - m->lines_sampled_out;
@@ -163,32 +164,33 @@ static int finish(host *h)
     m->error_captured = (dlab_ratio){ m->errors_whole.num > 0, 1 };
     /* The store counts what it receives, the agent what it sends and loses. */
     if (m->lines_sent != h->received || kept != h->received + lost + m->lines_pending)
-        dlab_break(&m->invariants, LOGS_CONSERVATION);
+        dlab_break(&m->invariants, LOG_PIPELINE_CONSERVATION);
     for (int64_t s = 0; h->seconds != NULL && s < h->second_count; s++) {
         h->seconds[s].time = (double)s;
-        if (dlab_emit(h->ctx, LOGS_TIMELINE, &h->seconds[s])) return h->ctx->err.code;
+        if (dlab_emit(h->ctx, LOG_PIPELINE_TIMELINE, &h->seconds[s])) return h->ctx->err.code;
     }
-    return dlab_logs_price(h->p, &m->bill, h->ctx);
+    return dlab_log_pipeline_price(h->p, &m->bill, h->ctx);
 }
 
-int dlab_logs_run(const dlab_logs_params *p, dlab_logs_bugs bugs, dlab_logs_metrics *m, dlab_ctx *ctx)
+int dlab_log_pipeline_run(const dlab_log_pipeline_params *p, dlab_log_pipeline_bugs bugs,
+                          dlab_log_pipeline_metrics *m, dlab_ctx *ctx)
 {
-    const double length = dlab_logs_length(p, ctx->pool);
+    const double length = dlab_log_pipeline_length(p, ctx->pool);
     host h = { .p = p, .m = m, .ctx = ctx, .second_count = (int64_t)ceil(length) };
     h.agent = (dlab_log_agent){ .p = p, .m = m, .drops_count_as_sent = bugs.drops_count_as_sent };
-    h.by_line = p->sample_by == LOGS_BY_LINE || bugs.samples_lines;
+    h.by_line = p->sample_by == LOG_PIPELINE_BY_LINE || bugs.samples_lines;
     dlab_stream(ctx, &h.arrivals, dlab_purpose_of("observability.logs.requests"), 0);
     dlab_stream(ctx, &h.sampler, dlab_purpose_of("observability.logs.sampler"), 0);
     dlab_stream(ctx, &h.content, dlab_purpose_of("observability.logs.personal_data"), 0);
     if ((h.keys = dlab_alloc(ctx, (size_t)p->log_keys, sizeof(key))) == NULL) return ctx->err.code;
     for (int64_t k = 0; k < p->log_keys; k++)
         h.keys[k].below = (k > 0 ? h.keys[k - 1].below : 0) + dlab_pow((double)(k + 1), -p->zipf);
-    if (dlab_wants(ctx, LOGS_TIMELINE) &&
-        (h.seconds = dlab_alloc(ctx, (size_t)h.second_count, sizeof(dlab_logs_second))) == NULL)
+    if (dlab_wants(ctx, LOG_PIPELINE_TIMELINE) &&
+        (h.seconds = dlab_alloc(ctx, (size_t)h.second_count, sizeof(dlab_log_pipeline_second))) == NULL)
         return ctx->err.code;
 
-    for (size_t i = 0; i < dlab_logs_phases(p); i++) {
-        const dlab_logs_phase phase = dlab_logs_phase_at(p, ctx->pool, i);
+    for (size_t i = 0; i < dlab_log_pipeline_phases(p); i++) {
+        const dlab_log_pipeline_phase phase = dlab_log_pipeline_phase_at(p, ctx->pool, i);
         for (double time = phase.begin; phase.rate > 0;) {
             time += dlab_rng_exponential(&h.arrivals) / phase.rate;
             if (time >= phase.end) break;

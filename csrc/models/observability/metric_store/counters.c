@@ -5,7 +5,7 @@
 enum { DAY = 86400, NORMAL_FROM = 64 };
 
 typedef struct series {
-    dlab_tsdb_sample *samples;
+    dlab_metric_store_sample *samples;
     double *total; /* the values with resets taken out */
     size_t n;
     double from, to; /* the time in which it was scraped */
@@ -22,22 +22,22 @@ static double requests(dlab_rng *rng, double mean)
 }
 
 /* The expected requests between two times. The burst begins half-way through the scrapes. */
-static double expected(const dlab_tsdb *p, double from, double to)
+static double expected(const dlab_metric_store *p, double from, double to)
 {
     const double begin = (double)p->scrapes * p->scrape_interval / 2;
     const double burst = fmax(0, fmin(to, begin + p->burst_duration) - fmax(from, begin));
     return p->counter_rate * (to - from + (p->burst_factor - 1) * burst);
 }
 
-static int scrape(dlab_tsdb_run *r, series *s, uint64_t server)
+static int scrape(dlab_metric_store_run *r, series *s, uint64_t server)
 {
-    const dlab_tsdb *p = r->p;
-    dlab_rng rng, life;
+    const dlab_metric_store *p = r->p;
+    dlab_rng rng, lifetime;
     dlab_stream(r->ctx, &rng, dlab_purpose_of("observability.tsdb.scrapes"), server);
-    dlab_stream(r->ctx, &life, dlab_purpose_of("observability.tsdb.resets"), server);
+    dlab_stream(r->ctx, &lifetime, dlab_purpose_of("observability.tsdb.resets"), server);
     const double offset = floor(dlab_rng_unit(&rng) * p->scrape_interval * 1e3);
-    const double age = p->reset_rate > 0 ? fmin(DAY, dlab_rng_exponential(&life) / p->reset_rate) : DAY;
-    double reset = p->reset_rate > 0 ? dlab_rng_exponential(&life) / p->reset_rate : INFINITY;
+    const double age = p->reset_rate > 0 ? fmin(DAY, dlab_rng_exponential(&lifetime) / p->reset_rate) : DAY;
+    double reset = p->reset_rate > 0 ? dlab_rng_exponential(&lifetime) / p->reset_rate : INFINITY;
     double now = 0, value = requests(&rng, p->counter_rate * age), served = 0;
     s->n = 0;
     for (int64_t i = 0; i < p->scrapes; i++) {
@@ -47,14 +47,15 @@ static int scrape(dlab_tsdb_run *r, series *s, uint64_t server)
             served += requests(&rng, expected(p, now, reset));
             value = 0;
             now = reset;
-            reset += dlab_rng_exponential(&life) / p->reset_rate;
+            reset += dlab_rng_exponential(&lifetime) / p->reset_rate;
             if (dlab_step(r->ctx, 1)) return r->ctx->err.code;
         }
         const double more = requests(&rng, expected(p, now, time));
         value += more;
         served += more;
         now = time;
-        if (dlab_rng_unit(&rng) >= p->scrape_loss) s->samples[s->n++] = (dlab_tsdb_sample){ time, value };
+        if (dlab_rng_unit(&rng) >= p->scrape_loss)
+            s->samples[s->n++] = (dlab_metric_store_sample){ time, value };
         if (dlab_step(r->ctx, 1)) return r->ctx->err.code;
     }
     s->from = 0;
@@ -69,7 +70,7 @@ static int scrape(dlab_tsdb_run *r, series *s, uint64_t server)
 static double rate_of(const series *s, size_t first, size_t end, double time, double window)
 {
     if (end < first + 2) return NAN;
-    const dlab_tsdb_sample *a = &s->samples[first], *b = &s->samples[end - 1];
+    const dlab_metric_store_sample *a = &s->samples[first], *b = &s->samples[end - 1];
     const double increase = s->total[end - 1] - s->total[first], sampled = b->time - a->time;
     const double step = sampled / (double)(end - first - 1);
     double before = a->time - (time - window), after = time - b->time;
@@ -87,9 +88,9 @@ static size_t first_after(const series *s, size_t i, double time)
 }
 
 /* A dashboard evaluates rate() once in each scrape interval, from the first full window on. */
-static int query(dlab_tsdb_run *r, const series *s)
+static int query(dlab_metric_store_run *r, const series *s)
 {
-    const dlab_tsdb *p = r->p;
+    const dlab_metric_store *p = r->p;
     size_t first = 0, end = 0;
     for (double k = 0, time; (time = s->from + p->rate_window + k * p->scrape_interval) <= s->to + 1e-4;
          k++) {
@@ -99,7 +100,7 @@ static int query(dlab_tsdb_run *r, const series *s)
         dlab_ratio_add(&r->m->rate_missing, isnan(rate), 1);
         if (dlab_step(r->ctx, 1)) return r->ctx->err.code;
         if (isnan(rate)) continue;
-        const dlab_tsdb_sample *a = &s->samples[first], *b = &s->samples[end - 1];
+        const dlab_metric_store_sample *a = &s->samples[first], *b = &s->samples[end - 1];
         dlab_ratio_add(&r->m->shown_rate, rate, 1);
         dlab_ratio_add(&r->m->naive_rate, (b->value - a->value) / (b->time - a->time), 1);
         r->negative_rate |= rate < 0;
@@ -123,35 +124,35 @@ static double peak_rate(const series *s, double interval)
     return peak;
 }
 
-static int store(dlab_tsdb_run *r, series *s, int64_t server)
+static int store(dlab_metric_store_run *r, series *s, int64_t server)
 {
     double lost = 0;
     for (size_t i = 0, first = 0; i < s->n; i++) {
-        const dlab_tsdb_sample *at = &s->samples[i];
+        const dlab_metric_store_sample *at = &s->samples[i];
         if (i > 0 && at->value < at[-1].value && !r->ignores_resets) lost += at[-1].value;
         s->total[i] = i > 0 && !r->ignores_resets ? fmax(s->total[i - 1], at->value + lost) : at->value;
-        if (i % DLAB_TSDB_CHUNK == 0) {
-            const size_t n = s->n - i < DLAB_TSDB_CHUNK ? s->n - i : DLAB_TSDB_CHUNK;
-            const size_t bytes = dlab_tsdb_compress(at, n);
+        if (i % DLAB_METRIC_STORE_CHUNK == 0) {
+            const size_t n = s->n - i < DLAB_METRIC_STORE_CHUNK ? s->n - i : DLAB_METRIC_STORE_CHUNK;
+            const size_t bytes = dlab_metric_store_compress(at, n);
             r->chunk_differs |= bytes == 0;
             dlab_ratio_add(&r->m->encoded_bytes, (double)bytes / (double)n, (double)n);
             if (dlab_step(r->ctx, n / 4)) return r->ctx->err.code;
         }
-        if (!dlab_wants(r->ctx, DLAB_TSDB_SCRAPES_TABLE)) continue;
+        if (!dlab_wants(r->ctx, DLAB_METRIC_STORE_SCRAPES_TABLE)) continue;
         first = first_after(s, first, at->time - r->p->rate_window);
-        const dlab_tsdb_scrape_row row = { server, at->time, at->value,
-                                           rate_of(s, first, i + 1, at->time, r->p->rate_window) };
-        if (dlab_emit(r->ctx, DLAB_TSDB_SCRAPES_TABLE, &row)) return r->ctx->err.code;
+        const dlab_metric_store_scrape_row row = { server, at->time, at->value,
+                                                   rate_of(s, first, i + 1, at->time, r->p->rate_window) };
+        if (dlab_emit(r->ctx, DLAB_METRIC_STORE_SCRAPES_TABLE, &row)) return r->ctx->err.code;
     }
     r->m->peak_rate = fmax(r->m->peak_rate, peak_rate(s, 0));
     if (r->p->rollup > 0) r->m->rollup_peak_rate = fmax(r->m->rollup_peak_rate, peak_rate(s, r->p->rollup));
     return DLAB_OK;
 }
 
-int dlab_tsdb_counters(dlab_tsdb_run *r)
+int dlab_metric_store_counters(dlab_metric_store_run *r)
 {
-    const dlab_tsdb *p = r->p;
-    dlab_tsdb_metrics *m = r->m;
+    const dlab_metric_store *p = r->p;
+    dlab_metric_store_metrics *m = r->m;
     const bool given = p->counter_samples.count > 0;
     const size_t most = given ? p->counter_samples.count : (size_t)p->scrapes;
     const int64_t servers = given ? 1 : p->servers;
@@ -160,7 +161,8 @@ int dlab_tsdb_counters(dlab_tsdb_run *r)
         return r->ctx->err.code;
     if (given) {
         for (; s.n < most; s.n++)
-            s.samples[s.n] = DLAB_TSDB_ROWS(dlab_tsdb_sample, r->ctx->pool, p->counter_samples)[s.n];
+            s.samples[s.n] =
+                DLAB_METRIC_STORE_ROWS(dlab_metric_store_sample, r->ctx->pool, p->counter_samples)[s.n];
         s.from = s.samples[0].time;
         s.to = s.samples[most - 1].time;
     }

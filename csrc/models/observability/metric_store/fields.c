@@ -4,8 +4,8 @@
 #include "models/observability/metric_store/metric_store.h"
 #include "components/sketch/sketch.h"
 
-#define PARAM(member, ...) DLAB_FIELD(dlab_tsdb, member, __VA_ARGS__)
-#define METRIC(member, ...) DLAB_FIELD(dlab_tsdb_metrics, member, __VA_ARGS__)
+#define PARAM(member, ...) DLAB_FIELD(dlab_metric_store, member, __VA_ARGS__)
+#define METRIC(member, ...) DLAB_FIELD(dlab_metric_store_metrics, member, __VA_ARGS__)
 #define AMOUNT .max = INFINITY, .may_be_nan = true
 #define SIGNED .min = -INFINITY, AMOUNT
 #define INPUT(name_, type, doc_)                                                          \
@@ -14,9 +14,10 @@
     }
 
 static const dlab_field labels_columns[] = {
-    DLAB_FIELD(dlab_tsdb_label, name, .doc = "Name of the label."),
-    DLAB_FIELD(dlab_tsdb_label, values, .dflt = 1, .min = 1, .max = 1e12, .doc = "Number of its values."),
-    DLAB_FIELD(dlab_tsdb_label, target,
+    DLAB_FIELD(dlab_metric_store_label, name, .doc = "Name of the label."),
+    DLAB_FIELD(dlab_metric_store_label, values, .dflt = 1, .min = 1, .max = 1e12,
+               .doc = "Number of its values."),
+    DLAB_FIELD(dlab_metric_store_label, target,
                .doc = "Whether each pod has only one value of it, as of its region."),
     DLAB_END,
 };
@@ -26,24 +27,25 @@ static const dlab_field bounds_columns[] = {
     DLAB_END,
 };
 static const dlab_field counter_samples_columns[] = {
-    DLAB_FIELD(dlab_tsdb_sample, time, .unit = "s", .max = 1e10, .doc = "Time of the scrape."),
-    DLAB_FIELD(dlab_tsdb_sample, value, .max = 1e30, .doc = "Value of the counter."),
+    DLAB_FIELD(dlab_metric_store_sample, time, .unit = "s", .max = 1e10, .doc = "Time of the scrape."),
+    DLAB_FIELD(dlab_metric_store_sample, value, .max = 1e30, .doc = "Value of the counter."),
     DLAB_END,
 };
 static const dlab_field request_latencies_columns[] = {
-    DLAB_FIELD(dlab_tsdb_latency, server, .max = 1e6, .doc = "Number of the server that answered."),
-    DLAB_FIELD(dlab_tsdb_latency, latency, .unit = "s", .display = "ms", .max = 1e6,
+    DLAB_FIELD(dlab_metric_store_latency, server, .max = 1e6, .doc = "Number of the server that answered."),
+    DLAB_FIELD(dlab_metric_store_latency, latency, .unit = "s", .display = "ms", .max = 1e6,
                .doc = "Time that it took."),
     DLAB_END,
 };
-static const dlab_table labels = INPUT(labels, dlab_tsdb_label, "The labels of one metric.");
-static const dlab_table bounds =
+static const dlab_table labels = INPUT(labels, dlab_metric_store_label, "The labels of one metric.");
+static const dlab_table bounds_table =
     INPUT(bounds, dlab_bound_row, "Upper bounds of the buckets, in ascending order.");
-static const dlab_table samples =
-    INPUT(counter_samples, dlab_tsdb_sample, "Scrapes of one counter, in the order of time.");
-static const dlab_table latencies = INPUT(request_latencies, dlab_tsdb_latency, "One row for each request.");
+static const dlab_table samples_table =
+    INPUT(counter_samples, dlab_metric_store_sample, "Scrapes of one counter, in the order of time.");
+static const dlab_table latencies =
+    INPUT(request_latencies, dlab_metric_store_latency, "One row for each request.");
 
-const dlab_field dlab_tsdb_fields[] = {
+const dlab_field dlab_metric_store_fields[] = {
     PARAM(labels, .table = &labels, .group = "Labels",
           .doc = "Labels of the metric; requests take their values independently and evenly. None: the "
                  "target labels region (10) and service (50), endpoint (20) and status (6)."),
@@ -53,7 +55,7 @@ const dlab_field dlab_tsdb_fields[] = {
     PARAM(pods, DLAB_OFF(0), .min = 1, .max = 1e7, .low = 500, .high = 5000, .log_scale = true,
           .doc =
               "Number of pods, each with its own series. None: one for each combination of target labels."),
-    PARAM(metric_type, .choices = DLAB_NAMES(DLAB_TSDB_TYPES),
+    PARAM(metric_type, .choices = DLAB_NAMES(DLAB_METRIC_STORE_TYPES),
           .doc = "What a label set holds. counter: one series; classic: a histogram with a series for each "
                  "bucket, the sum and the count; native: a histogram in one series."),
     PARAM(arrival_rate, DLAB_RATE, .dflt = 1000, .low = 10, .high = 1e5, .log_scale = true,
@@ -84,7 +86,7 @@ const dlab_field dlab_tsdb_fields[] = {
     PARAM(rollup, .unit = "s", DLAB_OFF(0), .min = 1, .max = 1e6, .low = 60, .high = 3600, .log_scale = true,
           .doc = "Interval of roll-ups, which keep one sample of each series, corrected for resets. None: no "
                  "roll-ups."),
-    PARAM(rollup_retention, .unit = "s", .dflt = DLAB_TSDB_ROLLUP_RETENTION, .min = 1, .max = 1e9,
+    PARAM(rollup_retention, .unit = "s", .dflt = DLAB_METRIC_STORE_ROLLUP_RETENTION, .min = 1, .max = 1e9,
           .low = 86400, .high = 1e8, .log_scale = true, .doc = "Time for which roll-ups are kept."),
     PARAM(query_range, .unit = "s", .dflt = 3600, .min = 1, .max = 1e9, .low = 300, .high = 1e6,
           .log_scale = true, .group = "Cost",
@@ -123,7 +125,7 @@ const dlab_field dlab_tsdb_fields[] = {
           .doc = "Length of that burst."),
     PARAM(rate_window, .unit = "s", .dflt = 60, .min = 0.01, .max = 1e6, .low = 30, .high = 600,
           .log_scale = true, .doc = "Range of rate(), as in rate(requests_total[1m])."),
-    PARAM(counter_samples, .table = &samples,
+    PARAM(counter_samples, .table = &samples_table,
           .doc = "Scrapes of a counter of your own. None: they are simulated."),
     PARAM(service, .unit = "s", .display = "ms", .text = "exponential(10ms)", .min = 1e-8, .max = 1e6,
           .low = 1e-3, .high = 0.1, .log_scale = true, .group = "Latencies",
@@ -140,7 +142,7 @@ const dlab_field dlab_tsdb_fields[] = {
           .doc = "Latencies of your own, or from the spans of services.graph. None: they are drawn."),
     PARAM(quantile, .dflt = 0.99, .min = 0.001, .max = 1, .low = 0.5, .high = 0.9999,
           .doc = "Quantile that is shown; 0.99: the p99."),
-    PARAM(bounds, .table = &bounds,
+    PARAM(bounds, .table = &bounds_table,
           .doc = "Upper bounds of a classic histogram. None: the 11 of Prometheus' Go client, 5 ms to 10 s."),
     PARAM(drifted_servers, .max = 10000, .low = 0, .high = 5,
           .doc = "Number of servers, from the first on, whose classic histograms have other bounds."),
@@ -149,7 +151,7 @@ const dlab_field dlab_tsdb_fields[] = {
     DLAB_END,
 };
 
-const dlab_field dlab_tsdb_metric_fields[] = {
+const dlab_field dlab_metric_store_metric_fields[] = {
     METRIC(active_series, AMOUNT, .doc = "Peak of the expected number of stored series of living pods."),
     METRIC(series_bound, AMOUNT, .doc = "Number of active series if every combination of labels occurs."),
     METRIC(head_series, AMOUNT, .doc = "Peak of the series in memory, including those of dead pods."),
@@ -197,44 +199,46 @@ const dlab_field dlab_tsdb_metric_fields[] = {
 };
 
 static const dlab_field head_columns[] = {
-    DLAB_FIELD(dlab_tsdb_head_row, time, .unit = "s", .max = INFINITY, .doc = "Time since the start."),
-    DLAB_FIELD(dlab_tsdb_head_row, active_series, AMOUNT, .doc = "Stored series of living pods."),
-    DLAB_FIELD(dlab_tsdb_head_row, dead_series, AMOUNT,
+    DLAB_FIELD(dlab_metric_store_head_row, time, .unit = "s", .max = INFINITY,
+               .doc = "Time since the start."),
+    DLAB_FIELD(dlab_metric_store_head_row, active_series, AMOUNT, .doc = "Stored series of living pods."),
+    DLAB_FIELD(dlab_metric_store_head_row, dead_series, AMOUNT,
                .doc = "Series of dead pods that are still in memory."),
-    DLAB_FIELD(dlab_tsdb_head_row, dropped_series, AMOUNT, .doc = "Series that the limit keeps out."),
-    DLAB_FIELD(dlab_tsdb_head_row, memory, .unit = "byte", AMOUNT,
+    DLAB_FIELD(dlab_metric_store_head_row, dropped_series, AMOUNT, .doc = "Series that the limit keeps out."),
+    DLAB_FIELD(dlab_metric_store_head_row, memory, .unit = "byte", AMOUNT,
                .doc = "Memory of active and dead series."),
     DLAB_END,
 };
 static const dlab_field scraped_columns[] = {
-    DLAB_FIELD(dlab_tsdb_scrape_row, server, .max = INFINITY, .doc = "Number of the server."),
-    DLAB_FIELD(dlab_tsdb_scrape_row, time, .unit = "s", .max = INFINITY, .doc = "Time of the scrape."),
-    DLAB_FIELD(dlab_tsdb_scrape_row, value, .max = INFINITY, .doc = "Value of the counter."),
-    DLAB_FIELD(dlab_tsdb_scrape_row, rate, .unit = "1/s", SIGNED,
+    DLAB_FIELD(dlab_metric_store_scrape_row, server, .max = INFINITY, .doc = "Number of the server."),
+    DLAB_FIELD(dlab_metric_store_scrape_row, time, .unit = "s", .max = INFINITY,
+               .doc = "Time of the scrape."),
+    DLAB_FIELD(dlab_metric_store_scrape_row, value, .max = INFINITY, .doc = "Value of the counter."),
+    DLAB_FIELD(dlab_metric_store_scrape_row, rate, .unit = "1/s", SIGNED,
                .doc = "rate() over the window that ends at this time."),
     DLAB_END,
 };
-const dlab_table dlab_tsdb_outputs[] = {
+const dlab_table dlab_metric_store_outputs[] = {
     { .name = "head",
       .doc = "The expected series in memory over time.",
       .columns = head_columns,
-      .row_size = sizeof(dlab_tsdb_head_row),
+      .row_size = sizeof(dlab_metric_store_head_row),
       .series = true },
     { .name = "scraped",
       .doc = "Every sample of the counters.",
       .columns = scraped_columns,
-      .row_size = sizeof(dlab_tsdb_scrape_row) },
+      .row_size = sizeof(dlab_metric_store_scrape_row) },
     { .name = NULL },
 };
 
-double dlab_tsdb_label_sets(const dlab_tsdb *p, const dlab_pool *pool, double *targets)
+double dlab_metric_store_label_sets(const dlab_metric_store *p, const dlab_pool *pool, double *targets)
 {
-    static const dlab_tsdb_label usual[] = { { { "region" }, 10, true },
-                                             { { "service" }, 50, true },
-                                             { { "endpoint" }, 20, false },
-                                             { { "status" }, 6, false } };
-    const dlab_tsdb_label *rows =
-        p->labels.count > 0 ? DLAB_TSDB_ROWS(dlab_tsdb_label, pool, p->labels) : usual;
+    static const dlab_metric_store_label usual[] = { { { "region" }, 10, true },
+                                                     { { "service" }, 50, true },
+                                                     { { "endpoint" }, 20, false },
+                                                     { { "status" }, 6, false } };
+    const dlab_metric_store_label *rows =
+        p->labels.count > 0 ? DLAB_METRIC_STORE_ROWS(dlab_metric_store_label, pool, p->labels) : usual;
     const size_t n = p->labels.count > 0 ? p->labels.count : sizeof usual / sizeof usual[0];
     double others = 1;
     *targets = 1;
@@ -242,10 +246,10 @@ double dlab_tsdb_label_sets(const dlab_tsdb *p, const dlab_pool *pool, double *t
     return others * (p->pods > 0 ? (double)p->pods : *targets);
 }
 
-int dlab_tsdb_check(const dlab_tsdb *p, const dlab_pool *pool, dlab_error *err)
+int dlab_metric_store_check(const dlab_metric_store *p, const dlab_pool *pool, dlab_error *err)
 {
     double targets;
-    const double sets = dlab_tsdb_label_sets(p, pool, &targets);
+    const double sets = dlab_metric_store_label_sets(p, pool, &targets);
     if (sets > 1e19)
         return dlab_fail(err, DLAB_ERANGE, "labels and pods make %g combinations; at most 1e19 are possible",
                          sets);
@@ -260,7 +264,8 @@ int dlab_tsdb_check(const dlab_tsdb *p, const dlab_pool *pool, dlab_error *err)
                          "scrape_jitter = %g s must be at most half of scrape_interval = %g s",
                          p->scrape_jitter, p->scrape_interval);
     for (uint32_t i = 1; i < p->counter_samples.count; i++) {
-        const dlab_tsdb_sample *at = DLAB_TSDB_ROWS(dlab_tsdb_sample, pool, p->counter_samples) + i;
+        const dlab_metric_store_sample *at =
+            DLAB_METRIC_STORE_ROWS(dlab_metric_store_sample, pool, p->counter_samples) + i;
         if (!(at->time - at[-1].time > 9e-4))
             return dlab_fail(
                 err, DLAB_EINVAL,

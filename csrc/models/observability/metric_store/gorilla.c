@@ -9,7 +9,7 @@ enum { SAMPLE_BYTES_MAX = 19, STEP_KINDS = 4 };
 static const int step_bits[STEP_KINDS + 1] = { 0, 14, 17, 20, 64 };
 
 typedef struct stream {
-    uint8_t bytes[DLAB_TSDB_CHUNK * SAMPLE_BYTES_MAX];
+    uint8_t bytes[DLAB_METRIC_STORE_CHUNK * SAMPLE_BYTES_MAX];
     size_t at; /* in bits */
 } stream;
 
@@ -32,9 +32,12 @@ static uint64_t get(stream *s, int n)
     return bits;
 }
 
-static int64_t time_of(const dlab_tsdb_sample *sample) { return (int64_t)floor(sample->time * 1e3 + 0.5); }
+static int64_t time_of(const dlab_metric_store_sample *sample)
+{
+    return (int64_t)floor(sample->time * 1e3 + 0.5);
+}
 
-static uint64_t bits_of(const dlab_tsdb_sample *sample)
+static uint64_t bits_of(const dlab_metric_store_sample *sample)
 {
     uint64_t bits;
     memcpy(&bits, &sample->value, sizeof bits);
@@ -90,7 +93,7 @@ static void read_sample(stream *s, state *last)
     last->value ^= get(s, last->length) << (64 - last->leading - last->length);
 }
 
-size_t dlab_tsdb_compress(const dlab_tsdb_sample *samples, size_t n)
+size_t dlab_metric_store_compress(const dlab_metric_store_sample *samples, size_t n)
 {
     stream s = { .at = 0 };
     state last = { .time = time_of(samples), .value = bits_of(samples) };

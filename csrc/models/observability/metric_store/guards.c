@@ -15,10 +15,10 @@ typedef struct numbering {
 
 static int open_numbering(numbering *t, double most, dlab_ctx *ctx)
 {
-    size_t room = 4;
-    while ((double)room < 1.5 * most) room *= 2;
-    *t = (numbering){ .keys = dlab_alloc(ctx, room, sizeof *t->keys), .mask = room - 1 };
-    if (t->keys != NULL) t->numbers = dlab_alloc(ctx, room, sizeof *t->numbers);
+    size_t capacity = 4;
+    while ((double)capacity < 1.5 * most) capacity *= 2;
+    *t = (numbering){ .keys = dlab_alloc(ctx, capacity, sizeof *t->keys), .mask = capacity - 1 };
+    if (t->keys != NULL) t->numbers = dlab_alloc(ctx, capacity, sizeof *t->numbers);
     return ctx->err.code;
 }
 
@@ -59,7 +59,7 @@ typedef struct top {
     uint32_t k;
 } top;
 
-static int open_top(top *t, const dlab_tsdb *p, dlab_ctx *ctx)
+static int open_top(top *t, const dlab_metric_store *p, dlab_ctx *ctx)
 {
     const size_t most = (size_t)(p->users < p->jobs ? p->users : p->jobs);
     t->k = (uint32_t)((size_t)p->top_k < most ? (size_t)p->top_k : most);
@@ -87,7 +87,7 @@ static void count_user(top *t, uint32_t user)
     t->place[user] = i;
 }
 
-static void judge_top(dlab_tsdb_run *r, const top *t)
+static void check_top(dlab_metric_store_run *r, const top *t)
 {
     const uint32_t n = t->users.count, k = t->k < n ? t->k : n;
     const int64_t least = dlab_value_of_rank(t->exact + 1, n, n - k + 1), slack = r->p->jobs / t->k;
@@ -107,12 +107,12 @@ static void judge_top(dlab_tsdb_run *r, const top *t)
     r->m->top_k_share = requests / (double)r->p->jobs;
 }
 
-int dlab_tsdb_guards(dlab_tsdb_run *r)
+int dlab_metric_store_guards(dlab_metric_store_run *r)
 {
-    const dlab_tsdb *p = r->p;
+    const dlab_metric_store *p = r->p;
     dlab_ctx *ctx = r->ctx;
     double targets;
-    const double sets = dlab_tsdb_label_sets(p, ctx->pool, &targets);
+    const double sets = dlab_metric_store_label_sets(p, ctx->pool, &targets);
     const int64_t users = p->users > 0 ? p->users : 1;
     const int bits = (int)p->hll_precision;
     const bool ranked = p->top_k > 0 && p->users > 0;
@@ -142,6 +142,6 @@ int dlab_tsdb_guards(dlab_tsdb_run *r)
     r->m->hll_label_sets = hll_estimate(registers, (size_t)1 << bits);
     r->m->hll_error = r->m->hll_label_sets / seen.count - 1;
     r->m->top_k_recall = r->m->top_k_share = NAN;
-    if (ranked) judge_top(r, &t);
+    if (ranked) check_top(r, &t);
     return DLAB_OK;
 }

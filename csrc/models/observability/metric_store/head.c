@@ -16,12 +16,12 @@ typedef struct popularity {
 } popularity;
 
 /* Users are grouped by rank, in classes 4 % wide. Those behind rank `kept` share one label value. */
-static popularity *popularity_of(const dlab_tsdb *p, int64_t kept, dlab_ctx *ctx)
+static popularity *popularity_of(const dlab_metric_store *p, int64_t kept, dlab_ctx *ctx)
 {
     popularity *c = dlab_alloc(ctx, 1, sizeof *c);
     if (c == NULL) return NULL;
     double targets, sum = 0, rest = 0;
-    const double sets = dlab_tsdb_label_sets(p, ctx->pool, &targets);
+    const double sets = dlab_metric_store_label_sets(p, ctx->pool, &targets);
     const int64_t users = p->users > 0 ? p->users : 1;
     for (int64_t first = 1, last; first <= users; first = last + 1) {
         const int64_t end = first <= kept && kept < users ? kept : users;
@@ -58,25 +58,25 @@ static double occupied(const popularity *c, double requests)
     return fmin(sum, requests);
 }
 
-double dlab_tsdb_occupancy(const dlab_tsdb *p, dlab_ctx *ctx)
+double dlab_metric_store_occupancy(const dlab_metric_store *p, dlab_ctx *ctx)
 {
     const popularity *c = popularity_of(p, INT64_MAX, ctx);
     return c != NULL ? occupied(c, (double)p->jobs) : NAN;
 }
 
 typedef struct head {
-    const dlab_tsdb *p;
+    const dlab_metric_store *p;
     const popularity *classes;
     double width, bytes; /* series of a label set; memory of a series */
     double born;         /* when the present pods started */
     double old, recent;  /* dead series that the next cut removes, and those that it leaves */
 } head;
 
-static dlab_tsdb_head_row head_at(const head *h, double time)
+static dlab_metric_store_head_row head_at(const head *h, double time)
 {
     const double offered = h->width * occupied(h->classes, h->p->arrival_rate * (time - h->born));
     const double dead = h->old + h->recent, active = fmin(offered, fmax(0, h->p->series_limit - dead));
-    return (dlab_tsdb_head_row){ time, active, dead, offered - active, (active + dead) * h->bytes };
+    return (dlab_metric_store_head_row){ time, active, dead, offered - active, (active + dead) * h->bytes };
 }
 
 /* When memory passes its limit, between two times without a roll-out or a cut. */
@@ -100,7 +100,8 @@ static double mean_active(const head *h, double from, double to)
 }
 
 /* A query opens every series that lived in its range, and reads the samples that are still kept. */
-static double query_time(const dlab_tsdb *p, double active, double numbers_per_second, double retention)
+static double query_time(const dlab_metric_store *p, double active, double numbers_per_second,
+                         double retention)
 {
     const double range = fmin(p->query_range, retention);
     return active * (1 + range * p->rollout_rate) * p->series_read_time +
@@ -108,11 +109,11 @@ static double query_time(const dlab_tsdb *p, double active, double numbers_per_s
 }
 
 /* A native histogram is charged as one counter for each bucket in use, and for its sum and count. */
-static void charge(const dlab_tsdb_run *r, double active)
+static void charge(const dlab_metric_store_run *r, double active)
 {
-    const dlab_tsdb *p = r->p;
-    dlab_tsdb_metrics *m = r->m;
-    const double numbers = p->metric_type == DLAB_TSDB_NATIVE ? m->native_buckets + 2 : 1;
+    const dlab_metric_store *p = r->p;
+    dlab_metric_store_metrics *m = r->m;
+    const double numbers = p->metric_type == DLAB_METRIC_STORE_NATIVE ? m->native_buckets + 2 : 1;
     const double encoded = m->encoded_bytes.den > 0 ? m->encoded_bytes.num / m->encoded_bytes.den : NAN;
     const double bytes = numbers * (p->bytes_per_sample > 0 ? p->bytes_per_sample : encoded);
     const double rolled = p->rollup > 0 ? active / p->rollup : 0;
@@ -123,22 +124,23 @@ static void charge(const dlab_tsdb_run *r, double active)
     m->rollup_query_time = p->rollup > 0 ? query_time(p, active, numbers * rolled, p->rollup_retention) : NAN;
 }
 
-int dlab_tsdb_head(dlab_tsdb_run *r)
+int dlab_metric_store_head(dlab_metric_store_run *r)
 {
-    const dlab_tsdb *p = r->p;
-    dlab_tsdb_metrics *m = r->m;
+    const dlab_metric_store *p = r->p;
+    dlab_metric_store_metrics *m = r->m;
     head h = { .p = p, .classes = popularity_of(p, p->top_k > 0 ? p->top_k : INT64_MAX, r->ctx) };
     if (h.classes == NULL) return r->ctx->err.code;
-    h.width = p->metric_type == DLAB_TSDB_CLASSIC ? r->classic_bounds + 3 : 1; /* +Inf, sum and count */
-    h.bytes =
-        p->bytes_per_series + (p->metric_type == DLAB_TSDB_NATIVE ? BUCKET_BYTES * m->native_buckets : 0);
+    h.width =
+        p->metric_type == DLAB_METRIC_STORE_CLASSIC ? r->classic_bounds + 3 : 1; /* +Inf, sum and count */
+    h.bytes = p->bytes_per_series +
+              (p->metric_type == DLAB_METRIC_STORE_NATIVE ? BUCKET_BYTES * m->native_buckets : 0);
     m->series_bound = h.width * h.classes->total;
     m->time_to_full = NAN;
     double now = 0, area = 0, cut = 1.5 * p->block_duration, rollouts = 1;
     for (int row = 0; row <= ROWS;) {
         const double rollout = p->rollout_rate > 0 ? rollouts / p->rollout_rate : INFINITY;
         const double shown = p->duration * row / ROWS, next = fmin(shown, fmin(cut, rollout));
-        const dlab_tsdb_head_row at = head_at(&h, next);
+        const dlab_metric_store_head_row at = head_at(&h, next);
         if (isnan(m->time_to_full) && at.memory > p->memory_limit)
             m->time_to_full = time_to_full(&h, now, next);
         area += (next - now) * mean_active(&h, now, next);
@@ -148,7 +150,7 @@ int dlab_tsdb_head(dlab_tsdb_run *r)
         m->dropped_series = fmax(m->dropped_series, at.dropped_series);
         m->memory = fmax(m->memory, at.memory);
         if (now == shown) {
-            if (dlab_emit(r->ctx, DLAB_TSDB_HEAD_TABLE, &at)) return r->ctx->err.code;
+            if (dlab_emit(r->ctx, DLAB_METRIC_STORE_HEAD_TABLE, &at)) return r->ctx->err.code;
             row++;
         } else if (now == rollout) {
             *(now <= cut - p->block_duration / 2 ? &h.old : &h.recent) += at.active_series;

@@ -8,38 +8,39 @@
 #define DISTLAB_OBSERVABILITY_METRIC_STORE_METRIC_STORE_H
 #include <distlab/model.h>
 
-#define DLAB_TSDB_TYPES(X) \
-    X(DLAB_TSDB_COUNTER, "counter") X(DLAB_TSDB_CLASSIC, "classic") X(DLAB_TSDB_NATIVE, "native")
-enum { DLAB_TSDB_TYPES(DLAB_CODE) };
-enum { DLAB_TSDB_HEAD_TABLE, DLAB_TSDB_SCRAPES_TABLE };
-#define DLAB_TSDB_ROLLUP_RETENTION (365 * 86400.0) /* the default */
+#define DLAB_METRIC_STORE_TYPES(X)          \
+    X(DLAB_METRIC_STORE_COUNTER, "counter") \
+    X(DLAB_METRIC_STORE_CLASSIC, "classic") X(DLAB_METRIC_STORE_NATIVE, "native")
+enum { DLAB_METRIC_STORE_TYPES(DLAB_CODE) };
+enum { DLAB_METRIC_STORE_HEAD_TABLE, DLAB_METRIC_STORE_SCRAPES_TABLE };
+#define DLAB_METRIC_STORE_ROLLUP_RETENTION (365 * 86400.0) /* the default */
 
-typedef struct dlab_tsdb_label {
+typedef struct dlab_metric_store_label {
     dlab_name name;
     int64_t values;
     bool target;
-} dlab_tsdb_label;
+} dlab_metric_store_label;
 
-typedef struct dlab_tsdb_sample {
+typedef struct dlab_metric_store_sample {
     double time, value;
-} dlab_tsdb_sample;
+} dlab_metric_store_sample;
 
-typedef struct dlab_tsdb_latency {
+typedef struct dlab_metric_store_latency {
     int64_t server;
     double latency;
-} dlab_tsdb_latency;
+} dlab_metric_store_latency;
 
-typedef struct dlab_tsdb_head_row {
+typedef struct dlab_metric_store_head_row {
     double time, active_series, dead_series, dropped_series, memory;
-} dlab_tsdb_head_row;
+} dlab_metric_store_head_row;
 
-typedef struct dlab_tsdb_scrape_row {
+typedef struct dlab_metric_store_scrape_row {
     int64_t server;
     double time, value, rate;
-} dlab_tsdb_scrape_row;
+} dlab_metric_store_scrape_row;
 
-/* Parameters, as a model holds them: DLAB_GROUP(params, tsdb, dlab_tsdb_fields). */
-typedef struct dlab_tsdb {
+/* Parameters, as a model holds them: DLAB_GROUP(params, tsdb, dlab_metric_store_fields). */
+typedef struct dlab_metric_store {
     dlab_ref labels, bounds, counter_samples, request_latencies;
     int32_t metric_type;
     int64_t users, pods, top_k, hll_precision, jobs, servers, slow_servers, drifted_servers, scrapes;
@@ -50,10 +51,10 @@ typedef struct dlab_tsdb {
     double burst_factor, burst_duration;
     dlab_distribution service;
     double slow_factor, load_zipf, drift_factor, quantile;
-} dlab_tsdb;
+} dlab_metric_store;
 
-/* Metrics: DLAB_GROUP(metrics, tsdb, dlab_tsdb_metric_fields). */
-typedef struct dlab_tsdb_metrics {
+/* Metrics: DLAB_GROUP(metrics, tsdb, dlab_metric_store_metric_fields). */
+typedef struct dlab_metric_store_metrics {
     double series_bound, active_series, head_series, dropped_series, memory, time_to_full, ingest_rate;
     double disk_bytes, monthly_cost, query_time, rollup_query_time;
     double seen_label_sets, hll_label_sets, hll_error, top_k_recall, top_k_share;
@@ -61,42 +62,42 @@ typedef struct dlab_tsdb_metrics {
     double rate_error, peak_rate, rollup_peak_rate;
     double true_quantile, classic_quantile, native_quantile, averaged_quantile, weighted_quantile;
     double max_quantile, native_buckets;
-} dlab_tsdb_metrics;
+} dlab_metric_store_metrics;
 
 /* One run: its inputs, the mistakes that it makes on purpose, and the promises that it found broken. */
-typedef struct dlab_tsdb_run {
-    const dlab_tsdb *p;
-    dlab_tsdb_metrics *m;
+typedef struct dlab_metric_store_run {
+    const dlab_metric_store *p;
+    dlab_metric_store_metrics *m;
     dlab_ctx *ctx;
     bool ignores_resets, averages_histograms, adds_labels;
     bool negative_rate, outside_bucket, chunk_differs, count_outside_bound;
-    double classic_bounds; /* their number; set by dlab_tsdb_quantiles */
-} dlab_tsdb_run;
+    double classic_bounds; /* their number; set by dlab_metric_store_quantiles */
+} dlab_metric_store_run;
 
-extern const dlab_field dlab_tsdb_fields[], dlab_tsdb_metric_fields[];
-extern const dlab_table dlab_tsdb_outputs[];
+extern const dlab_field dlab_metric_store_fields[], dlab_metric_store_metric_fields[];
+extern const dlab_table dlab_metric_store_outputs[];
 
 /* The rows of a table parameter that is not empty. */
-#define DLAB_TSDB_ROWS(type, pool, ref) ((const type *)(pool)->tables[(ref).table].rows + (ref).first)
+#define DLAB_METRIC_STORE_ROWS(type, pool, ref) ((const type *)(pool)->tables[(ref).table].rows + (ref).first)
 
 /* Do the parameters fit together? */
-int dlab_tsdb_check(const dlab_tsdb *p, const dlab_pool *pool, dlab_error *err);
+int dlab_metric_store_check(const dlab_metric_store *p, const dlab_pool *pool, dlab_error *err);
 
 /* The number of label sets without the user label; *targets is the part that the target labels make. */
-double dlab_tsdb_label_sets(const dlab_tsdb *p, const dlab_pool *pool, double *targets);
+double dlab_metric_store_label_sets(const dlab_metric_store *p, const dlab_pool *pool, double *targets);
 
 /* The expected number of different label sets among `jobs` requests; NaN after an error. */
-double dlab_tsdb_occupancy(const dlab_tsdb *p, dlab_ctx *ctx);
+double dlab_metric_store_occupancy(const dlab_metric_store *p, dlab_ctx *ctx);
 
 /* The four parts. The head comes last: it uses the sizes of samples and histograms that the others found. */
-int dlab_tsdb_guards(dlab_tsdb_run *r);
-int dlab_tsdb_counters(dlab_tsdb_run *r);
-int dlab_tsdb_quantiles(dlab_tsdb_run *r);
-int dlab_tsdb_head(dlab_tsdb_run *r);
+int dlab_metric_store_guards(dlab_metric_store_run *r);
+int dlab_metric_store_counters(dlab_metric_store_run *r);
+int dlab_metric_store_quantiles(dlab_metric_store_run *r);
+int dlab_metric_store_head(dlab_metric_store_run *r);
 
-/* Compress 1 to DLAB_TSDB_CHUNK samples, with times in whole ms, and decode them again. Returns the number of
+/* Compress 1 to DLAB_METRIC_STORE_CHUNK samples, with times in whole ms, and decode them again. Returns the number of
  * bytes, or 0 if other samples came out. */
-enum { DLAB_TSDB_CHUNK = 120 };
-size_t dlab_tsdb_compress(const dlab_tsdb_sample *samples, size_t n);
+enum { DLAB_METRIC_STORE_CHUNK = 120 };
+size_t dlab_metric_store_compress(const dlab_metric_store_sample *samples, size_t n);
 
 #endif

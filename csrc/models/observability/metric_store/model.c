@@ -33,23 +33,23 @@ DLAB_DEFINE_BUGS(BUGS);
 DLAB_DEFINE_INVARIANTS(INVARIANTS);
 
 typedef struct params {
-    dlab_tsdb tsdb;
+    dlab_metric_store tsdb;
     int32_t bug;
 } params;
 
 typedef struct metrics {
-    dlab_tsdb_metrics tsdb;
+    dlab_metric_store_metrics tsdb;
     dlab_violations invariants;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, tsdb, dlab_tsdb_fields),
+    DLAB_GROUP(params, tsdb, dlab_metric_store_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, tsdb, dlab_tsdb_metric_fields),
+    DLAB_GROUP(metrics, tsdb, dlab_metric_store_metric_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
     DLAB_END,
 };
@@ -58,13 +58,14 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_tsdb_run r = { .p = &p->tsdb,
-                        .m = &m->tsdb,
-                        .ctx = ctx,
-                        .ignores_resets = p->bug == BUG_RESET_IS_NEGATIVE_RATE,
-                        .averages_histograms = p->bug == BUG_HISTOGRAMS_AVERAGED,
-                        .adds_labels = p->bug == BUG_LABEL_VALUES_ADDED };
-    if (dlab_tsdb_guards(&r) || dlab_tsdb_counters(&r) || dlab_tsdb_quantiles(&r) || dlab_tsdb_head(&r))
+    dlab_metric_store_run r = { .p = &p->tsdb,
+                                .m = &m->tsdb,
+                                .ctx = ctx,
+                                .ignores_resets = p->bug == BUG_RESET_IS_NEGATIVE_RATE,
+                                .averages_histograms = p->bug == BUG_HISTOGRAMS_AVERAGED,
+                                .adds_labels = p->bug == BUG_LABEL_VALUES_ADDED };
+    if (dlab_metric_store_guards(&r) || dlab_metric_store_counters(&r) || dlab_metric_store_quantiles(&r) ||
+        dlab_metric_store_head(&r))
         return ctx->err.code;
     if (r.negative_rate) dlab_break(&m->invariants, INVARIANT_RATE_NOT_NEGATIVE);
     if (r.outside_bucket) dlab_break(&m->invariants, INVARIANT_QUANTILE_IN_ITS_BUCKET);
@@ -75,12 +76,12 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_tsdb_check(&((const params *)params_)->tsdb, pool, err);
+    return dlab_metric_store_check(&((const params *)params_)->tsdb, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_tsdb *p = &((const params *)params_)->tsdb;
+    const dlab_metric_store *p = &((const params *)params_)->tsdb;
     const char *why = NULL;
     (void)pool;
     if (p->users == 0 && (p->top_k > 0 || p->zipf > 0))
@@ -95,7 +96,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     else if (p->counter_samples.count == 0 && p->scrapes > 2 && /* 2: the counters are not of interest */
              p->rate_window > (double)p->scrapes * p->scrape_interval)
         why = "rate() has no result: rate_window is longer than all scrapes together; raise scrapes";
-    else if (p->rollup == 0 && p->rollup_retention != DLAB_TSDB_ROLLUP_RETENTION)
+    else if (p->rollup == 0 && p->rollup_retention != DLAB_METRIC_STORE_ROLLUP_RETENTION)
         why = "rollup_retention has no effect without roll-ups: set rollup";
     if (why != NULL) (void)snprintf(text, size, "%s", why);
     return why != NULL;
@@ -103,7 +104,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_tsdb *p = &((const params *)params_)->tsdb;
+    const dlab_metric_store *p = &((const params *)params_)->tsdb;
     const double events = 240 + p->duration * (p->rollout_rate + 1 / p->block_duration);
     (void)pool;
     return 0.55 * (double)p->jobs + 2.25 * (double)(p->servers * p->scrapes) +
@@ -115,7 +116,7 @@ static const char *const theory_columns[] = { "seen_label_sets", "shown_rate", "
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_tsdb *p = &((const params *)params_)->tsdb;
+    const dlab_metric_store *p = &((const params *)params_)->tsdb;
     const dlab_traffic traffic = { .jobs = p->jobs,
                                    .arrival_rate = 100,
                                    .service = p->service,
@@ -133,7 +134,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                 "a steady generated counter without resets, lost or late scrapes, and a rate_window between "
                 "two scrapes and the whole run");
     dlab_assume(ctx, even, "true_quantile averaged_quantile", "generated latencies and load_zipf = 0");
-    values[0] = dlab_tsdb_occupancy(p, ctx);
+    values[0] = dlab_metric_store_occupancy(p, ctx);
     values[1] = steady ? p->counter_rate : NAN;
     values[2] = even ? dlab_traffic_quantile(&traffic, p->quantile, DLAB_AGGREGATE_MERGE, ctx) : NAN;
     values[3] = even ? dlab_traffic_quantile(&traffic, p->quantile, DLAB_AGGREGATE_AVERAGE, ctx) : NAN;
@@ -154,7 +155,7 @@ const dlab_model dlab_observability_metric_store = {
                   "compression of native histograms",
     .source = "Prometheus 3, promql/functions.go and tsdb/head.go; Pelkonen et al. (PVLDB 8(12), 2015); "
               "Flajolet et al. (AofA 2007); Ertl (arXiv 1702.01284, 2017); Metwally et al. (ICDT 2005)",
-    .outputs = dlab_tsdb_outputs,
+    .outputs = dlab_metric_store_outputs,
     .bugs = bugs,
     .check = check,
     .warn = warn,

@@ -11,16 +11,16 @@
 enum { PER_DOUBLING = 8, NATIVE_FIRST = -20 * PER_DOUBLING, NATIVE_BOUNDS = 40 * PER_DOUBLING + 1 };
 
 /* All latencies in ns, by server: those of server i are at start[i] .. start[i + 1] - 1. */
-typedef struct latencies {
+typedef struct quantiles_latencies {
     int64_t *ns;
     size_t *start, n, servers;
-} latencies;
+} quantiles_latencies;
 
-static const dlab_tsdb_latency *draw(dlab_tsdb_run *r)
+static const dlab_metric_store_latency *draw(dlab_metric_store_run *r)
 {
-    const dlab_tsdb *p = r->p;
+    const dlab_metric_store *p = r->p;
     dlab_ctx *ctx = r->ctx;
-    dlab_tsdb_latency *rows = dlab_alloc(ctx, (size_t)p->jobs, sizeof *rows);
+    dlab_metric_store_latency *rows = dlab_alloc(ctx, (size_t)p->jobs, sizeof *rows);
     dlab_sampler sampler;
     dlab_zipf zipf;
     dlab_rng rng;
@@ -31,17 +31,18 @@ static const dlab_tsdb_latency *draw(dlab_tsdb_run *r)
     for (int64_t i = 0; i < p->jobs; i++) {
         const int64_t server = p->load_zipf > 0 ? dlab_zipf_draw(&zipf, &rng) : i % p->servers;
         const double factor = server < p->slow_servers ? p->slow_factor : 1;
-        rows[i] = (dlab_tsdb_latency){ server, fmin(1e9, fmax(0, factor * dlab_sample(&sampler, &rng))) };
+        rows[i] =
+            (dlab_metric_store_latency){ server, fmin(1e9, fmax(0, factor * dlab_sample(&sampler, &rng))) };
         if (i % 64 == 0 && dlab_step(ctx, 8)) return NULL;
     }
     return rows;
 }
 
-static int gather(dlab_tsdb_run *r, latencies *l)
+static int gather(dlab_metric_store_run *r, quantiles_latencies *l)
 {
     const dlab_ref given = r->p->request_latencies;
-    const dlab_tsdb_latency *rows =
-        given.count > 0 ? DLAB_TSDB_ROWS(dlab_tsdb_latency, r->ctx->pool, given) : draw(r);
+    const dlab_metric_store_latency *rows =
+        given.count > 0 ? DLAB_METRIC_STORE_ROWS(dlab_metric_store_latency, r->ctx->pool, given) : draw(r);
     if (rows == NULL) return r->ctx->err.code;
     l->n = given.count > 0 ? given.count : (size_t)r->p->jobs;
     for (size_t i = 0; i < l->n; i++)
@@ -64,7 +65,7 @@ static int open_with(dlab_sketch *s, const dlab_sketch_params *is, const int64_t
 }
 
 /* Add the histogram of each server to `all`, and return its quantile in seconds. */
-static double merged(dlab_tsdb_run *r, const latencies *l, dlab_sketch *all)
+static double merged(dlab_metric_store_run *r, const quantiles_latencies *l, dlab_sketch *all)
 {
     dlab_sketch one;
     double sum = 0, busy = 0;
@@ -94,7 +95,7 @@ static bool inside(const dlab_buckets *b, double seconds, int64_t low, int64_t h
 
 /* The first servers have other bounds. `sum by (le)` adds only buckets of equal bounds, so the cumulative
  * counts may fall; histogram_quantile raises each to the highest before it. */
-static double drifted(dlab_tsdb_run *r, const latencies *l, const dlab_sketch *usual)
+static double drifted(dlab_metric_store_run *r, const quantiles_latencies *l, const dlab_sketch *usual)
 {
     const size_t n = usual->as.buckets.n, servers = (size_t)r->p->drifted_servers;
     const size_t split = l->start[servers < l->servers ? servers : l->servers];
@@ -129,7 +130,7 @@ static double drifted(dlab_tsdb_run *r, const latencies *l, const dlab_sketch *u
 }
 
 /* Summaries: each server reports its own exact quantile. */
-static int summarise(dlab_tsdb_run *r, const latencies *l)
+static int summarise(dlab_metric_store_run *r, const quantiles_latencies *l)
 {
     double sum = 0, weighted = 0, busy = 0;
     for (size_t i = 0; i < l->servers; i++) {
@@ -148,9 +149,9 @@ static int summarise(dlab_tsdb_run *r, const latencies *l)
     return DLAB_OK;
 }
 
-int dlab_tsdb_quantiles(dlab_tsdb_run *r)
+int dlab_metric_store_quantiles(dlab_metric_store_run *r)
 {
-    dlab_tsdb_metrics *m = r->m;
+    dlab_metric_store_metrics *m = r->m;
     dlab_ctx *ctx = r->ctx;
     const dlab_sketch_params linear = { .sketch = DLAB_SKETCH_BUCKETS, .bounds = r->p->bounds };
     const dlab_sketch_params exponential = { .sketch = DLAB_SKETCH_BUCKETS,
@@ -158,7 +159,7 @@ int dlab_tsdb_quantiles(dlab_tsdb_run *r)
     int64_t bounds[NATIVE_BOUNDS];
     for (int i = 0; i < NATIVE_BOUNDS; i++)
         bounds[i] = dlab_ns(dlab_pow(2, (double)(NATIVE_FIRST + i) / PER_DOUBLING));
-    latencies l = { .n = 0 };
+    quantiles_latencies l = { .n = 0 };
     dlab_sketch classic, native;
     if (gather(r, &l) || summarise(r, &l) || dlab_sketch_open(&classic, &linear, ctx) ||
         open_with(&native, &exponential, bounds, NATIVE_BOUNDS, ctx))

@@ -13,17 +13,17 @@ enum { FEW = 16, PART_MAX = 4096 }; /* spans that are sorted by insertion, and b
 
 typedef struct span {
     double time; /* of its end, and then of its arrival at the collector */
-    tracing_call *call;
+    trace_pipeline_call *call;
     size_t next; /* in its queue; then: its entry at the collector */
     uint32_t host, collector;
     int side;
 } span;
 
-typedef struct entry {
+typedef struct collect_entry {
     double due, first, last, bytes;
     uint32_t trace;
     bool failed, keep;
-} entry;
+} collect_entry;
 
 static inline bool is_before(const span *a, const span *b)
 {
@@ -82,7 +82,7 @@ static int sort(dlab_ctx *ctx, span *spans, size_t count, span *aside)
 }
 
 /* Only a tail sampler needs the times at which spans arrive; without one, a queue is a counter. */
-static void export_until(const dlab_tracing_params *p, tracing_host *h, span *spans, double now)
+static void export_until(const dlab_trace_pipeline_params *p, trace_pipeline_host *h, span *spans, double now)
 {
     while (h->waiting > 0) {
         const double start = fmax(h->free_at, h->waiting >= p->export_batch ? h->pushed : h->timer);
@@ -90,7 +90,7 @@ static void export_until(const dlab_tracing_params *p, tracing_host *h, span *sp
         h->free_at = start + p->export_time;
         h->timer = h->free_at + p->export_interval;
         for (int64_t k = 0; k < p->export_batch && h->waiting > 0; k++, h->waiting--) {
-            if (p->sampling != TRACING_TAIL) continue;
+            if (p->sampling != TRACE_PIPELINE_TAIL) continue;
             spans[h->first].time = h->free_at;
             h->first = spans[h->first].next;
         }
@@ -99,10 +99,10 @@ static void export_until(const dlab_tracing_params *p, tracing_host *h, span *sp
 
 static void export_all(tracing *t, span *spans, size_t count)
 {
-    const dlab_tracing_params *p = t->p;
+    const dlab_trace_pipeline_params *p = t->p;
     for (size_t i = 0; i < count; i++) {
         if (dlab_step(t->ctx, i % 8 == 0)) return;
-        tracing_host *h = &t->hosts[spans[i].host];
+        trace_pipeline_host *h = &t->hosts[spans[i].host];
         const double now = spans[i].time;
         export_until(p, h, spans, now);
         const bool full = p->export_queue > 0 && h->waiting >= p->export_queue;
@@ -111,7 +111,7 @@ static void export_all(tracing *t, span *spans, size_t count)
         if (full) continue;
         if (h->waiting == 0 && h->timer < now)
             h->timer += ceil((now - h->timer) / p->export_interval) * p->export_interval;
-        if (p->sampling == TRACING_TAIL) *(h->waiting == 0 ? &h->first : &spans[h->last].next) = i;
+        if (p->sampling == TRACE_PIPELINE_TAIL) *(h->waiting == 0 ? &h->first : &spans[h->last].next) = i;
         h->waiting++;
         h->last = i;
         h->pushed = now;
@@ -122,7 +122,7 @@ static void export_all(tracing *t, span *spans, size_t count)
 /* Uniform bits that all collectors derive from a trace, as they would from its id. */
 static uint64_t hash_of(const tracing *t, uint32_t trace) { return dlab_child_key(t->ctx->key, trace); }
 
-static void conclude(tracing *t, entry *e, bool evicted)
+static void conclude(tracing *t, collect_entry *e, bool evicted)
 {
     const bool lucky = (double)(int64_t)(hash_of(t, e->trace) >> 11) < t->p->sample_rate * 0x1p53;
     e->keep = !evicted && (e->failed || e->last - e->first >= t->p->slow_trace || lucky);
@@ -130,9 +130,10 @@ static void conclude(tracing *t, entry *e, bool evicted)
 }
 
 /* One collector. Its entries begin at `used`, and it returns their end; latest[trace] is an entry + 1. */
-static size_t sample_tail(tracing *t, span *spans, size_t count, entry *entries, size_t used, size_t *latest)
+static size_t sample_tail(tracing *t, span *spans, size_t count, collect_entry *entries, size_t used,
+                          size_t *latest)
 {
-    const dlab_tracing_params *p = t->p;
+    const dlab_trace_pipeline_params *p = t->p;
     size_t oldest = used, undecided = used;
     double bytes = 0, peak = 0;
     for (span *s = spans; s < spans + count; s++) {
@@ -148,7 +149,7 @@ static size_t sample_tail(tracing *t, span *spans, size_t count, entry *entries,
                 conclude(t, &entries[undecided], true);
                 bytes -= entries[undecided++].bytes;
             }
-            entries[used] = (entry){
+            entries[used] = (collect_entry){
                 .due = s->time + p->decision_wait, .first = INFINITY, .last = -INFINITY, .trace = trace
             };
             latest[trace] = ++used;
@@ -156,11 +157,11 @@ static size_t sample_tail(tracing *t, span *spans, size_t count, entry *entries,
         s->next = latest[trace] - 1;
         dlab_ratio_add(&t->m->late_spans, s->next < undecided, 1);
         if (s->next < undecided) continue;
-        entry *e = &entries[s->next];
+        collect_entry *e = &entries[s->next];
         const double offset = t->hosts[s->host].offset;
-        e->failed |= tracing_failed(s->call, s->side);
-        e->first = fmin(e->first, offset + (s->side == TRACING_CLIENT ? is->start : is->arrived));
-        e->last = fmax(e->last, offset + (s->side == TRACING_CLIENT ? is->end : is->finished));
+        e->failed |= trace_pipeline_failed(s->call, s->side);
+        e->first = fmin(e->first, offset + (s->side == TRACE_PIPELINE_CLIENT ? is->start : is->arrived));
+        e->last = fmax(e->last, offset + (s->side == TRACE_PIPELINE_CLIENT ? is->end : is->finished));
         e->bytes += p->span_size;
         peak = fmax(peak, bytes += p->span_size);
     }
@@ -175,14 +176,14 @@ static int collect_tail(tracing *t, span *spans, size_t count, span *aside)
     size_t n = 0, used = 0;
     for (size_t h = 0; h < t->host_count; h++) export_until(t->p, &t->hosts[h], spans, INFINITY);
     for (span *s = spans; s < spans + count; s++) {
-        const bool by_host = t->p->collector_routing == TRACING_BY_HOST;
+        const bool by_host = t->p->collector_routing == TRACE_PIPELINE_BY_HOST;
         if (t->p->collectors > 1)
             s->collector = (by_host ? s->host : (uint32_t)hash_of(t, s->call->trace[s->side])) %
                            (uint32_t)t->p->collectors;
         if (s->call->kept[s->side]) spans[n++] = *s;
     }
     const size_t most = (size_t)t->traces + 1;
-    entry *entries = dlab_alloc(t->ctx, n + 1, sizeof *entries);
+    collect_entry *entries = dlab_alloc(t->ctx, n + 1, sizeof *entries);
     size_t *latest = dlab_alloc(t->ctx, most, sizeof *latest);
     if (t->ctx->err.code || sort(t->ctx, spans, n, aside)) return t->ctx->err.code;
     for (size_t from = 0, to = 0; from < n && !t->ctx->err.code; from = to) {
@@ -194,7 +195,7 @@ static int collect_tail(tracing *t, span *spans, size_t count, span *aside)
 
 static int refuse_too_many(tracing *t, double bytes, double calls)
 {
-    const bool tail = t->p->sampling == TRACING_TAIL, synthetic = t->system->topology.count == 0;
+    const bool tail = t->p->sampling == TRACE_PIPELINE_TAIL, synthetic = t->system->topology.count == 0;
     return dlab_refuse_too_large(
         t->ctx, bytes, calls, tail || !synthetic ? "recorded calls" : "calls of requests that are under way",
         !synthetic ? "lower jobs"
@@ -202,13 +203,14 @@ static int refuse_too_many(tracing *t, double bytes, double calls)
                    : "lower jobs, arrival_rate, depth or fanout");
 }
 
-int dlab_tracing_reserve(tracing *t, double requests, size_t calls_each)
+int dlab_trace_pipeline_reserve(tracing *t, double requests, size_t calls_each)
 {
     const size_t held = t->calls.count;
     const double more = requests * (double)calls_each, calls = (double)held + more;
     const double growth = fmax(calls - (double)t->calls.capacity, (double)t->calls.capacity);
-    const double tail = t->p->sampling == TRACING_TAIL ? 2 * (sizeof(span) + sizeof(entry)) : 0;
-    if (refuse_too_many(t, growth * sizeof(tracing_call) + (more - requests) * tail, calls) ||
+    const double tail =
+        t->p->sampling == TRACE_PIPELINE_TAIL ? 2 * (sizeof(span) + sizeof(collect_entry)) : 0;
+    if (refuse_too_many(t, growth * sizeof(trace_pipeline_call) + (more - requests) * tail, calls) ||
         dlab_buffer_push(&t->calls, t->ctx->arena.memory, NULL, (size_t)more, &t->ctx->err))
         return t->ctx->err.code;
     t->calls.count = held;
@@ -218,14 +220,14 @@ int dlab_tracing_reserve(tracing *t, double requests, size_t calls_each)
 /* The recorded spans that end between the last collection and `until`; only counted if spans is NULL. */
 static size_t gather(tracing *t, double until, span *spans)
 {
-    tracing_call *calls = (void *)t->calls.rows, *root = calls;
+    trace_pipeline_call *calls = (void *)t->calls.rows, *root = calls;
     size_t count = 0;
-    for (tracing_call *c = calls; c < calls + t->calls.count; c++) {
+    for (trace_pipeline_call *c = calls; c < calls + t->calls.count; c++) {
         if (c->is.parent == 0) root = c;
-        for (int side = TRACING_CLIENT; side <= TRACING_SERVER; side++) {
-            const double time = side == TRACING_CLIENT ? c->is.end : c->is.finished;
+        for (int side = TRACE_PIPELINE_CLIENT; side <= TRACE_PIPELINE_SERVER; side++) {
+            const double time = side == TRACE_PIPELINE_CLIENT ? c->is.end : c->is.finished;
             if (!c->kept[side] || time < t->exported_until || (time >= until && until < INFINITY)) continue;
-            const uint32_t host = side == TRACING_CLIENT ? root[c->up].host : c->host;
+            const uint32_t host = side == TRACE_PIPELINE_CLIENT ? root[c->up].host : c->host;
             if (spans != NULL) spans[count] = (span){ .time = time, .call = c, .host = host, .side = side };
             count++;
         }
@@ -234,7 +236,7 @@ static size_t gather(tracing *t, double until, span *spans)
     return count;
 }
 
-int dlab_tracing_collect(tracing *t, double until)
+int dlab_trace_pipeline_collect(tracing *t, double until)
 {
     dlab_memory *memory = t->ctx->arena.memory;
     const size_t most = t->calls.count < PART_MAX ? 2 * t->calls.count : gather(t, until, NULL);
@@ -245,7 +247,8 @@ int dlab_tracing_collect(tracing *t, double until)
     span *aside = spans + most;
     const size_t count = t->calls.count > 0 ? gather(t, until, spans) : 0;
     if (!t->ctx->err.code && !sort(t->ctx, spans, count, aside)) export_all(t, spans, count);
-    if (!t->ctx->err.code && t->p->sampling == TRACING_TAIL) (void)collect_tail(t, spans, count, aside);
+    if (!t->ctx->err.code && t->p->sampling == TRACE_PIPELINE_TAIL)
+        (void)collect_tail(t, spans, count, aside);
     t->exported_until = until;
     dlab_memory_free(memory, spans, bytes);
     return t->ctx->err.code;

@@ -24,7 +24,7 @@ static bool incoming(const tracing *t, dlab_traceparent *out)
                                    text_of(t, header), header.count - 1, out);
 }
 
-void dlab_tracing_open(tracing *t)
+void dlab_trace_pipeline_open(tracing *t)
 {
     const dlab_phrase state = t->p->tracestate;
     dlab_traceparent context;
@@ -54,7 +54,7 @@ static void adapt(tracing *t, double now)
     t->window_count++;
 }
 
-static void new_id(tracing *t, tracing_call *c)
+static void new_id(tracing *t, trace_pipeline_call *c)
 {
     const int64_t bits = t->p->id_bits;
     do c->context.low = dlab_rng_u64(&t->id_rng) >> (bits < 64 ? 64 - bits : 0);
@@ -66,26 +66,27 @@ static void new_id(tracing *t, tracing_call *c)
 
 /* Does the service record? `follow`: it has a valid parent, whose flag is in the context. `share`: of the
  * spans that it keeps of its own accord. */
-static inline bool decide(tracing *t, const tracing_call *c, bool follow, double *share)
+static inline bool decide(tracing *t, const trace_pipeline_call *c, bool follow, double *share)
 {
-    const dlab_tracing_params *p = t->p;
+    const dlab_trace_pipeline_params *p = t->p;
     const bool inner = c->is.parent != 0;
     *share = 1;
-    if (follow && p->sampling != TRACING_CONSISTENT && p->sampling != TRACING_INDEPENDENT)
+    if (follow && p->sampling != TRACE_PIPELINE_CONSISTENT && p->sampling != TRACE_PIPELINE_INDEPENDENT)
         return (c->context.flags & DLAB_TRACE_SAMPLED) != 0;
-    const double rate = p->sampling == TRACING_TAIL               ? 1
+    const double rate = p->sampling == TRACE_PIPELINE_TAIL        ? 1
                         : inner && isfinite(p->inner_sample_rate) ? p->inner_sample_rate
                                                                   : t->rate;
     *share = rate;
-    if (inner && !follow && p->restart_policy != TRACING_SAMPLE) return p->restart_policy == TRACING_ALWAYS;
+    if (inner && !follow && p->restart_policy != TRACE_PIPELINE_SAMPLE)
+        return p->restart_policy == TRACE_PIPELINE_ALWAYS;
     /* OpenTelemetry's consistent sampling keeps a span if the last 56 bits of the id reach a threshold. */
-    if (p->sampling == TRACING_CONSISTENT)
+    if (p->sampling == TRACE_PIPELINE_CONSISTENT)
         return (double)(int64_t)(c->context.low << 8 >> 11) >= (1 - rate) * 0x1p53;
     return chance(&t->sample_rng, rate);
 }
 
 /* The library of the service that a call goes to, if that is an old one. */
-static int32_t library_of(const dlab_tracing_params *p, const tracing_call *c)
+static int32_t library_of(const dlab_trace_pipeline_params *p, const trace_pipeline_call *c)
 {
     const bool old =
         (uint64_t)(c->is.service - p->old_first) < (uint64_t)p->old_services && c->is.parent != 0;
@@ -94,40 +95,41 @@ static int32_t library_of(const dlab_tracing_params *p, const tracing_call *c)
 
 static bool records_nothing(int32_t library)
 {
-    return library == TRACING_SILENT || library == TRACING_ZERO_ID;
+    return library == TRACE_PIPELINE_SILENT || library == TRACE_PIPELINE_ZERO_ID;
 }
 
 /* One hop; true if the service gets a valid context. */
-static bool carry(tracing *t, const tracing_call *caller, tracing_call *c, int32_t library,
+static bool carry(tracing *t, const trace_pipeline_call *caller, trace_pipeline_call *c, int32_t library,
                   size_t state_bytes)
 {
-    const dlab_tracing_params *p = t->p;
+    const dlab_trace_pipeline_params *p = t->p;
     const int32_t sender = library_of(p, caller);
     const bool own_rate = c->asynchronous && isfinite(p->async_propagate);
     const bool sent = chance(&t->hop_rng, own_rate ? p->async_propagate : p->propagate);
-    const bool cleared = chance(&t->hop_rng, p->flag_loss) || sender == TRACING_CLEAR_FLAG;
-    if (!sent || sender == TRACING_SILENT) return false;
+    const bool cleared = chance(&t->hop_rng, p->flag_loss) || sender == TRACE_PIPELINE_CLEAR_FLAG;
+    if (!sent || sender == TRACE_PIPELINE_SILENT) return false;
     dlab_traceparent context = { caller->context.high, caller->context.low, (uint64_t)c->is.span,
                                  caller->sampled && !cleared };
-    if (sender == TRACING_ZERO_ID) context.high = context.low = context.flags = 0;
+    if (sender == TRACE_PIPELINE_ZERO_ID) context.high = context.low = context.flags = 0;
     const bool baggage = caller->has_baggage && p->baggage <= p->baggage_limit;
     const double baggage_bytes = baggage ? p->baggage : 0;
     t->m->baggage_bytes.num += baggage_bytes;
     t->m->header_bytes.num += (double)(DLAB_TRACEPARENT_BYTES + (int)state_bytes) + baggage_bytes;
-    if (library == TRACING_RESTART || records_nothing(library) || !is_accepted(t, &context)) return false;
+    if (library == TRACE_PIPELINE_RESTART || records_nothing(library) || !is_accepted(t, &context))
+        return false;
     c->context = context;
     c->has_baggage = baggage;
     return true;
 }
 
-static void begin_request(tracing *t, tracing_call *root)
+static void begin_request(tracing *t, trace_pipeline_call *root)
 {
     const bool follow = root->is.trace == 1 && incoming(t, &root->context);
     double share;
-    if (t->p->sampling == TRACING_ADAPTIVE) adapt(t, root->is.start);
+    if (t->p->sampling == TRACE_PIPELINE_ADAPTIVE) adapt(t, root->is.start);
     if (!follow) new_id(t, root);
     root->new_trace = root->has_baggage = root->continued = true;
-    root->sampled = root->kept[TRACING_SERVER] = decide(t, root, follow, &share);
+    root->sampled = root->kept[TRACE_PIPELINE_SERVER] = decide(t, root, follow, &share);
     dlab_ratio_add(&t->m->estimated_requests, !root->sampled ? 0 : share > 0 ? 1 / share : 1, 1);
 }
 
@@ -137,18 +139,19 @@ static void record(dlab_histogram *h, double seconds)
 }
 
 /* Count what is true of a request. Whatever is stored of it is added to these ratios later. */
-static void count_request(tracing *t, const tracing_call *calls, size_t count)
+static void count_request(tracing *t, const trace_pipeline_call *calls, size_t count)
 {
-    dlab_tracing_metrics *m = t->m;
+    dlab_trace_pipeline_metrics *m = t->m;
     double last = calls[0].is.end;
     int64_t hops = 0, recorded = 0, reached = 0;
     bool intact = true, failed = false;
-    for (const tracing_call *c = calls; c < calls + count; c++) {
-        failed |= tracing_failed(c, TRACING_CLIENT) || tracing_failed(c, TRACING_SERVER);
-        recorded += c->kept[TRACING_CLIENT] + c->kept[TRACING_SERVER];
+    for (const trace_pipeline_call *c = calls; c < calls + count; c++) {
+        failed |= trace_pipeline_failed(c, TRACE_PIPELINE_CLIENT) ||
+                  trace_pipeline_failed(c, TRACE_PIPELINE_SERVER);
+        recorded += c->kept[TRACE_PIPELINE_CLIENT] + c->kept[TRACE_PIPELINE_SERVER];
         if (c->is.finished > last) last = c->is.finished;
-        if (!tracing_has_side(c, TRACING_SERVER)) continue;
-        if ((c->context.high | c->context.low) == 0) dlab_break(&m->invariants, TRACING_VALID_IDS);
+        if (!trace_pipeline_has_side(c, TRACE_PIPELINE_SERVER)) continue;
+        if ((c->context.high | c->context.low) == 0) dlab_break(&m->invariants, TRACE_PIPELINE_VALID_IDS);
         if (c == calls) continue;
         hops++;
         intact &= !c->new_trace;
@@ -164,31 +167,31 @@ static void count_request(tracing *t, const tracing_call *calls, size_t count)
         record(&m->latency, calls[0].is.end - calls[0].is.start);
 }
 
-int dlab_tracing_propagate(tracing *t, tracing_call *calls, size_t count)
+int dlab_trace_pipeline_propagate(tracing *t, trace_pipeline_call *calls, size_t count)
 {
     begin_request(t, calls);
     bool any = calls[0].sampled;
-    for (tracing_call *c = calls + 1; c < calls + count; c++) {
-        const tracing_call *caller = &calls[c->up];
+    for (trace_pipeline_call *c = calls + 1; c < calls + count; c++) {
+        const trace_pipeline_call *caller = &calls[c->up];
         double share;
-        c->kept[TRACING_CLIENT] = caller->kept[TRACING_SERVER] && !isnan(c->is.end);
-        if (!tracing_has_side(c, TRACING_SERVER)) continue;
+        c->kept[TRACE_PIPELINE_CLIENT] = caller->kept[TRACE_PIPELINE_SERVER] && !isnan(c->is.end);
+        if (!trace_pipeline_has_side(c, TRACE_PIPELINE_SERVER)) continue;
         const bool has_state = c->is.trace == 1 && caller->context.low == calls[0].context.low;
         const int32_t library = library_of(t->p, c);
         c->continued = carry(t, caller, c, library, has_state ? t->state_bytes : 0);
         if (!c->continued || t->bugs.new_id_per_hop) new_id(t, c);
         c->sampled = !records_nothing(library) && decide(t, c, c->continued, &share);
-        any |= c->kept[TRACING_SERVER] = c->sampled;
+        any |= c->kept[TRACE_PIPELINE_SERVER] = c->sampled;
     }
     count_request(t, calls, count);
     if (dlab_step(t->ctx, count) || !any) return t->ctx->err.code;
-    for (tracing_call *c = calls; c < calls + count; c++) {
-        c->kept[TRACING_SERVER] &= !isnan(c->is.finished); /* a span is exported when it ends */
-        c->trace[TRACING_CLIENT] = calls[c->up].trace[TRACING_SERVER];
-        c->trace[TRACING_SERVER] = c->new_trace ? ++t->traces : c->trace[TRACING_CLIENT];
+    for (trace_pipeline_call *c = calls; c < calls + count; c++) {
+        c->kept[TRACE_PIPELINE_SERVER] &= !isnan(c->is.finished); /* a span is exported when it ends */
+        c->trace[TRACE_PIPELINE_CLIENT] = calls[c->up].trace[TRACE_PIPELINE_SERVER];
+        c->trace[TRACE_PIPELINE_SERVER] = c->new_trace ? ++t->traces : c->trace[TRACE_PIPELINE_CLIENT];
     }
     if (count > t->largest) t->largest = count;
-    if (t->calls.count + count > t->calls.capacity && dlab_tracing_reserve(t, 1, count))
+    if (t->calls.count + count > t->calls.capacity && dlab_trace_pipeline_reserve(t, 1, count))
         return t->ctx->err.code;
     return dlab_buffer_push(&t->calls, t->ctx->arena.memory, calls, count, &t->ctx->err);
 }

@@ -28,23 +28,23 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_tracing_params tracing;
+    dlab_trace_pipeline_params tracing;
     dlab_traced_system system;
     int32_t bug;
 } params;
 
 typedef struct metrics {
-    dlab_tracing_metrics tracing;
+    dlab_trace_pipeline_metrics tracing;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, tracing, dlab_tracing_fields),
+    DLAB_GROUP(params, tracing, dlab_trace_pipeline_fields),
     DLAB_GROUP(params, system, dlab_traced_system_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
-static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, tracing, dlab_tracing_metric_fields),
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, tracing, dlab_trace_pipeline_metric_fields),
                                             DLAB_END };
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
@@ -56,10 +56,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                   .ctx = ctx,
                   .bugs = { .new_id_per_hop = p->bug == BUG_NEW_TRACE_ID_PER_HOP,
                             .zero_id_accepted = p->bug == BUG_ZERO_ID_ACCEPTED },
-                  .calls = { .row_size = sizeof(tracing_call) },
+                  .calls = { .row_size = sizeof(trace_pipeline_call) },
                   .ids = { .row_size = sizeof(uint64_t) } };
-    dlab_tracing_open(&t);
-    if (!dlab_tracing_trees(&t)) (void)dlab_tracing_finish(&t);
+    dlab_trace_pipeline_open(&t);
+    if (!dlab_trace_pipeline_trees(&t)) (void)dlab_trace_pipeline_finish(&t);
     dlab_buffer_free(&t.calls, ctx->arena.memory);
     dlab_buffer_free(&t.ids, ctx->arena.memory);
     return ctx->err.code;
@@ -68,29 +68,29 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static double services_of(const params *p)
 {
     const uint32_t rows = p->system.topology.count;
-    return rows > 0 ? rows : dlab_tracing_hops(p->tracing.depth, p->system.fanout);
+    return rows > 0 ? rows : dlab_trace_pipeline_hops(p->tracing.depth, p->system.fanout);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    const dlab_tracing_params *p = &((const params *)params_)->tracing;
+    const dlab_trace_pipeline_params *p = &((const params *)params_)->tracing;
     const dlab_traced_system *s = &((const params *)params_)->system;
     const double services = services_of(params_);
     if (s->topology.count > 0) {
         if (dlab_call_graph_check(pool->tables[s->topology.table].rows, s->topology.count, s->faults, pool,
                                   err))
             return err->code;
-    } else if (services > TRACING_CALLS_MAX) {
+    } else if (services > TRACE_PIPELINE_CALLS_MAX) {
         return dlab_fail(err, DLAB_EINVAL,
                          "depth = %lld and fanout = %lld give more than %d calls per request",
-                         (long long)p->depth, (long long)s->fanout, TRACING_CALLS_MAX);
+                         (long long)p->depth, (long long)s->fanout, TRACE_PIPELINE_CALLS_MAX);
     } else if (s->workload.load != DLAB_LOAD_OPEN || s->faults.count > 0) {
         return dlab_fail(err, DLAB_EINVAL, "faults, and any load other than open, need a topology");
     }
     if (p->old_services > 0 && (double)(p->old_first + p->old_services) > services)
         return dlab_fail(err, DLAB_EINVAL, "old_first + old_services = %lld is above the %.0f services",
                          (long long)(p->old_first + p->old_services), services);
-    if (p->sampling == TRACING_CONSISTENT && p->id_bits < 56)
+    if (p->sampling == TRACE_PIPELINE_CONSISTENT && p->id_bits < 56)
         return dlab_fail(err, DLAB_EINVAL, "sampling = consistent needs id_bits of at least 56, got %lld",
                          (long long)p->id_bits);
     if (p->export_queue > 0 && p->export_batch > p->export_queue)
@@ -117,21 +117,22 @@ static const char *changed(const dlab_field *f, const void *row, const char *lis
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_tracing_params *p = &((const params *)params_)->tracing;
+    const dlab_trace_pipeline_params *p = &((const params *)params_)->tracing;
     const dlab_traced_system *s = &((const params *)params_)->system;
     const struct {
         bool holds;
         const char *names, *condition;
     } unused[] = {
         { s->topology.count > 0, " depth error_share ", "with a topology" },
-        { p->sampling != TRACING_TAIL,
+        { p->sampling != TRACE_PIPELINE_TAIL,
           " decision_wait buffer_traces slow_trace collectors collector_routing ", "unless sampling = tail" },
-        { p->sampling == TRACING_TAIL, " inner_sample_rate ", "with sampling = tail" },
-        { p->sampling != TRACING_ADAPTIVE, " target_traces adapt_interval ", "unless sampling = adaptive" },
+        { p->sampling == TRACE_PIPELINE_TAIL, " inner_sample_rate ", "with sampling = tail" },
+        { p->sampling != TRACE_PIPELINE_ADAPTIVE, " target_traces adapt_interval ",
+          "unless sampling = adaptive" },
     };
     const char *name;
     for (size_t k = 0; k < sizeof unused / sizeof unused[0]; k++)
-        if (unused[k].holds && (name = changed(dlab_tracing_fields, p, unused[k].names)) != NULL)
+        if (unused[k].holds && (name = changed(dlab_trace_pipeline_fields, p, unused[k].names)) != NULL)
             return snprintf(text, size, "%s has no effect %s", name, unused[k].condition) > 0;
     if (p->tracestate.count > 0 && p->traceparent.count == 0)
         return snprintf(text, size, "tracestate has no effect without traceparent") > 0;
@@ -155,7 +156,7 @@ static const char *const theory_columns[] = { "intact_ratio", "complete_ratio", 
                                               "any_id_collision", NULL };
 
 /* Is an export queue too large to overflow? A host has at most fanout + 1 spans of a request. */
-static bool drops_nothing(const dlab_tracing_params *p, const dlab_traced_system *s)
+static bool drops_nothing(const dlab_trace_pipeline_params *p, const dlab_traced_system *s)
 {
     const double spans = (double)s->fanout + 1, batch = (double)p->export_batch;
     if (p->export_queue == 0 || spans * (double)p->jobs <= (double)p->export_queue) return true;
@@ -167,7 +168,7 @@ static bool drops_nothing(const dlab_tracing_params *p, const dlab_traced_system
 /* The hops of a synthetic tree fail independently, so all h of them work with probability q^h. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_tracing_params *p = &((const params *)params_)->tracing;
+    const dlab_trace_pipeline_params *p = &((const params *)params_)->tracing;
     const dlab_traced_system *s = &((const params *)params_)->system;
     const double hops = services_of(params_), n = (double)p->jobs, rate = p->sample_rate;
     const double inner = isfinite(p->inner_sample_rate) ? p->inner_sample_rate : rate;
@@ -192,11 +193,11 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         return DLAB_OK;
     dlab_explain_nan(ctx, "complete_ratio", "head, consistent or independent sampling");
     dlab_explain_nan(ctx, "any_error_kept", "head sampling whose decision reaches every hop");
-    if (p->sampling == TRACING_HEAD) values[1] = values[0] * rate * dlab_pow(1 - p->flag_loss, hops);
-    if (p->sampling == TRACING_CONSISTENT) values[1] = values[0] * fmin(rate, inner);
-    if (p->sampling == TRACING_INDEPENDENT) values[1] = values[0] * rate * dlab_pow(inner, hops);
-    if (p->sampling == TRACING_HEAD && q == 1 && (p->flag_loss == 0 || p->async_share == 0))
-        values[2] = dlab_law_any(rate * p->error_share, n);
+    if (p->sampling == TRACE_PIPELINE_HEAD) values[1] = values[0] * rate * dlab_pow(1 - p->flag_loss, hops);
+    if (p->sampling == TRACE_PIPELINE_CONSISTENT) values[1] = values[0] * fmin(rate, inner);
+    if (p->sampling == TRACE_PIPELINE_INDEPENDENT) values[1] = values[0] * rate * dlab_pow(inner, hops);
+    if (p->sampling == TRACE_PIPELINE_HEAD && q == 1 && (p->flag_loss == 0 || p->async_share == 0))
+        values[2] = dlab_distribution_any(rate * p->error_share, n);
     return DLAB_OK;
 }
 
@@ -216,7 +217,7 @@ const dlab_model dlab_observability_trace_pipeline = {
     .source =
         "Sigelman et al., Dapper (2010); W3C Trace Context; OpenTelemetry specification and tail sampling "
         "processor; Zhang et al., CRISP (USENIX ATC 2022)",
-    .outputs = dlab_tracing_outputs,
+    .outputs = dlab_trace_pipeline_outputs,
     .bugs = bugs,
     .check = check,
     .warn = warn,

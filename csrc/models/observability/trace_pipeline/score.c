@@ -13,19 +13,19 @@ typedef struct child {
     uint32_t up, call;
 } child;
 
-typedef struct place {
+typedef struct score_place {
     size_t first;      /* of its children */
     double time[2][2]; /* on the critical path, by view (true, seen) and side */
-} place;
+} score_place;
 
-typedef struct request {
+typedef struct scored_request {
     tracing *t;
-    const tracing_call *calls;
+    const trace_pipeline_call *calls;
     size_t count;
     child *children; /* by parent, the last to end first */
-    place *places;
+    score_place *places;
     uint32_t *stored; /* by trace, counted from that of the request itself: number of stored spans */
-} request;
+} scored_request;
 
 static int by_parent(const void *a_, const void *b_)
 {
@@ -35,16 +35,19 @@ static int by_parent(const void *a_, const void *b_)
     return a->call > b->call ? -1 : a->call < b->call;
 }
 
-static double offset_of(const request *r, const tracing_call *c) { return r->t->hosts[c->host].offset; }
-
-static bool is_joined(const tracing_call *c)
+static double offset_of(const scored_request *r, const trace_pipeline_call *c)
 {
-    return c->kept[TRACING_CLIENT] && c->kept[TRACING_SERVER] && !c->new_trace;
+    return r->t->hosts[c->host].offset;
+}
+
+static bool is_joined(const trace_pipeline_call *c)
+{
+    return c->kept[TRACE_PIPELINE_CLIENT] && c->kept[TRACE_PIPELINE_SERVER] && !c->new_trace;
 }
 
 /* What is added to the true times of a server span, if `outer` is added to those of its client span. The
  * adjustment centres a span that does not fit into its parent, as Jaeger's does. */
-static double shift_of(const request *r, const tracing_call *c, double outer)
+static double shift_of(const scored_request *r, const trace_pipeline_call *c, double outer)
 {
     const double own = offset_of(r, c), before = c->is.arrived - c->is.start,
                  after = c->is.end - c->is.finished;
@@ -53,50 +56,50 @@ static double shift_of(const request *r, const tracing_call *c, double outer)
 }
 
 /* The start of the first attempt of a call that is a retry or a hedged copy. */
-static double first_try(const request *r, const tracing_call *c)
+static double first_try(const scored_request *r, const trace_pipeline_call *c)
 {
-    for (const tracing_call *b = c; b > r->calls + c->up; b--)
+    for (const trace_pipeline_call *b = c; b > r->calls + c->up; b--)
         if (b->up == c->up && b->is.service == c->is.service && b->is.attempt <= 1 && b->is.hedge == 0)
             return b->is.start;
     return c->is.start;
 }
 
 /* Share the time from `low` to `high` among server span k and its descendants. */
-static void walk(request *r, uint32_t k, int seen, double shift, double low, double high)
+static void walk(scored_request *r, uint32_t k, int seen, double shift, double low, double high)
 {
     double cursor = high, own = high - low, tried = INFINITY;
     int64_t service = -1;
     for (size_t i = r->places[k].first; i + 1 < r->count && r->children[i].up == k; i++) {
         const uint32_t number = r->children[i].call;
-        const tracing_call *c = &r->calls[number];
+        const trace_pipeline_call *c = &r->calls[number];
         const double start = fmax(c->is.start + shift, low), end = fmin(r->children[i].end + shift, high);
         if (end > cursor || end <= start || c->is.status == DLAB_CALL_CANCELLED) continue;
-        if (seen && !c->kept[TRACING_CLIENT]) continue;
+        if (seen && !c->kept[TRACE_PIPELINE_CLIENT]) continue;
         /* A retry waited for the attempt before it, not for another call that ended in between. */
         if (c->is.service != service && r->children[i].end > tried) continue;
         service = c->is.service;
         tried = c->is.attempt > 1 || c->is.hedge > 0 ? first_try(r, c) : INFINITY;
         const bool awaited = !c->asynchronous || r->t->system->topology.count > 0;
         double inside = 0;
-        if (awaited && tracing_has_side(c, TRACING_SERVER) && (!seen || is_joined(c))) {
+        if (awaited && trace_pipeline_has_side(c, TRACE_PIPELINE_SERVER) && (!seen || is_joined(c))) {
             const double inner = seen ? shift_of(r, c, shift) : 0;
             const double from = fmax(c->is.arrived + inner, start), to = fmin(c->is.finished + inner, end);
             if ((inside = fmax(0, to - from)) > 0) walk(r, number, seen, inner, from, to);
         }
-        r->places[number].time[seen][TRACING_CLIENT] = end - start - inside;
+        r->places[number].time[seen][TRACE_PIPELINE_CLIENT] = end - start - inside;
         own -= end - start;
         cursor = start;
     }
-    r->places[k].time[seen][TRACING_SERVER] = fmax(own, 0);
+    r->places[k].time[seen][TRACE_PIPELINE_SERVER] = fmax(own, 0);
 }
 
-static void score_path(request *r)
+static void score_path(scored_request *r)
 {
     const dlab_graph_span *root = &r->calls[0].is;
     const double shift = offset_of(r, r->calls);
     for (uint32_t k = 0; k < r->count; k++) {
-        const tracing_call *c = &r->calls[k];
-        r->places[k] = (place){ .first = r->count };
+        const trace_pipeline_call *c = &r->calls[k];
+        r->places[k] = (score_place){ .first = r->count };
         if (k > 0) r->children[k - 1] = (child){ isnan(c->is.end) ? INFINITY : c->is.end, c->up, k };
     }
     size_t sorted = 1;
@@ -104,12 +107,12 @@ static void score_path(request *r)
     if (sorted + 1 < r->count) qsort(r->children, r->count - 1, sizeof *r->children, by_parent);
     for (size_t i = r->count - 1; i-- > 0;) r->places[r->children[i].up].first = i;
     walk(r, 0, 0, 0, root->start, root->end);
-    if (!r->calls[0].kept[TRACING_SERVER] || root->end <= root->start) return;
+    if (!r->calls[0].kept[TRACE_PIPELINE_SERVER] || root->end <= root->start) return;
     walk(r, 0, 1, shift, root->start + shift, root->end + shift);
     double distance = 0, most[2] = { 0, 0 };
     size_t culprit[2] = { 0, 0 };
     for (size_t k = 0; k < 2 * r->count; k++) {
-        const place *at = &r->places[k / 2];
+        const score_place *at = &r->places[k / 2];
         distance += fabs(at->time[0][k % 2] - at->time[1][k % 2]);
         for (int view = 0; view < 2; view++) {
             if (at->time[view][k % 2] <= most[view]) continue;
@@ -121,25 +124,25 @@ static void score_path(request *r)
     dlab_ratio_add(&r->t->m->culprit_found, culprit[0] == culprit[1], 1);
 }
 
-static bool is_orphan(const request *r, const tracing_call *c, int side)
+static bool is_orphan(const scored_request *r, const trace_pipeline_call *c, int side)
 {
-    if (side == TRACING_CLIENT) return !r->calls[c->up].kept[TRACING_SERVER];
+    if (side == TRACE_PIPELINE_CLIENT) return !r->calls[c->up].kept[TRACE_PIPELINE_SERVER];
     return c->is.parent != 0 && c->continued && !is_joined(c);
 }
 
-static void score_spans(request *r)
+static void score_spans(scored_request *r)
 {
-    dlab_tracing_metrics *m = r->t->m;
+    dlab_trace_pipeline_metrics *m = r->t->m;
     double fragments = 0;
     bool complete = true, error_kept = false;
     memset(r->stored, 0, r->count * sizeof *r->stored);
-    for (const tracing_call *c = r->calls; c < r->calls + r->count; c++) {
+    for (const trace_pipeline_call *c = r->calls; c < r->calls + r->count; c++) {
         for (int side = 0; side < 2; side++) {
-            if (!tracing_has_side(c, side)) continue;
-            complete &= c->kept[side] && c->trace[side] == r->calls[0].trace[TRACING_SERVER];
+            if (!trace_pipeline_has_side(c, side)) continue;
+            complete &= c->kept[side] && c->trace[side] == r->calls[0].trace[TRACE_PIPELINE_SERVER];
             if (!c->kept[side]) continue;
-            fragments += r->stored[c->trace[side] - r->calls[0].trace[TRACING_SERVER]]++ == 0;
-            error_kept |= tracing_failed(c, side);
+            fragments += r->stored[c->trace[side] - r->calls[0].trace[TRACE_PIPELINE_SERVER]]++ == 0;
+            error_kept |= trace_pipeline_failed(c, side);
             m->stored_bytes.num += r->t->p->span_size;
             dlab_ratio_add(&m->orphan_ratio, is_orphan(r, c, side), 1);
         }
@@ -149,38 +152,39 @@ static void score_spans(request *r)
     m->complete_ratio.num += complete;
     m->kept_ratio.num += fragments > 0;
     m->errors_kept.num += error_kept;
-    dlab_ratio_add(&m->whole_ratio, complete, r->calls[0].kept[TRACING_SERVER]);
+    dlab_ratio_add(&m->whole_ratio, complete, r->calls[0].kept[TRACE_PIPELINE_SERVER]);
     dlab_ratio_add(&m->fragments, fragments, fragments > 0);
 }
 
 /* A row with the times of the hosts' clocks. The trace of the request has the number of the request. */
-static int emit(const request *r, size_t k, int32_t side)
+static int emit(const scored_request *r, size_t k, int32_t side)
 {
-    const tracing_call *c = &r->calls[k], *caller = &r->calls[c->up];
-    const uint32_t trace = c->trace[side == TRACING_CLIENT ? TRACING_CLIENT : TRACING_SERVER];
-    const double here = offset_of(r, caller), there = side == TRACING_CLIENT ? NAN : offset_of(r, c);
+    const trace_pipeline_call *c = &r->calls[k], *caller = &r->calls[c->up];
+    const uint32_t trace =
+        c->trace[side == TRACE_PIPELINE_CLIENT ? TRACE_PIPELINE_CLIENT : TRACE_PIPELINE_SERVER];
+    const double here = offset_of(r, caller), there = side == TRACE_PIPELINE_CLIENT ? NAN : offset_of(r, c);
     dlab_stored_call row = { .call = c->is,
                              .request = c->is.trace,
                              .side = side,
                              .caller = c->up == 0 ? -1 : caller->is.service,
                              .caller_replica = caller->is.replica,
                              .asynchronous = c->asynchronous,
-                             .critical_time = r->places[k].time[0][TRACING_SERVER],
-                             .critical_seen = r->places[k].time[1][TRACING_SERVER] };
-    if (trace != r->calls[0].trace[TRACING_SERVER]) row.call.trace = r->t->p->jobs + trace;
+                             .critical_time = r->places[k].time[0][TRACE_PIPELINE_SERVER],
+                             .critical_seen = r->places[k].time[1][TRACE_PIPELINE_SERVER] };
+    if (trace != r->calls[0].trace[TRACE_PIPELINE_SERVER]) row.call.trace = r->t->p->jobs + trace;
     row.call.arrived += there;
     row.call.began += there;
     row.call.finished += there;
-    row.call.start = side == TRACING_SERVER ? row.call.arrived : c->is.start + here;
-    row.call.end = side == TRACING_SERVER ? row.call.finished : c->is.end + here;
-    if (side == TRACING_SERVER) row.call.status = c->is.outcome;
-    if (side == TRACING_SERVER && !c->continued) row.call.parent = 0;
-    if (side == TRACING_CLIENT) row.critical_time = row.critical_seen = 0;
+    row.call.start = side == TRACE_PIPELINE_SERVER ? row.call.arrived : c->is.start + here;
+    row.call.end = side == TRACE_PIPELINE_SERVER ? row.call.finished : c->is.end + here;
+    if (side == TRACE_PIPELINE_SERVER) row.call.status = c->is.outcome;
+    if (side == TRACE_PIPELINE_SERVER && !c->continued) row.call.parent = 0;
+    if (side == TRACE_PIPELINE_CLIENT) row.critical_time = row.critical_seen = 0;
     if (k == 0) row.call.arrived = row.call.began = row.call.finished = NAN;
     return dlab_emit(r->t->ctx, 0, &row);
 }
 
-static int score_request(request *r)
+static int score_request(scored_request *r)
 {
     const double before = r->t->m->kept_ratio.num;
     score_spans(r);
@@ -189,7 +193,7 @@ static int score_request(request *r)
     for (size_t k = 0; k < r->count && dlab_wants(r->t->ctx, 0); k++) {
         const bool joined = is_joined(&r->calls[k]);
         for (int32_t side = 0; side < 2 - joined; side++)
-            if (r->calls[k].kept[side] && emit(r, k, joined ? TRACING_BOTH : side))
+            if (r->calls[k].kept[side] && emit(r, k, joined ? TRACE_PIPELINE_BOTH : side))
                 return r->t->ctx->err.code;
     }
     return DLAB_OK;
@@ -211,19 +215,20 @@ static int score_ids(tracing *t)
     return t->ctx->err.code;
 }
 
-static bool is_collected(const request *r)
+static bool is_collected(const scored_request *r)
 {
     const double until = r->t->exported_until;
-    for (const tracing_call *c = r->calls; c < r->calls + r->count && until < INFINITY; c++)
+    for (const trace_pipeline_call *c = r->calls; c < r->calls + r->count && until < INFINITY; c++)
         if (c->is.end >= until || c->is.finished >= until) return false;
     return true;
 }
 
-int dlab_tracing_score(tracing *t)
+int dlab_trace_pipeline_score(tracing *t)
 {
-    tracing_call *calls = (void *)t->calls.rows;
-    const size_t size = t->largest + 1, bytes = size * (sizeof(place) + sizeof(child) + sizeof(uint32_t));
-    request r = { .t = t, .places = dlab_memory_zeroed(t->ctx->arena.memory, bytes, &t->ctx->err) };
+    trace_pipeline_call *calls = (void *)t->calls.rows;
+    const size_t size = t->largest + 1,
+                 bytes = size * (sizeof(score_place) + sizeof(child) + sizeof(uint32_t));
+    scored_request r = { .t = t, .places = dlab_memory_zeroed(t->ctx->arena.memory, bytes, &t->ctx->err) };
     size_t first = 0;
     if (r.places == NULL) return t->ctx->err.code;
     r.children = (void *)(r.places + size);
@@ -240,10 +245,10 @@ int dlab_tracing_score(tracing *t)
     return t->ctx->err.code;
 }
 
-int dlab_tracing_finish(tracing *t)
+int dlab_trace_pipeline_finish(tracing *t)
 {
-    dlab_tracing_metrics *m = t->m;
-    if (dlab_tracing_collect(t, INFINITY) || dlab_tracing_score(t)) return t->ctx->err.code;
+    dlab_trace_pipeline_metrics *m = t->m;
+    if (dlab_trace_pipeline_collect(t, INFINITY) || dlab_trace_pipeline_score(t)) return t->ctx->err.code;
     m->complete_ratio.den = m->kept_ratio.den = m->stored_bytes.den = m->exported_bytes.den =
         m->header_bytes.den = m->baggage_bytes.den = m->hops.den;
     dlab_ratio_add(&m->any_error_kept, m->errors_kept.num > 0, 1);

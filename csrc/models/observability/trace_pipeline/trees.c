@@ -9,7 +9,7 @@ enum { GAPS = 128 }; /* a power of two */
 
 enum { BATCH_CALLS = 1 << 17 }; /* more calls than before wait for the next batch: at least these */
 
-double dlab_tracing_hops(int64_t depth, int64_t fanout)
+double dlab_trace_pipeline_hops(int64_t depth, int64_t fanout)
 {
     double hops = 0, level = 1;
     for (int64_t d = 0; d < depth && hops <= 1e15; d++) hops += level *= (double)fanout;
@@ -36,7 +36,7 @@ typedef struct visit {
 
 typedef struct grower {
     tracing *t;
-    tracing_call *calls;
+    trace_pipeline_call *calls;
     visit *visits;
     size_t count;
     dlab_sampler service, delay, queue;
@@ -62,16 +62,16 @@ static void grow(grower *g, double start)
     const dlab_traced_system *o = g->t->system;
     const size_t fanout = (size_t)o->fanout;
     const double async_share = g->t->p->async_share;
-    tracing_call *const calls = g->calls;
+    trace_pipeline_call *const calls = g->calls;
     calls[0].is.start = start;
     arrive(g, 0, start);
     for (size_t k = 0, next = 1;;) {
-        tracing_call *c = &calls[k];
+        trace_pipeline_call *c = &calls[k];
         if (next <= (k + 1) * fanout && next < g->count) { /* k makes its next call */
             const bool asynchronous = dlab_rng_unit(&g->rng) < async_share;
             calls[next].asynchronous = asynchronous;
             calls[next].is.start =
-                o->call_order == DLAB_CALLS_PARALLEL ? g->visits[k].worked : c->is.finished;
+                o->call_order == DLAB_CALL_GRAPH_PARALLEL ? g->visits[k].worked : c->is.finished;
             const double there = g->visits[next].there = calls[next].is.start + transit(g);
             arrive(g, next, there + (asynchronous ? dlab_sample_inline(&g->queue, &g->rng) : 0));
             k = next;
@@ -89,7 +89,7 @@ static void grow(grower *g, double start)
 }
 
 /* The callers see an error too, up to the first asynchronous hop. */
-static void fail(tracing_call *calls, size_t k)
+static void fail(trace_pipeline_call *calls, size_t k)
 {
     for (;; k = calls[k].up) {
         calls[k].is.outcome = DLAB_CALL_ERROR;
@@ -104,22 +104,22 @@ static void shape(grower *g)
 {
     g->calls[0].is.replica = -1;
     for (uint32_t k = 1; k < g->count; k++)
-        g->calls[k] = (tracing_call){ .is = { .service = k - 1, .attempt = 1 },
-                                      .up = (uint32_t)((k - 1) / g->t->system->fanout),
-                                      .host = k };
+        g->calls[k] = (trace_pipeline_call){ .is = { .service = k - 1, .attempt = 1 },
+                                             .up = (uint32_t)((k - 1) / g->t->system->fanout),
+                                             .host = k };
 }
 
 /* Number the calls for another request, and forget what became of the last one. */
 static void renew(grower *g, int64_t request)
 {
     const int64_t first = (request - 1) * (int64_t)g->count + 1;
-    for (tracing_call *c = g->calls, *end = c + g->count; c < end; c++) {
+    for (trace_pipeline_call *c = g->calls, *end = c + g->count; c < end; c++) {
         c->is.trace = request;
         c->is.span = first + c->host;
         c->is.parent = c->host > 0 ? first + c->up : 0;
         c->is.status = c->is.outcome = DLAB_CALL_OK;
         c->context = (dlab_traceparent){ 0 };
-        c->trace[TRACING_SERVER] = 0;
+        c->trace[TRACE_PIPELINE_SERVER] = 0;
         c->has_baggage = c->new_trace = false;
     }
 }
@@ -128,7 +128,7 @@ static int synthetic(tracing *t)
 {
     const dlab_traced_system *s = t->system;
     dlab_ctx *ctx = t->ctx;
-    grower g = { .t = t, .count = 1 + (size_t)dlab_tracing_hops(t->p->depth, s->fanout) };
+    grower g = { .t = t, .count = 1 + (size_t)dlab_trace_pipeline_hops(t->p->depth, s->fanout) };
     dlab_arrivals arrivals;
     dlab_stream(ctx, &g.rng, dlab_purpose_of("observability.tracing.trees"), 0);
     if ((g.calls = dlab_alloc(ctx, g.count, sizeof *g.calls)) == NULL ||
@@ -141,9 +141,9 @@ static int synthetic(tracing *t)
     /* Gaps are drawn ahead where that cannot fail or cost steps. */
     const int64_t ahead = arrivals.steady ? GAPS : 1;
     int64_t gaps[GAPS];
-    const bool tail = t->p->sampling == TRACING_TAIL;
+    const bool tail = t->p->sampling == TRACE_PIPELINE_TAIL;
     size_t batch = BATCH_CALLS;
-    if (tail && t->p->old_services == 0 && dlab_tracing_reserve(t, (double)t->p->jobs, g.count))
+    if (tail && t->p->old_services == 0 && dlab_trace_pipeline_reserve(t, (double)t->p->jobs, g.count))
         return ctx->err.code;
     shape(&g);
     for (int64_t r = 0, now = 0; r < t->p->jobs; r++) {
@@ -155,13 +155,13 @@ static int synthetic(tracing *t)
                              (long long)r);
         now += gap;
         if (!tail && t->calls.count >= batch) {
-            if (dlab_tracing_collect(t, dlab_seconds(now)) || dlab_tracing_score(t)) break;
+            if (dlab_trace_pipeline_collect(t, dlab_seconds(now)) || dlab_trace_pipeline_score(t)) break;
             batch = t->calls.count + (t->calls.count / 4 > BATCH_CALLS ? t->calls.count / 4 : BATCH_CALLS);
         }
         renew(&g, r + 1);
         grow(&g, dlab_seconds(now));
         if (dlab_rng_unit(&g.rng) < t->p->error_share) fail(g.calls, 1 + dlab_rng_below(&g.rng, g.count - 1));
-        if (dlab_tracing_propagate(t, g.calls, g.count)) break;
+        if (dlab_trace_pipeline_propagate(t, g.calls, g.count)) break;
     }
     return ctx->err.code;
 }
@@ -190,21 +190,22 @@ static int replay(tracing *t, const dlab_graph_span *spans, size_t count, const 
     uint32_t *next = dlab_alloc(ctx, count, sizeof *next), *place = dlab_alloc(ctx, count, sizeof *place);
     uint32_t *last = dlab_alloc(ctx, (size_t)t->p->jobs + 1, sizeof *last);
     if (ctx->err.code) return ctx->err.code;
-    tracing_call *calls = dlab_alloc(ctx, chain(spans, count, next, place, last), sizeof *calls);
+    trace_pipeline_call *calls = dlab_alloc(ctx, chain(spans, count, next, place, last), sizeof *calls);
     dlab_stream(ctx, &rng, dlab_purpose_of("observability.tracing.trees"), 0);
     for (size_t root = 0; root < count && !ctx->err.code; root++) {
         if (spans[root].parent != 0) continue;
         size_t n = 1;
-        calls[0] = (tracing_call){ .is = spans[root] };
+        calls[0] = (trace_pipeline_call){ .is = spans[root] };
         calls[0].is.arrived = calls[0].is.began = spans[root].start;
         calls[0].is.finished = spans[root].end;
         for (uint32_t i = next[root]; i != 0; i = next[i])
-            calls[n++] = (tracing_call){ .is = spans[i],
-                                         .up = place[spans[i].parent - 1],
-                                         .host = first_host[spans[i].service] +
-                                                 (uint32_t)(spans[i].replica > 0 ? spans[i].replica : 0),
-                                         .asynchronous = dlab_rng_unit(&rng) < t->p->async_share };
-        (void)dlab_tracing_propagate(t, calls, n);
+            calls[n++] =
+                (trace_pipeline_call){ .is = spans[i],
+                                       .up = place[spans[i].parent - 1],
+                                       .host = first_host[spans[i].service] +
+                                               (uint32_t)(spans[i].replica > 0 ? spans[i].replica : 0),
+                                       .asynchronous = dlab_rng_unit(&rng) < t->p->async_share };
+        (void)dlab_trace_pipeline_propagate(t, calls, n);
     }
     return ctx->err.code;
 }
@@ -214,7 +215,7 @@ static int simulated(tracing *t)
     const dlab_traced_system *s = t->system;
     dlab_ctx *ctx = t->ctx;
     dlab_buffer spans = { .row_size = sizeof(dlab_graph_span) };
-    const dlab_service_options clients = { .call_order = DLAB_CALLS_SEQUENTIAL };
+    const dlab_service_options clients = { .call_order = DLAB_CALL_GRAPH_SEQUENTIAL };
     dlab_call_graph graph = { .workload = &s->workload,
                               .requests = t->p->jobs,
                               .interval = 1,
@@ -241,4 +242,7 @@ static int simulated(tracing *t)
     return ctx->err.code;
 }
 
-int dlab_tracing_trees(tracing *t) { return t->system->topology.count > 0 ? simulated(t) : synthetic(t); }
+int dlab_trace_pipeline_trees(tracing *t)
+{
+    return t->system->topology.count > 0 ? simulated(t) : synthetic(t);
+}

@@ -10,64 +10,64 @@
 #include "models/queueing/analytic/analytic.h"
 
 /* What is known about waits, latencies and states. */
-typedef enum law {
+typedef enum analytic_theory {
     UNKNOWN,     /* means only */
     MARKOV,      /* M/M/c, first come first served */
-    ROOM,        /* M/M/c/K */
+    CAPACITY,    /* M/M/c/K */
     CONSTANT,    /* M/D/1 */
     GEOMETRIC,   /* GI/M/1 */
     SERVICE_ONLY /* nobody waits */
-} law;
+} analytic_theory;
 
-static law law_of(const dlab_system *s)
+static analytic_theory theory_of(const dlab_analytic *s)
 {
     switch (s->system) {
-    case DLAB_SYSTEM_MM1:
-    case DLAB_SYSTEM_MMC: return MARKOV;
-    case DLAB_SYSTEM_MMCK: return s->capacity > 0 ? ROOM : MARKOV;
-    case DLAB_SYSTEM_MMC_PATIENCE: return isinf(s->patience_mean) ? MARKOV : UNKNOWN;
-    case DLAB_SYSTEM_MGCC:
-    case DLAB_SYSTEM_MGINF: return SERVICE_ONLY;
-    case DLAB_SYSTEM_MD1: return s->capacity > 0 ? UNKNOWN : CONSTANT;
-    case DLAB_SYSTEM_MDC: return s->servers == 1 ? CONSTANT : UNKNOWN;
-    case DLAB_SYSTEM_GIM1: return s->scv_arrival == 1 ? MARKOV : GEOMETRIC;
-    case DLAB_SYSTEM_GGC: return s->scv_arrival == 1 && s->scv_service == 1 ? MARKOV : UNKNOWN;
-    case DLAB_SYSTEM_BATCH_ARRIVALS:
-    case DLAB_SYSTEM_BATCH_SERVICE:
+    case DLAB_ANALYTIC_MM1:
+    case DLAB_ANALYTIC_MMC: return MARKOV;
+    case DLAB_ANALYTIC_MMCK: return s->capacity > 0 ? CAPACITY : MARKOV;
+    case DLAB_ANALYTIC_MMC_PATIENCE: return isinf(s->patience_mean) ? MARKOV : UNKNOWN;
+    case DLAB_ANALYTIC_MGCC:
+    case DLAB_ANALYTIC_MGINF: return SERVICE_ONLY;
+    case DLAB_ANALYTIC_MD1: return s->capacity > 0 ? UNKNOWN : CONSTANT;
+    case DLAB_ANALYTIC_MDC: return s->servers == 1 ? CONSTANT : UNKNOWN;
+    case DLAB_ANALYTIC_GIM1: return s->scv_arrival == 1 ? MARKOV : GEOMETRIC;
+    case DLAB_ANALYTIC_GGC: return s->scv_arrival == 1 && s->scv_service == 1 ? MARKOV : UNKNOWN;
+    case DLAB_ANALYTIC_BATCH_ARRIVALS:
+    case DLAB_ANALYTIC_BATCH_SERVICE:
         if (s->batch > 1 || s->batch_overhead > 0) return UNKNOWN;
         return s->scv_service == 1 ? MARKOV : s->scv_service == 0 ? CONSTANT : UNKNOWN;
-    case DLAB_SYSTEM_MG1: return s->scv_service == 1 ? MARKOV : s->scv_service == 0 ? CONSTANT : UNKNOWN;
+    case DLAB_ANALYTIC_MG1: return s->scv_service == 1 ? MARKOV : s->scv_service == 0 ? CONSTANT : UNKNOWN;
     default: return UNKNOWN;
     }
 }
 
-static dlab_law service_law(const dlab_system *s)
+static dlab_law service_distribution(const dlab_analytic *s)
 {
     return (dlab_law){ 1 / s->service_rate, s->scv_service };
 }
 
-static dlab_law interarrival_law(const dlab_system *s)
+static dlab_law interarrival_distribution(const dlab_analytic *s)
 {
     return (dlab_law){ 1 / s->arrival_rate, s->scv_arrival };
 }
 
-static dlab_batching batching_of(const dlab_system *s)
+static dlab_batching batching_of(const dlab_analytic *s)
 {
-    return (dlab_batching){ s->arrival_rate, service_law(s), s->batch, s->batch_overhead };
+    return (dlab_batching){ s->arrival_rate, service_distribution(s), s->batch, s->batch_overhead };
 }
 
 /* Preemptive: a job is served at once, its wait is what others take out of its stay. */
-static dlab_queue lifo_queue(const dlab_system *s)
+static dlab_queue lifo_queue(const dlab_analytic *s)
 {
     dlab_queue q = dlab_mmc(s->arrival_rate, s->service_rate, 1);
     q.wait_probability = NAN;
     return q;
 }
 
-static dlab_queue srpt_queue(const dlab_system *s)
+static dlab_queue srpt_queue(const dlab_analytic *s)
 {
-    dlab_queue q = dlab_mg1(s->arrival_rate, service_law(s));
-    q.latency = dlab_mg1_srpt(s->arrival_rate, service_law(s));
+    dlab_queue q = dlab_mg1(s->arrival_rate, service_distribution(s));
+    q.latency = dlab_mg1_srpt(s->arrival_rate, service_distribution(s));
     q.wait = q.latency - 1 / s->service_rate;
     q.queue_length = s->arrival_rate * q.wait;
     q.in_system = s->arrival_rate * q.latency;
@@ -75,33 +75,34 @@ static dlab_queue srpt_queue(const dlab_system *s)
     return q;
 }
 
-dlab_queue dlab_system_queue(const dlab_system *s)
+dlab_queue dlab_analytic_queue(const dlab_analytic *s)
 {
     const double lambda = s->arrival_rate, mu = s->service_rate;
     const dlab_batching batching = batching_of(s);
     switch (s->system) {
-    case DLAB_SYSTEM_MM1: return dlab_mmc(lambda, mu, 1);
-    case DLAB_SYSTEM_MMC: return dlab_mmc(lambda, mu, s->servers);
-    case DLAB_SYSTEM_MMCK:
+    case DLAB_ANALYTIC_MM1: return dlab_mmc(lambda, mu, 1);
+    case DLAB_ANALYTIC_MMC: return dlab_mmc(lambda, mu, s->servers);
+    case DLAB_ANALYTIC_MMCK:
         if (s->capacity == 0) return dlab_mmc(lambda, mu, s->servers);
         return dlab_mmck(lambda, mu, s->servers, s->capacity);
-    case DLAB_SYSTEM_MMC_PATIENCE:
+    case DLAB_ANALYTIC_MMC_PATIENCE:
         if (isinf(s->patience_mean)) return dlab_mmc(lambda, mu, s->servers);
         return dlab_erlang_a(lambda, mu, s->servers, s->patience_mean);
-    case DLAB_SYSTEM_MGCC: return dlab_mgcc(lambda, 1 / mu, s->servers);
-    case DLAB_SYSTEM_MGINF: return dlab_mginf(lambda, 1 / mu);
-    case DLAB_SYSTEM_MG1: return dlab_mg1(lambda, service_law(s));
-    case DLAB_SYSTEM_MD1:
+    case DLAB_ANALYTIC_MGCC: return dlab_mgcc(lambda, 1 / mu, s->servers);
+    case DLAB_ANALYTIC_MGINF: return dlab_mginf(lambda, 1 / mu);
+    case DLAB_ANALYTIC_MG1: return dlab_mg1(lambda, service_distribution(s));
+    case DLAB_ANALYTIC_MD1:
         if (s->capacity == 0) return dlab_mg1(lambda, (dlab_law){ 1 / mu, 0 });
         return dlab_md1k(lambda, 1 / mu, s->capacity);
-    case DLAB_SYSTEM_MDC: return dlab_mdc(lambda, 1 / mu, s->servers);
-    case DLAB_SYSTEM_GIM1: return dlab_gim1(interarrival_law(s), mu);
-    case DLAB_SYSTEM_GGC: return dlab_ggc(lambda, mu, s->servers, s->scv_arrival, s->scv_service);
-    case DLAB_SYSTEM_MG1_PS: return dlab_mg1_ps(lambda, 1 / mu);
-    case DLAB_SYSTEM_MG1_SRPT: return srpt_queue(s);
-    case DLAB_SYSTEM_MM1_LIFO: return lifo_queue(s);
-    case DLAB_SYSTEM_BATCH_ARRIVALS: return dlab_mg1_batch_arrivals(lambda, service_law(s), s->batch);
-    case DLAB_SYSTEM_BATCH_SERVICE: return dlab_batch_queue(&batching);
+    case DLAB_ANALYTIC_MDC: return dlab_mdc(lambda, 1 / mu, s->servers);
+    case DLAB_ANALYTIC_GIM1: return dlab_gim1(interarrival_distribution(s), mu);
+    case DLAB_ANALYTIC_GGC: return dlab_ggc(lambda, mu, s->servers, s->scv_arrival, s->scv_service);
+    case DLAB_ANALYTIC_MG1_PS: return dlab_mg1_ps(lambda, 1 / mu);
+    case DLAB_ANALYTIC_MG1_SRPT: return srpt_queue(s);
+    case DLAB_ANALYTIC_MM1_LIFO: return lifo_queue(s);
+    case DLAB_ANALYTIC_BATCH_ARRIVALS:
+        return dlab_mg1_batch_arrivals(lambda, service_distribution(s), s->batch);
+    case DLAB_ANALYTIC_BATCH_SERVICE: return dlab_batch_queue(&batching);
     default: return (dlab_queue){ NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN };
     }
 }
@@ -127,22 +128,22 @@ static dlab_queue average_class(const dlab_priority_class *c, size_t n)
     return q;
 }
 
-dlab_queue dlab_system_priorities(const dlab_system *s, dlab_priority_class *c, size_t n)
+dlab_queue dlab_analytic_priorities(const dlab_analytic *s, dlab_priority_class *c, size_t n)
 {
     enum { MAX = 64 };
     double rates[MAX], times[MAX];
-    dlab_law laws[MAX];
+    dlab_law distributions[MAX];
     if (n < 1 || n > MAX) return (dlab_queue){ NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN };
     for (size_t i = 0; i < n; i++) {
         rates[i] = c[i].arrival_rate;
-        laws[i] = c[i].service;
+        distributions[i] = c[i].service;
     }
-    const bool preemptive = s->system == DLAB_SYSTEM_PRIORITY_PREEMPTIVE;
-    if (preemptive) (void)dlab_priority_latency(n, rates, laws, times);
-    else (void)dlab_priority_wait(n, rates, laws, times);
+    const bool preemptive = s->system == DLAB_ANALYTIC_PRIORITY_PREEMPTIVE;
+    if (preemptive) (void)dlab_priority_latency(n, rates, distributions, times);
+    else (void)dlab_priority_wait(n, rates, distributions, times);
     for (size_t i = 0; i < n; i++) {
-        c[i].wait = preemptive ? times[i] - laws[i].mean : times[i];
-        c[i].latency = preemptive ? times[i] : times[i] + laws[i].mean;
+        c[i].wait = preemptive ? times[i] - distributions[i].mean : times[i];
+        c[i].latency = preemptive ? times[i] : times[i] + distributions[i].mean;
     }
     dlab_queue q = average_class(c, n);
     /* Poisson arrivals of any class find the server busy that often; preemption lets some start at once. */
@@ -152,27 +153,27 @@ dlab_queue dlab_system_priorities(const dlab_system *s, dlab_priority_class *c, 
 
 /* GI/M/1: the wait is 0 or exponential with rate mu (1 - sigma), the latency exponential with that rate; 0
  * without a steady state. */
-static double geometric_rate(const dlab_system *s, double *sigma)
+static double geometric_rate(const dlab_analytic *s, double *sigma)
 {
-    *sigma = dlab_gim1_sigma(interarrival_law(s), s->service_rate);
+    *sigma = dlab_gim1_sigma(interarrival_distribution(s), s->service_rate);
     if (isnan(*sigma)) return 0;
-    return *sigma / dlab_gim1(interarrival_law(s), s->service_rate).wait;
+    return *sigma / dlab_gim1(interarrival_distribution(s), s->service_rate).wait;
 }
 
-static int64_t servers_of(const dlab_system *s)
+static int64_t servers_of(const dlab_analytic *s)
 {
-    const bool many = s->system == DLAB_SYSTEM_MMC || s->system == DLAB_SYSTEM_MMCK ||
-                      s->system == DLAB_SYSTEM_MMC_PATIENCE || s->system == DLAB_SYSTEM_MGCC ||
-                      s->system == DLAB_SYSTEM_GGC;
+    const bool many = s->system == DLAB_ANALYTIC_MMC || s->system == DLAB_ANALYTIC_MMCK ||
+                      s->system == DLAB_ANALYTIC_MMC_PATIENCE || s->system == DLAB_ANALYTIC_MGCC ||
+                      s->system == DLAB_ANALYTIC_GGC;
     return many ? s->servers : 1;
 }
 
-double dlab_system_wait_tail(const dlab_system *s, double t)
+double dlab_analytic_wait_tail(const dlab_analytic *s, double t)
 {
     double sigma;
-    switch (law_of(s)) {
+    switch (theory_of(s)) {
     case MARKOV: return dlab_mmc_wait_tail(s->arrival_rate, s->service_rate, servers_of(s), t);
-    case ROOM: return dlab_mmck_wait_tail(s->arrival_rate, s->service_rate, s->servers, s->capacity, t);
+    case CAPACITY: return dlab_mmck_wait_tail(s->arrival_rate, s->service_rate, s->servers, s->capacity, t);
     case CONSTANT: return dlab_md1_wait_tail(s->arrival_rate, 1 / s->service_rate, t);
     case GEOMETRIC: {
         const double rate = geometric_rate(s, &sigma);
@@ -183,11 +184,12 @@ double dlab_system_wait_tail(const dlab_system *s, double t)
     }
 }
 
-static double wait_quantile(const dlab_system *s, double p)
+static double wait_quantile(const dlab_analytic *s, double p)
 {
     double sigma;
-    switch (law_of(s)) {
-    case ROOM: return dlab_mmck_wait_quantile(s->arrival_rate, s->service_rate, s->servers, s->capacity, p);
+    switch (theory_of(s)) {
+    case CAPACITY:
+        return dlab_mmck_wait_quantile(s->arrival_rate, s->service_rate, s->servers, s->capacity, p);
     case CONSTANT: return dlab_md1_wait_quantile(s->arrival_rate, 1 / s->service_rate, p);
     case GEOMETRIC: {
         const double rate = geometric_rate(s, &sigma);
@@ -199,38 +201,39 @@ static double wait_quantile(const dlab_system *s, double p)
     }
 }
 
-double dlab_system_latency_cdf(const dlab_system *s, double t)
+double dlab_analytic_latency_cdf(const dlab_analytic *s, double t)
 {
     double sigma;
-    if (s->system == DLAB_SYSTEM_MM1_LIFO) return dlab_mm1_busy_cdf(s->arrival_rate, s->service_rate, t);
-    switch (law_of(s)) {
+    if (s->system == DLAB_ANALYTIC_MM1_LIFO) return dlab_mm1_busy_cdf(s->arrival_rate, s->service_rate, t);
+    switch (theory_of(s)) {
     case MARKOV: return 1 - dlab_mmc_latency_tail(s->arrival_rate, s->service_rate, servers_of(s), t);
-    case ROOM: return dlab_mmck_latency_cdf(s->arrival_rate, s->service_rate, s->servers, s->capacity, t);
+    case CAPACITY: return dlab_mmck_latency_cdf(s->arrival_rate, s->service_rate, s->servers, s->capacity, t);
     case CONSTANT: return dlab_md1_wait_cdf(s->arrival_rate, 1 / s->service_rate, t - 1 / s->service_rate);
     case GEOMETRIC: return -expm1(-geometric_rate(s, &sigma) * t);
-    case SERVICE_ONLY: return 1 - dlab_law_tail(service_law(s), t);
+    case SERVICE_ONLY: return 1 - dlab_law_tail(service_distribution(s), t);
     default: return NAN;
     }
 }
 
-static double latency_quantile(const dlab_system *s, double p)
+static double latency_quantile(const dlab_analytic *s, double p)
 {
     double sigma;
-    if (s->system == DLAB_SYSTEM_MM1_LIFO) return dlab_mm1_busy_quantile(s->arrival_rate, s->service_rate, p);
-    switch (law_of(s)) {
-    case ROOM:
+    if (s->system == DLAB_ANALYTIC_MM1_LIFO)
+        return dlab_mm1_busy_quantile(s->arrival_rate, s->service_rate, p);
+    switch (theory_of(s)) {
+    case CAPACITY:
         return dlab_mmck_latency_quantile(s->arrival_rate, s->service_rate, s->servers, s->capacity, p);
     case CONSTANT:
         return dlab_md1_wait_quantile(s->arrival_rate, 1 / s->service_rate, p) + 1 / s->service_rate;
     case GEOMETRIC: return -log1p(-p) / geometric_rate(s, &sigma);
-    case SERVICE_ONLY: return dlab_law_quantile(service_law(s), p);
+    case SERVICE_ONLY: return dlab_law_quantile(service_distribution(s), p);
     default: return NAN;
     }
 }
 
-void dlab_system_quantiles(const dlab_system *s, size_t n, const double *p, double *wait, double *latency)
+void dlab_analytic_quantiles(const dlab_analytic *s, size_t n, const double *p, double *wait, double *latency)
 {
-    if (law_of(s) == MARKOV) {
+    if (theory_of(s) == MARKOV) {
         dlab_mmc_quantiles(s->arrival_rate, s->service_rate, servers_of(s), n, p, wait, latency);
         return;
     }
@@ -241,60 +244,60 @@ void dlab_system_quantiles(const dlab_system *s, size_t n, const double *p, doub
 }
 
 /* GI/M/1 at any time: idle with 1 - rho, else the geometric law that arrivals see, shifted by one. */
-static double geometric_state(const dlab_system *s, int64_t n)
+static double geometric_state(const dlab_analytic *s, int64_t n)
 {
     const double load = s->arrival_rate / s->service_rate;
-    const double sigma = dlab_gim1_sigma(interarrival_law(s), s->service_rate);
+    const double sigma = dlab_gim1_sigma(interarrival_distribution(s), s->service_rate);
     if (isnan(sigma)) return 0;
     return n == 0 ? 1 - load : load * (1 - sigma) * pow(sigma, (double)(n - 1));
 }
 
-double dlab_system_state(const dlab_system *s, int64_t n)
+double dlab_analytic_state(const dlab_analytic *s, int64_t n)
 {
     const double lambda = s->arrival_rate, mu = s->service_rate;
-    if (s->system == DLAB_SYSTEM_MG1_PS || s->system == DLAB_SYSTEM_MM1_LIFO)
+    if (s->system == DLAB_ANALYTIC_MG1_PS || s->system == DLAB_ANALYTIC_MM1_LIFO)
         return dlab_mmc_state(lambda, mu, 1, n);
-    if (s->system == DLAB_SYSTEM_MGCC) return dlab_mmck_state(lambda, mu, s->servers, s->servers, n);
-    if (s->system == DLAB_SYSTEM_MGINF) return dlab_poisson_pmf(n, lambda / mu);
-    if (s->system == DLAB_SYSTEM_MD1 && s->capacity > 0)
+    if (s->system == DLAB_ANALYTIC_MGCC) return dlab_mmck_state(lambda, mu, s->servers, s->servers, n);
+    if (s->system == DLAB_ANALYTIC_MGINF) return dlab_poisson_pmf(n, lambda / mu);
+    if (s->system == DLAB_ANALYTIC_MD1 && s->capacity > 0)
         return dlab_md1k_state(lambda, 1 / mu, s->capacity, n);
-    switch (law_of(s)) {
+    switch (theory_of(s)) {
     case MARKOV: return dlab_mmc_state(lambda, mu, servers_of(s), n);
-    case ROOM: return dlab_mmck_state(lambda, mu, s->servers, s->capacity, n);
+    case CAPACITY: return dlab_mmck_state(lambda, mu, s->servers, s->capacity, n);
     case CONSTANT: return dlab_md1_state(lambda, 1 / mu, n);
     case GEOMETRIC: return geometric_state(s, n);
     default: return NAN;
     }
 }
 
-double dlab_system_latency_of_size(const dlab_system *s, double size)
+double dlab_analytic_latency_of_size(const dlab_analytic *s, double size)
 {
     switch (s->system) {
-    case DLAB_SYSTEM_MG1_PS:
-    case DLAB_SYSTEM_MM1_LIFO: return dlab_mg1_ps_latency(s->arrival_rate, 1 / s->service_rate, size);
-    case DLAB_SYSTEM_MG1_SRPT: return dlab_mg1_srpt_latency(s->arrival_rate, service_law(s), size);
-    case DLAB_SYSTEM_MMC_PATIENCE:
-    case DLAB_SYSTEM_GGC:
-    case DLAB_SYSTEM_PRIORITY:
-    case DLAB_SYSTEM_PRIORITY_PREEMPTIVE:
-    case DLAB_SYSTEM_BATCH_SERVICE: return NAN;
-    default: return dlab_system_queue(s).wait + size; /* in order of arrival the size changes no wait */
+    case DLAB_ANALYTIC_MG1_PS:
+    case DLAB_ANALYTIC_MM1_LIFO: return dlab_mg1_ps_latency(s->arrival_rate, 1 / s->service_rate, size);
+    case DLAB_ANALYTIC_MG1_SRPT: return dlab_mg1_srpt_latency(s->arrival_rate, service_distribution(s), size);
+    case DLAB_ANALYTIC_MMC_PATIENCE:
+    case DLAB_ANALYTIC_GGC:
+    case DLAB_ANALYTIC_PRIORITY:
+    case DLAB_ANALYTIC_PRIORITY_PREEMPTIVE:
+    case DLAB_ANALYTIC_BATCH_SERVICE: return NAN;
+    default: return dlab_analytic_queue(s).wait + size; /* in order of arrival the size changes no wait */
     }
 }
 
-double dlab_system_wait_bound(const dlab_system *s)
+double dlab_analytic_wait_bound(const dlab_analytic *s)
 {
     const dlab_batching batching = batching_of(s);
     switch (s->system) {
-    case DLAB_SYSTEM_MM1: return dlab_kingman_bound(s->arrival_rate, s->service_rate, 1, 1);
-    case DLAB_SYSTEM_MG1: return dlab_kingman_bound(s->arrival_rate, s->service_rate, 1, s->scv_service);
-    case DLAB_SYSTEM_MD1:
+    case DLAB_ANALYTIC_MM1: return dlab_kingman_bound(s->arrival_rate, s->service_rate, 1, 1);
+    case DLAB_ANALYTIC_MG1: return dlab_kingman_bound(s->arrival_rate, s->service_rate, 1, s->scv_service);
+    case DLAB_ANALYTIC_MD1:
         return s->capacity > 0 ? NAN : dlab_kingman_bound(s->arrival_rate, s->service_rate, 1, 0);
-    case DLAB_SYSTEM_GIM1: return dlab_kingman_bound(s->arrival_rate, s->service_rate, s->scv_arrival, 1);
-    case DLAB_SYSTEM_GGC:
+    case DLAB_ANALYTIC_GIM1: return dlab_kingman_bound(s->arrival_rate, s->service_rate, s->scv_arrival, 1);
+    case DLAB_ANALYTIC_GGC:
         if (s->servers > 1) return NAN;
         return dlab_kingman_bound(s->arrival_rate, s->service_rate, s->scv_arrival, s->scv_service);
-    case DLAB_SYSTEM_BATCH_SERVICE:
+    case DLAB_ANALYTIC_BATCH_SERVICE:
         return dlab_batch_gather_time(s->arrival_rate, s->batch) + dlab_batch_wait_bound(&batching);
     default: return NAN;
     }
@@ -303,7 +306,7 @@ double dlab_system_wait_bound(const dlab_system *s)
 /* A parameter that a system does not know would be ignored in silence: name it, and a system that has it. */
 /* Where to turn with the parameters `used`: to a system that differs from the chosen one only by them. Others
  * would accept them too, but lose jobs or serve them in another order. */
-static const char *advice(const dlab_system *s, int used)
+static const char *advice(const dlab_analytic *s, int used)
 {
     static const struct {
         int uses;
@@ -321,10 +324,10 @@ static const char *advice(const dlab_system *s, int used)
     };
     const int32_t kind = s->system;
     const bool implied =
-        (kind == DLAB_SYSTEM_MD1 || kind == DLAB_SYSTEM_MDC) && !(used & DLAB_USES_SCV_SERVICE);
-    const bool in_order = kind != DLAB_SYSTEM_MGCC && kind != DLAB_SYSTEM_MGINF &&
-                          kind != DLAB_SYSTEM_MG1_PS && kind != DLAB_SYSTEM_MG1_SRPT &&
-                          kind != DLAB_SYSTEM_MM1_LIFO;
+        (kind == DLAB_ANALYTIC_MD1 || kind == DLAB_ANALYTIC_MDC) && !(used & DLAB_USES_SCV_SERVICE);
+    const bool in_order = kind != DLAB_ANALYTIC_MGCC && kind != DLAB_ANALYTIC_MGINF &&
+                          kind != DLAB_ANALYTIC_MG1_PS && kind != DLAB_ANALYTIC_MG1_SRPT &&
+                          kind != DLAB_ANALYTIC_MM1_LIFO;
     const int rest = used & ~DLAB_USES_SCV_SERVICE;
     if (in_order && (implied || s->scv_service == 0)) {
         if (rest == DLAB_USES_SERVERS) return "mdc has";
@@ -339,7 +342,7 @@ static const char *advice(const dlab_system *s, int used)
                : "no system here combines these settings, but queueing.station simulates such queues";
 }
 
-static int check_uses(const dlab_system *s, size_t classes, dlab_error *err)
+static int check_uses(const dlab_analytic *s, size_t classes, dlab_error *err)
 {
     static const char *const names[] = {
 #define X(code, name, uses) name,
@@ -351,7 +354,7 @@ static int check_uses(const dlab_system *s, size_t classes, dlab_error *err)
         DLAB_SYSTEMS(X)
 #undef X
     };
-    const bool constant = s->system == DLAB_SYSTEM_MD1 || s->system == DLAB_SYSTEM_MDC;
+    const bool constant = s->system == DLAB_ANALYTIC_MD1 || s->system == DLAB_ANALYTIC_MDC;
     const struct {
         int use;
         bool set;
@@ -377,14 +380,14 @@ static int check_uses(const dlab_system *s, size_t classes, dlab_error *err)
                      all[i].name, all[i].value, advice(s, used));
 }
 
-int dlab_system_check(const dlab_system *s, size_t classes, dlab_error *err)
+int dlab_analytic_check(const dlab_analytic *s, size_t classes, dlab_error *err)
 {
     if (check_uses(s, classes, err)) return err->code;
     if (s->capacity > 0 && s->capacity < s->servers)
         return dlab_fail(err, DLAB_EINVAL,
                          "capacity = %lld is below servers = %lld: those in service count too",
                          (long long)s->capacity, (long long)s->servers);
-    if (s->system == DLAB_SYSTEM_MD1 && s->capacity > 1000000)
+    if (s->system == DLAB_ANALYTIC_MD1 && s->capacity > 1000000)
         return dlab_fail(err, DLAB_ERANGE, "capacity = %lld is outside [1, 1e6] with system = md1",
                          (long long)s->capacity);
     return DLAB_OK;

@@ -40,16 +40,16 @@ enum {
     X(BATCH_ARRIVALS, "batch_arrivals", DLAB_USES_SCV_SERVICE | DLAB_USES_BATCH)             \
     X(BATCH_SERVICE, "batch_service", DLAB_USES_SCV_SERVICE | DLAB_USES_BATCH | DLAB_USES_OVERHEAD)
 
-typedef enum dlab_system_kind {
-#define X(code, name, uses) DLAB_SYSTEM_##code,
+typedef enum dlab_analytic_kind {
+#define X(code, name, uses) DLAB_ANALYTIC_##code,
     DLAB_SYSTEMS(X)
 #undef X
-        DLAB_SYSTEM_KINDS
-} dlab_system_kind;
+        DLAB_ANALYTIC_KINDS
+} dlab_analytic_kind;
 
-/* A system, as a model holds it: DLAB_GROUP(params, setup, dlab_system_fields). */
-typedef struct dlab_system {
-    int32_t system; /* a dlab_system_kind */
+/* A system, as a model holds it: DLAB_GROUP(params, setup, dlab_analytic_fields). */
+typedef struct dlab_analytic {
+    int32_t system; /* a dlab_analytic_kind */
     double arrival_rate, service_rate;
     int64_t servers, capacity; /* capacity 0: none */
     double scv_arrival, scv_service;
@@ -57,16 +57,16 @@ typedef struct dlab_system {
     double batch_overhead;
     double patience_mean; /* INFINITY: jobs never give up */
     dlab_ref classes;
-} dlab_system;
+} dlab_analytic;
 
 /* What is asked of it beyond the means. */
-typedef struct dlab_system_questions {
+typedef struct dlab_analytic_questions {
     double deadline;
     int64_t state;
     double job_size, elapsed, target, relative_error;
-} dlab_system_questions;
+} dlab_analytic_questions;
 
-typedef struct dlab_system_answers {
+typedef struct dlab_analytic_answers {
     double latency_mean, latency_p50, latency_p90, latency_p95, latency_p99, latency_p999;
     double wait, wait_p50, wait_p90, wait_p95, wait_p99, wait_p999;
     double wait_probability, wait_within, latency_within, utilisation, offered_load, offered, throughput,
@@ -74,7 +74,7 @@ typedef struct dlab_system_answers {
     double success_ratio, loss, abandonment, queue_length_mean, in_system_mean, state_probability;
     double latency_of_size, wait_bound, wait_probability_limit, load_at_target, servers_at_target;
     double in_system_after, empty_after, busy_period_mean, in_system_variance_rate, run_time;
-} dlab_system_answers;
+} dlab_analytic_answers;
 
 /* Rows of the input table `classes` and of the output tables, in the order of dlab_system_outputs. */
 typedef struct dlab_class_row {
@@ -88,42 +88,42 @@ typedef struct dlab_class_answer {
     int64_t priority;
     double arrival_rate, utilisation, wait, latency;
 } dlab_class_answer;
-enum { DLAB_STATES_OUTPUT, DLAB_CLASSES_OUTPUT, DLAB_SYSTEM_CLASSES_MAX = 16 };
+enum { DLAB_STATES_OUTPUT, DLAB_CLASSES_OUTPUT, DLAB_ANALYTIC_CLASSES_MAX = 16 };
 
-extern const dlab_field dlab_system_fields[], dlab_question_fields[], dlab_answer_fields[];
-extern const dlab_table dlab_system_classes, dlab_system_outputs[];
+extern const dlab_field dlab_analytic_fields[], dlab_question_fields[], dlab_answer_fields[];
+extern const dlab_table dlab_analytic_classes, dlab_analytic_outputs[];
 
 /* One class of jobs; the most urgent comes first. */
 typedef struct dlab_priority_class {
     double arrival_rate;
     dlab_law service;
-    double wait, latency; /* filled by dlab_system_priorities: means */
+    double wait, latency; /* filled by dlab_analytic_priorities: means */
 } dlab_priority_class;
 
 /* Does every parameter that is set mean something to this system? A parameter left at its default (servers 1,
  * capacity 0, scv 1, batch 1, no overhead, endless patience, no classes) always does. */
-int dlab_system_check(const dlab_system *system, size_t classes, dlab_error *err);
+int dlab_analytic_check(const dlab_analytic *system, size_t classes, dlab_error *err);
 
 /* Means; fields that a system does not define are NaN. loss counts those who give up, too. Priority systems
- * are answered by dlab_system_priorities instead, which fills the classes and returns their average. */
-dlab_queue dlab_system_queue(const dlab_system *system);
-dlab_queue dlab_system_priorities(const dlab_system *system, dlab_priority_class *classes, size_t n);
+ * are answered by dlab_analytic_priorities instead, which fills the classes and returns their average. */
+dlab_queue dlab_analytic_queue(const dlab_analytic *system);
+dlab_queue dlab_analytic_priorities(const dlab_analytic *system, dlab_priority_class *classes, size_t n);
 
 /* Laws of accepted jobs and of the state, NaN where no exact one is known. */
-double dlab_system_wait_tail(const dlab_system *system, double t);
-double dlab_system_latency_cdf(const dlab_system *system, double t);
-void dlab_system_quantiles(const dlab_system *system, size_t n, const double *p, double *wait,
-                           double *latency);
-double dlab_system_state(const dlab_system *system, int64_t n);
+double dlab_analytic_wait_tail(const dlab_analytic *system, double t);
+double dlab_analytic_latency_cdf(const dlab_analytic *system, double t);
+void dlab_analytic_quantiles(const dlab_analytic *system, size_t n, const double *p, double *wait,
+                             double *latency);
+double dlab_analytic_state(const dlab_analytic *system, int64_t n);
 
 /* Mean latency of a job that needs this much service. */
-double dlab_system_latency_of_size(const dlab_system *system, double size);
+double dlab_analytic_latency_of_size(const dlab_analytic *system, double size);
 
 /* Upper bound of the mean wait for a server (Kingman); single servers in order of arrival only. */
-double dlab_system_wait_bound(const dlab_system *system);
+double dlab_analytic_wait_bound(const dlab_analytic *system);
 
 /* The means by other routes: adding up the birth-death chain, integrating the residual service, iterating a
  * fixed point. NaN where there is none. Nonzero when the run must end. */
-int dlab_system_witness(const dlab_system *system, dlab_queue *queue, dlab_ctx *ctx);
+int dlab_analytic_witness(const dlab_analytic *system, dlab_queue *queue, dlab_ctx *ctx);
 
 #endif

@@ -19,74 +19,74 @@ static const dlab_field class_columns[] = {
                .doc = "Squared coefficient of variation of the service time. Empty: as for all jobs."),
     DLAB_END,
 };
-const dlab_table dlab_system_classes = { .name = "classes",
-                                         .doc = "Classes of jobs, the most urgent first.",
-                                         .columns = class_columns,
-                                         .row_size = sizeof(dlab_class_row) };
+const dlab_table dlab_analytic_classes = { .name = "classes",
+                                           .doc = "Classes of jobs, the most urgent first.",
+                                           .columns = class_columns,
+                                           .row_size = sizeof(dlab_class_row) };
 
 #define SCV .dflt = 1, .min = 0, .max = 1000, .low = 0, .high = 4
 #define LIMIT                                                                                    \
     .unit = "s", .display = "ms", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1e-9, .max = 1e6, \
     .log_scale = true
-const dlab_field dlab_system_fields[] = {
-    DLAB_FIELD(dlab_system, system, .choices = system_names, .group = "System",
+const dlab_field dlab_analytic_fields[] = {
+    DLAB_FIELD(dlab_analytic, system, .choices = system_names, .group = "System",
                .doc =
                    "Queueing system, by its usual notation: arrivals, service (M: exponential, D: constant, "
                    "G: general), servers, and the order of service."),
-    DLAB_FIELD(dlab_system, arrival_rate, .unit = "1/s", .dflt = 80, .min = 1e-6, .max = 1e7, .low = 5,
+    DLAB_FIELD(dlab_analytic, arrival_rate, .unit = "1/s", .dflt = 80, .min = 1e-6, .max = 1e7, .low = 5,
                .high = 99, .doc = "Mean number of jobs that arrive per second."),
-    DLAB_FIELD(dlab_system, service_rate, .unit = "1/s", .dflt = 100, .min = 1e-6, .max = 1e9, .low = 10,
+    DLAB_FIELD(dlab_analytic, service_rate, .unit = "1/s", .dflt = 100, .min = 1e-6, .max = 1e9, .low = 10,
                .high = 1000, .log_scale = true, .doc = "Jobs that a busy server completes per second."),
-    DLAB_FIELD(dlab_system, servers, .dflt = 1, .min = 1, .max = 10000, .low = 1, .high = 16,
+    DLAB_FIELD(dlab_analytic, servers, .dflt = 1, .min = 1, .max = 10000, .low = 1, .high = 16,
                .doc =
                    "Number of equal servers with a common queue (mmc, mmck, mmc_patience, mgcc, mdc, ggc)."),
-    DLAB_FIELD(dlab_system, capacity, .dflt = 0, DLAB_OFF(0), .min = 1, .max = 1e8, .low = 1, .high = 200,
+    DLAB_FIELD(dlab_analytic, capacity, .dflt = 0, DLAB_OFF(0), .min = 1, .max = 1e8, .low = 1, .high = 200,
                .log_scale = true,
                .doc =
                    "Largest number of jobs in the system, including those in service (mmck, md1; for md1 at "
                    "most 1e6). None: no limit."),
-    DLAB_FIELD(dlab_system, scv_arrival, SCV,
+    DLAB_FIELD(dlab_analytic, scv_arrival, SCV,
                .doc = "Squared coefficient of variation of the time between arrivals (gim1, ggc)."),
-    DLAB_FIELD(dlab_system, scv_service, SCV,
+    DLAB_FIELD(dlab_analytic, scv_service, SCV,
                .doc = "Squared coefficient of variation of the service time, where service is general."),
-    DLAB_FIELD(dlab_system, batch, .dflt = 1, .min = 1, .max = 10000, .low = 1, .high = 64, .log_scale = true,
-               .group = "Batches",
+    DLAB_FIELD(dlab_analytic, batch, .dflt = 1, .min = 1, .max = 10000, .low = 1, .high = 64,
+               .log_scale = true, .group = "Batches",
                .doc = "Number of jobs that arrive together (batch_arrivals) or are served together "
                       "(batch_service)."),
-    DLAB_FIELD(dlab_system, batch_overhead, .unit = "s", .display = "ms", .dflt = 0, .min = 0, .max = 1e6,
+    DLAB_FIELD(dlab_analytic, batch_overhead, .unit = "s", .display = "ms", .dflt = 0, .min = 0, .max = 1e6,
                .low = 0, .high = 0.01,
                .doc = "Time that a batch takes in addition to the service of its jobs (batch_service)."),
-    DLAB_FIELD(dlab_system, patience_mean, LIMIT, .low = 0.01, .high = 10, .group = "Order and patience",
+    DLAB_FIELD(dlab_analytic, patience_mean, LIMIT, .low = 0.01, .high = 10, .group = "Order and patience",
                .doc = "Mean time that a job waits before it gives up, exponentially distributed "
                       "(mmc_patience). None: jobs never give up."),
-    DLAB_FIELD(dlab_system, classes, .table = &dlab_system_classes,
+    DLAB_FIELD(dlab_analytic, classes, .table = &dlab_analytic_classes,
                .doc = "Classes of jobs, for the priority systems. None: all jobs are alike."),
     DLAB_END,
 };
 
 const dlab_field dlab_question_fields[] = {
-    DLAB_FIELD(dlab_system_questions, deadline, LIMIT, .low = 0.01, .high = 10, .group = "Questions",
+    DLAB_FIELD(dlab_analytic_questions, deadline, LIMIT, .low = 0.01, .high = 10, .group = "Questions",
                .doc = "Time limit for wait_within, latency_within and goodput. None: no limit."),
-    DLAB_FIELD(dlab_system_questions, state, .dflt = 0, .min = 0, .max = 1e8, .low = 0, .high = 50,
+    DLAB_FIELD(dlab_analytic_questions, state, .dflt = 0, .min = 0, .max = 1e8, .low = 0, .high = 50,
                .doc = "Number of jobs for state_probability."),
-    DLAB_FIELD(dlab_system_questions, job_size, LIMIT, .low = 1e-3, .high = 1,
+    DLAB_FIELD(dlab_analytic_questions, job_size, LIMIT, .low = 1e-3, .high = 1,
                .doc = "Service time of the job for latency_of_size. None: not calculated."),
-    DLAB_FIELD(dlab_system_questions, elapsed, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 0,
+    DLAB_FIELD(dlab_analytic_questions, elapsed, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 0,
                .max = 1e6, .low = 0.01, .high = 100, .log_scale = true,
                .doc = "Time since the system was empty, for in_system_after and empty_after (mm1). None: the "
                       "steady state."),
-    DLAB_FIELD(dlab_system_questions, target, .dflt = 0.01, .min = 1e-12, .max = 0.999, .low = 1e-4,
+    DLAB_FIELD(dlab_analytic_questions, target, .dflt = 0.01, .min = 1e-12, .max = 0.999, .low = 1e-4,
                .high = 0.5, .log_scale = true,
                .doc = "Accepted loss (mgcc) or probability of waiting (mm1, mmc) for load_at_target and "
                       "servers_at_target."),
-    DLAB_FIELD(dlab_system_questions, relative_error, .dflt = 0.01, .min = 1e-6, .max = 1, .low = 1e-3,
+    DLAB_FIELD(dlab_analytic_questions, relative_error, .dflt = 0.01, .min = 1e-6, .max = 1, .low = 1e-3,
                .high = 0.1, .log_scale = true,
                .doc =
                    "Half width of the 95 % confidence interval for run_time, as a share of the mean (mm1)."),
     DLAB_END,
 };
 
-#define A(member, ...) DLAB_FIELD(dlab_system_answers, member, __VA_ARGS__)
+#define A(member, ...) DLAB_FIELD(dlab_analytic_answers, member, __VA_ARGS__)
 #define TIME DLAB_MEASURED_TIME
 #define RATE DLAB_MEASURED_RATE
 #define SHARE DLAB_MEASURED_SHARE
@@ -142,7 +142,7 @@ static const dlab_field state_columns[] = {
     DLAB_END,
 };
 static const dlab_field class_answer_columns[] = {
-    DLAB_FIELD(dlab_class_answer, priority, .max = DLAB_SYSTEM_CLASSES_MAX,
+    DLAB_FIELD(dlab_class_answer, priority, .max = DLAB_ANALYTIC_CLASSES_MAX,
                .doc = "Row of the class; 0 is the most urgent."),
     DLAB_FIELD(dlab_class_answer, arrival_rate, .unit = "1/s", .max = INFINITY,
                .doc = "Arrivals per second."),
@@ -152,7 +152,7 @@ static const dlab_field class_answer_columns[] = {
     DLAB_FIELD(dlab_class_answer, latency, TIME, .doc = "Mean time from arrival to departure."),
     DLAB_END,
 };
-const dlab_table dlab_system_outputs[] = {
+const dlab_table dlab_analytic_outputs[] = {
     { .name = "states",
       .doc = "Probability of each number of jobs up to 999, as far as it differs from 0.",
       .columns = state_columns,

@@ -30,16 +30,16 @@ enum { STATES_MAX = 1000, POLL = 1000 };
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_system setup;
-    dlab_system_questions ask;
+    dlab_analytic setup;
+    dlab_analytic_questions ask;
     int32_t bug;
 } params;
 typedef struct metrics {
-    dlab_system_answers answers;
+    dlab_analytic_answers answers;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, setup, dlab_system_fields),
+    DLAB_GROUP(params, setup, dlab_analytic_fields),
     DLAB_GROUP(params, ask, dlab_question_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
@@ -48,7 +48,7 @@ static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, answers, dlab_an
 
 static bool by_class(const params *p)
 {
-    return p->setup.system == DLAB_SYSTEM_PRIORITY || p->setup.system == DLAB_SYSTEM_PRIORITY_PREEMPTIVE;
+    return p->setup.system == DLAB_ANALYTIC_PRIORITY || p->setup.system == DLAB_ANALYTIC_PRIORITY_PREEMPTIVE;
 }
 
 /* The rows of the table as classes; without a table one class has all jobs. */
@@ -57,7 +57,7 @@ static size_t read_classes(const params *p, dlab_ctx *ctx, dlab_priority_class *
     size_t n;
     double shares = 0;
     const dlab_class_row alone = { 1, p->setup.service_rate, p->setup.scv_service };
-    const dlab_class_row *rows = dlab_table_rows(ctx, &dlab_system_classes, p->setup.classes, &n);
+    const dlab_class_row *rows = dlab_table_rows(ctx, &dlab_analytic_classes, p->setup.classes, &n);
     if (ctx->err.code) return 0;
     if (rows == NULL) rows = &alone, n = 1;
     for (size_t i = 0; i < n; i++) shares += rows[i].share;
@@ -77,11 +77,11 @@ static int tell_classes(const dlab_priority_class *c, size_t n, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-static int tell_states(const dlab_system *s, dlab_ctx *ctx)
+static int tell_states(const dlab_analytic *s, dlab_ctx *ctx)
 {
     double left = 1;
     for (int64_t n = 0; n < STATES_MAX && left > 1e-15 && dlab_wants(ctx, DLAB_STATES_OUTPUT); n++) {
-        const dlab_state_row row = { n, dlab_system_state(s, n) };
+        const dlab_state_row row = { n, dlab_analytic_state(s, n) };
         if (isnan(row.probability)) return DLAB_OK;
         left -= row.probability;
         if (dlab_step(ctx, 10 + (uint64_t)s->servers / 300) || dlab_emit(ctx, DLAB_STATES_OUTPUT, &row))
@@ -93,21 +93,21 @@ static int tell_states(const dlab_system *s, dlab_ctx *ctx)
 /* One quantile: that of a room sums a few Poisson widths of departures some ten times over. */
 static double quantile_cost(const params *p)
 {
-    const bool room = p->setup.system == DLAB_SYSTEM_MMCK && p->setup.capacity > 0;
-    return (double)p->setup.servers / 200 + (room ? 6 * sqrt((double)p->setup.capacity) : 0) +
-           (p->setup.system == DLAB_SYSTEM_MM1_LIFO ? 100 : 5);
+    const bool capacity = p->setup.system == DLAB_ANALYTIC_MMCK && p->setup.capacity > 0;
+    return (double)p->setup.servers / 200 + (capacity ? 6 * sqrt((double)p->setup.capacity) : 0) +
+           (p->setup.system == DLAB_ANALYTIC_MM1_LIFO ? 100 : 5);
 }
 
 /* Everything that is not a quantile. */
 static double base_cost(const params *p)
 {
-    return 20 + (double)p->setup.servers / 5 + (p->setup.system == DLAB_SYSTEM_MG1_SRPT ? 2000 : 0) +
-           (p->setup.system == DLAB_SYSTEM_MD1 ? (double)p->setup.capacity / 200 : 0);
+    return 20 + (double)p->setup.servers / 5 + (p->setup.system == DLAB_ANALYTIC_MG1_SRPT ? 2000 : 0) +
+           (p->setup.system == DLAB_ANALYTIC_MD1 ? (double)p->setup.capacity / 200 : 0);
 }
 
-static void fill_means(const params *p, const dlab_queue *q, dlab_system_answers *out)
+static void fill_means(const params *p, const dlab_queue *q, dlab_analytic_answers *out)
 {
-    const bool patient = p->setup.system == DLAB_SYSTEM_MMC_PATIENCE;
+    const bool patient = p->setup.system == DLAB_ANALYTIC_MMC_PATIENCE;
     out->latency_mean = q->latency;
     out->wait = q->wait;
     out->wait_probability = q->wait_probability;
@@ -120,8 +120,8 @@ static void fill_means(const params *p, const dlab_queue *q, dlab_system_answers
     out->in_system_mean = q->in_system;
 }
 
-static int fill_laws(const params *p, const dlab_system *s, const dlab_queue *q, dlab_system_answers *out,
-                     dlab_ctx *ctx)
+static int fill_distributions(const params *p, const dlab_analytic *s, const dlab_queue *q,
+                              dlab_analytic_answers *out, dlab_ctx *ctx)
 {
     enum { LEVELS = 5 };
     const double levels[LEVELS] = { 0.5, 0.9, 0.95, 0.99, 0.999 };
@@ -134,12 +134,12 @@ static int fill_laws(const params *p, const dlab_system *s, const dlab_queue *q,
     const size_t at_once = cost < POLL ? LEVELS : 1;
     for (size_t i = 0; i < LEVELS; i += at_once) {
         if (dlab_step(ctx, at_once * cost)) return ctx->err.code;
-        dlab_system_quantiles(s, at_once, levels + i, waits + i, latencies + i);
+        dlab_analytic_quantiles(s, at_once, levels + i, waits + i, latencies + i);
     }
     for (int i = 0; i < LEVELS; i++) *latency[i] = latencies[i], *wait[i] = waits[i];
     const bool always = isinf(p->ask.deadline);
-    out->wait_within = always ? 1 : 1 - dlab_system_wait_tail(s, p->ask.deadline);
-    out->latency_within = always ? 1 : dlab_system_latency_cdf(s, p->ask.deadline);
+    out->wait_within = always ? 1 : 1 - dlab_analytic_wait_tail(s, p->ask.deadline);
+    out->latency_within = always ? 1 : dlab_analytic_latency_cdf(s, p->ask.deadline);
     /* Overloaded last come first served: those who ever leave are the departures. */
     out->goodput =
         always ? q->throughput : (q->loss == 0 ? p->setup.arrival_rate : q->throughput) * out->latency_within;
@@ -148,14 +148,14 @@ static int fill_laws(const params *p, const dlab_system *s, const dlab_queue *q,
     return DLAB_OK;
 }
 
-static void fill_questions(const params *p, const dlab_system *s, dlab_system_answers *out)
+static void fill_questions(const params *p, const dlab_analytic *s, dlab_analytic_answers *out)
 {
     const double lambda = p->setup.arrival_rate, mu = p->setup.service_rate;
-    const bool markov = p->setup.system == DLAB_SYSTEM_MM1 || p->setup.system == DLAB_SYSTEM_MMC;
-    const bool single = p->setup.system == DLAB_SYSTEM_MM1, full = p->setup.system == DLAB_SYSTEM_MGCC;
-    out->state_probability = dlab_system_state(s, p->ask.state);
-    out->latency_of_size = isinf(p->ask.job_size) ? NAN : dlab_system_latency_of_size(s, p->ask.job_size);
-    out->wait_bound = dlab_system_wait_bound(s);
+    const bool markov = p->setup.system == DLAB_ANALYTIC_MM1 || p->setup.system == DLAB_ANALYTIC_MMC;
+    const bool single = p->setup.system == DLAB_ANALYTIC_MM1, full = p->setup.system == DLAB_ANALYTIC_MGCC;
+    out->state_probability = dlab_analytic_state(s, p->ask.state);
+    out->latency_of_size = isinf(p->ask.job_size) ? NAN : dlab_analytic_latency_of_size(s, p->ask.job_size);
+    out->wait_bound = dlab_analytic_wait_bound(s);
     const double c = (double)p->setup.servers, beta = (1 - lambda / (c * mu)) * sqrt(c);
     out->wait_probability_limit = markov ? dlab_halfin_whitt(fmax(beta, 0)) : NAN;
     out->load_at_target = full     ? dlab_erlang_b_load(p->setup.servers, p->ask.target)
@@ -173,10 +173,11 @@ static void fill_questions(const params *p, const dlab_system *s, dlab_system_an
 }
 
 /* The planted bug: the loss formula's number everywhere the delay formula's belongs. */
-static void mistake_loss_for_delay(const params *p, dlab_system_answers *out)
+static void mistake_loss_for_delay(const params *p, dlab_analytic_answers *out)
 {
     const double c = (double)p->setup.servers, spare = c * p->setup.service_rate - p->setup.arrival_rate;
-    if ((p->setup.system != DLAB_SYSTEM_MM1 && p->setup.system != DLAB_SYSTEM_MMC) || !(spare > 0)) return;
+    if ((p->setup.system != DLAB_ANALYTIC_MM1 && p->setup.system != DLAB_ANALYTIC_MMC) || !(spare > 0))
+        return;
     out->wait_probability = dlab_erlang_b(p->setup.servers, p->setup.arrival_rate / p->setup.service_rate);
     out->wait = out->wait_probability / spare;
     out->latency_mean = out->wait + 1 / p->setup.service_rate;
@@ -187,24 +188,24 @@ static void mistake_loss_for_delay(const params *p, dlab_system_answers *out)
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    dlab_system_answers *out = &((metrics *)metrics_)->answers;
-    const dlab_system s = p->setup;
-    dlab_priority_class classes[DLAB_SYSTEM_CLASSES_MAX];
+    dlab_analytic_answers *out = &((metrics *)metrics_)->answers;
+    const dlab_analytic s = p->setup;
+    dlab_priority_class classes[DLAB_ANALYTIC_CLASSES_MAX];
     dlab_queue q;
     if (dlab_step(ctx, (uint64_t)base_cost(p))) return ctx->err.code;
     out->offered_load = p->setup.arrival_rate / p->setup.service_rate;
     if (by_class(p)) {
         const size_t n = read_classes(p, ctx, classes);
         if (n == 0) return ctx->err.code;
-        q = dlab_system_priorities(&s, classes, n);
+        q = dlab_analytic_priorities(&s, classes, n);
         if (tell_classes(classes, n, ctx)) return ctx->err.code;
         out->offered_load = 0;
         for (size_t i = 0; i < n; i++) out->offered_load += classes[i].arrival_rate * classes[i].service.mean;
     } else {
-        q = dlab_system_queue(&s);
+        q = dlab_analytic_queue(&s);
     }
     fill_means(p, &q, out);
-    if (fill_laws(p, &s, &q, out, ctx)) return ctx->err.code;
+    if (fill_distributions(p, &s, &q, out, ctx)) return ctx->err.code;
     fill_questions(p, &s, out);
     if (p->bug == BUG_ERLANG_B_FOR_C) mistake_loss_for_delay(p, out);
     return tell_states(&s, ctx);
@@ -214,20 +215,20 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
     (void)pool;
-    if (dlab_system_check(&p->setup, p->setup.classes.count, err)) return err->code;
-    if (p->setup.classes.count > DLAB_SYSTEM_CLASSES_MAX)
+    if (dlab_analytic_check(&p->setup, p->setup.classes.count, err)) return err->code;
+    if (p->setup.classes.count > DLAB_ANALYTIC_CLASSES_MAX)
         return dlab_fail(err, DLAB_ERANGE, "classes has %u rows; at most %d", p->setup.classes.count,
-                         DLAB_SYSTEM_CLASSES_MAX);
+                         DLAB_ANALYTIC_CLASSES_MAX);
     return DLAB_OK;
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
-    const dlab_system s = p->setup;
+    const dlab_analytic s = p->setup;
     (void)pool;
     if (by_class(p)) return false; /* an overloaded class is told by its infinite wait */
-    const dlab_queue q = dlab_system_queue(&s);
+    const dlab_queue q = dlab_analytic_queue(&s);
     if (!isinf(q.latency)) return false;
     (void)snprintf(text, size, "load %.4g on %lld server%s: no steady state exists, waits are infinite",
                    p->setup.arrival_rate / p->setup.service_rate, (long long)p->setup.servers,
@@ -248,9 +249,9 @@ static const char *const theory_columns[] = {
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_system s = ((const params *)params_)->setup;
+    const dlab_analytic s = ((const params *)params_)->setup;
     dlab_queue q;
-    if (dlab_system_witness(&s, &q, ctx)) return ctx->err.code;
+    if (dlab_analytic_witness(&s, &q, ctx)) return ctx->err.code;
     dlab_explain_nan(ctx, NULL,
                      "a stable system, not close to saturation, for which a second method of computing this "
                      "column is known");
@@ -271,7 +272,7 @@ const dlab_model dlab_queueing_analytic = {
     .leaves_out = "retries, and load that changes over time",
     .source = "Kleinrock, Queueing Systems 1-2 (1975-76); Tijms, A First Course in Stochastic Models (2003); "
               "Harchol-Balter, Performance Modeling and Design of Computer Systems (2013)",
-    .outputs = dlab_system_outputs,
+    .outputs = dlab_analytic_outputs,
     .bugs = bugs,
     .exact = true,
     .check = check,

@@ -10,7 +10,7 @@
 
 #include "models/queueing/analytic/analytic.h"
 
-enum { STATES_MAX = 4000000, CHARGE = 4000, ROUNDS_MAX = 2000000 };
+enum { WITNESS_STATES_MAX = 4000000, CHARGE = 4000, ROUNDS_MAX = 2000000 };
 static const double huge_weight = 1e250;
 
 /* A birth-death chain: births at one rate below the limit, deaths min(n, servers) mu and what gives up. */
@@ -28,7 +28,7 @@ static int chain_means(const chain *c, dlab_queue *q, dlab_ctx *ctx)
     double weight = 1, sum = 0, waiting = 0, serving = 0, busy = 0, gone = 0;
     for (double n = 0; n <= c->limit; n++) {
         if ((int)n % CHARGE == 0 && dlab_step(ctx, CHARGE / 100)) return ctx->err.code;
-        if (n > STATES_MAX) return DLAB_OK; /* too near saturation to add up: no witness */
+        if (n > WITNESS_STATES_MAX) return DLAB_OK; /* too near saturation to add up: no witness */
         sum += weight;
         serving += fmin(n, c->servers) * weight;
         waiting += fmax(0, n - c->servers) * weight;
@@ -82,7 +82,7 @@ static void residual_means(double arrival_rate, dlab_law service, dlab_queue *q)
     q->loss = 0;
 }
 
-static int fixed_point_means(const dlab_system *s, dlab_queue *q, dlab_ctx *ctx)
+static int fixed_point_means(const dlab_analytic *s, dlab_queue *q, dlab_ctx *ctx)
 {
     const dlab_law gaps = { 1 / s->arrival_rate, s->scv_arrival };
     const double mu = s->service_rate;
@@ -106,40 +106,40 @@ static int fixed_point_means(const dlab_system *s, dlab_queue *q, dlab_ctx *ctx)
 }
 
 /* One server of M/M/1 whose order of service leaves the states alone. */
-static int shared_means(const dlab_system *s, dlab_queue *q, dlab_ctx *ctx)
+static int shared_means(const dlab_analytic *s, dlab_queue *q, dlab_ctx *ctx)
 {
     const chain one = { s->arrival_rate, s->service_rate, 0, 1, INFINITY };
     if (chain_means(&one, q, ctx)) return ctx->err.code;
     q->wait_probability = NAN;
-    if (s->system == DLAB_SYSTEM_MG1_PS) q->wait = q->queue_length = NAN;
+    if (s->system == DLAB_ANALYTIC_MG1_PS) q->wait = q->queue_length = NAN;
     return DLAB_OK;
 }
 
-int dlab_system_witness(const dlab_system *s, dlab_queue *q, dlab_ctx *ctx)
+int dlab_analytic_witness(const dlab_analytic *s, dlab_queue *q, dlab_ctx *ctx)
 {
     const double lambda = s->arrival_rate, mu = s->service_rate, c = (double)s->servers;
-    const double room = s->capacity > 0 ? (double)s->capacity : INFINITY;
+    const double capacity = s->capacity > 0 ? (double)s->capacity : INFINITY;
     const dlab_law service = { 1 / mu, s->scv_service }, constant = { 1 / mu, 0 };
     *q = (dlab_queue){ NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN };
     chain many = { lambda, mu, 0, c, INFINITY };
     switch (s->system) {
-    case DLAB_SYSTEM_MMC_PATIENCE:
+    case DLAB_ANALYTIC_MMC_PATIENCE:
         if (!isinf(s->patience_mean)) many.abandon_rate = 1 / s->patience_mean;
         break;
-    case DLAB_SYSTEM_MM1: many.servers = 1; break;
-    case DLAB_SYSTEM_MMC: break;
-    case DLAB_SYSTEM_MMCK: many.limit = room; break;
-    case DLAB_SYSTEM_MGCC: many.limit = c; break;
-    case DLAB_SYSTEM_MGINF: many.servers = INFINITY; break;
-    case DLAB_SYSTEM_MG1_PS:
-    case DLAB_SYSTEM_MM1_LIFO: return lambda < mu ? shared_means(s, q, ctx) : DLAB_OK;
-    case DLAB_SYSTEM_MG1: residual_means(lambda, service, q); return DLAB_OK;
-    case DLAB_SYSTEM_MD1:
-        if (isinf(room)) residual_means(lambda, constant, q);
+    case DLAB_ANALYTIC_MM1: many.servers = 1; break;
+    case DLAB_ANALYTIC_MMC: break;
+    case DLAB_ANALYTIC_MMCK: many.limit = capacity; break;
+    case DLAB_ANALYTIC_MGCC: many.limit = c; break;
+    case DLAB_ANALYTIC_MGINF: many.servers = INFINITY; break;
+    case DLAB_ANALYTIC_MG1_PS:
+    case DLAB_ANALYTIC_MM1_LIFO: return lambda < mu ? shared_means(s, q, ctx) : DLAB_OK;
+    case DLAB_ANALYTIC_MG1: residual_means(lambda, service, q); return DLAB_OK;
+    case DLAB_ANALYTIC_MD1:
+        if (isinf(capacity)) residual_means(lambda, constant, q);
         return DLAB_OK;
-    case DLAB_SYSTEM_GIM1: return fixed_point_means(s, q, ctx);
-    case DLAB_SYSTEM_BATCH_ARRIVALS:
-    case DLAB_SYSTEM_BATCH_SERVICE:
+    case DLAB_ANALYTIC_GIM1: return fixed_point_means(s, q, ctx);
+    case DLAB_ANALYTIC_BATCH_ARRIVALS:
+    case DLAB_ANALYTIC_BATCH_SERVICE:
         if (s->batch == 1 && s->batch_overhead == 0) residual_means(lambda, service, q);
         return DLAB_OK;
     default: return DLAB_OK;

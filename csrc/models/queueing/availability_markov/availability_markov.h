@@ -9,14 +9,18 @@
 #define DISTLAB_QUEUEING_AVAILABILITY_MARKOV_AVAILABILITY_MARKOV_H
 #include <distlab/model.h>
 
-enum { DLAB_REPAIR_UNITS_MAX = 10000, DLAB_REPAIR_SPARE_MAX = 100, DLAB_REPAIR_SOLVE_MAX = 24 };
+enum {
+    DLAB_AVAILABILITY_MARKOV_UNITS_MAX = 10000,
+    DLAB_AVAILABILITY_MARKOV_SPARE_MAX = 100,
+    DLAB_AVAILABILITY_MARKOV_SOLVE_MAX = 24
+};
 
 typedef struct dlab_repairable {
     int64_t units, required;
     double mttf, detect, diagnose, mttr;
     int64_t repair_crews; /* 0: one for each unit */
     double common_cause;
-    int64_t failed_units; /* when the window of dlab_repair_loss begins */
+    int64_t failed_units; /* when the window of dlab_availability_markov_loss begins */
 } dlab_repairable;
 
 /* Parameters of a block; they are also the columns of the table `blocks`, whose empty cells take them. */
@@ -25,36 +29,41 @@ extern const dlab_table dlab_blocks_table;
 int dlab_repairable_check(const dlab_repairable *block, dlab_error *err);
 
 /* Mean time that a failed unit is down, once a crew is there. */
-static inline double dlab_repair_down(const dlab_repairable *b) { return b->detect + b->diagnose + b->mttr; }
+static inline double dlab_availability_markov_down(const dlab_repairable *b)
+{
+    return b->detect + b->diagnose + b->mttr;
+}
 
 /* Rates with `failed` units down: of the next failure of a single unit, and of the next end of a repair. */
-double dlab_repair_failures(const dlab_repairable *block, int64_t failed);
-double dlab_repair_repairs(const dlab_repairable *block, int64_t failed);
+double dlab_availability_markov_failures(const dlab_repairable *block, int64_t failed);
+double dlab_availability_markov_repairs(const dlab_repairable *block, int64_t failed);
 
 /* Steady state: the share of time in which the block is down, and how often it goes down (1/s). states, if
  * not NULL, receives the units + 1 probabilities of the numbers of failed units. */
 typedef struct dlab_downtime {
     double share, rate;
 } dlab_downtime;
-int dlab_repair_steady(const dlab_repairable *block, double *states, dlab_downtime *out, dlab_ctx *ctx);
+int dlab_availability_markov_steady(const dlab_repairable *block, double *states, dlab_downtime *out,
+                                    dlab_ctx *ctx);
 
 /* Mean time from all units up until the block is down for the first time. */
-double dlab_repair_first(const dlab_repairable *block);
+double dlab_availability_markov_first(const dlab_repairable *block);
 
 /* Probability that a block with failed_units down goes down within `window` seconds. NaN if it survives more
- * than DLAB_REPAIR_SPARE_MAX failures. */
-int dlab_repair_loss(const dlab_repairable *block, double window, double *out, dlab_ctx *ctx);
+ * than DLAB_AVAILABILITY_MARKOV_SPARE_MAX failures. */
+int dlab_availability_markov_loss(const dlab_repairable *block, double window, double *out, dlab_ctx *ctx);
 
 /* The second witness: steady availability and mean time to the first outage as the solutions of linear
- * equations over all states; NaN with more than DLAB_REPAIR_SOLVE_MAX units. */
-void dlab_repair_solve(const dlab_repairable *block, double *availability, double *first);
+ * equations over all states; NaN with more than DLAB_AVAILABILITY_MARKOV_SOLVE_MAX units. */
+void dlab_availability_markov_solve(const dlab_repairable *block, double *availability, double *first);
 
 /* A simulated path that begins in the steady state: `sites` equal sites, each up while all its blocks are. */
-typedef struct dlab_repair_path {
+typedef struct dlab_availability_markov_path {
     double down; /* seconds without any site */
     int64_t outages;
-} dlab_repair_path;
-int dlab_repair_simulate(const dlab_repairable *blocks, size_t count, int64_t sites, double duration,
-                         dlab_histogram *outages, dlab_repair_path *out, dlab_ctx *ctx);
+} dlab_availability_markov_path;
+int dlab_availability_markov_simulate(const dlab_repairable *blocks, size_t count, int64_t sites,
+                                      double duration, dlab_histogram *outages,
+                                      dlab_availability_markov_path *out, dlab_ctx *ctx);
 
 #endif

@@ -9,15 +9,15 @@ enum { TERMS = 20 /* beyond those that reach an outage */, WORK = 1000 /* multip
 
 static double common_rate(const dlab_repairable *b) { return b->common_cause / b->mttf; }
 
-double dlab_repair_failures(const dlab_repairable *b, int64_t failed)
+double dlab_availability_markov_failures(const dlab_repairable *b, int64_t failed)
 {
     return (double)(b->units - failed) * (1 - b->common_cause) / b->mttf;
 }
 
-double dlab_repair_repairs(const dlab_repairable *b, int64_t failed)
+double dlab_availability_markov_repairs(const dlab_repairable *b, int64_t failed)
 {
     const int64_t crews = b->repair_crews > 0 && b->repair_crews < failed ? b->repair_crews : failed;
-    return (double)crews / dlab_repair_down(b);
+    return (double)crews / dlab_availability_markov_down(b);
 }
 
 /* Probabilities follow from their neighbours by detailed balance. The walk begins at the most likely state,
@@ -25,16 +25,21 @@ double dlab_repair_repairs(const dlab_repairable *b, int64_t failed)
 static void fill_states(const dlab_repairable *b, double *p)
 {
     int64_t mode = 0;
-    while (mode < b->units && dlab_repair_failures(b, mode) > dlab_repair_repairs(b, mode + 1)) mode++;
+    while (mode < b->units &&
+           dlab_availability_markov_failures(b, mode) > dlab_availability_markov_repairs(b, mode + 1))
+        mode++;
     double sum = p[mode] = 1;
     for (int64_t i = mode; i < b->units; i++)
-        sum += p[i + 1] = p[i] * dlab_repair_failures(b, i) / dlab_repair_repairs(b, i + 1);
+        sum += p[i + 1] =
+            p[i] * dlab_availability_markov_failures(b, i) / dlab_availability_markov_repairs(b, i + 1);
     for (int64_t i = mode; i > 0; i--)
-        sum += p[i - 1] = p[i] * dlab_repair_repairs(b, i) / dlab_repair_failures(b, i - 1);
+        sum += p[i - 1] =
+            p[i] * dlab_availability_markov_repairs(b, i) / dlab_availability_markov_failures(b, i - 1);
     for (int64_t i = 0; i <= b->units; i++) p[i] /= sum;
 }
 
-int dlab_repair_steady(const dlab_repairable *b, double *states, dlab_downtime *out, dlab_ctx *ctx)
+int dlab_availability_markov_steady(const dlab_repairable *b, double *states, dlab_downtime *out,
+                                    dlab_ctx *ctx)
 {
     const int64_t spare = b->units - b->required;
     if (dlab_step(ctx, 1 + (uint64_t)b->units / 50)) return ctx->err.code;
@@ -45,20 +50,21 @@ int dlab_repair_steady(const dlab_repairable *b, double *states, dlab_downtime *
     for (int64_t i = b->units; i > spare; i--) down += p[i];
     for (int64_t i = spare; i >= 0; i--) up += p[i];
     /* The outages of a common cause are a unit of their own, in series with the others. */
-    const double strike = common_rate(b) * dlab_repair_down(b), common = strike / (1 + strike);
+    const double strike = common_rate(b) * dlab_availability_markov_down(b), common = strike / (1 + strike);
     out->share = fmin(1, down + up * common);
-    out->rate = (1 - common) * (p[spare] * dlab_repair_failures(b, spare) + up * common_rate(b));
+    out->rate = (1 - common) * (p[spare] * dlab_availability_markov_failures(b, spare) + up * common_rate(b));
     return DLAB_OK;
 }
 
 /* With i units down, the time left is time + next T(i + 1): the chance `next` of seeing i + 1 before the end,
  * and its complement `end`, follow from those of i - 1. */
-double dlab_repair_first(const dlab_repairable *b)
+double dlab_availability_markov_first(const dlab_repairable *b)
 {
     const double strike = common_rate(b);
     double end = 0, time = 0, reached = 1, total = 0;
     for (int64_t i = 0; i <= b->units - b->required; i++) {
-        const double fail = dlab_repair_failures(b, i), repair = i > 0 ? dlab_repair_repairs(b, i) : 0;
+        const double fail = dlab_availability_markov_failures(b, i),
+                     repair = i > 0 ? dlab_availability_markov_repairs(b, i) : 0;
         const double leave = fail + strike + repair * end;
         time = (1 + repair * time) / leave;
         end = (strike + repair * end) / leave;
@@ -102,8 +108,9 @@ static void fill_steps(const dlab_repairable *b, double rate, matrix *m)
 {
     const size_t n = m->size;
     for (size_t i = 0; i + 1 < n; i++) {
-        const double fail = dlab_repair_failures(b, (int64_t)i) / rate, strike = common_rate(b) / rate;
-        const double repair = i > 0 ? dlab_repair_repairs(b, (int64_t)i) / rate : 0;
+        const double fail = dlab_availability_markov_failures(b, (int64_t)i) / rate,
+                     strike = common_rate(b) / rate;
+        const double repair = i > 0 ? dlab_availability_markov_repairs(b, (int64_t)i) / rate : 0;
         double *const row = m->cells + i * n;
         row[i + 1] += fail;
         row[n - 1] += strike;
@@ -113,11 +120,11 @@ static void fill_steps(const dlab_repairable *b, double rate, matrix *m)
     m->cells[n * n - 1] = 1;
 }
 
-int dlab_repair_loss(const dlab_repairable *b, double window, double *out, dlab_ctx *ctx)
+int dlab_availability_markov_loss(const dlab_repairable *b, double window, double *out, dlab_ctx *ctx)
 {
     const int64_t spare = b->units - b->required;
     *out = b->failed_units > spare ? 1 : window > 0 ? NAN : 0;
-    if (!isnan(*out) || spare > DLAB_REPAIR_SPARE_MAX) return DLAB_OK;
+    if (!isnan(*out) || spare > DLAB_AVAILABILITY_MARKOV_SPARE_MAX) return DLAB_OK;
     matrix m[4];
     for (int i = 0; i < 4; i++) {
         m[i].size = (size_t)spare + 2;
@@ -126,7 +133,8 @@ int dlab_repair_loss(const dlab_repairable *b, double window, double *out, dlab_
     }
     matrix *step = &m[0], *power = &m[1], *next = &m[2], *sum = &m[3];
     const size_t n = step->size, cells = n * n;
-    const double rate = 2 * (dlab_repair_failures(b, 0) + common_rate(b) + dlab_repair_repairs(b, spare));
+    const double rate = 2 * (dlab_availability_markov_failures(b, 0) + common_rate(b) +
+                             dlab_availability_markov_repairs(b, spare));
     /* exp(Q h) by uniformisation for a short h, then squared up to the window. */
     const int squares = (int)fmax(0, ceil(log2(rate * window)));
     const double mean = ldexp(rate * window, -squares);

@@ -6,9 +6,9 @@
 #define PHASE .unit = "s", .display = "min", .min = 0, .max = 1e9
 #define B(member, ...) DLAB_FIELD(dlab_repairable, member, __VA_ARGS__)
 const dlab_field dlab_repairable_fields[] = {
-    B(units, .dflt = 3, .min = 1, .max = DLAB_REPAIR_UNITS_MAX, .low = 2, .high = 10, .group = "Units",
-      .doc = "Number of equal units: servers, disks, replicas or erasure-coded fragments."),
-    B(required, .dflt = 2, .min = 1, .max = DLAB_REPAIR_UNITS_MAX, .low = 1, .high = 3,
+    B(units, .dflt = 3, .min = 1, .max = DLAB_AVAILABILITY_MARKOV_UNITS_MAX, .low = 2, .high = 10,
+      .group = "Units", .doc = "Number of equal units: servers, disks, replicas or erasure-coded fragments."),
+    B(required, .dflt = 2, .min = 1, .max = DLAB_AVAILABILITY_MARKOV_UNITS_MAX, .low = 1, .high = 3,
       .doc = "Units that must work. 1: replicas; units - 1: RAID 5; k of k + m: erasure code (k, m)."),
     B(mttf, .unit = "s", .display = "h", .dflt = 3.6e6, .min = 1, .max = 1e12, .low = 3.6e5, .high = 3.6e8,
       .log_scale = true, .doc = "Mean time to failure of a unit."),
@@ -21,9 +21,9 @@ const dlab_field dlab_repairable_fields[] = {
       .doc = "Mean time until its cause is known, in addition to mttr."),
     B(mttr, .unit = "s", .display = "min", .dflt = 3600, .min = 1e-3, .max = 1e12, .low = 60, .high = 864000,
       .log_scale = true, .doc = "Mean time to repair a unit once the cause is known."),
-    B(repair_crews, .dflt = 1, DLAB_OFF(0), .min = 1, .max = DLAB_REPAIR_UNITS_MAX, .low = 1, .high = 5,
-      .doc = "Units that can be repaired at the same time. None: all."),
-    B(failed_units, .dflt = 0, .min = 0, .max = DLAB_REPAIR_UNITS_MAX, .low = 0, .high = 3,
+    B(repair_crews, .dflt = 1, DLAB_OFF(0), .min = 1, .max = DLAB_AVAILABILITY_MARKOV_UNITS_MAX, .low = 1,
+      .high = 5, .doc = "Units that can be repaired at the same time. None: all."),
+    B(failed_units, .dflt = 0, .min = 0, .max = DLAB_AVAILABILITY_MARKOV_UNITS_MAX, .low = 0, .high = 3,
       .doc = "Units that are already down when `loss_window` begins."),
     DLAB_END,
 };

@@ -108,7 +108,7 @@ static int add_up(const dlab_repairable *blocks, size_t count, int64_t sites, dl
 {
     double log_up = 0, rate = 0;
     for (size_t i = 0; i < count; i++) {
-        if (dlab_repair_steady(&blocks[i], NULL, &each[i], ctx)) return ctx->err.code;
+        if (dlab_availability_markov_steady(&blocks[i], NULL, &each[i], ctx)) return ctx->err.code;
         log_up += log1p(-each[i].share);
         rate += each[i].rate / (1 - each[i].share);
     }
@@ -150,7 +150,8 @@ static void divide(const dlab_repairable *blocks, size_t count, const dlab_downt
     double sum = 0;
     for (size_t i = 0; i < count; i++) sum += each[i].share;
     for (size_t i = 0; i < count && sum > 0; i++) {
-        const double part = m->downtime_per_year * (each[i].share / sum) / dlab_repair_down(&blocks[i]);
+        const double part =
+            m->downtime_per_year * (each[i].share / sum) / dlab_availability_markov_down(&blocks[i]);
         m->downtime_detect += part * blocks[i].detect;
         m->downtime_diagnose += part * blocks[i].diagnose;
         m->downtime_repair += part * blocks[i].mttr;
@@ -163,9 +164,9 @@ static int fill_losses(const params *p, const dlab_repairable *blocks, size_t co
     double rate = 0, kept = 0;
     for (size_t i = 0; i < count; i++) {
         double loss;
-        rate += 1 / dlab_repair_first(&blocks[i]);
+        rate += 1 / dlab_availability_markov_first(&blocks[i]);
         if (dlab_step(ctx, 1 + (uint64_t)blocks[i].units / 50) ||
-            dlab_repair_loss(&blocks[i], p->loss_window, &loss, ctx))
+            dlab_availability_markov_loss(&blocks[i], p->loss_window, &loss, ctx))
             return ctx->err.code;
         kept += log1p(-loss);
     }
@@ -191,7 +192,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     metrics *m = metrics_;
     dlab_repairable blocks[BLOCKS_MAX];
     dlab_downtime all, each[BLOCKS_MAX];
-    dlab_repair_path path;
+    dlab_availability_markov_path path;
     const size_t count = read_blocks(p, blocks, ctx);
     if (count == 0) return ctx->err.code;
     for (size_t i = 0; i < count; i++) {
@@ -206,7 +207,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     m->outage_mean = all.rate > 0 ? all.share / all.rate : NAN;
     divide(blocks, count, each, m);
     if (fill_losses(p, blocks, count, m, ctx)) return ctx->err.code;
-    if (dlab_repair_simulate(blocks, count, p->sites, p->duration, &m->outage_length, &path, ctx))
+    if (dlab_availability_markov_simulate(blocks, count, p->sites, p->duration, &m->outage_length, &path,
+                                          ctx))
         return ctx->err.code;
     m->simulated_availability = (dlab_ratio){ p->duration - path.down, p->duration };
     m->simulated_downtime = path.down;
@@ -231,7 +233,7 @@ static double failures(const params *p, const dlab_pool *pool)
     double rate = 0;
     for (uint32_t i = 0; i < count; i++) {
         const dlab_repairable *b = &blocks[i];
-        const double down = dlab_repair_down(b),
+        const double down = dlab_availability_markov_down(b),
                      crews = (double)(b->repair_crews > 0 ? b->repair_crews : b->units);
         rate += fmin((double)b->units / (b->mttf + down), crews / down);
     }
@@ -275,7 +277,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     for (size_t i = 0; i < count; i++) {
         double availability, first;
         if (dlab_step(ctx, 200)) return ctx->err.code;
-        dlab_repair_solve(&blocks[i], &availability, &first);
+        dlab_availability_markov_solve(&blocks[i], &availability, &first);
         up *= availability;
         rate += 1 / first;
     }

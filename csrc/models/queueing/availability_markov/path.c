@@ -18,7 +18,7 @@ typedef struct region {
     dlab_rng rng;
 } region;
 
-static void judge(region *r, place *p)
+static void path_check(region *r, place *p)
 {
     const bool up = !p->struck && p->block->units - p->failed >= p->block->required;
     if (up == p->up) return;
@@ -32,9 +32,9 @@ static void judge(region *r, place *p)
 static void rates_of(const place *p, double *rates)
 {
     const dlab_repairable *b = p->block;
-    rates[0] = dlab_repair_failures(b, p->failed);
-    rates[1] = p->failed > 0 ? dlab_repair_repairs(b, p->failed) : 0;
-    rates[2] = p->struck ? 1 / dlab_repair_down(b) : b->common_cause / b->mttf;
+    rates[0] = dlab_availability_markov_failures(b, p->failed);
+    rates[1] = p->failed > 0 ? dlab_availability_markov_repairs(b, p->failed) : 0;
+    rates[2] = p->struck ? 1 / dlab_availability_markov_down(b) : b->common_cause / b->mttf;
 }
 
 /* Draw the state of every block from its steady state. */
@@ -47,17 +47,17 @@ static int begin(region *r, const dlab_repairable *blocks, size_t count, int64_t
     r->sites_up = sites;
     for (size_t k = 0; k < count; k++) {
         const dlab_repairable *b = &blocks[k];
-        const double strike = b->common_cause / b->mttf * dlab_repair_down(b);
+        const double strike = b->common_cause / b->mttf * dlab_availability_markov_down(b);
         dlab_downtime ignored;
         double *const states = dlab_alloc(ctx, (size_t)b->units + 1, sizeof(double));
-        if (states == NULL || dlab_repair_steady(b, states, &ignored, ctx)) return ctx->err.code;
+        if (states == NULL || dlab_availability_markov_steady(b, states, &ignored, ctx)) return ctx->err.code;
         for (size_t site = 0; site < (size_t)sites; site++) {
             place *const p = &r->places[site * count + k];
             *p = (place){ .block = b, .up = true, .site = site };
             double left = dlab_rng_unit(&r->rng);
             while (p->failed < b->units && left >= states[p->failed]) left -= states[p->failed++];
             p->struck = dlab_rng_unit(&r->rng) < strike / (1 + strike);
-            judge(r, p);
+            path_check(r, p);
         }
     }
     return DLAB_OK;
@@ -85,19 +85,20 @@ static double advance(region *r, double left)
         if (mark < rates[0]) p->failed++;
         else if (mark < rates[0] + rates[1]) p->failed--;
         else p->struck = !p->struck;
-        judge(r, p);
+        path_check(r, p);
         break;
     }
     return time;
 }
 
-int dlab_repair_simulate(const dlab_repairable *blocks, size_t count, int64_t sites, double duration,
-                         dlab_histogram *outages, dlab_repair_path *out, dlab_ctx *ctx)
+int dlab_availability_markov_simulate(const dlab_repairable *blocks, size_t count, int64_t sites,
+                                      double duration, dlab_histogram *outages,
+                                      dlab_availability_markov_path *out, dlab_ctx *ctx)
 {
     region r = { .count = 0 };
     dlab_stream(ctx, &r.rng, dlab_purpose_of("queueing.repair.path"), 0);
     if (begin(&r, blocks, count, sites, ctx)) return ctx->err.code;
-    *out = (dlab_repair_path){ 0 };
+    *out = (dlab_availability_markov_path){ 0 };
     /* An outage that the path begins or ends with counts as downtime, but its length is not known. */
     double now = 0, since = NAN;
     while (now < duration) {

@@ -7,7 +7,7 @@
 
 #include "models/queueing/availability_markov/availability_markov.h"
 
-enum { STATES = 2 * (DLAB_REPAIR_SOLVE_MAX + 1) };
+enum { STATES = 2 * (DLAB_AVAILABILITY_MARKOV_SOLVE_MAX + 1) };
 
 /* A Markov chain that starts in state 0. A visit to state i earns reward[k][i] divided by the sum of its
  * rates. Rates from a state to itself do not count. */
@@ -53,11 +53,11 @@ static int list_rates(const dlab_repairable *b, double rates[STATES][STATES])
 
 static bool is_up(int state, int spare) { return state % 2 == 0 && state / 2 <= spare; }
 
-void dlab_repair_solve(const dlab_repairable *b, double *availability, double *first)
+void dlab_availability_markov_solve(const dlab_repairable *b, double *availability, double *first)
 {
     chain steady = { .count = 0 }, until_down = { .count = 0 };
     *availability = *first = NAN;
-    if (b->units > DLAB_REPAIR_SOLVE_MAX) return;
+    if (b->units > DLAB_AVAILABILITY_MARKOV_SOLVE_MAX) return;
     steady.count = until_down.count = list_rates(b, steady.rates);
     const int spare = (int)(b->units - b->required);
     for (int i = 0; i < steady.count; i++) {

@@ -60,13 +60,13 @@ double dlab_capacity_shortfall(const dlab_capacity *c, double time, double limit
 
 typedef struct crossing {
     const dlab_capacity *plan;
-    double z, room;
+    double z, capacity;
 } crossing;
 
 static double beyond(double time, void *data)
 {
     const crossing *x = data;
-    return exponent(x->plan, time, x->z) - x->room;
+    return exponent(x->plan, time, x->z) - x->capacity;
 }
 
 double dlab_capacity_runway(const dlab_capacity *c, double z, double limit)

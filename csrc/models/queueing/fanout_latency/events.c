@@ -29,28 +29,28 @@ typedef struct visit {
     int state;
 } visit;
 
-typedef struct request {
+typedef struct events_request {
     int64_t number, arrival, common, hedge_after;
     int64_t unanswered; /* calls without a reply */
     int64_t references;
     int64_t *latencies; /* of each call; -1: no reply yet */
     visit *visits;      /* 2 * fanout */
     uint32_t next_free;
-} request;
+} events_request;
 
-typedef struct server {
+typedef struct events_server {
     uint64_t head, tail, serving;
     dlab_handle departure;
-} server;
+} events_server;
 
 typedef struct events {
     dlab_fanout_door door;
     dlab_fanout *f;
     dlab_ctx *ctx;
     dlab_scheduler scheduler;
-    request **requests;
+    events_request **requests;
     uint32_t count, capacity, free_slot;
-    server *servers;
+    events_server *servers;
     int64_t server_count, from;
     double finished, before; /* server time of all that left a server; when the measurement began */
     int64_t *recent;         /* hedge_quantile: latencies of the latest calls; NULL: a fixed time */
@@ -64,7 +64,7 @@ static visit *visit_of(const events *v, uint64_t name)
 
 static void release(events *v, uint32_t slot)
 {
-    request *const r = v->requests[slot];
+    events_request *const r = v->requests[slot];
     if (--r->references > 0) return;
     r->next_free = v->free_slot;
     v->free_slot = slot;
@@ -84,7 +84,7 @@ static int plan(events *v, int64_t delay, uint32_t kind, uint64_t name, dlab_han
 
 static int tell(events *v, uint64_t name, int outcome)
 {
-    const request *const r = v->requests[name >> 32];
+    const events_request *const r = v->requests[name >> 32];
     const visit *const c = visit_of(v, name);
     const uint32_t place = (uint32_t)name;
     const dlab_fanout_call row = { .request = r->number,
@@ -102,7 +102,7 @@ static int tell(events *v, uint64_t name, int outcome)
 /* It leaves its server, or its place in the queue. */
 static int leave(events *v, uint64_t name, int outcome)
 {
-    const request *const r = v->requests[name >> 32];
+    const events_request *const r = v->requests[name >> 32];
     visit *const c = visit_of(v, name);
     const double time = c->start < 0 ? 0 : (double)(v->scheduler.now - c->start);
     const bool free = v->f->copies_are_free && (name & 1) != 0;
@@ -129,7 +129,7 @@ static int cancel_other(events *v, uint64_t name)
 
 static int start(events *v, uint32_t index, uint64_t name)
 {
-    server *const s = &v->servers[index];
+    events_server *const s = &v->servers[index];
     visit *const c = visit_of(v, name);
     s->serving = name;
     c->state = IN_SERVICE;
@@ -141,7 +141,7 @@ static int start(events *v, uint32_t index, uint64_t name)
 /* The server is free: take the next one that was not cancelled meanwhile. */
 static int start_next(events *v, uint32_t index)
 {
-    server *const s = &v->servers[index];
+    events_server *const s = &v->servers[index];
     s->serving = NOBODY;
     while (s->head != NOBODY) {
         const uint64_t name = s->head;
@@ -155,7 +155,7 @@ static int start_next(events *v, uint32_t index)
 
 static int enqueue(events *v, uint64_t name, uint32_t index, int64_t service)
 {
-    server *const s = &v->servers[index];
+    events_server *const s = &v->servers[index];
     visit *const c = visit_of(v, name);
     *c = (visit){ .service = service, .start = -1, .next = NOBODY, .server = index, .state = WAITING };
     v->requests[name >> 32]->references++;
@@ -193,7 +193,7 @@ static void learn(events *v, int64_t latency)
 
 static int depart(events *v, uint64_t name)
 {
-    request *const r = v->requests[name >> 32];
+    events_request *const r = v->requests[name >> 32];
     const uint32_t index = visit_of(v, name)->server, call = (uint32_t)name / 2;
     const bool first = r->latencies[call] < 0, ghost = v->servers[index].serving != name;
     if (leave(v, name, first ? DLAB_CALL_FIRST : DLAB_CALL_LATE)) return v->ctx->err.code;
@@ -210,7 +210,7 @@ static int depart(events *v, uint64_t name)
 
 static int send_copy(events *v, uint64_t name)
 {
-    const request *const r = v->requests[name >> 32];
+    const events_request *const r = v->requests[name >> 32];
     const visit *const own = visit_of(v, name);
     const int64_t replicas = v->f->p->replicas, now = v->scheduler.now;
     const int64_t own_replica = own->server % replicas;
@@ -238,7 +238,7 @@ static int send_copy(events *v, uint64_t name)
 /* Whoever has no reply by now gets a copy. */
 static int hedge(events *v, uint32_t slot)
 {
-    const request *const r = v->requests[slot];
+    const events_request *const r = v->requests[slot];
     const bool done = v->f->calls - r->unanswered >= v->f->needed; /* then nobody waits for the others */
     for (int64_t i = 0, seen = 0, missing = done ? 0 : r->unanswered; seen < missing; i++) {
         if (r->latencies[i] >= 0) continue;
@@ -249,7 +249,7 @@ static int hedge(events *v, uint32_t slot)
     return DLAB_OK;
 }
 
-static request *new_request(events *v, uint32_t *slot)
+static events_request *new_request(events *v, uint32_t *slot)
 {
     const size_t n = (size_t)v->f->calls;
     if (v->free_slot != UINT32_MAX) {
@@ -259,13 +259,13 @@ static request *new_request(events *v, uint32_t *slot)
     }
     if (v->count == v->capacity) {
         const uint32_t more = v->capacity ? 2 * v->capacity : 64;
-        request **const requests = dlab_alloc(v->ctx, more, sizeof *requests);
+        events_request **const requests = dlab_alloc(v->ctx, more, sizeof *requests);
         if (requests == NULL) return NULL;
         if (v->count > 0) memcpy(requests, v->requests, v->count * sizeof *requests);
         v->requests = requests;
         v->capacity = more;
     }
-    request *const r = dlab_alloc(v->ctx, 1, sizeof *r);
+    events_request *const r = dlab_alloc(v->ctx, 1, sizeof *r);
     if (r == NULL || (r->latencies = dlab_alloc(v->ctx, n, sizeof *r->latencies)) == NULL ||
         (r->visits = dlab_alloc(v->ctx, 2 * n, sizeof *r->visits)) == NULL)
         return NULL;
@@ -277,7 +277,7 @@ static int arrive(events *v)
 {
     const int64_t n = v->f->calls, replicas = v->f->p->replicas;
     uint32_t slot;
-    request *const r = new_request(v, &slot);
+    events_request *const r = new_request(v, &slot);
     if (r == NULL) return v->ctx->err.code;
     r->number = v->door.arrived;
     r->arrival = v->scheduler.now;

@@ -139,11 +139,11 @@ double dlab_fanout_copies(const dlab_fanout_params *p, const dlab_pool *pool);
     X(extra_load)            \
     X(server_time)           \
     X(busy)
-typedef struct dlab_fanout_law {
+typedef struct dlab_fanout_theory {
 #define X(column) double column;
     DLAB_FANOUT_EXACT(X)
 #undef X
-} dlab_fanout_law;
-int dlab_fanout_expect(const dlab_fanout_params *p, dlab_fanout_law *law, dlab_ctx *ctx);
+} dlab_fanout_theory;
+int dlab_fanout_expect(const dlab_fanout_params *p, dlab_fanout_theory *theory, dlab_ctx *ctx);
 
 #endif

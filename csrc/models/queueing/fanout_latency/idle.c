@@ -4,11 +4,11 @@
 #include <math.h>
 
 /* A call and its place. */
-typedef struct visit {
+typedef struct idle_visit {
     int64_t request, call, server;
-} visit;
+} idle_visit;
 
-static int tell(dlab_fanout *f, visit v, int copy, int64_t start, int64_t end, int outcome)
+static int idle_tell(dlab_fanout *f, idle_visit v, int copy, int64_t start, int64_t end, int outcome)
 {
     const double sent = copy ? (double)f->hedge_after * 1e-9 : 0;
     const dlab_fanout_call row = { .request = v.request,
@@ -25,18 +25,19 @@ static int tell(dlab_fanout *f, visit v, int copy, int64_t start, int64_t end, i
 static int64_t least(int64_t a, int64_t b) { return a < b ? a : b; }
 
 /* A call has no reply after hedge_after, and gets a copy if the budget allows. Returns its latency. */
-static int64_t hedge(dlab_fanout *f, visit own, int64_t service, int64_t common)
+static int64_t idle_hedge(dlab_fanout *f, idle_visit own, int64_t service, int64_t common)
 {
     const int64_t sent = f->hedge_after;
     if (!dlab_fanout_spend(f)) {
         f->m->server_time.num += (double)service;
-        if (dlab_wants(f->ctx, DLAB_FANOUT_CALLS_TABLE)) (void)tell(f, own, 0, 0, service, DLAB_CALL_FIRST);
+        if (dlab_wants(f->ctx, DLAB_FANOUT_CALLS_TABLE))
+            (void)idle_tell(f, own, 0, 0, service, DLAB_CALL_FIRST);
         return service;
     }
     f->m->extra_load.num++;
     /* Tied: the first one has started at once, and its cancellation may be there before the copy. */
     const bool starts = f->p->cancel != DLAB_CANCEL_START || sent < f->cancel_delay;
-    const visit copy = { own.request, own.call, dlab_fanout_choose_other(f, own.server) };
+    const idle_visit copy = { own.request, own.call, dlab_fanout_choose_other(f, own.server) };
     const int64_t longer = starts ? dlab_fanout_slowed(f, dlab_fanout_draw_copy(f, common), copy.server) : 0;
     const int64_t end = sent + longer;
     const int64_t latency = starts ? least(service, end) : service;
@@ -51,8 +52,8 @@ static int64_t hedge(dlab_fanout *f, visit own, int64_t service, int64_t common)
                           : first != DLAB_CALL_FIRST ? DLAB_CALL_FIRST
                           : end > stop               ? DLAB_CALL_CANCELLED
                                                      : DLAB_CALL_LATE;
-        (void)tell(f, own, 0, 0, least(service, stop), first);
-        (void)tell(f, copy, 1, starts ? sent : -1, least(end, stop), other);
+        (void)idle_tell(f, own, 0, 0, least(service, stop), first);
+        (void)idle_tell(f, copy, 1, starts ? sent : -1, least(end, stop), other);
     }
     return latency;
 }
@@ -73,13 +74,13 @@ static void serve(dlab_fanout *f, int64_t request, int64_t *latencies, const int
     const int64_t hedge_after = is_done_before_copies(f, latencies) ? INT64_MAX : f->hedge_after;
     dlab_u128 served = 0;
     for (int64_t i = 0; i < f->calls; i++) {
-        const visit v = { request, i, servers ? servers[i] : 0 };
+        const idle_visit v = { request, i, servers ? servers[i] : 0 };
         if (latencies[i] > hedge_after) {
-            latencies[i] = hedge(f, v, latencies[i], common);
+            latencies[i] = idle_hedge(f, v, latencies[i], common);
             continue;
         }
         served += (uint64_t)latencies[i];
-        if (heard) (void)tell(f, v, 0, 0, latencies[i], DLAB_CALL_FIRST);
+        if (heard) (void)idle_tell(f, v, 0, 0, latencies[i], DLAB_CALL_FIRST);
     }
     f->m->server_time.num += (double)served;
     dlab_fanout_count(f, latencies);

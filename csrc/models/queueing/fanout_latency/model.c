@@ -125,9 +125,9 @@ static const char *const theory_columns[] = { DLAB_FANOUT_EXACT(NAME) NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    dlab_fanout_law law;
-    if (dlab_fanout_expect(&((const params *)params_)->fanout, &law, ctx)) return ctx->err.code;
-    memcpy(values, &law, sizeof law);
+    dlab_fanout_theory exact;
+    if (dlab_fanout_expect(&((const params *)params_)->fanout, &exact, ctx)) return ctx->err.code;
+    memcpy(values, &exact, sizeof exact);
     return DLAB_OK;
 }
 

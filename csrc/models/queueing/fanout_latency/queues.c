@@ -38,14 +38,14 @@ typedef struct desk {
 } desk;
 
 /* Server time spent until now: what was given out, less what is still to be done. */
-static double spent(const desk *d, int64_t now)
+static double queues_spent(const desk *d, int64_t now)
 {
     double left = 0;
     for (int64_t i = 0; i < d->servers; i++) left += d->free_at[i] > now ? (double)(d->free_at[i] - now) : 0;
     return d->given - left;
 }
 
-static int tell(const desk *d, int64_t call, int64_t server, int64_t start, int64_t end)
+static int queues_tell(const desk *d, int64_t call, int64_t server, int64_t start, int64_t end)
 {
     const int64_t now = d->door.next;
     const dlab_fanout_call row = { .request = d->door.arrived,
@@ -59,7 +59,7 @@ static int tell(const desk *d, int64_t call, int64_t server, int64_t start, int6
 }
 
 /* Queue all calls of a request; their services become their latencies. */
-static int serve(desk *d, int64_t *times)
+static int queues_serve(desk *d, int64_t *times)
 {
     dlab_fanout *const f = d->door.f;
     const int64_t now = d->door.next, replicas = f->p->replicas;
@@ -75,7 +75,7 @@ static int serve(desk *d, int64_t *times)
         *free_at = start + times[i];
         given += (double)times[i];
         times[i] = *free_at - now;
-        if (heard && tell(d, i, server, start, *free_at)) return f->ctx->err.code;
+        if (heard && queues_tell(d, i, server, start, *free_at)) return f->ctx->err.code;
     }
     d->given += given;
     if (d->door.arrived >= d->door.skip) f->m->server_time.num += given * 1e-9;
@@ -93,14 +93,14 @@ int dlab_fanout_by_recursion(dlab_fanout *f)
         if (dlab_fanout_next_arrival(&d.door)) return f->ctx->err.code;
         if (d.door.arrived == d.door.skip) {
             from = d.door.next;
-            before = spent(&d, from);
+            before = queues_spent(&d, from);
         }
         if (d.door.arrived == f->p->jobs - 1) {
             f->m->busy.den = (double)(d.door.next - from) * (double)d.servers;
-            f->m->busy.num = fmin(spent(&d, d.door.next) - before, f->m->busy.den);
+            f->m->busy.num = fmin(queues_spent(&d, d.door.next) - before, f->m->busy.den);
         }
         dlab_fanout_draw(f, times, &common);
-        if (serve(&d, times)) return f->ctx->err.code;
+        if (queues_serve(&d, times)) return f->ctx->err.code;
         if (d.door.arrived >= d.door.skip) dlab_fanout_count(f, times);
         if (dlab_step(f->ctx, 1 + (uint64_t)f->calls / 25)) return f->ctx->err.code;
     }

@@ -19,14 +19,14 @@
 #include <distlab/numerics.h>
 
 static const double tolerance = 1e-11;
-enum { OFFSETS = 4, SPEEDS = 4, SAMPLES_MAX = 1000000, FORMS = sizeof(dlab_fanout_law) / sizeof(double) };
+enum { OFFSETS = 4, SPEEDS = 4, SAMPLES_MAX = 1000000, FORMS = sizeof(dlab_fanout_theory) / sizeof(double) };
 
 /* How many times as long the servers of a call and of its copy take. */
 typedef struct speeds {
     double probability, first, second;
 } speeds;
 
-typedef struct law {
+typedef struct own_theory {
     const dlab_distribution *service;
     const dlab_pool *pool;
     double work, after, cancel_delay; /* after: when the copy is sent, INFINITY: never or in vain */
@@ -40,18 +40,18 @@ typedef struct law {
     size_t cut_count;
     bool steps; /* it only jumps */
     dlab_ctx *ctx;
-} law;
+} own_theory;
 
-typedef double tail_function(const law *l, double x);
+typedef double tail_function(const own_theory *l, double x);
 
 /* P(X > x) of one call to an idle server of normal speed. */
-static double exceeds(const law *l, double x)
+static double exceeds(const own_theory *l, double x)
 {
     return dlab_distribution_tail(l->service, l->pool, x - l->work);
 }
 
 /* P(the call > x). */
-static double exceeds_alone(const law *l, double x)
+static double exceeds_alone(const own_theory *l, double x)
 {
     double sum = 0;
     for (int i = 0; i < l->speed_count; i++)
@@ -60,7 +60,7 @@ static double exceeds_alone(const law *l, double x)
 }
 
 /* P(the call > x and its copy > y). */
-static double both_exceed(const law *l, double x, double y)
+static double both_exceed(const own_theory *l, double x, double y)
 {
     double sum = 0;
     for (int i = 0; i < l->speed_count; i++) {
@@ -72,20 +72,20 @@ static double both_exceed(const law *l, double x, double y)
 }
 
 /* P(a call > x) in a request that still waits when copies are sent. */
-static double copied_tail(const law *l, double x)
+static double copied_tail(const own_theory *l, double x)
 {
     return isinf(l->after) ? exceeds_alone(l, x) : both_exceed(l, x, x - l->after);
 }
 
 /* The same in any request: one that has enough replies by then sends no copies. */
-static double call_tail(const law *l, double x)
+static double call_tail(const own_theory *l, double x)
 {
     return l->waiting == 1 ? copied_tail(l, x)
                            : l->waiting * copied_tail(l, x) + (1 - l->waiting) * exceeds_alone(l, x);
 }
 
 /* P(more than `spare` of the calls are without a reply), if each is with probability q. */
-static double too_many(const law *l, double q)
+static double too_many(const own_theory *l, double q)
 {
     return l->spare == 0 ? -expm1((double)l->calls * log1p(-q)) : dlab_binomial_tail(l->spare, l->calls, q);
 }
@@ -98,7 +98,7 @@ typedef struct cases {
 } cases;
 
 /* P(a call to a server of this speed > x), if C is above `common`. */
-static double exceeds_given(const law *l, double x, double speed, double common)
+static double exceeds_given(const own_theory *l, double x, double speed, double common)
 {
     const double s = l->common_share, limit = x / speed;
     return (limit <= common ? s : 0) + (1 - s) * exceeds(l, limit);
@@ -110,7 +110,7 @@ static int by_size(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static cases cases_at(const law *l, double x)
+static cases cases_at(const own_theory *l, double x)
 {
     const bool copied = !isinf(l->after);
     double from[CASES] = { -INFINITY };
@@ -134,7 +134,7 @@ static cases cases_at(const law *l, double x)
     return c;
 }
 
-static double request_tail(const law *l, double x)
+static double request_tail(const own_theory *l, double x)
 {
     if (l->common_share == 0) return too_many(l, copied_tail(l, x));
     const cases c = cases_at(l, x);
@@ -146,7 +146,7 @@ static double request_tail(const law *l, double x)
 
 /* Replies at time x, at most those waited for: E[min(k, N)] = n p P(N' <= k - 2) + k P(N >= k), where N' has
  * one call less. */
-static double replies(const law *l, double x)
+static double replies(const own_theory *l, double x)
 {
     const double n = (double)l->calls, k = n - (double)l->spare;
     const cases c = cases_at(l, x);
@@ -161,7 +161,7 @@ static double replies(const law *l, double x)
 }
 
 /* The least x that at most 1 - p of the values exceed. */
-static double quantile(const law *l, tail_function *tail, double p)
+static double quantile(const own_theory *l, tail_function *tail, double p)
 {
     enum { HALVINGS = 200 };
     double low = dlab_distribution_quantile(l->service, l->pool, 0) + l->work;
@@ -180,7 +180,7 @@ static double quantile(const law *l, tail_function *tail, double p)
 /* --- Means ---------------------------------------------------------------------------------- */
 
 typedef struct integrand {
-    const law *l;
+    const own_theory *l;
     tail_function *f;
 } integrand;
 
@@ -197,7 +197,7 @@ static double digits(double sum, double piece)
 
 /* The area under a tail. It never rises, so a piece is at most as large as its left edge says, and needs no
  * more digits than matter in the sum. */
-static double integral(const law *l, tail_function *f)
+static double integral(const own_theory *l, tail_function *f)
 {
     integrand i = { l, f };
     double sum = 0, low = 0;
@@ -214,17 +214,17 @@ static double integral(const law *l, tail_function *f)
 }
 
 /* Time that the call itself is in service, and that its copy is, when the first reply cancels the other. */
-static double first_served(const law *l, double x)
+static double first_served(const own_theory *l, double x)
 {
     return both_exceed(l, x, x - l->cancel_delay - l->after);
 }
-static double copy_served(const law *l, double x)
+static double copy_served(const own_theory *l, double x)
 {
     return both_exceed(l, l->after + fmax(0, x - l->cancel_delay), x);
 }
-static double copy_served_to_the_end(const law *l, double x) { return both_exceed(l, l->after, x); }
+static double copy_served_to_the_end(const own_theory *l, double x) { return both_exceed(l, l->after, x); }
 
-static void add_cuts_of(law *l, double x)
+static void add_cuts_of(own_theory *l, double x)
 {
     const double after = isinf(l->after) ? 0 : l->after;
     const double offsets[OFFSETS] = { 0, after, after + l->cancel_delay, l->cancel_delay - after };
@@ -232,14 +232,14 @@ static void add_cuts_of(law *l, double x)
         if (x + offsets[i] > 0 && !isinf(x)) l->cuts[l->cut_count++] = x + offsets[i];
 }
 
-static void add_cuts(law *l, double x)
+static void add_cuts(own_theory *l, double x)
 {
     add_cuts_of(l, x);
     if (l->slow_factor > 1) add_cuts_of(l, l->slow_factor * x);
 }
 
 /* One distribution without parts: its jumps, or points that divide it evenly. Counts where l has no room. */
-static size_t cut_part(law *l, const dlab_distribution *d, double shift)
+static size_t cut_part(own_theory *l, const dlab_distribution *d, double shift)
 {
     static const double levels[] = { 0,    0.001, 0.05, 0.3,  0.7,   0.95,  0.99, 0.999,
                                      1e-4, 1e-5,  1e-6, 1e-8, 1e-10, 1e-12, 1 };
@@ -257,7 +257,7 @@ static size_t cut_part(law *l, const dlab_distribution *d, double shift)
     return 0;
 }
 
-static size_t cut_parts(law *l)
+static size_t cut_parts(own_theory *l)
 {
     const dlab_distribution *const d = l->service;
     if (d->kind != DLAB_DIST_MIXTURE) return cut_part(l, d, l->work);
@@ -267,7 +267,7 @@ static size_t cut_parts(law *l)
     return count;
 }
 
-static int make_cuts(law *l)
+static int make_cuts(own_theory *l)
 {
     l->steps = true;
     const size_t count = cut_parts(l);
@@ -282,7 +282,7 @@ static int make_cuts(law *l)
 
 /* --- All columns ---------------------------------------------------------------------------- */
 
-static void fill_quantiles(const law *l, dlab_fanout_law *out)
+static void fill_quantiles(const own_theory *l, dlab_fanout_theory *out)
 {
     out->latency_p50 = quantile(l, request_tail, 0.5);
     out->latency_p90 = quantile(l, request_tail, 0.9);
@@ -296,7 +296,7 @@ static void fill_quantiles(const law *l, dlab_fanout_law *out)
 }
 
 /* How many times as long a random replica takes. */
-static double slowness(const law *l)
+static double slowness(const own_theory *l)
 {
     double sum = 0;
     for (int i = 0; i < l->speed_count; i++) sum += l->speeds[i].probability * l->speeds[i].first;
@@ -304,7 +304,7 @@ static double slowness(const law *l)
 }
 
 /* Servers work on the call, and on the copy if there is one that is not sent in vain. */
-static double mean_server_time(const law *l, const dlab_fanout_params *p)
+static double mean_server_time(const own_theory *l, const dlab_fanout_params *p)
 {
     const double mean = slowness(l) * (dlab_distribution_mean(l->service, l->pool) + l->work);
     if (isinf(l->after)) return mean;
@@ -312,7 +312,7 @@ static double mean_server_time(const law *l, const dlab_fanout_params *p)
     return l->waiting * (integral(l, first_served) + integral(l, copy_served)) + (1 - l->waiting) * mean;
 }
 
-static int expect_idle(law *l, const dlab_fanout_params *p, dlab_fanout_law *out)
+static int expect_idle(own_theory *l, const dlab_fanout_params *p, dlab_fanout_theory *out)
 {
     const double slow_after = dlab_distribution_quantile(l->service, l->pool, 1 - p->slow_share) + l->work;
     const double n = (double)l->calls;
@@ -332,7 +332,7 @@ static int expect_idle(law *l, const dlab_fanout_params *p, dlab_fanout_law *out
 }
 
 /* Without copies each server is an M/G/1 queue, whatever the others do. */
-static void expect_queues(const law *l, const dlab_fanout_params *p, dlab_fanout_law *out)
+static void expect_queues(const own_theory *l, const dlab_fanout_params *p, dlab_fanout_theory *out)
 {
     const double mean = dlab_distribution_mean(l->service, l->pool) + l->work;
     const dlab_law service = { mean, dlab_distribution_variance(l->service, l->pool) / (mean * mean) };
@@ -374,14 +374,14 @@ static bool budget_suffices(const dlab_fanout_params *p, double copies)
 
 /* Of the other calls, fewer than the request waits for have a reply. Where they are correlated with this one,
  * no closed form is known. */
-static double still_waiting(const law *l, double copies)
+static double still_waiting(const own_theory *l, double copies)
 {
     if (l->spare == 0 || copies == 0) return 1;
     return l->correlation > 0 ? NAN : dlab_binomial_cdf(l->calls - l->spare - 1, l->calls - 1, 1 - copies);
 }
 
 /* The replicas of a call and of its copy are two different ones, chosen at random. */
-static void set_speeds(law *l, const dlab_fanout_params *p)
+static void set_speeds(own_theory *l, const dlab_fanout_params *p)
 {
     const double n = (double)p->replicas, slow = (double)p->slow_replicas, usual = n - slow;
     l->slow_factor = slow > 0 ? p->slow_factor : 1;
@@ -397,25 +397,25 @@ static void set_speeds(law *l, const dlab_fanout_params *p)
     for (int i = 0; i < SPEEDS; i++) l->speeds[i] = all[i];
 }
 
-static law law_of(const dlab_fanout_params *p, const dlab_pool *pool)
+static own_theory theory_of(const dlab_fanout_params *p, const dlab_pool *pool)
 {
-    law l = { .service = &p->service,
-              .pool = pool,
-              .work = p->work / (double)p->fanout,
-              .after = INFINITY,
-              .waiting = 1,
-              .cancel_delay = p->cancel_delay,
-              .correlation = p->correlation,
-              .common_share = sqrt(p->correlation),
-              .calls = p->fanout,
-              .spare = p->wait_for > 0 ? p->fanout - p->wait_for : 0 };
+    own_theory l = { .service = &p->service,
+                     .pool = pool,
+                     .work = p->work / (double)p->fanout,
+                     .after = INFINITY,
+                     .waiting = 1,
+                     .cancel_delay = p->cancel_delay,
+                     .correlation = p->correlation,
+                     .common_share = sqrt(p->correlation),
+                     .calls = p->fanout,
+                     .spare = p->wait_for > 0 ? p->fanout - p->wait_for : 0 };
     set_speeds(&l, p);
     return l;
 }
 
 double dlab_fanout_call_quantile(const dlab_fanout_params *p, const dlab_pool *pool, double q)
 {
-    const law l = law_of(p, pool);
+    const own_theory l = theory_of(p, pool);
     const double usual = dlab_distribution_quantile(l.service, pool, q) + l.work;
     if (l.slow_factor == 1 || q == 0 || isinf(usual)) return usual;
     return q == 1 ? l.slow_factor * usual : quantile(&l, call_tail, q);
@@ -423,16 +423,16 @@ double dlab_fanout_call_quantile(const dlab_fanout_params *p, const dlab_pool *p
 
 double dlab_fanout_copies(const dlab_fanout_params *p, const dlab_pool *pool)
 {
-    const law l = law_of(p, pool);
+    const own_theory l = theory_of(p, pool);
     const double after =
         isinf(p->hedge_quantile) ? p->hedge_after : dlab_fanout_call_quantile(p, pool, p->hedge_quantile);
     const double late = isinf(after) ? 0 : exceeds_alone(&l, after), waiting = still_waiting(&l, late);
     return isnan(waiting) ? late : waiting * late;
 }
 
-int dlab_fanout_expect(const dlab_fanout_params *p, dlab_fanout_law *out, dlab_ctx *ctx)
+int dlab_fanout_expect(const dlab_fanout_params *p, dlab_fanout_theory *out, dlab_ctx *ctx)
 {
-    law l = law_of(p, ctx->pool);
+    own_theory l = theory_of(p, ctx->pool);
     l.ctx = ctx;
     l.after = isinf(p->hedge_quantile) ? p->hedge_after
                                        : dlab_fanout_call_quantile(p, ctx->pool, p->hedge_quantile);

@@ -14,40 +14,40 @@
 #include <distlab/vocabulary.h>
 #include <distlab/workload.h>
 
-#define DLAB_FLOW_MODES(X)        \
-    X(BLOCK, "block")             \
-    X(PUSH, "push")               \
-    X(DROP_NEWEST, "drop_newest") \
-    X(DROP_OLDEST, "drop_oldest") \
-    X(PULL, "pull")               \
-    X(CREDITS, "credits")         \
+#define DLAB_FLOW_CONTROL_MODES(X) \
+    X(BLOCK, "block")              \
+    X(PUSH, "push")                \
+    X(DROP_NEWEST, "drop_newest")  \
+    X(DROP_OLDEST, "drop_oldest")  \
+    X(PULL, "pull")                \
+    X(CREDITS, "credits")          \
     X(REQUEST_N, "request_n")
-#define DLAB_FLOW_UNITS(X) X(ITEMS, "items") X(BYTES, "bytes")
-#define DLAB_FLOW_SOURCES(X) X(WAIT, "wait") X(PAUSE, "pause") X(REFUSE, "refuse")
+#define DLAB_FLOW_CONTROL_UNITS(X) X(ITEMS, "items") X(BYTES, "bytes")
+#define DLAB_FLOW_CONTROL_SOURCES(X) X(WAIT, "wait") X(PAUSE, "pause") X(REFUSE, "refuse")
 
 enum {
-#define X(code, name) DLAB_FLOW_##code,
-    DLAB_FLOW_MODES(X)
+#define X(code, name) DLAB_FLOW_CONTROL_##code,
+    DLAB_FLOW_CONTROL_MODES(X)
 #undef X
 };
 enum {
-#define X(code, name) DLAB_FLOW_IN_##code,
-    DLAB_FLOW_UNITS(X)
+#define X(code, name) DLAB_FLOW_CONTROL_IN_##code,
+    DLAB_FLOW_CONTROL_UNITS(X)
 #undef X
 };
 enum {
-#define X(code, name) DLAB_FLOW_SOURCE_##code,
-    DLAB_FLOW_SOURCES(X)
+#define X(code, name) DLAB_FLOW_CONTROL_SOURCE_##code,
+    DLAB_FLOW_CONTROL_SOURCES(X)
 #undef X
 };
 
-enum { DLAB_FLOW_STAGES_MAX = 64, DLAB_FLOW_STREAMS_MAX = 10000 };
+enum { DLAB_FLOW_CONTROL_STAGES_MAX = 64, DLAB_FLOW_CONTROL_STREAMS_MAX = 10000 };
 
 /* What can happen to a stage, and to the source. */
-#define DLAB_FLOW_FAULTS (1u << DLAB_FAULT_PAUSE | 1u << DLAB_FAULT_SLOW)
+#define DLAB_FLOW_CONTROL_FAULTS (1u << DLAB_FAULT_PAUSE | 1u << DLAB_FAULT_SLOW)
 
 /* One stage, and how it is handed items: parameters of a model, and columns of per_stage. */
-typedef struct dlab_flow_stage {
+typedef struct dlab_flow_control_stage {
     dlab_distribution service;
     int64_t servers;
     int32_t mode;
@@ -55,85 +55,88 @@ typedef struct dlab_flow_stage {
     int64_t credits, shared_credits; /* shared_credits 0: no limit */
     int32_t credit_unit;
     double replenish, rtt;
-} dlab_flow_stage;
+} dlab_flow_control_stage;
 
-extern const dlab_table dlab_flow_per_stage;
+extern const dlab_table dlab_flow_control_per_stage;
 
-typedef struct dlab_flow {
+typedef struct dlab_flow_control {
     dlab_workload workload;
     int32_t when_blocked;
     int64_t stages;
-    dlab_flow_stage stage;
+    dlab_flow_control_stage stage;
     int64_t streams;
     dlab_ref per_stage, faults;
     dlab_distribution item_size;
     double memory_limit, deadline;
     int64_t jobs;
     double warmup_fraction, interval;
-} dlab_flow;
+} dlab_flow_control;
 
-extern const dlab_field dlab_flow_fields[];
+extern const dlab_field dlab_flow_control_fields[];
 
-#define DLAB_FLOW_INVARIANTS(X)                   \
-    X(DLAB_FLOW_BUFFER_BOUNDED, "buffer_bounded") \
-    X(DLAB_FLOW_ITEMS_CONSERVED, "items_conserved")
-enum { DLAB_FLOW_SOUND, DLAB_FLOW_INVARIANTS(DLAB_CODE) };
+#define DLAB_FLOW_CONTROL_INVARIANTS(X)                   \
+    X(DLAB_FLOW_CONTROL_BUFFER_BOUNDED, "buffer_bounded") \
+    X(DLAB_FLOW_CONTROL_ITEMS_CONSERVED, "items_conserved")
+enum { DLAB_FLOW_CONTROL_SOUND, DLAB_FLOW_CONTROL_INVARIANTS(DLAB_CODE) };
 
-typedef struct dlab_flow_metrics {
+typedef struct dlab_flow_control_metrics {
     dlab_histogram latency;
     dlab_ratio offered, throughput, goodput, success_ratio, loss, source_blocked;
     dlab_ratio in_system_mean, memory_mean;
     double memory_peak;
     dlab_ratio out_of_memory, time_to_out_of_memory;
     dlab_violations invariants;
-} dlab_flow_metrics;
+} dlab_flow_control_metrics;
 
-extern const dlab_field dlab_flow_metric_fields[];
+extern const dlab_field dlab_flow_control_metric_fields[];
 
-/* Output tables, in the order of dlab_flow_outputs; stage 0 is the source. */
-enum { DLAB_FLOW_TOTALS, DLAB_FLOW_OCCUPANCY };
-extern const dlab_table dlab_flow_outputs[];
+/* Output tables, in the order of dlab_flow_control_outputs; stage 0 is the source. */
+enum { DLAB_FLOW_CONTROL_TOTALS, DLAB_FLOW_CONTROL_OCCUPANCY };
+extern const dlab_table dlab_flow_control_outputs[];
 
-typedef struct dlab_flow_total {
+typedef struct dlab_flow_control_total {
     int64_t stage;
     dlab_ratio throughput, lost, utilisation, blocked, queue_length, wait;
-} dlab_flow_total;
-typedef struct dlab_flow_interval {
+} dlab_flow_control_total;
+typedef struct dlab_flow_control_interval {
     double time;
     int64_t stage;
     dlab_ratio queue_length, busy, blocked, memory, throughput, lost;
-} dlab_flow_interval;
+} dlab_flow_control_interval;
 
 /* Mistakes that a model can ask for. */
-typedef struct dlab_flow_mistakes {
+typedef struct dlab_flow_control_mistakes {
     bool credit_on_receive;  /* credit returns when an item comes, not when it leaves the buffer */
     bool dropped_are_served; /* lost items are counted as served ones too */
-} dlab_flow_mistakes;
+} dlab_flow_control_mistakes;
 
 /* The stages of a run: the rows of per_stage, or equal ones. NULL with the error set. */
-const dlab_flow_stage *dlab_flow_stages(const dlab_flow *flow, size_t *count, dlab_ctx *ctx);
+const dlab_flow_control_stage *dlab_flow_control_stages(const dlab_flow_control *flow, size_t *count,
+                                                        dlab_ctx *ctx);
 
 /* Arrivals in relation to what the slowest stage serves; 0 where a limit keeps all queues short. */
-double dlab_flow_load(const dlab_flow *flow, const dlab_pool *pool);
+double dlab_flow_control_load(const dlab_flow_control *flow, const dlab_pool *pool);
 
-int dlab_flow_check(const dlab_flow *flow, const dlab_pool *pool, dlab_error *err);
-int dlab_flow_run(const dlab_flow *flow, dlab_flow_mistakes mistakes, dlab_flow_metrics *out, dlab_ctx *ctx);
+int dlab_flow_control_check(const dlab_flow_control *flow, const dlab_pool *pool, dlab_error *err);
+int dlab_flow_control_run(const dlab_flow_control *flow, dlab_flow_control_mistakes mistakes,
+                          dlab_flow_control_metrics *out, dlab_ctx *ctx);
 
 /* Closed forms, NaN where none holds. */
-typedef struct dlab_flow_law {
+typedef struct dlab_flow_control_theory {
     double throughput, loss, latency_mean, in_system_mean;
-} dlab_flow_law;
-int dlab_flow_exact(const dlab_flow *flow, dlab_flow_law *law, dlab_ctx *ctx);
+} dlab_flow_control_theory;
+int dlab_flow_control_exact(const dlab_flow_control *flow, dlab_flow_control_theory *theory, dlab_ctx *ctx);
 
 /* Two stations with exponential service and one server each; items come at rate `arrival`. A station has room
  * for `buffer` waiting items. Where the second is full, the first keeps its item (blocks) or the item is
  * lost. Where the first is full, an arrival is lost, or the source keeps it and stops (holds). The steady
  * state, exactly. */
-typedef struct dlab_flow_chain {
+typedef struct dlab_flow_control_chain {
     double arrival, service[2]; /* rates, 1/s */
     int64_t buffer[2];
     bool blocks, holds;
-} dlab_flow_chain;
-int dlab_flow_chain_solve(const dlab_flow_chain *chain, dlab_flow_law *law, dlab_ctx *ctx);
+} dlab_flow_control_chain;
+int dlab_flow_control_chain_solve(const dlab_flow_control_chain *chain, dlab_flow_control_theory *theory,
+                                  dlab_ctx *ctx);
 
 #endif

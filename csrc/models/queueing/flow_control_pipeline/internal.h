@@ -35,12 +35,12 @@ typedef struct credit {
 
 /* Station 0 is the source. `held` are items for this station that their sender keeps. */
 typedef struct station {
-    const dlab_flow_stage *is; /* NULL: the source */
-    int64_t buffer;            /* INT64_MAX: no limit */
+    const dlab_flow_control_stage *is; /* NULL: the source */
+    int64_t buffer;                    /* INT64_MAX: no limit */
     int64_t servers;
     bool has_credits, in_bytes; /* is it given credits, and do they count bytes? */
     bool asks;                  /* by credits or by pulling */
-    int64_t room;               /* in the buffer, where the sender is blocked without it; else INT64_MAX */
+    int64_t capacity;           /* in the buffer, where the sender is blocked without it; else INT64_MAX */
     line waiting, held;
     int64_t credited; /* waiting, in the unit of the credits */
     int64_t busy, bytes, one_way;
@@ -49,7 +49,7 @@ typedef struct station {
     int pauses;
     double slow;
     int work_next;
-    dlab_sampler law;
+    dlab_sampler distribution;
     dlab_rng rng;
     int64_t works[BLOCK];
     int64_t touched; /* until then these are complete: */
@@ -66,9 +66,9 @@ typedef struct plain_stage {
 
 typedef struct flow {
     dlab_scheduler scheduler;
-    const dlab_flow *what;
-    dlab_flow_mistakes mistakes;
-    dlab_flow_metrics *out;
+    const dlab_flow_control *what;
+    dlab_flow_control_mistakes mistakes;
+    dlab_flow_control_metrics *out;
     dlab_ctx *ctx;
     item *items;
     uint32_t item_count, item_capacity, free_item;
@@ -93,8 +93,8 @@ typedef struct flow {
     bool counting;                                     /* it is now */
     int64_t departures, departures_in_time;            /* in the measured time */
     int64_t measured, measured_lost, measured_in_time; /* of the items that arrived in it */
-    dlab_flow_total *totals;
-    dlab_flow_interval *loads;
+    dlab_flow_control_total *totals;
+    dlab_flow_control_interval *loads;
     dlab_intervals intervals;
     bool plain; /* plain.c runs it, with these: */
     line all_items;
@@ -128,7 +128,7 @@ HOT void touch_at(flow *f, int i, int64_t time)
         s->blocked_time += blocked * span;
     }
     if (f->intervals.end == INT64_MAX) return;
-    dlab_flow_interval *load = &f->loads[i];
+    dlab_flow_control_interval *load = &f->loads[i];
     dlab_ratio_add(&load->queue_length, queue, span);
     dlab_ratio_add(&load->busy, busy, span);
     dlab_ratio_add(&load->blocked, blocked, span);
@@ -152,13 +152,13 @@ static inline void touch_all(flow *f)
 }
 
 /* stages.c: room for more items. */
-int dlab_flow_grow(flow *f);
+int dlab_flow_control_grow(flow *f);
 
 static inline uint32_t new_item(flow *f, int64_t bytes, bool measured)
 {
     uint32_t at = f->free_item;
     if (at != NO_ITEM) f->free_item = f->items[at].next;
-    else if (f->item_count == f->item_capacity && dlab_flow_grow(f)) return NO_ITEM;
+    else if (f->item_count == f->item_capacity && dlab_flow_control_grow(f)) return NO_ITEM;
     else at = f->item_count++;
     f->items[at] = (item){ .arrival = f->scheduler.now,
                            .bytes = bytes,
@@ -217,7 +217,7 @@ static inline void finish(flow *f, uint32_t at)
 
 static inline void draw_works(station *s)
 {
-    dlab_sample_fill_ns(&s->law, &s->rng, s->works, BLOCK);
+    dlab_sample_fill_ns(&s->distribution, &s->rng, s->works, BLOCK);
     s->work_next = 0;
 }
 
@@ -227,22 +227,22 @@ static inline bool goes_on(const flow *f)
 }
 
 /* stages.c: an item arrives at the source (number counts from 0); an event of a stage happens. */
-int dlab_flow_arrive(flow *f, int64_t bytes, bool measured);
-int dlab_flow_served(flow *f, int i, uint32_t at);
-int dlab_flow_come(flow *f, int i, uint32_t at);
-int dlab_flow_credit(flow *f, int i, uint64_t stream, int64_t amount);
+int dlab_flow_control_arrive(flow *f, int64_t bytes, bool measured);
+int dlab_flow_control_served(flow *f, int i, uint32_t at);
+int dlab_flow_control_come(flow *f, int i, uint32_t at);
+int dlab_flow_control_credit(flow *f, int i, uint64_t stream, int64_t amount);
 
 /* A pause of a station has ended: begin all that can begin. */
-int dlab_flow_resume(flow *f, int i);
+int dlab_flow_control_resume(flow *f, int i);
 
 /* plain.c: can it run this pipeline? An item arrives at its source; all its events happen. */
-bool dlab_flow_is_plain(const flow *f);
-int dlab_flow_plain_arrive(flow *f, int64_t bytes, bool measured);
-void dlab_flow_plain_run(flow *f);
+bool dlab_flow_control_is_plain(const flow *f);
+int dlab_flow_control_plain_arrive(flow *f, int64_t bytes, bool measured);
+void dlab_flow_control_plain_run(flow *f);
 
 /* run.c: the next arrival happens; the source may go on. */
-int dlab_flow_arrival(flow *f);
-int dlab_flow_next_arrival(flow *f);
-int dlab_flow_fail_time(flow *f);
+int dlab_flow_control_arrival(flow *f);
+int dlab_flow_control_next_arrival(flow *f);
+int dlab_flow_control_fail_time(flow *f);
 
 #endif

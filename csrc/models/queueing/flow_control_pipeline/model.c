@@ -20,35 +20,38 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_flow flow;
+    dlab_flow_control flow;
     int32_t bug;
 } params;
 typedef struct metrics {
-    dlab_flow_metrics flow;
+    dlab_flow_control_metrics flow;
 } metrics;
 
-static const dlab_field param_fields[] = { DLAB_GROUP(params, flow, dlab_flow_fields), DLAB_BUG_FIELD,
+static const dlab_field param_fields[] = { DLAB_GROUP(params, flow, dlab_flow_control_fields), DLAB_BUG_FIELD,
                                            DLAB_END };
-static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, flow, dlab_flow_metric_fields), DLAB_END };
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, flow, dlab_flow_control_metric_fields),
+                                            DLAB_END };
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_flow_mistakes mistakes = { .credit_on_receive = p->bug == BUG_CREDIT_RETURNED_ON_RECEIVE,
-                                          .dropped_are_served = p->bug == BUG_DROPPED_COUNTED_AS_SERVED };
-    return dlab_flow_run(&p->flow, mistakes, &((metrics *)metrics_)->flow, ctx);
+    const dlab_flow_control_mistakes mistakes = { .credit_on_receive =
+                                                      p->bug == BUG_CREDIT_RETURNED_ON_RECEIVE,
+                                                  .dropped_are_served =
+                                                      p->bug == BUG_DROPPED_COUNTED_AS_SERVED };
+    return dlab_flow_control_run(&p->flow, mistakes, &((metrics *)metrics_)->flow, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_flow_check(&((const params *)params_)->flow, pool, err);
+    return dlab_flow_control_check(&((const params *)params_)->flow, pool, err);
 }
 
 /* Without a limit, what the slowest stage cannot take piles up somewhere. */
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_flow *f = &((const params *)params_)->flow;
-    const double load = dlab_flow_load(f, pool);
+    const dlab_flow_control *f = &((const params *)params_)->flow;
+    const double load = dlab_flow_control_load(f, pool);
     if (load < 1) return false;
     (void)snprintf(
         text, size,
@@ -60,7 +63,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_flow *f = &((const params *)params_)->flow;
+    const dlab_flow_control *f = &((const params *)params_)->flow;
     (void)pool;
     return (double)f->jobs * (1 + 2 * (double)(f->per_stage.count > 0 ? f->per_stage.count : f->stages));
 }
@@ -69,12 +72,12 @@ static const char *const theory_columns[] = { "throughput", "loss", "latency_mea
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    dlab_flow_law law;
-    if (dlab_flow_exact(&((const params *)params_)->flow, &law, ctx)) return ctx->err.code;
-    values[0] = law.throughput;
-    values[1] = law.loss;
-    values[2] = law.latency_mean;
-    values[3] = law.in_system_mean;
+    dlab_flow_control_theory exact;
+    if (dlab_flow_control_exact(&((const params *)params_)->flow, &exact, ctx)) return ctx->err.code;
+    values[0] = exact.throughput;
+    values[1] = exact.loss;
+    values[2] = exact.latency_mean;
+    values[3] = exact.in_system_mean;
     return DLAB_OK;
 }
 
@@ -89,7 +92,7 @@ const dlab_model dlab_queueing_flow_control_pipeline = {
     .source =
         "Reactive Streams 1.0.4 for request(n); RFC 9113, section 5.2, for credits; Hunt (Oper. Res. 4, "
         "1956) for blocking after service",
-    .outputs = dlab_flow_outputs,
+    .outputs = dlab_flow_control_outputs,
     .bugs = bugs,
     .check = check,
     .warn = warn,

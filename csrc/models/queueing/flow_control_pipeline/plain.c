@@ -7,12 +7,12 @@
 
 #define IDLE ((uint64_t)INT64_MAX) /* plus the number of the stage: later than everything, and never a tie */
 
-bool dlab_flow_is_plain(const flow *f)
+bool dlab_flow_control_is_plain(const flow *f)
 {
     bool plain = f->count <= PLAIN_STAGES_MAX && !f->watched && f->what->faults.count == 0 &&
-                 f->what->when_blocked == DLAB_FLOW_SOURCE_WAIT;
+                 f->what->when_blocked == DLAB_FLOW_CONTROL_SOURCE_WAIT;
     for (int i = 1; i <= f->count; i++)
-        plain = plain && f->stations[i].servers == 1 && f->stations[i].is->mode == DLAB_FLOW_BLOCK;
+        plain = plain && f->stations[i].servers == 1 && f->stations[i].is->mode == DLAB_FLOW_CONTROL_BLOCK;
     return plain;
 }
 
@@ -27,10 +27,10 @@ HOT void serve(flow *f, int i, bool begins, uint64_t otherwise)
     s->work_next += begins;
     p->due = (due & chosen) | (otherwise & ~chosen);
     p->sequence = (++f->scheduler.sequence & chosen) | (p->sequence & ~chosen);
-    if ((due & chosen) > DLAB_TIME_MAX) (void)dlab_flow_fail_time(f);
+    if ((due & chosen) > DLAB_TIME_MAX) (void)dlab_flow_control_fail_time(f);
 }
 
-HOT bool has_room(const flow *f, int i) { return f->plain_stages[i].inside <= f->stations[i].buffer; }
+HOT bool has_capacity(const flow *f, int i) { return f->plain_stages[i].inside <= f->stations[i].buffer; }
 
 HOT void enter(flow *f, int i) { serve(f, i, f->plain_stages[i].inside++ == 0, f->plain_stages[i].due); }
 
@@ -46,13 +46,13 @@ HOT void left(flow *f, int i)
     }
 }
 
-int dlab_flow_plain_arrive(flow *f, int64_t bytes, bool measured)
+int dlab_flow_control_plain_arrive(flow *f, int64_t bytes, bool measured)
 {
     const uint32_t at = new_item(f, bytes, measured);
     if (at == NO_ITEM) return f->ctx->err.code;
     append(f, &f->all_items, at);
     touch(f, 0);
-    if (has_room(f, 1)) enter(f, 1);
+    if (has_capacity(f, 1)) enter(f, 1);
     else f->stations[1].held.count++;
     return f->ctx->err.code;
 }
@@ -61,7 +61,7 @@ HOT void served(flow *f, int i)
 {
     if (i == f->count) {
         finish(f, remove_first(f, &f->all_items));
-    } else if (has_room(f, i + 1)) {
+    } else if (has_capacity(f, i + 1)) {
         enter(f, i + 1);
     } else {
         f->stations[i + 1].held.count++;
@@ -85,14 +85,14 @@ HOT int next_stage(const flow *f)
     return next;
 }
 
-void dlab_flow_plain_run(flow *f)
+void dlab_flow_control_plain_run(flow *f)
 {
     f->plain_stages[0].sequence = UINT64_MAX;
     for (int i = 1; i <= f->count; i++) f->plain_stages[i].due = IDLE + (uint64_t)i;
     while (goes_on(f) && !f->ctx->err.code && !dlab_step(f->ctx, 1)) {
         const int i = next_stage(f);
         if (i == 0) {
-            (void)dlab_flow_arrival(f);
+            (void)dlab_flow_control_arrival(f);
             continue;
         }
         dlab_advance(&f->scheduler, (int64_t)f->plain_stages[i].due, EVENT_SERVED, (uint32_t)i);

@@ -8,7 +8,7 @@
 
 /* --- Faults --------------------------------------------------------------------------------------------- */
 
-static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
     flow *f = self;
     const int i = (int)fault->blow.victim;
@@ -17,7 +17,7 @@ static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool
         return DLAB_OK;
     }
     f->stations[i].pauses += begins ? 1 : -1;
-    return begins || f->stations[i].pauses > 0 ? DLAB_OK : dlab_flow_resume(f, i);
+    return begins || f->stations[i].pauses > 0 ? DLAB_OK : dlab_flow_control_resume(f, i);
 }
 
 static int64_t now(void *self) { return ((flow *)self)->scheduler.now; }
@@ -36,16 +36,16 @@ static int open_faults(flow *f)
                                    .ctx = f->ctx,
                                    .name = f->ctx->model->name,
                                    .nodes = (uint32_t)f->count + 1,
-                                   .kinds = DLAB_FLOW_FAULTS,
+                                   .kinds = DLAB_FLOW_CONTROL_FAULTS,
                                    .now = now,
                                    .at = at_time,
-                                   .strike = strike };
+                                   .strike = inject };
     return dlab_faults_open(&f->faults, f->what->faults, NULL, 0, &host);
 }
 
 /* --- The source ----------------------------------------------------------------------------------------- */
 
-int dlab_flow_next_arrival(flow *f)
+int dlab_flow_control_next_arrival(flow *f)
 {
     if (f->started == f->what->jobs) {
         f->next_arrival = INT64_MAX;
@@ -58,7 +58,7 @@ int dlab_flow_next_arrival(flow *f)
     int64_t gap = f->gaps[f->gap_next++];
     if (f->stations[0].slow != 1) gap = dlab_ns((double)gap * f->stations[0].slow * 1e-9);
     f->next_arrival = f->scheduler.now + gap;
-    return gap > DLAB_TIME_MAX - f->scheduler.now ? dlab_flow_fail_time(f) : DLAB_OK;
+    return gap > DLAB_TIME_MAX - f->scheduler.now ? dlab_flow_control_fail_time(f) : DLAB_OK;
 }
 
 /* The measured time begins or ends. */
@@ -76,7 +76,7 @@ static int64_t size_of_next(flow *f)
     return size < 1e15 ? (int64_t)(size + 0.5) : (int64_t)1e15;
 }
 
-int dlab_flow_arrival(flow *f)
+int dlab_flow_control_arrival(flow *f)
 {
     dlab_advance(&f->scheduler, f->next_arrival, EVENT_ARRIVAL, 0);
     if (f->started == f->skip) count(f, true);
@@ -84,11 +84,12 @@ int dlab_flow_arrival(flow *f)
     const bool measured = f->started >= f->skip;
     f->measured += measured;
     const int64_t bytes = size_of_next(f);
-    if (f->plain ? dlab_flow_plain_arrive(f, bytes, measured) : dlab_flow_arrive(f, bytes, measured))
+    if (f->plain ? dlab_flow_control_plain_arrive(f, bytes, measured)
+                 : dlab_flow_control_arrive(f, bytes, measured))
         return f->ctx->err.code;
     f->started++;
     f->out_of_memory = (double)f->bytes > f->what->memory_limit;
-    if (!f->stopped) return dlab_flow_next_arrival(f);
+    if (!f->stopped) return dlab_flow_control_next_arrival(f);
     f->next_arrival = INT64_MAX;
     return DLAB_OK;
 }
@@ -111,39 +112,39 @@ static int one_event(flow *f)
     const int64_t time = f->next_arrival < pending ? f->next_arrival : pending;
     dlab_event e;
     if (time >= f->intervals.end && tell(f, time)) return f->ctx->err.code;
-    if (f->next_arrival < pending) return dlab_flow_arrival(f);
+    if (f->next_arrival < pending) return dlab_flow_control_arrival(f);
     if (!dlab_next_inline(&f->scheduler, INT64_MAX, &e))
         return DLAB_CHECK(&f->ctx->err, f->ctx->err.code != DLAB_OK);
     switch (e.kind) {
-    case EVENT_SERVED: return dlab_flow_served(f, (int)e.node, (uint32_t)e.a);
-    case EVENT_CREDIT: return dlab_flow_credit(f, (int)e.node, e.a, (int64_t)e.b);
-    case EVENT_COME: return dlab_flow_come(f, (int)e.node, (uint32_t)e.a);
+    case EVENT_SERVED: return dlab_flow_control_served(f, (int)e.node, (uint32_t)e.a);
+    case EVENT_CREDIT: return dlab_flow_control_credit(f, (int)e.node, e.a, (int64_t)e.b);
+    case EVENT_COME: return dlab_flow_control_come(f, (int)e.node, (uint32_t)e.a);
     case EVENT_FAULT: return dlab_faults_begin(&f->faults, e.a);
     default: return dlab_faults_end(&f->faults, e.a);
     }
 }
 
 /* Credit that is returned at once: single items, or a portion as request(n) does. */
-static int64_t portion_of(const dlab_flow_stage *is, int64_t credits)
+static int64_t portion_of(const dlab_flow_control_stage *is, int64_t credits)
 {
-    if (is->mode != DLAB_FLOW_REQUEST_N) return 1;
+    if (is->mode != DLAB_FLOW_CONTROL_REQUEST_N) return 1;
     const double portion = ceil(is->replenish * (double)credits);
     return portion < 1 ? 1 : (int64_t)portion;
 }
 
-static int open_stage(flow *f, int i, const dlab_flow_stage *is)
+static int open_stage(flow *f, int i, const dlab_flow_control_stage *is)
 {
     station *s = &f->stations[i];
-    const bool credits = is->mode == DLAB_FLOW_CREDITS || is->mode == DLAB_FLOW_REQUEST_N;
+    const bool credits = is->mode == DLAB_FLOW_CONTROL_CREDITS || is->mode == DLAB_FLOW_CONTROL_REQUEST_N;
     const size_t streams = credits ? (size_t)f->what->streams : 1;
     s->is = is;
     s->servers = is->servers;
     s->has_credits = credits;
-    s->in_bytes = credits && is->credit_unit == DLAB_FLOW_IN_BYTES;
-    s->asks = credits || is->mode == DLAB_FLOW_PULL;
-    s->buffer = is->mode == DLAB_FLOW_PUSH || is->buffer < 0 ? INT64_MAX : is->buffer;
-    s->room = is->mode == DLAB_FLOW_BLOCK ? s->buffer : INT64_MAX;
-    s->one_way = is->mode == DLAB_FLOW_BLOCK ? 0 : dlab_ns(is->rtt / 2);
+    s->in_bytes = credits && is->credit_unit == DLAB_FLOW_CONTROL_IN_BYTES;
+    s->asks = credits || is->mode == DLAB_FLOW_CONTROL_PULL;
+    s->buffer = is->mode == DLAB_FLOW_CONTROL_PUSH || is->buffer < 0 ? INT64_MAX : is->buffer;
+    s->capacity = is->mode == DLAB_FLOW_CONTROL_BLOCK ? s->buffer : INT64_MAX;
+    s->one_way = is->mode == DLAB_FLOW_CONTROL_BLOCK ? 0 : dlab_ns(is->rtt / 2);
     s->work_next = BLOCK;
     s->portion = credits ? portion_of(is, is->credits) : 1;
     if (credits && is->shared_credits > 0) s->shared_portion = portion_of(is, is->shared_credits);
@@ -152,21 +153,21 @@ static int open_stage(flow *f, int i, const dlab_flow_stage *is)
     if (s->streams == NULL) return f->ctx->err.code;
     for (size_t k = 0; k < streams; k++) s->streams[k].left = credits ? is->credits : is->servers;
     dlab_stream(f->ctx, &s->rng, DLAB_PURPOSE_SERVICE, (uint64_t)i - 1);
-    return dlab_sampler_init(&s->law, &is->service, f->ctx->pool, 0, &f->ctx->arena, &f->ctx->err);
+    return dlab_sampler_init(&s->distribution, &is->service, f->ctx->pool, 0, &f->ctx->arena, &f->ctx->err);
 }
 
 static int open_flow(flow *f)
 {
     dlab_ctx *ctx = f->ctx;
     size_t count;
-    const dlab_flow_stage *stages = dlab_flow_stages(f->what, &count, ctx);
+    const dlab_flow_control_stage *stages = dlab_flow_control_stages(f->what, &count, ctx);
     if (stages == NULL) return ctx->err.code;
     f->count = (int)count;
     f->stations = dlab_alloc(ctx, count + 2, sizeof *f->stations);
     f->totals = dlab_alloc(ctx, count + 1, sizeof *f->totals);
     f->loads = dlab_alloc(ctx, count + 1, sizeof *f->loads);
-    if (ctx->err.code || dlab_open_rows(ctx, DLAB_FLOW_TOTALS, f->totals, count + 1) ||
-        dlab_intervals_open(&f->intervals, ctx, DLAB_FLOW_OCCUPANCY, f->what->interval, f->loads,
+    if (ctx->err.code || dlab_open_rows(ctx, DLAB_FLOW_CONTROL_TOTALS, f->totals, count + 1) ||
+        dlab_intervals_open(&f->intervals, ctx, DLAB_FLOW_CONTROL_OCCUPANCY, f->what->interval, f->loads,
                             (uint32_t)count + 1))
         return ctx->err.code;
     for (int i = 0; i <= f->count; i++) f->stations[i].slow = 1;
@@ -176,15 +177,15 @@ static int open_flow(flow *f)
     if (dlab_sampler_init(&f->sizes, &f->what->item_size, ctx->pool, 0, &ctx->arena, &ctx->err) ||
         dlab_arrivals_open(&f->arrivals, &f->what->workload, ctx) || open_faults(f))
         return ctx->err.code;
-    return dlab_flow_next_arrival(f);
+    return dlab_flow_control_next_arrival(f);
 }
 
 static int report(flow *f)
 {
-    dlab_flow_metrics *out = f->out;
+    dlab_flow_control_metrics *out = f->out;
     const double seconds = (double)(f->until - f->from) * 1e-9, measured = (double)f->measured;
     if (f->started != f->served + f->dropped + f->inside)
-        dlab_break(&out->invariants, DLAB_FLOW_ITEMS_CONSERVED);
+        dlab_break(&out->invariants, DLAB_FLOW_CONTROL_ITEMS_CONSERVED);
     out->offered = (dlab_ratio){ measured, seconds };
     out->throughput = (dlab_ratio){ (double)f->departures, seconds };
     out->goodput = (dlab_ratio){ (double)f->departures_in_time, seconds };
@@ -206,12 +207,13 @@ static int report(flow *f)
         f->totals[i].blocked = (dlab_ratio){ s->blocked_time, servers };
         f->totals[i].queue_length = (dlab_ratio){ s->queue_time, seconds };
         f->totals[i].wait = (dlab_ratio){ s->wait_time, (double)s->begun };
-        if (dlab_emit(f->ctx, DLAB_FLOW_TOTALS, &f->totals[i])) return f->ctx->err.code;
+        if (dlab_emit(f->ctx, DLAB_FLOW_CONTROL_TOTALS, &f->totals[i])) return f->ctx->err.code;
     }
     return dlab_intervals_close(&f->intervals, f->scheduler.now);
 }
 
-int dlab_flow_run(const dlab_flow *what, dlab_flow_mistakes mistakes, dlab_flow_metrics *out, dlab_ctx *ctx)
+int dlab_flow_control_run(const dlab_flow_control *what, dlab_flow_control_mistakes mistakes,
+                          dlab_flow_control_metrics *out, dlab_ctx *ctx)
 {
     flow *f = dlab_alloc(ctx, 1, sizeof *f);
     if (f == NULL) return ctx->err.code;
@@ -222,12 +224,13 @@ int dlab_flow_run(const dlab_flow *what, dlab_flow_mistakes mistakes, dlab_flow_
                  .free_item = NO_ITEM,
                  .gap_next = BLOCK,
                  .skip = (int64_t)(what->warmup_fraction * (double)what->jobs),
-                 .watched = dlab_wants(ctx, DLAB_FLOW_TOTALS) || dlab_wants(ctx, DLAB_FLOW_OCCUPANCY),
+                 .watched = dlab_wants(ctx, DLAB_FLOW_CONTROL_TOTALS) ||
+                            dlab_wants(ctx, DLAB_FLOW_CONTROL_OCCUPANCY),
                  .deadline = isinf(what->deadline) ? INT64_MAX : dlab_ns(what->deadline) };
     if (dlab_scheduler_open(&f->scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK &&
         open_flow(f) == DLAB_OK) {
-        f->plain = dlab_flow_is_plain(f);
-        if (f->plain) dlab_flow_plain_run(f);
+        f->plain = dlab_flow_control_is_plain(f);
+        if (f->plain) dlab_flow_control_plain_run(f);
         while (!f->plain && goes_on(f))
             if (dlab_step(ctx, 1) || one_event(f)) break;
         if (f->counting) count(f, false);

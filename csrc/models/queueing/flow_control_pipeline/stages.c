@@ -10,7 +10,7 @@
 
 #include "models/queueing/flow_control_pipeline/internal.h"
 
-int dlab_flow_fail_time(flow *f)
+int dlab_flow_control_fail_time(flow *f)
 {
     return dlab_fail(&f->ctx->err, DLAB_ELIMIT, "simulated time passes 146 years after %lld items",
                      (long long)f->started);
@@ -18,7 +18,7 @@ int dlab_flow_fail_time(flow *f)
 
 HOT int schedule(flow *f, int64_t wait, uint32_t kind, int i, uint64_t a, int64_t b)
 {
-    if (wait > DLAB_TIME_MAX - f->scheduler.now) return dlab_flow_fail_time(f);
+    if (wait > DLAB_TIME_MAX - f->scheduler.now) return dlab_flow_control_fail_time(f);
     (void)dlab_schedule_inline(&f->scheduler, f->scheduler.now + wait, kind, (uint32_t)i, a, (uint64_t)b,
                                kind);
     return f->ctx->err.code;
@@ -26,7 +26,7 @@ HOT int schedule(flow *f, int64_t wait, uint32_t kind, int i, uint64_t a, int64_
 
 /* --- Items ---------------------------------------------------------------------------------------------- */
 
-int dlab_flow_grow(flow *f)
+int dlab_flow_control_grow(flow *f)
 {
     const uint32_t more = f->item_capacity ? 2 * f->item_capacity : 256;
     item *items = dlab_alloc(f->ctx, more, sizeof *items);
@@ -86,7 +86,7 @@ HOT bool may_send(const flow *f, int i, uint32_t at)
 {
     const station *s = &f->stations[i];
     if (f->stations[0].pauses > 0 && i == 1) return false;
-    if (!s->asks) return s->waiting.count < s->room || can_begin(f, i);
+    if (!s->asks) return s->waiting.count < s->capacity || can_begin(f, i);
     return s->streams[s->has_credits ? f->items[at].stream : 0].left > 0 &&
            (s->shared_portion == 0 || s->shared.left > 0);
 }
@@ -110,19 +110,19 @@ HOT int begin(flow *f, int i, uint32_t at)
 /* A buffer holds what flow control promises: its size, or the credits. */
 static void check_buffer(flow *f, const station *s)
 {
-    const dlab_flow_stage *is = s->is;
-    const int64_t over = is->credit_unit == DLAB_FLOW_IN_BYTES ? f->largest - 1 : 0;
-    double most = is->mode == DLAB_FLOW_PUSH ? INFINITY : (double)s->buffer;
-    if (is->mode == DLAB_FLOW_PULL) most = (double)is->servers;
+    const dlab_flow_control_stage *is = s->is;
+    const int64_t over = is->credit_unit == DLAB_FLOW_CONTROL_IN_BYTES ? f->largest - 1 : 0;
+    double most = is->mode == DLAB_FLOW_CONTROL_PUSH ? INFINITY : (double)s->buffer;
+    if (is->mode == DLAB_FLOW_CONTROL_PULL) most = (double)is->servers;
     if (s->has_credits) {
         most = (double)f->what->streams * (double)(is->credits + over);
         if (is->shared_credits > 0) most = fmin(most, (double)(is->shared_credits + over));
     }
-    if ((double)s->credited > most) dlab_break(&f->out->invariants, DLAB_FLOW_BUFFER_BOUNDED);
+    if ((double)s->credited > most) dlab_break(&f->out->invariants, DLAB_FLOW_CONTROL_BUFFER_BOUNDED);
 }
 
 /* An item reaches stage i. */
-HOT int enter(flow *f, int i, uint32_t at)
+HOT int stages_enter(flow *f, int i, uint32_t at)
 {
     station *s = &f->stations[i];
     const int32_t mode = s->is->mode;
@@ -135,9 +135,9 @@ HOT int enter(flow *f, int i, uint32_t at)
         s->bytes += f->items[at].bytes;
         return begin(f, i, at);
     }
-    const bool drops = mode == DLAB_FLOW_DROP_NEWEST || mode == DLAB_FLOW_DROP_OLDEST;
+    const bool drops = mode == DLAB_FLOW_CONTROL_DROP_NEWEST || mode == DLAB_FLOW_CONTROL_DROP_OLDEST;
     if (drops && s->waiting.count >= s->buffer) {
-        if (mode == DLAB_FLOW_DROP_NEWEST || s->buffer == 0) {
+        if (mode == DLAB_FLOW_CONTROL_DROP_NEWEST || s->buffer == 0) {
             lose(f, i, at);
             return DLAB_OK;
         }
@@ -157,12 +157,12 @@ HOT int enter(flow *f, int i, uint32_t at)
 HOT int send(flow *f, int i, uint32_t at)
 {
     station *s = &f->stations[i];
-    if (s->is->mode == DLAB_FLOW_PULL) s->streams[0].left--;
+    if (s->is->mode == DLAB_FLOW_CONTROL_PULL) s->streams[0].left--;
     if (s->has_credits) {
         s->streams[f->items[at].stream].left -= price(s, &f->items[at]);
         s->shared.left -= price(s, &f->items[at]);
     }
-    return s->one_way > 0 ? schedule(f, s->one_way, EVENT_COME, i, at, 0) : enter(f, i, at);
+    return s->one_way > 0 ? schedule(f, s->one_way, EVENT_COME, i, at, 0) : stages_enter(f, i, at);
 }
 
 /* An item leaves a station: for the next one, or for good. */
@@ -192,7 +192,7 @@ HOT int go_on(flow *f, int i)
 /* A server of stage i, which has been touched, is free; where stages pull, it asks for an item. */
 HOT int freed(flow *f, int i)
 {
-    if (f->stations[i].is->mode == DLAB_FLOW_PULL && give_back(f, i, 0, 1)) return f->ctx->err.code;
+    if (f->stations[i].is->mode == DLAB_FLOW_CONTROL_PULL && give_back(f, i, 0, 1)) return f->ctx->err.code;
     return go_on(f, i);
 }
 
@@ -208,17 +208,17 @@ static int take_held(flow *f, int i)
     }
     if (i > 1 || !f->stopped || s->held.count > 0) return DLAB_OK;
     f->stopped = false;
-    return dlab_flow_next_arrival(f);
+    return dlab_flow_control_next_arrival(f);
 }
 
-int dlab_flow_resume(flow *f, int i)
+int dlab_flow_control_resume(flow *f, int i)
 {
     if (i == 0) return take_held(f, 1);
     touch(f, i);
     return go_on(f, i);
 }
 
-int dlab_flow_served(flow *f, int i, uint32_t at)
+int dlab_flow_control_served(flow *f, int i, uint32_t at)
 {
     station *next = &f->stations[i + 1];
     touch(f, i);
@@ -236,9 +236,9 @@ int dlab_flow_served(flow *f, int i, uint32_t at)
     return freed(f, i);
 }
 
-int dlab_flow_come(flow *f, int i, uint32_t at) { return enter(f, i, at); }
+int dlab_flow_control_come(flow *f, int i, uint32_t at) { return stages_enter(f, i, at); }
 
-int dlab_flow_credit(flow *f, int i, uint64_t stream, int64_t amount)
+int dlab_flow_control_credit(flow *f, int i, uint64_t stream, int64_t amount)
 {
     station *s = &f->stations[i];
     credit *c = stream < (uint64_t)f->what->streams ? &s->streams[stream] : &s->shared;
@@ -246,7 +246,7 @@ int dlab_flow_credit(flow *f, int i, uint64_t stream, int64_t amount)
     return take_held(f, i);
 }
 
-int dlab_flow_arrive(flow *f, int64_t bytes, bool measured)
+int dlab_flow_control_arrive(flow *f, int64_t bytes, bool measured)
 {
     station *first = &f->stations[1];
     const uint32_t at = new_item(f, bytes, measured);
@@ -257,12 +257,12 @@ int dlab_flow_arrive(flow *f, int64_t bytes, bool measured)
         leave(f, 0, at);
         return send(f, 1, at);
     }
-    if (f->what->when_blocked == DLAB_FLOW_SOURCE_REFUSE) {
+    if (f->what->when_blocked == DLAB_FLOW_CONTROL_SOURCE_REFUSE) {
         f->stations[0].bytes -= bytes;
         lose(f, 0, at);
         return DLAB_OK;
     }
     append(f, &first->held, at);
-    f->stopped = f->what->when_blocked == DLAB_FLOW_SOURCE_PAUSE;
+    f->stopped = f->what->when_blocked == DLAB_FLOW_CONTROL_SOURCE_PAUSE;
     return DLAB_OK;
 }

@@ -28,13 +28,13 @@ static double *rate(const band *q, int64_t from, int64_t to)
     return &q->rates[from * (2 * q->width + 1) + to - from + q->width];
 }
 
-static int64_t fullest(const dlab_flow_chain *c, int64_t b)
+static int64_t fullest(const dlab_flow_control_chain *c, int64_t b)
 {
     const bool blocked = c->blocks && b == c->buffer[1] + 2;
     return c->buffer[0] + 1 + c->holds - blocked;
 }
 
-static void fill(const dlab_flow_chain *c, const band *q, int64_t b_max)
+static void fill(const dlab_flow_control_chain *c, const band *q, int64_t b_max)
 {
     for (int64_t n = 0; n < q->states; n++) {
         const int64_t a = n % q->width, b = n / q->width;
@@ -72,11 +72,12 @@ static int reduce(const band *q, double *share, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-int dlab_flow_chain_solve(const dlab_flow_chain *c, dlab_flow_law *law, dlab_ctx *ctx)
+int dlab_flow_control_chain_solve(const dlab_flow_control_chain *c, dlab_flow_control_theory *theory,
+                                  dlab_ctx *ctx)
 {
     const int64_t b_max = c->buffer[1] + 1 + c->blocks, width = c->buffer[0] + 2 + c->holds;
     const band q = { .states = (b_max + 1) * width, .width = width };
-    *law = (dlab_flow_law){ NAN, NAN, NAN, NAN };
+    *theory = (dlab_flow_control_theory){ NAN, NAN, NAN, NAN };
     if ((double)q.states * (double)width * (double)width > CHAIN_WORK_MAX) return DLAB_OK;
     band filled = q;
     filled.rates = dlab_alloc(ctx, (size_t)(q.states * (2 * width + 1)), sizeof(double));
@@ -90,83 +91,86 @@ int dlab_flow_chain_solve(const dlab_flow_chain *c, dlab_flow_law *law, dlab_ctx
         if (n % width > 0 && !(c->blocks && n / width == b_max)) working += share[n];
         inside += share[n] * (double)(n % width + n / width);
     }
-    law->throughput = c->service[1] * (1 - idle);
-    law->loss = 1 - law->throughput / (c->holds ? c->service[0] * working : c->arrival);
-    if (c->holds && c->blocks) law->loss = 0;
-    law->in_system_mean = inside;
-    if (c->blocks) law->latency_mean = inside / law->throughput;
+    theory->throughput = c->service[1] * (1 - idle);
+    theory->loss = 1 - theory->throughput / (c->holds ? c->service[0] * working : c->arrival);
+    if (c->holds && c->blocks) theory->loss = 0;
+    theory->in_system_mean = inside;
+    if (c->blocks) theory->latency_mean = inside / theory->throughput;
     return DLAB_OK;
 }
 
 /* --- Constant times ------------------------------------------------------------------------------------- */
 
-static bool drops(const dlab_flow_stage *s)
+static bool drops(const dlab_flow_control_stage *s)
 {
-    return s->mode == DLAB_FLOW_DROP_NEWEST || s->mode == DLAB_FLOW_DROP_OLDEST;
+    return s->mode == DLAB_FLOW_CONTROL_DROP_NEWEST || s->mode == DLAB_FLOW_CONTROL_DROP_OLDEST;
 }
 
 /* Does everything find room there? */
-static bool is_open(const dlab_flow_stage *s)
+static bool is_open(const dlab_flow_control_stage *s)
 {
-    return s->mode == DLAB_FLOW_PUSH || (s->buffer < 0 && s->mode <= DLAB_FLOW_DROP_OLDEST);
+    return s->mode == DLAB_FLOW_CONTROL_PUSH || (s->buffer < 0 && s->mode <= DLAB_FLOW_CONTROL_DROP_OLDEST);
 }
 
 /* Items per second that the servers can do. */
-static double capacity_of(const dlab_flow_stage *s, const dlab_pool *pool)
+static double capacity_of(const dlab_flow_control_stage *s, const dlab_pool *pool)
 {
-    const double trip = s->mode == DLAB_FLOW_PULL ? s->rtt : 0;
+    const double trip = s->mode == DLAB_FLOW_CONTROL_PULL ? s->rtt : 0;
     return (double)s->servers / (dlab_distribution_mean(&s->service, pool) + trip);
 }
 
 /* Items per second that flow control lets through to a stage; NaN where it depends on more than this. */
-static double ceiling_of(const dlab_flow *flow, const dlab_flow_stage *s, double size, double bottleneck)
+static double ceiling_of(const dlab_flow_control *pipeline, const dlab_flow_control_stage *s, double size,
+                         double bottleneck)
 {
-    const double unit = s->credit_unit == DLAB_FLOW_IN_BYTES ? size : 1;
-    double credits = (double)flow->streams * ceil((double)s->credits / unit);
+    const double unit = s->credit_unit == DLAB_FLOW_CONTROL_IN_BYTES ? size : 1;
+    double credits = (double)pipeline->streams * ceil((double)s->credits / unit);
     if (s->shared_credits > 0) credits = fmin(credits, ceil((double)s->shared_credits / unit));
-    if (s->mode == DLAB_FLOW_CREDITS) return credits / s->rtt;
-    if (s->mode != DLAB_FLOW_REQUEST_N) return INFINITY;
+    if (s->mode == DLAB_FLOW_CONTROL_CREDITS) return credits / s->rtt;
+    if (s->mode != DLAB_FLOW_CONTROL_REQUEST_N) return INFINITY;
     /* Portions are no limit as long as the rest of the credit lasts for a round trip. */
-    const double rest = (1 - s->replenish) * credits - (double)flow->streams;
+    const double rest = (1 - s->replenish) * credits - (double)pipeline->streams;
     return rest / s->rtt > bottleneck ? INFINITY : NAN;
 }
 
-static void constant_law(const dlab_flow *flow, const dlab_flow_stage *stages, size_t count, dlab_ctx *ctx,
-                         dlab_flow_law *law)
+static void constant_theory(const dlab_flow_control *pipeline, const dlab_flow_control_stage *stages,
+                            size_t count, dlab_ctx *ctx, dlab_flow_control_theory *theory)
 {
-    const double size = dlab_distribution_mean(&flow->item_size, ctx->pool);
-    double lowest = flow->workload.arrival_rate;
-    bool loses = flow->when_blocked == DLAB_FLOW_SOURCE_REFUSE;
+    const double size = dlab_distribution_mean(&pipeline->item_size, ctx->pool);
+    double lowest = pipeline->workload.arrival_rate;
+    bool loses = pipeline->when_blocked == DLAB_FLOW_CONTROL_SOURCE_REFUSE;
     for (size_t i = 0; i < count; i++) {
-        const dlab_flow_stage *s = &stages[i];
+        const dlab_flow_control_stage *s = &stages[i];
         lowest = fmin(lowest, capacity_of(s, ctx->pool));
         loses |= drops(s);
     }
     for (size_t i = 0; i < count; i++) {
-        const dlab_flow_stage *s = &stages[i];
-        const double ceiling = ceiling_of(flow, s, size, lowest);
+        const dlab_flow_control_stage *s = &stages[i];
+        const double ceiling = ceiling_of(pipeline, s, size, lowest);
         /* Where items are lost, a server stays busy only if enough of them wait. */
         const bool waits = s->buffer < 0 || s->buffer >= s->servers;
-        const bool buffered = s->mode <= DLAB_FLOW_DROP_OLDEST;
+        const bool buffered = s->mode <= DLAB_FLOW_CONTROL_DROP_OLDEST;
         if (isnan(ceiling) || (loses && !(buffered && waits))) return;
         lowest = fmin(lowest, ceiling);
     }
-    law->throughput = lowest;
-    law->loss = loses ? 1 - lowest / flow->workload.arrival_rate : 0;
+    theory->throughput = lowest;
+    theory->loss = loses ? 1 - lowest / pipeline->workload.arrival_rate : 0;
 }
 
 /* Items that wait without a limit do so at the source or in a stage that is open; behind it, all stages up to
  * the next such place, or to one that drops, can hold them up. */
-double dlab_flow_load(const dlab_flow *flow, const dlab_pool *pool)
+double dlab_flow_control_load(const dlab_flow_control *pipeline, const dlab_pool *pool)
 {
-    const dlab_ref given = flow->per_stage;
-    const dlab_flow_stage *rows = given.count > 0 ? pool->tables[given.table].rows : &flow->stage;
-    const uint32_t count = given.count > 0 ? given.count : (uint32_t)flow->stages;
-    const double size = dlab_distribution_mean(&flow->item_size, pool);
-    double worst = 0, rate = dlab_workload_mean_rate(&flow->workload), capacity = INFINITY;
-    bool endless = flow->when_blocked == DLAB_FLOW_SOURCE_WAIT;
+    const dlab_ref given = pipeline->per_stage;
+    const dlab_flow_control_stage *rows = given.count > 0 ? pool->tables[given.table].rows : &pipeline->stage;
+    const uint32_t count = given.count > 0 ? given.count : (uint32_t)pipeline->stages;
+    const double size = dlab_distribution_mean(&pipeline->item_size, pool);
+    double worst = 0, rate = dlab_workload_mean_rate(&pipeline->workload), capacity = INFINITY;
+    bool endless = pipeline->when_blocked == DLAB_FLOW_CONTROL_SOURCE_WAIT;
     for (uint32_t i = 0; i <= count; i++) {
-        const dlab_flow_stage *s = i == count ? NULL : given.count > 0 ? &rows[given.first + i] : rows;
+        const dlab_flow_control_stage *s = i == count        ? NULL
+                                           : given.count > 0 ? &rows[given.first + i]
+                                                             : rows;
         if (s == NULL || is_open(s) || drops(s)) {
             if (endless) worst = fmax(worst, rate / capacity);
             rate = fmin(rate, capacity);
@@ -175,7 +179,7 @@ double dlab_flow_load(const dlab_flow *flow, const dlab_pool *pool)
         }
         if (s == NULL) break;
         capacity = fmin(capacity, capacity_of(s, pool));
-        capacity = fmin(capacity, ceiling_of(flow, s, size, capacity));
+        capacity = fmin(capacity, ceiling_of(pipeline, s, size, capacity));
     }
     return worst;
 }
@@ -183,51 +187,57 @@ double dlab_flow_load(const dlab_flow *flow, const dlab_pool *pool)
 /* --- Exponential times ---------------------------------------------------------------------------------- */
 
 /* Stages without limits, one after the other. */
-static void tandem_law(const dlab_flow *flow, const dlab_flow_stage *stages, size_t count, dlab_ctx *ctx,
-                       dlab_flow_law *law)
+static void tandem_theory(const dlab_flow_control *pipeline, const dlab_flow_control_stage *stages,
+                          size_t count, dlab_ctx *ctx, dlab_flow_control_theory *theory)
 {
-    const double arrival = flow->workload.arrival_rate;
+    const double arrival = pipeline->workload.arrival_rate;
     double latency = 0;
     for (size_t i = 0; i < count; i++) {
-        const dlab_flow_stage *s = &stages[i];
+        const dlab_flow_control_stage *s = &stages[i];
         const double mu = 1 / dlab_distribution_mean(&s->service, ctx->pool);
-        latency += dlab_mmc(arrival, mu, s->servers).latency + (s->mode == DLAB_FLOW_BLOCK ? 0 : s->rtt / 2);
+        latency +=
+            dlab_mmc(arrival, mu, s->servers).latency + (s->mode == DLAB_FLOW_CONTROL_BLOCK ? 0 : s->rtt / 2);
     }
     if (isinf(latency)) return;
-    *law = (dlab_flow_law){ arrival, 0, latency, arrival * latency };
+    *theory = (dlab_flow_control_theory){ arrival, 0, latency, arrival * latency };
 }
 
 /* One stage with a limit; a source that pauses holds one item more. */
-static void single_law(const dlab_flow *flow, const dlab_flow_stage *s, dlab_ctx *ctx, dlab_flow_law *law)
+static void single_theory(const dlab_flow_control *pipeline, const dlab_flow_control_stage *s, dlab_ctx *ctx,
+                          dlab_flow_control_theory *theory)
 {
-    const double arrival = flow->workload.arrival_rate,
+    const double arrival = pipeline->workload.arrival_rate,
                  mu = 1 / dlab_distribution_mean(&s->service, ctx->pool);
-    const bool holds = !drops(s) && flow->when_blocked == DLAB_FLOW_SOURCE_PAUSE;
+    const bool holds = !drops(s) && pipeline->when_blocked == DLAB_FLOW_CONTROL_SOURCE_PAUSE;
     const double trip = drops(s) ? s->rtt / 2 : 0;
     const dlab_queue q = dlab_mmck(arrival, mu, s->servers, s->servers + s->buffer + holds);
-    *law = (dlab_flow_law){ q.throughput, holds ? 0 : q.loss, NAN, q.in_system + arrival * trip };
-    if (s->mode != DLAB_FLOW_DROP_OLDEST) law->latency_mean = q.in_system / q.throughput + trip;
+    *theory =
+        (dlab_flow_control_theory){ q.throughput, holds ? 0 : q.loss, NAN, q.in_system + arrival * trip };
+    if (s->mode != DLAB_FLOW_CONTROL_DROP_OLDEST) theory->latency_mean = q.in_system / q.throughput + trip;
 }
 
-static int pair_law(const dlab_flow *flow, const dlab_flow_stage *s, dlab_ctx *ctx, dlab_flow_law *law)
+static int pair_theory(const dlab_flow_control *pipeline, const dlab_flow_control_stage *s, dlab_ctx *ctx,
+                       dlab_flow_control_theory *theory)
 {
-    const double arrival = flow->workload.arrival_rate;
+    const double arrival = pipeline->workload.arrival_rate;
     const double trip = (drops(&s[0]) ? s[0].rtt / 2 : 0) + (drops(&s[1]) ? s[1].rtt / 2 : 0);
-    dlab_flow_chain chain = { .arrival = arrival,
-                              .buffer = { s[0].buffer, s[1].buffer },
-                              .blocks = !drops(&s[1]),
-                              .holds = !drops(&s[0]) && flow->when_blocked == DLAB_FLOW_SOURCE_PAUSE };
+    dlab_flow_control_chain chain = { .arrival = arrival,
+                                      .buffer = { s[0].buffer, s[1].buffer },
+                                      .blocks = !drops(&s[1]),
+                                      .holds = !drops(&s[0]) &&
+                                               pipeline->when_blocked == DLAB_FLOW_CONTROL_SOURCE_PAUSE };
     for (int i = 0; i < 2; i++) chain.service[i] = 1 / dlab_distribution_mean(&s[i].service, ctx->pool);
-    if (dlab_flow_chain_solve(&chain, law, ctx)) return ctx->err.code;
-    if (trip > 0) law->in_system_mean = NAN; /* lost items were on the way too */
-    law->latency_mean += trip;
-    if (s[0].mode == DLAB_FLOW_DROP_OLDEST) law->latency_mean = NAN;
+    if (dlab_flow_control_chain_solve(&chain, theory, ctx)) return ctx->err.code;
+    if (trip > 0) theory->in_system_mean = NAN; /* lost items were on the way too */
+    theory->latency_mean += trip;
+    if (s[0].mode == DLAB_FLOW_CONTROL_DROP_OLDEST) theory->latency_mean = NAN;
     return DLAB_OK;
 }
 
-static bool all_are(const dlab_flow *flow, const dlab_flow_stage *stages, size_t count, int kind)
+static bool all_are(const dlab_flow_control *pipeline, const dlab_flow_control_stage *stages, size_t count,
+                    int kind)
 {
-    const dlab_distribution *gap = &flow->workload.interarrival;
+    const dlab_distribution *gap = &pipeline->workload.interarrival;
     bool all = gap->kind == kind && (gap->shift == 0 || kind == DLAB_DIST_CONSTANT);
     for (size_t i = 0; i < count; i++) {
         const dlab_distribution *d = &stages[i].service;
@@ -236,27 +246,29 @@ static bool all_are(const dlab_flow *flow, const dlab_flow_stage *stages, size_t
     return all;
 }
 
-int dlab_flow_exact(const dlab_flow *flow, dlab_flow_law *law, dlab_ctx *ctx)
+int dlab_flow_control_exact(const dlab_flow_control *pipeline, dlab_flow_control_theory *theory,
+                            dlab_ctx *ctx)
 {
     size_t count;
-    const dlab_flow_stage *stages = dlab_flow_stages(flow, &count, ctx);
-    *law = (dlab_flow_law){ NAN, NAN, NAN, NAN };
+    const dlab_flow_control_stage *stages = dlab_flow_control_stages(pipeline, &count, ctx);
+    *theory = (dlab_flow_control_theory){ NAN, NAN, NAN, NAN };
     if (stages == NULL) return ctx->err.code;
     if (!dlab_assume(ctx,
-                     flow->faults.count == 0 && flow->workload.profile == DLAB_PROFILE_STEADY &&
-                         isinf(flow->memory_limit),
+                     pipeline->faults.count == 0 && pipeline->workload.profile == DLAB_PROFILE_STEADY &&
+                         isinf(pipeline->memory_limit),
                      NULL, "steady arrivals, no faults and no memory_limit"))
         return DLAB_OK;
-    if (!dlab_assume(ctx, flow->workload.arrival_times.count == 0, NULL, "no recorded arrival_times"))
+    if (!dlab_assume(ctx, pipeline->workload.arrival_times.count == 0, NULL, "no recorded arrival_times"))
         return DLAB_OK;
-    if (all_are(flow, stages, count, DLAB_DIST_CONSTANT)) {
+    if (all_are(pipeline, stages, count, DLAB_DIST_CONSTANT)) {
         dlab_explain_nan(ctx, "latency in_system", "exponential times");
         dlab_explain_nan(ctx, NULL,
                          "with constant times that items are lost only at buffers that keep the servers "
                          "busy, and that requested portions last for a round trip");
     }
-    if (all_are(flow, stages, count, DLAB_DIST_CONSTANT)) constant_law(flow, stages, count, ctx, law);
-    if (!dlab_assume(ctx, all_are(flow, stages, count, DLAB_DIST_EXPONENTIAL), NULL,
+    if (all_are(pipeline, stages, count, DLAB_DIST_CONSTANT))
+        constant_theory(pipeline, stages, count, ctx, theory);
+    if (!dlab_assume(ctx, all_are(pipeline, stages, count, DLAB_DIST_EXPONENTIAL), NULL,
                      "that arrivals and service times are all exponential or all constant"))
         return DLAB_OK;
     dlab_explain_nan(
@@ -266,13 +278,14 @@ int dlab_flow_exact(const dlab_flow *flow, dlab_flow_law *law, dlab_ctx *ctx)
     bool open = true, limited = true;
     for (size_t i = 0; i < count; i++) {
         open &= is_open(&stages[i]);
-        limited &= !is_open(&stages[i]) && stages[i].mode <= DLAB_FLOW_DROP_OLDEST;
+        limited &= !is_open(&stages[i]) && stages[i].mode <= DLAB_FLOW_CONTROL_DROP_OLDEST;
     }
-    if (open) tandem_law(flow, stages, count, ctx, law);
+    if (open) tandem_theory(pipeline, stages, count, ctx, theory);
     /* A source whose items wait has an endless queue: no finite chain. */
-    if (!limited || (!drops(&stages[0]) && flow->when_blocked == DLAB_FLOW_SOURCE_WAIT)) return DLAB_OK;
-    if (count == 1) single_law(flow, stages, ctx, law);
+    if (!limited || (!drops(&stages[0]) && pipeline->when_blocked == DLAB_FLOW_CONTROL_SOURCE_WAIT))
+        return DLAB_OK;
+    if (count == 1) single_theory(pipeline, stages, ctx, theory);
     if (count == 2 && stages[0].servers == 1 && stages[1].servers == 1)
-        return pair_law(flow, stages, ctx, law);
+        return pair_theory(pipeline, stages, ctx, theory);
     return DLAB_OK;
 }

@@ -16,32 +16,32 @@
 #include "models/queueing/network/network.h"
 
 typedef struct table {
-    const dlab_visits *net;
+    const dlab_queueing_network_layout *net;
     int classes, stations;
-    int64_t size, jobs[DLAB_VISITS_CLASSES_MAX], stride[DLAB_VISITS_CLASSES_MAX];
-    double rate[DLAB_VISITS_CLASSES_MAX]; /* weights of the classes */
-    double *first, *second;               /* tables of `size` weights */
+    int64_t size, jobs[DLAB_QUEUEING_NETWORK_CLASSES_MAX], stride[DLAB_QUEUEING_NETWORK_CLASSES_MAX];
+    double rate[DLAB_QUEUEING_NETWORK_CLASSES_MAX]; /* weights of the classes */
+    double *first, *second;                         /* tables of `size` weights */
 } table;
 
 /* Approximate throughputs (Schweitzer and Bard), several servers as a fast one and a delay (Seidmann). */
 static void guess_rates(table *t)
 {
-    const dlab_visits *net = t->net;
+    const dlab_queueing_network_layout *net = t->net;
     const int stations = t->stations;
-    double queue[DLAB_VISITS_CLASSES_MAX][DLAB_VISITS_STATIONS_MAX] = { 0 };
+    double queue[DLAB_QUEUEING_NETWORK_CLASSES_MAX][DLAB_QUEUEING_NETWORK_STATIONS_MAX] = { 0 };
     for (int round = 0; round < 50; round++) {
-        double all[DLAB_VISITS_STATIONS_MAX] = { 0 };
+        double all[DLAB_QUEUEING_NETWORK_STATIONS_MAX] = { 0 };
         for (int r = 0; r < t->classes; r++)
             for (int k = 0; k < stations; k++) all[k] += queue[r][k];
         for (int r = 0; r < t->classes; r++) {
             const double jobs = (double)t->jobs[r];
-            double time[DLAB_VISITS_STATIONS_MAX], sum = net->think[r];
+            double time[DLAB_QUEUEING_NETWORK_STATIONS_MAX], sum = net->think[r];
             for (int k = 0; k < stations; k++) {
                 const double need = net->demand[r * stations + k], c = (double)net->station[k].is.servers;
-                time[k] = dlab_visits_only_delays(net, k)
+                time[k] = dlab_queueing_network_only_delays(net, k)
                               ? 0
                               : need / c * (1 + all[k] - queue[r][k] / fmax(jobs, 1));
-                sum += time[k] + (dlab_visits_only_delays(net, k) ? need : need * (c - 1) / c);
+                sum += time[k] + (dlab_queueing_network_only_delays(net, k) ? need : need * (c - 1) / c);
             }
             t->rate[r] = fmax(jobs, 1) / sum;
             for (int k = 0; k < stations; k++) queue[r][k] = t->rate[r] * time[k];
@@ -67,8 +67,8 @@ static inline double one_less(const table *t, const double *g, const double *w, 
 /* g = g / (1 - y / servers), from small populations to large ones. */
 static int divide(const table *t, const double *w, double servers, double *g, dlab_ctx *ctx)
 {
-    int64_t n[DLAB_VISITS_CLASSES_MAX] = { 0 };
-    double share[DLAB_VISITS_CLASSES_MAX];
+    int64_t n[DLAB_QUEUEING_NETWORK_CLASSES_MAX] = { 0 };
+    double share[DLAB_QUEUEING_NETWORK_CLASSES_MAX];
     for (int r = 0; r < t->classes; r++) share[r] = w[r] / servers;
     for (int64_t i = 1; i < t->size; i++) {
         if (t->classes == 1) {
@@ -92,8 +92,8 @@ static int multiply(const table *t, const double *w, int64_t c, int shift, const
     memset(out, 0, (size_t)t->size * sizeof *out);
     for (int64_t j = c - 1 - shift; j >= 0; j--) {
         const double a = scale * (1 - (double)(j + shift) / (double)c);
-        double step[DLAB_VISITS_CLASSES_MAX];
-        int64_t n[DLAB_VISITS_CLASSES_MAX];
+        double step[DLAB_QUEUEING_NETWORK_CLASSES_MAX];
+        int64_t n[DLAB_QUEUEING_NETWORK_CLASSES_MAX];
         memcpy(n, t->jobs, sizeof n);
         for (int r = 0; r < t->classes; r++) step[r] = w[r] / (double)(j + 1);
         for (int64_t i = t->size - 1; i >= 0; i--) { /* large ones first: smaller ones are still old */
@@ -128,7 +128,7 @@ static int delays(const table *t, double *g, dlab_ctx *ctx)
     for (int r = 0; r < t->classes; r++) {
         double think = t->net->think[r];
         for (int k = 0; k < t->stations; k++)
-            if (dlab_visits_only_delays(t->net, k)) think += t->net->demand[r * t->stations + k];
+            if (dlab_queueing_network_only_delays(t->net, k)) think += t->net->demand[r * t->stations + k];
         double *one = dlab_alloc(ctx, (size_t)t->jobs[r] + 1, sizeof *one);
         if (one == NULL) return ctx->err.code;
         for (int64_t n = 0; n <= t->jobs[r]; n++)
@@ -145,8 +145,8 @@ static int product(table *t, int without, dlab_ctx *ctx)
     if (delays(t, t->first, ctx)) return ctx->err.code;
     for (int k = 0; k < t->stations; k++) {
         const int64_t c = t->net->station[k].is.servers;
-        double w[DLAB_VISITS_CLASSES_MAX];
-        if (k == without || dlab_visits_only_delays(t->net, k)) continue;
+        double w[DLAB_QUEUEING_NETWORK_CLASSES_MAX];
+        if (k == without || dlab_queueing_network_only_delays(t->net, k)) continue;
         weigh(t, k, w);
         if (c > 1) {
             if (multiply(t, w, c, 0, t->first, t->second, ctx)) return ctx->err.code;
@@ -162,10 +162,10 @@ static int product(table *t, int without, dlab_ctx *ctx)
 
 /* Mean numbers at station k: w_r times (f'(y) times the weights of the others) without one job of class r,
  * over the weight of the network; f' = P' / (1 - y/c) + P / c / (1 - y/c)^2. */
-static int mean_numbers(table *t, int k, dlab_visits_means *out, dlab_ctx *ctx)
+static int mean_numbers(table *t, int k, dlab_queueing_network_means *out, dlab_ctx *ctx)
 {
     const int64_t c = t->net->station[k].is.servers, last = t->size - 1;
-    double w[DLAB_VISITS_CLASSES_MAX], whole, without[DLAB_VISITS_CLASSES_MAX] = { 0 };
+    double w[DLAB_QUEUEING_NETWORK_CLASSES_MAX], whole, without[DLAB_QUEUEING_NETWORK_CLASSES_MAX] = { 0 };
     weigh(t, k, w);
     if (product(t, k, ctx) || divide(t, w, (double)c, t->first, ctx) ||
         multiply(t, w, c, 0, t->first, t->second, ctx))
@@ -194,18 +194,20 @@ static int open_table(table *t, int extra, dlab_ctx *ctx)
             return dlab_fail(&ctx->err, DLAB_ERANGE, "the classes have more than 1e9 populations");
     }
     for (int k = 0; k < t->stations; k++)
-        if (!dlab_visits_only_delays(t->net, k) && t->net->station[k].is.servers > DLAB_VISITS_SERVERS_MAX)
+        if (!dlab_queueing_network_only_delays(t->net, k) &&
+            t->net->station[k].is.servers > DLAB_QUEUEING_NETWORK_SERVERS_MAX)
             return dlab_fail(
                 &ctx->err, DLAB_ERANGE,
                 "station %d has more than %d servers, too many if clients can wait; use method=simulation", k,
-                DLAB_VISITS_SERVERS_MAX);
+                DLAB_QUEUEING_NETWORK_SERVERS_MAX);
     t->size = (int64_t)size;
     t->first = dlab_alloc(ctx, (size_t)t->size, sizeof *t->first);
     t->second = dlab_alloc(ctx, (size_t)t->size, sizeof *t->second);
     return ctx->err.code;
 }
 
-int dlab_visits_convolution(const dlab_visits *net, int extra, dlab_visits_means *out, dlab_ctx *ctx)
+int dlab_queueing_network_convolution(const dlab_queueing_network_layout *net, int extra,
+                                      dlab_queueing_network_means *out, dlab_ctx *ctx)
 {
     table t = { .net = net, .classes = net->classes, .stations = net->stations };
     if (open_table(&t, extra, ctx)) return ctx->err.code;
@@ -216,8 +218,8 @@ int dlab_visits_convolution(const dlab_visits *net, int extra, dlab_visits_means
         out->throughput[r] = t.jobs[r] > 0 ? t.rate[r] * end[-t.stride[r]] / *end : 0;
     }
     for (int k = 0; k < t.stations; k++) {
-        if (!dlab_visits_only_delays(net, k) && mean_numbers(&t, k, out, ctx)) return ctx->err.code;
-        for (int r = 0; r < t.classes && dlab_visits_only_delays(net, k); r++)
+        if (!dlab_queueing_network_only_delays(net, k) && mean_numbers(&t, k, out, ctx)) return ctx->err.code;
+        for (int r = 0; r < t.classes && dlab_queueing_network_only_delays(net, k); r++)
             out->in_station[r * t.stations + k] = out->throughput[r] * net->demand[r * t.stations + k];
     }
     for (int r = 0; r < t.classes; r++) {

@@ -27,7 +27,7 @@ typedef struct station {
     double clock;
     int64_t since;  /* when clock and areas were last brought up to date */
     uint32_t *heap; /* jobs in service, the next to leave first */
-    uint32_t count, room, waiting, head, tail;
+    uint32_t count, capacity, waiting, head, tail;
     dlab_handle leave;
     double busy, present; /* areas over the measured time, ns */
     int64_t visits;
@@ -39,29 +39,29 @@ typedef struct customer {
 } customer;
 
 typedef struct world {
-    const dlab_visits *net;
-    const dlab_visits_run *how;
-    dlab_visits_seen *seen;
+    const dlab_queueing_network_layout *net;
+    const dlab_queueing_network_run *how;
+    dlab_queueing_network_seen *seen;
     dlab_ctx *ctx;
     dlab_scheduler events;
     int64_t from, until;
     station *stations;
     job *jobs;
-    uint32_t job_count, job_room, free;
+    uint32_t job_count, job_capacity, free;
     customer *clients;
-    dlab_sampler *service, think[DLAB_VISITS_CLASSES_MAX], pause;
+    dlab_sampler *service, think[DLAB_QUEUEING_NETWORK_CLASSES_MAX], pause;
     dlab_rng service_rng, think_rng, route_rng, pause_rng;
     int64_t awaited; /* jobs in the network that fell due in time to be measured */
     bool paused, crowded;
 } world;
 
 /* Grow an array of the run's memory to twice its size. */
-static void *grown(world *v, const void *old, uint32_t *room, size_t size)
+static void *grown(world *v, const void *old, uint32_t *capacity, size_t size)
 {
-    const uint32_t more = *room > 0 ? 2 * *room : 16;
+    const uint32_t more = *capacity > 0 ? 2 * *capacity : 16;
     void *new = dlab_alloc(v->ctx, more, size);
-    if (new != NULL &&*room > 0) memcpy(new, old, *room * size);
-    if (new != NULL) *room = more;
+    if (new != NULL &&*capacity > 0) memcpy(new, old, *capacity * size);
+    if (new != NULL) *capacity = more;
     return new;
 }
 
@@ -114,7 +114,7 @@ static int begin_service(world *v, int k, uint32_t i)
 {
     station *s = &v->stations[k];
     job *j = &v->jobs[i];
-    if (s->count == s->room && (s->heap = grown(v, s->heap, &s->room, sizeof *s->heap)) == NULL)
+    if (s->count == s->capacity && (s->heap = grown(v, s->heap, &s->capacity, sizeof *s->heap)) == NULL)
         return v->ctx->err.code;
     if (s->count == 0) s->clock = 0; /* keeps small differences exact */
     j->end = s->clock + (double)dlab_sample_ns(&v->service[j->class * v->net->stations + k], &v->service_rng);
@@ -142,10 +142,10 @@ static uint32_t end_service(world *v, station *s)
 static int come(world *v, int k, uint32_t i)
 {
     station *s = &v->stations[k];
-    const dlab_visits_station *is = &v->net->station[k].is;
+    const dlab_queueing_network_station *is = &v->net->station[k].is;
     update(v, k);
     v->jobs[i].station = k;
-    if (is->discipline == DLAB_VISITS_FIFO && is->servers > 0 && s->count >= is->servers) {
+    if (is->discipline == DLAB_QUEUEING_NETWORK_FIFO && is->servers > 0 && s->count >= is->servers) {
         v->jobs[i].next = NONE;
         if (s->waiting++ == 0) s->head = i;
         else v->jobs[s->tail].next = i;
@@ -160,7 +160,7 @@ static int come(world *v, int k, uint32_t i)
 /* The station after this one; -1: the request is finished. */
 static int next_station(world *v, job *j)
 {
-    const dlab_visits *net = v->net;
+    const dlab_queueing_network_layout *net = v->net;
     const int outside = net->stations;
     if (net->route != NULL) {
         const double *p = net->route + (j->station < 0 ? outside : j->station) * (outside + 1);
@@ -193,7 +193,7 @@ static bool is_measured(const world *v, int64_t due) { return due >= v->from && 
 static void measure(world *v, int32_t class, int64_t due, int64_t sent, bool omitted)
 {
     const int64_t now = v->events.now;
-    const bool intended = v->how->measure == DLAB_VISITS_INTENDED;
+    const bool intended = v->how->measure == DLAB_QUEUEING_NETWORK_INTENDED;
     if (!is_measured(v, due)) return;
     v->seen->due++;
     v->seen->omitted += omitted;
@@ -207,7 +207,7 @@ static void measure(world *v, int32_t class, int64_t due, int64_t sent, bool omi
 /* A skipping client has a schedule: what falls due while it waits is never sent. */
 static int64_t pace_of(const world *v, int32_t class)
 {
-    const dlab_visits_crowd *c = &v->net->class[class].is;
+    const dlab_queueing_network_crowd *c = &v->net->class[class].is;
     const int64_t pace = dlab_to_ns((double)c->clients / c->arrival_rate * 1e9);
     return pace > 0 ? pace : 1;
 }
@@ -221,9 +221,9 @@ static int reply(world *v, uint32_t i)
     v->seen->replies[j.class] += is_measured(v, now);
     v->jobs[i].next = v->free;
     v->free = i;
-    if (v->net->load == DLAB_VISITS_OPEN) return DLAB_OK;
+    if (v->net->load == DLAB_QUEUEING_NETWORK_OPEN) return DLAB_OK;
     customer *c = &v->clients[j.client];
-    if (v->net->load == DLAB_VISITS_CLOSED) {
+    if (v->net->load == DLAB_QUEUEING_NETWORK_CLOSED) {
         c->due = now;
         return later(v, now + dlab_sample_ns(&v->think[j.class], &v->think_rng), j.client);
     }
@@ -246,20 +246,20 @@ static int send(world *v, uint32_t index)
     customer *c = &v->clients[index];
     const int64_t now = v->events.now;
     uint32_t i = v->free;
-    if (v->net->load == DLAB_VISITS_OPEN) {
+    if (v->net->load == DLAB_QUEUEING_NETWORK_OPEN) {
         const double gap = dlab_rng_exponential(&v->think_rng) / v->net->class[c->class].is.arrival_rate;
         if (v->crowded && now >= v->until) return DLAB_OK; /* the rest would never be done */
         if (later(v, now + dlab_to_ns(gap * 1e9), index)) return v->ctx->err.code;
     }
     if (i != NONE) v->free = v->jobs[i].next;
-    else if (v->job_count == v->job_room &&
-             (v->jobs = grown(v, v->jobs, &v->job_room, sizeof *v->jobs)) == NULL)
+    else if (v->job_count == v->job_capacity &&
+             (v->jobs = grown(v, v->jobs, &v->job_capacity, sizeof *v->jobs)) == NULL)
         return v->ctx->err.code;
     else i = v->job_count++;
-    const int64_t due = v->how->thinks_too && v->net->load == DLAB_VISITS_CLOSED ? c->due : now;
+    const int64_t due = v->how->thinks_too && v->net->load == DLAB_QUEUEING_NETWORK_CLOSED ? c->due : now;
     v->jobs[i] = (job){ .due = due, .sent = due, .client = index, .class = c->class, .station = -1 };
     v->awaited += due < v->until;
-    if (v->net->load == DLAB_VISITS_SKIPPING) c->due += pace_of(v, c->class);
+    if (v->net->load == DLAB_QUEUEING_NETWORK_SKIPPING) c->due += pace_of(v, c->class);
     return go_on(v, i);
 }
 
@@ -323,20 +323,21 @@ static int open_samplers(world *v)
 /* Everybody's first request; an open class is one source. Paced clients take turns. */
 static int open_clients(world *v)
 {
-    const dlab_visits *net = v->net;
-    const bool open = net->load == DLAB_VISITS_OPEN;
+    const dlab_queueing_network_layout *net = v->net;
+    const bool open = net->load == DLAB_QUEUEING_NETWORK_OPEN;
     uint32_t i = 0;
     v->clients = dlab_alloc(v->ctx, (size_t)(open ? net->classes : net->clients), sizeof *v->clients);
     if (v->clients == NULL) return v->ctx->err.code;
     for (int32_t r = 0; r < net->classes; r++) {
-        const dlab_visits_crowd *c = &net->class[r].is;
+        const dlab_queueing_network_crowd *c = &net->class[r].is;
         for (int64_t n = 0; n < (open ? 1 : c->clients); n++, i++) {
             const int64_t first =
-                net->load == DLAB_VISITS_CLOSED
+                net->load == DLAB_QUEUEING_NETWORK_CLOSED
                     ? dlab_think_first(&c->think_time, &v->think[r], &v->think_rng)
                 : open ? dlab_to_ns(dlab_rng_exponential(&v->think_rng) / c->arrival_rate * 1e9)
                        : dlab_to_ns((double)n * 1e9 / c->arrival_rate);
-            v->clients[i] = (customer){ .due = net->load == DLAB_VISITS_CLOSED ? 0 : first, .class = r };
+            v->clients[i] =
+                (customer){ .due = net->load == DLAB_QUEUEING_NETWORK_CLOSED ? 0 : first, .class = r };
             if (later(v, first, i) || dlab_step(v->ctx, 1)) return v->ctx->err.code;
         }
     }
@@ -354,15 +355,16 @@ static int one_event(world *v)
     }
 }
 
-int dlab_visits_simulate(const dlab_visits *net, const dlab_visits_run *how, dlab_visits_seen *seen,
-                         dlab_ctx *ctx)
+int dlab_queueing_network_simulate(const dlab_queueing_network_layout *net,
+                                   const dlab_queueing_network_run *how, dlab_queueing_network_seen *seen,
+                                   dlab_ctx *ctx)
 {
     world *v = dlab_alloc(ctx, 1, sizeof *v);
     if (v == NULL || dlab_scheduler_open(&v->events, ctx->arena.memory, &ctx->err)) return ctx->err.code;
     v->net = net, v->how = how, v->seen = seen, v->ctx = ctx, v->free = NONE;
     v->from = dlab_ns(how->warmup), v->until = dlab_ns(how->duration);
-    v->crowded =
-        dlab_visits_is_overloaded(net, dlab_visits_running(&how->pause, how->pause_interval, ctx->pool));
+    v->crowded = dlab_queueing_network_is_overloaded(
+        net, dlab_queueing_network_running(&how->pause, how->pause_interval, ctx->pool));
     if (open_samplers(v) == DLAB_OK && open_clients(v) == DLAB_OK)
         while (ctx->err.code == DLAB_OK && (dlab_peek(&v->events) < v->until || v->awaited > 0))
             if (dlab_step(ctx, 1) || one_event(v)) break;

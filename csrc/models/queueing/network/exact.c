@@ -7,7 +7,8 @@
 
 #include "models/queueing/network/network.h"
 
-int dlab_visits_means_open(const dlab_visits *net, dlab_visits_means *out, dlab_ctx *ctx)
+int dlab_queueing_network_means_open(const dlab_queueing_network_layout *net,
+                                     dlab_queueing_network_means *out, dlab_ctx *ctx)
 {
     const size_t cells = (size_t)(net->stations * net->classes), classes = (size_t)net->classes;
     out->in_station = dlab_alloc(ctx, cells + 2 * classes, sizeof *out->in_station);
@@ -19,7 +20,7 @@ int dlab_visits_means_open(const dlab_visits *net, dlab_visits_means *out, dlab_
 
 /* Each station is M/M/c for all classes together, and a job there is of class r with the share of that class
  * in the load. */
-void dlab_visits_jackson(const dlab_visits *net, dlab_visits_means *out)
+void dlab_queueing_network_jackson(const dlab_queueing_network_layout *net, dlab_queueing_network_means *out)
 {
     const int stations = net->stations;
     for (int r = 0; r < net->classes; r++) {
@@ -43,27 +44,29 @@ void dlab_visits_jackson(const dlab_visits *net, dlab_visits_means *out)
 
 /* --- Closed networks ------------------------------------------------------------------------------------ */
 
-static int64_t jobs_of(const dlab_visits *net, int r, int extra)
+static int64_t jobs_of(const dlab_queueing_network_layout *net, int r, int extra)
 {
     return net->class[r].is.clients + (r == extra);
 }
 
-bool dlab_visits_fits_mva(const dlab_visits *net)
+bool dlab_queueing_network_fits_mva(const dlab_queueing_network_layout *net)
 {
     for (int k = 0; k < net->stations; k++)
-        if (net->station[k].is.servers != 1 && !dlab_visits_only_delays(net, k)) return false;
+        if (net->station[k].is.servers != 1 && !dlab_queueing_network_only_delays(net, k)) return false;
     return true;
 }
 
 /* One class: R_k(n) = D_k (1 + Q_k(n - 1)), X(n) = n / (Z + sum R_k), Q_k(n) = X R_k. */
-static int mva_of_one(const dlab_visits *net, int extra, dlab_visits_means *out, dlab_ctx *ctx)
+static int mva_of_one(const dlab_queueing_network_layout *net, int extra, dlab_queueing_network_means *out,
+                      dlab_ctx *ctx)
 {
     const int64_t jobs = jobs_of(net, 0, extra);
-    double delay = net->think[0], queue[DLAB_VISITS_STATIONS_MAX] = { 0 }, time[DLAB_VISITS_STATIONS_MAX];
-    double demand[DLAB_VISITS_STATIONS_MAX], rate = 0, sum = 0;
+    double delay = net->think[0], queue[DLAB_QUEUEING_NETWORK_STATIONS_MAX] = { 0 },
+           time[DLAB_QUEUEING_NETWORK_STATIONS_MAX];
+    double demand[DLAB_QUEUEING_NETWORK_STATIONS_MAX], rate = 0, sum = 0;
     int n = 0;
     for (int k = 0; k < net->stations; k++)
-        if (dlab_visits_only_delays(net, k)) delay += net->demand[k];
+        if (dlab_queueing_network_only_delays(net, k)) delay += net->demand[k];
         else demand[n++] = net->demand[k];
     for (int64_t i = 1; i <= jobs; i++) {
         sum = 0;
@@ -75,24 +78,24 @@ static int mva_of_one(const dlab_visits *net, int extra, dlab_visits_means *out,
     out->throughput[0] = rate;
     out->response[0] = sum + delay - net->think[0];
     for (int k = 0, i = 0; k < net->stations; k++)
-        out->in_station[k] = dlab_visits_only_delays(net, k) ? rate * net->demand[k] : queue[i++];
+        out->in_station[k] = dlab_queueing_network_only_delays(net, k) ? rate * net->demand[k] : queue[i++];
     return DLAB_OK;
 }
 
 /* Several classes: the same for every population n of the classes, where class r sees the population without
  * one of its own jobs. Populations are numbered like the digits of a number, class 0 first. */
-static void mva_step(const dlab_visits *net, const int64_t *n, const int64_t *stride, double *queue,
-                     dlab_visits_means *out)
+static void mva_step(const dlab_queueing_network_layout *net, const int64_t *n, const int64_t *stride,
+                     double *queue, dlab_queueing_network_means *out)
 {
     const int stations = net->stations;
-    double time[DLAB_VISITS_STATIONS_MAX];
+    double time[DLAB_QUEUEING_NETWORK_STATIONS_MAX];
     for (int r = 0; r < net->classes; r++) {
         const double *demand = net->demand + r * stations;
         out->throughput[r] = out->response[r] = 0;
         if (n[r] == 0) continue;
         const double *seen = queue - stride[r] * stations;
         for (int k = 0; k < stations; k++) {
-            time[k] = dlab_visits_only_delays(net, k) ? demand[k] : demand[k] * (1 + seen[k]);
+            time[k] = dlab_queueing_network_only_delays(net, k) ? demand[k] : demand[k] * (1 + seen[k]);
             out->response[r] += time[k];
         }
         out->throughput[r] = (double)n[r] / (net->think[r] + out->response[r]);
@@ -103,7 +106,7 @@ static void mva_step(const dlab_visits *net, const int64_t *n, const int64_t *st
     }
 }
 
-static int64_t lattice_of(const dlab_visits *net, int extra, int64_t *jobs, int64_t *stride)
+static int64_t lattice_of(const dlab_queueing_network_layout *net, int extra, int64_t *jobs, int64_t *stride)
 {
     double size = 1;
     for (int r = 0; r < net->classes; r++) {
@@ -115,10 +118,11 @@ static int64_t lattice_of(const dlab_visits *net, int extra, int64_t *jobs, int6
     return (int64_t)size;
 }
 
-int dlab_visits_mva(const dlab_visits *net, int extra, dlab_visits_means *out, dlab_ctx *ctx)
+int dlab_queueing_network_mva(const dlab_queueing_network_layout *net, int extra,
+                              dlab_queueing_network_means *out, dlab_ctx *ctx)
 {
-    int64_t jobs[DLAB_VISITS_CLASSES_MAX], stride[DLAB_VISITS_CLASSES_MAX],
-        n[DLAB_VISITS_CLASSES_MAX] = { 0 };
+    int64_t jobs[DLAB_QUEUEING_NETWORK_CLASSES_MAX], stride[DLAB_QUEUEING_NETWORK_CLASSES_MAX],
+        n[DLAB_QUEUEING_NETWORK_CLASSES_MAX] = { 0 };
     if (net->classes == 1) return mva_of_one(net, extra, out, ctx);
     const int64_t size = lattice_of(net, extra, jobs, stride);
     if (size < 0) return dlab_fail(&ctx->err, DLAB_ERANGE, "the classes have more than 1e9 populations");

@@ -7,103 +7,108 @@
     .unit = "s", .display = "ms", .min = 1e-9, .max = 1e6, .low = 1e-3, .high = 0.1, .log_scale = true
 
 static const dlab_field station_fields[] = {
-    DLAB_FIELD(dlab_visits_station, service, SERVICE, .text = "exponential(10ms)", .group = "Stations",
-               .doc = "Time that a server spends on one visit of a request."),
-    DLAB_FIELD(dlab_visits_station, servers, .dflt = 1, DLAB_OFF(0), .min = 1, .max = 10000, .low = 1,
-               .high = 16,
+    DLAB_FIELD(dlab_queueing_network_station, service, SERVICE, .text = "exponential(10ms)",
+               .group = "Stations", .doc = "Time that a server spends on one visit of a request."),
+    DLAB_FIELD(dlab_queueing_network_station, servers, .dflt = 1, DLAB_OFF(0), .min = 1, .max = 10000,
+               .low = 1, .high = 16,
                .doc = "Number of equal servers of a station. None: one for every job, so nobody waits."),
-    DLAB_FIELD(dlab_visits_station, discipline, .choices = DLAB_NAMES(DLAB_VISITS_DISCIPLINES),
+    DLAB_FIELD(dlab_queueing_network_station, discipline,
+               .choices = DLAB_NAMES(DLAB_QUEUEING_NETWORK_DISCIPLINES),
                .doc = "Order of service. ps: all jobs at a station share its servers equally."),
     DLAB_END,
 };
 
 static const dlab_field crowd_fields[] = {
-    DLAB_FIELD(dlab_visits_crowd, clients, .dflt = 10, .min = 1, .max = 1e6, .low = 1, .high = 500,
+    DLAB_FIELD(dlab_queueing_network_crowd, clients, .dflt = 10, .min = 1, .max = 1e6, .low = 1, .high = 500,
                .log_scale = true, .doc = "Number of clients (closed, skipping)."),
-    DLAB_FIELD(dlab_visits_crowd, think_time, .unit = "s", .display = "ms", .text = "exponential(1s)",
-               .min = 0, .max = 1e6, .low = 0.01, .high = 10, .log_scale = true,
+    DLAB_FIELD(dlab_queueing_network_crowd, think_time, .unit = "s", .display = "ms",
+               .text = "exponential(1s)", .min = 0, .max = 1e6, .low = 0.01, .high = 10, .log_scale = true,
                .doc = "Time between a reply and the next request of the same client (closed)."),
-    DLAB_FIELD(dlab_visits_crowd, arrival_rate, .unit = "1/s", .dflt = 80, .min = 1e-6, .max = 1e7, .low = 5,
-               .high = 99, .doc = "Requests due per second, from all clients together (open, skipping)."),
+    DLAB_FIELD(dlab_queueing_network_crowd, arrival_rate, .unit = "1/s", .dflt = 80, .min = 1e-6, .max = 1e7,
+               .low = 5, .high = 99,
+               .doc = "Requests due per second, from all clients together (open, skipping)."),
     DLAB_END,
 };
 
 static const dlab_field station_columns[] = {
-    DLAB_FIELD(dlab_visits_station_row, name, .doc = "Name of the station."),
-    DLAB_FIELD(dlab_visits_station_row, visits, .dflt = 1, .min = 0, .max = 1e6,
+    DLAB_FIELD(dlab_queueing_network_station_row, name, .doc = "Name of the station."),
+    DLAB_FIELD(dlab_queueing_network_station_row, visits, .dflt = 1, .min = 0, .max = 1e6,
                .doc = "Mean number of visits of a request. Not used if there are routes."),
-    DLAB_GROUP(dlab_visits_station_row, is, station_fields, .blank = true),
+    DLAB_GROUP(dlab_queueing_network_station_row, is, station_fields, .blank = true),
     DLAB_END,
 };
-const dlab_table dlab_visits_stations = {
+const dlab_table dlab_queueing_network_stations = {
     .name = "stations",
     .doc = "Stations of the network, in the order in which requests visit them.",
     .columns = station_columns,
-    .row_size = sizeof(dlab_visits_station_row),
+    .row_size = sizeof(dlab_queueing_network_station_row),
 };
 
 static const dlab_field route_columns[] = {
-    DLAB_FIELD(dlab_visits_route_row, origin, .table = &dlab_visits_stations,
+    DLAB_FIELD(dlab_queueing_network_route_row, origin, .table = &dlab_queueing_network_stations,
                .doc = "Station that a request leaves. Empty: the request is new."),
-    DLAB_FIELD(dlab_visits_route_row, target, .table = &dlab_visits_stations,
+    DLAB_FIELD(dlab_queueing_network_route_row, target, .table = &dlab_queueing_network_stations,
                .doc = "Station to which it goes."),
-    DLAB_FIELD(dlab_visits_route_row, probability, .dflt = 1, DLAB_SHARE,
+    DLAB_FIELD(dlab_queueing_network_route_row, probability, .dflt = 1, DLAB_SHARE,
                .doc = "Probability of this route. With the remaining probability the request is finished."),
     DLAB_END,
 };
-const dlab_table dlab_visits_routes = {
+const dlab_table dlab_queueing_network_routes = {
     .name = "routes",
     .doc = "Routes between stations, with their probabilities. New requests go to the first station unless "
            "rows without an origin say otherwise.",
     .columns = route_columns,
-    .row_size = sizeof(dlab_visits_route_row),
+    .row_size = sizeof(dlab_queueing_network_route_row),
 };
 
 static const dlab_field class_columns[] = {
-    DLAB_FIELD(dlab_visits_class_row, name, .doc = "Name of the class."),
-    DLAB_GROUP(dlab_visits_class_row, is, crowd_fields, .blank = true),
+    DLAB_FIELD(dlab_queueing_network_class_row, name, .doc = "Name of the class."),
+    DLAB_GROUP(dlab_queueing_network_class_row, is, crowd_fields, .blank = true),
     DLAB_END,
 };
-const dlab_table dlab_visits_classes = {
+const dlab_table dlab_queueing_network_classes = {
     .name = "classes",
     .doc = "Classes of requests, each with clients of its own.",
     .columns = class_columns,
-    .row_size = sizeof(dlab_visits_class_row),
+    .row_size = sizeof(dlab_queueing_network_class_row),
 };
 
 static const dlab_field demand_columns[] = {
-    DLAB_FIELD(dlab_visits_demand_row, job_class, .table = &dlab_visits_classes,
+    DLAB_FIELD(dlab_queueing_network_demand_row, job_class, .table = &dlab_queueing_network_classes,
                .doc = "Class of the request."),
-    DLAB_FIELD(dlab_visits_demand_row, station, .table = &dlab_visits_stations, .doc = "Station."),
-    DLAB_FIELD(dlab_visits_demand_row, visits, .dflt = -1, DLAB_OFF(-1), .min = 0, .max = 1e6,
+    DLAB_FIELD(dlab_queueing_network_demand_row, station, .table = &dlab_queueing_network_stations,
+               .doc = "Station."),
+    DLAB_FIELD(dlab_queueing_network_demand_row, visits, .dflt = -1, DLAB_OFF(-1), .min = 0, .max = 1e6,
                .doc = "Mean number of visits of a request of this class. Empty: as in `stations`."),
-    DLAB_FIELD(dlab_visits_demand_row, service_time, .unit = "s", .display = "ms", .min = 1e-9, .max = 1e6,
-               .optional = true, .doc = "Service time of this class there. Empty: as in `stations`."),
+    DLAB_FIELD(dlab_queueing_network_demand_row, service_time, .unit = "s", .display = "ms", .min = 1e-9,
+               .max = 1e6, .optional = true,
+               .doc = "Service time of this class there. Empty: as in `stations`."),
     DLAB_END,
 };
-const dlab_table dlab_visits_demands = {
+const dlab_table dlab_queueing_network_demands = {
     .name = "demands",
     .doc = "Visits and service time of a class at a station.",
     .columns = demand_columns,
-    .row_size = sizeof(dlab_visits_demand_row),
+    .row_size = sizeof(dlab_queueing_network_demand_row),
 };
 
-const dlab_field dlab_visits_fields[] = {
+const dlab_field dlab_queueing_network_fields[] = {
     DLAB_FIELD(
-        dlab_visits_params, load, .choices = DLAB_NAMES(DLAB_VISITS_LOADS), .group = "Load",
+        dlab_queueing_network_settings, load, .choices = DLAB_NAMES(DLAB_QUEUEING_NETWORK_LOADS),
+        .group = "Load",
         .doc = "How requests are sent. closed: each client waits for a reply, thinks and sends its next "
                "request; open: independent of replies; skipping: each client sends on a schedule, but skips "
                "what is due while it waits for a reply, as many load generators do."),
-    DLAB_GROUP(dlab_visits_params, crowd, crowd_fields),
-    DLAB_FIELD(dlab_visits_params, classes, .table = &dlab_visits_classes,
+    DLAB_GROUP(dlab_queueing_network_settings, crowd, crowd_fields),
+    DLAB_FIELD(dlab_queueing_network_settings, classes, .table = &dlab_queueing_network_classes,
                .doc = "Classes of requests. None: all requests are alike."),
-    DLAB_FIELD(dlab_visits_params, stations, .table = &dlab_visits_stations, .group = "Stations",
-               .doc = "Stations that requests visit. None: a single one."),
-    DLAB_GROUP(dlab_visits_params, station, station_fields),
-    DLAB_FIELD(dlab_visits_params, routes, .table = &dlab_visits_routes,
+    DLAB_FIELD(dlab_queueing_network_settings, stations, .table = &dlab_queueing_network_stations,
+               .group = "Stations", .doc = "Stations that requests visit. None: a single one."),
+    DLAB_GROUP(dlab_queueing_network_settings, station, station_fields),
+    DLAB_FIELD(dlab_queueing_network_settings, routes, .table = &dlab_queueing_network_routes,
                .doc = "Random routes through the network. None: a request visits the stations in their "
                       "order, each as often as its `visits` say."),
-    DLAB_FIELD(dlab_visits_params, demands, .table = &dlab_visits_demands,
+    DLAB_FIELD(dlab_queueing_network_settings, demands, .table = &dlab_queueing_network_demands,
                .doc = "Visits and service times that differ between classes. None: all classes are alike."),
     DLAB_END,
 };

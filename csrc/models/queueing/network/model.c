@@ -34,7 +34,7 @@ DLAB_DEFINE_BUGS(BUGS);
 enum { METHODS(DLAB_CODE) };
 
 typedef struct params {
-    dlab_visits_params net;
+    dlab_queueing_network_settings net;
     int32_t method, measure;
     double duration, warmup;
     dlab_distribution pause;
@@ -60,7 +60,7 @@ typedef struct class_load_row {
 } class_load_row;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, net, dlab_visits_fields),
+    DLAB_GROUP(params, net, dlab_queueing_network_fields),
     DLAB_FIELD(params, method, .choices = DLAB_NAMES(METHODS), .group = "Measurement",
                .doc = "exact: means of the steady state, computed; simulation: also percentiles, pauses and "
                       "clients that skip requests."),
@@ -68,7 +68,7 @@ static const dlab_field param_fields[] = {
                .doc = "Simulated time. Requests that fall due before its end are measured."),
     DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 10,
                .doc = "Time at the start that is simulated but not measured."),
-    DLAB_FIELD(params, measure, .choices = DLAB_NAMES(DLAB_VISITS_MEASURES),
+    DLAB_FIELD(params, measure, .choices = DLAB_NAMES(DLAB_QUEUEING_NETWORK_MEASURES),
                .doc = "Start of the latency. intended_start: when a request was due, even if it was never "
                       "sent; send: when it was sent, which hides what happens while clients wait "
                       "(load=skipping; coordinated omission)."),
@@ -103,7 +103,7 @@ static const dlab_field metric_fields[] = {
                .doc = "Share of time that the servers of the bottleneck are busy."),
     DLAB_FIELD(metrics, in_system_mean, .max = INFINITY, .may_be_nan = true,
                .doc = "Mean number of requests that are at a station."),
-    DLAB_FIELD(metrics, bottleneck, .min = -1, .max = DLAB_VISITS_STATIONS_MAX,
+    DLAB_FIELD(metrics, bottleneck, .min = -1, .max = DLAB_QUEUEING_NETWORK_STATIONS_MAX,
                .doc = "Number of the station with the largest load per server; -1: requests never wait."),
     DLAB_FIELD(metrics, throughput_bound, DLAB_MEASURED_RATE,
                .doc = "Upper bound of the throughput: the bottleneck is always busy, or requests never wait "
@@ -117,8 +117,8 @@ static const dlab_field metric_fields[] = {
 };
 
 static const dlab_field station_load_columns[] = {
-    DLAB_FIELD(station_load_row, station, .table = &dlab_visits_stations, .max = DLAB_VISITS_STATIONS_MAX,
-               .doc = "The station."),
+    DLAB_FIELD(station_load_row, station, .table = &dlab_queueing_network_stations,
+               .max = DLAB_QUEUEING_NETWORK_STATIONS_MAX, .doc = "The station."),
     DLAB_FIELD(station_load_row, visits, .max = INFINITY, .may_be_nan = true, .doc = "Visits of a request."),
     DLAB_FIELD(station_load_row, demand, DLAB_MEASURED_TIME,
                .doc = "Service that a request needs there, all visits together."),
@@ -132,8 +132,8 @@ static const dlab_field station_load_columns[] = {
     DLAB_END,
 };
 static const dlab_field class_load_columns[] = {
-    DLAB_FIELD(class_load_row, job_class, .table = &dlab_visits_classes, .max = DLAB_VISITS_CLASSES_MAX,
-               .doc = "The class."),
+    DLAB_FIELD(class_load_row, job_class, .table = &dlab_queueing_network_classes,
+               .max = DLAB_QUEUEING_NETWORK_CLASSES_MAX, .doc = "The class."),
     DLAB_FIELD(class_load_row, throughput, DLAB_MEASURED_RATE, .doc = "Replies per second."),
     DLAB_FIELD(class_load_row, response, DLAB_MEASURED_TIME, .doc = "Mean time from a request to its reply."),
     DLAB_END,
@@ -158,9 +158,9 @@ typedef struct answer {
     double *throughput, *response;   /* by class */
 } answer;
 
-static int tell(const dlab_visits *net, const answer *a, metrics *m, dlab_ctx *ctx)
+static int tell(const dlab_queueing_network_layout *net, const answer *a, metrics *m, dlab_ctx *ctx)
 {
-    const dlab_visits_bounds bounds = dlab_visits_bound(net);
+    const dlab_queueing_network_bounds bounds = dlab_queueing_network_bound(net);
     double replies = 0;
     m->bottleneck = bounds.bottleneck;
     m->throughput_bound = bounds.throughput;
@@ -194,7 +194,7 @@ static int tell(const dlab_visits *net, const answer *a, metrics *m, dlab_ctx *c
     return DLAB_OK;
 }
 
-static int open_answer(const dlab_visits *net, answer *a, dlab_ctx *ctx)
+static int open_answer(const dlab_queueing_network_layout *net, answer *a, dlab_ctx *ctx)
 {
     const size_t stations = (size_t)net->stations, classes = (size_t)net->classes;
     a->busy = dlab_alloc(ctx, 3 * stations + 2 * classes, sizeof *a->busy);
@@ -207,7 +207,7 @@ static int open_answer(const dlab_visits *net, answer *a, dlab_ctx *ctx)
 }
 
 /* Mean response time of all classes together. */
-static double mean_response(const dlab_visits *net, const dlab_visits_means *is)
+static double mean_response(const dlab_queueing_network_layout *net, const dlab_queueing_network_means *is)
 {
     double sum = 0, replies = 0;
     for (int r = 0; r < net->classes; r++) {
@@ -217,21 +217,25 @@ static double mean_response(const dlab_visits *net, const dlab_visits_means *is)
     return sum / replies;
 }
 
-static int solve(const dlab_visits *net, int extra, bool second, dlab_visits_means *is, dlab_ctx *ctx)
+static int solve(const dlab_queueing_network_layout *net, int extra, bool second,
+                 dlab_queueing_network_means *is, dlab_ctx *ctx)
 {
-    if (net->load == DLAB_VISITS_OPEN) {
-        dlab_visits_jackson(net, is);
+    if (net->load == DLAB_QUEUEING_NETWORK_OPEN) {
+        dlab_queueing_network_jackson(net, is);
         return DLAB_OK;
     }
-    return dlab_visits_fits_mva(net) && !second ? dlab_visits_mva(net, extra, is, ctx)
-                                                : dlab_visits_convolution(net, extra, is, ctx);
+    return dlab_queueing_network_fits_mva(net) && !second
+               ? dlab_queueing_network_mva(net, extra, is, ctx)
+               : dlab_queueing_network_convolution(net, extra, is, ctx);
 }
 
 /* The planted bug: a request of a class sees one job of its class too many. */
-static int mistake_own_job(const dlab_visits *net, dlab_visits_means *is, dlab_ctx *ctx)
+static int mistake_own_job(const dlab_queueing_network_layout *net, dlab_queueing_network_means *is,
+                           dlab_ctx *ctx)
 {
-    dlab_visits_means more;
-    if (net->load == DLAB_VISITS_OPEN || dlab_visits_means_open(net, &more, ctx)) return ctx->err.code;
+    dlab_queueing_network_means more;
+    if (net->load == DLAB_QUEUEING_NETWORK_OPEN || dlab_queueing_network_means_open(net, &more, ctx))
+        return ctx->err.code;
     for (int r = 0; r < net->classes; r++) {
         if (solve(net, r, false, &more, ctx)) return ctx->err.code;
         is->response[r] = more.response[r];
@@ -240,15 +244,16 @@ static int mistake_own_job(const dlab_visits *net, dlab_visits_means *is, dlab_c
     return DLAB_OK;
 }
 
-static int run_exactly(const params *p, const dlab_visits *net, answer *a, metrics *m, dlab_ctx *ctx)
+static int run_exactly(const params *p, const dlab_queueing_network_layout *net, answer *a, metrics *m,
+                       dlab_ctx *ctx)
 {
-    dlab_visits_means is;
-    if (dlab_visits_check_product_form(net, &ctx->err) || dlab_visits_means_open(net, &is, ctx) ||
-        solve(net, -1, false, &is, ctx))
+    dlab_queueing_network_means is;
+    if (dlab_queueing_network_check_product_form(net, &ctx->err) ||
+        dlab_queueing_network_means_open(net, &is, ctx) || solve(net, -1, false, &is, ctx))
         return ctx->err.code;
     if (p->bug == BUG_ARRIVAL_SEES_OWN_JOB && mistake_own_job(net, &is, ctx)) return ctx->err.code;
     for (int r = 0; r < net->classes; r++) {
-        if (p->bug == BUG_THINK_TIME_IN_RESPONSE && net->load == DLAB_VISITS_CLOSED)
+        if (p->bug == BUG_THINK_TIME_IN_RESPONSE && net->load == DLAB_QUEUEING_NETWORK_CLOSED)
             is.response[r] += net->think[r];
         a->throughput[r] = is.throughput[r];
         a->response[r] = is.response[r];
@@ -261,31 +266,33 @@ static int run_exactly(const params *p, const dlab_visits *net, answer *a, metri
         }
     }
     /* An overloaded station passes on what it can. */
-    if (dlab_visits_is_overloaded(net, 1)) m->throughput.num = dlab_visits_bound(net).throughput;
+    if (dlab_queueing_network_is_overloaded(net, 1))
+        m->throughput.num = dlab_queueing_network_bound(net).throughput;
     m->throughput.den = 1;
     m->response = (dlab_ratio){ mean_response(net, &is), 1 };
     return DLAB_OK;
 }
 
-static int run_events(const params *p, const dlab_visits *net, answer *a, metrics *m, dlab_ctx *ctx)
+static int run_events(const params *p, const dlab_queueing_network_layout *net, answer *a, metrics *m,
+                      dlab_ctx *ctx)
 {
     const double span = p->duration - p->warmup;
-    const dlab_visits_run how = { .duration = p->duration,
-                                  .warmup = p->warmup,
-                                  .measure = p->measure,
-                                  .pause = p->pause,
-                                  .pause_start = p->pause_start,
-                                  .pause_interval = p->pause_interval,
-                                  .thinks_too = p->bug == BUG_THINK_TIME_IN_RESPONSE };
-    dlab_visits_seen seen = { .latency = &m->latency,
-                              .true_latency = &m->true_latency,
-                              .busy = a->busy,
-                              .present = a->present,
-                              .visits = a->visits,
-                              .replies = a->throughput,
-                              .sum = a->response,
-                              .sent = dlab_alloc(ctx, (size_t)net->classes, sizeof *seen.sent) };
-    if (seen.sent == NULL || dlab_visits_simulate(net, &how, &seen, ctx)) return ctx->err.code;
+    const dlab_queueing_network_run how = { .duration = p->duration,
+                                            .warmup = p->warmup,
+                                            .measure = p->measure,
+                                            .pause = p->pause,
+                                            .pause_start = p->pause_start,
+                                            .pause_interval = p->pause_interval,
+                                            .thinks_too = p->bug == BUG_THINK_TIME_IN_RESPONSE };
+    dlab_queueing_network_seen seen = { .latency = &m->latency,
+                                        .true_latency = &m->true_latency,
+                                        .busy = a->busy,
+                                        .present = a->present,
+                                        .visits = a->visits,
+                                        .replies = a->throughput,
+                                        .sum = a->response,
+                                        .sent = dlab_alloc(ctx, (size_t)net->classes, sizeof *seen.sent) };
+    if (seen.sent == NULL || dlab_queueing_network_simulate(net, &how, &seen, ctx)) return ctx->err.code;
     m->throughput.den = span;
     for (int r = 0; r < net->classes; r++) {
         m->throughput.num += seen.replies[r];
@@ -302,9 +309,9 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_visits net;
+    dlab_queueing_network_layout net;
     answer a = { 0 };
-    if (dlab_visits_read(&p->net, &net, ctx) || open_answer(&net, &a, ctx)) return ctx->err.code;
+    if (dlab_queueing_network_read(&p->net, &net, ctx) || open_answer(&net, &a, ctx)) return ctx->err.code;
     if (p->method == METHOD_EXACT ? run_exactly(p, &net, &a, m, ctx) : run_events(p, &net, &a, m, ctx))
         return ctx->err.code;
     return tell(&net, &a, m, ctx);
@@ -316,7 +323,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     (void)pool;
     if (p->method == METHOD_EXACT && p->pause.kind >= 0)
         return dlab_fail(err, DLAB_EINVAL, "pauses have no closed form; use method=simulation");
-    if (p->method == METHOD_EXACT && p->net.load == DLAB_VISITS_SKIPPING)
+    if (p->method == METHOD_EXACT && p->net.load == DLAB_QUEUEING_NETWORK_SKIPPING)
         return dlab_fail(err, DLAB_EINVAL, "load = skipping has no closed form; use method=simulation");
     if (p->method == METHOD_SIMULATION && !(p->warmup < p->duration))
         return dlab_fail(err, DLAB_EINVAL, "warmup = %g s leaves nothing of duration = %g s to measure",
@@ -326,10 +333,10 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 
 /* If the clients give a station more work than it can do, the time in which its queue settles; otherwise 0.
  * It fills within about a think time. Unless service is exponential, each client must have had a turn. */
-static double settling_time(const dlab_visits *net)
+static double settling_time(const dlab_queueing_network_layout *net)
 {
-    double load[DLAB_VISITS_STATIONS_MAX] = { 0 }, turn[DLAB_VISITS_STATIONS_MAX] = { 0 }, think = 0,
-           time = 0;
+    double load[DLAB_QUEUEING_NETWORK_STATIONS_MAX] = { 0 }, turn[DLAB_QUEUEING_NETWORK_STATIONS_MAX] = { 0 },
+           think = 0, time = 0;
     for (int r = 0; r < net->classes; r++) {
         const double *demand = net->demand + r * net->stations, clients = (double)net->class[r].is.clients;
         double cycle = net->think[r];
@@ -349,7 +356,7 @@ static double settling_time(const dlab_visits *net)
 }
 
 /* The station of an open network that is furthest from its steady state, as if service were exponential. */
-static dlab_empty_start slowest_queue(const params *p, const dlab_visits *net)
+static dlab_empty_start slowest_queue(const params *p, const dlab_queueing_network_layout *net)
 {
     dlab_empty_start worst = { 0 };
     for (int k = 0; k < net->stations; k++) {
@@ -374,9 +381,9 @@ static bool warn_of_filling(const params *p, const dlab_pool *pool, char *text, 
                      .params = p,
                      .steps_max = UINT64_MAX,
                      .poll_at = UINT64_MAX };
-    dlab_visits net;
-    const bool read = dlab_visits_read(&p->net, &net, &ctx) == DLAB_OK,
-               open = p->net.load == DLAB_VISITS_OPEN;
+    dlab_queueing_network_layout net;
+    const bool read = dlab_queueing_network_read(&p->net, &net, &ctx) == DLAB_OK,
+               open = p->net.load == DLAB_QUEUEING_NETWORK_OPEN;
     const double settling = read && !open ? settling_time(&net) : 0;
     const bool warned = read && open && dlab_empty_start_warn(slowest_queue(p, &net), "duration", text, size);
     dlab_arena_free(&ctx.arena);
@@ -392,15 +399,16 @@ static bool warn_of_filling(const params *p, const dlab_pool *pool, char *text, 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
-    if (p->method == METHOD_SIMULATION && p->net.load != DLAB_VISITS_SKIPPING &&
+    if (p->method == METHOD_SIMULATION && p->net.load != DLAB_QUEUEING_NETWORK_SKIPPING &&
         warn_of_filling(p, pool, text, size))
         return true;
     /* Of a single station; the exact means of larger networks say it by an infinite response time. */
     const double load = p->net.crowd.arrival_rate * dlab_distribution_mean(&p->net.station.service, pool) /
-                        dlab_visits_running(&p->pause, p->pause_interval, pool);
+                        dlab_queueing_network_running(&p->pause, p->pause_interval, pool);
     const int64_t servers = p->net.station.servers;
     const bool single = p->net.stations.count + p->net.classes.count + p->net.demands.count == 0;
-    if (p->net.load != DLAB_VISITS_OPEN || !single || servers == 0 || load < (double)servers) return false;
+    if (p->net.load != DLAB_QUEUEING_NETWORK_OPEN || !single || servers == 0 || load < (double)servers)
+        return false;
     (void)snprintf(
         text, size,
         "load %.4g on %lld server%s: there is no steady state, and what a simulation finds depends "
@@ -416,26 +424,29 @@ static const char *const theory_columns[] = { "throughput", "response", "utilisa
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    dlab_visits net;
-    dlab_visits_means is;
+    dlab_queueing_network_layout net;
+    dlab_queueing_network_means is;
     dlab_error none = { .code = DLAB_OK };
     for (int i = 0; i < 4; i++) values[i] = NAN;
-    if (dlab_visits_read(&p->net, &net, ctx) || dlab_visits_means_open(&net, &is, ctx)) return ctx->err.code;
+    if (dlab_queueing_network_read(&p->net, &net, ctx) || dlab_queueing_network_means_open(&net, &is, ctx))
+        return ctx->err.code;
     const bool simulated = p->method == METHOD_SIMULATION;
-    if (!dlab_assume(ctx, p->pause.kind < 0 && net.load != DLAB_VISITS_SKIPPING, NULL,
+    if (!dlab_assume(ctx, p->pause.kind < 0 && net.load != DLAB_QUEUEING_NETWORK_SKIPPING, NULL,
                      "no pauses, and an open or closed load") ||
-        !dlab_assume(ctx, dlab_visits_check_product_form(&net, &none) == DLAB_OK, NULL,
+        !dlab_assume(ctx, dlab_queueing_network_check_product_form(&net, &none) == DLAB_OK, NULL,
                      "that service at a fifo station is exponential, with one mean for all classes") ||
-        !dlab_assume(ctx, !dlab_visits_is_overloaded(&net, 1), NULL, "a utilisation below 1") ||
-        !dlab_assume(ctx, !simulated || !dlab_visits_falls_into_step(&net, ctx->pool), NULL,
+        !dlab_assume(ctx, !dlab_queueing_network_is_overloaded(&net, 1), NULL, "a utilisation below 1") ||
+        !dlab_assume(ctx, !simulated || !dlab_queueing_network_falls_into_step(&net, ctx->pool), NULL,
                      "some randomness: clients whose times are all constant keep their rhythm") ||
         !dlab_assume(
-            ctx, simulated || (net.load != DLAB_VISITS_OPEN && dlab_visits_fits_mva(&net)), NULL,
+            ctx,
+            simulated || (net.load != DLAB_QUEUEING_NETWORK_OPEN && dlab_queueing_network_fits_mva(&net)),
+            NULL,
             "with method = exact a closed network of single servers, for which a second method is known"))
         return DLAB_OK;
     dlab_explain_nan(ctx, "utilisation", "a station with a limited number of servers");
     if (solve(&net, -1, true, &is, ctx)) return ctx->err.code;
-    const int k = dlab_visits_bound(&net).bottleneck;
+    const int k = dlab_queueing_network_bound(&net).bottleneck;
     double busy = 0;
     values[0] = values[3] = 0;
     for (int r = 0; r < net.classes; r++) {
@@ -451,14 +462,14 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
-    const dlab_visits_crowd *c = &p->net.crowd;
+    const dlab_queueing_network_crowd *c = &p->net.crowd;
     const double stations = p->net.stations.count > 0 ? p->net.stations.count : 1;
     if (p->net.classes.count > 0) return 0;
     if (p->method == METHOD_EXACT) return floor((double)c->clients * stations / 300);
     const double think = dlab_distribution_mean(&c->think_time, pool);
     const double most =
         (double)c->clients / (think + stations * dlab_distribution_mean(&p->net.station.service, pool));
-    return p->duration * (p->net.load == DLAB_VISITS_CLOSED ? most : c->arrival_rate);
+    return p->duration * (p->net.load == DLAB_QUEUEING_NETWORK_CLOSED ? most : c->arrival_rate);
 }
 
 const dlab_model dlab_queueing_network = {

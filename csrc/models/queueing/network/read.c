@@ -15,11 +15,13 @@ static int one_of(const dlab_ctx *ctx, dlab_list cell, const char *what, dlab_er
 }
 
 /* Probabilities of the ways; the last row and column are the world outside. */
-static int read_routes(const dlab_visits_params *p, dlab_visits *net, dlab_ctx *ctx)
+static int read_routes(const dlab_queueing_network_settings *p, dlab_queueing_network_layout *net,
+                       dlab_ctx *ctx)
 {
     const int outside = net->stations, width = outside + 1;
     size_t n;
-    const dlab_visits_route_row *rows = dlab_table_rows(ctx, &dlab_visits_routes, p->routes, &n);
+    const dlab_queueing_network_route_row *rows =
+        dlab_table_rows(ctx, &dlab_queueing_network_routes, p->routes, &n);
     net->route = dlab_alloc(ctx, (size_t)(width * width), sizeof *net->route);
     if (rows == NULL || net->route == NULL) return ctx->err.code;
     for (size_t i = 0; i < n; i++) {
@@ -49,7 +51,7 @@ static int read_routes(const dlab_visits_params *p, dlab_visits *net, dlab_ctx *
 /* Mean visits of a request from the traffic equations v = entry + v P. Stations are eliminated one after
  * the other without a subtraction but for 1 - P[k][k], which is the sum of the other ways from k
  * (Grassmann, Taksar and Heyman, Operations Research 33(5), 1985). */
-static int solve_traffic(const dlab_visits *net, double *visits, dlab_ctx *ctx)
+static int solve_traffic(const dlab_queueing_network_layout *net, double *visits, dlab_ctx *ctx)
 {
     const int n = net->stations, width = n + 1;
     double *p = dlab_alloc(ctx, (size_t)(width * width), sizeof *p);
@@ -80,10 +82,12 @@ static int solve_traffic(const dlab_visits *net, double *visits, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-static int read_demands(const dlab_visits_params *p, dlab_visits *net, dlab_ctx *ctx)
+static int read_demands(const dlab_queueing_network_settings *p, dlab_queueing_network_layout *net,
+                        dlab_ctx *ctx)
 {
     size_t n = 0;
-    const dlab_visits_demand_row *rows = dlab_table_rows(ctx, &dlab_visits_demands, p->demands, &n);
+    const dlab_queueing_network_demand_row *rows =
+        dlab_table_rows(ctx, &dlab_queueing_network_demands, p->demands, &n);
     for (size_t i = 0; i < n; i++) {
         const int r = one_of(ctx, rows[i].job_class, "demands: job_class", &ctx->err);
         const int k = one_of(ctx, rows[i].station, "demands: station", &ctx->err);
@@ -99,24 +103,26 @@ static int read_demands(const dlab_visits_params *p, dlab_visits *net, dlab_ctx 
     return ctx->err.code;
 }
 
-static int read_rows(const dlab_visits_params *p, dlab_visits *net, dlab_ctx *ctx)
+static int read_rows(const dlab_queueing_network_settings *p, dlab_queueing_network_layout *net,
+                     dlab_ctx *ctx)
 {
     size_t stations = 1, classes = 1;
-    if (p->stations.count > DLAB_VISITS_STATIONS_MAX || p->classes.count > DLAB_VISITS_CLASSES_MAX)
+    if (p->stations.count > DLAB_QUEUEING_NETWORK_STATIONS_MAX ||
+        p->classes.count > DLAB_QUEUEING_NETWORK_CLASSES_MAX)
         return dlab_fail(&ctx->err, DLAB_ERANGE, "at most %d stations and %d classes",
-                         DLAB_VISITS_STATIONS_MAX, DLAB_VISITS_CLASSES_MAX);
+                         DLAB_QUEUEING_NETWORK_STATIONS_MAX, DLAB_QUEUEING_NETWORK_CLASSES_MAX);
     if (p->stations.count > 0) {
-        net->station = dlab_table_rows(ctx, &dlab_visits_stations, p->stations, &stations);
+        net->station = dlab_table_rows(ctx, &dlab_queueing_network_stations, p->stations, &stations);
     } else {
-        dlab_visits_station_row *one = dlab_alloc(ctx, 1, sizeof *one);
-        if (one != NULL) *one = (dlab_visits_station_row){ .visits = 1, .is = p->station };
+        dlab_queueing_network_station_row *one = dlab_alloc(ctx, 1, sizeof *one);
+        if (one != NULL) *one = (dlab_queueing_network_station_row){ .visits = 1, .is = p->station };
         net->station = one;
     }
     if (p->classes.count > 0) {
-        net->class = dlab_table_rows(ctx, &dlab_visits_classes, p->classes, &classes);
+        net->class = dlab_table_rows(ctx, &dlab_queueing_network_classes, p->classes, &classes);
     } else {
-        dlab_visits_class_row *one = dlab_alloc(ctx, 1, sizeof *one);
-        if (one != NULL) *one = (dlab_visits_class_row){ .is = p->crowd };
+        dlab_queueing_network_class_row *one = dlab_alloc(ctx, 1, sizeof *one);
+        if (one != NULL) *one = (dlab_queueing_network_class_row){ .is = p->crowd };
         net->class = one;
     }
     net->stations = (int)stations;
@@ -124,9 +130,10 @@ static int read_rows(const dlab_visits_params *p, dlab_visits *net, dlab_ctx *ct
     return ctx->err.code;
 }
 
-int dlab_visits_read(const dlab_visits_params *p, dlab_visits *net, dlab_ctx *ctx)
+int dlab_queueing_network_read(const dlab_queueing_network_settings *p, dlab_queueing_network_layout *net,
+                               dlab_ctx *ctx)
 {
-    *net = (dlab_visits){ .load = p->load };
+    *net = (dlab_queueing_network_layout){ .load = p->load };
     if (read_rows(p, net, ctx)) return ctx->err.code;
     const int stations = net->stations, classes = net->classes;
     const size_t cells = (size_t)(stations * classes);
@@ -165,15 +172,15 @@ static bool is_exponential(const dlab_distribution *d)
     return d->kind == DLAB_DIST_EXPONENTIAL && d->shift == 0;
 }
 
-int dlab_visits_check_product_form(const dlab_visits *net, dlab_error *err)
+int dlab_queueing_network_check_product_form(const dlab_queueing_network_layout *net, dlab_error *err)
 {
-    if (net->load == DLAB_VISITS_SKIPPING)
+    if (net->load == DLAB_QUEUEING_NETWORK_SKIPPING)
         return dlab_fail(err, DLAB_EINVAL, "load = skipping has no closed form; use method=simulation");
     for (int k = 0; k < net->stations; k++)
         for (int r = 0; r < net->classes; r++) {
             const dlab_distribution *d = net->service[r * net->stations + k], *first = net->service[k];
-            if (net->station[k].is.discipline != DLAB_VISITS_FIFO || net->station[k].is.servers == 0 ||
-                net->visits[r * net->stations + k] == 0)
+            if (net->station[k].is.discipline != DLAB_QUEUEING_NETWORK_FIFO ||
+                net->station[k].is.servers == 0 || net->visits[r * net->stations + k] == 0)
                 continue;
             if (!is_exponential(d) || (is_exponential(first) && d->p[0] != first->p[0]))
                 return dlab_fail(err, DLAB_EINVAL,
@@ -184,14 +191,15 @@ int dlab_visits_check_product_form(const dlab_visits *net, dlab_error *err)
     return DLAB_OK;
 }
 
-double dlab_visits_running(const dlab_distribution *pause, double pause_interval, const dlab_pool *pool)
+double dlab_queueing_network_running(const dlab_distribution *pause, double pause_interval,
+                                     const dlab_pool *pool)
 {
     return pause->kind < 0 ? 1 : 1 / (1 + dlab_distribution_mean(pause, pool) / pause_interval);
 }
 
-bool dlab_visits_is_overloaded(const dlab_visits *net, double running)
+bool dlab_queueing_network_is_overloaded(const dlab_queueing_network_layout *net, double running)
 {
-    for (int k = 0; k < net->stations && net->load == DLAB_VISITS_OPEN; k++) {
+    for (int k = 0; k < net->stations && net->load == DLAB_QUEUEING_NETWORK_OPEN; k++) {
         double load = 0;
         for (int r = 0; r < net->classes; r++)
             load += net->class[r].is.arrival_rate * net->demand[r * net->stations + k];
@@ -206,9 +214,9 @@ static bool is_constant(const dlab_distribution *d, const dlab_pool *pool)
     return dlab_distribution_variance(d, pool) == 0;
 }
 
-bool dlab_visits_falls_into_step(const dlab_visits *net, const dlab_pool *pool)
+bool dlab_queueing_network_falls_into_step(const dlab_queueing_network_layout *net, const dlab_pool *pool)
 {
-    for (int r = 0; r < net->classes && net->load == DLAB_VISITS_CLOSED; r++) {
+    for (int r = 0; r < net->classes && net->load == DLAB_QUEUEING_NETWORK_CLOSED; r++) {
         bool constant = is_constant(&net->class[r].is.think_time, pool);
         for (int k = 0; k < net->stations; k++)
             constant = constant && (net->visits[r * net->stations + k] == 0 ||
@@ -218,29 +226,29 @@ bool dlab_visits_falls_into_step(const dlab_visits *net, const dlab_pool *pool)
     return false;
 }
 
-dlab_visits_bounds dlab_visits_bound(const dlab_visits *net)
+dlab_queueing_network_bounds dlab_queueing_network_bound(const dlab_queueing_network_layout *net)
 {
-    dlab_visits_bounds b = { -1, INFINITY, NAN, 0 };
+    dlab_queueing_network_bounds b = { -1, INFINITY, NAN, 0 };
     double all = 0, most = 0;
     for (int k = 0; k < net->stations; k++) {
         const double servers = (double)net->station[k].is.servers;
         double load = 0;
         for (int r = 0; r < net->classes; r++) {
-            const double share = net->load == DLAB_VISITS_CLOSED ? (double)net->class[r].is.clients
-                                                                 : net->class[r].is.arrival_rate;
+            const double share = net->load == DLAB_QUEUEING_NETWORK_CLOSED ? (double)net->class[r].is.clients
+                                                                           : net->class[r].is.arrival_rate;
             load += share * net->demand[r * net->stations + k];
         }
         if (servers > 0 && load / servers > most) most = load / servers, b.bottleneck = k;
     }
-    if (net->classes > 1) return (dlab_visits_bounds){ b.bottleneck, NAN, NAN, NAN };
+    if (net->classes > 1) return (dlab_queueing_network_bounds){ b.bottleneck, NAN, NAN, NAN };
     for (int k = 0; k < net->stations; k++) all += net->demand[k];
     const double clients = (double)net->clients, think = net->think[0];
     const double largest =
         b.bottleneck < 0 ? 0 : net->demand[b.bottleneck] / (double)net->station[b.bottleneck].is.servers;
     if (largest > 0) b.throughput = 1 / largest;
     b.response = all;
-    if (net->load == DLAB_VISITS_OPEN) return b;
-    if (net->load == DLAB_VISITS_SKIPPING) {
+    if (net->load == DLAB_QUEUEING_NETWORK_OPEN) return b;
+    if (net->load == DLAB_QUEUEING_NETWORK_SKIPPING) {
         b.throughput = fmin(b.throughput, fmin(net->class[0].is.arrival_rate, clients / all));
         return b;
     }

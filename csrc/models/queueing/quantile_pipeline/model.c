@@ -286,7 +286,7 @@ static double rank_error(const pipeline *v, double x)
     return isnan(x) ? NAN : q < low ? low - q : q > high ? high - q : 0;
 }
 
-static int judge(pipeline *v)
+static int evaluate(pipeline *v)
 {
     metrics *m = v->m;
     const int64_t n = v->p->traffic.jobs;
@@ -327,7 +327,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         if (dlab_sketch_open(sketches[i], &p->sketch, ctx)) return ctx->err.code;
     if (dlab_traffic_run(&traffic, v->width, &v->measured, ctx)) return ctx->err.code;
     dlab_histogram_record_all(&v->m->true_latency, v->measured.latency, (size_t)p->traffic.jobs);
-    return take_all(v) ? ctx->err.code : judge(v);
+    return take_all(v) ? ctx->err.code : evaluate(v);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)

@@ -26,7 +26,7 @@ typedef struct client {
 } client;
 
 typedef struct events {
-    const dlab_serve *what;
+    const dlab_station_setup *what;
     dlab_measure *m;
     dlab_histogram *latency;
     dlab_ctx *ctx;
@@ -180,7 +180,7 @@ static void measure_served(events *v)
 static __attribute__((noinline)) int follow(events *v, const dlab_job *j, int outcome)
 {
     if (dlab_wants(v->ctx, DLAB_JOBS_TABLE) &&
-        dlab_serve_tell(v->ctx, j->number, j->class, j->arrival, j->start, now_of(v), outcome))
+        dlab_station_tell(v->ctx, j->number, j->class, j->arrival, j->start, now_of(v), outcome))
         return v->ctx->err.code;
     return v->load == DLAB_LOAD_OPEN ? DLAB_OK : client_goes_on(v, j->client);
 }
@@ -360,12 +360,12 @@ INLINE int handle(events *v)
 
 static int open_classes(events *v)
 {
-    const dlab_serve *w = v->what;
+    const dlab_station_setup *w = v->what;
     double total = 0, sum = 0;
     for (size_t c = 0; c < w->class_count; c++) total += w->classes[c].share;
     for (size_t c = 0; c < (w->class_count ? w->class_count : 1); c++) {
-        const dlab_distribution *law = w->class_count ? &w->classes[c].service : &w->is.service;
-        if (dlab_sampler_init(&v->services[c], law, v->ctx->pool, 0, &v->ctx->arena, &v->ctx->err))
+        const dlab_distribution *distribution = w->class_count ? &w->classes[c].service : &w->is.service;
+        if (dlab_sampler_init(&v->services[c], distribution, v->ctx->pool, 0, &v->ctx->arena, &v->ctx->err))
             return v->ctx->err.code;
         sum += w->class_count ? w->classes[c].share / total : 1;
         v->class_below[c] = sum;
@@ -375,20 +375,21 @@ static int open_classes(events *v)
 
 static int open_events(events *v)
 {
-    const dlab_serve *w = v->what;
+    const dlab_station_setup *w = v->what;
     dlab_ctx *ctx = v->ctx;
     const struct {
         dlab_sampler *sampler;
-        const dlab_distribution *law;
+        const dlab_distribution *distribution;
         double mean;
-    } laws[] = { { &v->think, &w->is.workload.think_time, 0 },
-                 { &v->patience, &w->is.patience, 0 },
-                 { &v->pause, &w->is.pause, 0 },
-                 { &v->pace, &w->is.workload.interarrival,
-                   (double)w->is.workload.clients / w->is.workload.arrival_rate } };
-    for (size_t i = 0; i < sizeof laws / sizeof laws[0]; i++)
-        if (laws[i].law->kind >= 0 &&
-            dlab_sampler_init(laws[i].sampler, laws[i].law, ctx->pool, laws[i].mean, &ctx->arena, &ctx->err))
+    } distributions[] = { { &v->think, &w->is.workload.think_time, 0 },
+                          { &v->patience, &w->is.patience, 0 },
+                          { &v->pause, &w->is.pause, 0 },
+                          { &v->pace, &w->is.workload.interarrival,
+                            (double)w->is.workload.clients / w->is.workload.arrival_rate } };
+    for (size_t i = 0; i < sizeof distributions / sizeof distributions[0]; i++)
+        if (distributions[i].distribution->kind >= 0 &&
+            dlab_sampler_init(distributions[i].sampler, distributions[i].distribution, ctx->pool,
+                              distributions[i].mean, &ctx->arena, &ctx->err))
             return ctx->err.code;
     dlab_stream(ctx, &v->service_rng, DLAB_PURPOSE_SERVICE, 0);
     dlab_stream(ctx, &v->class_rng, DLAB_PURPOSE_CLASS, 0);
@@ -419,7 +420,7 @@ INLINE int one_event(events *v)
     return departure <= scheduled && departure != INT64_MAX ? depart_unscheduled(v) : handle(v);
 }
 
-static int run(events *v)
+static int events_run(events *v)
 {
     dlab_ctx *const ctx = v->ctx;
     while (v->unfinished > 0)
@@ -429,9 +430,10 @@ static int run(events *v)
     return v->series != NULL ? dlab_queue_series_close(v->series, ctx) : DLAB_OK;
 }
 
-int dlab_serve_by_events(const dlab_serve *what, dlab_measure *m, dlab_histogram *latency, dlab_ctx *ctx)
+int dlab_station_by_events(const dlab_station_setup *what, dlab_measure *m, dlab_histogram *latency,
+                           dlab_ctx *ctx)
 {
-    if (dlab_serve_is_plain(what, ctx)) return dlab_serve_plainly(what, m, latency, ctx);
+    if (dlab_station_is_plain(what, ctx)) return dlab_station_plainly(what, m, latency, ctx);
     events *v = dlab_alloc(ctx, 1, sizeof *v);
     if (v == NULL) return ctx->err.code;
     *v = (events){ .what = what,
@@ -448,7 +450,7 @@ int dlab_serve_by_events(const dlab_serve *what, dlab_measure *m, dlab_histogram
                    .impatient = what->is.patience.kind >= 0 };
     v->followed = v->load != DLAB_LOAD_OPEN || dlab_wants(ctx, DLAB_JOBS_TABLE);
     m->on = m->skip == 0;
-    if (dlab_floor_open(&v->floor, what, ctx) == DLAB_OK && open_events(v) == DLAB_OK) (void)run(v);
+    if (dlab_floor_open(&v->floor, what, ctx) == DLAB_OK && open_events(v) == DLAB_OK) (void)events_run(v);
     ctx->fingerprint = v->floor.scheduler.fingerprint;
     dlab_scheduler_close(&v->floor.scheduler);
     return ctx->err.code;

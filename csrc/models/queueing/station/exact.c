@@ -25,7 +25,7 @@ static bool is_exponential(const dlab_distribution *d)
 }
 
 /* Laws that dlab_law describes completely by mean and scv: constants and Erlang or gamma of shape >= 1. */
-static bool is_plain_law(const dlab_distribution *d)
+static bool is_plain_distribution(const dlab_distribution *d)
 {
     return d->kind == DLAB_DIST_CONSTANT ||
            (d->shift == 0 && (d->kind == DLAB_DIST_ERLANG || (d->kind == DLAB_DIST_GAMMA && d->p[0] >= 1)));
@@ -108,9 +108,9 @@ static void answer_fifo(const dlab_station *s, const dlab_pool *pool, double mea
     } else if (poisson && s->service.kind == DLAB_DIST_CONSTANT) {
         answer_constant_service(s, mean, a);
     } else if (s->capacity == 0) {
-        const dlab_law law = { mean, dlab_distribution_scv(&s->service, pool) };
-        if (poisson && s->servers == 1) a->queue = dlab_mg1(s->workload.arrival_rate, law);
-        else if (exponential && s->servers == 1 && is_plain_law(&s->workload.interarrival))
+        const dlab_law distribution = { mean, dlab_distribution_scv(&s->service, pool) };
+        if (poisson && s->servers == 1) a->queue = dlab_mg1(s->workload.arrival_rate, distribution);
+        else if (exponential && s->servers == 1 && is_plain_distribution(&s->workload.interarrival))
             answer_gim1(s, pool, 1 / mean, a);
         else answer_any(s, mean, a);
     }

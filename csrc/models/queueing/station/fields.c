@@ -85,37 +85,37 @@ const dlab_field dlab_station_fields[] = {
     DLAB_END,
 };
 
-const dlab_field dlab_serve_metric_fields[] = {
-    DLAB_FIELD(dlab_serve_metrics, latency, .unit = "s", .display = "ms", .max = INFINITY,
+const dlab_field dlab_station_metric_fields[] = {
+    DLAB_FIELD(dlab_station_metrics, latency, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Time from arrival to departure of served jobs."),
-    DLAB_FIELD(dlab_serve_metrics, wait, DLAB_MEASURED_TIME,
+    DLAB_FIELD(dlab_station_metrics, wait, DLAB_MEASURED_TIME,
                .doc = "Mean time that served jobs are not in service. The standard error comes from batch "
                       "means."),
-    DLAB_FIELD(dlab_serve_metrics, wait_probability, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_station_metrics, wait_probability, DLAB_MEASURED_SHARE,
                .doc = "Share of served jobs that waited."),
-    DLAB_FIELD(dlab_serve_metrics, utilisation, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_station_metrics, utilisation, DLAB_MEASURED_SHARE,
                .doc = "Share of time that servers are busy while the measured jobs arrive."),
-    DLAB_FIELD(dlab_serve_metrics, offered, DLAB_MEASURED_RATE,
+    DLAB_FIELD(dlab_station_metrics, offered, DLAB_MEASURED_RATE,
                .doc = "Arrivals per second, including lost jobs."),
-    DLAB_FIELD(dlab_serve_metrics, throughput, DLAB_MEASURED_RATE,
+    DLAB_FIELD(dlab_station_metrics, throughput, DLAB_MEASURED_RATE,
                .doc =
                    "Departures per second while the measured jobs arrive. With the recursion (see `method`): "
                    "between the departures of the first and the last served job."),
-    DLAB_FIELD(dlab_serve_metrics, goodput, DLAB_MEASURED_RATE,
+    DLAB_FIELD(dlab_station_metrics, goodput, DLAB_MEASURED_RATE,
                .doc = "Departures per second of jobs that meet the deadline."),
-    DLAB_FIELD(dlab_serve_metrics, success_ratio, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_station_metrics, success_ratio, DLAB_MEASURED_SHARE,
                .doc = "Share of arrivals that meet the deadline."),
-    DLAB_FIELD(dlab_serve_metrics, loss, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_station_metrics, loss, DLAB_MEASURED_SHARE,
                .doc = "Share of arrivals that are lost because the station is full."),
-    DLAB_FIELD(dlab_serve_metrics, abandonment, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_station_metrics, abandonment, DLAB_MEASURED_SHARE,
                .doc = "Share of arrivals that give up waiting."),
-    DLAB_FIELD(dlab_serve_metrics, drop_ratio, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_station_metrics, drop_ratio, DLAB_MEASURED_SHARE,
                .doc = "Share of arrivals that are dropped when their turn comes."),
-    DLAB_FIELD(dlab_serve_metrics, queue_length_mean, .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(dlab_station_metrics, queue_length_mean, .max = INFINITY, .may_be_nan = true,
                .doc =
                    "Mean number of waiting jobs, including those that later give up or are dropped. As in "
                    "`wait`, a job waits while its server is paused, and a paced job from its intended time."),
-    DLAB_FIELD(dlab_serve_metrics, in_system_mean, .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(dlab_station_metrics, in_system_mean, .max = INFINITY, .may_be_nan = true,
                .doc = "Mean number of jobs waiting or in service, counted in the same way."),
     DLAB_END,
 };
@@ -140,7 +140,7 @@ static const dlab_field queue_columns[] = {
                .doc = "Number of jobs waiting or in service from then on."),
     DLAB_END,
 };
-const dlab_table dlab_serve_outputs[] = {
+const dlab_table dlab_station_outputs[] = {
     { .name = "jobs",
       .doc = "Each job that left the station, including the warm-up.",
       .columns = job_columns,
@@ -176,14 +176,14 @@ int dlab_station_check(const dlab_station *s, const dlab_pool *pool, dlab_error 
     return dlab_workload_check(&s->workload, pool, err);
 }
 
-dlab_serve dlab_serve_of(const dlab_station *s, const dlab_pool *pool, bool warmup_counts)
+dlab_station_setup dlab_station_of(const dlab_station *s, const dlab_pool *pool, bool warmup_counts)
 {
     const int64_t skip = s->warmup_jobs + (int64_t)(s->warmup_fraction * (double)s->jobs);
-    return (dlab_serve){ .is = *s,
-                         .jobs = s->warmup_jobs + s->jobs,
-                         .skip = warmup_counts ? 0 : skip,
-                         .classes = s->classes.count > 0 ? pool->tables[s->classes.table].rows : NULL,
-                         .class_count = s->classes.count };
+    return (dlab_station_setup){ .is = *s,
+                                 .jobs = s->warmup_jobs + s->jobs,
+                                 .skip = warmup_counts ? 0 : skip,
+                                 .classes = s->classes.count > 0 ? pool->tables[s->classes.table].rows : NULL,
+                                 .class_count = s->classes.count };
 }
 
 /* Mean service time over the classes, by their shares. */

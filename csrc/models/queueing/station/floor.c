@@ -12,7 +12,7 @@ static double rate_of(const dlab_floor *f, uint32_t jobs)
     return jobs > f->servers ? (double)f->servers / jobs : 1;
 }
 
-int dlab_floor_open(dlab_floor *f, const dlab_serve *what, dlab_ctx *ctx)
+int dlab_floor_open(dlab_floor *f, const dlab_station_setup *what, dlab_ctx *ctx)
 {
     const dlab_station *is = &what->is;
     const int32_t d = is->discipline;

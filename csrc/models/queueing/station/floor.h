@@ -45,7 +45,7 @@ typedef struct dlab_floor {
 } dlab_floor;
 
 /* The floor must not move afterwards. */
-int dlab_floor_open(dlab_floor *floor, const dlab_serve *what, dlab_ctx *ctx);
+int dlab_floor_open(dlab_floor *floor, const dlab_station_setup *what, dlab_ctx *ctx);
 
 /* Server time used so far, ns. */
 dlab_i128 dlab_floor_used(const dlab_floor *floor);

@@ -9,7 +9,7 @@
 enum { JOBS_FIRST = 64 };
 #define IN_FRONT UINT32_MAX /* as the place of a job */
 
-void dlab_line_open(dlab_line *line, const dlab_serve *what, dlab_ctx *ctx)
+void dlab_line_open(dlab_line *line, const dlab_station_setup *what, dlab_ctx *ctx)
 {
     const int32_t d = what->is.discipline;
     *line = (dlab_line){ .discipline = d, .threshold = INT64_MAX };

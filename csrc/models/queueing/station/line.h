@@ -50,7 +50,7 @@ typedef struct dlab_line {
 } dlab_line;
 
 /* The line must not move afterwards. */
-void dlab_line_open(dlab_line *line, const dlab_serve *what, dlab_ctx *ctx);
+void dlab_line_open(dlab_line *line, const dlab_station_setup *what, dlab_ctx *ctx);
 
 /* A job that nobody has served or put in line; whose it is remains to be said. NULL with the context's
  * error set. Field by field: clearing the whole record cost some 5 ns a job. */

@@ -5,10 +5,10 @@
 
 #include "models/queueing/station/station.h"
 
-void dlab_measure_open(dlab_measure *m, const dlab_serve *what)
+void dlab_measure_open(dlab_measure *m, const dlab_station_setup *what)
 {
     *m = (dlab_measure){ .skip = what->skip, .measured = what->jobs - what->skip, .first_job = -1 };
-    m->by_window = !dlab_serve_is_recursive(what);
+    m->by_window = !dlab_station_is_recursive(what);
     m->deadline = isinf(what->is.deadline) ? INT64_MAX : (int64_t)(what->is.deadline * 1e9 + 0.5);
     m->batches = m->measured >= 2 * DLAB_BATCH_COUNT ? DLAB_BATCH_COUNT : 1;
 }
@@ -120,7 +120,8 @@ static dlab_estimate wait_estimate(const dlab_measure *m, dlab_i128 wait_sum)
                                                 : 1 };
 }
 
-void dlab_measure_close(const dlab_measure *m, int64_t servers, bool service_is_wait, dlab_serve_metrics *out)
+void dlab_measure_close(const dlab_measure *m, int64_t servers, bool service_is_wait,
+                        dlab_station_metrics *out)
 {
     const dlab_i128 wait_sum = service_is_wait ? m->wait_sum + m->work_sum : m->wait_sum;
     const double arrived_in = (double)(m->until - m->from) * 1e-9;
@@ -149,8 +150,8 @@ void dlab_measure_close(const dlab_measure *m, int64_t servers, bool service_is_
     out->in_system_mean = (dlab_ratio){ waits + work, arrived_in };
 }
 
-int dlab_serve_tell(dlab_ctx *ctx, int64_t job, int64_t priority, int64_t arrival, int64_t start,
-                    int64_t departure, int outcome)
+int dlab_station_tell(dlab_ctx *ctx, int64_t job, int64_t priority, int64_t arrival, int64_t start,
+                      int64_t departure, int outcome)
 {
     if (!dlab_wants(ctx, DLAB_JOBS_TABLE)) return DLAB_OK;
     dlab_served_job row;

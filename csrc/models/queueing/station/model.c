@@ -36,7 +36,7 @@ typedef struct params {
     int32_t method, bug;
 } params;
 typedef struct metrics {
-    dlab_serve_metrics serve;
+    dlab_station_metrics serve;
 } metrics;
 
 static const dlab_field param_fields[] = {
@@ -46,22 +46,23 @@ static const dlab_field param_fields[] = {
     DLAB_BUG_FIELD,
     DLAB_END,
 };
-static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, serve, dlab_serve_metric_fields), DLAB_END };
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, serve, dlab_station_metric_fields),
+                                            DLAB_END };
 
-static bool is_recursive(const params *p, const dlab_serve *what)
+static bool is_recursive(const params *p, const dlab_station_setup *what)
 {
-    return p->method != METHOD_EVENTS && dlab_serve_is_recursive(what);
+    return p->method != METHOD_EVENTS && dlab_station_is_recursive(what);
 }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    dlab_serve_metrics *out = &((metrics *)metrics_)->serve;
-    const dlab_serve what = dlab_serve_of(&p->station, ctx->pool, p->bug == BUG_WARMUP_COUNTED);
+    dlab_station_metrics *out = &((metrics *)metrics_)->serve;
+    const dlab_station_setup what = dlab_station_of(&p->station, ctx->pool, p->bug == BUG_WARMUP_COUNTED);
     dlab_measure measure;
     dlab_measure_open(&measure, &what);
-    if (is_recursive(p, &what) ? dlab_serve_by_recursion(&what, &measure, &out->latency, ctx)
-                               : dlab_serve_by_events(&what, &measure, &out->latency, ctx))
+    if (is_recursive(p, &what) ? dlab_station_by_recursion(&what, &measure, &out->latency, ctx)
+                               : dlab_station_by_events(&what, &measure, &out->latency, ctx))
         return ctx->err.code;
     dlab_measure_close(&measure, p->station.servers, p->bug == BUG_SERVICE_COUNTED_AS_WAIT, out);
     return DLAB_OK;
@@ -70,8 +71,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    const dlab_serve what = dlab_serve_of(&p->station, pool, false);
-    if (p->method == METHOD_RECURSION && !dlab_serve_is_recursive(&what))
+    const dlab_station_setup what = dlab_station_of(&p->station, pool, false);
+    if (p->method == METHOD_RECURSION && !dlab_station_is_recursive(&what))
         return dlab_fail(
             err, DLAB_EINVAL,
             "method = recursion needs discipline = fifo, load = open, and neither patience, drops, "
@@ -82,7 +83,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 /* Where clients saturate the servers, the queue fills within about one job for each client. */
 static bool fills_slowly(const dlab_station *s, const dlab_pool *pool, double service)
 {
-    const dlab_serve what = dlab_serve_of(s, pool, false);
+    const dlab_station_setup what = dlab_station_of(s, pool, false);
     const double clients = (double)s->workload.clients, servers = (double)s->servers;
     const double think = dlab_distribution_mean(&s->workload.think_time, pool);
     return s->workload.load == DLAB_LOAD_CLOSED && s->capacity == 0 &&
@@ -93,7 +94,7 @@ static bool fills_slowly(const dlab_station *s, const dlab_pool *pool, double se
 /* Of a steady, open load. A run of a few jobs is there to be looked at, not to be averaged. */
 static bool warn_of_start(const dlab_station *s, const dlab_pool *pool, double load, char *text, size_t size)
 {
-    const dlab_serve what = dlab_serve_of(s, pool, false);
+    const dlab_station_setup what = dlab_station_of(s, pool, false);
     const dlab_workload *w = &s->workload;
     const dlab_empty_start queue = { load / (double)s->servers,
                                      dlab_distribution_scv(&w->interarrival, pool) +
@@ -131,7 +132,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
-    const dlab_serve what = dlab_serve_of(&p->station, pool, false);
+    const dlab_station_setup what = dlab_station_of(&p->station, pool, false);
     return (is_recursive(p, &what) ? 1 : 2) * (double)what.jobs; /* an arrival and a departure each */
 }
 
@@ -155,7 +156,7 @@ const dlab_model dlab_queueing_station = {
     .leaves_out = "networks, crashes and retries",
     .source = "Kleinrock, Queueing Systems; Lindley (Proc. Camb. Phil. Soc. 48, 1952); Kiefer and Wolfowitz "
               "(Trans. AMS 78, 1955); Nichols and Jacobson (RFC 8289) for CoDel",
-    .outputs = dlab_serve_outputs,
+    .outputs = dlab_station_outputs,
     .bugs = bugs,
     .check = check,
     .warn = warn,

@@ -10,11 +10,11 @@
 #include "models/queueing/station/floor.h"
 #include "engine/sim/scheduler_inline.h"
 
-enum { BLOCK = 256, LINE_FIRST = 64 };
+enum { PLAIN_BLOCK = 256, LINE_FIRST = 64 };
 
 typedef struct plain {
     dlab_scheduler scheduler;
-    const dlab_serve *what;
+    const dlab_station_setup *what;
     dlab_measure *m;
     dlab_histogram *latency;
     dlab_ctx *ctx;
@@ -35,22 +35,22 @@ typedef struct plain {
     dlab_arrivals arrivals;
     dlab_sampler services;
     dlab_rng service_rng;
-    int64_t gaps[BLOCK], service_times[BLOCK], latencies[BLOCK];
+    int64_t gaps[PLAIN_BLOCK], service_times[PLAIN_BLOCK], latencies[PLAIN_BLOCK];
 } plain;
 
-bool dlab_serve_is_plain(const dlab_serve *what, const dlab_ctx *ctx)
+bool dlab_station_is_plain(const dlab_station_setup *what, const dlab_ctx *ctx)
 {
-    return dlab_serve_is_recursive(what) && what->is.capacity == 0 && ctx->wanted == 0;
+    return dlab_station_is_recursive(what) && what->is.capacity == 0 && ctx->wanted == 0;
 }
 
-static int next_arrival(plain *p)
+static int plain_next_arrival(plain *p)
 {
     if (p->arrived == p->what->jobs) {
         p->next_arrival = INT64_MAX;
         return DLAB_OK;
     }
-    if (p->gap_next == BLOCK) {
-        if (dlab_arrivals_fill(&p->arrivals, p->ctx, p->gaps, BLOCK)) return p->ctx->err.code;
+    if (p->gap_next == PLAIN_BLOCK) {
+        if (dlab_arrivals_fill(&p->arrivals, p->ctx, p->gaps, PLAIN_BLOCK)) return p->ctx->err.code;
         p->gap_next = 0;
     }
     p->next_arrival = p->scheduler.now + p->gaps[p->gap_next++];
@@ -79,8 +79,8 @@ static void close_batch(plain *p)
 
 static int64_t draw_service(plain *p)
 {
-    if (__builtin_expect(p->work_next == BLOCK, 0)) {
-        dlab_sample_fill_ns(&p->services, &p->service_rng, p->service_times, BLOCK);
+    if (__builtin_expect(p->work_next == PLAIN_BLOCK, 0)) {
+        dlab_sample_fill_ns(&p->services, &p->service_rng, p->service_times, PLAIN_BLOCK);
         p->work_next = 0;
     }
     return p->service_times[p->work_next++];
@@ -120,7 +120,7 @@ static __attribute__((noinline)) int grow_line(plain *p)
 }
 
 /* The time measured goes from the last arrival before the measured jobs to the last of theirs. */
-static __attribute__((noinline)) void mark_window(plain *p, int64_t number)
+static __attribute__((noinline)) void plain_mark_window(plain *p, int64_t number)
 {
     const int64_t now = p->scheduler.now;
     const dlab_i128 used = p->used + (dlab_i128)p->busy * now;
@@ -135,7 +135,7 @@ static __attribute__((noinline)) void mark_window(plain *p, int64_t number)
     p->next_mark = p->what->jobs - 1;
 }
 
-static inline int arrive(plain *p)
+static inline int plain_arrive(plain *p)
 {
     const int64_t now = p->next_arrival, number = p->arrived;
     dlab_advance(&p->scheduler, now, DLAB_EVENT_ARRIVAL, 0);
@@ -149,8 +149,8 @@ static inline int arrive(plain *p)
         p->line[(uint64_t)number & p->mask] = now;
         p->arrived++;
     }
-    if (__builtin_expect(number == p->next_mark, 0)) mark_window(p, number);
-    return next_arrival(p);
+    if (__builtin_expect(number == p->next_mark, 0)) plain_mark_window(p, number);
+    return plain_next_arrival(p);
 }
 
 /* In blocks, which is faster; neither a histogram nor a count knows the order. */
@@ -166,18 +166,18 @@ static __attribute__((noinline)) void record_latencies(plain *p)
     p->latency_count = 0;
 }
 
-static inline int depart(plain *p, const dlab_event *e)
+static inline int plain_depart(plain *p, const dlab_event *e)
 {
     p->latencies[p->latency_count] = e->time - (int64_t)e->a;
     p->latency_count += (int64_t)e->b >= p->m->skip;
-    if (p->latency_count == BLOCK) record_latencies(p);
+    if (p->latency_count == PLAIN_BLOCK) record_latencies(p);
     if (p->begun < p->arrived) return begin(p, p->line[(uint64_t)p->begun & p->mask]);
     p->busy--;
     p->used += e->time;
     return DLAB_OK;
 }
 
-static int run(plain *p)
+static int plain_run(plain *p)
 {
     dlab_scheduler *s = &p->scheduler;
     dlab_measure *m = p->m;
@@ -185,11 +185,11 @@ static int run(plain *p)
     while (p->arrived < p->what->jobs || p->left + p->latency_count < m->measured) {
         if (dlab_step(p->ctx, 1)) return p->ctx->err.code;
         if (p->next_arrival < dlab_peek_inline(s)) {
-            if (arrive(p)) return p->ctx->err.code;
+            if (plain_arrive(p)) return p->ctx->err.code;
         } else {
             if (!dlab_next_inline(s, INT64_MAX, &e))
                 return DLAB_CHECK(&p->ctx->err, p->ctx->err.code != DLAB_OK);
-            if (depart(p, &e)) return p->ctx->err.code;
+            if (plain_depart(p, &e)) return p->ctx->err.code;
         }
     }
     record_latencies(p);
@@ -210,10 +210,11 @@ static int open_plain(plain *p)
         return ctx->err.code;
     dlab_stream(ctx, &p->service_rng, DLAB_PURPOSE_SERVICE, 0);
     p->line = dlab_alloc(ctx, LINE_FIRST, sizeof *p->line);
-    return p->line == NULL ? ctx->err.code : next_arrival(p);
+    return p->line == NULL ? ctx->err.code : plain_next_arrival(p);
 }
 
-int dlab_serve_plainly(const dlab_serve *what, dlab_measure *m, dlab_histogram *latency, dlab_ctx *ctx)
+int dlab_station_plainly(const dlab_station_setup *what, dlab_measure *m, dlab_histogram *latency,
+                         dlab_ctx *ctx)
 {
     plain *p = dlab_alloc(ctx, 1, sizeof *p);
     if (p == NULL) return ctx->err.code;
@@ -222,8 +223,8 @@ int dlab_serve_plainly(const dlab_serve *what, dlab_measure *m, dlab_histogram *
     p->next_mark = m->skip > 0 ? m->skip - 1 : what->jobs - 1;
     p->batch = -1;
     p->batch_end = m->skip; /* a warm-up of no jobs is closed by the first one */
-    p->gap_next = p->work_next = BLOCK;
-    if (open_plain(p) == DLAB_OK) (void)run(p);
+    p->gap_next = p->work_next = PLAIN_BLOCK;
+    if (open_plain(p) == DLAB_OK) (void)plain_run(p);
     ctx->fingerprint = p->scheduler.fingerprint;
     dlab_scheduler_close(&p->scheduler);
     return ctx->err.code;

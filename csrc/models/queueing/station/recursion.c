@@ -12,7 +12,7 @@
 #include "models/queueing/station/lindley.h"
 #include "models/queueing/station/station.h"
 
-enum { BLOCK = DLAB_LINDLEY_BLOCK };
+enum { RECURSION_BLOCK = DLAB_LINDLEY_BLOCK };
 
 /* The servers play a knockout tournament for the earliest time (Knuth, TAOCP 3, 5.4.1: a tree of losers).
  * Entry 0 is the winner, entry i the loser of match i, whose winner goes on to match i / 2. */
@@ -22,9 +22,9 @@ typedef struct player {
 } player;
 
 typedef struct station {
-    int64_t gap[BLOCK], work[BLOCK], latency[BLOCK];
+    int64_t gap[RECURSION_BLOCK], work[RECURSION_BLOCK], latency[RECURSION_BLOCK];
     int drawn, used, kept; /* of gap and work; latencies that the histogram has not got yet */
-    const dlab_serve *what;
+    const dlab_station_setup *what;
     dlab_measure *m;
     dlab_ctx *ctx;
     dlab_arrivals arrivals;
@@ -34,11 +34,11 @@ typedef struct station {
     player *players;
     size_t player_count;       /* a power of two; those that are no servers are never free */
     int64_t *starts;           /* starts of the latest room accepted jobs, a ring; NULL without a capacity */
-    int64_t room, oldest;      /* room = capacity - servers; oldest: place in the ring */
+    int64_t capacity, oldest;  /* room = capacity - servers; oldest: place in the ring */
     dlab_queue_series *series; /* NULL: nobody wants it */
 } station;
 
-bool dlab_serve_is_recursive(const dlab_serve *w)
+bool dlab_station_is_recursive(const dlab_station_setup *w)
 {
     return w->is.discipline == DLAB_DISCIPLINE_FIFO && w->is.workload.load == DLAB_LOAD_OPEN &&
            w->is.patience.kind < 0 && w->is.pause.kind < 0 && !w->is.drop_late && isinf(w->is.codel_target) &&
@@ -63,7 +63,7 @@ static inline player replay(player *players, player p)
 /* Jobs are lost until this time. The ring starts with zeros, so the first `room` jobs find a place. */
 static inline int64_t full_until(const station *s, int64_t oldest, int64_t earliest)
 {
-    return s->room == 0 ? earliest : s->starts[oldest];
+    return s->capacity == 0 ? earliest : s->starts[oldest];
 }
 
 /* What a piece of a block came to. */
@@ -102,7 +102,7 @@ static inline __attribute__((always_inline)) bool run_servers(station *s, int n,
         if (bounded) {
             s->starts[oldest] = until + ((start - until) & taken);
             oldest -= taken;
-            oldest = oldest < s->room ? oldest : 0;
+            oldest = oldest < s->capacity ? oldest : 0;
         }
         first.free_at = start + service; /* a job that is lost finds all busy, so it changes nothing */
         first = replay(s->players, first);
@@ -158,7 +158,7 @@ static bool run_piece(station *s, int64_t job, int n)
     return true;
 }
 
-static int time_is_up(const station *s, int64_t job)
+static int recursion_time_is_up(const station *s, int64_t job)
 {
     return dlab_fail(&s->ctx->err, DLAB_ELIMIT, "simulated time passes 146 years at job %lld",
                      (long long)job);
@@ -170,21 +170,22 @@ static int run_job(station *s, int64_t job)
     const int64_t gap = s->gap[s->used], work = s->work[s->used];
     player first = s->players[0];
     s->used++;
-    if (__builtin_add_overflow(s->now, gap, &s->now) || s->now > DLAB_TIME_MAX) return time_is_up(s, job);
+    if (__builtin_add_overflow(s->now, gap, &s->now) || s->now > DLAB_TIME_MAX)
+        return recursion_time_is_up(s, job);
     if (s->m->on) s->m->arrivals++;
     if (s->starts != NULL && full_until(s, s->oldest, first.free_at) > s->now) {
         if (s->m->on) s->m->lost++;
-        return dlab_serve_tell(s->ctx, job, 0, s->now, -1, 0, DLAB_OUTCOME_LOST);
+        return dlab_station_tell(s->ctx, job, 0, s->now, -1, 0, DLAB_OUTCOME_LOST);
     }
     int64_t departure;
     const int64_t start = s->now > first.free_at ? s->now : first.free_at;
     if (__builtin_add_overflow(start, work, &departure) || departure > DLAB_TIME_MAX)
-        return time_is_up(s, job);
+        return recursion_time_is_up(s, job);
     first.free_at = departure;
     s->players[0] = replay(s->players, first);
-    if (s->room > 0) {
+    if (s->capacity > 0) {
         s->starts[s->oldest] = start;
-        s->oldest = s->oldest + 1 < s->room ? s->oldest + 1 : 0;
+        s->oldest = s->oldest + 1 < s->capacity ? s->oldest + 1 : 0;
     }
     if (s->m->on) {
         s->latency[s->kept++] = departure - s->now;
@@ -192,7 +193,7 @@ static int run_job(station *s, int64_t job)
     }
     if (s->series != NULL && dlab_queue_series_job(s->series, s->ctx, s->now, start, departure))
         return s->ctx->err.code;
-    return dlab_serve_tell(s->ctx, job, 0, s->now, start, departure, DLAB_OUTCOME_SERVED);
+    return dlab_station_tell(s->ctx, job, 0, s->now, start, departure, DLAB_OUTCOME_SERVED);
 }
 
 /* Server time promised beyond now, in ns. Nothing promised leaves a gap, so all of it will be busy time. */
@@ -217,7 +218,7 @@ static void record_kept(station *s, dlab_histogram *latency)
 static int draw_block(station *s, int64_t job, int64_t batch_end)
 {
     const int64_t left = (s->arrivals.steady ? s->what->jobs : batch_end) - job;
-    s->drawn = left < BLOCK ? (int)left : BLOCK;
+    s->drawn = left < RECURSION_BLOCK ? (int)left : RECURSION_BLOCK;
     s->used = 0;
     if (dlab_step(s->ctx, (uint64_t)s->drawn) ||
         dlab_arrivals_fill(&s->arrivals, s->ctx, s->gap, (size_t)s->drawn))
@@ -263,16 +264,16 @@ static int open_players(station *s)
 
 static int open_station(station *s)
 {
-    const dlab_serve *what = s->what;
+    const dlab_station_setup *what = s->what;
     dlab_ctx *ctx = s->ctx;
-    s->room = what->is.capacity > 0 ? what->is.capacity - what->is.servers : 0;
+    s->capacity = what->is.capacity > 0 ? what->is.capacity - what->is.servers : 0;
     if (dlab_arrivals_open(&s->arrivals, &what->is.workload, ctx) ||
         dlab_sampler_init(&s->services, &what->is.service, ctx->pool, 0, &ctx->arena, &ctx->err))
         return ctx->err.code;
     dlab_stream(ctx, &s->service_rng, DLAB_PURPOSE_SERVICE, 0);
     if (open_players(s)) return ctx->err.code;
     if (what->is.capacity > 0) {
-        s->starts = dlab_alloc(ctx, (size_t)(s->room > 0 ? s->room : 1), sizeof *s->starts);
+        s->starts = dlab_alloc(ctx, (size_t)(s->capacity > 0 ? s->capacity : 1), sizeof *s->starts);
         if (s->starts == NULL) return ctx->err.code;
     }
     if (dlab_wants(ctx, DLAB_QUEUE_TABLE)) {
@@ -282,7 +283,8 @@ static int open_station(station *s)
     return DLAB_OK;
 }
 
-int dlab_serve_by_recursion(const dlab_serve *what, dlab_measure *m, dlab_histogram *latency, dlab_ctx *ctx)
+int dlab_station_by_recursion(const dlab_station_setup *what, dlab_measure *m, dlab_histogram *latency,
+                              dlab_ctx *ctx)
 {
     station *s = dlab_alloc(ctx, 1, sizeof *s);
     if (s == NULL) return ctx->err.code;

@@ -69,15 +69,15 @@ int dlab_station_check(const dlab_station *station, const dlab_pool *pool, dlab_
 double dlab_station_load(const dlab_station *station, const dlab_pool *pool, double *service);
 
 /* One run of a station. */
-typedef struct dlab_serve {
+typedef struct dlab_station_setup {
     dlab_station is;
     int64_t jobs, skip; /* arrivals in all; the first `skip` are not measured */
     const dlab_job_class *classes;
     size_t class_count;
-} dlab_serve;
+} dlab_station_setup;
 
 /* What a run is asked to do; warmup_counts: the warm-up is measured too, by mistake. */
-dlab_serve dlab_serve_of(const dlab_station *station, const dlab_pool *pool, bool warmup_counts);
+dlab_station_setup dlab_station_of(const dlab_station *station, const dlab_pool *pool, bool warmup_counts);
 
 /* Measured over jobs skip .. jobs - 1; exact integers until the end. */
 typedef struct dlab_measure {
@@ -98,14 +98,14 @@ typedef struct dlab_measure {
 } dlab_measure;
 
 /* The metrics of a station. */
-typedef struct dlab_serve_metrics {
+typedef struct dlab_station_metrics {
     dlab_histogram latency;
     dlab_estimate wait;
     dlab_ratio wait_probability, utilisation, offered, throughput, goodput, success_ratio;
     dlab_ratio loss, abandonment, drop_ratio, queue_length_mean, in_system_mean;
-} dlab_serve_metrics;
+} dlab_station_metrics;
 
-extern const dlab_field dlab_serve_metric_fields[];
+extern const dlab_field dlab_station_metric_fields[];
 
 /* A row of the output table `jobs`. */
 typedef struct dlab_served_job {
@@ -123,9 +123,9 @@ enum {
 
 /* Output tables, in the order of dlab_serve_outputs. */
 enum { DLAB_JOBS_TABLE, DLAB_QUEUE_TABLE };
-extern const dlab_table dlab_serve_outputs[];
+extern const dlab_table dlab_station_outputs[];
 
-void dlab_measure_open(dlab_measure *m, const dlab_serve *what);
+void dlab_measure_open(dlab_measure *m, const dlab_station_setup *what);
 
 /* The batch of a measured job, by its number. */
 int dlab_measure_batch(dlab_measure *m, int64_t job);
@@ -146,22 +146,25 @@ void dlab_measure_block(dlab_measure *m, dlab_histogram *latency, const dlab_ser
 
 /* Metrics of a finished run; busy, from and until are set by then. */
 void dlab_measure_close(const dlab_measure *m, int64_t servers, bool service_is_wait,
-                        dlab_serve_metrics *out);
+                        dlab_station_metrics *out);
 
 /* Does the recursion cover this station? */
-bool dlab_serve_is_recursive(const dlab_serve *what);
+bool dlab_station_is_recursive(const dlab_station_setup *what);
 
 /* Run it by Lindley's and Kiefer and Wolfowitz's recursion, or event by event. */
-int dlab_serve_by_recursion(const dlab_serve *what, dlab_measure *m, dlab_histogram *latency, dlab_ctx *ctx);
-int dlab_serve_by_events(const dlab_serve *what, dlab_measure *m, dlab_histogram *latency, dlab_ctx *ctx);
+int dlab_station_by_recursion(const dlab_station_setup *what, dlab_measure *m, dlab_histogram *latency,
+                              dlab_ctx *ctx);
+int dlab_station_by_events(const dlab_station_setup *what, dlab_measure *m, dlab_histogram *latency,
+                           dlab_ctx *ctx);
 
 /* Event by event where nothing but the order of arrival matters and nobody listens to single jobs; the
  * event simulation uses it by itself. */
-bool dlab_serve_is_plain(const dlab_serve *what, const dlab_ctx *ctx);
-int dlab_serve_plainly(const dlab_serve *what, dlab_measure *m, dlab_histogram *latency, dlab_ctx *ctx);
+bool dlab_station_is_plain(const dlab_station_setup *what, const dlab_ctx *ctx);
+int dlab_station_plainly(const dlab_station_setup *what, dlab_measure *m, dlab_histogram *latency,
+                         dlab_ctx *ctx);
 
 /* Tell the tables of one job; arrivals never decrease for the series of the recursion. */
-int dlab_serve_tell(dlab_ctx *ctx, int64_t job, int64_t priority, int64_t arrival, int64_t start,
-                    int64_t departure, int outcome);
+int dlab_station_tell(dlab_ctx *ctx, int64_t job, int64_t priority, int64_t arrival, int64_t start,
+                      int64_t departure, int outcome);
 
 #endif

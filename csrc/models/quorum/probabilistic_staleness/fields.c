@@ -3,84 +3,86 @@
 
 #include "models/quorum/probabilistic_staleness/probabilistic_staleness.h"
 
-#define REPLICAS .min = 1, .max = DLAB_PARTIAL_REPLICAS_MAX, .low = 1, .high = 7
+#define REPLICAS .min = 1, .max = DLAB_PROBABILISTIC_STALENESS_REPLICAS_MAX, .low = 1, .high = 7
 #define DELAY .unit = "s", .display = "ms", .log_scale = true, .min = 0, .max = 1e6, .low = 1e-3, .high = 0.1
 #define MEASURED_LATENCY .unit = "s", .display = "ms", .max = INFINITY
 
-const dlab_field dlab_partial_fields[] = {
-    DLAB_FIELD(dlab_partial_params, n, REPLICAS, .dflt = 3, .group = "Quorums",
+const dlab_field dlab_probabilistic_staleness_fields[] = {
+    DLAB_FIELD(dlab_probabilistic_staleness_params, n, REPLICAS, .dflt = 3, .group = "Quorums",
                .doc = "Number of replicas of each key."),
-    DLAB_FIELD(dlab_partial_params, r, REPLICAS, .dflt = 1,
+    DLAB_FIELD(dlab_probabilistic_staleness_params, r, REPLICAS, .dflt = 1,
                .doc = "Number of replicas whose replies a read waits for."),
-    DLAB_FIELD(dlab_partial_params, w, REPLICAS, .dflt = 1,
+    DLAB_FIELD(dlab_probabilistic_staleness_params, w, REPLICAS, .dflt = 1,
                .doc = "Number of replicas that must store a write before it is acknowledged."),
-    DLAB_FIELD(dlab_partial_params, read_from_all,
+    DLAB_FIELD(dlab_probabilistic_staleness_params, read_from_all,
                .doc = "Reads ask all n replicas and use the first r replies, as in Riak; otherwise they ask "
                       "only r replicas, as in Cassandra."),
-    DLAB_FIELD(dlab_partial_params, t, .unit = "s", .display = "ms", .dflt = 0, .min = 0, .max = 1e6,
-               .low = 0, .high = 0.1, .group = "Question",
+    DLAB_FIELD(dlab_probabilistic_staleness_params, t, .unit = "s", .display = "ms", .dflt = 0, .min = 0,
+               .max = 1e6, .low = 0, .high = 0.1, .group = "Question",
                .doc = "Time from the acknowledgement of a write to the start of the read."),
-    DLAB_FIELD(dlab_partial_params, k, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 10,
+    DLAB_FIELD(dlab_probabilistic_staleness_params, k, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 10,
                .doc = "Number of latest versions that within_k accepts."),
-    DLAB_FIELD(dlab_partial_params, latencies, .choices = DLAB_NAMES(DLAB_PARTIAL_LATENCIES),
-               .group = "Delays",
+    DLAB_FIELD(dlab_probabilistic_staleness_params, latencies,
+               .choices = DLAB_NAMES(DLAB_PROBABILISTIC_STALENESS_LATENCIES), .group = "Delays",
                .doc = "Delays of the replicas: those given below, or fits to production data of LinkedIn "
                       "(solid-state or hard disks) and Yammer, published in 2012."),
-    DLAB_FIELD(dlab_partial_params, write_delay, DELAY, .text = "exponential(10ms)",
+    DLAB_FIELD(dlab_probabilistic_staleness_params, write_delay, DELAY, .text = "exponential(10ms)",
                .doc = "Time until a write has reached a replica and can be read there."),
-    DLAB_FIELD(dlab_partial_params, ack_delay, DELAY, .text = "exponential(10ms)",
+    DLAB_FIELD(dlab_probabilistic_staleness_params, ack_delay, DELAY, .text = "exponential(10ms)",
                .doc = "Time from then on until the replica's confirmation is back."),
-    DLAB_FIELD(dlab_partial_params, read_delay, DELAY, .text = "exponential(10ms)",
+    DLAB_FIELD(dlab_probabilistic_staleness_params, read_delay, DELAY, .text = "exponential(10ms)",
                .doc = "Time until a read has reached a replica and sees its value."),
-    DLAB_FIELD(dlab_partial_params, response_delay, DELAY, .text = "exponential(10ms)",
+    DLAB_FIELD(dlab_probabilistic_staleness_params, response_delay, DELAY, .text = "exponential(10ms)",
                .doc = "Time from then on until the replica's reply is back."),
-    DLAB_FIELD(dlab_partial_params, write_round_trip, DELAY, .optional = true,
+    DLAB_FIELD(dlab_probabilistic_staleness_params, write_round_trip, DELAY, .optional = true,
                .doc =
                    "Time that one replica takes to confirm a write, if only the whole is measured. Replaces "
                    "write_delay and ack_delay."),
-    DLAB_FIELD(dlab_partial_params, read_round_trip, DELAY, .optional = true,
+    DLAB_FIELD(dlab_probabilistic_staleness_params, read_round_trip, DELAY, .optional = true,
                .doc = "Time that one replica takes to answer a read, if only the whole is measured. Replaces "
                       "read_delay and response_delay."),
-    DLAB_FIELD(dlab_partial_params, outbound_share, DLAB_SHARE, .dflt = 0.5,
+    DLAB_FIELD(dlab_probabilistic_staleness_params, outbound_share, DLAB_SHARE, .dflt = 0.5,
                .doc =
                    "Share of a measured round trip after which the replica has the write, or sees the value "
                    "that it returns."),
-    DLAB_FIELD(dlab_partial_params, region_delay, DLAB_TIME, .dflt = 0, .low = 0, .high = 0.1,
+    DLAB_FIELD(dlab_probabilistic_staleness_params, region_delay, DLAB_TIME, .dflt = 0, .low = 0, .high = 0.1,
                .doc =
                    "Additional one-way delay between regions. Each replica is then in a region of its own, "
                    "and each write and each read comes from a random region."),
-    DLAB_FIELD(dlab_partial_params, trials, .dflt = 100000, .min = 1, .max = 1e10, .low = 1000, .high = 1e6,
-               .log_scale = true, .group = "Measurement",
+    DLAB_FIELD(dlab_probabilistic_staleness_params, trials, .dflt = 100000, .min = 1, .max = 1e10,
+               .low = 1000, .high = 1e6, .log_scale = true, .group = "Measurement",
                .doc = "Number of simulated writes, each followed by one read."),
     DLAB_END,
 };
 
-const dlab_field dlab_partial_metric_fields[] = {
-    DLAB_FIELD(dlab_partial_metrics, consistent, .max = 1,
+const dlab_field dlab_probabilistic_staleness_metric_fields[] = {
+    DLAB_FIELD(dlab_probabilistic_staleness_metrics, consistent, .max = 1,
                .doc = "Probability that a read that starts t after the acknowledgement returns the write."),
-    DLAB_FIELD(dlab_partial_metrics, stale_fraction, .max = 1,
+    DLAB_FIELD(dlab_probabilistic_staleness_metrics, stale_fraction, .max = 1,
                .doc = "Share of these reads that return an older version."),
-    DLAB_FIELD(dlab_partial_metrics, within_k, .max = 1,
+    DLAB_FIELD(dlab_probabilistic_staleness_metrics, within_k, .max = 1,
                .doc = "Probability that a read returns one of the k latest versions if each write stays on w "
                       "random replicas: the worst case, in which writes spread no further."),
-    DLAB_FIELD(dlab_partial_metrics, visible_after, MEASURED_LATENCY,
+    DLAB_FIELD(dlab_probabilistic_staleness_metrics, visible_after, MEASURED_LATENCY,
                .doc = "Time after the acknowledgement from which on a read returns the write. Its 99.9 % "
                       "quantile is the t for which 99.9 % of reads are consistent."),
-    DLAB_FIELD(dlab_partial_metrics, read_latency, MEASURED_LATENCY,
+    DLAB_FIELD(dlab_probabilistic_staleness_metrics, read_latency, MEASURED_LATENCY,
                .doc = "Time until a read has r replies."),
-    DLAB_FIELD(dlab_partial_metrics, write_latency, MEASURED_LATENCY,
+    DLAB_FIELD(dlab_probabilistic_staleness_metrics, write_latency, MEASURED_LATENCY,
                .doc = "Time until a write is acknowledged."),
     DLAB_END,
 };
 
-#define QUANTILE(column, share, what) \
-    DLAB_FIELD(dlab_partial_setting, column, MEASURED_LATENCY, .doc = share " quantile of " what ".")
+#define QUANTILE(column, share, what)                                          \
+    DLAB_FIELD(dlab_probabilistic_staleness_setting, column, MEASURED_LATENCY, \
+               .doc = share " quantile of " what ".")
 
 static const dlab_field setting_columns[] = {
-    DLAB_FIELD(dlab_partial_setting, r, .min = 1, .max = DLAB_PARTIAL_LISTED, .doc = "Replies of a read."),
-    DLAB_FIELD(dlab_partial_setting, w, .min = 1, .max = DLAB_PARTIAL_LISTED,
+    DLAB_FIELD(dlab_probabilistic_staleness_setting, r, .min = 1, .max = DLAB_PROBABILISTIC_STALENESS_LISTED,
+               .doc = "Replies of a read."),
+    DLAB_FIELD(dlab_probabilistic_staleness_setting, w, .min = 1, .max = DLAB_PROBABILISTIC_STALENESS_LISTED,
                .doc = "Confirmations of a write."),
-    DLAB_FIELD(dlab_partial_setting, consistent, .max = 1,
+    DLAB_FIELD(dlab_probabilistic_staleness_setting, consistent, .max = 1,
                .doc = "Probability that a read that starts t after the acknowledgement returns the write."),
     QUANTILE(visible_after_p99, "99 %", "the time after which a read returns the write"),
     QUANTILE(visible_after_p999, "99.9 %", "the time after which a read returns the write"),
@@ -93,11 +95,11 @@ static const dlab_field setting_columns[] = {
     DLAB_END,
 };
 
-const dlab_table dlab_partial_outputs[] = {
+const dlab_table dlab_probabilistic_staleness_outputs[] = {
     { .name = "settings",
       .doc = "Every pair of r and w up to n, or up to 16, from the same delays.",
       .columns = setting_columns,
-      .row_size = sizeof(dlab_partial_setting) },
+      .row_size = sizeof(dlab_probabilistic_staleness_setting) },
     { .name = NULL },
 };
 
@@ -123,22 +125,27 @@ static const dlab_pool fit_pool = { &fit_rows, 1 };
 static const dlab_distribution ssd = FITTED(0), disk_write = FITTED(1), yammer_write = FITTED(2),
                                yammer = FITTED(3);
 
-dlab_partial_ways dlab_partial_ways_of(const dlab_partial_params *p, const dlab_pool *pool)
+dlab_probabilistic_staleness_ways
+dlab_probabilistic_staleness_ways_of(const dlab_probabilistic_staleness_params *p, const dlab_pool *pool)
 {
-    const dlab_partial_way fast = { &ssd, &ssd, 0 };
+    const dlab_probabilistic_staleness_way fast = { &ssd, &ssd, 0 };
     switch (p->latencies) {
-    case DLAB_PARTIAL_SSD: return (dlab_partial_ways){ fast, fast, &fit_pool };
-    case DLAB_PARTIAL_DISK: return (dlab_partial_ways){ { &disk_write, &ssd, 0 }, fast, &fit_pool };
-    case DLAB_PARTIAL_YAMMER:
-        return (dlab_partial_ways){ { &yammer_write, &yammer, 0 }, { &yammer, &yammer, 0 }, &fit_pool };
+    case DLAB_PROBABILISTIC_STALENESS_SSD:
+        return (dlab_probabilistic_staleness_ways){ fast, fast, &fit_pool };
+    case DLAB_PROBABILISTIC_STALENESS_DISK:
+        return (dlab_probabilistic_staleness_ways){ { &disk_write, &ssd, 0 }, fast, &fit_pool };
+    case DLAB_PROBABILISTIC_STALENESS_YAMMER:
+        return (dlab_probabilistic_staleness_ways){ { &yammer_write, &yammer, 0 },
+                                                    { &yammer, &yammer, 0 },
+                                                    &fit_pool };
     default: break;
     }
-    dlab_partial_ways ways = { { &p->write_delay, &p->ack_delay, 0 },
-                               { &p->read_delay, &p->response_delay, 0 },
-                               pool };
+    dlab_probabilistic_staleness_ways ways = { { &p->write_delay, &p->ack_delay, 0 },
+                                               { &p->read_delay, &p->response_delay, 0 },
+                                               pool };
     if (p->write_round_trip.kind >= 0)
-        ways.write = (dlab_partial_way){ &p->write_round_trip, NULL, p->outbound_share };
+        ways.write = (dlab_probabilistic_staleness_way){ &p->write_round_trip, NULL, p->outbound_share };
     if (p->read_round_trip.kind >= 0)
-        ways.read = (dlab_partial_way){ &p->read_round_trip, NULL, p->outbound_share };
+        ways.read = (dlab_probabilistic_staleness_way){ &p->read_round_trip, NULL, p->outbound_share };
     return ways;
 }

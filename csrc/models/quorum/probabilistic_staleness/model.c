@@ -22,36 +22,38 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_partial_params quorum;
+    dlab_probabilistic_staleness_params quorum;
     int32_t bug;
 } params;
 typedef struct metrics {
-    dlab_partial_metrics quorum;
+    dlab_probabilistic_staleness_metrics quorum;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, quorum, dlab_partial_fields),
+    DLAB_GROUP(params, quorum, dlab_probabilistic_staleness_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
-static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, quorum, dlab_partial_metric_fields),
-                                            DLAB_END };
+static const dlab_field metric_fields[] = {
+    DLAB_GROUP(metrics, quorum, dlab_probabilistic_staleness_metric_fields), DLAB_END
+};
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    return dlab_partial_run(&p->quorum, &((metrics *)metrics_)->quorum,
-                            p->bug == BUG_REPLICAS_DRAWN_WITH_REPLACEMENT, ctx);
+    return dlab_probabilistic_staleness_run(&p->quorum, &((metrics *)metrics_)->quorum,
+                                            p->bug == BUG_REPLICAS_DRAWN_WITH_REPLACEMENT, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    const dlab_partial_params *p = &((const params *)params_)->quorum;
+    const dlab_probabilistic_staleness_params *p = &((const params *)params_)->quorum;
     (void)pool;
     if (p->r > p->n || p->w > p->n)
         return dlab_fail(err, DLAB_EINVAL, "r = %lld and w = %lld must be at most n = %lld", (long long)p->r,
                          (long long)p->w, (long long)p->n);
-    if (p->latencies != DLAB_PARTIAL_GIVEN && (p->write_round_trip.kind >= 0 || p->read_round_trip.kind >= 0))
+    if (p->latencies != DLAB_PROBABILISTIC_STALENESS_GIVEN &&
+        (p->write_round_trip.kind >= 0 || p->read_round_trip.kind >= 0))
         return dlab_fail(err, DLAB_EINVAL, "measured round trips are only used with latencies=given");
     return DLAB_OK;
 }
@@ -59,17 +61,17 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 static double steps(const void *params_, const dlab_pool *pool)
 {
     (void)pool;
-    return dlab_partial_steps(&((const params *)params_)->quorum);
+    return dlab_probabilistic_staleness_steps(&((const params *)params_)->quorum);
 }
 
 #define NAME(column) #column,
-static const char *const theory_columns[] = { DLAB_PARTIAL_EXACT(NAME) NULL };
+static const char *const theory_columns[] = { DLAB_PROBABILISTIC_STALENESS_EXACT(NAME) NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    dlab_partial_law law;
-    dlab_partial_expect(&((const params *)params_)->quorum, ctx->pool, &law);
-    memcpy(values, &law, sizeof law);
+    dlab_probabilistic_staleness_theory exact;
+    dlab_probabilistic_staleness_expect(&((const params *)params_)->quorum, ctx->pool, &exact);
+    memcpy(values, &exact, sizeof exact);
     dlab_assume(ctx, ((const params *)params_)->quorum.region_delay == 0, NULL, "region_delay = 0");
     dlab_explain_nan(ctx, "read_latency write_latency",
                      "that the ways there and back are exponential, or are given as one round trip");
@@ -91,7 +93,7 @@ const dlab_model dlab_quorum_probabilistic_staleness = {
     .source = "Bailis et al., Probabilistically Bounded Staleness for Practical Partial Quorums (PVLDB 5(8), "
               "2012); Malkhi, Reiter and Wright, Probabilistic Quorum Systems (Information and Computation "
               "170, 2001)",
-    .outputs = dlab_partial_outputs,
+    .outputs = dlab_probabilistic_staleness_outputs,
     .bugs = bugs,
     .check = check,
     .steps = steps,

@@ -18,17 +18,17 @@
 #include <distlab/model.h>
 
 /* Where the delays come from: parameters, or fits to production data (table 3 of that paper). */
-#define DLAB_PARTIAL_LATENCIES(X)         \
-    X(DLAB_PARTIAL_GIVEN, "given")        \
-    X(DLAB_PARTIAL_SSD, "linkedin_ssd")   \
-    X(DLAB_PARTIAL_DISK, "linkedin_disk") \
-    X(DLAB_PARTIAL_YAMMER, "yammer")
-enum { DLAB_PARTIAL_LATENCIES(DLAB_CODE) };
+#define DLAB_PROBABILISTIC_STALENESS_LATENCIES(X)         \
+    X(DLAB_PROBABILISTIC_STALENESS_GIVEN, "given")        \
+    X(DLAB_PROBABILISTIC_STALENESS_SSD, "linkedin_ssd")   \
+    X(DLAB_PROBABILISTIC_STALENESS_DISK, "linkedin_disk") \
+    X(DLAB_PROBABILISTIC_STALENESS_YAMMER, "yammer")
+enum { DLAB_PROBABILISTIC_STALENESS_LATENCIES(DLAB_CODE) };
 
-enum { DLAB_PARTIAL_REPLICAS_MAX = 100, DLAB_PARTIAL_LISTED = 16 };
+enum { DLAB_PROBABILISTIC_STALENESS_REPLICAS_MAX = 100, DLAB_PROBABILISTIC_STALENESS_LISTED = 16 };
 
-/* Parameters, as a model holds them: DLAB_GROUP(params, quorum, dlab_partial_fields). */
-typedef struct dlab_partial_params {
+/* Parameters, as a model holds them: DLAB_GROUP(params, quorum, dlab_probabilistic_staleness_fields). */
+typedef struct dlab_probabilistic_staleness_params {
     int64_t n, r, w;
     bool read_from_all;
     double t;
@@ -37,65 +37,68 @@ typedef struct dlab_partial_params {
     dlab_distribution write_delay, ack_delay, read_delay, response_delay, write_round_trip, read_round_trip;
     double outbound_share, region_delay;
     int64_t trials;
-} dlab_partial_params;
-extern const dlab_field dlab_partial_fields[];
+} dlab_probabilistic_staleness_params;
+extern const dlab_field dlab_probabilistic_staleness_fields[];
 
-typedef struct dlab_partial_metrics {
+typedef struct dlab_probabilistic_staleness_metrics {
     dlab_ratio consistent, stale_fraction, within_k;
     dlab_histogram visible_after, read_latency, write_latency;
-} dlab_partial_metrics;
-extern const dlab_field dlab_partial_metric_fields[];
+} dlab_probabilistic_staleness_metrics;
+extern const dlab_field dlab_probabilistic_staleness_metric_fields[];
 
 /* One pair of r and w. */
-typedef struct dlab_partial_setting {
+typedef struct dlab_probabilistic_staleness_setting {
     int64_t r, w;
     double consistent, visible_after_p99, visible_after_p999;
     double read_latency_p50, read_latency_p99, read_latency_p999;
     double write_latency_p50, write_latency_p99, write_latency_p999;
-} dlab_partial_setting;
-enum { DLAB_PARTIAL_SETTINGS };
-extern const dlab_table dlab_partial_outputs[];
+} dlab_probabilistic_staleness_setting;
+enum { DLAB_PROBABILISTIC_STALENESS_SETTINGS };
+extern const dlab_table dlab_probabilistic_staleness_outputs[];
 
 /* The way to a replica and back: two delays, or a round trip of which `share` is the way there. */
-typedef struct dlab_partial_way {
+typedef struct dlab_probabilistic_staleness_way {
     const dlab_distribution *there, *back; /* back NULL: `there` is the round trip */
     double share;
-} dlab_partial_way;
+} dlab_probabilistic_staleness_way;
 
 /* The ways of writes and reads, and the pool that their distributions refer to. */
-typedef struct dlab_partial_ways {
-    dlab_partial_way write, read;
+typedef struct dlab_probabilistic_staleness_ways {
+    dlab_probabilistic_staleness_way write, read;
     const dlab_pool *pool;
-} dlab_partial_ways;
-dlab_partial_ways dlab_partial_ways_of(const dlab_partial_params *p, const dlab_pool *pool);
+} dlab_probabilistic_staleness_ways;
+dlab_probabilistic_staleness_ways
+dlab_probabilistic_staleness_ways_of(const dlab_probabilistic_staleness_params *p, const dlab_pool *pool);
 
 /* Simulate `trials` writes, each followed by a read. with_replacement is a planted bug: the replicas of a
  * quorum are drawn one by one, and one can be drawn twice. */
-int dlab_partial_run(const dlab_partial_params *p, dlab_partial_metrics *m, bool with_replacement,
-                     dlab_ctx *ctx);
+int dlab_probabilistic_staleness_run(const dlab_probabilistic_staleness_params *p,
+                                     dlab_probabilistic_staleness_metrics *m, bool with_replacement,
+                                     dlab_ctx *ctx);
 
 /* About how many steps that takes. */
-double dlab_partial_steps(const dlab_partial_params *p);
+double dlab_probabilistic_staleness_steps(const dlab_probabilistic_staleness_params *p);
 
 /* Closed forms, NaN where none holds (theory.c). */
-#define DLAB_PARTIAL_EXACT(X) \
-    X(consistent)             \
-    X(stale_fraction)         \
-    X(within_k)               \
-    X(visible_after_p50)      \
-    X(visible_after_p99)      \
-    X(visible_after_p999)     \
-    X(read_latency_p50)       \
-    X(read_latency_p99)       \
-    X(read_latency_p999)      \
-    X(write_latency_p50)      \
-    X(write_latency_p99)      \
+#define DLAB_PROBABILISTIC_STALENESS_EXACT(X) \
+    X(consistent)                             \
+    X(stale_fraction)                         \
+    X(within_k)                               \
+    X(visible_after_p50)                      \
+    X(visible_after_p99)                      \
+    X(visible_after_p999)                     \
+    X(read_latency_p50)                       \
+    X(read_latency_p99)                       \
+    X(read_latency_p999)                      \
+    X(write_latency_p50)                      \
+    X(write_latency_p99)                      \
     X(write_latency_p999)
-typedef struct dlab_partial_law {
+typedef struct dlab_probabilistic_staleness_theory {
 #define X(column) double column;
-    DLAB_PARTIAL_EXACT(X)
+    DLAB_PROBABILISTIC_STALENESS_EXACT(X)
 #undef X
-} dlab_partial_law;
-void dlab_partial_expect(const dlab_partial_params *p, const dlab_pool *pool, dlab_partial_law *law);
+} dlab_probabilistic_staleness_theory;
+void dlab_probabilistic_staleness_expect(const dlab_probabilistic_staleness_params *p, const dlab_pool *pool,
+                                         dlab_probabilistic_staleness_theory *theory);
 
 #endif

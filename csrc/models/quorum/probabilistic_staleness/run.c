@@ -26,7 +26,7 @@ typedef struct tally {
 } tally;
 
 typedef struct simulation {
-    const dlab_partial_params *p;
+    const dlab_probabilistic_staleness_params *p;
     dlab_ctx *ctx;
     size_t n;
     int64_t t, region_delay;
@@ -93,7 +93,8 @@ static void draw_all(simulation *s, size_t count)
 /* The planted bug: each of the replies comes from any replica, perhaps from one that has replied already. */
 static void draw_again(simulation *s, size_t count)
 {
-    int64_t seen[DLAB_PARTIAL_REPLICAS_MAX], latest[DLAB_PARTIAL_REPLICAS_MAX];
+    int64_t seen[DLAB_PROBABILISTIC_STALENESS_REPLICAS_MAX],
+        latest[DLAB_PROBABILISTIC_STALENESS_REPLICAS_MAX];
     for (size_t b = 0; b < count; b++) {
         for (size_t i = 0; i < s->n; i++) {
             const uint64_t any = dlab_rng_below(&s->picks, s->n);
@@ -204,7 +205,7 @@ static void count_versions(simulation *s, size_t count, dlab_ratio *within_k)
 
 /* --- A run ------------------------------------------------------------------------------------- */
 
-static int open_way(simulation *s, way *v, const dlab_partial_way *is, const dlab_pool *pool,
+static int open_way(simulation *s, way *v, const dlab_probabilistic_staleness_way *is, const dlab_pool *pool,
                     dlab_purpose there, dlab_purpose back)
 {
     dlab_ctx *const ctx = s->ctx;
@@ -228,12 +229,13 @@ static dlab_histogram *new_histogram(dlab_ctx *ctx)
 
 /* All pairs if somebody wants their table, in any case the one that was asked for, which the metrics
  * count. */
-static int open_tallies(simulation *s, dlab_partial_metrics *m)
+static int open_tallies(simulation *s, dlab_probabilistic_staleness_metrics *m)
 {
     dlab_ctx *const ctx = s->ctx;
     const size_t r = (size_t)s->p->r - 1, w = (size_t)s->p->w - 1;
-    const size_t most_listed = s->n < DLAB_PARTIAL_LISTED ? s->n : DLAB_PARTIAL_LISTED;
-    s->listed = dlab_wants(ctx, DLAB_PARTIAL_SETTINGS) ? most_listed : 0;
+    const size_t most_listed =
+        s->n < DLAB_PROBABILISTIC_STALENESS_LISTED ? s->n : DLAB_PROBABILISTIC_STALENESS_LISTED;
+    s->listed = dlab_wants(ctx, DLAB_PROBABILISTIC_STALENESS_SETTINGS) ? most_listed : 0;
     s->tallies = dlab_alloc(ctx, s->listed * s->listed + 1, sizeof *s->tallies);
     s->write_latency = dlab_alloc(ctx, s->n, sizeof *s->write_latency);
     s->read_latency = dlab_alloc(ctx, s->n, sizeof *s->read_latency);
@@ -270,39 +272,42 @@ static int tell_settings(const simulation *s)
     for (size_t k = 0; k < s->listed * s->listed; k++) {
         const tally *const y = &s->tallies[k];
         const dlab_histogram *const read = s->read_latency[y->r], *const write = s->write_latency[y->w];
-        const dlab_partial_setting row = { .r = (int64_t)y->r + 1,
-                                           .w = (int64_t)y->w + 1,
-                                           .consistent = (double)y->consistent / (double)s->p->trials,
-                                           .visible_after_p99 = quantile(y->visible_after, 0.99),
-                                           .visible_after_p999 = quantile(y->visible_after, 0.999),
-                                           .read_latency_p50 = quantile(read, 0.5),
-                                           .read_latency_p99 = quantile(read, 0.99),
-                                           .read_latency_p999 = quantile(read, 0.999),
-                                           .write_latency_p50 = quantile(write, 0.5),
-                                           .write_latency_p99 = quantile(write, 0.99),
-                                           .write_latency_p999 = quantile(write, 0.999) };
-        if (dlab_emit(s->ctx, DLAB_PARTIAL_SETTINGS, &row)) return s->ctx->err.code;
+        const dlab_probabilistic_staleness_setting row = {
+            .r = (int64_t)y->r + 1,
+            .w = (int64_t)y->w + 1,
+            .consistent = (double)y->consistent / (double)s->p->trials,
+            .visible_after_p99 = quantile(y->visible_after, 0.99),
+            .visible_after_p999 = quantile(y->visible_after, 0.999),
+            .read_latency_p50 = quantile(read, 0.5),
+            .read_latency_p99 = quantile(read, 0.99),
+            .read_latency_p999 = quantile(read, 0.999),
+            .write_latency_p50 = quantile(write, 0.5),
+            .write_latency_p99 = quantile(write, 0.99),
+            .write_latency_p999 = quantile(write, 0.999)
+        };
+        if (dlab_emit(s->ctx, DLAB_PROBABILISTIC_STALENESS_SETTINGS, &row)) return s->ctx->err.code;
     }
     return DLAB_OK;
 }
 
 /* A block of trials, in microseconds. */
-static double cost(const dlab_partial_params *p, size_t tallies)
+static double cost(const dlab_probabilistic_staleness_params *p, size_t tallies)
 {
     const double n = (double)p->n, doublings = log2(n) + 1;
     return 1 +
            BLOCK * (0.03 * n + 0.002 * n * doublings * doublings + 0.003 * ((double)tallies + (double)p->w));
 }
 
-double dlab_partial_steps(const dlab_partial_params *p)
+double dlab_probabilistic_staleness_steps(const dlab_probabilistic_staleness_params *p)
 {
     return ceil((double)p->trials / BLOCK) * floor(cost(p, 1));
 }
 
-int dlab_partial_run(const dlab_partial_params *p, dlab_partial_metrics *m, bool with_replacement,
-                     dlab_ctx *ctx)
+int dlab_probabilistic_staleness_run(const dlab_probabilistic_staleness_params *p,
+                                     dlab_probabilistic_staleness_metrics *m, bool with_replacement,
+                                     dlab_ctx *ctx)
 {
-    const dlab_partial_ways ways = dlab_partial_ways_of(p, ctx->pool);
+    const dlab_probabilistic_staleness_ways ways = dlab_probabilistic_staleness_ways_of(p, ctx->pool);
     simulation *const s = dlab_alloc(ctx, 1, sizeof *s);
     if (s == NULL) return ctx->err.code;
     *s = (simulation){ .p = p,

@@ -36,7 +36,7 @@ static double rate_of(const dlab_distribution *d, double scale)
     return d->kind == DLAB_DIST_EXPONENTIAL && d->shift == 0 ? scale / d->p[0] : NAN;
 }
 
-static path path_of(const dlab_partial_way *v, const dlab_pool *pool)
+static path path_of(const dlab_probabilistic_staleness_way *v, const dlab_pool *pool)
 {
     path out = { NAN, NAN, v->back == NULL ? v->there : NULL, pool, v->share, 1 };
     out.scale = dlab_distribution_mean(v->there, pool) +
@@ -53,7 +53,7 @@ static bool is_known(const path *v) { return v->whole != NULL || v->there + v->b
 static double sum_tail(double a, double b, double x)
 {
     const double slow = fmin(a, b), fast = fmax(a, b);
-    return exp(-slow * x) * (1 + slow * x * dlab_law_decay((fast - slow) * x));
+    return exp(-slow * x) * (1 + slow * x * dlab_distribution_decay((fast - slow) * x));
 }
 
 /* P(the whole way takes longer than x). */
@@ -119,17 +119,17 @@ static double slowest_reply(double x, void *data)
     if (v->whole != NULL) {
         const double rate = v->there + y->a * v->share;
         density = v->there * exp(-rate * x);
-        below = v->there * x * dlab_law_decay(rate * x);
+        below = v->there * x * dlab_distribution_decay(rate * x);
     } else {
         const double first = v->there + y->a, slow = fmin(first, v->back), fast = fmax(first, v->back);
-        density = v->there * v->back * exp(-slow * x) * x * dlab_law_decay((fast - slow) * x);
+        density = v->there * v->back * exp(-slow * x) * x * dlab_distribution_decay((fast - slow) * x);
         below = v->there / first * (1 - sum_tail(first, v->back, x));
     }
     return density * pow(below, (double)(y->r - 1)) * pow(tail(v, x), (double)(y->n - y->r));
 }
 
 /* E[exp(-a (R_1 + .. + R_r))]. */
-static double read_factor(const dlab_partial_params *p, const path *v, double a)
+static double read_factor(const dlab_probabilistic_staleness_params *p, const path *v, double a)
 {
     const double r = (double)p->r, n = (double)p->n;
     if (!p->read_from_all) return pow(v->there / (v->there + (v->whole != NULL ? a * v->share : a)), r);
@@ -139,7 +139,8 @@ static double read_factor(const dlab_partial_params *p, const path *v, double a)
 }
 
 /* P(stale) at t = 0, and the rate at which it falls with t, in 1/s. */
-static double stale_at_once(const dlab_partial_params *p, const path *write, const path *read, double *fall)
+static double stale_at_once(const dlab_probabilistic_staleness_params *p, const path *write, const path *read,
+                            double *fall)
 {
     /* A round trip contains the way there: a write takes longer than x to a replica if the trip takes longer
      * than x / share. */
@@ -160,22 +161,23 @@ static double visible_after(double stale, double fall, double share)
 }
 
 /* C(n-w, r) / C(n, r) */
-static double miss(const dlab_partial_params *p)
+static double miss(const dlab_probabilistic_staleness_params *p)
 {
     double out = 1;
     for (int64_t i = 0; i < p->r; i++) out *= fmax(0, (double)(p->n - p->w - i)) / (double)(p->n - i);
     return out;
 }
 
-void dlab_partial_expect(const dlab_partial_params *p, const dlab_pool *pool, dlab_partial_law *law)
+void dlab_probabilistic_staleness_expect(const dlab_probabilistic_staleness_params *p, const dlab_pool *pool,
+                                         dlab_probabilistic_staleness_theory *theory)
 {
-    const dlab_partial_ways ways = dlab_partial_ways_of(p, pool);
+    const dlab_probabilistic_staleness_ways ways = dlab_probabilistic_staleness_ways_of(p, pool);
     const path write = path_of(&ways.write, ways.pool), read = path_of(&ways.read, ways.pool);
     const int64_t asked = p->read_from_all ? p->n : p->r;
     const bool alike = p->region_delay == 0;
     double fall = 1;
     const double at_once = stale_at_once(p, &write, &read, &fall), stale = at_once * exp(-fall * p->t);
-    *law = (dlab_partial_law){
+    *theory = (dlab_probabilistic_staleness_theory){
         .consistent = 1 - stale,
         .stale_fraction = stale,
         .within_k = -expm1((double)p->k * log(miss(p))),

@@ -215,14 +215,14 @@ static double steps(const void *params_, const dlab_pool *pool)
 }
 
 #define NAME(column) #column,
-static const char *const theory_columns[] = { DLAB_QUORUM_LAWS(NAME) NULL };
+static const char *const theory_columns[] = { DLAB_QUORUM_THEORIES(NAME) NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     dlab_quorum q = { .p = NULL };
     if (dlab_quorum_open(&q, &((const params *)params_)->quorum, ctx)) return ctx->err.code;
-    const dlab_quorum_law law = dlab_quorum_expect(&q, ctx);
-    memcpy(values, &law, sizeof law);
+    const dlab_quorum_theory exact = dlab_quorum_expect(&q, ctx);
+    memcpy(values, &exact, sizeof exact);
     return ctx->err.code;
 }
 

@@ -94,24 +94,24 @@ int32_t dlab_quorum_zone_resilience(const dlab_quorum *q);
 #define DLAB_YEAR (365 * 86400.0) /* seconds */
 
 /* Closed forms, NaN where none holds. */
-#define DLAB_QUORUM_LAWS(X) \
-    X(read_availability)    \
-    X(write_availability)   \
-    X(downtime_per_year)    \
-    X(reads_meet_writes)    \
-    X(writes_meet_writes)   \
-    X(resilience)           \
-    X(load)                 \
-    X(read_latency_p50)     \
-    X(read_latency_p99)     \
-    X(write_latency_p50)    \
+#define DLAB_QUORUM_THEORIES(X) \
+    X(read_availability)        \
+    X(write_availability)       \
+    X(downtime_per_year)        \
+    X(reads_meet_writes)        \
+    X(writes_meet_writes)       \
+    X(resilience)               \
+    X(load)                     \
+    X(read_latency_p50)         \
+    X(read_latency_p99)         \
+    X(write_latency_p50)        \
     X(write_latency_p99)
-typedef struct dlab_quorum_law {
+typedef struct dlab_quorum_theory {
 #define X(name) double name;
-    DLAB_QUORUM_LAWS(X)
+    DLAB_QUORUM_THEORIES(X)
 #undef X
-} dlab_quorum_law;
+} dlab_quorum_theory;
 
-dlab_quorum_law dlab_quorum_expect(const dlab_quorum *q, dlab_ctx *ctx);
+dlab_quorum_theory dlab_quorum_expect(const dlab_quorum *q, dlab_ctx *ctx);
 
 #endif

@@ -18,7 +18,7 @@ static double at_least(const double *up, int32_t n, int32_t needs)
 }
 
 /* Probability of each number of votes, zone by zone; then of enough votes for reads and writes. */
-static void count_votes(const dlab_quorum *q, dlab_quorum_law *law, dlab_ctx *ctx)
+static void count_votes(const dlab_quorum *q, dlab_quorum_theory *theory, dlab_ctx *ctx)
 {
     const int64_t total = dlab_quorum_votes(q), read = dlab_quorum_needs(q, DLAB_QUORUM_READ),
                   write = dlab_quorum_needs(q, DLAB_QUORUM_WRITE);
@@ -35,15 +35,15 @@ static void count_votes(const dlab_quorum *q, dlab_quorum_law *law, dlab_ctx *ct
         for (int64_t v = 0; q->odds.ends[place] && v <= total; v++)
             before[v] = chance[v] = zone * chance[v] + (1 - zone) * before[v];
     }
-    law->read_availability = law->write_availability = law->downtime_per_year = 0;
+    theory->read_availability = theory->write_availability = theory->downtime_per_year = 0;
     for (int64_t v = total; v >= 0; v--) {
-        law->read_availability += v >= read ? chance[v] : 0;
-        law->write_availability += v >= write ? chance[v] : 0;
-        law->downtime_per_year += v < read || v < write ? chance[v] * DLAB_YEAR : 0;
+        theory->read_availability += v >= read ? chance[v] : 0;
+        theory->write_availability += v >= write ? chance[v] : 0;
+        theory->downtime_per_year += v < read || v < write ? chance[v] * DLAB_YEAR : 0;
     }
 }
 
-static void expect_grid(const dlab_quorum *q, dlab_quorum_law *law)
+static void expect_grid(const dlab_quorum *q, dlab_quorum_theory *theory)
 {
     const double up = q->p->node_availability, f = q->p->read_fraction;
     const int64_t rows = dlab_quorum_rows(q->p), n = q->nodes;
@@ -53,9 +53,9 @@ static void expect_grid(const dlab_quorum *q, dlab_quorum_law *law)
         some *= 1 - down;
         some_not_all *= 1 - down - pow(up, size);
     }
-    law->read_availability = some;
-    law->write_availability = some - some_not_all;
-    if (n % rows == 0) law->load = f / (double)rows + (1 - f) * (double)(rows + n / rows - 1) / (double)n;
+    theory->read_availability = some;
+    theory->write_availability = some - some_not_all;
+    if (n % rows == 0) theory->load = f / (double)rows + (1 - f) * (double)(rows + n / rows - 1) / (double)n;
 }
 
 static double tree_is_up(const dlab_quorum *q, int32_t node)
@@ -68,13 +68,13 @@ static double tree_is_up(const dlab_quorum *q, int32_t node)
 }
 
 /* Naor and Wool (1998): the load of a complete tree of n nodes is 2 / (log2(n + 1) + 1). */
-static void expect_tree(const dlab_quorum *q, dlab_quorum_law *law)
+static void expect_tree(const dlab_quorum *q, dlab_quorum_theory *theory)
 {
-    law->read_availability = law->write_availability = tree_is_up(q, 0);
-    if ((q->nodes & (q->nodes + 1)) == 0) law->load = 2 / (log2(q->nodes + 1) + 1);
+    theory->read_availability = theory->write_availability = tree_is_up(q, 0);
+    if ((q->nodes & (q->nodes + 1)) == 0) theory->load = 2 / (log2(q->nodes + 1) + 1);
 }
 
-static void expect_zones(const dlab_quorum *q, dlab_quorum_law *law)
+static void expect_zones(const dlab_quorum *q, dlab_quorum_theory *theory)
 {
     double up[DLAB_QUORUM_NODES_MAX], zone[DLAB_QUORUM_NODES_MAX] = { 0 };
     int32_t zones = 0, size = 0;
@@ -84,10 +84,10 @@ static void expect_zones(const dlab_quorum *q, dlab_quorum_law *law)
         zone[zones++] = q->odds.zone_up[place] * at_least(up, size, size / 2 + 1);
         size = 0;
     }
-    law->read_availability = law->write_availability = at_least(zone, zones, zones / 2 + 1);
+    theory->read_availability = theory->write_availability = at_least(zone, zones, zones / 2 + 1);
     if (q->nodes % zones != 0 || q->p->members.count > 0 || q->p->nodes_down > 0) return;
     const int32_t each = q->nodes / zones;
-    law->load = (double)(each / 2 + 1) * (zones / 2 + 1) / q->nodes;
+    theory->load = (double)(each / 2 + 1) * (zones / 2 + 1) / q->nodes;
 }
 
 /* The k-th fastest of n replies, if each node replies at all with probability `up`. */
@@ -99,35 +99,35 @@ static double order_statistic(const dlab_quorum *q, double k, double quantile, d
 }
 
 /* Majorities of equal nodes. */
-static void expect_equal(const dlab_quorum *q, dlab_quorum_law *law, dlab_ctx *ctx)
+static void expect_equal(const dlab_quorum *q, dlab_quorum_theory *theory, dlab_ctx *ctx)
 {
     const double n = q->nodes, r = (double)dlab_quorum_needs(q, DLAB_QUORUM_READ),
                  w = (double)dlab_quorum_needs(q, DLAB_QUORUM_WRITE), f = q->p->read_fraction;
-    law->reads_meet_writes = r + w > n;
-    law->writes_meet_writes = 2 * w > n;
+    theory->reads_meet_writes = r + w > n;
+    theory->writes_meet_writes = 2 * w > n;
     const double up = n - (double)q->p->nodes_down, most = fmax(r, w);
-    law->resilience = fmax(up - most, -1);
+    theory->resilience = fmax(up - most, -1);
     if (q->p->members.count > 0) return;
-    law->load = up < most ? 0 : (f * r + (1 - f) * w) / up;
+    theory->load = up < most ? 0 : (f * r + (1 - f) * w) / up;
     if (q->p->zone_availability < 1 || q->p->nodes_down > 0 || q->p->node_availability <= 0) return;
-    law->read_latency_p50 = order_statistic(q, r, 0.5, ctx);
-    law->read_latency_p99 = order_statistic(q, r, 0.99, ctx);
-    law->write_latency_p50 = order_statistic(q, w, 0.5, ctx);
-    law->write_latency_p99 = order_statistic(q, w, 0.99, ctx);
+    theory->read_latency_p50 = order_statistic(q, r, 0.5, ctx);
+    theory->read_latency_p99 = order_statistic(q, r, 0.99, ctx);
+    theory->write_latency_p50 = order_statistic(q, w, 0.5, ctx);
+    theory->write_latency_p99 = order_statistic(q, w, 0.99, ctx);
 }
 
-dlab_quorum_law dlab_quorum_expect(const dlab_quorum *q, dlab_ctx *ctx)
+dlab_quorum_theory dlab_quorum_expect(const dlab_quorum *q, dlab_ctx *ctx)
 {
     const dlab_quorum_params *p = q->p;
     const bool independent = p->members.count == 0 && p->nodes_down == 0 && p->zone_availability >= 1;
     bool equal = true;
 #define X(name) .name = NAN,
-    dlab_quorum_law law = { DLAB_QUORUM_LAWS(X) };
+    dlab_quorum_theory theory = { DLAB_QUORUM_THEORIES(X) };
 #undef X
     for (int32_t i = 0; i < q->nodes; i++) equal &= q->member[i].votes == 1;
     if (!dlab_assume(ctx, p->quorums.count == 0 && p->witnesses == 0, NULL,
                      "neither a list of quorums nor witnesses"))
-        return law;
+        return theory;
     dlab_explain_nan(ctx, "read_availability write_availability",
                      "a majority, a hierarchy, or a grid or tree of equal nodes that fail independently");
     dlab_explain_nan(
@@ -136,11 +136,11 @@ dlab_quorum_law dlab_quorum_expect(const dlab_quorum *q, dlab_ctx *ctx)
     dlab_assume(ctx, p->system == DLAB_QUORUM_MAJORITY, NULL, "system = majority");
     dlab_assume(ctx, equal, NULL, "one vote for each node");
     dlab_explain_nan(ctx, NULL, "equal nodes that fail independently, none of them down for certain");
-    if (p->system == DLAB_QUORUM_HIERARCHICAL) expect_zones(q, &law);
-    if (p->system == DLAB_QUORUM_GRID && independent) expect_grid(q, &law);
-    if (p->system == DLAB_QUORUM_TREE && independent) expect_tree(q, &law);
-    if (p->system != DLAB_QUORUM_MAJORITY) return law;
-    count_votes(q, &law, ctx);
-    if (equal) expect_equal(q, &law, ctx);
-    return law;
+    if (p->system == DLAB_QUORUM_HIERARCHICAL) expect_zones(q, &theory);
+    if (p->system == DLAB_QUORUM_GRID && independent) expect_grid(q, &theory);
+    if (p->system == DLAB_QUORUM_TREE && independent) expect_tree(q, &theory);
+    if (p->system != DLAB_QUORUM_MAJORITY) return theory;
+    count_votes(q, &theory, ctx);
+    if (equal) expect_equal(q, &theory, ctx);
+    return theory;
 }

@@ -26,167 +26,170 @@
 #include <distlab/clients.h>
 #include <distlab/cluster.h>
 
-#define DLAB_CS_MODES(X)            \
-    X(DLAB_CS_EVENTUAL, "eventual") \
-    X(DLAB_CS_CAUSAL, "causal")     \
-    X(DLAB_CS_TRANSACTIONS, "transactions")
-#define DLAB_CS_DEPENDENCIES(X)     \
-    X(DLAB_CS_FULL, "full")         \
-    X(DLAB_CS_VECTOR, "vector")     \
-    X(DLAB_CS_EXPLICIT, "explicit") \
-    X(DLAB_CS_OWN, "own")
-#define DLAB_CS_MESSAGES(X)                         \
-    X(DLAB_CS_READ, "read", "key")                  \
-    X(DLAB_CS_WRITE, "write", "key", "value")       \
-    X(DLAB_CS_RESULT, "result", "value", "version") \
-    X(DLAB_CS_COPY, "copy", "value", "version")     \
-    X(DLAB_CS_CONFIRM, "confirm", "number")         \
-    X(DLAB_CS_FETCH, "fetch", "key")                \
-    X(DLAB_CS_FETCHED, "fetched", "value", "version")
-#define DLAB_CS_TIMERS(X)               \
-    X(DLAB_CS_GIVE_UP, "give up")       \
-    X(DLAB_CS_SEND_AGAIN, "send again") \
-    X(DLAB_CS_GO_ON, "go on")
-#define DLAB_CS_REQUESTS(X)                \
-    X(DLAB_CS_ASK_READ, "to read", "user") \
-    X(DLAB_CS_ASK_WRITE, "to write", "user")
-#define DLAB_CS_APPLIES(X)                            \
-    X(DLAB_CS_SHOWS, "write", "value", "version")     \
-    X(DLAB_CS_WRITES, "user writes", "user", "value") \
-    X(DLAB_CS_SEES, "user sees", "user", "value")
-#define DLAB_CS_NOTES(X)                           \
-    X(DLAB_CS_INVOKES, "asks", "user")             \
-    X(DLAB_CS_ANSWERED, "is answered", "user")     \
-    X(DLAB_CS_GAVE_UP, "gives up", "user")         \
-    X(DLAB_CS_HOLDS, "holds back", "value")        \
-    X(DLAB_CS_RELEASES, "releases", "value", "ns") \
-    X(DLAB_CS_OVERFLOWS, "has no room", "what")
-#define DLAB_CS_STATES(X)                        \
-    X(DLAB_CS_UP_TO_DATE, "up to date")          \
-    X(DLAB_CS_HOLDING, "holding back", "writes") \
-    X(DLAB_CS_TALKING, "talking")
-#define DLAB_CS_ROLES(X) X(DLAB_CS_ROLE_SITE, "site") X(DLAB_CS_ROLE_USERS, "users")
-#define DLAB_CS_INVARIANTS(X)               \
-    X(DLAB_CS_CAUSAL_ORDER, "causal_order") \
-    X(DLAB_CS_CONVERGED, "converged")
-enum { DLAB_CS_MODES(DLAB_CODE) };
-enum { DLAB_CS_DEPENDENCIES(DLAB_CODE) };
-enum { DLAB_CS_MESSAGES(DLAB_CODE) };
-enum { DLAB_CS_TIMERS(DLAB_CODE) DLAB_CS_TIMER_COUNT };
-enum { DLAB_CS_REQUESTS(DLAB_CODE) };
-enum { DLAB_CS_APPLIES(DLAB_CODE) };
-enum { DLAB_CS_NOTES(DLAB_CODE) };
-enum { DLAB_CS_STATES(DLAB_CODE) };
-enum { DLAB_CS_ROLES(DLAB_CODE) };
-enum { DLAB_CS_INVARIANTS(DLAB_CODE) };
+#define DLAB_CAUSAL_STORE_MODES(X)            \
+    X(DLAB_CAUSAL_STORE_EVENTUAL, "eventual") \
+    X(DLAB_CAUSAL_STORE_CAUSAL, "causal")     \
+    X(DLAB_CAUSAL_STORE_TRANSACTIONS, "transactions")
+#define DLAB_CAUSAL_STORE_DEPENDENCIES(X)     \
+    X(DLAB_CAUSAL_STORE_FULL, "full")         \
+    X(DLAB_CAUSAL_STORE_VECTOR, "vector")     \
+    X(DLAB_CAUSAL_STORE_EXPLICIT, "explicit") \
+    X(DLAB_CAUSAL_STORE_OWN, "own")
+#define DLAB_CAUSAL_STORE_MESSAGES(X)                         \
+    X(DLAB_CAUSAL_STORE_READ, "read", "key")                  \
+    X(DLAB_CAUSAL_STORE_WRITE, "write", "key", "value")       \
+    X(DLAB_CAUSAL_STORE_RESULT, "result", "value", "version") \
+    X(DLAB_CAUSAL_STORE_COPY, "copy", "value", "version")     \
+    X(DLAB_CAUSAL_STORE_CONFIRM, "confirm", "number")         \
+    X(DLAB_CAUSAL_STORE_FETCH, "fetch", "key")                \
+    X(DLAB_CAUSAL_STORE_FETCHED, "fetched", "value", "version")
+#define DLAB_CAUSAL_STORE_TIMERS(X)               \
+    X(DLAB_CAUSAL_STORE_GIVE_UP, "give up")       \
+    X(DLAB_CAUSAL_STORE_SEND_AGAIN, "send again") \
+    X(DLAB_CAUSAL_STORE_GO_ON, "go on")
+#define DLAB_CAUSAL_STORE_REQUESTS(X)                \
+    X(DLAB_CAUSAL_STORE_ASK_READ, "to read", "user") \
+    X(DLAB_CAUSAL_STORE_ASK_WRITE, "to write", "user")
+#define DLAB_CAUSAL_STORE_APPLIES(X)                            \
+    X(DLAB_CAUSAL_STORE_SHOWS, "write", "value", "version")     \
+    X(DLAB_CAUSAL_STORE_WRITES, "user writes", "user", "value") \
+    X(DLAB_CAUSAL_STORE_SEES, "user sees", "user", "value")
+#define DLAB_CAUSAL_STORE_NOTES(X)                           \
+    X(DLAB_CAUSAL_STORE_INVOKES, "asks", "user")             \
+    X(DLAB_CAUSAL_STORE_ANSWERED, "is answered", "user")     \
+    X(DLAB_CAUSAL_STORE_GAVE_UP, "gives up", "user")         \
+    X(DLAB_CAUSAL_STORE_HOLDS, "holds back", "value")        \
+    X(DLAB_CAUSAL_STORE_RELEASES, "releases", "value", "ns") \
+    X(DLAB_CAUSAL_STORE_OVERFLOWS, "has no room", "what")
+#define DLAB_CAUSAL_STORE_STATES(X)                        \
+    X(DLAB_CAUSAL_STORE_UP_TO_DATE, "up to date")          \
+    X(DLAB_CAUSAL_STORE_HOLDING, "holding back", "writes") \
+    X(DLAB_CAUSAL_STORE_TALKING, "talking")
+#define DLAB_CAUSAL_STORE_ROLES(X) \
+    X(DLAB_CAUSAL_STORE_ROLE_SITE, "site") X(DLAB_CAUSAL_STORE_ROLE_USERS, "users")
+#define DLAB_CAUSAL_STORE_INVARIANTS(X)               \
+    X(DLAB_CAUSAL_STORE_CAUSAL_ORDER, "causal_order") \
+    X(DLAB_CAUSAL_STORE_CONVERGED, "converged")
+enum { DLAB_CAUSAL_STORE_MODES(DLAB_CODE) };
+enum { DLAB_CAUSAL_STORE_DEPENDENCIES(DLAB_CODE) };
+enum { DLAB_CAUSAL_STORE_MESSAGES(DLAB_CODE) };
+enum { DLAB_CAUSAL_STORE_TIMERS(DLAB_CODE) DLAB_CAUSAL_STORE_TIMER_COUNT };
+enum { DLAB_CAUSAL_STORE_REQUESTS(DLAB_CODE) };
+enum { DLAB_CAUSAL_STORE_APPLIES(DLAB_CODE) };
+enum { DLAB_CAUSAL_STORE_NOTES(DLAB_CODE) };
+enum { DLAB_CAUSAL_STORE_STATES(DLAB_CODE) };
+enum { DLAB_CAUSAL_STORE_ROLES(DLAB_CODE) };
+enum { DLAB_CAUSAL_STORE_INVARIANTS(DLAB_CODE) };
 
 enum {
-    DLAB_CS_SITES_MAX = 16,
-    DLAB_CS_PAGE_MAX = 8,        /* keys that one user reads at a time */
-    DLAB_CS_CONTEXT_MAX = 256,   /* dependencies of one write */
-    DLAB_CS_WRITES_MAX = 1 << 22 /* of one run */
+    DLAB_CAUSAL_STORE_SITES_MAX = 16,
+    DLAB_CAUSAL_STORE_PAGE_MAX = 8,        /* keys that one user reads at a time */
+    DLAB_CAUSAL_STORE_CONTEXT_MAX = 256,   /* dependencies of one write */
+    DLAB_CAUSAL_STORE_WRITES_MAX = 1 << 22 /* of one run */
 };
 
-/* Parameters, as a model holds them: DLAB_GROUP(params, store, dlab_cs_fields). */
-typedef struct dlab_cs_params {
+/* Parameters, as a model holds them: DLAB_GROUP(params, store, dlab_causal_store_fields). */
+typedef struct dlab_causal_store_params {
     int64_t sites, keys;
     int32_t mode, dependency;
     double partial_factor, write_size, retry_timeout, op_timeout; /* byte, s */
-} dlab_cs_params;
-extern const dlab_field dlab_cs_fields[];
+} dlab_causal_store_params;
+extern const dlab_field dlab_causal_store_fields[];
 
 /* What the store has to have room for: writes that one site takes, dependencies of all of these together. */
-typedef struct dlab_cs_size {
+typedef struct dlab_causal_store_size {
     uint32_t users, writes, dependencies;
-} dlab_cs_size;
+} dlab_causal_store_size;
 
-typedef struct dlab_cs_bugs {
+typedef struct dlab_causal_store_bugs {
     bool drops_reads; /* what a user has read is no dependency of what they write */
-} dlab_cs_bugs;
+} dlab_causal_store_bugs;
 
 /* One store, read-only during a run. Offsets are those of the parts of a site's state. */
-typedef struct dlab_cs {
-    dlab_cs_params p;
-    dlab_cs_bugs bugs;
-    dlab_cs_size size;
+typedef struct dlab_causal_store {
+    dlab_causal_store_params p;
+    dlab_causal_store_bugs bugs;
+    dlab_causal_store_size size;
     uint32_t sites, keys, copies; /* copies: sites that store a key */
     uint32_t context;             /* most dependencies of a user */
     uint32_t waits, links, chains, bits;
     size_t user_bytes, site_bytes;
     size_t known, sent, words, live, arrived, heads, wait, link, pages;
     int64_t again_ns, give_up_ns;
-    bool by_hand;  /* explorers ask, and the core looks at the order of all writes */
-    bool crashes;  /* sites may crash, so they write to disk */
-    bool promises; /* that it is causal */
-} dlab_cs;
-dlab_cs dlab_cs_of(const dlab_cs_params *p, const dlab_cs_size *size);
+    bool by_hand;    /* explorers ask, and the core looks at the order of all writes */
+    bool crashes;    /* sites may crash, so they write to disk */
+    bool guarantees; /* that it is causal */
+} dlab_causal_store;
+dlab_causal_store dlab_causal_store_of(const dlab_causal_store_params *p, const dlab_causal_store_size *size);
 
-extern const dlab_trace_schema dlab_cs_schema;
+extern const dlab_trace_schema dlab_causal_store_schema;
 
 /* The core of this store, which must outlive the run: a node for each site, and one for all users. */
-dlab_core dlab_cs_core(const dlab_cs *c);
+dlab_core dlab_causal_store_core(const dlab_causal_store *c);
 
 /* What a user is told to do, and where: `b` of a request, whose `a` is the user. more: of a read how many
  * keys in a row, of a write the key that it answers + 1. */
-typedef struct dlab_cs_order {
+typedef struct dlab_causal_store_order {
     uint32_t site, more, key, value;
-} dlab_cs_order;
-static inline uint64_t dlab_cs_pack(dlab_cs_order o)
+} dlab_causal_store_order;
+static inline uint64_t dlab_causal_store_pack(dlab_causal_store_order o)
 {
     return (uint64_t)o.site << 60 | (uint64_t)o.more << 46 | (uint64_t)o.key << 32 | o.value;
 }
-static inline dlab_cs_order dlab_cs_unpack(uint64_t b)
+static inline dlab_causal_store_order dlab_causal_store_unpack(uint64_t b)
 {
-    return (dlab_cs_order){ (uint32_t)(b >> 60), b >> 46 & 16383, b >> 32 & 16383, (uint32_t)b };
+    return (dlab_causal_store_order){ (uint32_t)(b >> 60), b >> 46 & 16383, b >> 32 & 16383, (uint32_t)b };
 }
 
 /* Does the site store the key? */
-static inline bool dlab_cs_stores(const dlab_cs *c, uint32_t key, uint32_t site)
+static inline bool dlab_causal_store_stores(const dlab_causal_store *c, uint32_t key, uint32_t site)
 {
     return c->copies == c->sites || (site + c->sites - key % c->sites) % c->sites < c->copies;
 }
 
 /* What a user asked last, and what came back. */
-typedef struct dlab_cs_seen {
+typedef struct dlab_causal_store_seen {
     uint32_t value, unused;
     uint64_t version;
-} dlab_cs_seen;
-typedef struct dlab_cs_user {
+} dlab_causal_store_seen;
+typedef struct dlab_causal_store_user {
     uint32_t sequence, waiting, kind, key, value, server, failed, count; /* kind: DLAB_CLIENT_* */
     uint32_t site; /* + 1: has all that the user depends on */
     uint32_t depends;
-    dlab_cs_seen seen[DLAB_CS_PAGE_MAX];
+    dlab_causal_store_seen seen[DLAB_CAUSAL_STORE_PAGE_MAX];
     uint64_t context[];
-} dlab_cs_user;
-static inline const dlab_cs_user *dlab_cs_user_of(const dlab_cs *c, const void *state, uint32_t user)
+} dlab_causal_store_user;
+static inline const dlab_causal_store_user *dlab_causal_store_user_of(const dlab_causal_store *c,
+                                                                      const void *state, uint32_t user)
 {
-    return (const dlab_cs_user *)(const void *)((const unsigned char *)state + 8 + user * c->user_bytes);
+    return (const dlab_causal_store_user *)(const void *)((const unsigned char *)state + 8 +
+                                                          user * c->user_bytes);
 }
 
 /* What a site has done so far. */
-typedef struct dlab_cs_site {
+typedef struct dlab_causal_store_site {
     uint64_t clock;         /* Lamport time */
     uint32_t dependencies;  /* of all its writes together */
     uint32_t taken, stable; /* writes it took; so many of these are in every site */
     uint32_t unused;
-} dlab_cs_site;
+} dlab_causal_store_site;
 
 /* Bytes that so many dependencies take in a message. */
-double dlab_cs_metadata(const dlab_cs *c, double dependencies);
+double dlab_causal_store_metadata(const dlab_causal_store *c, double dependencies);
 
 /* The version that a site has of a key; 0: none. */
-uint64_t dlab_cs_version(const void *site, uint32_t key);
+uint64_t dlab_causal_store_version(const void *site, uint32_t key);
 
 /* Do two sites hold the same values? */
-bool dlab_cs_same(const dlab_cs *c, const void *site, const void *other);
+bool dlab_causal_store_same(const dlab_causal_store *c, const void *site, const void *other);
 
 /* For an explorer. It keeps pointers to itself, so it must not be moved. */
-typedef struct dlab_cs_subject {
-    dlab_cs store;
+typedef struct dlab_causal_store_search_target {
+    dlab_causal_store store;
     dlab_core core;
-    dlab_subject subject;
+    dlab_subject target;
     dlab_request requests[DLAB_CLUSTER_REQUESTS_MAX];
-} dlab_cs_subject;
-void dlab_cs_subject_open(dlab_cs_subject *s, const dlab_cs *like);
+} dlab_causal_store_search_target;
+void dlab_causal_store_search_target_open(dlab_causal_store_search_target *s, const dlab_causal_store *like);
 
 #endif

@@ -5,41 +5,44 @@
 
 #include "models/replication/causal_store/internal.h"
 
-const dlab_field dlab_cs_fields[] = {
-    DLAB_FIELD(dlab_cs_params, sites, .dflt = 3, .min = 2, .max = DLAB_CS_SITES_MAX, .low = 2, .high = 8,
-               .group = "Store", .doc = "Number of sites. Each has one server and users of its own."),
-    DLAB_FIELD(dlab_cs_params, keys, .dflt = 1000, .min = 1, .max = DLAB_KEYS_MAX, .low = 10, .high = 10000,
-               .log_scale = true, .doc = "Number of keys."),
-    DLAB_FIELD(dlab_cs_params, mode, .choices = DLAB_NAMES(DLAB_CS_MODES), .dflt = DLAB_CS_CAUSAL,
+const dlab_field dlab_causal_store_fields[] = {
+    DLAB_FIELD(dlab_causal_store_params, sites, .dflt = 3, .min = 2, .max = DLAB_CAUSAL_STORE_SITES_MAX,
+               .low = 2, .high = 8, .group = "Store",
+               .doc = "Number of sites. Each has one server and users of its own."),
+    DLAB_FIELD(dlab_causal_store_params, keys, .dflt = 1000, .min = 1, .max = DLAB_KEYS_MAX, .low = 10,
+               .high = 10000, .log_scale = true, .doc = "Number of keys."),
+    DLAB_FIELD(dlab_causal_store_params, mode, .choices = DLAB_NAMES(DLAB_CAUSAL_STORE_MODES),
+               .dflt = DLAB_CAUSAL_STORE_CAUSAL,
                .doc = "When a site shows a write of another site. eventual: at once; causal: when it has the "
                       "writes that this one depends on; transactions: likewise, and the keys of a page are "
                       "read at one moment."),
-    DLAB_FIELD(dlab_cs_params, dependency, .choices = DLAB_NAMES(DLAB_CS_DEPENDENCIES),
+    DLAB_FIELD(dlab_causal_store_params, dependency, .choices = DLAB_NAMES(DLAB_CAUSAL_STORE_DEPENDENCIES),
                .doc = "What a write depends on. full: all that its user has read or written before; vector: "
                       "the same, sent as one number for each site; explicit: the message that it answers; "
                       "own: the user's last write."),
-    DLAB_FIELD(dlab_cs_params, partial_factor, .min = 0.01, .max = 1, .dflt = 1, .low = 0.2, .high = 1,
+    DLAB_FIELD(dlab_causal_store_params, partial_factor, .min = 0.01, .max = 1, .dflt = 1, .low = 0.2,
+               .high = 1,
                .doc = "Fraction of the sites that store each key. The others fetch its value when a user "
                       "reads it."),
-    DLAB_FIELD(dlab_cs_params, write_size, .unit = "byte", .min = 0, .max = 1e9, .log_scale = true,
+    DLAB_FIELD(dlab_causal_store_params, write_size, .unit = "byte", .min = 0, .max = 1e9, .log_scale = true,
                .dflt = 200, .low = 10, .high = 1e5, .doc = "Size of a value."),
-    DLAB_FIELD(dlab_cs_params, retry_timeout, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 10,
+    DLAB_FIELD(dlab_causal_store_params, retry_timeout, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 10,
                .doc = "Time after which a site sends a write again that another site has not confirmed."),
-    DLAB_FIELD(dlab_cs_params, op_timeout, DLAB_TIMER, .dflt = 2, .low = 0.1, .high = 60,
+    DLAB_FIELD(dlab_causal_store_params, op_timeout, DLAB_TIMER, .dflt = 2, .low = 0.1, .high = 60,
                .doc = "Time after which a user gives up an operation. Its outcome is then unknown."),
     DLAB_END,
 };
 
-const dlab_trace_schema dlab_cs_schema = { .messages = DLAB_LABELS(DLAB_CS_MESSAGES),
-                                           .timers = DLAB_LABELS(DLAB_CS_TIMERS),
-                                           .requests = DLAB_LABELS(DLAB_CS_REQUESTS),
-                                           .applies = DLAB_LABELS(DLAB_CS_APPLIES),
-                                           .notes = DLAB_LABELS(DLAB_CS_NOTES),
-                                           .states = DLAB_LABELS(DLAB_CS_STATES),
-                                           .roles = DLAB_NAMES(DLAB_CS_ROLES),
-                                           .invariants = DLAB_NAMES(DLAB_CS_INVARIANTS) };
+const dlab_trace_schema dlab_causal_store_schema = { .messages = DLAB_LABELS(DLAB_CAUSAL_STORE_MESSAGES),
+                                                     .timers = DLAB_LABELS(DLAB_CAUSAL_STORE_TIMERS),
+                                                     .requests = DLAB_LABELS(DLAB_CAUSAL_STORE_REQUESTS),
+                                                     .applies = DLAB_LABELS(DLAB_CAUSAL_STORE_APPLIES),
+                                                     .notes = DLAB_LABELS(DLAB_CAUSAL_STORE_NOTES),
+                                                     .states = DLAB_LABELS(DLAB_CAUSAL_STORE_STATES),
+                                                     .roles = DLAB_NAMES(DLAB_CAUSAL_STORE_ROLES),
+                                                     .invariants = DLAB_NAMES(DLAB_CAUSAL_STORE_INVARIANTS) };
 
-static uint32_t copies_of(const dlab_cs_params *p)
+static uint32_t copies_of(const dlab_causal_store_params *p)
 {
     const double copies = round(p->partial_factor * (double)p->sites);
     return copies < 1 ? 1 : (uint32_t)copies;
@@ -55,60 +58,62 @@ static size_t place(size_t *end, size_t count, size_t size)
     return start;
 }
 
-static void lay_out(dlab_cs *c)
+static void lay_out(dlab_causal_store *c)
 {
-    size_t end = sizeof(dlab_cs_site) + c->keys * sizeof(cs_cell);
+    size_t end = sizeof(dlab_causal_store_site) + c->keys * sizeof(causal_cell);
     c->known = place(&end, (size_t)c->sites * c->bits, 8);
-    c->sent = place(&end, c->size.writes, sizeof(cs_sent));
+    c->sent = place(&end, c->size.writes, sizeof(causal_sent));
     c->words = place(&end, c->size.dependencies, 8);
-    c->live = place(&end, 1, sizeof(cs_live));
+    c->live = place(&end, 1, sizeof(causal_live));
     c->arrived = place(&end, (size_t)c->sites * c->bits, 8);
     c->heads = place(&end, c->chains, 4);
-    c->wait = place(&end, c->waits, sizeof(cs_wait));
-    c->link = place(&end, c->links, sizeof(cs_link));
-    c->pages = place(&end, c->p.mode == DLAB_CS_TRANSACTIONS ? c->size.users : 0, sizeof(cs_page));
+    c->wait = place(&end, c->waits, sizeof(causal_wait));
+    c->link = place(&end, c->links, sizeof(causal_link));
+    c->pages =
+        place(&end, c->p.mode == DLAB_CAUSAL_STORE_TRANSACTIONS ? c->size.users : 0, sizeof(causal_page));
     c->site_bytes = end;
 }
 
-dlab_cs dlab_cs_of(const dlab_cs_params *p, const dlab_cs_size *size)
+dlab_causal_store dlab_causal_store_of(const dlab_causal_store_params *p, const dlab_causal_store_size *size)
 {
-    const bool vector = p->dependency == DLAB_CS_VECTOR, full = p->dependency == DLAB_CS_FULL;
-    dlab_cs c = { .p = *p,
-                  .size = *size,
-                  .sites = (uint32_t)p->sites,
-                  .keys = (uint32_t)p->keys,
-                  .copies = copies_of(p),
-                  .again_ns = dlab_ns(p->retry_timeout),
-                  .give_up_ns = dlab_ns(p->op_timeout) };
+    const bool vector = p->dependency == DLAB_CAUSAL_STORE_VECTOR,
+               full = p->dependency == DLAB_CAUSAL_STORE_FULL;
+    dlab_causal_store c = { .p = *p,
+                            .size = *size,
+                            .sites = (uint32_t)p->sites,
+                            .keys = (uint32_t)p->keys,
+                            .copies = copies_of(p),
+                            .again_ns = dlab_ns(p->retry_timeout),
+                            .give_up_ns = dlab_ns(p->op_timeout) };
     const uint32_t most = size->writes * (c.sites - 1) + size->users;
-    c.context = vector ? c.sites : full ? (size->writes < 16 ? 16 : DLAB_CS_CONTEXT_MAX) : 1;
+    c.context = vector ? c.sites : full ? (size->writes < 16 ? 16 : DLAB_CAUSAL_STORE_CONTEXT_MAX) : 1;
     c.waits = most < 65536 ? most : 65536;
     c.links = 4 * c.waits;
     c.bits = size->writes / 64 + 1;
     c.chains = 4;
     while (c.chains < c.waits / 4) c.chains *= 2;
-    c.user_bytes = sizeof(dlab_cs_user) + c.context * sizeof(uint64_t);
-    c.promises = p->mode != DLAB_CS_EVENTUAL && (vector || full);
+    c.user_bytes = sizeof(dlab_causal_store_user) + c.context * sizeof(uint64_t);
+    c.guarantees = p->mode != DLAB_CAUSAL_STORE_EVENTUAL && (vector || full);
     lay_out(&c);
     return c;
 }
 
-double dlab_cs_metadata(const dlab_cs *c, double dependencies)
+double dlab_causal_store_metadata(const dlab_causal_store *c, double dependencies)
 {
-    if (c->p.mode == DLAB_CS_EVENTUAL) return 0;
-    return 8 * (c->p.dependency == DLAB_CS_VECTOR ? c->sites : dependencies);
+    if (c->p.mode == DLAB_CAUSAL_STORE_EVENTUAL) return 0;
+    return 8 * (c->p.dependency == DLAB_CAUSAL_STORE_VECTOR ? c->sites : dependencies);
 }
 
-static const cs_cell *cells_of(const void *site)
+static const causal_cell *cells_of(const void *site)
 {
-    return (const cs_cell *)(const void *)((const dlab_cs_site *)site + 1);
+    return (const causal_cell *)(const void *)((const dlab_causal_store_site *)site + 1);
 }
 
-uint64_t dlab_cs_version(const void *site, uint32_t key) { return cells_of(site)[key].version; }
+uint64_t dlab_causal_store_version(const void *site, uint32_t key) { return cells_of(site)[key].version; }
 
-bool dlab_cs_same(const dlab_cs *c, const void *site, const void *other)
+bool dlab_causal_store_same(const dlab_causal_store *c, const void *site, const void *other)
 {
-    const cs_cell *a = cells_of(site), *b = cells_of(other);
+    const causal_cell *a = cells_of(site), *b = cells_of(other);
     for (uint32_t key = 0; key < c->keys; key++)
         if (a[key].version != b[key].version || a[key].value != b[key].value) return false;
     return true;
@@ -119,85 +124,86 @@ bool dlab_cs_same(const dlab_cs *c, const void *site, const void *other)
 enum { GHOST_WRITES = 16, GHOST_USERS = 4 };
 typedef struct ghost {
     uint32_t past[GHOST_WRITES]; /* by value: the writes before it, itself included */
-    uint32_t users[GHOST_USERS], sites[DLAB_CS_SITES_MAX];
+    uint32_t users[GHOST_USERS], sites[DLAB_CAUSAL_STORE_SITES_MAX];
     uint32_t broken, unused;
 } ghost;
 
 static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dlab_output *o)
 {
-    const dlab_cs *c = core->config;
+    const dlab_causal_store *c = core->config;
     ghost *g = ghost_;
     const dlab_message *m = &o->message;
-    const uint32_t value = (m->kind == DLAB_CS_SHOWS ? m->a : (uint32_t)m->b) % GHOST_WRITES;
+    const uint32_t value = (m->kind == DLAB_CAUSAL_STORE_SHOWS ? m->a : (uint32_t)m->b) % GHOST_WRITES;
     const uint32_t bit = UINT32_C(1) << value, user = m->a % GHOST_USERS;
     switch (m->kind) {
-    case DLAB_CS_WRITES: g->users[user] = g->past[value] = g->users[user] | bit; break;
-    case DLAB_CS_SEES:
+    case DLAB_CAUSAL_STORE_WRITES: g->users[user] = g->past[value] = g->users[user] | bit; break;
+    case DLAB_CAUSAL_STORE_SEES:
         if (value != 0) g->users[user] |= g->past[value];
         break;
-    case DLAB_CS_SHOWS:
+    case DLAB_CAUSAL_STORE_SHOWS:
         g->sites[node] |= bit;
-        if (c->promises && (g->past[value] & ~g->sites[node]) != 0) g->broken = 1;
+        if (c->guarantees && (g->past[value] & ~g->sites[node]) != 0) g->broken = 1;
         break;
     default: break;
     }
 }
 
-static int check(const dlab_core *core, const dlab_view *view)
+static int core_check(const dlab_core *core, const dlab_view *view)
 {
     ghost *g = view->ghost;
     (void)core;
     if (!g->broken) return -1;
     g->broken = 0;
-    return DLAB_CS_CAUSAL_ORDER;
+    return DLAB_CAUSAL_STORE_CAUSAL_ORDER;
 }
 
 /* --- The core */
 
 static uint32_t role(const dlab_core *core, uint32_t node)
 {
-    return node < ((const dlab_cs *)core->config)->sites ? DLAB_CS_ROLE_SITE : DLAB_CS_ROLE_USERS;
+    return node < ((const dlab_causal_store *)core->config)->sites ? DLAB_CAUSAL_STORE_ROLE_SITE
+                                                                   : DLAB_CAUSAL_STORE_ROLE_USERS;
 }
 
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
-    const dlab_cs *c = core->config;
+    const dlab_causal_store *c = core->config;
     if (in->kind == DLAB_ON_MESSAGE && in->message->corrupt) return;
-    (node < c->sites ? dlab_cs_site_step : dlab_cs_users_step)(c, node, state, in, out);
+    (node < c->sites ? dlab_causal_store_site_step : dlab_causal_store_users_step)(c, node, state, in, out);
 }
 
 static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
 {
-    const dlab_cs *c = core->config;
+    const dlab_causal_store *c = core->config;
     (void)b;
-    if (node >= c->sites) return DLAB_CS_TALKING;
-    *a = ((const cs_live *)(const void *)((const unsigned char *)state + c->live))->holding;
-    return *a > 0 ? DLAB_CS_HOLDING : DLAB_CS_UP_TO_DATE;
+    if (node >= c->sites) return DLAB_CAUSAL_STORE_TALKING;
+    *a = ((const causal_live *)(const void *)((const unsigned char *)state + c->live))->holding;
+    return *a > 0 ? DLAB_CAUSAL_STORE_HOLDING : DLAB_CAUSAL_STORE_UP_TO_DATE;
 }
 
-dlab_core dlab_cs_core(const dlab_cs *c)
+dlab_core dlab_causal_store_core(const dlab_causal_store *c)
 {
     const size_t users = 8 + c->size.users * c->user_bytes;
-    const uint32_t at_once = c->waits < CS_AT_ONCE ? c->waits : CS_AT_ONCE;
+    const uint32_t at_once = c->waits < CAUSAL_AT_ONCE ? c->waits : CAUSAL_AT_ONCE;
     /* What a step takes on, and what it sends again. */
-    const uint32_t writes = c->sites * (CS_AGAIN_AT_ONCE + 4);
+    const uint32_t writes = c->sites * (CAUSAL_AGAIN_AT_ONCE + 4);
     const uint32_t outputs = (at_once + 2) * (12 + c->sites) + writes;
-    const uint32_t copy = (uint32_t)(sizeof(cs_copy) + (c->context + 1) * 8);
-    const uint32_t body = copy > sizeof(cs_result) ? copy : (uint32_t)sizeof(cs_result);
+    const uint32_t copy = (uint32_t)(sizeof(causal_copy) + (c->context + 1) * 8);
+    const uint32_t body = copy > sizeof(causal_result) ? copy : (uint32_t)sizeof(causal_result);
     return (dlab_core){ .name = "causal store",
                         .config = c,
                         .nodes = c->sites + 1,
-                        .timers = DLAB_CS_TIMER_COUNT,
+                        .timers = DLAB_CAUSAL_STORE_TIMER_COUNT,
                         .state_bytes = users > c->site_bytes ? users : c->site_bytes,
                         .durable = c->by_hand && users > c->live ? users : c->live,
                         .ghost_bytes = c->by_hand ? sizeof(ghost) : 0,
                         .outputs_max = outputs,
                         .bytes_max = ((at_once + 2) * c->sites + writes) * body,
                         .body_max = body,
-                        .schema = &dlab_cs_schema,
+                        .schema = &dlab_causal_store_schema,
                         .step = step,
                         .observe = c->by_hand ? observe : NULL,
-                        .check = c->by_hand ? check : NULL,
+                        .check = c->by_hand ? core_check : NULL,
                         .role = role,
                         .lane = lane };
 }

@@ -35,11 +35,11 @@
       "duration=5 warmup=0")
 
 DLAB_DEFINE_BUGS(BUGS);
-DLAB_DEFINE_VIOLATION_FIELDS(DLAB_CS_INVARIANTS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_CAUSAL_STORE_INVARIANTS);
 
 typedef struct params {
-    dlab_cs_params store;
-    dlab_cs_talk_params talk;
+    dlab_causal_store_params store;
+    dlab_causal_store_talk_params talk;
     dlab_distribution delay;
     double loss;
     int32_t ordering;
@@ -51,7 +51,7 @@ typedef struct params {
 } params;
 
 typedef struct metrics {
-    dlab_cs_metrics talk;
+    dlab_causal_store_metrics talk;
     dlab_trial_metrics trial;
     dlab_histogram write_latency;
     dlab_seen seen;
@@ -59,8 +59,8 @@ typedef struct metrics {
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, store, dlab_cs_fields),
-    DLAB_GROUP(params, talk, dlab_cs_talk_fields),
+    DLAB_GROUP(params, store, dlab_causal_store_fields),
+    DLAB_GROUP(params, talk, dlab_causal_store_talk_fields),
     DLAB_FIELD(params, delay, DLAB_TIME, .text = "exponential(100ms)", .low = 1e-3, .high = 1,
                .group = "Network", .doc = "One-way delay of a message between two sites."),
     DLAB_FIELD(params, loss, DLAB_SHARE, .high = 0.1, .doc = "Probability that such a message is lost."),
@@ -85,7 +85,7 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, talk, dlab_cs_metric_fields),
+    DLAB_GROUP(metrics, talk, dlab_causal_store_metric_fields),
     DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
     DLAB_FIELD(metrics, write_latency, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Latency of writes."),
@@ -117,9 +117,10 @@ static dlab_trial_params around_of(const params *p)
 static bool keeps_order(const params *p)
 {
     const int32_t kind = p->store.dependency, writer = p->talk.next_writer;
-    if (p->store.mode == DLAB_CS_EVENTUAL) return false;
-    return kind == DLAB_CS_FULL || kind == DLAB_CS_VECTOR ||
-           (kind == DLAB_CS_OWN ? writer != DLAB_CS_BY_READER : writer != DLAB_CS_BY_TRAVELLER);
+    if (p->store.mode == DLAB_CAUSAL_STORE_EVENTUAL) return false;
+    return kind == DLAB_CAUSAL_STORE_FULL || kind == DLAB_CAUSAL_STORE_VECTOR ||
+           (kind == DLAB_CAUSAL_STORE_OWN ? writer != DLAB_CAUSAL_STORE_BY_READER
+                                          : writer != DLAB_CAUSAL_STORE_BY_TRAVELLER);
 }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
@@ -127,26 +128,26 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const params *p = params_;
     metrics *m = metrics_;
     const dlab_trial_params around = around_of(p);
-    dlab_cs_size size;
+    dlab_causal_store_size size;
     double talks;
-    (void)dlab_cs_drive_size(&p->talk, &p->store, p->duration, &size, &talks);
-    dlab_cs c = dlab_cs_of(&p->store, &size);
+    (void)dlab_causal_store_driver_size(&p->talk, &p->store, p->duration, &size, &talks);
+    dlab_causal_store c = dlab_causal_store_of(&p->store, &size);
     c.bugs.drops_reads = p->bug == BUG_DEPENDENCY_DROPPED_ON_READ;
     c.crashes = dlab_trial_has_crashes(&around, ctx->pool);
-    const dlab_core core = dlab_cs_core(&c);
+    const dlab_core core = dlab_causal_store_core(&c);
     const dlab_client_rules rules = {
-        .servers = c.sites, .clients = size.users, .keys = c.keys, .notes = DLAB_CS_INVOKES
+        .servers = c.sites, .clients = size.users, .keys = c.keys, .notes = DLAB_CAUSAL_STORE_INVOKES
     };
-    dlab_cs_drive drive = { .p = &p->talk,
-                            .store = &c,
-                            .rules = &rules,
-                            .m = &m->talk,
-                            .delay = dlab_distribution_mean(&p->delay, ctx->pool),
-                            .from = dlab_ns(p->warmup),
-                            .until = dlab_ns(p->duration),
-                            .talks_max = (uint32_t)talks,
-                            .promises = keeps_order(p) };
-    if (dlab_cs_drive_open(&drive, ctx)) return ctx->err.code;
+    dlab_causal_store_driver driver = { .p = &p->talk,
+                                        .store = &c,
+                                        .rules = &rules,
+                                        .m = &m->talk,
+                                        .delay = dlab_distribution_mean(&p->delay, ctx->pool),
+                                        .from = dlab_ns(p->warmup),
+                                        .until = dlab_ns(p->duration),
+                                        .talks_max = (uint32_t)talks,
+                                        .guarantees = keeps_order(p) };
+    if (dlab_causal_store_driver_open(&driver, ctx)) return ctx->err.code;
     dlab_trial trial = { .params = &around,
                          .core = &core,
                          .servers = c.sites,
@@ -155,23 +156,23 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                                     .write_latency = &m->write_latency,
                                     .seen = &m->seen,
                                     .version_order = DLAB_VERSION_ORDER_SESSIONS,
-                                    .speaker = dlab_cs_drive_speaker,
-                                    .speaker_arg = &drive },
+                                    .speaker = dlab_causal_store_driver_speaker,
+                                    .speaker_arg = &driver },
                          .linearizable = -1,
                          .progress = -1,
                          .metrics = &m->trial,
                          .violations = &m->invariants,
-                         .arg = &drive,
-                         .begin = dlab_cs_drive_begin,
-                         .on_output = dlab_cs_drive_output,
-                         .on_event = dlab_cs_drive_event,
-                         .done = dlab_cs_drive_recovered,
+                         .arg = &driver,
+                         .begin = dlab_causal_store_driver_begin,
+                         .on_output = dlab_causal_store_driver_output,
+                         .on_event = dlab_causal_store_driver_event,
+                         .done = dlab_causal_store_driver_recovered,
                          .parks_timers = true };
-    drive.watch = &trial.watch;
+    driver.monitor = &trial.watch;
     const int code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) dlab_cs_drive_end(&drive, &trial.world);
-    if (code == DLAB_OK && c.promises && m->seen.causal.num > 0)
-        dlab_world_break(&trial.world, DLAB_CS_CAUSAL_ORDER);
+    if (code == DLAB_OK) dlab_causal_store_driver_end(&driver, &trial.world);
+    if (code == DLAB_OK && c.guarantees && m->seen.causal.num > 0)
+        dlab_world_break(&trial.world, DLAB_CAUSAL_STORE_CAUSAL_ORDER);
     return dlab_trial_close(&trial, code);
 }
 
@@ -179,15 +180,16 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
     const dlab_trial_params around = around_of(p);
-    dlab_cs_size size;
+    dlab_causal_store_size size;
     double talks;
     if (p->talk.replies >= p->store.keys)
         return dlab_fail(err, DLAB_EINVAL, "a conversation with replies = %lld needs more than keys = %lld",
                          (long long)p->talk.replies, (long long)p->store.keys);
-    if (!dlab_cs_drive_size(&p->talk, &p->store, p->duration, &size, &talks))
-        return dlab_fail(
-            err, DLAB_EINVAL, "arrival_rate = %g in %g s makes about %.3g messages; a run has room for %d",
-            p->talk.arrival_rate, p->duration, talks * (double)(1 + p->talk.replies), DLAB_CS_WRITES_MAX);
+    if (!dlab_causal_store_driver_size(&p->talk, &p->store, p->duration, &size, &talks))
+        return dlab_fail(err, DLAB_EINVAL,
+                         "arrival_rate = %g in %g s makes about %.3g messages; a run has room for %d",
+                         p->talk.arrival_rate, p->duration, talks * (double)(1 + p->talk.replies),
+                         DLAB_CAUSAL_STORE_WRITES_MAX);
     if (!dlab_trial_keeps_disks(&around, NULL, pool))
         return dlab_fail(
             err, DLAB_EINVAL,
@@ -228,24 +230,25 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
     const dlab_trial_params around = around_of(p);
-    const bool eventual = p->store.mode == DLAB_CS_EVENTUAL, quiet = dlab_trial_is_quiet(&around);
+    const bool eventual = p->store.mode == DLAB_CAUSAL_STORE_EVENTUAL, quiet = dlab_trial_is_quiet(&around);
     const double mean = dlab_distribution_mean(&p->delay, ctx->pool);
     const bool plain = quiet && p->store.sites > 2 && p->talk.replies == 1 && p->store.partial_factor == 1 &&
                        p->ordering == DLAB_ORDERING_NONE && p->delay.kind == DLAB_DIST_EXPONENTIAL &&
                        p->delay.shift == 0;
     const double first = plain ? decay(&p->talk.think_time, mean, ctx->pool) *
-                                     (p->talk.next_writer == DLAB_CS_BY_READER ? 0.25 : 0.5)
+                                     (p->talk.next_writer == DLAB_CAUSAL_STORE_BY_READER ? 0.25 : 0.5)
                                : NAN;
-    const bool waits = !eventual && p->store.dependency == DLAB_CS_EXPLICIT; /* for the message alone */
+    const bool waits =
+        !eventual && p->store.dependency == DLAB_CAUSAL_STORE_EXPLICIT; /* for the message alone */
     values[0] = eventual ? first : keeps_order(p) && p->store.sites > 2 && p->talk.replies > 0 ? 0 : NAN;
     values[1] = NAN;
     values[2] = NAN;
     values[3] = eventual && quiet && p->ordering == DLAB_ORDERING_NONE ? mean : NAN;
     dlab_explain_nan(ctx, "visibility",
                      "mode = eventual over a network without faults, ordering, links or bandwidth");
-    dlab_assume(ctx, waits && p->talk.next_writer != DLAB_CS_BY_TRAVELLER, "held_back",
+    dlab_assume(ctx, waits && p->talk.next_writer != DLAB_CAUSAL_STORE_BY_TRAVELLER, "held_back",
                 "explicit dependencies of users who do not travel");
-    dlab_assume(ctx, p->talk.page == DLAB_CS_NOTIFIED && p->store.partial_factor == 1, "orphans",
+    dlab_assume(ctx, p->talk.page == DLAB_CAUSAL_STORE_NOTIFIED && p->store.partial_factor == 1, "orphans",
                 "page = notified and partial_factor = 1");
     dlab_assume(ctx, eventual || keeps_order(p), "overtaken orphans",
                 "mode = eventual, or dependencies that include the answered message");
@@ -253,8 +256,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_explain_nan(ctx, NULL,
                      "more than two sites and one reply, an exponential delay without faults or ordering, "
                      "and constant or exponential times of users");
-    if (waits && p->talk.next_writer != DLAB_CS_BY_TRAVELLER) values[1] = first;
-    if (p->talk.page == DLAB_CS_NOTIFIED && p->store.partial_factor == 1)
+    if (waits && p->talk.next_writer != DLAB_CAUSAL_STORE_BY_TRAVELLER) values[1] = first;
+    if (p->talk.page == DLAB_CAUSAL_STORE_NOTIFIED && p->store.partial_factor == 1)
         values[2] = eventual ? first * decay(&p->talk.read_gap, mean, ctx->pool) : values[0];
     return DLAB_OK;
 }
@@ -264,12 +267,12 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
     const params *p = params_;
-    dlab_cs like = { .p = p->store };
-    dlab_cs_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
-    if (subject == NULL) return DLAB_ENOMEM;
+    dlab_causal_store like = { .p = p->store };
+    dlab_causal_store_search_target *search_target = dlab_arena_alloc(arena, 1, sizeof *search_target, err);
+    if (search_target == NULL) return DLAB_ENOMEM;
     like.bugs.drops_reads = p->bug == BUG_DEPENDENCY_DROPPED_ON_READ;
-    dlab_cs_subject_open(subject, &like);
-    out->subject = &subject->subject;
+    dlab_causal_store_search_target_open(search_target, &like);
+    out->subject = &search_target->target;
     return DLAB_OK;
 }
 
@@ -298,7 +301,7 @@ const dlab_model dlab_replication_causal_store = {
         "Consistency and an Explicit Solution (SoCC 2012)",
     .outputs = outputs,
     .bugs = bugs,
-    .trace = &dlab_cs_schema,
+    .trace = &dlab_causal_store_schema,
     .check = check,
     .warn = warn,
     .steps = steps,

@@ -4,12 +4,12 @@
 
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 {
-    const dlab_cs *c = core->config;
+    const dlab_causal_store *c = core->config;
     if (node >= c->sites) return;
-    const dlab_cs_site *site = state;
-    cs_sent *sent = (cs_sent *)(void *)((unsigned char *)state + c->sent);
-    cs_live *v = (cs_live *)(void *)((unsigned char *)state + c->live);
-    cs_wait *waits = (cs_wait *)(void *)((unsigned char *)state + c->wait);
+    const dlab_causal_store_site *site = state;
+    causal_sent *sent = (causal_sent *)(void *)((unsigned char *)state + c->sent);
+    causal_live *v = (causal_live *)(void *)((unsigned char *)state + c->live);
+    causal_wait *waits = (causal_wait *)(void *)((unsigned char *)state + c->wait);
     for (uint32_t k = 1; k <= site->taken; k++) sent[k].at = dlab_older(sent[k].at, ns);
     for (uint32_t k = 0; k < v->used_waits; k++) waits[k].at = dlab_older(waits[k].at, ns);
 }
@@ -17,20 +17,20 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 /* Which writes a site knows; what a user has seen. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
-    const dlab_cs *c = core->config;
+    const dlab_causal_store *c = core->config;
     if (node < c->sites)
         return dlab_fingerprint56(0, (const unsigned char *)state + c->known, (size_t)c->sites * c->bits * 8);
     return dlab_fingerprint56(0, state, 8 + c->size.users * c->user_bytes);
 }
 
-void dlab_cs_subject_open(dlab_cs_subject *s, const dlab_cs *like)
+void dlab_causal_store_search_target_open(dlab_causal_store_search_target *s, const dlab_causal_store *like)
 {
-    const dlab_cs_size size = { .users = 2, .writes = 10, .dependencies = 40 };
-    s->store = dlab_cs_of(&like->p, &size);
+    const dlab_causal_store_size size = { .users = 2, .writes = 10, .dependencies = 40 };
+    s->store = dlab_causal_store_of(&like->p, &size);
     s->store.bugs = like->bugs;
     s->store.by_hand = s->store.crashes = true;
-    s->core = dlab_cs_core(&s->store);
-    s->subject =
+    s->core = dlab_causal_store_core(&s->store);
+    s->target =
         (dlab_subject){ .core = &s->core,
                         .servers = s->core.nodes,
                         .linearizable = -1,
@@ -43,12 +43,12 @@ void dlab_cs_subject_open(dlab_cs_subject *s, const dlab_cs *like)
     for (uint32_t site = 0; site < s->store.sites; site++)
         for (uint32_t user = 0; user < 2; user++)
             for (uint32_t reads = 0; reads < 2; reads++) {
-                const dlab_cs_order o = { .site = site, .key = (user ^ reads) % s->store.keys };
-                if (s->subject.request_count == DLAB_CLUSTER_REQUESTS_MAX) return;
-                s->requests[s->subject.request_count++] =
+                const dlab_causal_store_order o = { .site = site, .key = (user ^ reads) % s->store.keys };
+                if (s->target.request_count == DLAB_CLUSTER_REQUESTS_MAX) return;
+                s->requests[s->target.request_count++] =
                     (dlab_request){ .node = s->store.sites,
-                                    .kind = reads ? DLAB_CS_ASK_READ : DLAB_CS_ASK_WRITE,
+                                    .kind = reads ? DLAB_CAUSAL_STORE_ASK_READ : DLAB_CAUSAL_STORE_ASK_WRITE,
                                     .a = user,
-                                    .b = dlab_cs_pack(o) };
+                                    .b = dlab_causal_store_pack(o) };
             }
 }

@@ -9,26 +9,27 @@ static dlab_purpose purpose(void) { return dlab_purpose_of("replication.causal.c
 
 /* --- Room */
 
-bool dlab_cs_drive_size(const dlab_cs_talk_params *p, const dlab_cs_params *store, double seconds,
-                        dlab_cs_size *size, double *talks)
+bool dlab_causal_store_driver_size(const dlab_causal_store_talk_params *p,
+                                   const dlab_causal_store_params *store, double seconds,
+                                   dlab_causal_store_size *size, double *talks)
 {
     const double sites = (double)store->sites, most = p->arrival_rate * seconds;
     const double length = 1 + (double)p->replies;
     const double reads = (double)p->replies * (1 + (double)p->reads) + sites * length;
-    const double depends = store->dependency == DLAB_CS_VECTOR ? sites : 1 + reads / length;
+    const double depends = store->dependency == DLAB_CAUSAL_STORE_VECTOR ? sites : 1 + reads / length;
     *talks = most + 6 * sqrt(most) + 8;
     const double writes = *talks * length / sites;
-    const double room = writes + 6 * sqrt(writes) + 64;
-    *size = (dlab_cs_size){ .users = (uint32_t)p->clients };
-    if (*talks * length > DLAB_CS_WRITES_MAX) return false;
-    size->writes = (uint32_t)room;
-    size->dependencies = (uint32_t)(room * depends * 1.2) + 2 * DLAB_CS_CONTEXT_MAX;
+    const double capacity = writes + 6 * sqrt(writes) + 64;
+    *size = (dlab_causal_store_size){ .users = (uint32_t)p->clients };
+    if (*talks * length > DLAB_CAUSAL_STORE_WRITES_MAX) return false;
+    size->writes = (uint32_t)capacity;
+    size->dependencies = (uint32_t)(capacity * depends * 1.2) + 2 * DLAB_CAUSAL_STORE_CONTEXT_MAX;
     return true;
 }
 
-int dlab_cs_drive_open(dlab_cs_drive *d, dlab_ctx *ctx)
+int dlab_causal_store_driver_open(dlab_causal_store_driver *d, dlab_ctx *ctx)
 {
-    const dlab_cs_talk_params *p = d->p;
+    const dlab_causal_store_talk_params *p = d->p;
     d->ctx = ctx;
     d->messages_max = d->talks_max * (uint32_t)(1 + p->replies) + 1;
     d->messages = dlab_alloc(ctx, d->messages_max, sizeof *d->messages);
@@ -45,7 +46,7 @@ int dlab_cs_drive_open(dlab_cs_drive *d, dlab_ctx *ctx)
 /* --- Users */
 
 /* Somebody at this site who has time, not always the same. DLAB_NO_NODE: nobody has. */
-static uint32_t pick(dlab_cs_drive *d, const dlab_world *w, uint32_t site, uint32_t number)
+static uint32_t pick(dlab_causal_store_driver *d, const dlab_world *w, uint32_t site, uint32_t number)
 {
     const uint32_t sites = d->store->sites, users = (d->store->size.users - site + sites - 1) / sites;
     for (uint32_t k = 0; k < users; k++) {
@@ -56,13 +57,15 @@ static uint32_t pick(dlab_cs_drive *d, const dlab_world *w, uint32_t site, uint3
     return DLAB_NO_NODE;
 }
 
-static int ask(dlab_cs_drive *d, dlab_world *w, uint32_t user, uint32_t kind, dlab_cs_order o)
+static int ask(dlab_causal_store_driver *d, dlab_world *w, uint32_t user, uint32_t kind,
+               dlab_causal_store_order o)
 {
     d->guests[user].busy = true;
-    return dlab_world_request(w, d->store->sites, dlab_world_now(w), 0, kind, user, dlab_cs_pack(o));
+    return dlab_world_request(w, d->store->sites, dlab_world_now(w), 0, kind, user,
+                              dlab_causal_store_pack(o));
 }
 
-static uint32_t key_of(const dlab_cs_drive *d, const dlab_cs_talk *talk, uint32_t place)
+static uint32_t key_of(const dlab_causal_store_driver *d, const dlab_causal_store_talk *talk, uint32_t place)
 {
     return (talk->key + place) % d->store->keys;
 }
@@ -70,10 +73,10 @@ static uint32_t key_of(const dlab_cs_drive *d, const dlab_cs_talk *talk, uint32_
 /* --- Writing */
 
 /* The next message, now, or when its user has the reply they wait for. */
-static int write_next(dlab_cs_drive *d, dlab_world *w, uint32_t number)
+static int write_next(dlab_causal_store_driver *d, dlab_world *w, uint32_t number)
 {
-    dlab_cs_talk *talk = &d->talks[number];
-    dlab_cs_guest *guest = &d->guests[talk->user];
+    dlab_causal_store_talk *talk = &d->talks[number];
+    dlab_causal_store_guest *guest = &d->guests[talk->user];
     if (talk->lost) return DLAB_OK;
     if (guest->busy) {
         talk->next = guest->due;
@@ -82,19 +85,19 @@ static int write_next(dlab_cs_drive *d, dlab_world *w, uint32_t number)
     }
     const uint32_t value = ++d->values, place = talk->count;
     talk->values[talk->count++] = value;
-    d->messages[value] = (dlab_cs_message){
+    d->messages[value] = (dlab_causal_store_message){
         .talk = number,
         .place = place,
         .wrote = (uint16_t)(1u << talk->site | (place > 0 ? d->messages[talk->values[place - 1]].wrote : 0)),
     };
-    const dlab_cs_order o = { .site = talk->site,
-                              .more = place > 0 ? key_of(d, talk, place - 1) + 1 : 0,
-                              .key = key_of(d, talk, place),
-                              .value = value };
-    return ask(d, w, talk->user, DLAB_CS_ASK_WRITE, o);
+    const dlab_causal_store_order o = { .site = talk->site,
+                                        .more = place > 0 ? key_of(d, talk, place - 1) + 1 : 0,
+                                        .key = key_of(d, talk, place),
+                                        .value = value };
+    return ask(d, w, talk->user, DLAB_CAUSAL_STORE_ASK_WRITE, o);
 }
 
-static int post(dlab_cs_drive *d, dlab_world *w)
+static int post(dlab_causal_store_driver *d, dlab_world *w)
 {
     const uint32_t number = d->talk_count, sites = d->store->sites;
     const double gap = dlab_rng_exponential(&d->rng) / d->p->arrival_rate;
@@ -102,7 +105,7 @@ static int post(dlab_cs_drive *d, dlab_world *w)
     if (number == d->talks_max)
         return dlab_fail(&d->ctx->err, DLAB_ELIMIT, "more than %u conversations in one run", d->talks_max);
     if (next < d->until && dlab_world_at(w, next, EVENT_POST, 0, 0, 0)) return d->ctx->err.code;
-    dlab_cs_talk *talk = &d->talks[d->talk_count++];
+    dlab_causal_store_talk *talk = &d->talks[d->talk_count++];
     dlab_stream(d->ctx, &talk->rng, purpose(), number);
     talk->key = number * (uint32_t)(1 + d->p->replies) % d->store->keys; /* the one that rested longest */
     talk->site = (uint32_t)dlab_rng_below(&talk->rng, sites);
@@ -111,15 +114,15 @@ static int post(dlab_cs_drive *d, dlab_world *w)
 }
 
 /* A user sees a message that they will answer, and looks around until then. */
-static int notify(dlab_cs_drive *d, dlab_world *w, uint32_t number)
+static int notify(dlab_causal_store_driver *d, dlab_world *w, uint32_t number)
 {
-    dlab_cs_talk *talk = &d->talks[number];
+    dlab_causal_store_talk *talk = &d->talks[number];
     const int64_t think = dlab_sample_wait(&d->think_time, &talk->rng), reads = d->p->reads;
     talk->user = pick(d, w, talk->site, number * 7 + talk->count);
     if (talk->user == DLAB_NO_NODE) return DLAB_OK;
-    const dlab_cs_order o = { .site = talk->site, .key = key_of(d, talk, talk->count - 1) };
+    const dlab_causal_store_order o = { .site = talk->site, .key = key_of(d, talk, talk->count - 1) };
     d->guests[talk->user].answers = number + 1;
-    if (ask(d, w, talk->user, DLAB_CS_ASK_READ, o)) return d->ctx->err.code;
+    if (ask(d, w, talk->user, DLAB_CAUSAL_STORE_ASK_READ, o)) return d->ctx->err.code;
     for (int64_t k = 1; k <= reads; k++) {
         const uint64_t key = dlab_rng_below(&talk->rng, d->store->keys);
         if (dlab_world_at(w, dlab_world_later(w, think / (reads + 1) * k), EVENT_BROWSE, 0, number, key))
@@ -129,14 +132,14 @@ static int notify(dlab_cs_drive *d, dlab_world *w, uint32_t number)
 }
 
 /* A message is there: where, by whom and when will it be answered? */
-static int pass_on(dlab_cs_drive *d, dlab_world *w, uint32_t number)
+static int pass_on(dlab_causal_store_driver *d, dlab_world *w, uint32_t number)
 {
-    dlab_cs_talk *talk = &d->talks[number];
+    dlab_causal_store_talk *talk = &d->talks[number];
     const uint32_t sites = d->store->sites, before = talk->site;
     if (talk->count > d->p->replies) return DLAB_OK;
-    if (d->p->next_writer != DLAB_CS_BY_AUTHOR)
+    if (d->p->next_writer != DLAB_CAUSAL_STORE_BY_AUTHOR)
         talk->site = (before + 1 + (uint32_t)dlab_rng_below(&talk->rng, sites - 1)) % sites;
-    if (d->p->next_writer == DLAB_CS_BY_READER) return DLAB_OK; /* when it arrives there */
+    if (d->p->next_writer == DLAB_CAUSAL_STORE_BY_READER) return DLAB_OK; /* when it arrives there */
     const int64_t think = dlab_sample_wait(&d->think_time, &talk->rng);
     return dlab_world_at(w, dlab_world_later(w, think), EVENT_WRITE, 0, number, 0);
 }
@@ -144,35 +147,36 @@ static int pass_on(dlab_cs_drive *d, dlab_world *w, uint32_t number)
 /* --- Reading */
 
 /* All messages at one moment, or one after the other: who was notified of the last one begins with it. */
-static int read_on(dlab_cs_drive *d, dlab_world *w, uint32_t user)
+static int read_on(dlab_causal_store_driver *d, dlab_world *w, uint32_t user)
 {
-    dlab_cs_guest *guest = &d->guests[user];
-    const dlab_cs_talk *talk = &d->talks[guest->page - 1];
-    const bool at_once = d->store->p.mode == DLAB_CS_TRANSACTIONS;
+    dlab_causal_store_guest *guest = &d->guests[user];
+    const dlab_causal_store_talk *talk = &d->talks[guest->page - 1];
+    const bool at_once = d->store->p.mode == DLAB_CAUSAL_STORE_TRANSACTIONS;
     const uint32_t length = (uint32_t)d->p->replies + 1, site = user % d->store->sites;
     if (guest->busy) return dlab_world_at(w, dlab_world_later(w, 1000000), EVENT_READ_ON, 0, user, 0);
-    const uint32_t place = d->p->page == DLAB_CS_NOTIFIED ? length - 1 - guest->place : guest->place;
+    const uint32_t place =
+        d->p->page == DLAB_CAUSAL_STORE_NOTIFIED ? length - 1 - guest->place : guest->place;
     guest->reads_page = true;
-    const dlab_cs_order o = { .site = site,
-                              .more = at_once ? length : 1,
-                              .key = key_of(d, talk, at_once ? 0 : place) };
-    return ask(d, w, user, DLAB_CS_ASK_READ, o);
+    const dlab_causal_store_order o = { .site = site,
+                                        .more = at_once ? length : 1,
+                                        .key = key_of(d, talk, at_once ? 0 : place) };
+    return ask(d, w, user, DLAB_CAUSAL_STORE_ASK_READ, o);
 }
 
-static int open_page(dlab_cs_drive *d, dlab_world *w, uint32_t number, uint32_t site)
+static int open_page(dlab_causal_store_driver *d, dlab_world *w, uint32_t number, uint32_t site)
 {
     const uint32_t user = pick(d, w, site, number * 13 + site);
     if (user == DLAB_NO_NODE) return DLAB_OK;
-    dlab_cs_guest *guest = &d->guests[user];
+    dlab_causal_store_guest *guest = &d->guests[user];
     guest->page = number + 1;
     guest->place = guest->seen = guest->there = 0;
     return read_on(d, w, user);
 }
 
 /* Somebody passes by at a random time while people talk. */
-static int plan_pages(dlab_cs_drive *d, dlab_world *w, uint32_t number)
+static int plan_pages(dlab_causal_store_driver *d, dlab_world *w, uint32_t number)
 {
-    dlab_cs_talk *talk = &d->talks[number];
+    dlab_causal_store_talk *talk = &d->talks[number];
     const double mean = d->delay + dlab_distribution_mean(&d->p->think_time, d->ctx->pool);
     for (uint32_t site = 0; site < d->store->sites; site++) {
         const double after = fmin(dlab_rng_exponential(&talk->rng) * mean, 1e6);
@@ -183,15 +187,16 @@ static int plan_pages(dlab_cs_drive *d, dlab_world *w, uint32_t number)
 }
 
 /* One message of a page, or the whole page, has been read. */
-static int take_page(dlab_cs_drive *d, dlab_world *w, uint32_t user, const dlab_cs_user *u)
+static int take_page(dlab_causal_store_driver *d, dlab_world *w, uint32_t user,
+                     const dlab_causal_store_user *u)
 {
-    dlab_cs_guest *guest = &d->guests[user];
-    const dlab_cs_talk *talk = &d->talks[guest->page - 1];
+    dlab_causal_store_guest *guest = &d->guests[user];
+    const dlab_causal_store_talk *talk = &d->talks[guest->page - 1];
     const uint32_t length = (uint32_t)d->p->replies + 1;
     for (uint32_t i = 0; i < u->count; i++, guest->place++) {
-        const bool newest_first = d->p->page == DLAB_CS_NOTIFIED && u->count == 1;
+        const bool newest_first = d->p->page == DLAB_CAUSAL_STORE_NOTIFIED && u->count == 1;
         const uint32_t place = newest_first ? length - 1 - guest->place : guest->place;
-        const dlab_cs_message *m = &d->messages[talk->values[place]];
+        const dlab_causal_store_message *m = &d->messages[talk->values[place]];
         if (place >= talk->count || m->version == 0) continue;
         /* A newer message may have taken its key. */
         guest->seen |= (uint32_t)(u->seen[i].version == m->version) << place;
@@ -212,37 +217,40 @@ static int take_page(dlab_cs_drive *d, dlab_world *w, uint32_t user, const dlab_
 
 /* An explicit dependency names a key. If another conversation has taken that key, the reply depends on the
  * newer message there, and through it on nothing earlier in its own conversation. */
-static uint32_t first_needed(const dlab_cs_drive *d, const dlab_world *w, const dlab_cs_message *m,
-                             uint32_t site)
+static uint32_t first_needed(const dlab_causal_store_driver *d, const dlab_world *w,
+                             const dlab_causal_store_message *m, uint32_t site)
 {
-    if (m->place == 0 || d->store->p.dependency != DLAB_CS_EXPLICIT) return 0;
-    const dlab_cs_talk *talk = &d->talks[m->talk];
-    const dlab_cs_message *answered = &d->messages[talk->values[m->place - 1]];
-    const uint64_t there = dlab_cs_version(dlab_world_state(w, site), key_of(d, talk, m->place - 1));
+    if (m->place == 0 || d->store->p.dependency != DLAB_CAUSAL_STORE_EXPLICIT) return 0;
+    const dlab_causal_store_talk *talk = &d->talks[m->talk];
+    const dlab_causal_store_message *answered = &d->messages[talk->values[m->place - 1]];
+    const uint64_t there =
+        dlab_causal_store_version(dlab_world_state(w, site), key_of(d, talk, m->place - 1));
     return there > answered->version ? m->place - 1 : answered->first;
 }
 
-static void count_order(dlab_cs_drive *d, dlab_world *w, const dlab_cs_message *m, uint32_t site)
+static void count_order(dlab_causal_store_driver *d, dlab_world *w, const dlab_causal_store_message *m,
+                        uint32_t site)
 {
-    const dlab_cs_talk *talk = &d->talks[m->talk];
+    const dlab_causal_store_talk *talk = &d->talks[m->talk];
     bool early = false, violated = false;
     const void *state = dlab_world_state(w, site);
     for (uint32_t k = 0; k < m->place; k++) {
-        if (dlab_cs_version(state, key_of(d, talk, k)) >= d->messages[talk->values[k]].version) continue;
+        if (dlab_causal_store_version(state, key_of(d, talk, k)) >= d->messages[talk->values[k]].version)
+            continue;
         early = true; /* whoever looks for it there finds something older */
         violated = violated || k >= m->first;
     }
-    if (violated && d->promises) dlab_world_break(w, DLAB_CS_CAUSAL_ORDER);
+    if (violated && d->guarantees) dlab_world_break(w, DLAB_CAUSAL_STORE_CAUSAL_ORDER);
     if (m->place == 0 || (m->wrote >> site & 1) != 0 || m->at < d->from) return;
     dlab_ratio_add(&d->m->overtaken, early, 1);
     dlab_ratio_add(&d->m->held_back, m->held >> site & 1, 1);
 }
 
-static int show(dlab_cs_drive *d, dlab_world *w, uint32_t site, const dlab_message *shown)
+static int talk_show(dlab_causal_store_driver *d, dlab_world *w, uint32_t site, const dlab_message *shown)
 {
-    dlab_cs_message *m = &d->messages[shown->a];
+    dlab_causal_store_message *m = &d->messages[shown->a];
     const uint32_t number = m->talk, length = (uint32_t)d->p->replies + 1;
-    const dlab_cs_talk *talk = &d->talks[number];
+    const dlab_causal_store_talk *talk = &d->talks[number];
     const bool is_new = m->version == 0;
     if (is_new) {
         m->at = dlab_world_now(w);
@@ -254,32 +262,35 @@ static int show(dlab_cs_drive *d, dlab_world *w, uint32_t site, const dlab_messa
     }
     d->released = 0;
     count_order(d, w, m, site);
-    if (is_new && m->place == 0 && d->p->page == DLAB_CS_PASSING && plan_pages(d, w, number))
+    if (is_new && m->place == 0 && d->p->page == DLAB_CAUSAL_STORE_PASSING && plan_pages(d, w, number))
         return d->ctx->err.code;
     if (is_new) return pass_on(d, w, number);
     if (m->place + 1 != talk->count) return DLAB_OK;
     if (m->place + 1 == length) {
-        const bool opens = d->p->page == DLAB_CS_NOTIFIED && length > 1 && (m->wrote >> site & 1) == 0;
+        const bool opens =
+            d->p->page == DLAB_CAUSAL_STORE_NOTIFIED && length > 1 && (m->wrote >> site & 1) == 0;
         return opens ? open_page(d, w, number, site) : DLAB_OK;
     }
-    return d->p->next_writer == DLAB_CS_BY_READER && site == talk->site ? notify(d, w, number) : DLAB_OK;
+    return d->p->next_writer == DLAB_CAUSAL_STORE_BY_READER && site == talk->site ? notify(d, w, number)
+                                                                                  : DLAB_OK;
 }
 
 /* --- Hooks */
 
 /* A user has their reply, or waits no longer. */
-static int be_free(dlab_cs_drive *d, dlab_world *w, uint32_t user, const dlab_cs_user *u, bool answered)
+static int be_free(dlab_causal_store_driver *d, dlab_world *w, uint32_t user, const dlab_causal_store_user *u,
+                   bool answered)
 {
-    dlab_cs_guest *guest = &d->guests[user];
+    dlab_causal_store_guest *guest = &d->guests[user];
     const uint32_t due = guest->due;
     const bool read = guest->reads_page;
     if (guest->answers != 0) { /* its key may hold another message by now */
-        dlab_cs_talk *talk = &d->talks[guest->answers - 1];
+        dlab_causal_store_talk *talk = &d->talks[guest->answers - 1];
         talk->lost = !answered || u->seen[0].version != d->messages[talk->values[talk->count - 1]].version;
     }
     /* A write that was given up may still take effect, but its author never learns its number. So they cannot
      * make a reply depend on it, and do not write one. A reader who finds it can. */
-    if (!answered && u->kind == DLAB_CLIENT_WRITE && d->p->next_writer != DLAB_CS_BY_READER)
+    if (!answered && u->kind == DLAB_CLIENT_WRITE && d->p->next_writer != DLAB_CAUSAL_STORE_BY_READER)
         d->talks[d->messages[u->value].talk].lost = true;
     guest->answers = 0;
     guest->busy = guest->reads_page = false;
@@ -290,22 +301,24 @@ static int be_free(dlab_cs_drive *d, dlab_world *w, uint32_t user, const dlab_cs
     return write_next(d, w, due - 1);
 }
 
-int dlab_cs_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+int dlab_causal_store_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
-    dlab_cs_drive *d = arg;
+    dlab_causal_store_driver *d = arg;
     const dlab_message *m = &o->message;
-    if (o->kind == DLAB_APPLY) return m->kind == DLAB_CS_SHOWS ? show(d, w, node, m) : DLAB_OK;
+    if (o->kind == DLAB_APPLY) return m->kind == DLAB_CAUSAL_STORE_SHOWS ? talk_show(d, w, node, m) : DLAB_OK;
     switch (m->kind) {
-    case DLAB_CS_HOLDS: d->messages[m->a].held |= (uint16_t)(1u << node); return DLAB_OK;
-    case DLAB_CS_RELEASES: d->released = (int64_t)m->b; return DLAB_OK;
-    case DLAB_CS_ANSWERED: {
-        const dlab_cs_user *u = dlab_cs_user_of(d->store, dlab_world_state(w, node), m->a);
+    case DLAB_CAUSAL_STORE_HOLDS: d->messages[m->a].held |= (uint16_t)(1u << node); return DLAB_OK;
+    case DLAB_CAUSAL_STORE_RELEASES: d->released = (int64_t)m->b; return DLAB_OK;
+    case DLAB_CAUSAL_STORE_ANSWERED: {
+        const dlab_causal_store_user *u =
+            dlab_causal_store_user_of(d->store, dlab_world_state(w, node), m->a);
         return m->b + 1 == u->count ? be_free(d, w, m->a, u, true) : DLAB_OK;
     }
-    case DLAB_CS_GAVE_UP:
-        d->fails_late = d->fails_late || d->watch->invoked[m->a] > d->until;
-        return be_free(d, w, m->a, dlab_cs_user_of(d->store, dlab_world_state(w, node), m->a), false);
-    case DLAB_CS_OVERFLOWS:
+    case DLAB_CAUSAL_STORE_GAVE_UP:
+        d->fails_late = d->fails_late || d->monitor->invoked[m->a] > d->until;
+        return be_free(d, w, m->a, dlab_causal_store_user_of(d->store, dlab_world_state(w, node), m->a),
+                       false);
+    case DLAB_CAUSAL_STORE_OVERFLOWS:
         return m->a == 0 ? dlab_fail(&d->ctx->err, DLAB_ELIMIT, "one site takes more than %u writes",
                                      d->store->size.writes)
                          : dlab_fail(&d->ctx->err, DLAB_ELIMIT,
@@ -316,15 +329,15 @@ int dlab_cs_drive_output(void *arg, dlab_world *w, uint32_t node, const dlab_out
     }
 }
 
-uint64_t dlab_cs_drive_recovered(void *arg, const dlab_world *w)
+uint64_t dlab_causal_store_driver_recovered(void *arg, const dlab_world *w)
 {
-    const dlab_cs_drive *d = arg;
+    const dlab_causal_store_driver *d = arg;
     return w->faults.begun > 0 && dlab_world_now(w) > d->until && !d->fails_late;
 }
 
-int dlab_cs_drive_event(void *arg, dlab_world *w, const dlab_event *event)
+int dlab_causal_store_driver_event(void *arg, dlab_world *w, const dlab_event *event)
 {
-    dlab_cs_drive *d = arg;
+    dlab_causal_store_driver *d = arg;
     const uint32_t number = (uint32_t)event->a;
     switch (event->kind) {
     case EVENT_POST: return post(d, w);
@@ -335,17 +348,17 @@ int dlab_cs_drive_event(void *arg, dlab_world *w, const dlab_event *event)
         return open_page(d, w, number, (uint32_t)event->b);
     case EVENT_READ_ON: return read_on(d, w, number);
     default: {
-        const dlab_cs_talk *talk = &d->talks[number];
-        const dlab_cs_order o = { .site = talk->site, .key = (uint32_t)event->b };
-        return d->guests[talk->user].busy ? DLAB_OK : ask(d, w, talk->user, DLAB_CS_ASK_READ, o);
+        const dlab_causal_store_talk *talk = &d->talks[number];
+        const dlab_causal_store_order o = { .site = talk->site, .key = (uint32_t)event->b };
+        return d->guests[talk->user].busy ? DLAB_OK : ask(d, w, talk->user, DLAB_CAUSAL_STORE_ASK_READ, o);
     }
     }
 }
 
 /* Users are beside their sites: nothing is lost or late between them. */
-int dlab_cs_drive_begin(void *arg, dlab_world *w)
+int dlab_causal_store_driver_begin(void *arg, dlab_world *w)
 {
-    dlab_cs_drive *d = arg;
+    dlab_causal_store_driver *d = arg;
     const uint32_t users = d->store->sites;
     const dlab_distribution at_once = { .kind = DLAB_DIST_CONSTANT };
     if (dlab_net_set_delay(&w->net, users, &at_once)) return d->ctx->err.code;
@@ -355,11 +368,12 @@ int dlab_cs_drive_begin(void *arg, dlab_world *w)
     return d->p->arrival_rate > 0 ? dlab_world_at(w, 0, EVENT_POST, 0, 0, 0) : DLAB_OK;
 }
 
-const dlab_client *dlab_cs_drive_speaker(void *arg, const dlab_world *w, uint32_t node,
-                                         const dlab_output *note, uint32_t *client)
+const dlab_client *dlab_causal_store_driver_speaker(void *arg, const dlab_world *w, uint32_t node,
+                                                    const dlab_output *note, uint32_t *client)
 {
-    dlab_cs_drive *d = arg;
-    const dlab_cs_user *u = dlab_cs_user_of(d->store, dlab_world_state(w, node), note->message.a);
+    dlab_causal_store_driver *d = arg;
+    const dlab_causal_store_user *u =
+        dlab_causal_store_user_of(d->store, dlab_world_state(w, node), note->message.a);
     const uint32_t i = (uint32_t)note->message.b;
     *client = note->message.a;
     *d->speaking = (dlab_client){ .sequence = u->sequence,
@@ -373,19 +387,19 @@ const dlab_client *dlab_cs_drive_speaker(void *arg, const dlab_world *w, uint32_
 }
 
 /* Sites agree as soon as each has all writes. */
-void dlab_cs_drive_end(dlab_cs_drive *d, dlab_world *w)
+void dlab_causal_store_driver_end(dlab_causal_store_driver *d, dlab_world *w)
 {
-    const dlab_cs *c = d->store;
+    const dlab_causal_store *c = d->store;
     double writes = 0, bytes = 0;
     bool drained = true, same = true;
     for (uint32_t i = 0; i < c->sites; i++) {
-        const dlab_cs_site *site = dlab_world_state(w, i);
+        const dlab_causal_store_site *site = dlab_world_state(w, i);
         const double each = site->taken > 0 ? (double)site->dependencies / site->taken : 0;
         writes += site->taken;
-        bytes += site->taken * dlab_cs_metadata(c, each);
+        bytes += site->taken * dlab_causal_store_metadata(c, each);
         drained = drained && site->stable == site->taken;
-        same = same && dlab_cs_same(c, site, dlab_world_state(w, 0));
+        same = same && dlab_causal_store_same(c, site, dlab_world_state(w, 0));
     }
-    if (drained && !same) dlab_world_break(w, DLAB_CS_CONVERGED);
+    if (drained && !same) dlab_world_break(w, DLAB_CAUSAL_STORE_CONVERGED);
     d->m->dependency_bytes = (dlab_ratio){ bytes, writes };
 }

@@ -176,36 +176,36 @@ static void ask(const dlab_crdt_system *c, uint32_t self, dlab_crdt *s, const dl
 static bool take_operations(const dlab_crdt_system *c, dlab_crdt *s, const dlab_message *m)
 {
     const dlab_crdt_op *op = m->body;
-    bool news = false;
+    bool update = false;
     for (uint32_t k = 0; k < m->a; k++, op++) {
         const uint32_t from = dlab_dot_replica(op->dot);
         bool ready = dlab_dot_number(op->dot) == s->seen[from] + 1;
         for (uint32_t r = 0; r < c->replicas && ready; r++) ready = op->seen[r] <= s->seen[r];
         if (ready) dlab_crdt_apply(c, s, op);
-        news |= ready;
+        update |= ready;
     }
-    return news;
+    return update;
 }
 
 static bool take_state(const dlab_crdt_system *c, dlab_crdt *s, const dlab_message *m)
 {
     const state_body *body = m->body;
     const bool had_all = s->confirmed[m->from] == s->changes;
-    const bool news = dlab_crdt_merge(c, s, body->seen, (const dlab_crdt_entry *)(const void *)(body + 1),
-                                      m->a, m->kind == DLAB_CRDT_SAYS_STATE);
+    const bool update = dlab_crdt_merge(c, s, body->seen, (const dlab_crdt_entry *)(const void *)(body + 1),
+                                        m->a, m->kind == DLAB_CRDT_SAYS_STATE);
     /* The sender had all that was here, and what is new is its own. */
     if (had_all) s->confirmed[m->from] = s->changes;
-    return news;
+    return update;
 }
 
 static void hear(const dlab_crdt_system *c, uint32_t self, dlab_crdt *s, const dlab_message *m,
                  dlab_outputs *out)
 {
     const uint32_t *seen = m->kind == DLAB_CRDT_SAYS_OPERATIONS ? NULL : m->body;
-    bool news = false;
+    bool update = false;
     if (m->corrupt) return;
-    if (m->kind == DLAB_CRDT_SAYS_OPERATIONS) news = take_operations(c, s, m);
-    else if (m->kind != DLAB_CRDT_CONFIRMS) news = take_state(c, s, m);
+    if (m->kind == DLAB_CRDT_SAYS_OPERATIONS) update = take_operations(c, s, m);
+    else if (m->kind != DLAB_CRDT_CONFIRMS) update = take_state(c, s, m);
     else if (m->b > s->confirmed[m->from] && !sends_operations(c)) s->confirmed[m->from] = (uint32_t)m->b;
     for (uint32_t r = 0; r < c->replicas && seen != NULL; r++)
         if (seen[r] > s->known[m->from][r]) s->known[m->from][r] = seen[r];
@@ -215,7 +215,7 @@ static void hear(const dlab_crdt_system *c, uint32_t self, dlab_crdt *s, const d
     if (m->kind != DLAB_CRDT_CONFIRMS)
         dlab_send(out, m->from, DLAB_CRDT_CONFIRMS, 0, m->b, s->seen, sizeof(state_body))->wire =
             64 + 8 + (uint32_t)dlab_crdt_vector_bytes(c);
-    if (c->at_once && news && !sends_operations(c)) send_all(c, s, self, out);
+    if (c->at_once && update && !sends_operations(c)) send_all(c, s, self, out);
 }
 
 static void step(const dlab_core *core, uint32_t self, void *state, const dlab_input *in, dlab_outputs *out)
@@ -282,7 +282,7 @@ static bool is_compared(const dlab_core *core, ghost *g, uint32_t i, uint32_t k,
     return before;
 }
 
-static int check(const dlab_core *core, const dlab_view *view)
+static int core_check(const dlab_core *core, const dlab_view *view)
 {
     const dlab_crdt_system *c = core->config;
     for (uint32_t i = 0; i < c->replicas; i++) {
@@ -330,18 +330,18 @@ dlab_core dlab_crdt_core(dlab_crdt_system *c)
                         .body_max = body,
                         .schema = &dlab_crdt_schema,
                         .step = step,
-                        .check = check };
+                        .check = core_check };
 }
 
 /* --- For an explorer: an element that two users add and remove, or a value that they write */
 
-void dlab_crdt_subject_open(dlab_crdt_subject *s, const dlab_crdt_system *like)
+void dlab_crdt_search_target_open(dlab_crdt_search_target *s, const dlab_crdt_system *like)
 {
     s->system = (dlab_crdt_system){
         .p = like->p, .bugs = like->bugs, .operations = 8, .crashes = true, .at_once = true
     };
     s->core = dlab_crdt_core(&s->system);
-    s->subject = (dlab_subject){
+    s->target = (dlab_subject){
         .core = &s->core,
         .servers = s->core.nodes,
         .linearizable = -1,
@@ -352,10 +352,10 @@ void dlab_crdt_subject_open(dlab_crdt_subject *s, const dlab_crdt_system *like)
     };
     for (uint32_t node = 0; node < s->core.nodes; node++)
         for (uint32_t kind = DLAB_CRDT_ADD; kind <= DLAB_CRDT_REMOVE; kind++) {
-            if (s->subject.request_count == DLAB_CLUSTER_REQUESTS_MAX) return;
+            if (s->target.request_count == DLAB_CLUSTER_REQUESTS_MAX) return;
             const bool register_ = like->p.type == DLAB_CRDT_LWW || like->p.type == DLAB_CRDT_MV;
             if (register_ && kind == DLAB_CRDT_REMOVE) continue;
-            s->requests[s->subject.request_count++] =
+            s->requests[s->target.request_count++] =
                 (dlab_request){ .node = node, .kind = kind, .a = register_ ? node + 1 : 1, .b = 1 };
         }
 }

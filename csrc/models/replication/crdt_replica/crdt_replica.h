@@ -189,12 +189,12 @@ double dlab_crdt_operation_bytes(const dlab_crdt_system *c, const dlab_crdt_op *
 double dlab_crdt_kept_bytes(const dlab_crdt_system *c, const dlab_crdt *s, uint32_t self, double *payload);
 
 /* For an explorer. It points into itself, so it must not be moved. */
-typedef struct dlab_crdt_subject {
-    dlab_subject subject;
+typedef struct dlab_crdt_search_target {
+    dlab_subject target;
     dlab_crdt_system system;
     dlab_core core;
     dlab_request requests[DLAB_CLUSTER_REQUESTS_MAX];
-} dlab_crdt_subject;
-void dlab_crdt_subject_open(dlab_crdt_subject *s, const dlab_crdt_system *like);
+} dlab_crdt_search_target;
+void dlab_crdt_search_target_open(dlab_crdt_search_target *s, const dlab_crdt_system *like);
 
 #endif

@@ -144,37 +144,37 @@ void dlab_crdt_apply(const dlab_crdt_system *c, dlab_crdt *s, const dlab_crdt_op
 /* The same entry of two replicas; is there anything new in theirs? */
 static bool join(const dlab_crdt_system *c, dlab_crdt_entry *mine, const dlab_crdt_entry *theirs)
 {
-    bool news = false;
+    bool update = false;
     if (is_counter(c)) {
-        news = c->bugs.sums || theirs->stamp > mine->stamp;
-        if (news) mine->stamp = theirs->stamp + (c->bugs.sums ? mine->stamp : 0);
+        update = c->bugs.sums || theirs->stamp > mine->stamp;
+        if (update) mine->stamp = theirs->stamp + (c->bugs.sums ? mine->stamp : 0);
         if (mine->stamp > COUNT_MAX) mine->stamp = COUNT_MAX;
     } else if (c->p.type == DLAB_CRDT_LWW && wins(c, theirs->stamp, theirs->origin, mine)) {
         *mine = *theirs;
-        news = true;
+        update = true;
     }
     if (theirs->removed != 0 && (mine->removed == 0 || theirs->removed < mine->removed)) {
         mine->removed = theirs->removed;
-        news = true;
+        update = true;
     }
-    return news;
+    return update;
 }
 
 /* The planted bug: an element that was removed there is removed here, whoever added it. */
 static bool remove_by_name(dlab_crdt *s, const dlab_crdt_entry *theirs, uint32_t count)
 {
     dlab_crdt_entry *e = dlab_crdt_entries(s);
-    bool news = false;
+    bool update = false;
     for (uint32_t k = 0; k < count; k++) {
         const dlab_crdt_entry *mine = dlab_crdt_find(s, theirs[k].id);
         if (theirs[k].removed == 0 || (mine != NULL && mine->removed != 0)) continue;
         for (uint32_t i = 0; i < s->count; i++)
             if (e[i].value == theirs[k].value && e[i].removed == 0) {
                 e[i].removed = theirs[k].removed;
-                news = true;
+                update = true;
             }
     }
-    return news;
+    return update;
 }
 
 /* What the other one has seen and does not have, it has removed. */
@@ -204,14 +204,14 @@ static bool join_entries(const dlab_crdt_system *c, dlab_crdt *s, const dlab_crd
 {
     dlab_crdt_entry *e = dlab_crdt_entries(s);
     uint32_t more = 0;
-    bool news = false;
+    bool update = false;
     for (uint32_t i = 0, k = 0; k < count; k++) {
         while (i < s->count && e[i].id < theirs[k].id) i++;
         if (i == s->count || e[i].id != theirs[k].id) {
             more += is_new(c, s, &theirs[k]);
         } else if (join(c, &e[i], &theirs[k])) {
             e[i].changed = s->changes;
-            news = true;
+            update = true;
         }
     }
     uint32_t i = s->count, k = count;
@@ -222,28 +222,28 @@ static bool join_entries(const dlab_crdt_system *c, dlab_crdt *s, const dlab_crd
         e[--to] = theirs[k - 1];
         e[to].changed = s->changes;
         more--;
-        news = true;
+        update = true;
     }
-    return news;
+    return update;
 }
 
 bool dlab_crdt_merge(const dlab_crdt_system *c, dlab_crdt *s, const uint32_t *seen,
                      const dlab_crdt_entry *entries, uint32_t count, bool whole)
 {
-    bool news = false;
+    bool update = false;
     s->changes++;
     if (c->bugs.untagged && !c->forgets && c->p.type == DLAB_CRDT_OR_SET)
-        news = remove_by_name(s, entries, count);
-    if (c->forgets && whole) news |= drop_missing(c, s, seen, entries, count);
-    news |= join_entries(c, s, entries, count);
+        update = remove_by_name(s, entries, count);
+    if (c->forgets && whole) update |= drop_missing(c, s, seen, entries, count);
+    update |= join_entries(c, s, entries, count);
     for (uint32_t r = 0; r < c->replicas; r++) {
-        news |= seen[r] > s->seen[r];
+        update |= seen[r] > s->seen[r];
         if (seen[r] > s->seen[r]) s->seen[r] = seen[r];
     }
     for (uint32_t k = 0; k < count && c->p.type == DLAB_CRDT_RGA; k++)
         if (entries[k].stamp > s->stamp) s->stamp = entries[k].stamp;
-    if (!news) s->changes--;
-    return news;
+    if (!update) s->changes--;
+    return update;
 }
 
 /* --- Tombstones */

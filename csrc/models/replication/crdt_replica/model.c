@@ -102,8 +102,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     dlab_crdt_system system = system_of(p);
     system.crashes = dlab_trial_has_crashes(&around, ctx->pool);
     const dlab_core core = dlab_crdt_core(&system);
-    dlab_crdt_watch watch = { .p = &p->users, .system = &system, .m = &m->seen };
-    if (dlab_crdt_watch_open(&watch, ctx)) return ctx->err.code;
+    dlab_crdt_monitor monitor = { .p = &p->users, .system = &system, .m = &m->seen };
+    if (dlab_crdt_monitor_open(&monitor, ctx)) return ctx->err.code;
     around.duration = dlab_crdt_last_time(&p->users, &system, ctx) + 1e-6;
     dlab_trial trial = { .params = &around,
                          .core = &core,
@@ -111,14 +111,14 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .linearizable = -1,
                          .progress = -1,
                          .violations = &m->invariants,
-                         .arg = &watch,
-                         .begin = dlab_crdt_watch_begin,
-                         .on_output = dlab_crdt_watch_output,
-                         .on_event = dlab_crdt_watch_event,
-                         .after = dlab_crdt_watch_after,
+                         .arg = &monitor,
+                         .begin = dlab_crdt_monitor_begin,
+                         .on_output = dlab_crdt_monitor_output,
+                         .on_event = dlab_crdt_monitor_event,
+                         .after = dlab_crdt_monitor_after,
                          .parks_timers = true };
     int code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) code = dlab_crdt_watch_end(&watch, &trial.world);
+    if (code == DLAB_OK) code = dlab_crdt_monitor_end(&monitor, &trial.world);
     return dlab_trial_close(&trial, code);
 }
 
@@ -217,10 +217,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
     const dlab_crdt_system system = system_of(params_);
-    dlab_crdt_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
-    if (subject == NULL) return DLAB_ENOMEM;
-    dlab_crdt_subject_open(subject, &system);
-    out->subject = &subject->subject;
+    dlab_crdt_search_target *search_target = dlab_arena_alloc(arena, 1, sizeof *search_target, err);
+    if (search_target == NULL) return DLAB_ENOMEM;
+    dlab_crdt_search_target_open(search_target, &system);
+    out->subject = &search_target->target;
     return DLAB_OK;
 }
 

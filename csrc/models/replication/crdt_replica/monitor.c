@@ -109,13 +109,13 @@ double dlab_crdt_last_time(const dlab_crdt_users *p, const dlab_crdt_system *c, 
     return dlab_seconds(at);
 }
 
-static int plan(dlab_crdt_watch *x, dlab_world *w)
+static int plan(dlab_crdt_monitor *x, dlab_world *w)
 {
     if (x->asked == x->p->ops) return DLAB_OK;
     return dlab_world_at(w, dlab_world_later(w, dlab_ns(gap(x->p, x->system, &x->gaps))), EVENT_ASK, 0, 0, 0);
 }
 
-int dlab_crdt_watch_open(dlab_crdt_watch *x, dlab_ctx *ctx)
+int dlab_crdt_monitor_open(dlab_crdt_monitor *x, dlab_ctx *ctx)
 {
     dlab_stream(ctx, &x->gaps, dlab_purpose_of("replication.crdt.gaps"), 0);
     x->intents = dlab_alloc(ctx, (size_t)x->p->ops, sizeof *x->intents);
@@ -124,10 +124,10 @@ int dlab_crdt_watch_open(dlab_crdt_watch *x, dlab_ctx *ctx)
     return dlab_zipf_init(&x->popularity, x->p->keys, x->p->zipf, &ctx->err);
 }
 
-int dlab_crdt_watch_begin(void *arg, dlab_world *w) { return plan(arg, w); }
+int dlab_crdt_monitor_begin(void *arg, dlab_world *w) { return plan(arg, w); }
 
 /* The mean of all replicas. */
-static growth_row size_now(const dlab_crdt_watch *x, const dlab_world *w)
+static growth_row size_now(const dlab_crdt_monitor *x, const dlab_world *w)
 {
     const dlab_crdt_system *c = x->system;
     const double replicas = (double)c->replicas;
@@ -146,9 +146,9 @@ static growth_row size_now(const dlab_crdt_watch *x, const dlab_world *w)
                          .metadata_bytes = (bytes - payload) / replicas };
 }
 
-int dlab_crdt_watch_event(void *arg, dlab_world *w, const dlab_event *event)
+int dlab_crdt_monitor_event(void *arg, dlab_world *w, const dlab_event *event)
 {
-    dlab_crdt_watch *x = arg;
+    dlab_crdt_monitor *x = arg;
     dlab_rng rng;
     (void)event;
     if (dlab_wants(w->ctx, DLAB_CRDT_GROWTH_TABLE)) {
@@ -167,9 +167,9 @@ int dlab_crdt_watch_event(void *arg, dlab_world *w, const dlab_event *event)
     return plan(x, w);
 }
 
-int dlab_crdt_watch_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+int dlab_crdt_monitor_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
-    dlab_crdt_watch *x = arg;
+    dlab_crdt_monitor *x = arg;
     const dlab_crdt *s = dlab_world_state(w, node);
     const uint32_t what = o->message.kind;
     if (o->kind != DLAB_APPLY || what == DLAB_CRDT_NOTHING || what == DLAB_CRDT_GAVE) return DLAB_OK;
@@ -190,9 +190,9 @@ int dlab_crdt_watch_output(void *arg, dlab_world *w, uint32_t node, const dlab_o
     return DLAB_OK;
 }
 
-bool dlab_crdt_watch_after(void *arg, dlab_world *w)
+bool dlab_crdt_monitor_after(void *arg, dlab_world *w)
 {
-    dlab_crdt_watch *x = arg;
+    dlab_crdt_monitor *x = arg;
     const dlab_crdt *first = dlab_world_state(w, 0);
     if (dlab_step(w->ctx, first->count / 64)) return true;
     if (x->asked < x->p->ops || !isnan(x->m->convergence_time)) return false;
@@ -228,7 +228,7 @@ static bool is_visible(const dlab_crdt_system *c, const dlab_crdt *s, const dlab
 }
 
 /* Writes that are gone and that nobody replaced: each write says which one it found. */
-static void judge_last_writer(dlab_crdt_watch *x, const dlab_crdt *s)
+static void check_last_writer(dlab_crdt_monitor *x, const dlab_crdt *s)
 {
     const dlab_crdt_intent *all = x->intents;
     for (uint32_t k = 0; k < x->intent_count; k++) {
@@ -244,7 +244,8 @@ static void judge_last_writer(dlab_crdt_watch *x, const dlab_crdt *s)
 }
 
 /* The operations on one element, or all writes of a register that keeps concurrent ones. */
-static void judge(dlab_crdt_watch *x, const dlab_crdt *s, const dlab_crdt_intent *first, uint32_t count)
+static void monitor_check(dlab_crdt_monitor *x, const dlab_crdt *s, const dlab_crdt_intent *first,
+                          uint32_t count)
 {
     uint32_t seen[2][DLAB_CRDT_REPLICAS_MAX] = { { 0 } }; /* by additions, by removals */
     const int32_t type = x->system->p.type;
@@ -263,7 +264,7 @@ static void judge(dlab_crdt_watch *x, const dlab_crdt *s, const dlab_crdt_intent
     }
 }
 
-static int tell_content(const dlab_crdt_watch *x, dlab_world *w)
+static int tell_content(const dlab_crdt_monitor *x, dlab_world *w)
 {
     const dlab_crdt *s = dlab_world_state(w, 0);
     const dlab_crdt_entry *e = dlab_crdt_entries(s);
@@ -288,7 +289,7 @@ static int tell_content(const dlab_crdt_watch *x, dlab_world *w)
     return DLAB_OK;
 }
 
-int dlab_crdt_watch_end(dlab_crdt_watch *x, dlab_world *w)
+int dlab_crdt_monitor_end(dlab_crdt_monitor *x, dlab_world *w)
 {
     const int32_t type = x->system->p.type;
     const dlab_crdt *s = dlab_world_state(w, 0);
@@ -303,11 +304,11 @@ int dlab_crdt_watch_end(dlab_crdt_watch *x, dlab_world *w)
     m->bytes = (double)w->net.bytes;
     m->lost_removes = x->refused;
     if (!is_register) qsort(x->intents, x->intent_count, sizeof *x->intents, by_element);
-    if (type == DLAB_CRDT_LWW) judge_last_writer(x, s);
+    if (type == DLAB_CRDT_LWW) check_last_writer(x, s);
     for (uint32_t i = 0, end; i < x->intent_count && type > DLAB_CRDT_LWW; i = end) {
         for (end = i + 1; end < x->intent_count; end++)
             if (!is_register && x->intents[end].element != x->intents[i].element) break;
-        judge(x, s, &x->intents[i], end - i);
+        monitor_check(x, s, &x->intents[i], end - i);
     }
     m->lost_fraction =
         (dlab_ratio){ (double)(m->lost_adds + m->lost_removes), (double)(x->intent_count + x->refused) };

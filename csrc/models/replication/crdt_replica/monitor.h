@@ -37,7 +37,7 @@ typedef struct dlab_crdt_intent {
     uint32_t seen[DLAB_CRDT_REPLICAS_MAX]; /* before it */
 } dlab_crdt_intent;
 
-typedef struct dlab_crdt_watch {
+typedef struct dlab_crdt_monitor {
     const dlab_crdt_users *p;
     const dlab_crdt_system *system;
     dlab_crdt_metrics *m;
@@ -47,20 +47,20 @@ typedef struct dlab_crdt_watch {
     int64_t last_at;               /* ns: the last operation */
     dlab_crdt_intent *intents;
     uint32_t intent_count;
-} dlab_crdt_watch;
+} dlab_crdt_monitor;
 
 /* When the last operation is asked for, in s: the same times as in the run. */
 double dlab_crdt_last_time(const dlab_crdt_users *p, const dlab_crdt_system *c, dlab_ctx *ctx);
 
-int dlab_crdt_watch_open(dlab_crdt_watch *x, dlab_ctx *ctx);
+int dlab_crdt_monitor_open(dlab_crdt_monitor *x, dlab_ctx *ctx);
 
 /* Hooks of a trial, with the watch as their arg. */
-int dlab_crdt_watch_begin(void *arg, dlab_world *w);
-int dlab_crdt_watch_event(void *arg, dlab_world *w, const dlab_event *event);
-int dlab_crdt_watch_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
-bool dlab_crdt_watch_after(void *arg, dlab_world *w);
+int dlab_crdt_monitor_begin(void *arg, dlab_world *w);
+int dlab_crdt_monitor_event(void *arg, dlab_world *w, const dlab_event *event);
+int dlab_crdt_monitor_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
+bool dlab_crdt_monitor_after(void *arg, dlab_world *w);
 
 /* Fill in the metrics at the end. */
-int dlab_crdt_watch_end(dlab_crdt_watch *x, dlab_world *w);
+int dlab_crdt_monitor_end(dlab_crdt_monitor *x, dlab_world *w);
 
 #endif

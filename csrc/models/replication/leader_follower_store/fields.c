@@ -5,96 +5,110 @@
 
 #include "models/replication/leader_follower_store/internal.h"
 
-const dlab_field dlab_lf_fields[] = {
-    DLAB_FIELD(dlab_lf_params, followers, .dflt = 2, .min = 0, .max = DLAB_LF_FOLLOWERS_MAX, .low = 1,
-               .high = 8, .group = "Store",
+const dlab_field dlab_leader_follower_store_fields[] = {
+    DLAB_FIELD(dlab_leader_follower_store_params, followers, .dflt = 2, .min = 0,
+               .max = DLAB_LEADER_FOLLOWER_STORE_FOLLOWERS_MAX, .low = 1, .high = 8, .group = "Store",
                .doc = "Number of servers besides the first leader that store all data."),
-    DLAB_FIELD(dlab_lf_params, witnesses, .dflt = 0, .min = 0, .max = DLAB_LF_WITNESSES_MAX, .low = 0,
-               .high = 2, .doc = "Number of servers that vote on who leads, and store nothing."),
-    DLAB_FIELD(dlab_lf_params, keys, .dflt = 1000, .min = 1, .max = DLAB_LF_KEYS_MAX, .low = 1, .high = 1000,
-               .log_scale = true, .doc = "Number of registers that sessions read and write."),
-    DLAB_FIELD(dlab_lf_params, write_size, DLAB_BYTES, .dflt = 200, .low = 50, .high = 10000,
-               .doc = "Size of a write in the log."),
+    DLAB_FIELD(dlab_leader_follower_store_params, witnesses, .dflt = 0, .min = 0,
+               .max = DLAB_LEADER_FOLLOWER_STORE_WITNESSES_MAX, .low = 0, .high = 2,
+               .doc = "Number of servers that vote on who leads, and store nothing."),
+    DLAB_FIELD(dlab_leader_follower_store_params, keys, .dflt = 1000, .min = 1,
+               .max = DLAB_LEADER_FOLLOWER_STORE_KEYS_MAX, .low = 1, .high = 1000, .log_scale = true,
+               .doc = "Number of registers that sessions read and write."),
+    DLAB_FIELD(dlab_leader_follower_store_params, write_size, DLAB_BYTES, .dflt = 200, .low = 50,
+               .high = 10000, .doc = "Size of a write in the log."),
 
-    DLAB_FIELD(dlab_lf_params, ack, .choices = DLAB_NAMES(DLAB_LF_ACKS), .group = "Acknowledgement",
+    DLAB_FIELD(dlab_leader_follower_store_params, ack, .choices = DLAB_NAMES(DLAB_LEADER_FOLLOWER_STORE_ACKS),
+               .group = "Acknowledgement",
                .doc = "Which followers must confirm a write before it is acknowledged. async: none; first: "
                       "the first ack_count that are connected, in the order of their numbers; any: any "
                       "ack_count; majority: so many that a majority has it, with the leader; all: every one; "
                       "chain: all that are connected, and each passes the log on to the next."),
-    DLAB_FIELD(dlab_lf_params, ack_count, .dflt = 1, .min = 1, .max = DLAB_LF_FOLLOWERS_MAX, .low = 1,
-               .high = 3, .doc = "Number of followers that must confirm a write if ack is first or any."),
-    DLAB_FIELD(dlab_lf_params, ack_level, .choices = DLAB_NAMES(DLAB_LF_LEVELS), .dflt = DLAB_LF_FLUSHED,
+    DLAB_FIELD(dlab_leader_follower_store_params, ack_count, .dflt = 1, .min = 1,
+               .max = DLAB_LEADER_FOLLOWER_STORE_FOLLOWERS_MAX, .low = 1, .high = 3,
+               .doc = "Number of followers that must confirm a write if ack is first or any."),
+    DLAB_FIELD(dlab_leader_follower_store_params, ack_level,
+               .choices = DLAB_NAMES(DLAB_LEADER_FOLLOWER_STORE_LEVELS),
+               .dflt = DLAB_LEADER_FOLLOWER_STORE_FLUSHED,
                .doc = "What is confirmed. memory: the leader has the write in memory; local: the leader has "
                       "it on disk; received, flushed, applied: followers have it too, in memory, on disk or "
                       "visible to reads. The first two wait for no follower, whatever ack says."),
-    DLAB_FIELD(dlab_lf_params, ack_timeout, DLAB_TIMER, .dflt = 0, DLAB_OFF(0), .low = 0.1, .high = 10,
+    DLAB_FIELD(dlab_leader_follower_store_params, ack_timeout, DLAB_TIMER, .dflt = 0, DLAB_OFF(0), .low = 0.1,
+               .high = 10,
                .doc = "Time after which the leader acknowledges writes without its followers, until one has "
                       "caught up. None: writes wait without a limit."),
-    DLAB_FIELD(dlab_lf_params, early_reads,
+    DLAB_FIELD(dlab_leader_follower_store_params, early_reads,
                .doc = "The leader shows a write to readers when it has it on disk, and not only when it is "
                       "acknowledged."),
-    DLAB_FIELD(dlab_lf_params, flush_interval, DLAB_TIMER, .dflt = 0.2, .low = 0.01, .high = 1,
-               .doc = "Time between writes of the log to disk if ack_level is memory."),
+    DLAB_FIELD(dlab_leader_follower_store_params, flush_interval, DLAB_TIMER, .dflt = 0.2, .low = 0.01,
+               .high = 1, .doc = "Time between writes of the log to disk if ack_level is memory."),
 
-    DLAB_FIELD(dlab_lf_params, apply_workers, .dflt = 1, .min = 1, .max = DLAB_LF_WORKERS_MAX, .low = 1,
-               .high = 16, .group = "Replay",
+    DLAB_FIELD(dlab_leader_follower_store_params, apply_workers, .dflt = 1, .min = 1,
+               .max = DLAB_LEADER_FOLLOWER_STORE_WORKERS_MAX, .low = 1, .high = 16, .group = "Replay",
                .doc = "Number of writes that a follower replays at the same time. They commit in order, so a "
                       "slow one holds up those behind it."),
-    DLAB_FIELD(dlab_lf_params, apply_time, DLAB_TIME, .text = "exponential(0.9ms)", .low = 1e-4, .high = 0.01,
-               .doc = "Time a worker of a follower takes to replay a write."),
-    DLAB_FIELD(dlab_lf_params, apply_conflicts, DLAB_SHARE, .high = 1,
+    DLAB_FIELD(dlab_leader_follower_store_params, apply_time, DLAB_TIME, .text = "exponential(0.9ms)",
+               .low = 1e-4, .high = 0.01, .doc = "Time a worker of a follower takes to replay a write."),
+    DLAB_FIELD(dlab_leader_follower_store_params, apply_conflicts, DLAB_SHARE, .high = 1,
                .doc = "Fraction of writes that cannot be replayed before all writes in front of them have "
                       "committed, because they touch the same rows."),
-    DLAB_FIELD(dlab_lf_params, slow_follower, .dflt = 1, .min = 1, .max = 1e6, .low = 1, .high = 100,
-               .log_scale = true,
+    DLAB_FIELD(dlab_leader_follower_store_params, slow_follower, .dflt = 1, .min = 1, .max = 1e6, .low = 1,
+               .high = 100, .log_scale = true,
                .doc = "Factor by which the last follower is slower than the others: its disk, its replay and "
                       "the links to it."),
-    DLAB_FIELD(dlab_lf_params, long_txn, DLAB_TIMER, .dflt = 0, DLAB_OFF(0), .low = 1, .high = 60,
+    DLAB_FIELD(dlab_leader_follower_store_params, long_txn, DLAB_TIMER, .dflt = 0, DLAB_OFF(0), .low = 1,
+               .high = 60,
                .doc = "Time that followers take to replay one large transaction, written at stall_start. "
                       "None: there is none."),
-    DLAB_FIELD(dlab_lf_params, replay_lock, DLAB_TIMER, .dflt = 0, DLAB_OFF(0), .low = 1, .high = 60,
+    DLAB_FIELD(dlab_leader_follower_store_params, replay_lock, DLAB_TIMER, .dflt = 0, DLAB_OFF(0), .low = 1,
+               .high = 60,
                .doc = "Time for which a query on each follower stops replay from stall_start on. None: no "
                       "such query."),
-    DLAB_FIELD(dlab_lf_params, stall_start, DLAB_SIMULATED, .dflt = 3, .low = 1, .high = 10,
-               .doc = "Time at which long_txn is written and replay_lock begins."),
+    DLAB_FIELD(dlab_leader_follower_store_params, stall_start, DLAB_SIMULATED, .dflt = 3, .low = 1,
+               .high = 10, .doc = "Time at which long_txn is written and replay_lock begins."),
 
-    DLAB_FIELD(dlab_lf_params, read_routing, .choices = DLAB_NAMES(DLAB_LF_ROUTINGS), .group = "Reads",
+    DLAB_FIELD(dlab_leader_follower_store_params, read_routing,
+               .choices = DLAB_NAMES(DLAB_LEADER_FOLLOWER_STORE_ROUTINGS), .group = "Reads",
                .doc = "Which server answers a read. any: one drawn each time; follower: likewise, but not "
                       "the leader; in_turn: the followers one after the other in each session; leader: only "
                       "the leader; sticky: one drawn for each session; token: any that has applied what the "
                       "session has seen, so the read may wait; pinned: the leader for pin_time after a "
                       "write, then any; bounded: any whose data is at most max_staleness old, else the "
                       "leader."),
-    DLAB_FIELD(dlab_lf_params, pin_time, DLAB_TIMER, .dflt = 0.5, .low = 0.01, .high = 10,
+    DLAB_FIELD(dlab_leader_follower_store_params, pin_time, DLAB_TIMER, .dflt = 0.5, .low = 0.01, .high = 10,
                .doc = "Time after a write in which the session reads from the leader if read_routing is "
                       "pinned."),
-    DLAB_FIELD(dlab_lf_params, max_staleness, DLAB_TIMER, .dflt = 0.1, .low = 0.01, .high = 10,
+    DLAB_FIELD(dlab_leader_follower_store_params, max_staleness, DLAB_TIMER, .dflt = 0.1, .low = 0.01,
+               .high = 10,
                .doc = "Age of the data above which a follower refuses a read if read_routing is bounded."),
-    DLAB_FIELD(dlab_lf_params, read_time, DLAB_TIME, .text = NULL, .optional = true, .low = 1e-5,
-               .high = 0.01,
+    DLAB_FIELD(dlab_leader_follower_store_params, read_time, DLAB_TIME, .text = NULL, .optional = true,
+               .low = 1e-5, .high = 0.01,
                .doc = "Time a worker takes for a read. Reads and replay then share the workers of a server. "
                       "None: reads take no time."),
-    DLAB_FIELD(dlab_lf_params, reads, .dflt = 1, .min = 0, .max = 1000, .low = 0, .high = 10,
-               .doc = "Number of reads in a session, all of the same key."),
-    DLAB_FIELD(dlab_lf_params, think_time, DLAB_TIME, .text = "50ms", .low = 1e-3, .high = 1,
-               .doc = "Time from the acknowledgement of a session's write to its first read."),
-    DLAB_FIELD(dlab_lf_params, read_gap, DLAB_TIME, .text = "50ms", .low = 1e-3, .high = 1,
+    DLAB_FIELD(dlab_leader_follower_store_params, reads, .dflt = 1, .min = 0, .max = 1000, .low = 0,
+               .high = 10, .doc = "Number of reads in a session, all of the same key."),
+    DLAB_FIELD(dlab_leader_follower_store_params, think_time, DLAB_TIME, .text = "50ms", .low = 1e-3,
+               .high = 1, .doc = "Time from the acknowledgement of a session's write to its first read."),
+    DLAB_FIELD(dlab_leader_follower_store_params, read_gap, DLAB_TIME, .text = "50ms", .low = 1e-3, .high = 1,
                .doc = "Time from the reply to a session's read to its next read."),
-    DLAB_FIELD(dlab_lf_params, op_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = 2,
-               .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60,
+    DLAB_FIELD(dlab_leader_follower_store_params, op_timeout, .unit = "s", .display = "ms", .log_scale = true,
+               .dflt = 2, .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60,
                .doc = "Time after which a session gives up an operation. Its outcome is then unknown."),
 
-    DLAB_FIELD(dlab_lf_params, failover, .choices = DLAB_NAMES(DLAB_LF_FAILOVERS),
-               .dflt = DLAB_LF_FAILOVER_QUORUM, .group = "Failover",
+    DLAB_FIELD(dlab_leader_follower_store_params, failover,
+               .choices = DLAB_NAMES(DLAB_LEADER_FOLLOWER_STORE_FAILOVERS),
+               .dflt = DLAB_LEADER_FOLLOWER_STORE_FAILOVER_QUORUM, .group = "Failover",
                .doc = "Who makes a follower the leader. none: nobody, the old leader leads again when it is "
                       "back; manual: an operator, when the leader has been down for failover_timeout; alone: "
                       "a follower that has not heard from the leader for that time, unless one it can reach "
                       "has more of the log; quorum: likewise, with the votes of a majority of the servers."),
-    DLAB_FIELD(dlab_lf_params, failover_timeout, DLAB_TIMER, .dflt = 10, .low = 1, .high = 60,
-               .doc = "Time without a leader after which another server takes over."),
-    DLAB_FIELD(dlab_lf_params, heartbeat_interval, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 10,
-               .doc = "Time between heartbeats of the leader."),
-    DLAB_FIELD(dlab_lf_params, fencing, .choices = DLAB_NAMES(DLAB_LF_FENCINGS), .dflt = DLAB_LF_BY_BOTH,
+    DLAB_FIELD(dlab_leader_follower_store_params, failover_timeout, DLAB_TIMER, .dflt = 10, .low = 1,
+               .high = 60, .doc = "Time without a leader after which another server takes over."),
+    DLAB_FIELD(dlab_leader_follower_store_params, heartbeat_interval, DLAB_TIMER, .dflt = 1, .low = 0.1,
+               .high = 10, .doc = "Time between heartbeats of the leader."),
+    DLAB_FIELD(dlab_leader_follower_store_params, fencing,
+               .choices = DLAB_NAMES(DLAB_LEADER_FOLLOWER_STORE_FENCINGS),
+               .dflt = DLAB_LEADER_FOLLOWER_STORE_BY_BOTH,
                .doc =
                    "What stops a leader that was replaced. lease: it stops by itself when a majority of the "
                    "servers has not confirmed it for failover_timeout; token: applications send the newest "
@@ -103,9 +117,10 @@ const dlab_field dlab_lf_fields[] = {
     DLAB_END,
 };
 
-int dlab_lf_check(const dlab_lf_params *p, dlab_error *err)
+int dlab_leader_follower_store_check(const dlab_leader_follower_store_params *p, dlab_error *err)
 {
-    const bool counts = p->ack == DLAB_LF_FIRST || p->ack == DLAB_LF_ANY;
+    const bool counts =
+        p->ack == DLAB_LEADER_FOLLOWER_STORE_FIRST || p->ack == DLAB_LEADER_FOLLOWER_STORE_ANY;
     if (counts && p->ack_count > p->followers)
         return dlab_fail(err, DLAB_EINVAL, "ack_count = %lld is more than followers = %lld",
                          (long long)p->ack_count, (long long)p->followers);
@@ -125,42 +140,45 @@ static uint32_t power_of_two(double least, uint32_t most)
 }
 
 /* Where the parts of a server's state lie. */
-static void lay_out(dlab_lf *c)
+static void lay_out(dlab_leader_follower_store *c)
 {
-    size_t at = sizeof(lf_hard) + c->capacity * sizeof(lf_entry);
-    const size_t workers = (size_t)c->p.apply_workers * sizeof(lf_worker);
+    size_t at = sizeof(leader_follower_hard) + c->capacity * sizeof(leader_follower_entry);
+    const size_t workers = (size_t)c->p.apply_workers * sizeof(leader_follower_worker);
     const size_t keys = ((size_t)c->p.keys * sizeof(uint32_t) + 7) & ~(size_t)7;
     c->live_offset = at;
-    c->peers_offset = at += sizeof(lf_live);
-    c->workers_offset = at += c->servers * sizeof(lf_peer);
+    c->peers_offset = at += sizeof(leader_follower_live);
+    c->workers_offset = at += c->servers * sizeof(leader_follower_peer);
     c->table_offset = at += workers;
     c->pending_offset = at += keys;
-    c->waits_offset = at += c->pending * sizeof(lf_pending);
-    c->jobs_offset = at += c->waits * sizeof(lf_wait);
-    c->server_bytes = at + (c->p.read_time.kind >= 0 ? c->waits * sizeof(lf_wait) : 0);
+    c->waits_offset = at += c->pending * sizeof(leader_follower_pending);
+    c->jobs_offset = at += c->waits * sizeof(leader_follower_wait);
+    c->server_bytes = at + (c->p.read_time.kind >= 0 ? c->waits * sizeof(leader_follower_wait) : 0);
 }
 
-dlab_lf dlab_lf_of(const dlab_lf_params *p, const dlab_lf_size *size)
+dlab_leader_follower_store dlab_leader_follower_store_of(const dlab_leader_follower_store_params *p,
+                                                         const dlab_leader_follower_store_size *size)
 {
-    dlab_lf c = { .p = *p,
-                  .copies = 1 + (uint32_t)p->followers,
-                  .applications = size->applications,
-                  .capacity = (uint32_t)fmin(size->writes + 8, DLAB_LF_LOG_MAX),
-                  .slots = (uint32_t)fmin(size->sessions, DLAB_LF_SESSIONS_MAX),
-                  .batch = size->writes < LF_BATCH ? 4 : LF_BATCH,
-                  .long_weight = 2,
-                  .failover_ns = dlab_ns(p->failover_timeout),
-                  .lease_ns = dlab_ns(p->failover_timeout),
-                  .beat_ns = dlab_ns(p->heartbeat_interval),
-                  .ack_timeout_ns = dlab_ns(p->ack_timeout),
-                  .flush_ns = dlab_ns(p->flush_interval),
-                  .give_up_ns = dlab_ns(p->op_timeout),
-                  .pin_ns = dlab_ns(p->pin_time),
-                  .stale_ns = dlab_ns(p->max_staleness),
-                  .long_ns = dlab_ns(p->long_txn),
-                  .lock_ns = dlab_ns(p->replay_lock),
-                  .stall_ns = dlab_ns(p->stall_start),
-                  .retry_ns = dlab_ns(fmin(0.1, p->op_timeout / 4)) };
+    dlab_leader_follower_store c = {
+        .p = *p,
+        .copies = 1 + (uint32_t)p->followers,
+        .applications = size->applications,
+        .capacity = (uint32_t)fmin(size->writes + 8, DLAB_LEADER_FOLLOWER_STORE_LOG_MAX),
+        .slots = (uint32_t)fmin(size->sessions, DLAB_LEADER_FOLLOWER_STORE_SESSIONS_MAX),
+        .batch = size->writes < LEADER_FOLLOWER_BATCH ? 4 : LEADER_FOLLOWER_BATCH,
+        .long_weight = 2,
+        .failover_ns = dlab_ns(p->failover_timeout),
+        .lease_ns = dlab_ns(p->failover_timeout),
+        .beat_ns = dlab_ns(p->heartbeat_interval),
+        .ack_timeout_ns = dlab_ns(p->ack_timeout),
+        .flush_ns = dlab_ns(p->flush_interval),
+        .give_up_ns = dlab_ns(p->op_timeout),
+        .pin_ns = dlab_ns(p->pin_time),
+        .stale_ns = dlab_ns(p->max_staleness),
+        .long_ns = dlab_ns(p->long_txn),
+        .lock_ns = dlab_ns(p->replay_lock),
+        .stall_ns = dlab_ns(p->stall_start),
+        .retry_ns = dlab_ns(fmin(0.1, p->op_timeout / 4))
+    };
     c.servers = c.copies + (uint32_t)p->witnesses;
     c.majority = c.servers / 2 + 1;
     c.pending = power_of_two(2.0 * c.slots * c.applications, 1 << 16);

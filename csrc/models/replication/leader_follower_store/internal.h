@@ -4,99 +4,126 @@
 #include "models/replication/leader_follower_store/state.h"
 
 /* What the messages between applications and servers are about. */
-typedef struct lf_about {
+typedef struct leader_follower_about {
     uint32_t session, sequence, epoch, leader; /* the newest epoch that the sender knows, its leader + 1 */
     uint32_t of, unused;                       /* the epoch of the entry at the position that is named */
     uint32_t fresh, applied; /* of a read: how old the data may be; of its reply: how far it was replayed */
-} lf_about;
-enum { LF_ANY_AGE, LF_BOUNDED, LF_OF_LEADER };
+} leader_follower_about;
+enum { LEADER_FOLLOWER_ANY_AGE, LEADER_FOLLOWER_BOUNDED, LEADER_FOLLOWER_OF_LEADER };
 
 /* In front of the entries of a message from a leader, or passed on for it. round: the number of the leader's
  * last heartbeat; attempt: how often it began again for this follower, 0: passed on by another. */
-typedef struct lf_ship {
+typedef struct leader_follower_ship {
     uint32_t leader, epoch, before, before_epoch, count, beat, round, attempt;
     int64_t wall; /* of the leader; 0 unless reads depend on it */
-} lf_ship;
+} leader_follower_ship;
 
-typedef struct lf_confirm {
+typedef struct leader_follower_confirm {
     uint32_t epoch, matched, flushed, applied;
     uint32_t agrees, maybe, maybe_epoch; /* agrees 0: no; perhaps at `maybe`, where it has that epoch */
     uint32_t round, attempt, unused;     /* of the message that this answers */
-} lf_confirm;
+} leader_follower_confirm;
 
 /* --- One step of one server */
 
-typedef struct lf_turn {
-    const dlab_lf *c;
+typedef struct step_context {
+    const dlab_leader_follower_store *c;
     uint32_t node;
-    lf_hard *hard;
-    lf_entry *log; /* from 1 */
-    lf_live *v;
+    leader_follower_hard *hard;
+    leader_follower_entry *log; /* from 1 */
+    leader_follower_live *v;
     const dlab_input *in;
     dlab_outputs *out;
-} lf_turn;
+} step_context;
 
-static inline void *lf_part(const lf_turn *t, size_t offset) { return (unsigned char *)t->hard + offset; }
-static inline lf_peer *lf_peers(const lf_turn *t) { return lf_part(t, t->c->peers_offset); }
-static inline lf_worker *lf_workers(const lf_turn *t) { return lf_part(t, t->c->workers_offset); }
-static inline uint32_t *lf_keys(const lf_turn *t) { return lf_part(t, t->c->table_offset); }
-static inline lf_pending *lf_pendings(const lf_turn *t) { return lf_part(t, t->c->pending_offset); }
-static inline lf_wait *lf_waits(const lf_turn *t) { return lf_part(t, t->c->waits_offset); }
-static inline lf_wait *lf_jobs(const lf_turn *t) { return lf_part(t, t->c->jobs_offset); }
-
-static inline uint64_t lf_last(const lf_turn *t)
+static inline void *leader_follower_part(const step_context *t, size_t offset)
 {
-    return dlab_lf_version(t->v->end > 0 ? t->log[t->v->end].epoch : 0, t->v->end);
+    return (unsigned char *)t->hard + offset;
 }
-static inline bool lf_stores(const dlab_lf *c, uint32_t node) { return node < c->copies; }
+static inline leader_follower_peer *leader_follower_peers(const step_context *t)
+{
+    return leader_follower_part(t, t->c->peers_offset);
+}
+static inline leader_follower_worker *leader_follower_workers(const step_context *t)
+{
+    return leader_follower_part(t, t->c->workers_offset);
+}
+static inline uint32_t *leader_follower_keys(const step_context *t)
+{
+    return leader_follower_part(t, t->c->table_offset);
+}
+static inline leader_follower_pending *leader_follower_pendings(const step_context *t)
+{
+    return leader_follower_part(t, t->c->pending_offset);
+}
+static inline leader_follower_wait *leader_follower_waits(const step_context *t)
+{
+    return leader_follower_part(t, t->c->waits_offset);
+}
+static inline leader_follower_wait *leader_follower_jobs(const step_context *t)
+{
+    return leader_follower_part(t, t->c->jobs_offset);
+}
+
+static inline uint64_t leader_follower_last(const step_context *t)
+{
+    return dlab_leader_follower_store_version(t->v->end > 0 ? t->log[t->v->end].epoch : 0, t->v->end);
+}
+static inline bool leader_follower_stores(const dlab_leader_follower_store *c, uint32_t node)
+{
+    return node < c->copies;
+}
 
 /* The log: log.c. */
-void dlab_lf_append(const lf_turn *t, const lf_entry *entry);
-void dlab_lf_save(const lf_turn *t, uint32_t from, uint32_t to);
-void dlab_lf_save_hard(const lf_turn *t);
-void dlab_lf_persisted(const lf_turn *t);
-void dlab_lf_flush(const lf_turn *t);
-void dlab_lf_hear_log(const lf_turn *t);
-void dlab_lf_recover(const lf_turn *t);
-void dlab_lf_confirm_now(const lf_turn *t);
+void dlab_leader_follower_store_append(const step_context *t, const leader_follower_entry *entry);
+void dlab_leader_follower_store_save(const step_context *t, uint32_t from, uint32_t to);
+void dlab_leader_follower_store_save_hard(const step_context *t);
+void dlab_leader_follower_store_persisted(const step_context *t);
+void dlab_leader_follower_store_flush(const step_context *t);
+void dlab_leader_follower_store_hear_log(const step_context *t);
+void dlab_leader_follower_store_recover(const step_context *t);
+void dlab_leader_follower_store_confirm_now(const step_context *t);
 
 /* What a leader does for its followers: leader.c. */
-void dlab_lf_ship_all(const lf_turn *t);
-void dlab_lf_pass_on(const lf_turn *t, const lf_ship *like, uint32_t from);
-void dlab_lf_beat(const lf_turn *t);
-void dlab_lf_hear_confirm(const lf_turn *t);
-void dlab_lf_advance(const lf_turn *t);
-void dlab_lf_lapse(const lf_turn *t);
-void dlab_lf_take_write(const lf_turn *t);
-void dlab_lf_bulk_write(const lf_turn *t);
+void dlab_leader_follower_store_ship_all(const step_context *t);
+void dlab_leader_follower_store_pass_on(const step_context *t, const leader_follower_ship *like,
+                                        uint32_t from);
+void dlab_leader_follower_store_beat(const step_context *t);
+void dlab_leader_follower_store_hear_confirm(const step_context *t);
+void dlab_leader_follower_store_advance(const step_context *t);
+void dlab_leader_follower_store_lapse(const step_context *t);
+void dlab_leader_follower_store_take_write(const step_context *t);
+void dlab_leader_follower_store_bulk_write(const step_context *t);
 
 /* Replay and reads: replay.c. */
-void dlab_lf_replay(const lf_turn *t);
-void dlab_lf_worked(const lf_turn *t);
-void dlab_lf_show(const lf_turn *t, uint32_t position);
-void dlab_lf_rebuild(const lf_turn *t, uint32_t end);
-void dlab_lf_take_read(const lf_turn *t);
-void dlab_lf_wake_reads(const lf_turn *t);
-void dlab_lf_stall(const lf_turn *t);
+void dlab_leader_follower_store_replay(const step_context *t);
+void dlab_leader_follower_store_worked(const step_context *t);
+void dlab_leader_follower_store_show(const step_context *t, uint32_t position);
+void dlab_leader_follower_store_rebuild(const step_context *t, uint32_t end);
+void dlab_leader_follower_store_take_read(const step_context *t);
+void dlab_leader_follower_store_wake_reads(const step_context *t);
+void dlab_leader_follower_store_stall(const step_context *t);
 
 /* Who leads: failover.c. */
-bool dlab_lf_has_lease(const lf_turn *t);
-bool dlab_lf_needs_lease(const dlab_lf *c);
-void dlab_lf_adopt(const lf_turn *t, uint32_t epoch, uint32_t leader);
-void dlab_lf_expect_leader(const lf_turn *t);
-void dlab_lf_stand(const lf_turn *t);
-void dlab_lf_lead(const lf_turn *t);
-void dlab_lf_hear_ask(const lf_turn *t);
-void dlab_lf_hear_vote(const lf_turn *t);
-void dlab_lf_promote(const lf_turn *t);
+bool dlab_leader_follower_store_has_lease(const step_context *t);
+bool dlab_leader_follower_store_needs_lease(const dlab_leader_follower_store *c);
+void dlab_leader_follower_store_adopt(const step_context *t, uint32_t epoch, uint32_t leader);
+void dlab_leader_follower_store_expect_leader(const step_context *t);
+void dlab_leader_follower_store_stand(const step_context *t);
+void dlab_leader_follower_store_lead(const step_context *t);
+void dlab_leader_follower_store_hear_ask(const step_context *t);
+void dlab_leader_follower_store_hear_vote(const step_context *t);
+void dlab_leader_follower_store_promote(const step_context *t);
 
-void dlab_lf_refuse(const lf_turn *t, uint32_t node, const lf_about *about);
-void dlab_lf_server_step(const dlab_lf *c, uint32_t node, void *state, const dlab_input *in,
-                         dlab_outputs *out);
+void dlab_leader_follower_store_refuse(const step_context *t, uint32_t node,
+                                       const leader_follower_about *about);
+void dlab_leader_follower_store_server_step(const dlab_leader_follower_store *c, uint32_t node, void *state,
+                                            const dlab_input *in, dlab_outputs *out);
 
 /* --- Applications */
 
-void dlab_lf_application_step(const dlab_lf *c, uint32_t node, lf_application *a, const dlab_input *in,
-                              dlab_outputs *out);
+void dlab_leader_follower_store_application_step(const dlab_leader_follower_store *c, uint32_t node,
+                                                 leader_follower_application *a, const dlab_input *in,
+                                                 dlab_outputs *out);
 
 #endif

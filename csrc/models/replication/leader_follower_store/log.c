@@ -6,12 +6,15 @@
 
 enum { DIES_FOR_NS = 1000000000 }; /* a server whose disk fails starts again after this time */
 
-void dlab_lf_save_hard(const lf_turn *t) { dlab_persist(t->out, 0, sizeof *t->hard, false, 0); }
+void dlab_leader_follower_store_save_hard(const step_context *t)
+{
+    dlab_persist(t->out, 0, sizeof *t->hard, false, 0);
+}
 
 /* Entries from .. to go to the disk. */
-void dlab_lf_save(const lf_turn *t, uint32_t from, uint32_t to)
+void dlab_leader_follower_store_save(const step_context *t, uint32_t from, uint32_t to)
 {
-    lf_live *v = t->v;
+    leader_follower_live *v = t->v;
     if (from > to) return;
     dlab_persist(t->out, sizeof *t->hard + from * sizeof *t->log, (to - from + 1) * sizeof *t->log,
                  !t->c->durable_at_once, (uint64_t)v->generation << 32 | to);
@@ -20,24 +23,25 @@ void dlab_lf_save(const lf_turn *t, uint32_t from, uint32_t to)
 }
 
 /* Saved from time to time, if nobody waits for the disk. */
-void dlab_lf_flush(const lf_turn *t)
+void dlab_leader_follower_store_flush(const step_context *t)
 {
-    dlab_lf_save(t, t->v->written + 1, t->v->end);
-    dlab_set_timer(t->out, DLAB_LF_FLUSH, t->c->flush_ns, t->c->flush_ns);
+    dlab_leader_follower_store_save(t, t->v->written + 1, t->v->end);
+    dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_FLUSH, t->c->flush_ns, t->c->flush_ns);
 }
 
 /* With levers, entries wait in memory until the disk is free, so that a faster disk helps them too. */
-static void save_next(const lf_turn *t)
+static void save_next(const step_context *t)
 {
-    const lf_live *v = t->v;
+    const leader_follower_live *v = t->v;
     const uint32_t most = v->written + t->c->levers[t->node].flush_batch;
-    if (v->flushed >= v->written) dlab_lf_save(t, v->written + 1, most < v->end ? most : v->end);
+    if (v->flushed >= v->written)
+        dlab_leader_follower_store_save(t, v->written + 1, most < v->end ? most : v->end);
 }
 
 /* The disk has answered. What it says of entries that were cut off since counts no more. */
-void dlab_lf_persisted(const lf_turn *t)
+void dlab_leader_follower_store_persisted(const step_context *t)
 {
-    lf_live *v = t->v;
+    leader_follower_live *v = t->v;
     const uint32_t to = (uint32_t)t->in->ticket;
     if (t->in->status != DLAB_DISK_OK) {
         dlab_die(t->out, DIES_FOR_NS, DIES_FOR_NS);
@@ -46,17 +50,23 @@ void dlab_lf_persisted(const lf_turn *t)
     if (t->in->ticket >> 32 != v->generation || to <= v->flushed) return;
     v->flushed = to;
     if (t->c->levers != NULL) save_next(t);
-    if (v->role == DLAB_LF_LEADING || v->role == DLAB_LF_CATCHING_UP) dlab_lf_advance(t);
-    else if (t->c->p.ack != DLAB_LF_ASYNC && t->c->p.ack_level == DLAB_LF_FLUSHED) dlab_lf_confirm_now(t);
-    dlab_lf_replay(t);
+    if (v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING || v->role == DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP)
+        dlab_leader_follower_store_advance(t);
+    else if (t->c->p.ack != DLAB_LEADER_FOLLOWER_STORE_ASYNC &&
+             t->c->p.ack_level == DLAB_LEADER_FOLLOWER_STORE_FLUSHED)
+        dlab_leader_follower_store_confirm_now(t);
+    dlab_leader_follower_store_replay(t);
 }
 
-void dlab_lf_append(const lf_turn *t, const lf_entry *entry) { t->log[++t->v->end] = *entry; }
+void dlab_leader_follower_store_append(const step_context *t, const leader_follower_entry *entry)
+{
+    t->log[++t->v->end] = *entry;
+}
 
 /* What follows `end` is discarded, on the disk too. */
-static void cut_off(const lf_turn *t, uint32_t end)
+static void cut_off(const step_context *t, uint32_t end)
 {
-    lf_live *v = t->v;
+    leader_follower_live *v = t->v;
     const uint32_t before = v->end;
     memset(&t->log[end + 1], 0, (before - end) * sizeof *t->log);
     v->generation++;
@@ -65,79 +75,80 @@ static void cut_off(const lf_turn *t, uint32_t end)
     dlab_persist(t->out, sizeof *t->hard + (end + 1) * sizeof *t->log, (before - end) * sizeof *t->log,
                  !t->c->durable_at_once, (uint64_t)v->generation << 32);
     v->written = end;
-    if (v->started > end) dlab_lf_rebuild(t, v->applied < end ? v->applied : end);
+    if (v->started > end) dlab_leader_follower_store_rebuild(t, v->applied < end ? v->applied : end);
 }
 
 /* A restarted server replays the log that its disk holds, up to the first gap. */
-void dlab_lf_recover(const lf_turn *t)
+void dlab_leader_follower_store_recover(const step_context *t)
 {
-    lf_live *v = t->v;
+    leader_follower_live *v = t->v;
     while (v->end + 1 < t->c->capacity && t->log[v->end + 1].epoch != 0) v->end++;
     v->written = v->flushed = v->end;
-    dlab_lf_rebuild(t, v->end);
+    dlab_leader_follower_store_rebuild(t, v->end);
 }
 
 /* --- From a leader */
 
-static void answer(const lf_turn *t, const lf_confirm *body, uint32_t leader)
+static void answer(const step_context *t, const leader_follower_confirm *body, uint32_t leader)
 {
-    dlab_send(t->out, leader, DLAB_LF_CONFIRM, body->matched, body->applied, body, sizeof *body);
+    dlab_send(t->out, leader, DLAB_LEADER_FOLLOWER_STORE_CONFIRM, body->matched, body->applied, body,
+              sizeof *body);
 }
 
-static uint32_t least(uint32_t a, uint32_t b) { return a < b ? a : b; }
+static uint32_t log_least(uint32_t a, uint32_t b) { return a < b ? a : b; }
 
 /* Tell the leader how far this server is. */
-void dlab_lf_confirm_now(const lf_turn *t)
+void dlab_leader_follower_store_confirm_now(const step_context *t)
 {
-    lf_live *v = t->v;
-    const lf_confirm body = { .epoch = t->hard->epoch,
-                              .matched = v->matched,
-                              .flushed = least(v->flushed, v->matched),
-                              .applied = least(v->applied, v->matched),
-                              .agrees = 1,
-                              .round = v->round,
-                              .attempt = v->attempt };
+    leader_follower_live *v = t->v;
+    const leader_follower_confirm body = { .epoch = t->hard->epoch,
+                                           .matched = v->matched,
+                                           .flushed = log_least(v->flushed, v->matched),
+                                           .applied = log_least(v->applied, v->matched),
+                                           .agrees = 1,
+                                           .round = v->round,
+                                           .attempt = v->attempt };
     if (v->leader == 0) return;
     v->told = v->matched;
     answer(t, &body, v->leader - 1);
 }
 
 /* The logs differ there, or this one does not reach so far: where might they agree? */
-static void disagree(const lf_turn *t, const lf_ship *s)
+static void disagree(const step_context *t, const leader_follower_ship *s)
 {
-    uint32_t maybe = least(t->v->end, s->before);
+    uint32_t maybe = log_least(t->v->end, s->before);
     while (maybe > 0 && t->log[maybe].epoch > s->before_epoch) maybe--;
-    const lf_confirm body = { .epoch = t->hard->epoch,
-                              .maybe = maybe,
-                              .maybe_epoch = t->log[maybe].epoch,
-                              .round = s->round,
-                              .attempt = s->attempt };
+    const leader_follower_confirm body = { .epoch = t->hard->epoch,
+                                           .maybe = maybe,
+                                           .maybe_epoch = t->log[maybe].epoch,
+                                           .round = s->round,
+                                           .attempt = s->attempt };
     answer(t, &body, s->leader);
 }
 
 /* Entries that are there already stay: an old message must not cut off what came after it. */
-static uint32_t take_entries(const lf_turn *t, const lf_ship *s)
+static uint32_t take_entries(const step_context *t, const leader_follower_ship *s)
 {
-    lf_live *v = t->v;
-    const lf_entry *entries = (const lf_entry *)(const void *)(s + 1);
+    leader_follower_live *v = t->v;
+    const leader_follower_entry *entries = (const leader_follower_entry *)(const void *)(s + 1);
     uint32_t first = 0;
     for (uint32_t k = 0; k < s->count; k++) {
         const uint32_t position = s->before + 1 + k;
         if (position <= v->end && t->log[position].epoch == entries[k].epoch) continue;
         if (position <= v->end) cut_off(t, position - 1);
-        dlab_lf_append(t, &entries[k]);
+        dlab_leader_follower_store_append(t, &entries[k]);
         if (first == 0) first = position;
     }
     if (s->before + s->count > v->matched) v->matched = s->before + s->count;
     if (t->c->levers != NULL) save_next(t);
-    else if (first > 0) dlab_lf_save(t, first, v->end);
+    else if (first > 0) dlab_leader_follower_store_save(t, first, v->end);
     return first;
 }
 
 /* Up to `end` the data will be as it was at the leader at this time. */
-static void note_age(const lf_turn *t, const lf_ship *s)
+static void note_age(const step_context *t, const leader_follower_ship *s)
 {
-    lf_live *v = t->v;
+    leader_follower_live *v = t->v;
     const uint32_t end = s->before + s->count;
     if (v->fresh_end == 0) {
         v->fresh_end = end + 1;
@@ -148,32 +159,33 @@ static void note_age(const lf_turn *t, const lf_ship *s)
     }
 }
 
-static bool waits_to_confirm(const lf_turn *t, const lf_ship *s)
+static bool waits_to_confirm(const step_context *t, const leader_follower_ship *s)
 {
-    const dlab_lf *c = t->c;
+    const dlab_leader_follower_store *c = t->c;
     if (s->beat) return false;
-    if (c->p.ack == DLAB_LF_ASYNC || c->p.ack_level < DLAB_LF_RECEIVED)
+    if (c->p.ack == DLAB_LEADER_FOLLOWER_STORE_ASYNC || c->p.ack_level < DLAB_LEADER_FOLLOWER_STORE_RECEIVED)
         return t->v->matched - t->v->told < 8 * c->batch; /* nobody waits for it */
-    return c->p.ack_level == DLAB_LF_FLUSHED && t->v->flushed < t->v->matched;
+    return c->p.ack_level == DLAB_LEADER_FOLLOWER_STORE_FLUSHED && t->v->flushed < t->v->matched;
 }
 
-void dlab_lf_hear_log(const lf_turn *t)
+void dlab_leader_follower_store_hear_log(const step_context *t)
 {
-    const lf_ship *s = t->in->message->body;
-    lf_live *v = t->v;
+    const leader_follower_ship *s = t->in->message->body;
+    leader_follower_live *v = t->v;
     if (s->epoch < t->hard->epoch) { /* a leader of the past hears that it is one */
-        const lf_confirm body = { .epoch = t->hard->epoch };
+        const leader_follower_confirm body = { .epoch = t->hard->epoch };
         answer(t, &body, s->leader);
         return;
     }
-    if (s->epoch > t->hard->epoch || v->role != DLAB_LF_FOLLOWING || v->leader != s->leader + 1)
-        dlab_lf_adopt(t, s->epoch, s->leader + 1);
+    if (s->epoch > t->hard->epoch || v->role != DLAB_LEADER_FOLLOWER_STORE_FOLLOWING ||
+        v->leader != s->leader + 1)
+        dlab_leader_follower_store_adopt(t, s->epoch, s->leader + 1);
     v->heard = t->in->now;
     v->round = s->round;
     v->attempt = s->attempt;
-    if (t->c->by_hand) dlab_lf_expect_leader(t);
-    if (!lf_stores(t->c, t->node)) {
-        dlab_lf_confirm_now(t);
+    if (t->c->by_hand) dlab_leader_follower_store_expect_leader(t);
+    if (!leader_follower_stores(t->c, t->node)) {
+        dlab_leader_follower_store_confirm_now(t);
         return;
     }
     if (s->before > v->end || t->log[s->before].epoch != s->before_epoch) {
@@ -181,8 +193,9 @@ void dlab_lf_hear_log(const lf_turn *t)
         return;
     }
     const uint32_t first = take_entries(t, s);
-    if (t->c->p.read_routing == DLAB_LF_READ_BOUNDED) note_age(t, s);
-    if (first > 0 && t->c->p.ack == DLAB_LF_CHAIN) dlab_lf_pass_on(t, s, first);
-    if (!waits_to_confirm(t, s)) dlab_lf_confirm_now(t);
-    dlab_lf_replay(t);
+    if (t->c->p.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_BOUNDED) note_age(t, s);
+    if (first > 0 && t->c->p.ack == DLAB_LEADER_FOLLOWER_STORE_CHAIN)
+        dlab_leader_follower_store_pass_on(t, s, first);
+    if (!waits_to_confirm(t, s)) dlab_leader_follower_store_confirm_now(t);
+    dlab_leader_follower_store_replay(t);
 }

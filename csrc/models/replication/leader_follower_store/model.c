@@ -38,11 +38,11 @@
       "ack=majority read_routing=token think_time=1s apply_time=exponential(4.8ms) duration=20 reps=20")
 
 DLAB_DEFINE_BUGS(BUGS);
-DLAB_DEFINE_VIOLATION_FIELDS(DLAB_LF_INVARIANTS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_LEADER_FOLLOWER_STORE_INVARIANTS);
 
 typedef struct params {
-    dlab_lf_params store;
-    dlab_lf_drive_params drive;
+    dlab_leader_follower_store_params store;
+    dlab_leader_follower_store_driver_params driver;
     dlab_distribution delay, client_delay, fsync;
     double loss, bandwidth;
     dlab_clocks clocks;
@@ -54,14 +54,14 @@ typedef struct params {
 } params;
 
 typedef struct metrics {
-    dlab_lf_metrics store;
+    dlab_leader_follower_store_metrics store;
     dlab_trial_metrics trial;
     dlab_violations invariants;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, store, dlab_lf_fields),
-    DLAB_GROUP(params, drive, dlab_lf_drive_fields),
+    DLAB_GROUP(params, store, dlab_leader_follower_store_fields),
+    DLAB_GROUP(params, driver, dlab_leader_follower_store_driver_fields),
     DLAB_FIELD(params, delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1, .group = "Network",
                .doc = "One-way delay of a message between two servers."),
     DLAB_FIELD(params, client_delay, DLAB_TIME, .text = "0.5ms", .low = 1e-4, .high = 0.1,
@@ -91,7 +91,7 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, store, dlab_lf_metric_fields),
+    DLAB_GROUP(metrics, store, dlab_leader_follower_store_metric_fields),
     DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
     DLAB_END,
@@ -100,24 +100,28 @@ static const dlab_field metric_fields[] = {
 /* --- What the settings promise */
 
 /* Does every set of servers that can elect a leader hold a copy of each acknowledged write? */
-static bool elections_meet_copies(const dlab_lf *c)
+static bool elections_meet_copies(const dlab_leader_follower_store *c)
 {
-    const dlab_lf_params *s = &c->p;
-    const uint32_t copies = s->ack == DLAB_LF_MAJORITY                         ? c->copies / 2 + 1
-                            : s->ack == DLAB_LF_ALL                            ? c->copies
-                            : s->ack == DLAB_LF_FIRST || s->ack == DLAB_LF_ANY ? 1 + (uint32_t)s->ack_count
-                                                                               : 1;
-    return s->ack_timeout == 0 && s->ack_level >= DLAB_LF_RECEIVED &&
+    const dlab_leader_follower_store_params *s = &c->p;
+    const uint32_t copies =
+        s->ack == DLAB_LEADER_FOLLOWER_STORE_MAJORITY ? c->copies / 2 + 1
+        : s->ack == DLAB_LEADER_FOLLOWER_STORE_ALL    ? c->copies
+        : s->ack == DLAB_LEADER_FOLLOWER_STORE_FIRST || s->ack == DLAB_LEADER_FOLLOWER_STORE_ANY
+            ? 1 + (uint32_t)s->ack_count
+            : 1;
+    return s->ack_timeout == 0 && s->ack_level >= DLAB_LEADER_FOLLOWER_STORE_RECEIVED &&
            copies + c->majority > c->copies + (uint32_t)s->witnesses;
 }
 
-static bool keeps_acknowledged(const params *p, const dlab_lf *c, const dlab_trial_params *around,
-                               const dlab_pool *pool)
+static bool keeps_acknowledged(const params *p, const dlab_leader_follower_store *c,
+                               const dlab_trial_params *around, const dlab_pool *pool)
 {
-    const bool on_disk = p->store.ack_level >= DLAB_LF_FLUSHED || c->durable_at_once;
+    const bool on_disk = p->store.ack_level >= DLAB_LEADER_FOLLOWER_STORE_FLUSHED || c->durable_at_once;
     if (!dlab_trial_keeps_disks(around, NULL, pool)) return false;
-    if (p->store.failover == DLAB_LF_FAILOVER_NONE) return p->store.ack_level != DLAB_LF_MEMORY;
-    return p->store.failover == DLAB_LF_FAILOVER_QUORUM && on_disk && elections_meet_copies(c);
+    if (p->store.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE)
+        return p->store.ack_level != DLAB_LEADER_FOLLOWER_STORE_MEMORY;
+    return p->store.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_QUORUM && on_disk &&
+           elections_meet_copies(c);
 }
 
 /* A lease needs clocks that run, and a leader that is not paused after its last look at the lease. */
@@ -127,18 +131,20 @@ static bool clocks_allow(const params *p, const dlab_pool *pool)
     return p->rates.pause_rate == 0 && !dlab_faults_has(p->faults, pool, odd);
 }
 
-static uint32_t promises_of(const params *p, const dlab_lf *c, const dlab_trial_params *around,
-                            const dlab_pool *pool)
+static uint32_t invariants_of(const params *p, const dlab_leader_follower_store *c,
+                              const dlab_trial_params *around, const dlab_pool *pool)
 {
     const bool kept = keeps_acknowledged(p, c, around, pool);
-    const bool one = (p->store.fencing & DLAB_LF_BY_LEASE) != 0 &&
-                     p->store.failover == DLAB_LF_FAILOVER_QUORUM && clocks_allow(p, pool);
-    const bool single = one || p->store.failover == DLAB_LF_FAILOVER_NONE;
-    const bool by_leader =
-        p->store.read_routing == DLAB_LF_READ_LEADER && kept && single && !p->store.early_reads;
-    return (uint32_t)kept << DLAB_LF_KEPT | (uint32_t)one << DLAB_LF_ONE_LEADER |
-           (uint32_t)(by_leader || p->store.read_routing == DLAB_LF_READ_TOKEN) << DLAB_LF_OWN_WRITES |
-           (uint32_t)by_leader << DLAB_LF_LINEARIZABLE;
+    const bool one = (p->store.fencing & DLAB_LEADER_FOLLOWER_STORE_BY_LEASE) != 0 &&
+                     p->store.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_QUORUM && clocks_allow(p, pool);
+    const bool single = one || p->store.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE;
+    const bool by_leader = p->store.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_LEADER && kept &&
+                           single && !p->store.early_reads;
+    return (uint32_t)kept << DLAB_LEADER_FOLLOWER_STORE_KEPT |
+           (uint32_t)one << DLAB_LEADER_FOLLOWER_STORE_ONE_LEADER |
+           (uint32_t)(by_leader || p->store.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_TOKEN)
+               << DLAB_LEADER_FOLLOWER_STORE_OWN_WRITES |
+           (uint32_t)by_leader << DLAB_LEADER_FOLLOWER_STORE_LINEARIZABLE;
 }
 
 /* --- A run */
@@ -160,31 +166,34 @@ static dlab_trial_params around_of(const params *p)
                                 .check_history = p->check_history };
 }
 
-static dlab_lf store_of(const params *p, const dlab_trial_params *around, const dlab_pool *pool)
+static dlab_leader_follower_store store_of(const params *p, const dlab_trial_params *around,
+                                           const dlab_pool *pool)
 {
-    const dlab_lf_size size = dlab_lf_drive_size(&p->drive, &p->store, p->duration + p->heal_time, pool);
+    const dlab_leader_follower_store_size size =
+        dlab_leader_follower_store_driver_size(&p->driver, &p->store, p->duration + p->heal_time, pool);
     const double rows = p->store.long_txn / fmax(dlab_distribution_mean(&p->store.apply_time, pool), 1e-4);
-    dlab_lf c = dlab_lf_of(&p->store, &size);
+    dlab_leader_follower_store c = dlab_leader_follower_store_of(&p->store, &size);
     c.durable_at_once = !dlab_takes_time(&p->fsync);
     c.lease_ns = dlab_ns(p->store.failover_timeout * (1 - dlab_clocks_margin(&p->clocks)));
     c.long_weight = (uint32_t)fmin(fmax(rows, 2), 1e9);
-    c.bugs = (dlab_lf_bugs){ .promotes_laggard = p->bug == BUG_PROMOTE_LAGGARD,
-                             .acks_early = p->bug == BUG_ACK_BEFORE_SHIP,
-                             .forgets_fencing = p->bug == BUG_NO_FENCING,
-                             .ignores_old_tokens = p->bug == BUG_TOKEN_IGNORED_AFTER_FAILOVER };
-    c.promises = promises_of(p, &c, around, pool);
+    c.bugs =
+        (dlab_leader_follower_store_bugs){ .promotes_laggard = p->bug == BUG_PROMOTE_LAGGARD,
+                                           .acks_early = p->bug == BUG_ACK_BEFORE_SHIP,
+                                           .forgets_fencing = p->bug == BUG_NO_FENCING,
+                                           .ignores_old_tokens = p->bug == BUG_TOKEN_IGNORED_AFTER_FAILOVER };
+    c.invariants = invariants_of(p, &c, around, pool);
     return c;
 }
 
 /* Samplers of what takes time at all. */
-static int open_times(const params *p, dlab_lf *c, dlab_sampler *samplers, dlab_ctx *ctx)
+static int open_times(const params *p, dlab_leader_follower_store *c, dlab_sampler *samplers, dlab_ctx *ctx)
 {
-    const dlab_distribution *laws[] = { &p->store.apply_time, &p->store.read_time, &p->store.think_time,
-                                        &p->store.read_gap };
+    const dlab_distribution *distributions[] = { &p->store.apply_time, &p->store.read_time,
+                                                 &p->store.think_time, &p->store.read_gap };
     const dlab_sampler **to[] = { &c->apply_time, &c->read_time, &c->think_time, &c->read_gap };
     for (int k = 0; k < 4; k++) {
-        if (!dlab_takes_time(laws[k])) continue;
-        if (dlab_sampler_init(&samplers[k], laws[k], ctx->pool, 0, &ctx->arena, &ctx->err))
+        if (!dlab_takes_time(distributions[k])) continue;
+        if (dlab_sampler_init(&samplers[k], distributions[k], ctx->pool, 0, &ctx->arena, &ctx->err))
             return ctx->err.code;
         *to[k] = &samplers[k];
     }
@@ -192,17 +201,17 @@ static int open_times(const params *p, dlab_lf *c, dlab_sampler *samplers, dlab_
 }
 
 typedef struct site { /* what begins with the world */
-    dlab_lf_drive drive;
+    dlab_leader_follower_store_driver driver;
     const params *p;
 } site;
 
 static int begin(void *arg, dlab_world *w)
 {
     site *x = arg;
-    const dlab_lf *c = x->drive.store;
+    const dlab_leader_follower_store *c = x->driver.store;
     for (uint32_t k = 0; k < c->applications; k++)
         if (dlab_net_set_delay(&w->net, c->servers + k, &x->p->client_delay)) return w->ctx->err.code;
-    return dlab_lf_drive_begin(&x->drive, w);
+    return dlab_leader_follower_store_driver_begin(&x->driver, w);
 }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
@@ -210,58 +219,59 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const params *p = params_;
     metrics *m = metrics_;
     const dlab_trial_params around = around_of(p);
-    dlab_lf c = store_of(p, &around, ctx->pool);
+    dlab_leader_follower_store c = store_of(p, &around, ctx->pool);
     dlab_sampler samplers[4];
-    uint16_t beside[DLAB_LF_APPLICATIONS_MAX];
+    uint16_t beside[DLAB_LEADER_FOLLOWER_STORE_APPLICATIONS_MAX];
     if (open_times(p, &c, samplers, ctx)) return ctx->err.code;
     for (uint32_t k = 0; k < c.applications; k++) beside[k] = (uint16_t)(k % c.copies);
-    const dlab_core core = dlab_lf_core(&c);
+    const dlab_core core = dlab_leader_follower_store_core(&c);
     const dlab_client_rules rules = { .servers = c.servers,
                                       .clients = c.slots * c.applications,
                                       .keys = (uint32_t)p->store.keys,
-                                      .notes = DLAB_LF_INVOKES };
+                                      .notes = DLAB_LEADER_FOLLOWER_STORE_INVOKES };
     const dlab_disks disks = {
         .fsync = p->fsync, .group_commit = true, .disk_capacity = INFINITY, .sector = 512
     };
     dlab_staleness stale = { .lost = 0 };
     site x = { .p = p,
-               .drive = { .p = &p->drive,
-                          .store = &c,
-                          .rules = &rules,
-                          .m = &m->store,
-                          .from = dlab_ns(p->warmup),
-                          .healed_at = dlab_ns(p->duration),
-                          .until = dlab_ns(p->duration + p->heal_time) } };
-    if (dlab_lf_drive_open(&x.drive, ctx)) return ctx->err.code;
+               .driver = { .p = &p->driver,
+                           .store = &c,
+                           .rules = &rules,
+                           .m = &m->store,
+                           .from = dlab_ns(p->warmup),
+                           .healed_at = dlab_ns(p->duration),
+                           .until = dlab_ns(p->duration + p->heal_time) } };
+    if (dlab_leader_follower_store_driver_open(&x.driver, ctx)) return ctx->err.code;
     dlab_trial trial = { .params = &around,
                          .core = &core,
                          .servers = c.servers,
-                         .beside = p->drive.beside_servers ? beside : NULL,
+                         .beside = p->driver.beside_servers ? beside : NULL,
                          .disks = c.durable_at_once ? NULL : &disks,
                          .clients = &rules,
                          .watch = { .gap = INT64_MAX,
                                     .staleness = &stale,
                                     .write_latency = &m->store.write_latency,
-                                    .speaker = dlab_lf_drive_speaker,
-                                    .speaker_arg = &x.drive },
-                         .linearizable =
-                             (c.promises >> DLAB_LF_LINEARIZABLE & 1) != 0 ? DLAB_LF_LINEARIZABLE : -1,
+                                    .speaker = dlab_leader_follower_store_driver_speaker,
+                                    .speaker_arg = &x.driver },
+                         .linearizable = (c.invariants >> DLAB_LEADER_FOLLOWER_STORE_LINEARIZABLE & 1) != 0
+                                             ? DLAB_LEADER_FOLLOWER_STORE_LINEARIZABLE
+                                             : -1,
                          .progress = -1,
                          .metrics = &m->trial,
                          .violations = &m->invariants,
                          .arg = &x,
                          .begin = begin,
-                         .on_output = dlab_lf_drive_output,
-                         .on_event = dlab_lf_drive_event,
-                         .after = dlab_lf_drive_after,
-                         .done = dlab_lf_drive_recovered,
+                         .on_output = dlab_leader_follower_store_driver_output,
+                         .on_event = dlab_leader_follower_store_driver_event,
+                         .after = dlab_leader_follower_store_driver_after,
+                         .done = dlab_leader_follower_store_driver_recovered,
                          .parks_timers = true,
-                         .measured = dlab_lf_drive_measured };
-    x.drive.watch = &trial.watch;
+                         .measured = dlab_leader_follower_store_driver_measured };
+    x.driver.watch = &trial.watch;
     const int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) {
-        dlab_lf_drive_forget_unheld(&x.drive, &trial.world);
-        dlab_lf_drive_end(&x.drive);
+        dlab_leader_follower_store_driver_forget_unheld(&x.driver, &trial.world);
+        dlab_leader_follower_store_driver_end(&x.driver);
     }
     m->store.stale_fraction = stale.stale_fraction;
     return dlab_trial_close(&trial, code);
@@ -271,26 +281,28 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
     const double seconds = p->duration + p->heal_time;
-    const dlab_lf_size size = dlab_lf_drive_size(&p->drive, &p->store, seconds, pool);
+    const dlab_leader_follower_store_size size =
+        dlab_leader_follower_store_driver_size(&p->driver, &p->store, seconds, pool);
     const uint32_t servers = (uint32_t)(1 + p->store.followers + p->store.witnesses);
-    const dlab_workload workload = dlab_lf_drive_workload(&p->drive);
+    const dlab_workload workload = dlab_leader_follower_store_driver_workload(&p->driver);
     if (dlab_workload_check(&workload, pool, err)) return err->code;
-    if (size.writes > DLAB_LF_LOG_MAX)
+    if (size.writes > DLAB_LEADER_FOLLOWER_STORE_LOG_MAX)
         return dlab_fail(err, DLAB_EINVAL,
                          "write_rate = %g in %g s makes about %.3g writes; a run has room for %d",
-                         p->drive.write_rate, seconds, p->drive.write_rate * seconds, DLAB_LF_LOG_MAX);
+                         p->driver.write_rate, seconds, p->driver.write_rate * seconds,
+                         DLAB_LEADER_FOLLOWER_STORE_LOG_MAX);
     if (p->rates.partition_rate > 0 && servers < 2)
         return dlab_fail(err, DLAB_EINVAL, "partition_rate = %g needs at least 2 servers",
                          p->rates.partition_rate);
-    if (dlab_lf_check(&p->store, err)) return err->code;
+    if (dlab_leader_follower_store_check(&p->store, err)) return err->code;
     return dlab_faults_check_plan(p->faults, servers, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
-    const dlab_lf_params *s = &p->store;
-    const double load = p->drive.write_rate * dlab_distribution_mean(&s->apply_time, pool);
+    const dlab_leader_follower_store_params *s = &p->store;
+    const double load = p->driver.write_rate * dlab_distribution_mean(&s->apply_time, pool);
     const dlab_fault_rates *r = &p->rates;
     const bool faults = p->faults.count > 0 || r->crash_rate + r->partition_rate + r->pause_rate > 0;
     const double failover = s->failover_timeout + s->heartbeat_interval + s->op_timeout;
@@ -300,11 +312,12 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             text, size,
             "followers replay at most %.4g writes per second and get %.4g: the lag grows without a "
             "limit",
-            p->drive.write_rate * (double)s->apply_workers / load, p->drive.write_rate);
-    else if (s->ack != DLAB_LF_ASYNC && s->ack_level < DLAB_LF_RECEIVED)
+            p->driver.write_rate * (double)s->apply_workers / load, p->driver.write_rate);
+    else if (s->ack != DLAB_LEADER_FOLLOWER_STORE_ASYNC && s->ack_level < DLAB_LEADER_FOLLOWER_STORE_RECEIVED)
         (void)snprintf(text, size, "ack has no effect: with ack_level = %s the leader waits for no follower",
-                       s->ack_level == DLAB_LF_LOCAL ? "local" : "memory");
-    else if (faults && s->failover != DLAB_LF_FAILOVER_NONE && p->heal_time > 0 && p->heal_time < failover)
+                       s->ack_level == DLAB_LEADER_FOLLOWER_STORE_LOCAL ? "local" : "memory");
+    else if (faults && s->failover != DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE && p->heal_time > 0 &&
+             p->heal_time < failover)
         (void)snprintf(text, size,
                        "heal_time = %g s may end before a failover does, which shows as stuck = 1: with this "
                        "failover_timeout, raise it to at least %g s",
@@ -316,13 +329,13 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
-    const dlab_lf_params *s = &p->store;
-    const double sessions = p->drive.write_rate + p->drive.read_rate, reads = 5 * (double)s->reads;
+    const dlab_leader_follower_store_params *s = &p->store;
+    const double sessions = p->driver.write_rate + p->driver.read_rate, reads = 5 * (double)s->reads;
     const double servers = (double)(s->followers + s->witnesses);
     (void)pool;
     return (p->duration + p->heal_time) *
-           (sessions * (2 + reads) + p->drive.write_rate * (2 + 3 * (double)s->followers) +
-            servers * 2 / s->heartbeat_interval + (double)s->followers / p->drive.sample_interval);
+           (sessions * (2 + reads) + p->driver.write_rate * (2 + 3 * (double)s->followers) +
+            servers * 2 / s->heartbeat_interval + (double)s->followers / p->driver.sample_interval);
 }
 
 /* --- The second witness */
@@ -333,33 +346,37 @@ static const char *const theory_columns[] = { "lag_mean", "lag_p99", "read_your_
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_lf_params *s = &p->store;
+    const dlab_leader_follower_store_params *s = &p->store;
     const dlab_trial_params around = around_of(p);
-    const bool plain = s->apply_workers == 1 && s->read_time.kind < 0 && s->slow_follower == 1 &&
-                       s->long_txn == 0 && s->replay_lock == 0 && s->ack == DLAB_LF_ASYNC &&
-                       s->ack_level != DLAB_LF_MEMORY && p->drive.profile == DLAB_PROFILE_STEADY &&
-                       dlab_trial_is_quiet(&around) && !dlab_takes_time(&p->fsync) &&
-                       p->delay.kind == DLAB_DIST_CONSTANT && p->client_delay.kind == DLAB_DIST_CONSTANT;
-    const dlab_lf_case c = { .store = s,
-                             .write_rate = p->drive.write_rate,
-                             .delay = p->delay.p[0] + p->delay.shift,
-                             .client_delay = p->client_delay.p[0] + p->client_delay.shift,
-                             .pool = ctx->pool };
-    const dlab_lf_law law = plain ? dlab_lf_law_of(&c) : (dlab_lf_law){ NAN, NAN, NAN, NAN };
+    const bool plain =
+        s->apply_workers == 1 && s->read_time.kind < 0 && s->slow_follower == 1 && s->long_txn == 0 &&
+        s->replay_lock == 0 && s->ack == DLAB_LEADER_FOLLOWER_STORE_ASYNC &&
+        s->ack_level != DLAB_LEADER_FOLLOWER_STORE_MEMORY && p->driver.profile == DLAB_PROFILE_STEADY &&
+        dlab_trial_is_quiet(&around) && !dlab_takes_time(&p->fsync) && p->delay.kind == DLAB_DIST_CONSTANT &&
+        p->client_delay.kind == DLAB_DIST_CONSTANT;
+    const dlab_leader_follower_store_case c = { .store = s,
+                                                .write_rate = p->driver.write_rate,
+                                                .delay = p->delay.p[0] + p->delay.shift,
+                                                .client_delay = p->client_delay.p[0] + p->client_delay.shift,
+                                                .pool = ctx->pool };
+    const dlab_leader_follower_store_theory exact =
+        plain ? dlab_leader_follower_store_theory_of(&c)
+              : (dlab_leader_follower_store_theory){ NAN, NAN, NAN, NAN };
     dlab_assume(ctx, dlab_trial_is_quiet(&around), NULL,
                 "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth");
-    dlab_assume(ctx, s->ack_level != DLAB_LF_MEMORY, NULL, "an ack_level other than memory");
+    dlab_assume(ctx, s->ack_level != DLAB_LEADER_FOLLOWER_STORE_MEMORY, NULL,
+                "an ack_level other than memory");
     dlab_assume(ctx, s->long_txn == 0 && s->replay_lock == 0, NULL, "no long_txn or replay_lock");
     dlab_assume(ctx, plain, NULL,
                 "steady asynchronous replication over constant delays, to equal followers that only replay "
                 "with one worker, without fsync");
-    dlab_assume(ctx, !isnan(law.lag), NULL, "followers that replay faster than writes arrive");
-    dlab_assume(ctx, !isnan(law.lag_p99), NULL, "an exponential apply_time");
+    dlab_assume(ctx, !isnan(exact.lag), NULL, "followers that replay faster than writes arrive");
+    dlab_assume(ctx, !isnan(exact.lag_p99), NULL, "an exponential apply_time");
     dlab_explain_nan(ctx, NULL, "one read after a constant think_time, routed without regard to the lag");
-    values[0] = law.lag;
-    values[1] = law.lag_p99;
-    values[2] = law.read_your_writes;
-    values[3] = law.utilisation;
+    values[0] = exact.lag;
+    values[1] = exact.lag_p99;
+    values[2] = exact.read_your_writes;
+    values[3] = exact.utilisation;
     return DLAB_OK;
 }
 
@@ -369,11 +386,12 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
 {
     const params *p = params_;
     const dlab_trial_params around = { .duration = 1 };
-    const dlab_lf store = store_of(p, &around, NULL);
-    dlab_lf_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
-    if (subject == NULL) return DLAB_ENOMEM;
-    dlab_lf_subject_open(subject, &store);
-    out->subject = &subject->subject;
+    const dlab_leader_follower_store store = store_of(p, &around, NULL);
+    dlab_leader_follower_store_search_target *search_target =
+        dlab_arena_alloc(arena, 1, sizeof *search_target, err);
+    if (search_target == NULL) return DLAB_ENOMEM;
+    dlab_leader_follower_store_search_target_open(search_target, &store);
+    out->subject = &search_target->target;
     return DLAB_OK;
 }
 
@@ -400,9 +418,9 @@ const dlab_model dlab_replication_leader_follower_store = {
     .source =
         "PostgreSQL documentation, chapter High Availability; MySQL reference manual, Semisynchronous "
         "Replication; Terry et al., Session Guarantees for Weakly Consistent Replicated Data (PDIS 1994)",
-    .outputs = dlab_lf_tables,
+    .outputs = dlab_leader_follower_store_tables,
     .bugs = bugs,
-    .trace = &dlab_lf_schema,
+    .trace = &dlab_leader_follower_store_schema,
     .check = check,
     .warn = warn,
     .steps = steps,

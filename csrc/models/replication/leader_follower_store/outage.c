@@ -9,20 +9,25 @@ enum {
     BRIEF = 100000000     /* a shorter silence is no outage just because the network has lost a write */
 };
 
-void dlab_lf_outage_open(dlab_lf_outage *x, const dlab_lf *store, int64_t from)
+void dlab_leader_follower_store_outage_open(dlab_leader_follower_store_outage *x,
+                                            const dlab_leader_follower_store *store, int64_t from)
 {
-    *x = (dlab_lf_outage){ .store = store, .from = from, .service = DLAB_LF_SERVED };
+    *x = (dlab_leader_follower_store_outage){ .store = store,
+                                              .from = from,
+                                              .service = DLAB_LEADER_FOLLOWER_STORE_SERVED };
 }
 
 /* --- What servers can do */
 
-bool dlab_lf_takes_writes(const dlab_lf *c, const dlab_world *w, uint32_t node)
+bool dlab_leader_follower_store_takes_writes(const dlab_leader_follower_store *c, const dlab_world *w,
+                                             uint32_t node)
 {
     const void *state = dlab_world_state(w, node);
-    if (!w->running[node] || lf_live_of(c, state)->role != DLAB_LF_LEADING) return false;
-    if (!dlab_lf_needs_lease(c)) return true;
+    if (!w->running[node] || leader_follower_live_of(c, state)->role != DLAB_LEADER_FOLLOWER_STORE_LEADING)
+        return false;
+    if (!dlab_leader_follower_store_needs_lease(c)) return true;
     const int64_t now = dlab_clock_mono(&w->nodes[node].clock, dlab_world_now(w));
-    const lf_peer *peers = lf_peers_of(c, state);
+    const leader_follower_peer *peers = leader_follower_peers_of(c, state);
     uint32_t confirm = 1;
     for (uint32_t i = 0; i < c->servers; i++) confirm += i != node && now - peers[i].heard < c->lease_ns;
     return confirm >= c->majority;
@@ -30,75 +35,82 @@ bool dlab_lf_takes_writes(const dlab_lf *c, const dlab_world *w, uint32_t node)
 
 static uint32_t epoch_of(const dlab_world *w, uint32_t node)
 {
-    return ((const lf_hard *)dlab_world_state(w, node))->epoch;
+    return ((const leader_follower_hard *)dlab_world_state(w, node))->epoch;
 }
 
 /* Can the followers confirm for which this leader waits? Those of a list count until it takes them for
  * disconnected. */
-static bool followers_confirm(const dlab_lf *c, const dlab_world *w, uint32_t leader)
+static bool followers_confirm(const dlab_leader_follower_store *c, const dlab_world *w, uint32_t leader)
 {
-    const lf_peer *peers = lf_peers_of(c, dlab_world_state(w, leader));
+    const leader_follower_peer *peers = leader_follower_peers_of(c, dlab_world_state(w, leader));
     const int64_t now = dlab_clock_mono(&w->nodes[leader].clock, dlab_world_now(w));
-    const bool listed = c->p.ack == DLAB_LF_FIRST || c->p.ack == DLAB_LF_CHAIN;
+    const bool listed =
+        c->p.ack == DLAB_LEADER_FOLLOWER_STORE_FIRST || c->p.ack == DLAB_LEADER_FOLLOWER_STORE_CHAIN;
     const uint32_t count = (uint32_t)c->p.ack_count;
     uint32_t asked = 0, able = 0;
-    for (uint32_t i = 0; i < c->copies && !(c->p.ack == DLAB_LF_FIRST && asked == count); i++) {
+    for (uint32_t i = 0; i < c->copies && !(c->p.ack == DLAB_LEADER_FOLLOWER_STORE_FIRST && asked == count);
+         i++) {
         if (i == leader || (listed && now - peers[i].heard >= c->failover_ns)) continue;
         asked++;
         able += w->nodes[i].status == DLAB_NODE_UP && epoch_of(w, i) <= epoch_of(w, leader) &&
                 dlab_net_connects(&w->net, leader, i);
     }
     switch (c->p.ack) {
-    case DLAB_LF_FIRST:
-    case DLAB_LF_ANY: return able >= count;
-    case DLAB_LF_MAJORITY: return able >= c->copies / 2;
+    case DLAB_LEADER_FOLLOWER_STORE_FIRST:
+    case DLAB_LEADER_FOLLOWER_STORE_ANY: return able >= count;
+    case DLAB_LEADER_FOLLOWER_STORE_MAJORITY: return able >= c->copies / 2;
     default: return able == asked;
     }
 }
 
-static dlab_lf_service service_of(const dlab_lf *c, const dlab_world *w, uint32_t node)
+static dlab_leader_follower_store_service service_of(const dlab_leader_follower_store *c, const dlab_world *w,
+                                                     uint32_t node)
 {
-    if (w->nodes[node].status != DLAB_NODE_UP || !dlab_lf_takes_writes(c, w, node)) return DLAB_LF_DOWN;
-    if (c->p.ack == DLAB_LF_ASYNC || c->p.ack_level < DLAB_LF_RECEIVED ||
-        lf_live_of(c, dlab_world_state(w, node))->lapsed || followers_confirm(c, w, node))
-        return DLAB_LF_SERVED;
-    return c->ack_timeout_ns > 0 ? DLAB_LF_HELD : DLAB_LF_DOWN;
+    if (w->nodes[node].status != DLAB_NODE_UP || !dlab_leader_follower_store_takes_writes(c, w, node))
+        return DLAB_LEADER_FOLLOWER_STORE_DOWN;
+    if (c->p.ack == DLAB_LEADER_FOLLOWER_STORE_ASYNC ||
+        c->p.ack_level < DLAB_LEADER_FOLLOWER_STORE_RECEIVED ||
+        leader_follower_live_of(c, dlab_world_state(w, node))->lapsed || followers_confirm(c, w, node))
+        return DLAB_LEADER_FOLLOWER_STORE_SERVED;
+    return c->ack_timeout_ns > 0 ? DLAB_LEADER_FOLLOWER_STORE_HELD : DLAB_LEADER_FOLLOWER_STORE_DOWN;
 }
 
 /* --- The time */
 
-static void advance(dlab_lf_outage *x, int64_t now)
+static void advance(dlab_leader_follower_store_outage *x, int64_t now)
 {
     const int64_t since = x->at > x->from ? x->at : x->from, span = now > since ? now - since : 0;
-    if (x->service == DLAB_LF_DOWN) x->total += span;
+    if (x->service == DLAB_LEADER_FOLLOWER_STORE_DOWN) x->total += span;
     else if (x->waiting > 0) x->waited += span;
     x->at = now;
 }
 
-void dlab_lf_outage_look(dlab_lf_outage *x, const dlab_world *w)
+void dlab_leader_follower_store_outage_look(dlab_leader_follower_store_outage *x, const dlab_world *w)
 {
     const int64_t now = dlab_world_now(w);
-    if (x->service == DLAB_LF_SERVED && x->faults == w->faults.begun && now - x->looked_at < LOOK_EVERY)
+    if (x->service == DLAB_LEADER_FOLLOWER_STORE_SERVED && x->faults == w->faults.begun &&
+        now - x->looked_at < LOOK_EVERY)
         return;
     advance(x, now);
     x->looked_at = now;
     x->faults = w->faults.begun;
-    if (x->service == DLAB_LF_DOWN) x->down_until = now;
-    x->service = DLAB_LF_DOWN;
-    for (uint32_t i = 0; i < x->store->copies && x->service != DLAB_LF_SERVED; i++) {
-        const dlab_lf_service service = service_of(x->store, w, i);
+    if (x->service == DLAB_LEADER_FOLLOWER_STORE_DOWN) x->down_until = now;
+    x->service = DLAB_LEADER_FOLLOWER_STORE_DOWN;
+    for (uint32_t i = 0; i < x->store->copies && x->service != DLAB_LEADER_FOLLOWER_STORE_SERVED; i++) {
+        const dlab_leader_follower_store_service service = service_of(x->store, w, i);
         if (service > x->service) x->service = service;
     }
-    x->struck = x->struck || x->service != DLAB_LF_SERVED;
+    x->struck = x->struck || x->service != DLAB_LEADER_FOLLOWER_STORE_SERVED;
 }
 
-void dlab_lf_outage_write(dlab_lf_outage *x, int64_t now)
+void dlab_leader_follower_store_outage_write(dlab_leader_follower_store_outage *x, int64_t now)
 {
     advance(x, now);
     x->waiting++;
 }
 
-void dlab_lf_outage_give_up(dlab_lf_outage *x, int64_t now, int64_t begun)
+void dlab_leader_follower_store_outage_give_up(dlab_leader_follower_store_outage *x, int64_t now,
+                                               int64_t begun)
 {
     if (begun < x->silent_since || x->waiting == 0) return;
     advance(x, now);
@@ -106,13 +118,13 @@ void dlab_lf_outage_give_up(dlab_lf_outage *x, int64_t now, int64_t begun)
     x->failed = true;
 }
 
-void dlab_lf_outage_end_silence(dlab_lf_outage *x, int64_t now)
+void dlab_leader_follower_store_outage_end_silence(dlab_leader_follower_store_outage *x, int64_t now)
 {
     advance(x, now);
     if (x->struck || (x->failed && x->waited > BRIEF)) x->total += x->waited;
     x->silent_since = now;
     x->waiting = 0;
     x->waited = 0;
-    x->struck = x->service != DLAB_LF_SERVED;
+    x->struck = x->service != DLAB_LEADER_FOLLOWER_STORE_SERVED;
     x->failed = false;
 }

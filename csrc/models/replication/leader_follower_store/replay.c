@@ -2,67 +2,69 @@
  * it. Where reads take time they share the workers with replay, and both take turns. */
 #include "models/replication/leader_follower_store/internal.h"
 
-static bool is_leading(const lf_turn *t) { return t->v->role == DLAB_LF_LEADING; }
+static bool is_leading(const step_context *t) { return t->v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING; }
 
 /* An entry is visible from now on. */
-void dlab_lf_show(const lf_turn *t, uint32_t position)
+void dlab_leader_follower_store_show(const step_context *t, uint32_t position)
 {
-    const lf_entry *e = &t->log[position];
-    if (e->key != LF_NO_KEY) lf_keys(t)[e->key] = position;
+    const leader_follower_entry *e = &t->log[position];
+    if (e->key != LEADER_FOLLOWER_NO_KEY) leader_follower_keys(t)[e->key] = position;
     t->v->applied = position;
     if (t->v->started < position) t->v->started = position;
 }
 
 /* The data as it was at `end`: after a restart, or because the rest of the log was cut off. */
-void dlab_lf_rebuild(const lf_turn *t, uint32_t end)
+void dlab_leader_follower_store_rebuild(const step_context *t, uint32_t end)
 {
-    lf_live *v = t->v;
-    lf_worker *workers = lf_workers(t);
+    leader_follower_live *v = t->v;
+    leader_follower_worker *workers = leader_follower_workers(t);
     for (uint32_t w = 0; w < t->c->p.apply_workers; w++) {
-        if (workers[w].position == 0 || workers[w].position == LF_READING) continue;
+        if (workers[w].position == 0 || workers[w].position == LEADER_FOLLOWER_READING) continue;
         if (workers[w].done == 0)
-            dlab_cancel_timer_for(t->out, DLAB_LF_WORK, t->c->p.apply_workers == 1 ? 0 : w + 1);
-        workers[w] = (lf_worker){ .position = 0 };
+            dlab_cancel_timer_for(t->out, DLAB_LEADER_FOLLOWER_STORE_WORK,
+                                  t->c->p.apply_workers == 1 ? 0 : w + 1);
+        workers[w] = (leader_follower_worker){ .position = 0 };
     }
-    memset(lf_keys(t), 0, (size_t)t->c->p.keys * sizeof(uint32_t));
+    memset(leader_follower_keys(t), 0, (size_t)t->c->p.keys * sizeof(uint32_t));
     v->applied = v->started = 0;
-    for (uint32_t k = 1; k <= end; k++) dlab_lf_show(t, k);
-    dlab_apply(t->out, DLAB_LF_APPLIES_TO, v->applied, 0);
+    for (uint32_t k = 1; k <= end; k++) dlab_leader_follower_store_show(t, k);
+    dlab_apply(t->out, DLAB_LEADER_FOLLOWER_STORE_APPLIES_TO, v->applied, 0);
 }
 
 /* --- Reads */
 
-static void answer(const lf_turn *t, const lf_wait *r)
+static void replay_answer(const step_context *t, const leader_follower_wait *r)
 {
-    const uint32_t position = lf_keys(t)[r->key];
-    const lf_entry *e = &t->log[position];
+    const uint32_t position = leader_follower_keys(t)[r->key];
+    const leader_follower_entry *e = &t->log[position];
     const bool written = position > 0;
-    const lf_about about = { .session = r->session,
-                             .sequence = r->sequence,
-                             .epoch = t->hard->epoch,
-                             .leader = t->v->leader,
-                             .of = written ? e->epoch : 0,
-                             .applied = t->c->by_hand ? 0 : t->v->applied };
-    dlab_send(t->out, r->node, DLAB_LF_VALUE, written ? e->value : 0, position, &about, sizeof about);
+    const leader_follower_about about = { .session = r->session,
+                                          .sequence = r->sequence,
+                                          .epoch = t->hard->epoch,
+                                          .leader = t->v->leader,
+                                          .of = written ? e->epoch : 0,
+                                          .applied = t->c->by_hand ? 0 : t->v->applied };
+    dlab_send(t->out, r->node, DLAB_LEADER_FOLLOWER_STORE_VALUE, written ? e->value : 0, position, &about,
+              sizeof about);
 }
 
 /* The read may be answered: at once, or by a worker. */
-static void serve(const lf_turn *t, const lf_wait *r)
+static void serve(const step_context *t, const leader_follower_wait *r)
 {
-    lf_live *v = t->v;
+    leader_follower_live *v = t->v;
     if (t->c->read_time == NULL) {
-        answer(t, r);
+        replay_answer(t, r);
     } else if (v->jobs < t->c->waits) {
-        lf_jobs(t)[(v->first_job + v->jobs++) & (t->c->waits - 1)] = *r;
+        leader_follower_jobs(t)[(v->first_job + v->jobs++) & (t->c->waits - 1)] = *r;
     }
 }
 
 enum { IS_THERE, COMES_LATER, IS_GONE };
 
 /* Is the entry that the session knows visible here? Its place may hold one of a newer leader. */
-static int look(const lf_turn *t, const lf_wait *r)
+static int look(const step_context *t, const leader_follower_wait *r)
 {
-    const lf_live *v = t->v;
+    const leader_follower_live *v = t->v;
     if (r->need == 0) return IS_THERE;
     const bool known = r->need <= v->end;
     const uint32_t epoch = known ? t->log[r->need].epoch : 0;
@@ -70,39 +72,39 @@ static int look(const lf_turn *t, const lf_wait *r)
     return v->applied >= r->need && (r->epoch == 0 || epoch == r->epoch) ? IS_THERE : COMES_LATER;
 }
 
-static void report_gone(const lf_turn *t, const lf_wait *r)
+static void report_gone(const step_context *t, const leader_follower_wait *r)
 {
-    const lf_about about = {
+    const leader_follower_about about = {
         .session = r->session, .sequence = r->sequence, .epoch = t->hard->epoch, .leader = t->v->leader
     };
-    dlab_send(t->out, r->node, DLAB_LF_GONE, 0, r->need, &about, sizeof about);
+    dlab_send(t->out, r->node, DLAB_LEADER_FOLLOWER_STORE_GONE, 0, r->need, &about, sizeof about);
 }
 
-static void wait_for(const lf_turn *t, const lf_wait *r)
+static void wait_for(const step_context *t, const leader_follower_wait *r)
 {
-    lf_live *v = t->v;
+    leader_follower_live *v = t->v;
     if (v->waits == 0 || r->need < v->least_need) v->least_need = r->need;
-    lf_waits(t)[v->waits++] = *r;
+    leader_follower_waits(t)[v->waits++] = *r;
 }
 
 /* Its worker is done. Meanwhile the end of the log may have been cut off, with what the session knows. */
-static void finish_read(const lf_turn *t, const lf_wait *r)
+static void finish_read(const step_context *t, const leader_follower_wait *r)
 {
     const int found = look(t, r);
-    if (found == IS_THERE) answer(t, r);
+    if (found == IS_THERE) replay_answer(t, r);
     else if (found == IS_GONE) report_gone(t, r);
     else if (t->v->waits < t->c->waits) wait_for(t, r);
 }
 
 /* What has been replayed may be what reads wait for. */
-void dlab_lf_wake_reads(const lf_turn *t)
+void dlab_leader_follower_store_wake_reads(const step_context *t)
 {
-    lf_live *v = t->v;
-    lf_wait *waits = lf_waits(t);
+    leader_follower_live *v = t->v;
+    leader_follower_wait *waits = leader_follower_waits(t);
     uint32_t kept = 0, least = UINT32_MAX;
     if (v->applied < v->least_need) return;
     for (uint32_t k = 0; k < v->waits; k++) {
-        const lf_wait r = waits[k];
+        const leader_follower_wait r = waits[k];
         const int found = look(t, &r);
         if (found == IS_THERE) serve(t, &r);
         if (found == IS_GONE) report_gone(t, &r);
@@ -116,29 +118,30 @@ void dlab_lf_wake_reads(const lf_turn *t)
 }
 
 /* May this server answer it at all? */
-static bool may_read(const lf_turn *t, const lf_about *about)
+static bool may_read(const step_context *t, const leader_follower_about *about)
 {
-    const lf_live *v = t->v;
-    const bool leads = is_leading(t) && (!dlab_lf_needs_lease(t->c) || dlab_lf_has_lease(t));
-    if (about->fresh == LF_OF_LEADER) return leads && v->acked >= v->began;
-    if (about->fresh == LF_BOUNDED) return leads || t->in->wall - v->fresh <= t->c->stale_ns;
+    const leader_follower_live *v = t->v;
+    const bool leads = is_leading(t) && (!dlab_leader_follower_store_needs_lease(t->c) ||
+                                         dlab_leader_follower_store_has_lease(t));
+    if (about->fresh == LEADER_FOLLOWER_OF_LEADER) return leads && v->acked >= v->began;
+    if (about->fresh == LEADER_FOLLOWER_BOUNDED) return leads || t->in->wall - v->fresh <= t->c->stale_ns;
     return true;
 }
 
-void dlab_lf_take_read(const lf_turn *t)
+void dlab_leader_follower_store_take_read(const step_context *t)
 {
     const dlab_message *m = t->in->message;
-    const lf_about *about = m->body;
-    lf_live *v = t->v;
-    lf_wait r = { .node = m->from,
-                  .session = about->session,
-                  .sequence = about->sequence,
-                  .key = m->a,
-                  .need = (uint32_t)m->b,
-                  .epoch = about->of };
+    const leader_follower_about *about = m->body;
+    leader_follower_live *v = t->v;
+    leader_follower_wait r = { .node = m->from,
+                               .session = about->session,
+                               .sequence = about->sequence,
+                               .key = m->a,
+                               .need = (uint32_t)m->b,
+                               .epoch = about->of };
     if (t->c->bugs.ignores_old_tokens && r.epoch < t->hard->epoch) r.need = r.epoch = 0;
     if (!may_read(t, about) || (t->c->read_time != NULL && v->jobs == t->c->waits)) {
-        dlab_lf_refuse(t, m->from, about);
+        dlab_leader_follower_store_refuse(t, m->from, about);
         return;
     }
     const int found = look(t, &r);
@@ -146,9 +149,9 @@ void dlab_lf_take_read(const lf_turn *t)
         report_gone(t, &r);
     } else if (found == IS_THERE) {
         serve(t, &r);
-        if (t->c->read_time != NULL) dlab_lf_replay(t);
+        if (t->c->read_time != NULL) dlab_leader_follower_store_replay(t);
     } else if (v->waits == t->c->waits) {
-        dlab_lf_refuse(t, m->from, about);
+        dlab_leader_follower_store_refuse(t, m->from, about);
     } else {
         wait_for(t, &r);
     }
@@ -157,30 +160,31 @@ void dlab_lf_take_read(const lf_turn *t)
 /* --- Workers */
 
 /* So far it may replay: what its disk holds and its leader's log has. */
-static uint32_t replay_limit(const lf_turn *t)
+static uint32_t replay_limit(const step_context *t)
 {
-    const lf_live *v = t->v;
+    const leader_follower_live *v = t->v;
     if (is_leading(t) || v->stall || (t->c->levers != NULL && t->c->levers[t->node].locked)) return 0;
-    return v->role == DLAB_LF_CATCHING_UP || v->flushed < v->matched ? v->flushed : v->matched;
+    return v->role == DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP || v->flushed < v->matched ? v->flushed
+                                                                                        : v->matched;
 }
 
-static bool may_replay_next(const lf_turn *t)
+static bool may_replay_next(const step_context *t)
 {
-    const lf_live *v = t->v;
+    const leader_follower_live *v = t->v;
     if (v->started >= replay_limit(t)) return false;
-    return (t->log[v->started + 1].flags & LF_CONFLICTS) == 0 || v->started == v->applied;
+    return (t->log[v->started + 1].flags & LEADER_FOLLOWER_CONFLICTS) == 0 || v->started == v->applied;
 }
 
-static void set_to_work(const lf_turn *t, uint32_t w, int64_t ns)
+static void set_to_work(const step_context *t, uint32_t w, int64_t ns)
 {
     t->v->busy += ns;
-    if (t->c->p.apply_workers == 1) dlab_set_timer(t->out, DLAB_LF_WORK, ns, ns);
-    else dlab_set_timer_for(t->out, DLAB_LF_WORK, w + 1, ns, ns);
+    if (t->c->p.apply_workers == 1) dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_WORK, ns, ns);
+    else dlab_set_timer_for(t->out, DLAB_LEADER_FOLLOWER_STORE_WORK, w + 1, ns, ns);
 }
 
-static int64_t work_of(const lf_turn *t, const lf_entry *e)
+static int64_t work_of(const step_context *t, const leader_follower_entry *e)
 {
-    const dlab_lf *c = t->c;
+    const dlab_leader_follower_store *c = t->c;
     const bool slow = c->p.slow_follower > 1 && t->node == c->copies - 1;
     if (e->weight == 0) return 0;
     const int64_t ns = e->weight > 1           ? c->long_ns
@@ -190,11 +194,12 @@ static int64_t work_of(const lf_turn *t, const lf_entry *e)
     return slow ? (int64_t)((double)ns * c->p.slow_follower) : ns;
 }
 
-static void begin_read(const lf_turn *t, uint32_t w)
+static void begin_read(const step_context *t, uint32_t w)
 {
-    lf_live *v = t->v;
-    lf_wait *job = &lf_jobs(t)[v->first_job];
-    lf_workers(t)[w] = (lf_worker){ .position = LF_READING, .read = *job };
+    leader_follower_live *v = t->v;
+    leader_follower_wait *job = &leader_follower_jobs(t)[v->first_job];
+    leader_follower_workers(t)[w] =
+        (leader_follower_worker){ .position = LEADER_FOLLOWER_READING, .read = *job };
     memset(job, 0, sizeof *job);
     v->first_job = (v->first_job + 1) & (t->c->waits - 1);
     v->jobs--;
@@ -202,22 +207,22 @@ static void begin_read(const lf_turn *t, uint32_t w)
 }
 
 /* Those that are done commit in the order of the log. */
-static void commit(const lf_turn *t)
+static void commit(const step_context *t)
 {
-    lf_worker *workers = lf_workers(t);
+    leader_follower_worker *workers = leader_follower_workers(t);
     for (uint32_t w = 0; w < t->c->p.apply_workers; w++) {
         if (!workers[w].done || workers[w].position != t->v->applied + 1) continue;
-        dlab_lf_show(t, workers[w].position);
-        workers[w] = (lf_worker){ .position = 0 };
+        dlab_leader_follower_store_show(t, workers[w].position);
+        workers[w] = (leader_follower_worker){ .position = 0 };
         w = UINT32_MAX; /* from the first again */
     }
 }
 
 /* A free worker takes the next write or read. */
-static bool hand_out(const lf_turn *t)
+static bool hand_out(const step_context *t)
 {
-    lf_live *v = t->v;
-    lf_worker *workers = lf_workers(t);
+    leader_follower_live *v = t->v;
+    leader_follower_worker *workers = leader_follower_workers(t);
     const int64_t count = t->c->levers != NULL ? t->c->levers[t->node].workers : t->c->p.apply_workers;
     uint32_t w = 0;
     while (w < count && workers[w].position != 0) w++;
@@ -232,16 +237,16 @@ static bool hand_out(const lf_turn *t)
     const uint32_t position = ++v->started;
     const int64_t ns = work_of(t, &t->log[position]);
     v->in_turn = 1;
-    workers[w] = (lf_worker){ .position = position, .done = ns == 0 };
+    workers[w] = (leader_follower_worker){ .position = position, .done = ns == 0 };
     if (ns == 0) commit(t);
     else set_to_work(t, w, ns);
     return true;
 }
 
 /* The data is as old as the newest moment of the leader that it contains. */
-static void note_age(const lf_turn *t)
+static void replay_note_age(const step_context *t)
 {
-    lf_live *v = t->v;
+    leader_follower_live *v = t->v;
     while (v->fresh_end != 0 && v->applied + 1 >= v->fresh_end) {
         v->fresh = v->fresh_next;
         v->fresh_end = v->later_end;
@@ -251,46 +256,47 @@ static void note_age(const lf_turn *t)
 }
 
 /* As much as the workers can do now. */
-void dlab_lf_replay(const lf_turn *t)
+void dlab_leader_follower_store_replay(const step_context *t)
 {
-    lf_live *v = t->v;
+    leader_follower_live *v = t->v;
     const uint32_t before = v->applied;
     while (hand_out(t)) continue;
-    if (v->fresh_end != 0) note_age(t);
+    if (v->fresh_end != 0) replay_note_age(t);
     if (v->applied == before) return;
-    dlab_apply(t->out, DLAB_LF_APPLIES_TO, v->applied, 0);
-    if (v->waits > 0) dlab_lf_wake_reads(t);
-    if (v->role == DLAB_LF_CATCHING_UP && v->applied >= v->began) {
-        v->role = DLAB_LF_LEADING;
-        dlab_lf_advance(t);
-    } else if (v->role == DLAB_LF_FOLLOWING && t->c->p.ack != DLAB_LF_ASYNC &&
-               t->c->p.ack_level == DLAB_LF_APPLIED) {
-        dlab_lf_confirm_now(t);
+    dlab_apply(t->out, DLAB_LEADER_FOLLOWER_STORE_APPLIES_TO, v->applied, 0);
+    if (v->waits > 0) dlab_leader_follower_store_wake_reads(t);
+    if (v->role == DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP && v->applied >= v->began) {
+        v->role = DLAB_LEADER_FOLLOWER_STORE_LEADING;
+        dlab_leader_follower_store_advance(t);
+    } else if (v->role == DLAB_LEADER_FOLLOWER_STORE_FOLLOWING &&
+               t->c->p.ack != DLAB_LEADER_FOLLOWER_STORE_ASYNC &&
+               t->c->p.ack_level == DLAB_LEADER_FOLLOWER_STORE_APPLIED) {
+        dlab_leader_follower_store_confirm_now(t);
     }
 }
 
 /* A worker is done. */
-void dlab_lf_worked(const lf_turn *t)
+void dlab_leader_follower_store_worked(const step_context *t)
 {
-    lf_worker *w = &lf_workers(t)[t->in->ticket == 0 ? 0 : t->in->ticket - 1];
+    leader_follower_worker *w = &leader_follower_workers(t)[t->in->ticket == 0 ? 0 : t->in->ticket - 1];
     const uint32_t before = t->v->applied;
-    if (w->position == LF_READING) {
-        const lf_wait read = w->read;
-        *w = (lf_worker){ .position = 0 };
+    if (w->position == LEADER_FOLLOWER_READING) {
+        const leader_follower_wait read = w->read;
+        *w = (leader_follower_worker){ .position = 0 };
         finish_read(t, &read);
     } else if (w->position != 0) {
         w->done = 1;
         commit(t);
     }
-    if (t->v->applied != before && t->v->waits > 0) dlab_lf_wake_reads(t);
-    if (t->v->applied != before) dlab_apply(t->out, DLAB_LF_APPLIES_TO, t->v->applied, 0);
-    dlab_lf_replay(t);
+    if (t->v->applied != before && t->v->waits > 0) dlab_leader_follower_store_wake_reads(t);
+    if (t->v->applied != before) dlab_apply(t->out, DLAB_LEADER_FOLLOWER_STORE_APPLIES_TO, t->v->applied, 0);
+    dlab_leader_follower_store_replay(t);
 }
 
 /* A query on the followers holds a lock that replay needs, and then lets it go. */
-void dlab_lf_stall(const lf_turn *t)
+void dlab_leader_follower_store_stall(const step_context *t)
 {
     t->v->stall = !t->v->stall;
-    if (t->v->stall) dlab_set_timer(t->out, DLAB_LF_STALL, t->c->lock_ns, t->c->lock_ns);
-    else dlab_lf_replay(t);
+    if (t->v->stall) dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_STALL, t->c->lock_ns, t->c->lock_ns);
+    else dlab_leader_follower_store_replay(t);
 }

@@ -15,8 +15,10 @@ enum { ARRIVALS_AT_ONCE = 256 };
 
 /* --- Room */
 
-dlab_lf_size dlab_lf_drive_size(const dlab_lf_drive_params *p, const dlab_lf_params *store, double seconds,
-                                const dlab_pool *pool)
+dlab_leader_follower_store_size
+dlab_leader_follower_store_driver_size(const dlab_leader_follower_store_driver_params *p,
+                                       const dlab_leader_follower_store_params *store, double seconds,
+                                       const dlab_pool *pool)
 {
     const double peak = p->profile == DLAB_PROFILE_STEADY ? 1 : p->peak_factor;
     const double most = p->profile == DLAB_PROFILE_BURSTS || p->profile == DLAB_PROFILE_DIURNAL ? 3 : peak;
@@ -28,13 +30,14 @@ dlab_lf_size dlab_lf_drive_size(const dlab_lf_drive_params *p, const dlab_lf_par
     /* In a short run one long burst, up to 15 times the mean length, decides the number of writes. */
     const double bursting = fmin(seconds, p->burst_share * (seconds + 15 * p->period));
     const double burst = p->profile == DLAB_PROFILE_BURSTS ? p->write_rate * (seconds + peak * bursting) : 0;
-    return (dlab_lf_size){ .applications = (uint32_t)p->applications,
-                           .writes = fmax(writes + 6 * sqrt(writes) + 1000,
-                                          fmin(burst + 6 * sqrt(burst) + 1000, DLAB_LF_LOG_MAX)),
-                           .sessions = sessions + 6 * sqrt(sessions) + 50 };
+    return (dlab_leader_follower_store_size){ .applications = (uint32_t)p->applications,
+                                              .writes = fmax(writes + 6 * sqrt(writes) + 1000,
+                                                             fmin(burst + 6 * sqrt(burst) + 1000,
+                                                                  DLAB_LEADER_FOLLOWER_STORE_LOG_MAX)),
+                                              .sessions = sessions + 6 * sqrt(sessions) + 50 };
 }
 
-dlab_workload dlab_lf_drive_workload(const dlab_lf_drive_params *p)
+dlab_workload dlab_leader_follower_store_driver_workload(const dlab_leader_follower_store_driver_params *p)
 {
     return (dlab_workload){ .load = DLAB_LOAD_OPEN,
                             .profile = p->profile,
@@ -45,9 +48,9 @@ dlab_workload dlab_lf_drive_workload(const dlab_lf_drive_params *p)
                             .burst_share = p->burst_share };
 }
 
-int dlab_lf_drive_open(dlab_lf_drive *d, dlab_ctx *ctx)
+int dlab_leader_follower_store_driver_open(dlab_leader_follower_store_driver *d, dlab_ctx *ctx)
 {
-    const dlab_lf_drive_params *p = d->p;
+    const dlab_leader_follower_store_driver_params *p = d->p;
     const uint32_t capacity = d->store->capacity;
     const double rate = p->write_rate + p->read_rate;
     d->ctx = ctx;
@@ -58,8 +61,8 @@ int dlab_lf_drive_open(dlab_lf_drive *d, dlab_ctx *ctx)
     d->epoch = d->store->servers;
     d->leaderless = -1;
     d->lapsed_at = -1;
-    dlab_lf_outage_open(&d->outage, d->store, d->from);
-    d->workload = dlab_lf_drive_workload(p);
+    dlab_leader_follower_store_outage_open(&d->outage, d->store, d->from);
+    d->workload = dlab_leader_follower_store_driver_workload(p);
     dlab_stream(ctx, &d->rng, dlab_purpose_of("replication.leader_follower.sessions"), 0);
     return ctx->err.code || rate == 0 ? ctx->err.code : dlab_arrivals_open(&d->arrivals, &d->workload, ctx);
 }
@@ -67,21 +70,23 @@ int dlab_lf_drive_open(dlab_lf_drive *d, dlab_ctx *ctx)
 /* --- Sessions */
 
 /* A value is written once, so it names its write. */
-static int begin_session(dlab_lf_drive *d, dlab_world *w, int64_t at)
+static int begin_session(dlab_leader_follower_store_driver *d, dlab_world *w, int64_t at)
 {
-    const dlab_lf_drive_params *p = d->p;
-    const dlab_lf *c = d->store;
+    const dlab_leader_follower_store_driver_params *p = d->p;
+    const dlab_leader_follower_store *c = d->store;
     const bool writes = dlab_rng_unit(&d->rng) * (p->write_rate + p->read_rate) < p->write_rate;
     const uint32_t key = (uint32_t)dlab_rng_below(&d->rng, (uint64_t)c->p.keys);
     const uint32_t application = c->servers + (uint32_t)dlab_rng_below(&d->rng, c->applications);
     if (writes && d->values + 2 >= c->capacity)
         return dlab_fail(&d->ctx->err, DLAB_ELIMIT, "more than %u writes in one run", c->capacity);
-    return dlab_world_request(w, application, at, 0, writes ? DLAB_LF_BEGIN_WRITE : DLAB_LF_BEGIN_READ, key,
-                              writes ? ++d->values : 0);
+    return dlab_world_request(w, application, at, 0,
+                              writes ? DLAB_LEADER_FOLLOWER_STORE_BEGIN_WRITE
+                                     : DLAB_LEADER_FOLLOWER_STORE_BEGIN_READ,
+                              key, writes ? ++d->values : 0);
 }
 
 /* The next sessions are planned; the last of them plans more. */
-static int plan_sessions(dlab_lf_drive *d, dlab_world *w)
+static int plan_sessions(dlab_leader_follower_store_driver *d, dlab_world *w)
 {
     int64_t gaps[ARRIVALS_AT_ONCE];
     if (d->workload.arrival_rate == 0) return DLAB_OK;
@@ -94,15 +99,15 @@ static int plan_sessions(dlab_lf_drive *d, dlab_world *w)
     return dlab_world_at(w, d->arrives_at, EVENT_ARRIVALS, 0, 0, 0);
 }
 
-const dlab_client *dlab_lf_drive_speaker(void *arg, const dlab_world *w, uint32_t node,
-                                         const dlab_output *note, uint32_t *client)
+const dlab_client *dlab_leader_follower_store_driver_speaker(void *arg, const dlab_world *w, uint32_t node,
+                                                             const dlab_output *note, uint32_t *client)
 {
-    dlab_lf_drive *d = arg;
-    const lf_application *a = dlab_world_state(w, node);
-    const lf_session *s = &a->sessions[note->message.a];
+    dlab_leader_follower_store_driver *d = arg;
+    const leader_follower_application *a = dlab_world_state(w, node);
+    const leader_follower_session *s = &a->sessions[note->message.a];
     *client = (node - d->store->servers) * d->store->slots + note->message.a;
     /* Each session is a process of its own. */
-    if (note->message.kind == DLAB_LF_INVOKES && s->count == 1)
+    if (note->message.kind == DLAB_LEADER_FOLLOWER_STORE_INVOKES && s->count == 1)
         d->watch->process[*client] += d->rules->clients;
     const uint32_t kind = s->kind;
     *d->speaking = (dlab_client){ .sequence = s->sequence,
@@ -125,46 +130,47 @@ static uint32_t leader_of(const dlab_world *w)
     return w->core->leader(w->core, &view);
 }
 
-static int64_t age_of(const dlab_lf_drive *d, int64_t now, uint32_t applied)
+static int64_t age_of(const dlab_leader_follower_store_driver *d, int64_t now, uint32_t applied)
 {
     return applied < d->end ? now - d->accepted[applied + 1] : 0;
 }
 
 /* How far each follower is. */
-static int sample(dlab_lf_drive *d, dlab_world *w)
+static int sample(dlab_leader_follower_store_driver *d, dlab_world *w)
 {
-    const dlab_lf *c = d->store;
+    const dlab_leader_follower_store *c = d->store;
     const int64_t now = dlab_world_now(w);
     const void *leader = dlab_world_state(w, d->leader);
     for (uint32_t i = 0; i < c->copies; i++) {
         if (i == d->leader) continue;
-        const lf_live *v = lf_live_of(c, dlab_world_state(w, i));
+        const leader_follower_live *v = leader_follower_live_of(c, dlab_world_state(w, i));
         const int64_t behind = (int64_t)d->end - v->applied;
-        const dlab_lf_sample row = { .time = dlab_seconds(now),
-                                     .follower = i,
-                                     .lag = dlab_seconds(age_of(d, now, v->applied)),
-                                     .bytes = fmax(0, (double)behind) * c->p.write_size,
-                                     .written = d->end,
-                                     .sent = lf_peers_of(c, leader)[i].sent,
-                                     .received = v->end,
-                                     .flushed = v->flushed,
-                                     .applied = v->applied };
+        const dlab_leader_follower_store_sample row = { .time = dlab_seconds(now),
+                                                        .follower = i,
+                                                        .lag = dlab_seconds(age_of(d, now, v->applied)),
+                                                        .bytes = fmax(0, (double)behind) * c->p.write_size,
+                                                        .written = d->end,
+                                                        .sent = leader_follower_peers_of(c, leader)[i].sent,
+                                                        .received = v->end,
+                                                        .flushed = v->flushed,
+                                                        .applied = v->applied };
         if (now >= d->from && !d->over) dlab_histogram_record(&d->m->backlog, behind);
-        if (dlab_emit(d->ctx, DLAB_LF_LAG_TABLE, &row)) return d->ctx->err.code;
+        if (dlab_emit(d->ctx, DLAB_LEADER_FOLLOWER_STORE_LAG_TABLE, &row)) return d->ctx->err.code;
     }
     return dlab_world_at(w, dlab_world_later(w, dlab_ns(d->p->sample_interval)), EVENT_SAMPLE, 0, 0, 0);
 }
 
 /* The running server whose log ends last; with the planted bug, first. */
-static uint32_t most_advanced(const dlab_lf_drive *d, const dlab_world *w)
+static uint32_t most_advanced(const dlab_leader_follower_store_driver *d, const dlab_world *w)
 {
-    const dlab_lf *c = d->store;
+    const dlab_leader_follower_store *c = d->store;
     uint32_t found = DLAB_NO_NODE;
     uint64_t best = 0;
     for (uint32_t i = 0; i < c->copies; i++) {
         const void *state = dlab_world_state(w, i);
-        const uint32_t end = lf_live_of(c, state)->end;
-        const uint64_t last = dlab_lf_version(lf_log_of(state)[end].epoch, end);
+        const uint32_t end = leader_follower_live_of(c, state)->end;
+        const uint64_t last =
+            dlab_leader_follower_store_version(leader_follower_log_of(state)[end].epoch, end);
         const bool better = c->bugs.promotes_laggard ? last < best : last > best;
         if (!w->running[i] || (found != DLAB_NO_NODE && !better)) continue;
         found = i;
@@ -175,54 +181,55 @@ static uint32_t most_advanced(const dlab_lf_drive *d, const dlab_world *w)
 
 /* The newest epoch that any server knows: a leader that has lost its disk must not begin that one again, or
  * followers would take their old log for its new one. */
-static uint32_t newest_epoch(const dlab_lf *c, const dlab_world *w)
+static uint32_t newest_epoch(const dlab_leader_follower_store *c, const dlab_world *w)
 {
     uint32_t newest = 0;
     for (uint32_t i = 0; i < c->servers; i++) {
-        const lf_hard *hard = dlab_world_state(w, i);
+        const leader_follower_hard *hard = dlab_world_state(w, i);
         if (hard->epoch > newest) newest = hard->epoch;
     }
     return newest;
 }
 
-static int supervise(dlab_lf_drive *d, dlab_world *w)
+static int supervise(dlab_leader_follower_store_driver *d, dlab_world *w)
 {
-    const dlab_lf *c = d->store;
+    const dlab_leader_follower_store *c = d->store;
     const int64_t now = dlab_world_now(w);
     uint32_t chosen = DLAB_NO_NODE;
     if (leader_of(w) != DLAB_NO_NODE) d->leaderless = -1;
     else if (d->leaderless < 0) d->leaderless = now;
     if (d->leaderless >= 0 && w->running[d->leader]) chosen = d->leader;
-    else if (d->leaderless >= 0 && c->p.failover == DLAB_LF_FAILOVER_MANUAL &&
+    else if (d->leaderless >= 0 && c->p.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_MANUAL &&
              now - d->leaderless >= c->failover_ns)
         chosen = most_advanced(d, w);
     if (chosen != DLAB_NO_NODE &&
-        dlab_world_request(w, chosen, now, 0, DLAB_LF_PROMOTE, newest_epoch(c, w), 0))
+        dlab_world_request(w, chosen, now, 0, DLAB_LEADER_FOLLOWER_STORE_PROMOTE, newest_epoch(c, w), 0))
         return d->ctx->err.code;
     return dlab_world_at(w, dlab_world_later(w, c->beat_ns), EVENT_SUPERVISE, 0, 0, 0);
 }
 
-static int write_in_bulk(dlab_lf_drive *d, dlab_world *w)
+static int write_in_bulk(dlab_leader_follower_store_driver *d, dlab_world *w)
 {
     const uint32_t leader = leader_of(w);
     if (leader == DLAB_NO_NODE || d->values + 2 >= d->store->capacity) return DLAB_OK;
-    return dlab_world_request(w, leader, dlab_world_now(w), 0, DLAB_LF_BULK_WRITE, 0, ++d->values);
+    return dlab_world_request(w, leader, dlab_world_now(w), 0, DLAB_LEADER_FOLLOWER_STORE_BULK_WRITE, 0,
+                              ++d->values);
 }
 
-static int64_t busy_of(const dlab_lf_drive *d, const dlab_world *w, uint32_t i)
+static int64_t busy_of(const dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t i)
 {
-    return lf_live_of(d->store, dlab_world_state(w, i))->busy;
+    return leader_follower_live_of(d->store, dlab_world_state(w, i))->busy;
 }
 
-static void begin_to_measure(dlab_lf_drive *d, const dlab_world *w)
+static void begin_to_measure(dlab_leader_follower_store_driver *d, const dlab_world *w)
 {
     d->measuring = true;
     for (uint32_t i = 0; i < d->store->copies; i++) d->busy[i] = busy_of(d, w, i);
 }
 
-int dlab_lf_drive_event(void *arg, dlab_world *w, const dlab_event *event)
+int dlab_leader_follower_store_driver_event(void *arg, dlab_world *w, const dlab_event *event)
 {
-    dlab_lf_drive *d = arg;
+    dlab_leader_follower_store_driver *d = arg;
     switch (event->kind) {
     case EVENT_ARRIVALS: return plan_sessions(d, w);
     case EVENT_SAMPLE: return sample(d, w);
@@ -233,10 +240,10 @@ int dlab_lf_drive_event(void *arg, dlab_world *w, const dlab_event *event)
 }
 
 /* The last follower is slower; applications may be nearer than servers are to each other. */
-int dlab_lf_drive_begin(void *arg, dlab_world *w)
+int dlab_leader_follower_store_driver_begin(void *arg, dlab_world *w)
 {
-    dlab_lf_drive *d = arg;
-    const dlab_lf *c = d->store;
+    dlab_leader_follower_store_driver *d = arg;
+    const dlab_leader_follower_store *c = d->store;
     const uint32_t last = c->copies - 1;
     const double slow = c->p.slow_follower;
     for (uint32_t i = 0; slow > 1 && last > 0 && i < c->copies; i++)
@@ -247,5 +254,5 @@ int dlab_lf_drive_begin(void *arg, dlab_world *w)
         return d->ctx->err.code;
     if (c->p.long_txn > 0 && dlab_world_at(w, c->stall_ns, EVENT_BULK_WRITE, 0, 0, 0))
         return d->ctx->err.code;
-    return c->p.failover < DLAB_LF_FAILOVER_ALONE ? supervise(d, w) : DLAB_OK;
+    return c->p.failover < DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE ? supervise(d, w) : DLAB_OK;
 }

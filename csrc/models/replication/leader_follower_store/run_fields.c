@@ -5,107 +5,115 @@
 
 #include "models/replication/leader_follower_store/sample.h"
 
-const dlab_field dlab_lf_drive_fields[] = {
-    DLAB_FIELD(dlab_lf_drive_params, write_rate, DLAB_RATE, .dflt = 1000, .low = 100, .high = 1100,
-               .group = "Load", .doc = "Sessions per second that begin with a write."),
-    DLAB_FIELD(dlab_lf_drive_params, read_rate, DLAB_RATE, .dflt = 0, .low = 0, .high = 10000,
-               .doc = "Sessions per second that only read."),
-    DLAB_FIELD(dlab_lf_drive_params, profile, .choices = DLAB_NAMES(DLAB_PROFILES),
+const dlab_field dlab_leader_follower_store_driver_fields[] = {
+    DLAB_FIELD(dlab_leader_follower_store_driver_params, write_rate, DLAB_RATE, .dflt = 1000, .low = 100,
+               .high = 1100, .group = "Load", .doc = "Sessions per second that begin with a write."),
+    DLAB_FIELD(dlab_leader_follower_store_driver_params, read_rate, DLAB_RATE, .dflt = 0, .low = 0,
+               .high = 10000, .doc = "Sessions per second that only read."),
+    DLAB_FIELD(dlab_leader_follower_store_driver_params, profile, .choices = DLAB_NAMES(DLAB_PROFILES),
                .doc =
                    "How the rate of sessions changes. ramp: it grows to peak_factor times its value in one "
                    "period; diurnal: it follows a day; bursts: bursts and calm alternate; pulse: one burst "
                    "at the end of the first period."),
-    DLAB_FIELD(dlab_lf_drive_params, peak_factor, .dflt = 2, .min = 1, .max = 1000, .low = 1, .high = 10,
+    DLAB_FIELD(dlab_leader_follower_store_driver_params, peak_factor, .dflt = 2, .min = 1, .max = 1000,
+               .low = 1, .high = 10,
                .doc = "Highest rate of sessions divided by write_rate + read_rate. With diurnal and bursts, "
                       "the mean stays the same."),
-    DLAB_FIELD(dlab_lf_drive_params, period, .unit = "s", .dflt = 10, .min = 1e-3, .max = 1e7, .low = 1,
-               .high = 3600, .log_scale = true,
+    DLAB_FIELD(dlab_leader_follower_store_driver_params, period, .unit = "s", .dflt = 10, .min = 1e-3,
+               .max = 1e7, .low = 1, .high = 3600, .log_scale = true,
                .doc = "Length of the ramp or of a day, mean length of a burst and the calm after it, or the "
                       "time at which the pulse ends."),
-    DLAB_FIELD(dlab_lf_drive_params, burst_share, .dflt = 0.1, .min = 1e-6, .max = 0.999, .low = 0.01,
-               .high = 0.5,
+    DLAB_FIELD(dlab_leader_follower_store_driver_params, burst_share, .dflt = 0.1, .min = 1e-6, .max = 0.999,
+               .low = 0.01, .high = 0.5,
                .doc = "Share of time spent in bursts, or share of the period that the pulse takes."),
-    DLAB_FIELD(dlab_lf_drive_params, applications, .dflt = 1, .min = 1, .max = DLAB_LF_APPLICATIONS_MAX,
-               .low = 1, .high = 10,
+    DLAB_FIELD(dlab_leader_follower_store_driver_params, applications, .dflt = 1, .min = 1,
+               .max = DLAB_LEADER_FOLLOWER_STORE_APPLICATIONS_MAX, .low = 1, .high = 10,
                .doc =
                    "Number of applications, which share the sessions. Each remembers by itself who leads."),
-    DLAB_FIELD(dlab_lf_drive_params, beside_servers,
+    DLAB_FIELD(dlab_leader_follower_store_driver_params, beside_servers,
                .doc = "Each application stands beside a server and is cut off from the others together with "
                       "it: application k beside server k, and from the first on again. Otherwise, "
                       "applications reach all servers."),
-    DLAB_FIELD(dlab_lf_drive_params, sample_interval, .unit = "s", .display = "ms", .log_scale = true,
-               .dflt = 0.1, .min = 1e-3, .max = 1e6, .low = 0.01, .high = 1,
+    DLAB_FIELD(dlab_leader_follower_store_driver_params, sample_interval, .unit = "s", .display = "ms",
+               .log_scale = true, .dflt = 0.1, .min = 1e-3, .max = 1e6, .low = 0.01, .high = 1,
                .doc = "Time between two samples of how far each follower is."),
     DLAB_END,
 };
 
-const dlab_field dlab_lf_metric_fields[] = {
-    DLAB_FIELD(dlab_lf_metrics, lag, .unit = "s", .display = "ms", .max = INFINITY,
+const dlab_field dlab_leader_follower_store_metric_fields[] = {
+    DLAB_FIELD(dlab_leader_follower_store_metrics, lag, .unit = "s", .display = "ms", .max = INFINITY,
                .doc =
                    "Replication lag: time from when the leader accepts a write until a follower shows it."),
-    DLAB_FIELD(dlab_lf_metrics, backlog, .max = INFINITY,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, backlog, .max = INFINITY,
                .doc = "Number of writes by which a follower is behind the leader, sampled regularly."),
-    DLAB_FIELD(dlab_lf_metrics, write_latency, .unit = "s", .display = "ms", .max = INFINITY,
-               .doc = "Latency of writes."),
-    DLAB_FIELD(dlab_lf_metrics, staleness, .unit = "s", .display = "ms", .max = INFINITY,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, write_latency, .unit = "s", .display = "ms",
+               .max = INFINITY, .doc = "Latency of writes."),
+    DLAB_FIELD(dlab_leader_follower_store_metrics, staleness, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Age of the data that a read returned: time since the leader accepted the oldest write "
                       "that the answering server did not show yet; 0 if it showed all."),
-    DLAB_FIELD(dlab_lf_metrics, stale_fraction, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, stale_fraction, DLAB_MEASURED_SHARE,
                .doc = "Fraction of reads that missed a write of their key that had been acknowledged, to any "
                       "session, before they began. Reads without such a write do not count."),
-    DLAB_FIELD(dlab_lf_metrics, read_your_writes, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, read_your_writes, DLAB_MEASURED_SHARE,
                .doc = "Fraction of reads that missed the write of their own session."),
-    DLAB_FIELD(dlab_lf_metrics, monotonic_reads, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, monotonic_reads, DLAB_MEASURED_SHARE,
                .doc = "Fraction of reads that returned an older value than the read before in their session. "
                       "First reads do not count."),
-    DLAB_FIELD(dlab_lf_metrics, leader_reads, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, leader_reads, DLAB_MEASURED_SHARE,
                .doc = "Fraction of reads that the leader answered."),
-    DLAB_FIELD(dlab_lf_metrics, lost, DLAB_COUNTED,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, lost, DLAB_COUNTED,
                .doc = "Acknowledged writes that the log of the last leader does not hold. If the run ends "
                       "before a failover does: those that no server holds, and the failover may lose more."),
-    DLAB_FIELD(dlab_lf_metrics, conflicting, DLAB_COUNTED,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, conflicting, DLAB_COUNTED,
                .doc = "Lost writes whose key a later leader has written as well: to replay them would undo "
                       "newer data."),
-    DLAB_FIELD(dlab_lf_metrics, divergent, DLAB_COUNTED,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, divergent, DLAB_COUNTED,
                .doc = "Writes that a leader accepted and the log of the last leader does not hold, "
                       "acknowledged or not."),
-    DLAB_FIELD(dlab_lf_metrics, failovers, DLAB_COUNTED, .doc = "Number of times a server became leader."),
-    DLAB_FIELD(dlab_lf_metrics, unavailability, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, failovers, DLAB_COUNTED,
+               .doc = "Number of times a server became leader."),
+    DLAB_FIELD(dlab_leader_follower_store_metrics, unavailability, .unit = "s", .max = INFINITY,
                .doc = "Time in which a write would fail: no leader can acknowledge it, or writes wait in "
                       "vain, for example at the old leader."),
-    DLAB_FIELD(dlab_lf_metrics, two_leaders, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, two_leaders, .unit = "s", .max = INFINITY,
                .doc = "Time during which two servers or more took writes as leaders."),
-    DLAB_FIELD(dlab_lf_metrics, fallback, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, fallback, .unit = "s", .max = INFINITY,
                .doc = "Time during which the leader acknowledged writes without its followers because of "
                       "ack_timeout."),
-    DLAB_FIELD(dlab_lf_metrics, utilisation, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, utilisation, DLAB_MEASURED_SHARE,
                .doc = "Fraction of time that the workers of the busiest server worked."),
     DLAB_END,
 };
 
 #define POSITION .max = INFINITY
 static const dlab_field lag_columns[] = {
-    DLAB_FIELD(dlab_lf_sample, time, .unit = "s", .max = INFINITY, .doc = "Time of the sample."),
-    DLAB_FIELD(dlab_lf_sample, follower, POSITION, .doc = "Server it is about."),
-    DLAB_FIELD(dlab_lf_sample, lag, .unit = "s", .display = "ms", .max = INFINITY,
+    DLAB_FIELD(dlab_leader_follower_store_sample, time, .unit = "s", .max = INFINITY,
+               .doc = "Time of the sample."),
+    DLAB_FIELD(dlab_leader_follower_store_sample, follower, POSITION, .doc = "Server it is about."),
+    DLAB_FIELD(dlab_leader_follower_store_sample, lag, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Age of the oldest write that it does not show yet."),
-    DLAB_FIELD(dlab_lf_sample, bytes, .unit = "byte", .max = INFINITY,
+    DLAB_FIELD(dlab_leader_follower_store_sample, bytes, .unit = "byte", .max = INFINITY,
                .doc = "Size of the writes that it does not show yet."),
-    DLAB_FIELD(dlab_lf_sample, written, POSITION, .doc = "Last position in the log of the leader."),
-    DLAB_FIELD(dlab_lf_sample, sent, POSITION, .doc = "Last position that the leader has sent to it."),
-    DLAB_FIELD(dlab_lf_sample, received, POSITION, .doc = "Last position that it has received."),
-    DLAB_FIELD(dlab_lf_sample, flushed, POSITION, .doc = "Last position that it has on disk."),
-    DLAB_FIELD(dlab_lf_sample, applied, POSITION, .doc = "Last position that it shows to reads."),
+    DLAB_FIELD(dlab_leader_follower_store_sample, written, POSITION,
+               .doc = "Last position in the log of the leader."),
+    DLAB_FIELD(dlab_leader_follower_store_sample, sent, POSITION,
+               .doc = "Last position that the leader has sent to it."),
+    DLAB_FIELD(dlab_leader_follower_store_sample, received, POSITION,
+               .doc = "Last position that it has received."),
+    DLAB_FIELD(dlab_leader_follower_store_sample, flushed, POSITION,
+               .doc = "Last position that it has on disk."),
+    DLAB_FIELD(dlab_leader_follower_store_sample, applied, POSITION,
+               .doc = "Last position that it shows to reads."),
     DLAB_END,
 };
 
-const dlab_table dlab_lf_tables[] = {
+const dlab_table dlab_leader_follower_store_tables[] = {
     DLAB_TRACE_TABLE,
     DLAB_HISTORY_TABLE,
     { .name = "lag",
       .doc = "How far each follower is, over time.",
       .columns = lag_columns,
-      .row_size = sizeof(dlab_lf_sample),
+      .row_size = sizeof(dlab_leader_follower_store_sample),
       .series = true,
       .keys = 1 },
     { .name = NULL },

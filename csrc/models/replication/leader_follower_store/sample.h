@@ -3,11 +3,11 @@
 #define DISTLAB_REPLICATION_LEADER_FOLLOWER_STORE_SAMPLE_H
 #include "models/replication/leader_follower_store/run.h"
 
-typedef struct dlab_lf_sample {
+typedef struct dlab_leader_follower_store_sample {
     double time; /* s */
     int64_t follower;
     double lag, bytes;
     int64_t written, sent, received, flushed, applied;
-} dlab_lf_sample;
+} dlab_leader_follower_store_sample;
 
 #endif

@@ -4,43 +4,46 @@
 
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 {
-    const dlab_lf *c = core->config;
+    const dlab_leader_follower_store *c = core->config;
     if (node >= c->servers) {
-        lf_session *s = ((lf_application *)state)->sessions;
+        leader_follower_session *s = ((leader_follower_application *)state)->sessions;
         s->wrote = dlab_older(s->wrote, ns);
         return;
     }
-    lf_live *v = (lf_live *)(void *)((unsigned char *)state + c->live_offset);
-    lf_peer *peers = (lf_peer *)(void *)((unsigned char *)state + c->peers_offset);
+    leader_follower_live *v = (leader_follower_live *)(void *)((unsigned char *)state + c->live_offset);
+    leader_follower_peer *peers = (leader_follower_peer *)(void *)((unsigned char *)state + c->peers_offset);
     v->heard = dlab_older(v->heard, ns);
     v->led = dlab_older(v->led, ns);
-    for (uint32_t i = 0; i < LF_ROUNDS; i++) v->beats[i] = dlab_older(v->beats[i], ns);
+    for (uint32_t i = 0; i < LEADER_FOLLOWER_ROUNDS; i++) v->beats[i] = dlab_older(v->beats[i], ns);
     for (uint32_t i = 0; i < c->servers; i++) peers[i].heard = dlab_older(peers[i].heard, ns);
 }
 
 /* Who leads and what the log holds; what the session has seen. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
-    const dlab_lf *c = core->config;
+    const dlab_leader_follower_store *c = core->config;
     if (node >= c->servers) {
-        const lf_session *s = ((const lf_application *)state)->sessions;
+        const leader_follower_session *s = ((const leader_follower_application *)state)->sessions;
         return s->own ^ s->seen << 8 ^ s->kind;
     }
-    const lf_live *v = lf_live_of(c, state);
-    const uint64_t words[] = { ((const lf_hard *)state)->epoch, v->role,
-                               dlab_lf_version(lf_log_of(state)[v->end].epoch, v->end), v->acked };
+    const leader_follower_live *v = leader_follower_live_of(c, state);
+    const uint64_t words[] = {
+        ((const leader_follower_hard *)state)->epoch, v->role,
+        dlab_leader_follower_store_version(leader_follower_log_of(state)[v->end].epoch, v->end), v->acked
+    };
     return dlab_fingerprint56(0, words, sizeof words);
 }
 
-void dlab_lf_subject_open(dlab_lf_subject *s, const dlab_lf *like)
+void dlab_leader_follower_store_search_target_open(dlab_leader_follower_store_search_target *s,
+                                                   const dlab_leader_follower_store *like)
 {
-    const dlab_lf_size size = { .applications = 1, .writes = 8, .sessions = 1 };
-    s->store = dlab_lf_of(&like->p, &size);
+    const dlab_leader_follower_store_size size = { .applications = 1, .writes = 8, .sessions = 1 };
+    s->store = dlab_leader_follower_store_of(&like->p, &size);
     s->store.bugs = like->bugs;
-    s->store.promises = like->promises;
+    s->store.invariants = like->invariants;
     s->store.durable_at_once = s->store.by_hand = true;
-    s->core = dlab_lf_core(&s->store);
-    s->subject = (dlab_subject){
+    s->core = dlab_leader_follower_store_core(&s->store);
+    s->target = (dlab_subject){
         .core = &s->core,
         .servers = s->core.nodes,
         .linearizable = -1,
@@ -52,9 +55,9 @@ void dlab_lf_subject_open(dlab_lf_subject *s, const dlab_lf *like)
         .outline = outline
     };
     const uint32_t application = s->store.servers;
-    s->requests[s->subject.request_count++] =
-        (dlab_request){ .node = application, .kind = DLAB_LF_BEGIN_WRITE };
-    for (uint32_t i = 0; i < s->store.copies && s->subject.request_count < DLAB_CLUSTER_REQUESTS_MAX; i++)
-        s->requests[s->subject.request_count++] =
-            (dlab_request){ .node = application, .kind = DLAB_LF_READ_AT, .a = i };
+    s->requests[s->target.request_count++] =
+        (dlab_request){ .node = application, .kind = DLAB_LEADER_FOLLOWER_STORE_BEGIN_WRITE };
+    for (uint32_t i = 0; i < s->store.copies && s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX; i++)
+        s->requests[s->target.request_count++] =
+            (dlab_request){ .node = application, .kind = DLAB_LEADER_FOLLOWER_STORE_READ_AT, .a = i };
 }

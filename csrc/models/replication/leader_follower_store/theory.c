@@ -6,36 +6,37 @@
 #include "models/replication/leader_follower_store/run.h"
 
 /* Share of reads that go to a follower although the session has just written; NaN: it depends. */
-static double share_at_followers(const dlab_lf_params *s)
+static double share_at_followers(const dlab_leader_follower_store_params *s)
 {
     const double followers = (double)s->followers;
     switch (s->read_routing) {
-    case DLAB_LF_READ_ANY:
-    case DLAB_LF_READ_STICKY: return followers / (followers + 1);
-    case DLAB_LF_READ_FOLLOWER: return followers > 0;
-    case DLAB_LF_READ_LEADER:
-    case DLAB_LF_READ_TOKEN: return 0;
+    case DLAB_LEADER_FOLLOWER_STORE_READ_ANY:
+    case DLAB_LEADER_FOLLOWER_STORE_READ_STICKY: return followers / (followers + 1);
+    case DLAB_LEADER_FOLLOWER_STORE_READ_FOLLOWER: return followers > 0;
+    case DLAB_LEADER_FOLLOWER_STORE_READ_LEADER:
+    case DLAB_LEADER_FOLLOWER_STORE_READ_TOKEN: return 0;
     default: return NAN;
     }
 }
 
-dlab_lf_law dlab_lf_law_of(const dlab_lf_case *c)
+dlab_leader_follower_store_theory
+dlab_leader_follower_store_theory_of(const dlab_leader_follower_store_case *c)
 {
-    const dlab_lf_params *s = c->store;
+    const dlab_leader_follower_store_params *s = c->store;
     const double work = dlab_distribution_mean(&s->apply_time, c->pool), load = c->write_rate * work;
     const double variance = dlab_distribution_variance(&s->apply_time, c->pool);
-    dlab_lf_law law = { NAN, NAN, NAN, NAN };
-    if (load >= 1 || s->followers == 0) return law;
+    dlab_leader_follower_store_theory theory = { NAN, NAN, NAN, NAN };
+    if (load >= 1 || s->followers == 0) return theory;
     const double waits = c->write_rate * (variance + work * work) / 2 / (1 - load);
-    law.utilisation = load;
-    law.lag = c->delay + waits + work;
-    if (s->apply_time.kind != DLAB_DIST_EXPONENTIAL || s->apply_time.shift != 0) return law;
+    theory.utilisation = load;
+    theory.lag = c->delay + waits + work;
+    if (s->apply_time.kind != DLAB_DIST_EXPONENTIAL || s->apply_time.shift != 0) return theory;
     const double mean = work / (1 - load);
-    law.lag_p99 = c->delay + mean * log(100);
+    theory.lag_p99 = c->delay + mean * log(100);
     if (s->reads == 1 && s->think_time.kind == DLAB_DIST_CONSTANT) {
         /* From when the leader has the write until the read arrives at the follower. */
         const double head_start = 2 * c->client_delay + s->think_time.p[0] + s->think_time.shift - c->delay;
-        law.read_your_writes = share_at_followers(s) * exp(-fmax(0, head_start) / mean);
+        theory.read_your_writes = share_at_followers(s) * exp(-fmax(0, head_start) / mean);
     }
-    return law;
+    return theory;
 }

@@ -5,39 +5,39 @@
 
 #include "models/replication/leaderless_quorum_kv/internal.h"
 
-static bool is_silent(const kv_turn *t, uint32_t key, uint32_t slot)
+static bool is_silent(const step_context *t, uint32_t key, uint32_t slot)
 {
-    return t->state != NULL && kv_silent(t)[kv_replica(t->c, key, slot)] != 0;
+    return t->state != NULL && leaderless_silent(t)[leaderless_replica(t->c, key, slot)] != 0;
 }
 
-static uint32_t own_slot(const kv_turn *t, uint32_t key) { return kv_slot(t->c, key, t->node); }
+static uint32_t own_slot(const step_context *t, uint32_t key) { return leaderless_slot(t->c, key, t->node); }
 
 /* The replicas that have not confirmed a write. */
-static uint32_t unconfirmed(const kv_operation *op)
+static uint32_t unconfirmed(const leaderless_operation *op)
 {
     const bool saves = op->phase == SAVE || (op->phase == OVER && op->value != 0);
     return saves ? op->asked & ~op->answered : 0;
 }
 
 /* While a replica may still have to get a hint, the coordinator waits for it; no longer. */
-static void wait_for_silence(const kv_turn *t, uint32_t client)
+static void wait_for_silence(const step_context *t, uint32_t client)
 {
     if (!isfinite(t->p->replica_timeout)) return;
     const int64_t ns = dlab_ns(t->p->replica_timeout);
-    dlab_set_timer_for(t->out, DLAB_KV_TIMER_SILENCE, client + 1, ns, ns);
+    dlab_set_timer_for(t->out, DLAB_LEADERLESS_QUORUM_KV_TIMER_SILENCE, client + 1, ns, ns);
 }
-static void wait_no_longer(const kv_turn *t, uint32_t client)
+static void wait_no_longer(const step_context *t, uint32_t client)
 {
-    if (isfinite(t->p->replica_timeout) && unconfirmed(kv_op(t, client)) == 0)
-        dlab_cancel_timer_for(t->out, DLAB_KV_TIMER_SILENCE, client + 1);
+    if (isfinite(t->p->replica_timeout) && unconfirmed(leaderless_op(t, client)) == 0)
+        dlab_cancel_timer_for(t->out, DLAB_LEADERLESS_QUORUM_KV_TIMER_SILENCE, client + 1);
 }
 
 /* --- Whom to ask */
 
 /* All replicas, or so many at random, of those that answer if there are enough. */
-static uint32_t choose(const kv_turn *t, uint32_t client, uint32_t phase, bool all, int64_t many)
+static uint32_t choose(const step_context *t, uint32_t client, uint32_t phase, bool all, int64_t many)
 {
-    const kv_operation *op = kv_op(t, client);
+    const leaderless_operation *op = leaderless_op(t, client);
     const uint32_t n = (uint32_t)t->p->n;
     const uint64_t about = ((uint64_t)client << 24 | (op->sequence & 0xffffffu)) << 2 | phase;
     uint32_t chosen = 0, left = 0;
@@ -46,93 +46,97 @@ static uint32_t choose(const kv_turn *t, uint32_t client, uint32_t phase, bool a
     if (!picky) left = n;
     for (uint32_t i = 0; i < n; i++) {
         if (picky && is_silent(t, op->key, i)) continue;
-        const dlab_choice name = dlab_coin_name(DLAB_KV_COIN_ASKED, about << 4 | i);
+        const dlab_choice name = dlab_coin_name(DLAB_LEADERLESS_QUORUM_KV_COIN_ASKED, about << 4 | i);
         const double share = all ? 1 : (double)many / left--;
         if (!dlab_coin(t->in->chooser, t->in->rng, name, share)) continue;
-        chosen |= kv_bit(i);
+        chosen |= leaderless_bit(i);
         many--;
     }
     return chosen;
 }
 
 /* The next server on the ring that stands in for a replica; DLAB_NO_NODE: there is none. */
-static uint32_t stand_in(const kv_turn *t, kv_operation *op)
+static uint32_t stand_in(const step_context *t, leaderless_operation *op)
 {
     const uint32_t n = (uint32_t)t->p->n, more = t->c->servers - n;
     while (t->p->sloppy && op->tries < more) {
-        const uint32_t server = kv_replica(t->c, op->key, n + op->tries++);
-        if (t->state == NULL || server == t->node || kv_silent(t)[server] == 0) return server;
+        const uint32_t server = leaderless_replica(t->c, op->key, n + op->tries++);
+        if (t->state == NULL || server == t->node || leaderless_silent(t)[server] == 0) return server;
     }
     return DLAB_NO_NODE;
 }
 
 /* A request to one replica, or to whoever stands in for it. *own: what the coordinator does itself; false:
  * nobody can be asked. */
-static bool send_one(const kv_turn *t, uint32_t client, uint32_t slot, bool instead, uint32_t *own)
+static bool send_one(const step_context *t, uint32_t client, uint32_t slot, bool instead, uint32_t *own)
 {
-    kv_operation *op = kv_op(t, client);
-    kv_about about = { .client = client,
-                       .sequence = op->sequence,
-                       .key = op->key,
-                       .phase = (uint8_t)op->phase,
-                       .slot = (uint8_t)slot,
-                       .mends = op->value == 0 };
-    uint32_t server = kv_replica(t->c, op->key, slot);
+    leaderless_operation *op = leaderless_op(t, client);
+    leaderless_about about = { .client = client,
+                               .sequence = op->sequence,
+                               .key = op->key,
+                               .phase = (uint8_t)op->phase,
+                               .slot = (uint8_t)slot,
+                               .mends = op->value == 0 };
+    uint32_t server = leaderless_replica(t->c, op->key, slot);
     if ((instead || is_silent(t, op->key, slot)) && op->phase != OVER) {
         server = stand_in(t, op);
         if (server == DLAB_NO_NODE) return false;
         about.stands_in = 1;
-        op->stood_in |= kv_bit(slot);
+        op->stood_in |= leaderless_bit(slot);
     }
-    if (server == t->node) *own |= kv_bit(slot);
-    else if (op->phase == QUERY) dlab_send(t->out, server, DLAB_KV_FETCH, 0, 0, &about, sizeof about);
-    else dlab_kv_send_cell(t, server, DLAB_KV_STORE, &about, kv_best(op));
+    if (server == t->node) *own |= leaderless_bit(slot);
+    else if (op->phase == QUERY)
+        dlab_send(t->out, server, DLAB_LEADERLESS_QUORUM_KV_FETCH, 0, 0, &about, sizeof about);
+    else
+        dlab_leaderless_quorum_kv_send_cell(t, server, DLAB_LEADERLESS_QUORUM_KV_STORE, &about,
+                                            leaderless_best(op));
     return true;
 }
 
 /* --- Phases */
 
 /* The coordinator serves itself last, without a message. */
-static void serve_itself(const kv_turn *t, uint32_t client, uint32_t own)
+static void serve_itself(const step_context *t, uint32_t client, uint32_t own)
 {
-    kv_operation *op = kv_op(t, client);
-    const kv_about about = { .client = client, .sequence = op->sequence, .key = op->key };
+    leaderless_operation *op = leaderless_op(t, client);
+    const leaderless_about about = { .client = client, .sequence = op->sequence, .key = op->key };
     const uint32_t phase = op->phase;
     if (own == 0) return;
     for (uint32_t left = own; left != 0 && phase != QUERY; left &= left - 1) {
         const uint32_t slot = (uint32_t)__builtin_ctz(left);
-        if (slot == own_slot(t, op->key)) dlab_kv_keep(t, op->key, kv_best(op), false);
-        else dlab_kv_owe(t, op->key, kv_best(op), kv_bit(slot));
+        if (slot == own_slot(t, op->key))
+            dlab_leaderless_quorum_kv_keep(t, op->key, leaderless_best(op), false);
+        else dlab_leaderless_quorum_kv_owe(t, op->key, leaderless_best(op), leaderless_bit(slot));
     }
     for (uint32_t left = own; left != 0 && phase != OVER && op->phase == phase; left &= left - 1) {
-        kv_about mine = about;
+        leaderless_about mine = about;
         mine.phase = (uint8_t)phase;
         mine.slot = (uint8_t)__builtin_ctz(left);
-        dlab_kv_hear(t, &mine, dlab_kv_look(t, op->key));
+        dlab_leaderless_quorum_kv_hear(t, &mine, dlab_leaderless_quorum_kv_look(t, op->key));
     }
 }
 
 /* Ask more replicas in this phase. */
-static void ask_more(const kv_turn *t, uint32_t client, uint32_t whom, bool instead)
+static void ask_more(const step_context *t, uint32_t client, uint32_t whom, bool instead)
 {
-    kv_operation *op = kv_op(t, client);
+    leaderless_operation *op = leaderless_op(t, client);
     uint32_t own = 0, missed = 0;
     op->asked |= whom;
     for (uint32_t left = whom; left != 0; left &= left - 1) {
         const uint32_t slot = (uint32_t)__builtin_ctz(left);
-        if (!send_one(t, client, slot, instead, &own)) missed |= kv_bit(slot);
+        if (!send_one(t, client, slot, instead, &own)) missed |= leaderless_bit(slot);
     }
     if (missed != 0 && op->phase == SAVE) {
-        dlab_kv_owe(t, op->key, kv_best(op), missed);
+        dlab_leaderless_quorum_kv_owe(t, op->key, leaderless_best(op), missed);
         if (t->c->bugs.counts_hints) own |= missed;
     }
     serve_itself(t, client, own);
 }
 
 /* A phase begins, which `needed` replies end; OVER: a repair that nobody waits for. */
-static void ask(const kv_turn *t, uint32_t client, uint32_t phase, uint32_t whom, uint32_t needed)
+static void ask(const step_context *t, uint32_t client, uint32_t phase, uint32_t whom, uint32_t needed)
 {
-    kv_operation *op = kv_op(t, client);
+    leaderless_operation *op = leaderless_op(t, client);
     op->phase = phase;
     op->answered = op->asked = op->stood_in = op->tries = 0;
     op->needed = needed;
@@ -140,39 +144,39 @@ static void ask(const kv_turn *t, uint32_t client, uint32_t phase, uint32_t whom
     ask_more(t, client, whom, false);
 }
 
-static void save(const kv_turn *t, uint32_t client)
+static void save(const step_context *t, uint32_t client)
 {
-    const dlab_kv_params *p = t->p;
+    const dlab_leaderless_quorum_kv_params *p = t->p;
     ask(t, client, SAVE, choose(t, client, SAVE, p->write_to_all, p->w), (uint32_t)p->w);
 }
 
 /* The client's own write gets its timestamp. */
-static void write_at(const kv_turn *t, uint32_t client, int64_t time)
+static void write_at(const step_context *t, uint32_t client, int64_t time)
 {
-    kv_operation *op = kv_op(t, client);
-    *kv_best(op) = (kv_cell){ .time = time, .value = op->value };
-    if (op->value == KV_TOMBSTONE) kv_best(op)->since = t->in->wall;
+    leaderless_operation *op = leaderless_op(t, client);
+    *leaderless_best(op) = (leaderless_cell){ .time = time, .value = op->value };
+    if (op->value == LEADERLESS_TOMBSTONE) leaderless_best(op)->since = t->in->wall;
     op->version = (uint64_t)time;
     save(t, client);
 }
 
 /* --- Replies */
 
-static void tell(const kv_turn *t, uint32_t client, bool refused)
+static void tell(const step_context *t, uint32_t client, bool refused)
 {
-    const dlab_kv *c = t->c;
-    kv_operation *op = kv_op(t, client);
-    const kv_cell *best = kv_best(op);
+    const dlab_leaderless_quorum_kv *c = t->c;
+    leaderless_operation *op = leaderless_op(t, client);
+    const leaderless_cell *best = leaderless_best(op);
     const bool reads = op->value == 0;
-    uint32_t body[(sizeof(kv_result) / sizeof(uint32_t)) + DLAB_CLIENTS_MAX];
-    kv_result result = { .about = { .client = client, .sequence = op->sequence, .key = op->key },
-                         .refused = refused };
-    const uint32_t value = kv_visible(reads ? best->value : op->value);
+    uint32_t body[(sizeof(leaderless_result) / sizeof(uint32_t)) + DLAB_CLIENTS_MAX];
+    leaderless_result result = { .about = { .client = client, .sequence = op->sequence, .key = op->key },
+                                 .refused = refused };
+    const uint32_t value = leaderless_visible(reads ? best->value : op->value);
     const uint64_t version = reads ? (uint64_t)best->time : op->version;
     if (c->width > 0) {
-        result.stale = dlab_kv_siblings_read(c, best, body + sizeof result / sizeof *body);
+        result.stale = dlab_leaderless_quorum_kv_siblings_read(c, best, body + sizeof result / sizeof *body);
         for (uint32_t i = 0; i < best->count; i++)
-            result.siblings += kv_sibling_at(c, best, i)->value != KV_TOMBSTONE;
+            result.siblings += leaderless_sibling_at(c, best, i)->value != LEADERLESS_TOMBSTONE;
     }
     op->phase = OVER;
     wait_no_longer(t, client);
@@ -186,57 +190,60 @@ static void tell(const kv_turn *t, uint32_t client, bool refused)
         return;
     }
     memcpy(body, &result, sizeof result);
-    dlab_send(t->out, c->servers + client, DLAB_KV_RESULT, value, version, body,
+    dlab_send(t->out, c->servers + client, DLAB_LEADERLESS_QUORUM_KV_RESULT, value, version, body,
               (uint32_t)(sizeof result + c->width * sizeof *body));
 }
 
 /* The reply may have to wait for replicas that are behind. */
-static void decide(const kv_turn *t, uint32_t client)
+static void decide(const step_context *t, uint32_t client)
 {
-    kv_operation *op = kv_op(t, client);
+    leaderless_operation *op = leaderless_op(t, client);
     if (op->value != 0) {
-        write_at(t, client, kv_best(op)->time + 1);
+        write_at(t, client, leaderless_best(op)->time + 1);
     } else if (t->p->write_back && !t->c->bugs.forgets_write_back) {
         save(t, client);
-    } else if (t->p->read_repair == DLAB_KV_REPAIR_BLOCKING && op->behind != 0) {
-        ask(t, client, SAVE, op->behind, kv_size(op->behind));
+    } else if (t->p->read_repair == DLAB_LEADERLESS_QUORUM_KV_REPAIR_BLOCKING && op->behind != 0) {
+        ask(t, client, SAVE, op->behind, leaderless_size(op->behind));
     } else {
         const uint32_t behind = op->behind;
         tell(t, client, false);
-        if (t->p->read_repair == DLAB_KV_REPAIR_ASYNC && behind != 0) ask_more(t, client, behind, false);
+        if (t->p->read_repair == DLAB_LEADERLESS_QUORUM_KV_REPAIR_ASYNC && behind != 0)
+            ask_more(t, client, behind, false);
     }
 }
 
 /* A reply that comes too late to count: the replica can still be repaired, or has confirmed a write. */
-static void hear_late(const kv_turn *t, const kv_about *about, bool is_old)
+static void hear_late(const step_context *t, const leaderless_about *about, bool is_old)
 {
-    kv_operation *op = kv_op(t, about->client);
+    leaderless_operation *op = leaderless_op(t, about->client);
     uint32_t own = 0;
     if (about->phase == SAVE && op->phase == OVER) {
-        op->answered |= kv_bit(about->slot);
+        op->answered |= leaderless_bit(about->slot);
         wait_no_longer(t, about->client);
     }
     if (is_old && about->stands_in == 0 && op->phase == OVER && op->value == 0 &&
-        t->p->read_repair == DLAB_KV_REPAIR_ASYNC)
+        t->p->read_repair == DLAB_LEADERLESS_QUORUM_KV_REPAIR_ASYNC)
         (void)send_one(t, about->client, about->slot, false, &own);
     serve_itself(t, about->client, own);
 }
 
-void dlab_kv_hear(const kv_turn *t, const kv_about *about, const kv_cell *cell)
+void dlab_leaderless_quorum_kv_hear(const step_context *t, const leaderless_about *about,
+                                    const leaderless_cell *cell)
 {
-    const dlab_kv *c = t->c;
-    const uint32_t client = about->client, replica = kv_bit(about->slot);
-    kv_operation *op = kv_op(t, client);
-    kv_cell *best = kv_best(op);
-    const bool queries = about->phase == QUERY, is_old = queries && dlab_kv_cell_lacks(c, cell, best);
+    const dlab_leaderless_quorum_kv *c = t->c;
+    const uint32_t client = about->client, replica = leaderless_bit(about->slot);
+    leaderless_operation *op = leaderless_op(t, client);
+    leaderless_cell *best = leaderless_best(op);
+    const bool queries = about->phase == QUERY,
+               is_old = queries && dlab_leaderless_quorum_kv_cell_lacks(c, cell, best);
     if (op->phase != about->phase) {
         hear_late(t, about, is_old);
         return;
     }
-    if (queries && dlab_kv_cell_merge(c, best, cell)) op->behind = op->answered;
+    if (queries && dlab_leaderless_quorum_kv_cell_merge(c, best, cell)) op->behind = op->answered;
     if (is_old) op->behind |= replica;
     op->answered |= replica;
-    if (kv_size(op->answered) < op->needed) return;
+    if (leaderless_size(op->answered) < op->needed) return;
     if (queries) decide(t, client);
     else tell(t, client, false);
 }
@@ -244,10 +251,10 @@ void dlab_kv_hear(const kv_turn *t, const kv_about *about, const kv_cell *cell)
 /* --- Beginnings */
 
 /* Are there enough replicas that answer, as far as the coordinator knows? */
-static bool has_enough(const kv_turn *t, const kv_operation *op)
+static bool has_enough(const step_context *t, const leaderless_operation *op)
 {
-    const dlab_kv_params *p = t->p;
-    const bool queries = op->value == 0 || p->timestamps == DLAB_KV_STAMP_QUORUM;
+    const dlab_leaderless_quorum_kv_params *p = t->p;
+    const bool queries = op->value == 0 || p->timestamps == DLAB_LEADERLESS_QUORUM_KV_STAMP_QUORUM;
     const int64_t needed = op->value == 0 && !p->write_back ? p->r : queries && p->r > p->w ? p->r : p->w;
     int64_t answer = 0;
     for (uint32_t i = 0; i < p->n; i++) answer += !is_silent(t, op->key, i);
@@ -258,57 +265,62 @@ static bool has_enough(const kv_turn *t, const kv_operation *op)
 
 /* A replica counts the write, and the others get all that it knows: who has one of its writes has the
  * earlier ones as well. */
-static void put_sibling(const kv_turn *t, uint32_t client, const uint32_t *read)
+static void put_sibling(const step_context *t, uint32_t client, const uint32_t *read)
 {
-    const dlab_kv *c = t->c;
-    kv_operation *op = kv_op(t, client);
-    kv_cell *own = kv_cell_of(t, op->key);
-    uint32_t room[(sizeof(kv_sibling) / sizeof(uint32_t)) + DLAB_CLIENTS_MAX];
-    kv_sibling *fresh = (kv_sibling *)(void *)room;
-    const bool by_client = t->p->siblings_policy == DLAB_KV_VV_CLIENTS;
-    *fresh = (kv_sibling){ .value = op->value, .writer = by_client ? client : t->node };
-    fresh->number = by_client ? op->sequence : kv_seen(own)[t->node] + 1;
+    const dlab_leaderless_quorum_kv *c = t->c;
+    leaderless_operation *op = leaderless_op(t, client);
+    leaderless_cell *own = leaderless_cell_of(t, op->key);
+    uint32_t capacity[(sizeof(leaderless_sibling) / sizeof(uint32_t)) + DLAB_CLIENTS_MAX];
+    leaderless_sibling *fresh = (leaderless_sibling *)(void *)capacity;
+    const bool by_client = t->p->siblings_policy == DLAB_LEADERLESS_QUORUM_KV_VV_CLIENTS;
+    *fresh = (leaderless_sibling){ .value = op->value, .writer = by_client ? client : t->node };
+    fresh->number = by_client ? op->sequence : leaderless_seen(own)[t->node] + 1;
     memcpy(fresh->read, read, c->width * sizeof *read);
-    if (!dlab_kv_siblings_put(t, own, fresh)) {
-        dlab_remark(t->out, DLAB_KV_NOTE_REFUSED, op->key, 0);
+    if (!dlab_leaderless_quorum_kv_siblings_put(t, own, fresh)) {
+        dlab_remark(t->out, DLAB_LEADERLESS_QUORUM_KV_NOTE_REFUSED, op->key, 0);
         tell(t, client, true);
         return;
     }
-    if (op->value == KV_TOMBSTONE) own->since = t->in->wall;
+    if (op->value == LEADERLESS_TOMBSTONE) own->since = t->in->wall;
     op->version = (uint64_t)fresh->writer << 32 | fresh->number;
-    memcpy(kv_best(op), own, dlab_kv_cell_length(c, own));
-    dlab_kv_persist(t, op->key);
+    memcpy(leaderless_best(op), own, dlab_leaderless_quorum_kv_cell_length(c, own));
+    dlab_leaderless_quorum_kv_persist(t, op->key);
     save(t, client);
 }
 
-void dlab_kv_begin(const kv_turn *t, const kv_about *about, uint32_t value, const uint32_t *context)
+void dlab_leaderless_quorum_kv_begin(const step_context *t, const leaderless_about *about, uint32_t value,
+                                     const uint32_t *context)
 {
     const uint32_t client = about->client;
-    kv_operation *op = kv_op(t, client);
+    leaderless_operation *op = leaderless_op(t, client);
     if (about->sequence <= op->sequence) return; /* a copy */
-    if (isfinite(t->p->replica_timeout)) dlab_kv_owe(t, op->key, kv_best(op), unconfirmed(op));
-    memset(op, 0, sizeof *op + dlab_kv_cell_length(t->c, kv_best(op)));
+    if (isfinite(t->p->replica_timeout))
+        dlab_leaderless_quorum_kv_owe(t, op->key, leaderless_best(op), unconfirmed(op));
+    memset(op, 0, sizeof *op + dlab_leaderless_quorum_kv_cell_length(t->c, leaderless_best(op)));
     op->sequence = about->sequence;
     op->key = about->key;
     op->value = value;
     if (!has_enough(t, op)) tell(t, client, true);
-    else if (value != 0 && t->p->conflict == DLAB_KV_SIBLINGS) put_sibling(t, client, context);
-    else if (value != 0 && t->p->timestamps == DLAB_KV_STAMP_CLOCK) write_at(t, client, t->in->wall);
+    else if (value != 0 && t->p->conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS)
+        put_sibling(t, client, context);
+    else if (value != 0 && t->p->timestamps == DLAB_LEADERLESS_QUORUM_KV_STAMP_CLOCK)
+        write_at(t, client, t->in->wall);
     else ask(t, client, QUERY, choose(t, client, QUERY, t->p->read_from_all, t->p->r), (uint32_t)t->p->r);
 }
 
-void dlab_kv_silence(const kv_turn *t, uint32_t client)
+void dlab_leaderless_quorum_kv_silence(const step_context *t, uint32_t client)
 {
-    kv_operation *op = kv_op(t, client);
+    leaderless_operation *op = leaderless_op(t, client);
     const uint32_t missing = op->phase == OVER ? unconfirmed(op) : op->asked & ~op->answered;
-    const uint32_t others = op->phase == OVER ? 0 : kv_all(t->c) & ~op->asked;
+    const uint32_t others = op->phase == OVER ? 0 : leaderless_all(t->c) & ~op->asked;
     for (uint32_t left = missing & ~op->stood_in; left != 0 && t->state != NULL; left &= left - 1) {
-        int64_t *silent = &kv_silent(t)[kv_replica(t->c, op->key, (uint32_t)__builtin_ctz(left))];
+        int64_t *silent =
+            &leaderless_silent(t)[leaderless_replica(t->c, op->key, (uint32_t)__builtin_ctz(left))];
         if (*silent == 0) *silent = t->in->now;
-        dlab_kv_hand_over_later(t);
+        dlab_leaderless_quorum_kv_hand_over_later(t);
     }
     if (op->phase == OVER || (op->phase == SAVE && !t->p->sloppy)) {
-        dlab_kv_owe(t, op->key, kv_best(op), missing);
+        dlab_leaderless_quorum_kv_owe(t, op->key, leaderless_best(op), missing);
         if (t->c->bugs.counts_hints && op->phase == SAVE && t->state != NULL)
             serve_itself(t, client, missing);
     }

@@ -7,97 +7,106 @@
 #define ROLES(X) X(SERVER, "server") X(CLIENT, "client")
 #define COINS(X) X(ASKED, "this replica is asked")
 enum { ROLES(DLAB_CODE) };
-const dlab_trace_schema dlab_kv_schema = { .messages = DLAB_LABELS(DLAB_KV_MESSAGES),
-                                           .timers = DLAB_LABELS(DLAB_KV_TIMERS),
-                                           .requests = DLAB_LABELS(DLAB_KV_REQUESTS),
-                                           .notes = DLAB_LABELS(DLAB_KV_NOTES),
-                                           .states = DLAB_LABELS(DLAB_KV_STATES),
-                                           .roles = DLAB_NAMES(ROLES),
-                                           .invariants = DLAB_NAMES(DLAB_KV_INVARIANTS),
-                                           .coins = DLAB_NAMES(COINS) };
+const dlab_trace_schema dlab_leaderless_quorum_kv_schema = {
+    .messages = DLAB_LABELS(DLAB_LEADERLESS_QUORUM_KV_MESSAGES),
+    .timers = DLAB_LABELS(DLAB_LEADERLESS_QUORUM_KV_TIMERS),
+    .requests = DLAB_LABELS(DLAB_LEADERLESS_QUORUM_KV_REQUESTS),
+    .notes = DLAB_LABELS(DLAB_LEADERLESS_QUORUM_KV_NOTES),
+    .states = DLAB_LABELS(DLAB_LEADERLESS_QUORUM_KV_STATES),
+    .roles = DLAB_NAMES(ROLES),
+    .invariants = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_INVARIANTS),
+    .coins = DLAB_NAMES(COINS)
+};
 
 /* --- Clients */
 
 /* What a client has read: behind its own state. */
-static kv_reader *reader_of(const dlab_kv *c, const dlab_client *s)
+static leaderless_reader *reader_of(const dlab_leaderless_quorum_kv *c, const dlab_client *s)
 {
-    return (kv_reader *)(void *)((unsigned char *)(uintptr_t)s + c->context);
+    return (leaderless_reader *)(void *)((unsigned char *)(uintptr_t)s + c->context);
 }
-static uint32_t *read_of(const dlab_kv *c, const dlab_client *s)
+static uint32_t *read_of(const dlab_leaderless_quorum_kv *c, const dlab_client *s)
 {
     return (uint32_t *)(void *)(reader_of(c, s) + 1) + (size_t)s->key * c->width;
 }
 
 /* The server that the client has drawn; a key's replica where it has to be one, each as often as the next. */
-static uint32_t coordinator_of(const dlab_kv *c, uint32_t node, const dlab_client *s)
+static uint32_t coordinator_of(const dlab_leaderless_quorum_kv *c, uint32_t node, const dlab_client *s)
 {
     const uint32_t n = (uint32_t)c->p.n, words[] = { node, s->sequence };
-    if (c->p.coordinator == DLAB_KV_BY_SERVER && c->p.conflict != DLAB_KV_SIBLINGS) return s->server;
-    if (kv_slot(c, s->key, s->server) < n) return s->server;
-    return kv_replica(c, s->key, (uint32_t)(dlab_fingerprint56(0, words, sizeof words) % n));
+    if (c->p.coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_SERVER &&
+        c->p.conflict != DLAB_LEADERLESS_QUORUM_KV_SIBLINGS)
+        return s->server;
+    if (leaderless_slot(c, s->key, s->server) < n) return s->server;
+    return leaderless_replica(c, s->key, (uint32_t)(dlab_fingerprint56(0, words, sizeof words) % n));
 }
 
 static void send_operation(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out)
 {
-    const dlab_kv *c = protocol;
-    uint32_t body[sizeof(kv_about) / sizeof(uint32_t) + DLAB_CLIENTS_MAX];
-    const kv_about about = { .client = node - c->servers, .sequence = s->sequence, .key = s->key };
+    const dlab_leaderless_quorum_kv *c = protocol;
+    uint32_t body[sizeof(leaderless_about) / sizeof(uint32_t) + DLAB_CLIENTS_MAX];
+    const leaderless_about about = { .client = node - c->servers, .sequence = s->sequence, .key = s->key };
     const bool reads = s->kind == DLAB_CLIENT_READ;
     const size_t vector = reads ? 0 : c->width * sizeof *body;
-    if (c->p.coordinator == DLAB_KV_BY_CLIENT) return; /* it begins by itself: see below */
+    if (c->p.coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT) return; /* it begins by itself: see below */
     memcpy(body, &about, sizeof about);
-    if (vector > 0 && c->p.context == DLAB_KV_CONTEXT_LAST)
+    if (vector > 0 && c->p.context == DLAB_LEADERLESS_QUORUM_KV_CONTEXT_LAST)
         memcpy(body + sizeof about / sizeof *body, read_of(c, s), vector);
     else memset(body + sizeof about / sizeof *body, 0, vector);
-    dlab_send(out, coordinator_of(c, node, s), reads ? DLAB_KV_READ : DLAB_KV_WRITE, (uint32_t)s->value, 0,
+    dlab_send(out, coordinator_of(c, node, s),
+              reads ? DLAB_LEADERLESS_QUORUM_KV_READ : DLAB_LEADERLESS_QUORUM_KV_WRITE, (uint32_t)s->value, 0,
               body, (uint32_t)(sizeof about + vector));
 }
 
-static void take_result(const dlab_kv *c, dlab_client *s, const dlab_message *m, dlab_outputs *out)
+static void take_result(const dlab_leaderless_quorum_kv *c, dlab_client *s, const dlab_message *m,
+                        dlab_outputs *out)
 {
-    const kv_result *r = m->body;
+    const leaderless_result *r = m->body;
     const dlab_client_result result = { .sequence = r->about.sequence,
                                         .from = m->from,
                                         .failed = r->refused != 0,
                                         .value = m->a,
                                         .version = m->b };
     if (c->width > 0 && s->waiting && r->about.sequence == s->sequence && !r->refused) {
-        *reader_of(c, s) = (kv_reader){ .siblings = r->siblings, .stale = r->stale };
+        *reader_of(c, s) = (leaderless_reader){ .siblings = r->siblings, .stale = r->stale };
         memcpy(read_of(c, s), r + 1, c->width * sizeof(uint32_t));
     }
     dlab_client_reply(&c->clients, s, &result, out);
 }
 
 /* A client that coordinates its own operations does what a server would, but holds nothing. */
-static void coordinate(const dlab_kv *c, uint32_t node, dlab_client *s, const dlab_input *in,
-                       dlab_outputs *out)
+static void coordinate(const dlab_leaderless_quorum_kv *c, uint32_t node, dlab_client *s,
+                       const dlab_input *in, dlab_outputs *out)
 {
-    const kv_turn t = { .c = c,
-                        .p = &c->p,
-                        .node = node,
-                        .ops = (unsigned char *)s + c->context,
-                        .client = s,
-                        .in = in,
-                        .out = out };
+    const step_context t = { .c = c,
+                             .p = &c->p,
+                             .node = node,
+                             .ops = (unsigned char *)s + c->context,
+                             .client = s,
+                             .in = in,
+                             .out = out };
     if (in->kind == DLAB_ON_MESSAGE) {
-        const kv_about *about = in->message->body;
+        const leaderless_about *about = in->message->body;
         if (about->sequence == s->sequence)
-            dlab_kv_hear(&t, about, (const kv_cell *)(const void *)(about + 1));
-    } else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_KV_TIMER_SILENCE) {
-        dlab_kv_silence(&t, node - c->servers);
+            dlab_leaderless_quorum_kv_hear(&t, about, (const leaderless_cell *)(const void *)(about + 1));
+    } else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_LEADERLESS_QUORUM_KV_TIMER_SILENCE) {
+        dlab_leaderless_quorum_kv_silence(&t, node - c->servers);
     } else {
         const uint32_t before = s->sequence;
         dlab_client_step(&c->clients, c, node, s, in, out);
-        const kv_about about = { .client = node - c->servers, .sequence = s->sequence, .key = s->key };
+        const leaderless_about about = { .client = node - c->servers,
+                                         .sequence = s->sequence,
+                                         .key = s->key };
         if (s->sequence != before)
-            dlab_kv_begin(&t, &about, s->kind == DLAB_CLIENT_READ ? 0 : kv_written((uint32_t)s->value), NULL);
+            dlab_leaderless_quorum_kv_begin(
+                &t, &about, s->kind == DLAB_CLIENT_READ ? 0 : leaderless_written((uint32_t)s->value), NULL);
     }
 }
 
-static void step_client(const dlab_kv *c, uint32_t node, dlab_client *s, const dlab_input *in,
-                        dlab_outputs *out)
+static void step_client(const dlab_leaderless_quorum_kv *c, uint32_t node, dlab_client *s,
+                        const dlab_input *in, dlab_outputs *out)
 {
-    if (c->p.coordinator == DLAB_KV_BY_CLIENT) coordinate(c, node, s, in, out);
+    if (c->p.coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT) coordinate(c, node, s, in, out);
     else if (in->kind == DLAB_ON_MESSAGE) take_result(c, s, in->message, out);
     else dlab_client_step(&c->clients, c, node, s, in, out);
 }
@@ -106,47 +115,51 @@ static void step_client(const dlab_kv *c, uint32_t node, dlab_client *s, const d
 
 static uint32_t role(const dlab_core *core, uint32_t node)
 {
-    return node < ((const dlab_kv *)core->config)->servers ? SERVER : CLIENT;
+    return node < ((const dlab_leaderless_quorum_kv *)core->config)->servers ? SERVER : CLIENT;
 }
 
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
     if (in->kind == DLAB_ON_MESSAGE && in->message->corrupt) return; /* every message carries a checksum */
-    if (role(core, node) == SERVER) dlab_kv_server_step(core->config, node, state, in, out);
+    if (role(core, node) == SERVER) dlab_leaderless_quorum_kv_server_step(core->config, node, state, in, out);
     else step_client(core->config, node, state, in, out);
 }
 
 /* Of a server the value of key 0. */
 static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
 {
-    const kv_cell *cell = state;
+    const leaderless_cell *cell = state;
     (void)b;
-    if (role(core, node) == CLIENT) return DLAB_KV_THINKING + dlab_client_lane(state, a);
+    if (role(core, node) == CLIENT) return DLAB_LEADERLESS_QUORUM_KV_THINKING + dlab_client_lane(state, a);
     *a = cell->count > 1 ? cell->count : cell->value;
-    if (cell->count > 1) return DLAB_KV_SEVERAL;
-    return cell->value == 0 ? DLAB_KV_EMPTY : cell->value == KV_TOMBSTONE ? DLAB_KV_DELETED : DLAB_KV_HOLDS;
+    if (cell->count > 1) return DLAB_LEADERLESS_QUORUM_KV_SEVERAL;
+    return cell->value == 0                      ? DLAB_LEADERLESS_QUORUM_KV_EMPTY
+           : cell->value == LEADERLESS_TOMBSTONE ? DLAB_LEADERLESS_QUORUM_KV_DELETED
+                                                 : DLAB_LEADERLESS_QUORUM_KV_HOLDS;
 }
 
 static size_t in_words(size_t bytes) { return (bytes + 7) & ~(size_t)7; }
 
-static void lay_out(dlab_kv *c)
+static void lay_out(dlab_leaderless_quorum_kv *c)
 {
-    const bool siblings = c->p.conflict == DLAB_KV_SIBLINGS;
+    const bool siblings = c->p.conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS;
     const size_t keys = c->clients.keys;
-    c->width = !siblings ? 0 : c->p.siblings_policy == DLAB_KV_VV_CLIENTS ? c->clients.clients : c->servers;
-    c->row = siblings ? (uint32_t)(sizeof(kv_sibling) / sizeof(uint32_t)) + c->width : 0;
+    c->width = !siblings                                                      ? 0
+               : c->p.siblings_policy == DLAB_LEADERLESS_QUORUM_KV_VV_CLIENTS ? c->clients.clients
+                                                                              : c->servers;
+    c->row = siblings ? (uint32_t)(sizeof(leaderless_sibling) / sizeof(uint32_t)) + c->width : 0;
     const size_t rows = siblings ? (size_t)c->p.sibling_limit : 0;
-    c->cell = in_words(sizeof(kv_cell) + (c->width + rows * c->row) * sizeof(uint32_t));
-    c->op = sizeof(kv_operation) + c->cell;
+    c->cell = in_words(sizeof(leaderless_cell) + (c->width + rows * c->row) * sizeof(uint32_t));
+    c->op = sizeof(leaderless_operation) + c->cell;
     c->hints = keys * c->cell;
-    c->live = c->hints + keys * sizeof(kv_hint);
+    c->live = c->hints + keys * sizeof(leaderless_hint);
     c->silent = c->live + 8;
     c->ops = c->silent + c->servers * sizeof(int64_t);
     c->context = in_words(dlab_client_bytes(&c->clients));
     c->grace_ns = c->bugs.forgets_deletes ? 0 : dlab_ns(c->p.gc_grace);
 }
 
-dlab_core dlab_kv_core(dlab_kv *c)
+dlab_core dlab_leaderless_quorum_kv_core(dlab_leaderless_quorum_kv *c)
 {
     c->clients.reads_anywhere = c->clients.writes_anywhere = true;
     c->clients.delete_fraction = c->p.delete_fraction;
@@ -154,21 +167,22 @@ dlab_core dlab_kv_core(dlab_kv *c)
     c->clients.send = send_operation;
     lay_out(c);
     const size_t server = c->ops + c->clients.clients * c->op;
-    const size_t reads = sizeof(kv_reader) + c->clients.keys * c->width * sizeof(uint32_t);
-    const size_t client = in_words(c->context + (c->p.coordinator == DLAB_KV_BY_CLIENT ? c->op : reads));
+    const size_t reads = sizeof(leaderless_reader) + c->clients.keys * c->width * sizeof(uint32_t);
+    const size_t client =
+        in_words(c->context + (c->p.coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT ? c->op : reads));
     /* Replicas twice and what goes with them; or silent servers and hints. */
-    const uint32_t outputs = 4 * (uint32_t)c->p.n + c->servers + KV_HANDED_OVER_MAX + 16;
-    const size_t body = sizeof(kv_result) + c->cell, digests = sizeof(kv_digests);
+    const uint32_t outputs = 4 * (uint32_t)c->p.n + c->servers + LEADERLESS_HANDED_OVER_MAX + 16;
+    const size_t body = sizeof(leaderless_result) + c->cell, digests = sizeof(leaderless_digests);
     return (dlab_core){ .name = "leaderless store",
                         .config = c,
                         .nodes = c->servers + c->clients.clients,
-                        .timers = DLAB_KV_TIMER_COUNT,
+                        .timers = DLAB_LEADERLESS_QUORUM_KV_TIMER_COUNT,
                         .state_bytes = server > client ? server : client,
                         .durable = c->live,
                         .outputs_max = outputs,
                         .bytes_max = (uint32_t)(outputs * (body > digests ? body : digests)),
                         .body_max = (uint32_t)(body > digests ? body : digests),
-                        .schema = &dlab_kv_schema,
+                        .schema = &dlab_leaderless_quorum_kv_schema,
                         .step = step,
                         .role = role,
                         .lane = lane };

@@ -6,98 +6,107 @@
 #include "models/replication/leaderless_quorum_kv/leaderless_quorum_kv.h"
 
 #define SECONDS .unit = "s", .min = 1e-3, .max = 1e6, .log_scale = true
-#define REPLICAS .min = 1, .max = DLAB_KV_REPLICAS_MAX, .low = 1, .high = 7
-const dlab_field dlab_kv_fields[] = {
-    DLAB_FIELD(dlab_kv_params, n, REPLICAS, .dflt = 3, .group = "Store",
+#define REPLICAS .min = 1, .max = DLAB_LEADERLESS_QUORUM_KV_REPLICAS_MAX, .low = 1, .high = 7
+const dlab_field dlab_leaderless_quorum_kv_fields[] = {
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, n, REPLICAS, .dflt = 3, .group = "Store",
                .doc = "Number of replicas of each key."),
-    DLAB_FIELD(dlab_kv_params, r, REPLICAS, .dflt = 2,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, r, REPLICAS, .dflt = 2,
                .doc = "Number of replicas whose replies a read waits for."),
-    DLAB_FIELD(dlab_kv_params, w, REPLICAS, .dflt = 2,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, w, REPLICAS, .dflt = 2,
                .doc = "Number of replicas that must store a write before it is acknowledged."),
-    DLAB_FIELD(dlab_kv_params, read_repair, .choices = DLAB_NAMES(DLAB_KV_REPAIRS),
-               .dflt = DLAB_KV_REPAIR_ASYNC,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, read_repair,
+               .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_REPAIRS),
+               .dflt = DLAB_LEADERLESS_QUORUM_KV_REPAIR_ASYNC,
                .doc = "What a read does about replicas that returned an old value. none: nothing; async: it "
                       "sends them the new value after replying to the client; blocking: before, and waits "
                       "until they have stored it."),
-    DLAB_FIELD(dlab_kv_params, write_back,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, write_back,
                .doc = "A read stores the value it found on w replicas before it replies, whether or not "
                       "replies differed. This makes the store linearizable if r + w > n."),
     DLAB_FIELD(
-        dlab_kv_params, timestamps, .choices = DLAB_NAMES(DLAB_KV_TIMESTAMPS),
+        dlab_leaderless_quorum_kv_params, timestamps,
+        .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_TIMESTAMPS),
         .doc = "Where the timestamps that order writes come from. clock: the wall clock of the coordinator; "
                "quorum: one more than the newest timestamp of r replicas, which takes another round trip."),
-    DLAB_FIELD(dlab_kv_params, read_from_all,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, read_from_all,
                .doc = "Reads ask all n replicas and use the first r replies; otherwise they ask r replicas "
                       "chosen at random, and the others only after replica_timeout."),
-    DLAB_FIELD(dlab_kv_params, write_to_all, .dflt = 1,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, write_to_all, .dflt = 1,
                .doc =
                    "Writes go to all n replicas; otherwise to w replicas chosen at random, and to the others "
                    "only after replica_timeout."),
-    DLAB_FIELD(dlab_kv_params, coordinator, .choices = DLAB_NAMES(DLAB_KV_COORDINATORS),
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, coordinator,
+               .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_COORDINATORS),
                .doc =
                    "Who coordinates an operation. server: any server; replica: one that stores the key, as "
                    "always with siblings; client: the client itself, which saves a round trip."),
 
     DLAB_FIELD(
-        dlab_kv_params, replica_timeout, DLAB_TIMER, .dflt = 0.5, DLAB_OFF(INFINITY), .low = 0.01, .high = 5,
-        .group = "Replicas that do not answer",
+        dlab_leaderless_quorum_kv_params, replica_timeout, DLAB_TIMER, .dflt = 0.5, DLAB_OFF(INFINITY),
+        .low = 0.01, .high = 5, .group = "Replicas that do not answer",
         .doc =
             "Time after which a coordinator takes a replica that does not answer for unavailable. Operations "
             "for which too few are left are refused at once. None: it waits."),
     DLAB_FIELD(
-        dlab_kv_params, sloppy,
+        dlab_leaderless_quorum_kv_params, sloppy,
         .doc = "Sloppy quorum: the next server on the ring takes the place of an unavailable replica, and "
                "counts towards r and w."),
-    DLAB_FIELD(dlab_kv_params, hint_ttl, DLAB_SIMULATED, .dflt = 10800, .low = 0, .high = 10800,
-               .doc =
-                   "How long after a replica has become unavailable hints are still kept for it: the writes "
-                   "that it gets when it answers again. 0: no hints."),
-    DLAB_FIELD(dlab_kv_params, handoff_interval, SECONDS, .dflt = 1, .low = 0.1, .high = 60,
+    DLAB_FIELD(
+        dlab_leaderless_quorum_kv_params, hint_ttl, DLAB_SIMULATED, .dflt = 10800, .low = 0, .high = 10800,
+        .doc = "How long after a replica has become unavailable hints are still kept for it: the writes "
+               "that it gets when it answers again. 0: no hints."),
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, handoff_interval, SECONDS, .dflt = 1, .low = 0.1, .high = 60,
                .doc = "Time between attempts to hand hints over, and to reach unavailable servers."),
-    DLAB_FIELD(dlab_kv_params, anti_entropy, SECONDS, .dflt = 600, DLAB_OFF(INFINITY), .low = 1, .high = 3600,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, anti_entropy, SECONDS, .dflt = 600, DLAB_OFF(INFINITY),
+               .low = 1, .high = 3600,
                .doc = "Time between comparisons of all replicas, which repair those that are behind. None: "
                       "never."),
 
-    DLAB_FIELD(dlab_kv_params, conflict, .choices = DLAB_NAMES(DLAB_KV_CONFLICTS), .group = "Conflicts",
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, conflict,
+               .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_CONFLICTS), .group = "Conflicts",
                .doc = "What becomes of concurrent writes of a key. lww: the last writer wins, by timestamp; "
                       "siblings: all are kept until a client has read them and writes again."),
-    DLAB_FIELD(dlab_kv_params, siblings_policy, .choices = DLAB_NAMES(DLAB_KV_POLICIES), .dflt = DLAB_KV_DVV,
-               .doc =
-                   "How replicas decide which sibling replaces which. vv: a version vector for each, with an "
-                   "entry for each server; vv_shared: one version vector for all siblings; vv_clients: as "
-                   "vv, with an entry for each client; dvv: dotted version vectors."),
-    DLAB_FIELD(dlab_kv_params, context, .choices = DLAB_NAMES(DLAB_KV_CONTEXTS),
-               .doc =
-                   "Which siblings a write replaces. last_reply: those in the last reply that its client got "
-                   "for this key; none: it does not say, so it replaces nothing."),
-    DLAB_FIELD(dlab_kv_params, sibling_limit, .dflt = 100, .min = 1, .max = DLAB_KV_SIBLINGS_MAX, .low = 10,
-               .high = 1000, .log_scale = true,
+    DLAB_FIELD(
+        dlab_leaderless_quorum_kv_params, siblings_policy,
+        .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_POLICIES), .dflt = DLAB_LEADERLESS_QUORUM_KV_DVV,
+        .doc = "How replicas decide which sibling replaces which. vv: a version vector for each, with an "
+               "entry for each server; vv_shared: one version vector for all siblings; vv_clients: as "
+               "vv, with an entry for each client; dvv: dotted version vectors."),
+    DLAB_FIELD(
+        dlab_leaderless_quorum_kv_params, context, .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_CONTEXTS),
+        .doc = "Which siblings a write replaces. last_reply: those in the last reply that its client got "
+               "for this key; none: it does not say, so it replaces nothing."),
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, sibling_limit, .dflt = 100, .min = 1,
+               .max = DLAB_LEADERLESS_QUORUM_KV_SIBLINGS_MAX, .low = 10, .high = 1000, .log_scale = true,
                .doc = "Most siblings of a key. Writes that would add one more are refused."),
 
-    DLAB_FIELD(dlab_kv_params, write_until, SECONDS, .dflt = INFINITY, DLAB_OFF(INFINITY), .low = 1,
-               .high = 60, .group = "Writes and deletes",
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, write_until, SECONDS, .dflt = INFINITY, DLAB_OFF(INFINITY),
+               .low = 1, .high = 60, .group = "Writes and deletes",
                .doc = "Time after which clients only read, to see how soon replicas agree. None: never."),
-    DLAB_FIELD(dlab_kv_params, delete_fraction, DLAB_SHARE, .low = 0, .high = 0.5,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, delete_fraction, DLAB_SHARE, .low = 0, .high = 0.5,
                .doc = "Fraction of operations that are deletes. A deleted key reads as 0."),
     DLAB_FIELD(
-        dlab_kv_params, gc_grace, DLAB_SIMULATED, .dflt = 864000, .low = 1, .high = 864000, .log_scale = true,
+        dlab_leaderless_quorum_kv_params, gc_grace, DLAB_SIMULATED, .dflt = 864000, .low = 1, .high = 864000,
+        .log_scale = true,
         .doc = "Time after which replicas forget that a key was deleted. One that missed the delete until "
                "then brings the old value back."),
 
-    DLAB_FIELD(dlab_kv_params, fsync, DLAB_TIME, .text = "0s", .low = 1e-5, .high = 0.1, .group = "Disks",
-               .doc = "Time that a write to disk takes; one runs at a time."),
-    DLAB_FIELD(dlab_kv_params, fsync_lie, DLAB_SHARE, .low = 0, .high = 0.1,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, fsync, DLAB_TIME, .text = "0s", .low = 1e-5, .high = 0.1,
+               .group = "Disks", .doc = "Time that a write to disk takes; one runs at a time."),
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, fsync_lie, DLAB_SHARE, .low = 0, .high = 0.1,
                .doc = "Probability that a disk reports success while its bytes can still be lost."),
-    DLAB_FIELD(dlab_kv_params, flush_interval, DLAB_SIMULATED, .dflt = 0, .low = 0, .high = 10,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, flush_interval, DLAB_SIMULATED, .dflt = 0, .low = 0,
+               .high = 10,
                .doc = "Time between writes to disk. 0: each write is on disk before it is acknowledged."),
     DLAB_END,
 };
 
-int dlab_kv_params_check(const dlab_kv_params *p, int64_t servers, const dlab_clients *clients,
-                         dlab_error *err)
+int dlab_leaderless_quorum_kv_params_check(const dlab_leaderless_quorum_kv_params *p, int64_t servers,
+                                           const dlab_clients *clients, dlab_error *err)
 {
     const double read_fraction = clients->read_fraction;
-    const int64_t entries = p->siblings_policy == DLAB_KV_VV_CLIENTS ? clients->clients : servers;
+    const int64_t entries =
+        p->siblings_policy == DLAB_LEADERLESS_QUORUM_KV_VV_CLIENTS ? clients->clients : servers;
     if (p->n > servers)
         return dlab_fail(err, DLAB_EINVAL, "n = %lld replicas need as many servers: nodes = %lld",
                          (long long)p->n, (long long)servers);
@@ -107,11 +116,13 @@ int dlab_kv_params_check(const dlab_kv_params *p, int64_t servers, const dlab_cl
     if (read_fraction + p->delete_fraction > 1)
         return dlab_fail(err, DLAB_EINVAL, "read_fraction + delete_fraction = %g is above 1",
                          read_fraction + p->delete_fraction);
-    if (p->conflict == DLAB_KV_SIBLINGS && p->coordinator == DLAB_KV_BY_CLIENT)
+    if (p->conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS &&
+        p->coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT)
         return dlab_fail(err, DLAB_EINVAL,
                          "coordinator=client cannot count writes: conflict=siblings needs a "
                          "server for that");
-    if (p->conflict == DLAB_KV_SIBLINGS && p->sibling_limit * (4 + entries) * 4 > DLAB_BODY_MAX - 8192)
+    if (p->conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS &&
+        p->sibling_limit * (4 + entries) * 4 > DLAB_BODY_MAX - 8192)
         return dlab_fail(err, DLAB_EINVAL,
                          "sibling_limit = %lld is too high: with version vectors of %lld entries "
                          "at most %lld siblings fit in a message",
@@ -124,7 +135,7 @@ int dlab_kv_params_check(const dlab_kv_params *p, int64_t servers, const dlab_cl
     return DLAB_OK;
 }
 
-bool dlab_kv_disks(const dlab_kv_params *p, dlab_disks *disks)
+bool dlab_leaderless_quorum_kv_disks(const dlab_leaderless_quorum_kv_params *p, dlab_disks *disks)
 {
     *disks = (dlab_disks){ .fsync = p->fsync,
                            .fsync_lie = p->fsync_lie,

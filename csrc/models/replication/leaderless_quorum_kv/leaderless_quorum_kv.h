@@ -24,81 +24,85 @@
 #include <distlab/clients.h>
 #include <distlab/disk.h>
 
-#define DLAB_KV_REPAIRS(X)           \
-    X(DLAB_KV_REPAIR_NONE, "none")   \
-    X(DLAB_KV_REPAIR_ASYNC, "async") \
-    X(DLAB_KV_REPAIR_BLOCKING, "blocking")
-#define DLAB_KV_TIMESTAMPS(X)       \
-    X(DLAB_KV_STAMP_CLOCK, "clock") \
-    X(DLAB_KV_STAMP_QUORUM, "quorum")
-#define DLAB_KV_COORDINATORS(X)      \
-    X(DLAB_KV_BY_SERVER, "server")   \
-    X(DLAB_KV_BY_REPLICA, "replica") \
-    X(DLAB_KV_BY_CLIENT, "client")
-#define DLAB_KV_CONFLICTS(X)      \
-    X(DLAB_KV_LAST_WRITER, "lww") \
-    X(DLAB_KV_SIBLINGS, "siblings")
+#define DLAB_LEADERLESS_QUORUM_KV_REPAIRS(X)           \
+    X(DLAB_LEADERLESS_QUORUM_KV_REPAIR_NONE, "none")   \
+    X(DLAB_LEADERLESS_QUORUM_KV_REPAIR_ASYNC, "async") \
+    X(DLAB_LEADERLESS_QUORUM_KV_REPAIR_BLOCKING, "blocking")
+#define DLAB_LEADERLESS_QUORUM_KV_TIMESTAMPS(X)       \
+    X(DLAB_LEADERLESS_QUORUM_KV_STAMP_CLOCK, "clock") \
+    X(DLAB_LEADERLESS_QUORUM_KV_STAMP_QUORUM, "quorum")
+#define DLAB_LEADERLESS_QUORUM_KV_COORDINATORS(X)      \
+    X(DLAB_LEADERLESS_QUORUM_KV_BY_SERVER, "server")   \
+    X(DLAB_LEADERLESS_QUORUM_KV_BY_REPLICA, "replica") \
+    X(DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT, "client")
+#define DLAB_LEADERLESS_QUORUM_KV_CONFLICTS(X)      \
+    X(DLAB_LEADERLESS_QUORUM_KV_LAST_WRITER, "lww") \
+    X(DLAB_LEADERLESS_QUORUM_KV_SIBLINGS, "siblings")
 /* The same policies as in clocks.logical, whose core describes them (models/clocks/logical/versions.h). */
-#define DLAB_KV_POLICIES(X)             \
-    X(DLAB_KV_VV, "vv")                 \
-    X(DLAB_KV_VV_SHARED, "vv_shared")   \
-    X(DLAB_KV_VV_CLIENTS, "vv_clients") \
-    X(DLAB_KV_DVV, "dvv")
-#define DLAB_KV_CONTEXTS(X)               \
-    X(DLAB_KV_CONTEXT_LAST, "last_reply") \
-    X(DLAB_KV_CONTEXT_NONE, "none")
-#define DLAB_KV_MESSAGES(X)                           \
-    X(DLAB_KV_READ, "read")                           \
-    X(DLAB_KV_WRITE, "write", "value")                \
-    X(DLAB_KV_RESULT, "result", "value", "version")   \
-    X(DLAB_KV_FETCH, "fetch")                         \
-    X(DLAB_KV_FETCHED, "fetched", "value", "version") \
-    X(DLAB_KV_STORE, "store", "value", "version")     \
-    X(DLAB_KV_STORED, "stored", "value", "version")   \
-    X(DLAB_KV_PING, "ping")                           \
-    X(DLAB_KV_PONG, "pong")                           \
-    X(DLAB_KV_COMPARE, "compare", "keys")             \
-    X(DLAB_KV_COMPARED, "compared", "different")
+#define DLAB_LEADERLESS_QUORUM_KV_POLICIES(X)             \
+    X(DLAB_LEADERLESS_QUORUM_KV_VV, "vv")                 \
+    X(DLAB_LEADERLESS_QUORUM_KV_VV_SHARED, "vv_shared")   \
+    X(DLAB_LEADERLESS_QUORUM_KV_VV_CLIENTS, "vv_clients") \
+    X(DLAB_LEADERLESS_QUORUM_KV_DVV, "dvv")
+#define DLAB_LEADERLESS_QUORUM_KV_CONTEXTS(X)               \
+    X(DLAB_LEADERLESS_QUORUM_KV_CONTEXT_LAST, "last_reply") \
+    X(DLAB_LEADERLESS_QUORUM_KV_CONTEXT_NONE, "none")
+#define DLAB_LEADERLESS_QUORUM_KV_MESSAGES(X)                           \
+    X(DLAB_LEADERLESS_QUORUM_KV_READ, "read")                           \
+    X(DLAB_LEADERLESS_QUORUM_KV_WRITE, "write", "value")                \
+    X(DLAB_LEADERLESS_QUORUM_KV_RESULT, "result", "value", "version")   \
+    X(DLAB_LEADERLESS_QUORUM_KV_FETCH, "fetch")                         \
+    X(DLAB_LEADERLESS_QUORUM_KV_FETCHED, "fetched", "value", "version") \
+    X(DLAB_LEADERLESS_QUORUM_KV_STORE, "store", "value", "version")     \
+    X(DLAB_LEADERLESS_QUORUM_KV_STORED, "stored", "value", "version")   \
+    X(DLAB_LEADERLESS_QUORUM_KV_PING, "ping")                           \
+    X(DLAB_LEADERLESS_QUORUM_KV_PONG, "pong")                           \
+    X(DLAB_LEADERLESS_QUORUM_KV_COMPARE, "compare", "keys")             \
+    X(DLAB_LEADERLESS_QUORUM_KV_COMPARED, "compared", "different")
 /* What clients are asked for, in the order of DLAB_CLIENT_REQUESTS. They choose the values of writes. */
-#define DLAB_KV_REQUESTS(X)                 \
-    X(DLAB_KV_ASK_READ, "read", "server")   \
-    X(DLAB_KV_ASK_WRITE, "write", "server") \
-    X(DLAB_KV_ASK_CAS, "cas", "server")     \
-    X(DLAB_KV_ASK_DELETE, "delete", "server")
-#define DLAB_KV_STATES(X)                      \
-    X(DLAB_KV_EMPTY, "empty")                  \
-    X(DLAB_KV_HOLDS, "holding", "value")       \
-    X(DLAB_KV_DELETED, "deleted")              \
-    X(DLAB_KV_SEVERAL, "siblings", "how many") \
-    DLAB_CLIENT_STATES(X, DLAB_KV)
+#define DLAB_LEADERLESS_QUORUM_KV_REQUESTS(X)                 \
+    X(DLAB_LEADERLESS_QUORUM_KV_ASK_READ, "read", "server")   \
+    X(DLAB_LEADERLESS_QUORUM_KV_ASK_WRITE, "write", "server") \
+    X(DLAB_LEADERLESS_QUORUM_KV_ASK_CAS, "cas", "server")     \
+    X(DLAB_LEADERLESS_QUORUM_KV_ASK_DELETE, "delete", "server")
+#define DLAB_LEADERLESS_QUORUM_KV_STATES(X)                      \
+    X(DLAB_LEADERLESS_QUORUM_KV_EMPTY, "empty")                  \
+    X(DLAB_LEADERLESS_QUORUM_KV_HOLDS, "holding", "value")       \
+    X(DLAB_LEADERLESS_QUORUM_KV_DELETED, "deleted")              \
+    X(DLAB_LEADERLESS_QUORUM_KV_SEVERAL, "siblings", "how many") \
+    DLAB_CLIENT_STATES(X, DLAB_LEADERLESS_QUORUM_KV)
 /* What servers remark: the rest of the list are the notes of clients. */
-#define DLAB_KV_NOTES(X)                                         \
-    DLAB_CLIENT_NOTES(X, DLAB_KV_NOTE)                           \
-    X(DLAB_KV_NOTE_HINT, "keeps a hint", "key", "replica")       \
-    X(DLAB_KV_NOTE_LOST, "replaces an unread write", "value")    \
-    X(DLAB_KV_NOTE_REFUSED, "refuses: too many siblings", "key") \
-    X(DLAB_KV_NOTE_BACK, "is back after a crash")
+#define DLAB_LEADERLESS_QUORUM_KV_NOTES(X)                                         \
+    DLAB_CLIENT_NOTES(X, DLAB_LEADERLESS_QUORUM_KV_NOTE)                           \
+    X(DLAB_LEADERLESS_QUORUM_KV_NOTE_HINT, "keeps a hint", "key", "replica")       \
+    X(DLAB_LEADERLESS_QUORUM_KV_NOTE_LOST, "replaces an unread write", "value")    \
+    X(DLAB_LEADERLESS_QUORUM_KV_NOTE_REFUSED, "refuses: too many siblings", "key") \
+    X(DLAB_LEADERLESS_QUORUM_KV_NOTE_BACK, "is back after a crash")
 /* versions exact: dotted version vectors, and vectors with an entry for each client, return no sibling that
  * another one has replaced. */
-#define DLAB_KV_INVARIANTS(X)               \
-    X(DLAB_KV_LINEARIZABLE, "linearizable") \
-    X(DLAB_KV_VERSIONS_EXACT, "versions exact")
-enum { DLAB_KV_REPAIRS(DLAB_CODE) };
-enum { DLAB_KV_TIMESTAMPS(DLAB_CODE) };
-enum { DLAB_KV_COORDINATORS(DLAB_CODE) };
-enum { DLAB_KV_CONFLICTS(DLAB_CODE) };
-enum { DLAB_KV_POLICIES(DLAB_CODE) };
-enum { DLAB_KV_CONTEXTS(DLAB_CODE) };
-enum { DLAB_KV_MESSAGES(DLAB_CODE) };
-enum { DLAB_KV_REQUESTS(DLAB_CODE) };
-enum { DLAB_KV_STATES(DLAB_CODE) };
-enum { DLAB_KV_NOTES(DLAB_CODE) };
-enum { DLAB_KV_INVARIANTS(DLAB_CODE) };
+#define DLAB_LEADERLESS_QUORUM_KV_INVARIANTS(X)               \
+    X(DLAB_LEADERLESS_QUORUM_KV_LINEARIZABLE, "linearizable") \
+    X(DLAB_LEADERLESS_QUORUM_KV_VERSIONS_EXACT, "versions exact")
+enum { DLAB_LEADERLESS_QUORUM_KV_REPAIRS(DLAB_CODE) };
+enum { DLAB_LEADERLESS_QUORUM_KV_TIMESTAMPS(DLAB_CODE) };
+enum { DLAB_LEADERLESS_QUORUM_KV_COORDINATORS(DLAB_CODE) };
+enum { DLAB_LEADERLESS_QUORUM_KV_CONFLICTS(DLAB_CODE) };
+enum { DLAB_LEADERLESS_QUORUM_KV_POLICIES(DLAB_CODE) };
+enum { DLAB_LEADERLESS_QUORUM_KV_CONTEXTS(DLAB_CODE) };
+enum { DLAB_LEADERLESS_QUORUM_KV_MESSAGES(DLAB_CODE) };
+enum { DLAB_LEADERLESS_QUORUM_KV_REQUESTS(DLAB_CODE) };
+enum { DLAB_LEADERLESS_QUORUM_KV_STATES(DLAB_CODE) };
+enum { DLAB_LEADERLESS_QUORUM_KV_NOTES(DLAB_CODE) };
+enum { DLAB_LEADERLESS_QUORUM_KV_INVARIANTS(DLAB_CODE) };
 
-enum { DLAB_KV_SERVERS_MAX = 64, DLAB_KV_REPLICAS_MAX = 16, DLAB_KV_SIBLINGS_MAX = 1000 };
+enum {
+    DLAB_LEADERLESS_QUORUM_KV_SERVERS_MAX = 64,
+    DLAB_LEADERLESS_QUORUM_KV_REPLICAS_MAX = 16,
+    DLAB_LEADERLESS_QUORUM_KV_SIBLINGS_MAX = 1000
+};
 
-/* Parameters, as a model holds them: DLAB_GROUP(params, store, dlab_kv_fields). */
-typedef struct dlab_kv_params {
+/* Parameters, as a model holds them: DLAB_GROUP(params, store, dlab_leaderless_quorum_kv_fields). */
+typedef struct dlab_leaderless_quorum_kv_params {
     int64_t n, r, w;
     int32_t read_repair, timestamps, coordinator;
     bool write_back, read_from_all, write_to_all;
@@ -111,42 +115,42 @@ typedef struct dlab_kv_params {
     double flush_interval; /* s; 0: before a write is acknowledged */
     dlab_distribution fsync;
     double fsync_lie;
-} dlab_kv_params;
-extern const dlab_field dlab_kv_fields[];
+} dlab_leaderless_quorum_kv_params;
+extern const dlab_field dlab_leaderless_quorum_kv_fields[];
 
 /* Do they fit each other, this many servers and these clients? */
-int dlab_kv_params_check(const dlab_kv_params *p, int64_t servers, const dlab_clients *clients,
-                         dlab_error *err);
+int dlab_leaderless_quorum_kv_params_check(const dlab_leaderless_quorum_kv_params *p, int64_t servers,
+                                           const dlab_clients *clients, dlab_error *err);
 
 /* Planted bugs. */
-typedef struct dlab_kv_bugs {
+typedef struct dlab_leaderless_quorum_kv_bugs {
     bool forgets_write_back; /* a read replies before the value it found is on w replicas */
     bool repairs_blindly;    /* a replica takes what a repair brings, even if it is older */
     bool forgets_deletes;    /* a tombstone is gone as soon as somebody looks */
     bool counts_hints;       /* a hint counts as an acknowledgement */
     bool ignores_context;    /* no write replaces a sibling, whatever its client had read */
-} dlab_kv_bugs;
+} dlab_leaderless_quorum_kv_bugs;
 
 /* One store; read-only during a run. */
-typedef struct dlab_kv {
-    dlab_kv_params p;
+typedef struct dlab_leaderless_quorum_kv {
+    dlab_leaderless_quorum_kv_params p;
     uint32_t servers;
     dlab_client_rules clients;
-    dlab_kv_bugs bugs;
+    dlab_leaderless_quorum_kv_bugs bugs;
     /* What follows from it: dlab_kv_core. */
     uint32_t width, row;             /* entries of a version vector; words of a sibling */
     size_t cell;                     /* bytes of a key */
     size_t hints, live, silent, ops; /* where these begin in the state of a server */
     size_t op, context;              /* bytes of an operation; where a client has what it has seen */
     int64_t grace_ns;
-} dlab_kv;
+} dlab_leaderless_quorum_kv;
 
-extern const dlab_trace_schema dlab_kv_schema;
+extern const dlab_trace_schema dlab_leaderless_quorum_kv_schema;
 
 /* The core of this store, which must outlive the run; fills in what follows from its parameters. */
-dlab_core dlab_kv_core(dlab_kv *kv);
+dlab_core dlab_leaderless_quorum_kv_core(dlab_leaderless_quorum_kv *kv);
 
 /* What its disks are like; false: writes are durable at once. */
-bool dlab_kv_disks(const dlab_kv_params *p, dlab_disks *disks);
+bool dlab_leaderless_quorum_kv_disks(const dlab_leaderless_quorum_kv_params *p, dlab_disks *disks);
 
 #endif

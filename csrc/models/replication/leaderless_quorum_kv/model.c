@@ -33,11 +33,11 @@
       "versions exact", "conflict=siblings keys=1 reps=5")
 
 DLAB_DEFINE_BUGS(BUGS);
-DLAB_DEFINE_VIOLATION_FIELDS(DLAB_KV_INVARIANTS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_LEADERLESS_QUORUM_KV_INVARIANTS);
 
 typedef struct params {
     int64_t nodes;
-    dlab_kv_params store;
+    dlab_leaderless_quorum_kv_params store;
     dlab_clients clients;
     dlab_trial_params trial;
     double sample_interval;
@@ -47,16 +47,16 @@ typedef struct params {
 typedef struct metrics {
     dlab_trial_metrics trial;
     dlab_histogram write_latency;
-    dlab_kv_metrics seen;
+    dlab_leaderless_quorum_kv_metrics seen;
     dlab_seen users;
     dlab_violations invariants;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_FIELD(params, nodes, .dflt = 6, .min = 1, .max = DLAB_KV_SERVERS_MAX, .low = 3, .high = 12,
-               .group = "Store",
+    DLAB_FIELD(params, nodes, .dflt = 6, .min = 1, .max = DLAB_LEADERLESS_QUORUM_KV_SERVERS_MAX, .low = 3,
+               .high = 12, .group = "Store",
                .doc = "Number of servers. Each stores some of the keys and coordinates operations."),
-    DLAB_GROUP(params, store, dlab_kv_fields),
+    DLAB_GROUP(params, store, dlab_leaderless_quorum_kv_fields),
     DLAB_GROUP(params, clients, dlab_client_fields),
     DLAB_GROUP(params, trial, dlab_trial_fields),
     DLAB_FIELD(params, sample_interval, DLAB_TIMER, .dflt = 0.1, DLAB_OFF(INFINITY), .low = 0.01, .high = 10,
@@ -70,7 +70,7 @@ static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
     DLAB_FIELD(metrics, write_latency, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Latency of writes."),
-    DLAB_GROUP(metrics, seen, dlab_kv_metric_fields),
+    DLAB_GROUP(metrics, seen, dlab_leaderless_quorum_kv_metric_fields),
     DLAB_GROUP(metrics, users, dlab_seen_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
     DLAB_END,
@@ -78,14 +78,18 @@ static const dlab_field metric_fields[] = {
 
 /* --- What the settings promise */
 
-static bool quorums_overlap(const dlab_kv_params *s) { return s->r + s->w > s->n && !s->sloppy; }
+static bool quorums_overlap(const dlab_leaderless_quorum_kv_params *s)
+{
+    return s->r + s->w > s->n && !s->sloppy;
+}
 
 /* Has a server after a crash all that it wrote? */
 static bool keeps_writes(const params *p, const dlab_pool *pool)
 {
     const dlab_trial_params *t = &p->trial;
     dlab_disks disks;
-    return dlab_trial_keeps_disks(t, dlab_kv_disks(&p->store, &disks) ? &disks : NULL, pool) &&
+    return dlab_trial_keeps_disks(t, dlab_leaderless_quorum_kv_disks(&p->store, &disks) ? &disks : NULL,
+                                  pool) &&
            (p->store.flush_interval == 0 || !dlab_trial_has_crashes(t, pool));
 }
 
@@ -100,80 +104,85 @@ static bool nobody_forgets(const params *p, const dlab_pool *pool)
 
 static bool is_linearizable(const params *p, const dlab_pool *pool)
 {
-    const dlab_kv_params *s = &p->store;
+    const dlab_leaderless_quorum_kv_params *s = &p->store;
     const bool repairs_first =
-        s->write_back || (s->read_repair == DLAB_KV_REPAIR_BLOCKING && 2 * s->r > s->n);
-    return s->conflict == DLAB_KV_LAST_WRITER && quorums_overlap(s) && repairs_first &&
+        s->write_back || (s->read_repair == DLAB_LEADERLESS_QUORUM_KV_REPAIR_BLOCKING && 2 * s->r > s->n);
+    return s->conflict == DLAB_LEADERLESS_QUORUM_KV_LAST_WRITER && quorums_overlap(s) && repairs_first &&
            nobody_forgets(p, pool) &&
-           (s->timestamps == DLAB_KV_STAMP_QUORUM || dlab_trial_knows_time(&p->trial, pool));
+           (s->timestamps == DLAB_LEADERLESS_QUORUM_KV_STAMP_QUORUM ||
+            dlab_trial_knows_time(&p->trial, pool));
 }
 
 /* --- A run */
 
-static dlab_kv store_of(const params *p)
+static dlab_leaderless_quorum_kv store_of(const params *p)
 {
-    return (dlab_kv){ .p = p->store,
-                      .servers = (uint32_t)p->nodes,
-                      .clients = dlab_client_rules_of(&p->clients, (uint32_t)p->nodes),
-                      .bugs = { .forgets_write_back = p->bug == BUG_NO_WRITE_BACK,
-                                .repairs_blindly = p->bug == BUG_REPAIR_WITH_OLDER,
-                                .forgets_deletes = p->bug == BUG_TOMBSTONE_COLLECTED_EARLY,
-                                .counts_hints = p->bug == BUG_HINT_COUNTS_AS_WRITE,
-                                .ignores_context = p->bug == BUG_CONTEXT_IGNORED } };
+    return (dlab_leaderless_quorum_kv){ .p = p->store,
+                                        .servers = (uint32_t)p->nodes,
+                                        .clients = dlab_client_rules_of(&p->clients, (uint32_t)p->nodes),
+                                        .bugs = { .forgets_write_back = p->bug == BUG_NO_WRITE_BACK,
+                                                  .repairs_blindly = p->bug == BUG_REPAIR_WITH_OLDER,
+                                                  .forgets_deletes = p->bug == BUG_TOMBSTONE_COLLECTED_EARLY,
+                                                  .counts_hints = p->bug == BUG_HINT_COUNTS_AS_WRITE,
+                                                  .ignores_context = p->bug == BUG_CONTEXT_IGNORED } };
 }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_kv kv = store_of(p);
-    const dlab_core core = dlab_kv_core(&kv);
-    const bool has_siblings = p->store.conflict == DLAB_KV_SIBLINGS; /* a read returns several values */
+    dlab_leaderless_quorum_kv kv = store_of(p);
+    const dlab_core core = dlab_leaderless_quorum_kv_core(&kv);
+    const bool has_siblings =
+        p->store.conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS; /* a read returns several values */
     dlab_disks disks;
-    dlab_kv_watch watch = {
+    dlab_leaderless_quorum_kv_monitor monitor = {
         .kv = &kv, .m = &m->seen, .sample_interval = p->sample_interval, .from = dlab_ns(p->trial.warmup)
     };
-    watch.forgets = !keeps_writes(p, ctx->pool);
-    if (dlab_kv_watch_open(&watch, dlab_trial_has_crashes(&p->trial, ctx->pool), ctx)) return ctx->err.code;
-    dlab_trial trial = { .params = &p->trial,
-                         .core = &core,
-                         .servers = kv.servers,
-                         .disks = dlab_kv_disks(&p->store, &disks) ? &disks : NULL,
-                         .clients = &kv.clients,
-                         .watch = { .write_latency = &m->write_latency,
-                                    .seen = has_siblings ? NULL : &m->users },
-                         .linearizable = is_linearizable(p, ctx->pool) ? DLAB_KV_LINEARIZABLE : -1,
-                         .progress = -1,
-                         .metrics = &m->trial,
-                         .violations = &m->invariants,
-                         .arg = &watch,
-                         .begin = dlab_kv_watch_begin,
-                         .on_output = dlab_kv_watch_output,
-                         .on_event = dlab_kv_watch_event,
-                         .parks_timers = true,
-                         .measured = dlab_kv_watch_measured };
+    monitor.forgets = !keeps_writes(p, ctx->pool);
+    if (dlab_leaderless_quorum_kv_monitor_open(&monitor, dlab_trial_has_crashes(&p->trial, ctx->pool), ctx))
+        return ctx->err.code;
+    dlab_trial trial = {
+        .params = &p->trial,
+        .core = &core,
+        .servers = kv.servers,
+        .disks = dlab_leaderless_quorum_kv_disks(&p->store, &disks) ? &disks : NULL,
+        .clients = &kv.clients,
+        .watch = { .write_latency = &m->write_latency, .seen = has_siblings ? NULL : &m->users },
+        .linearizable = is_linearizable(p, ctx->pool) ? DLAB_LEADERLESS_QUORUM_KV_LINEARIZABLE : -1,
+        .progress = -1,
+        .metrics = &m->trial,
+        .violations = &m->invariants,
+        .arg = &monitor,
+        .begin = dlab_leaderless_quorum_kv_monitor_begin,
+        .on_output = dlab_leaderless_quorum_kv_monitor_output,
+        .on_event = dlab_leaderless_quorum_kv_monitor_event,
+        .parks_timers = true,
+        .measured = dlab_leaderless_quorum_kv_monitor_measured
+    };
     int code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) code = dlab_kv_watch_end(&watch, &trial.world);
-    dlab_kv_watch_close(&watch);
+    if (code == DLAB_OK) code = dlab_leaderless_quorum_kv_monitor_end(&monitor, &trial.world);
+    dlab_leaderless_quorum_kv_monitor_close(&monitor);
     return dlab_trial_close(&trial, code);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    if (dlab_kv_params_check(&p->store, p->nodes, &p->clients, err)) return err->code;
+    if (dlab_leaderless_quorum_kv_params_check(&p->store, p->nodes, &p->clients, err)) return err->code;
     return dlab_trial_check(&p->trial, p->nodes, p->nodes + p->clients.clients, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
-    const dlab_kv_params *s = &p->store;
+    const dlab_leaderless_quorum_kv_params *s = &p->store;
     const double trip = 2 * dlab_distribution_mean(&p->trial.network.delay, pool);
-    dlab_kv kv = store_of(p);
-    const dlab_core core = dlab_kv_core(&kv);
-    const double bytes =
-        s->conflict == DLAB_KV_SIBLINGS ? (double)(core.state_bytes + core.durable) * core.nodes : 0;
+    dlab_leaderless_quorum_kv kv = store_of(p);
+    const dlab_core core = dlab_leaderless_quorum_kv_core(&kv);
+    const double bytes = s->conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS
+                             ? (double)(core.state_bytes + core.durable) * core.nodes
+                             : 0;
     if (s->replica_timeout <= trip)
         (void)snprintf(
             text, size,
@@ -190,7 +199,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             "replicas are not compared within gc_grace = %g s: one that has missed a delete may bring the "
             "old value back",
             s->gc_grace);
-    else if (s->conflict == DLAB_KV_SIBLINGS && !keeps_writes(p, pool))
+    else if (s->conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS && !keeps_writes(p, pool))
         (void)snprintf(text, size,
                        "a server that loses what it wrote numbers new writes like old ones: with "
                        "conflict = siblings, others can take them for writes they know");
@@ -216,11 +225,13 @@ static double steps(const void *params_, const dlab_pool *pool)
 /* A search shows whether the history can fail to be linearizable, promised or not. */
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
-    const dlab_kv kv = store_of(params_);
-    dlab_kv_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
-    if (subject == NULL) return DLAB_ENOMEM;
-    dlab_kv_subject_open(subject, &kv, kv.p.conflict == DLAB_KV_LAST_WRITER);
-    out->subject = &subject->subject;
+    const dlab_leaderless_quorum_kv kv = store_of(params_);
+    dlab_leaderless_quorum_kv_search_target *search_target =
+        dlab_arena_alloc(arena, 1, sizeof *search_target, err);
+    if (search_target == NULL) return DLAB_ENOMEM;
+    dlab_leaderless_quorum_kv_search_target_open(search_target, &kv,
+                                                 kv.p.conflict == DLAB_LEADERLESS_QUORUM_KV_LAST_WRITER);
+    out->subject = &search_target->target;
     return DLAB_OK;
 }
 
@@ -242,7 +253,7 @@ static const char *const theory_columns[] = { "stale_fraction", "read_latency_me
                                               NULL };
 
 /* Of n replicas w have the last write, and r random ones are read: C(n - w, r) / C(n, r). */
-static double chance_to_miss(const dlab_kv_params *s)
+static double chance_to_miss(const dlab_leaderless_quorum_kv_params *s)
 {
     double p = 1;
     for (int64_t i = 0; i < s->r; i++) p *= fmax(0, (double)(s->n - s->w - i)) / (double)(s->n - i);
@@ -252,17 +263,18 @@ static double chance_to_miss(const dlab_kv_params *s)
 /* Does a read see every write that ended before it began, or miss it by chance alone? */
 static double stale_by_chance(const params *p, const dlab_pool *pool)
 {
-    const dlab_kv_params *s = &p->store;
+    const dlab_leaderless_quorum_kv_params *s = &p->store;
     const dlab_trial_params *t = &p->trial;
     const double delay = dlab_distribution_mean(&t->network.delay, pool);
     const bool one_by_one = p->clients.clients == 1 && t->network.loss == 0 && t->network.links.count == 0 &&
                             delay * 100 < p->clients.op_timeout && delay * 100 < s->replica_timeout;
-    const bool random =
-        !s->write_to_all && !s->read_from_all && !s->write_back && s->read_repair == DLAB_KV_REPAIR_NONE;
-    const bool in_order = s->timestamps == DLAB_KV_STAMP_CLOCK && dlab_clocks_agree(&t->clocks) &&
-                          t->faults.count == 0 &&
+    const bool random = !s->write_to_all && !s->read_from_all && !s->write_back &&
+                        s->read_repair == DLAB_LEADERLESS_QUORUM_KV_REPAIR_NONE;
+    const bool in_order = s->timestamps == DLAB_LEADERLESS_QUORUM_KV_STAMP_CLOCK &&
+                          dlab_clocks_agree(&t->clocks) && t->faults.count == 0 &&
                           t->rates.crash_rate + t->rates.partition_rate + t->rates.pause_rate == 0;
-    const bool plain = s->conflict == DLAB_KV_LAST_WRITER && s->delete_fraction == 0 && !s->sloppy;
+    const bool plain =
+        s->conflict == DLAB_LEADERLESS_QUORUM_KV_LAST_WRITER && s->delete_fraction == 0 && !s->sloppy;
     return in_order && plain && (quorums_overlap(s) || (one_by_one && random)) ? chance_to_miss(s) : NAN;
 }
 
@@ -270,26 +282,28 @@ static double stale_by_chance(const params *p, const dlab_pool *pool)
  * replica is enough, that server may be it, and the first phase takes no time). */
 static void count_round_trips(const params *p, const dlab_pool *pool, double *read, double *write)
 {
-    const dlab_kv_params *s = &p->store;
+    const dlab_leaderless_quorum_kv_params *s = &p->store;
     const dlab_trial_params *t = &p->trial;
     const double delay = dlab_distribution_mean(&t->network.delay, pool);
-    const bool by_client = s->coordinator == DLAB_KV_BY_CLIENT;
+    const bool by_client = s->coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT;
     dlab_disks disks;
     *read = *write = NAN;
-    if (t->network.delay.kind != DLAB_DIST_CONSTANT || !dlab_trial_is_quiet(t) || dlab_kv_disks(s, &disks) ||
-        s->conflict != DLAB_KV_LAST_WRITER || 4 * delay >= fmin(s->replica_timeout, p->clients.op_timeout) ||
+    if (t->network.delay.kind != DLAB_DIST_CONSTANT || !dlab_trial_is_quiet(t) ||
+        dlab_leaderless_quorum_kv_disks(s, &disks) || s->conflict != DLAB_LEADERLESS_QUORUM_KV_LAST_WRITER ||
+        4 * delay >= fmin(s->replica_timeout, p->clients.op_timeout) ||
         (!by_client && (s->r < 2 || s->w < 2)))
         return;
     const double way = by_client ? 0 : 1;
-    if (s->write_back || s->read_repair != DLAB_KV_REPAIR_BLOCKING)
+    if (s->write_back || s->read_repair != DLAB_LEADERLESS_QUORUM_KV_REPAIR_BLOCKING)
         *read = 2 * delay * (way + 1 + s->write_back);
-    *write = 2 * delay * (way + 1 + (s->timestamps == DLAB_KV_STAMP_QUORUM));
+    *write = 2 * delay * (way + 1 + (s->timestamps == DLAB_LEADERLESS_QUORUM_KV_STAMP_QUORUM));
 }
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    dlab_assume(ctx, p->store.timestamps == DLAB_KV_STAMP_CLOCK, "stale_fraction", "timestamps = clock");
+    dlab_assume(ctx, p->store.timestamps == DLAB_LEADERLESS_QUORUM_KV_STAMP_CLOCK, "stale_fraction",
+                "timestamps = clock");
     dlab_assume(ctx, dlab_trial_is_quiet(&p->trial), "read_latency write_latency",
                 "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth");
     dlab_explain_nan(ctx, "stale_fraction",
@@ -318,9 +332,9 @@ const dlab_model dlab_replication_leaderless_quorum_kv = {
     .leaves_out = "transactions, conditional writes and changes of membership",
     .source = "DeCandia et al., Dynamo (SOSP 2007); Attiya, Bar-Noy and Dolev, Sharing Memory Robustly in "
               "Message-Passing Systems (JACM 42(1), 1995)",
-    .outputs = dlab_kv_tables,
+    .outputs = dlab_leaderless_quorum_kv_tables,
     .bugs = bugs,
-    .trace = &dlab_kv_schema,
+    .trace = &dlab_leaderless_quorum_kv_schema,
     .check = check,
     .warn = warn,
     .steps = steps,

@@ -7,8 +7,8 @@
 
 enum { EVENT_SAMPLE = DLAB_EVENT_MODEL };
 
-#define METRIC(m, ...) DLAB_FIELD(dlab_kv_metrics, m, __VA_ARGS__)
-const dlab_field dlab_kv_metric_fields[] = {
+#define METRIC(m, ...) DLAB_FIELD(dlab_leaderless_quorum_kv_metrics, m, __VA_ARGS__)
+const dlab_field dlab_leaderless_quorum_kv_metric_fields[] = {
     METRIC(stale_fraction, DLAB_MEASURED_SHARE,
            .doc = "Fraction of reads that missed a write that had been acknowledged, to any client, before "
                   "they began. Reads without such a write do not count."),
@@ -50,7 +50,7 @@ static const dlab_field replicas_columns[] = {
     DLAB_END,
 };
 #undef COLUMN
-#define COLUMN(m, ...) DLAB_FIELD(dlab_kv_visibility, m, __VA_ARGS__)
+#define COLUMN(m, ...) DLAB_FIELD(dlab_leaderless_quorum_kv_visibility, m, __VA_ARGS__)
 static const dlab_field visibility_columns[] = {
     COLUMN(age, .unit = "s", .display = "ms", .max = INFINITY,
            .doc =
@@ -60,7 +60,7 @@ static const dlab_field visibility_columns[] = {
     COLUMN(consistent, .max = INFINITY, .doc = "Number of them that returned this write or a newer one."),
     DLAB_END,
 };
-const dlab_table dlab_kv_tables[] = {
+const dlab_table dlab_leaderless_quorum_kv_tables[] = {
     DLAB_TRACE_TABLE,
     DLAB_HISTORY_TABLE,
     { .name = "replicas",
@@ -71,7 +71,7 @@ const dlab_table dlab_kv_tables[] = {
     { .name = "visibility",
       .doc = "How soon reads see the last write.",
       .columns = visibility_columns,
-      .row_size = sizeof(dlab_kv_visibility),
+      .row_size = sizeof(dlab_leaderless_quorum_kv_visibility),
       .keys = 1 },
     { .name = NULL },
 };
@@ -83,11 +83,11 @@ typedef struct acked_write {
     bool lost;
 } acked_write;
 
-int dlab_kv_watch_open(dlab_kv_watch *x, bool crashes, dlab_ctx *ctx)
+int dlab_leaderless_quorum_kv_monitor_open(dlab_leaderless_quorum_kv_monitor *x, bool crashes, dlab_ctx *ctx)
 {
     const size_t keys = x->kv->clients.keys, clients = x->kv->clients.clients + 1;
     x->ctx = ctx;
-    x->recent = dlab_alloc(ctx, keys * DLAB_KV_RECENT, sizeof *x->recent);
+    x->recent = dlab_alloc(ctx, keys * DLAB_LEADERLESS_QUORUM_KV_RECENT, sizeof *x->recent);
     x->newest = dlab_alloc(ctx, keys, sizeof *x->newest);
     x->undone = dlab_alloc(ctx, keys, sizeof *x->undone);
     x->count = dlab_alloc(ctx, keys, sizeof *x->count);
@@ -95,23 +95,27 @@ int dlab_kv_watch_open(dlab_kv_watch *x, bool crashes, dlab_ctx *ctx)
     x->invoked = dlab_alloc(ctx, clients, sizeof *x->invoked);
     x->acked.row_size = sizeof(acked_write);
     if (crashes) x->last = dlab_alloc(ctx, keys, sizeof *x->last);
-    for (int i = 1; i < DLAB_KV_AGES; i++) x->ages[i] = dlab_ns(1e-4 * pow(10, (i - 1) / 4.));
+    for (int i = 1; i < DLAB_LEADERLESS_QUORUM_KV_AGES; i++)
+        x->ages[i] = dlab_ns(1e-4 * pow(10, (i - 1) / 4.));
     return ctx->err.code;
 }
 
-void dlab_kv_watch_close(dlab_kv_watch *x) { dlab_buffer_free(&x->acked, x->ctx->arena.memory); }
-
-int dlab_kv_watch_begin(void *watch, dlab_world *w)
+void dlab_leaderless_quorum_kv_monitor_close(dlab_leaderless_quorum_kv_monitor *x)
 {
-    const dlab_kv_watch *x = watch;
+    dlab_buffer_free(&x->acked, x->ctx->arena.memory);
+}
+
+int dlab_leaderless_quorum_kv_monitor_begin(void *monitor, dlab_world *w)
+{
+    const dlab_leaderless_quorum_kv_monitor *x = monitor;
     return isfinite(x->sample_interval) ? dlab_world_at(w, 0, EVENT_SAMPLE, 0, 0, 0) : DLAB_OK;
 }
 
-void dlab_kv_watch_measured(void *watch, dlab_world *w, int64_t end)
+void dlab_leaderless_quorum_kv_monitor_measured(void *monitor, dlab_world *w, int64_t end)
 {
     (void)w;
     (void)end;
-    ((dlab_kv_watch *)watch)->over = true;
+    ((dlab_leaderless_quorum_kv_monitor *)monitor)->over = true;
 }
 
 /* --- Reads and writes */
@@ -124,9 +128,9 @@ typedef struct answer {
 } answer;
 
 /* Of equal timestamps a delete wins, then the higher value. */
-static uint32_t rank(uint32_t value) { return value == 0 ? KV_TOMBSTONE : value; }
+static uint32_t rank(uint32_t value) { return value == 0 ? LEADERLESS_TOMBSTONE : value; }
 
-static bool misses(const answer *got, const dlab_kv_write *write)
+static bool misses(const answer *got, const dlab_leaderless_quorum_kv_write *write)
 {
     if (write->time == 0) return false;
     if (got->seen != NULL) return got->seen[write->version >> 32] < (uint32_t)write->version;
@@ -135,26 +139,27 @@ static bool misses(const answer *got, const dlab_kv_write *write)
 }
 
 /* When the first write was acknowledged that the read should have returned instead; `begun` if it is none. */
-static int64_t outdated_since(const dlab_kv_watch *x, uint32_t key, const answer *got, int64_t begun)
+static int64_t outdated_since(const dlab_leaderless_quorum_kv_monitor *x, uint32_t key, const answer *got,
+                              int64_t begun)
 {
     int64_t since = begun;
-    for (uint32_t i = 0; i < DLAB_KV_RECENT; i++) {
-        const dlab_kv_write *write = &x->recent[key * DLAB_KV_RECENT + i];
+    for (uint32_t i = 0; i < DLAB_LEADERLESS_QUORUM_KV_RECENT; i++) {
+        const dlab_leaderless_quorum_kv_write *write = &x->recent[key * DLAB_LEADERLESS_QUORUM_KV_RECENT + i];
         if (write->time < since && misses(got, write)) since = write->time;
     }
     return since;
 }
 
-static uint32_t age_of(const dlab_kv_watch *x, int64_t ns)
+static uint32_t age_of(const dlab_leaderless_quorum_kv_monitor *x, int64_t ns)
 {
     uint32_t i = 0;
-    while (i + 1 < DLAB_KV_AGES && ns >= x->ages[i + 1]) i++;
+    while (i + 1 < DLAB_LEADERLESS_QUORUM_KV_AGES && ns >= x->ages[i + 1]) i++;
     return i;
 }
 
-static void count_read(dlab_kv_watch *x, uint32_t key, uint32_t client, const answer *got)
+static void count_read(dlab_leaderless_quorum_kv_monitor *x, uint32_t key, uint32_t client, const answer *got)
 {
-    const dlab_kv_write *last = &x->least[client];
+    const dlab_leaderless_quorum_kv_write *last = &x->least[client];
     const int64_t begun = x->invoked[client];
     if (last->time == 0) return;
     const bool is_gone = last->value == 0 && got->value == 0; /* a delete may be forgotten, too */
@@ -172,19 +177,23 @@ static void count_read(dlab_kv_watch *x, uint32_t key, uint32_t client, const an
     x->fresh[age] += !stale;
 }
 
-static void count_siblings(dlab_kv_watch *x, dlab_world *w, const kv_reader *reader)
+static void count_siblings(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w,
+                           const leaderless_reader *reader)
 {
     const int32_t policy = x->kv->p.siblings_policy;
-    const bool exact = policy == DLAB_KV_DVV || policy == DLAB_KV_VV_CLIENTS;
+    const bool exact =
+        policy == DLAB_LEADERLESS_QUORUM_KV_DVV || policy == DLAB_LEADERLESS_QUORUM_KV_VV_CLIENTS;
     if (reader->siblings == 0) return;
-    if (exact && !x->forgets && reader->stale > 0) dlab_world_break(w, DLAB_KV_VERSIONS_EXACT);
+    if (exact && !x->forgets && reader->stale > 0)
+        dlab_world_break(w, DLAB_LEADERLESS_QUORUM_KV_VERSIONS_EXACT);
     if (x->over) return;
     dlab_histogram_record(&x->m->siblings, reader->siblings);
     x->m->false_siblings.num += reader->stale;
     x->m->false_siblings.den += reader->siblings;
 }
 
-static int remember(dlab_kv_watch *x, uint32_t key, const dlab_kv_write *write)
+static int remember(dlab_leaderless_quorum_kv_monitor *x, uint32_t key,
+                    const dlab_leaderless_quorum_kv_write *write)
 {
     if (x->last == NULL || write->time < x->from || x->over) return DLAB_OK;
     const acked_write row = { .version = write->version, .value = write->value, .before = x->last[key] };
@@ -193,25 +202,30 @@ static int remember(dlab_kv_watch *x, uint32_t key, const dlab_kv_write *write)
     return DLAB_OK;
 }
 
-static int take_answer(dlab_kv_watch *x, dlab_world *w, uint32_t client, const dlab_client *s)
+static int take_answer(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w, uint32_t client,
+                       const dlab_client *s)
 {
     const int64_t now = dlab_world_now(w);
-    const dlab_kv *c = x->kv;
-    const kv_reader *reader = (const kv_reader *)(const void *)((const unsigned char *)s + c->context);
+    const dlab_leaderless_quorum_kv *c = x->kv;
+    const leaderless_reader *reader =
+        (const leaderless_reader *)(const void *)((const unsigned char *)s + c->context);
     const uint32_t *seen = c->width > 0 ? (const uint32_t *)(reader + 1) + (size_t)s->key * c->width : NULL;
     const answer got = { .version = s->version, .value = (uint32_t)s->answer, .seen = seen };
-    dlab_kv_write *newest = &x->newest[s->key];
+    dlab_leaderless_quorum_kv_write *newest = &x->newest[s->key];
     const bool measured = now >= x->from;
     if (measured && seen != NULL) count_siblings(x, w, reader);
     if (s->kind == DLAB_CLIENT_READ) {
         if (measured) count_read(x, s->key, client, &got);
         return DLAB_OK;
     }
-    const dlab_kv_write write = { .time = now, .version = s->version, .value = (uint32_t)s->value };
+    const dlab_leaderless_quorum_kv_write write = { .time = now,
+                                                    .version = s->version,
+                                                    .value = (uint32_t)s->value };
     if (seen != NULL || misses(&(answer){ .version = newest->version, .value = newest->value }, &write) ||
         newest->time == 0)
         *newest = write;
-    x->recent[s->key * DLAB_KV_RECENT + x->count[s->key]++ % DLAB_KV_RECENT] = write;
+    x->recent[s->key * DLAB_LEADERLESS_QUORUM_KV_RECENT +
+              x->count[s->key]++ % DLAB_LEADERLESS_QUORUM_KV_RECENT] = write;
     if (seen != NULL || !misses(&got, &x->least[client])) return remember(x, s->key, &write);
     x->m->lost += measured && !x->over;
     return DLAB_OK;
@@ -219,47 +233,51 @@ static int take_answer(dlab_kv_watch *x, dlab_world *w, uint32_t client, const d
 
 /* --- What crashes took */
 
-static const kv_cell *cell_of(const dlab_kv *c, const dlab_world *w, uint32_t server, uint32_t key)
+static const leaderless_cell *cell_of(const dlab_leaderless_quorum_kv *c, const dlab_world *w,
+                                      uint32_t server, uint32_t key)
 {
-    return (const kv_cell *)(const void *)((const unsigned char *)dlab_world_state(w, server) +
-                                           key * c->cell);
+    return (const leaderless_cell *)(const void *)((const unsigned char *)dlab_world_state(w, server) +
+                                                   key * c->cell);
 }
 
-static const kv_hint *hints_of(const dlab_kv *c, const dlab_world *w, uint32_t server)
+static const leaderless_hint *hints_of(const dlab_leaderless_quorum_kv *c, const dlab_world *w,
+                                       uint32_t server)
 {
-    return (const kv_hint *)(const void *)((const unsigned char *)dlab_world_state(w, server) + c->hints);
+    return (const leaderless_hint *)(const void *)((const unsigned char *)dlab_world_state(w, server) +
+                                                   c->hints);
 }
 
 /* Does a replica have this write or a newer one, or a server that will hand it over? Those that are down have
  * what is on their disks. */
-static bool is_kept(const dlab_kv *c, const dlab_world *w, uint32_t key, const dlab_kv_write *write)
+static bool is_kept(const dlab_leaderless_quorum_kv *c, const dlab_world *w, uint32_t key,
+                    const dlab_leaderless_quorum_kv_write *write)
 {
     for (uint32_t i = 0; i < c->servers; i++) {
-        const kv_cell *cell = cell_of(c, w, i, key);
+        const leaderless_cell *cell = cell_of(c, w, i, key);
         const answer has = { .version = (uint64_t)cell->time,
-                             .value = cell->value == KV_TOMBSTONE ? 0 : cell->value,
-                             .seen = c->width > 0 ? kv_seen(cell) : NULL };
-        const bool counts = kv_slot(c, key, i) < c->p.n || hints_of(c, w, i)[key].owed != 0;
+                             .value = cell->value == LEADERLESS_TOMBSTONE ? 0 : cell->value,
+                             .seen = c->width > 0 ? leaderless_seen(cell) : NULL };
+        const bool counts = leaderless_slot(c, key, i) < c->p.n || hints_of(c, w, i)[key].owed != 0;
         if (counts && cell->value != 0 && !misses(&has, write)) return true;
     }
     return false;
 }
 
 /* Writes are acknowledged almost in the order of their versions, so a few that are kept end the search. */
-static int count_lost(dlab_kv_watch *x, const dlab_world *w)
+static int count_lost(dlab_leaderless_quorum_kv_monitor *x, const dlab_world *w)
 {
     enum { FEW = 8 };
-    const dlab_kv *c = x->kv;
+    const dlab_leaderless_quorum_kv *c = x->kv;
     uint64_t work = 0;
     for (uint32_t key = 0; x->last != NULL && key < c->clients.keys; key++) {
-        const dlab_kv_write *newest = &x->newest[key];
+        const dlab_leaderless_quorum_kv_write *newest = &x->newest[key];
         const bool is_over = newest->value == 0 && dlab_world_now(w) - newest->time >= c->grace_ns;
         uint32_t kept = 0;
         for (uint32_t at = is_over ? 0 : x->last[key]; at != 0 && kept < FEW; work += c->servers) {
             acked_write *a = (acked_write *)(void *)x->acked.rows + at - 1;
             at = a->before;
             if (a->lost) continue;
-            a->lost = !is_kept(c, w, key, &(dlab_kv_write){ 1, a->version, a->value, 0 });
+            a->lost = !is_kept(c, w, key, &(dlab_leaderless_quorum_kv_write){ 1, a->version, a->value, 0 });
             kept += !a->lost;
             x->m->lost += a->lost;
         }
@@ -267,24 +285,25 @@ static int count_lost(dlab_kv_watch *x, const dlab_world *w)
     return dlab_step(x->ctx, work / 32 + 1);
 }
 
-int dlab_kv_watch_output(void *watch, dlab_world *w, uint32_t node, const dlab_output *o)
+int dlab_leaderless_quorum_kv_monitor_output(void *monitor, dlab_world *w, uint32_t node,
+                                             const dlab_output *o)
 {
-    dlab_kv_watch *x = watch;
+    dlab_leaderless_quorum_kv_monitor *x = monitor;
     const uint32_t client = node - x->kv->servers;
     const dlab_client *s = dlab_world_state(w, node);
     const int64_t now = dlab_world_now(w);
     if (o->kind != DLAB_NOTE) return DLAB_OK;
     switch (o->message.kind) {
-    case DLAB_KV_NOTE_INVOKE:
+    case DLAB_LEADERLESS_QUORUM_KV_NOTE_INVOKE:
         x->invoked[client] = now;
         x->least[client] = x->newest[s->key];
         break;
-    case DLAB_KV_NOTE_ANSWERED:
+    case DLAB_LEADERLESS_QUORUM_KV_NOTE_ANSWERED:
         if (!s->failed) return take_answer(x, w, client, s);
         break;
-    case DLAB_KV_NOTE_HINT: x->m->hints += !x->over; break;
-    case DLAB_KV_NOTE_BACK: return count_lost(x, w);
-    case DLAB_KV_NOTE_LOST: x->m->lost += now >= x->from && !x->over; break;
+    case DLAB_LEADERLESS_QUORUM_KV_NOTE_HINT: x->m->hints += !x->over; break;
+    case DLAB_LEADERLESS_QUORUM_KV_NOTE_BACK: return count_lost(x, w);
+    case DLAB_LEADERLESS_QUORUM_KV_NOTE_LOST: x->m->lost += now >= x->from && !x->over; break;
     default: break;
     }
     return DLAB_OK;
@@ -297,43 +316,45 @@ static bool is_there(const dlab_world *w, uint32_t server)
     return w->nodes[server].status != DLAB_NODE_DOWN;
 }
 
-static void look_at_key(const dlab_kv *c, const dlab_world *w, uint32_t key, replicas_row *row)
+static void look_at_key(const dlab_leaderless_quorum_kv *c, const dlab_world *w, uint32_t key,
+                        replicas_row *row)
 {
     uint64_t first = 0;
     bool any = false, differ = false;
     for (uint32_t i = 0; i < c->p.n; i++) {
-        const uint32_t server = kv_replica(c, key, i);
+        const uint32_t server = leaderless_replica(c, key, i);
         if (!is_there(w, server)) continue;
-        const kv_cell *cell = cell_of(c, w, server, key);
-        const bool over = dlab_kv_cell_expired(c, cell, dlab_world_now(w));
-        const uint64_t digest = over ? 0 : dlab_kv_cell_digest(c, cell);
+        const leaderless_cell *cell = cell_of(c, w, server, key);
+        const bool over = dlab_leaderless_quorum_kv_cell_expired(c, cell, dlab_world_now(w));
+        const uint64_t digest = over ? 0 : dlab_leaderless_quorum_kv_cell_digest(c, cell);
         differ = differ || (any && digest != first);
         first = digest;
         any = true;
-        row->tombstones += cell->value == KV_TOMBSTONE && !over;
+        row->tombstones += cell->value == LEADERLESS_TOMBSTONE && !over;
         if (cell->count > row->siblings) row->siblings = cell->count;
     }
     row->divergent += differ;
 }
 
-static int look(const dlab_kv_watch *x, const dlab_world *w, replicas_row *row)
+static int look(const dlab_leaderless_quorum_kv_monitor *x, const dlab_world *w, replicas_row *row)
 {
-    const dlab_kv *c = x->kv;
+    const dlab_leaderless_quorum_kv *c = x->kv;
     *row = (replicas_row){ .time = (double)dlab_world_now(w) * 1e-9 };
     for (uint32_t key = 0; key < c->clients.keys; key++) look_at_key(c, w, key, row);
     for (uint32_t i = 0; i < c->servers; i++) {
-        const kv_hint *hints = hints_of(c, w, i);
+        const leaderless_hint *hints = hints_of(c, w, i);
         for (uint32_t key = 0; key < c->clients.keys && is_there(w, i); key++)
-            row->hints += kv_size(hints[key].owed);
+            row->hints += leaderless_size(hints[key].owed);
     }
     return dlab_step(x->ctx, c->clients.keys / 32 + 1);
 }
 
-int dlab_kv_watch_event(void *watch, dlab_world *w, const dlab_event *e)
+int dlab_leaderless_quorum_kv_monitor_event(void *monitor, dlab_world *w, const dlab_event *e)
 {
-    dlab_kv_watch *x = watch;
+    dlab_leaderless_quorum_kv_monitor *x = monitor;
     replicas_row row;
-    if (look(x, w, &row) || dlab_emit(x->ctx, DLAB_KV_REPLICAS_TABLE, &row)) return x->ctx->err.code;
+    if (look(x, w, &row) || dlab_emit(x->ctx, DLAB_LEADERLESS_QUORUM_KV_REPLICAS_TABLE, &row))
+        return x->ctx->err.code;
     if (e->time >= x->from && !x->over) {
         x->m->divergent_fraction.num += (double)row.divergent;
         x->m->divergent_fraction.den += x->kv->clients.keys;
@@ -341,16 +362,16 @@ int dlab_kv_watch_event(void *watch, dlab_world *w, const dlab_event *e)
     return dlab_world_at(w, e->time + dlab_ns(x->sample_interval), EVENT_SAMPLE, 0, 0, 0);
 }
 
-int dlab_kv_watch_end(dlab_kv_watch *x, dlab_world *w)
+int dlab_leaderless_quorum_kv_monitor_end(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w)
 {
     replicas_row row;
     if (count_lost(x, w) || look(x, w, &row)) return x->ctx->err.code;
     x->m->divergent_keys = row.divergent;
-    for (uint32_t i = 0; i < DLAB_KV_AGES; i++) {
-        const dlab_kv_visibility seen = { .age = (double)x->ages[i] * 1e-9,
-                                          .reads = (int64_t)x->reads[i],
-                                          .consistent = (int64_t)x->fresh[i] };
-        if (dlab_emit(x->ctx, DLAB_KV_VISIBILITY_TABLE, &seen)) return x->ctx->err.code;
+    for (uint32_t i = 0; i < DLAB_LEADERLESS_QUORUM_KV_AGES; i++) {
+        const dlab_leaderless_quorum_kv_visibility seen = { .age = (double)x->ages[i] * 1e-9,
+                                                            .reads = (int64_t)x->reads[i],
+                                                            .consistent = (int64_t)x->fresh[i] };
+        if (dlab_emit(x->ctx, DLAB_LEADERLESS_QUORUM_KV_VISIBILITY_TABLE, &seen)) return x->ctx->err.code;
     }
     return DLAB_OK;
 }

@@ -6,8 +6,8 @@
 
 #include "models/replication/leaderless_quorum_kv/leaderless_quorum_kv.h"
 
-/* Metrics, as a model holds them: DLAB_GROUP(metrics, seen, dlab_kv_metric_fields). */
-typedef struct dlab_kv_metrics {
+/* Metrics, as a model holds them: DLAB_GROUP(metrics, seen, dlab_leaderless_quorum_kv_metric_fields). */
+typedef struct dlab_leaderless_quorum_kv_metrics {
     dlab_ratio stale_fraction;
     int64_t lost;
     dlab_histogram staleness;
@@ -15,58 +15,60 @@ typedef struct dlab_kv_metrics {
     int64_t divergent_keys, hints, resurrected;
     dlab_histogram siblings;
     dlab_ratio false_siblings;
-} dlab_kv_metrics;
-extern const dlab_field dlab_kv_metric_fields[];
+} dlab_leaderless_quorum_kv_metrics;
+extern const dlab_field dlab_leaderless_quorum_kv_metric_fields[];
 
 /* Output tables of the model, behind those of the trial. */
-enum { DLAB_KV_REPLICAS_TABLE = 2, DLAB_KV_VISIBILITY_TABLE };
-extern const dlab_table dlab_kv_tables[];
+enum { DLAB_LEADERLESS_QUORUM_KV_REPLICAS_TABLE = 2, DLAB_LEADERLESS_QUORUM_KV_VISIBILITY_TABLE };
+extern const dlab_table dlab_leaderless_quorum_kv_tables[];
 
-enum { DLAB_KV_RECENT = 16, DLAB_KV_AGES = 28 };
+enum { DLAB_LEADERLESS_QUORUM_KV_RECENT = 16, DLAB_LEADERLESS_QUORUM_KV_AGES = 28 };
 
 /* A write that was acknowledged. */
-typedef struct dlab_kv_write {
+typedef struct dlab_leaderless_quorum_kv_write {
     int64_t time; /* of the acknowledgement; 0: none */
     uint64_t version;
     uint32_t value, unused;
-} dlab_kv_write;
+} dlab_leaderless_quorum_kv_write;
 
 /* How many reads began so long after the last write of their key was acknowledged, and returned it. */
-typedef struct dlab_kv_visibility {
+typedef struct dlab_leaderless_quorum_kv_visibility {
     double age;
     int64_t reads, consistent;
-} dlab_kv_visibility;
+} dlab_leaderless_quorum_kv_visibility;
 
-typedef struct dlab_kv_watch {
-    const dlab_kv *kv;
-    dlab_kv_metrics *m;
+typedef struct dlab_leaderless_quorum_kv_monitor {
+    const dlab_leaderless_quorum_kv *kv;
+    dlab_leaderless_quorum_kv_metrics *m;
     double sample_interval;
     bool forgets; /* servers may lose what they wrote, and number new writes like old ones */
     int64_t from; /* measure from this time on: ns */
     bool over;    /* measurement has ended: only what becomes of earlier writes and deletes still counts */
     dlab_ctx *ctx;
-    dlab_kv_write *recent;      /* by key: the latest acknowledged writes, DLAB_KV_RECENT of them in a ring */
-    dlab_kv_write *newest;      /* by key: the one with the highest version */
-    dlab_kv_write *least;       /* by client: that when its operation began */
-    int64_t *invoked;           /* by client: when that was */
-    uint64_t *undone;           /* by key: the last delete that was */
-    uint32_t *count;            /* by key: acknowledged writes */
-    dlab_buffer acked;          /* all acknowledged writes, if servers crash */
-    uint32_t *last;             /* by key: the last of them + 1; NULL: no server crashes */
-    int64_t ages[DLAB_KV_AGES]; /* ns: each begins here */
-    uint64_t reads[DLAB_KV_AGES], fresh[DLAB_KV_AGES];
-} dlab_kv_watch;
+    dlab_leaderless_quorum_kv_write *
+        recent; /* by key: the latest acknowledged writes, DLAB_LEADERLESS_QUORUM_KV_RECENT of them in a ring */
+    dlab_leaderless_quorum_kv_write *newest;      /* by key: the one with the highest version */
+    dlab_leaderless_quorum_kv_write *least;       /* by client: that when its operation began */
+    int64_t *invoked;                             /* by client: when that was */
+    uint64_t *undone;                             /* by key: the last delete that was */
+    uint32_t *count;                              /* by key: acknowledged writes */
+    dlab_buffer acked;                            /* all acknowledged writes, if servers crash */
+    uint32_t *last;                               /* by key: the last of them + 1; NULL: no server crashes */
+    int64_t ages[DLAB_LEADERLESS_QUORUM_KV_AGES]; /* ns: each begins here */
+    uint64_t reads[DLAB_LEADERLESS_QUORUM_KV_AGES], fresh[DLAB_LEADERLESS_QUORUM_KV_AGES];
+} dlab_leaderless_quorum_kv_monitor;
 
-int dlab_kv_watch_open(dlab_kv_watch *x, bool crashes, dlab_ctx *ctx);
-void dlab_kv_watch_close(dlab_kv_watch *x);
+int dlab_leaderless_quorum_kv_monitor_open(dlab_leaderless_quorum_kv_monitor *x, bool crashes, dlab_ctx *ctx);
+void dlab_leaderless_quorum_kv_monitor_close(dlab_leaderless_quorum_kv_monitor *x);
 
 /* Hooks of the trial (distlab/trial.h), whose `arg` is the watch. */
-void dlab_kv_watch_measured(void *watch, dlab_world *w, int64_t end);
-int dlab_kv_watch_begin(void *watch, dlab_world *w);
-int dlab_kv_watch_output(void *watch, dlab_world *w, uint32_t node, const dlab_output *o);
-int dlab_kv_watch_event(void *watch, dlab_world *w, const dlab_event *e);
+void dlab_leaderless_quorum_kv_monitor_measured(void *monitor, dlab_world *w, int64_t end);
+int dlab_leaderless_quorum_kv_monitor_begin(void *monitor, dlab_world *w);
+int dlab_leaderless_quorum_kv_monitor_output(void *monitor, dlab_world *w, uint32_t node,
+                                             const dlab_output *o);
+int dlab_leaderless_quorum_kv_monitor_event(void *monitor, dlab_world *w, const dlab_event *e);
 
 /* The end of the run. */
-int dlab_kv_watch_end(dlab_kv_watch *x, dlab_world *w);
+int dlab_leaderless_quorum_kv_monitor_end(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w);
 
 #endif

@@ -6,12 +6,12 @@
 /* Timestamps only order writes: they do not grow old. */
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 {
-    const dlab_kv *c = core->config;
+    const dlab_leaderless_quorum_kv *c = core->config;
     if (node >= c->servers) return;
     int64_t *silent = (int64_t *)(void *)((unsigned char *)state + c->silent);
     for (uint32_t i = 0; i < c->servers; i++) silent[i] = dlab_older(silent[i], ns);
     for (uint32_t key = 0; key < c->clients.keys; key++) {
-        kv_cell *cell = (kv_cell *)(void *)((unsigned char *)state + key * c->cell);
+        leaderless_cell *cell = (leaderless_cell *)(void *)((unsigned char *)state + key * c->cell);
         cell->since = dlab_older(cell->since, ns);
     }
 }
@@ -19,23 +19,24 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 /* What a server holds of the first key; what a client has been told. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
-    const dlab_kv *c = core->config;
-    const kv_cell *cell = state;
+    const dlab_leaderless_quorum_kv *c = core->config;
+    const leaderless_cell *cell = state;
     const dlab_client *s = state;
-    return node < c->servers ? dlab_kv_cell_digest(c, cell)
+    return node < c->servers ? dlab_leaderless_quorum_kv_cell_digest(c, cell)
                              : (uint64_t)s->sequence << 40 | (uint64_t)s->waiting << 32 | (uint32_t)s->answer;
 }
 
-void dlab_kv_subject_open(dlab_kv_subject *s, const dlab_kv *like, bool linearizable)
+void dlab_leaderless_quorum_kv_search_target_open(dlab_leaderless_quorum_kv_search_target *s,
+                                                  const dlab_leaderless_quorum_kv *like, bool linearizable)
 {
     s->kv = *like;
-    s->core = dlab_kv_core(&s->kv);
-    const dlab_kv *c = &s->kv;
-    s->subject =
+    s->core = dlab_leaderless_quorum_kv_core(&s->kv);
+    const dlab_leaderless_quorum_kv *c = &s->kv;
+    s->target =
         (dlab_subject){ .core = &s->core,
                         .servers = c->servers,
                         .clients = &s->kv.clients,
-                        .linearizable = linearizable ? DLAB_KV_LINEARIZABLE : -1,
+                        .linearizable = linearizable ? DLAB_LEADERLESS_QUORUM_KV_LINEARIZABLE : -1,
                         .requests = s->requests,
                         .requests_text =
                             "Each operation is a read, a write or (if delete_fraction is above 0) a delete "
@@ -43,14 +44,15 @@ void dlab_kv_subject_open(dlab_kv_subject *s, const dlab_kv *like, bool lineariz
                         .age = age,
                         .outline = outline };
     /* Clients that coordinate have no server to choose. */
-    const uint32_t servers = c->p.coordinator == DLAB_KV_BY_CLIENT ? 1 : c->servers;
+    const uint32_t servers = c->p.coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT ? 1 : c->servers;
     for (uint32_t client = 0; client < c->clients.clients; client++)
         for (uint32_t server = 0; server < servers; server++)
-            for (uint32_t kind = DLAB_KV_ASK_READ; kind <= DLAB_KV_ASK_DELETE; kind++) {
-                const bool asks =
-                    kind != DLAB_KV_ASK_CAS && (kind != DLAB_KV_ASK_DELETE || c->p.delete_fraction > 0);
-                if (!asks || s->subject.request_count == DLAB_CLUSTER_REQUESTS_MAX) continue;
-                s->requests[s->subject.request_count++] =
+            for (uint32_t kind = DLAB_LEADERLESS_QUORUM_KV_ASK_READ;
+                 kind <= DLAB_LEADERLESS_QUORUM_KV_ASK_DELETE; kind++) {
+                const bool asks = kind != DLAB_LEADERLESS_QUORUM_KV_ASK_CAS &&
+                                  (kind != DLAB_LEADERLESS_QUORUM_KV_ASK_DELETE || c->p.delete_fraction > 0);
+                if (!asks || s->target.request_count == DLAB_CLUSTER_REQUESTS_MAX) continue;
+                s->requests[s->target.request_count++] =
                     (dlab_request){ .node = c->servers + client, .kind = kind, .a = server };
             }
 }

@@ -6,12 +6,13 @@
 #include "models/replication/leaderless_quorum_kv/leaderless_quorum_kv.h"
 
 /* It points into itself, so it must not be moved. */
-typedef struct dlab_kv_subject {
-    dlab_subject subject;
-    dlab_kv kv;
+typedef struct dlab_leaderless_quorum_kv_search_target {
+    dlab_subject target;
+    dlab_leaderless_quorum_kv kv;
     dlab_core core;
     dlab_request requests[DLAB_CLUSTER_REQUESTS_MAX];
-} dlab_kv_subject;
-void dlab_kv_subject_open(dlab_kv_subject *s, const dlab_kv *like, bool linearizable);
+} dlab_leaderless_quorum_kv_search_target;
+void dlab_leaderless_quorum_kv_search_target_open(dlab_leaderless_quorum_kv_search_target *s,
+                                                  const dlab_leaderless_quorum_kv *like, bool linearizable);
 
 #endif

@@ -15,7 +15,7 @@
 #include "models/replication/leaderless_quorum_kv/internal.h"
 
 /* Had whoever wrote with this vector seen that sibling? */
-static bool covers(const uint32_t *read, const kv_sibling *s) { return read[s->writer] >= s->number; }
+static bool covers(const uint32_t *read, const leaderless_sibling *s) { return read[s->writer] >= s->number; }
 
 static bool is_below(const uint32_t *a, const uint32_t *b, uint32_t width)
 {
@@ -31,11 +31,12 @@ static void raise_to(uint32_t *vector, const uint32_t *other, uint32_t width)
 }
 
 /* Does b replace a, as their vectors say? Those of vv count the sibling itself. */
-static bool is_replaced(const dlab_kv *c, const kv_sibling *a, const kv_sibling *b)
+static bool is_replaced(const dlab_leaderless_quorum_kv *c, const leaderless_sibling *a,
+                        const leaderless_sibling *b)
 {
     if (c->bugs.ignores_context) return false;
-    if (c->p.siblings_policy == DLAB_KV_DVV) return covers(b->read, a);
-    if (c->p.siblings_policy == DLAB_KV_VV_SHARED) return false;
+    if (c->p.siblings_policy == DLAB_LEADERLESS_QUORUM_KV_DVV) return covers(b->read, a);
+    if (c->p.siblings_policy == DLAB_LEADERLESS_QUORUM_KV_VV_SHARED) return false;
     for (uint32_t k = 0; k < c->width; k++) {
         const uint32_t own = k == a->writer && a->number > a->read[k] ? a->number : a->read[k];
         const uint32_t other = k == b->writer && b->number > b->read[k] ? b->number : b->read[k];
@@ -45,67 +46,73 @@ static bool is_replaced(const dlab_kv *c, const kv_sibling *a, const kv_sibling 
 }
 
 /* Where this sibling stands, or would stand. */
-static uint32_t place_of(const dlab_kv *c, const kv_cell *cell, const kv_sibling *s, bool *there)
+static uint32_t place_of(const dlab_leaderless_quorum_kv *c, const leaderless_cell *cell,
+                         const leaderless_sibling *s, bool *there)
 {
     uint32_t low = 0, high = cell->count;
     while (low < high) {
         const uint32_t middle = (low + high) / 2;
-        const kv_sibling *m = kv_sibling_at(c, cell, middle);
+        const leaderless_sibling *m = leaderless_sibling_at(c, cell, middle);
         if (m->writer < s->writer || (m->writer == s->writer && m->number < s->number)) low = middle + 1;
         else high = middle;
     }
-    const kv_sibling *at = low < cell->count ? kv_sibling_at(c, cell, low) : NULL;
+    const leaderless_sibling *at = low < cell->count ? leaderless_sibling_at(c, cell, low) : NULL;
     *there = at != NULL && at->writer == s->writer && at->number == s->number;
     return low;
 }
 
-static void insert(const dlab_kv *c, kv_cell *cell, uint32_t at, const kv_sibling *s)
+static void insert(const dlab_leaderless_quorum_kv *c, leaderless_cell *cell, uint32_t at,
+                   const leaderless_sibling *s)
 {
     const size_t row = c->row * sizeof(uint32_t);
-    kv_sibling *to = kv_sibling_at(c, cell, at);
-    memmove(kv_sibling_at(c, cell, at + 1), to, (cell->count - at) * row);
+    leaderless_sibling *to = leaderless_sibling_at(c, cell, at);
+    memmove(leaderless_sibling_at(c, cell, at + 1), to, (cell->count - at) * row);
     memcpy(to, s, row);
     cell->count++;
 }
 
 /* Drop the siblings that b replaces. `t`: notes those that its client had not read. */
-static bool drop_replaced(const dlab_kv *c, const kv_turn *t, kv_cell *cell, const kv_sibling *b)
+static bool drop_replaced(const dlab_leaderless_quorum_kv *c, const step_context *t, leaderless_cell *cell,
+                          const leaderless_sibling *b)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < cell->count; i++) {
-        const kv_sibling *a = kv_sibling_at(c, cell, i);
+        const leaderless_sibling *a = leaderless_sibling_at(c, cell, i);
         if (is_replaced(c, a, b)) {
-            if (t != NULL && !covers(b->read, a)) dlab_remark(t->out, DLAB_KV_NOTE_LOST, a->value, 0);
+            if (t != NULL && !covers(b->read, a))
+                dlab_remark(t->out, DLAB_LEADERLESS_QUORUM_KV_NOTE_LOST, a->value, 0);
             continue;
         }
-        if (kept < i) memcpy(kv_sibling_at(c, cell, kept), a, c->row * sizeof(uint32_t));
+        if (kept < i) memcpy(leaderless_sibling_at(c, cell, kept), a, c->row * sizeof(uint32_t));
         kept++;
     }
     const bool dropped = kept < cell->count;
     /* Equal cells have equal bytes, what is not in use included. */
-    memset(kv_sibling_at(c, cell, kept), 0, (cell->count - kept) * c->row * sizeof(uint32_t));
+    memset(leaderless_sibling_at(c, cell, kept), 0, (cell->count - kept) * c->row * sizeof(uint32_t));
     cell->count = kept;
     return dropped;
 }
 
 /* What all siblings together look like: see kv_cell. */
-static void sum_up(const dlab_kv *c, kv_cell *cell)
+static void sum_up(const dlab_leaderless_quorum_kv *c, leaderless_cell *cell)
 {
     cell->time = 0;
-    cell->value = cell->count > 0 ? KV_TOMBSTONE : 0;
-    for (uint32_t k = 0; k < c->width; k++) cell->time += kv_seen(cell)[k];
+    cell->value = cell->count > 0 ? LEADERLESS_TOMBSTONE : 0;
+    for (uint32_t k = 0; k < c->width; k++) cell->time += leaderless_seen(cell)[k];
     for (uint32_t i = 0; i < cell->count; i++) {
-        const uint32_t value = kv_sibling_at(c, cell, i)->value;
-        if (value != KV_TOMBSTONE && (cell->value == KV_TOMBSTONE || value > cell->value))
+        const uint32_t value = leaderless_sibling_at(c, cell, i)->value;
+        if (value != LEADERLESS_TOMBSTONE && (cell->value == LEADERLESS_TOMBSTONE || value > cell->value))
             cell->value = value;
     }
 }
 
-static bool merge_shared(const dlab_kv *c, kv_cell *cell, const kv_cell *other)
+static bool merge_shared(const dlab_leaderless_quorum_kv *c, leaderless_cell *cell,
+                         const leaderless_cell *other)
 {
-    if (is_below(kv_seen(other), kv_seen(cell), c->width)) return false;
-    if (is_below(kv_seen(cell), kv_seen(other), c->width)) {
-        const size_t before = dlab_kv_cell_length(c, cell), now = dlab_kv_cell_length(c, other);
+    if (is_below(leaderless_seen(other), leaderless_seen(cell), c->width)) return false;
+    if (is_below(leaderless_seen(cell), leaderless_seen(other), c->width)) {
+        const size_t before = dlab_leaderless_quorum_kv_cell_length(c, cell),
+                     now = dlab_leaderless_quorum_kv_cell_length(c, other);
         memcpy(cell, other, now);
         if (before > now) memset((unsigned char *)cell + now, 0, before - now);
         return true;
@@ -113,12 +120,12 @@ static bool merge_shared(const dlab_kv *c, kv_cell *cell, const kv_cell *other)
     uint32_t more = 0;
     bool there;
     for (uint32_t i = 0; i < other->count; i++) {
-        (void)place_of(c, cell, kv_sibling_at(c, other, i), &there);
+        (void)place_of(c, cell, leaderless_sibling_at(c, other, i), &there);
         more += !there;
     }
     if (cell->count + more > c->p.sibling_limit) return false;
     for (uint32_t i = 0; i < other->count; i++) {
-        const kv_sibling *s = kv_sibling_at(c, other, i);
+        const leaderless_sibling *s = leaderless_sibling_at(c, other, i);
         const uint32_t at = place_of(c, cell, s, &there);
         if (!there) insert(c, cell, at, s);
     }
@@ -126,23 +133,27 @@ static bool merge_shared(const dlab_kv *c, kv_cell *cell, const kv_cell *other)
 }
 
 /* What replaces any of the siblings of a cell is not in it; what one of them replaces was there before. */
-static bool is_known(const dlab_kv *c, const kv_cell *cell, const kv_sibling *s)
+static bool is_known(const dlab_leaderless_quorum_kv *c, const leaderless_cell *cell,
+                     const leaderless_sibling *s)
 {
     bool known;
     (void)place_of(c, cell, s, &known);
-    for (uint32_t i = 0; i < cell->count && !known; i++) known = is_replaced(c, s, kv_sibling_at(c, cell, i));
+    for (uint32_t i = 0; i < cell->count && !known; i++)
+        known = is_replaced(c, s, leaderless_sibling_at(c, cell, i));
     return known;
 }
 
-bool dlab_kv_siblings_merge(const dlab_kv *c, kv_cell *cell, const kv_cell *other)
+bool dlab_leaderless_quorum_kv_siblings_merge(const dlab_leaderless_quorum_kv *c, leaderless_cell *cell,
+                                              const leaderless_cell *other)
 {
     bool changed = false;
-    if (c->p.siblings_policy == DLAB_KV_VV_SHARED) {
+    if (c->p.siblings_policy == DLAB_LEADERLESS_QUORUM_KV_VV_SHARED) {
         changed = merge_shared(c, cell, other);
         if (!changed) return false;
     }
-    for (uint32_t i = 0; i < other->count && c->p.siblings_policy != DLAB_KV_VV_SHARED; i++) {
-        const kv_sibling *s = kv_sibling_at(c, other, i);
+    for (uint32_t i = 0; i < other->count && c->p.siblings_policy != DLAB_LEADERLESS_QUORUM_KV_VV_SHARED;
+         i++) {
+        const leaderless_sibling *s = leaderless_sibling_at(c, other, i);
         if (is_known(c, cell, s)) continue;
         bool there;
         changed = drop_replaced(c, NULL, cell, s) || changed;
@@ -150,29 +161,32 @@ bool dlab_kv_siblings_merge(const dlab_kv *c, kv_cell *cell, const kv_cell *othe
         insert(c, cell, place_of(c, cell, s, &there), s);
         changed = true;
     }
-    raise_to(kv_seen(cell), kv_seen(other), c->width);
+    raise_to(leaderless_seen(cell), leaderless_seen(other), c->width);
     if (other->since > cell->since) cell->since = other->since;
     sum_up(c, cell);
     return changed;
 }
 
-bool dlab_kv_siblings_lack(const dlab_kv *c, const kv_cell *cell, const kv_cell *other)
+bool dlab_leaderless_quorum_kv_siblings_lack(const dlab_leaderless_quorum_kv *c, const leaderless_cell *cell,
+                                             const leaderless_cell *other)
 {
-    if (c->p.siblings_policy == DLAB_KV_VV_SHARED) return !is_below(kv_seen(other), kv_seen(cell), c->width);
+    if (c->p.siblings_policy == DLAB_LEADERLESS_QUORUM_KV_VV_SHARED)
+        return !is_below(leaderless_seen(other), leaderless_seen(cell), c->width);
     for (uint32_t i = 0; i < other->count; i++)
-        if (!is_known(c, cell, kv_sibling_at(c, other, i))) return true;
+        if (!is_known(c, cell, leaderless_sibling_at(c, other, i))) return true;
     return false;
 }
 
-bool dlab_kv_siblings_put(const kv_turn *t, kv_cell *cell, const kv_sibling *fresh)
+bool dlab_leaderless_quorum_kv_siblings_put(const step_context *t, leaderless_cell *cell,
+                                            const leaderless_sibling *fresh)
 {
-    const dlab_kv *c = t->c;
-    uint32_t *seen = kv_seen(cell);
+    const dlab_leaderless_quorum_kv *c = t->c;
+    uint32_t *seen = leaderless_seen(cell);
     bool there;
-    if (c->p.siblings_policy != DLAB_KV_VV_SHARED) {
+    if (c->p.siblings_policy != DLAB_LEADERLESS_QUORUM_KV_VV_SHARED) {
         (void)drop_replaced(c, t, cell, fresh);
     } else if (is_below(seen, fresh->read, c->width)) { /* it had read everything */
-        memset(kv_sibling_at(c, cell, 0), 0, cell->count * c->row * sizeof(uint32_t));
+        memset(leaderless_sibling_at(c, cell, 0), 0, cell->count * c->row * sizeof(uint32_t));
         cell->count = 0;
     }
     if (cell->count >= c->p.sibling_limit) return false;
@@ -183,16 +197,19 @@ bool dlab_kv_siblings_put(const kv_turn *t, kv_cell *cell, const kv_sibling *fre
     return true;
 }
 
-uint32_t dlab_kv_siblings_read(const dlab_kv *c, const kv_cell *cell, uint32_t *context)
+uint32_t dlab_leaderless_quorum_kv_siblings_read(const dlab_leaderless_quorum_kv *c,
+                                                 const leaderless_cell *cell, uint32_t *context)
 {
     uint32_t stale = 0;
     memset(context, 0, c->width * sizeof *context);
-    for (uint32_t i = 0; i < cell->count; i++) raise_to(context, kv_sibling_at(c, cell, i)->read, c->width);
-    for (uint32_t i = 0; i < cell->count; i++) stale += covers(context, kv_sibling_at(c, cell, i));
+    for (uint32_t i = 0; i < cell->count; i++)
+        raise_to(context, leaderless_sibling_at(c, cell, i)->read, c->width);
+    for (uint32_t i = 0; i < cell->count; i++) stale += covers(context, leaderless_sibling_at(c, cell, i));
     for (uint32_t i = 0; i < cell->count; i++) {
-        const kv_sibling *s = kv_sibling_at(c, cell, i);
+        const leaderless_sibling *s = leaderless_sibling_at(c, cell, i);
         if (s->number > context[s->writer]) context[s->writer] = s->number;
     }
-    if (c->p.siblings_policy == DLAB_KV_VV_SHARED) raise_to(context, kv_seen(cell), c->width);
+    if (c->p.siblings_policy == DLAB_LEADERLESS_QUORUM_KV_VV_SHARED)
+        raise_to(context, leaderless_seen(cell), c->width);
     return stale;
 }

@@ -18,7 +18,7 @@ typedef struct filter {
 static inline void positions(const filter *f, uint64_t entry, uint32_t at[HASHES_MAX])
 {
     for (int k = 0; k < f->hashes; k += 2) {
-        const uint64_t hash = dlab_sync_mix(entry + (uint64_t)k * UINT64_C(0x9e3779b97f4a7c15));
+        const uint64_t hash = dlab_merkle_sync_mix(entry + (uint64_t)k * UINT64_C(0x9e3779b97f4a7c15));
         at[k] = (uint32_t)((hash >> 32) * f->bits >> 32);
         at[k + 1] = (uint32_t)((hash & UINT32_MAX) * f->bits >> 32);
     }
@@ -27,7 +27,7 @@ static inline void positions(const filter *f, uint64_t entry, uint32_t at[HASHES
 static inline bool bit(const uint64_t *words, uint32_t i) { return (words[i >> 6] >> (i & 63) & 1) != 0; }
 static inline void set(uint64_t *words, uint32_t i) { words[i >> 6] |= UINT64_C(1) << (i & 63); }
 
-static void watch(const filter *f, uint64_t entry)
+static void monitor(const filter *f, uint64_t entry)
 {
     uint32_t at[HASHES_MAX];
     positions(f, entry, at);
@@ -52,27 +52,28 @@ static bool contains(const filter *f, uint64_t entry)
 }
 
 /* What both have is in the filter for certain, so only the missed entries are looked up. */
-int dlab_sync_bloom(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+int dlab_merkle_sync_bloom(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx)
 {
-    const dlab_sync_hash hash = dlab_sync_open_hash(p, ctx);
-    filter f = { .bits = dlab_sync_filter_bits(p), .hashes = (int)p->bloom_hashes };
+    const dlab_merkle_sync_hash hash = dlab_merkle_sync_open_hash(p, ctx);
+    filter f = { .bits = dlab_merkle_sync_filter_bits(p), .hashes = (int)p->bloom_hashes };
     int64_t missed = 0;
     while (f.bits >> f.shift >= WATCHED) f.shift++;
     f.words = dlab_alloc(ctx, f.bits / 64 + 1, sizeof *f.words);
     f.watched = dlab_alloc(ctx, WATCHED / 64, sizeof *f.watched);
     if (f.words == NULL || f.watched == NULL) return ctx->err.code;
     for (int64_t key = 0; key < p->differences; key++) {
-        watch(&f, dlab_sync_entry(dlab_sync_key(&hash, key), 0));
+        monitor(&f, dlab_merkle_sync_entry(dlab_merkle_sync_key(&hash, key), 0));
         if (key % BLOCK == 0 && dlab_step(ctx, 1)) return ctx->err.code;
     }
     for (int64_t key = 0; key < p->keys && p->differences > 0; key++) {
-        const uint64_t key_hash = dlab_sync_key(&hash, key);
+        const uint64_t key_hash = dlab_merkle_sync_key(&hash, key);
         const bool changed = key < p->differences;
-        if (!changed || !dlab_sync_is_new(&hash, key_hash)) insert(&f, dlab_sync_entry(key_hash, changed));
+        if (!changed || !dlab_merkle_sync_is_new(&hash, key_hash))
+            insert(&f, dlab_merkle_sync_entry(key_hash, changed));
         if (key % BLOCK == 0 && dlab_step(ctx, 1)) return ctx->err.code;
     }
     for (int64_t key = 0; key < p->differences; key++) {
-        missed += contains(&f, dlab_sync_entry(dlab_sync_key(&hash, key), 0));
+        missed += contains(&f, dlab_merkle_sync_entry(dlab_merkle_sync_key(&hash, key), 0));
         if (key % BLOCK == 0 && dlab_step(ctx, 1)) return ctx->err.code;
     }
     out->missed = (double)missed;
@@ -99,12 +100,12 @@ typedef struct lookup {
 
 static uint32_t check_sum(uint64_t entry)
 {
-    return (uint32_t)(dlab_sync_mix(entry ^ UINT64_C(0xc4ec)) >> 32);
+    return (uint32_t)(dlab_merkle_sync_mix(entry ^ UINT64_C(0xc4ec)) >> 32);
 }
 
 static size_t cell_of(const lookup *t, uint64_t entry, int k)
 {
-    const uint64_t hash = dlab_sync_mix(entry + t->salt + (uint64_t)k * UINT64_C(0x9e3779b97f4a7c15));
+    const uint64_t hash = dlab_merkle_sync_mix(entry + t->salt + (uint64_t)k * UINT64_C(0x9e3779b97f4a7c15));
     return (size_t)((uint64_t)k * t->part + ((hash >> 32) * t->part >> 32));
 }
 
@@ -153,35 +154,35 @@ static int64_t peel(const lookup *t, int64_t *fresh, dlab_ctx *ctx)
 
 /* Entries that only one of the replicas has: the new version of each missed key, and the old one if there is
  * one. The difference of both tables holds just these. */
-static int64_t count_entries(const dlab_reconcile_params *p, const dlab_sync_hash *hash)
+static int64_t count_entries(const dlab_merkle_sync_params *p, const dlab_merkle_sync_hash *hash)
 {
     int64_t entries = 2 * p->differences;
     for (int64_t key = 0; hash->new_below > 0 && key < p->differences; key++)
-        entries -= dlab_sync_is_new(hash, dlab_sync_key(hash, key));
+        entries -= dlab_merkle_sync_is_new(hash, dlab_merkle_sync_key(hash, key));
     return entries;
 }
 
 /* *fresh: entries that the other replica has missed, if the table can be decoded. */
-static int try_table(const dlab_reconcile_params *p, const dlab_sync_hash *hash, lookup *t, int64_t entries,
-                     int64_t *fresh, bool *decoded, dlab_ctx *ctx)
+static int try_table(const dlab_merkle_sync_params *p, const dlab_merkle_sync_hash *hash, lookup *t,
+                     int64_t entries, int64_t *fresh, bool *decoded, dlab_ctx *ctx)
 {
     const int64_t cells = (int64_t)t->part * t->hashes;
     if (entries > cells) return DLAB_OK; /* each entry must have been alone in a cell of its own */
     t->cells = dlab_alloc(ctx, (size_t)cells, sizeof *t->cells);
     if (t->cells == NULL) return ctx->err.code;
     for (int64_t key = 0; key < p->differences; key++) {
-        const uint64_t key_hash = dlab_sync_key(hash, key);
-        count_entry(t, dlab_sync_entry(key_hash, 0), 1);
-        if (!dlab_sync_is_new(hash, key_hash)) count_entry(t, dlab_sync_entry(key_hash, 1), -1);
+        const uint64_t key_hash = dlab_merkle_sync_key(hash, key);
+        count_entry(t, dlab_merkle_sync_entry(key_hash, 0), 1);
+        if (!dlab_merkle_sync_is_new(hash, key_hash)) count_entry(t, dlab_merkle_sync_entry(key_hash, 1), -1);
         if (key % 16 == 0 && dlab_step(ctx, 1)) return ctx->err.code;
     }
     *decoded = peel(t, fresh, ctx) == entries;
     return ctx->err.code;
 }
 
-int dlab_sync_iblt(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+int dlab_merkle_sync_iblt(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx)
 {
-    const dlab_sync_hash hash = dlab_sync_open_hash(p, ctx);
+    const dlab_merkle_sync_hash hash = dlab_merkle_sync_open_hash(p, ctx);
     lookup t = { .hashes = (int)p->iblt_hashes, .salt = hash.salt };
     const int64_t entries = count_entries(p, &hash);
     if (dlab_step(ctx, 1 + (uint64_t)p->differences / 128)) return ctx->err.code;
@@ -189,10 +190,11 @@ int dlab_sync_iblt(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ct
         int64_t fresh = 0;
         bool decoded = false;
         t.part = (uint64_t)((cells + t.hashes - 1) / t.hashes);
-        t.salt = dlab_sync_mix(t.salt); /* other cells each time, or the same entries would stay together */
-        const double bytes = (double)t.part * t.hashes * DLAB_SYNC_CELL;
+        t.salt =
+            dlab_merkle_sync_mix(t.salt); /* other cells each time, or the same entries would stay together */
+        const double bytes = (double)t.part * t.hashes * DLAB_MERKLE_SYNC_CELL;
         if (out->tables > 0 && bytes >= (double)p->keys * p->value_bytes) {
-            dlab_sync_copy(p, out); /* cheaper than another table */
+            dlab_merkle_sync_copy(p, out); /* cheaper than another table */
             out->round_trips++;
             return DLAB_OK;
         }
@@ -212,7 +214,7 @@ int dlab_sync_iblt(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ct
 
 /* Writes get numbers from the server that accepts them. The replica has all but the newest `differences`, the
  * log has the newest `log_length`. */
-int dlab_sync_log(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+int dlab_merkle_sync_log(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx)
 {
     enum { NOW, REPLICA, BEFORE_LOG, VECTORS };
     int64_t *vector[VECTORS], missed = 0;
@@ -236,10 +238,10 @@ int dlab_sync_log(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx
         missed += vector[NOW][w] - vector[REPLICA][w];
         truncated |= vector[BEFORE_LOG][w] > vector[REPLICA][w];
     }
-    out->bytes = (double)p->writers * DLAB_SYNC_VERSION;
+    out->bytes = (double)p->writers * DLAB_MERKLE_SYNC_VERSION;
     out->round_trips = 1;
     if (truncated) {
-        dlab_sync_copy(p, out);
+        dlab_merkle_sync_copy(p, out);
         return DLAB_OK;
     }
     out->keys_sent = (double)missed;

@@ -18,30 +18,30 @@
 #define DISTLAB_REPLICATION_MERKLE_SYNC_MERKLE_SYNC_H
 #include <distlab/model.h>
 
-#define DLAB_RECONCILE_METHODS(X)       \
-    X(DLAB_SYNC_FULL_COPY, "full_copy") \
-    X(DLAB_SYNC_MERKLE, "merkle")       \
-    X(DLAB_SYNC_BLOOM, "bloom")         \
-    X(DLAB_SYNC_IBLT, "iblt")           \
-    X(DLAB_SYNC_LOG, "log")
+#define DLAB_MERKLE_SYNC_METHODS(X)            \
+    X(DLAB_MERKLE_SYNC_FULL_COPY, "full_copy") \
+    X(DLAB_MERKLE_SYNC_MERKLE, "merkle")       \
+    X(DLAB_MERKLE_SYNC_BLOOM, "bloom")         \
+    X(DLAB_MERKLE_SYNC_IBLT, "iblt")           \
+    X(DLAB_MERKLE_SYNC_LOG, "log")
 
-#define DLAB_RECONCILE_PARTITIONS(X) \
-    X(DLAB_LEAF_BY_HASH, "hash")     \
+#define DLAB_MERKLE_SYNC_PARTITIONS(X) \
+    X(DLAB_LEAF_BY_HASH, "hash")       \
     X(DLAB_LEAF_BY_ORDER, "order")
 
-enum { DLAB_RECONCILE_METHODS(DLAB_CODE) };
-enum { DLAB_RECONCILE_PARTITIONS(DLAB_CODE) };
+enum { DLAB_MERKLE_SYNC_METHODS(DLAB_CODE) };
+enum { DLAB_MERKLE_SYNC_PARTITIONS(DLAB_CODE) };
 
 enum {
-    DLAB_SYNC_KEYS_MAX = 100000000,
-    DLAB_SYNC_DIFFERENCES_MAX = 10000000,
-    DLAB_SYNC_LEAVES_MAX = 1 << 22,
-    DLAB_SYNC_WRITERS_MAX = 1000,
-    DLAB_SYNC_VERSION = 16, /* bytes: a key's hash and version, or a writer with its newest write */
-    DLAB_SYNC_CELL = 16     /* bytes of a cell of a lookup table: sum, check sum and count */
+    DLAB_MERKLE_SYNC_KEYS_MAX = 100000000,
+    DLAB_MERKLE_SYNC_DIFFERENCES_MAX = 10000000,
+    DLAB_MERKLE_SYNC_LEAVES_MAX = 1 << 22,
+    DLAB_MERKLE_SYNC_WRITERS_MAX = 1000,
+    DLAB_MERKLE_SYNC_VERSION = 16, /* bytes: a key's hash and version, or a writer with its newest write */
+    DLAB_MERKLE_SYNC_CELL = 16     /* bytes of a cell of a lookup table: sum, check sum and count */
 };
 
-typedef struct dlab_reconcile_params {
+typedef struct dlab_merkle_sync_params {
     int32_t method;
     int64_t keys, differences;
     double new_keys, value_bytes;
@@ -51,10 +51,10 @@ typedef struct dlab_reconcile_params {
     bool whole_tree, compare_leaves;
     double bits_per_key;
     int64_t bloom_hashes, cells, iblt_hashes, log_length, writers;
-} dlab_reconcile_params;
+} dlab_merkle_sync_params;
 
-extern const dlab_field dlab_reconcile_fields[];
-int dlab_reconcile_check(const dlab_reconcile_params *p, dlab_error *err);
+extern const dlab_field dlab_merkle_sync_fields[];
+int dlab_merkle_sync_check(const dlab_merkle_sync_params *p, dlab_error *err);
 
 /* What one synchronisation took. A closed form fills in the same, with NaN where there is none. */
 typedef struct dlab_reconciled {
@@ -64,35 +64,37 @@ typedef struct dlab_reconciled {
 } dlab_reconciled;
 
 /* One level of the tree, the leaves first: how many nodes it has, and how many were found to differ. */
-typedef struct dlab_sync_level {
+typedef struct dlab_merkle_sync_level {
     int64_t nodes, differing;
-} dlab_sync_level;
-enum { DLAB_SYNC_LEVELS_MAX = 24 };
+} dlab_merkle_sync_level;
+enum { DLAB_MERKLE_SYNC_LEVELS_MAX = 24 };
 
 /* Mistakes that a tree can make. */
-typedef struct dlab_sync_mistakes {
+typedef struct dlab_merkle_sync_mistakes {
     bool any_order;  /* hash a leaf in the order in which its replica happens to store the entries */
     bool first_only; /* follow only the first child that differs */
-} dlab_sync_mistakes;
+} dlab_merkle_sync_mistakes;
 
 /* Number of levels; fills in how many nodes each has, the leaves first. */
-int dlab_sync_shape(const dlab_reconcile_params *p, dlab_sync_level levels[DLAB_SYNC_LEVELS_MAX]);
+int dlab_merkle_sync_shape(const dlab_merkle_sync_params *p,
+                           dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX]);
 
 /* Each adds to what is in *out. */
-int dlab_sync_tree(const dlab_reconcile_params *p, dlab_sync_mistakes mistakes,
-                   dlab_sync_level levels[DLAB_SYNC_LEVELS_MAX], dlab_reconciled *out, dlab_ctx *ctx);
-int dlab_sync_bloom(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx);
-int dlab_sync_iblt(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx);
-int dlab_sync_log(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx);
+int dlab_merkle_sync_tree(const dlab_merkle_sync_params *p, dlab_merkle_sync_mistakes mistakes,
+                          dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX], dlab_reconciled *out,
+                          dlab_ctx *ctx);
+int dlab_merkle_sync_bloom(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx);
+int dlab_merkle_sync_iblt(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx);
+int dlab_merkle_sync_log(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx);
 
 /* Bits of the Bloom filter. */
-static inline uint64_t dlab_sync_filter_bits(const dlab_reconcile_params *p)
+static inline uint64_t dlab_merkle_sync_filter_bits(const dlab_merkle_sync_params *p)
 {
     return (uint64_t)ceil((double)p->keys * p->bits_per_key);
 }
 
 /* Everything is sent. */
-static inline void dlab_sync_copy(const dlab_reconcile_params *p, dlab_reconciled *out)
+static inline void dlab_merkle_sync_copy(const dlab_merkle_sync_params *p, dlab_reconciled *out)
 {
     out->keys_sent = (double)p->keys;
     out->bytes += out->keys_sent * p->value_bytes;
@@ -100,14 +102,15 @@ static inline void dlab_sync_copy(const dlab_reconcile_params *p, dlab_reconcile
 }
 
 /* The closed forms. */
-int dlab_reconcile_expect(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx);
+int dlab_merkle_sync_expect(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx);
 
 /* Keys of the leaves before this one, where leaves hold keys in order: leaf = key * step / 2^32. */
-static inline uint64_t dlab_sync_step(const dlab_reconcile_params *p)
+static inline uint64_t dlab_merkle_sync_step(const dlab_merkle_sync_params *p)
 {
     return ((uint64_t)p->leaves << 32) / (uint64_t)p->keys;
 }
-static inline int64_t dlab_sync_first_key(const dlab_reconcile_params *p, uint64_t step, int64_t leaf)
+static inline int64_t dlab_merkle_sync_first_key(const dlab_merkle_sync_params *p, uint64_t step,
+                                                 int64_t leaf)
 {
     if (leaf >= p->leaves) return p->keys;
     const int64_t key = (int64_t)((((uint64_t)leaf << 32) + step - 1) / step);
@@ -115,31 +118,32 @@ static inline int64_t dlab_sync_first_key(const dlab_reconcile_params *p, uint64
 }
 
 /* A hash of an entry. The replicas share the function; each run has its own. */
-typedef struct dlab_sync_hash {
+typedef struct dlab_merkle_sync_hash {
     uint64_t salt, new_below; /* a differing key is new if its hash is below */
-} dlab_sync_hash;
+} dlab_merkle_sync_hash;
 
-static inline uint64_t dlab_sync_mix(uint64_t x) /* finaliser of SplitMix64 (Steele et al., OOPSLA 2014) */
+static inline uint64_t
+dlab_merkle_sync_mix(uint64_t x) /* finaliser of SplitMix64 (Steele et al., OOPSLA 2014) */
 {
     x = (x ^ (x >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
     x = (x ^ (x >> 27)) * UINT64_C(0x94d049bb133111eb);
     return x ^ (x >> 31);
 }
-static inline uint64_t dlab_sync_key(const dlab_sync_hash *h, int64_t key)
+static inline uint64_t dlab_merkle_sync_key(const dlab_merkle_sync_hash *h, int64_t key)
 {
-    return dlab_sync_mix(h->salt + (uint64_t)key * UINT64_C(0x9e3779b97f4a7c15));
+    return dlab_merkle_sync_mix(h->salt + (uint64_t)key * UINT64_C(0x9e3779b97f4a7c15));
 }
 /* Version 0 is the current one, 1 the one before. */
-static inline uint64_t dlab_sync_entry(uint64_t key_hash, uint64_t version)
+static inline uint64_t dlab_merkle_sync_entry(uint64_t key_hash, uint64_t version)
 {
-    return dlab_sync_mix(key_hash + version + 1);
+    return dlab_merkle_sync_mix(key_hash + version + 1);
 }
 /* Does the replica that missed the write lack the key altogether? */
-static inline bool dlab_sync_is_new(const dlab_sync_hash *h, uint64_t key_hash)
+static inline bool dlab_merkle_sync_is_new(const dlab_merkle_sync_hash *h, uint64_t key_hash)
 {
-    return h->new_below > 0 && dlab_sync_mix(~key_hash) >> 1 < h->new_below;
+    return h->new_below > 0 && dlab_merkle_sync_mix(~key_hash) >> 1 < h->new_below;
 }
 
-dlab_sync_hash dlab_sync_open_hash(const dlab_reconcile_params *p, const dlab_ctx *ctx);
+dlab_merkle_sync_hash dlab_merkle_sync_open_hash(const dlab_merkle_sync_params *p, const dlab_ctx *ctx);
 
 #endif

@@ -30,7 +30,7 @@ DLAB_DEFINE_BUGS(BUGS);
 DLAB_DEFINE_INVARIANTS(INVARIANTS);
 
 typedef struct params {
-    dlab_reconcile_params sync;
+    dlab_merkle_sync_params sync;
     double rtt, bandwidth, hash_rate;
     bool hashes_kept;
     int32_t bug;
@@ -48,7 +48,7 @@ typedef struct levels_row {
 } levels_row;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, sync, dlab_reconcile_fields),
+    DLAB_GROUP(params, sync, dlab_merkle_sync_fields),
     DLAB_FIELD(params, rtt, .unit = "s", .display = "ms", .dflt = 0.05, .min = 0, .max = 10, .low = 1e-3,
                .high = 0.3, .log_scale = true, .group = "Time",
                .doc = "Round-trip time between the replicas."),
@@ -104,8 +104,8 @@ static const dlab_table output_tables[] = {
 
 static double hash_time(const params *p)
 {
-    const bool none =
-        p->hashes_kept || p->sync.method == DLAB_SYNC_FULL_COPY || p->sync.method == DLAB_SYNC_LOG;
+    const bool none = p->hashes_kept || p->sync.method == DLAB_MERKLE_SYNC_FULL_COPY ||
+                      p->sync.method == DLAB_MERKLE_SYNC_LOG;
     return none ? 0 : (double)p->sync.keys * p->sync.value_bytes / p->hash_rate;
 }
 
@@ -116,12 +116,12 @@ static double sync_time(const params *p, const dlab_reconciled *r)
 
 static int sync_by_tree(const params *p, dlab_reconciled *r, dlab_ctx *ctx)
 {
-    dlab_sync_level levels[DLAB_SYNC_LEVELS_MAX] = { { 0, 0 } };
-    const dlab_sync_mistakes mistakes = { .any_order = p->bug == BUG_LEAF_HASH_ORDER_DEPENDENT,
-                                          .first_only = p->bug == BUG_STOPS_AT_FIRST_DIFFERENCE };
-    if (dlab_sync_tree(&p->sync, mistakes, levels, r, ctx)) return ctx->err.code;
+    dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX] = { { 0, 0 } };
+    const dlab_merkle_sync_mistakes mistakes = { .any_order = p->bug == BUG_LEAF_HASH_ORDER_DEPENDENT,
+                                                 .first_only = p->bug == BUG_STOPS_AT_FIRST_DIFFERENCE };
+    if (dlab_merkle_sync_tree(&p->sync, mistakes, levels, r, ctx)) return ctx->err.code;
     int count = 0;
-    while (count < DLAB_SYNC_LEVELS_MAX && levels[count].nodes > 0) count++;
+    while (count < DLAB_MERKLE_SYNC_LEVELS_MAX && levels[count].nodes > 0) count++;
     for (int k = count - 1; dlab_wants(ctx, 0) && k >= 0; k--) {
         const levels_row row = { count - 1 - k, levels[k].nodes, (double)levels[k].differing };
         if (dlab_emit(ctx, 0, &row)) return ctx->err.code;
@@ -135,11 +135,11 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     metrics *m = metrics_;
     dlab_reconciled r = { 0 };
     switch (p->sync.method) {
-    case DLAB_SYNC_MERKLE: (void)sync_by_tree(p, &r, ctx); break;
-    case DLAB_SYNC_BLOOM: (void)dlab_sync_bloom(&p->sync, &r, ctx); break;
-    case DLAB_SYNC_IBLT: (void)dlab_sync_iblt(&p->sync, &r, ctx); break;
-    case DLAB_SYNC_LOG: (void)dlab_sync_log(&p->sync, &r, ctx); break;
-    default: dlab_sync_copy(&p->sync, &r); r.round_trips = 1;
+    case DLAB_MERKLE_SYNC_MERKLE: (void)sync_by_tree(p, &r, ctx); break;
+    case DLAB_MERKLE_SYNC_BLOOM: (void)dlab_merkle_sync_bloom(&p->sync, &r, ctx); break;
+    case DLAB_MERKLE_SYNC_IBLT: (void)dlab_merkle_sync_iblt(&p->sync, &r, ctx); break;
+    case DLAB_MERKLE_SYNC_LOG: (void)dlab_merkle_sync_log(&p->sync, &r, ctx); break;
+    default: dlab_merkle_sync_copy(&p->sync, &r); r.round_trips = 1;
     }
     if (ctx->err.code) return ctx->err.code;
     m->bytes = r.bytes;
@@ -151,7 +151,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     m->differing_nodes = r.differing_nodes;
     m->still_different = (dlab_ratio){ r.missed, (double)p->sync.differences };
     if (r.tables > 0) m->decoded = (dlab_ratio){ r.decoded, r.tables };
-    if (r.missed > 0 && p->sync.method != DLAB_SYNC_BLOOM)
+    if (r.missed > 0 && p->sync.method != DLAB_MERKLE_SYNC_BLOOM)
         dlab_break(&m->invariants, INVARIANT_REPLICAS_EQUAL);
     return DLAB_OK;
 }
@@ -159,19 +159,19 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     (void)pool;
-    return dlab_reconcile_check(&((const params *)params_)->sync, err);
+    return dlab_merkle_sync_check(&((const params *)params_)->sync, err);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_reconcile_params *p = &((const params *)params_)->sync;
+    const dlab_merkle_sync_params *p = &((const params *)params_)->sync;
     const double keys = (double)p->keys, d = (double)p->differences;
     (void)pool;
     switch (p->method) {
-    case DLAB_SYNC_MERKLE: return 1 + keys / 512 + (double)p->leaves / 8192;
-    case DLAB_SYNC_BLOOM: return 1 + (keys + d) / 64;
-    case DLAB_SYNC_IBLT: return 1 + 4 * d;
-    case DLAB_SYNC_LOG: return 1 + fmax((double)p->log_length, d) / 128;
+    case DLAB_MERKLE_SYNC_MERKLE: return 1 + keys / 512 + (double)p->leaves / 8192;
+    case DLAB_MERKLE_SYNC_BLOOM: return 1 + (keys + d) / 64;
+    case DLAB_MERKLE_SYNC_IBLT: return 1 + 4 * d;
+    case DLAB_MERKLE_SYNC_LOG: return 1 + fmax((double)p->log_length, d) / 128;
     default: return 1;
     }
 }
@@ -184,7 +184,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
     dlab_reconciled r;
-    if (dlab_reconcile_expect(&p->sync, &r, ctx)) return ctx->err.code;
+    if (dlab_merkle_sync_expect(&p->sync, &r, ctx)) return ctx->err.code;
     dlab_explain_nan(ctx, "still_different", "differences above 0");
     dlab_explain_nan(ctx, "keys_sent", "that the tables of the IBLT stay much smaller than the data");
     dlab_explain_nan(ctx, NULL, "a method other than iblt, whose number of attempts is random");

@@ -27,7 +27,7 @@ static double power_gap(double share, double d) /* 1 - (1 - share)^d */
 }
 
 /* Probability that a node above the leaves first .. end - 1 differs; *keys: how many they hold. */
-static double node_differs(const dlab_reconcile_params *p, int64_t first, int64_t end, double *keys)
+static double node_differs(const dlab_merkle_sync_params *p, int64_t first, int64_t end, double *keys)
 {
     const double d = (double)p->differences, all = (double)p->keys;
     if (end > p->leaves) end = p->leaves;
@@ -36,21 +36,22 @@ static double node_differs(const dlab_reconcile_params *p, int64_t first, int64_
         *keys = share * all;
         return power_gap(share, d);
     }
-    const uint64_t step = dlab_sync_step(p);
-    *keys = (double)(dlab_sync_first_key(p, step, end) - dlab_sync_first_key(p, step, first));
+    const uint64_t step = dlab_merkle_sync_step(p);
+    *keys = (double)(dlab_merkle_sync_first_key(p, step, end) - dlab_merkle_sync_first_key(p, step, first));
     return any_of(all, *keys, d);
 }
 
 /* Expected number of differing nodes in a level. */
-static double expect_level(const dlab_reconcile_params *p, int64_t nodes, int64_t span)
+static double expect_level(const dlab_merkle_sync_params *p, int64_t nodes, int64_t span)
 {
     const int64_t before = (nodes - 1) * span;
-    const uint64_t step = dlab_sync_step(p);
+    const uint64_t step = dlab_merkle_sync_step(p);
     double keys, sum = node_differs(p, before, p->leaves, &keys), known[2] = { 0 };
     int64_t sizes[2] = { -1, -1 };
     if (p->leaves_by == DLAB_LEAF_BY_HASH) return sum + (double)(nodes - 1) * node_differs(p, 0, span, &keys);
     for (int64_t leaf = 0, first = 0; leaf < before; leaf += span) { /* the sizes differ by one at most */
-        const int64_t end = dlab_sync_first_key(p, step, leaf + span), size = end - first, i = size & 1;
+        const int64_t end = dlab_merkle_sync_first_key(p, step, leaf + span), size = end - first,
+                      i = size & 1;
         if (sizes[i] != size) known[i] = any_of((double)p->keys, (double)size, (double)p->differences);
         sizes[i] = size;
         sum += known[i];
@@ -60,15 +61,15 @@ static double expect_level(const dlab_reconcile_params *p, int64_t nodes, int64_
 }
 
 /* Expected number of keys in the leaves that differ. */
-static double expect_keys(const dlab_reconcile_params *p)
+static double expect_keys(const dlab_merkle_sync_params *p)
 {
     const double d = (double)p->differences, all = (double)p->keys;
-    const uint64_t step = dlab_sync_step(p);
+    const uint64_t step = dlab_merkle_sync_step(p);
     double keys, sum = 0, known[2] = { 0 };
     int64_t sizes[2] = { -1, -1 };
     if (p->leaves_by == DLAB_LEAF_BY_HASH) return d + (all - d) * node_differs(p, 0, 1, &keys);
     for (int64_t leaf = 0, first = 0; leaf < p->leaves; leaf++) { /* the sizes differ by one at most */
-        const int64_t end = dlab_sync_first_key(p, step, leaf + 1), size = end - first, i = size & 1;
+        const int64_t end = dlab_merkle_sync_first_key(p, step, leaf + 1), size = end - first, i = size & 1;
         if (sizes[i] != size) known[i] = any_of(all, (double)size, d) * (double)size;
         sizes[i] = size;
         sum += known[i];
@@ -77,10 +78,10 @@ static double expect_keys(const dlab_reconcile_params *p)
     return sum;
 }
 
-static int expect_tree(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+static int expect_tree(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx)
 {
-    dlab_sync_level levels[DLAB_SYNC_LEVELS_MAX];
-    const int count = dlab_sync_shape(p, levels);
+    dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX];
+    const int count = dlab_merkle_sync_shape(p, levels);
     const double in_leaves = expect_keys(p);
     out->hashes_sent = 1;
     for (int64_t k = 0, span = 1; k < count; k++, span *= p->fanout) {
@@ -98,7 +99,7 @@ static int expect_tree(const dlab_reconcile_params *p, dlab_reconciled *out, dla
     out->round_trips = p->differences == 0 ? 1 : (p->whole_tree ? 1 : count) + 1 + p->compare_leaves;
     out->keys_sent = p->compare_leaves ? (double)p->differences : in_leaves;
     out->bytes = out->hashes_sent * p->hash_bytes + out->keys_sent * p->value_bytes;
-    if (p->compare_leaves) out->bytes += in_leaves * DLAB_SYNC_VERSION;
+    if (p->compare_leaves) out->bytes += in_leaves * DLAB_MERKLE_SYNC_VERSION;
     return DLAB_OK;
 }
 
@@ -137,29 +138,30 @@ static double false_positive(double m, double set, int k)
     return fmax(sum, 0);
 }
 
-int dlab_reconcile_expect(const dlab_reconcile_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+int dlab_merkle_sync_expect(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx)
 {
     const double d = (double)p->differences;
     *out = (dlab_reconciled){ .round_trips = 1, .keys_sent = d };
     switch (p->method) {
-    case DLAB_SYNC_MERKLE: return expect_tree(p, out, ctx);
-    case DLAB_SYNC_BLOOM: {
-        const double bits = (double)dlab_sync_filter_bits(p), stored = (double)p->keys - d * p->new_keys;
+    case DLAB_MERKLE_SYNC_MERKLE: return expect_tree(p, out, ctx);
+    case DLAB_MERKLE_SYNC_BLOOM: {
+        const double bits = (double)dlab_merkle_sync_filter_bits(p),
+                     stored = (double)p->keys - d * p->new_keys;
         out->missed = d * false_positive(bits, stored * (double)p->bloom_hashes, (int)p->bloom_hashes);
         out->keys_sent = d - out->missed;
         out->bytes = ceil(bits / 8) + out->keys_sent * p->value_bytes;
         return DLAB_OK;
     }
-    case DLAB_SYNC_IBLT: /* known: what is sent in the end, not how many tables it takes */
+    case DLAB_MERKLE_SYNC_IBLT: /* known: what is sent in the end, not how many tables it takes */
         out->round_trips = out->bytes = NAN;
-        if ((double)p->keys * p->value_bytes < 64.0 * DLAB_SYNC_CELL * fmax((double)p->cells, 2 * d))
+        if ((double)p->keys * p->value_bytes < 64.0 * DLAB_MERKLE_SYNC_CELL * fmax((double)p->cells, 2 * d))
             out->keys_sent = NAN; /* a table may become larger than the data, which are sent then */
         return DLAB_OK;
-    case DLAB_SYNC_LOG:
-        out->bytes = (double)p->writers * DLAB_SYNC_VERSION;
-        if (p->differences > p->log_length) dlab_sync_copy(p, out);
+    case DLAB_MERKLE_SYNC_LOG:
+        out->bytes = (double)p->writers * DLAB_MERKLE_SYNC_VERSION;
+        if (p->differences > p->log_length) dlab_merkle_sync_copy(p, out);
         else out->bytes += d * p->value_bytes;
         return DLAB_OK;
-    default: dlab_sync_copy(p, out); return DLAB_OK;
+    default: dlab_merkle_sync_copy(p, out); return DLAB_OK;
     }
 }

@@ -4,7 +4,7 @@
  * sides, and so is what they add to the hash of their parent. */
 #include "models/replication/merkle_sync/merkle_sync.h"
 
-enum { BLOCK = 512 }; /* keys hashed for one unit of work */
+enum { TREE_BLOCK = 512 }; /* keys hashed for one unit of work */
 enum { FRESH = 1, STALE = 2 };
 
 typedef struct node {
@@ -21,8 +21,8 @@ typedef struct level {
 } level;
 
 typedef struct tree {
-    const dlab_reconcile_params *p;
-    dlab_sync_hash hash;
+    const dlab_merkle_sync_params *p;
+    dlab_merkle_sync_hash hash;
     uint64_t step;
     uint64_t *marked; /* leaves: a bit for each that is built */
     uint32_t *slot;   /* where it is among those that are built */
@@ -31,8 +31,8 @@ typedef struct tree {
     level leaves;
 } tree;
 
-static bool bit(const uint64_t *words, int64_t i) { return (words[i >> 6] >> (i & 63) & 1) != 0; }
-static void set(uint64_t *words, int64_t i) { words[i >> 6] |= UINT64_C(1) << (i & 63); }
+static bool tree_bit(const uint64_t *words, int64_t i) { return (words[i >> 6] >> (i & 63) & 1) != 0; }
+static void tree_set(uint64_t *words, int64_t i) { words[i >> 6] |= UINT64_C(1) << (i & 63); }
 static size_t words_for(int64_t bits) { return (size_t)(bits + 63) / 64; }
 
 static int64_t leaf_of(const tree *t, int64_t key, uint64_t key_hash)
@@ -41,11 +41,12 @@ static int64_t leaf_of(const tree *t, int64_t key, uint64_t key_hash)
     return (int64_t)((key_hash >> 32) * (uint64_t)t->p->leaves >> 32);
 }
 
-int dlab_sync_shape(const dlab_reconcile_params *p, dlab_sync_level levels[DLAB_SYNC_LEVELS_MAX])
+int dlab_merkle_sync_shape(const dlab_merkle_sync_params *p,
+                           dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX])
 {
     int count = 0;
     for (int64_t nodes = p->leaves;; nodes = (nodes + p->fanout - 1) / p->fanout) {
-        levels[count++] = (dlab_sync_level){ .nodes = nodes };
+        levels[count++] = (dlab_merkle_sync_level){ .nodes = nodes };
         if (nodes == 1) return count;
     }
 }
@@ -59,9 +60,9 @@ static int choose_changed(tree *t, dlab_ctx *ctx)
     dlab_stream(ctx, &rng, dlab_purpose_of("replication.reconcile.changed"), 0);
     for (int64_t last = t->p->keys - t->p->differences; last < t->p->keys; last++) {
         const int64_t key = (int64_t)dlab_rng_below(&rng, (uint64_t)last + 1),
-                      chosen = bit(t->changed, key) ? last : key;
-        set(t->changed, chosen);
-        set(t->marked, leaf_of(t, chosen, 0));
+                      chosen = tree_bit(t->changed, key) ? last : key;
+        tree_set(t->changed, chosen);
+        tree_set(t->marked, leaf_of(t, chosen, 0));
         if (last % 32 == 0 && dlab_step(ctx, 1)) return ctx->err.code;
     }
     return DLAB_OK;
@@ -71,11 +72,11 @@ static int mark_leaves(tree *t, bool all, dlab_ctx *ctx)
 {
     t->marked = dlab_alloc(ctx, words_for(t->p->leaves), sizeof *t->marked);
     if (t->marked == NULL) return ctx->err.code;
-    for (int64_t leaf = 0; all && leaf < t->p->leaves; leaf++) set(t->marked, leaf);
+    for (int64_t leaf = 0; all && leaf < t->p->leaves; leaf++) tree_set(t->marked, leaf);
     if (t->p->leaves_by == DLAB_LEAF_BY_ORDER) return choose_changed(t, ctx);
     for (int64_t key = 0; key < t->p->differences; key++) {
-        set(t->marked, leaf_of(t, key, dlab_sync_key(&t->hash, key)));
-        if (key % BLOCK == 0 && dlab_step(ctx, 1)) return ctx->err.code;
+        tree_set(t->marked, leaf_of(t, key, dlab_merkle_sync_key(&t->hash, key)));
+        if (key % TREE_BLOCK == 0 && dlab_step(ctx, 1)) return ctx->err.code;
     }
     return DLAB_OK;
 }
@@ -90,14 +91,14 @@ static int open_level(level *l, size_t count, dlab_ctx *ctx)
 /* Add an entry to the hash of its leaf. */
 static inline void add(const tree *t, node *leaf, int64_t key, uint64_t key_hash, int sides)
 {
-    const bool changed = t->changed != NULL ? bit(t->changed, key) : key < t->p->differences;
+    const bool changed = t->changed != NULL ? tree_bit(t->changed, key) : key < t->p->differences;
     if (sides & FRESH) {
-        leaf->fresh = dlab_sync_mix(leaf->fresh ^ dlab_sync_entry(key_hash, 0));
+        leaf->fresh = dlab_merkle_sync_mix(leaf->fresh ^ dlab_merkle_sync_entry(key_hash, 0));
         leaf->keys++;
         leaf->changed += changed;
     }
-    if (sides & STALE && !(changed && dlab_sync_is_new(&t->hash, key_hash)))
-        leaf->stale = dlab_sync_mix(leaf->stale ^ dlab_sync_entry(key_hash, changed));
+    if (sides & STALE && !(changed && dlab_merkle_sync_is_new(&t->hash, key_hash)))
+        leaf->stale = dlab_merkle_sync_mix(leaf->stale ^ dlab_merkle_sync_entry(key_hash, changed));
 }
 
 /* All entries of the leaves that are built, in order of their keys or against it. */
@@ -105,13 +106,13 @@ static int add_all(tree *t, int sides, bool backwards, dlab_ctx *ctx)
 {
     const int64_t keys = t->p->keys;
     if (t->p->leaves_by == DLAB_LEAF_BY_HASH) {
-        for (int64_t done = 0; done < keys; done += BLOCK) {
-            const int64_t end = done + BLOCK < keys ? done + BLOCK : keys;
+        for (int64_t done = 0; done < keys; done += TREE_BLOCK) {
+            const int64_t end = done + TREE_BLOCK < keys ? done + TREE_BLOCK : keys;
             for (int64_t n = done; n < end; n++) {
                 const int64_t key = backwards ? keys - 1 - n : n;
-                const uint64_t key_hash = dlab_sync_key(&t->hash, key);
+                const uint64_t key_hash = dlab_merkle_sync_key(&t->hash, key);
                 const int64_t leaf = leaf_of(t, key, key_hash);
-                if (bit(t->marked, leaf)) add(t, &t->leaves.nodes[t->slot[leaf]], key, key_hash, sides);
+                if (tree_bit(t->marked, leaf)) add(t, &t->leaves.nodes[t->slot[leaf]], key, key_hash, sides);
             }
             if (dlab_step(ctx, 1)) return ctx->err.code;
         }
@@ -119,11 +120,11 @@ static int add_all(tree *t, int sides, bool backwards, dlab_ctx *ctx)
     }
     for (size_t slot = 0; slot < t->leaves.count; slot++) {
         node *leaf = &t->leaves.nodes[slot];
-        const int64_t first = dlab_sync_first_key(t->p, t->step, leaf->at),
-                      end = dlab_sync_first_key(t->p, t->step, (int64_t)leaf->at + 1);
+        const int64_t first = dlab_merkle_sync_first_key(t->p, t->step, leaf->at),
+                      end = dlab_merkle_sync_first_key(t->p, t->step, (int64_t)leaf->at + 1);
         for (int64_t n = first; n < end; n++) {
             const int64_t key = backwards ? first + end - 1 - n : n;
-            add(t, leaf, key, dlab_sync_key(&t->hash, key), sides);
+            add(t, leaf, key, dlab_merkle_sync_key(&t->hash, key), sides);
         }
         if (dlab_step(ctx, 1 + (uint64_t)(end - first) / 64)) return ctx->err.code;
     }
@@ -138,11 +139,11 @@ static int build_leaves(tree *t, bool any_order, dlab_ctx *ctx)
     if (t->slot == NULL || mark_leaves(t, any_order, ctx)) return ctx->err.code;
     for (int64_t leaf = 0; leaf < leaves; leaf++)
         if (t->marked[leaf >> 6] == 0) leaf |= 63;
-        else if (bit(t->marked, leaf)) t->slot[leaf] = count++;
+        else if (tree_bit(t->marked, leaf)) t->slot[leaf] = count++;
     if (open_level(&t->leaves, count, ctx)) return ctx->err.code;
     for (int64_t leaf = 0; leaf < leaves; leaf++)
         if (t->marked[leaf >> 6] == 0) leaf |= 63;
-        else if (bit(t->marked, leaf)) t->leaves.nodes[t->slot[leaf]].at = (uint32_t)leaf;
+        else if (tree_bit(t->marked, leaf)) t->leaves.nodes[t->slot[leaf]].at = (uint32_t)leaf;
     if (dlab_step(ctx, 1 + (uint64_t)leaves / 512)) return ctx->err.code;
     if (!any_order) return add_all(t, FRESH | STALE, false, ctx);
     return add_all(t, FRESH, false, ctx) ? ctx->err.code : add_all(t, STALE, true, ctx);
@@ -160,8 +161,8 @@ static int build_parents(const level *below, uint32_t fanout, level *above, dlab
         const node *child = &below->nodes[i];
         if (i > 0 && child->at / fanout != parent->at) parent++;
         parent->at = child->at / fanout;
-        parent->fresh = dlab_sync_mix(parent->fresh ^ child->fresh);
-        parent->stale = dlab_sync_mix(parent->stale ^ child->stale);
+        parent->fresh = dlab_merkle_sync_mix(parent->fresh ^ child->fresh);
+        parent->stale = dlab_merkle_sync_mix(parent->stale ^ child->stale);
     }
     return dlab_step(ctx, 1 + below->count / 64);
 }
@@ -194,11 +195,11 @@ static int64_t count_children(const level *above, int64_t fanout, int64_t nodes_
 }
 
 /* Which leaves differ, and how many hashes it took to find them. */
-static int compare_trees(const tree *t, bool first_only, dlab_sync_level *shape, dlab_reconciled *out,
+static int compare_trees(const tree *t, bool first_only, dlab_merkle_sync_level *shape, dlab_reconciled *out,
                          dlab_ctx *ctx)
 {
-    level levels[DLAB_SYNC_LEVELS_MAX] = { t->leaves };
-    const int count = dlab_sync_shape(t->p, shape);
+    level levels[DLAB_MERKLE_SYNC_LEVELS_MAX] = { t->leaves };
+    const int count = dlab_merkle_sync_shape(t->p, shape);
     const uint32_t fanout = (uint32_t)t->p->fanout;
     for (int k = 1; k < count; k++)
         if (build_parents(&levels[k - 1], fanout, &levels[k], ctx)) return ctx->err.code;
@@ -221,10 +222,11 @@ static int compare_trees(const tree *t, bool first_only, dlab_sync_level *shape,
     return DLAB_OK;
 }
 
-int dlab_sync_tree(const dlab_reconcile_params *p, dlab_sync_mistakes mistakes,
-                   dlab_sync_level levels[DLAB_SYNC_LEVELS_MAX], dlab_reconciled *out, dlab_ctx *ctx)
+int dlab_merkle_sync_tree(const dlab_merkle_sync_params *p, dlab_merkle_sync_mistakes mistakes,
+                          dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX], dlab_reconciled *out,
+                          dlab_ctx *ctx)
 {
-    tree t = { .p = p, .hash = dlab_sync_open_hash(p, ctx), .step = dlab_sync_step(p) };
+    tree t = { .p = p, .hash = dlab_merkle_sync_open_hash(p, ctx), .step = dlab_merkle_sync_step(p) };
     int64_t in_leaves = 0, repaired = 0;
     if (build_leaves(&t, mistakes.any_order, ctx) || compare_trees(&t, mistakes.first_only, levels, out, ctx))
         return ctx->err.code;
@@ -235,7 +237,7 @@ int dlab_sync_tree(const dlab_reconcile_params *p, dlab_sync_mistakes mistakes,
         }
     out->bytes = out->hashes_sent * p->hash_bytes;
     out->keys_sent = (double)(p->compare_leaves ? repaired : in_leaves);
-    if (p->compare_leaves) out->bytes += (double)in_leaves * DLAB_SYNC_VERSION;
+    if (p->compare_leaves) out->bytes += (double)in_leaves * DLAB_MERKLE_SYNC_VERSION;
     out->bytes += out->keys_sent * p->value_bytes;
     if (in_leaves > 0) out->round_trips += 1 + p->compare_leaves;
     out->missed = (double)(p->differences - repaired);

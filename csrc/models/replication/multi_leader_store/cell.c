@@ -3,14 +3,14 @@
 #include "models/replication/multi_leader_store/internal.h"
 
 /* Which of two values wins: the higher timestamp, then the higher site, then its later write. */
-static bool is_newer(const ml_cell *a, const ml_cell *b)
+static bool is_newer(const multi_leader_cell *a, const multi_leader_cell *b)
 {
     if (a->number == 0 || b->number == 0) return a->number > b->number;
     if (a->time != b->time) return a->time > b->time;
     return a->site != b->site ? a->site > b->site : a->number > b->number;
 }
 
-static void take_winner(ml_cell *cell, const ml_cell *other)
+static void take_winner(multi_leader_cell *cell, const multi_leader_cell *other)
 {
     cell->time = other->time;
     cell->value = other->value;
@@ -19,27 +19,31 @@ static void take_winner(ml_cell *cell, const ml_cell *other)
     cell->updates = other->updates;
 }
 
-void dlab_ml_put(const dlab_ml *c, ml_cell *cell, uint32_t site, uint32_t value, int64_t wall)
+void dlab_multi_leader_store_put(const dlab_multi_leader_store *c, multi_leader_cell *cell, uint32_t site,
+                                 uint32_t value, int64_t wall)
 {
     const int64_t past = wall % c->step_ns; /* timestamps are rounded down */
     const int64_t time = wall - (past < 0 ? past + c->step_ns : past);
     const bool behind = cell->number != 0 && time <= cell->time;
-    const ml_cell fresh = { .time = behind && c->p.timestamps == DLAB_ML_STAMP_HYBRID ? cell->time + 1 : time,
-                            .value = value,
-                            .site = site,
-                            .number = ++cell->known[site],
-                            .updates = cell->updates + 1 };
-    ml_values(c, cell)[site] = value;
+    const multi_leader_cell fresh = {
+        .time = behind && c->p.timestamps == DLAB_MULTI_LEADER_STORE_STAMP_HYBRID ? cell->time + 1 : time,
+        .value = value,
+        .site = site,
+        .number = ++cell->known[site],
+        .updates = cell->updates + 1
+    };
+    multi_leader_values(c, cell)[site] = value;
     cell->live = UINT32_C(1) << site;
     cell->writer = site;
     if (is_newer(&fresh, cell)) take_winner(cell, &fresh);
 }
 
 /* *ahead: the cell knows more in part; *live: something new has not been replaced. */
-static uint32_t most_recent(const dlab_ml *c, ml_cell *cell, const ml_cell *other, bool *ahead, bool *live)
+static uint32_t most_recent(const dlab_multi_leader_store *c, multi_leader_cell *cell,
+                            const multi_leader_cell *other, bool *ahead, bool *live)
 {
-    uint32_t *values = ml_values(c, cell), fresh = 0;
-    const uint32_t *theirs = ml_values(c, other);
+    uint32_t *values = multi_leader_values(c, cell), fresh = 0;
+    const uint32_t *theirs = multi_leader_values(c, other);
     for (uint32_t s = 0; s < c->sites; s++) {
         const uint32_t bit = UINT32_C(1) << s;
         if (other->known[s] > cell->known[s]) {
@@ -57,32 +61,34 @@ static uint32_t most_recent(const dlab_ml *c, ml_cell *cell, const ml_cell *othe
     return fresh;
 }
 
-uint32_t dlab_ml_join(const dlab_ml *c, ml_cell *cell, const ml_cell *other, bool *conflict)
+uint32_t dlab_multi_leader_store_join(const dlab_multi_leader_store *c, multi_leader_cell *cell,
+                                      const multi_leader_cell *other, bool *conflict)
 {
     bool ahead = false, live = false;
     const uint32_t fresh = most_recent(c, cell, other, &ahead, &live);
     const bool ties = c->bugs.keeps_arrival && fresh > 0 && other->time == cell->time;
     if (ties || is_newer(other, cell)) take_winner(cell, other);
-    if (fresh > 0) cell->writer = ahead ? ML_NOBODY : other->writer;
-    *conflict = live && (cell->live & (cell->live - 1)) != 0 && c->p.resolution != DLAB_ML_COUNTER;
+    if (fresh > 0) cell->writer = ahead ? MULTI_LEADER_NOBODY : other->writer;
+    *conflict =
+        live && (cell->live & (cell->live - 1)) != 0 && c->p.resolution != DLAB_MULTI_LEADER_STORE_COUNTER;
     return fresh;
 }
 
-uint32_t dlab_ml_combined(const dlab_ml *c, const ml_cell *cell)
+uint32_t dlab_multi_leader_store_combined(const dlab_multi_leader_store *c, const multi_leader_cell *cell)
 {
-    const uint32_t *values = ml_values(c, cell);
+    const uint32_t *values = multi_leader_values(c, cell);
     uint32_t visible = 0;
     for (uint32_t s = 0; s < c->sites; s++) {
-        if (c->p.resolution == DLAB_ML_COUNTER) visible += cell->known[s];
+        if (c->p.resolution == DLAB_MULTI_LEADER_STORE_COUNTER) visible += cell->known[s];
         else if ((cell->live >> s & 1) != 0 && values[s] > visible) visible = values[s];
     }
     return visible;
 }
 
 /* What two sites have combined alike is one value. */
-uint32_t dlab_ml_different(const dlab_ml *c, const ml_cell *cell)
+uint32_t dlab_multi_leader_store_different(const dlab_multi_leader_store *c, const multi_leader_cell *cell)
 {
-    const uint32_t *values = ml_values(c, cell);
+    const uint32_t *values = multi_leader_values(c, cell);
     uint32_t count = 0;
     if ((cell->live & (cell->live - 1)) == 0) return cell->live != 0;
     for (uint32_t s = 0; s < c->sites; s++) {
@@ -94,7 +100,8 @@ uint32_t dlab_ml_different(const dlab_ml *c, const ml_cell *cell)
     return count;
 }
 
-bool dlab_ml_same_writes(const dlab_ml *c, const ml_cell *a, const ml_cell *b)
+bool dlab_multi_leader_store_same_writes(const dlab_multi_leader_store *c, const multi_leader_cell *a,
+                                         const multi_leader_cell *b)
 {
     for (uint32_t s = 0; s < c->sites; s++)
         if (a->known[s] != b->known[s]) return false;

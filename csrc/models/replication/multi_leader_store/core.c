@@ -5,22 +5,24 @@
 
 #define ROLES(X) X(SITE, "site") X(CLIENT, "client")
 enum { ROLES(DLAB_CODE) };
-const dlab_trace_schema dlab_ml_schema = { .messages = DLAB_LABELS(DLAB_ML_MESSAGES),
-                                           .timers = DLAB_LABELS(DLAB_ML_TIMERS),
-                                           .requests = DLAB_LABELS(DLAB_ML_REQUESTS),
-                                           .applies = DLAB_LABELS(DLAB_ML_APPLIES),
-                                           .notes = DLAB_LABELS(DLAB_ML_NOTES),
-                                           .states = DLAB_LABELS(DLAB_ML_STATES),
-                                           .roles = DLAB_NAMES(ROLES),
-                                           .invariants = DLAB_NAMES(DLAB_ML_INVARIANTS) };
+const dlab_trace_schema dlab_multi_leader_store_schema = {
+    .messages = DLAB_LABELS(DLAB_MULTI_LEADER_STORE_MESSAGES),
+    .timers = DLAB_LABELS(DLAB_MULTI_LEADER_STORE_TIMERS),
+    .requests = DLAB_LABELS(DLAB_MULTI_LEADER_STORE_REQUESTS),
+    .applies = DLAB_LABELS(DLAB_MULTI_LEADER_STORE_APPLIES),
+    .notes = DLAB_LABELS(DLAB_MULTI_LEADER_STORE_NOTES),
+    .states = DLAB_LABELS(DLAB_MULTI_LEADER_STORE_STATES),
+    .roles = DLAB_NAMES(ROLES),
+    .invariants = DLAB_NAMES(DLAB_MULTI_LEADER_STORE_INVARIANTS)
+};
 
 /* Keys are numbered by popularity. */
-uint32_t dlab_ml_home(const dlab_ml *c, uint32_t key)
+uint32_t dlab_multi_leader_store_home(const dlab_multi_leader_store *c, uint32_t key)
 {
     const double share = c->p.home_fraction;
     const uint32_t keys = c->clients.keys;
     if (share == 0) return c->sites;
-    const bool has_one = c->p.home_keys == DLAB_ML_HOME_POPULAR
+    const bool has_one = c->p.home_keys == DLAB_MULTI_LEADER_STORE_HOME_POPULAR
                              ? key < share * keys
                              : floor((key + 1) * share) > floor(key * share); /* every so many-th */
     return has_one ? key % c->sites : c->sites;
@@ -30,20 +32,21 @@ uint32_t dlab_ml_home(const dlab_ml *c, uint32_t key)
 
 static void send_operation(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out)
 {
-    const dlab_ml *c = protocol;
-    const ml_about about = { .client = node - c->sites, .sequence = s->sequence, .key = s->key };
-    dlab_send(out, s->server, s->kind == DLAB_CLIENT_READ ? DLAB_ML_READ : DLAB_ML_WRITE, s->key, s->value,
-              &about, sizeof about);
+    const dlab_multi_leader_store *c = protocol;
+    const multi_leader_about about = { .client = node - c->sites, .sequence = s->sequence, .key = s->key };
+    dlab_send(out, s->server,
+              s->kind == DLAB_CLIENT_READ ? DLAB_MULTI_LEADER_STORE_READ : DLAB_MULTI_LEADER_STORE_WRITE,
+              s->key, s->value, &about, sizeof about);
 }
 
-static void step_client(const dlab_ml *c, uint32_t node, dlab_client *s, const dlab_input *in,
+static void step_client(const dlab_multi_leader_store *c, uint32_t node, dlab_client *s, const dlab_input *in,
                         dlab_outputs *out)
 {
     if (in->kind != DLAB_ON_MESSAGE) {
         dlab_client_step(&c->clients, c, node, s, in, out);
         return;
     }
-    const ml_about *about = in->message->body;
+    const multi_leader_about *about = in->message->body;
     const dlab_client_result result = { .sequence = about->sequence,
                                         .from = in->message->from,
                                         .failed = about->refused != 0,
@@ -56,94 +59,99 @@ static void step_client(const dlab_ml *c, uint32_t node, dlab_client *s, const d
 
 static uint32_t role(const dlab_core *core, uint32_t node)
 {
-    return node < ((const dlab_ml *)core->config)->sites ? SITE : CLIENT;
+    return node < ((const dlab_multi_leader_store *)core->config)->sites ? SITE : CLIENT;
 }
 
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
     if (in->kind == DLAB_ON_MESSAGE && in->message->corrupt) return; /* every message carries a checksum */
-    if (role(core, node) == SITE) dlab_ml_site_step(core->config, node, state, in, out);
+    if (role(core, node) == SITE) dlab_multi_leader_store_site_step(core->config, node, state, in, out);
     else step_client(core->config, node, state, in, out);
 }
 
 /* Of a site the value of key 0. */
 static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
 {
-    const dlab_ml *c = core->config;
+    const dlab_multi_leader_store *c = core->config;
     (void)b;
-    if (role(core, node) == CLIENT) return DLAB_ML_THINKING + dlab_client_lane(state, a);
-    const ml_cell *cell = ml_cell_at(c, state, 0);
-    const uint32_t several = dlab_ml_several(c, cell);
-    *a = several > 1 ? several : dlab_ml_visible(c, cell);
-    return several > 1 ? DLAB_ML_SEVERAL : *a == 0 ? DLAB_ML_EMPTY : DLAB_ML_HOLDS;
+    if (role(core, node) == CLIENT) return DLAB_MULTI_LEADER_STORE_THINKING + dlab_client_lane(state, a);
+    const multi_leader_cell *cell = multi_leader_cell_at(c, state, 0);
+    const uint32_t several = dlab_multi_leader_store_several(c, cell);
+    *a = several > 1 ? several : dlab_multi_leader_store_visible(c, cell);
+    return several > 1 ? DLAB_MULTI_LEADER_STORE_SEVERAL
+           : *a == 0   ? DLAB_MULTI_LEADER_STORE_EMPTY
+                       : DLAB_MULTI_LEADER_STORE_HOLDS;
 }
 
 /* Strong eventual consistency (Shapiro et al., SSS 2011): whoever has the same updates has the same state. */
-static bool agrees(const dlab_ml *c, const dlab_view *view, uint32_t site)
+static bool agrees(const dlab_multi_leader_store *c, const dlab_view *view, uint32_t site)
 {
-    const ml_site *head = dlab_view_node(view, site);
+    const multi_leader_site *head = dlab_view_node(view, site);
     if (head->touched == 0) return true;
-    const ml_cell *own = ml_cell_at(c, head, head->touched - 1);
-    const uint32_t value = dlab_ml_visible(c, own);
+    const multi_leader_cell *own = multi_leader_cell_at(c, head, head->touched - 1);
+    const uint32_t value = dlab_multi_leader_store_visible(c, own);
     for (uint32_t i = 0; i < c->sites; i++) {
-        const ml_cell *other = ml_cell_at(c, dlab_view_node(view, i), head->touched - 1);
-        if (dlab_ml_visible(c, other) != value && dlab_ml_same_writes(c, own, other)) return false;
+        const multi_leader_cell *other = multi_leader_cell_at(c, dlab_view_node(view, i), head->touched - 1);
+        if (dlab_multi_leader_store_visible(c, other) != value &&
+            dlab_multi_leader_store_same_writes(c, own, other))
+            return false;
     }
     return true;
 }
 
-static int check(const dlab_core *core, const dlab_view *view)
+static int core_check(const dlab_core *core, const dlab_view *view)
 {
-    const dlab_ml *c = core->config;
+    const dlab_multi_leader_store *c = core->config;
     const bool all = view->actor == DLAB_NO_NODE;
     for (uint32_t site = all ? 0 : view->actor; site < (all ? c->sites : view->actor + 1); site++) {
         if (site >= c->sites) return -1;
-        const ml_site *head = dlab_view_node(view, site);
-        if (head->changes > head->news) return DLAB_ML_ONCE;
-        if (!agrees(c, view, site)) return DLAB_ML_AGREE;
+        const multi_leader_site *head = dlab_view_node(view, site);
+        if (head->changes > head->update) return DLAB_MULTI_LEADER_STORE_ONCE;
+        if (!agrees(c, view, site)) return DLAB_MULTI_LEADER_STORE_AGREE;
     }
     return -1;
 }
 
 static size_t in_words(size_t bytes) { return (bytes + 7) & ~(size_t)7; }
 
-static void lay_out(dlab_ml *c)
+static void lay_out(dlab_multi_leader_store *c)
 {
     const size_t keys = c->clients.keys;
     c->sites = (uint32_t)c->p.sites;
-    c->cell = sizeof(ml_cell) + 2 * c->sites * sizeof(uint32_t);
-    c->cells = in_words(sizeof(ml_site) + c->clients.clients * sizeof(uint32_t));
+    c->cell = sizeof(multi_leader_cell) + 2 * c->sites * sizeof(uint32_t);
+    c->cells = in_words(sizeof(multi_leader_site) + c->clients.clients * sizeof(uint32_t));
     c->durable = c->cells + keys * c->cell;
     c->links = c->durable;
-    c->peers = in_words(c->links + (keys + 1) * sizeof(ml_link));
-    c->site_bytes = c->peers + c->sites * sizeof(ml_peer);
-    c->batch = keys < ML_BATCH_MAX ? (uint32_t)keys : ML_BATCH_MAX;
+    c->peers = in_words(c->links + (keys + 1) * sizeof(multi_leader_link));
+    c->site_bytes = c->peers + c->sites * sizeof(multi_leader_peer);
+    c->batch = keys < MULTI_LEADER_BATCH_MAX ? (uint32_t)keys : MULTI_LEADER_BATCH_MAX;
     c->step_ns = dlab_ns(c->p.timestamp_step);
     c->timeout_ns = dlab_ns(c->p.site_timeout);
 }
 
-dlab_core dlab_ml_core(dlab_ml *c)
+dlab_core dlab_multi_leader_store_core(dlab_multi_leader_store *c)
 {
-    c->clients.timers = DLAB_ML_TIMER_THINK;
-    c->clients.notes = DLAB_ML_NOTE_INVOKE;
-    c->clients.requests = DLAB_ML_ASK_READ;
+    c->clients.timers = DLAB_MULTI_LEADER_STORE_TIMER_THINK;
+    c->clients.notes = DLAB_MULTI_LEADER_STORE_NOTE_INVOKE;
+    c->clients.requests = DLAB_MULTI_LEADER_STORE_ASK_READ;
     c->clients.send = send_operation;
     lay_out(c);
     const size_t client = in_words(dlab_client_bytes(&c->clients));
-    const size_t body = sizeof(ml_changes) + c->batch * (sizeof(uint64_t) + c->cell) + sizeof(ml_about);
-    const uint32_t messages = ML_MESSAGES_AT_ONCE * c->sites + 2;
+    const size_t body =
+        sizeof(multi_leader_changes) + c->batch * (sizeof(uint64_t) + c->cell) + sizeof(multi_leader_about);
+    const uint32_t messages = MULTI_LEADER_MESSAGES_AT_ONCE * c->sites + 2;
     return (dlab_core){ .name = "multi-leader store",
                         .config = c,
                         .nodes = c->sites + c->clients.clients,
-                        .timers = DLAB_ML_TIMER_COUNT,
+                        .timers = DLAB_MULTI_LEADER_STORE_TIMER_COUNT,
                         .state_bytes = c->site_bytes > client ? c->site_bytes : client,
                         .durable = c->durable,
                         .outputs_max = 6 * c->batch + messages + 8,
                         .bytes_max = (uint32_t)(messages * body),
                         .body_max = (uint32_t)body,
-                        .schema = &dlab_ml_schema,
+                        .schema = &dlab_multi_leader_store_schema,
                         .step = step,
-                        .check = check,
+                        .check = core_check,
                         .role = role,
                         .lane = lane,
                         .first_small = c->sites,
@@ -154,9 +162,9 @@ dlab_core dlab_ml_core(dlab_ml *c)
 
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 {
-    const dlab_ml *c = core->config;
+    const dlab_multi_leader_store *c = core->config;
     if (node >= c->sites) return;
-    ml_peer *peers = (ml_peer *)(void *)((unsigned char *)state + c->peers);
+    multi_leader_peer *peers = (multi_leader_peer *)(void *)((unsigned char *)state + c->peers);
     for (uint32_t i = 0; i < c->sites; i++) {
         peers[i].waits = dlab_older(peers[i].waits, ns);
         peers[i].asks = dlab_older(peers[i].asks, ns);
@@ -167,26 +175,27 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 /* What a site shows of the first key; what a client has been told. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
-    const dlab_ml *c = core->config;
+    const dlab_multi_leader_store *c = core->config;
     const dlab_client *s = state;
     if (node >= c->sites)
         return (uint64_t)s->sequence << 40 | (uint64_t)s->waiting << 32 | (uint32_t)s->answer;
-    const ml_cell *cell = ml_cell_at(c, state, 0);
-    return (uint64_t)cell->live << 32 | dlab_ml_visible(c, cell);
+    const multi_leader_cell *cell = multi_leader_cell_at(c, state, 0);
+    return (uint64_t)cell->live << 32 | dlab_multi_leader_store_visible(c, cell);
 }
 
-void dlab_ml_subject_open(dlab_ml_subject *s, const dlab_ml *like, bool linearizable)
+void dlab_multi_leader_store_search_target_open(dlab_multi_leader_store_search_target *s,
+                                                const dlab_multi_leader_store *like, bool linearizable)
 {
     s->store = *like;
     s->store.clients.popularity = NULL;
     s->store.clients.write_until_ns = 0;
-    s->core = dlab_ml_core(&s->store);
-    const dlab_ml *c = &s->store;
-    s->subject =
+    s->core = dlab_multi_leader_store_core(&s->store);
+    const dlab_multi_leader_store *c = &s->store;
+    s->target =
         (dlab_subject){ .core = &s->core,
                         .servers = c->sites,
                         .clients = &s->store.clients,
-                        .linearizable = linearizable ? DLAB_ML_LINEARIZABLE : -1,
+                        .linearizable = linearizable ? DLAB_MULTI_LEADER_STORE_LINEARIZABLE : -1,
                         .requests = s->requests,
                         .requests_text =
                             "Each operation is a read or a write of one key, by any client at its own site.",
@@ -194,8 +203,9 @@ void dlab_ml_subject_open(dlab_ml_subject *s, const dlab_ml *like, bool lineariz
                         .outline = outline };
     /* A client asks its own site. */
     for (uint32_t client = 0; client < c->clients.clients; client++)
-        for (uint32_t kind = DLAB_ML_ASK_READ; kind <= DLAB_ML_ASK_WRITE; kind++)
-            if (s->subject.request_count < DLAB_CLUSTER_REQUESTS_MAX)
-                s->requests[s->subject.request_count++] =
+        for (uint32_t kind = DLAB_MULTI_LEADER_STORE_ASK_READ; kind <= DLAB_MULTI_LEADER_STORE_ASK_WRITE;
+             kind++)
+            if (s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX)
+                s->requests[s->target.request_count++] =
                     (dlab_request){ .node = c->sites + client, .kind = kind, .a = client % c->sites };
 }

@@ -28,13 +28,13 @@
       "duration=10 partition=1 partition_start=5")
 
 DLAB_DEFINE_BUGS(BUGS);
-DLAB_DEFINE_VIOLATION_FIELDS(DLAB_ML_INVARIANTS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_MULTI_LEADER_STORE_INVARIANTS);
 
 #define CUTS(X) X(CUT_SITES, "sites") X(CUT_LINK, "link")
 enum { CUTS(DLAB_CODE) };
 
 typedef struct params {
-    dlab_ml_params store;
+    dlab_multi_leader_store_params store;
     int64_t keys, clients, cut_sites;
     double zipf, write_rate, read_rate, op_timeout;
     dlab_distribution delay, client_delay, partition;
@@ -50,7 +50,7 @@ typedef struct params {
 } params;
 
 typedef struct metrics {
-    dlab_ml_metrics seen;
+    dlab_multi_leader_store_metrics seen;
     dlab_trial_metrics trial;
     dlab_histogram write_latency;
     dlab_seen users;
@@ -58,7 +58,7 @@ typedef struct metrics {
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, store, dlab_ml_fields),
+    DLAB_GROUP(params, store, dlab_multi_leader_store_fields),
     DLAB_FIELD(params, write_rate, DLAB_RATE, .dflt = 100, .low = 1, .high = 1000, .log_scale = true,
                .group = "Clients", .doc = "Writes per second of the clients of each site."),
     DLAB_FIELD(params, read_rate, DLAB_RATE, .dflt = 100, .low = 1, .high = 1000, .log_scale = true,
@@ -96,8 +96,8 @@ static const dlab_field param_fields[] = {
                .doc =
                    "What a partition cuts. sites: the last cut_sites sites from the others; link: only the "
                    "link between sites 0 and 1."),
-    DLAB_FIELD(params, cut_sites, .dflt = 1, .min = 1, .max = DLAB_ML_SITES_MAX - 1, .low = 1, .high = 4,
-               .doc = "Number of sites that a partition cuts off, if cut is sites."),
+    DLAB_FIELD(params, cut_sites, .dflt = 1, .min = 1, .max = DLAB_MULTI_LEADER_STORE_SITES_MAX - 1, .low = 1,
+               .high = 4, .doc = "Number of sites that a partition cuts off, if cut is sites."),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
 
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e6, .low = 10, .high = 600,
@@ -123,7 +123,7 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, seen, dlab_ml_metric_fields),
+    DLAB_GROUP(metrics, seen, dlab_multi_leader_store_metric_fields),
     DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
     DLAB_FIELD(metrics, write_latency, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Latency of writes."),
@@ -136,7 +136,8 @@ static const dlab_field metric_fields[] = {
 
 static dlab_trial_params around_of(const params *p)
 {
-    const bool registers = p->store.resolution != DLAB_ML_COUNTER; /* a counter returns what nobody wrote */
+    const bool registers =
+        p->store.resolution != DLAB_MULTI_LEADER_STORE_COUNTER; /* a counter returns what nobody wrote */
     dlab_network network = p->network;
     network.delay = p->delay;
     network.ordering = p->ordering;
@@ -173,7 +174,7 @@ static dlab_fault_row cut_of(const params *p)
 
 static double rate_of(const params *p) { return (double)p->store.sites * (p->write_rate + p->read_rate); }
 
-static dlab_ml store_of(const params *p, const dlab_pool *pool)
+static dlab_multi_leader_store store_of(const params *p, const dlab_pool *pool)
 {
     const double rate = rate_of(p);
     const dlab_clients clients = { .clients = rate > 0 ? p->clients : 0,
@@ -182,10 +183,10 @@ static dlab_ml store_of(const params *p, const dlab_pool *pool)
                                    .read_fraction =
                                        rate > 0 ? p->read_rate / (p->write_rate + p->read_rate) : 0,
                                    .op_timeout = p->op_timeout };
-    dlab_ml store = { .p = p->store,
-                      .clients = dlab_client_rules_of(&clients, (uint32_t)p->store.sites),
-                      .bugs = { .keeps_arrival = p->bug == BUG_TIES_BY_ARRIVAL,
-                                .echoes = p->bug == BUG_ORIGIN_NOT_FILTERED } };
+    dlab_multi_leader_store store = { .p = p->store,
+                                      .clients = dlab_client_rules_of(&clients, (uint32_t)p->store.sites),
+                                      .bugs = { .keeps_arrival = p->bug == BUG_TIES_BY_ARRIVAL,
+                                                .echoes = p->bug == BUG_ORIGIN_NOT_FILTERED } };
     store.clients.write_until_ns = dlab_ns(p->duration);
     /* So that all together ask as often as they should, although they wait for replies. */
     store.clients.think_ns -= dlab_ns(4 * dlab_distribution_mean(&p->client_delay, pool));
@@ -201,30 +202,30 @@ static bool knows_time(const params *p, const dlab_pool *pool)
 /* One site for each key, or one site for all, whose timestamps never go back. */
 static bool is_linearizable(const params *p, const dlab_pool *pool)
 {
-    const bool one =
-        p->store.sites == 1 || (p->store.home_fraction == 1 && p->store.read_from == DLAB_ML_READ_HOME);
-    const bool in_order = p->store.timestamps == DLAB_ML_STAMP_HYBRID || knows_time(p, pool);
-    return one && in_order && p->store.resolution != DLAB_ML_COUNTER;
+    const bool one = p->store.sites == 1 ||
+                     (p->store.home_fraction == 1 && p->store.read_from == DLAB_MULTI_LEADER_STORE_READ_HOME);
+    const bool in_order = p->store.timestamps == DLAB_MULTI_LEADER_STORE_STAMP_HYBRID || knows_time(p, pool);
+    return one && in_order && p->store.resolution != DLAB_MULTI_LEADER_STORE_COUNTER;
 }
 
 /* Does the later one of two writes of a key win, wherever they were made? */
 static bool later_wins(const params *p, const dlab_pool *pool)
 {
-    return p->store.resolution == DLAB_ML_LAST_WRITER && knows_time(p, pool);
+    return p->store.resolution == DLAB_MULTI_LEADER_STORE_LAST_WRITER && knows_time(p, pool);
 }
 
 typedef struct site { /* what begins with the world */
-    dlab_ml_watch watch;
+    dlab_multi_leader_store_monitor monitor;
     const params *p;
 } site;
 
 static int begin(void *arg, dlab_world *w)
 {
     site *x = arg;
-    const dlab_ml *c = x->watch.store;
+    const dlab_multi_leader_store *c = x->monitor.store;
     for (uint32_t k = 0; k < c->clients.clients; k++)
         if (dlab_net_set_delay(&w->net, c->sites + k, &x->p->client_delay)) return w->ctx->err.code;
-    return dlab_ml_watch_begin(&x->watch, w);
+    return dlab_multi_leader_store_monitor_begin(&x->monitor, w);
 }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
@@ -235,20 +236,20 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const dlab_fault_row cut = cut_of(p);
     uint16_t beside[DLAB_CLIENTS_MAX];
     dlab_zipf popularity;
-    dlab_ml store = store_of(p, ctx->pool);
+    dlab_multi_leader_store store = store_of(p, ctx->pool);
     if (dlab_zipf_init(&popularity, p->keys, p->zipf, &ctx->err)) return ctx->err.code;
     store.clients.popularity = &popularity;
-    const dlab_core core = dlab_ml_core(&store);
+    const dlab_core core = dlab_multi_leader_store_core(&store);
     for (uint32_t k = 0; k < store.clients.clients; k++) beside[k] = (uint16_t)(k % store.sites);
     dlab_staleness stale = { .lost = 0 };
     site x = { .p = p,
-               .watch = { .store = &store,
-                          .m = &m->seen,
-                          .sample_interval = p->sample_interval,
-                          .from = dlab_ns(p->warmup),
-                          .until = dlab_ns(p->duration),
-                          .looks_at_all = p->faults.count > 0 || p->bug != BUG_NONE } };
-    if (dlab_ml_watch_open(&x.watch, ctx)) return ctx->err.code;
+               .monitor = { .store = &store,
+                            .m = &m->seen,
+                            .sample_interval = p->sample_interval,
+                            .from = dlab_ns(p->warmup),
+                            .until = dlab_ns(p->duration),
+                            .looks_at_all = p->faults.count > 0 || p->bug != BUG_NONE } };
+    if (dlab_multi_leader_store_monitor_open(&x.monitor, ctx)) return ctx->err.code;
     dlab_trial trial = { .params = &around,
                          .core = &core,
                          .servers = store.sites,
@@ -262,19 +263,20 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                                     .seen = &m->users,
                                     .version_order = later_wins(p, ctx->pool) ? DLAB_VERSION_ORDER_REAL_TIME
                                                                               : DLAB_VERSION_ORDER_SESSIONS },
-                         .linearizable = is_linearizable(p, ctx->pool) ? DLAB_ML_LINEARIZABLE : -1,
+                         .linearizable =
+                             is_linearizable(p, ctx->pool) ? DLAB_MULTI_LEADER_STORE_LINEARIZABLE : -1,
                          .progress = -1,
                          .metrics = &m->trial,
                          .violations = &m->invariants,
                          .arg = &x,
                          .begin = begin,
-                         .on_output = dlab_ml_watch_output,
-                         .on_event = dlab_ml_watch_event,
-                         .after = dlab_ml_watch_after,
+                         .on_output = dlab_multi_leader_store_monitor_output,
+                         .on_event = dlab_multi_leader_store_monitor_event,
+                         .after = dlab_multi_leader_store_monitor_after,
                          .parks_timers = true,
-                         .measured = dlab_ml_watch_measured };
+                         .measured = dlab_multi_leader_store_monitor_measured };
     int code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) code = dlab_ml_watch_end(&x.watch, &trial.world);
+    if (code == DLAB_OK) code = dlab_multi_leader_store_monitor_end(&x.monitor, &trial.world);
     m->seen.stale_fraction = stale.stale_fraction;
     return dlab_trial_close(&trial, code);
 }
@@ -336,24 +338,25 @@ static bool is_heard_of(const params *p)
 }
 
 /* Only where writes end with the partition: how soon the sites hear each other again is no formula. */
-static bool has_law(const params *p, const dlab_trial_params *around)
+static bool has_theory(const params *p, const dlab_trial_params *around)
 {
     const bool to_the_end = p->partition.kind == DLAB_DIST_CONSTANT && p->cut == CUT_SITES &&
                             p->partition_start + p->partition.p[0] + p->partition.shift >= p->duration;
-    return dlab_trial_is_quiet(around) && p->store.site_topology == DLAB_ML_ALL &&
+    return dlab_trial_is_quiet(around) && p->store.site_topology == DLAB_MULTI_LEADER_STORE_ALL &&
            p->delay.kind == DLAB_DIST_CONSTANT && p->client_delay.kind == DLAB_DIST_CONSTANT &&
-           p->store.resolution != DLAB_ML_MERGE && (!is_cut(p) || p->store.sites == 1 || to_the_end);
+           p->store.resolution != DLAB_MULTI_LEADER_STORE_MERGE &&
+           (!is_cut(p) || p->store.sites == 1 || to_the_end);
 }
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
     const dlab_trial_params around = around_of(p);
-    dlab_ml store = store_of(p, ctx->pool);
+    dlab_multi_leader_store store = store_of(p, ctx->pool);
     dlab_zipf popularity;
-    (void)dlab_ml_core(&store);
+    (void)dlab_multi_leader_store_core(&store);
     values[0] = values[1] = NAN;
-    if (!dlab_assume(ctx, has_law(p, &around), NULL,
+    if (!dlab_assume(ctx, has_theory(p, &around), NULL,
                      "a full mesh with constant delays, no faults or merging, and no partition that ends "
                      "before the writes do"))
         return DLAB_OK;
@@ -363,19 +366,19 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     if (dlab_zipf_init(&popularity, p->keys, p->zipf, &ctx->err)) return ctx->err.code;
     const double delay = p->delay.p[0] + p->delay.shift,
                  reply = 2 * (p->client_delay.p[0] + p->client_delay.shift);
-    const double remote = dlab_ml_remote_share(&store, &popularity);
+    const double remote = dlab_multi_leader_store_remote_share(&store, &popularity);
     const double start = is_cut(p) && store.sites > 1 ? fmin(p->partition_start, p->duration) : p->duration;
     /* What is under way when a partition begins does not arrive. */
     const double together = start < p->duration ? fmax(0, start - delay) : start;
-    const dlab_ml_case c = { .store = &store,
-                             .popularity = &popularity,
-                             .write_rate = p->write_rate,
-                             .delay = delay,
-                             .together = together,
-                             .apart = p->duration - together,
-                             .cut_sites = (uint32_t)p->cut_sites };
+    const dlab_multi_leader_store_case c = { .store = &store,
+                                             .popularity = &popularity,
+                                             .write_rate = p->write_rate,
+                                             .delay = delay,
+                                             .together = together,
+                                             .apart = p->duration - together,
+                                             .cut_sites = (uint32_t)p->cut_sites };
     /* With remote writes clients wait, and write less often. */
-    if (remote == 0 && is_heard_of(p)) values[0] = dlab_ml_conflict_keys(&c);
+    if (remote == 0 && is_heard_of(p)) values[0] = dlab_multi_leader_store_conflict_keys(&c);
     if (start == p->duration || remote == 0) values[1] = reply + remote * 2 * delay;
     return DLAB_OK;
 }
@@ -385,11 +388,12 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
     const params *p = params_;
-    const dlab_ml store = store_of(p, NULL);
-    dlab_ml_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
-    if (subject == NULL) return DLAB_ENOMEM;
-    dlab_ml_subject_open(subject, &store, is_linearizable(p, NULL));
-    out->subject = &subject->subject;
+    const dlab_multi_leader_store store = store_of(p, NULL);
+    dlab_multi_leader_store_search_target *search_target =
+        dlab_arena_alloc(arena, 1, sizeof *search_target, err);
+    if (search_target == NULL) return DLAB_ENOMEM;
+    dlab_multi_leader_store_search_target_open(search_target, &store, is_linearizable(p, NULL));
+    out->subject = &search_target->target;
     return DLAB_OK;
 }
 
@@ -415,9 +419,9 @@ const dlab_model dlab_replication_multi_leader_store = {
     .source =
         "Kleppmann, Designing Data-Intensive Applications (2017), chapter 5; Parker et al., Detection of "
         "Mutual Inconsistency in Distributed Systems (IEEE TSE 9(3), 1983)",
-    .outputs = dlab_ml_tables,
+    .outputs = dlab_multi_leader_store_tables,
     .bugs = bugs,
-    .trace = &dlab_ml_schema,
+    .trace = &dlab_multi_leader_store_schema,
     .check = check,
     .warn = warn,
     .steps = steps,

@@ -7,8 +7,8 @@
 
 enum { EVENT_SAMPLE = DLAB_EVENT_MODEL };
 
-#define METRIC(m, ...) DLAB_FIELD(dlab_ml_metrics, m, __VA_ARGS__)
-const dlab_field dlab_ml_metric_fields[] = {
+#define METRIC(m, ...) DLAB_FIELD(dlab_multi_leader_store_metrics, m, __VA_ARGS__)
+const dlab_field dlab_multi_leader_store_metric_fields[] = {
     METRIC(conflicts, DLAB_COUNTED,
            .doc = "Writes that met a write of another site to the same key, where neither knew of the other. "
                   "Each counts once."),
@@ -46,14 +46,14 @@ static const dlab_field sites_columns[] = {
     DLAB_END,
 };
 #undef COLUMN
-#define COLUMN(m, ...) DLAB_FIELD(dlab_ml_availability, m, __VA_ARGS__)
+#define COLUMN(m, ...) DLAB_FIELD(dlab_multi_leader_store_availability, m, __VA_ARGS__)
 static const dlab_field availability_columns[] = {
     COLUMN(site, .max = INFINITY, .doc = "Site of the clients."),
     COLUMN(completed, .max = INFINITY, .doc = "Operations that were completed."),
     COLUMN(failed, .max = INFINITY, .doc = "Operations that were refused, or got no reply in time."),
     DLAB_END,
 };
-const dlab_table dlab_ml_tables[] = {
+const dlab_table dlab_multi_leader_store_tables[] = {
     DLAB_TRACE_TABLE,
     DLAB_HISTORY_TABLE,
     { .name = "sites",
@@ -64,12 +64,12 @@ const dlab_table dlab_ml_tables[] = {
     { .name = "availability",
       .doc = "What the clients of each site got.",
       .columns = availability_columns,
-      .row_size = sizeof(dlab_ml_availability),
+      .row_size = sizeof(dlab_multi_leader_store_availability),
       .keys = 1 },
     { .name = NULL },
 };
 
-int dlab_ml_watch_open(dlab_ml_watch *x, dlab_ctx *ctx)
+int dlab_multi_leader_store_monitor_open(dlab_multi_leader_store_monitor *x, dlab_ctx *ctx)
 {
     const size_t keys = x->store->clients.keys, sites = (size_t)x->store->p.sites;
     x->ctx = ctx;
@@ -86,32 +86,36 @@ int dlab_ml_watch_open(dlab_ml_watch *x, dlab_ctx *ctx)
     return ctx->err.code;
 }
 
-int dlab_ml_watch_begin(void *watch, dlab_world *w)
+int dlab_multi_leader_store_monitor_begin(void *monitor, dlab_world *w)
 {
-    const dlab_ml_watch *x = watch;
+    const dlab_multi_leader_store_monitor *x = monitor;
     return isfinite(x->sample_interval) ? dlab_world_at(w, 0, EVENT_SAMPLE, 0, 0, 0) : DLAB_OK;
 }
 
-void dlab_ml_watch_measured(void *watch, dlab_world *w, int64_t end)
+void dlab_multi_leader_store_monitor_measured(void *monitor, dlab_world *w, int64_t end)
 {
     (void)w;
     (void)end;
-    ((dlab_ml_watch *)watch)->over = true;
+    ((dlab_multi_leader_store_monitor *)monitor)->over = true;
 }
 
 /* --- Writes and where they are */
 
-static const ml_cell *cell_of(const dlab_ml_watch *x, const dlab_world *w, uint32_t site, uint32_t key)
+static const multi_leader_cell *cell_of(const dlab_multi_leader_store_monitor *x, const dlab_world *w,
+                                        uint32_t site, uint32_t key)
 {
-    return ml_cell_at(x->store, dlab_world_state(w, site), key);
+    return multi_leader_cell_at(x->store, dlab_world_state(w, site), key);
 }
 
-static void note_change(dlab_ml_watch *x, uint32_t key) { x->changed[key / 64] |= UINT64_C(1) << key % 64; }
+static void note_change(dlab_multi_leader_store_monitor *x, uint32_t key)
+{
+    x->changed[key / 64] |= UINT64_C(1) << key % 64;
+}
 
-static int make_room(dlab_ml_watch *x)
+static int reserve(dlab_multi_leader_store_monitor *x)
 {
     if (x->spare != 0 || x->count + 1 < x->capacity) return DLAB_OK;
-    dlab_ml_write *more = dlab_alloc(x->ctx, 2 * (size_t)x->capacity, sizeof *more);
+    dlab_multi_leader_store_write *more = dlab_alloc(x->ctx, 2 * (size_t)x->capacity, sizeof *more);
     if (more == NULL) return x->ctx->err.code;
     memcpy(more, x->writes, x->capacity * sizeof *more);
     x->writes = more;
@@ -119,7 +123,7 @@ static int make_room(dlab_ml_watch *x)
     return DLAB_OK;
 }
 
-static uint32_t take_place(dlab_ml_watch *x)
+static uint32_t take_place(dlab_multi_leader_store_monitor *x)
 {
     const uint32_t place = x->spare;
     if (place == 0) return ++x->count;
@@ -128,23 +132,23 @@ static uint32_t take_place(dlab_ml_watch *x)
 }
 
 /* All sites have this write; at: its key and site. */
-static void give_back(dlab_ml_watch *x, uint32_t at, uint32_t write)
+static void give_back(dlab_multi_leader_store_monitor *x, uint32_t at, uint32_t write)
 {
     if (x->latest[at] == write) x->latest[at] = 0;
     x->writes[write].next = x->spare;
     x->spare = write;
 }
 
-static int accept_write(dlab_ml_watch *x, const dlab_world *w, uint32_t site, uint32_t key)
+static int accept_write(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t site, uint32_t key)
 {
     const uint32_t sites = x->store->sites, at = key * sites + site;
-    if (make_room(x)) return x->ctx->err.code;
+    if (reserve(x)) return x->ctx->err.code;
     const uint32_t own = take_place(x);
     x->next = 0;
     note_change(x, key);
-    x->writes[own] = (dlab_ml_write){ .time = dlab_world_now(w),
-                                      .number = cell_of(x, w, site, key)->known[site],
-                                      .lacking = sites - 1 };
+    x->writes[own] = (dlab_multi_leader_store_write){ .time = dlab_world_now(w),
+                                                      .number = cell_of(x, w, site, key)->known[site],
+                                                      .lacking = sites - 1 };
     x->writes[x->latest[at]].next = own;
     x->latest[at] = own;
     x->accepted[key]++;
@@ -154,10 +158,10 @@ static int accept_write(dlab_ml_watch *x, const dlab_world *w, uint32_t site, ui
     return DLAB_OK;
 }
 
-static void learn(dlab_ml_watch *x, const dlab_world *w, uint32_t site, uint32_t key)
+static void learn(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t site, uint32_t key)
 {
     const uint32_t sites = x->store->sites;
-    const ml_cell *cell = cell_of(x, w, site, key);
+    const multi_leader_cell *cell = cell_of(x, w, site, key);
     const int64_t now = dlab_world_now(w);
     note_change(x, key);
     for (uint32_t from = 0; from < sites; from++) {
@@ -165,7 +169,7 @@ static void learn(dlab_ml_watch *x, const dlab_world *w, uint32_t site, uint32_t
         uint32_t *missing = &x->missing[at * sites + site];
         while (*missing != 0 && x->writes[*missing].number <= cell->known[from]) {
             const uint32_t write = *missing;
-            dlab_ml_write *known = &x->writes[write];
+            dlab_multi_leader_store_write *known = &x->writes[write];
             if (known->time >= x->from) dlab_histogram_record(&x->m->lag, now - known->time);
             *missing = known->next;
             if (--known->lacking == 0) give_back(x, at, write);
@@ -174,11 +178,12 @@ static void learn(dlab_ml_watch *x, const dlab_world *w, uint32_t site, uint32_t
 }
 
 /* Each site finds a conflict by itself; a write counts once. `live`: the sites whose last writes met. */
-static void meet(dlab_ml_watch *x, const dlab_world *w, uint32_t site, uint32_t key, uint64_t live)
+static void meet(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t site, uint32_t key,
+                 uint64_t live)
 {
     const uint32_t sites = x->store->sites;
-    const ml_cell *cell = cell_of(x, w, site, key);
-    const bool combined = x->store->p.resolution == DLAB_ML_MERGE && cell->writer == site;
+    const multi_leader_cell *cell = cell_of(x, w, site, key);
+    const bool combined = x->store->p.resolution == DLAB_MULTI_LEADER_STORE_MERGE && cell->writer == site;
     for (uint32_t from = 0; from < sites; from++) {
         uint32_t *met = &x->met[key * sites + from];
         const uint32_t number = cell->known[from] - (combined && from == site);
@@ -190,26 +195,26 @@ static void meet(dlab_ml_watch *x, const dlab_world *w, uint32_t site, uint32_t 
     x->disputed[key] = true;
 }
 
-static void count_reply(dlab_ml_watch *x, const dlab_world *w, uint32_t node, uint32_t note)
+static void count_reply(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t node, uint32_t note)
 {
-    dlab_ml_availability *site = &x->by_site[(node - x->store->sites) % x->store->sites];
+    dlab_multi_leader_store_availability *site = &x->by_site[(node - x->store->sites) % x->store->sites];
     const dlab_client *s = dlab_world_state(w, node);
     if (dlab_world_now(w) < x->from || x->over) return;
-    if (note == DLAB_ML_NOTE_ANSWERED && !s->failed) site->completed++;
-    else if (note != DLAB_ML_NOTE_INVOKE) site->failed++;
+    if (note == DLAB_MULTI_LEADER_STORE_NOTE_ANSWERED && !s->failed) site->completed++;
+    else if (note != DLAB_MULTI_LEADER_STORE_NOTE_INVOKE) site->failed++;
 }
 
-int dlab_ml_watch_output(void *watch, dlab_world *w, uint32_t node, const dlab_output *o)
+int dlab_multi_leader_store_monitor_output(void *monitor, dlab_world *w, uint32_t node, const dlab_output *o)
 {
-    dlab_ml_watch *x = watch;
+    dlab_multi_leader_store_monitor *x = monitor;
     const dlab_message *m = &o->message;
-    if (o->kind == DLAB_NOTE && dlab_wants(x->ctx, DLAB_ML_AVAILABILITY_TABLE))
+    if (o->kind == DLAB_NOTE && dlab_wants(x->ctx, DLAB_MULTI_LEADER_STORE_AVAILABILITY_TABLE))
         count_reply(x, w, node, m->kind);
     if (o->kind != DLAB_APPLY) return DLAB_OK;
     switch (m->kind) {
-    case DLAB_ML_ACCEPTS: return accept_write(x, w, node, m->a);
-    case DLAB_ML_LEARNS: learn(x, w, node, m->a); break;
-    case DLAB_ML_CONFLICTS: meet(x, w, node, m->a, m->b); break;
+    case DLAB_MULTI_LEADER_STORE_ACCEPTS: return accept_write(x, w, node, m->a);
+    case DLAB_MULTI_LEADER_STORE_LEARNS: learn(x, w, node, m->a); break;
+    case DLAB_MULTI_LEADER_STORE_CONFLICTS: meet(x, w, node, m->a, m->b); break;
     default:
         if (dlab_world_now(w) >= x->from && !x->over && m->b > 0)
             dlab_histogram_record(&x->m->siblings, (int64_t)m->b);
@@ -219,46 +224,47 @@ int dlab_ml_watch_output(void *watch, dlab_world *w, uint32_t node, const dlab_o
 
 /* --- The sites */
 
-static dlab_ml_apart apart_in(const dlab_ml_watch *x, const dlab_world *w, uint32_t key)
+static dlab_multi_leader_store_apart apart_in(const dlab_multi_leader_store_monitor *x, const dlab_world *w,
+                                              uint32_t key)
 {
-    const dlab_ml *c = x->store;
-    const uint32_t value = dlab_ml_visible(c, cell_of(x, w, 0, key));
-    dlab_ml_apart apart = { 0 };
+    const dlab_multi_leader_store *c = x->store;
+    const uint32_t value = dlab_multi_leader_store_visible(c, cell_of(x, w, 0, key));
+    dlab_multi_leader_store_apart apart = { 0 };
     for (uint32_t site = 0; site < c->sites; site++) {
-        const ml_cell *cell = cell_of(x, w, site, key);
+        const multi_leader_cell *cell = cell_of(x, w, site, key);
         int64_t newest = 0, sum = 0; /* of the writes of this site that each one knows */
         for (uint32_t other = 0; other < c->sites; other++) {
             const int64_t known = cell_of(x, w, other, key)->known[site];
             newest = known > newest ? known : newest;
             sum += known;
         }
-        apart.divergent |= dlab_ml_visible(c, cell) != value;
+        apart.divergent |= dlab_multi_leader_store_visible(c, cell) != value;
         apart.waiting += newest * c->sites - sum;
-        apart.siblings |= dlab_ml_several(c, cell) > 1;
+        apart.siblings |= dlab_multi_leader_store_several(c, cell) > 1;
     }
     return apart;
 }
 
-static void look_at_key(dlab_ml_watch *x, const dlab_world *w, uint32_t key)
+static void look_at_key(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t key)
 {
-    const dlab_ml_apart now = apart_in(x, w, key), before = x->apart[key];
+    const dlab_multi_leader_store_apart now = apart_in(x, w, key), before = x->apart[key];
     x->apart_in_all.divergent += now.divergent - before.divergent;
     x->apart_in_all.waiting += now.waiting - before.waiting;
     x->apart_in_all.siblings += now.siblings - before.siblings;
     x->apart[key] = now;
 }
 
-int dlab_ml_watch_event(void *watch, dlab_world *w, const dlab_event *e)
+int dlab_multi_leader_store_monitor_event(void *monitor, dlab_world *w, const dlab_event *e)
 {
-    dlab_ml_watch *x = watch;
+    dlab_multi_leader_store_monitor *x = monitor;
     const uint32_t keys = x->store->clients.keys;
     for (uint32_t key = 0; x->looks_at_all && key < keys; key++) note_change(x, key);
     for (uint32_t word = 0; word <= keys / 64; word++)
         for (uint64_t *bits = &x->changed[word]; *bits != 0; *bits &= *bits - 1)
             look_at_key(x, w, 64 * word + (uint32_t)__builtin_ctzll(*bits));
-    const dlab_ml_apart all = x->apart_in_all;
+    const dlab_multi_leader_store_apart all = x->apart_in_all;
     const sites_row row = { dlab_seconds(e->time), all.divergent, all.waiting, all.siblings };
-    if (dlab_emit(x->ctx, DLAB_ML_SITES_TABLE, &row) || dlab_step(x->ctx, keys / 16 + 1))
+    if (dlab_emit(x->ctx, DLAB_MULTI_LEADER_STORE_SITES_TABLE, &row) || dlab_step(x->ctx, keys / 16 + 1))
         return x->ctx->err.code;
     if (e->time >= x->from && e->time <= x->until) {
         x->m->divergent_fraction.num += (double)row.divergent;
@@ -268,19 +274,20 @@ int dlab_ml_watch_event(void *watch, dlab_world *w, const dlab_event *e)
 }
 
 /* Sites that know the same writes must show the same values. */
-static void compare_all(const dlab_ml_watch *x, dlab_world *w)
+static void compare_all(const dlab_multi_leader_store_monitor *x, dlab_world *w)
 {
-    const dlab_ml *c = x->store;
+    const dlab_multi_leader_store *c = x->store;
     for (uint32_t key = 0; key < c->clients.keys; key++)
         for (uint32_t site = 1; site < c->sites; site++)
-            if (dlab_ml_visible(c, cell_of(x, w, site, key)) != dlab_ml_visible(c, cell_of(x, w, 0, key)))
-                dlab_world_break(w, DLAB_ML_AGREE);
+            if (dlab_multi_leader_store_visible(c, cell_of(x, w, site, key)) !=
+                dlab_multi_leader_store_visible(c, cell_of(x, w, 0, key)))
+                dlab_world_break(w, DLAB_MULTI_LEADER_STORE_AGREE);
 }
 
 /* After the last write: does every site have all of them? */
-bool dlab_ml_watch_after(void *watch, dlab_world *w)
+bool dlab_multi_leader_store_monitor_after(void *monitor, dlab_world *w)
 {
-    dlab_ml_watch *x = watch;
+    dlab_multi_leader_store_monitor *x = monitor;
     const int64_t now = dlab_world_now(w);
     if (now <= x->until) return false;
     const uint32_t sites = x->store->sites;
@@ -295,30 +302,31 @@ bool dlab_ml_watch_after(void *watch, dlab_world *w)
 /* --- The end */
 
 /* What would the sites agree on? All writes that it builds on are there. */
-static int count_lost(dlab_ml_watch *x, const dlab_world *w)
+static int count_lost(dlab_multi_leader_store_monitor *x, const dlab_world *w)
 {
-    const dlab_ml *c = x->store;
-    ml_cell *all = dlab_alloc(x->ctx, 1, c->cell);
+    const dlab_multi_leader_store *c = x->store;
+    multi_leader_cell *all = dlab_alloc(x->ctx, 1, c->cell);
     if (all == NULL) return x->ctx->err.code;
     for (uint32_t key = 0; key < c->clients.keys; key++) {
         bool conflict;
         uint32_t kept = 0;
         memcpy(all, cell_of(x, w, 0, key), c->cell);
         for (uint32_t site = 1; site < c->sites; site++)
-            (void)dlab_ml_join(c, all, cell_of(x, w, site, key), &conflict);
+            (void)dlab_multi_leader_store_join(c, all, cell_of(x, w, site, key), &conflict);
         for (uint32_t site = 0; site < c->sites; site++) kept += all->known[site];
-        if (c->p.resolution == DLAB_ML_LAST_WRITER) kept = all->updates;
+        if (c->p.resolution == DLAB_MULTI_LEADER_STORE_LAST_WRITER) kept = all->updates;
         x->m->writes += x->accepted[key];
         x->m->lost += x->accepted[key] - kept;
     }
     return DLAB_OK;
 }
 
-int dlab_ml_watch_end(dlab_ml_watch *x, dlab_world *w)
+int dlab_multi_leader_store_monitor_end(dlab_multi_leader_store_monitor *x, dlab_world *w)
 {
     for (uint32_t site = 0; site < x->store->sites; site++) {
         x->by_site[site].site = site;
-        if (dlab_emit(x->ctx, DLAB_ML_AVAILABILITY_TABLE, &x->by_site[site])) return x->ctx->err.code;
+        if (dlab_emit(x->ctx, DLAB_MULTI_LEADER_STORE_AVAILABILITY_TABLE, &x->by_site[site]))
+            return x->ctx->err.code;
     }
     return count_lost(x, w);
 }

@@ -25,108 +25,109 @@
 #include <distlab/core.h>
 #include <distlab/model.h>
 
-#define DLAB_ML_TOPOLOGIES(X) \
-    X(DLAB_ML_ALL, "all")     \
-    X(DLAB_ML_RING, "ring")   \
-    X(DLAB_ML_STAR, "star")
-#define DLAB_ML_RESOLUTIONS(X)      \
-    X(DLAB_ML_LAST_WRITER, "lww")   \
-    X(DLAB_ML_SIBLINGS, "siblings") \
-    X(DLAB_ML_MERGE, "merge")       \
-    X(DLAB_ML_COUNTER, "counter")
-#define DLAB_ML_TIMESTAMPS(X)       \
-    X(DLAB_ML_STAMP_CLOCK, "clock") \
-    X(DLAB_ML_STAMP_HYBRID, "hybrid")
-#define DLAB_ML_HOMES(X)           \
-    X(DLAB_ML_HOME_ANY, "any_key") \
-    X(DLAB_ML_HOME_POPULAR, "popular_keys")
-#define DLAB_ML_READS(X)          \
-    X(DLAB_ML_READ_LOCAL, "site") \
-    X(DLAB_ML_READ_HOME, "home")
+#define DLAB_MULTI_LEADER_STORE_TOPOLOGIES(X) \
+    X(DLAB_MULTI_LEADER_STORE_ALL, "all")     \
+    X(DLAB_MULTI_LEADER_STORE_RING, "ring")   \
+    X(DLAB_MULTI_LEADER_STORE_STAR, "star")
+#define DLAB_MULTI_LEADER_STORE_RESOLUTIONS(X)      \
+    X(DLAB_MULTI_LEADER_STORE_LAST_WRITER, "lww")   \
+    X(DLAB_MULTI_LEADER_STORE_SIBLINGS, "siblings") \
+    X(DLAB_MULTI_LEADER_STORE_MERGE, "merge")       \
+    X(DLAB_MULTI_LEADER_STORE_COUNTER, "counter")
+#define DLAB_MULTI_LEADER_STORE_TIMESTAMPS(X)       \
+    X(DLAB_MULTI_LEADER_STORE_STAMP_CLOCK, "clock") \
+    X(DLAB_MULTI_LEADER_STORE_STAMP_HYBRID, "hybrid")
+#define DLAB_MULTI_LEADER_STORE_HOMES(X)           \
+    X(DLAB_MULTI_LEADER_STORE_HOME_ANY, "any_key") \
+    X(DLAB_MULTI_LEADER_STORE_HOME_POPULAR, "popular_keys")
+#define DLAB_MULTI_LEADER_STORE_READS(X)          \
+    X(DLAB_MULTI_LEADER_STORE_READ_LOCAL, "site") \
+    X(DLAB_MULTI_LEADER_STORE_READ_HOME, "home")
 
-#define DLAB_ML_MESSAGES(X)                         \
-    X(DLAB_ML_READ, "read", "key")                  \
-    X(DLAB_ML_WRITE, "write", "key", "value")       \
-    X(DLAB_ML_RESULT, "result", "value", "version") \
-    X(DLAB_ML_CHANGES, "changes", "keys", "up to")  \
-    X(DLAB_ML_CONFIRM, "confirm", "received", "up to")
-#define DLAB_ML_TIMERS(X)                \
-    DLAB_CLIENT_TIMERS(X, DLAB_ML_TIMER) \
-    X(DLAB_ML_TIMER_RESEND, "send again")
-#define DLAB_ML_REQUESTS(X) DLAB_CLIENT_REQUESTS(X, DLAB_ML_ASK)
-#define DLAB_ML_APPLIES(X)                             \
-    X(DLAB_ML_ACCEPTS, "write", "key", "value")        \
-    X(DLAB_ML_LEARNS, "change of another site", "key") \
-    X(DLAB_ML_CONFLICTS, "conflict", "key")            \
-    X(DLAB_ML_SHOWS, "read", "key", "values")
-#define DLAB_ML_NOTES(X) DLAB_CLIENT_NOTES(X, DLAB_ML_NOTE)
-#define DLAB_ML_STATES(X)                      \
-    X(DLAB_ML_EMPTY, "empty")                  \
-    X(DLAB_ML_HOLDS, "holding", "value")       \
-    X(DLAB_ML_SEVERAL, "siblings", "how many") \
-    DLAB_CLIENT_STATES(X, DLAB_ML)
+#define DLAB_MULTI_LEADER_STORE_MESSAGES(X)                         \
+    X(DLAB_MULTI_LEADER_STORE_READ, "read", "key")                  \
+    X(DLAB_MULTI_LEADER_STORE_WRITE, "write", "key", "value")       \
+    X(DLAB_MULTI_LEADER_STORE_RESULT, "result", "value", "version") \
+    X(DLAB_MULTI_LEADER_STORE_CHANGES, "changes", "keys", "up to")  \
+    X(DLAB_MULTI_LEADER_STORE_CONFIRM, "confirm", "received", "up to")
+#define DLAB_MULTI_LEADER_STORE_TIMERS(X)                \
+    DLAB_CLIENT_TIMERS(X, DLAB_MULTI_LEADER_STORE_TIMER) \
+    X(DLAB_MULTI_LEADER_STORE_TIMER_RESEND, "send again")
+#define DLAB_MULTI_LEADER_STORE_REQUESTS(X) DLAB_CLIENT_REQUESTS(X, DLAB_MULTI_LEADER_STORE_ASK)
+#define DLAB_MULTI_LEADER_STORE_APPLIES(X)                             \
+    X(DLAB_MULTI_LEADER_STORE_ACCEPTS, "write", "key", "value")        \
+    X(DLAB_MULTI_LEADER_STORE_LEARNS, "change of another site", "key") \
+    X(DLAB_MULTI_LEADER_STORE_CONFLICTS, "conflict", "key")            \
+    X(DLAB_MULTI_LEADER_STORE_SHOWS, "read", "key", "values")
+#define DLAB_MULTI_LEADER_STORE_NOTES(X) DLAB_CLIENT_NOTES(X, DLAB_MULTI_LEADER_STORE_NOTE)
+#define DLAB_MULTI_LEADER_STORE_STATES(X)                      \
+    X(DLAB_MULTI_LEADER_STORE_EMPTY, "empty")                  \
+    X(DLAB_MULTI_LEADER_STORE_HOLDS, "holding", "value")       \
+    X(DLAB_MULTI_LEADER_STORE_SEVERAL, "siblings", "how many") \
+    DLAB_CLIENT_STATES(X, DLAB_MULTI_LEADER_STORE)
 /* Sites that know the same writes of a key show the same value of it. A site passes on each write once. */
-#define DLAB_ML_INVARIANTS(X)                  \
-    X(DLAB_ML_AGREE, "same_writes_same_value") \
-    X(DLAB_ML_ONCE, "passed_on_once")          \
-    X(DLAB_ML_LINEARIZABLE, "linearizable")
+#define DLAB_MULTI_LEADER_STORE_INVARIANTS(X)                  \
+    X(DLAB_MULTI_LEADER_STORE_AGREE, "same_writes_same_value") \
+    X(DLAB_MULTI_LEADER_STORE_ONCE, "passed_on_once")          \
+    X(DLAB_MULTI_LEADER_STORE_LINEARIZABLE, "linearizable")
 
-enum { DLAB_ML_TOPOLOGIES(DLAB_CODE) };
-enum { DLAB_ML_RESOLUTIONS(DLAB_CODE) };
-enum { DLAB_ML_TIMESTAMPS(DLAB_CODE) };
-enum { DLAB_ML_HOMES(DLAB_CODE) };
-enum { DLAB_ML_READS(DLAB_CODE) };
-enum { DLAB_ML_MESSAGES(DLAB_CODE) };
-enum { DLAB_ML_TIMERS(DLAB_CODE) DLAB_ML_TIMER_COUNT };
-enum { DLAB_ML_REQUESTS(DLAB_CODE) };
-enum { DLAB_ML_APPLIES(DLAB_CODE) };
-enum { DLAB_ML_NOTES(DLAB_CODE) };
-enum { DLAB_ML_STATES(DLAB_CODE) };
-enum { DLAB_ML_INVARIANTS(DLAB_CODE) };
+enum { DLAB_MULTI_LEADER_STORE_TOPOLOGIES(DLAB_CODE) };
+enum { DLAB_MULTI_LEADER_STORE_RESOLUTIONS(DLAB_CODE) };
+enum { DLAB_MULTI_LEADER_STORE_TIMESTAMPS(DLAB_CODE) };
+enum { DLAB_MULTI_LEADER_STORE_HOMES(DLAB_CODE) };
+enum { DLAB_MULTI_LEADER_STORE_READS(DLAB_CODE) };
+enum { DLAB_MULTI_LEADER_STORE_MESSAGES(DLAB_CODE) };
+enum { DLAB_MULTI_LEADER_STORE_TIMERS(DLAB_CODE) DLAB_MULTI_LEADER_STORE_TIMER_COUNT };
+enum { DLAB_MULTI_LEADER_STORE_REQUESTS(DLAB_CODE) };
+enum { DLAB_MULTI_LEADER_STORE_APPLIES(DLAB_CODE) };
+enum { DLAB_MULTI_LEADER_STORE_NOTES(DLAB_CODE) };
+enum { DLAB_MULTI_LEADER_STORE_STATES(DLAB_CODE) };
+enum { DLAB_MULTI_LEADER_STORE_INVARIANTS(DLAB_CODE) };
 
-enum { DLAB_ML_SITES_MAX = 16 };
+enum { DLAB_MULTI_LEADER_STORE_SITES_MAX = 16 };
 
-/* Parameters, as a model holds them: DLAB_GROUP(params, store, dlab_ml_fields). */
-typedef struct dlab_ml_params {
+/* Parameters, as a model holds them: DLAB_GROUP(params, store, dlab_multi_leader_store_fields). */
+typedef struct dlab_multi_leader_store_params {
     int64_t sites;
     int32_t site_topology, resolution, timestamps, home_keys, read_from;
     double home_fraction, timestamp_step, site_timeout;
-} dlab_ml_params;
-extern const dlab_field dlab_ml_fields[];
+} dlab_multi_leader_store_params;
+extern const dlab_field dlab_multi_leader_store_fields[];
 
 /* Planted bugs. */
-typedef struct dlab_ml_bugs {
+typedef struct dlab_multi_leader_store_bugs {
     bool keeps_arrival; /* of two values with the same timestamp the one that arrives later wins */
     bool echoes;        /* a site passes on all that it gets, to everybody */
-} dlab_ml_bugs;
+} dlab_multi_leader_store_bugs;
 
 /* One store; read-only during a run. */
-typedef struct dlab_ml {
-    dlab_ml_params p;
+typedef struct dlab_multi_leader_store {
+    dlab_multi_leader_store_params p;
     dlab_client_rules clients;
-    dlab_ml_bugs bugs;
+    dlab_multi_leader_store_bugs bugs;
     /* What follows from it: dlab_ml_core. */
     uint32_t sites;
     size_t cell, cells, durable, links, peers, site_bytes; /* bytes of a key; where the parts begin */
     uint32_t batch;                                        /* keys in a message */
     int64_t step_ns, timeout_ns;
-} dlab_ml;
+} dlab_multi_leader_store;
 
-extern const dlab_trace_schema dlab_ml_schema;
+extern const dlab_trace_schema dlab_multi_leader_store_schema;
 
 /* The core of this store, which must outlive the run; fills in what follows from its parameters. */
-dlab_core dlab_ml_core(dlab_ml *store);
+dlab_core dlab_multi_leader_store_core(dlab_multi_leader_store *store);
 
 /* The site that takes all writes of a key; `sites`: each takes its own. */
-uint32_t dlab_ml_home(const dlab_ml *store, uint32_t key);
+uint32_t dlab_multi_leader_store_home(const dlab_multi_leader_store *store, uint32_t key);
 
 /* For an explorer. It points into itself, so it must not be moved. */
-typedef struct dlab_ml_subject {
-    dlab_subject subject;
-    dlab_ml store;
+typedef struct dlab_multi_leader_store_search_target {
+    dlab_subject target;
+    dlab_multi_leader_store store;
     dlab_core core;
     dlab_request requests[DLAB_CLUSTER_REQUESTS_MAX];
-} dlab_ml_subject;
-void dlab_ml_subject_open(dlab_ml_subject *s, const dlab_ml *like, bool linearizable);
+} dlab_multi_leader_store_search_target;
+void dlab_multi_leader_store_search_target_open(dlab_multi_leader_store_search_target *s,
+                                                const dlab_multi_leader_store *like, bool linearizable);
 
 #endif

@@ -6,23 +6,23 @@
 /* --- The order of changes */
 
 /* The key has changed: it moves to the end. */
-static void put_last(const ml_turn *t, uint32_t key)
+static void put_last(const step_context *t, uint32_t key)
 {
-    ml_link *links = ml_links(t), *own = &links[key + 1];
+    multi_leader_link *links = multi_leader_links(t), *own = &links[key + 1];
     if (own->change != 0) {
         links[own->before].after = own->after;
         links[own->after].before = own->before;
     }
     const uint32_t last = links[0].before;
-    *own = (ml_link){ .before = last, .after = 0, .change = ++ml_head(t)->changes };
+    *own = (multi_leader_link){ .before = last, .after = 0, .change = ++multi_leader_head(t)->changes };
     links[last].after = key + 1;
     links[0].before = key + 1;
 }
 
 /* The first key that has changed after this change, + 1. */
-static uint32_t first_after(const ml_turn *t, uint32_t change)
+static uint32_t first_after(const step_context *t, uint32_t change)
 {
-    const ml_link *links = ml_links(t);
+    const multi_leader_link *links = multi_leader_links(t);
     uint32_t at = 0;
     while (links[at].before != 0 && links[links[at].before].change > change) at = links[at].before;
     return at;
@@ -30,46 +30,50 @@ static uint32_t first_after(const ml_turn *t, uint32_t change)
 
 /* --- To the neighbours */
 
-static bool is_hub(const ml_turn *t) { return t->c->p.site_topology == DLAB_ML_STAR && t->node == 0; }
+static bool is_hub(const step_context *t)
+{
+    return t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_STAR && t->node == 0;
+}
 
-static bool feeds(const ml_turn *t, uint32_t site)
+static bool feeds(const step_context *t, uint32_t site)
 {
     if (site == t->node) return false;
-    if (t->c->p.site_topology == DLAB_ML_RING) return site == (t->node + 1) % t->c->sites;
-    return t->c->p.site_topology == DLAB_ML_ALL || is_hub(t) || site == 0;
+    if (t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_RING) return site == (t->node + 1) % t->c->sites;
+    return t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_ALL || is_hub(t) || site == 0;
 }
 
 /* Has a site not answered since then for too long? */
-static bool is_silent(const ml_turn *t, int64_t since)
+static bool is_silent(const step_context *t, int64_t since)
 {
     return since != 0 && t->in->now - since >= t->c->timeout_ns;
 }
 
-static void resend_later(const ml_turn *t)
+static void resend_later(const step_context *t)
 {
-    ml_peer *own = ml_peer_of(t, t->node);
+    multi_leader_peer *own = multi_leader_peer_of(t, t->node);
     if (own->resends != 0) return;
     own->resends = 1;
-    dlab_set_timer(t->out, DLAB_ML_TIMER_RESEND, t->c->timeout_ns, t->c->timeout_ns);
+    dlab_set_timer(t->out, DLAB_MULTI_LEADER_STORE_TIMER_RESEND, t->c->timeout_ns, t->c->timeout_ns);
 }
 
 /* One message with the next changes; false: there are none that the site might not know. */
-static bool send_changes(const ml_turn *t, uint32_t site)
+static bool send_changes(const step_context *t, uint32_t site)
 {
-    const dlab_ml *c = t->c;
-    const ml_link *links = ml_links(t);
-    ml_peer *peer = ml_peer_of(t, site);
-    ml_changes about = { .after = peer->sent };
+    const dlab_multi_leader_store *c = t->c;
+    const multi_leader_link *links = multi_leader_links(t);
+    multi_leader_peer *peer = multi_leader_peer_of(t, site);
+    multi_leader_changes about = { .after = peer->sent };
     uint32_t at = first_after(t, peer->sent), upto = peer->sent;
     dlab_message *m = NULL;
     for (; at != 0 && about.count < c->batch; at = links[at].after) {
-        const ml_cell *cell = ml_cell_at(c, t->state, at - 1);
+        const multi_leader_cell *cell = multi_leader_cell_at(c, t->state, at - 1);
         upto = links[at].change;
         /* It was there that the key was written, and nothing has happened since. */
         if (cell->writer == site && !c->bugs.echoes) continue;
         const uint64_t key = at - 1;
         const uint32_t length = (uint32_t)(sizeof key + c->cell);
-        if (m == NULL) m = dlab_send(t->out, site, DLAB_ML_CHANGES, 0, 0, &about, sizeof about);
+        if (m == NULL)
+            m = dlab_send(t->out, site, DLAB_MULTI_LEADER_STORE_CHANGES, 0, 0, &about, sizeof about);
         if (length > t->out->bytes_max - t->out->bytes_used) {
             t->out->overflow = true;
             return false;
@@ -91,26 +95,26 @@ static bool send_changes(const ml_turn *t, uint32_t site)
     return true;
 }
 
-static inline void push(const ml_turn *t, uint32_t site)
+static inline void push(const step_context *t, uint32_t site)
 {
-    const ml_peer *peer = ml_peer_of(t, site);
+    const multi_leader_peer *peer = multi_leader_peer_of(t, site);
     if (is_silent(t, peer->waits)) return; /* the timer asks whether it is there again */
-    for (int i = 0; i < ML_MESSAGES_AT_ONCE && peer->sent < ml_head(t)->changes; i++)
+    for (int i = 0; i < MULTI_LEADER_MESSAGES_AT_ONCE && peer->sent < multi_leader_head(t)->changes; i++)
         if (!send_changes(t, site)) return;
 }
 
-static void push_all(const ml_turn *t)
+static void push_all(const step_context *t)
 {
     for (uint32_t site = 0; site < t->c->sites; site++)
         if (feeds(t, site)) push(t, site);
 }
 
-static void resend(const ml_turn *t)
+static void resend(const step_context *t)
 {
     bool waits = false;
-    ml_peer_of(t, t->node)->resends = 0;
+    multi_leader_peer_of(t, t->node)->resends = 0;
     for (uint32_t site = 0; site < t->c->sites; site++) {
-        ml_peer *peer = ml_peer_of(t, site);
+        multi_leader_peer *peer = multi_leader_peer_of(t, site);
         if (!feeds(t, site) || peer->confirmed >= peer->sent) continue;
         waits = true;
         if (!is_silent(t, peer->waits)) continue;
@@ -120,9 +124,9 @@ static void resend(const ml_turn *t)
     if (waits) resend_later(t);
 }
 
-static void take_confirm(const ml_turn *t, const dlab_message *m)
+static void take_confirm(const step_context *t, const dlab_message *m)
 {
-    ml_peer *peer = ml_peer_of(t, m->from);
+    multi_leader_peer *peer = multi_leader_peer_of(t, m->from);
     peer->confirmed = m->a;
     if (peer->sent < peer->confirmed) peer->sent = peer->confirmed;
     if (m->b > m->a && m->b > peer->resent) { /* something in between was lost: once more from there */
@@ -136,100 +140,102 @@ static void take_confirm(const ml_turn *t, const dlab_message *m)
 
 /* --- What it holds */
 
-static void persist_head(const ml_turn *t)
+static void persist_head(const step_context *t)
 {
-    dlab_persist(t->out, 0, sizeof(ml_site) + t->c->clients.clients * sizeof(uint32_t), false, 0);
+    dlab_persist(t->out, 0, sizeof(multi_leader_site) + t->c->clients.clients * sizeof(uint32_t), false, 0);
 }
 
-static void persist(const ml_turn *t, uint32_t key)
+static void persist(const step_context *t, uint32_t key)
 {
     persist_head(t);
     dlab_persist(t->out, t->c->cells + key * t->c->cell, t->c->cell, false, 0);
 }
 
-static void write_value(const ml_turn *t, uint32_t key, uint32_t value)
+static void write_value(const step_context *t, uint32_t key, uint32_t value)
 {
-    ml_site *head = ml_head(t);
-    dlab_ml_put(t->c, ml_cell_at(t->c, t->state, key), t->node, value, t->in->wall);
-    head->news++;
+    multi_leader_site *head = multi_leader_head(t);
+    dlab_multi_leader_store_put(t->c, multi_leader_cell_at(t->c, t->state, key), t->node, value, t->in->wall);
+    head->update++;
     head->touched = key + 1;
     put_last(t, key);
-    dlab_apply(t->out, DLAB_ML_ACCEPTS, key, value);
+    dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_ACCEPTS, key, value);
 }
 
-static void take_change(const ml_turn *t, uint32_t key, const ml_cell *other)
+static void take_change(const step_context *t, uint32_t key, const multi_leader_cell *other)
 {
-    const dlab_ml *c = t->c;
-    ml_cell *cell = ml_cell_at(c, t->state, key);
-    ml_site *head = ml_head(t);
+    const dlab_multi_leader_store *c = t->c;
+    multi_leader_cell *cell = multi_leader_cell_at(c, t->state, key);
+    multi_leader_site *head = multi_leader_head(t);
     bool conflict = false;
-    const uint32_t fresh = dlab_ml_join(c, cell, other, &conflict);
-    const bool passes_on = c->p.site_topology == DLAB_ML_RING || is_hub(t) || c->bugs.echoes;
+    const uint32_t fresh = dlab_multi_leader_store_join(c, cell, other, &conflict);
+    const bool passes_on = c->p.site_topology == DLAB_MULTI_LEADER_STORE_RING || is_hub(t) || c->bugs.echoes;
     if (fresh == 0 && !c->bugs.echoes) return;
-    head->news += fresh > 0;
+    head->update += fresh > 0;
     head->touched = key + 1;
     if (passes_on) put_last(t, key);
-    dlab_apply(t->out, DLAB_ML_LEARNS, key, 0);
-    if (conflict) dlab_apply(t->out, DLAB_ML_CONFLICTS, key, cell->live);
-    if (conflict && c->p.resolution == DLAB_ML_MERGE && dlab_ml_several(c, cell) > 1)
-        write_value(t, key, dlab_ml_visible(c, cell));
+    dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_LEARNS, key, 0);
+    if (conflict) dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_CONFLICTS, key, cell->live);
+    if (conflict && c->p.resolution == DLAB_MULTI_LEADER_STORE_MERGE &&
+        dlab_multi_leader_store_several(c, cell) > 1)
+        write_value(t, key, dlab_multi_leader_store_visible(c, cell));
     persist(t, key);
 }
 
-static void take_changes(const ml_turn *t, const dlab_message *m)
+static void take_changes(const step_context *t, const dlab_message *m)
 {
-    const ml_changes *about = m->body;
+    const multi_leader_changes *about = m->body;
     const unsigned char *at = (const unsigned char *)(about + 1);
-    ml_peer *peer = ml_peer_of(t, m->from);
+    multi_leader_peer *peer = multi_leader_peer_of(t, m->from);
     for (uint32_t i = 0; i < about->count; i++, at += sizeof(uint64_t) + t->c->cell) {
         uint64_t key;
         memcpy(&key, at, sizeof key);
-        take_change(t, (uint32_t)key, (const ml_cell *)(const void *)(at + sizeof key));
+        take_change(t, (uint32_t)key, (const multi_leader_cell *)(const void *)(at + sizeof key));
     }
     if (about->after <= peer->received && m->b > peer->received) peer->received = (uint32_t)m->b;
-    dlab_send(t->out, m->from, DLAB_ML_CONFIRM, peer->received, m->b, NULL, 0);
+    dlab_send(t->out, m->from, DLAB_MULTI_LEADER_STORE_CONFIRM, peer->received, m->b, NULL, 0);
     push_all(t);
 }
 
 /* --- Operations */
 
-static void reply(const ml_turn *t, uint32_t to, const ml_about *about, bool refused)
+static void reply(const step_context *t, uint32_t to, const multi_leader_about *about, bool refused)
 {
-    const ml_cell *cell = ml_cell_at(t->c, t->state, about->key);
-    ml_about back = *about;
+    const multi_leader_cell *cell = multi_leader_cell_at(t->c, t->state, about->key);
+    multi_leader_about back = *about;
     back.refused = refused;
     /* Timestamps may be below 0, versions are not. */
-    dlab_send(t->out, to, DLAB_ML_RESULT, dlab_ml_visible(t->c, cell),
+    dlab_send(t->out, to, DLAB_MULTI_LEADER_STORE_RESULT, dlab_multi_leader_store_visible(t->c, cell),
               cell->number == 0 ? 0 : (uint64_t)cell->time + (UINT64_C(1) << 62), &back, sizeof back);
 }
 
 /* Has it seen this write before? Then it is a copy, or a later one has overtaken it. */
-static bool is_known(const ml_turn *t, const dlab_message *m, const ml_about *about)
+static bool is_known(const step_context *t, const dlab_message *m, const multi_leader_about *about)
 {
-    uint32_t *last = &ml_head(t)->last[about->client];
-    if (m->kind == DLAB_ML_READ) return false;
+    uint32_t *last = &multi_leader_head(t)->last[about->client];
+    if (m->kind == DLAB_MULTI_LEADER_STORE_READ) return false;
     if (about->sequence <= *last) return true;
     *last = about->sequence;
     return false;
 }
 
-static void execute(const ml_turn *t, const dlab_message *m, const ml_about *about)
+static void execute(const step_context *t, const dlab_message *m, const multi_leader_about *about)
 {
-    if (m->kind == DLAB_ML_READ) {
-        dlab_apply(t->out, DLAB_ML_SHOWS, about->key,
-                   dlab_ml_several(t->c, ml_cell_at(t->c, t->state, about->key)));
+    if (m->kind == DLAB_MULTI_LEADER_STORE_READ) {
+        dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_SHOWS, about->key,
+                   dlab_multi_leader_store_several(t->c, multi_leader_cell_at(t->c, t->state, about->key)));
     } else {
         write_value(t, about->key, (uint32_t)m->b);
         persist(t, about->key);
     }
     reply(t, m->from, about, false);
-    if (m->kind == DLAB_ML_WRITE) push_all(t);
+    if (m->kind == DLAB_MULTI_LEADER_STORE_WRITE) push_all(t);
 }
 
 /* To the home of the key; refused while it does not answer, but for an attempt now and then. */
-static void forward(const ml_turn *t, const dlab_message *m, const ml_about *about, uint32_t home)
+static void forward(const step_context *t, const dlab_message *m, const multi_leader_about *about,
+                    uint32_t home)
 {
-    ml_peer *peer = ml_peer_of(t, home);
+    multi_leader_peer *peer = multi_leader_peer_of(t, home);
     if (is_silent(t, peer->asks)) {
         if (!is_silent(t, peer->tried)) {
             reply(t, m->from, about, true);
@@ -238,55 +244,58 @@ static void forward(const ml_turn *t, const dlab_message *m, const ml_about *abo
         peer->tried = t->in->now;
     }
     if (peer->asks == 0) peer->asks = peer->tried = t->in->now;
-    if (m->kind == DLAB_ML_WRITE)
+    if (m->kind == DLAB_MULTI_LEADER_STORE_WRITE)
         persist_head(t); /* a copy must not be refused: the write may have been made */
     dlab_send(t->out, home, m->kind, m->a, m->b, about, sizeof *about);
 }
 
-static void take_operation(const ml_turn *t, const dlab_message *m)
+static void take_operation(const step_context *t, const dlab_message *m)
 {
-    const ml_about *about = m->body;
-    const uint32_t home = dlab_ml_home(t->c, about->key);
-    const bool there = m->kind == DLAB_ML_WRITE || t->c->p.read_from == DLAB_ML_READ_HOME;
+    const multi_leader_about *about = m->body;
+    const uint32_t home = dlab_multi_leader_store_home(t->c, about->key);
+    const bool there =
+        m->kind == DLAB_MULTI_LEADER_STORE_WRITE || t->c->p.read_from == DLAB_MULTI_LEADER_STORE_READ_HOME;
     if (is_known(t, m, about)) return;
     if (home == t->c->sites || home == t->node || !there) execute(t, m, about);
     else forward(t, m, about, home);
 }
 
 /* The home has answered: tell the client. */
-static void take_result(const ml_turn *t, const dlab_message *m)
+static void take_result(const step_context *t, const dlab_message *m)
 {
-    const ml_about *about = m->body;
-    ml_peer_of(t, m->from)->asks = 0;
-    dlab_send(t->out, t->c->sites + about->client, DLAB_ML_RESULT, m->a, m->b, about, sizeof *about);
+    const multi_leader_about *about = m->body;
+    multi_leader_peer_of(t, m->from)->asks = 0;
+    dlab_send(t->out, t->c->sites + about->client, DLAB_MULTI_LEADER_STORE_RESULT, m->a, m->b, about,
+              sizeof *about);
 }
 
 /* --- Steps */
 
 /* After a crash it knows what its disk holds, but not who has got it: everything is sent again. */
-static void restart(const ml_turn *t)
+static void restart(const step_context *t)
 {
-    const dlab_ml *c = t->c;
-    ml_site *head = ml_head(t);
+    const dlab_multi_leader_store *c = t->c;
+    multi_leader_site *head = multi_leader_head(t);
     for (uint32_t key = 0; key < c->clients.keys; key++) {
-        if (ml_cell_at(c, t->state, key)->number == 0) continue;
+        if (multi_leader_cell_at(c, t->state, key)->number == 0) continue;
         put_last(t, key);
-        head->news++;
+        head->update++;
     }
     dlab_persist(t->out, 0, sizeof *head, false, 0);
     push_all(t);
 }
 
-void dlab_ml_site_step(const dlab_ml *c, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
+void dlab_multi_leader_store_site_step(const dlab_multi_leader_store *c, uint32_t node, void *state,
+                                       const dlab_input *in, dlab_outputs *out)
 {
-    const ml_turn t = { .c = c, .node = node, .state = state, .in = in, .out = out };
+    const step_context t = { .c = c, .node = node, .state = state, .in = in, .out = out };
     if (in->kind == DLAB_ON_START && in->restarted) restart(&t);
     else if (in->kind == DLAB_ON_TIMER) resend(&t);
     if (in->kind != DLAB_ON_MESSAGE) return;
     switch (in->message->kind) {
-    case DLAB_ML_CHANGES: take_changes(&t, in->message); break;
-    case DLAB_ML_CONFIRM: take_confirm(&t, in->message); break;
-    case DLAB_ML_RESULT: take_result(&t, in->message); break;
+    case DLAB_MULTI_LEADER_STORE_CHANGES: take_changes(&t, in->message); break;
+    case DLAB_MULTI_LEADER_STORE_CONFIRM: take_confirm(&t, in->message); break;
+    case DLAB_MULTI_LEADER_STORE_RESULT: take_result(&t, in->message); break;
     default: take_operation(&t, in->message);
     }
 }

@@ -21,7 +21,7 @@ static double peace(double sites, double rate, double delay, double time)
     return dlab_exp(-g * time);
 }
 
-static double dispute(const dlab_ml_case *c, double rate)
+static double dispute(const dlab_multi_leader_store_case *c, double rate)
 {
     const double sites = c->store->sites, a = c->cut_sites, b = sites - a, t = c->apart;
     const double silent_a = dlab_exp(-a * rate * t), silent_b = dlab_exp(-b * rate * t);
@@ -31,23 +31,24 @@ static double dispute(const dlab_ml_case *c, double rate)
     return 1 - peace(sites, rate, c->delay, c->together) * (t > 0 ? calm : 1);
 }
 
-double dlab_ml_conflict_keys(const dlab_ml_case *c)
+double dlab_multi_leader_store_conflict_keys(const dlab_multi_leader_store_case *c)
 {
-    const dlab_ml *store = c->store;
+    const dlab_multi_leader_store *store = c->store;
     const double first = dlab_zipf_share(c->popularity, 0);
     double sum = 0;
-    if (store->p.resolution == DLAB_ML_COUNTER) return 0;
+    if (store->p.resolution == DLAB_MULTI_LEADER_STORE_COUNTER) return 0;
     for (uint32_t key = 0; key < store->clients.keys; key++)
-        if (dlab_ml_home(store, key) == store->sites)
+        if (dlab_multi_leader_store_home(store, key) == store->sites)
             sum += dispute(c, c->write_rate * first * dlab_pow(key + 1., -c->popularity->s));
     return sum;
 }
 
-double dlab_ml_remote_share(const dlab_ml *store, const dlab_zipf *popularity)
+double dlab_multi_leader_store_remote_share(const dlab_multi_leader_store *store, const dlab_zipf *popularity)
 {
     const double first = dlab_zipf_share(popularity, 0);
     double sum = 0;
     for (uint32_t key = 0; key < store->clients.keys; key++)
-        if (dlab_ml_home(store, key) != store->sites) sum += first * dlab_pow(key + 1., -popularity->s);
+        if (dlab_multi_leader_store_home(store, key) != store->sites)
+            sum += first * dlab_pow(key + 1., -popularity->s);
     return sum * (1 - 1. / store->sites);
 }

@@ -5,20 +5,21 @@
 
 #include "models/replication/multi_leader_store/multi_leader_store.h"
 
-typedef struct dlab_ml_case {
-    const dlab_ml *store;
+typedef struct dlab_multi_leader_store_case {
+    const dlab_multi_leader_store *store;
     const dlab_zipf *popularity;
     double write_rate; /* 1/s, of one site */
     double delay;      /* s, between any two sites */
     double together;   /* s in which all sites hear each other */
     double apart;      /* s in which `cut_sites` of them do not hear the others */
     uint32_t cut_sites;
-} dlab_ml_case;
+} dlab_multi_leader_store_case;
 
 /* The expected number of keys with a conflict. */
-double dlab_ml_conflict_keys(const dlab_ml_case *c);
+double dlab_multi_leader_store_conflict_keys(const dlab_multi_leader_store_case *c);
 
 /* Share of writes that go to another site than the client's own. */
-double dlab_ml_remote_share(const dlab_ml *store, const dlab_zipf *popularity);
+double dlab_multi_leader_store_remote_share(const dlab_multi_leader_store *store,
+                                            const dlab_zipf *popularity);
 
 #endif

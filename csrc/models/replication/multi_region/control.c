@@ -1,76 +1,81 @@
 /* The controller: it hears the regions, says who acts for whom, and changes the DNS. */
 #include "models/replication/multi_region/internal.h"
 
-static mr_control *own_of(const mr_turn *t) { return (mr_control *)(void *)t->state; }
-
-void dlab_mr_first_map(const dlab_mr *c, mr_map *map)
+static multi_region_control *own_of(const step_context *t)
 {
-    *map = (mr_map){ .version = 1, .up = (1u << c->regions) - 1 };
-    for (uint32_t i = 0; i < DLAB_MR_REGIONS_MAX; i++) {
+    return (multi_region_control *)(void *)t->state;
+}
+
+void dlab_multi_region_first_map(const dlab_multi_region *c, multi_region_map *map)
+{
+    *map = (multi_region_map){ .version = 1, .up = (1u << c->regions) - 1 };
+    for (uint32_t i = 0; i < DLAB_MULTI_REGION_REGIONS_MAX; i++) {
         map->acting[i] = (uint8_t)i;
-        map->before[i] = MR_NOBODY;
+        map->before[i] = MULTI_REGION_NOBODY;
         map->since[i] = 1;
     }
 }
 
 /* `round`: of the renewal that this answers, 0: of none. A region that is down gets no lease: its keys
  * may move at any time. */
-static void grant(const mr_turn *t, uint32_t region, uint64_t round)
+static void grant(const step_context *t, uint32_t region, uint64_t round)
 {
-    const mr_map *map = &own_of(t)->map;
-    dlab_send(t->out, region, DLAB_MR_GRANT, map->up, map->up >> region & 1 ? round : 0, map, sizeof *map);
+    const multi_region_map *map = &own_of(t)->map;
+    dlab_send(t->out, region, DLAB_MULTI_REGION_GRANT, map->up, map->up >> region & 1 ? round : 0, map,
+              sizeof *map);
 }
 
 /* The map has changed: it is written down, and everybody hears of it; `but`: a region that is told apart. */
-static void publish(const mr_turn *t, bool routes, uint32_t but)
+static void publish(const step_context *t, bool routes, uint32_t but)
 {
-    const dlab_mr *c = t->c;
-    dlab_persist(t->out, 0, sizeof(mr_control), false, 0);
+    const dlab_multi_region *c = t->c;
+    dlab_persist(t->out, 0, sizeof(multi_region_control), false, 0);
     for (uint32_t i = 0; i < c->regions; i++)
         if (i != but) grant(t, i, 0);
     for (uint32_t i = 0; routes && i < c->clients.clients; i++)
-        dlab_send(t->out, c->first_client + i, DLAB_MR_ROUTES, own_of(t)->map.up, 0, NULL, 0);
+        dlab_send(t->out, c->first_client + i, DLAB_MULTI_REGION_ROUTES, own_of(t)->map.up, 0, NULL, 0);
 }
 
-static void move_home(const mr_turn *t, uint32_t home, uint32_t to)
+static void move_home(const step_context *t, uint32_t home, uint32_t to)
 {
-    mr_map *map = &own_of(t)->map;
+    multi_region_map *map = &own_of(t)->map;
     const uint8_t before = map->acting[home];
-    if (to == MR_NOBODY || to == before) return;
-    map->before[home] = map->up >> before & 1 ? before : MR_NOBODY;
+    if (to == MULTI_REGION_NOBODY || to == before) return;
+    map->before[home] = map->up >> before & 1 ? before : MULTI_REGION_NOBODY;
     map->acting[home] = (uint8_t)to;
     map->since[home] = map->version;
-    dlab_remark(t->out, DLAB_MR_NOTE_MOVES, home, to);
+    dlab_remark(t->out, DLAB_MULTI_REGION_NOTE_MOVES, home, to);
 }
 
 /* Whatever a region that is down acts for goes to the nearest one that is up. */
-static void fail_over(const mr_turn *t, uint32_t region)
+static void fail_over(const step_context *t, uint32_t region)
 {
-    const mr_map *map = &own_of(t)->map;
+    const multi_region_map *map = &own_of(t)->map;
     for (uint32_t home = 0; home < t->c->regions; home++)
-        if (map->acting[home] == region) move_home(t, home, mr_nearest_up(t->c, region, map->up));
+        if (map->acting[home] == region) move_home(t, home, multi_region_nearest_up(t->c, region, map->up));
 }
 
 /* Only where the automatic failover works; else operators are called. */
-static void take_down(const mr_turn *t, uint32_t region)
+static void take_down(const step_context *t, uint32_t region)
 {
-    mr_control *own = own_of(t);
+    multi_region_control *own = own_of(t);
     const dlab_choice fails = dlab_coin_name(DLAB_COIN_OWN, (uint64_t)own->map.version << 8 | region);
     own->downed[region] = own->map.version;
-    dlab_remark(t->out, DLAB_MR_NOTE_DOWN, region, 0);
-    if (dlab_mr_has_homes(t->c) && (own->given_up >> region & 1) == 0 &&
+    dlab_remark(t->out, DLAB_MULTI_REGION_NOTE_DOWN, region, 0);
+    if (dlab_multi_region_has_homes(t->c) && (own->given_up >> region & 1) == 0 &&
         dlab_coin(t->in->chooser, t->in->rng, fails, 1 - t->c->p.failover_success)) {
         own->stuck |= 1u << region;
-        dlab_remark(t->out, DLAB_MR_NOTE_STUCK, region, 0);
-        dlab_set_timer_for(t->out, DLAB_MR_TIMER_OPERATORS, region + 1, t->c->manual_ns, t->c->manual_ns);
+        dlab_remark(t->out, DLAB_MULTI_REGION_NOTE_STUCK, region, 0);
+        dlab_set_timer_for(t->out, DLAB_MULTI_REGION_TIMER_OPERATORS, region + 1, t->c->manual_ns,
+                           t->c->manual_ns);
     } else {
         fail_over(t, region);
     }
 }
 
-static void watch(const mr_turn *t)
+static void monitor(const step_context *t)
 {
-    mr_control *own = own_of(t);
+    multi_region_control *own = own_of(t);
     uint32_t silent = 0;
     for (uint32_t i = 0; i < t->c->regions; i++)
         if (own->map.up >> i & 1 && t->in->now - own->heard[i] >= t->c->detect_ns) silent |= 1u << i;
@@ -78,29 +83,30 @@ static void watch(const mr_turn *t)
     own->map.version += silent != 0;
     for (uint32_t i = 0; i < t->c->regions; i++)
         if (silent >> i & 1) take_down(t, i);
-    if (silent != 0) publish(t, true, MR_NOBODY);
-    dlab_set_timer(t->out, DLAB_MR_TIMER_WATCH, t->c->beat_ns, t->c->beat_ns);
+    if (silent != 0) publish(t, true, MULTI_REGION_NOBODY);
+    dlab_set_timer(t->out, DLAB_MULTI_REGION_TIMER_WATCH, t->c->beat_ns, t->c->beat_ns);
 }
 
-static void take_up(const mr_turn *t, uint32_t region)
+static void take_up(const step_context *t, uint32_t region)
 {
-    mr_control *own = own_of(t);
+    multi_region_control *own = own_of(t);
     own->map.up |= 1u << region;
     own->map.version++;
     own->stuck &= ~(1u << region);
-    dlab_remark(t->out, DLAB_MR_NOTE_UP, region, 0);
+    dlab_remark(t->out, DLAB_MULTI_REGION_NOTE_UP, region, 0);
     /* Others that are down may have waited for somebody to take their keys. */
     for (uint32_t i = 0; i < t->c->regions; i++)
         if (((own->map.up | own->stuck) >> i & 1) == 0) fail_over(t, i);
     if (t->c->failback_ns < DLAB_TIME_MAX)
-        dlab_set_timer_for(t->out, DLAB_MR_TIMER_FAILBACK, region + 1, t->c->failback_ns, t->c->failback_ns);
+        dlab_set_timer_for(t->out, DLAB_MULTI_REGION_TIMER_FAILBACK, region + 1, t->c->failback_ns,
+                           t->c->failback_ns);
     publish(t, true, region);
 }
 
 /* It comes back when it knows that it was away and has copied what it missed. */
-static void hear(const mr_turn *t, const dlab_message *m)
+static void hear(const step_context *t, const dlab_message *m)
 {
-    mr_control *own = own_of(t);
+    multi_region_control *own = own_of(t);
     if (own->given_up >> m->from & 1) {
         grant(t, m->from, 0);
         return;
@@ -110,33 +116,33 @@ static void hear(const mr_turn *t, const dlab_message *m)
     grant(t, m->from, m->b);
 }
 
-static void call_operators(const mr_turn *t, uint32_t region)
+static void call_operators(const step_context *t, uint32_t region)
 {
-    mr_control *own = own_of(t);
+    multi_region_control *own = own_of(t);
     if ((own->stuck >> region & 1) == 0) return;
     own->stuck &= ~(1u << region);
     own->map.version++;
     fail_over(t, region);
-    publish(t, false, MR_NOBODY);
+    publish(t, false, MULTI_REGION_NOBODY);
 }
 
-static void fail_back(const mr_turn *t, uint32_t region)
+static void fail_back(const step_context *t, uint32_t region)
 {
-    mr_control *own = own_of(t);
+    multi_region_control *own = own_of(t);
     if ((own->map.up >> region & 1) == 0 || own->map.acting[region] == region) return;
     own->map.version++;
     move_home(t, region, region);
-    publish(t, false, MR_NOBODY);
+    publish(t, false, MULTI_REGION_NOBODY);
 }
 
 /* The keys of a region that is given up move when its lease has run out, as after a silence. One that is used
  * again gets them back `failback_delay` after it is up. */
-static void take_order(const mr_turn *t, const dlab_message *m)
+static void take_order(const step_context *t, const dlab_message *m)
 {
-    mr_control *own = own_of(t);
-    if (m->kind == DLAB_MR_ANNOUNCE) {
-        publish(t, true, MR_NOBODY);
-    } else if (m->kind == DLAB_MR_FAIL_OVER) {
+    multi_region_control *own = own_of(t);
+    if (m->kind == DLAB_MULTI_REGION_ANNOUNCE) {
+        publish(t, true, MULTI_REGION_NOBODY);
+    } else if (m->kind == DLAB_MULTI_REGION_FAIL_OVER) {
         own->given_up |= 1u << m->a;
         call_operators(t, m->a);
     } else {
@@ -145,32 +151,33 @@ static void take_order(const mr_turn *t, const dlab_message *m)
     dlab_persist(t->out, 0, sizeof *own, false, 0);
 }
 
-static void start(const mr_turn *t)
+static void start(const step_context *t)
 {
-    mr_control *own = own_of(t);
-    if (!t->in->restarted) dlab_mr_first_map(t->c, &own->map);
+    multi_region_control *own = own_of(t);
+    if (!t->in->restarted) dlab_multi_region_first_map(t->c, &own->map);
     for (uint32_t i = 0; i < t->c->regions; i++) {
         own->heard[i] = t->in->now;
         if (!t->in->restarted || own->map.acting[i] == i) continue;
         if (t->c->failback_ns < DLAB_TIME_MAX)
-            dlab_set_timer_for(t->out, DLAB_MR_TIMER_FAILBACK, i + 1, t->c->failback_ns, t->c->failback_ns);
+            dlab_set_timer_for(t->out, DLAB_MULTI_REGION_TIMER_FAILBACK, i + 1, t->c->failback_ns,
+                               t->c->failback_ns);
     }
     dlab_persist(t->out, 0, sizeof *own, false, 0);
-    dlab_set_timer(t->out, DLAB_MR_TIMER_WATCH, t->c->beat_ns, t->c->beat_ns);
+    dlab_set_timer(t->out, DLAB_MULTI_REGION_TIMER_WATCH, t->c->beat_ns, t->c->beat_ns);
 }
 
-void dlab_mr_control_step(const mr_turn *t)
+void dlab_multi_region_control_step(const step_context *t)
 {
     const dlab_input *in = t->in;
     if (in->kind == DLAB_ON_START) {
         start(t);
     } else if (in->kind == DLAB_ON_MESSAGE) {
-        if (in->message->kind == DLAB_MR_RENEW) hear(t, in->message);
+        if (in->message->kind == DLAB_MULTI_REGION_RENEW) hear(t, in->message);
     } else if (in->kind == DLAB_ON_REQUEST) {
         take_order(t, in->message);
     } else if (in->kind == DLAB_ON_TIMER) {
-        if (in->timer == DLAB_MR_TIMER_WATCH) watch(t);
-        else if (in->timer == DLAB_MR_TIMER_OPERATORS) call_operators(t, (uint32_t)in->ticket - 1);
+        if (in->timer == DLAB_MULTI_REGION_TIMER_WATCH) monitor(t);
+        else if (in->timer == DLAB_MULTI_REGION_TIMER_OPERATORS) call_operators(t, (uint32_t)in->ticket - 1);
         else fail_back(t, (uint32_t)in->ticket - 1);
     }
 }

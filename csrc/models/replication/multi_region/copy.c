@@ -6,38 +6,39 @@
 
 /* --- Changes */
 
-static mr_waiting *waiting_at(const mr_turn *t, uint32_t k)
+static multi_region_waiting *waiting_at(const step_context *t, uint32_t k)
 {
-    return (mr_waiting *)(void *)(t->state + t->c->ring) + (k & (t->c->ring_size - 1));
+    return (multi_region_waiting *)(void *)(t->state + t->c->ring) + (k & (t->c->ring_size - 1));
 }
 
-static void send_change(const mr_turn *t, const mr_change *change)
+static void send_change(const step_context *t, const multi_region_change *change)
 {
-    mr_change numbered = *change;
-    numbered.number = ++mr_own(t)->sent;
+    multi_region_change numbered = *change;
+    numbered.number = ++multi_region_own(t)->sent;
     for (uint32_t i = 0; i < t->c->regions; i++)
         if (i != t->node)
-            dlab_send(t->out, i, DLAB_MR_CHANGE, change->key, change->version, &numbered, sizeof numbered);
+            dlab_send(t->out, i, DLAB_MULTI_REGION_CHANGE, change->key, change->version, &numbered,
+                      sizeof numbered);
 }
 
-static void ship_oldest(const mr_turn *t)
+static void ship_oldest(const step_context *t)
 {
-    mr_region *own = mr_own(t);
+    multi_region_region *own = multi_region_own(t);
     send_change(t, &waiting_at(t, own->first)->change);
     own->first++;
     own->count--;
 }
 
-static void ship_later(const mr_turn *t)
+static void ship_later(const step_context *t)
 {
-    const mr_region *own = mr_own(t);
+    const multi_region_region *own = multi_region_own(t);
     const int64_t wait = waiting_at(t, own->first)->due - t->in->now;
-    dlab_set_timer(t->out, DLAB_MR_TIMER_SHIP, wait > 0 ? wait : 0, wait > 0 ? wait : 0);
+    dlab_set_timer(t->out, DLAB_MULTI_REGION_TIMER_SHIP, wait > 0 ? wait : 0, wait > 0 ? wait : 0);
 }
 
-void dlab_mr_tell_others(const mr_turn *t, const mr_change *change)
+void dlab_multi_region_tell_others(const step_context *t, const multi_region_change *change)
 {
-    mr_region *own = mr_own(t);
+    multi_region_region *own = multi_region_own(t);
     if (t->c->regions < 2) return;
     if (t->c->lag_ns == 0) {
         send_change(t, change);
@@ -45,13 +46,13 @@ void dlab_mr_tell_others(const mr_turn *t, const mr_change *change)
     }
     if (own->count == t->c->ring_size) ship_oldest(t);
     *waiting_at(t, own->first + own->count++) =
-        (mr_waiting){ .change = *change, .due = dlab_later(t->in->now, t->c->lag_ns) };
+        (multi_region_waiting){ .change = *change, .due = dlab_later(t->in->now, t->c->lag_ns) };
     if (own->count == 1) ship_later(t);
 }
 
-void dlab_mr_ship(const mr_turn *t)
+void dlab_multi_region_ship(const step_context *t)
 {
-    mr_region *own = mr_own(t);
+    multi_region_region *own = multi_region_own(t);
     /* At most as many as one step may send; the next step goes on. */
     for (uint32_t n = 0; own->count > 0 && n < 8 && waiting_at(t, own->first)->due <= t->in->now; n++)
         ship_oldest(t);
@@ -59,16 +60,17 @@ void dlab_mr_ship(const mr_turn *t)
 }
 
 /* The later write wins. Did whoever made it know the own writes of this region? If not, they conflict. */
-static void meet(const mr_turn *t, mr_cell *cell, const mr_change *change)
+static void meet(const step_context *t, multi_region_cell *cell, const multi_region_change *change)
 {
-    if (cell->own == 0 || t->c->p.pattern != DLAB_MR_ACTIVE_ACTIVE) return;
-    if (change->base < cell->own_version) dlab_apply(t->out, DLAB_MR_CONFLICTS, change->key, cell->own);
+    if (cell->own == 0 || t->c->p.pattern != DLAB_MULTI_REGION_ACTIVE_ACTIVE) return;
+    if (change->base < cell->own_version)
+        dlab_apply(t->out, DLAB_MULTI_REGION_CONFLICTS, change->key, cell->own);
     cell->own = 0;
 }
 
-void dlab_mr_take_change(const mr_turn *t, const mr_change *change)
+void dlab_multi_region_take_change(const step_context *t, const multi_region_change *change)
 {
-    mr_cell *cell = mr_cell_at(t->state, change->key);
+    multi_region_cell *cell = multi_region_cell_at(t->state, change->key);
     if (change->version == cell->version) return;
     meet(t, cell, change);
     if (change->version > cell->version) {
@@ -76,37 +78,38 @@ void dlab_mr_take_change(const mr_turn *t, const mr_change *change)
         cell->value = change->value;
         cell->updates = change->updates;
     }
-    mr_persist_cell(t, change->key);
+    multi_region_persist_cell(t, change->key);
 }
 
 /* A gap in the numbers: this region has missed something. */
-void dlab_mr_take_numbered(const mr_turn *t, const dlab_message *m)
+void dlab_multi_region_take_numbered(const step_context *t, const dlab_message *m)
 {
-    const mr_change *change = m->body;
-    mr_region *own = mr_own(t);
+    const multi_region_change *change = m->body;
+    multi_region_region *own = multi_region_own(t);
     uint32_t *received = &own->received[m->from];
     if (change->number == *received) return; /* a copy of the last one */
     const bool complete = change->number == *received + 1;
     *received = change->number;
-    dlab_mr_take_change(t, change);
+    dlab_multi_region_take_change(t, change);
     if (complete || t->c->bugs.unprepared) return;
     if (own->collecting) own->again = 1;
-    else dlab_mr_catch_up(t);
+    else dlab_multi_region_catch_up(t);
 }
 
 /* --- Copies */
 
-static void ask_for_copies(const mr_turn *t, uint32_t region)
+static void ask_for_copies(const step_context *t, uint32_t region)
 {
-    const mr_region *own = mr_own(t);
-    dlab_send(t->out, region, DLAB_MR_COPY, own->next[region], own->round, &own->map, sizeof own->map);
+    const multi_region_region *own = multi_region_own(t);
+    dlab_send(t->out, region, DLAB_MULTI_REGION_COPY, own->next[region], own->round, &own->map,
+              sizeof own->map);
 }
 
 /* Everything is here: the region may act as the home that it has been given. */
-static void finish(const mr_turn *t)
+static void finish(const step_context *t)
 {
-    const dlab_mr *c = t->c;
-    mr_region *own = mr_own(t);
+    const dlab_multi_region *c = t->c;
+    multi_region_region *own = multi_region_own(t);
     const bool was_away = !own->ready;
     own->collecting = 0;
     own->ready = 1;
@@ -114,20 +117,20 @@ static void finish(const mr_turn *t)
         const uint32_t since = own->map.since[home], before = own->map.before[home];
         if (own->map.acting[home] != t->node || own->served[home] == since) continue;
         own->served[home] = since;
-        const bool from_other = before != MR_NOBODY && own->answered >> before & 1;
-        dlab_apply(t->out, DLAB_MR_TAKES, home, (uint64_t)since << 1 | from_other);
+        const bool from_other = before != MULTI_REGION_NOBODY && own->answered >> before & 1;
+        dlab_apply(t->out, DLAB_MULTI_REGION_TAKES, home, (uint64_t)since << 1 | from_other);
     }
     if (own->again) {
         own->again = 0;
-        dlab_mr_catch_up(t);
+        dlab_multi_region_catch_up(t);
     } else if (was_away) {
-        dlab_mr_renew(t);
+        dlab_multi_region_renew(t);
     }
 }
 
-void dlab_mr_catch_up(const mr_turn *t)
+void dlab_multi_region_catch_up(const step_context *t)
 {
-    mr_region *own = mr_own(t);
+    multi_region_region *own = multi_region_own(t);
     own->collecting = 1;
     own->round++;
     own->answered = 0;
@@ -139,9 +142,9 @@ void dlab_mr_catch_up(const mr_turn *t)
     if (own->wanted == 0) finish(t);
 }
 
-void dlab_mr_ask_again(const mr_turn *t)
+void dlab_multi_region_ask_again(const step_context *t)
 {
-    mr_region *own = mr_own(t);
+    multi_region_region *own = multi_region_own(t);
     if (!own->collecting) return;
     own->wanted &= own->map.up;
     for (uint32_t i = 0; i < t->c->regions; i++)
@@ -150,59 +153,61 @@ void dlab_mr_ask_again(const mr_turn *t)
 }
 
 /* The homes that this region serves: for their keys it is right. */
-static uint32_t served_homes(const mr_turn *t)
+static uint32_t served_homes(const step_context *t)
 {
-    const mr_region *own = mr_own(t);
+    const multi_region_region *own = multi_region_own(t);
     uint32_t homes = 0;
-    for (uint32_t home = 0; dlab_mr_has_homes(t->c) && home < t->c->regions; home++)
+    for (uint32_t home = 0; dlab_multi_region_has_homes(t->c) && home < t->c->regions; home++)
         if (own->map.acting[home] == t->node && own->served[home] == own->map.since[home])
             homes |= 1u << home;
     return homes;
 }
 
-void dlab_mr_give_copies(const mr_turn *t, const dlab_message *m)
+void dlab_multi_region_give_copies(const step_context *t, const dlab_message *m)
 {
     const uint32_t keys = t->c->clients.keys;
-    dlab_mr_adopt(t, m->body); /* who asks may be the new home: then this region stops */
+    dlab_multi_region_adopt(t, m->body); /* who asks may be the new home: then this region stops */
     const uint64_t round = (uint64_t)served_homes(t) << 32 | (uint32_t)m->b;
     for (uint32_t key = m->a; key < keys; key += t->c->chunk) {
         const uint32_t left = keys - key, count = left < t->c->chunk ? left : t->c->chunk;
-        dlab_send(t->out, m->from, DLAB_MR_COPIES, key, round, mr_cell_at(t->state, key),
-                  count * (uint32_t)sizeof(mr_cell));
+        dlab_send(t->out, m->from, DLAB_MULTI_REGION_COPIES, key, round, multi_region_cell_at(t->state, key),
+                  count * (uint32_t)sizeof(multi_region_cell));
     }
 }
 
 /* The bug: a region that gets its keys back leaves them as it has them. */
-static bool is_returning(const mr_turn *t)
+static bool is_returning(const step_context *t)
 {
-    const mr_region *own = mr_own(t);
+    const multi_region_region *own = multi_region_own(t);
     bool returns = false;
     for (uint32_t home = 0; t->c->bugs.unprepared && home < t->c->regions; home++)
-        returns = returns || (own->map.acting[home] == t->node && own->map.before[home] != MR_NOBODY &&
-                              own->served[home] != own->map.since[home]);
+        returns =
+            returns || (own->map.acting[home] == t->node && own->map.before[home] != MULTI_REGION_NOBODY &&
+                        own->served[home] != own->map.since[home]);
     return returns;
 }
 
-static void take_copy(const mr_turn *t, bool is_right, uint32_t key, const mr_cell *other)
+static void take_copy(const step_context *t, bool is_right, uint32_t key, const multi_region_cell *other)
 {
-    mr_cell *cell = mr_cell_at(t->state, key);
+    multi_region_cell *cell = multi_region_cell_at(t->state, key);
     if (other->version == cell->version || (!is_right && other->version < cell->version)) return;
     cell->version = other->version;
     cell->value = other->value;
     cell->updates = other->updates;
 }
 
-void dlab_mr_take_copies(const mr_turn *t, const dlab_message *m)
+void dlab_multi_region_take_copies(const step_context *t, const dlab_message *m)
 {
-    mr_region *own = mr_own(t);
-    const uint32_t count = m->length / (uint32_t)sizeof(mr_cell);
-    const mr_cell *cells = m->body;
+    multi_region_region *own = multi_region_own(t);
+    const uint32_t count = m->length / (uint32_t)sizeof(multi_region_cell);
+    const multi_region_cell *cells = m->body;
     if (!own->collecting || (uint32_t)m->b != own->round || m->a != own->next[m->from]) return;
     for (uint32_t i = 0; i < count; i++) {
         const uint32_t key = m->a + i;
-        if (!is_returning(t)) take_copy(t, m->b >> 32 >> dlab_mr_home(t->c, key) & 1, key, &cells[i]);
+        if (!is_returning(t))
+            take_copy(t, m->b >> 32 >> dlab_multi_region_home(t->c, key) & 1, key, &cells[i]);
     }
-    dlab_persist(t->out, m->a * sizeof(mr_cell), count * sizeof(mr_cell), false, 0);
+    dlab_persist(t->out, m->a * sizeof(multi_region_cell), count * sizeof(multi_region_cell), false, 0);
     own->next[m->from] += count;
     if (own->next[m->from] < t->c->clients.keys) return;
     own->answered |= 1u << m->from;

@@ -3,73 +3,84 @@
 
 #define ROLES(X) X(REGION, "region") X(CONTROLLER, "controller") X(USER, "user")
 enum { ROLES(DLAB_CODE) };
-const dlab_trace_schema dlab_mr_schema = { .messages = DLAB_LABELS(DLAB_MR_MESSAGES),
-                                           .timers = DLAB_LABELS(DLAB_MR_TIMERS),
-                                           .requests = DLAB_LABELS(DLAB_MR_REQUESTS),
-                                           .applies = DLAB_LABELS(DLAB_MR_APPLIES),
-                                           .notes = DLAB_LABELS(DLAB_MR_NOTES),
-                                           .states = DLAB_LABELS(DLAB_MR_STATES),
-                                           .roles = DLAB_NAMES(ROLES),
-                                           .invariants = DLAB_NAMES(DLAB_MR_INVARIANTS) };
+const dlab_trace_schema dlab_multi_region_schema = { .messages = DLAB_LABELS(DLAB_MULTI_REGION_MESSAGES),
+                                                     .timers = DLAB_LABELS(DLAB_MULTI_REGION_TIMERS),
+                                                     .requests = DLAB_LABELS(DLAB_MULTI_REGION_REQUESTS),
+                                                     .applies = DLAB_LABELS(DLAB_MULTI_REGION_APPLIES),
+                                                     .notes = DLAB_LABELS(DLAB_MULTI_REGION_NOTES),
+                                                     .states = DLAB_LABELS(DLAB_MULTI_REGION_STATES),
+                                                     .roles = DLAB_NAMES(ROLES),
+                                                     .invariants = DLAB_NAMES(DLAB_MULTI_REGION_INVARIANTS) };
 
-uint32_t dlab_mr_home(const dlab_mr *c, uint32_t key)
+uint32_t dlab_multi_region_home(const dlab_multi_region *c, uint32_t key)
 {
-    return c->p.pattern == DLAB_MR_HOME_PER_KEY ? key % c->regions : (uint32_t)c->p.home;
+    return c->p.pattern == DLAB_MULTI_REGION_HOME_PER_KEY ? key % c->regions : (uint32_t)c->p.home;
 }
 
-uint32_t dlab_mr_unsent(const dlab_mr *c, const void *state) { return mr_region_of(c, state)->count; }
-uint32_t dlab_mr_entry(const dlab_mr *c, const void *state) { return mr_user_of(c, state)->entry; }
+uint32_t dlab_multi_region_unsent(const dlab_multi_region *c, const void *state)
+{
+    return multi_region_region_of(c, state)->count;
+}
+uint32_t dlab_multi_region_entry(const dlab_multi_region *c, const void *state)
+{
+    return multi_region_user_of(c, state)->entry;
+}
 
 /* --- Users */
 
 static void send_operation(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out)
 {
-    const dlab_mr *c = protocol;
-    const mr_about about = { .client = node - c->first_client, .sequence = s->sequence, .key = s->key };
-    dlab_send(out, mr_user_of(c, s)->entry, s->kind == DLAB_CLIENT_READ ? DLAB_MR_READ : DLAB_MR_WRITE,
-              s->key, s->value, &about, sizeof about);
+    const dlab_multi_region *c = protocol;
+    const multi_region_about about = { .client = node - c->first_client,
+                                       .sequence = s->sequence,
+                                       .key = s->key };
+    dlab_send(out, multi_region_user_of(c, s)->entry,
+              s->kind == DLAB_CLIENT_READ ? DLAB_MULTI_REGION_READ : DLAB_MULTI_REGION_WRITE, s->key,
+              s->value, &about, sizeof about);
 }
 
 /* Most of what a user reads and writes belongs to their own region: the keys of which this is the number. */
 static uint32_t own_key(const void *protocol, uint32_t node, uint32_t key, dlab_rng *rng)
 {
-    const dlab_mr *c = protocol;
+    const dlab_multi_region *c = protocol;
     const uint32_t place = c->place[node - c->first_client], base = key - key % c->regions + place;
     if (c->p.locality == 0 || dlab_rng_unit(rng) >= c->p.locality) return key;
     return base < c->clients.keys ? base : base >= c->regions ? base - c->regions : key;
 }
 
 /* A new DNS answer is asked for when the old one has expired. */
-static void hear_routes(const dlab_mr *c, uint32_t client, mr_user *user, uint32_t up, dlab_outputs *out)
+static void hear_routes(const dlab_multi_region *c, uint32_t client, multi_region_user *user, uint32_t up,
+                        dlab_outputs *out)
 {
     user->up = up;
     if (c->keeps_address[client] || user->asks) return;
     user->asks = 1;
-    dlab_set_timer(out, DLAB_MR_TIMER_DNS, 0, c->ttl_ns);
+    dlab_set_timer(out, DLAB_MULTI_REGION_TIMER_DNS, 0, c->ttl_ns);
 }
 
 /* What the DNS answers. Clients of a region have consecutive numbers, so that they spread evenly. */
-static uint32_t entry_of(const dlab_mr *c, uint32_t client, uint32_t up)
+static uint32_t entry_of(const dlab_multi_region *c, uint32_t client, uint32_t up)
 {
     const uint32_t place = c->place[client];
     uint32_t left = 0;
-    if (c->p.reroute == DLAB_MR_REROUTE_NEAREST || (up >> place & 1) != 0) return mr_nearest_up(c, place, up);
+    if (c->p.reroute == DLAB_MULTI_REGION_REROUTE_NEAREST || (up >> place & 1) != 0)
+        return multi_region_nearest_up(c, place, up);
     for (uint32_t i = 0; i < c->regions; i++) left += up >> i & 1;
     for (uint32_t i = 0, k = left > 0 ? client % left : 0; i < c->regions; i++)
         if ((up >> i & 1) != 0 && k-- == 0) return i;
-    return MR_NOBODY;
+    return MULTI_REGION_NOBODY;
 }
 
-static void step_user(const dlab_mr *c, uint32_t node, dlab_client *s, const dlab_input *in,
+static void step_user(const dlab_multi_region *c, uint32_t node, dlab_client *s, const dlab_input *in,
                       dlab_outputs *out)
 {
     const uint32_t client = node - c->first_client;
-    mr_user *user = mr_user_of(c, s);
+    multi_region_user *user = multi_region_user_of(c, s);
     if (in->kind == DLAB_ON_START) user->entry = c->place[client];
-    if (in->kind == DLAB_ON_MESSAGE && in->message->kind == DLAB_MR_ROUTES) {
+    if (in->kind == DLAB_ON_MESSAGE && in->message->kind == DLAB_MULTI_REGION_ROUTES) {
         hear_routes(c, client, user, in->message->a, out);
     } else if (in->kind == DLAB_ON_MESSAGE) {
-        const mr_about *about = in->message->body;
+        const multi_region_about *about = in->message->body;
         if (about->refused && c->clients.retry_ns > 0) return; /* the user asks again after a while */
         const dlab_client_result result = { .sequence = about->sequence,
                                             .from = in->message->from,
@@ -77,10 +88,10 @@ static void step_user(const dlab_mr *c, uint32_t node, dlab_client *s, const dla
                                             .value = in->message->a,
                                             .version = in->message->b };
         dlab_client_reply(&c->clients, s, &result, out);
-    } else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_MR_TIMER_DNS) {
+    } else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_MULTI_REGION_TIMER_DNS) {
         const uint32_t entry = entry_of(c, client, user->up);
         user->asks = 0;
-        if (entry != MR_NOBODY) user->entry = entry;
+        if (entry != MULTI_REGION_NOBODY) user->entry = entry;
     } else {
         dlab_client_step(&c->clients, c, node, s, in, out);
     }
@@ -90,31 +101,32 @@ static void step_user(const dlab_mr *c, uint32_t node, dlab_client *s, const dla
 
 static uint32_t role(const dlab_core *core, uint32_t node)
 {
-    const dlab_mr *c = core->config;
+    const dlab_multi_region *c = core->config;
     return node < c->regions ? REGION : node == c->control ? CONTROLLER : USER;
 }
 
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
-    const mr_turn t = { .c = core->config, .node = node, .state = state, .in = in, .out = out };
+    const step_context t = { .c = core->config, .node = node, .state = state, .in = in, .out = out };
     if (in->kind == DLAB_ON_MESSAGE && in->message->corrupt) return; /* every message carries a checksum */
     switch (role(core, node)) {
-    case REGION: dlab_mr_region_step(&t); break;
-    case CONTROLLER: dlab_mr_control_step(&t); break;
+    case REGION: dlab_multi_region_region_step(&t); break;
+    case CONTROLLER: dlab_multi_region_control_step(&t); break;
     default: step_user(t.c, node, state, in, out);
     }
 }
 
 static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
 {
-    const dlab_mr *c = core->config;
+    const dlab_multi_region *c = core->config;
     (void)b;
     switch (role(core, node)) {
     case REGION:
-        *a = mr_cell_at(state, 0)->value;
-        return mr_region_of(c, state)->ready ? DLAB_MR_SERVES : DLAB_MR_CATCHES_UP;
-    case CONTROLLER: *a = ((const mr_control *)state)->map.up; return DLAB_MR_WATCHES;
-    default: return DLAB_MR_THINKING + dlab_client_lane(state, a);
+        *a = multi_region_cell_at(state, 0)->value;
+        return multi_region_region_of(c, state)->ready ? DLAB_MULTI_REGION_SERVES
+                                                       : DLAB_MULTI_REGION_CATCHES_UP;
+    case CONTROLLER: *a = ((const multi_region_control *)state)->map.up; return DLAB_MULTI_REGION_WATCHES;
+    default: return DLAB_MULTI_REGION_THINKING + dlab_client_lane(state, a);
     }
 }
 
@@ -122,50 +134,52 @@ static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, ui
 
 /* By home and by key; all writes are counted as in `updates` of a cell. */
 typedef struct ghost {
-    uint32_t epoch[DLAB_MR_REGIONS_MAX]; /* 0: the first one */
-    uint32_t taken, taker, from_other;   /* homes that have just been taken over (bits); by whom */
-    uint32_t broken, lost;               /* broken: invariant + 1 */
-    uint32_t proven;                     /* a key + 1 of which a quorum has just acknowledged this version */
+    uint32_t epoch[DLAB_MULTI_REGION_REGIONS_MAX]; /* 0: the first one */
+    uint32_t taken, taker, from_other;             /* homes that have just been taken over (bits); by whom */
+    uint32_t broken, lost;                         /* broken: invariant + 1 */
+    uint32_t proven; /* a key + 1 of which a quorum has just acknowledged this version */
     uint64_t version;
     struct {
         uint32_t accepted, acknowledged, kept; /* kept: when the home moved last */
     } of[];
 } ghost;
 
-uint32_t dlab_mr_lost(const void *g) { return ((const ghost *)g)->lost; }
+uint32_t dlab_multi_region_lost(const void *g) { return ((const ghost *)g)->lost; }
 
 static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dlab_output *o)
 {
-    const dlab_mr *c = core->config;
+    const dlab_multi_region *c = core->config;
     ghost *g = ghost_;
     const uint32_t a = o->message.a, epoch = (uint32_t)(o->message.b >> 32), updates = (uint32_t)o->message.b;
-    if (o->kind == DLAB_APPLY && c->p.pattern == DLAB_MR_QUORUM && o->message.kind == DLAB_MR_ACKNOWLEDGES) {
+    if (o->kind == DLAB_APPLY && c->p.pattern == DLAB_MULTI_REGION_QUORUM &&
+        o->message.kind == DLAB_MULTI_REGION_ACKNOWLEDGES) {
         g->proven = a + 1;
         g->version = o->message.b;
     }
-    if (o->kind != DLAB_APPLY || !dlab_mr_has_homes(c)) return;
-    if (o->message.kind == DLAB_MR_TAKES) {
+    if (o->kind != DLAB_APPLY || !dlab_multi_region_has_homes(c)) return;
+    if (o->message.kind == DLAB_MULTI_REGION_TAKES) {
         g->epoch[a] = (uint32_t)(o->message.b >> 1);
         g->taken |= 1u << a;
         g->from_other = (g->from_other & ~(1u << a)) | (uint32_t)(o->message.b & 1) << a;
         g->taker = node;
-    } else if (o->message.kind == DLAB_MR_ACCEPTS) {
-        if (epoch < g->epoch[dlab_mr_home(c, a)]) g->broken = DLAB_MR_ONE_HOME + 1;
+    } else if (o->message.kind == DLAB_MULTI_REGION_ACCEPTS) {
+        if (epoch < g->epoch[dlab_multi_region_home(c, a)]) g->broken = DLAB_MULTI_REGION_ONE_HOME + 1;
         else g->of[a].accepted = updates;
-    } else if (o->message.kind == DLAB_MR_ACKNOWLEDGES) {
-        if (epoch < g->epoch[dlab_mr_home(c, a)]) g->lost += updates > g->of[a].kept;
+    } else if (o->message.kind == DLAB_MULTI_REGION_ACKNOWLEDGES) {
+        if (epoch < g->epoch[dlab_multi_region_home(c, a)]) g->lost += updates > g->of[a].kept;
         else if (updates > g->of[a].acknowledged) g->of[a].acknowledged = updates;
     }
 }
 
 /* A home has moved: which writes does the new one have? */
-static void compare(const dlab_mr *c, const dlab_view *view, ghost *g)
+static void compare(const dlab_multi_region *c, const dlab_view *view, ghost *g)
 {
     for (uint32_t key = 0; key < c->clients.keys; key++) {
-        const uint32_t home = dlab_mr_home(c, key),
-                       has = mr_cell_at(dlab_view_node(view, g->taker), key)->updates;
+        const uint32_t home = dlab_multi_region_home(c, key),
+                       has = multi_region_cell_at(dlab_view_node(view, g->taker), key)->updates;
         if ((g->taken >> home & 1) == 0) continue;
-        if (g->from_other >> home & 1 && has < g->of[key].accepted) g->broken = DLAB_MR_CAUGHT_UP + 1;
+        if (g->from_other >> home & 1 && has < g->of[key].accepted)
+            g->broken = DLAB_MULTI_REGION_CAUGHT_UP + 1;
         if (g->of[key].acknowledged > has) g->lost += g->of[key].acknowledged - has;
         g->of[key].accepted = g->of[key].acknowledged = g->of[key].kept = has;
     }
@@ -173,18 +187,18 @@ static void compare(const dlab_mr *c, const dlab_view *view, ghost *g)
 }
 
 /* How many regions have what has been acknowledged? Those that are down may have it on their disks. */
-static void count_copies(const dlab_mr *c, const dlab_view *view, ghost *g)
+static void count_copies(const dlab_multi_region *c, const dlab_view *view, ghost *g)
 {
     uint32_t copies = 0;
     for (uint32_t i = 0; i < c->regions; i++)
-        copies +=
-            !view->running[i] || mr_cell_at(dlab_view_node(view, i), g->proven - 1)->version >= g->version;
-    if (2 * copies <= c->regions) g->broken = DLAB_MR_MAJORITY + 1;
+        copies += !view->running[i] ||
+                  multi_region_cell_at(dlab_view_node(view, i), g->proven - 1)->version >= g->version;
+    if (2 * copies <= c->regions) g->broken = DLAB_MULTI_REGION_MAJORITY + 1;
     g->proven = 0;
     g->version = 0;
 }
 
-static int check(const dlab_core *core, const dlab_view *view)
+static int core_check(const dlab_core *core, const dlab_view *view)
 {
     ghost *g = view->ghost;
     if (g->taken != 0) compare(core->config, view, g);
@@ -194,63 +208,66 @@ static int check(const dlab_core *core, const dlab_view *view)
 
 static size_t in_words(size_t bytes) { return (bytes + 7) & ~(size_t)7; }
 
-static void lay_out(dlab_mr *c)
+static void lay_out(dlab_multi_region *c)
 {
-    const size_t keys = c->clients.keys, clients = c->clients.clients, cells = keys * sizeof(mr_cell);
-    c->durable = cells > sizeof(mr_control) ? cells : in_words(sizeof(mr_control));
+    const size_t keys = c->clients.keys, clients = c->clients.clients,
+                 cells = keys * sizeof(multi_region_cell);
+    c->durable = cells > sizeof(multi_region_control) ? cells : in_words(sizeof(multi_region_control));
     c->region = c->durable;
-    c->last = c->region + sizeof(mr_region);
+    c->last = c->region + sizeof(multi_region_region);
     c->pending = in_words(c->last + clients * sizeof(uint32_t));
-    c->ring = c->pending + clients * sizeof(mr_pending);
-    c->region_bytes = c->ring + c->ring_size * sizeof(mr_waiting);
+    c->ring = c->pending + clients * sizeof(multi_region_pending);
+    c->region_bytes = c->ring + c->ring_size * sizeof(multi_region_waiting);
     c->user = in_words(dlab_client_bytes(&c->clients));
-    c->chunk = keys < MR_CHUNK_MAX ? (uint32_t)keys : MR_CHUNK_MAX;
+    c->chunk = keys < MULTI_REGION_CHUNK_MAX ? (uint32_t)keys : MULTI_REGION_CHUNK_MAX;
 }
 
-dlab_core dlab_mr_core(dlab_mr *c)
+dlab_core dlab_multi_region_core(dlab_multi_region *c)
 {
-    c->clients.timers = DLAB_MR_TIMER_THINK;
-    c->clients.notes = DLAB_MR_NOTE_INVOKE;
-    c->clients.requests = DLAB_MR_ASK_READ;
+    c->clients.timers = DLAB_MULTI_REGION_TIMER_THINK;
+    c->clients.notes = DLAB_MULTI_REGION_NOTE_INVOKE;
+    c->clients.requests = DLAB_MULTI_REGION_ASK_READ;
     c->clients.send = send_operation;
     c->clients.key_of = own_key;
     lay_out(c);
-    const size_t user = c->user + sizeof(mr_user), copies = c->chunk * sizeof(mr_cell);
-    const size_t body = copies > sizeof(mr_map) ? copies : sizeof(mr_map);
+    const size_t user = c->user + sizeof(multi_region_user), copies = c->chunk * sizeof(multi_region_cell);
+    const size_t body = copies > sizeof(multi_region_map) ? copies : sizeof(multi_region_map);
     const uint32_t chunks = c->clients.keys / c->chunk + 1;
     const uint32_t per_client = c->p.sync_copies > 0 ? 2 : 1; /* a released write is noted and answered */
-    return (dlab_core){ .name = "store in regions",
-                        .config = c,
-                        .nodes = c->first_client + c->clients.clients,
-                        .timers = DLAB_MR_TIMER_COUNT,
-                        .state_bytes = c->region_bytes > user ? c->region_bytes : user,
-                        .durable = c->durable,
-                        .ghost_bytes = sizeof(ghost) + c->clients.keys * sizeof(uint32_t[3]),
-                        .outputs_max = 160 + per_client * c->clients.clients + chunks + 4 * c->regions,
-                        .bytes_max = (uint32_t)(c->clients.keys * sizeof(mr_cell) + 32 * 1024),
-                        .body_max = (uint32_t)(body > sizeof(mr_pending) ? body : sizeof(mr_pending)),
-                        .schema = &dlab_mr_schema,
-                        .step = step,
-                        .observe = observe,
-                        .check = check,
-                        .role = role,
-                        .lane = lane,
-                        .first_small = c->first_client,
-                        .small_bytes = user };
+    return (dlab_core){
+        .name = "store in regions",
+        .config = c,
+        .nodes = c->first_client + c->clients.clients,
+        .timers = DLAB_MULTI_REGION_TIMER_COUNT,
+        .state_bytes = c->region_bytes > user ? c->region_bytes : user,
+        .durable = c->durable,
+        .ghost_bytes = sizeof(ghost) + c->clients.keys * sizeof(uint32_t[3]),
+        .outputs_max = 160 + per_client * c->clients.clients + chunks + 4 * c->regions,
+        .bytes_max = (uint32_t)(c->clients.keys * sizeof(multi_region_cell) + 32 * 1024),
+        .body_max = (uint32_t)(body > sizeof(multi_region_pending) ? body : sizeof(multi_region_pending)),
+        .schema = &dlab_multi_region_schema,
+        .step = step,
+        .observe = observe,
+        .check = core_check,
+        .role = role,
+        .lane = lane,
+        .first_small = c->first_client,
+        .small_bytes = user
+    };
 }
 
 /* --- For an explorer */
 
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 {
-    const dlab_mr *c = core->config;
+    const dlab_multi_region *c = core->config;
     if (role(core, node) == REGION) {
-        mr_region *own = mr_region_of(c, state);
+        multi_region_region *own = multi_region_region_of(c, state);
         own->lease_until = dlab_older(own->lease_until, ns);
         own->filled_at = dlab_older(own->filled_at, ns);
-        for (uint32_t i = 0; i < MR_ROUNDS; i++) own->beats[i] = dlab_older(own->beats[i], ns);
+        for (uint32_t i = 0; i < MULTI_REGION_ROUNDS; i++) own->beats[i] = dlab_older(own->beats[i], ns);
     } else if (role(core, node) == CONTROLLER) {
-        mr_control *own = state;
+        multi_region_control *own = state;
         for (uint32_t i = 0; i < c->regions; i++) own->heard[i] = dlab_older(own->heard[i], ns);
     }
 }
@@ -258,21 +275,21 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 /* Who acts for whom; what a region holds of the first key; what a user has been told. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
-    const dlab_mr *c = core->config;
+    const dlab_multi_region *c = core->config;
     const dlab_client *s = state;
     if (role(core, node) == USER)
         return (uint64_t)s->sequence << 40 | (uint64_t)s->waiting << 32 | (uint32_t)s->answer;
-    if (role(core, node) == CONTROLLER) return ((const mr_control *)state)->map.version;
-    return mr_cell_at(state, 0)->version << 1 | mr_region_of(c, state)->ready;
+    if (role(core, node) == CONTROLLER) return ((const multi_region_control *)state)->map.version;
+    return multi_region_cell_at(state, 0)->version << 1 | multi_region_region_of(c, state)->ready;
 }
 
-void dlab_mr_subject_open(dlab_mr_subject *s, const dlab_mr *like)
+void dlab_multi_region_search_target_open(dlab_multi_region_search_target *s, const dlab_multi_region *like)
 {
     s->store = *like;
     s->store.clients.popularity = NULL;
-    s->core = dlab_mr_core(&s->store);
-    const dlab_mr *c = &s->store;
-    s->subject = (dlab_subject){
+    s->core = dlab_multi_region_core(&s->store);
+    const dlab_multi_region *c = &s->store;
+    s->target = (dlab_subject){
         .core = &s->core,
         .servers = c->first_client,
         .clients = &s->store.clients,
@@ -283,8 +300,8 @@ void dlab_mr_subject_open(dlab_mr_subject *s, const dlab_mr *like)
         .outline = outline
     };
     for (uint32_t client = 0; client < c->clients.clients; client++)
-        for (uint32_t kind = DLAB_MR_ASK_READ; kind <= DLAB_MR_ASK_WRITE; kind++)
-            if (s->subject.request_count < DLAB_CLUSTER_REQUESTS_MAX)
-                s->requests[s->subject.request_count++] =
+        for (uint32_t kind = DLAB_MULTI_REGION_ASK_READ; kind <= DLAB_MULTI_REGION_ASK_WRITE; kind++)
+            if (s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX)
+                s->requests[s->target.request_count++] =
                     (dlab_request){ .node = c->first_client + client, .kind = kind, .a = c->place[client] };
 }

@@ -5,12 +5,12 @@
 
 #include "models/replication/multi_region/internal.h"
 
-#define RTT(m, doc_)                                                                               \
-    DLAB_FIELD(dlab_mr_place, m, .unit = "s", .display = "ms", .dflt = -1, DLAB_OFF(-1), .min = 0, \
+#define RTT(m, doc_)                                                                                         \
+    DLAB_FIELD(dlab_multi_region_place, m, .unit = "s", .display = "ms", .dflt = -1, DLAB_OFF(-1), .min = 0, \
                .max = 10, .low = 0, .high = 0.4, .doc = doc_)
 static const dlab_field geography_columns[] = {
-    DLAB_FIELD(dlab_mr_place, name, .doc = "Name of the region."),
-    DLAB_FIELD(dlab_mr_place, users, .dflt = 1, .min = 0, .max = 1e9, .low = 0, .high = 100,
+    DLAB_FIELD(dlab_multi_region_place, name, .doc = "Name of the region."),
+    DLAB_FIELD(dlab_multi_region_place, users, .dflt = 1, .min = 0, .max = 1e9, .low = 0, .high = 100,
                .doc = "Users of this region, as a share or a number; only the proportions count."),
     RTT(rtt_0, "Round trip to the first region. None: as in the other direction."),
     RTT(rtt_1, "Round trip to the second region."),
@@ -22,64 +22,66 @@ static const dlab_field geography_columns[] = {
     RTT(rtt_7, "Round trip to the eighth region."),
     DLAB_END,
 };
-const dlab_table dlab_mr_geography_table = {
+const dlab_table dlab_multi_region_geography_table = {
     .name = "geography",
     .doc = "Regions in rows: their names, their users, and the matrix of round trips between them.",
     .columns = geography_columns,
-    .row_size = sizeof(dlab_mr_place),
+    .row_size = sizeof(dlab_multi_region_place),
 };
 
-const dlab_field dlab_mr_fields[] = {
-    DLAB_FIELD(dlab_mr_params, regions, .dflt = 3, DLAB_OFF(0), .min = 1, .max = DLAB_MR_REGIONS_MAX,
-               .low = 2, .high = 5, .group = "Regions",
+const dlab_field dlab_multi_region_fields[] = {
+    DLAB_FIELD(dlab_multi_region_params, regions, .dflt = 3, DLAB_OFF(0), .min = 1,
+               .max = DLAB_MULTI_REGION_REGIONS_MAX, .low = 2, .high = 5, .group = "Regions",
                .doc = "Number of regions: the first rows of geography. None: all of them."),
     DLAB_FIELD(
-        dlab_mr_params, geography, .table = &dlab_mr_geography_table,
+        dlab_multi_region_params, geography, .table = &dlab_multi_region_geography_table,
         .doc = "Your regions: names, users and round trips. By default Virginia, Ireland, Tokyo, Sao Paulo, "
                "Sydney and Oregon, with equally many users."),
-    DLAB_FIELD(dlab_mr_params, rtt_scale, .dflt = 1, .min = 0, .max = 100, .low = 0.5, .high = 2,
+    DLAB_FIELD(dlab_multi_region_params, rtt_scale, .dflt = 1, .min = 0, .max = 100, .low = 0.5, .high = 2,
                .doc = "Factor on all round trips between regions."),
-    DLAB_FIELD(dlab_mr_params, pattern, .choices = DLAB_NAMES(DLAB_MR_PATTERNS), .group = "Data",
-               .doc =
-                   "Who answers. single_home: one region; read_local: one region takes writes, each answers "
-                   "reads; home_per_key: the region to which a key belongs; active_active: each region, the "
-                   "later write wins; quorum: a majority of regions."),
-    DLAB_FIELD(dlab_mr_params, home, .dflt = 0, .min = 0, .max = DLAB_MR_REGIONS_MAX - 1, .low = 0, .high = 2,
+    DLAB_FIELD(
+        dlab_multi_region_params, pattern, .choices = DLAB_NAMES(DLAB_MULTI_REGION_PATTERNS), .group = "Data",
+        .doc = "Who answers. single_home: one region; read_local: one region takes writes, each answers "
+               "reads; home_per_key: the region to which a key belongs; active_active: each region, the "
+               "later write wins; quorum: a majority of regions."),
+    DLAB_FIELD(dlab_multi_region_params, home, .dflt = 0, .min = 0, .max = DLAB_MULTI_REGION_REGIONS_MAX - 1,
+               .low = 0, .high = 2,
                .doc = "Number of the region that takes writes with single_home and read_local, from 0."),
-    DLAB_FIELD(dlab_mr_params, locality, DLAB_SHARE, .dflt = 0.9, .low = 0, .high = 1,
+    DLAB_FIELD(dlab_multi_region_params, locality, DLAB_SHARE, .dflt = 0.9, .low = 0, .high = 1,
                .doc =
                    "Fraction of operations on keys that belong to the user's own region. The others are on "
                    "any key."),
     DLAB_FIELD(
-        dlab_mr_params, sync_copies, .dflt = 0, .min = 0, .max = DLAB_MR_REGIONS_MAX - 1, .low = 0, .high = 2,
+        dlab_multi_region_params, sync_copies, .dflt = 0, .min = 0, .max = DLAB_MULTI_REGION_REGIONS_MAX - 1,
+        .low = 0, .high = 2,
         .doc = "Number of other regions that must have a write before its home acknowledges it, as long as "
                "so many are up. 0: replication is asynchronous."),
-    DLAB_FIELD(dlab_mr_params, async_lag, .unit = "s", .display = "ms", .log_scale = true, .dflt = 0.2,
-               .min = 0, .max = 3600, .low = 0.01, .high = 10,
+    DLAB_FIELD(dlab_multi_region_params, async_lag, .unit = "s", .display = "ms", .log_scale = true,
+               .dflt = 0.2, .min = 0, .max = 3600, .low = 0.01, .high = 10,
                .doc = "Time from an asynchronous write until it is sent to the other regions."),
 
-    DLAB_FIELD(dlab_mr_params, detect, .unit = "s", .dflt = 60, .min = 0.1, .max = 1e5, .low = 5, .high = 300,
-               .log_scale = true, .group = "Failover",
+    DLAB_FIELD(dlab_multi_region_params, detect, .unit = "s", .dflt = 60, .min = 0.1, .max = 1e5, .low = 5,
+               .high = 300, .log_scale = true, .group = "Failover",
                .doc = "Time without a sign of life after which a region counts as lost."),
-    DLAB_FIELD(dlab_mr_params, failover_success, DLAB_SHARE, .dflt = 0.95, .low = 0.5, .high = 1,
+    DLAB_FIELD(dlab_multi_region_params, failover_success, DLAB_SHARE, .dflt = 0.95, .low = 0.5, .high = 1,
                .doc = "Probability that an automatic failover of the data works. Else operators do it."),
-    DLAB_FIELD(dlab_mr_params, manual_failover, .unit = "s", .dflt = 1800, .min = 0, .max = 1e6, .low = 60,
-               .high = 7200, .log_scale = true,
+    DLAB_FIELD(dlab_multi_region_params, manual_failover, .unit = "s", .dflt = 1800, .min = 0, .max = 1e6,
+               .low = 60, .high = 7200, .log_scale = true,
                .doc = "Time that operators take for a failover when the automatic one has failed."),
-    DLAB_FIELD(dlab_mr_params, failback_delay, .unit = "s", .dflt = 60, DLAB_OFF(INFINITY), .min = 0,
-               .max = 1e6, .low = 0, .high = 600,
+    DLAB_FIELD(dlab_multi_region_params, failback_delay, .unit = "s", .dflt = 60, DLAB_OFF(INFINITY),
+               .min = 0, .max = 1e6, .low = 0, .high = 600,
                .doc = "Time after which a region that has come back gets its keys back. None: never."),
-    DLAB_FIELD(dlab_mr_params, dns_ttl, .unit = "s", .dflt = 60, .min = 0, .max = 1e6, .low = 5, .high = 300,
-               .log_scale = true,
+    DLAB_FIELD(dlab_multi_region_params, dns_ttl, .unit = "s", .dflt = 60, .min = 0, .max = 1e6, .low = 5,
+               .high = 300, .log_scale = true,
                .doc = "Time for which users keep a DNS answer, and go on to a lost region."),
-    DLAB_FIELD(dlab_mr_params, ttl_ignored, DLAB_SHARE, .dflt = 0.05, .low = 0, .high = 0.3,
+    DLAB_FIELD(dlab_multi_region_params, ttl_ignored, DLAB_SHARE, .dflt = 0.05, .low = 0, .high = 0.3,
                .doc = "Fraction of users whose software never asks the DNS again."),
-    DLAB_FIELD(dlab_mr_params, headroom, .dflt = 1.5, DLAB_OFF(INFINITY), .min = 0.01, .max = 1e6, .low = 1,
-               .high = 3,
+    DLAB_FIELD(dlab_multi_region_params, headroom, .dflt = 1.5, DLAB_OFF(INFINITY), .min = 0.01, .max = 1e6,
+               .low = 1, .high = 3,
                .doc =
                    "Requests that a region can serve, as a multiple of those of its own users. What is above "
                    "is refused. A region without users is as large as the largest one. None: no limit."),
-    DLAB_FIELD(dlab_mr_params, reroute, .choices = DLAB_NAMES(DLAB_MR_REROUTES),
+    DLAB_FIELD(dlab_multi_region_params, reroute, .choices = DLAB_NAMES(DLAB_MULTI_REGION_REROUTES),
                .doc =
                    "Where the DNS sends the users of a lost region. nearest: to the region nearest to them; "
                    "spread: evenly to all that are left."),
@@ -88,12 +90,13 @@ const dlab_field dlab_mr_fields[] = {
 
 /* Round trips in ms, rounded. The averages that IBM Cloud published for August 2024 differ by at most 15 %,
  * with Washington and London for Virginia and Ireland; they have none for Oregon. */
-static const double known[DLAB_MR_REGIONS_KNOWN][DLAB_MR_REGIONS_KNOWN] = {
+static const double known[DLAB_MULTI_REGION_REGIONS_KNOWN][DLAB_MULTI_REGION_REGIONS_KNOWN] = {
     { 0, 75, 160, 115, 200, 65 },   { 75, 0, 210, 180, 260, 130 },  { 160, 210, 0, 255, 105, 100 },
     { 115, 180, 255, 0, 310, 175 }, { 200, 260, 105, 310, 0, 140 }, { 65, 130, 100, 175, 140, 0 },
 };
 
-static int read_geography(dlab_mr *c, const dlab_mr_place *rows, size_t count, dlab_error *err)
+static int read_geography(dlab_multi_region *c, const dlab_multi_region_place *rows, size_t count,
+                          dlab_error *err)
 {
     for (uint32_t i = 0; i < c->regions; i++)
         for (uint32_t k = 0; k < c->regions; k++) {
@@ -109,7 +112,7 @@ static int read_geography(dlab_mr *c, const dlab_mr_place *rows, size_t count, d
     return DLAB_OK;
 }
 
-static void sort_by_distance(dlab_mr *c)
+static void sort_by_distance(dlab_multi_region *c)
 {
     for (uint32_t i = 0; i < c->regions; i++) {
         uint8_t *order = c->nearest[i];
@@ -124,7 +127,7 @@ static void sort_by_distance(dlab_mr *c)
 }
 
 /* Every client lives somewhere; the regions' shares are met as closely as whole clients can. */
-static int settle(dlab_mr *c, const dlab_mr_place *rows, size_t count, dlab_error *err)
+static int settle(dlab_multi_region *c, const dlab_multi_region_place *rows, size_t count, dlab_error *err)
 {
     const uint32_t clients = c->clients.clients;
     double all = 0, before = 0;
@@ -144,26 +147,26 @@ static int settle(dlab_mr *c, const dlab_mr_place *rows, size_t count, dlab_erro
 }
 
 /* A link that no row of `links` describes takes the distance between the places of its ends. */
-static void lay(dlab_net *net, uint32_t from, uint32_t to, uint32_t law)
+static void lay(dlab_net *net, uint32_t from, uint32_t to, uint32_t link_kind)
 {
     dlab_link *link = dlab_net_link(net, from, to);
-    if (link->law == 0) link->law = law;
+    if (link->law == 0) link->law = link_kind;
 }
 
-int dlab_mr_lay_links(const dlab_mr *c, dlab_net *net)
+int dlab_multi_region_lay_links(const dlab_multi_region *c, dlab_net *net)
 {
-    uint32_t laws[DLAB_MR_REGIONS_MAX][DLAB_MR_REGIONS_MAX];
+    uint32_t link_kinds[DLAB_MULTI_REGION_REGIONS_MAX][DLAB_MULTI_REGION_REGIONS_MAX];
     for (uint32_t i = 0; i < c->regions; i++)
         for (uint32_t k = 0; k < c->regions; k++) {
             dlab_distribution delay = net->p->delay;
             delay.shift += c->rtt[i][k] / 2;
-            if (dlab_net_add_delay(net, &delay, &laws[i][k])) return net->ctx->err.code;
+            if (dlab_net_add_delay(net, &delay, &link_kinds[i][k])) return net->ctx->err.code;
         }
     for (uint32_t i = 0; i < c->regions; i++) {
-        for (uint32_t k = 0; k < c->regions; k++) lay(net, i, k, laws[i][k]);
+        for (uint32_t k = 0; k < c->regions; k++) lay(net, i, k, link_kinds[i][k]);
         for (uint32_t k = 0; k < c->clients.clients; k++) {
-            lay(net, i, c->first_client + k, laws[i][c->place[k]]);
-            lay(net, c->first_client + k, i, laws[c->place[k]][i]);
+            lay(net, i, c->first_client + k, link_kinds[i][c->place[k]]);
+            lay(net, c->first_client + k, i, link_kinds[c->place[k]][i]);
         }
     }
     return DLAB_OK;
@@ -171,13 +174,14 @@ int dlab_mr_lay_links(const dlab_mr *c, dlab_net *net)
 
 static int64_t or_never(double seconds) { return isinf(seconds) ? DLAB_TIME_MAX : dlab_ns(seconds); }
 
-int dlab_mr_open(dlab_mr *c, const dlab_mr_place *rows, size_t count, double write_rate, dlab_error *err)
+int dlab_multi_region_open(dlab_multi_region *c, const dlab_multi_region_place *rows, size_t count,
+                           double write_rate, dlab_error *err)
 {
-    const int64_t most = count == 0 ? DLAB_MR_REGIONS_KNOWN : (int64_t)count;
+    const int64_t most = count == 0 ? DLAB_MULTI_REGION_REGIONS_KNOWN : (int64_t)count;
     const int64_t regions = c->p.regions > 0 ? c->p.regions : count == 0 ? 3 : most;
-    if (regions > most || regions > DLAB_MR_REGIONS_MAX)
+    if (regions > most || regions > DLAB_MULTI_REGION_REGIONS_MAX)
         return dlab_fail(err, DLAB_EINVAL, "regions = %lld, but geography has %lld (at most %d)",
-                         (long long)regions, (long long)most, DLAB_MR_REGIONS_MAX);
+                         (long long)regions, (long long)most, DLAB_MULTI_REGION_REGIONS_MAX);
     if (c->p.home >= regions)
         return dlab_fail(err, DLAB_EINVAL, "home = %lld must be below regions = %lld", (long long)c->p.home,
                          (long long)regions);

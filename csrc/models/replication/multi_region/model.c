@@ -30,7 +30,7 @@
       "on_a_majority", "pattern=quorum outage=0 duration=10")
 
 DLAB_DEFINE_BUGS(BUGS);
-DLAB_DEFINE_VIOLATION_FIELDS(DLAB_MR_INVARIANTS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_MULTI_REGION_INVARIANTS);
 
 #define OUTAGES(X) X(OUTAGE_CRASH, "crash") X(OUTAGE_ISOLATED, "isolated") X(OUTAGE_GRAY, "gray")
 enum { OUTAGES(DLAB_CODE) };
@@ -38,7 +38,7 @@ enum { OUTAGES(DLAB_CODE) };
 enum { KEYS_MAX = 2000 };
 
 typedef struct params {
-    dlab_mr_params store;
+    dlab_multi_region_params store;
     int64_t clients, keys;
     double client_rate, write_fraction, zipf, op_timeout, retry_timeout;
     dlab_distribution delay;
@@ -56,13 +56,13 @@ typedef struct params {
 } params;
 
 typedef struct metrics {
-    dlab_mr_metrics seen;
+    dlab_multi_region_metrics seen;
     dlab_trial_metrics trial;
     dlab_violations invariants;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, store, dlab_mr_fields),
+    DLAB_GROUP(params, store, dlab_multi_region_fields),
     DLAB_FIELD(params, clients, .dflt = 300, .min = 1, .max = DLAB_CLIENTS_MAX, .low = 30, .high = 1000,
                .log_scale = true, .group = "Users",
                .doc = "Number of users in all regions together. Each has at most one operation in progress."),
@@ -99,8 +99,8 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, outage_kind, .choices = DLAB_NAMES(OUTAGES),
                .doc = "crash: the region stops; isolated: it runs, but only its own users reach it; gray: it "
                       "loses a fraction gray_loss of the messages that it sends."),
-    DLAB_FIELD(params, lost_region, .dflt = 0, DLAB_OFF(-1), .min = 0, .max = DLAB_MR_REGIONS_MAX - 1,
-               .low = 0, .high = 2,
+    DLAB_FIELD(params, lost_region, .dflt = 0, DLAB_OFF(-1), .min = 0,
+               .max = DLAB_MULTI_REGION_REGIONS_MAX - 1, .low = 0, .high = 2,
                .doc = "Number of the region that is lost, from 0. None: any, all equally likely."),
     DLAB_FIELD(params, gray_loss, DLAB_SHARE, .dflt = 0.5, .low = 0, .high = 1,
                .doc = "Fraction of its messages that a gray region loses."),
@@ -126,7 +126,7 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, seen, dlab_mr_metric_fields),
+    DLAB_GROUP(metrics, seen, dlab_multi_region_metric_fields),
     DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
     DLAB_END,
@@ -166,7 +166,7 @@ static dlab_fault_row outage_of(const params *p, uint32_t region)
                              .disk = DLAB_KEEP_SYNCED };
 }
 
-static int open_store(const params *p, const dlab_pool *pool, dlab_mr *store, dlab_error *err)
+static int open_store(const params *p, const dlab_pool *pool, dlab_multi_region *store, dlab_error *err)
 {
     const dlab_clients clients = { .clients = p->clients,
                                    .keys = p->keys,
@@ -174,14 +174,16 @@ static int open_store(const params *p, const dlab_pool *pool, dlab_mr *store, dl
                                    .read_fraction = 1 - p->write_fraction,
                                    .op_timeout = p->op_timeout };
     const dlab_ref table = p->store.geography;
-    const dlab_mr_place *rows =
-        table.count > 0 ? (const dlab_mr_place *)pool->tables[table.table].rows + table.first : NULL;
-    *store = (dlab_mr){ .p = p->store,
-                        .clients = dlab_client_rules_of(&clients, 1),
-                        .bugs = { .unfenced = p->bug == BUG_FAILOVER_WITHOUT_FENCING,
-                                  .unprepared = p->bug == BUG_FAILBACK_BEFORE_CATCH_UP,
-                                  .halved = p->bug == BUG_HALF_IS_A_MAJORITY } };
-    if (dlab_mr_open(store, rows, table.count, p->client_rate * p->write_fraction, err)) return err->code;
+    const dlab_multi_region_place *rows =
+        table.count > 0 ? (const dlab_multi_region_place *)pool->tables[table.table].rows + table.first
+                        : NULL;
+    *store = (dlab_multi_region){ .p = p->store,
+                                  .clients = dlab_client_rules_of(&clients, 1),
+                                  .bugs = { .unfenced = p->bug == BUG_FAILOVER_WITHOUT_FENCING,
+                                            .unprepared = p->bug == BUG_FAILBACK_BEFORE_CATCH_UP,
+                                            .halved = p->bug == BUG_HALF_IS_A_MAJORITY } };
+    if (dlab_multi_region_open(store, rows, table.count, p->client_rate * p->write_fraction, err))
+        return err->code;
     store->clients.retry_ns = isinf(p->retry_timeout) ? 0 : dlab_ns(p->retry_timeout);
     uint32_t largest = 0;
     for (uint32_t i = 0; i < store->regions; i++)
@@ -194,9 +196,9 @@ static int open_store(const params *p, const dlab_pool *pool, dlab_mr *store, dl
 }
 
 /* Users think less where they wait more, so that all together ask as often as they should. */
-static double set_pace(const params *p, const dlab_pool *pool, dlab_mr *store)
+static double set_pace(const params *p, const dlab_pool *pool, dlab_multi_region *store)
 {
-    const double wait = dlab_mr_latency(store, dlab_distribution_mean(&p->delay, pool), 0).wait;
+    const double wait = dlab_multi_region_latency(store, dlab_distribution_mean(&p->delay, pool), 0).wait;
     const double think = (double)p->clients / p->client_rate - wait;
     if (think > 0) store->clients.think_ns = dlab_ns(2 * think);
     return wait;
@@ -205,7 +207,7 @@ static double set_pace(const params *p, const dlab_pool *pool, dlab_mr *store)
 /* --- A run */
 
 typedef struct site { /* what begins with the world */
-    dlab_mr_watch watch;
+    dlab_multi_region_monitor monitor;
     const params *p;
 } site;
 
@@ -213,7 +215,7 @@ static int begin(void *arg, dlab_world *w)
 {
     const site *x = arg;
     const params *p = x->p;
-    if (dlab_mr_lay_links(x->watch.store, &w->net)) return w->ctx->err.code;
+    if (dlab_multi_region_lay_links(x->monitor.store, &w->net)) return w->ctx->err.code;
     /* Just before the region stops. */
     const int64_t before = dlab_ns(p->outage_start) - 1;
     return is_lost(p) && before > 0 ? dlab_world_at(w, before, DLAB_EVENT_MODEL, 0, 0, 0) : DLAB_OK;
@@ -223,7 +225,7 @@ static int begin(void *arg, dlab_world *w)
 static bool is_linearizable(const params *p, const dlab_pool *pool)
 {
     const dlab_trial_params around = around_of(p);
-    return p->store.pattern == DLAB_MR_QUORUM && isinf(p->retry_timeout) &&
+    return p->store.pattern == DLAB_MULTI_REGION_QUORUM && isinf(p->retry_timeout) &&
            dlab_trial_knows_time(&around, pool) && !dlab_faults_lose_disks(p->faults, pool);
 }
 
@@ -232,7 +234,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const params *p = params_;
     metrics *m = metrics_;
     const dlab_trial_params around = around_of(p);
-    dlab_mr *store = dlab_alloc(ctx, 1, sizeof *store);
+    dlab_multi_region *store = dlab_alloc(ctx, 1, sizeof *store);
     site *x = dlab_alloc(ctx, 1, sizeof *x);
     uint16_t beside[DLAB_CLIENTS_MAX];
     dlab_zipf popularity;
@@ -242,7 +244,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         return ctx->err.code;
     store->clients.popularity = &popularity;
     (void)set_pace(p, ctx->pool, store);
-    const dlab_core core = dlab_mr_core(store);
+    const dlab_core core = dlab_multi_region_core(store);
     for (uint32_t k = 0; k < store->clients.clients; k++) beside[k] = store->place[k];
     dlab_stream(ctx, &rng, dlab_purpose_of("replication.multi_region.lost"), 0);
     const uint32_t any = (uint32_t)dlab_rng_below(&rng, store->regions);
@@ -250,14 +252,14 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const dlab_fault_row outage = outage_of(p, lost);
     dlab_staleness stale = { .lost = 0 };
     *x = (site){ .p = p,
-                 .watch = { .store = store,
-                            .m = &m->seen,
-                            .from = dlab_ns(p->warmup),
-                            .lost_at = is_lost(p) ? dlab_ns(p->outage_start) : DLAB_TIME_MAX,
-                            .lost = lost,
-                            .between = p->region_mttf / (p->lost_region < 0 ? store->regions : 1),
-                            .interval = p->interval } };
-    if (dlab_mr_watch_open(&x->watch, ctx)) return ctx->err.code;
+                 .monitor = { .store = store,
+                              .m = &m->seen,
+                              .from = dlab_ns(p->warmup),
+                              .lost_at = is_lost(p) ? dlab_ns(p->outage_start) : DLAB_TIME_MAX,
+                              .lost = lost,
+                              .between = p->region_mttf / (p->lost_region < 0 ? store->regions : 1),
+                              .interval = p->interval } };
+    if (dlab_multi_region_monitor_open(&x->monitor, ctx)) return ctx->err.code;
     dlab_trial trial = {
         .params = &around,
         .core = &core,
@@ -267,18 +269,18 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         .planned_count = is_lost(p),
         .clients = &store->clients,
         .watch = { .gap = INT64_MAX, .staleness = &stale, .write_latency = &m->seen.write_latency },
-        .linearizable = is_linearizable(p, ctx->pool) ? DLAB_MR_LINEARIZABLE : -1,
+        .linearizable = is_linearizable(p, ctx->pool) ? DLAB_MULTI_REGION_LINEARIZABLE : -1,
         .progress = -1,
         .metrics = &m->trial,
         .violations = &m->invariants,
         .arg = x,
         .begin = begin,
-        .on_output = dlab_mr_watch_output,
-        .on_event = dlab_mr_watch_event,
+        .on_output = dlab_multi_region_monitor_output,
+        .on_event = dlab_multi_region_monitor_event,
         .parks_timers = true
     };
     int code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) code = dlab_mr_watch_end(&x->watch, &trial.world);
+    if (code == DLAB_OK) code = dlab_multi_region_monitor_end(&x->monitor, &trial.world);
     m->seen.stale_fraction = stale.stale_fraction;
     return dlab_trial_close(&trial, code);
 }
@@ -287,7 +289,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
     const dlab_trial_params around = around_of(p);
-    dlab_mr store;
+    dlab_multi_region store;
     if (open_store(p, pool, &store, err)) return err->code;
     const double wait = set_pace(p, pool, &store);
     if ((double)p->clients <= p->client_rate * wait)
@@ -337,7 +339,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
     const dlab_trial_params around = around_of(p);
-    dlab_mr store;
+    dlab_multi_region store;
     values[0] = values[1] = values[2] = NAN;
     if (!dlab_assume(
             ctx, dlab_trial_is_quiet(&around), NULL,
@@ -352,10 +354,11 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     if (open_store(p, ctx->pool, &store, &ctx->err)) return ctx->err.code;
     (void)set_pace(p, ctx->pool, &store);
     const double delay = dlab_distribution_mean(&p->delay, ctx->pool);
-    const dlab_mr_law law = dlab_mr_latency(&store, delay, (uint32_t)fmax(0, (double)p->lost_region));
+    const dlab_multi_region_theory link_kind =
+        dlab_multi_region_latency(&store, delay, (uint32_t)fmax(0, (double)p->lost_region));
     if (!is_lost(p)) {
-        if (p->write_fraction > 0) values[0] = law.write;
-        if (p->write_fraction < 1) values[1] = law.read;
+        if (p->write_fraction > 0) values[0] = link_kind.write;
+        if (p->write_fraction < 1) values[1] = link_kind.read;
         return DLAB_OK;
     }
     const double end = fmin(p->outage.p[0] + p->outage.shift, p->duration - p->outage_start),
@@ -365,7 +368,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     if (p->outage_kind == OUTAGE_CRASH && is_constant(&p->outage) && p->lost_region >= 0 && end > late &&
         p->outage_start > p->store.async_lag + 1 && store.regions > 1 && p->store.sync_copies == 0 &&
         (by_hand || never || works == 1))
-        values[2] = law.home_writes * p->store.async_lag * (dlab_mr_has_homes(&store) ? works : 1);
+        values[2] =
+            link_kind.home_writes * p->store.async_lag * (dlab_multi_region_has_homes(&store) ? works : 1);
     return DLAB_OK;
 }
 
@@ -373,11 +377,11 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
-    dlab_mr store;
-    dlab_mr_subject *subject = dlab_arena_alloc(arena, 1, sizeof *subject, err);
-    if (subject == NULL || open_store(params_, NULL, &store, err)) return err->code;
-    dlab_mr_subject_open(subject, &store);
-    out->subject = &subject->subject;
+    dlab_multi_region store;
+    dlab_multi_region_search_target *search_target = dlab_arena_alloc(arena, 1, sizeof *search_target, err);
+    if (search_target == NULL || open_store(params_, NULL, &store, err)) return err->code;
+    dlab_multi_region_search_target_open(search_target, &store);
+    out->subject = &search_target->target;
     return DLAB_OK;
 }
 
@@ -404,9 +408,9 @@ const dlab_model dlab_replication_multi_region = {
     .source =
         "Abadi, Consistency Tradeoffs in Modern Distributed Database System Design (IEEE Computer 45(2), "
         "2012); Attiya, Bar-Noy and Dolev (JACM 42(1), 1995); Gray and Cheriton, Leases (SOSP 1989)",
-    .outputs = dlab_mr_tables,
+    .outputs = dlab_multi_region_tables,
     .bugs = bugs,
-    .trace = &dlab_mr_schema,
+    .trace = &dlab_multi_region_schema,
     .check = check,
     .warn = warn,
     .steps = steps,

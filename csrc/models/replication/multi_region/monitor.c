@@ -3,8 +3,8 @@
 
 #include <distlab/vocabulary.h>
 
-#define METRIC(m, ...) DLAB_FIELD(dlab_mr_metrics, m, __VA_ARGS__)
-const dlab_field dlab_mr_metric_fields[] = {
+#define METRIC(m, ...) DLAB_FIELD(dlab_multi_region_metrics, m, __VA_ARGS__)
+const dlab_field dlab_multi_region_metric_fields[] = {
     METRIC(write_latency, .unit = "s", .display = "ms", .max = INFINITY, .doc = "Latency of writes."),
     METRIC(stale_fraction, DLAB_MEASURED_SHARE,
            .doc = "Fraction of reads that missed a write that had been acknowledged, to any client, before "
@@ -36,9 +36,9 @@ const dlab_field dlab_mr_metric_fields[] = {
     DLAB_END,
 };
 
-#define USERS(m, ...) DLAB_FIELD(dlab_mr_users_row, m, __VA_ARGS__)
+#define USERS(m, ...) DLAB_FIELD(dlab_multi_region_users_row, m, __VA_ARGS__)
 static const dlab_field users_columns[] = {
-    USERS(region, .table = &dlab_mr_geography_table, .max = DLAB_MR_REGIONS_MAX,
+    USERS(region, .table = &dlab_multi_region_geography_table, .max = DLAB_MULTI_REGION_REGIONS_MAX,
           .doc = "Where the users are."),
     USERS(read_latency, DLAB_MEASURED_TIME, .doc = "Latency of their reads."),
     USERS(write_latency, DLAB_MEASURED_TIME, .doc = "Latency of their writes."),
@@ -47,39 +47,42 @@ static const dlab_field users_columns[] = {
           .doc = "Time without service after the loss of a region."),
     DLAB_END,
 };
-#define NOW(m, ...) DLAB_FIELD(dlab_mr_timeline_row, m, __VA_ARGS__)
+#define NOW(m, ...) DLAB_FIELD(dlab_multi_region_timeline_row, m, __VA_ARGS__)
 static const dlab_field timeline_columns[] = {
     NOW(time, .unit = "s", .max = INFINITY, .doc = "Beginning of the interval."),
-    NOW(region, .table = &dlab_mr_geography_table, .max = DLAB_MR_REGIONS_MAX, .doc = "Where the users are."),
+    NOW(region, .table = &dlab_multi_region_geography_table, .max = DLAB_MULTI_REGION_REGIONS_MAX,
+        .doc = "Where the users are."),
     NOW(success_ratio, DLAB_MEASURED_SHARE, .doc = "Fraction of their operations that were completed."),
     NOW(served, DLAB_MEASURED_RATE, .doc = "Completed operations per second."),
     NOW(latency, DLAB_MEASURED_TIME, .doc = "Latency of these operations."),
     DLAB_END,
 };
-const dlab_table dlab_mr_tables[] = {
+const dlab_table dlab_multi_region_tables[] = {
     DLAB_TRACE_TABLE,
     DLAB_HISTORY_TABLE,
     { .name = "users",
       .doc = "What the users of each region get.",
       .columns = users_columns,
-      .row_size = sizeof(dlab_mr_users_row),
+      .row_size = sizeof(dlab_multi_region_users_row),
       .keys = 1 },
     { .name = "timeline",
       .doc = "The users of each region over time.",
       .columns = timeline_columns,
-      .row_size = sizeof(dlab_mr_timeline_row),
+      .row_size = sizeof(dlab_multi_region_timeline_row),
       .series = true,
       .keys = 1 },
     { .name = NULL },
 };
 
-int dlab_mr_watch_open(dlab_mr_watch *x, dlab_ctx *ctx)
+int dlab_multi_region_monitor_open(dlab_multi_region_monitor *x, dlab_ctx *ctx)
 {
     const uint32_t regions = x->store->regions;
     x->ctx = ctx;
     x->users = dlab_alloc(ctx, x->store->clients.clients + 1, sizeof *x->users);
-    if (x->users == NULL || dlab_open_rows(ctx, DLAB_MR_USERS_TABLE, x->rows, regions)) return ctx->err.code;
-    return dlab_intervals_open(&x->intervals, ctx, DLAB_MR_TIMELINE_TABLE, x->interval, x->now, regions);
+    if (x->users == NULL || dlab_open_rows(ctx, DLAB_MULTI_REGION_USERS_TABLE, x->rows, regions))
+        return ctx->err.code;
+    return dlab_intervals_open(&x->intervals, ctx, DLAB_MULTI_REGION_TIMELINE_TABLE, x->interval, x->now,
+                               regions);
 }
 
 /* --- Users */
@@ -87,7 +90,7 @@ int dlab_mr_watch_open(dlab_mr_watch *x, dlab_ctx *ctx)
 enum { LONG_WAIT_NS = 2000000000 }; /* the default op_timeout */
 
 /* Time counts as down from the beginning of an operation that failed to that of the next one. */
-static void begin_operation(dlab_mr_watch *x, dlab_mr_one *user, int64_t now)
+static void begin_operation(dlab_multi_region_monitor *x, dlab_multi_region_one *user, int64_t now)
 {
     const int64_t since = user->begun > x->lost_at ? user->begun : x->lost_at;
     if (user->failed && now > since) user->down += now - since;
@@ -96,7 +99,8 @@ static void begin_operation(dlab_mr_watch *x, dlab_mr_one *user, int64_t now)
 }
 
 /* A user with a long op_timeout sees an outage as one long wait, and not as operations that fail. */
-static void count_long_wait(dlab_mr_watch *x, dlab_mr_one *user, int64_t now, bool answered)
+static void count_long_wait(dlab_multi_region_monitor *x, dlab_multi_region_one *user, int64_t now,
+                            bool answered)
 {
     const int64_t since = user->begun > x->lost_at ? user->begun : x->lost_at;
     if (now - since <= LONG_WAIT_NS) return;
@@ -108,7 +112,8 @@ static void count_long_wait(dlab_mr_watch *x, dlab_mr_one *user, int64_t now, bo
 
 /* A user is served again from the first success after the last failure on. Reads and writes are judged apart:
  * while writes fail, a read that works is no recovery. What fails after that has other causes. */
-static void end_operation(dlab_mr_watch *x, dlab_mr_one *user, uint32_t kind, bool failed)
+static void end_operation(dlab_multi_region_monitor *x, dlab_multi_region_one *user, uint32_t kind,
+                          bool failed)
 {
     user->failed = failed;
     if (user->begun < x->lost_at || (user->hit && user->kinds == 0)) return;
@@ -122,38 +127,39 @@ static void end_operation(dlab_mr_watch *x, dlab_mr_one *user, uint32_t kind, bo
     }
 }
 
-static void record(dlab_mr_watch *x, uint32_t client, const dlab_client *s, int64_t now, bool failed)
+static void record(dlab_multi_region_monitor *x, uint32_t client, const dlab_client *s, int64_t now,
+                   bool failed)
 {
     const uint32_t region = x->store->place[client];
     const int64_t latency = now - x->users[client].begun;
     const bool reads = s->kind == DLAB_CLIENT_READ;
-    if (dlab_wants(x->ctx, DLAB_MR_TIMELINE_TABLE)) {
+    if (dlab_wants(x->ctx, DLAB_MULTI_REGION_TIMELINE_TABLE)) {
         dlab_ratio_add(&x->now[region].success_ratio, !failed, 1);
         x->now[region].served.num += !failed;
         if (!failed) dlab_histogram_record(&x->now[region].latency, latency);
     }
-    if (!dlab_wants(x->ctx, DLAB_MR_USERS_TABLE) || now < x->from) return;
+    if (!dlab_wants(x->ctx, DLAB_MULTI_REGION_USERS_TABLE) || now < x->from) return;
     dlab_ratio_add(&x->rows[region].success_ratio, !failed, 1);
     if (!failed)
         dlab_histogram_record(reads ? &x->rows[region].read_latency : &x->rows[region].write_latency,
                               latency);
 }
 
-static int take_note(dlab_mr_watch *x, const dlab_world *w, uint32_t node, uint32_t note)
+static int take_note(dlab_multi_region_monitor *x, const dlab_world *w, uint32_t node, uint32_t note)
 {
     const uint32_t client = node - x->store->first_client;
     const dlab_client *s = dlab_world_state(w, node);
     const int64_t now = dlab_world_now(w);
     while (now >= x->intervals.end)
         if (dlab_intervals_next(&x->intervals)) return x->ctx->err.code;
-    if (note == DLAB_MR_NOTE_INVOKE) {
+    if (note == DLAB_MULTI_REGION_NOTE_INVOKE) {
         begin_operation(x, &x->users[client], now);
         x->users[client].waits = true;
         x->m->overload.den += now >= x->from;
     } else {
-        const bool failed = note == DLAB_MR_NOTE_GAVE_UP || s->failed;
+        const bool failed = note == DLAB_MULTI_REGION_NOTE_GAVE_UP || s->failed;
         const int64_t retry = x->store->clients.retry_ns;
-        dlab_mr_one *user = &x->users[client];
+        dlab_multi_region_one *user = &x->users[client];
         user->waits = false;
         record(x, client, s, now, failed);
         if (!failed && retry > 0 && now - user->begun > retry) count_long_wait(x, user, now, true);
@@ -162,14 +168,14 @@ static int take_note(dlab_mr_watch *x, const dlab_world *w, uint32_t node, uint3
     return DLAB_OK;
 }
 
-int dlab_mr_watch_output(void *watch, dlab_world *w, uint32_t node, const dlab_output *o)
+int dlab_multi_region_monitor_output(void *monitor, dlab_world *w, uint32_t node, const dlab_output *o)
 {
-    dlab_mr_watch *x = watch;
+    dlab_multi_region_monitor *x = monitor;
     if (o->kind == DLAB_NOTE && node >= x->store->first_client) return take_note(x, w, node, o->message.kind);
     if (o->kind != DLAB_APPLY) return DLAB_OK;
-    if (o->message.kind == DLAB_MR_CONFLICTS) x->m->conflicts += (int64_t)o->message.b;
-    if (o->message.kind == DLAB_MR_OVERLOADED) {
-        dlab_mr_one *user = &x->users[o->message.a];
+    if (o->message.kind == DLAB_MULTI_REGION_CONFLICTS) x->m->conflicts += (int64_t)o->message.b;
+    if (o->message.kind == DLAB_MULTI_REGION_OVERLOADED) {
+        dlab_multi_region_one *user = &x->users[o->message.a];
         x->m->overload.num += !user->refused && user->begun >= x->from;
         user->refused = true;
     }
@@ -177,22 +183,22 @@ int dlab_mr_watch_output(void *watch, dlab_world *w, uint32_t node, const dlab_o
 }
 
 /* Just before the region is lost: what has it not told anybody? */
-int dlab_mr_watch_event(void *watch, dlab_world *w, const dlab_event *e)
+int dlab_multi_region_monitor_event(void *monitor, dlab_world *w, const dlab_event *e)
 {
-    dlab_mr_watch *x = watch;
+    dlab_multi_region_monitor *x = monitor;
     (void)e;
-    if (x->store->p.pattern == DLAB_MR_ACTIVE_ACTIVE)
-        x->m->lost += dlab_mr_unsent(x->store, dlab_world_state(w, x->lost));
+    if (x->store->p.pattern == DLAB_MULTI_REGION_ACTIVE_ACTIVE)
+        x->m->lost += dlab_multi_region_unsent(x->store, dlab_world_state(w, x->lost));
     return DLAB_OK;
 }
 
-int dlab_mr_watch_end(dlab_mr_watch *x, dlab_world *w)
+int dlab_multi_region_monitor_end(dlab_multi_region_monitor *x, dlab_world *w)
 {
     const uint32_t clients = x->store->clients.clients;
     const int64_t now = dlab_world_now(w);
-    double down = 0, by_region[DLAB_MR_REGIONS_MAX] = { 0 };
+    double down = 0, by_region[DLAB_MULTI_REGION_REGIONS_MAX] = { 0 };
     for (uint32_t k = 0; k < clients; k++) {
-        dlab_mr_one *user = &x->users[k];
+        dlab_multi_region_one *user = &x->users[k];
         if (user->waits) count_long_wait(x, user, now, false);
         begin_operation(x, user, now);
         down += dlab_seconds(user->down);
@@ -200,13 +206,13 @@ int dlab_mr_watch_end(dlab_mr_watch *x, dlab_world *w)
         const int64_t again = user->again != 0 ? user->again : now;
         if (user->hit) dlab_histogram_record(&x->m->recovery_time, again - x->lost_at);
     }
-    x->m->lost += dlab_mr_lost(w->ghost);
+    x->m->lost += dlab_multi_region_lost(w->ghost);
     x->m->downtime = clients > 0 ? down / clients : 0;
     x->m->availability = (dlab_ratio){ x->between, x->between + x->m->downtime };
     if (dlab_intervals_close(&x->intervals, now)) return x->ctx->err.code;
-    for (uint32_t i = 0; dlab_wants(x->ctx, DLAB_MR_USERS_TABLE) && i < x->store->regions; i++) {
+    for (uint32_t i = 0; dlab_wants(x->ctx, DLAB_MULTI_REGION_USERS_TABLE) && i < x->store->regions; i++) {
         x->rows[i].downtime = (dlab_ratio){ by_region[i], x->store->users[i] };
-        if (dlab_emit(x->ctx, DLAB_MR_USERS_TABLE, &x->rows[i])) return x->ctx->err.code;
+        if (dlab_emit(x->ctx, DLAB_MULTI_REGION_USERS_TABLE, &x->rows[i])) return x->ctx->err.code;
     }
     return DLAB_OK;
 }

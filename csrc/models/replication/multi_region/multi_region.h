@@ -24,90 +24,94 @@
 #include <distlab/model.h>
 #include <distlab/network.h>
 
-#define DLAB_MR_PATTERNS(X)                   \
-    X(DLAB_MR_SINGLE_HOME, "single_home")     \
-    X(DLAB_MR_READ_LOCAL, "read_local")       \
-    X(DLAB_MR_HOME_PER_KEY, "home_per_key")   \
-    X(DLAB_MR_ACTIVE_ACTIVE, "active_active") \
-    X(DLAB_MR_QUORUM, "quorum")
-#define DLAB_MR_REROUTES(X) X(DLAB_MR_REROUTE_NEAREST, "nearest") X(DLAB_MR_REROUTE_SPREAD, "spread")
+#define DLAB_MULTI_REGION_PATTERNS(X)                   \
+    X(DLAB_MULTI_REGION_SINGLE_HOME, "single_home")     \
+    X(DLAB_MULTI_REGION_READ_LOCAL, "read_local")       \
+    X(DLAB_MULTI_REGION_HOME_PER_KEY, "home_per_key")   \
+    X(DLAB_MULTI_REGION_ACTIVE_ACTIVE, "active_active") \
+    X(DLAB_MULTI_REGION_QUORUM, "quorum")
+#define DLAB_MULTI_REGION_REROUTES(X) \
+    X(DLAB_MULTI_REGION_REROUTE_NEAREST, "nearest") X(DLAB_MULTI_REGION_REROUTE_SPREAD, "spread")
 
-#define DLAB_MR_MESSAGES(X)                            \
-    X(DLAB_MR_READ, "read", "key")                     \
-    X(DLAB_MR_WRITE, "write", "key", "value")          \
-    X(DLAB_MR_RESULT, "result", "value")               \
-    X(DLAB_MR_CHANGE, "change", "key", "version")      \
-    X(DLAB_MR_PUT, "put", "client", "phase")           \
-    X(DLAB_MR_PUT_DONE, "put done", "client", "phase") \
-    X(DLAB_MR_GET, "get", "client", "phase")           \
-    X(DLAB_MR_GOT, "got", "client", "phase")           \
-    X(DLAB_MR_RENEW, "renew", "caught up", "round")    \
-    X(DLAB_MR_GRANT, "grant", "up", "round")           \
-    X(DLAB_MR_COPY, "copy", "from key", "round")       \
-    X(DLAB_MR_COPIES, "copies", "from key", "round")   \
-    X(DLAB_MR_ROUTES, "routes", "up")
-#define DLAB_MR_TIMERS(X)                   \
-    DLAB_CLIENT_TIMERS(X, DLAB_MR_TIMER)    \
-    X(DLAB_MR_TIMER_DNS, "DNS answer")      \
-    X(DLAB_MR_TIMER_SHIP, "ship changes")   \
-    X(DLAB_MR_TIMER_BEAT, "renew")          \
-    X(DLAB_MR_TIMER_WATCH, "watch regions") \
-    X(DLAB_MR_TIMER_OPERATORS, "operators") \
-    X(DLAB_MR_TIMER_FAILBACK, "failback")
+#define DLAB_MULTI_REGION_MESSAGES(X)                            \
+    X(DLAB_MULTI_REGION_READ, "read", "key")                     \
+    X(DLAB_MULTI_REGION_WRITE, "write", "key", "value")          \
+    X(DLAB_MULTI_REGION_RESULT, "result", "value")               \
+    X(DLAB_MULTI_REGION_CHANGE, "change", "key", "version")      \
+    X(DLAB_MULTI_REGION_PUT, "put", "client", "phase")           \
+    X(DLAB_MULTI_REGION_PUT_DONE, "put done", "client", "phase") \
+    X(DLAB_MULTI_REGION_GET, "get", "client", "phase")           \
+    X(DLAB_MULTI_REGION_GOT, "got", "client", "phase")           \
+    X(DLAB_MULTI_REGION_RENEW, "renew", "caught up", "round")    \
+    X(DLAB_MULTI_REGION_GRANT, "grant", "up", "round")           \
+    X(DLAB_MULTI_REGION_COPY, "copy", "from key", "round")       \
+    X(DLAB_MULTI_REGION_COPIES, "copies", "from key", "round")   \
+    X(DLAB_MULTI_REGION_ROUTES, "routes", "up")
+#define DLAB_MULTI_REGION_TIMERS(X)                   \
+    DLAB_CLIENT_TIMERS(X, DLAB_MULTI_REGION_TIMER)    \
+    X(DLAB_MULTI_REGION_TIMER_DNS, "DNS answer")      \
+    X(DLAB_MULTI_REGION_TIMER_SHIP, "ship changes")   \
+    X(DLAB_MULTI_REGION_TIMER_BEAT, "renew")          \
+    X(DLAB_MULTI_REGION_TIMER_WATCH, "watch regions") \
+    X(DLAB_MULTI_REGION_TIMER_OPERATORS, "operators") \
+    X(DLAB_MULTI_REGION_TIMER_FAILBACK, "failback")
 /* Operators ask the controller to give a region up, whether it answers or not, to use it again, and to tell
  * all users which regions are up. */
-#define DLAB_MR_REQUESTS(X)                     \
-    DLAB_CLIENT_REQUESTS(X, DLAB_MR_ASK)        \
-    X(DLAB_MR_FAIL_OVER, "fail over", "region") \
-    X(DLAB_MR_FAIL_BACK, "fail back", "region") \
-    X(DLAB_MR_ANNOUNCE, "announce routes")
-#define DLAB_MR_APPLIES(X)                                   \
-    X(DLAB_MR_ACCEPTS, "write", "key", "version")            \
-    X(DLAB_MR_ACKNOWLEDGES, "acknowledge", "key", "version") \
-    X(DLAB_MR_TAKES, "take over", "home", "epoch")           \
-    X(DLAB_MR_CONFLICTS, "conflict", "key", "writes")        \
-    X(DLAB_MR_OVERLOADED, "overload", "client")
-#define DLAB_MR_NOTES(X)                              \
-    DLAB_CLIENT_NOTES(X, DLAB_MR_NOTE)                \
-    X(DLAB_MR_NOTE_DOWN, "region is down", "region")  \
-    X(DLAB_MR_NOTE_UP, "region is up", "region")      \
-    X(DLAB_MR_NOTE_MOVES, "moves home", "home", "to") \
-    X(DLAB_MR_NOTE_STUCK, "failover fails", "region")
-#define DLAB_MR_STATES(X)                 \
-    X(DLAB_MR_SERVES, "serving", "value") \
-    X(DLAB_MR_CATCHES_UP, "catching up")  \
-    X(DLAB_MR_WATCHES, "watching", "up")  \
-    DLAB_CLIENT_STATES(X, DLAB_MR)
+#define DLAB_MULTI_REGION_REQUESTS(X)                     \
+    DLAB_CLIENT_REQUESTS(X, DLAB_MULTI_REGION_ASK)        \
+    X(DLAB_MULTI_REGION_FAIL_OVER, "fail over", "region") \
+    X(DLAB_MULTI_REGION_FAIL_BACK, "fail back", "region") \
+    X(DLAB_MULTI_REGION_ANNOUNCE, "announce routes")
+#define DLAB_MULTI_REGION_APPLIES(X)                                   \
+    X(DLAB_MULTI_REGION_ACCEPTS, "write", "key", "version")            \
+    X(DLAB_MULTI_REGION_ACKNOWLEDGES, "acknowledge", "key", "version") \
+    X(DLAB_MULTI_REGION_TAKES, "take over", "home", "epoch")           \
+    X(DLAB_MULTI_REGION_CONFLICTS, "conflict", "key", "writes")        \
+    X(DLAB_MULTI_REGION_OVERLOADED, "overload", "client")
+#define DLAB_MULTI_REGION_NOTES(X)                              \
+    DLAB_CLIENT_NOTES(X, DLAB_MULTI_REGION_NOTE)                \
+    X(DLAB_MULTI_REGION_NOTE_DOWN, "region is down", "region")  \
+    X(DLAB_MULTI_REGION_NOTE_UP, "region is up", "region")      \
+    X(DLAB_MULTI_REGION_NOTE_MOVES, "moves home", "home", "to") \
+    X(DLAB_MULTI_REGION_NOTE_STUCK, "failover fails", "region")
+#define DLAB_MULTI_REGION_STATES(X)                 \
+    X(DLAB_MULTI_REGION_SERVES, "serving", "value") \
+    X(DLAB_MULTI_REGION_CATCHES_UP, "catching up")  \
+    X(DLAB_MULTI_REGION_WATCHES, "watching", "up")  \
+    DLAB_CLIENT_STATES(X, DLAB_MULTI_REGION)
 /* No region accepts a write of a key after another one has taken the key over. A region that takes a key from
  * one that is up has all writes which that one accepted.
  * A write that a quorum has acknowledged is in most regions. */
-#define DLAB_MR_INVARIANTS(X)                     \
-    X(DLAB_MR_ONE_HOME, "one_home_at_a_time")     \
-    X(DLAB_MR_CAUGHT_UP, "caught_up_at_failback") \
-    X(DLAB_MR_MAJORITY, "on_a_majority")          \
-    X(DLAB_MR_LINEARIZABLE, "linearizable")
+#define DLAB_MULTI_REGION_INVARIANTS(X)                     \
+    X(DLAB_MULTI_REGION_ONE_HOME, "one_home_at_a_time")     \
+    X(DLAB_MULTI_REGION_CAUGHT_UP, "caught_up_at_failback") \
+    X(DLAB_MULTI_REGION_MAJORITY, "on_a_majority")          \
+    X(DLAB_MULTI_REGION_LINEARIZABLE, "linearizable")
 
-enum { DLAB_MR_PATTERNS(DLAB_CODE) };
-enum { DLAB_MR_REROUTES(DLAB_CODE) };
-enum { DLAB_MR_MESSAGES(DLAB_CODE) };
-enum { DLAB_MR_TIMERS(DLAB_CODE) DLAB_MR_TIMER_COUNT };
-enum { DLAB_MR_REQUESTS(DLAB_CODE) };
-enum { DLAB_MR_APPLIES(DLAB_CODE) };
-enum { DLAB_MR_NOTES(DLAB_CODE) };
-enum { DLAB_MR_STATES(DLAB_CODE) };
-enum { DLAB_MR_INVARIANTS(DLAB_CODE) };
+enum { DLAB_MULTI_REGION_PATTERNS(DLAB_CODE) };
+enum { DLAB_MULTI_REGION_REROUTES(DLAB_CODE) };
+enum { DLAB_MULTI_REGION_MESSAGES(DLAB_CODE) };
+enum { DLAB_MULTI_REGION_TIMERS(DLAB_CODE) DLAB_MULTI_REGION_TIMER_COUNT };
+enum { DLAB_MULTI_REGION_REQUESTS(DLAB_CODE) };
+enum { DLAB_MULTI_REGION_APPLIES(DLAB_CODE) };
+enum { DLAB_MULTI_REGION_NOTES(DLAB_CODE) };
+enum { DLAB_MULTI_REGION_STATES(DLAB_CODE) };
+enum { DLAB_MULTI_REGION_INVARIANTS(DLAB_CODE) };
 
-enum { DLAB_MR_REGIONS_MAX = 8, DLAB_MR_REGIONS_KNOWN = 6 }; /* KNOWN: of the built-in geography */
+enum {
+    DLAB_MULTI_REGION_REGIONS_MAX = 8,
+    DLAB_MULTI_REGION_REGIONS_KNOWN = 6
+}; /* KNOWN: of the built-in geography */
 
 /* A row of the table `geography`: a region, and the round trips from it, as a matrix. */
-typedef struct dlab_mr_place {
+typedef struct dlab_multi_region_place {
     dlab_name name;
     double users, rtt_0, rtt_1, rtt_2, rtt_3, rtt_4, rtt_5, rtt_6, rtt_7;
-} dlab_mr_place;
-extern const dlab_table dlab_mr_geography_table;
+} dlab_multi_region_place;
+extern const dlab_table dlab_multi_region_geography_table;
 
-/* Parameters, as a model holds them: DLAB_GROUP(params, store, dlab_mr_fields). */
-typedef struct dlab_mr_params {
+/* Parameters, as a model holds them: DLAB_GROUP(params, store, dlab_multi_region_fields). */
+typedef struct dlab_multi_region_params {
     int64_t regions;
     dlab_ref geography;
     double rtt_scale;
@@ -116,77 +120,81 @@ typedef struct dlab_mr_params {
     double async_lag, locality;
     double detect, failover_success, manual_failover, failback_delay, dns_ttl, ttl_ignored, headroom;
     int32_t reroute;
-} dlab_mr_params;
-extern const dlab_field dlab_mr_fields[];
+} dlab_multi_region_params;
+extern const dlab_field dlab_multi_region_fields[];
 
 /* Planted bugs. */
-typedef struct dlab_mr_bugs {
+typedef struct dlab_multi_region_bugs {
     bool unfenced;   /* a home goes on without a lease until it hears of its successor */
     bool unprepared; /* a region that comes back takes its keys without copying what it has missed */
     bool halved;     /* half of the regions, rounded down, count as a majority */
-} dlab_mr_bugs;
+} dlab_multi_region_bugs;
 
 /* One store; read-only during a run. */
-typedef struct dlab_mr {
-    dlab_mr_params p;
+typedef struct dlab_multi_region {
+    dlab_multi_region_params p;
     dlab_client_rules clients;
-    dlab_mr_bugs bugs;
-    /* What follows from it: dlab_mr_open, dlab_mr_core. */
-    uint32_t regions, control, first_client;                   /* nodes: regions, the controller, clients */
-    double rtt[DLAB_MR_REGIONS_MAX][DLAB_MR_REGIONS_MAX];      /* s */
-    uint8_t nearest[DLAB_MR_REGIONS_MAX][DLAB_MR_REGIONS_MAX]; /* by round trip, itself first */
-    uint32_t users[DLAB_MR_REGIONS_MAX];                       /* clients in each region */
-    double capacity[DLAB_MR_REGIONS_MAX];                      /* requests per second */
-    uint8_t place[DLAB_CLIENTS_MAX];                           /* of each client */
-    bool keeps_address[DLAB_CLIENTS_MAX];                      /* it ignores the TTL */
+    dlab_multi_region_bugs bugs;
+    /* What follows from it: dlab_multi_region_open, dlab_mr_core. */
+    uint32_t regions, control, first_client; /* nodes: regions, the controller, clients */
+    double rtt[DLAB_MULTI_REGION_REGIONS_MAX][DLAB_MULTI_REGION_REGIONS_MAX]; /* s */
+    uint8_t nearest[DLAB_MULTI_REGION_REGIONS_MAX]
+                   [DLAB_MULTI_REGION_REGIONS_MAX]; /* by round trip, itself first */
+    uint32_t users[DLAB_MULTI_REGION_REGIONS_MAX];  /* clients in each region */
+    double capacity[DLAB_MULTI_REGION_REGIONS_MAX]; /* requests per second */
+    uint8_t place[DLAB_CLIENTS_MAX];                /* of each client */
+    bool keeps_address[DLAB_CLIENTS_MAX];           /* it ignores the TTL */
     int64_t lag_ns, detect_ns, lease_ns, beat_ns, ttl_ns, manual_ns, failback_ns;
     size_t durable, region, last, pending, ring, region_bytes, user; /* where the parts of a state begin */
     uint32_t ring_size, chunk;                                       /* changes that wait; keys in a copy */
-} dlab_mr;
+} dlab_multi_region;
 
-extern const dlab_trace_schema dlab_mr_schema;
+extern const dlab_trace_schema dlab_multi_region_schema;
 
 /* Geography, users, times. `rows`: of the table, none: the built-in one. write_rate: 1/s, of all users. */
-int dlab_mr_open(dlab_mr *store, const dlab_mr_place *rows, size_t count, double write_rate, dlab_error *err);
+int dlab_multi_region_open(dlab_multi_region *store, const dlab_multi_region_place *rows, size_t count,
+                           double write_rate, dlab_error *err);
 
 /* The core of an open store, which must outlive the run. */
-dlab_core dlab_mr_core(dlab_mr *store);
+dlab_core dlab_multi_region_core(dlab_multi_region *store);
 
 /* Add half the round trip to the delay of the links between places, in a world that has just been opened. */
-int dlab_mr_lay_links(const dlab_mr *store, dlab_net *net);
+int dlab_multi_region_lay_links(const dlab_multi_region *store, dlab_net *net);
 
 /* The home of a key where nothing has failed; does the pattern have homes? */
-uint32_t dlab_mr_home(const dlab_mr *store, uint32_t key);
-static inline bool dlab_mr_has_homes(const dlab_mr *store)
+uint32_t dlab_multi_region_home(const dlab_multi_region *store, uint32_t key);
+static inline bool dlab_multi_region_has_homes(const dlab_multi_region *store)
 {
-    return store->p.pattern < DLAB_MR_ACTIVE_ACTIVE;
+    return store->p.pattern < DLAB_MULTI_REGION_ACTIVE_ACTIVE;
 }
 
 /* Acknowledged writes that were gone after a failover, from the ghost of a world. */
-uint32_t dlab_mr_lost(const void *ghost);
+uint32_t dlab_multi_region_lost(const void *ghost);
 
 /* Changes that this region has not sent yet, from its state. */
-uint32_t dlab_mr_unsent(const dlab_mr *store, const void *state);
+uint32_t dlab_multi_region_unsent(const dlab_multi_region *store, const void *state);
 
 /* The region that a user's requests go to, from the state of a client. */
-uint32_t dlab_mr_entry(const dlab_mr *store, const void *state);
+uint32_t dlab_multi_region_entry(const dlab_multi_region *store, const void *state);
 
 /* Mean latencies without failures, s; delay: one way within a region. */
-typedef struct dlab_mr_law {
-    double read, write;                                             /* of an average operation */
-    double wait;                                                    /* of an average user, for an operation */
-    double home_writes;                                             /* per second, at the region `lost` */
-    double reads[DLAB_MR_REGIONS_MAX], writes[DLAB_MR_REGIONS_MAX]; /* by region of the user */
-} dlab_mr_law;
-dlab_mr_law dlab_mr_latency(const dlab_mr *store, double delay, uint32_t lost);
+typedef struct dlab_multi_region_theory {
+    double read, write; /* of an average operation */
+    double wait;        /* of an average user, for an operation */
+    double home_writes; /* per second, at the region `lost` */
+    double reads[DLAB_MULTI_REGION_REGIONS_MAX],
+        writes[DLAB_MULTI_REGION_REGIONS_MAX]; /* by region of the user */
+} dlab_multi_region_theory;
+dlab_multi_region_theory dlab_multi_region_latency(const dlab_multi_region *store, double delay,
+                                                   uint32_t lost);
 
 /* For an explorer. It points into itself, so it must not be moved. */
-typedef struct dlab_mr_subject {
-    dlab_subject subject;
-    dlab_mr store;
+typedef struct dlab_multi_region_search_target {
+    dlab_subject target;
+    dlab_multi_region store;
     dlab_core core;
     dlab_request requests[DLAB_CLUSTER_REQUESTS_MAX];
-} dlab_mr_subject;
-void dlab_mr_subject_open(dlab_mr_subject *s, const dlab_mr *like);
+} dlab_multi_region_search_target;
+void dlab_multi_region_search_target_open(dlab_multi_region_search_target *s, const dlab_multi_region *like);
 
 #endif

@@ -7,29 +7,29 @@
 #include <distlab/scheduler.h>
 #include <distlab/workload.h>
 
-#define DLAB_FLEET_METHODS(X) X(DLAB_FLEET_FLUID, "fluid") X(DLAB_FLEET_EVENTS, "events")
-enum { DLAB_FLEET_METHODS(DLAB_CODE) };
-enum { DLAB_FLEET_REPLICAS_MAX = 1000000 };
+#define DLAB_AUTOSCALER_METHODS(X) X(DLAB_AUTOSCALER_FLUID, "fluid") X(DLAB_AUTOSCALER_EVENTS, "events")
+enum { DLAB_AUTOSCALER_METHODS(DLAB_CODE) };
+enum { DLAB_AUTOSCALER_REPLICAS_MAX = 1000000 };
 
 /* The profiles of a workload, and one more. */
-#define DLAB_FLEET_PROFILES(X) DLAB_PROFILES(X) X(RUSH_HOUR, "rush_hour")
+#define DLAB_AUTOSCALER_PROFILES(X) DLAB_PROFILES(X) X(RUSH_HOUR, "rush_hour")
 enum {
-#define X(code, name) DLAB_FLEET_##code,
-    DLAB_FLEET_PROFILES(X)
+#define X(code, name) DLAB_AUTOSCALER_##code,
+    DLAB_AUTOSCALER_PROFILES(X)
 #undef X
 };
 
 /* The part of a workload that shapes its rate. */
-typedef struct dlab_fleet_load {
+typedef struct dlab_autoscaler_load {
     int32_t profile;
     double arrival_rate, peak_factor, period, burst_share;
-} dlab_fleet_load;
+} dlab_autoscaler_load;
 
 /* The open workload of that shape. */
-dlab_workload dlab_fleet_workload(const dlab_fleet_load *load);
+dlab_workload dlab_autoscaler_workload(const dlab_autoscaler_load *load);
 
-typedef struct dlab_fleet {
-    dlab_fleet_load load;
+typedef struct dlab_autoscaler {
+    dlab_autoscaler_load load;
     dlab_ref rate_curve; /* rows of dlab_rate_point */
     int64_t replicas, workers, queue;
     dlab_distribution service;
@@ -37,71 +37,71 @@ typedef struct dlab_fleet {
     dlab_scaler scaler;
     int32_t method;
     double duration, time_step, interval, deadline, late_limit, unit_price;
-} dlab_fleet;
+} dlab_autoscaler;
 
 typedef struct dlab_rate_point {
     double time, rate;
 } dlab_rate_point;
 
-typedef struct dlab_fleet_metrics {
+typedef struct dlab_autoscaler_metrics {
     dlab_histogram latency;
     dlab_ratio offered, throughput, goodput, success_ratio, rejected, utilisation;
     double queue_length, backlog_max, drain_time, slo_miss_time, in_system_final;
     double replicas_mean, replicas_max, replicas_final, overshoot, swing, oscillation_period, scalings;
     double replica_time, cost, cost_per_million;
-} dlab_fleet_metrics;
+} dlab_autoscaler_metrics;
 
 /* A row of the only output table. */
-typedef struct dlab_fleet_interval {
+typedef struct dlab_autoscaler_interval {
     double time;
     dlab_ratio offered, throughput, goodput, capacity, utilisation;
     dlab_histogram latency;
     double backlog;
     int64_t replicas, starting, recommended;
-} dlab_fleet_interval;
+} dlab_autoscaler_interval;
 
-extern const dlab_field dlab_fleet_fields[], dlab_fleet_metric_fields[];
-extern const dlab_table dlab_fleet_outputs[];
+extern const dlab_field dlab_autoscaler_fields[], dlab_autoscaler_metric_fields[];
+extern const dlab_table dlab_autoscaler_outputs[];
 
 /* Rules across the fields. */
-int dlab_fleet_check(const dlab_fleet *f, const dlab_pool *pool, dlab_error *err);
+int dlab_autoscaler_check(const dlab_autoscaler *f, const dlab_pool *pool, dlab_error *err);
 
 /* The arrival rate while time advances. */
-typedef struct dlab_fleet_demand {
+typedef struct dlab_autoscaler_demand {
     dlab_workload workload;
     const dlab_rate_point *points; /* those that matter from now on */
     size_t count;
     dlab_rng rng;
     int64_t phase_end; /* ns */
     bool bursting;
-} dlab_fleet_demand;
+} dlab_autoscaler_demand;
 
 /* The rows of rate_curve, or NULL. */
-const dlab_rate_point *dlab_fleet_curve(const dlab_fleet *f, const dlab_pool *pool);
+const dlab_rate_point *dlab_autoscaler_curve(const dlab_autoscaler *f, const dlab_pool *pool);
 
 /* Begin at time 0. */
-void dlab_fleet_demand_open(dlab_fleet_demand *d, const dlab_fleet *f, const dlab_ctx *ctx);
+void dlab_autoscaler_demand_open(dlab_autoscaler_demand *d, const dlab_autoscaler *f, const dlab_ctx *ctx);
 
 /* The mean rate from now to *end (ns), which is moved forward to the next jump of the rate. */
-double dlab_fleet_demand_rate(dlab_fleet_demand *d, int64_t now, int64_t *end);
+double dlab_autoscaler_demand_rate(dlab_autoscaler_demand *d, int64_t now, int64_t *end);
 
 /* The highest rate of the profile. */
-double dlab_fleet_peak(const dlab_fleet *f, const dlab_pool *pool);
+double dlab_autoscaler_peak(const dlab_autoscaler *f, const dlab_pool *pool);
 
 /* time_step, or less if that would step over the peak of a day. */
-double dlab_fleet_step(const dlab_fleet *f);
+double dlab_autoscaler_step(const dlab_autoscaler *f);
 
 /* The fewest replicas that serve a rate at target_utilisation, and the first fleet for the first rate. */
-double dlab_fleet_needed(const dlab_fleet *f, const dlab_pool *pool, double rate);
-int64_t dlab_fleet_first(const dlab_fleet *f, const dlab_pool *pool, double rate);
+double dlab_autoscaler_needed(const dlab_autoscaler *f, const dlab_pool *pool, double rate);
+int64_t dlab_autoscaler_first(const dlab_autoscaler *f, const dlab_pool *pool, double rate);
 
 /* The queue and the workers. */
-typedef struct dlab_fleet_floor {
-    const dlab_fleet *fleet;
+typedef struct dlab_autoscaler_floor {
+    const dlab_autoscaler *fleet;
     dlab_ctx *ctx;
     dlab_histogram *latency, *recent; /* of the run, and of this interval (NULL: not wanted) */
     double now, work;                 /* s; work: the mean service time */
-    double slots, room, busy;         /* workers, places in the queue, workers in use */
+    double slots, capacity, busy;     /* workers, places in the queue, workers in use */
     dlab_scaler_totals totals;
     double good, rejected;
     double backlog_max, backlog_at, drain_time; /* drain_time: NaN until the longest queue is gone */
@@ -112,29 +112,30 @@ typedef struct dlab_fleet_floor {
     double progress, gap;      /* s of service that a worker could have given; mean arrivals until the next */
     dlab_sampler service;
     dlab_rng arrival_rng, service_rng;
-} dlab_fleet_floor;
+} dlab_autoscaler_floor;
 
 /* Begin empty at time 0; close it whatever the result. */
-int dlab_fleet_floor_open(dlab_fleet_floor *s, const dlab_fleet *f, dlab_ctx *ctx);
-void dlab_fleet_floor_close(dlab_fleet_floor *s);
+int dlab_autoscaler_floor_open(dlab_autoscaler_floor *s, const dlab_autoscaler *f, dlab_ctx *ctx);
+void dlab_autoscaler_floor_close(dlab_autoscaler_floor *s);
 
 /* Serve arrivals of this rate with these replicas until `end`, s. */
-int dlab_fleet_serve(dlab_fleet_floor *s, double rate, int64_t replicas, double end);
+int dlab_autoscaler_serve(dlab_autoscaler_floor *s, double rate, int64_t replicas, double end);
 
 /* How many waiting requests have missed the deadline already; counting stops at `enough`. */
-double dlab_fleet_overdue(const dlab_fleet_floor *s, double enough);
+double dlab_autoscaler_overdue(const dlab_autoscaler_floor *s, double enough);
 
-typedef struct dlab_fleet_bugs {
+typedef struct dlab_autoscaler_bugs {
     bool starting_serve, starting_loaded;
-} dlab_fleet_bugs;
+} dlab_autoscaler_bugs;
 
 /* One run. */
-int dlab_fleet_run(const dlab_fleet *f, dlab_fleet_bugs bugs, dlab_fleet_metrics *m, dlab_ctx *ctx);
+int dlab_autoscaler_run(const dlab_autoscaler *f, dlab_autoscaler_bugs bugs, dlab_autoscaler_metrics *m,
+                        dlab_ctx *ctx);
 
 /* What a pulse does to a fluid at rest, in closed form; NaN where there is none. */
-typedef struct dlab_fleet_spike {
+typedef struct dlab_autoscaler_spike {
     double backlog_max, drain_time, replicas_max;
-} dlab_fleet_spike;
-dlab_fleet_spike dlab_fleet_law(const dlab_fleet *f, const dlab_pool *pool);
+} dlab_autoscaler_spike;
+dlab_autoscaler_spike dlab_autoscaler_theory(const dlab_autoscaler *f, const dlab_pool *pool);
 
 #endif

@@ -3,7 +3,7 @@
 
 enum { STEPS_PER_PEAK = 32 };
 
-dlab_workload dlab_fleet_workload(const dlab_fleet_load *load)
+dlab_workload dlab_autoscaler_workload(const dlab_autoscaler_load *load)
 {
     return (dlab_workload){ .profile = load->profile,
                             .arrival_rate = load->arrival_rate,
@@ -12,17 +12,17 @@ dlab_workload dlab_fleet_workload(const dlab_fleet_load *load)
                             .burst_share = load->burst_share };
 }
 
-const dlab_rate_point *dlab_fleet_curve(const dlab_fleet *f, const dlab_pool *pool)
+const dlab_rate_point *dlab_autoscaler_curve(const dlab_autoscaler *f, const dlab_pool *pool)
 {
     if (f->rate_curve.count == 0) return NULL;
     return (const dlab_rate_point *)pool->tables[f->rate_curve.table].rows + f->rate_curve.first;
 }
 
-void dlab_fleet_demand_open(dlab_fleet_demand *d, const dlab_fleet *f, const dlab_ctx *ctx)
+void dlab_autoscaler_demand_open(dlab_autoscaler_demand *d, const dlab_autoscaler *f, const dlab_ctx *ctx)
 {
-    *d = (dlab_fleet_demand){ .workload = dlab_fleet_workload(&f->load),
-                              .points = dlab_fleet_curve(f, ctx->pool),
-                              .count = f->rate_curve.count };
+    *d = (dlab_autoscaler_demand){ .workload = dlab_autoscaler_workload(&f->load),
+                                   .points = dlab_autoscaler_curve(f, ctx->pool),
+                                   .count = f->rate_curve.count };
     dlab_stream(ctx, &d->rng, DLAB_PURPOSE_PROFILE, 0);
     d->bursting = dlab_rng_unit(&d->rng) >= f->load.burst_share; /* the phase that ends at time 0 */
 }
@@ -34,7 +34,7 @@ static void cut(int64_t now, int64_t *end, int64_t at)
 
 static double middle(int64_t now, int64_t end) { return (double)(now + end) / 2e9; }
 
-static double on_curve(dlab_fleet_demand *d, int64_t now, int64_t *end)
+static double on_curve(dlab_autoscaler_demand *d, int64_t now, int64_t *end)
 {
     for (; d->count > 1 && dlab_ns(d->points[1].time) <= now; d->count--) d->points++;
     const dlab_rate_point *a = d->points, *b = a + 1;
@@ -44,7 +44,7 @@ static double on_curve(dlab_fleet_demand *d, int64_t now, int64_t *end)
     return fmax(0, a->rate + (b->rate - a->rate) * (middle(now, *end) - a->time) / (b->time - a->time));
 }
 
-static double in_bursts(dlab_fleet_demand *d, int64_t now, int64_t *end)
+static double in_bursts(dlab_autoscaler_demand *d, int64_t now, int64_t *end)
 {
     const dlab_workload *w = &d->workload;
     if (now >= d->phase_end) {
@@ -68,46 +68,47 @@ static double rush_hour(const dlab_workload *w, double time)
     return w->arrival_rate * r / (1 + (r * r - 1) * sine * sine);
 }
 
-double dlab_fleet_demand_rate(dlab_fleet_demand *d, int64_t now, int64_t *end)
+double dlab_autoscaler_demand_rate(dlab_autoscaler_demand *d, int64_t now, int64_t *end)
 {
     const dlab_workload *w = &d->workload;
     if (d->count > 0) return on_curve(d, now, end);
-    if (w->profile == DLAB_FLEET_BURSTS) return in_bursts(d, now, end);
-    if (w->profile == DLAB_FLEET_RUSH_HOUR) return rush_hour(w, middle(now, *end));
-    if (w->profile == DLAB_FLEET_PULSE) cut(now, end, dlab_ns(w->period * (1 - w->burst_share)));
+    if (w->profile == DLAB_AUTOSCALER_BURSTS) return in_bursts(d, now, end);
+    if (w->profile == DLAB_AUTOSCALER_RUSH_HOUR) return rush_hour(w, middle(now, *end));
+    if (w->profile == DLAB_AUTOSCALER_PULSE) cut(now, end, dlab_ns(w->period * (1 - w->burst_share)));
     cut(now, end, dlab_ns(w->period));
     return dlab_workload_rate(w, middle(now, *end));
 }
 
-double dlab_fleet_peak(const dlab_fleet *f, const dlab_pool *pool)
+double dlab_autoscaler_peak(const dlab_autoscaler *f, const dlab_pool *pool)
 {
-    const dlab_fleet_load *w = &f->load;
-    const dlab_rate_point *points = dlab_fleet_curve(f, pool);
-    if (points == NULL) return w->arrival_rate * (w->profile == DLAB_FLEET_STEADY ? 1 : w->peak_factor);
+    const dlab_autoscaler_load *w = &f->load;
+    const dlab_rate_point *points = dlab_autoscaler_curve(f, pool);
+    if (points == NULL) return w->arrival_rate * (w->profile == DLAB_AUTOSCALER_STEADY ? 1 : w->peak_factor);
     double peak = 0;
     for (uint32_t i = 0; i < f->rate_curve.count; i++) peak = fmax(peak, points[i].rate);
     return peak;
 }
 
-double dlab_fleet_step(const dlab_fleet *f)
+double dlab_autoscaler_step(const dlab_autoscaler *f)
 {
-    const dlab_fleet_load *w = &f->load;
-    const bool daily = w->profile == DLAB_FLEET_DIURNAL || w->profile == DLAB_FLEET_RUSH_HOUR;
+    const dlab_autoscaler_load *w = &f->load;
+    const bool daily = w->profile == DLAB_AUTOSCALER_DIURNAL || w->profile == DLAB_AUTOSCALER_RUSH_HOUR;
     if (!daily || f->rate_curve.count > 0) return f->time_step;
     return fmin(f->time_step, w->period / w->peak_factor / STEPS_PER_PEAK);
 }
 
-double dlab_fleet_needed(const dlab_fleet *f, const dlab_pool *pool, double rate)
+double dlab_autoscaler_needed(const dlab_autoscaler *f, const dlab_pool *pool, double rate)
 {
     const double load = rate * dlab_distribution_mean(&f->service, pool);
     return fmax(1, ceil(load / (double)f->workers / f->scaler.target_utilisation - 1e-7));
 }
 
-int64_t dlab_fleet_first(const dlab_fleet *f, const dlab_pool *pool, double rate)
+int64_t dlab_autoscaler_first(const dlab_autoscaler *f, const dlab_pool *pool, double rate)
 {
     if (f->replicas > 0) return f->replicas;
     if (f->scaler.autoscaler == DLAB_SCALER_NONE)
-        return (int64_t)fmin(dlab_fleet_needed(f, pool, dlab_fleet_peak(f, pool)), DLAB_FLEET_REPLICAS_MAX);
-    const double wanted = fmax(dlab_fleet_needed(f, pool, rate), (double)f->scaler.min_replicas);
+        return (int64_t)fmin(dlab_autoscaler_needed(f, pool, dlab_autoscaler_peak(f, pool)),
+                             DLAB_AUTOSCALER_REPLICAS_MAX);
+    const double wanted = fmax(dlab_autoscaler_needed(f, pool, rate), (double)f->scaler.min_replicas);
     return (int64_t)fmin(wanted, (double)f->scaler.max_replicas);
 }

@@ -6,21 +6,23 @@
 static const double REQUESTS_MAX = 1e13; /* a double still counts them to a thousandth */
 
 static const dlab_field demand_fields[] = {
-    DLAB_FIELD(dlab_fleet_load, arrival_rate, DLAB_RATE, .dflt = 1000, .low = 100, .high = 4000,
+    DLAB_FIELD(dlab_autoscaler_load, arrival_rate, DLAB_RATE, .dflt = 1000, .low = 100, .high = 4000,
                .group = "Load",
                .doc = "Requests per second before a ramp or a pulse; the mean of the other profiles."),
     DLAB_FIELD(
-        dlab_fleet_load, profile, .choices = DLAB_NAMES(DLAB_FLEET_PROFILES), .dflt = DLAB_FLEET_PULSE,
+        dlab_autoscaler_load, profile, .choices = DLAB_NAMES(DLAB_AUTOSCALER_PROFILES),
+        .dflt = DLAB_AUTOSCALER_PULSE,
         .doc = "How the arrival rate changes. ramp: it grows for one period; diurnal: a sine wave; bursts: "
                "bursts and calm alternate at random; pulse: one burst at the end of the first period; "
                "rush_hour: a day from midnight, whose peak at noon is narrower the higher it is."),
-    DLAB_FIELD(dlab_fleet_load, peak_factor, .dflt = 2, .min = 1, .max = 1000, .low = 1, .high = 5,
+    DLAB_FIELD(dlab_autoscaler_load, peak_factor, .dflt = 2, .min = 1, .max = 1000, .low = 1, .high = 5,
                .doc = "Highest arrival rate divided by `arrival_rate`."),
-    DLAB_FIELD(dlab_fleet_load, period, .unit = "s", .dflt = 1500, .min = 1e-3, .max = 1e7, .low = 60,
+    DLAB_FIELD(dlab_autoscaler_load, period, .unit = "s", .dflt = 1500, .min = 1e-3, .max = 1e7, .low = 60,
                .high = 86400, .log_scale = true,
                .doc = "Length of the ramp or of a day, mean length of a burst and the calm after it, or the "
                       "time at which the pulse ends."),
-    DLAB_FIELD(dlab_fleet_load, burst_share, .dflt = 0.4, .min = 1e-6, .max = 0.999, .low = 0.05, .high = 0.9,
+    DLAB_FIELD(dlab_autoscaler_load, burst_share, .dflt = 0.4, .min = 1e-6, .max = 0.999, .low = 0.05,
+               .high = 0.9,
                .doc = "Share of time spent in bursts, or share of the period that the pulse takes."),
     DLAB_END,
 };
@@ -37,13 +39,13 @@ static const dlab_table curve_table = {
     .row_size = sizeof(dlab_rate_point)
 };
 
-#define F(...) DLAB_FIELD(dlab_fleet, __VA_ARGS__)
-const dlab_field dlab_fleet_fields[] = {
-    DLAB_GROUP(dlab_fleet, load, demand_fields),
+#define F(...) DLAB_FIELD(dlab_autoscaler, __VA_ARGS__)
+const dlab_field dlab_autoscaler_fields[] = {
+    DLAB_GROUP(dlab_autoscaler, load, demand_fields),
     F(rate_curve, .table = &curve_table,
       .doc =
           "Recorded or planned arrival rates, which replace `arrival_rate` and `profile`. None: not used."),
-    F(replicas, DLAB_OFF(0), .min = 1, .max = DLAB_FLEET_REPLICAS_MAX, .low = 2, .high = 40,
+    F(replicas, DLAB_OFF(0), .min = 1, .max = DLAB_AUTOSCALER_REPLICAS_MAX, .low = 2, .high = 40,
       .group = "Service",
       .doc = "Replicas at the start. None: enough for the first arrival rate at `target_utilisation`, "
              "within the autoscaler's limits; without an autoscaler, enough for the highest rate."),
@@ -60,8 +62,8 @@ const dlab_field dlab_fleet_fields[] = {
     F(dependency_thrashing, .min = 0, .max = 100, .low = 0, .high = 1,
       .doc = "Cost of too many callers: with x times the busy workers that saturate the dependency, its "
              "capacity is divided by 1 + this * (x - 1)."),
-    DLAB_GROUP(dlab_fleet, scaler, dlab_active_scaler_fields),
-    F(method, .choices = DLAB_NAMES(DLAB_FLEET_METHODS), .group = "Measurement",
+    DLAB_GROUP(dlab_autoscaler, scaler, dlab_active_scaler_fields),
+    F(method, .choices = DLAB_NAMES(DLAB_AUTOSCALER_METHODS), .group = "Measurement",
       .doc = "fluid: difference equations, equally fast at any rate, with a queue only in overload; events: "
              "every request, with Poisson arrivals."),
     F(duration, .unit = "s", .dflt = 2400, .min = 1e-3, .max = 1e6, .low = 600, .high = 7200,
@@ -79,9 +81,9 @@ const dlab_field dlab_fleet_fields[] = {
     DLAB_END,
 };
 
-#define M(...) DLAB_FIELD(dlab_fleet_metrics, __VA_ARGS__)
+#define M(...) DLAB_FIELD(dlab_autoscaler_metrics, __VA_ARGS__)
 #define NUMBER .max = INFINITY
-const dlab_field dlab_fleet_metric_fields[] = {
+const dlab_field dlab_autoscaler_metric_fields[] = {
     M(latency, DLAB_MEASURED_TIME,
       .doc = "Time from the arrival of a request to its reply; those still waiting at the end are left out."),
     M(offered, DLAB_MEASURED_RATE, .doc = "Requests that arrive per second."),
@@ -118,7 +120,7 @@ const dlab_field dlab_fleet_metric_fields[] = {
     DLAB_END,
 };
 
-#define C(...) DLAB_FIELD(dlab_fleet_interval, __VA_ARGS__)
+#define C(...) DLAB_FIELD(dlab_autoscaler_interval, __VA_ARGS__)
 static const dlab_field interval_columns[] = {
     C(time, .unit = "s", NUMBER, .doc = "Start of the interval."),
     C(offered, DLAB_MEASURED_RATE, .doc = "Requests that arrive per second."),
@@ -134,19 +136,19 @@ static const dlab_field interval_columns[] = {
     C(recommended, DLAB_COUNTED, .doc = "Latest recommendation, before the windows and the growth limit."),
     DLAB_END,
 };
-const dlab_table dlab_fleet_outputs[] = {
+const dlab_table dlab_autoscaler_outputs[] = {
     { .name = "fleet",
       .doc = "Load, backlog and replicas in each interval.",
       .columns = interval_columns,
-      .row_size = sizeof(dlab_fleet_interval),
+      .row_size = sizeof(dlab_autoscaler_interval),
       .series = true },
     DLAB_END,
 };
 
-int dlab_fleet_check(const dlab_fleet *f, const dlab_pool *pool, dlab_error *err)
+int dlab_autoscaler_check(const dlab_autoscaler *f, const dlab_pool *pool, dlab_error *err)
 {
-    const dlab_rate_point *points = dlab_fleet_curve(f, pool);
-    const dlab_workload workload = dlab_fleet_workload(&f->load);
+    const dlab_rate_point *points = dlab_autoscaler_curve(f, pool);
+    const dlab_workload workload = dlab_autoscaler_workload(&f->load);
     if (dlab_scaler_check(&f->scaler, err) || (points == NULL && dlab_workload_check(&workload, pool, err)))
         return err->code;
     for (uint32_t i = 1; i < f->rate_curve.count; i++)
@@ -154,7 +156,7 @@ int dlab_fleet_check(const dlab_fleet *f, const dlab_pool *pool, dlab_error *err
             return dlab_fail(err, DLAB_EINVAL,
                              "rate_curve must be in order of time: row %u has %g s after %g s", i,
                              points[i].time, points[i - 1].time);
-    const double requests = dlab_fleet_peak(f, pool) * f->duration;
+    const double requests = dlab_autoscaler_peak(f, pool) * f->duration;
     if (requests > REQUESTS_MAX)
         return dlab_fail(err, DLAB_ERANGE,
                          "the peak rate gives %.3g requests; at most %.0e: use a shorter duration", requests,

@@ -30,43 +30,44 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_fleet fleet;
+    dlab_autoscaler fleet;
     int32_t bug;
 } params;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, fleet, dlab_fleet_fields),
+    DLAB_GROUP(params, fleet, dlab_autoscaler_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 typedef struct metrics {
-    dlab_fleet_metrics fleet;
+    dlab_autoscaler_metrics fleet;
 } metrics;
 
-static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, fleet, dlab_fleet_metric_fields), DLAB_END };
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, fleet, dlab_autoscaler_metric_fields),
+                                            DLAB_END };
 
-static const dlab_fleet *fleet_of(const void *params_) { return &((const params *)params_)->fleet; }
+static const dlab_autoscaler *fleet_of(const void *params_) { return &((const params *)params_)->fleet; }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_fleet fleet = p->fleet;
+    dlab_autoscaler fleet = p->fleet;
     if (p->bug == BUG_ONE_COOLDOWN) fleet.scaler.scale_up_window = fleet.scaler.scale_down_window;
-    const dlab_fleet_bugs planted = { .starting_serve = p->bug == BUG_WARMING_COUNTED,
-                                      .starting_loaded = p->bug == BUG_STARTING_LOADED };
-    return dlab_fleet_run(&fleet, planted, &m->fleet, ctx);
+    const dlab_autoscaler_bugs planted = { .starting_serve = p->bug == BUG_WARMING_COUNTED,
+                                           .starting_loaded = p->bug == BUG_STARTING_LOADED };
+    return dlab_autoscaler_run(&fleet, planted, &m->fleet, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_fleet_check(fleet_of(params_), pool, err);
+    return dlab_autoscaler_check(fleet_of(params_), pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_fleet *f = fleet_of(params_);
+    const dlab_autoscaler *f = fleet_of(params_);
     const dlab_scaler *a = &f->scaler;
     const double busy = f->load.arrival_rate * dlab_distribution_mean(&f->service, pool) / (double)f->workers;
     if (a->autoscaler != DLAB_SCALER_NONE && f->rate_curve.count == 0 && f->queue == 0 &&
@@ -87,26 +88,27 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_fleet *f = fleet_of(params_);
-    const double step = fmin(fmin(dlab_fleet_step(f), f->interval), f->scaler.scale_period);
-    return f->duration * (1 / step + (f->method == DLAB_FLEET_EVENTS ? 2 * dlab_fleet_peak(f, pool) : 0));
+    const dlab_autoscaler *f = fleet_of(params_);
+    const double step = fmin(fmin(dlab_autoscaler_step(f), f->interval), f->scaler.scale_period);
+    return f->duration *
+           (1 / step + (f->method == DLAB_AUTOSCALER_EVENTS ? 2 * dlab_autoscaler_peak(f, pool) : 0));
 }
 
 static const char *const theory_columns[] = { "backlog_max", "drain_time", "replicas_max", NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_fleet_spike law = dlab_fleet_law(fleet_of(params_), ctx->pool);
-    dlab_assume(ctx, !isnan(law.backlog_max), NULL,
+    const dlab_autoscaler_spike distribution = dlab_autoscaler_theory(fleet_of(params_), ctx->pool);
+    dlab_assume(ctx, !isnan(distribution.backlog_max), NULL,
                 "method = fluid with one pulse that overloads a fleet at rest, no limit on queue or "
                 "dependency, and no autoscaler or one step of target tracking on CPU that suffices");
     dlab_explain_nan(ctx, "drain_time",
                      "that the backlog is gone before the run ends and, with an autoscaler, before the pulse "
                      "does and before a second step");
     dlab_explain_nan(ctx, "replicas_max", "no autoscaler, or a run that ends before its second step");
-    values[0] = law.backlog_max;
-    values[1] = law.drain_time;
-    values[2] = law.replicas_max;
+    values[0] = distribution.backlog_max;
+    values[1] = distribution.drain_time;
+    values[2] = distribution.replicas_max;
     return DLAB_OK;
 }
 
@@ -124,7 +126,7 @@ const dlab_model dlab_services_autoscaler = {
     .source =
         "Kubernetes documentation, Horizontal Pod Autoscaling; KEDA documentation, ScaledObject; Levin and "
         "May, A note on difference-delay equations (1976)",
-    .outputs = dlab_fleet_outputs,
+    .outputs = dlab_autoscaler_outputs,
     .bugs = bugs,
     .check = check,
     .warn = warn,

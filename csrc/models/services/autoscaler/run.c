@@ -4,17 +4,17 @@
 #include "models/services/autoscaler/autoscaler.h"
 
 typedef struct loop {
-    const dlab_fleet *fleet;
-    dlab_fleet_metrics *m;
-    dlab_fleet_floor floor;
-    dlab_fleet_demand demand;
+    const dlab_autoscaler *fleet;
+    dlab_autoscaler_metrics *m;
+    dlab_autoscaler_floor floor;
+    dlab_autoscaler_demand demand;
     dlab_scaling scaling;
     dlab_intervals intervals;
-    dlab_fleet_interval row;
+    dlab_autoscaler_interval row;
     double peak_rate, fewest, most;         /* fewest, most: replicas in the second half */
     double crests, first_crest, last_crest; /* times at which the fleet shrinks after it has grown */
     bool growing;
-    double judged_at, judged_ended, judged_good; /* time and totals at the end of the last interval */
+    double checked_at, checked_ended, checked_good; /* time and totals at the end of the last interval */
 } loop;
 
 static int64_t earlier(int64_t a, int64_t b) { return a < b ? a : b; }
@@ -22,11 +22,11 @@ static double paid(const loop *l) { return (double)(l->scaling.ready + l->scalin
 
 static int advance(loop *l, double rate, int64_t replicas, double end)
 {
-    dlab_fleet_floor *s = &l->floor;
-    dlab_fleet_interval *row = &l->row;
+    dlab_autoscaler_floor *s = &l->floor;
+    dlab_autoscaler_interval *row = &l->row;
     const dlab_scaler_totals before = s->totals;
     const double good = s->good, time = end - s->now;
-    if (dlab_fleet_serve(s, rate, replicas, end)) return s->ctx->err.code;
+    if (dlab_autoscaler_serve(s, rate, replicas, end)) return s->ctx->err.code;
 
     row->offered.num += s->totals.arrived - before.arrived;
     row->throughput.num += s->totals.served - before.served;
@@ -49,16 +49,16 @@ static int advance(loop *l, double rate, int64_t replicas, double end)
 }
 
 /* An interval misses the objective by too many bad requests, or by overdue ones while none ends. */
-static void judge(loop *l)
+static void run_check(loop *l)
 {
-    const dlab_fleet_floor *s = &l->floor;
-    const double total = s->totals.served + s->rejected, ended = total - l->judged_ended;
-    const double bad = ended - (s->good - l->judged_good);
-    if (ended > 0 ? bad > (l->fleet->late_limit + 1e-6) * ended : dlab_fleet_overdue(s, 1e-300) > 0)
-        l->m->slo_miss_time += s->now - l->judged_at;
-    l->judged_at = s->now;
-    l->judged_ended = total;
-    l->judged_good = s->good;
+    const dlab_autoscaler_floor *s = &l->floor;
+    const double total = s->totals.served + s->rejected, ended = total - l->checked_ended;
+    const double bad = ended - (s->good - l->checked_good);
+    if (ended > 0 ? bad > (l->fleet->late_limit + 1e-6) * ended : dlab_autoscaler_overdue(s, 1e-300) > 0)
+        l->m->slo_miss_time += s->now - l->checked_at;
+    l->checked_at = s->now;
+    l->checked_ended = total;
+    l->checked_good = s->good;
 }
 
 static void wake(loop *l)
@@ -77,15 +77,16 @@ static void wake(loop *l)
 
 static void sum_up(const loop *l, const dlab_pool *pool)
 {
-    const dlab_fleet *f = l->fleet;
-    const dlab_fleet_floor *s = &l->floor;
+    const dlab_autoscaler *f = l->fleet;
+    const dlab_autoscaler_floor *s = &l->floor;
     const dlab_scaler_totals *t = &s->totals;
-    dlab_fleet_metrics *m = l->m;
+    dlab_autoscaler_metrics *m = l->m;
     const double worker_time = m->replica_time * (double)f->workers;
     m->offered = (dlab_ratio){ t->arrived, s->now };
     m->throughput = (dlab_ratio){ t->served, s->now };
     m->goodput = (dlab_ratio){ s->good, s->now };
-    m->success_ratio = (dlab_ratio){ s->good, t->served + s->rejected + dlab_fleet_overdue(s, INFINITY) };
+    m->success_ratio =
+        (dlab_ratio){ s->good, t->served + s->rejected + dlab_autoscaler_overdue(s, INFINITY) };
     m->rejected = (dlab_ratio){ fmin(s->rejected, t->arrived), t->arrived };
     m->utilisation = (dlab_ratio){ fmin(t->busy, worker_time), worker_time };
     m->queue_length = (t->present - t->busy) / s->now;
@@ -94,26 +95,26 @@ static void sum_up(const loop *l, const dlab_pool *pool)
     m->in_system_final = t->waiting + s->busy;
     m->replicas_mean = m->replica_time / s->now;
     m->replicas_final = paid(l);
-    m->overshoot = m->replicas_max / dlab_fleet_needed(f, pool, l->peak_rate) - 1;
+    m->overshoot = m->replicas_max / dlab_autoscaler_needed(f, pool, l->peak_rate) - 1;
     m->swing = l->most - l->fewest;
     m->oscillation_period = l->crests > 1 ? (l->last_crest - l->first_crest) / (l->crests - 1) : NAN;
     m->cost = m->replicas_mean * f->unit_price;
     m->cost_per_million = t->served > 0 ? m->replica_time / 3600 * f->unit_price * 1e6 / t->served : NAN;
 }
 
-static int control(loop *l, dlab_fleet_bugs bugs, dlab_ctx *ctx)
+static int control(loop *l, dlab_autoscaler_bugs bugs, dlab_ctx *ctx)
 {
-    const dlab_fleet *f = l->fleet;
-    const int64_t last = dlab_ns(f->duration), step = dlab_ns(dlab_fleet_step(f)),
+    const dlab_autoscaler *f = l->fleet;
+    const int64_t last = dlab_ns(f->duration), step = dlab_ns(dlab_autoscaler_step(f)),
                   interval = dlab_ns(f->interval);
     for (int64_t now = 0, judged = interval; now < last;) {
         int64_t end = earlier(earlier(now + step, last), earlier(judged, l->scaling.due));
-        const double rate = dlab_fleet_demand_rate(&l->demand, now, &end);
+        const double rate = dlab_autoscaler_demand_rate(&l->demand, now, &end);
         const int64_t serving = l->scaling.ready + (bugs.starting_serve ? l->scaling.starting : 0);
         if (dlab_step(ctx, 1) || advance(l, rate, serving, (double)end / 1e9)) return ctx->err.code;
         now = end;
         if (now == judged || now == last) {
-            judge(l);
+            run_check(l);
             judged += interval;
         }
         if (now == l->intervals.end && dlab_intervals_next(&l->intervals)) return ctx->err.code;
@@ -123,23 +124,24 @@ static int control(loop *l, dlab_fleet_bugs bugs, dlab_ctx *ctx)
     return dlab_intervals_close(&l->intervals, last);
 }
 
-int dlab_fleet_run(const dlab_fleet *f, dlab_fleet_bugs bugs, dlab_fleet_metrics *m, dlab_ctx *ctx)
+int dlab_autoscaler_run(const dlab_autoscaler *f, dlab_autoscaler_bugs bugs, dlab_autoscaler_metrics *m,
+                        dlab_ctx *ctx)
 {
     loop l = { .fleet = f, .m = m, .fewest = INFINITY };
-    dlab_fleet_demand_open(&l.demand, f, ctx);
+    dlab_autoscaler_demand_open(&l.demand, f, ctx);
     const int64_t first =
-        dlab_fleet_first(f, ctx->pool, dlab_fleet_demand_rate(&l.demand, 0, &(int64_t){ 0 }));
+        dlab_autoscaler_first(f, ctx->pool, dlab_autoscaler_demand_rate(&l.demand, 0, &(int64_t){ 0 }));
     if (dlab_scaling_open(&l.scaling, &f->scaler, first, f->workers, ctx) ||
         dlab_intervals_open(&l.intervals, ctx, 0, f->interval, &l.row, 1))
         return ctx->err.code;
     l.scaling.counts_starting = bugs.starting_loaded;
     m->replicas_max = (double)first;
 
-    int code = dlab_fleet_floor_open(&l.floor, f, ctx);
+    int code = dlab_autoscaler_floor_open(&l.floor, f, ctx);
     l.floor.latency = &m->latency;
     l.floor.recent = dlab_wants(ctx, 0) ? &l.row.latency : NULL;
     if (code == DLAB_OK) code = control(&l, bugs, ctx);
-    if (f->method == DLAB_FLEET_EVENTS) ctx->fingerprint = l.floor.departures.fingerprint;
-    dlab_fleet_floor_close(&l.floor);
+    if (f->method == DLAB_AUTOSCALER_EVENTS) ctx->fingerprint = l.floor.departures.fingerprint;
+    dlab_autoscaler_floor_close(&l.floor);
     return code;
 }

@@ -14,13 +14,13 @@ typedef struct slice {
 static const double LATENCY_MAX = 2e6; /* s: longer than any run */
 enum { RECORDED_AT_ONCE = 1 << 24 };   /* their squares fit into 128 bits */
 
-int dlab_fleet_floor_open(dlab_fleet_floor *s, const dlab_fleet *f, dlab_ctx *ctx)
+int dlab_autoscaler_floor_open(dlab_autoscaler_floor *s, const dlab_autoscaler *f, dlab_ctx *ctx)
 {
-    *s = (dlab_fleet_floor){ .fleet = f,
-                             .ctx = ctx,
-                             .line = { .row_size = sizeof(slice) },
-                             .unrecorded = 0.5,
-                             .work = dlab_distribution_mean(&f->service, ctx->pool) };
+    *s = (dlab_autoscaler_floor){ .fleet = f,
+                                  .ctx = ctx,
+                                  .line = { .row_size = sizeof(slice) },
+                                  .unrecorded = 0.5,
+                                  .work = dlab_distribution_mean(&f->service, ctx->pool) };
     dlab_stream(ctx, &s->arrival_rng, DLAB_PURPOSE_ARRIVAL, 0);
     dlab_stream(ctx, &s->service_rng, DLAB_PURPOSE_SERVICE, 0);
     s->gap = dlab_rng_exponential(&s->arrival_rng);
@@ -28,23 +28,23 @@ int dlab_fleet_floor_open(dlab_fleet_floor *s, const dlab_fleet *f, dlab_ctx *ct
     return dlab_sampler_init_optional(&s->service, &f->service, ctx->pool, &ctx->arena, &ctx->err);
 }
 
-void dlab_fleet_floor_close(dlab_fleet_floor *s)
+void dlab_autoscaler_floor_close(dlab_autoscaler_floor *s)
 {
     dlab_scheduler_close(&s->departures);
     dlab_buffer_free(&s->line, s->ctx->arena.memory);
 }
 
 /* The factor by which the dependency lengthens service while this many workers are busy. */
-static double slowdown(const dlab_fleet_floor *s, double busy)
+static double slowdown(const dlab_autoscaler_floor *s, double busy)
 {
     const double fitting = s->fleet->dependency_capacity * s->work;
     if (busy <= fitting) return 1;
     return busy / fitting * (1 + s->fleet->dependency_thrashing * (busy / fitting - 1));
 }
 
-static slice *oldest(const dlab_fleet_floor *s) { return (slice *)(void *)s->line.rows + s->head; }
+static slice *oldest(const dlab_autoscaler_floor *s) { return (slice *)(void *)s->line.rows + s->head; }
 
-static int join(dlab_fleet_floor *s, slice arrivals)
+static int join(dlab_autoscaler_floor *s, slice arrivals)
 {
     if (s->head > s->line.count / 2) {
         s->line.count -= s->head;
@@ -54,7 +54,7 @@ static int join(dlab_fleet_floor *s, slice arrivals)
     return dlab_buffer_push(&s->line, s->ctx->arena.memory, &arrivals, 1, &s->ctx->err);
 }
 
-static void set_backlog(dlab_fleet_floor *s, double waiting)
+static void set_backlog(dlab_autoscaler_floor *s, double waiting)
 {
     s->totals.waiting = waiting;
     if (waiting > s->backlog_max) {
@@ -77,7 +77,7 @@ static void record(dlab_histogram *h, int64_t ns, int64_t count)
     }
 }
 
-static void answer(dlab_fleet_floor *s, double amount, double latency)
+static void answer(dlab_autoscaler_floor *s, double amount, double latency)
 {
     s->totals.served += amount;
     if (latency <= s->fleet->deadline) s->good += amount;
@@ -88,7 +88,7 @@ static void answer(dlab_fleet_floor *s, double amount, double latency)
     record(s->recent, ns, whole);
 }
 
-static void pass(dlab_fleet_floor *s, double time, double mean_waiting)
+static void pass(dlab_autoscaler_floor *s, double time, double mean_waiting)
 {
     s->totals.busy += s->busy * time;
     s->totals.present += (s->busy + mean_waiting) * time;
@@ -96,7 +96,7 @@ static void pass(dlab_fleet_floor *s, double time, double mean_waiting)
 }
 
 /* Take fluid from the queue at `speed` for `time`, oldest first. */
-static void drain(dlab_fleet_floor *s, double speed, double time, double service)
+static void drain(dlab_autoscaler_floor *s, double speed, double time, double service)
 {
     for (double left = speed * time; left > 0 && s->head < s->line.count;) {
         slice *first = oldest(s);
@@ -112,13 +112,13 @@ static void drain(dlab_fleet_floor *s, double speed, double time, double service
 }
 
 /* All workers are busy: backlog' = backlog + (rate - speed) time, for the time left or until it is 0. */
-static int flow_saturated(dlab_fleet_floor *s, double rate, double *left)
+static int flow_saturated(dlab_autoscaler_floor *s, double rate, double *left)
 {
     const double service = s->work * slowdown(s, s->slots), speed = s->slots / service,
                  before = s->totals.waiting;
     const double unlimited = fmax(0, before + (rate - speed) * *left);
     const double time = unlimited == 0 && speed > rate ? fmin(*left, before / (speed - rate)) : *left;
-    const double after = fmin(unlimited, fmax(s->room, before - speed * time));
+    const double after = fmin(unlimited, fmax(s->capacity, before - speed * time));
     const double accepted = rate * time - (unlimited - after);
     if (accepted > 0 && join(s, (slice){ s->now, s->now + time, accepted })) return s->ctx->err.code;
     s->rejected += unlimited - after;
@@ -131,7 +131,7 @@ static int flow_saturated(dlab_fleet_floor *s, double rate, double *left)
     return DLAB_OK;
 }
 
-static int flow(dlab_fleet_floor *s, double rate, double end)
+static int flow(dlab_autoscaler_floor *s, double rate, double end)
 {
     const double most = fmin(s->slots / s->work, s->fleet->dependency_capacity) * (1 + 1e-12);
     double left = end - s->now;
@@ -144,7 +144,7 @@ static int flow(dlab_fleet_floor *s, double rate, double end)
     return DLAB_OK;
 }
 
-static int begin(dlab_fleet_floor *s, double arrival)
+static int begin(dlab_autoscaler_floor *s, double arrival)
 {
     const int64_t progress = dlab_ns(s->progress), last = s->departures.now;
     const dlab_event departure = {
@@ -156,12 +156,12 @@ static int begin(dlab_fleet_floor *s, double arrival)
     return s->ctx->err.code;
 }
 
-static int arrive(dlab_fleet_floor *s)
+static int arrive(dlab_autoscaler_floor *s)
 {
     s->gap = dlab_rng_exponential(&s->arrival_rng);
     s->totals.arrived++;
     if (s->busy < s->slots) return begin(s, s->now);
-    if (s->totals.waiting >= s->room) {
+    if (s->totals.waiting >= s->capacity) {
         s->rejected++;
         return DLAB_OK;
     }
@@ -169,7 +169,7 @@ static int arrive(dlab_fleet_floor *s)
     return join(s, (slice){ s->now, s->now, 1 });
 }
 
-static int simulate(dlab_fleet_floor *s, double rate, double end)
+static int simulate(dlab_autoscaler_floor *s, double rate, double end)
 {
     while (dlab_step(s->ctx, 1) == DLAB_OK) {
         if (s->totals.waiting > 0 && s->busy < s->slots) {
@@ -197,17 +197,17 @@ static int simulate(dlab_fleet_floor *s, double rate, double end)
     return s->ctx->err.code;
 }
 
-int dlab_fleet_serve(dlab_fleet_floor *s, double rate, int64_t replicas, double end)
+int dlab_autoscaler_serve(dlab_autoscaler_floor *s, double rate, int64_t replicas, double end)
 {
-    const dlab_fleet *f = s->fleet;
+    const dlab_autoscaler *f = s->fleet;
     s->slots = (double)(replicas * f->workers);
-    s->room = f->queue > 0 ? (double)(f->queue * (replicas > 0 ? replicas : 1)) : INFINITY;
-    const int code = f->method == DLAB_FLEET_FLUID ? flow(s, rate, end) : simulate(s, rate, end);
+    s->capacity = f->queue > 0 ? (double)(f->queue * (replicas > 0 ? replicas : 1)) : INFINITY;
+    const int code = f->method == DLAB_AUTOSCALER_FLUID ? flow(s, rate, end) : simulate(s, rate, end);
     s->now = end;
     return code;
 }
 
-double dlab_fleet_overdue(const dlab_fleet_floor *s, double enough)
+double dlab_autoscaler_overdue(const dlab_autoscaler_floor *s, double enough)
 {
     double overdue = 0;
     for (size_t i = 0; s->head + i < s->line.count && overdue < enough; i++) {

@@ -7,7 +7,7 @@
 
 #include "models/services/autoscaler/autoscaler.h"
 
-static const dlab_fleet_spike unknown = { NAN, NAN, NAN };
+static const dlab_autoscaler_spike unknown = { NAN, NAN, NAN };
 
 /* Does the autoscaler rest until the pulse, and then react to the first reading? */
 static bool reacts_plainly(const dlab_scaler *a, double replicas, double utilisation, double start)
@@ -20,21 +20,22 @@ static bool reacts_plainly(const dlab_scaler *a, double replicas, double utilisa
            replicas < (double)a->max_replicas && a->target_utilisation * (1 + a->scale_tolerance) < 1 - 1e-6;
 }
 
-dlab_fleet_spike dlab_fleet_law(const dlab_fleet *f, const dlab_pool *pool)
+dlab_autoscaler_spike dlab_autoscaler_theory(const dlab_autoscaler *f, const dlab_pool *pool)
 {
-    const dlab_fleet_load *w = &f->load;
+    const dlab_autoscaler_load *w = &f->load;
     const dlab_scaler *a = &f->scaler;
-    if (f->method != DLAB_FLEET_FLUID || w->profile != DLAB_FLEET_PULSE || f->rate_curve.count > 0 ||
-        f->queue > 0 || isfinite(f->dependency_capacity))
+    if (f->method != DLAB_AUTOSCALER_FLUID || w->profile != DLAB_AUTOSCALER_PULSE ||
+        f->rate_curve.count > 0 || f->queue > 0 || isfinite(f->dependency_capacity))
         return unknown;
-    const double n = (double)dlab_fleet_first(f, pool, w->arrival_rate), peak = dlab_fleet_peak(f, pool);
+    const double n = (double)dlab_autoscaler_first(f, pool, w->arrival_rate),
+                 peak = dlab_autoscaler_peak(f, pool);
     const double speed = (double)f->workers / dlab_distribution_mean(&f->service, pool);
     const double start = w->period * (1 - w->burst_share), length = fmin(w->period, f->duration) - start;
     if (w->arrival_rate >= n * speed || peak <= n * speed * (1 + 1e-9) || length <= 0) return unknown;
     if (a->autoscaler == DLAB_SCALER_NONE) {
         const dlab_fluid fixed = dlab_fluid_spike(peak, length, n * speed, w->arrival_rate);
         const bool drains = w->period + fixed.drain_time < f->duration;
-        return (dlab_fleet_spike){ fixed.backlog, drains ? fixed.drain_time : NAN, n };
+        return (dlab_autoscaler_spike){ fixed.backlog, drains ? fixed.drain_time : NAN, n };
     }
     if (!reacts_plainly(a, n, w->arrival_rate / (n * speed), start) || length < a->scale_period)
         return unknown;
@@ -44,9 +45,9 @@ dlab_fleet_spike dlab_fleet_law(const dlab_fleet *f, const dlab_pool *pool)
     const double reaction = a->scale_period + a->startup_time;
     const double backlog = (peak - n * speed) * fmin(reaction, length), spare = next * speed - peak;
     if (length <= reaction)
-        return (dlab_fleet_spike){ backlog, NAN, f->duration <= start + reaction ? next : NAN };
+        return (dlab_autoscaler_spike){ backlog, NAN, f->duration <= start + reaction ? next : NAN };
     if (spare <= 0) return unknown;
-    return (dlab_fleet_spike){ backlog,
-                               backlog / spare < fmin(reaction, length - reaction) ? backlog / spare : NAN,
-                               NAN };
+    return (dlab_autoscaler_spike){
+        backlog, backlog / spare < fmin(reaction, length - reaction) ? backlog / spare : NAN, NAN
+    };
 }

@@ -31,7 +31,7 @@ enum { POD_SCOPES(DLAB_CODE) };
 enum { POD_LATENCIES, POD_PERIODS, POD_FAILURES }; /* output tables */
 enum { POD_WITHIN_QUOTA = 1 };                     /* the invariant */
 
-typedef struct dlab_pod_params {
+typedef struct dlab_container_pod_params {
     int32_t pattern;
     int64_t hops;
     dlab_distribution app_cpu, proxy_cpu;
@@ -53,9 +53,9 @@ typedef struct dlab_pod_params {
     double carryover, error_probability, new_error_probability, affected_share, test_duration, alpha, power;
     int64_t trials, services, monitors;
     double scrape_interval, scrape_cpu;
-} dlab_pod_params;
+} dlab_container_pod_params;
 
-typedef struct dlab_pod_metrics {
+typedef struct dlab_container_pod_metrics {
     dlab_histogram latency, added_latency;
     dlab_ratio success_ratio, throughput, app_cpu_use, proxy_cpu_use, proxy_share;
     dlab_ratio throttled_fraction, proxy_throttled_fraction, pod_throttled_fraction, burst_fraction;
@@ -69,47 +69,50 @@ typedef struct dlab_pod_metrics {
     int64_t integrations, rebuilds, rollouts;
     double scrape_cost;
     dlab_violations invariants;
-} dlab_pod_metrics;
+} dlab_container_pod_metrics;
 
-typedef struct dlab_pod_bugs {
+typedef struct dlab_container_pod_bugs {
     bool quota_accumulates, one_crash_clock, hashes_request;
-} dlab_pod_bugs;
+} dlab_container_pod_bugs;
 
-typedef struct dlab_pod_latency_row {
+typedef struct dlab_container_pod_latency_row {
     double time, latency;
-} dlab_pod_latency_row;
-typedef struct dlab_pod_period_row {
+} dlab_container_pod_latency_row;
+typedef struct dlab_container_pod_period_row {
     double time;
     int64_t hop;
     int32_t cgroup;
     double cpu_time;
     bool throttled;
-} dlab_pod_period_row;
-typedef struct dlab_pod_restart_row {
+} dlab_container_pod_period_row;
+typedef struct dlab_container_pod_restart_row {
     double time;
     int64_t hop;
     int32_t container;
     bool out_of_memory;
     double wait;
-} dlab_pod_restart_row;
+} dlab_container_pod_restart_row;
 
-extern const dlab_field dlab_pod_fields[], dlab_pod_metric_fields[];
-extern const dlab_table dlab_pod_tables[];
+extern const dlab_field dlab_container_pod_fields[], dlab_container_pod_metric_fields[];
+extern const dlab_table dlab_container_pod_tables[];
 
-static inline int dlab_pod_containers(const dlab_pod_params *p) { return p->pattern == POD_LIBRARY ? 1 : 2; }
+static inline int dlab_container_pod_containers(const dlab_container_pod_params *p)
+{
+    return p->pattern == POD_LIBRARY ? 1 : 2;
+}
 
 /* How often a request passes the proxy of each pod. */
-static inline int dlab_pod_passes(const dlab_pod_params *p)
+static inline int dlab_container_pod_passes(const dlab_container_pod_params *p)
 {
     return p->pattern == POD_SIDECAR ? 2 : p->pattern == POD_AMBASSADOR;
 }
 
 /* The CPU limit of a control group in cores, and its memory limit in bytes; infinite: none. */
-static inline double dlab_pod_cores(const dlab_pod_params *p, int group)
+static inline double dlab_container_pod_cores(const dlab_container_pod_params *p, int group)
 {
     return group == POD_APP ? p->cpu_quota : group == POD_PROXY ? p->proxy_quota : p->pod_quota;
 }
-static inline double dlab_pod_bytes(const dlab_pod_params *p, int group)
+static inline double dlab_container_pod_bytes(const dlab_container_pod_params *p, int group)
 {
     return group == POD_APP     ? p->memory_limit
            : group == POD_PROXY ? p->proxy_memory_limit
@@ -117,48 +120,53 @@ static inline double dlab_pod_bytes(const dlab_pod_params *p, int group)
 }
 
 /* The memory of a container that has just started. */
-static inline double dlab_pod_base(const dlab_pod_params *p, int container)
+static inline double dlab_container_pod_base(const dlab_container_pod_params *p, int container)
 {
     return container == POD_APP ? p->app_memory : p->pattern == POD_LIBRARY ? 0 : p->proxy_memory;
 }
 
 /* The time until everything that restarts is ready: the containers of a pod start one after the other. */
-static inline double dlab_pod_startup(const dlab_pod_params *p)
+static inline double dlab_container_pod_startup(const dlab_container_pod_params *p)
 {
-    return p->startup_time * (p->restart_scope == POD_RESTART_POD ? dlab_pod_containers(p) : 1);
+    return p->startup_time * (p->restart_scope == POD_RESTART_POD ? dlab_container_pod_containers(p) : 1);
 }
 
 /* The back-off after a container has run for `uptime`; `last` is its previous one, or 0. */
-static inline double dlab_pod_backoff(const dlab_pod_params *p, double last, double uptime)
+static inline double dlab_container_pod_backoff(const dlab_container_pod_params *p, double last,
+                                                double uptime)
 {
     return fmin(last == 0 || uptime >= p->backoff_reset ? p->restart_backoff : 2 * last,
                 p->restart_backoff_max);
 }
 
-static inline dlab_workload dlab_pod_workload(const dlab_pod_params *p)
+static inline dlab_workload dlab_container_pod_workload(const dlab_container_pod_params *p)
 {
     return dlab_open_workload(&p->workload, p->arrival_rate);
 }
 
 /* The three parts of a run; each fills its own metrics. */
-int dlab_pod_requests(const dlab_pod_params *p, dlab_pod_bugs bugs, dlab_pod_metrics *m, dlab_ctx *ctx);
-int dlab_pod_life(const dlab_pod_params *p, dlab_pod_bugs bugs, dlab_pod_metrics *m, dlab_ctx *ctx);
-int dlab_pod_split(const dlab_pod_params *p, dlab_pod_bugs bugs, dlab_pod_metrics *m, dlab_ctx *ctx);
+int dlab_container_pod_requests(const dlab_container_pod_params *p, dlab_container_pod_bugs bugs,
+                                dlab_container_pod_metrics *m, dlab_ctx *ctx);
+int dlab_container_pod_lifecycle(const dlab_container_pod_params *p, dlab_container_pod_bugs bugs,
+                                 dlab_container_pod_metrics *m, dlab_ctx *ctx);
+int dlab_container_pod_split(const dlab_container_pod_params *p, dlab_container_pod_bugs bugs,
+                             dlab_container_pod_metrics *m, dlab_ctx *ctx);
 
 /* The number of sessions that a test sees. */
-static inline double dlab_pod_sessions(const dlab_pod_params *p)
+static inline double dlab_container_pod_sessions(const dlab_container_pod_params *p)
 {
     return floor(p->arrival_rate * p->test_duration / (double)p->session_requests + 0.5);
 }
 
 /* Closed forms; NaN where none holds. */
-typedef struct dlab_pod_law {
+typedef struct dlab_container_pod_theory {
     double latency, proxy_share, availability, pod_availability;
     double significant, measured_effect, crossed_fraction, needed_duration;
-} dlab_pod_law;
-dlab_pod_law dlab_pod_expect(const dlab_pod_params *p, const dlab_pool *pool);
+} dlab_container_pod_theory;
+dlab_container_pod_theory dlab_container_pod_expect(const dlab_container_pod_params *p,
+                                                    const dlab_pool *pool);
 
 /* The mean demand of a control group in cores. */
-double dlab_pod_demand(const dlab_pod_params *p, const dlab_pool *pool, int group);
+double dlab_container_pod_demand(const dlab_container_pod_params *p, const dlab_pool *pool, int group);
 
 #endif

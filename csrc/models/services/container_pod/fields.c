@@ -1,8 +1,8 @@
 /* The parameters, metrics and output tables of pods. */
 #include "models/services/container_pod/container_pod.h"
 
-#define PARAM(...) DLAB_FIELD(dlab_pod_params, __VA_ARGS__)
-#define METRIC(...) DLAB_FIELD(dlab_pod_metrics, __VA_ARGS__)
+#define PARAM(...) DLAB_FIELD(dlab_container_pod_params, __VA_ARGS__)
+#define METRIC(...) DLAB_FIELD(dlab_container_pod_metrics, __VA_ARGS__)
 #define MIB 1048576.0
 #define CORES DLAB_OFF(INFINITY), .min = 0.001, .max = 1024, .low = 0.25, .high = 4, .log_scale = true
 #define MEMORY_LIMIT \
@@ -10,7 +10,7 @@
 #define SECONDS .unit = "s", .min = 1e-3, .max = 1e6, .log_scale = true
 #define AMOUNT .max = INFINITY, .may_be_nan = true
 
-const dlab_field dlab_pod_fields[] = {
+const dlab_field dlab_container_pod_fields[] = {
     PARAM(pattern, .choices = DLAB_NAMES(POD_PATTERNS), .dflt = POD_SIDECAR, .group = "Pods",
           .doc = "Role of the second container, the proxy. Requests pass a sidecar twice and an ambassador "
                  "once; an adapter only answers scrapes; library: there is no proxy."),
@@ -26,7 +26,7 @@ const dlab_field dlab_pod_fields[] = {
           .doc = "Number of threads of the proxy."),
     PARAM(arrival_rate, .unit = "1/s", .dflt = 100, .min = 1e-6, .max = 1e7, .low = 20, .high = 190,
           .group = "Load", .doc = "Requests per second."),
-    DLAB_GROUP(dlab_pod_params, workload, dlab_open_workload_fields),
+    DLAB_GROUP(dlab_container_pod_params, workload, dlab_open_workload_fields),
     PARAM(jobs, .dflt = 2000, .min = 1, .max = 1e8, .low = 1000, .high = 1e5, .log_scale = true,
           .doc = "Number of simulated requests; the pods are empty at the start."),
     PARAM(cpu_quota, CORES, .dflt = 1, .group = "CPU limits",
@@ -119,7 +119,7 @@ static const dlab_field violation_fields[] = {
     DLAB_END,
 };
 
-const dlab_field dlab_pod_metric_fields[] = {
+const dlab_field dlab_container_pod_metric_fields[] = {
     METRIC(latency, DLAB_MEASURED_TIME, .doc = "Time of a successful request through all pods."),
     METRIC(added_latency, DLAB_MEASURED_TIME, .min = -INFINITY,
            .doc = "Latency of a request minus that of the same request in pods without a proxy."),
@@ -162,13 +162,13 @@ const dlab_field dlab_pod_metric_fields[] = {
     METRIC(rollouts, DLAB_COUNTED,
            .doc = "Number of services whose pods that change replaces: all, with or without a proxy."),
     METRIC(scrape_cost, AMOUNT, .doc = "Number of cores that adapters need, with one pod of each service."),
-    DLAB_GROUP(dlab_pod_metrics, invariants, violation_fields),
+    DLAB_GROUP(dlab_container_pod_metrics, invariants, violation_fields),
     DLAB_END,
 };
 
-typedef dlab_pod_latency_row latencies_row;
-typedef dlab_pod_period_row periods_row;
-typedef dlab_pod_restart_row failures_row;
+typedef dlab_container_pod_latency_row latencies_row;
+typedef dlab_container_pod_period_row periods_row;
+typedef dlab_container_pod_restart_row failures_row;
 
 static const dlab_field latencies_columns[] = {
     DLAB_FIELD(latencies_row, time, .unit = "s", .max = INFINITY, .doc = "Arrival of the request."),
@@ -194,7 +194,7 @@ static const dlab_field failures_columns[] = {
     DLAB_END,
 };
 
-const dlab_table dlab_pod_tables[] = {
+const dlab_table dlab_container_pod_tables[] = {
     DLAB_ROWS(latencies, "Every request, in the order in which they end."),
     DLAB_ROWS(periods, "Every counted period of every CPU limit."),
     DLAB_ROWS(failures, "Every crash and kill in the lifetime of the pods."),

@@ -3,16 +3,16 @@
  * is ready while all its containers are, and the chain is available while all its pods are ready. */
 #include "models/services/container_pod/container_pod.h"
 
-typedef struct life {
+typedef struct lifetime {
     bool up;
     double since; /* when it became ready, or will */
     double crash; /* when it will crash */
     double backoff;
     dlab_rng rng;
-} life;
+} lifetime;
 
 typedef struct pod {
-    life containers[POD_WHOLE];
+    lifetime containers[POD_WHOLE];
     double next; /* the time of its next change, which concerns: */
     int container;
     bool out_of_memory;
@@ -26,56 +26,57 @@ static void consider(pod *at, double time, int container, bool out_of_memory)
     at->out_of_memory = out_of_memory;
 }
 
-static void plan(const dlab_pod_params *p, pod *at, double now)
+static void plan(const dlab_container_pod_params *p, pod *at, double now)
 {
     const int leaker = p->leaking, other = 1 - leaker;
     at->next = INFINITY;
-    for (int i = 0; i < dlab_pod_containers(p); i++) {
-        const life *k = &at->containers[i];
+    for (int i = 0; i < dlab_container_pod_containers(p); i++) {
+        const lifetime *k = &at->containers[i];
         consider(at, k->up ? k->crash : k->since, i, false);
     }
     if (p->leak_rate == 0 || !at->containers[leaker].up) return;
-    const double since = at->containers[leaker].since, base = dlab_pod_base(p, leaker);
-    const double beside = at->containers[other].up ? dlab_pod_base(p, other) : 0;
+    const double since = at->containers[leaker].since, base = dlab_container_pod_base(p, leaker);
+    const double beside = at->containers[other].up ? dlab_container_pod_base(p, other) : 0;
     const double pod_full = fmax(now, since + (p->pod_memory_limit - beside - base) / p->leak_rate);
-    consider(at, since + (dlab_pod_bytes(p, leaker) - base) / p->leak_rate, leaker, true);
+    consider(at, since + (dlab_container_pod_bytes(p, leaker) - base) / p->leak_rate, leaker, true);
     /* At the limit of the pod, the kernel kills the larger container, whichever leaks. */
     consider(at, pod_full, base + p->leak_rate * (pod_full - since) >= beside ? leaker : other, true);
 }
 
-static void start(const dlab_pod_params *p, dlab_pod_bugs bugs, pod *at, int which)
+static void start(const dlab_container_pod_params *p, dlab_container_pod_bugs bugs, pod *at, int which)
 {
-    life *k = &at->containers[which];
+    lifetime *k = &at->containers[which];
     const bool crashes = isfinite(p->container_mttf) && !(bugs.one_crash_clock && which == POD_PROXY);
     k->up = true;
     k->crash = crashes ? k->since + p->container_mttf * dlab_rng_exponential(&k->rng) : INFINITY;
 }
 
 /* The result is the back-off. */
-static double fail(const dlab_pod_params *p, pod *at, double now)
+static double fail(const dlab_container_pod_params *p, pod *at, double now)
 {
-    const life *victim = &at->containers[at->container];
-    const double backoff = dlab_pod_backoff(p, victim->backoff, now - victim->since);
-    for (int i = 0; i < dlab_pod_containers(p); i++) {
+    const lifetime *victim = &at->containers[at->container];
+    const double backoff = dlab_container_pod_backoff(p, victim->backoff, now - victim->since);
+    for (int i = 0; i < dlab_container_pod_containers(p); i++) {
         if (i != at->container && p->restart_scope != POD_RESTART_POD) continue;
         at->containers[i].up = false;
         at->containers[i].backoff = backoff;
-        at->containers[i].since = now + backoff + dlab_pod_startup(p);
+        at->containers[i].since = now + backoff + dlab_container_pod_startup(p);
     }
     return backoff;
 }
 
-static bool ready(const dlab_pod_params *p, const pod *at)
+static bool ready(const dlab_container_pod_params *p, const pod *at)
 {
     return at->containers[POD_APP].up && (p->pattern == POD_LIBRARY || at->containers[POD_PROXY].up);
 }
 
-int dlab_pod_life(const dlab_pod_params *p, dlab_pod_bugs bugs, dlab_pod_metrics *m, dlab_ctx *ctx)
+int dlab_container_pod_lifecycle(const dlab_container_pod_params *p, dlab_container_pod_bugs bugs,
+                                 dlab_container_pod_metrics *m, dlab_ctx *ctx)
 {
     pod *pods = dlab_alloc(ctx, (size_t)p->hops, sizeof(pod));
     if (pods == NULL) return ctx->err.code;
     for (int64_t hop = 0; hop < p->hops; hop++) {
-        for (int i = 0; i < dlab_pod_containers(p); i++) {
+        for (int i = 0; i < dlab_container_pod_containers(p); i++) {
             dlab_stream(ctx, &pods[hop].containers[i].rng, dlab_purpose_of("services.pod.crashes"),
                         (uint64_t)(POD_WHOLE * hop + i));
             start(p, bugs, &pods[hop], i);
@@ -94,8 +95,8 @@ int dlab_pod_life(const dlab_pod_params *p, dlab_pod_bugs bugs, dlab_pod_metrics
         now = until;
         down += ready(p, at);
         if (at->containers[at->container].up) {
-            const dlab_pod_restart_row row = { now, at - pods, at->container, at->out_of_memory,
-                                               fail(p, at, now) };
+            const dlab_container_pod_restart_row row = { now, at - pods, at->container, at->out_of_memory,
+                                                         fail(p, at, now) };
             m->restarts++;
             m->oom_kills += at->out_of_memory;
             if (dlab_emit(ctx, POD_FAILURES, &row)) break;

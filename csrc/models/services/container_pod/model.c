@@ -22,22 +22,22 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_pod_params pod;
+    dlab_container_pod_params pod;
     int32_t bug;
 } params;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, pod, dlab_pod_fields),
+    DLAB_GROUP(params, pod, dlab_container_pod_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 typedef struct metrics {
-    dlab_pod_metrics pod;
+    dlab_container_pod_metrics pod;
 } metrics;
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, pod, dlab_pod_metric_fields),
+    DLAB_GROUP(metrics, pod, dlab_container_pod_metric_fields),
     DLAB_END,
 };
 
@@ -45,82 +45,83 @@ static const char *const quota_names[] = { "cpu_quota", "proxy_quota", "pod_quot
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
-    const dlab_pod_params *p = &((const params *)params_)->pod;
+    const dlab_container_pod_params *p = &((const params *)params_)->pod;
     const int32_t bug = ((const params *)params_)->bug;
-    const dlab_pod_bugs planted = { .quota_accumulates = bug == BUG_UNUSED_QUOTA_ACCUMULATES,
-                                    .one_crash_clock = bug == BUG_POD_RESTART_COUNTS_ONCE,
-                                    .hashes_request = bug == BUG_STICKY_BY_REQUEST_ID };
-    dlab_pod_metrics *m = &((metrics *)metrics_)->pod;
+    const dlab_container_pod_bugs planted = { .quota_accumulates = bug == BUG_UNUSED_QUOTA_ACCUMULATES,
+                                              .one_crash_clock = bug == BUG_POD_RESTART_COUNTS_ONCE,
+                                              .hashes_request = bug == BUG_STICKY_BY_REQUEST_ID };
+    dlab_container_pod_metrics *m = &((metrics *)metrics_)->pod;
     const bool adapts = p->pattern == POD_ADAPTER;
     m->integrations = adapts ? p->services + p->monitors : p->services * p->monitors;
     m->rebuilds = p->pattern == POD_LIBRARY ? p->services : 1;
     m->rollouts = p->services;
-    m->scrape_cost = adapts ? (double)p->services * dlab_pod_demand(p, ctx->pool, POD_PROXY) : NAN;
-    m->needed_duration = dlab_pod_expect(p, ctx->pool).needed_duration;
-    if (dlab_pod_requests(p, planted, m, ctx) || dlab_pod_life(p, planted, m, ctx)) return ctx->err.code;
-    return p->pattern == POD_AMBASSADOR ? dlab_pod_split(p, planted, m, ctx) : DLAB_OK;
+    m->scrape_cost = adapts ? (double)p->services * dlab_container_pod_demand(p, ctx->pool, POD_PROXY) : NAN;
+    m->needed_duration = dlab_container_pod_expect(p, ctx->pool).needed_duration;
+    if (dlab_container_pod_requests(p, planted, m, ctx) || dlab_container_pod_lifecycle(p, planted, m, ctx))
+        return ctx->err.code;
+    return p->pattern == POD_AMBASSADOR ? dlab_container_pod_split(p, planted, m, ctx) : DLAB_OK;
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     static const char *const memory_names[] = { "memory_limit", "proxy_memory_limit", "pod_memory_limit" };
-    const dlab_pod_params *p = &((const params *)params_)->pod;
-    const dlab_workload workload = dlab_pod_workload(p);
+    const dlab_container_pod_params *p = &((const params *)params_)->pod;
+    const dlab_workload workload = dlab_container_pod_workload(p);
     for (int i = 0; i < POD_GROUPS; i++) {
-        const double base =
-            i == POD_WHOLE ? p->app_memory + dlab_pod_base(p, POD_PROXY) : dlab_pod_base(p, i);
-        if (dlab_pod_cores(p, i) * p->quota_period < 1e-3 - 1e-12)
+        const double base = i == POD_WHOLE ? p->app_memory + dlab_container_pod_base(p, POD_PROXY)
+                                           : dlab_container_pod_base(p, i);
+        if (dlab_container_pod_cores(p, i) * p->quota_period < 1e-3 - 1e-12)
             return dlab_fail(err, DLAB_EINVAL,
                              "%s * quota_period must be at least 1 ms, as in Linux; got %g ms",
-                             quota_names[i], 1e3 * dlab_pod_cores(p, i) * p->quota_period);
-        if (base > dlab_pod_bytes(p, i))
+                             quota_names[i], 1e3 * dlab_container_pod_cores(p, i) * p->quota_period);
+        if (base > dlab_container_pod_bytes(p, i))
             return dlab_fail(err, DLAB_EINVAL,
                              "%s must be at least the memory at the start, %.0f bytes; got %.0f",
-                             memory_names[i], base, dlab_pod_bytes(p, i));
+                             memory_names[i], base, dlab_container_pod_bytes(p, i));
     }
     if (p->pattern == POD_AMBASSADOR &&
         fmax(p->error_probability, p->new_error_probability) > p->affected_share)
         return dlab_fail(err, DLAB_EINVAL, "affected_share must be at least both error probabilities; got %g",
                          p->affected_share);
-    if (p->pattern == POD_AMBASSADOR && dlab_pod_sessions(p) < 2)
+    if (p->pattern == POD_AMBASSADOR && dlab_container_pod_sessions(p) < 2)
         return dlab_fail(err, DLAB_EINVAL, "a test needs at least 2 sessions, got %g: raise test_duration",
-                         dlab_pod_sessions(p));
+                         dlab_container_pod_sessions(p));
     return dlab_workload_check(&workload, pool, err);
 }
 
-static bool changed(const dlab_pod_params *p, const dlab_field *f)
+static bool changed(const dlab_container_pod_params *p, const dlab_field *f)
 {
     return dlab_field_number(f, p) != f->dflt;
 }
 
 /* The first changed parameter among those at the offsets first .. last; NULL: none. */
-static const char *first_changed(const dlab_pod_params *p, size_t first, size_t last)
+static const char *first_changed(const dlab_container_pod_params *p, size_t first, size_t last)
 {
-    for (const dlab_field *f = dlab_pod_fields; f->name != NULL; f++)
+    for (const dlab_field *f = dlab_container_pod_fields; f->name != NULL; f++)
         if (f->offset >= first && f->offset <= last && changed(p, f)) return f->name;
     return NULL;
 }
 #define CHANGED(first, last) \
-    first_changed(p, offsetof(dlab_pod_params, first), offsetof(dlab_pod_params, last))
+    first_changed(p, offsetof(dlab_container_pod_params, first), offsetof(dlab_container_pod_params, last))
 
 /* Of the busier container, where the closed form treats each as an M/M/c queue. There is no warm-up. */
-static bool warn_of_start(const dlab_pod_params *p, const dlab_pool *pool, char *text, size_t size)
+static bool warn_of_start(const dlab_container_pod_params *p, const dlab_pool *pool, char *text, size_t size)
 {
-    const double app = dlab_pod_demand(p, pool, POD_APP) / (double)p->app_threads;
-    const double proxy = dlab_pod_demand(p, pool, POD_PROXY) / (double)p->proxy_threads;
+    const double app = dlab_container_pod_demand(p, pool, POD_APP) / (double)p->app_threads;
+    const double proxy = dlab_container_pod_demand(p, pool, POD_PROXY) / (double)p->proxy_threads;
     const dlab_empty_start queue = { p->pattern == POD_SIDECAR ? fmax(app, proxy) : app, 2, 0,
                                      (double)p->jobs };
     return p->jobs >= 1000 && dlab_empty_start_warn(queue, "jobs", text, size) &&
-           !isnan(dlab_pod_expect(p, pool).latency);
+           !isnan(dlab_container_pod_expect(p, pool).latency);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_pod_params *p = &((const params *)params_)->pod;
+    const dlab_container_pod_params *p = &((const params *)params_)->pod;
     for (int i = 0; i < POD_GROUPS; i++) {
-        const double demand = dlab_pod_demand(p, pool, i);
+        const double demand = dlab_container_pod_demand(p, pool, i);
         const int64_t threads = (i != POD_PROXY) * p->app_threads + (i != POD_APP) * p->proxy_threads;
-        const double most = fmin(dlab_pod_cores(p, i), (double)threads);
+        const double most = fmin(dlab_container_pod_cores(p, i), (double)threads);
         if (demand >= most && p->request_memory == 0)
             return snprintf(text, size,
                             "the load needs %.3g cores, but %s and the threads allow %.3g: latency grows "
@@ -154,7 +155,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_pod_params *p = &((const params *)params_)->pod;
+    const dlab_container_pod_params *p = &((const params *)params_)->pod;
     const double slices = dlab_distribution_mean(&p->app_cpu, pool) / p->quota_slice;
     const double crashes = 2 * p->lifetime / (p->container_mttf + p->restart_backoff);
     return (double)p->hops * ((double)p->jobs * (6 + 2 * slices) + 2 * crashes);
@@ -166,7 +167,8 @@ static const char *const theory_columns[] = { "latency_mean",     "proxy_share",
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_pod_law law = dlab_pod_expect(&((const params *)params_)->pod, ctx->pool);
+    const dlab_container_pod_theory exact =
+        dlab_container_pod_expect(&((const params *)params_)->pod, ctx->pool);
     dlab_explain_nan(ctx, "latency",
                      "stable M/M/c containers: Poisson arrivals, exponential CPU times, no limits on CPU or "
                      "memory that act, and no ambassador");
@@ -176,8 +178,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     dlab_explain_nan(
         ctx, "significant",
         "pattern = ambassador, affected_share = 1, and at least 5 expected errors and successes in each arm");
-    const double known[] = { law.latency,     law.proxy_share,     law.availability,    law.pod_availability,
-                             law.significant, law.measured_effect, law.crossed_fraction };
+    const double known[] = { exact.latency,          exact.proxy_share, exact.availability,
+                             exact.pod_availability, exact.significant, exact.measured_effect,
+                             exact.crossed_fraction };
     for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) values[k] = known[k];
     return DLAB_OK;
 }
@@ -196,7 +199,7 @@ const dlab_model dlab_services_container_pod = {
     .source =
         "Burns and Oppenheimer, Design Patterns for Container-based Distributed Systems (HotCloud 2016); "
         "documentation of Linux (CFS Bandwidth Control) and Kubernetes (Pod Lifecycle)",
-    .outputs = dlab_pod_tables,
+    .outputs = dlab_container_pod_tables,
     .bugs = bugs,
     .check = check,
     .warn = warn,

@@ -26,12 +26,12 @@ typedef struct thread {
     dlab_handle ran;
 } thread;
 
-typedef struct group {
+typedef struct requests_group {
     dlab_cfs cfs;
     thread *first, *last; /* throttled */
     int64_t used, threads;
     bool slack_due;
-} group;
+} requests_group;
 
 typedef struct container {
     thread *threads, *idle;
@@ -40,15 +40,15 @@ typedef struct container {
     double backoff;
 } container;
 
-typedef struct pod {
-    group groups[POD_GROUPS];
+typedef struct requests_pod {
+    requests_group groups[POD_GROUPS];
     container containers[POD_WHOLE];
     int64_t *closes_at; /* ambassador: when the connection to each shard closes */
-} pod;
+} requests_pod;
 
 typedef struct chain {
-    const dlab_pod_params *p;
-    dlab_pod_metrics *m; /* NULL: the run without proxies */
+    const dlab_container_pod_params *p;
+    dlab_container_pod_metrics *m; /* NULL: the run without proxies */
     dlab_ctx *ctx;
     dlab_scheduler events;
     dlab_arrivals arrivals;
@@ -56,7 +56,7 @@ typedef struct chain {
     dlab_purpose work_purpose;
     dlab_rng shard_rng;
     request *requests;
-    pod *pods;
+    requests_pod *pods;
     int64_t ended;
     double cpu[POD_WHOLE], stopped;
 } chain;
@@ -70,7 +70,7 @@ static dlab_handle after(chain *c, int64_t delay, uint32_t kind, int32_t hop, in
 
 static int group_at(const thread *t, int level) { return level == OWN ? t->container : POD_WHOLE; }
 
-static void throttle(group *g, thread *t)
+static void throttle(requests_group *g, thread *t)
 {
     t->next = NULL;
     *(g->first == NULL ? &g->first : &g->last->next) = t;
@@ -80,11 +80,11 @@ static void throttle(group *g, thread *t)
 /* Run until the work or a slice ends, or be throttled. */
 static void resume(chain *c, thread *t)
 {
-    pod *at = &c->pods[t->hop];
+    requests_pod *at = &c->pods[t->hop];
     t->running = t->left;
     t->since = c->events.now;
     for (int level = OWN; level < LEVELS && t->left > 0; level++) {
-        group *g = &at->groups[group_at(t, level)];
+        requests_group *g = &at->groups[group_at(t, level)];
         if (g->cfs.quota == 0) continue;
         if (t->local[level] == 0) {
             if (dlab_cfs_start(&g->cfs, c->events.now))
@@ -100,7 +100,7 @@ static void resume(chain *c, thread *t)
     t->ran = after(c, t->running, RAN, t->hop, t->container, t - at->containers[t->container].threads);
 }
 
-static void unthrottle(chain *c, group *g)
+static void unthrottle(chain *c, requests_group *g)
 {
     while (g->first != NULL && g->cfs.pool > 0) {
         thread *t = g->first;
@@ -115,7 +115,7 @@ static void charge(chain *c, thread *t, int64_t time)
     t->left -= time;
     c->cpu[t->container] += dlab_seconds(time);
     for (int level = OWN; level < LEVELS; level++) {
-        group *g = &c->pods[t->hop].groups[group_at(t, level)];
+        requests_group *g = &c->pods[t->hop].groups[group_at(t, level)];
         if (g->cfs.quota == 0) continue;
         t->local[level] -= time;
         g->used += time;
@@ -124,12 +124,12 @@ static void charge(chain *c, thread *t, int64_t time)
 
 static void rest(chain *c, thread *t)
 {
-    pod *at = &c->pods[t->hop];
+    requests_pod *at = &c->pods[t->hop];
     t->request = NOBODY;
     t->next = at->containers[t->container].idle;
     at->containers[t->container].idle = t;
     for (int level = OWN; level < LEVELS; level++) {
-        group *g = &at->groups[group_at(t, level)];
+        requests_group *g = &at->groups[group_at(t, level)];
         dlab_cfs_return(&g->cfs, &t->local[level]);
         if (g->first == NULL || g->slack_due ||
             !dlab_cfs_has_slack(&g->cfs, c->events.now, DLAB_CFS_SLACK_NS))
@@ -179,15 +179,16 @@ static void end(chain *c, int32_t id, bool served)
         return;
     }
     dlab_ratio_add(&c->m->success_ratio, served, 1);
-    dlab_emit(c->ctx, POD_LATENCIES,
-              &(dlab_pod_latency_row){ dlab_seconds(r->arrival), served ? dlab_seconds(latency) : NAN });
+    dlab_emit(
+        c->ctx, POD_LATENCIES,
+        &(dlab_container_pod_latency_row){ dlab_seconds(r->arrival), served ? dlab_seconds(latency) : NAN });
     if (!served) return;
     dlab_histogram_record(&c->m->latency, latency);
     if (c->p->pattern == POD_LIBRARY) r->alone = latency;
     if (r->alone >= 0) dlab_histogram_record(&c->m->added_latency, latency - r->alone);
 }
 
-static void drop_throttled(chain *c, group *g, int which)
+static void drop_throttled(chain *c, requests_group *g, int which)
 {
     thread *t = g->first;
     g->first = NULL;
@@ -198,7 +199,7 @@ static void drop_throttled(chain *c, group *g, int which)
     }
 }
 
-static void stop(chain *c, pod *at, int which, double backoff)
+static void stop(chain *c, requests_pod *at, int which, double backoff)
 {
     container *k = &at->containers[which];
     drop_throttled(c, &at->groups[which], which);
@@ -212,27 +213,28 @@ static void stop(chain *c, pod *at, int which, double backoff)
     }
     k->held = k->scrapes = 0;
     k->backoff = backoff;
-    k->ready_at = dlab_later(c->events.now, dlab_ns(backoff + dlab_pod_startup(c->p)));
+    k->ready_at = dlab_later(c->events.now, dlab_ns(backoff + dlab_container_pod_startup(c->p)));
     c->ctx->steps += (uint64_t)at->groups[POD_WHOLE].threads;
 }
 
 /* A container above its limit is killed; in a pod above its limit, the larger container is. */
-static void limit_memory(chain *c, pod *at, int grown)
+static void limit_memory(chain *c, requests_pod *at, int grown)
 {
-    const dlab_pod_params *p = c->p;
+    const dlab_container_pod_params *p = c->p;
     double bytes[POD_WHOLE] = { 0 };
-    for (int i = 0; i < dlab_pod_containers(p); i++)
+    for (int i = 0; i < dlab_container_pod_containers(p); i++)
         if (at->containers[i].ready_at <= c->events.now)
-            bytes[i] = dlab_pod_base(p, i) + p->request_memory * (double)at->containers[i].held;
+            bytes[i] = dlab_container_pod_base(p, i) + p->request_memory * (double)at->containers[i].held;
     const double total = bytes[POD_APP] + bytes[POD_PROXY];
     if (c->m != NULL) c->m->memory_peak = fmax(c->m->memory_peak, total);
-    const bool own = bytes[grown] > dlab_pod_bytes(p, grown);
+    const bool own = bytes[grown] > dlab_container_pod_bytes(p, grown);
     if (!own && total <= p->pod_memory_limit) return;
     const int victim = own ? grown : bytes[POD_PROXY] > bytes[POD_APP];
     const container *k = &at->containers[victim];
-    const double backoff = dlab_pod_backoff(p, k->backoff, dlab_seconds(c->events.now - k->ready_at));
+    const double backoff =
+        dlab_container_pod_backoff(p, k->backoff, dlab_seconds(c->events.now - k->ready_at));
     if (c->m != NULL) c->m->overload_kills++;
-    for (int i = 0; i < dlab_pod_containers(p); i++)
+    for (int i = 0; i < dlab_container_pod_containers(p); i++)
         if (i == victim || p->restart_scope == POD_RESTART_POD) stop(c, at, i, backoff);
 }
 
@@ -240,14 +242,14 @@ static void limit_memory(chain *c, pod *at, int grown)
 static void enter(chain *c, int32_t id)
 {
     request *r = &c->requests[id];
-    const int passes = dlab_pod_passes(c->p);
+    const int passes = dlab_container_pod_passes(c->p);
     if (r->stage % STAGES == OUTBOUND && passes < 1) r->stage++;
     if (r->stage % STAGES == INBOUND && passes < 2) r->stage++;
     if (r->stage >= c->p->hops * STAGES) {
         end(c, id, true);
         return;
     }
-    pod *at = &c->pods[r->stage / STAGES];
+    requests_pod *at = &c->pods[r->stage / STAGES];
     const int which = r->stage % STAGES == INSIDE ? POD_APP : POD_PROXY;
     container *k = &at->containers[which];
     if (k->ready_at > c->events.now) {
@@ -263,7 +265,7 @@ static void enter(chain *c, int32_t id)
 }
 
 /* An ambassador has one multiplexed connection to each shard. The result is the wait for it. */
-static int64_t connection_wait(chain *c, pod *at)
+static int64_t connection_wait(chain *c, requests_pod *at)
 {
     const int64_t now = c->events.now, idle = dlab_ns(c->p->idle_timeout);
     int64_t *closes = &at->closes_at[dlab_rng_below(&c->shard_rng, (uint64_t)c->p->shards)];
@@ -275,7 +277,7 @@ static int64_t connection_wait(chain *c, pod *at)
     return wait;
 }
 
-static void ran(chain *c, pod *at, container *k, thread *t)
+static void ran(chain *c, requests_pod *at, container *k, thread *t)
 {
     const int32_t id = t->request;
     charge(c, t, t->running);
@@ -295,14 +297,14 @@ static void ran(chain *c, pod *at, container *k, thread *t)
 
 static void refill(chain *c, int32_t hop, int which)
 {
-    group *g = &c->pods[hop].groups[which];
+    requests_group *g = &c->pods[hop].groups[which];
     if (c->m != NULL) {
         /* Each thread can bring at most one slice from earlier periods. */
         if (g->used > g->cfs.quota + g->cfs.burst + g->threads * g->cfs.slice)
             dlab_break(&c->m->invariants, POD_WITHIN_QUOTA);
         dlab_emit(c->ctx, POD_PERIODS,
-                  &(dlab_pod_period_row){ dlab_seconds(c->events.now), hop, which, dlab_seconds(g->used),
-                                          g->first != NULL });
+                  &(dlab_container_pod_period_row){ dlab_seconds(c->events.now), hop, which,
+                                                    dlab_seconds(g->used), g->first != NULL });
     }
     g->used = 0;
     if (dlab_cfs_refill(&g->cfs, g->first != NULL)) after(c, g->cfs.period, REFILL, hop, which, 0);
@@ -318,7 +320,7 @@ static void expect(chain *c, int64_t id)
 
 static void handle(chain *c, const dlab_event *e)
 {
-    pod *at = &c->pods[e->node];
+    requests_pod *at = &c->pods[e->node];
     switch (e->kind) {
     case ARRIVE:
         c->requests[e->a].arrival = e->time;
@@ -342,13 +344,13 @@ static void handle(chain *c, const dlab_event *e)
 
 static int open_pod(chain *c, int32_t hop, bool accumulates)
 {
-    const dlab_pod_params *p = c->p;
-    pod *at = &c->pods[hop];
+    const dlab_container_pod_params *p = c->p;
+    requests_pod *at = &c->pods[hop];
     dlab_rng phases;
     dlab_stream(c->ctx, &phases, dlab_purpose_of("services.pod.phases"), (uint64_t)hop);
     for (int i = 0; i < POD_GROUPS; i++) {
         dlab_cfs *g = &at->groups[i].cfs;
-        const double cores = dlab_pod_cores(p, i);
+        const double cores = dlab_container_pod_cores(p, i);
         *g = (dlab_cfs){ .quota = isfinite(cores) ? dlab_ns(cores * p->quota_period) : 0,
                          .period = dlab_ns(p->quota_period),
                          .slice = dlab_ns(p->quota_slice),
@@ -357,7 +359,7 @@ static int open_pod(chain *c, int32_t hop, bool accumulates)
         g->pool = g->refilled = g->quota + g->burst;
         g->refill_at = (int64_t)dlab_rng_below(&phases, (uint64_t)g->period);
     }
-    for (int i = 0; i < dlab_pod_containers(p); i++) {
+    for (int i = 0; i < dlab_container_pod_containers(p); i++) {
         container *k = &at->containers[i];
         const int64_t count = i == POD_APP ? p->app_threads : p->proxy_threads;
         at->groups[i].threads = count;
@@ -378,7 +380,7 @@ static int open_pod(chain *c, int32_t hop, bool accumulates)
 
 static void measure(const chain *c)
 {
-    dlab_pod_metrics *m = c->m;
+    dlab_container_pod_metrics *m = c->m;
     const double time = dlab_seconds(c->events.now), pod_time = time * (double)c->p->hops;
     dlab_ratio *throttled[] = { &m->throttled_fraction, &m->proxy_throttled_fraction,
                                 &m->pod_throttled_fraction };
@@ -387,7 +389,7 @@ static void measure(const chain *c)
     m->proxy_cpu_use = (dlab_ratio){ c->cpu[POD_PROXY], pod_time };
     m->proxy_share = (dlab_ratio){ c->cpu[POD_PROXY], c->cpu[POD_APP] + c->cpu[POD_PROXY] };
     m->stopped_threads = (dlab_ratio){ c->stopped, pod_time };
-    for (const pod *at = c->pods; at < c->pods + c->p->hops; at++)
+    for (const requests_pod *at = c->pods; at < c->pods + c->p->hops; at++)
         for (int i = 0; i < POD_GROUPS; i++) {
             const dlab_cfs *g = &at->groups[i].cfs;
             throttled[i]->num += (double)g->throttled_periods;
@@ -398,14 +400,14 @@ static void measure(const chain *c)
     c->ctx->fingerprint = c->events.fingerprint;
 }
 
-static int simulate(const dlab_pod_params *p, bool accumulates, request *requests, dlab_pod_metrics *m,
-                    dlab_ctx *ctx)
+static int simulate(const dlab_container_pod_params *p, bool accumulates, request *requests,
+                    dlab_container_pod_metrics *m, dlab_ctx *ctx)
 {
-    const dlab_workload workload = dlab_pod_workload(p);
+    const dlab_workload workload = dlab_container_pod_workload(p);
     chain c = { .p = p, .m = m, .ctx = ctx, .requests = requests };
     c.work_purpose = dlab_purpose_of("services.pod.work");
     dlab_stream(ctx, &c.shard_rng, dlab_purpose_of("services.pod.shards"), 0);
-    c.pods = dlab_alloc(ctx, (size_t)p->hops, sizeof(pod));
+    c.pods = dlab_alloc(ctx, (size_t)p->hops, sizeof(requests_pod));
     if (c.pods == NULL || dlab_arrivals_open(&c.arrivals, &workload, ctx) ||
         dlab_sampler_init(&c.work[POD_APP], &p->app_cpu, ctx->pool, 0, &ctx->arena, &ctx->err) ||
         dlab_sampler_init(&c.work[POD_PROXY], &p->proxy_cpu, ctx->pool, 0, &ctx->arena, &ctx->err))
@@ -422,10 +424,11 @@ static int simulate(const dlab_pod_params *p, bool accumulates, request *request
     return ctx->err.code;
 }
 
-int dlab_pod_requests(const dlab_pod_params *p, dlab_pod_bugs bugs, dlab_pod_metrics *m, dlab_ctx *ctx)
+int dlab_container_pod_requests(const dlab_container_pod_params *p, dlab_container_pod_bugs bugs,
+                                dlab_container_pod_metrics *m, dlab_ctx *ctx)
 {
     request *requests = dlab_alloc(ctx, (size_t)p->jobs, sizeof(request));
-    dlab_pod_params alone = *p;
+    dlab_container_pod_params alone = *p;
     alone.pattern = POD_LIBRARY;
     if (requests == NULL ||
         (p->pattern != POD_LIBRARY && simulate(&alone, bugs.quota_accumulates, requests, NULL, ctx)))

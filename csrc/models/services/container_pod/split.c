@@ -15,8 +15,8 @@ typedef struct test {
 } test;
 
 /* Sessions whose errors are `proneness` times as likely as the average. */
-static void observe(const dlab_pod_params *p, bool sticky, int64_t sessions, double proneness, dlab_rng *rng,
-                    test *t)
+static void observe(const dlab_container_pod_params *p, bool sticky, int64_t sessions, double proneness,
+                    dlab_rng *rng, test *t)
 {
     const double chance[ARMS] = { p->error_probability, p->new_error_probability };
     int64_t count[ARMS][ARMS] = { { 0 } }; /* by the arms of the previous request and of this one */
@@ -42,10 +42,11 @@ static void observe(const dlab_pod_params *p, bool sticky, int64_t sessions, dou
     t->crossed += (double)(count[OLD][NEW] + count[NEW][OLD]);
 }
 
-int dlab_pod_split(const dlab_pod_params *p, dlab_pod_bugs bugs, dlab_pod_metrics *m, dlab_ctx *ctx)
+int dlab_container_pod_split(const dlab_container_pod_params *p, dlab_container_pod_bugs bugs,
+                             dlab_container_pod_metrics *m, dlab_ctx *ctx)
 {
     const bool sticky = p->sticky && !bugs.hashes_request;
-    const int64_t sessions = (int64_t)dlab_pod_sessions(p);
+    const int64_t sessions = (int64_t)dlab_container_pod_sessions(p);
     dlab_rng rng;
     dlab_stream(ctx, &rng, dlab_purpose_of("services.pod.split"), 0);
     for (int64_t i = 0; i < p->trials && !dlab_step(ctx, sticky ? 2 : 2 + (uint64_t)p->session_requests);

@@ -6,14 +6,14 @@
 #include "components/contrast/contrast.h"
 #include "models/services/container_pod/container_pod.h"
 
-double dlab_pod_demand(const dlab_pod_params *p, const dlab_pool *pool, int group)
+double dlab_container_pod_demand(const dlab_container_pod_params *p, const dlab_pool *pool, int group)
 {
-    const dlab_workload w = dlab_pod_workload(p);
+    const dlab_workload w = dlab_container_pod_workload(p);
     const double rate = dlab_workload_mean_rate(&w);
     const double app = rate * dlab_distribution_mean(&p->app_cpu, pool);
-    const double proxy = p->pattern == POD_ADAPTER
-                             ? (double)p->monitors * p->scrape_cpu / p->scrape_interval
-                             : rate * dlab_pod_passes(p) * dlab_distribution_mean(&p->proxy_cpu, pool);
+    const double proxy = p->pattern == POD_ADAPTER ? (double)p->monitors * p->scrape_cpu / p->scrape_interval
+                                                   : rate * dlab_container_pod_passes(p) *
+                                                         dlab_distribution_mean(&p->proxy_cpu, pool);
     return group == POD_APP ? app : group == POD_PROXY ? proxy : app + proxy;
 }
 
@@ -23,7 +23,7 @@ static bool exponential(const dlab_distribution *d)
 }
 
 /* Can no request be lost for lack of memory? */
-static bool fits(const dlab_pod_params *p)
+static bool fits(const dlab_container_pod_params *p)
 {
     const double all = p->request_memory * (double)p->jobs;
     return p->app_memory + all <= p->memory_limit && p->proxy_memory + all <= p->proxy_memory_limit &&
@@ -31,7 +31,7 @@ static bool fits(const dlab_pod_params *p)
 }
 
 /* Each container behaves as an M/M/c queue, although requests return to the sidecar (Kelly, 1975). */
-static double latency(const dlab_pod_params *p, const dlab_pool *pool)
+static double latency(const dlab_container_pod_params *p, const dlab_pool *pool)
 {
     if (p->workload.profile != DLAB_PROFILE_STEADY || !exponential(&p->workload.interarrival) ||
         p->workload.arrival_times.count > 0 || p->pattern == POD_AMBASSADOR || isfinite(p->pod_quota) ||
@@ -40,9 +40,9 @@ static double latency(const dlab_pod_params *p, const dlab_pool *pool)
     double present = 0;
     for (int i = 0; i < (p->pattern == POD_SIDECAR ? 2 : 1); i++) {
         const int64_t threads = i == POD_APP ? p->app_threads : p->proxy_threads;
-        const double load = dlab_pod_demand(p, pool, i);
-        if (!exponential(i == POD_APP ? &p->app_cpu : &p->proxy_cpu) || isfinite(dlab_pod_cores(p, i)) ||
-            load >= (double)threads)
+        const double load = dlab_container_pod_demand(p, pool, i);
+        if (!exponential(i == POD_APP ? &p->app_cpu : &p->proxy_cpu) ||
+            isfinite(dlab_container_pod_cores(p, i)) || load >= (double)threads)
             return NAN;
         present += load + dlab_erlang_c(threads, load) * load / ((double)threads - load);
     }
@@ -51,7 +51,7 @@ static double latency(const dlab_pod_params *p, const dlab_pool *pool)
 
 /* Of something that crashes after an exponential time. The back-off has doubled k times if the last k runs
  * were shorter than backoff_reset and the one before was not. */
-static double up_share(const dlab_pod_params *p, double mttf)
+static double up_share(const dlab_container_pod_params *p, double mttf)
 {
     const double brief = 1 - dlab_exp(-p->backoff_reset / mttf);
     double wait = 0, reached = 1;
@@ -59,39 +59,40 @@ static double up_share(const dlab_pod_params *p, double mttf)
         wait += reached * (1 - brief) * backoff;
         reached *= brief;
     }
-    return 1 / (1 + (wait + reached * p->restart_backoff_max + dlab_pod_startup(p)) / mttf);
+    return 1 / (1 + (wait + reached * p->restart_backoff_max + dlab_container_pod_startup(p)) / mttf);
 }
 
-static void expect_test(const dlab_pod_params *p, dlab_pod_law *law)
+static void expect_test(const dlab_container_pod_params *p, dlab_container_pod_theory *theory)
 {
     const dlab_shares_test plan = { p->alpha, p->power, (1 - p->split) / p->split };
     const double redrawn = p->sticky ? 0 : 1 - 1 / (double)p->session_requests;
     const double blur = p->carryover * redrawn * (p->new_error_probability - p->error_probability);
     const double control = p->error_probability + blur * p->split;
     const double treated = p->new_error_probability - blur * (1 - p->split);
-    const double requests = dlab_pod_sessions(p) * (double)p->session_requests;
-    law->measured_effect = treated - control;
-    law->crossed_fraction = redrawn * 2 * p->split * (1 - p->split);
+    const double requests = dlab_container_pod_sessions(p) * (double)p->session_requests;
+    theory->measured_effect = treated - control;
+    theory->crossed_fraction = redrawn * 2 * p->split * (1 - p->split);
     if (p->affected_share < 1) return;
-    law->needed_duration = dlab_shares_needed(&plan, control, treated) / (p->split * p->arrival_rate);
+    theory->needed_duration = dlab_shares_needed(&plan, control, treated) / (p->split * p->arrival_rate);
     /* The approximation needs some errors and some successes in each arm. */
     const double rarest = fmin(fmin(control, treated), 1 - fmax(control, treated));
     if (requests * fmin(p->split, 1 - p->split) * rarest >= 5)
-        law->significant = dlab_shares_power(&plan, control, treated, requests * p->split);
+        theory->significant = dlab_shares_power(&plan, control, treated, requests * p->split);
 }
 
-dlab_pod_law dlab_pod_expect(const dlab_pod_params *p, const dlab_pool *pool)
+dlab_container_pod_theory dlab_container_pod_expect(const dlab_container_pod_params *p, const dlab_pool *pool)
 {
-    dlab_pod_law law = { latency(p, pool), NAN, NAN, NAN, NAN, NAN, NAN, NAN };
-    const double containers = dlab_pod_containers(p);
+    dlab_container_pod_theory theory = { latency(p, pool), NAN, NAN, NAN, NAN, NAN, NAN, NAN };
+    const double containers = dlab_container_pod_containers(p);
     if (fits(p) && p->pattern != POD_ADAPTER)
-        law.proxy_share = dlab_pod_demand(p, pool, POD_PROXY) / dlab_pod_demand(p, pool, POD_WHOLE);
+        theory.proxy_share =
+            dlab_container_pod_demand(p, pool, POD_PROXY) / dlab_container_pod_demand(p, pool, POD_WHOLE);
     if (p->leak_rate == 0) {
-        law.pod_availability = p->restart_scope == POD_RESTART_POD
-                                   ? up_share(p, p->container_mttf / containers)
-                                   : dlab_pow(up_share(p, p->container_mttf), containers);
-        law.availability = dlab_pow(law.pod_availability, (double)p->hops);
+        theory.pod_availability = p->restart_scope == POD_RESTART_POD
+                                      ? up_share(p, p->container_mttf / containers)
+                                      : dlab_pow(up_share(p, p->container_mttf), containers);
+        theory.availability = dlab_pow(theory.pod_availability, (double)p->hops);
     }
-    if (p->pattern == POD_AMBASSADOR) expect_test(p, &law);
-    return law;
+    if (p->pattern == POD_AMBASSADOR) expect_test(p, &theory);
+    return theory;
 }

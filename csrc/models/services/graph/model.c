@@ -206,7 +206,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const dlab_service *s = &p->service;
     const double rate = p->workload.arrival_rate / (double)p->options.replicas;
     const double mu = 1 / dlab_distribution_mean(&s->service, ctx->pool);
-    const int64_t room = s->workers + s->queue;
+    const int64_t capacity = s->workers + s->queue;
     for (int i = 0; i < 4; i++) values[i] = NAN;
     const dlab_workload *w = &p->workload;
     const bool poisson = w->profile == DLAB_PROFILE_STEADY && is_exponential(&w->interarrival) &&
@@ -230,10 +230,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         values[2] = dlab_mmc_latency_quantile(rate, mu, s->workers, 0.99);
         values[3] = rate < mu * (double)s->workers ? 1 : NAN;
     } else if (s->retry.max_attempts == 1 && s->breaker.breaker == DLAB_BREAKER_NONE) {
-        const dlab_queue q = dlab_mmck(rate, mu, s->workers, room);
+        const dlab_queue q = dlab_mmck(rate, mu, s->workers, capacity);
         values[0] = q.latency;
-        values[1] = dlab_mmck_latency_quantile(rate, mu, s->workers, room, 0.5);
-        values[2] = dlab_mmck_latency_quantile(rate, mu, s->workers, room, 0.99);
+        values[1] = dlab_mmck_latency_quantile(rate, mu, s->workers, capacity, 0.5);
+        values[2] = dlab_mmck_latency_quantile(rate, mu, s->workers, capacity, 0.99);
         values[3] = 1 - q.loss;
     }
     return DLAB_OK;

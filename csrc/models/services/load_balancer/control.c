@@ -21,8 +21,8 @@ static void probe(farm *f, int32_t i)
     if (dlab_rng_unit(&f->probe_rng) < f->p->probe_loss || (accepts(s) && s->pauses > 0))
         (void)after(f, dlab_ns(rule->health_timeout), EVENT_PROBE_LOST, i, 0);
     else if (!accepts(s) || !f->p->probe_queued)
-        dlab_farm_probed(f, i, accepts(s) && !(r.dependent && dependency_down(f)));
-    else if (!dlab_farm_admit(f, &r, rule->health_timeout)) dlab_farm_probed(f, i, false);
+        dlab_load_balancer_probed(f, i, accepts(s) && !(r.dependent && dependency_down(f)));
+    else if (!dlab_load_balancer_admit(f, &r, rule->health_timeout)) dlab_load_balancer_probed(f, i, false);
     (void)after(f, dlab_ns(rule->health_interval), EVENT_PROBE, i, 0);
 }
 
@@ -38,7 +38,7 @@ static void readiness_changed(farm *f, int32_t i)
         s->settling = after(f, dlab_ns(f->p->min_ready_time), EVENT_SETTLED, i, 0);
 }
 
-void dlab_farm_probed(farm *f, int32_t i, bool passed)
+void dlab_load_balancer_probed(farm *f, int32_t i, bool passed)
 {
     const bool was = f->health.hosts[i].unhealthy;
     dlab_health_probed(&f->health, i, passed, f->scheduler.now);
@@ -72,7 +72,7 @@ static void retire_one(farm *f)
  * be missing. Retired servers do not count, even while they still run. */
 static void roll(farm *f)
 {
-    const dlab_farm *p = f->p;
+    const dlab_load_balancer *p = f->p;
     const double slack = 1e-9; /* 0.28 * 25 is 7, not a little more */
     const double extra = ceil(p->max_surge * (double)p->servers - slack);
     const double missing = fmax(floor(p->max_unavailable * (double)p->servers + slack), extra == 0);
@@ -88,7 +88,7 @@ static void roll(farm *f)
 static void kill_server(farm *f, int32_t i)
 {
     f->servers[i].phase = ABSENT;
-    dlab_farm_drop_all(f, i);
+    dlab_load_balancer_drop_all(f, i);
 }
 
 static void close_server(farm *f, int32_t i)
@@ -104,7 +104,7 @@ static void plan_sweep(farm *f)
         (void)after(f, f->health.next_sweep - f->scheduler.now, EVENT_SWEEP, 0, 0);
 }
 
-void dlab_farm_open_control(farm *f)
+void dlab_load_balancer_open_control(farm *f)
 {
     for (int32_t i = 0; i < f->p->servers; i++) begin_probes(f, i);
     plan_sweep(f);
@@ -112,12 +112,12 @@ void dlab_farm_open_control(farm *f)
     if (!isinf(f->p->rollout_at)) (void)after(f, dlab_ns(f->p->rollout_at), EVENT_ROLLOUT, 0, 0);
 }
 
-void dlab_farm_control(farm *f, const dlab_event *e)
+void dlab_load_balancer_control(farm *f, const dlab_event *e)
 {
     const int32_t i = (int32_t)e->node;
     switch (e->kind) {
     case EVENT_PROBE: probe(f, i); return;
-    case EVENT_PROBE_LOST: dlab_farm_probed(f, i, false); return;
+    case EVENT_PROBE_LOST: dlab_load_balancer_probed(f, i, false); return;
     case EVENT_SWEEP:
         dlab_health_advance(&f->health, e->time);
         plan_sweep(f);

@@ -4,16 +4,16 @@
 #include "models/services/load_balancer/load_balancer.h"
 #include "engine/sim/open_workload.h"
 
-#define FIELD(...) DLAB_FIELD(dlab_farm, __VA_ARGS__)
+#define FIELD(...) DLAB_FIELD(dlab_load_balancer, __VA_ARGS__)
 #define SOME_SERVERS .min = 0, .max = DLAB_BALANCER_HOSTS_MAX, .low = 0, .high = 5
 #define FACTOR .min = 1, .max = 1000, .low = 1, .high = 20, .log_scale = true
 
 enum { VIEWS_MAX = 4000000 }; /* entries that all balancers hold together */
 
-const dlab_field dlab_farm_fields[] = {
+const dlab_field dlab_load_balancer_fields[] = {
     FIELD(offered_load, .dflt = 0.9, .min = 1e-6, .max = 100, .low = 0.5, .high = 0.95, .group = "Load",
           .doc = "Arrival rate as a share of what `servers` servers of normal speed can handle."),
-    DLAB_GROUP(dlab_farm, workload, dlab_open_workload_fields),
+    DLAB_GROUP(dlab_load_balancer, workload, dlab_open_workload_fields),
     FIELD(keys, DLAB_OFF(0), .min = 1, .max = 1e7, .low = 10, .high = 1e5, .log_scale = true,
           .doc = "Number of keys, such as users, that requests belong to (l7). None: each has its own."),
     FIELD(zipf, DLAB_ZIPF,
@@ -30,12 +30,12 @@ const dlab_field dlab_farm_fields[] = {
           .doc = "Number of servers, the first ones, that are slower. `weighted` knows their speed."),
     FIELD(slow_factor, FACTOR, .dflt = 5,
           .doc = "Service time of a slower server, as a multiple of the others'."),
-    DLAB_GROUP(dlab_farm, balancing, dlab_balancing_fields),
+    DLAB_GROUP(dlab_load_balancer, balancing, dlab_balancing_fields),
     FIELD(balancers, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 100, .log_scale = true,
           .doc = "Number of balancers that share the traffic. Each counts only its own requests."),
     FIELD(info_delay, .unit = "s", .display = "ms", .min = 0, .max = 1e6, .low = 0, .high = 0.5,
           .doc = "Greatest age of the reported queue lengths (shortest_queue, power_of_d)."),
-    FIELD(info_update, .choices = DLAB_NAMES(DLAB_FARM_UPDATES),
+    FIELD(info_update, .choices = DLAB_NAMES(DLAB_LOAD_BALANCER_UPDATES),
           .doc = "How queue lengths are reported. periodic: all together, once per `info_delay`; lagged: "
                  "each change arrives after `info_delay`."),
     FIELD(timeout, DLAB_TIMER, .dflt = INFINITY, DLAB_OFF(INFINITY), .low = 0.05, .high = 10,
@@ -43,7 +43,7 @@ const dlab_field dlab_farm_fields[] = {
     FIELD(max_attempts, .dflt = 1, .min = 1, .max = 20, .low = 1, .high = 5,
           .doc = "Attempts per request, including the first. A retry follows at once."),
     FIELD(retry_other_replica, .doc = "Whether the pick for a retry avoids the server that has just failed."),
-    FIELD(layer, .choices = DLAB_NAMES(DLAB_FARM_LAYERS), .group = "Connections",
+    FIELD(layer, .choices = DLAB_NAMES(DLAB_LOAD_BALANCER_LAYERS), .group = "Connections",
           .doc = "What a server is picked for. l7: each request; l4: each connection, which then stays there "
                  "even if the server is ejected."),
     FIELD(connections, .dflt = 200, .min = 1, .max = 1e6, .low = 20, .high = 2000, .log_scale = true,
@@ -57,7 +57,7 @@ const dlab_field dlab_farm_fields[] = {
           .doc = "Age, give or take 10 %, at which a connection is replaced (l4). None: no limit."),
     FIELD(proxy_cost, .unit = "s", .display = "ms", .min = 0, .max = 1000, .low = 0, .high = 5e-4,
           .doc = "Processor time of a balancer for each request (l7) or new connection (l4)."),
-    DLAB_GROUP(dlab_farm, health, dlab_health_fields),
+    DLAB_GROUP(dlab_load_balancer, health, dlab_health_fields),
     FIELD(faults, DLAB_FAULTS_FIELD),
     FIELD(probe_loss, DLAB_SHARE, .high = 0.3, .doc = "Probability that a probe is lost."),
     FIELD(probe_queued,
@@ -108,9 +108,9 @@ const dlab_field dlab_farm_fields[] = {
     DLAB_END,
 };
 
-static int check_sizes(const dlab_farm *p, const dlab_pool *pool, dlab_error *err)
+static int check_sizes(const dlab_load_balancer *p, const dlab_pool *pool, dlab_error *err)
 {
-    const int32_t slots = dlab_farm_slots(p);
+    const int32_t slots = dlab_load_balancer_slots(p);
     const int64_t view = slots * (dlab_balancing_hashes(&p->balancing) ? p->balancing.balancer_points : 1);
     const bool slow = p->slow_servers > p->servers;
     if (slow || p->failing_servers > p->servers)
@@ -128,17 +128,17 @@ static int check_sizes(const dlab_farm *p, const dlab_pool *pool, dlab_error *er
     if (p->faults.count > 0 && p->servers > DLAB_NODES_MAX)
         return dlab_fail(err, DLAB_ERANGE, "servers must be at most %d with faults, got %lld", DLAB_NODES_MAX,
                          (long long)p->servers);
-    if (dlab_farm_rate(p, pool) > 1e7)
+    if (dlab_load_balancer_rate(p, pool) > 1e7)
         return dlab_fail(err, DLAB_ERANGE,
                          "offered_load * servers * workers / service must be at most 1e7 requests/s, got %g",
-                         dlab_farm_rate(p, pool));
+                         dlab_load_balancer_rate(p, pool));
     if (p->info_delay > 0 && p->info_delay < 1e-6)
         return dlab_fail(err, DLAB_ERANGE, "info_delay must be 0 or at least 1e-6 s, got %g s",
                          p->info_delay);
     return DLAB_OK;
 }
 
-int dlab_farm_check(const dlab_farm *p, const dlab_pool *pool, dlab_error *err)
+int dlab_load_balancer_check(const dlab_load_balancer *p, const dlab_pool *pool, dlab_error *err)
 {
     if (check_sizes(p, pool, err) || dlab_health_check(&p->health, err) ||
         dlab_faults_check_plan(p->faults, (uint32_t)p->servers, pool, err))
@@ -146,7 +146,7 @@ int dlab_farm_check(const dlab_farm *p, const dlab_pool *pool, dlab_error *err)
     if (dlab_ns(p->warmup) >= dlab_ns(p->duration))
         return dlab_fail(err, DLAB_EINVAL, "warmup must be less than duration = %g s, got %g s", p->duration,
                          p->warmup);
-    if (p->layer == DLAB_FARM_L4 && p->balancing.balancer == DLAB_BALANCE_PEAK_EWMA)
+    if (p->layer == DLAB_LOAD_BALANCER_L4 && p->balancing.balancer == DLAB_BALANCE_PEAK_EWMA)
         return dlab_fail(err, DLAB_EINVAL, "balancer = peak_ewma needs layer = l7: l4 does not see replies");
     if (!isinf(p->rollout_at) && p->max_surge == 0 && p->max_unavailable == 0)
         return dlab_fail(err, DLAB_EINVAL,
@@ -154,6 +154,6 @@ int dlab_farm_check(const dlab_farm *p, const dlab_pool *pool, dlab_error *err)
     if (isinf(p->timeout) && dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_PAUSE))
         return dlab_fail(err, DLAB_EINVAL,
                          "a pause in faults needs a timeout: a paused server does not reply");
-    const dlab_workload open = dlab_open_workload(&p->workload, dlab_farm_rate(p, pool));
+    const dlab_workload open = dlab_open_workload(&p->workload, dlab_load_balancer_rate(p, pool));
     return dlab_workload_check(&open, pool, err);
 }

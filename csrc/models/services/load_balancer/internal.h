@@ -92,9 +92,9 @@ typedef struct server_load_row {
 } server_load_row;
 
 typedef struct farm {
-    const dlab_farm *p;
-    dlab_farm_flaws flaws;
-    dlab_farm_metrics *out;
+    const dlab_load_balancer *p;
+    dlab_load_balancer_flaws flaws;
+    dlab_load_balancer_metrics *out;
     dlab_ctx *ctx;
     dlab_scheduler scheduler;
     int64_t from, until; /* the measured time, ns */
@@ -156,24 +156,24 @@ static inline bool dependency_down(const farm *f)
 }
 
 /* requests.c: the balancers' side. */
-void dlab_farm_arrive(farm *f, int64_t work);
-void dlab_farm_connect(farm *f, int32_t number, int32_t avoid);
-void dlab_farm_attempt(farm *f, request r);
-void dlab_farm_reply(farm *f, request r, int64_t sent, bool success);
-void dlab_farm_time_out(farm *f, job *j);
+void dlab_load_balancer_arrive(farm *f, int64_t work);
+void dlab_load_balancer_connect(farm *f, int32_t number, int32_t avoid);
+void dlab_load_balancer_attempt(farm *f, request r);
+void dlab_load_balancer_reply(farm *f, request r, int64_t sent, bool success);
+void dlab_load_balancer_time_out(farm *f, job *j);
 
 /* servers.c: queues and workers. A new job is NULL after an error; a full queue admits nothing. */
-job *dlab_farm_new_job(farm *f, const request *r);
-request dlab_farm_free_job(farm *f, job *j);
-bool dlab_farm_admit(farm *f, const request *r, double timeout);
-void dlab_farm_worked(farm *f, job *j);
-void dlab_farm_add_busy(farm *f, int32_t i, int64_t workers);
-void dlab_farm_drop_all(farm *f, int32_t i);
-int dlab_farm_open_faults(farm *f);
+job *dlab_load_balancer_new_job(farm *f, const request *r);
+request dlab_load_balancer_free_job(farm *f, job *j);
+bool dlab_load_balancer_admit(farm *f, const request *r, double timeout);
+void dlab_load_balancer_worked(farm *f, job *j);
+void dlab_load_balancer_add_busy(farm *f, int32_t i, int64_t workers);
+void dlab_load_balancer_drop_all(farm *f, int32_t i);
+int dlab_load_balancer_open_faults(farm *f);
 
 /* control.c: probes, and servers that come and go. */
-void dlab_farm_open_control(farm *f);
-void dlab_farm_control(farm *f, const dlab_event *e);
-void dlab_farm_probed(farm *f, int32_t i, bool passed);
+void dlab_load_balancer_open_control(farm *f);
+void dlab_load_balancer_control(farm *f, const dlab_event *e);
+void dlab_load_balancer_probed(farm *f, int32_t i, bool passed);
 
 #endif

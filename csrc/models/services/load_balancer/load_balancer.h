@@ -12,14 +12,19 @@
 #include <distlab/vocabulary.h>
 #include <distlab/workload.h>
 
-#define DLAB_FARM_LAYERS(X) X(DLAB_FARM_L7, "l7") X(DLAB_FARM_L4, "l4")
-#define DLAB_FARM_UPDATES(X) X(DLAB_FARM_PERIODIC, "periodic") X(DLAB_FARM_LAGGED, "lagged")
+#define DLAB_LOAD_BALANCER_LAYERS(X) X(DLAB_LOAD_BALANCER_L7, "l7") X(DLAB_LOAD_BALANCER_L4, "l4")
+#define DLAB_LOAD_BALANCER_UPDATES(X) \
+    X(DLAB_LOAD_BALANCER_PERIODIC, "periodic") X(DLAB_LOAD_BALANCER_LAGGED, "lagged")
 
-enum { DLAB_FARM_LAYERS(DLAB_CODE) };
-enum { DLAB_FARM_UPDATES(DLAB_CODE) };
-enum { DLAB_FARM_SERVERS, DLAB_FARM_LOAD, DLAB_FARM_SERVER_LOAD }; /* output tables */
+enum { DLAB_LOAD_BALANCER_LAYERS(DLAB_CODE) };
+enum { DLAB_LOAD_BALANCER_UPDATES(DLAB_CODE) };
+enum {
+    DLAB_LOAD_BALANCER_SERVERS,
+    DLAB_LOAD_BALANCER_LOAD,
+    DLAB_LOAD_BALANCER_SERVER_LOAD
+}; /* output tables */
 
-typedef struct dlab_farm {
+typedef struct dlab_load_balancer {
     double offered_load;
     dlab_workload workload;
     int64_t keys;
@@ -49,9 +54,9 @@ typedef struct dlab_farm {
     double rollout_at, max_surge, max_unavailable, min_ready_time, removal_delay, stop_delay, grace_period;
     double duration, warmup, interval;
     int64_t tail_length;
-} dlab_farm;
+} dlab_load_balancer;
 
-typedef struct dlab_farm_metrics {
+typedef struct dlab_load_balancer_metrics {
     dlab_histogram latency;
     dlab_ratio success_ratio, goodput, attempts_per_request;
     double unavailability;
@@ -64,43 +69,45 @@ typedef struct dlab_farm_metrics {
     double rollout_duration;
     double mean_field_latency, mean_field_tail, pooled_latency;
     dlab_violations invariants;
-} dlab_farm_metrics;
+} dlab_load_balancer_metrics;
 
 /* Planted bugs that no parameter can express. */
-typedef struct dlab_farm_flaws {
+typedef struct dlab_load_balancer_flaws {
     bool hash_by_address, ready_at_start;
-} dlab_farm_flaws;
+} dlab_load_balancer_flaws;
 
-extern const dlab_field dlab_farm_fields[], dlab_farm_metric_fields[];
-extern const dlab_table dlab_farm_outputs[];
+extern const dlab_field dlab_load_balancer_fields[], dlab_load_balancer_metric_fields[];
+extern const dlab_table dlab_load_balancer_outputs[];
 
 /* Requests per second. */
-static inline double dlab_farm_rate(const dlab_farm *p, const dlab_pool *pool)
+static inline double dlab_load_balancer_rate(const dlab_load_balancer *p, const dlab_pool *pool)
 {
     return p->offered_load * (double)(p->servers * p->workers) / dlab_distribution_mean(&p->service, pool);
 }
 
 /* How many servers there are in the course of a run. */
-static inline int32_t dlab_farm_slots(const dlab_farm *p)
+static inline int32_t dlab_load_balancer_slots(const dlab_load_balancer *p)
 {
     return (int32_t)(p->servers + p->added_servers + (isinf(p->rollout_at) ? 0 : p->servers));
 }
 
 /* Do the parameters fit together? */
-int dlab_farm_check(const dlab_farm *p, const dlab_pool *pool, dlab_error *err);
+int dlab_load_balancer_check(const dlab_load_balancer *p, const dlab_pool *pool, dlab_error *err);
 
 /* Simulate one run. */
-int dlab_farm_run(const dlab_farm *p, dlab_farm_flaws flaws, dlab_farm_metrics *out, dlab_ctx *ctx);
+int dlab_load_balancer_run(const dlab_load_balancer *p, dlab_load_balancer_flaws flaws,
+                           dlab_load_balancer_metrics *out, dlab_ctx *ctx);
 
 /* Fill in the metrics that are formulas: the limit for many servers, and one common queue. */
-void dlab_farm_bounds(const dlab_farm *p, const dlab_pool *pool, dlab_farm_metrics *out);
+void dlab_load_balancer_bounds(const dlab_load_balancer *p, const dlab_pool *pool,
+                               dlab_load_balancer_metrics *out);
 
 /* What a run is expected to give, latency in the steady state; NaN where no closed form holds. */
-typedef struct dlab_farm_law {
+typedef struct dlab_load_balancer_theory {
     double latency_mean, latency_p99, success_ratio, false_ejections, connection_imbalance, unconnected;
     double picks_to_cover;
-} dlab_farm_law;
+} dlab_load_balancer_theory;
 
-dlab_farm_law dlab_farm_expect(const dlab_farm *p, dlab_ctx *ctx);
+dlab_load_balancer_theory dlab_load_balancer_expect(const dlab_load_balancer *p, dlab_ctx *ctx);
 
 #endif

@@ -1,13 +1,13 @@
 /* The metrics and output tables of the farm. See load_balancer.h. */
 #include "models/services/load_balancer/internal.h"
 
-#define METRIC(...) DLAB_FIELD(dlab_farm_metrics, __VA_ARGS__)
+#define METRIC(...) DLAB_FIELD(dlab_load_balancer_metrics, __VA_ARGS__)
 #define NUMBER .max = INFINITY, .may_be_nan = true
 #define SERVERS .max = DLAB_BALANCER_HOSTS_MAX
 
 DLAB_DEFINE_VIOLATION_FIELDS(FARM_INVARIANTS);
 
-const dlab_field dlab_farm_metric_fields[] = {
+const dlab_field dlab_load_balancer_metric_fields[] = {
     METRIC(latency, DLAB_MEASURED_TIME, .group = "Requests",
            .doc = "Time until a successful reply, with all attempts."),
     METRIC(success_ratio, DLAB_MEASURED_SHARE, .doc = "Share of the requests that succeed."),
@@ -53,7 +53,7 @@ const dlab_field dlab_farm_metric_fields[] = {
     METRIC(mean_field_tail, DLAB_MEASURED_SHARE, .doc = "`queue_tail` in the same limit."),
     METRIC(pooled_latency, DLAB_MEASURED_TIME,
            .doc = "Mean latency with one queue for all servers (Erlang C): a lower bound for every policy."),
-    DLAB_GROUP(dlab_farm_metrics, invariants, violation_fields),
+    DLAB_GROUP(dlab_load_balancer_metrics, invariants, violation_fields),
     DLAB_END,
 };
 
@@ -97,7 +97,7 @@ static const dlab_field server_load_columns[] = {
     DLAB_END,
 };
 
-const dlab_table dlab_farm_outputs[] = {
+const dlab_table dlab_load_balancer_outputs[] = {
     { .name = "servers",
       .doc = "Each server over the measured time.",
       .columns = servers_columns,

@@ -27,46 +27,48 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_farm farm;
+    dlab_load_balancer farm;
     int32_t bug;
 } params;
 
 typedef struct metrics {
-    dlab_farm_metrics farm;
+    dlab_load_balancer_metrics farm;
 } metrics;
 
-static const dlab_field param_fields[] = { DLAB_GROUP(params, farm, dlab_farm_fields), DLAB_BUG_FIELD,
-                                           DLAB_END };
-static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, farm, dlab_farm_metric_fields), DLAB_END };
+static const dlab_field param_fields[] = { DLAB_GROUP(params, farm, dlab_load_balancer_fields),
+                                           DLAB_BUG_FIELD, DLAB_END };
+static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, farm, dlab_load_balancer_metric_fields),
+                                            DLAB_END };
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_farm farm = p->farm;
-    const dlab_farm_flaws flaws = { .hash_by_address = p->bug == BUG_HASH_BY_ADDRESS,
-                                    .ready_at_start = p->bug == BUG_READY_AT_START };
-    if (p->bug == BUG_SAME_CHOICE) farm.balancing.balancer_choices = 1;
-    if (p->bug == BUG_DEEP_HEALTH_CHECK && farm.health.health_check == DLAB_HEALTH_SHALLOW)
-        farm.health.health_check = DLAB_HEALTH_DEEP;
-    dlab_farm_bounds(&p->farm, ctx->pool, &m->farm);
-    return dlab_farm_run(&farm, flaws, &m->farm, ctx);
+    dlab_load_balancer setup = p->farm;
+    const dlab_load_balancer_flaws flaws = { .hash_by_address = p->bug == BUG_HASH_BY_ADDRESS,
+                                             .ready_at_start = p->bug == BUG_READY_AT_START };
+    if (p->bug == BUG_SAME_CHOICE) setup.balancing.balancer_choices = 1;
+    if (p->bug == BUG_DEEP_HEALTH_CHECK && setup.health.health_check == DLAB_HEALTH_SHALLOW)
+        setup.health.health_check = DLAB_HEALTH_DEEP;
+    dlab_load_balancer_bounds(&p->farm, ctx->pool, &m->farm);
+    return dlab_load_balancer_run(&setup, flaws, &m->farm, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_farm_check(&((const params *)params_)->farm, pool, err);
+    return dlab_load_balancer_check(&((const params *)params_)->farm, pool, err);
 }
 
 /* A setting that looks as if it changed the run, but does not. */
-static const char *without_effect(const dlab_farm *p)
+static const char *without_effect(const dlab_load_balancer *p)
 {
     const int32_t policy = p->balancing.balancer;
     if (p->info_delay > 0 && (policy == DLAB_BALANCE_LEAST_CONNECTIONS ||
                               policy == DLAB_BALANCE_LEAST_REQUEST || policy == DLAB_BALANCE_PEAK_EWMA))
         return "info_delay has no effect on a balancer that counts its own requests; use shortest_queue or "
                "power_of_d";
-    if (p->zipf > 0 && p->keys == 0 && p->layer == DLAB_FARM_L7 && dlab_balancing_hashes(&p->balancing))
+    if (p->zipf > 0 && p->keys == 0 && p->layer == DLAB_LOAD_BALANCER_L7 &&
+        dlab_balancing_hashes(&p->balancing))
         return "zipf has no effect while each request has its own key; set keys";
     if (isfinite(p->rollout_at) && p->rollout_at >= p->duration)
         return "rollout_at has no effect because the run ends first; raise duration";
@@ -79,7 +81,7 @@ static const char *without_effect(const dlab_farm *p)
 }
 
 /* The load of the busiest server, as far as the parameters tell. */
-static double highest_load(const dlab_farm *p)
+static double highest_load(const dlab_load_balancer *p)
 {
     const int32_t policy = p->balancing.balancer;
     const double work = p->offered_load * (double)p->servers, all = (double)(p->servers + p->added_servers);
@@ -93,7 +95,7 @@ static double highest_load(const dlab_farm *p)
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_farm *p = &((const params *)params_)->farm;
+    const dlab_load_balancer *p = &((const params *)params_)->farm;
     const bool random = p->balancing.balancer == DLAB_BALANCE_RANDOM;
     const double load = highest_load(p);
     if (without_effect(p) != NULL) return snprintf(text, size, "%s", without_effect(p)) > 0;
@@ -116,10 +118,10 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_farm *p = &((const params *)params_)->farm;
+    const dlab_load_balancer *p = &((const params *)params_)->farm;
     const double probes =
         p->health.health_check == DLAB_HEALTH_NONE ? 0 : (double)p->servers / p->health.health_interval;
-    return (2 * dlab_farm_rate(p, pool) + probes) * p->duration;
+    return (2 * dlab_load_balancer_rate(p, pool) + probes) * p->duration;
 }
 
 static const char *const theory_columns[] = { "latency_mean",         "latency_p99",
@@ -129,14 +131,14 @@ static const char *const theory_columns[] = { "latency_mean",         "latency_p
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_farm_law law = dlab_farm_expect(&((const params *)params_)->farm, ctx);
-    values[0] = law.latency_mean;
-    values[1] = law.latency_p99;
-    values[2] = law.success_ratio;
-    values[3] = law.false_ejections;
-    values[4] = law.connection_imbalance;
-    values[5] = law.unconnected;
-    values[6] = law.picks_to_cover;
+    const dlab_load_balancer_theory exact = dlab_load_balancer_expect(&((const params *)params_)->farm, ctx);
+    values[0] = exact.latency_mean;
+    values[1] = exact.latency_p99;
+    values[2] = exact.success_ratio;
+    values[3] = exact.false_ejections;
+    values[4] = exact.connection_imbalance;
+    values[5] = exact.unconnected;
+    values[6] = exact.picks_to_cover;
     return ctx->err.code;
 }
 
@@ -151,7 +153,7 @@ const dlab_model dlab_services_load_balancer = {
     .leaves_out = "network delay, zones, slow start, and balancers that disagree about health",
     .source = "Mitzenmacher, The Power of Two Choices in Randomized Load Balancing (IEEE TPDS 2001) and How "
               "Useful Is Old Information? (IEEE TPDS 2000); Envoy; Kubernetes Deployments",
-    .outputs = dlab_farm_outputs,
+    .outputs = dlab_load_balancer_outputs,
     .bugs = bugs,
     .check = check,
     .warn = warn,

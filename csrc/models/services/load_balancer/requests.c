@@ -34,7 +34,7 @@ static bool connected(const farm *f, int32_t number)
 }
 
 /* A new connection has a new port, and so a new hash. Its age limit varies by 10 %, as in gRPC. */
-void dlab_farm_connect(farm *f, int32_t number, int32_t avoid)
+void dlab_load_balancer_connect(farm *f, int32_t number, int32_t avoid)
 {
     dlab_balancer *b = &f->balancers[number % f->p->balancers];
     const int32_t neighbour = number - number % CONNECTIONS_PER_ADDRESS;
@@ -59,7 +59,7 @@ static int32_t route(farm *f, const request *r)
         if (i != DLAB_NO_HOST) dlab_balancer_begin(&f->balancers[r->balancer], i);
         return i;
     }
-    if (!connected(f, r->key)) dlab_farm_connect(f, r->key, avoid);
+    if (!connected(f, r->key)) dlab_load_balancer_connect(f, r->key, avoid);
     connection *c = &f->connections[r->key];
     const int32_t i = c->server;
     if (i != DLAB_NO_HOST && !accepts(&f->servers[i])) disconnect(f, r->key);
@@ -95,7 +95,7 @@ static void count_attempt(farm *f, const request *r)
     f->homes[r->key] = r->server + 1;
 }
 
-void dlab_farm_attempt(farm *f, request r)
+void dlab_load_balancer_attempt(farm *f, request r)
 {
     if (r.tries++ > 0 && dlab_step(f->ctx, 1)) return;
     r.server = route(f, &r);
@@ -106,15 +106,15 @@ void dlab_farm_attempt(farm *f, request r)
     const server *s = &f->servers[r.server];
     count_attempt(f, &r);
     const bool fails = s->failing > 0 && works(s) && dlab_rng_unit(&f->error_rng) < s->failing;
-    if (fails || !accepts(s) || !dlab_farm_admit(f, &r, f->p->timeout))
-        dlab_farm_reply(f, r, f->scheduler.now, false);
+    if (fails || !accepts(s) || !dlab_load_balancer_admit(f, &r, f->p->timeout))
+        dlab_load_balancer_reply(f, r, f->scheduler.now, false);
 }
 
-void dlab_farm_reply(farm *f, request r, int64_t sent, bool success)
+void dlab_load_balancer_reply(farm *f, request r, int64_t sent, bool success)
 {
     const int64_t now = f->scheduler.now;
     if (r.probe) {
-        dlab_farm_probed(f, r.server, success);
+        dlab_load_balancer_probed(f, r.server, success);
         return;
     }
     if (f->connections == NULL) {
@@ -123,33 +123,33 @@ void dlab_farm_reply(farm *f, request r, int64_t sent, bool success)
     }
     dlab_ratio_add(&f->server_loads[r.server].errors, !success, 1);
     dlab_ratio_add(&f->totals[r.server].errors, !success, r.arrival >= f->from);
-    if (!success && r.tries < f->p->max_attempts) dlab_farm_attempt(f, r);
+    if (!success && r.tries < f->p->max_attempts) dlab_load_balancer_attempt(f, r);
     else finish(f, &r, success);
 }
 
 /* The job stays at its server. At layer 4 the client gives up the connection too. */
-void dlab_farm_time_out(farm *f, job *j)
+void dlab_load_balancer_time_out(farm *f, job *j)
 {
     const request r = j->request;
     j->orphan = true;
     if (f->connections != NULL && !r.probe && f->connections[r.key].server == r.server) disconnect(f, r.key);
-    dlab_farm_reply(f, r, j->sent, false);
+    dlab_load_balancer_reply(f, r, j->sent, false);
 }
 
 /* Each balancer has one processor, which handles requests in order of arrival. */
 static void pass_proxy(farm *f, const request *r)
 {
     int64_t *free_at = &f->proxy_free[r->balancer];
-    job *j = dlab_farm_new_job(f, r);
+    job *j = dlab_load_balancer_new_job(f, r);
     if (j == NULL) return;
     *free_at = dlab_later(*free_at > r->arrival ? *free_at : r->arrival, dlab_ns(f->p->proxy_cost));
     if (r->arrival >= f->from) f->out->proxy_load.num += f->p->proxy_cost;
     (void)after(f, *free_at - r->arrival, EVENT_PROXIED, 0, (uintptr_t)j);
 }
 
-void dlab_farm_arrive(farm *f, int64_t work)
+void dlab_load_balancer_arrive(farm *f, int64_t work)
 {
-    const dlab_farm *p = f->p;
+    const dlab_load_balancer *p = f->p;
     dlab_rng *rng = &f->client_rng;
     request r = {
         .arrival = f->scheduler.now, .work = work, .hash = dlab_rng_u64(rng), .server = DLAB_NO_HOST
@@ -169,5 +169,5 @@ void dlab_farm_arrive(farm *f, int64_t work)
         f->out->queue_tail.den += (double)f->load.running;
     }
     if (p->proxy_cost > 0 && (f->connections == NULL || !connected(f, r.key))) pass_proxy(f, &r);
-    else dlab_farm_attempt(f, r);
+    else dlab_load_balancer_attempt(f, r);
 }

@@ -17,7 +17,7 @@ static void count_ejection(farm *f, const server *s)
 /* Account for the time since the last census, and count the servers again. */
 static void census(farm *f)
 {
-    dlab_farm_metrics *out = f->out;
+    dlab_load_balancer_metrics *out = f->out;
     const double seconds = dlab_seconds(measured_now(f) - f->census_at);
     dlab_ratio_add(&out->panic_share, f->panic, seconds);
     out->utilisation.den += seconds * (double)(f->load.running * f->p->workers);
@@ -81,15 +81,17 @@ static void report_all(farm *f)
 static void handle(farm *f, const dlab_event *e)
 {
     switch (e->kind) {
-    case EVENT_WORKED: dlab_farm_worked(f, (job *)(uintptr_t)e->a); break;
-    case EVENT_TIMEOUT: dlab_farm_time_out(f, (job *)(uintptr_t)e->a); break;
-    case EVENT_PROXIED: dlab_farm_attempt(f, dlab_farm_free_job(f, (job *)(uintptr_t)e->a)); break;
+    case EVENT_WORKED: dlab_load_balancer_worked(f, (job *)(uintptr_t)e->a); break;
+    case EVENT_TIMEOUT: dlab_load_balancer_time_out(f, (job *)(uintptr_t)e->a); break;
+    case EVENT_PROXIED:
+        dlab_load_balancer_attempt(f, dlab_load_balancer_free_job(f, (job *)(uintptr_t)e->a));
+        break;
     case EVENT_REPORT: f->reported[e->node] = (int64_t)e->a; break;
     case EVENT_REPORT_ALL: report_all(f); break;
     case EVENT_FAULT: (void)dlab_faults_begin(&f->faults, e->a); break;
     case EVENT_HEAL: (void)dlab_faults_end(&f->faults, e->a); break;
     default:
-        if (e->time <= f->until) dlab_farm_control(f, e);
+        if (e->time <= f->until) dlab_load_balancer_control(f, e);
     }
 }
 
@@ -109,7 +111,7 @@ static int simulate(farm *f)
             emit_intervals(f, time);
         if (f->next_arrival < pending) {
             dlab_advance(&f->scheduler, time, EVENT_ARRIVAL, 0);
-            dlab_farm_arrive(f, f->works[f->drawn] > 0 ? f->works[f->drawn] : 0);
+            dlab_load_balancer_arrive(f, f->works[f->drawn] > 0 ? f->works[f->drawn] : 0);
             draw_arrival(f);
         } else if (dlab_next_inline(&f->scheduler, INT64_MAX, &e)) {
             handle(f, &e);
@@ -120,19 +122,20 @@ static int simulate(farm *f)
 
 static int open_clients(farm *f)
 {
-    const dlab_farm *p = f->p;
+    const dlab_load_balancer *p = f->p;
     dlab_ctx *ctx = f->ctx;
-    const int64_t keys = p->layer == DLAB_FARM_L4 ? p->connections : p->keys;
-    f->workload = dlab_open_workload(&p->workload, dlab_farm_rate(p, ctx->pool));
+    const int64_t keys = p->layer == DLAB_LOAD_BALANCER_L4 ? p->connections : p->keys;
+    f->workload = dlab_open_workload(&p->workload, dlab_load_balancer_rate(p, ctx->pool));
     if (keys > 0) f->homes = dlab_alloc(ctx, (size_t)keys, sizeof *f->homes);
-    if (p->layer == DLAB_FARM_L4) f->connections = dlab_alloc(ctx, (size_t)keys, sizeof *f->connections);
+    if (p->layer == DLAB_LOAD_BALANCER_L4)
+        f->connections = dlab_alloc(ctx, (size_t)keys, sizeof *f->connections);
     if (ctx->err.code || (keys > 0 && dlab_zipf_init(&f->zipf, keys, p->zipf, &ctx->err)) ||
         dlab_sampler_init(&f->service, &p->service, ctx->pool, 0, &ctx->arena, &ctx->err) ||
         dlab_arrivals_open(&f->arrivals, &f->workload, ctx))
         return ctx->err.code;
     for (int32_t k = 0; f->connections != NULL && k < keys && !dlab_step(ctx, 1); k++) {
         f->connections[k].server = DLAB_NO_HOST;
-        dlab_farm_connect(f, k, DLAB_NO_HOST);
+        dlab_load_balancer_connect(f, k, DLAB_NO_HOST);
     }
     draw_arrival(f);
     return ctx->err.code;
@@ -141,7 +144,7 @@ static int open_clients(farm *f)
 /* Weights are the servers' speeds. Several balancers begin their rounds at different servers. */
 static int open_balancers(farm *f)
 {
-    const dlab_farm *p = f->p;
+    const dlab_load_balancer *p = f->p;
     for (int32_t k = 0; k < p->balancers; k++) {
         dlab_balancer *b = &f->balancers[k];
         if (dlab_balancer_open(b, &p->balancing, (int32_t)p->servers, f->slots, f->ctx))
@@ -151,13 +154,13 @@ static int open_balancers(farm *f)
             b->last = (int32_t)dlab_rng_below(&f->pick_rng, (uint64_t)p->servers);
         for (int32_t i = 0; i < p->slow_servers; i++) b->hosts[i].weight = 1 / p->slow_factor;
     }
-    if (p->info_delay > 0 && p->info_update == DLAB_FARM_PERIODIC) report_all(f);
+    if (p->info_delay > 0 && p->info_update == DLAB_LOAD_BALANCER_PERIODIC) report_all(f);
     return dlab_health_open(&f->health, &p->health, f->balancers, (int32_t)p->balancers, f->ctx);
 }
 
 static int open_farm(farm *f)
 {
-    const dlab_farm *p = f->p;
+    const dlab_load_balancer *p = f->p;
     dlab_ctx *ctx = f->ctx;
     const uint32_t slots = (uint32_t)f->slots;
     dlab_stream(ctx, &f->work_rng, DLAB_PURPOSE_SERVICE, 0);
@@ -174,13 +177,13 @@ static int open_farm(farm *f)
     f->proxy_free = dlab_alloc(ctx, (size_t)p->balancers, sizeof *f->proxy_free);
     if (ctx->err.code) return ctx->err.code;
     for (int32_t i = 0; i < p->servers; i++) f->servers[i].phase = RUNNING;
-    if (dlab_open_rows(ctx, DLAB_FARM_SERVERS, f->totals, slots) ||
-        dlab_intervals_open(&f->intervals, ctx, DLAB_FARM_LOAD, p->interval, &f->load, 1) ||
-        dlab_intervals_open(&f->server_intervals, ctx, DLAB_FARM_SERVER_LOAD, p->interval, f->server_loads,
-                            slots) ||
-        open_balancers(f) || dlab_farm_open_faults(f))
+    if (dlab_open_rows(ctx, DLAB_LOAD_BALANCER_SERVERS, f->totals, slots) ||
+        dlab_intervals_open(&f->intervals, ctx, DLAB_LOAD_BALANCER_LOAD, p->interval, &f->load, 1) ||
+        dlab_intervals_open(&f->server_intervals, ctx, DLAB_LOAD_BALANCER_SERVER_LOAD, p->interval,
+                            f->server_loads, slots) ||
+        open_balancers(f) || dlab_load_balancer_open_faults(f))
         return ctx->err.code;
-    dlab_farm_open_control(f);
+    dlab_load_balancer_open_control(f);
     return open_clients(f);
 }
 
@@ -207,7 +210,7 @@ static void report_spread(farm *f)
 
 static void report(farm *f)
 {
-    dlab_farm_metrics *out = f->out;
+    dlab_load_balancer_metrics *out = f->out;
     const double seconds = dlab_seconds(f->until - f->from);
     f->scheduler.now = f->until;
     census(f);
@@ -219,11 +222,11 @@ static void report(farm *f)
         for (int32_t k = 0; k < f->p->balancers; k++) active += f->balancers[k].hosts[i].active;
         if (active != row->connections || row->errors.den != row->calls.num)
             dlab_break(&out->invariants, REQUESTS_CONSERVED);
-        dlab_farm_add_busy(f, i, 0);
+        dlab_load_balancer_add_busy(f, i, 0);
         row->calls.den = seconds;
         row->utilisation.den = fmax(seconds * (double)f->p->workers, row->utilisation.num); /* rounding */
         out->utilisation.num += row->utilisation.num;
-        if (dlab_emit(f->ctx, DLAB_FARM_SERVERS, row)) return;
+        if (dlab_emit(f->ctx, DLAB_LOAD_BALANCER_SERVERS, row)) return;
     }
     out->utilisation.num = fmin(out->utilisation.num, out->utilisation.den);
     out->goodput.den = seconds;
@@ -232,14 +235,15 @@ static void report(farm *f)
         out->success_ratio.den > 0 ? seconds * (1 - out->success_ratio.num / out->success_ratio.den) : NAN;
 }
 
-int dlab_farm_run(const dlab_farm *p, dlab_farm_flaws flaws, dlab_farm_metrics *out, dlab_ctx *ctx)
+int dlab_load_balancer_run(const dlab_load_balancer *p, dlab_load_balancer_flaws flaws,
+                           dlab_load_balancer_metrics *out, dlab_ctx *ctx)
 {
     farm *f = dlab_alloc(ctx, 1, sizeof *f);
     if (f == NULL) return ctx->err.code;
     *f = (farm){ .p = p, .flaws = flaws, .out = out, .ctx = ctx, .drawn = BLOCK - 1, .changed = true };
     f->from = f->census_at = dlab_ns(p->warmup);
     f->until = dlab_ns(p->duration);
-    out->serving_min = f->slots = dlab_farm_slots(p);
+    out->serving_min = f->slots = dlab_load_balancer_slots(p);
     out->rollout_duration = out->picks_to_cover = NAN;
     if (!dlab_scheduler_open(&f->scheduler, ctx->arena.memory, &ctx->err) && !open_farm(f) && !simulate(f))
         report(f);

@@ -2,7 +2,7 @@
  * new ones; a paused one accepts them and hangs; a gray one fails a share at once, but passes probes. */
 #include "models/services/load_balancer/internal.h"
 
-job *dlab_farm_new_job(farm *f, const request *r)
+job *dlab_load_balancer_new_job(farm *f, const request *r)
 {
     if (f->free_jobs == NULL) {
         f->free_jobs = dlab_alloc(f->ctx, BLOCK, sizeof(job));
@@ -19,14 +19,14 @@ job *dlab_farm_new_job(farm *f, const request *r)
     return j;
 }
 
-request dlab_farm_free_job(farm *f, job *j)
+request dlab_load_balancer_free_job(farm *f, job *j)
 {
     j->next = f->free_jobs;
     f->free_jobs = j;
     return j->request;
 }
 
-void dlab_farm_add_busy(farm *f, int32_t i, int64_t workers)
+void dlab_load_balancer_add_busy(farm *f, int32_t i, int64_t workers)
 {
     server *s = &f->servers[i];
     f->totals[i].utilisation.num += (double)s->busy * dlab_seconds(measured_now(f) - s->busy_since);
@@ -38,7 +38,7 @@ static void set_length(farm *f, int32_t i, int64_t length)
 {
     f->long_queues += (length >= f->p->tail_length) - (f->lengths[i] >= f->p->tail_length);
     f->lengths[i] = length;
-    if (f->p->info_update == DLAB_FARM_LAGGED && f->p->info_delay > 0)
+    if (f->p->info_update == DLAB_LOAD_BALANCER_LAGGED && f->p->info_delay > 0)
         (void)after(f, dlab_ns(f->p->info_delay), EVENT_REPORT, i, (uint64_t)length);
     if (length == 0 && f->servers[i].phase == CLOSING) (void)after(f, 0, EVENT_KILL, i, 0);
 }
@@ -55,16 +55,16 @@ static void use_workers(farm *f, int32_t i)
     for (; s->waiting != NULL && s->busy < f->p->workers && s->pauses == 0; s->waiting = s->waiting->next) {
         const double factor = s->slow * (f->scheduler.now < s->warm_at ? f->p->cold_factor : 1);
         const double time = factor * (double)s->waiting->request.work;
-        dlab_farm_add_busy(f, i, 1);
+        dlab_load_balancer_add_busy(f, i, 1);
         work_for(f, s->waiting, time < (double)DLAB_TIME_MAX ? (int64_t)time : DLAB_TIME_MAX);
     }
 }
 
-bool dlab_farm_admit(farm *f, const request *r, double timeout)
+bool dlab_load_balancer_admit(farm *f, const request *r, double timeout)
 {
     server *s = &f->servers[r->server];
     if (f->p->queue > 0 && f->lengths[r->server] >= f->p->workers + f->p->queue) return false;
-    job *j = dlab_farm_new_job(f, r);
+    job *j = dlab_load_balancer_new_job(f, r);
     if (j == NULL) return false;
     j->previous = s->last;
     *(s->last != NULL ? &s->last->next : &s->first) = j;
@@ -85,24 +85,24 @@ static void leave(farm *f, job *j, bool success)
     *(j->next != NULL ? &j->next->previous : &f->servers[i].last) = j->previous;
     set_length(f, i, f->lengths[i] - 1);
     cancel(f, j->timer);
-    const request r = dlab_farm_free_job(f, j);
-    if (awaited) dlab_farm_reply(f, r, sent, success);
+    const request r = dlab_load_balancer_free_job(f, j);
+    if (awaited) dlab_load_balancer_reply(f, r, sent, success);
 }
 
-void dlab_farm_worked(farm *f, job *j)
+void dlab_load_balancer_worked(farm *f, job *j)
 {
-    dlab_farm_add_busy(f, j->request.server, -1);
+    dlab_load_balancer_add_busy(f, j->request.server, -1);
     use_workers(f, j->request.server);
     leave(f, j, !(dependency_down(f) && j->request.dependent));
 }
 
 /* The server must already refuse requests, because callers retry at once. */
-void dlab_farm_drop_all(farm *f, int32_t i)
+void dlab_load_balancer_drop_all(farm *f, int32_t i)
 {
     server *s = &f->servers[i];
     s->epoch++;
     s->waiting = NULL;
-    dlab_farm_add_busy(f, i, -s->busy);
+    dlab_load_balancer_add_busy(f, i, -s->busy);
     while (s->first != NULL && !dlab_step(f->ctx, 1)) {
         cancel(f, s->first->worked);
         leave(f, s->first, false);
@@ -122,7 +122,7 @@ static void set_paused(farm *f, int32_t i, bool paused)
 /* How slow a server is and how often it fails: its own defects, and the faults under way. */
 static void assess(farm *f, int32_t i)
 {
-    const dlab_farm *p = f->p;
+    const dlab_load_balancer *p = f->p;
     server *s = &f->servers[i];
     s->slow = (i < p->slow_servers ? p->slow_factor : 1) *
               dlab_faults_factor(&f->faults, DLAB_FAULT_SLOW, (uint32_t)i);
@@ -136,14 +136,14 @@ static void assess(farm *f, int32_t i)
     else if (s->broke_at < 0) s->broke_at = f->scheduler.now;
 }
 
-static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
     farm *f = self;
     const int32_t i = (int32_t)fault->blow.victim, change = begins ? 1 : -1;
     server *s = &f->servers[i];
     if (fault->blow.kind == DLAB_FAULT_CRASH) {
         s->crashes += change;
-        if (begins) dlab_farm_drop_all(f, i);
+        if (begins) dlab_load_balancer_drop_all(f, i);
     } else if (fault->blow.kind == DLAB_FAULT_PAUSE) {
         s->pauses += change;
         if (s->pauses == (begins ? 1 : 0)) set_paused(f, i, begins);
@@ -162,7 +162,7 @@ static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t pr
     return f->ctx->err.code;
 }
 
-int dlab_farm_open_faults(farm *f)
+int dlab_load_balancer_open_faults(farm *f)
 {
     const dlab_fault_host host = { .self = f,
                                    .ctx = f->ctx,
@@ -172,7 +172,7 @@ int dlab_farm_open_faults(farm *f)
                                             1u << DLAB_FAULT_SLOW | 1u << DLAB_FAULT_GRAY,
                                    .now = now,
                                    .at = at_time,
-                                   .strike = strike };
+                                   .strike = inject };
     for (int32_t i = 0; i < f->slots; i++) assess(f, i);
     return f->p->faults.count > 0 ? dlab_faults_open(&f->faults, f->p->faults, NULL, 0, &host) : DLAB_OK;
 }

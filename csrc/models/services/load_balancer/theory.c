@@ -13,40 +13,40 @@ static bool is_exponential(const dlab_distribution *d)
     return d->kind == DLAB_DIST_EXPONENTIAL && d->shift == 0;
 }
 
-static bool poisson(const dlab_farm *p)
+static bool poisson(const dlab_load_balancer *p)
 {
     return p->workload.profile == DLAB_PROFILE_STEADY && p->workload.arrival_times.count == 0 &&
            is_exponential(&p->workload.interarrival);
 }
 
 /* No server comes, goes or breaks. */
-static bool same_servers(const dlab_farm *p)
+static bool same_servers(const dlab_load_balancer *p)
 {
-    return p->faults.count == 0 && dlab_farm_slots(p) == p->servers &&
+    return p->faults.count == 0 && dlab_load_balancer_slots(p) == p->servers &&
            p->health.outlier_detection == DLAB_OUTLIER_NONE;
 }
 
 /* A probe fails only if it is lost. */
-static bool probes_pass(const dlab_farm *p)
+static bool probes_pass(const dlab_load_balancer *p)
 {
     return !p->probe_queued && (p->health.health_check == DLAB_HEALTH_SHALLOW || p->dependency_outage == 0);
 }
 
 /* All servers get traffic all the time, and requests wait for as long as it takes. */
-static bool steady(const dlab_farm *p)
+static bool steady(const dlab_load_balancer *p)
 {
     return same_servers(p) && p->queue == 0 && isinf(p->timeout) &&
            (p->health.health_check == DLAB_HEALTH_NONE || (probes_pass(p) && p->probe_loss == 0));
 }
 
-static bool only_queues(const dlab_farm *p)
+static bool only_queues(const dlab_load_balancer *p)
 {
-    return steady(p) && poisson(p) && p->layer == DLAB_FARM_L7 && p->proxy_cost == 0 &&
+    return steady(p) && poisson(p) && p->layer == DLAB_LOAD_BALANCER_L7 && p->proxy_cost == 0 &&
            p->failing_servers == 0 && p->dependency_outage == 0 && p->offered_load < 1;
 }
 
 /* How many true queue lengths a pick compares: 1 is a random pick, INFINITY all; NaN for other policies. */
-static double looks(const dlab_farm *p)
+static double looks(const dlab_load_balancer *p)
 {
     const double d = (double)p->balancing.balancer_choices;
     switch (p->balancing.balancer) {
@@ -61,12 +61,14 @@ static double looks(const dlab_farm *p)
 
 /* The supermarket model (Mitzenmacher, 2001): the share of the servers with at least i requests is
  * s(i) = load * s(i - 1)^d. The sum of these shares gives the latency by Little's law. */
-void dlab_farm_bounds(const dlab_farm *p, const dlab_pool *pool, dlab_farm_metrics *out)
+void dlab_load_balancer_bounds(const dlab_load_balancer *p, const dlab_pool *pool,
+                               dlab_load_balancer_metrics *out)
 {
     const double mean = dlab_distribution_mean(&p->service, pool), load = p->offered_load, d = looks(p);
     out->mean_field_latency = out->mean_field_tail = out->pooled_latency = NAN;
     if (!only_queues(p) || !is_exponential(&p->service) || p->slow_servers > 0) return;
-    out->pooled_latency = dlab_mmc(dlab_farm_rate(p, pool), 1 / mean, p->servers * p->workers).latency;
+    out->pooled_latency =
+        dlab_mmc(dlab_load_balancer_rate(p, pool), 1 / mean, p->servers * p->workers).latency;
     if (isnan(d) || p->workers > 1) return;
     double sum = 0;
     for (double share = load; d > 1 && share > 0; share = load * pow(share, d)) sum += share;
@@ -77,9 +79,9 @@ void dlab_farm_bounds(const dlab_farm *p, const dlab_pool *pool, dlab_farm_metri
 
 /* The mean latency at a server with this mean service time. Random picks leave arrivals Poisson; round robin
  * gives it every n-th one, so that its gaps have an Erlang distribution. */
-static double latency_at(const dlab_farm *p, const dlab_pool *pool, double mean)
+static double latency_at(const dlab_load_balancer *p, const dlab_pool *pool, double mean)
 {
-    const double n = (double)p->servers, rate = dlab_farm_rate(p, pool) / n;
+    const double n = (double)p->servers, rate = dlab_load_balancer_rate(p, pool) / n;
     if (rate * mean >= (double)p->workers) return NAN;
     if (looks(p) == 1 && is_exponential(&p->service)) return dlab_mmc(rate, 1 / mean, p->workers).latency;
     if (p->workers > 1) return NAN;
@@ -90,25 +92,27 @@ static double latency_at(const dlab_farm *p, const dlab_pool *pool, double mean)
     return dlab_gim1((dlab_law){ 1 / rate, 1 / n }, 1 / mean).latency;
 }
 
-static void expect_latency(const dlab_farm *p, const dlab_pool *pool, dlab_farm_law *law)
+static void expect_latency(const dlab_load_balancer *p, const dlab_pool *pool,
+                           dlab_load_balancer_theory *theory)
 {
     const double mean = dlab_distribution_mean(&p->service, pool), n = (double)p->servers;
-    law->latency_mean = latency_at(p, pool, mean);
+    theory->latency_mean = latency_at(p, pool, mean);
     if (p->slow_servers > 0) {
-        law->latency_mean +=
-            (double)p->slow_servers / n * (latency_at(p, pool, mean * p->slow_factor) - law->latency_mean);
+        theory->latency_mean +=
+            (double)p->slow_servers / n * (latency_at(p, pool, mean * p->slow_factor) - theory->latency_mean);
     } else if (looks(p) == 1 && is_exponential(&p->service)) {
-        law->latency_p99 = dlab_mmc_latency_quantile(dlab_farm_rate(p, pool) / n, 1 / mean, p->workers, 0.99);
+        theory->latency_p99 =
+            dlab_mmc_latency_quantile(dlab_load_balancer_rate(p, pool) / n, 1 / mean, p->workers, 0.99);
     } else if (looks(p) > 1 && looks(p) <= 3 && n >= MANY_SERVERS && p->offered_load <= 0.9) {
-        dlab_farm_metrics limit; /* its error is of the order of 1 / servers */
-        dlab_farm_bounds(p, pool, &limit);
-        law->latency_mean = limit.mean_field_latency;
+        dlab_load_balancer_metrics limit; /* its error is of the order of 1 / servers */
+        dlab_load_balancer_bounds(p, pool, &limit);
+        theory->latency_mean = limit.mean_field_latency;
     }
 }
 
 /* Each attempt meets a failing server by chance. The dependency's outage counts if it covers the measured
  * time and as much again, which leaves the queues time to empty. */
-static double expect_success(const dlab_farm *p)
+static double expect_success(const dlab_load_balancer *p)
 {
     const double bad = (double)p->failing_servers / (double)p->servers * p->failing_probability;
     const bool down = p->dependency_fails_at <= p->warmup &&
@@ -122,7 +126,7 @@ static double expect_success(const dlab_farm *p)
 
 /* A Markov chain of one server, healthy at first: the states count lost probes in a row, and after an
  * ejection passed ones. Probe n is sent at a random time in interval n, and is lost health_timeout later. */
-static double expect_false_ejections(const dlab_farm *p, dlab_ctx *ctx)
+static double expect_false_ejections(const dlab_load_balancer *p, dlab_ctx *ctx)
 {
     const dlab_health_rule *h = &p->health;
     const int64_t ejected = h->health_failures, states = ejected + h->health_successes;
@@ -147,10 +151,11 @@ static double expect_false_ejections(const dlab_farm *p, dlab_ctx *ctx)
 
 /* The coupon collector needs n (1 + 1/2 + ... + 1/n) draws, and more than n (ln n + c) with a probability
  * below exp(-c). The run must have that many. */
-static double expect_cover(const dlab_farm *p, const dlab_pool *pool)
+static double expect_cover(const dlab_load_balancer *p, const dlab_pool *pool)
 {
-    const double n = (double)p->servers, requests = poisson(p) ? dlab_farm_rate(p, pool) * p->duration : 0;
-    if ((p->layer == DLAB_FARM_L4 ? (double)p->connections : requests) < n * (log(n) + 12) ||
+    const double n = (double)p->servers,
+                 requests = poisson(p) ? dlab_load_balancer_rate(p, pool) * p->duration : 0;
+    if ((p->layer == DLAB_LOAD_BALANCER_L4 ? (double)p->connections : requests) < n * (log(n) + 12) ||
         p->retry_other_replica)
         return NAN;
     double draws = 0;
@@ -199,9 +204,9 @@ static double fullest_bin(int64_t balls, int64_t bins, dlab_ctx *ctx)
     return mean;
 }
 
-dlab_farm_law dlab_farm_expect(const dlab_farm *p, dlab_ctx *ctx)
+dlab_load_balancer_theory dlab_load_balancer_expect(const dlab_load_balancer *p, dlab_ctx *ctx)
 {
-    dlab_farm_law law = { NAN, NAN, NAN, NAN, NAN, NAN, NAN };
+    dlab_load_balancer_theory theory = { NAN, NAN, NAN, NAN, NAN, NAN, NAN };
     const double n = (double)p->servers, balls = (double)p->connections;
     dlab_explain_nan(ctx, "false_ejections",
                      "a fixed set of healthy servers whose health checks fail only by probe_loss, in a run "
@@ -222,16 +227,16 @@ dlab_farm_law dlab_farm_expect(const dlab_farm *p, dlab_ctx *ctx)
                      "(at layer 7: from steady Poisson arrivals)");
     dlab_explain_nan(ctx, NULL,
                      "random picks at layer 4 (for connection_imbalance: of at most 5000 connections)");
-    if (only_queues(p)) expect_latency(p, ctx->pool, &law);
-    if (steady(p) && p->layer == DLAB_FARM_L7) law.success_ratio = expect_success(p);
+    if (only_queues(p)) expect_latency(p, ctx->pool, &theory);
+    if (steady(p) && p->layer == DLAB_LOAD_BALANCER_L7) theory.success_ratio = expect_success(p);
     if (same_servers(p) && p->health.health_check != DLAB_HEALTH_NONE && probes_pass(p) &&
         p->probe_loss > 0 && p->probe_loss < 1 && p->slow_servers + p->failing_servers == 0)
-        law.false_ejections = expect_false_ejections(p, ctx);
-    if (steady(p) && looks(p) == 1) law.picks_to_cover = expect_cover(p, ctx->pool);
-    if (steady(p) && p->layer == DLAB_FARM_L4 && looks(p) == 1) {
-        law.unconnected = pow(1 - 1 / n, balls);
+        theory.false_ejections = expect_false_ejections(p, ctx);
+    if (steady(p) && looks(p) == 1) theory.picks_to_cover = expect_cover(p, ctx->pool);
+    if (steady(p) && p->layer == DLAB_LOAD_BALANCER_L4 && looks(p) == 1) {
+        theory.unconnected = pow(1 - 1 / n, balls);
         if (balls <= BALLS_MAX)
-            law.connection_imbalance = fullest_bin(p->connections, p->servers, ctx) * n / balls;
+            theory.connection_imbalance = fullest_bin(p->connections, p->servers, ctx) * n / balls;
     }
-    return law;
+    return theory;
 }

@@ -6,85 +6,85 @@
 #include <distlab/real.h>
 #include <distlab/vocabulary.h>
 
-enum { POINTS = DLAB_FEEDBACK_POINTS, AT_CAPACITY = POINTS / 2 };
+enum { POINTS = DLAB_OVERLOAD_FLUID_POINTS, AT_CAPACITY = POINTS / 2 };
 enum { QUEUE = 128, TIMEOUT = 60 }; /* defaults */
 
 /* Relative differences below this are rounding: a load that equals the capacity is no overload. */
 #define NOISE 1e-13
 
-const dlab_field dlab_feedback_fields[] = {
-    DLAB_FIELD(dlab_feedback, pool_capacity, .unit = "1/s", .dflt = 1, .min = 1e-6, .max = 1e7, .low = 0.5,
-               .high = 2, .group = "Pool",
+const dlab_field dlab_overload_fluid_fields[] = {
+    DLAB_FIELD(dlab_overload_fluid, pool_capacity, .unit = "1/s", .dflt = 1, .min = 1e-6, .max = 1e7,
+               .low = 0.5, .high = 2, .group = "Pool",
                .doc = "Attempts per second that all nodes together can serve. At 1, all rates are shares of "
                       "the capacity."),
-    DLAB_FIELD(dlab_feedback, nodes, .dflt = 10, .min = 1, .max = 1e4, .low = 2, .high = 100,
+    DLAB_FIELD(dlab_overload_fluid, nodes, .dflt = 10, .min = 1, .max = 1e4, .low = 2, .high = 100,
                .log_scale = true, .doc = "Number of nodes, which share the load equally."),
-    DLAB_FIELD(dlab_feedback, failed_nodes, .max = 9999, .low = 0, .high = 5,
+    DLAB_FIELD(dlab_overload_fluid, failed_nodes, .max = 9999, .low = 0, .high = 5,
                .doc = "Number of nodes that have failed at the start."),
-    DLAB_FIELD(dlab_feedback, overload_law, .choices = DLAB_NAMES(DLAB_OVERLOAD_LAWS),
+    DLAB_FIELD(dlab_overload_fluid, overload_law, .choices = DLAB_NAMES(DLAB_OVERLOAD_LAWS),
                .doc = "How load makes attempts fail. cliff: only above the capacity, by overload_goodput; "
                       "queue: by rejections and timeouts in one M/M/c/K queue, as in services.graph."),
-    DLAB_FIELD(dlab_feedback, overload_goodput, DLAB_SHARE, .dflt = 0.5,
+    DLAB_FIELD(dlab_overload_fluid, overload_goodput, DLAB_SHARE, .dflt = 0.5,
                .doc = "Share of the capacity that is still useful during an overload (cliff)."),
-    DLAB_FIELD(dlab_feedback, workers, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 64,
+    DLAB_FIELD(dlab_overload_fluid, workers, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 64,
                .log_scale = true, .doc = "Number of calls that a node works on at once (queue)."),
     DLAB_FIELD(
-        dlab_feedback, queue, .dflt = QUEUE, DLAB_OFF(0), .min = 1, .max = 1e5, .low = 1, .high = 1000,
+        dlab_overload_fluid, queue, .dflt = QUEUE, DLAB_OFF(0), .min = 1, .max = 1e5, .low = 1, .high = 1000,
         .log_scale = true,
         .doc = "Number of calls that can wait in the queue that all nodes share (queue). None: no limit."),
-    DLAB_FIELD(dlab_feedback, timeout, .unit = "s", .dflt = TIMEOUT, DLAB_OFF(INFINITY), .min = 1e-6,
+    DLAB_FIELD(dlab_overload_fluid, timeout, .unit = "s", .dflt = TIMEOUT, DLAB_OFF(INFINITY), .min = 1e-6,
                .max = 1e6, .low = 10, .high = 300, .log_scale = true,
                .doc = "Time after which a caller gives up, while the pool finishes the work (queue). None: "
                       "callers wait."),
-    DLAB_FIELD(dlab_feedback, error_probability, DLAB_SHARE,
+    DLAB_FIELD(dlab_overload_fluid, error_probability, DLAB_SHARE,
                .doc = "Probability that an attempt fails regardless of the load."),
-    DLAB_FIELD(dlab_feedback, max_attempts, .dflt = 4, .min = 1, .max = 100, .low = 1, .high = 6,
+    DLAB_FIELD(dlab_overload_fluid, max_attempts, .dflt = 4, .min = 1, .max = 100, .low = 1, .high = 6,
                .group = "Retries", .doc = "Attempts per call, including the first; 1: no retries."),
-    DLAB_FIELD(dlab_feedback, layers, .dflt = 1, .min = 1, .max = 8, .low = 1, .high = 4,
+    DLAB_FIELD(dlab_overload_fluid, layers, .dflt = 1, .min = 1, .max = 8, .low = 1, .high = 4,
                .doc = "Number of callers in a chain above the pool, each of which retries."),
-    DLAB_FIELD(dlab_feedback, repeated_failure, .max = 1,
+    DLAB_FIELD(dlab_overload_fluid, repeated_failure, .max = 1,
                .doc = "Whether all retries of a failed attempt fail too, instead of failing independently."),
     DLAB_FIELD(
-        dlab_feedback, retry_budget, .choices = DLAB_NAMES(DLAB_RETRY_BUDGETS),
+        dlab_overload_fluid, retry_budget, .choices = DLAB_NAMES(DLAB_RETRY_BUDGETS),
         .doc = "Limit on the retries of each layer, as in services.graph but without the retries that are "
                "always allowed. concurrency assumes that all attempts take equally long, without back-off. "
                "rate assumes that credit is spent evenly, which is the worst case: saved credit causes a "
                "burst of retries and then a pause in which the pool can recover."),
-    DLAB_FIELD(dlab_feedback, retry_share, DLAB_SHARE, .dflt = 0.2,
+    DLAB_FIELD(dlab_overload_fluid, retry_share, DLAB_SHARE, .dflt = 0.2,
                .doc = "Retries allowed as a share of calls (concurrency, rate)."),
-    DLAB_FIELD(dlab_feedback, retry_cost, .dflt = 1, .max = 1e6, .low = 1, .high = 14,
+    DLAB_FIELD(dlab_overload_fluid, retry_cost, .dflt = 1, .max = 1e6, .low = 1, .high = 14,
                .doc = "Tokens that a failure (throttle) or a retry (quota) takes."),
-    DLAB_FIELD(dlab_feedback, retry_credit, .dflt = 0.1, .max = 1e6, .low = 0, .high = 1,
+    DLAB_FIELD(dlab_overload_fluid, retry_credit, .dflt = 0.1, .max = 1e6, .low = 0, .high = 1,
                .doc = "Tokens that a success gives back (throttle, quota)."),
     DLAB_END,
 };
 
-bool dlab_feedback_ignores_queue(const dlab_feedback *f)
+bool dlab_overload_fluid_ignores_queue(const dlab_overload_fluid *f)
 {
     return f->overload_law == DLAB_OVERLOAD_CLIFF &&
            (f->workers > 1 || f->queue != QUEUE || f->timeout != (double)TIMEOUT);
 }
 
-double dlab_feedback_capacity(const dlab_feedback *f)
+double dlab_overload_fluid_capacity(const dlab_overload_fluid *f)
 {
     return f->pool_capacity * ((double)(f->nodes - f->failed_nodes) / (double)f->nodes);
 }
 
-static double answered_in_time(const dlab_feedback *f, double x)
+static double answered_in_time(const dlab_overload_fluid *f, double x)
 {
-    const int64_t servers = f->workers * (f->nodes - f->failed_nodes), room = servers + f->queue;
+    const int64_t servers = f->workers * (f->nodes - f->failed_nodes), capacity = servers + f->queue;
     const double mu = f->pool_capacity / (double)(f->workers * f->nodes);
     const bool waits = isinf(f->timeout);
     if (f->queue > 0)
-        return (1 - dlab_mmck(x, mu, servers, room).loss) *
-               (waits ? 1 : dlab_mmck_latency_cdf(x, mu, servers, room, f->timeout));
+        return (1 - dlab_mmck(x, mu, servers, capacity).loss) *
+               (waits ? 1 : dlab_mmck_latency_cdf(x, mu, servers, capacity, f->timeout));
     return x >= mu * (double)servers ? 0 : 1 - dlab_mmc_latency_tail(x, mu, servers, f->timeout);
 }
 
-double dlab_feedback_success(const dlab_feedback *f, double attempts, dlab_ctx *ctx)
+double dlab_overload_fluid_success(const dlab_overload_fluid *f, double attempts, dlab_ctx *ctx)
 {
     const bool cliff = f->overload_law == DLAB_OVERLOAD_CLIFF;
-    const double capacity = dlab_feedback_capacity(f), correct = 1 - f->error_probability;
+    const double capacity = dlab_overload_fluid_capacity(f), correct = 1 - f->error_probability;
     const int64_t work = cliff ? 1 : 4 + (f->queue + f->workers * f->nodes / 64) / 16;
     if (ctx->err.code || dlab_step(ctx, (uint64_t)work)) return 0;
     if (!cliff) return correct * fmin(1, fmax(0, answered_in_time(f, fmax(attempts, NOISE * capacity))));
@@ -92,7 +92,7 @@ double dlab_feedback_success(const dlab_feedback *f, double attempts, dlab_ctx *
 }
 
 /* Retries per call that a budget pays for in the long run: a bucket cannot spend more than it earns. */
-static double affordable(const dlab_feedback *f, double success)
+static double affordable(const dlab_overload_fluid *f, double success)
 {
     const double failure = 1 - success;
     const double earned = f->retry_cost > 0 ? success * f->retry_credit / f->retry_cost : INFINITY;
@@ -110,7 +110,7 @@ static double affordable(const dlab_feedback *f, double success)
 
 /* From the pool upwards: a call of one layer is an attempt of the layer above it. With repeated failures, the
  * retries of upper layers raise the failure rate of lower ones, so the order is the opposite. */
-double dlab_feedback_amplification(const dlab_feedback *f, double success)
+double dlab_overload_fluid_amplification(const dlab_overload_fluid *f, double success)
 {
     double product = 1;
     for (int64_t layer = 0; layer < f->layers; layer++) {
@@ -124,10 +124,10 @@ double dlab_feedback_amplification(const dlab_feedback *f, double success)
     return product;
 }
 
-static dlab_balance balance(const dlab_feedback *f, double x, dlab_ctx *ctx)
+static dlab_balance balance(const dlab_overload_fluid *f, double x, dlab_ctx *ctx)
 {
-    const double success = dlab_feedback_success(f, x, ctx),
-                 offered = x / dlab_feedback_amplification(f, success);
+    const double success = dlab_overload_fluid_success(f, x, ctx),
+                 offered = x / dlab_overload_fluid_amplification(f, success);
     return (dlab_balance){ offered, x, success * (f->repeated_failure ? offered : x), true };
 }
 
@@ -139,7 +139,7 @@ static double grid(int i)
 }
 
 /* Move a point to the highest (sign 1) or lowest (-1) load between its neighbours. */
-static void sharpen(const dlab_feedback *f, dlab_balance *best, double sign, dlab_ctx *ctx)
+static void sharpen(const dlab_overload_fluid *f, dlab_balance *best, double sign, dlab_ctx *ctx)
 {
     double low = best[-1].attempts, high = best[1].attempts;
     while (high - low > 1e-10 * high) {
@@ -156,10 +156,10 @@ static void sharpen(const dlab_feedback *f, dlab_balance *best, double sign, dla
 
 static bool falls(const dlab_balance *from) { return from[1].offered < from->offered * (1 - 1e-10); }
 
-int dlab_feedback_trace(const dlab_feedback *f, dlab_feedback_curve *curve, dlab_ctx *ctx)
+int dlab_overload_fluid_trace(const dlab_overload_fluid *f, dlab_overload_fluid_curve *curve, dlab_ctx *ctx)
 {
     dlab_balance *at = curve->at;
-    for (int i = 0; i < POINTS; i++) at[i] = balance(f, grid(i) * dlab_feedback_capacity(f), ctx);
+    for (int i = 0; i < POINTS; i++) at[i] = balance(f, grid(i) * dlab_overload_fluid_capacity(f), ctx);
     curve->collapse_load = curve->recovery_load = at[AT_CAPACITY].offered;
     bool falling = false, turned = false;
     for (int i = 1; i + 1 < POINTS; i++) {
@@ -181,7 +181,7 @@ static bool sustains(const dlab_balance *b, double offered)
 }
 
 /* At a jump, the state is the mixture of both sides that has this load. */
-static dlab_balance bisect(const dlab_feedback *f, dlab_balance low, dlab_balance high, double offered,
+static dlab_balance bisect(const dlab_overload_fluid *f, dlab_balance low, dlab_balance high, double offered,
                            dlab_ctx *ctx)
 {
     const bool rises = sustains(&high, offered);
@@ -195,8 +195,8 @@ static dlab_balance bisect(const dlab_feedback *f, dlab_balance low, dlab_balanc
     return (dlab_balance){ offered, fmax(offered, attempts), fmin(offered, goodput), rises };
 }
 
-int dlab_feedback_solve(const dlab_feedback *f, const dlab_feedback_curve *curve, double offered,
-                        dlab_balance *states, int *count, dlab_ctx *ctx)
+int dlab_overload_fluid_solve(const dlab_overload_fluid *f, const dlab_overload_fluid_curve *curve,
+                              double offered, dlab_balance *states, int *count, dlab_ctx *ctx)
 {
     const double most = offered * dlab_pow((double)f->max_attempts, (double)f->layers);
     const dlab_balance beyond = balance(f, 2 * fmax(most, curve->at[POINTS - 1].attempts), ctx);

@@ -11,7 +11,7 @@
 #define DLAB_OVERLOAD_LAWS(X) X(DLAB_OVERLOAD_CLIFF, "cliff") X(DLAB_OVERLOAD_QUEUE, "queue")
 enum { DLAB_OVERLOAD_LAWS(DLAB_CODE) };
 
-typedef struct dlab_feedback {
+typedef struct dlab_overload_fluid {
     double pool_capacity;
     int64_t nodes, failed_nodes;
     int32_t overload_law;
@@ -22,9 +22,9 @@ typedef struct dlab_feedback {
     bool repeated_failure;
     int32_t retry_budget;
     double retry_share, retry_cost, retry_credit;
-} dlab_feedback;
+} dlab_overload_fluid;
 
-extern const dlab_field dlab_feedback_fields[];
+extern const dlab_field dlab_overload_fluid_fields[];
 
 /* A steady state; rates are per second. */
 typedef struct dlab_balance {
@@ -32,30 +32,30 @@ typedef struct dlab_balance {
     bool stable;
 } dlab_balance;
 
-enum { DLAB_FEEDBACK_POINTS = 192 };
+enum { DLAB_OVERLOAD_FLUID_POINTS = 192 };
 
 /* Steady states in the order of their attempts, including the turning points. */
-typedef struct dlab_feedback_curve {
-    dlab_balance at[DLAB_FEEDBACK_POINTS];
+typedef struct dlab_overload_fluid_curve {
+    dlab_balance at[DLAB_OVERLOAD_FLUID_POINTS];
     double collapse_load, recovery_load;
-} dlab_feedback_curve;
+} dlab_overload_fluid_curve;
 
 /* Whether a queue is described although overload_law does not use it. */
-bool dlab_feedback_ignores_queue(const dlab_feedback *f);
+bool dlab_overload_fluid_ignores_queue(const dlab_overload_fluid *f);
 
 /* Attempts per second that the nodes which have not failed can serve. */
-double dlab_feedback_capacity(const dlab_feedback *f);
+double dlab_overload_fluid_capacity(const dlab_overload_fluid *f);
 
 /* Share of attempts that succeed at this rate. The work is charged to the run; 0 once the run has ended. */
-double dlab_feedback_success(const dlab_feedback *f, double attempts, dlab_ctx *ctx);
+double dlab_overload_fluid_success(const dlab_overload_fluid *f, double attempts, dlab_ctx *ctx);
 
 /* Attempts at the pool per request, if each succeeds with this probability. */
-double dlab_feedback_amplification(const dlab_feedback *f, double success);
+double dlab_overload_fluid_amplification(const dlab_overload_fluid *f, double success);
 
 /* Compute the curve, and from it the steady states of one load: at least one, at most
  * DLAB_FEEDBACK_POINTS. */
-int dlab_feedback_trace(const dlab_feedback *f, dlab_feedback_curve *curve, dlab_ctx *ctx);
-int dlab_feedback_solve(const dlab_feedback *f, const dlab_feedback_curve *curve, double offered,
-                        dlab_balance *states, int *count, dlab_ctx *ctx);
+int dlab_overload_fluid_trace(const dlab_overload_fluid *f, dlab_overload_fluid_curve *curve, dlab_ctx *ctx);
+int dlab_overload_fluid_solve(const dlab_overload_fluid *f, const dlab_overload_fluid_curve *curve,
+                              double offered, dlab_balance *states, int *count, dlab_ctx *ctx);
 
 #endif

@@ -25,7 +25,7 @@ enum { RESPONSE_ROWS = 200, STEPS_PER_DELAY = 50, DELAYS_MAX = 100000 };
 
 typedef struct params {
     double offered;
-    dlab_feedback feedback;
+    dlab_overload_fluid feedback;
     double node_limit, limit_spread;
     double peak_factor, peak_time, retry_delay, duration;
     int32_t bug;
@@ -43,7 +43,7 @@ typedef struct metrics {
 static const dlab_field param_fields[] = {
     DLAB_FIELD(params, offered, DLAB_RATE, .dflt = 0.6, .low = 0, .high = 2, .group = "Load",
                .doc = "Requests per second, without retries."),
-    DLAB_GROUP(params, feedback, dlab_feedback_fields),
+    DLAB_GROUP(params, feedback, dlab_overload_fluid_fields),
     DLAB_FIELD(params, node_limit, .dflt = 1, .min = 1e-3, .max = 1000, .low = 0.5, .high = 2,
                .group = "Cascade",
                .doc = "Mean load above which a node fails, as a multiple of its capacity."),
@@ -137,10 +137,11 @@ static const dlab_table outputs[] = {
  * u). */
 static void cascade(const params *p, metrics *m)
 {
-    const dlab_feedback *f = &p->feedback;
+    const dlab_overload_fluid *f = &p->feedback;
     const double low = p->node_limit * (1 - p->limit_spread), high = p->node_limit * (1 + p->limit_spread);
     const double width = high - low, strength = 2 * low >= high ? low : high * high / (4 * width);
-    const double capacity = dlab_feedback_capacity(f), load = p->offered / capacity, n = (double)f->nodes;
+    const double capacity = dlab_overload_fluid_capacity(f), load = p->offered / capacity,
+                 n = (double)f->nodes;
     const double needed = fmax(1, ceil(n * p->offered / (strength * f->pool_capacity) - 1e-9));
     const double left = n - (double)f->failed_nodes;
     double survive = left >= needed;
@@ -153,20 +154,20 @@ static void cascade(const params *p, metrics *m)
 
 /* The rate r of retries follows the failures with a lag: retry_delay dr/dt = offered (A - 1) - r. Each step
  * is exact for a constant amplification A. */
-static int respond(const params *p, const dlab_feedback *f, double retries, dlab_ctx *ctx)
+static int respond(const params *p, const dlab_overload_fluid *f, double retries, dlab_ctx *ctx)
 {
     double now = 0;
     for (int i = 1; i <= RESPONSE_ROWS; i++)
         for (const double begin = now, end = p->duration * i / RESPONSE_ROWS; now < end;) {
             const bool peak = now < p->peak_time;
             const double offered = p->offered * (peak ? p->peak_factor : 1), attempts = offered + retries;
-            const double success = dlab_feedback_success(f, attempts, ctx);
+            const double success = dlab_overload_fluid_success(f, attempts, ctx);
             const response_row row = { now, offered, attempts,
                                        success * (f->repeated_failure ? offered : attempts) };
             if (ctx->err.code || (now == begin && dlab_emit(ctx, RESPONSE, &row))) return ctx->err.code;
             const double next =
                 fmin(now + p->retry_delay / STEPS_PER_DELAY, peak ? fmin(end, p->peak_time) : end);
-            const double target = offered * (dlab_feedback_amplification(f, success) - 1);
+            const double target = offered * (dlab_overload_fluid_amplification(f, success) - 1);
             retries = target + (retries - target) * dlab_exp((now - next) / p->retry_delay);
             now = next;
         }
@@ -174,11 +175,11 @@ static int respond(const params *p, const dlab_feedback *f, double retries, dlab
 }
 
 /* Ratios follow from the chance of one attempt, except in a state that mixes the two sides of a jump. */
-static void per_request(const dlab_feedback *f, const dlab_balance *b, double *success, double *amplification,
-                        dlab_ctx *ctx)
+static void per_request(const dlab_overload_fluid *f, const dlab_balance *b, double *success,
+                        double *amplification, dlab_ctx *ctx)
 {
-    const double once = dlab_feedback_success(f, b->attempts, ctx);
-    *amplification = dlab_feedback_amplification(f, once);
+    const double once = dlab_overload_fluid_success(f, b->attempts, ctx);
+    *amplification = dlab_overload_fluid_amplification(f, once);
     *success = f->repeated_failure ? once : fmin(1, once * *amplification);
     if (fabs(b->offered * *amplification - b->attempts) <= 1e-9 * (b->attempts + f->pool_capacity)) return;
     *success = b->goodput / b->offered;
@@ -189,13 +190,13 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_feedback f = p->feedback;
+    dlab_overload_fluid f = p->feedback;
     if (p->bug == BUG_RETRIES_WEIGH_NOTHING) f.max_attempts = 1;
-    dlab_feedback_curve curve;
-    dlab_balance states[DLAB_FEEDBACK_POINTS];
+    dlab_overload_fluid_curve curve;
+    dlab_balance states[DLAB_OVERLOAD_FLUID_POINTS];
     int count;
-    if (dlab_feedback_trace(&f, &curve, ctx) ||
-        dlab_feedback_solve(&f, &curve, p->offered, states, &count, ctx))
+    if (dlab_overload_fluid_trace(&f, &curve, ctx) ||
+        dlab_overload_fluid_solve(&f, &curve, p->offered, states, &count, ctx))
         return ctx->err.code;
     m->goodput = states[0].goodput;
     m->goodput_after = states[count - 1].goodput;
@@ -209,7 +210,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     cascade(p, m);
     for (int i = 0; i < count; i++)
         if (dlab_emit(ctx, FIXED_POINTS, &states[i])) return ctx->err.code;
-    for (int i = 0; i < DLAB_FEEDBACK_POINTS; i++)
+    for (int i = 0; i < DLAB_OVERLOAD_FLUID_POINTS; i++)
         if (dlab_emit(ctx, HYSTERESIS, &curve.at[i])) return ctx->err.code;
     return dlab_wants(ctx, RESPONSE) ? respond(p, &f, states[0].attempts - p->offered, ctx) : ctx->err.code;
 }
@@ -217,7 +218,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    const dlab_feedback *f = &p->feedback;
+    const dlab_overload_fluid *f = &p->feedback;
     (void)pool;
     if (f->failed_nodes >= f->nodes)
         return dlab_fail(err, DLAB_EINVAL, "failed_nodes = %lld must be less than nodes = %lld",
@@ -235,7 +236,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     (void)pool;
-    return dlab_feedback_ignores_queue(&((const params *)params_)->feedback) &&
+    return dlab_overload_fluid_ignores_queue(&((const params *)params_)->feedback) &&
            snprintf(text, size, "workers, queue and timeout have no effect unless overload_law=queue") > 0;
 }
 
@@ -251,11 +252,11 @@ static double geometric(double success, double n)
  * attempts. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_feedback *f = &((const params *)params_)->feedback;
+    const dlab_overload_fluid *f = &((const params *)params_)->feedback;
     const bool capped = f->retry_budget == DLAB_RETRY_BUDGET_RATE && f->layers == 1;
     const double n = dlab_pow((double)f->max_attempts, (double)f->layers),
                  most = capped ? 1 + f->retry_share : n;
-    const double capacity = dlab_feedback_capacity(f), correct = 1 - f->error_probability;
+    const double capacity = dlab_overload_fluid_capacity(f), correct = 1 - f->error_probability;
     values[0] = values[1] = NAN;
     if (!dlab_assume(ctx, f->overload_law == DLAB_OVERLOAD_CLIFF && !f->repeated_failure, NULL,
                      "overload_law = cliff, without repeated_failure") ||

@@ -188,7 +188,7 @@ typedef struct simulation {
     dlab_envelope envelope;
     limit *limits;
     total *nodes, *tenants;
-    dlab_zipf node_law, tenant_law;
+    dlab_zipf node_distribution, tenant_distribution;
     dlab_rng node_rng, tenant_rng;
     dlab_intervals intervals;
     load_row load;
@@ -213,8 +213,8 @@ static int begin(simulation *s)
     s->limits = dlab_alloc(ctx, (size_t)limit_count(p), sizeof(limit));
     s->nodes = dlab_alloc(ctx, (size_t)p->quota.nodes, sizeof(total));
     s->tenants = dlab_alloc(ctx, (size_t)p->tenants, sizeof(total));
-    if (ctx->err.code || dlab_zipf_init(&s->node_law, p->quota.nodes, p->node_zipf, &ctx->err) ||
-        dlab_zipf_init(&s->tenant_law, p->tenants, p->tenant_zipf, &ctx->err))
+    if (ctx->err.code || dlab_zipf_init(&s->node_distribution, p->quota.nodes, p->node_zipf, &ctx->err) ||
+        dlab_zipf_init(&s->tenant_distribution, p->tenants, p->tenant_zipf, &ctx->err))
         return ctx->err.code;
     const double phase = dlab_rng_unit(&s->node_rng);
     for (limit *l = s->limits; l < s->limits + limit_count(p); l++) {
@@ -259,9 +259,10 @@ static int observe_admission(simulation *s, limit *l, int64_t now, bool measured
     return DLAB_OK;
 }
 
-static int64_t draw(const dlab_zipf *law, dlab_rng *rng)
+static int64_t draw(const dlab_zipf *distribution, dlab_rng *rng)
 {
-    return law->s == 0 ? (int64_t)dlab_rng_below(rng, (uint64_t)law->n) : dlab_zipf_draw(law, rng);
+    return distribution->s == 0 ? (int64_t)dlab_rng_below(rng, (uint64_t)distribution->n)
+                                : dlab_zipf_draw(distribution, rng);
 }
 
 static int advance(simulation *s, int64_t now)
@@ -273,7 +274,8 @@ static int advance(simulation *s, int64_t now)
 
 static int request(simulation *s, int64_t now)
 {
-    const int64_t drawn = draw(&s->node_law, &s->node_rng), tenant = draw(&s->tenant_law, &s->tenant_rng);
+    const int64_t drawn = draw(&s->node_distribution, &s->node_rng),
+                  tenant = draw(&s->tenant_distribution, &s->tenant_rng);
     const int64_t node = dlab_rng_unit(&s->node_rng) < s->p->pinned_share ? 0 : drawn;
     limit *l = &s->limits[s->p->per_tenant ? tenant : 0];
     const dlab_quota_decision d = dlab_quota_admit(&l->quota, node, now);

@@ -189,7 +189,7 @@ static const uint64_t *draw_failures(const params *p, const dlab_placement *t, d
     return struck;
 }
 
-static void judge_load(const dlab_placement *now, metrics *m)
+static void check_load(const dlab_placement *now, metrics *m)
 {
     m->load_max = 1;
     for (uint32_t i = 0; i < now->nodes; i++) {
@@ -310,7 +310,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (c.sides[0].down == NULL || dlab_change_open(&c, BLOCK, ctx) || place_keys(p, &c, m, ctx) ||
         dlab_change_close(&c, &m->change, ctx))
         return ctx->err.code;
-    judge_load(&c.sides[0], m);
+    check_load(&c.sides[0], m);
     m->copyset_loss =
         p->failure_domain == ZONES_FAIL || isnan(m->change.copysets)
             ? NAN
@@ -384,14 +384,15 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     if (describe(p, &c, ctx)) return ctx->err.code;
     dlab_placement_params *q = &c.params[0];
     if (!p->zone_aware && !zones_fail) q->zones = 1;
-    dlab_placement_law law =
+    dlab_placement_theory exact =
         dlab_placement_expect(q, later_nodes(p), (double)p->keys, p->zipf, p->failures, zones_fail, ctx);
-    if (!p->zone_aware && zones_fail) law.keys_lost = law.data_loss = NAN;
-    if (p->slots != DLAB_PLACE_SLOTS_USUAL && q->algorithm == DLAB_PLACE_SLOTS) law.load_scv = NAN;
+    if (!p->zone_aware && zones_fail) exact.keys_lost = exact.data_loss = NAN;
+    if (p->slots != DLAB_PLACE_SLOTS_USUAL && q->algorithm == DLAB_PLACE_SLOTS) exact.load_scv = NAN;
     if (p->cluster.count > 0) {
-        const double steps_known = q->algorithm == DLAB_PLACE_JUMP ? NAN : law.lookup_steps;
-        law = (dlab_placement_law){ NAN,           NAN, dlab_change_expect_moved(&c), steps_known, NAN,
-                                    law.keys_lost, NAN };
+        const double steps_known = q->algorithm == DLAB_PLACE_JUMP ? NAN : exact.lookup_steps;
+        exact = (dlab_placement_theory){ NAN,         NAN, dlab_change_expect_moved(&c),
+                                         steps_known, NAN, exact.keys_lost,
+                                         NAN };
     }
     dlab_assume(ctx, p->cluster.count == 0, "load_max load_scv data_loss copysets",
                 "equal nodes, not a cluster table");
@@ -412,8 +413,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                      "keys and as many failed nodes as replicas");
     dlab_explain_nan(ctx, "copysets",
                      "no zones or weights, and modulo, jump, rendezvous or a ring with vnodes = 1");
-    const double known[] = { law.load_max,  law.load_scv,  law.moved,   law.lookup_steps, 0,
-                             law.data_loss, law.keys_lost, law.copysets };
+    const double known[] = { exact.load_max,  exact.load_scv,  exact.moved,   exact.lookup_steps, 0,
+                             exact.data_loss, exact.keys_lost, exact.copysets };
     memcpy(values, known, sizeof known);
     return ctx->err.code;
 }

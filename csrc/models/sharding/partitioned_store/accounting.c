@@ -15,7 +15,7 @@ static void hold(store_row *row, uint32_t shard, uint32_t version, uint32_t othe
     row->version[k] = version;
 }
 
-void dlab_store_copy(store_row *row, uint32_t source, uint32_t target)
+void dlab_partitioned_store_copy(store_row *row, uint32_t source, uint32_t target)
 {
     hold(row, target, version_at(row, source), source);
 }
@@ -31,10 +31,10 @@ static void count_twice(store *s, store_row *row)
 /* The audit sees who may answer for a key. This sees who does, whatever let the call through. */
 static void note_answer(store *s, uint32_t shard, uint32_t position)
 {
-    if (shard != dlab_store_chunk(s, position)->owner) count_twice(s, &s->rows[position]);
+    if (shard != dlab_partitioned_store_chunk(s, position)->owner) count_twice(s, &s->rows[position]);
 }
 
-void dlab_store_get(store *s, uint32_t shard, uint32_t position)
+void dlab_partitioned_store_get(store *s, uint32_t shard, uint32_t position)
 {
     if (s->rows == NULL) return;
     note_answer(s, shard, position);
@@ -43,7 +43,7 @@ void dlab_store_get(store *s, uint32_t shard, uint32_t position)
     dlab_break(&s->m->invariants, STORE_NOTHING_LOST);
 }
 
-void dlab_store_put(store *s, uint32_t shard, store_chunk *chunk, uint32_t position)
+void dlab_partitioned_store_put(store *s, uint32_t shard, store_chunk *chunk, uint32_t position)
 {
     if (s->rows == NULL ? s->p->sequential : s->rows[position].acknowledged == 0) {
         chunk->keys++;
@@ -62,9 +62,9 @@ void dlab_store_put(store *s, uint32_t shard, store_chunk *chunk, uint32_t posit
 }
 
 /* The owner of a key must have its last acknowledged version, and nobody else may serve it. */
-void dlab_store_audit(store *s, uint32_t low, uint32_t high, bool final)
+void dlab_partitioned_store_audit(store *s, uint32_t low, uint32_t high, bool final)
 {
-    const store_chunk *c = dlab_store_chunk(s, low), *end = chunk_at(s, s->chunks.count);
+    const store_chunk *c = dlab_partitioned_store_chunk(s, low), *end = chunk_at(s, s->chunks.count);
     for (uint32_t position = low; position < high; position++) {
         store_row *row = &s->rows[position];
         if (position % 32 == 0 && dlab_step(s->ctx, 1)) return;
@@ -72,8 +72,9 @@ void dlab_store_audit(store *s, uint32_t low, uint32_t high, bool final)
         if (row->acknowledged == 0) continue;
         ledger_row seen = { position, row->acknowledged, c->owner, version_at(row, c->owner), 0 };
         for (int k = 0; k < 2; k++)
-            seen.servers += row->holder[k] == c->owner + 1 ||
-                            (row->holder[k] > 0 && dlab_store_serves(s, row->holder[k] - 1u, position));
+            seen.servers +=
+                row->holder[k] == c->owner + 1 ||
+                (row->holder[k] > 0 && dlab_partitioned_store_serves(s, row->holder[k] - 1u, position));
         if (seen.version != seen.acknowledged && !row->lost) {
             row->lost = true;
             s->m->lost++;

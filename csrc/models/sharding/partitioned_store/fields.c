@@ -1,19 +1,19 @@
 /* Parameters, metrics and tables of the store, and whether the parameters fit together. See partitioned_store.h. */
 #include "models/sharding/partitioned_store/internal.h"
 
-#define PARAM(name, ...) DLAB_FIELD(dlab_store_params, name, __VA_ARGS__)
-#define METRIC(name, ...) DLAB_FIELD(dlab_store_metrics, name, __VA_ARGS__)
+#define PARAM(name, ...) DLAB_FIELD(dlab_partitioned_store_params, name, __VA_ARGS__)
+#define METRIC(name, ...) DLAB_FIELD(dlab_partitioned_store_metrics, name, __VA_ARGS__)
 #define TIMES .unit = "s", .display = "ms", .max = INFINITY
 #define MOMENT .unit = "s", .max = INFINITY
 #define CALLS .max = INFINITY, .may_be_nan = true
 
-const dlab_field dlab_store_fields[] = {
+const dlab_field dlab_partitioned_store_fields[] = {
     PARAM(shards, .dflt = 20, .min = 1, .max = STORE_SHARDS_MAX, .low = 2, .high = 200, .log_scale = true,
           .group = "Store", .doc = "Number of shards at the start."),
-    PARAM(scheme, .choices = DLAB_NAMES(DLAB_STORE_SCHEMES),
+    PARAM(scheme, .choices = DLAB_NAMES(DLAB_PARTITIONED_STORE_SCHEMES),
           .doc = "hash: chunks are ranges of hashes; range: ranges of keys; directory: ranges of keys that "
                  "are dealt out in turn, and whose owners routers look up one by one."),
-    PARAM(assignment, .choices = DLAB_NAMES(DLAB_STORE_ASSIGNMENTS),
+    PARAM(assignment, .choices = DLAB_NAMES(DLAB_PARTITIONED_STORE_ASSIGNMENTS),
           .doc = "Which shard owns a chunk. even: all own equally many; the others place chunks by hash, as "
                  "sharding.hash_placement does."),
     PARAM(chunks, .dflt = 8, .min = 1, .max = 10000, .low = 1, .high = 64, .log_scale = true,
@@ -36,7 +36,7 @@ const dlab_field dlab_store_fields[] = {
           .doc = "Fraction of requests that find a key by a secondary index."),
     PARAM(scan_length, .dflt = 100, .min = 1, .max = 1e8, .low = 10, .high = 1e5, .log_scale = true,
           .doc = "Adjacent keys in a scan. With scheme=hash, every scan calls all shards."),
-    PARAM(index, .choices = DLAB_NAMES(DLAB_STORE_INDEXES),
+    PARAM(index, .choices = DLAB_NAMES(DLAB_PARTITIONED_STORE_INDEXES),
           .doc = "local: every shard indexes its own keys, so a lookup calls all; global: the index is "
                  "sharded by value, so a write also calls the shards of its old and new value."),
     PARAM(zipf, DLAB_ZIPF, .dflt = 1,
@@ -50,7 +50,7 @@ const dlab_field dlab_store_fields[] = {
           .group = "Hot keys", .doc = "Number of most popular keys that are salted."),
     PARAM(salt, .dflt = 1, .min = 1, .max = 10000, .low = 1, .high = 32, .log_scale = true,
           .doc = "Number of keys under which a salted key is stored."),
-    PARAM(salt_mode, .choices = DLAB_NAMES(DLAB_STORE_SALTS),
+    PARAM(salt_mode, .choices = DLAB_NAMES(DLAB_PARTITIONED_STORE_SALTS),
           .doc =
               "pieces: a write calls one of them and a read all; copies: a read calls one and a write all."),
     PARAM(cache_size, .dflt = 0, .min = 0, .max = 1e7, .low = 0, .high = 1000,
@@ -86,7 +86,7 @@ const dlab_field dlab_store_fields[] = {
           .doc = "Time for which a router trusts its map, or an entry of the directory."),
     PARAM(routing_time, DLAB_TIME, .dflt = 1e-3, .low = 1e-4, .high = 0.1,
           .doc = "Time that a call loses by going to the wrong shard, or by asking the directory."),
-    PARAM(layout, .choices = DLAB_NAMES(DLAB_STORE_LAYOUTS), .group = "Pages",
+    PARAM(layout, .choices = DLAB_NAMES(DLAB_PARTITIONED_STORE_LAYOUTS), .group = "Pages",
           .doc = "plain: a read gets one key. Otherwise it builds a feed. key_value: from every followed "
                  "author; document: from one document, to which authors copy their items; wide_column: from "
                  "a list of ids, then the items; graph: from the reader's edges, then the authors."),
@@ -110,9 +110,9 @@ const dlab_field dlab_store_fields[] = {
     DLAB_END,
 };
 
-DLAB_DEFINE_VIOLATION_FIELDS(DLAB_STORE_INVARIANTS);
+DLAB_DEFINE_VIOLATION_FIELDS(DLAB_PARTITIONED_STORE_INVARIANTS);
 
-const dlab_field dlab_store_metric_fields[] = {
+const dlab_field dlab_partitioned_store_metric_fields[] = {
     METRIC(latency, TIMES, .doc = "Time from the arrival of a request to its last reply."),
     METRIC(read_latency, TIMES, .doc = "Latency of reads."),
     METRIC(write_latency, TIMES, .doc = "Latency of writes, until all copies and index entries are written."),
@@ -152,7 +152,7 @@ const dlab_field dlab_store_metric_fields[] = {
     METRIC(lost, DLAB_COUNTED, .doc = "Keys whose owner did not have their last acknowledged write."),
     METRIC(served_twice, DLAB_COUNTED, .doc = "Keys that two shards served at the same time."),
     METRIC(stale_reads, DLAB_COUNTED, .doc = "Reads that did not return the last acknowledged write."),
-    DLAB_GROUP(dlab_store_metrics, invariants, violation_fields),
+    DLAB_GROUP(dlab_partitioned_store_metrics, invariants, violation_fields),
     DLAB_END,
 };
 
@@ -189,7 +189,7 @@ static const dlab_field ledger_columns[] = {
     DLAB_END,
 };
 
-const dlab_table dlab_store_tables[] = {
+const dlab_table dlab_partitioned_store_tables[] = {
     { .name = "load",
       .doc = "Each shard over time, one row per interval and shard.",
       .columns = load_columns,
@@ -202,7 +202,7 @@ const dlab_table dlab_store_tables[] = {
 };
 
 /* Ten standard deviations above the expected inserts. */
-double dlab_store_positions(const dlab_store_params *p)
+double dlab_partitioned_store_positions(const dlab_partitioned_store_params *p)
 {
     const double inserts = p->arrival_rate * p->write_fraction * p->duration;
     return (double)p->keys + (p->sequential ? ceil(inserts + 10 * sqrt(inserts) + 100) : 0);
@@ -214,7 +214,7 @@ static int at_most(const char *what, double value, const char *limit_name, doubl
     return dlab_fail(err, DLAB_EINVAL, "%s = %.10g is above %s%.10g", what, value, limit_name, limit);
 }
 
-int dlab_store_check(const dlab_store_params *p, dlab_error *err)
+int dlab_partitioned_store_check(const dlab_partitioned_store_params *p, dlab_error *err)
 {
     const double keys = (double)p->keys, chunks = (double)(p->shards * p->chunks);
     const double mix = p->write_fraction + p->scan_fraction + p->lookup_fraction;
@@ -238,8 +238,8 @@ int dlab_store_check(const dlab_store_params *p, dlab_error *err)
         (p->scheme == STORE_DIRECTORY && at_most("clients * shards * chunks", (double)p->clients * chunks,
                                                  "the directory's limit of ", STORE_ROUTES_MAX, err)))
         return err->code;
-    if (dlab_store_changes(p))
-        return at_most("keys + inserts", dlab_store_positions(p), "the ledger's limit of ", STORE_LEDGER_MAX,
-                       err);
-    return at_most("keys + inserts", dlab_store_positions(p), "the limit of ", 2e9, err);
+    if (dlab_partitioned_store_changes(p))
+        return at_most("keys + inserts", dlab_partitioned_store_positions(p), "the ledger's limit of ",
+                       STORE_LEDGER_MAX, err);
+    return at_most("keys + inserts", dlab_partitioned_store_positions(p), "the limit of ", 2e9, err);
 }

@@ -75,9 +75,9 @@ typedef struct store_request {
 } store_request;
 
 typedef struct store {
-    const dlab_store_params *p;
-    dlab_store_bugs bugs;
-    dlab_store_metrics *m;
+    const dlab_partitioned_store_params *p;
+    dlab_partitioned_store_bugs bugs;
+    dlab_partitioned_store_metrics *m;
     dlab_ctx *ctx;
     dlab_scheduler scheduler;
     dlab_rng arrivals, choices, service, stalls, samples, pace;
@@ -107,30 +107,30 @@ static inline void plan_event(store *s, int64_t time, uint32_t kind, uint32_t no
 }
 
 /* map.c: a random permutation of 0 .. n - 1, positions, chunks and their owners. */
-uint32_t dlab_store_shuffle(uint64_t seed, uint32_t n, uint32_t x);
-uint32_t dlab_store_position(const store *s, uint32_t key);
-store_chunk *dlab_store_chunk(const store *s, uint32_t position);
-bool dlab_store_serves(const store *s, uint32_t shard, uint32_t position);
-int dlab_store_open_map(store *s);
-int dlab_store_rebalance(store *s);
+uint32_t dlab_partitioned_store_shuffle(uint64_t seed, uint32_t n, uint32_t x);
+uint32_t dlab_partitioned_store_position(const store *s, uint32_t key);
+store_chunk *dlab_partitioned_store_chunk(const store *s, uint32_t position);
+bool dlab_partitioned_store_serves(const store *s, uint32_t shard, uint32_t position);
+int dlab_partitioned_store_open_map(store *s);
+int dlab_partitioned_store_rebalance(store *s);
 
 /* accounting.c: reads and writes of a shard's copies, and the audit of some positions. */
-void dlab_store_get(store *s, uint32_t shard, uint32_t position);
-void dlab_store_put(store *s, uint32_t shard, store_chunk *chunk, uint32_t position);
-void dlab_store_copy(store_row *row, uint32_t source, uint32_t target);
-void dlab_store_audit(store *s, uint32_t low, uint32_t high, bool final);
+void dlab_partitioned_store_get(store *s, uint32_t shard, uint32_t position);
+void dlab_partitioned_store_put(store *s, uint32_t shard, store_chunk *chunk, uint32_t position);
+void dlab_partitioned_store_copy(store_row *row, uint32_t source, uint32_t target);
+void dlab_partitioned_store_audit(store *s, uint32_t low, uint32_t high, bool final);
 
 /* move.c: the steps of a move. */
-void dlab_store_start_moves(store *s);
-void dlab_store_batch(store *s, uint32_t source);
-void dlab_store_cut_over(store *s, uint32_t source);
+void dlab_partitioned_store_start_moves(store *s);
+void dlab_partitioned_store_batch(store *s, uint32_t source);
+void dlab_partitioned_store_cut_over(store *s, uint32_t source);
 
 /* rebalance.c: the end of an interval, with the detector, splits and merges. */
-void dlab_store_tick(store *s);
+void dlab_partitioned_store_tick(store *s);
 
 /* request.c: one call's work at a shard (the result is when it ends), and the events of requests. */
-int64_t dlab_store_work(store *s, uint32_t shard, dlab_rng *rng);
-void dlab_store_arrive(store *s);
-void dlab_store_resume(store *s, const dlab_event *e);
+int64_t dlab_partitioned_store_work(store *s, uint32_t shard, dlab_rng *rng);
+void dlab_partitioned_store_arrive(store *s);
+void dlab_partitioned_store_resume(store *s, const dlab_event *e);
 
 #endif

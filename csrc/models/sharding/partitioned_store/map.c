@@ -3,7 +3,7 @@
 #include "models/sharding/partitioned_store/internal.h"
 
 /* Every step permutes the numbers below a power of two; values of n or more go round again. */
-uint32_t dlab_store_shuffle(uint64_t seed, uint32_t n, uint32_t x)
+uint32_t dlab_partitioned_store_shuffle(uint64_t seed, uint32_t n, uint32_t x)
 {
     const int bits = 64 - __builtin_clzll((uint64_t)(n - 1) | 1);
     const uint64_t mask = (UINT64_C(1) << bits) - 1;
@@ -17,12 +17,12 @@ uint32_t dlab_store_shuffle(uint64_t seed, uint32_t n, uint32_t x)
     return (uint32_t)y;
 }
 
-uint32_t dlab_store_position(const store *s, uint32_t key)
+uint32_t dlab_partitioned_store_position(const store *s, uint32_t key)
 {
-    return s->p->scheme == STORE_HASH ? dlab_store_shuffle(s->hash_seed, s->positions, key) : key;
+    return s->p->scheme == STORE_HASH ? dlab_partitioned_store_shuffle(s->hash_seed, s->positions, key) : key;
 }
 
-store_chunk *dlab_store_chunk(const store *s, uint32_t position)
+store_chunk *dlab_partitioned_store_chunk(const store *s, uint32_t position)
 {
     size_t low = 0, high = s->chunks.count;
     while (high - low > 1) {
@@ -34,9 +34,9 @@ store_chunk *dlab_store_chunk(const store *s, uint32_t position)
 }
 
 /* A shard knows only the bounds of its own chunks. If those overlap with a neighbour's, both serve. */
-bool dlab_store_serves(const store *s, uint32_t shard, uint32_t position)
+bool dlab_partitioned_store_serves(const store *s, uint32_t shard, uint32_t position)
 {
-    const store_chunk *c = dlab_store_chunk(s, position);
+    const store_chunk *c = dlab_partitioned_store_chunk(s, position);
     return c->owner == shard || (c != chunk_at(s, 0) && c[-1].owner == shard && position < c[-1].high);
 }
 
@@ -68,7 +68,7 @@ static int open_rows(store *s)
     s->rows = dlab_alloc(s->ctx, s->positions, sizeof *s->rows);
     if (s->rows == NULL) return s->ctx->err.code;
     for (uint32_t key = 0; key < s->next_key; key++) {
-        s->rows[dlab_store_position(s, key)].acknowledged = 1;
+        s->rows[dlab_partitioned_store_position(s, key)].acknowledged = 1;
         if (key % 16 == 0 && dlab_step(s->ctx, 1)) return s->ctx->err.code;
     }
     for (size_t i = 0; i < s->chunks.count; i++) {
@@ -84,9 +84,9 @@ static int open_rows(store *s)
     return DLAB_OK;
 }
 
-int dlab_store_open_map(store *s)
+int dlab_partitioned_store_open_map(store *s)
 {
-    const dlab_store_params *p = s->p;
+    const dlab_partitioned_store_params *p = s->p;
     const uint64_t count = s->blocks, keys = s->next_key;
     const uint64_t span = p->scheme == STORE_HASH ? s->positions : keys;
     if (dlab_buffer_push(&s->chunks, s->ctx->arena.memory, NULL, count, &s->ctx->err))
@@ -101,7 +101,7 @@ int dlab_store_open_map(store *s)
     if (p->assignment != STORE_EVEN && place(s, s->active)) return s->ctx->err.code;
     for (size_t i = 0; i < count; i++)
         chunk_at(s, i)->owner = chunk_at(s, i)->before = chunk_at(s, i)->target;
-    if (dlab_store_changes(p) && open_rows(s)) return s->ctx->err.code;
+    if (dlab_partitioned_store_changes(p) && open_rows(s)) return s->ctx->err.code;
     for (size_t i = 0; i < count; i++) {
         s->shards[chunk_at(s, i)->owner].keys += chunk_at(s, i)->keys;
         s->shards[chunk_at(s, i)->owner].chunks++;
@@ -135,11 +135,11 @@ static int even_out(store *s)
     return DLAB_OK;
 }
 
-int dlab_store_rebalance(store *s)
+int dlab_partitioned_store_rebalance(store *s)
 {
     s->active = (uint32_t)(s->p->shards + s->p->change);
     s->rebalancing = true;
     if (s->p->assignment == STORE_EVEN ? even_out(s) : place(s, s->active)) return s->ctx->err.code;
-    dlab_store_start_moves(s);
+    dlab_partitioned_store_start_moves(s);
     return s->ctx->err.code;
 }

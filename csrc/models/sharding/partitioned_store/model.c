@@ -20,54 +20,56 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_store_params store;
+    dlab_partitioned_store_params store;
     int32_t bug;
 } params;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, store, dlab_store_fields),
+    DLAB_GROUP(params, store, dlab_partitioned_store_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 typedef struct metrics {
-    dlab_store_metrics store;
+    dlab_partitioned_store_metrics store;
 } metrics;
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, store, dlab_store_metric_fields),
+    DLAB_GROUP(metrics, store, dlab_partitioned_store_metric_fields),
     DLAB_END,
 };
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_store_bugs planted = { .skips_catch_up = p->bug == BUG_CUTOVER_BEFORE_CATCH_UP,
-                                      .keeps_split_key = p->bug == BUG_SPLIT_KEY_SERVED_TWICE };
-    return dlab_store_run(&p->store, planted, &((metrics *)metrics_)->store, ctx);
+    const dlab_partitioned_store_bugs planted = { .skips_catch_up = p->bug == BUG_CUTOVER_BEFORE_CATCH_UP,
+                                                  .keeps_split_key = p->bug == BUG_SPLIT_KEY_SERVED_TWICE };
+    return dlab_partitioned_store_run(&p->store, planted, &((metrics *)metrics_)->store, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     (void)pool;
-    return dlab_store_check(&((const params *)params_)->store, err);
+    return dlab_partitioned_store_check(&((const params *)params_)->store, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const dlab_store_params *p = &((const params *)params_)->store;
+    const dlab_partitioned_store_params *p = &((const params *)params_)->store;
     (void)pool;
     if (p->celebrities > 0 && p->layout != STORE_DOCUMENT && p->layout != STORE_WIDE_COLUMN)
         return snprintf(text, size, "celebrities has no effect unless layout = document or wide_column") > 0;
     if (p->split_hot && p->sample_fraction == 0)
         return snprintf(text, size, "split_hot has no effect with sample_fraction = 0") > 0;
-    if (!dlab_store_changes(p) && (p->migration_share != 0.1 || p->batch != 100 || p->concurrent_moves != 1))
+    if (!dlab_partitioned_store_changes(p) &&
+        (p->migration_share != 0.1 || p->batch != 100 || p->concurrent_moves != 1))
         return snprintf(text, size,
                         "migration_share, batch and concurrent_moves have no effect, because nothing moves: "
                         "set change, split_hot, split_keys or merge_keys") > 0;
     if (p->layout == STORE_PLAIN && (p->fanout != 200 || p->page_items != 10 || p->locality != 0.5))
         return snprintf(text, size, "fanout, page_items and locality have no effect with layout = plain") > 0;
-    const double follows = p->layout == STORE_PLAIN ? 0 : (double)p->fanout * dlab_store_top(p, 1);
+    const double follows =
+        p->layout == STORE_PLAIN ? 0 : (double)p->fanout * dlab_partitioned_store_top(p, 1);
     if (follows > 1)
         return snprintf(text, size,
                         "the most popular author has %.3g times as many followers as there are users, so "
@@ -78,11 +80,12 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_store_params *p = &((const params *)params_)->store;
+    const dlab_partitioned_store_params *p = &((const params *)params_)->store;
     const double calls = 2 + (p->scan_fraction + p->lookup_fraction) * (double)p->shards / 8 +
                          (p->layout == STORE_PLAIN ? 0 : (double)p->fanout);
     (void)pool;
-    return p->arrival_rate * p->duration * calls + (dlab_store_changes(p) ? (double)p->keys / 10 : 0);
+    return p->arrival_rate * p->duration * calls +
+           (dlab_partitioned_store_changes(p) ? (double)p->keys / 10 : 0);
 }
 
 static const char *const theory_columns[] = { "latency_mean",  "top_key_share", "read_width",
@@ -91,11 +94,11 @@ static const char *const theory_columns[] = { "latency_mean",  "top_key_share", 
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_store_law law = dlab_store_expect(&((const params *)params_)->store);
-    const double known[] = {
-        law.latency,      law.top_key_share,       law.read_width,    law.scan_width,
-        law.lookup_width, law.write_amplification, law.stalled_reads, law.stalled_scans
-    };
+    const dlab_partitioned_store_theory exact =
+        dlab_partitioned_store_expect(&((const params *)params_)->store);
+    const double known[] = { exact.latency,       exact.top_key_share, exact.read_width,
+                             exact.scan_width,    exact.lookup_width,  exact.write_amplification,
+                             exact.stalled_reads, exact.stalled_scans };
     dlab_explain_nan(ctx, "scan_width stalled_scans",
                      "scheme = hash, assignment = even, and shards that do not change");
     dlab_assume(ctx, ((const params *)params_)->store.cache_size == 0, NULL, "no cache");
@@ -131,7 +134,7 @@ const dlab_model dlab_sharding_partitioned_store = {
     .source = "Kleppmann, Designing Data-Intensive Applications (2017), chapter 6; Dean and Barroso, The "
               "Tail at Scale (CACM 56(2), 2013); Silberstein et al., Feeding Frenzy (SIGMOD 2010); MongoDB "
               "manual, Sharded Cluster Balancer",
-    .outputs = dlab_store_tables,
+    .outputs = dlab_partitioned_store_tables,
     .bugs = bugs,
     .check = check,
     .warn = warn,

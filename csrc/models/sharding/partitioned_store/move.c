@@ -11,7 +11,7 @@ static void plan_batch(store *s, uint32_t source)
 
 static bool busy(const store_shard *shard) { return shard->sends || shard->receives; }
 
-void dlab_store_start_moves(store *s)
+void dlab_partitioned_store_start_moves(store *s)
 {
     const double now = dlab_seconds(s->scheduler.now);
     size_t i = 0;
@@ -35,10 +35,11 @@ void dlab_store_start_moves(store *s)
 static void copy_keys(store *s, store_move *move, uint32_t high)
 {
     const uint32_t begin = move->cursor;
-    for (int64_t room = s->p->batch; move->cursor < high && room > 0; move->cursor++) {
+    for (int64_t capacity = s->p->batch; move->cursor < high && capacity > 0; move->cursor++) {
         if (s->rows[move->cursor].acknowledged == 0) continue;
-        dlab_store_copy(&s->rows[move->cursor], (uint32_t)move->row.source, (uint32_t)move->row.target);
-        room--;
+        dlab_partitioned_store_copy(&s->rows[move->cursor], (uint32_t)move->row.source,
+                                    (uint32_t)move->row.target);
+        capacity--;
     }
     if (move->cursor == high) move->row.copied = dlab_seconds(s->scheduler.now);
     (void)dlab_step(s->ctx, (move->cursor - begin) / 64);
@@ -46,20 +47,23 @@ static void copy_keys(store *s, store_move *move, uint32_t high)
 
 static void resend_keys(store *s, store_move *move, bool really)
 {
-    for (int64_t room = s->p->batch; move->dirty > 0 && (room > 0 || !really); room--, move->dirty--) {
+    for (int64_t capacity = s->p->batch; move->dirty > 0 && (capacity > 0 || !really);
+         capacity--, move->dirty--) {
         store_row *row = &s->rows[move->first];
-        if (really) dlab_store_copy(row, (uint32_t)move->row.source, (uint32_t)move->row.target);
+        if (really) dlab_partitioned_store_copy(row, (uint32_t)move->row.source, (uint32_t)move->row.target);
         move->row.resent += really;
         row->dirty = false;
         move->first = row->next;
     }
 }
 
-void dlab_store_batch(store *s, uint32_t source)
+void dlab_partitioned_store_batch(store *s, uint32_t source)
 {
     store_move *move = &s->shards[source].move;
-    const uint32_t target = (uint32_t)move->row.target, high = dlab_store_chunk(s, move->low)->high;
-    const int64_t read = dlab_store_work(s, source, &s->pace), stored = dlab_store_work(s, target, &s->pace);
+    const uint32_t target = (uint32_t)move->row.target,
+                   high = dlab_partitioned_store_chunk(s, move->low)->high;
+    const int64_t read = dlab_partitioned_store_work(s, source, &s->pace),
+                  stored = dlab_partitioned_store_work(s, target, &s->pace);
     s->shards[source].batches++;
     s->shards[target].batches++;
     if (move->cursor < high) copy_keys(s, move, high);
@@ -75,10 +79,10 @@ void dlab_store_batch(store *s, uint32_t source)
     plan_event(s, move->frozen_until, EVENT_CUTOVER, source, 0, 0);
 }
 
-void dlab_store_cut_over(store *s, uint32_t source)
+void dlab_partitioned_store_cut_over(store *s, uint32_t source)
 {
     store_shard *from = &s->shards[source], *to = &s->shards[from->move.row.target];
-    store_chunk *c = dlab_store_chunk(s, from->move.low);
+    store_chunk *c = dlab_partitioned_store_chunk(s, from->move.low);
     c->before = source;
     c->owner = (uint32_t)from->move.row.target;
     c->moved_at = s->scheduler.now;
@@ -87,9 +91,10 @@ void dlab_store_cut_over(store *s, uint32_t source)
     to->keys += c->keys, to->chunks++;
     for (uint32_t position = c->low; position < c->high; position++)
         for (int k = 0; k < 2; k++)
-            if (s->rows[position].holder[k] == source + 1 && !dlab_store_serves(s, source, position))
+            if (s->rows[position].holder[k] == source + 1 &&
+                !dlab_partitioned_store_serves(s, source, position))
                 s->rows[position].holder[k] = 0;
-    dlab_store_audit(s, c->low, c->high, false);
+    dlab_partitioned_store_audit(s, c->low, c->high, false);
 
     from->move.row.end = dlab_seconds(s->scheduler.now);
     from->move.row.keys = c->keys;
@@ -97,5 +102,5 @@ void dlab_store_cut_over(store *s, uint32_t source)
     s->m->keys_moved += c->keys;
     s->m->keys_resent += from->move.row.resent;
     s->moving--;
-    if (!dlab_emit(s->ctx, TABLE_MOVES, &from->move.row)) dlab_store_start_moves(s);
+    if (!dlab_emit(s->ctx, TABLE_MOVES, &from->move.row)) dlab_partitioned_store_start_moves(s);
 }

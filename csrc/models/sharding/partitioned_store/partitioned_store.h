@@ -18,27 +18,29 @@
 #define DISTLAB_SHARDING_PARTITIONED_STORE_PARTITIONED_STORE_H
 #include <distlab/vocabulary.h>
 
-#define DLAB_STORE_SCHEMES(X) X(STORE_HASH, "hash") X(STORE_RANGE, "range") X(STORE_DIRECTORY, "directory")
-#define DLAB_STORE_ASSIGNMENTS(X) \
+#define DLAB_PARTITIONED_STORE_SCHEMES(X) \
+    X(STORE_HASH, "hash") X(STORE_RANGE, "range") X(STORE_DIRECTORY, "directory")
+#define DLAB_PARTITIONED_STORE_ASSIGNMENTS(X) \
     X(STORE_EVEN, "even") X(STORE_MODULO, "modulo") X(STORE_RING, "ring") X(STORE_JUMP, "jump")
-#define DLAB_STORE_INDEXES(X) X(STORE_LOCAL, "local") X(STORE_GLOBAL, "global")
-#define DLAB_STORE_SALTS(X) X(STORE_PIECES, "pieces") X(STORE_COPIES, "copies")
-#define DLAB_STORE_LAYOUTS(X)       \
-    X(STORE_PLAIN, "plain")         \
-    X(STORE_KEY_VALUE, "key_value") \
+#define DLAB_PARTITIONED_STORE_INDEXES(X) X(STORE_LOCAL, "local") X(STORE_GLOBAL, "global")
+#define DLAB_PARTITIONED_STORE_SALTS(X) X(STORE_PIECES, "pieces") X(STORE_COPIES, "copies")
+#define DLAB_PARTITIONED_STORE_LAYOUTS(X) \
+    X(STORE_PLAIN, "plain")               \
+    X(STORE_KEY_VALUE, "key_value")       \
     X(STORE_DOCUMENT, "document") X(STORE_WIDE_COLUMN, "wide_column") X(STORE_GRAPH, "graph")
-#define DLAB_STORE_INVARIANTS(X) X(STORE_NOTHING_LOST, "nothing_lost") X(STORE_SERVED_ONCE, "served_once")
+#define DLAB_PARTITIONED_STORE_INVARIANTS(X) \
+    X(STORE_NOTHING_LOST, "nothing_lost") X(STORE_SERVED_ONCE, "served_once")
 
-enum { DLAB_STORE_SCHEMES(DLAB_CODE) };
-enum { DLAB_STORE_ASSIGNMENTS(DLAB_CODE) };
-enum { DLAB_STORE_INDEXES(DLAB_CODE) };
-enum { DLAB_STORE_SALTS(DLAB_CODE) };
-enum { DLAB_STORE_LAYOUTS(DLAB_CODE) };
-enum { STORE_UNBROKEN, DLAB_STORE_INVARIANTS(DLAB_CODE) };
+enum { DLAB_PARTITIONED_STORE_SCHEMES(DLAB_CODE) };
+enum { DLAB_PARTITIONED_STORE_ASSIGNMENTS(DLAB_CODE) };
+enum { DLAB_PARTITIONED_STORE_INDEXES(DLAB_CODE) };
+enum { DLAB_PARTITIONED_STORE_SALTS(DLAB_CODE) };
+enum { DLAB_PARTITIONED_STORE_LAYOUTS(DLAB_CODE) };
+enum { STORE_UNBROKEN, DLAB_PARTITIONED_STORE_INVARIANTS(DLAB_CODE) };
 enum { STORE_SHARDS_MAX = 10000, STORE_CHUNKS_MAX = 200000, STORE_LEDGER_MAX = 20000000 };
 enum { STORE_ROUTES_MAX = 20000000 }; /* directory entries of all routers */
 
-typedef struct dlab_store_params {
+typedef struct dlab_partitioned_store_params {
     int64_t shards;
     int32_t scheme, assignment;
     int64_t chunks, keys;
@@ -60,9 +62,9 @@ typedef struct dlab_store_params {
     int32_t layout;
     int64_t fanout, page_items, celebrities;
     double locality, duration, warmup, interval;
-} dlab_store_params;
+} dlab_partitioned_store_params;
 
-typedef struct dlab_store_metrics {
+typedef struct dlab_partitioned_store_metrics {
     dlab_histogram latency, read_latency, write_latency, scan_latency, lookup_latency;
     double load_max, offered_max;
     dlab_ratio top_key_share, calls_per_request, read_width, scan_width, lookup_width, write_amplification;
@@ -72,39 +74,40 @@ typedef struct dlab_store_metrics {
     dlab_histogram migration_latency, freeze_time;
     int64_t keys_audited, lost, served_twice, stale_reads;
     dlab_violations invariants;
-} dlab_store_metrics;
+} dlab_partitioned_store_metrics;
 
-typedef struct dlab_store_bugs {
+typedef struct dlab_partitioned_store_bugs {
     bool skips_catch_up, keeps_split_key;
-} dlab_store_bugs;
+} dlab_partitioned_store_bugs;
 
-extern const dlab_field dlab_store_fields[], dlab_store_metric_fields[];
-extern const dlab_table dlab_store_tables[];
+extern const dlab_field dlab_partitioned_store_fields[], dlab_partitioned_store_metric_fields[];
+extern const dlab_table dlab_partitioned_store_tables[];
 
 /* Can chunks move, split or merge? Only then are versions kept. */
-static inline bool dlab_store_changes(const dlab_store_params *p)
+static inline bool dlab_partitioned_store_changes(const dlab_partitioned_store_params *p)
 {
     return p->change != 0 || p->split_hot || p->split_keys > 0 || p->merge_keys > 0;
 }
 
 /* Number of positions: the keys, and room for all that a run inserts. */
-double dlab_store_positions(const dlab_store_params *p);
+double dlab_partitioned_store_positions(const dlab_partitioned_store_params *p);
 
 /* The share of the most popular keys, in constant time. */
-double dlab_store_top(const dlab_store_params *p, int64_t count);
+double dlab_partitioned_store_top(const dlab_partitioned_store_params *p, int64_t count);
 
 /* Do the parameters fit together? */
-int dlab_store_check(const dlab_store_params *p, dlab_error *err);
+int dlab_partitioned_store_check(const dlab_partitioned_store_params *p, dlab_error *err);
 
 /* One run. */
-int dlab_store_run(const dlab_store_params *p, dlab_store_bugs bugs, dlab_store_metrics *m, dlab_ctx *ctx);
+int dlab_partitioned_store_run(const dlab_partitioned_store_params *p, dlab_partitioned_store_bugs bugs,
+                               dlab_partitioned_store_metrics *m, dlab_ctx *ctx);
 
 /* Expected values of the metrics of these names; NaN where no closed form holds. */
-typedef struct dlab_store_law {
+typedef struct dlab_partitioned_store_theory {
     double latency, top_key_share, read_width, scan_width, lookup_width, write_amplification, stalled_reads,
         stalled_scans;
-} dlab_store_law;
+} dlab_partitioned_store_theory;
 
-dlab_store_law dlab_store_expect(const dlab_store_params *p);
+dlab_partitioned_store_theory dlab_partitioned_store_expect(const dlab_partitioned_store_params *p);
 
 #endif

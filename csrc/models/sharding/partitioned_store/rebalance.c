@@ -63,7 +63,7 @@ static void split_hot(store *s, uint32_t shard)
         const int smaller = below < RECENT - below ? below : RECENT - below;
         if (smaller > best) best = smaller, at = c->recent[k];
     }
-    if (best == 0 || at <= c->low || dlab_store_chunk(s, at) != c) return;
+    if (best == 0 || at <= c->low || dlab_partitioned_store_chunk(s, at) != c) return;
     const uint32_t target = emptiest(s, shard, true);
     s->shards[target].calls += c->calls / 2; /* so that the next hot shard chooses another one */
     split(s, (size_t)(c - chunk_at(s, 0)), at, target);
@@ -105,9 +105,9 @@ static void merge_small(store *s, double busy)
     s->chunks.count = kept + 1;
 }
 
-void dlab_store_tick(store *s)
+void dlab_partitioned_store_tick(store *s)
 {
-    const dlab_store_params *p = s->p;
+    const dlab_partitioned_store_params *p = s->p;
     const int64_t now = s->scheduler.now;
     const double capacity = dlab_seconds(now - s->tick_at) * p->node_rate;
     double calls = 0, sampled = 0, puts = 0;
@@ -136,7 +136,7 @@ void dlab_store_tick(store *s)
         for (uint32_t i = 0; p->split_hot && i < s->shard_count && !s->ctx->err.code; i++)
             if ((double)s->shards[i].sampled > alarm) split_hot(s, i);
         if (p->split_keys > 0) split_large(s);
-        dlab_store_start_moves(s);
+        dlab_partitioned_store_start_moves(s);
     }
     for (size_t i = 0; s->rows != NULL && i < s->chunks.count; i++) chunk_at(s, i)->calls = 0;
     for (store_shard *h = s->shards; h < s->shards + s->shard_count; h++)

@@ -12,7 +12,7 @@ static store_request *request_at(const store *s, uint32_t id)
 static uint32_t below(store *s, int64_t n) { return (uint32_t)dlab_rng_below(&s->choices, (uint64_t)n); }
 static uint32_t popular(store *s) { return (uint32_t)dlab_zipf_draw(&s->zipf, &s->choices); }
 
-int64_t dlab_store_work(store *s, uint32_t shard, dlab_rng *rng)
+int64_t dlab_partitioned_store_work(store *s, uint32_t shard, dlab_rng *rng)
 {
     int64_t *free_at = &s->shards[shard].free_at;
     if (*free_at < s->scheduler.now) *free_at = s->scheduler.now;
@@ -22,7 +22,7 @@ int64_t dlab_store_work(store *s, uint32_t shard, dlab_rng *rng)
 static void serve(store *s, store_request *r, uint32_t shard)
 {
     store_shard *h = &s->shards[shard];
-    int64_t end = dlab_store_work(s, shard, &s->service);
+    int64_t end = dlab_partitioned_store_work(s, shard, &s->service);
     h->calls++;
     h->measured += measuring(s);
     h->sampled += dlab_rng_unit(&s->samples) < s->p->sample_fraction;
@@ -53,9 +53,9 @@ static int64_t *fetched(const store *s, uint32_t id, uint32_t position)
 static void deliver(store *s, uint32_t id, uint32_t call, uint32_t position, uint32_t shard)
 {
     const int64_t now = s->scheduler.now;
-    store_chunk *c = dlab_store_chunk(s, position);
+    store_chunk *c = dlab_partitioned_store_chunk(s, position);
     const int64_t frozen_until = c->moving ? s->shards[c->owner].move.frozen_until : 0;
-    if (shard != c->owner && !dlab_store_serves(s, shard, position)) {
+    if (shard != c->owner && !dlab_partitioned_store_serves(s, shard, position)) {
         s->m->misrouted.num += request_at(s, id)->start >= s->from;
         *fetched(s, id, position) = now + 1;
         postpone(s, dlab_later(now, dlab_ns(s->p->routing_time)), id, call, position, c->owner);
@@ -64,8 +64,8 @@ static void deliver(store *s, uint32_t id, uint32_t call, uint32_t position, uin
     } else {
         c->recent[c->calls++ % RECENT] = position;
         s->shards[shard].puts += request_at(s, id)->kind == REQUEST_WRITE;
-        if (call == CALL_GET) dlab_store_get(s, shard, position);
-        if (call == CALL_PUT) dlab_store_put(s, shard, c, position);
+        if (call == CALL_GET) dlab_partitioned_store_get(s, shard, position);
+        if (call == CALL_PUT) dlab_partitioned_store_put(s, shard, c, position);
         serve(s, request_at(s, id), shard);
     }
 }
@@ -74,7 +74,7 @@ static void deliver(store *s, uint32_t id, uint32_t call, uint32_t position, uin
 static void send_call(store *s, uint32_t id, uint32_t call, uint32_t position)
 {
     const int64_t now = s->scheduler.now;
-    const store_chunk *c = dlab_store_chunk(s, position);
+    const store_chunk *c = dlab_partitioned_store_chunk(s, position);
     int64_t *known = fetched(s, id, position);
     const bool expired = *known == 0 || now + 1 - *known >= dlab_ns(s->p->routing_ttl);
     const bool directory = s->p->scheme == STORE_DIRECTORY;
@@ -94,14 +94,14 @@ static void call_rank(store *s, uint32_t id, uint32_t call, uint32_t rank, bool 
 {
     const uint32_t keys = (uint32_t)s->p->keys;
     const uint32_t key = clustered ? (uint32_t)((s->rank_seed % keys + rank) % keys)
-                                   : dlab_store_shuffle(s->rank_seed, keys, rank);
-    send_call(s, id, call, dlab_store_position(s, key));
+                                   : dlab_partitioned_store_shuffle(s->rank_seed, keys, rank);
+    send_call(s, id, call, dlab_partitioned_store_position(s, key));
 }
 
 /* Call a key by its rank. The further pieces of a salted key take the places of the least popular keys. */
 static void call_key(store *s, uint32_t id, uint32_t call, uint32_t rank)
 {
-    const dlab_store_params *p = s->p;
+    const dlab_partitioned_store_params *p = s->p;
     const uint32_t salt = rank < p->hot_keys ? (uint32_t)p->salt : 1;
     const bool all = salt == 1 || (call == CALL_GET) == (p->salt_mode == STORE_PIECES);
     const uint32_t first = all ? 0 : below(s, salt), last = all ? salt - 1 : first;
@@ -129,7 +129,7 @@ static void access_key(store *s, uint32_t id, uint32_t call, uint32_t rank)
 static void touch(store *s, uint32_t id, int64_t count)
 {
     for (int64_t k = 0; k < count && !s->ctx->err.code; k++)
-        send_call(s, id, CALL_TOUCH, dlab_store_position(s, below(s, s->p->keys)));
+        send_call(s, id, CALL_TOUCH, dlab_partitioned_store_position(s, below(s, s->p->keys)));
 }
 
 static void broadcast(store *s, uint32_t id)
@@ -146,7 +146,8 @@ static void scan(store *s, uint32_t id)
 {
     const uint32_t length = s->p->scan_length < s->next_key ? (uint32_t)s->p->scan_length : s->next_key;
     const uint32_t first = below(s, s->next_key - length + 1);
-    const store_chunk *begin = dlab_store_chunk(s, first), *end = dlab_store_chunk(s, first + length - 1);
+    const store_chunk *begin = dlab_partitioned_store_chunk(s, first),
+                      *end = dlab_partitioned_store_chunk(s, first + length - 1);
     s->scans++;
     for (const store_chunk *c = begin; c <= end; c++) {
         if (s->shards[c->owner].stamp == s->scans) continue;
@@ -156,14 +157,14 @@ static void scan(store *s, uint32_t id)
     (void)dlab_step(s->ctx, (uint64_t)(end - begin) / 64);
 }
 
-static bool copies_items(const dlab_store_params *p)
+static bool copies_items(const dlab_partitioned_store_params *p)
 {
     return p->layout == STORE_DOCUMENT || p->layout == STORE_WIDE_COLUMN;
 }
 
 static void read_page(store *s, uint32_t id)
 {
-    const dlab_store_params *p = s->p;
+    const dlab_partitioned_store_params *p = s->p;
     if (p->layout != STORE_KEY_VALUE) touch(s, id, 1);
     if (p->layout == STORE_WIDE_COLUMN) request_at(s, id)->second = (uint32_t)p->page_items;
     if (copies_items(p) && p->celebrities == 0) return;
@@ -179,10 +180,11 @@ static void read_page(store *s, uint32_t id)
 
 static void write_key(store *s, uint32_t id)
 {
-    const dlab_store_params *p = s->p;
+    const dlab_partitioned_store_params *p = s->p;
     const uint32_t rank = p->layout == STORE_PLAIN ? popular(s) : below(s, p->keys);
     if (!p->sequential) access_key(s, id, CALL_PUT, rank);
-    else if (s->next_key < s->positions) send_call(s, id, CALL_PUT, dlab_store_position(s, s->next_key++));
+    else if (s->next_key < s->positions)
+        send_call(s, id, CALL_PUT, dlab_partitioned_store_position(s, s->next_key++));
 
     /* An update removes the old entry of the index and adds the new one. */
     if (p->index == STORE_GLOBAL) touch(s, id, p->sequential ? 1 : 2);
@@ -194,7 +196,7 @@ static void write_key(store *s, uint32_t id)
 static void proceed(store *s, uint32_t id)
 {
     store_request *r = request_at(s, id);
-    dlab_store_metrics *m = s->m;
+    dlab_partitioned_store_metrics *m = s->m;
     if (r->pending > 0) return;
     if (r->second > 0) {
         plan_event(s, r->end, EVENT_ROUND, 0, id, 0);
@@ -229,9 +231,9 @@ static void shift_popularity(store *s)
     (void)dlab_step(s->ctx, (uint64_t)s->p->cache_size / 1024);
 }
 
-void dlab_store_arrive(store *s)
+void dlab_partitioned_store_arrive(store *s)
 {
-    const dlab_store_params *p = s->p;
+    const dlab_partitioned_store_params *p = s->p;
     if (s->free_request == 0) {
         if (dlab_buffer_push(&s->requests, s->ctx->arena.memory, NULL, 1, &s->ctx->err)) return;
         s->free_request = (uint32_t)s->requests.count;
@@ -257,7 +259,7 @@ void dlab_store_arrive(store *s)
     proceed(s, id);
 }
 
-void dlab_store_resume(store *s, const dlab_event *e)
+void dlab_partitioned_store_resume(store *s, const dlab_event *e)
 {
     const uint32_t id = (uint32_t)e->a;
     store_request *r = request_at(s, id);

@@ -16,7 +16,7 @@ static void plan_tick(store *s)
 
 static int begin(store *s)
 {
-    const dlab_store_params *p = s->p;
+    const dlab_partitioned_store_params *p = s->p;
     dlab_ctx *ctx = s->ctx;
     dlab_stream(ctx, &s->arrivals, DLAB_PURPOSE_ARRIVAL, 0);
     dlab_stream(ctx, &s->service, DLAB_PURPOSE_SERVICE, 0);
@@ -29,10 +29,12 @@ static int begin(store *s)
     s->cached = dlab_alloc(ctx, (size_t)p->cache_size + 1, sizeof *s->cached);
     s->fetched = dlab_alloc(ctx, (size_t)p->clients * (p->scheme == STORE_DIRECTORY ? s->blocks : 1),
                             sizeof *s->fetched);
-    if (ctx->err.code || dlab_zipf_init(&s->zipf, p->keys, p->zipf, &ctx->err) || dlab_store_open_map(s))
+    if (ctx->err.code || dlab_zipf_init(&s->zipf, p->keys, p->zipf, &ctx->err) ||
+        dlab_partitioned_store_open_map(s))
         return ctx->err.code;
     if (p->layout == STORE_DOCUMENT || p->layout == STORE_WIDE_COLUMN)
-        s->followers = p->zipf > 0 ? (double)(p->keys * p->fanout) * dlab_store_top(p, 1) : (double)p->fanout;
+        s->followers = p->zipf > 0 ? (double)(p->keys * p->fanout) * dlab_partitioned_store_top(p, 1)
+                                   : (double)p->fanout;
     s->m->migration_time = NAN;
     if (p->change != 0) plan_event(s, dlab_ns(p->change_at), EVENT_CHANGE, 0, 0, 0);
     plan_arrival(s);
@@ -43,12 +45,12 @@ static int begin(store *s)
 static void handle(store *s, const dlab_event *e)
 {
     switch (e->kind) {
-    case EVENT_ARRIVAL: dlab_store_arrive(s), plan_arrival(s); break;
-    case EVENT_TICK: dlab_store_tick(s), plan_tick(s); break;
-    case EVENT_BATCH: dlab_store_batch(s, e->node); break;
-    case EVENT_CUTOVER: dlab_store_cut_over(s, e->node); break;
-    case EVENT_CHANGE: (void)dlab_store_rebalance(s); break;
-    default: dlab_store_resume(s, e);
+    case EVENT_ARRIVAL: dlab_partitioned_store_arrive(s), plan_arrival(s); break;
+    case EVENT_TICK: dlab_partitioned_store_tick(s), plan_tick(s); break;
+    case EVENT_BATCH: dlab_partitioned_store_batch(s, e->node); break;
+    case EVENT_CUTOVER: dlab_partitioned_store_cut_over(s, e->node); break;
+    case EVENT_CHANGE: (void)dlab_partitioned_store_rebalance(s); break;
+    default: dlab_partitioned_store_resume(s, e);
     }
 }
 
@@ -61,10 +63,11 @@ static void finish(store *s)
     }
     s->m->load_max = sum > 0 ? most * s->shard_count / sum : 1;
     s->m->offered_max = most / (s->p->node_rate * (s->p->duration - s->p->warmup));
-    if (s->rows != NULL) dlab_store_audit(s, 0, s->positions, true);
+    if (s->rows != NULL) dlab_partitioned_store_audit(s, 0, s->positions, true);
 }
 
-int dlab_store_run(const dlab_store_params *p, dlab_store_bugs bugs, dlab_store_metrics *m, dlab_ctx *ctx)
+int dlab_partitioned_store_run(const dlab_partitioned_store_params *p, dlab_partitioned_store_bugs bugs,
+                               dlab_partitioned_store_metrics *m, dlab_ctx *ctx)
 {
     store s = { .p = p,
                 .bugs = bugs,
@@ -73,7 +76,7 @@ int dlab_store_run(const dlab_store_params *p, dlab_store_bugs bugs, dlab_store_
                 .from = dlab_ns(p->warmup),
                 .until = dlab_ns(p->duration),
                 .epoch = -1,
-                .positions = (uint32_t)dlab_store_positions(p),
+                .positions = (uint32_t)dlab_partitioned_store_positions(p),
                 .next_key = (uint32_t)p->keys,
                 .blocks = (uint32_t)(p->shards * p->chunks),
                 .active = (uint32_t)p->shards,

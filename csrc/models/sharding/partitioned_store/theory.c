@@ -17,14 +17,15 @@ static double harmonic(int64_t n, double s)
     return sum + a * fa * span * growth + (fb - fa) / 2 + s * (fa / a - fb / b) / 12;
 }
 
-double dlab_store_top(const dlab_store_params *p, int64_t count)
+double dlab_partitioned_store_top(const dlab_partitioned_store_params *p, int64_t count)
 {
     return p->zipf > 0 ? harmonic(count, p->zipf) / harmonic(p->keys, p->zipf)
                        : (double)count / (double)p->keys;
 }
 
 /* Calls of a read and of a write, with neither cache nor salt. `famous` is the share of the celebrities. */
-static void count_calls(const dlab_store_params *p, double famous, dlab_store_law *law)
+static void count_calls(const dlab_partitioned_store_params *p, double famous,
+                        dlab_partitioned_store_theory *theory)
 {
     const double fanout = (double)p->fanout;
     const double reads[] = { [STORE_PLAIN] = 1,
@@ -36,38 +37,38 @@ static void count_calls(const dlab_store_params *p, double famous, dlab_store_la
     const double each = p->layout == STORE_GRAPH ? 1 - p->locality
                         : copies                 ? famous
                                                  : p->layout == STORE_KEY_VALUE;
-    law->read_width = reads[p->layout];
-    law->write_amplification =
+    theory->read_width = reads[p->layout];
+    theory->write_amplification =
         1 + (p->index == STORE_GLOBAL ? 2 - p->sequential : 0) + (copies ? fanout * (1 - famous) : 0);
-    const double always = dlab_law_any(p->stall_chance, round(law->read_width - fanout * each));
-    law->stalled_reads = always + (1 - always) * dlab_law_any(each * p->stall_chance, fanout);
+    const double always = dlab_distribution_any(p->stall_chance, round(theory->read_width - fanout * each));
+    theory->stalled_reads = always + (1 - always) * dlab_distribution_any(each * p->stall_chance, fanout);
 }
 
-dlab_store_law dlab_store_expect(const dlab_store_params *p)
+dlab_partitioned_store_theory dlab_partitioned_store_expect(const dlab_partitioned_store_params *p)
 {
-    dlab_store_law law = { NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN };
-    const bool fixed = !dlab_store_changes(p) && p->assignment == STORE_EVEN,
+    dlab_partitioned_store_theory theory = { NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN };
+    const bool fixed = !dlab_partitioned_store_changes(p) && p->assignment == STORE_EVEN,
                plain = p->layout == STORE_PLAIN;
     const double shards = (double)p->shards, salt = (double)p->salt;
     if (fixed && p->scheme == STORE_HASH) {
-        law.scan_width = shards;
-        law.stalled_scans = dlab_law_any(p->stall_chance, shards);
+        theory.scan_width = shards;
+        theory.stalled_scans = dlab_distribution_any(p->stall_chance, shards);
     }
-    if (p->cache_size > 0) return law;
+    if (p->cache_size > 0) return theory;
     if (p->salt == 1) {
-        law.lookup_width = p->index == STORE_GLOBAL ? 2 : fixed ? shards : NAN;
-        count_calls(p, dlab_store_top(p, p->celebrities), &law);
+        theory.lookup_width = p->index == STORE_GLOBAL ? 2 : fixed ? shards : NAN;
+        count_calls(p, dlab_partitioned_store_top(p, p->celebrities), &theory);
     }
     const double writes = p->write_fraction, reads = 1 - writes - p->scan_fraction - p->lookup_fraction;
     if (plain && !p->sequential && reads + writes > 0 &&
         (p->index == STORE_LOCAL || p->lookup_fraction == 0)) {
         const double spread = (p->salt_mode == STORE_PIECES ? writes : reads) / (reads + writes);
-        law.top_key_share = dlab_store_top(p, 1) * (1 - spread + spread / salt);
+        theory.top_key_share = dlab_partitioned_store_top(p, 1) * (1 - spread + spread / salt);
     }
     if (fixed && plain && p->zipf == 0 && !p->sequential && p->salt == 1 && p->index == STORE_LOCAL &&
         p->scan_fraction + p->lookup_fraction == 0 && p->scheme != STORE_DIRECTORY &&
         p->arrival_rate < shards * p->node_rate)
-        law.latency =
+        theory.latency =
             dlab_mmc(p->arrival_rate / shards, p->node_rate, 1).latency + p->stall_chance * p->stall;
-    return law;
+    return theory;
 }

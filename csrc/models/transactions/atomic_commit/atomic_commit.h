@@ -84,49 +84,49 @@ enum { COMMIT_PARTICIPANTS_MAX = 32, COMMIT_COORDINATORS_MAX = 9, COMMIT_HOT_NOD
 /* In a request: bit 0 says that the transaction needs the hot row, bit i that participant i votes no. */
 enum { COMMIT_HOT = 1 };
 
-typedef struct dlab_commit_bugs {
+typedef struct dlab_atomic_commit_bugs {
     bool prepare_not_forced, aborts_after_yes, decision_not_logged;
-} dlab_commit_bugs;
+} dlab_atomic_commit_bugs;
 
 /* The configuration of a core. */
-typedef struct dlab_commit_rules {
+typedef struct dlab_atomic_commit_rules {
     int32_t protocol, termination;
     uint32_t participants, coordinators, transactions;
     int64_t timeout_ns;
     bool thrifty;
     bool numbers_itself; /* for a search: the coordinator numbers the requests of its first life */
-    dlab_commit_bugs bugs;
-} dlab_commit_rules;
+    dlab_atomic_commit_bugs bugs;
+} dlab_atomic_commit_rules;
 
 /* The durable part of a node is one record for each transaction. */
-typedef struct dlab_commit_record {
+typedef struct dlab_atomic_commit_record {
     uint8_t state, coordinator;
     uint8_t flag;      /* participant: it needs the hot row; coordinator: all acks have come */
     uint8_t accepted;  /* acceptor: the outcome that it has accepted, in the ballot `voted` */
     uint32_t promised; /* participant: its own last ballot */
     uint32_t voted;
-} dlab_commit_record;
+} dlab_atomic_commit_record;
 
-static inline bool dlab_commit_is_participant(const dlab_commit_rules *r, uint32_t node)
+static inline bool dlab_atomic_commit_is_participant(const dlab_atomic_commit_rules *r, uint32_t node)
 {
     return node >= 1 && node <= r->participants;
 }
 
 /* The node of the k-th coordinator. */
-static inline uint32_t dlab_commit_coordinator(const dlab_commit_rules *r, uint32_t k)
+static inline uint32_t dlab_atomic_commit_coordinator(const dlab_atomic_commit_rules *r, uint32_t k)
 {
     return k == 0 ? 0 : r->participants + k;
 }
 
-static inline bool dlab_commit_in_doubt(unsigned state)
+static inline bool dlab_atomic_commit_in_doubt(unsigned state)
 {
     return state == IS_PREPARED || state == IS_PRECOMMITTED;
 }
-static inline bool dlab_commit_is_decided(unsigned state) { return state >= IS_COMMITTED; }
+static inline bool dlab_atomic_commit_is_decided(unsigned state) { return state >= IS_COMMITTED; }
 
-extern const dlab_trace_schema dlab_commit_schema;
+extern const dlab_trace_schema dlab_atomic_commit_schema;
 
 /* The core for these rules, which must live as long. */
-dlab_core dlab_commit_core(const dlab_commit_rules *rules);
+dlab_core dlab_atomic_commit_core(const dlab_atomic_commit_rules *rules);
 
 #endif

@@ -7,13 +7,13 @@
 #include "models/transactions/atomic_commit/internal.h"
 
 /* A backup needs up to two timeouts, so the next one waits that much longer. */
-void dlab_commit_backup_waits(const turn *t) { await(t, FOR_NOTHING, 2 * (int64_t)t->node - 1); }
+void dlab_atomic_commit_backup_waits(const turn *t) { await(t, FOR_NOTHING, 2 * (int64_t)t->node - 1); }
 
 static void become_precommitted(const turn *t)
 {
     if (t->record->state == IS_PRECOMMITTED) return;
     t->record->state = IS_PRECOMMITTED;
-    dlab_commit_log(t, IS_PRECOMMITTED, true);
+    dlab_atomic_commit_log(t, IS_PRECOMMITTED, true);
 }
 
 static void ask_all(const turn *t, unsigned kind, unsigned awaited)
@@ -26,12 +26,12 @@ static void ask_all(const turn *t, unsigned kind, unsigned awaited)
 static void conclude(const turn *t)
 {
     if (t->work->waits == FOR_READY) {
-        dlab_commit_participant_decides(t, IS_COMMITTED);
+        dlab_atomic_commit_participant_decides(t, IS_COMMITTED);
     } else if (t->work->value == IS_PRECOMMITTED || t->record->state == IS_PRECOMMITTED) {
         become_precommitted(t);
         ask_all(t, SAY_PRECOMMIT, FOR_READY);
     } else {
-        dlab_commit_participant_decides(t, IS_ABORTED);
+        dlab_atomic_commit_participant_decides(t, IS_ABORTED);
     }
 }
 
@@ -41,10 +41,10 @@ static void hear_after_restart(const turn *t, const dlab_message *m)
     if (m->kind != SAY_STATE || m->b != IS_UNKNOWN) return;
     t->work->heard |= bit(m->from) | bit(t->node);
     if (t->work->heard == (participants(t) | bit(t->record->coordinator)))
-        dlab_commit_participant_decides(t, IS_ABORTED);
+        dlab_atomic_commit_participant_decides(t, IS_ABORTED);
 }
 
-void dlab_commit_backup_hears(const turn *t, const dlab_message *m)
+void dlab_atomic_commit_backup_hears(const turn *t, const dlab_message *m)
 {
     commit_work *w = t->work;
     if (w->recovered) {
@@ -53,7 +53,7 @@ void dlab_commit_backup_hears(const turn *t, const dlab_message *m)
         if (m->kind == SAY_PRECOMMIT) become_precommitted(t);
         say(t, m->from, m->kind == SAY_PRECOMMIT ? SAY_READY : SAY_STATE, t->record->state);
         /* Of two backups, the one with the higher number gives way. */
-        if (w->waits == FOR_NOTHING || m->from < t->node) dlab_commit_backup_waits(t);
+        if (w->waits == FOR_NOTHING || m->from < t->node) dlab_atomic_commit_backup_waits(t);
     } else if ((m->kind == SAY_STATE && w->waits == FOR_STATES) ||
                (m->kind == SAY_READY && w->waits == FOR_READY)) {
         if (m->b == IS_PRECOMMITTED) w->value = IS_PRECOMMITTED;
@@ -62,7 +62,7 @@ void dlab_commit_backup_hears(const turn *t, const dlab_message *m)
     }
 }
 
-void dlab_commit_backup_times_out(const turn *t)
+void dlab_atomic_commit_backup_times_out(const turn *t)
 {
     if (t->work->recovered) {
         if (t->work->waits == FOR_ANSWER) dlab_remark(t->out, NOTE_BLOCKED, t->id, 0);

@@ -3,12 +3,12 @@
 
 enum { DOUBLINGS_MAX = 5 }; /* of the time between repetitions of a decision */
 
-void dlab_commit_begin(const turn *t, uint64_t request)
+void dlab_atomic_commit_begin(const turn *t, uint64_t request)
 {
     t->record->coordinator = (uint8_t)t->node;
     t->record->state = IS_COLLECTING;
     /* Without this record, a restarted coordinator would presume a commit that it never decided. */
-    if (runs(t, COMMIT_PRESUMED_COMMIT)) dlab_commit_log(t, IS_COLLECTING, true);
+    if (runs(t, COMMIT_PRESUMED_COMMIT)) dlab_atomic_commit_log(t, IS_COLLECTING, true);
     for (uint32_t i = 1; i <= t->rules->participants; i++) {
         const uint64_t hot = i == COMMIT_HOT_NODE ? request & COMMIT_HOT : 0;
         say(t, i, SAY_PREPARE, hot | (request & bit(i)));
@@ -19,7 +19,7 @@ void dlab_commit_begin(const turn *t, uint64_t request)
 static void end(const turn *t)
 {
     t->record->flag = 1;
-    dlab_commit_log(t, t->record->state, false);
+    dlab_atomic_commit_log(t, t->record->state, false);
     rest(t);
     dlab_remark(t->out, NOTE_ENDED, t->id, 0);
 }
@@ -33,12 +33,12 @@ static void announce(const turn *t)
     else await(t, FOR_ACKS, INT64_C(1) << t->work->tries);
 }
 
-void dlab_commit_coordinator_decides(const turn *t, unsigned outcome, uint64_t knowing)
+void dlab_atomic_commit_coordinator_decides(const turn *t, unsigned outcome, uint64_t knowing)
 {
     const bool forced =
         !runs(t, COMMIT_PAXOS) && (outcome == IS_COMMITTED || !runs(t, COMMIT_PRESUMED_ABORT));
     t->record->state = (uint8_t)outcome;
-    dlab_commit_log(t, outcome, forced && !t->rules->bugs.decision_not_logged);
+    dlab_atomic_commit_log(t, outcome, forced && !t->rules->bugs.decision_not_logged);
     dlab_apply(t->out, outcome, t->id, 0);
     *t->work = (commit_work){ .heard = knowing };
     announce(t);
@@ -47,7 +47,7 @@ void dlab_commit_coordinator_decides(const turn *t, unsigned outcome, uint64_t k
 static void precommit(const turn *t)
 {
     t->record->state = IS_PRECOMMITTED;
-    dlab_commit_log(t, IS_PRECOMMITTED, !t->rules->bugs.decision_not_logged);
+    dlab_atomic_commit_log(t, IS_PRECOMMITTED, !t->rules->bugs.decision_not_logged);
     t->work->heard = 0;
     say_to_all(t, participants(t), SAY_PRECOMMIT, 0);
     await(t, FOR_READY, 1);
@@ -60,7 +60,7 @@ static void answer(const turn *t, uint32_t to)
     const bool forgotten = t->record->flag != 0 && !runs(t, COMMIT_THREE_PHASE);
     if (state == IS_UNKNOWN || forgotten)
         say(t, to, runs(t, COMMIT_PRESUMED_COMMIT) ? SAY_COMMIT : SAY_ABORT, 0);
-    else if (dlab_commit_is_decided(state)) say(t, to, word_for(state), 0);
+    else if (dlab_atomic_commit_is_decided(state)) say(t, to, word_for(state), 0);
     else if (t->work->recovered) say(t, to, SAY_STATE, IS_UNKNOWN);
 }
 
@@ -71,28 +71,28 @@ static bool is_last(const turn *t, unsigned awaited, uint32_t from)
     return t->work->heard == participants(t);
 }
 
-void dlab_commit_coordinator_hears(const turn *t, const dlab_message *m)
+void dlab_atomic_commit_coordinator_hears(const turn *t, const dlab_message *m)
 {
     const unsigned state = t->record->state;
     switch (m->kind) {
     case SAY_YES:
         if (!is_last(t, FOR_VOTES, m->from)) break;
         if (runs(t, COMMIT_THREE_PHASE)) precommit(t);
-        else dlab_commit_coordinator_decides(t, IS_COMMITTED, 0);
+        else dlab_atomic_commit_coordinator_decides(t, IS_COMMITTED, 0);
         break;
     case SAY_NO:
-        if (state == IS_COLLECTING) dlab_commit_coordinator_decides(t, IS_ABORTED, bit(m->from));
+        if (state == IS_COLLECTING) dlab_atomic_commit_coordinator_decides(t, IS_ABORTED, bit(m->from));
         break;
     case SAY_READY:
-        if (is_last(t, FOR_READY, m->from)) dlab_commit_coordinator_decides(t, IS_COMMITTED, 0);
+        if (is_last(t, FOR_READY, m->from)) dlab_atomic_commit_coordinator_decides(t, IS_COMMITTED, 0);
         break;
     case SAY_ACK:
         if (is_last(t, FOR_ACKS, m->from)) end(t);
         break;
     case SAY_COMMIT:
     case SAY_ABORT:
-        if (state != IS_UNKNOWN && !dlab_commit_is_decided(state))
-            dlab_commit_coordinator_decides(t, outcome_of(m->kind), bit(m->from));
+        if (state != IS_UNKNOWN && !dlab_atomic_commit_is_decided(state))
+            dlab_atomic_commit_coordinator_decides(t, outcome_of(m->kind), bit(m->from));
         break;
     case SAY_INQUIRY: answer(t, m->from); break;
     default: break;
@@ -106,12 +106,12 @@ static void inquire(const turn *t)
     await(t, FOR_ANSWER, 1);
 }
 
-void dlab_commit_coordinator_times_out(const turn *t)
+void dlab_atomic_commit_coordinator_times_out(const turn *t)
 {
     switch (t->work->waits) {
-    case FOR_VOTES: dlab_commit_coordinator_decides(t, IS_ABORTED, 0); break;
+    case FOR_VOTES: dlab_atomic_commit_coordinator_decides(t, IS_ABORTED, 0); break;
     /* Whoever is silent is taken to have crashed, and has voted yes. */
-    case FOR_READY: dlab_commit_coordinator_decides(t, IS_COMMITTED, 0); break;
+    case FOR_READY: dlab_atomic_commit_coordinator_decides(t, IS_COMMITTED, 0); break;
     case FOR_ANSWER: inquire(t); break;
     case FOR_ACKS:
         if (t->work->tries < DOUBLINGS_MAX) t->work->tries++;
@@ -121,13 +121,13 @@ void dlab_commit_coordinator_times_out(const turn *t)
     }
 }
 
-bool dlab_commit_coordinator_recovers(const turn *t)
+bool dlab_atomic_commit_coordinator_recovers(const turn *t)
 {
     const unsigned state = t->record->state;
     if (state == IS_UNKNOWN || t->record->flag != 0 || t->work->waits != FOR_NOTHING || runs(t, COMMIT_PAXOS))
         return false;
     if (state == IS_COLLECTING) {
-        dlab_commit_coordinator_decides(t, IS_ABORTED, 0);
+        dlab_atomic_commit_coordinator_decides(t, IS_ABORTED, 0);
     } else if (state == IS_PRECOMMITTED) {
         t->work->recovered = 1;
         inquire(t);

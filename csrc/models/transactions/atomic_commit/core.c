@@ -5,7 +5,7 @@ enum { DIRTY_MAX = 256, RECOVERED_MAX = 8 }; /* records in one write; transactio
 
 #define REQUESTS(X) X(ASK_COMMIT, "commit", "transaction", "flags")
 
-const dlab_trace_schema dlab_commit_schema = {
+const dlab_trace_schema dlab_atomic_commit_schema = {
     .messages = DLAB_LABELS(COMMIT_MESSAGES),
     .timers = DLAB_LABELS(COMMIT_TIMERS),
     .requests = DLAB_LABELS(REQUESTS),
@@ -26,7 +26,7 @@ static void flush(const turn *t, bool async, unsigned what)
     h->dirty_from = h->dirty_to = 0;
 }
 
-void dlab_commit_log(const turn *t, unsigned what, bool forced)
+void dlab_atomic_commit_log(const turn *t, unsigned what, bool forced)
 {
     commit_head *h = t->head;
     if (h->dirty_to != 0 && (t->id >= h->dirty_from + DIRTY_MAX || t->id + DIRTY_MAX < h->dirty_to))
@@ -41,8 +41,8 @@ static void restart(const turn *t)
 {
     t->head->begun = t->rules->transactions;
     for (uint32_t id = 0; id < t->rules->transactions; id++) {
-        const dlab_commit_record *r = &t->records[id];
-        if (!dlab_commit_in_doubt(r->state)) continue;
+        const dlab_atomic_commit_record *r = &t->records[id];
+        if (!dlab_atomic_commit_in_doubt(r->state)) continue;
         t->works[id].recovered = 1;
         if (t->node == COMMIT_HOT_NODE && r->flag) t->head->holder = id + 1;
     }
@@ -53,33 +53,33 @@ static void recover(const turn *t, bool participant)
     commit_head *h = t->head;
     for (uint32_t resumed = 0; h->scanned < t->rules->transactions && resumed < RECOVERED_MAX;) {
         const turn one = turn_for(t, h->scanned++);
-        resumed +=
-            participant ? dlab_commit_participant_recovers(&one) : dlab_commit_coordinator_recovers(&one);
+        resumed += participant ? dlab_atomic_commit_participant_recovers(&one)
+                               : dlab_atomic_commit_coordinator_recovers(&one);
     }
     if (h->scanned < t->rules->transactions) dlab_set_timer(t->out, TIMER_RECOVERY, 0, 0);
 }
 
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
-    const dlab_commit_rules *r = core->config;
-    const bool participant = dlab_commit_is_participant(r, node);
+    const dlab_atomic_commit_rules *r = core->config;
+    const bool participant = dlab_atomic_commit_is_participant(r, node);
     commit_head *head = (commit_head *)(void *)((unsigned char *)state + core->durable);
     turn t = {
         .rules = r, .out = out, .head = head, .records = state, .works = (void *)(head + 1), .node = node
     };
     if (in->kind == DLAB_ON_MESSAGE && !in->message->corrupt) {
         t = turn_for(&t, in->message->a);
-        if (participant) dlab_commit_participant_hears(&t, in->message);
-        else if (r->protocol == COMMIT_PAXOS) dlab_commit_acceptor_hears(&t, in->message);
-        else dlab_commit_coordinator_hears(&t, in->message);
+        if (participant) dlab_atomic_commit_participant_hears(&t, in->message);
+        else if (r->protocol == COMMIT_PAXOS) dlab_atomic_commit_acceptor_hears(&t, in->message);
+        else dlab_atomic_commit_coordinator_hears(&t, in->message);
     } else if (in->kind == DLAB_ON_REQUEST) {
         if (r->numbers_itself && head->begun == r->transactions) return;
         t = turn_for(&t, r->numbers_itself ? head->begun++ : in->message->a);
-        dlab_commit_begin(&t, in->message->b);
+        dlab_atomic_commit_begin(&t, in->message->b);
     } else if (in->kind == DLAB_ON_TIMER && in->timer == TIMER_PATIENCE) {
         t = turn_for(&t, (uint32_t)in->ticket - 1);
-        if (participant) dlab_commit_participant_times_out(&t);
-        else dlab_commit_coordinator_times_out(&t);
+        if (participant) dlab_atomic_commit_participant_times_out(&t);
+        else dlab_atomic_commit_coordinator_times_out(&t);
     } else if (in->kind == DLAB_ON_TIMER || (in->kind == DLAB_ON_START && in->restarted)) {
         if (in->kind == DLAB_ON_START) restart(&t);
         recover(&t, participant);
@@ -100,7 +100,7 @@ typedef struct ghost {
 
 static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dlab_output *o)
 {
-    const dlab_commit_rules *r = core->config;
+    const dlab_atomic_commit_rules *r = core->config;
     ghost *g = ghost_;
     const unsigned what = o->message.kind, both = 1u << IS_COMMITTED | 1u << IS_ABORTED;
     struct promise *p = &g->of[o->message.a];
@@ -117,12 +117,12 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
     }
 }
 
-static int check(const dlab_core *core, const dlab_view *view)
+static int core_check(const dlab_core *core, const dlab_view *view)
 {
     ghost *g = view->ghost;
-    const dlab_commit_record *records = dlab_view_node(view, COMMIT_HOT_NODE);
-    const bool shared = g->previous != 0 && dlab_commit_in_doubt(records[g->previous - 1].state) &&
-                        dlab_commit_in_doubt(records[g->holder - 1].state);
+    const dlab_atomic_commit_record *records = dlab_view_node(view, COMMIT_HOT_NODE);
+    const bool shared = g->previous != 0 && dlab_atomic_commit_in_doubt(records[g->previous - 1].state) &&
+                        dlab_atomic_commit_in_doubt(records[g->holder - 1].state);
     const int broken = g->broken == 0 && shared ? BROKEN_LOCK : (int)g->broken - 1;
     (void)core;
     g->broken = g->previous = 0;
@@ -131,7 +131,7 @@ static int check(const dlab_core *core, const dlab_view *view)
 
 static uint32_t role(const dlab_core *core, uint32_t node)
 {
-    return dlab_commit_is_participant(core->config, node);
+    return dlab_atomic_commit_is_participant(core->config, node);
 }
 
 static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
@@ -139,7 +139,7 @@ static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, ui
     (void)core, (void)node;
     *a = 0;
     *b = 0;
-    return ((const dlab_commit_record *)state)->state;
+    return ((const dlab_atomic_commit_record *)state)->state;
 }
 
 static uint32_t leader(const dlab_core *core, const dlab_view *view)
@@ -148,10 +148,10 @@ static uint32_t leader(const dlab_core *core, const dlab_view *view)
     return view->running[0] ? 0 : DLAB_NO_NODE;
 }
 
-dlab_core dlab_commit_core(const dlab_commit_rules *r)
+dlab_core dlab_atomic_commit_core(const dlab_atomic_commit_rules *r)
 {
     const uint32_t nodes = r->participants + r->coordinators;
-    const size_t durable = (r->transactions * sizeof(dlab_commit_record) + 7) & ~(size_t)7;
+    const size_t durable = (r->transactions * sizeof(dlab_atomic_commit_record) + 7) & ~(size_t)7;
     return (dlab_core){ .name = "transactions.atomic_commit",
                         .config = r,
                         .nodes = nodes,
@@ -162,10 +162,10 @@ dlab_core dlab_commit_core(const dlab_commit_rules *r)
                         .outputs_max = RECOVERED_MAX * (nodes + 10),
                         .bytes_max = nodes * (uint32_t)sizeof(commit_vote),
                         .body_max = sizeof(commit_vote),
-                        .schema = &dlab_commit_schema,
+                        .schema = &dlab_atomic_commit_schema,
                         .step = step,
                         .observe = observe,
-                        .check = check,
+                        .check = core_check,
                         .role = role,
                         .lane = r->transactions == 1 ? lane : NULL,
                         .leader = leader };

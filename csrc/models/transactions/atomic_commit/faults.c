@@ -18,7 +18,7 @@ static bool toss(commit_run *s, unsigned what, double probability)
 
 static bool may_crash(const commit_run *s, uint32_t node)
 {
-    const bool participant = dlab_commit_is_participant(&s->rules, node);
+    const bool participant = dlab_atomic_commit_is_participant(&s->rules, node);
     return s->p->crash_role != (participant ? CRASH_COORDINATOR : CRASH_PARTICIPANT);
 }
 
@@ -49,7 +49,7 @@ static bool repeats(const commit_run *s, uint32_t node, const dlab_output *o, ui
 
 static bool is_planned(commit_run *s, int32_t point, uint32_t id)
 {
-    const dlab_commit_params *p = s->p;
+    const dlab_atomic_commit_params *p = s->p;
     if (point != p->crash_step || s->planned_done || dlab_world_now(&s->world) < dlab_ns(p->crash_time) ||
         (p->hot_fraction > 0 && !s->watches[id].hot))
         return false;
@@ -70,7 +70,7 @@ static uint64_t draw_side(commit_run *s)
 
 static void report(commit_run *s, uint32_t node, const dlab_output *o, uint64_t side)
 {
-    dlab_commit_metrics *m = s->m;
+    dlab_atomic_commit_metrics *m = s->m;
     if (m->crash_point != AT_NONE) return;
     m->crash_point = point_of(o);
     m->fault_node = node;
@@ -83,9 +83,9 @@ static dlab_output note(unsigned kind, uint32_t id, uint64_t b)
     return (dlab_output){ .kind = DLAB_NOTE, .message = { .kind = (uint16_t)kind, .a = id, .b = b } };
 }
 
-void dlab_commit_strike(commit_run *s, uint32_t node, dlab_outputs *out)
+void dlab_atomic_commit_inject(commit_run *s, uint32_t node, dlab_outputs *out)
 {
-    const dlab_commit_params *p = s->p;
+    const dlab_atomic_commit_params *p = s->p;
     bool sent = false; /* messages of one step leave together, so a partition meets all or none of them */
     for (uint32_t k = 0; k < out->count; k++) {
         dlab_output *o = &out->at[k];
@@ -115,7 +115,7 @@ void dlab_commit_strike(commit_run *s, uint32_t node, dlab_outputs *out)
     }
 }
 
-int dlab_commit_cut(commit_run *s, uint64_t members, int by)
+int dlab_atomic_commit_cut(commit_run *s, uint64_t members, int by)
 {
     dlab_world *w = &s->world;
     const uint32_t nodes = s->protocol.nodes;
@@ -131,7 +131,7 @@ int dlab_commit_cut(commit_run *s, uint64_t members, int by)
                          members, 0);
 }
 
-size_t dlab_commit_fault_rows(const commit_run *s, dlab_fault_row *rows)
+size_t dlab_atomic_commit_fault_rows(const commit_run *s, dlab_fault_row *rows)
 {
     const dlab_fault_rates splits = { .partition_rate = s->p->partition_rate, .partition = s->p->partition };
     const dlab_fault_rates crashes = { .crash_rate = s->p->crash_rate, .restart = s->p->restart };

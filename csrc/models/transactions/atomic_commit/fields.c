@@ -3,147 +3,150 @@
 
 #include "models/transactions/atomic_commit/run.h"
 
-typedef dlab_commit_params params;
-typedef dlab_commit_metrics metrics;
+typedef dlab_atomic_commit_params fields_params;
+typedef dlab_atomic_commit_metrics fields_metrics;
 
 #define LASTS .unit = "s", .min = 0, .max = 1e6, .log_scale = true, .low = 1, .high = 3600, .optional = true
 #define FAULT_RATE .unit = "1/s", .min = 0, .max = 1000, .low = 0, .high = 0.1
 #define TIMES .unit = "s", .display = "ms", .max = INFINITY
 
-const dlab_field dlab_commit_fields[] = {
-    DLAB_FIELD(params, protocol, .choices = DLAB_NAMES(COMMIT_PROTOCOLS), .group = "Protocol",
+const dlab_field dlab_atomic_commit_fields[] = {
+    DLAB_FIELD(fields_params, protocol, .choices = DLAB_NAMES(COMMIT_PROTOCOLS), .group = "Protocol",
                .doc =
                    "two_phase: every outcome is forced to the log and acknowledged (presumed nothing); "
                    "presumed_abort, presumed_commit: that outcome is not acknowledged; three_phase: "
                    "participants finish "
                    "without the coordinator; paxos_commit: a majority of the coordinators stores the votes."),
     DLAB_FIELD(
-        params, termination, .choices = DLAB_NAMES(COMMIT_TERMINATIONS),
+        fields_params, termination, .choices = DLAB_NAMES(COMMIT_TERMINATIONS),
         .doc = "Whom a participant in doubt asks after each timeout, in two-phase commit. coordinator: only "
                "the coordinator; cooperative: the other participants too; none: nobody, like a prepared "
                "transaction in PostgreSQL, which stays locked if the coordinator has forgotten it."),
-    DLAB_FIELD(
-        params, participants, .dflt = 3, .min = 1, .max = COMMIT_PARTICIPANTS_MAX, .low = 2, .high = 20,
-        .doc = "Number of databases that take part in every transaction. They are the nodes from 1 on."),
-    DLAB_FIELD(params, coordinators, .dflt = 3, .min = 1, .max = COMMIT_COORDINATORS_MAX, .low = 1, .high = 5,
+    DLAB_FIELD(fields_params, participants, .dflt = 3, .min = 1, .max = COMMIT_PARTICIPANTS_MAX, .low = 2,
+               .high = 20,
                .doc =
-                   "Number of coordinators: node 0 and the nodes after the participants. Those that run take "
-                   "new transactions in turn. In paxos_commit they are also the acceptors; otherwise there "
-                   "are no more of them than transactions."),
+                   "Number of databases that take part in every transaction. They are the nodes from 1 on."),
     DLAB_FIELD(
-        params, thrifty, .dflt = 1,
+        fields_params, coordinators, .dflt = 3, .min = 1, .max = COMMIT_COORDINATORS_MAX, .low = 1, .high = 5,
+        .doc = "Number of coordinators: node 0 and the nodes after the participants. Those that run take "
+               "new transactions in turn. In paxos_commit they are also the acceptors; otherwise there "
+               "are no more of them than transactions."),
+    DLAB_FIELD(
+        fields_params, thrifty, .dflt = 1,
         .doc = "In paxos_commit, send votes only to a majority of the acceptors. This saves messages, but "
                "a transaction waits for a timeout if one of them is down."),
-    DLAB_FIELD(params, timeout, DLAB_TIMER, .dflt = 1, .low = 0.05, .high = 30,
+    DLAB_FIELD(fields_params, timeout, DLAB_TIMER, .dflt = 1, .low = 0.05, .high = 30,
                .doc = "Time that a node waits for a message or for the lock on the hot row."),
-    DLAB_FIELD(params, fsync, .unit = "s", .display = "ms", .text = "1ms", .min = 0, .max = 1e3, .low = 1e-4,
-               .high = 0.004, .log_scale = true, .doc = "Time of a forced write. The node waits for it."),
-    DLAB_FIELD(params, transaction_count, .dflt = 1000, .min = 1, .max = 1e6, .low = 1, .high = 1e5,
+    DLAB_FIELD(fields_params, fsync, .unit = "s", .display = "ms", .text = "1ms", .min = 0, .max = 1e3,
+               .low = 1e-4, .high = 0.004, .log_scale = true,
+               .doc = "Time of a forced write. The node waits for it."),
+    DLAB_FIELD(fields_params, transaction_count, .dflt = 1000, .min = 1, .max = 1e6, .low = 1, .high = 1e5,
                .group = "Load", .doc = "Number of transactions. The first one arrives at time 0."),
-    DLAB_FIELD(params, arrival_rate, .unit = "1/s", .dflt = 100, .min = 1e-3, .max = 1e7, .low = 10,
+    DLAB_FIELD(fields_params, arrival_rate, .unit = "1/s", .dflt = 100, .min = 1e-3, .max = 1e7, .low = 10,
                .high = 300, .doc = "Rate at which transactions arrive, as a Poisson process."),
-    DLAB_FIELD(params, vote_no, DLAB_SHARE, .dflt = 0.01, .high = 0.2,
+    DLAB_FIELD(fields_params, vote_no, DLAB_SHARE, .dflt = 0.01, .high = 0.2,
                .doc = "Probability that a participant votes no."),
-    DLAB_FIELD(params, hot_fraction, DLAB_SHARE, .high = 1,
+    DLAB_FIELD(fields_params, hot_fraction, DLAB_SHARE, .high = 1,
                .doc = "Fraction of the transactions that lock the same row at participant 1."),
-    DLAB_FIELD(params, drain_limit, DLAB_SIMULATED, .dflt = 7200, .low = 60, .high = 86400,
+    DLAB_FIELD(fields_params, drain_limit, DLAB_SIMULATED, .dflt = 7200, .low = 60, .high = 86400,
                .doc = "Longest simulated time after the last arrival, in which open transactions can end."),
-    DLAB_FIELD(params, delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1, .group = "Network",
+    DLAB_FIELD(fields_params, delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1, .group = "Network",
                .doc = "One-way delay of a message."),
-    DLAB_FIELD(params, ordering, .choices = DLAB_NAMES(DLAB_ORDERINGS),
+    DLAB_FIELD(fields_params, ordering, .choices = DLAB_NAMES(DLAB_ORDERINGS),
                .doc = "fifo: never delivered before one sent earlier on the same link, as over TCP."),
-    DLAB_GROUP(params, network, dlab_network_trouble_fields),
-    DLAB_FIELD(params, crash_role, .choices = DLAB_NAMES(COMMIT_VICTIMS), .group = "Faults",
+    DLAB_GROUP(fields_params, network, dlab_network_trouble_fields),
+    DLAB_FIELD(fields_params, crash_role, .choices = DLAB_NAMES(COMMIT_VICTIMS), .group = "Faults",
                .doc = "The nodes that crash_step, crash_rate and step_crash apply to."),
-    DLAB_FIELD(params, crash_step, .choices = DLAB_NAMES(COMMIT_POINTS),
+    DLAB_FIELD(fields_params, crash_step, .choices = DLAB_NAMES(COMMIT_POINTS),
                .doc = "One node crashes just before this forced write or message. If there is a hot row, it "
                       "does so in a transaction that uses the row."),
-    DLAB_FIELD(params, crash_time, DLAB_SIMULATED, .high = 10,
+    DLAB_FIELD(fields_params, crash_time, DLAB_SIMULATED, .high = 10,
                .doc = "Earliest time of the crash that crash_step asks for."),
-    DLAB_FIELD(params, crash_rate, FAULT_RATE, .doc = "Rate at which each running server crashes."),
-    DLAB_FIELD(params, partition_rate, FAULT_RATE,
+    DLAB_FIELD(fields_params, crash_rate, FAULT_RATE, .doc = "Rate at which each running server crashes."),
+    DLAB_FIELD(fields_params, partition_rate, FAULT_RATE,
                .doc =
                    "Rate of partitions while there is none. Each cuts off a random minority of the servers."),
-    DLAB_FIELD(params, step_crash, DLAB_SHARE, .high = 0.01,
+    DLAB_FIELD(fields_params, step_crash, DLAB_SHARE, .high = 0.01,
                .doc = "Probability that a node crashes before a forced write or a message."),
-    DLAB_FIELD(params, step_loss, DLAB_SHARE, .high = 0.01,
+    DLAB_FIELD(fields_params, step_loss, DLAB_SHARE, .high = 0.01,
                .doc = "Probability that a message is lost. Unlike loss, it counts towards fault_limit."),
-    DLAB_FIELD(params, step_partition, DLAB_SHARE, .high = 0.01,
+    DLAB_FIELD(fields_params, step_partition, DLAB_SHARE, .high = 0.01,
                .doc =
                    "Probability that the network splits in two before a step sends its messages. All ways to "
                    "split the nodes are equally likely."),
     DLAB_FIELD(
-        params, fault_limit, DLAB_OFF(-1), .dflt = -1, .max = 1e9, .high = 4,
+        fields_params, fault_limit, DLAB_OFF(-1), .dflt = -1, .max = 1e9, .high = 4,
         .doc = "Most faults that step_crash, step_loss and step_partition cause together. None: no limit."),
-    DLAB_FIELD(params, restart, LASTS, .text = "300s",
+    DLAB_FIELD(fields_params, restart, LASTS, .text = "300s",
                .doc = "Time until a crashed server restarts: the time to repair. None: never."),
-    DLAB_FIELD(params, partition, LASTS, .text = "300s",
+    DLAB_FIELD(fields_params, partition, LASTS, .text = "300s",
                .doc = "Duration of a partition. None: it never heals."),
-    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(fields_params, faults, DLAB_FAULTS_FIELD),
     DLAB_END,
 };
 
-const dlab_field dlab_commit_metric_fields[] = {
-    DLAB_FIELD(metrics, success_ratio, DLAB_MEASURED_SHARE,
+const dlab_field dlab_atomic_commit_metric_fields[] = {
+    DLAB_FIELD(fields_metrics, success_ratio, DLAB_MEASURED_SHARE,
                .doc = "Fraction of the transactions that committed."),
-    DLAB_FIELD(metrics, committed, DLAB_COUNTED,
+    DLAB_FIELD(fields_metrics, committed, DLAB_COUNTED,
                .doc = "Transactions that a node committed and none aborted."),
-    DLAB_FIELD(metrics, aborts, DLAB_COUNTED,
+    DLAB_FIELD(fields_metrics, aborts, DLAB_COUNTED,
                .doc = "Transactions that were aborted, or that no participant prepared."),
-    DLAB_FIELD(metrics, inconsistent, DLAB_COUNTED,
+    DLAB_FIELD(fields_metrics, inconsistent, DLAB_COUNTED,
                .doc = "Transactions that one node committed and another aborted."),
     DLAB_FIELD(
-        metrics, blocked_transactions, DLAB_COUNTED,
+        fields_metrics, blocked_transactions, DLAB_COUNTED,
         .doc =
             "Transactions in which a participant tried for a whole timeout to find the outcome, and failed."),
-    DLAB_FIELD(metrics, unresolved, DLAB_COUNTED,
+    DLAB_FIELD(fields_metrics, unresolved, DLAB_COUNTED,
                .doc = "Transactions that are still in doubt at a participant when the run ends."),
-    DLAB_FIELD(metrics, throughput, DLAB_MEASURED_RATE,
+    DLAB_FIELD(fields_metrics, throughput, DLAB_MEASURED_RATE,
                .doc = "Committed transactions per second of the run."),
-    DLAB_FIELD(metrics, in_doubt, .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(fields_metrics, in_doubt, .max = INFINITY, .may_be_nan = true,
                .doc = "Mean number of transactions that are in doubt at one participant."),
-    DLAB_FIELD(metrics, hot_outage, .unit = "s", .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(fields_metrics, hot_outage, .unit = "s", .max = INFINITY, .may_be_nan = true,
                .doc = "Longest time for which one transaction kept the hot row locked, or others asked for "
                       "it and none committed; NaN if there is no hot row."),
-    DLAB_FIELD(metrics, latency, TIMES,
+    DLAB_FIELD(fields_metrics, latency, TIMES,
                .doc = "Time from the arrival of a transaction to the decision to commit."),
-    DLAB_FIELD(metrics, completion_time, TIMES,
+    DLAB_FIELD(fields_metrics, completion_time, TIMES,
                .doc =
                    "Time from the arrival of a committed transaction until its coordinator may forget it."),
-    DLAB_FIELD(metrics, doubt_time, TIMES,
+    DLAB_FIELD(fields_metrics, doubt_time, TIMES,
                .doc = "Time from the yes vote of a participant until it knows the outcome, or the run ends."),
     DLAB_FIELD(
-        metrics, lock_time, TIMES,
+        fields_metrics, lock_time, TIMES,
         .doc = "Time for which a participant holds its locks: the write of its vote, and the time in doubt."),
-    DLAB_FIELD(metrics, messages, DLAB_COUNTED, .doc = "Messages sent."),
-    DLAB_FIELD(metrics, forced_writes, DLAB_COUNTED, .doc = "Writes to a log that a node waited for."),
-    DLAB_FIELD(metrics, crashes, DLAB_COUNTED, .doc = "Number of crashes."),
-    DLAB_FIELD(metrics, crash_point, .choices = DLAB_NAMES(COMMIT_POINTS),
+    DLAB_FIELD(fields_metrics, messages, DLAB_COUNTED, .doc = "Messages sent."),
+    DLAB_FIELD(fields_metrics, forced_writes, DLAB_COUNTED, .doc = "Writes to a log that a node waited for."),
+    DLAB_FIELD(fields_metrics, crashes, DLAB_COUNTED, .doc = "Number of crashes."),
+    DLAB_FIELD(fields_metrics, crash_point, .choices = DLAB_NAMES(COMMIT_POINTS),
                .doc = "The step before which the first crash, loss or partition at a step happened."),
-    DLAB_FIELD(metrics, fault_node, .min = -1, .max = 64,
+    DLAB_FIELD(fields_metrics, fault_node, .min = -1, .max = 64,
                .doc = "The node that was about to take that step; -1: none."),
-    DLAB_FIELD(metrics, fault_peer, .min = -1, .max = 64,
+    DLAB_FIELD(fields_metrics, fault_peer, .min = -1, .max = 64,
                .doc = "The receiver, if that step was a message; else -1."),
-    DLAB_FIELD(metrics, cut_off, DLAB_COUNTED,
+    DLAB_FIELD(fields_metrics, cut_off, DLAB_COUNTED,
                .doc = "If that fault was a partition: bit i is set if it separated node i from node 0."),
     DLAB_END,
 };
 
 static const dlab_field interval_columns[] = {
-    DLAB_FIELD(dlab_commit_interval, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
-    DLAB_FIELD(dlab_commit_interval, throughput, DLAB_MEASURED_RATE, .doc = "Commits per second."),
-    DLAB_FIELD(dlab_commit_interval, hot_throughput, DLAB_MEASURED_RATE,
+    DLAB_FIELD(dlab_atomic_commit_interval, time, .unit = "s", .max = INFINITY,
+               .doc = "Start of the interval."),
+    DLAB_FIELD(dlab_atomic_commit_interval, throughput, DLAB_MEASURED_RATE, .doc = "Commits per second."),
+    DLAB_FIELD(dlab_atomic_commit_interval, hot_throughput, DLAB_MEASURED_RATE,
                .doc = "Commits per second on the hot row."),
-    DLAB_FIELD(dlab_commit_interval, in_doubt, .max = INFINITY,
+    DLAB_FIELD(dlab_atomic_commit_interval, in_doubt, .max = INFINITY,
                .doc = "Mean number of transactions that are in doubt at one participant."),
     DLAB_END,
 };
 
-const dlab_table dlab_commit_tables[] = {
+const dlab_table dlab_atomic_commit_tables[] = {
     DLAB_TRACE_TABLE,
     { .name = "timeline",
       .doc = "The time in which transactions are expected to arrive, in 100 intervals.",
       .columns = interval_columns,
-      .row_size = sizeof(dlab_commit_interval) },
+      .row_size = sizeof(dlab_atomic_commit_interval) },
     { .name = NULL },
 };

@@ -12,7 +12,7 @@ enum {
     FOR_ACKS,
     FOR_ANSWER,
     FOR_STATES,
-    FOR_PROMISES,
+    FOR_INVARIANTS,
     FOR_QUORUM
 };
 
@@ -36,10 +36,10 @@ typedef struct commit_head {
 
 /* One step, which is about one transaction. */
 typedef struct turn {
-    const dlab_commit_rules *rules;
+    const dlab_atomic_commit_rules *rules;
     dlab_outputs *out;
     commit_head *head;
-    dlab_commit_record *records, *record;
+    dlab_atomic_commit_record *records, *record;
     commit_work *works, *work;
     uint32_t node, id;
 } turn;
@@ -98,30 +98,30 @@ static inline void rest(const turn *t)
 }
 
 /* The record has changed. If it is forced, what follows waits for the disk. */
-void dlab_commit_log(const turn *t, unsigned what, bool forced);
+void dlab_atomic_commit_log(const turn *t, unsigned what, bool forced);
 
-void dlab_commit_begin(const turn *t, uint64_t request);
-void dlab_commit_coordinator_hears(const turn *t, const dlab_message *m);
-void dlab_commit_coordinator_times_out(const turn *t);
-bool dlab_commit_coordinator_recovers(const turn *t); /* false: nothing was left to do */
-void dlab_commit_coordinator_decides(const turn *t, unsigned outcome, uint64_t knowing);
+void dlab_atomic_commit_begin(const turn *t, uint64_t request);
+void dlab_atomic_commit_coordinator_hears(const turn *t, const dlab_message *m);
+void dlab_atomic_commit_coordinator_times_out(const turn *t);
+bool dlab_atomic_commit_coordinator_recovers(const turn *t); /* false: nothing was left to do */
+void dlab_atomic_commit_coordinator_decides(const turn *t, unsigned outcome, uint64_t knowing);
 
-void dlab_commit_participant_hears(const turn *t, const dlab_message *m);
-void dlab_commit_participant_times_out(const turn *t);
-bool dlab_commit_participant_recovers(const turn *t);
+void dlab_atomic_commit_participant_hears(const turn *t, const dlab_message *m);
+void dlab_atomic_commit_participant_times_out(const turn *t);
+bool dlab_atomic_commit_participant_recovers(const turn *t);
 
 /* A participant has found the outcome itself, and tells the others. */
-void dlab_commit_participant_decides(const turn *t, unsigned outcome);
+void dlab_atomic_commit_participant_decides(const turn *t, unsigned outcome);
 
 /* Three-phase commit at a participant that is in doubt. */
-void dlab_commit_backup_waits(const turn *t);
-void dlab_commit_backup_hears(const turn *t, const dlab_message *m);
-void dlab_commit_backup_times_out(const turn *t);
+void dlab_atomic_commit_backup_waits(const turn *t);
+void dlab_atomic_commit_backup_hears(const turn *t, const dlab_message *m);
+void dlab_atomic_commit_backup_times_out(const turn *t);
 
 /* Paxos Commit. */
-uint64_t dlab_commit_first_acceptors(const turn *t);
-void dlab_commit_acceptor_hears(const turn *t, const dlab_message *m);
-void dlab_commit_proposer_begins(const turn *t);
-void dlab_commit_proposer_hears(const turn *t, const dlab_message *m);
+uint64_t dlab_atomic_commit_first_acceptors(const turn *t);
+void dlab_atomic_commit_acceptor_hears(const turn *t, const dlab_message *m);
+void dlab_atomic_commit_proposer_begins(const turn *t);
+void dlab_atomic_commit_proposer_hears(const turn *t, const dlab_message *m);
 
 #endif

@@ -28,46 +28,46 @@ DLAB_DEFINE_BUGS(BUGS);
 DLAB_DEFINE_VIOLATION_FIELDS(COMMIT_INVARIANTS);
 
 typedef struct params {
-    dlab_commit_params commit;
+    dlab_atomic_commit_params commit;
     int32_t bug;
 } params;
 
 typedef struct metrics {
-    dlab_commit_metrics commit;
+    dlab_atomic_commit_metrics commit;
     dlab_violations invariants;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, commit, dlab_commit_fields),
+    DLAB_GROUP(params, commit, dlab_atomic_commit_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, commit, dlab_commit_metric_fields),
+    DLAB_GROUP(metrics, commit, dlab_atomic_commit_metric_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
     DLAB_END,
 };
 
-static dlab_commit_bugs planted(const params *p)
+static dlab_atomic_commit_bugs planted(const params *p)
 {
-    return (dlab_commit_bugs){ .prepare_not_forced = p->bug == BUG_PREPARE_NOT_FORCED,
-                               .aborts_after_yes = p->bug == BUG_ABORT_AFTER_YES_VOTE,
-                               .decision_not_logged = p->bug == BUG_DECISION_NOT_LOGGED };
+    return (dlab_atomic_commit_bugs){ .prepare_not_forced = p->bug == BUG_PREPARE_NOT_FORCED,
+                                      .aborts_after_yes = p->bug == BUG_ABORT_AFTER_YES_VOTE,
+                                      .decision_not_logged = p->bug == BUG_DECISION_NOT_LOGGED };
 }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    return dlab_commit_run(&p->commit, planted(p), &m->commit, &m->invariants, ctx);
+    return dlab_atomic_commit_run(&p->commit, planted(p), &m->commit, &m->invariants, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *all = params_;
-    const dlab_commit_params *p = &all->commit;
-    const dlab_commit_rules r = dlab_commit_rules_of(p, planted(all));
+    const dlab_atomic_commit_params *p = &all->commit;
+    const dlab_atomic_commit_rules r = dlab_atomic_commit_rules_of(p, planted(all));
     const uint32_t nodes = r.participants + r.coordinators;
     if (dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_DISK_ROT))
         return dlab_fail(err, DLAB_EINVAL,
@@ -82,7 +82,7 @@ typedef struct cost {
     double latency_delays, latency_writes, doubt_delays, doubt_writes;
 } cost;
 
-static cost cost_of(const dlab_commit_params *p)
+static cost cost_of(const dlab_atomic_commit_params *p)
 {
     const double n = (double)p->participants;
     const double acceptors = (double)(p->thrifty ? p->coordinators / 2 + 1 : p->coordinators);
@@ -96,7 +96,7 @@ static cost cost_of(const dlab_commit_params *p)
     }
 }
 
-static double disk_load(const dlab_commit_params *p, const dlab_pool *pool)
+static double disk_load(const dlab_atomic_commit_params *p, const dlab_pool *pool)
 {
     const double begins = p->protocol == COMMIT_PRESUMED_COMMIT ? 2.0 / (double)p->coordinators : 0;
     return p->arrival_rate * fmax(cost_of(p).participant_writes, begins) *
@@ -104,7 +104,7 @@ static double disk_load(const dlab_commit_params *p, const dlab_pool *pool)
 }
 
 /* Does the protocol have the step that crash_step names? */
-static bool has_step(const dlab_commit_params *p)
+static bool has_step(const dlab_atomic_commit_params *p)
 {
     const int32_t at = p->crash_step;
     if (at == AT_LOG_COLLECTING) return p->protocol == COMMIT_PRESUMED_COMMIT;
@@ -115,7 +115,7 @@ static bool has_step(const dlab_commit_params *p)
     return true;
 }
 
-static const char *doubtful_setting(const dlab_commit_params *p, const dlab_pool *pool)
+static const char *doubtful_setting(const dlab_atomic_commit_params *p, const dlab_pool *pool)
 {
     const double trip =
         2 * (dlab_distribution_mean(&p->delay, pool) + dlab_distribution_mean(&p->fsync, pool));
@@ -143,7 +143,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_commit_params *p = &((const params *)params_)->commit;
+    const dlab_atomic_commit_params *p = &((const params *)params_)->commit;
     (void)pool;
     return (double)p->transaction_count * (cost_of(p).messages + cost_of(p).writes + 2);
 }
@@ -154,7 +154,7 @@ static const char *const theory_columns[] = {
 };
 
 /* Nothing fails, and no timer fires. */
-static bool is_calm(const dlab_commit_params *p, const dlab_pool *pool)
+static bool is_calm(const dlab_atomic_commit_params *p, const dlab_pool *pool)
 {
     const dlab_network *n = &p->network;
     const double chances = p->crash_rate + p->partition_rate + p->step_crash + p->step_loss +
@@ -169,9 +169,9 @@ static bool is_calm(const dlab_commit_params *p, const dlab_pool *pool)
 
 /* A single transaction blocks if its coordinator crashes between sending the prepare and the commit messages,
  * and stays down for several timeouts. NaN if anything else can go wrong. */
-static double blocking_probability(const dlab_commit_params *p, const dlab_pool *pool)
+static double blocking_probability(const dlab_atomic_commit_params *p, const dlab_pool *pool)
 {
-    dlab_commit_params spared = *p;
+    dlab_atomic_commit_params spared = *p;
     spared.crash_rate = 0;
     const double down = p->restart.kind < 0 ? INFINITY : dlab_distribution_quantile(&p->restart, pool, 1e-9);
     if (p->protocol > COMMIT_PRESUMED_ABORT || p->termination != ASKS_COORDINATOR || p->vote_no > 0 ||
@@ -186,7 +186,7 @@ static double blocking_probability(const dlab_commit_params *p, const dlab_pool 
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_commit_params *p = &((const params *)params_)->commit;
+    const dlab_atomic_commit_params *p = &((const params *)params_)->commit;
     const cost c = cost_of(p);
     const double delay = dlab_distribution_mean(&p->delay, ctx->pool);
     const double fsync = dlab_distribution_mean(&p->fsync, ctx->pool);
@@ -225,10 +225,10 @@ static const dlab_recipe recipes[] = {
 };
 
 typedef struct searched {
-    dlab_commit_rules rules;
+    dlab_atomic_commit_rules rules;
     dlab_core core;
     dlab_request requests[2];
-    dlab_subject subject;
+    dlab_subject target;
 } searched;
 
 /* Coordinator 0 may be asked to commit transactions on which all vote yes, or the last participant no. */
@@ -236,19 +236,19 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
 {
     enum { TRANSACTIONS_MAX = 4 };
     const params *all = params_;
-    const dlab_commit_params *p = &all->commit;
+    const dlab_atomic_commit_params *p = &all->commit;
     if (p->transaction_count > TRANSACTIONS_MAX)
         return dlab_fail(err, DLAB_ERANGE, "transaction_count = %lld is too large to search; at most %d",
                          (long long)p->transaction_count, TRANSACTIONS_MAX);
     searched *s = dlab_arena_alloc(arena, 1, sizeof *s, err);
     if (s == NULL) return DLAB_ENOMEM;
-    s->rules = dlab_commit_rules_of(p, planted(all));
+    s->rules = dlab_atomic_commit_rules_of(p, planted(all));
     s->rules.numbers_itself = true;
     if (p->protocol != COMMIT_PAXOS) s->rules.coordinators = 1;
-    s->core = dlab_commit_core(&s->rules);
+    s->core = dlab_atomic_commit_core(&s->rules);
     s->requests[0].b = p->hot_fraction > 0 ? COMMIT_HOT : 0;
     s->requests[1].b = s->requests[0].b | UINT64_C(1) << p->participants;
-    s->subject =
+    s->target =
         (dlab_subject){ .core = &s->core,
                         .servers = s->core.nodes,
                         .linearizable = -1,
@@ -258,7 +258,7 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
                             "Each operation asks the coordinator to commit the next of `transaction_count` "
                             "transactions, in which the last participant may vote no if vote_no is above 0.",
                         .request_count = p->vote_no > 0 ? 2 : 1 };
-    out->subject = &s->subject;
+    out->subject = &s->target;
     return DLAB_OK;
 }
 
@@ -284,9 +284,9 @@ const dlab_model dlab_transactions_atomic_commit = {
         "System (TODS 11(4), 1986); Skeen, Nonblocking Commit Protocols (SIGMOD 1981); Bernstein, Hadzilacos "
         "and Goodman, Concurrency Control and Recovery in Database Systems (1987), chapter 7; Gray and "
         "Lamport, Consensus on Transaction Commit (TODS 31(1), 2006)",
-    .outputs = dlab_commit_tables,
+    .outputs = dlab_atomic_commit_tables,
     .bugs = bugs,
-    .trace = &dlab_commit_schema,
+    .trace = &dlab_atomic_commit_schema,
     DLAB_THEORY,
     .check = check,
     .warn = warn,

@@ -5,11 +5,11 @@ static void prepare(const turn *t)
 {
     t->record->state = IS_PREPARED;
     if (t->record->flag) t->head->holder = t->id + 1;
-    dlab_commit_log(t, IS_PREPARED, !t->rules->bugs.prepare_not_forced);
+    dlab_atomic_commit_log(t, IS_PREPARED, !t->rules->bugs.prepare_not_forced);
     dlab_apply(t->out, IS_PREPARED, t->id, t->record->flag);
-    say_to_all(t, runs(t, COMMIT_PAXOS) ? dlab_commit_first_acceptors(t) : bit(t->record->coordinator),
+    say_to_all(t, runs(t, COMMIT_PAXOS) ? dlab_atomic_commit_first_acceptors(t) : bit(t->record->coordinator),
                SAY_YES, t->record->coordinator);
-    if (runs(t, COMMIT_THREE_PHASE)) dlab_commit_backup_waits(t);
+    if (runs(t, COMMIT_THREE_PHASE)) dlab_atomic_commit_backup_waits(t);
     else await(t, FOR_NOTHING, 1);
 }
 
@@ -41,12 +41,12 @@ static void unlock(const turn *t)
 static void settle(const turn *t, unsigned outcome, bool forced)
 {
     t->record->state = (uint8_t)outcome;
-    dlab_commit_log(t, outcome, forced);
+    dlab_atomic_commit_log(t, outcome, forced);
     dlab_apply(t->out, outcome, t->id, 0);
     rest(t);
 }
 
-void dlab_commit_participant_decides(const turn *t, unsigned outcome)
+void dlab_atomic_commit_participant_decides(const turn *t, unsigned outcome)
 {
     settle(t, outcome, !runs(t, COMMIT_PAXOS));
     say_to_all(t, participants(t) | bit(t->record->coordinator), word_for(outcome), 0);
@@ -72,15 +72,16 @@ static void on_prepare(const turn *t, const dlab_message *m)
 static void on_outcome(const turn *t, const dlab_message *m)
 {
     const unsigned told = outcome_of(m->kind);
-    if (!dlab_commit_is_decided(t->record->state)) {
+    if (!dlab_atomic_commit_is_decided(t->record->state)) {
         /* A participant that knows nothing of a transaction has no changes to commit. */
         const unsigned outcome = t->record->state == IS_UNKNOWN ? IS_ABORTED : told;
         t->record->state = (uint8_t)outcome;
         dlab_apply(t->out, outcome, t->id, 0);
-        dlab_commit_log(t, outcome, needs_ack(t, outcome));
+        dlab_atomic_commit_log(t, outcome, needs_ack(t, outcome));
         rest(t);
     }
-    if (needs_ack(t, told) && !dlab_commit_is_participant(t->rules, m->from)) say(t, m->from, SAY_ACK, 0);
+    if (needs_ack(t, told) && !dlab_atomic_commit_is_participant(t->rules, m->from))
+        say(t, m->from, SAY_ACK, 0);
     unlock(t);
 }
 
@@ -88,18 +89,18 @@ static void on_outcome(const turn *t, const dlab_message *m)
 static void on_question(const turn *t, const dlab_message *m)
 {
     if (t->record->state == IS_UNKNOWN) settle(t, IS_ABORTED, true);
-    if (dlab_commit_is_decided(t->record->state)) say(t, m->from, word_for(t->record->state), 0);
-    else if (runs(t, COMMIT_THREE_PHASE)) dlab_commit_backup_hears(t, m);
+    if (dlab_atomic_commit_is_decided(t->record->state)) say(t, m->from, word_for(t->record->state), 0);
+    else if (runs(t, COMMIT_THREE_PHASE)) dlab_atomic_commit_backup_hears(t, m);
 }
 
-void dlab_commit_participant_hears(const turn *t, const dlab_message *m)
+void dlab_atomic_commit_participant_hears(const turn *t, const dlab_message *m)
 {
     if (m->kind == SAY_PREPARE) on_prepare(t, m);
     else if (m->kind == SAY_COMMIT || m->kind == SAY_ABORT) on_outcome(t, m);
     else if (m->kind == SAY_INQUIRY || m->kind == SAY_TAKEOVER) on_question(t, m);
-    else if (!dlab_commit_in_doubt(t->record->state)) return;
-    else if (runs(t, COMMIT_PAXOS)) dlab_commit_proposer_hears(t, m);
-    else dlab_commit_backup_hears(t, m);
+    else if (!dlab_atomic_commit_in_doubt(t->record->state)) return;
+    else if (runs(t, COMMIT_PAXOS)) dlab_atomic_commit_proposer_hears(t, m);
+    else dlab_atomic_commit_backup_hears(t, m);
 }
 
 /* Try to find the outcome. If the last attempt has found none, the participant is blocked. */
@@ -107,13 +108,13 @@ static void terminate(const turn *t)
 {
     const int32_t whom = t->rules->termination;
     if (runs(t, COMMIT_THREE_PHASE)) {
-        dlab_commit_backup_times_out(t);
+        dlab_atomic_commit_backup_times_out(t);
         return;
     }
     const bool passive = whom == ASKS_NOBODY && !runs(t, COMMIT_PAXOS);
     if (t->work->waits != FOR_NOTHING) dlab_remark(t->out, NOTE_BLOCKED, t->id, 0);
     if (runs(t, COMMIT_PAXOS)) {
-        dlab_commit_proposer_begins(t);
+        dlab_atomic_commit_proposer_begins(t);
     } else if (!passive) {
         say_to_all(t, bit(t->record->coordinator) | (whom == ASKS_EVERYBODY ? participants(t) : 0),
                    SAY_INQUIRY, 0);
@@ -123,12 +124,12 @@ static void terminate(const turn *t)
     }
 }
 
-void dlab_commit_participant_times_out(const turn *t)
+void dlab_atomic_commit_participant_times_out(const turn *t)
 {
     if (t->work->waits == FOR_LOCK) {
         settle(t, IS_ABORTED, true);
         say(t, t->record->coordinator, SAY_NO, 0);
-    } else if (!dlab_commit_in_doubt(t->record->state)) {
+    } else if (!dlab_atomic_commit_in_doubt(t->record->state)) {
         return;
     } else if (t->rules->bugs.aborts_after_yes) {
         settle(t, IS_ABORTED, true);
@@ -138,9 +139,9 @@ void dlab_commit_participant_times_out(const turn *t)
     }
 }
 
-bool dlab_commit_participant_recovers(const turn *t)
+bool dlab_atomic_commit_participant_recovers(const turn *t)
 {
-    if (!dlab_commit_in_doubt(t->record->state) || !t->work->recovered) return false;
+    if (!dlab_atomic_commit_in_doubt(t->record->state) || !t->work->recovered) return false;
     dlab_apply(t->out, IS_PREPARED, t->id, t->record->flag);
     terminate(t);
     return true;

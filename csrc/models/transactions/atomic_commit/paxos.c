@@ -18,11 +18,11 @@ static uint64_t acceptors(const turn *t, uint32_t first, uint32_t count)
 {
     uint64_t nodes = 0;
     for (uint32_t k = 0; k < count; k++)
-        nodes |= bit(dlab_commit_coordinator(t->rules, (first + k) % t->rules->coordinators));
+        nodes |= bit(dlab_atomic_commit_coordinator(t->rules, (first + k) % t->rules->coordinators));
     return nodes;
 }
 
-uint64_t dlab_commit_first_acceptors(const turn *t)
+uint64_t dlab_atomic_commit_first_acceptors(const turn *t)
 {
     return acceptors(t, rank_of(t, t->record->coordinator),
                      t->rules->thrifty ? majority(t) : t->rules->coordinators);
@@ -35,19 +35,20 @@ static void count_acceptance(const turn *t, uint32_t acceptor)
     if (t->record->state != IS_COLLECTING) return;
     t->work->highest |= UINT32_C(1) << rank_of(t, acceptor);
     if ((uint32_t)__builtin_popcount(t->work->highest) >= majority(t))
-        dlab_commit_coordinator_decides(t, IS_COMMITTED, 0);
+        dlab_atomic_commit_coordinator_decides(t, IS_COMMITTED, 0);
 }
 
 static void accept_value(const turn *t, uint32_t ballot, uint32_t value)
 {
     t->record->promised = t->record->voted = ballot;
     t->record->accepted = (uint8_t)value;
-    dlab_commit_log(t, LOG_ACCEPTANCE, !t->rules->bugs.decision_not_logged);
+    dlab_atomic_commit_log(t, LOG_ACCEPTANCE, !t->rules->bugs.decision_not_logged);
 }
 
 static void on_yes(const turn *t, const dlab_message *m)
 {
-    if (t->record->promised > 0 || t->record->accepted != 0 || dlab_commit_is_decided(t->record->state))
+    if (t->record->promised > 0 || t->record->accepted != 0 ||
+        dlab_atomic_commit_is_decided(t->record->state))
         return;
     t->work->heard |= bit(m->from);
     if (t->work->heard != participants(t)) return;
@@ -58,15 +59,15 @@ static void on_yes(const turn *t, const dlab_message *m)
 
 static void on_ballot(const turn *t, const dlab_message *m)
 {
-    dlab_commit_record *r = t->record;
+    dlab_atomic_commit_record *r = t->record;
     commit_vote vote = { r->voted, r->accepted };
-    if (dlab_commit_is_decided(r->state)) {
+    if (dlab_atomic_commit_is_decided(r->state)) {
         say(t, m->from, word_for(r->state), 0);
     } else if (m->b < r->promised) {
         say(t, m->from, SAY_REFUSAL, r->promised);
     } else if (m->kind == SAY_BALLOT) {
         r->promised = (uint32_t)m->b;
-        dlab_commit_log(t, LOG_PROMISE, true);
+        dlab_atomic_commit_log(t, LOG_PROMISE, true);
         dlab_send(t->out, m->from, SAY_PROMISE, t->id, m->b, &vote, sizeof vote);
     } else {
         memcpy(&vote, m->body, sizeof vote);
@@ -75,25 +76,25 @@ static void on_ballot(const turn *t, const dlab_message *m)
     }
 }
 
-void dlab_commit_acceptor_hears(const turn *t, const dlab_message *m)
+void dlab_atomic_commit_acceptor_hears(const turn *t, const dlab_message *m)
 {
     if (m->kind == SAY_YES) on_yes(t, m);
     else if (m->kind == SAY_ACCEPTED) count_acceptance(t, m->from);
     else if (m->kind == SAY_BALLOT || m->kind == SAY_PROPOSAL) on_ballot(t, m);
-    else dlab_commit_coordinator_hears(t, m);
+    else dlab_atomic_commit_coordinator_hears(t, m);
 }
 
 /* --- A participant that finishes the transaction */
 
-void dlab_commit_proposer_begins(const turn *t)
+void dlab_atomic_commit_proposer_begins(const turn *t)
 {
     commit_work *w = t->work;
     const uint32_t last = w->refused > t->record->promised ? w->refused : t->record->promised;
     t->record->promised = (last / ROUND + 1) * ROUND + t->node;
-    dlab_commit_log(t, LOG_PROMISE, true); /* no ballot is used twice, even after a restart */
+    dlab_atomic_commit_log(t, LOG_PROMISE, true); /* no ballot is used twice, even after a restart */
     w->heard = w->highest = w->value = 0;
     say_to_all(t, acceptors(t, 0, t->rules->coordinators), SAY_BALLOT, t->record->promised);
-    await(t, FOR_PROMISES, 1);
+    await(t, FOR_INVARIANTS, 1);
 }
 
 static void propose(const turn *t)
@@ -101,20 +102,20 @@ static void propose(const turn *t)
     if (t->work->value == 0) t->work->value = IS_ABORTED;
     const commit_vote vote = { t->record->promised, t->work->value };
     for (uint32_t k = 0; k < t->rules->coordinators; k++)
-        dlab_send(t->out, dlab_commit_coordinator(t->rules, k), SAY_PROPOSAL, t->id, vote.ballot, &vote,
-                  sizeof vote);
+        dlab_send(t->out, dlab_atomic_commit_coordinator(t->rules, k), SAY_PROPOSAL, t->id, vote.ballot,
+                  &vote, sizeof vote);
     t->work->heard = 0;
     t->work->waits = FOR_QUORUM;
 }
 
-void dlab_commit_proposer_hears(const turn *t, const dlab_message *m)
+void dlab_atomic_commit_proposer_hears(const turn *t, const dlab_message *m)
 {
     commit_work *w = t->work;
     if (m->kind == SAY_REFUSAL) {
         if (m->b > w->refused) w->refused = (uint32_t)m->b;
         return;
     }
-    if (m->b != t->record->promised || w->waits != (m->kind == SAY_PROMISE ? FOR_PROMISES : FOR_QUORUM))
+    if (m->b != t->record->promised || w->waits != (m->kind == SAY_PROMISE ? FOR_INVARIANTS : FOR_QUORUM))
         return;
     if (m->kind == SAY_PROMISE) {
         commit_vote vote;
@@ -127,5 +128,5 @@ void dlab_commit_proposer_hears(const turn *t, const dlab_message *m)
     w->heard |= bit(m->from);
     if ((uint32_t)__builtin_popcountll(w->heard) < majority(t)) return;
     if (m->kind == SAY_PROMISE) propose(t);
-    else dlab_commit_participant_decides(t, w->value);
+    else dlab_atomic_commit_participant_decides(t, w->value);
 }

@@ -3,25 +3,27 @@
 
 #include "models/transactions/atomic_commit/run.h"
 
-enum { SECTOR = 256 * sizeof(dlab_commit_record) }; /* whole records, so that none is torn */
+enum { SECTOR = 256 * sizeof(dlab_atomic_commit_record) }; /* whole records, so that none is torn */
 
 /* The config of the core in a run: its other functions see the rules alone. */
 typedef struct watched_rules {
-    dlab_commit_rules rules;
+    dlab_atomic_commit_rules rules;
     commit_run *run;
 } watched_rules;
 
-dlab_commit_rules dlab_commit_rules_of(const dlab_commit_params *p, dlab_commit_bugs bugs)
+dlab_atomic_commit_rules dlab_atomic_commit_rules_of(const dlab_atomic_commit_params *p,
+                                                     dlab_atomic_commit_bugs bugs)
 {
     const bool idle = p->protocol != COMMIT_PAXOS && p->transaction_count < p->coordinators;
-    return (dlab_commit_rules){ .protocol = p->protocol,
-                                .termination = p->termination,
-                                .participants = (uint32_t)p->participants,
-                                .coordinators = (uint32_t)(idle ? p->transaction_count : p->coordinators),
-                                .transactions = (uint32_t)p->transaction_count,
-                                .timeout_ns = dlab_ns(p->timeout),
-                                .thrifty = p->thrifty,
-                                .bugs = bugs };
+    return (dlab_atomic_commit_rules){ .protocol = p->protocol,
+                                       .termination = p->termination,
+                                       .participants = (uint32_t)p->participants,
+                                       .coordinators =
+                                           (uint32_t)(idle ? p->transaction_count : p->coordinators),
+                                       .transactions = (uint32_t)p->transaction_count,
+                                       .timeout_ns = dlab_ns(p->timeout),
+                                       .thrifty = p->thrifty,
+                                       .bugs = bugs };
 }
 
 static int64_t now(const commit_run *s) { return dlab_world_now(&s->world); }
@@ -72,7 +74,7 @@ static void end_gap(commit_run *s, int64_t arrived)
     s->first_hot_wait = 0;
 }
 
-static void count_commit(commit_run *s, commit_watch *x)
+static void count_commit(commit_run *s, commit_monitor *x)
 {
     const double k = (double)now(s) * 1e-9 / s->interval;
     x->committed = true;
@@ -85,11 +87,11 @@ static void count_commit(commit_run *s, commit_watch *x)
 
 static void on_apply(commit_run *s, uint32_t node, unsigned what, uint32_t id)
 {
-    commit_watch *x = &s->watches[id];
+    commit_monitor *x = &s->watches[id];
     if (what == IS_COMMITTED && !x->committed) count_commit(s, x);
     if (what == IS_ABORTED && x->hot && !x->vetoed && !x->aborted) s->last_hot_abort = now(s);
     if (what == IS_ABORTED) x->aborted = true;
-    if (!dlab_commit_is_participant(&s->rules, node)) return;
+    if (!dlab_atomic_commit_is_participant(&s->rules, node)) return;
     commit_part *part = part_of(s, id, node);
     if (what != IS_PREPARED) {
         if (x->hot && node == COMMIT_HOT_NODE && part->doubted != 0) note_gap(s, now(s) + 1 - part->doubted);
@@ -103,11 +105,11 @@ static void on_apply(commit_run *s, uint32_t node, unsigned what, uint32_t id)
 static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     commit_run *s = arg;
-    commit_watch *x = &s->watches[o->message.a];
+    commit_monitor *x = &s->watches[o->message.a];
     const unsigned kind = o->message.kind;
     (void)w;
     if (o->kind == DLAB_APPLY) on_apply(s, node, kind, o->message.a);
-    else if (kind == NOTE_SPLIT) return dlab_commit_cut(s, o->message.b, 1);
+    else if (kind == NOTE_SPLIT) return dlab_atomic_commit_cut(s, o->message.b, 1);
     else if (kind == NOTE_BLOCKED) x->stalled = s->repaired + 1;
     else if (kind == NOTE_ENDED && !x->ended && x->committed) {
         x->ended = true;
@@ -117,23 +119,24 @@ static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output 
 }
 
 /* A crash may have come between a write and its announcement. Reading the log is charged here. */
-static void on_restart(commit_run *s, uint32_t node, const dlab_commit_record *records)
+static void on_restart(commit_run *s, uint32_t node, const dlab_atomic_commit_record *records)
 {
     s->repaired++;
     (void)dlab_step(s->ctx, s->rules.transactions / 64);
-    for (uint32_t id = 0; id < s->arrived && dlab_commit_is_participant(&s->rules, node); id++)
-        if (dlab_commit_is_decided(records[id].state)) on_apply(s, node, records[id].state, id);
+    for (uint32_t id = 0; id < s->arrived && dlab_atomic_commit_is_participant(&s->rules, node); id++)
+        if (dlab_atomic_commit_is_decided(records[id].state)) on_apply(s, node, records[id].state, id);
 }
 
 /* The step of the protocol, with faults and counters around it. */
-static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
+static void run_step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
+                     dlab_outputs *out)
 {
     commit_run *s = ((const watched_rules *)core->config)->run;
-    const dlab_commit_params *p = s->p;
+    const dlab_atomic_commit_params *p = s->p;
     if (in->kind == DLAB_ON_START && in->restarted) on_restart(s, node, state);
     s->protocol.step(&s->protocol, node, state, in, out);
     if (p->step_crash + p->step_loss + p->step_partition > 0 || p->crash_step != AT_NONE)
-        dlab_commit_strike(s, node, out);
+        dlab_atomic_commit_inject(s, node, out);
     for (uint32_t k = 0; k + 1 < out->count; k++) {
         const dlab_output *o = &out->at[k];
         if (o->kind == DLAB_PERSIST && !o->async && o->ticket == IS_PREPARED && o[1].kind == DLAB_APPLY)
@@ -148,7 +151,7 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
 /* They go to the coordinators in turn, and pass over those that are down. */
 static int arrive(commit_run *s)
 {
-    const dlab_commit_rules *r = &s->rules;
+    const dlab_atomic_commit_rules *r = &s->rules;
     const uint32_t id = s->arrived++;
     const bool hot = dlab_rng_unit(&s->rows) < s->p->hot_fraction;
     uint64_t request = hot ? COMMIT_HOT : 0;
@@ -156,14 +159,14 @@ static int arrive(commit_run *s)
         if (dlab_coin(s->ctx->chooser, &s->votes, dlab_coin_name(COIN_VOTE, s->tosses++), s->p->vote_no))
             request |= UINT64_C(1) << i;
     s->watches[id] =
-        (commit_watch){ .arrived = s->last_arrival = now(s), .hot = hot, .vetoed = request > COMMIT_HOT };
+        (commit_monitor){ .arrived = s->last_arrival = now(s), .hot = hot, .vetoed = request > COMMIT_HOT };
     if (hot && !s->watches[id].vetoed) {
         s->last_hot_arrival = now(s);
         if (s->first_hot_wait == 0) s->first_hot_wait = now(s);
     }
-    uint32_t node = dlab_commit_coordinator(r, id % r->coordinators);
+    uint32_t node = dlab_atomic_commit_coordinator(r, id % r->coordinators);
     for (uint32_t k = 1; k < r->coordinators && !s->world.running[node]; k++)
-        node = dlab_commit_coordinator(r, (id + k) % r->coordinators);
+        node = dlab_atomic_commit_coordinator(r, (id + k) % r->coordinators);
     if (dlab_world_request(&s->world, node, now(s), id + 1, 0, id, request)) return s->ctx->err.code;
     if (s->arrived == r->transactions) return DLAB_OK;
     const int64_t gap = dlab_ns(dlab_rng_exponential(&s->arrivals) / s->p->arrival_rate);
@@ -173,15 +176,15 @@ static int arrive(commit_run *s)
 static int on_event(void *arg, dlab_world *w, const dlab_event *event)
 {
     (void)w;
-    return event->kind == EVENT_ARRIVAL ? arrive(arg) : dlab_commit_cut(arg, event->a, -1);
+    return event->kind == EVENT_ARRIVAL ? arrive(arg) : dlab_atomic_commit_cut(arg, event->a, -1);
 }
 
 /* Has every coordinator ended this transaction, or never heard of it? Paxos Commit needs no end. */
 static bool is_closed(const commit_run *s, uint32_t id)
 {
     for (uint32_t k = 0; k < s->rules.coordinators && s->rules.protocol != COMMIT_PAXOS; k++) {
-        const dlab_commit_record *records =
-            dlab_world_state(&s->world, dlab_commit_coordinator(&s->rules, k));
+        const dlab_atomic_commit_record *records =
+            dlab_world_state(&s->world, dlab_atomic_commit_coordinator(&s->rules, k));
         if (records[id].state != IS_UNKNOWN && !records[id].flag) return false;
     }
     return true;
@@ -212,10 +215,10 @@ static int simulate(commit_run *s)
 
 static int measure(commit_run *s)
 {
-    dlab_commit_metrics *m = s->m;
+    dlab_atomic_commit_metrics *m = s->m;
     const double length = (double)now(s) * 1e-9;
     for (uint32_t id = 0; id < s->arrived; id++) {
-        const commit_watch *x = &s->watches[id];
+        const commit_monitor *x = &s->watches[id];
         const int64_t doubts = s->doubts;
         for (uint32_t node = 1; node <= s->rules.participants; node++) release(s, part_of(s, id, node));
         m->unresolved += s->doubts < doubts;
@@ -260,17 +263,17 @@ static int open_run(commit_run *s)
     return dlab_sampler_init_optional(&s->partition, &s->p->partition, ctx->pool, &ctx->arena, &ctx->err);
 }
 
-int dlab_commit_run(const dlab_commit_params *p, dlab_commit_bugs bugs, dlab_commit_metrics *m,
-                    dlab_violations *violations, dlab_ctx *ctx)
+int dlab_atomic_commit_run(const dlab_atomic_commit_params *p, dlab_atomic_commit_bugs bugs,
+                           dlab_atomic_commit_metrics *m, dlab_violations *violations, dlab_ctx *ctx)
 {
-    commit_run s = { .rules = dlab_commit_rules_of(p, bugs), .p = p, .m = m, .ctx = ctx };
+    commit_run s = { .rules = dlab_atomic_commit_rules_of(p, bugs), .p = p, .m = m, .ctx = ctx };
     dlab_fault_row rows[COMMIT_PARTICIPANTS_MAX + COMMIT_COORDINATORS_MAX + 1];
-    s.protocol = dlab_commit_core(&s.rules);
+    s.protocol = dlab_atomic_commit_core(&s.rules);
     if (open_run(&s)) return ctx->err.code;
     const watched_rules config = { s.rules, &s };
     dlab_core core = s.protocol;
     core.config = &config;
-    core.step = step;
+    core.step = run_step;
     const dlab_disks disks = {
         .fsync = p->fsync, .group_commit = true, .disk_capacity = INFINITY, .sector = SECTOR
     };
@@ -282,7 +285,7 @@ int dlab_commit_run(const dlab_commit_params *p, dlab_commit_bugs bugs, dlab_com
                                      .disks = &disks,
                                      .faults = p->faults,
                                      .more_faults = rows,
-                                     .more_fault_count = dlab_commit_fault_rows(&s, rows),
+                                     .more_fault_count = dlab_atomic_commit_fault_rows(&s, rows),
                                      .check = true,
                                      .trace_table = COMMIT_TRACE,
                                      .arg = &s,

@@ -43,7 +43,7 @@ enum { COIN_VOTE = DLAB_COIN_OWN, COIN_CRASH, COIN_LOSS, COIN_SPLIT, COIN_SIDE }
 enum { COMMIT_TRACE, COMMIT_TIMELINE, COMMIT_INTERVALS = 100 };
 enum { EVENT_ARRIVAL = DLAB_EVENT_MODEL, EVENT_MEND };
 
-typedef struct dlab_commit_params {
+typedef struct dlab_atomic_commit_params {
     int32_t protocol, termination;
     int64_t participants, coordinators;
     bool thrifty;
@@ -59,9 +59,9 @@ typedef struct dlab_commit_params {
     int64_t fault_limit;
     dlab_distribution restart, partition;
     dlab_ref faults;
-} dlab_commit_params;
+} dlab_atomic_commit_params;
 
-typedef struct dlab_commit_metrics {
+typedef struct dlab_atomic_commit_metrics {
     dlab_ratio success_ratio;
     int64_t committed, aborts, inconsistent, blocked_transactions, unresolved;
     double throughput, in_doubt, hot_outage;
@@ -69,21 +69,21 @@ typedef struct dlab_commit_metrics {
     int64_t messages, forced_writes, crashes;
     int32_t crash_point;
     int64_t fault_node, fault_peer, cut_off;
-} dlab_commit_metrics;
+} dlab_atomic_commit_metrics;
 
-typedef struct dlab_commit_interval {
+typedef struct dlab_atomic_commit_interval {
     double time, throughput, hot_throughput, in_doubt;
-} dlab_commit_interval;
+} dlab_atomic_commit_interval;
 
-extern const dlab_field dlab_commit_fields[], dlab_commit_metric_fields[];
-extern const dlab_table dlab_commit_tables[];
+extern const dlab_field dlab_atomic_commit_fields[], dlab_atomic_commit_metric_fields[];
+extern const dlab_table dlab_atomic_commit_tables[];
 
 /* What the run knows of a transaction. */
-typedef struct commit_watch {
+typedef struct commit_monitor {
     int64_t arrived;
     uint32_t stalled; /* 1 + the number of repairs before it was last blocked; 0: never */
     bool hot, vetoed, committed, aborted, ended;
-} commit_watch;
+} commit_monitor;
 
 /* And of its part at one participant, in ns + 1; 0: not now. */
 typedef struct commit_part {
@@ -91,13 +91,13 @@ typedef struct commit_part {
 } commit_part;
 
 typedef struct commit_run {
-    dlab_commit_rules rules;
-    const dlab_commit_params *p;
-    dlab_commit_metrics *m;
+    dlab_atomic_commit_rules rules;
+    const dlab_atomic_commit_params *p;
+    dlab_atomic_commit_metrics *m;
     dlab_ctx *ctx;
     dlab_core protocol;
     dlab_world world;
-    commit_watch *watches;
+    commit_monitor *watches;
     commit_part *parts;
     dlab_rng arrivals, votes, rows, coins, repairs;
     dlab_sampler restart, partition;
@@ -109,21 +109,22 @@ typedef struct commit_run {
     /* Of the transactions since then that need the hot row and get no vote against them, ns: when the first
      * one arrived (0: none has), and the last abort or arrival. */
     int64_t first_hot_wait, last_hot_abort, last_hot_arrival;
-    double doubt_area, interval;    /* s */
-    dlab_commit_interval *timeline; /* NULL: nobody wants it */
+    double doubt_area, interval;           /* s */
+    dlab_atomic_commit_interval *timeline; /* NULL: nobody wants it */
 } commit_run;
 
-dlab_commit_rules dlab_commit_rules_of(const dlab_commit_params *p, dlab_commit_bugs bugs);
-int dlab_commit_run(const dlab_commit_params *p, dlab_commit_bugs bugs, dlab_commit_metrics *m,
-                    dlab_violations *violations, dlab_ctx *ctx);
+dlab_atomic_commit_rules dlab_atomic_commit_rules_of(const dlab_atomic_commit_params *p,
+                                                     dlab_atomic_commit_bugs bugs);
+int dlab_atomic_commit_run(const dlab_atomic_commit_params *p, dlab_atomic_commit_bugs bugs,
+                           dlab_atomic_commit_metrics *m, dlab_violations *violations, dlab_ctx *ctx);
 
 /* Let faults strike between the outputs of a step. */
-void dlab_commit_strike(commit_run *s, uint32_t node, dlab_outputs *out);
+void dlab_atomic_commit_inject(commit_run *s, uint32_t node, dlab_outputs *out);
 
 /* Cut these nodes off from the others (by = 1), or mend that (-1). */
-int dlab_commit_cut(commit_run *s, uint64_t members, int by);
+int dlab_atomic_commit_cut(commit_run *s, uint64_t members, int by);
 
 /* Rows for crash_rate and partition_rate, one more than there are nodes at most: how many. */
-size_t dlab_commit_fault_rows(const commit_run *s, dlab_fault_row *rows);
+size_t dlab_atomic_commit_fault_rows(const commit_run *s, dlab_fault_row *rows);
 
 #endif

@@ -93,7 +93,7 @@ static uint32_t add_findings(dlab_engine_metrics *m, const dlab_isolation_result
     return found == 0 && (r->failed >> DLAB_ISOLATION_SERIALIZABLE & 1u) ? bit : found;
 }
 
-int dlab_engine_judge(const dlab_db *db, dlab_engine_ranges ranges, dlab_engine_metrics *m, uint32_t *found)
+int dlab_engine_check(const dlab_db *db, dlab_engine_ranges ranges, dlab_engine_metrics *m, uint32_t *found)
 {
     dlab_ctx *ctx = db->ctx;
     const uint32_t promise = promise_of(db->p);

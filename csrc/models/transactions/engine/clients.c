@@ -193,7 +193,7 @@ static void handle(simulation *s, uint32_t kind, uint32_t k)
         dlab_db_end(s->db, k, kind == TIME_OUT ? DB_LOCK_TIMEOUT : DB_DEADLOCK);
         finish(s, k);
     }
-    while (!s->db->ctx->err.code && dlab_db_news(s->db, &k)) {
+    while (!s->db->ctx->err.code && dlab_db_update(s->db, &k)) {
         client *c = &s->clients[k];
         if (c->running && dlab_db_attempt_of(s->db, k)->end != DB_RUNNING) {
             finish(s, k);

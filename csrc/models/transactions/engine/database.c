@@ -28,7 +28,7 @@ int dlab_db_open(dlab_db *db, uint32_t keys, uint32_t sessions)
     db->sessions = dlab_alloc(ctx, sessions, sizeof(dlab_db_session));
     db->shards = dlab_alloc(ctx, (size_t)db->p->shards, sizeof(dlab_db_shard));
     db->stack = dlab_alloc(ctx, sessions, sizeof(uint32_t));
-    db->news = dlab_alloc(ctx, sessions, sizeof(uint32_t));
+    db->update = dlab_alloc(ctx, sessions, sizeof(uint32_t));
     if (ctx->err.code || reserve(db, &db->attempts, 1) || reserve(db, &db->versions, 1) ||
         reserve(db, &db->accesses, 1) || reserve(db, &db->locks, 1))
         return ctx->err.code;
@@ -50,7 +50,7 @@ void dlab_db_reset(dlab_db *db)
     for (uint32_t k = 0; k < db->p->shards; k++) db->shards[k].stamp = DB_LONG_AGO;
     memset(db->sessions, 0, db->session_count * sizeof(dlab_db_session));
     db->attempts.count = db->versions.count = db->accesses.count = db->locks.count = 1;
-    db->free_lock = db->places = db->news_count = 0;
+    db->free_lock = db->places = db->updates_count = 0;
     /* Version 0 is what every row holds before its first write. */
     *dlab_db_version_at(db, 0) = (dlab_db_version){ .installed = true };
     *dlab_db_attempt_at(db, 0) = (dlab_db_attempt){ .stamp = DB_LONG_AGO, .end = DB_COMMITTED };

@@ -157,8 +157,8 @@ typedef struct dlab_db {
     dlab_buffer attempts, versions, accesses, locks;
     uint32_t free_lock, places, searches;
     int64_t central;
-    uint32_t *stack;                        /* of a search among sessions */
-    uint32_t *news, first_news, news_count; /* ring of sessions that the driver must look at */
+    uint32_t *stack;                               /* of a search among sessions */
+    uint32_t *update, first_update, updates_count; /* ring of sessions that the driver must look at */
     dlab_ratio false_aborts, stale_fraction;
 } dlab_db;
 
@@ -228,7 +228,7 @@ dlab_db_result dlab_db_execute(dlab_db *db, uint32_t session, dlab_db_statement 
 void dlab_db_end(dlab_db *db, uint32_t session, int32_t end);
 
 /* The next session that has got its lock or was wounded; false: there is none. */
-bool dlab_db_news(dlab_db *db, uint32_t *session);
+bool dlab_db_update(dlab_db *db, uint32_t *session);
 
 /* Does this session wait for itself, through others? */
 bool dlab_db_is_deadlocked(dlab_db *db, uint32_t session);

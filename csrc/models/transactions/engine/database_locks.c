@@ -23,15 +23,15 @@ static void notify(dlab_db *db, uint32_t session)
 {
     if (db->sessions[session].notified) return;
     db->sessions[session].notified = true;
-    db->news[(db->first_news + db->news_count++) % db->session_count] = session;
+    db->update[(db->first_update + db->updates_count++) % db->session_count] = session;
 }
 
-bool dlab_db_news(dlab_db *db, uint32_t *session)
+bool dlab_db_update(dlab_db *db, uint32_t *session)
 {
-    if (db->news_count == 0) return false;
-    *session = db->news[db->first_news];
-    db->first_news = (db->first_news + 1) % db->session_count;
-    db->news_count--;
+    if (db->updates_count == 0) return false;
+    *session = db->update[db->first_update];
+    db->first_update = (db->first_update + 1) % db->session_count;
+    db->updates_count--;
     db->sessions[*session].notified = false;
     return true;
 }

@@ -123,7 +123,7 @@ int dlab_engine_history(const dlab_db *db, dlab_engine_ranges ranges, dlab_histo
 
 /* Add the outcomes of the attempts to the metrics; add what the checker finds; fill the output tables. */
 void dlab_engine_count(const dlab_db *db, dlab_engine_metrics *m);
-int dlab_engine_judge(const dlab_db *db, dlab_engine_ranges ranges, dlab_engine_metrics *m, uint32_t *found);
+int dlab_engine_check(const dlab_db *db, dlab_engine_ranges ranges, dlab_engine_metrics *m, uint32_t *found);
 int dlab_engine_emit(const dlab_db *db, dlab_engine_ranges ranges);
 
 #endif

@@ -73,7 +73,7 @@ static int run_workload(const params *p, dlab_db *db, dlab_engine_metrics *m)
     uint32_t found;
     if (dlab_engine_run_clients(db, w, m) || dlab_engine_emit(db, ranges)) return db->ctx->err.code;
     dlab_engine_count(db, m);
-    if (p->check_history) return dlab_engine_judge(db, ranges, m, &found);
+    if (p->check_history) return dlab_engine_check(db, ranges, m, &found);
 #define X(name, code, doc) m->name = NAN;
     ENGINE_ANOMALIES(X)
 #undef X

@@ -80,9 +80,9 @@ static void advance(player *p, uint32_t k)
     }
 }
 
-static void spread_news(player *p)
+static void spread_updates(player *p)
 {
-    for (uint32_t k; !p->db->ctx->err.code && dlab_db_news(p->db, &k);) advance(p, k);
+    for (uint32_t k; !p->db->ctx->err.code && dlab_db_update(p->db, &k);) advance(p, k);
 }
 
 static int play(player *p)
@@ -96,12 +96,12 @@ static int play(player *p)
         db->now += STEP_NS;
         if (p->issued[k]++ == 0 && dlab_db_begin(db, k, n, false)) break;
         advance(p, k);
-        spread_news(p);
+        spread_updates(p);
     }
     for (uint32_t k = 0; k < SCRIPT_SESSIONS && !db->ctx->err.code; k++) {
         if (!dlab_db_is_deadlocked(db, k)) continue;
         dlab_db_end(db, k, db->p->deadlock == DB_DETECT ? DB_DEADLOCK : DB_LOCK_TIMEOUT);
-        spread_news(p);
+        spread_updates(p);
         k = UINT32_MAX; /* those that go on may run into another deadlock */
     }
     return db->ctx->err.code;
@@ -190,7 +190,7 @@ int dlab_engine_run_script(dlab_db *db, const dlab_script *script, bool every_or
     while (more) {
         if (dlab_step(ctx, 20 + (uint64_t)db->p->shards / 64) || play(&p)) return ctx->err.code;
         dlab_interleaving_row row = describe(&p, m);
-        if (dlab_engine_judge(db, ranges, m, &row.anomalies)) return ctx->err.code;
+        if (dlab_engine_check(db, ranges, m, &row.anomalies)) return ctx->err.code;
         dlab_engine_count(db, m);
         m->anomalous += row.anomalies != 0;
         if (dlab_emit(ctx, ENGINE_INTERLEAVINGS, &row)) return ctx->err.code;

@@ -57,7 +57,7 @@ static void stop_or_resume(engine *e, uint32_t node, int32_t kind, bool begins)
     if (*count != begins) return;
     if (pauses) tell(e, begins ? DLAB_TRACE_PAUSE : DLAB_TRACE_WAKE, DLAB_FAULT_PAUSE, node);
     else if (node != CENTRE) {
-        at->life++;
+        at->incarnation++;
         tell(e, begins ? DLAB_TRACE_CRASH : DLAB_TRACE_RESTART, begins ? 0 : ROLE_SERVICE, node);
     } else if (begins) dlab_saga_crash(e, SAGA_WAITING, true);
     if (!begins) release(e, at);
@@ -83,15 +83,15 @@ static void set_links(engine *e)
     for (const dlab_fault *f = e->outages.processes; f < e->outages.processes + e->outages.count; f++) {
         if (!f->striking || (OF_LINKS >> f->blow.kind & 1) == 0) continue;
         if (dlab_step(e->ctx, nodes * nodes / 8)) return;
-        dlab_blow blow = f->blow;
-        if (blow.kind == DLAB_FAULT_GRAY) blow.kind = DLAB_FAULT_DEGRADE; /* of the same links */
+        dlab_blow fault = f->blow;
+        if (fault.kind == DLAB_FAULT_GRAY) fault.kind = DLAB_FAULT_DEGRADE; /* of the same links */
         for (uint32_t k = 0; k < nodes * nodes; k++)
-            if (dlab_blow_strikes(&blow, k / nodes, k % nodes))
+            if (dlab_fault_affects(&fault, k / nodes, k % nodes))
                 worsen(&e->links[k], &e->outages.rows[f->row]);
     }
 }
 
-static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
     engine *e = self;
     const dlab_blow *b = &fault->blow;
@@ -129,7 +129,7 @@ int dlab_saga_open_faults(engine *e)
                                    .kinds = OF_NODES | OF_LINKS,
                                    .now = time_now,
                                    .at = at_time,
-                                   .strike = strike,
+                                   .strike = inject,
                                    .leader = saga_orchestrated(e->p) ? leader : NULL };
     for (uint32_t k = 0; k < host.nodes; k++)
         e->nodes[k] = (saga_node){ .slow = 1, .held = { .row_size = sizeof(dlab_event) } };

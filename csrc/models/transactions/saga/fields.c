@@ -3,8 +3,8 @@
 
 enum { SAGAS_MAX = 5000000, SECONDS_MAX = 10000000 };
 
-typedef dlab_saga_params params;
-typedef dlab_saga_metrics metrics;
+typedef dlab_saga_params fields_params;
+typedef dlab_saga_metrics fields_metrics;
 
 #define LONG_TIMER .unit = "s", .min = 1e-6, .max = SECONDS_MAX, .log_scale = true
 #define NEVER DLAB_OFF(INFINITY), .dflt = INFINITY
@@ -25,124 +25,126 @@ const dlab_table dlab_saga_plan_table = { .name = "plan",
                                           .row_size = sizeof(dlab_saga_step) };
 
 const dlab_field dlab_saga_fields[] = {
-    DLAB_FIELD(params, style, .choices = DLAB_NAMES(SAGA_STYLES), .group = "Sagas",
+    DLAB_FIELD(fields_params, style, .choices = DLAB_NAMES(SAGA_STYLES), .group = "Sagas",
                .doc =
                    "orchestration: one process sends commands and gets replies; choreography: each service "
                    "reacts to the event of the previous one."),
-    DLAB_FIELD(params, sagas, .dflt = 1000, .min = 1, .max = SAGAS_MAX, .low = 100, .high = 100000,
+    DLAB_FIELD(fields_params, sagas, .dflt = 1000, .min = 1, .max = SAGAS_MAX, .low = 100, .high = 100000,
                .log_scale = true, .doc = "Number of sagas."),
-    DLAB_FIELD(params, arrival_rate, .unit = "1/s", .dflt = 10, .min = 1e-3, .max = 1e7, .low = 1,
+    DLAB_FIELD(fields_params, arrival_rate, .unit = "1/s", .dflt = 10, .min = 1e-3, .max = 1e7, .low = 1,
                .high = 1000, .log_scale = true,
                .doc = "Sagas per second, as a Poisson process. The first one starts at time 0."),
-    DLAB_FIELD(params, steps, .dflt = 5, .min = 1, .max = SAGA_STEPS_MAX, .low = 1, .high = 15,
+    DLAB_FIELD(fields_params, steps, .dflt = 5, .min = 1, .max = SAGA_STEPS_MAX, .low = 1, .high = 15,
                .doc = "Number of steps in a saga."),
-    DLAB_FIELD(params, step_time, DLAB_TIME, .text = "exponential(200ms)", .low = 0.01, .high = 10,
+    DLAB_FIELD(fields_params, step_time, DLAB_TIME, .text = "exponential(200ms)", .low = 0.01, .high = 10,
                .doc = "Time that a step or a compensation takes. It takes effect at the end."),
-    DLAB_FIELD(params, step_failure, DLAB_SHARE, .dflt = 0.02, .high = 0.2,
+    DLAB_FIELD(fields_params, step_failure, DLAB_SHARE, .dflt = 0.02, .high = 0.2,
                .doc =
                    "Probability that a service refuses a step. After the pivot, an attempt fails with this "
                    "probability and is repeated."),
-    DLAB_FIELD(params, plan, .table = &dlab_saga_plan_table,
+    DLAB_FIELD(fields_params, plan, .table = &dlab_saga_plan_table,
                .doc = "One row for each step, if the steps differ. The number of rows replaces `steps`."),
-    DLAB_FIELD(params, pivot, A_STEP,
+    DLAB_FIELD(fields_params, pivot, A_STEP,
                .doc = "First step that cannot be compensated. Later steps are repeated until they succeed."),
-    DLAB_FIELD(params, compensation_failure, DLAB_SHARE, .dflt = 0.05, .high = 0.5,
+    DLAB_FIELD(fields_params, compensation_failure, DLAB_SHARE, .dflt = 0.05, .high = 0.5,
                .doc = "Probability that an attempt to compensate a step fails."),
-    DLAB_FIELD(params, compensation_retries, .dflt = 3, .max = 1000, .high = 8,
+    DLAB_FIELD(fields_params, compensation_retries, .dflt = 3, .max = 1000, .high = 8,
                .doc = "How often a failed compensation is repeated before the saga is parked for an "
                       "operator. A compensation that gets no reply is repeated without limit."),
     DLAB_FIELD(
-        params, retries, .dflt = 3, .max = 1000, .high = 5,
+        fields_params, retries, .dflt = 3, .max = 1000, .high = 5,
         .doc = "How often a step is repeated after a timeout, or because its key is locked, before the saga "
                "compensates. Also how often a watchdog repeats the first event before it parks the saga."),
-    DLAB_FIELD(params, retry_delay, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 100,
+    DLAB_FIELD(fields_params, retry_delay, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 100,
                .doc = "Wait before a failed step, compensation or callback is repeated."),
-    DLAB_FIELD(params, idempotent, .dflt = 1,
+    DLAB_FIELD(fields_params, idempotent, .dflt = 1,
                .doc = "Services remember which steps and compensations they have run, and run none twice."),
     DLAB_FIELD(
-        params, workers, DLAB_OFF(0), .min = 1, .max = 1e6, .low = 8, .high = 64,
+        fields_params, workers, DLAB_OFF(0), .min = 1, .max = 1e6, .low = 8, .high = 64,
         .doc = "Number of steps that can run at once, in all services together. Others wait in one queue."),
-    DLAB_FIELD(params, keys, DLAB_OFF(0), .min = 1, .max = SAGAS_MAX, .low = 1, .high = 1000,
+    DLAB_FIELD(fields_params, keys, DLAB_OFF(0), .min = 1, .max = SAGAS_MAX, .low = 1, .high = 1000,
                .log_scale = true, .group = "Data",
                .doc = "Number of keys from which a saga draws one. None: each saga has its own."),
-    DLAB_FIELD(params, services, A_STEP,
+    DLAB_FIELD(fields_params, services, A_STEP,
                .doc =
                    "Number of services, which take turns with the steps. Each has one row per key. None: one "
                    "for each step."),
     DLAB_FIELD(
-        params, update, .choices = DLAB_NAMES(SAGA_UPDATES),
+        fields_params, update, .choices = DLAB_NAMES(SAGA_UPDATES),
         .doc =
             "add: a step adds 1 to its row, and its compensation subtracts 1; overwrite: a step writes 1 "
             "more than the row held when the step was requested, and its compensation restores that value."),
     DLAB_FIELD(
-        params, isolation, .choices = DLAB_NAMES(SAGA_GUARDS),
+        fields_params, isolation, .choices = DLAB_NAMES(SAGA_GUARDS),
         .doc =
             "semantic_lock: the first step locks the key until the saga ends; reread: a step that overwrites "
             "is refused if its row has changed, and a compensation starts from the current value."),
     DLAB_FIELD(
-        params, persistence, .choices = DLAB_NAMES(SAGA_LOGS), .dflt = SAGA_STEP_LOG, .group = "Orchestrator",
+        fields_params, persistence, .choices = DLAB_NAMES(SAGA_LOGS), .dflt = SAGA_STEP_LOG,
+        .group = "Orchestrator",
         .doc =
             "What survives a crash. step: the current step, which is sent again; full: also sent commands, "
             "timers, and replies that arrive during the outage."),
-    DLAB_FIELD(params, fsync, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1,
+    DLAB_FIELD(fields_params, fsync, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1,
                .doc = "Time of one write to the log. A step needs one, or two with a full log."),
-    DLAB_FIELD(params, timeout, DLAB_TIMER, DLAB_OFF(INFINITY), .dflt = SAGA_TIMEOUT, .low = 0.1, .high = 300,
-               .doc = "Time that the orchestrator waits for a reply."),
-    DLAB_FIELD(params, crash_rate, DLAB_RATE, .high = 0.1,
+    DLAB_FIELD(fields_params, timeout, DLAB_TIMER, DLAB_OFF(INFINITY), .dflt = SAGA_TIMEOUT, .low = 0.1,
+               .high = 300, .doc = "Time that the orchestrator waits for a reply."),
+    DLAB_FIELD(fields_params, crash_rate, DLAB_RATE, .high = 0.1,
                .doc = "Crashes of the orchestrator per second of running time."),
-    DLAB_FIELD(params, crash_at, DLAB_SIMULATED, NEVER, .low = 1, .high = 100,
+    DLAB_FIELD(fields_params, crash_at, DLAB_SIMULATED, NEVER, .low = 1, .high = 100,
                .doc = "Time of one planned crash of the orchestrator."),
     DLAB_FIELD(
-        params, step_crash, DLAB_SHARE, .high = 0.01,
+        fields_params, step_crash, DLAB_SHARE, .high = 0.01,
         .doc =
             "Probability that the orchestrator crashes before it logs an input, before it sends a command, "
             "and after it has sent one. An enumeration tries every such point."),
-    DLAB_FIELD(params, restart, LONG_TIMER, .text = "10s", .low = 1, .high = 300,
+    DLAB_FIELD(fields_params, restart, LONG_TIMER, .text = "10s", .low = 1, .high = 300,
                .doc = "Time until a crashed orchestrator runs again."),
-    DLAB_FIELD(params, watchdog, LONG_TIMER, NEVER, .low = 1, .high = 300, .group = "Choreography",
+    DLAB_FIELD(fields_params, watchdog, LONG_TIMER, NEVER, .low = 1, .high = 300, .group = "Choreography",
                .doc = "Time after which a watchdog publishes the first event of an unfinished saga again."),
-    DLAB_FIELD(params, cycle, A_STEP,
+    DLAB_FIELD(fields_params, cycle, A_STEP,
                .doc = "Step whose service also subscribes to the event of the last step."),
-    DLAB_FIELD(params, cycle_probability, DLAB_SHARE, .dflt = 1,
+    DLAB_FIELD(fields_params, cycle_probability, DLAB_SHARE, .dflt = 1,
                .doc = "Probability that the event of the last step starts another lap of the cycle."),
-    DLAB_FIELD(params, event_limit, .dflt = 1000, .min = 1, .max = 60000, .low = 10, .high = 10000,
+    DLAB_FIELD(fields_params, event_limit, .dflt = 1000, .min = 1, .max = 60000, .low = 10, .high = 10000,
                .log_scale = true, .doc = "Largest number of events of one saga. Further ones are dropped."),
-    DLAB_FIELD(params, delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 1, .group = "Messages",
+    DLAB_FIELD(fields_params, delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 1, .group = "Messages",
                .doc = "Time until a command, a reply or an event arrives, including the lag of a broker."),
-    DLAB_FIELD(params, loss, DLAB_SHARE, .high = 0.01, .doc = "Probability that a message is lost."),
-    DLAB_FIELD(params, duplicate, DLAB_SHARE, .high = 0.1,
+    DLAB_FIELD(fields_params, loss, DLAB_SHARE, .high = 0.01, .doc = "Probability that a message is lost."),
+    DLAB_FIELD(fields_params, duplicate, DLAB_SHARE, .high = 0.1,
                .doc = "Probability that a message arrives twice."),
-    DLAB_FIELD(params, notify, .choices = DLAB_NAMES(SAGA_NOTICES), .group = "Caller",
+    DLAB_FIELD(fields_params, notify, .choices = DLAB_NAMES(SAGA_NOTICES), .group = "Caller",
                .doc = "How the caller learns the result: it polls, it gets a callback, or both."),
-    DLAB_FIELD(params, poll_interval, LONG_TIMER, .dflt = SAGA_POLL_INTERVAL, .low = 0.1, .high = 60,
+    DLAB_FIELD(fields_params, poll_interval, LONG_TIMER, .dflt = SAGA_POLL_INTERVAL, .low = 0.1, .high = 60,
                .doc = "Time from the start of a saga, or from the reply to a poll, until the next poll."),
-    DLAB_FIELD(params, callback_loss, DLAB_SHARE, .high = 0.1, .doc = "Probability that a callback is lost."),
-    DLAB_FIELD(params, callback_retries, .max = 1000, .high = 5,
+    DLAB_FIELD(fields_params, callback_loss, DLAB_SHARE, .high = 0.1,
+               .doc = "Probability that a callback is lost."),
+    DLAB_FIELD(fields_params, callback_retries, .max = 1000, .high = 5,
                .doc = "How often a lost callback is repeated."),
-    DLAB_FIELD(params, caller_timeout, LONG_TIMER, .dflt = 3600, .low = 10, .high = 86400,
+    DLAB_FIELD(fields_params, caller_timeout, LONG_TIMER, .dflt = 3600, .low = 10, .high = 86400,
                .doc = "Time from the start of a saga until its caller gives up."),
     DLAB_FIELD(
-        params, timer_jitter, DLAB_SHARE,
+        fields_params, timer_jitter, DLAB_SHARE,
         .doc =
             "Share of its interval over which each poll is spread at random. Polls and durable timers that "
             "became due during an outage are spread in the same way after the restart."),
-    DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
-    DLAB_FIELD(params, fault_limit, DLAB_OFF(-1), .dflt = -1, .max = 1e9, .high = 4, .group = "Run",
+    DLAB_FIELD(fields_params, faults, DLAB_FAULTS_FIELD),
+    DLAB_FIELD(fields_params, fault_limit, DLAB_OFF(-1), .dflt = -1, .max = 1e9, .high = 4, .group = "Run",
                .doc =
                    "Largest total of crashes by step_crash, lost and duplicated messages, lost callbacks and "
                    "failures after the pivot in a run: the scope of an enumeration."),
-    DLAB_FIELD(params, drain_limit, LONG_TIMER, .dflt = 86400, .low = 60, .high = 1e6,
+    DLAB_FIELD(fields_params, drain_limit, LONG_TIMER, .dflt = 86400, .low = 60, .high = 1e6,
                .doc = "Longest time that a run continues after its last saga has arrived."),
-    DLAB_FIELD(params, progress_interval, LONG_TIMER, .dflt = 1, .low = 0.1, .high = 60,
+    DLAB_FIELD(fields_params, progress_interval, LONG_TIMER, .dflt = 1, .low = 0.1, .high = 60,
                .doc = "Length of the intervals of peak_rate and of the table `progress`."),
     DLAB_END,
 };
 
 DLAB_DEFINE_VIOLATION_FIELDS(SAGA_INVARIANTS);
 
-#define COUNT(name, text) DLAB_FIELD(metrics, name, DLAB_COUNTED, .doc = text)
-#define SHARE(name, text) DLAB_FIELD(metrics, name, DLAB_MEASURED_SHARE, .doc = text)
-#define TIME(name, text) DLAB_FIELD(metrics, name, DLAB_MEASURED_TIME, .doc = text)
+#define COUNT(name, text) DLAB_FIELD(fields_metrics, name, DLAB_COUNTED, .doc = text)
+#define SHARE(name, text) DLAB_FIELD(fields_metrics, name, DLAB_MEASURED_SHARE, .doc = text)
+#define TIME(name, text) DLAB_FIELD(fields_metrics, name, DLAB_MEASURED_TIME, .doc = text)
 
 const dlab_field dlab_saga_metric_fields[] = {
     SHARE(success_ratio, "Share of sagas that completed."),
@@ -170,25 +172,26 @@ const dlab_field dlab_saga_metric_fields[] = {
          "Time from the last progress of a stalled saga until a timeout or the watchdog fires."),
     COUNT(false_alarms, "Times that a timeout or the watchdog fired for a saga that was only slow."),
     COUNT(crashes, "Number of crashes."),
-    DLAB_FIELD(metrics, crash_point, .choices = DLAB_NAMES(SAGA_CRASH_POINTS),
+    DLAB_FIELD(fields_metrics, crash_point, .choices = DLAB_NAMES(SAGA_CRASH_POINTS),
                .doc = "Point at which the orchestrator first crashed."),
     COUNT(interrupted, "Sagas that were under way at a crash, summed over the crashes."),
     TIME(resume_time, "Time from a crash until an interrupted saga is past its current step."),
     COUNT(log_writes, "Writes to the log of the orchestrator."),
     COUNT(messages, "Commands, replies and events sent."),
-    DLAB_FIELD(metrics, messages_per_saga, .max = INFINITY, .doc = "Commands, replies and events per saga."),
+    DLAB_FIELD(fields_metrics, messages_per_saga, .max = INFINITY,
+               .doc = "Commands, replies and events per saga."),
     COUNT(storms, "Sagas that exceeded event_limit."),
     COUNT(couplings, "Directed pairs in which a service got commands, or events of another service."),
     COUNT(possible_couplings,
           "Pairs to inspect to learn the flow: n for n services with an orchestrator, else n(n - 1)."),
     TIME(result_delay, "Time from the end of a saga until its caller knows the result."),
     SHARE(uninformed_fraction, "Share of the ended sagas whose caller never learned the result."),
-    DLAB_FIELD(metrics, polls_per_saga, .max = INFINITY, .doc = "Polls per saga."),
-    DLAB_FIELD(metrics, poll_rate, DLAB_MEASURED_RATE,
+    DLAB_FIELD(fields_metrics, polls_per_saga, .max = INFINITY, .doc = "Polls per saga."),
+    DLAB_FIELD(fields_metrics, poll_rate, DLAB_MEASURED_RATE,
                .doc = "Polls per second in the steady state: arrival_rate times polls_per_saga."),
-    DLAB_FIELD(metrics, peak_rate, DLAB_MEASURED_RATE,
+    DLAB_FIELD(fields_metrics, peak_rate, DLAB_MEASURED_RATE,
                .doc = "Polls and fired timers per second in the busiest progress_interval."),
-    DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_GROUP(fields_metrics, invariants, violation_fields),
     DLAB_END,
 };
 

@@ -30,7 +30,7 @@ typedef struct version {
 /* What the fault plan does to a node at the moment, and to the messages from one node to another. */
 typedef struct saga_node {
     int32_t crashes, pauses;
-    uint64_t life; /* changes with each crash and each restart of a service */
+    uint64_t incarnation; /* changes with each crash and each restart of a service */
     double slow;
     dlab_buffer held; /* of dlab_event: what waits until the node runs again */
 } saga_node;
@@ -122,6 +122,6 @@ void dlab_saga_observe(engine *e, uint32_t n, saga_output out);
 /* Close the intervals of the table `progress` that end by this time. */
 void dlab_saga_advance(engine *e, int64_t time_ns);
 /* Fill in the metrics and tables at the end. */
-void dlab_saga_judge(engine *e);
+void dlab_saga_check_outcome(engine *e);
 
 #endif

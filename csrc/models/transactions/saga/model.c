@@ -115,11 +115,11 @@ static double steps(const void *params_, const dlab_pool *pool)
     return each * (double)p->sagas;
 }
 
-static const char *const theory_columns[] = { SAGA_LAWS, NULL };
+static const char *const theory_columns[] = { SAGA_THEORIES, NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    return dlab_saga_law(&((const params *)params_)->saga, values, ctx);
+    return dlab_saga_theory(&((const params *)params_)->saga, values, ctx);
 }
 
 static int target(const void *params_, struct dlab_target *out, dlab_arena *arena, dlab_error *err)

@@ -114,7 +114,7 @@ static void emit_accesses(engine *e, uint32_t n, uint32_t step)
     (void)dlab_emit(e->ctx, SAGA_HISTORY_TABLE, &access);
 }
 
-static void judge_saga(engine *e, uint32_t n)
+static void check_saga(engine *e, uint32_t n)
 {
     dlab_saga_metrics *m = e->m;
     const job *j = &e->jobs[n];
@@ -172,13 +172,13 @@ static void count_couplings(engine *e)
     }
 }
 
-void dlab_saga_judge(engine *e)
+void dlab_saga_check_outcome(engine *e)
 {
     dlab_saga_metrics *m = e->m;
     dlab_saga_advance(e, now(e));
-    for (uint32_t n = 1; n <= e->arrived && !dlab_step(e->ctx, 1); n++) judge_saga(e, n);
+    for (uint32_t n = 1; n <= e->arrived && !dlab_step(e->ctx, 1); n++) check_saga(e, n);
     for (size_t k = 0; k < (size_t)e->keys * e->services; k++)
-        m->imbalance += abs(e->rows[k].value - e->rows[k].ledger);
+        m->imbalance += abs(e->rows[k].value - e->rows[k].accounts);
     if (m->imbalance > 0) broken(e, SAGA_RIGHT_BALANCE);
     m->messages_per_saga = (dlab_ratio){ (double)m->messages, e->arrived };
     m->polls_per_saga = (dlab_ratio){ (double)e->polls, e->arrived };

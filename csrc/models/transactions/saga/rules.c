@@ -4,21 +4,24 @@
 
 enum { NO_STEP = -1 };
 
-static void put(saga_turn *t, unsigned what, unsigned kind, uint32_t step, uint32_t round)
+static void put(saga_step_context *t, unsigned what, unsigned kind, uint32_t step, uint32_t round)
 {
     t->outputs[t->count++] =
         (saga_output){ (uint8_t)what, { (uint8_t)kind, (uint8_t)step, (uint16_t)round } };
 }
-static void note(saga_turn *t, unsigned what, uint32_t step) { put(t, what, 0, step, 0); }
+static void note(saga_step_context *t, unsigned what, uint32_t step) { put(t, what, 0, step, 0); }
 
-static saga_row *row_of(const saga_turn *t, uint32_t step)
+static saga_row *row_of(const saga_step_context *t, uint32_t step)
 {
     return &t->rows[step % dlab_saga_services(t->p)];
 }
-static bool retriable(const saga_turn *t, uint32_t step) { return t->p->pivot > 0 && step >= t->p->pivot; }
-static bool compensable(const saga_turn *t, uint32_t step) { return !retriable(t, step + 1); }
+static bool retriable(const saga_step_context *t, uint32_t step)
+{
+    return t->p->pivot > 0 && step >= t->p->pivot;
+}
+static bool compensable(const saga_step_context *t, uint32_t step) { return !retriable(t, step + 1); }
 
-static void read_row(saga_turn *t, uint32_t step)
+static void read_row(saga_step_context *t, uint32_t step)
 {
     t->parts[step].read = t->p->update == SAGA_OVERWRITE ? row_of(t, step)->value : 0;
     t->parts[step].has_read = true;
@@ -26,7 +29,7 @@ static void read_row(saga_turn *t, uint32_t step)
 }
 
 /* A step that overwrites computes its value from what the row held when the step was first requested. */
-static void request(saga_turn *t, unsigned kind, uint32_t step, uint32_t round)
+static void request(saga_step_context *t, unsigned kind, uint32_t step, uint32_t round)
 {
     const bool early = t->p->update == SAGA_OVERWRITE && t->p->isolation != SAGA_LOCK;
     if (kind == SAGA_DO && early && !t->parts[step].has_read) read_row(t, step);
@@ -34,7 +37,7 @@ static void request(saga_turn *t, unsigned kind, uint32_t step, uint32_t round)
 }
 
 /* A parked saga keeps its lock, and can still end if its messages were only slow. */
-static void stop(saga_turn *t, unsigned phase)
+static void stop(saga_step_context *t, unsigned phase)
 {
     if (saga_ended(t->saga) || t->saga->phase == phase) return;
     t->saga->phase = (uint8_t)phase;
@@ -43,7 +46,7 @@ static void stop(saga_turn *t, unsigned phase)
 }
 
 /* The service's side of a step. The result is its reply. */
-static unsigned execute(saga_turn *t, uint32_t step)
+static unsigned execute(saga_step_context *t, uint32_t step)
 {
     const dlab_saga_params *p = t->p;
     saga_part *part = &t->parts[step];
@@ -72,7 +75,7 @@ static unsigned execute(saga_turn *t, uint32_t step)
     }
     if (!part->has_read || part->done || p->isolation == SAGA_REREAD) read_row(t, step);
     row->value = (p->update == SAGA_OVERWRITE ? part->read : row->value) + 1;
-    row->ledger++;
+    row->accounts++;
     part->effects++;
     part->done = true;
     note(t, OUT_APPLY, step);
@@ -80,7 +83,7 @@ static unsigned execute(saga_turn *t, uint32_t step)
 }
 
 /* The service's side of a compensation. */
-static unsigned compensate(saga_turn *t, uint32_t step)
+static unsigned compensate(saga_step_context *t, uint32_t step)
 {
     const dlab_saga_params *p = t->p;
     saga_part *part = &t->parts[step];
@@ -99,7 +102,7 @@ static unsigned compensate(saga_turn *t, uint32_t step)
     const bool restores = p->update == SAGA_OVERWRITE && p->isolation != SAGA_REREAD;
     const int32_t removed = !restores || part->effects > 0;
     row->value = restores ? part->read : row->value - 1;
-    row->ledger -= removed;
+    row->accounts -= removed;
     part->effects -= removed;
     part->undone = true;
     if (step + 1 < dlab_saga_steps(p) && t->parts[step + 1].effects > 0) note(t, OUT_MISORDER, step);
@@ -108,20 +111,23 @@ static unsigned compensate(saga_turn *t, uint32_t step)
 }
 
 /* The first step to compensate, if `top` is the last one that may have had an effect; and the next one. */
-static int first_undo(saga_turn *t, int top)
+static int first_undo(saga_step_context *t, int top)
 {
     if (t->saga->phase == SAGA_FORWARD) t->saga->phase = SAGA_BACKWARD;
     if (top == NO_STEP) return NO_STEP;
     t->saga->top = (uint8_t)top;
     return t->bugs.forward_order ? 0 : top;
 }
-static int next_undo(const saga_turn *t, int step)
+static int next_undo(const saga_step_context *t, int step)
 {
     return !t->bugs.forward_order ? step - 1 : step < t->saga->top ? step + 1 : NO_STEP;
 }
-static int after_refusal(saga_turn *t, int step) { return first_undo(t, step - !t->bugs.undoes_unexecuted); }
+static int after_refusal(saga_step_context *t, int step)
+{
+    return first_undo(t, step - !t->bugs.undoes_unexecuted);
+}
 
-static void command(saga_turn *t)
+static void command(saga_step_context *t)
 {
     t->saga->backs_off = false;
     request(t, t->saga->phase == SAGA_FORWARD ? SAGA_DO : SAGA_UNDO, t->saga->at, 0);
@@ -129,7 +135,7 @@ static void command(saga_turn *t)
 }
 
 /* The orchestrator writes to its log before it sends the next command. */
-static void move_to(saga_turn *t, int step)
+static void move_to(saga_step_context *t, int step)
 {
     note(t, OUT_LOG, 0);
     t->saga->tries = 0;
@@ -141,7 +147,7 @@ static void move_to(saga_turn *t, int step)
     command(t);
 }
 
-static void take_reply(saga_turn *t, saga_message reply)
+static void take_reply(saga_step_context *t, saga_message reply)
 {
     saga_state *s = t->saga;
     const unsigned phase = reply.kind <= SAGA_LATER ? SAGA_FORWARD : SAGA_BACKWARD;
@@ -158,7 +164,7 @@ static void take_reply(saga_turn *t, saga_message reply)
 
 /* A step without a reply may have run, so it is compensated too. From the pivot on that is impossible, and
  * the orchestrator asks until it gets a reply, as it does for compensations. */
-static void time_out(saga_turn *t)
+static void time_out(saga_step_context *t)
 {
     saga_state *s = t->saga;
     const bool counts = !s->backs_off && s->phase == SAGA_FORWARD && compensable(t, s->at);
@@ -167,7 +173,7 @@ static void time_out(saga_turn *t)
 }
 
 /* A step log says which step is next, but not whether it was sent. A full log has that, and the timer. */
-static void recover(saga_turn *t)
+static void recover(saga_step_context *t)
 {
     if (t->p->persistence == SAGA_NO_LOG) stop(t, SAGA_FORGOTTEN);
     if (t->p->persistence != SAGA_STEP_LOG) return;
@@ -176,13 +182,13 @@ static void recover(saga_turn *t)
     if (t->bugs.forgets_timers && t->outputs[t->count - 1].what == OUT_TIMEOUT) t->count--;
 }
 
-static void publish_undo(saga_turn *t, int step, uint32_t round)
+static void publish_undo(saga_step_context *t, int step, uint32_t round)
 {
     if (step == NO_STEP) stop(t, SAGA_COMPENSATED);
     else request(t, SAGA_UNDO, (uint32_t)step, round);
 }
 
-static uint16_t new_round(saga_turn *t)
+static uint16_t new_round(saga_step_context *t)
 {
     t->saga->round = (uint16_t)(t->saga->round + (t->saga->round < UINT16_MAX));
     return t->saga->round;
@@ -190,7 +196,7 @@ static uint16_t new_round(saga_turn *t)
 
 /* In a choreography a service ignores copies of an event. It answers a new event for a finished step by
  * publishing its outcome again, so that the event of a watchdog reaches the place where the saga stopped. */
-static void react(saga_turn *t, saga_message event)
+static void react(saga_step_context *t, saga_message event)
 {
     uint16_t *seen = &t->parts[event.step].seen[event.kind];
     const bool remembers = t->p->idempotent && !(event.kind == SAGA_UNDO && t->bugs.undoes_twice);
@@ -213,7 +219,7 @@ static void react(saga_turn *t, saga_message event)
 }
 
 /* The first event of a choreography; the watchdog publishes it again, and in the end calls an operator. */
-static void announce(saga_turn *t)
+static void announce(saga_step_context *t)
 {
     if (t->saga->round > t->p->retries) {
         stop(t, SAGA_PARKED);
@@ -223,7 +229,7 @@ static void announce(saga_turn *t)
     if (isfinite(t->p->watchdog)) note(t, OUT_TIMEOUT, 0);
 }
 
-void dlab_saga_handle(saga_turn *t, saga_message input)
+void dlab_saga_handle(saga_step_context *t, saga_message input)
 {
     t->count = 0;
     if (input.kind == SAGA_START) t->saga->phase = SAGA_FORWARD;

@@ -26,7 +26,7 @@ typedef struct saga_part {
 
 /* The ledger counts the effects that stand. The value differs from it after a lost update. */
 typedef struct saga_row {
-    int32_t value, ledger;
+    int32_t value, accounts;
 } saga_row;
 
 /* SEND goes to the network, RETRY to the same service after retry_delay. The rest is for the driver. */
@@ -39,7 +39,7 @@ typedef struct saga_output {
     saga_message message;
 } saga_output;
 
-typedef struct saga_turn {
+typedef struct saga_step_context {
     const dlab_saga_params *p;
     dlab_saga_bugs bugs;
     saga_state *saga;
@@ -51,7 +51,7 @@ typedef struct saga_turn {
     void *arg;
     uint32_t count;
     saga_output outputs[OUTPUTS_MAX];
-} saga_turn;
+} saga_step_context;
 
 static inline bool saga_active(const saga_state *s)
 {
@@ -61,7 +61,7 @@ static inline bool saga_ended(const saga_state *s) { return s->phase >= SAGA_COM
 static inline bool saga_orchestrated(const dlab_saga_params *p) { return p->style == SAGA_ORCHESTRATION; }
 
 /* Handle a message, SAGA_START, SAGA_TIMER, or SAGA_RECOVER after a crash of the orchestrator. */
-void dlab_saga_handle(saga_turn *t, saga_message input);
+void dlab_saga_handle(saga_step_context *t, saga_message input);
 
 /* Has a saga ended with anything but one effect of each step, or none at all? */
 bool dlab_saga_torn(const saga_state *saga, const saga_part *parts, uint32_t steps);

@@ -155,7 +155,7 @@ static void handle(engine *e, uint32_t n, saga_message input)
 {
     const dlab_saga_params *p = e->p;
     job *j = &e->jobs[n];
-    saga_turn t = {
+    saga_step_context t = {
         p,    e->bugs, &j->saga, parts_of(e, n),        &e->rows[row_index(e, n, 0)], &e->locks[j->key], n,
         toss, e,       0,        { { 0, { 0, 0, 0 } } }
     };
@@ -239,13 +239,14 @@ static void work_on(engine *e, const dlab_event *request)
     const saga_node *at = &e->nodes[node_of(e, step)];
     e->busy++;
     plan(e, slowed(dlab_sample_wait(&e->step_time[step], &e->times), at->slow), EVENT_FINISH, request->node,
-         request->a, at->life);
+         request->a, at->incarnation);
 }
 
 static void finish(engine *e, const dlab_event *event)
 {
     const saga_node *at = &e->nodes[node_of(e, unpack(event->a).step)];
-    const bool lost = at->crashes > 0 || at->life != event->b, again = lost && !saga_orchestrated(e->p);
+    const bool lost = at->crashes > 0 || at->incarnation != event->b,
+               again = lost && !saga_orchestrated(e->p);
     e->busy--;
     e->jobs[event->node].flying -= !again;
     if (e->head < e->queue.count) work_on(e, (const dlab_event *)(const void *)e->queue.rows + e->head++);
@@ -397,7 +398,7 @@ int dlab_saga_run(const dlab_saga_params *p, dlab_saga_bugs bugs, dlab_saga_metr
         }
         simulate(&e);
     }
-    if (!ctx->err.code) dlab_saga_judge(&e);
+    if (!ctx->err.code) dlab_saga_check_outcome(&e);
     ctx->fingerprint = e.scheduler.fingerprint;
     dlab_buffer_free(&e.queue, ctx->arena.memory);
     for (uint32_t k = 0; k <= e.services; k++) dlab_buffer_free(&e.nodes[k].held, ctx->arena.memory);

@@ -124,8 +124,8 @@ typedef struct dlab_saga_access {
     int64_t key, value;
 } dlab_saga_access;
 
-/* Expected values, in the order of SAGA_LAWS; NaN where no closed form holds. */
-#define SAGA_LAWS                                                                                           \
+/* Expected values, in the order of SAGA_THEORIES; NaN where no closed form holds. */
+#define SAGA_THEORIES                                                                                       \
     "success_ratio", "compensated_fraction", "stuck_fraction", "completion_time_mean", "messages_per_saga", \
         "polls_per_saga", "result_delay_mean", "uninformed_fraction"
 
@@ -156,7 +156,7 @@ int dlab_saga_check(const dlab_saga_params *p, const dlab_pool *pool, dlab_error
 int dlab_saga_run(const dlab_saga_params *p, dlab_saga_bugs bugs, dlab_saga_metrics *m, dlab_ctx *ctx);
 
 /* The closed forms of SAGA_LAWS. */
-int dlab_saga_law(const dlab_saga_params *p, double *values, dlab_ctx *ctx);
+int dlab_saga_theory(const dlab_saga_params *p, double *values, dlab_ctx *ctx);
 
 /* The same rules as a machine for a search. */
 struct dlab_target;

@@ -10,9 +10,9 @@
 
 #include "models/transactions/saga/rules.h"
 
-enum { SAGAS_MAX = 3, STEPS_MAX = 6, FLIGHT_MAX = 12 };
+enum { SEARCH_SAGAS_MAX = 3, STEPS_MAX = 6, FLIGHT_MAX = 12 };
 enum { TAKE = DLAB_CHOICE_PRIVATE, FAIL, EARLY, DROP, COPY, CRASH_BEFORE_LOG, CRASH_BEFORE_SEND, CRASH };
-static const char *const promises[] = { "all or none", "right balance", "saga ends", NULL };
+static const char *const invariants[] = { "all or none", "right balance", "saga ends", NULL };
 
 typedef struct config {
     dlab_saga_params p;
@@ -28,9 +28,9 @@ typedef struct instance {
 } instance;
 
 typedef struct state {
-    instance sagas[SAGAS_MAX];
-    saga_row rows[SAGAS_MAX][STEPS_MAX];
-    uint32_t locks[SAGAS_MAX];
+    instance sagas[SEARCH_SAGAS_MAX];
+    saga_row rows[SEARCH_SAGAS_MAX][STEPS_MAX];
+    uint32_t locks[SEARCH_SAGAS_MAX];
     uint8_t timeouts, copies, crashes, failures;
 } state;
 
@@ -70,7 +70,7 @@ static void take_out(instance *i, saga_message m)
     i->flight[k] = (saga_message){ 0, 0, 0 };
 }
 
-static bool toss(void *arg, unsigned coin, uint32_t step)
+static bool search_toss(void *arg, unsigned coin, uint32_t step)
 {
     outcome *o = arg;
     const dlab_saga_params *p = &o->c->p;
@@ -81,12 +81,14 @@ static bool toss(void *arg, unsigned coin, uint32_t step)
 }
 
 /* False: too many messages are on their way. */
-static bool handle(outcome *o, uint32_t k, saga_message input, bool sends)
+static bool search_handle(outcome *o, uint32_t k, saga_message input, bool sends)
 {
     instance *i = &o->s->sagas[k];
     const uint32_t key = o->c->p.keys == 1 ? 0 : k;
-    saga_turn t = { &o->c->p, o->c->bugs, &i->saga, i->parts, o->s->rows[key],       &o->s->locks[key],
-                    k + 1,    toss,       o,        0,        { { 0, { 0, 0, 0 } } } };
+    saga_step_context t = {
+        &o->c->p, o->c->bugs,  &i->saga, i->parts, o->s->rows[key],       &o->s->locks[key],
+        k + 1,    search_toss, o,        0,        { { 0, { 0, 0, 0 } } }
+    };
     if (input.kind == SAGA_TIMER) i->armed = false;
     dlab_saga_handle(&t, input);
     for (const saga_output *out = t.outputs; out < t.outputs + t.count; out++) {
@@ -101,7 +103,7 @@ static bool can_fail(const config *c, const state *s, uint32_t k, saga_message m
 {
     state trial = *s;
     outcome o = { c, &trial, true, false };
-    (void)handle(&o, k, m, false);
+    (void)search_handle(&o, k, m, false);
     return o.failed;
 }
 
@@ -160,18 +162,18 @@ static int step(const dlab_machine *m, void *state_, dlab_choice action, dlab_ch
         return insert(&s->sagas[k], input) ? DLAB_OK : DLAB_ELIMIT;
     }
     take_out(&s->sagas[k], input);
-    if (kind <= EARLY || kind == CRASH_BEFORE_SEND) fits = handle(&o, k, input, kind <= EARLY);
+    if (kind <= EARLY || kind == CRASH_BEFORE_SEND) fits = search_handle(&o, k, input, kind <= EARLY);
     if (kind < CRASH_BEFORE_LOG) return fits ? DLAB_OK : DLAB_ELIMIT;
     s->crashes++;
     for (uint32_t j = 0; j < c->p.sagas; j++) {
         if (c->p.persistence != SAGA_FULL_LOG || c->bugs.forgets_timers) s->sagas[j].armed = false;
-        fits &= handle(&o, j, (saga_message){ SAGA_RECOVER, 0, 0 }, true);
+        fits &= search_handle(&o, j, (saga_message){ SAGA_RECOVER, 0, 0 }, true);
     }
     return fits ? DLAB_OK : DLAB_ELIMIT;
 }
 
 /* A saga is audited whenever it has no message or timer left, and the rows when no saga has. */
-static int check(const dlab_machine *m, const void *state_)
+static int search_check(const dlab_machine *m, const void *state_)
 {
     const config *c = m->config;
     const state *s = state_;
@@ -181,9 +183,9 @@ static int check(const dlab_machine *m, const void *state_)
         else if (dlab_saga_torn(&i->saga, i->parts, (uint32_t)c->p.steps)) return SAGA_ALL_OR_NONE - 1;
         else if (saga_active(&i->saga) || i->saga.phase == SAGA_FORGOTTEN) return SAGA_ENDS - 1;
     }
-    for (uint32_t key = 0; key < SAGAS_MAX && !busy; key++)
+    for (uint32_t key = 0; key < SEARCH_SAGAS_MAX && !busy; key++)
         for (const saga_row *row = s->rows[key]; row < s->rows[key] + STEPS_MAX; row++)
-            if (row->value != row->ledger) return SAGA_RIGHT_BALANCE - 1;
+            if (row->value != row->accounts) return SAGA_RIGHT_BALANCE - 1;
     return -1;
 }
 
@@ -224,7 +226,7 @@ static int valid(const dlab_machine *m, dlab_error *err)
     if (p->faults.count > 0)
         return dlab_fail(err, DLAB_ERANGE,
                          "a search chooses its own faults: leave out `faults`, or simulate");
-    if (dlab_machine_within(m, "sagas", (uint32_t)p->sagas, 1, SAGAS_MAX, err)) return err->code;
+    if (dlab_machine_within(m, "sagas", (uint32_t)p->sagas, 1, SEARCH_SAGAS_MAX, err)) return err->code;
     return dlab_machine_within(m, "steps", (uint32_t)p->steps, 1, STEPS_MAX, err);
 }
 
@@ -240,14 +242,14 @@ int dlab_saga_target(const dlab_saga_params *p, dlab_saga_bugs bugs, dlab_target
         (dlab_machine){ .name = "saga",
                         .config = c,
                         .size = sizeof(state),
-                        .actions_max = SAGAS_MAX * (5 * FLIGHT_MAX + 2) + 1,
-                        .processes = SAGAS_MAX,
+                        .actions_max = SEARCH_SAGAS_MAX * (5 * FLIGHT_MAX + 2) + 1,
+                        .processes = SEARCH_SAGAS_MAX,
                         .valid = valid,
                         .init = init,
                         .actions = actions,
                         .step = step,
-                        .check = check,
-                        .promises = promises,
+                        .check = search_check,
+                        .promises = invariants,
                         .describe = describe,
                         .actor = actor,
                         .unordered = true,

@@ -5,7 +5,7 @@
 
 #include "models/transactions/saga/rules.h"
 
-enum { SUCCESS, COMPENSATED, STUCK, COMPLETION, MESSAGES, POLLS, RESULT_DELAY, UNINFORMED, LAWS };
+enum { SUCCESS, COMPENSATED, STUCK, COMPLETION, MESSAGES, POLLS, RESULT_DELAY, UNINFORMED, DISTRIBUTIONS };
 enum { TERMS_MAX = 100000 };
 static const double NEGLIGIBLE = 1e-12;
 
@@ -101,10 +101,10 @@ static void polling(const dlab_saga_params *p, const dlab_pool *pool, double *v)
     v[RESULT_DELAY] = v[POLLS] * p->poll_interval - v[COMPLETION];
 }
 
-int dlab_saga_law(const dlab_saga_params *p, double *values, dlab_ctx *ctx)
+int dlab_saga_theory(const dlab_saga_params *p, double *values, dlab_ctx *ctx)
 {
     double duration;
-    for (int k = 0; k < LAWS; k++) values[k] = NAN;
+    for (int k = 0; k < DISTRIBUTIONS; k++) values[k] = NAN;
     if (!dlab_assume(ctx, undisturbed(p, ctx->pool, &duration), NULL,
                      "sagas that do not meet and end within their timers and limits, without faults or "
                      "duplicates (with an orchestrator or watchdog: without loss)"))

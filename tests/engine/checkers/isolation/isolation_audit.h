@@ -75,7 +75,7 @@ static inline bool is_genuine(const dlab_history *h, const dlab_isolation_witnes
     return w->count != 1 && w->transaction < dlab_history_count(h);
 }
 
-static inline void judge(trial *t, const char *name)
+static inline void check(trial *t, const char *name)
 {
     const dlab_isolation_result *r = &t->result;
     if (dlab_check_transactions(&t->history, &t->options, &t->memory, &t->result, &t->err))

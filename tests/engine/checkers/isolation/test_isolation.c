@@ -20,7 +20,7 @@ static void tells(const char *script, bool lists, int level, const char *expecte
     trial t;
     char text[700];
     play(&t, script, lists);
-    judge(&t, script);
+    check(&t, script);
     const dlab_isolation_witness *w = &t.result.level[level].witness;
     assert_int_equal(dlab_isolation_explain(&t.history, w, text, sizeof text), strlen(expected));
     assert_string_equal(text, expected);
@@ -75,7 +75,7 @@ static void published_histories_have_their_levels(void **state)
     for (size_t k = 0; k < 2 * sizeof cases / sizeof *cases; k++) {
         trial t;
         play(&t, cases[k / 2].script, k & 1);
-        judge(&t, cases[k / 2].script);
+        check(&t, cases[k / 2].script);
         assert_int_equal(t.result.strongest, cases[k / 2].strongest);
         end(&t);
     }
@@ -97,7 +97,7 @@ static void each_planted_anomaly_is_found_and_no_other(void **state)
         dlab_transaction_generator g = busy(k & 1, DLAB_ISOLATION_STRICT_SERIALIZABLE, 30);
         g.planted = 1u << k / 2;
         generate(&t, g, (uint64_t)k);
-        judge(&t, "planted");
+        check(&t, "planted");
         assert_int_equal(t.result.found & ~beside[k / 2], g.planted);
         assert_int_equal(t.result.anomaly[k / 2].count, 1);
         assert_true(dlab_isolation_explain(&t.history, &t.result.anomaly[k / 2].witness, text, sizeof text) >
@@ -116,7 +116,7 @@ static void each_store_keeps_its_level_and_not_much_more(void **state)
             dlab_transaction_generator g = busy(k & 1, k / 2, 200);
             g.predicate_fraction = seed & 1 ? 0.3 : 0, g.abort_rate = g.crash_rate = seed & 2 ? 0.1 : 0;
             generate(&t, g, seed);
-            judge(&t, "generated");
+            check(&t, "generated");
             assert_int_equal(t.result.passed | t.result.failed, DLAB_ALL_ISOLATION_LEVELS);
             always &= t.result.passed;
             end(&t);
@@ -174,7 +174,7 @@ static void the_search_for_an_order_of_registers_grows_linearly(void **state)
         trial t;
         generate(&t, busy(DLAB_TRANSACTIONS_REGISTER, DLAB_ISOLATION_SERIALIZABLE, k ? 10000 : 2500), 2);
         t.options.levels = LEVEL(SERIALIZABLE);
-        judge(&t, "long");
+        check(&t, "long");
         assert_int_equal(t.result.strongest, LEVEL(SERIALIZABLE));
         steps[k] = t.result.steps;
         end(&t);
@@ -194,7 +194,7 @@ static void a_budget_gives_unknown_and_a_stop_gives_an_error(void **state)
     trial t;
     generate(&t, busy(DLAB_TRANSACTIONS_REGISTER, DLAB_ISOLATION_SERIALIZABLE, 600), 1);
     t.options = (dlab_isolation_options){ .levels = LEVEL(SERIALIZABLE), .steps_max = 10 };
-    judge(&t, "few steps");
+    check(&t, "few steps");
     assert_int_equal(t.result.level[DLAB_ISOLATION_SERIALIZABLE].verdict, DLAB_VERDICT_UNKNOWN);
     assert_int_equal(t.result.strongest, LEVEL(READ_COMMITTED));
     dlab_isolation_result_free(&t.result);
@@ -251,13 +251,13 @@ static void options_count_and_bad_histories_are_refused(void **state)
 
     play(&t, "!Wx1 Rx1 Rx0", false);
     t.options = (dlab_isolation_options){ .fail_semantics = DLAB_FAIL_MAYBE, .initial = dlab_int(0) };
-    judge(&t, "a failure that may have committed");
+    check(&t, "a failure that may have committed");
     assert_int_equal(t.result.strongest, LEVEL(STRICT_SERIALIZABLE));
     end(&t);
 
     play(&t, "Rx,Wy1 Ry,Wx1", true);
     t.options.bug = DLAB_ISOLATION_BUG_NO_RW_EDGES;
-    judge(&t, "write skew without rw edges");
+    check(&t, "write skew without rw edges");
     assert_int_equal(t.result.strongest, LEVEL(STRICT_SERIALIZABLE));
     end(&t);
 }

@@ -47,7 +47,7 @@ static uint32_t agree(const tale *t)
     uint32_t passed;
     write_down(t, text);
     play(&x, text, t->lists);
-    judge(&x, text);
+    check(&x, text);
     assert_int_equal(dlab_isolation_oracle(&x.history, &x.options, &passed, &x.err), DLAB_OK);
     if (x.result.passed != passed || x.result.failed != (DLAB_ALL_ISOLATION_LEVELS & ~passed) ||
         x.result.undecided)
@@ -101,7 +101,7 @@ static void grow(tale *t, int steps)
     }
 }
 
-static void every_small_history_is_judged_by_the_definitions(void **state)
+static void every_small_history_is_checked_by_the_definitions(void **state)
 {
     (void)state;
     for (int lists = 0; lists < 2; lists++) grow(&(tale){ .lists = lists }, effort >= 100 ? 5 : 3 + lists);
@@ -159,7 +159,7 @@ static void make_up(tale *t, dlab_rng *rng)
     }
 }
 
-static void random_histories_are_judged_by_the_definitions(void **state)
+static void random_histories_are_checked_by_the_definitions(void **state)
 {
     (void)state;
     dlab_rng rng;
@@ -229,7 +229,7 @@ static void the_shapes_are_those_of_all_cycles(void **state)
         for (int u = 0; u <= TXNS; u++)
             if (steps[u][0]) strcat(strcat(text, steps[u]), " ");
         play(&x, text, true);
-        judge(&x, text);
+        check(&x, text);
         const uint32_t expected = shapes(edge, path, 0, 0), found = x.result.found & ~ANOMALY(FRACTURED_READ);
         if (found != expected) fail_msg("%shas the shapes %#x, not %#x", text, expected, found);
         all |= found;
@@ -241,8 +241,8 @@ static void the_shapes_are_those_of_all_cycles(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_small_history_is_judged_by_the_definitions),
-        cmocka_unit_test(random_histories_are_judged_by_the_definitions),
+        cmocka_unit_test(every_small_history_is_checked_by_the_definitions),
+        cmocka_unit_test(random_histories_are_checked_by_the_definitions),
         cmocka_unit_test(the_shapes_are_those_of_all_cycles),
     };
     if (argc > 1) effort = atoi(argv[1]);

@@ -43,7 +43,7 @@ static void make(bench *b, const dlab_generator *g, uint64_t seed)
         fail_msg("%s", err.text);
 }
 
-static int32_t judge(bench *b, const dlab_check_options *o)
+static int32_t check(bench *b, const dlab_check_options *o)
 {
     dlab_error err = { 0 };
     dlab_check_result_free(&b->r);
@@ -107,7 +107,7 @@ static void prunings_change_the_work_only(void **state)
                                      .states_max = BUDGET };
             bench b;
             make(&b, &g, seed);
-            const int32_t expected = judge(&b, &o);
+            const int32_t expected = check(&b, &o);
             with += b.r.states;
             assert_int_not_equal(expected, DLAB_VERDICT_UNKNOWN);
             if (b.planted == 0) assert_int_equal(expected, DLAB_VERDICT_YES);
@@ -117,7 +117,7 @@ static void prunings_change_the_work_only(void **state)
                 o.switched_off = off < 9    ? 1u << off
                                  : off == 9 ? DLAB_PRUNE_ALL
                                             : (uint32_t)(seed * 37 % 512);
-                const int32_t verdict = judge(&b, &o);
+                const int32_t verdict = check(&b, &o);
                 without += b.r.states;
                 if (verdict != expected && verdict != DLAB_VERDICT_UNKNOWN)
                     fail_msg("%s, seed %d: verdict %d, with %u off %d", names[kind], (int)seed, expected,
@@ -158,7 +158,7 @@ static void windows_are_shortest(void **state)
                                                .fail_semantics = o.fail_semantics };
             bench b;
             make(&b, &g, 100 + seed);
-            if (judge(&b, &o) != DLAB_VERDICT_NO) {
+            if (check(&b, &o) != DLAB_VERDICT_NO) {
                 drop(&b);
                 continue;
             }
@@ -182,7 +182,7 @@ static void windows_are_shortest(void **state)
                     assert_int_equal(dlab_buffer_push(&part.h.operations, &part.memory, &op, 1, NULL),
                                      DLAB_OK);
                 }
-                const int32_t verdict = judge(&part, &plain);
+                const int32_t verdict = check(&part, &plain);
                 if (verdict != (cut == 1 ? DLAB_VERDICT_YES : DLAB_VERDICT_NO))
                     fail_msg("%s, seed %d, cut %d: verdict %d", names[kind], (int)seed, cut, verdict);
                 dlab_check_result_free(&part.r);
@@ -215,7 +215,7 @@ static void wide_windows_work(void **state)
                                  .states_max = 10 * BUDGET };
         bench b;
         make(&b, &g, seed);
-        const int32_t verdict = judge(&b, &o);
+        const int32_t verdict = check(&b, &o);
         if (seed < 4) assert_int_equal(verdict, DLAB_VERDICT_YES);
         assert_int_not_equal(verdict, DLAB_VERDICT_NO);
         assert_true(b.r.window > 64);
@@ -242,18 +242,18 @@ static void budgets_give_unknown(void **state)
     dlab_check_options o = { .specification = DLAB_SPECIFICATION_QUEUE,
                              .switched_off = DLAB_PRUNE_LINES,
                              .states_max = 50 };
-    assert_int_equal(judge(&b, &o), DLAB_VERDICT_UNKNOWN);
+    assert_int_equal(check(&b, &o), DLAB_VERDICT_UNKNOWN);
     assert_string_equal(b.r.reason, "budget of states");
     assert_true(b.r.states <= 51);
     o.states_max = 0;
     o.poll = stop_at_once;
     o.poll_arg = &told;
-    assert_int_equal(judge(&b, &o), DLAB_VERDICT_UNKNOWN);
+    assert_int_equal(check(&b, &o), DLAB_VERDICT_UNKNOWN);
     assert_string_equal(b.r.reason, "stopped by the caller");
     assert_true(told >= 4096 && told == b.r.states);
     o.poll = NULL;
     o.memory_max = 200000;
-    assert_int_equal(judge(&b, &o), DLAB_VERDICT_UNKNOWN);
+    assert_int_equal(check(&b, &o), DLAB_VERDICT_UNKNOWN);
     assert_string_equal(b.r.reason, "memory budget");
     assert_true(b.r.peak_bytes <= 200000);
     assert_int_equal(b.memory.budget, 0);
@@ -332,7 +332,7 @@ typedef struct line {
     int64_t argument, result, call, ret;
 } line;
 
-static int32_t judge_lines(int32_t specification, int32_t criterion, const line *lines, size_t n)
+static int32_t check_lines(int32_t specification, int32_t criterion, const line *lines, size_t n)
 {
     bench b = { 0 };
     const dlab_check_options o = { .specification = specification, .criterion = criterion };
@@ -349,7 +349,7 @@ static int32_t judge_lines(int32_t specification, int32_t criterion, const line 
         assert_int_equal(dlab_history_operation_add(&b.h, &op, NULL), DLAB_OK);
     }
     assert_int_equal(dlab_history_complete(&b.h, NULL), DLAB_OK);
-    const int32_t verdict = judge(&b, &o);
+    const int32_t verdict = check(&b, &o);
     drop(&b);
     return verdict;
 }
@@ -365,32 +365,32 @@ static void known_histories(void **state)
     (void)state;
     /* H1: E(x) and E(y) overlap; y comes out first */
     assert_int_equal(
-        judge_lines(queue, 0,
+        check_lines(queue, 0,
                     LINES({ E, 1, 1, 1, 5 }, { E, 2, 2, 2, 4 }, { D, 0, 2, 6, 7 }, { D, 0, 1, 8, 9 })),
         DLAB_VERDICT_YES);
     /* H2: E(x) ends before E(y) begins; y comes out first */
-    assert_int_equal(judge_lines(queue, 0, LINES({ E, 1, 1, 1, 2 }, { E, 2, 2, 3, 4 }, { D, 0, 2, 5, 6 })),
+    assert_int_equal(check_lines(queue, 0, LINES({ E, 1, 1, 1, 2 }, { E, 2, 2, 3, 4 }, { D, 0, 2, 5, 6 })),
                      DLAB_VERDICT_NO);
     /* H3: the dequeue overlaps the enqueue of what it takes */
-    assert_int_equal(judge_lines(queue, 0, LINES({ E, 1, 1, 1, 4 }, { D, 0, 1, 2, 3 })), DLAB_VERDICT_YES);
+    assert_int_equal(check_lines(queue, 0, LINES({ E, 1, 1, 1, 4 }, { D, 0, 1, 2, 3 })), DLAB_VERDICT_YES);
     /* H4: one element comes out twice */
     assert_int_equal(
-        judge_lines(queue, 0,
+        check_lines(queue, 0,
                     LINES({ E, 1, 1, 1, 6 }, { E, 2, 2, 2, 7 }, { D, 0, 2, 8, 9 }, { D, 0, 2, 10, 11 })),
         DLAB_VERDICT_NO);
     /* New, then old, while the write goes on; as sequential consistency by four processes it is fine. */
     assert_int_equal(
-        judge_lines(reg, 0,
+        check_lines(reg, 0,
                     LINES({ W, 1, 1, 1, 2 }, { W, 2, 2, 3, 12 }, { R, 0, 2, 4, 5 }, { R, 0, 1, 6, 7 })),
         DLAB_VERDICT_NO);
     assert_int_equal(
-        judge_lines(reg, 1,
+        check_lines(reg, 1,
                     LINES({ W, 1, 1, 1, 2 }, { W, 2, 2, 3, 12 }, { R, 0, 2, 4, 5 }, { R, 0, 1, 6, 7 })),
         DLAB_VERDICT_YES);
     /* A crashed write takes effect late, once. */
-    assert_int_equal(judge_lines(reg, 0, LINES({ W, 1, 1, 1, 0 }, { R, 0, -1, 2, 3 }, { R, 0, 1, 40, 50 })),
+    assert_int_equal(check_lines(reg, 0, LINES({ W, 1, 1, 1, 0 }, { R, 0, -1, 2, 3 }, { R, 0, 1, 40, 50 })),
                      DLAB_VERDICT_YES);
-    assert_int_equal(judge_lines(reg, 0, LINES({ W, 1, 1, 1, 0 }, { R, 0, 1, 2, 3 }, { R, 0, -1, 40, 50 })),
+    assert_int_equal(check_lines(reg, 0, LINES({ W, 1, 1, 1, 0 }, { R, 0, 1, 2, 3 }, { R, 0, -1, 40, 50 })),
                      DLAB_VERDICT_NO);
 }
 

@@ -62,7 +62,7 @@ static void draw_any(dlab_history *h, dlab_rng *rng, bool queue)
     assert_int_equal(dlab_history_complete(h, NULL), DLAB_OK);
 }
 
-static int32_t judge(dlab_memory *m, const dlab_history *h, const dlab_check_options *o, dlab_check_result *r)
+static int32_t check(dlab_memory *m, const dlab_history *h, const dlab_check_options *o, dlab_check_result *r)
 {
     dlab_error err = { 0 };
     if (dlab_check_history(h, o, m, r, &err)) fail_msg("%s", err.text);
@@ -91,7 +91,7 @@ static void check_order(const dlab_history *h, const dlab_check_options *o, cons
     free(placed);
 }
 
-static void small_ones_are_judged_as_defined(void **state)
+static void small_ones_are_checked_as_defined(void **state)
 {
     (void)state;
     for (int line = 0; line < 2; line++) {
@@ -106,7 +106,7 @@ static void small_ones_are_judged_as_defined(void **state)
             assert_int_equal(dlab_history_open(&h, &memory, NULL), DLAB_OK);
             draw_any(&h, &rng, line == 0);
             const bool expected = oracle(&h, &o, DLAB_NO_EVENT, NULL);
-            const int32_t verdict = judge(&memory, &h, &o, &r);
+            const int32_t verdict = check(&memory, &h, &o, &r);
             if (verdict != (expected ? DLAB_VERDICT_YES : DLAB_VERDICT_NO))
                 fail_msg("%s, history %zu: %d, expected %d", names[line], k, verdict, expected);
             if (expected) check_order(&h, &o, &r);
@@ -147,7 +147,7 @@ static void make(made *m, int line, int64_t ops, int64_t clients, double crash, 
 }
 
 /* What was shrunk from a failing history, as the history stood at the end of its window: by the search. */
-static int32_t judge_shrunk(const made *m, const dlab_check_options *o, const dlab_check_result *r)
+static int32_t check_shrunk(const made *m, const dlab_check_options *o, const dlab_check_result *r)
 {
     const uint32_t end = dlab_history_at(&m->h, r->stuck)->returned;
     const dlab_check_options by_search = { .specification = o->specification,
@@ -170,7 +170,7 @@ static int32_t judge_shrunk(const made *m, const dlab_check_options *o, const dl
         }
         assert_int_equal(dlab_buffer_push(&part.operations, &memory, &op, 1, NULL), DLAB_OK);
     }
-    const int32_t verdict = judge(&memory, &part, &by_search, &own);
+    const int32_t verdict = check(&memory, &part, &by_search, &own);
     dlab_check_result_free(&own);
     dlab_buffer_free(&part.operations, &memory);
     assert_int_equal(memory.used, 0);
@@ -202,16 +202,16 @@ static void larger_ones_have_proofs(void **state)
                 made m;
                 make(&m, line, sizes[size].ops, sizes[size].clients, sizes[size].crash,
                      seed % 2 ? sizes[size].bug : 0, 500 + (uint64_t)seed);
-                const int32_t verdict = judge(&m.memory, &m.h, &o, &r);
+                const int32_t verdict = check(&m.memory, &m.h, &o, &r);
                 count[verdict]++;
                 if (line == 0) assert_int_not_equal(verdict, DLAB_VERDICT_UNKNOWN);
                 if (m.planted == 0) assert_int_not_equal(verdict, DLAB_VERDICT_NO);
                 if (verdict == DLAB_VERDICT_YES) check_order(&m.h, &o, &r);
-                if (verdict == DLAB_VERDICT_NO) assert_int_equal(judge_shrunk(&m, &o, &r), DLAB_VERDICT_NO);
+                if (verdict == DLAB_VERDICT_NO) assert_int_equal(check_shrunk(&m, &o, &r), DLAB_VERDICT_NO);
                 dlab_check_result_free(&r);
                 o.switched_off = DLAB_PRUNE_LINES;
                 o.explain = o.shrink = false;
-                const int32_t searched = judge(&m.memory, &m.h, &o, &r);
+                const int32_t searched = check(&m.memory, &m.h, &o, &r);
                 if (searched != DLAB_VERDICT_UNKNOWN && verdict != DLAB_VERDICT_UNKNOWN) {
                     assert_int_equal(searched, verdict);
                     compared++;
@@ -272,7 +272,7 @@ static void queues_agree_with_the_patterns(void **state)
         for (size_t i = 0; i < m.h.operations.count; i++)
             if (ops[i].f == DLAB_F_ENQUEUE || ops[i].result.kind != DLAB_VALUE_NIL) ops[kept++] = ops[i];
         m.h.operations.count = kept; /* who found nothing is left out */
-        const int32_t verdict = judge(&m.memory, &m.h, &o, &r);
+        const int32_t verdict = check(&m.memory, &m.h, &o, &r);
         assert_int_equal(verdict, has_bad_pattern(&m.h) ? DLAB_VERDICT_NO : DLAB_VERDICT_YES);
         assert_int_equal(r.states, 0);
         no += verdict == DLAB_VERDICT_NO;
@@ -287,7 +287,7 @@ static void queues_agree_with_the_patterns(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(small_ones_are_judged_as_defined),
+        cmocka_unit_test(small_ones_are_checked_as_defined),
         cmocka_unit_test(larger_ones_have_proofs),
         cmocka_unit_test(queues_agree_with_the_patterns),
     };

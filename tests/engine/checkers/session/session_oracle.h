@@ -140,7 +140,7 @@ static inline bool misses(const tale *t, int r, bool causes, bool goes_back)
 }
 
 /* Which of the four guarantees hold, as bits. */
-static inline uint32_t promises(const tale *t)
+static inline uint32_t guarantees(const tale *t)
 {
     uint32_t kept = DLAB_SESSION_GUARANTEES;
     bool dropped[DEEDS] = { false }, none[DEEDS] = { false };

@@ -43,7 +43,7 @@ static uint32_t compare(const tale *t, int32_t bug)
 
 static void agree(const tale *t)
 {
-    const uint32_t kept = compare(t, DLAB_SESSION_BUG_NONE), sessions = promises(t);
+    const uint32_t kept = compare(t, DLAB_SESSION_BUG_NONE), sessions = guarantees(t);
     const uint32_t wanted = sessions | levels(t, sessions);
     check_implications(kept);
     compared++;
@@ -98,7 +98,7 @@ static void fill(tale *t, int i, int count)
             }
 }
 
-static void all_small_histories_are_judged_by_the_definitions(void **state)
+static void all_small_histories_are_checked_by_the_definitions(void **state)
 {
     tale t = { .version_order = DLAB_VERSION_ORDER_SESSIONS };
     (void)state;
@@ -146,7 +146,7 @@ static void draw(tale *t, dlab_rng *rng)
     }
 }
 
-static void random_histories_are_judged_by_the_definitions(void **state)
+static void random_histories_are_checked_by_the_definitions(void **state)
 {
     dlab_rng rng;
     uint64_t caught = 0;
@@ -234,7 +234,7 @@ static void staleness_and_convergence_are_what_they_say(void **state)
 }
 
 /* A history from lines "process f key value": each operation is answered at once. */
-static int judge_lines(const char *const *lines, const dlab_session_options *o, dlab_session_result *r,
+static int check_lines(const char *const *lines, const dlab_session_options *o, dlab_session_result *r,
                        char *text, size_t size, int guarantee, dlab_error *err)
 {
     dlab_memory memory = { 0 };
@@ -321,7 +321,7 @@ static void witnesses_read_like_a_story(void **state)
         dlab_session_result r;
         dlab_error err = { 0 };
         char text[400];
-        assert_int_equal(judge_lines(stories[k].lines, &o, &r, text, sizeof text, stories[k].guarantee, &err),
+        assert_int_equal(check_lines(stories[k].lines, &o, &r, text, sizeof text, stories[k].guarantee, &err),
                          0);
         assert_int_equal(r.of[stories[k].guarantee].verdict, DLAB_VERDICT_NO);
         assert_string_equal(text, stories[k].text);
@@ -347,7 +347,7 @@ static void published_histories_have_their_levels(void **state)
     (void)state;
     for (size_t k = 0; k < sizeof table / sizeof *table; k++) {
         dlab_session_result r;
-        assert_int_equal(judge_lines(table[k].lines, &o, &r, NULL, 0, 0, NULL), DLAB_OK);
+        assert_int_equal(check_lines(table[k].lines, &o, &r, NULL, 0, 0, NULL), DLAB_OK);
         const int levels = (r.of[DLAB_GUARANTEE_CAUSAL].verdict == DLAB_VERDICT_YES) * CC +
                            (r.of[DLAB_GUARANTEE_CAUSAL_CONVERGENCE].verdict == DLAB_VERDICT_YES) * CCV +
                            (r.of[DLAB_GUARANTEE_CAUSAL_MEMORY].verdict == DLAB_VERDICT_YES) * CM;
@@ -355,7 +355,7 @@ static void published_histories_have_their_levels(void **state)
     }
 }
 
-static void what_cannot_be_judged_is_refused(void **state)
+static void what_cannot_be_checked_is_refused(void **state)
 {
     static const struct {
         const char *lines[8], *text;
@@ -376,16 +376,16 @@ static void what_cannot_be_judged_is_refused(void **state)
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         dlab_session_result r;
         dlab_error err = { 0 };
-        assert_int_not_equal(judge_lines(cases[k].lines, &cases[k].options, &r, NULL, 0, 0, &err), DLAB_OK);
+        assert_int_not_equal(check_lines(cases[k].lines, &cases[k].options, &r, NULL, 0, 0, &err), DLAB_OK);
         if (strstr(err.text, cases[k].text) == NULL) fail_msg("%s", err.text);
     }
     /* written twice, but nobody read it: nothing is unclear */
     dlab_session_result r;
     const char *const unread[] = { "0 w 7 1", "1 w 7 1", "1 w 7 2", "1 r 7 2", NULL };
-    assert_int_equal(judge_lines(unread, &(dlab_session_options){ 0 }, &r, NULL, 0, 0, NULL), DLAB_OK);
+    assert_int_equal(check_lines(unread, &(dlab_session_options){ 0 }, &r, NULL, 0, 0, NULL), DLAB_OK);
     /* or the reads in question are left out */
     const dlab_session_options rest = { .skip_ambiguous = true };
-    assert_int_equal(judge_lines(cases[0].lines, &rest, &r, NULL, 0, 0, NULL), DLAB_OK);
+    assert_int_equal(check_lines(cases[0].lines, &rest, &r, NULL, 0, 0, NULL), DLAB_OK);
     assert_int_equal(r.ambiguous, 1);
     assert_int_equal(r.reads, 0);
 }
@@ -431,13 +431,13 @@ static void long_histories_take_little_more(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_small_histories_are_judged_by_the_definitions),
-        cmocka_unit_test(random_histories_are_judged_by_the_definitions),
+        cmocka_unit_test(all_small_histories_are_checked_by_the_definitions),
+        cmocka_unit_test(random_histories_are_checked_by_the_definitions),
         cmocka_unit_test(staleness_and_convergence_are_what_they_say),
         cmocka_unit_test(witnesses_read_like_a_story),
         cmocka_unit_test(published_histories_have_their_levels),
         cmocka_unit_test(long_histories_take_little_more),
-        cmocka_unit_test(what_cannot_be_judged_is_refused),
+        cmocka_unit_test(what_cannot_be_checked_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,7 +12,7 @@ typedef struct opened {
     dlab_memory memory;
     dlab_history history;
     dlab_session_options options;
-    dlab_book book;
+    dlab_session_index index;
 } opened;
 
 typedef struct verdicts {
@@ -27,7 +27,7 @@ static bool count_work(void *sum, uint64_t operations)
     return false;
 }
 
-static void open_book(opened *x, uint64_t seed)
+static void open_index(opened *x, uint64_t seed)
 {
     dlab_rng rng;
     dlab_rng_seed(&rng, seed, 1, 1);
@@ -40,7 +40,7 @@ static void open_book(opened *x, uint64_t seed)
     x->options.poll_arg = &work;
     assert_int_equal(dlab_history_open(&x->history, &x->memory, NULL), DLAB_OK);
     assert_int_equal(dlab_generate_history(&g, &rng, &x->history, NULL, NULL), DLAB_OK);
-    assert_int_equal(dlab_book_open(&x->book, &x->history, &x->options, &x->memory, NULL), DLAB_OK);
+    assert_int_equal(dlab_session_index_open(&x->index, &x->history, &x->options, &x->memory, NULL), DLAB_OK);
     x->options.poll_arg = NULL;
 }
 
@@ -49,13 +49,13 @@ static void write_into(opened *x, verdicts *v)
     memset(v, 0, sizeof *v);
     v->result.asked = v->asked;
     v->result.broken = v->broken;
-    x->book.result = &v->result;
+    x->index.result = &v->result;
     x->options.poll_arg = &v->work;
 }
 
-static void close_book(opened *x)
+static void close_index(opened *x)
 {
-    dlab_book_close(&x->book);
+    dlab_session_index_close(&x->index);
     dlab_history_close(&x->history);
     assert_int_equal(x->memory.used, 0);
 }
@@ -68,21 +68,21 @@ static void floors_by_key_are_those_by_session(void **state)
     (void)state;
     for (uint64_t seed = 0; seed < HISTORIES; seed++) {
         opened x;
-        open_book(&x, seed);
+        open_index(&x, seed);
         const uint64_t before = x.memory.allocations;
         write_into(&x, &by_key);
-        assert_int_equal(dlab_judge_sessions(&x.book, NULL), DLAB_OK);
+        assert_int_equal(dlab_session_check_sessions(&x.index, NULL), DLAB_OK);
         const uint64_t between = x.memory.allocations;
-        x.book.tied = true;
+        x.index.tied = true;
         write_into(&x, &by_session);
-        assert_int_equal(dlab_judge_sessions(&x.book, NULL), DLAB_OK);
+        assert_int_equal(dlab_session_check_sessions(&x.index, NULL), DLAB_OK);
         assert_memory_equal(by_key.asked, by_session.asked, sizeof by_key.asked);
         assert_memory_equal(by_key.broken, by_session.broken, sizeof by_key.broken);
         assert_memory_equal(by_key.result.of, by_session.result.of, sizeof by_key.result.of);
         assert_int_equal(by_key.work, by_session.work);
         differed += between - before > x.memory.allocations - between &&
                     by_key.result.of[DLAB_GUARANTEE_MONOTONIC_WRITES].witness != DLAB_WITNESS_NONE;
-        close_book(&x);
+        close_index(&x);
     }
     print_message("%d histories with violations were judged in both ways\n", differed);
     assert_true(differed > HISTORIES / 10);
@@ -91,7 +91,7 @@ static void floors_by_key_are_those_by_session(void **state)
 /* Of each session, the last write to the key that comes before the read and not before what it returned. */
 static void check_unseen(const dlab_pasts *pasts, uint32_t read)
 {
-    const dlab_book *b = pasts->book;
+    const dlab_session_index *b = pasts->index;
     const uint32_t w = b->at[read].writer, key = b->at[read].key;
     uint32_t found[SESSIONS_MAX], last[SESSIONS_MAX] = { 0 }, count = 0;
     for (uint32_t u = 0; u < b->count; u++) {
@@ -113,20 +113,20 @@ static void pasts_are_the_same_in_any_order_and_show_unseen_writes(void **state)
         opened x;
         dlab_pasts pasts[2];
         bool skip[OPS] = { false };
-        open_book(&x, seed);
+        open_index(&x, seed);
         write_into(&x, &v);
         for (int timed = 0; timed < 2; timed++) {
-            assert_int_equal(dlab_pasts_open(&pasts[timed], &x.book, timed, &x.book.arena, NULL), DLAB_OK);
+            assert_int_equal(dlab_pasts_open(&pasts[timed], &x.index, timed, &x.index.arena, NULL), DLAB_OK);
             assert_int_equal(dlab_pasts_trace(&pasts[timed], skip, v.result.of, NULL), DLAB_OK);
         }
-        for (uint32_t i = 0; i < x.book.count; i++) {
-            for (uint32_t s = 0; s < x.book.session_count; s++)
+        for (uint32_t i = 0; i < x.index.count; i++) {
+            for (uint32_t s = 0; s < x.index.session_count; s++)
                 assert_int_equal(dlab_past_reach(&pasts[0], dlab_past_of(&pasts[0], i), s),
                                  dlab_past_reach(&pasts[1], dlab_past_of(&pasts[1], i), s));
-            if (!x.book.at[i].writes && x.book.at[i].writer < DLAB_INITIAL) check_unseen(&pasts[0], i);
+            if (!x.index.at[i].writes && x.index.at[i].writer < DLAB_INITIAL) check_unseen(&pasts[0], i);
         }
         for (int timed = 0; timed < 2; timed++) dlab_pasts_close(&pasts[timed]);
-        close_book(&x);
+        close_index(&x);
     }
 }
 

@@ -40,7 +40,7 @@ static dlab_shuffle_metrics run(dlab_shuffle_params p, dlab_shuffle_faults fault
     return m;
 }
 
-static void the_alias_table_holds_the_zipf_law(void **state)
+static void the_alias_table_holds_the_zipf_distribution(void **state)
 {
     (void)state;
     for (int64_t n = 1; n <= 300; n += 1 + n / 2)
@@ -49,17 +49,18 @@ static void the_alias_table_holds_the_zipf_law(void **state)
             dlab_ctx ctx = context(&memory);
             dlab_shuffle_params p = small;
             dlab_shuffle_keys keys;
-            dlab_zipf law;
+            dlab_zipf distribution;
             double share[300] = { 0 };
             p.keys = n, p.zipf = s;
             assert_int_equal(dlab_shuffle_keys_open(&keys, &p, &ctx), DLAB_OK);
-            assert_int_equal(dlab_zipf_init(&law, n, s, &ctx.err), DLAB_OK);
+            assert_int_equal(dlab_zipf_init(&distribution, n, s, &ctx.err), DLAB_OK);
             for (int64_t k = 0; k < n; k++) {
                 const double own = keys.columns[k].threshold * 0x1p-32;
                 share[k] += own / (double)n;
                 share[keys.columns[k].other] += (1 - own) / (double)n;
             }
-            for (int64_t k = 0; k < n; k++) assert_true(fabs(share[k] - dlab_zipf_share(&law, k)) < 1e-9);
+            for (int64_t k = 0; k < n; k++)
+                assert_true(fabs(share[k] - dlab_zipf_share(&distribution, k)) < 1e-9);
             dlab_arena_free(&ctx.arena);
         }
 }
@@ -149,7 +150,7 @@ static void each_allocation_can_fail(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_alias_table_holds_the_zipf_law),
+        cmocka_unit_test(the_alias_table_holds_the_zipf_distribution),
         cmocka_unit_test(every_plan_equals_the_sequential_fold),
         cmocka_unit_test(any_task_that_commits_twice_or_never_spoils_a_sum),
         cmocka_unit_test(the_reducer_is_a_combiner_only_for_sum_and_max),

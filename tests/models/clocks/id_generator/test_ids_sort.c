@@ -25,7 +25,7 @@ static void the_counting_sort_can_be_stopped(void **state)
                      .watch = &watch };
     (void)state;
     for (uint64_t i = 0; i < IDS; i++) ids[i].id.low = i * 7919 % IDS;
-    assert_null(dlab_ids_sorted(ids, IDS, &ctx));
+    assert_null(dlab_id_generator_sorted(ids, IDS, &ctx));
     assert_int_equal(ctx.err.code, DLAB_ESTOP);
     assert_int_equal(ctx.steps, 0);
     dlab_arena_free(&ctx.arena);

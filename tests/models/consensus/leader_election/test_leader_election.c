@@ -15,7 +15,7 @@ enum { MOST = 6 };
 
 typedef struct place {
     stage s;
-    dlab_election e;
+    dlab_leader_election e;
     uint16_t ids[64], owners[65];
 } place;
 
@@ -25,15 +25,15 @@ static void set_place(place *x, int32_t algorithm, const uint16_t *ids, uint32_t
         x->ids[i] = ids[i];
         x->owners[ids[i]] = (uint16_t)i;
     }
-    x->e = (dlab_election){
+    x->e = (dlab_leader_election){
         .nodes = n,
         .p = { .algorithm = algorithm, .timeout = 0.05, .ttl = 10, .renew = 3, .lease_margin = 0.1 },
         .cold = cold,
         .ids = x->ids,
         .owners = x->owners
     };
-    dlab_election_set_times(&x->e);
-    set_stage(&x->s, dlab_election_core(&x->e), "5ms", 1);
+    dlab_leader_election_set_times(&x->e);
+    set_stage(&x->s, dlab_leader_election_core(&x->e), "5ms", 1);
     open_stage(&x->s);
 }
 
@@ -54,7 +54,10 @@ static uint32_t sent(const place *x, unsigned kind)
     return count;
 }
 
-static const dlab_election_node *node(const place *x, uint32_t i) { return dlab_world_state(&x->s.world, i); }
+static const dlab_leader_election_node *node(const place *x, uint32_t i)
+{
+    return dlab_world_state(&x->s.world, i);
+}
 
 /* Everybody follows the highest id, which leads alone. */
 static void agree(const place *x)
@@ -132,13 +135,13 @@ static void each_order_on_a_ring(void **state)
         for (uint32_t i = 0; i < n; i++) ids[i] = (uint16_t)(i + 1);
         do {
             place x;
-            set_place(&x, DLAB_ELECTION_RING, ids, n, true);
-            for (uint32_t i = 0; i < n; i++) ask(&x, i, DLAB_ELECTION_REQUEST_BEGIN, 0, true);
+            set_place(&x, DLAB_LEADER_ELECTION_RING, ids, n, true);
+            for (uint32_t i = 0; i < n; i++) ask(&x, i, DLAB_LEADER_ELECTION_REQUEST_BEGIN, 0, true);
             run_to(&x.s, 1);
             agree(&x);
-            const uint32_t count = sent(&x, DLAB_ELECTION_MESSAGE_CANDIDATE);
+            const uint32_t count = sent(&x, DLAB_LEADER_ELECTION_MESSAGE_CANDIDATE);
             assert_int_equal(count, hops_by_hand(ids, n));
-            assert_int_equal(sent(&x, DLAB_ELECTION_MESSAGE_ANNOUNCEMENT), n);
+            assert_int_equal(sent(&x, DLAB_LEADER_ELECTION_MESSAGE_ANNOUNCEMENT), n);
             close_stage(&x.s);
             sum += count;
             orders++;
@@ -162,12 +165,12 @@ static void each_order_both_ways(void **state)
         for (uint32_t i = 0; i < n; i++) ids[i] = (uint16_t)(i + 1);
         do {
             place x;
-            set_place(&x, DLAB_ELECTION_HIRSCHBERG_SINCLAIR, ids, n, true);
-            for (uint32_t i = 0; i < n; i++) ask(&x, i, DLAB_ELECTION_REQUEST_BEGIN, 0, true);
+            set_place(&x, DLAB_LEADER_ELECTION_HIRSCHBERG_SINCLAIR, ids, n, true);
+            for (uint32_t i = 0; i < n; i++) ask(&x, i, DLAB_LEADER_ELECTION_REQUEST_BEGIN, 0, true);
             run_to(&x.s, 1);
             agree(&x);
-            const uint32_t count =
-                sent(&x, DLAB_ELECTION_MESSAGE_PROBE) + sent(&x, DLAB_ELECTION_MESSAGE_PROBE_REPLY);
+            const uint32_t count = sent(&x, DLAB_LEADER_ELECTION_MESSAGE_PROBE) +
+                                   sent(&x, DLAB_LEADER_ELECTION_MESSAGE_PROBE_REPLY);
             assert_int_equal(count, probes_by_hand(ids, n));
             assert_true(count <= 8 * n * (1 + phases(n)));
             close_stage(&x.s);
@@ -185,17 +188,18 @@ static void each_set_of_starters_of_the_bully(void **state)
     for (uint32_t set = 1; set < 1u << n; set++) {
         place x;
         uint32_t lowest = n;
-        set_place(&x, DLAB_ELECTION_BULLY, ids, n, true);
+        set_place(&x, DLAB_LEADER_ELECTION_BULLY, ids, n, true);
         for (uint32_t i = 0; i < n; i++) {
             if ((set >> i & 1u) == 0) continue;
-            ask(&x, i, DLAB_ELECTION_REQUEST_BEGIN, 0, true);
+            ask(&x, i, DLAB_LEADER_ELECTION_REQUEST_BEGIN, 0, true);
             lowest = ids[i] < lowest ? ids[i] : lowest;
         }
         run_to(&x.s, 1);
         agree(&x);
         const uint32_t k = n - lowest + 1;
-        if (sent(&x, DLAB_ELECTION_MESSAGE_ELECTION) > k * (k - 1) / 2) fail_msg("set %u", set);
-        assert_int_equal(sent(&x, DLAB_ELECTION_MESSAGE_ELECTION), sent(&x, DLAB_ELECTION_MESSAGE_ANSWER));
+        if (sent(&x, DLAB_LEADER_ELECTION_MESSAGE_ELECTION) > k * (k - 1) / 2) fail_msg("set %u", set);
+        assert_int_equal(sent(&x, DLAB_LEADER_ELECTION_MESSAGE_ELECTION),
+                         sent(&x, DLAB_LEADER_ELECTION_MESSAGE_ANSWER));
         close_stage(&x.s);
     }
 }
@@ -207,11 +211,11 @@ static void a_bully_takes_over(void **state)
     (void)state;
     const uint16_t ids[] = { 1, 2, 3 };
     place x;
-    set_place(&x, DLAB_ELECTION_BULLY, ids, 3, false);
+    set_place(&x, DLAB_LEADER_ELECTION_BULLY, ids, 3, false);
     run_to(&x.s, 1);
     assert_int_equal(dlab_world_crash(&x.s.world, 2, 0), DLAB_OK);
-    ask(&x, 0, DLAB_ELECTION_REQUEST_SUSPECT, 2, true);
-    ask(&x, 1, DLAB_ELECTION_REQUEST_SUSPECT, 2, false);
+    ask(&x, 0, DLAB_LEADER_ELECTION_REQUEST_SUSPECT, 2, true);
+    ask(&x, 1, DLAB_LEADER_ELECTION_REQUEST_SUSPECT, 2, false);
     run_to(&x.s, 2);
     tells(&x.s, "[    0.000 ms] node 0 starts\n"
                 "[    0.000 ms] node 1 starts\n"
@@ -240,9 +244,9 @@ static void worse_ids_are_swallowed(void **state)
     (void)state;
     const uint16_t ids[] = { 3, 1, 2 };
     place x;
-    set_place(&x, DLAB_ELECTION_RING, ids, 3, true);
-    ask(&x, 1, DLAB_ELECTION_REQUEST_BEGIN, 0, true);
-    ask(&x, 0, DLAB_ELECTION_REQUEST_BEGIN, 0, true);
+    set_place(&x, DLAB_LEADER_ELECTION_RING, ids, 3, true);
+    ask(&x, 1, DLAB_LEADER_ELECTION_REQUEST_BEGIN, 0, true);
+    ask(&x, 0, DLAB_LEADER_ELECTION_REQUEST_BEGIN, 0, true);
     run_to(&x.s, 1);
     tells(&x.s, "[    0.000 ms] node 0 starts\n"
                 "[    0.000 ms] node 1 starts\n"
@@ -276,7 +280,7 @@ static void a_lock_holder_believes_the_store_alone(void **state)
     (void)state;
     const uint16_t ids[] = { 1, 2 };
     place x;
-    set_place(&x, DLAB_ELECTION_LOCK, ids, 2, false);
+    set_place(&x, DLAB_LEADER_ELECTION_LOCK, ids, 2, false);
     run_to(&x.s, 4);
     for (uint32_t i = 0; i < 3; i += 2) {
         dlab_net_cut(&x.s.world.net, 1, i, 1);
@@ -344,7 +348,7 @@ static double overlap(double drift, double margin, int64_t *violations)
     assert_int_equal(dlab_params_default(&dlab_consensus_leader_election, &p, NULL), DLAB_OK);
     p.algorithm = DLAB_CONSENSUS_LEADER_ELECTION_ALGORITHM_LEASE;
     p.failure = DLAB_CONSENSUS_LEADER_ELECTION_FAILURE_CUT_OFF;
-    p.delay = law("0s");
+    p.delay = distribution_from("0s");
     p.drift = drift;
     p.clock_spread = DLAB_CONSENSUS_LEADER_ELECTION_CLOCK_SPREAD_WORST;
     p.lease_margin = margin;

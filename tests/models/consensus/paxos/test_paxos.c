@@ -73,7 +73,7 @@ static void explore_machine(void)
     dlab_exploration_free(&x);
 }
 
-static dlab_paxos_subject subject; /* it must not be moved */
+static dlab_paxos_search_target target; /* it must not be moved */
 
 static uint64_t explore_core(bool drops_stale, bool symmetry, bool notes)
 {
@@ -83,10 +83,10 @@ static uint64_t explore_core(bool drops_stale, bool symmetry, bool notes)
     const dlab_scope scope = { .operations = 2, .in_flight = 16 };
     dlab_cluster *cluster;
     dlab_error err = { .code = DLAB_OK };
-    dlab_paxos_subject_open(&subject, &group);
-    subject.subject.stale_stays_stale = drops_stale;
-    if (notes) subject.core.check = note_core;
-    assert_int_equal(dlab_cluster_open(&cluster, &subject.subject, &scope, 0, &err), DLAB_OK);
+    dlab_paxos_search_target_open(&target, &group);
+    target.target.stale_stays_stale = drops_stale;
+    if (notes) target.core.check = note_core;
+    assert_int_equal(dlab_cluster_open(&cluster, &target.target, &scope, 0, &err), DLAB_OK);
     dlab_exploration x = { .machine = dlab_cluster_machine(cluster), .symmetry = symmetry };
     if (notes) memset(seen, 0, sizeof seen);
     assert_int_equal(dlab_explore(&x, &err), DLAB_OK);

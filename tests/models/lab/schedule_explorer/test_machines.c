@@ -225,7 +225,7 @@ static void run_on(schedules *r, const whole *s, uint32_t now)
     r->broken += in_order;
 }
 
-static void threads_break_the_promise_in_one_order_only(void **state)
+static void threads_break_the_invariant_in_one_order_only(void **state)
 {
     static const struct {
         dlab_threads config;
@@ -303,7 +303,7 @@ int main(void)
         cmocka_unit_test(philosophers_get_stuck_if_all_begin_on_the_same_side),
         cmocka_unit_test(a_white_node_hides_that_another_is_active),
         cmocka_unit_test(a_single_notify_needs_a_large_buffer),
-        cmocka_unit_test(threads_break_the_promise_in_one_order_only),
+        cmocka_unit_test(threads_break_the_invariant_in_one_order_only),
         cmocka_unit_test(a_wrong_configuration_is_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -82,9 +82,9 @@ static void count_anew(const dlab_swim *s)
         once[s->running[member]] += dead;
         squared[s->running[member]] += (double)dead * dead;
         up += s->running[member];
-        carriers += s->nodes[member].news_count > 0;
-        for (uint32_t k = 1; k < s->nodes[member].news_count; k++)
-            assert_true(s->nodes[member].news[k - 1].sent <= s->nodes[member].news[k].sent);
+        carriers += s->nodes[member].updates_count > 0;
+        for (uint32_t k = 1; k < s->nodes[member].updates_count; k++)
+            assert_true(s->nodes[member].update[k - 1].sent <= s->nodes[member].update[k].sent);
     }
     assert_int_equal(up, s->up);
     assert_int_equal(carriers, s->carriers);
@@ -122,7 +122,7 @@ static void counts_are_kept_through_all_troubles(void **state)
         assert_int_equal(ctx.err.code, 0);
         assert_true(turn > 20000);
         assert_true(m.false_positives > 0);
-        assert_int_equal(m.promises.violations, 0);
+        assert_int_equal(m.invariants.violations, 0);
         dlab_swim_close(&s);
         dlab_arena_free(&ctx.arena);
     }
@@ -152,7 +152,7 @@ static double rounds_by_hand(uint32_t n, int32_t mode)
     return left[1];
 }
 
-static void the_law_of_rounds_is_that_of_all_contacts(void **state)
+static void the_theory_of_rounds_is_that_of_all_contacts(void **state)
 {
     dlab_memory memory = { 0 };
     dlab_ctx ctx = context(&memory, NULL);
@@ -163,7 +163,7 @@ static void the_law_of_rounds_is_that_of_all_contacts(void **state)
             double rounds;
             p.mode = mode;
             p.nodes = n;
-            assert_int_equal(dlab_rumour_law(&p, &rounds, &ctx), 0);
+            assert_int_equal(dlab_rumour_theory(&p, &rounds, &ctx), 0);
             assert_true(fabs(rounds - rounds_by_hand(n, mode)) < 1e-10);
         }
     dlab_arena_free(&ctx.arena);
@@ -199,7 +199,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(views_are_a_table_of_all_pairs),
         cmocka_unit_test(counts_are_kept_through_all_troubles),
-        cmocka_unit_test(the_law_of_rounds_is_that_of_all_contacts),
+        cmocka_unit_test(the_theory_of_rounds_is_that_of_all_contacts),
         cmocka_unit_test(the_order_of_claims_does_not_matter),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -40,30 +40,32 @@ static bool same_node(const dlab_swim *s, uint32_t i, const swim_member *m)
     if (m->down || !s->running[i]) return m->down == !s->running[i];
     for (uint32_t k = 0; k < s->count; k++)
         if (k != i && m->view[k] != dlab_opinions_get(&s->views, i, k)) return false;
-    for (uint32_t k = 0; k < n->news_count; k++)
-        difference += weight(n->news[k].member, n->news[k].claim, n->news[k].sent);
-    for (uint32_t k = 0; k < m->news_count; k++)
-        difference -= weight(m->news[k].member, m->news[k].claim, m->news[k].sent);
+    for (uint32_t k = 0; k < n->updates_count; k++)
+        difference += weight(n->update[k].member, n->update[k].claim, n->update[k].sent);
+    for (uint32_t k = 0; k < m->updates_count; k++)
+        difference -= weight(m->update[k].member, m->update[k].claim, m->update[k].sent);
     return difference == 0 && same_order(s, n, m) && m->incarnation == n->incarnation &&
            m->awareness == n->awareness && m->ticket == n->ticket && m->waiting == n->waiting &&
            (!n->waiting || m->target == n->target);
 }
 
-static bool same_message(const dlab_letter *letter, uint32_t to, const swim_message *m)
+static bool same_message(const dlab_swim_message_kind *message, uint32_t to, const swim_message *m)
 {
     uint64_t difference = 0;
-    for (uint32_t k = 0; k < letter->count; k++)
-        difference += weight(letter->news[k].member, letter->news[k].claim, 0);
+    for (uint32_t k = 0; k < message->count; k++)
+        difference += weight(message->update[k].member, message->update[k].claim, 0);
     for (uint32_t k = 0; k < m->count; k++)
-        difference -= weight(m->news[k].member_and_claim >> SWIM_CLAIM_BITS,
-                             m->news[k].member_and_claim & CLAIM_MAX, 0);
-    return difference == 0 && m->kind == letter->kind && m->from == letter->from && m->to == to &&
-           (m->kind > DLAB_LETTER_NACK || (m->origin == letter->origin && m->ticket == letter->ticket));
+        difference -= weight(m->update[k].member_and_claim >> SWIM_CLAIM_BITS,
+                             m->update[k].member_and_claim & CLAIM_MAX, 0);
+    return difference == 0 && m->kind == message->kind && m->from == message->from && m->to == to &&
+           (m->kind > DLAB_SWIM_MESSAGE_NACK ||
+            (m->origin == message->origin && m->ticket == message->ticket));
 }
 
 static bool is_event(const dlab_slot *slot, const swim_message *m)
 {
-    if (slot->kind == DLAB_SWIM_LETTER) return same_message((dlab_letter *)(uintptr_t)slot->a, slot->node, m);
+    if (slot->kind == DLAB_SWIM_MESSAGE)
+        return same_message((dlab_swim_message_kind *)(uintptr_t)slot->a, slot->node, m);
     return slot->kind == DLAB_SWIM_NACK && m->kind == SWIM_NACK_TIMER && m->to == slot->node &&
            m->origin == slot->a && m->ticket == slot->b;
 }
@@ -80,10 +82,10 @@ static bool lose_alike(const dlab_swim *s, swim_state *state)
         if (slot->word == 0) continue;
         while (i < state->flying && ((kept >> i & 1) != 0 || !is_event(slot, &state->flight[i]))) i++;
         if (i < state->flying) kept |= UINT64_C(1) << i;
-        if (i < state->flying || slot->kind != DLAB_SWIM_LETTER) continue;
-        const dlab_letter *letter = (dlab_letter *)(uintptr_t)slot->a;
-        if (letter->count > 0 || letter->kind == DLAB_LETTER_PING || letter->kind == DLAB_LETTER_ASK ||
-            letter->kind == DLAB_LETTER_QUESTION)
+        if (i < state->flying || slot->kind != DLAB_SWIM_MESSAGE) continue;
+        const dlab_swim_message_kind *message = (dlab_swim_message_kind *)(uintptr_t)slot->a;
+        if (message->count > 0 || message->kind == DLAB_SWIM_MESSAGE_PING ||
+            message->kind == DLAB_SWIM_MESSAGE_ASK || message->kind == DLAB_SWIM_MESSAGE_QUESTION)
             return false;
     }
     for (uint32_t i = 0; i < state->flying; i++)

@@ -68,11 +68,11 @@ typedef struct counts {
 } counts;
 
 /* Take each set of links of a mesh away, link by link from the bits of a number. */
-static counts over_all_sets(uint32_t n, double q, dlab_cut_law *law)
+static counts over_all_sets(uint32_t n, double q, dlab_cut_theory *theory)
 {
     counts c = { 0 };
     const uint32_t links = n * (n - 1) / 2;
-    *law = (dlab_cut_law){ 0 };
+    *theory = (dlab_cut_theory){ 0 };
     for (uint64_t mask = 0; mask < UINT64_C(1) << links; mask++) {
         dlab_reach reach;
         dlab_reach_whole(&reach, n);
@@ -89,9 +89,9 @@ static counts over_all_sets(uint32_t n, double q, dlab_cut_law *law)
         c.majority += 2 * known.largest > n;
         c.leader += known.leader >= 0;
         c.transitive += known.transitive;
-        law->connected += weight * (known.components == 1);
-        law->majority += weight * (2 * known.largest > n);
-        law->quorum += weight * known.quorum_nodes / n;
+        theory->connected += weight * (known.components == 1);
+        theory->majority += weight * (2 * known.largest > n);
+        theory->quorum += weight * known.quorum_nodes / n;
         const int32_t shape = dlab_reach_shape(&reach);
         assert_int_equal(shape == DLAB_CUT_SHAPE_WHOLE, mask == 0);
         assert_int_equal(shape == DLAB_CUT_SHAPE_COMPLETE, mask != 0 && known.transitive);
@@ -102,12 +102,12 @@ static counts over_all_sets(uint32_t n, double q, dlab_cut_law *law)
 
 /* Connected labelled graphs (OEIS A001187) and partitions of a set (Bell numbers) are in every handbook; a
  * connected majority of five always has a node with two links, of six it may be a path without a leader. */
-static void every_set_of_links_is_judged_as_by_hand(void **state)
+static void every_set_of_links_is_checked_as_by_hand(void **state)
 {
     static const uint64_t connected[] = { 0, 1, 1, 4, 38, 728, 26704 }, bell[] = { 1, 1, 2, 5, 15, 52, 203 };
     (void)state;
     for (uint32_t n = 2; n <= 6; n++) {
-        dlab_cut_law unused;
+        dlab_cut_theory unused;
         const counts c = over_all_sets(n, 0.5, &unused);
         print_message(
             "%u nodes: %llu sets, %llu connected, %llu with a connected majority, %llu with a leader\n", n,
@@ -136,26 +136,27 @@ static double gilbert(uint32_t nodes, double q)
     return (double)known[nodes];
 }
 
-static void the_law_of_random_links_has_two_witnesses(void **state)
+static void the_theory_of_random_links_has_two_witnesses(void **state)
 {
     static const double qs[] = { 0, 0.1, 0.5, 0.9, 1 };
     (void)state;
     for (size_t k = 0; k < sizeof qs / sizeof qs[0]; k++) {
         dlab_memory memory = { 0 };
         dlab_ctx ctx = context(&memory);
-        dlab_cut_law law, sum;
+        dlab_cut_theory theory, sum;
         for (uint32_t n = 2; n <= 14; n++) {
-            assert_int_equal(dlab_cut_law_of(n, qs[k], &law, &ctx), DLAB_OK);
-            assert_true(fabs(law.connected - gilbert(n, qs[k])) < 1e-12);
+            assert_int_equal(dlab_cut_theory_of(n, qs[k], &theory, &ctx), DLAB_OK);
+            assert_true(fabs(theory.connected - gilbert(n, qs[k])) < 1e-12);
             if (n > 5) continue;
             (void)over_all_sets(n, qs[k], &sum);
-            assert_true(fabs(law.connected - sum.connected) < 1e-12);
-            assert_true(fabs(law.majority - sum.majority) < 1e-12);
-            assert_true(fabs(law.quorum - sum.quorum) < 1e-12);
+            assert_true(fabs(theory.connected - sum.connected) < 1e-12);
+            assert_true(fabs(theory.majority - sum.majority) < 1e-12);
+            assert_true(fabs(theory.quorum - sum.quorum) < 1e-12);
         }
         /* The largest cluster the model takes: still probabilities, and in order. */
-        assert_int_equal(dlab_cut_law_of(DLAB_CUT_NODES_MAX, qs[k], &law, &ctx), DLAB_OK);
-        assert_true(law.connected >= 0 && law.majority <= 1 + 1e-12 && law.connected <= law.majority + 1e-12);
+        assert_int_equal(dlab_cut_theory_of(DLAB_CUT_NODES_MAX, qs[k], &theory, &ctx), DLAB_OK);
+        assert_true(theory.connected >= 0 && theory.majority <= 1 + 1e-12 &&
+                    theory.connected <= theory.majority + 1e-12);
         dlab_arena_free(&ctx.arena);
     }
 }
@@ -266,7 +267,7 @@ static void draws_meet_each_set_alike(void **state)
 }
 
 /* Windows of k probes: false alarms loss^k, the mean wait, and what a quiet network does exactly. */
-static void verdicts_follow_their_law(void **state)
+static void verdicts_follow_their_theory(void **state)
 {
     enum { RUNS = 200000 };
     (void)state;
@@ -312,12 +313,12 @@ static void verdicts_follow_their_law(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_set_of_links_is_judged_as_by_hand),
-        cmocka_unit_test(the_law_of_random_links_has_two_witnesses),
+        cmocka_unit_test(every_set_of_links_is_checked_as_by_hand),
+        cmocka_unit_test(the_theory_of_random_links_has_two_witnesses),
         cmocka_unit_test(walks_meet_each_set_once),
         cmocka_unit_test(a_complete_partition_leaves_two_groups),
         cmocka_unit_test(draws_meet_each_set_alike),
-        cmocka_unit_test(verdicts_follow_their_law),
+        cmocka_unit_test(verdicts_follow_their_theory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -207,7 +207,7 @@ static void a_log_remembers_a_position(void **state)
 }
 
 /* The planted bug: the client has been told ok when the server dies with the work undone. */
-static void a_promise_is_broken(void **state)
+static void a_invariant_is_broken(void **state)
 {
     (void)state;
     params p = quiet_call();
@@ -351,7 +351,7 @@ int main(void)
         cmocka_unit_test(a_key_answers_a_retry_from_memory),
         cmocka_unit_test(a_queue_moves_the_question),
         cmocka_unit_test(a_log_remembers_a_position),
-        cmocka_unit_test(a_promise_is_broken),
+        cmocka_unit_test(a_invariant_is_broken),
         cmocka_unit_test(a_key_is_forgotten),
         cmocka_unit_test(a_broker_keeps_what_it_has_confirmed),
         cmocka_unit_test(a_broker_without_its_disk_is_found_out),

@@ -14,9 +14,9 @@ enum { CALLS = 1 };
 
 /* Both are caught in every way that matters, with the probability they must have; without them no pattern
  * breaks a promise. */
-static void planted_bugs_break_promises(void **state)
+static void planted_bugs_break_invariants(void **state)
 {
-    call_law l;
+    call_theory l;
     size_t ways;
     (void)state;
     for (int medium = 0; medium < 3; medium++) {
@@ -165,7 +165,7 @@ static void a_full_server_refuses(void **state)
     (void)state;
     for (int medium = 0; medium < 3; medium++) {
         params p = quiet_call();
-        p.calls = DLAB_RPC_ROOM_MAX + 76;
+        p.calls = DLAB_RPC_CAPACITY_MAX + 76;
         p.medium = medium;
         p.think_time = constant(0);
         p.service = constant(100);
@@ -184,7 +184,7 @@ static void a_full_server_refuses(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(planted_bugs_break_promises),
+        cmocka_unit_test(planted_bugs_break_invariants),
         cmocka_unit_test(a_recorded_run_replays),
         cmocka_unit_test(the_table_of_calls_agrees_with_the_metrics),
         cmocka_unit_test(backoffs_grow),

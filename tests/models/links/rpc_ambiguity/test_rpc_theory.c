@@ -11,10 +11,10 @@
 
 static const char *const media[] = { "call", "queue", "log" };
 
-static void same_law(const call_law *a, const call_law *b, const char *what, const params *p)
+static void same_theory(const call_theory *a, const call_theory *b, const char *what, const params *p)
 {
     const long double *x = (const long double *)(const void *)a, *y = (const long double *)(const void *)b;
-    for (int k = 0; k < LAW_NUMBERS; k++)
+    for (int k = 0; k < THEORY_NUMBERS; k++)
         if (!(fabsl(x[k] - y[k]) <= 1e-12L))
             fail_msg(
                 "%s: number %d of the law is %.15Lg against %.15Lg (medium %s, retries %d, deliveries %d, "
@@ -42,22 +42,22 @@ typedef struct tally {
 /* Enumeration against brute force, and against theory where there is one. */
 static void try_scope(const params *p, tally *t)
 {
-    call_law walked, played, known;
+    call_theory walked, played, known;
     size_t ways = 0;
     dlab_error err = { 0 };
     if (enumerate_call(p, &walked, &ways, &err)) fail_msg("%s", err.text);
     brute_force(p, &played);
     assert_true(fabsl(walked.weight - 1) <= 1e-12);
     assert_true(walked.violations == 0);
-    same_law(&walked, &played, "enumeration against brute force", p);
+    same_theory(&walked, &played, "enumeration against brute force", p);
     t->scopes++;
     t->ways += ways;
     if (!theory_of(p, &known)) return;
-    same_law(&walked, &known, "enumeration against theory", p);
+    same_theory(&walked, &known, "enumeration against theory", p);
     t->with_theory++;
 }
 
-static void a_direct_call_has_its_law(void **state)
+static void a_direct_call_has_its_theory(void **state)
 {
     tally t = { 0 };
     (void)state;
@@ -81,7 +81,7 @@ static void a_key_that_expires_is_a_key_or_none(void **state)
     (void)state;
     for (int retries = 0; retries <= 3; retries++)
         for (int k = 0; k < 2; k++) {
-            call_law expiring, other, known;
+            call_theory expiring, other, known;
             size_t ways;
             dlab_error err = { 0 };
             params p = troubled(DLAB_LINKS_RPC_AMBIGUITY_MEDIUM_CALL, retries);
@@ -89,14 +89,14 @@ static void a_key_that_expires_is_a_key_or_none(void **state)
             p.dedup_ttl = k == 0 ? 60 : 0.05;
             assert_int_equal(enumerate_call(&p, &expiring, &ways, &err), DLAB_OK);
             assert_true(theory_of(&p, &known));
-            same_law(&expiring, &known, "expiring keys against theory", &p);
+            same_theory(&expiring, &known, "expiring keys against theory", &p);
             p.dedup = k == 0 ? DLAB_LINKS_RPC_AMBIGUITY_DEDUP_KEY : DLAB_LINKS_RPC_AMBIGUITY_DEDUP_NONE;
             assert_int_equal(enumerate_call(&p, &other, &ways, &err), DLAB_OK);
-            same_law(&expiring, &other, "expiring keys", &p);
+            same_theory(&expiring, &other, "expiring keys", &p);
         }
 }
 
-static void brokered_calls_have_their_law(void **state)
+static void brokered_calls_have_their_theory(void **state)
 {
     static const int sizes[][2] = { { 0, 1 }, { 0, 3 }, { 1, 2 }, { 2, 1 } }; /* retries, deliveries */
     tally t = { 0 };
@@ -148,7 +148,7 @@ static void textbook_formulas_come_out(void **state)
     for (int medium = 0; medium < 3; medium++)
         for (size_t k = 0; k < sizeof losses / sizeof losses[0]; k++) {
             const double loss = losses[k];
-            call_law known;
+            call_theory known;
             params p = quiet_call();
             p.medium = medium;
             p.request_loss = p.reply_loss = loss;
@@ -173,7 +173,7 @@ static void the_ambiguity_moves_to_the_acknowledgement(void **state)
 {
     (void)state;
     for (int medium = 1; medium < 3; medium++) {
-        call_law known;
+        call_theory known;
         params p = troubled(medium, 0);
         p.max_deliveries = 1000;
         p.calls = 100;
@@ -202,7 +202,7 @@ static void add(dlab_ratio *to, const dlab_ratio *r) { to->num += r->num, to->de
 static void simulate(const params *p)
 {
     enum { REPS = 20 };
-    call_law known;
+    call_theory known;
     metrics all;
     outcome o = run_rows(&(dlab_sweep){ .threads = 1 }, &dlab_links_rpc_ambiguity, p, 1, REPS);
     if (o.err.code) fail_msg("%s", o.err.text);
@@ -249,7 +249,7 @@ static void simulation_agrees_with_theory(void **state)
 /* Where attempts may overlap there is no theory, and it says so. */
 static void theory_is_silent_where_it_does_not_hold(void **state)
 {
-    call_law known;
+    call_theory known;
     (void)state;
     params p = troubled(DLAB_LINKS_RPC_AMBIGUITY_MEDIUM_CALL, 2);
     assert_true(theory_of(&p, &known));
@@ -274,9 +274,9 @@ static void theory_is_silent_where_it_does_not_hold(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_direct_call_has_its_law),
+        cmocka_unit_test(a_direct_call_has_its_theory),
         cmocka_unit_test(a_key_that_expires_is_a_key_or_none),
-        cmocka_unit_test(brokered_calls_have_their_law),
+        cmocka_unit_test(brokered_calls_have_their_theory),
         cmocka_unit_test(brokered_retries_without_crashes_have_a_theory),
         cmocka_unit_test(textbook_formulas_come_out),
         cmocka_unit_test(the_ambiguity_moves_to_the_acknowledgement),

@@ -73,7 +73,7 @@ static const char *explore(const dlab_consumers_params *p, int32_t bug, dlab_sco
     return broken;
 }
 
-static void every_variant_keeps_its_promises_and_shows_the_bugs(void **state)
+static void every_variant_keeps_its_invariants_and_shows_the_bugs(void **state)
 {
     (void)state;
     for (int32_t k = 0; k < 64; k++) {
@@ -98,7 +98,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_are_balanced_and_sticky_moves_the_fewest),
-        cmocka_unit_test(every_variant_keeps_its_promises_and_shows_the_bugs),
+        cmocka_unit_test(every_variant_keeps_its_invariants_and_shows_the_bugs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -46,7 +46,7 @@ static void trees_of_services_are_stored_in_every_way(void **state)
     for (size_t k = 0; k < sizeof changes / sizeof changes[0]; k++) {
         outcome o = run_with(base, changes[k], (dlab_sweep){ 0 });
         assert_string_equal(o.err.text, "");
-        const dlab_tracing_metrics *m = metrics_row(&o, 0);
+        const dlab_trace_pipeline_metrics *m = metrics_row(&o, 0);
         assert_true(m->kept_ratio.num > 0 && m->complete_ratio.num <= m->intact_ratio.num);
         assert_true(m->stored_bytes.num <= m->exported_bytes.num);
         drop(&o);

@@ -62,17 +62,17 @@ static int largest_first(const void *a, const void *b)
 
 static void simulate(witness *w, const char *gaps, double rate, const char *works, int servers, int capacity)
 {
-    dlab_distribution law;
+    dlab_distribution distribution;
     dlab_sampler gap, work;
     dlab_rng gap_rng, work_rng;
     static int64_t sorted[JOBS];
     int accepted = 0;
     int64_t now = 0;
     const uint64_t key = dlab_row_key(1, DLAB_POINT_SHARED, 0);
-    assert_int_equal(dlab_distribution_parse(gaps, "s", NULL, NULL, &law, NULL), DLAB_OK);
-    assert_int_equal(dlab_sampler_init(&gap, &law, NULL, 1 / rate, NULL, NULL), DLAB_OK);
-    assert_int_equal(dlab_distribution_parse(works, "s", NULL, NULL, &law, NULL), DLAB_OK);
-    assert_int_equal(dlab_sampler_init(&work, &law, NULL, 0, NULL, NULL), DLAB_OK);
+    assert_int_equal(dlab_distribution_parse(gaps, "s", NULL, NULL, &distribution, NULL), DLAB_OK);
+    assert_int_equal(dlab_sampler_init(&gap, &distribution, NULL, 1 / rate, NULL, NULL), DLAB_OK);
+    assert_int_equal(dlab_distribution_parse(works, "s", NULL, NULL, &distribution, NULL), DLAB_OK);
+    assert_int_equal(dlab_sampler_init(&work, &distribution, NULL, 0, NULL, NULL), DLAB_OK);
     dlab_rng_open(&gap_rng, key, DLAB_PURPOSE_ARRIVAL, 0);
     dlab_rng_open(&work_rng, key, DLAB_PURPOSE_SERVICE, 0);
     for (int i = 0; i < JOBS; i++) {

@@ -92,7 +92,7 @@ static void operate(int discipline, dlab_ctx *ctx)
     static naive n;
     dlab_line line;
     dlab_rng rng;
-    const dlab_serve what = { .is = { .discipline = discipline, .lifo_threshold = THRESHOLD } };
+    const dlab_station_setup what = { .is = { .discipline = discipline, .lifo_threshold = THRESHOLD } };
     dlab_job *in_service = NULL;
     n.count = 0;
     dlab_rng_seed(&rng, 1, 2, (uint64_t)discipline);
@@ -143,7 +143,7 @@ static void random_takes_anybody_alike(void **state)
     enum { JOBS = 10, ROUNDS = 100000 };
     dlab_memory memory = { 0 };
     dlab_ctx ctx = { .key = 8, .arena = { .memory = &memory } };
-    const dlab_serve what = { .is.discipline = DLAB_DISCIPLINE_RANDOM };
+    const dlab_station_setup what = { .is.discipline = DLAB_DISCIPLINE_RANDOM };
     dlab_line line;
     double taken[JOBS] = { 0 }, chi_square = 0;
     (void)state;
@@ -167,7 +167,7 @@ static void growth_that_fails_says_so(void **state)
     for (uint64_t fail_at = 1;; fail_at++) {
         dlab_memory memory = { .fail_at = fail_at };
         dlab_ctx ctx = { .key = 9, .arena = { .memory = &memory } };
-        const dlab_serve what = { .is.discipline = DLAB_DISCIPLINE_SRPT }; /* jobs and an array */
+        const dlab_station_setup what = { .is.discipline = DLAB_DISCIPLINE_SRPT }; /* jobs and an array */
         dlab_line line;
         int64_t pushed = 0;
         bool failed = false;

@@ -11,11 +11,11 @@
 
 #include "models/replication/crdt_replica/crdt_replica.h"
 
-enum { ROOM = 16, OPS = 6, TYPES = DLAB_CRDT_RGA + 1 };
+enum { CAPACITY = 16, OPS = 6, TYPES = DLAB_CRDT_RGA + 1 };
 
 typedef struct replica {
     dlab_crdt s;
-    dlab_crdt_entry entries[ROOM];
+    dlab_crdt_entry entries[CAPACITY];
 } replica;
 
 static dlab_crdt_system system_of(int32_t type, int32_t propagation)
@@ -200,8 +200,8 @@ static void a_text_reads_as_a_list_does(void **state)
     (void)state;
     for (int round = 0; round < 3000; round++) {
         replica r[3] = { 0 }, all = { 0 };
-        const dlab_crdt_entry *list[ROOM + 1];
-        uint32_t order[ROOM], scratch[2 * ROOM + 1], count = 0;
+        const dlab_crdt_entry *list[CAPACITY + 1];
+        uint32_t order[CAPACITY], scratch[2 * CAPACITY + 1], count = 0;
         for (int k = 0; k < 10; k++) {
             dice = dice * UINT64_C(6364136223846793005) + 1442695040888963407u;
             const uint32_t self = (uint32_t)(dice >> 33) % 3, other = (uint32_t)(dice >> 40) % 3;

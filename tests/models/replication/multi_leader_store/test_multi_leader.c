@@ -16,23 +16,23 @@
 enum { SITES = 3, HISTORIES = 20000, STEPS = 12 };
 
 typedef struct place { /* a cell with room for its vectors */
-    ml_cell cell;
+    multi_leader_cell cell;
     uint32_t vectors[2 * SITES];
 } place;
 
-static dlab_ml store(int32_t resolution, bool bug)
+static dlab_multi_leader_store store(int32_t resolution, bool bug)
 {
-    dlab_ml c = {
+    dlab_multi_leader_store c = {
         .p = { .sites = SITES, .resolution = resolution, .timestamp_step = 1e-6, .site_timeout = 1 },
         .clients = { .keys = 1 },
         .bugs = { .keeps_arrival = bug }
     };
-    (void)dlab_ml_core(&c);
+    (void)dlab_multi_leader_store_core(&c);
     return c;
 }
 
 /* Sites write, and hear of each other, at random. Clocks are coarse and off, so timestamps repeat. */
-static void live(const dlab_ml *c, place *sites, dlab_rng *rng)
+static void live(const dlab_multi_leader_store *c, place *sites, dlab_rng *rng)
 {
     memset(sites, 0, SITES * sizeof *sites);
     for (uint32_t k = 1; k <= STEPS; k++) {
@@ -40,17 +40,20 @@ static void live(const dlab_ml *c, place *sites, dlab_rng *rng)
                        other = (uint32_t)dlab_rng_below(rng, SITES);
         bool conflict;
         if (dlab_rng_below(rng, 2) == 0)
-            dlab_ml_put(c, &sites[site].cell, site, k, 1000 * (int64_t)dlab_rng_below(rng, 4));
-        else if (site != other) (void)dlab_ml_join(c, &sites[site].cell, &sites[other].cell, &conflict);
+            dlab_multi_leader_store_put(c, &sites[site].cell, site, k,
+                                        1000 * (int64_t)dlab_rng_below(rng, 4));
+        else if (site != other)
+            (void)dlab_multi_leader_store_join(c, &sites[site].cell, &sites[other].cell, &conflict);
     }
 }
 
 /* The cells at these places, joined one after the other; who wrote last does not matter. */
-static place join(const dlab_ml *c, const place *sites, const int *order, size_t count)
+static place join(const dlab_multi_leader_store *c, const place *sites, const int *order, size_t count)
 {
     place all = sites[order[0]];
     bool conflict;
-    for (size_t i = 1; i < count; i++) (void)dlab_ml_join(c, &all.cell, &sites[order[i]].cell, &conflict);
+    for (size_t i = 1; i < count; i++)
+        (void)dlab_multi_leader_store_join(c, &all.cell, &sites[order[i]].cell, &conflict);
     all.cell.writer = 0;
     return all;
 }
@@ -59,7 +62,7 @@ static int disagreements(int32_t resolution, bool bug)
 {
     static const int orders[][4] = { { 0, 1, 2, 0 }, { 0, 2, 1, 2 }, { 1, 0, 2, 1 },
                                      { 1, 2, 0, 0 }, { 2, 0, 1, 2 }, { 2, 1, 0, 1 } };
-    const dlab_ml c = store(resolution, bug);
+    const dlab_multi_leader_store c = store(resolution, bug);
     dlab_rng rng;
     int found = 0;
     dlab_rng_seed(&rng, 38, 0, 0);
@@ -78,30 +81,31 @@ static int disagreements(int32_t resolution, bool bug)
 static void joining_is_the_same_in_every_order(void **state)
 {
     (void)state;
-    for (int32_t resolution = DLAB_ML_LAST_WRITER; resolution <= DLAB_ML_COUNTER; resolution++)
+    for (int32_t resolution = DLAB_MULTI_LEADER_STORE_LAST_WRITER;
+         resolution <= DLAB_MULTI_LEADER_STORE_COUNTER; resolution++)
         assert_int_equal(disagreements(resolution, false), 0);
-    assert_true(disagreements(DLAB_ML_LAST_WRITER, true) > 1000);
+    assert_true(disagreements(DLAB_MULTI_LEADER_STORE_LAST_WRITER, true) > 1000);
 }
 
 /* Each write is somewhere: in the counter, or replaced by one that knew it. */
 static void a_write_replaces_only_what_its_site_knew(void **state)
 {
-    const dlab_ml c = store(DLAB_ML_SIBLINGS, false);
+    const dlab_multi_leader_store c = store(DLAB_MULTI_LEADER_STORE_SIBLINGS, false);
     place sites[SITES] = { 0 };
     bool conflict;
     (void)state;
-    dlab_ml_put(&c, &sites[0].cell, 0, 1, 0);
-    dlab_ml_put(&c, &sites[1].cell, 1, 2, 0);
-    assert_int_equal(dlab_ml_join(&c, &sites[2].cell, &sites[0].cell, &conflict), 1);
+    dlab_multi_leader_store_put(&c, &sites[0].cell, 0, 1, 0);
+    dlab_multi_leader_store_put(&c, &sites[1].cell, 1, 2, 0);
+    assert_int_equal(dlab_multi_leader_store_join(&c, &sites[2].cell, &sites[0].cell, &conflict), 1);
     assert_false(conflict);
-    assert_int_equal(dlab_ml_join(&c, &sites[2].cell, &sites[1].cell, &conflict), 1);
+    assert_int_equal(dlab_multi_leader_store_join(&c, &sites[2].cell, &sites[1].cell, &conflict), 1);
     assert_true(conflict);
-    assert_int_equal(dlab_ml_several(&c, &sites[2].cell), 2);
-    dlab_ml_put(&c, &sites[2].cell, 2, 3, 0);
-    assert_int_equal(dlab_ml_several(&c, &sites[2].cell), 1);
-    assert_int_equal(dlab_ml_join(&c, &sites[0].cell, &sites[2].cell, &conflict), 2);
+    assert_int_equal(dlab_multi_leader_store_several(&c, &sites[2].cell), 2);
+    dlab_multi_leader_store_put(&c, &sites[2].cell, 2, 3, 0);
+    assert_int_equal(dlab_multi_leader_store_several(&c, &sites[2].cell), 1);
+    assert_int_equal(dlab_multi_leader_store_join(&c, &sites[0].cell, &sites[2].cell, &conflict), 2);
     assert_false(conflict);
-    assert_int_equal(dlab_ml_visible(&c, &sites[0].cell), 3);
+    assert_int_equal(dlab_multi_leader_store_visible(&c, &sites[0].cell), 3);
 }
 
 int main(void)

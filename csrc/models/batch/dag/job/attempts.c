@@ -26,9 +26,10 @@ static double draw_fate(job *j, job_worker *w, double error_probability, double 
         w->fate = OUTCOME_FAILED;
         duration *= dlab_rng_unit(&j->faults);
     }
-    const double life = j->p->crash_rate > 0 ? dlab_rng_exponential(&j->faults) / j->p->crash_rate : INFINITY;
-    if (life < duration) w->fate = OUTCOME_CRASHED;
-    return fmin(life, duration);
+    const double lifetime =
+        j->p->crash_rate > 0 ? dlab_rng_exponential(&j->faults) / j->p->crash_rate : INFINITY;
+    if (lifetime < duration) w->fate = OUTCOME_CRASHED;
+    return fmin(lifetime, duration);
 }
 
 /* When the dispatcher stops believing in an attempt; INT64_MAX if the worker reports back in time. */
@@ -89,7 +90,7 @@ void dlab_dag_launch(job *j, uint32_t worker, uint32_t task, bool copy)
     j->m->extra_load.num += copy;
     j->m->copy_wins.den += copy;
     if (first) count_start(j, s, t, w->start);
-    if (!copy) dlab_dag_watch(j, worker);
+    if (!copy) dlab_dag_monitor(j, worker);
 }
 
 static void record(job *j, uint32_t worker, int32_t outcome, double spent)
@@ -148,7 +149,7 @@ static void write_off(job *j, uint32_t task)
     job_task *t = task_of(j, task);
     if (t->settled) return;
     if (--t->holders > 0) {
-        if (t->running != NOBODY) dlab_dag_watch(j, t->running);
+        if (t->running != NOBODY) dlab_dag_monitor(j, t->running);
     } else if (t->errors >= j->p->max_attempts) {
         t->settled = true;
         j->stages[t->stage].now.totals.dead_letters++;

@@ -14,7 +14,7 @@ void dlab_dag_release(job *j, uint32_t worker)
     mark_due(j, worker);
 }
 
-static bool has_room(const job_stage *s)
+static bool has_capacity(const job_stage *s)
 {
     return s->is->row.concurrency == 0 || s->now.running < s->is->row.concurrency;
 }
@@ -25,7 +25,7 @@ static uint32_t next_task(job *j)
     dlab_buffer *best = NULL;
     for (job_stage *s = j->stages; s < j->stages + j->plan->count; s++) {
         while (s->ready.count > 0 && task_of(j, top_of(&s->ready)->id)->settled) dlab_dag_pop(&s->ready);
-        if (s->ready.count > 0 && has_room(s) &&
+        if (s->ready.count > 0 && has_capacity(s) &&
             (best == NULL || dlab_heap_precedes(top_of(&s->ready), top_of(best))))
             best = &s->ready;
     }
@@ -52,7 +52,7 @@ static void deal(job *j)
     j->now.due = 0;
 }
 
-void dlab_dag_watch(job *j, uint32_t worker)
+void dlab_dag_monitor(job *j, uint32_t worker)
 {
     const job_worker *w = &j->workers[worker];
     if (j->p->speculate_at < 0) return;
@@ -102,7 +102,7 @@ static int64_t speculate(job *j, job_stage *s)
     int64_t next = INT64_MAX;
     uint32_t passed = 0; /* attempts on the only host that has idle workers, set aside in `due` */
     while (s->suspects.count > 0 && j->now.idle.first != NOBODY && (double)j->now.copies < cap &&
-           has_room(s) && !dlab_step(j->ctx, 1)) {
+           has_capacity(s) && !dlab_step(j->ctx, 1)) {
         const dlab_heap_entry entry = *top_of(&s->suspects);
         const job_worker *w = &j->workers[entry.id];
         const bool valid = runs_alone(j, &entry);
@@ -123,7 +123,7 @@ static int64_t speculate(job *j, job_stage *s)
     }
     while (passed > 0) {
         j->workers[j->due[--passed]].due = false;
-        dlab_dag_watch(j, j->due[passed]);
+        dlab_dag_monitor(j, j->due[passed]);
     }
     return next;
 }

@@ -149,7 +149,7 @@ void dlab_dag_expire(job *j, uint32_t task);
 /* dispatch.c: a worker is free; give free workers tasks, then copies; what speculation has to know. */
 void dlab_dag_release(job *j, uint32_t worker);
 void dlab_dag_dispatch(job *j);
-void dlab_dag_watch(job *j, uint32_t worker);
+void dlab_dag_monitor(job *j, uint32_t worker);
 void dlab_dag_note_duration(job *j, job_stage *s, int64_t duration);
 
 #endif

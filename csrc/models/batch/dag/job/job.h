@@ -140,11 +140,11 @@ dlab_dag_plan *dlab_dag_plan_of(const dlab_dag_params *p, dlab_ctx *ctx);
 int dlab_dag_run(const dlab_dag_params *p, const dlab_dag_plan *plan, dlab_dag_metrics *m, dlab_ctx *ctx);
 
 /* Closed forms; NaN where none holds. */
-typedef struct dlab_dag_law {
+typedef struct dlab_dag_theory {
     double mean, p50, p90, p99; /* of the makespan */
     double work, expired_fraction;
-} dlab_dag_law;
+} dlab_dag_theory;
 
-dlab_dag_law dlab_dag_expect(const dlab_dag_params *p, const dlab_pool *pool);
+dlab_dag_theory dlab_dag_expect(const dlab_dag_params *p, const dlab_pool *pool);
 
 #endif

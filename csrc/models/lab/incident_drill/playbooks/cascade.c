@@ -39,11 +39,11 @@ static const dlab_drill_action actions[] = {
 /* db is the narrowest service, unless the index is the one that loses replicas. */
 static int draw(dlab_drill *drill, dlab_rng *rng)
 {
-    dlab_system *s = drill->state;
+    dlab_analytic *s = drill->state;
     const bool indexed = dlab_rng_unit(rng) < 0.5 || drill->place == INDEX;
     const double load = dlab_system_between(rng, 0.66, 0.72), subtle = (drill->difficulty - 1) / 2.0;
     const double index_load = drill->place == INDEX ? load : 0.4;
-    *s = (dlab_system){
+    *s = (dlab_analytic){
         .count = indexed ? PLACES : INDEX,
         .harm = harms[drill->cause],
         .common = ", balancer=round_robin, call_order=parallel",
@@ -174,7 +174,7 @@ const dlab_playbook dlab_playbook_cascade = {
     .tolerance = 0.15,
     .skew = 4,
     .steps = 40000,
-    .state_size = sizeof(dlab_system),
+    .state_size = sizeof(dlab_analytic),
     .draw = draw,
     .simulate = dlab_system_simulate,
     .reference = reference,

@@ -17,7 +17,7 @@
 
 enum { HOUR = 3600, HOURS = 12, PAGED = 4 * HOUR, TRIES = 4, TRANSACTIONS = 50 /* as in setups */ };
 
-enum { PROFILES, LOCKS, LEDGER, STORES };
+enum { PROFILES, LOCKS, ACCOUNTS, STORES };
 static const dlab_drill_place places[] = {
     { "profiles", "A leader with two followers, which answer reads. It promises read-your-writes." },
     { "locks", "Three Raft servers. They promise linearizability." },
@@ -36,9 +36,9 @@ static const dlab_drill_cause causes[] = {
       0 },
     { "double_apply", "A command that a client sends again is executed again.", DLAB_PLACE(LOCKS), 0 },
     { "write_skew", "Transactions run under snapshot isolation, which does not check what they read.",
-      DLAB_PLACE(LEDGER), 0 },
+      DLAB_PLACE(ACCOUNTS), 0 },
     { "lost_update", "A transaction may overwrite a row that has changed since its snapshot.",
-      DLAB_PLACE(LEDGER), 0 },
+      DLAB_PLACE(ACCOUNTS), 0 },
     { .name = NULL },
 };
 static const char *const planted[CAUSES] = {
@@ -53,7 +53,7 @@ static const char *const planted[CAUSES] = {
 /* The tests, and then one patch for each cause. */
 enum { SOAK, SLOW_REPLICA, CRASH_LEADER, ISOLATE_LEADER, DROP_MESSAGES, HOT_KEYS, TESTS };
 enum { RESTORE = TESTS + CAUSES, PRODUCTION = TESTS };
-#define ALL DLAB_PLACES(PROFILES, LEDGER)
+#define ALL DLAB_PLACES(PROFILES, ACCOUNTS)
 #define REPLICATED DLAB_PLACES(PROFILES, LOCKS)
 #define TEST .takes = HOUR / 2, .probe = true
 static const dlab_drill_action actions[] = {
@@ -86,7 +86,7 @@ static const dlab_drill_signal signals[] = {
     { .name = NULL },
 };
 
-enum { PROMISES, TICKET, RELEASED, LINEARIZABILITY, SESSIONS, ISOLATION, OVERWRITES, WITNESSES };
+enum { INVARIANTS, TICKET, RELEASED, LINEARIZABILITY, SESSIONS, ISOLATION, OVERWRITES, WITNESSES };
 /* A failed test also names its store and condition: two sentences for each test, one for each checker. */
 #define WITNESS(name, text)                           \
     {                                                 \
@@ -95,7 +95,7 @@ enum { PROMISES, TICKET, RELEASED, LINEARIZABILITY, SESSIONS, ISOLATION, OVERWRI
 #define OF_COPIES(name, test)                                       \
     WITNESS(name "_session", test ": a read misses its own write"), \
         WITNESS(name "_order", test ": not linearizable")
-#define OF_LEDGER(name, test)                          \
+#define OF_ACCOUNTS(name, test)                        \
     WITNESS(name "_cycle", test ": not serializable"), \
         WITNESS(name "_version", test ": a version is replaced twice")
 #define OF_STORE(store)                                                                                    \
@@ -118,8 +118,8 @@ static const dlab_drill_sentence sentences[] = {
       DLAB_DRILL_PROBE, 0 },
     OF_STORE("profiles"),
     OF_STORE("locks"),
-    OF_LEDGER("ledger_load", "the ledger under load"),
-    OF_LEDGER("ledger_hot", "the ledger with hot keys"),
+    OF_ACCOUNTS("ledger_load", "the ledger under load"),
+    OF_ACCOUNTS("ledger_hot", "the ledger with hot keys"),
     { .name = NULL },
 };
 
@@ -193,13 +193,13 @@ static int check_sessions(dlab_drill *d, finding *f)
     return ctx->err.code;
 }
 
-static int judge(dlab_drill *d, int32_t store, finding *f)
+static int check(dlab_drill *d, int32_t store, finding *f)
 {
     *f = (finding){ .known = true,
                     .inner = dlab_drill_result(d, "violations") > 0,
                     .success_ratio = dlab_drill_result(d, "success_ratio"),
                     .latency = dlab_drill_result(d, "latency_p50") };
-    if (store != LEDGER) {
+    if (store != ACCOUNTS) {
         f->not_linearizable = dlab_drill_result(d, "linearizable") == DLAB_VERDICT_NO;
         f->repeats = store == LOCKS &&
                      dlab_drill_result(d, "broken") == 1 + DLAB_RAFT_BROKEN_EXACTLY_ONCE; /* 0: none */
@@ -219,9 +219,9 @@ static int try_store(dlab_drill *d, int32_t store, int condition, bool buggy, ui
     dlab_drill_write(d, "%s, %s%s%s)", setups[store], conditions[store][condition], buggy ? ", " : "",
                      buggy ? planted[d->cause] : "");
     d->key = dlab_child_key(key, STORES * number + (uint64_t)store);
-    const int code = dlab_drill_run(d, store == LEDGER ? "" : "history");
+    const int code = dlab_drill_run(d, store == ACCOUNTS ? "" : "history");
     d->key = key;
-    return code ? code : judge(d, store, f);
+    return code ? code : check(d, store, f);
 }
 
 static bool has_bug(const dlab_drill *d, int32_t store, double time)
@@ -250,7 +250,7 @@ static int simulate(dlab_drill *d)
 {
     state *s = d->state;
     const int32_t none = DLAB_DRILL_NONE;
-    dlab_drill_log(d, 0, PROMISES, none, none, 0, 0);
+    dlab_drill_log(d, 0, INVARIANTS, none, none, 0, 0);
     for (int32_t store = 0; store < STORES; store++) dlab_drill_log(d, d->start, RELEASED, store, none, 0, 0);
     d->lost = d->recounted = 0;
     for (int hour = 0; hour < HOURS; hour++) {
@@ -290,14 +290,14 @@ static int probe(dlab_drill *d, size_t k)
         anomalies += f.anomalies > 0;
         overwrites += f.overwrites;
     }
-    const bool ledger = m->target == LEDGER;
-    dlab_drill_log(d, m->done, ledger ? ISOLATION : SESSIONS, m->target, DLAB_DRILL_NONE, anomalies, TRIES);
-    dlab_drill_log(d, m->done, ledger ? OVERWRITES : LINEARIZABILITY, m->target, DLAB_DRILL_NONE,
-                   ledger ? overwrites : orders, TRIES);
+    const bool accounts = m->target == ACCOUNTS;
+    dlab_drill_log(d, m->done, accounts ? ISOLATION : SESSIONS, m->target, DLAB_DRILL_NONE, anomalies, TRIES);
+    dlab_drill_log(d, m->done, accounts ? OVERWRITES : LINEARIZABILITY, m->target, DLAB_DRILL_NONE,
+                   accounts ? overwrites : orders, TRIES);
     const int32_t witness =
-        WITNESSES + 2 * (TESTS * m->target + (ledger ? m->action == HOT_KEYS : m->action));
+        WITNESSES + 2 * (TESTS * m->target + (accounts ? m->action == HOT_KEYS : m->action));
     if (anomalies > 0) dlab_drill_log(d, m->done, witness, m->target, DLAB_DRILL_NONE, 0, 0);
-    if ((ledger ? overwrites : orders) > 0)
+    if ((accounts ? overwrites : orders) > 0)
         dlab_drill_log(d, m->done, witness + 1, m->target, DLAB_DRILL_NONE, 0, 0);
     return d->ctx->err.code;
 }
@@ -360,7 +360,7 @@ static void oracle(const void *evidence, dlab_drill_plan *plan)
     bool seen[CAUSES] = { false };
     for (int i = 0; i < 2 * HOURS; i++) {
         const finding *p = &s->hours[PROFILES][i / 2][i % 2], *l = &s->hours[LOCKS][i / 2][i % 2];
-        const finding *t = &s->hours[LEDGER][i / 2][i % 2];
+        const finding *t = &s->hours[ACCOUNTS][i / 2][i % 2];
         if (p->anomalies > 0) seen[p->first < 0.5 ? TOKEN_UNCHECKED : TOKEN_FORGOTTEN] = true;
         seen[DOUBLE_APPLY] |= l->repeats;
         seen[DEPOSED_LEADER] |= l->not_linearizable;

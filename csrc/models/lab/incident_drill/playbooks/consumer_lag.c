@@ -382,7 +382,7 @@ typedef struct conduct {
     int32_t partitions, consumers, expelled;  /* how many got records, worked on some, polled too late */
 } conduct;
 
-static conduct watch(const dlab_drill_table *trace, double from, double to)
+static conduct monitor(const dlab_drill_table *trace, double from, double to)
 {
     const dlab_trace_row *rows = trace->rows;
     conduct seen = { .rate = 0 };
@@ -424,7 +424,7 @@ static int32_t largest(const double *values)
 /* Compare the time after the page with the quiet beginning. By chance, a partition has a few failures. */
 static void oracle(const void *trace, dlab_drill_plan *plan)
 {
-    const conduct quiet = watch(trace, 0, 0.4 * PAGED), ill = watch(trace, PAGED, DURATION);
+    const conduct quiet = monitor(trace, 0, 0.4 * PAGED), ill = monitor(trace, PAGED, DURATION);
     const int32_t none = DLAB_DRILL_NONE;
     const int32_t failing = largest(ill.failures), busiest = largest(ill.written);
     const int32_t slowest = largest(ill.pace);

@@ -176,7 +176,8 @@ static void write_faults(dlab_drill *d)
     } else if (d->cause == BLACK_HOLE) {
         for (int back = 0; back < 2; back++) {
             dlab_drill_begin_fault(d, "gray", back ? s->to : s->from, d->start, s->end - d->start);
-            dlab_drill_write(d, ", peer=%d, message=%d, amount=1)", back ? s->from : s->to, DLAB_KV_STORE);
+            dlab_drill_write(d, ", peer=%d, message=%d, amount=1)", back ? s->from : s->to,
+                             DLAB_LEADERLESS_QUORUM_KV_STORE);
         }
     } else if (d->cause == CUT || d->cause == ONE_WAY) {
         dlab_drill_begin_fault(d, d->cause == CUT ? "partial" : "one_way", s->from, d->start,
@@ -369,7 +370,7 @@ static void oracle(const void *evidence, dlab_drill_plan *plan)
             plan->cause = CRASHED, plan->place = (int32_t)r->peer;
         if (r->node < 0 || r->node >= NODES || r->peer < 0 || r->peer >= NODES) continue;
         if (r->type == DLAB_TRACE_DROP) dropped[r->node][r->peer] = true, first = first != NULL ? first : r;
-        if (r->type == DLAB_TRACE_DROP && r->label != DLAB_KV_STORE) only_writes = false;
+        if (r->type == DLAB_TRACE_DROP && r->label != DLAB_LEADERLESS_QUORUM_KV_STORE) only_writes = false;
         if (r->type == DLAB_TRACE_DELIVER && dropped[r->peer][r->node] && r->time > first->time + 1 &&
             r->time < DURATION - 1)
             recovers = true;

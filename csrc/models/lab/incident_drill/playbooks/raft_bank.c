@@ -61,12 +61,12 @@ static double now_of(const dlab_bank *b) { return dlab_seconds(dlab_world_now(&b
 
 /* --- The service behind the log. The value of an entry is the number of its request. */
 
-bool dlab_bank_execute(const dlab_bank *b, dlab_bank_books *books, uint32_t request)
+bool dlab_bank_execute(const dlab_bank *b, dlab_bank_accounts *accounts, uint32_t request)
 {
     const dlab_bank_request *r = &b->requests[request];
-    if (OPENING_BALANCE + books->change[r->account] + r->amount < 0) return false;
-    books->change[r->account] += r->amount;
-    return books->done[request] = true;
+    if (OPENING_BALANCE + accounts->change[r->account] + r->amount < 0) return false;
+    accounts->change[r->account] += r->amount;
+    return accounts->done[request] = true;
 }
 
 static uint32_t execute(const dlab_raft *raft, uint32_t server, void *node, const dlab_raft_entry *entry,
@@ -89,7 +89,7 @@ static void answer(const dlab_raft *raft, uint32_t server, void *node, const dla
         dlab_remark(out, DLAB_RAFT_NOTE_ANSWERED, result->status, value);
 }
 
-static const dlab_raft_service service = { sizeof(dlab_bank_books), execute, answer };
+static const dlab_raft_service service = { sizeof(dlab_bank_accounts), execute, answer };
 
 /* Users are no nodes of the world: a request becomes the command that their client would have sent. */
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)

@@ -117,10 +117,10 @@ typedef struct dlab_bank_request {
 } dlab_bank_request;
 
 /* The replicated state. */
-typedef struct dlab_bank_books {
+typedef struct dlab_bank_accounts {
     int32_t change[DLAB_BANK_ACCOUNTS]; /* of each balance since the beginning */
     bool done[DLAB_BANK_REQUESTS_MAX];
-} dlab_bank_books;
+} dlab_bank_accounts;
 
 typedef struct dlab_bank {
     dlab_raft raft; /* first: the core's config is the bank */
@@ -158,7 +158,7 @@ static inline bool dlab_bank_leads(const dlab_bank *b, uint32_t i)
 }
 
 /* Carry out a request on some books; false: it is refused. */
-bool dlab_bank_execute(const dlab_bank *b, dlab_bank_books *books, uint32_t request);
+bool dlab_bank_execute(const dlab_bank *b, dlab_bank_accounts *accounts, uint32_t request);
 
 /* Hand a request to a server, in the session of the users near `home` or (DLAB_BANK_SERVERS) the operator. */
 int dlab_bank_submit(dlab_bank *b, uint32_t server, uint32_t home, uint32_t request);

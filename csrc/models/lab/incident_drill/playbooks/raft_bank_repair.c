@@ -35,10 +35,11 @@ static bool differ(const dlab_raft_entry *x, const dlab_raft_entry *y)
 
 /* --- The audit */
 
-static double missing(const dlab_bank *b, const dlab_bank_books *books)
+static double missing(const dlab_bank *b, const dlab_bank_accounts *accounts)
 {
     double count = 0;
-    for (uint32_t k = 0; k < b->request_count; k++) count += b->requests[k].acknowledged && !books->done[k];
+    for (uint32_t k = 0; k < b->request_count; k++)
+        count += b->requests[k].acknowledged && !accounts->done[k];
     return count;
 }
 
@@ -53,10 +54,10 @@ void dlab_bank_audit(const dlab_bank *b)
     for (uint32_t i = 0; i < SERVERS; i++) {
         if (leaders != 0 && !has(leaders, i)) continue;
         const disk_log log = log_of(b, i);
-        dlab_bank_books books = { .change = { 0 } };
+        dlab_bank_accounts accounts = { .change = { 0 } };
         for (uint32_t k = 1; k <= log.last; k++)
-            if (is_booking(&log.at[k])) (void)dlab_bank_execute(b, &books, (uint32_t)log.at[k].value);
-        lost = fmin(lost, missing(b, &books));
+            if (is_booking(&log.at[k])) (void)dlab_bank_execute(b, &accounts, (uint32_t)log.at[k].value);
+        lost = fmin(lost, missing(b, &accounts));
         recounted =
             fmin(recounted, missing(b, dlab_raft_service_of(&b->raft, dlab_world_state(&b->world, i))));
     }

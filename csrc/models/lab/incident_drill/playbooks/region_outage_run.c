@@ -22,7 +22,7 @@ typedef struct tally { /* of one region in one interval */
 typedef struct run {
     dlab_drill *drill;
     outage_state *state;
-    dlab_mr store;
+    dlab_multi_region store;
     tally tallies[OUTAGE_REGIONS];
     double gray[OUTAGE_REGIONS]; /* the share of its messages that a region loses */
     bool cut_off[OUTAGE_REGIONS];
@@ -34,26 +34,26 @@ typedef struct run {
 
 static void take_apply(run *r, const dlab_world *w, uint32_t node, const dlab_message *m)
 {
-    const dlab_mr *c = &r->store;
-    if (m->kind == DLAB_MR_OVERLOADED) {
+    const dlab_multi_region *c = &r->store;
+    if (m->kind == DLAB_MULTI_REGION_OVERLOADED) {
         r->tallies[node].refused++;
-    } else if (m->kind == DLAB_MR_ACKNOWLEDGES) {
+    } else if (m->kind == DLAB_MULTI_REGION_ACKNOWLEDGES) {
         r->tallies[node].writes++;
         r->acknowledged++;
-        r->kept[m->a] += r->acting[dlab_mr_home(c, m->a)] == node;
-    } else if (m->kind == DLAB_MR_TAKES) {
+        r->kept[m->a] += r->acting[dlab_multi_region_home(c, m->a)] == node;
+    } else if (m->kind == DLAB_MULTI_REGION_TAKES) {
         r->acting[m->a] = node;
         for (uint32_t key = m->a; key < KEYS; key += c->regions)
-            r->kept[key] = mr_cell_at(dlab_world_state(w, node), key)->updates;
+            r->kept[key] = multi_region_cell_at(dlab_world_state(w, node), key)->updates;
     }
 }
 
 static void write_log(run *r, double time, const dlab_message *m)
 {
-    const int32_t says = m->kind == DLAB_MR_NOTE_DOWN    ? OUTAGE_SAYS_DOWN
-                         : m->kind == DLAB_MR_NOTE_UP    ? OUTAGE_SAYS_UP
-                         : m->kind == DLAB_MR_NOTE_STUCK ? OUTAGE_SAYS_STUCK
-                                                         : OUTAGE_SAYS_MOVES;
+    const int32_t says = m->kind == DLAB_MULTI_REGION_NOTE_DOWN    ? OUTAGE_SAYS_DOWN
+                         : m->kind == DLAB_MULTI_REGION_NOTE_UP    ? OUTAGE_SAYS_UP
+                         : m->kind == DLAB_MULTI_REGION_NOTE_STUCK ? OUTAGE_SAYS_STUCK
+                                                                   : OUTAGE_SAYS_MOVES;
     const int32_t peer = says == OUTAGE_SAYS_MOVES ? (int32_t)m->b : DLAB_DRILL_NONE;
     dlab_drill_log(r->drill, time, says, (int32_t)m->a, peer, 0, 0);
 }
@@ -61,16 +61,16 @@ static void write_log(run *r, double time, const dlab_message *m)
 static int hear(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     run *r = arg;
-    const dlab_mr *c = &r->store;
+    const dlab_multi_region *c = &r->store;
     if (o->kind == DLAB_APPLY) {
         take_apply(r, w, node, &o->message);
     } else if (node == c->control) {
         write_log(r, dlab_seconds(dlab_world_now(w)), &o->message);
-    } else if (o->message.kind != DLAB_MR_NOTE_INVOKE) {
+    } else if (o->message.kind != DLAB_MULTI_REGION_NOTE_INVOKE) {
         const dlab_client *s = dlab_world_state(w, node);
         tally *t = &r->tallies[c->place[node - c->first_client]];
         t->done++;
-        t->failed += o->message.kind == DLAB_MR_NOTE_GAVE_UP || s->failed;
+        t->failed += o->message.kind == DLAB_MULTI_REGION_NOTE_GAVE_UP || s->failed;
     }
     return DLAB_OK;
 }
@@ -79,21 +79,23 @@ static int hear(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 
 static void look_at(run *r, const dlab_world *w, uint32_t k, uint32_t node)
 {
-    const dlab_mr *c = &r->store;
+    const dlab_multi_region *c = &r->store;
     const tally *t = &r->tallies[node];
     const uint32_t next = (node + 1) % c->regions;
-    const mr_control *control = dlab_world_state(w, c->control);
-    const double time = k * OUTAGE_INTERVAL, sent = mr_region_of(c, dlab_world_state(w, node))->sent;
+    const multi_region_control *control = dlab_world_state(w, c->control);
+    const double time = k * OUTAGE_INTERVAL,
+                 sent = multi_region_region_of(c, dlab_world_state(w, node))->sent;
     const int32_t place = (int32_t)node;
-    const outage_look look = { .runs = w->running[node],
-                               .up = control->map.up >> node & 1,
-                               .missed =
-                                   fmax(0, sent - mr_region_of(c, dlab_world_state(w, next))->received[node]),
-                               .unheard = time - dlab_seconds(control->heard[node]) };
+    const outage_look look = {
+        .runs = w->running[node],
+        .up = control->map.up >> node & 1,
+        .missed = fmax(0, sent - multi_region_region_of(c, dlab_world_state(w, next))->received[node]),
+        .unheard = time - dlab_seconds(control->heard[node])
+    };
     const double loss = !look.runs || r->cut_off[node] ? 1 : r->gray[node];
     uint32_t connected = 0;
     for (uint32_t i = 0; i < c->clients.clients; i++)
-        connected += dlab_mr_entry(c, dlab_world_state(w, c->first_client + i)) == node;
+        connected += dlab_multi_region_entry(c, dlab_world_state(w, c->first_client + i)) == node;
     r->state->seen.looks[k][node] = look;
     r->state->ping_loss[k][node] = loss;
     if (t->done > 0) dlab_drill_measure(r->drill, time, OUTAGE_FAILED, place, (double)t->failed / t->done);
@@ -134,7 +136,7 @@ static void cut(run *r, dlab_world *w, uint32_t first, int by)
     }
 }
 
-static int strike(run *r, dlab_world *w)
+static int inject(run *r, dlab_world *w)
 {
     const uint32_t node = (uint32_t)r->drill->place;
     switch (r->drill->cause) {
@@ -156,17 +158,17 @@ static int order(const run *r, dlab_world *w, uint32_t kind, int32_t region)
 
 static int carry_out(run *r, dlab_world *w, const dlab_drill_move *move)
 {
-    dlab_mr *c = &r->store;
+    dlab_multi_region *c = &r->store;
     switch (move->action) {
-    case OUTAGE_FAIL_OVER: return order(r, w, DLAB_MR_FAIL_OVER, move->target);
-    case OUTAGE_FAIL_BACK: return order(r, w, DLAB_MR_FAIL_BACK, move->target);
+    case OUTAGE_FAIL_OVER: return order(r, w, DLAB_MULTI_REGION_FAIL_OVER, move->target);
+    case OUTAGE_FAIL_BACK: return order(r, w, DLAB_MULTI_REGION_FAIL_BACK, move->target);
     case OUTAGE_SLOW_RETRIES: c->clients.retry_ns = dlab_ns(patient_retry); break;
     case OUTAGE_ADD_CAPACITY:
         for (uint32_t i = 0; i < c->regions; i++) c->capacity[i] *= more_capacity;
         break;
     case OUTAGE_RESTART_CLIENTS:
         memset(c->keeps_address, 0, sizeof c->keeps_address);
-        return order(r, w, DLAB_MR_ANNOUNCE, 0);
+        return order(r, w, DLAB_MULTI_REGION_ANNOUNCE, 0);
     default: break;
     }
     return DLAB_OK;
@@ -177,7 +179,7 @@ static int take_event(void *arg, dlab_world *w, const dlab_event *e)
     run *r = arg;
     switch (e->kind) {
     case EVENT_LOOK: return look(r, w, (uint32_t)e->a);
-    case EVENT_FAULT: return strike(r, w);
+    case EVENT_FAULT: return inject(r, w);
     case EVENT_REPAIR: cut(r, w, 0, -1); return DLAB_OK;
     default: return carry_out(r, w, &r->drill->moves[e->a]);
     }
@@ -194,18 +196,18 @@ static int open_store(run *r, dlab_error *err)
                                  .client_rate = RATE * regions,
                                  .read_fraction = 1 - write_fraction,
                                  .op_timeout = 3 };
-    dlab_mr *c = &r->store;
-    c->p = (dlab_mr_params){ .regions = regions,
-                             .rtt_scale = 1,
-                             .pattern = DLAB_MR_HOME_PER_KEY,
-                             .async_lag = s->async_lag,
-                             .locality = 0.9,
-                             .detect = 30,
-                             .manual_failover = 1e6,
-                             .failback_delay = 15,
-                             .dns_ttl = 30,
-                             .ttl_ignored = s->ttl_ignored,
-                             .reroute = DLAB_MR_REROUTE_SPREAD };
+    dlab_multi_region *c = &r->store;
+    c->p = (dlab_multi_region_params){ .regions = regions,
+                                       .rtt_scale = 1,
+                                       .pattern = DLAB_MULTI_REGION_HOME_PER_KEY,
+                                       .async_lag = s->async_lag,
+                                       .locality = 0.9,
+                                       .detect = 30,
+                                       .manual_failover = 1e6,
+                                       .failback_delay = 15,
+                                       .dns_ttl = 30,
+                                       .ttl_ignored = s->ttl_ignored,
+                                       .reroute = DLAB_MULTI_REGION_REROUTE_SPREAD };
     c->clients = dlab_client_rules_of(&users, 1);
     c->clients.retry_ns = dlab_ns(eager_retry);
     for (uint32_t i = 0; i < regions; i++) {
@@ -216,13 +218,13 @@ static int open_store(run *r, dlab_error *err)
                    s->seen.utilisation);
     dlab_drill_log(r->drill, 0, OUTAGE_SAYS_RULES, DLAB_DRILL_NONE, DLAB_DRILL_NONE, s->async_lag,
                    c->p.dns_ttl);
-    return dlab_mr_open(c, NULL, 0, users.client_rate * write_fraction, err);
+    return dlab_multi_region_open(c, NULL, 0, users.client_rate * write_fraction, err);
 }
 
 static int begin(run *r, dlab_world *w)
 {
     const dlab_drill *d = r->drill;
-    if (dlab_mr_lay_links(&r->store, &w->net)) return w->ctx->err.code;
+    if (dlab_multi_region_lay_links(&r->store, &w->net)) return w->ctx->err.code;
     for (size_t k = 0; k < d->move_count; k++) /* after the look at the same time */
         if (dlab_world_at(w, dlab_ns(d->moves[k].done) + 1, EVENT_MOVE, 0, k, 0)) return w->ctx->err.code;
     if (dlab_world_at(w, dlab_ns(OUTAGE_INTERVAL), EVENT_LOOK, 0, 1, 0)) return w->ctx->err.code;
@@ -237,7 +239,7 @@ int dlab_region_outage_simulate(dlab_drill *drill)
     r->drill = drill;
     r->state = drill->state;
     if (open_store(r, &ctx->err)) return ctx->err.code;
-    const dlab_core core = dlab_mr_core(&r->store);
+    const dlab_core core = dlab_multi_region_core(&r->store);
     const dlab_network network = { .delay = { .kind = DLAB_DIST_CONSTANT, .p = { 5e-4 } },
                                    .bandwidth = INFINITY,
                                    .link_queue = INFINITY,
@@ -254,7 +256,7 @@ int dlab_region_outage_simulate(dlab_drill *drill)
     if (dlab_world_open(&w, &setup, ctx) == DLAB_OK && begin(r, &w) == DLAB_OK)
         (void)dlab_world_run(&w, dlab_ns(drill->playbook->duration), false);
     if (ctx->err.code == DLAB_OK) {
-        drill->lost = dlab_mr_lost(w.ghost);
+        drill->lost = dlab_multi_region_lost(w.ghost);
         drill->recounted = r->acknowledged;
         for (uint32_t key = 0; key < KEYS; key++) drill->recounted -= r->kept[key];
         drill->evidence = &r->state->seen;

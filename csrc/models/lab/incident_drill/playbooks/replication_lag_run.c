@@ -17,10 +17,10 @@ static const double fsync_time = 0.02, spare_bandwidth = 10;
 typedef struct run {
     dlab_drill *drill;
     lag_state *state;
-    dlab_lf store;
-    dlab_lf_levers levers[LAG_SERVERS];
+    dlab_leader_follower_store store;
+    dlab_leader_follower_store_levers levers[LAG_SERVERS];
     dlab_sampler apply_time, think_time;
-    dlab_lf_drive books;
+    dlab_leader_follower_store_driver accounts;
     bool *confirmed; /* by value: its session was told that it is written */
     bool throttled, bulk_job;
     uint32_t sessions;
@@ -28,19 +28,21 @@ typedef struct run {
     uint32_t polls, busy[LAG_SERVERS], applied[LAG_SERVERS], writes, users, harmed, reads, stale;
 } run;
 
-static const lf_live *live_of(const run *r, const dlab_world *w, uint32_t node)
+static const leader_follower_live *live_of(const run *r, const dlab_world *w, uint32_t node)
 {
-    return lf_live_of(&r->store, dlab_world_state(w, node));
+    return leader_follower_live_of(&r->store, dlab_world_state(w, node));
 }
 
 /* The weight of the largest entry that a worker is replaying; 0: all are idle. */
 static uint32_t replaying(const run *r, const dlab_world *w, uint32_t node)
 {
     const unsigned char *state = dlab_world_state(w, node);
-    const lf_worker *workers = (const lf_worker *)(const void *)(state + r->store.workers_offset);
+    const leader_follower_worker *workers =
+        (const leader_follower_worker *)(const void *)(state + r->store.workers_offset);
     uint32_t most = 0;
     for (int k = 0; k < WORKERS; k++) {
-        const uint32_t weight = workers[k].done ? 0 : lf_log_of(state)[workers[k].position].weight;
+        const uint32_t weight =
+            workers[k].done ? 0 : leader_follower_log_of(state)[workers[k].position].weight;
         if (weight > most) most = weight;
     }
     return most;
@@ -58,26 +60,27 @@ static int begin_session(run *r, dlab_world *w)
     if (r->throttled && number % ADMITS_ONE_IN != 0) {
         r->users++;
         r->harmed++;
-    } else if (dlab_world_request(w, r->store.servers, dlab_world_now(w), 0, DLAB_LF_BEGIN_WRITE,
-                                  number % KEYS, ++r->books.values)) {
+    } else if (dlab_world_request(w, r->store.servers, dlab_world_now(w), 0,
+                                  DLAB_LEADER_FOLLOWER_STORE_BEGIN_WRITE, number % KEYS,
+                                  ++r->accounts.values)) {
         return w->ctx->err.code;
     }
     return dlab_world_at(w, dlab_world_later(w, dlab_ns(1.0 / LAG_RATE)), EVENT_SESSION, 0, 0, 0);
 }
 
 /* A session ends with its read, or when it gives up. */
-static void take_note(run *r, const lf_session *s, uint32_t note)
+static void take_note(run *r, const leader_follower_session *s, uint32_t note)
 {
-    if (note == DLAB_LF_INVOKES) return;
-    if (note == DLAB_LF_ANSWERED && s->kind == DLAB_CLIENT_WRITE) {
+    if (note == DLAB_LEADER_FOLLOWER_STORE_INVOKES) return;
+    if (note == DLAB_LEADER_FOLLOWER_STORE_ANSWERED && s->kind == DLAB_CLIENT_WRITE) {
         r->confirmed[s->value] = true;
         r->writes++;
         return;
     }
-    const bool stale = note == DLAB_LF_ANSWERED && s->version < s->own;
+    const bool stale = note == DLAB_LEADER_FOLLOWER_STORE_ANSWERED && s->version < s->own;
     r->users++;
-    r->harmed += stale || note == DLAB_LF_GAVE_UP;
-    r->reads += note == DLAB_LF_ANSWERED;
+    r->harmed += stale || note == DLAB_LEADER_FOLLOWER_STORE_GAVE_UP;
+    r->reads += note == DLAB_LEADER_FOLLOWER_STORE_ANSWERED;
     r->stale += stale;
 }
 
@@ -85,13 +88,13 @@ static int hear(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     run *r = arg;
     if (o->kind == DLAB_NOTE) {
-        const lf_application *a = dlab_world_state(w, node);
+        const leader_follower_application *a = dlab_world_state(w, node);
         take_note(r, &a->sessions[o->message.a], o->message.kind);
-    } else if (o->message.kind == DLAB_LF_LEADS) {
+    } else if (o->message.kind == DLAB_LEADER_FOLLOWER_STORE_LEADS) {
         dlab_drill_log(r->drill, dlab_seconds(dlab_world_now(w)), LAG_SAYS_LEADS, (int32_t)node,
                        DLAB_DRILL_NONE, o->message.a, 0);
     }
-    return dlab_lf_drive_output(&r->books, w, node, o);
+    return dlab_leader_follower_store_driver_output(&r->accounts, w, node, o);
 }
 
 /* --- Telemetry */
@@ -104,8 +107,8 @@ static void poll_workers(run *r, const dlab_world *w)
 
 static void look_at(run *r, const dlab_world *w, uint32_t k, uint32_t node)
 {
-    const lf_live *v = live_of(r, w, node);
-    const double time = k * LAG_INTERVAL, written = r->books.end;
+    const leader_follower_live *v = live_of(r, w, node);
+    const double time = k * LAG_INTERVAL, written = r->accounts.end;
     const int32_t place = (int32_t)node;
     const lag_look look = { .network_gap = fmax(0, written - v->end),
                             .disk_gap = v->end - v->flushed,
@@ -114,13 +117,14 @@ static void look_at(run *r, const dlab_world *w, uint32_t k, uint32_t node)
                             .large = replaying(r, w, node) > 1,
                             .locked = r->levers[node].locked };
     const double replayed = fmax(0, (double)v->applied - r->applied[node]) / LAG_INTERVAL;
-    const double behind = v->applied < written ? time - dlab_seconds(r->books.accepted[v->applied + 1]) : 0;
+    const double behind =
+        v->applied < written ? time - dlab_seconds(r->accounts.accepted[v->applied + 1]) : 0;
     r->state->seen.looks[k][node] = look;
     r->state->link[k][node] = 1e9 / w->net.laws[dlab_net_link(&w->net, 0, node)->law].ns_per_byte;
     r->state->fsync[k][node] = fsync_time * w->disks[node].slow;
     r->applied[node] = v->applied;
     r->busy[node] = 0;
-    if (node == r->books.leader) return;
+    if (node == r->accounts.leader) return;
     dlab_drill_measure(r->drill, time, LAG_BEHIND, place, behind);
     dlab_drill_measure(r->drill, time, LAG_NETWORK_GAP, place, look.network_gap);
     dlab_drill_measure(r->drill, time, LAG_DISK_GAP, place, look.disk_gap);
@@ -135,7 +139,7 @@ static int look(run *r, dlab_world *w, uint32_t k)
 {
     const double time = k * LAG_INTERVAL;
     for (uint32_t i = 0; i < r->store.copies; i++) look_at(r, w, k, i);
-    dlab_drill_measure(r->drill, time, LAG_WRITES, (int32_t)r->books.leader,
+    dlab_drill_measure(r->drill, time, LAG_WRITES, (int32_t)r->accounts.leader,
                        (double)r->writes / LAG_INTERVAL);
     if (r->reads > 0)
         dlab_drill_measure(r->drill, time, LAG_STALE, DLAB_DRILL_NONE, (double)r->stale / r->reads);
@@ -149,25 +153,25 @@ static int look(run *r, dlab_world *w, uint32_t k)
 static int write_in_bulk(run *r, dlab_world *w)
 {
     if (!r->bulk_job) return DLAB_OK;
-    if (dlab_world_request(w, r->books.leader, dlab_world_now(w), 0, DLAB_LF_BULK_WRITE, 0,
-                           ++r->books.values))
+    if (dlab_world_request(w, r->accounts.leader, dlab_world_now(w), 0, DLAB_LEADER_FOLLOWER_STORE_BULK_WRITE,
+                           0, ++r->accounts.values))
         return w->ctx->err.code;
     return dlab_world_at(w, dlab_world_later(w, dlab_ns(BULK_EVERY)), EVENT_BULK_WRITE, 0, 0, 0);
 }
 
 /* The links from all servers to one have a law of their own. */
-static dlab_link_law *law_to(dlab_world *w, uint32_t node)
+static dlab_link_law *link_to(dlab_world *w, uint32_t node)
 {
     return &w->net.laws[dlab_net_link(&w->net, 0, node)->law];
 }
 
-static int strike(run *r, dlab_world *w)
+static int inject(run *r, dlab_world *w)
 {
     const uint32_t node = (uint32_t)r->drill->place;
     const double per_write = 1 / (LAG_RATE * r->state->capacity); /* s */
     switch (r->drill->cause) {
     case LAG_SLOW_REPLAY: r->levers[node].slow_replay = per_write * LAG_RATE / r->state->load; break;
-    case LAG_SLOW_NETWORK: law_to(w, node)->ns_per_byte = 1e9 * per_write / LAG_WRITE_BYTES; break;
+    case LAG_SLOW_NETWORK: link_to(w, node)->ns_per_byte = 1e9 * per_write / LAG_WRITE_BYTES; break;
     case LAG_SLOW_FSYNC: w->disks[node].slow = per_write / fsync_time; break;
     case LAG_REPLAY_LOCK: r->levers[node].locked = true; break;
     default: r->bulk_job = true;
@@ -178,9 +182,10 @@ static int strike(run *r, dlab_world *w)
 /* The operator also points the application at the new leader. */
 static int promote(run *r, dlab_world *w, uint32_t node)
 {
-    lf_application *a = dlab_world_state(w, r->store.servers);
+    leader_follower_application *a = dlab_world_state(w, r->store.servers);
     a->leader = node;
-    return dlab_world_request(w, node, dlab_world_now(w), 0, DLAB_LF_PROMOTE, r->books.epoch, 0);
+    return dlab_world_request(w, node, dlab_world_now(w), 0, DLAB_LEADER_FOLLOWER_STORE_PROMOTE,
+                              r->accounts.epoch, 0);
 }
 
 static int carry_out(run *r, dlab_world *w, const dlab_drill_move *move)
@@ -194,7 +199,7 @@ static int carry_out(run *r, dlab_world *w, const dlab_drill_move *move)
     case LAG_LIFT_THROTTLE: r->throttled = false; break;
     case LAG_KILL_TRANSACTION:
         r->levers[node].locked = false;
-        if (node == r->books.leader) r->bulk_job = false;
+        if (node == r->accounts.leader) r->bulk_job = false;
         break;
     case LAG_PROMOTE: return promote(r, w, node);
     default: break;
@@ -209,7 +214,7 @@ static int take_event(void *arg, dlab_world *w, const dlab_event *e)
     case EVENT_SESSION: return begin_session(r, w);
     case EVENT_POLL: poll_workers(r, w); return DLAB_OK;
     case EVENT_LOOK: return look(r, w, (uint32_t)e->a);
-    case EVENT_FAULT: return strike(r, w);
+    case EVENT_FAULT: return inject(r, w);
     case EVENT_BULK_WRITE: return write_in_bulk(r, w);
     default: return carry_out(r, w, &r->drill->moves[e->a]);
     }
@@ -225,33 +230,33 @@ static dlab_distribution constant(double seconds)
 static int open_store(run *r, dlab_ctx *ctx)
 {
     const double duration = r->drill->playbook->duration;
-    const dlab_lf_params p = { .followers = r->state->seen.servers - 1,
-                               .keys = KEYS,
-                               .apply_workers = WORKERS,
-                               .reads = 1,
-                               .ack_level = DLAB_LF_LOCAL,
-                               .read_routing = DLAB_LF_READ_FOLLOWER,
-                               .fencing = DLAB_LF_BY_TOKEN,
-                               .write_size = LAG_WRITE_BYTES,
-                               .apply_time = constant(r->state->load / LAG_RATE),
-                               .read_time = { .kind = -1 },
-                               .think_time = constant(THINK),
-                               .long_txn = BULK_EVERY * (1.75 - r->state->capacity),
-                               .op_timeout = 4,
-                               .failover_timeout = duration,
-                               .heartbeat_interval = 2 };
-    const dlab_lf_size size = { .applications = 1,
-                                .writes = (LAG_RATE + 0.1) * duration + 50,
-                                .sessions = 32 };
-    dlab_lf *c = &r->store;
-    *c = dlab_lf_of(&p, &size);
+    const dlab_leader_follower_store_params p = { .followers = r->state->seen.servers - 1,
+                                                  .keys = KEYS,
+                                                  .apply_workers = WORKERS,
+                                                  .reads = 1,
+                                                  .ack_level = DLAB_LEADER_FOLLOWER_STORE_LOCAL,
+                                                  .read_routing = DLAB_LEADER_FOLLOWER_STORE_READ_FOLLOWER,
+                                                  .fencing = DLAB_LEADER_FOLLOWER_STORE_BY_TOKEN,
+                                                  .write_size = LAG_WRITE_BYTES,
+                                                  .apply_time = constant(r->state->load / LAG_RATE),
+                                                  .read_time = { .kind = -1 },
+                                                  .think_time = constant(THINK),
+                                                  .long_txn = BULK_EVERY * (1.75 - r->state->capacity),
+                                                  .op_timeout = 4,
+                                                  .failover_timeout = duration,
+                                                  .heartbeat_interval = 2 };
+    const dlab_leader_follower_store_size size = { .applications = 1,
+                                                   .writes = (LAG_RATE + 0.1) * duration + 50,
+                                                   .sessions = 32 };
+    dlab_leader_follower_store *c = &r->store;
+    *c = dlab_leader_follower_store_of(&p, &size);
     c->batch = 1;
     c->retry_ns = dlab_ns(1);
     c->levers = r->levers;
     c->apply_time = &r->apply_time;
     c->think_time = &r->think_time;
     for (uint32_t i = 0; i < LAG_SERVERS; i++)
-        r->levers[i] = (dlab_lf_levers){
+        r->levers[i] = (dlab_leader_follower_store_levers){
             .workers = 1, .flush_batch = 1, .window = 8, .slow_replay = 1, .compression = 1
         };
     r->confirmed = dlab_alloc(ctx, c->capacity, sizeof *r->confirmed);
@@ -265,9 +270,10 @@ static int begin(run *r, dlab_world *w)
 {
     const dlab_drill *d = r->drill;
     for (uint32_t to = 0; to < r->store.copies; to++) {
-        uint32_t law;
-        if (dlab_net_add_delay(&w->net, &w->net.p->delay, &law)) return w->ctx->err.code;
-        for (uint32_t from = 0; from < r->store.copies; from++) dlab_net_link(&w->net, from, to)->law = law;
+        uint32_t link_kind;
+        if (dlab_net_add_delay(&w->net, &w->net.p->delay, &link_kind)) return w->ctx->err.code;
+        for (uint32_t from = 0; from < r->store.copies; from++)
+            dlab_net_link(&w->net, from, to)->law = link_kind;
     }
     for (size_t k = 0; k < d->move_count; k++) /* after the look at the same time */
         if (dlab_world_at(w, dlab_ns(d->moves[k].done) + 1, EVENT_MOVE, 0, k, 0)) return w->ctx->err.code;
@@ -280,25 +286,25 @@ static int begin(run *r, dlab_world *w)
 /* Writes that sessions were told are written, and that the log of the last leader lacks. */
 static double recount(run *r, const dlab_world *w)
 {
-    const lf_entry *log = lf_log_of(dlab_world_state(w, r->books.leader));
+    const leader_follower_entry *log = leader_follower_log_of(dlab_world_state(w, r->accounts.leader));
     double missing = 0;
-    for (uint32_t k = live_of(r, w, r->books.leader)->end; k > 0; k--) r->confirmed[log[k].value] = false;
-    for (uint32_t value = 1; value <= r->books.values; value++) missing += r->confirmed[value];
+    for (uint32_t k = live_of(r, w, r->accounts.leader)->end; k > 0; k--) r->confirmed[log[k].value] = false;
+    for (uint32_t value = 1; value <= r->accounts.values; value++) missing += r->confirmed[value];
     return missing;
 }
 
 int dlab_replication_lag_simulate(dlab_drill *drill)
 {
     dlab_ctx *ctx = drill->ctx;
-    const dlab_lf_drive_params no_sessions = { .applications = 1 };
-    dlab_lf_metrics ledger = { .lost = 0 };
-    dlab_client_watch watch = { .given_up = 0 };
+    const dlab_leader_follower_store_driver_params no_sessions = { .applications = 1 };
+    dlab_leader_follower_store_metrics accounts = { .lost = 0 };
+    dlab_client_watch monitor = { .given_up = 0 };
     run r = { .drill = drill, .state = drill->state };
-    r.books = (dlab_lf_drive){
-        .p = &no_sessions, .store = &r.store, .m = &ledger, .watch = &watch, .from = DLAB_TIME_MAX
+    r.accounts = (dlab_leader_follower_store_driver){
+        .p = &no_sessions, .store = &r.store, .m = &accounts, .watch = &monitor, .from = DLAB_TIME_MAX
     };
-    if (open_store(&r, ctx) || dlab_lf_drive_open(&r.books, ctx)) return ctx->err.code;
-    const dlab_core core = dlab_lf_core(&r.store);
+    if (open_store(&r, ctx) || dlab_leader_follower_store_driver_open(&r.accounts, ctx)) return ctx->err.code;
+    const dlab_core core = dlab_leader_follower_store_core(&r.store);
     const dlab_network network = { .delay = constant(1e-3),
                                    .bandwidth = spare_bandwidth * LAG_RATE * LAG_WRITE_BYTES,
                                    .link_queue = INFINITY,
@@ -319,8 +325,8 @@ int dlab_replication_lag_simulate(dlab_drill *drill)
     if (dlab_world_open(&w, &setup, ctx) == DLAB_OK && begin(&r, &w) == DLAB_OK)
         (void)dlab_world_run(&w, dlab_ns(drill->playbook->duration), false);
     if (ctx->err.code == DLAB_OK) {
-        dlab_lf_drive_end(&r.books);
-        drill->lost = (double)ledger.lost;
+        dlab_leader_follower_store_driver_end(&r.accounts);
+        drill->lost = (double)accounts.lost;
         drill->recounted = recount(&r, &w);
         drill->evidence = &r.state->seen;
     }

@@ -39,16 +39,16 @@ static const dlab_drill_action actions[] = {
  * all retries. Nobody holds a worker while it waits, so the overload stays in one place. */
 static int draw(dlab_drill *drill, dlab_rng *rng)
 {
-    dlab_system *s = drill->state;
+    dlab_analytic *s = drill->state;
     const int32_t narrow = drill->place != DLAB_DRILL_NONE ? drill->place : dlab_drill_pick(rng, BEHIND);
     const double load = dlab_system_between(rng, 0.55, 0.68), subtle = (drill->difficulty - 1) / 2.0;
-    *s = (dlab_system){ .count = PLACES,
-                        .harm = harms[drill->cause],
-                        .common = ", blocking=false",
-                        .behind = "",
-                        .setting = "queue",
-                        .value = 10,
-                        .released = DLAB_DRILL_NONE };
+    *s = (dlab_analytic){ .count = PLACES,
+                          .harm = harms[drill->cause],
+                          .common = ", blocking=false",
+                          .behind = "",
+                          .setting = "queue",
+                          .value = 10,
+                          .released = DLAB_DRILL_NONE };
     s->rate = dlab_system_between(rng, 22, 28);
     s->services[WEB] = (dlab_system_service){ DLAB_PLACE(API), 1, 8, 1000, 1, 0.002, 10 };
     s->services[API] = (dlab_system_service){ DLAB_PLACE(DB), 1, 2, 300, 2, 0.01, 1.5 };
@@ -143,7 +143,7 @@ const dlab_playbook dlab_playbook_retry_storm = {
     .tolerance = 0.15,
     .skew = 4,
     .steps = 50000,
-    .state_size = sizeof(dlab_system),
+    .state_size = sizeof(dlab_analytic),
     .draw = draw,
     .simulate = dlab_system_simulate,
     .reference = reference,

@@ -8,7 +8,7 @@ enum { BREAKER_SECONDS = 10, RESTART_SECONDS = 3, COLD_SECONDS = 10, FAR_AWAY = 
 /* Only where replicas are lost is each of them a node in the plan of faults. */
 static int32_t nodes_of(const dlab_drill *drill, int32_t place)
 {
-    const dlab_system *s = drill->state;
+    const dlab_analytic *s = drill->state;
     return s->harm == HARM_REPLICAS && place == drill->place ? s->services[place].replicas : 1;
 }
 
@@ -21,7 +21,7 @@ static int32_t first_node(const dlab_drill *drill, int32_t place)
 
 static void write_topology(dlab_drill *drill)
 {
-    const dlab_system *s = drill->state;
+    const dlab_analytic *s = drill->state;
     const dlab_drill_place *places = drill->playbook->places;
     dlab_drill_write(drill, ", topology=(");
     for (int32_t k = 0; k < s->count; k++) {
@@ -52,7 +52,7 @@ static double rolled_back(const dlab_drill *drill)
 /* Requests keep coming until after the end, which `jobs` allows for with six standard deviations. */
 static void write_harm(dlab_drill *drill)
 {
-    const dlab_system *s = drill->state;
+    const dlab_analytic *s = drill->state;
     const int32_t node = first_node(drill, drill->place);
     double jobs = s->rate * (SYSTEM_DURATION + SYSTEM_INTERVAL);
     switch (s->harm) {
@@ -100,7 +100,7 @@ static int32_t repeats(const dlab_drill *drill, const dlab_drill_move *move, dou
 
 static void write_move(dlab_drill *drill, const dlab_drill_move *m)
 {
-    const dlab_system *s = drill->state;
+    const dlab_analytic *s = drill->state;
     if (m->target >= s->count) return;
     switch (m->action) {
     case SHED_LOAD: set(drill, m->done, "admit", 0, 0.2); break;
@@ -135,7 +135,7 @@ static void write_move(dlab_drill *drill, const dlab_drill_move *m)
 
 int dlab_system_simulate(dlab_drill *drill)
 {
-    const dlab_system *s = drill->state;
+    const dlab_analytic *s = drill->state;
     dlab_drill_write(drill,
                      "services.graph(arrival_rate=%.6f, warmup_fraction=0, interval=%d, span_sampling=0.03%s",
                      s->rate, SYSTEM_INTERVAL, s->common);

@@ -59,7 +59,7 @@ typedef struct dlab_system_service {
 enum { HARM_STALL, HARM_CROWD, HARM_TRAFFIC, HARM_SLOW, HARM_ERRORS, HARM_REPLICAS };
 
 /* The state of both playbooks. */
-typedef struct dlab_system {
+typedef struct dlab_analytic {
     dlab_system_service services[SYSTEM_PLACES_MAX];
     int32_t count, harm;
     double rate, size;
@@ -68,7 +68,7 @@ typedef struct dlab_system {
     const char *setting; /* what OWN_ACTION changes, at its target or everywhere behind place 0 */
     double value;
     int32_t released; /* a place that gets a harmless release at `start`, or DLAB_DRILL_NONE */
-} dlab_system;
+} dlab_analytic;
 
 /* simulate() of both playbooks. */
 int dlab_system_simulate(dlab_drill *drill);

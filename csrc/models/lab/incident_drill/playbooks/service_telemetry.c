@@ -47,7 +47,7 @@ typedef struct evidence {
 
 static void report_facts(dlab_drill *drill)
 {
-    const dlab_system *s = drill->state;
+    const dlab_analytic *s = drill->state;
     for (int32_t k = 0; k < s->count; k++) {
         const dlab_system_service *one = &s->services[k];
         for (int32_t callee = 0; callee < s->count; callee++)
@@ -80,7 +80,7 @@ static double value_of(dlab_ratio r) { return r.den > 0 ? r.num / r.den : NAN; }
 
 static void report_services(dlab_drill *drill)
 {
-    const dlab_system *s = drill->state;
+    const dlab_analytic *s = drill->state;
     const dlab_drill_table table = dlab_drill_table_of(drill, "service_load");
     const dlab_service_interval *rows = table.rows;
     const double *latency = dlab_drill_column(drill, "service_load", "latency_mean");

@@ -139,7 +139,7 @@ static unsigned chosen(const dlab_paxos *c, const state *s)
     return values;
 }
 
-static const char *const promises[] = { "only one value is chosen", NULL };
+static const char *const invariants[] = { "only one value is chosen", NULL };
 static int check(const dlab_machine *m, const void *state_)
 {
     return __builtin_popcount(chosen(config_of(m), state_)) > 1 ? 0 : -1;
@@ -226,7 +226,7 @@ dlab_machine dlab_paxos_machine(const dlab_paxos *config)
                            .actions = actions,
                            .step = step,
                            .check = check,
-                           .promises = promises,
+                           .promises = invariants,
                            .describe = describe,
                            .canonical = canonical,
                            .actor = actor,

@@ -72,7 +72,7 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
     return DLAB_OK;
 }
 
-static const char *const promises[] = { "neighbours never eat at the same time", NULL };
+static const char *const invariants[] = { "neighbours never eat at the same time", NULL };
 static int check(const dlab_machine *m, const void *state)
 {
     const dlab_philosophers *c = config_of(m);
@@ -154,7 +154,7 @@ dlab_machine dlab_philosophers_machine(const dlab_philosophers *config)
                            .actions = actions,
                            .step = step,
                            .check = check,
-                           .promises = promises,
+                           .promises = invariants,
                            .describe = describe,
                            .canonical = config->bug != DLAB_PHILOSOPHERS_BUG_NONE ? canonical : NULL,
                            .actor = actor,

@@ -65,7 +65,7 @@ static int step(const dlab_machine *m, void *state_, dlab_choice action, dlab_ch
     return DLAB_OK;
 }
 
-static const char *const promises[] = { "the steps of the bug do not happen in its order", NULL };
+static const char *const invariants[] = { "the steps of the bug do not happen in its order", NULL };
 static int check(const dlab_machine *m, const void *state_)
 {
     const uint32_t events = events_of(config_of(m));
@@ -149,7 +149,7 @@ dlab_machine dlab_threads_machine(const dlab_threads *config)
                            .actions = actions,
                            .step = step,
                            .check = check,
-                           .promises = promises,
+                           .promises = invariants,
                            .describe = describe,
                            .canonical = canonical,
                            .actor = actor,

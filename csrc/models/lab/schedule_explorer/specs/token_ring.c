@@ -110,7 +110,7 @@ static bool detected(const state *s)
     return s->flags == BORN && s->token == 0 && !has(s->active, 0) && !has(s->black, 0);
 }
 
-static const char *const promises[] = { "termination is not announced while a node is active", NULL };
+static const char *const invariants[] = { "termination is not announced while a node is active", NULL };
 static int check(const dlab_machine *m, const void *state_)
 {
     const state *s = state_;
@@ -178,7 +178,7 @@ dlab_machine dlab_token_ring_machine(const dlab_token_ring *config)
                            .actions = actions,
                            .step = step,
                            .check = check,
-                           .promises = promises,
+                           .promises = invariants,
                            .describe = describe,
                            .actor = actor,
                            .unordered = true,

@@ -91,7 +91,7 @@ static int step(const dlab_machine *m, void *state_, dlab_choice action, dlab_ch
     return DLAB_OK;
 }
 
-static const char *const promises[] = { "no manager commits while another aborts", NULL };
+static const char *const invariants[] = { "no manager commits while another aborts", NULL };
 
 static int check(const dlab_machine *m, const void *state_)
 {
@@ -172,7 +172,7 @@ dlab_machine dlab_two_phase_machine(const dlab_two_phase *config)
                            .actions = actions,
                            .step = step,
                            .check = check,
-                           .promises = promises,
+                           .promises = invariants,
                            .describe = describe,
                            .canonical = canonical,
                            .actor = actor,

@@ -9,28 +9,28 @@ static void by_range(const uint16_t *members, uint32_t count, uint16_t *owners, 
 
 static void sticky(const uint16_t *members, uint32_t count, uint16_t *owners, uint32_t partitions)
 {
-    uint32_t had[DLAB_UNASSIGNED + 1] = { 0 }, room[DLAB_UNASSIGNED + 1] = { 0 };
+    uint32_t had[DLAB_UNASSIGNED + 1] = { 0 }, capacity[DLAB_UNASSIGNED + 1] = { 0 };
     const uint32_t share = partitions / count;
     uint32_t extra = partitions % count;
     for (uint32_t p = 0; p < partitions; p++) had[owners[p]]++;
-    for (uint32_t i = 0; i < count; i++) room[members[i]] = share;
+    for (uint32_t i = 0; i < count; i++) capacity[members[i]] = share;
 
     /* An extra partition saves a move only at a member that already has one, so these come first. */
     for (int pass = 0; pass < 2; pass++)
         for (uint32_t i = 0; i < count && extra > 0; i++)
             if ((had[members[i]] > share) == (pass == 0)) {
-                room[members[i]]++;
+                capacity[members[i]]++;
                 extra--;
             }
     for (uint32_t p = 0; p < partitions; p++) {
-        if (room[owners[p]] > 0) room[owners[p]]--;
+        if (capacity[owners[p]] > 0) capacity[owners[p]]--;
         else owners[p] = DLAB_UNASSIGNED;
     }
     for (uint32_t p = 0, i = 0; p < partitions; p++) {
         if (owners[p] != DLAB_UNASSIGNED) continue;
-        while (room[members[i]] == 0) i++;
+        while (capacity[members[i]] == 0) i++;
         owners[p] = members[i];
-        room[members[i]]--;
+        capacity[members[i]]--;
     }
 }
 

@@ -19,7 +19,7 @@ static void watch_session(crew *w, uint32_t session)
     }
 }
 
-static void spread_news(crew *w)
+static void spread_updates(crew *w)
 {
     while (w->changed) {
         w->changed = false;
@@ -27,7 +27,7 @@ static void spread_news(crew *w)
             if (w->log->ctx->err.code || dlab_step(w->log->ctx, 1 + w->log->partitions / 128)) return;
             for (uint32_t i = 0; i < DLAB_GROUP_SESSIONS; i++) watch_session(w, DLAB_GROUP_SESSIONS * c + i);
             dlab_consumers_loop(w, c);
-            if (w->consumers[c].beating || !dlab_group_has_news(&w->group, c)) continue;
+            if (w->consumers[c].beating || !dlab_group_has_update(&w->group, c)) continue;
             w->consumers[c].beating = true;
             after(w, w->heartbeat_ns - since_heartbeat(w, c), HEARTBEAT, c, 0);
         }
@@ -45,7 +45,8 @@ static void start(crew *w, uint32_t c)
 {
     consumer *me = &w->consumers[c];
     if (me->retired || w->group.members[c].running) return;
-    if (me->life > 0) dlab_log_tell(w->log, DLAB_TRACE_RESTART, DLAB_LOG_CONSUMER, w->first_node + c, 0, 0);
+    if (me->incarnation > 0)
+        dlab_log_tell(w->log, DLAB_TRACE_RESTART, DLAB_LOG_CONSUMER, w->first_node + c, 0, 0);
     w->group.members[c].running = true;
     me->commit_ns = dlab_log_now(w->log) + dlab_ns(w->p->commit_interval);
     plan_crash(w, c);
@@ -54,7 +55,7 @@ static void start(crew *w, uint32_t c)
 void dlab_consumers_ended(crew *w, uint32_t c)
 {
     consumer *me = &w->consumers[c];
-    me->life++;
+    me->incarnation++;
     me->busy = me->beating = me->watched = false;
     me->polled_ns = -1;
     me->retry.failures = 0;
@@ -115,7 +116,7 @@ static void on_event(void *self, const dlab_event *e)
     crew *w = self;
     const uint32_t c = e->node;
     consumer *me = &w->consumers[c];
-    if (e->kind < EXPIRY && e->a != me->life) return;
+    if (e->kind < EXPIRY && e->a != me->incarnation) return;
     dlab_consumers_count(w, e->time);
     if (e->kind <= REQUEST) me->busy = false;
     switch (e->kind) {
@@ -142,7 +143,7 @@ static void on_event(void *self, const dlab_event *e)
     default: break;
     }
     dlab_consumers_loop(w, c);
-    spread_news(w);
+    spread_updates(w);
 }
 
 static void on_readable(void *self, uint32_t partition)

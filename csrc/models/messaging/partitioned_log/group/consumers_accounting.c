@@ -129,18 +129,18 @@ static void begin_tenure(crew *w, uint32_t c, uint32_t p, int64_t now)
     r->since_ns = r->ready_ns = now + cost;
     r->retry.failures = 0;
     if (cost > 0) after(w, cost, WAKE, c, 0);
-    if (!w->outage || w->consumers[c].life == 0 || w->group.members[c].closing) return;
+    if (!w->outage || w->consumers[c].incarnation == 0 || w->group.members[c].closing) return;
     w->outage = false;
     w->drain_ns = now;
     w->behind = w->log->partitions;
     for (uint32_t q = 0; q < w->log->partitions; q++) w->readings[q].behind = true;
 }
 
-void dlab_consumers_hear(void *self, dlab_group_news news, uint32_t c, uint32_t p, int64_t value)
+void dlab_consumers_hear(void *self, dlab_group_update update, uint32_t c, uint32_t p, int64_t value)
 {
     crew *w = self;
     const int64_t now = dlab_log_now(w->log);
-    switch (news) {
+    switch (update) {
     case DLAB_GROUP_EFFECT: effect(w, c, p, value); break;
     case DLAB_GROUP_TAKEN:
         note(w, DLAB_LOG_TAKEN, c, p, value);
@@ -148,8 +148,8 @@ void dlab_consumers_hear(void *self, dlab_group_news news, uint32_t c, uint32_t 
         break;
     case DLAB_GROUP_REVOKED:
     case DLAB_GROUP_LOST:
-        if (news == DLAB_GROUP_REVOKED) note(w, DLAB_LOG_REVOKED, c, p, value);
-        w->m->partitions_revoked += news == DLAB_GROUP_REVOKED;
+        if (update == DLAB_GROUP_REVOKED) note(w, DLAB_LOG_REVOKED, c, p, value);
+        w->m->partitions_revoked += update == DLAB_GROUP_REVOKED;
         if (w->readings[p].owner == c) end_tenure(w, p, now);
         break;
     case DLAB_GROUP_SHARED: dlab_log_break(w->log, DLAB_LOG_ONE_OWNER); break;

@@ -34,7 +34,7 @@ typedef struct retry {
 
 typedef struct consumer {
     dlab_rng work, network, crashes;
-    uint64_t life;
+    uint64_t incarnation;
     int64_t phase_ns, commit_ns, wake_ns; /* of its heartbeats; next auto-commit; pending WAKE for that */
     int64_t polled_ns;                    /* start of its batch; -1: it has none, or is already late */
     uint32_t turn, lane; /* the cursor that the next poll begins with; its state in the trace */
@@ -82,7 +82,7 @@ typedef struct crew {
 void dlab_consumers_count(crew *w, int64_t now);
 
 /* The listener of the protocol, and the hooks of the log that keep the ledger. */
-void dlab_consumers_hear(void *self, dlab_group_news news, uint32_t c, uint32_t p, int64_t value);
+void dlab_consumers_hear(void *self, dlab_group_update update, uint32_t c, uint32_t p, int64_t value);
 void dlab_consumers_moved(void *self, uint32_t p, int64_t before);
 void dlab_consumers_finish(void *self);
 
@@ -114,8 +114,8 @@ static inline bool is_poison(const crew *w, uint32_t record)
 
 static inline void after(crew *w, int64_t delay_ns, uint32_t kind, uint32_t c, uint64_t b)
 {
-    dlab_log_at(w->log, w->part, dlab_later(dlab_log_now(w->log), delay_ns), kind, c, w->consumers[c].life,
-                b);
+    dlab_log_at(w->log, w->part, dlab_later(dlab_log_now(w->log), delay_ns), kind, c,
+                w->consumers[c].incarnation, b);
 }
 
 static inline void note(crew *w, unsigned label, uint32_t c, uint32_t a, int64_t b)

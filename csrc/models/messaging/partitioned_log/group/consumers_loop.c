@@ -22,8 +22,8 @@ static bool fetch(crew *w, uint32_t c)
 {
     consumer *me = &w->consumers[c];
     const uint32_t owned = w->group.members[c].owned, first = me->turn;
-    int64_t room = w->p->poll_records, offsets = 0;
-    for (uint32_t i = 0; i < owned && room > 0; i++) {
+    int64_t capacity = w->p->poll_records, offsets = 0;
+    for (uint32_t i = 0; i < owned && capacity > 0; i++) {
         const uint32_t at = (first + i) % owned;
         dlab_group_cursor *k = &dlab_group_cursors(&w->group, c)[at];
         const dlab_log_view *v = &w->log->views[k->partition];
@@ -34,12 +34,12 @@ static bool fetch(crew *w, uint32_t c)
         if (k->position < skip_to) reset_offset(w, c, k, skip_to);
         if (k->position < v->start && w->p->offset_reset == DLAB_RESET_NONE) continue;
         if (k->position < v->start) reset_offset(w, c, k, latest ? limit : v->start);
-        while (k->fetched < dlab_log_limit(v) && room > 0) room -= !v->slots[k->fetched++].hidden;
+        while (k->fetched < dlab_log_limit(v) && capacity > 0) capacity -= !v->slots[k->fetched++].hidden;
         offsets += k->fetched - k->position;
         me->turn = at + 1;
     }
     dlab_step(w->log->ctx, (uint64_t)(owned + offsets) / 64);
-    if (offsets > 0) note(w, DLAB_LOG_POLLED, c, (uint32_t)(w->p->poll_records - room), 0);
+    if (offsets > 0) note(w, DLAB_LOG_POLLED, c, (uint32_t)(w->p->poll_records - capacity), 0);
     return offsets > 0;
 }
 

@@ -5,10 +5,10 @@
 
 size_t dlab_group_bytes(const dlab_group_rules *r)
 {
-    const size_t consumer = r->partitions * sizeof(dlab_group_cursor) + sizeof(dlab_group_member) +
-                            DLAB_GROUP_SESSIONS * sizeof(dlab_group_session);
+    const size_t per_consumer = r->partitions * sizeof(dlab_group_cursor) + sizeof(dlab_group_member) +
+                                DLAB_GROUP_SESSIONS * sizeof(dlab_group_session);
     const size_t partition = sizeof(int64_t) + 2 * sizeof(uint16_t);
-    return (r->consumers * consumer + r->partitions * partition + sizeof(dlab_group_barrier) + 7) / 8 * 8;
+    return (r->consumers * per_consumer + r->partitions * partition + sizeof(dlab_group_barrier) + 7) / 8 * 8;
 }
 
 void dlab_group_bind(dlab_group *g, void *state)
@@ -128,7 +128,7 @@ bool dlab_group_abandoned(const dlab_group *g, uint32_t session)
     return g->sessions[session].open && (!m->enrolled || m->silent || m->session != session);
 }
 
-bool dlab_group_has_news(const dlab_group *g, uint32_t c)
+bool dlab_group_has_update(const dlab_group *g, uint32_t c)
 {
     const dlab_group_member *m = &g->members[c];
     const dlab_group_session *s = &g->sessions[m->session];
@@ -145,7 +145,7 @@ bool dlab_group_has_news(const dlab_group *g, uint32_t c)
 void dlab_group_heartbeat(dlab_group *g, uint32_t c)
 {
     dlab_group_member *m = &g->members[c];
-    if (!dlab_group_has_news(g, c)) return;
+    if (!dlab_group_has_update(g, c)) return;
     if (!has_session(g, c)) m->enrolled = false;
     else if (classic(g)) m->rejoin = true;
     else g->sessions[m->session].answered = true;
@@ -176,7 +176,7 @@ bool dlab_group_commit(dlab_group *g, uint32_t c)
     return accepted;
 }
 
-static void drop(dlab_group *g, uint32_t c, dlab_group_news how, bool all)
+static void drop(dlab_group *g, uint32_t c, dlab_group_update how, bool all)
 {
     dlab_group_member *m = &g->members[c];
     dlab_group_cursor *k = dlab_group_cursors(g, c);

@@ -40,7 +40,7 @@ typedef enum dlab_group_step {
 } dlab_group_step;
 
 /* What a step reports. */
-typedef enum dlab_group_news {
+typedef enum dlab_group_update {
     DLAB_GROUP_TAKEN,     /* the consumer reads the partition, from offset `value` on */
     DLAB_GROUP_REVOKED,   /* it gives the partition up */
     DLAB_GROUP_LOST,      /* it drops the partition without a commit */
@@ -51,7 +51,7 @@ typedef enum dlab_group_news {
     DLAB_GROUP_ASSIGNED,  /* there is a new target for `value` members */
     DLAB_GROUP_GATHERING, /* an empty group has its first member: call dlab_group_gathered later */
     DLAB_GROUP_CHANGED    /* heartbeats may bring news */
-} dlab_group_news;
+} dlab_group_update;
 
 typedef struct dlab_group_rules {
     uint32_t consumers, partitions;
@@ -84,7 +84,8 @@ typedef struct dlab_group_barrier {
 /* The parts of a state, and who listens to its steps. */
 typedef struct dlab_group {
     dlab_group_rules rules;
-    void (*tell)(void *listener, dlab_group_news news, uint32_t consumer, uint32_t partition, int64_t value);
+    void (*tell)(void *listener, dlab_group_update update, uint32_t consumer, uint32_t partition,
+                 int64_t value);
     void *listener;
     int64_t *committed;
     dlab_group_cursor *cursors;
@@ -111,7 +112,7 @@ bool dlab_group_uncommitted(const dlab_group *g, uint32_t c);
 bool dlab_group_commit(dlab_group *g, uint32_t c);
 
 /* Would a heartbeat change anything? Send one. */
-bool dlab_group_has_news(const dlab_group *g, uint32_t c);
+bool dlab_group_has_update(const dlab_group *g, uint32_t c);
 void dlab_group_heartbeat(dlab_group *g, uint32_t c);
 
 /* A process dies; it exceeds its poll interval; a session ends; the wait for further members ends. */

@@ -9,23 +9,23 @@
 enum { CONSUMERS_MAX = 4, PARTITIONS_MAX = 6, RECORDS_MAX = 8 };
 
 /* The steps of the loop come first, in the order of dlab_group_step. Faults come last. */
-#define ACTIONS(X)                                                   \
-    X(FETCH, "polls")                                                \
-    X(PROCESS, "processes a record")                                 \
-    X(COMMIT, "commits its batch")                                   \
-    X(PREPARE, "prepares to join")                                   \
-    X(JOIN, "joins the group")                                       \
-    X(SYNC, "takes its assignment")                                  \
-    X(CLOSE, "shuts down")                                           \
-    X(AUTO_COMMIT, "commits automatically")                          \
-    X(HEARTBEAT, "sends a heartbeat")                                \
-    X(START, "starts")                                               \
-    X(EXPIRE, "is removed after its session timeout")                \
-    X(GATHERED, "the coordinator stops waiting for further members") \
-    X(STOP, "is asked to restart")                                   \
-    X(CRASH, "crashes")                                              \
+#define ACTIONS(X)                                                          \
+    X(FETCH, "polls")                                                       \
+    X(PROCESS, "processes a record")                                        \
+    X(COMMIT, "commits its batch")                                          \
+    X(PREPARE, "prepares to join")                                          \
+    X(JOIN, "joins the group")                                              \
+    X(SYNC, "takes its assignment")                                         \
+    X(CLOSE, "shuts down")                                                  \
+    X(AUTO_COMMIT, "commits automatically")                                 \
+    X(SEARCH_HEARTBEAT, "sends a heartbeat")                                \
+    X(SEARCH_START, "starts")                                               \
+    X(EXPIRE, "is removed after its session timeout")                       \
+    X(SEARCH_GATHERED, "the coordinator stops waiting for further members") \
+    X(SEARCH_STOP, "is asked to restart")                                   \
+    X(SEARCH_CRASH, "crashes")                                              \
     X(OVERDUE, "exceeds its poll interval") X(CUT_OFF, "loses its session without noticing")
-#define PROMISES(X) DLAB_LOG_GROUP_INVARIANTS(X) X(SETTLES, "group_settles")
+#define INVARIANTS(X) DLAB_LOG_GROUP_INVARIANTS(X) X(SETTLES, "group_settles")
 enum { ACTIONS(DLAB_CODE) ACTION_KINDS };
 enum { ONE_OWNER, NOTHING_SKIPPED, NOTHING_REPEATED, SETTLES };
 _Static_assert((int)CLOSE == (int)DLAB_GROUP_CLOSE, "the steps of the loop keep their numbers");
@@ -38,18 +38,18 @@ typedef struct scope {
 } scope;
 
 /* The state of the protocol follows it. */
-typedef struct ledger {
+typedef struct accounts {
     _Alignas(int64_t) uint8_t done[PARTITIONS_MAX]; /* a bit for each record */
     uint8_t crashes, timeouts, cuts;
     bool disturbed, shared, repeated;
-} ledger;
+} accounts;
 
-static void hear(void *listener, dlab_group_news news, uint32_t c, uint32_t p, int64_t value)
+static void hear(void *listener, dlab_group_update update, uint32_t c, uint32_t p, int64_t value)
 {
-    ledger *l = listener;
+    accounts *l = listener;
     (void)c;
-    l->shared |= news == DLAB_GROUP_SHARED;
-    if (news != DLAB_GROUP_EFFECT) return;
+    l->shared |= update == DLAB_GROUP_SHARED;
+    if (update != DLAB_GROUP_EFFECT) return;
     l->repeated |= l->done[p] >> value & 1;
     l->done[p] |= (uint8_t)(1u << value);
 }
@@ -58,7 +58,7 @@ static dlab_group group_of(const dlab_machine *m, const void *state)
 {
     const scope *s = m->config;
     dlab_group g = { .rules = s->rules, .tell = hear, .listener = (void *)state };
-    dlab_group_bind(&g, (ledger *)g.listener + 1);
+    dlab_group_bind(&g, (accounts *)g.listener + 1);
     return g;
 }
 
@@ -77,7 +77,7 @@ static uint32_t actor(const dlab_machine *m, dlab_choice action)
 static bool fault(const dlab_machine *m, dlab_choice action)
 {
     (void)m;
-    return kind_of(action) >= STOP;
+    return kind_of(action) >= SEARCH_STOP;
 }
 
 static void init(const dlab_machine *m, void *state)
@@ -97,26 +97,26 @@ static uint32_t ordinary_actions(const scope *s, const dlab_group *g, dlab_choic
         if (next == DLAB_GROUP_FETCH ? unread : next != DLAB_GROUP_WAIT) out[n++] = name(next, c, 0);
         if (next == DLAB_GROUP_FETCH && g->rules.commit == DLAB_COMMIT_AUTO && dlab_group_uncommitted(g, c))
             out[n++] = name(AUTO_COMMIT, c, 0);
-        if (dlab_group_has_news(g, c)) out[n++] = name(HEARTBEAT, c, 0);
-        if (!g->members[c].running) out[n++] = name(START, c, 0);
+        if (dlab_group_has_update(g, c)) out[n++] = name(SEARCH_HEARTBEAT, c, 0);
+        if (!g->members[c].running) out[n++] = name(SEARCH_START, c, 0);
         for (uint32_t session = DLAB_GROUP_SESSIONS * c; session < DLAB_GROUP_SESSIONS * (c + 1); session++)
             if (dlab_group_abandoned(g, session)) out[n++] = name(EXPIRE, c, session);
     }
-    if (g->barrier->gathering) out[n++] = name(GATHERED, g->rules.consumers, 0);
+    if (g->barrier->gathering) out[n++] = name(SEARCH_GATHERED, g->rules.consumers, 0);
     return n;
 }
 
 static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *out)
 {
     const scope *s = m->config;
-    const ledger *l = state;
+    const accounts *l = state;
     const dlab_group g = group_of(m, state);
     uint32_t n = ordinary_actions(s, &g, out);
     for (uint32_t c = 0; c < g.rules.consumers; c++) {
         const dlab_group_member *member = &g.members[c];
         const bool may_end = member->running && l->crashes < s->faults.crashes;
-        if (may_end) out[n++] = name(CRASH, c, 0);
-        if (may_end && !member->closing) out[n++] = name(STOP, c, 0);
+        if (may_end) out[n++] = name(SEARCH_CRASH, c, 0);
+        if (may_end && !member->closing) out[n++] = name(SEARCH_STOP, c, 0);
         if (!member->enrolled || member->silent) continue;
         if (dlab_group_in_batch(member) && l->timeouts < s->faults.timeouts) out[n++] = name(OVERDUE, c, 0);
         if (g.sessions[member->session].open && l->cuts < s->faults.partitions)
@@ -125,35 +125,35 @@ static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *o
     return n;
 }
 
-static void fetch(const scope *s, dlab_group *g, uint32_t c)
+static void search_fetch(const scope *s, dlab_group *g, uint32_t c)
 {
-    int64_t room = s->poll_records;
+    int64_t capacity = s->poll_records;
     dlab_group_cursor *k = dlab_group_cursors(g, c);
     for (uint32_t i = 0; i < g->members[c].owned; i++)
-        for (; room > 0 && k[i].fetched < s->records; room--) k[i].fetched++;
+        for (; capacity > 0 && k[i].fetched < s->records; capacity--) k[i].fetched++;
     dlab_group_take(g, c, DLAB_GROUP_FETCH);
 }
 
 static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_chooser *chooser)
 {
-    ledger *l = state;
+    accounts *l = state;
     dlab_group g = group_of(m, state);
     const uint32_t c = actor(m, action);
     (void)chooser;
     if (kind_of(action) == OVERDUE) l->timeouts++;
     else if (kind_of(action) == CUT_OFF) l->cuts++;
     else if (fault(m, action)) l->crashes++;
-    l->disturbed |= kind_of(action) > STOP;
+    l->disturbed |= kind_of(action) > SEARCH_STOP;
     switch (kind_of(action)) {
-    case FETCH: fetch(m->config, &g, c); break;
+    case FETCH: search_fetch(m->config, &g, c); break;
     case AUTO_COMMIT: dlab_group_commit(&g, c); break;
-    case HEARTBEAT: dlab_group_heartbeat(&g, c); break;
-    case START: g.members[c].running = true; break;
+    case SEARCH_HEARTBEAT: dlab_group_heartbeat(&g, c); break;
+    case SEARCH_START: g.members[c].running = true; break;
     case EXPIRE:
     case CUT_OFF: dlab_group_expire(&g, (uint32_t)(action >> 8 & 255)); break;
-    case GATHERED: dlab_group_gathered(&g); break;
-    case STOP: g.members[c].closing = true; break;
-    case CRASH: dlab_group_crash(&g, c); break;
+    case SEARCH_GATHERED: dlab_group_gathered(&g); break;
+    case SEARCH_STOP: g.members[c].closing = true; break;
+    case SEARCH_CRASH: dlab_group_crash(&g, c); break;
     case OVERDUE: dlab_group_overdue(&g, c); break;
     default: dlab_group_take(&g, c, (dlab_group_step)kind_of(action));
     }
@@ -161,7 +161,7 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
 }
 
 /* Is there a record that is not processed, not ahead of the committed offset, and in nobody's batch? */
-static bool skipped(const dlab_group *g, const ledger *l)
+static bool skipped(const dlab_group *g, const accounts *l)
 {
     unsigned held[PARTITIONS_MAX] = { 0 };
     for (uint32_t c = 0; c < g->rules.consumers; c++)
@@ -188,7 +188,7 @@ static bool balanced(const dlab_group *g)
 static int check(const dlab_machine *m, const void *state)
 {
     const scope *s = m->config;
-    const ledger *l = state;
+    const accounts *l = state;
     const dlab_group g = group_of(m, state);
     const bool may_skip = l->disturbed && s->promised == DLAB_COMMIT_BEFORE;
     const bool may_repeat =
@@ -201,12 +201,12 @@ static int check(const dlab_machine *m, const void *state)
 }
 
 static const char *const *const words = DLAB_NAMES(ACTIONS);
-static const char *const *const promises = DLAB_NAMES(PROMISES);
+static const char *const *const invariants = DLAB_NAMES(INVARIANTS);
 
 static void describe(const dlab_machine *m, dlab_choice action, char *text, size_t size)
 {
     const unsigned kind = kind_of(action);
-    if (kind == GATHERED) (void)snprintf(text, size, "%s", words[kind]);
+    if (kind == SEARCH_GATHERED) (void)snprintf(text, size, "%s", words[kind]);
     else
         (void)snprintf(text, size, "consumer %u %s", actor(m, action),
                        kind < ACTION_KINDS ? words[kind] : "?");
@@ -226,14 +226,14 @@ int dlab_group_machine(const dlab_consumers_params *p, int32_t bug, dlab_target 
     *out =
         (dlab_machine){ .name = "consumer group",
                         .config = s,
-                        .size = sizeof(ledger) + dlab_group_bytes(&s->rules),
+                        .size = sizeof(accounts) + dlab_group_bytes(&s->rules),
                         .actions_max = CONSUMERS_MAX * ACTION_KINDS,
                         .processes = s->rules.consumers + 1,
                         .init = init,
                         .actions = actions,
                         .step = step,
                         .check = check,
-                        .promises = promises,
+                        .promises = invariants,
                         .describe = describe,
                         .actor = actor,
                         .unordered = true,

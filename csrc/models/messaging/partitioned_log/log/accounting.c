@@ -39,7 +39,7 @@ static void read_partition(cluster *c, const partition *p)
     }
 }
 
-static void judge_batch(cluster *c, const batch *b)
+static void check_batch(cluster *c, const batch *b)
 {
     const partition *p = &c->partitions[b->partition];
     const uint8_t outcome = c->log.records[b->first].outcome;
@@ -103,12 +103,12 @@ void dlab_log_balance(cluster *c)
     const int table = dlab_log_table(&c->log, "records");
     if (c->p.acks == DLAB_LOG_ACKS_NONE) spare_travellers(c);
     for (partition *p = c->partitions; p < c->partitions + c->log.partitions && !failed(c); p++) {
-        dlab_log_watch_control(c, p);
+        dlab_log_monitor_control(c, p);
         read_partition(c, p);
     }
     for (uint32_t id = 0; id < c->batches.count && !failed(c); id++) {
         if (is_coordinator(c, batch_at(c, id)->producer)) continue;
-        judge_batch(c, batch_at(c, id));
+        check_batch(c, batch_at(c, id));
         if (dlab_wants(c->log.ctx, table)) emit_records(c, table, id);
     }
     if (m->records_sent !=

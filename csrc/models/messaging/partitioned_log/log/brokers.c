@@ -11,25 +11,25 @@ static const double SLOWEST = 1e12; /* overlapping faults multiply */
 
 static void learn(cluster *c, partition *p, replica *r)
 {
-    const bool news = r->is.epoch != p->control.epoch;
+    const bool update = r->is.epoch != p->control.epoch;
     const uint32_t before = end_of(r);
     dlab_log_learn(&c->rules, &r->is, &p->control);
     if (end_of(r) < before) {
         c->m->records_truncated += before - end_of(r);
         note(c, DLAB_LOG_TRUNCATED, r->broker, p->number, end_of(r));
     }
-    if (news) r->fetch = FETCH_IDLE;
-    if (news && p->number == 0)
+    if (update) r->fetch = FETCH_IDLE;
+    if (update && p->number == 0)
         dlab_log_tell(&c->log, DLAB_TRACE_STATE, dlab_log_leads(&r->is) ? DLAB_LOG_LEADS : DLAB_LOG_FOLLOWS,
                       r->broker, r->is.epoch, 0);
-    if (news && dlab_log_leads(&r->is)) {
+    if (update && dlab_log_leads(&r->is)) {
         for (replica *f = p->replicas; f < p->replicas + c->rules.replicas; f++) {
             f->caught_up_at = f->fetched_at = now(c);
             f->leader_length = r->is.length;
         }
-        dlab_log_watch_leader(c, p, r);
+        dlab_log_monitor_leader(c, p, r);
     }
-    dlab_log_watch_replica(c, p, r);
+    dlab_log_monitor_replica(c, p, r);
 }
 
 /* After any change, everybody goes on with what is possible now. */
@@ -40,7 +40,7 @@ static void spread(cluster *c)
         for (replica *r = p->replicas; r < p->replicas + c->rules.replicas; r++)
             if (in_touch(&c->brokers[r->broker])) learn(c, p, r);
         dlab_log_refetch(c, p);
-        dlab_log_watch_control(c, p);
+        dlab_log_monitor_control(c, p);
     }
     for (uint32_t n = 0; n < c->broker_count; n++) {
         dlab_log_serve(c, n);
@@ -137,7 +137,7 @@ static void crash(cluster *c, uint32_t number, int32_t disk)
     stop(c, number, gentle ? DLAB_KEEP_WRITTEN : disk, gentle && c->p.crash_kind == DLAB_LOG_CRASH_CLEAN);
 }
 
-static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
     cluster *c = self;
     const uint32_t number = fault->blow.victim;
@@ -212,7 +212,7 @@ int dlab_log_brokers_open(cluster *c)
                                             1u << DLAB_FAULT_DISK_SLOW,
                                    .now = host_now,
                                    .at = host_at,
-                                   .strike = strike,
+                                   .strike = inject,
                                    .leader = host_leader };
     const dlab_fault_rates rates = { .crash_rate = c->p.crash_rate, .restart = c->p.restart };
     dlab_fault_row rows[DLAB_FAULT_RATES];

@@ -162,9 +162,9 @@ int dlab_log_brokers_open(cluster *c);
 
 /* monitor.c: a replica begins to lead; its watermark may have moved; leader or ISR may have changed; tables
  * are written up to this time. */
-void dlab_log_watch_leader(cluster *c, partition *p, replica *r);
-void dlab_log_watch_replica(cluster *c, partition *p, replica *r);
-void dlab_log_watch_control(cluster *c, partition *p);
+void dlab_log_monitor_leader(cluster *c, partition *p, replica *r);
+void dlab_log_monitor_replica(cluster *c, partition *p, replica *r);
+void dlab_log_monitor_control(cluster *c, partition *p);
 void dlab_log_sample(cluster *c, int64_t time);
 
 /* accounting.c: compare what producers were told with what the logs hold. */
@@ -178,7 +178,7 @@ static inline int64_t after(const cluster *c, double seconds) { return now(c) + 
 static inline bool failed(const cluster *c) { return c->log.ctx->err.code != DLAB_OK; }
 static inline bool tracing(const cluster *c) { return dlab_tracing(&c->log.trace); }
 static inline void charge(cluster *c, uint64_t steps) { c->log.ctx->steps += steps; }
-static inline bool room(cluster *c, dlab_buffer *b, size_t rows)
+static inline bool capacity(cluster *c, dlab_buffer *b, size_t rows)
 {
     return rows <= b->capacity || dlab_log_grow(c, b, rows);
 }

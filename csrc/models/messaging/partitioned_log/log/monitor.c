@@ -18,7 +18,8 @@ static void move_view(cluster *c, const partition *p)
 
 static bool show(cluster *c, partition *p, const dlab_log_entry *entry)
 {
-    if (!room(c, &p->shown, p->shown.count + 1) || !room(c, &p->slots, p->slots.count + entry->records))
+    if (!capacity(c, &p->shown, p->shown.count + 1) ||
+        !capacity(c, &p->slots, p->slots.count + entry->records))
         return false;
     dlab_log_entry *shown = rows_of(&p->shown);
     dlab_log_slot *slots = c->log.views[p->number].slots = rows_of(&p->slots);
@@ -33,7 +34,7 @@ static bool show(cluster *c, partition *p, const dlab_log_entry *entry)
     return true;
 }
 
-void dlab_log_watch_replica(cluster *c, partition *p, replica *r)
+void dlab_log_monitor_replica(cluster *c, partition *p, replica *r)
 {
     const bool leads = dlab_log_leads(&r->is);
     const uint32_t end = leads ? dlab_log_readable(&c->rules, &r->is) : r->is.watermark;
@@ -53,7 +54,7 @@ void dlab_log_watch_replica(cluster *c, partition *p, replica *r)
     move_view(c, p);
 }
 
-void dlab_log_watch_leader(cluster *c, partition *p, replica *r)
+void dlab_log_monitor_leader(cluster *c, partition *p, replica *r)
 {
     const dlab_log_entry *shown = rows_of(&p->shown);
     const size_t before = p->slots.count;
@@ -79,7 +80,7 @@ static bool is_writable(const cluster *c, const partition *p, const replica *lea
     return dlab_log_set_size(leader->is.isr) >= c->rules.min_insync;
 }
 
-void dlab_log_watch_control(cluster *c, partition *p)
+void dlab_log_monitor_control(cluster *c, partition *p)
 {
     const int64_t until = now(c) < c->log.stop_ns ? now(c) : c->log.stop_ns;
     dlab_ratio_add(&c->m->writable, p->writable, dlab_seconds(until - p->measured_at));

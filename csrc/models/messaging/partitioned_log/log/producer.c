@@ -63,7 +63,7 @@ static bool is_open(const batch *b) { return b->state == BATCH_FRESH && b->attem
 
 static void begin_batch(cluster *c, lane *l, uint32_t record)
 {
-    if (!room(c, &c->batches, c->batches.count + 1)) return;
+    if (!capacity(c, &c->batches, c->batches.count + 1)) return;
     const dlab_log_record *r = &c->log.records[record];
     const uint32_t id = (uint32_t)c->batches.count++;
     *batch_at(c, id) = (batch){ .created = now(c),
@@ -209,7 +209,7 @@ static void send_request(cluster *c, connection *k, const uint32_t *ids, uint32_
     if (k->answered == k->parcels.count)
         k->parcels.count = k->answered = k->served = k->decided = k->arrived = 0;
     const uint32_t first = (uint32_t)k->parcels.count;
-    if (!room(c, &k->parcels, first + count)) return;
+    if (!capacity(c, &k->parcels, first + count)) return;
     double bytes = 0;
     for (uint32_t i = 0; i < count; i++) {
         pack(c, k, lane_of(c, batch_at(c, ids[i])), ids[i]);

@@ -118,7 +118,7 @@ static void plan_lag_check(cluster *c, partition *p)
 
 void dlab_log_write(cluster *c, partition *p, replica *leader, const dlab_log_entry *entry)
 {
-    if (!room(c, &leader->entries, (size_t)leader->is.length + 1)) return;
+    if (!capacity(c, &leader->entries, (size_t)leader->is.length + 1)) return;
     dlab_log_write_back(leader, now(c));
     dlab_log_append(&c->rules, &leader->is, entries(leader), entry);
     plan_flush(c, leader);
@@ -126,7 +126,7 @@ void dlab_log_write(cluster *c, partition *p, replica *leader, const dlab_log_en
     for (replica *r = p->replicas; r < p->replicas + c->rules.replicas; r++)
         if (r->fetch == FETCH_PARKED && r->is.epoch == leader->is.epoch) unpark(c, p, r, leader);
     plan_lag_check(c, p);
-    dlab_log_watch_replica(c, p, leader);
+    dlab_log_monitor_replica(c, p, leader);
 }
 
 static bool lags(const cluster *c, const replica *r)
@@ -152,13 +152,13 @@ static void note_progress(cluster *c, partition *p, replica *r, replica *leader)
         dlab_log_alter(&c->rules, &leader->is, &p->control, leader->is.isr | bit)) {
         r->damaged = false;
         plan_lag_check(c, p);
-        dlab_log_watch_control(c, p);
+        dlab_log_monitor_control(c, p);
     }
 }
 
 static void after_advance(cluster *c, partition *p, replica *leader)
 {
-    dlab_log_watch_replica(c, p, leader);
+    dlab_log_monitor_replica(c, p, leader);
     dlab_log_serve(c, leader->broker);
     plan_waits(c, p, leader);
 }
@@ -183,7 +183,7 @@ void dlab_log_on_copy(cluster *c, const dlab_event *e)
 {
     partition *p = &c->partitions[e->node];
     replica *r = follower_of(p, e);
-    if (r == NULL || !room(c, &r->entries, r->copy.length)) return;
+    if (r == NULL || !capacity(c, &r->entries, r->copy.length)) return;
     const replica *leader = &p->replicas[r->is.leader];
     const uint32_t before = end_of(r);
     dlab_log_message(c, DLAB_TRACE_DELIVER, r->copy.diverged ? DLAB_LOG_DIVERGED : DLAB_LOG_COPY, r->broker,
@@ -197,7 +197,7 @@ void dlab_log_on_copy(cluster *c, const dlab_event *e)
         c->m->records_truncated += before - end_of(r);
         note(c, DLAB_LOG_TRUNCATED, r->broker, p->number, end_of(r));
     }
-    dlab_log_watch_replica(c, p, r);
+    dlab_log_monitor_replica(c, p, r);
     fetch(c, p, r, leader);
 }
 
@@ -217,7 +217,7 @@ void dlab_log_on_lag_check(cluster *c, const dlab_event *e)
     }
     leader->is.joining &= ~late;
     if (late == 0 || !dlab_log_alter(&c->rules, &leader->is, &p->control, leader->is.isr & ~late)) return;
-    dlab_log_watch_control(c, p);
+    dlab_log_monitor_control(c, p);
     after_advance(c, p, leader);
 }
 

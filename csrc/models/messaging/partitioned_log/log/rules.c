@@ -48,19 +48,19 @@ static void elect(const dlab_log_rules *rules, dlab_log_control *c)
     if (c->unclean) c->elr = 0;
 }
 
-void dlab_log_fence(const dlab_log_rules *rules, dlab_log_control *c, uint32_t replica)
+void dlab_log_fence(const dlab_log_rules *rules, dlab_log_control *c, uint32_t which)
 {
-    const uint32_t rest = c->isr & ~(1u << replica);
-    c->fenced |= 1u << replica;
+    const uint32_t rest = c->isr & ~(1u << which);
+    c->fenced |= 1u << which;
     /* Without ELR the last member stays in the ISR, whatever becomes of its disk. */
     if (rest != 0 || rules->elr) set_isr(rules, c, rest);
     elect(rules, c);
 }
 
-void dlab_log_unfence(const dlab_log_rules *rules, dlab_log_control *c, uint32_t replica, bool crashed)
+void dlab_log_unfence(const dlab_log_rules *rules, dlab_log_control *c, uint32_t which, bool crashed)
 {
-    c->fenced &= ~(1u << replica);
-    if (crashed) c->elr &= ~(1u << replica);
+    c->fenced &= ~(1u << which);
+    if (crashed) c->elr &= ~(1u << which);
     elect(rules, c);
 }
 
@@ -117,32 +117,32 @@ bool dlab_log_alter(const dlab_log_rules *rules, dlab_log_replica *r, dlab_log_c
 
 /* What a leader knows of a producer follows from its log, so it survives elections and truncations. */
 static dlab_log_answer in_sequence(const dlab_log_rules *rules, const dlab_log_entry *log, uint32_t length,
-                                   const dlab_log_entry *batch, uint32_t *position)
+                                   const dlab_log_entry *offered, uint32_t *position)
 {
     uint32_t seen = 0;
     for (uint32_t i = length; i > 0 && seen < DLAB_LOG_REMEMBERED; i--) {
         const dlab_log_entry *e = &log[i - 1];
-        if (e->producer != batch->producer) continue;
-        if (e->identity > batch->identity) return DLAB_LOG_OUT_OF_SEQUENCE;
-        if (e->identity < batch->identity) break;
-        if (seen++ == 0 && e->sequence + 1 == batch->sequence) return DLAB_LOG_IS_NEW;
-        if (e->sequence == batch->sequence) {
+        if (e->producer != offered->producer) continue;
+        if (e->identity > offered->identity) return DLAB_LOG_OUT_OF_SEQUENCE;
+        if (e->identity < offered->identity) break;
+        if (seen++ == 0 && e->sequence + 1 == offered->sequence) return DLAB_LOG_IS_NEW;
+        if (e->sequence == offered->sequence) {
             *position = i;
             return DLAB_LOG_IS_WAITING;
         }
     }
     if (rules->bug == DLAB_LOG_BUG_SEQUENCE_GAP_ACCEPTED) return DLAB_LOG_IS_NEW;
-    return seen == 0 && batch->sequence == 0 ? DLAB_LOG_IS_NEW : DLAB_LOG_OUT_OF_SEQUENCE;
+    return seen == 0 && offered->sequence == 0 ? DLAB_LOG_IS_NEW : DLAB_LOG_OUT_OF_SEQUENCE;
 }
 
 dlab_log_answer dlab_log_examine(const dlab_log_rules *rules, const dlab_log_replica *r,
-                                 const dlab_log_entry *log, const dlab_log_entry *batch, int32_t acks,
+                                 const dlab_log_entry *log, const dlab_log_entry *offered, int32_t acks,
                                  uint32_t *position)
 {
     *position = r->length + 1;
     if (!dlab_log_leads(r)) return DLAB_LOG_NOT_LEADER;
     if (acks == DLAB_LOG_ACKS_ALL && !enough(rules, r->isr)) return DLAB_LOG_TOO_FEW_REPLICAS;
-    return batch->identity == 0 ? DLAB_LOG_IS_NEW : in_sequence(rules, log, r->length, batch, position);
+    return offered->identity == 0 ? DLAB_LOG_IS_NEW : in_sequence(rules, log, r->length, offered, position);
 }
 
 static void put(dlab_log_replica *r, dlab_log_entry *log, dlab_log_entry entry)
@@ -152,9 +152,9 @@ static void put(dlab_log_replica *r, dlab_log_entry *log, dlab_log_entry entry)
 }
 
 void dlab_log_append(const dlab_log_rules *rules, dlab_log_replica *r, dlab_log_entry *log,
-                     const dlab_log_entry *batch)
+                     const dlab_log_entry *offered)
 {
-    put(r, log, *batch);
+    put(r, log, *offered);
     log[r->length - 1].epoch = r->epoch;
     advance(rules, r);
 }

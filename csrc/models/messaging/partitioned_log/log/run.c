@@ -105,7 +105,7 @@ uint32_t dlab_log_add_nodes(dlab_topic *log, unsigned role, uint32_t count)
 {
     cluster *c = cluster_of(log);
     const size_t first = c->roles.count;
-    if (count > 0 && room(c, &c->roles, first + count)) {
+    if (count > 0 && capacity(c, &c->roles, first + count)) {
         memset(c->roles.rows + first, (int)role, count);
         c->roles.count += count;
     }

@@ -31,17 +31,17 @@ typedef struct config {
     bool idempotent;
 } config;
 
-typedef struct node {
+typedef struct search_node {
     dlab_log_replica is;
     dlab_log_entry log[ENTRIES];
     dlab_log_copy copy;
     uint32_t answered, down, waiting[BATCHES]; /* waiting: the position for which a produce request waits */
-} node;
+} search_node;
 
 /* Every member is a uint32_t below 256, and is stored as one byte. */
 typedef struct world {
     dlab_log_control control;
-    node nodes[REPLICAS];
+    search_node nodes[REPLICAS];
     dlab_log_entry committed[ENTRIES];
     uint32_t committed_count, acknowledged, crashes, timeouts;
 } world;
@@ -56,7 +56,7 @@ static world unpack(const unsigned char *state)
     return w;
 }
 
-static void pack(const world *w, unsigned char *state)
+static void search_pack(const world *w, unsigned char *state)
 {
     uint32_t words[WORDS];
     memcpy(words, w, sizeof words);
@@ -71,34 +71,34 @@ static void init(const dlab_machine *m, void *state)
         w.nodes[i].is.self = i;
         dlab_log_learn(&c->rules, &w.nodes[i].is, &w.control);
     }
-    pack(&w, state);
+    search_pack(&w, state);
 }
 
-static node *source_of(world *w, const node *n)
+static search_node *search_source_of(world *w, const search_node *n)
 {
     if (n->is.leader == DLAB_LOG_NOBODY || dlab_log_leads(&n->is)) return NULL;
     return w->nodes[n->is.leader].is.epoch == n->is.epoch ? &w->nodes[n->is.leader] : NULL;
 }
 
 /* The log has room for one duplicate. */
-static bool produce(const config *c, const world *w, node *n, uint32_t batch)
+static bool produce(const config *c, const world *w, search_node *n, uint32_t offered)
 {
     const dlab_log_entry entry = {
-        .batch = batch, .records = 1, .identity = c->idempotent, .sequence = batch
+        .batch = offered, .records = 1, .identity = c->idempotent, .sequence = offered
     };
     uint32_t position;
     const dlab_log_answer answer = dlab_log_examine(&c->rules, &n->is, n->log, &entry, c->acks, &position);
-    if (dlab_log_set_has(w->acknowledged, batch) || answer > DLAB_LOG_IS_WAITING ||
+    if (dlab_log_set_has(w->acknowledged, offered) || answer > DLAB_LOG_IS_WAITING ||
         position > c->scope.operations + 1)
         return false;
     if (answer == DLAB_LOG_IS_NEW) dlab_log_append(&c->rules, &n->is, n->log, &entry);
-    n->waiting[batch] = position;
+    n->waiting[offered] = position;
     return true;
 }
 
-static bool fetch(const config *c, world *w, node *n)
+static bool search_fetch(const config *c, world *w, search_node *n)
 {
-    node *leader = source_of(w, n);
+    search_node *leader = search_source_of(w, n);
     if (leader == NULL || n->answered) return false;
     n->copy = dlab_log_serve_fetch(&c->rules, &leader->is, leader->log, n->is.self, n->is.length,
                                    dlab_log_epoch(n->log, n->is.length));
@@ -108,7 +108,7 @@ static bool fetch(const config *c, world *w, node *n)
     return true;
 }
 
-static bool go_wrong(const config *c, world *w, unsigned kind, node *n)
+static bool go_wrong(const config *c, world *w, unsigned kind, search_node *n)
 {
     const uint32_t self = n->is.self;
     const bool spent = kind == CRASH ? w->crashes++ == c->scope.crashes : w->timeouts++ == c->scope.timeouts;
@@ -129,12 +129,12 @@ static bool go_wrong(const config *c, world *w, unsigned kind, node *n)
            dlab_log_alter(&c->rules, leader, &w->control, leader->isr & ~(1u << self));
 }
 
-static bool act(const config *c, world *w, unsigned kind, node *n, uint32_t batch)
+static bool act(const config *c, world *w, unsigned kind, search_node *n, uint32_t offered)
 {
     const bool fenced = dlab_log_set_has(w->control.fenced, n->is.self);
     switch (kind) {
-    case PRODUCE: return produce(c, w, n, batch);
-    case FETCH: return fetch(c, w, n);
+    case PRODUCE: return produce(c, w, n, offered);
+    case FETCH: return search_fetch(c, w, n);
     case LEARN:
         if (n->down) return false;
         dlab_log_learn(&c->rules, &n->is, &w->control);
@@ -163,11 +163,11 @@ static bool act(const config *c, world *w, unsigned kind, node *n, uint32_t batc
 }
 
 /* What follows by itself. What no longer matters is cleared, so that equal states have equal bytes. */
-static void conclude(const config *c, world *w, node *n, uint32_t epoch_before)
+static void conclude(const config *c, world *w, search_node *n, uint32_t epoch_before)
 {
     const bool power_may_fail = c->crash_kind == DLAB_LOG_CRASH_POWER && w->crashes < c->scope.crashes;
     if (!power_may_fail || n->is.length - n->is.flushed >= c->flush_after) n->is.flushed = n->is.length;
-    if (n->is.epoch != epoch_before || source_of(w, n) == NULL) n->answered = false;
+    if (n->is.epoch != epoch_before || search_source_of(w, n) == NULL) n->answered = false;
     if (!n->answered) n->copy = (dlab_log_copy){ 0 };
     for (uint32_t i = n->is.length; i < ENTRIES; i++) n->log[i] = (dlab_log_entry){ 0 };
     for (uint32_t b = 0; b < c->scope.operations; b++) {
@@ -219,11 +219,11 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
     const world before = unpack(state);
     world next;
     (void)chooser;
-    if (successor(m, &before, action, &next)) pack(&next, state);
+    if (successor(m, &before, action, &next)) search_pack(&next, state);
     return DLAB_OK;
 }
 
-static int check_node(const config *c, const world *w, const node *n)
+static int check_node(const config *c, const world *w, const search_node *n)
 {
     const bool leads = dlab_log_leads(&n->is) && n->is.epoch == w->control.epoch;
     uint32_t held = 0;
@@ -273,7 +273,7 @@ static int valid(const dlab_machine *m, dlab_error *err)
 int dlab_log_machine(const dlab_log_params *p, int32_t bug, dlab_target *out, dlab_arena *arena,
                      dlab_error *err)
 {
-    static const char *const promises[] = { DLAB_LOG_BROKER_INVARIANTS(DLAB_NAME_) NULL };
+    static const char *const invariants[] = { DLAB_LOG_BROKER_INVARIANTS(DLAB_NAME_) NULL };
     config *c = dlab_arena_alloc(arena, 1, sizeof *c, err);
     if (c == NULL) return err->code;
     *c = (config){ .rules = dlab_log_rules_of(p, bug),
@@ -295,7 +295,7 @@ int dlab_log_machine(const dlab_log_params *p, int32_t bug, dlab_target *out, dl
         .actions = actions,
         .step = step,
         .check = check,
-        .promises = promises,
+        .promises = invariants,
         .describe = describe,
         .actor = actor,
         .unordered = true,

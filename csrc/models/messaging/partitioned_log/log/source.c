@@ -5,7 +5,7 @@
 uint32_t dlab_log_create(dlab_topic *log, uint32_t producer, uint32_t number, uint32_t key)
 {
     cluster *c = cluster_of(log);
-    if (!room(c, &c->records, (size_t)log->record_count + 1)) return NONE;
+    if (!capacity(c, &c->records, (size_t)log->record_count + 1)) return NONE;
     log->records = rows_of(&c->records);
     log->records[log->record_count] = (dlab_log_record){ .created = now(c),
                                                          .key = key,

@@ -47,15 +47,15 @@ static dlab_core core_of(const dlab_processor_rules *r)
                         .role = role };
 }
 
-typedef struct drive {
+typedef struct driver {
     dlab_processor_rules rules;
     dlab_processor_metrics *m;
     int64_t done_ns; /* when the input was first used up; -1: not yet */
-} drive;
+} driver;
 
 static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
-    drive *d = arg;
+    driver *d = arg;
     (void)node;
     if (o->message.kind == DLAB_LOG_INPUT_DONE) {
         if (d->done_ns < 0) d->done_ns = dlab_world_now(w);
@@ -66,7 +66,7 @@ static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output 
     return dlab_world_request(w, 1, at, 1, DLAB_LOG_TAKE_OVER, 0, 0);
 }
 
-static void judge(const drive *d, dlab_world *w, dlab_violations *violations)
+static void evaluate(const driver *d, dlab_world *w, dlab_violations *violations)
 {
     const dlab_processor *x = &d->rules.x;
     const dlab_processor_broker *broker = dlab_world_state(w, d->rules.broker);
@@ -91,9 +91,9 @@ int dlab_processor_run(const dlab_processor *x, dlab_processor_metrics *m, dlab_
                        dlab_ctx *ctx)
 {
     const uint32_t instances = x->p.zombie ? 2 : 1;
-    drive d = { .rules = { .x = *x, .broker = instances, .sink = instances + 1, .timed = true },
-                .m = m,
-                .done_ns = -1 };
+    driver d = { .rules = { .x = *x, .broker = instances, .sink = instances + 1, .timed = true },
+                 .m = m,
+                 .done_ns = -1 };
     if (dlab_sampler_init(&d.rules.service, &x->service, ctx->pool, 0, &ctx->arena, &ctx->err))
         return ctx->err.code;
     const dlab_core core = core_of(&d.rules);
@@ -113,7 +113,7 @@ int dlab_processor_run(const dlab_processor *x, dlab_processor_metrics *m, dlab_
     int code = dlab_world_open(&world, &setup, ctx);
     if (code == DLAB_OK) code = dlab_world_run(&world, dlab_ns(x->duration), false);
     if (code == DLAB_OK) {
-        judge(&d, &world, violations);
+        evaluate(&d, &world, violations);
         code = dlab_world_finish(&world);
     }
     dlab_world_close(&world);
@@ -132,13 +132,13 @@ int dlab_processor_target(const dlab_processor *x, dlab_target *out, dlab_arena 
     struct {
         dlab_processor_rules rules;
         dlab_core core;
-        dlab_subject subject;
+        dlab_subject target;
     } *s = dlab_arena_alloc(arena, 1, sizeof *s, err);
     if (s == NULL) return err->code;
     const uint32_t instances = x->p.zombie ? 2 : 1;
     s->rules = (dlab_processor_rules){ .x = *x, .broker = instances, .sink = instances + 1 };
     s->core = core_of(&s->rules);
-    s->subject =
+    s->target =
         (dlab_subject){ .core = &s->core,
                         .servers = instances + 1,
                         .linearizable = -1,
@@ -146,6 +146,6 @@ int dlab_processor_target(const dlab_processor *x, dlab_target *out, dlab_arena 
                         .requests_text = "The processor reads a fixed input of `input_records` records; with "
                                          "zombie, an operation lets a second instance take over.",
                         .request_count = instances - 1 };
-    out->subject = &s->subject;
+    out->subject = &s->target;
     return DLAB_OK;
 }

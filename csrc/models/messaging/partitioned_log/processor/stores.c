@@ -19,7 +19,7 @@ static bool is_new(dlab_processor_ticket *all, const dlab_message *m)
     return true;
 }
 
-static void save(dlab_outputs *out) { dlab_persist(out, 0, sizeof(dlab_processor_broker), false, 0); }
+static void stores_save(dlab_outputs *out) { dlab_persist(out, 0, sizeof(dlab_processor_broker), false, 0); }
 
 /* No marker is outstanding any more: the offset of a committed transaction counts from now on. */
 static void complete(dlab_processor_broker *s, dlab_outputs *out)
@@ -28,7 +28,7 @@ static void complete(dlab_processor_broker *s, dlab_outputs *out)
     if (dlab_txn_complete(&s->txn)) s->offset = s->pending;
     s->pending = s->offset;
     s->waiter = 0;
-    save(out);
+    stores_save(out);
     if (waiter > 0)
         dlab_send(out, waiter - 1, DLAB_LOG_TXN_OK, s->offset, s->txn.epoch, &s->last[waiter - 1],
                   sizeof(dlab_processor_ticket));
@@ -43,7 +43,7 @@ static void conclude(const dlab_processor_rules *r, dlab_processor_broker *s, dl
         return;
     }
     s->marker_epoch = s->txn.epoch;
-    save(out);
+    stores_save(out);
     const bool commits = s->txn.phase == DLAB_TXN_COMMITTING;
     dlab_send(out, r->sink, commits ? DLAB_LOG_COMMIT_MARKER : DLAB_LOG_ABORT_MARKER, 0, s->marker_epoch,
               NULL, 0);
@@ -86,7 +86,7 @@ static void serve(const dlab_processor_rules *r, dlab_processor_broker *s, const
         s->waiter = m->from + 1u;
         conclude(r, s, out);
     } else {
-        save(out);
+        stores_save(out);
         reply(out, m, accepted, offset);
     }
 }
