@@ -13,6 +13,7 @@ import subprocess
 import sys
 import sysconfig
 from concurrent.futures import ThreadPoolExecutor
+from fnmatch import fnmatchcase
 from pathlib import Path
 
 from setuptools import Extension, setup
@@ -22,7 +23,7 @@ from setuptools.command.build_py import build_py
 ROOT = Path(__file__).resolve().parent
 CSRC = Path("csrc")
 HEADERS = CSRC / "include" / "distlab"
-FLAGS = ["-std=gnu11", "-ffp-contract=off", "-fno-math-errno", "-fvisibility=hidden", "-pthread"]
+FLAGS = ["-std=gnu11", "-ffp-contract=off", "-fno-math-errno", "-fvisibility=hidden", "-pthread", "-pipe"]
 NOTEBOOK_FILES = ("*.ipynb", "*.toml", "teach.md", "solutions/**/*.py")
 
 
@@ -34,14 +35,49 @@ def version() -> str:
     return found.group(1)
 
 
-def optimisation() -> list[str]:
-    """Unless the environment asks for other levels. -g1 is enough for backtraces, and compiles faster."""
+def optimisation(level: str) -> list[str]:
+    """The level of a unit and no debugging information, unless the environment asks for something else."""
     asked = {flag[:2] for flag in os.environ.get("CFLAGS", "").split()}
-    return [flag for flag in ("-O3", "-g1") if flag[:2] not in asked]
+    return [flag for flag in (level, "-g0") if flag[:2] not in asked]
 
 
 def sources() -> list[str]:
-    return sorted(str(path.relative_to(ROOT)) for path in (ROOT / CSRC).rglob("*.c"))
+    return sorted(path.relative_to(ROOT).as_posix() for path in (ROOT / CSRC).rglob("*.c"))
+
+
+def units(files: list[str]) -> dict[tuple[str, str], list[str]]:
+    """(name, level) -> the files of each translation unit, as csrc/units.txt says."""
+    lines = [line.split() for line in (ROOT / CSRC / "units.txt").read_text(encoding="utf-8").splitlines()]
+
+    def listed(word: str, file: str) -> bool:
+        patterns = [pattern for line in lines if line[:1] == [word] for pattern in line[1:]]
+        return any(fnmatchcase(file, f"csrc/{pattern.replace('%', '*')}") for pattern in patterns)
+
+    found: dict[tuple[str, str], list[str]] = {}
+    for file in sorted(files, key=lambda file: file.endswith("/model.c")):
+        level = next((level for level in ("-O1", "-O3") if listed(level, file)), "-O2")
+        joined = listed("joined", file) and not listed("alone", file)
+        name = f"{file.rpartition('/')[0]}/unit{level}.c" if joined else file
+        found.setdefault((name, level), []).append(file)
+    return found
+
+
+def joined_source(path: Path, files: list[str]) -> str:
+    """Write the source that includes the files of a unit, if it differs from the one that is there."""
+    text = "".join(f'#include "{file.removeprefix("csrc/")}"\n' for file in files)
+    if not path.exists() or path.read_text(encoding="utf-8") != text:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text, encoding="utf-8")
+    return str(path)
+
+
+def library_of_make() -> Path | None:
+    """The core as `make` has built it in this checkout, brought up to date; None if it has to be compiled."""
+    library = Path("build/c/release/libdistlab.a")
+    if not library.exists() or any(map(os.environ.get, ("CC", "CFLAGS", "ARCHFLAGS", "CIBUILDWHEEL"))):
+        return None
+    subprocess.run(["make", "-s", f"-j{os.cpu_count() or 1}", "VARIANT=release", "WERROR=", "lib"], check=True)
+    return library
 
 
 def is_stale(target: Path) -> bool:
@@ -127,8 +163,11 @@ class BuildExtension(build_ext):
         super().build_extensions()
 
     def build_extension(self, ext: Extension) -> None:
-        objects = self.compile_all(ext)
-        self.archive([name for name in objects if f"{os.sep}binding{os.sep}" not in name])
+        made = None if isinstance(self.compiler, Zig) else library_of_make()
+        binding = [source for source in ext.sources if source.startswith("csrc/binding/")]
+        objects = self.compile_all(ext, binding if made else ext.sources)
+        self.archive(made, [name for name in objects if f"{os.sep}binding{os.sep}" not in name])
+        objects += [str(made)] if made else []
         if isinstance(self.compiler, Zig):
             self.compiler.link_extension(objects, self.get_ext_fullpath(ext.name))
             return
@@ -139,15 +178,18 @@ class BuildExtension(build_ext):
         finally:
             (ext.sources, ext.depends), ext.extra_objects = kept, []
 
-    def compile_all(self, ext: Extension) -> list[str]:
-        flags = [self.compiler.compiler_so, ext.extra_compile_args, ext.define_macros]
+    def compile_all(self, ext: Extension, files: list[str]) -> list[str]:
+        levels = (CSRC / "units.txt").read_text(encoding="utf-8")
+        flags = [self.compiler.compiler_so, ext.extra_compile_args, ext.define_macros, levels]
         note_flags(Path(self.build_temp), repr(flags))
         # pip puts NumPy in another place for every build, and only the binding includes it.
         note_flags(Path(self.build_temp, CSRC, "binding"), repr(ext.include_dirs))
         with ThreadPoolExecutor(self.parallel or os.cpu_count() or 1) as pool:
-            return list(pool.map(lambda source: self.compile_one(ext, source), ext.sources))
+            return list(pool.map(lambda unit: self.compile_one(ext, *unit[0], unit[1]), units(files).items()))
 
-    def compile_one(self, ext: Extension, source: str) -> str:
+    def compile_one(self, ext: Extension, source: str, level: str, files: list[str]) -> str:
+        if files != [source]:
+            source = joined_source(Path("build/units", source), files)
         target = Path(self.compiler.object_filenames([source], output_dir=self.build_temp)[0])
         if self.force or is_stale(target):
             target.parent.mkdir(parents=True, exist_ok=True)
@@ -158,18 +200,22 @@ class BuildExtension(build_ext):
                 macros=ext.define_macros,
                 include_dirs=ext.include_dirs,
                 debug=self.debug,
-                extra_postargs=[*ext.extra_compile_args, "-MMD", "-MF", listed],
+                extra_postargs=[*ext.extra_compile_args, *optimisation(level), "-MMD", "-MF", listed],
             )
         return str(target)
 
-    def archive(self, objects: list[str]) -> None:
+    def archive(self, made: Path | None, objects: list[str]) -> None:
         """include/ and lib/ inside the package; `python -m distlab config` points there."""
         package = Path(self.build_lib, "distlab")
         include, lib = package / "include" / "distlab", package / "lib"
         shutil.rmtree(include, ignore_errors=True)
         shutil.copytree(HEADERS, include, ignore=lambda _, names: [n for n in names if n[0] == "."])
         (lib / "libdistlab.a").unlink(missing_ok=True)  # `ar` would keep objects of sources that are gone
-        self.compiler.create_static_lib(objects, "distlab", output_dir=str(lib))
+        if made:
+            lib.mkdir(parents=True, exist_ok=True)
+            shutil.copy(made, lib)
+        else:
+            self.compiler.create_static_lib(objects, "distlab", output_dir=str(lib))
 
     def copy_extensions_to_source(self) -> None:
         """An in-place build has the same files beside the Python sources."""
@@ -205,7 +251,7 @@ def extension() -> Extension:
         "distlab._core",
         sources=sources(),
         include_dirs=[str(CSRC / "include"), str(CSRC), numpy.get_include()],
-        extra_compile_args=[*FLAGS, *optimisation()],
+        extra_compile_args=FLAGS,
         extra_link_args=["-pthread"],
         libraries=["m"],
         depends=sorted(str(path.relative_to(ROOT)) for path in (ROOT / CSRC).rglob("*.h")),

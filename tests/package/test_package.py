@@ -130,7 +130,7 @@ def test_the_wheel_runs_on_any_machine_of_its_kind(built, tmp_path):
     functions = re.findall(r"^\w+ <([^>.@]+)[^>]*>:\n((?:.+\n)+)", code, re.MULTILINE)
     wide = [name for name, body in functions if re.search(r"%[yz]mm|\tv[a-z].*%xmm", body)]
     assert len(functions) > 1000 and [name for name in wide if not name.endswith(("_lanes", "_avx2"))] == []
-    for path in ("setup.py", "Makefile", "pyproject.toml"):
+    for path in ("setup.py", "tools/make/core.mk", "csrc/units.txt", "pyproject.toml"):
         assert not re.search(r"-m(arch|tune)=|fast-math", (ROOT / path).read_text()), path
 
 
@@ -158,10 +158,10 @@ def test_clang_builds_it_too(built, tmp_path):
         archive.extraction_filter = getattr(tarfile, "data_filter", None)  # Debian 12's Python has none
         archive.extractall(tmp_path)
     (source,) = tmp_path.iterdir()
-    warnings = re.search(r"^WARNINGS = (.*-Werror.*)", (ROOT / "Makefile").read_text(), re.MULTILINE)[1]
+    warnings = re.search(r"^WARNINGS = (.*) ", (ROOT / "tools/make/core.mk").read_text(), re.MULTILINE)[1]
     strict = tmp_path / "strict"  # but not with the binding, which includes the headers of Python and NumPy
     strict.write_text(  # clang's warnings do not depend on the level: only what runs below is optimised
-        f'#!/bin/sh\ncase "$*" in *csrc/binding/*) more= ;; *) more="{warnings}" ;; esac\n'
+        f'#!/bin/sh\ncase "$*" in *csrc/binding/*) more= ;; *) more="{warnings} -Werror" ;; esac\n'
         'case "$*" in *csrc/engine/base/*|*csrc/engine/sim/sched*|*queueing/station*) level=-O2 ;; *) level=-O0 ;; esac\n'
         f'exec "{compiler}" "$@" $more $level\n'
     )

@@ -93,14 +93,14 @@ def test_python_and_threads_stay_in_their_places() -> None:
 
 
 def symbols(objects: Path) -> Iterator[tuple[str, str, str]]:
-    """(file from csrc/ on without its ending, kind, name) of each global symbol of the library's objects."""
+    """(unit from csrc/ on without its ending, kind, name) of each global symbol of the library's objects."""
     listed = subprocess.run(
-        ["nm", "-A", "-P", *sorted(objects.rglob("*.o"))], capture_output=True, text=True, check=True
+        ["nm", "-A", "-P", *make("objects").stdout.split()], cwd=ROOT, capture_output=True, text=True, check=True
     ).stdout
     for line in listed.splitlines():
         path, symbol, kind, *_ = line.split()
         name = Path(path.rstrip(":")).relative_to(objects).with_suffix("").as_posix()
-        if kind.isupper() and (CSRC / f"{name}.c").exists():  # else left by a source that has moved
+        if kind.isupper():
             yield name, kind, symbol
 
 
@@ -109,7 +109,7 @@ def test_calls_point_down() -> None:
     if shutil.which("nm") is None:
         pytest.skip("nm is not installed")
     assert make("lib").returncode == 0
-    found = list(symbols(ROOT / "build/c/release/csrc"))
+    found = list(symbols(Path("build/c/release/csrc")))
     home = {symbol: name for name, kind, symbol in found if kind != "U"}
     assert len(home) > 300
     upward = []

@@ -5,7 +5,7 @@
  * are choices (chooser.h): names, so that a schedule means the same to every strategy and to whoever reads
  * it. What can go wrong (a crash, a lost message) is an action like any other; a machine limits how often.
  *
- * Two-phase commit in check/machines/two_phase.c is a machine written by hand; cluster.h makes one of any
+ * Two-phase commit in lab.schedule_explorer is a machine written by hand; cluster.h makes one of any
  * protocol core. */
 #ifndef DISTLAB_MACHINE_H
 #define DISTLAB_MACHINE_H

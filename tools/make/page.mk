@@ -1,0 +1,47 @@
+# The core for web pages: WebAssembly, compressed, part of the package from then on. zig brings the compiler
+# and a C library. -z stack-size: the usual 64 KiB are too few, and an overflow would overwrite data silently.
+# A page with a core in it has to stay below 1 MB: hence -Os for what runs once, and a smaller core for each
+# family beside the whole one. Its name lists its families; the experiments of lab run services. Incident drills
+# have a core of their own, with the models whose names begin a string in a playbook. Only the whole core has the
+# checker of histories.
+PAGE_CORE  = python/distlab/_live/core.wasm.gz
+PAGE_PARTS = $(patsubst %,python/distlab/_live/core-%.wasm.gz,$(patsubst lab,lab-services drill,$(sort $(basename $(MODELS)))))
+PAGE_DRILL = lab.incident_drill $(filter $(MODELS),$(shell grep -rhoP '"\K[a-z]+\.[a-z_]+' csrc/models/lab/incident_drill/playbooks))
+page_models = $(if $(filter drill,$1),$(sort $(PAGE_DRILL)),\
+                $(filter-out lab.incident_drill,$(filter $(addsuffix .%,$(subst -, ,$1)),$(MODELS))))
+PAGE_CALLS = open sweep rows rows_at text table
+PAGE_CC    = build/page/zig cc -target wasm32-wasi -Os -g0 -msimd128
+PAGE_FLAGS = -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -ffile-prefix-map=$(CURDIR)/= -Icsrc/include -Icsrc
+PAGE_LINK  = -mexec-model=reactor -Wl,--gc-sections,-s,-z,stack-size=1048576,--max-memory=402653184 \
+             $(PAGE_CALLS:%=-Wl,--export=page_%)
+PAGE_OBJECTS = $(patsubst %.c,build/page/%.o,$(wildcard page/*.c) $(filter-out csrc/app/registry.c,$(SOURCES)))
+
+.PHONY: page-core
+page-core: $(PAGE_CORE)
+
+# -O2 makes code a tenth larger and up to a tenth faster; the core of the drills has no room for the last three.
+PAGE_SMALL = page/page.o page/page_check.o \
+             $(addprefix csrc/,app/% $(addprefix engine/,frame/% base/closed_forms% base/distribution% checkers/% explorer/% history/%) \
+               components/contrast/% components/generated_histories/% $(addprefix models/,check/% lab/% replication/%))
+$(filter-out $(PAGE_SMALL:%=build/page/%),$(PAGE_OBJECTS)): PAGE_FLAGS += -O2
+build/page/csrc/engine/base/memory.o: PAGE_FLAGS += -Dcalloc=page_calloc -Drealloc=page_realloc
+
+build/page/zig: | $(BIN)/python
+	$(BIN)/pip install -q --disable-pip-version-check 'ziglang>=0.13'
+	mkdir -p $(@D)
+	ln -sf "$$($(BIN)/python -c 'import ziglang; print(ziglang.__path__[0])')/zig" $@
+
+$(PAGE_OBJECTS): build/page/%.o: %.c $(shell find csrc page -name '*.h') | build/page/zig
+	@mkdir -p $(@D)
+	@$(PAGE_CC) $(PAGE_FLAGS) -c $< -o $@
+
+$(PAGE_PARTS): python/distlab/_live/core-%.wasm.gz: csrc/app/registry.c $(PAGE_OBJECTS)
+	@mkdir -p build/page/$*/app
+	@printf 'X(dlab_%s)\n' $(subst .,_,$(call page_models,$*)) > build/page/$*/app/registry.h
+	@$(PAGE_CC) -Ibuild/page/$* $(PAGE_FLAGS) $(PAGE_LINK) $^ -o build/page/$*.wasm
+	gzip -9nc build/page/$*.wasm > $@
+
+$(PAGE_CORE): $(wildcard page/*) $(SOURCES) $(shell find csrc -name '*.h') | $(BIN)/python
+	@$(MAKE) -j$(JOBS) --no-print-directory $(PAGE_PARTS)
+	@$(PAGE_CC) $(PAGE_FLAGS) $(PAGE_LINK) -Wl,--export=page_check csrc/app/registry.c $(PAGE_OBJECTS) -o build/page/core.wasm
+	gzip -9nc build/page/core.wasm > $@

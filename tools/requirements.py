@@ -1,0 +1,27 @@
+"""Prints the packages that distlab needs to be built and to run with an extra, for `pip install -r`.
+
+Usage: tools/requirements.py EXTRA. The name `pages` stands for the extra `notebooks` without JupyterLab.
+"""
+
+import re
+import sys
+import tomllib
+from pathlib import Path
+
+PROJECT = tomllib.loads((Path(__file__).resolve().parents[1] / "pyproject.toml").read_text(encoding="utf-8"))
+
+
+def of_extra(extra: str) -> list[str]:
+    """The requirements of an extra, with those of the extras that it names."""
+    if extra == "pages":
+        return [line for line in of_extra("notebooks") if not line.startswith("jupyterlab")]
+    found = []
+    for line in PROJECT["project"]["optional-dependencies"][extra]:
+        own = re.fullmatch(r"distlab\[(\w+)\]", line)
+        found += of_extra(own[1]) if own else [line]
+    return found
+
+
+if __name__ == "__main__":
+    lines = [*PROJECT["build-system"]["requires"], *PROJECT["project"]["dependencies"], *of_extra(sys.argv[1])]
+    print("\n".join(dict.fromkeys(lines)))
