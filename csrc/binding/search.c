@@ -291,7 +291,7 @@ PyMethodDef dlab_py_search_methods[] = {
     { "search", (PyCFunction)(void (*)(void))core_search, METH_VARARGS | METH_KEYWORDS,
       PyDoc_STR("search(model, params, settings, *, pool=(), key=0, threads=0, memory_max=0, replay=None, "
                 "radius=-1, token=None)\n--\n\n"
-                "Search the schedules of a model's system for one that breaks a promise.") },
+                "Search the schedules of a model's system for one that violates an invariant.") },
     { "explorable", core_explorable, METH_VARARGS,
       PyDoc_STR("explorable(model, /)\n--\n\n(settings that make it small, {bug: settings}), or None.") },
     { NULL, NULL, 0, NULL },

@@ -174,7 +174,7 @@ def search(
     radius: int = -1,
     token: Token | None = None,
 ) -> dict[str, Any]:
-    """Search the schedules of a model's system for one that breaks a promise.
+    """Search the schedules of a model's system for one that violates an invariant.
 
     settings are those of the scope and of the search, as text. With replay that schedule runs instead.
     Returns verdict, limit, broken, counts, steps [(choice, who, words)], trace (rows, or None) and, for a

@@ -25,8 +25,7 @@ const dlab_field dlab_search_fields[] = {
     DLAB_FIELD(dlab_search_options, sleep_sets,
                .doc = "depth_first: of actions that do not influence each other only one order is tried."),
     DLAB_FIELD(dlab_search_options, liveness,
-               .doc =
-                   "Looks for a fair schedule in which the goal of the system stays out of reach for ever."),
+               .doc = "Looks for a fair schedule in which the goal of the system is never reached."),
     DLAB_FIELD(dlab_search_options, all_failures,
                .doc = "Goes on after the first failure, to count how many schedules fail."),
     DLAB_FIELD(dlab_search_options, shrink, .dflt = 1,

@@ -157,7 +157,7 @@ static int check_whom(const dlab_fault_row *r, uint32_t nodes, dlab_error *err)
     if (k->victim && r->target <= DLAB_TARGET_NODE && r->node < 0)
         return wrong(kind, "needs a node, or a target: random, each, leader", err);
     if (!k->victim && r->target == DLAB_TARGET_EACH)
-        return wrong(kind, "strikes all nodes at once: its target cannot be each", err);
+        return wrong(kind, "affects all nodes at once: its target cannot be each", err);
     if (!k->peer && r->peer >= 0) return wrong(kind, "takes no peer", err);
     if (r->peer >= 0 && r->peer == r->node) return wrong(kind, "has its node as peer", err);
     return check_members(r, nodes, err);

@@ -54,7 +54,7 @@ static void refuse(reader *r, uint32_t operation, const char *what)
     (void)dlab_value_format(h, op->argument, argument, sizeof argument);
     (void)dlab_fail(&r->err, DLAB_EINVAL,
                     "operation %" PRIu32
-                    " (%s %s) %s; sessions are judged by read, write, get, put, cas, append and txn",
+                    " (%s %s) %s; sessions are checked for read, write, get, put, cas, append and txn",
                     operation, dlab_history_text(h, op->f, NULL), argument, what);
 }
 

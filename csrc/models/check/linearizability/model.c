@@ -48,7 +48,7 @@ typedef struct params {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, made, dlab_generator_fields, .group = "History"),
     DLAB_FIELD(params, specification, .choices = DLAB_NAMES(SPECIFICATIONS), .group = "Check",
-               .doc = "What the objects promise; as_generated: what objects of the generator's type do."),
+               .doc = "Specification of the objects; as_generated: that of the generator's type."),
     DLAB_FIELD(params, criterion, .choices = DLAB_NAMES(DLAB_CRITERIA),
                .doc =
                    "linearizability: the order keeps real time; sequential: only the order of each process."),

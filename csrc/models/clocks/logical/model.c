@@ -53,7 +53,7 @@ typedef struct params {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, computation, dlab_computation_fields),
     DLAB_FIELD(params, scheme, .choices = DLAB_NAMES(DLAB_SCHEMES), .group = "Timestamps",
-               .doc = "Which timestamps the metrics judge: those of Lamport clocks, vector clocks, hybrid "
+               .doc = "Which timestamps the metrics assess: those of Lamport clocks, vector clocks, hybrid "
                       "logical clocks (HLC) or wall clocks. The events are the same."),
     DLAB_FIELD(
         params, vector, .choices = DLAB_NAMES(DLAB_VECTORS),

@@ -349,8 +349,8 @@ const dlab_model dlab_consensus_coordination_service = {
         "Servers keep small nodes, sessions and watches behind a replicated log, as ZooKeeper and etcd do. "
         "Clients use them for a lock, leadership, shared configuration, a barrier, a counter, or to "
         "change two keys in one transaction, while clients pause and servers fail. The model counts "
-        "wake-ups, attempts and expired sessions, and checks what "
-        "the service promises.",
+        "wake-ups, attempts and expired sessions, and checks "
+        "the guarantees of the service.",
     .leaves_out = "access control and changes of the set of servers",
     .source = "Hunt et al., ZooKeeper (USENIX ATC 2010); ZooKeeper 3.9 and etcd 3.6 documentation",
     .outputs = output_tables,

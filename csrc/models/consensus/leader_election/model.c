@@ -68,7 +68,7 @@ static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, election, dlab_leader_election_metric_fields),
     DLAB_FIELD(metrics, violations, DLAB_COUNTED,
                .doc = "Events after which two nodes led at once, with algorithm=lease. No other algorithm "
-                      "promises a single leader."),
+                      "guarantees a single leader."),
     DLAB_END,
 };
 

@@ -106,7 +106,7 @@ static const dlab_field truth_columns[] = {
     DLAB_FIELD(truth_row, playbook, .doc = "Playbook that was played."),
     DLAB_FIELD(truth_row, cause, .doc = "Hidden cause."),
     DLAB_FIELD(truth_row, place, .doc = "Its place; may be empty."),
-    DLAB_FIELD(truth_row, start, .unit = "s", .max = INFINITY, .doc = "Time at which it struck."),
+    DLAB_FIELD(truth_row, start, .unit = "s", .max = INFINITY, .doc = "Time at which it was injected."),
     DLAB_FIELD(truth_row, diagnosed_cause, .doc = "Cause that the policy named; may be empty."),
     DLAB_FIELD(truth_row, diagnosed_place, .doc = "Place that the policy named; may be empty."),
     DLAB_END,

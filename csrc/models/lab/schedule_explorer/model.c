@@ -61,7 +61,8 @@ typedef struct metrics {
 static const char *const verdicts[] = { DLAB_VERDICTS(NAME) NULL };
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, runs_to_failure, .min = 1, .max = INFINITY, .may_be_nan = true,
-               .doc = "Number of schedules up to the first one that breaks a promise; NaN if none does."),
+               .doc =
+                   "Number of schedules up to the first one that violates an invariant; NaN if none does."),
     DLAB_FIELD(metrics, is_safe, DLAB_MEASURED_SHARE,
                .doc = "1 if no schedule violates an invariant, 0 if one does; NaN if none was found but not "
                       "every schedule was tried."),
@@ -72,9 +73,9 @@ static const dlab_field metric_fields[] = {
                .doc = "Number of states that were reached, repetitions included."),
     DLAB_FIELD(metrics, runs, DLAB_COUNTED, .doc = "Number of schedules that were run one by one."),
     DLAB_FIELD(metrics, failure_ratio, DLAB_MEASURED_SHARE,
-               .doc = "Share of these schedules that broke a promise."),
+               .doc = "Share of these schedules that violated an invariant."),
     DLAB_FIELD(metrics, failing_states, DLAB_COUNTED,
-               .doc = "Number of different states in which these schedules broke a promise."),
+               .doc = "Number of different states in which these schedules violated an invariant."),
     DLAB_FIELD(metrics, longest, DLAB_COUNTED,
                .doc = "Largest distance of a state from the first one, counted in states; of schedules: the "
                       "longest one."),

@@ -53,7 +53,8 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, observers, .dflt = 3, .min = 1, .max = OBSERVERS_MAX, .high = 5, .low = 1,
                .doc = "Number of observers, each with its own link and detector."),
     DLAB_FIELD(params, client_observers, .max = OBSERVERS_MAX, .high = 3,
-               .doc = "Number of observers that watch replies to their own requests instead of heartbeats."),
+               .doc =
+                   "Number of observers that monitor replies to their own requests instead of heartbeats."),
     DLAB_GROUP(params, detector, dlab_detector_fields, .group = "Detector"),
     DLAB_TROUBLE(params, pause, "Faults", 3e-5, "pareto(alpha=1.5, low=1s, high=600s)",
                  "Pauses of the process per second of running time.",

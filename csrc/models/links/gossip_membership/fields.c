@@ -15,8 +15,9 @@ const dlab_field dlab_gossip_fields[] = {
     PARAM(partition_share, .dflt = 0.5, .min = 0, .max = 0.5, .low = 0, .high = 0.5,
           .doc = "Share of the nodes on the smaller side of the partition."),
     PARAM(mode, .choices = DLAB_NAMES(DLAB_GOSSIP_MODES), .dflt = DLAB_GOSSIP_PUSH_PULL, .group = "Gossip",
-          .doc = "push: a node sends its news; pull: it asks for news; push_pull: both. lpbcast: it sends "
-                 "each piece of news in one round only, later just its name, and who missed it asks for it."),
+          .doc =
+              "push: a node sends its updates; pull: it asks for them; push_pull: both. lpbcast: it "
+              "sends an update in one round only, later just its id, and nodes that missed it ask for it."),
     PARAM(fanout, .dflt = 1, .min = 1, .max = 100, .low = 1, .high = 10,
           .doc = "Number of nodes that each node talks to in a period, chosen at random."),
     PARAM(period, DLAB_TIMER, .dflt = 0.2, .low = 0.05, .high = 5,
@@ -27,7 +28,7 @@ const dlab_field dlab_gossip_fields[] = {
     PARAM(stop, .choices = DLAB_NAMES(DLAB_GOSSIP_STOPS),
           .doc = "When a node stops spreading a rumour. counter: after `stop_after` useless contacts in a "
                  "row, with nodes that knew it; coin: after each useless contact with probability 1 / "
-                 "`stop_after`. Not with mode=lpbcast. Membership news has a limit of its own, "
+                 "`stop_after`. Not with mode=lpbcast. Membership updates have their own limit, "
                  "`retransmit_mult`."),
     PARAM(stop_after, .dflt = 2, .min = 1, .max = 200, .low = 1, .high = 5,
           .doc = "Useless contacts that make a node stop; see `stop`."),
@@ -47,7 +48,7 @@ const dlab_field dlab_gossip_fields[] = {
     PARAM(lifeguard, .doc = "Whether a node that hears little suspects itself first (Lifeguard): it probes "
                             "less often, and waits up to six times as long unless others confirm."),
     PARAM(retransmit_mult, .dflt = 4, .min = 1, .max = 50, .low = 1, .high = 8,
-          .doc = "A node sends each piece of news this many times, times log10(nodes + 1), rounded up."),
+          .doc = "A node sends each update this many times, times log10(nodes + 1), rounded up."),
     PARAM(sync_interval, .unit = "s", .dflt = 30, .min = 1e-3, .max = 1e6, .low = 5, .high = 120,
           DLAB_OFF(INFINITY),
           .doc = "Time between two exchanges of its whole list that a node makes with another one. None: "

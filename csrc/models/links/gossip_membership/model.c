@@ -16,7 +16,8 @@
       "A suspected member says that it is alive, but does not start a new incarnation.", "refutations_win", \
       "simulate=membership nodes=32 loss=0.3 reps=5")                                                       \
     X(DEAD_OVERRIDES_NEWER_ALIVE, "dead_overrides_newer_alive",                                             \
-      "The news that a member is dead is believed without a look at its incarnation.", "incarnations_grow", \
+      "An update that declares a member dead is applied without a check of its incarnation.",               \
+      "incarnations_grow",                                                                                  \
       "simulate=membership nodes=32 slow_nodes=4 slow_rate=0.2 slow=exponential(20s) duration=120 reps=5")
 DLAB_DEFINE_BUGS(BUGS);
 

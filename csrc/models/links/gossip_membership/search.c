@@ -319,9 +319,8 @@ static void describe_timer(local l, char *text, size_t size)
 
 static void describe_message(dlab_choice action, char *text, size_t size)
 {
-    static const char *const kinds[] = {
-        "ping", "ack", "ping request", "nack", "gossip", "request for news"
-    };
+    static const char *const kinds[] = { "ping", "ack",    "ping request",
+                                         "nack", "gossip", "request for updates" };
     static const char *const opinions[] = { "alive", "suspect", "dead", "?" };
     const uint32_t to = bits(action, 0, 2), kind = bits(action, 4, 3), other = bits(action, 7, 2);
     if (kind >= SWIM_NACK_TIMER) {

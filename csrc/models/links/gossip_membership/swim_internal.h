@@ -27,8 +27,8 @@ typedef struct dlab_swim_update {
     X(ACK, "I am")                                         \
     X(ASK, "please ping somebody for me")                  \
     X(NACK, "I have heard nothing from it, but I am here") \
-    X(GOSSIP, "my news")                                   \
-    X(QUESTION, "my news, if this is push_pull; and what is yours?")
+    X(GOSSIP, "my updates")                                \
+    X(QUESTION, "my updates, if this is push_pull, and a request for yours")
 enum {
 #define X(code, text) DLAB_SWIM_MESSAGE_##code,
     SWIM_MESSAGE_SWIM_MESSAGES(X)
@@ -109,7 +109,7 @@ typedef struct dlab_swim {
     X(PROBE, "a node probes the next one")                \
     X(TIMEOUT, "it has waited long enough for an answer") \
     X(NACK, "a helper has heard nothing")                 \
-    X(MESSAGE, "a letter arrives")                        \
+    X(MESSAGE, "a message arrives")                       \
     X(GOSSIP, "a node's round of gossip")                 \
     X(SUSPECTED, "a node has suspected another too long") \
     X(SYNC, "a node exchanges its list with another")     \

@@ -1,4 +1,4 @@
-/* Which links are cut, and who can still work? A partition strikes a full mesh of nodes at time 0. Agents
+/* Which links are cut, and who can still work? A partition splits a full mesh of nodes at time 0. Agents
  * probe the links at an interval, report a link as cut after some consecutive losses, and together report a
  * matrix. The model measures how often the matrix is right, how long a verdict takes, and what the cut leaves
  * to a protocol: components, majorities, a leader and its clients. One run tries many cuts: all sets of
@@ -50,7 +50,7 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, probe, dlab_probe_fields, .group = "Probes"),
     DLAB_FIELD(params, vantage_points, DLAB_OFF(0), .min = 1, .max = DLAB_CUT_NODES_MAX, .low = 1, .high = 6,
                .doc =
-                   "Number of agents, at the first nodes; each watches both directions of its node's links. "
+                   "Number of agents, at the first nodes; each monitors both directions of its node's links. "
                    "None: an agent at every node."),
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 30, .min = 1e-3, .max = 1e6, .low = 5, .high = 120,
                .doc = "Time from the start of the cut to the last probe that counts."),
@@ -71,14 +71,14 @@ typedef struct metrics {
 
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, verdict_accuracy, DLAB_MEASURED_SHARE,
-               .doc = "Share of watched directions with a correct verdict."),
+               .doc = "Share of monitored directions with a correct verdict."),
     DLAB_FIELD(metrics, false_cut, DLAB_MEASURED_SHARE,
-               .doc = "Share of working, watched directions reported as cut."),
+               .doc = "Share of working, monitored directions reported as cut."),
     DLAB_FIELD(metrics, missed_cut, DLAB_MEASURED_SHARE,
-               .doc = "Share of cut, watched directions reported as up."),
+               .doc = "Share of cut, monitored directions reported as up."),
     DLAB_FIELD(metrics, cuts_found, DLAB_MEASURED_SHARE,
-               .doc = "Share of cut directions, watched or not, reported as cut."),
-    DLAB_FIELD(metrics, coverage, DLAB_MEASURED_SHARE, .doc = "Share of directions that an agent watches."),
+               .doc = "Share of cut directions, monitored or not, reported as cut."),
+    DLAB_FIELD(metrics, coverage, DLAB_MEASURED_SHARE, .doc = "Share of directions that an agent monitors."),
     DLAB_FIELD(
         metrics, recovered, DLAB_MEASURED_SHARE,
         .doc = "Share of cuts whose reported matrix is entirely right; unwatched directions count as up."),
@@ -383,8 +383,8 @@ const dlab_model dlab_links_partition_probe = {
     .headline = "x=probe_loss y=false_cut probes_per_verdict=1",
     .title = "Which links are cut, and who can still work",
     .doc =
-        "A partition strikes a full mesh of nodes: complete, partial, one way, flapping, or for large "
-        "messages only. Agents probe the links and report a matrix of verdicts. The model judges the matrix "
+        "A partition splits a full mesh of nodes: complete, partial, one way, flapping, or for large "
+        "messages only. Agents probe the links and report a matrix of verdicts. The model scores the matrix "
         "and counts the components, majorities, leaders and clients that the cut leaves, over all sets of "
         "links or a random sample.",
     .leaves_out = "agents that fail, and reports that get lost",

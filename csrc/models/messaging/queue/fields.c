@@ -21,7 +21,7 @@ const dlab_field dlab_queue_fields[] = {
     DLAB_FIELD(dlab_queue_settings, sessions, .min = 1, .max = 1e5, .low = 1, .high = 1000, .log_scale = true,
                DLAB_OFF(0),
                .doc = "Number of sessions (message groups). Each is delivered in order, one message at a "
-                      "time. None: no order is promised."),
+                      "time. None: no order is guaranteed."),
     DLAB_FIELD(dlab_queue_settings, zipf, DLAB_ZIPF,
                .doc = "Zipf exponent of the traffic of the sessions, or of the producers if there are no "
                       "sessions."),
@@ -36,7 +36,7 @@ const dlab_field dlab_queue_fields[] = {
                .doc = "Time that a consumer needs for one attempt, drawn anew for each delivery."),
     DLAB_FIELD(dlab_queue_settings, dispatch, .choices = DLAB_NAMES(QUEUE_DISPATCHES),
                .doc = "pull: a consumer fetches a batch when it has finished the last one; push: the "
-                      "broker sends messages in turn to all consumers that have room."),
+                      "broker sends messages in turn to all consumers that have spare capacity."),
     DLAB_FIELD(dlab_queue_settings, prefetch, .dflt = 10, .min = 1, .max = 1e6, .low = 1, .high = 1000,
                .log_scale = true, DLAB_OFF(0),
                .doc = "Largest number of messages at a consumer, including the one it works on. None: no "

@@ -223,8 +223,8 @@ const dlab_model dlab_messaging_queue = {
     .headline = "x=visibility_timeout:0.2:1 y=duplicated prefetch=1 poison=0",
     .title = "Message queues, topics and dead letters",
     .doc = "A broker hands each message to one of several consumers and delivers it again unless it is "
-           "acknowledged in time. A ledger counts how often each message took effect. Faults (crash, pause, "
-           "slow) strike consumers. With crash_probability and a few initial_messages, dl.enumerate tries "
+           "acknowledged in time. The model counts how often each message took effect. Faults (crash, pause, "
+           "slow) affect consumers. With crash_probability and a few initial_messages, dl.enumerate tries "
            "every crash point. A run keeps about 170 bytes for each message.",
     .leaves_out = "replication and throughput limits of the broker, crashes of producers, and several "
                   "messages of a session in one batch",

@@ -68,7 +68,7 @@ const dlab_field dlab_feed_fields[] = {
     FIELD(noise_time, .unit = "s", .display = "min", .max = 1e8, .high = 1800,
           .doc = "Correlation time of the gauge's noise. 0: readings are independent."),
     FIELD(stream, .table = &stream_table, .group = "Given metric",
-          .doc = "Readings to judge in place of a generated metric. They determine the services and the "
+          .doc = "Readings to use in place of a generated metric. They determine the services and the "
                  "duration, and there are no random incidents. Near the start, windows hold fewer "
                  "readings and react sooner."),
     FIELD(bad_above, ANY_VALUE, NO_NUMBER, .high = 10,

@@ -75,7 +75,8 @@ const dlab_field dlab_incident_process_metric_fields[] = {
     METRIC(incidents_before, DLAB_COUNTED, .doc = "Number of incidents in the first half of the run."),
     METRIC(incidents_after, DLAB_COUNTED, .doc = "Number of incidents in the second half."),
     METRIC(open_incidents, DLAB_COUNTED, .doc = "Number of incidents not mitigated at the end."),
-    METRIC(recurrence_share, DLAB_MEASURED_SHARE, .doc = "Share of incidents whose cause has struck before."),
+    METRIC(recurrence_share, DLAB_MEASURED_SHARE,
+           .doc = "Share of incidents whose cause has occurred before."),
     METRIC(top_cause_share, DLAB_MEASURED_SHARE,
            .doc = "Share of incidents from the three causes with the highest original rates."),
     METRIC(prevented_share, DLAB_MEASURED_SHARE,
@@ -106,7 +107,7 @@ static const dlab_field log_columns[] = {
     DLAB_FIELD(dlab_incident_process_row, mitigated, DAYS,
                .doc = "End of the incident; NaN if it is still open."),
     DLAB_FIELD(dlab_incident_process_row, cause, DLAB_COUNTED, .doc = "Its cause; 0 is the most frequent."),
-    DLAB_FIELD(dlab_incident_process_row, repeat, .max = 1, .doc = "Whether the cause has struck before."),
+    DLAB_FIELD(dlab_incident_process_row, repeat, .max = 1, .doc = "Whether the cause has occurred before."),
     DLAB_FIELD(dlab_incident_process_row, runbook, .max = 1, .doc = "Whether there was a runbook."),
     DLAB_END,
 };

@@ -28,7 +28,7 @@ static const double YEAR = 365 * 86400.0;
       "Every failed unit has a crew of its own, whatever repair_crews says, so availability is too high.", \
       "theory.availability", "units=5 required=4 mttf=20h mttr=1h")                                        \
     X(COMMON_CAUSE_IGNORED, "common_cause_ignored",                                                        \
-      "All failures are independent, whatever common_cause says, so replicas promise too many nines.",     \
+      "All failures are independent, whatever common_cause says, so replicas show too many nines.",        \
       "theory.availability", "units=3 required=1 common_cause=0.1 mttf=20h mttr=1h")
 
 DLAB_DEFINE_BUGS(BUGS);

@@ -75,7 +75,7 @@ static const dlab_field param_fields[] = {
                    "Length of the windows for which servers report a sketch. None: one for the whole run."),
     DLAB_FIELD(params, deadline, .unit = "s", .display = "ms", .dflt = INFINITY, DLAB_OFF(INFINITY),
                .min = 1e-9, .max = 1e6, .low = 0.01, .high = 10, .log_scale = true,
-               .doc = "Promised latency (SLO). None: no promise."),
+               .doc = "Latency objective (SLO). None: no objective."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };

@@ -187,7 +187,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
                          (long long)p->talk.replies, (long long)p->store.keys);
     if (!dlab_causal_store_driver_size(&p->talk, &p->store, p->duration, &size, &talks))
         return dlab_fail(err, DLAB_EINVAL,
-                         "arrival_rate = %g in %g s makes about %.3g messages; a run has room for %d",
+                         "arrival_rate = %g in %g s makes about %.3g messages; a run holds at most %d",
                          p->talk.arrival_rate, p->duration, talks * (double)(1 + p->talk.replies),
                          DLAB_CAUSAL_STORE_WRITES_MAX);
     if (!dlab_trial_keeps_disks(&around, NULL, pool))

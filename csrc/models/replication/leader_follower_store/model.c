@@ -288,7 +288,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (dlab_workload_check(&workload, pool, err)) return err->code;
     if (size.writes > DLAB_LEADER_FOLLOWER_STORE_LOG_MAX)
         return dlab_fail(err, DLAB_EINVAL,
-                         "write_rate = %g in %g s makes about %.3g writes; a run has room for %d",
+                         "write_rate = %g in %g s makes about %.3g writes; a run holds at most %d",
                          p->driver.write_rate, seconds, p->driver.write_rate * seconds,
                          DLAB_LEADER_FOLLOWER_STORE_LOG_MAX);
     if (p->rates.partition_rate > 0 && servers < 2)

@@ -206,7 +206,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     else if (bytes > 5e8)
         (void)snprintf(
             text, size,
-            "room for sibling_limit = %lld siblings of each key takes %.1f GB: a lower limit, fewer keys or "
+            "storing sibling_limit = %lld siblings of each key takes %.1f GB: a lower limit, fewer keys or "
             "fewer clients take less",
             (long long)s->sibling_limit, bytes * 1e-9);
     else
@@ -322,12 +322,12 @@ const dlab_model dlab_replication_leaderless_quorum_kv = {
     DLAB_THEORY,
     .name = "replication.leaderless_quorum_kv",
     .headline = "x=loss y=stale_fraction r=1 w=1",
-    .title = "A leaderless store: what n, r and w promise",
+    .title = "A leaderless store: what n, r and w guarantee",
     .doc = "Servers store n replicas of each key; a write waits for w of them and a read for r. Of "
            "concurrent writes "
            "the last one wins, or all are kept as siblings. Replicas that are behind are repaired by reads, "
            "by hints "
-           "that other servers have kept for them, and by comparisons. A checker judges the history that "
+           "that other servers have kept for them, and by comparisons. A checker examines the history that "
            "clients saw.",
     .leaves_out = "transactions, conditional writes and changes of membership",
     .source = "DeCandia et al., Dynamo (SOSP 2007); Attiya, Bar-Noy and Dolev, Sharing Memory Robustly in "

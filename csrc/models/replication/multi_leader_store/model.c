@@ -102,7 +102,7 @@ static const dlab_field param_fields[] = {
 
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e6, .low = 10, .high = 600,
                .log_scale = true, .group = "Run",
-               .doc = "Simulated time in which clients write and faults strike."),
+               .doc = "Simulated time in which clients write and faults are injected."),
     DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 1, .low = 0, .high = 10,
                .doc =
                    "Simulated time before measurements start. Conflicts and lost writes are counted from the "

@@ -55,14 +55,14 @@ const dlab_field dlab_multi_region_fields[] = {
         dlab_multi_region_params, sync_copies, .dflt = 0, .min = 0, .max = DLAB_MULTI_REGION_REGIONS_MAX - 1,
         .low = 0, .high = 2,
         .doc = "Number of other regions that must have a write before its home acknowledges it, as long as "
-               "so many are up. 0: replication is asynchronous."),
+               "that many are up. 0: replication is asynchronous."),
     DLAB_FIELD(dlab_multi_region_params, async_lag, .unit = "s", .display = "ms", .log_scale = true,
                .dflt = 0.2, .min = 0, .max = 3600, .low = 0.01, .high = 10,
                .doc = "Time from an asynchronous write until it is sent to the other regions."),
 
     DLAB_FIELD(dlab_multi_region_params, detect, .unit = "s", .dflt = 60, .min = 0.1, .max = 1e5, .low = 5,
                .high = 300, .log_scale = true, .group = "Failover",
-               .doc = "Time without a sign of life after which a region counts as lost."),
+               .doc = "Time without a heartbeat after which a region counts as lost."),
     DLAB_FIELD(dlab_multi_region_params, failover_success, DLAB_SHARE, .dflt = 0.95, .low = 0.5, .high = 1,
                .doc = "Probability that an automatic failover of the data works. Else operators do it."),
     DLAB_FIELD(dlab_multi_region_params, manual_failover, .unit = "s", .dflt = 1800, .min = 0, .max = 1e6,

@@ -111,7 +111,7 @@ const dlab_field dlab_autoscaler_metric_fields[] = {
              "`target_utilisation`."),
     M(swing, NUMBER, .doc = "Largest minus smallest number of replicas in the second half of the run."),
     M(oscillation_period, .unit = "s", NUMBER, .may_be_nan = true,
-      .doc = "Mean time between the turns from growing to shrinking; NaN with fewer than two."),
+      .doc = "Mean time between the changes from growing to shrinking; NaN with fewer than two."),
     M(scalings, NUMBER, .doc = "Decisions that changed the number of replicas."),
     M(replica_time, .unit = "s", .display = "h", NUMBER,
       .doc = "Time that all replicas together were ready or starting."),

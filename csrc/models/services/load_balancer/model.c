@@ -148,7 +148,7 @@ const dlab_model dlab_services_load_balancer = {
     .title = "Load balancing, health checks and rolling updates",
     .doc = "Balancers pick a server for each request or connection: at random, in turn, by load, by latency "
            "or by key. Probes and outlier detection take servers out, and a rolling update replaces them. "
-           "Faults (crash, pause, slow, gray) strike the initial servers. The closed form for two or "
+           "Faults (crash, pause, slow, gray) affect the initial servers. The closed form for two or "
            "three choices is the limit for many servers, given from 1000 servers on.",
     .leaves_out = "network delay, zones, slow start, and balancers that disagree about health",
     .source = "Mitzenmacher, The Power of Two Choices in Randomized Load Balancing (IEEE TPDS 2001) and How "

@@ -183,7 +183,7 @@ def test_no_schedule_breaks_the_order_without_it(dependency: str, faults: dict[s
     ("params", "words"),
     [
         ({"keys": 2, "replies": 3}, "needs more than keys = 2"),
-        ({"arrival_rate": 1e6, "duration": 100}, "a run has room for"),
+        ({"arrival_rate": 1e6, "duration": 100}, "a run holds at most"),
         ({"crash_rate": 1, "crash_disk": "lost"}, "must not lose their disks"),
     ],
 )

@@ -261,7 +261,7 @@ def test_no_schedule_breaks_a_promise_without_a_bug(store: dict[str, Any]) -> No
     [
         ({"ack": "any", "ack_count": 3}, "ack_count = 3 is more than followers = 2"),
         ({"heartbeat_interval": 20}, "must be below failover_timeout"),
-        ({"write_rate": 1e6}, "a run has room for"),
+        ({"write_rate": 1e6}, "a run holds at most"),
     ],
 )
 def test_what_cannot_be_is_refused(params: dict[str, Any], words: str) -> None:

@@ -6,7 +6,7 @@
  * that promises linearizability, and the ledger a transactions.engine that promises serializability. Of each
  * hour in production only the worst second is simulated, in which a store meets all its rare conditions at
  * once. Each such second is a run of its own, with the code that is deployed in the middle of the hour. A
- * test is TRIES runs under one condition. The checkers judge the histories of all these runs. */
+ * test is TRIES runs under one condition. The checkers examine the histories of all these runs. */
 #include <math.h>
 
 #include <distlab/client_watch.h>
@@ -379,7 +379,7 @@ const dlab_playbook dlab_playbook_consistency_bug = {
     .page = "Customers report results that should be impossible.",
     .doc = "A shop has three stores, simulated by replication.leader_follower_store, consensus.raft and "
            "transactions.engine. Of each hour, only the second in which a store meets its rare faults is "
-           "simulated and counted. A test runs a store four times, and checkers judge the histories.",
+           "simulated and counted. A test runs a store four times, and checkers examine the histories.",
     .users = "operations with an impossible result",
     .places = places,
     .causes = causes,

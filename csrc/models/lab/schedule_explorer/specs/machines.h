@@ -88,7 +88,7 @@ dlab_machine dlab_bounded_buffer_machine(const dlab_bounded_buffer *config);
 
 /* Threads that take a number of steps each, in any order. */
 #define DLAB_THREADS_PLANTED(X) \
-    X(ORDER, "order", "The promise breaks if `depth` steps come after the step before them in `events`.")
+    X(ORDER, "order", "The invariant fails if `depth` steps each follow the step before them in `events`.")
 #define DLAB_THREADS_BUGS(X) X(NONE, "none", "Every order of steps is right.") DLAB_THREADS_PLANTED(X)
 enum {
 #define X(code, name, doc) DLAB_THREADS_BUG_##code,

@@ -230,6 +230,6 @@ int dlab_log_brokers_open(cluster *c)
         if (c->faults.rows[i].peer >= 0)
             return dlab_fail(
                 &host.ctx->err, DLAB_EINVAL,
-                "row %zu of table 'faults' has a peer, but faults of the log strike whole brokers", i);
+                "row %zu of table 'faults' has a peer, but faults of the log affect whole brokers", i);
     return DLAB_OK;
 }
