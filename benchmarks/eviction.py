@@ -19,7 +19,7 @@ def ours(**options):
 
 def against_libcachesim(lib):
     """The peer reads the same requests from a file in its binary format, and needs to draw nothing."""
-    from distlab._studies.libcachesim import records
+    from distlab._studies.caches.libcachesim import records
 
     run = ours(keep="stream")
     with tempfile.TemporaryDirectory() as folder:

@@ -213,7 +213,7 @@ RETURNS = {
     "check_isolation": "IsolationVerdict",
     "generate_history": "History",
 }
-LAWS = {
+DISTRIBUTIONS = {
     "distribution",
     "empirical",
     "constant",
@@ -250,7 +250,7 @@ def package(families: list[str]) -> str:
     parts += [f"{family}: _{family.capitalize()}\n" for family in families]
     parts += [_wrap("__all__ = [", list(names)), "\n"]
     parts += [_function(n, v) for n, v in values.items() if inspect.isfunction(v)]
-    parts += [_callable(n, v) for n, v in values.items() if n in LAWS and not inspect.isfunction(v)]
+    parts += [_callable(n, v) for n, v in values.items() if n in DISTRIBUTIONS and not inspect.isfunction(v)]
     return "".join(parts)
 
 
@@ -322,7 +322,7 @@ def _arguments(signature: inspect.Signature, function: str) -> list[str]:
 
 
 def _function(name: str, value: Any) -> str:
-    back = "Distribution" if name in LAWS else RETURNS.get(name, "Any")
+    back = "Distribution" if name in DISTRIBUTIONS else RETURNS.get(name, "Any")
     return _def(name, _arguments(inspect.signature(value), name), back)
 
 

@@ -21,7 +21,7 @@ _MODULES = {
     "_inputs.model": "Model Catalogue models register",
     "_inputs.design": "Axis axis",
     "_inputs.distribution": "Distribution distribution",
-    "_inputs.laws": "constant uniform exponential hyperexponential gamma "
+    "_inputs.named_distributions": "constant uniform exponential hyperexponential gamma "
     "erlang normal lognormal weibull pareto bimodal mixture",
     "_inputs.table": "Table table",
     "_inputs.network": "topology fault faults",
@@ -59,17 +59,17 @@ _MODULES = {
     "_gate.report": "ReadinessGate",
     "_studies.anomaly_matrix": "AnomalyMatrix anomaly_matrix",
     "_studies.enumerate": "Enumeration enumerate",
-    "_studies.miss_ratios": "MissRatios miss_ratios",
-    "_studies.solve": "Solution solve",
-    "_studies.whatif": "WhatIf whatif",
-    "_studies.kafka": "whatif_kafka",
-    "_studies.kafka_report": "KafkaWhatIf",
-    "_studies.schemas": "SchemaReport check_schemas",
-    "_studies.explore": "Explorer explore",
-    "_studies.schedule_search": "ScheduleSearch",
-    "_studies.schedules": "search_schedules",
-    "_studies.quorums": "Quorums QuorumStrategy quorums",
-    "_studies.quorum_search": "search_quorums",
+    "_studies.caches.miss_ratios": "MissRatios miss_ratios",
+    "_studies.solve.solution": "Solution solve",
+    "_studies.whatif.study": "WhatIf whatif",
+    "_studies.kafka.study": "whatif_kafka",
+    "_studies.kafka.report": "KafkaWhatIf",
+    "_studies.avro.compatibility": "SchemaReport check_schemas",
+    "_studies.explore.explorer": "Explorer explore",
+    "_studies.search.result": "ScheduleSearch",
+    "_studies.search.schedules": "search_schedules",
+    "_studies.quorums.systems": "Quorums QuorumStrategy quorums",
+    "_studies.quorums.search": "search_quorums",
     "_drills.drill": "Drill",
     "_drills.report": "DrillReport",
     "_drills.score": "PolicyScore score_policy",
@@ -136,5 +136,12 @@ class _Moved:
 
         return spec(name)
 
+    @staticmethod
+    def attributes(package):
+        from ._moved import Earlier
+
+        return Earlier(package.removeprefix(f"{__name__}.")).find_in_package
+
 
 sys.meta_path.append(_Moved)
+late.moved = _Moved.attributes

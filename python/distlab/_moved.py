@@ -1,11 +1,13 @@
 """New locations of modules that have moved since an earlier release.
 
 Pickled results, distributions and functions refer to the old names: ``distlab._run.Run`` is looked up in the
-modules listed here for ``_run``.
+modules listed here for ``_run``. Where a package has taken the name of a module, its ``__getattr__`` does the
+same.
 """
 
 from importlib import import_module
 from importlib.machinery import ModuleSpec
+from importlib.util import find_spec
 
 HOMES = {
     "_block": ["_outputs.block"],
@@ -20,20 +22,20 @@ HOMES = {
     "_compare": ["_outputs.compare", "_base.intervals"],
     "_design": ["_inputs.design", "_base.grid"],
     "_diagram": ["_traces.diagram"],
-    "_distribution": ["_inputs.distribution", "_inputs.laws"],
+    "_distribution": ["_inputs.distribution", "_inputs.named_distributions"],
     "_doctor": ["cli.doctor"],
     "_empirical": ["_samples.empirical"],
     "_enumerate": ["_studies.enumerate"],
     "_estimate": ["_engine.estimate"],
     "_executor": ["_engine.executor"],
-    "_explore": ["_studies.explore"],
-    "_explore_controls": ["_studies.explore_controls"],
-    "_explore_view": ["_studies.explore_view"],
+    "_explore": ["_studies.explore.explorer"],
+    "_explore_controls": ["_studies.explore.parameter_controls"],
+    "_explore_view": ["_studies.explore.views"],
     "_export": ["_outputs.export"],
     "_history": ["_histories.history", "_histories.generate"],
     "_html": ["_pages.results", "_pages.models", "_pages.markup"],
     "_html_history": ["_histories.page"],
-    "_latest": ["_studies.latest"],
+    "_latest": ["_studies.explore.latest"],
     "_literal": ["_inputs.literal"],
     "_measured": ["_samples.measured", "_inputs.source", "_pages.results"],
     "_model": ["_inputs.model"],
@@ -48,7 +50,7 @@ HOMES = {
     "_plot_plan": ["_plots.plan"],
     "_plot_sweep": ["_plots.sweep"],
     "_plot_trace": ["_traces.plot"],
-    "_plot_whatif": ["_studies.whatif_plot"],
+    "_plot_whatif": ["_studies.whatif.plot"],
     "_progress": ["_engine.progress"],
     "_provenance": ["_inputs.provenance"],
     "_read_hdr": ["_samples.hdr"],
@@ -58,7 +60,7 @@ HOMES = {
     "_results": ["_outputs.results", "_outputs.run", "_outputs.summary"],
     "_run": ["_outputs.run", "_outputs.job", "_engine.run", "_inputs.params"],
     "_save": ["_outputs.save", "_outputs.read", "_engine.load"],
-    "_solve": ["_studies.solve"],
+    "_solve": ["_studies.solve.solution"],
     "_spark": ["_pages.spark"],
     "_stop": ["_engine.stop"],
     "_style": ["_base.style"],
@@ -70,10 +72,46 @@ HOMES = {
     "_trace_export": ["_traces.export"],
     "_units": ["_base.units"],
     "_verdict": ["_histories.verdict"],
-    "_whatif": ["_studies.whatif"],
-    "_whatif_assert": ["_studies.whatif_assert"],
-    "_whatif_base": ["_studies.whatif_base"],
-    "_whatif_page": ["_studies.whatif_page"],
+    "_whatif": ["_studies.whatif.study"],
+    "_whatif_assert": ["_studies.whatif.assertion"],
+    "_whatif_base": ["_studies.whatif.base_file"],
+    "_whatif_page": ["_studies.whatif.page"],
+    "_inputs.laws": ["_inputs.named_distributions"],
+    "_studies.avro_files": ["_studies.avro.files"],
+    "_studies.avro_records": ["_studies.avro.records"],
+    "_studies.avro_resolve": ["_studies.avro.resolve"],
+    "_studies.explore": ["_studies.explore.explorer"],
+    "_studies.explore_controls": ["_studies.explore.parameter_controls"],
+    "_studies.explore_view": ["_studies.explore.views"],
+    "_studies.kafka": ["_studies.kafka.study"],
+    "_studies.kafka_config": ["_studies.kafka.config"],
+    "_studies.kafka_failures": ["_studies.kafka.failures"],
+    "_studies.kafka_files": ["_studies.kafka.files"],
+    "_studies.kafka_report": ["_studies.kafka.report"],
+    "_studies.kafka_settings": ["_studies.kafka.settings"],
+    "_studies.latest": ["_studies.explore.latest"],
+    "_studies.libcachesim": ["_studies.caches.libcachesim"],
+    "_studies.live": ["_studies.explore.live"],
+    "_studies.miss_ratios": ["_studies.caches.miss_ratios"],
+    "_studies.node_coverage": ["_studies.search.node_coverage"],
+    "_studies.node_search": ["_studies.search.node_search"],
+    "_studies.quorum_search": ["_studies.quorums.search"],
+    "_studies.quorums": ["_studies.quorums.systems"],
+    "_studies.schedule_search": ["_studies.search.result"],
+    "_studies.schedules": ["_studies.search.schedules"],
+    "_studies.schemas": ["_studies.avro.compatibility"],
+    "_studies.search": ["_studies.solve.stochastic"],
+    "_studies.search_coverage": ["_studies.search.coverage"],
+    "_studies.search_effects": ["_studies.search.effects"],
+    "_studies.search_settings": ["_studies.search.settings"],
+    "_studies.solve": ["_studies.solve.solution"],
+    "_studies.whatif": ["_studies.whatif.study"],
+    "_studies.whatif_assert": ["_studies.whatif.assertion"],
+    "_studies.whatif_base": ["_studies.whatif.base_file"],
+    "_studies.whatif_graph": ["_studies.whatif.service_graph"],
+    "_studies.whatif_page": ["_studies.whatif.page"],
+    "_studies.whatif_plot": ["_studies.whatif.plot"],
+    "_studies.whatif_services": ["_studies.whatif.service_results"],
 }
 
 RENAMED = {
@@ -108,6 +146,12 @@ class Earlier:
 
     def exec_module(self, module):
         module.__getattr__ = self.find
+
+    def find_in_package(self, name):
+        """The same, except for the package's modules: `from package import module` asks here first."""
+        if not name.isidentifier() or name.startswith("__") or find_spec(f"distlab.{self.old}.{name}"):
+            raise AttributeError(f"module 'distlab.{self.old}' has no attribute {name!r}")
+        return self.find(name)
 
     def find(self, name):
         """The object that was called ``distlab.OLD.name``."""

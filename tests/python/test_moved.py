@@ -44,3 +44,11 @@ def test_names_that_never_were():
         import_module("distlab._nothing")
     with pytest.raises(ImportError, match="nothing"):
         from distlab._run import nothing  # noqa: F401
+
+
+def test_a_package_that_replaced_a_module():
+    """It has the names of that module, its own modules, and nothing else."""
+    from distlab._studies.whatif import WhatIf, study
+
+    assert WhatIf is study.WhatIf is dl.WhatIf
+    assert not hasattr(import_module("distlab._studies.whatif"), "nothing")

@@ -101,7 +101,7 @@ def index(source: Path, names: list[str], references: list[str], questions: str)
 
 def opening() -> str:
     """The figure that the book opens with."""
-    from distlab._studies.live import Live
+    from distlab._studies.explore.live import Live
 
     figure = Live(
         "queueing.station", x="arrival_rate", y="latency_p99", arrival_rate=range(5, 95, 5),

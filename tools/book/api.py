@@ -34,7 +34,7 @@ GROUPS = {
         "BrokenInvariantError", "BudgetError", "Cancelled", "DistlabWarning", "UnknownNameError",
     ),
 }  # fmt: skip
-LAWS = ("_inputs.distribution", "_inputs.laws", "_samples.empirical")
+DISTRIBUTION_MODULES = ("_inputs.distribution", "_inputs.named_distributions", "_samples.empirical")
 
 
 class Thing(NamedTuple):
@@ -217,7 +217,7 @@ def text(package: Path) -> str:
     for name in sorted(known, key=str.lower):
         title = next((t for t, names in GROUPS.items() if name in names), "")
         if not title:
-            title = "Distributions" if known[name][0] in LAWS else "Other"
+            title = "Distributions" if known[name][0] in DISTRIBUTION_MODULES else "Other"
         groups[title].append(name)
     for title, names in GROUPS.items():
         groups[title].sort(key=lambda n, order=names: order.index(n))

@@ -2,10 +2,11 @@
 `sweep.compare()`.
 
 Imports point down only, so such a method gets the function here by its public name. `distlab/__init__.py`
-sets `public`, which imports the function on first use.
+sets `public`, which imports the function on first use, and `moved`.
 """
 
 from collections.abc import Callable
 from typing import Any
 
 public: Callable[[str], Any]
+moved: Callable[[str], Callable[[str], object]]  # the `__getattr__` of a package that replaced a module

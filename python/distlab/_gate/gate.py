@@ -22,7 +22,7 @@ from distlab._gate.report import Evidence, GateResult, ReadinessGate
 from distlab._inputs.design import axis
 from distlab._inputs.model import find
 from distlab._inputs.setup import read
-from distlab._studies import whatif_assert
+from distlab._studies.whatif import assertion
 
 CAMPAIGN = "lab.fault_campaign"
 REPS, REPS_MAX = 10, 100_000
@@ -42,7 +42,7 @@ class Case(NamedTuple):
     """One target and one bound of a line."""
 
     target: str
-    asked: whatif_assert.Assert
+    asked: assertion.Assert
     experiment: Experiment
     system: str
     setting: str
@@ -181,7 +181,7 @@ def _cases(part: str, line: Line, text: str) -> list[Case]:
     if line.where not in (part, model.name):
         return []
     with naming(f"line {line.name}"):
-        asked = [whatif_assert.parse(model, bound, ()) for bound in line.bounds]
+        asked = [assertion.parse(model, bound, ()) for bound in line.bounds]
         column, seconds = line.horizon
         for one in asked:
             if (one.column, one.what) == (column, "value") and one.limit > seconds:
@@ -232,7 +232,7 @@ def _judge(case: Case, finding: Any, runs: np.ndarray, level: float) -> Evidence
     asked, treated = case.asked, runs[runs["treated"]]
     values, twins = treated["value"].astype(float), runs[~runs["treated"]]["value"].astype(float)
     interval = _interval(case, twins, values, level)
-    verdict, reason = VERDICTS[whatif_assert.judge(asked, interval, np.array_equal(values, twins))], ""
+    verdict, reason = VERDICTS[assertion.judge(asked, interval, np.array_equal(values, twins))], ""
     sign = 1 if asked.sign in ("<", "<=") else -1
     with np.errstate(divide="ignore", invalid="ignore"):
         compared = {"value": values, "difference": values - twins, "ratio": values / twins}[asked.what]

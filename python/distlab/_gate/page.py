@@ -6,7 +6,7 @@ from html import escape
 from typing import Any
 
 from distlab._pages.markup import _block, _code, _fit, _quiet, _table, _text
-from distlab._studies.whatif_page import _grid, document
+from distlab._studies.whatif.page import _grid, document
 
 MARKS = {"pass": ("✓", "#009e7333"), "fail": ("✗", "#d55e0044"), "undecided": ("?", "#e69f0044")}
 DESIGNS_SHOWN = 6

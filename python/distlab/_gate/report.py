@@ -16,7 +16,7 @@ from distlab._engine.run import run_setup
 from distlab._gate.lines import WEIGHTS
 from distlab._inputs.model import find
 from distlab._inputs.setup import setup
-from distlab._studies.whatif_assert import interval_text
+from distlab._studies.whatif.assertion import interval_text
 
 FORMAT = "distlab readiness gate 1"
 ORDER = ("fail", "undecided", "pass")

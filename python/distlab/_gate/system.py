@@ -16,8 +16,8 @@ from typing import Any
 from distlab._base.checks import naming, one_of, short, unknown
 from distlab._gate.lines import STANDARD, WEIGHTS, Line, fixed
 from distlab._inputs.setup import changes, setup
-from distlab._studies.whatif import BASE, named_variants
-from distlab._studies.whatif_base import VARIANTS_MAX, Base
+from distlab._studies.whatif.base_file import VARIANTS_MAX, Base
+from distlab._studies.whatif.study import BASE, named_variants
 
 SETUP = re.compile(r"\s*\w+\.\w+\s*(\(.*\))?\s*", re.DOTALL)
 SECTION_KEYS = ("lines", "bounds", "skip")

@@ -17,7 +17,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.checks import integer, naming, one_of, real, short
 from distlab._inputs import params
-from distlab._inputs.laws import lognormal
+from distlab._inputs.named_distributions import lognormal
 from distlab._inputs.table import Table, table
 
 _FAULTS = _core.fault_table()

@@ -21,8 +21,8 @@ from distlab._base import units
 from distlab._base.checks import is_nan, naming, short, unknown, warn
 from distlab._inputs import distribution, phrase
 from distlab._inputs.distribution import Distribution
-from distlab._inputs.laws import constant
 from distlab._inputs.model import Model, accepted
+from distlab._inputs.named_distributions import constant
 from distlab._inputs.table import BLANK, FileTable, Table, check_columns, table_of_text
 
 BLANKS = {"int": -(2**63), "choice": -1, "bool": -1, "flags": 2**32 - 1, "name": b""}  # other types: is_blank

@@ -24,6 +24,11 @@ import numpy as np
 DEPTH_MAX = 100
 LIBRARIES = tuple({sysconfig.get_path(name) + os.sep for name in ("stdlib", "purelib", "platlib")})
 PLAIN = (type(None), bool, int, float, complex, str, bytes, range, type(...), np.generic)
+STORED_AS = {  # modules that nodes may use, under the names that the digests in stored files contain
+    "distlab._inputs.named_distributions": "distlab._inputs.laws",
+    "distlab._studies.quorums.systems": "distlab._studies.quorums",
+    "distlab._studies.quorums.search": "distlab._studies.quorum_search",
+}
 
 
 def short_hash(data: str | bytes) -> str:
@@ -117,7 +122,7 @@ class _Walk:
 
     def _named(self, value: Any, depth: int) -> str:
         if in_library(value.__module__):
-            return f"{value.__module__}.{value.__qualname__}"
+            return f"{STORED_AS.get(value.__module__, value.__module__)}.{value.__qualname__}"
         if id(value) not in self.names:
             name = value.__qualname__.rpartition("<locals>.")[2]
             while name in self.found:

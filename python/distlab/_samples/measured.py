@@ -26,7 +26,7 @@ from distlab import _core
 from distlab._base import units
 from distlab._base.checks import integer, short, warn
 from distlab._inputs.distribution import _EMPIRICAL, SAMPLES_MAX, Distribution, own
-from distlab._inputs.laws import mixture, pareto
+from distlab._inputs.named_distributions import mixture, pareto
 from distlab._inputs.source import ENOUGH, OFF_MUCH, Source, pretty
 
 POINTS = 100_000

@@ -19,7 +19,7 @@ from distlab.cli.terminal import (
 def command(argv: list[str]) -> int:
     """Read, compare, print; the exit code says whether --mode and --strict are met."""
     args = _parser().parse_intermixed_args(argv)
-    from distlab._studies.schemas import MODES, check_schemas, mode_of
+    from distlab._studies.avro.compatibility import MODES, check_schemas, mode_of
 
     mode = mode_of(args.mode)
     report = check_schemas(args.files, references=args.reference)

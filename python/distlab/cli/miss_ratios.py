@@ -14,7 +14,7 @@ def command(argv: list[str]) -> int:
     """Read, simulate, print, draw."""
     args = _parser().parse_args(argv)
     from distlab._samples.requests import read_requests
-    from distlab._studies import miss_ratios as study
+    from distlab._studies.caches import miss_ratios as study
 
     given = vars(args)
     call: dict[str, Any] = {

@@ -6,7 +6,7 @@ from typing import Any
 
 from distlab._base.checks import short
 from distlab._inputs.recipe import value_of
-from distlab._studies.schedules import model_of, search_schedules, settings_of_a_search, targets
+from distlab._studies.search.schedules import model_of, search_schedules, settings_of_a_search, targets
 from distlab.cli.run import _integer
 from distlab.cli.terminal import (
     EXIT_BROKEN,

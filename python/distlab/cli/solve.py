@@ -8,7 +8,7 @@ from distlab import _core
 from distlab._base import units
 from distlab._inputs import model as _model
 from distlab._inputs.recipe import value_of
-from distlab._studies.solve import solve
+from distlab._studies.solve.solution import solve
 from distlab.cli import from_file
 from distlab.cli.run import _given, _integer, _model_options
 from distlab.cli.terminal import EXIT_DONE, FORMATS, PROG, Mistake, Parser, _near, write_json

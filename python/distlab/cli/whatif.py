@@ -22,8 +22,8 @@ def command(argv: list[str]) -> int:
     """Read the base, run it beside its variants, print, write the page."""
     args = _parser().parse_args(argv)
     _check_page(args.html)
-    from distlab._studies.whatif import whatif
-    from distlab._studies.whatif_base import Base
+    from distlab._studies.whatif.base_file import Base
+    from distlab._studies.whatif.study import whatif
 
     base = Base(args.base)
     given = _variants(args)

@@ -12,8 +12,8 @@ def command(argv: list[str]) -> int:
     """Read the files, run the failures, print, write the page."""
     args = _parser().parse_intermixed_args(argv)
     whatif._check_page(args.html)
-    from distlab._studies.kafka import whatif_kafka
-    from distlab._studies.kafka_settings import ROLES
+    from distlab._studies.kafka.settings import ROLES
+    from distlab._studies.kafka.study import whatif_kafka
 
     files, call = [], whatif.common_arguments(args)
     for text in args.files:

@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from distlab._inputs.choices import Choices
-from distlab._studies.schedule_search import ScheduleSearch
-from distlab._studies.schedules import search_schedules
+from distlab._studies.search.result import ScheduleSearch
+from distlab._studies.search.schedules import search_schedules
 from distlab.lesson import _page
 
 WON, LOST, OPEN = "won", "lost", "open"

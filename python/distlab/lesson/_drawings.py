@@ -24,7 +24,7 @@ from distlab._plots import (
     tradeoff,
     waterfall,
 )
-from distlab._studies.live import Live
+from distlab._studies.explore.live import Live
 from distlab._traces import reigns
 from distlab._traces.plot import LEGEND_COLUMNS
 from distlab.lesson import _page

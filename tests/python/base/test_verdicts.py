@@ -18,7 +18,7 @@ from distlab._base import codes
 from distlab._inputs.model import hosted
 from distlab._live import catalogue
 from distlab._outputs.layout import packed
-from distlab._studies import explore_view
+from distlab._studies.explore import views
 from distlab.cli import main
 
 pytestmark = pytest.mark.filterwarnings("error:.* is a code")
@@ -135,7 +135,7 @@ def test_people_get_names_and_programs_the_means(mixed: dl.Sweep, capsys: pytest
     assert frame["is_linearizable"].tolist() == mixed["is_linearizable"].tolist()
     run, compared = mixed.replay(0), mixed.compare("r")
     assert all(result.summary() and result._repr_html_() for result in (mixed, run, compared))
-    table = explore_view.numbers_html(mixed.sel(r=1))
+    table = views.numbers_html(mixed.sel(r=1))
     assert "is_linearizable" in table and ">linearizable<" not in table and ">none<" in table
     words = [f"{name}={value}" for name, value in RACY.items()]
     with warnings.catch_warnings(action="always"):

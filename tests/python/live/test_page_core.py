@@ -11,7 +11,7 @@ import pytest
 
 import distlab as dl
 from distlab._live import parts, playground, spec
-from distlab._studies.live import Live
+from distlab._studies.explore.live import Live
 from distlab.lesson import _offline
 from test_diagram_browser import driver  # noqa: F401, the browser
 

@@ -12,8 +12,8 @@ import pytest
 import distlab as dl
 import probe
 from distlab._inputs.literal import literal
-from distlab._studies import explore_controls, explore_view
-from distlab._studies.latest import Latest
+from distlab._studies.explore import parameter_controls, views
+from distlab._studies.explore.latest import Latest
 
 widgets = pytest.importorskip("ipywidgets", reason="optional: needs ipywidgets")
 probe.register()
@@ -247,13 +247,13 @@ def test_display_units_become_si(explore):
 
 def test_round_values():
     field = dl.queueing.station.field("think_time") | {"type": "double", "unit": "s", "display": "ms"}
-    span = explore_controls.Range(field, 0.01, 10)
-    values = explore_controls.round_values(span, 0.123)
+    span = parameter_controls.Range(field, 0.01, 10)
+    values = parameter_controls.round_values(span, 0.123)
     assert span.log and values == sorted(values) and {0.01, 0.123, 1, 10} <= set(values)
     assert 0.022 in values and 0.51 in values and all(0.01 <= v <= 10 for v in values)
     assert all(b / a < 1.3 for a, b in itertools.pairwise(values))
-    whole = explore_controls.round_values(
-        explore_controls.Range(dl.queueing.station.field("clients"), 1, 500), 7
+    whole = parameter_controls.round_values(
+        parameter_controls.Range(dl.queueing.station.field("clients"), 1, 500), 7
     )
     assert whole[:10] == [*range(1, 11)] and whole[-1] == 500 and all(isinstance(v, int) for v in whole)
 
@@ -273,7 +273,7 @@ def test_round_values():
     ],
 )
 def test_nice_step(low, high, value, whole, step):
-    assert explore_controls.nice_step(low, high, value, whole) == step
+    assert parameter_controls.nice_step(low, high, value, whole) == step
 
 
 def test_fixed_and_ranges(explore):
@@ -469,8 +469,8 @@ def test_what_stays_on_a_page_without_a_kernel(explore):
     assert (
         f'id="{e._mark}"' in bundle["text/html"] and f"#{e._mark}{{display:none}}" in e.box.children[0].value
     )
-    live = explore_view.live_bundle(e.box, "m")
-    assert live[explore_view.WIDGET]["model_id"] == e.box.model_id and "kernel" in live["text/html"]
+    live = views.live_bundle(e.box, "m")
+    assert live[views.WIDGET]["model_id"] == e.box.model_id and "kernel" in live["text/html"]
     e.set(mode="Numbers")
     assert e.result.dims == ()
     later = e._last._repr_mimebundle_()

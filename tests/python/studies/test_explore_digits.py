@@ -3,7 +3,7 @@
 import pytest
 
 import distlab as dl
-from distlab._studies import explore_controls
+from distlab._studies.explore import parameter_controls
 
 widgets = pytest.importorskip("ipywidgets", reason="optional: needs ipywidgets")
 
@@ -11,9 +11,9 @@ widgets = pytest.importorskip("ipywidgets", reason="optional: needs ipywidgets")
 @pytest.mark.parametrize("model", [m for m in dl.models() if m.built_in], ids=lambda model: model.name)
 def test_a_slider_keeps_every_digit(model):
     for field in model.fields:
-        span, start = explore_controls.base_range(field), field["default"]
+        span, start = parameter_controls.base_range(field), field["default"]
         if span is not None and start is not None:
-            control = explore_controls.make(widgets, field, span, start)
+            control = parameter_controls.make(widgets, field, span, start)
             assert control.value == start, field["name"]
             other = span.high - 1 if field["type"] == "int" else span.low + (span.high - span.low) / 7
             control.set(other)

@@ -10,7 +10,7 @@ import pytest
 
 import distlab as dl
 from distlab import cli
-from distlab._studies.kafka_settings import SETTINGS
+from distlab._studies.kafka.settings import SETTINGS
 
 ROOT = Path(__file__).parents[3]
 FILES = sorted((ROOT / "examples/kafka").iterdir())

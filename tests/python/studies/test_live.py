@@ -9,7 +9,7 @@ import pytest
 
 import distlab as dl
 from distlab._live.spec import settings
-from distlab._studies.live import Live
+from distlab._studies.explore.live import Live
 from distlab.lesson import _lesson, _page
 
 pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")

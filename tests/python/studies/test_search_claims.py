@@ -9,8 +9,8 @@ import pytest
 
 import distlab as dl
 from distlab import _core
-from distlab._studies import schedules, search_effects
-from distlab._studies.search_settings import SCOPE, USED_BY, settings_of_a_search
+from distlab._studies.search import effects, schedules
+from distlab._studies.search.settings import SCOPE, USED_BY, settings_of_a_search
 
 MODELS = [target for target in schedules.targets() if "." in target]
 LOG = "messaging.partitioned_log"
@@ -133,7 +133,7 @@ def test_a_scope_that_does_not_reach_a_planted_bug_says_so():
 
 
 def test_a_search_that_is_too_long_to_repeat_keeps_its_whole_scope(monkeypatch):
-    monkeypatch.setattr(search_effects, "REPEATED_MAX", 0)
+    monkeypatch.setattr(effects, "REPEATED_MAX", 0)
     found, warning = search("consensus.raft", timeouts=1, crashes=1, torn_writes=True)
     assert "the others were not compared" in warning and found.tried["torn_writes"] == "true"
 

@@ -13,8 +13,8 @@ import pytest
 
 import distlab as dl
 from distlab import cli
-from distlab._studies import whatif_assert
-from distlab._studies.whatif_base import line_of
+from distlab._studies.whatif import assertion
+from distlab._studies.whatif.base_file import line_of
 
 ROOT = Path(__file__).resolve().parents[3]
 EXAMPLE = ROOT / "examples" / "whatif" / "checkout.toml"
@@ -139,15 +139,15 @@ def test_columns_that_never_move_are_left_out():
     ],
 )  # fmt: skip
 def test_verdicts_are_about_the_interval(sign, limit, interval, want):
-    asked = whatif_assert.Assert("", None, "x", sign, "value", limit)
-    assert whatif_assert.judge(asked, interval) == want
+    asked = assertion.Assert("", None, "x", sign, "value", limit)
+    assert assertion.judge(asked, interval) == want
 
 
 def test_what_asserts_may_say():
     model = dl.models()[STATION]
 
     def parsed(text):
-        a = whatif_assert.parse(model, text, ["base", "two: b", "fast"])
+        a = assertion.parse(model, text, ["base", "two: b", "fast"])
         return a.label, a.column, a.sign, a.what, a.limit
 
     assert parsed("latency_p99<200ms") == (None, "latency_p99", "<", "value", 0.2)

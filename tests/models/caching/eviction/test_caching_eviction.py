@@ -10,7 +10,7 @@ import pytest
 
 import distlab as dl
 from distlab._inputs import params as parameters
-from distlab._studies import libcachesim
+from distlab._studies.caches import libcachesim
 from distlab.cli import main
 
 MODEL = "caching.eviction"

@@ -10,7 +10,7 @@ import json
 from dataclasses import dataclass
 from typing import Any
 
-from distlab._studies.avro_records import Records, Steps, inner, pass_on, plain
+from distlab._studies.avro.records import Records, Steps, inner, pass_on, plain
 
 UNDECODABLE, DEPENDS, WRONG = "undecodable", "depends", "wrong"
 PROMOTIONS = {

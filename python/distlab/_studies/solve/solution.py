@@ -1,5 +1,5 @@
 """Where does a model reach a target? For exact models a bracket is refined by whole rows of the core; for
-random ones see `search`."""
+random ones see `stochastic`."""
 
 import math
 
@@ -103,7 +103,7 @@ def solve(
         if _params.is_axis(value) or isinstance(value, design.Axis):
             raise TypeError(f"solve: {word} takes one value, not {short(value)}")
     if not model.exact:
-        from distlab._studies.search import Search
+        from distlab._studies.solve.stochastic import Search
 
         call = {"reps": reps, "seed": seed, "threads": threads, "executor": executor}
         search = Search(model, field, name, target, params, call)

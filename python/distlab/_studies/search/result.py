@@ -11,8 +11,8 @@ from distlab import _core
 from distlab._base import units
 from distlab._base.checks import text_table
 from distlab._inputs.choices import Choices
-from distlab._studies.search_coverage import Coverage, listed
-from distlab._studies.search_settings import (
+from distlab._studies.search.coverage import Coverage, listed
+from distlab._studies.search.settings import (
     EVERYTHING,
     INDEPENDENT,
     ONE_BY_ONE,

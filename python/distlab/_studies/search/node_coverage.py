@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
-from distlab._studies.search_settings import setting_text, settings_of_a_search
+from distlab._studies.search.settings import setting_text, settings_of_a_search
 
 if TYPE_CHECKING:
     from distlab._nodes.cluster import Cluster

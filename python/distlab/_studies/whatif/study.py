@@ -16,8 +16,8 @@ from distlab._base.files import check_ending, write_text
 from distlab._engine.sweep import sweep
 from distlab._inputs.design import axis
 from distlab._outputs.compare import compare
-from distlab._studies import whatif_assert, whatif_graph, whatif_services
-from distlab._studies.whatif_base import VARIANTS_MAX, Base
+from distlab._studies.whatif import assertion, service_graph, service_results
+from distlab._studies.whatif.base_file import VARIANTS_MAX, Base
 
 BASE = "base"
 METRICS_MAX = 14
@@ -48,19 +48,19 @@ class Judged:
                 )
             read = {"value": self.value, "difference": self.difference, "ratio": self.ratio}[asked.what]
             interval = read(asked.column, label)
-            verdict = whatif_assert.judge(asked, interval, self._tied(asked, label))
-            yield whatif_assert.Answer(
+            verdict = assertion.judge(asked, interval, self._tied(asked, label))
+            yield assertion.Answer(
                 asked.text, label, asked.column, asked.what, *interval, asked.limit, verdict
             )
 
-    def _tied(self, asked: whatif_assert.Assert, label: str) -> bool:
+    def _tied(self, asked: assertion.Assert, label: str) -> bool:
         """Whether a difference has an interval although every run has the value of its twin."""
         return False
 
     def verdict_rows(self):
         """Texts of every verdict: assert, variant, interval, verdict."""
         return [
-            (v.text, v.variant, whatif_assert.interval_text(v, self.column(v.column)), v.verdict)
+            (v.text, v.variant, assertion.interval_text(v, self.column(v.column)), v.verdict)
             for v in self.verdicts
         ]
 
@@ -146,7 +146,7 @@ class WhatIf(Judged):
         k, d = self.labels.index(label), getattr(self.comparison, what)(column)
         return tuple(float(d[key][k]) for key in ("mean", "low", "high"))
 
-    def _tied(self, asked: whatif_assert.Assert, label: str) -> bool:
+    def _tied(self, asked: assertion.Assert, label: str) -> bool:
         if asked.what != "difference" or "." in asked.column:
             return False
         found, k = self.comparison.difference(asked.column), self.labels.index(label)
@@ -154,7 +154,7 @@ class WhatIf(Judged):
 
     def table(self):
         """Rows as dicts: variant, metric, base, changed, difference low high, ratio, differs (SI units)."""
-        rows, each = [], [f"{s}.{key}" for s in self.services for key in whatif_services.SHOWN]
+        rows, each = [], [f"{s}.{key}" for s in self.services for key in service_results.SHOWN]
         names = [*self.metrics, *(name for name in each if name not in self.metrics)]
         for label in self.labels:
             for name in names:
@@ -209,7 +209,7 @@ class WhatIf(Judged):
     def service_rows(self, label=None):
         """Texts of a heading and of a row for each service: the base's values, and those of a variant."""
         point = 0 if label is None else 1 + self.labels.index(label)
-        columns = [self._services.columns[key] for key in whatif_services.SHOWN]
+        columns = [self._services.columns[key] for key in service_results.SHOWN]
         rows = [["service", *(units.with_unit(c["name"], units.field_unit(c)) for c in columns)]]
         for service in self._services.names[point]:
             rows.append([service, *(self._change(f"{service}.{c['name']}", label) for c in columns)])
@@ -247,7 +247,7 @@ class WhatIf(Judged):
     def plot(self, what="change", ax=None):
         """Draw the relative "change" of every metric, or the "tail" of the first histogram; a picture or
         axes."""
-        from distlab._studies.whatif_plot import plot_change, plot_tail
+        from distlab._studies.whatif.plot import plot_change, plot_tail
 
         known = {"change": plot_change, "tail": plot_tail}
         if what not in known:
@@ -256,7 +256,7 @@ class WhatIf(Judged):
 
     def html(self, recipe=None):
         """The whole page as text: offline, pictures inlined; recipe: the command that makes it again."""
-        from distlab._studies.whatif_page import page
+        from distlab._studies.whatif.page import page
 
         return page(self, recipe)
 
@@ -271,7 +271,7 @@ class WhatIf(Judged):
         return f"<distlab what-if of {self.model.name}: {many} beside the base{told}>"
 
     def _repr_html_(self):
-        from distlab._studies.whatif_page import fragment
+        from distlab._studies.whatif.page import fragment
 
         return fragment(self)
 
@@ -307,13 +307,13 @@ def whatif(base, variants=None, *, asserts=(), reps=None, seed=None, confidence=
     services = None
     if base.graph:
         names = [list(point["topology"].columns["name"]) for point in points.values()]
-        services = whatif_services.Services(model, names)
+        services = service_results.Services(model, names)
     if isinstance(asserts, str):
         asserts = [asserts]
     asked = []
     for k, text in enumerate([*settings.get("asserts", []), *asserts]):
         try:
-            asked.append(whatif_assert.parse(services or model, text, labels))
+            asked.append(assertion.parse(services or model, text, labels))
         except (ValueError, TypeError, KeyError) as error:
             raise base.mistake(
                 error, "", "asserts" if k < len(settings.get("asserts", [])) else None
@@ -323,7 +323,7 @@ def whatif(base, variants=None, *, asserts=(), reps=None, seed=None, confidence=
     given = {"reps": reps, "confidence": confidence}
     call |= {k: settings.get(k) if v is None else v for k, v in given.items()}
     told = [f"{name}: {text}" for name, (law, _, _) in base.laws.items() for text in law.source.remarks]
-    call |= {"threads": threads, "progress": progress, "keep": whatif_services.TABLE if services else None}
+    call |= {"threads": threads, "progress": progress, "keep": service_results.TABLE if services else None}
     swept, more = _run(base, changes, points, call)
     if services:
         services.read(swept)
@@ -336,7 +336,7 @@ def _unmeasured(points, swept):
     """Warn of faults outside the measured time, and return the warnings."""
     found = {}
     for (label, point), offered in zip(points.items(), np.ravel(swept.mean("offered")), strict=True):
-        for text in whatif_graph.unmeasured_faults(swept.model, point, float(offered)):
+        for text in service_graph.unmeasured_faults(swept.model, point, float(offered)):
             found.setdefault(text, []).append(label)
     told = [f"{', '.join(dict.fromkeys(labels))}: {text}" for text, labels in found.items()]
     for text in told:

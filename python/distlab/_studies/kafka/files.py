@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 from distlab._base.checks import nearest, unknown
 from distlab._base.properties import Property, read_properties
-from distlab._studies.kafka_settings import ROLES, SETTINGS, roles_of
+from distlab._studies.kafka.settings import ROLES, SETTINGS, roles_of
 
 PREFIX = re.compile(r"(spring\.kafka\.)?(producer|consumer|topic|broker)\.(?:override\.|properties\.)?(.+)")
 # A line that looks otherwise may be a part of a password or key whose backslash is missing.

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from distlab._base.checks import need
-from distlab._studies.avro_files import Schema
+from distlab._studies.avro.files import Schema
 
 Steps = tuple[str | int | None, ...]  # a field's name, the number of a branch, None for an item
 SIMPLE = {"null": None, "boolean": True, "int": 1, "long": 1, "float": 1.5, "double": 1.5, "string": "a"}

@@ -9,8 +9,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from distlab._inputs.model import models
-from distlab._studies.kafka_files import Given
-from distlab._studies.kafka_settings import ASSIGNORS, LONG, OVERRIDDEN_BY, SETTINGS
+from distlab._studies.kafka.files import Given
+from distlab._studies.kafka.settings import ASSIGNORS, LONG, OVERRIDDEN_BY, SETTINGS
 
 MODEL = "messaging.partitioned_log"
 IDEMPOTENCE = "producer.enable.idempotence"

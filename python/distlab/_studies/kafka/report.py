@@ -13,9 +13,9 @@ from distlab._base import intervals, units
 from distlab._base.checks import need, one_of, text_table
 from distlab._base.files import write_text
 from distlab._pages.markup import _block
-from distlab._studies import whatif_assert, whatif_page
-from distlab._studies.kafka_settings import VERSION
-from distlab._studies.whatif import BASE, Judged
+from distlab._studies.kafka.settings import VERSION
+from distlab._studies.whatif import assertion, page
+from distlab._studies.whatif.study import BASE, Judged
 
 BUFFER_MEMORY = 32 * 2**20
 SYMPTOMS = {
@@ -70,7 +70,7 @@ class KafkaWhatIf(Judged):
         self.settings, self.not_modelled = base.rows(), files.not_modelled
         self.warnings = files.notes + base.notes
         self.warnings += [f"{k}: {n}" for k in self.labels for n in configs[k].notes if n not in base.notes]
-        asked = [whatif_assert.parse(self, text, list(configs)) for text in asserts]
+        asked = [assertion.parse(self, text, list(configs)) for text in asserts]
         self._counts = {(k, f): trials.counts(c, f) for k, c in configs.items() for f in self.failures}
         self.warnings += self._buffer_notes()
         self.verdicts = [verdict for one in asked for verdict in self._verdicts(one)]
@@ -191,7 +191,7 @@ class KafkaWhatIf(Judged):
         for title, rows, paragraphs in self._sections():
             cells = [[escape(cell) for cell in row] for row in rows]
             parts.append(
-                f"<h2>{escape(title)}</h2>" + (whatif_page._grid(cells[0], cells[1:]) if cells else "")
+                f"<h2>{escape(title)}</h2>" + (page._grid(cells[0], cells[1:]) if cells else "")
             )
             parts += [f"<p>{escape(text)}</p>" for text in paragraphs]
         return parts
@@ -199,7 +199,7 @@ class KafkaWhatIf(Judged):
     def html(self) -> str:
         """The report as a page that works offline."""
         title = "What do these Kafka settings lose?"
-        return whatif_page.document(title, [f"<h1>{title}</h1>", *self._markup()])
+        return page.document(title, [f"<h1>{title}</h1>", *self._markup()])
 
     def save(self, path: Any) -> str:
         """Write the page to a file; returns the path."""

@@ -22,8 +22,8 @@ from distlab._inputs.distribution import Distribution
 from distlab._inputs.literal import literal
 from distlab._inputs.model import find
 from distlab._inputs.table import Table
-from distlab._studies import explore_controls, explore_view
-from distlab._studies.latest import Latest
+from distlab._studies.explore import parameter_controls, views
+from distlab._studies.explore.latest import Latest
 
 REPS, POINTS, POINTS_MAX = 8, 17, 500
 TELL_AFTER = 0.4  # seconds until a run in flight is mentioned
@@ -88,7 +88,7 @@ class Explorer:
             first, y, self._better = self.model.headline
             x = None if first in params and not _params.is_axis(params[first]) else first
         self._take(params)
-        axes = [name for name, span in self._spans.items() if isinstance(span, explore_controls.Range)]
+        axes = [name for name, span in self._spans.items() if isinstance(span, parameter_controls.Range)]
         if given is None and x not in axes:
             x = None  # the headline is about a distribution, which has no slider
         if x is not None and x not in axes:
@@ -107,13 +107,13 @@ class Explorer:
         for field in self.model.fields:
             name = field["name"]
             if name not in params:
-                self._spans[name] = explore_controls.base_range(field)
+                self._spans[name] = parameter_controls.base_range(field)
             elif name in self._ranged:
-                self._spans[name] = explore_controls.given_range(self.model, field, params[name])
+                self._spans[name] = parameter_controls.given_range(self.model, field, params[name])
             else:
                 stored = _params.convert(self.model, field, params[name])
                 if field["type"] in ("double", "int") and params[name] is not None:
-                    explore_controls.check_ends(field, stored)
+                    parameter_controls.check_ends(field, stored)
                 self.fixed[name] = params[name]
 
     def _start(self, field, span):
@@ -123,9 +123,9 @@ class Explorer:
             text = self._better[field["name"]]
             plain = field["type"] in ("double", "int", "bool")
             start = _params.convert(self.model, field, text) if plain else text
-        if isinstance(span, explore_controls.Range):
+        if isinstance(span, parameter_controls.Range):
             if start is None and field["name"] in self._ranged:
-                start = explore_controls.middle(span)
+                start = parameter_controls.middle(span)
             if start is not None:
                 start = min(max(start, span.low), span.high)
                 start = int(start) if field["type"] == "int" else start
@@ -138,7 +138,7 @@ class Explorer:
             if field["name"] in self.fixed:
                 continue
             span = self._spans[field["name"]]
-            made = explore_controls.make(tools, field, span, self._start(field, span))
+            made = parameter_controls.make(tools, field, span, self._start(field, span))
             if made is not None:
                 self.controls[field["name"]] = made
                 groups.setdefault(field["group"] or "Parameters", []).append(made.widget)
@@ -167,17 +167,17 @@ class Explorer:
             options=labels, value=x or (axes[0] if axes else None), description="against", **menu
         )
         self.image = tools.Image(
-            format="png", layout={"width": f"{explore_view.PIXELS}px", "max_width": "100%", "margin": "0"}
+            format="png", layout={"width": f"{views.PIXELS}px", "max_width": "100%", "margin": "0"}
         )
         self.table, self.status, self.line = tools.HTML(), tools.HTML(), tools.HTML()
         for widget in (self.mode, self.y, self.x):
             widget.observe(self._changed, names="value")
         self._head = tools.HBox([self.mode, self.y, self.x], layout={"flex_flow": "row wrap"})
         style = tools.HTML(
-            f"{explore_view.STYLE}<style>#{self._mark}{{display:none}}</style>", layout={"height": "0"}
+            f"{views.STYLE}<style>#{self._mark}{{display:none}}</style>", layout={"height": "0"}
         )
         shown = tools.VBox([self._head, self.image, self.table, self.status, self.line])
-        shown.layout = {"flex": "1 1 480px", "min_width": "0", "max_width": f"{explore_view.PIXELS + 20}px"}
+        shown.layout = {"flex": "1 1 480px", "min_width": "0", "max_width": f"{views.PIXELS + 20}px"}
         for widget in (self.table, self.status, self.line):
             widget.layout.width = "auto"
         self.box = tools.HBox(
@@ -266,14 +266,14 @@ class Explorer:
         """The call behind a request."""
         values, x = dict(request["params"]), request["x"]
         if x is None and self.model.exact:
-            return explore_view.call("run", self.model.name, explore_view.arguments(self.model, values))
+            return views.call("run", self.model.name, views.arguments(self.model, values))
         values.pop(x, None)
-        given = explore_view.arguments(self.model, values)
+        given = views.arguments(self.model, values)
         if x is not None:
             given.insert(0, (x, self._spans[x].axis(self.points)[1]))
         if not self.model.exact:
             given += [("reps", str(self.reps)), ("seed", str(self.seed))]
-        return explore_view.call(
+        return views.call(
             "sweep", self.model.name, [*given, *([("errors", '"mask"')] if mask else [])]
         )
 
@@ -283,7 +283,7 @@ class Explorer:
 
         def tell(done, total):
             if time.monotonic() - began > TELL_AFTER and not token.cancelled:
-                self.status.value = explore_view.said(f"running … {done} of {total}", "quiet")
+                self.status.value = views.said(f"running … {done} of {total}", "quiet")
 
         try:
             sweep = self._run(request, token, tell)
@@ -318,10 +318,10 @@ class Explorer:
         kind, text = self._remarks(sweep)
         if request["x"] is None:
             seen = sweep.replay() if self.model.exact else sweep
-            self._publish(token, request, seen, table=explore_view.numbers_html(sweep), said=(text, kind))
+            self._publish(token, request, seen, table=views.numbers_html(sweep), said=(text, kind))
             return
-        drawn = explore_view.picture(sweep, request["y"], request["params"][request["x"]])
-        png = drawn.png(explore_view.DOTS)
+        drawn = views.picture(sweep, request["y"], request["params"][request["x"]])
+        png = drawn.png(views.DOTS)
         self._publish(token, request, sweep, png=png, caption=drawn.caption, said=(text, kind))
 
     def _remarks(self, sweep):
@@ -351,11 +351,11 @@ class Explorer:
                 self.table.value = table
             for widget in (self.image, self.table):
                 (widget.add_class if error else widget.remove_class)("dlab-old")
-            self.status.value = explore_view.said(error, "bad") if error else explore_view.said(*said)
-            self.line.value = explore_view.code_html(line)
-            body = table or (explore_view.picture_html(self._png, caption) if self._png else "")
-            body += explore_view.said(error, "bad") if error else explore_view.said(*said) if said[0] else ""
-            still = explore_view.Still(self._mark, body, self._png, line)
+            self.status.value = views.said(error, "bad") if error else views.said(*said)
+            self.line.value = views.code_html(line)
+            body = table or (views.picture_html(self._png, caption) if self._png else "")
+            body += views.said(error, "bad") if error else views.said(*said) if said[0] else ""
+            still = views.Still(self._mark, body, self._png, line)
             self._last = still
             if self._still is not None:
                 self._still.update(still)
@@ -384,7 +384,7 @@ class Explorer:
     def _ipython_display_(self):
         from IPython.display import display
 
-        display(explore_view.live_bundle(self.box, self.model.name), raw=True)
+        display(views.live_bundle(self.box, self.model.name), raw=True)
         try:
             self.runs.ask(self._request())
             self.runs.wait()
@@ -402,5 +402,5 @@ class Explorer:
         self.box.close()
 
     def __repr__(self):
-        given = ", ".join(f"{k}={t}" for k, t in explore_view.arguments(self.model, self.value))
+        given = ", ".join(f"{k}={t}" for k, t in views.arguments(self.model, self.value))
         return f"<distlab explorer of {self.model.name}: {given or 'all defaults'}>"[:100]

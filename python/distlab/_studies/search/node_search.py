@@ -16,10 +16,10 @@ from distlab._nodes.invariants import name_of
 from distlab._nodes.message import described
 from distlab._nodes.story import Story
 from distlab._nodes.trace import NodeTrace
-from distlab._studies import node_coverage
-from distlab._studies.schedule_search import REPLAY, ScheduleSearch
-from distlab._studies.search_coverage import Coverage
-from distlab._studies.search_settings import ignored_options, setting_text, settings_of_a_search
+from distlab._studies.search import node_coverage
+from distlab._studies.search.coverage import Coverage
+from distlab._studies.search.result import REPLAY, ScheduleSearch
+from distlab._studies.search.settings import ignored_options, setting_text, settings_of_a_search
 
 SERVICES = ("lin-kv", "seq-kv", "lww-kv", "lin-tso")
 OPERATIONS, OPERATIONS_MAX, SETTLE = 2, 30, 8

@@ -17,8 +17,8 @@ from distlab._engine.sweep import sweep as run_sweep
 from distlab._inputs.design import Axis, axis
 from distlab._inputs.model import Model, find
 from distlab._live.spec import Figure
-from distlab._studies import explore_view
-from distlab._studies.latest import Latest
+from distlab._studies.explore import views
+from distlab._studies.explore.latest import Latest
 
 REPS = 8
 
@@ -118,7 +118,7 @@ class Live:
         except _core.Cancelled:
             raise
         except Exception as error:  # noqa: BLE001 - whatever went wrong becomes the one sentence on the page
-            self.said.value = explore_view.said(str(error) or type(error).__name__, "bad")
+            self.said.value = views.said(str(error) or type(error).__name__, "bad")
 
     def __repr__(self) -> str:
         return f"<distlab live figure of {self.model.name}: {self.spec['y']['label']}>"[:100]

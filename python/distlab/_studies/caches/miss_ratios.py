@@ -17,7 +17,7 @@ from distlab._inputs import params as parameters
 from distlab._inputs.model import find
 from distlab._inputs.table import Table
 from distlab._samples.requests import read_requests
-from distlab._studies import libcachesim
+from distlab._studies.caches import libcachesim
 
 MODEL = "caching.eviction"
 POLICIES = ("lru", "fifo", "sieve", "s3_fifo", "min")

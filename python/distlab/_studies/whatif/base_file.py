@@ -16,7 +16,7 @@ Every mistake is one error that names the file, the line where it can be found, 
     [arrivals]                       # optional: the times of a log, see dl.arrivals
     path = "access.log"
 
-Sections [services.NAME] describe a graph of services: see whatif_graph.
+Sections [services.NAME] describe a graph of services: see service_graph.
 """
 
 import hashlib
@@ -35,7 +35,7 @@ from distlab._inputs.table import Table, table, table_of_text
 from distlab._samples import measured
 from distlab._samples.arrivals import arrivals
 from distlab._samples.empirical import empirical
-from distlab._studies import whatif_graph
+from distlab._studies.whatif import service_graph
 
 BYTES_MAX = 2**20
 VARIANTS_MAX = 64
@@ -93,7 +93,7 @@ class Base:
                     TypeError(f"{key} must be {WORDS[KEYS[key]]}, not {short(value)}"), "", key
                 )
         raw = self._on_preset(raw) if "preset" in raw else raw
-        raw = {"model": whatif_graph.MODEL} | raw if "services" in raw else raw
+        raw = {"model": service_graph.MODEL} | raw if "services" in raw else raw
         if "model" not in raw:
             raise self.mistake(ValueError('it must name a model, such as model = "queueing.station"'))
         try:
@@ -133,12 +133,12 @@ class Base:
         """The base, with the parameters and services of its preset where it has none of its own."""
         try:
             given = preset(one_of("name", raw["preset"], NAMES))
-            own = whatif_graph.sections(raw["services"]) if "services" in raw else {}
+            own = service_graph.sections(raw["services"]) if "services" in raw else {}
         except (TypeError, ValueError, KeyError) as error:
             raise self.mistake(error, "", "preset" if isinstance(error, KeyError) else "services") from None
-        services = whatif_graph.sections(whatif_graph.rows_of(given.pop("topology")))
+        services = service_graph.sections(service_graph.rows_of(given.pop("topology")))
         if "faults" in given:
-            given["faults"] = whatif_graph.named_faults(find(whatif_graph.MODEL), services, given)
+            given["faults"] = service_graph.named_faults(find(service_graph.MODEL), services, given)
         if "arrivals" in raw:
             given.pop("arrival_rate", None)
         services |= {name: services.get(name, {}) | settings for name, settings in own.items()}
@@ -166,17 +166,17 @@ class Base:
     def _services(self, given):
         """The settings of all services."""
         try:
-            if self.model.name != whatif_graph.MODEL:
-                raise ValueError(f'they need model = "{whatif_graph.MODEL}", not {self.model.name}')
-            sections = whatif_graph.sections(given)
+            if self.model.name != service_graph.MODEL:
+                raise ValueError(f'they need model = "{service_graph.MODEL}", not {self.model.name}')
+            sections = service_graph.sections(given)
         except (TypeError, ValueError) as error:
             raise self.mistake(error, "services") from None
-        self.graph, out = whatif_graph.Graph(self.model, list(sections)), {}
+        self.graph, out = service_graph.Graph(self.model, list(sections)), {}
         for name, settings in sections.items():
             out |= self.values(settings, f"services.{name}", f"{name}.")
         try:
             self.graph.find_entry(out)
-        except whatif_graph.Misplaced as error:
+        except service_graph.Misplaced as error:
             raise self._misplaced(error) from None
         return out
 
@@ -243,7 +243,7 @@ class Base:
     def values(self, given, section, prefix=""):
         """Parameters as the library takes them, each one checked; prefix: that of a service, "db."."""
         out = {}
-        for name, value in whatif_graph.flat(given, prefix) if self.graph else given.items():
+        for name, value in service_graph.flat(given, prefix) if self.graph else given.items():
             key = name.removeprefix(prefix) if prefix else name
             try:
                 if name in out:
@@ -295,7 +295,7 @@ class Base:
         if id(value) in self._spelled:
             return self._spelled[id(value)][1]
         if self.graph and isinstance(value, Table) and len(value) <= ROWS_SHOWN:
-            rows = whatif_graph.rows_of(value)
+            rows = service_graph.rows_of(value)
             return "; ".join(f"({', '.join(f'{k}={v}' for k, v in row.items())})" for row in rows)
         return units.value_text(value, self.field(name))
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from distlab._studies.kafka_config import IDEMPOTENCE, IN_FLIGHT
+from distlab._studies.kafka.config import IDEMPOTENCE, IN_FLIGHT
 
 START = 5
 OUTAGE = 3600

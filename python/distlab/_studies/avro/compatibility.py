@@ -8,9 +8,9 @@ from dataclasses import asdict, dataclass
 from typing import Any
 
 from distlab._base.checks import need, one_of, text_table
-from distlab._studies.avro_files import Schema, definitions, listed, warn_of_order
-from distlab._studies.avro_records import Records
-from distlab._studies.avro_resolve import DEPENDS, UNDECODABLE, WRONG, Pair, SchemaProblem
+from distlab._studies.avro.files import Schema, definitions, listed, warn_of_order
+from distlab._studies.avro.records import Records
+from distlab._studies.avro.resolve import DEPENDS, UNDECODABLE, WRONG, Pair, SchemaProblem
 
 MODES = (
     "none",

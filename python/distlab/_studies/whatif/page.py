@@ -44,7 +44,7 @@ def page(result: Any, recipe: str | None) -> str:
 
 def document(title: str, parts: list[str]) -> str:
     """A page with its style around parts that are HTML."""
-    style = (Path(__file__).parent / "whatif.css").read_text(encoding="utf-8")
+    style = (Path(__file__).parent / "page.css").read_text(encoding="utf-8")
     return (
         '<!doctype html>\n<html lang="en"><head><meta charset="utf-8">'
         '<meta name="viewport" content="width=device-width, initial-scale=1">'
@@ -166,7 +166,7 @@ def _signed(text: str) -> str:
 
 
 def _pictures(result: Any) -> str:
-    from distlab._studies.whatif_plot import plot_change, plot_tail, tail_metric
+    from distlab._studies.whatif.plot import plot_change, plot_tail, tail_metric
 
     try:
         drawn = [plot_change(result)] if result.labels else []

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Any
 
-from distlab._studies.search_settings import EVERYTHING, SCOPE, setting_text, settings_of_a_search
+from distlab._studies.search.settings import EVERYTHING, SCOPE, setting_text, settings_of_a_search
 
 Settings = Mapping[str, Any]
 Found = Mapping[str, Any]

@@ -11,7 +11,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.checks import integer, short
-from distlab._studies.quorums import LETTERS, Quorums, each_node, fractions_of, number, program_of
+from distlab._studies.quorums.systems import LETTERS, Quorums, each_node, fractions_of, number, program_of
 
 NODES_MAX = 7
 KEEP = 16  # candidates that the core returns; more if these do not decide

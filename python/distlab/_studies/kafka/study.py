@@ -10,12 +10,12 @@ import numpy as np
 
 from distlab._base.checks import DistlabWarning, check_seed, integer, one_of, real
 from distlab._engine.sweep import sweep
-from distlab._studies.kafka_config import MODEL, Config
-from distlab._studies.kafka_failures import broker_failures, consumer_failures, remedies
-from distlab._studies.kafka_files import Files, changed
-from distlab._studies.kafka_report import SYMPTOMS, Advice, Counts, KafkaWhatIf
-from distlab._studies.kafka_settings import OVERRIDDEN_BY
-from distlab._studies.whatif import BASE, named_variants
+from distlab._studies.kafka.config import MODEL, Config
+from distlab._studies.kafka.failures import broker_failures, consumer_failures, remedies
+from distlab._studies.kafka.files import Files, changed
+from distlab._studies.kafka.report import SYMPTOMS, Advice, Counts, KafkaWhatIf
+from distlab._studies.kafka.settings import OVERRIDDEN_BY
+from distlab._studies.whatif.study import BASE, named_variants
 
 HEAL_TIME = 180
 # The columns of the report, as sums of the model's metrics.

@@ -15,9 +15,8 @@ from distlab._inputs import params as rows
 from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model, find, models
 from distlab._outputs.job import check_token
-from distlab._studies.schedule_search import REPLAY, ScheduleSearch
-from distlab._studies.search_coverage import Coverage
-from distlab._studies.search_effects import (
+from distlab._studies.search.coverage import Coverage
+from distlab._studies.search.effects import (
     NO_EFFECT_SO_FAR,
     Comparison,
     other_values,
@@ -25,7 +24,8 @@ from distlab._studies.search_effects import (
     smaller_scopes,
     without_effect,
 )
-from distlab._studies.search_settings import (
+from distlab._studies.search.result import REPLAY, ScheduleSearch
+from distlab._studies.search.settings import (
     EXPLORER,
     SCOPE,
     ignored_options,
@@ -244,7 +244,7 @@ def _of_model(
 def _of_cluster(
     cluster: Any, bug: Any, strategy: Any, options: dict[str, Any], given: dict[str, Any], more: Any
 ) -> ScheduleSearch:
-    from distlab._studies.node_search import search
+    from distlab._studies.search.node_search import search
 
     if bug is not None or options["threads"] not in (None, 1):
         raise ValueError("bug and threads cannot be used with a cluster, whose nodes run in Python")

@@ -1,0 +1,1 @@
+"""Miss ratios of eviction policies on the same requests."""

@@ -1,0 +1,5 @@
+"""What-if for Kafka settings: read from files, run through standard failures, with advice."""
+
+from distlab._base.late import moved
+
+__getattr__ = moved(__name__)  # older pickles name a module of this name

@@ -1,0 +1,5 @@
+"""Root finding: the value of a parameter at which a model reaches a target."""
+
+from distlab._base.late import moved
+
+__getattr__ = moved(__name__)  # older pickles name a module of this name

@@ -1,0 +1,5 @@
+"""What-if comparisons: a base and its variants, assertions on them, and the report."""
+
+from distlab._base.late import moved
+
+__getattr__ = moved(__name__)  # older pickles name a module of this name
