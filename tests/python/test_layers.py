@@ -95,7 +95,11 @@ def test_python_and_threads_stay_in_their_places() -> None:
 def symbols(objects: Path) -> Iterator[tuple[str, str, str]]:
     """(unit from csrc/ on without its ending, kind, name) of each global symbol of the library's objects."""
     listed = subprocess.run(
-        ["nm", "-A", "-P", *make("objects").stdout.split()], cwd=ROOT, capture_output=True, text=True, check=True
+        ["nm", "-A", "-P", *make("objects").stdout.split()],
+        cwd=ROOT,
+        capture_output=True,
+        text=True,
+        check=True,
     ).stdout
     for line in listed.splitlines():
         path, symbol, kind, *_ = line.split()

@@ -5,10 +5,12 @@ import re
 import shutil
 import subprocess
 import sys
+from functools import cache
 from pathlib import Path
 
 import pytest
 
+from c_tokens import lines_with_comma_operator
 from making import make
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -21,11 +23,24 @@ WEB_FILES = sorted(
     p for d in ("python", "tools") for kind in ("*.js", "*.css") for p in (ROOT / d).rglob(kind)
 )
 GENERATED = set((ROOT / "csrc/include/distlab/models").glob("*.h"))
+FILES = C_FILES + PY_FILES + WEB_FILES
+WRITTEN = [path for path in FILES if path not in GENERATED]
 UNFINISHED = re.compile("|".join(("TO" + "DO", "FIX" + "ME", "XX" + "X", "NotImplemented" + "Error")))
 
 
 def relative(path):
     return path.relative_to(ROOT).as_posix()
+
+
+@cache
+def text_of(path):
+    return path.read_text()
+
+
+def none(offenders):
+    """Fail with a list of all offenders, if there are any."""
+    if found := list(offenders):
+        pytest.fail("\n".join([f"{len(found)} against the rule:", *found]), pytrace=False)
 
 
 def functions_of_c(text):
@@ -73,27 +88,55 @@ def test_long_functions_of_javascript_are_seen():
     assert list(functions_of_javascript(text)) == [("f(x) {", 84), ("const h = () => {", 3)]
 
 
-@pytest.mark.parametrize("path", C_FILES + PY_FILES + WEB_FILES, ids=relative)
-def test_sizes_and_marks(path):
-    text = path.read_text()
-    lines = text.split("\n")
-    if path not in GENERATED and path.suffix != ".pyi":
-        assert len(lines) <= 501, f"{len(lines)} lines; at most 500"
-        long = [f"{name}: {n}" for name, n in FUNCTIONS[path.suffix](text) if n > 70]
-        assert not long, f"functions over 70 lines: {long}"
-        wide = [i + 1 for i, line in enumerate(lines) if len(line) > 110]
-        assert not wide, f"lines over 110 columns: {wide}"
-    marks = UNFINISHED.findall(text)
-    assert not marks, f"unfinished marks: {marks}"
-    assert text.endswith("\n") and not text.endswith("\n\n"), "one newline at the end"
+def test_files_have_at_most_500_lines():
+    none(f"{relative(path)}: {n}" for path in WRITTEN if (n := text_of(path).count("\n")) > 500)
 
 
-@pytest.mark.parametrize("path", [p for p in C_FILES if p.suffix == ".c"], ids=relative)
-def test_c_files_open_with_their_story(path):
-    assert path.read_text().startswith("/*"), "a file begins with what it does and why"
+def test_functions_have_at_most_70_lines():
+    sizes = ((path, *found) for path in WRITTEN for found in FUNCTIONS[path.suffix](text_of(path)))
+    none(f"{relative(path)}: {name}: {n}" for path, name, n in sizes if n > 70)
 
 
-def test_symbols_carry_the_prefix(tmp_path):
+def test_lines_have_at_most_110_columns():
+    lines = ((path, *found) for path in WRITTEN for found in enumerate(text_of(path).split("\n"), 1))
+    none(f"{relative(path)}:{number}" for path, number, line in lines if len(line) > 110)
+
+
+def test_nothing_is_marked_as_unfinished():
+    none(f"{relative(path)}: {mark}" for path in FILES for mark in UNFINISHED.findall(text_of(path)))
+
+
+def test_files_end_with_one_newline():
+    none(relative(path) for path in FILES if text_of(path)[-1:] != "\n" or text_of(path).endswith("\n\n"))
+
+
+def test_c_files_open_with_their_story():
+    none(relative(path) for path in C_FILES if path.suffix == ".c" and not text_of(path).startswith("/*"))
+
+
+def test_comma_operators_are_seen():
+    operators = [
+        "a = 1, b = 2;", "if (a) f(a), b++;", "if (a) b = 1; else *p = 1, *q = 2;", "return f(a), 2;",
+        "switch (a) { case 1: p->x = 1, y = 2; }", "a = b ? (f(), 1) : 2;", "for (;;) a++, b++;",
+        "do { a[0] = (pair){ 1, 2 }, b = 1; } while (0);", "while (a = f(), a) g();", "EACH(a) { b++, c++; }",
+    ]  # fmt: skip
+    separators = [
+        "int a = 1, *b;", "const pair *a = f(1, 2), b = { 1, 2 };", "pair **a, b;", "enum { A, B };",
+        "for (a = 0, b = 1; a < b; a++, b--) f(a, b);", "return (pair){ a, b };", "f(\"a, b\", ',');",
+        "a = 1; /* b, c */", "table[a](b, c);", "int (*f)(int, int) = g;", "case 1: int a, b;",
+    ]  # fmt: skip
+    for line in operators + separators:
+        text = f"#define BOTH a, b\nint x, y;\nint f(int a, int b)\n{{\n    {line}\n}}\n"
+        assert lines_with_comma_operator(text) == ([5] if line in operators else []), line
+
+
+def test_no_comma_operator():
+    """Write one statement after the other. The header of a `for` loop may have commas."""
+    found = ((path, lines_with_comma_operator(text_of(path))) for path in C_FILES if path not in GENERATED)
+    none(f"{relative(path)}:{line}" for path, lines in found for line in lines)
+
+
+def test_symbols_carry_the_prefix():
     """Every global of the library starts with dlab_, and none can be written: models keep no state."""
     if shutil.which("nm") is None:
         pytest.skip("nm is not installed")
@@ -147,8 +190,6 @@ def test_nothing_names_a_machine():
     files = subprocess.run(["git", "ls-files"], cwd=ROOT, capture_output=True, text=True, check=False)
     if files.returncode != 0:
         pytest.skip("optional: not a git checkout")
-    for name in files.stdout.split():
-        path = ROOT / name
-        if path.is_file() and path.suffix not in (".png",):
-            found = words.search(path.read_text(errors="replace"))
-            assert found is None, f"{name}: {found and found[0]}"
+    names = [name for name in files.stdout.split() if (ROOT / name).is_file() and not name.endswith(".png")]
+    texts = ((name, (ROOT / name).read_text(errors="replace")) for name in names)
+    none(f"{name}: {found[0]}" for name, text in texts if (found := words.search(text)))

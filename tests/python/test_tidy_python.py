@@ -3,6 +3,7 @@ inside functions and for type checkers."""
 
 import ast
 import re
+from functools import cache
 from graphlib import CycleError, TopologicalSorter
 from pathlib import Path
 
@@ -41,27 +42,35 @@ def package_of(module):
     return module.split(".")[1] if "." in module else "distlab"
 
 
-@pytest.mark.parametrize("module", [name for name in FILES if name not in DOORS])
-def test_imports_point_down(module):
-    mine = package_of(module)
-    for name in imported(FILES[module].read_text(), module, FILES[module].name == "__init__.py"):
-        other = package_of(name)
-        if other in ("_core", mine) or module == "distlab.__main__":
-            continue
-        if (mine, other) == ("exercises", "distlab"):  # readers copy these, so they import what readers do
-            continue
-        assert other in ORDER, f"{name}: inside of distlab, import the module that defines it"
-        assert ORDER.index(other) < ORDER.index(mine), f"{module} imports {name}, which stands above it"
-
-
-def test_no_cycle_inside_a_package():
-    graph = {
+@cache
+def imports():
+    """Module -> the modules of distlab that it imports."""
+    return {
         module: set(imported(path.read_text(), module, path.name == "__init__.py")) - {module}
         for module, path in FILES.items()
         if module not in DOORS
     }
+
+
+def may_import(module, name):
+    mine, other = package_of(module), package_of(name)
+    if other in ("_core", mine) or module == "distlab.__main__":
+        return True
+    if (mine, other) == ("exercises", "distlab"):  # readers copy these, so they import what readers do
+        return True
+    return other in ORDER and ORDER.index(other) < ORDER.index(mine)
+
+
+def test_imports_point_down():
+    """Inside of distlab, import the module that defines a name, from a package that stands before yours."""
+    pairs = [(module, name) for module, names in imports().items() for name in sorted(names)]
+    wrong = [f"{module} imports {name}" for module, name in pairs if not may_import(module, name)]
+    assert not wrong, "\n".join(wrong)
+
+
+def test_no_cycle_inside_a_package():
     try:
-        TopologicalSorter(graph).prepare()
+        TopologicalSorter(imports()).prepare()
     except CycleError as error:
         pytest.fail("imports in a circle: " + " <- ".join(error.args[1]))
 
@@ -75,11 +84,12 @@ def test_every_import_is_seen():
     assert sorted(imported(text, "distlab._base.style")) == [f"distlab.{name}" for name in seen]
 
 
-@pytest.mark.parametrize("module", [name for name in FILES if name not in DOORS])
-def test_nothing_is_imported_by_a_text(module):
-    text = FILES[module].read_text()
-    found = re.search(r"""import_module\(f?["']distlab|__import__|modules\[?\(?["']distlab""", text)
-    assert found is None, f"{found[0]}: an import that the order cannot see"
+def test_nothing_is_imported_by_a_text():
+    """The order cannot see such an import."""
+    hidden = re.compile(r"""import_module\(f?["']distlab|__import__|modules\[?\(?["']distlab""")
+    assert [
+        name for name, path in FILES.items() if name not in DOORS and hidden.search(path.read_text())
+    ] == []
 
 
 def test_private_packages_are_folders():

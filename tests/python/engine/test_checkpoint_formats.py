@@ -21,8 +21,8 @@ STORED = Path(__file__).resolve().parents[2] / "stored"
 sys.path.insert(0, str(STORED))
 
 import cases
-import make
 
+import make
 from test_stored import EXPECTED, LAYOUTS, again, lost, without_hashes
 
 CALL = {"order": ["first", "last"], "keep": {"load": 5, "jobs": None}, "reps": 4, "seed": 3}

@@ -24,6 +24,7 @@ STORED = Path(__file__).resolve().parents[2] / "stored"
 sys.path.insert(0, str(STORED))
 
 import cases
+
 import make
 
 EXPECTED = json.loads((STORED / "expected.json").read_text(encoding="utf-8"))
