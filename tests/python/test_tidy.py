@@ -124,6 +124,7 @@ def test_comma_operators_are_seen():
         "int a = 1, *b;", "const pair *a = f(1, 2), b = { 1, 2 };", "pair **a, b;", "enum { A, B };",
         "for (a = 0, b = 1; a < b; a++, b--) f(a, b);", "return (pair){ a, b };", "f(\"a, b\", ',');",
         "a = 1; /* b, c */", "table[a](b, c);", "int (*f)(int, int) = g;", "case 1: int a, b;",
+        "__attribute__((cold, unused)) int a;", "LOOP(f, (int a, int b));", "#define X(a, b) { a, b },",
     ]  # fmt: skip
     for line in operators + separators:
         text = f"#define BOTH a, b\nint x, y;\nint f(int a, int b)\n{{\n    {line}\n}}\n"

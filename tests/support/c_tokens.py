@@ -51,10 +51,14 @@ def is_block(before: list[str]) -> bool:
     return called and "=" not in before
 
 
+def has_statements(token: Token) -> bool:
+    return any(inner.text == ";" or has_statements(inner) for inner in token.inner)
+
+
 def is_declaration(words: list[str]) -> bool:
     """A declaration begins with two names, perhaps with stars between them."""
     first, second, *_ = [word for word in words if word != "*"] + ["", ""]
-    if first in ("_Alignas", "struct", "union", "enum") or (first == "double" and second == "("):
+    if first == "_Alignas":
         return True
     return words[0] == first != "return" and first.isidentifier() and second.isidentifier()
 
@@ -63,7 +67,9 @@ def commas_in_brackets(token: Token, before: str) -> Iterator[int]:
     """Commas separate the items of a call or an initializer. In other parentheses they are operators."""
     called = before in ("(", "[") or (before.isidentifier() and before not in BEFORE_EXPRESSION)
     previous = ""
-    for inner in token.inner:
+    for inner in token.inner if before != "__attribute__" else ():
+        if inner.text == "(" and previous == "," and before.isupper():
+            previous = "("  # a macro can take a list in parentheses as one argument
         if inner.text == "," and token.text == "(" and not called:
             yield inner.offset
         elif inner.inner:
@@ -78,7 +84,7 @@ def comma_operators(tokens: list[Token], in_function: bool = False) -> Iterator[
         if token.text == "#":
             yield from comma_operators(token.inner)
             continue
-        if token.text == "{" and is_block(words):
+        if token.text == "{" and is_block(words) and (has_statements(token) or not token.inner):
             yield from comma_operators(token.inner, in_function=True)
             words = []
             continue
