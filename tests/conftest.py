@@ -15,6 +15,9 @@ from pathlib import Path
 
 import pytest
 
+import one_model
+from browsing import driver  # noqa: F401, a fixture
+
 BEGAN = time.monotonic()
 STRICT = os.environ.get("DISTLAB_STRICT") == "1"
 # Files of few and long tests. They go to the workers first, so that no worker ends alone with one of them.
@@ -29,12 +32,19 @@ os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
 sys.modules.setdefault("rfc3987_syntax", None)
 
 
+def pytest_addoption(parser):
+    parser.addoption(
+        "--model", metavar="NAME", help="of the walks in tests/models, run only this model's cases"
+    )
+
+
 def pytest_configure(config):
     config.option.loadscopereorder = False  # xdist would begin with the files that have the most tests
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config, items):
+    one_model.select(config, items)
     if not hasattr(config, "workerinput"):
         return
     tests = Counter(item.path for item in items)

@@ -16,7 +16,6 @@ from urllib.parse import unquote, urldefrag
 import pytest
 
 import distlab
-from test_diagram_browser import driver  # noqa: F401, the browser
 
 ROOT = Path(__file__).resolve().parents[2]
 LESSON = "L00.01"
@@ -73,11 +72,13 @@ def pages(book):
     return {path: Page(path) for path in book[0].rglob("*.html")}
 
 
+@pytest.mark.release
 def test_the_build_warns_of_nothing(book):
     assert "WARNING: " not in book[1].stderr and "ERROR" not in book[1].stderr, book[1].stderr
     assert "1 lessons executed" in book[1].stdout
 
 
+@pytest.mark.release
 def test_nothing_is_fetched(book, pages):
     for path, page in pages.items():
         outside = [url for url in page.loads if re.match(r"(https?:)?//", url)]
@@ -90,6 +91,7 @@ def test_nothing_is_fetched(book, pages):
         assert not re.search(r"(fetch|import|importScripts)\(\s*['\"](https?:)?//", path.read_text()), path
 
 
+@pytest.mark.release
 def test_links_resolve(book, pages):
     """Every relative link leads to a file of the book, every fragment to a place on that page."""
 
@@ -112,6 +114,7 @@ def test_links_resolve(book, pages):
     assert count > 1000
 
 
+@pytest.mark.release
 def test_every_page_of_docs_and_every_model_is_there(book, pages):
     names = {path.relative_to(book[0]).as_posix() for path in pages}
     pages_by_hand = (ROOT / "docs").rglob("*.md")
@@ -123,6 +126,7 @@ def test_every_page_of_docs_and_every_model_is_there(book, pages):
     assert "fifo" in pages[book[0] / "reference/models/queueing.station.html"].text
 
 
+@pytest.mark.release
 def test_the_gallery_has_a_picture_and_the_question_of_each_lesson(book, pages):
     page = pages[book[0] / "gallery.html"]
     assert '<a class="bk-card" href="lessons/00_start_here/01_run_sweep_plot.html">' in page.text
@@ -134,6 +138,7 @@ def test_the_gallery_has_a_picture_and_the_question_of_each_lesson(book, pages):
         assert png[:8] == b"\x89PNG\r\n\x1a\n" and struct.unpack(">II", png[16:24]) > (500, 100)
 
 
+@pytest.mark.release
 def test_a_lesson_stays_closed_below_its_guess(book, pages):
     page = pages[book[0] / "lessons/00_start_here/01_run_sweep_plot.html"]
     head, _, rest = page.text.partition('class="dl-rest"')
@@ -207,6 +212,7 @@ def test_ways_keep_the_order_of_prerequisites_and_the_readme_has_them():
     assert {need for name in first for need in lessons[name]["needs"]} <= set(first)
 
 
+@pytest.mark.release
 def test_the_skill_map_shows_every_lesson_and_every_need(book, pages):
     text = pages[book[0] / "map.html"].text
     tiles = dict(re.findall(r'<a id="(L\d\d\.\d\d)" class="tile([^"]*)"', text))
@@ -216,6 +222,7 @@ def test_the_skill_map_shows_every_lesson_and_every_need(book, pages):
     assert edges == sorted((need, e["id"]) for e in CURRICULUM["lesson"] for need in e["needs"])
 
 
+@pytest.mark.release
 def test_topics_and_terms_are_complete(book, pages):
     titles = tomllib.loads((ROOT / "docs/topics.toml").read_text())
     sources = CURRICULUM["sources"]
@@ -227,6 +234,7 @@ def test_topics_and_terms_are_complete(book, pages):
     assert {f"term-{key.replace('_', '-')}" for key in glossary} <= pages[book[0] / "terms.html"].ids
 
 
+@pytest.mark.release
 def test_the_python_page_has_every_public_name(book, pages):
     found = pages[book[0] / "reference/python.html"]
     names = [n for n in distlab.__all__ if n not in ("__version__", "lesson")]
@@ -251,6 +259,7 @@ def test_the_python_page_has_every_member_also_inherited_ones(name):
     assert sorted(listed) == sorted(ours)
 
 
+@pytest.mark.release
 def test_prose_cells_are_hidden_and_code_is_shown(book, pages):
     text = pages[book[0] / "lessons/00_start_here/01_run_sweep_plot.html"].text
     assert "lesson.incident" not in re.sub(r"<[^>]+>", "", text)
@@ -293,7 +302,8 @@ def test_only_changed_lessons_are_executed(tmp_path, monkeypatch):
 
 
 @pytest.mark.browser
-def test_the_map_works_in_a_browser_without_a_network(book, driver):  # noqa: F811
+@pytest.mark.release
+def test_the_map_works_in_a_browser_without_a_network(book, driver):
     driver.get((book[0] / "map.html").as_uri())
     tile = driver.find_element("id", LESSON)
     assert "next" in tile.get_attribute("class")

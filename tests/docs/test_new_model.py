@@ -60,7 +60,7 @@ def test_in_a_checkout(tmp_path):
     assert "messaging.mailbox last_retry_forgotten: theory.success_ratio" in said
     assert re.search(r"\d+ passed", said) and not re.search(r"\d+ failed", said)
     assert "dlab_messaging_mailbox_params" in (copy / "csrc/include/distlab/models/messaging.h").read_text()
-    tidy = "sizes or story or include or registry or formatted"
+    tidy = "at_most or unfinished or newline or story or no_comma or formatted"
     command = [
         sys.executable,
         "-m",
@@ -74,7 +74,7 @@ def test_in_a_checkout(tmp_path):
     ]
     env = {k: v for k, v in os.environ.items() if not k.startswith("PYTEST")}
     done = subprocess.run(command, cwd=copy, env=env, capture_output=True, text=True, check=False)
-    assert "mailbox.c" not in done.stdout and "registry.h" not in done.stdout, done.stdout[-3000:]
+    assert "mailbox" not in done.stdout and "registry.h" not in done.stdout, done.stdout[-3000:]
     assert (copy / "drafts/messaging_mailbox/lesson.ipynb").is_file()
 
 

@@ -1,6 +1,7 @@
 /* Every model at random parameters: a run ends with metrics inside their declared
  * ranges or with an error that names the model, never with one that says the engine itself is broken. Rows
- * are drawn jointly, so that extremes meet that no sweep over one parameter brings together. */
+ * are drawn jointly, so that extremes meet that no sweep over one parameter brings together.
+ * With a name as argument it tries that model alone. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -65,7 +66,7 @@ static void shorten(scene *s)
         }
 }
 
-/* A law of any kind whose scale is a number of the field's range. */
+/* A distribution of any kind whose scale is a number of the field's range. */
 static dlab_distribution distribution_from(scene *s, const dlab_field *f)
 {
     const double x = number(s, f);
@@ -178,6 +179,7 @@ static void tell(scene *s)
 }
 
 static int faults;
+static const dlab_model *only;
 
 static void fault(scene *s, const char *what, double value)
 {
@@ -255,6 +257,7 @@ static void results_keep_their_ranges(void **state)
         dlab_error err = { 0 };
         int done = 0;
         s.model = dlab_models[m];
+        if (only != NULL && s.model != only) continue;
         s.size =
             strcmp(s.model->name, "lab.incident_drill") == 0 ? 15 : 1; /* no parameter shortens a drill */
         const uint64_t rows = ROWS / s.size;
@@ -268,8 +271,14 @@ static void results_keep_their_ranges(void **state)
     assert_int_equal(faults, 0);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
+    dlab_error err = { 0 };
+    only = argc > 1 ? dlab_model_find(argv[1], &err) : NULL;
+    if (err.code) {
+        (void)fprintf(stderr, "%s\n", err.text);
+        return 2;
+    }
     const struct CMUnitTest tests[] = { cmocka_unit_test(results_keep_their_ranges) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,8 +17,10 @@ SETTINGS = 20  # of each model
 
 
 @pytest.mark.slow
-def test_random_settings_of_every_model():
-    words = [sys.executable, FOLDER, "--seed", "1", "--settings", str(SETTINGS)]
+@pytest.mark.reads_model_option
+def test_random_settings_of_every_model(pytestconfig):
+    only = filter(None, [pytestconfig.getoption("model")])
+    words = [sys.executable, FOLDER, "--seed", "1", "--settings", str(SETTINGS), *only]
     done = subprocess.run(words, capture_output=True, text=True, check=False)
     assert done.returncode == 0 and done.stdout.endswith("faults: none\n"), done.stdout + done.stderr
 

@@ -1,5 +1,6 @@
-"""How `make test` runs the C tests: each model has its walk, and a failure is printed whole."""
+"""How `make test` chooses and runs tests: each model has its walk, and a failure is printed whole."""
 
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -11,17 +12,51 @@ PASSES = "echo 'much text'; echo '[  PASSED  ] 2 test(s).'"
 FAILS = "echo 'first line'; echo 'why' >&2; echo '[  FAILED  ] 1 test(s), listed below:'; exit 3"
 
 
-def test_each_model_has_a_walk_of_its_own() -> None:
-    command = ["make", "--dry-run", "--silent", "VARIANT=asan", "c-tests"]
-    planned = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
-    walks = [
-        line.split()[-1]
-        for line in planned.splitlines()
-        if "run_c_test.sh asan build/c/asan/test_registry" in line
-    ]
+def planned(*words: str) -> list[list[str]]:
+    """The C tests that make would run: each program's name, and its argument if it has one."""
+    command = ["make", "--dry-run", "--silent", "VARIANT=asan", *words, "c-tests"]
+    said = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
+    return [line.split() for line in re.findall(r"run_c_test.sh asan build/c/asan/(.*)", said)]
+
+
+def test_each_model_has_a_walk_and_a_fuzzing_of_its_own() -> None:
     models = "import distlab; print(*(model.name for model in distlab.models()))"  # without those of tests
     named = subprocess.run([sys.executable, "-c", models], capture_output=True, text=True, check=True).stdout
-    assert sorted(walks) == sorted(named.split())
+    expected = [[program, model] for program in ("test_fuzz", "test_registry") for model in named.split()]
+    assert sorted(run for run in planned() if len(run) > 1) == sorted(expected)
+
+
+def test_one_model_gets_its_own_tests_and_those_of_its_components() -> None:
+    raft = planned("MODEL=consensus.raft")
+    assert [run for run in raft if len(run) > 1] == [
+        [f"test_{kind}", "consensus.raft"] for kind in ("registry", "fuzz")
+    ]
+    assert ["test_raft_scripts"] in raft and ["test_paxos"] not in raft
+    assert ["test_paxos"] in planned("MODEL=consensus.paxos")
+    assert ["test_retry_and_breaker"] in planned("MODEL=services.graph"), "through components/call_graph"
+
+
+@pytest.mark.parametrize(
+    ("name", "advice"),
+    [
+        ("raft", "did you mean consensus.raft?"),
+        ("queuing.station", "did you mean queueing.station?"),
+        ("", "csrc/models"),
+    ],
+)
+def test_an_unknown_model_is_one_error(name: str, advice: str) -> None:
+    command = ["make", "--dry-run", "--silent", "test", f"MODEL={name}"]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    assert done.returncode == 2 and done.stdout == "" and done.stderr.count("***") == 1
+    assert f"got '{name}'; {advice}" in done.stderr
+
+
+def test_one_model_gets_its_cases_of_the_walks() -> None:
+    files = [f"tests/models/test_{name}.py" for name in ("fingerprints", "reference", "properties")]
+    command = [sys.executable, "-m", "pytest", "-q", "--collect-only", "--model", "consensus.raft", *files]
+    said = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
+    assert "test_results_are_those_of_the_record[consensus.raft]" in said and "-consensus.raft]" in said
+    assert "test_random_settings_of_every_model" in said and "queueing.station" not in said
 
 
 @pytest.mark.parametrize(("body", "status"), [(PASSES, 0), (FAILS, 3), ("kill -SEGV $$", 139)])

@@ -38,6 +38,7 @@ def built(tmp_path_factory):
     return sdist, wheel
 
 
+@pytest.mark.release
 def test_the_source_distribution_is_complete(built):
     listed = subprocess.run(
         ["git", "ls-files"], cwd=ROOT, capture_output=True, text=True, check=False
@@ -54,6 +55,7 @@ def test_the_source_distribution_is_complete(built):
     assert not strange, f"built files in the source distribution: {strange}"
 
 
+@pytest.mark.release
 def test_the_wheel_holds_what_users_need(built):
     with zipfile.ZipFile(built[1]) as archive:
         names = archive.namelist()
@@ -94,6 +96,7 @@ int main(void)
 """
 
 
+@pytest.mark.release
 def test_the_wheel_stands_alone(built, tmp_path):
     """An empty environment gets distlab and NumPy and nothing else; results are those of this build."""
     venv.create(tmp_path / "env", with_pip=True)
@@ -114,9 +117,11 @@ def test_the_wheel_stands_alone(built, tmp_path):
     assert run(tmp_path / "plain").split() == [dl.__version__, "queueing.station"]
 
 
+@pytest.mark.release
 def test_the_wheel_runs_on_any_machine_of_its_kind(built, tmp_path):
-    """Only libraries of the system, and wide instructions only in the functions that csrc/engine/base/lanes.h calls
-    after it has asked the processor. tests/engine/base/test_lanes.c runs the code for processors without them."""
+    """Only libraries of the system, and wide instructions only in the functions that
+    csrc/engine/base/lanes.h calls after it has asked the processor. tests/engine/base/test_lanes.c runs the
+    code for processors without them."""
     if shutil.which("objdump") is None:
         pytest.skip("optional: objdump is not installed")
     with zipfile.ZipFile(built[1]) as archive:
@@ -148,6 +153,7 @@ def test_wheels_are_configured_for_what_the_guide_says():
     assert wheels["linux"]["manylinux-x86_64-image"] == "manylinux_2_28"
 
 
+@pytest.mark.release
 def test_clang_builds_it_too(built, tmp_path):
     """From the source distribution, quickly and without a warning, of which it has others than gcc; same
     events, and means that agree to rounding."""
@@ -162,7 +168,8 @@ def test_clang_builds_it_too(built, tmp_path):
     strict = tmp_path / "strict"  # but not with the binding, which includes the headers of Python and NumPy
     strict.write_text(  # clang's warnings do not depend on the level: only what runs below is optimised
         f'#!/bin/sh\ncase "$*" in *csrc/binding/*) more= ;; *) more="{warnings} -Werror" ;; esac\n'
-        'case "$*" in *csrc/engine/base/*|*csrc/engine/sim/sched*|*queueing/station*) level=-O2 ;; *) level=-O0 ;; esac\n'
+        'case "$*" in *csrc/engine/base/*|*csrc/engine/sim/sched*|*queueing/station*) level=-O2 ;; '
+        "*) level=-O0 ;; esac\n"
         f'exec "{compiler}" "$@" $more $level\n'
     )
     strict.chmod(0o755)

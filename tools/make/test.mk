@@ -1,23 +1,52 @@
-# The tests: C tests under sanitizers, then pytest.
-C_TEST_SOURCES = $(sort $(shell find tests -name 'test_*.c'))
+# The tests. `make test`: C tests under sanitizers, then pytest. `make test MODEL=consensus.raft`: those about one
+# model. `make test-release`: what only a release needs.
+ifeq ($(origin MODEL),command line)
+MODEL_TESTS := $(shell $(PYTHON) tools/model_tests.py $(MODEL))
+$(if $(filter 0,$(.SHELLSTATUS)),,$(error $(MODEL_TESTS)))
+C_TEST_SOURCES := $(filter %.c,$(MODEL_TESTS)) $(wildcard tests/models/test_*.c)
+WALKED = $(MODEL)
+else
+C_TEST_SOURCES := $(sort $(shell find tests -name 'test_*.c'))
+WALKED = $(MODELS)
+endif
 C_TESTS = $(addprefix $(OUT)/,$(basename $(notdir $(C_TEST_SOURCES))))
 # What runs threads, and so runs again under the thread sanitizer, and the folders of csrc that it needs.
 THREAD_TESTS   = test_explorer test_sweep
 THREAD_FOLDERS = engine app components/generated_histories models/check models/lab/schedule_explorer/specs
-# A run for each test, and for the registry walk one for each model; the longest begin first.
-WALKS  = $(MODELS:%=walk-%)
-RUNS   = $(patsubst $(OUT)/%,run-%,$(filter-out $(OUT)/test_registry,$(C_TESTS)))
+# A run for each test, and for the registry walk and the fuzzing one for each model.
+WALKS  = $(WALKED:%=walk-%)
+FUZZES = $(WALKED:%=fuzz-%)
+RUNS   = $(patsubst $(OUT)/%,run-%,$(filter-out $(OUT)/test_registry $(OUT)/test_fuzz,$(C_TESTS)))
 # Where the seconds of stages and C tests are noted.
 TIMES  = $(CURDIR)/build/times.txt
+# A file stays with one worker, so that what its tests share (a wheel, the book, a browser) is made once.
+PYTEST = $(BIN)/python -m pytest -n $(JOBS) --dist loadfile -q
+SIDE_BY_SIDE = -k -j$$(($(JOBS) + 1)) --output-sync=target --no-print-directory
 
-.PHONY: test check-c check-threads check-python c-tests stage-python stage-c $(WALKS) $(RUNS)
+.PHONY: test test-release check-c check-threads check-python check-model check-ports c-tests stage-python stage-c \
+        javascript-tools $(WALKS) $(FUZZES) $(RUNS)
 
+# Written first, because the builds that run side by side all read them.
+test test-release: $(UNITS:%=$(BUILD)/units/%.c)
+
+ifdef MODEL_TESTS
+test:
+	@tools/prepare.sh $(PYTHON) tests
+	@$(MAKE) -s $(SIDE_BY_SIDE) check-model check-c
+else
 test: export DISTLAB_TIMES = $(TIMES)
 test:
 	@mkdir -p $(dir $(TIMES)) && rm -f $(TIMES)
 	$(MAKE) --no-print-directory $(BIN)/python
-	$(MAKE) -k -j$$(($(JOBS) + 1)) --output-sync=target --no-print-directory stage-python stage-c
+	$(MAKE) $(SIDE_BY_SIDE) stage-python stage-c
 	$(MAKE) check-python
+endif
+
+# The source distribution, the wheel, the second compiler, the book, and the compilers of other systems.
+test-release: $(VENV)/.test
+	@tools/prepare.sh $(PYTHON) tests
+	$(PYTEST) -m release $(shell grep -rl --include='test_*.py' 'mark\.release' tests)
+	$(MAKE) -s -j$(JOBS) --no-print-directory check-ports
 
 # Side by side, with a job to spare: pip and apt use one core at most, and often wait for the network.
 stage-python:
@@ -25,7 +54,7 @@ stage-python:
 
 stage-c:
 	@tools/timed.sh 'stage: system packages' tools/prepare.sh $(PYTHON) tests
-	@tools/timed.sh 'stage: C tests' $(MAKE) -s check-c check-threads
+	@tools/timed.sh 'stage: C tests' $(MAKE) -s javascript-tools check-c check-threads
 
 vpath test_%.c $(sort $(dir $(C_TEST_SOURCES)))
 $(OUT)/test_%: test_%.c $(LIBRARY)
@@ -35,9 +64,12 @@ $(OUT)/test_%: test_%.c $(LIBRARY)
 -include $(C_TESTS:=.d)
 
 # C tests: built and run in one variant; a sanitizer that is not in the binary is a failure.
-c-tests: run-test_fuzz $(WALKS) $(RUNS)
+c-tests: $(RUNS) $(WALKS) $(FUZZES)
 
 $(WALKS): walk-%: $(OUT)/test_registry
+	@tools/run_c_test.sh $(VARIANT) $< $*
+
+$(FUZZES): fuzz-%: $(OUT)/test_fuzz
 	@tools/run_c_test.sh $(VARIANT) $< $*
 
 $(RUNS): run-%: $(OUT)/%
@@ -55,6 +87,24 @@ $(BUILD)/threads/app/registry.h: csrc/app/registry.h
 	@mkdir -p $(@D)
 	grep ^X.dlab_check_ $< > $@
 
-# A file stays with one worker, so that what its tests share (a wheel, the book, a browser) is made once.
 check-python:
-	$(BIN)/python -m pytest tests -n $(JOBS) --dist loadfile -q
+	$(PYTEST) -m 'not release' tests
+
+# The extension is linked in place, which takes seconds. Installing it would rebuild the cores for pages as well.
+check-model: $(VENV)/.needs-test lib
+	$(BIN)/python setup.py -q build_ext --inplace
+	PYTHONPATH=$(CURDIR)/python $(PYTEST) --dist load --model $(MODEL) $(filter %.py,$(MODEL_TESTS)) tests/models/test_*.py
+
+# The core compiles for other systems. `make ports` also runs it there, which needs emulators.
+PORT_TARGETS = x86_64-windows-gnu aarch64-macos.11.0
+.PHONY: $(PORT_TARGETS:%=port-%)
+check-ports: $(PORT_TARGETS:%=port-%)
+$(PORT_TARGETS:%=port-%): port-%: build/page/zig
+	$(MAKE) VARIANT=$* CC='build/page/zig cc -target $* -O0 -g0 -fno-sanitize=undefined' AR='build/page/zig ar' lib
+	@echo 'the core compiles for $*'
+
+# The linter and the type checker of JavaScript, in the versions that package.json names.
+javascript-tools: build/javascript/package.json
+build/javascript/package.json: tools/javascript/package.json
+	@mkdir -p $(@D) && cp $< $@
+	npm install --prefix $(@D) --include=dev --no-package-lock --no-audit --no-fund --ignore-scripts --loglevel=error

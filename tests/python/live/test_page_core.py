@@ -13,7 +13,6 @@ import distlab as dl
 from distlab._live import parts, playground, spec
 from distlab._studies.explore.live import Live
 from distlab.lesson import _offline
-from test_diagram_browser import driver  # noqa: F401, the browser
 
 pytestmark = pytest.mark.browser
 MODELS = [model for model in dl.models() if not model.name.startswith("lab.")]  # other tests register some
@@ -35,7 +34,7 @@ def pages(tmp_path_factory):
 
 
 @pytest.fixture
-def page(driver, pages):  # noqa: F811
+def page(driver, pages):
     """Opens a page; afterwards the console must be silent."""
 
     def opened(name="index.html", link="", anew=True):
@@ -49,7 +48,7 @@ def page(driver, pages):  # noqa: F811
     assert not [entry for entry in driver.get_log("browser") if entry["level"] == "SEVERE"]
 
 
-def ask(driver, kind, request, columns=0):  # noqa: F811
+def ask(driver, kind, request, columns=0):
     """One request to the core of the page."""
     script = """const [kind, text, columns, done] = arguments;
     document.getElementById("playground").playground.core.ask("test", kind, text, columns).then(
@@ -59,7 +58,7 @@ def ask(driver, kind, request, columns=0):  # noqa: F811
     return driver.execute_async_script(script, kind, request, columns)
 
 
-def wait(driver, look, seconds=30):  # noqa: F811
+def wait(driver, look, seconds=30):
     """What a script returns, as soon as it is something."""
     end = time.monotonic() + seconds
     while time.monotonic() < end:
@@ -69,7 +68,7 @@ def wait(driver, look, seconds=30):  # noqa: F811
     raise AssertionError(f"nothing came of {look}: {driver.get_log('browser')}")
 
 
-def settled(driver, act):  # noqa: F811
+def settled(driver, act):
     """Do something on the playground and wait for its answer."""
     ready = 'return document.getElementById("playground").dataset.ready'
     before = int(driver.execute_script(ready) or 0)
@@ -256,7 +255,7 @@ def test_an_exported_lesson_stays_below_a_megabyte_with_any_model(pages):
     assert parts.core_for(f"{parts.DRILL} lab.fault_campaign") == parts.CORE
 
 
-def test_a_live_figure_follows_its_slider(driver, tmp_path):  # noqa: F811
+def test_a_live_figure_follows_its_slider(driver, tmp_path):
     if not parts.available():
         pytest.skip("optional: no core for pages, see make page-core")
     figure = Live(
@@ -277,7 +276,7 @@ def test_a_live_figure_follows_its_slider(driver, tmp_path):  # noqa: F811
     np.testing.assert_array_equal([row[0]["mean"] for row in rows], want.mean("latency_mean"))
 
 
-def test_long_numbers_below_an_axis_stay_apart(driver, tmp_path):  # noqa: F811
+def test_long_numbers_below_an_axis_stay_apart(driver, tmp_path):
     if not parts.available():
         pytest.skip("optional: no core for pages, see make page-core")
     rows = [10_000, 1_000_000, 100_000_000]

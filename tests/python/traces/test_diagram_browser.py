@@ -1,6 +1,5 @@
 """The space-time diagram in a browser: a page opened from a file, in its frame, without a network."""
 
-import shutil
 import time
 
 import numpy as np
@@ -12,11 +11,6 @@ from distlab._traces.trace import Trace
 
 pytestmark = pytest.mark.browser
 
-FLAGS = [
-    "headless", "no-sandbox", "disable-gpu", "disable-quic", "no-first-run", "disable-dev-shm-usage",
-    "disable-background-networking", "disable-component-update", "disable-sync", "window-size=1100,800",
-    "host-resolver-rules=MAP * ~NOTFOUND",
-]  # fmt: skip
 # Painting is recorded first and done later: reading a pixel back waits for all of it.
 PAINT = """
     const el = document.getElementById('diagram'), canvas = el.querySelector('.stage canvas'), out = [];
@@ -29,26 +23,6 @@ PAINT = """
     }
     return Math.min(...out);
 """
-
-
-@pytest.fixture(scope="module")
-def driver():
-    pytest.importorskip("selenium", reason="optional: selenium is not installed")
-    from selenium import webdriver
-    from selenium.webdriver.chrome.service import Service
-
-    browser = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
-    helper = shutil.which("chromedriver")
-    if not browser or not helper:
-        pytest.skip("optional: no chromium")
-    options = webdriver.ChromeOptions()
-    options.binary_location = browser
-    for flag in FLAGS:
-        options.add_argument(f"--{flag}")
-    options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-    driver = webdriver.Chrome(service=Service(helper), options=options)
-    yield driver
-    driver.quit()
 
 
 @pytest.fixture

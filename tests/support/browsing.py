@@ -1,0 +1,31 @@
+"""The fixture `driver`: a browser that opens pages from files and reaches no network."""
+
+import shutil
+
+import pytest
+
+FLAGS = [
+    "headless", "no-sandbox", "disable-gpu", "disable-quic", "no-first-run", "disable-dev-shm-usage",
+    "disable-background-networking", "disable-component-update", "disable-sync", "window-size=1100,800",
+    "host-resolver-rules=MAP * ~NOTFOUND",
+]  # fmt: skip
+
+
+@pytest.fixture(scope="module")
+def driver():
+    pytest.importorskip("selenium", reason="optional: selenium is not installed")
+    from selenium import webdriver
+    from selenium.webdriver.chrome.service import Service
+
+    browser = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
+    helper = shutil.which("chromedriver")
+    if not browser or not helper:
+        pytest.skip("optional: no chromium")
+    options = webdriver.ChromeOptions()
+    options.binary_location = browser
+    for flag in FLAGS:
+        options.add_argument(f"--{flag}")
+    options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
+    driver = webdriver.Chrome(service=Service(helper), options=options)
+    yield driver
+    driver.quit()
