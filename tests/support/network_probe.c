@@ -1,6 +1,7 @@
 /* lab.network: a network and a fault plan to be looked through. Node after node sends `messages` messages to
  * every node, one each second; the output "fates" says what became of them, "plan" holds the rows of the
- * fault plan as the core reads them. Compiled as a shared library by tests/python/inputs/test_network_py.py. */
+ * fault plan as the core reads them. Compiled as a shared library by
+ * tests/python/inputs/test_network_py.py. */
 #include <distlab/faults.h>
 #include <distlab/network.h>
 

@@ -1,5 +1,6 @@
 /* lab.growing: a model as three versions of distlab might have it, so that tests can open with one what
- * another stored. tests/support/growing.py compiles it with STAGE 1, 2 or 3 and registers one after the other.
+ * another stored. tests/support/growing.py compiles it with STAGE 1, 2 or 3 and registers one after the
+ * other.
  *
  * 1: what was released. 2: the same runs, but the model has grown: parameters, metrics, columns, an output
  * and a choice in the middle, and members lie elsewhere in memory. 3: the fields of 1, but other results.

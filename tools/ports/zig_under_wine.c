@@ -1,5 +1,6 @@
-/* Stands in for zig.exe under Wine, which lacks the file locks that zig's cache needs. It passes its arguments
- * to the same zig for Linux (ZIG), with their paths as Linux sees them (DRIVES holds Wine's drive letters). */
+/* Stands in for zig.exe under Wine, which lacks the file locks that zig's cache needs. It passes its
+ * arguments to the same zig for Linux (ZIG), with their paths as Linux sees them (DRIVES holds Wine's drive
+ * letters). */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,5 @@
-/* See cache_policy.h. The policies with queues link their entries in rings. The others keep their keys in `slots`:
+/* See cache_policy.h. The policies with queues link their entries in rings. The others keep their keys in
+ * `slots`:
  * lfu and min as a heap with the next victim on top, random and sampled_lru in no order. */
 #include "components/cache_policy/cache_policy.h"
 

@@ -1,10 +1,11 @@
 /* How a search of schedules finds each planted bug of Raft: settings of the search, its scope and the
- * model. The scope leaves room for the schedule that tests/components/raft/scripts/bugs tells and for little else. Bugs that
- * break `progress` are missing: they show only when all faults have ended, which a simulation can wait
- * for.
+ * model. The scope leaves room for the schedule that tests/components/raft/scripts/bugs tells and for little
+ * else. Bugs that break `progress` are missing: they show only when all faults have ended, which a simulation
+ * can wait for.
  *
  * For snapshot_keeps_conflicting_suffix 14 steps are the fewest, says breadth first with two timeouts and a
- * crash. The 11 of tests/components/raft/scripts/bugs begin with logs that leave almost no room, which the model refuses. */
+ * crash. The 11 of tests/components/raft/scripts/bugs begin with logs that leave almost no room, which the
+ * model refuses. */
 #ifndef DISTLAB_RAFT_RECIPES_H
 #define DISTLAB_RAFT_RECIPES_H
 #include <distlab/model.h>

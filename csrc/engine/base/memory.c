@@ -5,6 +5,8 @@
  * threads would change results. Chunks double in size, so they cost at most about twice what was asked. */
 #include <distlab/memory.h>
 
+#include "engine/containers/rows.h"
+
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -205,7 +207,7 @@ void dlab_memory_free(dlab_memory *memory, void *old, size_t size)
     memory->used -= size;
 }
 
-static int grow(dlab_buffer *buffer, dlab_memory *memory, size_t count, dlab_error *err)
+int dlab_buffer_reserve(dlab_buffer *buffer, dlab_memory *memory, size_t count, dlab_error *err)
 {
     size_t needed, bytes;
     if (__builtin_add_overflow(buffer->count, count, &needed) ||
@@ -227,7 +229,7 @@ static int grow(dlab_buffer *buffer, dlab_memory *memory, size_t count, dlab_err
 int dlab_buffer_push(dlab_buffer *buffer, dlab_memory *memory, const void *row, size_t count, dlab_error *err)
 {
     if (DLAB_CHECK(err, buffer->row_size > 0)) return DLAB_EBROKEN;
-    const int code = grow(buffer, memory, count, err);
+    const int code = dlab_buffer_reserve(buffer, memory, count, err);
     if (code != DLAB_OK) return code;
     if (count == 0) return DLAB_OK;
     char *const at = buffer->rows + buffer->count * buffer->row_size;

@@ -7,13 +7,7 @@
 
 #include <distlab/memory.h>
 
-/* A bijection of 64-bit words that spreads every bit. */
-static inline uint64_t dlab_hash_mix(uint64_t x)
-{
-    x = (x ^ (x >> 32)) * UINT64_C(0xd6e8feb86659fd93);
-    x = (x ^ (x >> 32)) * UINT64_C(0xd6e8feb86659fd93);
-    return x ^ (x >> 32);
-}
+#include "engine/containers/index.h"
 
 typedef struct dlab_words {
     dlab_memory *memory;

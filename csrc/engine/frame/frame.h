@@ -1,5 +1,5 @@
-/* What the files of csrc/engine/frame share with each other and with those above them: fields, rows, lists as text,
- * and how a run learns that it must stop. */
+/* What the files of csrc/engine/frame share with each other and with those above them: fields, rows, lists as
+ * text, and how a run learns that it must stop. */
 #ifndef DISTLAB_FRAME_FRAME_H
 #define DISTLAB_FRAME_FRAME_H
 #include <stdatomic.h>

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "engine/base/append.h"
+#include "engine/containers/rows.h"
 #include "engine/base/words.h"
 
 enum { TABLE_FIRST = 32, VALUE_TEXT = 60 };

@@ -1,8 +1,9 @@
-/* Planted bugs of Raft, each shown by a schedule that a person wrote: tests/components/raft/scripts/bugs/NAME.txt. The first
- * line names the bug and sets the scope: servers, voters, clients and parameters of the model as in
- * test_raft_scripts.c, timeouts, crashes and so on of the machine, and with asks=... what an operator may
- * ask. The last line says which promise breaks. In between, each line is one choice, in the words of the
- * explorer: as much of its beginning as tells it from the others. Text behind # is a comment.
+/* Planted bugs of Raft, each shown by a schedule that a person wrote:
+ * tests/components/raft/scripts/bugs/NAME.txt. The first line names the bug and sets the scope: servers,
+ * voters, clients and parameters of the model as in test_raft_scripts.c, timeouts, crashes and so on of the
+ * machine, and with asks=... what an operator may ask. The last line says which promise breaks. In between,
+ * each line is one choice, in the words of the explorer: as much of its beginning as tells it from the
+ * others. Text behind # is a comment.
  *
  * No single choice breaks `progress`. There nothing else goes wrong after the last line: every message
  * arrives before clocks tick, timers fire at random, only a server that is cut off stays so. Still a client

@@ -1,6 +1,7 @@
-/* Raft, told as scripts: tests/components/raft/scripts/NAME.txt holds commands and, behind "----", what they make happen. A
- * script is a story with comments; a change of the protocol shows as a change of its text. To record all of
- * them anew: DISTLAB_RECORD=1 build/c/asan/test_raft_scripts; then review the difference like code.
+/* Raft, told as scripts: tests/components/raft/scripts/NAME.txt holds commands and, behind "----", what they
+ * make happen. A script is a story with comments; a change of the protocol shows as a change of its text. To
+ * record all of them anew: DISTLAB_RECORD=1 build/c/asan/test_raft_scripts; then review the difference like
+ * code.
  *
  * Commands: cluster NAME=VALUE... (servers, voters, clients, delay, fsync, key, bug, and parameters of the
  * model by their names); run TIME; until leader | commit N; crash N [kept|lost|torn|cached];

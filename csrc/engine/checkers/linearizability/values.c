@@ -2,7 +2,7 @@
  * hashes. */
 #include <string.h>
 
-#include "engine/base/append.h"
+#include "engine/containers/rows.h"
 #include "engine/checkers/linearizability/plan.h"
 
 enum { TABLE_FIRST = 64 };

@@ -1,6 +1,6 @@
-/* See replica_histories.h. Operations take no time, so they happen one after another; a copy that gets a write early
- * keeps it until what it has to follow is there. When a write is made, it is known at once when each copy
- * will show it. */
+/* See replica_histories.h. Operations take no time, so they happen one after another; a copy that gets a
+ * write early keeps it until what it has to follow is there. When a write is made, it is known at once when
+ * each copy will show it. */
 #include <string.h>
 
 #include <distlab/scheduler.h>

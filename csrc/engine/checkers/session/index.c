@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "engine/base/append.h"
+#include "engine/containers/rows.h"
 #include "engine/checkers/session/index.h"
 
 /* One read or write as it is met in the history. */

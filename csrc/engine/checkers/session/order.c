@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "engine/base/append.h"
+#include "engine/containers/rows.h"
 #include "engine/checkers/session/order.h"
 
 int dlab_order_open(dlab_order *order, const dlab_pasts *pasts, const bool *skip, bool causal,

@@ -3,7 +3,7 @@
  * waits, the reads go in a circle. */
 #include <string.h>
 
-#include "engine/base/append.h"
+#include "engine/containers/rows.h"
 #include "engine/checkers/session/past.h"
 
 static dlab_past_node *nodes(const dlab_pasts *p) { return (dlab_past_node *)(void *)p->nodes.rows; }

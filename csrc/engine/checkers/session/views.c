@@ -8,7 +8,7 @@
  * than it seemed. Then the session is gone through again, until nothing is new. */
 #include <string.h>
 
-#include "engine/base/append.h"
+#include "engine/containers/rows.h"
 #include "engine/checkers/session/order.h"
 
 enum { FEW_LINKS = 256 };

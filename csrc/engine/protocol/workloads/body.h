@@ -1,5 +1,5 @@
-/* Bodies of messages are JSON objects. Here they are read (a view of the tree of engine/history/notation.h, in which
- * a missing value is a value too, so that lookups can be chained) and written. */
+/* Bodies of messages are JSON objects. Here they are read (a view of the tree of engine/history/notation.h,
+ * in which a missing value is a value too, so that lookups can be chained) and written. */
 #ifndef DISTLAB_PROTOCOL_WORKLOADS_BODY_H
 #define DISTLAB_PROTOCOL_WORKLOADS_BODY_H
 #include "engine/history/notation.h"

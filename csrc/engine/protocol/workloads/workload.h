@@ -151,8 +151,9 @@ int dlab_workload_run_invoke(dlab_workload_run *run, int32_t phase, int32_t clie
 int dlab_workload_run_reply(dlab_workload_run *run, int32_t client, int64_t now, const char *body,
                             size_t length, int32_t *outcome);
 
-/* Once, at the end; open calls get an unknown outcome. The results are first those of dlab_workload_run_results (ends
- * with NULL), then the workload's, always all of them; NaN where there is no value. */
+/* Once, at the end; open calls get an unknown outcome. The results are first those of
+ * dlab_workload_run_results (ends with NULL), then the workload's, always all of them; NaN where there is no
+ * value. */
 int dlab_workload_run_check(dlab_workload_run *run, dlab_workload_run_verdict *verdict);
 extern const char *const dlab_workload_run_results[];
 
@@ -184,8 +185,8 @@ bool dlab_workload_run_until_ok(const dlab_workload_run *run, int32_t phase, int
 /* Call dlab_workload_run_unknown if some node has no successful call in FINAL. */
 void dlab_workload_run_need_final_reads(const dlab_workload_run *run, dlab_workload_run_verdict *verdict);
 
-/* Call dlab_workload_run_unknown if clients made `tries` or more requests with this f and none succeeded: nodes that
- * refuse one type of request would otherwise pass every check of it. */
+/* Call dlab_workload_run_unknown if clients made `tries` or more requests with this f and none succeeded:
+ * nodes that refuse one type of request would otherwise pass every check of it. */
 enum { DLAB_WORKLOAD_FEW = 5 }; /* fewer failures may be bad luck */
 void dlab_workload_run_need_success(const dlab_workload_run *run, uint32_t f, size_t tries,
                                     dlab_workload_run_verdict *verdict);

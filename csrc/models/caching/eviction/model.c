@@ -4,9 +4,10 @@
  * Assumptions: drawn requests are independent of each other, apart from scans. A key has one size. An entry
  * expires `ttl` after it was stored, but keeps its room until it is requested or evicted.
  *
- * The policies are described in components/cache_policy/cache_policy.h. One more is a yardstick: `popular` stores only the most
- * popular keys, which it knows in advance, and never evicts. That is the limit of LFU with a perfect memory,
- * and for independent requests the best that is possible without knowing their order. */
+ * The policies are described in components/cache_policy/cache_policy.h. One more is a yardstick: `popular`
+ * stores only the most popular keys, which it knows in advance, and never evicts. That is the limit of LFU
+ * with a perfect memory, and for independent requests the best that is possible without knowing their
+ * order. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,8 @@
 /* Which guarantees do users of a replicated store get? A history is judged by session guarantees, PRAM,
  * causal consistency in three strengths, staleness and convergence.
  *
- * The history is one that was recorded (`history`), or that of clients of a few copies (engine/checkers/replica_histories/replica_histories.h):
+ * The history is one that was recorded (`history`), or that of clients of a few copies
+ * (engine/checkers/replica_histories/replica_histories.h):
  * how writes spread and whether clients stay with one copy decides what they see.
  *
  * Two witnesses watch the checker. The made-up store knows which reads missed something that their client

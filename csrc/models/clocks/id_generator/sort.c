@@ -1,5 +1,5 @@
-/* Sorting ids. See id_generator.h. A merge sort takes linear time for keys that are nearly in order, and one pass of a
- * counting sort brings the ids of any scheme that far. */
+/* Sorting ids. See id_generator.h. A merge sort takes linear time for keys that are nearly in order, and one
+ * pass of a counting sort brings the ids of any scheme that far. */
 #include <string.h>
 
 #include "models/clocks/id_generator/id_generator.h"

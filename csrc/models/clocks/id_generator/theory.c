@@ -1,5 +1,6 @@
-/* Closed forms of identifiers. See id_generator.h. They hold for perfect clocks and for sequences that are practically
- * never used up in a tick. In what follows a generator gets `mean` requests in a tick, all together `all`. */
+/* Closed forms of identifiers. See id_generator.h. They hold for perfect clocks and for sequences that are
+ * practically never used up in a tick. In what follows a generator gets `mean` requests in a tick, all
+ * together `all`. */
 #include <math.h>
 
 #include <distlab/numerics.h>

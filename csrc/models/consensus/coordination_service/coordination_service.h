@@ -140,8 +140,8 @@ typedef struct dlab_coordination_service_node {
     uint32_t directory, name, owner, client, value, modified;
 } dlab_coordination_service_node;
 
-/* The replicated state; sessions (DLAB_COORDINATION_SERVICE_SESSIONS of each client; ids are log indexes) and nodes, sorted
- * by directory and name, lie behind it. */
+/* The replicated state; sessions (DLAB_COORDINATION_SERVICE_SESSIONS of each client; ids are log indexes) and
+ * nodes, sorted by directory and name, lie behind it. */
 typedef struct dlab_coordination_service_tree {
     uint32_t revision, compacted,
         noted;      /* noted: revision at the last compaction, which the next one reaches */

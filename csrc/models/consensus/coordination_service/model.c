@@ -2,9 +2,9 @@
  * leadership, configuration, barriers, counters, and transactions over two keys.
  *
  * Servers keep the service's state behind the replicated log of Raft; sessions, watches, revisions,
- * compaction and the space quota follow the documentation of the two systems (coordination_service.h). Clients
- * start their recipe together when the warm-up ends. They reach every server that runs; faults of the plan
- * strike servers and the links between them, pauses strike clients. Every promise is checked after every
+ * compaction and the space quota follow the documentation of the two systems (coordination_service.h).
+ * Clients start their recipe together when the warm-up ends. They reach every server that runs; faults of the
+ * plan strike servers and the links between them, pauses strike clients. Every promise is checked after every
  * event, and at the end what clients read and wrote is checked for linearizability where reads promise it.
  *
  * Closed forms: n clients that wait for one node are woken n - 1 times by the first release, n - 2 by the

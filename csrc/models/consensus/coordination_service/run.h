@@ -6,7 +6,8 @@
 
 #include "models/consensus/coordination_service/coordination_service.h"
 
-/* As models hold them: DLAB_GROUP(params, pauses, dlab_coordination_service_pause_fields), and metrics likewise. */
+/* As models hold them: DLAB_GROUP(params, pauses, dlab_coordination_service_pause_fields), and metrics
+ * likewise. */
 typedef struct dlab_coordination_service_pauses {
     dlab_distribution client_pause;
     double client_pause_rate;

@@ -5,8 +5,9 @@
  * servers; clients reach every server that runs. The run is a trial (distlab/trial.h): every promise of
  * the protocol is looked at after every event (components/raft/check.c), at the end all faults are healed and
  * progress is demanded, and a checker judges what clients saw. After heal_time, unmeasured, the leader goes
- * deaf: the others, if they are a quorum, must go on without it. The protocol itself is components/raft/step.c and
- * the files beside it; the paper is Ongaro and Ousterhout (2014), the thesis Ongaro (2014). */
+ * deaf: the others, if they are a quorum, must go on without it. The protocol itself is
+ * components/raft/step.c and the files beside it; the paper is Ongaro and Ousterhout (2014), the thesis
+ * Ongaro (2014). */
 #include <stdio.h>
 
 #include <distlab/trial.h>

@@ -1,5 +1,5 @@
-/* See incident_drill.h. One drill from the draw to the last move. A policy sees a prefix of the telemetry of a run
- * that goes to the end; the run is repeated only when a move changes the system. */
+/* See incident_drill.h. One drill from the draw to the last move. A policy sees a prefix of the telemetry of
+ * a run that goes to the end; the run is repeated only when a move changes the system. */
 #include <string.h>
 
 #include "models/lab/incident_drill/incident_drill.h"

@@ -1,4 +1,5 @@
-/* See incident_drill.h. The output tables of a drill. Rows hold names, so they read the same for every playbook. */
+/* See incident_drill.h. The output tables of a drill. Rows hold names, so they read the same for every
+ * playbook. */
 #include <string.h>
 
 #include <distlab/vocabulary.h>

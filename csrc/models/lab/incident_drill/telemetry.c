@@ -1,5 +1,5 @@
-/* See playbook.h and incident_drill.h. Telemetry on its way to the player: noise, missing signals, skewed clocks and
- * decoys. Each of these draws depends only on what it is about, so a move changes none of them. */
+/* See playbook.h and incident_drill.h. Telemetry on its way to the player: noise, missing signals, skewed
+ * clocks and decoys. Each of these draws depends only on what it is about, so a move changes none of them. */
 #include <stdlib.h>
 #include <string.h>
 

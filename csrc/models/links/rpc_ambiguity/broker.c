@@ -1,5 +1,5 @@
-/* See rpc_ambiguity.h. The broker: what it has confirmed is on its disk, and it goes on delivering it until somebody
- * says that it is done, or it has been delivered too often. */
+/* See rpc_ambiguity.h. The broker: what it has confirmed is on its disk, and it goes on delivering it until
+ * somebody says that it is done, or it has been delivered too often. */
 #include "models/links/rpc_ambiguity/rpc_ambiguity.h"
 
 static size_t occupied(const dlab_rpc_broker *b) { return sizeof *b + b->count * sizeof *b->held; }

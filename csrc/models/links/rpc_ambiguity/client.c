@@ -1,5 +1,5 @@
-/* See rpc_ambiguity.h. The client: one call at a time, attempts with timeouts, backoff between them. It cannot know
- * what became of an attempt it heard nothing of; that is the whole subject. */
+/* See rpc_ambiguity.h. The client: one call at a time, attempts with timeouts, backoff between them. It
+ * cannot know what became of an attempt it heard nothing of; that is the whole subject. */
 #include "models/links/rpc_ambiguity/rpc_ambiguity.h"
 
 static void send_request(const dlab_rpc *rpc, const dlab_rpc_client *c, dlab_outputs *out)

@@ -1,5 +1,6 @@
-/* See rpc_ambiguity.h. The executor: a server that answers its client, or a worker that acknowledges to its broker.
- * Jobs wait in a ring in memory and are done one after another; what is not durable dies with the process. */
+/* See rpc_ambiguity.h. The executor: a server that answers its client, or a worker that acknowledges to its
+ * broker. Jobs wait in a ring in memory and are done one after another; what is not durable dies with the
+ * process. */
 #include "models/links/rpc_ambiguity/rpc_ambiguity.h"
 
 static dlab_rpc_job *front(const dlab_rpc *rpc, dlab_rpc_executor *e)

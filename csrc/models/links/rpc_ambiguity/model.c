@@ -6,8 +6,8 @@
  *
  * Assumptions: an operation has an effect each time it is carried out; a server or worker carries out one at
  * a time; a crashed process runs again after `restart`; request_loss applies to requests and deliveries,
- * reply_loss to replies, confirmations and acknowledgements. The protocol is described in rpc_ambiguity.h, the closed
- * forms are derived in theory.c. */
+ * reply_loss to replies, confirmations and acknowledgements. The protocol is described in rpc_ambiguity.h,
+ * the closed forms are derived in theory.c. */
 #include <math.h>
 #include <stdio.h>
 

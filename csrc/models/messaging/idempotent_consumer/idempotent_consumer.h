@@ -10,8 +10,9 @@
  *   record_first    record the key unless it exists, apply
  *   lease           claim the key for a limited time, apply, record the key
  *
- * A worker can crash before each step; the broker then delivers the command again. dlab_idempotent_consumer_step is the
- * whole handler. The simulation and the search of all schedules both call it. */
+ * A worker can crash before each step; the broker then delivers the command again.
+ * dlab_idempotent_consumer_step is the whole handler. The simulation and the search of all schedules both
+ * call it. */
 #ifndef DISTLAB_MESSAGING_IDEMPOTENT_CONSUMER_IDEMPOTENT_CONSUMER_H
 #define DISTLAB_MESSAGING_IDEMPOTENT_CONSUMER_IDEMPOTENT_CONSUMER_H
 #include <distlab/vocabulary.h>

@@ -3,7 +3,8 @@
  * of a crashed worker can always expire. A filter can mistake one new key for an old one.
  *
  * With reorder = 0, a command is sent only after the previous one was acknowledged, so only duplicates
- * overlap or come late. With key_reuse > 0, the second command has the key of the first. See idempotent_consumer.h. */
+ * overlap or come late. With key_reuse > 0, the second command has the key of the first. See
+ * idempotent_consumer.h. */
 #include <stdio.h>
 
 #include <distlab/cluster.h>

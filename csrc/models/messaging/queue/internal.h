@@ -1,4 +1,5 @@
-/* The state of a run, shared by the steps of producers, broker and consumers. See queue.h. Times are in ns. */
+/* The state of a run, shared by the steps of producers, broker and consumers. See queue.h. Times are in
+ * ns. */
 #ifndef DISTLAB_MESSAGING_QUEUE_INTERNAL_H
 #define DISTLAB_MESSAGING_QUEUE_INTERNAL_H
 #include <distlab/disk.h>

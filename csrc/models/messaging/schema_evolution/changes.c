@@ -1,5 +1,5 @@
-/* See schema_evolution.h. Version 1 of the record, and the kinds of change. Each function changes a field and says
- * whether the change fits it; the caller works on a copy. */
+/* See schema_evolution.h. Version 1 of the record, and the kinds of change. Each function changes a field and
+ * says whether the change fits it; the caller works on a copy. */
 #include "models/messaging/schema_evolution/schema_evolution.h"
 
 static dlab_schema_evolution_field field_of(int32_t type, int32_t default_value)

@@ -1,4 +1,5 @@
-/* See schema_evolution.h. The registry, and what follows from the schemas alone: all pairs of versions, all orders. */
+/* See schema_evolution.h. The registry, and what follows from the schemas alone: all pairs of versions, all
+ * orders. */
 #include <stdio.h>
 
 #include "models/messaging/schema_evolution/schema_evolution.h"

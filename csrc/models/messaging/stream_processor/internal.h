@@ -3,7 +3,7 @@
 #define DISTLAB_MESSAGING_STREAM_PROCESSOR_INTERNAL_H
 #include <math.h>
 
-#include "engine/base/heap.h"
+#include "engine/containers/heap.h"
 #include "models/messaging/stream_processor/stream_processor.h"
 
 #define STREAM_NEVER (INT64_C(1) << 61) /* after every event; its negative is before every event */

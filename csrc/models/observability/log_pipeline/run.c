@@ -1,4 +1,5 @@
-/* One host: its requests, the sampler, the agent, and what the store makes of the lines. See log_pipeline.h. */
+/* One host: its requests, the sampler, the agent, and what the store makes of the lines. See
+ * log_pipeline.h. */
 #include <distlab/real.h>
 
 #include "models/observability/log_pipeline/agent.h"

@@ -1,4 +1,5 @@
-/* What follows from the rates alone: the phases of a run, the bill, and the closed forms. See log_pipeline.h. */
+/* What follows from the rates alone: the phases of a run, the bill, and the closed forms. See
+ * log_pipeline.h. */
 #include <distlab/closed_forms.h>
 #include <distlab/numerics.h>
 #include <distlab/real.h>

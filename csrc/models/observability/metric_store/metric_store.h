@@ -95,8 +95,8 @@ int dlab_metric_store_counters(dlab_metric_store_run *r);
 int dlab_metric_store_quantiles(dlab_metric_store_run *r);
 int dlab_metric_store_head(dlab_metric_store_run *r);
 
-/* Compress 1 to DLAB_METRIC_STORE_CHUNK samples, with times in whole ms, and decode them again. Returns the number of
- * bytes, or 0 if other samples came out. */
+/* Compress 1 to DLAB_METRIC_STORE_CHUNK samples, with times in whole ms, and decode them again. Returns the
+ * number of bytes, or 0 if other samples came out. */
 enum { DLAB_METRIC_STORE_CHUNK = 120 };
 size_t dlab_metric_store_compress(const dlab_metric_store_sample *samples, size_t n);
 

@@ -1,5 +1,5 @@
-/* See capacity_plan.h. The logarithm of the load is normal at any time: the error of the level and the error of
- * the growth rate are independent, and the second grows with time. */
+/* See capacity_plan.h. The logarithm of the load is normal at any time: the error of the level and the error
+ * of the growth rate are independent, and the second grows with time. */
 #include "models/queueing/capacity_plan/capacity_plan.h"
 
 #include <distlab/closed_forms.h>

@@ -1,7 +1,8 @@
-/* See flow_control_pipeline.h. Items arrive at the source, faults strike, and what happens is measured: latencies of the items
- * that arrive in the measured time, rates and levels over that time. A paused stage finishes what it has in
- * service and begins nothing; a paused source hands nothing on; a slow stage takes `amount` times as long for
- * the work that it begins. The run ends when the last item has left, or when memory runs out. */
+/* See flow_control_pipeline.h. Items arrive at the source, faults strike, and what happens is measured:
+ * latencies of the items that arrive in the measured time, rates and levels over that time. A paused stage
+ * finishes what it has in service and begins nothing; a paused source hands nothing on; a slow stage takes
+ * `amount` times as long for the work that it begins. The run ends when the last item has left, or when
+ * memory runs out. */
 #include <math.h>
 
 #include "models/queueing/flow_control_pipeline/internal.h"

@@ -1,7 +1,7 @@
-/* See flow_control_pipeline.h. An item is at the source, on the way, in a buffer, in service, or finished and held by its
- * server until the next stage takes it. Whatever makes room (a service that begins, a credit that comes back)
- * lets the sender hand on what it holds; that frees its server, which begins with the next item in its own
- * buffer, and so the news travels up the pipeline.
+/* See flow_control_pipeline.h. An item is at the source, on the way, in a buffer, in service, or finished and
+ * held by its server until the next stage takes it. Whatever makes room (a service that begins, a credit that
+ * comes back) lets the sender hand on what it holds; that frees its server, which begins with the next item
+ * in its own buffer, and so the news travels up the pipeline.
  *
  * Credit is spent as HTTP/2 does: an item is sent while any is left, and may use more than that. So an item
  * that is larger than the limit gets through, and a limit is exceeded by less than one item. */

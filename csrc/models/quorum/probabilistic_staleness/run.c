@@ -1,6 +1,6 @@
-/* The simulation of partial quorums, see probabilistic_staleness.h. Trials are worked on in blocks: an array holds one
- * delay of one replica for all trials of the block, and the steps of a sorting network are loops without
- * branches. */
+/* The simulation of partial quorums, see probabilistic_staleness.h. Trials are worked on in blocks: an array
+ * holds one delay of one replica for all trials of the block, and the steps of a sorting network are loops
+ * without branches. */
 #include "models/quorum/probabilistic_staleness/probabilistic_staleness.h"
 
 #include <math.h>

@@ -1,5 +1,5 @@
-/* What the files of the causal store share. The state of a site: what its disk holds (dlab_causal_store_site, a cell
- * for each key, which writes it knows, and the writes it took, which it sends until all have confirmed
+/* What the files of the causal store share. The state of a site: what its disk holds (dlab_causal_store_site,
+ * a cell for each key, which writes it knows, and the writes it took, which it sends until all have confirmed
  * them), then what it holds back. */
 #ifndef DISTLAB_REPLICATION_CAUSAL_STORE_INTERNAL_H
 #define DISTLAB_REPLICATION_CAUSAL_STORE_INTERNAL_H

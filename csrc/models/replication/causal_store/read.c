@@ -1,5 +1,5 @@
-/* See causal_store.h. Reads. What a site does not store it fetches from another one, and not with less than it
- * knows of.
+/* See causal_store.h. Reads. What a site does not store it fetches from another one, and not with less than
+ * it knows of.
  *
  * A transaction reads the keys of a page at one moment. Where some of them come from other sites, these
  * take their time, and there may be newer writes by then. So the site looks again when it has all of them,

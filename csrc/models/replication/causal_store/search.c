@@ -1,5 +1,5 @@
-/* See causal_store.h. The store for an explorer (distlab/cluster.h): two users, each with a key of their own, write
- * it and read the other one, at any site. */
+/* See causal_store.h. The store for an explorer (distlab/cluster.h): two users, each with a key of their own,
+ * write it and read the other one, at any site. */
 #include "models/replication/causal_store/internal.h"
 
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)

@@ -1,5 +1,5 @@
-/* See causal_store.h. A write goes to every other site until that has confirmed it. From time to time each site
- * gets the first few writes again that it should have confirmed by now, and two more for each of these
+/* See causal_store.h. A write goes to every other site until that has confirmed it. From time to time each
+ * site gets the first few writes again that it should have confirmed by now, and two more for each of these
  * that it then confirms. */
 #include "models/replication/causal_store/internal.h"
 

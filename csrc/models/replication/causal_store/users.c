@@ -1,4 +1,5 @@
-/* See causal_store.h. Users, all in one node: they are beside their sites, so a message to a site takes no time. */
+/* See causal_store.h. Users, all in one node: they are beside their sites, so a message to a site takes no
+ * time. */
 #include "models/replication/causal_store/internal.h"
 
 typedef struct turn { /* one step */

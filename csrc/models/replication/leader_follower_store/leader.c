@@ -1,5 +1,5 @@
-/* See leader_follower_store.h. What a leader does: it takes writes, ships its log, and acknowledges writes when
- * enough followers have confirmed them. */
+/* See leader_follower_store.h. What a leader does: it takes writes, ships its log, and acknowledges writes
+ * when enough followers have confirmed them. */
 #include "models/replication/leader_follower_store/internal.h"
 
 enum { UNDER_WAY_MAX = 8192 }; /* entries sent and not confirmed: then the leader waits */

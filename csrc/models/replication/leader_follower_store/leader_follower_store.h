@@ -139,7 +139,8 @@ enum {
     DLAB_LEADER_FOLLOWER_STORE_SESSIONS_MAX = 1 << 18 /* of one application, at the same time */
 };
 
-/* Parameters of the protocol, as a model holds them: DLAB_GROUP(params, store, dlab_leader_follower_store_fields). */
+/* Parameters of the protocol, as a model holds them: DLAB_GROUP(params, store,
+ * dlab_leader_follower_store_fields). */
 typedef struct dlab_leader_follower_store_params {
     int64_t followers, witnesses, keys, ack_count, apply_workers, reads;
     int32_t ack, ack_level, read_routing, failover, fencing;

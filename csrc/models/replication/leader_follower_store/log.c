@@ -1,5 +1,5 @@
-/* See leader_follower_store.h. The log of a server: on its disk, cut off where it disagrees with the leader's, and
- * filled with what the leader sends. */
+/* See leader_follower_store.h. The log of a server: on its disk, cut off where it disagrees with the
+ * leader's, and filled with what the leader sends. */
 #include <stddef.h>
 
 #include "models/replication/leader_follower_store/internal.h"

@@ -1,5 +1,5 @@
-/* See leader_follower_store.h. Replay of the log by workers, in the order of commits, and reads, which may wait for
- * it. Where reads take time they share the workers with replay, and both take turns. */
+/* See leader_follower_store.h. Replay of the log by workers, in the order of commits, and reads, which may
+ * wait for it. Where reads take time they share the workers with replay, and both take turns. */
 #include "models/replication/leader_follower_store/internal.h"
 
 static bool is_leading(const step_context *t) { return t->v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING; }

@@ -1,5 +1,5 @@
-/* See leader_follower_store.h. The store for an explorer (distlab/cluster.h): one application, which may crash too,
- * with one session. Replay and disks take no time, so servers lag behind by messages alone. */
+/* See leader_follower_store.h. The store for an explorer (distlab/cluster.h): one application, which may
+ * crash too, with one session. Replay and disks take no time, so servers lag behind by messages alone. */
 #include "models/replication/leader_follower_store/internal.h"
 
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)

@@ -1,4 +1,5 @@
-/* See multi_leader_store.h: names, who steps, how a client asks, the invariants, and the store for an explorer. */
+/* See multi_leader_store.h: names, who steps, how a client asks, the invariants, and the store for an
+ * explorer. */
 #include <math.h>
 
 #include "models/replication/multi_leader_store/internal.h"

@@ -1,6 +1,6 @@
-/* What the files of the multi-leader store share. The state of a site: what its disk holds (multi_leader_site, the
- * last operation of each client, a cell for each key), then the order of its changes and what it knows of
- * the other sites. */
+/* What the files of the multi-leader store share. The state of a site: what its disk holds
+ * (multi_leader_site, the last operation of each client, a cell for each key), then the order of its changes
+ * and what it knows of the other sites. */
 #ifndef DISTLAB_REPLICATION_MULTI_LEADER_STORE_INTERNAL_H
 #define DISTLAB_REPLICATION_MULTI_LEADER_STORE_INTERNAL_H
 #include "models/replication/multi_leader_store/multi_leader_store.h"

@@ -5,7 +5,8 @@
  *
  * Assumptions: a service does its own work first and then makes its calls; workers do not slow each other
  * down; the replicas of a caller share their breakers, budgets and bulkheads, and so do all clients; each
- * service has one balancer and one rate limiter. components/call_graph/internal.h describes the simulation. */
+ * service has one balancer and one rate limiter. components/call_graph/internal.h describes the
+ * simulation. */
 #include <math.h>
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
-/* The main loop and the measurements. See load_balancer.h. After the measured time no request arrives and no server
- * comes or goes; the run ends when all requests have been answered. */
+/* The main loop and the measurements. See load_balancer.h. After the measured time no request arrives and no
+ * server comes or goes; the run ends when all requests have been answered. */
 #include <string.h>
 
 #include "models/services/load_balancer/internal.h"

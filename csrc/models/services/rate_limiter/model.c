@@ -3,7 +3,8 @@
  * and the differences from it are the overshoot and the false rejections.
  *
  * Assumptions: rejected requests do not come back; each request picks its node and its tenant independently;
- * clocks agree, and nothing fails. The algorithms are in <distlab/limiter.h> and components/limiter/quota.h. */
+ * clocks agree, and nothing fails. The algorithms are in <distlab/limiter.h> and
+ * components/limiter/quota.h. */
 #include <stdio.h>
 #include <stdlib.h>
 

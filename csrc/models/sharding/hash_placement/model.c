@@ -8,7 +8,8 @@
  * The k-th most popular key has a load of k^-zipf. A key's first copy serves it; the others matter for
  * storage and failures. Bounded loads count keys, not requests, and place the keys in one fixed order.
  *
- * The algorithms and their sources are in components/placement/placement.h, the closed forms in components/placement/theory.c. */
+ * The algorithms and their sources are in components/placement/placement.h, the closed forms in
+ * components/placement/theory.c. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>

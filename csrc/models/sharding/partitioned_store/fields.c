@@ -1,4 +1,5 @@
-/* Parameters, metrics and tables of the store, and whether the parameters fit together. See partitioned_store.h. */
+/* Parameters, metrics and tables of the store, and whether the parameters fit together. See
+ * partitioned_store.h. */
 #include "models/sharding/partitioned_store/internal.h"
 
 #define PARAM(name, ...) DLAB_FIELD(dlab_partitioned_store_params, name, __VA_ARGS__)

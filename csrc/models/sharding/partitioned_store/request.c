@@ -1,4 +1,5 @@
-/* Requests: which calls they make, and how routers bring these to the right shard. See partitioned_store.h. */
+/* Requests: which calls they make, and how routers bring these to the right shard. See
+ * partitioned_store.h. */
 #include <string.h>
 
 #include <distlab/real.h>

@@ -1,5 +1,6 @@
 /* Copies on servers with queues, under the sanitizers: each way to cancel runs, each allocation fails once,
- * and a run can be stopped half-way. tests/models/queueing/fanout_latency/test_queueing_fanout_latency.py checks the numbers. */
+ * and a run can be stopped half-way. tests/models/queueing/fanout_latency/test_queueing_fanout_latency.py
+ * checks the numbers. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -4,7 +4,7 @@
 #define DISTLAB_BATCH_DAG_JOB_INTERNAL_H
 #include <distlab/scheduler.h>
 
-#include "engine/base/heap.h"
+#include "engine/containers/heap.h"
 #include "engine/base/words.h"
 #include "models/batch/dag/job/job.h"
 
