@@ -1,4 +1,4 @@
-/* Search every schedule of a small Raft cluster for one that breaks a promise.
+/* Search every schedule of a small Raft cluster for one that violates an invariant.
  *
  * Without arguments the cluster forgets its votes when it crashes, and the shortest schedule with two
  * leaders in one term is printed. Arguments are settings of the scope, the search and the model:
@@ -14,7 +14,7 @@ static void show(const dlab_schedule_search *s)
     char text[200];
     printf("%llu different states, %llu reached\n", (unsigned long long)x->distinct,
            (unsigned long long)x->generated);
-    if (x->verdict == DLAB_VERDICT_YES) puts("every promise holds");
+    if (x->verdict == DLAB_VERDICT_YES) puts("no invariant is violated");
     if (x->verdict == DLAB_VERDICT_UNKNOWN) puts("unknown: a limit was reached");
     if (x->verdict != DLAB_VERDICT_NO) return;
     for (size_t i = 0; i < x->schedule.list.count; i++) {

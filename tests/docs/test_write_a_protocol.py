@@ -96,7 +96,7 @@ def test_random_settings_find_other_mistakes(right: str, wrong: str, tmp_path: P
 @pytest.mark.parametrize("name", ["lab.a", "replication.single_copy", "observability." + "x" * 26])
 def test_what_is_written_is_formatted_whatever_its_name(name: str, tmp_path: Path) -> None:
     family, leaf = name.split(".")
-    files = new_model.compiled(tmp_path, f"{leaf}.c", f"{leaf}/{leaf}", family, leaf)
+    files = new_model.compiled(tmp_path, f"{leaf}/model.c", f"{leaf}/{leaf}", f"{leaf}/", family, leaf)
     assert len(files) == 5 and len(name) <= new_model.NAME_MAX
     shutil.copy2(ROOT / ".clang-format", tmp_path)
     for path, text in files.items():

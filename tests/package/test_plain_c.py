@@ -117,7 +117,7 @@ def test_a_schedule_with_two_leaders_is_printed(programs):
     said = run(programs / "search_schedules")
     assert said.count("\n  ") == 8
     assert said.strip().endswith("BROKEN: election safety")
-    assert "every promise holds" in run(programs / "search_schedules", "bug=none", "timeouts=1")
+    assert "no invariant is violated" in run(programs / "search_schedules", "bug=none", "timeouts=1")
 
 
 def test_a_write_skew_is_explained_and_a_file_is_checked(programs):

@@ -16,7 +16,7 @@ assert [len(state["votes"]) for state in repaired.nodes.values()] == [1, 2, 0]
 assert first.broken == crash.broken == "one_leader" and "n2 crashes" in crash.script
 assert "n0 gets vote from n2" in crash.script.partition("n1 gets vote from n2")[0]
 assert second.holds and final.holds
-assert exam.broken == "unique_ids"
+assert trial.broken == "unique_ids"
 
 
 class SendsFirst(DurableVoting):
@@ -50,4 +50,4 @@ class DurableIds(MyIds):
         self.reply(message, "generate_ok", id=f"{self.id}-{self.count}")
 
 
-assert exam.cluster.replace(nodes=[DurableIds] * 3).run(seed=1).valid
+assert trial.cluster.replace(nodes=[DurableIds] * 3).run(seed=1).valid
