@@ -50,10 +50,12 @@ def main():
         for page, seconds in pool.map(execute, notebooks, [folder] * len(notebooks)):
             print(f"  {page}  ({seconds:.0f} s)")
     print(
-        "\nOpen a page in a browser, or go on with\n"
-        "  make lab                           the lessons in JupyterLab, live\n"
+        "\nOpen a page in a browser: it shows its results as pictures. Go on with\n"
+        "  make lab                           the lessons in JupyterLab, with sliders\n"
+        "  make playground                    every model as a page that simulates\n"
+        "  make book                          the manual and all lessons as a web site\n"
         "  .venv/bin/python -m distlab list   every model\n"
-        "  make test                          everything that is checked"
+        "  make test                          the tests"
     )
 
 

@@ -28,19 +28,35 @@ def test_links_lead_to_files(name):
 
 
 def test_commands_of_make_exist():
-    rules = set(re.findall(r"^([a-z-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE))
+    written = "".join(path.read_text() for path in [ROOT / "Makefile", *ROOT.glob("tools/make/*.mk")])
+    rules = set(re.findall(r"^([a-z-]+):", written, re.MULTILINE))
     for path in PAGES.values():
         for target in re.findall(r"(?:^|`)make ([a-z]+)", path.read_text(), re.MULTILINE):
             assert target in rules, target
 
 
-def test_every_ratio_names_a_benchmark():
+def test_the_figures_are_those_of_the_page_on_performance():
     text = PAGES["README.md"].read_text()
     part = text[text.index("## How fast") : text.index("## Where to go next")]
-    rows = [line for line in part.split("\n") if line.startswith("| ") and "---" not in line][1:]
-    benchmarks = (ROOT / "benchmarks/run.py").read_text()
-    known = re.findall(r'"(\w+)": \w+', benchmarks[benchmarks.index("BENCHMARKS = ") :])
-    for row in rows:
-        assert re.search(r"\| \d\.\d\d \(\d\.\d\d to \d\.\d\d\) \|", row), row
-        assert re.search(r"`python benchmarks/run\.py (\w+)`", row)[1] in known, row
-    assert len(rows) >= 5
+    figures = re.findall(r"([\d.]+) times", part)
+    measured = (ROOT / "docs/performance.md").read_text()
+    assert figures and all(re.search(rf"\| {re.escape(f)} \|.*`events` \|", measured) for f in figures)
+
+
+def test_both_pages_list_every_guide_once_in_the_same_groups():
+    sections = [part.partition("\n") for part in PAGES["index.md"].read_text().split("\n## ")[1:]]
+    groups = {head: re.findall(r"^\| \[.+?\]\((\S+)\)", body, re.MULTILINE) for head, _, body in sections}
+    rows = re.findall(r"^\| ([A-Z][a-z ]+) \| (.*) \|$", PAGES["README.md"].read_text(), re.MULTILINE)
+    assert {head: re.findall(r"\]\(docs/(\S+)\)", links) for head, links in rows} == groups
+    docs = ROOT / "docs"
+    guides = [p.relative_to(docs).as_posix() for p in [*docs.glob("*.md"), *docs.glob("reference/*.md")]]
+    assert sorted(["index.md", *(page for pages in groups.values() for page in pages)]) == sorted(guides)
+
+
+def test_the_paths_in_the_guides_exist():
+    """Apart from patterns such as FAMILY/NAME, and the models that the reader of a guide creates."""
+    pages = [ROOT / "README.md", ROOT / "tests/reference/README.md", *(ROOT / "docs").glob("*.md")]
+    path = r"(?:[` ]|^)((?:csrc|tests|tools|python|benchmarks|examples)/[\w./-]*\w)"
+    named = {name for page in pages for name in re.findall(path, page.read_text(), re.MULTILINE)}
+    real = {name for name in named if not re.search(r"FAMILY|NAME|mailbox|single_copy", name)}
+    assert len(real) > 40 and [name for name in sorted(real) if not any(ROOT.glob(f"{name}*"))] == []
