@@ -15,7 +15,10 @@ import argparse
 import difflib
 import sys
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from distlab._base.descriptors import ModelDescriptor
 
 ROOT = Path(__file__).resolve().parent.parent
 DIFF_MAX = 60  # lines of a diff that are printed
@@ -23,11 +26,11 @@ DIFF_MAX = 60  # lines of a diff that are printed
 FOLDERS = ("csrc/include/distlab/models", "python/distlab/_signatures", "docs/reference/models")
 
 
-def families(models: list[dict[str, Any]]) -> dict[str, list[dict[str, Any]]]:
+def families(models: list[ModelDescriptor]) -> dict[str, list[ModelDescriptor]]:
     """The models of each family, both in order of their names."""
-    out: dict[str, list[dict[str, Any]]] = {}
-    for model in sorted(models, key=lambda m: str(m["name"])):
-        out.setdefault(model["name"].partition(".")[0], []).append(model)
+    out: dict[str, list[ModelDescriptor]] = {}
+    for model in sorted(models, key=lambda m: m.name):
+        out.setdefault(model.name.partition(".")[0], []).append(model)
     return out
 
 
@@ -38,8 +41,9 @@ def targets() -> dict[str, str]:
     import generate_reference
     import generate_stubs
     from distlab import _core
+    from distlab._base.descriptors import describe
 
-    groups = families([_core.describe(name) for name in _core.models()])
+    groups = families([describe(name) for name in _core.models()])
     header, stubs, reference = FOLDERS
     out = {
         f"{header}.h": generate_header.index(list(groups)),

@@ -7,6 +7,8 @@ from typing import Any
 
 import numpy as np
 
+from distlab._base.descriptors import Field, ModelDescriptor
+
 HEAD = """\
 /* The models of this build as C structs. Generated from the descriptors by tools/generate.py: do not edit.
  *
@@ -49,7 +51,7 @@ def index(families: list[str]) -> str:
     return HEAD + "".join(f"#include <distlab/models/{family}.h>\n" for family in families) + "\n#endif\n"
 
 
-def text(family: str, models: list[dict[str, Any]]) -> str:
+def text(family: str, models: list[ModelDescriptor]) -> str:
     """The header of one family."""
     head = FAMILY.format(family=family, guard=family.upper())
     return head + "".join(_model(m) for m in models) + "\n#endif\n"
@@ -60,18 +62,18 @@ def symbol(name: str) -> str:
     return "dlab_" + name.replace(".", "_")
 
 
-def _model(model: dict[str, Any]) -> str:
-    name = symbol(model["name"])
-    parts = [f"\n/* {model['name']}: {_comment(model['title'])} */\n"]
-    parts += [_enum(name, f) for f in model["params"] if f["type"] in ("choice", "flags")]
-    parts.append(_struct(f"{name}_params", model["params"], model["params_dtype"]))
-    parts.append(_struct(f"{name}_metrics", model["metrics"], model["metrics_dtype"]))
-    for output in model["outputs"] or ():
-        parts.append(_struct(f"{name}_{output['name']}_row", output["columns"], output["dtype"]))
-    for field in model["params"]:
-        if field["type"] == "table" and field["table"]:
-            table = field["table"]
-            parts.append(_struct(f"{name}_{field['name']}_cell", table["columns"], table["dtype"]))
+def _model(model: ModelDescriptor) -> str:
+    name = symbol(model.name)
+    parts = [f"\n/* {model.name}: {_comment(model.title)} */\n"]
+    parts += [_enum(name, f) for f in model.params if f.type in ("choice", "flags")]
+    parts.append(_struct(f"{name}_params", model.params, model.params_dtype))
+    parts.append(_struct(f"{name}_metrics", model.metrics, model.metrics_dtype))
+    for output in model.outputs or ():
+        parts.append(_struct(f"{name}_{output.name}_row", output.columns, output.dtype))
+    for field in model.params:
+        if field.type == "table":
+            table = field.table
+            parts.append(_struct(f"{name}_{field.name}_cell", table.columns, table.dtype))
     parts.append(f"extern const dlab_model {name};\n")
     return "".join(parts)
 
@@ -80,12 +82,12 @@ def _comment(words: Any) -> str:
     return str(words).replace("*/", "* /")
 
 
-def _enum(name: str, field: dict[str, Any]) -> str:
+def _enum(name: str, field: Field) -> str:
     """Choices as constants, flags as bits."""
-    bits = field["type"] == "flags"
+    bits = field.type == "flags"
     lines, line = [], "   "
-    for i, choice in enumerate(field["choices"]):
-        word = "".join(c if c.isalnum() else "_" for c in f"{name}_{field['name']}_{choice}").upper()
+    for i, choice in enumerate(field.choices):
+        word = "".join(c if c.isalnum() else "_" for c in f"{name}_{field.name}_{choice}").upper()
         item = f" {word} = {f'1 << {i}' if bits else i},"
         if len(line) + len(item) > LINE:
             lines.append(line)
@@ -98,17 +100,17 @@ def _number(value: float) -> str:
     return f"{value:g}"
 
 
-def _note(field: dict[str, Any]) -> str:
+def _note(field: Field) -> str:
     """Unit, range and meaning of a member, as a comment."""
-    facts = [field["unit"]] if field.get("unit") else []
-    low, high = field.get("min"), field.get("max")
-    ranged = field["type"] not in ("bool", "choice", "flags", "table")
+    facts = [field.unit] if field.unit else []
+    low, high = field.min, field.max
+    ranged = field.type not in ("bool", "choice", "flags", "table")
     if ranged and low is not None and high is not None and not math.isnan(low + high) and low < high:
         facts.append(f"{_number(low)} .. {_number(high)}")
-    if field.get("optional") and field.get("off") is not None and field["type"] in ("double", "int"):
-        facts.append(f"{_number(field['off'])}: off")
+    if field.optional and field.off is not None and field.type in ("double", "int"):
+        facts.append(f"{_number(field.off)}: off")
     about = f"[{', '.join(facts)}] " if facts else ""
-    return _comment(about + (field.get("doc") or ""))
+    return _comment(about + (field.doc or ""))
 
 
 def _wrapped(note: str) -> str:
@@ -118,15 +120,15 @@ def _wrapped(note: str) -> str:
     return "    /* " + "\n     * ".join(lines) + " */\n"
 
 
-def _struct(name: str, fields: list[dict[str, Any]], dtype: np.dtype[Any]) -> str:
+def _struct(name: str, fields: list[Field], dtype: np.dtype[Any]) -> str:
     """One struct with its members in the order of memory, and asserts that it is the model's own."""
-    known = {f["name"]: f for f in fields}
+    known = {f.name: f for f in fields}
     assert dtype.names is not None and dtype.fields is not None
     places = sorted((dtype.fields[n][1], n) for n in dtype.names)
     out, asserts, at, pads = [f"typedef struct {name} {{\n"], [], 0, 0
     widest = 1
     for offset, member in places:
-        kind, align = MEMBERS[known[member]["type"]]
+        kind, align = MEMBERS[known[member].type]
         if dtype[member] == np.int8:
             kind = "int8_t"  # a bool that may be blank (-1)
         widest = max(widest, align)

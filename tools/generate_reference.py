@@ -6,6 +6,7 @@ import math
 from typing import Any
 
 from distlab._base import units
+from distlab._base.descriptors import Field, ModelDescriptor
 from distlab._inputs import example
 from distlab.cli.new_model import FAMILIES
 
@@ -27,31 +28,31 @@ FAMILY = """\
 """
 
 
-def index(families: dict[str, list[dict[str, Any]]]) -> str:
+def index(families: dict[str, list[ModelDescriptor]]) -> str:
     """The page that lists the families: a new model changes the page of its own family alone."""
     rows = [[f"[`{family}`](models/{family}.md)", FAMILIES[family]] for family in families]
     return f"{HEAD}{_table(['family', 'topics'], rows)}\n`python -m distlab list` prints all models.\n"
 
 
-def text(family: str, models: list[dict[str, Any]]) -> str:
+def text(family: str, models: list[ModelDescriptor]) -> str:
     """The page of one family."""
     head = f"{FAMILY.format(family=family)}\n{_list(models, '#{anchor}')}"
     return head + "".join("\n" + _model(m) for m in models)
 
 
-def pages(models: list[dict[str, Any]]) -> dict[str, str]:
+def pages(models: list[ModelDescriptor]) -> dict[str, str]:
     """File name -> text: a list of all, one for each family, and a page for each model."""
-    families: dict[str, list[dict[str, Any]]] = {}
+    families: dict[str, list[ModelDescriptor]] = {}
     for m in models:
-        families.setdefault(m["name"].partition(".")[0], []).append(m)
+        families.setdefault(m.name.partition(".")[0], []).append(m)
     listed = _toctree([f"models/{family}" for family in families])
     out = {"models.md": HEAD + _list(models, "models/{name}.md") + listed}
     for family, members in families.items():
-        listed = _list(members, "{name}.md") + _toctree([m["name"] for m in members])
+        listed = _list(members, "{name}.md") + _toctree([m.name for m in members])
         out[f"models/{family}.md"] = f"{FAMILY.format(family=family)}\n{listed}"
     for m in models:
-        link = f"\n[C source code](../source/{m['name']}.md)\n"
-        out[f"models/{m['name']}.md"] = (
+        link = f"\n[C source code](../source/{m.name}.md)\n"
+        out[f"models/{m.name}.md"] = (
             _model(m, 1).replace("\n### Parameters", link + "\n### Parameters", 1).replace("\n### ", "\n## ")
         )
     return out
@@ -61,14 +62,14 @@ def _toctree(pages: list[str]) -> str:
     return "\n```{toctree}\n:hidden:\n\n" + "\n".join(pages) + "\n```\n"
 
 
-def _list(models: list[dict[str, Any]], link: str) -> str:
+def _list(models: list[ModelDescriptor], link: str) -> str:
     """The table of models; `link` says where one is, by its name or its anchor."""
     rows = []
     for m in models:
-        name = m["name"]
+        name = m.name
         place = link.format(name=name, anchor=_anchor(name))
-        kind = "exact" if m["exact"] else "simulation"
-        rows.append([f"[`{m['name']}`]({place})", _escape(m["title"]), kind])
+        kind = "exact" if m.exact else "simulation"
+        rows.append([f"[`{m.name}`]({place})", _escape(m.title), kind])
     return _table(["model", "description", "kind"], rows)
 
 
@@ -85,87 +86,87 @@ def _table(head: list[str], rows: list[list[str]]) -> str:
     return "\n".join(lines) + "\n"
 
 
-def _model(model: dict[str, Any], level: int = 2) -> str:
-    parts = [f"{'#' * level} {model['name']}\n\n**{model['title'].rstrip('.')}.** {model['doc']}\n"]
-    if model["leaves_out"]:
-        parts.append(f"\nLeaves out {model['leaves_out']}.\n")
-    if model["source"]:
-        parts.append(f"\nSource: {model['source']}\n")
+def _model(model: ModelDescriptor, level: int = 2) -> str:
+    parts = [f"{'#' * level} {model.name}\n\n**{model.title.rstrip('.')}.** {model.doc}\n"]
+    if model.leaves_out:
+        parts.append(f"\nLeaves out {model.leaves_out}.\n")
+    if model.source:
+        parts.append(f"\nSource: {model.source}\n")
     if shown := example.code(model):
         parts.append(f"\nFor a first look:\n\n```python\n{shown}\n```\n")
     parts.append(
         "\n### Parameters\n\n"
         + _table(
             ["name", "type", "unit", "default", "valid", "typical", "description"],
-            [_parameter(f) for f in model["params"]],
+            [_parameter(f) for f in model.params],
         )
     )
-    for field in model["params"]:
-        if field["type"] == "table" and field["table"]:
+    for field in model.params:
+        if field.type == "table":
             parts.append(
-                f"\nColumns of the table `{field['name']}`:\n\n" + _columns(field["table"]["columns"])
+                f"\nColumns of the table `{field.name}`:\n\n" + _columns(field.table.columns)
             )
-    closed = set(model["theory_columns"])
+    closed = set(model.theory_columns)
     rows = [
-        [f"`{c['name']}`", units.field_unit(c), "yes" if c["name"] in closed else "", _escape(c["doc"])]
-        for c in model["columns"]
+        [f"`{c.name}`", units.field_unit(c), "yes" if c.name in closed else "", _escape(c.doc)]
+        for c in model.columns
     ]
     parts.append("\n### Metrics\n\n" + _table(["name", "unit", "closed form", "description"], rows))
-    for output in model["outputs"] or ():
-        kind = "time series" if output["series"] else "table"
+    for output in model.outputs or ():
+        kind = "time series" if output.series else "table"
         parts.append(
-            f'\n### Output `{output["name"]}`\n\n{output["doc"]} This {kind} is returned with '
-            f'`keep="{output["name"]}"`.\n\n'
-            + _columns(output["columns"])
+            f'\n### Output `{output.name}`\n\n{output.doc} This {kind} is returned with '
+            f'`keep="{output.name}"`.\n\n'
+            + _columns(output.columns)
         )
-    bugs = [b for b in model["bugs"] or () if b["name"] != "none"]
+    bugs = [b for b in model.bugs or () if b.name != "none"]
     if bugs:
-        rows = [[f"`{b['name']}`", _escape(b["doc"]), f"`{b['violation']}`", f"`{b['scope']}`"] for b in bugs]
+        rows = [[f"`{b.name}`", _escape(b.doc), f"`{b.violation}`", f"`{b.scope}`"] for b in bugs]
         head = ["`bug=`", "mistake", "detected by", "with these parameters"]
         parts.append("\n### Planted bugs\n\n" + _table(head, rows))
     return "".join(parts)
 
 
-def _columns(columns: list[dict[str, Any]]) -> str:
-    rows = [[f"`{c['name']}`", c["type"], units.field_unit(c), _escape(c["doc"])] for c in columns]
+def _columns(columns: list[Field]) -> str:
+    rows = [[f"`{c.name}`", c.type, units.field_unit(c), _escape(c.doc)] for c in columns]
     return _table(["column", "type", "unit", "description"], rows)
 
 
-def _parameter(field: dict[str, Any]) -> list[str]:
+def _parameter(field: Field) -> list[str]:
     return [
-        f"`{field['name']}`",
-        field["type"],
+        f"`{field.name}`",
+        field.type,
         units.field_unit(field),
-        _escape(units.value_text(field["default"], field, unit=False)),
+        _escape(units.value_text(field.default, field, unit=False)),
         _accepts(field),
         _typical(field),
-        _escape(field["doc"]),
+        _escape(field.doc),
     ]
 
 
-def _span(field: dict[str, Any], low: Any, high: Any) -> str:
+def _span(field: Field, low: Any, high: Any) -> str:
     if low is None or high is None or math.isnan(low) or math.isnan(high) or low >= high:
         return ""
     scale = units.field_factor(field)
     return f"{units.number(low * scale)} to {units.number(high * scale)}"
 
 
-def _accepts(field: dict[str, Any]) -> str:
-    kind = field["type"]
+def _accepts(field: Field) -> str:
+    kind = field.type
     if kind in ("choice", "flags"):
-        words = ", ".join(f"`{c}`" for c in field["choices"])
+        words = ", ".join(f"`{c}`" for c in field.choices)
     elif kind == "bool":
         words = "true, false"
     elif kind in ("table", "model", "phrase"):
         words = "text" if kind == "phrase" else f"a {kind}"
     else:
-        words = _span(field, field["min"], field["max"])
+        words = _span(field, field.min, field.max)
         if kind == "distribution":
             words = f"mean {words}" if words else "a distribution"
-    return f"{words}, off" if field["optional"] and kind != "table" else words
+    return f"{words}, off" if field.optional and kind != "table" else words
 
 
-def _typical(field: dict[str, Any]) -> str:
-    if field["type"] not in ("double", "int"):
+def _typical(field: Field) -> str:
+    if field.type not in ("double", "int"):
         return ""
-    return _span(field, field["low"], field["high"])
+    return _span(field, field.low, field.high)

@@ -10,6 +10,7 @@ import pytest
 
 import distlab as dl
 from distlab import _core
+from distlab._base.descriptors import Field, describe
 
 ROOT = Path(__file__).resolve().parents[2]
 NAMES = [name for name in _core.models() if name != "lab.probe"]
@@ -113,11 +114,11 @@ def test_every_type_of_field_compiles(tmp_path):
         pytest.skip("no C compiler here")
     probe = pytest.importorskip("probe")
     probe.register()
-    (tmp_path / "probe.h").write_text(generate_header.text("lab", [_core.describe(probe.NAME)]))
+    (tmp_path / "probe.h").write_text(generate_header.text("lab", [describe(probe.NAME)]))
     command = [compiler, "-std=gnu11", "-fsyntax-only", f"-I{ROOT}/csrc/include", "-x", "c"]
     done = subprocess.run([*command, str(tmp_path / "probe.h")], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
-    page = generate_reference.text("lab", [_core.describe(probe.NAME)])
+    page = generate_reference.text("lab", [describe(probe.NAME)])
     for part in (
         "Columns of the table `classes`",
         "alpha \\| gamma",
@@ -141,7 +142,7 @@ def test_padding_is_spelled_out():
         "optional": False,
         "doc": "A doc.",
     }
-    fields = [field, {**field, "type": "double", "name": "d"}]
+    fields = [Field(field), Field(field, type="double", name="d")]
     layout = np.dtype({"names": ["b", "d"], "formats": ["?", "<f8"], "offsets": [0, 16], "itemsize": 32})
     text = generate_header._struct("s", fields, layout)
     assert "unsigned char padding_0[15];" in text and "unsigned char padding_1[8];" in text

@@ -20,6 +20,8 @@ import api
 import contents
 import shelf
 
+from distlab._base.descriptors import describe
+
 ROOT = Path(__file__).resolve().parents[2]
 HERE = Path(__file__).resolve().parent
 
@@ -55,7 +57,7 @@ def reference(source: Path) -> list[str]:
     (folder / "models").mkdir(parents=True)
     (folder / "source").mkdir()
     names = [name for name in sorted(_core.models()) if (ROOT / code_of(name)).is_file()]
-    models = [_core.describe(name) for name in names]
+    models = [describe(name) for name in names]
     for name, text in generate_reference.pages(models).items():
         (folder / name).write_text(text, encoding="utf-8")
     for name in names:

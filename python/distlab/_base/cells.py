@@ -25,10 +25,10 @@ def choice_text(codes: Any, names: list[str]) -> str:
 def named(sweep: Any, name: str, points: Iterable[int]) -> list[str] | None:
     """The names of a column with choices at some points, or None for a column of numbers."""
     column = sweep.column(name)
-    if not column.get("choices"):
+    if not column.choices:
         return None
-    codes = sweep.array[column["name"]].reshape(sweep.points, sweep.reps)
-    return [choice_text(codes[p], column["choices"]) for p in points]
+    codes = sweep.array[column.name].reshape(sweep.points, sweep.reps)
+    return [choice_text(codes[p], column.choices) for p in points]
 
 
 def texts(sweep: Any, name: str, points: Iterable[int], *, unit: bool = False) -> list[str]:

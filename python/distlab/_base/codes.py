@@ -7,12 +7,13 @@ column that is 1 for yes, 0 for no and NaN if undecided.
 from __future__ import annotations
 
 import math
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Container, Sequence
 from typing import Any
 
 import numpy as np
 
 from distlab._base.checks import warn
+from distlab._base.descriptors import Column
 
 VERDICTS = {  # the column that is 1 for yes: the column of its code
     "is_linearizable": "linearizable",
@@ -35,35 +36,35 @@ def outcomes(codes: np.ndarray, choices: Sequence[str]) -> np.ndarray:
     return np.where(yes, 1.0, np.where(no, 0.0, np.nan))
 
 
-def is_repeated(column: Mapping[str, Any]) -> bool:
+def is_repeated(column: Column) -> bool:
     """Whether a column is the code of a verdict, which tables show in the column that is 1 for yes."""
-    return bool(column.get("choices")) and str(column.get("instead")).startswith("is_")
+    return bool(column.choices) and str(column.instead).startswith("is_")
 
 
-def warn_of_mean(column: Mapping[str, Any]) -> None:
+def warn_of_mean(column: Column) -> None:
     """Warn if this column, which is about to be averaged, holds codes."""
-    if column.get("choices"):
+    if column.choices:
         advice = "count the names in frame(), or compare the codes of single runs"
         warn(f"{_described(column)}, so its mean is not a measurement; {_advice(column, advice)}")
 
 
-def _described(column: Mapping[str, Any]) -> str:
-    listed = [f"{k} {name}" for k, name in enumerate(column["choices"])]
-    return f"{column['name']} is a code ({', '.join(listed if len(listed) <= 5 else [*listed[:3], '...'])})"
+def _described(column: Column) -> str:
+    listed = [f"{k} {name}" for k, name in enumerate(column.choices)]
+    return f"{column.name} is a code ({', '.join(listed if len(listed) <= 5 else [*listed[:3], '...'])})"
 
 
-def _advice(column: Mapping[str, Any], otherwise: str) -> str:
-    other = column.get("instead")
+def _advice(column: Column, otherwise: str) -> str:
+    other = column.instead
     if is_repeated(column):
-        return f"use {other}, which is 1 for {column['choices'][0]}"
+        return f"use {other}, which is 1 for {column.choices[0]}"
     return f"use {other}, which counts them" if other else otherwise
 
 
-def marked(value: float, column: Mapping[str, Any]) -> float:
+def marked(value: float, column: Column) -> float:
     """The value of a column in one run, in a type that warns if its truth value would mislead."""
-    if column["choices"]:
+    if column.choices:
         return Code.of(value, column)
-    return Undecided(value) if column["name"] in VERDICTS and math.isnan(value) else value
+    return Undecided(value) if column.name in VERDICTS and math.isnan(value) else value
 
 
 class Undecided(float):
@@ -83,17 +84,17 @@ class Code(float):
     """The code of one run. It equals its number and its name; a truth test warns."""
 
     __slots__ = ("_column",)
-    _column: Mapping[str, Any]
+    _column: Column
 
     @classmethod
-    def of(cls, value: float, column: Mapping[str, Any]) -> Code:
+    def of(cls, value: float, column: Column) -> Code:
         """The code with this number in a column."""
         code = cls(value)
         code._column = column
         return code
 
     def __bool__(self) -> bool:
-        first = self._column["choices"][0]
+        first = self._column.choices[0]
         advice = _advice(self._column, f"compare it with a name, such as == {first!r}")
         warn(f"{_described(self._column)}, so {first!r} is false and every other name is true; {advice}")
         return float(self) != 0
@@ -101,9 +102,9 @@ class Code(float):
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, str):
             return float.__eq__(self, other)
-        names = list(self._column["choices"])
+        names = list(self._column.choices)
         if other and other not in names:
-            warn(f"{self._column['name']} is never {other!r}; its names are {', '.join(map(repr, names))}")
+            warn(f"{self._column.name} is never {other!r}; its names are {', '.join(map(repr, names))}")
         return other in names and names.index(other) == float(self)
 
     def __ne__(self, other: object) -> bool:

@@ -11,12 +11,12 @@ limits of both sides: Newcombe's square-and-add method, and the same idea in Fie
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import numpy as np
 
 from distlab import _core
+from distlab._base.descriptors import Field
 
 ROUNDING = 1e-9  # by which a merged value can pass the end of its range
 
@@ -46,14 +46,14 @@ class Range(NamedTuple):
         return all(values <= {0, 1} for values in found) and (self.outcome or {0, 1} in found)
 
 
-def range_of(metric: Mapping[str, Any], part: str = "whole") -> Range:
+def range_of(metric: Field, part: str = "whole") -> Range:
     """The range of a column, from the description of its metric."""
-    low, high = metric["min"], metric["max"]
-    if part == "se" or metric["choices"]:
+    low, high = metric.min, metric.max
+    if part == "se" or metric.choices:
         return Range()
-    if low is None or not low < high:
+    if not low < high:
         return Range(-math.inf)
-    return Range(float(low), float(high), (low, high) == (0, 1) and metric["type"] in ("bool", "int"))
+    return Range(float(low), float(high), (low, high) == (0, 1) and metric.type in ("bool", "int"))
 
 
 def mean(values: np.ndarray, within: Range, confidence: float) -> Interval:

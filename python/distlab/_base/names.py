@@ -25,4 +25,4 @@ def service_names(run: Any) -> list[str]:
 
 def choices(run: Any, output: str, column: str) -> list[str]:
     """The names of the values in a column of an output table."""
-    return next(list(c["choices"]) for c in run.model.outputs[output]["columns"] if c["name"] == column)
+    return next(list(c.choices) for c in run.model.outputs[output].columns if c.name == column)

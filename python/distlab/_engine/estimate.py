@@ -119,7 +119,7 @@ def _whole(grid):
 def _kept_bytes(model, name, raw):
     """Bytes of an output in the result; a table is copied with the additional columns row, point and rep."""
     output = model.outputs[name]
-    return raw if _block.resampled(output) else raw * (2 + 24 / output["dtype"].itemsize)
+    return raw if _block.resampled(output) else raw * (2 + 24 / output.dtype.itemsize)
 
 
 def _final_bytes(model, keep):
@@ -133,7 +133,7 @@ def _final_bytes(model, keep):
 
 
 def _histograms(model):
-    return sum(m["type"] == "histogram" for m in model.metrics)
+    return sum(m.type == "histogram" for m in model.metrics)
 
 
 def row_steps(model, rows, pool):
@@ -192,7 +192,7 @@ def _raw_most(model, whole, steps, reps):
     """An upper bound for the bytes of raw rows: four rows of every output in every step."""
     if not whole:
         return 0
-    each = 4 * sum(model.outputs[name]["dtype"].itemsize for name in whole)
+    each = 4 * sum(model.outputs[name].dtype.itemsize for name in whole)
     return each * float(np.sum(steps)) * reps if np.isfinite(steps).all() else np.inf
 
 

@@ -13,6 +13,7 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
+from distlab._base.descriptors import Field
 from distlab._inputs import provenance
 from distlab._inputs.model import Model
 from distlab._outputs import layout
@@ -126,13 +127,13 @@ def _struct(words: list[str]) -> np.dtype:
 def _today(model: Model) -> dict[str, Any]:
     """The current layout of a model, with the hash that version 0.1.0 would compute."""
     text: list[Any] = [repr(model.params_dtype), repr(model.metrics_dtype)]
-    text += [[output["name"], repr(output["dtype"])] for output in model.outputs]
+    text += [[output.name, repr(output.dtype)] for output in model.outputs]
     return {
         "hash": short(repr(text)),
         "metrics": model.metrics_dtype,
-        "outputs": {output["name"]: output["dtype"] for output in model.outputs},
+        "outputs": {output.name: output.dtype for output in model.outputs},
         "inputs": {
-            field["name"]: field["table"]["dtype"] for field in model.fields if field["type"] == "table"
+            field.name: field.table.dtype for field in model.fields if field.type == "table"
         },
     }
 
@@ -159,18 +160,18 @@ def identity(plan: Any, call: dict[str, Any], there: dict[str, str]) -> dict[str
     none: list[Any] = []
     for field in model.fields:
         text = _text(model, field, rows, pool, known["inputs"])
-        if f"parameter {field['name']}" not in there and text == _text(model, field, default, none, {}):
+        if f"parameter {field.name}" not in there and text == _text(model, field, default, none, {}):
             continue  # a parameter that the model did not have then
-        out[f"parameter {field['name']}"] = short(text)
+        out[f"parameter {field.name}"] = short(text)
     return out
 
 
-def _text(model: Model, field: dict[str, Any], rows: np.ndarray, pool: Any, inputs: dict[str, Any]) -> str:
+def _text(model: Model, field: Field, rows: np.ndarray, pool: Any, inputs: dict[str, Any]) -> str:
     """One parameter at all points as version 0.1.0 wrote it; tables have the columns of that version."""
-    if field["type"] != "table" or field["name"] not in inputs:
+    if field.type != "table" or field.name not in inputs:
         return provenance.field_text(model, field, rows, pool)
-    dtype, texts = inputs[field["name"]], {}
-    refs = [tuple(ref) for ref in rows[field["name"]].tolist()]
+    dtype, texts = inputs[field.name], {}
+    refs = [tuple(ref) for ref in rows[field.name].tolist()]
     for table, first, count in set(refs):
         cells = pool[table][first : first + count] if count else None
         texts[table, first, count] = "None" if cells is None else _cells(model, field, cells, dtype)
@@ -178,7 +179,7 @@ def _text(model: Model, field: dict[str, Any], rows: np.ndarray, pool: Any, inpu
     return every[0] if len(texts) == 1 else repr(every)
 
 
-def _cells(model: Model, field: dict[str, Any], rows: np.ndarray, dtype: np.dtype) -> str:
+def _cells(model: Model, field: Field, rows: np.ndarray, dtype: np.dtype) -> str:
     """The rows of a table as text of version 0.1.0, followed by new columns that are not blank."""
     old = layout.fitted(rows, dtype)
     known: tuple[str, ...] = dtype.names or ()

@@ -192,7 +192,7 @@ class _Rule:
         if precision is not None and not isinstance(precision, dict):
             precision = {model.main_column: precision}
         given = {
-            model.column(k)["name"]: real("precision", v, 0, 1, closed=False)
+            model.column(k).name: real("precision", v, 0, 1, closed=False)
             for k, v in (precision or {}).items()
         }
         self.targets, self.most = {} if model.exact else given, most

@@ -30,7 +30,7 @@ def layout_text(structs: dict[str, Any], names: dict[str, Any]) -> tuple[str, st
 
 def layout_today(model: Model) -> tuple[str, str]:
     """(hash, JSON) of the current layout of a model's rows."""
-    outputs = {output["name"]: output["dtype"] for output in model.outputs}
+    outputs = {output.name: output.dtype for output in model.outputs}
     names = {"outputs": layout.numbers(model)["outputs"]}
     return layout_text({"metrics": model.metrics_dtype, "outputs": outputs}, names)
 

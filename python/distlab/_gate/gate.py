@@ -239,7 +239,7 @@ def _judge(case: Case, finding: Any, runs: np.ndarray, level: float) -> Evidence
     keys = [_text(key) for key in treated["key"]]
     worst = int(np.argmax(np.where(np.isnan(compared), math.inf, sign * compared)))
     never = (asked.what, asked.sign, asked.limit) == ("value", "<=", 0) and not (values < 0).any()
-    found = find(CAMPAIGN).column("verdict")["choices"][int(finding["verdict"])]
+    found = find(CAMPAIGN).column("verdict").choices[int(finding["verdict"])]
     missing = int(np.isnan(compared).sum())
     if finding["violating_runs"]:
         verdict, reason = "fail", f"{finding['violating_runs']} of {len(values)} runs violated an invariant"

@@ -42,7 +42,7 @@ def _transactions(rows: Any, functions: list[str]) -> list[dict[str, Any]]:
 
 def _register_transactions(run: Any, functions: Any) -> History:
     """The History of a table with a row for each read or write of a register, one process a transaction."""
-    outcomes = next(c["choices"] for c in run.model.outputs[TABLE]["columns"] if c["name"] == "outcome")
+    outcomes = next(c.choices for c in run.model.outputs[TABLE].columns if c.name == "outcome")
     columns = ("transaction", "outcome", "call", "ret", "f", "key", "value")
     found: dict[int, dict[str, Any]] = {}
     for number, outcome, call, ret, f, key, value in zip(
@@ -70,7 +70,7 @@ def of_run(run: Any) -> History:
         raise ValueError(
             'this run kept no history: run it with keep="history", or take run.replay(keep="history").history'
         )
-    functions = next((c["choices"] for c in run.model.outputs[TABLE]["columns"] if c["name"] == "f"), None)
+    functions = next((c.choices for c in run.model.outputs[TABLE].columns if c.name == "f"), None)
     if functions is not None and "step" in run.tables[TABLE].dtype.names:
         return History.from_events(_transactions(run.tables[TABLE], functions))
     if functions is None:

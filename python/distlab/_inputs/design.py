@@ -306,7 +306,7 @@ class Plan:
             if name != d.name
             and values.dtype.kind in "fib"
             and not _same(values, d.coords)
-            and model.field(name)["type"] in ("double", "int", "bool")
+            and model.field(name).type in ("double", "int", "bool")
         }
 
     @property
@@ -374,7 +374,7 @@ def _check_name(model: Model, dim: Dim) -> None:
     if dim.name in model.columns.names:
         raise ValueError(f"an axis cannot be called {dim.name!r}: {model.name} has a column of that name")
     known = model.fields.get(dim.name)
-    if known and known["type"] in ("double", "int") and dim.name not in dim.columns:
+    if known and known.type in ("double", "int") and dim.name not in dim.columns:
         raise ValueError(
             f"the axis {dim.name!r} has the name of a parameter that it does not set: choose another name"
         )

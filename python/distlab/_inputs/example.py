@@ -3,45 +3,45 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
-from typing import Any
 
 import numpy as np
+
+from distlab._base.descriptors import Field, ModelDescriptor
 
 POINTS = 6
 NUMBER = re.compile(r"-?\d+(\.\d+)?(e-?\d+)?")
 
 
-def _parts(about: Mapping[str, Any]) -> dict[str, str]:
-    return dict(part.split("=", 1) for part in (about["headline"] or "").split())
+def _parts(about: ModelDescriptor) -> dict[str, str]:
+    return dict(part.split("=", 1) for part in (about.headline or "").split())
 
 
-def headline(about: Mapping[str, Any]) -> tuple[str | None, str | None, dict[str, str]]:
+def headline(about: ModelDescriptor) -> tuple[str | None, str | None, dict[str, str]]:
     """(axis, column, {parameter: text}) of a description."""
     pairs = _parts(about)
     return pairs.pop("x", "").partition(":")[0] or None, pairs.pop("y", None), pairs
 
 
-def values(field: Mapping[str, Any], span: str = "") -> list[float]:
+def values(field: Field, span: str = "") -> list[float]:
     """Points over `span` (low:high) or the typical range of a parameter, with two significant digits."""
-    low, high = map(float, span.split(":")) if span else (float(field["low"]), float(field["high"]))
-    spread = np.geomspace if field["log_scale"] and low > 0 else np.linspace
+    low, high = map(float, span.split(":")) if span else (float(field.low), float(field.high))
+    spread = np.geomspace if field.log_scale and low > 0 else np.linspace
     points = [float(f"{value:.2g}") for value in spread(low, high, POINTS)]
-    if field["type"] == "int":
+    if field.type == "int":
         points = [round(value) for value in points]
     return sorted({min(max(value, low), high) for value in points})
 
 
-def code(about: Mapping[str, Any]) -> str:
+def code(about: ModelDescriptor) -> str:
     """A sweep and its picture; empty where a model has no headline."""
     x, y, rest = headline(about)
     if x is None:
         return ""
-    fields = {field["name"]: field for field in about["params"]}
+    fields = {field.name: field for field in about.params}
     listed = ", ".join(f"{value:g}" for value in values(fields[x], _parts(about)["x"].partition(":")[2]))
     more = "".join(f", {name}={_literal(text)}" for name, text in rest.items())
     shown = f'y="{y}"' if y else ""
-    return f'dl.sweep("{about["name"]}", {x}=[{listed}]{more}, seed=1).plot({shown})'
+    return f'dl.sweep("{about.name}", {x}=[{listed}]{more}, seed=1).plot({shown})'
 
 
 def _literal(text: str) -> str:

@@ -7,6 +7,7 @@ descriptors.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from functools import cached_property
 from inspect import Signature
 from typing import Any
 
@@ -15,6 +16,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import codes, intervals, units
 from distlab._base.checks import RESERVED, integer, short, text_table, unknown, warn
+from distlab._base.descriptors import Column, Field, Fields, describe
 from distlab._base.late import public
 from distlab._core import UnknownNameError
 
@@ -32,32 +34,6 @@ OF_OTHERS = {  # arguments that people know from other libraries
 _cache: dict[str, Model] = {}
 
 _KINDS = {"double": "float", "table": "dl.table(...)", "flags": "set of names", "phrase": "str"}
-
-
-class Fields(tuple):
-    """Descriptions of parameters, metrics or columns (dicts), indexed by position or by name."""
-
-    __slots__ = ()
-
-    def __getitem__(self, key: Any) -> Any:
-        if isinstance(key, str):
-            for row in self:
-                if row["name"] == key:
-                    return row
-            raise unknown("name", key, self.names)
-        return tuple.__getitem__(self, key)
-
-    def __contains__(self, key: object) -> bool:
-        return key in self.names if isinstance(key, str) else tuple.__contains__(self, key)
-
-    @property
-    def names(self) -> list[str]:
-        """Names in order."""
-        return [row["name"] for row in self]
-
-    def get(self, name: str, default: Any = None) -> Any:
-        """The row of this name, or default."""
-        return next((row for row in self if row["name"] == name), default)
 
 
 class _Doc:
@@ -97,28 +73,33 @@ class Model:
     _exactly: Model | None = None  # the same model with exact = True, once a call needed it
 
     def __init__(self, name: str) -> None:
-        about = _core.describe(name)
-        self.name, self.title, self.text = about["name"], about["title"], about["doc"]
-        self.source, self.exact = about["source"], about["exact"]
-        self.leaves_out = about["leaves_out"] or ""
+        about = describe(name)
+        self.name, self.title, self.text = about.name, about.title, about.doc
+        self.source, self.exact = about.source, about.exact
+        self.leaves_out = about.leaves_out or ""
         self._about = about
         self.family, _, self.leaf = self.name.rpartition(".")
         self.__name__ = self.__qualname__ = self.leaf
-        self.fields = Fields(about["params"])
-        self.metrics = Fields(about["metrics"])
-        self.outputs = Fields(about["outputs"])
-        self.bugs = Fields(about["bugs"])
-        self.columns = Fields(about["columns"])
+        self.fields = Fields(about.params)
+        self.metrics = Fields(about.metrics)
+        self.outputs = Fields(about.outputs)
+        self.bugs = Fields(about.bugs)
+        self.columns = Fields(about.columns)
         for row in self.columns:
-            row["choices"] = self.metrics[row["metric"]]["choices"]
-            if row["choices"]:
-                row["instead"] = codes.instead(row["name"], self.metrics)
-        self.theory_columns = tuple(about["theory_columns"])
-        self.params_dtype, self.metrics_dtype = about["params_dtype"], about["metrics_dtype"]
-        self._by_name = {row["name"]: row for row in self.fields}
-        self._columns = {row["name"]: row for row in self.columns}
+            row["choices"] = self.metrics[row.metric]["choices"]  # None if there are none
+            if row.choices:
+                row["instead"] = codes.instead(row.name, self.metrics.names)
+        self.theory_columns = tuple(about.theory_columns)
+        self.params_dtype, self.metrics_dtype = about.params_dtype, about.metrics_dtype
+        self._by_name = {row.name: row for row in self.fields}
+        self._columns = {row.name: row for row in self.columns}
 
     doc = property(lambda self: self.text, doc="What the model simulates and which assumptions it makes.")
+
+    @cached_property
+    def _distribution_fields(self) -> list[Field]:
+        """The parameters whose default is a distribution; every run looks at them."""
+        return [row for row in self.fields if row.type == "distribution" and row.default is not None]
 
     def __call__(self, **params: Any) -> Any:
         return public("run")(self, **params)
@@ -134,9 +115,9 @@ class Model:
     def for_rows(self, rows: Any) -> Model:
         """The model as a call with these parameters sees it: exact if all rows say ``method=exact``."""
         field = self._by_name.get("method")
-        if self.exact or field is None or "exact" not in field["choices"]:
+        if self.exact or field is None or "exact" not in field.choices:
             return self
-        if not (rows["method"] == list(field["choices"]).index("exact")).all():
+        if not (rows["method"] == list(field.choices).index("exact")).all():
             return self
         return self._as_exact()
 
@@ -151,7 +132,7 @@ class Model:
         """Call ``dl.sweep`` with this model."""
         return public("sweep")(self, *axes, **params)
 
-    def field(self, name: str) -> dict[str, Any]:
+    def field(self, name: str) -> Field:
         """The description of a parameter (dict). An UnknownNameError suggests the nearest name."""
         name = name if isinstance(name, str) else short(name)
         found = self._by_name.get(name)
@@ -165,7 +146,7 @@ class Model:
             raise unknown(f"{self.name}: parameter", name, self._by_name)
         return found
 
-    def column(self, name: str) -> dict[str, Any]:
+    def column(self, name: str) -> Column:
         """The description of a column: a dict with name, metric, part, q, unit, display and doc.
 
         The name of a histogram or estimate means its mean.
@@ -179,12 +160,12 @@ class Model:
     def _range(self, name: str) -> intervals.Range:
         """The values that a column can have."""
         column = self.column(name)
-        found = intervals.range_of(self.metrics[column["metric"]], column["part"])
-        return found._replace(outcome=True) if column["name"] in codes.VERDICTS else found
+        found = intervals.range_of(self.metrics[column.metric], column.part)
+        return found._replace(outcome=True) if column.name in codes.VERDICTS else found
 
     def histogram(self, name: str) -> str:
         """Check the name of a histogram metric and return it."""
-        known = [metric["name"] for metric in self.metrics if metric["type"] == "histogram"]
+        known = [metric.name for metric in self.metrics if metric.type == "histogram"]
         if not isinstance(name, str) or name not in known:
             raise unknown(f"{self.name}: histogram", name, known)
         return name
@@ -193,9 +174,9 @@ class Model:
     def main_column(self) -> str:
         """The column shown by default: the mean of the first histogram, or else the first measurement."""
         for metric in self.metrics:
-            if metric["type"] == "histogram":
-                return f"{metric['name']}_mean"
-        return next((row for row in self.columns if not row["choices"]), self.columns[0])["name"]
+            if metric.type == "histogram":
+                return f"{metric.name}_mean"
+        return next((row for row in self.columns if not row.choices), self.columns[0]).name
 
     @property
     def headline(self) -> tuple[str | None, str, dict[str, str]]:
@@ -222,7 +203,7 @@ class Model:
 
         kind = Parameter.KEYWORD_ONLY
         call = [("seed", 1), ("keep", None), ("trace", False), ("budget", None), ("token", None)]
-        known = [(row["name"], _default(row)) for row in self.fields]
+        known = [(row.name, _default(row)) for row in self.fields]
         return Signature([Parameter(name, kind, default=value) for name, value in known + call])
 
     def docstring(self) -> str:
@@ -242,24 +223,24 @@ class Model:
         return model_html(self)
 
 
-def _default(row: dict[str, Any]) -> Any:
-    value = row["default"]
+def _default(row: Field) -> Any:
+    value = row.default
     if isinstance(value, list):
         return frozenset(value)
-    return int(value) if row["type"] == "int" and value is not None else value
+    return int(value) if row.type == "int" and value is not None else value
 
 
-def accepted(row: dict[str, Any]) -> str:
+def accepted(row: Field) -> str:
     """The values that a parameter accepts, in words: type, unit and range, or choices, and None."""
-    kind, unit = row["type"], row.get("unit")
+    kind, unit = row.type, row.unit
     if kind == "choice":
-        text = "one of " + ", ".join(row["choices"])
+        text = "one of " + ", ".join(row.choices)
     elif kind == "flags":
-        text = "a set of names from " + ", ".join(row["choices"])
+        text = "a set of names from " + ", ".join(row.choices)
     elif kind == "bool":
         text = "True or False"
     elif kind == "table":
-        columns = ", ".join(c["name"] for c in row["table"]["columns"])
+        columns = ", ".join(c.name for c in row.table.columns)
         text = f"dl.table(...) or rows as text, with the columns {columns}"
     elif kind == "model":
         text = 'a model with its parameters: dl.setup(...) or text such as "queueing.station(servers=2)"'
@@ -268,38 +249,38 @@ def accepted(row: dict[str, Any]) -> str:
     elif kind == "name":
         text = "the name of the row"
     elif kind == "list":
-        text = f'names or numbers of rows of {row["rows_of"]}, such as "a|b" or ["a", "b"]'
+        text = f'names or numbers of rows of {row.rows_of}, such as "a|b" or ["a", "b"]'
     else:
         what = {"int": "an integer", "double": "a number"}.get(kind, "a distribution")
         text = what + (f" in {unit}" if unit else "")
-        if row["min"] is not None and not np.isnan(row["min"]):
+        if not np.isnan(row.min):
             mean = "with a mean " if kind == "distribution" else ""
-            text += f" {mean}from {row['min']:g} to {row['max']:g}"
-    return text + (", or None (off)" if row["optional"] else "")
+            text += f" {mean}from {row.min:g} to {row.max:g}"
+    return text + (", or None (off)" if row.optional else "")
 
 
-def _show(value: float, row: dict[str, Any]) -> str:
-    return units.quantity(value, row["unit"], row["display"])
+def _show(value: float, row: Field) -> str:
+    return units.quantity(value, row.unit, row.display)
 
 
-def _field_lines(row: dict[str, Any], wrap: Callable[[str, str, str], list[str]]) -> list[str]:
+def _field_lines(row: Field, wrap: Callable[[str, str, str], list[str]]) -> list[str]:
     kind = (
-        "{" + ", ".join(row["choices"]) + "}"
-        if row["type"] == "choice"
-        else _KINDS.get(row["type"], row["type"])
+        "{" + ", ".join(row.choices) + "}"
+        if row.type == "choice"
+        else _KINDS.get(row.type, row.type)
     )
     default = _default(row)
-    if row["type"] in ("double", "int") and default is not None:
+    if row.type in ("double", "int") and default is not None:
         default = _show(default, row)
-    head = f"{row['name']} : {kind}" + (f" [{row['unit']}]" if row.get("unit") else "")
+    head = f"{row.name} : {kind}" + (f" [{row.unit}]" if row.unit else "")
     lines = wrap(f"{head}, default {default}", "", "    ")
-    text = row["doc"]
-    if row["type"] not in ("choice", "bool"):
+    text = row.doc
+    if row.type not in ("choice", "bool"):
         text += f" Accepts {accepted(row)}."
-    elif row["optional"]:
+    elif row.optional:
         text += " None switches it off."
-    if row.get("low") is not None and row["type"] in ("double", "int") and row["low"] < row["high"]:
-        text += f" Typical: {_show(row['low'], row)} to {_show(row['high'], row)}."
+    if row.type in ("double", "int") and row.low < row.high:
+        text += f" Typical: {_show(row.low, row)} to {_show(row.high, row)}."
     return lines + wrap(text, "    ", "    ")
 
 
@@ -314,8 +295,8 @@ def _docstring(model: Model) -> str:
     lines += ["", "Parameters", "----------"]
     group = None
     for row in model.fields:
-        if row["group"] and row["group"] != group:
-            group = row["group"]
+        if row.group and row.group != group:
+            group = row.group
         lines += _field_lines(row, wrap)
     lines += [
         "",
@@ -326,15 +307,15 @@ def _docstring(model: Model) -> str:
         "",
     ]
     for metric in model.metrics:
-        every = [row["name"] for row in model.columns if row["metric"] == metric["name"]]
+        every = [row.name for row in model.columns if row.metric == metric.name]
         names = ", ".join(name + ("*" if name in model.theory_columns else "") for name in every)
-        unit = f" [{metric['unit']}]" if metric.get("unit") else ""
-        lines += wrap(f"{names}{unit}: {metric['doc']}", "    ", "        ")
+        unit = f" [{metric.unit}]" if metric.unit else ""
+        lines += wrap(f"{names}{unit}: {metric.doc}", "    ", "        ")
     for title, rows in (("Output tables (keep=)", model.outputs), ("Planted bugs (bug=)", model.bugs)):
         if rows:
             lines += ["", "    " + title + ":", ""]
-        for row in rows:
-            lines += wrap(f"{row['name']}: {row['doc']}", "    ", "        ")
+        for one in rows:
+            lines += wrap(f"{one.name}: {one.doc}", "    ", "        ")
     if model.example:
         lines += ["", "Examples", "--------", *wrap(f">>> {model.example}", "", "...     ")]
     if model.source:
@@ -374,7 +355,7 @@ class Family:
         return Catalogue(self)._repr_html_()
 
 
-class Catalogue(Fields):
+class Catalogue(Fields[Model]):
     """A sequence of models, indexed by position or by name. Notebooks display it as a table."""
 
     __slots__ = ()

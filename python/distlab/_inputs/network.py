@@ -16,13 +16,14 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.checks import integer, naming, one_of, real, short
+from distlab._base.descriptors import Field, schema_of
 from distlab._inputs import params
 from distlab._inputs.named_distributions import lognormal
 from distlab._inputs.table import Table, table
 
-_FAULTS = _core.fault_table()
-COLUMNS = {column["name"]: column for column in _FAULTS["columns"]}
-KINDS, TARGETS, KEEPS = (tuple(COLUMNS[name]["choices"]) for name in ("kind", "target", "disk"))
+_FAULTS = schema_of(_core.fault_table())
+COLUMNS = {column.name: column for column in _FAULTS.columns}
+KINDS, TARGETS, KEEPS = (tuple(COLUMNS[name].choices) for name in ("kind", "target", "disk"))
 _NOBODY: Any = SimpleNamespace(name="dl.fault", fields={})  # has no parameters that could fill a blank cell
 ORDERINGS = ("none", "fifo")
 NODES_MAX, MEMBERS_MAX, LINKS_MAX = 1024, 62, 2**20
@@ -242,7 +243,7 @@ def fault(
         row["members"] = _side(members)
     if lasts is not None:
         with naming("lasts"):
-            params.read_cell(_NOBODY, dict(COLUMNS["duration"], name="lasts"), lasts)
+            params.read_cell(_NOBODY, COLUMNS["duration"] | {"name": "lasts"}, lasts)
         row["duration"] = lasts
     if amount is not None:
         row["amount"] = _number("amount", "amount", amount)
@@ -270,7 +271,7 @@ def _when(kind: str, at: Any, every: Any, rate: Any) -> dict[str, float]:
         row["time"] = _number("at", "time", at)
     if every is not None:
         limits = COLUMNS["rate"]
-        row["rate"] = 1 / _quantity("every", every, "s", 1 / limits["max"], 1 / limits["min"])
+        row["rate"] = 1 / _quantity("every", every, "s", 1 / limits.max, 1 / limits.min)
     if rate is not None:
         row["rate"] = _number("rate", "rate", rate)
     return row
@@ -279,9 +280,9 @@ def _when(kind: str, at: Any, every: Any, rate: Any) -> dict[str, float]:
 def _number(name: str, column: str, value: Any) -> float:
     """Check a cell of a fault against the range of its column; name is that of the argument."""
     about = COLUMNS[column]
-    if about["type"] == "int":
-        return integer(name, value, about["min"], about["max"])
-    return _quantity(name, value, about["unit"], about["min"], about["max"])
+    if about.type == "int":
+        return integer(name, value, int(about.min), int(about.max))
+    return _quantity(name, value, about.unit, about.min, about.max)
 
 
 def _quantity(name: str, value: Any, unit: str | None, low: float, high: float) -> float:
@@ -294,7 +295,7 @@ def _quantity(name: str, value: Any, unit: str | None, low: float, high: float) 
 def _check(row: dict[str, Any]) -> None:
     """Let the C core reject a fault that is invalid in every model."""
     pool = params.Pool()
-    cells = params.table_rows(_NOBODY, {"name": "fault", "table": _FAULTS}, table([row]), pool)
+    cells = params.table_rows(_NOBODY, Field(name="fault", table=_FAULTS), table([row]), pool)
     _core.fault_check(cells, {"duration": "lasts"}, pool.arrays)
 
 

@@ -19,6 +19,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import units
 from distlab._base.checks import is_nan, naming, short, unknown, warn
+from distlab._base.descriptors import Field
 from distlab._inputs import distribution, phrase
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.model import Model, accepted
@@ -74,11 +75,11 @@ class Pool:
             self._seen[value] = self.add(phrase.rows(value))
         return (self._seen[value], 0, len(self.arrays[self._seen[value]]))
 
-    def reference(self, model: Model, field: dict[str, Any], value: Table | None) -> tuple[int, int, int]:
+    def reference(self, model: Model, field: Field, value: Table | None) -> tuple[int, int, int]:
         """The dlab_ref of a Table, whose rows are added to this pool (None: no rows)."""
         if value is None:
             return (0, 0, 0)
-        key = (field["name"], id(value.columns))
+        key = (field.name, id(value.columns))
         if key not in self._seen:
             self._seen[key] = (self.add(table_rows(model, field, value, self)), value)
         return (self._seen[key][0], 0, len(value))
@@ -93,23 +94,23 @@ def is_axis(value: Any) -> bool:
     return getattr(value, "ndim", 0) > 0
 
 
-def _wrong(field: dict[str, Any], value: Any, hint: str = "") -> TypeError:
+def _wrong(field: Field, value: Any, hint: str = "") -> TypeError:
     if not hint and is_axis(value):
         hint = "; use dl.sweep for several values, dl.empirical for samples and dl.table for a table"
-    return TypeError(f"{field['name']} must be {accepted(field)}, not {short(value)}{hint}")
+    return TypeError(f"{field.name} must be {accepted(field)}, not {short(value)}{hint}")
 
 
-def convert(model: Model, field: dict[str, Any], value: Any) -> Any:
+def convert(model: Model, field: Field, value: Any) -> Any:
     """One value as it is stored: a number, the index of a choice, a flags word, a Distribution, a Table or
     None."""
-    with naming(field["name"]):
+    with naming(field.name):
         return _convert(model, field, value)
 
 
-def _convert(model: Model, field: dict[str, Any], value: Any) -> Any:
+def _convert(model: Model, field: Field, value: Any) -> Any:
     if getattr(value, "ndim", None) == 0 and not isinstance(value, Distribution):
         value = value.item() if hasattr(value, "item") else value
-    kind = field["type"]
+    kind = field.type
     if kind in phrase.TYPES:
         return phrase.convert(field, value)
     if value is None:
@@ -131,108 +132,108 @@ def _convert(model: Model, field: dict[str, Any], value: Any) -> Any:
     raise _wrong(field, value)
 
 
-def _none(field: dict[str, Any]) -> float | None:
-    if field["type"] == "table" or (field["type"] == "distribution" and field["optional"]):
+def _none(field: Field) -> float | None:
+    if field.type == "table" or (field.type == "distribution" and field.optional):
         return None
-    if not field["optional"]:
-        raise ValueError(f"{field['name']} must be {accepted(field)}, not None")
+    if not field.optional:
+        raise ValueError(f"{field.name} must be {accepted(field)}, not None")
     return _stored_off(field)
 
 
-def _stored_off(field: dict[str, Any]) -> float:
-    return int(field["off"]) if field["type"] != "double" else float(field["off"])
+def _stored_off(field: Field) -> float:
+    return int(field.off) if field.type != "double" else float(field.off)
 
 
-def _number(field: dict[str, Any], value: Any) -> float:
+def _number(field: Field, value: Any) -> float:
     if isinstance(value, (bool, np.bool_)) or not isinstance(value, _NUMBERS):
         raise _wrong(field, value)
-    if field["type"] == "int":
+    if field.type == "int":
         fraction = isinstance(value, (float, np.floating))
         if fraction and (not np.isfinite(value) or value != int(value)):
-            none = "; use None for no limit" if field["optional"] and value == float("inf") else ""
-            raise ValueError(f"{field['name']} must be {accepted(field)}, not {short(value)}{none}")
+            none = "; use None for no limit" if field.optional and value == float("inf") else ""
+            raise ValueError(f"{field.name} must be {accepted(field)}, not {short(value)}{none}")
         value = int(value)
         if not -(2**63) < value < 2**63:
-            raise ValueError(f"{field['name']} must be {accepted(field)}, not {short(value)}")
+            raise ValueError(f"{field.name} must be {accepted(field)}, not {short(value)}")
         return value
     try:
         return float(value)
     except OverflowError:
-        raise ValueError(f"{field['name']} must be {accepted(field)}, not {short(value)}") from None
+        raise ValueError(f"{field.name} must be {accepted(field)}, not {short(value)}") from None
 
 
-def _flags(field: dict[str, Any], names: Iterable[str]) -> int:
+def _flags(field: Field, names: Iterable[str]) -> int:
     word = 0
     for name in names:
         if not isinstance(name, str):
             raise _wrong(field, names, f"; {short(name)} is not a name")
-        if name not in field["choices"]:
-            raise unknown(f"{field['name']}:", name, field["choices"])
-        word |= 1 << field["choices"].index(name)
+        if name not in field.choices:
+            raise unknown(f"{field.name}:", name, field.choices)
+        word |= 1 << field.choices.index(name)
     return word
 
 
-def _as_distribution(field: dict[str, Any], value: Any) -> Distribution:
+def _as_distribution(field: Field, value: Any) -> Distribution:
     if isinstance(value, _NUMBERS) and not isinstance(value, (bool, np.bool_)):
         return constant(
             float(value) if isinstance(value, np.generic) else value,
-            unit=field["unit"] if field["unit"] in distribution._UNITS else None,
+            unit=field.unit if field.unit in distribution._UNITS else None,
         )
     if not isinstance(value, Distribution):
         raise _wrong(field, value)
-    if value.unit is not None and value.unit != field["unit"]:
-        raise ValueError(f"{field['name']} must be {accepted(field)}, but {short(value)} is in {value.unit}")
+    if value.unit is not None and value.unit != field.unit:
+        raise ValueError(f"{field.name} must be {accepted(field)}, but {short(value)} is in {value.unit}")
     return value
 
 
-def _from_text(model: Model, field: dict[str, Any], text: str) -> Any:
+def _from_text(model: Model, field: Field, text: str) -> Any:
     if "\0" in text or len(text) > 100_000:
         what = "a NUL character" if "\0" in text else f"{len(text)} characters, more than 100000"
-        raise ValueError(f"{field['name']}: the text {short(text)} has {what}")
-    if field["type"] == "distribution" and len(text) > distribution.TEXT_MAX:
+        raise ValueError(f"{field.name}: the text {short(text)} has {what}")
+    if field.type == "distribution" and len(text) > distribution.TEXT_MAX:
         raise ValueError(
-            f"{field['name']}: the text of a distribution has at most {distribution.TEXT_MAX} characters, "
+            f"{field.name}: the text of a distribution has at most {distribution.TEXT_MAX} characters, "
             f"not {len(text)}"
         )
-    if field["type"] == "table":
+    if field.type == "table":
         return _table_from_text(model, field, text)
-    record, parts = _core.parse(model.name, field["name"], text)
-    if field["type"] == "distribution":
+    record, parts = _core.parse(model.name, field.name, text)
+    if field.type == "distribution":
         if record["kind"] < 0:
             return None
-        return Distribution(record, () if parts is None else (parts,), text.strip(), field["unit"])
+        return Distribution(record, () if parts is None else (parts,), text.strip(), field.unit)
     return record.item()
 
 
-def _table_from_text(model: Model, field: dict[str, Any], text: str) -> Table | None:
+def _table_from_text(model: Model, field: Field, text: str) -> Table | None:
     if text.strip() in ("", "none", "None"):
         return None
     try:
         made = table_of_text(text)
     except ValueError as error:
-        first = field["table"]["columns"][0]["name"]
+        first = field.table.columns[0].name
         form = f'"{first}=1, ...; {first}=2, ..." (on the command line also JSON), or none'
         if text.lower().endswith((".csv", ".tsv")):
-            form += f"; a file is read by dl.table(path), or by {field['name']}=@path on the command line"
-        raise ValueError(f"{field['name']}={short(text)}: {error}; expected rows such as {form}") from None
+            form += f"; a file is read by dl.table(path), or by {field.name}=@path on the command line"
+        raise ValueError(f"{field.name}={short(text)}: {error}; expected rows such as {form}") from None
     return _known_columns(model, field, made)
 
 
-def _known_columns(model: Model, field: dict[str, Any], made: Table) -> Table:
-    known = [column["name"] for column in field["table"]["columns"]]
+def _known_columns(model: Model, field: Field, made: Table) -> Table:
+    known = [column.name for column in field.table.columns]
     others = [name for name in made.columns if name not in known]
     if isinstance(made, FileTable) and others and all(name in made.columns for name in known):
-        warn(f"{field['name']}: these columns of the file are ignored: {', '.join(others)}")
+        warn(f"{field.name}: these columns of the file are ignored: {', '.join(others)}")
         return Table({name: made.columns[name] for name in known}, made.count, made.label)
-    check_columns(f"{model.name}: {field['name']}", made.columns, known)
+    check_columns(f"{model.name}: {field.name}", made.columns, known)
     return made
 
 
-def column(model: Model, field: dict[str, Any], values: Any, pool: Pool) -> tuple[np.ndarray, np.ndarray]:
+def column(model: Model, field: Field, values: Any, pool: Pool) -> tuple[np.ndarray, np.ndarray]:
     """Values of one parameter along an axis: (array of the field's dtype, labels for the coordinate)."""
-    dtype = model.params_dtype.fields[field["name"]][0]
+    dtype = model.params_dtype[field.name]
     array = np.asarray(values) if isinstance(values, (np.ndarray, range)) else None
-    if array is not None and array.dtype.kind in "fiu" and field["type"] in ("double", "int"):
+    if array is not None and array.dtype.kind in "fiu" and field.type in ("double", "int"):
         return _fast_column(field, array, dtype)
     stored = [convert(model, field, value) for value in values]
     out = np.zeros(len(stored), dtype)
@@ -241,29 +242,29 @@ def column(model: Model, field: dict[str, Any], values: Any, pool: Pool) -> tupl
     return out, _labels(field, values, stored)
 
 
-def _fast_column(field: dict[str, Any], array: np.ndarray, dtype: np.dtype) -> tuple[np.ndarray, np.ndarray]:
-    if field["type"] == "int":
+def _fast_column(field: Field, array: np.ndarray, dtype: np.dtype) -> tuple[np.ndarray, np.ndarray]:
+    if field.type == "int":
         bad = (array != np.floor(array)) | ~np.isfinite(array) | (np.abs(array.astype(np.float64)) >= 2.0**63)
         if bad.any():
             _number(field, array[bad.argmax()].item())
-            raise ValueError(f"{field['name']} must be {accepted(field)}, not {array[bad.argmax()]}")
+            raise ValueError(f"{field.name} must be {accepted(field)}, not {array[bad.argmax()]}")
     out = array.astype(dtype)
     return out, out
 
 
-def _cell(model: Model, field: dict[str, Any], value: Any, pool: Pool) -> Any:
-    if field["type"] == "distribution":
+def _cell(model: Model, field: Field, value: Any, pool: Pool) -> Any:
+    if field.type == "distribution":
         return pool.record(value)
-    if field["type"] == "table":
+    if field.type == "table":
         return pool.reference(model, field, value)
-    return pool.text(value) if field["type"] in phrase.TYPES else value
+    return pool.text(value) if field.type in phrase.TYPES else value
 
 
-def _labels(field: dict[str, Any], values: Any, stored: list[Any]) -> np.ndarray:
+def _labels(field: Field, values: Any, stored: list[Any]) -> np.ndarray:
     """The coordinate: numbers if all values are numbers, otherwise text. None is NaN among numbers."""
-    kind = field["type"]
+    kind = field.type
     if kind in ("double", "int"):
-        off = [v is None or s == field["off"] for v, s in zip(values, stored, strict=True)]
+        off = [v is None or s == field.off for v, s in zip(values, stored, strict=True)]
         if not any(off):
             return np.array(stored, np.int64 if kind == "int" else np.float64)
         if not all(off):
@@ -275,65 +276,63 @@ def _labels(field: dict[str, Any], values: Any, stored: list[Any]) -> np.ndarray
     return np.array([label(field, v, s, k) for k, (v, s) in enumerate(zip(values, stored, strict=True))], str)
 
 
-def label(field: dict[str, Any], value: Any, stored: Any, position: int) -> str:
+def label(field: Field, value: Any, stored: Any, position: int) -> str:
     """Text for one value on an axis."""
     if isinstance(stored, Table):
         return stored.label or f"table {position}"
-    if stored is None or (field["optional"] and isinstance(stored, (int, float)) and stored == field["off"]):
+    if stored is None or (field.optional and isinstance(stored, (int, float)) and stored == field.off):
         return "off"
-    if field["type"] in phrase.TYPES:
+    if field.type in phrase.TYPES:
         return getattr(value, "label", None) or units.value_text(stored, field)
-    if field["type"] == "choice":
-        return field["choices"][stored]
-    if field["type"] == "flags":
+    if field.type == "choice":
+        return field.choices[stored]
+    if field.type == "flags":
         return "|".join(flag_names(field, stored)) or "none"
     return str(value).strip() if isinstance(value, str) else str(stored)
 
 
-def flag_names(field: dict[str, Any], word: Any) -> list[str]:
+def flag_names(field: Field, word: Any) -> list[str]:
     """The names in a flags word."""
-    return [name for bit, name in enumerate(field["choices"]) if int(word) >> bit & 1]
+    return [name for bit, name in enumerate(field.choices) if int(word) >> bit & 1]
 
 
-def put(model: Model, rows: np.ndarray, field: dict[str, Any], value: Any, pool: Pool) -> None:
+def put(model: Model, rows: np.ndarray, field: Field, value: Any, pool: Pool) -> None:
     """Store one converted value into a field of all rows."""
-    rows[field["name"]] = _cell(model, field, value, pool)
+    rows[field.name] = _cell(model, field, value, pool)
 
 
 def base_row(model: Model, pool: Pool) -> np.ndarray:
     """One row (shape ()) of default values; tables of default distributions are added to the pool."""
     row = model.defaults()
-    for field in model.fields:
-        if field["type"] == "distribution" and field["default"] is not None:
-            record = row[field["name"]]
-            if record["kind"] in (distribution._MIXTURE, distribution._EMPIRICAL):
-                put(model, row, field, _from_text(model, field, field["default"]), pool)
+    for field in model._distribution_fields:
+        if row[field.name]["kind"] in (distribution._MIXTURE, distribution._EMPIRICAL):
+            put(model, row, field, _from_text(model, field, field.default), pool)
     return row
 
 
-def decode(model: Model, field: dict[str, Any], row: Any, pool: Sequence[np.ndarray]) -> Any:
+def decode(model: Model, field: Field, row: Any, pool: Sequence[np.ndarray]) -> Any:
     """One field of one row as a Python value: number, bool, name, frozenset, Distribution, rows or None."""
-    value, kind = row[field["name"]], field["type"]
+    value, kind = row[field.name], field.type
     if kind == "distribution":
         return distribution.from_row(value, pool)
     if kind in phrase.TYPES:
-        return phrase.read(value, pool) or field["default"]
+        return phrase.read(value, pool) or field.default
     if kind == "table":
         first, count = int(value["first"]), int(value["count"])
         rows = pool[int(value["table"])][first : first + count] if count else None
-        return None if rows is None else _readable(field["table"]["columns"], rows, pool)
-    if field["optional"] and (
-        value == field["off"] or (kind == "double" and is_nan(value) and is_nan(field["off"]))
+        return None if rows is None else _readable(field.table.columns, rows, pool)
+    if field.optional and (
+        value == field.off or (kind == "double" and is_nan(value) and is_nan(field.off))
     ):
         return None
     if kind == "choice":
-        return field["choices"][int(value)]
+        return field.choices[int(value)]
     if kind == "flags":
         return frozenset(flag_names(field, value))
     return value.item()
 
 
-def written(model: Model, field: dict[str, Any], row: Any, pool: Sequence[np.ndarray]) -> str:
+def written(model: Model, field: Field, row: Any, pool: Sequence[np.ndarray]) -> str:
     """One field of one row as canonical text; equal distributions and tables have equal texts."""
     value = decode(model, field, row, pool)
     if isinstance(value, np.ndarray):
@@ -343,34 +342,34 @@ def written(model: Model, field: dict[str, Any], row: Any, pool: Sequence[np.nda
     return repr(sorted(value)) if isinstance(value, frozenset) else repr(value)
 
 
-def table_rows(model: Model, field: dict[str, Any], value: Table, pool: Pool) -> np.ndarray:
+def table_rows(model: Model, field: Field, value: Table, pool: Pool) -> np.ndarray:
     """The rows of a Table as an array of C structs; blank cells keep the value that marks them there."""
-    about = field["table"]
-    rows = np.empty(len(value), about["dtype"])
-    rows[...] = about["empty"]
-    for spec in about["columns"]:
-        name, cells = spec["name"], value.columns.get(spec["name"], ())
+    about = field.table
+    rows = np.empty(len(value), about.dtype)
+    rows[...] = about.empty
+    for spec in about.columns:
+        name, cells = spec.name, value.columns.get(spec.name, ())
         if isinstance(cells, np.ndarray):  # numbers in SI units
             rows[name] = cells
             continue
-        owner = dict(spec, name=f"{field['name']}: {name}")
-        if spec["type"] == "list" and cells:
+        owner = spec | {"name": f"{field.name}: {name}"}
+        if spec.type == "list" and cells:
             rows[name] = _lists(owner, cells, pool)
             continue
         for k, cell in enumerate(cells):
             nan = isinstance(cell, float) and is_nan(cell)
-            if nan and not (spec["optional"] or name in model.fields):
+            if nan and not (spec.optional or name in model.fields):
                 raise ValueError(
-                    f"{owner['name']}, row {k}: nan is not allowed, because {model.name} has no parameter "
-                    f"{spec['name']} to use instead"
+                    f"{owner.name}, row {k}: nan is not allowed, because {model.name} has no parameter "
+                    f"{spec.name} to use instead"
                 )
-            if not (cell is BLANK or nan or (cell is None and not spec["optional"])):
-                with naming(owner["name"]):
+            if not (cell is BLANK or nan or (cell is None and not spec.optional)):
+                with naming(owner.name):
                     rows[name][k] = _cell(model, owner, read_cell(model, owner, cell), pool)
     return rows
 
 
-def _lists(spec: dict[str, Any], cells: Iterable[Any], pool: Pool) -> np.ndarray:
+def _lists(spec: Field, cells: Iterable[Any], pool: Pool) -> np.ndarray:
     """Cells that refer to rows by name or number, as (table, first, count) of names in the pool."""
     names: list[bytes] = []
     places: list[tuple[int, int]] = []
@@ -378,7 +377,7 @@ def _lists(spec: dict[str, Any], cells: Iterable[Any], pool: Pool) -> np.ndarray
         one = [] if cell is BLANK or cell is None or cell == "none" else cell
         one = one.split("|") if isinstance(one, str) else one if isinstance(one, (list, tuple)) else [one]
         if not all(isinstance(name, (str, int, np.integer)) and not isinstance(name, bool) for name in one):
-            raise TypeError(f"{spec['name']}, row {k}, must be {accepted(spec)}, not {short(cell)}")
+            raise TypeError(f"{spec.name}, row {k}, must be {accepted(spec)}, not {short(cell)}")
         places.append((len(names), len(one)))
         names += [_name(spec, str(name)) for name in one]
     table = pool.add(np.array(names, _core.NAME_DTYPE)) if names else 0
@@ -387,12 +386,12 @@ def _lists(spec: dict[str, Any], cells: Iterable[Any], pool: Pool) -> np.ndarray
     )
 
 
-def _name(spec: dict[str, Any], text: str) -> bytes:
+def _name(spec: Field, text: str) -> bytes:
     """The name of a row as it is stored."""
     name = text.strip().encode()
     if not name or len(name) >= _core.NAME_DTYPE.itemsize:
         raise ValueError(
-            f"{spec['name']}: a name must have 1 to {_core.NAME_DTYPE.itemsize - 1} bytes, not {short(text)}"
+            f"{spec.name}: a name must have 1 to {_core.NAME_DTYPE.itemsize - 1} bytes, not {short(text)}"
         )
     return name
 
@@ -403,25 +402,25 @@ def list_text(place: Any, pool: Sequence[np.ndarray]) -> str:
     return b"|".join(pool[int(place["table"])][first : first + count].tolist()).decode() if count else ""
 
 
-def is_blank(spec: dict[str, Any], value: Any) -> bool:
+def is_blank(spec: Field, value: Any) -> bool:
     """Whether a stored cell is blank."""
-    if spec["type"] == "distribution":
-        return value["kind"] == -2 or (value["kind"] < 0 and not spec["optional"])
-    if spec["type"] in ("list", "phrase"):
+    if spec.type == "distribution":
+        return value["kind"] == -2 or (value["kind"] < 0 and not spec.optional)
+    if spec.type in ("list", "phrase"):
         return value["count"] == 0
-    return np.isnan(value) if spec["type"] == "double" else value == BLANKS[spec["type"]]
+    return np.isnan(value) if spec.type == "double" else value == BLANKS[spec.type]
 
 
-def _readable(columns: Any, rows: np.ndarray, pool: Sequence[np.ndarray]) -> np.ndarray:
+def _readable(columns: Iterable[Field], rows: np.ndarray, pool: Sequence[np.ndarray]) -> np.ndarray:
     """The rows of a table, with names and lists of names as text."""
     texts = {}
     for spec in columns:
-        if spec["type"] == "name":
-            texts[spec["name"]] = np.array([name.decode() for name in rows[spec["name"]].tolist()])
-        elif spec["type"] == "list":
-            texts[spec["name"]] = np.array([list_text(place, pool) for place in rows[spec["name"]]])
-        elif spec["type"] == "phrase":
-            texts[spec["name"]] = np.array([phrase.read(place, pool) or "" for place in rows[spec["name"]]])
+        if spec.type == "name":
+            texts[spec.name] = np.array([name.decode() for name in rows[spec.name].tolist()])
+        elif spec.type == "list":
+            texts[spec.name] = np.array([list_text(place, pool) for place in rows[spec.name]])
+        elif spec.type == "phrase":
+            texts[spec.name] = np.array([phrase.read(place, pool) or "" for place in rows[spec.name]])
     names = rows.dtype.names or ()
     if not texts:
         return rows
@@ -431,10 +430,10 @@ def _readable(columns: Any, rows: np.ndarray, pool: Sequence[np.ndarray]) -> np.
     return out
 
 
-def read_cell(model: Model, spec: dict[str, Any], cell: Any) -> Any:
+def read_cell(model: Model, spec: Field, cell: Any) -> Any:
     """One cell as it is stored. Text is read here because the core parses only parameters."""
-    kind = spec["type"]
-    if kind == "choice" and type(cell) is int and 0 <= cell < len(spec["choices"]):
+    kind = spec.type
+    if kind == "choice" and type(cell) is int and 0 <= cell < len(spec.choices):
         return cell  # a table that a run kept holds the places of choices
     if kind == "phrase" and isinstance(cell, (int, float, np.integer)) and not isinstance(cell, bool):
         cell = str(cell).removesuffix(".0")  # a data frame reads the names 1, 2, 3 as numbers
@@ -442,18 +441,18 @@ def read_cell(model: Model, spec: dict[str, Any], cell: Any) -> Any:
         return convert(model, spec, cell)
     text = cell.strip()
     if kind == "choice":
-        if text not in spec["choices"]:
-            raise unknown(f"{spec['name']}:", text, spec["choices"])
-        return spec["choices"].index(text)
+        if text not in spec.choices:
+            raise unknown(f"{spec.name}:", text, spec.choices)
+        return spec.choices.index(text)
     if kind == "name":
         return _name(spec, text)
-    if text in ("none", "off") and spec["optional"]:
+    if text in ("none", "off") and spec.optional:
         return _none(spec)
     if kind in ("double", "int"):
-        return _number(spec, _core.quantity(text, spec["unit"]))
+        return _number(spec, _core.quantity(text, spec.unit))
     if kind == "distribution":
-        record, parts = _core.parse_distribution(text, spec["unit"])
-        return Distribution(record, () if parts is None else (parts,), text, spec["unit"])
+        record, parts = _core.parse_distribution(text, spec.unit)
+        return Distribution(record, () if parts is None else (parts,), text, spec.unit)
     if kind == "flags":
         return _flags(spec, [name.strip() for name in text.split("|") if name.strip()])
     if kind == "bool" and text in ("true", "false"):
@@ -473,7 +472,7 @@ def mutant(model: Model) -> str | None:
         raise ValueError(f"DISTLAB_MUTANT = {asked!r} must be model:bug, such as queueing.station:NAME")
     if name not in _core.models():
         raise unknown("DISTLAB_MUTANT: model", name, _core.models())
-    known = [row["name"] for row in find(name).bugs]
+    known = [row.name for row in find(name).bugs]
     if bug not in known:
         raise unknown(f"DISTLAB_MUTANT: bug of {name}", bug, known)
     return bug if name == model.name else None
@@ -481,7 +480,7 @@ def mutant(model: Model) -> str | None:
 
 def plant(model: Model, rows: np.ndarray, bug: str) -> None:
     """Set the parameter `bug` of every row."""
-    rows["bug"] = model.field("bug")["choices"].index(bug)
+    rows["bug"] = model.field("bug").choices.index(bug)
 
 
 def changed(model, row, pool, but=()):
@@ -490,8 +489,8 @@ def changed(model, row, pool, but=()):
     base = base_row(model, own)
     out = {}
     for field in model.fields:
-        if field["name"] in but:
+        if field.name in but:
             continue
         if written(model, field, row, pool) != written(model, field, base, own.arrays):
-            out[field["name"]] = decode(model, field, row, pool)
+            out[field.name] = decode(model, field, row, pool)
     return out

@@ -13,6 +13,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.checks import is_nan, pieces, short
+from distlab._base.descriptors import Field
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.model import Model, accepted
 from distlab._inputs.table import BLANK, Table
@@ -22,23 +23,23 @@ BYTES_MAX = 8 << 20  # DLAB_PHRASE_BYTES
 _EMPIRICAL = re.compile(r"empirical\(table=(\d+), first=(\d+), count=(\d+)\)")
 
 
-def convert(field: dict[str, Any], value: Any) -> str | None:
+def convert(field: Field, value: Any) -> str | None:
     """The text of a parameter or cell; None: off, or the default model."""
-    if field["type"] == "model" and isinstance(value, Model):
+    if field.type == "model" and isinstance(value, Model):
         value = value.name
-    elif field["type"] == "phrase" and isinstance(value, Table):
+    elif field.type == "phrase" and isinstance(value, Table):
         value = f"faults+={written(value)}"
-    if not (isinstance(value, str) or (value is None and field["type"] == "phrase")):
-        raise TypeError(f"{field['name']} must be {accepted(field)}, not {short(value)}")
+    if not (isinstance(value, str) or (value is None and field.type == "phrase")):
+        raise TypeError(f"{field.name} must be {accepted(field)}, not {short(value)}")
     text = unwrapped(re.sub(r"[\r\n]\s*", " ", value or ""))
     if "\0" in text:
-        raise ValueError(f"{field['name']}: the text {short(text)} has a NUL character")
+        raise ValueError(f"{field.name}: the text {short(text)} has a NUL character")
     if len(text.encode()) >= BYTES_MAX:
         raise ValueError(
-            f"{field['name']} takes {len(text.encode())} bytes as text, and the limit is {BYTES_MAX}: "
+            f"{field.name} takes {len(text.encode())} bytes as text, and the limit is {BYTES_MAX}: "
             "use fewer samples or rows"
         )
-    return None if field["type"] == "phrase" and text in ("", "none", "None") else text
+    return None if field.type == "phrase" and text in ("", "none", "None") else text
 
 
 def unwrapped(text: str) -> str:

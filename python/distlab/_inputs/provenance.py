@@ -12,6 +12,7 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
+from distlab._base.descriptors import Field
 from distlab._inputs import params
 from distlab._inputs.model import Model
 
@@ -27,14 +28,14 @@ def params_hash(model: Model, rows: np.ndarray, pool: Sequence[np.ndarray]) -> s
     the same at all points."""
     digest = hashlib.sha256(f"{model.name}\n".encode())
     for field in model.fields:
-        digest.update(f"{field['name']}={field_text(model, field, rows, pool)}\n".encode())
+        digest.update(f"{field.name}={field_text(model, field, rows, pool)}\n".encode())
     return digest.hexdigest()
 
 
-def field_text(model: Model, field: dict[str, Any], rows: np.ndarray, pool: Sequence[np.ndarray]) -> str:
+def field_text(model: Model, field: Field, rows: np.ndarray, pool: Sequence[np.ndarray]) -> str:
     """The canonical text of one parameter at all points."""
-    column = rows[field["name"]]
-    if field["type"] in ("distribution", "table", "phrase", "model"):
+    column = rows[field.name]
+    if field.type in ("distribution", "table", "phrase", "model"):
         cells = np.ascontiguousarray(column).view(np.uint8).reshape(rows.size, -1)
         if (cells == cells[0]).all():
             return params.written(model, field, rows[0], pool)

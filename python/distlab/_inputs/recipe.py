@@ -17,6 +17,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.checks import short
+from distlab._base.descriptors import Field, TableSchema
 from distlab._inputs import distribution, params, phrase
 from distlab._inputs.choices import Choices
 from distlab._inputs.distribution import Distribution
@@ -47,7 +48,7 @@ def recipe(
     base = params.base_row(model, own)
     for field in model.fields:
         if params.written(model, field, row, pool) != params.written(model, field, base, own.arrays):
-            words.append(f"{field['name']}={_value_text(model, field, row, pool)}")
+            words.append(f"{field.name}={_value_text(model, field, row, pool)}")
     words += _place(seed, at, int(key))
     if choices is not None:
         words.append(f"choices={choices}")
@@ -83,16 +84,16 @@ def _place(seed: int, at: tuple[int, int], key: int) -> list[str]:
 # Values as text
 
 
-def _value_text(model: Model, field: dict[str, Any], row: Any, pool: Sequence[np.ndarray]) -> str:
-    kind = field["type"]
+def _value_text(model: Model, field: Field, row: Any, pool: Sequence[np.ndarray]) -> str:
+    kind = field.type
     if kind in phrase.TYPES:
         return params.decode(model, field, row, pool) or "none"
     exact = _exact(field, row, pool)
     if kind == "table":
         return _compact(exact)
-    tries = [lambda: _core.format(model.name, field["name"], row, pool)]
+    tries = [lambda: _core.format(model.name, field.name, row, pool)]
     if kind in ("double", "int") and params.decode(model, field, row, pool) is not None:
-        tries.insert(0, lambda: repr(row[field["name"]].item()).removesuffix(".0"))
+        tries.insert(0, lambda: repr(row[field.name].item()).removesuffix(".0"))
     for attempt in tries:
         try:
             text = attempt()
@@ -103,7 +104,7 @@ def _value_text(model: Model, field: dict[str, Any], row: Any, pool: Sequence[np
     return _compact(exact)
 
 
-def _read_back(model: Model, field: dict[str, Any], text: str) -> tuple[np.ndarray, list[np.ndarray]]:
+def _read_back(model: Model, field: Field, text: str) -> tuple[np.ndarray, list[np.ndarray]]:
     """A row that has this text in one field, and its pool."""
     pool = params.Pool()
     row = np.array(_core.defaults(model.name))
@@ -115,26 +116,27 @@ def _compact(value: Any) -> str:
     return json.dumps(value, separators=(",", ":"), ensure_ascii=False)
 
 
-def _exact(field: dict[str, Any], row: Any, pool: Sequence[np.ndarray]) -> Any:
+def _exact(field: Field, row: Any, pool: Sequence[np.ndarray]) -> Any:
     """The exact value of one field as plain Python values, to compare two runs."""
-    if field["type"] == "distribution":
-        return _law(row[field["name"]], pool)
-    if field["type"] != "table":
-        value = row[field["name"]].item()
+    if field.type == "distribution":
+        return _law(row[field.name], pool)
+    if field.type != "table":
+        value = row[field.name].item()
         return repr(value) if isinstance(value, float) else value
-    ref = row[field["name"]]
+    ref = row[field.name]
     first, count = int(ref["first"]), int(ref["count"])
     rows: Any = pool[int(ref["table"])][first : first + count] if count else []
-    return [_cells(field["table"], line, pool) for line in rows]
+    return [_cells(field.table, line, pool) for line in rows]
 
 
-def table_text(field: dict[str, Any], row: Any, pool: Sequence[np.ndarray]) -> str:
+def table_text(field: Field, row: Any, pool: Sequence[np.ndarray]) -> str:
     """A table as the core reads it: "time=1, node=0; time=2, node=1"."""
-    ref, empty, lines = row[field["name"]], field["table"]["empty"], []
+    ref, empty, lines = row[field.name], field.table.empty, []
     first, count = int(ref["first"]), int(ref["count"])
     for line in pool[int(ref["table"])][first : first + count] if count else []:
-        every = _cells(field["table"], line, pool)
-        cells = {k: v for k, v in every.items() if line[k] != empty[k]} or every or {empty.dtype.names[0]: ""}
+        every = _cells(field.table, line, pool)
+        cells = {k: v for k, v in every.items() if line[k] != empty[k]} or every
+        cells = cells or {field.table.columns[0].name: ""}
         for name, value in cells.items():
             if isinstance(value, dict):
                 cells[name] = distribution.from_row(line[name], pool)
@@ -144,17 +146,17 @@ def table_text(field: dict[str, Any], row: Any, pool: Sequence[np.ndarray]) -> s
     return "; ".join(lines) or "none"
 
 
-def _cells(table: Any, line: Any, pool: Sequence[np.ndarray]) -> dict[str, Any]:
+def _cells(table: TableSchema, line: Any, pool: Sequence[np.ndarray]) -> dict[str, Any]:
     """A row of a table as a dict, without blank cells."""
     out: dict[str, Any] = {}
-    for spec in table["columns"]:
-        name, kind, value = spec["name"], spec["type"], line[spec["name"]]
-        if params.is_blank(spec, value) or (kind == "distribution" and value == table["empty"][name]):
+    for spec in table.columns:
+        name, kind, value = spec.name, spec.type, line[spec.name]
+        if params.is_blank(spec, value) or (kind == "distribution" and value == table.empty[name]):
             continue
         if kind == "distribution":
             out[name] = _law(value, pool)
         elif kind == "choice":
-            out[name] = spec["choices"][int(value)]
+            out[name] = spec.choices[int(value)]
         elif kind == "flags":
             out[name] = "|".join(params.flag_names(spec, value))
         elif kind == "name":
@@ -166,7 +168,7 @@ def _cells(table: Any, line: Any, pool: Sequence[np.ndarray]) -> dict[str, Any]:
         elif kind == "bool":
             out[name] = bool(value)
         else:
-            out[name] = None if spec["optional"] and value == spec["off"] else value.item()
+            out[name] = None if spec.optional and value == spec.off else value.item()
     return out
 
 
@@ -224,17 +226,17 @@ def _law_from(name: str, value: Any, unit: str | None) -> Distribution:
 def value_of(model: Model, name: str, text: str) -> Any:
     """The value of one argument of a recipe: text, or the table or distribution that JSON describes."""
     field = model.field(name)
-    if field["type"] not in ("table", "distribution") or text[:1] not in ("[", "{"):
+    if field.type not in ("table", "distribution") or text[:1] not in ("[", "{"):
         return text
     try:
         value = json.loads(text)
     except ValueError as error:
         raise ValueError(f"{name}={short(text)} is not valid JSON: {error}") from None
-    if field["type"] == "distribution":
-        return _law_from(name, value, field["unit"])
+    if field.type == "distribution":
+        return _law_from(name, value, field.unit)
     if not isinstance(value, list) or not all(isinstance(line, dict) for line in value):
         raise ValueError(f'{name}={short(text)} must be a list of rows such as [{{"column":1}}]')
-    units = {c["name"]: c["unit"] for c in field["table"]["columns"]}
+    units = {c.name: c.unit for c in field.table.columns}
     rows = [
         {k: _law_from(f"{name}: {k}", v, units.get(k)) if isinstance(v, dict) else v for k, v in line.items()}
         for line in value

@@ -13,12 +13,13 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.checks import short
+from distlab._base.descriptors import Field
 from distlab._inputs import design, params, phrase, recipe
 from distlab._inputs.model import Model, find
 from distlab._inputs.table import Table
 
-_SUBJECT = {"name": "model", "type": "model", "optional": False}
-_CHANGE = {"name": "a change", "type": "phrase", "optional": True}
+_SUBJECT = Field(name="model", type="model", optional=False)
+_CHANGE = Field(name="a change", type="phrase", optional=True)
 
 
 def changes(*texts: str | Table | None, **values: Any) -> str:
@@ -75,10 +76,10 @@ def setup(model: Model | str, /, *texts: str | Table | None, **values: Any) -> s
 def _listed(model: Model, row: Any, pool: Sequence[np.ndarray], names: Sequence[str]) -> str:
     texts = []
     for field in map(model.field, names):
-        if field["type"] == "table":
-            texts.append(f"{field['name']}=({recipe.table_text(field, row, pool)})")
+        if field.type == "table":
+            texts.append(f"{field.name}=({recipe.table_text(field, row, pool)})")
         else:
-            texts.append(f"{field['name']}={phrase.written(params.decode(model, field, row, pool))}")
+            texts.append(f"{field.name}={phrase.written(params.decode(model, field, row, pool))}")
     return ", ".join(texts)
 
 
@@ -89,8 +90,8 @@ def read(text: str) -> tuple[Model, np.ndarray, list[np.ndarray]]:
     plain = {d.itemsize: d for d in (np.dtype("S1"), np.dtype(float), _core.NAME_DTYPE, _core.PART_DTYPE)}
     dtypes = [plain.get(size, plain[1]) for _, size in tables]
     for field in model.fields:
-        if field["type"] == "table" and row[field["name"]]["count"]:
-            dtypes[int(row[field["name"]]["table"])] = field["table"]["dtype"]
+        if field.type == "table" and row[field.name]["count"]:
+            dtypes[int(row[field.name]["table"])] = field.table.dtype
     return model, row, [np.frombuffer(data, dtype) for (data, _), dtype in zip(tables, dtypes, strict=True)]
 
 

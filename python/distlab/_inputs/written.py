@@ -12,7 +12,8 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
-from distlab._inputs.model import Fields, Model
+from distlab._base.descriptors import Field, Fields
+from distlab._inputs.model import Model
 
 DTYPES = {"int": np.dtype("i8"), "double": np.dtype("f8"), "bool": np.dtype("?"), "phrase": _core.REF_DTYPE}
 UNSET = {"int": -(2**63) + 1, "double": np.nan}  # so that every value differs from the default
@@ -41,14 +42,14 @@ class WrittenModel(Model):
     def __init__(self, written: dict[str, Any], runner: Any = None) -> None:
         super().__init__(_core.HOSTED)
         self.written, self.runner, own = written, runner, written["own"]
-        kept = [row for row in self.fields if row["name"] not in own and row["type"] != "table"]
-        added = [FIELD | {"name": name, "type": kind, "doc": name} for name, kind in own.items()]
+        kept = [row for row in self.fields if row.name not in own and row.type != "table"]
+        added = [Field(FIELD, name=name, type=kind, doc=name) for name, kind in own.items()]
         self.params_dtype = np.dtype(
             [(name, DTYPES[kind]) for name, kind in own.items()]
-            + [(row["name"], self.params_dtype[row["name"]]) for row in kept]
+            + [(row.name, self.params_dtype[row.name]) for row in kept]
         )
         self.fields = Fields(added + kept)
-        self._by_name = {row["name"]: row for row in self.fields}
+        self._by_name = {row.name: row for row in self.fields}
 
     def defaults(self) -> np.ndarray:
         """One row of default values."""

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from typing import Any
 
 from distlab import _core
 from distlab._base import codes, units
+from distlab._base.descriptors import Column, Field
 from distlab._inputs.example import values
 from distlab._inputs.model import Model, accepted
 
@@ -18,50 +19,50 @@ def _finite(value: float | None) -> float | None:
     return value if value is not None and math.isfinite(value) else None
 
 
-def _field(model: Model, field: Mapping[str, Any]) -> dict[str, Any]:
+def _field(model: Model, field: Field) -> dict[str, Any]:
     """One parameter; its default as the text that the core takes."""
-    kind, default = field["type"], field["default"]
+    kind, default = field.type, field.default
     text = "none" if default is None else str(default).lower() if kind == "bool" else default
     if kind in NUMBERS and default is not None:
         text = repr(int(default) if kind == "int" else float(default)).removesuffix(".0")
     if kind == "flags":
         text = "|".join(default or ()) or "none"
     about = {
-        "name": field["name"],
+        "name": field.name,
         "kind": kind,
-        "label": units.title(field["name"]),
+        "label": units.title(field.name),
         "unit": units.field_unit(field),
         "factor": units.field_factor(field),
-        "doc": f"{field['doc']} Takes {accepted(dict(field))}.",
-        "group": units.title(field["group"] or "Parameters"),
+        "doc": f"{field.doc} Takes {accepted(field)}.",
+        "group": units.title(field.group or "Parameters"),
         "text": text,
-        "optional": field["optional"],
+        "optional": field.optional,
     }
-    if field["choices"]:
-        about["choices"] = list(field["choices"])
-    if kind in NUMBERS and field["low"] < field["high"]:
-        ends = [float(field["low"]), float(field["high"])]
+    if field.choices:
+        about["choices"] = list(field.choices)
+    if kind in NUMBERS and field.low < field.high:
+        ends = [float(field.low), float(field.high)]
         if default is not None:
             ends = [min(ends[0], default), max(ends[1], default)]
         wide = ends[0] > 0 and ends[1] > 1e4 * ends[0]
         about |= {
             "low": ends[0], "high": ends[1], "whole": kind == "int",
-            "log": bool(ends[0] > 0 and (field["log_scale"] or wide)),
+            "log": bool(ends[0] > 0 and (field.log_scale or wide)),
         }  # fmt: skip
     return about
 
 
-def _column(column: Mapping[str, Any]) -> dict[str, Any]:
+def _column(column: Column) -> dict[str, Any]:
     """One column; a column of codes has their names, and may have a metric to show instead."""
-    about = {
-        "name": column["name"],
+    about: dict[str, Any] = {
+        "name": column.name,
         "label": units.column_label(column),
         "unit": units.field_unit(column),
         "factor": _finite(units.field_factor(column)) or 1,
-        "doc": column["doc"],
+        "doc": column.doc,
     }
-    if column["choices"]:
-        about |= {"names": list(column["choices"]), "instead": column["instead"]}
+    if column.choices:
+        about |= {"names": list(column.choices), "instead": column.instead}
         about["repeated"] = codes.is_repeated(column)
     return about
 
@@ -80,11 +81,11 @@ def entry(model: Model) -> dict[str, Any]:
         "leaves_out": f"Leaves out {model.leaves_out}." if model.leaves_out else "",
         "exact": model.exact,
         "fields": fields,
-        "columns": [_column(c) for c in model.columns if c["part"] != "se"],
+        "columns": [_column(c) for c in model.columns if c.part != "se"],
         "theory": list(model.theory_columns),
         "x": x,
         "xs": values(model.field(x)) if x else [],
-        "y": model.column(y)["name"],
+        "y": model.column(y).name,
         "set": better,
         "trace": {k: v for k, v in schema.items() if v} if schema else None,
     }

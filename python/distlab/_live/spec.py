@@ -13,21 +13,22 @@ import numpy as np
 from distlab import _core
 from distlab._base import codes, units
 from distlab._base.checks import unknown
+from distlab._base.descriptors import Field
 from distlab._inputs import design, params, recipe
 from distlab._inputs.model import Model
 
 POSITIONS_MAX = 400
 
 
-def text_of(model: Model, field: Mapping[str, Any], row: Any, pool: Sequence[np.ndarray]) -> str:
+def text_of(model: Model, field: Field, row: Any, pool: Sequence[np.ndarray]) -> str:
     """One parameter of a row as the core reads it back, numbers with all their digits."""
-    if field["type"] in ("double", "int") and params.decode(model, dict(field), row, pool) is not None:
-        return repr(row[field["name"]].item()).removesuffix(".0")
-    if field["type"] == "table":
-        return recipe.table_text(dict(field), row, pool)
-    text = _core.format(model.name, field["name"], row, pool)
+    if field.type in ("double", "int") and params.decode(model, field, row, pool) is not None:
+        return repr(row[field.name].item()).removesuffix(".0")
+    if field.type == "table":
+        return recipe.table_text(field, row, pool)
+    text = _core.format(model.name, field.name, row, pool)
     if "\n" in text:
-        raise ValueError(f"{model.name}: {field['name']} is too long for a page: {text[:60]} ...")
+        raise ValueError(f"{model.name}: {field.name} is too long for a page: {text[:60]} ...")
     return text
 
 
@@ -84,7 +85,7 @@ class Figure:
         changed = [p for p, dim in self.plan.varied.items() if dim == name]
         rows = np.moveaxis(self.plan.rows, k, 0).reshape(self.plan.shape[k], -1)[:, 0]
         fields = [self.model.field(p) for p in changed]
-        return [{f["name"]: text_of(self.model, f, row, self.plan.pool) for f in fields} for row in rows]
+        return [{f.name: text_of(self.model, f, row, self.plan.pool) for f in fields} for row in rows]
 
     def fixed(self) -> dict[str, str]:
         """The parameters that no dimension sets and that are not at their defaults."""
@@ -108,7 +109,7 @@ class Figure:
             "set": self.fixed(),
             "x": self._axis(),
             "y": {
-                "name": self.column["name"],
+                "name": self.column.name,
                 "label": units.column_label(self.column),
                 "factor": units.field_factor(self.column),
             },

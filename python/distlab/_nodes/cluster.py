@@ -130,7 +130,7 @@ class Cluster:
         """All built-in parameters by name (SI units; None: off), and the options that were given."""
         model, row, pool = self.plan()
         return {
-            field["name"]: params.decode(model, field, row, pool) for field in model.fields
+            field.name: params.decode(model, field, row, pool) for field in model.fields
         } | self.options
 
     def replace(self, **keywords: Any) -> Cluster:
@@ -234,7 +234,7 @@ def _network(network: Any) -> dict[str, Any]:
         raise TypeError(
             f'network must be a dict such as {{"delay": "5ms"}} or dl.topology(...), not {short(network)}'
         )
-    known = [field["name"] for field in hosted().fields if field["group"] == "Network"]
+    known = [field.name for field in hosted().fields if field.group == "Network"]
     for name in network:
         if name not in known:
             raise unknown("network: parameter", name, known)

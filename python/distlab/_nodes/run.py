@@ -205,7 +205,7 @@ def _disk_for(cluster: Any, chosen: bool) -> type[disk.Disk]:
     """The fastest kind of disk that behaves correctly with the settings of this cluster."""
     fields = cluster.model.fields
     given = {name for name, value in cluster.settings.items() if value not in (None, 0)}
-    if any(fields[name]["group"] == "Disks" and name != "fsync" for name in given):
+    if any(fields[name].group == "Disks" and name != "fsync" for name in given):
         return disk.Disk
     return disk.VersionedDisk if chosen or given & {"faults", "crash_rate"} else disk.UnreadDisk
 
@@ -213,7 +213,7 @@ def _disk_for(cluster: Any, chosen: bool) -> type[disk.Disk]:
 def _conclude(run: ClusterRun, stage: Stage) -> None:
     """Take the verdict, the history and the final states from the stage."""
     outcome = stage.host.outcome()
-    run.valid = {"yes": True, "no": False}.get(run.model.metrics["valid"]["choices"][outcome["valid"]])
+    run.valid = {"yes": True, "no": False}.get(run.model.metrics["valid"].choices[outcome["valid"]])
     run.broken = run._schema["invariants"][outcome["broken"]] if outcome["broken"] >= 0 else None
     run.why = stage.why or outcome["why"]
     run.results = Named(

@@ -87,7 +87,7 @@ class Runner:
                     raise ValueError(f"replay: this row has {name}={value}; use a cluster that has the same")
                 value = values[name][value]
             keywords[name] = value
-        if "nodes" not in keywords or model.field("nodes")["type"] != "int" or len(set(cluster.nodes)) == 1:
+        if "nodes" not in keywords or model.field("nodes").type != "int" or len(set(cluster.nodes)) == 1:
             return cluster.replace(**keywords) if keywords else cluster
         raise TypeError(
             "nodes can be a number only if all nodes of the cluster are alike; give lists of nodes"
@@ -167,7 +167,7 @@ def _joined(job: Any, where: tuple[int, int, int, int], runs: list[Any], failure
     metrics, fingerprints, buckets = _block.join(job.model, rows, points, reps)
     outputs = {}
     for name in job.keep:
-        dtype = job.model.outputs[name]["dtype"]
+        dtype = job.model.outputs[name].dtype
         parts = [tables.get(name, np.zeros(0, dtype)) for *_, tables in runs]
         offsets = np.cumsum([0, *map(len, parts)]).astype(np.uint64)
         outputs[name] = (np.concatenate(parts, dtype=dtype), offsets)

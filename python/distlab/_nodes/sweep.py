@@ -150,7 +150,7 @@ class _Labels:
         self._by_id: dict[tuple[str, int], tuple[str, Any]] = {}
         for name, values in seen.items():
             kind, field = _kind(values), model.fields.get(name)
-            if field is None or field["type"] == "table" or (name == "nodes" and kind == "phrase"):
+            if field is None or field.type == "table" or (name == "nodes" and kind == "phrase"):
                 self.own[name] = kind
             if self.own.get(name) == "phrase":
                 self.values[name], self.described[name] = {}, {}

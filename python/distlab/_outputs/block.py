@@ -99,7 +99,7 @@ def join(model, blocks, points, reps, spend=False):
     """
     if len(blocks) == 1 and blocks[0].metrics.shape == (points, reps):
         return blocks[0].metrics, blocks[0].fingerprints, blocks[0].buckets
-    histograms = [m["name"] for m in model.metrics if m["type"] == "histogram"]
+    histograms = [m.name for m in model.metrics if m.type == "histogram"]
     places = [np.s_[p0:p1, r0:r1] for p0, p1, r0, r1 in (block.where for block in blocks)]
     used = np.zeros((points, reps, len(histograms)), np.uint32)
     for block, here in zip(blocks, places, strict=True):
@@ -117,7 +117,7 @@ def join(model, blocks, points, reps, spend=False):
 
 def ordered(model, metrics, buckets):
     """The metrics, and only the histogram cells that belong to them, in the order of the rows."""
-    histograms = [m["name"] for m in model.metrics if m["type"] == "histogram"]
+    histograms = [m.name for m in model.metrics if m.type == "histogram"]
     if not histograms:
         return metrics, buckets
     metrics = metrics.copy()
@@ -164,7 +164,7 @@ def _runs(shift: np.ndarray, count: np.ndarray, total: int) -> slice | np.ndarra
 
 def compact(model, metrics, buckets):
     """The metrics, and only the histogram cells that belong to them."""
-    histograms = [m["name"] for m in model.metrics if m["type"] == "histogram"]
+    histograms = [m.name for m in model.metrics if m.type == "histogram"]
     if sum(int(metrics[name]["used"].astype(np.int64).sum()) for name in histograms) == buckets.size:
         return metrics, buckets
     return ordered(model, metrics, buckets)
@@ -217,7 +217,7 @@ def parse_keep(model, keep, trace=False):
             raise unknown(f"keep: output of {model.name}", name, model.outputs.names)
         out[name] = _times(name, times.get(name))
         if out[name] is not None and not resampled(model.outputs[name]):
-            why = "has rows for each key" if model.outputs[name]["series"] else "is not a series"
+            why = "has rows for each key" if model.outputs[name].series else "is not a series"
             raise ValueError(f"keep: {name} {why}, so times cannot be given for it")
     if trace:
         out.setdefault(_trace.NAME, None)
@@ -245,29 +245,29 @@ def _times(name, times):
 
 def resampled(output):
     """Whether a sweep keeps the values at common times. Rows of several keys stay the rows of a table."""
-    return output["series"] and not output["keys"]
+    return output.series and not output.key_columns
 
 
 def value_columns(output):
     """The columns of a series that can be resampled: all but time."""
     return [
         c
-        for c in output["columns"]
-        if c["name"] != "time" and c["type"] in ("double", "int", "bool", "choice")
+        for c in output.columns
+        if c.name != "time" and c.type in ("double", "int", "bool", "choice")
     ]
 
 
 def resample(model, block, name, times):
     """Replace the raw rows of a series by its values at these times: {column: (points, reps, times)}."""
     rows, offsets = block.outputs.pop(name)
-    for column in model.outputs[name]["columns"]:
-        if column["type"] == "histogram":  # not resampled, and its cells are not kept
+    for column in model.outputs[name].columns:
+        if column.type == "histogram":  # not resampled, and its cells are not kept
             rows = rows.copy()
-            rows[column["name"]] = np.zeros((), rows.dtype[column["name"]])
+            rows[column.name] = np.zeros((), rows.dtype[column.name])
     shape = (*block.metrics.shape, len(times))
     block.series[name] = {
-        column["name"]: np.asarray(
-            _core.resample(model.name, name, rows, offsets, column["name"], times)
+        column.name: np.asarray(
+            _core.resample(model.name, name, rows, offsets, column.name, times)
         ).reshape(shape)
         for column in value_columns(model.outputs[name])
     }
@@ -289,7 +289,7 @@ def finish_series(model, blocks, keep, points, reps):
             grid = np.linspace(0.0, end, grid or GRID_POINTS)
         result[name] = {"time": grid}
         for column in value_columns(model.outputs[name]):
-            result[name][column["name"]] = np.full((points, reps, len(grid)), np.nan)
+            result[name][column.name] = np.full((points, reps, len(grid)), np.nan)
         for block in blocks:
             if name in block.outputs:
                 resample(model, block, name, grid)

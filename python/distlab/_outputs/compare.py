@@ -13,6 +13,7 @@ import numpy as np
 
 from distlab._base import codes, grid, intervals, units
 from distlab._base.checks import boolean, need, real, short, text_table, unknown
+from distlab._base.descriptors import Field
 from distlab._outputs.layout import Origin, Stored, fitted
 from distlab._outputs.results import STATS, Sweep
 
@@ -62,15 +63,15 @@ class Comparison(Stored):
         origin = Origin(self.model, version, "a pickled comparison").after(self.origin)
         derived = origin.derivable(there)
         origin.metrics += dict.fromkeys(
-            c["metric"]
+            c.metric
             for c in columns
-            if c["name"] not in (*there, *derived) and c["metric"] not in origin.metrics
+            if c.name not in (*there, *derived) and c.metric not in origin.metrics
         )
         dtype = np.dtype([(name, np.float64) for name in columns.names])
         every = (fitted(array, dtype, base=np.nan) for array in (self._a, self._b, *self._points))
         self._a, self._b, *points = every
         for name, code in derived.items():
-            choices = self.model.column(code)["choices"]
+            choices = self.model.column(code).choices
             for runs, point in zip((self._a, self._b), points, strict=True):
                 runs[name] = codes.outcomes(runs[code], choices) if choices else runs[code]
                 with np.errstate(invalid="ignore"):
@@ -79,7 +80,7 @@ class Comparison(Stored):
 
     def field(self, name):
         """The description of a dimension (dict)."""
-        return self._about.get(name) or {"name": name, "unit": None, "display": None, "doc": name}
+        return Field(self._about.get(name) or {"name": name, "unit": None, "display": None, "doc": name})
 
     def column(self, name):
         """The description of a column (dict)."""
@@ -102,7 +103,7 @@ class Comparison(Stored):
     def means(self, column):
         """The values of the baseline (shape ``shape[1:]``) and of the variants (shape ``shape``) for a
         column."""
-        name = self.column(column)["name"]
+        name = self.column(column).name
         codes.warn_of_mean(self.column(name))
         base, value = self._points
         return base[name].copy(), value[name].copy()
@@ -117,7 +118,7 @@ class Comparison(Stored):
         return (d["low"] > 0) | (d["high"] < 0)
 
     def _each(self, what, column):
-        name = self.column(column)["name"]
+        name = self.column(column).name
         base, value = self.means(name)
         if (what, name) not in self._cache:
             with np.errstate(divide="ignore", invalid="ignore"):
@@ -149,7 +150,7 @@ class Comparison(Stored):
 
         Each has the coordinates, baseline, value, difference, low, high, ratio and differs.
         """
-        name = self.column(column or self.main_column)["name"]
+        name = self.column(column or self.main_column).name
         base, value = self.means(name)
         base = np.broadcast_to(base, self.shape).reshape(-1)
         d, r, hit = self.difference(name), self.ratio(name), self.differs(name).reshape(-1)
@@ -181,7 +182,7 @@ class Comparison(Stored):
 
     def summary(self, column=None):
         """The differences of a column as a text table, in display units."""
-        name = self.column(column or self.main_column)["name"]
+        name = self.column(column or self.main_column).name
         meta, lines = self.column(name) | {"choices": None}, []
         rows, same = self.table(name), "equal" if self.model.exact else "interval includes 0"
         for row in rows[:ROWS_SHOWN]:
@@ -209,7 +210,7 @@ class Comparison(Stored):
 
 def _trials(*sweeps):
     """The ratios that count at most one case in each run."""
-    ratios = [metric["name"] for metric in sweeps[0].model.metrics if metric["type"] == "ratio"]
+    ratios = [metric.name for metric in sweeps[0].model.metrics if metric.type == "ratio"]
     return frozenset(n for n in ratios if all(np.isin(s._metrics[n]["den"], (0, 1)).all() for s in sweeps))
 
 

@@ -46,7 +46,7 @@ def sweep_dataset(sweep):
         )
     array, data = sweep.array, {}
     for column in sweep.model.columns:
-        data[column["name"]] = (dims, np.ascontiguousarray(array[column["name"]]), _attrs(column))
+        data[column.name] = (dims, np.ascontiguousarray(array[column.name]), _attrs(column))
     _add_series(sweep, dims, data, coords)
     attrs = {name: value for name, value in _plain(sweep.provenance).items() if name not in OF_ONE_PART}
     return xarray.Dataset(data, coords, attrs)
@@ -61,8 +61,8 @@ def _add_series(sweep, dims, data, coords):
         coords[time] = (time, columns["time"], {"units": "s", "long_name": "Simulated time."})
         known = block.value_columns(sweep.model.outputs[name])
         for column in known:
-            label = column["name"] if column["name"] not in data else f"{name}_{column['name']}_series"
-            data[label] = ((*dims, time), columns[column["name"]], _attrs(column))
+            label = column.name if column.name not in data else f"{name}_{column.name}_series"
+            data[label] = ((*dims, time), columns[column.name], _attrs(column))
 
 
 def sweep_frame(sweep, per):
@@ -108,7 +108,7 @@ def _with_names(sweep, columns, per):
     out = {}
     for name, values in columns.items():
         out[name] = values
-        choices = sweep.column(name)["choices"] if name in sweep.model.columns else None
+        choices = sweep.column(name).choices if name in sweep.model.columns else None
         if choices and per == "rep":
             codes, which = np.unique(values, return_inverse=True)
             texts = [cells.choice_text(code, choices) for code in codes]
@@ -131,10 +131,10 @@ def _output_frame(sweep, output):
         columns = {"rep": np.tile(np.repeat(np.arange(sweep.reps), times), sweep.points)}
         columns["time"] = np.tile(series["time"], rows)
         columns |= {name: values.reshape(-1) for name, values in series.items() if name != "time"}
-    about = {column["name"]: column for column in sweep.model.outputs[output]["columns"]}
+    about = {column.name: column for column in sweep.model.outputs[output].columns}
     for name, values in columns.items():
-        if name in about and about[name]["choices"] and about[name]["type"] == "choice":
-            known = np.array([*about[name]["choices"], ""])
+        if name in about and about[name].choices and about[name].type == "choice":
+            known = np.array([*about[name].choices, ""])
             codes = np.asarray(values, float)
             columns[name] = known[np.where(codes >= 0, codes, -1).astype(int)]
     return pandas.DataFrame({dim: values[point] for dim, values in places.items()} | columns)
@@ -151,10 +151,10 @@ def to_netcdf(result, path):
 def run_dataset(run):
     """The Dataset of a run; see Run.dataset."""
     xarray = need("xarray", "sweep")
-    data = {column["name"]: ((), run.metrics[column["name"]], _attrs(column)) for column in run.model.columns}
+    data = {column.name: ((), run.metrics[column.name], _attrs(column)) for column in run.model.columns}
     for name, rows in run.series.items():
         for column in block.value_columns(run.model.outputs[name]):
-            data[f"{name}_{column['name']}"] = (f"time_{name}", rows[column["name"]], _attrs(column))
+            data[f"{name}_{column.name}"] = (f"time_{name}", rows[column.name], _attrs(column))
     coords = {
         f"time_{name}": (f"time_{name}", rows["time"], {"units": "s", "long_name": "Simulated time."})
         for name, rows in run.series.items()
@@ -168,13 +168,13 @@ def run_frame(run):
     theory = run.theory
     rows = [
         {
-            "column": c["name"],
-            "value": run.metrics[c["name"]],
-            "unit": c["unit"] or "",
-            "theory": theory.get(c["name"], np.nan),
-            "doc": c["doc"],
+            "column": c.name,
+            "value": run.metrics[c.name],
+            "unit": c.unit or "",
+            "theory": theory.get(c.name, np.nan),
+            "doc": c.doc,
         }
-        | ({"name": cells.choice_text(run.metrics[c["name"]], c["choices"])} if c["choices"] else {})
+        | ({"name": cells.choice_text(run.metrics[c.name], c.choices)} if c.choices else {})
         for c in run.model.columns
     ]
     return pandas.DataFrame(rows).set_index("column")

@@ -78,12 +78,12 @@ def _check_alike(parts: tuple[Sweep, ...]) -> None:
                     f"join: the parts differ in their {name}: {mine or 'none'}, {other or 'none'}"
                 )
         for field in first.model.fields:
-            if field["name"] in first._varied and field["name"] in part._varied:
+            if field.name in first._varied and field.name in part._varied:
                 continue
             texts = [params.written(p.model, field, p._rows[0], p._pool) for p in (first, part)]
             if texts[0] != texts[1]:
                 raise ValueError(
-                    f"join: the parts have different values of {field['name']}, which is not a dimension of "
+                    f"join: the parts have different values of {field.name}, which is not a dimension of "
                     "both; select with a list, such as sel(servers=[1]), to keep a dimension"
                 )
 
@@ -207,8 +207,8 @@ class _Joined:
         metrics, base = self._take("_metrics"), 0
         for k, part in enumerate(self.parts):
             for metric in part.model.metrics:
-                if metric["type"] == "histogram":
-                    metrics[metric["name"]]["at"][self.owner == k] += np.uint64(base)
+                if metric.type == "histogram":
+                    metrics[metric.name]["at"][self.owner == k] += np.uint64(base)
             base += part._buckets.size
         return block.ordered(self.parts[0].model, metrics, np.concatenate([p._buckets for p in self.parts]))
 

@@ -18,6 +18,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import codes
+from distlab._base.descriptors import Field
 from distlab._inputs.model import Model
 from distlab._outputs import block
 
@@ -77,51 +78,51 @@ def _copy_fields(source: np.ndarray, goal: np.ndarray) -> None:
 def numbers(model: Model) -> dict[str, Any]:
     """The names behind the numbers of choices and flags: {"params": {field: names}, "inputs" and "outputs":
     {table: {column: names}}}."""
-    tables = {field["name"]: field["table"]["columns"] for field in model.fields if field["type"] == "table"}
+    tables = {field.name: field.table.columns for field in model.fields if field.type == "table"}
     return {
         "params": _named(model.fields),
         "inputs": {name: _named(columns) for name, columns in tables.items()},
-        "outputs": {output["name"]: _named(output["columns"]) for output in model.outputs},
+        "outputs": {output.name: _named(output.columns) for output in model.outputs},
     }
 
 
-def blank(model: Model, field: dict[str, Any]) -> np.ndarray:
+def blank(model: Model, field: Field) -> np.ndarray:
     """A blank row of the table of a parameter."""
-    return np.array(field["table"]["empty"])
+    return np.array(field.table.empty)
 
 
 def filled(model: Model, rows: np.ndarray, pool: Sequence[np.ndarray]) -> list[str]:
     """The columns of input tables that are not completely blank: "classes.weight"."""
     out = []
     for field in model.fields:
-        if field["type"] == "table":
-            refs = rows[field["name"]]
+        if field.type == "table":
+            refs = rows[field.name]
             nothing, used = packed(blank(model, field)), set()
             for k in np.unique(refs["table"][refs["count"] > 0]).tolist():
                 table = packed(pool[k])
                 same = {name: nothing[name].tobytes() * len(table) for name in nothing.dtype.names or ()}
                 used |= {name for name, cells in same.items() if table[name].tobytes() != cells}
-            out += [f"{field['name']}.{name}" for name in (nothing.dtype.names or ()) if name in used]
+            out += [f"{field.name}.{name}" for name in (nothing.dtype.names or ()) if name in used]
     return out
 
 
-def _named(fields: Iterable[dict[str, Any]]) -> dict[str, list[str]]:
-    return {field["name"]: list(field["choices"]) for field in fields if field["choices"]}
+def _named(fields: Iterable[Field]) -> dict[str, list[str]]:
+    return {field.name: list(field.choices) for field in fields if field.choices}
 
 
-def _kept(field: dict[str, Any], old: Sequence[str] | None) -> bool:
+def _kept(field: Field, old: Sequence[str] | None) -> bool:
     """Whether the numbers of a choice still have the same meaning."""
-    return old is None or not field["choices"] or list(old) == list(field["choices"][: len(old)])
+    return old is None or not field.choices or list(old) == list(field.choices[: len(old)])
 
 
 def _renumbered(
-    values: np.ndarray, field: dict[str, Any], old: Sequence[str]
+    values: np.ndarray, field: Field, old: Sequence[str]
 ) -> tuple[np.ndarray, list[str]]:
     """The values of a choice or of flags with the numbers of this version, and the unknown names in them."""
-    new = field["choices"]
+    new = field.choices
     if _kept(field, old):
         return values, []
-    if field["type"] == "flags":
+    if field.type == "flags":
         out = np.zeros_like(values)
         here = [name for bit, name in enumerate(old) if (values >> bit & 1).any()]
         for name in here:
@@ -206,44 +207,44 @@ class Origin:
         return self._with_names(out, self.model.fields, self._names.get("params", {}))
 
     def _with_names(
-        self, rows: np.ndarray, fields: Iterable[dict[str, Any]], old: dict[str, Any]
+        self, rows: np.ndarray, fields: Iterable[Field], old: dict[str, Any]
     ) -> np.ndarray:
         """The rows with the numbers of this version for choices; an unknown name that is used is an error."""
         for field in fields:
-            if not _kept(field, old.get(field["name"])):
-                rows[field["name"]], strange = _renumbered(rows[field["name"]], field, old[field["name"]])
+            if not _kept(field, old.get(field.name)):
+                rows[field.name], strange = _renumbered(rows[field.name], field, old[field.name])
                 if strange:
-                    raise self._unknown(f"{field['name']} = {strange[0]}")
+                    raise self._unknown(f"{field.name} = {strange[0]}")
         return rows
 
     def pool(self, arrays: Sequence[np.ndarray], rows: np.ndarray) -> list[np.ndarray]:
         """The tables that the converted rows refer to: samples, parts of mixtures, rows of input tables."""
         out: list[Any] = [None] * len(arrays)
         for field in self.model.fields:
-            if field["type"] == "table":
-                refs = rows[field["name"]]
+            if field.type == "table":
+                refs = rows[field.name]
                 for k in np.unique(refs["table"][refs["count"] > 0]).tolist():
                     out[k] = self._input(field, arrays[k])
         return [self._other(array) if made is None else made for array, made in zip(arrays, out, strict=True)]
 
-    def _input(self, field: dict[str, Any], array: np.ndarray) -> np.ndarray:
+    def _input(self, field: Field, array: np.ndarray) -> np.ndarray:
         """The rows of an input table; new columns are blank."""
-        about, there = field["table"], array.dtype.names or ()
+        about, there = field.table, array.dtype.names or ()
         for name in there:
-            if name not in about["dtype"].names:
-                if self._changed is None or f"{field['name']}.{name}" in self._changed:
-                    raise self._unknown(f"the column {name} of {field['name']}")
-                self._leave(f"column {name} of {field['name']} (blank)")
+            if name not in (about.dtype.names or ()):
+                if self._changed is None or f"{field.name}.{name}" in self._changed:
+                    raise self._unknown(f"the column {name} of {field.name}")
+                self._leave(f"column {name} of {field.name} (blank)")
         base = blank(self.model, field)
-        old = self._names.get("inputs", {}).get(field["name"], {})
-        return self._with_names(fitted(array, about["dtype"], base), about["columns"], old)
+        old = self._names.get("inputs", {}).get(field.name, {})
+        return self._with_names(fitted(array, about.dtype, base), about.columns, old)
 
     def _other(self, array: np.ndarray) -> np.ndarray:
         """Samples, parts of mixtures, or rows that are not used."""
         names = array.dtype.names
         if names is None:
             return array
-        tables = [field["table"]["dtype"] for field in self.model.fields if field["type"] == "table"]
+        tables = [field.table.dtype for field in self.model.fields if field.type == "table"]
         for dtype in (_core.PART_DTYPE, *tables):
             if names == dtype.names:
                 return fitted(array, dtype)
@@ -257,7 +258,7 @@ class Origin:
                 self._leave(f"metric {name}")
         out, derived = fitted(array, self.model.metrics_dtype), self.derivable(there)
         for name, code in derived.items():
-            choices = self.model.metrics[code]["choices"]
+            choices = self.model.metrics[code].choices
             if choices:
                 values = codes.outcomes(out[code], choices)
                 out[name]["num"], out[name]["den"] = values == 1, ~np.isnan(values)
@@ -273,7 +274,7 @@ class Origin:
             name: code
             for name, code in codes.VERDICTS.items()
             if name in self.model.metrics and name not in there and code in recorded
-            and self.model.metrics[name]["type"] == "ratio"
+            and self.model.metrics[name].type == "ratio"
         }  # fmt: skip
 
     def knows(self, output: str) -> bool:
@@ -284,7 +285,7 @@ class Origin:
 
     def _cells(self, output: str, array: np.ndarray) -> dict[str, np.ndarray]:
         """The recorded columns of an output, without those that this version does not know."""
-        fields = {column["name"]: column for column in self.model.outputs[output]["columns"]}
+        fields = {column.name: column for column in self.model.outputs[output].columns}
         old, cells = self._names.get("outputs", {}).get(output, {}), {}
         for name in array.dtype.names or ():
             column, strange = array[name], name not in fields and name not in ROW
@@ -308,7 +309,7 @@ class Origin:
 
     def output(self, output: str, array: np.ndarray) -> np.ndarray:
         """Rows of an output in the layout of the core; `without` removes columns that were not recorded."""
-        out = np.zeros(array.shape, self.model.outputs[output]["dtype"])
+        out = np.zeros(array.shape, self.model.outputs[output].dtype)
         cells = self._cells(output, array)
         for name in out.dtype.names:
             if name in cells:
@@ -326,7 +327,7 @@ class Origin:
 
     def series(self, output: str, columns: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
         """The recorded columns of a series: {name: values}."""
-        known = ["time", *(column["name"] for column in block.value_columns(self.model.outputs[output]))]
+        known = ["time", *(column.name for column in block.value_columns(self.model.outputs[output]))]
         for name in columns:
             if name not in known:
                 self._leave(f"column {name} of {output}")
@@ -348,7 +349,7 @@ class Origin:
     @property
     def unrecorded(self) -> tuple[str, ...]:
         """The columns that were not recorded."""
-        return tuple(row["name"] for row in self.model.columns if row["metric"] in self.metrics)
+        return tuple(row.name for row in self.model.columns if row.metric in self.metrics)
 
     def remarks(self) -> list[str]:
         """The differences as sentences."""
@@ -395,7 +396,7 @@ class Stored:
     @property
     def main_column(self) -> str:
         """The column shown first: the model's, or else the first one that was recorded and has a value."""
-        every = (self.model.main_column, *(row["name"] for row in self.model.columns if not row["choices"]))
+        every = (self.model.main_column, *(row.name for row in self.model.columns if not row.choices))
         known = [name for name in every if name not in self.unrecorded] or every[:1]
         return next((name for name in known if self._has_values(name)), known[0])
 

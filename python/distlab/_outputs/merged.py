@@ -27,9 +27,9 @@ def column(sweep: Any, name: str, confidence: float | None, *, asked: bool = Tru
     """
     names = sweep.model.columns.names
     about = sweep.model.column(name)
-    if asked and (sweep.reps > 1 or about.get("instead")):
+    if asked and (sweep.reps > 1 or about.instead):
         codes.warn_of_mean(about)
-    k = names.index(about["name"])
+    k = names.index(about.name)
     first, end = (0, len(names)) if sweep._metrics.size <= FEW_ROWS else (k, k + 1)
     return _remembered(sweep, k, first, end, confidence)
 

@@ -50,7 +50,7 @@ SIGNALS = {
 
 def tables_of(model: Any, signal: str) -> list[str]:
     """The output tables that a run has to keep for a signal."""
-    if any(column["name"] == "side" for column in model.outputs.get("spans", {}).get("columns", ())):
+    if "spans" in model.outputs and any(column.name == "side" for column in model.outputs["spans"].columns):
         one_of("signal", signal, ["traces"])  # a tracing pipeline stores nothing else
         return ["spans"]
     if not all(name in model.outputs for one in SIGNALS.values() for name in one.tables):

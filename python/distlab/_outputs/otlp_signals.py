@@ -17,6 +17,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import names
 from distlab._base.checks import warn
+from distlab._base.descriptors import Field
 
 Place = tuple[int, int]  # service (-1: the clients) and replica (-1: the service as a whole)
 Item = tuple[Place, dict[str, Any]]
@@ -183,13 +184,13 @@ def metrics(source: Source) -> Iterator[Item]:
         places: dict[Place, list[int]] = {}
         for k, (service, replica) in enumerate(zip(*keys, strict=True)):
             places.setdefault((service, replica), []).append(k)
-        others = ("time", *PLACE, *output["keys"])
+        others = ("time", *PLACE, *output.key_columns)
         for place, mine in places.items():
             own = rows[mine]
             ends = [source.time(time + interval) for time in own["time"].tolist()]
-            for column in (c for c in output["columns"] if c["name"] not in others):
+            for column in (c for c in output.columns if c.name not in others):
                 head, kind, about, points = _metric(run, table, column, own)
-                head["name"] = f"distlab.{prefix}.{column['name']}"
+                head["name"] = f"distlab.{prefix}.{column.name}"
                 since = {} if kind == "gauge" else {"startTimeUnixNano": source.time(float(own["time"][0]))}
                 for end, point in zip(ends, points, strict=True):
                     if point is not None:
@@ -197,18 +198,18 @@ def metrics(source: Source) -> Iterator[Item]:
                         yield place, head | {kind: data}
 
 
-def _metric(run: Any, table: str, column: dict[str, Any], rows: np.ndarray) -> tuple[Any, str, Any, Any]:
+def _metric(run: Any, table: str, column: Field, rows: np.ndarray) -> tuple[Any, str, Any, Any]:
     """Unit and description of a column, its kind of metric, the members of that kind, and its values."""
-    values, cumulative = rows[column["name"]], {"aggregationTemporality": CUMULATIVE}
-    unit = column["unit"] or ("1" if column["type"] == "ratio" else "")
-    head = {"unit": unit, "description": column["doc"]}
-    if column["type"] == "histogram":
-        return head, "exponentialHistogram", cumulative, _histograms(run, table, column["name"], rows)
-    if column["type"] == "ratio" and column["unit"] == "1/s":  # a back end derives rates from counters
-        head = {"unit": "{request}", "description": column["doc"].replace(" per second", "")}
+    values, cumulative = rows[column.name], {"aggregationTemporality": CUMULATIVE}
+    unit = column.unit or ("1" if column.type == "ratio" else "")
+    head = {"unit": unit, "description": column.doc}
+    if column.type == "histogram":
+        return head, "exponentialHistogram", cumulative, _histograms(run, table, column.name, rows)
+    if column.type == "ratio" and column.unit == "1/s":  # a back end derives rates from counters
+        head = {"unit": "{request}", "description": column.doc.replace(" per second", "")}
         totals = ({"asInt": str(round(total))} for total in np.cumsum(values["num"]).tolist())
         return head, "sum", cumulative | {"isMonotonic": True}, totals
-    if column["type"] == "ratio":
+    if column.type == "ratio":
         with np.errstate(invalid="ignore", divide="ignore"):
             values = values["num"] / values["den"]
     return head, "gauge", {}, ({"asDouble": float(v)} if math.isfinite(v) else None for v in values.tolist())

@@ -10,6 +10,7 @@ from typing import Any
 
 import numpy as np
 
+from distlab._base.descriptors import Column
 from distlab._base.files import write_text
 
 Labels = dict[str, str]
@@ -72,32 +73,32 @@ def _name(prefix: str, name: str, unit: str | None) -> str:
 
 
 def _metrics(run: Any, labels: Labels) -> Iterator[str]:
-    histograms = {column["metric"] for column in run.model.columns if column["part"] == "quantile"}
+    histograms = {column.metric for column in run.model.columns if column.part == "quantile"}
     for column in run.model.columns:
-        value = run[column["name"]]
-        if column["metric"] in histograms:
-            if column["part"] == "mean":
+        value = run[column.name]
+        if column.metric in histograms:
+            if column.part == "mean":
                 yield from _histogram(run, column, labels)
             continue
-        name = _name("distlab", column["name"], column["unit"])
-        yield _head(name, "gauge", column["doc"])
-        if column["choices"]:
-            for code, choice in enumerate(column["choices"]):
+        name = _name("distlab", column.name, column.unit)
+        yield _head(name, "gauge", column.doc)
+        if column.choices:
+            for code, choice in enumerate(column.choices):
                 yield _sample(name, _with(labels, "state", choice), value in (code, choice))
         else:
             yield _sample(name, labels, value)
 
 
-def _histogram(run: Any, mean: Mapping[str, Any], labels: Labels) -> Iterator[str]:
+def _histogram(run: Any, mean: Column, labels: Labels) -> Iterator[str]:
     """A value less than 1 % above a bound may count as below it: that is the resolution of the run."""
-    name = _name("distlab", mean["metric"], mean["unit"])
-    edges, counts = run.histogram(mean["metric"])
+    name = _name("distlab", mean.metric, mean.unit)
+    edges, counts = run.histogram(mean.metric)
     below = np.concatenate([[0], np.cumsum(counts, dtype=float)])
-    yield _head(name, "histogram", mean["doc"])
-    for bound in [*(SECONDS if mean["unit"] == "s" else NUMBERS), math.inf]:
+    yield _head(name, "histogram", mean.doc)
+    for bound in [*(SECONDS if mean.unit == "s" else NUMBERS), math.inf]:
         count = below[np.searchsorted(edges[:-1], bound, side="right")]
         yield _sample(f"{name}_bucket", _with(labels, "le", _number(bound)), count)
-    yield _sample(f"{name}_sum", labels, run[mean["name"]] * below[-1] if below[-1] else 0)
+    yield _sample(f"{name}_sum", labels, run[mean.name] * below[-1] if below[-1] else 0)
     yield _sample(f"{name}_count", labels, below[-1])
 
 
@@ -105,17 +106,17 @@ def _tables(run: Any, labels: Labels) -> Iterator[str]:
     """Kept tables with one row for each service, node or the like; its name or number becomes a label."""
     for table in run.tables:
         about = run.model.outputs[table]
-        if about["series"] or len(about["keys"]) != 1 or not about.get("expanded"):
+        if about.series or len(about.key_columns) != 1 or not about.expanded:
             continue
-        key, rows = about["columns"][0], run.table(table)
-        names = dict(enumerate(key["choices"] or ()))
-        given = run.params.get(key["rows_of"]) if key["rows_of"] else None
+        key, rows = about.columns[0], run.table(table)
+        names = dict(enumerate(key.choices))
+        given = run.params.get(key.rows_of) if key.rows_of else None
         if given is not None and "name" in given.dtype.names:
             names = dict(enumerate(given["name"].tolist()))
-        places = [_with(labels, key["name"], str(names.get(k) or k)) for k in rows[key["name"]].tolist()]
-        for column in about["expanded"][1:]:
-            if rows.dtype[column["name"]].kind in "fiub":
-                name = _name(f"distlab_{table}", column["name"], column["unit"])
-                yield _head(name, "gauge", column["doc"])
-                for place, value in zip(places, rows[column["name"]].tolist(), strict=True):
+        places = [_with(labels, key.name, str(names.get(k) or k)) for k in rows[key.name].tolist()]
+        for column in about.expanded[1:]:
+            if rows.dtype[column.name].kind in "fiub":
+                name = _name(f"distlab_{table}", column.name, column.unit)
+                yield _head(name, "gauge", column.doc)
+                for place, value in zip(places, rows[column.name].tolist(), strict=True):
                     yield _sample(name, place, value)

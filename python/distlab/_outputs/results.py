@@ -8,6 +8,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import grid
 from distlab._base.checks import Named, is_nan, short, unknown
+from distlab._base.descriptors import Field
 from distlab._base.late import public
 from distlab._inputs import params as _params
 from distlab._outputs import merged, parts
@@ -81,7 +82,7 @@ class Sweep(Stored):
     def field(self, name):
         """The description of a dimension or parameter: a dict with name, unit, display, doc and others."""
         if isinstance(name, str) and name in self.about:
-            return dict(self.model.fields.get(name) or {}, **self.about[name])
+            return Field(self.model.fields.get(name) or {}, **self.about[name])
         return self.model.field(name)
 
     def column(self, name):
@@ -93,9 +94,9 @@ class Sweep(Stored):
         """All parameters that do not vary (SI units; None: off)."""
         row = self._rows[0]
         return {
-            f["name"]: _params.decode(self.model, f, row, self._pool)
+            f.name: _params.decode(self.model, f, row, self._pool)
             for f in self.model.fields
-            if f["name"] not in self._varied
+            if f.name not in self._varied
         }
 
     @property
@@ -251,7 +252,7 @@ class Sweep(Stored):
 
         Returns None if the model has no closed form for this column. ``why_no_theory`` gives the reasons.
         """
-        name = self.model.column(column)["name"]
+        name = self.model.column(column).name
         if name not in self.model.theory_columns:
             return None
         if "theory" not in self._cache:
@@ -267,7 +268,7 @@ class Sweep(Stored):
 
     def why_no_theory(self, column: str) -> np.ndarray:
         """Why ``theory`` is NaN for a column: sentences in the shape ``shape``, empty where it is not."""
-        return _theory.of_sweep(self, self.model.column(column)["name"])
+        return _theory.of_sweep(self, self.model.column(column).name)
 
     @property
     def series(self):

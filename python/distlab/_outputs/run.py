@@ -70,7 +70,7 @@ class OneRow(Stored):
     @property
     def params(self):
         """All parameters by name (SI units; None: off)."""
-        return {f["name"]: _params.decode(self.model, f, self._row, self._pool) for f in self.model.fields}
+        return {f.name: _params.decode(self.model, f, self._row, self._pool) for f in self.model.fields}
 
     @property
     def changed(self):
@@ -130,7 +130,7 @@ class Run(OneRow):
 
     def _read(self):
         """Set the attributes that are computed from the struct of metrics and the kept tables."""
-        series = {name: rows for name, rows in self.tables.items() if self.model.outputs[name]["series"]}
+        series = {name: rows for name, rows in self.tables.items() if self.model.outputs[name].series}
         self.series = Named("kept series", series)
         self._columns = self._columns_of(self._metrics, self._buckets)
         names = self._columns.dtype.names
@@ -152,7 +152,7 @@ class Run(OneRow):
         )
 
     def __getitem__(self, name):
-        return self.metrics[self.model.column(name)["name"]]
+        return self.metrics[self.model.column(name).name]
 
     def __dir__(self):
         return [*super().__dir__(), *self.metrics]
@@ -169,7 +169,7 @@ class Run(OneRow):
 
     def why_no_theory(self, column: str) -> str:
         """Why ``theory`` has no value for a column: a sentence, which is empty if it has one."""
-        return _theory.sentence(self.model, self.theory.missing(), self.model.column(column)["name"])
+        return _theory.sentence(self.model, self.theory.missing(), self.model.column(column).name)
 
     @property
     def provenance(self):
@@ -190,7 +190,7 @@ class Run(OneRow):
         Returns a dict with mean, low, high, se (standard error) and n. Only estimates have an interval, from
         batch means; for other columns low, high and se are NaN.
         """
-        name = self.model.column(column)["name"]
+        name = self.model.column(column).name
         codes.warn_of_mean(self.model.column(name))
         every = _core.merge(
             self.model.name,
@@ -254,14 +254,14 @@ class Run(OneRow):
         """
         run = self._with_tables(list(_block.parse_keep(self.model, [name])))
         rows = run.tables[name]
-        if not self.model.outputs[name].get("expanded"):
+        if not self.model.outputs[name].expanded:
             return rows
         cells = (run._cells or {}).get(name, np.zeros(0, np.uint64))
         return _core.columns(self.model.name, rows, cells, name)
 
     def _with_tables(self, names):
         """This run if it has these tables with the cells of their histograms, otherwise its replay."""
-        types = {column["type"] for name in names for column in self.model.outputs[name]["columns"]}
+        types = {column.type for name in names for column in self.model.outputs[name].columns}
         if set(names) <= set(self.tables) and (self._cells is not None or "histogram" not in types):
             return self
         again, without = self.replay(keep=names), self.origin.metrics if self.origin else ()
@@ -309,8 +309,8 @@ class Run(OneRow):
         """(times in s, values, description of the column) of a kept series, or of one of its columns."""
         for output, rows in self.series.items():
             for column in _block.value_columns(self.model.outputs[output]):
-                if isinstance(name, str) and name in (output, column["name"], f"{output}_{column['name']}"):
-                    return rows["time"], rows[column["name"]], column
+                if isinstance(name, str) and name in (output, column.name, f"{output}_{column.name}"):
+                    return rows["time"], rows[column.name], column
         raise unknown("kept series", name, list(self.series))
 
     def replay(self, *, keep=None, trace=False, budget=None, token=None):
@@ -401,7 +401,7 @@ def _summary(run):
     theory, rows = run.theory, []
     for name, value in run.metrics.items():
         column = run.column(name)
-        about = {"low": value, "high": value} if column["choices"] else run.stats(name)
+        about = {"low": value, "high": value} if column.choices else run.stats(name)
         text = units.interval_text(value, about["low"], about["high"], column)
         rows.append((name, text, units.value_text(theory[name], column) if name in theory else ""))
     header = ("column", "value", "closed form" if theory else "")

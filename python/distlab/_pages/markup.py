@@ -10,6 +10,7 @@ from html import escape
 from typing import Any
 
 from distlab._base import units
+from distlab._base.descriptors import Column, Field
 
 BYTES_MAX = 8000
 _STYLE = (
@@ -75,6 +76,6 @@ def _fit(build: Callable[[int], str], levels: Sequence[int]) -> str:
     return page
 
 
-def _unit_note(field: Any) -> str:
+def _unit_note(field: Field | Column) -> str:
     unit = units.field_unit(field)
     return f" <span class=q>({_text(unit)})</span>" if unit else ""

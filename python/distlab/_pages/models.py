@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from distlab._base import units
+from distlab._base.descriptors import DescribedModel, Field
 from distlab._pages.markup import _block, _code, _fit, _Number, _prose, _quiet, _table, _text, _unit_note
 
 
@@ -40,24 +41,24 @@ def models_html(models: Iterable[Any]) -> str:
     return _fit(build, [len(models), 60, 40, 25, 10])
 
 
-def _range(field: Any) -> str:
+def _range(field: Field) -> str:
     """What a parameter accepts, in display units."""
-    kind = field["type"]
+    kind = field.type
     if kind in ("choice", "flags"):
-        return ", ".join(_text(c) for c in field["choices"])
+        return ", ".join(_text(c) for c in field.choices)
     if kind == "bool":
         return "true, false"
     if kind in ("table", "model", "phrase"):
         return "text" if kind == "phrase" else f"a {kind}"
-    low, high = field.get("min"), field.get("max")
-    if low is None or high is None or math.isnan(low) or math.isnan(high):
+    low, high = field.min, field.max
+    if math.isnan(low) or math.isnan(high):
         return "a distribution" if kind == "distribution" else ""
     scale = units.field_factor(field)
     text = f"{units.number(low * scale)} … {units.number(high * scale)}"
     return f"mean {text}" if kind == "distribution" else text
 
 
-def model_html(model: Any) -> str:
+def model_html(model: DescribedModel) -> str:
     """A model: description, parameters with unit, default and range, metrics, output tables, bugs and source.
 
     If this is too long, the following is left out, in this order: descriptions of metrics, long descriptions
@@ -70,13 +71,13 @@ def model_html(model: Any) -> str:
         shown = list(model.fields)[: 40 if level == 6 else None]
         rows, group = [], None
         for field in shown:
-            if field.get("group") and field["group"] != group:
-                group = field["group"]
+            if field.group and field.group != group:
+                group = field.group
                 if level < 5:
                     rows.append((f"<i>{_text(group)}</i>", "", "", "")[: 4 if docs else 3])
-            default = units.value_text(field["default"], field)
-            row = [_code(field["name"]), _text(default, 60), _range(field) + _unit_note(field)]
-            rows.append((*row, _prose(field["doc"], docs)) if docs else tuple(row))
+            default = units.value_text(field.default, field)
+            row = [_code(field.name), _text(default, 60), _range(field) + _unit_note(field)]
+            rows.append((*row, _prose(field.doc, docs)) if docs else tuple(row))
         head = ("parameter", "default", "accepts", "meaning")[: 4 if docs else 3]
         more = len(model.fields) - len(shown)
         rest = f"and {more} more parameters; " if more > 0 else ""
@@ -98,14 +99,14 @@ def model_html(model: Any) -> str:
 
 def _metrics(model: Any, docs: int) -> str:
     if not docs:
-        names = ", ".join(_code(m["name"]) for m in list(model.metrics)[:40])
+        names = ", ".join(_code(m.name) for m in list(model.metrics)[:40])
         return f"<p>metrics: {names}</p>"
     closed = set(model.theory_columns)
     rows = [
         (
-            _code(m["name"]) + _unit_note(m),
-            _text(m["type"]) if m["type"] in ("histogram", "estimate") else "",
-            _prose(m["doc"], docs) + (" <i>closed form</i>" if _known(m["name"], closed) else ""),
+            _code(m.name) + _unit_note(m),
+            _text(m.type) if m.type in ("histogram", "estimate") else "",
+            _prose(m.doc, docs) + (" <i>closed form</i>" if _known(m.name, closed) else ""),
         )
         for m in model.metrics
     ]
@@ -123,9 +124,9 @@ def _extras(model: Any, docs: int) -> str:
     text = ""
     for word, rows in (("keep", model.outputs), ("bug", model.bugs)):
         items = [
-            f"{_code(r['name'])}" + (f" {_prose(r['doc'], docs)}" if docs else "")
+            f"{_code(r.name)}" + (f" {_prose(r.doc, docs)}" if docs else "")
             for r in rows
-            if r["name"] != "none"
+            if r.name != "none"
         ]
         if items:
             text += _quiet(f"<code>{word}=</code> " + "; ".join(items))

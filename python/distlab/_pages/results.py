@@ -11,6 +11,7 @@ from typing import Any
 import numpy as np
 
 from distlab._base import cells, codes, units
+from distlab._base.descriptors import Field
 from distlab._pages.markup import _block, _code, _fit, _Number, _prose, _quiet, _table, _text, _unit_note
 from distlab._pages.spark import curve, lines
 
@@ -38,13 +39,13 @@ def _histograms(model: Any, values: Any, theory: Any) -> str:
     """One row for each histogram: its mean, quantiles and maximum; closed forms below."""
     rows = []
     for metric in model.metrics:
-        if metric["type"] != "histogram":
+        if metric.type != "histogram":
             continue
         scale = units.field_factor(metric)
-        names = [f"{metric['name']}_{p}" for p in PARTS]
+        names = [f"{metric.name}_{p}" for p in PARTS]
         rows.append(
             (
-                _code(metric["name"]) + _unit_note(metric),
+                _code(metric.name) + _unit_note(metric),
                 *(_Number(units.number(values.get(n, math.nan) * scale)) for n in names),
             )
         )
@@ -74,20 +75,20 @@ def run_html(run: Any) -> str:
         rows, brief, docs = [], docs < 0, max(docs, 0)
         listed: dict[str, list[str]] = {"zero": [], "not measured": []}
         for metric in model.metrics:
-            if metric["type"] == "histogram" or metric["name"] not in values:
+            if metric.type == "histogram" or metric.name not in values:
                 continue
-            name, scale = metric["name"], units.field_factor(metric)
-            if brief and not metric["choices"] and (values[name] == 0 or math.isnan(values[name])):
+            name, scale = metric.name, units.field_factor(metric)
+            if brief and not metric.choices and (values[name] == 0 or math.isnan(values[name])):
                 listed["zero" if values[name] == 0 else "not measured"].append(name)
                 continue
-            if metric["choices"]:
+            if metric.choices:
                 cell = units.value_text(values[name], run.column(name))
             else:
                 inside = run.stats(name)
                 cell = units.with_interval(*(inside[key] * scale for key in ("mean", "low", "high")))
             row = [_code(name), _Number(cell), _text(units.field_unit(metric))]
             row += [_Number(_optional(theory.get(name, math.nan) * scale))] if closed else []
-            rows.append([*row, f"<span class=q>{_prose(metric['doc'], docs)}</span>"] if docs else row)
+            rows.append([*row, f"<span class=q>{_prose(metric.doc, docs)}</span>"] if docs else row)
         head = [
             "metric",
             _Number("value"),
@@ -123,11 +124,11 @@ def _dim_line(sweep: Any, dim: str) -> str:
     return f"{_code(dim)}{_unit_note(field)}: {len(values)} value{'s' if len(values) != 1 else ''}, {text}"
 
 
-def _field(sweep: Any, dim: str) -> Any:
+def _field(sweep: Any, dim: str) -> Field:
     try:
         return sweep.field(dim)
     except (KeyError, ValueError):
-        return {"name": dim}
+        return Field(name=dim)
 
 
 def main_columns(model: Any, limit: int | None = COLUMNS_SHOWN) -> list[str]:
@@ -135,23 +136,23 @@ def main_columns(model: Any, limit: int | None = COLUMNS_SHOWN) -> list[str]:
     a verdict only its code."""
     names, histograms = [model.headline[1]], 0
     for metric in model.metrics:
-        if metric["type"] == "histogram":
+        if metric.type == "histogram":
             histograms += 1
-            names += [f"{metric['name']}_mean", f"{metric['name']}_p99"] if histograms == 1 else []
-        elif codes.VERDICTS.get(metric["name"]) not in model.metrics.names:
-            names.append(metric["name"])
+            names += [f"{metric.name}_mean", f"{metric.name}_p99"] if histograms == 1 else []
+        elif codes.VERDICTS.get(metric.name) not in model.metrics.names:
+            names.append(metric.name)
     return list(dict.fromkeys(names))[:limit]
 
 
 def shown_columns(sweep: Any, limit: int = COLUMNS_SHOWN) -> list[str]:
     """The main columns that have a value at some point; a verdict as the column that is 1 for yes."""
     columns, found = map(sweep.column, main_columns(sweep.model, None)), []
-    every = list(dict.fromkeys(c["instead"] if codes.is_repeated(c) else c["name"] for c in columns))
+    every = list(dict.fromkeys(c.instead if codes.is_repeated(c) else c.name for c in columns))
     first = sweep._at([0]) if sweep.points > cells.MANY_POINTS else sweep  # which mostly tells
     for name in every:
-        recorded = sweep.column(name)["name"] not in sweep.unrecorded
+        recorded = sweep.column(name).name not in sweep.unrecorded
         has_values = (not np.isnan(part.mean(name)).all() for part in (first, sweep))
-        if recorded and (sweep.column(name)["choices"] or any(has_values)):
+        if recorded and (sweep.column(name).choices or any(has_values)):
             found.append(name)
         if len(found) == limit:
             break
@@ -205,7 +206,7 @@ def sweep_html(sweep: Any) -> str:
 
 def _spark(sweep: Any, name: str) -> str:
     """The first column along the longest dimension, with at most six lines for the other dimensions."""
-    if not sweep.dims or max(sweep.shape) < 3 or sweep.column(name)["choices"]:
+    if not sweep.dims or max(sweep.shape) < 3 or sweep.column(name).choices:
         return ""
     along = int(np.argmax(sweep.shape))
     scale = units.field_factor(sweep.column(name))
@@ -257,7 +258,7 @@ def _display(unit: str | None, size: float) -> str | None:
 def compare_html(comparison: Any) -> str:
     """A comparison: each difference with its interval and ratio, and whether the interval excludes 0."""
     about = comparison.column(comparison.main_column)
-    every = comparison.table(about["name"])
+    every = comparison.table(about.name)
     scale, dims = units.field_factor(about), list(comparison.dims)
 
     def build(count: int) -> str:
@@ -275,7 +276,7 @@ def compare_html(comparison: Any) -> str:
             )
         head = (
             *map(_code, dims),
-            _Number(_code(about["name"]) + _unit_note(about)),
+            _Number(_code(about.name) + _unit_note(about)),
             _Number("difference"),
             _Number("ratio"),
             "differs" if comparison.model.exact else "interval excludes 0",
@@ -317,7 +318,7 @@ def enumeration_html(walk: Any) -> str:
                 _Number(units.number(walk.expect(n) * units.field_factor(walk.column(n)), 6)),
             )
             for n in walk.metrics.dtype.names[: 4 * count]
-            if not walk.column(n)["choices"]
+            if not walk.column(n).choices
         ]
         more = len(table) - min(count, len(table))
         return _block(

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from distlab._base import labels, style, units
+from distlab._base.descriptors import Column, Field
 from distlab._plots.plan import Plan, make_lines, make_plan
 
 LOG_SPREAD = 100.0  # largest over smallest value that asks for a logarithmic axis
@@ -42,7 +43,7 @@ def _own(name: str, parts: Any) -> Series:
         ratios = np.diff(np.log(x))
         logx = bool(np.allclose(ratios, ratios[0], rtol=0.35))
     ticks = [units.number(float(v)) for v in x]
-    plan = Plan("x", {"name": "x"}, None, {}, [{"name": "y"}], x, True, ticks, [], logx, [])
+    plan = Plan("x", Field(name="x"), None, {}, [Column(name="y")], x, True, ticks, [], logx, [])
     return Series(name, x, y, y - below, y + above, None, plan)
 
 
@@ -57,10 +58,10 @@ def _split(value: Any) -> tuple[Any, str | None, Callable[[Any], Any] | None]:
 def _point(name: str, sweep: Any, column: str | None, change: Callable[[Any], Any] | None) -> Series:
     """A sweep of a single point."""
     field = sweep.column(column or sweep.model.main_column)
-    stats, scale = sweep.stats(field["name"]), units.field_factor(field)
+    stats, scale = sweep.stats(field.name), units.field_factor(field)
     parts = [np.atleast_1d(np.asarray(stats[key], float)) for key in ("mean", "low", "high")]
     mean, low, high = ((p if change is None else np.asarray(change(p), float)) * scale for p in parts)
-    plan = Plan("", {"name": ""}, None, {}, [field], np.zeros(1), False, [name], [], False, [])
+    plan = Plan("", Field(name=""), None, {}, [field], np.zeros(1), False, [name], [], False, [])
     return Series(name, np.zeros(1), mean, np.minimum(low, high), np.maximum(low, high), None, plan)
 
 
@@ -215,7 +216,7 @@ def runs(
     ((_, value),) = data.items() if isinstance(data, Mapping) else (("", data),)
     sweep, column, _ = _split(value)
     plan = make_plan(sweep, None, column, None, None)
-    name, scale = plan.columns[0]["name"], units.field_factor(plan.columns[0])
+    name, scale = plan.columns[0].name, units.field_factor(plan.columns[0])
     rows = np.asarray(sweep.array[name], dtype=float).reshape(len(plan.at), -1) * scale
     truth = sweep.theory(name)
     known = None if truth is None else np.asarray(truth, dtype=float).reshape(-1) * scale
@@ -328,16 +329,16 @@ def distribution(
     `data` maps a name to a run or sweep (its first histogram) or `(result, metric)`.
     """
     rows = data if isinstance(data, Mapping) else {"": data}
-    field: dict[str, Any] = {}
+    field = Field()
     seen: list[float] = []
     for k, (name, value) in enumerate(rows.items()):
         parts: Any = (*value, None)[:2] if isinstance(value, (tuple, list)) else (value, None)
         result, metric = parts
-        fields = [m for m in result.model.metrics if m["type"] == "histogram"]
-        field = next((m for m in fields if metric in (None, m["name"])), {})
+        fields = [m for m in result.model.metrics if m.type == "histogram"]
+        field = next((m for m in fields if metric in (None, m.name)), Field())
         if not field:
             raise ValueError(f"{result.model.name} has no histogram {metric or ''}".rstrip())
-        edges, counts = result.histogram(field["name"])
+        edges, counts = result.histogram(field.name)
         share = np.cumsum(counts) / max(float(np.sum(counts)), 1.0)
         right = np.asarray(edges[1:], float) * units.field_factor(field)
         look = style.look(k, len(rows))

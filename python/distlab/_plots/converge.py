@@ -22,7 +22,7 @@ def plot_convergence(sweep: Any, column: str | None = None, point: Any = None, a
     """
     style.require()
     about = sweep.column(column or sweep.main_column)
-    name = about["name"]
+    name = about.name
     if sweep.model.exact or sweep.reps < 3:
         raise ValueError(
             f"{sweep.model.name}: this plot needs at least 3 repetitions, "

@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 
 from distlab._base import style, units
+from distlab._base.descriptors import Field
 from distlab._plots import over_time
 
 MARKED = ((0.5, "p50"), (0.9, "p90"), (0.99, "p99"))
@@ -26,7 +27,7 @@ def plot_run(run: Any, what: str | None = None, ax: Any = None, tail: bool = Fal
     logarithmic axis, to read p99 and p99.9.
     """
     style.require()
-    histograms = [m["name"] for m in run.model.metrics if m["type"] == "histogram"]
+    histograms = [m.name for m in run.model.metrics if m.type == "histogram"]
     series = list(run.series or {})
     if what is None:
         filled = [name for name in histograms if np.any(run.histogram(name)[1])]
@@ -34,7 +35,7 @@ def plot_run(run: Any, what: str | None = None, ax: Any = None, tail: bool = Fal
         what = next(iter([*filled, *histograms, *series]), None)
     if what in histograms:
         return _run_histogram(run, str(what), ax, tail)
-    if what in series and run.model.outputs[what]["keys"]:
+    if what in series and run.model.outputs[what].key_columns:
         return over_time.plot(run, str(what), ax, _run_note(run))
     if what in series:
         return _run_series(run, str(what), ax)
@@ -50,8 +51,8 @@ def plot_run(run: Any, what: str | None = None, ax: Any = None, tail: bool = Fal
     )
 
 
-def _metric(run: Any, name: str) -> dict[str, Any]:
-    return next(m for m in run.model.metrics if m["name"] == name)
+def _metric(run: Any, name: str) -> Field:
+    return next(m for m in run.model.metrics if m.name == name)
 
 
 def _run_note(run: Any) -> str:
@@ -88,7 +89,7 @@ def _run_series(run: Any, name: str, ax: Any) -> Any:
     scale = units.field_factor(field)
     ax.step(times, np.asarray(values, float) * scale, where="post", color=style.COLOURS[0], linewidth=1.4)
     ax.set_xlabel("Time (s)")
-    ax.set_ylabel(units.axis_label({**field, "name": name}))
+    ax.set_ylabel(units.axis_label(field | {"name": name}))
     style.plain_ticks(ax.xaxis)
     style.plain_ticks(ax.yaxis)
     if np.nanmin(values) >= 0:
@@ -99,17 +100,17 @@ def _run_series(run: Any, name: str, ax: Any) -> Any:
 def _run_bars(run: Any, ax: Any) -> Any:
     """Bars for all columns with the unit of the main column."""
     main = run.model.column(run.main_column)
-    unit, theory = (main.get("unit"), main.get("display")), dict(run.theory or {})
-    shown = [c for c in run.model.columns if (c.get("unit"), c.get("display")) == unit]
-    shown = [c for c in shown if math.isfinite(run.metrics[c["name"]]) and not c["choices"]]
+    unit, theory = (main.unit, main.display), dict(run.theory or {})
+    shown = [c for c in run.model.columns if (c.unit, c.display) == unit]
+    shown = [c for c in shown if math.isfinite(run.metrics[c.name]) and not c.choices]
     if not shown:
         raise ValueError("this run has no finite metric to plot")
     figure, ax = style.canvas(ax, (style.SIZE[0], max(2.0, 1.2 + 0.42 * len(shown))))
     scale, places = units.field_factor(main), np.arange(len(shown))[::-1]
-    ax.barh(places, [run.metrics[c["name"]] * scale for c in shown], height=0.55, color=style.COLOURS[0])
+    ax.barh(places, [run.metrics[c.name] * scale for c in shown], height=0.55, color=style.COLOURS[0])
     for place, column in zip(places, shown, strict=True):
-        value = run.metrics[column["name"]] * scale
-        known = theory.get(column["name"], math.nan) * scale
+        value = run.metrics[column.name] * scale
+        known = theory.get(column.name, math.nan) * scale
         text = units.number(value)
         if math.isfinite(known):
             ax.plot([known], [place], color=style.INK, marker="|", markersize=20, markeredgewidth=1.8)
@@ -121,7 +122,7 @@ def _run_bars(run: Any, ax: Any) -> Any:
     ax.grid(False, axis="y")
     ax.margins(x=0.12)
     style.plain_ticks(ax.xaxis)
-    ax.set_xlabel(units.with_unit(units.quantity_name(main.get("unit")), units.field_unit(main)))
+    ax.set_xlabel(units.with_unit(units.quantity_name(main.unit), units.field_unit(main)))
     return style.finish(figure, ax, _run_note(run), f"{run.model.name}: metrics of one run")
 
 
@@ -238,7 +239,7 @@ def plot_compare(comparison: Any, column: str | None = None, ax: Any = None) -> 
     """A forest plot: each difference with its interval, and a line at 0."""
     style.require()
     about = comparison.column(column or comparison.main_column)
-    rows = comparison.table(about["name"])
+    rows = comparison.table(about.name)
     if len(rows) > FOREST_MAX:
         raise ValueError(
             f"a plot shows at most {FOREST_MAX} differences, but this comparison has {len(rows)}; "

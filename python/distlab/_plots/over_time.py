@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from distlab._base import style, units
+from distlab._base.descriptors import Field
 
 SHOWN = ("double", "int", "bool", "ratio")  # types of columns that are one number in each row
 
@@ -15,8 +16,8 @@ SHOWN = ("double", "int", "bool", "ratio")  # types of columns that are one numb
 class Grid(NamedTuple):
     """One column of a series: a row for each key, a cell for each interval."""
 
-    field: dict[str, Any]
-    key: dict[str, Any]
+    field: Field
+    key: Field
     keys: list[int]
     edges: np.ndarray  # s
     values: np.ndarray  # display units
@@ -27,26 +28,26 @@ def grid_of(run: Any, column: str | None = None) -> Grid:
     known = []
     for name, rows in (run.series or {}).items():
         output = run.model.outputs[name]
-        if len(output["keys"]) != 1:
+        if len(output.key_columns) != 1:
             continue
-        key = next(c for c in output["columns"] if c["name"] == output["keys"][0])
-        for field in output["columns"]:
-            if field["name"] in ("time", key["name"]) or field["type"] not in SHOWN:
+        key = next(c for c in output.columns if c.name == output.key_columns[0])
+        for field in output.columns:
+            if field.name in ("time", key.name) or field.type not in SHOWN:
                 continue
-            known.append(field["name"])
-            if column in (None, name, field["name"], f"{name}_{field['name']}"):
+            known.append(field.name)
+            if column in (None, name, field.name, f"{name}_{field.name}"):
                 return _grid(rows, field, key)
     have = f"expected one of {', '.join(known)}" if known else "the run kept no series with a key"
     raise ValueError(f"there is no column {column!r} to show over time: {have}")
 
 
-def _grid(rows: np.ndarray, field: dict[str, Any], key: dict[str, Any]) -> Grid:
-    values = rows[field["name"]]
-    if field["type"] == "ratio":
+def _grid(rows: np.ndarray, field: Field, key: Field) -> Grid:
+    values = rows[field.name]
+    if field.type == "ratio":
         with np.errstate(invalid="ignore", divide="ignore"):
             values = values["num"] / values["den"]
     times, at = np.unique(rows["time"], return_inverse=True)
-    keys, which = np.unique(rows[key["name"]], return_inverse=True)
+    keys, which = np.unique(rows[key.name], return_inverse=True)
     grid = np.full((keys.size, times.size), np.nan)
     grid[which, at] = np.asarray(values, float) * units.field_factor(field)
     step = times[-1] - times[-2] if times.size > 1 else 1.0

@@ -13,6 +13,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import style, units
+from distlab._base.descriptors import Field
 
 
 class Row(NamedTuple):
@@ -27,27 +28,27 @@ class Row(NamedTuple):
 def rows_of(run: Any) -> list[Row]:
     """The rows of all kept tables of periods, in the order of the model's outputs."""
     out: list[Row] = []
-    kept = [output["name"] for output in run.model.outputs if output["name"] in run.tables]
+    kept = [output.name for output in run.model.outputs if output.name in run.tables]
     for table, name in enumerate(kept):
-        columns = {column["name"]: column for column in run.model.outputs[name]["columns"]}
+        columns = {column.name: column for column in run.model.outputs[name].columns}
         if not {"start", "end"} <= set(columns):
             continue
-        keys = [column for column in columns.values() if column["type"] in ("int", "choice")]
+        keys = [column for column in columns.values() if column.type in ("int", "choice")]
         data = run.tables[name]
-        for one in np.unique(data[[key["name"] for key in keys]]):
-            mine = data[np.all([data[key["name"]] == one[key["name"]] for key in keys], axis=0)]
-            said = ", ".join(filter(None, (_word(key, int(one[key["name"]])) for key in keys)))
+        for one in np.unique(data[[key.name for key in keys]]):
+            mine = data[np.all([data[key.name] == one[key.name] for key in keys], axis=0)]
+            said = ", ".join(filter(None, (_word(key, int(one[key.name])) for key in keys)))
             out.append(Row(said, table, mine["start"], mine["end"]))
     if not out:
         raise ValueError("this picture needs a run that keeps a table with the columns start and end")
     return out
 
 
-def _word(key: dict[str, Any], value: int) -> str:
+def _word(key: Field, value: int) -> str:
     """A choice by its name, a number after that of its column; -1 stands for none."""
-    if key["type"] == "choice":
-        return str(key["choices"][value])
-    return f"{units.words(key['name'])} {value}" if value >= 0 else ""
+    if key.type == "choice":
+        return key.choices[value]
+    return f"{units.words(key.name)} {value}" if value >= 0 else ""
 
 
 def paint(

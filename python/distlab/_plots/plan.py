@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from distlab._base import units as _units
+from distlab._base.descriptors import Column, Field
 
 LINES_MAX = 40
 
@@ -27,7 +28,7 @@ class Line(NamedTuple):
 class Ticks(Sequence[str]):
     """The texts of the values along x, each made when it is read: a long axis shows none of them."""
 
-    def __init__(self, values: list[Any], field: dict[str, Any]) -> None:
+    def __init__(self, values: list[Any], field: Field) -> None:
         self._values, self._field = values, field
 
     def __len__(self) -> int:
@@ -43,10 +44,10 @@ class Plan(NamedTuple):
     """The layout of the plot: dimensions, columns, positions along x and labels of the hues."""
 
     x: str
-    field: dict[str, Any]
+    field: Field
     hue: str | None
     hue_field: dict[str, Any]
-    columns: list[dict[str, Any]]
+    columns: list[Column]
     at: np.ndarray
     numeric: bool
     ticks: Sequence[str]
@@ -59,12 +60,12 @@ def _names(items: Any) -> str:
     return ", ".join(map(str, items))
 
 
-def dim_field(sweep: Any, dim: str) -> dict[str, Any]:
+def dim_field(sweep: Any, dim: str) -> Field:
     """The description of a dimension; only its name if it is not a parameter."""
     try:
-        return dict(sweep.field(dim))
+        return sweep.field(dim)
     except (KeyError, ValueError):
-        return {"name": dim, "unit": None, "display": None}
+        return Field(name=dim)
 
 
 def _is_number(value: Any) -> bool:
@@ -148,21 +149,21 @@ def _literal(value: Any) -> str:
     return repr(value.item() if isinstance(value, np.generic) else value)
 
 
-def _columns(sweep: Any, y: Any) -> list[dict[str, Any]]:
+def _columns(sweep: Any, y: Any) -> list[Column]:
     if y is not None and not isinstance(y, (str, list, tuple)):
         raise TypeError(f"y must be the name of a column or a list of names, not {y!r:.60}")
     names = [y] if isinstance(y, str) else list(y) if y is not None else [sweep.main_column]
     if not names:
         raise ValueError("y must name at least one column")
     columns = [sweep.column(name) for name in names]
-    units = {(c.get("unit"), c.get("display") or c.get("unit")) for c in columns}
+    units = {(c.unit, c.display or c.unit) for c in columns}
     if len(units) > 1:
-        shown = _names(f"{c['name']} in {_units.field_unit(c) or 'no unit'}" for c in columns)
+        shown = _names(f"{c.name} in {_units.field_unit(c) or 'no unit'}" for c in columns)
         raise ValueError(f"the columns of a plot must have the same unit, not {shown}; make a plot for each")
     return columns
 
 
-def _log_x(field: dict[str, Any], at: np.ndarray, wanted: bool | None) -> bool:
+def _log_x(field: Field, at: np.ndarray, wanted: bool | None) -> bool:
     """Choose a logarithmic axis if the values are spaced that way, or by the field if that is unclear."""
     if len(at) == 0 or at.min() <= 0:
         return False
@@ -174,7 +175,7 @@ def _log_x(field: dict[str, Any], at: np.ndarray, wanted: bool | None) -> bool:
     if np.allclose(steps, steps[0], rtol=0.02):
         return False
     ratios = np.diff(np.log(np.sort(at)))
-    return bool(field.get("log_scale")) or bool(np.allclose(ratios, ratios[0], rtol=0.35))
+    return field.log_scale or bool(np.allclose(ratios, ratios[0], rtol=0.35))
 
 
 def make_lines(sweep: Any, plan: Plan, theory: bool) -> list[Line]:
@@ -195,8 +196,8 @@ def make_lines(sweep: Any, plan: Plan, theory: bool) -> list[Line]:
             a = a[tuple(slice(None) if d in keep else 0 for d in dims)]
             return a.T if plan.hue and keep[0] == plan.x else a if plan.hue else a[None]
 
-        stats = sweep.stats(column["name"])
-        known = sweep.theory(column["name"]) if theory else None
+        stats = sweep.stats(column.name)
+        known = sweep.theory(column.name) if theory else None
         expected = None if known is None else grid(known)
         parts = [grid(stats[key]) for key in ("mean", "low", "high")]
         for h in range(max(len(plan.hues), 1)):

@@ -33,8 +33,8 @@ def paint(ax: Any, run: Any, title: str = "", request: int = 0) -> None:
     waited = start > sent
     if waited.any():
         ax.barh(places[waited], (start - sent)[waited], left=sent[waited], color=WAITING, **look)
-    columns = run.model.outputs["calls"]["columns"]
-    names = next(column for column in columns if column["name"] == "outcome")["choices"]
+    columns = run.model.outputs["calls"].columns
+    names = next(column for column in columns if column.name == "outcome").choices
     for kind in np.unique(rows["outcome"]):
         mine = rows["outcome"] == kind
         colour = style.COLOURS[kind % len(style.COLOURS)]

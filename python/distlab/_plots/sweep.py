@@ -169,11 +169,11 @@ def _scale(ax: Any, plan: Plan, lines: list[Line], logy: bool | None) -> None:
     positive = bool(values.size) and values.min() > 0
     if logy is None:
         logy = positive and values.max() > LOG_SPREAD * values.min()
-    if logy and positive and not plan.columns[0].get("choices"):
+    if logy and positive and not plan.columns[0].choices:
         ax.set_yscale("log")
         _style.plain_log(ax.yaxis, values)
-    elif plan.columns[0].get("choices"):
-        names = plan.columns[0]["choices"]
+    elif plan.columns[0].choices:
+        names = plan.columns[0].choices
         ax.set_yticks(range(len(names)), names)
         ax.set_ylim(-0.5, max(values.max(initial=0), 1) + 0.5)
     else:
@@ -224,7 +224,7 @@ def _label(ax: Any, plan: Plan, with_theory: bool, exact: bool) -> None:
     if len(columns) == 1:
         ax.set_ylabel(units.column_label(first))
     else:
-        shared = units.title(bases[0]) if same else units.quantity_name(first.get("unit"))
+        shared = units.title(bases[0]) if same else units.quantity_name(first.unit)
         ax.set_ylabel(units.with_unit(shared, units.field_unit(first)))
     for i, name in enumerate(plan.hues):
         _entry(ax, _look(plan, i, 0), name)
@@ -232,7 +232,7 @@ def _label(ax: Any, plan: Plan, with_theory: bool, exact: bool) -> None:
         look = _look(plan, 0, k)
         if plan.hues:
             look = look._replace(colour=_style.QUIET, marker="" if look.line != "none" else look.marker)
-        text = units.part_text(column) or units.words(column["name"]) if same else units.column_title(column)
+        text = units.part_text(column) or units.words(column.name) if same else units.column_title(column)
         _entry(ax, look, text)
     if with_theory and not plan.hues and len(columns) == 1:
         _entry(ax, _look(plan, 0, 0), "model" if exact else "simulation")
@@ -260,7 +260,7 @@ def _note(sweep: Any, plan: Plan, lines: list[Line], drawn: bool, infinite: int)
         parts.append(f"{units.number(sweep.reps)} repetition{'s' if sweep.reps != 1 else ''}")
         shape = "band" if plan.numeric and len(plan.at) > FEW_POINTS else "bars"
         if drawn and sweep.reps > 1:
-            shares = any(sweep.model._range(column["name"])[:2] == (0, 1) for column in plan.columns)
+            shares = any(sweep.model._range(column.name)[:2] == (0, 1) for column in plan.columns)
             kind = "interval" if shares else "t interval"  # that of a share can be Wilson's
             parts.append(f"{shape}: {level} % {kind} over repetitions")
         elif drawn:
@@ -285,7 +285,7 @@ def _note(sweep: Any, plan: Plan, lines: list[Line], drawn: bool, infinite: int)
 def _gaps_in_theory(sweep: Any, plan: Plan, lines: list[Line]) -> list[str]:
     """Why the dashed lines have gaps: the reason at the first point without a closed form."""
     gaps = [(line.column, np.isnan(line.theory)) for line in lines if line.theory is not None]
-    names = [plan.columns[k]["name"] for k, gap in gaps if gap.any()]
+    names = [plan.columns[k].name for k, gap in gaps if gap.any()]
     if not names or all(gap.all() for _, gap in gaps):
         return []
     first = int(np.isnan(sweep.theory(names[0])).argmax())

@@ -110,7 +110,7 @@ def anomaly_matrix(
     if levels is not None and not isinstance(levels, Iterable):
         raise TypeError(f"levels must be a list of names or a dict of parameters, not {short(levels)}")
     databases = presets.BY_MODEL[presets.ENGINE]
-    known = (*databases, *models()[presets.ENGINE].field("isolation")["choices"])
+    known = (*databases, *models()[presets.ENGINE].field("isolation").choices)
     asked = databases if levels is None else [levels] if isinstance(levels, str) else levels
     names = [one_of("level", name, known) for name in asked]
     return AnomalyMatrix({n: presets.preset(n) if n in databases else {"isolation": n} for n in names})

@@ -62,7 +62,7 @@ class Enumeration(OneRow):
     def expect(self, column):
         """The exact expectation of a column, SI units; NaN when the column is NaN in some run."""
         codes.warn_of_mean(self.model.column(column))
-        return math.fsum(self.weights * self.metrics[self.model.column(column)["name"]])
+        return math.fsum(self.weights * self.metrics[self.model.column(column).name])
 
     def outcomes(self, by=None):
         """The probability of every combination of values of some columns.
@@ -86,9 +86,9 @@ class Enumeration(OneRow):
             every = self.metrics.dtype.names
             return [n for n in every if np.unique(self.metrics[n]).size > 1][:COLUMNS_BY]
         if isinstance(by, (list, tuple)):
-            return list(dict.fromkeys(self.model.column(name)["name"] for name in by))
+            return list(dict.fromkeys(self.model.column(name).name for name in by))
         if isinstance(by, str):
-            return [self.model.column(by)["name"]]
+            return [self.model.column(by).name]
         raise TypeError(f"by must be a column or a list of columns, not {type(by).__name__}")
 
     def frame(self, by=None):

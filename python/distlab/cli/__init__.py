@@ -216,7 +216,7 @@ def _describe(argv: list[str]) -> int:
                 "parameters": [_plain(f) for f in model.fields],
                 "metrics": [_plain(f) for f in model.metrics],
                 "columns": [_plain(f) for f in model.columns],
-                "outputs": [{"name": o["name"], "doc": o["doc"]} for o in model.outputs],
+                "outputs": [{"name": o.name, "doc": o.doc} for o in model.outputs],
                 "bugs": [_plain(b) for b in model.bugs],
                 "theory_columns": list(model.theory_columns),
             }
@@ -231,8 +231,8 @@ def _plain(row: Any) -> dict[str, Any]:
     kept = {k: v for k, v in row.items() if k not in ("dtype", "off", "scale") and v is not None}
     if kept.get("table"):
         kept["table"] = {
-            "name": row["table"]["name"],
-            "columns": [c["name"] for c in row["table"]["columns"]],
+            "name": row.table.name,
+            "columns": [c.name for c in row.table.columns],
         }
     return kept
 

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from distlab import _core
+from distlab._base.descriptors import describe
 
 PACKAGE = Path(__file__).resolve().parent.parent
 LINK = "-lm -pthread"
@@ -124,16 +125,16 @@ def _station() -> tuple[str, bool]:
     name, column = "queueing.station", "latency_mean"
     if name not in _core.models():
         return f"{name} is not in this build", False
-    about = _core.describe(name)
+    about = describe(name)
     row = np.array(_core.defaults(name))
     row["jobs"] = 20_000
     rows = np.ascontiguousarray(row.reshape(1))
     reps = 8
     out = _core.sweep(name, rows, np.ascontiguousarray(_core.row_keys(1, 1, reps, True).reshape(-1)))
     merged = _core.merge(name, out["metrics"], out["buckets"], np.arange(reps), np.array([0, reps]), 0.95)
-    place = [c["name"] for c in about["columns"]].index(column)
+    place = [c.name for c in about.columns].index(column)
     mean, _, _, error, _ = merged[0, place]
-    expected = float(_core.theory(name, rows)[0, list(about["theory_columns"]).index(column)])
+    expected = float(_core.theory(name, rows)[0, list(about.theory_columns).index(column)])
     good = math.isfinite(expected) and abs(mean - expected) <= 5 * error
     return f"mean latency {1e3 * mean:.2f} ms simulated, {1e3 * expected:.2f} ms by closed form", good
 

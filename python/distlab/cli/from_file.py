@@ -17,10 +17,10 @@ MARK = "@"
 def taken(model: Any, given: dict[str, str]) -> tuple[dict[str, str], dict[str, Any]]:
     """(the parameters that are texts, the values of those that are read from files)."""
     marked = {name: text for name, text in given.items() if text.startswith(MARK)}
-    files = {n: t for n, t in marked.items() if model.field(n)["type"] != "phrase"}  # free text stays text
+    files = {n: t for n, t in marked.items() if model.field(n).type != "phrase"}  # free text stays text
     values: dict[str, Any] = {}
     for name, text in files.items():
-        kind = model.field(name)["type"]
+        kind = model.field(name).type
         if name == "arrival_times":
             from distlab._samples.arrivals import arrivals
 

@@ -54,7 +54,7 @@ def command(argv: list[str]) -> int:
             f"unknown workload {short(args.workload)}{_near(args.workload, _names())}; there are "
             f"{', '.join(_names())}"
         )
-    most = int(hosted().field("nodes")["max"])
+    most = int(hosted().field("nodes").max)
     if not 1 <= args.node_count <= most:
         raise Mistake(f"--node-count must be from 1 to {most}, not {args.node_count}")
     program = Program([args.bin, *arguments], timers=not args.no_timers, timeout=args.init_timeout)

@@ -85,7 +85,7 @@ def _line(args: argparse.Namespace) -> int:
         raise Mistake(f"there is no file {name}, and no model is called that")
     _check_trace(name, args)
     run = run_recipe(words, read=from_file.taken, trace=args.trace or args.html is not None)
-    _cli_run.print_run(run, [c["name"] for c in run.model.columns], "table")
+    _cli_run.print_run(run, [c.name for c in run.model.columns], "table")
     if run.fingerprint is not None:
         print(f"fingerprint {run.fingerprint:016x}")
     if run.skipped:

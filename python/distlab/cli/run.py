@@ -14,6 +14,7 @@ from distlab import _core
 from distlab._base import cells, codes
 from distlab._base import units as _units
 from distlab._base.checks import is_nan, pieces
+from distlab._base.descriptors import Field
 from distlab._inputs import model as _model
 from distlab._inputs import presets
 from distlab._inputs.recipe import value_of
@@ -109,7 +110,7 @@ def _parser(name: str, model: Any) -> Parser:
     if name == "sweep":
         _sweep_options(call)
     elif model is None or model.outputs:
-        tables = [table["name"] for table in model.outputs] if model else None
+        tables = [table.name for table in model.outputs] if model else None
         call.add_argument("--table", choices=tables, help="print this output table in place of the metrics")
     if model:
         _model_options(parser, model, name)
@@ -138,19 +139,19 @@ def _sweep_options(call: Any) -> None:
 def _model_options(parser: Parser, model: Any, name: str) -> None:
     groups: dict[str, Any] = {}
     for field in model.fields:
-        heading = field.get("group") or "parameters"
+        heading = field.group or "parameters"
         if heading not in groups:
             groups[heading] = parser.add_argument_group(heading)
         unit = f" [{_units.field_unit(field)}]" if _units.field_unit(field) else ""
-        default = _units.value_text(field["default"], field)
-        text = f"{field['doc']}{unit} (default {default})".replace("%", "%%")
-        shape = "{" + ",".join(field["choices"]) + "}" if field["type"] == "choice" else "VALUE"
-        shape = "ROWS" if field["type"] == "table" else shape
+        default = _units.value_text(field.default, field)
+        text = f"{field.doc}{unit} (default {default})".replace("%", "%%")
+        shape = "{" + ",".join(field.choices) + "}" if field.type == "choice" else "VALUE"
+        shape = "ROWS" if field.type == "table" else shape
         shape += "[,...]" if name == "sweep" and shape != "ROWS" else ""
         try:
             groups[heading].add_argument(
-                "--" + field["name"].replace("_", "-"),
-                dest=f"param {field['name']}",
+                "--" + field.name.replace("_", "-"),
+                dest=f"param {field.name}",
                 metavar=shape,
                 help=text,
             )
@@ -188,40 +189,40 @@ def _real(name: str, text: str) -> float:
         raise Mistake(f"--{name} takes a number, not {text!r}") from None
 
 
-def axis_values(field: Any, text: str) -> Any:
+def axis_values(field: Field, text: str) -> Any:
     """What a parameter's text means in a sweep: several values of it, or one."""
-    plain = field["type"] in ("double", "int") and "(" not in text
+    plain = field.type in ("double", "int") and "(" not in text
     if plain and ":" in text:
         return _range(field, text)
     parts = pieces(text, ",")
     if len(parts) == 1:
         return text
     if any(not p for p in parts):
-        raise Mistake(f"{field['name']}={text}: there is an empty value between the commas")
+        raise Mistake(f"{field.name}={text}: there is an empty value between the commas")
     return parts
 
 
 def _sweep_value(model: Any, name: str, text: str) -> Any:
     """JSON, as in a recipe, is one value with commas of its own; so are the rows of a table."""
     field = model.field(name)
-    if field["type"] == "table" or text[:1] in ("[", "{"):
+    if field.type == "table" or text[:1] in ("[", "{"):
         return value_of(model, name, text)
-    if field["type"] == "phrase" and "=" in text and not text.startswith("("):
+    if field.type == "phrase" and "=" in text and not text.startswith("("):
         return text  # one list of changes, as in `run`; an axis has each list in parentheses
     return axis_values(field, text)
 
 
-def _range(field: Any, text: str) -> Any:
+def _range(field: Field, text: str) -> Any:
     """`low:high:count`, or `log:low:high:count`."""
     parts = text.split(":")
     geometric = parts[0] == "log"
     parts = parts[1:] if geometric else parts
-    name = field["name"]
+    name = field.name
     if len(parts) != 3 or not parts[2].strip().isdigit() or not 2 <= int(parts[2]) <= VALUES_MAX:
         raise Mistake(
             f"{name}={text}: a range is low:high:count or log:low:high:count, count from 2 to {VALUES_MAX}"
         )
-    low, high = (_core.quantity(p.strip(), field.get("unit")) for p in parts[:2])
+    low, high = (_core.quantity(p.strip(), field.unit) for p in parts[:2])
     count = int(parts[2])
     if not (math.isfinite(low) and math.isfinite(high)) or (geometric and min(low, high) <= 0):
         raise Mistake(
@@ -229,17 +230,17 @@ def _range(field: Any, text: str) -> Any:
             f"{' and positive' if geometric else ''}"
         )
     values = np.geomspace(low, high, count) if geometric else np.linspace(low, high, count)
-    return np.unique(np.round(values).astype(np.int64)) if field["type"] == "int" else values
+    return np.unique(np.round(values).astype(np.int64)) if field.type == "int" else values
 
 
 def _wanted(model: Any, args: argparse.Namespace, default: list[str]) -> list[str]:
     names = [n.strip() for n in args.columns.split(",")] if args.columns else default
-    return [model.column(n)["name"] for n in names]
+    return [model.column(n).name for n in names]
 
 
 def _run(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
     for n, text in given.items():
-        if model.field(n)["type"] in ("double", "int", "bool") and len(pieces(text, ",")) > 1:
+        if model.field(n).type in ("double", "int", "bool") and len(pieces(text, ",")) > 1:
             raise Mistake(f"{n}={text} has several values: use `{PROG} sweep {model.name} {n}={text}`")
     given, from_files = from_file.taken(model, given)
     values = from_files | {n: value_of(model, n, text) for n, text in given.items()}
@@ -247,7 +248,7 @@ def _run(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
     if getattr(args, "table", None):
         return _print_table(model, call, args)
     run = model(**call)
-    names = _wanted(model, args, [c["name"] for c in model.columns])
+    names = _wanted(model, args, [c.name for c in model.columns])
     theory = dict(run.theory or {})
     if args.plot:
         from distlab._plots import pictures
@@ -255,7 +256,7 @@ def _run(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
         pictures.plot_run(run).save(args.plot)
     if args.format == "json":
         said = {
-            n: _units.value_text(run.metrics[n], run.column(n)) for n in names if run.column(n)["choices"]
+            n: _units.value_text(run.metrics[n], run.column(n)) for n in names if run.column(n).choices
         }
         why = {n: run.why_no_theory(n) for n in names if n in model.theory_columns and n not in theory}
         write_json(
@@ -284,7 +285,7 @@ def _print_table(model: Any, call: dict[str, Any], args: argparse.Namespace) -> 
     for name in head:
         if name not in known:
             raise Mistake(f"the table {args.table} has no column {name}{_near(name, known)}")
-    choices = {c["name"]: c["choices"] for c in model.outputs[args.table]["columns"] if c["type"] == "choice"}
+    choices = {c.name: c.choices for c in model.outputs[args.table].columns if c.type == "choice"}
 
     def cell(name: str, value: Any) -> Any:
         if name in choices and 0 <= value < len(choices[name]):
@@ -303,7 +304,7 @@ def print_run(run: Any, names: list[str], form: str) -> None:
     """One row for each column: value, unit, closed form."""
     model, theory = run.model, dict(run.theory or {})
     rows = [
-        [n, float(run.metrics[n]), model.column(n).get("unit") or "", float(theory.get(n, math.nan))]
+        [n, float(run.metrics[n]), model.column(n).unit or "", float(theory.get(n, math.nan))]
         for n in names
     ]
     if form == "table":
@@ -315,14 +316,14 @@ def print_run(run: Any, names: list[str], form: str) -> None:
 
 def _display(model: Any, row: list[Any]) -> list[Any]:
     column = model.column(row[0])
-    if column["choices"]:
+    if column.choices:
         return [row[0], _units.value_text(row[1], column), "", row[3]]
     scale = _units.field_factor(column)
     return [row[0], row[1] * scale, _units.field_unit(column), row[3] * scale]
 
 
 def _texts(model: Any, params: Any) -> dict[str, Any]:
-    return {f["name"]: params[f["name"]] for f in model.fields if f["name"] in params}
+    return {f.name: params[f.name] for f in model.fields if f.name in params}
 
 
 def _sweep(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
@@ -340,7 +341,7 @@ def _sweep(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
     from distlab._pages.results import main_columns, shown_columns
 
     main = main_columns(model, COLUMNS_SHOWN)
-    verdicts = [column["instead"] for column in map(model.column, main) if codes.is_repeated(column)]
+    verdicts = [column.instead for column in map(model.column, main) if codes.is_repeated(column)]
     names = _wanted(model, args, main + verdicts)
     sweep = model.sweep(**call, **values)
     if args.format == "table" and not args.columns:

@@ -61,7 +61,7 @@ def command(argv: list[str]) -> int:
 def _given(target: str, pairs: list[str]) -> dict[str, Any]:
     """name=value pairs: settings of the search as text, parameters of a model as its fields read them."""
     model, given = model_of(target), {}
-    known, names = settings_of_a_search(), [field["name"] for field in model.fields]
+    known, names = settings_of_a_search(), [field.name for field in model.fields]
     for pair in pairs:
         name, equals, value = pair.partition("=")
         name = name.strip().replace("-", "_")

@@ -57,7 +57,7 @@ def answer(found: Any) -> str:
     model, about = found.model, found.model.column(found.column)
     field = model.field(found.vary)
     text = f"{found.vary} = {units.value_text(found.value, field)}: {found.column} is "
-    if found.sweep is None or field["type"] != "int":
+    if found.sweep is None or field.type != "int":
         return text + units.value_text(found.reached, about)
     means, ends, scale = found.sweep[found.column], found.sweep.ci(found.column), units.field_factor(about)
     said = [

@@ -206,8 +206,8 @@ class Drawings:
         frame = sweep.frame(per="point")
         shown = frame[[name for name in sweep.dims if name in frame.columns]].copy()
         for column in about:
-            values = frame[column["name"]] * units.field_factor(column)
-            named = frame.get(f"{column['name']}_name") if column["choices"] else None
+            values = frame[column.name] * units.field_factor(column)
+            named = frame.get(f"{column.name}_name") if column.choices else None
             shown[units.column_label(column)] = values.round(digits) if named is None else named
         self.gated(lambda: str(shown.to_html(index=False, border=0)))
 

@@ -26,8 +26,8 @@ class Play:
     """The steps of a run of a model with method="exact", as a game."""
 
     def __init__(self, run: Any, start: int = 1) -> None:
-        columns = run.model.outputs["configurations"]["columns"]
-        names = next(column["choices"] for column in columns if column["name"] == "valence")
+        columns = run.model.outputs["configurations"].columns
+        names = next(column.choices for column in columns if column.name == "valence")
         rows = run.tables["configurations"]
         self.valence = [names[k] for k in rows["valence"].tolist()]
         self.says = [text.decode() for text in rows["says"].tolist()]

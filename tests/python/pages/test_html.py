@@ -10,6 +10,7 @@ import distlab as dl
 import probe
 from distlab import _core
 from distlab._base import units
+from distlab._base.descriptors import Field
 from distlab._pages import models
 
 VOID = {"br", "hr", "path", "meta"}
@@ -133,8 +134,8 @@ class FakeModel:
             "group": ODD, "doc": "A sentence with `code` and " + 30 * "many words " + ODD,
         }  # fmt: skip
         self.name, self.title, self.doc, self.source = "lab.fake", ODD, ODD * 100, ODD
-        self.fields = [{**field, "name": f"parameter_{k}"} for k in range(count)]
-        self.metrics = [{**field, "name": f"metric_{k}"} for k in range(count)]
+        self.fields = [Field(field, name=f"parameter_{k}") for k in range(count)]
+        self.metrics = [Field(field, name=f"metric_{k}") for k in range(count)]
         self.outputs, self.bugs, self.theory_columns, self.exact = (), (), (), False
         self.example = ""
 

@@ -180,7 +180,7 @@ def _policies(policies: str | Iterable[str], params: dict[str, Any]) -> list[str
     for name, instead in (("policy", "policies"), ("capacity", "capacities"), ("memory", "in_bytes")):
         if name in params:
             raise TypeError(f"miss_ratios varies {name}: use {instead}")
-    known = [*find(MODEL).field("policy")["choices"], *libcachesim.POLICIES]
+    known = [*find(MODEL).field("policy").choices, *libcachesim.POLICIES]
     given = [policies] if isinstance(policies, str) else policies
     names = list(dict.fromkeys(one_of("policies", name, known) for name in given))
     if not names:
@@ -208,7 +208,7 @@ def _check_columns(params: dict[str, Any], in_bytes: bool) -> None:
     if in_bytes and "size" not in columns and params.get("object_size") is None:
         raise ValueError("capacities in bytes need requests with sizes: say which column has the size")
     if params.get("ttl") is not None and "time" not in columns and "arrival_rate" not in params:
-        rate = find(MODEL).field("arrival_rate")["default"]
+        rate = find(MODEL).field("arrival_rate").default
         warn(
             f"the requests have no times, so ttl assumes {rate:g} requests a second: "
             "say which column has the time, or give arrival_rate"
@@ -222,8 +222,8 @@ def _capacities(capacities: Iterable[float | str], axis: str) -> list[int]:
         [capacities] if isinstance(capacities, str) or not isinstance(capacities, Iterable) else capacities
     )
     sizes = [parameters.convert(model, field, size) for size in given]
-    if not sizes or not all(1 <= size <= field["max"] for size in sizes):
-        raise ValueError(f"capacities must be sizes from 1 to {field['max']:g}, not {short(capacities)}")
+    if not sizes or not all(1 <= size <= field.max for size in sizes):
+        raise ValueError(f"capacities must be sizes from 1 to {field.max:g}, not {short(capacities)}")
     return sorted({int(size) for size in sizes})
 
 

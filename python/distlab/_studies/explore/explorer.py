@@ -93,7 +93,7 @@ class Explorer:
             x = None  # the headline is about a distribution, which has no slider
         if x is not None and x not in axes:
             raise unknown(f"{self.model.name}: axis", x, axes)
-        column = self.model.column(self.model.main_column if y is None else y)["name"]
+        column = self.model.column(self.model.main_column if y is None else y).name
         self.runs = latest(self._work)
         self._build(axes, x, column)
 
@@ -105,43 +105,43 @@ class Explorer:
             self.model.field(name)
         self._ranged = {name for name, value in params.items() if _params.is_axis(value)}
         for field in self.model.fields:
-            name = field["name"]
+            name = field.name
             if name not in params:
                 self._spans[name] = parameter_controls.base_range(field)
             elif name in self._ranged:
                 self._spans[name] = parameter_controls.given_range(self.model, field, params[name])
             else:
                 stored = _params.convert(self.model, field, params[name])
-                if field["type"] in ("double", "int") and params[name] is not None:
+                if field.type in ("double", "int") and params[name] is not None:
                     parameter_controls.check_ends(field, stored)
                 self.fixed[name] = params[name]
 
     def _start(self, field, span):
         """Where a control begins: the default or the nearest in its range; a range given is never off."""
-        start = field["default"]
-        if field["name"] in self._better:
-            text = self._better[field["name"]]
-            plain = field["type"] in ("double", "int", "bool")
+        start = field.default
+        if field.name in self._better:
+            text = self._better[field.name]
+            plain = field.type in ("double", "int", "bool")
             start = _params.convert(self.model, field, text) if plain else text
         if isinstance(span, parameter_controls.Range):
-            if start is None and field["name"] in self._ranged:
+            if start is None and field.name in self._ranged:
                 start = parameter_controls.middle(span)
             if start is not None:
                 start = min(max(start, span.low), span.high)
-                start = int(start) if field["type"] == "int" else start
+                start = int(start) if field.type == "int" else start
         return start
 
     def _build(self, axes, x, column):
         tools = self._tools
         groups: dict[str, list[Any]] = {}
         for field in self.model.fields:
-            if field["name"] in self.fixed:
+            if field.name in self.fixed:
                 continue
-            span = self._spans[field["name"]]
+            span = self._spans[field.name]
             made = parameter_controls.make(tools, field, span, self._start(field, span))
             if made is not None:
-                self.controls[field["name"]] = made
-                groups.setdefault(field["group"] or "Parameters", []).append(made.widget)
+                self.controls[field.name] = made
+                groups.setdefault(field.group or "Parameters", []).append(made.widget)
                 made.watch(self._changed)
         panes = [tools.VBox(widgets) for widgets in groups.values()]
         left = tools.Accordion(panes, selected_index=0 if panes else None)
@@ -159,8 +159,8 @@ class Explorer:
             tooltips=["One metric along one parameter", "Every metric at this setting"][0 if axes else 1 :],
             style={"button_width": "86px"},
         )
-        drawn = [c for c in self.model.columns if c["name"] == column or not c["choices"]]
-        columns = [(units.column_label(c), c["name"]) for c in drawn if c["part"] != "se"]
+        drawn = [c for c in self.model.columns if c.name == column or not c.choices]
+        columns = [(units.column_label(c), c.name) for c in drawn if c.part != "se"]
         self.y = tools.Dropdown(options=columns, value=column, description="Show", **menu)
         labels = [(units.axis_label(self.model.field(name)), name) for name in axes]
         self.x = tools.Dropdown(
@@ -204,7 +204,7 @@ class Explorer:
         """The parameters it stands at (dict): ``dl.run(model, **e.value)`` runs them. SI units, None: off."""
         out = {}
         for field in self.model.fields:
-            name = field["name"]
+            name = field.name
             if name in self.fixed:
                 out[name] = self.fixed[name]
             elif name in self.controls:
@@ -227,7 +227,7 @@ class Explorer:
             if name not in self.controls:
                 raise ValueError(f"{name} has no control here: it is given in the call of dl.explore")
             stored = _params.convert(self.model, field, value)
-            plain = field["type"] in ("double", "int", "bool") and value is not None
+            plain = field.type in ("double", "int", "bool") and value is not None
             self.controls[name].set(stored if plain else value)
         return self
 

@@ -16,6 +16,7 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import short
+from distlab._base.descriptors import Field
 from distlab._inputs import params
 from distlab._inputs.literal import literal
 from distlab._inputs.model import accepted
@@ -31,10 +32,10 @@ _WIDE = {"width": "auto"}
 class Range:
     """The values a control runs over: low..high in SI, or explicit values."""
 
-    def __init__(self, field: dict[str, Any], low: float, high: float, values: Any = None) -> None:
+    def __init__(self, field: Field, low: float, high: float, values: Any = None) -> None:
         self.field, self.low, self.high, self.values = field, low, high, values
         wide = low > 0 and high > LOG_SPREAD * low
-        self.log = bool(low > 0 and (field["log_scale"] or wide))
+        self.log = bool(low > 0 and (field.log_scale or wide))
 
     def axis(self, count: int) -> Any:
         """At most `count` values for the axis of a sweep, and the Python text that makes the same ones."""
@@ -42,28 +43,28 @@ class Range:
             return list(self.values), "[" + ", ".join(literal(v) for v in self.values) + "]"
         make = "geomspace" if self.log else "linspace"
         made = getattr(np, make)(self.low, self.high, count)
-        if self.field["type"] == "int":
+        if self.field.type == "int":
             whole = sorted({int(v) for v in np.rint(made)})
             return whole, "[" + ", ".join(map(str, whole)) + "]"
         return made, f"np.{make}({literal(self.low)}, {literal(self.high)}, {count})"
 
 
-def base_range(field: dict[str, Any]) -> Range | None:
+def base_range(field: Field) -> Range | None:
     """The typical range of a numeric parameter, wide enough for its default; None where it has none."""
-    if field["type"] not in _NUMBERS or not field["low"] < field["high"]:
+    if field.type not in _NUMBERS or not field.low < field.high:
         return None
-    low, high = float(field["low"]), float(field["high"])
-    if field["default"] is not None:
-        low, high = min(low, field["default"]), max(high, field["default"])
+    low, high = float(field.low), float(field.high)
+    if field.default is not None:
+        low, high = min(low, field.default), max(high, field.default)
     return Range(field, low, high)
 
 
-def given_range(model: Any, field: dict[str, Any], given: Any) -> Range | list[Any]:
+def given_range(model: Any, field: Field, given: Any) -> Range | list[Any]:
     """What a user gave for a parameter to vary over: (low, high), or several values."""
-    name = field["name"]
+    name = field.name
     values = list(given.values()) if isinstance(given, dict) else list(given)
     stored = [params.convert(model, field, v) for v in values]
-    if field["type"] in _NUMBERS:
+    if field.type in _NUMBERS:
         if isinstance(given, tuple) and len(given) == 2:
             low, high = map(float, stored)
             if not low < high or not math.isfinite(high - low):
@@ -80,11 +81,11 @@ def given_range(model: Any, field: dict[str, Any], given: Any) -> Range | list[A
     return values
 
 
-def check_ends(field: dict[str, Any], *values: float) -> None:
+def check_ends(field: Field, *values: float) -> None:
     """ValueError for a number that the parameter does not take."""
     for value in values:
-        if not field["min"] <= value <= field["max"]:
-            raise ValueError(f"{field['name']} = {value:g}: it takes {accepted(field)}")
+        if not field.min <= value <= field.max:
+            raise ValueError(f"{field.name} = {value:g}: it takes {accepted(field)}")
 
 
 def round_values(span: Range, start: float | None) -> list[float]:
@@ -100,7 +101,7 @@ def round_values(span: Range, start: float | None) -> list[float]:
         found = {float(f"{v / factor:.15g}") for v in shown if low < v < high} | {span.low, span.high}
     if start is not None:
         found.add(start)
-    if span.field["type"] == "int":
+    if span.field.type == "int":
         found = {round(v) for v in found if span.low <= round(v) <= span.high or v == start}
     return sorted(found)
 
@@ -124,7 +125,7 @@ class Control:
     """One parameter and its widgets: `value` as dl.run takes it, `widget` to show, `watch` to be told."""
 
     def __init__(
-        self, field: dict[str, Any], widget: Any, parts: Iterable[Any], read: Any, write: Any, switch: Any
+        self, field: Field, widget: Any, parts: Iterable[Any], read: Any, write: Any, switch: Any
     ) -> None:
         self.field, self.widget, self.parts, self.switch = field, widget, tuple(parts), switch
         self._read, self._write = read, write
@@ -138,7 +139,7 @@ class Control:
         """Move it; ValueError where the value is outside of what it can show."""
         if value is None:
             if self.switch is None:
-                raise ValueError(f"{self.field['name']} cannot be off (None)")
+                raise ValueError(f"{self.field.name} cannot be off (None)")
             self.switch.value = False
             return
         self._write(value)
@@ -151,20 +152,20 @@ class Control:
             part.observe(changed, names="value")
 
 
-def make(tools: Any, field: dict[str, Any], span: Any, start: Any) -> Control | None:
+def make(tools: Any, field: Field, span: Any, start: Any) -> Control | None:
     """The control of a parameter that starts at a value; None for a kind that has none (tables)."""
-    kind = field["type"]
+    kind = field.type
     tip = tooltip(field)
     about = {"description": label(field), "tooltip": tip, "style": {"description_width": "150px"}}
     about["layout"] = {"width": "auto", "min_width": "0", "flex": "1 1 0"}
-    off = field["optional"] and start is None
+    off = field.optional and start is None
     if isinstance(span, list):
         made = _menu(tools, field, [(units.value_text(v, field), v) for v in span], start, about)
     elif isinstance(span, Range):
         make_one = _positions if span.log or span.values is not None else _slider
         made = make_one(tools, span, middle(span) if off else start, about)
     elif kind == "choice":
-        made = _menu(tools, field, [(c, c) for c in field["choices"]], start, about)
+        made = _menu(tools, field, [(c, c) for c in field.choices], start, about)
     elif kind == "bool":
         made = _box(tools, start, about)
     elif kind == "flags":
@@ -175,7 +176,7 @@ def make(tools: Any, field: dict[str, Any], span: Any, start: Any) -> Control | 
         return None
     widget, parts, read, write = made
     switch = None
-    if field["optional"]:
+    if field.optional:
         switch = tools.Checkbox(
             value=not off,
             indent=False,
@@ -195,27 +196,27 @@ def make(tools: Any, field: dict[str, Any], span: Any, start: Any) -> Control | 
     return Control(field, widget, parts, read, write, switch)
 
 
-def label(field: dict[str, Any]) -> str:
+def label(field: Field) -> str:
     """Name and display unit."""
-    return units.with_unit(units.words(field["name"]), units.field_unit(field))
+    return units.with_unit(units.words(field.name), units.field_unit(field))
 
 
-def tooltip(field: dict[str, Any]) -> str:
+def tooltip(field: Field) -> str:
     """The sentence of the descriptor, what is accepted, and the name to use in code."""
-    default = units.value_text(field["default"], field)
-    return f"{field['doc']} Takes {accepted(field)}. Default: {default}. In code: {field['name']}"
+    default = units.value_text(field.default, field)
+    return f"{field.doc} Takes {accepted(field)}. Default: {default}. In code: {field.name}"
 
 
 def middle(span: Range) -> float:
     """Where a slider that is off waits to be switched on."""
     middle = math.sqrt(span.low * span.high) if span.log else (span.low + span.high) / 2
-    return float(round(middle)) if span.field["type"] == "int" else float(f"{middle:.2g}")
+    return float(round(middle)) if span.field.type == "int" else float(f"{middle:.2g}")
 
 
 def _slider(tools: Any, span: Range, start: float, about: dict[str, Any]) -> Any:
     """A linear slider in display units."""
     field, factor = span.field, units.field_factor(span.field)
-    whole = field["type"] == "int" and factor == 1
+    whole = field.type == "int" and factor == 1
     low, high = float(f"{span.low * factor:.12g}"), float(f"{span.high * factor:.12g}")
     shown = float(f"{min(max(start, span.low), span.high) * factor:.12g}")
     step = nice_step(low, high, shown, whole)
@@ -230,12 +231,12 @@ def _slider(tools: Any, span: Range, start: float, about: dict[str, Any]) -> Any
 
     def read() -> Any:
         si = held.get(widget.value, float(f"{widget.value / factor:.15g}"))
-        return round(si) if field["type"] == "int" else float(si)
+        return round(si) if field.type == "int" else float(si)
 
     def write(value: Any) -> None:
         if not span.low <= value <= span.high:
             raise ValueError(
-                f"{field['name']} = {value:g}: its slider goes from {span.low:g} to {span.high:g}"
+                f"{field.name} = {value:g}: its slider goes from {span.low:g} to {span.high:g}"
             )
         shown = round(value) if whole else float(f"{value * factor:.12g}")
         held[shown] = value
@@ -261,7 +262,7 @@ def _positions(tools: Any, span: Range, start: float, about: dict[str, Any]) -> 
         if value not in known:
             if span.values is not None or not span.low <= value <= span.high:
                 raise ValueError(
-                    f"{field['name']} = {value:g}: its slider has {len(known)} positions from "
+                    f"{field.name} = {value:g}: its slider has {len(known)} positions from "
                     f"{known[0]:g} to {known[-1]:g}"
                 )
             with widget.hold_trait_notifications():
@@ -271,14 +272,14 @@ def _positions(tools: Any, span: Range, start: float, about: dict[str, Any]) -> 
     return widget, (widget,), lambda: widget.value, write
 
 
-def _menu(tools: Any, field: dict[str, Any], options: list[Any], start: Any, about: dict[str, Any]) -> Any:
+def _menu(tools: Any, field: Field, options: list[Any], start: Any, about: dict[str, Any]) -> Any:
     known = [v for _, v in options]
     first = start if start in known else known[0]
     widget = tools.Dropdown(options=options, value=first, **about)
 
     def write(value: Any) -> None:
         if value not in [v for _, v in widget.options]:
-            raise ValueError(f"{field['name']} = {short(value)}: its menu has {', '.join(map(str, known))}")
+            raise ValueError(f"{field.name} = {short(value)}: its menu has {', '.join(map(str, known))}")
         widget.value = value
 
     return widget, (widget,), lambda: widget.value, write
@@ -289,13 +290,13 @@ def _box(tools: Any, start: bool, about: dict[str, Any]) -> Any:
     return widget, (widget,), lambda: widget.value, lambda value: setattr(widget, "value", bool(value))
 
 
-def _boxes(tools: Any, field: dict[str, Any], start: Any, tip: str) -> Any:
+def _boxes(tools: Any, field: Field, start: Any, tip: str) -> Any:
     """A set of names: one box each."""
     boxes = [
         tools.Checkbox(
             value=name in (start or ()), description=name, tooltip=tip, indent=False, layout={"width": "auto"}
         )
-        for name in field["choices"]
+        for name in field.choices
     ]
     head = tools.HTML(
         f'<span title="{html.escape(tip)}">{html.escape(label(field))}</span>',
@@ -311,9 +312,9 @@ def _boxes(tools: Any, field: dict[str, Any], start: Any, tip: str) -> Any:
     return widget, boxes, lambda: frozenset(b.description for b in boxes if b.value), write
 
 
-def _text(tools: Any, field: dict[str, Any], start: Any, about: dict[str, Any]) -> Any:
+def _text(tools: Any, field: Field, start: Any, about: dict[str, Any]) -> Any:
     """A field for text: distributions, and numbers without a typical range."""
-    law = field["type"] == "distribution"
+    law = field.type == "distribution"
     example = units.value_text(start, field) if start is not None else _example(field) if law else ""
     example = start if isinstance(start, str) else example
     hint = "such as lognormal(median=5ms, p99=80ms)" if law else ""
@@ -334,9 +335,9 @@ def _text(tools: Any, field: dict[str, Any], start: Any, about: dict[str, Any]) 
     return widget, (widget,), read, write
 
 
-def _example(field: dict[str, Any]) -> str:
+def _example(field: Field) -> str:
     """A distribution to begin with: exponential, in the middle of the typical range."""
-    unit = field["display"] or field["unit"] or ""
-    middle = math.sqrt(field["low"] * field["high"]) or field["high"] / 2
+    unit = field.display or field.unit or ""
+    middle = math.sqrt(field.low * field.high) or field.high / 2
     shown = float(f"{middle * units.field_factor(field):.2g}")
     return f"exponential({shown:g}{unit if '/' not in unit else ''})"

@@ -86,9 +86,9 @@ def arguments(model: Any, values: dict[str, Any]) -> list[tuple[str, str]]:
     out = []
     for name, value in values.items():
         field = model.field(name)
-        default = frozenset(field["default"]) if field["type"] == "flags" else field["default"]
+        default = frozenset(field.default) if field.type == "flags" else field.default
         same = type(value) in (bool, int, float, str, frozenset, type(None)) and value == default
-        if not same and not (field["type"] == "table" and value is None):
+        if not same and not (field.type == "table" and value is None):
             out.append((name, literal(value, name)))
     return out
 
@@ -96,17 +96,17 @@ def arguments(model: Any, values: dict[str, Any]) -> list[tuple[str, str]]:
 def numbers_html(sweep: Any) -> str:
     """Every metric at one setting: value, interval, unit, closed form."""
     model, rows, missing = sweep.model, [], 0
-    shown = [c for c in model.columns if c["part"] != "se" and c["q"] not in (0.9, 0.95)]
+    shown = [c for c in model.columns if c.part != "se" and c.q not in (0.9, 0.95)]
     shown = [c for c in shown if not codes.is_repeated(c)]
-    theory = {c["name"]: float(sweep.theory(c["name"])) for c in shown if c["name"] in model.theory_columns}
+    theory = {c.name: float(sweep.theory(c.name)) for c in shown if c.name in model.theory_columns}
     closed = not model.exact and any(math.isfinite(v) for v in theory.values())
     for column in shown:
-        name, scale = column["name"], units.field_factor(column)
-        if not column["choices"] and math.isnan(sweep.mean(name)):
+        name, scale = column.name, units.field_factor(column)
+        if not column.choices and math.isnan(sweep.mean(name)):
             missing += 1
             continue
         form, text = theory.get(name, math.nan) * scale, escape(cells.texts(sweep, name, [0])[0])
-        row = [f'<span title="{escape(column["doc"])}">{_code(name)}</span>', _Number(text)]
+        row = [f'<span title="{escape(column.doc)}">{_code(name)}</span>', _Number(text)]
         row.append(_text(units.field_unit(column)))
         rows.append([*row, _Number("" if math.isnan(form) else units.number(form))] if closed else row)
     head = ["metric", _Number("value"), "unit", *([_Number("closed form")] if closed else [])]

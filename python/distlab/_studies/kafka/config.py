@@ -181,10 +181,10 @@ class Config:
     def _fit(self) -> None:
         """Kafka's ranges are wider than the model's: people write 2147483647 for "never"."""
         for field in models()[MODEL].fields:
-            name, value = field["name"], self.parameters.get(field["name"])
-            if value is None or isinstance(value, (str, bool)) or field["min"] <= value <= field["max"]:
+            name, value = field.name, self.parameters.get(field.name)
+            if value is None or isinstance(value, (str, bool)) or field.min <= value <= field.max:
                 continue
-            limit = self.parameters[name] = type(value)(min(max(value, field["min"]), field["max"]))
+            limit = self.parameters[name] = type(value)(min(max(value, field.min), field.max))
             self.notes.append(
                 f"{name} is simulated as {limit:g} instead of {value:g}, the limit of the model"
             )

@@ -11,6 +11,7 @@ import numpy as np
 
 from distlab._base import intervals, units
 from distlab._base.checks import need, one_of, text_table
+from distlab._base.descriptors import Column
 from distlab._base.files import write_text
 from distlab._pages.markup import _block
 from distlab._studies.kafka.settings import VERSION
@@ -87,12 +88,12 @@ class KafkaWhatIf(Judged):
         )
         return [note] if full else []
 
-    def column(self, name: str) -> dict[str, Any]:
+    def column(self, name: str) -> Column:
         """The description of a column such as "disk_loss.lost", or "lost" for all failures together."""
         failure, _, key = name.rpartition(".")
         if failure:
             one_of("failure", failure, self.failures)
-        return {"name": name, "unit": "s" if one_of("column", key, COLUMNS) == "longest_write" else None}
+        return Column(name=name, unit="s" if one_of("column", key, COLUMNS) == "longest_write" else None)
 
     def parameters(self, failure: str = "none", label: str = BASE) -> dict[str, Any]:
         """The arguments with which ``dl.run("messaging.partitioned_log", ...)`` simulates a failure."""
@@ -100,7 +101,7 @@ class KafkaWhatIf(Judged):
         return dict(self._trials.parameters(config, one_of("failure", failure, self._trials.failures)))
 
     def _runs(self, column: str, label: str) -> Any:
-        failure, _, key = self.column(column)["name"].rpartition(".")
+        failure, _, key = self.column(column).name.rpartition(".")
         one_of("variant", label, self._configs)
         parts = [self._counts[label, name][key] for name in ([failure] if failure else self.failures)]
         return np.fmax.reduce(parts) if key == "longest_write" else np.sum(parts, axis=0)
@@ -147,7 +148,7 @@ class KafkaWhatIf(Judged):
         ).format(version=VERSION, **self._trials.workload, **self._trials.call)
 
     def _cell(self, column: str, label: str) -> str:
-        text = _count(self.value(column, label)[0]) + (" s" if self.column(column)["unit"] else "")
+        text = _count(self.value(column, label)[0]) + (" s" if self.column(column).unit else "")
         if label == BASE:
             return text
         _, low, high = self.difference(column, label)

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Any
 
+from distlab._base.descriptors import Field
 from distlab._studies.search.settings import EVERYTHING, SCOPE, setting_text, settings_of_a_search
 
 Settings = Mapping[str, Any]
@@ -30,29 +31,29 @@ WALKS = PLAIN | {"strategy": "random", "runs_max": 300, "steps_max": 60}
 WALKS |= {"all_failures": True, "shrink": False}
 
 
-def other_values(field: Mapping[str, Any], value: Any) -> Iterator[Any]:
+def other_values(field: Field, value: Any) -> Iterator[Any]:
     """Values that differ from this one: those that most likely change a search first."""
-    kind = field["type"]
+    kind = field.type
     others: list[Any] = []
     if kind == "choice":
-        others = field["choices"]
+        others = list(field.choices)
     elif kind == "bool":
         others = [not value]
     elif kind in ("int", "double", "distribution"):
         near: list[float] = [value - 1, value + 1] if kind == "int" and isinstance(value, int) else []
         near += [value / 2, value * 2] if kind == "double" and isinstance(value, float) else []
-        numbers = [0, *near, field["low"], field["high"]]
-        others = [int(n) if kind == "int" else n for n in numbers if field["min"] <= n <= field["max"]]
-        others += [None] if field["optional"] else []
+        numbers = [0, *near, field.low, field.high]
+        others = [int(n) if kind == "int" else n for n in numbers if field.min <= n <= field.max]
+        others += [None] if field.optional else []
     return (other for other in dict.fromkeys(others) if other != value)
 
 
 def smaller_scopes(name: str, text: str) -> list[Any]:
     """The values of an entry of the scope that this one is compared with; none if it allows nothing."""
     field = settings_of_a_search()[name]
-    if field["group"] != SCOPE or name == "in_flight" or text.lower() in ("0", "0.0", "false"):
+    if field.group != SCOPE or name == "in_flight" or text.lower() in ("0", "0.0", "false"):
         return []
-    return [False] if field["type"] == "bool" else [0]
+    return [False] if field.type == "bool" else [0]
 
 
 class Comparison:
@@ -165,4 +166,4 @@ def without_effect(comparison: Comparison, others: Mapping[str, list[list[Any]]]
 def scope_defaults(entries: str | None) -> dict[str, str]:
     """The entries of the scope that a target reads, with their defaults as text."""
     known = settings_of_a_search()
-    return {name: setting_text(known[name]["default"]).removesuffix(".0") for name in (entries or "").split()}
+    return {name: setting_text(known[name].default).removesuffix(".0") for name in (entries or "").split()}

@@ -68,7 +68,7 @@ def scope_tried(cluster: Cluster, texts: Mapping[str, str]) -> dict[str, str]:
     """The entries of the scope that apply to this cluster, defaults included."""
     known = settings_of_a_search()
     names = SCOPE_ENTRIES[cluster.workload is None :]
-    return {name: texts.get(name, setting_text(known[name]["default"])) for name in names}
+    return {name: texts.get(name, setting_text(known[name].default)) for name in names}
 
 
 def untried(cluster: Cluster, tried: Mapping[str, str], given: Collection[str]) -> str:
@@ -81,7 +81,7 @@ def untried(cluster: Cluster, tried: Mapping[str, str], given: Collection[str]) 
 
 def ignored_settings(cluster: Cluster, report: Requests, operations: int) -> dict[str, str]:
     """The settings of the cluster that the search does not follow, each with the reason."""
-    groups = {field["name"]: field["group"] for field in cluster.model.fields}
+    groups = {field.name: field.group or "" for field in cluster.model.fields}
     ignored = {
         name: REASONS.get(name) or REASONS.get(groups[name], NO_TIME)
         for name, value in cluster.settings.items()

@@ -230,7 +230,7 @@ def search(
 ) -> ClusterSearch:
     """Search a cluster with the settings that were given; more: the keywords of the core's search."""
     cluster, texts = _sorted_out(cluster, given)
-    choices = settings_of_a_search()["strategy"]["choices"]
+    choices = settings_of_a_search()["strategy"].choices
     strategy = one_of("strategy", strategy or texts.pop("strategy", choices[0]), choices)
     names, nodes = _names(cluster), len(cluster.nodes)
     settle = integer("settle", given.get("settle", SETTLE), 0, 100)

@@ -212,7 +212,7 @@ class ScheduleSearch:
 
     def _out_of_reach(self) -> list[str]:
         """What more schedules of this strategy would not have shown either."""
-        delays = self.scope.get("delays", settings_of_a_search()["delays"]["default"])
+        delays = self.scope.get("delays", settings_of_a_search()["delays"].default)
         found = [OUT_OF_REACH[self.strategy].format(delays=delays)] if self.strategy in OUT_OF_REACH else []
         if self.strategy == "pct" and self.target == "threads":
             found += ["Schedules that need more changes of priority than depth allows are out of reach."]

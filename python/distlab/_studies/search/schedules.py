@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from distlab import _core
 from distlab._base.checks import check_seed, integer, one_of, short, size, unknown, warn
+from distlab._base.descriptors import Field
 from distlab._engine.run import check_one, check_warnings
 from distlab._inputs import design, recipe
 from distlab._inputs import params as rows
@@ -38,7 +39,7 @@ PROTOCOL = "raft"  # the one small system that needs a scope; the others end by 
 
 def systems() -> list[str]:
     """The small systems that can be named instead of a model."""
-    return list(find(EXPLORER).field("system")["choices"])
+    return list(find(EXPLORER).field("system").choices)
 
 
 def targets() -> list[str]:
@@ -60,14 +61,14 @@ def model_of(target: Any) -> Model:
     return find(name)
 
 
-def _check_names(name: str, model: Model, given: dict[str, Any], known: dict[str, dict[str, Any]]) -> None:
+def _check_names(name: str, model: Model, given: dict[str, Any], known: dict[str, Field]) -> None:
     """Does each setting mean something to this target?"""
     small = name in systems()
-    own = [field["name"] for field in model.fields if not (small and field["name"] == "system")]
+    own = [field.name for field in model.fields if not (small and field.name == "system")]
     for key in given:
         if key not in known and key not in own:
             raise unknown(f"a search of {name}: setting", key, [*known, *own])
-        if small and name != PROTOCOL and key in known and known[key]["group"] == SCOPE:
+        if small and name != PROTOCOL and key in known and known[key].group == SCOPE:
             raise ValueError(f"{key} means nothing to {name}: only protocols have a scope")
 
 
@@ -111,20 +112,20 @@ def _wanted(target: Any, bug: str | None, strategy: str | None, given: dict[str,
     known = settings_of_a_search()
     model, name = model_of(target), getattr(target, "name", target)
     _check_names(name, model, given, known)
-    scoped = any(known[key]["group"] == SCOPE for key in given if key in known)
+    scoped = any(known[key].group == SCOPE for key in given if key in known)
     params = {key: value for key, value in given.items() if key not in known}
     if name in systems():
         params = {"system": name, **({"system_bug": bug} if bug else {}), **params}
     elif bug:
         params["bug"] = bug
     small, recipes = _core.explorable(model.name) or ("", {})
-    if bug and recipes and bug not in recipes and bug in model.field("bug")["choices"][1:]:
+    if bug and recipes and bug not in recipes and bug in model.field("bug").choices[1:]:
         warn(f"search_schedules: no schedule shows {bug}; simulate it: dl.run({name!r}, bug={bug!r}, ...)")
     defaults = _pairs(small) | (_wider(recipes, params) if not scoped else {})
     defaults |= _pairs(recipes.get(bug, "")) if bug and strategy is None and not scoped else {}
     texts = {k: v for k, v in defaults.items() if k in known}
     texts |= {k: setting_text(v) for k, v in given.items() if k in known}
-    choices = known["strategy"]["choices"]
+    choices = known["strategy"].choices
     texts["strategy"] = one_of("strategy", strategy or texts.get("strategy", choices[0]), choices)
     for key, text in defaults.items():
         if key not in known and key not in params:
@@ -162,8 +163,8 @@ def _other_parameters(wanted: Wanted, name: str) -> list[list[Any]]:
     value = rows.decode(model, field, plan.rows.reshape(()), plan.pool)
     usual = rows.decode(model, field, rows.base_row(model, pool), pool.arrays)
     usual = recipe.value_of(model, name, wanted.presets[name]) if name in wanted.presets else usual
-    usual = None if field["type"] == "table" else usual
-    others = [] if field["type"] == "table" else list(other_values(field, value))
+    usual = None if field.type == "table" else usual
+    others = [] if field.type == "table" else list(other_values(field, value))
     try:
         without = _plan(model, wanted.params | {name: usual})
     except ValueError:
@@ -172,7 +173,7 @@ def _other_parameters(wanted: Wanted, name: str) -> list[list[Any]]:
     if len(texts) == 1:
         return [others]
     # Such a default may stand for a number, "a majority", and then giving that number is no mistake.
-    derived = usual is None and field["type"] == "int"
+    derived = usual is None and field.type == "int"
     return [[usual, *others]] if derived else [[usual], others]
 
 
@@ -182,7 +183,7 @@ def _ignored(
     """The given parameters and entries of the scope that the target does not read, or that change nothing;
     and those of which this is not known, because the user has stopped the search."""
     known, entries = settings_of_a_search(), scope_defaults(found["scope_entries"])
-    scope = [name for name in given if name in known and known[name]["group"] == SCOPE]
+    scope = [name for name in given if name in known and known[name].group == SCOPE]
     ignored = {name: "not part of this target's scope" for name in scope if name not in entries}
     if more["replay"] is not None:
         return ignored, []
@@ -190,7 +191,7 @@ def _ignored(
     others |= {name: _other_parameters(wanted, name) for name in given if name not in known}
     if found["verdict"] != "no" and wanted.params.get("bug", "none") != "none":
         others["bug"] = [["none"]]
-    choices = [field["name"] for field in wanted.model.fields if field["type"] in ("choice", "bool", "flags")]
+    choices = [field.name for field in wanted.model.fields if field.type in ("choice", "bool", "flags")]
     search = functools.partial(_search, wanted, more=more)
     comparison = Comparison(search, wanted.texts["strategy"], found, choices)
     ignored |= without_effect(comparison, others)
@@ -234,7 +235,7 @@ def _of_model(
     coverage = _coverage(wanted, given, found, ignored | idle, undecided)
     coverage.warn()
     known, entries = settings_of_a_search(), scope_defaults(found["scope_entries"])
-    unread = {name for name, field in known.items() if field["group"] == SCOPE and name not in entries}
+    unread = {name for name, field in known.items() if field.group == SCOPE and name not in entries}
     unread |= set(ignored_options(strategy, wanted.texts))
     said = {name: text for name, text in wanted.said(bug).items() if name in given or name not in unread}
     chosen = strategy if more["replay"] is None else REPLAY

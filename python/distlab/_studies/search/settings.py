@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from distlab._base.descriptors import Field
 from distlab._inputs.model import find
 
 EXPLORER = "lab.schedule_explorer"
@@ -45,9 +46,9 @@ def ignored_options(strategy: str, given: Mapping[str, object]) -> dict[str, str
     return dict.fromkeys(asked, f"not used by the strategy {strategy}")
 
 
-def settings_of_a_search() -> dict[str, dict[str, Any]]:
+def settings_of_a_search() -> dict[str, Field]:
     """The description of each setting that every search has, by name."""
-    return {field["name"]: field for field in find(EXPLORER).fields if field["group"] in GROUPS}
+    return {field.name: field for field in find(EXPLORER).fields if field.group in GROUPS}
 
 
 def setting_text(value: Any) -> str:

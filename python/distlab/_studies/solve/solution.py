@@ -84,15 +84,15 @@ def solve(
     model = find(model)
     fixed = {name: value for name, value in params.items() if not _params.is_axis(value)}
     model = model.for_rows(design.plan(model, (), fixed, check=False).rows)
-    field, name = model.field(vary), model.column(column)["name"]
+    field, name = model.field(vary), model.column(column).name
     codes.warn_of_mean(model.column(name))
-    if field["type"] not in ("double", "int"):
-        raise ValueError(f"solve can vary numbers only, and {vary} is a {field['type']}")
+    if field.type not in ("double", "int"):
+        raise ValueError(f"solve can vary numbers only, and {vary} is a {field.type}")
     if vary in params:
         raise ValueError(f"{vary} is what solve varies; it cannot be given too")
     if isinstance(target, str):
         with naming("target"):
-            target = _core.quantity(target, model.column(column)["unit"])
+            target = _core.quantity(target, model.column(column).unit)
     target = real("target", target, -math.inf, math.inf)
     if not isinstance(between, (tuple, list)) or len(between) != 2:
         raise TypeError(f"between must be a pair (low, high), not {short(between)}")
@@ -108,10 +108,10 @@ def solve(
         call = {"reps": reps, "seed": seed, "threads": threads, "executor": executor}
         search = Search(model, field, name, target, params, call)
         value, pair = search.settle(*search.bracket(low, high))
-        value = int(value) if field["type"] == "int" else value
+        value = int(value) if field.type == "int" else value
         one = run(model, seed=seed, **params, **{vary: value})
         return Solution(model, vary, name, target, value, one, pair)
-    refine = _integers if field["type"] == "int" else _reals
+    refine = _integers if field.type == "int" else _reals
     value = refine(_Column(model, field, name, params), target, low, high)
     return Solution(model, vary, name, target, value, run(model, **params, **{vary: value}))
 
@@ -123,7 +123,7 @@ class _Column:
         self.model, self.field, self.column, self.params = model, field, column, params
 
     def __call__(self, values):
-        plan = design.plan(self.model, (), {**self.params, self.field["name"]: values})
+        plan = design.plan(self.model, (), {**self.params, self.field.name: values})
         rows = np.ascontiguousarray(plan.rows)
         keys = np.asarray(_core.row_keys(1, len(rows), 1, True)).reshape(-1, 1)
         job = Job(self.model, rows, plan.pool, keys, {}, check_budget(None), threads=1)
@@ -147,7 +147,7 @@ def _bracket(column, target, grid):
         ]
         raise ValueError(
             f"{column.column} does not reach {units.value_text(target, about)} between them: "
-            f"it is {ends[0]} and {ends[1]} ({field['name']})"
+            f"it is {ends[0]} and {ends[1]} ({field.name})"
         )
     return grid[change[0]], grid[change[0] + 1]
 

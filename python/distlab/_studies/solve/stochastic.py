@@ -9,6 +9,7 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import warn
+from distlab._base.descriptors import Field
 from distlab._engine.sweep import sweep
 from distlab._inputs.model import Model
 from distlab._outputs.results import Sweep
@@ -24,7 +25,7 @@ class Search:
     def __init__(
         self,
         model: Model,
-        field: dict[str, Any],
+        field: Field,
         column: str,
         target: float,
         params: dict[str, Any],
@@ -44,17 +45,17 @@ class Search:
                 progress=False,
                 **self.call,
                 **self.params,
-                **{self.field["name"]: values},
+                **{self.field.name: values},
             )
 
     def _grid(self, low: float, high: float) -> np.ndarray:
-        spaced = np.geomspace if self.field["log_scale"] and low > 0 else np.linspace
+        spaced = np.geomspace if self.field.log_scale and low > 0 else np.linspace
         grid = spaced(low, high, AT_ONCE)
         grid[0], grid[-1] = low, high
-        return np.unique(np.round(grid).astype(np.int64)) if self.field["type"] == "int" else np.unique(grid)
+        return np.unique(np.round(grid).astype(np.int64)) if self.field.type == "int" else np.unique(grid)
 
     def _is_close(self, low: float, high: float) -> bool:
-        return high - low <= (1 if self.field["type"] == "int" else FINE * max(abs(low), abs(high)))
+        return high - low <= (1 if self.field.type == "int" else FINE * max(abs(low), abs(high)))
 
     def bracket(self, low: float, high: float) -> tuple[float, float]:
         """The first neighbours between which the column passes the target."""
@@ -77,7 +78,7 @@ class Search:
         ]
         return (
             f"{self.column} does not reach {units.value_text(self.target, about)} between them: "
-            f"it is {ends[0]} and {ends[1]} ({self.field['name']})"
+            f"it is {ends[0]} and {ends[1]} ({self.field.name})"
         )
 
     def settle(self, low: float, high: float) -> tuple[float, Sweep]:
@@ -85,7 +86,7 @@ class Search:
 
         The neighbour can turn out to be the answer; then the next pair is compared.
         """
-        integer, first = self.field["type"] == "int", low
+        integer, first = self.field.type == "int", low
         while True:
             pair = self.sweep(np.array([low, high]))
             means, ends = pair[self.column], pair.ci(self.column)
@@ -99,7 +100,7 @@ class Search:
                         low, high = low + step, high + step
                         continue
                 if not clear.all():
-                    name = f"{self.model.name}: {self.field['name']}"
+                    name = f"{self.model.name}: {self.field.name}"
                     warn(
                         f"{name} = {low:g} and {high:g} cannot be told apart with {self.reps} repetitions; "
                         "longer runs help"

@@ -60,17 +60,17 @@ def parse(model, text, labels):
         against = AGAINST.fullmatch(limit)
         what, number = _against(model, text, column, against) if against else ("value", None)
         if number is None:
-            number = _core.quantity(limit, column.get("unit"))
+            number = _core.quantity(limit, column.unit)
     if not math.isfinite(number):
         raise ValueError(f"{text!r}: the limit must be finite")
-    return Assert(" ".join(text.split()), label, column["name"], sign, what, float(number))
+    return Assert(" ".join(text.split()), label, column.name, sign, what, float(number))
 
 
 def _against(model, text, column, found):
     factor, sign, more = found.groups()
     if factor is None or float(factor) == 1:
         return "difference", 0.0 if more is None else float(f"{sign}1") * _core.quantity(
-            more, column.get("unit")
+            more, column.unit
         )
     if more is not None:
         raise ValueError(f"{text!r}: a factor and a sum at once: {SHAPE}")

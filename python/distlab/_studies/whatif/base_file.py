@@ -248,7 +248,7 @@ class Base:
             try:
                 if name in out:
                     raise ValueError(f"{key} is set twice")
-                if isinstance(value, dict) and self.field(name)["type"] == "distribution":
+                if isinstance(value, dict) and self.field(name).type == "distribution":
                     value = self._inline(name, value, section, key)
                 out[name] = self.value(name, value)
                 if isinstance(value, str) and not isinstance(out[name], str):
@@ -268,11 +268,11 @@ class Base:
     def value(self, name, value):
         """One value: data by its name, rows as a table, names as a set; text and numbers as they are."""
         field = self.field(name)
-        if isinstance(value, str) and field["type"] == "distribution" and value.strip().startswith("data."):
+        if isinstance(value, str) and field.type == "distribution" and value.strip().startswith("data."):
             value = self.law(value.strip())
-        elif isinstance(value, list) and field["type"] == "table":
+        elif isinstance(value, list) and field.type == "table":
             value = table(value)
-        elif isinstance(value, list) and field["type"] == "flags":
+        elif isinstance(value, list) and field.type == "flags":
             value = frozenset(value)
         elif name == "arrival_rate" and isinstance(value, str) and "arrivals" in value:
             value = self._rate(value)

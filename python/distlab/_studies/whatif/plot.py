@@ -52,8 +52,8 @@ def tail_metric(result: Any) -> str | None:
     if result.model.exact:
         return None
     for metric in result.model.metrics:
-        if metric["type"] == "histogram" and result.sweep.histogram(metric["name"])[1].sum() > 0:
-            return str(metric["name"])
+        if metric.type == "histogram" and result.sweep.histogram(metric.name)[1].sum() > 0:
+            return metric.name
     return None
 
 
@@ -63,7 +63,7 @@ def plot_tail(result: Any, ax: Any = None) -> Any:
     name = tail_metric(result)
     if name is None:
         raise ValueError(f"{result.model.name} has no histogram to draw")
-    field = next(m for m in result.model.metrics if m["name"] == name)
+    field = next(m for m in result.model.metrics if m.name == name)
     scale, unit = units.field_factor(field), units.field_unit(field)
     figure, ax = style.canvas(ax)
     labels, low, high = ["base", *result.labels], math.inf, 0.0

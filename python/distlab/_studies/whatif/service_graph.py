@@ -20,6 +20,7 @@ from typing import Any
 
 from distlab import _core
 from distlab._base.checks import naming, short, unknown, warn
+from distlab._base.descriptors import Field
 from distlab._inputs import params
 from distlab._inputs.table import BLANK, Table, table, table_of_text
 
@@ -89,14 +90,18 @@ class Graph:
 
     def __init__(self, model: Any, names: list[str]) -> None:
         self.model, self.names = model, names
-        columns = model.field("topology")["table"]["columns"]
-        self.columns = {column["name"]: column for column in columns if column["name"] != "name"}
 
-    def field(self, name: str) -> dict[str, Any]:
+    @property
+    def columns(self) -> dict[str, Field]:
+        """The settings that a service can have, by name."""
+        columns = self.model.field("topology").table.columns
+        return {column.name: column for column in columns if column.name != "name"}
+
+    def field(self, name: str) -> Field:
         """The description of a setting such as "db.workers"."""
         key = name.partition(".")[2]
         if key in self.columns:
-            return dict(self.columns[key])
+            return self.columns[key]
         if key in USUAL:
             raise ValueError(f"a service has no setting {key}; use {USUAL[key]}")
         if key in self.model.fields:
@@ -106,18 +111,18 @@ class Graph:
     def cell(self, name: str, value: Any) -> Any:
         """The value of a setting, with its type checked."""
         field = self.field(name)
-        if field["type"] == "list":
+        if field.type == "list":
             names = re.findall(r"[^\s,|]+", value) if isinstance(value, str) else value
             if not isinstance(names, (list, tuple)) or not all(isinstance(n, str) for n in names):
-                raise TypeError(f'{field["name"]} must be names such as ["cart", "db"], not {short(value)}')
+                raise TypeError(f'{field.name} must be names such as ["cart", "db"], not {short(value)}')
             return [] if value == "none" else list(names)
-        with naming(field["name"]):
+        with naming(field.name):
             if isinstance(value, str):
                 params.read_cell(self.model, field, value)
             else:
                 params.convert(self.model, field, value)
         bare = isinstance(value, (int, float)) or (isinstance(value, str) and value.isdecimal())
-        if field["display"] == "ms" and bare and float(value) > field["high"]:
+        if field.display == "ms" and bare and float(value) > field.high:
             warn(f'{name} = {value} means {value} seconds; write "{value}ms" or "{value}s"')
         return value
 
@@ -177,13 +182,13 @@ class Graph:
         """What fault plans call each service: a number, or with fault_scope = replica a range."""
 
         def stored(row: Any, key: str) -> int:
-            value = row.get(key, shared.get(key, self.model.field(key)["default"]))
+            value = row.get(key, shared.get(key, self.model.field(key).default))
             return int(params.convert(self.model, self.model.field(key), value))
 
         nodes: dict[str, Any] = {}
         first = 0
         for name, row in rows.items():
-            each = self.columns["fault_scope"]["choices"][stored(row, "fault_scope")] == "replica"
+            each = self.columns["fault_scope"].choices[stored(row, "fault_scope")] == "replica"
             nodes[name] = range(first, first + stored(row, "replicas")) if each else first
             first += len(nodes[name]) if each else 1
         return nodes
@@ -212,7 +217,7 @@ def unmeasured_faults(model: Any, point: Mapping[str, Any], offered: float) -> I
     if point.get("faults") is None or not offered > 0:
         return
     fields = model.field("jobs"), model.field("warmup_fraction")
-    jobs, share = (params.convert(model, f, point.get(f["name"], f["default"])) for f in fields)
+    jobs, share = (params.convert(model, f, point.get(f.name, f.default)) for f in fields)
     end = jobs / offered
     for fault in rows_of(point["faults"]):
         given = {key: value for key, value in fault.items() if str(value).lower() not in ("none", "off")}

@@ -13,6 +13,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import intervals
 from distlab._base.checks import unknown
+from distlab._base.descriptors import Column
 
 TABLE = "services"
 SHOWN = ("calls", "utilisation", "latency_p99", "errors")
@@ -25,26 +26,30 @@ class Services:
     def __init__(self, model: Any, names: list[list[str]]) -> None:
         self.model, self.names = model, names
         self.every = list(dict.fromkeys(name for some in names for name in some))
-        self.columns = {c["name"]: c for c in model.outputs[TABLE]["expanded"]}
         self.confidence = math.nan
         self._found: dict[tuple[int, str], tuple[np.ndarray, np.ndarray]] = {}
 
-    def column(self, name: str) -> dict[str, Any]:
+    @property
+    def columns(self) -> dict[str, Column]:
+        """The columns that each service has, by name."""
+        return {c.name: c for c in self.model.outputs[TABLE].expanded}
+
+    def column(self, name: str) -> Column:
         """The description of a column of the model, or of one service."""
         if not isinstance(name, str) or "." not in name:
-            return dict(self.model.column(name))
+            return Column(self.model.column(name))
         service, _, key = name.removeprefix("services.").partition(".")
         if service not in self.every:
             raise unknown("service", service, self.every)
         found = self.columns.get(key) or self.columns.get(f"{key}_mean")
         if found is None or key == "service":
             raise unknown(f"{service}: column", key, [c for c in self.columns if c != "service"])
-        return found | {"name": f"{service}.{found['name']}", "choices": None}
+        return found | {"name": f"{service}.{found.name}", "choices": None}
 
     def read(self, swept: Any) -> None:
         """Take the values of single repetitions and the merged ones from a sweep that kept the table."""
         kept, cells, model = swept.tables[TABLE], swept._cells[TABLE], self.model.name
-        rows = np.zeros(len(kept), self.model.outputs[TABLE]["dtype"])
+        rows = np.zeros(len(kept), self.model.outputs[TABLE].dtype)
         for name in rows.dtype.names or ():
             rows[name] = kept[name]
         self.confidence = swept.confidence
@@ -57,14 +62,14 @@ class Services:
 
     def value(self, name: str, point: int) -> tuple[float, ...]:
         """(mean, low, high) of a column in one variant."""
-        service, key = self.column(name)["name"].split(".")
+        service, key = self.column(name).name.split(".")
         if (point, service) not in self._found:
             return ABSENT
         return tuple(self._found[point, service][0][list(self.columns).index(key), :3].tolist())
 
     def paired(self, what: str, name: str, point: int) -> tuple[float, ...]:
         """(mean, low, high) of the "difference" or the "ratio" of a variant and the base."""
-        service, key = self.column(name)["name"].split(".")
+        service, key = self.column(name).name.split(".")
         if (0, service) not in self._found:
             return ABSENT
         base, changed = (np.float64(self.value(name, k)[0]) for k in (0, point))
@@ -72,6 +77,6 @@ class Services:
             found = float(changed / base if what == "ratio" else changed - base)
         before, after = (self._found[k, service][1][key] for k in (0, point))
         about = self.columns[key]
-        metric = next(c for c in self.model.outputs[TABLE]["columns"] if c["name"] == about["metric"])
-        within = intervals.range_of(metric, about["part"])
+        metric = next(c for c in self.model.outputs[TABLE].columns if c.name == about.metric)
+        within = intervals.range_of(metric, about.part)
         return intervals.contrast(what, before, after, within, self.confidence, point=found)[:3]

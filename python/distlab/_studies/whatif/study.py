@@ -113,7 +113,7 @@ class WhatIf(Judged):
 
     def title(self, name):
         """A column as a heading: "Latency p99", or "db: Latency p99"."""
-        service, dot, key = self.column(name)["name"].rpartition(".")
+        service, dot, key = self.column(name).name.rpartition(".")
         return service + dot.replace(".", ": ") + units.column_title(self.column(name) | {"name": key})
 
     def value(self, column, label=BASE):
@@ -121,7 +121,7 @@ class WhatIf(Judged):
         labels = [BASE, *self.labels]
         if label not in labels:
             raise unknown("variant", label, labels)
-        if "." in self.column(column)["name"]:
+        if "." in self.column(column).name:
             return self._services.value(column, labels.index(label))
         k, s = labels.index(label), self.sweep.stats(column)
         mean, low, high = (float(s[key].reshape(-1)[k]) for key in ("mean", "low", "high"))
@@ -141,7 +141,7 @@ class WhatIf(Judged):
         label = self.labels[0] if label is None else label
         if label not in self.labels:
             raise unknown("variant", label, self.labels)
-        if "." in self.column(column)["name"]:
+        if "." in self.column(column).name:
             return self._services.paired(what, column, 1 + self.labels.index(label))
         k, d = self.labels.index(label), getattr(self.comparison, what)(column)
         return tuple(float(d[key][k]) for key in ("mean", "low", "high"))
@@ -210,9 +210,9 @@ class WhatIf(Judged):
         """Texts of a heading and of a row for each service: the base's values, and those of a variant."""
         point = 0 if label is None else 1 + self.labels.index(label)
         columns = [self._services.columns[key] for key in service_results.SHOWN]
-        rows = [["service", *(units.with_unit(c["name"], units.field_unit(c)) for c in columns)]]
+        rows = [["service", *(units.with_unit(c.name, units.field_unit(c)) for c in columns)]]
         for service in self._services.names[point]:
-            rows.append([service, *(self._change(f"{service}.{c['name']}", label) for c in columns)])
+            rows.append([service, *(self._change(f"{service}.{c.name}", label) for c in columns)])
         return rows
 
     def _change(self, name, label):
@@ -355,7 +355,7 @@ def _columns(base, metrics, model):
     if given is None:
         return None
     try:
-        return [model.column(n)["name"] for n in ([given] if isinstance(given, str) else given)]
+        return [model.column(n).name for n in ([given] if isinstance(given, str) else given)]
     except (KeyError, TypeError) as error:
         raise base.mistake(error, "", "metrics" if metrics is None else None) from None
 
@@ -363,9 +363,9 @@ def _columns(base, metrics, model):
 def default_metrics(model):
     """Mean, p50, p99 and p99.9 of histograms, and the other metrics that are not codes."""
     names = []
-    for metric in (metric for metric in model.metrics if not metric["choices"]):
-        parts = PARTS if metric["type"] == "histogram" else ()
-        names += [f"{metric['name']}_{p}" for p in parts] or [metric["name"]]
+    for metric in (metric for metric in model.metrics if not metric.choices):
+        parts = PARTS if metric.type == "histogram" else ()
+        names += [f"{metric.name}_{p}" for p in parts] or [metric.name]
     return names[:METRICS_MAX]
 
 
@@ -411,7 +411,7 @@ def _run(base, changes, points, call):
     if base.graph and changes:
         names = list(dict.fromkeys([*names, "topology", "faults"]))
     fixed = {k: v for k, v in points[BASE].items() if k not in names}
-    points = {label: {n: p.get(n, model.field(n)["default"]) for n in names} for label, p in points.items()}
+    points = {label: {n: p.get(n, model.field(n).default) for n in names} for label, p in points.items()}
     call = {k: v for k, v in call.items() if v is not None}
     with warnings.catch_warnings(record=True) as said:
         warnings.simplefilter("always")

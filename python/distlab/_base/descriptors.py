@@ -1,0 +1,236 @@
+"""What the C core says about a model, as typed objects: parameters, metrics, columns, tables and bugs.
+
+The package reads attributes: ``field.unit``. Each object is also the dict that the core returned, because
+that is what users index, compare, print and write as JSON.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Mapping, Sequence
+from operator import itemgetter
+from typing import Any, Generic, Protocol, Self, SupportsIndex, TypeVar, overload
+
+import numpy as np
+
+from distlab import _core
+from distlab._base.checks import unknown
+
+
+def _reader(key: str, default: object) -> Callable[[Mapping[str, object]], object]:
+    def read(entries: Mapping[str, object]) -> object:
+        value = entries.get(key)
+        return default if value is None else value
+
+    return read
+
+
+class Descriptor(dict[str, Any]):
+    """A dict in which each annotated name of a subclass is a read-only attribute for the entry of that name.
+
+    Where the class gives a default, the attribute has that value if the entry is absent or None.
+    """
+
+    __slots__ = ()
+
+    def __init_subclass__(cls) -> None:
+        for key in cls.__annotations__:
+            setattr(cls, key, property(_reader(key, vars(cls)[key]) if key in vars(cls) else itemgetter(key)))
+
+    def __or__(self, entries: dict[str, Any]) -> Self:  # type: ignore[override]
+        """A copy of the same class with some entries changed."""
+        return type(self)({**self, **entries}) if isinstance(entries, dict) else NotImplemented
+
+
+class Field(Descriptor):
+    """A parameter, a metric, or a column of a table. A dimension of a sweep has only some of the entries."""
+
+    __slots__ = ()
+
+    name: str
+    type: str  # double, int, bool, choice, flags, distribution, table, ratio, estimate, histogram, ...
+    doc: str
+    unit: str | None = None  # SI
+    display: str | None = None  # the unit for people
+    group: str | None = None
+    choices: Sequence[str] = ()
+    rows_of: str | None = None  # the table whose rows a list or a number names
+    default: Any  # a number, a bool, text (choice, distribution), a list (flags) or None (off, no table)
+    optional: bool = False
+    off: float  # the stored number that stands for None; only of optional numbers and choices
+    min: float = math.nan
+    max: float = math.nan
+    low: float = math.nan  # the typical range
+    high: float = math.nan
+    log_scale: bool = False
+
+    @property
+    def table(self) -> TableSchema:
+        """The columns of a parameter whose type is "table"."""
+        schema: TableSchema | None = self.get("table")
+        if schema is None:
+            raise AttributeError(f"{self.name} is not a table")
+        return schema
+
+
+class Column(Descriptor):
+    """A column of a result: a metric, or one part of it such as its mean or a quantile."""
+
+    __slots__ = ()
+
+    name: str
+    metric: str
+    part: str  # whole, se, mean, quantile or max
+    q: float | None  # of a quantile
+    doc: str
+    unit: str | None = None
+    display: str | None = None
+    choices: Sequence[str] = ()  # the names behind its numbers, if these are codes
+    instead: str | None = None  # the metric that measures what the code says
+
+
+class TableSchema(Descriptor):
+    """An output table, or the table that a parameter takes."""
+
+    __slots__ = ()
+
+    name: str
+    doc: str
+    series: bool  # whether the first column is the time
+    columns: list[Field]
+    expanded: Sequence[Column] = ()  # the columns of a result, if some fields are metrics
+    dtype: np.dtype[Any]
+    empty: np.ndarray  # a row in which no cell was written
+
+    @property
+    def key_columns(self) -> list[str]:
+        """The names of the columns that say what a row is about: the entry "keys"."""
+        return self["keys"]
+
+
+class Bug(Descriptor):
+    """A planted bug."""
+
+    __slots__ = ()
+
+    name: str
+    doc: str
+    violation: str | None
+    scope: str | None  # the settings in which it shows
+
+
+class ModelDescriptor(Descriptor):
+    """Everything that the core says about one model."""
+
+    __slots__ = ()
+
+    name: str
+    title: str
+    doc: str
+    source: str | None
+    headline: str | None
+    leaves_out: str | None
+    exact: bool
+    params: list[Field]
+    metrics: list[Field]
+    columns: list[Column]
+    outputs: list[TableSchema]
+    bugs: list[Bug]
+    theory_columns: list[str]
+    params_dtype: np.dtype[Any]
+    metrics_dtype: np.dtype[Any]
+
+
+def describe(model: str) -> ModelDescriptor:
+    """The descriptor of the model with this name."""
+    about = _core.describe(model)
+    return ModelDescriptor(
+        about,
+        params=[field_of(entries) for entries in about["params"]],
+        metrics=[field_of(entries) for entries in about["metrics"]],
+        columns=[Column(entries) for entries in about["columns"]],
+        outputs=[schema_of(entries) for entries in about["outputs"]],
+        bugs=[Bug(entries) for entries in about["bugs"]],
+    )
+
+
+def field_of(entries: Mapping[str, Any]) -> Field:
+    """A field from the dict of the core."""
+    return Field(entries, table=schema_of(entries["table"])) if entries["table"] else Field(entries)
+
+
+def schema_of(entries: Mapping[str, Any]) -> TableSchema:
+    """A table from the dict of the core."""
+    schema = TableSchema(entries, columns=[field_of(column) for column in entries["columns"]])
+    if "expanded" in entries:
+        schema["expanded"] = [Column(column) for column in entries["expanded"]]
+    return schema
+
+
+Row = TypeVar("Row")
+Default = TypeVar("Default")
+
+
+class Fields(tuple[Row, ...], Generic[Row]):
+    """Descriptions of parameters, metrics or columns (dicts), indexed by position or by name."""
+
+    __slots__ = ()
+
+    @overload
+    def __getitem__(self, key: str | SupportsIndex) -> Row: ...
+    @overload
+    def __getitem__(self, key: slice) -> tuple[Row, ...]: ...
+    def __getitem__(self, key: str | SupportsIndex | slice) -> Row | tuple[Row, ...]:
+        if not isinstance(key, str):
+            return tuple.__getitem__(self, key)
+        row = self.get(key)
+        if row is None:
+            raise unknown("name", key, self.names)
+        return row
+
+    def __contains__(self, key: object) -> bool:
+        return key in self.names if isinstance(key, str) else tuple.__contains__(self, key)
+
+    @property
+    def names(self) -> list[str]:
+        """Names in order."""
+        return list(map(_name, self))
+
+    @overload
+    def get(self, name: str) -> Row | None: ...
+    @overload
+    def get(self, name: str, default: Default) -> Row | Default: ...
+    def get(self, name: str, default: object = None) -> object:
+        """The row of this name, or default."""
+        for row in self:
+            if _name(row) == name:
+                return row
+        return default
+
+
+_name: Callable[[Any], str] = itemgetter("name")  # by key, because the rows in older pickles are plain dicts
+
+
+class DescribedModel(Protocol):
+    """A `Model`, for the packages below `_inputs`, which cannot import that class."""
+
+    name: str
+    title: str
+    source: str | None
+    leaves_out: str
+    exact: bool
+    fields: Fields[Field]
+    metrics: Fields[Field]
+    columns: Fields[Column]
+    outputs: Fields[TableSchema]
+    bugs: Fields[Bug]
+    theory_columns: tuple[str, ...]
+
+    @property
+    def doc(self) -> str: ...
+    @property
+    def example(self) -> str: ...
+    @property
+    def main_column(self) -> str: ...
+    def field(self, name: str) -> Field: ...
+    def column(self, name: str) -> Column: ...
