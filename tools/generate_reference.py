@@ -103,9 +103,7 @@ def _model(model: ModelDescriptor, level: int = 2) -> str:
     )
     for field in model.params:
         if field.type == "table":
-            parts.append(
-                f"\nColumns of the table `{field.name}`:\n\n" + _columns(field.table.columns)
-            )
+            parts.append(f"\nColumns of the table `{field.name}`:\n\n" + _columns(field.table.columns))
     closed = set(model.theory_columns)
     rows = [
         [f"`{c.name}`", units.field_unit(c), "yes" if c.name in closed else "", _escape(c.doc)]
@@ -115,9 +113,8 @@ def _model(model: ModelDescriptor, level: int = 2) -> str:
     for output in model.outputs or ():
         kind = "time series" if output.series else "table"
         parts.append(
-            f'\n### Output `{output.name}`\n\n{output.doc} This {kind} is returned with '
-            f'`keep="{output.name}"`.\n\n'
-            + _columns(output.columns)
+            f"\n### Output `{output.name}`\n\n{output.doc} This {kind} is returned with "
+            f'`keep="{output.name}"`.\n\n' + _columns(output.columns)
         )
     bugs = [b for b in model.bugs or () if b.name != "none"]
     if bugs:

@@ -33,7 +33,7 @@ HOMES = {
     "_explore_view": ["_studies.explore.views"],
     "_export": ["_outputs.export"],
     "_history": ["_histories.history", "_histories.generate"],
-    "_html": ["_pages.results", "_pages.models", "_pages.markup"],
+    "_html": ["_pages.results", "_pages.models"],
     "_html_history": ["_histories.page"],
     "_latest": ["_studies.explore.latest"],
     "_literal": ["_inputs.literal"],

@@ -19,7 +19,7 @@ from distlab._drills import page, remedies, signs
 from distlab._drills.incident import UNKNOWN, Incident, checked, playbooks
 from distlab._drills.remedies import Case, Effect, Interval
 from distlab._drills.terms import span
-from distlab._pages.markup import _code, _prose, _quiet, _table, _text
+from distlab._pages.markup import code, escape, prose, quiet, table
 
 DRILLS_MAX, POINTS = 10_000, 0.7  # POINTS: share of incidents in which a pointer must find the place
 NOTABLE = 0.1  # share of further users harmed
@@ -157,16 +157,14 @@ class DrillChecklist:
     def _repr_html_(self) -> str:
         def cell(lines: list[tuple[str, str]]) -> str:
             return "".join(
-                f'<p>{_prose(said)}<br><span class="q" style="font-size:.88em">{_text(evidence)}</span></p>'
+                f'<p>{prose(said)}<br><span class="q" style="font-size:.88em">{escape(evidence)}</span></p>'
                 for said, evidence in lines
             )
 
-        rows = [
-            [cell(_look(i)), f"<p><b>{_code(i.cause)}</b></p>", cell(_do(i))] for i in self.items.values()
-        ]
-        head = f"<b>Checklist: {_prose(self._book['title'])}.</b> The alert: {_prose(self._book['page'])}."
+        rows = [[cell(_look(i)), f"<p><b>{code(i.cause)}</b></p>", cell(_do(i))] for i in self.items.values()]
+        head = f"<b>Checklist: {prose(self._book['title'])}.</b> The alert: {prose(self._book['page'])}."
         return page.block(
-            page.note(head, "plain"), _table(["☐ if", "suspect", "and"], rows), _quiet(self._about())
+            page.note(head, "plain"), table(["☐ if", "suspect", "and"], rows), quiet(self._about())
         )
 
     def __repr__(self) -> str:

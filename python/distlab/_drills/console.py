@@ -10,7 +10,7 @@ from distlab._base import units
 from distlab._base.checks import need
 from distlab._drills import page
 from distlab._drills.terms import span
-from distlab._pages.markup import _prose, _text
+from distlab._pages.markup import escape, prose
 
 WAITS = (1, 3, 6)  # intervals
 
@@ -73,7 +73,7 @@ class Console:
             action.name, units.title(action.name), lambda: self.drill.act(action.name, target.value), "180px",
             button_style=colour, tooltip=action.doc,
         )  # fmt: skip
-        return self.tools.HBox([button, target, self._small(f"{_prose(action.doc)} ({page.cost(action)})")])
+        return self.tools.HBox([button, target, self._small(f"{prose(action.doc)} ({page.cost(action)})")])
 
     def _small(self, markup: str) -> Any:
         return self.tools.HTML(f'<div style="line-height:1.25;font-size:.92em;padding:.4em">{markup}</div>')
@@ -102,8 +102,8 @@ class Console:
 
     def _tell(self, problem: str = "") -> None:
         drill = self.drill
-        moves = _text(page.moves_text(drill.moves))
-        warning = page.note(_text(problem[:1].upper() + problem[1:]) + ".") if problem else ""
+        moves = escape(page.moves_text(drill.moves))
+        warning = page.note(escape(problem[:1].upper() + problem[1:]) + ".") if problem else ""
         self.status.value = page.block(f"<p><b>{page.status(drill)}.</b> {moves}</p>", warning)
 
     def show(self) -> None:

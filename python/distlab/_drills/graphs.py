@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from html import escape
 from itertools import groupby
 
 import numpy as np
 
 from distlab._base import style, units
 from distlab._drills.terms import Briefing, Move, Signal, amount, clock
+from distlab._pages.markup import escape
 
 WIDTH, LEFT, RIGHT, TOP, PLOT, BELOW = 250, 50, 12, 12, 68, 17  # pixels
 COLOURS = (*style.COLOURS[:6], "#8A8F98", "#8C564B")

@@ -12,13 +12,14 @@ from distlab._base import files
 from distlab._base.checks import text_table
 from distlab._drills import graphs
 from distlab._drills.terms import Action, Move, amount, clock, span
-from distlab._pages.markup import _block, _code, _prose, _quiet, _table, _text
+from distlab._pages import markup
+from distlab._pages.markup import escape
 
 LINES_MAX, LINES_IN_TEXT, TRACES = 200, 12, 3
 FACTS_OPEN = 4  # more are folded
 BARS = "▁▂▃▄▅▆▇█"
-STYLE = (
-    "<style>.drill{max-width:800px;line-height:1.4}"
+STYLE = markup.style(
+    ".drill{max-width:800px;line-height:1.4}"
     ".drill .note{border-left:4px solid #d6453d;background:rgba(214,69,61,.11);padding:.4em .8em;"
     "border-radius:4px;margin:.4em 0}.drill .good{border-color:#1a9a5c;background:rgba(26,154,92,.11)}"
     ".drill .plain{border-color:#8b93a1;background:rgba(139,147,161,.12)}"
@@ -33,20 +34,19 @@ STYLE = (
     ".drill details{margin:.3em 0}.drill details>div{padding-left:1.1em}"
     ".drill.drill table{table-layout:auto;margin-left:0}.drill.drill tr{background:none!important}"
     ".drill.drill td{max-width:none;border-bottom:1px solid rgba(139,147,161,.25)}"
-    "@media print{.drill{font-size:9pt;line-height:1.25}.drill tr{break-inside:avoid}}</style>"
+    "@media print{.drill{font-size:9pt;line-height:1.25}.drill tr{break-inside:avoid}}"
 )
 
 
 def block(*parts: str) -> str:
     """Parts as one piece of a notebook or page."""
-    return _block(STYLE, '<div class="drill">', *parts, "</div>")
+    return markup.block(STYLE, '<div class="drill">', *parts, "</div>")
 
 
 def save(path: Any, title: str, body: str) -> str:
     """Write a block as a page of its own; returns the name of the file."""
-    head = f'<!doctype html><html lang="en"><meta charset="utf-8"><title>{_text(title)}</title>'
-    look = '<meta name="viewport" content="width=device-width"><body style="font:14px system-ui,sans-serif">'
-    return files.write_text(path, [head, look, body, "</body></html>\n"])
+    page = markup.document(title, "body{font:14px system-ui,sans-serif}", body, responsive=True)
+    return files.write_text(path, [page, "\n"])
 
 
 def fold(summary: str, body: str) -> str:
@@ -76,14 +76,18 @@ def facts(log: np.ndarray) -> list[str]:
 def alert(drill: Any) -> str:
     """The page that woke the player, and the system."""
     briefing = drill.briefing
-    told = [_prose(fact) for fact in facts(drill.log)]
+    told = [markup.prose(fact) for fact in facts(drill.log)]
     listed = "".join(f"<p>{fact}.</p>" for fact in told)
-    places = _table(["place", ""], [[_code(name), _prose(doc)] for name, doc in briefing.places.items()])
-    signals = _table(["signal", ""], [[_code(s.name), _prose(s.doc)] for s in briefing.signals.values()])
+    places = markup.table(
+        ["place", ""], [[markup.code(name), markup.prose(doc)] for name, doc in briefing.places.items()]
+    )
+    signals = markup.table(
+        ["signal", ""], [[markup.code(s.name), markup.prose(s.doc)] for s in briefing.signals.values()]
+    )
     return (
-        note(f"<b>Paged at {clock(briefing.paged)}:</b> {_prose(briefing.page)}.")
+        note(f"<b>Paged at {clock(briefing.paged)}:</b> {markup.prose(briefing.page)}.")
         + (fold("What you know about this architecture", listed) if len(told) > FACTS_OPEN else listed)
-        + fold("The system and its signals", f"<p>{_prose(briefing.system)}.</p>{signals}{places}")
+        + fold("The system and its signals", f"<p>{markup.prose(briefing.system)}.</p>{signals}{places}")
     )
 
 
@@ -105,7 +109,7 @@ def log_lines(log: np.ndarray) -> list[tuple[str, str]]:
 def log_box(log: np.ndarray) -> str:
     """The end of the log, scrolled to its last line."""
     lines = log_lines(log)
-    shown = [f'<p class="{level}">{_text(line)}</p>' for level, line in lines[-LINES_MAX:]]
+    shown = [f'<p class="{level}">{escape(line)}</p>' for level, line in lines[-LINES_MAX:]]
     cut = f"<p>{len(lines) - LINES_MAX} earlier lines are in drill.log</p>" if len(lines) > LINES_MAX else ""
     return (
         f'<div class="log" tabindex="0"><div>{cut}{"".join(shown) or "<p>The log is empty.</p>"}</div></div>'
@@ -145,7 +149,7 @@ def moves_text(moves: Iterable[Move]) -> str:
 
 def telemetry(drill: Any) -> str:
     """Graphs, log and traces as they are now."""
-    traces = "".join(f"<p>{_text(line)}</p>" for line in trace_lines(drill.spans))
+    traces = "".join(f"<p>{escape(line)}</p>" for line in trace_lines(drill.spans))
     return (
         graphs.board(drill.briefing, drill.metrics, drill.time, drill.moves)
         + log_box(drill.log)
@@ -167,25 +171,28 @@ def some(names: Sequence[str], most: int = 8) -> str:
 
 def actions_table(drill: Any) -> str:
     """What can be done."""
-    rows = [[_code(a.name), _prose(a.doc), _text(some(a.targets)), cost(a)] for a in drill.actions.values()]
-    return _table(["action", "", "targets", "takes"], rows)
+    rows = [
+        [markup.code(a.name), markup.prose(a.doc), escape(some(a.targets)), cost(a)]
+        for a in drill.actions.values()
+    ]
+    return markup.table(["action", "", "targets", "takes"], rows)
 
 
 def causes_table(drill: Any) -> str:
     """What it can be."""
-    rows = [[_code(c.name), _prose(c.doc), _text(some(c.places))] for c in drill.causes.values()]
-    return _table(["cause", "", "places"], rows)
+    rows = [[markup.code(c.name), markup.prose(c.doc), escape(some(c.places))] for c in drill.causes.values()]
+    return markup.table(["cause", "", "places"], rows)
 
 
 def still(drill: Any) -> str:
     """The console without buttons."""
     return block(
         alert(drill),
-        f"<p><b>{status(drill)}.</b> {_text(moves_text(drill.moves))}</p>",
+        f"<p><b>{status(drill)}.</b> {escape(moves_text(drill.moves))}</p>",
         telemetry(drill),
         fold("Actions", actions_table(drill)),
         fold("Possible causes", causes_table(drill)),
-        _quiet(
+        markup.quiet(
             "Play with <code>wait</code>, <code>act</code>, <code>diagnose</code> and <code>finish</code>."
         ),
     )

@@ -10,7 +10,7 @@ from distlab._base.checks import text_table
 from distlab._drills import graphs, page
 from distlab._drills.incident import Incident, Play
 from distlab._drills.terms import Grades, clock, located, span
-from distlab._pages.markup import _code, _Number, _prose, _quiet, _table, _text
+from distlab._pages.markup import Number, code, escape, prose, quiet, table
 
 POLICIES = ("reference", "random", "none", "oracle")
 HEAD = ["player", "score", "diagnosis", "mitigated after", "users harmed", "data lost"]
@@ -33,16 +33,16 @@ def cells(name: str, play: Play) -> list[str]:
 
 def grades_table(plays: dict[str, Play]) -> str:
     """Players side by side."""
-    rows = [[name, *map(_Number, cells(name, play)[1:])] for name, play in plays.items()]
-    return _table([HEAD[0], *map(_Number, HEAD[1:])], rows)
+    rows = [[name, *map(Number, cells(name, play)[1:])] for name, play in plays.items()]
+    return table([HEAD[0], *map(Number, HEAD[1:])], rows)
 
 
 def revealed(play: Play) -> str:
     """The truth in a sentence of HTML."""
     truth = play.truth
-    where = f" at {_code(truth.place)}" if truth.place else ""
-    doc = _prose(play.briefing.causes[truth.cause].doc)
-    return f"The cause was <b>{_code(truth.cause)}</b>{where}, from {clock(round(truth.start))} on. {doc}."
+    where = f" at {code(truth.place)}" if truth.place else ""
+    doc = prose(play.briefing.causes[truth.cause].doc)
+    return f"The cause was <b>{code(truth.cause)}</b>{where}, from {clock(round(truth.start))} on. {doc}."
 
 
 def course(play: Play) -> str:
@@ -109,13 +109,13 @@ class DrillReport:
     def _repr_html_(self) -> str:
         return page.block(
             page.note(
-                f"{revealed(self._play)} {_text(self._said())}", "good" if self.grades.place_right else ""
+                f"{revealed(self._play)} {escape(self._said())}", "good" if self.grades.place_right else ""
             ),
             grades_table(self._plays),
-            _quiet(LEGEND.format(users=_prose(self._play.briefing.users))),
-            *(f"<p>{_text(line)}</p>" for line in self._moves()),
+            quiet(LEGEND.format(users=prose(self._play.briefing.users))),
+            *(f"<p>{escape(line)}</p>" for line in self._moves()),
             course(self._play),
-            _quiet(f"The same incident again: {_code(self.incident.call)}"),
+            quiet(f"The same incident again: {code(self.incident.call)}"),
         )
 
     def __repr__(self) -> str:

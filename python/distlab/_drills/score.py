@@ -16,7 +16,7 @@ from distlab._drills.incident import COLUMNS, MODEL, Incident, checked
 from distlab._drills.report import DrillReport
 from distlab._drills.terms import Grades, span
 from distlab._engine.sweep import sweep
-from distlab._pages.markup import _Number, _quiet, _table, _text
+from distlab._pages.markup import Number, escape, quiet, table
 
 Policy = Callable[[Drill], Any]
 BASELINES = ("reference", "random")
@@ -149,15 +149,15 @@ class PolicyScore:
         return "\n".join([self._about(), text_table(self._rows(), HEAD, 120), *self._findings()])
 
     def _repr_html_(self) -> str:
-        rows = [[_text(name), *map(_Number, rest)] for name, *rest in self._rows()]
+        rows = [[escape(name), *map(Number, rest)] for name, *rest in self._rows()]
         causes = [
-            [c, *(_Number(f"{v:.0f}") for v in scores.values())] for c, scores in self.by_cause().items()
+            [c, *(Number(f"{v:.0f}") for v in scores.values())] for c, scores in self.by_cause().items()
         ]
         return page.block(
-            _table([HEAD[0], *map(_Number, HEAD[1:])], rows),
-            *(f"<p>{_text(line)}</p>" for line in self._findings()),
-            page.fold("Score by cause", _table(["cause", *(_Number(_text(p)) for p in self.grades)], causes)),
-            _quiet(self._about()),
+            table([HEAD[0], *map(Number, HEAD[1:])], rows),
+            *(f"<p>{escape(line)}</p>" for line in self._findings()),
+            page.fold("Score by cause", table(["cause", *(Number(escape(p)) for p in self.grades)], causes)),
+            quiet(self._about()),
         )
 
 

@@ -132,9 +132,7 @@ def _today(model: Model) -> dict[str, Any]:
         "hash": short(repr(text)),
         "metrics": model.metrics_dtype,
         "outputs": {output.name: output.dtype for output in model.outputs},
-        "inputs": {
-            field.name: field.table.dtype for field in model.fields if field.type == "table"
-        },
+        "inputs": {field.name: field.table.dtype for field in model.fields if field.type == "table"},
     }
 
 

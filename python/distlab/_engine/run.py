@@ -98,9 +98,7 @@ def check_decide(choices, record, ask):
 def _is_set(field, value):
     """Whether a list is a set of flags: a single value, not an axis."""
     return (
-        field.type == "flags"
-        and isinstance(value, (list, tuple))
-        and all(isinstance(v, str) for v in value)
+        field.type == "flags" and isinstance(value, (list, tuple)) and all(isinstance(v, str) for v in value)
     )
 
 

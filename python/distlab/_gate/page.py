@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from html import escape
 from typing import Any
 
-from distlab._pages.markup import _block, _code, _fit, _quiet, _table, _text
-from distlab._studies.whatif.page import _grid, document
+from distlab._pages import markup
+from distlab._pages.markup import escape
+from distlab._studies.whatif.page import document, grid
 
 MARKS = {"pass": ("✓", "#009e7333"), "fail": ("✗", "#d55e0044"), "undecided": ("?", "#e69f0044")}
 DESIGNS_SHOWN = 6
@@ -23,15 +23,15 @@ def checklist(gate: Any, design: str | None) -> str:
     rows = [
         (
             _badge(one.verdict),
-            f"<b>{_text(one.claim)}</b><br><span class=q>{_text(name)}, {_text(one.severity)}</span>",
-            _text(one.injection, 200),
-            "<br>".join(map(_code, dict.fromkeys(e.bound for e in one.evidence))),
-            _text(one.worst.measured()),
+            f"<b>{escape(one.claim)}</b><br><span class=q>{escape(name)}, {escape(one.severity)}</span>",
+            escape(one.injection, 200),
+            "<br>".join(map(markup.code, dict.fromkeys(e.bound for e in one.evidence))),
+            escape(one.worst.measured()),
         )
         for name, one in gate.of(design).items()
     ]
-    table = _table(("", "claim", "injection", "bound", "measured"), rows)
-    return _block(table, _quiet(_text(f"{gate.tally(design)} · {gate.head()}")))
+    table = markup.table(("", "claim", "injection", "bound", "measured"), rows)
+    return markup.block(table, markup.quiet(escape(f"{gate.tally(design)} · {gate.head()}")))
 
 
 def fragment(gate: Any) -> str:
@@ -40,15 +40,17 @@ def fragment(gate: Any) -> str:
 
     def build(most: int) -> str:
         rows = [
-            [_text(name, 40), *(f"{MARKS[row[d]][0]} {row[d]}" if d in row else "" for d in designs)]
+            [escape(name, 40), *(f"{MARKS[row[d]][0]} {row[d]}" if d in row else "" for d in designs)]
             for name, row in list(matrix.items())[:most]
         ]
         rows.append(["<b>score</b>", *(f"<b>{100 * gate.score(d):.0f} %</b>" for d in designs)])
         more = "more: <code>.summary()</code> <code>.replay(line)</code> <code>.save('gate.html')</code>"
-        head = f"<p><b>readiness gate: {gate.verdict}</b> · {_text(gate.head())}</p>"
-        return _block(head, _table(["line", *(_text(d, 40) for d in designs)], rows), _quiet(more))
+        head = f"<p><b>readiness gate: {gate.verdict}</b> · {escape(gate.head())}</p>"
+        return markup.block(
+            head, markup.table(["line", *(escape(d, 40) for d in designs)], rows), markup.quiet(more)
+        )
 
-    return _fit(build, (60, 30, 10))
+    return markup.fit(build, (60, 30, 10))
 
 
 def page(gate: Any) -> str:
@@ -58,14 +60,14 @@ def page(gate: Any) -> str:
     for k, one in enumerate(gate.results):
         name = gate.name(one)
         cells.setdefault(name, {})[one.design] = f'<a href="#e{k}">{_badge(one.verdict)}</a>'
-        claims[name] = [_code(name), escape(one.claim), escape(one.severity)]
-        details.append(f'<h3 id="e{k}">{escape(one.design)}: {_code(name)}</h3>{_evidence(one, name)}')
+        claims[name] = [markup.code(name), escape(one.claim), escape(one.severity)]
+        details.append(f'<h3 id="e{k}">{escape(one.design)}: {markup.code(name)}</h3>{_evidence(one, name)}')
     rows = [[*claims[name], *(row.get(d, "") for d in gate.designs)] for name, row in cells.items()]
     title = gate.title or "Readiness gate"
     parts = [
         f"<h1>{escape(title)}</h1><p class=quiet>Readiness gate: {escape(gate.head())}</p>",
         *(f"<p class=lead><b>{escape(d)}</b>: {escape(gate.tally(d))}</p>" for d in gate.designs),
-        _grid(["line", "claim", "severity", *map(escape, gate.designs)], rows),
+        grid(["line", "claim", "severity", *map(escape, gate.designs)], rows),
         "<h2>Evidence</h2>",
         *details,
     ]
@@ -73,7 +75,7 @@ def page(gate: Any) -> str:
 
 
 def _evidence(one: Any, name: str) -> str:
-    rows = [[_badge(e.verdict), _code(e.bound), escape(e.measured())] for e in one.evidence]
+    rows = [[_badge(e.verdict), markup.code(e.bound), escape(e.measured())] for e in one.evidence]
     advice = f" Look at {escape(one.settings)}." if one.settings and one.verdict != "pass" else ""
     if len(one.worst.system) <= SETUP_SHOWN:
         call = f'dl.run_setup({one.worst.setup!r}, "{one.worst.key}")'
@@ -83,6 +85,6 @@ def _evidence(one: Any, name: str) -> str:
             f'dl.ReadinessGate.load("gate.json").replay({name!r}, {one.design!r})'
         )
     return (
-        f"<p>Injection: {escape(one.injection)}.{advice}</p>{_grid(['verdict', 'bound', 'measured'], rows)}"
+        f"<p>Injection: {escape(one.injection)}.{advice}</p>{grid(['verdict', 'bound', 'measured'], rows)}"
         f"<details><summary>Repeat the worst run</summary><pre>{escape(call)}</pre></details>"
     )

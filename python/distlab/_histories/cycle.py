@@ -5,12 +5,12 @@ The last arrow leads back to the top. The same rows are drawn as SVG and with ma
 
 from __future__ import annotations
 
-from html import escape
 from typing import Any, NamedTuple
 
 from distlab._base import style
 from distlab._histories.isolation_names import name_of, steps_text
 from distlab._histories.page import COLOURS, RED
+from distlab._pages.markup import escape
 
 ROWS = 12  # transactions in a picture
 LETTERS = 72  # of one of them

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from html import escape
 from typing import Any
 
 from distlab._histories.cycle import ENDS, cycle_svg
 from distlab._histories.isolation_names import anomaly_number, levels, name_of, steps_text
 from distlab._histories.operation import NEVER
-from distlab._histories.page import PAGE
-from distlab._pages import results as pages
+from distlab._histories.page import PAGE_CSS
+from distlab._pages.markup import block, document, escape, fit, page_table, quiet
 
 SHOWN = 30  # transactions of a case
 ANSWERS = {True: "kept", False: "broken", None: "unknown"}
@@ -115,7 +114,7 @@ def _case_html(anomaly: Any, detail: int = 2) -> str:
 
 def anomaly_html(anomaly: Any) -> str:
     """An anomaly in a notebook."""
-    return pages._fit(lambda detail: pages._block(_case_html(anomaly, detail)), [2, 1, 0])
+    return fit(lambda detail: block(_case_html(anomaly, detail)), [2, 1, 0])
 
 
 def isolation_html(verdict: Any) -> str:
@@ -123,14 +122,14 @@ def isolation_html(verdict: Any) -> str:
     summary = "<br>".join(map(escape, _summary(verdict)))
 
     def build(detail: int) -> str:
-        return pages._block(
+        return block(
             f"<p><b>{escape(_head(verdict))}</b></p>",
             _case_html(verdict.witness, detail) if verdict.witness else "",
             f"<p>{summary}</p>",
-            pages._quiet("<code>.anomalies .levels .witness .explain() .plot(name) .to_html(path)</code>"),
+            quiet("<code>.anomalies .levels .witness .explain() .plot(name) .to_html(path)</code>"),
         )
 
-    return pages._fit(build, [2, 1, 0])
+    return fit(build, [2, 1, 0])
 
 
 def isolation_page(verdict: Any) -> str:
@@ -146,8 +145,8 @@ def isolation_page(verdict: Any) -> str:
             f"<h2>{escape(anomaly.name)}</h2><div class=scroll>{cycle_svg(anomaly)}</div>"
             f"<pre>{escape(anomaly.explain())}</pre>"
         )
-    parts.append("<h2>Levels</h2><table><tr><th>level</th><th>verdict</th><th>what it asks for</th></tr>")
-    for name, kept in verdict.levels.items():
-        cells = "</td><td>".join((name, ANSWERS[kept], escape(levels()[name].axiom)))
-        parts.append(f"<tr{' class=red' if kept is False else ''}><td>{cells}</td></tr>")
-    return PAGE.format(title=escape(verdict.words), body="".join(parts) + "</table>")
+    rows = [(name, ANSWERS[kept], escape(levels()[name].axiom)) for name, kept in verdict.levels.items()]
+    marks = ["red" if kept is False else "" for kept in verdict.levels.values()]
+    head = ("level", "verdict", "what it asks for")
+    parts += ["<h2>Levels</h2>", page_table(head, rows, marks, thead=False)]
+    return document(verdict.words, PAGE_CSS, "".join(parts))

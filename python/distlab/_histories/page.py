@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import os
-from html import escape
 from typing import Any
 
 from distlab._histories.operation import describe, value_text
 from distlab._histories.timeline import bars, label, title
 from distlab._histories.why import remarks, when
-from distlab._pages import results as pages
+from distlab._pages.markup import block, code, document, escape, fit, page_table, quiet, table
 
 LANE, BAR, STEP, WIDE, LEFT = 26, 18, 34, 90, 86
 WIDTH_MAX = 6000
@@ -18,13 +17,12 @@ RED = "#C62828"
 SHOWN = 8  # operations of a history
 INLINE_BARS = 14  # in a notebook's cell, 8 kB
 ROWS_ON_PAGE = 500
-PAGE = (
-    "<!doctype html><html lang=en><head><meta charset=utf-8><title>{title}</title><style>"
-    "body{{font:15px/1.45 system-ui,sans-serif;margin:2em auto;max-width:75em;padding:0 1em}}"
-    "table{{border-collapse:collapse}}td,th{{padding:.15em .8em .15em 0;text-align:left;vertical-align:top}}"
-    "th{{border-bottom:1px solid #888}}.red{{color:#C62828;font-weight:600}}.q{{color:#666}}"
-    ".scroll{{overflow-x:auto;border:1px solid #ddd;padding:.5em;background:#fff;color:#111}}"
-    "pre{{white-space:pre-wrap}}</style></head><body>{body}</body></html>"
+PAGE_CSS = (
+    "body{font:15px/1.45 system-ui,sans-serif;margin:2em auto;max-width:75em;padding:0 1em}"
+    "table{border-collapse:collapse}td,th{padding:.15em .8em .15em 0;text-align:left;vertical-align:top}"
+    "th{border-bottom:1px solid #888}.red{color:#C62828;font-weight:600}.q{color:#666}"
+    ".scroll{overflow-x:auto;border:1px solid #ddd;padding:.5em;background:#fff;color:#111}"
+    "pre{white-space:pre-wrap}"
 )
 
 
@@ -44,7 +42,7 @@ def history_html(history: Any) -> str:
 
     def build(count: int) -> str:
         rows = [
-            (str(op.index), str(op.process), pages._code(op.f), _cell(op.key), _cell(op.argument),
+            (str(op.index), str(op.process), code(op.f), _cell(op.key), _cell(op.argument),
              _cell(op.result), op.outcome)
             for op in map(history.__getitem__, range(min(count, len(history))))
         ]  # fmt: skip
@@ -52,17 +50,17 @@ def history_html(history: Any) -> str:
         counts = ", ".join(f"{n} {escape(f)}" for f, n in list(history.functions.items())[:12])
         source = f" · {escape(history.source[-60:])}" if history.source else ""
         more, processes = len(history) - len(rows), len(history.processes)
-        return pages._block(
+        return block(
             f"<p><b>history</b> · {len(history)} operations of {processes} processes{source}</p>",
-            pages._quiet(f"{counts} · ok {how['ok']}, fail {how['fail']}, unknown {how['info']}"),
-            pages._table(("", "process", "f", "key", "argument", "result", "outcome"), rows),
-            pages._quiet(
+            quiet(f"{counts} · ok {how['ok']}, fail {how['fail']}, unknown {how['info']}"),
+            table(("", "process", "f", "key", "argument", "result", "outcome"), rows),
+            quiet(
                 (f"and {more} more; " if more > 0 else "")
                 + f"<code>.frame()</code> <code>.select(...)</code> <code>dl.{check}</code>"
             ),
         )
 
-    return pages._fit(build, [SHOWN, 4, 0])
+    return fit(build, [SHOWN, 4, 0])
 
 
 def _cell(value: Any) -> str:
@@ -118,11 +116,9 @@ def verdict_html(verdict: Any) -> str:
         head = f"<p><b>{escape(lines[0])}</b></p>"
         why = "".join(f"<p>{escape(line)}</p>" for line in lines[1:])
         picture = f'<div style="overflow-x:auto">{timeline_svg(verdict, count)}</div>' if count else ""
-        return pages._block(
-            head, why, picture, pages._quiet("<code>.witness .window .order .plot() .to_html(path)</code>")
-        )
+        return block(head, why, picture, quiet("<code>.witness .window .order .plot() .to_html(path)</code>"))
 
-    return pages._fit(build, [INLINE_BARS, 8, 4, 0])
+    return fit(build, [INLINE_BARS, 8, 4, 0])
 
 
 def verdict_page(verdict: Any) -> str:
@@ -144,12 +140,10 @@ def verdict_page(verdict: Any) -> str:
     shown = verdict.witness if verdict.valid is False else verdict.order
     heading = "Operations without a valid order" if verdict.valid is False else "A valid order"
     if shown:
-        parts.append(f"<h2>{heading}</h2><table><tr><th></th><th>operation</th><th>when</th></tr>")
-        for k, op in enumerate(shown[:ROWS_ON_PAGE], 1):
-            mark = " class=red" if verdict.stuck and op.index == verdict.stuck.index else ""
-            cells = "</td><td>".join((str(k), escape(describe(op)), escape(when(verdict, op))))
-            parts.append(f"<tr{mark}><td>{cells}</td></tr>")
-        parts.append("</table>")
+        listed = shown[:ROWS_ON_PAGE]
+        rows = [(str(k), escape(describe(op)), escape(when(verdict, op))) for k, op in enumerate(listed, 1)]
+        marks = ["red" if verdict.stuck and op.index == verdict.stuck.index else "" for op in listed]
+        parts += [f"<h2>{heading}</h2>", page_table(("", "operation", "when"), rows, marks, thead=False)]
         if len(shown) > ROWS_ON_PAGE:
             parts.append(f"<p class=q>and {len(shown) - ROWS_ON_PAGE} more</p>")
-    return PAGE.format(title=escape(verdict.words), body="".join(parts))
+    return document(verdict.words, PAGE_CSS, "".join(parts))

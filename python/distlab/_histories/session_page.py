@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from html import escape
 from typing import Any
 
 import numpy as np
 
 from distlab import _core
 from distlab._histories.operation import describe
-from distlab._histories.page import PAGE, timeline_svg
+from distlab._histories.page import PAGE_CSS, timeline_svg
 from distlab._histories.why import time_text, when
-from distlab._pages import results as pages
+from distlab._pages.markup import block, code, document, escape, fit, page_table, quiet, table
 
 CONTEXT = 40  # operations in a picture
 WIDTH = 740  # of a picture, in pixels
@@ -111,7 +110,7 @@ def session_html(verdict: Any) -> str:
 
     def build(count: int) -> str:
         rows = [
-            (pages._code(one.name), escape(_answer(one)), escape(text) if count else "")
+            (code(one.name), escape(_answer(one)), escape(text) if count else "")
             for one, text in _texts(verdict)
         ]
         broken = [one for one in verdict if one.valid is False]
@@ -120,14 +119,14 @@ def session_html(verdict: Any) -> str:
             if count and broken
             else ""
         )
-        return pages._block(
+        return block(
             f"<p><b>{escape(_head(verdict))}</b></p>",
-            pages._table(("guarantee", "verdict", "earliest violation"), rows),
+            table(("guarantee", "verdict", "earliest violation"), rows),
             picture,
-            pages._quiet("<code>.explain()</code> <code>.plot(name)</code> <code>.to_html(path)</code>"),
+            quiet("<code>.explain()</code> <code>.plot(name)</code> <code>.to_html(path)</code>"),
         )
 
-    return pages._fit(build, [14, 8, 4, 0])
+    return fit(build, [14, 8, 4, 0])
 
 
 def session_page(verdict: Any) -> str:
@@ -138,25 +137,19 @@ def session_page(verdict: Any) -> str:
     if verdict.history.source:
         parts.append(f"<p class=q>{escape(verdict.history.source)}</p>")
     parts += [f"<p>{escape(line)}</p>" for line in _remarks(verdict)]
-    parts.append("<table><tr><th>guarantee</th><th>verdict</th><th>what it says</th></tr>")
-    promises = _core.guarantees()
-    for one in verdict:
-        mark = " class=red" if one.valid is False else ""
-        cells = "</td><td>".join((one.name, escape(_answer(one)), escape(promises[one.name])))
-        parts.append(f"<tr{mark}><td>{cells}</td></tr>")
-    parts.append("</table>")
+    meanings = _core.guarantees()
+    rows = [(one.name, escape(_answer(one)), escape(meanings[one.name])) for one in verdict]
+    marks = ["red" if one.valid is False else "" for one in verdict]
+    parts.append(page_table(("guarantee", "verdict", "what it says"), rows, marks, thead=False))
     for one, text in _texts(verdict):
         if not one.text or text != one.text:
             continue
         parts.append(f"<h2>{one.name}</h2><p>{escape(one.text)}</p>")
-        parts.append(f"<div class=scroll>{timeline_svg(one, CONTEXT, WIDTH)}</div><table>")
-        parts += [
-            f"<tr><td>{escape(describe(op))}</td><td>{escape(when(verdict, op))}</td></tr>"
-            for op in one.witness
-        ]
-        parts.append("</table>")
+        parts.append(f"<div class=scroll>{timeline_svg(one, CONTEXT, WIDTH)}</div>")
+        witness = [(escape(describe(op)), escape(when(verdict, op))) for op in one.witness]
+        parts.append(page_table((), witness, thead=False))
     parts.append(
         "<p class=q>Red frame: the operations of the earliest violation. Blue: ok. Grey: failed. Orange: "
         "unknown outcome.</p>"
     )
-    return PAGE.format(title=escape(verdict.words), body="".join(parts))
+    return document(verdict.words, PAGE_CSS, "".join(parts))

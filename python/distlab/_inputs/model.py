@@ -264,11 +264,7 @@ def _show(value: float, row: Field) -> str:
 
 
 def _field_lines(row: Field, wrap: Callable[[str, str, str], list[str]]) -> list[str]:
-    kind = (
-        "{" + ", ".join(row.choices) + "}"
-        if row.type == "choice"
-        else _KINDS.get(row.type, row.type)
-    )
+    kind = "{" + ", ".join(row.choices) + "}" if row.type == "choice" else _KINDS.get(row.type, row.type)
     default = _default(row)
     if row.type in ("double", "int") and default is not None:
         default = _show(default, row)

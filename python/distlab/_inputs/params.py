@@ -321,9 +321,7 @@ def decode(model: Model, field: Field, row: Any, pool: Sequence[np.ndarray]) -> 
         first, count = int(value["first"]), int(value["count"])
         rows = pool[int(value["table"])][first : first + count] if count else None
         return None if rows is None else _readable(field.table.columns, rows, pool)
-    if field.optional and (
-        value == field.off or (kind == "double" and is_nan(value) and is_nan(field.off))
-    ):
+    if field.optional and (value == field.off or (kind == "double" and is_nan(value) and is_nan(field.off))):
         return None
     if kind == "choice":
         return field.choices[int(value)]

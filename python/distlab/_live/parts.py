@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from distlab import _core
+from distlab._pages import markup
 
 HERE = Path(__file__).parent
 CORE = HERE / "core.wasm.gz"
@@ -73,7 +74,7 @@ def figures(page: str, core: str | None = None) -> str:
     if not available():
         return ""
     settings = " ".join(spec for _, spec in re.findall(r"""data-spec=(["'])(.*?)\1""", page))
-    return f"<style>{style('live')}</style>{scripts(FIGURE, 'startFigures();', core, settings)}"
+    return markup.style(style("live")) + scripts(FIGURE, "startFigures();", core, settings)
 
 
 def _short(text: str) -> str:

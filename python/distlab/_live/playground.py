@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
-from html import escape
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
@@ -12,6 +11,7 @@ from urllib.parse import urlencode
 from distlab import _core
 from distlab._inputs.model import Model
 from distlab._live import catalogue, parts
+from distlab._pages.markup import escape
 
 PLAYGROUND = ("numbers", "core", "chart", "live", "controls", "link", "trace", "run", "task", "playground")
 CHECKER = ("numbers", "core", "isolation", "check")

@@ -129,9 +129,7 @@ class Cluster:
     def values(self) -> dict[str, Any]:
         """All built-in parameters by name (SI units; None: off), and the options that were given."""
         model, row, pool = self.plan()
-        return {
-            field.name: params.decode(model, field, row, pool) for field in model.fields
-        } | self.options
+        return {field.name: params.decode(model, field, row, pool) for field in model.fields} | self.options
 
     def replace(self, **keywords: Any) -> Cluster:
         """A new cluster with these arguments changed. ``nodes`` can be a number if all nodes are alike."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import html
 import json
 import random
 import threading
@@ -19,6 +18,7 @@ from distlab._nodes.stage import Stage
 from distlab._nodes.trace import NodeTrace, readable
 from distlab._outputs import block as _block
 from distlab._outputs.run import Run, job_of_row, run_of_block
+from distlab._pages.markup import escape
 
 
 class ClusterRun(Run):
@@ -152,12 +152,8 @@ class ClusterRun(Run):
         figures = ", ".join(
             f"{name} {units.number(x)}" for name, x in self.results.items() if not np.isnan(x)
         )
-        head = f"<p><b>{html.escape(self.cluster.title)}</b>: {html.escape(self.verdict)}</p>"
-        return (
-            head
-            + super()._repr_html_()
-            + (f"<p><small>{html.escape(figures)}</small></p>" if figures else "")
-        )
+        head = f"<p><b>{escape(self.cluster.title)}</b>: {escape(self.verdict)}</p>"
+        return head + super()._repr_html_() + (f"<p><small>{escape(figures)}</small></p>" if figures else "")
 
 
 def run_key(

@@ -250,11 +250,7 @@ def resampled(output):
 
 def value_columns(output):
     """The columns of a series that can be resampled: all but time."""
-    return [
-        c
-        for c in output.columns
-        if c.name != "time" and c.type in ("double", "int", "bool", "choice")
-    ]
+    return [c for c in output.columns if c.name != "time" and c.type in ("double", "int", "bool", "choice")]
 
 
 def resample(model, block, name, times):
@@ -266,9 +262,9 @@ def resample(model, block, name, times):
             rows[column.name] = np.zeros((), rows.dtype[column.name])
     shape = (*block.metrics.shape, len(times))
     block.series[name] = {
-        column.name: np.asarray(
-            _core.resample(model.name, name, rows, offsets, column.name, times)
-        ).reshape(shape)
+        column.name: np.asarray(_core.resample(model.name, name, rows, offsets, column.name, times)).reshape(
+            shape
+        )
         for column in value_columns(model.outputs[name])
     }
 

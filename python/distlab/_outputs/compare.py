@@ -63,9 +63,7 @@ class Comparison(Stored):
         origin = Origin(self.model, version, "a pickled comparison").after(self.origin)
         derived = origin.derivable(there)
         origin.metrics += dict.fromkeys(
-            c.metric
-            for c in columns
-            if c.name not in (*there, *derived) and c.metric not in origin.metrics
+            c.metric for c in columns if c.name not in (*there, *derived) and c.metric not in origin.metrics
         )
         dtype = np.dtype([(name, np.float64) for name in columns.names])
         every = (fitted(array, dtype, base=np.nan) for array in (self._a, self._b, *self._points))

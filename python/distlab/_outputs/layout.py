@@ -115,9 +115,7 @@ def _kept(field: Field, old: Sequence[str] | None) -> bool:
     return old is None or not field.choices or list(old) == list(field.choices[: len(old)])
 
 
-def _renumbered(
-    values: np.ndarray, field: Field, old: Sequence[str]
-) -> tuple[np.ndarray, list[str]]:
+def _renumbered(values: np.ndarray, field: Field, old: Sequence[str]) -> tuple[np.ndarray, list[str]]:
     """The values of a choice or of flags with the numbers of this version, and the unknown names in them."""
     new = field.choices
     if _kept(field, old):
@@ -206,9 +204,7 @@ class Origin:
         out = fitted(array, self.model.params_dtype, self.model.defaults())
         return self._with_names(out, self.model.fields, self._names.get("params", {}))
 
-    def _with_names(
-        self, rows: np.ndarray, fields: Iterable[Field], old: dict[str, Any]
-    ) -> np.ndarray:
+    def _with_names(self, rows: np.ndarray, fields: Iterable[Field], old: dict[str, Any]) -> np.ndarray:
         """The rows with the numbers of this version for choices; an unknown name that is used is an error."""
         for field in fields:
             if not _kept(field, old.get(field.name)):

@@ -116,9 +116,10 @@ class Sweep(Stored):
         if "provenance" not in self._cache:
             from distlab._inputs.provenance import provenance
 
-            self._cache["provenance"] = provenance(
-                self.model, self._rows, self._pool, self.seed, self.crn, self.reps, self.mutant
-            ) | self._made_by
+            self._cache["provenance"] = (
+                provenance(self.model, self._rows, self._pool, self.seed, self.crn, self.reps, self.mutant)
+                | self._made_by
+            )
         return dict(self._cache["provenance"])
 
     @property

@@ -1,73 +1,127 @@
-"""Building blocks of HTML pages: escaped text, tables, notes, and blocks of at most 8 kB.
+"""The one place that writes HTML's structure: escaped text, tables, style elements and whole pages.
 
-Colours are inherited from the page (`currentColor`, `opacity`), so that light and dark themes work.
+Arguments are HTML unless they are called text, value or title, so a user's text goes through `escape` first.
+Blocks for notebooks inherit their colours (`currentColor`, `opacity`), so that light and dark themes work.
 """
 
 from __future__ import annotations
 
+import html
 from collections.abc import Callable, Iterable, Sequence
-from html import escape
-from typing import Any
 
 from distlab._base import units
 from distlab._base.descriptors import Column, Field
 
-BYTES_MAX = 8000
-_STYLE = (
-    "<style>.dlab{max-width:60em;line-height:1.35}.dlab.dlab table{border-collapse:collapse;margin:.4em 0;"
+BYTES_MAX = 8000  # of a block in a notebook
+BLOCK_CSS = (
+    ".dlab{max-width:60em;line-height:1.35}.dlab.dlab table{border-collapse:collapse;margin:.4em 0;"
     "font-size:.92em}.dlab.dlab table th,.dlab.dlab table td{padding:.16em .75em .16em .3em;text-align:left;"
     "vertical-align:top}.dlab.dlab table thead th{border-bottom:1px solid currentColor;font-weight:600}"
     ".dlab.dlab table .n{text-align:right;white-space:nowrap;font-variant-numeric:tabular-nums}"
     ".dlab.dlab code{background:none;padding:0;color:inherit;white-space:nowrap}.dlab .q{opacity:.7}"
-    ".dlab.dlab p{margin:.25em 0}.dlab summary{cursor:pointer}</style>"
+    ".dlab.dlab p{margin:.25em 0}.dlab summary{cursor:pointer}"
 )
+VIEWPORT = '<meta name="viewport" content="width=device-width, initial-scale=1">'
 
 
-def _block(*parts: str) -> str:
-    return f'<div class="dlab">{_STYLE}{"".join(p for p in parts if p)}</div>'
-
-
-def _text(value: Any, limit: int = 0) -> str:
+def escape(value: object, limit: int = 0, *, quote: bool = True) -> str:
+    """A value as text, cut to `limit` characters. With quote=False it must not stand in an attribute."""
     text = str(value)
-    return escape(text if not limit or len(text) <= limit else text[: limit - 1] + "…")
+    return html.escape(text if not limit or len(text) <= limit else text[: limit - 1] + "…", quote)
 
 
-def _prose(value: Any, limit: int = 0) -> str:
+def single_quoted(text: str) -> str:
+    """Text for an attribute in single quotes. It escapes the minimum, so a whole page in one stays small."""
+    return text.replace("&", "&amp;").replace("'", "&#39;")
+
+
+def prose(value: object, limit: int = 0) -> str:
     """Text of a descriptor without its final full stop; words between backquotes become code."""
-    pieces = _text(str(value).rstrip("."), limit).split("`")
+    pieces = escape(str(value).rstrip("."), limit).split("`")
     if len(pieces) % 2 == 0:
         return "`".join(pieces)
     return "".join(f"<code>{p}</code>" if k % 2 else p for k, p in enumerate(pieces))
 
 
-def _code(value: Any) -> str:
-    return f"<code>{_text(value)}</code>"
+def code(value: object) -> str:
+    """A value as code."""
+    return f"<code>{escape(value)}</code>"
 
 
-def _quiet(markup: str) -> str:
-    return f'<p class="q">{markup}</p>' if markup else ""
+def quiet(content: str) -> str:
+    """A paragraph that is less prominent than the others; nothing if it is empty."""
+    return f'<p class="q">{content}</p>' if content else ""
 
 
-class _Number(str):
+def unit_note(field: Field | Column) -> str:
+    """The display unit in brackets, to follow a name; nothing if there is no unit."""
+    unit = units.field_unit(field)
+    return f" <span class=q>({escape(unit)})</span>" if unit else ""
+
+
+class Cell(str):
+    """The content of a table's cell, with the CSS classes of the cell."""
+
+    classes = ""
+
+
+class Number(Cell):
     """A right-aligned cell."""
 
-
-def _cell(tag: str, value: str) -> str:
-    return f"<{tag} class=n>{value}</{tag}>" if isinstance(value, _Number) else f"<{tag}>{value}</{tag}>"
+    classes = "n"
 
 
-def _table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
-    """A table whose cells are HTML."""
+def with_class(content: str, name: str) -> Cell:
+    """A cell with one more CSS class."""
+    cell = Cell(content)
+    cell.classes = f"{_classes(content)} {name}".strip()
+    return cell
+
+
+def _classes(content: str) -> str:
+    return content.classes if isinstance(content, Cell) else ""
+
+
+def _element(tag: str, content: str, classes: str) -> str:
+    names = f'"{classes}"' if " " in classes else classes
+    return f"<{tag} class={names}>{content}</{tag}>" if classes else f"<{tag}>{content}</{tag}>"
+
+
+def _row(tag: str, cells: Iterable[str], classes: str = "") -> str:
+    return _element("tr", "".join(_element(tag, cell, _classes(cell)) for cell in cells), classes)
+
+
+def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    """A table for a block; nothing if it has no rows."""
     rows = list(rows)
-    if not rows:
-        return ""
-    top = "".join(_cell("th", h) for h in head)
-    body = "".join("<tr>" + "".join(_cell("td", c) for c in row) + "</tr>" for row in rows)
-    return f"<table><thead><tr>{top}</tr></thead><tbody>{body}</tbody></table>"
+    return page_table(head, rows) if rows else ""
 
 
-def _fit(build: Callable[[int], str], levels: Sequence[int]) -> str:
-    """The page with the first level of detail that fits into the limit, or with the last level."""
+def page_table(
+    head: Sequence[str], rows: Iterable[Sequence[str]], row_classes: Sequence[str] = (), *, thead: bool = True
+) -> str:
+    """A table, also without head or rows.
+
+    With thead=False the head is an ordinary row, to which notebooks do not add a style of their own.
+    """
+    top = _row("th", head) if head else ""
+    body = "".join(_row("td", row, row_classes[k] if row_classes else "") for k, row in enumerate(rows))
+    inner = f"<thead>{top}</thead><tbody>{body}</tbody>" if thead else top + body
+    return f"<table>{inner}</table>"
+
+
+def style(css: str) -> str:
+    """A style element."""
+    return f"<style>{css}</style>"
+
+
+def block(*parts: str) -> str:
+    """Parts as one piece of a notebook, with its style."""
+    return f'<div class="dlab">{style(BLOCK_CSS)}{"".join(p for p in parts if p)}</div>'
+
+
+def fit(build: Callable[[int], str], levels: Sequence[int]) -> str:
+    """The block with the first level of detail that fits into the limit, or with the last level."""
     page = ""
     for level in levels:
         page = build(level)
@@ -76,6 +130,7 @@ def _fit(build: Callable[[int], str], levels: Sequence[int]) -> str:
     return page
 
 
-def _unit_note(field: Field | Column) -> str:
-    unit = units.field_unit(field)
-    return f" <span class=q>({_text(unit)})</span>" if unit else ""
+def document(title: str, css: str, body: str, *, responsive: bool = False) -> str:
+    """A whole page. A responsive one takes the width of a phone's screen instead of being scaled down."""
+    head = f'<meta charset="utf-8">{VIEWPORT if responsive else ""}<title>{escape(title)}</title>{style(css)}'
+    return f'<!doctype html><html lang="en"><head>{head}</head><body>{body}</body></html>'

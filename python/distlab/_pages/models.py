@@ -8,7 +8,7 @@ from typing import Any
 
 from distlab._base import units
 from distlab._base.descriptors import DescribedModel, Field
-from distlab._pages.markup import _block, _code, _fit, _Number, _prose, _quiet, _table, _text, _unit_note
+from distlab._pages.markup import Number, block, code, escape, fit, prose, quiet, table, unit_note
 
 
 def models_html(models: Iterable[Any]) -> str:
@@ -18,34 +18,34 @@ def models_html(models: Iterable[Any]) -> str:
     def build(count: int) -> str:
         rows = [
             (
-                _code(m.name),
-                _text(m.title, 90),
-                _Number(len(m.fields)),
-                _Number(len(m.metrics)),
+                code(m.name),
+                escape(m.title, 90),
+                Number(len(m.fields)),
+                Number(len(m.metrics)),
                 "exact" if m.exact else "simulation",
             )
             for m in models[:count]
         ]
         more = len(models) - count
         rest = f"and {more} more: <code>list(dl.models())</code>. " if more > 0 else ""
-        return _block(
+        return block(
             f"<p><b>{len(models)} model{'s' if len(models) != 1 else ''}</b></p>",
-            _table(("model", "description", _Number("parameters"), _Number("metrics"), "kind"), rows),
-            _quiet(
+            table(("model", "description", Number("parameters"), Number("metrics"), "kind"), rows),
+            quiet(
                 rest
-                + (f"Show one: <code>dl.{_text(models[0].name)}</code>. " if models else "")
+                + (f"Show one: <code>dl.{escape(models[0].name)}</code>. " if models else "")
                 + "Draw one: <code>dl.explore(name)</code>"
             ),
         )
 
-    return _fit(build, [len(models), 60, 40, 25, 10])
+    return fit(build, [len(models), 60, 40, 25, 10])
 
 
 def _range(field: Field) -> str:
     """What a parameter accepts, in display units."""
     kind = field.type
     if kind in ("choice", "flags"):
-        return ", ".join(_text(c) for c in field.choices)
+        return ", ".join(escape(c) for c in field.choices)
     if kind == "bool":
         return "true, false"
     if kind in ("table", "model", "phrase"):
@@ -74,44 +74,44 @@ def model_html(model: DescribedModel) -> str:
             if field.group and field.group != group:
                 group = field.group
                 if level < 5:
-                    rows.append((f"<i>{_text(group)}</i>", "", "", "")[: 4 if docs else 3])
+                    rows.append((f"<i>{escape(group)}</i>", "", "", "")[: 4 if docs else 3])
             default = units.value_text(field.default, field)
-            row = [_code(field.name), _text(default, 60), _range(field) + _unit_note(field)]
-            rows.append((*row, _prose(field.doc, docs)) if docs else tuple(row))
+            row = [code(field.name), escape(default, 60), _range(field) + unit_note(field)]
+            rows.append((*row, prose(field.doc, docs)) if docs else tuple(row))
         head = ("parameter", "default", "accepts", "meaning")[: 4 if docs else 3]
         more = len(model.fields) - len(shown)
         rest = f"and {more} more parameters; " if more > 0 else ""
-        return _block(
-            f"<p><b>{_text(model.name)}</b>: {_text(model.title)}</p>",
-            f"<p>{_prose(model.doc, story)}.</p>",
-            _table(head, rows),
+        return block(
+            f"<p><b>{escape(model.name)}</b>: {escape(model.title)}</p>",
+            f"<p>{prose(model.doc, story)}.</p>",
+            table(head, rows),
             _metrics(model, docs if level == 0 else 0),
             _extras(model, docs if level == 0 else 0),
-            _quiet(f"for a first look: <code>{_text(model.example, 300)}</code>") if model.example else "",
-            _quiet(
-                f"{rest}full description: <code>help(dl.{_text(model.name)})</code>"
-                + (f" · source: {_text(model.source, 300)}" if model.source and level < 5 else "")
+            quiet(f"for a first look: <code>{escape(model.example, 300)}</code>") if model.example else "",
+            quiet(
+                f"{rest}full description: <code>help(dl.{escape(model.name)})</code>"
+                + (f" · source: {escape(model.source, 300)}" if model.source and level < 5 else "")
             ),
         )
 
-    return _fit(build, range(7))
+    return fit(build, range(7))
 
 
 def _metrics(model: Any, docs: int) -> str:
     if not docs:
-        names = ", ".join(_code(m.name) for m in list(model.metrics)[:40])
+        names = ", ".join(code(m.name) for m in list(model.metrics)[:40])
         return f"<p>metrics: {names}</p>"
     closed = set(model.theory_columns)
     rows = [
         (
-            _code(m.name) + _unit_note(m),
-            _text(m.type) if m.type in ("histogram", "estimate") else "",
-            _prose(m.doc, docs) + (" <i>closed form</i>" if _known(m.name, closed) else ""),
+            code(m.name) + unit_note(m),
+            escape(m.type) if m.type in ("histogram", "estimate") else "",
+            prose(m.doc, docs) + (" <i>closed form</i>" if _known(m.name, closed) else ""),
         )
         for m in model.metrics
     ]
     return (
-        f"<details><summary>{len(rows)} metrics</summary>{_table(('metric', '', 'meaning'), rows)}</details>"
+        f"<details><summary>{len(rows)} metrics</summary>{table(('metric', '', 'meaning'), rows)}</details>"
     )
 
 
@@ -124,10 +124,8 @@ def _extras(model: Any, docs: int) -> str:
     text = ""
     for word, rows in (("keep", model.outputs), ("bug", model.bugs)):
         items = [
-            f"{_code(r.name)}" + (f" {_prose(r.doc, docs)}" if docs else "")
-            for r in rows
-            if r.name != "none"
+            f"{code(r.name)}" + (f" {prose(r.doc, docs)}" if docs else "") for r in rows if r.name != "none"
         ]
         if items:
-            text += _quiet(f"<code>{word}=</code> " + "; ".join(items))
+            text += quiet(f"<code>{word}=</code> " + "; ".join(items))
     return text

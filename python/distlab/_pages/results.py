@@ -12,7 +12,8 @@ import numpy as np
 
 from distlab._base import cells, codes, units
 from distlab._base.descriptors import Field
-from distlab._pages.markup import _block, _code, _fit, _Number, _prose, _quiet, _table, _text, _unit_note
+from distlab._pages import markup
+from distlab._pages.markup import escape
 from distlab._pages.spark import curve, lines
 
 ROWS_SHOWN = 8
@@ -26,13 +27,14 @@ def _changed(result: Any) -> str:
     """The parameters that differ from their defaults, and the remarks about a result of another version."""
     given = result.changed
     parts = [
-        f"{_code(k)} {_text(units.value_text(v, result.field(k)), 60)}" for k, v in list(given.items())[:12]
+        f"{markup.code(k)} {escape(units.value_text(v, result.field(k)), 60)}"
+        for k, v in list(given.items())[:12]
     ]
     if len(given) > 12:
         parts.append(f"{len(given) - 12} more")
     text = "; other parameters at their defaults" if parts else "all parameters at their defaults"
     text = ", ".join(parts) + text
-    return "<br>".join([text, *map(_text, getattr(result, "remarks", ()))])
+    return "<br>".join([text, *map(escape, getattr(result, "remarks", ()))])
 
 
 def _histograms(model: Any, values: Any, theory: Any) -> str:
@@ -45,19 +47,19 @@ def _histograms(model: Any, values: Any, theory: Any) -> str:
         names = [f"{metric.name}_{p}" for p in PARTS]
         rows.append(
             (
-                _code(metric.name) + _unit_note(metric),
-                *(_Number(units.number(values.get(n, math.nan) * scale)) for n in names),
+                markup.code(metric.name) + markup.unit_note(metric),
+                *(markup.Number(units.number(values.get(n, math.nan) * scale)) for n in names),
             )
         )
         if any(math.isfinite(theory.get(n, math.nan)) for n in names):
             rows.append(
                 (
                     "<span class=q>closed form</span>",
-                    *(_Number(_optional(theory.get(n, math.nan) * scale)) for n in names),
+                    *(markup.Number(_optional(theory.get(n, math.nan) * scale)) for n in names),
                 )
             )
-    heads = [_Number("p99.9" if p == "p999" else p) for p in PARTS]
-    return _table(("", *heads), rows)
+    heads = [markup.Number("p99.9" if p == "p999" else p) for p in PARTS]
+    return markup.table(("", *heads), rows)
 
 
 def _optional(value: float) -> str:
@@ -86,31 +88,31 @@ def run_html(run: Any) -> str:
             else:
                 inside = run.stats(name)
                 cell = units.with_interval(*(inside[key] * scale for key in ("mean", "low", "high")))
-            row = [_code(name), _Number(cell), _text(units.field_unit(metric))]
-            row += [_Number(_optional(theory.get(name, math.nan) * scale))] if closed else []
-            rows.append([*row, f"<span class=q>{_prose(metric.doc, docs)}</span>"] if docs else row)
+            row = [markup.code(name), markup.Number(cell), escape(units.field_unit(metric))]
+            row += [markup.Number(_optional(theory.get(name, math.nan) * scale))] if closed else []
+            rows.append([*row, f"<span class=q>{markup.prose(metric.doc, docs)}</span>"] if docs else row)
         head = [
             "metric",
-            _Number("value"),
+            markup.Number("value"),
             "unit",
-            *([_Number("closed form")] if closed else []),
+            *([markup.Number("closed form")] if closed else []),
             *(["meaning"] if docs else []),
         ]
-        seed = "exact" if model.exact else f"one run, seed {_text(run.seed)}"
+        seed = "exact" if model.exact else f"one run, seed {escape(run.seed)}"
         if run.fingerprint is not None:
-            seed += f" · events {_code(f'{run.fingerprint:016x}')}"
-        kept = ", ".join(_code(n) for n in (*(run.series or {}), *(run.tables or {})))
-        return _block(
-            f"<p><b>{_text(model.name)}</b> · {seed}</p>",
-            _quiet(_changed(run)),
+            seed += f" · events {markup.code(f'{run.fingerprint:016x}')}"
+        kept = ", ".join(markup.code(n) for n in (*(run.series or {}), *(run.tables or {})))
+        return markup.block(
+            f"<p><b>{escape(model.name)}</b> · {seed}</p>",
+            markup.quiet(_changed(run)),
             _histograms(model, values, theory),
-            _table(head, rows),
-            *(_quiet(f"{kind}: {_text(', '.join(names))}") for kind, names in listed.items() if names),
-            _quiet("<br>".join(map(_text, why[:REASONS_SHOWN] if brief else why))),
-            _quiet(f"kept: {kept}" if kept else ""),
+            markup.table(head, rows),
+            *(markup.quiet(f"{kind}: {escape(', '.join(names))}") for kind, names in listed.items() if names),
+            markup.quiet("<br>".join(map(escape, why[:REASONS_SHOWN] if brief else why))),
+            markup.quiet(f"kept: {kept}" if kept else ""),
         )
 
-    return _fit(build, [200, 80, 40, 0, -1])
+    return markup.fit(build, [200, 80, 40, 0, -1])
 
 
 def _dim_line(sweep: Any, dim: str) -> str:
@@ -118,10 +120,10 @@ def _dim_line(sweep: Any, dim: str) -> str:
     field = _field(sweep, dim)
     shown = values if len(values) <= 6 else [*values[:3], "…", *values[-2:]]
     text = ", ".join(
-        "…" if v == "…" and isinstance(v, str) else _text(units.value_text(v, field, unit=False), 50)
+        "…" if v == "…" and isinstance(v, str) else escape(units.value_text(v, field, unit=False), 50)
         for v in shown
     )
-    return f"{_code(dim)}{_unit_note(field)}: {len(values)} value{'s' if len(values) != 1 else ''}, {text}"
+    return f"{markup.code(dim)}{markup.unit_note(field)}: {len(values)} value{'s' if len(values) != 1 else ''}, {text}"
 
 
 def _field(sweep: Any, dim: str) -> Field:
@@ -172,12 +174,14 @@ def sweep_html(sweep: Any) -> str:
         for i in range(min(points, count)):
             place = np.unravel_index(i, sweep.shape) if dims else ()
             row = [
-                _Number(_text(units.value_text(sweep.coords[d][k], _field(sweep, d), unit=False), 40))
+                markup.Number(escape(units.value_text(sweep.coords[d][k], _field(sweep, d), unit=False), 40))
                 for d, k in zip(dims, place, strict=True)
             ]
-            rows.append(row + [_Number(_text(text[i], 60)) for text in texts])
-        head = [_Number(_code(d) + _unit_note(_field(sweep, d))) for d in dims]
-        head += [_Number(_code(n) + _unit_note(c)) for n, c in zip(names, columns, strict=True)]
+            rows.append(row + [markup.Number(escape(text[i], 60)) for text in texts])
+        head = [markup.Number(markup.code(d) + markup.unit_note(_field(sweep, d))) for d in dims]
+        head += [
+            markup.Number(markup.code(n) + markup.unit_note(c)) for n, c in zip(names, columns, strict=True)
+        ]
         more = points - min(points, count)
         how = (
             "exact"
@@ -189,19 +193,19 @@ def sweep_html(sweep: Any) -> str:
         )
         many = len(sweep._failed)
         failed = f" · {many} run{'s' if many != 1 else ''} failed" if many else ""
-        return _block(
-            f"<p><b>{_text(model.name)}</b> · {points} point{'s' if points != 1 else ''} · {how}{failed}</p>",
-            *(_quiet(_dim_line(sweep, d)) for d in dims),
-            _quiet(_changed(sweep)),
+        return markup.block(
+            f"<p><b>{escape(model.name)}</b> · {points} point{'s' if points != 1 else ''} · {how}{failed}</p>",
+            *(markup.quiet(_dim_line(sweep, d)) for d in dims),
+            markup.quiet(_changed(sweep)),
             _spark(sweep, names[0]),
-            _table(head, rows),
-            _quiet(
+            markup.table(head, rows),
+            markup.quiet(
                 (f"and {more} more; " if more else "") + "<code>.frame()</code> <code>.dataset</code> "
                 "<code>.plot()</code>"
             ),
         )
 
-    return _fit(build, [ROWS_SHOWN, 5, 3, 1, 0])
+    return markup.fit(build, [ROWS_SHOWN, 5, 3, 1, 0])
 
 
 def _spark(sweep: Any, name: str) -> str:
@@ -229,24 +233,26 @@ def distribution_html(distribution: Any) -> str:
             for q, label in ((0.5, "p50"), (0.9, "p90"), (0.99, "p99"), (0.999, "p99.9"))
         ),
     ]
-    head = [_Number(name) for name, _ in cells] + [_Number("scv")]
-    row = [_Number(_text(units.quantity(float(v), unit, shown))) for _, v in cells]
-    row.append(_Number(units.number(float(distribution.scv), 3)))
+    head = [markup.Number(name) for name, _ in cells] + [markup.Number("scv")]
+    row = [markup.Number(escape(units.quantity(float(v), unit, shown))) for _, v in cells]
+    row.append(markup.Number(units.number(float(distribution.scv), 3)))
     low, high = (float(distribution.quantile(p)) for p in (0.001, 0.995))
     picture = ""
     if high > low:
         x = np.geomspace(low, high, 60) if low > 0 and high > 30 * low else np.linspace(low, high, 60)
         picture = curve(np.asarray(distribution.cdf(x), float), "cumulative distribution up to p99.5")
     told = "" if distribution.source is None else source_html(distribution.source)
-    return _block(f"<p><b>{_text(distribution, 200)}</b></p>", _table(head, [row]), picture, told)
+    return markup.block(
+        f"<p><b>{escape(distribution, 200)}</b></p>", markup.table(head, [row]), picture, told
+    )
 
 
 def source_html(source: Any) -> str:
     """The source of a measured distribution, shown below its table."""
     word = "<b>Tail:</b> " if source.serious else "Tail: "
-    told = [f"{_text(source.reader)} · {_text(source.origin, 200)} · {source.values}"]
-    told += [f"{word}{_text(source.sentence)}", _text(f"Within buckets: {source.within}")]
-    return "".join(map(_quiet, [*told, *map(_text, source.notes)]))
+    told = [f"{escape(source.reader)} · {escape(source.origin, 200)} · {source.values}"]
+    told += [f"{word}{escape(source.sentence)}", escape(f"Within buckets: {source.within}")]
+    return "".join(map(markup.quiet, [*told, *map(escape, source.notes)]))
 
 
 def _display(unit: str | None, size: float) -> str | None:
@@ -267,18 +273,18 @@ def compare_html(comparison: Any) -> str:
             difference = (row[key] * scale for key in ("difference", "low", "high"))
             rows.append(
                 (
-                    *(_text(units.value_text(row[d], comparison.field(d)), 40) for d in dims),
-                    _Number(units.number(row["value"] * scale)),
-                    _Number(units.with_interval(*difference)),
-                    _Number(units.number(row["ratio"], 3)),
+                    *(escape(units.value_text(row[d], comparison.field(d)), 40) for d in dims),
+                    markup.Number(units.number(row["value"] * scale)),
+                    markup.Number(units.with_interval(*difference)),
+                    markup.Number(units.number(row["ratio"], 3)),
                     "yes" if row["differs"] else "no",
                 )
             )
         head = (
-            *map(_code, dims),
-            _Number(_code(about.name) + _unit_note(about)),
-            _Number("difference"),
-            _Number("ratio"),
+            *map(markup.code, dims),
+            markup.Number(markup.code(about.name) + markup.unit_note(about)),
+            markup.Number("difference"),
+            markup.Number("ratio"),
             "differs" if comparison.model.exact else "interval excludes 0",
         )
         kind = "paired, common random numbers" if comparison.paired else "unpaired (Welch)"
@@ -287,17 +293,17 @@ def compare_html(comparison: Any) -> str:
         how = "exact" if comparison.model.exact else how
         base = units.value_text(comparison.baseline, comparison.field(comparison.over))
         more = len(every) - min(count, len(every))
-        return _block(
-            f"<p><b>{_text(comparison.model.name)}</b> · difference from {_text(comparison.over)} "
-            f"{_text(base, 60)}</p>",
-            _table(head, rows),
-            _quiet(
-                (f"and {more} more · " if more else "") + f"{_text(how)} · "
+        return markup.block(
+            f"<p><b>{escape(comparison.model.name)}</b> · difference from {escape(comparison.over)} "
+            f"{escape(base, 60)}</p>",
+            markup.table(head, rows),
+            markup.quiet(
+                (f"and {more} more · " if more else "") + f"{escape(how)} · "
                 "for other columns: <code>.table(column)</code>, <code>.plot(column)</code>"
             ),
         )
 
-    return _fit(build, [24, 16, 10, 5, 2])
+    return markup.fit(build, [24, 16, 10, 5, 2])
 
 
 def enumeration_html(walk: Any) -> str:
@@ -309,28 +315,30 @@ def enumeration_html(walk: Any) -> str:
         rows = []
         for *values, probability in table[:count] if names else []:
             found = zip(values, map(walk.column, names), strict=True)
-            cells = [_Number(_text(units.value_text(v, column, unit=False))) for v, column in found]
-            rows.append([*cells, _Number(units.number(probability, 6))])
-        head = [_Number(_code(n) + _unit_note(walk.column(n))) for n in names] + [_Number("probability")]
+            cells = [markup.Number(escape(units.value_text(v, column, unit=False))) for v, column in found]
+            rows.append([*cells, markup.Number(units.number(probability, 6))])
+        head = [markup.Number(markup.code(n) + markup.unit_note(walk.column(n))) for n in names] + [
+            markup.Number("probability")
+        ]
         expected = [
             (
-                _code(n) + _unit_note(walk.column(n)),
-                _Number(units.number(walk.expect(n) * units.field_factor(walk.column(n)), 6)),
+                markup.code(n) + markup.unit_note(walk.column(n)),
+                markup.Number(units.number(walk.expect(n) * units.field_factor(walk.column(n)), 6)),
             )
             for n in walk.metrics.dtype.names[: 4 * count]
             if not walk.column(n).choices
         ]
         more = len(table) - min(count, len(table))
-        return _block(
-            f"<p><b>{_text(model.name)}</b> · all combinations of random decisions · {len(walk)} "
+        return markup.block(
+            f"<p><b>{escape(model.name)}</b> · all combinations of random decisions · {len(walk)} "
             f"run{'s' if len(walk) != 1 else ''}</p>",
-            _quiet(_changed(walk)),
-            _table(head, rows),
-            _table(("column", _Number("expected value")), expected),
-            _quiet(
+            markup.quiet(_changed(walk)),
+            markup.table(head, rows),
+            markup.table(("column", markup.Number("expected value")), expected),
+            markup.quiet(
                 (f"and {more} more outcomes · " if more else "")
                 + "<code>.outcomes(by=[...])</code> <code>.expect(column)</code> <code>.replay(run)</code>"
             ),
         )
 
-    return _fit(build, [24, 16, 10, 5, 2])
+    return markup.fit(build, [24, 16, 10, 5, 2])

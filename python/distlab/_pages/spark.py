@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from html import escape
-
 import numpy as np
 
 from distlab._base.units import number
+from distlab._pages.markup import escape
 
 WIDTH, HEIGHT, PAD = 240, 52, 4
 POINTS_MAX = 48

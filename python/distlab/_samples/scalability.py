@@ -12,6 +12,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import style, tables, units
 from distlab._base.checks import one_of, real, short, text_table, warn
+from distlab._pages.markup import escape
 
 ROWS_MAX = 1_000_000
 CURVE = 97  # points of the drawn curve
@@ -179,9 +180,7 @@ class ScalabilityFit:
         return f"<distlab scalability fit: {parts}, peak at {peak} nodes>"
 
     def _repr_html_(self) -> str:
-        import html
-
-        return f"<pre>{html.escape(self.summary())}</pre>"
+        return f"<pre>{escape(self.summary())}</pre>"
 
 
 def _text(name: str, value: float) -> str:

@@ -10,7 +10,7 @@ from distlab._engine.run import run
 from distlab._inputs import presets
 from distlab._inputs.model import models
 from distlab._outputs.run import Run
-from distlab._pages import markup
+from distlab._pages.markup import block, escape, table
 
 # For each anomaly: the metric that counts it, and scripts that provoke it. The columns are those of
 # Kleppmann's Hermitage (2014); the schedules follow Adya (1999), Berenson et al. (1995) and, for the second
@@ -76,8 +76,8 @@ class AnomalyMatrix:
         return "\n".join("  ".join(map(str.ljust, row, widths)).rstrip() for row in self._rows())
 
     def _repr_html_(self) -> str:
-        head, *rows = ([markup._text(cell) for cell in row] for row in self._rows())
-        return markup._block(markup._table(head, rows))
+        head, *rows = ([escape(cell) for cell in row] for row in self._rows())
+        return block(table(head, rows))
 
 
 def anomaly_matrix(

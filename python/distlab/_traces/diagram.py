@@ -8,7 +8,6 @@ and b only if they have a meaning.
 
 from __future__ import annotations
 
-import html
 import json
 import math
 import os
@@ -21,6 +20,7 @@ import numpy as np
 from distlab._base.checks import integer
 from distlab._base.files import check_ending, write_text
 from distlab._base.style import COLOURS
+from distlab._pages.markup import document, escape, single_quoted
 from distlab._traces.data import INSTANT, NS, Flights, Names, faults, stretches
 
 DARK = ("#56A8E8", "#F08A4B", "#2FC79A", "#E29CC6", "#F0BE4D", "#8FD0F5", "#B5B5B5")
@@ -80,16 +80,17 @@ class Diagram:
         return frame(data, f"Space-time diagram. {self.caption}")
 
     def _repr_html_(self) -> str:
-        label = html.escape(f"Space-time diagram. {self.caption}")
+        label = escape(f"Space-time diagram. {self.caption}")
+        page = single_quoted(self.html())
         frame = (
             f"<iframe class='distlab-diagram' sandbox='allow-scripts' title='{label}' aria-label='{label}' "
-            f"style='width:100%;height:{self.height}px;border:0' srcdoc='{_attribute(self.html())}'></iframe>"
+            f"style='width:100%;height:{self.height}px;border:0' srcdoc='{page}'></iframe>"
         )
         lines = self.trace.lines(self.events[:LINES_SHOWN])
         more = self.events.size - len(lines)
         if more > 0:
             lines.append(f"… and {_count(more)} more; see .text()")
-        text = html.escape("\n".join(lines))
+        text = escape("\n".join(lines))
         return f"{frame}<details><summary>Show as text</summary><pre>{text}</pre></details>"
 
     def save(self, path: str | os.PathLike[str]) -> str:
@@ -160,14 +161,11 @@ def frame(data: str, title: str = "Space-time diagram") -> str:
     and a span of time by {look: [from, to]}."""
     texts = ((Path(__file__).parent / name).read_text(encoding="utf-8") for name in FILES)
     style, *scripts = (re.sub(r"^ +", "", text, flags=re.MULTILINE) for text in texts)
-    label = html.escape(title)
-    return (
-        f'<!doctype html><html lang="en"><meta charset="utf-8"><title>{label}</title>'
-        f"<style>{style}</style>"
-        f'<body><div id="diagram" role="group" aria-label="{label}"></div><script>'
-        f"{''.join(scripts)}distlabDiagram(document.getElementById('diagram'),{data})"
-        "</script></body></html>"
+    body = (
+        f'<div id="diagram" role="group" aria-label="{escape(title)}"></div>'
+        f"<script>{''.join(scripts)}distlabDiagram(document.getElementById('diagram'),{data})</script>"
     )
+    return document(title, style, body)
 
 
 def _height(trace: Any) -> int:
@@ -237,8 +235,3 @@ def _columns(
 def _numbers(values: list[Any]) -> list[Any]:
     """Integers for JavaScript; those that are too large become text."""
     return [value if -EXACT < value < EXACT else str(value) for value in values]
-
-
-def _attribute(page: str) -> str:
-    """A page, escaped as the value of an attribute in single quotes."""
-    return page.replace("&", "&amp;").replace("'", "&#39;")

@@ -255,9 +255,7 @@ def _run(model: Any, given: dict[str, str], args: argparse.Namespace) -> int:
 
         pictures.plot_run(run).save(args.plot)
     if args.format == "json":
-        said = {
-            n: _units.value_text(run.metrics[n], run.column(n)) for n in names if run.column(n).choices
-        }
+        said = {n: _units.value_text(run.metrics[n], run.column(n)) for n in names if run.column(n).choices}
         why = {n: run.why_no_theory(n) for n in names if n in model.theory_columns and n not in theory}
         write_json(
             {
@@ -304,8 +302,7 @@ def print_run(run: Any, names: list[str], form: str) -> None:
     """One row for each column: value, unit, closed form."""
     model, theory = run.model, dict(run.theory or {})
     rows = [
-        [n, float(run.metrics[n]), model.column(n).unit or "", float(theory.get(n, math.nan))]
-        for n in names
+        [n, float(run.metrics[n]), model.column(n).unit or "", float(theory.get(n, math.nan))] for n in names
     ]
     if form == "table":
         rows = [_display(model, row) for row in rows]

@@ -79,9 +79,7 @@ def add_common_options(parser: Parser, reps: str, seed: str) -> None:
         "--assert", dest="asserts", action="append", default=[], metavar="TEXT", help="ask; may be repeated"
     )
     parser.add_argument("--reps", metavar="N", help=f"repetitions (default: {reps})")
-    parser.add_argument(
-        "--seed", metavar="N", help=f"root of all randomness (default: {seed})"
-    )
+    parser.add_argument("--seed", metavar="N", help=f"root of all randomness (default: {seed})")
     parser.add_argument("--confidence", metavar="P", help="level of intervals (default 0.95)")
     parser.add_argument("--threads", metavar="N", help="threads (default: every core)")
     parser.add_argument("--format", choices=FORMATS, default="table", help="how to print (default table)")

@@ -6,7 +6,6 @@ the answers to the reference policy's probes, and the causes as folds to choose 
 
 from __future__ import annotations
 
-import html
 from typing import Any
 
 from distlab._drills import page, report
@@ -14,7 +13,7 @@ from distlab._drills.checklist import drill_checklist
 from distlab._drills.drill import Drill
 from distlab._drills.incident import SEEN, Play
 from distlab._drills.terms import clock
-from distlab._pages.markup import _code, _prose, _quiet
+from distlab._pages.markup import code, escape, prose, quiet
 from distlab.lesson import _page
 
 FAST_DRILLS = 6  # of a checklist where DISTLAB_FAST is set
@@ -44,13 +43,13 @@ class LessonDrill:
         """Telemetry and a guess."""
         drill, played = self.drill, self._reference
         guesses = "".join(
-            page.fold(f"{_code(cause.name)}: {_prose(cause.doc)}", self._reply(cause.name))
+            page.fold(f"{code(cause.name)}: {prose(cause.doc)}", self._reply(cause.name))
             for cause in drill.causes.values()
         )
         plays = {name: self._untreated.incident.play(name) for name in ("random", "none")}
         story = (
             f"<p>{report.revealed(played)}</p>"
-            f"<p>The reference policy: {html.escape(page.moves_text(played.moves) or 'no move')}.</p>"
+            f"<p>The reference policy: {escape(page.moves_text(played.moves) or 'no move')}.</p>"
             f"{report.grades_table({'reference': played} | plays)}{report.course(played)}"
         )
         return page.block(
@@ -62,7 +61,7 @@ class LessonDrill:
                 f"<p><b>What is the cause, and what would you do first? Choose one.</b></p>{guesses}", "plain"
             ),
             page.fold("<b>What happened, and how the reference policy handled it</b>", story),
-            _quiet(f"In a notebook you play this drill with buttons: {_code(self._untreated.incident.call)}"),
+            quiet(f"In a notebook you play this drill with buttons: {code(self._untreated.incident.call)}"),
         )
 
     def _reply(self, cause: str) -> str:
@@ -81,9 +80,7 @@ def _probes(played: Play) -> str:
             (log["level"] == "probe") & (log["time"] > move.time + 1e-9) & (log["time"] <= move.done + 1e-9)
         ]
         if len(answer):
-            folds.append(
-                page.fold(f"Try {_code(move)}, answered at {clock(move.done)}", page.log_box(answer))
-            )
+            folds.append(page.fold(f"Try {code(move)}, answered at {clock(move.done)}", page.log_box(answer)))
     return "".join(folds)
 
 

@@ -7,9 +7,9 @@ same place as soon as that is on record.
 from __future__ import annotations
 
 import base64
-import html
 from typing import Any
 
+from distlab._pages.markup import escape
 from distlab.lesson import _page
 
 
@@ -24,7 +24,7 @@ def as_html(data: dict[str, Any]) -> str:
             return f'<img src="data:{kind};base64,{text}">'
     if "image/svg+xml" in data:
         return str(data["image/svg+xml"])
-    return f"<pre>{html.escape(str(data.get('text/plain', '')))}</pre>"
+    return f"<pre>{escape(str(data.get('text/plain', '')))}</pre>"
 
 
 class Gate:

@@ -9,6 +9,7 @@ from typing import Any
 import numpy as np
 
 from distlab._base import style
+from distlab._pages.markup import escape
 from distlab._samples.empirical import empirical
 from distlab.lesson import _figure, _grade, _page, _predict, _prose, _sources, _store, _system, _task
 from distlab.lesson._adversary import Adversary
@@ -493,6 +494,4 @@ def _terms(title: str, keys: Sequence[str]) -> str:
 
 
 def _attribute(text: str) -> str:
-    import html
-
-    return html.escape(" ".join(text.split()), quote=True)
+    return escape(" ".join(text.split()))

@@ -6,12 +6,12 @@ scripts the form is not shown, and what is below it is a fold to open.
 
 from __future__ import annotations
 
-import html
 import json
 from pathlib import Path
 from typing import Any
 
 from distlab._live import parts
+from distlab._pages.markup import escape
 from distlab.lesson import _page
 
 SCRIPT = Path(__file__).with_name("page.js")
@@ -29,9 +29,9 @@ def form(question: Any) -> str:
         f'<label><input type="radio" name="curve" value="{letter}"> {letter}: {_page.inline(name)}</label>'
         for letter, (name, _) in question.curves.items()
     )
-    unit = html.escape(question.unit)
+    unit = escape(question.unit)
     return (
-        f'<form class="dl-guess" hidden data-facts="{html.escape(json.dumps(facts))}">'
+        f'<form class="dl-guess" hidden data-facts="{escape(json.dumps(facts))}">'
         f"<fieldset><legend>Your curve</legend>{picks}</fieldset>"
         '<p><label>Your 90&nbsp;% interval: from <input name="low" inputmode="decimal" size="6"></label> '
         f'<label>to <input name="high" inputmode="decimal" size="6"></label> {unit} '
@@ -54,7 +54,7 @@ def shot(picture: Any, png: bytes, x: float, truth: float, unit: str, width: flo
         "x": place[0][0] / wide, "bottom": 1 - place[0][1] / tall, "top": 1 - place[1][1] / tall,
         "low": low, "high": high, "log": ax.get_yscale() == "log", "truth": truth, "unit": unit,
     }  # fmt: skip
-    data = html.escape(json.dumps(facts))
+    data = escape(json.dumps(facts))
     image = _page.image(png, picture.caption)
     return f'<div class="dl-shot" style="max-width:{width:.0f}px" data-facts="{data}">{image}</div>'
 

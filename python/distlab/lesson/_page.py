@@ -14,8 +14,9 @@ import re
 import string
 from typing import Any
 
-CSS = (
-    "<style>"
+from distlab._pages.markup import escape, page_table, style
+
+CSS = style(
     ".dl{margin:.5em 0;line-height:1.5;max-width:780px;font-size:1em;color:inherit}"
     ".dl p{margin:.35em 0}.dl ul,.dl ol{margin:.35em 0;padding-left:1.6em}"
     ".dl .dl-box{border-left:4px solid #8b93a1;background:rgba(139,147,161,.12);"
@@ -37,7 +38,6 @@ CSS = (
     "padding:.25em .9em .25em 0!important;text-align:left!important;vertical-align:top!important;"
     "background:none!important;max-width:none;color:inherit}"
     ".dl abbr{text-decoration:underline dotted;cursor:help}"
-    "</style>"
 )
 
 
@@ -140,7 +140,7 @@ def inline(text: str, **values: Any) -> str:
     """Light markup to HTML: values filled in, then `code`, **bold**, *emphasis*."""
     filled = _Plain().format(text, **values) if values else text
     line = re.sub(r"[ \t\r\n]+", " ", filled).strip()  # a no-break space stays one
-    marked = joined(html.escape(line, quote=False))
+    marked = joined(escape(line, quote=False))
     marked = re.sub(r"`([^`]+)`", r"<code>\1</code>", marked)
     marked = re.sub(r"\*\*([^*]+)\*\*", r"<strong>\1</strong>", marked)
     return re.sub(r"(?<![\w*])\*([^*\s][^*]*)\*", r"<em>\1</em>", marked)
@@ -170,11 +170,9 @@ def image(png: bytes, alt: str = "", width: float | None = None) -> str:
     """A PNG that travels inside the page."""
     data = base64.b64encode(png).decode()
     limit = f' style="max-width:{width:.0f}px"' if width else ""
-    return f'<img alt="{html.escape(alt)}"{limit} src="data:image/png;base64,{data}">'
+    return f'<img alt="{escape(alt)}"{limit} src="data:image/png;base64,{data}">'
 
 
 def table(rows: list[list[str]], head: list[str]) -> str:
     """A table of finished HTML cells."""
-    top = "".join(f"<th>{cell}</th>" for cell in head)
-    body = "".join("<tr>" + "".join(f"<td>{cell}</td>" for cell in row) + "</tr>" for row in rows)
-    return f"<table><tr>{top}</tr>{body}</table>"
+    return page_table(head, rows, thead=False)

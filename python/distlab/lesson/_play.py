@@ -7,10 +7,10 @@ chosen; every choice opens and says what it leads to.
 
 from __future__ import annotations
 
-import html
 from collections import deque
 from typing import Any
 
+from distlab._pages.markup import escape
 from distlab.lesson import _page
 
 OPEN = "bivalent"
@@ -19,7 +19,7 @@ STEPS_MAX = 12  # on a page without a kernel
 
 def words(action: str) -> str:
     """A step as a sentence for a page."""
-    return html.escape(_page.said(action))
+    return escape(_page.said(action))
 
 
 class Play:
@@ -109,7 +109,7 @@ class Play:
         way = self.winning()[:STEPS_MAX]
         steps = []
         for action in way:
-            says, choices = html.escape(self.says[self.here]), self.choices()
+            says, choices = escape(self.says[self.here]), self.choices()
             lines = [_page.fold(words(name), self._outcome(end)) for name, end in choices.items()]
             told = self.go(action)
             steps.append((f'<p class="dl-head">The processes say: {says}</p>{"".join(lines)}', action, told))
@@ -130,7 +130,7 @@ class Play:
         again = tools.Button(description="Begin again", icon="refresh")
 
         def show(told: str) -> None:
-            says = html.escape(self.says[self.here])
+            says = escape(self.says[self.here])
             colour = "green" if self.is_open(self.here) else "red"
             body = f'{head}<p class="dl-head">The processes say: {says}</p><p>{told}</p>'
             board.value = _page.page(_page.box(body, colour))

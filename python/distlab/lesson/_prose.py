@@ -12,11 +12,11 @@ notebook, shown once the reader has guessed.
 from __future__ import annotations
 
 import ast
-import html
 import re
 from collections.abc import Mapping
 from typing import Any
 
+from distlab._pages.markup import escape
 from distlab.lesson import _page
 
 KINDS = ("caption", "why", "limits", "recall", "say")
@@ -34,7 +34,7 @@ def fill(text: str, names: Mapping[str, Any]) -> str:
             made = format(eval(code, dict(names)), form)
         except Exception as error:  # noqa: BLE001, whatever the text asks for may go wrong
             raise ValueError(f"{{{found[1]}}}: {type(error).__name__}: {error}") from None
-        return html.escape(made, quote=False)
+        return escape(made, quote=False)
 
     return FIELD.sub(value, text)
 

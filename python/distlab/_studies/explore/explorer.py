@@ -22,6 +22,7 @@ from distlab._inputs.distribution import Distribution
 from distlab._inputs.literal import literal
 from distlab._inputs.model import find
 from distlab._inputs.table import Table
+from distlab._pages import markup
 from distlab._studies.explore import parameter_controls, views
 from distlab._studies.explore.latest import Latest
 
@@ -174,7 +175,7 @@ class Explorer:
             widget.observe(self._changed, names="value")
         self._head = tools.HBox([self.mode, self.y, self.x], layout={"flex_flow": "row wrap"})
         style = tools.HTML(
-            f"{views.STYLE}<style>#{self._mark}{{display:none}}</style>", layout={"height": "0"}
+            views.STYLE + markup.style(f"#{self._mark}{{display:none}}"), layout={"height": "0"}
         )
         shown = tools.VBox([self._head, self.image, self.table, self.status, self.line])
         shown.layout = {"flex": "1 1 480px", "min_width": "0", "max_width": f"{views.PIXELS + 20}px"}
@@ -273,9 +274,7 @@ class Explorer:
             given.insert(0, (x, self._spans[x].axis(self.points)[1]))
         if not self.model.exact:
             given += [("reps", str(self.reps)), ("seed", str(self.seed))]
-        return views.call(
-            "sweep", self.model.name, [*given, *([("errors", '"mask"')] if mask else [])]
-        )
+        return views.call("sweep", self.model.name, [*given, *([("errors", '"mask"')] if mask else [])])
 
     def _work(self, request, token):
         """In the background: run what is asked for, draw it, show it unless something newer came."""

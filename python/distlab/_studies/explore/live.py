@@ -4,7 +4,6 @@ picture where neither works."""
 from __future__ import annotations
 
 import base64
-import html
 import json
 import warnings
 from collections.abc import Mapping
@@ -17,6 +16,7 @@ from distlab._engine.sweep import sweep as run_sweep
 from distlab._inputs.design import Axis, axis
 from distlab._inputs.model import Model, find
 from distlab._live.spec import Figure
+from distlab._pages.markup import escape
 from distlab._studies.explore import views
 from distlab._studies.explore.latest import Latest
 
@@ -80,10 +80,10 @@ class Live:
     def page(self, png: bytes | None = None, caption: str = "") -> str:
         """The figure as HTML: a picture, which a page with the scripts of `distlab._live` brings to life."""
         data = base64.b64encode(self.picture().png() if png is None else png).decode()
-        spec = html.escape(json.dumps(self.spec, separators=(",", ":"), ensure_ascii=False))
+        spec = escape(json.dumps(self.spec, separators=(",", ":"), ensure_ascii=False))
         return (
             f'<figure class="dl-live" data-spec="{spec}"><div class="dl-picture">'
-            f'<img alt="{html.escape(caption)}" src="data:image/png;base64,{data}"></div></figure>'
+            f'<img alt="{escape(caption)}" src="data:image/png;base64,{data}"></div></figure>'
         )
 
     def _repr_html_(self) -> str:

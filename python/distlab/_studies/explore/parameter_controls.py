@@ -7,7 +7,6 @@ given in the call.
 
 from __future__ import annotations
 
-import html
 import math
 from collections.abc import Callable, Iterable
 from typing import Any
@@ -20,6 +19,7 @@ from distlab._base.descriptors import Field
 from distlab._inputs import params
 from distlab._inputs.literal import literal
 from distlab._inputs.model import accepted
+from distlab._pages.markup import escape
 
 STEPS, STEPS_MOST = 100, 1_000_000_000  # of a linear slider
 LOG_SPREAD = 1e4  # a range wider than this is logarithmic whatever the field says
@@ -235,9 +235,7 @@ def _slider(tools: Any, span: Range, start: float, about: dict[str, Any]) -> Any
 
     def write(value: Any) -> None:
         if not span.low <= value <= span.high:
-            raise ValueError(
-                f"{field.name} = {value:g}: its slider goes from {span.low:g} to {span.high:g}"
-            )
+            raise ValueError(f"{field.name} = {value:g}: its slider goes from {span.low:g} to {span.high:g}")
         shown = round(value) if whole else float(f"{value * factor:.12g}")
         held[shown] = value
         widget.step = nice_step(low, high, shown, whole)
@@ -299,7 +297,7 @@ def _boxes(tools: Any, field: Field, start: Any, tip: str) -> Any:
         for name in field.choices
     ]
     head = tools.HTML(
-        f'<span title="{html.escape(tip)}">{html.escape(label(field))}</span>',
+        f'<span title="{escape(tip)}">{escape(label(field))}</span>',
         layout={"width": "150px", "min_width": "150px"},
     ).add_class("dlab-name")
     row = tools.HBox(boxes, layout={"flex_flow": "row wrap"})

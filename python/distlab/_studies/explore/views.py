@@ -11,7 +11,6 @@ import base64
 import math
 import re
 import textwrap
-from html import escape
 from typing import Any
 
 import numpy as np
@@ -19,15 +18,15 @@ import numpy as np
 from distlab._base import cells, codes, style, units
 from distlab._inputs.literal import literal
 from distlab._outputs.theory import reasons, sentences
-from distlab._pages.markup import _block, _code, _Number, _quiet, _table, _text
+from distlab._pages import markup
+from distlab._pages.markup import escape
 
 PIXELS = 760  # width of the picture
 DOTS = 110  # dots an inch
 LINE = 96  # characters of a line of code
 WIDGET = "application/vnd.jupyter.widget-view+json"
 
-STYLE = (
-    "<style>"
+STYLE = markup.style(
     ".dlab-live{max-width:1240px}"
     ".dlab-live .widget-label,.dlab-live .dlab-name{text-overflow:ellipsis;font-size:12.5px}"
     ".dlab-live .dlab-name{text-align:right;padding-right:4px}"
@@ -45,7 +44,6 @@ STYLE = (
     ".dlab-line{font-family:var(--jp-code-font-family,monospace);font-size:12.5px;line-height:1.45;"
     "white-space:pre-wrap;margin:2px 0 0;padding:4px 8px;border:1px solid rgba(128,128,128,.35);"
     "border-radius:3px;user-select:all}"
-    "</style>"
 )
 
 
@@ -106,15 +104,15 @@ def numbers_html(sweep: Any) -> str:
             missing += 1
             continue
         form, text = theory.get(name, math.nan) * scale, escape(cells.texts(sweep, name, [0])[0])
-        row = [f'<span title="{escape(column.doc)}">{_code(name)}</span>', _Number(text)]
-        row.append(_text(units.field_unit(column)))
-        rows.append([*row, _Number("" if math.isnan(form) else units.number(form))] if closed else row)
-    head = ["metric", _Number("value"), "unit", *([_Number("closed form")] if closed else [])]
+        row = [f'<span title="{escape(column.doc)}">{markup.code(name)}</span>', markup.Number(text)]
+        row.append(escape(units.field_unit(column)))
+        rows.append([*row, markup.Number("" if math.isnan(form) else units.number(form))] if closed else row)
+    head = ["metric", markup.Number("value"), "unit", *([markup.Number("closed form")] if closed else [])]
     level = units.number(100 * sweep.confidence)
     how = "exact" if model.exact else f"{sweep.reps} repetitions, ± half the width of the {level} % interval"
     more = f" · {missing} metric{'s' if missing != 1 else ''} without a value here" if missing else ""
     why = sentences(reasons(model, sweep._rows, sweep._pool)[0], theory) if closed else []
-    return _block(_table(head, rows), _quiet("<br>".join([how + more, *map(_text, why)])))
+    return markup.block(markup.table(head, rows), markup.quiet("<br>".join([how + more, *map(escape, why)])))
 
 
 def picture(sweep: Any, y: str, here: Any) -> style.Picture:

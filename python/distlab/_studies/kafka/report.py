@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterator, Sequence
-from html import escape
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -13,7 +12,7 @@ from distlab._base import intervals, units
 from distlab._base.checks import need, one_of, text_table
 from distlab._base.descriptors import Column
 from distlab._base.files import write_text
-from distlab._pages.markup import _block
+from distlab._pages.markup import block, escape
 from distlab._studies.kafka.settings import VERSION
 from distlab._studies.whatif import assertion, page
 from distlab._studies.whatif.study import BASE, Judged
@@ -191,9 +190,7 @@ class KafkaWhatIf(Judged):
         parts = [f"<p class=quiet>{escape(self.head())}</p>"]
         for title, rows, paragraphs in self._sections():
             cells = [[escape(cell) for cell in row] for row in rows]
-            parts.append(
-                f"<h2>{escape(title)}</h2>" + (page._grid(cells[0], cells[1:]) if cells else "")
-            )
+            parts.append(f"<h2>{escape(title)}</h2>" + (page.grid(cells[0], cells[1:]) if cells else ""))
             parts += [f"<p>{escape(text)}</p>" for text in paragraphs]
         return parts
 
@@ -210,7 +207,7 @@ class KafkaWhatIf(Judged):
         return self.summary()
 
     def _repr_html_(self) -> str:
-        return _block(*self._markup())
+        return block(*self._markup())
 
 
 def _count(value: float) -> str:

@@ -11,6 +11,7 @@ from distlab import _core
 from distlab._base import units
 from distlab._base.checks import text_table
 from distlab._inputs.choices import Choices
+from distlab._pages.markup import escape
 from distlab._studies.search.coverage import Coverage, listed
 from distlab._studies.search.settings import (
     EVERYTHING,
@@ -227,6 +228,4 @@ class ScheduleSearch:
         return f"<distlab search of {self.target}: {answer}, {self.states:,} states>"[:100]
 
     def _repr_html_(self) -> str:
-        import html
-
-        return f"<pre style='white-space: pre-wrap'>{html.escape(self.summary())}</pre>"
+        return f"<pre style='white-space: pre-wrap'>{escape(self.summary())}</pre>"

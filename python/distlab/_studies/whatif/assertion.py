@@ -69,9 +69,7 @@ def parse(model, text, labels):
 def _against(model, text, column, found):
     factor, sign, more = found.groups()
     if factor is None or float(factor) == 1:
-        return "difference", 0.0 if more is None else float(f"{sign}1") * _core.quantity(
-            more, column.unit
-        )
+        return "difference", 0.0 if more is None else float(f"{sign}1") * _core.quantity(more, column.unit)
     if more is not None:
         raise ValueError(f"{text!r}: a factor and a sum at once: {SHAPE}")
     if not 0 < float(factor) < math.inf:

@@ -8,14 +8,15 @@ from __future__ import annotations
 
 import base64
 import math
-from html import escape
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any
 
 from distlab import _core
 from distlab._base import units
 from distlab._inputs import source
-from distlab._pages.markup import _block, _Number, _quiet, _table, _text
+from distlab._pages import markup
+from distlab._pages.markup import escape
 
 SENTENCES_MAX = 3
 RECIPE_MAX = 2000
@@ -45,14 +46,9 @@ def page(result: Any, recipe: str | None) -> str:
 def document(title: str, parts: list[str]) -> str:
     """A page with its style around parts that are HTML."""
     style = (Path(__file__).parent / "page.css").read_text(encoding="utf-8")
-    return (
-        '<!doctype html>\n<html lang="en"><head><meta charset="utf-8">'
-        '<meta name="viewport" content="width=device-width, initial-scale=1">'
-        f"<title>{escape(title)}</title><style>\n{style}</style></head><body><main>\n"
-        + "\n".join(p for p in parts if p)
-        + f"\n<footer>distlab {escape(_core.VERSION)} · this page needs no network</footer>"
-        "</main></body></html>\n"
-    )
+    main = "\n".join(p for p in parts if p)
+    footer = f"<footer>distlab {escape(_core.VERSION)} · this page needs no network</footer>"
+    return markup.document(title, style, f"<main>\n{main}\n{footer}</main>", responsive=True) + "\n"
 
 
 def _opening(result: Any, title: str) -> str:
@@ -68,7 +64,7 @@ def _answer(result: Any) -> str:
     if result.verdicts:
         parts.append(
             f'<div class="banner {result.verdict}"><b>{ANSWERS[result.verdict]}</b></div>'
-            + _grid(
+            + grid(
                 ("assert", "variant", "interval", "verdict"),
                 [
                     (f"<code>{escape(t)}</code>", escape(v), escape(i), f'<span class="tag {w}">{w}</span>')
@@ -102,28 +98,19 @@ def _sentence(result: Any, label: str) -> str:
     return f"With <b>{escape(label)}</b>: {'; '.join(told[:SENTENCES_MAX])}."
 
 
-def _grid(head: Any, rows: Any, classes: Any = None) -> str:
-    """A table; cells that are _Number are set flush right."""
-
-    def cell(tag: str, text: str, more: str = "") -> str:
-        return f"<{tag} class='{'n ' if isinstance(text, _Number) else ''}{more}'>{text}</{tag}>"
-
-    top = "".join(cell("th", h) for h in head)
-    body = "".join(
-        f"<tr class='{classes[k] if classes else ''}'>"
-        + "".join(cell("td", c, "change" if classes and i >= len(row) - 2 else "") for i, c in enumerate(row))
-        + "</tr>"
-        for k, row in enumerate(rows)
-    )
-    return f"<div class=scroll><table><thead><tr>{top}</tr></thead><tbody>{body}</tbody></table></div>"
+def grid(head: Sequence[str], rows: Iterable[Sequence[str]], classes: Sequence[str] = ()) -> str:
+    """A table that scrolls sideways. If its rows have classes, their last two cells show the change."""
+    if classes:
+        rows = [[*row[:-2], *(markup.with_class(cell, "change") for cell in row[-2:])] for row in rows]
+    return f"<div class=scroll>{markup.page_table(head, rows, classes)}</div>"
 
 
 def _tables(result: Any) -> str:
     parts = ["<h2>Base and variants</h2>" if result.labels else "<h2>The base</h2>"]
     for label in result.labels or [None]:
-        head = ["metric", "", _Number("base")]
+        head = ["metric", "", markup.Number("base")]
         if label is not None:
-            head += [_Number("changed"), _Number("difference"), _Number("change")]
+            head += [markup.Number("changed"), markup.Number("difference"), markup.Number("change")]
             parts.append(f"<h3>{escape(label)}</h3>")
         rows, classes = [], []
         for name in result.metrics:
@@ -132,9 +119,9 @@ def _tables(result: Any) -> str:
             classes.append("told" if star == "*" else "same")
             title = escape(result.title(name))
             title = f"<span title='{escape(name)}'>{title}</span>"
-            rows.append([title, escape(unit), *(_Number(escape(_signed(c))) for c in cells)])
-        parts.append(_grid(head, rows, classes))
-        parts += [_grid(*_services(result, label))] if result.services else []
+            rows.append([title, escape(unit), *(markup.Number(escape(_signed(c))) for c in cells)])
+        parts.append(grid(head, rows, classes))
+        parts += [grid(*_services(result, label))] if result.services else []
     if result.labels and not result.model.exact:
         many = len(result.table())
         level = units.number(100 * result.confidence)
@@ -155,7 +142,7 @@ def _tables(result: Any) -> str:
 def _services(result: Any, label: str | None) -> tuple[Any, Any]:
     """Heading and rows of the table of services."""
     head, *rows = (
-        [escape(name), *(_Number(escape(cell.replace("->", "→"))) for cell in cells)]
+        [escape(name), *(markup.Number(escape(cell.replace("->", "→"))) for cell in cells)]
         for name, *cells in result.service_rows(label)
     )
     return head, rows
@@ -187,21 +174,21 @@ def _data(result: Any) -> str:
     parts = []
     for name, (law, kind, files) in result.base.laws.items():
         s = law.source
-        cells = [_Number(escape(source.pretty(law.mean, s.unit)))]
+        cells = [markup.Number(escape(source.pretty(law.mean, s.unit)))]
         cells += [
-            _Number(escape(source.pretty(law.quantile(q), s.unit) + source.mark(s, q)))
+            markup.Number(escape(source.pretty(law.quantile(q), s.unit) + source.mark(s, q)))
             for q, _ in source.SHOWN
         ]
-        head = [_Number(h) for h in ("values", "mean", *(n for _, n in source.SHOWN))]
+        head = [markup.Number(h) for h in ("values", "mean", *(n for _, n in source.SHOWN))]
         hashes = ", ".join(f"{escape(n)} sha256 {h[:16]}…" for n, h in files.items())
         tail = f"Tail: {escape(s.sentence)}."
         parts.append(
             f"<h3><code>data.{escape(name)}</code>: {escape(s.origin)}</h3>"
-            + _grid(
+            + grid(
                 head,
                 [
                     [
-                        _Number("unknown" if math.isnan(s.count) else units.number(s.count, 12)),
+                        markup.Number("unknown" if math.isnan(s.count) else units.number(s.count, 12)),
                         *cells,
                     ]
                 ],
@@ -237,7 +224,7 @@ def _changes(result: Any) -> str:
         return ""
     return (
         "<h2>What was set</h2>"
-        + _grid(["parameter", "base", *map(escape, result.labels)], rows)
+        + grid(["parameter", "base", *map(escape, result.labels)], rows)
         + "<p class=quiet>Every other parameter is at its default.</p>"
     )
 
@@ -278,18 +265,18 @@ def _rows(result: Any) -> list[str]:
 
 def fragment(result: Any) -> str:
     """The tables as they show themselves in a notebook."""
-    parts = [f"<p><b>{_text(result.model.name)}</b> · {_text(result.head().partition(': ')[2])}</p>"]
+    parts = [f"<p><b>{escape(result.model.name)}</b> · {escape(result.head().partition(': ')[2])}</p>"]
     if result.verdicts:
-        told = [(_text(t), _text(v), _text(i), _text(w)) for t, v, i, w in result.verdict_rows()]
-        parts.append(_table(("assert", "variant", "interval", "verdict"), told[:12]))
+        told = [(escape(t), escape(v), escape(i), escape(w)) for t, v, i, w in result.verdict_rows()]
+        parts.append(markup.table(("assert", "variant", "interval", "verdict"), told[:12]))
     for label in (result.labels or [None])[:4]:
         rows: list[tuple[str, ...]] = []
         for name in result.metrics[:8]:
             unit, *cells = result.cells(name, label)
-            rows.append((_text(name), _text(unit), *(_Number(_text(_signed(c))) for c in cells)))
-        head = ("metric", "", *map(_Number, ("base", "changed", "difference", "change", "")))
-        parts += [_quiet(_text(label or "")), _table(head if label else head[:3], rows)]
-        parts += [_table(*_services(result, label))] if result.services else []
-    parts += [_quiet(_text(text)) for text in result.warnings]
+            rows.append((escape(name), escape(unit), *(markup.Number(escape(_signed(c))) for c in cells)))
+        head = ("metric", "", *map(markup.Number, ("base", "changed", "difference", "change", "")))
+        parts += [markup.quiet(escape(label or "")), markup.table(head if label else head[:3], rows)]
+        parts += [markup.table(*_services(result, label))] if result.services else []
+    parts += [markup.quiet(escape(text)) for text in result.warnings]
     more = "everything: <code>.table()</code> <code>.frame()</code> <code>.save('page.html')</code>"
-    return _block(*parts, _quiet(more))
+    return markup.block(*parts, markup.quiet(more))

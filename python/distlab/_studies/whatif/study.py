@@ -165,8 +165,7 @@ class WhatIf(Judged):
                 rows.append(row | {"differs": d[1] > 0 or d[2] < 0})
         if not self.labels:
             rows = [
-                dict(zip(("metric", "base", "low", "high"), (n, *self.value(n)), strict=True))
-                for n in names
+                dict(zip(("metric", "base", "low", "high"), (n, *self.value(n)), strict=True)) for n in names
             ]
         return rows
 
