@@ -1,7 +1,7 @@
 """Whole tables that people and spreadsheets save as text, as rows of texts.
 
 Titles above the header, empty rows and columns, a data frame's unnamed index and a last row with the total
-are left out. Columns of numbers follow the rules of `tables` for commas and points.
+are left out. Columns of numbers follow the rules of `decimals` for commas and points.
 """
 
 from __future__ import annotations
@@ -15,27 +15,27 @@ from itertools import chain, islice
 from typing import Any
 
 from distlab._base.checks import short
+from distlab._base.decimals import Numbers
 from distlab._base.files import LEGACY, open_text
-from distlab._base.tables import HEAD, SEPARATORS, TOTAL, Numbers, _content, _last, _parsed
-
-TITLE = re.compile(r"[^\W\d][\w\s()/%.-]*")  # what can be the name of a column
-Row = tuple[int, list[str]]  # line, cells
+from distlab._base.header import LINES, Row, filled, find_all, trimmed_width
+from distlab._base.tables import TOTAL
 
 
 def records(source: Any, most: int) -> list[dict[str, str]]:
     """The rows of a table with a header, as texts; the names of the columns in lower case."""
     with open_text(source, LEGACY) as (stream, path):
         name = os.path.basename(path) or "table"
-        head = list(islice(stream, HEAD))
+        head = list(islice(stream, LINES))
         try:
-            delimiter, above = _layout(head)
+            delimiter, top = find_all(head)
         except csv.Error as error:
             raise ValueError(f"{name}: {error}") from None
+        above = top - 1
         text = (unicodedata.normalize("NFC", line) for line in chain(head[above:], stream))
         reader = csv.reader(text, delimiter=delimiter, skipinitialspace=True, strict=True)
         try:
-            filled = ((above + reader.line_num, [c.strip() for c in row]) for row in reader if _content(row))
-            lines = list(islice(filled, most + 2))
+            found = ((above + reader.line_num, [c.strip() for c in row]) for row in reader if filled(row))
+            lines = list(islice(found, most + 2))
         except csv.Error as error:
             raise ValueError(f"{name}: line {above + reader.line_num}: {error}") from None
     if not 2 <= len(lines) <= most + 1:
@@ -47,29 +47,11 @@ def records(source: Any, most: int) -> list[dict[str, str]]:
     return rows[:-1] if _ends_with_total(list(columns.values())) else rows
 
 
-def _layout(head: list[str]) -> tuple[str, int]:
-    """(separator, lines above the header): the header that most of the rows below it fit."""
-    told = re.fullmatch(r'"?sep=(.)"?\s*', head[0]) if head else None
-    skip = int(bool(told))
-    first = next((line for line in head[skip:] if line.strip()), "")
-    best, most = (told[1] if told else max(SEPARATORS, key=first.count), skip), (0, 0)
-    for delimiter in [told[1]] if told else SEPARATORS:
-        rows = [(line, row) for line, row in _parsed(head[skip:], delimiter) if _content(row)]
-        at = next((k for k, (_, row) in enumerate(rows) if _content(row) > 1), None)
-        if at is None or (delimiter == "|" and at > 0):  # "|" also separates the names in one cell
-            continue
-        line, titles = rows[at]
-        score = sum(len(row) == len(titles) for _, row in rows[at + 1 :]), len(titles)
-        if score > most and all(TITLE.fullmatch(title.strip('"')) for title in titles if title):
-            best, most = (delimiter, skip + line - 1), score
-    return best
-
-
 def _columns(name: str, header: Row, rows: list[Row]) -> dict[str, list[str]]:
     top, titles = header
-    width = _last(titles)
+    width = trimmed_width(titles)
     for line, row in rows:
-        if _last(row) > width or len(row) < width:
+        if trimmed_width(row) > width or len(row) < width:
             raise ValueError(f"{name}: line {line}: expected {width} cells, got {len(row)}")
     columns: dict[str, list[str]] = {}
     for k, title in enumerate(titles[:width]):
@@ -84,15 +66,15 @@ def _columns(name: str, header: Row, rows: list[Row]) -> dict[str, list[str]]:
 
 def _plain_numbers(found: Numbers, cells: list[str], rows: list[Row]) -> None:
     """Write "1,5" as 1.5 and "1,250.5" as 1250.5, if the column has nothing but numbers."""
-    filled = [k for k, cell in enumerate(cells) if cell]
-    if not all(found.add(rows[k][0], cells[k]) for k in filled):
+    given = [k for k, cell in enumerate(cells) if cell]
+    if not all(found.add(rows[k][0], cells[k]) for k in given):
         return
     try:
         values = found.done().tolist()
     except ValueError as error:
         advice = "write it without a thousands separator, or with another number of decimals"
         raise ValueError(re.sub(r"pass decimal=.*", advice, str(error))) from None
-    for k, value in zip(filled, values, strict=True):
+    for k, value in zip(given, values, strict=True):
         if _number(cells[k]) != value:
             cells[k] = repr(value).removesuffix(".0")
 

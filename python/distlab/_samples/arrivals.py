@@ -15,6 +15,7 @@ import numpy as np
 
 from distlab._base import tables, units
 from distlab._base.checks import short, warn
+from distlab._base.decimals import NUMBER
 from distlab._base.files import LEGACY, open_text
 from distlab._inputs.table import ROWS_MAX, Table
 
@@ -56,7 +57,6 @@ FORMS = (
         lambda m: (f"2000-01-01T{m[1]}.{m[2] or 0}", None),
     ),
 )
-NUMBER = re.compile(r"\s*([+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d+)?)(?![\w:/-])")
 
 
 def arrivals(
@@ -116,7 +116,7 @@ def arrivals(
 def _column(
     stream: Any, name: str, column: str | int, where: Mapping[str, Any] | None
 ) -> Iterator[tuple[int, str]]:
-    return tables._Table(stream, name, column, None).cells(where)
+    return tables.TableReader(stream, name, column, None).cells(where)
 
 
 def _of_array(source: Any, unit: str | None) -> np.ndarray:

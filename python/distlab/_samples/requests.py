@@ -16,7 +16,9 @@ import numpy as np
 
 from distlab._base import tables
 from distlab._base.checks import one_of, short, unknown, warn
+from distlab._base.decimals import NUMBER, Numbers
 from distlab._base.files import open_text
+from distlab._base.header import LINES, commonest_separator, first_of, guess, is_spaced, is_table
 from distlab._base.units import _TIME
 from distlab._inputs.table import ROWS_MAX, Table
 from distlab._samples import arrivals
@@ -86,58 +88,25 @@ def read_requests(
         return _collect(_of_memory(source, columns), "requests", unit)
     with open_text(source, "surrogateescape") as (stream, path):
         name = os.path.basename(path) or "requests"
-        head = list(islice(stream, tables.HEAD))
+        head = list(islice(stream, LINES))
         lines, filled = chain(head, stream), [line for line in head if line.strip()]
-        titles = _titles(filled, key if isinstance(key, str) else None)
+        titles = guess(filled, (key,) if isinstance(key, str) else NAMES["key"])
         if pattern is not None:
             rows = _of_log(lines, _compiled(pattern), name)
         elif not tabular and 2 * sum(bool(ANY_ACCESS.search(line)) for line in filled) > len(filled):
             rows = _of_log(lines, ACCESS_LOG, name)
         elif header is False and all(given is None for given in (key, time, size, where)):
             rows = _of_lines(lines, titled=False)
-        elif tabular or (len(titles[1]) > 1 if titles else filled and _is_table(filled)):
+        elif tabular or (len(titles[1]) > 1 if titles else filled and is_table(filled)):
             rows = _of_table(lines, filled, titles, name, columns, where, header)
         else:
             rows = _of_lines(lines, titled=titles is not None)
         return _collect(rows, name, unit)
 
 
-def _titles(lines: list[str], key: str | None = None) -> tuple[int, list[str]] | None:
-    """The place and the cells of the header that names the key. Only lines of titles may stand above it."""
-    widest = 0
-    for place, line in enumerate(lines):
-        below = lines[place : place + 3]
-        cells = [cell.strip().strip('"') for cell in re.split("[,;\t|]", line)]
-        for row in (cells, line.split()) if len(cells) == 1 and _is_spaced(lines[place:]) else (cells,):
-            named = _usual("key", row) is not None if key is None else tables._index(key, row) is not None
-            if named and (place == 0 or (len(row) > widest and len(below) > 1 and _is_table(below))):
-                return place, row
-        widest = max(widest, 1, tables._content(cells))
-    return None
-
-
-def _is_spaced(lines: list[str]) -> bool:
-    """Whether spaces separate the same number of columns in all lines, and one column has numbers."""
-    rows = [line.split() for line in lines]
-    if len(rows) < 2 or len(rows[0]) < 2 or any(len(row) != len(rows[0]) for row in rows):
-        return False
-    return not any(all(s in line for line in lines) for s in tables.SEPARATORS) and any(
-        all(map(arrivals.NUMBER.fullmatch, column)) for column in zip(*rows[1:], strict=True)
-    )
-
-
-def _is_table(lines: list[str]) -> bool:
-    return any(all(s in line for line in lines) for s in tables.SEPARATORS) or _is_spaced(lines)
-
-
 def _of_lines(lines: Iterable[str], titled: bool) -> Iterator[Row]:
     rows = ((k, line.strip(), None, None) for k, line in enumerate(lines, 1) if line.strip())
     return islice(rows, int(titled), None)
-
-
-def _usual(role: str, names: list[str]) -> str | None:
-    places = (tables._index(name, names) for name in NAMES[role])
-    return next((names[place] for place in places if place is not None), None)
 
 
 def _compiled(pattern: str) -> re.Pattern[str]:
@@ -177,7 +146,7 @@ def _of_table(
 ) -> Iterator[Row]:
     top, cells = titles or (0, [])
     first = head[top] if head else ""
-    key = columns["key"] if columns["key"] is not None else _usual("key", cells)
+    key = columns["key"] if columns["key"] is not None else first_of(NAMES["key"], cells)
     if key is None:
         raise ValueError(
             f"{name}: say which column has the keys, or give a pattern, or turn header off if each line is "
@@ -186,27 +155,23 @@ def _of_table(
     named = any(isinstance(column, str) for column in (key, *columns.values())) or bool(where)
     if named and header is False:
         raise ValueError(f"{name}: without a header, choose the columns by number")
-    delimiter = max(tables.SEPARATORS, key=first.count) if isinstance(key, int) else None
-    if _is_spaced(head[top:]):
+    delimiter = commonest_separator(first) if isinstance(key, int) else None
+    if is_spaced(head[top:]):
         lines, delimiter = ("\t".join(line.split()) + "\n" for line in lines), "\t"
-    table = tables._Table(lines, name, key, delimiter)
-    table.titled = named or (_usual("key", table.header) is not None if header is None else header)
+    table = tables.TableReader(lines, name, key, delimiter)
+    titled = first_of(NAMES["key"], table.header.cells) is not None if header is None else header
+    table.header = found = table.header._replace(named=named or titled)
     places = []
     for role in ("time", "size"):
         column = columns[role]
-        if column is None and table.titled:
-            column = _usual(role, table.header)
-        place = tables._index(column, table.header) if isinstance(column, str) else column
-        if column is not None and place not in range(len(table.header)):
-            raise ValueError(
-                f"{name}: there is no column {column!r} (columns: {', '.join(table.header[:20])})"
-            )
-        places.append(place)
+        if column is None and found.named:
+            column = first_of(NAMES[role], found.cells)
+        places.append(None if column is None else found.place(column, name))
     at_time, at_size = places
     for line, text in table.cells(where):
         row = table.latest
-        if len(row) < len(table.header):
-            row = row + [""] * len(table.header)
+        if len(row) < len(found.cells):
+            row = row + [""] * len(found.cells)
         yield line, text, None if at_time is None else row[at_time], None if at_size is None else row[at_size]
 
 
@@ -223,7 +188,7 @@ def _of_memory(source: Any, columns: dict[str, Column]) -> Iterator[Row]:
     found = []
     for role, column in columns.items():
         if column is None:
-            column = _usual(role, [name for name in names if isinstance(name, str)])
+            column = first_of(NAMES[role], [name for name in names if isinstance(name, str)])
         elif isinstance(column, int) and 0 <= column < len(names):
             column = names[column]
         if (column is not None or role == "key") and column not in names:
@@ -242,7 +207,7 @@ def _text(cell: Any) -> str:
 
 def _collect(rows: Iterable[Row], name: str, unit: str | None) -> Table:
     numbers: dict[str, int] = {}
-    keys, sizes, times = array("q"), tables.Numbers(name, "size", ".", False), []
+    keys, sizes, times = array("q"), Numbers(name, "size", ".", False), []
     for line, key, time, size in rows:
         if not key:
             raise ValueError(f"{name}: line {line}: the key is empty")
@@ -261,7 +226,7 @@ def _collect(rows: Iterable[Row], name: str, unit: str | None) -> Table:
             raise ValueError(f"{name}: line {line}: expected a size in whole bytes, got {short(size)}")
     if not keys:
         raise ValueError(f"{name}: there are no requests")
-    if len(numbers) == len(keys) > tables.HEAD:
+    if len(numbers) == len(keys) > LINES:
         warn(f"{name}: no key is requested twice; if the lines hold more than a key, give key or pattern")
     columns: dict[str, Any] = {"key": np.array(keys)}
     if any(sizes.values):
@@ -278,7 +243,7 @@ def _collect(rows: Iterable[Row], name: str, unit: str | None) -> Table:
 def _seconds(times: list[tuple[int, str]], name: str, unit: str | None) -> np.ndarray:
     """Seconds since the earliest request. Every request needs a time in the form of the first one."""
     form = next((f.pattern.search for f in arrivals.FORMS if f.pattern.search(times[0][1])), None)
-    fits = form if form is not None and unit is None else arrivals.NUMBER.fullmatch
+    fits = form if form is not None and unit is None else NUMBER.fullmatch
     distinct: dict[str, int] = {}  # logs repeat their time stamps, so each is read once
     places = array("q")
     for line, text in times:

@@ -1,0 +1,95 @@
+"""Numbers as people and spreadsheets write them, with either decimal sign.
+
+A comma in a number is a decimal comma ("5,25") or separates thousands ("1,250.5"). The first cell that can be
+read in one way only decides for the column. Without such a cell, "1,250" is an error that names the argument
+`decimal`.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from array import array
+
+import numpy as np
+
+from distlab._base.checks import short
+
+SPACES = re.compile(r"(?<=\d)[\s'’](?=\d{3}(?!\d))")
+THREE = re.compile(r"[+-]?[1-9]\d{0,2}[.,]\d{3}")
+GROUPED = {  # decimal sign -> numbers that only this sign explains
+    ".": re.compile(r"[+-]?\d{1,3}(,\d{3})+\.\d*|[+-]?\d{1,3}(,\d{3}){2,}"),
+    ",": re.compile(r"[+-]?\d{1,3}(\.\d{3})+,\d*|[+-]?\d{1,3}(\.\d{3}){2,}|[+-]?\d*,\d+([eE][+-]?\d+)?"),
+}
+NUMBER = re.compile(r"\s*([+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d+)?)(?![\w:/-])")
+
+
+class Numbers:
+    """The numbers of one column, whose decimal sign is known once a cell shows it."""
+
+    def __init__(self, name: str, column: str | int, decimal: str | None, semicolons: bool) -> None:
+        if decimal not in (None, ".", ","):
+            raise ValueError(f'decimal must be ".", "," or None, not {short(decimal)}')
+        self.name, self.column, self.decimal, self.semicolons = name, column, decimal, semicolons
+        self.values, self.blanks, self.whole = array("d"), 0, False
+        self.proof: dict[str, tuple[int, str]] = {}  # decimal sign -> the first cell that needs it
+        self.unsure: dict[str, array[int]] = {".": array("q"), ",": array("q")}  # "1.250", "1,250"
+        self.first: dict[str, tuple[int, str]] = {}  # sign -> the first such cell
+
+    def add(self, line: int, text: str) -> bool:
+        """Add a cell; returns whether it is a finite number."""
+        try:
+            value = float(text)
+            sign = "." if "." not in self.proof and "." in text else ""
+            self.whole = self.whole or "." not in text
+        except ValueError:
+            text = SPACES.sub("", text)
+            sign = "," if "," in text else ""
+            for mark, pattern in GROUPED.items():
+                if pattern.fullmatch(text) and not THREE.fullmatch(text):
+                    self.proof.setdefault(mark, (line, text))
+                    text, sign = text.replace("," if mark == "." else ".", ""), ""
+            try:
+                value = float(text.replace(",", "."))
+            except ValueError:
+                return False
+        if not math.isfinite(value):
+            return False
+        if sign and THREE.fullmatch(text):
+            self.first.setdefault(sign, (line, text))
+            self.unsure[sign].append(len(self.values))
+        elif sign:
+            self.proof.setdefault(sign, (line, text))
+        self.values.append(value)
+        return True
+
+    def done(self) -> np.ndarray:
+        """All values, once the decimal sign is known."""
+        out = np.array(self.values)
+        needed = {k: v for k, v in self.proof.items() if k != self.decimal}
+        if len(self.proof) > 1 or (self.decimal and needed):
+            (line, text), sign = max((place, k) for k, place in needed.items())
+            other = self.decimal or next(k for k in self.proof if k != sign)
+            at = f"the {other!r} of line {self.proof[other][0]}" if other in self.proof else f"{other!r}"
+            raise ValueError(
+                f"{self.name}: line {line}: {text!r} has the decimal sign {sign!r}, which contradicts {at}"
+            )
+        decimal = self.decimal or next(iter(self.proof), None)
+        if decimal is None:
+            odd = "," if "," in self.first else "." if self.semicolons and self.whole else ""
+            if odd in self.first:
+                line, text = self.first[odd]
+                raise ValueError(
+                    f"{self.name}: line {line}: {text!r} can be {float(text.replace(',', '.')):g} or "
+                    f'{re.sub("[.,]", "", text)}: pass decimal="," or decimal="."'
+                )
+        groups = self.unsure["." if decimal == "," else ","]
+        if len(groups):
+            at_all = np.array(groups)
+            out[at_all] = np.round(out[at_all] * 1000)
+        return out
+
+
+def is_number(text: str) -> bool:
+    """Whether a cell is a finite number with some decimal sign."""
+    return Numbers("", 0, None, False).add(0, text)

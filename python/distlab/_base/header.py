@@ -1,0 +1,189 @@
+"""Find the header of a table that was saved as text: its separator, its line, and the column that is meant.
+
+Only the first `LINES` lines are looked at. Titles and empty rows may stand above the header, and so may the
+line "sep=;" of a spreadsheet. What the reader knows decides which row is the header:
+
+- the name of a column (`find`): the widest row that has this name, and no numbers unless it is the first row;
+- the number of a column (`find`): the first row of several cells, which is data if that cell is a number;
+- that every column has a name (`find_all`): the first row of several cells, if these can all be names;
+- names that a file may have, if it is a table at all (`guess`): the first row with one of them that is the
+  first line, or is wider than the lines above it and has a table below it.
+"""
+
+from __future__ import annotations
+
+import csv
+import re
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
+
+from distlab._base.checks import nearest
+from distlab._base.decimals import NUMBER, is_number
+
+SEPARATORS = (",", ";", "\t", "|")
+LINES = 50
+NAME = re.compile(r"[^\W\d][\w\s()/%.-]*")  # what can be the name of a column
+COLUMNS_SHOWN = 20
+
+Row = tuple[int, list[str]]  # line, cells
+
+
+class Header(NamedTuple):
+    """The header of a table, or its first row if it has none."""
+
+    separator: str
+    line: int  # the first line of a file is 1
+    cells: list[str]
+    named: bool = True  # False: the cells are data
+
+    def place(self, column: str | int, source: str) -> int:
+        """The position of a column that is given by name or number; `source` begins the error."""
+        if isinstance(column, int):
+            found = column if 0 <= column < len(self.cells) else None
+        else:
+            found = position(column, self.cells) if self.named else None
+        if found is None:
+            raise _no_column(source, column, self.cells)
+        return found
+
+
+def find(head: list[str], column: str | int, source: str, separator: str | None = None) -> Header:
+    """The header of a table from which this column is read."""
+    separator = separator or _declared_separator(head) or _best_separator(head, column)
+    rows = _rows(head, separator)
+    if not rows:
+        raise ValueError(f"{source}: column {column} is empty")
+    line, first = rows[_first_wide(rows) or 0]
+    if isinstance(column, int):
+        if not 0 <= column < len(first):
+            raise ValueError(f"{source}: column must be from 0 to {len(first) - 1}, not {column}")
+        return Header(separator, line, first, not is_number(first[column]))
+    named = [(k, row) for k, row in rows if position(column, row) is not None]
+    candidates = [(k, row) for k, row in named if k == rows[0][0] or not any(map(is_number, row))]
+    if not candidates:
+        raise _no_column(f"{source}: line {line}", column, first)
+    return Header(separator, *max(candidates, key=lambda candidate: filled(candidate[1])))
+
+
+def find_all(head: list[str]) -> tuple[str, int]:
+    """(separator, line) of the header of a table that is read whole: the one that most rows below it fit.
+
+    If no row can be a header, as in a table of one column, the table begins at the top.
+    """
+    declared = _declared_separator(head)
+    skip = int(declared is not None)
+    first = next((line for line in head[skip:] if line.strip()), "")
+    best, most = (declared or commonest_separator(first), skip + 1), (0, 0)
+    for separator in [declared] if declared else SEPARATORS:
+        rows = _rows(head[skip:], separator)
+        at = _first_wide(rows)
+        if at is None or (separator == "|" and at > 0):  # "|" also separates the names in one cell
+            continue
+        line, names = rows[at]
+        score = sum(len(row) == len(names) for _, row in rows[at + 1 :]), len(names)
+        if score > most and all(NAME.fullmatch(name.strip('"')) for name in names if name):
+            best, most = (separator, skip + line), score
+    return best
+
+
+def guess(lines: list[str], names: Sequence[str]) -> tuple[int, list[str]] | None:
+    """(index, cells) of the header with one of these names, among lines that need not be a table."""
+    widest = 0
+    for index, line in enumerate(lines):
+        below = lines[index : index + 3]
+        cells = [cell.strip().strip('"') for cell in re.split(f"[{''.join(SEPARATORS)}]", line)]
+        for row in (cells, line.split()) if len(cells) == 1 and is_spaced(lines[index:]) else (cells,):
+            named = first_of(names, row) is not None
+            if named and (index == 0 or (len(row) > widest and len(below) > 1 and is_table(below))):
+                return index, row
+        widest = max(widest, 1, filled(cells))
+    return None
+
+
+def position(name: str, cells: list[str]) -> int | None:
+    """The place of a name; case, spaces and underscores count only if several cells differ in them alone."""
+    if name in cells:
+        return cells.index(name)
+    plain = [re.sub(r"[\s_-]+", "_", cell.casefold()) for cell in (name, *cells)]
+    return plain.index(plain[0], 1) - 1 if plain.count(plain[0]) == 2 else None
+
+
+def first_of(names: Iterable[str], cells: list[str]) -> str | None:
+    """The first of these names that a header has, as it is spelled there."""
+    places = (position(name, cells) for name in names)
+    return next((cells[place] for place in places if place is not None), None)
+
+
+def is_table(lines: list[str]) -> bool:
+    """Whether one separator is in all lines, or spaces separate their columns."""
+    return _is_separated(lines) or is_spaced(lines)
+
+
+def is_spaced(lines: list[str]) -> bool:
+    """Whether spaces separate the same number of columns in all lines, and one column has numbers."""
+    rows = [line.split() for line in lines]
+    if len(rows) < 2 or len(rows[0]) < 2 or any(len(row) != len(rows[0]) for row in rows):
+        return False
+    columns = zip(*rows[1:], strict=True)
+    return not _is_separated(lines) and any(all(map(NUMBER.fullmatch, column)) for column in columns)
+
+
+def commonest_separator(line: str) -> str:
+    """The separator that occurs most often in a line."""
+    return max(SEPARATORS, key=line.count)
+
+
+def filled(cells: list[str]) -> int:
+    """The number of cells that are not blank."""
+    return sum(1 for cell in cells if cell and not cell.isspace())
+
+
+def trimmed_width(cells: list[str]) -> int:
+    """The number of cells without the blank ones at the end."""
+    return max((k for k, cell in enumerate(cells, 1) if cell.strip()), default=0)
+
+
+def _is_separated(lines: list[str]) -> bool:
+    return any(all(separator in line for line in lines) for separator in SEPARATORS)
+
+
+def _declared_separator(head: list[str]) -> str | None:
+    found = re.fullmatch(r'"?sep=(.)"?\s*', head[0]) if head else None
+    return found[1] if found else None
+
+
+def _best_separator(head: list[str], column: str | int) -> str:
+    """The separator that cuts out the widest header with this name, or the largest share of numbers."""
+    best, most = ",", 0.0
+    for separator in SEPARATORS:
+        rows = [row for _, row in _rows(head, separator)]
+        if isinstance(column, str):
+            score = float(max((len(row) for row in rows if position(column, row) is not None), default=1) - 1)
+        else:
+            cells = [cell for row in rows if len(row) > 1 for cell in row if cell]
+            score = sum(map(is_number, cells)) / len(cells) if cells else 0.0
+        if score > most:
+            best, most = separator, score
+    return best
+
+
+def _rows(head: list[str], separator: str) -> list[Row]:
+    """The rows that are not empty, with stripped cells."""
+    reader, rows, end = csv.reader(head, delimiter=separator), [], 0
+    for row in reader:
+        if filled(row):
+            rows.append((end + 1, [cell.strip() for cell in row]))
+        end = reader.line_num
+    return rows
+
+
+def _first_wide(rows: list[Row]) -> int | None:
+    """The index of the first row with several cells: those above it are titles."""
+    return next((k for k, (_, row) in enumerate(rows) if filled(row) > 1), None)
+
+
+def _no_column(source: str, column: str | int, cells: list[str]) -> ValueError:
+    near = nearest(column, cells) if isinstance(column, str) else None
+    hint = f"; did you mean {near!r}?" if near else ""
+    listed = ", ".join(cells[:COLUMNS_SHOWN])
+    return ValueError(f"{source}: there is no column {column!r}{hint} (columns: {listed})")
