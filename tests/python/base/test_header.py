@@ -19,7 +19,7 @@ def lines(text):
         ("sep=|\na,b|ms\n1|5\n", "ms", Header("|", 2, ["a,b", "ms"])),
         ("id, Wait Time\n1,5\n", "wait_time", Header(",", 1, ["id", "Wait Time"])),
         ("Title\nid,ms\n1,5\n", 1, Header(",", 2, ["id", "ms"])),
-        ("a;5,25\nb;6\n", 1, Header(";", 1, ["a", "5,25"], named=False)),
+        ("1;5,25\n2;6\n", 1, Header(";", 1, ["1", "5,25"], named=False)),
         ("5\n6\n", 0, Header(",", 1, ["5"], named=False)),
     ],
 )
