@@ -3,12 +3,18 @@
 from __future__ import annotations
 
 import math
+import re
+from collections.abc import Callable, Collection
+from pathlib import Path
 from typing import Any
 
 from distlab._base import units
 from distlab._base.descriptors import Field, ModelDescriptor
 from distlab._inputs import example
 from distlab.cli.new_model import FAMILIES
+from distlab.lesson import _sources
+
+ROOT = Path(__file__).resolve().parent.parent
 
 HEAD = """\
 <!-- Generated from the descriptors by tools/generate.py: do not edit. -->
@@ -37,11 +43,49 @@ def index(families: dict[str, list[ModelDescriptor]]) -> str:
 def text(family: str, models: list[ModelDescriptor]) -> str:
     """The page of one family."""
     head = f"{FAMILY.format(family=family)}\n{_list(models, '#{anchor}')}"
-    return head + "".join("\n" + _model(m) for m in models)
+    return head + "".join("\n" + _model(m, _links(m.name, _in_checkout, _in_checkout)) for m in models)
 
 
-def pages(models: list[ModelDescriptor]) -> dict[str, str]:
-    """File name -> text: a list of all, one for each family, and a page for each model."""
+def folders(name: str) -> dict[str, list[str]]:
+    """Where the code and the tests of a model are: its own folders, then those of its components."""
+    own = f"models/{name.replace('.', '/')}"
+    code = "".join(path.read_text(encoding="utf-8") for path in (ROOT / "csrc" / own).rglob("*.[ch]"))
+    parts = [own, *sorted(set(re.findall(r'^#include "(components/\w+)/', code, re.MULTILINE)))]
+    return {
+        kind: [f"{top}/{part}" for part in parts if (ROOT / top / part).is_dir()]
+        for kind, top in (("Code", "csrc"), ("Tests", "tests"))
+    }
+
+
+def _in_checkout(path: str) -> str:
+    return f"../../../{path}"
+
+
+def _links(name: str, folder_at: Callable[[str], str], lesson_at: Callable[[str], str | None]) -> str:
+    """The list of a model's folders and lessons. The functions turn a path of the repository into an
+    address; a lesson without one is only named."""
+    items = {
+        kind: [f"[`{path}/`]({folder_at(path)})" for path in paths] for kind, paths in folders(name).items()
+    }
+    items["Lessons"] = []
+    for entry in _sources.lessons(ROOT / "notebooks").values():
+        path = f"notebooks/{entry['path']}"
+        if name in entry["models"] and (ROOT / path).is_file():
+            words, address = f"{entry['id']} {entry['title']}", lesson_at(path)
+            items["Lessons"].append(f"[{words}]({address})" if address else words)
+    return "".join(f"- {kind}: {'; '.join(links)}\n" for kind, links in items.items() if links)
+
+
+def pages(models: list[ModelDescriptor], lessons: Collection[str]) -> dict[str, str]:
+    """File name -> text for the book: a list of all, one for each family, and a page for each model.
+
+    `lessons` has the paths below notebooks/ of the lessons that are in the book.
+    """
+
+    def lesson_at(path: str) -> str | None:
+        inner = path.removeprefix("notebooks/")
+        return f"../../lessons/{inner}" if inner in lessons else None
+
     families: dict[str, list[ModelDescriptor]] = {}
     for m in models:
         families.setdefault(m.name.partition(".")[0], []).append(m)
@@ -51,10 +95,8 @@ def pages(models: list[ModelDescriptor]) -> dict[str, str]:
         listed = _list(members, "{name}.md") + _toctree([m.name for m in members])
         out[f"models/{family}.md"] = f"{FAMILY.format(family=family)}\n{listed}"
     for m in models:
-        link = f"\n[C source code](../source/{m.name}.md)\n"
-        out[f"models/{m.name}.md"] = (
-            _model(m, 1).replace("\n### Parameters", link + "\n### Parameters", 1).replace("\n### ", "\n## ")
-        )
+        links = _links(m.name, lambda path: f"../source/{path}.md", lesson_at)
+        out[f"models/{m.name}.md"] = _model(m, links, 1).replace("\n### ", "\n## ")
     return out
 
 
@@ -86,12 +128,14 @@ def _table(head: list[str], rows: list[list[str]]) -> str:
     return "\n".join(lines) + "\n"
 
 
-def _model(model: ModelDescriptor, level: int = 2) -> str:
+def _model(model: ModelDescriptor, links: str, level: int = 2) -> str:
     parts = [f"{'#' * level} {model.name}\n\n**{model.title.rstrip('.')}.** {model.doc}\n"]
     if model.leaves_out:
         parts.append(f"\nLeaves out {model.leaves_out}.\n")
     if model.source:
         parts.append(f"\nSource: {model.source}\n")
+    if links:
+        parts.append(f"\n{links}")
     if shown := example.code(model):
         parts.append(f"\nFor a first look:\n\n```python\n{shown}\n```\n")
     parts.append(

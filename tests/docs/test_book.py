@@ -121,9 +121,30 @@ def test_every_page_of_docs_and_every_model_is_there(book, pages):
     wanted = {f"{p.relative_to(ROOT / 'docs').with_suffix('')}.html" for p in pages_by_hand}
     for name in re.findall(r"X\(dlab_(\w+)\)", (ROOT / "csrc/app/registry.h").read_text()):
         family, _, leaf = name.partition("_")
-        wanted |= {f"reference/{kind}/{family}.{leaf}.html" for kind in ("models", "source")}
+        wanted.add(f"reference/models/{family}.{leaf}.html")
+        wanted |= {f"reference/source/{top}/models/{family}/{leaf}.html" for top in ("csrc", "tests")}
     assert wanted <= names, wanted - names
     assert "fifo" in pages[book[0] / "reference/models/queueing.station.html"].text
+
+
+@pytest.mark.release
+def test_a_model_links_to_its_code_its_tests_and_its_lessons(book, pages):
+    page = pages[book[0] / "reference/models/queueing.station.html"]
+    assert {f"../source/{top}/models/queueing/station.html" for top in ("csrc", "tests")} <= set(page.links)
+    assert re.search(r'Lessons: <a [^>]*href="../../lessons/00_start_here/01_run_sweep_plot.html"', page.text)
+    folder = "csrc/models/queueing/station"
+    listed = pages[book[0] / f"reference/source/{folder}.html"].links
+    for path in (ROOT / folder).glob("*.[ch]"):
+        copy = f"_static/code/{folder}/{path.name}.txt"
+        assert f"../../../../../{copy}" in listed
+        assert (book[0] / copy).read_text(encoding="utf-8-sig") == path.read_text(encoding="utf-8")
+
+
+@pytest.mark.release
+def test_the_navigation_has_the_groups_of_the_guides(book, pages):
+    captions = re.findall(r'<span class="caption-text">(.*?)</span>', pages[book[0] / "install.html"].text)
+    first, *others = re.findall(r"^## (.*)", (ROOT / "docs/index.md").read_text(), re.MULTILINE)
+    assert captions == [first, "Learn", *others]
 
 
 @pytest.mark.release

@@ -30,9 +30,8 @@ def test_nothing_is_stale():
 
 
 def test_check_shows_the_difference(tmp_path):
-    for name in ("tools", "python", "csrc", "docs"):
-        if name == "tools":
-            shutil.copytree(ROOT / name, tmp_path / name)
+    for name in ("tools", "notebooks"):
+        shutil.copytree(ROOT / name, tmp_path / name)
     done = subprocess.run(
         [sys.executable, "tools/generate.py", "--check"],
         cwd=tmp_path,
@@ -102,6 +101,20 @@ def test_reference_page_names_everything(name):
     for line in part.split("\n"):
         if line.startswith("| `"):
             assert re.sub(r"\\\|", "", line).count("|") in (5, 8), line
+
+
+def test_reference_pages_link_to_code_tests_and_lessons():
+    import generate_reference
+
+    linked = {}
+    for name in NAMES:
+        page = generate_reference.text(name.partition(".")[0], [describe(name)])
+        linked[name] = re.findall(r"\]\(\.\./\.\./\.\./(\S+?)\)", page)
+        assert all((ROOT / path).exists() for path in linked[name]), name
+        assert {f"{top}/models/{name.replace('.', '/')}" for top in ("csrc", "tests")} <= set(linked[name])
+    assert {"csrc/components/raft", "tests/components/raft"} <= set(linked["consensus.raft"])
+    lesson = "notebooks/03_consensus_coordination/02_raft_overview.ipynb"
+    assert lesson in linked["consensus.raft"] and lesson not in linked["queueing.station"]
 
 
 def test_every_type_of_field_compiles(tmp_path):

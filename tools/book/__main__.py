@@ -24,6 +24,7 @@ from distlab._base.descriptors import describe
 
 ROOT = Path(__file__).resolve().parents[2]
 HERE = Path(__file__).resolve().parent
+LISTED = (".c", ".h", ".py", ".toml", ".txt")  # the files of a folder that the book has
 
 # jsonschema, which nbformat imports, would spend two seconds on grammars for a format that notebooks lack.
 sys.modules.setdefault("rfc3987_syntax", None)
@@ -33,20 +34,16 @@ def load(name: str) -> dict[str, Any]:
     return tomllib.loads((ROOT / name).read_text(encoding="utf-8"))
 
 
-def docs(source: Path) -> list[str]:
-    """Pages written by hand; returns their names."""
-    names = []
-    for path in sorted((ROOT / "docs").glob("*.md")):
+def docs(source: Path) -> None:
+    """Pages written by hand."""
+    for path in (ROOT / "docs").glob("*.md"):
         shutil.copy2(path, source / path.name)
-        if path.stem != "index":
-            names.append(path.stem)
     for path in (ROOT / "docs").glob("*.png"):
         shutil.copy2(path, source / path.name)
-    return names
 
 
-def reference(source: Path) -> list[str]:
-    """A page for each model and its source, the Python interface, and what else lies in docs/reference."""
+def reference(source: Path, lessons: list[str]) -> None:
+    """A page for each model and its folders, the Python interface, and what else lies in docs/reference."""
     import distlab
     from distlab import _core
 
@@ -55,37 +52,38 @@ def reference(source: Path) -> list[str]:
 
     folder = source / "reference"
     (folder / "models").mkdir(parents=True)
-    (folder / "source").mkdir()
-    names = [name for name in sorted(_core.models()) if (ROOT / code_of(name)).is_file()]
-    models = [describe(name) for name in names]
-    for name, text in generate_reference.pages(models).items():
+    places = {name: generate_reference.folders(name) for name in sorted(_core.models())}
+    models = [describe(name) for name, found in places.items() if found["Code"]]
+    for name, text in generate_reference.pages(models, lessons).items():
         (folder / name).write_text(text, encoding="utf-8")
-    for name in names:
-        target = folder / "source" / Path(code_of(name)).name
-        target = target.with_name(f"{name}.c")
-        shutil.copy2(ROOT / code_of(name), target)
-        target.with_suffix(".md").write_text(
-            f"---\norphan: true\n---\n# Source code of {name}\n\nThis is `{code_of(name)}`. See also the "
-            f"[parameters and metrics](../models/{name}.md) of the model.\n\n"
-            f"```{{literalinclude}} {name}.c\n:language: c\n```\n",
-            encoding="utf-8",
-        )
+    for path in {path for found in places.values() for paths in found.values() for path in paths}:
+        listing(source, path)
     (folder / "python.md").write_text(api.text(Path(distlab.__file__).parent), encoding="utf-8")
-    others = [path for path in sorted((ROOT / "docs/reference").glob("*.md")) if path.stem != "models"]
-    for path in others:
-        shutil.copy2(path, folder / path.name)
-    return [f"reference/{name}" for name in ("models", "python", *(path.stem for path in others))]
+    shutil.copy2(ROOT / "docs/reference/c_api.md", folder)
 
 
-def code_of(name: str) -> str:
-    """The main file of a model."""
-    return f"csrc/models/{name.replace('.', '/')}/model.c"
+def listing(source: Path, folder: str) -> None:
+    """The page of a folder of the repository: its files as plain text, and model.c with highlighting."""
+    page, up = source / f"reference/source/{folder}.md", "../" * (folder.count("/") + 2)
+    items = []
+    for path in sorted(path for path in (ROOT / folder).rglob("*") if path.suffix in LISTED):
+        name = path.relative_to(ROOT / folder).as_posix()
+        copy = f"_static/code/{folder}/{name}.txt"  # a browser would offer to download a .c file
+        (source / copy).parent.mkdir(parents=True, exist_ok=True)
+        (source / copy).write_text(path.read_text(encoding="utf-8"), encoding="utf-8-sig")
+        items.append(f'- <a href="{up}{copy}"><code>{name}</code></a>\n')
+    text = f"---\norphan: true\n---\n# {folder}\n\n{''.join(items)}"
+    if (main_file := ROOT / folder / "model.c").is_file():
+        text += f"\n## model.c\n\n````c\n{main_file.read_text(encoding='utf-8')}````\n"
+    page.parent.mkdir(parents=True, exist_ok=True)
+    page.write_text(text, encoding="utf-8")
 
 
-def index(source: Path, names: list[str], references: list[str], questions: str) -> None:
+def index(source: Path, questions: str) -> None:
     """docs/index.md, with a live figure on top, the questions of the lessons, and what only the book has."""
     path = source / "index.md"
-    head, mark, rest = path.read_text(encoding="utf-8").partition("\n## ")
+    written = path.read_text(encoding="utf-8")
+    head, mark, rest = written.partition("\n## ")
     text = f"{head}\n{contents.raw(opening())}\n{questions}{mark}{rest}"
     text += (
         "\n## In this book\n\n- [Lessons](lessons/index.md) and a [gallery](gallery.md) of their figures\n"
@@ -93,12 +91,7 @@ def index(source: Path, names: list[str], references: list[str], questions: str)
         "- [Topics](topics.md) and [glossary](terms.md)\n"
         "- Reference: [Python interface](reference/python.md), [models](reference/models.md)\n\n"
     )
-    text += contents.toctree(
-        ["map", "gallery", "lessons/index", "topics", "terms"], "hidden:", "caption: Learn", "maxdepth: 1"
-    )
-    text += contents.toctree(names, "hidden:", "caption: Guides")
-    text += contents.toctree(references, "hidden:", "caption: Reference", "maxdepth: 1")
-    path.write_text(text, encoding="utf-8")
+    path.write_text(text + contents.navigation(written), encoding="utf-8")
 
 
 def opening() -> str:
@@ -126,11 +119,12 @@ def assemble(work: Path, cache: Path, wanted: list[str] | None) -> int:
     for name in ("book.css", "map.js"):
         shutil.copy2(HERE / name, static / name)
     shutil.copy2(HERE / "conf.py", source / "conf.py")
-    pages = docs(source), reference(source)
+    docs(source)
     notebooks = ROOT / "notebooks"
     curriculum = load("notebooks/curriculum.toml") | {"lesson": list(_sources.lessons(notebooks).values())}
     home = work / "notebooks"
     entries = shelf.gather(notebooks, home, wanted, curriculum)
+    reference(source, [entry["path"] for entry in entries])
     kept = shelf.Shelf(cache, home, curriculum, Path(distlab.__file__).resolve().parent)
     executed = kept.fill(entries)
     for entry in entries:
@@ -144,7 +138,7 @@ def assemble(work: Path, cache: Path, wanted: list[str] | None) -> int:
             result = shelf.picture(kept.place(entry), highlight["cell"])
             (static / "gallery" / f"{entry['id']}-result.png").write_bytes(result)
     book = contents.Book(curriculum, entries, first_looks(static / "gallery"))
-    index(source, *pages, book.questions())
+    index(source, book.questions())
     (source / "lessons").mkdir(exist_ok=True)
     for name, text in {
         "lessons/index.md": book.lessons(),

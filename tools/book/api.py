@@ -119,7 +119,7 @@ def read(package: Path) -> dict[str, tuple[str, Thing]]:
     }
     signatures = {n.name: signature(n) for n in stub.body if isinstance(n, ast.FunctionDef)}
     sources = {}
-    for path in [*sorted(package.glob("_*/*.py")), package / "_core.pyi"]:
+    for path in [*sorted(package.glob("_*/**/*.py")), package / "_core.pyi"]:
         module = ".".join(path.relative_to(package).with_suffix("").parts)
         sources[module] = ast.parse(path.read_text(encoding="utf-8")).body
     out = {}

@@ -50,6 +50,28 @@ def toctree(pages: list[str], *options: str) -> str:
     return "```{toctree}\n" + "".join(f":{o}\n" for o in options) + "\n" + "\n".join(pages) + "\n```\n"
 
 
+def groups(index: str) -> dict[str, dict[str, str]]:
+    """The guides as docs/index.md groups them: heading -> page without its suffix -> title."""
+    found = {}
+    for section in index.split("\n## ")[1:]:
+        rows = re.findall(r"^\| \[(.+?)\]\((\S+)\.md\) \|", section, re.MULTILINE)
+        found[section.partition("\n")[0]] = {page: title for title, page in rows}
+    return found
+
+
+def navigation(index: str) -> str:
+    """The sidebar: the groups of docs/index.md, with the lessons after the first one."""
+    first, *others = [
+        (heading, [f"{title} <{page}>" for page, title in pages.items()])
+        for heading, pages in groups(index).items()
+    ]
+    sections = dict([first, ("Learn", ["map", "gallery", "lessons/index", "topics", "terms"]), *others])
+    sections["Reference"].insert(1, "reference/python")
+    return "".join(
+        toctree(pages, "hidden:", f"caption: {heading}", "maxdepth: 1") for heading, pages in sections.items()
+    )
+
+
 class Book:
     """What the pages have in common: the curriculum, and which of its lessons are in this book."""
 
