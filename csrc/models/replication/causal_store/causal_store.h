@@ -81,11 +81,38 @@ enum { DLAB_CAUSAL_STORE_STATES(DLAB_CODE) };
 enum { DLAB_CAUSAL_STORE_ROLES(DLAB_CODE) };
 enum { DLAB_CAUSAL_STORE_INVARIANTS(DLAB_CODE) };
 
+/* The key of a READ, WRITE or FETCH, and the value of a WRITE. */
+static inline uint32_t message_key(const dlab_message *m) { return m->a; }
+static inline uint32_t written_value(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* The value and version in a RESULT, COPY or FETCHED, or in the output SHOWS. HOLDS has only the value. */
+static inline uint32_t message_value(const dlab_message *m) { return m->a; }
+static inline uint64_t message_version(const dlab_message *m) { return m->b; }
+
+/* The number of the write that a CONFIRM confirms. */
+static inline uint32_t confirmed_number(const dlab_message *m) { return m->a; }
+
+/* The user of a request, of a note about an operation, or of the outputs WRITES and SEES. */
+static inline uint32_t message_user(const dlab_message *m) { return m->a; }
+
+/* The value of the outputs WRITES and SEES. */
+static inline uint32_t user_value(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* Which key of a multi-key read the notes INVOKES and ANSWERED are about, from 0. */
+static inline uint32_t note_key_index(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* How long the write of a note RELEASES was held back. */
+static inline int64_t held_back_ns(const dlab_message *m) { return (int64_t)m->b; }
+
+/* What is full in a note OVERFLOWS: the writes of a site, or the dependencies of a user. */
+enum { CAUSAL_WRITES_FULL, CAUSAL_CONTEXT_FULL };
+static inline uint32_t overflow_cause(const dlab_message *m) { return m->a; }
+
 enum {
     DLAB_CAUSAL_STORE_SITES_MAX = 16,
-    DLAB_CAUSAL_STORE_PAGE_MAX = 8,        /* keys that one user reads at a time */
+    DLAB_CAUSAL_STORE_PAGE_MAX = 8,        /* keys in one read */
     DLAB_CAUSAL_STORE_CONTEXT_MAX = 256,   /* dependencies of one write */
-    DLAB_CAUSAL_STORE_WRITES_MAX = 1 << 22 /* of one run */
+    DLAB_CAUSAL_STORE_WRITES_MAX = 1 << 22 /* writes in one run */
 };
 
 /* Parameters, as a model holds them: DLAB_GROUP(params, store, dlab_causal_store_fields). */
@@ -96,29 +123,30 @@ typedef struct dlab_causal_store_params {
 } dlab_causal_store_params;
 extern const dlab_field dlab_causal_store_fields[];
 
-/* What the store has to have room for: writes that one site takes, dependencies of all of these together. */
+/* Capacities: users, writes that one site accepts, and the total dependencies of those writes. */
 typedef struct dlab_causal_store_size {
     uint32_t users, writes, dependencies;
 } dlab_causal_store_size;
 
 typedef struct dlab_causal_store_bugs {
-    bool drops_reads; /* what a user has read is no dependency of what they write */
+    bool drops_reads; /* a user's writes do not depend on what they have read */
 } dlab_causal_store_bugs;
 
-/* One store, read-only during a run. Offsets are those of the parts of a site's state. */
+/* The configuration of a store, read-only during a run. The size_t members from `known` on are the offsets of
+ * the parts of a site's state. */
 typedef struct dlab_causal_store {
     dlab_causal_store_params p;
     dlab_causal_store_bugs bugs;
     dlab_causal_store_size size;
     uint32_t sites, keys, copies; /* copies: sites that store a key */
-    uint32_t context;             /* most dependencies of a user */
+    uint32_t context;             /* most dependencies that a user can carry */
     uint32_t waits, links, chains, bits;
     size_t user_bytes, site_bytes;
     size_t known, sent, words, live, arrived, heads, wait, link, pages;
-    int64_t again_ns, give_up_ns;
-    bool by_hand;    /* explorers ask, and the core looks at the order of all writes */
+    int64_t retry_ns, op_timeout_ns;
+    bool in_search;  /* a search issues the requests, and the core checks causal order itself */
     bool crashes;    /* sites may crash, so they write to disk */
-    bool guarantees; /* that it is causal */
+    bool guarantees; /* these settings guarantee causal consistency */
 } dlab_causal_store;
 dlab_causal_store dlab_causal_store_of(const dlab_causal_store_params *p, const dlab_causal_store_size *size);
 
@@ -127,18 +155,19 @@ extern const dlab_trace_schema dlab_causal_store_schema;
 /* The core of this store, which must outlive the run: a node for each site, and one for all users. */
 dlab_core dlab_causal_store_core(const dlab_causal_store *c);
 
-/* What a user is told to do, and where: `b` of a request, whose `a` is the user. more: of a read how many
- * keys in a row, of a write the key that it answers + 1. */
-typedef struct dlab_causal_store_order {
+/* A request that tells a user what to do at which site. For a read, `more` is the number of consecutive keys.
+ * For a write, it is the key of the message that is answered, plus one. */
+typedef struct dlab_causal_store_request {
     uint32_t site, more, key, value;
-} dlab_causal_store_order;
-static inline uint64_t dlab_causal_store_pack(dlab_causal_store_order o)
+} dlab_causal_store_request;
+static inline uint64_t dlab_causal_store_request_payload(dlab_causal_store_request o)
 {
     return (uint64_t)o.site << 60 | (uint64_t)o.more << 46 | (uint64_t)o.key << 32 | o.value;
 }
-static inline dlab_causal_store_order dlab_causal_store_unpack(uint64_t b)
+static inline dlab_causal_store_request request_of(const dlab_message *m)
 {
-    return (dlab_causal_store_order){ (uint32_t)(b >> 60), b >> 46 & 16383, b >> 32 & 16383, (uint32_t)b };
+    const uint64_t b = m->b;
+    return (dlab_causal_store_request){ (uint32_t)(b >> 60), b >> 46 & 16383, b >> 32 & 16383, (uint32_t)b };
 }
 
 /* Does the site store the key? */
@@ -147,14 +176,14 @@ static inline bool dlab_causal_store_stores(const dlab_causal_store *c, uint32_t
     return c->copies == c->sites || (site + c->sites - key % c->sites) % c->sites < c->copies;
 }
 
-/* What a user asked last, and what came back. */
+/* The value and version that a user's last operation returned for one key. */
 typedef struct dlab_causal_store_seen {
     uint32_t value, unused;
     uint64_t version;
 } dlab_causal_store_seen;
 typedef struct dlab_causal_store_user {
     uint32_t sequence, waiting, kind, key, value, server, failed, count; /* kind: DLAB_CLIENT_* */
-    uint32_t site; /* + 1: has all that the user depends on */
+    uint32_t site; /* a site known to have all of the user's dependencies, plus one */
     uint32_t depends;
     dlab_causal_store_seen seen[DLAB_CAUSAL_STORE_PAGE_MAX];
     uint64_t context[];
@@ -166,15 +195,15 @@ static inline const dlab_causal_store_user *dlab_causal_store_user_of(const dlab
                                                           user * c->user_bytes);
 }
 
-/* What a site has done so far. */
+/* The counters at the start of a site's durable state. */
 typedef struct dlab_causal_store_site {
     uint64_t clock;         /* Lamport time */
-    uint32_t dependencies;  /* of all its writes together */
-    uint32_t taken, stable; /* writes it took; so many of these are in every site */
+    uint32_t dependencies;  /* total over all its writes */
+    uint32_t taken, stable; /* writes that it accepted; how many of the first ones every site has */
     uint32_t unused;
 } dlab_causal_store_site;
 
-/* Bytes that so many dependencies take in a message. */
+/* Bytes that this number of dependencies takes in a message. */
 double dlab_causal_store_metadata(const dlab_causal_store *c, double dependencies);
 
 /* The version that a site has of a key; 0: none. */
@@ -183,7 +212,7 @@ uint64_t dlab_causal_store_version(const void *site, uint32_t key);
 /* Do two sites hold the same values? */
 bool dlab_causal_store_same(const dlab_causal_store *c, const void *site, const void *other);
 
-/* For an explorer. It keeps pointers to itself, so it must not be moved. */
+/* The store as a search target. It points into itself, so it must not be moved. */
 typedef struct dlab_causal_store_search_target {
     dlab_causal_store store;
     dlab_core core;

@@ -1,4 +1,5 @@
-/* See causal_store.h. Parameters, names, sizes, which node takes which step, and the order that must hold. */
+/* See causal_store.h. Parameters, the layout of states, the dispatch of steps, and the check of causal
+ * order. */
 #include <math.h>
 
 #include <distlab/vocabulary.h>
@@ -50,8 +51,8 @@ static uint32_t copies_of(const dlab_causal_store_params *p)
 
 /* --- Sizes */
 
-/* The next part of a state: `count` things of this size. */
-static size_t place(size_t *end, size_t count, size_t size)
+/* Reserve the next part of a state for `count` items of this size, and return its offset. */
+static size_t reserve_part(size_t *end, size_t count, size_t size)
 {
     const size_t start = *end;
     *end = start + ((count * size + 7) & ~(size_t)7);
@@ -61,16 +62,16 @@ static size_t place(size_t *end, size_t count, size_t size)
 static void lay_out(dlab_causal_store *c)
 {
     size_t end = sizeof(dlab_causal_store_site) + c->keys * sizeof(causal_cell);
-    c->known = place(&end, (size_t)c->sites * c->bits, 8);
-    c->sent = place(&end, c->size.writes, sizeof(causal_sent));
-    c->words = place(&end, c->size.dependencies, 8);
-    c->live = place(&end, 1, sizeof(causal_live));
-    c->arrived = place(&end, (size_t)c->sites * c->bits, 8);
-    c->heads = place(&end, c->chains, 4);
-    c->wait = place(&end, c->waits, sizeof(causal_wait));
-    c->link = place(&end, c->links, sizeof(causal_link));
-    c->pages =
-        place(&end, c->p.mode == DLAB_CAUSAL_STORE_TRANSACTIONS ? c->size.users : 0, sizeof(causal_page));
+    c->known = reserve_part(&end, (size_t)c->sites * c->bits, 8);
+    c->sent = reserve_part(&end, c->size.writes, sizeof(causal_sent));
+    c->words = reserve_part(&end, c->size.dependencies, 8);
+    c->live = reserve_part(&end, 1, sizeof(causal_volatile));
+    c->arrived = reserve_part(&end, (size_t)c->sites * c->bits, 8);
+    c->heads = reserve_part(&end, c->chains, 4);
+    c->wait = reserve_part(&end, c->waits, sizeof(causal_wait));
+    c->link = reserve_part(&end, c->links, sizeof(causal_link));
+    c->pages = reserve_part(&end, c->p.mode == DLAB_CAUSAL_STORE_TRANSACTIONS ? c->size.users : 0,
+                            sizeof(causal_page));
     c->site_bytes = end;
 }
 
@@ -83,8 +84,8 @@ dlab_causal_store dlab_causal_store_of(const dlab_causal_store_params *p, const 
                             .sites = (uint32_t)p->sites,
                             .keys = (uint32_t)p->keys,
                             .copies = copies_of(p),
-                            .again_ns = dlab_ns(p->retry_timeout),
-                            .give_up_ns = dlab_ns(p->op_timeout) };
+                            .retry_ns = dlab_ns(p->retry_timeout),
+                            .op_timeout_ns = dlab_ns(p->op_timeout) };
     const uint32_t most = size->writes * (c.sites - 1) + size->users;
     c.context = vector ? c.sites : full ? (size->writes < 16 ? 16 : DLAB_CAUSAL_STORE_CONTEXT_MAX) : 1;
     c.waits = most < 65536 ? most : 65536;
@@ -119,7 +120,7 @@ bool dlab_causal_store_same(const dlab_causal_store *c, const void *site, const 
     return true;
 }
 
-/* --- The order that must hold, where an explorer asks: few writes, so their pasts are sets */
+/* --- Causal order in a search, which has so few writes that the causal past of each fits into a bit set */
 
 enum { GHOST_WRITES = 16, GHOST_USERS = 4 };
 typedef struct ghost {
@@ -133,8 +134,9 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
     const dlab_causal_store *c = core->config;
     ghost *g = ghost_;
     const dlab_message *m = &o->message;
-    const uint32_t value = (m->kind == DLAB_CAUSAL_STORE_SHOWS ? m->a : (uint32_t)m->b) % GHOST_WRITES;
-    const uint32_t bit = UINT32_C(1) << value, user = m->a % GHOST_USERS;
+    const uint32_t value =
+        (m->kind == DLAB_CAUSAL_STORE_SHOWS ? message_value(m) : user_value(m)) % GHOST_WRITES;
+    const uint32_t bit = UINT32_C(1) << value, user = message_user(m) % GHOST_USERS;
     switch (m->kind) {
     case DLAB_CAUSAL_STORE_WRITES: g->users[user] = g->past[value] = g->users[user] | bit; break;
     case DLAB_CAUSAL_STORE_SEES:
@@ -148,7 +150,7 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
     }
 }
 
-static int core_check(const dlab_core *core, const dlab_view *view)
+static int check_invariants(const dlab_core *core, const dlab_view *view)
 {
     ghost *g = view->ghost;
     (void)core;
@@ -177,33 +179,33 @@ static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, ui
     const dlab_causal_store *c = core->config;
     (void)b;
     if (node >= c->sites) return DLAB_CAUSAL_STORE_TALKING;
-    *a = ((const causal_live *)(const void *)((const unsigned char *)state + c->live))->holding;
+    *a = ((const causal_volatile *)(const void *)((const unsigned char *)state + c->live))->holding;
     return *a > 0 ? DLAB_CAUSAL_STORE_HOLDING : DLAB_CAUSAL_STORE_UP_TO_DATE;
 }
 
 dlab_core dlab_causal_store_core(const dlab_causal_store *c)
 {
     const size_t users = 8 + c->size.users * c->user_bytes;
-    const uint32_t at_once = c->waits < CAUSAL_AT_ONCE ? c->waits : CAUSAL_AT_ONCE;
-    /* What a step takes on, and what it sends again. */
-    const uint32_t writes = c->sites * (CAUSAL_AGAIN_AT_ONCE + 4);
+    const uint32_t at_once = c->waits < CAUSAL_READY_PER_STEP ? c->waits : CAUSAL_READY_PER_STEP;
+    /* Space for the outputs of the ready messages of one step, and for retransmissions. */
+    const uint32_t writes = c->sites * (CAUSAL_RETRANSMIT_BATCH + 4);
     const uint32_t outputs = (at_once + 2) * (12 + c->sites) + writes;
-    const uint32_t copy = (uint32_t)(sizeof(causal_copy) + (c->context + 1) * 8);
+    const uint32_t copy = (uint32_t)(sizeof(causal_copy_header) + (c->context + 1) * 8);
     const uint32_t body = copy > sizeof(causal_result) ? copy : (uint32_t)sizeof(causal_result);
     return (dlab_core){ .name = "causal store",
                         .config = c,
                         .nodes = c->sites + 1,
                         .timers = DLAB_CAUSAL_STORE_TIMER_COUNT,
                         .state_bytes = users > c->site_bytes ? users : c->site_bytes,
-                        .durable = c->by_hand && users > c->live ? users : c->live,
-                        .ghost_bytes = c->by_hand ? sizeof(ghost) : 0,
+                        .durable = c->in_search && users > c->live ? users : c->live,
+                        .ghost_bytes = c->in_search ? sizeof(ghost) : 0,
                         .outputs_max = outputs,
                         .bytes_max = ((at_once + 2) * c->sites + writes) * body,
                         .body_max = body,
                         .schema = &dlab_causal_store_schema,
                         .step = step,
-                        .observe = c->by_hand ? observe : NULL,
-                        .check = c->by_hand ? core_check : NULL,
+                        .observe = c->in_search ? observe : NULL,
+                        .check = c->in_search ? check_invariants : NULL,
                         .role = role,
                         .lane = lane };
 }

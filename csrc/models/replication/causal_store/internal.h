@@ -1,13 +1,15 @@
-/* What the files of the causal store share. The state of a site: what its disk holds (dlab_causal_store_site,
- * a cell for each key, which writes it knows, and the writes it took, which it sends until all have confirmed
- * them), then what it holds back. */
+/* Declarations shared by the files of the causal store.
+ *
+ * A site's state begins with the durable part: dlab_causal_store_site, a cell for each key, a bit set of the
+ * applied writes, and the site's own writes, which it retransmits until all sites confirm them. The volatile
+ * part follows, with the messages that are held back. */
 #ifndef DISTLAB_REPLICATION_CAUSAL_STORE_INTERNAL_H
 #define DISTLAB_REPLICATION_CAUSAL_STORE_INTERNAL_H
 #include "models/replication/causal_store/causal_store.h"
 
-enum { CAUSAL_AT_ONCE = 32, CAUSAL_AGAIN_AT_ONCE = 16 };
+enum { CAUSAL_READY_PER_STEP = 32, CAUSAL_RETRANSMIT_BATCH = 16 };
 
-/* A write is known by the site that took it and its number there, from 1 on. */
+/* The id of a write: the site that accepted it and its number at that site, from 1. */
 static inline uint64_t causal_id(uint32_t site, uint32_t number) { return (uint64_t)site << 32 | number; }
 static inline uint32_t causal_site_of(uint64_t id) { return (uint32_t)(id >> 32); }
 static inline uint32_t causal_number_of(uint64_t id) { return (uint32_t)id; }
@@ -17,53 +19,54 @@ typedef struct causal_cell {
     uint32_t value, unused;
 } causal_cell;
 
-/* A write that the site took. */
+/* A write that this site accepted, kept for retransmission. */
 typedef struct causal_sent {
     uint64_t version;
     int64_t at;
     uint32_t key, value, first, count; /* where its dependencies begin, and how many there are */
-    uint32_t owed, unused;             /* sites that have not confirmed it, as bits */
+    uint32_t unconfirmed, unused;      /* sites that have not confirmed it, as bits */
 } causal_sent;
 
-/* Whose operation a message is about. */
-typedef struct causal_about {
+/* Identifies the user's operation that a message belongs to. */
+typedef struct causal_operation {
     uint32_t user, sequence;
-    uint32_t count,
-        answers; /* keys to be read; of a write the key that it answers + 1, of a fetch its place */
-} causal_about;
+    /* count: keys to read. answers: for a write, the key that it answers plus one; for a fetch, the index of
+     * the key in its page. */
+    uint32_t count, answers;
+} causal_operation;
 
-/* In front of the dependencies of a write between sites. stable: so many writes of the sender are
- * everywhere. */
-typedef struct causal_copy {
+/* The start of a COPY message; the write's dependencies follow. Every site has the sender's first `stable`
+ * writes. */
+typedef struct causal_copy_header {
     uint64_t id;
     uint32_t key, stable;
-} causal_copy;
+} causal_copy_header;
 
-/* What was read of a key, or written. */
-typedef struct causal_found {
+/* The value of a key that was read or written. `stable` is that of the site which accepted the write. */
+typedef struct causal_item {
     uint64_t version, id;
     uint32_t value, stable;
-} causal_found;
+} causal_item;
 typedef struct causal_result {
-    causal_about about;
-    causal_found found[DLAB_CAUSAL_STORE_PAGE_MAX];
+    causal_operation operation;
+    causal_item found[DLAB_CAUSAL_STORE_PAGE_MAX];
 } causal_result;
 
-/* The keys from `key` on that a user reads at one moment; missing: those that other sites still owe, as
- * bits. */
+/* A transactional read of consecutive keys from `key` on. `missing` has a bit for each key that is still
+ * being fetched from another site. */
 typedef struct causal_page {
     uint32_t sequence, key, missing, unused;
-    causal_found found[DLAB_CAUSAL_STORE_PAGE_MAX];
+    causal_item found[DLAB_CAUSAL_STORE_PAGE_MAX];
 } causal_page;
 
-/* A message that waits for writes. */
+/* A message that may have to wait until the site has applied its dependencies. */
 typedef struct causal_wait {
     uint64_t id, version;
     int64_t at;
-    causal_about about;
+    causal_operation operation;
     uint32_t kind, from, key, value, stable;
-    uint32_t words, count; /* of a write of a user: where its dependencies stand, and how many there are */
-    uint32_t first, next;  /* what it still waits for; the next one in its chain */
+    uint32_t words, count; /* for a user's write: index and number of its dependencies */
+    uint32_t first, next;  /* its list of missing writes; the next message in its chain */
     uint32_t unused;
 } causal_wait;
 typedef struct causal_link {
@@ -71,22 +74,22 @@ typedef struct causal_link {
     uint32_t next, unused;
 } causal_link;
 
-/* Places count from 1; 0: none. */
-typedef struct causal_live {
+/* The volatile state of a site. Indexes of waits and links count from 1, and 0 means none. */
+typedef struct causal_volatile {
     uint32_t free_wait, used_waits, free_link, used_links;
-    uint32_t ready, last_ready; /* what waits for nothing any more */
+    uint32_t ready, last_ready; /* queue of messages whose dependencies have all arrived */
     uint32_t holding;           /* writes held back */
-    uint32_t timer;             /* set: writes may have to be sent again */
-    uint32_t stable[DLAB_CAUSAL_STORE_SITES_MAX],
-        again[DLAB_CAUSAL_STORE_SITES_MAX]; /* by site; again: sent again up to here */
-} causal_live;
+    uint32_t timer;             /* 1 while the retransmission timer is set */
+    /* By site: how many of its writes are everywhere, and the last own write that was retransmitted to it. */
+    uint32_t stable[DLAB_CAUSAL_STORE_SITES_MAX], again[DLAB_CAUSAL_STORE_SITES_MAX];
+} causal_volatile;
 
 typedef struct step_context { /* one step of one site */
     const dlab_causal_store *c;
     uint32_t node;
     dlab_causal_store_site *site;
     causal_cell *cells;
-    causal_live *v;
+    causal_volatile *v;
     const dlab_input *in;
     dlab_outputs *out;
 } step_context;
@@ -109,7 +112,7 @@ static inline causal_link *causal_link_at(const step_context *t, uint32_t place)
     return (causal_link *)causal_part(t, t->c->link) + place - 1;
 }
 
-/* One bit for each write of each site: at `part` of the state. */
+/* The word that holds a write's bit, in the bit set at offset `part` of the state. */
 static inline uint64_t *causal_word_of(const step_context *t, size_t part, uint64_t id)
 {
     return (uint64_t *)causal_part(t, part) + causal_site_of(id) * t->c->bits + causal_number_of(id) / 64;
@@ -119,44 +122,57 @@ static inline bool causal_has(const step_context *t, size_t part, uint64_t id)
     return id == 0 || causal_number_of(id) == 0 || (*causal_word_of(t, part, id) >> (id & 63) & 1) != 0;
 }
 
-/* --- What waits (wait.c) */
+/* --- Messages that wait for dependencies (wait.c) */
 
-/* The message is taken as soon as the site has all these writes: now, or later; with no room left it is
- * dropped. */
+/* Process the message now if the site has all the writes in `needs`, or else hold it back until it has. If
+ * there is no space to hold it, it is dropped. */
 void dlab_causal_store_admit(const step_context *t, const causal_wait *message, const uint64_t *needs,
                              uint32_t count);
 
-/* The site has this write now: whoever waits for it goes on. */
-void dlab_causal_store_know(const step_context *t, uint64_t id);
+/* Record that the site has applied this write, and wake the messages that waited for it. */
+void dlab_causal_store_mark_applied(const step_context *t, uint64_t id);
 
-/* Take what is ready, a limited number at a time. */
-void dlab_causal_store_go_on(const step_context *t);
+/* Process up to CAUSAL_READY_PER_STEP ready messages, and set a timer for the rest. */
+void dlab_causal_store_process_ready(const step_context *t);
 
 /* --- Sites (site.c) */
 
-/* All that this message needs is here. */
-void dlab_causal_store_take(const step_context *t, const causal_wait *message);
+/* Process a message whose dependencies have all been applied. */
+void dlab_causal_store_process(const step_context *t, const causal_wait *message);
+
+/* The step function of a site. */
 void dlab_causal_store_site_step(const dlab_causal_store *c, uint32_t node, void *state, const dlab_input *in,
                                  dlab_outputs *out);
 
 /* --- Reads (read.c) */
 
+/* Answer a user's read, after fetching the keys that this site does not store. */
 void dlab_causal_store_read(const step_context *t, const causal_wait *message);
+
+/* Send another site the value that it asked for. */
 void dlab_causal_store_answer_fetch(const step_context *t, const causal_wait *message);
+
+/* Continue a read with a value that has arrived from another site. */
 void dlab_causal_store_take_fetched(const step_context *t, const causal_wait *message);
 
-/* The answer to a user: about->count values. */
-void dlab_causal_store_reply(const step_context *t, const causal_about *about, const causal_found *found);
+/* Send a user the result of an operation, with operation->count items. */
+void dlab_causal_store_reply(const step_context *t, const causal_operation *operation,
+                             const causal_item *found);
 
-/* --- Sending until it has arrived (send.c) */
+/* --- Replication and retransmission (send.c) */
 
-/* Write `number` goes to all others. */
+/* Send the site's own write `number` to all other sites. */
 void dlab_causal_store_send(const step_context *t, uint32_t number);
-void dlab_causal_store_hear_confirm(const step_context *t);
-void dlab_causal_store_send_again(const step_context *t);
+
+/* Handle a CONFIRM: the sender has applied one of this site's writes. */
+void dlab_causal_store_handle_confirm(const step_context *t);
+
+/* Retransmit the oldest writes that are overdue at each site. */
+void dlab_causal_store_retransmit(const step_context *t);
 
 /* --- Users (users.c) */
 
+/* The step function of the node that holds all users. */
 void dlab_causal_store_users_step(const dlab_causal_store *c, uint32_t node, void *state,
                                   const dlab_input *in, dlab_outputs *out);
 

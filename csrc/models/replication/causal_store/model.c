@@ -1,8 +1,8 @@
 /* A causally consistent store in several sites, in a world that fails: can a reply arrive before what it
  * answers?
  *
- * The protocol and its sources are in causal_store.h, what users do in talk.h. The run is a
- * trial (distlab/trial.h): faults strike the sites and the links between them. Users stay beside their
+ * The protocol and its sources are in causal_store.h, what users do in run.h. The run is a
+ * trial (distlab/trial.h): faults hit the sites and the links between them. Users stay beside their
  * site, so a partition between sites stops nobody: they read and write on, and see the others' writes
  * later.
  *
@@ -12,12 +12,12 @@
  * 4. If one user writes both, X is 0, and the result is exp(-t / m) / 2.
  *
  * A default run takes about 8 times as long as benchmarks/loops/replication.causal_store.c, where a user's
- * operation is a call and each read is judged at once. Here an operation is a request, two messages and a
- * time-out, so that faults can strike it and a trace can show it: world and protocol take two fifths of the
+ * operation is a call and each read is checked at once. Here an operation is a request, two messages and a
+ * time-out, so that faults can hit it and a trace can show it: world and protocol take two fifths of the
  * time. As much goes to keeping the history and to the general checkers, which know nothing of the store;
  * check_history = false saves that.
  *
- * The checkers hold a read against each user who has written its key. In a short run those are few, in a long
+ * The checkers compare a read with each user who has written its key. In a short run those are few, in a long
  * one all, and the history no longer fits into the processor's cache. So ten times the default duration takes
  * 20 to 30 times as long; from about 600 s on, time grows nearly in step with the duration. */
 #include <math.h>
@@ -25,7 +25,7 @@
 #include <distlab/session.h>
 #include <distlab/trial.h>
 
-#include "models/replication/causal_store/talk.h"
+#include "models/replication/causal_store/run.h"
 #include "engine/protocol/warmup.h"
 
 #define BUGS(X)                                                                                 \
@@ -39,7 +39,7 @@ DLAB_DEFINE_VIOLATION_FIELDS(DLAB_CAUSAL_STORE_INVARIANTS);
 
 typedef struct params {
     dlab_causal_store_params store;
-    dlab_causal_store_talk_params talk;
+    dlab_causal_store_conversation_params conversation;
     dlab_distribution delay;
     double loss;
     int32_t ordering;
@@ -51,7 +51,7 @@ typedef struct params {
 } params;
 
 typedef struct metrics {
-    dlab_causal_store_metrics talk;
+    dlab_causal_store_metrics conversation;
     dlab_trial_metrics trial;
     dlab_histogram write_latency;
     dlab_seen seen;
@@ -60,7 +60,7 @@ typedef struct metrics {
 
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, store, dlab_causal_store_fields),
-    DLAB_GROUP(params, talk, dlab_causal_store_talk_fields),
+    DLAB_GROUP(params, conversation, dlab_causal_store_conversation_fields),
     DLAB_FIELD(params, delay, DLAB_TIME, .text = "exponential(100ms)", .low = 1e-3, .high = 1,
                .group = "Network", .doc = "One-way delay of a message between two sites."),
     DLAB_FIELD(params, loss, DLAB_SHARE, .high = 0.1, .doc = "Probability that such a message is lost."),
@@ -85,7 +85,7 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, talk, dlab_causal_store_metric_fields),
+    DLAB_GROUP(metrics, conversation, dlab_causal_store_metric_fields),
     DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
     DLAB_FIELD(metrics, write_latency, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Latency of writes."),
@@ -96,7 +96,7 @@ static const dlab_field metric_fields[] = {
 
 /* --- A run */
 
-static dlab_trial_params around_of(const params *p)
+static dlab_trial_params trial_params_of(const params *p)
 {
     return (dlab_trial_params){ .network = { .delay = p->delay,
                                              .loss = p->loss,
@@ -112,11 +112,11 @@ static dlab_trial_params around_of(const params *p)
                                 .check_history = p->check_history };
 }
 
-/* Is no reply shown before what it answers? Only who writes both has that among their own writes, and only a
- * site that has the message can name it. */
+/* Do the settings guarantee that no reply is shown before the message that it answers? With dependency=own,
+ * the same user must write both. With explicit, the reply must be written at a site that has the message. */
 static bool keeps_order(const params *p)
 {
-    const int32_t kind = p->store.dependency, writer = p->talk.next_writer;
+    const int32_t kind = p->store.dependency, writer = p->conversation.next_writer;
     if (p->store.mode == DLAB_CAUSAL_STORE_EVENTUAL) return false;
     return kind == DLAB_CAUSAL_STORE_FULL || kind == DLAB_CAUSAL_STORE_VECTOR ||
            (kind == DLAB_CAUSAL_STORE_OWN ? writer != DLAB_CAUSAL_STORE_BY_READER
@@ -127,28 +127,28 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    const dlab_trial_params around = around_of(p);
+    const dlab_trial_params trial_params = trial_params_of(p);
     dlab_causal_store_size size;
-    double talks;
-    (void)dlab_causal_store_driver_size(&p->talk, &p->store, p->duration, &size, &talks);
+    double conversations;
+    (void)dlab_causal_store_driver_size(&p->conversation, &p->store, p->duration, &size, &conversations);
     dlab_causal_store c = dlab_causal_store_of(&p->store, &size);
     c.bugs.drops_reads = p->bug == BUG_DEPENDENCY_DROPPED_ON_READ;
-    c.crashes = dlab_trial_has_crashes(&around, ctx->pool);
+    c.crashes = dlab_trial_has_crashes(&trial_params, ctx->pool);
     const dlab_core core = dlab_causal_store_core(&c);
     const dlab_client_rules rules = {
         .servers = c.sites, .clients = size.users, .keys = c.keys, .notes = DLAB_CAUSAL_STORE_INVOKES
     };
-    dlab_causal_store_driver driver = { .p = &p->talk,
+    dlab_causal_store_driver driver = { .p = &p->conversation,
                                         .store = &c,
                                         .rules = &rules,
-                                        .m = &m->talk,
+                                        .m = &m->conversation,
                                         .delay = dlab_distribution_mean(&p->delay, ctx->pool),
                                         .from = dlab_ns(p->warmup),
                                         .until = dlab_ns(p->duration),
-                                        .talks_max = (uint32_t)talks,
+                                        .conversations_max = (uint32_t)conversations,
                                         .guarantees = keeps_order(p) };
     if (dlab_causal_store_driver_open(&driver, ctx)) return ctx->err.code;
-    dlab_trial trial = { .params = &around,
+    dlab_trial trial = { .params = &trial_params,
                          .core = &core,
                          .servers = c.sites,
                          .clients = &rules,
@@ -179,18 +179,18 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    const dlab_trial_params around = around_of(p);
+    const dlab_trial_params trial_params = trial_params_of(p);
     dlab_causal_store_size size;
-    double talks;
-    if (p->talk.replies >= p->store.keys)
+    double conversations;
+    if (p->conversation.replies >= p->store.keys)
         return dlab_fail(err, DLAB_EINVAL, "a conversation with replies = %lld needs more than keys = %lld",
-                         (long long)p->talk.replies, (long long)p->store.keys);
-    if (!dlab_causal_store_driver_size(&p->talk, &p->store, p->duration, &size, &talks))
+                         (long long)p->conversation.replies, (long long)p->store.keys);
+    if (!dlab_causal_store_driver_size(&p->conversation, &p->store, p->duration, &size, &conversations))
         return dlab_fail(err, DLAB_EINVAL,
                          "arrival_rate = %g in %g s makes about %.3g messages; a run holds at most %d",
-                         p->talk.arrival_rate, p->duration, talks * (double)(1 + p->talk.replies),
-                         DLAB_CAUSAL_STORE_WRITES_MAX);
-    if (!dlab_trial_keeps_disks(&around, NULL, pool))
+                         p->conversation.arrival_rate, p->duration,
+                         conversations * (double)(1 + p->conversation.replies), DLAB_CAUSAL_STORE_WRITES_MAX);
+    if (!dlab_trial_keeps_disks(&trial_params, NULL, pool))
         return dlab_fail(
             err, DLAB_EINVAL,
             "sites must not lose their disks: a site that forgets its own writes would number new "
@@ -208,13 +208,13 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
-    const double sites = (double)p->store.sites, length = 1 + (double)p->talk.replies;
+    const double sites = (double)p->store.sites, length = 1 + (double)p->conversation.replies;
     (void)pool;
-    return p->duration * p->talk.arrival_rate *
-           (length * (5 + 2 * sites) + 4 * length * (sites - 1) + 4 * length * (double)p->talk.reads);
+    return p->duration * p->conversation.arrival_rate *
+           (length * (5 + 2 * sites) + 4 * length * (sites - 1) + 4 * length * (double)p->conversation.reads);
 }
 
-/* --- The second witness */
+/* --- Theory */
 
 static const char *const theory_columns[] = { "overtaken", "held_back", "orphans", "visibility_mean", NULL };
 
@@ -229,40 +229,43 @@ static double decay(const dlab_distribution *d, double mean, const dlab_pool *po
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_trial_params around = around_of(p);
-    const bool eventual = p->store.mode == DLAB_CAUSAL_STORE_EVENTUAL, quiet = dlab_trial_is_quiet(&around);
+    const dlab_trial_params trial_params = trial_params_of(p);
+    const bool eventual = p->store.mode == DLAB_CAUSAL_STORE_EVENTUAL,
+               quiet = dlab_trial_is_quiet(&trial_params);
     const double mean = dlab_distribution_mean(&p->delay, ctx->pool);
-    const bool plain = quiet && p->store.sites > 2 && p->talk.replies == 1 && p->store.partial_factor == 1 &&
-                       p->ordering == DLAB_ORDERING_NONE && p->delay.kind == DLAB_DIST_EXPONENTIAL &&
-                       p->delay.shift == 0;
-    const double first = plain ? decay(&p->talk.think_time, mean, ctx->pool) *
-                                     (p->talk.next_writer == DLAB_CAUSAL_STORE_BY_READER ? 0.25 : 0.5)
+    const bool plain = quiet && p->store.sites > 2 && p->conversation.replies == 1 &&
+                       p->store.partial_factor == 1 && p->ordering == DLAB_ORDERING_NONE &&
+                       p->delay.kind == DLAB_DIST_EXPONENTIAL && p->delay.shift == 0;
+    const double first = plain ? decay(&p->conversation.think_time, mean, ctx->pool) *
+                                     (p->conversation.next_writer == DLAB_CAUSAL_STORE_BY_READER ? 0.25 : 0.5)
                                : NAN;
-    const bool waits =
-        !eventual && p->store.dependency == DLAB_CAUSAL_STORE_EXPLICIT; /* for the message alone */
-    values[0] = eventual ? first : keeps_order(p) && p->store.sites > 2 && p->talk.replies > 0 ? 0 : NAN;
+    /* a reply depends only on the message that it answers */
+    const bool waits = !eventual && p->store.dependency == DLAB_CAUSAL_STORE_EXPLICIT;
+    values[0] = eventual                                                              ? first
+                : keeps_order(p) && p->store.sites > 2 && p->conversation.replies > 0 ? 0
+                                                                                      : NAN;
     values[1] = NAN;
     values[2] = NAN;
     values[3] = eventual && quiet && p->ordering == DLAB_ORDERING_NONE ? mean : NAN;
     dlab_explain_nan(ctx, "visibility",
                      "mode = eventual over a network without faults, ordering, links or bandwidth");
-    dlab_assume(ctx, waits && p->talk.next_writer != DLAB_CAUSAL_STORE_BY_TRAVELLER, "held_back",
+    dlab_assume(ctx, waits && p->conversation.next_writer != DLAB_CAUSAL_STORE_BY_TRAVELLER, "held_back",
                 "explicit dependencies of users who do not travel");
-    dlab_assume(ctx, p->talk.page == DLAB_CAUSAL_STORE_NOTIFIED && p->store.partial_factor == 1, "orphans",
-                "page = notified and partial_factor = 1");
+    dlab_assume(ctx, p->conversation.page == DLAB_CAUSAL_STORE_NOTIFIED && p->store.partial_factor == 1,
+                "orphans", "page = notified and partial_factor = 1");
     dlab_assume(ctx, eventual || keeps_order(p), "overtaken orphans",
                 "mode = eventual, or dependencies that include the answered message");
     if (p->store.partial_factor < 1) dlab_explain_nan(ctx, "overtaken held_back", "partial_factor = 1");
     dlab_explain_nan(ctx, NULL,
                      "more than two sites and one reply, an exponential delay without faults or ordering, "
                      "and constant or exponential times of users");
-    if (waits && p->talk.next_writer != DLAB_CAUSAL_STORE_BY_TRAVELLER) values[1] = first;
-    if (p->talk.page == DLAB_CAUSAL_STORE_NOTIFIED && p->store.partial_factor == 1)
-        values[2] = eventual ? first * decay(&p->talk.read_gap, mean, ctx->pool) : values[0];
+    if (waits && p->conversation.next_writer != DLAB_CAUSAL_STORE_BY_TRAVELLER) values[1] = first;
+    if (p->conversation.page == DLAB_CAUSAL_STORE_NOTIFIED && p->store.partial_factor == 1)
+        values[2] = eventual ? first * decay(&p->conversation.read_gap, mean, ctx->pool) : values[0];
     return DLAB_OK;
 }
 
-/* --- For an explorer */
+/* --- Search */
 
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {

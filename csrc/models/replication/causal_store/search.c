@@ -1,5 +1,5 @@
-/* See causal_store.h. The store for an explorer (distlab/cluster.h): two users, each with a key of their own,
- * write it and read the other one, at any site. */
+/* See causal_store.h. The store as a search target (distlab/cluster.h). Two users each write their own key
+ * and read the other's, at any site. */
 #include "models/replication/causal_store/internal.h"
 
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
@@ -8,13 +8,13 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
     if (node >= c->sites) return;
     const dlab_causal_store_site *site = state;
     causal_sent *sent = (causal_sent *)(void *)((unsigned char *)state + c->sent);
-    causal_live *v = (causal_live *)(void *)((unsigned char *)state + c->live);
+    causal_volatile *v = (causal_volatile *)(void *)((unsigned char *)state + c->live);
     causal_wait *waits = (causal_wait *)(void *)((unsigned char *)state + c->wait);
     for (uint32_t k = 1; k <= site->taken; k++) sent[k].at = dlab_older(sent[k].at, ns);
     for (uint32_t k = 0; k < v->used_waits; k++) waits[k].at = dlab_older(waits[k].at, ns);
 }
 
-/* Which writes a site knows; what a user has seen. */
+/* A summary of a node's state: which writes a site has applied, or what the users have seen. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
     const dlab_causal_store *c = core->config;
@@ -28,7 +28,7 @@ void dlab_causal_store_search_target_open(dlab_causal_store_search_target *s, co
     const dlab_causal_store_size size = { .users = 2, .writes = 10, .dependencies = 40 };
     s->store = dlab_causal_store_of(&like->p, &size);
     s->store.bugs = like->bugs;
-    s->store.by_hand = s->store.crashes = true;
+    s->store.in_search = s->store.crashes = true;
     s->core = dlab_causal_store_core(&s->store);
     s->target =
         (dlab_subject){ .core = &s->core,
@@ -43,12 +43,12 @@ void dlab_causal_store_search_target_open(dlab_causal_store_search_target *s, co
     for (uint32_t site = 0; site < s->store.sites; site++)
         for (uint32_t user = 0; user < 2; user++)
             for (uint32_t reads = 0; reads < 2; reads++) {
-                const dlab_causal_store_order o = { .site = site, .key = (user ^ reads) % s->store.keys };
+                const dlab_causal_store_request o = { .site = site, .key = (user ^ reads) % s->store.keys };
                 if (s->target.request_count == DLAB_CLUSTER_REQUESTS_MAX) return;
                 s->requests[s->target.request_count++] =
                     (dlab_request){ .node = s->store.sites,
                                     .kind = reads ? DLAB_CAUSAL_STORE_ASK_READ : DLAB_CAUSAL_STORE_ASK_WRITE,
                                     .a = user,
-                                    .b = dlab_causal_store_pack(o) };
+                                    .b = dlab_causal_store_request_payload(o) };
             }
 }

@@ -1,7 +1,7 @@
-/* See causal_store.h. A site: it takes writes of its users and of other sites. */
+/* See causal_store.h. A site, which applies the writes of its users and of other sites. */
 #include "models/replication/causal_store/internal.h"
 
-/* What changes goes to disk before anybody hears of it. */
+/* Persist this part of the state, if sites can crash. Messages sent afterwards wait for the disk. */
 static void save(const step_context *t, const void *start, size_t size)
 {
     const size_t offset = (size_t)((const unsigned char *)start - (const unsigned char *)t->site);
@@ -15,21 +15,21 @@ static bool is_everywhere(const step_context *t, uint64_t id)
 
 /* --- Writes */
 
-/* The site has this write, and shows it unless it knows a newer value. */
-static void show(const step_context *t, uint32_t key, const causal_cell *fresh)
+/* Apply a write. Its value becomes visible unless the key already has a newer version. */
+static void apply_write(const step_context *t, uint32_t key, const causal_cell *fresh)
 {
     causal_cell *cell = &t->cells[key];
     const uint64_t time = fresh->version / DLAB_CAUSAL_STORE_SITES_MAX;
     if (time > t->site->clock) t->site->clock = time;
     if (fresh->version > cell->version) *cell = *fresh;
-    dlab_causal_store_know(t, fresh->id);
+    dlab_causal_store_mark_applied(t, fresh->id);
     save(t, t->site, sizeof *t->site);
     save(t, cell, sizeof *cell);
     save(t, causal_word_of(t, t->c->known, fresh->id), sizeof(uint64_t));
     dlab_apply(t->out, DLAB_CAUSAL_STORE_SHOWS, fresh->value, fresh->version);
 }
 
-static void take_write(const step_context *t, const causal_wait *w)
+static void commit_write(const step_context *t, const causal_wait *w)
 {
     dlab_causal_store_site *site = t->site;
     const uint32_t number = ++site->taken;
@@ -42,27 +42,27 @@ static void take_write(const step_context *t, const causal_wait *w)
                         .value = w->value,
                         .first = w->words,
                         .count = w->count };
-    show(t, w->key, &fresh);
+    apply_write(t, w->key, &fresh);
     dlab_causal_store_send(t, number);
-    /* Copies are sent again after a crash, so what was sent may go to disk later than the rest. */
+    /* This record is needed only to retransmit after a crash, so it may be persisted after the send. */
     save(t, s, sizeof *s);
     save(t, causal_words(t) + s->first, s->count * sizeof(uint64_t));
-    const causal_found done = { .version = version, .id = fresh.id, .value = w->value };
-    dlab_causal_store_reply(t, &w->about, &done);
+    const causal_item done = { .version = version, .id = fresh.id, .value = w->value };
+    dlab_causal_store_reply(t, &w->operation, &done);
 }
 
-static void take_copy(const step_context *t, const causal_wait *w)
+static void commit_copy(const step_context *t, const causal_wait *w)
 {
     const causal_cell fresh = { .version = w->version, .id = w->id, .value = w->value };
-    show(t, w->key, &fresh);
+    apply_write(t, w->key, &fresh);
     dlab_send(t->out, causal_site_of(w->id), DLAB_CAUSAL_STORE_CONFIRM, causal_number_of(w->id), 0, NULL, 0);
 }
 
-void dlab_causal_store_take(const step_context *t, const causal_wait *w)
+void dlab_causal_store_process(const step_context *t, const causal_wait *w)
 {
     switch (w->kind) {
-    case DLAB_CAUSAL_STORE_WRITE: take_write(t, w); break;
-    case DLAB_CAUSAL_STORE_COPY: take_copy(t, w); break;
+    case DLAB_CAUSAL_STORE_WRITE: commit_write(t, w); break;
+    case DLAB_CAUSAL_STORE_COPY: commit_copy(t, w); break;
     case DLAB_CAUSAL_STORE_READ: dlab_causal_store_read(t, w); break;
     case DLAB_CAUSAL_STORE_FETCH: dlab_causal_store_answer_fetch(t, w); break;
     default: dlab_causal_store_take_fetched(t, w);
@@ -71,14 +71,14 @@ void dlab_causal_store_take(const step_context *t, const causal_wait *w)
 
 /* --- Messages */
 
-/* The dependencies of a user's write are written down first: other sites will need them. */
-static void hear_write(const step_context *t, causal_wait *w, const uint64_t *context, uint32_t count)
+/* Handle a user's write. Its dependencies are stored first, because they are sent to the other sites. */
+static void handle_write(const step_context *t, causal_wait *w, const uint64_t *context, uint32_t count)
 {
     const dlab_causal_store *c = t->c;
     dlab_causal_store_site *site = t->site;
     const bool vector = c->p.dependency == DLAB_CAUSAL_STORE_VECTOR;
     if (site->taken + 1 >= c->size.writes || site->dependencies + count + 2 > c->size.dependencies) {
-        dlab_remark(t->out, DLAB_CAUSAL_STORE_OVERFLOWS, 0, 0);
+        dlab_remark(t->out, DLAB_CAUSAL_STORE_OVERFLOWS, CAUSAL_WRITES_FULL, 0);
         return;
     }
     uint64_t *words = causal_words(t) + site->dependencies;
@@ -86,17 +86,17 @@ static void hear_write(const step_context *t, causal_wait *w, const uint64_t *co
     for (uint32_t k = 0; k < count; k++)
         if (vector || !is_everywhere(t, context[k])) words[w->count++] = context[k];
     if (c->p.mode != DLAB_CAUSAL_STORE_EVENTUAL && c->p.dependency == DLAB_CAUSAL_STORE_EXPLICIT &&
-        w->about.answers != 0) {
-        const uint64_t id = t->cells[w->about.answers - 1].id;
+        w->operation.answers != 0) {
+        const uint64_t id = t->cells[w->operation.answers - 1].id;
         if (id != 0 && !is_everywhere(t, id)) words[w->count++] = id;
     }
     site->dependencies += w->count;
-    w->about.count = 1;
+    w->operation.count = 1;
     dlab_causal_store_admit(t, w, words, w->count);
 }
 
-/* A vector counts all writes of a site: each of them needs the one before. */
-static void hear_copy(const step_context *t, causal_wait *w, const causal_copy *copy)
+/* Handle a write from another site. With vectors, it also depends on that site's previous write. */
+static void handle_copy(const step_context *t, causal_wait *w, const causal_copy_header *copy)
 {
     uint64_t needs[DLAB_CAUSAL_STORE_CONTEXT_MAX + 2];
     uint32_t count = (t->in->message->length - (uint32_t)sizeof *copy) / 8;
@@ -115,29 +115,31 @@ static void hear_copy(const step_context *t, causal_wait *w, const causal_copy *
     dlab_causal_store_admit(t, w, needs, count);
 }
 
-static void hear(const step_context *t)
+static void handle_message(const step_context *t)
 {
     const dlab_message *m = t->in->message;
-    const causal_about *about = m->body;
-    const uint64_t *behind = (const uint64_t *)(const void *)(about + 1);
-    const uint32_t more = m->length > sizeof *about ? (m->length - (uint32_t)sizeof *about) / 8 : 0;
-    causal_wait w = { .kind = m->kind, .from = m->from, .value = m->a, .version = m->b };
-    if (m->kind != DLAB_CAUSAL_STORE_CONFIRM && m->kind != DLAB_CAUSAL_STORE_COPY) w.about = *about;
+    const causal_operation *operation = m->body;
+    const uint64_t *dependencies = (const uint64_t *)(const void *)(operation + 1);
+    const uint32_t more = m->length > sizeof *operation ? (m->length - (uint32_t)sizeof *operation) / 8 : 0;
+    causal_wait w = {
+        .kind = m->kind, .from = m->from, .value = message_value(m), .version = message_version(m)
+    };
+    if (m->kind != DLAB_CAUSAL_STORE_CONFIRM && m->kind != DLAB_CAUSAL_STORE_COPY) w.operation = *operation;
     switch (m->kind) {
-    case DLAB_CAUSAL_STORE_CONFIRM: dlab_causal_store_hear_confirm(t); break;
-    case DLAB_CAUSAL_STORE_COPY: hear_copy(t, &w, m->body); break;
+    case DLAB_CAUSAL_STORE_CONFIRM: dlab_causal_store_handle_confirm(t); break;
+    case DLAB_CAUSAL_STORE_COPY: handle_copy(t, &w, m->body); break;
     case DLAB_CAUSAL_STORE_WRITE:
-        w.key = m->a;
-        w.value = (uint32_t)m->b;
-        hear_write(t, &w, behind, more);
+        w.key = message_key(m);
+        w.value = written_value(m);
+        handle_write(t, &w, dependencies, more);
         break;
     case DLAB_CAUSAL_STORE_READ:
     case DLAB_CAUSAL_STORE_FETCH:
-        w.key = m->a;
-        dlab_causal_store_admit(t, &w, behind, more);
+        w.key = message_key(m);
+        dlab_causal_store_admit(t, &w, dependencies, more);
         break;
     case DLAB_CAUSAL_STORE_FETCHED: {
-        const causal_found *found = (const causal_found *)(const void *)behind;
+        const causal_item *found = (const causal_item *)(const void *)dependencies;
         w.id = found->id;
         w.stable = found->stable;
         dlab_causal_store_admit(t, &w, &w.id, t->c->p.mode != DLAB_CAUSAL_STORE_EVENTUAL);
@@ -154,16 +156,16 @@ void dlab_causal_store_site_step(const dlab_causal_store *c, uint32_t node, void
                              .node = node,
                              .site = state,
                              .cells = (causal_cell *)(void *)((dlab_causal_store_site *)state + 1),
-                             .v = (causal_live *)(void *)((unsigned char *)state + c->live),
+                             .v = (causal_volatile *)(void *)((unsigned char *)state + c->live),
                              .in = in,
                              .out = out };
     if (in->kind == DLAB_ON_START && in->restarted) {
         t.v->stable[node] = t.site->stable;
-        dlab_causal_store_send_again(&t);
+        dlab_causal_store_retransmit(&t);
     } else if (in->kind == DLAB_ON_MESSAGE) {
-        hear(&t);
+        handle_message(&t);
     } else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_CAUSAL_STORE_SEND_AGAIN) {
-        dlab_causal_store_send_again(&t);
+        dlab_causal_store_retransmit(&t);
     }
-    dlab_causal_store_go_on(&t);
+    dlab_causal_store_process_ready(&t);
 }

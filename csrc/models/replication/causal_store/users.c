@@ -1,43 +1,43 @@
-/* See causal_store.h. Users, all in one node: they are beside their sites, so a message to a site takes no
+/* See causal_store.h. All users share one node. They are at their sites, so a message to a site takes no
  * time. */
 #include "models/replication/causal_store/internal.h"
 
-typedef struct turn { /* one step */
+typedef struct users_context { /* one step of the users' node */
     const dlab_causal_store *c;
-    uint32_t *values; /* written so far, where an explorer asks */
+    uint32_t *values; /* in a search: the number of values written so far */
     unsigned char *users;
     const dlab_input *in;
     dlab_outputs *out;
-} turn;
+} users_context;
 
-static dlab_causal_store_user *user_at(const turn *t, uint32_t user)
+static dlab_causal_store_user *user_at(const users_context *t, uint32_t user)
 {
     return (dlab_causal_store_user *)(void *)(t->users + user * t->c->user_bytes);
 }
 
 /* --- What the next write depends on */
 
-static void add(const turn *t, dlab_causal_store_user *u, uint64_t id)
+static void add_dependency(const users_context *t, dlab_causal_store_user *u, uint64_t id)
 {
-    if (u->depends == t->c->context) dlab_remark(t->out, DLAB_CAUSAL_STORE_OVERFLOWS, 1, 0);
+    if (u->depends == t->c->context) dlab_remark(t->out, DLAB_CAUSAL_STORE_OVERFLOWS, CAUSAL_CONTEXT_FULL, 0);
     else u->context[u->depends++] = id;
 }
 
-/* All writes of its site up to this one. */
-static void count_up(const turn *t, dlab_causal_store_user *u, uint64_t id)
+/* Raise the user's vector so that it covers this write and all earlier ones of the same site. */
+static void raise_vector(const users_context *t, dlab_causal_store_user *u, uint64_t id)
 {
     uint32_t k = 0;
     while (k < u->depends && causal_site_of(u->context[k]) != causal_site_of(id)) k++;
-    if (k == u->depends) add(t, u, id);
+    if (k == u->depends) add_dependency(t, u, id);
     else if (u->context[k] < id) u->context[k] = id;
 }
 
-static void depend_on_read(const turn *t, dlab_causal_store_user *u, const causal_found *found)
+static void depend_on_read(const users_context *t, dlab_causal_store_user *u, const causal_item *found)
 {
     const uint32_t site = causal_site_of(found->id);
     uint32_t kept = 0;
     if (found->id == 0 || t->c->bugs.drops_reads) return;
-    if (t->c->p.dependency == DLAB_CAUSAL_STORE_VECTOR) count_up(t, u, found->id);
+    if (t->c->p.dependency == DLAB_CAUSAL_STORE_VECTOR) raise_vector(t, u, found->id);
     if (t->c->p.dependency != DLAB_CAUSAL_STORE_FULL) return;
     bool known = causal_number_of(found->id) <= found->stable;
     for (uint32_t k = 0; k < u->depends; k++) {
@@ -47,15 +47,15 @@ static void depend_on_read(const turn *t, dlab_causal_store_user *u, const causa
         u->context[kept++] = id;
     }
     u->depends = kept;
-    if (!known) add(t, u, found->id);
+    if (!known) add_dependency(t, u, found->id);
 }
 
-/* The rest follows from this write. */
-static void depend_on_write(const turn *t, dlab_causal_store_user *u, const causal_found *found)
+/* The user's own write replaces their other dependencies, because it depends on all of them. */
+static void depend_on_write(const users_context *t, dlab_causal_store_user *u, const causal_item *found)
 {
     if (t->c->p.dependency == DLAB_CAUSAL_STORE_EXPLICIT) return;
     if (t->c->p.dependency == DLAB_CAUSAL_STORE_VECTOR) {
-        count_up(t, u, found->id);
+        raise_vector(t, u, found->id);
         return;
     }
     u->depends = 1;
@@ -64,54 +64,56 @@ static void depend_on_write(const turn *t, dlab_causal_store_user *u, const caus
 
 /* --- Operations */
 
-static void begin(const turn *t, const dlab_message *m)
+static void begin_operation(const users_context *t, const dlab_message *m)
 {
-    const uint32_t user = m->a;
-    const dlab_causal_store_order o = dlab_causal_store_unpack(m->b);
+    const uint32_t user = message_user(m);
+    const dlab_causal_store_request o = request_of(m);
     const bool reads = m->kind == DLAB_CAUSAL_STORE_ASK_READ;
     dlab_causal_store_user *u = user_at(t, user);
-    uint64_t body[sizeof(causal_about) / 8 + DLAB_CAUSAL_STORE_CONTEXT_MAX];
+    uint64_t body[sizeof(causal_operation) / 8 + DLAB_CAUSAL_STORE_CONTEXT_MAX];
     if (u->waiting) return;
     u->sequence++;
     u->waiting = 1;
     u->failed = 0;
     u->kind = reads ? DLAB_CLIENT_READ : DLAB_CLIENT_WRITE;
     u->key = o.key;
-    u->value = reads ? 0 : t->c->by_hand ? ++*t->values : o.value;
+    u->value = reads ? 0 : t->c->in_search ? ++*t->values : o.value;
     u->server = o.site;
     u->count = reads && o.more > 0 ? o.more : 1;
-    const causal_about about = {
+    const causal_operation operation = {
         .user = user, .sequence = u->sequence, .count = u->count, .answers = reads ? 0 : o.more
     };
-    /* The site that a user has been at has all that they depend on. */
+    /* A read at the site that answered last carries no dependencies: that site has them all. */
     const uint32_t depends = reads && u->site == u->server + 1 ? 0 : u->depends;
-    memcpy(body, &about, sizeof about);
-    memcpy(body + sizeof about / 8, u->context, depends * sizeof *body);
+    memcpy(body, &operation, sizeof operation);
+    memcpy(body + sizeof operation / 8, u->context, depends * sizeof *body);
     dlab_remark(t->out, DLAB_CAUSAL_STORE_INVOKES, user, 0);
-    if (t->c->by_hand && !reads) dlab_apply(t->out, DLAB_CAUSAL_STORE_WRITES, user, u->value);
+    if (t->c->in_search && !reads) dlab_apply(t->out, DLAB_CAUSAL_STORE_WRITES, user, u->value);
     dlab_send(t->out, u->server, reads ? DLAB_CAUSAL_STORE_READ : DLAB_CAUSAL_STORE_WRITE, u->key, u->value,
-              body, (uint32_t)(sizeof about + depends * sizeof *body));
-    if (!t->c->by_hand)
-        dlab_set_timer_for(t->out, DLAB_CAUSAL_STORE_GIVE_UP, user + 1, t->c->give_up_ns, t->c->give_up_ns);
+              body, (uint32_t)(sizeof operation + depends * sizeof *body));
+    if (!t->c->in_search)
+        dlab_set_timer_for(t->out, DLAB_CAUSAL_STORE_GIVE_UP, user + 1, t->c->op_timeout_ns,
+                           t->c->op_timeout_ns);
 }
 
-static void users_hear(const turn *t, const dlab_message *m)
+static void handle_result(const users_context *t, const dlab_message *m)
 {
     const causal_result *r = m->body;
-    const uint32_t user = r->about.user;
+    const uint32_t user = r->operation.user;
     dlab_causal_store_user *u = user_at(t, user);
-    if (!u->waiting || r->about.sequence != u->sequence) return; /* nobody waits for it any more */
+    if (!u->waiting || r->operation.sequence != u->sequence)
+        return; /* the user has given up this operation */
     const bool reads = u->kind == DLAB_CLIENT_READ;
-    if (!t->c->by_hand) dlab_cancel_timer_for(t->out, DLAB_CAUSAL_STORE_GIVE_UP, user + 1);
+    if (!t->c->in_search) dlab_cancel_timer_for(t->out, DLAB_CAUSAL_STORE_GIVE_UP, user + 1);
     u->waiting = 0;
     u->site = u->server + 1;
     for (uint32_t i = 0; i < u->count; i++) {
-        const causal_found *found = &r->found[i];
+        const causal_item *found = &r->found[i];
         u->seen[i] = (dlab_causal_store_seen){ .value = found->value, .version = found->version };
         if (t->c->p.mode != DLAB_CAUSAL_STORE_EVENTUAL)
             (reads ? depend_on_read : depend_on_write)(t, u, found);
         if (i > 0) dlab_remark(t->out, DLAB_CAUSAL_STORE_INVOKES, user, i);
-        if (t->c->by_hand && reads) dlab_apply(t->out, DLAB_CAUSAL_STORE_SEES, user, found->value);
+        if (t->c->in_search && reads) dlab_apply(t->out, DLAB_CAUSAL_STORE_SEES, user, found->value);
         dlab_remark(t->out, DLAB_CAUSAL_STORE_ANSWERED, user, i);
     }
 }
@@ -119,16 +121,16 @@ static void users_hear(const turn *t, const dlab_message *m)
 void dlab_causal_store_users_step(const dlab_causal_store *c, uint32_t node, void *state,
                                   const dlab_input *in, dlab_outputs *out)
 {
-    const turn t = { c, state, (unsigned char *)state + 8, in, out };
+    const users_context t = { c, state, (unsigned char *)state + 8, in, out };
     (void)node;
     if (in->kind == DLAB_ON_REQUEST) {
-        begin(&t, in->message);
+        begin_operation(&t, in->message);
     } else if (in->kind == DLAB_ON_MESSAGE) {
-        users_hear(&t, in->message);
+        handle_result(&t, in->message);
     } else if (in->kind == DLAB_ON_TIMER) {
         const uint32_t user = (uint32_t)in->ticket - 1;
         user_at(&t, user)->waiting = 0;
         dlab_remark(out, DLAB_CAUSAL_STORE_GAVE_UP, user, 0);
     }
-    if (c->by_hand) dlab_persist(out, 0, 8 + c->size.users * c->user_bytes, false, 0);
+    if (c->in_search) dlab_persist(out, 0, 8 + c->size.users * c->user_bytes, false, 0);
 }

@@ -1,5 +1,7 @@
-/* See causal_store.h. What waits for writes: a message stands in the chain of the first write that it still
- * lacks. */
+/* See causal_store.h. Messages that wait for writes. Each is in the hash chain of the first write that it
+ * still lacks. Many messages can wait for one write, and they wake in order, so these are chains, not an
+ * index. */
+#include "engine/containers/pool.h"
 #include "models/replication/causal_store/internal.h"
 
 static uint32_t *chain_of(const step_context *t, uint64_t id)
@@ -8,27 +10,25 @@ static uint32_t *chain_of(const step_context *t, uint64_t id)
     return (uint32_t *)causal_part(t, t->c->heads) + (mixed >> 40 & (t->c->chains - 1));
 }
 
-/* Room from a free list, or fresh; 0: there is none. */
+/* Allocate a wait record and return its index from 1, or 0 if all are in use. */
 static uint32_t new_wait(const step_context *t)
 {
-    causal_live *v = t->v;
-    const uint32_t place = v->free_wait;
-    if (place == 0) return v->used_waits < t->c->waits ? ++v->used_waits : 0;
-    v->free_wait = causal_wait_at(t, place)->next;
-    return place;
+    causal_volatile *v = t->v;
+    const uint32_t row = dlab_free_list_pop(&v->free_wait, causal_wait_at(t, 1), next);
+    if (row != DLAB_NO_ROW) return row + 1;
+    return v->used_waits < t->c->waits ? ++v->used_waits : 0;
 }
 static uint32_t new_link(const step_context *t)
 {
-    causal_live *v = t->v;
-    const uint32_t place = v->free_link;
-    if (place == 0) return v->used_links < t->c->links ? ++v->used_links : 0;
-    v->free_link = causal_link_at(t, place)->next;
-    return place;
+    causal_volatile *v = t->v;
+    const uint32_t row = dlab_free_list_pop(&v->free_link, causal_link_at(t, 1), next);
+    if (row != DLAB_NO_ROW) return row + 1;
+    return v->used_links < t->c->links ? ++v->used_links : 0;
 }
 static void free_link(const step_context *t, uint32_t place)
 {
-    *causal_link_at(t, place) = (causal_link){ .next = t->v->free_link };
-    t->v->free_link = place;
+    *causal_link_at(t, place) = (causal_link){ 0 };
+    dlab_free_list_push(&t->v->free_link, causal_link_at(t, 1), next, place - 1);
 }
 static void free_wait(const step_context *t, uint32_t place)
 {
@@ -36,20 +36,20 @@ static void free_wait(const step_context *t, uint32_t place)
         next = causal_link_at(t, link)->next;
         free_link(t, link);
     }
-    *causal_wait_at(t, place) = (causal_wait){ .next = t->v->free_wait };
-    t->v->free_wait = place;
+    *causal_wait_at(t, place) = (causal_wait){ 0 };
+    dlab_free_list_push(&t->v->free_wait, causal_wait_at(t, 1), next, place - 1);
 }
 
-static void get_ready(const step_context *t, uint32_t place)
+static void push_ready(const step_context *t, uint32_t place)
 {
-    causal_live *v = t->v;
+    causal_volatile *v = t->v;
     causal_wait_at(t, place)->next = 0;
     if (v->ready == 0) v->ready = place;
     else causal_wait_at(t, v->last_ready)->next = place;
     v->last_ready = place;
 }
 
-/* Behind the first write that is not there yet. */
+/* Put a message into the chain of its first missing write, or into the ready queue if none is missing. */
 static void queue(const step_context *t, uint32_t place)
 {
     causal_wait *w = causal_wait_at(t, place);
@@ -59,7 +59,7 @@ static void queue(const step_context *t, uint32_t place)
         free_link(t, link);
     }
     if (w->first == 0) {
-        get_ready(t, place);
+        push_ready(t, place);
         return;
     }
     uint32_t *chain = chain_of(t, causal_link_at(t, w->first)->id);
@@ -73,7 +73,7 @@ void dlab_causal_store_admit(const step_context *t, const causal_wait *message, 
     uint32_t missing = 0;
     while (missing < count && causal_has(t, t->c->known, needs[missing])) missing++;
     if (missing == count) {
-        dlab_causal_store_take(t, message);
+        dlab_causal_store_process(t, message);
         return;
     }
     const uint32_t place = new_wait(t);
@@ -100,7 +100,7 @@ void dlab_causal_store_admit(const step_context *t, const causal_wait *message, 
     queue(t, place);
 }
 
-void dlab_causal_store_know(const step_context *t, uint64_t id)
+void dlab_causal_store_mark_applied(const step_context *t, uint64_t id)
 {
     uint32_t *link = chain_of(t, id), place;
     *causal_word_of(t, t->c->known, id) |= UINT64_C(1) << (id & 63);
@@ -122,10 +122,10 @@ void dlab_causal_store_know(const step_context *t, uint64_t id)
     }
 }
 
-void dlab_causal_store_go_on(const step_context *t)
+void dlab_causal_store_process_ready(const step_context *t)
 {
-    causal_live *v = t->v;
-    for (uint32_t k = 0; v->ready != 0 && k < CAUSAL_AT_ONCE; k++) {
+    causal_volatile *v = t->v;
+    for (uint32_t k = 0; v->ready != 0 && k < CAUSAL_READY_PER_STEP; k++) {
         const uint32_t place = v->ready;
         const causal_wait w = *causal_wait_at(t, place);
         v->ready = w.next;
@@ -135,7 +135,7 @@ void dlab_causal_store_go_on(const step_context *t)
             v->holding--;
             dlab_remark(t->out, DLAB_CAUSAL_STORE_RELEASES, w.value, (uint64_t)(t->in->now - w.at));
         }
-        dlab_causal_store_take(t, &w);
+        dlab_causal_store_process(t, &w);
     }
     if (v->ready != 0) dlab_set_timer(t->out, DLAB_CAUSAL_STORE_GO_ON, 0, 0);
 }

@@ -42,15 +42,16 @@
     X(DLAB_CRDT_STATE, "state") \
     X(DLAB_CRDT_DELTA, "delta") \
     X(DLAB_CRDT_OPERATIONS, "operation")
-#define DLAB_CRDT_MESSAGES(X)                            \
-    X(DLAB_CRDT_SAYS_STATE, "state", "entries", "up to") \
-    X(DLAB_CRDT_SAYS_DELTA, "delta", "entries", "up to") \
-    X(DLAB_CRDT_SAYS_OPERATIONS, "operations", "count")  \
-    X(DLAB_CRDT_CONFIRMS, "confirm", NULL, "up to")
+#define DLAB_CRDT_MESSAGES(X)                               \
+    X(DLAB_CRDT_MESSAGE_STATE, "state", "entries", "up to") \
+    X(DLAB_CRDT_MESSAGE_DELTA, "delta", "entries", "up to") \
+    X(DLAB_CRDT_MESSAGE_OPERATIONS, "operations", "count")  \
+    X(DLAB_CRDT_MESSAGE_CONFIRM, "confirm", NULL, "up to")
 #define DLAB_CRDT_REQUESTS(X)          \
     X(DLAB_CRDT_ADD, "add", "element") \
     X(DLAB_CRDT_REMOVE, "remove", "element")
-/* The element: its value; in a text the dot of the character; of an lww_register the write it replaces. */
+/* Outputs of a replica. "element" is the element's value; for an rga it is the dot of the character, and for
+ * an lww_register the dot of the write that is replaced. */
 #define DLAB_CRDT_APPLIES(X)                   \
     X(DLAB_CRDT_ADDED, "added", "element")     \
     X(DLAB_CRDT_REMOVED, "removed", "element") \
@@ -69,15 +70,31 @@ enum { DLAB_CRDT_REQUESTS(DLAB_CODE) };
 enum { DLAB_CRDT_APPLIES(DLAB_CODE) };
 enum { DLAB_CRDT_INVARIANTS(DLAB_CODE) };
 
-enum { DLAB_CRDT_GIVE = DLAB_CRDT_REMOVE + 1 }; /* an operation that replicas make themselves */
-enum { DLAB_CRDT_RIGHTS = 64 }; /* counters: entries from here on are rights given, 16 for each giver */
+enum { DLAB_CRDT_GIVE = DLAB_CRDT_REMOVE + 1 }; /* a transfer of rights, which replicas issue themselves */
+enum { DLAB_CRDT_RIGHTS = 64 }; /* first id of the entries for transferred rights, 16 for each giver */
 enum { DLAB_CRDT_REPLICAS_MAX = 16, DLAB_CRDT_OPS_MAX = 20000, DLAB_CRDT_BATCH = 64 };
 
-/* The name of an operation: its replica in the upper 4 bits, its number there, from 1, in the others. */
+/* The id of an operation: its replica in the upper 4 bits, and its number at that replica, from 1, below. */
 typedef uint32_t dlab_dot;
 static inline dlab_dot dlab_dot_of(uint32_t replica, uint32_t number) { return replica << 28 | number; }
 static inline uint32_t dlab_dot_replica(dlab_dot dot) { return dot >> 28; }
 static inline uint32_t dlab_dot_number(dlab_dot dot) { return dot & ((1u << 28) - 1); }
+
+/* The number of entries or operations in the body of a message. */
+static inline uint32_t message_count(const dlab_message *m) { return m->a; }
+static inline void set_message_count(dlab_message *m, uint32_t count) { m->a = count; }
+
+/* The sender's change number in a state or delta, which the confirmation repeats. */
+static inline uint64_t message_up_to(const dlab_message *m) { return m->b; }
+
+/* The element of a request, or of the outputs ADDED and REMOVED. */
+static inline uint32_t message_element(const dlab_message *m) { return m->a; }
+
+/* A random number in a request that selects the entry to remove, or to insert after. */
+static inline uint64_t request_position(const dlab_message *m) { return m->b; }
+
+/* The operation that an output ADDED or REMOVED reports. */
+static inline dlab_dot output_dot(const dlab_message *m) { return (dlab_dot)m->b; }
 
 /* Does a version vector contain this operation? */
 static inline bool dlab_dot_in(const uint32_t *seen, dlab_dot dot)
@@ -89,26 +106,28 @@ typedef struct dlab_crdt_entry {
     uint64_t stamp;   /* counters: the count; lww_register: the timestamp; rga: the Lamport time */
     uint32_t id;      /* unique, above 0: the dot that added it, the element or the half of a counter */
     uint32_t value;   /* the element */
-    dlab_dot origin;  /* lww_register: who wrote it; rga: the character on its left, 0: none */
-    dlab_dot removed; /* who removed it; 0: nobody */
-    uint32_t changed; /* the change of this replica that brought its present form */
-    uint32_t needed;  /* while tombstones are collected: somebody stands behind it; else 0 */
+    dlab_dot origin;  /* lww_register: the write; rga: the character on its left, 0: none */
+    dlab_dot removed; /* the operation that removed it; 0: none */
+    uint32_t changed; /* this replica's change number when the entry last changed */
+    uint32_t needed;  /* during garbage collection: another character has it as origin; else 0 */
 } dlab_crdt_entry;
 
 typedef struct dlab_crdt_op {
     uint64_t stamp;
-    uint32_t kind, value;                  /* DLAB_CRDT_ADD, _REMOVE or _GIVE */
-    dlab_dot dot, target;                  /* rga: what is removed, or stands on the left */
-    uint32_t seen[DLAB_CRDT_REPLICAS_MAX]; /* what its replica knew before */
+    uint32_t kind, value; /* DLAB_CRDT_ADD, _REMOVE or _GIVE */
+    dlab_dot dot, target; /* target: for an rga, the character to remove or to insert after */
+    uint32_t seen[DLAB_CRDT_REPLICAS_MAX]; /* the version vector of its replica before the operation */
 } dlab_crdt_op;
 
-/* A replica. Its entries follow, then the operations of its own that not everybody has. */
+/* The state of a replica. Its entries follow it in memory, then the log of its own operations. */
 typedef struct dlab_crdt {
     uint64_t stamp; /* the highest Lamport time */
     uint32_t count, changes, armed, unused;
-    uint32_t seen[DLAB_CRDT_REPLICAS_MAX];      /* operations of each replica in this state */
-    uint32_t confirmed[DLAB_CRDT_REPLICAS_MAX]; /* changes of this replica that each other one has */
-    uint32_t known[DLAB_CRDT_REPLICAS_MAX][DLAB_CRDT_REPLICAS_MAX]; /* what each other one had seen */
+    uint32_t seen[DLAB_CRDT_REPLICAS_MAX]; /* version vector */
+    /* this replica's change number that each other one has confirmed */
+    uint32_t confirmed[DLAB_CRDT_REPLICAS_MAX];
+    /* the last known version vector of each replica */
+    uint32_t known[DLAB_CRDT_REPLICAS_MAX][DLAB_CRDT_REPLICAS_MAX];
 } dlab_crdt;
 
 static inline dlab_crdt_entry *dlab_crdt_entries(const dlab_crdt *s)
@@ -135,18 +154,18 @@ extern const dlab_field dlab_crdt_fields[];
 typedef struct dlab_crdt_system {
     dlab_crdt_params p;
     dlab_crdt_bugs bugs;
-    uint32_t replicas, operations; /* at most so many operations in a run */
+    uint32_t replicas, operations; /* operations: the most in a run */
     bool crashes;                  /* states must go to disk */
-    bool at_once;                  /* for an explorer: send after every change, without a timer */
-    /* What follows from it: dlab_crdt_core. */
-    bool forgets; /* a removed entry goes at once */
+    bool at_once;                  /* in a search: send after every change, without a timer */
+    /* Derived from the members above by dlab_crdt_core. */
+    bool forgets; /* removed entries leave no tombstone */
     uint32_t capacity, log_max;
     int64_t interval_ns, step_ns;
 } dlab_crdt_system;
 
 extern const dlab_trace_schema dlab_crdt_schema;
 
-/* The core, which needs the system as long as it runs; fills in what follows from its parameters. */
+/* Fill in the derived members of the system, and return its core. The system must outlive the run. */
 dlab_core dlab_crdt_core(dlab_crdt_system *c);
 
 /* --- The data type itself (data.c) */
@@ -154,11 +173,11 @@ dlab_core dlab_crdt_core(dlab_crdt_system *c);
 /* The entry with this identifier; NULL: there is none. */
 dlab_crdt_entry *dlab_crdt_find(const dlab_crdt *s, uint32_t id);
 
-/* Carry out an operation, which is the next one of its replica, after all that it has seen. */
+/* Apply an operation. The replica must already have every operation that this one has seen. */
 void dlab_crdt_apply(const dlab_crdt_system *c, dlab_crdt *s, const dlab_crdt_op *op);
 
-/* Take in what another replica holds: all of its entries, or those that changed since a state that this one
- * has. Is anything new? */
+/* Merge another replica's entries: all of them if `whole`, else a delta from a state that this replica has.
+ * Returns whether anything changed. */
 bool dlab_crdt_merge(const dlab_crdt_system *c, dlab_crdt *s, const uint32_t *seen,
                      const dlab_crdt_entry *entries, uint32_t count, bool whole);
 
@@ -168,12 +187,14 @@ void dlab_crdt_collect(const dlab_crdt_system *c, dlab_crdt *s, uint32_t self);
 /* Do users see the same value? */
 bool dlab_crdt_same(const dlab_crdt_system *c, const dlab_crdt *a, const dlab_crdt *b);
 
-/* What is left of the stock, as this replica knows it, and how much of it a replica may take alone. */
+/* The remaining stock as this replica knows it. */
 int64_t dlab_crdt_stock(const dlab_crdt_system *c, const dlab_crdt *s);
+
+/* How much of the stock `replica` may take without coordination, as far as state `s` knows. */
 int64_t dlab_crdt_rights(const dlab_crdt_system *c, const dlab_crdt *s, uint32_t replica);
 
-/* The visible entries in the order in which users read them: numbers of entries, at most s->count of them.
- * `scratch` has room for 2 * s->count + 1 numbers. Returns how many. */
+/* Write the indexes of the visible entries to `order`, in reading order, and return how many there are: at
+ * most s->count. `scratch` must hold 2 * s->count + 1 numbers. */
 uint32_t dlab_crdt_read(const dlab_crdt_system *c, const dlab_crdt *s, uint32_t *order, uint32_t *scratch);
 
 /* Bytes of entries in a compact encoding: identifiers 12, timestamps and counts 8, elements write_size. Those
@@ -181,14 +202,16 @@ uint32_t dlab_crdt_read(const dlab_crdt_system *c, const dlab_crdt *s, uint32_t 
 double dlab_crdt_bytes(const dlab_crdt_system *c, const dlab_crdt_entry *entries, uint32_t count,
                        double *payload);
 
-/* Bytes of the version vector, 0 where none is needed, and of an operation that is sent. */
+/* Bytes of the version vector; 0 if the data type needs none. */
 double dlab_crdt_vector_bytes(const dlab_crdt_system *c);
+
+/* Bytes of an operation in a message. */
 double dlab_crdt_operation_bytes(const dlab_crdt_system *c, const dlab_crdt_op *op);
 
-/* Bytes of all that a replica keeps, of which *payload are elements that users see. */
+/* Bytes that a replica stores. The bytes of visible elements are added to *payload. */
 double dlab_crdt_kept_bytes(const dlab_crdt_system *c, const dlab_crdt *s, uint32_t self, double *payload);
 
-/* For an explorer. It points into itself, so it must not be moved. */
+/* The data type as a search target. It points into itself, so it must not be moved. */
 typedef struct dlab_crdt_search_target {
     dlab_subject target;
     dlab_crdt_system system;

@@ -1,10 +1,13 @@
 /* See crdt_replica.h. The data types: operations, merging, what users see. */
+#include "engine/containers/bisect.h"
+#include "engine/containers/heap.h"
 #include "models/replication/crdt_replica/crdt_replica.h"
 
-/* Far above what can be counted. The planted bug that adds counts doubles them at each merge. */
+/* Far above any real count. It prevents overflow with the planted bug that doubles counts at each merge. */
 #define COUNT_MAX (UINT64_C(1) << 52)
 
-/* Is an entry named after the operation that added it? Then a version vector tells if it was ever there. */
+/* Are entries identified by the dot that added them? If so, a version vector tells whether a replica has ever
+ * had an entry. */
 static bool has_dots(const dlab_crdt_system *c)
 {
     return c->p.type == DLAB_CRDT_MV || c->p.type == DLAB_CRDT_OR_SET || c->p.type == DLAB_CRDT_RGA;
@@ -16,13 +19,7 @@ static bool is_counter(const dlab_crdt_system *c) { return c->p.type <= DLAB_CRD
 static uint32_t place_of(const dlab_crdt *s, uint32_t id)
 {
     const dlab_crdt_entry *e = dlab_crdt_entries(s);
-    uint32_t low = 0, high = s->count;
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (e[middle].id < id) low = middle + 1;
-        else high = middle;
-    }
-    return low;
+    return DLAB_FIRST_WHERE(uint32_t, k, 0, s->count, e[k].id >= id);
 }
 
 dlab_crdt_entry *dlab_crdt_find(const dlab_crdt *s, uint32_t id)
@@ -31,7 +28,7 @@ dlab_crdt_entry *dlab_crdt_find(const dlab_crdt *s, uint32_t id)
     return e < dlab_crdt_entries(s) + s->count && e->id == id ? e : NULL;
 }
 
-/* The entry, made if there is none, as changed now. */
+/* Find or insert the entry with this identifier, and mark it as changed. */
 static dlab_crdt_entry *touch(dlab_crdt *s, uint32_t id)
 {
     const uint32_t at = place_of(s, id);
@@ -45,7 +42,7 @@ static dlab_crdt_entry *touch(dlab_crdt *s, uint32_t id)
     return e;
 }
 
-/* Leave out the entries without an identifier. */
+/* Compact the entries, dropping those whose identifier was set to 0. */
 static void close_gaps(dlab_crdt *s)
 {
     dlab_crdt_entry *e = dlab_crdt_entries(s);
@@ -58,23 +55,24 @@ static void close_gaps(dlab_crdt *s)
 
 /* --- Operations */
 
-static void take_away(const dlab_crdt_system *c, dlab_crdt *s, dlab_crdt_entry *e, dlab_dot by)
+static void remove_entry(const dlab_crdt_system *c, dlab_crdt *s, dlab_crdt_entry *e, dlab_dot by)
 {
     if (c->forgets) {
         e->id = 0;
-    } else if (e->removed == 0 || by < e->removed) { /* of several removals, all keep the same one */
+    } else if (e->removed == 0 || by < e->removed) {
+        /* of concurrent removals, every replica keeps the lowest dot */
         e->removed = by;
         e->changed = s->changes;
     }
 }
 
-/* The additions of this element that an operation has seen. */
-static void take_away_seen(const dlab_crdt_system *c, dlab_crdt *s, const dlab_crdt_op *op, bool any)
+/* Remove the additions that the operation has seen: those of its element, or of any element if `any`. */
+static void remove_seen(const dlab_crdt_system *c, dlab_crdt *s, const dlab_crdt_op *op, bool any)
 {
     dlab_crdt_entry *e = dlab_crdt_entries(s);
     for (uint32_t i = 0; i < s->count; i++)
         if ((any || e[i].value == op->value) && (c->bugs.untagged || dlab_dot_in(op->seen, e[i].id)))
-            take_away(c, s, &e[i], op->dot);
+            remove_entry(c, s, &e[i], op->dot);
     if (c->forgets) close_gaps(s);
 }
 
@@ -117,22 +115,23 @@ void dlab_crdt_apply(const dlab_crdt_system *c, dlab_crdt *s, const dlab_crdt_op
         break;
     case DLAB_CRDT_LWW: write_value(c, s, op); break;
     case DLAB_CRDT_MV:
-        take_away_seen(c, s, op, true);
+        remove_seen(c, s, op, true);
         touch(s, op->dot)->value = op->value;
         break;
     case DLAB_CRDT_G_SET:
     case DLAB_CRDT_2P_SET:
         e = touch(s, op->value + 1);
         e->value = op->value;
-        if (removes) take_away(c, s, e, op->dot);
+        if (removes) remove_entry(c, s, e, op->dot);
         break;
     case DLAB_CRDT_OR_SET:
-        if (removes || c->p.gc) take_away_seen(c, s, op, false); /* one addition of an element is enough */
+        /* a new addition supersedes the earlier ones */
+        if (removes || c->p.gc) remove_seen(c, s, op, false);
         if (!removes) touch(s, op->dot)->value = op->value;
         break;
     default:
         e = removes ? dlab_crdt_find(s, op->target) : NULL;
-        if (e != NULL) take_away(c, s, e, op->dot);
+        if (e != NULL) remove_entry(c, s, e, op->dot);
         if (!removes) insert(s, op);
     }
     s->seen[replica] = dlab_dot_number(op->dot);
@@ -141,43 +140,43 @@ void dlab_crdt_apply(const dlab_crdt_system *c, dlab_crdt *s, const dlab_crdt_op
 
 /* --- Merging */
 
-/* The same entry of two replicas; is there anything new in theirs? */
+/* Merge two replicas' versions of one entry into `mine`. Returns whether it changed. */
 static bool join(const dlab_crdt_system *c, dlab_crdt_entry *mine, const dlab_crdt_entry *theirs)
 {
-    bool update = false;
+    bool changed = false;
     if (is_counter(c)) {
-        update = c->bugs.sums || theirs->stamp > mine->stamp;
-        if (update) mine->stamp = theirs->stamp + (c->bugs.sums ? mine->stamp : 0);
+        changed = c->bugs.sums || theirs->stamp > mine->stamp;
+        if (changed) mine->stamp = theirs->stamp + (c->bugs.sums ? mine->stamp : 0);
         if (mine->stamp > COUNT_MAX) mine->stamp = COUNT_MAX;
     } else if (c->p.type == DLAB_CRDT_LWW && wins(c, theirs->stamp, theirs->origin, mine)) {
         *mine = *theirs;
-        update = true;
+        changed = true;
     }
     if (theirs->removed != 0 && (mine->removed == 0 || theirs->removed < mine->removed)) {
         mine->removed = theirs->removed;
-        update = true;
+        changed = true;
     }
-    return update;
+    return changed;
 }
 
-/* The planted bug: an element that was removed there is removed here, whoever added it. */
-static bool remove_by_name(dlab_crdt *s, const dlab_crdt_entry *theirs, uint32_t count)
+/* The planted bug: an element that the other replica removed is removed here too, whoever added it. */
+static bool remove_by_value(dlab_crdt *s, const dlab_crdt_entry *theirs, uint32_t count)
 {
     dlab_crdt_entry *e = dlab_crdt_entries(s);
-    bool update = false;
+    bool changed = false;
     for (uint32_t k = 0; k < count; k++) {
         const dlab_crdt_entry *mine = dlab_crdt_find(s, theirs[k].id);
         if (theirs[k].removed == 0 || (mine != NULL && mine->removed != 0)) continue;
         for (uint32_t i = 0; i < s->count; i++)
             if (e[i].value == theirs[k].value && e[i].removed == 0) {
                 e[i].removed = theirs[k].removed;
-                update = true;
+                changed = true;
             }
     }
-    return update;
+    return changed;
 }
 
-/* What the other one has seen and does not have, it has removed. */
+/* Drop the entries that the other replica has seen but does not hold: it must have removed them. */
 static bool drop_missing(const dlab_crdt_system *c, dlab_crdt *s, const uint32_t *seen,
                          const dlab_crdt_entry *theirs, uint32_t count)
 {
@@ -192,26 +191,27 @@ static bool drop_missing(const dlab_crdt_system *c, dlab_crdt *s, const uint32_t
     return s->count < before;
 }
 
-/* Is this entry, which is not here, new? Else it was here and has gone. */
+/* Is this absent entry new to the replica? If not, the replica had it and has dropped it. */
 static bool is_new(const dlab_crdt_system *c, const dlab_crdt *s, const dlab_crdt_entry *e)
 {
     return !has_dots(c) || !dlab_dot_in(s->seen, e->id);
 }
 
-/* Join the entries that both have, count those that are new, then put these into their places, last first. */
+/* Merge the entries that both replicas have and count the new ones, then insert those from the back. Returns
+ * whether anything changed. */
 static bool join_entries(const dlab_crdt_system *c, dlab_crdt *s, const dlab_crdt_entry *theirs,
                          uint32_t count)
 {
     dlab_crdt_entry *e = dlab_crdt_entries(s);
     uint32_t more = 0;
-    bool update = false;
+    bool changed = false;
     for (uint32_t i = 0, k = 0; k < count; k++) {
         while (i < s->count && e[i].id < theirs[k].id) i++;
         if (i == s->count || e[i].id != theirs[k].id) {
             more += is_new(c, s, &theirs[k]);
         } else if (join(c, &e[i], &theirs[k])) {
             e[i].changed = s->changes;
-            update = true;
+            changed = true;
         }
     }
     uint32_t i = s->count, k = count;
@@ -222,34 +222,35 @@ static bool join_entries(const dlab_crdt_system *c, dlab_crdt *s, const dlab_crd
         e[--to] = theirs[k - 1];
         e[to].changed = s->changes;
         more--;
-        update = true;
+        changed = true;
     }
-    return update;
+    return changed;
 }
 
 bool dlab_crdt_merge(const dlab_crdt_system *c, dlab_crdt *s, const uint32_t *seen,
                      const dlab_crdt_entry *entries, uint32_t count, bool whole)
 {
-    bool update = false;
+    bool changed = false;
     s->changes++;
     if (c->bugs.untagged && !c->forgets && c->p.type == DLAB_CRDT_OR_SET)
-        update = remove_by_name(s, entries, count);
-    if (c->forgets && whole) update |= drop_missing(c, s, seen, entries, count);
-    update |= join_entries(c, s, entries, count);
+        changed = remove_by_value(s, entries, count);
+    if (c->forgets && whole) changed |= drop_missing(c, s, seen, entries, count);
+    changed |= join_entries(c, s, entries, count);
     for (uint32_t r = 0; r < c->replicas; r++) {
-        update |= seen[r] > s->seen[r];
+        changed |= seen[r] > s->seen[r];
         if (seen[r] > s->seen[r]) s->seen[r] = seen[r];
     }
     for (uint32_t k = 0; k < count && c->p.type == DLAB_CRDT_RGA; k++)
         if (entries[k].stamp > s->stamp) s->stamp = entries[k].stamp;
-    if (!update) s->changes--;
-    return update;
+    if (!changed) s->changes--;
+    return changed;
 }
 
 /* --- Tombstones */
 
-/* Everybody has seen the removal, and nothing that they did before it is still on its way. */
-static bool is_settled(const dlab_crdt_system *c, const dlab_crdt *s, uint32_t self, dlab_dot removal)
+/* Is the removal causally stable? Every replica has seen it, and all their earlier operations have arrived
+ * here. */
+static bool is_stable(const dlab_crdt_system *c, const dlab_crdt *s, uint32_t self, dlab_dot removal)
 {
     for (uint32_t r = 0; r < c->replicas; r++)
         if (r != self && (!dlab_dot_in(s->known[r], removal) || s->known[r][r] > s->seen[r])) return false;
@@ -260,7 +261,7 @@ void dlab_crdt_collect(const dlab_crdt_system *c, dlab_crdt *s, uint32_t self)
 {
     dlab_crdt_entry *e = dlab_crdt_entries(s);
     if (!c->p.gc || c->forgets || !has_dots(c)) return;
-    /* In a text, somebody may stand behind the tombstone. */
+    /* An rga keeps a tombstone while another character has it as origin. */
     for (uint32_t i = 0; i < s->count; i++) e[i].needed = 0;
     for (uint32_t i = 0; i < s->count && c->p.type == DLAB_CRDT_RGA; i++) {
         dlab_crdt_entry *left = e[i].origin != 0 ? dlab_crdt_find(s, e[i].origin) : NULL;
@@ -268,7 +269,7 @@ void dlab_crdt_collect(const dlab_crdt_system *c, dlab_crdt *s, uint32_t self)
     }
     bool gaps = false;
     for (uint32_t i = 0; i < s->count; i++) {
-        const bool goes = e[i].removed != 0 && e[i].needed == 0 && is_settled(c, s, self, e[i].removed);
+        const bool goes = e[i].removed != 0 && e[i].needed == 0 && is_stable(c, s, self, e[i].removed);
         e[i].needed = 0;
         gaps |= goes;
         if (goes) e[i].id = 0;
@@ -315,39 +316,29 @@ int64_t dlab_crdt_rights(const dlab_crdt_system *c, const dlab_crdt *s, uint32_t
     return rights;
 }
 
-/* Sort numbers of entries by (Lamport time, identifier): a heap, in place. */
-static void sift(const dlab_crdt_entry *e, uint32_t *heap, uint32_t root, uint32_t count)
+/* Does entry a come after entry b, by Lamport time and then identifier? */
+static bool is_younger(const dlab_crdt_entry *e, const uint32_t *a, const uint32_t *b)
 {
-#define LATER(a, b) (e[a].stamp != e[b].stamp ? e[a].stamp > e[b].stamp : e[a].id > e[b].id)
-    for (uint32_t child = 2 * root + 1; child < count; child = 2 * root + 1) {
-        if (child + 1 < count && LATER(heap[child + 1], heap[child])) child++;
-        if (!LATER(heap[child], heap[root])) return;
-        const uint32_t moved = heap[root];
-        heap[root] = heap[child];
-        heap[child] = moved;
-        root = child;
-    }
-#undef LATER
+    return e[*a].stamp != e[*b].stamp ? e[*a].stamp > e[*b].stamp : e[*a].id > e[*b].id;
 }
 
+DLAB_DEFINE_OWNED_HEAP(age_heap, uint32_t, const dlab_crdt_entry *, is_younger, DLAB_UNTRACKED);
+
+/* Heapsort the indexes of the entries, oldest first. */
 static void sort_by_age(const dlab_crdt_entry *e, uint32_t *heap, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) heap[i] = i;
-    for (uint32_t i = count / 2; i-- > 0;) sift(e, heap, i, count);
-    for (uint32_t end = count; end-- > 1;) {
-        const uint32_t last = heap[0];
-        heap[0] = heap[end];
-        heap[end] = last;
-        sift(e, heap, 0, end);
-    }
+    age_heap_build(e, heap, count);
+    for (uint32_t size = count; size > 1; size--) heap[size - 1] = age_heap_pop(e, heap, size);
 }
 
-/* From the oldest character to the youngest, each goes directly behind the one on its left: of two with the
- * same neighbour, the younger one stands first. */
+/* For an rga, characters are linked in from the oldest to the youngest, each directly after its origin. So of
+ * two characters with the same origin, the younger comes first. */
 uint32_t dlab_crdt_read(const dlab_crdt_system *c, const dlab_crdt *s, uint32_t *order, uint32_t *scratch)
 {
     const dlab_crdt_entry *e = dlab_crdt_entries(s);
-    uint32_t *by_age = scratch, *next = scratch + s->count, visible = 0; /* next[0]: the first one */
+    /* next is a linked list of indexes plus one, with its head in next[0] */
+    uint32_t *by_age = scratch, *next = scratch + s->count, visible = 0;
     if (c->p.type != DLAB_CRDT_RGA) {
         for (uint32_t i = 0; i < s->count; i++)
             if (e[i].removed == 0) order[visible++] = i;

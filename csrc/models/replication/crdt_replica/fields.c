@@ -1,4 +1,4 @@
-/* See crdt_replica.h: parameters, names, and how many bytes things take. */
+/* See crdt_replica.h. Parameters, trace labels, and encoded sizes. */
 #include <distlab/vocabulary.h>
 
 #include "models/replication/crdt_replica/crdt_replica.h"
@@ -53,24 +53,30 @@ const dlab_trace_schema dlab_crdt_schema = { .messages = DLAB_LABELS(DLAB_CRDT_M
                                              .roles = (const char *const[]){ "replica", NULL },
                                              .invariants = DLAB_NAMES(DLAB_CRDT_INVARIANTS) };
 
-enum { DOT = 12, NUMBER = 8 }; /* bytes: a replica (8) with the number of its operation; a count, a time */
+enum { DOT = 12, NUMBER = 8 }; /* bytes of a dot (8 of them for the replica), and of a count or time */
 
 double dlab_crdt_bytes(const dlab_crdt_system *c, const dlab_crdt_entry *entries, uint32_t count,
                        double *payload)
 {
     const double size = c->p.write_size;
-    /* Of an entry: a visible one, and what is left of a removed one. */
+    /* Bytes of a visible entry, of a tombstone, and of the user's data in a visible entry. */
     double visible = size, removed = 0, useful = size;
     switch (c->p.type) {
     case DLAB_CRDT_G_COUNTER:
     case DLAB_CRDT_PN_COUNTER:
-    case DLAB_CRDT_BOUNDED: visible = DOT - 4 + NUMBER, useful = 0; break;
+    case DLAB_CRDT_BOUNDED:
+        visible = DOT - 4 + NUMBER;
+        useful = 0;
+        break;
     case DLAB_CRDT_LWW: visible = size + NUMBER + DOT; break;
     case DLAB_CRDT_MV: visible = size + DOT; break;
     case DLAB_CRDT_G_SET: break;
-    case DLAB_CRDT_2P_SET: removed = 2 * size; break; /* it is in both sets */
-    case DLAB_CRDT_OR_SET: visible = size + DOT, removed = DOT; break;
-    default: visible = size + 2 * DOT, removed = 2 * DOT;
+    case DLAB_CRDT_2P_SET: removed = 2 * size; break; /* in the sets of added and of removed elements */
+    case DLAB_CRDT_OR_SET:
+        visible = size + DOT;
+        removed = DOT;
+        break;
+    default: visible = size + 2 * DOT; removed = 2 * DOT;
     }
     double tombstones = 0;
     for (uint32_t i = 0; i < count; i++) tombstones += entries[i].removed != 0;
@@ -88,7 +94,7 @@ double dlab_crdt_vector_bytes(const dlab_crdt_system *c)
 double dlab_crdt_operation_bytes(const dlab_crdt_system *c, const dlab_crdt_op *op)
 {
     const bool removes = op->kind == DLAB_CRDT_REMOVE;
-    double size = 1 + DOT; /* what it does, and its name */
+    double size = 1 + DOT; /* kind and dot */
     switch (c->p.type) {
     case DLAB_CRDT_G_COUNTER:
     case DLAB_CRDT_PN_COUNTER: return size;
@@ -99,5 +105,5 @@ double dlab_crdt_operation_bytes(const dlab_crdt_system *c, const dlab_crdt_op *
     case DLAB_CRDT_RGA: size += DOT + (removes ? 0 : c->p.write_size); break;
     default: size += c->p.write_size;
     }
-    return size + (double)c->replicas * DOT; /* what it has seen */
+    return size + (double)c->replicas * DOT; /* its version vector */
 }

@@ -31,7 +31,7 @@ typedef struct params {
     dlab_crdt_users users;
     dlab_distribution delay;
     int32_t ordering;
-    dlab_network network; /* all but these */
+    dlab_network network; /* its delay and ordering are replaced by the two above */
     dlab_clocks clocks;
     dlab_fault_rates rates;
     dlab_ref faults;
@@ -72,7 +72,7 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-static dlab_trial_params around_of(const params *p)
+static dlab_trial_params trial_params_of(const params *p)
 {
     dlab_network network = p->network;
     network.delay = p->delay;
@@ -98,14 +98,14 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_trial_params around = around_of(p);
+    dlab_trial_params trial_params = trial_params_of(p);
     dlab_crdt_system system = system_of(p);
-    system.crashes = dlab_trial_has_crashes(&around, ctx->pool);
+    system.crashes = dlab_trial_has_crashes(&trial_params, ctx->pool);
     const dlab_core core = dlab_crdt_core(&system);
     dlab_crdt_monitor monitor = { .p = &p->users, .system = &system, .m = &m->seen };
     if (dlab_crdt_monitor_open(&monitor, ctx)) return ctx->err.code;
-    around.duration = dlab_crdt_last_time(&p->users, &system, ctx) + 1e-6;
-    dlab_trial trial = { .params = &around,
+    trial_params.duration = dlab_crdt_last_time(&p->users, &system, ctx) + 1e-6;
+    dlab_trial trial = { .params = &trial_params,
                          .core = &core,
                          .servers = system.replicas,
                          .linearizable = -1,
@@ -125,17 +125,17 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    const dlab_trial_params around = around_of(p);
+    const dlab_trial_params trial_params = trial_params_of(p);
     if (p->users.write_rate <= 0)
         return dlab_fail(err, DLAB_EINVAL,
                          "write_rate = 0: the %lld operations would never come; set ops instead",
                          (long long)p->users.ops);
-    if (!dlab_trial_keeps_disks(&around, NULL, pool))
+    if (!dlab_trial_keeps_disks(&trial_params, NULL, pool))
         return dlab_fail(
             err, DLAB_EINVAL,
             "replicas must not lose their disks: a replica that forgets its own operations would "
             "name new ones like old ones");
-    return dlab_trial_check(&around, p->data.replicas, p->data.replicas, pool, err);
+    return dlab_trial_check(&trial_params, p->data.replicas, p->data.replicas, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -156,12 +156,12 @@ static double steps(const void *params_, const dlab_pool *pool)
     return (2 * ops + syncs * n * (2 * n - 1)) * (1 + ops / 400);
 }
 
-/* --- The second witness: entries that no garbage collection removes are those that were ever added */
+/* --- Theory: without garbage collection, a replica keeps every entry that was ever added */
 
 static const char *const theory_columns[] = { "entries", "metadata_bytes", NULL };
 
-/* How many of n equally likely places are taken after some operations, of which a share counts. */
-static double taken(double n, double share, double operations)
+/* The expected number of n equally likely slots that are hit, if a share of the operations hits one each. */
+static double slots_hit(double n, double share, double operations)
 {
     return n * -expm1(operations * log1p(-share / n));
 }
@@ -169,7 +169,7 @@ static double taken(double n, double share, double operations)
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_trial_params around = around_of(p);
+    const dlab_trial_params trial_params = trial_params_of(p);
     const dlab_crdt_users *u = &p->users;
     const double n = (double)p->data.replicas, ops = (double)u->ops, adds = 1 - u->remove_fraction;
     const double settling = 4 * (p->data.propagation_interval + dlab_distribution_mean(&p->delay, ctx->pool));
@@ -177,7 +177,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     double entries = NAN, each = NAN;
     values[0] = values[1] = NAN;
     if (!dlab_assume(
-            ctx, dlab_trial_is_quiet(&around), NULL,
+            ctx, dlab_trial_is_quiet(&trial_params), NULL,
             "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth") ||
         !dlab_assume(ctx, !p->data.gc && p->bug == BUG_NONE, NULL, "no garbage collection or bug") ||
         !dlab_assume(ctx, settles, NULL, "a constant delay, and a heal_time in which the replicas converge"))
@@ -187,23 +187,35 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         "a counter whose stock cannot run out, a last-writer-wins register, a grow-only set (for entries "
         "also a two-phase set) with zipf = 0, an observed-remove set that does not send operations, or RGA");
     switch (p->data.type) {
-    case DLAB_CRDT_G_COUNTER: entries = taken(n, adds, ops), each = 16; break;
-    case DLAB_CRDT_PN_COUNTER: /* a stock that may run out has no formula */
-        entries = p->data.stock < u->ops ? NAN : taken(n, adds, ops) + taken(n, 1 - adds, ops), each = 16;
+    case DLAB_CRDT_G_COUNTER:
+        entries = slots_hit(n, adds, ops);
+        each = 16;
         break;
-    case DLAB_CRDT_LWW: entries = 1, each = 20; break;
+    case DLAB_CRDT_PN_COUNTER: /* a stock that may run out has no formula */
+        entries = p->data.stock < u->ops ? NAN : slots_hit(n, adds, ops) + slots_hit(n, 1 - adds, ops);
+        each = 16;
+        break;
+    case DLAB_CRDT_LWW:
+        entries = 1;
+        each = 20;
+        break;
     case DLAB_CRDT_G_SET:
     case DLAB_CRDT_2P_SET: {
         dlab_zipf popularity;
         if (dlab_zipf_init(&popularity, u->keys, u->zipf, &ctx->err)) return ctx->err.code;
-        entries = u->zipf == 0 ? taken((double)u->keys, adds, ops) : NAN;
+        entries = u->zipf == 0 ? slots_hit((double)u->keys, adds, ops) : NAN;
         each = p->data.type == DLAB_CRDT_G_SET ? 0 : NAN;
         break;
     }
     case DLAB_CRDT_OR_SET:
-        if (p->data.propagation != DLAB_CRDT_OPERATIONS) entries = adds * ops, each = 12;
+        if (p->data.propagation == DLAB_CRDT_OPERATIONS) break;
+        entries = adds * ops;
+        each = 12;
         break;
-    case DLAB_CRDT_RGA: entries = adds * ops, each = 24; break;
+    case DLAB_CRDT_RGA:
+        entries = adds * ops;
+        each = 24;
+        break;
     default: break;
     }
     const double vector = p->data.propagation == DLAB_CRDT_STATE ? 0 : 12 * n;
@@ -212,7 +224,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-/* --- For an explorer */
+/* --- Search */
 
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {

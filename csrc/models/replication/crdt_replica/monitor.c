@@ -1,9 +1,10 @@
-/* See monitor.h. */
+/* See monitor.h. Issues the users' operations, measures the replicas' size, and counts lost operations. */
 #include <math.h>
 #include <stdlib.h>
 
 #include <distlab/vocabulary.h>
 
+#include "engine/containers/bisect.h"
 #include "models/replication/crdt_replica/monitor.h"
 
 enum { EVENT_ASK = DLAB_EVENT_MODEL };
@@ -109,7 +110,7 @@ double dlab_crdt_last_time(const dlab_crdt_users *p, const dlab_crdt_system *c, 
     return dlab_seconds(at);
 }
 
-static int plan(dlab_crdt_monitor *x, dlab_world *w)
+static int schedule_next(dlab_crdt_monitor *x, dlab_world *w)
 {
     if (x->asked == x->p->ops) return DLAB_OK;
     return dlab_world_at(w, dlab_world_later(w, dlab_ns(gap(x->p, x->system, &x->gaps))), EVENT_ASK, 0, 0, 0);
@@ -124,9 +125,9 @@ int dlab_crdt_monitor_open(dlab_crdt_monitor *x, dlab_ctx *ctx)
     return dlab_zipf_init(&x->popularity, x->p->keys, x->p->zipf, &ctx->err);
 }
 
-int dlab_crdt_monitor_begin(void *arg, dlab_world *w) { return plan(arg, w); }
+int dlab_crdt_monitor_begin(void *arg, dlab_world *w) { return schedule_next(arg, w); }
 
-/* The mean of all replicas. */
+/* The current size of a replica, averaged over all replicas. */
 static growth_row size_now(const dlab_crdt_monitor *x, const dlab_world *w)
 {
     const dlab_crdt_system *c = x->system;
@@ -164,7 +165,7 @@ int dlab_crdt_monitor_event(void *arg, dlab_world *w, const dlab_event *event)
     if (dlab_world_request(w, replica, x->last_at, 0, removes ? DLAB_CRDT_REMOVE : DLAB_CRDT_ADD, element,
                            where))
         return w->ctx->err.code;
-    return plan(x, w);
+    return schedule_next(x, w);
 }
 
 int dlab_crdt_monitor_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
@@ -182,8 +183,8 @@ int dlab_crdt_monitor_output(void *arg, dlab_world *w, uint32_t node, const dlab
     const bool has_stock = type == DLAB_CRDT_PN_COUNTER || type == DLAB_CRDT_BOUNDED;
     if (has_stock && missing > x->m->oversold) x->m->oversold = missing;
     dlab_crdt_intent *i = &x->intents[x->intent_count++];
-    *i = (dlab_crdt_intent){ .element = o->message.a,
-                             .dot = (dlab_dot)o->message.b,
+    *i = (dlab_crdt_intent){ .element = message_element(&o->message),
+                             .dot = output_dot(&o->message),
                              .removes = what == DLAB_CRDT_REMOVED };
     memcpy(i->seen, s->seen, sizeof i->seen);
     i->seen[node] = dlab_dot_number(i->dot) - 1;
@@ -204,7 +205,7 @@ bool dlab_crdt_monitor_after(void *arg, dlab_world *w)
     return false;
 }
 
-/* --- What became of it all */
+/* --- Lost operations */
 
 static int by_element(const void *a_, const void *b_)
 {
@@ -227,27 +228,24 @@ static bool is_visible(const dlab_crdt_system *c, const dlab_crdt *s, const dlab
     return false;
 }
 
-/* Writes that are gone and that nobody replaced: each write says which one it found. */
-static void check_last_writer(dlab_crdt_monitor *x, const dlab_crdt *s)
+/* Count the lost writes of an lww_register: those that are not visible and that no write replaced. The
+ * `element` of an intent is the write that it replaced, and the intents are sorted by it. */
+static void count_lost_writes(dlab_crdt_monitor *x, const dlab_crdt *s)
 {
     const dlab_crdt_intent *all = x->intents;
     for (uint32_t k = 0; k < x->intent_count; k++) {
         if (!dlab_dot_in(s->seen, all[k].dot) || is_visible(x->system, s, &all[k])) continue;
-        uint32_t low = 0, high = x->intent_count;
-        while (low < high) {
-            const uint32_t middle = low + (high - low) / 2;
-            if (all[middle].element < all[k].dot) low = middle + 1;
-            else high = middle;
-        }
+        const uint32_t low = DLAB_FIRST_WHERE(uint32_t, i, 0, x->intent_count, all[i].element >= all[k].dot);
         x->m->lost_adds += low == x->intent_count || all[low].element != all[k].dot;
     }
 }
 
-/* The operations on one element, or all writes of a register that keeps concurrent ones. */
-static void monitor_check(dlab_crdt_monitor *x, const dlab_crdt *s, const dlab_crdt_intent *first,
-                          uint32_t count)
+/* Count the lost operations among those on one element, or among all writes of an mv_register. */
+static void count_lost(dlab_crdt_monitor *x, const dlab_crdt *s, const dlab_crdt_intent *first,
+                       uint32_t count)
 {
-    uint32_t seen[2][DLAB_CRDT_REPLICAS_MAX] = { { 0 } }; /* by additions, by removals */
+    /* what the additions, and the removals, have seen */
+    uint32_t seen[2][DLAB_CRDT_REPLICAS_MAX] = { { 0 } };
     const int32_t type = x->system->p.type;
     const bool is_register = type == DLAB_CRDT_MV;
     bool visible = is_visible(x->system, s, first);
@@ -264,7 +262,7 @@ static void monitor_check(dlab_crdt_monitor *x, const dlab_crdt *s, const dlab_c
     }
 }
 
-static int tell_content(const dlab_crdt_monitor *x, dlab_world *w)
+static int emit_content(const dlab_crdt_monitor *x, dlab_world *w)
 {
     const dlab_crdt *s = dlab_world_state(w, 0);
     const dlab_crdt_entry *e = dlab_crdt_entries(s);
@@ -304,15 +302,15 @@ int dlab_crdt_monitor_end(dlab_crdt_monitor *x, dlab_world *w)
     m->bytes = (double)w->net.bytes;
     m->lost_removes = x->refused;
     if (!is_register) qsort(x->intents, x->intent_count, sizeof *x->intents, by_element);
-    if (type == DLAB_CRDT_LWW) check_last_writer(x, s);
+    if (type == DLAB_CRDT_LWW) count_lost_writes(x, s);
     for (uint32_t i = 0, end; i < x->intent_count && type > DLAB_CRDT_LWW; i = end) {
         for (end = i + 1; end < x->intent_count; end++)
             if (!is_register && x->intents[end].element != x->intents[i].element) break;
-        monitor_check(x, s, &x->intents[i], end - i);
+        count_lost(x, s, &x->intents[i], end - i);
     }
     m->lost_fraction =
         (dlab_ratio){ (double)(m->lost_adds + m->lost_removes), (double)(x->intent_count + x->refused) };
     if (dlab_wants(w->ctx, DLAB_CRDT_GROWTH_TABLE) && dlab_emit(w->ctx, DLAB_CRDT_GROWTH_TABLE, &size))
         return w->ctx->err.code;
-    return dlab_wants(w->ctx, DLAB_CRDT_CONTENT_TABLE) ? tell_content(x, w) : DLAB_OK;
+    return dlab_wants(w->ctx, DLAB_CRDT_CONTENT_TABLE) ? emit_content(x, w) : DLAB_OK;
 }

@@ -34,7 +34,7 @@ typedef struct dlab_crdt_intent {
     uint32_t element;
     dlab_dot dot;
     bool removes;
-    uint32_t seen[DLAB_CRDT_REPLICAS_MAX]; /* before it */
+    uint32_t seen[DLAB_CRDT_REPLICAS_MAX]; /* the replica's version vector before the operation */
 } dlab_crdt_intent;
 
 typedef struct dlab_crdt_monitor {
@@ -43,18 +43,18 @@ typedef struct dlab_crdt_monitor {
     dlab_crdt_metrics *m;
     dlab_zipf popularity;
     dlab_rng gaps;
-    int64_t asked, refused, taken; /* taken: from a stock, less what was put back */
+    int64_t asked, refused, taken; /* taken: decrements minus increments of a stock */
     int64_t last_at;               /* ns: the last operation */
     dlab_crdt_intent *intents;
     uint32_t intent_count;
 } dlab_crdt_monitor;
 
-/* When the last operation is asked for, in s: the same times as in the run. */
+/* The time of the last operation, in s. It draws the same gaps as the run. */
 double dlab_crdt_last_time(const dlab_crdt_users *p, const dlab_crdt_system *c, dlab_ctx *ctx);
 
 int dlab_crdt_monitor_open(dlab_crdt_monitor *x, dlab_ctx *ctx);
 
-/* Hooks of a trial, with the watch as their arg. */
+/* Hooks of the trial, with the monitor as their `arg`. */
 int dlab_crdt_monitor_begin(void *arg, dlab_world *w);
 int dlab_crdt_monitor_event(void *arg, dlab_world *w, const dlab_event *event);
 int dlab_crdt_monitor_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);

@@ -1,25 +1,27 @@
-/* See leader_follower_store.h. An application: it sends what its sessions ask for, and remembers who leads.
+/* See leader_follower_store.h. An application sends the requests of its sessions, and remembers which server
+ * leads.
  *
- * A session writes a key, waits for the acknowledgement, thinks, and reads the key again; or it only reads.
- * An operation that is refused goes to another server, one without a reply is given up, and nobody knows what
- * became of it. */
+ * A session writes a key, waits for the acknowledgement, thinks, and reads the key again; or it only reads. A
+ * refused operation is retried at another server. One without a reply times out, and its outcome is
+ * unknown. */
+#include "engine/containers/pool.h"
 #include "models/replication/leader_follower_store/internal.h"
 
-typedef struct turn { /* one step of one application */
+typedef struct application_context { /* one step of one application */
     const dlab_leader_follower_store *c;
     leader_follower_application *a;
     const dlab_input *in;
     dlab_outputs *out;
-} turn;
+} application_context;
 
-/* --- Whom to ask */
+/* --- Choosing a server */
 
-static uint32_t draw_server(const turn *t, uint32_t servers)
+static uint32_t draw_server(const application_context *t, uint32_t servers)
 {
     return (uint32_t)dlab_rng_below(t->in->rng, servers);
 }
 
-static uint32_t choose_reader(const turn *t, const leader_follower_session *s)
+static uint32_t choose_reader(const application_context *t, const leader_follower_session *s)
 {
     const uint32_t copies = t->c->copies, leader = t->a->leader;
     switch (t->c->p.read_routing) {
@@ -38,41 +40,42 @@ static uint32_t choose_reader(const turn *t, const leader_follower_session *s)
     }
 }
 
-/* The newest position that the session has seen goes with its reads. */
+/* The token for the session's reads: the newest version that it has written or read. 0 without token
+ * routing. */
 static uint64_t token_of(const dlab_leader_follower_store *c, const leader_follower_session *s)
 {
     if (c->p.read_routing != DLAB_LEADER_FOLLOWER_STORE_READ_TOKEN) return 0;
     return s->own > s->seen ? s->own : s->seen;
 }
 
-static void ask(const turn *t, uint32_t slot)
+static void send_request(const application_context *t, uint32_t slot)
 {
     const leader_follower_session *s = &t->a->sessions[slot];
     const dlab_leader_follower_store_params *p = &t->c->p;
-    leader_follower_about about = { .session = slot,
-                                    .sequence = s->sequence,
-                                    .epoch = (p->fencing & DLAB_LEADER_FOLLOWER_STORE_BY_TOKEN) != 0
-                                                 ? t->a->epoch
-                                                 : 0,
-                                    .leader = t->a->leader + 1 };
+    leader_follower_header header = { .session = slot,
+                                      .sequence = s->sequence,
+                                      .epoch = (p->fencing & DLAB_LEADER_FOLLOWER_STORE_BY_TOKEN) != 0
+                                                   ? t->a->epoch
+                                                   : 0,
+                                      .leader = t->a->leader + 1 };
     if (s->kind == DLAB_CLIENT_WRITE) {
-        dlab_send(t->out, s->server, DLAB_LEADER_FOLLOWER_STORE_WRITE, s->key, s->value, &about,
-                  sizeof about);
+        dlab_send(t->out, s->server, DLAB_LEADER_FOLLOWER_STORE_WRITE, s->key, s->value, &header,
+                  sizeof header);
         return;
     }
     if (p->read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_LEADER || s->asks_leader)
-        about.fresh = LEADER_FOLLOWER_OF_LEADER;
+        header.fresh = LEADER_FOLLOWER_OF_LEADER;
     else if (p->read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_BOUNDED)
-        about.fresh = LEADER_FOLLOWER_BOUNDED;
+        header.fresh = LEADER_FOLLOWER_BOUNDED;
     const uint64_t token = token_of(t->c, s);
-    about.of = (uint32_t)(token >> 32);
-    dlab_send(t->out, s->server, DLAB_LEADER_FOLLOWER_STORE_READ, s->key, token & UINT32_MAX, &about,
-              sizeof about);
+    header.of = version_epoch(token);
+    dlab_send(t->out, s->server, DLAB_LEADER_FOLLOWER_STORE_READ, s->key, version_position(token), &header,
+              sizeof header);
 }
 
 /* --- Sessions */
 
-static void application_begin(const turn *t, uint32_t slot, uint32_t kind, uint32_t server)
+static void begin_operation(const application_context *t, uint32_t slot, uint32_t kind, uint32_t server)
 {
     leader_follower_session *s = &t->a->sessions[slot];
     s->kind = kind;
@@ -82,35 +85,34 @@ static void application_begin(const turn *t, uint32_t slot, uint32_t kind, uint3
     s->server = server;
     s->tries = s->asks_leader = s->failed = 0;
     dlab_remark(t->out, DLAB_LEADER_FOLLOWER_STORE_INVOKES, slot, kind == DLAB_CLIENT_WRITE ? s->value : 0);
-    ask(t, slot);
+    send_request(t, slot);
     if (!t->c->by_hand)
         dlab_set_timer_for(t->out, DLAB_LEADER_FOLLOWER_STORE_GIVE_UP, slot + 1, t->c->give_up_ns,
                            t->c->give_up_ns);
 }
 
-static void end(const turn *t, uint32_t slot)
+static void end_session(const application_context *t, uint32_t slot)
 {
     leader_follower_session *s = &t->a->sessions[slot];
     s->waiting = 0;
-    s->next = t->a->free;
-    t->a->free = slot + 1;
+    dlab_free_list_push(&t->a->free, t->a->sessions, next, slot);
 }
 
-/* Something else, some time later; or nothing more. */
-static void go_on(const turn *t, uint32_t slot, const dlab_sampler *pause)
+/* Schedule the session's next read after a pause, or end the session if it has no reads left. */
+static void continue_session(const application_context *t, uint32_t slot, const dlab_sampler *pause)
 {
     const leader_follower_session *s = &t->a->sessions[slot];
     if (t->c->by_hand) return;
     if (s->left == 0) {
-        end(t, slot);
+        end_session(t, slot);
         return;
     }
     const int64_t ns = pause != NULL ? dlab_sample_wait(pause, t->in->rng) : 0;
     dlab_set_timer_for(t->out, DLAB_LEADER_FOLLOWER_STORE_THINK, slot + 1, ns, ns);
 }
 
-/* A new session, which writes first if it has a value. */
-static void open_session(const turn *t, uint32_t key, uint32_t value)
+/* Start a session. It begins with a write unless `value` is 0. */
+static void open_session(const application_context *t, uint32_t key, uint32_t value)
 {
     leader_follower_application *a = t->a;
     const bool writes = value != 0;
@@ -118,9 +120,8 @@ static void open_session(const turn *t, uint32_t key, uint32_t value)
         a->full++;
         return;
     }
-    const uint32_t slot = a->free != 0 ? a->free - 1 : a->used++;
+    const uint32_t slot = a->free != 0 ? dlab_free_list_pop(&a->free, a->sessions, next) : a->used++;
     leader_follower_session *s = &a->sessions[slot];
-    if (a->free != 0) a->free = s->next;
     const uint32_t sequence = s->sequence;
     *s = (leader_follower_session){
         .sequence = sequence, .key = key, .value = value, .left = (uint32_t)t->c->p.reads
@@ -129,50 +130,51 @@ static void open_session(const turn *t, uint32_t key, uint32_t value)
         t->c->p.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_IN_TURN)
         s->home = draw_server(t, t->c->copies);
     if (!writes && s->left == 0) s->left = 1;
-    application_begin(t, slot, writes ? DLAB_CLIENT_WRITE : DLAB_CLIENT_READ,
-                      writes ? a->leader : choose_reader(t, s));
+    begin_operation(t, slot, writes ? DLAB_CLIENT_WRITE : DLAB_CLIENT_READ,
+                    writes ? a->leader : choose_reader(t, s));
     s->left -= !writes;
 }
 
-/* An explorer asks the only session. */
-static void take_order(const turn *t, const dlab_message *m)
+/* In a search, the only session carries out each request. */
+static void handle_search_request(const application_context *t, const dlab_message *m)
 {
     leader_follower_application *a = t->a;
     leader_follower_session *s = &a->sessions[0];
     if (s->waiting) return; /* it waits for a reply */
     if (m->kind == DLAB_LEADER_FOLLOWER_STORE_BEGIN_WRITE) {
         s->value = ++a->values;
-        application_begin(t, 0, DLAB_CLIENT_WRITE, a->leader);
+        begin_operation(t, 0, DLAB_CLIENT_WRITE, a->leader);
     } else {
-        application_begin(t, 0, DLAB_CLIENT_READ, m->a);
+        begin_operation(t, 0, DLAB_CLIENT_READ, request_server(m));
     }
 }
 
 /* --- Replies */
 
-/* Applications that take part in fencing move on to the newest leader. */
-static void learn(const turn *t, const leader_follower_about *about)
+/* With fencing tokens, switch to the newest leader that a reply names. */
+static void learn_leader(const application_context *t, const leader_follower_header *header)
 {
-    if ((t->c->p.fencing & DLAB_LEADER_FOLLOWER_STORE_BY_TOKEN) == 0 || about->epoch <= t->a->epoch ||
-        about->leader == 0)
+    if ((t->c->p.fencing & DLAB_LEADER_FOLLOWER_STORE_BY_TOKEN) == 0 || header->epoch <= t->a->epoch ||
+        header->leader == 0)
         return;
-    t->a->epoch = about->epoch;
-    t->a->leader = about->leader - 1;
+    t->a->epoch = header->epoch;
+    t->a->leader = header->leader - 1;
 }
 
-static void take_reply(const turn *t, const dlab_message *m, leader_follower_session *s, uint32_t slot)
+static void take_reply(const application_context *t, const dlab_message *m, leader_follower_session *s,
+                       uint32_t slot)
 {
     const bool wrote = m->kind == DLAB_LEADER_FOLLOWER_STORE_WRITTEN;
     s->failed = m->kind == DLAB_LEADER_FOLLOWER_STORE_GONE;
-    s->answer = m->a;
-    s->version =
-        dlab_leader_follower_store_version(((const leader_follower_about *)m->body)->of, (uint32_t)m->b);
+    s->answer = reply_value(m);
+    s->version = dlab_leader_follower_store_version(((const leader_follower_header *)m->body)->of,
+                                                    message_position(m));
     s->before = s->seen;
-    s->as_of = ((const leader_follower_about *)m->body)->applied;
+    s->as_of = ((const leader_follower_header *)m->body)->applied;
     if (!t->c->by_hand) dlab_cancel_timer_for(t->out, DLAB_LEADER_FOLLOWER_STORE_GIVE_UP, slot + 1);
     if (m->kind == DLAB_LEADER_FOLLOWER_STORE_VALUE && s->version < s->own)
         dlab_apply(t->out, DLAB_LEADER_FOLLOWER_STORE_MISSES, 0, 0);
-    dlab_remark(t->out, DLAB_LEADER_FOLLOWER_STORE_ANSWERED, slot, m->a);
+    dlab_remark(t->out, DLAB_LEADER_FOLLOWER_STORE_ANSWERED, slot, reply_value(m));
     if (wrote) {
         s->own = s->version;
         s->wrote = t->in->now;
@@ -181,39 +183,41 @@ static void take_reply(const turn *t, const dlab_message *m, leader_follower_ses
         s->read++;
     }
     s->waiting = 0;
-    go_on(t, slot, wrote ? t->c->think_time : t->c->read_gap);
+    continue_session(t, slot, wrote ? t->c->think_time : t->c->read_gap);
 }
 
-/* Another server may know more: the one it names first, then one after the other. */
-static void take_refusal(const turn *t, const dlab_message *m, leader_follower_session *s, uint32_t slot)
+/* Retry a refused operation at the leader that the reply names, or else at the next server. Only the first
+ * retry is immediate. */
+static void take_refusal(const application_context *t, const dlab_message *m, leader_follower_session *s,
+                         uint32_t slot)
 {
-    const leader_follower_about *about = m->body;
+    const leader_follower_header *header = m->body;
     leader_follower_application *a = t->a;
     if (a->leader == m->from)
-        a->leader = about->leader != 0 && about->leader - 1 != m->from ? about->leader - 1
-                                                                       : (m->from + 1u) % t->c->copies;
+        a->leader = header->leader != 0 && header->leader - 1 != m->from ? header->leader - 1
+                                                                         : (m->from + 1u) % t->c->copies;
     if (s->kind == DLAB_CLIENT_READ) s->asks_leader = 1;
     s->server = a->leader;
-    if (s->tries++ == 0) ask(t, slot);
+    if (s->tries++ == 0) send_request(t, slot);
     else
         dlab_set_timer_for(t->out, DLAB_LEADER_FOLLOWER_STORE_RETRY, slot + 1, t->c->retry_ns,
                            t->c->retry_ns);
 }
 
-static void application_hear(const turn *t, const dlab_message *m)
+static void handle_reply(const application_context *t, const dlab_message *m)
 {
-    const leader_follower_about *about = m->body;
-    if (about->session >= t->c->slots) return;
-    leader_follower_session *s = &t->a->sessions[about->session];
-    learn(t, about);
-    if (!s->waiting || about->sequence != s->sequence) return; /* nobody waits for it any more */
-    if (m->kind == DLAB_LEADER_FOLLOWER_STORE_REFUSED) take_refusal(t, m, s, about->session);
-    else take_reply(t, m, s, about->session);
+    const leader_follower_header *header = m->body;
+    if (header->session >= t->c->slots) return;
+    leader_follower_session *s = &t->a->sessions[header->session];
+    learn_leader(t, header);
+    if (!s->waiting || header->sequence != s->sequence) return; /* the operation has already ended */
+    if (m->kind == DLAB_LEADER_FOLLOWER_STORE_REFUSED) take_refusal(t, m, s, header->session);
+    else take_reply(t, m, s, header->session);
 }
 
 /* --- Timers */
 
-static void give_up(const turn *t, uint32_t slot)
+static void give_up(const application_context *t, uint32_t slot)
 {
     leader_follower_application *a = t->a;
     leader_follower_session *s = &a->sessions[slot];
@@ -223,21 +227,21 @@ static void give_up(const turn *t, uint32_t slot)
     if (s->home == s->server) s->home = (s->server + 1) % t->c->copies;
     if (s->kind == DLAB_CLIENT_WRITE) s->left = 0; /* its user leaves */
     s->waiting = 0;
-    go_on(t, slot, t->c->read_gap);
+    continue_session(t, slot, t->c->read_gap);
 }
 
-static void application_take_timer(const turn *t)
+static void handle_session_timer(const application_context *t)
 {
     const uint32_t slot = (uint32_t)t->in->ticket - 1;
     leader_follower_session *s = &t->a->sessions[slot];
     switch (t->in->timer) {
     case DLAB_LEADER_FOLLOWER_STORE_THINK:
         s->left--;
-        application_begin(t, slot, DLAB_CLIENT_READ, choose_reader(t, s));
+        begin_operation(t, slot, DLAB_CLIENT_READ, choose_reader(t, s));
         break;
     case DLAB_LEADER_FOLLOWER_STORE_RETRY:
         s->server = t->a->leader;
-        if (s->waiting) ask(t, slot);
+        if (s->waiting) send_request(t, slot);
         break;
     default: give_up(t, slot);
     }
@@ -247,17 +251,17 @@ void dlab_leader_follower_store_application_step(const dlab_leader_follower_stor
                                                  leader_follower_application *a, const dlab_input *in,
                                                  dlab_outputs *out)
 {
-    const turn t = { c, a, in, out };
+    const application_context t = { c, a, in, out };
     (void)node;
     switch (in->kind) {
     case DLAB_ON_START:
         if (a->epoch == 0) a->epoch = c->servers; /* server 0 leads */
         break;
-    case DLAB_ON_MESSAGE: application_hear(&t, in->message); break;
-    case DLAB_ON_TIMER: application_take_timer(&t); break;
+    case DLAB_ON_MESSAGE: handle_reply(&t, in->message); break;
+    case DLAB_ON_TIMER: handle_session_timer(&t); break;
     case DLAB_ON_REQUEST:
-        if (c->by_hand) take_order(&t, in->message);
-        else open_session(&t, in->message->a, (uint32_t)in->message->b);
+        if (c->by_hand) handle_search_request(&t, in->message);
+        else open_session(&t, message_key(in->message), written_value(in->message));
         break;
     default: break;
     }

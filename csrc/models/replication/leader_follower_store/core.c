@@ -1,4 +1,4 @@
-/* See leader_follower_store.h. Names, sizes, which node takes which step, and what must hold. */
+/* See leader_follower_store.h. Trace labels, the dispatch of steps, and the invariants. */
 #include "models/replication/leader_follower_store/internal.h"
 
 const dlab_trace_schema dlab_leader_follower_store_schema = {
@@ -15,16 +15,16 @@ const dlab_trace_schema dlab_leader_follower_store_schema = {
 /* --- The step of a server */
 
 void dlab_leader_follower_store_refuse(const step_context *t, uint32_t node,
-                                       const leader_follower_about *about)
+                                       const leader_follower_header *header)
 {
-    const leader_follower_about body = { .session = about->session,
-                                         .sequence = about->sequence,
-                                         .epoch = t->hard->epoch,
-                                         .leader = t->v->leader };
+    const leader_follower_header body = { .session = header->session,
+                                          .sequence = header->sequence,
+                                          .epoch = t->hard->epoch,
+                                          .leader = t->v->leader };
     dlab_send(t->out, node, DLAB_LEADER_FOLLOWER_STORE_REFUSED, 0, 0, &body, sizeof body);
 }
 
-/* Server 0 leads in the beginning, and all know it. */
+/* Start or restart a server. At the start of a run, every server knows that server 0 leads. */
 static void start(const step_context *t)
 {
     const dlab_leader_follower_store *c = t->c;
@@ -45,32 +45,32 @@ static void start(const step_context *t)
         for (uint32_t i = 0; i < c->servers && t->node == 0; i++)
             leader_follower_peers(t)[i] = (leader_follower_peer){ .attempt = 1, .heard = t->in->now };
     }
-    if (v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING) dlab_leader_follower_store_beat(t);
-    else dlab_leader_follower_store_expect_leader(t);
+    if (v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING) dlab_leader_follower_store_heartbeat(t);
+    else dlab_leader_follower_store_arm_election_timer(t);
 }
 
-static void hear(const step_context *t)
+static void handle_message(const step_context *t)
 {
     if (t->in->message->corrupt) return;
     switch (t->in->message->kind) {
     case DLAB_LEADER_FOLLOWER_STORE_WRITE: dlab_leader_follower_store_take_write(t); break;
     case DLAB_LEADER_FOLLOWER_STORE_READ: dlab_leader_follower_store_take_read(t); break;
-    case DLAB_LEADER_FOLLOWER_STORE_SHIP: dlab_leader_follower_store_hear_log(t); break;
-    case DLAB_LEADER_FOLLOWER_STORE_CONFIRM: dlab_leader_follower_store_hear_confirm(t); break;
-    case DLAB_LEADER_FOLLOWER_STORE_ASK_VOTE: dlab_leader_follower_store_hear_ask(t); break;
-    case DLAB_LEADER_FOLLOWER_STORE_VOTE: dlab_leader_follower_store_hear_vote(t); break;
+    case DLAB_LEADER_FOLLOWER_STORE_SHIP: dlab_leader_follower_store_handle_log(t); break;
+    case DLAB_LEADER_FOLLOWER_STORE_CONFIRM: dlab_leader_follower_store_handle_confirm(t); break;
+    case DLAB_LEADER_FOLLOWER_STORE_ASK_VOTE: dlab_leader_follower_store_handle_vote_request(t); break;
+    case DLAB_LEADER_FOLLOWER_STORE_VOTE: dlab_leader_follower_store_handle_vote(t); break;
     default: break;
     }
 }
 
-static void take_timer(const step_context *t)
+static void handle_timer(const step_context *t)
 {
     switch (t->in->timer) {
-    case DLAB_LEADER_FOLLOWER_STORE_BEAT: dlab_leader_follower_store_beat(t); break;
-    case DLAB_LEADER_FOLLOWER_STORE_ELECTION: dlab_leader_follower_store_stand(t); break;
-    case DLAB_LEADER_FOLLOWER_STORE_WORK: dlab_leader_follower_store_worked(t); break;
+    case DLAB_LEADER_FOLLOWER_STORE_BEAT: dlab_leader_follower_store_heartbeat(t); break;
+    case DLAB_LEADER_FOLLOWER_STORE_ELECTION: dlab_leader_follower_store_election_timeout(t); break;
+    case DLAB_LEADER_FOLLOWER_STORE_WORK: dlab_leader_follower_store_worker_done(t); break;
     case DLAB_LEADER_FOLLOWER_STORE_FLUSH: dlab_leader_follower_store_flush(t); break;
-    case DLAB_LEADER_FOLLOWER_STORE_LAPSE: dlab_leader_follower_store_lapse(t); break;
+    case DLAB_LEADER_FOLLOWER_STORE_LAPSE: dlab_leader_follower_store_ack_timeout(t); break;
     case DLAB_LEADER_FOLLOWER_STORE_GO_ON: dlab_leader_follower_store_advance(t); break;
     case DLAB_LEADER_FOLLOWER_STORE_STALL: dlab_leader_follower_store_stall(t); break;
     default: break;
@@ -90,8 +90,8 @@ void dlab_leader_follower_store_server_step(const dlab_leader_follower_store *c,
                              .out = out };
     switch (in->kind) {
     case DLAB_ON_START: start(&t); break;
-    case DLAB_ON_MESSAGE: hear(&t); break;
-    case DLAB_ON_TIMER: take_timer(&t); break;
+    case DLAB_ON_MESSAGE: handle_message(&t); break;
+    case DLAB_ON_TIMER: handle_timer(&t); break;
     case DLAB_ON_PERSISTED: dlab_leader_follower_store_persisted(&t); break;
     case DLAB_ON_REQUEST:
         if (in->message->kind == DLAB_LEADER_FOLLOWER_STORE_PROMOTE) dlab_leader_follower_store_promote(&t);
@@ -107,13 +107,14 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
     else dlab_leader_follower_store_application_step(c, node, state, in, out);
 }
 
-/* --- What must hold */
+/* --- Invariants */
 
-/* The newest leader, the newest write that was acknowledged, and what is to be looked at. */
+/* What the invariants remember: the newest leader, the version of the newest acknowledged write, and in
+ * `late` that of a write acknowledged by a replaced leader. */
 typedef struct ghost {
     uint32_t epoch, leader; /* node + 1 */
     uint64_t acknowledged, late;
-    uint32_t broken, look; /* broken: a set of invariants */
+    uint32_t broken, must_check; /* a set of invariants; 1 if the leader's log must be checked */
 } ghost;
 
 static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dlab_output *o)
@@ -123,17 +124,17 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
     const dlab_message *m = &o->message;
     switch (m->kind) {
     case DLAB_LEADER_FOLLOWER_STORE_LEADS:
-        if (m->b <= g->epoch) break;
-        g->epoch = (uint32_t)m->b;
+        if (output_epoch(m) <= g->epoch) break;
+        g->epoch = output_epoch(m);
         g->leader = node + 1;
-        g->look = 1;
+        g->must_check = 1;
         break;
     case DLAB_LEADER_FOLLOWER_STORE_ACKNOWLEDGES:
-        if (m->b >= g->epoch) {
-            g->acknowledged = dlab_leader_follower_store_version((uint32_t)m->b, m->a);
-        } else { /* by a leader of the past */
-            g->late = dlab_leader_follower_store_version((uint32_t)m->b, m->a);
-            g->look = 1;
+        if (output_epoch(m) >= g->epoch) {
+            g->acknowledged = dlab_leader_follower_store_version(output_epoch(m), output_position(m));
+        } else { /* acknowledged by a replaced leader */
+            g->late = dlab_leader_follower_store_version(output_epoch(m), output_position(m));
+            g->must_check = 1;
             g->broken |= c->invariants & UINT32_C(1) << DLAB_LEADER_FOLLOWER_STORE_ONE_LEADER;
         }
         break;
@@ -144,30 +145,31 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
     }
 }
 
-/* Logs agree up to the last entry they share, so the newest acknowledged write speaks for all before it. */
+/* Does the server's log hold this version? If it does, it holds all earlier entries too, because logs are
+ * equal up to the last entry that they share. */
 static bool holds(const dlab_leader_follower_store *c, const void *state, uint64_t version)
 {
-    const uint32_t position = (uint32_t)version;
-    return position == 0 ||
-           (position < c->capacity && leader_follower_log_of(state)[position].epoch == version >> 32);
+    const uint32_t position = version_position(version);
+    return position == 0 || (position < c->capacity &&
+                             leader_follower_log_of(state)[position].epoch == version_epoch(version));
 }
 
 /* Each violation counts once. */
-static int core_check(const dlab_core *core, const dlab_view *view)
+static int check_invariants(const dlab_core *core, const dlab_view *view)
 {
     const dlab_leader_follower_store *c = core->config;
     ghost *g = view->ghost;
-    if ((g->look | g->broken) == 0) return -1;
-    /* What a crashed server had in its log is seen when it is back. */
+    if ((g->must_check | g->broken) == 0) return -1;
+    /* The log of a crashed leader is checked when it restarts. */
     const bool sees = g->leader > 0 && view->running[g->leader - 1];
-    if (g->look && sees) {
+    if (g->must_check && sees) {
         const void *state = dlab_view_node(view, g->leader - 1);
         if (!holds(c, state, g->acknowledged) || !holds(c, state, g->late))
             g->broken |= c->invariants & UINT32_C(1) << DLAB_LEADER_FOLLOWER_STORE_KEPT;
     }
     const int broken = g->broken == 0 ? -1 : __builtin_ctz(g->broken);
     g->broken = 0;
-    if (sees) g->look = 0;
+    if (sees) g->must_check = 0;
     if (sees) g->late = 0;
     return broken;
 }
@@ -218,6 +220,7 @@ dlab_core dlab_leader_follower_store_core(const dlab_leader_follower_store *c)
     const uint32_t messages = c->servers * 2 * (LEADER_FOLLOWER_MESSAGES_AT_ONCE + 2);
     const uint32_t outputs = 8 * acks + 2 * c->waits + 64;
     const uint32_t body = (uint32_t)(sizeof(leader_follower_ship) + c->batch * sizeof(leader_follower_entry));
+    /* in a search they persist their state */
     return (dlab_core){ .name = "leader_follower",
                         .config = c,
                         .nodes = c->servers + c->applications,
@@ -226,15 +229,15 @@ dlab_core dlab_leader_follower_store_core(const dlab_leader_follower_store *c)
                         .durable = c->live_offset,
                         .ghost_bytes = sizeof(ghost),
                         .outputs_max = outputs + messages,
-                        .bytes_max = outputs * (uint32_t)sizeof(leader_follower_about) + messages * body,
+                        .bytes_max = outputs * (uint32_t)sizeof(leader_follower_header) + messages * body,
                         .body_max = body,
                         .schema = &dlab_leader_follower_store_schema,
                         .step = step,
                         .observe = observe,
-                        .check = core_check,
+                        .check = check_invariants,
                         .role = role,
                         .lane = lane,
                         .leader = leader,
                         .first_small = c->servers,
-                        .small_bytes = c->by_hand ? 0 : application /* by hand they persist */ };
+                        .small_bytes = c->by_hand ? 0 : application };
 }

@@ -6,7 +6,7 @@
  *   both do so.
  * fencing=lease: a leader serves only while a majority has confirmed it within failover_timeout, counted from
  *   when it asked them; and nobody votes within that time after hearing from a leader.
- * fencing=token: a request from an application that knows a newer leader ends the rule of an older one.
+ * fencing=token: a request from an application that knows a newer leader makes an older leader step down.
  *
  * Epochs of server i are i modulo the number of servers, so no two leaders have the same. A server takes the
  * epoch it stands for only when it has won, so one that was cut off does not disturb the others later. */
@@ -32,15 +32,15 @@ static bool elects(const dlab_leader_follower_store *c)
     return c->p.failover >= DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE;
 }
 
-/* Without a message from a leader for this long it is time for another. */
-void dlab_leader_follower_store_expect_leader(const step_context *t)
+/* The timer fires after failover_timeout, plus up to a tenth of it so that candidates seldom collide. */
+void dlab_leader_follower_store_arm_election_timer(const step_context *t)
 {
     const int64_t ns = t->c->failover_ns;
     if (elects(t->c) && leader_follower_stores(t->c, t->node))
         dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, ns, ns + ns / 10);
 }
 
-/* A newer epoch, or the same with its leader known now; leader: node + 1, 0: nobody yet. */
+/* A leader that steps down forgets its followers and its unacknowledged writes. */
 void dlab_leader_follower_store_adopt(const step_context *t, uint32_t epoch, uint32_t leader)
 {
     leader_follower_live *v = t->v;
@@ -52,7 +52,7 @@ void dlab_leader_follower_store_adopt(const step_context *t, uint32_t epoch, uin
     }
     v->role = DLAB_LEADER_FOLLOWER_STORE_FOLLOWING;
     v->leader = leader == t->node + 1 ? 0 : leader;
-    v->matched = v->told = v->began = v->acked = v->lapsed = v->lapse_armed = 0;
+    v->matched = v->told = v->began = v->acked = v->lapsed = v->ack_timer_armed = 0;
     v->votes = 0;
     if (led) {
         dlab_cancel_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_BEAT);
@@ -62,7 +62,7 @@ void dlab_leader_follower_store_adopt(const step_context *t, uint32_t epoch, uin
         memset(leader_follower_peers(t), 0, t->c->servers * sizeof(leader_follower_peer));
         dlab_leader_follower_store_save(t, v->written + 1, v->end);
     }
-    dlab_leader_follower_store_expect_leader(t);
+    dlab_leader_follower_store_arm_election_timer(t);
 }
 
 static uint32_t next_epoch(const step_context *t)
@@ -72,7 +72,7 @@ static uint32_t next_epoch(const step_context *t)
     return mine > epoch ? mine : mine + n;
 }
 
-/* The log so far becomes that of all, and a first entry of its own ends it. */
+/* The new leader appends an entry that marks the start of its epoch, and replays its log before it serves. */
 void dlab_leader_follower_store_lead(const step_context *t)
 {
     leader_follower_live *v = t->v;
@@ -80,7 +80,7 @@ void dlab_leader_follower_store_lead(const step_context *t)
     v->role = DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP;
     v->leader = t->node + 1;
     v->led = t->in->now;
-    v->acked = v->lapsed = v->lapse_armed = 0;
+    v->acked = v->lapsed = v->ack_timer_armed = 0;
     dlab_cancel_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION);
     dlab_apply(t->out, DLAB_LEADER_FOLLOWER_STORE_LEADS, v->end, t->hard->epoch);
     for (uint32_t i = 0; i < t->c->servers; i++)
@@ -91,7 +91,7 @@ void dlab_leader_follower_store_lead(const step_context *t)
                                                                    .flags = LEADER_FOLLOWER_CONFLICTS });
     v->began = v->matched = v->end;
     dlab_leader_follower_store_save(t, v->written + 1, v->end);
-    dlab_leader_follower_store_beat(t);
+    dlab_leader_follower_store_heartbeat(t);
     dlab_leader_follower_store_ship_all(t);
     dlab_leader_follower_store_advance(t);
     dlab_leader_follower_store_replay(t);
@@ -104,19 +104,19 @@ static void begin_epoch(const step_context *t, uint32_t epoch)
     dlab_leader_follower_store_lead(t);
 }
 
-/* An operator, or a supervisor that has started the old leader again, says so. */
+/* The request comes from an operator, or from a supervisor that has restarted the old leader. */
 void dlab_leader_follower_store_promote(const step_context *t)
 {
     if (t->v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING ||
         t->v->role == DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP)
         return;
     if (t->v->end + 1 >= t->c->capacity) return;
-    if (t->in->message->a > t->hard->epoch) t->hard->epoch = t->in->message->a;
+    if (election_epoch(t->in->message) > t->hard->epoch) t->hard->epoch = election_epoch(t->in->message);
     begin_epoch(t, next_epoch(t));
 }
 
-/* The timer for a new leader has fired. */
-void dlab_leader_follower_store_stand(const step_context *t)
+/* Become a candidate, unless a leader has been heard from in the meantime. */
+void dlab_leader_follower_store_election_timeout(const step_context *t)
 {
     leader_follower_live *v = t->v;
     const int64_t silent = t->in->now - v->heard, beat = t->c->beat_ns;
@@ -128,8 +128,9 @@ void dlab_leader_follower_store_stand(const step_context *t)
         dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, left, left + t->c->failover_ns / 10);
         return;
     }
+    /* no server has denied its vote */
     if (v->role == DLAB_LEADER_FOLLOWER_STORE_STANDING &&
-        t->c->p.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE) { /* nobody objects */
+        t->c->p.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE) {
         begin_epoch(t, v->stands_for);
         return;
     }
@@ -146,47 +147,47 @@ void dlab_leader_follower_store_stand(const step_context *t)
     if (t->c->majority == 1) begin_epoch(t, v->stands_for);
 }
 
-void dlab_leader_follower_store_hear_ask(const step_context *t)
+void dlab_leader_follower_store_handle_vote_request(const step_context *t)
 {
     const dlab_message *m = t->in->message;
     leader_follower_live *v = t->v;
     const bool leads =
         v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING || v->role == DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP;
     const uint64_t last = *(const uint64_t *)m->body;
-    if (m->a < t->hard->epoch || (m->a == t->hard->epoch && v->leader != 0)) return;
-    if (v->role == DLAB_LEADER_FOLLOWER_STORE_STANDING && m->a < v->stands_for)
-        return; /* of two, one must give way */
-    /* Whoever has a leader keeps it. An explorer, whose clocks may stand still, asks for this only where a
-     * promise depends on it. */
-    const bool content =
+    if (election_epoch(m) < t->hard->epoch || (election_epoch(m) == t->hard->epoch && v->leader != 0)) return;
+    /* of two candidates, the higher epoch wins */
+    if (v->role == DLAB_LEADER_FOLLOWER_STORE_STANDING && election_epoch(m) < v->stands_for) return;
+    /* A server with a live leader ignores the request. In a search, where clocks may stand still, this rule
+     * applies only if the lease depends on it. */
+    const bool has_live_leader =
         leads ? dlab_leader_follower_store_has_lease(t) : t->in->now - v->heard < t->c->failover_ns;
-    if (content && (dlab_leader_follower_store_needs_lease(t->c) || !t->c->by_hand)) return;
+    if (has_live_leader && (dlab_leader_follower_store_needs_lease(t->c) || !t->c->by_hand)) return;
     if (last < leader_follower_last(t) && !t->c->bugs.promotes_laggard) {
-        dlab_send(t->out, m->from, DLAB_LEADER_FOLLOWER_STORE_VOTE, m->a, 0, &last, sizeof last);
+        dlab_send(t->out, m->from, DLAB_LEADER_FOLLOWER_STORE_VOTE, election_epoch(m), 0, &last, sizeof last);
         if (!leads && !t->c->by_hand)
             dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, 0, t->c->beat_ns);
         return;
     }
-    dlab_leader_follower_store_adopt(t, m->a, 0);
-    if (elects(t->c) && leader_follower_stores(t->c, t->node)) /* in case it does not win */
+    dlab_leader_follower_store_adopt(t, election_epoch(m), 0);
+    if (elects(t->c) && leader_follower_stores(t->c, t->node)) /* in case the candidate does not win */
         dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, 2 * t->c->beat_ns, 3 * t->c->beat_ns);
-    dlab_send(t->out, m->from, DLAB_LEADER_FOLLOWER_STORE_VOTE, m->a, 1, &last, sizeof last);
+    dlab_send(t->out, m->from, DLAB_LEADER_FOLLOWER_STORE_VOTE, election_epoch(m), 1, &last, sizeof last);
 }
 
-void dlab_leader_follower_store_hear_vote(const step_context *t)
+void dlab_leader_follower_store_handle_vote(const step_context *t)
 {
     const dlab_message *m = t->in->message;
     leader_follower_live *v = t->v;
-    if (v->role != DLAB_LEADER_FOLLOWER_STORE_STANDING || m->a != v->stands_for) return;
-    if (*(const uint64_t *)m->body != leader_follower_last(t))
-        return; /* given to another log than it has now */
-    if (m->b != 0) {
+    if (v->role != DLAB_LEADER_FOLLOWER_STORE_STANDING || election_epoch(m) != v->stands_for) return;
+    /* the vote was for a log that has changed since */
+    if (*(const uint64_t *)m->body != leader_follower_last(t)) return;
+    if (vote_is_granted(m)) {
         v->votes |= UINT64_C(1) << m->from;
         if (t->c->p.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_QUORUM &&
             (uint32_t)__builtin_popcountll(v->votes) >= t->c->majority)
             begin_epoch(t, v->stands_for);
     } else if (t->c->p.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE) {
         v->role = DLAB_LEADER_FOLLOWER_STORE_FOLLOWING;
-        dlab_leader_follower_store_expect_leader(t);
+        dlab_leader_follower_store_arm_election_timer(t);
     }
 }

@@ -1,4 +1,4 @@
-/* See leader_follower_store.h. Parameters, the rules across them, and how much room a store needs. */
+/* See leader_follower_store.h. Parameters, their checks, and the layout of a server's state. */
 #include <math.h>
 
 #include <distlab/vocabulary.h>
@@ -130,7 +130,7 @@ int dlab_leader_follower_store_check(const dlab_leader_follower_store_params *p,
     return DLAB_OK;
 }
 
-/* --- Room */
+/* --- Capacities and layout */
 
 static uint32_t power_of_two(double least, uint32_t most)
 {

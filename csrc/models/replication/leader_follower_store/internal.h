@@ -1,27 +1,31 @@
-/* What the files of the store with one leader share: its messages and the steps of its nodes. */
+/* Declarations shared by the files of the store: message bodies, and the steps of its nodes. */
 #ifndef DISTLAB_REPLICATION_LEADER_FOLLOWER_STORE_INTERNAL_H
 #define DISTLAB_REPLICATION_LEADER_FOLLOWER_STORE_INTERNAL_H
 #include "models/replication/leader_follower_store/state.h"
 
-/* What the messages between applications and servers are about. */
-typedef struct leader_follower_about {
-    uint32_t session, sequence, epoch, leader; /* the newest epoch that the sender knows, its leader + 1 */
-    uint32_t of, unused;                       /* the epoch of the entry at the position that is named */
-    uint32_t fresh, applied; /* of a read: how old the data may be; of its reply: how far it was replayed */
-} leader_follower_about;
+/* The body of every message between an application and a server. */
+typedef struct leader_follower_header {
+    /* the newest epoch that the sender knows, and its leader + 1 */
+    uint32_t session, sequence, epoch, leader;
+    uint32_t of, unused;     /* the epoch of the entry at the message's position */
+    uint32_t fresh, applied; /* in a read: how old the data may be; in its reply: the position replayed */
+} leader_follower_header;
 enum { LEADER_FOLLOWER_ANY_AGE, LEADER_FOLLOWER_BOUNDED, LEADER_FOLLOWER_OF_LEADER };
 
-/* In front of the entries of a message from a leader, or passed on for it. round: the number of the leader's
- * last heartbeat; attempt: how often it began again for this follower, 0: passed on by another. */
+/* The start of a SHIP message; log entries follow. `round` is the number of the leader's last heartbeat.
+ * `attempt` counts how often the leader has restarted shipping to this follower, and is 0 if another follower
+ * forwarded the message. */
 typedef struct leader_follower_ship {
     uint32_t leader, epoch, before, before_epoch, count, beat, round, attempt;
-    int64_t wall; /* of the leader; 0 unless reads depend on it */
+    int64_t wall; /* the leader's wall clock; 0 unless read_routing is bounded */
 } leader_follower_ship;
 
 typedef struct leader_follower_confirm {
     uint32_t epoch, matched, flushed, applied;
-    uint32_t agrees, maybe, maybe_epoch; /* agrees 0: no; perhaps at `maybe`, where it has that epoch */
-    uint32_t round, attempt, unused;     /* of the message that this answers */
+    /* agrees is 0 if the logs differ. They may then match at position `hint`, whose entry has
+     * `hint_epoch`. */
+    uint32_t agrees, hint, hint_epoch;
+    uint32_t round, attempt, unused; /* of the message that this answers */
 } leader_follower_confirm;
 
 /* --- One step of one server */
@@ -74,54 +78,122 @@ static inline bool leader_follower_stores(const dlab_leader_follower_store *c, u
     return node < c->copies;
 }
 
-/* The log: log.c. */
+/* --- The log (log.c) */
+
+/* Append an entry to the log in memory. */
 void dlab_leader_follower_store_append(const step_context *t, const leader_follower_entry *entry);
+
+/* Write the entries from .. to to disk. */
 void dlab_leader_follower_store_save(const step_context *t, uint32_t from, uint32_t to);
+
+/* Write the epoch to disk. */
 void dlab_leader_follower_store_save_hard(const step_context *t);
+
+/* Handle the completion of a write to disk. */
 void dlab_leader_follower_store_persisted(const step_context *t);
+
+/* The flush timer has fired: write all unwritten entries to disk. */
 void dlab_leader_follower_store_flush(const step_context *t);
-void dlab_leader_follower_store_hear_log(const step_context *t);
+
+/* Handle log entries or a heartbeat from a leader. */
+void dlab_leader_follower_store_handle_log(const step_context *t);
+
+/* Rebuild the state from the log on disk, after a restart. */
 void dlab_leader_follower_store_recover(const step_context *t);
+
+/* Tell the leader how much of the log this server has received, flushed and applied. */
 void dlab_leader_follower_store_confirm_now(const step_context *t);
 
-/* What a leader does for its followers: leader.c. */
+/* --- The leader (leader.c) */
+
+/* Send new entries to the followers that the leader feeds directly. */
 void dlab_leader_follower_store_ship_all(const step_context *t);
-void dlab_leader_follower_store_pass_on(const step_context *t, const leader_follower_ship *like,
+
+/* In a chain, forward the entries from position `from` on to the next follower. */
+void dlab_leader_follower_store_forward(const step_context *t, const leader_follower_ship *like,
                                         uint32_t from);
-void dlab_leader_follower_store_beat(const step_context *t);
-void dlab_leader_follower_store_hear_confirm(const step_context *t);
+
+/* Send a heartbeat, or step down if the lease has expired. */
+void dlab_leader_follower_store_heartbeat(const step_context *t);
+
+/* Handle a follower's confirmation. */
+void dlab_leader_follower_store_handle_confirm(const step_context *t);
+
+/* Acknowledge the writes that have enough confirmations. */
 void dlab_leader_follower_store_advance(const step_context *t);
-void dlab_leader_follower_store_lapse(const step_context *t);
+
+/* The acknowledgement timer has fired: fall back to asynchronous replication if it is due. */
+void dlab_leader_follower_store_ack_timeout(const step_context *t);
+
+/* Accept or refuse an application's write. */
 void dlab_leader_follower_store_take_write(const step_context *t);
+
+/* Accept one large transaction. */
 void dlab_leader_follower_store_bulk_write(const step_context *t);
 
-/* Replay and reads: replay.c. */
+/* --- Replay and reads (replay.c) */
+
+/* Give work to all free workers. */
 void dlab_leader_follower_store_replay(const step_context *t);
-void dlab_leader_follower_store_worked(const step_context *t);
-void dlab_leader_follower_store_show(const step_context *t, uint32_t position);
+
+/* Handle the timer of a worker that has finished. */
+void dlab_leader_follower_store_worker_done(const step_context *t);
+
+/* Make the entry at this position visible to reads. */
+void dlab_leader_follower_store_make_visible(const step_context *t, uint32_t position);
+
+/* Rebuild the data from the log up to position `end`. */
 void dlab_leader_follower_store_rebuild(const step_context *t, uint32_t end);
+
+/* Answer, queue or refuse an application's read. */
 void dlab_leader_follower_store_take_read(const step_context *t);
+
+/* Answer the reads whose position has been replayed. */
 void dlab_leader_follower_store_wake_reads(const step_context *t);
+
+/* Begin or end the lock that stops replay. */
 void dlab_leader_follower_store_stall(const step_context *t);
 
-/* Who leads: failover.c. */
+/* --- Failover (failover.c) */
+
+/* Has a majority confirmed this leader recently enough? */
 bool dlab_leader_follower_store_has_lease(const step_context *t);
+
+/* Do the settings require a leader to hold a lease? */
 bool dlab_leader_follower_store_needs_lease(const dlab_leader_follower_store *c);
+
+/* Become a follower in this epoch. `leader` is a node plus one, or 0 if unknown. */
 void dlab_leader_follower_store_adopt(const step_context *t, uint32_t epoch, uint32_t leader);
-void dlab_leader_follower_store_expect_leader(const step_context *t);
-void dlab_leader_follower_store_stand(const step_context *t);
+
+/* Restart the election timer. */
+void dlab_leader_follower_store_arm_election_timer(const step_context *t);
+
+/* Handle the election timer. */
+void dlab_leader_follower_store_election_timeout(const step_context *t);
+
+/* Become the leader of the current epoch. */
 void dlab_leader_follower_store_lead(const step_context *t);
-void dlab_leader_follower_store_hear_ask(const step_context *t);
-void dlab_leader_follower_store_hear_vote(const step_context *t);
+
+/* Handle a request for a vote. */
+void dlab_leader_follower_store_handle_vote_request(const step_context *t);
+
+/* Handle a vote that was granted or denied. */
+void dlab_leader_follower_store_handle_vote(const step_context *t);
+
+/* Become the leader at an operator's request. */
 void dlab_leader_follower_store_promote(const step_context *t);
 
+/* Refuse an application's request, and name the leader if it is known. */
 void dlab_leader_follower_store_refuse(const step_context *t, uint32_t node,
-                                       const leader_follower_about *about);
+                                       const leader_follower_header *header);
+
+/* The step function of a server. */
 void dlab_leader_follower_store_server_step(const dlab_leader_follower_store *c, uint32_t node, void *state,
                                             const dlab_input *in, dlab_outputs *out);
 
 /* --- Applications */
 
+/* The step function of an application. */
 void dlab_leader_follower_store_application_step(const dlab_leader_follower_store *c, uint32_t node,
                                                  leader_follower_application *a, const dlab_input *in,
                                                  dlab_outputs *out);

@@ -2,13 +2,13 @@
  * when enough followers have confirmed them. */
 #include "models/replication/leader_follower_store/internal.h"
 
-enum { UNDER_WAY_MAX = 8192 }; /* entries sent and not confirmed: then the leader waits */
+enum { IN_FLIGHT_MAX = 8192 }; /* the leader ships at most this many unconfirmed entries */
 
 static uint32_t least(uint32_t a, uint32_t b) { return a < b ? a : b; }
 
-/* --- The log goes out */
+/* --- Shipping the log */
 
-/* Entries before + 1 .. before + count, as `like` says whose they are. */
+/* Send the entries before + 1 .. before + count, with a header copied from `like`. */
 static inline void send(const step_context *t, uint32_t to, const leader_follower_ship *like, uint32_t before,
                         uint32_t count)
 {
@@ -46,7 +46,7 @@ static void ship(const step_context *t, uint32_t to)
     leader_follower_ship like = head(t, false);
     const leader_follower_live *v = t->v;
     leader_follower_peer *p = &leader_follower_peers(t)[to];
-    const uint32_t window = t->c->levers != NULL ? t->c->levers[to].window : UNDER_WAY_MAX;
+    const uint32_t window = t->c->levers != NULL ? t->c->levers[to].window : IN_FLIGHT_MAX;
     like.attempt = p->attempt;
     for (int k = 0; k < LEADER_FOLLOWER_MESSAGES_AT_ONCE && p->sent < v->end; k++) {
         const uint32_t count = least(v->end - p->sent, t->c->batch);
@@ -56,7 +56,7 @@ static void ship(const step_context *t, uint32_t to)
     }
 }
 
-/* The next of the chain behind a server. */
+/* The server that follows `node` in the chain. */
 static uint32_t successor(uint32_t node, uint32_t leader)
 {
     uint32_t next = node == leader ? 0 : node + 1;
@@ -68,8 +68,8 @@ static bool is_connected(const step_context *t, const leader_follower_peer *p)
     return t->in->now - p->heard < t->c->failover_ns;
 }
 
-/* Does the leader send the log to this server itself? In a chain only to the first, and to each behind one
- * that is not connected. */
+/* Does the leader send the log directly to this server? In a chain, it feeds only the first follower and each
+ * one whose predecessor is disconnected. */
 static bool is_linked(const step_context *t, uint32_t to)
 {
     if (t->c->p.ack != DLAB_LEADER_FOLLOWER_STORE_CHAIN || to == successor(t->node, t->node)) return true;
@@ -82,8 +82,7 @@ void dlab_leader_follower_store_ship_all(const step_context *t)
         if (i != t->node && is_linked(t, i)) ship(t, i);
 }
 
-/* A follower in a chain sends on what is new to it. */
-void dlab_leader_follower_store_pass_on(const step_context *t, const leader_follower_ship *like,
+void dlab_leader_follower_store_forward(const step_context *t, const leader_follower_ship *like,
                                         uint32_t from)
 {
     const uint32_t next = successor(t->node, like->leader);
@@ -92,8 +91,8 @@ void dlab_leader_follower_store_pass_on(const step_context *t, const leader_foll
     if (next < t->c->copies) send(t, next, &on, from - 1, like->before + like->count - (from - 1));
 }
 
-/* Sent to all again and again: the leader lives, and its log ends there. Whoever lacks something says so. */
-void dlab_leader_follower_store_beat(const step_context *t)
+/* A heartbeat names the last position shipped, so a follower that has missed entries reports the gap. */
+void dlab_leader_follower_store_heartbeat(const step_context *t)
 {
     leader_follower_live *v = t->v;
     if (v->role != DLAB_LEADER_FOLLOWER_STORE_LEADING && v->role != DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP)
@@ -111,25 +110,25 @@ void dlab_leader_follower_store_beat(const step_context *t)
         like.attempt = p->attempt;
         const bool stores = leader_follower_stores(t->c, i), linked = stores && is_linked(t, i);
         const bool waits = stores && !linked && p->received < v->end;
-        if (waits && p->received <= p->beaten) { /* the chain does not reach it */
+        if (waits && p->received <= p->received_at_beat) { /* it made no progress through the chain */
             p->sent = p->received;
             ship(t, i);
         }
-        p->beaten = p->received;
+        p->received_at_beat = p->received;
         send(t, i, &like, !stores ? 0 : linked ? p->sent : p->received, 0);
     }
     dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_BEAT, t->c->beat_ns, t->c->beat_ns);
 }
 
-/* The last position, not behind `maybe`, whose entry is not newer than that. */
-static uint32_t agreement(const step_context *t, uint32_t maybe, uint32_t epoch)
+/* The last position, at most `hint`, whose entry is not from a later epoch than `epoch`. */
+static uint32_t last_match(const step_context *t, uint32_t hint, uint32_t epoch)
 {
-    uint32_t position = least(maybe, t->v->end);
+    uint32_t position = least(hint, t->v->end);
     while (position > 0 && t->log[position].epoch > epoch) position--;
     return position;
 }
 
-void dlab_leader_follower_store_hear_confirm(const step_context *t)
+void dlab_leader_follower_store_handle_confirm(const step_context *t)
 {
     const leader_follower_confirm *b = t->in->message->body;
     const uint32_t from = t->in->message->from;
@@ -150,8 +149,9 @@ void dlab_leader_follower_store_hear_confirm(const step_context *t)
         if (b->applied > p->applied) p->applied = b->applied;
         if (p->sent < p->received) p->sent = p->received;
         dlab_leader_follower_store_advance(t);
-    } else if (b->attempt == p->attempt || b->attempt == 0) { /* one answer for all that was on its way */
-        p->sent = agreement(t, b->maybe, b->maybe_epoch);
+    } else if (b->attempt == p->attempt || b->attempt == 0) {
+        /* restart once, not for every message in flight */
+        p->sent = last_match(t, b->hint, b->hint_epoch);
         p->received = least(p->received, p->sent);
         p->attempt++;
     }
@@ -181,7 +181,7 @@ static uint32_t highest(uint32_t *at, uint32_t n, uint32_t k)
     return at[k - 1];
 }
 
-/* How far as many followers have confirmed as a write waits for. */
+/* The highest position that enough followers have confirmed for the `ack` setting. */
 static uint32_t position_confirmed(const step_context *t)
 {
     const dlab_leader_follower_store *c = t->c;
@@ -213,35 +213,37 @@ static void leader_acknowledge(const step_context *t, uint32_t position)
     const leader_follower_pending *w = &leader_follower_pendings(t)[position & (t->c->pending - 1)];
     const leader_follower_entry *e = &t->log[position];
 
-    if (w->position != position) return; /* nobody waits any more */
-    const leader_follower_about about = { .session = w->session,
-                                          .sequence = w->sequence,
-                                          .epoch = t->hard->epoch,
-                                          .leader = t->node + 1,
-                                          .of = e->epoch };
+    if (w->position != position) return; /* its slot was reused, or no session waits for it */
+    const leader_follower_header header = { .session = w->session,
+                                            .sequence = w->sequence,
+                                            .epoch = t->hard->epoch,
+                                            .leader = t->node + 1,
+                                            .of = e->epoch };
     dlab_apply(t->out, DLAB_LEADER_FOLLOWER_STORE_ACKNOWLEDGES, position, e->epoch);
-    dlab_send(t->out, w->node, DLAB_LEADER_FOLLOWER_STORE_WRITTEN, e->value, position, &about, sizeof about);
+    dlab_send(t->out, w->node, DLAB_LEADER_FOLLOWER_STORE_WRITTEN, e->value, position, &header,
+              sizeof header);
 }
 
-/* The time of the oldest write runs, unless only the leader's own disk is late. `others`: the last position
- * that enough followers have confirmed. */
-static void watch_patience(const step_context *t, uint32_t others)
+/* Set the acknowledgement timer for the oldest unacknowledged write, unless it waits only for the leader's
+ * own disk. `others` is the last position that enough followers have confirmed. */
+static void arm_ack_timer(const step_context *t, uint32_t others)
 {
     leader_follower_live *v = t->v;
-    if (t->c->ack_timeout_ns == 0 || v->lapsed || v->lapse_armed || others > v->acked || v->acked >= v->end)
+    if (t->c->ack_timeout_ns == 0 || v->lapsed || v->ack_timer_armed || others > v->acked ||
+        v->acked >= v->end)
         return;
     const leader_follower_pending *w = &leader_follower_pendings(t)[(v->acked + 1) & (t->c->pending - 1)];
     const int64_t waited = w->position == v->acked + 1 ? t->in->now - w->at : 0;
     const int64_t left = waited < t->c->ack_timeout_ns ? t->c->ack_timeout_ns - waited : 0;
-    v->lapse_armed = 1;
+    v->ack_timer_armed = 1;
     dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_LAPSE, left, left);
 }
 
-void dlab_leader_follower_store_lapse(const step_context *t)
+void dlab_leader_follower_store_ack_timeout(const step_context *t)
 {
     leader_follower_live *v = t->v;
     const leader_follower_pending *w = &leader_follower_pendings(t)[(v->acked + 1) & (t->c->pending - 1)];
-    v->lapse_armed = 0;
+    v->ack_timer_armed = 0;
     if (v->role != DLAB_LEADER_FOLLOWER_STORE_LEADING || v->acked >= v->end ||
         position_confirmed(t) > v->acked)
         return;
@@ -259,21 +261,22 @@ void dlab_leader_follower_store_advance(const step_context *t)
     leader_follower_live *v = t->v;
     const uint32_t own = t->c->p.ack_level == DLAB_LEADER_FOLLOWER_STORE_MEMORY ? v->end : v->flushed;
     const uint32_t others = position_confirmed(t);
-    if (v->lapsed && others >= v->end) { /* somebody has caught up */
+    if (v->lapsed && others >= v->end) { /* the followers have caught up */
         v->lapsed = 0;
         dlab_apply(t->out, DLAB_LEADER_FOLLOWER_STORE_FALLS_BACK, 0, 0);
     }
     const uint32_t to = t->c->bugs.acks_early ? v->end : v->lapsed ? own : least(own, others);
     if (v->acked < v->began) v->acked = least(to, v->began);
     if (v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING) {
-        while (t->c->p.early_reads && v->applied < own) dlab_leader_follower_store_show(t, v->applied + 1);
+        while (t->c->p.early_reads && v->applied < own)
+            dlab_leader_follower_store_make_visible(t, v->applied + 1);
         for (int k = 0; v->acked < to && k < LEADER_FOLLOWER_ACKS_AT_ONCE; k++) {
-            if (++v->acked > v->applied) dlab_leader_follower_store_show(t, v->acked);
+            if (++v->acked > v->applied) dlab_leader_follower_store_make_visible(t, v->acked);
             leader_acknowledge(t, v->acked);
         }
         if (v->acked < to) dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_GO_ON, 0, 0);
     }
-    watch_patience(t, others);
+    arm_ack_timer(t, others);
     if (v->waits > 0) dlab_leader_follower_store_wake_reads(t);
 }
 
@@ -300,35 +303,34 @@ static bool may_write(const step_context *t)
 void dlab_leader_follower_store_take_write(const step_context *t)
 {
     const dlab_message *m = t->in->message;
-    const leader_follower_about *about = m->body;
+    const leader_follower_header *header = m->body;
     const dlab_leader_follower_store_params *p = &t->c->p;
     leader_follower_live *v = t->v;
-    if (!t->c->bugs.forgets_fencing && about->epoch > t->hard->epoch)
-        dlab_leader_follower_store_adopt(t, about->epoch, about->leader);
+    if (!t->c->bugs.forgets_fencing && header->epoch > t->hard->epoch)
+        dlab_leader_follower_store_adopt(t, header->epoch, header->leader);
     if (!may_write(t)) {
-        dlab_leader_follower_store_refuse(t, m->from, about);
+        dlab_leader_follower_store_refuse(t, m->from, header);
         return;
     }
     const bool conflicts = p->apply_conflicts > 0 && dlab_rng_unit(t->in->rng) < p->apply_conflicts;
     leader_follower_pendings(t)[(v->end + 1) & (t->c->pending - 1)] =
         (leader_follower_pending){ .position = v->end + 1,
                                    .node = m->from,
-                                   .session = about->session,
-                                   .sequence = about->sequence,
+                                   .session = header->session,
+                                   .sequence = header->sequence,
                                    .at = t->in->now };
     leader_accept(t, &(leader_follower_entry){ .epoch = t->hard->epoch,
-                                               .value = (uint32_t)m->b,
-                                               .key = (uint16_t)m->a,
+                                               .value = written_value(m),
+                                               .key = (uint16_t)message_key(m),
                                                .flags = conflicts ? LEADER_FOLLOWER_CONFLICTS : 0,
                                                .weight = 1 });
 }
 
-/* One transaction that changes many rows: followers replay it as one piece. */
 void dlab_leader_follower_store_bulk_write(const step_context *t)
 {
     if (!may_write(t)) return;
     leader_accept(t, &(leader_follower_entry){ .epoch = t->hard->epoch,
-                                               .value = (uint32_t)t->in->message->b,
+                                               .value = written_value(t->in->message),
                                                .key = LEADER_FOLLOWER_NO_KEY,
                                                .flags = LEADER_FOLLOWER_CONFLICTS,
                                                .weight = t->c->long_weight });

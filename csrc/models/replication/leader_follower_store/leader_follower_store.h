@@ -14,7 +14,7 @@
  * share is discarded: writes that were acknowledged may be among it. A new leader replays what it has
  * received before it serves anybody, and its first entry marks where its epoch begins.
  *
- * Nodes: the leader of the beginning (0), its followers, witnesses that vote and store nothing, and
+ * Nodes: the initial leader (0), its followers, witnesses that vote and store nothing, and
  * applications. A session writes a key, reads it again some times, and remembers the position of what it has
  * seen, which is its token (WAIT FOR LSN in PostgreSQL, causal sessions in MongoDB). */
 #ifndef DISTLAB_REPLICATION_LEADER_FOLLOWER_STORE_LEADER_FOLLOWER_STORE_H
@@ -50,7 +50,7 @@
     X(DLAB_LEADER_FOLLOWER_STORE_FAILOVER_MANUAL, "manual") \
     X(DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE, "alone")   \
     X(DLAB_LEADER_FOLLOWER_STORE_FAILOVER_QUORUM, "quorum")
-/* Sets of two means. */
+/* The codes are bit sets: BY_BOTH is BY_LEASE | BY_TOKEN. */
 #define DLAB_LEADER_FOLLOWER_STORE_FENCINGS(X)      \
     X(DLAB_LEADER_FOLLOWER_STORE_UNFENCED, "off")   \
     X(DLAB_LEADER_FOLLOWER_STORE_BY_LEASE, "lease") \
@@ -92,7 +92,7 @@
     X(DLAB_LEADER_FOLLOWER_STORE_APPLIES_TO, "replay", "up to")                        \
     X(DLAB_LEADER_FOLLOWER_STORE_FALLS_BACK, "fall-back to async", "on")               \
     X(DLAB_LEADER_FOLLOWER_STORE_MISSES, "read that misses its own write")
-/* What an application tells of its sessions; see client_watch.h. */
+/* Notes by which an application reports its sessions' operations; see client_watch.h. */
 #define DLAB_LEADER_FOLLOWER_STORE_NOTES(X)                                \
     X(DLAB_LEADER_FOLLOWER_STORE_INVOKES, "invokes", "session", "value")   \
     X(DLAB_LEADER_FOLLOWER_STORE_ANSWERED, "answered", "session", "value") \
@@ -127,6 +127,37 @@ enum { DLAB_LEADER_FOLLOWER_STORE_STATES(DLAB_CODE) };
 enum { DLAB_LEADER_FOLLOWER_STORE_ROLES(DLAB_CODE) };
 enum { DLAB_LEADER_FOLLOWER_STORE_INVARIANTS(DLAB_CODE) };
 
+/* The key of a WRITE, a READ or the request for one. */
+static inline uint32_t message_key(const dlab_message *m) { return m->a; }
+
+/* The value of a WRITE, of a request to write, or of the output ACCEPTS. */
+static inline uint32_t written_value(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* The value that a reply WRITTEN or VALUE returns. */
+static inline uint32_t reply_value(const dlab_message *m) { return m->a; }
+
+/* The log position that a READ waits for, or that a reply is about. */
+static inline uint32_t message_position(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* The epoch of an ASK_VOTE or a VOTE. In a request PROMOTE, the newest epoch that any server knows. */
+static inline uint32_t election_epoch(const dlab_message *m) { return m->a; }
+static inline bool vote_is_granted(const dlab_message *m) { return m->b != 0; }
+
+/* The server that a request READ_AT reads from. */
+static inline uint32_t request_server(const dlab_message *m) { return m->a; }
+
+/* The log position of the outputs LEADS, ACCEPTS, ACKNOWLEDGES and APPLIES_TO. */
+static inline uint32_t output_position(const dlab_message *m) { return m->a; }
+
+/* The epoch of the outputs LEADS and ACKNOWLEDGES. */
+static inline uint32_t output_epoch(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* Whether an output FALLS_BACK begins or ends asynchronous replication. */
+static inline bool fallback_begins(const dlab_message *m) { return m->a != 0; }
+
+/* The slot of the session that an application's note is about. */
+static inline uint32_t note_session(const dlab_message *m) { return m->a; }
+
 enum {
     DLAB_LEADER_FOLLOWER_STORE_FOLLOWERS_MAX = 30,
     DLAB_LEADER_FOLLOWER_STORE_WITNESSES_MAX = 8,
@@ -152,10 +183,10 @@ typedef struct dlab_leader_follower_store_params {
 } dlab_leader_follower_store_params;
 extern const dlab_field dlab_leader_follower_store_fields[];
 
-/* Rules across them: for the check() of a model. */
+/* Check that the parameters fit together. */
 int dlab_leader_follower_store_check(const dlab_leader_follower_store_params *p, dlab_error *err);
 
-/* What the store has to have room for. */
+/* The capacities that a run needs. */
 typedef struct dlab_leader_follower_store_size {
     uint32_t applications;
     double writes;   /* entries of the log */
@@ -167,52 +198,56 @@ typedef struct dlab_leader_follower_store_bugs {
     bool promotes_laggard, acks_early, forgets_fencing, ignores_old_tokens;
 } dlab_leader_follower_store_bugs;
 
-/* What an operator, or an incident, changes at one server in the middle of a run. The server notices with its
- * next input. */
+/* Settings of one server that an operator or an incident can change during a run. They take effect at the
+ * server's next input. */
 typedef struct dlab_leader_follower_store_levers {
-    uint32_t workers;     /* so many of apply_workers take new work */
-    uint32_t flush_batch; /* as a follower it runs one fsync at a time, for at most so many entries */
+    uint32_t workers;     /* how many of apply_workers take new work */
+    uint32_t flush_batch; /* as a follower, it runs one fsync at a time, of at most this many entries */
     uint32_t window;      /* entries that a leader sends to it ahead of its confirmations */
     double slow_replay;   /* factor on the time that it takes to replay a write */
-    double compression;   /* the log that is sent to it is so many times smaller */
+    double compression;   /* compression ratio of the log that is sent to it */
     bool locked;          /* a query holds a lock that replay needs */
 } dlab_leader_follower_store_levers;
 
-/* One store, read-only during a run. Offsets are those of the parts of a server's state. */
+/* The configuration of a store, read-only during a run. The offsets locate the parts of a server's state. */
 typedef struct dlab_leader_follower_store {
     dlab_leader_follower_store_params p;
     dlab_leader_follower_store_bugs bugs;
     uint32_t copies, servers, applications, majority; /* copies: servers that store data */
-    uint32_t capacity, slots, pending, waits, batch;  /* entries of a log, sessions of an application, writes
-                                                         without an acknowledgement, reads that wait */
-    uint32_t invariants;                              /* bit i: invariant i holds with these settings */
-    uint32_t long_weight;                             /* so many writes are in a bulk write, at least 2 */
+    /* Capacities: log entries, sessions of an application, unacknowledged writes, waiting reads, and entries
+     * in one message. */
+    uint32_t capacity, slots, pending, waits, batch;
+    uint32_t invariants;  /* bit i: invariant i holds with these settings */
+    uint32_t long_weight; /* number of writes in a bulk write, at least 2 */
     size_t live_offset, peers_offset, workers_offset, table_offset, pending_offset, waits_offset, jobs_offset,
         server_bytes;
     int64_t failover_ns, lease_ns, beat_ns, ack_timeout_ns, flush_ns, give_up_ns, pin_ns, stale_ns, long_ns,
         lock_ns, stall_ns, retry_ns;
     const dlab_sampler *apply_time, *read_time, *think_time, *read_gap; /* NULL: no time */
     bool durable_at_once;                                               /* a write to disk takes no time */
-    bool by_hand; /* sessions do only what they are asked to: for explorers */
+    bool by_hand;                                    /* in a search: sessions act only on request */
     const dlab_leader_follower_store_levers *levers; /* by server; NULL: there are none */
 } dlab_leader_follower_store;
 
-/* A store with these parameters; samplers, promises and bugs are filled in afterwards. */
+/* A store with these parameters. The caller fills in samplers, invariants and bugs. */
 dlab_leader_follower_store dlab_leader_follower_store_of(const dlab_leader_follower_store_params *p,
                                                          const dlab_leader_follower_store_size *size);
 
+/* The version of a log entry. Versions are ordered by epoch, then by position. */
 static inline uint64_t dlab_leader_follower_store_version(uint32_t epoch, uint32_t position)
 {
     return (uint64_t)epoch << 32 | position;
 }
+static inline uint32_t version_epoch(uint64_t version) { return (uint32_t)(version >> 32); }
+static inline uint32_t version_position(uint64_t version) { return (uint32_t)version; }
 
 extern const dlab_trace_schema dlab_leader_follower_store_schema;
 
 /* The core of this store, which must outlive the run. */
 dlab_core dlab_leader_follower_store_core(const dlab_leader_follower_store *c);
 
-/* For an explorer: one application with one session that writes and reads where it is told. It keeps
- * pointers to itself, so it must not be moved. */
+/* The store as a search target, with one application and one session. It points into itself, so it must not
+ * be moved. */
 typedef struct dlab_leader_follower_store_search_target {
     dlab_leader_follower_store store;
     dlab_core core;

@@ -1,35 +1,43 @@
-/* See leader_follower_store.h. The log of a server: on its disk, cut off where it disagrees with the
- * leader's, and filled with what the leader sends. */
+/* See leader_follower_store.h. The log of a server: writing it to disk, appending the leader's entries, and
+ * truncating it where it conflicts with the leader's. */
 #include <stddef.h>
 
 #include "models/replication/leader_follower_store/internal.h"
 
-enum { DIES_FOR_NS = 1000000000 }; /* a server whose disk fails starts again after this time */
+enum { RESTART_DELAY_NS = 1000000000 }; /* a server whose disk fails starts again after this time */
+
+/* The ticket of a write to disk: the log's generation, and the last position written. */
+static uint64_t disk_ticket(uint32_t generation, uint32_t position)
+{
+    return (uint64_t)generation << 32 | position;
+}
+static uint32_t ticket_generation(uint64_t ticket) { return (uint32_t)(ticket >> 32); }
+static uint32_t ticket_position(uint64_t ticket) { return (uint32_t)ticket; }
 
 void dlab_leader_follower_store_save_hard(const step_context *t)
 {
     dlab_persist(t->out, 0, sizeof *t->hard, false, 0);
 }
 
-/* Entries from .. to go to the disk. */
 void dlab_leader_follower_store_save(const step_context *t, uint32_t from, uint32_t to)
 {
     leader_follower_live *v = t->v;
     if (from > to) return;
     dlab_persist(t->out, sizeof *t->hard + from * sizeof *t->log, (to - from + 1) * sizeof *t->log,
-                 !t->c->durable_at_once, (uint64_t)v->generation << 32 | to);
+                 !t->c->durable_at_once, disk_ticket(v->generation, to));
     v->written = to;
     if (t->c->durable_at_once) v->flushed = to;
 }
 
-/* Saved from time to time, if nobody waits for the disk. */
+/* With ack_level=memory nothing waits for the disk, so the log is written periodically. */
 void dlab_leader_follower_store_flush(const step_context *t)
 {
     dlab_leader_follower_store_save(t, t->v->written + 1, t->v->end);
     dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_FLUSH, t->c->flush_ns, t->c->flush_ns);
 }
 
-/* With levers, entries wait in memory until the disk is free, so that a faster disk helps them too. */
+/* With levers, write the next batch only when the disk is idle. Entries wait in memory until then, so that
+ * they benefit if the disk becomes faster. */
 static void save_next(const step_context *t)
 {
     const leader_follower_live *v = t->v;
@@ -38,16 +46,16 @@ static void save_next(const step_context *t)
         dlab_leader_follower_store_save(t, v->written + 1, most < v->end ? most : v->end);
 }
 
-/* The disk has answered. What it says of entries that were cut off since counts no more. */
+/* A completion from before the last truncation is ignored. */
 void dlab_leader_follower_store_persisted(const step_context *t)
 {
     leader_follower_live *v = t->v;
-    const uint32_t to = (uint32_t)t->in->ticket;
+    const uint32_t to = ticket_position(t->in->ticket);
     if (t->in->status != DLAB_DISK_OK) {
-        dlab_die(t->out, DIES_FOR_NS, DIES_FOR_NS);
+        dlab_die(t->out, RESTART_DELAY_NS, RESTART_DELAY_NS);
         return;
     }
-    if (t->in->ticket >> 32 != v->generation || to <= v->flushed) return;
+    if (ticket_generation(t->in->ticket) != v->generation || to <= v->flushed) return;
     v->flushed = to;
     if (t->c->levers != NULL) save_next(t);
     if (v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING || v->role == DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP)
@@ -63,8 +71,8 @@ void dlab_leader_follower_store_append(const step_context *t, const leader_follo
     t->log[++t->v->end] = *entry;
 }
 
-/* What follows `end` is discarded, on the disk too. */
-static void cut_off(const step_context *t, uint32_t end)
+/* Truncate the log after position `end`, on the disk too. */
+static void truncate_log(const step_context *t, uint32_t end)
 {
     leader_follower_live *v = t->v;
     const uint32_t before = v->end;
@@ -73,7 +81,7 @@ static void cut_off(const step_context *t, uint32_t end)
     v->end = end;
     if (v->flushed > end) v->flushed = end;
     dlab_persist(t->out, sizeof *t->hard + (end + 1) * sizeof *t->log, (before - end) * sizeof *t->log,
-                 !t->c->durable_at_once, (uint64_t)v->generation << 32);
+                 !t->c->durable_at_once, disk_ticket(v->generation, 0));
     v->written = end;
     if (v->started > end) dlab_leader_follower_store_rebuild(t, v->applied < end ? v->applied : end);
 }
@@ -89,7 +97,7 @@ void dlab_leader_follower_store_recover(const step_context *t)
 
 /* --- From a leader */
 
-static void answer(const step_context *t, const leader_follower_confirm *body, uint32_t leader)
+static void send_confirm(const step_context *t, const leader_follower_confirm *body, uint32_t leader)
 {
     dlab_send(t->out, leader, DLAB_LEADER_FOLLOWER_STORE_CONFIRM, body->matched, body->applied, body,
               sizeof *body);
@@ -97,7 +105,6 @@ static void answer(const step_context *t, const leader_follower_confirm *body, u
 
 static uint32_t log_least(uint32_t a, uint32_t b) { return a < b ? a : b; }
 
-/* Tell the leader how far this server is. */
 void dlab_leader_follower_store_confirm_now(const step_context *t)
 {
     leader_follower_live *v = t->v;
@@ -110,23 +117,24 @@ void dlab_leader_follower_store_confirm_now(const step_context *t)
                                            .attempt = v->attempt };
     if (v->leader == 0) return;
     v->told = v->matched;
-    answer(t, &body, v->leader - 1);
+    send_confirm(t, &body, v->leader - 1);
 }
 
-/* The logs differ there, or this one does not reach so far: where might they agree? */
-static void disagree(const step_context *t, const leader_follower_ship *s)
+/* Reject entries that do not follow on from this log, with a hint at where the two logs may match. */
+static void reject_entries(const step_context *t, const leader_follower_ship *s)
 {
-    uint32_t maybe = log_least(t->v->end, s->before);
-    while (maybe > 0 && t->log[maybe].epoch > s->before_epoch) maybe--;
+    uint32_t hint = log_least(t->v->end, s->before);
+    while (hint > 0 && t->log[hint].epoch > s->before_epoch) hint--;
     const leader_follower_confirm body = { .epoch = t->hard->epoch,
-                                           .maybe = maybe,
-                                           .maybe_epoch = t->log[maybe].epoch,
+                                           .hint = hint,
+                                           .hint_epoch = t->log[hint].epoch,
                                            .round = s->round,
                                            .attempt = s->attempt };
-    answer(t, &body, s->leader);
+    send_confirm(t, &body, s->leader);
 }
 
-/* Entries that are there already stay: an old message must not cut off what came after it. */
+/* Append the entries of a message, and return the position of the first new one, or 0. Entries that the log
+ * already has are skipped, so that an old message cannot truncate newer ones. */
 static uint32_t take_entries(const step_context *t, const leader_follower_ship *s)
 {
     leader_follower_live *v = t->v;
@@ -135,7 +143,7 @@ static uint32_t take_entries(const step_context *t, const leader_follower_ship *
     for (uint32_t k = 0; k < s->count; k++) {
         const uint32_t position = s->before + 1 + k;
         if (position <= v->end && t->log[position].epoch == entries[k].epoch) continue;
-        if (position <= v->end) cut_off(t, position - 1);
+        if (position <= v->end) truncate_log(t, position - 1);
         dlab_leader_follower_store_append(t, &entries[k]);
         if (first == 0) first = position;
     }
@@ -145,7 +153,7 @@ static uint32_t take_entries(const step_context *t, const leader_follower_ship *
     return first;
 }
 
-/* Up to `end` the data will be as it was at the leader at this time. */
+/* Remember that the data will reflect the leader's time s->wall once this message's entries are replayed. */
 static void note_age(const step_context *t, const leader_follower_ship *s)
 {
     leader_follower_live *v = t->v;
@@ -159,22 +167,23 @@ static void note_age(const step_context *t, const leader_follower_ship *s)
     }
 }
 
-static bool waits_to_confirm(const step_context *t, const leader_follower_ship *s)
+static bool defers_confirm(const step_context *t, const leader_follower_ship *s)
 {
     const dlab_leader_follower_store *c = t->c;
     if (s->beat) return false;
+    /* no write waits for this confirmation */
     if (c->p.ack == DLAB_LEADER_FOLLOWER_STORE_ASYNC || c->p.ack_level < DLAB_LEADER_FOLLOWER_STORE_RECEIVED)
-        return t->v->matched - t->v->told < 8 * c->batch; /* nobody waits for it */
+        return t->v->matched - t->v->told < 8 * c->batch;
     return c->p.ack_level == DLAB_LEADER_FOLLOWER_STORE_FLUSHED && t->v->flushed < t->v->matched;
 }
 
-void dlab_leader_follower_store_hear_log(const step_context *t)
+void dlab_leader_follower_store_handle_log(const step_context *t)
 {
     const leader_follower_ship *s = t->in->message->body;
     leader_follower_live *v = t->v;
-    if (s->epoch < t->hard->epoch) { /* a leader of the past hears that it is one */
+    if (s->epoch < t->hard->epoch) { /* tell a replaced leader about the newer epoch */
         const leader_follower_confirm body = { .epoch = t->hard->epoch };
-        answer(t, &body, s->leader);
+        send_confirm(t, &body, s->leader);
         return;
     }
     if (s->epoch > t->hard->epoch || v->role != DLAB_LEADER_FOLLOWER_STORE_FOLLOWING ||
@@ -183,19 +192,19 @@ void dlab_leader_follower_store_hear_log(const step_context *t)
     v->heard = t->in->now;
     v->round = s->round;
     v->attempt = s->attempt;
-    if (t->c->by_hand) dlab_leader_follower_store_expect_leader(t);
+    if (t->c->by_hand) dlab_leader_follower_store_arm_election_timer(t);
     if (!leader_follower_stores(t->c, t->node)) {
         dlab_leader_follower_store_confirm_now(t);
         return;
     }
     if (s->before > v->end || t->log[s->before].epoch != s->before_epoch) {
-        disagree(t, s);
+        reject_entries(t, s);
         return;
     }
     const uint32_t first = take_entries(t, s);
     if (t->c->p.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_BOUNDED) note_age(t, s);
     if (first > 0 && t->c->p.ack == DLAB_LEADER_FOLLOWER_STORE_CHAIN)
-        dlab_leader_follower_store_pass_on(t, s, first);
-    if (!waits_to_confirm(t, s)) dlab_leader_follower_store_confirm_now(t);
+        dlab_leader_follower_store_forward(t, s, first);
+    if (!defers_confirm(t, s)) dlab_leader_follower_store_confirm_now(t);
     dlab_leader_follower_store_replay(t);
 }

@@ -1,16 +1,16 @@
 /* A store with one leader in a world that fails: followers that lag, writes that are acknowledged and lost,
  * failover, and two leaders at once.
  *
- * The protocol and its sources are in leader_follower_store.h, the load and the books in
- * run.h. The run is a trial (distlab/trial.h): faults strike the servers
+ * The protocol and its sources are in leader_follower_store.h, the load and the measurements in
+ * run.h. The run is a trial (distlab/trial.h): faults hit the servers
  * and the links between them. Servers and applications talk over connections that keep messages in order, as
  * TCP does, so a follower receives the log as one stream.
  *
  * A default run takes about 8 times as long as benchmarks/loops/replication.leader_follower_store.c, whose
  * constant delays are three plain queues and in which nothing can fail. About half of the time goes to
  * the world: the scheduler, the network, a time-out for each operation and the invariants after each event.
- * The protocol and its books take two fifths, with no hot spot. The same step function runs with faults,
- * any delays, a trace and in the explorer. */
+ * The protocol and its measurements take two fifths, with no hot spot. The same step function runs with
+ * faults, any delays, a trace and in the explorer. */
 #include <math.h>
 #include <stdio.h>
 
@@ -97,7 +97,7 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-/* --- What the settings promise */
+/* --- Which invariants the settings guarantee */
 
 /* Does every set of servers that can elect a leader hold a copy of each acknowledged write? */
 static bool elections_meet_copies(const dlab_leader_follower_store *c)
@@ -114,17 +114,18 @@ static bool elections_meet_copies(const dlab_leader_follower_store *c)
 }
 
 static bool keeps_acknowledged(const params *p, const dlab_leader_follower_store *c,
-                               const dlab_trial_params *around, const dlab_pool *pool)
+                               const dlab_trial_params *trial_params, const dlab_pool *pool)
 {
     const bool on_disk = p->store.ack_level >= DLAB_LEADER_FOLLOWER_STORE_FLUSHED || c->durable_at_once;
-    if (!dlab_trial_keeps_disks(around, NULL, pool)) return false;
+    if (!dlab_trial_keeps_disks(trial_params, NULL, pool)) return false;
     if (p->store.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE)
         return p->store.ack_level != DLAB_LEADER_FOLLOWER_STORE_MEMORY;
     return p->store.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_QUORUM && on_disk &&
            elections_meet_copies(c);
 }
 
-/* A lease needs clocks that run, and a leader that is not paused after its last look at the lease. */
+/* A lease is safe only if no clock drifts by a fault, and no leader is paused after it has checked its
+ * lease. */
 static bool clocks_allow(const params *p, const dlab_pool *pool)
 {
     const uint32_t odd = 1u << DLAB_FAULT_PAUSE | 1u << DLAB_FAULT_CLOCK_DRIFT;
@@ -132,9 +133,9 @@ static bool clocks_allow(const params *p, const dlab_pool *pool)
 }
 
 static uint32_t invariants_of(const params *p, const dlab_leader_follower_store *c,
-                              const dlab_trial_params *around, const dlab_pool *pool)
+                              const dlab_trial_params *trial_params, const dlab_pool *pool)
 {
-    const bool kept = keeps_acknowledged(p, c, around, pool);
+    const bool kept = keeps_acknowledged(p, c, trial_params, pool);
     const bool one = (p->store.fencing & DLAB_LEADER_FOLLOWER_STORE_BY_LEASE) != 0 &&
                      p->store.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_QUORUM && clocks_allow(p, pool);
     const bool single = one || p->store.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE;
@@ -149,7 +150,7 @@ static uint32_t invariants_of(const params *p, const dlab_leader_follower_store 
 
 /* --- A run */
 
-static dlab_trial_params around_of(const params *p)
+static dlab_trial_params trial_params_of(const params *p)
 {
     return (dlab_trial_params){ .network = { .delay = p->delay,
                                              .loss = p->loss,
@@ -166,7 +167,7 @@ static dlab_trial_params around_of(const params *p)
                                 .check_history = p->check_history };
 }
 
-static dlab_leader_follower_store store_of(const params *p, const dlab_trial_params *around,
+static dlab_leader_follower_store store_of(const params *p, const dlab_trial_params *trial_params,
                                            const dlab_pool *pool)
 {
     const dlab_leader_follower_store_size size =
@@ -181,11 +182,11 @@ static dlab_leader_follower_store store_of(const params *p, const dlab_trial_par
                                            .acks_early = p->bug == BUG_ACK_BEFORE_SHIP,
                                            .forgets_fencing = p->bug == BUG_NO_FENCING,
                                            .ignores_old_tokens = p->bug == BUG_TOKEN_IGNORED_AFTER_FAILOVER };
-    c.invariants = invariants_of(p, &c, around, pool);
+    c.invariants = invariants_of(p, &c, trial_params, pool);
     return c;
 }
 
-/* Samplers of what takes time at all. */
+/* Open a sampler for each duration that is not always 0; the others stay NULL. */
 static int open_times(const params *p, dlab_leader_follower_store *c, dlab_sampler *samplers, dlab_ctx *ctx)
 {
     const dlab_distribution *distributions[] = { &p->store.apply_time, &p->store.read_time,
@@ -200,14 +201,14 @@ static int open_times(const params *p, dlab_leader_follower_store *c, dlab_sampl
     return DLAB_OK;
 }
 
-typedef struct site { /* what begins with the world */
+typedef struct run_state { /* the trial's `arg`; the driver's hooks rely on the driver being first */
     dlab_leader_follower_store_driver driver;
     const params *p;
-} site;
+} run_state;
 
 static int begin(void *arg, dlab_world *w)
 {
-    site *x = arg;
+    run_state *x = arg;
     const dlab_leader_follower_store *c = x->driver.store;
     for (uint32_t k = 0; k < c->applications; k++)
         if (dlab_net_set_delay(&w->net, c->servers + k, &x->p->client_delay)) return w->ctx->err.code;
@@ -218,8 +219,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    const dlab_trial_params around = around_of(p);
-    dlab_leader_follower_store c = store_of(p, &around, ctx->pool);
+    const dlab_trial_params trial_params = trial_params_of(p);
+    dlab_leader_follower_store c = store_of(p, &trial_params, ctx->pool);
     dlab_sampler samplers[4];
     uint16_t beside[DLAB_LEADER_FOLLOWER_STORE_APPLICATIONS_MAX];
     if (open_times(p, &c, samplers, ctx)) return ctx->err.code;
@@ -233,16 +234,16 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         .fsync = p->fsync, .group_commit = true, .disk_capacity = INFINITY, .sector = 512
     };
     dlab_staleness stale = { .lost = 0 };
-    site x = { .p = p,
-               .driver = { .p = &p->driver,
-                           .store = &c,
-                           .rules = &rules,
-                           .m = &m->store,
-                           .from = dlab_ns(p->warmup),
-                           .healed_at = dlab_ns(p->duration),
-                           .until = dlab_ns(p->duration + p->heal_time) } };
+    run_state x = { .p = p,
+                    .driver = { .p = &p->driver,
+                                .store = &c,
+                                .rules = &rules,
+                                .m = &m->store,
+                                .from = dlab_ns(p->warmup),
+                                .healed_at = dlab_ns(p->duration),
+                                .until = dlab_ns(p->duration + p->heal_time) } };
     if (dlab_leader_follower_store_driver_open(&x.driver, ctx)) return ctx->err.code;
-    dlab_trial trial = { .params = &around,
+    dlab_trial trial = { .params = &trial_params,
                          .core = &core,
                          .servers = c.servers,
                          .beside = p->driver.beside_servers ? beside : NULL,
@@ -338,7 +339,7 @@ static double steps(const void *params_, const dlab_pool *pool)
             servers * 2 / s->heartbeat_interval + (double)s->followers / p->driver.sample_interval);
 }
 
-/* --- The second witness */
+/* --- Theory */
 
 static const char *const theory_columns[] = { "lag_mean", "lag_p99", "read_your_writes", "utilisation",
                                               NULL };
@@ -347,13 +348,13 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
     const dlab_leader_follower_store_params *s = &p->store;
-    const dlab_trial_params around = around_of(p);
+    const dlab_trial_params trial_params = trial_params_of(p);
     const bool plain =
         s->apply_workers == 1 && s->read_time.kind < 0 && s->slow_follower == 1 && s->long_txn == 0 &&
         s->replay_lock == 0 && s->ack == DLAB_LEADER_FOLLOWER_STORE_ASYNC &&
         s->ack_level != DLAB_LEADER_FOLLOWER_STORE_MEMORY && p->driver.profile == DLAB_PROFILE_STEADY &&
-        dlab_trial_is_quiet(&around) && !dlab_takes_time(&p->fsync) && p->delay.kind == DLAB_DIST_CONSTANT &&
-        p->client_delay.kind == DLAB_DIST_CONSTANT;
+        dlab_trial_is_quiet(&trial_params) && !dlab_takes_time(&p->fsync) &&
+        p->delay.kind == DLAB_DIST_CONSTANT && p->client_delay.kind == DLAB_DIST_CONSTANT;
     const dlab_leader_follower_store_case c = { .store = s,
                                                 .write_rate = p->driver.write_rate,
                                                 .delay = p->delay.p[0] + p->delay.shift,
@@ -362,7 +363,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const dlab_leader_follower_store_theory exact =
         plain ? dlab_leader_follower_store_theory_of(&c)
               : (dlab_leader_follower_store_theory){ NAN, NAN, NAN, NAN };
-    dlab_assume(ctx, dlab_trial_is_quiet(&around), NULL,
+    dlab_assume(ctx, dlab_trial_is_quiet(&trial_params), NULL,
                 "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth");
     dlab_assume(ctx, s->ack_level != DLAB_LEADER_FOLLOWER_STORE_MEMORY, NULL,
                 "an ack_level other than memory");
@@ -380,13 +381,13 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-/* --- For an explorer */
+/* --- Search */
 
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
     const params *p = params_;
-    const dlab_trial_params around = { .duration = 1 };
-    const dlab_leader_follower_store store = store_of(p, &around, NULL);
+    const dlab_trial_params trial_params = { .duration = 1 };
+    const dlab_leader_follower_store store = store_of(p, &trial_params, NULL);
     dlab_leader_follower_store_search_target *search_target =
         dlab_arena_alloc(arena, 1, sizeof *search_target, err);
     if (search_target == NULL) return DLAB_ENOMEM;

@@ -1,12 +1,12 @@
-/* See outage.h. */
+/* See outage.h. Tracks whether a write could be served, and adds up the time in which it could not. */
 #include "models/replication/leader_follower_store/outage.h"
 
 #include "models/replication/leader_follower_store/internal.h"
 #include "engine/sim/reach.h"
 
 enum {
-    LOOK_EVERY = 1000000, /* while all is well and no fault begins: a lease may run out */
-    BRIEF = 100000000     /* a shorter silence is no outage just because the network has lost a write */
+    CHECK_INTERVAL_NS = 1000000, /* ns between checks while all is well, because a lease may expire */
+    BRIEF_NS = 100000000         /* ns; a shorter silence with a lost write does not count as an outage */
 };
 
 void dlab_leader_follower_store_outage_open(dlab_leader_follower_store_outage *x,
@@ -38,8 +38,8 @@ static uint32_t epoch_of(const dlab_world *w, uint32_t node)
     return ((const leader_follower_hard *)dlab_world_state(w, node))->epoch;
 }
 
-/* Can the followers confirm for which this leader waits? Those of a list count until it takes them for
- * disconnected. */
+/* Can enough followers confirm this leader's writes? With ack=first or chain, the leader waits for a failed
+ * follower until it considers that follower disconnected. */
 static bool followers_confirm(const dlab_leader_follower_store *c, const dlab_world *w, uint32_t leader)
 {
     const leader_follower_peer *peers = leader_follower_peers_of(c, dlab_world_state(w, leader));
@@ -75,7 +75,7 @@ static dlab_leader_follower_store_service service_of(const dlab_leader_follower_
     return c->ack_timeout_ns > 0 ? DLAB_LEADER_FOLLOWER_STORE_HELD : DLAB_LEADER_FOLLOWER_STORE_DOWN;
 }
 
-/* --- The time */
+/* --- Counting time */
 
 static void advance(dlab_leader_follower_store_outage *x, int64_t now)
 {
@@ -85,14 +85,14 @@ static void advance(dlab_leader_follower_store_outage *x, int64_t now)
     x->at = now;
 }
 
-void dlab_leader_follower_store_outage_look(dlab_leader_follower_store_outage *x, const dlab_world *w)
+void dlab_leader_follower_store_outage_update(dlab_leader_follower_store_outage *x, const dlab_world *w)
 {
     const int64_t now = dlab_world_now(w);
     if (x->service == DLAB_LEADER_FOLLOWER_STORE_SERVED && x->faults == w->faults.begun &&
-        now - x->looked_at < LOOK_EVERY)
+        now - x->checked_at < CHECK_INTERVAL_NS)
         return;
     advance(x, now);
-    x->looked_at = now;
+    x->checked_at = now;
     x->faults = w->faults.begun;
     if (x->service == DLAB_LEADER_FOLLOWER_STORE_DOWN) x->down_until = now;
     x->service = DLAB_LEADER_FOLLOWER_STORE_DOWN;
@@ -100,7 +100,7 @@ void dlab_leader_follower_store_outage_look(dlab_leader_follower_store_outage *x
         const dlab_leader_follower_store_service service = service_of(x->store, w, i);
         if (service > x->service) x->service = service;
     }
-    x->struck = x->struck || x->service != DLAB_LEADER_FOLLOWER_STORE_SERVED;
+    x->degraded = x->degraded || x->service != DLAB_LEADER_FOLLOWER_STORE_SERVED;
 }
 
 void dlab_leader_follower_store_outage_write(dlab_leader_follower_store_outage *x, int64_t now)
@@ -121,10 +121,10 @@ void dlab_leader_follower_store_outage_give_up(dlab_leader_follower_store_outage
 void dlab_leader_follower_store_outage_end_silence(dlab_leader_follower_store_outage *x, int64_t now)
 {
     advance(x, now);
-    if (x->struck || (x->failed && x->waited > BRIEF)) x->total += x->waited;
+    if (x->degraded || (x->failed && x->waited > BRIEF_NS)) x->total += x->waited;
     x->silent_since = now;
     x->waiting = 0;
     x->waited = 0;
-    x->struck = x->service != DLAB_LEADER_FOLLOWER_STORE_SERVED;
+    x->degraded = x->service != DLAB_LEADER_FOLLOWER_STORE_SERVED;
     x->failed = false;
 }

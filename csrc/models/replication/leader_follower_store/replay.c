@@ -1,11 +1,11 @@
 /* See leader_follower_store.h. Replay of the log by workers, in the order of commits, and reads, which may
  * wait for it. Where reads take time they share the workers with replay, and both take turns. */
+#include "engine/containers/ring.h"
 #include "models/replication/leader_follower_store/internal.h"
 
 static bool is_leading(const step_context *t) { return t->v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING; }
 
-/* An entry is visible from now on. */
-void dlab_leader_follower_store_show(const step_context *t, uint32_t position)
+void dlab_leader_follower_store_make_visible(const step_context *t, uint32_t position)
 {
     const leader_follower_entry *e = &t->log[position];
     if (e->key != LEADER_FOLLOWER_NO_KEY) leader_follower_keys(t)[e->key] = position;
@@ -13,7 +13,7 @@ void dlab_leader_follower_store_show(const step_context *t, uint32_t position)
     if (t->v->started < position) t->v->started = position;
 }
 
-/* The data as it was at `end`: after a restart, or because the rest of the log was cut off. */
+/* This is needed after a restart, and when entries that were already replayed are truncated. */
 void dlab_leader_follower_store_rebuild(const step_context *t, uint32_t end)
 {
     leader_follower_live *v = t->v;
@@ -27,42 +27,43 @@ void dlab_leader_follower_store_rebuild(const step_context *t, uint32_t end)
     }
     memset(leader_follower_keys(t), 0, (size_t)t->c->p.keys * sizeof(uint32_t));
     v->applied = v->started = 0;
-    for (uint32_t k = 1; k <= end; k++) dlab_leader_follower_store_show(t, k);
+    for (uint32_t k = 1; k <= end; k++) dlab_leader_follower_store_make_visible(t, k);
     dlab_apply(t->out, DLAB_LEADER_FOLLOWER_STORE_APPLIES_TO, v->applied, 0);
 }
 
 /* --- Reads */
 
-static void replay_answer(const step_context *t, const leader_follower_wait *r)
+static void answer_read(const step_context *t, const leader_follower_wait *r)
 {
     const uint32_t position = leader_follower_keys(t)[r->key];
     const leader_follower_entry *e = &t->log[position];
     const bool written = position > 0;
-    const leader_follower_about about = { .session = r->session,
-                                          .sequence = r->sequence,
-                                          .epoch = t->hard->epoch,
-                                          .leader = t->v->leader,
-                                          .of = written ? e->epoch : 0,
-                                          .applied = t->c->by_hand ? 0 : t->v->applied };
-    dlab_send(t->out, r->node, DLAB_LEADER_FOLLOWER_STORE_VALUE, written ? e->value : 0, position, &about,
-              sizeof about);
+    const leader_follower_header header = { .session = r->session,
+                                            .sequence = r->sequence,
+                                            .epoch = t->hard->epoch,
+                                            .leader = t->v->leader,
+                                            .of = written ? e->epoch : 0,
+                                            .applied = t->c->by_hand ? 0 : t->v->applied };
+    dlab_send(t->out, r->node, DLAB_LEADER_FOLLOWER_STORE_VALUE, written ? e->value : 0, position, &header,
+              sizeof header);
 }
 
-/* The read may be answered: at once, or by a worker. */
+/* Answer a read at once, or queue it for a worker if reads take time. */
 static void serve(const step_context *t, const leader_follower_wait *r)
 {
     leader_follower_live *v = t->v;
     if (t->c->read_time == NULL) {
-        replay_answer(t, r);
+        answer_read(t, r);
     } else if (v->jobs < t->c->waits) {
-        leader_follower_jobs(t)[(v->first_job + v->jobs++) & (t->c->waits - 1)] = *r;
+        leader_follower_jobs(t)[dlab_ring_slot(v->first_job, v->jobs++, t->c->waits)] = *r;
     }
 }
 
 enum { IS_THERE, COMES_LATER, IS_GONE };
 
-/* Is the entry that the session knows visible here? Its place may hold one of a newer leader. */
-static int look(const step_context *t, const leader_follower_wait *r)
+/* Is the entry that the read's token names visible here? It is gone if a newer leader's entry has replaced
+ * it. */
+static int token_status(const step_context *t, const leader_follower_wait *r)
 {
     const leader_follower_live *v = t->v;
     if (r->need == 0) return IS_THERE;
@@ -74,10 +75,10 @@ static int look(const step_context *t, const leader_follower_wait *r)
 
 static void report_gone(const step_context *t, const leader_follower_wait *r)
 {
-    const leader_follower_about about = {
+    const leader_follower_header header = {
         .session = r->session, .sequence = r->sequence, .epoch = t->hard->epoch, .leader = t->v->leader
     };
-    dlab_send(t->out, r->node, DLAB_LEADER_FOLLOWER_STORE_GONE, 0, r->need, &about, sizeof about);
+    dlab_send(t->out, r->node, DLAB_LEADER_FOLLOWER_STORE_GONE, 0, r->need, &header, sizeof header);
 }
 
 static void wait_for(const step_context *t, const leader_follower_wait *r)
@@ -87,16 +88,16 @@ static void wait_for(const step_context *t, const leader_follower_wait *r)
     leader_follower_waits(t)[v->waits++] = *r;
 }
 
-/* Its worker is done. Meanwhile the end of the log may have been cut off, with what the session knows. */
+/* A worker has finished a read. Its token is checked again, because the log may have been truncated
+ * meanwhile. */
 static void finish_read(const step_context *t, const leader_follower_wait *r)
 {
-    const int found = look(t, r);
-    if (found == IS_THERE) replay_answer(t, r);
+    const int found = token_status(t, r);
+    if (found == IS_THERE) answer_read(t, r);
     else if (found == IS_GONE) report_gone(t, r);
     else if (t->v->waits < t->c->waits) wait_for(t, r);
 }
 
-/* What has been replayed may be what reads wait for. */
 void dlab_leader_follower_store_wake_reads(const step_context *t)
 {
     leader_follower_live *v = t->v;
@@ -105,7 +106,7 @@ void dlab_leader_follower_store_wake_reads(const step_context *t)
     if (v->applied < v->least_need) return;
     for (uint32_t k = 0; k < v->waits; k++) {
         const leader_follower_wait r = waits[k];
-        const int found = look(t, &r);
+        const int found = token_status(t, &r);
         if (found == IS_THERE) serve(t, &r);
         if (found == IS_GONE) report_gone(t, &r);
         if (found != COMES_LATER) continue;
@@ -117,41 +118,41 @@ void dlab_leader_follower_store_wake_reads(const step_context *t)
     v->least_need = least;
 }
 
-/* May this server answer it at all? */
-static bool may_read(const step_context *t, const leader_follower_about *about)
+/* Is this server's data fresh enough for the read? */
+static bool may_read(const step_context *t, const leader_follower_header *header)
 {
     const leader_follower_live *v = t->v;
     const bool leads = is_leading(t) && (!dlab_leader_follower_store_needs_lease(t->c) ||
                                          dlab_leader_follower_store_has_lease(t));
-    if (about->fresh == LEADER_FOLLOWER_OF_LEADER) return leads && v->acked >= v->began;
-    if (about->fresh == LEADER_FOLLOWER_BOUNDED) return leads || t->in->wall - v->fresh <= t->c->stale_ns;
+    if (header->fresh == LEADER_FOLLOWER_OF_LEADER) return leads && v->acked >= v->began;
+    if (header->fresh == LEADER_FOLLOWER_BOUNDED) return leads || t->in->wall - v->fresh <= t->c->stale_ns;
     return true;
 }
 
 void dlab_leader_follower_store_take_read(const step_context *t)
 {
     const dlab_message *m = t->in->message;
-    const leader_follower_about *about = m->body;
+    const leader_follower_header *header = m->body;
     leader_follower_live *v = t->v;
     leader_follower_wait r = { .node = m->from,
-                               .session = about->session,
-                               .sequence = about->sequence,
-                               .key = m->a,
-                               .need = (uint32_t)m->b,
-                               .epoch = about->of };
+                               .session = header->session,
+                               .sequence = header->sequence,
+                               .key = message_key(m),
+                               .need = message_position(m),
+                               .epoch = header->of };
     if (t->c->bugs.ignores_old_tokens && r.epoch < t->hard->epoch) r.need = r.epoch = 0;
-    if (!may_read(t, about) || (t->c->read_time != NULL && v->jobs == t->c->waits)) {
-        dlab_leader_follower_store_refuse(t, m->from, about);
+    if (!may_read(t, header) || (t->c->read_time != NULL && v->jobs == t->c->waits)) {
+        dlab_leader_follower_store_refuse(t, m->from, header);
         return;
     }
-    const int found = look(t, &r);
+    const int found = token_status(t, &r);
     if (found == IS_GONE) {
         report_gone(t, &r);
     } else if (found == IS_THERE) {
         serve(t, &r);
         if (t->c->read_time != NULL) dlab_leader_follower_store_replay(t);
     } else if (v->waits == t->c->waits) {
-        dlab_leader_follower_store_refuse(t, m->from, about);
+        dlab_leader_follower_store_refuse(t, m->from, header);
     } else {
         wait_for(t, &r);
     }
@@ -159,7 +160,7 @@ void dlab_leader_follower_store_take_read(const step_context *t)
 
 /* --- Workers */
 
-/* So far it may replay: what its disk holds and its leader's log has. */
+/* The last position that may be replayed: it must be on disk and known to match the leader's log. */
 static uint32_t replay_limit(const step_context *t)
 {
     const leader_follower_live *v = t->v;
@@ -201,25 +202,26 @@ static void begin_read(const step_context *t, uint32_t w)
     leader_follower_workers(t)[w] =
         (leader_follower_worker){ .position = LEADER_FOLLOWER_READING, .read = *job };
     memset(job, 0, sizeof *job);
-    v->first_job = (v->first_job + 1) & (t->c->waits - 1);
+    v->first_job = (uint32_t)dlab_ring_slot(v->first_job, 1, t->c->waits);
     v->jobs--;
     set_to_work(t, w, dlab_sample_wait(t->c->read_time, t->in->rng));
 }
 
-/* Those that are done commit in the order of the log. */
+/* Commit the finished entries in log order. */
 static void commit(const step_context *t)
 {
     leader_follower_worker *workers = leader_follower_workers(t);
     for (uint32_t w = 0; w < t->c->p.apply_workers; w++) {
         if (!workers[w].done || workers[w].position != t->v->applied + 1) continue;
-        dlab_leader_follower_store_show(t, workers[w].position);
+        dlab_leader_follower_store_make_visible(t, workers[w].position);
         workers[w] = (leader_follower_worker){ .position = 0 };
-        w = UINT32_MAX; /* from the first again */
+        w = UINT32_MAX; /* start again at the first worker */
     }
 }
 
-/* A free worker takes the next write or read. */
-static bool hand_out(const step_context *t)
+/* Give a free worker the next entry or read, alternating between them. Returns false if that is not
+ * possible. */
+static bool assign_work(const step_context *t)
 {
     leader_follower_live *v = t->v;
     leader_follower_worker *workers = leader_follower_workers(t);
@@ -243,8 +245,8 @@ static bool hand_out(const step_context *t)
     return true;
 }
 
-/* The data is as old as the newest moment of the leader that it contains. */
-static void replay_note_age(const step_context *t)
+/* Advance `fresh` to the newest time of the leader whose entries have all been replayed. */
+static void advance_freshness(const step_context *t)
 {
     leader_follower_live *v = t->v;
     while (v->fresh_end != 0 && v->applied + 1 >= v->fresh_end) {
@@ -255,13 +257,12 @@ static void replay_note_age(const step_context *t)
     }
 }
 
-/* As much as the workers can do now. */
 void dlab_leader_follower_store_replay(const step_context *t)
 {
     leader_follower_live *v = t->v;
     const uint32_t before = v->applied;
-    while (hand_out(t)) continue;
-    if (v->fresh_end != 0) replay_note_age(t);
+    while (assign_work(t)) continue;
+    if (v->fresh_end != 0) advance_freshness(t);
     if (v->applied == before) return;
     dlab_apply(t->out, DLAB_LEADER_FOLLOWER_STORE_APPLIES_TO, v->applied, 0);
     if (v->waits > 0) dlab_leader_follower_store_wake_reads(t);
@@ -275,8 +276,7 @@ void dlab_leader_follower_store_replay(const step_context *t)
     }
 }
 
-/* A worker is done. */
-void dlab_leader_follower_store_worked(const step_context *t)
+void dlab_leader_follower_store_worker_done(const step_context *t)
 {
     leader_follower_worker *w = &leader_follower_workers(t)[t->in->ticket == 0 ? 0 : t->in->ticket - 1];
     const uint32_t before = t->v->applied;
@@ -293,7 +293,7 @@ void dlab_leader_follower_store_worked(const step_context *t)
     dlab_leader_follower_store_replay(t);
 }
 
-/* A query on the followers holds a lock that replay needs, and then lets it go. */
+/* A query on the follower holds a lock that replay needs, for lock_ns. */
 void dlab_leader_follower_store_stall(const step_context *t)
 {
     t->v->stall = !t->v->stall;

@@ -1,10 +1,8 @@
-/* See run.h. Sessions arrive whatever becomes of earlier ones (an open load); each draws a
- * key. Where servers do not elect a leader, a supervisor starts the old one again when it is back, and an
- * operator promotes the follower whose log ends last: both look at the truth, so a partition does not fool
- * them.
+/* See run.h. Sessions arrive regardless of earlier ones (an open load), and each draws a key.
  *
- * The books follow the log of the newest leader: what another leader has accepted or acknowledged beside it
- * will be discarded. */
+ * Where servers do not elect a leader, a supervisor promotes the old leader when it restarts, and an operator
+ * promotes the follower with the most advanced log. Both see the true state of every server, so a partition
+ * does not mislead them. */
 #include <math.h>
 
 #include "models/replication/leader_follower_store/internal.h"
@@ -13,7 +11,7 @@
 enum { EVENT_ARRIVALS = DLAB_EVENT_MODEL, EVENT_SAMPLE, EVENT_SUPERVISE, EVENT_BULK_WRITE, EVENT_MEASURE };
 enum { ARRIVALS_AT_ONCE = 256 };
 
-/* --- Room */
+/* --- Capacities */
 
 dlab_leader_follower_store_size
 dlab_leader_follower_store_driver_size(const dlab_leader_follower_store_driver_params *p,
@@ -55,7 +53,7 @@ int dlab_leader_follower_store_driver_open(dlab_leader_follower_store_driver *d,
     const double rate = p->write_rate + p->read_rate;
     d->ctx = ctx;
     d->writes = dlab_alloc(ctx, capacity, sizeof *d->writes);
-    d->truth = dlab_alloc(ctx, capacity, sizeof *d->truth);
+    d->true_log = dlab_alloc(ctx, capacity, sizeof *d->true_log);
     d->accepted = dlab_alloc(ctx, capacity, sizeof *d->accepted);
     d->speaking = dlab_alloc(ctx, 1, sizeof *d->speaking);
     d->epoch = d->store->servers;
@@ -69,7 +67,7 @@ int dlab_leader_follower_store_driver_open(dlab_leader_follower_store_driver *d,
 
 /* --- Sessions */
 
-/* A value is written once, so it names its write. */
+/* Start a session at time `at`. Each value is written only once, so it identifies its write. */
 static int begin_session(dlab_leader_follower_store_driver *d, dlab_world *w, int64_t at)
 {
     const dlab_leader_follower_store_driver_params *p = d->p;
@@ -85,7 +83,7 @@ static int begin_session(dlab_leader_follower_store_driver *d, dlab_world *w, in
                               key, writes ? ++d->values : 0);
 }
 
-/* The next sessions are planned; the last of them plans more. */
+/* Schedule the next batch of sessions, and an event at the last arrival that schedules another batch. */
 static int plan_sessions(dlab_leader_follower_store_driver *d, dlab_world *w)
 {
     int64_t gaps[ARRIVALS_AT_ONCE];
@@ -104,9 +102,9 @@ const dlab_client *dlab_leader_follower_store_driver_speaker(void *arg, const dl
 {
     dlab_leader_follower_store_driver *d = arg;
     const leader_follower_application *a = dlab_world_state(w, node);
-    const leader_follower_session *s = &a->sessions[note->message.a];
-    *client = (node - d->store->servers) * d->store->slots + note->message.a;
-    /* Each session is a process of its own. */
+    const leader_follower_session *s = &a->sessions[note_session(&note->message)];
+    *client = (node - d->store->servers) * d->store->slots + note_session(&note->message);
+    /* In the history, each session is a separate process. */
     if (note->message.kind == DLAB_LEADER_FOLLOWER_STORE_INVOKES && s->count == 1)
         d->watch->process[*client] += d->rules->clients;
     const uint32_t kind = s->kind;
@@ -121,7 +119,7 @@ const dlab_client *dlab_leader_follower_store_driver_speaker(void *arg, const dl
     return d->speaking;
 }
 
-/* --- Events of its own */
+/* --- The driver's events */
 
 static uint32_t leader_of(const dlab_world *w)
 {
@@ -135,7 +133,7 @@ static int64_t age_of(const dlab_leader_follower_store_driver *d, int64_t now, u
     return applied < d->end ? now - d->accepted[applied + 1] : 0;
 }
 
-/* How far each follower is. */
+/* Record how far each follower lags, and schedule the next sample. */
 static int sample(dlab_leader_follower_store_driver *d, dlab_world *w)
 {
     const dlab_leader_follower_store *c = d->store;
@@ -160,7 +158,7 @@ static int sample(dlab_leader_follower_store_driver *d, dlab_world *w)
     return dlab_world_at(w, dlab_world_later(w, dlab_ns(d->p->sample_interval)), EVENT_SAMPLE, 0, 0, 0);
 }
 
-/* The running server whose log ends last; with the planted bug, first. */
+/* The running server with the most advanced log; with the planted bug, the least advanced. */
 static uint32_t most_advanced(const dlab_leader_follower_store_driver *d, const dlab_world *w)
 {
     const dlab_leader_follower_store *c = d->store;
@@ -179,8 +177,8 @@ static uint32_t most_advanced(const dlab_leader_follower_store_driver *d, const 
     return found;
 }
 
-/* The newest epoch that any server knows: a leader that has lost its disk must not begin that one again, or
- * followers would take their old log for its new one. */
+/* The newest epoch that any server knows. A leader that has lost its disk must not reuse that epoch, or
+ * followers would mistake their old entries for its new ones. */
 static uint32_t newest_epoch(const dlab_leader_follower_store *c, const dlab_world *w)
 {
     uint32_t newest = 0;
@@ -239,7 +237,7 @@ int dlab_leader_follower_store_driver_event(void *arg, dlab_world *w, const dlab
     }
 }
 
-/* The last follower is slower; applications may be nearer than servers are to each other. */
+/* Slow down the last follower if the settings say so, and schedule the first events. */
 int dlab_leader_follower_store_driver_begin(void *arg, dlab_world *w)
 {
     dlab_leader_follower_store_driver *d = arg;

@@ -1,5 +1,4 @@
-/* What happens around a store with one leader and what comes of it: when sessions begin, who restores the
- * leader where servers do not elect one, and the books. */
+/* The driver of a run: it starts sessions, restores a leader where servers do not elect one, and measures. */
 #ifndef DISTLAB_REPLICATION_LEADER_FOLLOWER_STORE_RUN_H
 #define DISTLAB_REPLICATION_LEADER_FOLLOWER_STORE_RUN_H
 #include <distlab/trial.h>
@@ -7,7 +6,7 @@
 
 #include "models/replication/leader_follower_store/outage.h"
 
-/* Parameters, as a model holds them: DLAB_GROUP(params, drive, dlab_leader_follower_store_driver_fields). */
+/* Parameters, as a model holds them: DLAB_GROUP(params, driver, dlab_leader_follower_store_driver_fields). */
 typedef struct dlab_leader_follower_store_driver_params {
     double write_rate, read_rate, peak_factor, period, burst_share;
     int32_t profile;
@@ -17,7 +16,7 @@ typedef struct dlab_leader_follower_store_driver_params {
 } dlab_leader_follower_store_driver_params;
 extern const dlab_field dlab_leader_follower_store_driver_fields[];
 
-/* Metrics, likewise. */
+/* Metrics, which the model includes with DLAB_GROUP. */
 typedef struct dlab_leader_follower_store_metrics {
     dlab_histogram lag, backlog, write_latency, staleness;
     dlab_ratio stale_fraction, read_your_writes, monotonic_reads, leader_reads;
@@ -30,7 +29,7 @@ extern const dlab_field dlab_leader_follower_store_metric_fields[];
 enum { DLAB_LEADER_FOLLOWER_STORE_LAG_TABLE = 2 };
 extern const dlab_table dlab_leader_follower_store_tables[];
 
-/* A write, by its value. */
+/* A write, indexed by its value. */
 typedef struct dlab_leader_follower_store_write {
     uint32_t position, epoch;
     uint16_t key, state; /* 0: no leader has accepted it; 1: one has; 2: and acknowledged it */
@@ -48,16 +47,17 @@ typedef struct dlab_leader_follower_store_driver {
     dlab_workload workload;
     dlab_arrivals arrivals;
     dlab_rng rng;
-    int64_t arrives_at; /* the last arrival that is planned */
+    int64_t arrives_at; /* the time of the last scheduled arrival */
     dlab_leader_follower_store_write *writes;
     uint32_t values;
     /* By position: the log as the newest leader has it, and when each entry was accepted. */
-    uint32_t *truth, end, epoch, leader;
+    uint32_t *true_log, end, epoch, leader;
     int64_t *accepted;
     uint32_t applied[DLAB_LEADER_FOLLOWER_STORE_SERVERS_MAX];
-    int64_t busy[DLAB_LEADER_FOLLOWER_STORE_SERVERS_MAX]; /* when measuring began */
+    /* each server's work in ns when measurement began */
+    int64_t busy[DLAB_LEADER_FOLLOWER_STORE_SERVERS_MAX];
     dlab_leader_follower_store_outage outage;
-    int64_t at, rivals, lapsed_at, lapsed, leaderless;
+    int64_t at, two_leaders_ns, lapsed_at, lapsed, leaderless;
     bool measuring, over;            /* measurement has begun; it has ended */
     int64_t healed_at, failed_begun; /* when faults end; when the newest operation that failed began */
     dlab_client *speaking;
@@ -66,7 +66,7 @@ typedef struct dlab_leader_follower_store_driver {
 /* The arrivals of sessions. */
 dlab_workload dlab_leader_follower_store_driver_workload(const dlab_leader_follower_store_driver_params *p);
 
-/* How many writes and sessions a store must have room for. `seconds`: how long the run is. */
+/* The capacities for a run of this many seconds. */
 dlab_leader_follower_store_size
 dlab_leader_follower_store_driver_size(const dlab_leader_follower_store_driver_params *p,
                                        const dlab_leader_follower_store_params *store, double seconds,
@@ -74,7 +74,7 @@ dlab_leader_follower_store_driver_size(const dlab_leader_follower_store_driver_p
 
 int dlab_leader_follower_store_driver_open(dlab_leader_follower_store_driver *d, dlab_ctx *ctx);
 
-/* Hooks of a trial (distlab/trial.h), and of its watch. */
+/* Hooks for the trial (distlab/trial.h) and its dlab_client_watch. */
 int dlab_leader_follower_store_driver_begin(void *arg, dlab_world *w);
 int dlab_leader_follower_store_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_leader_follower_store_driver_event(void *arg, dlab_world *w, const dlab_event *event);
@@ -84,14 +84,15 @@ uint64_t dlab_leader_follower_store_driver_recovered(void *arg, const dlab_world
 const dlab_client *dlab_leader_follower_store_driver_speaker(void *arg, const dlab_world *w, uint32_t node,
                                                              const dlab_output *note, uint32_t *client);
 
-/* Before the end: if the last leader is gone and has no successor yet, what no server holds is lost. */
+/* Call before dlab_leader_follower_store_driver_end. If the last leader is gone and has no successor yet,
+ * this cuts the true log back to the longest part that any server holds. */
 void dlab_leader_follower_store_driver_forget_unheld(dlab_leader_follower_store_driver *d,
                                                      const dlab_world *w);
 
-/* The run is over: what has become of the writes? */
+/* At the end of the run, count the lost, conflicting and divergent writes. */
 void dlab_leader_follower_store_driver_end(dlab_leader_follower_store_driver *d);
 
-/* What is known exactly. Messages take constant times, disks none, and one worker replays. */
+/* The inputs of the closed forms, which assume constant delays, instant disks and one replay worker. */
 typedef struct dlab_leader_follower_store_case {
     const dlab_leader_follower_store_params *store;
     double write_rate, delay, client_delay; /* one way, s */

@@ -1,5 +1,6 @@
-/* See leader_follower_store.h. The store for an explorer (distlab/cluster.h): one application, which may
- * crash too, with one session. Replay and disks take no time, so servers lag behind by messages alone. */
+/* See leader_follower_store.h. The store as a search target (distlab/cluster.h). There is one application,
+ * which may crash too, with one session. Replay and disks take no time, so only messages make a server
+ * lag. */
 #include "models/replication/leader_follower_store/internal.h"
 
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
@@ -18,7 +19,7 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
     for (uint32_t i = 0; i < c->servers; i++) peers[i].heard = dlab_older(peers[i].heard, ns);
 }
 
-/* Who leads and what the log holds; what the session has seen. */
+/* A summary of a node's state: a server's role and the end of its log, or what the session has seen. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
     const dlab_leader_follower_store *c = core->config;

@@ -5,7 +5,7 @@
 
 #include "models/replication/leader_follower_store/run.h"
 
-/* Share of reads that go to a follower although the session has just written; NaN: it depends. */
+/* The share of reads after a write that go to a follower; NaN if it depends on the lag. */
 static double share_at_followers(const dlab_leader_follower_store_params *s)
 {
     const double followers = (double)s->followers;
@@ -34,7 +34,7 @@ dlab_leader_follower_store_theory_of(const dlab_leader_follower_store_case *c)
     const double mean = work / (1 - load);
     theory.lag_p99 = c->delay + mean * log(100);
     if (s->reads == 1 && s->think_time.kind == DLAB_DIST_CONSTANT) {
-        /* From when the leader has the write until the read arrives at the follower. */
+        /* The time from the write's arrival at the follower until the read arrives there. */
         const double head_start = 2 * c->client_delay + s->think_time.p[0] + s->think_time.shift - c->delay;
         theory.read_your_writes = share_at_followers(s) * exp(-fmax(0, head_start) / mean);
     }

@@ -1,35 +1,36 @@
-/* See talk.h. Parameters of the conversations, and what is measured. */
+/* See run.h. Parameters and metrics of the conversations. */
 #include <math.h>
 
-#include "models/replication/causal_store/talk.h"
+#include "models/replication/causal_store/run.h"
 
-const dlab_field dlab_causal_store_talk_fields[] = {
-    DLAB_FIELD(dlab_causal_store_talk_params, arrival_rate, DLAB_RATE, .dflt = 100, .low = 10, .high = 1000,
-               .group = "Users",
+const dlab_field dlab_causal_store_conversation_fields[] = {
+    DLAB_FIELD(dlab_causal_store_conversation_params, arrival_rate, DLAB_RATE, .dflt = 100, .low = 10,
+               .high = 1000, .group = "Users",
                .doc = "Conversations per second: each begins with a message of its own key."),
-    DLAB_FIELD(dlab_causal_store_talk_params, replies, .dflt = 1, .min = 0,
+    DLAB_FIELD(dlab_causal_store_conversation_params, replies, .dflt = 1, .min = 0,
                .max = DLAB_CAUSAL_STORE_PAGE_MAX - 1, .low = 1, .high = 5,
                .doc = "Number of replies in a conversation. Each answers the message before it."),
     DLAB_FIELD(
-        dlab_causal_store_talk_params, next_writer, .choices = DLAB_NAMES(DLAB_CAUSAL_STORE_WRITERS),
+        dlab_causal_store_conversation_params, next_writer, .choices = DLAB_NAMES(DLAB_CAUSAL_STORE_WRITERS),
         .doc = "Who writes the next message. reader: a user at another site, think_time after the last "
                "message has arrived there; author: the same user, think_time after it was written; "
                "traveller: likewise, but at another site. Neither of these two goes on after a write that "
                "timed out."),
-    DLAB_FIELD(dlab_causal_store_talk_params, think_time, DLAB_TIME, .text = "50ms", .low = 1e-3, .high = 1,
-               .doc = "Time that a user takes to write the next message."),
-    DLAB_FIELD(dlab_causal_store_talk_params, clients, .dflt = 100, .min = DLAB_CAUSAL_STORE_SITES_MAX,
-               .max = DLAB_CLIENTS_MAX, .low = 20, .high = 1000, .log_scale = true,
-               .doc = "Number of users, in all sites together."),
-    DLAB_FIELD(dlab_causal_store_talk_params, reads, .dflt = 2, .min = 0, .max = 100, .low = 0, .high = 20,
+    DLAB_FIELD(dlab_causal_store_conversation_params, think_time, DLAB_TIME, .text = "50ms", .low = 1e-3,
+               .high = 1, .doc = "Time that a user takes to write the next message."),
+    DLAB_FIELD(dlab_causal_store_conversation_params, clients, .dflt = 100,
+               .min = DLAB_CAUSAL_STORE_SITES_MAX, .max = DLAB_CLIENTS_MAX, .low = 20, .high = 1000,
+               .log_scale = true, .doc = "Number of users, in all sites together."),
+    DLAB_FIELD(dlab_causal_store_conversation_params, reads, .dflt = 2, .min = 0, .max = 100, .low = 0,
+               .high = 20,
                .doc = "Number of other keys that a user reads before they write a reply. These are "
                       "dependencies, too."),
-    DLAB_FIELD(dlab_causal_store_talk_params, page, .choices = DLAB_NAMES(DLAB_CAUSAL_STORE_PAGES),
+    DLAB_FIELD(dlab_causal_store_conversation_params, page, .choices = DLAB_NAMES(DLAB_CAUSAL_STORE_PAGES),
                .doc = "When a user at each other site opens the conversation. notified: when the last reply "
                       "arrives, which they read before the messages that it answers; passing: at a random "
                       "time, and they read it from the top."),
-    DLAB_FIELD(dlab_causal_store_talk_params, read_gap, DLAB_TIME, .text = "0s", .low = 1e-3, .high = 0.1,
-               .doc = "Time between reading two messages of a conversation."),
+    DLAB_FIELD(dlab_causal_store_conversation_params, read_gap, DLAB_TIME, .text = "0s", .low = 1e-3,
+               .high = 0.1, .doc = "Time between reading two messages of a conversation."),
     DLAB_END,
 };
 

@@ -1,5 +1,5 @@
-/* See run.h. The books: what leaders accept and acknowledge, what followers show, and what
- * sessions read. */
+/* See run.h. Measurements: what leaders accept and acknowledge, what followers apply, and what sessions
+ * read. */
 #include <math.h>
 
 #include "models/replication/leader_follower_store/run.h"
@@ -7,51 +7,51 @@
 
 enum { ACCEPTED = 1, ACKNOWLEDGED };
 
-/* --- The log that counts */
+/* --- The true log, which is that of the newest leader */
 
-/* Another server leads: its log is the true one from now on. Two logs are equal up to the last entry they
- * share. */
+/* A server has become leader, and its log becomes the true one. Only the end must be copied, because two logs
+ * are equal up to the last entry that they share. */
 static void change_leader(dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t node,
                           const dlab_message *m)
 {
     const leader_follower_entry *log = leader_follower_log_of(dlab_world_state(w, node));
-    if (m->b <= d->epoch) return;
-    for (uint32_t k = m->a; k > 0 && (k > d->end || d->truth[k] != log[k].value); k--)
-        d->truth[k] = log[k].value;
-    d->epoch = (uint32_t)m->b;
+    if (output_epoch(m) <= d->epoch) return;
+    for (uint32_t k = output_position(m); k > 0 && (k > d->end || d->true_log[k] != log[k].value); k--)
+        d->true_log[k] = log[k].value;
+    d->epoch = output_epoch(m);
     d->leader = node;
-    d->end = m->a + 1; /* the first entry of its own */
-    d->truth[d->end] = 0;
+    d->end = output_position(m) + 1; /* the entry that begins its epoch */
+    d->true_log[d->end] = 0;
     d->accepted[d->end] = dlab_world_now(w);
     d->at = dlab_world_now(w);
     d->m->failovers += !d->over;
 }
 
-static void accept(dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t node,
-                   const dlab_message *m)
+static void record_accepted(dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t node,
+                            const dlab_message *m)
 {
-    const uint32_t value = (uint32_t)m->b;
-    const leader_follower_entry *e = &leader_follower_log_of(dlab_world_state(w, node))[m->a];
+    const uint32_t value = written_value(m);
+    const leader_follower_entry *e = &leader_follower_log_of(dlab_world_state(w, node))[output_position(m)];
     d->writes[value] = (dlab_leader_follower_store_write){
-        .position = m->a, .epoch = e->epoch, .key = e->key, .state = ACCEPTED
+        .position = output_position(m), .epoch = e->epoch, .key = e->key, .state = ACCEPTED
     };
     if (e->epoch != d->epoch) return;
-    d->end = m->a;
-    d->truth[m->a] = value;
-    d->accepted[m->a] = dlab_world_now(w);
+    d->end = output_position(m);
+    d->true_log[output_position(m)] = value;
+    d->accepted[output_position(m)] = dlab_world_now(w);
 }
 
-/* A follower shows all entries up to this one. */
-static void show(dlab_leader_follower_store_driver *d, int64_t now, uint32_t node, uint32_t to)
+/* A server has applied all entries up to position `to`. Record their replication lag. */
+static void record_lag(dlab_leader_follower_store_driver *d, int64_t now, uint32_t node, uint32_t to)
 {
     const bool counts = node != d->leader && now >= d->from && !d->over;
     for (uint32_t k = d->applied[node] + 1; counts && k <= to && k <= d->end; k++)
-        if (d->accepted[k] >= d->from && d->truth[k] != 0)
+        if (d->accepted[k] >= d->from && d->true_log[k] != 0)
             dlab_histogram_record(&d->m->lag, now - d->accepted[k]);
     d->applied[node] = to;
 }
 
-static void acknowledge(dlab_leader_follower_store_driver *d, int64_t now, uint32_t value)
+static void record_acknowledged(dlab_leader_follower_store_driver *d, int64_t now, uint32_t value)
 {
     d->writes[value].state = ACKNOWLEDGED;
     dlab_leader_follower_store_outage_end_silence(&d->outage, now);
@@ -66,7 +66,7 @@ static void fall_back(dlab_leader_follower_store_driver *d, int64_t now, bool on
 
 /* --- Sessions */
 
-static void take_read(dlab_leader_follower_store_driver *d, int64_t now, const leader_follower_session *s)
+static void record_read(dlab_leader_follower_store_driver *d, int64_t now, const leader_follower_session *s)
 {
     dlab_leader_follower_store_metrics *m = d->m;
     if (now < d->from || d->over || s->failed || s->kind != DLAB_CLIENT_READ) return;
@@ -77,15 +77,15 @@ static void take_read(dlab_leader_follower_store_driver *d, int64_t now, const l
     dlab_histogram_record(&m->staleness, age);
 }
 
-static void take_note(dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t node,
-                      const dlab_message *m)
+static void record_note(dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t node,
+                        const dlab_message *m)
 {
     const leader_follower_session *s =
-        &((const leader_follower_application *)dlab_world_state(w, node))->sessions[m->a];
-    const uint32_t client = (node - d->store->servers) * d->store->slots + m->a;
+        &((const leader_follower_application *)dlab_world_state(w, node))->sessions[note_session(m)];
+    const uint32_t client = (node - d->store->servers) * d->store->slots + note_session(m);
     const int64_t now = dlab_world_now(w);
-    if (m->kind == DLAB_LEADER_FOLLOWER_STORE_ANSWERED) take_read(d, now, s);
-    if (d->watch->invoked == NULL) return; /* a drill opens no watch */
+    if (m->kind == DLAB_LEADER_FOLLOWER_STORE_ANSWERED) record_read(d, now, s);
+    if (d->watch->invoked == NULL) return; /* a drill has no dlab_client_watch */
     if (m->kind == DLAB_LEADER_FOLLOWER_STORE_GAVE_UP && d->watch->invoked[client] > d->failed_begun)
         d->failed_begun = d->watch->invoked[client];
     if (s->kind != DLAB_CLIENT_WRITE) return;
@@ -101,17 +101,18 @@ int dlab_leader_follower_store_driver_output(void *arg, dlab_world *w, uint32_t 
     const dlab_message *m = &o->message;
     const int64_t now = dlab_world_now(w);
     if (o->kind == DLAB_NOTE) {
-        if (node >= d->store->servers) take_note(d, w, node, m);
+        if (node >= d->store->servers) record_note(d, w, node, m);
         return DLAB_OK;
     }
     switch (m->kind) {
     case DLAB_LEADER_FOLLOWER_STORE_LEADS: change_leader(d, w, node, m); break;
-    case DLAB_LEADER_FOLLOWER_STORE_ACCEPTS: accept(d, w, node, m); break;
+    case DLAB_LEADER_FOLLOWER_STORE_ACCEPTS: record_accepted(d, w, node, m); break;
     case DLAB_LEADER_FOLLOWER_STORE_ACKNOWLEDGES:
-        acknowledge(d, now, leader_follower_log_of(dlab_world_state(w, node))[m->a].value);
+        record_acknowledged(d, now,
+                            leader_follower_log_of(dlab_world_state(w, node))[output_position(m)].value);
         break;
-    case DLAB_LEADER_FOLLOWER_STORE_APPLIES_TO: show(d, now, node, m->a); break;
-    case DLAB_LEADER_FOLLOWER_STORE_FALLS_BACK: fall_back(d, now, m->a != 0); break;
+    case DLAB_LEADER_FOLLOWER_STORE_APPLIES_TO: record_lag(d, now, node, output_position(m)); break;
+    case DLAB_LEADER_FOLLOWER_STORE_FALLS_BACK: fall_back(d, now, fallback_begins(m)); break;
     default: break;
     }
     return DLAB_OK;
@@ -119,17 +120,17 @@ int dlab_leader_follower_store_driver_output(void *arg, dlab_world *w, uint32_t 
 
 /* --- Two leaders */
 
-/* Between two events nobody begins to lead. */
+/* After each event, update the outage and the time with two leaders. Leaders change only at events. */
 bool dlab_leader_follower_store_driver_after(void *arg, dlab_world *w)
 {
     dlab_leader_follower_store_driver *d = arg;
     const int64_t now = dlab_world_now(w);
     uint32_t leaders = 0;
-    if (w->faults.begun > 0 || d->m->failovers > 0) dlab_leader_follower_store_outage_look(&d->outage, w);
+    if (w->faults.begun > 0 || d->m->failovers > 0) dlab_leader_follower_store_outage_update(&d->outage, w);
     if (d->m->failovers == 0) return false;
     for (uint32_t i = 0; i < d->store->copies; i++)
         leaders += dlab_leader_follower_store_takes_writes(d->store, w, i);
-    if (leaders > 1 && now > d->from && d->at >= d->from) d->rivals += now - d->at;
+    if (leaders > 1 && now > d->from && d->at >= d->from) d->two_leaders_ns += now - d->at;
     d->at = now;
     return false;
 }
@@ -139,10 +140,11 @@ bool dlab_leader_follower_store_driver_after(void *arg, dlab_world *w)
 static bool is_kept(const dlab_leader_follower_store_driver *d, uint32_t value)
 {
     const uint32_t position = d->writes[value].position;
-    return position <= d->end && d->truth[position] == value;
+    return position <= d->end && d->true_log[position] == value;
 }
 
-/* How much of the true log does a server hold? The state of one that is down is what its disk has. */
+/* The length of the prefix of the true log that a server holds. For a crashed server this is what its disk
+ * has. */
 static uint32_t held_by(const dlab_leader_follower_store_driver *d, const dlab_world *w, uint32_t node)
 {
     const void *state = dlab_world_state(w, node);
@@ -150,7 +152,7 @@ static uint32_t held_by(const dlab_leader_follower_store_driver *d, const dlab_w
     const uint32_t end =
         w->nodes[node].status == DLAB_NODE_DOWN ? d->end : leader_follower_live_of(d->store, state)->end;
     uint32_t k = 0;
-    while (k < end && k < d->end && log[k + 1].epoch != 0 && log[k + 1].value == d->truth[k + 1]) k++;
+    while (k < end && k < d->end && log[k + 1].epoch != 0 && log[k + 1].value == d->true_log[k + 1]) k++;
     return k;
 }
 
@@ -171,9 +173,8 @@ void dlab_leader_follower_store_driver_forget_unheld(dlab_leader_follower_store_
 
 void dlab_leader_follower_store_driver_end(dlab_leader_follower_store_driver *d)
 {
-    uint32_t newest[DLAB_LEADER_FOLLOWER_STORE_KEYS_MAX] = {
-        0
-    }; /* by key: the epoch of its last write that is kept */
+    /* By key: the epoch of its newest surviving write. */
+    uint32_t newest[DLAB_LEADER_FOLLOWER_STORE_KEYS_MAX] = { 0 };
     for (uint32_t value = 1; value <= d->values; value++) {
         const dlab_leader_follower_store_write *x = &d->writes[value];
         if (x->state != 0 && x->key != LEADER_FOLLOWER_NO_KEY && is_kept(d, value) &&
@@ -190,8 +191,8 @@ void dlab_leader_follower_store_driver_end(dlab_leader_follower_store_driver *d)
     }
 }
 
-/* Where requests are rare, none may come after a failover. A store that takes writes again has made progress,
- * unless an operation has failed since. */
+/* The trial's `done` hook. If requests are rare, none may come after a failover. So a store that can take
+ * writes again counts as recovered, unless an operation has failed since. */
 uint64_t dlab_leader_follower_store_driver_recovered(void *arg, const dlab_world *w)
 {
     const dlab_leader_follower_store_driver *d = arg;
@@ -211,7 +212,7 @@ void dlab_leader_follower_store_driver_measured(void *arg, dlab_world *w, int64_
     dlab_leader_follower_store_outage_end_silence(&d->outage, end);
     m->unavailability = dlab_seconds(d->outage.total);
     if (d->lapsed_at >= 0) fall_back(d, now, false);
-    m->two_leaders = dlab_seconds(d->rivals);
+    m->two_leaders = dlab_seconds(d->two_leaders_ns);
     m->fallback = dlab_seconds(d->lapsed);
     m->utilisation = measured > 0 ? 0 : NAN;
     for (uint32_t i = 0; i < c->copies && measured > 0; i++) {
@@ -219,7 +220,7 @@ void dlab_leader_follower_store_driver_measured(void *arg, dlab_world *w, int64_
             dlab_seconds(leader_follower_live_of(c, dlab_world_state(w, i))->busy - d->busy[i]);
         m->utilisation = fmax(m->utilisation, fmin(1, busy / measured / (double)c->p.apply_workers));
     }
-    for (uint32_t k = 0; k < c->applications; k++) { /* sessions that were turned away got nothing */
+    for (uint32_t k = 0; k < c->applications; k++) { /* sessions that were turned away count as given up */
         const leader_follower_application *a = dlab_world_state(w, c->servers + k);
         d->watch->given_up += a->full;
     }

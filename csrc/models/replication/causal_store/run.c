@@ -1,0 +1,436 @@
+/* See run.h. Drives the users who post, reply and read, and measures what they see. */
+#include <math.h>
+
+#include "models/replication/causal_store/run.h"
+
+enum { EVENT_POST = DLAB_EVENT_MODEL, EVENT_WRITE, EVENT_BROWSE, EVENT_PAGE, EVENT_READ_ON };
+
+/* The conversation of an EVENT_WRITE, EVENT_BROWSE or EVENT_PAGE. */
+static inline uint32_t event_conversation(const dlab_event *e) { return (uint32_t)e->a; }
+
+/* The user of an EVENT_READ_ON, the site of an EVENT_PAGE, and the key of an EVENT_BROWSE. */
+static inline uint32_t event_user(const dlab_event *e) { return (uint32_t)e->a; }
+static inline uint32_t event_site(const dlab_event *e) { return (uint32_t)e->b; }
+static inline uint32_t event_key(const dlab_event *e) { return (uint32_t)e->b; }
+
+static dlab_purpose purpose(void) { return dlab_purpose_of("replication.causal.conversations"); }
+
+/* --- Capacities */
+
+bool dlab_causal_store_driver_size(const dlab_causal_store_conversation_params *p,
+                                   const dlab_causal_store_params *store, double seconds,
+                                   dlab_causal_store_size *size, double *conversations)
+{
+    const double sites = (double)store->sites, most = p->arrival_rate * seconds;
+    const double length = 1 + (double)p->replies;
+    const double reads = (double)p->replies * (1 + (double)p->reads) + sites * length;
+    const double depends = store->dependency == DLAB_CAUSAL_STORE_VECTOR ? sites : 1 + reads / length;
+    *conversations = most + 6 * sqrt(most) + 8;
+    const double writes = *conversations * length / sites;
+    const double capacity = writes + 6 * sqrt(writes) + 64;
+    *size = (dlab_causal_store_size){ .users = (uint32_t)p->clients };
+    if (*conversations * length > DLAB_CAUSAL_STORE_WRITES_MAX) return false;
+    size->writes = (uint32_t)capacity;
+    size->dependencies = (uint32_t)(capacity * depends * 1.2) + 2 * DLAB_CAUSAL_STORE_CONTEXT_MAX;
+    return true;
+}
+
+int dlab_causal_store_driver_open(dlab_causal_store_driver *d, dlab_ctx *ctx)
+{
+    const dlab_causal_store_conversation_params *p = d->p;
+    d->ctx = ctx;
+    d->messages_max = d->conversations_max * (uint32_t)(1 + p->replies) + 1;
+    d->messages = dlab_alloc(ctx, d->messages_max, sizeof *d->messages);
+    d->conversations = dlab_alloc(ctx, d->conversations_max, sizeof *d->conversations);
+    d->people = dlab_alloc(ctx, d->store->size.users, sizeof *d->people);
+    d->current_client = dlab_alloc(ctx, 1, sizeof *d->current_client);
+    dlab_stream(ctx, &d->rng, purpose(), UINT32_MAX);
+    if (ctx->err.code ||
+        dlab_sampler_init(&d->think_time, &p->think_time, ctx->pool, 0, &ctx->arena, &ctx->err))
+        return ctx->err.code;
+    return dlab_sampler_init(&d->read_gap, &p->read_gap, ctx->pool, 0, &ctx->arena, &ctx->err);
+}
+
+/* --- Users */
+
+/* Pick an idle user at this site, starting at a position that depends on `number`. Returns DLAB_NO_NODE if
+ * all are busy. */
+static uint32_t pick_idle_user(dlab_causal_store_driver *d, const dlab_world *w, uint32_t site,
+                               uint32_t number)
+{
+    const uint32_t sites = d->store->sites, users = (d->store->size.users - site + sites - 1) / sites;
+    for (uint32_t k = 0; k < users; k++) {
+        const uint32_t user = site + (number + k) % users * sites;
+        if (!d->people[user].busy && d->people[user].page == 0) return user;
+    }
+    d->m->turned_away += dlab_world_now(w) >= d->from;
+    return DLAB_NO_NODE;
+}
+
+static int ask(dlab_causal_store_driver *d, dlab_world *w, uint32_t user, uint32_t kind,
+               dlab_causal_store_request o)
+{
+    d->people[user].busy = true;
+    return dlab_world_request(w, d->store->sites, dlab_world_now(w), 0, kind, user,
+                              dlab_causal_store_request_payload(o));
+}
+
+static uint32_t key_of(const dlab_causal_store_driver *d, const dlab_causal_store_conversation *conversation,
+                       uint32_t place)
+{
+    return (conversation->key + place) % d->store->keys;
+}
+
+/* --- Writing */
+
+/* Write the next message of a conversation now, or queue it until its user's current operation ends. */
+static int write_next(dlab_causal_store_driver *d, dlab_world *w, uint32_t number)
+{
+    dlab_causal_store_conversation *conversation = &d->conversations[number];
+    dlab_causal_store_user_state *person = &d->people[conversation->user];
+    if (conversation->lost) return DLAB_OK;
+    if (person->busy) {
+        conversation->next = person->due;
+        person->due = number + 1;
+        return DLAB_OK;
+    }
+    const uint32_t value = ++d->values, place = conversation->count;
+    conversation->values[conversation->count++] = value;
+    d->messages[value] = (dlab_causal_store_message){
+        .conversation = number,
+        .place = place,
+        .wrote = (uint16_t)(1u << conversation->site |
+                            (place > 0 ? d->messages[conversation->values[place - 1]].wrote : 0)),
+    };
+    const dlab_causal_store_request o = { .site = conversation->site,
+                                          .more = place > 0 ? key_of(d, conversation, place - 1) + 1 : 0,
+                                          .key = key_of(d, conversation, place),
+                                          .value = value };
+    return ask(d, w, conversation->user, DLAB_CAUSAL_STORE_ASK_WRITE, o);
+}
+
+static int post(dlab_causal_store_driver *d, dlab_world *w)
+{
+    const uint32_t number = d->conversation_count, sites = d->store->sites;
+    const double gap = dlab_rng_exponential(&d->rng) / d->p->arrival_rate;
+    const int64_t next = dlab_world_later(w, dlab_ns(fmin(gap, 1e6)));
+    if (number == d->conversations_max)
+        return dlab_fail(&d->ctx->err, DLAB_ELIMIT, "more than %u conversations in one run",
+                         d->conversations_max);
+    if (next < d->until && dlab_world_at(w, next, EVENT_POST, 0, 0, 0)) return d->ctx->err.code;
+    dlab_causal_store_conversation *conversation = &d->conversations[d->conversation_count++];
+    dlab_stream(d->ctx, &conversation->rng, purpose(), number);
+    conversation->key =
+        number * (uint32_t)(1 + d->p->replies) % d->store->keys; /* the least recently used key */
+    conversation->site = (uint32_t)dlab_rng_below(&conversation->rng, sites);
+    conversation->user = pick_idle_user(d, w, conversation->site, number);
+    return conversation->user != DLAB_NO_NODE ? write_next(d, w, number) : DLAB_OK;
+}
+
+/* A user reads the message that they will answer. During the think time they read other keys, then they write
+ * the reply. */
+static int notify(dlab_causal_store_driver *d, dlab_world *w, uint32_t number)
+{
+    dlab_causal_store_conversation *conversation = &d->conversations[number];
+    const int64_t think = dlab_sample_wait(&d->think_time, &conversation->rng), reads = d->p->reads;
+    conversation->user = pick_idle_user(d, w, conversation->site, number * 7 + conversation->count);
+    if (conversation->user == DLAB_NO_NODE) return DLAB_OK;
+    const dlab_causal_store_request o = { .site = conversation->site,
+                                          .key = key_of(d, conversation, conversation->count - 1) };
+    d->people[conversation->user].answers = number + 1;
+    if (ask(d, w, conversation->user, DLAB_CAUSAL_STORE_ASK_READ, o)) return d->ctx->err.code;
+    for (int64_t k = 1; k <= reads; k++) {
+        const uint64_t key = dlab_rng_below(&conversation->rng, d->store->keys);
+        if (dlab_world_at(w, dlab_world_later(w, think / (reads + 1) * k), EVENT_BROWSE, 0, number, key))
+            return d->ctx->err.code;
+    }
+    return dlab_world_at(w, dlab_world_later(w, think), EVENT_WRITE, 0, number, 0);
+}
+
+/* A message has been posted. Choose the site of the reply, and schedule it unless a reader writes it. */
+static int plan_reply(dlab_causal_store_driver *d, dlab_world *w, uint32_t number)
+{
+    dlab_causal_store_conversation *conversation = &d->conversations[number];
+    const uint32_t sites = d->store->sites, before = conversation->site;
+    if (conversation->count > d->p->replies) return DLAB_OK;
+    if (d->p->next_writer != DLAB_CAUSAL_STORE_BY_AUTHOR)
+        conversation->site = (before + 1 + (uint32_t)dlab_rng_below(&conversation->rng, sites - 1)) % sites;
+    /* notify() goes on when it arrives there */
+    if (d->p->next_writer == DLAB_CAUSAL_STORE_BY_READER) return DLAB_OK;
+    const int64_t think = dlab_sample_wait(&d->think_time, &conversation->rng);
+    return dlab_world_at(w, dlab_world_later(w, think), EVENT_WRITE, 0, number, 0);
+}
+
+/* --- Reading */
+
+/* Read the next message of the user's page, or all of them in one transaction. A notified user begins with
+ * the last message. */
+static int read_on(dlab_causal_store_driver *d, dlab_world *w, uint32_t user)
+{
+    dlab_causal_store_user_state *person = &d->people[user];
+    const dlab_causal_store_conversation *conversation = &d->conversations[person->page - 1];
+    const bool at_once = d->store->p.mode == DLAB_CAUSAL_STORE_TRANSACTIONS;
+    const uint32_t length = (uint32_t)d->p->replies + 1, site = user % d->store->sites;
+    if (person->busy) return dlab_world_at(w, dlab_world_later(w, 1000000), EVENT_READ_ON, 0, user, 0);
+    const uint32_t place =
+        d->p->page == DLAB_CAUSAL_STORE_NOTIFIED ? length - 1 - person->place : person->place;
+    person->reads_page = true;
+    const dlab_causal_store_request o = { .site = site,
+                                          .more = at_once ? length : 1,
+                                          .key = key_of(d, conversation, at_once ? 0 : place) };
+    return ask(d, w, user, DLAB_CAUSAL_STORE_ASK_READ, o);
+}
+
+static int open_page(dlab_causal_store_driver *d, dlab_world *w, uint32_t number, uint32_t site)
+{
+    const uint32_t user = pick_idle_user(d, w, site, number * 13 + site);
+    if (user == DLAB_NO_NODE) return DLAB_OK;
+    dlab_causal_store_user_state *person = &d->people[user];
+    person->page = number + 1;
+    person->place = person->seen = person->there = 0;
+    return read_on(d, w, user);
+}
+
+/* Schedule a visitor at each site, at a random time during the conversation. */
+static int plan_pages(dlab_causal_store_driver *d, dlab_world *w, uint32_t number)
+{
+    dlab_causal_store_conversation *conversation = &d->conversations[number];
+    const double mean = d->delay + dlab_distribution_mean(&d->p->think_time, d->ctx->pool);
+    for (uint32_t site = 0; site < d->store->sites; site++) {
+        const double after = fmin(dlab_rng_exponential(&conversation->rng) * mean, 1e6);
+        if (dlab_world_at(w, dlab_world_later(w, dlab_ns(after)), EVENT_PAGE, 0, number, site))
+            return d->ctx->err.code;
+    }
+    return DLAB_OK;
+}
+
+/* Record what a read of a page returned, and schedule the next read or count the orphaned replies. */
+static int take_page(dlab_causal_store_driver *d, dlab_world *w, uint32_t user,
+                     const dlab_causal_store_user *u)
+{
+    dlab_causal_store_user_state *person = &d->people[user];
+    const dlab_causal_store_conversation *conversation = &d->conversations[person->page - 1];
+    const uint32_t length = (uint32_t)d->p->replies + 1;
+    for (uint32_t i = 0; i < u->count; i++, person->place++) {
+        const bool newest_first = d->p->page == DLAB_CAUSAL_STORE_NOTIFIED && u->count == 1;
+        const uint32_t place = newest_first ? length - 1 - person->place : person->place;
+        const dlab_causal_store_message *m = &d->messages[conversation->values[place]];
+        if (place >= conversation->count || m->version == 0) continue;
+        /* A newer conversation may have overwritten the message's key. */
+        person->seen |= (uint32_t)(u->seen[i].version == m->version) << place;
+        person->there |= (uint32_t)(u->seen[i].version >= m->version) << place;
+    }
+    if (person->place < length) {
+        const int64_t gap = dlab_sample_wait(&d->read_gap, &d->rng);
+        return dlab_world_at(w, dlab_world_later(w, gap), EVENT_READ_ON, 0, user, 0);
+    }
+    const uint32_t answers = person->seen >> 1;
+    if (answers != 0 && dlab_world_now(w) >= d->from)
+        dlab_ratio_add(&d->m->orphans, (answers & ~person->there) != 0, 1);
+    person->page = 0;
+    return DLAB_OK;
+}
+
+/* --- What sites show */
+
+/* The position of the earliest message in its conversation that `m` depends on. An explicit dependency names
+ * a key. If another conversation has overwritten that key, the reply depends on the newer message instead,
+ * and so on nothing earlier in its own conversation. */
+static uint32_t first_needed(const dlab_causal_store_driver *d, const dlab_world *w,
+                             const dlab_causal_store_message *m, uint32_t site)
+{
+    if (m->place == 0 || d->store->p.dependency != DLAB_CAUSAL_STORE_EXPLICIT) return 0;
+    const dlab_causal_store_conversation *conversation = &d->conversations[m->conversation];
+    const dlab_causal_store_message *answered = &d->messages[conversation->values[m->place - 1]];
+    const uint64_t there =
+        dlab_causal_store_version(dlab_world_state(w, site), key_of(d, conversation, m->place - 1));
+    return there > answered->version ? m->place - 1 : answered->first;
+}
+
+static void count_order(dlab_causal_store_driver *d, dlab_world *w, const dlab_causal_store_message *m,
+                        uint32_t site)
+{
+    const dlab_causal_store_conversation *conversation = &d->conversations[m->conversation];
+    bool early = false, violated = false;
+    const void *state = dlab_world_state(w, site);
+    for (uint32_t k = 0; k < m->place; k++) {
+        if (dlab_causal_store_version(state, key_of(d, conversation, k)) >=
+            d->messages[conversation->values[k]].version)
+            continue;
+        early = true; /* a reader of that earlier message would find an older value */
+        violated = violated || k >= m->first;
+    }
+    if (violated && d->guarantees) dlab_world_break(w, DLAB_CAUSAL_STORE_CAUSAL_ORDER);
+    if (m->place == 0 || (m->wrote >> site & 1) != 0 || m->at < d->from) return;
+    dlab_ratio_add(&d->m->overtaken, early, 1);
+    dlab_ratio_add(&d->m->held_back, m->held >> site & 1, 1);
+}
+
+static int record_shown(dlab_causal_store_driver *d, dlab_world *w, uint32_t site, const dlab_message *shown)
+{
+    dlab_causal_store_message *m = &d->messages[message_value(shown)];
+    const uint32_t number = m->conversation, length = (uint32_t)d->p->replies + 1;
+    const dlab_causal_store_conversation *conversation = &d->conversations[number];
+    const bool is_new = m->version == 0;
+    if (is_new) {
+        m->at = dlab_world_now(w);
+        m->version = message_version(shown);
+        m->first = first_needed(d, w, m, site);
+    } else if (m->at >= d->from) {
+        dlab_histogram_record(&d->m->visibility, dlab_world_now(w) - m->at);
+        dlab_histogram_record(&d->m->buffering, d->released);
+    }
+    d->released = 0;
+    count_order(d, w, m, site);
+    if (is_new && m->place == 0 && d->p->page == DLAB_CAUSAL_STORE_PASSING && plan_pages(d, w, number))
+        return d->ctx->err.code;
+    if (is_new) return plan_reply(d, w, number);
+    if (m->place + 1 != conversation->count) return DLAB_OK;
+    if (m->place + 1 == length) {
+        const bool opens =
+            d->p->page == DLAB_CAUSAL_STORE_NOTIFIED && length > 1 && (m->wrote >> site & 1) == 0;
+        return opens ? open_page(d, w, number, site) : DLAB_OK;
+    }
+    return d->p->next_writer == DLAB_CAUSAL_STORE_BY_READER && site == conversation->site
+               ? notify(d, w, number)
+               : DLAB_OK;
+}
+
+/* --- Hooks */
+
+/* A user's operation has returned or timed out. Record the result, and start their next queued write. */
+static int end_operation(dlab_causal_store_driver *d, dlab_world *w, uint32_t user,
+                         const dlab_causal_store_user *u, bool answered)
+{
+    dlab_causal_store_user_state *person = &d->people[user];
+    const uint32_t due = person->due;
+    const bool read = person->reads_page;
+    if (person->answers != 0) { /* the key to be answered may hold another message by now */
+        dlab_causal_store_conversation *conversation = &d->conversations[person->answers - 1];
+        conversation->lost =
+            !answered ||
+            u->seen[0].version != d->messages[conversation->values[conversation->count - 1]].version;
+    }
+    /* A write that timed out may still take effect, but its author never learns its id. The author cannot
+     * make a reply depend on it, and so does not write one. A reader who finds it can still reply. */
+    if (!answered && u->kind == DLAB_CLIENT_WRITE && d->p->next_writer != DLAB_CAUSAL_STORE_BY_READER)
+        d->conversations[d->messages[u->value].conversation].lost = true;
+    person->answers = 0;
+    person->busy = person->reads_page = false;
+    if (read && !answered) person->page = 0;
+    if (read && answered && take_page(d, w, user, u)) return d->ctx->err.code;
+    if (due == 0) return DLAB_OK;
+    person->due = d->conversations[due - 1].next;
+    return write_next(d, w, due - 1);
+}
+
+int dlab_causal_store_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+{
+    dlab_causal_store_driver *d = arg;
+    const dlab_message *m = &o->message;
+    if (o->kind == DLAB_APPLY)
+        return m->kind == DLAB_CAUSAL_STORE_SHOWS ? record_shown(d, w, node, m) : DLAB_OK;
+    switch (m->kind) {
+    case DLAB_CAUSAL_STORE_HOLDS:
+        d->messages[message_value(m)].held |= (uint16_t)(1u << node);
+        return DLAB_OK;
+    case DLAB_CAUSAL_STORE_RELEASES: d->released = held_back_ns(m); return DLAB_OK;
+    case DLAB_CAUSAL_STORE_ANSWERED: {
+        const dlab_causal_store_user *u =
+            dlab_causal_store_user_of(d->store, dlab_world_state(w, node), message_user(m));
+        return note_key_index(m) + 1 == u->count ? end_operation(d, w, message_user(m), u, true) : DLAB_OK;
+    }
+    case DLAB_CAUSAL_STORE_GAVE_UP:
+        d->fails_late = d->fails_late || d->monitor->invoked[message_user(m)] > d->until;
+        return end_operation(d, w, message_user(m),
+                             dlab_causal_store_user_of(d->store, dlab_world_state(w, node), message_user(m)),
+                             false);
+    case DLAB_CAUSAL_STORE_OVERFLOWS:
+        return overflow_cause(m) == CAUSAL_WRITES_FULL
+                   ? dlab_fail(&d->ctx->err, DLAB_ELIMIT, "one site takes more than %u writes",
+                               d->store->size.writes)
+                   : dlab_fail(&d->ctx->err, DLAB_ELIMIT,
+                               "a user depends on more than %u writes that some site does not have: "
+                               "use dependency=vector, or shorter faults",
+                               d->store->context);
+    default: return DLAB_OK;
+    }
+}
+
+uint64_t dlab_causal_store_driver_recovered(void *arg, const dlab_world *w)
+{
+    const dlab_causal_store_driver *d = arg;
+    return w->faults.begun > 0 && dlab_world_now(w) > d->until && !d->fails_late;
+}
+
+int dlab_causal_store_driver_event(void *arg, dlab_world *w, const dlab_event *event)
+{
+    dlab_causal_store_driver *d = arg;
+    const uint32_t number = event_conversation(event);
+    switch (event->kind) {
+    case EVENT_POST: return post(d, w);
+    case EVENT_WRITE: return write_next(d, w, number);
+    case EVENT_PAGE:
+        for (uint32_t k = 0; k < d->conversations[number].count; k++)
+            if ((d->messages[d->conversations[number].values[k]].wrote >> event_site(event) & 1) != 0)
+                return DLAB_OK;
+        return open_page(d, w, number, event_site(event));
+    case EVENT_READ_ON: return read_on(d, w, event_user(event));
+    default: {
+        const dlab_causal_store_conversation *conversation = &d->conversations[number];
+        const dlab_causal_store_request o = { .site = conversation->site, .key = event_key(event) };
+        return d->people[conversation->user].busy
+                   ? DLAB_OK
+                   : ask(d, w, conversation->user, DLAB_CAUSAL_STORE_ASK_READ, o);
+    }
+    }
+}
+
+/* Users are at their sites, so the links between them have no delay or loss. */
+int dlab_causal_store_driver_begin(void *arg, dlab_world *w)
+{
+    dlab_causal_store_driver *d = arg;
+    const uint32_t users = d->store->sites;
+    const dlab_distribution at_once = { .kind = DLAB_DIST_CONSTANT };
+    if (dlab_net_set_delay(&w->net, users, &at_once)) return d->ctx->err.code;
+    for (uint32_t i = 0; i < users; i++)
+        if (dlab_net_set_loss(&w->net, i, users, 0) || dlab_net_set_loss(&w->net, users, i, 0))
+            return d->ctx->err.code;
+    return d->p->arrival_rate > 0 ? dlab_world_at(w, 0, EVENT_POST, 0, 0, 0) : DLAB_OK;
+}
+
+const dlab_client *dlab_causal_store_driver_speaker(void *arg, const dlab_world *w, uint32_t node,
+                                                    const dlab_output *note, uint32_t *client)
+{
+    dlab_causal_store_driver *d = arg;
+    const dlab_causal_store_user *u =
+        dlab_causal_store_user_of(d->store, dlab_world_state(w, node), message_user(&note->message));
+    const uint32_t i = note_key_index(&note->message);
+    *client = message_user(&note->message);
+    *d->current_client = (dlab_client){ .sequence = u->sequence,
+                                        .server = u->server,
+                                        .kind = u->kind,
+                                        .key = (u->key + i) % d->store->keys,
+                                        .value = u->value,
+                                        .answer = u->seen[i].value,
+                                        .version = u->seen[i].version };
+    return d->current_client;
+}
+
+/* Sites must hold the same values once every site has every write. */
+void dlab_causal_store_driver_end(dlab_causal_store_driver *d, dlab_world *w)
+{
+    const dlab_causal_store *c = d->store;
+    double writes = 0, bytes = 0;
+    bool drained = true, same = true;
+    for (uint32_t i = 0; i < c->sites; i++) {
+        const dlab_causal_store_site *site = dlab_world_state(w, i);
+        const double each = site->taken > 0 ? (double)site->dependencies / site->taken : 0;
+        writes += site->taken;
+        bytes += site->taken * dlab_causal_store_metadata(c, each);
+        drained = drained && site->stable == site->taken;
+        same = same && dlab_causal_store_same(c, site, dlab_world_state(w, 0));
+    }
+    if (drained && !same) dlab_world_break(w, DLAB_CAUSAL_STORE_CONVERGED);
+    d->m->dependency_bytes = (dlab_ratio){ bytes, writes };
+}

@@ -1,0 +1,107 @@
+/* Conversations on a causal store: somebody posts a message, somebody at another site answers it, and others
+ * read both. Each message has a key of its own. */
+#ifndef DISTLAB_REPLICATION_CAUSAL_STORE_RUN_H
+#define DISTLAB_REPLICATION_CAUSAL_STORE_RUN_H
+#include <distlab/trial.h>
+
+#include "models/replication/causal_store/causal_store.h"
+
+#define DLAB_CAUSAL_STORE_WRITERS(X)         \
+    X(DLAB_CAUSAL_STORE_BY_READER, "reader") \
+    X(DLAB_CAUSAL_STORE_BY_AUTHOR, "author") \
+    X(DLAB_CAUSAL_STORE_BY_TRAVELLER, "traveller")
+#define DLAB_CAUSAL_STORE_PAGES(X)            \
+    X(DLAB_CAUSAL_STORE_NOTIFIED, "notified") \
+    X(DLAB_CAUSAL_STORE_PASSING, "passing")
+enum { DLAB_CAUSAL_STORE_WRITERS(DLAB_CODE) };
+enum { DLAB_CAUSAL_STORE_PAGES(DLAB_CODE) };
+
+/* Parameters, as a model holds them: DLAB_GROUP(params, conversation,
+ * dlab_causal_store_conversation_fields). */
+typedef struct dlab_causal_store_conversation_params {
+    double arrival_rate;
+    int64_t replies, clients, reads;
+    dlab_distribution think_time, read_gap;
+    int32_t next_writer, page;
+} dlab_causal_store_conversation_params;
+extern const dlab_field dlab_causal_store_conversation_fields[];
+
+/* Metrics of the conversations, which the model includes with DLAB_GROUP. */
+typedef struct dlab_causal_store_metrics {
+    dlab_ratio overtaken, held_back, orphans;
+    dlab_histogram visibility, buffering;
+    dlab_ratio dependency_bytes;
+    int64_t turned_away;
+} dlab_causal_store_metrics;
+extern const dlab_field dlab_causal_store_metric_fields[];
+
+typedef struct dlab_causal_store_message { /* A posted message, indexed by its value, from 1. */
+    int64_t at;                            /* when the site that accepted it showed it */
+    uint64_t version;                      /* 0 until then */
+    uint32_t conversation, place;
+    /* sets of sites: those that held it back; those where it or an earlier one was written */
+    uint16_t held, wrote;
+    uint32_t first; /* position of the earliest message of its conversation that it depends on */
+} dlab_causal_store_message;
+
+typedef struct dlab_causal_store_conversation {
+    dlab_rng rng;
+    uint32_t key, count, values[DLAB_CAUSAL_STORE_PAGE_MAX];
+    uint32_t site, user; /* who writes next, and where */
+    uint32_t next;       /* the next conversation that waits for the same user, plus one */
+    bool lost;           /* the user who should reply did not find the message, or the write timed out */
+} dlab_causal_store_conversation;
+
+/* What the driver knows of a user. Conversations are numbers plus one; 0: none. */
+typedef struct dlab_causal_store_user_state {
+    uint32_t due;         /* conversation in which they write as soon as their current operation ends */
+    uint32_t page;        /* conversation that they are reading */
+    uint32_t place;       /* how many of its messages they have read */
+    uint32_t seen, there; /* sets of messages: found; found or overwritten by a newer one */
+    uint32_t answers;     /* conversation whose last message they are reading in order to reply */
+    bool busy, reads_page;
+} dlab_causal_store_user_state;
+
+typedef struct dlab_causal_store_driver {
+    const dlab_causal_store_conversation_params *p;
+    const dlab_causal_store *store;
+    const dlab_client_rules *rules;
+    dlab_causal_store_metrics *m;
+    dlab_client_watch *monitor;
+    double delay; /* s, mean */
+    int64_t from, until;
+    dlab_ctx *ctx;
+    dlab_sampler think_time, read_gap;
+    dlab_rng rng;
+    dlab_causal_store_message *messages;
+    dlab_causal_store_conversation *conversations;
+    dlab_causal_store_user_state *people;
+    uint32_t values, conversation_count, messages_max, conversations_max;
+    int64_t released; /* how long the write that is shown next was held back */
+    bool guarantees;  /* with these settings, no site may show a reply before the message that it answers */
+    bool fails_late;  /* an operation that began after `until` timed out */
+    dlab_client *current_client;
+} dlab_causal_store_driver;
+
+/* Compute the capacities for all conversations of a run. Returns false if there would be too many writes. */
+bool dlab_causal_store_driver_size(const dlab_causal_store_conversation_params *p,
+                                   const dlab_causal_store_params *store, double seconds,
+                                   dlab_causal_store_size *size, double *conversations);
+
+int dlab_causal_store_driver_open(dlab_causal_store_driver *d, dlab_ctx *ctx);
+
+/* Hooks for the trial (distlab/trial.h) and its dlab_client_watch. */
+int dlab_causal_store_driver_begin(void *arg, dlab_world *w);
+int dlab_causal_store_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
+int dlab_causal_store_driver_event(void *arg, dlab_world *w, const dlab_event *event);
+const dlab_client *dlab_causal_store_driver_speaker(void *arg, const dlab_world *w, uint32_t node,
+                                                    const dlab_output *note, uint32_t *client);
+
+/* The trial's `done` hook. No conversation begins during heal_time, so the only operations in that time may
+ * be ones that an earlier fault hit. The store therefore counts as stuck only if a later operation fails. */
+uint64_t dlab_causal_store_driver_recovered(void *arg, const dlab_world *w);
+
+/* At the end of the run, measure the size of dependencies and check that the sites have converged. */
+void dlab_causal_store_driver_end(dlab_causal_store_driver *d, dlab_world *w);
+
+#endif
