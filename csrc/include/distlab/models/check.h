@@ -397,7 +397,7 @@ typedef struct dlab_check_linearizability_params {
     double bug_rate;
     /* [0 .. 1000] Mean pause between a reply and the next call, in mean durations of an operation. */
     double idle_ratio;
-    /* What the objects promise; as_generated: what objects of the generator's type do. */
+    /* Specification of the objects; as_generated: that of the generator's type. */
     int32_t specification;
     /* linearizability: the order keeps real time; sequential: only the order of each process. */
     int32_t criterion;

@@ -246,7 +246,7 @@ typedef struct dlab_clocks_logical_params {
     /* [s, 1e-06 .. 1000, inf: off] Largest lead of a message's hybrid timestamp over the receiver's clock;
      * other messages are refused. None: no limit. */
     double max_offset;
-    /* Which timestamps the metrics judge: those of Lamport clocks, vector clocks, hybrid logical clocks
+    /* Which timestamps the metrics assess: those of Lamport clocks, vector clocks, hybrid logical clocks
      * (HLC) or wall clocks. The events are the same. */
     int32_t scheme;
     /* What a message carries of a vector clock. full: a counter for each process; sparse: those that are

@@ -724,7 +724,7 @@ typedef struct dlab_consensus_leader_election_metrics {
      * node that waits for a lock knows only the holder it was told of. */
     dlab_ratio agreed;
     /* [0 .. 9e+15] Events after which two nodes led at once, with algorithm=lease. No other algorithm
-     * promises a single leader. */
+     * guarantees a single leader. */
     int64_t violations;
 } dlab_consensus_leader_election_metrics;
 _Static_assert(offsetof(dlab_consensus_leader_election_metrics, messages) == 0, "messages");

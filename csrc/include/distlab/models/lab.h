@@ -602,7 +602,7 @@ typedef struct dlab_lab_incident_drill_truth_row {
     dlab_string cause;
     /* Its place; may be empty. */
     dlab_string place;
-    /* [s, 0 .. inf] Time at which it struck. */
+    /* [s, 0 .. inf] Time at which it was injected. */
     double start;
     /* Cause that the policy named; may be empty. */
     dlab_string diagnosed_cause;
@@ -733,7 +733,7 @@ typedef struct dlab_lab_schedule_explorer_params {
     bool symmetry;
     /* depth_first: of actions that do not influence each other only one order is tried. */
     bool sleep_sets;
-    /* Looks for a fair schedule in which the goal of the system stays out of reach for ever. */
+    /* Looks for a fair schedule in which the goal of the system is never reached. */
     bool liveness;
     /* Goes on after the first failure, to count how many schedules fail. */
     bool all_failures;
@@ -784,9 +784,9 @@ typedef struct dlab_lab_schedule_explorer_metrics {
     /* [0 .. 9e+15] Largest distance of a state from the first one, counted in states; of schedules: the
      * longest one. */
     int64_t longest;
-    /* [0 .. 9e+15] Number of different states in which these schedules broke a promise. */
+    /* [0 .. 9e+15] Number of different states in which these schedules violated an invariant. */
     int64_t failing_states;
-    /* [1 .. inf] Number of schedules up to the first one that breaks a promise; NaN if none does. */
+    /* [1 .. inf] Number of schedules up to the first one that violates an invariant; NaN if none does. */
     double runs_to_failure;
     /* [0 .. inf] Number of steps in the schedule that shows the failure; NaN without a failure. */
     double schedule_length;
@@ -796,7 +796,7 @@ typedef struct dlab_lab_schedule_explorer_metrics {
     double coverage;
     /* [0 .. 1] Upper limit of the probability that two states were taken for one. */
     double collision;
-    /* [0 .. 1] Share of these schedules that broke a promise. */
+    /* [0 .. 1] Share of these schedules that violated an invariant. */
     dlab_ratio failure_ratio;
     /* [0 .. 9e+15] Number of invariant violations. */
     int64_t violations;

@@ -26,7 +26,7 @@ typedef struct dlab_links_failure_detector_params {
     double loss;
     /* [1 .. 16] Number of observers, each with its own link and detector. */
     int64_t observers;
-    /* [0 .. 16] Number of observers that watch replies to their own requests instead of heartbeats. */
+    /* [0 .. 16] Number of observers that monitor replies to their own requests instead of heartbeats. */
     int64_t client_observers;
     /* fixed: a constant timeout; chen: adapts to the mean delay; phi: adapts to the mean and deviation of
      * the intervals between arrivals. */
@@ -200,8 +200,8 @@ typedef struct dlab_links_gossip_membership_params {
     dlab_distribution partition;
     /* [0 .. 0.5] Share of the nodes on the smaller side of the partition. */
     double partition_share;
-    /* push: a node sends its news; pull: it asks for news; push_pull: both. lpbcast: it sends each piece
-     * of news in one round only, later just its name, and who missed it asks for it. */
+    /* push: a node sends its updates; pull: it asks for them; push_pull: both. lpbcast: it sends an update
+     * in one round only, later just its id, and nodes that missed it ask for it. */
     int32_t mode;
     /* [1 .. 100] Number of nodes that each node talks to in a period, chosen at random. */
     int64_t fanout;
@@ -212,7 +212,7 @@ typedef struct dlab_links_gossip_membership_params {
     int32_t timing;
     /* When a node stops spreading a rumour. counter: after `stop_after` useless contacts in a row, with
      * nodes that knew it; coin: after each useless contact with probability 1 / `stop_after`. Not with
-     * mode=lpbcast. Membership news has a limit of its own, `retransmit_mult`. */
+     * mode=lpbcast. Membership updates have their own limit, `retransmit_mult`. */
     int32_t stop;
     /* [1 .. 200] Useless contacts that make a node stop; see `stop`. */
     int64_t stop_after;
@@ -232,7 +232,7 @@ typedef struct dlab_links_gossip_membership_params {
     /* Whether a node that hears little suspects itself first (Lifeguard): it probes less often, and waits
      * up to six times as long unless others confirm. */
     bool lifeguard;
-    /* [1 .. 50] A node sends each piece of news this many times, times log10(nodes + 1), rounded up. */
+    /* [1 .. 50] A node sends each update this many times, times log10(nodes + 1), rounded up. */
     int64_t retransmit_mult;
     /* [s, 0.001 .. 1e+06, inf: off] Time between two exchanges of its whole list that a node makes with
      * another one. None: there are none. */
@@ -424,7 +424,7 @@ typedef struct dlab_links_partition_probe_params {
     int64_t probes_per_verdict;
     /* [s, 1e-06 .. 1e+06] Time after which a probe that has not arrived counts as lost. */
     double timeout;
-    /* [1 .. 64, 0: off] Number of agents, at the first nodes; each watches both directions of its node's
+    /* [1 .. 64, 0: off] Number of agents, at the first nodes; each monitors both directions of its node's
      * links. None: an agent at every node. */
     int64_t vantage_points;
     /* [s, 0.001 .. 1e+06] Time from the start of the cut to the last probe that counts. */
@@ -456,15 +456,15 @@ _Static_assert(offsetof(dlab_links_partition_probe_params, trials) == 128, "tria
 _Static_assert(offsetof(dlab_links_partition_probe_params, bug) == 136, "bug");
 _Static_assert(sizeof(dlab_links_partition_probe_params) == 144, "dlab_links_partition_probe_params");
 typedef struct dlab_links_partition_probe_metrics {
-    /* [0 .. 1] Share of watched directions with a correct verdict. */
+    /* [0 .. 1] Share of monitored directions with a correct verdict. */
     dlab_ratio verdict_accuracy;
-    /* [0 .. 1] Share of working, watched directions reported as cut. */
+    /* [0 .. 1] Share of working, monitored directions reported as cut. */
     dlab_ratio false_cut;
-    /* [0 .. 1] Share of cut, watched directions reported as up. */
+    /* [0 .. 1] Share of cut, monitored directions reported as up. */
     dlab_ratio missed_cut;
-    /* [0 .. 1] Share of cut directions, watched or not, reported as cut. */
+    /* [0 .. 1] Share of cut directions, monitored or not, reported as cut. */
     dlab_ratio cuts_found;
-    /* [0 .. 1] Share of directions that an agent watches. */
+    /* [0 .. 1] Share of directions that an agent monitors. */
     dlab_ratio coverage;
     /* [0 .. 1] Share of cuts whose reported matrix is entirely right; unwatched directions count as up. */
     dlab_ratio recovered;

@@ -1808,7 +1808,7 @@ typedef struct dlab_messaging_queue_params {
      * producers call the consumers directly and wait for the reply. */
     int32_t mode;
     /* pull: a consumer fetches a batch when it has finished the last one; push: the broker sends messages
-     * in turn to all consumers that have room. */
+     * in turn to all consumers that have spare capacity. */
     int32_t dispatch;
     /* Whether a message is acknowledged after its effect (at least once) or before, as the broker hands it
      * out (at most once). */
@@ -1821,7 +1821,7 @@ typedef struct dlab_messaging_queue_params {
     /* [0 .. 1e+06] Number of messages that are sent at time 0. */
     int64_t initial_messages;
     /* [1 .. 100000, 0: off] Number of sessions (message groups). Each is delivered in order, one message
-     * at a time. None: no order is promised. */
+     * at a time. None: no order is guaranteed. */
     int64_t sessions;
     /* [1/s, 0 .. 1e+07] Mean number of new messages per second, from all producers. */
     double arrival_rate;

@@ -96,7 +96,7 @@ typedef struct dlab_observability_alert_policy_params {
     double gauge_noise;
     /* [s, 0 .. 1e+08] Correlation time of the gauge's noise. 0: readings are independent. */
     double noise_time;
-    /* Readings to judge in place of a generated metric. They determine the services and the duration, and
+    /* Readings to use in place of a generated metric. They determine the services and the duration, and
      * there are no random incidents. Near the start, windows hold fewer readings and react sooner. */
     dlab_ref stream;
     /* Known incidents, which replace the random ones. */
@@ -501,7 +501,7 @@ typedef struct dlab_observability_incident_process_metrics {
     dlab_ratio diagnose_part;
     /* [s, 0 .. inf] Mean time to mitigate. */
     dlab_ratio mitigate_part;
-    /* [0 .. 1] Share of incidents whose cause has struck before. */
+    /* [0 .. 1] Share of incidents whose cause has occurred before. */
     dlab_ratio recurrence_share;
     /* [0 .. 1] Share of incidents from the three causes with the highest original rates. */
     dlab_ratio top_cause_share;
@@ -583,7 +583,7 @@ typedef struct dlab_observability_incident_process_incident_log_row {
     double mitigated;
     /* [0 .. 9e+15] Its cause; 0 is the most frequent. */
     int64_t cause;
-    /* Whether the cause has struck before. */
+    /* Whether the cause has occurred before. */
     bool repeat;
     /* Whether there was a runbook. */
     bool runbook;

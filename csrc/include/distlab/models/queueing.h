@@ -1318,7 +1318,7 @@ typedef struct dlab_queueing_quantile_pipeline_params {
     /* Whether a recorded latency longer than a client's interval between requests adds those that the
      * client left out, as HdrHistogram does. For load=skipping. */
     bool corrected;
-    /* [s, 1e-09 .. 1e+06, inf: off] Promised latency (SLO). None: no promise. */
+    /* [s, 1e-09 .. 1e+06, inf: off] Latency objective (SLO). None: no objective. */
     double deadline;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;

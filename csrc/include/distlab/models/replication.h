@@ -767,9 +767,9 @@ typedef struct dlab_replication_leader_follower_store_params {
     /* [0 .. 1000] Number of reads in a session, all of the same key. */
     int64_t reads;
     /* Which followers must confirm a write before it is acknowledged. async: none; first: the first
-     * ack_count that are connected, in the order of their numbers; any: any ack_count; majority: so many
-     * that a majority has it, with the leader; all: every one; chain: all that are connected, and each
-     * passes the log on to the next. */
+     * ack_count that are connected, in the order of their numbers; any: any ack_count; majority: enough to
+     * form a majority with the leader; all: every one; chain: all that are connected, and each passes the
+     * log on to the next. */
     int32_t ack;
     /* What is confirmed. memory: the leader has the write in memory; local: the leader has it on disk;
      * received, flushed, applied: followers have it too, in memory, on disk or visible to reads. The first
@@ -1199,7 +1199,7 @@ _Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, disk
 _Static_assert(sizeof(dlab_replication_leader_follower_store_faults_cell) == 128, "dlab_replication_leader_follower_store_faults_cell");
 extern const dlab_model dlab_replication_leader_follower_store;
 
-/* replication.leaderless_quorum_kv: A leaderless store: what n, r and w promise */
+/* replication.leaderless_quorum_kv: A leaderless store: what n, r and w guarantee */
 enum {
     DLAB_REPLICATION_LEADERLESS_QUORUM_KV_READ_REPAIR_NONE = 0,
     DLAB_REPLICATION_LEADERLESS_QUORUM_KV_READ_REPAIR_ASYNC = 1,
@@ -1992,7 +1992,7 @@ typedef struct dlab_replication_multi_leader_store_params {
     /* What a partition cuts. sites: the last cut_sites sites from the others; link: only the link between
      * sites 0 and 1. */
     int32_t cut;
-    /* [s, 0.001 .. 1e+06] Simulated time in which clients write and faults strike. */
+    /* [s, 0.001 .. 1e+06] Simulated time in which clients write and faults are injected. */
     double duration;
     /* [s, 0 .. 1e+06] Simulated time before measurements start. Conflicts and lost writes are counted from
      * the beginning. */
@@ -2343,14 +2343,14 @@ typedef struct dlab_replication_multi_region_params {
     /* [0 .. 7] Number of the region that takes writes with single_home and read_local, from 0. */
     int64_t home;
     /* [0 .. 7] Number of other regions that must have a write before its home acknowledges it, as long as
-     * so many are up. 0: replication is asynchronous. */
+     * that many are up. 0: replication is asynchronous. */
     int64_t sync_copies;
     /* [s, 0 .. 3600] Time from an asynchronous write until it is sent to the other regions. */
     double async_lag;
     /* [0 .. 1] Fraction of operations on keys that belong to the user's own region. The others are on any
      * key. */
     double locality;
-    /* [s, 0.1 .. 100000] Time without a sign of life after which a region counts as lost. */
+    /* [s, 0.1 .. 100000] Time without a heartbeat after which a region counts as lost. */
     double detect;
     /* [0 .. 1] Probability that an automatic failover of the data works. Else operators do it. */
     double failover_success;

@@ -202,7 +202,7 @@ typedef struct dlab_services_autoscaler_metrics {
     double overshoot;
     /* [0 .. inf] Largest minus smallest number of replicas in the second half of the run. */
     double swing;
-    /* [s, 0 .. inf] Mean time between the turns from growing to shrinking; NaN with fewer than two. */
+    /* [s, 0 .. inf] Mean time between the changes from growing to shrinking; NaN with fewer than two. */
     double oscillation_period;
     /* [0 .. inf] Decisions that changed the number of replicas. */
     double scalings;
