@@ -1,4 +1,4 @@
-/* What a replica holds of a key: which of two values wins, and when a tombstone is over. */
+/* A replica's copy of a key: merging two copies, digests, and the expiry of tombstones. */
 #include "models/replication/leaderless_quorum_kv/internal.h"
 
 #include <string.h>

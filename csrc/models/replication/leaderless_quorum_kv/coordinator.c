@@ -1,5 +1,5 @@
-/* Coordinators: who is asked, who stands in for a replica that does not answer, and when the client gets its
- * reply. */
+/* Coordinators: which replicas they ask, which servers stand in for silent replicas, and when they reply to
+ * the client. */
 #include <math.h>
 #include <string.h>
 
@@ -15,38 +15,38 @@ static uint32_t own_slot(const step_context *t, uint32_t key) { return leaderles
 /* The replicas that have not confirmed a write. */
 static uint32_t unconfirmed(const leaderless_operation *op)
 {
-    const bool saves = op->phase == SAVE || (op->phase == OVER && op->value != 0);
+    const bool saves = op->phase == PHASE_STORE || (op->phase == PHASE_DONE && op->value != 0);
     return saves ? op->asked & ~op->answered : 0;
 }
 
-/* While a replica may still have to get a hint, the coordinator waits for it; no longer. */
-static void wait_for_silence(const step_context *t, uint32_t client)
+/* Set the replica timeout. It runs until every replica that might need a hint has confirmed. */
+static void arm_replica_timeout(const step_context *t, uint32_t client)
 {
     if (!isfinite(t->p->replica_timeout)) return;
     const int64_t ns = dlab_ns(t->p->replica_timeout);
     dlab_set_timer_for(t->out, DLAB_LEADERLESS_QUORUM_KV_TIMER_SILENCE, client + 1, ns, ns);
 }
-static void wait_no_longer(const step_context *t, uint32_t client)
+static void cancel_replica_timeout(const step_context *t, uint32_t client)
 {
     if (isfinite(t->p->replica_timeout) && unconfirmed(leaderless_op(t, client)) == 0)
         dlab_cancel_timer_for(t->out, DLAB_LEADERLESS_QUORUM_KV_TIMER_SILENCE, client + 1);
 }
 
-/* --- Whom to ask */
+/* --- Choosing replicas */
 
-/* All replicas, or so many at random, of those that answer if there are enough. */
+/* The set of replicas to ask: all, or `many` at random. Silent ones are left out if enough others remain. */
 static uint32_t choose(const step_context *t, uint32_t client, uint32_t phase, bool all, int64_t many)
 {
     const leaderless_operation *op = leaderless_op(t, client);
     const uint32_t n = (uint32_t)t->p->n;
-    const uint64_t about = ((uint64_t)client << 24 | (op->sequence & 0xffffffu)) << 2 | phase;
+    const uint64_t coin = ((uint64_t)client << 24 | (op->sequence & 0xffffffu)) << 2 | phase;
     uint32_t chosen = 0, left = 0;
     for (uint32_t i = 0; i < n; i++) left += !is_silent(t, op->key, i);
-    const bool picky = left >= many && !all;
-    if (!picky) left = n;
+    const bool skips_silent = left >= many && !all;
+    if (!skips_silent) left = n;
     for (uint32_t i = 0; i < n; i++) {
-        if (picky && is_silent(t, op->key, i)) continue;
-        const dlab_choice name = dlab_coin_name(DLAB_LEADERLESS_QUORUM_KV_COIN_ASKED, about << 4 | i);
+        if (skips_silent && is_silent(t, op->key, i)) continue;
+        const dlab_choice name = dlab_coin_name(DLAB_LEADERLESS_QUORUM_KV_COIN_ASKED, coin << 4 | i);
         const double share = all ? 1 : (double)many / left--;
         if (!dlab_coin(t->in->chooser, t->in->rng, name, share)) continue;
         chosen |= leaderless_bit(i);
@@ -66,53 +66,55 @@ static uint32_t stand_in(const step_context *t, leaderless_operation *op)
     return DLAB_NO_NODE;
 }
 
-/* A request to one replica, or to whoever stands in for it. *own: what the coordinator does itself; false:
- * nobody can be asked. */
+/* Send the current phase's request to one replica, or to a stand-in if the replica is silent or `instead` is
+ * set. A request to the coordinator itself is added to *own. Returns false if no stand-in is left. */
 static bool send_one(const step_context *t, uint32_t client, uint32_t slot, bool instead, uint32_t *own)
 {
     leaderless_operation *op = leaderless_op(t, client);
-    leaderless_about about = { .client = client,
-                               .sequence = op->sequence,
-                               .key = op->key,
-                               .phase = (uint8_t)op->phase,
-                               .slot = (uint8_t)slot,
-                               .mends = op->value == 0 };
+    leaderless_header header = { .client = client,
+                                 .sequence = op->sequence,
+                                 .key = op->key,
+                                 .phase = (uint8_t)op->phase,
+                                 .slot = (uint8_t)slot,
+                                 .is_repair = op->value == 0 };
     uint32_t server = leaderless_replica(t->c, op->key, slot);
-    if ((instead || is_silent(t, op->key, slot)) && op->phase != OVER) {
+    if ((instead || is_silent(t, op->key, slot)) && op->phase != PHASE_DONE) {
         server = stand_in(t, op);
         if (server == DLAB_NO_NODE) return false;
-        about.stands_in = 1;
+        header.stands_in = 1;
         op->stood_in |= leaderless_bit(slot);
     }
     if (server == t->node) *own |= leaderless_bit(slot);
-    else if (op->phase == QUERY)
-        dlab_send(t->out, server, DLAB_LEADERLESS_QUORUM_KV_FETCH, 0, 0, &about, sizeof about);
+    else if (op->phase == PHASE_QUERY)
+        dlab_send(t->out, server, DLAB_LEADERLESS_QUORUM_KV_FETCH, 0, 0, &header, sizeof header);
     else
-        dlab_leaderless_quorum_kv_send_cell(t, server, DLAB_LEADERLESS_QUORUM_KV_STORE, &about,
+        dlab_leaderless_quorum_kv_send_cell(t, server, DLAB_LEADERLESS_QUORUM_KV_STORE, &header,
                                             leaderless_best(op));
     return true;
 }
 
 /* --- Phases */
 
-/* The coordinator serves itself last, without a message. */
+/* Carry out the requests that the coordinator has for itself, without messages. `own` is a set of
+ * replicas. */
 static void serve_itself(const step_context *t, uint32_t client, uint32_t own)
 {
     leaderless_operation *op = leaderless_op(t, client);
-    const leaderless_about about = { .client = client, .sequence = op->sequence, .key = op->key };
+    const leaderless_header header = { .client = client, .sequence = op->sequence, .key = op->key };
     const uint32_t phase = op->phase;
     if (own == 0) return;
-    for (uint32_t left = own; left != 0 && phase != QUERY; left &= left - 1) {
+    for (uint32_t left = own; left != 0 && phase != PHASE_QUERY; left &= left - 1) {
         const uint32_t slot = (uint32_t)__builtin_ctz(left);
         if (slot == own_slot(t, op->key))
-            dlab_leaderless_quorum_kv_keep(t, op->key, leaderless_best(op), false);
-        else dlab_leaderless_quorum_kv_owe(t, op->key, leaderless_best(op), leaderless_bit(slot));
+            dlab_leaderless_quorum_kv_store_cell(t, op->key, leaderless_best(op), false);
+        else dlab_leaderless_quorum_kv_add_hints(t, op->key, leaderless_best(op), leaderless_bit(slot));
     }
-    for (uint32_t left = own; left != 0 && phase != OVER && op->phase == phase; left &= left - 1) {
-        leaderless_about mine = about;
+    for (uint32_t left = own; left != 0 && phase != PHASE_DONE && op->phase == phase; left &= left - 1) {
+        leaderless_header mine = header;
         mine.phase = (uint8_t)phase;
         mine.slot = (uint8_t)__builtin_ctz(left);
-        dlab_leaderless_quorum_kv_hear(t, &mine, dlab_leaderless_quorum_kv_look(t, op->key));
+        dlab_leaderless_quorum_kv_handle_replica_reply(t, &mine,
+                                                       dlab_leaderless_quorum_kv_read_cell(t, op->key));
     }
 }
 
@@ -126,50 +128,52 @@ static void ask_more(const step_context *t, uint32_t client, uint32_t whom, bool
         const uint32_t slot = (uint32_t)__builtin_ctz(left);
         if (!send_one(t, client, slot, instead, &own)) missed |= leaderless_bit(slot);
     }
-    if (missed != 0 && op->phase == SAVE) {
-        dlab_leaderless_quorum_kv_owe(t, op->key, leaderless_best(op), missed);
+    if (missed != 0 && op->phase == PHASE_STORE) {
+        dlab_leaderless_quorum_kv_add_hints(t, op->key, leaderless_best(op), missed);
         if (t->c->bugs.counts_hints) own |= missed;
     }
     serve_itself(t, client, own);
 }
 
-/* A phase begins, which `needed` replies end; OVER: a repair that nobody waits for. */
-static void ask(const step_context *t, uint32_t client, uint32_t phase, uint32_t whom, uint32_t needed)
+/* Begin a phase: ask the replicas in `whom`, and wait for `needed` replies. */
+static void begin_phase(const step_context *t, uint32_t client, uint32_t phase, uint32_t whom,
+                        uint32_t needed)
 {
     leaderless_operation *op = leaderless_op(t, client);
     op->phase = phase;
     op->answered = op->asked = op->stood_in = op->tries = 0;
     op->needed = needed;
-    if (phase != OVER) wait_for_silence(t, client);
+    if (phase != PHASE_DONE) arm_replica_timeout(t, client);
     ask_more(t, client, whom, false);
 }
 
-static void save(const step_context *t, uint32_t client)
+static void begin_store(const step_context *t, uint32_t client)
 {
     const dlab_leaderless_quorum_kv_params *p = t->p;
-    ask(t, client, SAVE, choose(t, client, SAVE, p->write_to_all, p->w), (uint32_t)p->w);
+    begin_phase(t, client, PHASE_STORE, choose(t, client, PHASE_STORE, p->write_to_all, p->w),
+                (uint32_t)p->w);
 }
 
-/* The client's own write gets its timestamp. */
+/* Give the client's write this timestamp, and send it to the replicas. */
 static void write_at(const step_context *t, uint32_t client, int64_t time)
 {
     leaderless_operation *op = leaderless_op(t, client);
     *leaderless_best(op) = (leaderless_cell){ .time = time, .value = op->value };
     if (op->value == LEADERLESS_TOMBSTONE) leaderless_best(op)->since = t->in->wall;
     op->version = (uint64_t)time;
-    save(t, client);
+    begin_store(t, client);
 }
 
 /* --- Replies */
 
-static void tell(const step_context *t, uint32_t client, bool refused)
+static void reply_to_client(const step_context *t, uint32_t client, bool refused)
 {
     const dlab_leaderless_quorum_kv *c = t->c;
     leaderless_operation *op = leaderless_op(t, client);
     const leaderless_cell *best = leaderless_best(op);
     const bool reads = op->value == 0;
     uint32_t body[(sizeof(leaderless_result) / sizeof(uint32_t)) + DLAB_CLIENTS_MAX];
-    leaderless_result result = { .about = { .client = client, .sequence = op->sequence, .key = op->key },
+    leaderless_result result = { .header = { .client = client, .sequence = op->sequence, .key = op->key },
                                  .refused = refused };
     const uint32_t value = leaderless_visible(reads ? best->value : op->value);
     const uint64_t version = reads ? (uint64_t)best->time : op->version;
@@ -178,8 +182,8 @@ static void tell(const step_context *t, uint32_t client, bool refused)
         for (uint32_t i = 0; i < best->count; i++)
             result.siblings += leaderless_sibling_at(c, best, i)->value != LEADERLESS_TOMBSTONE;
     }
-    op->phase = OVER;
-    wait_no_longer(t, client);
+    op->phase = PHASE_DONE;
+    cancel_replica_timeout(t, client);
     if (t->client != NULL) {
         const dlab_client_result mine = { .sequence = op->sequence,
                                           .from = t->client->server,
@@ -194,61 +198,61 @@ static void tell(const step_context *t, uint32_t client, bool refused)
               (uint32_t)(sizeof result + c->width * sizeof *body));
 }
 
-/* The reply may have to wait for replicas that are behind. */
-static void decide(const step_context *t, uint32_t client)
+/* The query phase has enough replies. Continue with the write, a write-back or a read repair, or reply. */
+static void end_query(const step_context *t, uint32_t client)
 {
     leaderless_operation *op = leaderless_op(t, client);
     if (op->value != 0) {
         write_at(t, client, leaderless_best(op)->time + 1);
     } else if (t->p->write_back && !t->c->bugs.forgets_write_back) {
-        save(t, client);
+        begin_store(t, client);
     } else if (t->p->read_repair == DLAB_LEADERLESS_QUORUM_KV_REPAIR_BLOCKING && op->behind != 0) {
-        ask(t, client, SAVE, op->behind, leaderless_size(op->behind));
+        begin_phase(t, client, PHASE_STORE, op->behind, leaderless_size(op->behind));
     } else {
         const uint32_t behind = op->behind;
-        tell(t, client, false);
+        reply_to_client(t, client, false);
         if (t->p->read_repair == DLAB_LEADERLESS_QUORUM_KV_REPAIR_ASYNC && behind != 0)
             ask_more(t, client, behind, false);
     }
 }
 
-/* A reply that comes too late to count: the replica can still be repaired, or has confirmed a write. */
-static void hear_late(const step_context *t, const leaderless_about *about, bool is_old)
+/* Handle a reply from an earlier phase. It may confirm a write, or show that the replica needs a repair. */
+static void handle_late_reply(const step_context *t, const leaderless_header *header, bool is_old)
 {
-    leaderless_operation *op = leaderless_op(t, about->client);
+    leaderless_operation *op = leaderless_op(t, header->client);
     uint32_t own = 0;
-    if (about->phase == SAVE && op->phase == OVER) {
-        op->answered |= leaderless_bit(about->slot);
-        wait_no_longer(t, about->client);
+    if (header->phase == PHASE_STORE && op->phase == PHASE_DONE) {
+        op->answered |= leaderless_bit(header->slot);
+        cancel_replica_timeout(t, header->client);
     }
-    if (is_old && about->stands_in == 0 && op->phase == OVER && op->value == 0 &&
+    if (is_old && header->stands_in == 0 && op->phase == PHASE_DONE && op->value == 0 &&
         t->p->read_repair == DLAB_LEADERLESS_QUORUM_KV_REPAIR_ASYNC)
-        (void)send_one(t, about->client, about->slot, false, &own);
-    serve_itself(t, about->client, own);
+        (void)send_one(t, header->client, header->slot, false, &own);
+    serve_itself(t, header->client, own);
 }
 
-void dlab_leaderless_quorum_kv_hear(const step_context *t, const leaderless_about *about,
-                                    const leaderless_cell *cell)
+void dlab_leaderless_quorum_kv_handle_replica_reply(const step_context *t, const leaderless_header *header,
+                                                    const leaderless_cell *cell)
 {
     const dlab_leaderless_quorum_kv *c = t->c;
-    const uint32_t client = about->client, replica = leaderless_bit(about->slot);
+    const uint32_t client = header->client, replica = leaderless_bit(header->slot);
     leaderless_operation *op = leaderless_op(t, client);
     leaderless_cell *best = leaderless_best(op);
-    const bool queries = about->phase == QUERY,
+    const bool queries = header->phase == PHASE_QUERY,
                is_old = queries && dlab_leaderless_quorum_kv_cell_lacks(c, cell, best);
-    if (op->phase != about->phase) {
-        hear_late(t, about, is_old);
+    if (op->phase != header->phase) {
+        handle_late_reply(t, header, is_old);
         return;
     }
     if (queries && dlab_leaderless_quorum_kv_cell_merge(c, best, cell)) op->behind = op->answered;
     if (is_old) op->behind |= replica;
     op->answered |= replica;
     if (leaderless_size(op->answered) < op->needed) return;
-    if (queries) decide(t, client);
-    else tell(t, client, false);
+    if (queries) end_query(t, client);
+    else reply_to_client(t, client, false);
 }
 
-/* --- Beginnings */
+/* --- Beginning an operation, and timeouts */
 
 /* Are there enough replicas that answer, as far as the coordinator knows? */
 static bool has_enough(const step_context *t, const leaderless_operation *op)
@@ -263,70 +267,72 @@ static bool has_enough(const step_context *t, const leaderless_operation *op)
     return answer >= needed || t->c->bugs.counts_hints;
 }
 
-/* A replica counts the write, and the others get all that it knows: who has one of its writes has the
- * earlier ones as well. */
+/* Add a write as a sibling at the coordinator, then send the whole cell to the other replicas. So a replica
+ * that has one of the coordinator's writes also has the earlier ones. */
 static void put_sibling(const step_context *t, uint32_t client, const uint32_t *read)
 {
     const dlab_leaderless_quorum_kv *c = t->c;
     leaderless_operation *op = leaderless_op(t, client);
     leaderless_cell *own = leaderless_cell_of(t, op->key);
-    uint32_t capacity[(sizeof(leaderless_sibling) / sizeof(uint32_t)) + DLAB_CLIENTS_MAX];
-    leaderless_sibling *fresh = (leaderless_sibling *)(void *)capacity;
+    uint32_t storage[(sizeof(leaderless_sibling) / sizeof(uint32_t)) + DLAB_CLIENTS_MAX];
+    leaderless_sibling *fresh = (leaderless_sibling *)(void *)storage;
     const bool by_client = t->p->siblings_policy == DLAB_LEADERLESS_QUORUM_KV_VV_CLIENTS;
     *fresh = (leaderless_sibling){ .value = op->value, .writer = by_client ? client : t->node };
     fresh->number = by_client ? op->sequence : leaderless_seen(own)[t->node] + 1;
     memcpy(fresh->read, read, c->width * sizeof *read);
     if (!dlab_leaderless_quorum_kv_siblings_put(t, own, fresh)) {
         dlab_remark(t->out, DLAB_LEADERLESS_QUORUM_KV_NOTE_REFUSED, op->key, 0);
-        tell(t, client, true);
+        reply_to_client(t, client, true);
         return;
     }
     if (op->value == LEADERLESS_TOMBSTONE) own->since = t->in->wall;
-    op->version = (uint64_t)fresh->writer << 32 | fresh->number;
+    op->version = dot_version(fresh->writer, fresh->number);
     memcpy(leaderless_best(op), own, dlab_leaderless_quorum_kv_cell_length(c, own));
     dlab_leaderless_quorum_kv_persist(t, op->key);
-    save(t, client);
+    begin_store(t, client);
 }
 
-void dlab_leaderless_quorum_kv_begin(const step_context *t, const leaderless_about *about, uint32_t value,
-                                     const uint32_t *context)
+void dlab_leaderless_quorum_kv_begin_operation(const step_context *t, const leaderless_header *header,
+                                               uint32_t value, const uint32_t *context)
 {
-    const uint32_t client = about->client;
+    const uint32_t client = header->client;
     leaderless_operation *op = leaderless_op(t, client);
-    if (about->sequence <= op->sequence) return; /* a copy */
+    if (header->sequence <= op->sequence) return; /* a duplicate */
     if (isfinite(t->p->replica_timeout))
-        dlab_leaderless_quorum_kv_owe(t, op->key, leaderless_best(op), unconfirmed(op));
+        dlab_leaderless_quorum_kv_add_hints(t, op->key, leaderless_best(op), unconfirmed(op));
     memset(op, 0, sizeof *op + dlab_leaderless_quorum_kv_cell_length(t->c, leaderless_best(op)));
-    op->sequence = about->sequence;
-    op->key = about->key;
+    op->sequence = header->sequence;
+    op->key = header->key;
     op->value = value;
-    if (!has_enough(t, op)) tell(t, client, true);
+    if (!has_enough(t, op)) reply_to_client(t, client, true);
     else if (value != 0 && t->p->conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS)
         put_sibling(t, client, context);
     else if (value != 0 && t->p->timestamps == DLAB_LEADERLESS_QUORUM_KV_STAMP_CLOCK)
         write_at(t, client, t->in->wall);
-    else ask(t, client, QUERY, choose(t, client, QUERY, t->p->read_from_all, t->p->r), (uint32_t)t->p->r);
+    else
+        begin_phase(t, client, PHASE_QUERY, choose(t, client, PHASE_QUERY, t->p->read_from_all, t->p->r),
+                    (uint32_t)t->p->r);
 }
 
-void dlab_leaderless_quorum_kv_silence(const step_context *t, uint32_t client)
+void dlab_leaderless_quorum_kv_replica_timeout(const step_context *t, uint32_t client)
 {
     leaderless_operation *op = leaderless_op(t, client);
-    const uint32_t missing = op->phase == OVER ? unconfirmed(op) : op->asked & ~op->answered;
-    const uint32_t others = op->phase == OVER ? 0 : leaderless_all(t->c) & ~op->asked;
+    const uint32_t missing = op->phase == PHASE_DONE ? unconfirmed(op) : op->asked & ~op->answered;
+    const uint32_t others = op->phase == PHASE_DONE ? 0 : leaderless_all(t->c) & ~op->asked;
     for (uint32_t left = missing & ~op->stood_in; left != 0 && t->state != NULL; left &= left - 1) {
         int64_t *silent =
             &leaderless_silent(t)[leaderless_replica(t->c, op->key, (uint32_t)__builtin_ctz(left))];
         if (*silent == 0) *silent = t->in->now;
-        dlab_leaderless_quorum_kv_hand_over_later(t);
+        dlab_leaderless_quorum_kv_schedule_handoff(t);
     }
-    if (op->phase == OVER || (op->phase == SAVE && !t->p->sloppy)) {
-        dlab_leaderless_quorum_kv_owe(t, op->key, leaderless_best(op), missing);
-        if (t->c->bugs.counts_hints && op->phase == SAVE && t->state != NULL)
+    if (op->phase == PHASE_DONE || (op->phase == PHASE_STORE && !t->p->sloppy)) {
+        dlab_leaderless_quorum_kv_add_hints(t, op->key, leaderless_best(op), missing);
+        if (t->c->bugs.counts_hints && op->phase == PHASE_STORE && t->state != NULL)
             serve_itself(t, client, missing);
     }
-    if (op->phase == OVER) return;
+    if (op->phase == PHASE_DONE) return;
     const bool goes_on = others != 0 || (t->p->sloppy && missing != 0);
-    if (goes_on) wait_for_silence(t, client);
+    if (goes_on) arm_replica_timeout(t, client);
     const uint32_t phase = op->phase;
     if (others != 0) ask_more(t, client, others, false);
     if (t->p->sloppy && op->phase == phase) ask_more(t, client, missing, true);

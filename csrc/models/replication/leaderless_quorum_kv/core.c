@@ -1,4 +1,4 @@
-/* See leaderless_quorum_kv.h: names, who steps, and how a client asks. */
+/* See leaderless_quorum_kv.h. Trace labels, clients, the layout of states, and the dispatch of steps. */
 #include "models/replication/leaderless_quorum_kv/internal.h"
 
 #include <math.h>
@@ -20,7 +20,7 @@ const dlab_trace_schema dlab_leaderless_quorum_kv_schema = {
 
 /* --- Clients */
 
-/* What a client has read: behind its own state. */
+/* What a client remembers of its replies, which is stored after its dlab_client. */
 static leaderless_reader *reader_of(const dlab_leaderless_quorum_kv *c, const dlab_client *s)
 {
     return (leaderless_reader *)(void *)((unsigned char *)(uintptr_t)s + c->context);
@@ -30,7 +30,8 @@ static uint32_t *read_of(const dlab_leaderless_quorum_kv *c, const dlab_client *
     return (uint32_t *)(void *)(reader_of(c, s) + 1) + (size_t)s->key * c->width;
 }
 
-/* The server that the client has drawn; a key's replica where it has to be one, each as often as the next. */
+/* The server that the client has drawn. If a replica must coordinate and that server is none, a hash picks
+ * one of the replicas uniformly. */
 static uint32_t coordinator_of(const dlab_leaderless_quorum_kv *c, uint32_t node, const dlab_client *s)
 {
     const uint32_t n = (uint32_t)c->p.n, words[] = { node, s->sequence };
@@ -44,30 +45,30 @@ static uint32_t coordinator_of(const dlab_leaderless_quorum_kv *c, uint32_t node
 static void send_operation(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out)
 {
     const dlab_leaderless_quorum_kv *c = protocol;
-    uint32_t body[sizeof(leaderless_about) / sizeof(uint32_t) + DLAB_CLIENTS_MAX];
-    const leaderless_about about = { .client = node - c->servers, .sequence = s->sequence, .key = s->key };
+    uint32_t body[sizeof(leaderless_header) / sizeof(uint32_t) + DLAB_CLIENTS_MAX];
+    const leaderless_header header = { .client = node - c->servers, .sequence = s->sequence, .key = s->key };
     const bool reads = s->kind == DLAB_CLIENT_READ;
     const size_t vector = reads ? 0 : c->width * sizeof *body;
-    if (c->p.coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT) return; /* it begins by itself: see below */
-    memcpy(body, &about, sizeof about);
+    if (c->p.coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT) return; /* see coordinate() */
+    memcpy(body, &header, sizeof header);
     if (vector > 0 && c->p.context == DLAB_LEADERLESS_QUORUM_KV_CONTEXT_LAST)
-        memcpy(body + sizeof about / sizeof *body, read_of(c, s), vector);
-    else memset(body + sizeof about / sizeof *body, 0, vector);
+        memcpy(body + sizeof header / sizeof *body, read_of(c, s), vector);
+    else memset(body + sizeof header / sizeof *body, 0, vector);
     dlab_send(out, coordinator_of(c, node, s),
               reads ? DLAB_LEADERLESS_QUORUM_KV_READ : DLAB_LEADERLESS_QUORUM_KV_WRITE, (uint32_t)s->value, 0,
-              body, (uint32_t)(sizeof about + vector));
+              body, (uint32_t)(sizeof header + vector));
 }
 
 static void take_result(const dlab_leaderless_quorum_kv *c, dlab_client *s, const dlab_message *m,
                         dlab_outputs *out)
 {
     const leaderless_result *r = m->body;
-    const dlab_client_result result = { .sequence = r->about.sequence,
+    const dlab_client_result result = { .sequence = r->header.sequence,
                                         .from = m->from,
                                         .failed = r->refused != 0,
-                                        .value = m->a,
-                                        .version = m->b };
-    if (c->width > 0 && s->waiting && r->about.sequence == s->sequence && !r->refused) {
+                                        .value = message_value(m),
+                                        .version = message_version(m) };
+    if (c->width > 0 && s->waiting && r->header.sequence == s->sequence && !r->refused) {
         *reader_of(c, s) = (leaderless_reader){ .siblings = r->siblings, .stale = r->stale };
         memcpy(read_of(c, s), r + 1, c->width * sizeof(uint32_t));
     }
@@ -86,20 +87,21 @@ static void coordinate(const dlab_leaderless_quorum_kv *c, uint32_t node, dlab_c
                              .in = in,
                              .out = out };
     if (in->kind == DLAB_ON_MESSAGE) {
-        const leaderless_about *about = in->message->body;
-        if (about->sequence == s->sequence)
-            dlab_leaderless_quorum_kv_hear(&t, about, (const leaderless_cell *)(const void *)(about + 1));
+        const leaderless_header *header = in->message->body;
+        if (header->sequence == s->sequence)
+            dlab_leaderless_quorum_kv_handle_replica_reply(
+                &t, header, (const leaderless_cell *)(const void *)(header + 1));
     } else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_LEADERLESS_QUORUM_KV_TIMER_SILENCE) {
-        dlab_leaderless_quorum_kv_silence(&t, node - c->servers);
+        dlab_leaderless_quorum_kv_replica_timeout(&t, node - c->servers);
     } else {
         const uint32_t before = s->sequence;
         dlab_client_step(&c->clients, c, node, s, in, out);
-        const leaderless_about about = { .client = node - c->servers,
-                                         .sequence = s->sequence,
-                                         .key = s->key };
+        const leaderless_header header = { .client = node - c->servers,
+                                           .sequence = s->sequence,
+                                           .key = s->key };
         if (s->sequence != before)
-            dlab_leaderless_quorum_kv_begin(
-                &t, &about, s->kind == DLAB_CLIENT_READ ? 0 : leaderless_written((uint32_t)s->value), NULL);
+            dlab_leaderless_quorum_kv_begin_operation(
+                &t, &header, s->kind == DLAB_CLIENT_READ ? 0 : leaderless_written((uint32_t)s->value), NULL);
     }
 }
 
@@ -125,7 +127,7 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
     else step_client(core->config, node, state, in, out);
 }
 
-/* Of a server the value of key 0. */
+/* A server's lane in the diagram shows its value of key 0. */
 static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
 {
     const leaderless_cell *cell = state;
@@ -170,7 +172,7 @@ dlab_core dlab_leaderless_quorum_kv_core(dlab_leaderless_quorum_kv *c)
     const size_t reads = sizeof(leaderless_reader) + c->clients.keys * c->width * sizeof(uint32_t);
     const size_t client =
         in_words(c->context + (c->p.coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT ? c->op : reads));
-    /* Replicas twice and what goes with them; or silent servers and hints. */
+    /* Enough for two phases with their hints and notes, or for one round of pings and handoffs. */
     const uint32_t outputs = 4 * (uint32_t)c->p.n + c->servers + LEADERLESS_HANDED_OVER_MAX + 16;
     const size_t body = sizeof(leaderless_result) + c->cell, digests = sizeof(leaderless_digests);
     return (dlab_core){ .name = "leaderless store",

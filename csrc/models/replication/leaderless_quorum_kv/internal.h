@@ -1,6 +1,8 @@
-/* What the files of the leaderless store share. The state of a server: a cell and a hint for each key, which
- * its disk holds, then since when it has not heard from each other server, and an operation for each client.
- * A client that coordinates its own operations has one of these behind its own state. */
+/* Declarations shared by the files of the leaderless store.
+ *
+ * A server's state begins with the durable part: a cell and a hint for each key. Then follow the time since
+ * which each other server has been silent, and an operation for each client. A client that coordinates its
+ * own operations keeps one operation after its own state. */
 #ifndef DISTLAB_REPLICATION_LEADERLESS_QUORUM_KV_INTERNAL_H
 #define DISTLAB_REPLICATION_LEADERLESS_QUORUM_KV_INTERNAL_H
 #include "models/replication/leaderless_quorum_kv/leaderless_quorum_kv.h"
@@ -17,7 +19,7 @@ enum { DLAB_LEADERLESS_QUORUM_KV_COIN_ASKED = DLAB_COIN_OWN };
 
 #define LEADERLESS_TOMBSTONE (UINT32_C(1) << 31) /* the value of a deleted key: above all others */
 
-/* For clients a deleted key holds 0, as one that was never written. */
+/* Clients see a deleted key as 0, like a key that was never written. These two convert between both forms. */
 static inline uint32_t leaderless_written(uint32_t value)
 {
     return value == 0 ? LEADERLESS_TOMBSTONE : value;
@@ -27,64 +29,66 @@ static inline uint32_t leaderless_visible(uint32_t value)
     return value == LEADERLESS_TOMBSTONE ? 0 : value;
 }
 
-/* What a replica holds of a key; all zero: nothing. Where siblings are kept, `width` entries of the writes it
- * has seen follow, then `count` siblings. */
+/* A replica's copy of a key; all zero if it has none. With siblings, it is followed by a version vector of
+ * `width` entries, and then by `count` siblings. */
 typedef struct leaderless_cell {
-    int64_t time;   /* timestamp; of siblings: how many writes it has seen */
-    int64_t since;  /* of a tombstone: when its coordinator wrote it, by its wall clock */
-    uint32_t value; /* of siblings: the highest */
+    int64_t time;   /* timestamp; with siblings, the number of writes seen */
+    int64_t since;  /* for a tombstone: the coordinator's wall time at the delete */
+    uint32_t value; /* with siblings, the highest value */
     uint32_t count;
 } leaderless_cell;
 
-/* A sibling: a value, the write that made it (number `number` of `writer`), and behind it the version vector
- * of what its client had read. */
+/* A sibling: a value, the dot of its write (`writer`, `number`), and the version vector that its client had
+ * read. */
 typedef struct leaderless_sibling {
     uint32_t value, writer, number, unused;
     uint32_t read[];
 } leaderless_sibling;
 
-/* Replicas that have not confirmed what the server knows of a key, as bits. */
+/* The set of replicas to which this server must still hand off its copy of a key. */
 typedef struct leaderless_hint {
     uint32_t owed, unused;
 } leaderless_hint;
 
 enum { LEADERLESS_HANDED_OVER_MAX = 64 }; /* keys that a server hands over at a time */
 
-enum { OVER, QUERY, SAVE, HAND }; /* phases of an operation: what replicas are asked for; HAND: a hint */
+/* The phases of an operation. Messages of a hinted handoff, which belongs to no operation, have
+ * PHASE_HANDOFF. */
+enum { PHASE_DONE, PHASE_QUERY, PHASE_STORE, PHASE_HANDOFF };
 
-/* What a server remembers of the last operation it coordinated for a client; its cell lies behind it: the
- * newest value seen, then what is being stored. */
+/* The last operation that a server coordinated for a client. A cell follows it in memory: first the newest
+ * value seen, later the value being stored. */
 typedef struct leaderless_operation {
-    uint32_t sequence, phase;  /* OVER: the client has its reply */
+    uint32_t sequence, phase;  /* in PHASE_DONE the client has its reply */
     uint32_t key, value;       /* value 0: a read */
-    uint32_t answered, needed; /* replicas that have replied in this phase, as bits; how many end it */
+    uint32_t answered, needed; /* the set of replicas that replied in this phase; how many must */
     uint32_t asked, behind;    /* replicas asked in this phase; those with an older value */
-    uint32_t stood_in;         /* replicas of which another server has taken the place */
-    uint32_t tries;            /* servers that have done so */
+    uint32_t stood_in;         /* replicas for which another server stands in */
+    uint32_t tries;            /* how many stand-ins have been tried */
     uint64_t version;          /* of its write: the timestamp, or the number of its sibling */
 } leaderless_operation;
 
-/* Which operation a message is about: it begins the body of each. */
-typedef struct leaderless_about {
+/* The start of a message's body, which identifies the operation. */
+typedef struct leaderless_header {
     uint32_t client, sequence, key;
     uint8_t phase, slot; /* replica number `slot` of the key */
-    uint8_t stands_in;   /* the receiver takes its place */
-    uint8_t mends;       /* a repair: the value was read, not written */
-} leaderless_about;
+    uint8_t stands_in;   /* the receiver stands in for that replica */
+    uint8_t is_repair;   /* a repair: the value was read, not written */
+} leaderless_header;
 
-/* A reply to a client: behind it, where siblings are kept, the version vector of what was returned. */
+/* A reply to a client. With siblings, the version vector of the returned values follows. */
 typedef struct leaderless_result {
-    leaderless_about about;
+    leaderless_header header;
     uint32_t refused, siblings, stale, unused; /* stale: siblings that another one had replaced */
 } leaderless_result;
 
-/* What a client has seen: the siblings of its last reply, and behind it for each key a version vector of the
- * last reply about it. */
+/* The numbers of siblings in a client's last reply. It is followed, for each key, by the version vector of
+ * the last reply about that key. */
 typedef struct leaderless_reader {
     uint32_t siblings, stale;
 } leaderless_reader;
 
-/* Where two servers compare their copies: keys from `first` on that both store, up to `next`. */
+/* One batch of anti-entropy: digests of the keys that both servers store, from `first` up to `next`. */
 enum { LEADERLESS_COMPARED_MAX = 32 };
 typedef struct leaderless_digests {
     uint32_t first, next;
@@ -98,7 +102,7 @@ typedef struct step_context {
     uint32_t node;
     unsigned char *state; /* of a server; NULL for a client */
     unsigned char *ops;
-    dlab_client *client; /* that coordinates; NULL: a server does */
+    dlab_client *client; /* the client if it coordinates; NULL if a server does */
     const dlab_input *in;
     dlab_outputs *out;
 } step_context;
@@ -124,11 +128,13 @@ static inline leaderless_cell *leaderless_best(leaderless_operation *op)
     return (leaderless_cell *)(void *)(op + 1);
 }
 
-/* Replica number i of a key, and which number a server is; n: none. */
+/* The server that holds replica i of a key. */
 static inline uint32_t leaderless_replica(const dlab_leaderless_quorum_kv *c, uint32_t key, uint32_t i)
 {
     return (key + i) % c->servers;
 }
+
+/* Which replica of the key this server holds; n if it holds none. */
 static inline uint32_t leaderless_slot(const dlab_leaderless_quorum_kv *c, uint32_t key, uint32_t server)
 {
     const uint32_t i = (server + c->servers - key % c->servers) % c->servers, n = (uint32_t)c->p.n;
@@ -143,10 +149,10 @@ static inline uint32_t leaderless_size(uint32_t set) { return (uint32_t)__builti
 
 /* --- Cells (cell.c) */
 
-/* Bytes in use. */
+/* The number of bytes of the cell that are in use. */
 size_t dlab_leaderless_quorum_kv_cell_length(const dlab_leaderless_quorum_kv *c, const leaderless_cell *cell);
 
-/* What both know together; false: `cell` knew it all. */
+/* Merge `other` into `cell`. Returns whether `cell` changed. */
 bool dlab_leaderless_quorum_kv_cell_merge(const dlab_leaderless_quorum_kv *c, leaderless_cell *cell,
                                           const leaderless_cell *other);
 
@@ -154,15 +160,15 @@ bool dlab_leaderless_quorum_kv_cell_merge(const dlab_leaderless_quorum_kv *c, le
 bool dlab_leaderless_quorum_kv_cell_lacks(const dlab_leaderless_quorum_kv *c, const leaderless_cell *cell,
                                           const leaderless_cell *other);
 
-/* Is it a tombstone whose time is over, by this clock? Then it is as good as nothing. */
+/* Is the cell a tombstone whose grace period has ended at this wall time? If so, it counts as empty. */
 bool dlab_leaderless_quorum_kv_cell_expired(const dlab_leaderless_quorum_kv *c, const leaderless_cell *cell,
                                             int64_t wall);
 
-/* A number that replicas with the same value have in common. */
+/* A hash that is equal for cells with the same contents. */
 uint64_t dlab_leaderless_quorum_kv_cell_digest(const dlab_leaderless_quorum_kv *c,
                                                const leaderless_cell *cell);
 
-/* --- Siblings (siblings.c); both cells have room for them */
+/* --- Siblings (siblings.c) */
 
 static inline uint32_t *leaderless_seen(const leaderless_cell *cell)
 {
@@ -178,49 +184,53 @@ bool dlab_leaderless_quorum_kv_siblings_merge(const dlab_leaderless_quorum_kv *c
 bool dlab_leaderless_quorum_kv_siblings_lack(const dlab_leaderless_quorum_kv *c, const leaderless_cell *cell,
                                              const leaderless_cell *other);
 
-/* A client writes a value, after it had read what this vector counts. False: there are too many already.
- * *lost: values that are replaced although the client had not read them are noted. */
+/* Add a client's write as a sibling, and drop the siblings that it replaces. A dropped sibling that the
+ * client had not read is noted as lost. Returns false if the cell is full. */
 bool dlab_leaderless_quorum_kv_siblings_put(const step_context *t, leaderless_cell *cell,
                                             const leaderless_sibling *fresh);
 
-/* The vector that a read returns, and how many siblings another one had replaced. */
+/* Write the version vector that a read returns to `context`. Returns the number of false siblings, which
+ * another sibling should have replaced. */
 uint32_t dlab_leaderless_quorum_kv_siblings_read(const dlab_leaderless_quorum_kv *c,
                                                  const leaderless_cell *cell, uint32_t *context);
 
 /* --- Coordinators (coordinator.c) */
 
-/* A client asks; `context`: what it had read, NULL without siblings. */
-void dlab_leaderless_quorum_kv_begin(const step_context *t, const leaderless_about *about, uint32_t value,
-                                     const uint32_t *context);
+/* Begin a client's operation; `value` is 0 for a read. `context` is the version vector that the client had
+ * read, or NULL without siblings. */
+void dlab_leaderless_quorum_kv_begin_operation(const step_context *t, const leaderless_header *header,
+                                               uint32_t value, const uint32_t *context);
 
-/* A replica has replied; `cell`: what it holds. */
-void dlab_leaderless_quorum_kv_hear(const step_context *t, const leaderless_about *about,
-                                    const leaderless_cell *cell);
+/* Handle a replica's reply. In the query phase, `cell` is its copy of the key. */
+void dlab_leaderless_quorum_kv_handle_replica_reply(const step_context *t, const leaderless_header *header,
+                                                    const leaderless_cell *cell);
 
-/* Replicas have been silent for too long. */
-void dlab_leaderless_quorum_kv_silence(const step_context *t, uint32_t client);
+/* Handle the timeout for replicas that have not replied. */
+void dlab_leaderless_quorum_kv_replica_timeout(const step_context *t, uint32_t client);
 
 /* --- Servers (server.c) */
 
-/* Take a value, if it brings anything new, and make it durable: what is sent behind it waits. blindly: even
- * if it is older. */
-void dlab_leaderless_quorum_kv_keep(const step_context *t, uint32_t key, const leaderless_cell *cell,
-                                    bool blindly);
+/* Merge a cell into the server's copy of the key, and persist any change. Messages sent afterwards wait for
+ * the disk. `blindly` overwrites the copy even with an older value. */
+void dlab_leaderless_quorum_kv_store_cell(const step_context *t, uint32_t key, const leaderless_cell *cell,
+                                          bool blindly);
+
+/* Write the server's copy of a key to disk, unless a periodic flush does that. */
 void dlab_leaderless_quorum_kv_persist(const step_context *t, uint32_t key);
 
-/* The server owes this key to these replicas. */
-void dlab_leaderless_quorum_kv_owe(const step_context *t, uint32_t key, const leaderless_cell *cell,
-                                   uint32_t slots);
+/* Keep hints for this set of replicas, so that they get the cell when they answer again. */
+void dlab_leaderless_quorum_kv_add_hints(const step_context *t, uint32_t key, const leaderless_cell *cell,
+                                         uint32_t slots);
 
-/* It will ask silent servers whether they are there again, and hand over what it owes them. */
-void dlab_leaderless_quorum_kv_hand_over_later(const step_context *t);
+/* Set the timer that pings silent servers and hands off hints, unless it is running. */
+void dlab_leaderless_quorum_kv_schedule_handoff(const step_context *t);
 
-/* What it holds of a key; an expired tombstone is dropped first. */
-const leaderless_cell *dlab_leaderless_quorum_kv_look(const step_context *t, uint32_t key);
+/* The server's copy of a key. An expired tombstone is dropped first. */
+const leaderless_cell *dlab_leaderless_quorum_kv_read_cell(const step_context *t, uint32_t key);
 
-/* A message with a cell. */
+/* Send a message whose body is a header and a cell. */
 void dlab_leaderless_quorum_kv_send_cell(const step_context *t, uint32_t to, unsigned kind,
-                                         const leaderless_about *about, const leaderless_cell *cell);
+                                         const leaderless_header *header, const leaderless_cell *cell);
 
 void dlab_leaderless_quorum_kv_server_step(const dlab_leaderless_quorum_kv *c, uint32_t node, void *state,
                                            const dlab_input *in, dlab_outputs *out);

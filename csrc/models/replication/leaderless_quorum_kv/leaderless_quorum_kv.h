@@ -59,7 +59,7 @@
     X(DLAB_LEADERLESS_QUORUM_KV_PONG, "pong")                           \
     X(DLAB_LEADERLESS_QUORUM_KV_COMPARE, "compare", "keys")             \
     X(DLAB_LEADERLESS_QUORUM_KV_COMPARED, "compared", "different")
-/* What clients are asked for, in the order of DLAB_CLIENT_REQUESTS. They choose the values of writes. */
+/* Requests to clients, in the order of DLAB_CLIENT_REQUESTS. Clients choose the values that they write. */
 #define DLAB_LEADERLESS_QUORUM_KV_REQUESTS(X)                 \
     X(DLAB_LEADERLESS_QUORUM_KV_ASK_READ, "read", "server")   \
     X(DLAB_LEADERLESS_QUORUM_KV_ASK_WRITE, "write", "server") \
@@ -71,15 +71,14 @@
     X(DLAB_LEADERLESS_QUORUM_KV_DELETED, "deleted")              \
     X(DLAB_LEADERLESS_QUORUM_KV_SEVERAL, "siblings", "how many") \
     DLAB_CLIENT_STATES(X, DLAB_LEADERLESS_QUORUM_KV)
-/* What servers remark: the rest of the list are the notes of clients. */
+/* The notes of clients, followed by those of servers. */
 #define DLAB_LEADERLESS_QUORUM_KV_NOTES(X)                                         \
     DLAB_CLIENT_NOTES(X, DLAB_LEADERLESS_QUORUM_KV_NOTE)                           \
     X(DLAB_LEADERLESS_QUORUM_KV_NOTE_HINT, "keeps a hint", "key", "replica")       \
     X(DLAB_LEADERLESS_QUORUM_KV_NOTE_LOST, "replaces an unread write", "value")    \
     X(DLAB_LEADERLESS_QUORUM_KV_NOTE_REFUSED, "refuses: too many siblings", "key") \
     X(DLAB_LEADERLESS_QUORUM_KV_NOTE_BACK, "is back after a crash")
-/* versions exact: dotted version vectors, and vectors with an entry for each client, return no sibling that
- * another one has replaced. */
+/* "versions exact": with dvv or vv_clients, a read returns no sibling that another one has replaced. */
 #define DLAB_LEADERLESS_QUORUM_KV_INVARIANTS(X)               \
     X(DLAB_LEADERLESS_QUORUM_KV_LINEARIZABLE, "linearizable") \
     X(DLAB_LEADERLESS_QUORUM_KV_VERSIONS_EXACT, "versions exact")
@@ -94,6 +93,21 @@ enum { DLAB_LEADERLESS_QUORUM_KV_REQUESTS(DLAB_CODE) };
 enum { DLAB_LEADERLESS_QUORUM_KV_STATES(DLAB_CODE) };
 enum { DLAB_LEADERLESS_QUORUM_KV_NOTES(DLAB_CODE) };
 enum { DLAB_LEADERLESS_QUORUM_KV_INVARIANTS(DLAB_CODE) };
+
+/* The value and version in a RESULT, FETCHED, STORE or STORED. A WRITE has only the value. */
+static inline uint32_t message_value(const dlab_message *m) { return m->a; }
+static inline uint64_t message_version(const dlab_message *m) { return m->b; }
+
+/* The number of digests in a COMPARE, or of differing keys in a COMPARED. */
+static inline uint32_t message_key_count(const dlab_message *m) { return m->a; }
+
+/* With siblings, the version of a write is its dot: a writer, and the number of the write at that writer. */
+static inline uint64_t dot_version(uint32_t writer, uint32_t number)
+{
+    return (uint64_t)writer << 32 | number;
+}
+static inline uint32_t dot_writer(uint64_t version) { return (uint32_t)(version >> 32); }
+static inline uint32_t dot_number(uint64_t version) { return (uint32_t)version; }
 
 enum {
     DLAB_LEADERLESS_QUORUM_KV_SERVERS_MAX = 64,
@@ -118,7 +132,7 @@ typedef struct dlab_leaderless_quorum_kv_params {
 } dlab_leaderless_quorum_kv_params;
 extern const dlab_field dlab_leaderless_quorum_kv_fields[];
 
-/* Do they fit each other, this many servers and these clients? */
+/* Check that the parameters fit together, and with this number of servers and these clients. */
 int dlab_leaderless_quorum_kv_params_check(const dlab_leaderless_quorum_kv_params *p, int64_t servers,
                                            const dlab_clients *clients, dlab_error *err);
 
@@ -126,7 +140,7 @@ int dlab_leaderless_quorum_kv_params_check(const dlab_leaderless_quorum_kv_param
 typedef struct dlab_leaderless_quorum_kv_bugs {
     bool forgets_write_back; /* a read replies before the value it found is on w replicas */
     bool repairs_blindly;    /* a replica takes what a repair brings, even if it is older */
-    bool forgets_deletes;    /* a tombstone is gone as soon as somebody looks */
+    bool forgets_deletes;    /* a tombstone is dropped at the first access */
     bool counts_hints;       /* a hint counts as an acknowledgement */
     bool ignores_context;    /* no write replaces a sibling, whatever its client had read */
 } dlab_leaderless_quorum_kv_bugs;
@@ -137,20 +151,20 @@ typedef struct dlab_leaderless_quorum_kv {
     uint32_t servers;
     dlab_client_rules clients;
     dlab_leaderless_quorum_kv_bugs bugs;
-    /* What follows from it: dlab_kv_core. */
+    /* Derived from the members above by dlab_leaderless_quorum_kv_core. */
     uint32_t width, row;             /* entries of a version vector; words of a sibling */
     size_t cell;                     /* bytes of a key */
     size_t hints, live, silent, ops; /* where these begin in the state of a server */
-    size_t op, context;              /* bytes of an operation; where a client has what it has seen */
+    size_t op, context; /* bytes of an operation; offset of what a client keeps after its dlab_client */
     int64_t grace_ns;
 } dlab_leaderless_quorum_kv;
 
 extern const dlab_trace_schema dlab_leaderless_quorum_kv_schema;
 
-/* The core of this store, which must outlive the run; fills in what follows from its parameters. */
+/* Fill in the derived members of the store, and return its core. The store must outlive the run. */
 dlab_core dlab_leaderless_quorum_kv_core(dlab_leaderless_quorum_kv *kv);
 
-/* What its disks are like; false: writes are durable at once. */
+/* Describe the store's disks. Returns false if writes are durable at once, so that no disks are needed. */
 bool dlab_leaderless_quorum_kv_disks(const dlab_leaderless_quorum_kv_params *p, dlab_disks *disks);
 
 #endif

@@ -2,8 +2,8 @@
  * are read, and r + w > n is not enough.
  *
  * The protocol and its sources are in leaderless_quorum_kv.h. The run is a trial (distlab/trial.h): links
- * delay, lose and reorder messages, clocks are off, faults strike servers and the links between them, and
- * a checker judges the history that clients saw. It must be linearizable where the settings promise it:
+ * delay, lose and reorder messages, clocks are off, faults hit servers and the links between them, and
+ * a checker examines the history that clients saw. It must be linearizable where the settings guarantee it:
  * quorums that overlap, reads that repair before they reply, and timestamps in the order of real time.
  * Wall clocks that are off, that jump, or that a paused coordinator believes break the last condition;
  * timestamps taken from a quorum do not. Servers that stand in for replicas break the first one. */
@@ -76,14 +76,14 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-/* --- What the settings promise */
+/* --- Which invariants the settings guarantee */
 
 static bool quorums_overlap(const dlab_leaderless_quorum_kv_params *s)
 {
     return s->r + s->w > s->n && !s->sloppy;
 }
 
-/* Has a server after a crash all that it wrote? */
+/* Does a server keep all its writes through a crash? */
 static bool keeps_writes(const params *p, const dlab_pool *pool)
 {
     const dlab_trial_params *t = &p->trial;
@@ -93,7 +93,8 @@ static bool keeps_writes(const params *p, const dlab_pool *pool)
            (p->store.flush_interval == 0 || !dlab_trial_has_crashes(t, pool));
 }
 
-/* Does no replica forget what it has acknowledged, and no coordinator which requests it has heard? */
+/* Do replicas keep everything that they acknowledged, tombstones included, and do coordinators recognise
+ * every duplicate request? */
 static bool nobody_forgets(const params *p, const dlab_pool *pool)
 {
     const dlab_trial_params *t = &p->trial;
@@ -133,8 +134,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     metrics *m = metrics_;
     dlab_leaderless_quorum_kv kv = store_of(p);
     const dlab_core core = dlab_leaderless_quorum_kv_core(&kv);
-    const bool has_siblings =
-        p->store.conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS; /* a read returns several values */
+    /* a read then returns several values */
+    const bool has_siblings = p->store.conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS;
     dlab_disks disks;
     dlab_leaderless_quorum_kv_monitor monitor = {
         .kv = &kv, .m = &m->seen, .sample_interval = p->sample_interval, .from = dlab_ns(p->trial.warmup)
@@ -222,7 +223,7 @@ static double steps(const void *params_, const dlab_pool *pool)
     return (p->trial.duration + p->trial.heal_time) * p->clients.client_rate * (4 + 3 * (double)p->store.n);
 }
 
-/* A search shows whether the history can fail to be linearizable, promised or not. */
+/* A search checks linearizability even with settings that do not guarantee it. */
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
     const dlab_leaderless_quorum_kv kv = store_of(params_);
@@ -235,7 +236,7 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
     return DLAB_OK;
 }
 
-/* Two replicas are enough for every mistake. */
+/* Two replicas are enough to find every planted bug. */
 static const dlab_recipe recipes[] = {
     { "no_write_back", "strategy=breadth_first operations=3" },
     { "repair_with_older", "strategy=breadth_first operations=3" },
@@ -247,7 +248,7 @@ static const dlab_recipe recipes[] = {
     { NULL, NULL },
 };
 
-/* --- The second witness */
+/* --- Theory */
 
 static const char *const theory_columns[] = { "stale_fraction", "read_latency_mean", "write_latency_mean",
                                               NULL };
@@ -260,7 +261,8 @@ static double chance_to_miss(const dlab_leaderless_quorum_kv_params *s)
     return p;
 }
 
-/* Does a read see every write that ended before it began, or miss it by chance alone? */
+/* The probability of a stale read; NaN unless quorums overlap or a read misses a write only by its random
+ * choice of replicas. */
 static double stale_by_chance(const params *p, const dlab_pool *pool)
 {
     const dlab_leaderless_quorum_kv_params *s = &p->store;
@@ -278,8 +280,9 @@ static double stale_by_chance(const params *p, const dlab_pool *pool)
     return in_order && plain && (quorums_overlap(s) || (one_by_one && random)) ? chance_to_miss(s) : NAN;
 }
 
-/* With equal delays a phase takes one round trip, and so does the way to a server that coordinates (where one
- * replica is enough, that server may be it, and the first phase takes no time). */
+/* The latencies with constant delays. Each phase takes a round trip, and so does reaching a coordinating
+ * server. They are NaN if a server coordinates and one replica is enough, because the server may be that
+ * replica. */
 static void count_round_trips(const params *p, const dlab_pool *pool, double *read, double *write)
 {
     const dlab_leaderless_quorum_kv_params *s = &p->store;

@@ -1,4 +1,5 @@
-/* See monitor.h. */
+/* See monitor.h. Compares each reply with the acknowledged writes, and samples the replicas. */
+#include "engine/containers/ring.h"
 #include "models/replication/leaderless_quorum_kv/monitor.h"
 
 #include <distlab/vocabulary.h>
@@ -76,13 +77,6 @@ const dlab_table dlab_leaderless_quorum_kv_tables[] = {
     { .name = NULL },
 };
 
-/* An acknowledged write, and the one of the same key before it + 1. */
-typedef struct acked_write {
-    uint64_t version;
-    uint32_t value, before;
-    bool lost;
-} acked_write;
-
 int dlab_leaderless_quorum_kv_monitor_open(dlab_leaderless_quorum_kv_monitor *x, bool crashes, dlab_ctx *ctx)
 {
     const size_t keys = x->kv->clients.keys, clients = x->kv->clients.clients + 1;
@@ -93,7 +87,6 @@ int dlab_leaderless_quorum_kv_monitor_open(dlab_leaderless_quorum_kv_monitor *x,
     x->count = dlab_alloc(ctx, keys, sizeof *x->count);
     x->least = dlab_alloc(ctx, clients, sizeof *x->least);
     x->invoked = dlab_alloc(ctx, clients, sizeof *x->invoked);
-    x->acked.row_size = sizeof(acked_write);
     if (crashes) x->last = dlab_alloc(ctx, keys, sizeof *x->last);
     for (int i = 1; i < DLAB_LEADERLESS_QUORUM_KV_AGES; i++)
         x->ages[i] = dlab_ns(1e-4 * pow(10, (i - 1) / 4.));
@@ -102,7 +95,7 @@ int dlab_leaderless_quorum_kv_monitor_open(dlab_leaderless_quorum_kv_monitor *x,
 
 void dlab_leaderless_quorum_kv_monitor_close(dlab_leaderless_quorum_kv_monitor *x)
 {
-    dlab_buffer_free(&x->acked, x->ctx->arena.memory);
+    dlab_rows_free(&x->acked, x->ctx->arena.memory);
 }
 
 int dlab_leaderless_quorum_kv_monitor_begin(void *monitor, dlab_world *w)
@@ -120,7 +113,7 @@ void dlab_leaderless_quorum_kv_monitor_measured(void *monitor, dlab_world *w, in
 
 /* --- Reads and writes */
 
-/* A reply: its version and value, and with siblings what it had seen. */
+/* A reply: its version and value, and with siblings its version vector. */
 typedef struct answer {
     uint64_t version;
     uint32_t value;
@@ -133,12 +126,12 @@ static uint32_t rank(uint32_t value) { return value == 0 ? LEADERLESS_TOMBSTONE 
 static bool misses(const answer *got, const dlab_leaderless_quorum_kv_write *write)
 {
     if (write->time == 0) return false;
-    if (got->seen != NULL) return got->seen[write->version >> 32] < (uint32_t)write->version;
+    if (got->seen != NULL) return got->seen[dot_writer(write->version)] < dot_number(write->version);
     if (write->version != got->version) return write->version > got->version;
     return rank(write->value) > rank(got->value);
 }
 
-/* When the first write was acknowledged that the read should have returned instead; `begun` if it is none. */
+/* When the first write that this read missed was acknowledged; `begun` if no recent write was missed. */
 static int64_t outdated_since(const dlab_leaderless_quorum_kv_monitor *x, uint32_t key, const answer *got,
                               int64_t begun)
 {
@@ -162,7 +155,7 @@ static void count_read(dlab_leaderless_quorum_kv_monitor *x, uint32_t key, uint3
     const dlab_leaderless_quorum_kv_write *last = &x->least[client];
     const int64_t begun = x->invoked[client];
     if (last->time == 0) return;
-    const bool is_gone = last->value == 0 && got->value == 0; /* a delete may be forgotten, too */
+    const bool is_gone = last->value == 0 && got->value == 0; /* its tombstone may have expired */
     const bool stale = !is_gone && misses(got, last);
     const uint32_t age = age_of(x, begun - last->time);
     if (stale && last->value == 0 && begun - last->time >= x->kv->grace_ns &&
@@ -196,14 +189,16 @@ static int remember(dlab_leaderless_quorum_kv_monitor *x, uint32_t key,
                     const dlab_leaderless_quorum_kv_write *write)
 {
     if (x->last == NULL || write->time < x->from || x->over) return DLAB_OK;
-    const acked_write row = { .version = write->version, .value = write->value, .before = x->last[key] };
-    if (dlab_buffer_push(&x->acked, x->ctx->arena.memory, &row, 1, &x->ctx->err)) return x->ctx->err.code;
+    const leaderless_acked_write row = { .version = write->version,
+                                         .value = write->value,
+                                         .before = x->last[key] };
+    if (dlab_rows_push(&x->acked, x->ctx->arena.memory, &x->ctx->err, row)) return x->ctx->err.code;
     x->last[key] = (uint32_t)x->acked.count;
     return DLAB_OK;
 }
 
-static int take_answer(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w, uint32_t client,
-                       const dlab_client *s)
+static int record_reply(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w, uint32_t client,
+                        const dlab_client *s)
 {
     const int64_t now = dlab_world_now(w);
     const dlab_leaderless_quorum_kv *c = x->kv;
@@ -225,13 +220,13 @@ static int take_answer(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w, uint
         newest->time == 0)
         *newest = write;
     x->recent[s->key * DLAB_LEADERLESS_QUORUM_KV_RECENT +
-              x->count[s->key]++ % DLAB_LEADERLESS_QUORUM_KV_RECENT] = write;
+              dlab_ring_slot(0, x->count[s->key]++, DLAB_LEADERLESS_QUORUM_KV_RECENT)] = write;
     if (seen != NULL || !misses(&got, &x->least[client])) return remember(x, s->key, &write);
     x->m->lost += measured && !x->over;
     return DLAB_OK;
 }
 
-/* --- What crashes took */
+/* --- Writes lost in crashes */
 
 static const leaderless_cell *cell_of(const dlab_leaderless_quorum_kv *c, const dlab_world *w,
                                       uint32_t server, uint32_t key)
@@ -247,8 +242,8 @@ static const leaderless_hint *hints_of(const dlab_leaderless_quorum_kv *c, const
                                                    c->hints);
 }
 
-/* Does a replica have this write or a newer one, or a server that will hand it over? Those that are down have
- * what is on their disks. */
+/* Is this write, or a newer one, held by a replica or by a server with a hint? A crashed server holds what
+ * its disk has. */
 static bool is_kept(const dlab_leaderless_quorum_kv *c, const dlab_world *w, uint32_t key,
                     const dlab_leaderless_quorum_kv_write *write)
 {
@@ -263,7 +258,8 @@ static bool is_kept(const dlab_leaderless_quorum_kv *c, const dlab_world *w, uin
     return false;
 }
 
-/* Writes are acknowledged almost in the order of their versions, so a few that are kept end the search. */
+/* Count the acknowledged writes that no server holds, newest first. Writes are acknowledged almost in the
+ * order of their versions, so the search of a key stops after a few that survive. */
 static int count_lost(dlab_leaderless_quorum_kv_monitor *x, const dlab_world *w)
 {
     enum { FEW = 8 };
@@ -274,7 +270,7 @@ static int count_lost(dlab_leaderless_quorum_kv_monitor *x, const dlab_world *w)
         const bool is_over = newest->value == 0 && dlab_world_now(w) - newest->time >= c->grace_ns;
         uint32_t kept = 0;
         for (uint32_t at = is_over ? 0 : x->last[key]; at != 0 && kept < FEW; work += c->servers) {
-            acked_write *a = (acked_write *)(void *)x->acked.rows + at - 1;
+            leaderless_acked_write *a = &x->acked.rows[at - 1];
             at = a->before;
             if (a->lost) continue;
             a->lost = !is_kept(c, w, key, &(dlab_leaderless_quorum_kv_write){ 1, a->version, a->value, 0 });
@@ -299,7 +295,7 @@ int dlab_leaderless_quorum_kv_monitor_output(void *monitor, dlab_world *w, uint3
         x->least[client] = x->newest[s->key];
         break;
     case DLAB_LEADERLESS_QUORUM_KV_NOTE_ANSWERED:
-        if (!s->failed) return take_answer(x, w, client, s);
+        if (!s->failed) return record_reply(x, w, client, s);
         break;
     case DLAB_LEADERLESS_QUORUM_KV_NOTE_HINT: x->m->hints += !x->over; break;
     case DLAB_LEADERLESS_QUORUM_KV_NOTE_BACK: return count_lost(x, w);
@@ -311,19 +307,19 @@ int dlab_leaderless_quorum_kv_monitor_output(void *monitor, dlab_world *w, uint3
 
 /* --- Replicas */
 
-static bool is_there(const dlab_world *w, uint32_t server)
+static bool is_running(const dlab_world *w, uint32_t server)
 {
     return w->nodes[server].status != DLAB_NODE_DOWN;
 }
 
-static void look_at_key(const dlab_leaderless_quorum_kv *c, const dlab_world *w, uint32_t key,
-                        replicas_row *row)
+static void sample_key(const dlab_leaderless_quorum_kv *c, const dlab_world *w, uint32_t key,
+                       replicas_row *row)
 {
     uint64_t first = 0;
     bool any = false, differ = false;
     for (uint32_t i = 0; i < c->p.n; i++) {
         const uint32_t server = leaderless_replica(c, key, i);
-        if (!is_there(w, server)) continue;
+        if (!is_running(w, server)) continue;
         const leaderless_cell *cell = cell_of(c, w, server, key);
         const bool over = dlab_leaderless_quorum_kv_cell_expired(c, cell, dlab_world_now(w));
         const uint64_t digest = over ? 0 : dlab_leaderless_quorum_kv_cell_digest(c, cell);
@@ -336,14 +332,14 @@ static void look_at_key(const dlab_leaderless_quorum_kv *c, const dlab_world *w,
     row->divergent += differ;
 }
 
-static int look(const dlab_leaderless_quorum_kv_monitor *x, const dlab_world *w, replicas_row *row)
+static int sample_replicas(const dlab_leaderless_quorum_kv_monitor *x, const dlab_world *w, replicas_row *row)
 {
     const dlab_leaderless_quorum_kv *c = x->kv;
     *row = (replicas_row){ .time = (double)dlab_world_now(w) * 1e-9 };
-    for (uint32_t key = 0; key < c->clients.keys; key++) look_at_key(c, w, key, row);
+    for (uint32_t key = 0; key < c->clients.keys; key++) sample_key(c, w, key, row);
     for (uint32_t i = 0; i < c->servers; i++) {
         const leaderless_hint *hints = hints_of(c, w, i);
-        for (uint32_t key = 0; key < c->clients.keys && is_there(w, i); key++)
+        for (uint32_t key = 0; key < c->clients.keys && is_running(w, i); key++)
             row->hints += leaderless_size(hints[key].owed);
     }
     return dlab_step(x->ctx, c->clients.keys / 32 + 1);
@@ -353,7 +349,7 @@ int dlab_leaderless_quorum_kv_monitor_event(void *monitor, dlab_world *w, const 
 {
     dlab_leaderless_quorum_kv_monitor *x = monitor;
     replicas_row row;
-    if (look(x, w, &row) || dlab_emit(x->ctx, DLAB_LEADERLESS_QUORUM_KV_REPLICAS_TABLE, &row))
+    if (sample_replicas(x, w, &row) || dlab_emit(x->ctx, DLAB_LEADERLESS_QUORUM_KV_REPLICAS_TABLE, &row))
         return x->ctx->err.code;
     if (e->time >= x->from && !x->over) {
         x->m->divergent_fraction.num += (double)row.divergent;
@@ -365,7 +361,7 @@ int dlab_leaderless_quorum_kv_monitor_event(void *monitor, dlab_world *w, const 
 int dlab_leaderless_quorum_kv_monitor_end(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w)
 {
     replicas_row row;
-    if (count_lost(x, w) || look(x, w, &row)) return x->ctx->err.code;
+    if (count_lost(x, w) || sample_replicas(x, w, &row)) return x->ctx->err.code;
     x->m->divergent_keys = row.divergent;
     for (uint32_t i = 0; i < DLAB_LEADERLESS_QUORUM_KV_AGES; i++) {
         const dlab_leaderless_quorum_kv_visibility seen = { .age = (double)x->ages[i] * 1e-9,

@@ -4,6 +4,7 @@
 #define DISTLAB_REPLICATION_LEADERLESS_QUORUM_KV_MONITOR_H
 #include <distlab/trial.h>
 
+#include "engine/containers/rows.h"
 #include "models/replication/leaderless_quorum_kv/leaderless_quorum_kv.h"
 
 /* Metrics, as a model holds them: DLAB_GROUP(metrics, seen, dlab_leaderless_quorum_kv_metric_fields). */
@@ -31,44 +32,52 @@ typedef struct dlab_leaderless_quorum_kv_write {
     uint32_t value, unused;
 } dlab_leaderless_quorum_kv_write;
 
-/* How many reads began so long after the last write of their key was acknowledged, and returned it. */
+/* Reads that began at this age of their key's last acknowledged write, and how many of them returned that
+ * write. */
 typedef struct dlab_leaderless_quorum_kv_visibility {
     double age;
     int64_t reads, consistent;
 } dlab_leaderless_quorum_kv_visibility;
 
+/* An acknowledged write. `before` is the row of its key's previous write, plus one. */
+typedef struct leaderless_acked_write {
+    uint64_t version;
+    uint32_t value, before;
+    bool lost;
+} leaderless_acked_write;
+
 typedef struct dlab_leaderless_quorum_kv_monitor {
     const dlab_leaderless_quorum_kv *kv;
     dlab_leaderless_quorum_kv_metrics *m;
     double sample_interval;
-    bool forgets; /* servers may lose what they wrote, and number new writes like old ones */
+    bool forgets; /* servers may lose writes, and then reuse their numbers */
     int64_t from; /* measure from this time on: ns */
-    bool over;    /* measurement has ended: only what becomes of earlier writes and deletes still counts */
+    bool over;    /* measurement has ended; only lost writes and undone deletes still count */
     dlab_ctx *ctx;
-    dlab_leaderless_quorum_kv_write *
-        recent; /* by key: the latest acknowledged writes, DLAB_LEADERLESS_QUORUM_KV_RECENT of them in a ring */
-    dlab_leaderless_quorum_kv_write *newest;      /* by key: the one with the highest version */
-    dlab_leaderless_quorum_kv_write *least;       /* by client: that when its operation began */
-    int64_t *invoked;                             /* by client: when that was */
-    uint64_t *undone;                             /* by key: the last delete that was */
-    uint32_t *count;                              /* by key: acknowledged writes */
-    dlab_buffer acked;                            /* all acknowledged writes, if servers crash */
-    uint32_t *last;                               /* by key: the last of them + 1; NULL: no server crashes */
-    int64_t ages[DLAB_LEADERLESS_QUORUM_KV_AGES]; /* ns: each begins here */
+    /* by key: a ring of its last DLAB_LEADERLESS_QUORUM_KV_RECENT acknowledged writes */
+    dlab_leaderless_quorum_kv_write *recent;
+    dlab_leaderless_quorum_kv_write *newest; /* by key: the write with the highest version */
+    dlab_leaderless_quorum_kv_write *least;  /* by client: `newest` of its key when its operation began */
+    int64_t *invoked;                        /* by client: when its operation began */
+    uint64_t *undone;                        /* by key: the version of the last delete that was undone */
+    uint32_t *count;                         /* by key: acknowledged writes */
+    DLAB_TYPED_ROWS(leaderless_acked_write) acked; /* all acknowledged writes, if servers crash */
+    uint32_t *last; /* by key: its last row of `acked`, plus one; NULL if no server crashes */
+    int64_t ages[DLAB_LEADERLESS_QUORUM_KV_AGES]; /* the lower bound of each age class, in ns */
     uint64_t reads[DLAB_LEADERLESS_QUORUM_KV_AGES], fresh[DLAB_LEADERLESS_QUORUM_KV_AGES];
 } dlab_leaderless_quorum_kv_monitor;
 
 int dlab_leaderless_quorum_kv_monitor_open(dlab_leaderless_quorum_kv_monitor *x, bool crashes, dlab_ctx *ctx);
 void dlab_leaderless_quorum_kv_monitor_close(dlab_leaderless_quorum_kv_monitor *x);
 
-/* Hooks of the trial (distlab/trial.h), whose `arg` is the watch. */
+/* Hooks of the trial (distlab/trial.h), whose `arg` is the monitor. */
 void dlab_leaderless_quorum_kv_monitor_measured(void *monitor, dlab_world *w, int64_t end);
 int dlab_leaderless_quorum_kv_monitor_begin(void *monitor, dlab_world *w);
 int dlab_leaderless_quorum_kv_monitor_output(void *monitor, dlab_world *w, uint32_t node,
                                              const dlab_output *o);
 int dlab_leaderless_quorum_kv_monitor_event(void *monitor, dlab_world *w, const dlab_event *e);
 
-/* The end of the run. */
+/* At the end of the run, count lost writes and divergent keys, and emit the table `visibility`. */
 int dlab_leaderless_quorum_kv_monitor_end(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w);
 
 #endif

@@ -1,9 +1,9 @@
-/* See search.h: what may be asked of the store, and how its times grow old. */
+/* See search.h. The requests that a search may issue, and how it ages and summarises states. */
 #include "models/replication/leaderless_quorum_kv/search.h"
 
 #include "models/replication/leaderless_quorum_kv/internal.h"
 
-/* Timestamps only order writes: they do not grow old. */
+/* Make the times in a state older by `ns`. Timestamps only order writes, so they stay as they are. */
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 {
     const dlab_leaderless_quorum_kv *c = core->config;
@@ -16,7 +16,7 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
     }
 }
 
-/* What a server holds of the first key; what a client has been told. */
+/* A summary of a node's state: a server's copy of the first key, or a client's last reply. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
     const dlab_leaderless_quorum_kv *c = core->config;

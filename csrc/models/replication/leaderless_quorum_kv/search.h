@@ -1,4 +1,4 @@
-/* The leaderless store for an explorer (distlab/cluster.h). */
+/* The leaderless store as a search target (distlab/cluster.h). */
 #ifndef DISTLAB_REPLICATION_LEADERLESS_QUORUM_KV_SEARCH_H
 #define DISTLAB_REPLICATION_LEADERLESS_QUORUM_KV_SEARCH_H
 #include <distlab/cluster.h>

@@ -1,4 +1,4 @@
-/* Siblings: values of a key of which none replaces another, in the order of who wrote them and when. Version
+/* Siblings: concurrent values of a key, sorted by writer and number. Version
  * vectors decide which write replaces which (Parker et al., IEEE TSE 9(3), 1983), as the policy says:
  *
  *   vv          a vector for each sibling that counts the writes of each server, its own among them. Two
@@ -12,9 +12,10 @@
  * What a client had read is kept with each sibling in any case, and tells true siblings from false ones. */
 #include <string.h>
 
+#include "engine/containers/bisect.h"
 #include "models/replication/leaderless_quorum_kv/internal.h"
 
-/* Had whoever wrote with this vector seen that sibling? */
+/* Does the version vector `read` contain this sibling's write? */
 static bool covers(const uint32_t *read, const leaderless_sibling *s) { return read[s->writer] >= s->number; }
 
 static bool is_below(const uint32_t *a, const uint32_t *b, uint32_t width)
@@ -30,7 +31,7 @@ static void raise_to(uint32_t *vector, const uint32_t *other, uint32_t width)
         if (other[k] > vector[k]) vector[k] = other[k];
 }
 
-/* Does b replace a, as their vectors say? Those of vv count the sibling itself. */
+/* Does sibling b replace a? Under vv and vv_clients, a sibling's vector includes its own write. */
 static bool is_replaced(const dlab_leaderless_quorum_kv *c, const leaderless_sibling *a,
                         const leaderless_sibling *b)
 {
@@ -45,17 +46,17 @@ static bool is_replaced(const dlab_leaderless_quorum_kv *c, const leaderless_sib
     return a->writer != b->writer || a->number != b->number;
 }
 
-/* Where this sibling stands, or would stand. */
+static bool sibling_precedes(const leaderless_sibling *a, const leaderless_sibling *b)
+{
+    return a->writer < b->writer || (a->writer == b->writer && a->number < b->number);
+}
+
+/* The index at which this sibling is, or would be inserted. *there says which. */
 static uint32_t place_of(const dlab_leaderless_quorum_kv *c, const leaderless_cell *cell,
                          const leaderless_sibling *s, bool *there)
 {
-    uint32_t low = 0, high = cell->count;
-    while (low < high) {
-        const uint32_t middle = (low + high) / 2;
-        const leaderless_sibling *m = leaderless_sibling_at(c, cell, middle);
-        if (m->writer < s->writer || (m->writer == s->writer && m->number < s->number)) low = middle + 1;
-        else high = middle;
-    }
+    const uint32_t low = DLAB_FIRST_WHERE(uint32_t, k, 0, cell->count,
+                                          !sibling_precedes(leaderless_sibling_at(c, cell, k), s));
     const leaderless_sibling *at = low < cell->count ? leaderless_sibling_at(c, cell, low) : NULL;
     *there = at != NULL && at->writer == s->writer && at->number == s->number;
     return low;
@@ -71,7 +72,8 @@ static void insert(const dlab_leaderless_quorum_kv *c, leaderless_cell *cell, ui
     cell->count++;
 }
 
-/* Drop the siblings that b replaces. `t`: notes those that its client had not read. */
+/* Drop the siblings that b replaces, and return whether there were any. Unless `t` is NULL, note those that
+ * b's client had not read as lost. */
 static bool drop_replaced(const dlab_leaderless_quorum_kv *c, const step_context *t, leaderless_cell *cell,
                           const leaderless_sibling *b)
 {
@@ -87,13 +89,13 @@ static bool drop_replaced(const dlab_leaderless_quorum_kv *c, const step_context
         kept++;
     }
     const bool dropped = kept < cell->count;
-    /* Equal cells have equal bytes, what is not in use included. */
+    /* Unused bytes are zeroed, so that equal cells have equal bytes. */
     memset(leaderless_sibling_at(c, cell, kept), 0, (cell->count - kept) * c->row * sizeof(uint32_t));
     cell->count = kept;
     return dropped;
 }
 
-/* What all siblings together look like: see kv_cell. */
+/* Recompute the cell's `time` and `value` from its siblings; see leaderless_cell. */
 static void sum_up(const dlab_leaderless_quorum_kv *c, leaderless_cell *cell)
 {
     cell->time = 0;
@@ -132,7 +134,7 @@ static bool merge_shared(const dlab_leaderless_quorum_kv *c, leaderless_cell *ce
     return true;
 }
 
-/* What replaces any of the siblings of a cell is not in it; what one of them replaces was there before. */
+/* Does the cell hold this sibling, or one that replaces it? */
 static bool is_known(const dlab_leaderless_quorum_kv *c, const leaderless_cell *cell,
                      const leaderless_sibling *s)
 {
@@ -185,7 +187,7 @@ bool dlab_leaderless_quorum_kv_siblings_put(const step_context *t, leaderless_ce
     bool there;
     if (c->p.siblings_policy != DLAB_LEADERLESS_QUORUM_KV_VV_SHARED) {
         (void)drop_replaced(c, t, cell, fresh);
-    } else if (is_below(seen, fresh->read, c->width)) { /* it had read everything */
+    } else if (is_below(seen, fresh->read, c->width)) { /* the client had read every sibling */
         memset(leaderless_sibling_at(c, cell, 0), 0, cell->count * c->row * sizeof(uint32_t));
         cell->count = 0;
     }

@@ -28,7 +28,7 @@ const dlab_field dlab_merkle_sync_fields[] = {
     DLAB_FIELD(dlab_merkle_sync_params, hash_bytes, .unit = "byte", .dflt = 32, .min = 1, .max = 1024,
                .low = 4, .high = 64, .log_scale = true, .doc = "Size of a hash. Collisions are left out."),
     DLAB_FIELD(dlab_merkle_sync_params, leaves_by, .choices = DLAB_NAMES(DLAB_MERKLE_SYNC_PARTITIONS),
-               .dflt = DLAB_LEAF_BY_HASH,
+               .dflt = DLAB_MERKLE_SYNC_LEAF_BY_HASH,
                .doc =
                    "Which keys share a leaf. hash: those whose hashes are close; order: neighbours, the same "
                    "number in each leaf."),

@@ -5,16 +5,17 @@
 
 enum { BLOCK = 64 }; /* entries added for one unit of work */
 
-enum { HASHES_MAX = 16, WATCHED = 1 << 16 };
+enum { HASHES_MAX = 16, NEEDED_BITS = 1 << 16 };
 
-/* A Bloom filter. Only bits that a lookup may ask for are set: a bit of `watched`, which stays in the fastest
- * cache, stands for 2^shift neighbours and says whether one of them will be asked for. */
+/* A Bloom filter that stores only the bits that a lookup may test. Each bit of `needed`, which fits into the
+ * fastest cache, says whether any of 2^shift neighbouring bits will be tested. */
 typedef struct filter {
-    uint64_t *words, *watched, bits;
+    uint64_t *words, *needed, bits;
     int hashes, shift;
 } filter;
 
-/* Two positions from each hash. They are independent, as in the analysis, not the sums of two hashes. */
+/* The bits of an entry, two from each hash. They are independent, as the theory assumes; double hashing would
+ * not be. */
 static inline void positions(const filter *f, uint64_t entry, uint32_t at[HASHES_MAX])
 {
     for (int k = 0; k < f->hashes; k += 2) {
@@ -27,11 +28,11 @@ static inline void positions(const filter *f, uint64_t entry, uint32_t at[HASHES
 static inline bool bit(const uint64_t *words, uint32_t i) { return (words[i >> 6] >> (i & 63) & 1) != 0; }
 static inline void set(uint64_t *words, uint32_t i) { words[i >> 6] |= UINT64_C(1) << (i & 63); }
 
-static void monitor(const filter *f, uint64_t entry)
+static void mark_needed(const filter *f, uint64_t entry)
 {
     uint32_t at[HASHES_MAX];
     positions(f, entry, at);
-    for (int k = 0; k < f->hashes; k++) set(f->watched, at[k] >> f->shift);
+    for (int k = 0; k < f->hashes; k++) set(f->needed, at[k] >> f->shift);
 }
 
 static inline void insert(const filter *f, uint64_t entry)
@@ -39,7 +40,7 @@ static inline void insert(const filter *f, uint64_t entry)
     uint32_t at[HASHES_MAX];
     positions(f, entry, at);
     for (int k = 0; k < f->hashes; k++)
-        if (bit(f->watched, at[k] >> f->shift)) set(f->words, at[k]);
+        if (bit(f->needed, at[k] >> f->shift)) set(f->words, at[k]);
 }
 
 static bool contains(const filter *f, uint64_t entry)
@@ -51,18 +52,18 @@ static bool contains(const filter *f, uint64_t entry)
     return true;
 }
 
-/* What both have is in the filter for certain, so only the missed entries are looked up. */
-int dlab_merkle_sync_bloom(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+/* Entries that both replicas have are certainly in the filter, so only the missed ones are looked up. */
+int dlab_merkle_sync_bloom(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost *out, dlab_ctx *ctx)
 {
     const dlab_merkle_sync_hash hash = dlab_merkle_sync_open_hash(p, ctx);
     filter f = { .bits = dlab_merkle_sync_filter_bits(p), .hashes = (int)p->bloom_hashes };
     int64_t missed = 0;
-    while (f.bits >> f.shift >= WATCHED) f.shift++;
+    while (f.bits >> f.shift >= NEEDED_BITS) f.shift++;
     f.words = dlab_alloc(ctx, f.bits / 64 + 1, sizeof *f.words);
-    f.watched = dlab_alloc(ctx, WATCHED / 64, sizeof *f.watched);
-    if (f.words == NULL || f.watched == NULL) return ctx->err.code;
+    f.needed = dlab_alloc(ctx, NEEDED_BITS / 64, sizeof *f.needed);
+    if (f.words == NULL || f.needed == NULL) return ctx->err.code;
     for (int64_t key = 0; key < p->differences; key++) {
-        monitor(&f, dlab_merkle_sync_entry(dlab_merkle_sync_key(&hash, key), 0));
+        mark_needed(&f, dlab_merkle_sync_entry(dlab_merkle_sync_key(&hash, key), 0));
         if (key % BLOCK == 0 && dlab_step(ctx, 1)) return ctx->err.code;
     }
     for (int64_t key = 0; key < p->keys && p->differences > 0; key++) {
@@ -83,33 +84,33 @@ int dlab_merkle_sync_bloom(const dlab_merkle_sync_params *p, dlab_reconciled *ou
     return DLAB_OK;
 }
 
-/* A cell: the sum (exclusive or) of the entries in it, that of their check sums, and how many more of them
- * come from the replica that has all writes. */
+/* A cell of an IBLT: the exclusive or of its entries and of their checksums, and the number of entries from
+ * the up-to-date replica minus those from the stale one. */
 typedef struct cell {
     uint64_t sum;
     uint32_t check;
     int32_t count;
 } cell;
 
-typedef struct lookup {
+typedef struct iblt {
     cell *cells;
-    uint64_t part; /* cells of one hash function: each has a part of its own */
+    uint64_t part; /* cells for each hash function, which has its own part of the table */
     int hashes;
     uint64_t salt;
-} lookup;
+} iblt;
 
 static uint32_t check_sum(uint64_t entry)
 {
     return (uint32_t)(dlab_merkle_sync_mix(entry ^ UINT64_C(0xc4ec)) >> 32);
 }
 
-static size_t cell_of(const lookup *t, uint64_t entry, int k)
+static size_t cell_of(const iblt *t, uint64_t entry, int k)
 {
     const uint64_t hash = dlab_merkle_sync_mix(entry + t->salt + (uint64_t)k * UINT64_C(0x9e3779b97f4a7c15));
     return (size_t)((uint64_t)k * t->part + ((hash >> 32) * t->part >> 32));
 }
 
-static void count_entry(const lookup *t, uint64_t entry, int32_t count)
+static void add_entry(const iblt *t, uint64_t entry, int32_t count)
 {
     for (int k = 0; k < t->hashes; k++) {
         cell *c = &t->cells[cell_of(t, entry, k)];
@@ -124,9 +125,9 @@ static bool is_pure(const cell *c)
     return (c->count == 1 || c->count == -1) && check_sum(c->sum) == c->check;
 }
 
-/* Take entries out of cells in which they are alone until there is none. Returns how many came out; *fresh of
- * them are what the other replica has missed. */
-static int64_t peel(const lookup *t, int64_t *fresh, dlab_ctx *ctx)
+/* Decode the table by removing entries from cells that hold only one. Returns how many were removed, or -1
+ * after an error. Those that the stale replica lacks are added to *fresh. */
+static int64_t peel(const iblt *t, int64_t *fresh, dlab_ctx *ctx)
 {
     const size_t cells = (size_t)t->part * (size_t)t->hashes;
     uint32_t *todo = dlab_alloc(ctx, cells, sizeof *todo);
@@ -137,8 +138,8 @@ static int64_t peel(const lookup *t, int64_t *fresh, dlab_ctx *ctx)
         if (is_pure(&t->cells[first])) todo[waiting++] = (uint32_t)first;
         while (waiting > 0) {
             const cell alone = t->cells[todo[--waiting]];
-            if (!is_pure(&alone)) continue; /* its entry came out of another cell */
-            count_entry(t, alone.sum, -alone.count);
+            if (!is_pure(&alone)) continue; /* its entry was removed through another cell */
+            add_entry(t, alone.sum, -alone.count);
             out++;
             *fresh += alone.count == 1;
             for (int k = 0; k < t->hashes; k++) {
@@ -152,8 +153,8 @@ static int64_t peel(const lookup *t, int64_t *fresh, dlab_ctx *ctx)
     return out;
 }
 
-/* Entries that only one of the replicas has: the new version of each missed key, and the old one if there is
- * one. The difference of both tables holds just these. */
+/* The number of entries that only one replica has: the new version of each missed key, and the old one if it
+ * exists. The difference of the two tables holds exactly these. */
 static int64_t count_entries(const dlab_merkle_sync_params *p, const dlab_merkle_sync_hash *hash)
 {
     int64_t entries = 2 * p->differences;
@@ -162,36 +163,37 @@ static int64_t count_entries(const dlab_merkle_sync_params *p, const dlab_merkle
     return entries;
 }
 
-/* *fresh: entries that the other replica has missed, if the table can be decoded. */
-static int try_table(const dlab_merkle_sync_params *p, const dlab_merkle_sync_hash *hash, lookup *t,
+/* Build and decode one table. If *decoded is set, *fresh is the number of entries that the stale replica
+ * lacks. */
+static int try_table(const dlab_merkle_sync_params *p, const dlab_merkle_sync_hash *hash, iblt *t,
                      int64_t entries, int64_t *fresh, bool *decoded, dlab_ctx *ctx)
 {
     const int64_t cells = (int64_t)t->part * t->hashes;
-    if (entries > cells) return DLAB_OK; /* each entry must have been alone in a cell of its own */
+    if (entries > cells) return DLAB_OK; /* decoding needs at least one cell for each entry */
     t->cells = dlab_alloc(ctx, (size_t)cells, sizeof *t->cells);
     if (t->cells == NULL) return ctx->err.code;
     for (int64_t key = 0; key < p->differences; key++) {
         const uint64_t key_hash = dlab_merkle_sync_key(hash, key);
-        count_entry(t, dlab_merkle_sync_entry(key_hash, 0), 1);
-        if (!dlab_merkle_sync_is_new(hash, key_hash)) count_entry(t, dlab_merkle_sync_entry(key_hash, 1), -1);
+        add_entry(t, dlab_merkle_sync_entry(key_hash, 0), 1);
+        if (!dlab_merkle_sync_is_new(hash, key_hash)) add_entry(t, dlab_merkle_sync_entry(key_hash, 1), -1);
         if (key % 16 == 0 && dlab_step(ctx, 1)) return ctx->err.code;
     }
     *decoded = peel(t, fresh, ctx) == entries;
     return ctx->err.code;
 }
 
-int dlab_merkle_sync_iblt(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+int dlab_merkle_sync_iblt(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost *out, dlab_ctx *ctx)
 {
     const dlab_merkle_sync_hash hash = dlab_merkle_sync_open_hash(p, ctx);
-    lookup t = { .hashes = (int)p->iblt_hashes, .salt = hash.salt };
+    iblt t = { .hashes = (int)p->iblt_hashes, .salt = hash.salt };
     const int64_t entries = count_entries(p, &hash);
     if (dlab_step(ctx, 1 + (uint64_t)p->differences / 128)) return ctx->err.code;
     for (int64_t cells = p->cells;; cells *= 2) {
         int64_t fresh = 0;
         bool decoded = false;
         t.part = (uint64_t)((cells + t.hashes - 1) / t.hashes);
-        t.salt =
-            dlab_merkle_sync_mix(t.salt); /* other cells each time, or the same entries would stay together */
+        /* A new salt for each table, or the same entries would collide again. */
+        t.salt = dlab_merkle_sync_mix(t.salt);
         const double bytes = (double)t.part * t.hashes * DLAB_MERKLE_SYNC_CELL;
         if (out->tables > 0 && bytes >= (double)p->keys * p->value_bytes) {
             dlab_merkle_sync_copy(p, out); /* cheaper than another table */
@@ -212,9 +214,9 @@ int dlab_merkle_sync_iblt(const dlab_merkle_sync_params *p, dlab_reconciled *out
     }
 }
 
-/* Writes get numbers from the server that accepts them. The replica has all but the newest `differences`, the
- * log has the newest `log_length`. */
-int dlab_merkle_sync_log(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+/* Each write is numbered by the server that accepts it. The replica has all but the newest `differences`
+ * writes, and the log has the newest `log_length`. */
+int dlab_merkle_sync_log(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost *out, dlab_ctx *ctx)
 {
     enum { NOW, REPLICA, BEFORE_LOG, VECTORS };
     int64_t *vector[VECTORS], missed = 0;

@@ -25,9 +25,9 @@
     X(DLAB_MERKLE_SYNC_IBLT, "iblt")           \
     X(DLAB_MERKLE_SYNC_LOG, "log")
 
-#define DLAB_MERKLE_SYNC_PARTITIONS(X) \
-    X(DLAB_LEAF_BY_HASH, "hash")       \
-    X(DLAB_LEAF_BY_ORDER, "order")
+#define DLAB_MERKLE_SYNC_PARTITIONS(X)       \
+    X(DLAB_MERKLE_SYNC_LEAF_BY_HASH, "hash") \
+    X(DLAB_MERKLE_SYNC_LEAF_BY_ORDER, "order")
 
 enum { DLAB_MERKLE_SYNC_METHODS(DLAB_CODE) };
 enum { DLAB_MERKLE_SYNC_PARTITIONS(DLAB_CODE) };
@@ -56,12 +56,13 @@ typedef struct dlab_merkle_sync_params {
 extern const dlab_field dlab_merkle_sync_fields[];
 int dlab_merkle_sync_check(const dlab_merkle_sync_params *p, dlab_error *err);
 
-/* What one synchronisation took. A closed form fills in the same, with NaN where there is none. */
-typedef struct dlab_reconciled {
+/* The cost of one synchronisation. The theory fills in the same members, with NaN where it has no closed
+ * form. */
+typedef struct dlab_merkle_sync_cost {
     double bytes, round_trips, keys_sent, hashes_sent, differing_nodes;
     double missed;          /* differing keys that still differ */
     double tables, decoded; /* iblt: tables sent, and how many of them could be decoded */
-} dlab_reconciled;
+} dlab_merkle_sync_cost;
 
 /* One level of the tree, the leaves first: how many nodes it has, and how many were found to differ. */
 typedef struct dlab_merkle_sync_level {
@@ -69,23 +70,23 @@ typedef struct dlab_merkle_sync_level {
 } dlab_merkle_sync_level;
 enum { DLAB_MERKLE_SYNC_LEVELS_MAX = 24 };
 
-/* Mistakes that a tree can make. */
-typedef struct dlab_merkle_sync_mistakes {
+/* Planted bugs of the Merkle tree. */
+typedef struct dlab_merkle_sync_bugs {
     bool any_order;  /* hash a leaf in the order in which its replica happens to store the entries */
     bool first_only; /* follow only the first child that differs */
-} dlab_merkle_sync_mistakes;
+} dlab_merkle_sync_bugs;
 
 /* Number of levels; fills in how many nodes each has, the leaves first. */
 int dlab_merkle_sync_shape(const dlab_merkle_sync_params *p,
                            dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX]);
 
-/* Each adds to what is in *out. */
-int dlab_merkle_sync_tree(const dlab_merkle_sync_params *p, dlab_merkle_sync_mistakes mistakes,
-                          dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX], dlab_reconciled *out,
-                          dlab_ctx *ctx);
-int dlab_merkle_sync_bloom(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx);
-int dlab_merkle_sync_iblt(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx);
-int dlab_merkle_sync_log(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx);
+/* Synchronise by one method each. *out must be zero, and receives the cost. */
+int dlab_merkle_sync_tree(const dlab_merkle_sync_params *p, dlab_merkle_sync_bugs planted,
+                          dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX],
+                          dlab_merkle_sync_cost *out, dlab_ctx *ctx);
+int dlab_merkle_sync_bloom(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost *out, dlab_ctx *ctx);
+int dlab_merkle_sync_iblt(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost *out, dlab_ctx *ctx);
+int dlab_merkle_sync_log(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost *out, dlab_ctx *ctx);
 
 /* Bits of the Bloom filter. */
 static inline uint64_t dlab_merkle_sync_filter_bits(const dlab_merkle_sync_params *p)
@@ -93,22 +94,24 @@ static inline uint64_t dlab_merkle_sync_filter_bits(const dlab_merkle_sync_param
     return (uint64_t)ceil((double)p->keys * p->bits_per_key);
 }
 
-/* Everything is sent. */
-static inline void dlab_merkle_sync_copy(const dlab_merkle_sync_params *p, dlab_reconciled *out)
+/* Add the cost of sending every key to *out. */
+static inline void dlab_merkle_sync_copy(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost *out)
 {
     out->keys_sent = (double)p->keys;
     out->bytes += out->keys_sent * p->value_bytes;
     out->missed = 0;
 }
 
-/* The closed forms. */
-int dlab_merkle_sync_expect(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx);
+/* The expected cost, by closed forms. */
+int dlab_merkle_sync_theory(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost *out, dlab_ctx *ctx);
 
-/* Keys of the leaves before this one, where leaves hold keys in order: leaf = key * step / 2^32. */
+/* Leaves per key, times 2^32. Where leaves hold keys in order, a key is in leaf key * step / 2^32. */
 static inline uint64_t dlab_merkle_sync_step(const dlab_merkle_sync_params *p)
 {
     return ((uint64_t)p->leaves << 32) / (uint64_t)p->keys;
 }
+
+/* The first key of a leaf, where leaves hold keys in order. */
 static inline int64_t dlab_merkle_sync_first_key(const dlab_merkle_sync_params *p, uint64_t step,
                                                  int64_t leaf)
 {
@@ -117,13 +120,13 @@ static inline int64_t dlab_merkle_sync_first_key(const dlab_merkle_sync_params *
     return key < p->keys ? key : p->keys;
 }
 
-/* A hash of an entry. The replicas share the function; each run has its own. */
+/* The hash function for entries. The replicas share it, and each run has its own. */
 typedef struct dlab_merkle_sync_hash {
-    uint64_t salt, new_below; /* a differing key is new if its hash is below */
+    uint64_t salt, new_below; /* a differing key is new if its hash is below new_below */
 } dlab_merkle_sync_hash;
 
-static inline uint64_t
-dlab_merkle_sync_mix(uint64_t x) /* finaliser of SplitMix64 (Steele et al., OOPSLA 2014) */
+/* The finaliser of SplitMix64 (Steele et al., OOPSLA 2014). */
+static inline uint64_t dlab_merkle_sync_mix(uint64_t x)
 {
     x = (x ^ (x >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
     x = (x ^ (x >> 27)) * UINT64_C(0x94d049bb133111eb);
@@ -133,7 +136,7 @@ static inline uint64_t dlab_merkle_sync_key(const dlab_merkle_sync_hash *h, int6
 {
     return dlab_merkle_sync_mix(h->salt + (uint64_t)key * UINT64_C(0x9e3779b97f4a7c15));
 }
-/* Version 0 is the current one, 1 the one before. */
+/* The hash of an entry. Version 0 is the current one, 1 the one before. */
 static inline uint64_t dlab_merkle_sync_entry(uint64_t key_hash, uint64_t version)
 {
     return dlab_merkle_sync_mix(key_hash + version + 1);

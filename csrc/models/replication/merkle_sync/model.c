@@ -109,17 +109,17 @@ static double hash_time(const params *p)
     return none ? 0 : (double)p->sync.keys * p->sync.value_bytes / p->hash_rate;
 }
 
-static double sync_time(const params *p, const dlab_reconciled *r)
+static double sync_time(const params *p, const dlab_merkle_sync_cost *r)
 {
     return hash_time(p) + r->round_trips * p->rtt + r->bytes / p->bandwidth;
 }
 
-static int sync_by_tree(const params *p, dlab_reconciled *r, dlab_ctx *ctx)
+static int sync_by_tree(const params *p, dlab_merkle_sync_cost *r, dlab_ctx *ctx)
 {
     dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX] = { { 0, 0 } };
-    const dlab_merkle_sync_mistakes mistakes = { .any_order = p->bug == BUG_LEAF_HASH_ORDER_DEPENDENT,
-                                                 .first_only = p->bug == BUG_STOPS_AT_FIRST_DIFFERENCE };
-    if (dlab_merkle_sync_tree(&p->sync, mistakes, levels, r, ctx)) return ctx->err.code;
+    const dlab_merkle_sync_bugs planted = { .any_order = p->bug == BUG_LEAF_HASH_ORDER_DEPENDENT,
+                                            .first_only = p->bug == BUG_STOPS_AT_FIRST_DIFFERENCE };
+    if (dlab_merkle_sync_tree(&p->sync, planted, levels, r, ctx)) return ctx->err.code;
     int count = 0;
     while (count < DLAB_MERKLE_SYNC_LEVELS_MAX && levels[count].nodes > 0) count++;
     for (int k = count - 1; dlab_wants(ctx, 0) && k >= 0; k--) {
@@ -133,7 +133,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_reconciled r = { 0 };
+    dlab_merkle_sync_cost r = { 0 };
     switch (p->sync.method) {
     case DLAB_MERKLE_SYNC_MERKLE: (void)sync_by_tree(p, &r, ctx); break;
     case DLAB_MERKLE_SYNC_BLOOM: (void)dlab_merkle_sync_bloom(&p->sync, &r, ctx); break;
@@ -183,8 +183,8 @@ static const char *const theory_columns[] = { "bytes",           "round_trips", 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    dlab_reconciled r;
-    if (dlab_merkle_sync_expect(&p->sync, &r, ctx)) return ctx->err.code;
+    dlab_merkle_sync_cost r;
+    if (dlab_merkle_sync_theory(&p->sync, &r, ctx)) return ctx->err.code;
     dlab_explain_nan(ctx, "still_different", "differences above 0");
     dlab_explain_nan(ctx, "keys_sent", "that the tables of the IBLT stay much smaller than the data");
     dlab_explain_nan(ctx, NULL, "a method other than iblt, whose number of attempts is random");

@@ -26,12 +26,13 @@ static double power_gap(double share, double d) /* 1 - (1 - share)^d */
     return d <= 0 ? 0 : share >= 1 ? 1 : -expm1(d * log1p(-share));
 }
 
-/* Probability that a node above the leaves first .. end - 1 differs; *keys: how many they hold. */
+/* The probability that the node above leaves first .. end - 1 differs. *keys is set to the number of keys in
+ * those leaves. */
 static double node_differs(const dlab_merkle_sync_params *p, int64_t first, int64_t end, double *keys)
 {
     const double d = (double)p->differences, all = (double)p->keys;
     if (end > p->leaves) end = p->leaves;
-    if (p->leaves_by == DLAB_LEAF_BY_HASH) {
+    if (p->leaves_by == DLAB_MERKLE_SYNC_LEAF_BY_HASH) {
         const double share = (double)(end - first) / (double)p->leaves;
         *keys = share * all;
         return power_gap(share, d);
@@ -48,7 +49,8 @@ static double expect_level(const dlab_merkle_sync_params *p, int64_t nodes, int6
     const uint64_t step = dlab_merkle_sync_step(p);
     double keys, sum = node_differs(p, before, p->leaves, &keys), known[2] = { 0 };
     int64_t sizes[2] = { -1, -1 };
-    if (p->leaves_by == DLAB_LEAF_BY_HASH) return sum + (double)(nodes - 1) * node_differs(p, 0, span, &keys);
+    if (p->leaves_by == DLAB_MERKLE_SYNC_LEAF_BY_HASH)
+        return sum + (double)(nodes - 1) * node_differs(p, 0, span, &keys);
     for (int64_t leaf = 0, first = 0; leaf < before; leaf += span) { /* the sizes differ by one at most */
         const int64_t end = dlab_merkle_sync_first_key(p, step, leaf + span), size = end - first,
                       i = size & 1;
@@ -67,7 +69,7 @@ static double expect_keys(const dlab_merkle_sync_params *p)
     const uint64_t step = dlab_merkle_sync_step(p);
     double keys, sum = 0, known[2] = { 0 };
     int64_t sizes[2] = { -1, -1 };
-    if (p->leaves_by == DLAB_LEAF_BY_HASH) return d + (all - d) * node_differs(p, 0, 1, &keys);
+    if (p->leaves_by == DLAB_MERKLE_SYNC_LEAF_BY_HASH) return d + (all - d) * node_differs(p, 0, 1, &keys);
     for (int64_t leaf = 0, first = 0; leaf < p->leaves; leaf++) { /* the sizes differ by one at most */
         const int64_t end = dlab_merkle_sync_first_key(p, step, leaf + 1), size = end - first, i = size & 1;
         if (sizes[i] != size) known[i] = any_of(all, (double)size, d) * (double)size;
@@ -78,7 +80,7 @@ static double expect_keys(const dlab_merkle_sync_params *p)
     return sum;
 }
 
-static int expect_tree(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+static int expect_tree(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost *out, dlab_ctx *ctx)
 {
     dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX];
     const int count = dlab_merkle_sync_shape(p, levels);
@@ -103,11 +105,11 @@ static int expect_tree(const dlab_merkle_sync_params *p, dlab_reconciled *out, d
     return DLAB_OK;
 }
 
-/* Probability that j given bits of m are all set, after fewer than m random bits have been set: t of these
- * hit one of the j, and must cover them. Inclusion and exclusion would cancel here. */
+/* The probability that j given bits of m are all set after `set` random draws, with set < m. It sums over the
+ * number t of draws that hit one of the j bits, because inclusion and exclusion would lose precision here. */
 static double all_set_in_sparse(double m, double set, int j)
 {
-    enum { HITS_MAX = 120 }; /* their mean is at most 16 */
+    enum { HITS_MAX = 120 }; /* the mean number of hits is at most 16 */
     double covered[17] = { 1 }, sum = 0;
     for (int t = 0; t <= HITS_MAX && t <= set; t++) {
         sum += dlab_binomial_pmf(t, (int64_t)round(set), j / m) * covered[j];
@@ -138,10 +140,10 @@ static double false_positive(double m, double set, int k)
     return fmax(sum, 0);
 }
 
-int dlab_merkle_sync_expect(const dlab_merkle_sync_params *p, dlab_reconciled *out, dlab_ctx *ctx)
+int dlab_merkle_sync_theory(const dlab_merkle_sync_params *p, dlab_merkle_sync_cost *out, dlab_ctx *ctx)
 {
     const double d = (double)p->differences;
-    *out = (dlab_reconciled){ .round_trips = 1, .keys_sent = d };
+    *out = (dlab_merkle_sync_cost){ .round_trips = 1, .keys_sent = d };
     switch (p->method) {
     case DLAB_MERKLE_SYNC_MERKLE: return expect_tree(p, out, ctx);
     case DLAB_MERKLE_SYNC_BLOOM: {
@@ -152,10 +154,11 @@ int dlab_merkle_sync_expect(const dlab_merkle_sync_params *p, dlab_reconciled *o
         out->bytes = ceil(bits / 8) + out->keys_sent * p->value_bytes;
         return DLAB_OK;
     }
-    case DLAB_MERKLE_SYNC_IBLT: /* known: what is sent in the end, not how many tables it takes */
+    case DLAB_MERKLE_SYNC_IBLT: /* the keys sent are known, the number of tables is not */
         out->round_trips = out->bytes = NAN;
+        /* a table may outgrow the data, which is then copied in full */
         if ((double)p->keys * p->value_bytes < 64.0 * DLAB_MERKLE_SYNC_CELL * fmax((double)p->cells, 2 * d))
-            out->keys_sent = NAN; /* a table may become larger than the data, which are sent then */
+            out->keys_sent = NAN;
         return DLAB_OK;
     case DLAB_MERKLE_SYNC_LOG:
         out->bytes = (double)p->writers * DLAB_MERKLE_SYNC_VERSION;

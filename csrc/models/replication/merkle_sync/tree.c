@@ -10,7 +10,7 @@ enum { FRESH = 1, STALE = 2 };
 typedef struct node {
     uint32_t at;            /* its number in the level */
     bool differs;           /* as found by the comparison */
-    uint64_t fresh, stale;  /* its hash at the replica that has all writes, and at the other one */
+    uint64_t fresh, stale;  /* its hash at the up-to-date and at the stale replica */
     uint32_t keys, changed; /* of a leaf: its keys, and how many of them differ */
 } node;
 
@@ -25,9 +25,9 @@ typedef struct tree {
     dlab_merkle_sync_hash hash;
     uint64_t step;
     uint64_t *marked; /* leaves: a bit for each that is built */
-    uint32_t *slot;   /* where it is among those that are built */
-    uint64_t
-        *changed; /* leaves that hold keys in order: a bit for each key that differs; else keys 0, 1, ... */
+    uint32_t *slot;   /* by leaf: its index in `leaves`, if it is built */
+    /* With leaves in key order, a bit for each key that differs. Otherwise NULL: the first keys differ. */
+    uint64_t *changed;
     level leaves;
 } tree;
 
@@ -37,7 +37,7 @@ static size_t words_for(int64_t bits) { return (size_t)(bits + 63) / 64; }
 
 static int64_t leaf_of(const tree *t, int64_t key, uint64_t key_hash)
 {
-    if (t->p->leaves_by == DLAB_LEAF_BY_ORDER) return (int64_t)((uint64_t)key * t->step >> 32);
+    if (t->p->leaves_by == DLAB_MERKLE_SYNC_LEAF_BY_ORDER) return (int64_t)((uint64_t)key * t->step >> 32);
     return (int64_t)((key_hash >> 32) * (uint64_t)t->p->leaves >> 32);
 }
 
@@ -51,7 +51,7 @@ int dlab_merkle_sync_shape(const dlab_merkle_sync_params *p,
     }
 }
 
-/* Distinct keys, each set of them equally likely (Floyd; Bentley, CACM 30(9), 1987). */
+/* Choose the keys that differ, uniformly without replacement (Floyd; Bentley, CACM 30(9), 1987). */
 static int choose_changed(tree *t, dlab_ctx *ctx)
 {
     dlab_rng rng;
@@ -73,7 +73,7 @@ static int mark_leaves(tree *t, bool all, dlab_ctx *ctx)
     t->marked = dlab_alloc(ctx, words_for(t->p->leaves), sizeof *t->marked);
     if (t->marked == NULL) return ctx->err.code;
     for (int64_t leaf = 0; all && leaf < t->p->leaves; leaf++) tree_set(t->marked, leaf);
-    if (t->p->leaves_by == DLAB_LEAF_BY_ORDER) return choose_changed(t, ctx);
+    if (t->p->leaves_by == DLAB_MERKLE_SYNC_LEAF_BY_ORDER) return choose_changed(t, ctx);
     for (int64_t key = 0; key < t->p->differences; key++) {
         tree_set(t->marked, leaf_of(t, key, dlab_merkle_sync_key(&t->hash, key)));
         if (key % TREE_BLOCK == 0 && dlab_step(ctx, 1)) return ctx->err.code;
@@ -101,11 +101,12 @@ static inline void add(const tree *t, node *leaf, int64_t key, uint64_t key_hash
         leaf->stale = dlab_merkle_sync_mix(leaf->stale ^ dlab_merkle_sync_entry(key_hash, changed));
 }
 
-/* All entries of the leaves that are built, in order of their keys or against it. */
+/* Hash all entries into the leaves that are built, in ascending or descending order of keys. `sides` is a set
+ * of FRESH and STALE. */
 static int add_all(tree *t, int sides, bool backwards, dlab_ctx *ctx)
 {
     const int64_t keys = t->p->keys;
-    if (t->p->leaves_by == DLAB_LEAF_BY_HASH) {
+    if (t->p->leaves_by == DLAB_MERKLE_SYNC_LEAF_BY_HASH) {
         for (int64_t done = 0; done < keys; done += TREE_BLOCK) {
             const int64_t end = done + TREE_BLOCK < keys ? done + TREE_BLOCK : keys;
             for (int64_t n = done; n < end; n++) {
@@ -149,7 +150,7 @@ static int build_leaves(tree *t, bool any_order, dlab_ctx *ctx)
     return add_all(t, FRESH, false, ctx) ? ctx->err.code : add_all(t, STALE, true, ctx);
 }
 
-/* The nodes above these. */
+/* Build the level of the parents of the nodes in `below`. */
 static int build_parents(const level *below, uint32_t fanout, level *above, dlab_ctx *ctx)
 {
     size_t count = 0;
@@ -183,7 +184,7 @@ static int64_t compare_children(const level *above, const level *below, uint32_t
     return found;
 }
 
-/* Hashes of the children of all nodes of a level that differ. */
+/* The number of children of the differing nodes of a level, whose hashes are all sent. */
 static int64_t count_children(const level *above, int64_t fanout, int64_t nodes_below)
 {
     int64_t children = 0;
@@ -194,9 +195,9 @@ static int64_t count_children(const level *above, int64_t fanout, int64_t nodes_
     return children;
 }
 
-/* Which leaves differ, and how many hashes it took to find them. */
-static int compare_trees(const tree *t, bool first_only, dlab_merkle_sync_level *shape, dlab_reconciled *out,
-                         dlab_ctx *ctx)
+/* Compare the trees from the root down. Mark the nodes that differ, and count hashes and round trips. */
+static int compare_trees(const tree *t, bool first_only, dlab_merkle_sync_level *shape,
+                         dlab_merkle_sync_cost *out, dlab_ctx *ctx)
 {
     level levels[DLAB_MERKLE_SYNC_LEVELS_MAX] = { t->leaves };
     const int count = dlab_merkle_sync_shape(t->p, shape);
@@ -222,13 +223,13 @@ static int compare_trees(const tree *t, bool first_only, dlab_merkle_sync_level 
     return DLAB_OK;
 }
 
-int dlab_merkle_sync_tree(const dlab_merkle_sync_params *p, dlab_merkle_sync_mistakes mistakes,
-                          dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX], dlab_reconciled *out,
-                          dlab_ctx *ctx)
+int dlab_merkle_sync_tree(const dlab_merkle_sync_params *p, dlab_merkle_sync_bugs planted,
+                          dlab_merkle_sync_level levels[DLAB_MERKLE_SYNC_LEVELS_MAX],
+                          dlab_merkle_sync_cost *out, dlab_ctx *ctx)
 {
     tree t = { .p = p, .hash = dlab_merkle_sync_open_hash(p, ctx), .step = dlab_merkle_sync_step(p) };
     int64_t in_leaves = 0, repaired = 0;
-    if (build_leaves(&t, mistakes.any_order, ctx) || compare_trees(&t, mistakes.first_only, levels, out, ctx))
+    if (build_leaves(&t, planted.any_order, ctx) || compare_trees(&t, planted.first_only, levels, out, ctx))
         return ctx->err.code;
     for (size_t i = 0; i < t.leaves.count; i++)
         if (t.leaves.nodes[i].differs) {

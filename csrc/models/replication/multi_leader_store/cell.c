@@ -1,5 +1,5 @@
-/* What a site holds of a key: writes, joins, and what a read sees. Joining is commutative, associative and
- * idempotent, so it does not matter in which order, by which way or how often changes arrive. */
+/* A site's copy of a key: writes, joins, and what a read returns. The join is commutative, associative and
+ * idempotent, so the order, route and repetition of changes do not matter. */
 #include "models/replication/multi_leader_store/internal.h"
 
 /* Which of two values wins: the higher timestamp, then the higher site, then its later write. */
@@ -38,9 +38,11 @@ void dlab_multi_leader_store_put(const dlab_multi_leader_store *c, multi_leader_
     if (is_newer(&fresh, cell)) take_winner(cell, &fresh);
 }
 
-/* *ahead: the cell knows more in part; *live: something new has not been replaced. */
-static uint32_t most_recent(const dlab_multi_leader_store *c, multi_leader_cell *cell,
-                            const multi_leader_cell *other, bool *ahead, bool *live)
+/* Merge the version vector, values and live set of `other` into the cell, and return the number of new
+ * writes. Sets *ahead if the cell knows a write that `other` lacks, and *live if a new write has not been
+ * replaced. */
+static uint32_t merge_vectors(const dlab_multi_leader_store *c, multi_leader_cell *cell,
+                              const multi_leader_cell *other, bool *ahead, bool *live)
 {
     uint32_t *values = multi_leader_values(c, cell), fresh = 0;
     const uint32_t *theirs = multi_leader_values(c, other);
@@ -53,7 +55,7 @@ static uint32_t most_recent(const dlab_multi_leader_store *c, multi_leader_cell 
             cell->live = (cell->live & ~bit) | (other->live & bit);
             *live = *live || (other->live & bit) != 0;
         } else if (other->known[s] == cell->known[s]) {
-            cell->live &= other->live | ~bit; /* replaced, if either knows that */
+            cell->live &= other->live | ~bit; /* a write is replaced if either side knows so */
         } else {
             *ahead = true;
         }
@@ -65,7 +67,7 @@ uint32_t dlab_multi_leader_store_join(const dlab_multi_leader_store *c, multi_le
                                       const multi_leader_cell *other, bool *conflict)
 {
     bool ahead = false, live = false;
-    const uint32_t fresh = most_recent(c, cell, other, &ahead, &live);
+    const uint32_t fresh = merge_vectors(c, cell, other, &ahead, &live);
     const bool ties = c->bugs.keeps_arrival && fresh > 0 && other->time == cell->time;
     if (ties || is_newer(other, cell)) take_winner(cell, other);
     if (fresh > 0) cell->writer = ahead ? MULTI_LEADER_NOBODY : other->writer;
@@ -85,8 +87,9 @@ uint32_t dlab_multi_leader_store_combined(const dlab_multi_leader_store *c, cons
     return visible;
 }
 
-/* What two sites have combined alike is one value. */
-uint32_t dlab_multi_leader_store_different(const dlab_multi_leader_store *c, const multi_leader_cell *cell)
+/* Two sites that merged a conflict to the same value count as one. */
+uint32_t dlab_multi_leader_store_distinct_values(const dlab_multi_leader_store *c,
+                                                 const multi_leader_cell *cell)
 {
     const uint32_t *values = multi_leader_values(c, cell);
     uint32_t count = 0;

@@ -1,5 +1,4 @@
-/* See multi_leader_store.h: names, who steps, how a client asks, the invariants, and the store for an
- * explorer. */
+/* See multi_leader_store.h. Trace labels, clients, the dispatch of steps, and the invariants. */
 #include <math.h>
 
 #include "models/replication/multi_leader_store/internal.h"
@@ -17,15 +16,15 @@ const dlab_trace_schema dlab_multi_leader_store_schema = {
     .invariants = DLAB_NAMES(DLAB_MULTI_LEADER_STORE_INVARIANTS)
 };
 
-/* Keys are numbered by popularity. */
 uint32_t dlab_multi_leader_store_home(const dlab_multi_leader_store *c, uint32_t key)
 {
     const double share = c->p.home_fraction;
     const uint32_t keys = c->clients.keys;
     if (share == 0) return c->sites;
+    /* Popular keys come first. Otherwise the keys with a home are evenly spaced. */
     const bool has_one = c->p.home_keys == DLAB_MULTI_LEADER_STORE_HOME_POPULAR
                              ? key < share * keys
-                             : floor((key + 1) * share) > floor(key * share); /* every so many-th */
+                             : floor((key + 1) * share) > floor(key * share);
     return has_one ? key % c->sites : c->sites;
 }
 
@@ -34,10 +33,10 @@ uint32_t dlab_multi_leader_store_home(const dlab_multi_leader_store *c, uint32_t
 static void send_operation(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out)
 {
     const dlab_multi_leader_store *c = protocol;
-    const multi_leader_about about = { .client = node - c->sites, .sequence = s->sequence, .key = s->key };
+    const multi_leader_header header = { .client = node - c->sites, .sequence = s->sequence, .key = s->key };
     dlab_send(out, s->server,
               s->kind == DLAB_CLIENT_READ ? DLAB_MULTI_LEADER_STORE_READ : DLAB_MULTI_LEADER_STORE_WRITE,
-              s->key, s->value, &about, sizeof about);
+              s->key, s->value, &header, sizeof header);
 }
 
 static void step_client(const dlab_multi_leader_store *c, uint32_t node, dlab_client *s, const dlab_input *in,
@@ -47,12 +46,12 @@ static void step_client(const dlab_multi_leader_store *c, uint32_t node, dlab_cl
         dlab_client_step(&c->clients, c, node, s, in, out);
         return;
     }
-    const multi_leader_about *about = in->message->body;
-    const dlab_client_result result = { .sequence = about->sequence,
+    const multi_leader_header *header = in->message->body;
+    const dlab_client_result result = { .sequence = header->sequence,
                                         .from = in->message->from,
-                                        .failed = about->refused != 0,
-                                        .value = in->message->a,
-                                        .version = in->message->b };
+                                        .failed = header->refused != 0,
+                                        .value = result_value(in->message),
+                                        .version = result_version(in->message) };
     dlab_client_reply(&c->clients, s, &result, out);
 }
 
@@ -70,14 +69,14 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
     else step_client(core->config, node, state, in, out);
 }
 
-/* Of a site the value of key 0. */
+/* A site's lane in the diagram shows its value of key 0. */
 static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
 {
     const dlab_multi_leader_store *c = core->config;
     (void)b;
     if (role(core, node) == CLIENT) return DLAB_MULTI_LEADER_STORE_THINKING + dlab_client_lane(state, a);
     const multi_leader_cell *cell = multi_leader_cell_at(c, state, 0);
-    const uint32_t several = dlab_multi_leader_store_several(c, cell);
+    const uint32_t several = dlab_multi_leader_store_value_count(c, cell);
     *a = several > 1 ? several : dlab_multi_leader_store_visible(c, cell);
     return several > 1 ? DLAB_MULTI_LEADER_STORE_SEVERAL
            : *a == 0   ? DLAB_MULTI_LEADER_STORE_EMPTY
@@ -100,14 +99,14 @@ static bool agrees(const dlab_multi_leader_store *c, const dlab_view *view, uint
     return true;
 }
 
-static int core_check(const dlab_core *core, const dlab_view *view)
+static int check_invariants(const dlab_core *core, const dlab_view *view)
 {
     const dlab_multi_leader_store *c = core->config;
     const bool all = view->actor == DLAB_NO_NODE;
     for (uint32_t site = all ? 0 : view->actor; site < (all ? c->sites : view->actor + 1); site++) {
         if (site >= c->sites) return -1;
         const multi_leader_site *head = dlab_view_node(view, site);
-        if (head->changes > head->update) return DLAB_MULTI_LEADER_STORE_ONCE;
+        if (head->changes > head->allowed_changes) return DLAB_MULTI_LEADER_STORE_ONCE;
         if (!agrees(c, view, site)) return DLAB_MULTI_LEADER_STORE_AGREE;
     }
     return -1;
@@ -139,7 +138,7 @@ dlab_core dlab_multi_leader_store_core(dlab_multi_leader_store *c)
     lay_out(c);
     const size_t client = in_words(dlab_client_bytes(&c->clients));
     const size_t body =
-        sizeof(multi_leader_changes) + c->batch * (sizeof(uint64_t) + c->cell) + sizeof(multi_leader_about);
+        sizeof(multi_leader_changes) + c->batch * (sizeof(uint64_t) + c->cell) + sizeof(multi_leader_header);
     const uint32_t messages = MULTI_LEADER_MESSAGES_AT_ONCE * c->sites + 2;
     return (dlab_core){ .name = "multi-leader store",
                         .config = c,
@@ -152,61 +151,9 @@ dlab_core dlab_multi_leader_store_core(dlab_multi_leader_store *c)
                         .body_max = (uint32_t)body,
                         .schema = &dlab_multi_leader_store_schema,
                         .step = step,
-                        .check = core_check,
+                        .check = check_invariants,
                         .role = role,
                         .lane = lane,
                         .first_small = c->sites,
                         .small_bytes = client };
-}
-
-/* --- For an explorer */
-
-static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
-{
-    const dlab_multi_leader_store *c = core->config;
-    if (node >= c->sites) return;
-    multi_leader_peer *peers = (multi_leader_peer *)(void *)((unsigned char *)state + c->peers);
-    for (uint32_t i = 0; i < c->sites; i++) {
-        peers[i].waits = dlab_older(peers[i].waits, ns);
-        peers[i].asks = dlab_older(peers[i].asks, ns);
-        peers[i].tried = dlab_older(peers[i].tried, ns);
-    }
-}
-
-/* What a site shows of the first key; what a client has been told. */
-static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
-{
-    const dlab_multi_leader_store *c = core->config;
-    const dlab_client *s = state;
-    if (node >= c->sites)
-        return (uint64_t)s->sequence << 40 | (uint64_t)s->waiting << 32 | (uint32_t)s->answer;
-    const multi_leader_cell *cell = multi_leader_cell_at(c, state, 0);
-    return (uint64_t)cell->live << 32 | dlab_multi_leader_store_visible(c, cell);
-}
-
-void dlab_multi_leader_store_search_target_open(dlab_multi_leader_store_search_target *s,
-                                                const dlab_multi_leader_store *like, bool linearizable)
-{
-    s->store = *like;
-    s->store.clients.popularity = NULL;
-    s->store.clients.write_until_ns = 0;
-    s->core = dlab_multi_leader_store_core(&s->store);
-    const dlab_multi_leader_store *c = &s->store;
-    s->target =
-        (dlab_subject){ .core = &s->core,
-                        .servers = c->sites,
-                        .clients = &s->store.clients,
-                        .linearizable = linearizable ? DLAB_MULTI_LEADER_STORE_LINEARIZABLE : -1,
-                        .requests = s->requests,
-                        .requests_text =
-                            "Each operation is a read or a write of one key, by any client at its own site.",
-                        .age = age,
-                        .outline = outline };
-    /* A client asks its own site. */
-    for (uint32_t client = 0; client < c->clients.clients; client++)
-        for (uint32_t kind = DLAB_MULTI_LEADER_STORE_ASK_READ; kind <= DLAB_MULTI_LEADER_STORE_ASK_WRITE;
-             kind++)
-            if (s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX)
-                s->requests[s->target.request_count++] =
-                    (dlab_request){ .node = c->sites + client, .kind = kind, .a = client % c->sites };
 }

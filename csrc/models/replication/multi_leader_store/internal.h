@@ -1,55 +1,61 @@
-/* What the files of the multi-leader store share. The state of a site: what its disk holds
- * (multi_leader_site, the last operation of each client, a cell for each key), then the order of its changes
- * and what it knows of the other sites. */
+/* Declarations shared by the files of the multi-leader store.
+ *
+ * A site's state begins with the durable part: multi_leader_site, the last write of each client, and a cell
+ * for each key. The volatile part has the list of keys in the order of their changes, and a record for each
+ * other site. */
 #ifndef DISTLAB_REPLICATION_MULTI_LEADER_STORE_INTERNAL_H
 #define DISTLAB_REPLICATION_MULTI_LEADER_STORE_INTERNAL_H
 #include "models/replication/multi_leader_store/multi_leader_store.h"
 
+/* Limits: keys in a message, and messages to one site in a step. */
 #define MULTI_LEADER_NOBODY UINT32_MAX
-enum {
-    MULTI_LEADER_BATCH_MAX = 64,
-    MULTI_LEADER_MESSAGES_AT_ONCE = 8
-}; /* keys in a message; messages to one site */
+enum { MULTI_LEADER_BATCH_MAX = 64, MULTI_LEADER_MESSAGES_AT_ONCE = 8 };
 
-/* What a site holds of a key; all zero: nothing. Behind it, for each site, how many of its writes are taken
- * into account, and then the value of the last one. */
+/* A site's copy of a key; all zero if it has none. `known` is its version vector, which is followed by the
+ * value of the last write of each site. */
 typedef struct multi_leader_cell {
     int64_t time;         /* timestamp of the winner by lww */
-    uint32_t value, site; /* of the winner; the site that took it */
-    uint32_t number;      /* the how many-th write of that site it is */
-    uint32_t updates;     /* so many writes the winner builds on, itself included */
-    uint32_t live;        /* bit s: nobody who knew the last write of site s has replaced it */
-    uint32_t writer; /* the site whose write left the cell like this, MULTI_LEADER_NOBODY: several together */
+    uint32_t value, site; /* the winner's value, and the site that accepted it */
+    uint32_t number;      /* the winner's number among that site's writes of the key */
+    uint32_t updates;     /* number of writes that the winner builds on, itself included */
+    uint32_t live;        /* bit s: no write has replaced the last write of site s */
+    uint32_t writer;      /* the site whose write produced this state; MULTI_LEADER_NOBODY after a merge */
     uint32_t known[];
 } multi_leader_cell;
 
 typedef struct multi_leader_site {
-    uint32_t changes; /* the number of the last one */
-    uint32_t update;  /* changes that told it something new, and those numbered again after a restart */
+    uint32_t changes; /* the number of the last change */
+    /* Changes that brought new writes, plus those renumbered after a restart. The invariant passed_on_once
+     * says that `changes` is never higher. */
+    uint32_t allowed_changes;
     uint32_t touched; /* the key that changed last, + 1 */
     uint32_t unused;
-    uint32_t last[]; /* by client: the last write that it has made or passed on */
+    uint32_t last[]; /* by client: the last write that this site executed or forwarded */
 } multi_leader_site;
 
-/* Keys in the order of their last change, + 1; 0: none. Place 0 holds the ends of the list. */
+/* A node of the list of keys in the order of their last change. Key k has index k + 1, and index 0 holds the
+ * ends of the list. */
 typedef struct multi_leader_link {
     uint32_t before, after, change;
 } multi_leader_link;
 
 /* Another site. */
 typedef struct multi_leader_peer {
-    uint32_t sent, confirmed;   /* changes up to here are on their way, have arrived */
-    uint32_t received, resent;  /* changes of it that this site has; `sent` when a gap was last filled */
-    int64_t waits, asks, tried; /* since when it owes a confirmation, a result; the last attempt since then */
-    uint32_t resends, unused;   /* of place 0: the timer runs */
+    uint32_t sent, confirmed;  /* the last own change sent to it, and confirmed by it */
+    uint32_t received, resent; /* its last change received here; `sent` at the last retransmission */
+    /* Since when a confirmation, and the result of a forwarded operation, have been outstanding; and when an
+     * operation was last forwarded in spite of that. */
+    int64_t waits, asks, tried;
+    uint32_t resends, unused; /* in the site's own record: 1 while the resend timer is set */
 } multi_leader_peer;
 
-/* An operation of a client: it begins the body of each message about it. */
-typedef struct multi_leader_about {
+/* The body of every message about a client's operation. */
+typedef struct multi_leader_header {
     uint32_t client, sequence, key, refused;
-} multi_leader_about;
+} multi_leader_header;
 
-/* Changes (after .. up to): cells follow, each behind its key. */
+/* The start of a CHANGES message with the changes after number `after`. `count` pairs of a key and its cell
+ * follow. */
 typedef struct multi_leader_changes {
     uint32_t after, count;
 } multi_leader_changes;
@@ -86,35 +92,40 @@ static inline uint32_t *multi_leader_values(const dlab_multi_leader_store *c, co
 
 /* --- Cells (cell.c) */
 
-/* A write of this site: it replaces everything that the cell holds. */
+/* Apply a write of this site. It supersedes every write that the cell knows. */
 void dlab_multi_leader_store_put(const dlab_multi_leader_store *c, multi_leader_cell *cell, uint32_t site,
                                  uint32_t value, int64_t wall);
 
-/* What both know together. Returns how many writes were new to `cell`; *conflict: one of them and another
- * value were written without knowing of each other. */
+/* Merge `other` into `cell`, and return how many writes were new to `cell`. *conflict says whether one of
+ * them is concurrent with another live value. */
 uint32_t dlab_multi_leader_store_join(const dlab_multi_leader_store *c, multi_leader_cell *cell,
                                       const multi_leader_cell *other, bool *conflict);
 
-/* Where the last writer does not simply win: the value that a read returns, and how many there are. */
+/* The value that a read returns, for resolutions other than lww. */
 uint32_t dlab_multi_leader_store_combined(const dlab_multi_leader_store *c, const multi_leader_cell *cell);
-uint32_t dlab_multi_leader_store_different(const dlab_multi_leader_store *c, const multi_leader_cell *cell);
 
-/* The same for every resolution. */
+/* The number of distinct live values in the cell. */
+uint32_t dlab_multi_leader_store_distinct_values(const dlab_multi_leader_store *c,
+                                                 const multi_leader_cell *cell);
+
+/* The value that a read returns, for any resolution. */
 static inline uint32_t dlab_multi_leader_store_visible(const dlab_multi_leader_store *c,
                                                        const multi_leader_cell *cell)
 {
     return c->p.resolution == DLAB_MULTI_LEADER_STORE_LAST_WRITER ? cell->value
                                                                   : dlab_multi_leader_store_combined(c, cell);
 }
-static inline uint32_t dlab_multi_leader_store_several(const dlab_multi_leader_store *c,
-                                                       const multi_leader_cell *cell)
+
+/* The number of values that a read returns, for any resolution. */
+static inline uint32_t dlab_multi_leader_store_value_count(const dlab_multi_leader_store *c,
+                                                           const multi_leader_cell *cell)
 {
     const bool one = c->p.resolution == DLAB_MULTI_LEADER_STORE_LAST_WRITER ||
                      c->p.resolution == DLAB_MULTI_LEADER_STORE_COUNTER;
-    return one ? cell->number != 0 : dlab_multi_leader_store_different(c, cell);
+    return one ? cell->number != 0 : dlab_multi_leader_store_distinct_values(c, cell);
 }
 
-/* Do both take the same writes into account? */
+/* Do the two cells have the same version vector? */
 bool dlab_multi_leader_store_same_writes(const dlab_multi_leader_store *c, const multi_leader_cell *a,
                                          const multi_leader_cell *b);
 

@@ -1,14 +1,14 @@
 /* A store with a leader in every site: writes are fast everywhere and always possible, and conflict.
  *
  * The protocol and its sources are in multi_leader_store.h. The run is a trial (distlab/trial.h): a
- * partition cuts some sites off, further faults strike as a plan says, clocks are off, and a checker judges
+ * partition cuts some sites off, further faults follow a plan, clocks are off, and a checker examines
  * the history that clients saw. When `duration` is over, clients only read and faults end: then all sites
  * must become equal. Sites and clients talk over connections that keep messages in order, as TCP does.
  *
  * A default run takes 5 to 6 times as long as a loop written for it (benchmarks/loops), in which all delays
  * are constant and two queues are the network. Here almost half of the time goes into the scheduler, links,
  * timers and disks, which allow any delay and any fault, and a sixth into the clients. The protocol, its
- * watch and the invariants, which are checked after every event, take about a third. */
+ * monitor and the invariants, which are checked after every event, take about a third. */
 #include <math.h>
 #include <stdio.h>
 
@@ -39,7 +39,7 @@ typedef struct params {
     double zipf, write_rate, read_rate, op_timeout;
     dlab_distribution delay, client_delay, partition;
     int32_t ordering;
-    dlab_network network; /* all but these */
+    dlab_network network; /* its delay and ordering are replaced by the two above */
     dlab_ref faults;
     dlab_clocks clocks;
     double partition_start, partition_rate;
@@ -132,12 +132,12 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-/* --- What surrounds the store */
+/* --- Network and faults */
 
-static dlab_trial_params around_of(const params *p)
+static dlab_trial_params trial_params_of(const params *p)
 {
-    const bool registers =
-        p->store.resolution != DLAB_MULTI_LEADER_STORE_COUNTER; /* a counter returns what nobody wrote */
+    /* A counter returns values that nobody wrote, so its history cannot be checked. */
+    const bool registers = p->store.resolution != DLAB_MULTI_LEADER_STORE_COUNTER;
     dlab_network network = p->network;
     network.delay = p->delay;
     network.ordering = p->ordering;
@@ -188,18 +188,18 @@ static dlab_multi_leader_store store_of(const params *p, const dlab_pool *pool)
                                       .bugs = { .keeps_arrival = p->bug == BUG_TIES_BY_ARRIVAL,
                                                 .echoes = p->bug == BUG_ORIGIN_NOT_FILTERED } };
     store.clients.write_until_ns = dlab_ns(p->duration);
-    /* So that all together ask as often as they should, although they wait for replies. */
+    /* Shorten the think time by the wait for a reply, so that the total rate is as requested. */
     store.clients.think_ns -= dlab_ns(4 * dlab_distribution_mean(&p->client_delay, pool));
     return store;
 }
 
 static bool knows_time(const params *p, const dlab_pool *pool)
 {
-    const dlab_trial_params around = around_of(p);
-    return dlab_trial_knows_time(&around, pool);
+    const dlab_trial_params trial_params = trial_params_of(p);
+    return dlab_trial_knows_time(&trial_params, pool);
 }
 
-/* One site for each key, or one site for all, whose timestamps never go back. */
+/* The store is linearizable if one site serves all operations on a key, and its timestamps never decrease. */
 static bool is_linearizable(const params *p, const dlab_pool *pool)
 {
     const bool one = p->store.sites == 1 ||
@@ -214,14 +214,14 @@ static bool later_wins(const params *p, const dlab_pool *pool)
     return p->store.resolution == DLAB_MULTI_LEADER_STORE_LAST_WRITER && knows_time(p, pool);
 }
 
-typedef struct site { /* what begins with the world */
+typedef struct run_state { /* the trial's `arg`; the monitor's hooks rely on the monitor being first */
     dlab_multi_leader_store_monitor monitor;
     const params *p;
-} site;
+} run_state;
 
 static int begin(void *arg, dlab_world *w)
 {
-    site *x = arg;
+    run_state *x = arg;
     const dlab_multi_leader_store *c = x->monitor.store;
     for (uint32_t k = 0; k < c->clients.clients; k++)
         if (dlab_net_set_delay(&w->net, c->sites + k, &x->p->client_delay)) return w->ctx->err.code;
@@ -232,7 +232,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    const dlab_trial_params around = around_of(p);
+    const dlab_trial_params trial_params = trial_params_of(p);
     const dlab_fault_row cut = cut_of(p);
     uint16_t beside[DLAB_CLIENTS_MAX];
     dlab_zipf popularity;
@@ -242,15 +242,15 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const dlab_core core = dlab_multi_leader_store_core(&store);
     for (uint32_t k = 0; k < store.clients.clients; k++) beside[k] = (uint16_t)(k % store.sites);
     dlab_staleness stale = { .lost = 0 };
-    site x = { .p = p,
-               .monitor = { .store = &store,
-                            .m = &m->seen,
-                            .sample_interval = p->sample_interval,
-                            .from = dlab_ns(p->warmup),
-                            .until = dlab_ns(p->duration),
-                            .looks_at_all = p->faults.count > 0 || p->bug != BUG_NONE } };
+    run_state x = { .p = p,
+                    .monitor = { .store = &store,
+                                 .m = &m->seen,
+                                 .sample_interval = p->sample_interval,
+                                 .from = dlab_ns(p->warmup),
+                                 .until = dlab_ns(p->duration),
+                                 .samples_all_keys = p->faults.count > 0 || p->bug != BUG_NONE } };
     if (dlab_multi_leader_store_monitor_open(&x.monitor, ctx)) return ctx->err.code;
-    dlab_trial trial = { .params = &around,
+    dlab_trial trial = { .params = &trial_params,
                          .core = &core,
                          .servers = store.sites,
                          .beside = beside,
@@ -277,6 +277,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .measured = dlab_multi_leader_store_monitor_measured };
     int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) code = dlab_multi_leader_store_monitor_end(&x.monitor, &trial.world);
+    dlab_multi_leader_store_monitor_close(&x.monitor);
     m->seen.stale_fraction = stale.stale_fraction;
     return dlab_trial_close(&trial, code);
 }
@@ -286,7 +287,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     const params *p = params_;
     const int64_t sites = p->store.sites;
     const double rate = rate_of(p), reply = 2 * dlab_distribution_mean(&p->client_delay, pool);
-    const dlab_trial_params around = around_of(p);
+    const dlab_trial_params trial_params = trial_params_of(p);
     if (rate > 0 && (double)p->clients <= rate * reply)
         return dlab_fail(err, DLAB_EINVAL,
                          "%lld clients cannot ask %g times per second: a reply takes them %g s, so they need "
@@ -300,7 +301,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
             err, DLAB_EINVAL,
             "faults must not lose disks: a site would have to be copied from scratch, which this "
             "model leaves out");
-    return dlab_trial_check(&around, sites, sites + p->clients, pool, err);
+    return dlab_trial_check(&trial_params, sites, sites + p->clients, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -324,25 +325,26 @@ static double steps(const void *params_, const dlab_pool *pool)
                           (double)p->keys / p->sample_interval / 16);
 }
 
-/* --- The second witness */
+/* --- Theory */
 
 static const char *const theory_columns[] = { "conflict_keys", "write_latency_mean", NULL };
 
-/* Conflicts are found when the sites hear of each other's writes. After a partition they need a retry for
- * that, and then some messages for every few hundred keys. */
-static bool is_heard_of(const params *p)
+/* Is heal_time long enough for the sites to exchange all writes after a partition, and so find every
+ * conflict? That takes a retry, and then a few messages for every few hundred keys. */
+static bool heals_in_time(const params *p)
 {
     const double trips = 2 + (double)p->keys / 256;
     return !is_cut(p) || p->store.sites == 1 ||
            p->heal_time >= 2 * p->store.site_timeout + 2 * trips * (p->delay.p[0] + p->delay.shift);
 }
 
-/* Only where writes end with the partition: how soon the sites hear each other again is no formula. */
-static bool has_theory(const params *p, const dlab_trial_params *around)
+/* The closed forms need any partition to last until the writes end, because they leave out how sites
+ * reconnect. */
+static bool has_theory(const params *p, const dlab_trial_params *trial_params)
 {
     const bool to_the_end = p->partition.kind == DLAB_DIST_CONSTANT && p->cut == CUT_SITES &&
                             p->partition_start + p->partition.p[0] + p->partition.shift >= p->duration;
-    return dlab_trial_is_quiet(around) && p->store.site_topology == DLAB_MULTI_LEADER_STORE_ALL &&
+    return dlab_trial_is_quiet(trial_params) && p->store.site_topology == DLAB_MULTI_LEADER_STORE_ALL &&
            p->delay.kind == DLAB_DIST_CONSTANT && p->client_delay.kind == DLAB_DIST_CONSTANT &&
            p->store.resolution != DLAB_MULTI_LEADER_STORE_MERGE &&
            (!is_cut(p) || p->store.sites == 1 || to_the_end);
@@ -351,12 +353,12 @@ static bool has_theory(const params *p, const dlab_trial_params *around)
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_trial_params around = around_of(p);
+    const dlab_trial_params trial_params = trial_params_of(p);
     dlab_multi_leader_store store = store_of(p, ctx->pool);
     dlab_zipf popularity;
     (void)dlab_multi_leader_store_core(&store);
     values[0] = values[1] = NAN;
-    if (!dlab_assume(ctx, has_theory(p, &around), NULL,
+    if (!dlab_assume(ctx, has_theory(p, &trial_params), NULL,
                      "a full mesh with constant delays, no faults or merging, and no partition that ends "
                      "before the writes do"))
         return DLAB_OK;
@@ -368,7 +370,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                  reply = 2 * (p->client_delay.p[0] + p->client_delay.shift);
     const double remote = dlab_multi_leader_store_remote_share(&store, &popularity);
     const double start = is_cut(p) && store.sites > 1 ? fmin(p->partition_start, p->duration) : p->duration;
-    /* What is under way when a partition begins does not arrive. */
+    /* Messages in flight when the partition begins are lost. */
     const double together = start < p->duration ? fmax(0, start - delay) : start;
     const dlab_multi_leader_store_case c = { .store = &store,
                                              .popularity = &popularity,
@@ -377,13 +379,13 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                                              .together = together,
                                              .apart = p->duration - together,
                                              .cut_sites = (uint32_t)p->cut_sites };
-    /* With remote writes clients wait, and write less often. */
-    if (remote == 0 && is_heard_of(p)) values[0] = dlab_multi_leader_store_conflict_keys(&c);
+    /* With remote writes, clients wait longer and so write less often than the formula assumes. */
+    if (remote == 0 && heals_in_time(p)) values[0] = dlab_multi_leader_store_conflict_keys(&c);
     if (start == p->duration || remote == 0) values[1] = reply + remote * 2 * delay;
     return DLAB_OK;
 }
 
-/* --- For an explorer */
+/* --- Search */
 
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {

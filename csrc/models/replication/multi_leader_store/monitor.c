@@ -1,4 +1,4 @@
-/* See monitor.h. */
+/* See monitor.h. Follows each write until every site has it, and samples how far the sites differ. */
 #include "models/replication/multi_leader_store/monitor.h"
 
 #include <distlab/vocabulary.h>
@@ -73,8 +73,6 @@ int dlab_multi_leader_store_monitor_open(dlab_multi_leader_store_monitor *x, dla
 {
     const size_t keys = x->store->clients.keys, sites = (size_t)x->store->p.sites;
     x->ctx = ctx;
-    x->capacity = 1 << 12;
-    x->writes = dlab_alloc(ctx, x->capacity, sizeof *x->writes);
     x->latest = dlab_alloc(ctx, keys * sites, sizeof *x->latest);
     x->missing = dlab_alloc(ctx, keys * sites * sites, sizeof *x->missing);
     x->met = dlab_alloc(ctx, keys * sites, sizeof *x->met);
@@ -83,7 +81,12 @@ int dlab_multi_leader_store_monitor_open(dlab_multi_leader_store_monitor *x, dla
     x->changed = dlab_alloc(ctx, keys / 64 + 1, sizeof *x->changed);
     x->apart = dlab_alloc(ctx, keys, sizeof *x->apart);
     x->m->convergence_time = NAN;
-    return ctx->err.code;
+    return ctx->err.code ? ctx->err.code : dlab_rows_extend(&x->writes, 1, ctx->arena.memory, &ctx->err);
+}
+
+void dlab_multi_leader_store_monitor_close(dlab_multi_leader_store_monitor *x)
+{
+    dlab_rows_free(&x->writes, x->ctx->arena.memory);
 }
 
 int dlab_multi_leader_store_monitor_begin(void *monitor, dlab_world *w)
@@ -99,7 +102,7 @@ void dlab_multi_leader_store_monitor_measured(void *monitor, dlab_world *w, int6
     ((dlab_multi_leader_store_monitor *)monitor)->over = true;
 }
 
-/* --- Writes and where they are */
+/* --- Propagation of writes */
 
 static const multi_leader_cell *cell_of(const dlab_multi_leader_store_monitor *x, const dlab_world *w,
                                         uint32_t site, uint32_t key)
@@ -112,53 +115,34 @@ static void note_change(dlab_multi_leader_store_monitor *x, uint32_t key)
     x->changed[key / 64] |= UINT64_C(1) << key % 64;
 }
 
-static int reserve(dlab_multi_leader_store_monitor *x)
-{
-    if (x->spare != 0 || x->count + 1 < x->capacity) return DLAB_OK;
-    dlab_multi_leader_store_write *more = dlab_alloc(x->ctx, 2 * (size_t)x->capacity, sizeof *more);
-    if (more == NULL) return x->ctx->err.code;
-    memcpy(more, x->writes, x->capacity * sizeof *more);
-    x->writes = more;
-    x->capacity *= 2;
-    return DLAB_OK;
-}
-
-static uint32_t take_place(dlab_multi_leader_store_monitor *x)
-{
-    const uint32_t place = x->spare;
-    if (place == 0) return ++x->count;
-    x->spare = x->writes[place].next;
-    return place;
-}
-
-/* All sites have this write; at: its key and site. */
-static void give_back(dlab_multi_leader_store_monitor *x, uint32_t at, uint32_t write)
+/* Release a write that every site has. `at` is the index of its key and site. */
+static void release_write(dlab_multi_leader_store_monitor *x, uint32_t at, uint32_t write)
 {
     if (x->latest[at] == write) x->latest[at] = 0;
-    x->writes[write].next = x->spare;
-    x->spare = write;
+    dlab_pool_give(&x->writes, next, write);
 }
 
 static int accept_write(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t site, uint32_t key)
 {
     const uint32_t sites = x->store->sites, at = key * sites + site;
-    if (reserve(x)) return x->ctx->err.code;
-    const uint32_t own = take_place(x);
+    const uint32_t own = dlab_pool_take(&x->writes, next, x->ctx->arena.memory, &x->ctx->err);
+    if (own == DLAB_NO_ROW) return x->ctx->err.code;
     x->next = 0;
     note_change(x, key);
-    x->writes[own] = (dlab_multi_leader_store_write){ .time = dlab_world_now(w),
-                                                      .number = cell_of(x, w, site, key)->known[site],
-                                                      .lacking = sites - 1 };
-    x->writes[x->latest[at]].next = own;
+    x->writes.rows[own] = (dlab_multi_leader_store_write){ .time = dlab_world_now(w),
+                                                           .number = cell_of(x, w, site, key)->known[site],
+                                                           .lacking = sites - 1 };
+    x->writes.rows[x->latest[at]].next = own;
     x->latest[at] = own;
     x->accepted[key]++;
     for (uint32_t other = 0; other < sites; other++)
         if (other != site && x->missing[at * sites + other] == 0) x->missing[at * sites + other] = own;
-    if (sites == 1) give_back(x, at, own);
+    if (sites == 1) release_write(x, at, own);
     return DLAB_OK;
 }
 
-static void learn(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t site, uint32_t key)
+static void record_arrival(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t site,
+                           uint32_t key)
 {
     const uint32_t sites = x->store->sites;
     const multi_leader_cell *cell = cell_of(x, w, site, key);
@@ -167,19 +151,20 @@ static void learn(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint3
     for (uint32_t from = 0; from < sites; from++) {
         const uint32_t at = key * sites + from;
         uint32_t *missing = &x->missing[at * sites + site];
-        while (*missing != 0 && x->writes[*missing].number <= cell->known[from]) {
+        while (*missing != 0 && x->writes.rows[*missing].number <= cell->known[from]) {
             const uint32_t write = *missing;
-            dlab_multi_leader_store_write *known = &x->writes[write];
+            dlab_multi_leader_store_write *known = &x->writes.rows[write];
             if (known->time >= x->from) dlab_histogram_record(&x->m->lag, now - known->time);
             *missing = known->next;
-            if (--known->lacking == 0) give_back(x, at, write);
+            if (--known->lacking == 0) release_write(x, at, write);
         }
     }
 }
 
-/* Each site finds a conflict by itself; a write counts once. `live`: the sites whose last writes met. */
-static void meet(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t site, uint32_t key,
-                 uint64_t live)
+/* Count the writes in a conflict that `site` has found. Every site finds it, but each write counts once.
+ * `live` is the set of sites whose last writes are concurrent. */
+static void count_conflict(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t site,
+                           uint32_t key, uint64_t live)
 {
     const uint32_t sites = x->store->sites;
     const multi_leader_cell *cell = cell_of(x, w, site, key);
@@ -212,27 +197,29 @@ int dlab_multi_leader_store_monitor_output(void *monitor, dlab_world *w, uint32_
         count_reply(x, w, node, m->kind);
     if (o->kind != DLAB_APPLY) return DLAB_OK;
     switch (m->kind) {
-    case DLAB_MULTI_LEADER_STORE_ACCEPTS: return accept_write(x, w, node, m->a);
-    case DLAB_MULTI_LEADER_STORE_LEARNS: learn(x, w, node, m->a); break;
-    case DLAB_MULTI_LEADER_STORE_CONFLICTS: meet(x, w, node, m->a, m->b); break;
+    case DLAB_MULTI_LEADER_STORE_ACCEPTS: return accept_write(x, w, node, message_key(m));
+    case DLAB_MULTI_LEADER_STORE_LEARNS: record_arrival(x, w, node, message_key(m)); break;
+    case DLAB_MULTI_LEADER_STORE_CONFLICTS:
+        count_conflict(x, w, node, message_key(m), conflicting_sites(m));
+        break;
     default:
-        if (dlab_world_now(w) >= x->from && !x->over && m->b > 0)
-            dlab_histogram_record(&x->m->siblings, (int64_t)m->b);
+        if (dlab_world_now(w) >= x->from && !x->over && shown_values(m) > 0)
+            dlab_histogram_record(&x->m->siblings, shown_values(m));
     }
     return DLAB_OK;
 }
 
 /* --- The sites */
 
-static dlab_multi_leader_store_apart apart_in(const dlab_multi_leader_store_monitor *x, const dlab_world *w,
-                                              uint32_t key)
+static dlab_multi_leader_store_divergence divergence_of(const dlab_multi_leader_store_monitor *x,
+                                                        const dlab_world *w, uint32_t key)
 {
     const dlab_multi_leader_store *c = x->store;
     const uint32_t value = dlab_multi_leader_store_visible(c, cell_of(x, w, 0, key));
-    dlab_multi_leader_store_apart apart = { 0 };
+    dlab_multi_leader_store_divergence apart = { 0 };
     for (uint32_t site = 0; site < c->sites; site++) {
         const multi_leader_cell *cell = cell_of(x, w, site, key);
-        int64_t newest = 0, sum = 0; /* of the writes of this site that each one knows */
+        int64_t newest = 0, sum = 0; /* over the numbers of this site's writes that each site knows */
         for (uint32_t other = 0; other < c->sites; other++) {
             const int64_t known = cell_of(x, w, other, key)->known[site];
             newest = known > newest ? known : newest;
@@ -240,17 +227,17 @@ static dlab_multi_leader_store_apart apart_in(const dlab_multi_leader_store_moni
         }
         apart.divergent |= dlab_multi_leader_store_visible(c, cell) != value;
         apart.waiting += newest * c->sites - sum;
-        apart.siblings |= dlab_multi_leader_store_several(c, cell) > 1;
+        apart.siblings |= dlab_multi_leader_store_value_count(c, cell) > 1;
     }
     return apart;
 }
 
-static void look_at_key(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t key)
+static void sample_key(dlab_multi_leader_store_monitor *x, const dlab_world *w, uint32_t key)
 {
-    const dlab_multi_leader_store_apart now = apart_in(x, w, key), before = x->apart[key];
-    x->apart_in_all.divergent += now.divergent - before.divergent;
-    x->apart_in_all.waiting += now.waiting - before.waiting;
-    x->apart_in_all.siblings += now.siblings - before.siblings;
+    const dlab_multi_leader_store_divergence now = divergence_of(x, w, key), before = x->apart[key];
+    x->total_divergence.divergent += now.divergent - before.divergent;
+    x->total_divergence.waiting += now.waiting - before.waiting;
+    x->total_divergence.siblings += now.siblings - before.siblings;
     x->apart[key] = now;
 }
 
@@ -258,11 +245,11 @@ int dlab_multi_leader_store_monitor_event(void *monitor, dlab_world *w, const dl
 {
     dlab_multi_leader_store_monitor *x = monitor;
     const uint32_t keys = x->store->clients.keys;
-    for (uint32_t key = 0; x->looks_at_all && key < keys; key++) note_change(x, key);
+    for (uint32_t key = 0; x->samples_all_keys && key < keys; key++) note_change(x, key);
     for (uint32_t word = 0; word <= keys / 64; word++)
         for (uint64_t *bits = &x->changed[word]; *bits != 0; *bits &= *bits - 1)
-            look_at_key(x, w, 64 * word + (uint32_t)__builtin_ctzll(*bits));
-    const dlab_multi_leader_store_apart all = x->apart_in_all;
+            sample_key(x, w, 64 * word + (uint32_t)__builtin_ctzll(*bits));
+    const dlab_multi_leader_store_divergence all = x->total_divergence;
     const sites_row row = { dlab_seconds(e->time), all.divergent, all.waiting, all.siblings };
     if (dlab_emit(x->ctx, DLAB_MULTI_LEADER_STORE_SITES_TABLE, &row) || dlab_step(x->ctx, keys / 16 + 1))
         return x->ctx->err.code;
@@ -284,7 +271,7 @@ static void compare_all(const dlab_multi_leader_store_monitor *x, dlab_world *w)
                 dlab_world_break(w, DLAB_MULTI_LEADER_STORE_AGREE);
 }
 
-/* After the last write: does every site have all of them? */
+/* Once clients have stopped writing, end the run as soon as every site has every write. */
 bool dlab_multi_leader_store_monitor_after(void *monitor, dlab_world *w)
 {
     dlab_multi_leader_store_monitor *x = monitor;
@@ -301,7 +288,8 @@ bool dlab_multi_leader_store_monitor_after(void *monitor, dlab_world *w)
 
 /* --- The end */
 
-/* What would the sites agree on? All writes that it builds on are there. */
+/* Count the accepted writes that the converged values do not build on. The join of all sites gives those
+ * values. */
 static int count_lost(dlab_multi_leader_store_monitor *x, const dlab_world *w)
 {
     const dlab_multi_leader_store *c = x->store;

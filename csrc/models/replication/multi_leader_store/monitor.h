@@ -4,6 +4,7 @@
 #define DISTLAB_REPLICATION_MULTI_LEADER_STORE_MONITOR_H
 #include <distlab/trial.h>
 
+#include "engine/containers/pool.h"
 #include "models/replication/multi_leader_store/multi_leader_store.h"
 
 /* Metrics, as a model holds them: DLAB_GROUP(metrics, seen, dlab_multi_leader_store_metric_fields). */
@@ -19,7 +20,7 @@ extern const dlab_field dlab_multi_leader_store_metric_fields[];
 enum { DLAB_MULTI_LEADER_STORE_SITES_TABLE = 2, DLAB_MULTI_LEADER_STORE_AVAILABILITY_TABLE };
 extern const dlab_table dlab_multi_leader_store_tables[];
 
-/* A write, and the next one of its key at its site. */
+/* A write that some site still lacks. `next` is the next write of the same key at the same site. */
 typedef struct dlab_multi_leader_store_write {
     int64_t time;
     uint32_t next, number, lacking; /* lacking: sites that do not have it yet */
@@ -30,43 +31,43 @@ typedef struct dlab_multi_leader_store_availability {
     int64_t site, completed, failed;
 } dlab_multi_leader_store_availability;
 
-/* How far the sites are apart, in one key or in all: the columns of the table `sites`. */
-typedef struct dlab_multi_leader_store_apart {
+/* How far the sites differ, in one key or in all: the columns of the table `sites`. */
+typedef struct dlab_multi_leader_store_divergence {
     int64_t divergent, waiting, siblings;
-} dlab_multi_leader_store_apart;
+} dlab_multi_leader_store_divergence;
 
 typedef struct dlab_multi_leader_store_monitor {
     const dlab_multi_leader_store *store;
     dlab_multi_leader_store_metrics *m;
     double sample_interval;
-    int64_t from, until; /* measure from this time on; clients write up to that one: ns */
-    bool looks_at_all;   /* cells can change without an output that says so, as in a crash */
-    bool over;           /* replies are not measured any more */
+    int64_t from, until;   /* ns: when measurement begins; when clients stop writing */
+    bool samples_all_keys; /* cells can change without an output, as in a crash */
+    bool over;             /* replies are not measured any more */
     dlab_ctx *ctx;
-    dlab_multi_leader_store_write *writes; /* from 1 on */
-    uint32_t count, capacity;
-    uint32_t spare;     /* the first of those that all sites have; their places are used again */
+    DLAB_POOL(dlab_multi_leader_store_write) writes; /* row 0 is unused, so that 0 can mean no write */
     uint32_t *latest;   /* by key and site: its last write, unless all sites have it */
     uint32_t *missing;  /* by key, site and other site: the first write that the other one does not have */
-    uint32_t *met;      /* by key and site: number of the last write that was found in a conflict */
+    uint32_t *met;      /* by key and site: number of its last write that was counted as a conflict */
     uint32_t *accepted; /* by key: writes */
     bool *disputed;     /* by key: there was a conflict */
-    uint64_t *changed;  /* a bit for each key: since the last look */
-    dlab_multi_leader_store_apart *apart, apart_in_all; /* by key, and their sum: at the last look */
+    uint64_t *changed;  /* a bit for each key that has changed since the last sample */
+    dlab_multi_leader_store_divergence *apart,
+        total_divergence; /* by key, and their sum, at the last sample */
     dlab_multi_leader_store_availability by_site[DLAB_MULTI_LEADER_STORE_SITES_MAX];
-    size_t next; /* after the last write: places of `missing` before this one are 0 */
+    size_t next; /* while waiting for convergence: all entries of `missing` before this one are 0 */
 } dlab_multi_leader_store_monitor;
 
 int dlab_multi_leader_store_monitor_open(dlab_multi_leader_store_monitor *x, dlab_ctx *ctx);
+void dlab_multi_leader_store_monitor_close(dlab_multi_leader_store_monitor *x);
 
-/* Hooks of the trial (distlab/trial.h), whose `arg` is the watch. */
+/* Hooks of the trial (distlab/trial.h), whose `arg` is the monitor. */
 void dlab_multi_leader_store_monitor_measured(void *monitor, dlab_world *w, int64_t end);
 int dlab_multi_leader_store_monitor_begin(void *monitor, dlab_world *w);
 int dlab_multi_leader_store_monitor_output(void *monitor, dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_multi_leader_store_monitor_event(void *monitor, dlab_world *w, const dlab_event *e);
 bool dlab_multi_leader_store_monitor_after(void *monitor, dlab_world *w);
 
-/* The end of the run. */
+/* At the end of the run, emit the table `availability` and count the lost writes. */
 int dlab_multi_leader_store_monitor_end(dlab_multi_leader_store_monitor *x, dlab_world *w);
 
 #endif

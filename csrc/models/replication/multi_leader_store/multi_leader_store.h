@@ -2,12 +2,12 @@
  * later (MySQL circular replication, Postgres-BDR, CouchDB, DynamoDB global tables; Kleppmann, "Designing
  * Data-Intensive Applications", chapter 5).
  *
- * A site keeps its changes in the order in which it made them, one place for each key: a key that changes
- * again moves to the end (CouchDB's _changes feed). Each neighbour gets what comes after the place that it
- * has confirmed, so a link that was cut for an hour carries each changed key once. In a ring or a star sites
- * pass on what they receive, as long as it is new to them.
+ * A site keeps its changes in the order in which it made them, with one position for each key: a key that
+ * changes again moves to the end (CouchDB's _changes feed). Each neighbour gets what comes after the position
+ * that it has confirmed, so a link that was cut for an hour carries each changed key once. In a ring or a
+ * star sites pass on what they receive, as long as it is new to them.
  *
- * Whatever comes carries a version vector for its key: how many writes of each site it takes into account.
+ * Each change carries a version vector for its key: how many writes of each site it takes into account.
  * So a site sees whether one of two values was written by somebody who knew the other one, or whether they
  * conflict (Parker et al., IEEE TSE 9(3), 1983). What then happens is the `resolution`:
  *
@@ -84,6 +84,31 @@ enum { DLAB_MULTI_LEADER_STORE_NOTES(DLAB_CODE) };
 enum { DLAB_MULTI_LEADER_STORE_STATES(DLAB_CODE) };
 enum { DLAB_MULTI_LEADER_STORE_INVARIANTS(DLAB_CODE) };
 
+/* The key of a READ, a WRITE or any output, and the value of a WRITE. */
+static inline uint32_t message_key(const dlab_message *m) { return m->a; }
+static inline uint32_t written_value(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* The value and version in a RESULT. */
+static inline uint32_t result_value(const dlab_message *m) { return m->a; }
+static inline uint64_t result_version(const dlab_message *m) { return m->b; }
+
+/* The number of the last change in a CHANGES message, which its CONFIRM repeats. */
+static inline uint32_t message_up_to(const dlab_message *m) { return (uint32_t)m->b; }
+static inline void set_changes_payload(dlab_message *m, uint32_t keys, uint32_t up_to)
+{
+    m->a = keys;
+    m->b = up_to;
+}
+
+/* In a CONFIRM: the sender has received all changes up to this number. */
+static inline uint32_t confirmed_change(const dlab_message *m) { return m->a; }
+
+/* The set of sites whose writes are concurrent, in an output CONFLICTS. */
+static inline uint64_t conflicting_sites(const dlab_message *m) { return m->b; }
+
+/* The number of values that a read returned, in an output SHOWS. */
+static inline int64_t shown_values(const dlab_message *m) { return (int64_t)m->b; }
+
 enum { DLAB_MULTI_LEADER_STORE_SITES_MAX = 16 };
 
 /* Parameters, as a model holds them: DLAB_GROUP(params, store, dlab_multi_leader_store_fields). */
@@ -97,7 +122,7 @@ extern const dlab_field dlab_multi_leader_store_fields[];
 /* Planted bugs. */
 typedef struct dlab_multi_leader_store_bugs {
     bool keeps_arrival; /* of two values with the same timestamp the one that arrives later wins */
-    bool echoes;        /* a site passes on all that it gets, to everybody */
+    bool echoes;        /* a site forwards every change that it receives, even to its origin */
 } dlab_multi_leader_store_bugs;
 
 /* One store; read-only during a run. */
@@ -105,22 +130,23 @@ typedef struct dlab_multi_leader_store {
     dlab_multi_leader_store_params p;
     dlab_client_rules clients;
     dlab_multi_leader_store_bugs bugs;
-    /* What follows from it: dlab_ml_core. */
+    /* Derived from the members above by dlab_multi_leader_store_core. */
     uint32_t sites;
-    size_t cell, cells, durable, links, peers, site_bytes; /* bytes of a key; where the parts begin */
-    uint32_t batch;                                        /* keys in a message */
+    /* bytes of a cell; offsets and sizes of the parts of a state */
+    size_t cell, cells, durable, links, peers, site_bytes;
+    uint32_t batch; /* keys in a message */
     int64_t step_ns, timeout_ns;
 } dlab_multi_leader_store;
 
 extern const dlab_trace_schema dlab_multi_leader_store_schema;
 
-/* The core of this store, which must outlive the run; fills in what follows from its parameters. */
+/* Fill in the derived members of the store, and return its core. The store must outlive the run. */
 dlab_core dlab_multi_leader_store_core(dlab_multi_leader_store *store);
 
-/* The site that takes all writes of a key; `sites`: each takes its own. */
+/* The site that accepts all writes of a key; store->sites if the key has no home. */
 uint32_t dlab_multi_leader_store_home(const dlab_multi_leader_store *store, uint32_t key);
 
-/* For an explorer. It points into itself, so it must not be moved. */
+/* The store as a search target. It points into itself, so it must not be moved. */
 typedef struct dlab_multi_leader_store_search_target {
     dlab_subject target;
     dlab_multi_leader_store store;

@@ -5,7 +5,7 @@
 
 /* --- The order of changes */
 
-/* The key has changed: it moves to the end. */
+/* Move a key that has changed to the end of the list, and give it the next change number. */
 static void put_last(const step_context *t, uint32_t key)
 {
     multi_leader_link *links = multi_leader_links(t), *own = &links[key + 1];
@@ -19,7 +19,7 @@ static void put_last(const step_context *t, uint32_t key)
     links[0].before = key + 1;
 }
 
-/* The first key that has changed after this change, + 1. */
+/* The first key whose change number is above `change`, plus one; 0 if there is none. */
 static uint32_t first_after(const step_context *t, uint32_t change)
 {
     const multi_leader_link *links = multi_leader_links(t);
@@ -28,7 +28,7 @@ static uint32_t first_after(const step_context *t, uint32_t change)
     return at;
 }
 
-/* --- To the neighbours */
+/* --- Sending changes */
 
 static bool is_hub(const step_context *t)
 {
@@ -42,7 +42,7 @@ static bool feeds(const step_context *t, uint32_t site)
     return t->c->p.site_topology == DLAB_MULTI_LEADER_STORE_ALL || is_hub(t) || site == 0;
 }
 
-/* Has a site not answered since then for too long? */
+/* Has the site timeout passed since this time? 0 means that nothing is outstanding. */
 static bool is_silent(const step_context *t, int64_t since)
 {
     return since != 0 && t->in->now - since >= t->c->timeout_ns;
@@ -56,24 +56,24 @@ static void resend_later(const step_context *t)
     dlab_set_timer(t->out, DLAB_MULTI_LEADER_STORE_TIMER_RESEND, t->c->timeout_ns, t->c->timeout_ns);
 }
 
-/* One message with the next changes; false: there are none that the site might not know. */
+/* Send a site one message with the next changes. Returns false if there are none that it might lack. */
 static bool send_changes(const step_context *t, uint32_t site)
 {
     const dlab_multi_leader_store *c = t->c;
     const multi_leader_link *links = multi_leader_links(t);
     multi_leader_peer *peer = multi_leader_peer_of(t, site);
-    multi_leader_changes about = { .after = peer->sent };
+    multi_leader_changes header = { .after = peer->sent };
     uint32_t at = first_after(t, peer->sent), upto = peer->sent;
     dlab_message *m = NULL;
-    for (; at != 0 && about.count < c->batch; at = links[at].after) {
+    for (; at != 0 && header.count < c->batch; at = links[at].after) {
         const multi_leader_cell *cell = multi_leader_cell_at(c, t->state, at - 1);
         upto = links[at].change;
-        /* It was there that the key was written, and nothing has happened since. */
+        /* Skip a key whose current state came from that site. */
         if (cell->writer == site && !c->bugs.echoes) continue;
         const uint64_t key = at - 1;
         const uint32_t length = (uint32_t)(sizeof key + c->cell);
         if (m == NULL)
-            m = dlab_send(t->out, site, DLAB_MULTI_LEADER_STORE_CHANGES, 0, 0, &about, sizeof about);
+            m = dlab_send(t->out, site, DLAB_MULTI_LEADER_STORE_CHANGES, 0, 0, &header, sizeof header);
         if (length > t->out->bytes_max - t->out->bytes_used) {
             t->out->overflow = true;
             return false;
@@ -83,12 +83,11 @@ static bool send_changes(const step_context *t, uint32_t site)
         t->out->bytes_used += length;
         m->length += length;
         m->wire += length;
-        about.count++;
+        header.count++;
     }
     if (m == NULL) return false;
-    memcpy((void *)(uintptr_t)m->body, &about, sizeof about);
-    m->a = about.count;
-    m->b = upto;
+    memcpy((void *)(uintptr_t)m->body, &header, sizeof header);
+    set_changes_payload(m, header.count, upto);
     peer->sent = upto;
     if (peer->waits == 0) peer->waits = t->in->now;
     resend_later(t);
@@ -98,7 +97,7 @@ static bool send_changes(const step_context *t, uint32_t site)
 static inline void push(const step_context *t, uint32_t site)
 {
     const multi_leader_peer *peer = multi_leader_peer_of(t, site);
-    if (is_silent(t, peer->waits)) return; /* the timer asks whether it is there again */
+    if (is_silent(t, peer->waits)) return; /* resend() retries until it answers */
     for (int i = 0; i < MULTI_LEADER_MESSAGES_AT_ONCE && peer->sent < multi_leader_head(t)->changes; i++)
         if (!send_changes(t, site)) return;
 }
@@ -119,7 +118,7 @@ static void resend(const step_context *t)
         waits = true;
         if (!is_silent(t, peer->waits)) continue;
         peer->sent = peer->confirmed;
-        if (!send_changes(t, site)) peer->waits = 0; /* it has written all of them again itself */
+        if (!send_changes(t, site)) peer->waits = 0; /* it has overwritten all those keys itself */
     }
     if (waits) resend_later(t);
 }
@@ -127,18 +126,19 @@ static void resend(const step_context *t)
 static void take_confirm(const step_context *t, const dlab_message *m)
 {
     multi_leader_peer *peer = multi_leader_peer_of(t, m->from);
-    peer->confirmed = m->a;
+    peer->confirmed = confirmed_change(m);
     if (peer->sent < peer->confirmed) peer->sent = peer->confirmed;
-    if (m->b > m->a && m->b > peer->resent) { /* something in between was lost: once more from there */
+    if (message_up_to(m) > confirmed_change(m) &&
+        message_up_to(m) > peer->resent) { /* there is a gap: retransmit from the last confirmed change */
         peer->resent = peer->sent;
         peer->sent = peer->confirmed;
     }
     peer->waits = peer->sent > peer->confirmed ? t->in->now : 0;
-    if (peer->waits != 0) resend_later(t); /* this confirmation may be an old one, and no other may follow */
+    if (peer->waits != 0) resend_later(t); /* this may be an old confirmation that no other follows */
     push(t, m->from);
 }
 
-/* --- What it holds */
+/* --- Storage */
 
 static void persist_head(const step_context *t)
 {
@@ -155,7 +155,7 @@ static void write_value(const step_context *t, uint32_t key, uint32_t value)
 {
     multi_leader_site *head = multi_leader_head(t);
     dlab_multi_leader_store_put(t->c, multi_leader_cell_at(t->c, t->state, key), t->node, value, t->in->wall);
-    head->update++;
+    head->allowed_changes++;
     head->touched = key + 1;
     put_last(t, key);
     dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_ACCEPTS, key, value);
@@ -170,108 +170,112 @@ static void take_change(const step_context *t, uint32_t key, const multi_leader_
     const uint32_t fresh = dlab_multi_leader_store_join(c, cell, other, &conflict);
     const bool passes_on = c->p.site_topology == DLAB_MULTI_LEADER_STORE_RING || is_hub(t) || c->bugs.echoes;
     if (fresh == 0 && !c->bugs.echoes) return;
-    head->update += fresh > 0;
+    head->allowed_changes += fresh > 0;
     head->touched = key + 1;
     if (passes_on) put_last(t, key);
     dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_LEARNS, key, 0);
     if (conflict) dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_CONFLICTS, key, cell->live);
     if (conflict && c->p.resolution == DLAB_MULTI_LEADER_STORE_MERGE &&
-        dlab_multi_leader_store_several(c, cell) > 1)
+        dlab_multi_leader_store_value_count(c, cell) > 1)
         write_value(t, key, dlab_multi_leader_store_visible(c, cell));
     persist(t, key);
 }
 
 static void take_changes(const step_context *t, const dlab_message *m)
 {
-    const multi_leader_changes *about = m->body;
-    const unsigned char *at = (const unsigned char *)(about + 1);
+    const multi_leader_changes *header = m->body;
+    const unsigned char *at = (const unsigned char *)(header + 1);
     multi_leader_peer *peer = multi_leader_peer_of(t, m->from);
-    for (uint32_t i = 0; i < about->count; i++, at += sizeof(uint64_t) + t->c->cell) {
+    for (uint32_t i = 0; i < header->count; i++, at += sizeof(uint64_t) + t->c->cell) {
         uint64_t key;
         memcpy(&key, at, sizeof key);
         take_change(t, (uint32_t)key, (const multi_leader_cell *)(const void *)(at + sizeof key));
     }
-    if (about->after <= peer->received && m->b > peer->received) peer->received = (uint32_t)m->b;
-    dlab_send(t->out, m->from, DLAB_MULTI_LEADER_STORE_CONFIRM, peer->received, m->b, NULL, 0);
+    if (header->after <= peer->received && message_up_to(m) > peer->received)
+        peer->received = message_up_to(m);
+    dlab_send(t->out, m->from, DLAB_MULTI_LEADER_STORE_CONFIRM, peer->received, message_up_to(m), NULL, 0);
     push_all(t);
 }
 
 /* --- Operations */
 
-static void reply(const step_context *t, uint32_t to, const multi_leader_about *about, bool refused)
+static void reply(const step_context *t, uint32_t to, const multi_leader_header *header, bool refused)
 {
-    const multi_leader_cell *cell = multi_leader_cell_at(t->c, t->state, about->key);
-    multi_leader_about back = *about;
+    const multi_leader_cell *cell = multi_leader_cell_at(t->c, t->state, header->key);
+    multi_leader_header back = *header;
     back.refused = refused;
-    /* Timestamps may be below 0, versions are not. */
+    /* The offset makes a version of a timestamp, which may be negative. */
     dlab_send(t->out, to, DLAB_MULTI_LEADER_STORE_RESULT, dlab_multi_leader_store_visible(t->c, cell),
               cell->number == 0 ? 0 : (uint64_t)cell->time + (UINT64_C(1) << 62), &back, sizeof back);
 }
 
-/* Has it seen this write before? Then it is a copy, or a later one has overtaken it. */
-static bool is_known(const step_context *t, const dlab_message *m, const multi_leader_about *about)
+/* Is this write a duplicate, or has a later one of its client overtaken it? If not, record its sequence
+ * number. */
+static bool is_duplicate(const step_context *t, const dlab_message *m, const multi_leader_header *header)
 {
-    uint32_t *last = &multi_leader_head(t)->last[about->client];
+    uint32_t *last = &multi_leader_head(t)->last[header->client];
     if (m->kind == DLAB_MULTI_LEADER_STORE_READ) return false;
-    if (about->sequence <= *last) return true;
-    *last = about->sequence;
+    if (header->sequence <= *last) return true;
+    *last = header->sequence;
     return false;
 }
 
-static void execute(const step_context *t, const dlab_message *m, const multi_leader_about *about)
+static void execute(const step_context *t, const dlab_message *m, const multi_leader_header *header)
 {
     if (m->kind == DLAB_MULTI_LEADER_STORE_READ) {
-        dlab_apply(t->out, DLAB_MULTI_LEADER_STORE_SHOWS, about->key,
-                   dlab_multi_leader_store_several(t->c, multi_leader_cell_at(t->c, t->state, about->key)));
+        dlab_apply(
+            t->out, DLAB_MULTI_LEADER_STORE_SHOWS, header->key,
+            dlab_multi_leader_store_value_count(t->c, multi_leader_cell_at(t->c, t->state, header->key)));
     } else {
-        write_value(t, about->key, (uint32_t)m->b);
-        persist(t, about->key);
+        write_value(t, header->key, written_value(m));
+        persist(t, header->key);
     }
-    reply(t, m->from, about, false);
+    reply(t, m->from, header, false);
     if (m->kind == DLAB_MULTI_LEADER_STORE_WRITE) push_all(t);
 }
 
-/* To the home of the key; refused while it does not answer, but for an attempt now and then. */
-static void forward(const step_context *t, const dlab_message *m, const multi_leader_about *about,
+/* Forward an operation to the key's home. While the home is silent, operations are refused, except for one
+ * attempt in each timeout. */
+static void forward(const step_context *t, const dlab_message *m, const multi_leader_header *header,
                     uint32_t home)
 {
     multi_leader_peer *peer = multi_leader_peer_of(t, home);
     if (is_silent(t, peer->asks)) {
         if (!is_silent(t, peer->tried)) {
-            reply(t, m->from, about, true);
+            reply(t, m->from, header, true);
             return;
         }
         peer->tried = t->in->now;
     }
     if (peer->asks == 0) peer->asks = peer->tried = t->in->now;
-    if (m->kind == DLAB_MULTI_LEADER_STORE_WRITE)
-        persist_head(t); /* a copy must not be refused: the write may have been made */
-    dlab_send(t->out, home, m->kind, m->a, m->b, about, sizeof *about);
+    /* so that a duplicate after a crash is not refused: the home may have applied it */
+    if (m->kind == DLAB_MULTI_LEADER_STORE_WRITE) persist_head(t);
+    dlab_send(t->out, home, m->kind, message_key(m), written_value(m), header, sizeof *header);
 }
 
 static void take_operation(const step_context *t, const dlab_message *m)
 {
-    const multi_leader_about *about = m->body;
-    const uint32_t home = dlab_multi_leader_store_home(t->c, about->key);
+    const multi_leader_header *header = m->body;
+    const uint32_t home = dlab_multi_leader_store_home(t->c, header->key);
     const bool there =
         m->kind == DLAB_MULTI_LEADER_STORE_WRITE || t->c->p.read_from == DLAB_MULTI_LEADER_STORE_READ_HOME;
-    if (is_known(t, m, about)) return;
-    if (home == t->c->sites || home == t->node || !there) execute(t, m, about);
-    else forward(t, m, about, home);
+    if (is_duplicate(t, m, header)) return;
+    if (home == t->c->sites || home == t->node || !there) execute(t, m, header);
+    else forward(t, m, header, home);
 }
 
 /* The home has answered: tell the client. */
 static void take_result(const step_context *t, const dlab_message *m)
 {
-    const multi_leader_about *about = m->body;
+    const multi_leader_header *header = m->body;
     multi_leader_peer_of(t, m->from)->asks = 0;
-    dlab_send(t->out, t->c->sites + about->client, DLAB_MULTI_LEADER_STORE_RESULT, m->a, m->b, about,
-              sizeof *about);
+    dlab_send(t->out, t->c->sites + header->client, DLAB_MULTI_LEADER_STORE_RESULT, result_value(m),
+              result_version(m), header, sizeof *header);
 }
 
 /* --- Steps */
 
-/* After a crash it knows what its disk holds, but not who has got it: everything is sent again. */
+/* After a crash the site does not know which changes the others have, so it sends every key again. */
 static void restart(const step_context *t)
 {
     const dlab_multi_leader_store *c = t->c;
@@ -279,7 +283,7 @@ static void restart(const step_context *t)
     for (uint32_t key = 0; key < c->clients.keys; key++) {
         if (multi_leader_cell_at(c, t->state, key)->number == 0) continue;
         put_last(t, key);
-        head->update++;
+        head->allowed_changes++;
     }
     dlab_persist(t->out, 0, sizeof *head, false, 0);
     push_all(t);

@@ -11,8 +11,8 @@
 
 #include "models/replication/multi_leader_store/theory.h"
 
-/* Probability that n sites which hear each other find no conflict in this time. */
-static double peace(double sites, double rate, double delay, double time)
+/* The probability that connected sites have no conflict on a key in this time. `rate` is that of one site. */
+static double no_conflict(double sites, double rate, double delay, double time)
 {
     const double all = sites * rate, other = 1 - 1 / sites;
     double g = 0;
@@ -21,14 +21,14 @@ static double peace(double sites, double rate, double delay, double time)
     return dlab_exp(-g * time);
 }
 
-static double dispute(const dlab_multi_leader_store_case *c, double rate)
+static double conflict_probability(const dlab_multi_leader_store_case *c, double rate)
 {
     const double sites = c->store->sites, a = c->cut_sites, b = sites - a, t = c->apart;
     const double silent_a = dlab_exp(-a * rate * t), silent_b = dlab_exp(-b * rate * t);
-    /* One side is silent, and the other one is at peace with itself. */
-    const double calm =
-        silent_a * peace(b, rate, c->delay, t) + silent_b * peace(a, rate, c->delay, t) - silent_a * silent_b;
-    return 1 - peace(sites, rate, c->delay, c->together) * (t > 0 ? calm : 1);
+    /* A partition causes no conflict if one side does not write the key and the other has none internally. */
+    const double calm = silent_a * no_conflict(b, rate, c->delay, t) +
+                        silent_b * no_conflict(a, rate, c->delay, t) - silent_a * silent_b;
+    return 1 - no_conflict(sites, rate, c->delay, c->together) * (t > 0 ? calm : 1);
 }
 
 double dlab_multi_leader_store_conflict_keys(const dlab_multi_leader_store_case *c)
@@ -39,7 +39,7 @@ double dlab_multi_leader_store_conflict_keys(const dlab_multi_leader_store_case 
     if (store->p.resolution == DLAB_MULTI_LEADER_STORE_COUNTER) return 0;
     for (uint32_t key = 0; key < store->clients.keys; key++)
         if (dlab_multi_leader_store_home(store, key) == store->sites)
-            sum += dispute(c, c->write_rate * first * dlab_pow(key + 1., -c->popularity->s));
+            sum += conflict_probability(c, c->write_rate * first * dlab_pow(key + 1., -c->popularity->s));
     return sum;
 }
 

@@ -10,8 +10,8 @@ typedef struct dlab_multi_leader_store_case {
     const dlab_zipf *popularity;
     double write_rate; /* 1/s, of one site */
     double delay;      /* s, between any two sites */
-    double together;   /* s in which all sites hear each other */
-    double apart;      /* s in which `cut_sites` of them do not hear the others */
+    double together;   /* s without a partition */
+    double apart;      /* s in which `cut_sites` sites are cut off */
     uint32_t cut_sites;
 } dlab_multi_leader_store_case;
 

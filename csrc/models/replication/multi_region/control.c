@@ -1,4 +1,4 @@
-/* The controller: it hears the regions, says who acts for whom, and changes the DNS. */
+/* The controller: it renews leases, detects lost regions, moves homes, and updates the DNS. */
 #include "models/replication/multi_region/internal.h"
 
 static multi_region_control *own_of(const step_context *t)
@@ -16,8 +16,8 @@ void dlab_multi_region_first_map(const dlab_multi_region *c, multi_region_map *m
     }
 }
 
-/* `round`: of the renewal that this answers, 0: of none. A region that is down gets no lease: its keys
- * may move at any time. */
+/* Send a region the map, and a lease for the renewal `round`; round 0 grants none. A region that is down gets
+ * no lease, because its keys may move at any time. */
 static void grant(const step_context *t, uint32_t region, uint64_t round)
 {
     const multi_region_map *map = &own_of(t)->map;
@@ -25,7 +25,7 @@ static void grant(const step_context *t, uint32_t region, uint64_t round)
               sizeof *map);
 }
 
-/* The map has changed: it is written down, and everybody hears of it; `but`: a region that is told apart. */
+/* Persist the changed map and send it to all regions except `but`. With `routes`, tell the users too. */
 static void publish(const step_context *t, bool routes, uint32_t but)
 {
     const dlab_multi_region *c = t->c;
@@ -47,7 +47,7 @@ static void move_home(const step_context *t, uint32_t home, uint32_t to)
     dlab_remark(t->out, DLAB_MULTI_REGION_NOTE_MOVES, home, to);
 }
 
-/* Whatever a region that is down acts for goes to the nearest one that is up. */
+/* Move every home that a lost region acts for to the nearest region that is up. */
 static void fail_over(const step_context *t, uint32_t region)
 {
     const multi_region_map *map = &own_of(t)->map;
@@ -55,8 +55,8 @@ static void fail_over(const step_context *t, uint32_t region)
         if (map->acting[home] == region) move_home(t, home, multi_region_nearest_up(t->c, region, map->up));
 }
 
-/* Only where the automatic failover works; else operators are called. */
-static void take_down(const step_context *t, uint32_t region)
+/* Declare a region down and move its homes. If the automatic failover fails, operators move them later. */
+static void mark_down(const step_context *t, uint32_t region)
 {
     multi_region_control *own = own_of(t);
     const dlab_choice fails = dlab_coin_name(DLAB_COIN_OWN, (uint64_t)own->map.version << 8 | region);
@@ -73,7 +73,7 @@ static void take_down(const step_context *t, uint32_t region)
     }
 }
 
-static void monitor(const step_context *t)
+static void detect_silent(const step_context *t)
 {
     multi_region_control *own = own_of(t);
     uint32_t silent = 0;
@@ -82,19 +82,19 @@ static void monitor(const step_context *t)
     own->map.up &= ~silent;
     own->map.version += silent != 0;
     for (uint32_t i = 0; i < t->c->regions; i++)
-        if (silent >> i & 1) take_down(t, i);
+        if (silent >> i & 1) mark_down(t, i);
     if (silent != 0) publish(t, true, MULTI_REGION_NOBODY);
-    dlab_set_timer(t->out, DLAB_MULTI_REGION_TIMER_WATCH, t->c->beat_ns, t->c->beat_ns);
+    dlab_set_timer(t->out, DLAB_MULTI_REGION_TIMER_MONITOR, t->c->beat_ns, t->c->beat_ns);
 }
 
-static void take_up(const step_context *t, uint32_t region)
+static void mark_up(const step_context *t, uint32_t region)
 {
     multi_region_control *own = own_of(t);
     own->map.up |= 1u << region;
     own->map.version++;
     own->stuck &= ~(1u << region);
     dlab_remark(t->out, DLAB_MULTI_REGION_NOTE_UP, region, 0);
-    /* Others that are down may have waited for somebody to take their keys. */
+    /* Other lost regions may still hold homes, if no region was up to take them. */
     for (uint32_t i = 0; i < t->c->regions; i++)
         if (((own->map.up | own->stuck) >> i & 1) == 0) fail_over(t, i);
     if (t->c->failback_ns < DLAB_TIME_MAX)
@@ -103,8 +103,9 @@ static void take_up(const step_context *t, uint32_t region)
     publish(t, true, region);
 }
 
-/* It comes back when it knows that it was away and has copied what it missed. */
-static void hear(const step_context *t, const dlab_message *m)
+/* Handle a lease renewal. A region that was down is up again once it has caught up with a map that lists it
+ * as down, or a later one. */
+static void handle_renewal(const step_context *t, const dlab_message *m)
 {
     multi_region_control *own = own_of(t);
     if (own->given_up >> m->from & 1) {
@@ -112,11 +113,12 @@ static void hear(const step_context *t, const dlab_message *m)
         return;
     }
     own->heard[m->from] = t->in->now;
-    if ((own->map.up >> m->from & 1) == 0 && m->a >= own->downed[m->from]) take_up(t, m->from);
-    grant(t, m->from, m->b);
+    if ((own->map.up >> m->from & 1) == 0 && caught_up_version(m) >= own->downed[m->from])
+        mark_up(t, m->from);
+    grant(t, m->from, message_round(m));
 }
 
-static void call_operators(const step_context *t, uint32_t region)
+static void fail_over_manually(const step_context *t, uint32_t region)
 {
     multi_region_control *own = own_of(t);
     if ((own->stuck >> region & 1) == 0) return;
@@ -135,18 +137,18 @@ static void fail_back(const step_context *t, uint32_t region)
     publish(t, false, MULTI_REGION_NOBODY);
 }
 
-/* The keys of a region that is given up move when its lease has run out, as after a silence. One that is used
- * again gets them back `failback_delay` after it is up. */
-static void take_order(const step_context *t, const dlab_message *m)
+/* Handle an operator's request. The keys of a region that is given up move when its lease has expired, as if
+ * it were silent. A region that is used again gets them back `failback_delay` after it is up. */
+static void handle_operator(const step_context *t, const dlab_message *m)
 {
     multi_region_control *own = own_of(t);
     if (m->kind == DLAB_MULTI_REGION_ANNOUNCE) {
         publish(t, true, MULTI_REGION_NOBODY);
     } else if (m->kind == DLAB_MULTI_REGION_FAIL_OVER) {
-        own->given_up |= 1u << m->a;
-        call_operators(t, m->a);
+        own->given_up |= 1u << request_region(m);
+        fail_over_manually(t, request_region(m));
     } else {
-        own->given_up &= ~(1u << m->a);
+        own->given_up &= ~(1u << request_region(m));
     }
     dlab_persist(t->out, 0, sizeof *own, false, 0);
 }
@@ -163,7 +165,7 @@ static void start(const step_context *t)
                                t->c->failback_ns);
     }
     dlab_persist(t->out, 0, sizeof *own, false, 0);
-    dlab_set_timer(t->out, DLAB_MULTI_REGION_TIMER_WATCH, t->c->beat_ns, t->c->beat_ns);
+    dlab_set_timer(t->out, DLAB_MULTI_REGION_TIMER_MONITOR, t->c->beat_ns, t->c->beat_ns);
 }
 
 void dlab_multi_region_control_step(const step_context *t)
@@ -172,12 +174,13 @@ void dlab_multi_region_control_step(const step_context *t)
     if (in->kind == DLAB_ON_START) {
         start(t);
     } else if (in->kind == DLAB_ON_MESSAGE) {
-        if (in->message->kind == DLAB_MULTI_REGION_RENEW) hear(t, in->message);
+        if (in->message->kind == DLAB_MULTI_REGION_RENEW) handle_renewal(t, in->message);
     } else if (in->kind == DLAB_ON_REQUEST) {
-        take_order(t, in->message);
+        handle_operator(t, in->message);
     } else if (in->kind == DLAB_ON_TIMER) {
-        if (in->timer == DLAB_MULTI_REGION_TIMER_WATCH) monitor(t);
-        else if (in->timer == DLAB_MULTI_REGION_TIMER_OPERATORS) call_operators(t, (uint32_t)in->ticket - 1);
+        if (in->timer == DLAB_MULTI_REGION_TIMER_MONITOR) detect_silent(t);
+        else if (in->timer == DLAB_MULTI_REGION_TIMER_OPERATORS)
+            fail_over_manually(t, (uint32_t)in->ticket - 1);
         else fail_back(t, (uint32_t)in->ticket - 1);
     }
 }

@@ -2,13 +2,16 @@
  * missed some of them. */
 #include <string.h>
 
+#include "engine/containers/ring.h"
 #include "models/replication/multi_region/internal.h"
 
 /* --- Changes */
 
+/* The unsent change k, counted from the oldest. */
 static multi_region_waiting *waiting_at(const step_context *t, uint32_t k)
 {
-    return (multi_region_waiting *)(void *)(t->state + t->c->ring) + (k & (t->c->ring_size - 1));
+    return (multi_region_waiting *)(void *)(t->state + t->c->ring) +
+           dlab_ring_slot(multi_region_own(t)->first, k, t->c->ring_size);
 }
 
 static void send_change(const step_context *t, const multi_region_change *change)
@@ -24,19 +27,18 @@ static void send_change(const step_context *t, const multi_region_change *change
 static void ship_oldest(const step_context *t)
 {
     multi_region_region *own = multi_region_own(t);
-    send_change(t, &waiting_at(t, own->first)->change);
+    send_change(t, &waiting_at(t, 0)->change);
     own->first++;
     own->count--;
 }
 
 static void ship_later(const step_context *t)
 {
-    const multi_region_region *own = multi_region_own(t);
-    const int64_t wait = waiting_at(t, own->first)->due - t->in->now;
+    const int64_t wait = waiting_at(t, 0)->due - t->in->now;
     dlab_set_timer(t->out, DLAB_MULTI_REGION_TIMER_SHIP, wait > 0 ? wait : 0, wait > 0 ? wait : 0);
 }
 
-void dlab_multi_region_tell_others(const step_context *t, const multi_region_change *change)
+void dlab_multi_region_replicate(const step_context *t, const multi_region_change *change)
 {
     multi_region_region *own = multi_region_own(t);
     if (t->c->regions < 2) return;
@@ -45,7 +47,7 @@ void dlab_multi_region_tell_others(const step_context *t, const multi_region_cha
         return;
     }
     if (own->count == t->c->ring_size) ship_oldest(t);
-    *waiting_at(t, own->first + own->count++) =
+    *waiting_at(t, own->count++) =
         (multi_region_waiting){ .change = *change, .due = dlab_later(t->in->now, t->c->lag_ns) };
     if (own->count == 1) ship_later(t);
 }
@@ -53,14 +55,13 @@ void dlab_multi_region_tell_others(const step_context *t, const multi_region_cha
 void dlab_multi_region_ship(const step_context *t)
 {
     multi_region_region *own = multi_region_own(t);
-    /* At most as many as one step may send; the next step goes on. */
-    for (uint32_t n = 0; own->count > 0 && n < 8 && waiting_at(t, own->first)->due <= t->in->now; n++)
-        ship_oldest(t);
+    /* One step sends at most 8 changes; the timer fires again for the rest. */
+    for (uint32_t n = 0; own->count > 0 && n < 8 && waiting_at(t, 0)->due <= t->in->now; n++) ship_oldest(t);
     if (own->count > 0) ship_later(t);
 }
 
-/* The later write wins. Did whoever made it know the own writes of this region? If not, they conflict. */
-static void meet(const step_context *t, multi_region_cell *cell, const multi_region_change *change)
+/* With active_active, report a conflict if the incoming write did not know this region's last own write. */
+static void note_conflict(const step_context *t, multi_region_cell *cell, const multi_region_change *change)
 {
     if (cell->own == 0 || t->c->p.pattern != DLAB_MULTI_REGION_ACTIVE_ACTIVE) return;
     if (change->base < cell->own_version)
@@ -72,7 +73,7 @@ void dlab_multi_region_take_change(const step_context *t, const multi_region_cha
 {
     multi_region_cell *cell = multi_region_cell_at(t->state, change->key);
     if (change->version == cell->version) return;
-    meet(t, cell, change);
+    note_conflict(t, cell, change);
     if (change->version > cell->version) {
         cell->version = change->version;
         cell->value = change->value;
@@ -81,13 +82,13 @@ void dlab_multi_region_take_change(const step_context *t, const multi_region_cha
     multi_region_persist_cell(t, change->key);
 }
 
-/* A gap in the numbers: this region has missed something. */
+/* A gap in a sender's numbers shows that changes were lost. */
 void dlab_multi_region_take_numbered(const step_context *t, const dlab_message *m)
 {
     const multi_region_change *change = m->body;
     multi_region_region *own = multi_region_own(t);
     uint32_t *received = &own->received[m->from];
-    if (change->number == *received) return; /* a copy of the last one */
+    if (change->number == *received) return; /* a duplicate */
     const bool complete = change->number == *received + 1;
     *received = change->number;
     dlab_multi_region_take_change(t, change);
@@ -105,8 +106,8 @@ static void ask_for_copies(const step_context *t, uint32_t region)
               sizeof own->map);
 }
 
-/* Everything is here: the region may act as the home that it has been given. */
-static void finish(const step_context *t)
+/* Catching up is complete: take over the homes that this region has been given. */
+static void finish_catch_up(const step_context *t)
 {
     const dlab_multi_region *c = t->c;
     multi_region_region *own = multi_region_own(t);
@@ -118,7 +119,7 @@ static void finish(const step_context *t)
         if (own->map.acting[home] != t->node || own->served[home] == since) continue;
         own->served[home] = since;
         const bool from_other = before != MULTI_REGION_NOBODY && own->answered >> before & 1;
-        dlab_apply(t->out, DLAB_MULTI_REGION_TAKES, home, (uint64_t)since << 1 | from_other);
+        dlab_apply(t->out, DLAB_MULTI_REGION_TAKES, home, takeover_payload(since, from_other));
     }
     if (own->again) {
         own->again = 0;
@@ -139,20 +140,20 @@ void dlab_multi_region_catch_up(const step_context *t)
     memset(own->next, 0, sizeof own->next);
     for (uint32_t i = 0; i < t->c->regions; i++)
         if (own->wanted >> i & 1) ask_for_copies(t, i);
-    if (own->wanted == 0) finish(t);
+    if (own->wanted == 0) finish_catch_up(t);
 }
 
-void dlab_multi_region_ask_again(const step_context *t)
+void dlab_multi_region_retry_catch_up(const step_context *t)
 {
     multi_region_region *own = multi_region_own(t);
     if (!own->collecting) return;
     own->wanted &= own->map.up;
     for (uint32_t i = 0; i < t->c->regions; i++)
         if ((own->wanted & ~own->answered) >> i & 1) ask_for_copies(t, i);
-    if ((own->wanted & ~own->answered) == 0) finish(t);
+    if ((own->wanted & ~own->answered) == 0) finish_catch_up(t);
 }
 
-/* The homes that this region serves: for their keys it is right. */
+/* The set of homes that this region serves. Its copies of their keys are authoritative. */
 static uint32_t served_homes(const step_context *t)
 {
     const multi_region_region *own = multi_region_own(t);
@@ -163,19 +164,19 @@ static uint32_t served_homes(const step_context *t)
     return homes;
 }
 
-void dlab_multi_region_give_copies(const step_context *t, const dlab_message *m)
+void dlab_multi_region_send_copies(const step_context *t, const dlab_message *m)
 {
     const uint32_t keys = t->c->clients.keys;
-    dlab_multi_region_adopt(t, m->body); /* who asks may be the new home: then this region stops */
-    const uint64_t round = (uint64_t)served_homes(t) << 32 | (uint32_t)m->b;
-    for (uint32_t key = m->a; key < keys; key += t->c->chunk) {
+    dlab_multi_region_adopt(t, m->body); /* if the sender is the new home, this region stops serving */
+    const uint64_t payload = copies_payload(served_homes(t), message_round(m));
+    for (uint32_t key = message_first_key(m); key < keys; key += t->c->chunk) {
         const uint32_t left = keys - key, count = left < t->c->chunk ? left : t->c->chunk;
-        dlab_send(t->out, m->from, DLAB_MULTI_REGION_COPIES, key, round, multi_region_cell_at(t->state, key),
-                  count * (uint32_t)sizeof(multi_region_cell));
+        dlab_send(t->out, m->from, DLAB_MULTI_REGION_COPIES, key, payload,
+                  multi_region_cell_at(t->state, key), count * (uint32_t)sizeof(multi_region_cell));
     }
 }
 
-/* The bug: a region that gets its keys back leaves them as it has them. */
+/* The planted bug: is this region getting a home back, and so ignoring the copies? */
 static bool is_returning(const step_context *t)
 {
     const multi_region_region *own = multi_region_own(t);
@@ -187,10 +188,11 @@ static bool is_returning(const step_context *t)
     return returns;
 }
 
-static void take_copy(const step_context *t, bool is_right, uint32_t key, const multi_region_cell *other)
+static void take_copy(const step_context *t, bool is_authoritative, uint32_t key,
+                      const multi_region_cell *other)
 {
     multi_region_cell *cell = multi_region_cell_at(t->state, key);
-    if (other->version == cell->version || (!is_right && other->version < cell->version)) return;
+    if (other->version == cell->version || (!is_authoritative && other->version < cell->version)) return;
     cell->version = other->version;
     cell->value = other->value;
     cell->updates = other->updates;
@@ -201,15 +203,17 @@ void dlab_multi_region_take_copies(const step_context *t, const dlab_message *m)
     multi_region_region *own = multi_region_own(t);
     const uint32_t count = m->length / (uint32_t)sizeof(multi_region_cell);
     const multi_region_cell *cells = m->body;
-    if (!own->collecting || (uint32_t)m->b != own->round || m->a != own->next[m->from]) return;
+    if (!own->collecting || message_round(m) != own->round || message_first_key(m) != own->next[m->from])
+        return;
     for (uint32_t i = 0; i < count; i++) {
-        const uint32_t key = m->a + i;
+        const uint32_t key = message_first_key(m) + i;
         if (!is_returning(t))
-            take_copy(t, m->b >> 32 >> dlab_multi_region_home(t->c, key) & 1, key, &cells[i]);
+            take_copy(t, copies_served_homes(m) >> dlab_multi_region_home(t->c, key) & 1, key, &cells[i]);
     }
-    dlab_persist(t->out, m->a * sizeof(multi_region_cell), count * sizeof(multi_region_cell), false, 0);
+    dlab_persist(t->out, message_first_key(m) * sizeof(multi_region_cell), count * sizeof(multi_region_cell),
+                 false, 0);
     own->next[m->from] += count;
     if (own->next[m->from] < t->c->clients.keys) return;
     own->answered |= 1u << m->from;
-    if ((own->wanted & ~own->answered) == 0) finish(t);
+    if ((own->wanted & ~own->answered) == 0) finish_catch_up(t);
 }

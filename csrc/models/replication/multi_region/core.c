@@ -1,4 +1,4 @@
-/* See multi_region.h: names, users, who steps, what must hold, and the store for an explorer. */
+/* See multi_region.h. Trace labels, users, the dispatch of steps, and the invariants. */
 #include "models/replication/multi_region/internal.h"
 
 #define ROLES(X) X(REGION, "region") X(CONTROLLER, "controller") X(USER, "user")
@@ -31,15 +31,16 @@ uint32_t dlab_multi_region_entry(const dlab_multi_region *c, const void *state)
 static void send_operation(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out)
 {
     const dlab_multi_region *c = protocol;
-    const multi_region_about about = { .client = node - c->first_client,
-                                       .sequence = s->sequence,
-                                       .key = s->key };
+    const multi_region_operation operation = { .client = node - c->first_client,
+                                               .sequence = s->sequence,
+                                               .key = s->key };
     dlab_send(out, multi_region_user_of(c, s)->entry,
               s->kind == DLAB_CLIENT_READ ? DLAB_MULTI_REGION_READ : DLAB_MULTI_REGION_WRITE, s->key,
-              s->value, &about, sizeof about);
+              s->value, &operation, sizeof operation);
 }
 
-/* Most of what a user reads and writes belongs to their own region: the keys of which this is the number. */
+/* With probability `locality`, replace the drawn key by a neighbour that belongs to the user's own region.
+ * Key k belongs to region k modulo the number of regions. */
 static uint32_t own_key(const void *protocol, uint32_t node, uint32_t key, dlab_rng *rng)
 {
     const dlab_multi_region *c = protocol;
@@ -48,9 +49,9 @@ static uint32_t own_key(const void *protocol, uint32_t node, uint32_t key, dlab_
     return base < c->clients.keys ? base : base >= c->regions ? base - c->regions : key;
 }
 
-/* A new DNS answer is asked for when the old one has expired. */
-static void hear_routes(const dlab_multi_region *c, uint32_t client, multi_region_user *user, uint32_t up,
-                        dlab_outputs *out)
+/* The regions that are up have changed. The user notices when their cached DNS answer expires. */
+static void handle_routes(const dlab_multi_region *c, uint32_t client, multi_region_user *user, uint32_t up,
+                          dlab_outputs *out)
 {
     user->up = up;
     if (c->keeps_address[client] || user->asks) return;
@@ -58,7 +59,8 @@ static void hear_routes(const dlab_multi_region *c, uint32_t client, multi_regio
     dlab_set_timer(out, DLAB_MULTI_REGION_TIMER_DNS, 0, c->ttl_ns);
 }
 
-/* What the DNS answers. Clients of a region have consecutive numbers, so that they spread evenly. */
+/* The region that the DNS names for a client. Clients of one region have consecutive numbers, so `spread`
+ * distributes them evenly. */
 static uint32_t entry_of(const dlab_multi_region *c, uint32_t client, uint32_t up)
 {
     const uint32_t place = c->place[client];
@@ -78,15 +80,15 @@ static void step_user(const dlab_multi_region *c, uint32_t node, dlab_client *s,
     multi_region_user *user = multi_region_user_of(c, s);
     if (in->kind == DLAB_ON_START) user->entry = c->place[client];
     if (in->kind == DLAB_ON_MESSAGE && in->message->kind == DLAB_MULTI_REGION_ROUTES) {
-        hear_routes(c, client, user, in->message->a, out);
+        handle_routes(c, client, user, regions_up(in->message), out);
     } else if (in->kind == DLAB_ON_MESSAGE) {
-        const multi_region_about *about = in->message->body;
-        if (about->refused && c->clients.retry_ns > 0) return; /* the user asks again after a while */
-        const dlab_client_result result = { .sequence = about->sequence,
+        const multi_region_operation *operation = in->message->body;
+        if (operation->refused && c->clients.retry_ns > 0) return; /* the user retries later */
+        const dlab_client_result result = { .sequence = operation->sequence,
                                             .from = in->message->from,
-                                            .failed = about->refused != 0,
-                                            .value = in->message->a,
-                                            .version = in->message->b };
+                                            .failed = operation->refused != 0,
+                                            .value = result_value(in->message),
+                                            .version = message_version(in->message) };
         dlab_client_reply(&c->clients, s, &result, out);
     } else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_MULTI_REGION_TIMER_DNS) {
         const uint32_t entry = entry_of(c, client, user->up);
@@ -125,22 +127,23 @@ static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, ui
         *a = multi_region_cell_at(state, 0)->value;
         return multi_region_region_of(c, state)->ready ? DLAB_MULTI_REGION_SERVES
                                                        : DLAB_MULTI_REGION_CATCHES_UP;
-    case CONTROLLER: *a = ((const multi_region_control *)state)->map.up; return DLAB_MULTI_REGION_WATCHES;
+    case CONTROLLER: *a = ((const multi_region_control *)state)->map.up; return DLAB_MULTI_REGION_MONITORS;
     default: return DLAB_MULTI_REGION_THINKING + dlab_client_lane(state, a);
     }
 }
 
-/* --- What must hold, and what is lost */
+/* --- Invariants and lost writes */
 
-/* By home and by key; all writes are counted as in `updates` of a cell. */
+/* What the invariants remember, by home and by key. Writes are counted as in `updates` of a cell. */
 typedef struct ghost {
-    uint32_t epoch[DLAB_MULTI_REGION_REGIONS_MAX]; /* 0: the first one */
-    uint32_t taken, taker, from_other;             /* homes that have just been taken over (bits); by whom */
-    uint32_t broken, lost;                         /* broken: invariant + 1 */
-    uint32_t proven; /* a key + 1 of which a quorum has just acknowledged this version */
+    uint32_t epoch[DLAB_MULTI_REGION_REGIONS_MAX]; /* by home; 0 until it first moves */
+    /* the set of homes just taken over; by which region; those from a running one */
+    uint32_t taken, taker, from_other;
+    uint32_t broken, lost; /* broken: invariant + 1 */
+    uint32_t proven;       /* the key + 1 whose `version` a quorum has just acknowledged */
     uint64_t version;
     struct {
-        uint32_t accepted, acknowledged, kept; /* kept: when the home moved last */
+        uint32_t accepted, acknowledged, kept; /* kept: the writes that survived the last move of the home */
     } of[];
 } ghost;
 
@@ -150,29 +153,33 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
 {
     const dlab_multi_region *c = core->config;
     ghost *g = ghost_;
-    const uint32_t a = o->message.a, epoch = (uint32_t)(o->message.b >> 32), updates = (uint32_t)o->message.b;
+    const dlab_message *m = &o->message;
+    const uint32_t key = message_key(m);
+    const uint32_t epoch = home_version_epoch(message_version(m)),
+                   updates = home_version_updates(message_version(m));
     if (o->kind == DLAB_APPLY && c->p.pattern == DLAB_MULTI_REGION_QUORUM &&
-        o->message.kind == DLAB_MULTI_REGION_ACKNOWLEDGES) {
-        g->proven = a + 1;
-        g->version = o->message.b;
+        m->kind == DLAB_MULTI_REGION_ACKNOWLEDGES) {
+        g->proven = key + 1;
+        g->version = message_version(m);
     }
     if (o->kind != DLAB_APPLY || !dlab_multi_region_has_homes(c)) return;
-    if (o->message.kind == DLAB_MULTI_REGION_TAKES) {
-        g->epoch[a] = (uint32_t)(o->message.b >> 1);
-        g->taken |= 1u << a;
-        g->from_other = (g->from_other & ~(1u << a)) | (uint32_t)(o->message.b & 1) << a;
+    if (m->kind == DLAB_MULTI_REGION_TAKES) {
+        const uint32_t home = takeover_home(m);
+        g->epoch[home] = takeover_epoch(m);
+        g->taken |= 1u << home;
+        g->from_other = (g->from_other & ~(1u << home)) | (uint32_t)takeover_from_other(m) << home;
         g->taker = node;
-    } else if (o->message.kind == DLAB_MULTI_REGION_ACCEPTS) {
-        if (epoch < g->epoch[dlab_multi_region_home(c, a)]) g->broken = DLAB_MULTI_REGION_ONE_HOME + 1;
-        else g->of[a].accepted = updates;
-    } else if (o->message.kind == DLAB_MULTI_REGION_ACKNOWLEDGES) {
-        if (epoch < g->epoch[dlab_multi_region_home(c, a)]) g->lost += updates > g->of[a].kept;
-        else if (updates > g->of[a].acknowledged) g->of[a].acknowledged = updates;
+    } else if (m->kind == DLAB_MULTI_REGION_ACCEPTS) {
+        if (epoch < g->epoch[dlab_multi_region_home(c, key)]) g->broken = DLAB_MULTI_REGION_ONE_HOME + 1;
+        else g->of[key].accepted = updates;
+    } else if (m->kind == DLAB_MULTI_REGION_ACKNOWLEDGES) {
+        if (epoch < g->epoch[dlab_multi_region_home(c, key)]) g->lost += updates > g->of[key].kept;
+        else if (updates > g->of[key].acknowledged) g->of[key].acknowledged = updates;
     }
 }
 
-/* A home has moved: which writes does the new one have? */
-static void compare(const dlab_multi_region *c, const dlab_view *view, ghost *g)
+/* After a takeover, compare the new home's writes with those accepted and acknowledged before. */
+static void check_takeover(const dlab_multi_region *c, const dlab_view *view, ghost *g)
 {
     for (uint32_t key = 0; key < c->clients.keys; key++) {
         const uint32_t home = dlab_multi_region_home(c, key),
@@ -186,8 +193,9 @@ static void compare(const dlab_multi_region *c, const dlab_view *view, ghost *g)
     g->taken = 0;
 }
 
-/* How many regions have what has been acknowledged? Those that are down may have it on their disks. */
-static void count_copies(const dlab_multi_region *c, const dlab_view *view, ghost *g)
+/* Check that a majority has the write that was just acknowledged. A crashed region counts, because its disk
+ * may have it. */
+static void check_majority(const dlab_multi_region *c, const dlab_view *view, ghost *g)
 {
     uint32_t copies = 0;
     for (uint32_t i = 0; i < c->regions; i++)
@@ -198,11 +206,11 @@ static void count_copies(const dlab_multi_region *c, const dlab_view *view, ghos
     g->version = 0;
 }
 
-static int core_check(const dlab_core *core, const dlab_view *view)
+static int check_invariants(const dlab_core *core, const dlab_view *view)
 {
     ghost *g = view->ghost;
-    if (g->taken != 0) compare(core->config, view, g);
-    if (g->proven != 0) count_copies(core->config, view, g);
+    if (g->taken != 0) check_takeover(core->config, view, g);
+    if (g->proven != 0) check_majority(core->config, view, g);
     return (int)g->broken - 1;
 }
 
@@ -233,7 +241,8 @@ dlab_core dlab_multi_region_core(dlab_multi_region *c)
     const size_t user = c->user + sizeof(multi_region_user), copies = c->chunk * sizeof(multi_region_cell);
     const size_t body = copies > sizeof(multi_region_map) ? copies : sizeof(multi_region_map);
     const uint32_t chunks = c->clients.keys / c->chunk + 1;
-    const uint32_t per_client = c->p.sync_copies > 0 ? 2 : 1; /* a released write is noted and answered */
+    /* a released write makes an output and a reply */
+    const uint32_t per_client = c->p.sync_copies > 0 ? 2 : 1;
     return (dlab_core){
         .name = "store in regions",
         .config = c,
@@ -248,60 +257,10 @@ dlab_core dlab_multi_region_core(dlab_multi_region *c)
         .schema = &dlab_multi_region_schema,
         .step = step,
         .observe = observe,
-        .check = core_check,
+        .check = check_invariants,
         .role = role,
         .lane = lane,
         .first_small = c->first_client,
         .small_bytes = user
     };
-}
-
-/* --- For an explorer */
-
-static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
-{
-    const dlab_multi_region *c = core->config;
-    if (role(core, node) == REGION) {
-        multi_region_region *own = multi_region_region_of(c, state);
-        own->lease_until = dlab_older(own->lease_until, ns);
-        own->filled_at = dlab_older(own->filled_at, ns);
-        for (uint32_t i = 0; i < MULTI_REGION_ROUNDS; i++) own->beats[i] = dlab_older(own->beats[i], ns);
-    } else if (role(core, node) == CONTROLLER) {
-        multi_region_control *own = state;
-        for (uint32_t i = 0; i < c->regions; i++) own->heard[i] = dlab_older(own->heard[i], ns);
-    }
-}
-
-/* Who acts for whom; what a region holds of the first key; what a user has been told. */
-static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
-{
-    const dlab_multi_region *c = core->config;
-    const dlab_client *s = state;
-    if (role(core, node) == USER)
-        return (uint64_t)s->sequence << 40 | (uint64_t)s->waiting << 32 | (uint32_t)s->answer;
-    if (role(core, node) == CONTROLLER) return ((const multi_region_control *)state)->map.version;
-    return multi_region_cell_at(state, 0)->version << 1 | multi_region_region_of(c, state)->ready;
-}
-
-void dlab_multi_region_search_target_open(dlab_multi_region_search_target *s, const dlab_multi_region *like)
-{
-    s->store = *like;
-    s->store.clients.popularity = NULL;
-    s->core = dlab_multi_region_core(&s->store);
-    const dlab_multi_region *c = &s->store;
-    s->target = (dlab_subject){
-        .core = &s->core,
-        .servers = c->first_client,
-        .clients = &s->store.clients,
-        .linearizable = -1,
-        .requests = s->requests,
-        .requests_text = "Each operation is a read or a write of one key, by any user from their own region.",
-        .age = age,
-        .outline = outline
-    };
-    for (uint32_t client = 0; client < c->clients.clients; client++)
-        for (uint32_t kind = DLAB_MULTI_REGION_ASK_READ; kind <= DLAB_MULTI_REGION_ASK_WRITE; kind++)
-            if (s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX)
-                s->requests[s->target.request_count++] =
-                    (dlab_request){ .node = c->first_client + client, .kind = kind, .a = c->place[client] };
 }

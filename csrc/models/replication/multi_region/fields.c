@@ -3,6 +3,7 @@
 
 #include <distlab/vocabulary.h>
 
+#include "engine/containers/sort.h"
 #include "models/replication/multi_region/internal.h"
 
 #define RTT(m, doc_)                                                                                         \
@@ -112,22 +113,24 @@ static int read_geography(dlab_multi_region *c, const dlab_multi_region_place *r
     return DLAB_OK;
 }
 
+static bool is_nearer(const double *rtt, const uint8_t *a, const uint8_t *b) { return rtt[*a] < rtt[*b]; }
+
+DLAB_DEFINE_OWNED_SORT(sort_regions, uint8_t, const double *, is_nearer);
+
 static void sort_by_distance(dlab_multi_region *c)
 {
     for (uint32_t i = 0; i < c->regions; i++) {
         uint8_t *order = c->nearest[i];
         order[0] = (uint8_t)i;
-        for (uint32_t k = 0, n = 1; k < c->regions; k++) {
-            if (k == i) continue;
-            uint32_t at = n++;
-            for (; at > 1 && c->rtt[i][order[at - 1]] > c->rtt[i][k]; at--) order[at] = order[at - 1];
-            order[at] = (uint8_t)k;
-        }
+        for (uint32_t k = 0, n = 1; k < c->regions; k++)
+            if (k != i) order[n++] = (uint8_t)k;
+        sort_regions_insert(c->rtt[i], order + 1, c->regions - 1);
     }
 }
 
-/* Every client lives somewhere; the regions' shares are met as closely as whole clients can. */
-static int settle(dlab_multi_region *c, const dlab_multi_region_place *rows, size_t count, dlab_error *err)
+/* Assign the clients to regions, as close to the regions' shares of users as whole numbers allow. */
+static int place_clients(dlab_multi_region *c, const dlab_multi_region_place *rows, size_t count,
+                         dlab_error *err)
 {
     const uint32_t clients = c->clients.clients;
     double all = 0, before = 0;
@@ -146,8 +149,8 @@ static int settle(dlab_multi_region *c, const dlab_multi_region_place *rows, siz
     return DLAB_OK;
 }
 
-/* A link that no row of `links` describes takes the distance between the places of its ends. */
-static void lay(dlab_net *net, uint32_t from, uint32_t to, uint32_t link_kind)
+/* Give a link this delay, unless a row of `links` has set one. */
+static void set_link_kind(dlab_net *net, uint32_t from, uint32_t to, uint32_t link_kind)
 {
     dlab_link *link = dlab_net_link(net, from, to);
     if (link->law == 0) link->law = link_kind;
@@ -163,10 +166,10 @@ int dlab_multi_region_lay_links(const dlab_multi_region *c, dlab_net *net)
             if (dlab_net_add_delay(net, &delay, &link_kinds[i][k])) return net->ctx->err.code;
         }
     for (uint32_t i = 0; i < c->regions; i++) {
-        for (uint32_t k = 0; k < c->regions; k++) lay(net, i, k, link_kinds[i][k]);
+        for (uint32_t k = 0; k < c->regions; k++) set_link_kind(net, i, k, link_kinds[i][k]);
         for (uint32_t k = 0; k < c->clients.clients; k++) {
-            lay(net, i, c->first_client + k, link_kinds[i][c->place[k]]);
-            lay(net, c->first_client + k, i, link_kinds[c->place[k]][i]);
+            set_link_kind(net, i, c->first_client + k, link_kinds[i][c->place[k]]);
+            set_link_kind(net, c->first_client + k, i, link_kinds[c->place[k]][i]);
         }
     }
     return DLAB_OK;
@@ -188,7 +191,7 @@ int dlab_multi_region_open(dlab_multi_region *c, const dlab_multi_region_place *
     c->regions = c->control = (uint32_t)regions;
     c->first_client = c->regions + 1;
     c->clients.servers = c->first_client;
-    if (read_geography(c, rows, count, err) || settle(c, rows, count, err)) return err->code;
+    if (read_geography(c, rows, count, err) || place_clients(c, rows, count, err)) return err->code;
     sort_by_distance(c);
     c->lag_ns = dlab_ns(c->p.async_lag);
     c->detect_ns = dlab_ns(c->p.detect);
@@ -197,7 +200,7 @@ int dlab_multi_region_open(dlab_multi_region *c, const dlab_multi_region_place *
     c->ttl_ns = dlab_ns(c->p.dns_ttl);
     c->manual_ns = dlab_ns(c->p.manual_failover);
     c->failback_ns = or_never(c->p.failback_delay);
-    /* So many writes wait for the lag on average, and a good deal more at times. */
+    /* The queue of unsent changes holds twice the mean number, and a margin. */
     const double waiting = 2 * write_rate * c->p.async_lag + 64;
     if (c->lag_ns > 0 && waiting > 1 << 20)
         return dlab_fail(

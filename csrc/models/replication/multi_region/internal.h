@@ -1,4 +1,4 @@
-/* What the files of the store in regions share: the steps of its nodes. */
+/* Declarations shared by the files of the multi-region store. */
 #ifndef DISTLAB_REPLICATION_MULTI_REGION_INTERNAL_H
 #define DISTLAB_REPLICATION_MULTI_REGION_INTERNAL_H
 #include "models/replication/multi_region/state.h"
@@ -24,7 +24,7 @@ static inline multi_region_user *multi_region_user_of(const dlab_multi_region *c
     return (multi_region_user *)((uintptr_t)state + c->user);
 }
 
-/* The nearest region that is up, seen from another; MULTI_REGION_NOBODY: none is. */
+/* The nearest region to `from` in the set `up`; MULTI_REGION_NOBODY if the set is empty. */
 static inline uint32_t multi_region_nearest_up(const dlab_multi_region *c, uint32_t from, uint32_t up)
 {
     for (uint32_t i = 0; i < c->regions; i++)
@@ -42,18 +42,35 @@ void dlab_multi_region_first_map(const dlab_multi_region *c, multi_region_map *m
 
 /* --- Copies and changes between regions (copy.c) */
 
-/* A write reaches the others after the lag. */
-void dlab_multi_region_tell_others(const step_context *t, const multi_region_change *change);
-void dlab_multi_region_ship(const step_context *t); /* those that are due */
+/* Send a write to the other regions after async_lag. */
+void dlab_multi_region_replicate(const step_context *t, const multi_region_change *change);
+
+/* Send the queued changes that are due. */
+void dlab_multi_region_ship(const step_context *t);
+
+/* Apply another region's write, if it is newer than the own copy. */
 void dlab_multi_region_take_change(const step_context *t, const multi_region_change *change);
+
+/* Handle a CHANGE message, and catch up if earlier ones are missing. */
 void dlab_multi_region_take_numbered(const step_context *t, const dlab_message *m);
 
-/* Copy everything from all regions that are up; what follows happens when all have answered. */
+/* Start copying all keys from every region that is up. When all have answered, this region is ready, and
+ * takes over the homes that it has been given. */
 void dlab_multi_region_catch_up(const step_context *t);
-void dlab_multi_region_ask_again(const step_context *t);
-void dlab_multi_region_give_copies(const step_context *t, const dlab_message *m);
+
+/* Repeat the requests for copies that have not been answered. */
+void dlab_multi_region_retry_catch_up(const step_context *t);
+
+/* Answer a COPY request with the cells from its first key on. */
+void dlab_multi_region_send_copies(const step_context *t, const dlab_message *m);
+
+/* Merge the cells of a COPIES message. */
 void dlab_multi_region_take_copies(const step_context *t, const dlab_message *m);
+
+/* Adopt the controller's map if it is newer than the own one. */
 void dlab_multi_region_adopt(const step_context *t, const multi_region_map *map);
+
+/* Ask the controller to renew this region's lease. */
 void dlab_multi_region_renew(const step_context *t);
 
 /* --- Nodes */

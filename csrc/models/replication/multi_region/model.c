@@ -3,13 +3,13 @@
  *
  * The protocol and its sources are in multi_region.h. The run is a trial (distlab/trial.h) in which one
  * region is lost for a while: it crashes, it is cut off from the others but not from its own users, or it is
- * gray and loses some messages while it looks alive. Further faults strike as a plan says. Regions talk over
+ * gray and loses some messages while it looks alive. Further faults follow a plan. Regions talk over
  * connections that keep messages in order, as TCP does. A message takes `delay` within a region, and half the
  * round trip on top between two of them.
  *
  * A default run takes about 3 times as long as a loop written for it (benchmarks/loops). More than half of
  * the time goes into the scheduler, links and timers, which allow any delay and any fault, a fifth into the
- * users, and a fifth into the protocol and its watch. Every pair of nodes has a link, 6 MB in all, so a run
+ * users, and a fifth into the protocol and its monitor. Every pair of nodes has a link, 6 MB in all, so a run
  * does not fit into the processor's cache as that loop does. */
 #include <math.h>
 #include <stdio.h>
@@ -42,7 +42,7 @@ typedef struct params {
     int64_t clients, keys;
     double client_rate, write_fraction, zipf, op_timeout, retry_timeout;
     dlab_distribution delay;
-    dlab_network network; /* all but this */
+    dlab_network network; /* its delay is replaced by the one above */
     dlab_clocks clocks;
     dlab_distribution outage;
     double outage_start;
@@ -132,9 +132,9 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-/* --- What surrounds the store */
+/* --- Network, faults and users */
 
-static dlab_trial_params around_of(const params *p)
+static dlab_trial_params trial_params_of(const params *p)
 {
     dlab_network network = p->network;
     network.delay = p->delay;
@@ -195,7 +195,8 @@ static int open_store(const params *p, const dlab_pool *pool, dlab_multi_region 
     return DLAB_OK;
 }
 
-/* Users think less where they wait more, so that all together ask as often as they should. */
+/* Shorten the think time by the mean latency, so that the total rate is as requested. Returns that
+ * latency. */
 static double set_pace(const params *p, const dlab_pool *pool, dlab_multi_region *store)
 {
     const double wait = dlab_multi_region_latency(store, dlab_distribution_mean(&p->delay, pool), 0).wait;
@@ -206,36 +207,36 @@ static double set_pace(const params *p, const dlab_pool *pool, dlab_multi_region
 
 /* --- A run */
 
-typedef struct site { /* what begins with the world */
+typedef struct run_state { /* the trial's `arg`; the monitor's hooks rely on the monitor being first */
     dlab_multi_region_monitor monitor;
     const params *p;
-} site;
+} run_state;
 
 static int begin(void *arg, dlab_world *w)
 {
-    const site *x = arg;
+    const run_state *x = arg;
     const params *p = x->p;
     if (dlab_multi_region_lay_links(x->monitor.store, &w->net)) return w->ctx->err.code;
-    /* Just before the region stops. */
+    /* The monitor counts the region's unsent changes just before it is lost. */
     const int64_t before = dlab_ns(p->outage_start) - 1;
     return is_lost(p) && before > 0 ? dlab_world_at(w, before, DLAB_EVENT_MODEL, 0, 0, 0) : DLAB_OK;
 }
 
-/* Whoever asks another region again may write a value twice. */
+/* Only quorums without retries are linearizable: a retry at another region may write a value twice. */
 static bool is_linearizable(const params *p, const dlab_pool *pool)
 {
-    const dlab_trial_params around = around_of(p);
+    const dlab_trial_params trial_params = trial_params_of(p);
     return p->store.pattern == DLAB_MULTI_REGION_QUORUM && isinf(p->retry_timeout) &&
-           dlab_trial_knows_time(&around, pool) && !dlab_faults_lose_disks(p->faults, pool);
+           dlab_trial_knows_time(&trial_params, pool) && !dlab_faults_lose_disks(p->faults, pool);
 }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    const dlab_trial_params around = around_of(p);
+    const dlab_trial_params trial_params = trial_params_of(p);
     dlab_multi_region *store = dlab_alloc(ctx, 1, sizeof *store);
-    site *x = dlab_alloc(ctx, 1, sizeof *x);
+    run_state *x = dlab_alloc(ctx, 1, sizeof *x);
     uint16_t beside[DLAB_CLIENTS_MAX];
     dlab_zipf popularity;
     dlab_rng rng;
@@ -251,17 +252,17 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const uint32_t lost = p->lost_region < 0 ? any : (uint32_t)p->lost_region;
     const dlab_fault_row outage = outage_of(p, lost);
     dlab_staleness stale = { .lost = 0 };
-    *x = (site){ .p = p,
-                 .monitor = { .store = store,
-                              .m = &m->seen,
-                              .from = dlab_ns(p->warmup),
-                              .lost_at = is_lost(p) ? dlab_ns(p->outage_start) : DLAB_TIME_MAX,
-                              .lost = lost,
-                              .between = p->region_mttf / (p->lost_region < 0 ? store->regions : 1),
-                              .interval = p->interval } };
+    *x = (run_state){ .p = p,
+                      .monitor = { .store = store,
+                                   .m = &m->seen,
+                                   .from = dlab_ns(p->warmup),
+                                   .lost_at = is_lost(p) ? dlab_ns(p->outage_start) : DLAB_TIME_MAX,
+                                   .lost = lost,
+                                   .between = p->region_mttf / (p->lost_region < 0 ? store->regions : 1),
+                                   .interval = p->interval } };
     if (dlab_multi_region_monitor_open(&x->monitor, ctx)) return ctx->err.code;
     dlab_trial trial = {
-        .params = &around,
+        .params = &trial_params,
         .core = &core,
         .servers = store->first_client,
         .beside = beside,
@@ -288,7 +289,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    const dlab_trial_params around = around_of(p);
+    const dlab_trial_params trial_params = trial_params_of(p);
     dlab_multi_region store;
     if (open_store(p, pool, &store, err)) return err->code;
     const double wait = set_pace(p, pool, &store);
@@ -305,7 +306,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
         return dlab_fail(
             err, DLAB_EINVAL,
             "faults must not lose disks: a region that comes back empty is left out of this model");
-    return dlab_trial_check(&around, store.first_client, store.first_client + p->clients, pool, err);
+    return dlab_trial_check(&trial_params, store.first_client, store.first_client + p->clients, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
@@ -327,22 +328,22 @@ static double steps(const void *params_, const dlab_pool *pool)
     return p->duration * (p->client_rate * (5 + 8 * p->write_fraction) + 400 / p->store.detect);
 }
 
-/* --- The second witness */
+/* --- Theory */
 
 static const char *const theory_columns[] = { "write_latency_mean", "read_latency_mean", "lost", NULL };
 
 static bool is_constant(const dlab_distribution *d) { return d->kind == DLAB_DIST_CONSTANT; }
 
-/* Latencies where nothing is lost; writes that only a crashed region had: rate times lag, if a failover
- * comes before the region does. */
+/* Latencies, if no region is lost. Otherwise the writes that only the crashed region had: rate times lag,
+ * provided that the failover happens before the region returns. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_trial_params around = around_of(p);
+    const dlab_trial_params trial_params = trial_params_of(p);
     dlab_multi_region store;
     values[0] = values[1] = values[2] = NAN;
     if (!dlab_assume(
-            ctx, dlab_trial_is_quiet(&around), NULL,
+            ctx, dlab_trial_is_quiet(&trial_params), NULL,
             "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth") ||
         !dlab_assume(ctx, is_constant(&p->delay), NULL, "a constant delay"))
         return DLAB_OK;
@@ -354,26 +355,26 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     if (open_store(p, ctx->pool, &store, &ctx->err)) return ctx->err.code;
     (void)set_pace(p, ctx->pool, &store);
     const double delay = dlab_distribution_mean(&p->delay, ctx->pool);
-    const dlab_multi_region_theory link_kind =
+    const dlab_multi_region_theory expected =
         dlab_multi_region_latency(&store, delay, (uint32_t)fmax(0, (double)p->lost_region));
     if (!is_lost(p)) {
-        if (p->write_fraction > 0) values[0] = link_kind.write;
-        if (p->write_fraction < 1) values[1] = link_kind.read;
+        if (p->write_fraction > 0) values[0] = expected.write;
+        if (p->write_fraction < 1) values[1] = expected.read;
         return DLAB_OK;
     }
     const double end = fmin(p->outage.p[0] + p->outage.shift, p->duration - p->outage_start),
                  late = 1.1 * p->store.detect + 5;
-    const bool by_hand = end > late + p->store.manual_failover, never = end < p->store.manual_failover;
-    const double works = by_hand ? 1 : p->store.failover_success;
+    const bool by_operators = end > late + p->store.manual_failover, never = end < p->store.manual_failover;
+    const double works = by_operators ? 1 : p->store.failover_success;
     if (p->outage_kind == OUTAGE_CRASH && is_constant(&p->outage) && p->lost_region >= 0 && end > late &&
         p->outage_start > p->store.async_lag + 1 && store.regions > 1 && p->store.sync_copies == 0 &&
-        (by_hand || never || works == 1))
+        (by_operators || never || works == 1))
         values[2] =
-            link_kind.home_writes * p->store.async_lag * (dlab_multi_region_has_homes(&store) ? works : 1);
+            expected.home_writes * p->store.async_lag * (dlab_multi_region_has_homes(&store) ? works : 1);
     return DLAB_OK;
 }
 
-/* --- For an explorer */
+/* --- Search */
 
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {

@@ -1,4 +1,4 @@
-/* See monitor.h. */
+/* See monitor.h. Follows each user's operations, to measure latency, downtime and recovery time. */
 #include "models/replication/multi_region/monitor.h"
 
 #include <distlab/vocabulary.h>
@@ -89,8 +89,8 @@ int dlab_multi_region_monitor_open(dlab_multi_region_monitor *x, dlab_ctx *ctx)
 
 enum { LONG_WAIT_NS = 2000000000 }; /* the default op_timeout */
 
-/* Time counts as down from the beginning of an operation that failed to that of the next one. */
-static void begin_operation(dlab_multi_region_monitor *x, dlab_multi_region_one *user, int64_t now)
+/* The time from the start of a failed operation to the start of the next one counts as downtime. */
+static void begin_operation(dlab_multi_region_monitor *x, dlab_multi_region_user_state *user, int64_t now)
 {
     const int64_t since = user->begun > x->lost_at ? user->begun : x->lost_at;
     if (user->failed && now > since) user->down += now - since;
@@ -98,8 +98,9 @@ static void begin_operation(dlab_multi_region_monitor *x, dlab_multi_region_one 
     user->refused = false;
 }
 
-/* A user with a long op_timeout sees an outage as one long wait, and not as operations that fail. */
-static void count_long_wait(dlab_multi_region_monitor *x, dlab_multi_region_one *user, int64_t now,
+/* Count a long wait as downtime. With a long op_timeout, an outage shows as such a wait, not as failed
+ * operations. */
+static void count_long_wait(dlab_multi_region_monitor *x, dlab_multi_region_user_state *user, int64_t now,
                             bool answered)
 {
     const int64_t since = user->begun > x->lost_at ? user->begun : x->lost_at;
@@ -110,9 +111,10 @@ static void count_long_wait(dlab_multi_region_monitor *x, dlab_multi_region_one 
     user->hit = true;
 }
 
-/* A user is served again from the first success after the last failure on. Reads and writes are judged apart:
- * while writes fail, a read that works is no recovery. What fails after that has other causes. */
-static void end_operation(dlab_multi_region_monitor *x, dlab_multi_region_one *user, uint32_t kind,
+/* A user has recovered at the first success after their last failure. Reads and writes are tracked
+ * separately: while writes fail, a successful read is no recovery. Failures after the recovery have other
+ * causes and are ignored. */
+static void end_operation(dlab_multi_region_monitor *x, dlab_multi_region_user_state *user, uint32_t kind,
                           bool failed)
 {
     user->failed = failed;
@@ -159,7 +161,7 @@ static int take_note(dlab_multi_region_monitor *x, const dlab_world *w, uint32_t
     } else {
         const bool failed = note == DLAB_MULTI_REGION_NOTE_GAVE_UP || s->failed;
         const int64_t retry = x->store->clients.retry_ns;
-        dlab_multi_region_one *user = &x->users[client];
+        dlab_multi_region_user_state *user = &x->users[client];
         user->waits = false;
         record(x, client, s, now, failed);
         if (!failed && retry > 0 && now - user->begun > retry) count_long_wait(x, user, now, true);
@@ -173,16 +175,17 @@ int dlab_multi_region_monitor_output(void *monitor, dlab_world *w, uint32_t node
     dlab_multi_region_monitor *x = monitor;
     if (o->kind == DLAB_NOTE && node >= x->store->first_client) return take_note(x, w, node, o->message.kind);
     if (o->kind != DLAB_APPLY) return DLAB_OK;
-    if (o->message.kind == DLAB_MULTI_REGION_CONFLICTS) x->m->conflicts += (int64_t)o->message.b;
+    if (o->message.kind == DLAB_MULTI_REGION_CONFLICTS) x->m->conflicts += conflicting_writes(&o->message);
     if (o->message.kind == DLAB_MULTI_REGION_OVERLOADED) {
-        dlab_multi_region_one *user = &x->users[o->message.a];
+        dlab_multi_region_user_state *user = &x->users[message_client(&o->message)];
         x->m->overload.num += !user->refused && user->begun >= x->from;
         user->refused = true;
     }
     return DLAB_OK;
 }
 
-/* Just before the region is lost: what has it not told anybody? */
+/* Just before the region is lost, count the writes that it has not sent. With homes, the ghost counts lost
+ * writes instead. */
 int dlab_multi_region_monitor_event(void *monitor, dlab_world *w, const dlab_event *e)
 {
     dlab_multi_region_monitor *x = monitor;
@@ -198,7 +201,7 @@ int dlab_multi_region_monitor_end(dlab_multi_region_monitor *x, dlab_world *w)
     const int64_t now = dlab_world_now(w);
     double down = 0, by_region[DLAB_MULTI_REGION_REGIONS_MAX] = { 0 };
     for (uint32_t k = 0; k < clients; k++) {
-        dlab_multi_region_one *user = &x->users[k];
+        dlab_multi_region_user_state *user = &x->users[k];
         if (user->waits) count_long_wait(x, user, now, false);
         begin_operation(x, user, now);
         down += dlab_seconds(user->down);

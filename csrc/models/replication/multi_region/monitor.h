@@ -1,5 +1,5 @@
-/* What users of the store in regions get: how long they wait, how long nobody serves them after a region was
- * lost, and what is gone. */
+/* What users of the multi-region store experience: latency, downtime after the loss of a region, and lost
+ * writes. */
 #ifndef DISTLAB_REPLICATION_MULTI_REGION_MONITOR_H
 #define DISTLAB_REPLICATION_MULTI_REGION_MONITOR_H
 #include <distlab/intervals.h>
@@ -33,23 +33,24 @@ typedef struct dlab_multi_region_timeline_row {
     dlab_histogram latency;
 } dlab_multi_region_timeline_row;
 
-/* One user: the operation under way or the last one. */
-typedef struct dlab_multi_region_one {
-    int64_t begun, down, again; /* down: ns without service so far; again: since when it is served, 0: not */
-    uint8_t failed, kinds; /* failed: the last one; kinds: bit k, kind k has failed and not worked since */
-    bool waits;            /* for the reply to its operation */
-    bool hit, refused;     /* refused: for lack of capacity, this operation */
-} dlab_multi_region_one;
+/* What the monitor knows of one user. `begun` is the start of their current or last operation. */
+typedef struct dlab_multi_region_user_state {
+    int64_t begun, down, again; /* ns without service so far; since when they are served again, 0: not yet */
+    /* The last operation failed; the set of kinds of operations that have failed and not succeeded since. */
+    uint8_t failed, kinds;
+    bool waits;        /* an operation is in progress */
+    bool hit, refused; /* the outage has affected this user; this operation was refused for overload */
+} dlab_multi_region_user_state;
 
 typedef struct dlab_multi_region_monitor {
     const dlab_multi_region *store;
     dlab_multi_region_metrics *m;
     int64_t from, lost_at; /* ns; lost_at DLAB_TIME_MAX: no region is lost */
-    uint32_t lost;         /* which one */
+    uint32_t lost;         /* the region that is lost */
     double between;        /* s between losses of regions */
     double interval;
     dlab_ctx *ctx;
-    dlab_multi_region_one *users;
+    dlab_multi_region_user_state *users;
     dlab_multi_region_users_row rows[DLAB_MULTI_REGION_REGIONS_MAX];
     dlab_multi_region_timeline_row now[DLAB_MULTI_REGION_REGIONS_MAX];
     dlab_intervals intervals;
@@ -57,11 +58,11 @@ typedef struct dlab_multi_region_monitor {
 
 int dlab_multi_region_monitor_open(dlab_multi_region_monitor *x, dlab_ctx *ctx);
 
-/* Hooks of the trial (distlab/trial.h), whose `arg` is the watch. */
+/* Hooks of the trial (distlab/trial.h), whose `arg` is the monitor. */
 int dlab_multi_region_monitor_output(void *monitor, dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_multi_region_monitor_event(void *monitor, dlab_world *w, const dlab_event *e);
 
-/* The end of the run. */
+/* At the end of the run, compute downtime and lost writes, and emit the tables. */
 int dlab_multi_region_monitor_end(dlab_multi_region_monitor *x, dlab_world *w);
 
 #endif

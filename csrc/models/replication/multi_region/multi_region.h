@@ -12,7 +12,7 @@
  *
  * A home tells the others after `async_lag`, or waits for `sync_copies` of them before it acknowledges.
  *
- * A controller outside of all regions watches them, as managed failover services do. A region renews a lease
+ * A controller outside of all regions monitors them, as managed failover services do. A region renews a lease
  * with it. When it has been silent for `detect`, the controller gives its keys to the nearest region that is
  * up. The new home first asks all regions that are up for what they have, which also tells the old home to
  * stop: only then does it take writes. A region that comes back copies what it has missed before users are
@@ -47,16 +47,16 @@
     X(DLAB_MULTI_REGION_COPY, "copy", "from key", "round")       \
     X(DLAB_MULTI_REGION_COPIES, "copies", "from key", "round")   \
     X(DLAB_MULTI_REGION_ROUTES, "routes", "up")
-#define DLAB_MULTI_REGION_TIMERS(X)                   \
-    DLAB_CLIENT_TIMERS(X, DLAB_MULTI_REGION_TIMER)    \
-    X(DLAB_MULTI_REGION_TIMER_DNS, "DNS answer")      \
-    X(DLAB_MULTI_REGION_TIMER_SHIP, "ship changes")   \
-    X(DLAB_MULTI_REGION_TIMER_BEAT, "renew")          \
-    X(DLAB_MULTI_REGION_TIMER_WATCH, "watch regions") \
-    X(DLAB_MULTI_REGION_TIMER_OPERATORS, "operators") \
+#define DLAB_MULTI_REGION_TIMERS(X)                     \
+    DLAB_CLIENT_TIMERS(X, DLAB_MULTI_REGION_TIMER)      \
+    X(DLAB_MULTI_REGION_TIMER_DNS, "DNS answer")        \
+    X(DLAB_MULTI_REGION_TIMER_SHIP, "ship changes")     \
+    X(DLAB_MULTI_REGION_TIMER_BEAT, "renew")            \
+    X(DLAB_MULTI_REGION_TIMER_MONITOR, "watch regions") \
+    X(DLAB_MULTI_REGION_TIMER_OPERATORS, "operators")   \
     X(DLAB_MULTI_REGION_TIMER_FAILBACK, "failback")
-/* Operators ask the controller to give a region up, whether it answers or not, to use it again, and to tell
- * all users which regions are up. */
+/* Besides the clients' requests, operators can ask the controller to give up a region whether or not it
+ * answers, to use it again, and to tell all users which regions are up. */
 #define DLAB_MULTI_REGION_REQUESTS(X)                     \
     DLAB_CLIENT_REQUESTS(X, DLAB_MULTI_REGION_ASK)        \
     X(DLAB_MULTI_REGION_FAIL_OVER, "fail over", "region") \
@@ -77,11 +77,11 @@
 #define DLAB_MULTI_REGION_STATES(X)                 \
     X(DLAB_MULTI_REGION_SERVES, "serving", "value") \
     X(DLAB_MULTI_REGION_CATCHES_UP, "catching up")  \
-    X(DLAB_MULTI_REGION_WATCHES, "watching", "up")  \
+    X(DLAB_MULTI_REGION_MONITORS, "watching", "up") \
     DLAB_CLIENT_STATES(X, DLAB_MULTI_REGION)
-/* No region accepts a write of a key after another one has taken the key over. A region that takes a key from
- * one that is up has all writes which that one accepted.
- * A write that a quorum has acknowledged is in most regions. */
+/* one_home_at_a_time: no region accepts a write of a key after another has taken the key over.
+ * caught_up_at_failback: a region that takes a key from one that is up has all writes that the latter
+ * accepted. on_a_majority: a write that a quorum has acknowledged is in a majority of the regions. */
 #define DLAB_MULTI_REGION_INVARIANTS(X)                     \
     X(DLAB_MULTI_REGION_ONE_HOME, "one_home_at_a_time")     \
     X(DLAB_MULTI_REGION_CAUGHT_UP, "caught_up_at_failback") \
@@ -98,10 +98,66 @@ enum { DLAB_MULTI_REGION_NOTES(DLAB_CODE) };
 enum { DLAB_MULTI_REGION_STATES(DLAB_CODE) };
 enum { DLAB_MULTI_REGION_INVARIANTS(DLAB_CODE) };
 
-enum {
-    DLAB_MULTI_REGION_REGIONS_MAX = 8,
-    DLAB_MULTI_REGION_REGIONS_KNOWN = 6
-}; /* KNOWN: of the built-in geography */
+/* The key of a READ or WRITE, or of the outputs ACCEPTS and ACKNOWLEDGES; the value of a WRITE. */
+static inline uint32_t message_key(const dlab_message *m) { return m->a; }
+static inline uint32_t written_value(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* The value of a RESULT; its version, or that of the outputs ACCEPTS and ACKNOWLEDGES. */
+static inline uint32_t result_value(const dlab_message *m) { return m->a; }
+static inline uint64_t message_version(const dlab_message *m) { return m->b; }
+
+/* Where keys have homes, a version is the home's epoch and the number of writes that the value builds on. */
+static inline uint64_t home_version(uint32_t epoch, uint32_t updates)
+{
+    return (uint64_t)epoch << 32 | updates;
+}
+static inline uint32_t home_version_epoch(uint64_t version) { return (uint32_t)(version >> 32); }
+static inline uint32_t home_version_updates(uint64_t version) { return (uint32_t)version; }
+
+/* The client of a PUT, a GET, their replies or the output OVERLOADED. */
+static inline uint32_t message_client(const dlab_message *m) { return m->a; }
+
+/* A PUT or GET and its reply carry a tag of the client's sequence number and the operation's phase. */
+static inline uint64_t phase_tag(uint32_t sequence, uint32_t phase)
+{
+    return (uint64_t)sequence << 2 | phase;
+}
+static inline uint64_t message_phase_tag(const dlab_message *m) { return m->b; }
+
+/* The round of a RENEW and its GRANT, or of a COPY and its COPIES. */
+static inline uint32_t message_round(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* In a RENEW, the version of the map with which the region has caught up; 0 if it has not. */
+static inline uint32_t caught_up_version(const dlab_message *m) { return m->a; }
+
+/* The first key of a COPY or COPIES. The latter also has the set of homes that its sender serves. */
+static inline uint32_t message_first_key(const dlab_message *m) { return m->a; }
+static inline uint64_t copies_payload(uint32_t homes, uint32_t round)
+{
+    return (uint64_t)homes << 32 | round;
+}
+static inline uint32_t copies_served_homes(const dlab_message *m) { return (uint32_t)(m->b >> 32); }
+
+/* The set of regions that are up, in a ROUTES message. */
+static inline uint32_t regions_up(const dlab_message *m) { return m->a; }
+
+/* The region of a request FAIL_OVER or FAIL_BACK. */
+static inline uint32_t request_region(const dlab_message *m) { return m->a; }
+
+/* An output TAKES has a home, its new epoch, and whether the previous home was up and has sent its copies. */
+static inline uint64_t takeover_payload(uint32_t epoch, bool from_other)
+{
+    return (uint64_t)epoch << 1 | from_other;
+}
+static inline uint32_t takeover_home(const dlab_message *m) { return m->a; }
+static inline uint32_t takeover_epoch(const dlab_message *m) { return (uint32_t)(m->b >> 1); }
+static inline bool takeover_from_other(const dlab_message *m) { return (m->b & 1) != 0; }
+
+/* The number of writes in an output CONFLICTS. */
+static inline int64_t conflicting_writes(const dlab_message *m) { return (int64_t)m->b; }
+
+/* The most regions in a run, and the number in the built-in geography. */
+enum { DLAB_MULTI_REGION_REGIONS_MAX = 8, DLAB_MULTI_REGION_REGIONS_KNOWN = 6 };
 
 /* A row of the table `geography`: a region, and the round trips from it, as a matrix. */
 typedef struct dlab_multi_region_place {
@@ -135,23 +191,24 @@ typedef struct dlab_multi_region {
     dlab_multi_region_params p;
     dlab_client_rules clients;
     dlab_multi_region_bugs bugs;
-    /* What follows from it: dlab_multi_region_open, dlab_mr_core. */
+    /* Derived from the members above by dlab_multi_region_open and dlab_multi_region_core. */
     uint32_t regions, control, first_client; /* nodes: regions, the controller, clients */
     double rtt[DLAB_MULTI_REGION_REGIONS_MAX][DLAB_MULTI_REGION_REGIONS_MAX]; /* s */
-    uint8_t nearest[DLAB_MULTI_REGION_REGIONS_MAX]
-                   [DLAB_MULTI_REGION_REGIONS_MAX]; /* by round trip, itself first */
+    /* by region: all regions in order of round trip, itself first */
+    uint8_t nearest[DLAB_MULTI_REGION_REGIONS_MAX][DLAB_MULTI_REGION_REGIONS_MAX];
     uint32_t users[DLAB_MULTI_REGION_REGIONS_MAX];  /* clients in each region */
     double capacity[DLAB_MULTI_REGION_REGIONS_MAX]; /* requests per second */
-    uint8_t place[DLAB_CLIENTS_MAX];                /* of each client */
-    bool keeps_address[DLAB_CLIENTS_MAX];           /* it ignores the TTL */
+    uint8_t place[DLAB_CLIENTS_MAX];                /* by client: its region */
+    bool keeps_address[DLAB_CLIENTS_MAX];           /* by client: it ignores the TTL */
     int64_t lag_ns, detect_ns, lease_ns, beat_ns, ttl_ns, manual_ns, failback_ns;
     size_t durable, region, last, pending, ring, region_bytes, user; /* where the parts of a state begin */
-    uint32_t ring_size, chunk;                                       /* changes that wait; keys in a copy */
+    uint32_t ring_size, chunk; /* capacity of the queue of unsent changes; keys in a COPIES message */
 } dlab_multi_region;
 
 extern const dlab_trace_schema dlab_multi_region_schema;
 
-/* Geography, users, times. `rows`: of the table, none: the built-in one. write_rate: 1/s, of all users. */
+/* Derive the geography, the users' regions and the times from the parameters. `rows` is the table
+ * `geography`; with count 0 the built-in one is used. `write_rate` is that of all users, in 1/s. */
 int dlab_multi_region_open(dlab_multi_region *store, const dlab_multi_region_place *rows, size_t count,
                            double write_rate, dlab_error *err);
 
@@ -161,8 +218,10 @@ dlab_core dlab_multi_region_core(dlab_multi_region *store);
 /* Add half the round trip to the delay of the links between places, in a world that has just been opened. */
 int dlab_multi_region_lay_links(const dlab_multi_region *store, dlab_net *net);
 
-/* The home of a key where nothing has failed; does the pattern have homes? */
+/* The home of a key while no region has failed. */
 uint32_t dlab_multi_region_home(const dlab_multi_region *store, uint32_t key);
+
+/* Do keys have a home region in this pattern? */
 static inline bool dlab_multi_region_has_homes(const dlab_multi_region *store)
 {
     return store->p.pattern < DLAB_MULTI_REGION_ACTIVE_ACTIVE;
@@ -177,18 +236,20 @@ uint32_t dlab_multi_region_unsent(const dlab_multi_region *store, const void *st
 /* The region that a user's requests go to, from the state of a client. */
 uint32_t dlab_multi_region_entry(const dlab_multi_region *store, const void *state);
 
-/* Mean latencies without failures, s; delay: one way within a region. */
+/* Mean latencies without failures, in s. */
 typedef struct dlab_multi_region_theory {
     double read, write; /* of an average operation */
-    double wait;        /* of an average user, for an operation */
+    double wait;        /* the mean latency of a user, averaged over users */
     double home_writes; /* per second, at the region `lost` */
     double reads[DLAB_MULTI_REGION_REGIONS_MAX],
         writes[DLAB_MULTI_REGION_REGIONS_MAX]; /* by region of the user */
 } dlab_multi_region_theory;
+
+/* The mean latencies in closed form. `delay` is the one-way delay within a region. */
 dlab_multi_region_theory dlab_multi_region_latency(const dlab_multi_region *store, double delay,
                                                    uint32_t lost);
 
-/* For an explorer. It points into itself, so it must not be moved. */
+/* The store as a search target. It points into itself, so it must not be moved. */
 typedef struct dlab_multi_region_search_target {
     dlab_subject target;
     dlab_multi_region store;

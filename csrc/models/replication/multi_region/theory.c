@@ -1,20 +1,20 @@
-/* What operations take where nothing fails: sums of entries of the matrix of round trips. */
+/* Latencies without failures, as sums of entries of the matrix of round trips. */
 #include "models/replication/multi_region/internal.h"
 
-/* There and back; delay: one way within a region. */
+/* The round trip between two regions. `delay` is the one-way delay within a region. */
 static double trip(const dlab_multi_region *c, uint32_t from, uint32_t to, double delay)
 {
     return from == to ? 0 : c->rtt[from][to] + 2 * delay;
 }
 
-/* Until the k nearest others have answered: the k-th smallest entry of the region's row. */
+/* The time until the k nearest other regions have answered. */
 static double others(const dlab_multi_region *c, uint32_t from, uint32_t k, double delay)
 {
     if (k >= c->regions) k = c->regions - 1;
     return trip(c, from, c->nearest[from][k], delay);
 }
 
-/* How often a user of this region asks for a key of that home. */
+/* The share of the operations of a user in region `user` that go to keys of this home. */
 static double share_of(const dlab_multi_region *c, uint32_t user, uint32_t home)
 {
     const uint32_t keys = c->clients.keys, n = c->regions;
@@ -40,20 +40,20 @@ static void latency_of(const dlab_multi_region *c, uint32_t user, double delay, 
 dlab_multi_region_theory dlab_multi_region_latency(const dlab_multi_region *c, double delay, uint32_t lost)
 {
     const double reads = c->clients.read_fraction, think = 0.5 * dlab_seconds(c->clients.think_ns);
-    dlab_multi_region_theory link_kind = { 0 };
+    dlab_multi_region_theory theory = { 0 };
     double rates = 0;
     for (uint32_t i = 0; i < c->regions; i++) {
-        latency_of(c, i, delay, &link_kind.reads[i], &link_kind.writes[i]);
-        const double wait = reads * link_kind.reads[i] + (1 - reads) * link_kind.writes[i];
+        latency_of(c, i, delay, &theory.reads[i], &theory.writes[i]);
+        const double wait = reads * theory.reads[i] + (1 - reads) * theory.writes[i];
         const double rate = c->users[i] / (think + wait); /* users wait for replies */
         rates += rate;
-        link_kind.read += rate * link_kind.reads[i];
-        link_kind.write += rate * link_kind.writes[i];
+        theory.read += rate * theory.reads[i];
+        theory.write += rate * theory.writes[i];
         const double at_lost = dlab_multi_region_has_homes(c) ? share_of(c, i, lost) : i == lost;
-        link_kind.home_writes += c->p.pattern == DLAB_MULTI_REGION_QUORUM ? 0 : rate * (1 - reads) * at_lost;
-        link_kind.wait += wait * c->users[i] / c->clients.clients;
+        theory.home_writes += c->p.pattern == DLAB_MULTI_REGION_QUORUM ? 0 : rate * (1 - reads) * at_lost;
+        theory.wait += wait * c->users[i] / c->clients.clients;
     }
-    link_kind.read /= rates;
-    link_kind.write /= rates;
-    return link_kind;
+    theory.read /= rates;
+    theory.write /= rates;
+    return theory;
 }

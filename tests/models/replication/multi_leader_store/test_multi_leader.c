@@ -100,9 +100,9 @@ static void a_write_replaces_only_what_its_site_knew(void **state)
     assert_false(conflict);
     assert_int_equal(dlab_multi_leader_store_join(&c, &sites[2].cell, &sites[1].cell, &conflict), 1);
     assert_true(conflict);
-    assert_int_equal(dlab_multi_leader_store_several(&c, &sites[2].cell), 2);
+    assert_int_equal(dlab_multi_leader_store_value_count(&c, &sites[2].cell), 2);
     dlab_multi_leader_store_put(&c, &sites[2].cell, 2, 3, 0);
-    assert_int_equal(dlab_multi_leader_store_several(&c, &sites[2].cell), 1);
+    assert_int_equal(dlab_multi_leader_store_value_count(&c, &sites[2].cell), 1);
     assert_int_equal(dlab_multi_leader_store_join(&c, &sites[0].cell, &sites[2].cell, &conflict), 2);
     assert_false(conflict);
     assert_int_equal(dlab_multi_leader_store_visible(&c, &sites[0].cell), 3);
