@@ -5,15 +5,16 @@
 #ifndef DISTLAB_QUORUM_SEARCH_QUORUM_SEARCH_H
 #define DISTLAB_QUORUM_SEARCH_QUORUM_SEARCH_H
 #include <distlab/host.h>
+#include "engine/containers/rows.h"
 
 #include "components/quorum_sets/load.h"
 
 enum { DLAB_QUORUM_SEARCH_MAX = 7 }; /* nodes; one more is about 20 times the work */
 
-/* An expression: `needs` of its parts, which are expressions, or a node. */
+/* An expression: a single node, or a threshold of `needs` among its parts, which are expressions. */
 typedef struct dlab_quorum_tree {
     uint64_t sets[2];
-    uint32_t first; /* of its parts; the number of a node */
+    uint32_t first; /* index of its first part in `parts`, or the number of the node */
     uint8_t parts, needs;
 } dlab_quorum_tree;
 
@@ -27,16 +28,17 @@ typedef struct dlab_quorum_search {
      * dlab_capacity. */
     int32_t nodes, resilience;
     double read_fraction, read_time[DLAB_QUORUM_SEARCH_MAX], write_time[DLAB_QUORUM_SEARCH_MAX];
-    double reply_time[DLAB_QUORUM_SEARCH_MAX], latency_max; /* systems whose fastest quorums take longer, on
-                                                               average over reads and writes, are left out */
+    double reply_time[DLAB_QUORUM_SEARCH_MAX];
+    double latency_max; /* limit on the mean latency of a system's fastest read and write quorums */
     uint32_t keep;
-    const dlab_host *host; /* NULL: nobody stops it */
+    const dlab_host *host; /* polled for cancellation; may be NULL */
     dlab_memory *memory;
     /* Found: the systems with the highest capacity, best first; and how many were tried and solved. */
     dlab_quorum_found *best;
     uint32_t found;
     uint64_t tried, solved;
-    dlab_buffer trees, parts;
+    DLAB_TYPED_ROWS(dlab_quorum_tree) trees;
+    DLAB_TYPED_ROWS(uint32_t) parts; /* numbers of trees */
 } dlab_quorum_search;
 
 int dlab_quorum_search_run(dlab_quorum_search *s, dlab_error *err);

@@ -1,9 +1,9 @@
-/* Gates, and expressions that people write. The grammar:
+/* Gates, and the parser of quorum expressions. The grammar:
  *
- *     sum      product + product + ...        one of them is enough
- *     product  atom * atom * ...              all are needed
- *     atom     name, (sum), majority(list), choose(k, list)
- *     list     sum, sum:votes, ...            one vote each unless written */
+ *     sum       product + product + ...     one of them is enough
+ *     product   atom * atom * ...           all are needed
+ *     atom      name, (sum), majority(list), choose(k, list)
+ *     list      sum, sum:votes, ...         one vote each by default */
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 
 enum { DEPTH_MAX = 50 };
 
-int dlab_formula_push(dlab_formula *f, dlab_input input, dlab_error *err)
+int dlab_formula_push(dlab_formula *f, dlab_gate_input input, dlab_error *err)
 {
     if (f->pushed == DLAB_QUORUM_INPUTS_MAX)
         return dlab_fail(err, DLAB_EINVAL, "a quorum expression has at most %d parts",
@@ -35,10 +35,10 @@ int dlab_formula_gate(dlab_formula *f, int32_t mark, int64_t needs, dlab_error *
         return dlab_fail(err, DLAB_EINVAL, "a quorum expression has at most %d operations and %d parts",
                          DLAB_QUORUM_GATES_MAX, DLAB_QUORUM_INPUTS_MAX);
     f->gate[f->gates] = (dlab_gate){ needs, f->inputs, count };
-    memcpy(&f->input[f->inputs], &f->stack[mark], (size_t)count * sizeof(dlab_input));
+    memcpy(&f->input[f->inputs], &f->stack[mark], (size_t)count * sizeof(dlab_gate_input));
     f->inputs += count;
     f->pushed = mark;
-    return dlab_formula_push(f, (dlab_input){ true, f->gates++, 1 }, err);
+    return dlab_formula_push(f, (dlab_gate_input){ true, f->gates++, 1 }, err);
 }
 
 typedef struct reader {
@@ -101,12 +101,12 @@ static int push_name(reader *r, const char *name, size_t length)
         names->text[node][length] = 0;
         names->count++;
     }
-    return dlab_formula_push(r->f, (dlab_input){ false, node, 1 }, r->err);
+    return dlab_formula_push(r->f, (dlab_gate_input){ false, node, 1 }, r->err);
 }
 
 static int read_sum(reader *r);
 
-/* The list of a majority or choice, behind its opening bracket. */
+/* Read the arguments of majority or choose, after the opening parenthesis. */
 static int read_list(reader *r, bool choose)
 {
     const int32_t mark = r->f->pushed;
@@ -145,7 +145,7 @@ static int read_atom(reader *r)
                      (int)length, name);
 }
 
-/* Parts joined by one sign. A gate for them needs all of a product, and one of a sum. */
+/* Read parts joined by one operator, and make a gate that needs all parts of a product or one of a sum. */
 static int read_joined(reader *r, char sign, int (*part)(reader *r))
 {
     const int32_t mark = r->f->pushed;

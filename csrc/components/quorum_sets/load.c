@@ -48,7 +48,8 @@ static void fill_column(const dlab_capacity *c, dlab_quorum_use use, double *col
     }
 }
 
-/* What should enter the basis: a pair of quorums that costs less than it brings, or a node's idle time. */
+/* Choose the column that enters the basis: a node's idle time if its price is negative, or else the cheapest
+ * pair of quorums. Returns false if no column improves the solution. */
 static bool choose(simplex *s, double *column, dlab_quorum_use *enters)
 {
     dlab_capacity *c = s->c;
@@ -77,7 +78,7 @@ static bool choose(simplex *s, double *column, dlab_quorum_use *enters)
     return read_cost + write_cost < 1 - 1e-10;
 }
 
-/* Is row a the one that leaves, rather than row b? The first number that differs says it, rates first. */
+/* The lexicographic ratio test: should row a leave the basis rather than row b? Rates are compared first. */
 static bool leaves_first(const simplex *s, const double *step, int32_t a, int32_t b)
 {
     const int32_t n = s->c->places;

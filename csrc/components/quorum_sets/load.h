@@ -1,8 +1,7 @@
-/* The best that a quorum system can do for load: which quorums to use how often, so that the busiest node is
- * as little busy as possible (Naor and Wool, SIAM J. Computing 27(2), 1998, with a capacity for each node
- * and a share of reads). This is a linear program whose columns are pairs of a read and a write quorum. The
- * simplex method makes only those columns that it needs: it looks for the cheapest quorums at the present
- * prices. */
+/* The optimal load of a quorum system: how often to use each quorum so that the load of the busiest node is
+ * minimal (Naor and Wool, SIAM J. Computing 27(2), 1998, with a capacity for each node and a fraction of
+ * reads). This is a linear program whose columns are pairs of a read and a write quorum. The simplex method
+ * generates columns as it needs them, by finding the cheapest quorums at the current dual prices. */
 #ifndef DISTLAB_QUORUM_SETS_LOAD_H
 #define DISTLAB_QUORUM_SETS_LOAD_H
 #include "components/quorum_sets/quorum_sets.h"
@@ -18,15 +17,15 @@ typedef struct dlab_capacity {
     const uint32_t *reads, *writes;
     size_t read_count, write_count;
     double read_fraction, read_time[DLAB_QUORUM_NODES_MAX], write_time[DLAB_QUORUM_NODES_MAX];
-    /* Found: operations per second that the system can serve, the pairs that do it, and the busiest nodes'
-     * prices, which prove that nothing is better. */
+    /* Found: the highest rate of operations per second, the pairs that achieve it, and the nodes' dual
+     * prices, which prove it optimal. */
     double rate, price[DLAB_QUORUM_NODES_MAX];
     dlab_quorum_use use[DLAB_QUORUM_NODES_MAX];
     int32_t used;
     uint64_t looked_at; /* quorums, as a measure of work */
 } dlab_capacity;
 
-/* Solve it. Every read_time and write_time is above 0. */
+/* Solve the linear program. Every read_time and write_time must be above 0. */
 int dlab_capacity_solve(dlab_capacity *c, dlab_error *err);
 
 #endif

@@ -35,7 +35,7 @@ static uint64_t vote(const dlab_formula *f, const dlab_gate *gate, const uint64_
     int64_t total = 0;
     int digits = 0;
     for (int32_t i = gate->first; i < gate->first + gate->count; i++) {
-        const dlab_input *in = &f->input[i];
+        const dlab_gate_input *in = &f->input[i];
         const uint64_t on = in->is_gate ? gates[in->index] : nodes[in->index];
         uint64_t carry = 0;
         total += in->votes;
@@ -112,7 +112,7 @@ int32_t dlab_sets_smallest(const dlab_sets *s)
     return least;
 }
 
-/* The largest set that is not in the family leaves out one node more than may fail. */
+/* Resilience is one less than the number of nodes outside the largest set that is not in the family. */
 int32_t dlab_sets_resilience(const dlab_sets *s)
 {
     int32_t most = -1;
@@ -124,7 +124,7 @@ int32_t dlab_sets_resilience(const dlab_sets *s)
     return s->places - most - 1;
 }
 
-/* The sets of this word from which no place can be taken. */
+/* The minimal sets among those of word w. */
 static uint64_t minimal_in(const dlab_sets *s, size_t w)
 {
     uint64_t larger = 0;
@@ -202,7 +202,7 @@ static void sum_words(const dlab_sets *s, const double *weight, double *out)
     }
 }
 
-/* Place after place: the mean over its two states, for all states of the later places. */
+/* Eliminate one place at a time: average over its two states, for each state of the later places. */
 double dlab_sets_missing(const dlab_sets *s, const dlab_odds *odds, double *scratch)
 {
     double low_p[64], low_z[64], *p = scratch, *z = scratch + s->words;

@@ -15,29 +15,29 @@
 enum { DLAB_QUORUM_NODES_MAX = 20, DLAB_QUORUM_GATES_MAX = 256, DLAB_QUORUM_INPUTS_MAX = 1024 };
 enum { DLAB_QUORUM_VOTES_MAX = 1000 }; /* of one input */
 
-typedef struct dlab_input {
+typedef struct dlab_gate_input {
     bool is_gate;
     int32_t index; /* of the node or gate */
     int64_t votes;
-} dlab_input;
+} dlab_gate_input;
 
 typedef struct dlab_gate {
     int64_t needs; /* votes */
     int32_t first, count;
 } dlab_gate;
 
-/* Gates in the order of their evaluation; the last one is the result. Inputs are pushed first, then a gate
- * takes all that were pushed since a mark: an empty formula is all zero. */
+/* Gates in the order of their evaluation; the last one is the result. To build a gate, push its inputs and
+ * call dlab_formula_gate. A zeroed formula is empty. */
 typedef struct dlab_formula {
     int32_t nodes, gates, inputs, pushed;
     dlab_gate gate[DLAB_QUORUM_GATES_MAX];
-    dlab_input input[DLAB_QUORUM_INPUTS_MAX], stack[DLAB_QUORUM_INPUTS_MAX];
+    dlab_gate_input input[DLAB_QUORUM_INPUTS_MAX], stack[DLAB_QUORUM_INPUTS_MAX];
 } dlab_formula;
 
-int dlab_formula_push(dlab_formula *f, dlab_input input, dlab_error *err);
+int dlab_formula_push(dlab_formula *f, dlab_gate_input input, dlab_error *err);
 
-/* Make a gate of the inputs pushed since `mark`, a former value of f->pushed, and push it with one vote. With
- * needs = 0 it needs a majority of the votes. A gate of one input that it needs is that input. */
+/* Make a gate of the inputs pushed since `mark`, an earlier value of f->pushed, and push it with one vote.
+ * With needs = 0 it needs a majority of the votes. A gate whose only input is another gate is left out. */
 int dlab_formula_gate(dlab_formula *f, int32_t mark, int64_t needs, dlab_error *err);
 
 /* Names of nodes, in the order of their first appearance. */
@@ -50,8 +50,8 @@ typedef struct dlab_node_names {
  * votes. Names that are not in `names` yet are added. */
 int dlab_formula_read(dlab_formula *f, dlab_node_names *names, const char *text, dlab_error *err);
 
-/* Node i has bit place[i] in each set; NULL: bit i. There are at least 6 places, those beyond the nodes mean
- * nothing. Set S is in the family if bit S % 64 of word S / 64 is 1. */
+/* A family of sets. A place is a bit position in a set; there are at least 6, and those beyond the nodes are
+ * ignored. Set S is in the family if bit S % 64 of word S / 64 is 1. */
 typedef struct dlab_sets {
     int32_t nodes, places;
     size_t words;
@@ -59,13 +59,15 @@ typedef struct dlab_sets {
 } dlab_sets;
 
 int dlab_sets_open(dlab_sets *s, int32_t nodes, dlab_arena *arena, dlab_error *err);
+/* Evaluate a formula for all sets. Node i has bit place[i], or bit i if `place` is NULL. */
 void dlab_sets_of_formula(dlab_sets *s, const dlab_formula *f, const int32_t *place);
 
-/* Add one set, and later, once for all of them, every larger set. */
+/* Add one set. Call dlab_sets_close after the last one. */
 static inline void dlab_sets_add(dlab_sets *s, uint32_t set)
 {
     s->bits[set >> 6] |= UINT64_C(1) << (set & 63);
 }
+/* Add all supersets of the sets in the family. */
 void dlab_sets_close(dlab_sets *s);
 
 static inline bool dlab_sets_has(const dlab_sets *s, uint32_t set)
@@ -76,7 +78,7 @@ static inline bool dlab_sets_has(const dlab_sets *s, uint32_t set)
 /* The sets that meet every set of the family. */
 void dlab_sets_dual(const dlab_sets *s, dlab_sets *dual);
 
-/* The sets from which any one node can fail, so that the others still are in the family. */
+/* The sets that remain in the family when any one of their nodes fails. */
 void dlab_sets_spare(const dlab_sets *s, dlab_sets *spare);
 
 /* Does every set of a meet every set of b? */
@@ -85,22 +87,23 @@ bool dlab_sets_meet(const dlab_sets *a, const dlab_sets *b);
 /* Number of nodes in the smallest set of the family. */
 int32_t dlab_sets_smallest(const dlab_sets *s);
 
-/* Largest number of nodes that can fail, whichever they are, so that a set remains. -1: none ever does. */
+/* The largest f such that a quorum remains after any f failures; -1 if the family is empty. */
 int32_t dlab_sets_resilience(const dlab_sets *s);
 
 /* The minimal sets, those of which no node can be left out, in increasing order as numbers. */
 size_t dlab_sets_list(const dlab_sets *s, uint32_t *out);
 const uint32_t *dlab_sets_minimal(const dlab_sets *s, size_t *count, dlab_arena *arena, dlab_error *err);
 
-/* Which nodes are up, by place. Places of a zone follow each other; `zone_up` and `ends` of its last place
- * say how likely the zone is up. Zones are independent, and so are the nodes of a zone that is up. */
+/* The probability that each node is up, by place. The places of a zone are consecutive. At its last place
+ * `ends` is true and `zone_up` is the probability that the zone is up. Zones are independent, and so are the
+ * nodes of a zone that is up. */
 typedef struct dlab_odds {
     double up[DLAB_QUORUM_NODES_MAX], zone_up[DLAB_QUORUM_NODES_MAX];
     bool ends[DLAB_QUORUM_NODES_MAX];
 } dlab_odds;
 
-/* Probability that the nodes that are up contain no set of the family: small ones keep their precision.
- * `scratch` has room for 2 * s->words numbers. */
+/* The probability that the nodes that are up contain no set of the family. Small results keep their
+ * precision. `scratch` has space for 2 * s->words numbers. */
 double dlab_sets_missing(const dlab_sets *s, const dlab_odds *odds, double *scratch);
 
 #endif

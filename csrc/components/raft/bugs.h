@@ -1,10 +1,10 @@
-/* Planted bugs of Raft: rules of the protocol that are left out, one at a time. Each row says which promise
- * it breaks and parameters of the model that show it; the list of the core and of the model is this one. */
+/* The planted bugs of Raft. Each leaves out one rule of the protocol. A row names the invariant that the bug
+ * violates and model parameters that expose it. The protocol and the model share this list. */
 #ifndef DISTLAB_RAFT_BUGS_H
 #define DISTLAB_RAFT_BUGS_H
 
-/* X(CODE, name, doc, broken promise, scope). In a scope fast elections and short faults make many of the
- * situations that a bug needs; reps so many that it is seen several times over. */
+/* X(CODE, name, doc, violated invariant, scope). A scope uses fast elections and short faults to produce the
+ * situation that the bug needs, and enough repetitions to expose it several times. */
 #define DLAB_RAFT_PLANTED(X)                                                                                 \
     X(COMMIT_OLD_TERM, "commit_old_term_by_count",                                                           \
       "An entry of an earlier term is committed by counting replicas (the paper, figure 8).",                \

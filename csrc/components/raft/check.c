@@ -1,59 +1,61 @@
-/* Raft: the promises, looked at after every event. The five of the paper's figure 3, and what the fuzzers
- * of public Raft libraries check besides (index order, terms that never fall, no committed entry removed, a
- * command executed once).
+/* Raft's invariants, checked after every event: the five of the paper's figure 3, and those that fuzzers of
+ * public Raft libraries add (index order, monotonic terms, no committed entry removed, exactly-once
+ * commands).
  *
- * Only the server that acted can have broken anything, and a hash over the log's prefix (its chain) makes
- * two logs comparable at one index in constant time. The ghost remembers what was promised: who led each
- * term, the chain of each committed index, what each server had. */
+ * Only the server that acted can have violated one. A hash of the log's prefix (its chain) compares two logs
+ * up to an index in constant time. The ghost state remembers the leader of each term, the chain of each
+ * committed index, and each server's state at its last check. */
 #include "components/raft/internal.h"
 
 enum { TERMS = 1024, INDEXES = 4096 };
 
-typedef struct seen {
+typedef struct server_summary {
     uint32_t term, role, first, last, commit, snapshot;
     uint64_t last_chain, commit_chain;
-    uint64_t fine; /* 1: nothing was broken then */
-} seen;
+    uint64_t passed; /* 1: no invariant was violated in this state */
+} server_summary;
 
-/* Who led a term; what was committed at an index, and in which term; where a client's latest command was
- * executed. */
-typedef struct check_led {
+/* The leader of a term. */
+typedef struct term_leader {
     uint32_t term, leader;
-} check_led;
+} term_leader;
+/* The entry committed at an index, and the term in which it was first seen committed. */
 typedef struct committed {
     uint64_t chain;
     uint32_t index, term;
 } committed;
+/* The log index at which a client's latest command was executed. */
 typedef struct executed {
     uint32_t sequence, index;
 } executed;
 
-/* Behind it: what was committed, the leaders, the commands. Only as many as there can be: an explorer keeps
- * ghosts by the thousand. */
+/* Three arrays follow this struct: committed entries, leaders of terms, executed commands. They are no longer
+ * than necessary, because a search keeps thousands of ghost states. */
 typedef struct ghost {
     uint32_t commit; /* the highest index ever committed anywhere */
     uint32_t twice;  /* commands executed twice */
-    seen servers[DLAB_RAFT_SERVERS_MAX];
+    server_summary servers[DLAB_RAFT_SERVERS_MAX];
 } ghost;
 
 static uint32_t indexes(const dlab_raft *c) { return c->remembered != 0 ? c->remembered : INDEXES; }
 static uint32_t terms(const dlab_raft *c) { return c->remembered != 0 ? c->remembered : TERMS; }
-/* Places in the two rings; those of a run, whose lengths are constants, need no division. */
-static uint32_t index_place(const dlab_raft *c, uint32_t index)
+/* Slots in the arrays of indexes and terms. In a simulation their lengths are constants, which saves a
+ * division. */
+static uint32_t index_slot(const dlab_raft *c, uint32_t index)
 {
     return __builtin_expect(c->remembered == 0, 1) ? index % INDEXES : index % c->remembered;
 }
-static uint32_t term_place(const dlab_raft *c, uint32_t term)
+static uint32_t term_slot(const dlab_raft *c, uint32_t term)
 {
     return __builtin_expect(c->remembered == 0, 1) ? term % TERMS : term % c->remembered;
 }
 static committed *committed_at(const dlab_raft *c, ghost *g, uint32_t index)
 {
-    return (committed *)(void *)(g + 1) + index_place(c, index);
+    return (committed *)(void *)(g + 1) + index_slot(c, index);
 }
-static check_led *led_in(const dlab_raft *c, ghost *g, uint32_t term)
+static term_leader *led_in(const dlab_raft *c, ghost *g, uint32_t term)
 {
-    return (check_led *)(void *)committed_at(c, g, 0) + 2 * indexes(c) + term_place(c, term);
+    return (term_leader *)(void *)committed_at(c, g, 0) + 2 * indexes(c) + term_slot(c, term);
 }
 static executed *executed_for(const dlab_raft *c, ghost *g, uint32_t client)
 {
@@ -62,7 +64,7 @@ static executed *executed_for(const dlab_raft *c, ghost *g, uint32_t client)
 
 size_t dlab_raft_ghost_bytes(const dlab_raft *c)
 {
-    return sizeof(ghost) + indexes(c) * sizeof(committed) + terms(c) * sizeof(check_led) +
+    return sizeof(ghost) + indexes(c) * sizeof(committed) + terms(c) * sizeof(term_leader) +
            c->clients.clients * sizeof(executed);
 }
 
@@ -72,29 +74,30 @@ void dlab_raft_observe(const dlab_core *core, void *memory, uint32_t node, const
     const dlab_raft *c = core->config;
     ghost *g = memory;
     if (o->kind != DLAB_APPLY || node >= c->servers) return;
-    const uint32_t client = (uint32_t)(o->message.b >> 32) - c->servers, sequence = (uint32_t)o->message.b;
+    const uint32_t client = dlab_raft_applied_client(&o->message) - c->servers;
+    const uint32_t sequence = dlab_raft_applied_sequence(&o->message);
     if (client >= c->clients.clients) return;
     executed *e = executed_for(c, g, client);
     if (sequence < e->sequence) return;
-    if (sequence == e->sequence && o->message.a != e->index) g->twice++;
-    *e = (executed){ sequence, o->message.a };
+    if (sequence == e->sequence && dlab_raft_applied_index(&o->message) != e->index) g->twice++;
+    *e = (executed){ sequence, dlab_raft_applied_index(&o->message) };
 }
 
-/* Server i is called to[i] from now on. */
+/* Renumber the servers for symmetry reduction: server i becomes to[i]. */
 void dlab_raft_rename_ghost(const dlab_core *core, void *memory, const uint16_t *to)
 {
     const dlab_raft *c = core->config;
     ghost *g = memory;
-    seen servers[DLAB_RAFT_SERVERS_MAX];
+    server_summary servers[DLAB_RAFT_SERVERS_MAX];
     memcpy(servers, g->servers, sizeof servers);
     for (uint32_t i = 0; i < c->servers; i++) g->servers[to[i]] = servers[i];
     for (uint32_t term = 0; term < terms(c); term++) {
-        check_led *l = led_in(c, g, term);
+        term_leader *l = led_in(c, g, term);
         if (l->term != 0) l->leader = to[l->leader];
     }
 }
 
-/* A server's state for reading: what reads the log takes it. */
+/* A step context without input and outputs, for the functions that read a server's log. */
 static raft reader(const dlab_core *core, const dlab_view *view, uint32_t node)
 {
     const dlab_raft *c = core->config;
@@ -132,8 +135,8 @@ static inline bool logs_match(const raft *a, const raft *b)
 }
 
 /* "If a log entry is committed in a given term, then that entry will be present in the logs of the leaders
- * for all higher-numbered terms." A candidate that slept over a later leader's term may count its votes when
- * it wakes; what was committed in that later term it need not know. */
+ * for all higher-numbered terms." A candidate that was paused during a later term may still win its own
+ * term when it resumes. It need not have the entries committed in that later term. */
 static bool is_complete(ghost *g, const raft *r)
 {
     uint32_t index = g->commit;
@@ -144,13 +147,13 @@ static bool is_complete(ghost *g, const raft *r)
     return holds(r, index) ? raft_chain_at(r, index) == was->chain : r->live->last >= index;
 }
 
-static inline int check_leader(ghost *g, const raft *r, const seen *before)
+static inline int check_leader(ghost *g, const raft *r, const server_summary *before)
 {
     const uint32_t term = r->hard->term;
-    check_led *known = led_in(r->c, g, term);
+    term_leader *known = led_in(r->c, g, term);
     const bool new = known->term != term;
     if (!new && known->leader != r->me) return DLAB_RAFT_BROKEN_ELECTION_SAFETY;
-    *known = (check_led){ term, r->me };
+    *known = (term_leader){ term, r->me };
     if (!new && before->role == DLAB_RAFT_ROLE_LEADER && before->term == term) {
         if (r->live->last < before->last ||
             (holds(r, before->last) && raft_chain_at(r, before->last) != before->last_chain))
@@ -162,7 +165,7 @@ static inline int check_leader(ghost *g, const raft *r, const seen *before)
 
 /* "If a server has applied a log entry at a given index to its state machine, no other server will ever apply
  * a different log entry for the same index": what is committed is what was committed there before. */
-static int check_commit(ghost *g, const raft *r, const seen *before)
+static int check_commit(ghost *g, const raft *r, const server_summary *before)
 {
     const dlab_raft_live *v = r->live;
     uint32_t index = before->commit < v->commit ? before->commit + 1 : v->commit;
@@ -177,20 +180,20 @@ static int check_commit(ghost *g, const raft *r, const seen *before)
     return -1;
 }
 
-/* Everything that may be broken has been compared, and nothing it depends on has changed: equal chains at an
- * equal last index are equal logs. Leadership depends on what other servers did, too. */
-static bool is_as_it_was(const raft *r, const seen *was)
+/* Has the server passed its last check and not changed since? Equal chains at an equal last index mean equal
+ * logs. Election safety also depends on other servers, so the caller checks it separately. */
+static bool is_unchanged(const raft *r, const server_summary *was)
 {
     const dlab_raft_live *v = r->live;
     const uint32_t differs = (r->hard->term ^ was->term) | (v->role ^ was->role) | (v->first ^ was->first) |
                              (v->last ^ was->last) | (v->commit ^ was->commit) |
                              (v->snapshot ^ was->snapshot);
-    return differs == 0 && was->fine == 1 && v->applied <= v->commit &&
+    return differs == 0 && was->passed == 1 && v->applied <= v->commit &&
            raft_chain_at(r, v->last) == was->last_chain;
 }
 
 static int check_changes(const dlab_core *core, const dlab_view *view, ghost *g, const raft *r,
-                         const seen *was)
+                         const server_summary *was)
 {
     const dlab_raft *c = core->config;
     const dlab_raft_live *v = r->live;
@@ -212,47 +215,48 @@ static int check_changes(const dlab_core *core, const dlab_view *view, ghost *g,
     return -1;
 }
 
-static __attribute__((noinline)) int check_changed(const dlab_core *core, const dlab_view *view, uint32_t i)
+static __attribute__((noinline)) int check_and_record(const dlab_core *core, const dlab_view *view,
+                                                      uint32_t i)
 {
     const raft r = reader(core, view, i);
     const dlab_raft_live *v = r.live;
     ghost *g = view->ghost;
-    seen *before = &g->servers[i];
-    const seen was = *before;
-    *before = (seen){ .term = r.hard->term,
-                      .role = v->role,
-                      .first = v->first,
-                      .last = v->last,
-                      .commit = v->commit,
-                      .snapshot = v->snapshot,
-                      .last_chain = raft_chain_at(&r, v->last),
-                      .commit_chain = raft_chain_at(&r, v->commit) };
+    server_summary *before = &g->servers[i];
+    const server_summary was = *before;
+    *before = (server_summary){ .term = r.hard->term,
+                                .role = v->role,
+                                .first = v->first,
+                                .last = v->last,
+                                .commit = v->commit,
+                                .snapshot = v->snapshot,
+                                .last_chain = raft_chain_at(&r, v->last),
+                                .commit_chain = raft_chain_at(&r, v->commit) };
     const int broken = check_changes(core, view, g, &r, &was);
-    before->fine = broken < 0;
+    before->passed = broken < 0;
     return broken;
 }
 
-/* A leader that has not changed, of whose term the ghost knows something else. */
+/* Check a leader that has not changed but is not the recorded leader of its term. */
 static __attribute__((noinline)) int check_rival(const dlab_core *core, const dlab_view *view, uint32_t i)
 {
     const raft r = reader(core, view, i);
     ghost *g = view->ghost;
     const int broken = check_leader(g, &r, &g->servers[i]);
-    g->servers[i].fine = broken < 0;
+    g->servers[i].passed = broken < 0;
     return broken;
 }
 
 static inline int check_server(const dlab_core *core, const dlab_view *view, ghost *g, uint32_t i)
 {
     const raft r = reader(core, view, i);
-    seen *before = &g->servers[i];
+    server_summary *before = &g->servers[i];
     if (!view->running[i]) {
-        *before = (seen){ .term = 0 };
+        *before = (server_summary){ .term = 0 };
         return -1;
     }
-    if (!is_as_it_was(&r, before)) return check_changed(core, view, i);
+    if (!is_unchanged(&r, before)) return check_and_record(core, view, i);
     if (r.live->role != DLAB_RAFT_ROLE_LEADER) return -1;
-    const check_led *known = led_in(r.c, g, r.hard->term);
+    const term_leader *known = led_in(r.c, g, r.hard->term);
     return known->term == r.hard->term && known->leader == i ? -1 : check_rival(core, view, i);
 }
 

@@ -22,12 +22,14 @@ void dlab_raft_client_step(const dlab_raft *c, uint32_t node, void *state, const
     }
     if (m->kind != DLAB_RAFT_RESULT) return;
     const raft_command_body *body = m->body;
-    const dlab_client_result result = {
-        .sequence = m->a, .from = m->from, .failed = body->status == DLAB_RAFT_RESULT_FAILED, .value = m->b
-    };
+    const dlab_client_result result = { .sequence = dlab_raft_command_sequence(m),
+                                        .from = m->from,
+                                        .failed = body->status == DLAB_RAFT_RESULT_FAILED,
+                                        .value = dlab_raft_command_value(m) };
     if (body->status == DLAB_RAFT_RESULT_OK || result.failed) {
         dlab_client_reply(&c->clients, state, &result, out);
     } else if (body->status == DLAB_RAFT_RESULT_NOT_LEADER && body->leader != 0) {
-        dlab_client_redirect(&c->clients, c, node, state, m->a, body->leader - 1, out);
+        dlab_client_redirect(&c->clients, c, node, state, dlab_raft_command_sequence(m), body->leader - 1,
+                             out);
     } /* else the timer asks another server */
 }

@@ -35,7 +35,7 @@ uint32_t dlab_raft_idle_role(const raft *r)
 void dlab_raft_become_follower(raft *r, uint32_t term, uint32_t leader)
 {
     dlab_raft_live *v = r->live;
-    const bool idle = raft_leads(r) || r->in->kind == DLAB_ON_START; /* no timeout runs */
+    const bool idle = raft_leads(r) || r->in->kind == DLAB_ON_START; /* no election timer is running */
     if (raft_leads(r)) {
         dlab_remark(r->out, DLAB_RAFT_NOTE_STEPS_DOWN, r->hard->term, 0);
         dlab_cancel_timer(r->out, DLAB_RAFT_TIMER_HEARTBEAT_DUE);
@@ -48,12 +48,12 @@ void dlab_raft_become_follower(raft *r, uint32_t term, uint32_t leader)
     v->leader = leader;
     v->role = dlab_raft_idle_role(r);
     /* "If election timeout elapses without receiving AppendEntries RPC from current leader or granting vote
-     * to candidate: convert to candidate" (figure 2): nothing else begins it anew. Others (etcd) also do so
+     * to candidate: convert to candidate" (figure 2): nothing else restarts the timeout. etcd also does so
      * when the term rises or the election is lost, which spreads the timeouts of rivals. */
     if (idle || leader != 0 || r->p->timeout_restart == DLAB_RAFT_RESTART_NEW_TERM) dlab_raft_arm_election(r);
 }
 
-/* A vote is asked of every voter; a server's own is cast by asking. */
+/* Request a vote from every other voter. The caller has counted the server's own vote. */
 static void ask_votes(raft *r, unsigned kind, uint32_t term, bool transfer)
 {
     dlab_raft_live *v = r->live;
@@ -89,7 +89,7 @@ void dlab_raft_campaign(raft *r, bool transfer)
     dlab_raft_arm_election(r);
     raft_persist(r);
     ask_votes(r, DLAB_RAFT_VOTE_REQUEST, r->hard->term, transfer);
-    /* A majority by itself leads when its vote is durable: its next input. */
+    /* A server that is a majority by itself becomes leader at its next input, when its vote is durable. */
     if (dlab_raft_is_quorum(&v->members, v->votes)) dlab_set_timer(r->out, DLAB_RAFT_TIMER_APPLY_DUE, 0, 0);
 }
 
@@ -105,7 +105,7 @@ void dlab_raft_election_due(raft *r)
 {
     if (raft_leads(r)) return;
     if (!dlab_raft_may_campaign(r)) {
-        r->live->leader = 0; /* a hint that old would send clients in circles */
+        r->live->leader = 0; /* an outdated leader hint would send clients in circles */
         dlab_raft_arm_election(r);
         return;
     }
@@ -146,19 +146,19 @@ void dlab_raft_take_vote_request(raft *r, const dlab_message *m)
 {
     const raft_vote_body *body = m->body;
     const bool pre = m->kind == DLAB_RAFT_PRE_VOTE_REQUEST;
-    const bool fresh = is_up_to_date(r, body->last_term, (uint32_t)m->b);
+    const bool fresh = is_up_to_date(r, body->last_term, dlab_raft_candidate_last(m));
     if (hears_a_leader(r, pre) && !body->transfer) return;
     if (pre) {
-        /* It promises nothing: neither term nor vote changes. */
-        const bool granted = m->a > r->hard->term && fresh;
-        answer_vote(r, m, DLAB_RAFT_PRE_VOTE, granted ? m->a : r->hard->term, granted);
+        /* A pre-vote is not binding: neither the term nor the vote changes. */
+        const bool granted = dlab_raft_message_term(m) > r->hard->term && fresh;
+        answer_vote(r, m, DLAB_RAFT_PRE_VOTE, granted ? dlab_raft_message_term(m) : r->hard->term, granted);
         return;
     }
-    if (m->a > r->hard->term) dlab_raft_become_follower(r, m->a, 0);
+    if (dlab_raft_message_term(m) > r->hard->term) dlab_raft_become_follower(r, dlab_raft_message_term(m), 0);
     /* "If votedFor is null or candidateId, and candidate's log is at least as up-to-date as receiver's log,
      * grant vote" (figure 2). */
     const bool free = r->hard->vote == 0 || r->hard->vote == m->from + 1u;
-    const bool granted = m->a == r->hard->term && free && fresh;
+    const bool granted = dlab_raft_message_term(m) == r->hard->term && free && fresh;
     if (granted) {
         dlab_raft_set_hard(r, r->hard->term, m->from + 1u);
         dlab_raft_arm_election(r);
@@ -166,7 +166,7 @@ void dlab_raft_take_vote_request(raft *r, const dlab_message *m)
     answer_vote(r, m, DLAB_RAFT_VOTE, r->hard->term, granted);
 }
 
-/* Can the votes not cast yet still make a quorum? */
+/* Is the election lost? It is if the voters that have not refused are no quorum. */
 static bool is_lost(const dlab_raft_members *m, uint32_t refusals)
 {
     return !dlab_raft_is_quorum(m, (m->voters | m->outgoing) & ~refusals);
@@ -178,13 +178,13 @@ void dlab_raft_take_vote(raft *r, const dlab_message *m)
     const bool pre = m->kind == DLAB_RAFT_PRE_VOTE;
     const uint32_t wanted = pre ? DLAB_RAFT_ROLE_PRE_CANDIDATE : DLAB_RAFT_ROLE_CANDIDATE;
     const uint32_t term = r->hard->term + (pre ? 1 : 0);
-    if (m->a > r->hard->term && !(pre && m->b != 0)) {
-        dlab_raft_become_follower(r, m->a, 0);
+    if (dlab_raft_message_term(m) > r->hard->term && !(pre && dlab_raft_vote_granted(m))) {
+        dlab_raft_become_follower(r, dlab_raft_message_term(m), 0);
         raft_persist(r);
         return;
     }
-    if (v->role != wanted || (m->b != 0 && m->a != term)) return;
-    if (m->b != 0) v->votes |= raft_bit(m->from);
+    if (v->role != wanted || (dlab_raft_vote_granted(m) && dlab_raft_message_term(m) != term)) return;
+    if (dlab_raft_vote_granted(m)) v->votes |= raft_bit(m->from);
     else v->refusals |= raft_bit(m->from);
     if (dlab_raft_is_quorum(&v->members, v->votes)) {
         if (pre) dlab_raft_campaign(r, false);

@@ -64,7 +64,7 @@ const dlab_field dlab_raft_fields[] = {
     DLAB_FIELD(dlab_raft_params, chunk_bytes, .unit = "byte", .dflt = 1024, .min = 16, .max = 4096, .low = 64,
                .high = 4096, .log_scale = true,
                .doc = "Size of the part of a snapshot that one message holds."),
-    DLAB_GROUP(dlab_raft_params, past, dlab_raft_past_fields, .group = "Logs at the start"),
+    DLAB_GROUP(dlab_raft_params, initial_logs, dlab_raft_initial_logs_fields, .group = "Logs at the start"),
     DLAB_END,
 };
 
@@ -75,7 +75,7 @@ int dlab_raft_params_check(const dlab_raft_params *p, int64_t voters, dlab_error
             err, DLAB_EINVAL,
             "read_mode=lease needs check_quorum=true: servers must refuse to vote while they hear "
             "from a leader");
-    if (dlab_raft_past_check(&p->past, voters, p->log_capacity, err)) return err->code;
+    if (dlab_raft_initial_logs_check(&p->initial_logs, voters, p->log_capacity, err)) return err->code;
     if (p->snapshot_every >= p->log_capacity)
         return dlab_fail(err, DLAB_EINVAL, "snapshot_every = %lld must be below log_capacity = %lld",
                          (long long)p->snapshot_every, (long long)p->log_capacity);

@@ -5,7 +5,7 @@
 #include <distlab/model.h>
 #include <distlab/trace.h>
 
-#include "components/raft/past.h"
+#include "components/raft/initial_logs.h"
 
 #define DLAB_RAFT_READ_MODES(X)                \
     X(DLAB_RAFT_READ_LOG_MODE, "log")          \
@@ -22,7 +22,7 @@ enum { DLAB_RAFT_STORAGES(DLAB_CODE) };
 
 enum { DLAB_RAFT_WINDOW_MAX = 64, DLAB_RAFT_BATCH_MAX = 1024, DLAB_RAFT_LOG_MAX = 1 << 17 };
 
-/* What each of them means stands in the table. */
+/* dlab_raft_fields documents each member. */
 typedef struct dlab_raft_params {
     int32_t read_mode;
     bool reads_anywhere, pre_vote, check_quorum, forward;
@@ -30,12 +30,12 @@ typedef struct dlab_raft_params {
     int32_t timeout_restart, log_backtrack, storage;
     int64_t batch, pipeline, log_capacity, snapshot_every;
     double batch_bytes, pipeline_bytes, uncommitted_bytes, command_bytes, chunk_bytes;
-    dlab_raft_past past;
+    dlab_raft_initial_logs initial_logs;
 } dlab_raft_params;
 
 extern const dlab_field dlab_raft_fields[];
 
-/* Rules across parameters, for a cluster of `voters` servers: for the check() of a model. */
+/* Check the rules that involve several parameters, for a cluster of `voters` servers. */
 int dlab_raft_params_check(const dlab_raft_params *p, int64_t voters, dlab_error *err);
 
 #endif

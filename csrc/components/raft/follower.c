@@ -6,19 +6,20 @@ void dlab_raft_acknowledge(raft *r, uint32_t to, uint32_t match)
     dlab_send(r->out, to, DLAB_RAFT_APPENDED, r->hard->term, match, NULL, 0);
 }
 
-/* A message from whoever leads this term. False: it comes from an older term; its sender is told. */
+/* Accept the sender as the leader of its term. If that term is outdated, refuse the message and return
+ * false. */
 static bool accept_leader(raft *r, const dlab_message *m)
 {
     dlab_raft_live *v = r->live;
     /* "Reply false if term < currentTerm" (figure 2). */
-    if (m->a < r->hard->term && !raft_has_bug(r, DLAB_RAFT_BUG_STALE_TERM_APPEND)) {
-        const raft_refused_body body = { (uint32_t)m->b, 0 };
+    if (dlab_raft_message_term(m) < r->hard->term && !raft_has_bug(r, DLAB_RAFT_BUG_STALE_TERM_APPEND)) {
+        const raft_refused_body body = { dlab_raft_append_prev(m), 0 };
         dlab_send(r->out, m->from, DLAB_RAFT_REFUSED, r->hard->term, 0, &body, sizeof body);
         return false;
     }
-    if (m->a > r->hard->term || raft_leads(r) || v->leader != m->from + 1u ||
+    if (dlab_raft_message_term(m) > r->hard->term || raft_leads(r) || v->leader != m->from + 1u ||
         v->role == DLAB_RAFT_ROLE_CANDIDATE || v->role == DLAB_RAFT_ROLE_PRE_CANDIDATE)
-        dlab_raft_become_follower(r, m->a, m->from + 1u);
+        dlab_raft_become_follower(r, dlab_raft_message_term(m), m->from + 1u);
     else dlab_raft_arm_election(r);
     v->heard_at = r->in->now;
     return true;
@@ -54,13 +55,14 @@ static void refuse(raft *r, const dlab_message *m, uint32_t prev, uint32_t prev_
 static void take_entries(raft *r, const dlab_raft_entry *entries, uint32_t prev, uint32_t count)
 {
     const dlab_raft_live *v = r->live;
-    if (raft_has_bug(r, DLAB_RAFT_BUG_TRUNCATE_ALWAYS) && prev + 1 > v->snapshot) dlab_raft_cut(r, prev + 1);
+    if (raft_has_bug(r, DLAB_RAFT_BUG_TRUNCATE_ALWAYS) && prev + 1 > v->snapshot)
+        dlab_raft_truncate(r, prev + 1);
     for (uint32_t k = 0; k < count; k++) {
         const uint32_t index = prev + 1 + k;
         if (index <= v->snapshot) continue;
         if (index <= v->last) {
             if (raft_term_at(r, index) == entries[k].term) continue;
-            dlab_raft_cut(r, index);
+            dlab_raft_truncate(r, index);
         }
         if (raft_is_full(r)) return;
         dlab_raft_put(r, &entries[k]);
@@ -72,7 +74,7 @@ void dlab_raft_take_append(raft *r, const dlab_message *m)
     dlab_raft_live *v = r->live;
     const raft_append_body *body = m->body;
     const dlab_raft_entry *entries = (const dlab_raft_entry *)(const void *)(body + 1);
-    const uint32_t prev = (uint32_t)m->b;
+    const uint32_t prev = dlab_raft_append_prev(m);
     if (!accept_leader(r, m)) return;
     if (prev < v->snapshot && prev + body->count < v->snapshot) {
         raft_persist(r);
@@ -96,9 +98,9 @@ void dlab_raft_take_append(raft *r, const dlab_message *m)
         dlab_raft_acknowledge(r, m->from, through < v->stable ? through : v->stable);
 }
 
-/* An asynchronous write of entries has ended. One that was cut meanwhile says nothing about what stands there
- * now (etcd's append-ABA race), and entries of an earlier leader, not compared with this one's log yet, must
- * not be acknowledged to it. */
+/* An asynchronous write of entries has ended. If the log was truncated meanwhile, the write says nothing
+ * about the present entries (etcd's append-ABA race). Entries of an earlier leader that have not been matched
+ * with the current leader's log must not be acknowledged. */
 void dlab_raft_entries_durable(raft *r, uint64_t ticket)
 {
     dlab_raft_live *v = r->live;
@@ -118,7 +120,7 @@ void dlab_raft_take_heartbeat(raft *r, const dlab_message *m)
     memcpy(&round, m->body, sizeof round);
     if (!accept_leader(r, m)) return;
     raft_persist(r);
-    dlab_raft_set_commit(r, (uint32_t)m->b);
+    dlab_raft_set_commit(r, dlab_raft_heartbeat_commit(m));
     dlab_send(r->out, m->from, DLAB_RAFT_ALIVE, r->hard->term, round, NULL, 0);
 }
 
@@ -131,7 +133,7 @@ static void install(raft *r, uint32_t slot, uint32_t from)
     const bool agrees = s->index <= v->last && raft_term_at(r, s->index) == s->term;
     const bool keeps = agrees || (raft_has_bug(r, DLAB_RAFT_BUG_SNAPSHOT_KEEPS_SUFFIX) && s->index < v->last);
     dlab_remark(r->out, DLAB_RAFT_NOTE_INSTALLS, r->hard->term, s->index);
-    /* What is kept must be found behind the snapshot after a restart, what is not must not. */
+    /* Choose the version so that recovery accepts the entries that are kept and rejects the others. */
     s->version = keeps ? raft_at(r, s->index)->version : v->version + 1;
     s->crc = dlab_raft_snapshot_crc(r, slot);
     v->snapshot = s->index;

@@ -5,10 +5,10 @@
 
 #include "components/raft/raft.h"
 
-/* One step of one server: where its state lies, what came in, what goes out. */
+/* The context of one step of one server: pointers into its state, the input and the outputs. */
 typedef struct raft {
     const dlab_raft *c;
-    const dlab_raft_params *p; /* of c */
+    const dlab_raft_params *p; /* &c->p */
     uint32_t me;
     unsigned char *state;
     dlab_raft_hard *hard;
@@ -74,34 +74,35 @@ static inline dlab_raft_snapshot *raft_slot(const raft *r, uint32_t slot)
 {
     return (dlab_raft_snapshot *)(void *)(r->state + r->c->slot_offset[slot]);
 }
-/* 0: not in the log. */
+/* The term of the entry at an index, or 0 if the log does not hold it. */
 static inline uint32_t raft_term_at(const raft *r, uint32_t index)
 {
     const dlab_raft_live *v = r->live;
     if (index == v->snapshot) return v->snapshot == 0 ? 0 : raft_slot(r, v->slot)->term;
     return index < v->first || index > v->last ? 0 : raft_at(r, index)->term;
 }
-/* A hash of the log up to an index: equal chains, equal prefixes. Nothing but invariants reads it. */
+/* A hash of the log up to an index: logs with equal hashes have equal prefixes. Only the invariants and the
+ * search read it. */
 static inline uint64_t raft_chain_at(const raft *r, uint32_t index)
 {
     const dlab_raft_live *v = r->live;
     if (index == v->snapshot) return v->snapshot == 0 ? 0 : raft_slot(r, v->slot)->chain;
     return index < v->first || index > v->last ? 0 : r->chain[index & (r->c->log_slots - 1)];
 }
-/* No room: what is not applied yet must stay. */
+/* The log is full when every slot holds an entry that no snapshot covers. */
 static inline bool raft_is_full(const raft *r)
 {
     return r->live->last + 1 - r->live->snapshot >= r->c->log_slots;
 }
-static inline uint32_t raft_everybody(const raft *r)
+static inline uint32_t raft_all_members(const raft *r)
 {
     const dlab_raft_members *m = &r->live->members;
     return m->voters | m->outgoing | m->learners;
 }
 
 /* log.c: the log and what is durable. */
-void dlab_raft_put(raft *r, const dlab_raft_entry *entry); /* at last + 1 */
-void dlab_raft_cut(raft *r, uint32_t from);                /* entries from here on go */
+void dlab_raft_put(raft *r, const dlab_raft_entry *entry); /* append at index last + 1 */
+void dlab_raft_truncate(raft *r, uint32_t from);           /* remove the entries from this index on */
 void dlab_raft_find_members(raft *r);                      /* the latest in the log, else the snapshot's */
 dlab_raft_members dlab_raft_members_at(const raft *r, uint32_t index, uint32_t *found);
 void dlab_raft_set_hard(raft *r, uint32_t term, uint32_t vote);
@@ -109,17 +110,17 @@ void dlab_raft_persist(raft *r);
 void dlab_raft_recover(raft *r);
 uint32_t dlab_raft_snapshot_crc(const raft *r, uint32_t slot);
 
-/* past.c: entries that a server brings along when it starts for the first time. */
-void dlab_raft_bring(raft *r);
+/* initial_logs.c: write the entries that a server has when it starts for the first time. */
+void dlab_raft_write_initial_log(raft *r);
 
-/* What is dirty, if anything is; what follows waits for it, unless entries are asynchronous. */
+/* Persist any changed state. Later outputs wait for the write, except for entries in async storage. */
 static inline void raft_persist(raft *r)
 {
     if (r->live->dirty_hard || r->live->dirty_from <= r->live->dirty_to) dlab_raft_persist(r);
 }
 
 /* election.c */
-uint32_t dlab_raft_idle_role(const raft *r); /* of a server that neither leads nor wants to */
+uint32_t dlab_raft_idle_role(const raft *r); /* follower, learner or outsider, by the configuration */
 void dlab_raft_arm_election(raft *r);
 void dlab_raft_become_follower(raft *r, uint32_t term, uint32_t leader);
 void dlab_raft_campaign(raft *r, bool transfer);
@@ -153,7 +154,7 @@ void dlab_raft_entries_durable(raft *r, uint64_t ticket);
 void dlab_raft_acknowledge(raft *r, uint32_t to, uint32_t match);
 void dlab_raft_set_commit(raft *r, uint32_t index);
 
-/* state_machine.c: applying, snapshots of one's own. */
+/* state_machine.c: applying entries and taking snapshots. */
 void dlab_raft_apply(raft *r);
 void dlab_raft_snapshot_durable(raft *r);
 uint64_t dlab_raft_read_register(const raft *r, uint32_t key);
@@ -171,7 +172,7 @@ void dlab_raft_drop_reads(raft *r);
 void dlab_raft_take_request(raft *r, const dlab_message *m);
 void dlab_raft_members_committed(raft *r);
 void dlab_raft_transfer_due(raft *r);
-void dlab_raft_go_on_transfer(raft *r, uint32_t peer);
+void dlab_raft_continue_transfer(raft *r, uint32_t peer);
 
 /* client.c */
 void dlab_raft_client_send(const void *protocol, uint32_t node, const dlab_client *client, dlab_outputs *out);

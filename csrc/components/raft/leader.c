@@ -1,6 +1,8 @@
-/* Raft: replication as the leader sees it. Each peer is probed with one append at a time until it agrees,
- * then fed a window of appends, or a snapshot when what it lacks is gone (etcd-io/raft's progress states). */
+/* Raft: replication as the leader sees it. A peer is probed with one append at a time until its log matches.
+ * Then it gets a window of appends, or a snapshot if the entries that it lacks have been compacted (the
+ * progress states of etcd-io/raft). */
 #include "components/raft/internal.h"
+#include "engine/containers/ring.h"
 
 void dlab_raft_reset_peer(raft *r, uint32_t peer, uint32_t next)
 {
@@ -11,7 +13,7 @@ void dlab_raft_reset_peer(raft *r, uint32_t peer, uint32_t next)
 
 static void window_push(dlab_raft_peer *p, uint32_t last, uint32_t bytes)
 {
-    const uint32_t at = (p->window_first + p->window_count++) % DLAB_RAFT_WINDOW_MAX;
+    const size_t at = dlab_ring_slot(p->window_first, p->window_count++, DLAB_RAFT_WINDOW_MAX);
     p->last[at] = last;
     p->bytes[at] = bytes;
     p->window_bytes += bytes;
@@ -21,7 +23,7 @@ static void window_free(dlab_raft_peer *p, uint32_t match)
 {
     while (p->window_count > 0 && p->last[p->window_first] <= match) {
         p->window_bytes -= p->bytes[p->window_first];
-        p->window_first = (p->window_first + 1) % DLAB_RAFT_WINDOW_MAX;
+        p->window_first = (uint32_t)dlab_ring_slot(p->window_first, 1, DLAB_RAFT_WINDOW_MAX);
         p->window_count--;
     }
 }
@@ -67,7 +69,7 @@ static uint32_t measure_batch(const raft *r, uint32_t next, uint32_t *bytes)
     return count;
 }
 
-/* The entries go straight behind the head of the body. */
+/* Send an append. Its entries are copied directly after the fixed part of the body. */
 static void put_append(raft *r, uint32_t to, uint32_t next, uint32_t count, uint32_t wire)
 {
     dlab_outputs *out = r->out;
@@ -92,7 +94,8 @@ static __attribute__((noinline)) void send_append(raft *r, uint32_t to, bool eve
     dlab_raft_peer *p = &v->peers[to];
     uint32_t wire;
     if (p->state == DLAB_RAFT_SNAPSHOTTING || p->waits) return;
-    /* The entry before must be there too, or its term be the snapshot's: a follower compares it. */
+    /* The follower compares the term of the previous entry. If neither the log nor the snapshot has that
+     * term, send the snapshot. */
     const uint32_t prev = p->next - 1;
     if (prev == 0 ? v->first > 1 : prev < v->first && prev != v->snapshot) {
         if (v->snapshot > 0) send_snapshot(r, to);
@@ -112,15 +115,15 @@ static __attribute__((noinline)) void send_append(raft *r, uint32_t to, bool eve
 
 void dlab_raft_send_append(raft *r, uint32_t to, bool even_empty)
 {
-    /* Else it has, or is on its way to have, all there is. */
+    /* Otherwise the peer has been sent every entry. */
     if (even_empty || r->live->peers[to].next <= r->live->last) send_append(r, to, even_empty);
 }
 
-/* As much as each peer's window takes. */
+/* Send new entries to every peer, as far as its window allows. */
 void dlab_raft_broadcast(raft *r, bool even_empty)
 {
     dlab_raft_live *v = r->live;
-    const uint32_t peers = raft_everybody(r) & (raft_bit(r->c->servers) - 1) & ~raft_bit(r->me);
+    const uint32_t peers = raft_all_members(r) & (raft_bit(r->c->servers) - 1) & ~raft_bit(r->me);
     for (uint32_t rest = peers; rest != 0; rest &= rest - 1) {
         const uint32_t i = (uint32_t)__builtin_ctz(rest);
         dlab_raft_send_append(r, i, even_empty);
@@ -165,19 +168,19 @@ void dlab_raft_publish(raft *r)
 {
     dlab_raft_broadcast(r, false);
     raft_persist(r);
-    /* A leader that is a majority by itself commits only when the entry is durable: its next input. */
+    /* A leader that is a majority by itself commits at its next input, when the entry is durable. */
     if (r->p->storage == DLAB_RAFT_STORAGE_SYNC && dlab_raft_is_quorum(&r->live->members, raft_bit(r->me)))
         dlab_set_timer(r->out, DLAB_RAFT_TIMER_APPLY_DUE, 0, 0);
 }
 
 /* "The leader appends the command to its log as a new entry, then issues AppendEntries RPCs in parallel"
- * (section 5.3); it writes its own disk meanwhile (thesis 10.2.1). False: there is no room. */
+ * (section 5.3); it writes its own disk meanwhile (thesis 10.2.1). Returns false at a size limit. */
 bool dlab_raft_propose(raft *r, const dlab_raft_entry *entry)
 {
     dlab_raft_live *v = r->live;
     dlab_raft_entry e = *entry;
     const bool limited = e.kind != DLAB_RAFT_OP_NOOP && e.kind != DLAB_RAFT_OP_CONFIG;
-    /* Room is left for the no-ops of later leaders: without them nothing could be committed or compacted. */
+    /* Reserve space for the no-ops of later leaders: without them nothing could be committed or compacted. */
     const uint32_t left = r->c->log_slots - (v->last + 1 - v->snapshot);
     if (raft_is_full(r) || (limited && left <= (r->c->log_slots - r->p->snapshot_every) / 2) ||
         (limited && v->uncommitted_bytes > 0 && v->uncommitted_bytes + e.wire > r->p->uncommitted_bytes))
@@ -193,27 +196,28 @@ bool dlab_raft_propose(raft *r, const dlab_raft_entry *entry)
 void dlab_raft_heartbeat(raft *r)
 {
     dlab_raft_live *v = r->live;
-    const uint32_t all = raft_everybody(r);
+    const uint32_t all = raft_all_members(r);
     v->round++;
     v->round_at[v->round % DLAB_RAFT_WINDOW_MAX] = r->in->now;
     for (uint32_t i = 0; i < r->c->servers; i++) {
         const dlab_raft_peer *p = &v->peers[i];
         if (i == r->me || (all & raft_bit(i)) == 0) continue;
-        /* Not more than the peer is known to hold: it may have other entries behind that. */
+        /* Send no commit index above the peer's match index: its later entries may differ from ours. */
         const uint32_t known = p->match < v->commit ? p->match : v->commit;
         const uint32_t commit = raft_has_bug(r, DLAB_RAFT_BUG_HEARTBEAT_COMMIT) ? v->commit : known;
         dlab_send(r->out, i, DLAB_RAFT_HEARTBEAT, r->hard->term, commit, &v->round, sizeof v->round);
     }
 }
 
-/* The largest index that a majority of `set` has in its log, or `least` if that is more. Nothing is sorted,
- * for the order is a coin toss to the processor: while a majority has more, the least that these have
- * counts. */
+/* The largest index that a majority of `set` has stored, or `least` if that is larger. Sorting would cause
+ * mispredicted branches. Instead, while a majority is above `least`, raise it to the smallest match index
+ * above it. */
 static uint32_t majority_match(const raft *r, uint32_t set, uint32_t least)
 {
     if (set == 0) return UINT32_MAX;
     for (;;) {
-        uint32_t gap = UINT32_MAX; /* of those that have more, less 1; that of the others wraps around */
+        /* Smallest match - least - 1; it wraps around for a match that is not above. */
+        uint32_t gap = UINT32_MAX;
         int lead = 0;
         for (uint32_t rest = set; rest != 0; rest &= rest - 1) {
             const uint32_t i = (uint32_t)__builtin_ctz(rest);
@@ -248,17 +252,17 @@ void dlab_raft_take_appended(raft *r, const dlab_message *m)
 {
     dlab_raft_live *v = r->live;
     dlab_raft_peer *p = &v->peers[m->from];
-    const uint32_t match = (uint32_t)m->b;
+    const uint32_t match = dlab_raft_appended_match(m);
     p->active = true;
     if (match > v->last) return;
     const bool update = match > p->match;
-    bool learns = false; /* what was committed while its probe was out */
+    bool learns = false; /* the peer must be told what was committed while it was probed */
     if (update) p->match = match;
     if (p->state == DLAB_RAFT_REPLICATE) {
         window_free(p, match);
     } else if (p->state == DLAB_RAFT_PROBE ? match + 1 >= p->next : match + 1 >= v->first) {
-        /* It agrees; so does one whose snapshot came another way: etcd's "snapshot succeeds through an
-         * append response". */
+        /* The peer's log matches. This also ends a snapshot that has become unnecessary: etcd's "snapshot
+         * succeeds through an append response". */
         p->state = DLAB_RAFT_REPLICATE;
         p->waits = false;
         p->window_count = p->window_bytes = 0;
@@ -271,7 +275,7 @@ void dlab_raft_take_appended(raft *r, const dlab_message *m)
     if (learns && commit == v->commit) dlab_raft_send_append(r, m->from, true);
     for (int k = 0; k < RAFT_BURST_MAX && p->state == DLAB_RAFT_REPLICATE; k++)
         dlab_raft_send_append(r, m->from, false);
-    dlab_raft_go_on_transfer(r, m->from);
+    dlab_raft_continue_transfer(r, m->from);
 }
 
 /* The largest index of the leader's log whose term is not above the follower's hint, or the one before its
@@ -295,7 +299,7 @@ void dlab_raft_take_refused(raft *r, const dlab_message *m)
     if (p->state == DLAB_RAFT_PROBE && body->prev != p->next - 1) return;
     uint32_t next = body->prev;
     if (r->p->log_backtrack == DLAB_RAFT_BACKTRACK_TERM) {
-        const uint32_t after = back_off(r, (uint32_t)m->b, body->hint_term) + 1;
+        const uint32_t after = back_off(r, dlab_raft_refused_hint(m), body->hint_term) + 1;
         if (after < next) next = after;
     }
     if (next < p->match + 1) next = p->match + 1;
@@ -310,7 +314,7 @@ void dlab_raft_take_alive(raft *r, const dlab_message *m)
 {
     dlab_raft_live *v = r->live;
     dlab_raft_peer *p = &v->peers[m->from];
-    const uint32_t round = (uint32_t)m->b;
+    const uint32_t round = dlab_raft_alive_round(m);
     p->active = true;
     if (round > p->round && round <= v->round) {
         p->round = round;
@@ -318,7 +322,7 @@ void dlab_raft_take_alive(raft *r, const dlab_message *m)
     }
     dlab_raft_serve_reads(r);
     if (!raft_leads(r)) return;
-    /* What went out may be lost: a heartbeat answered is a reason to try again. */
+    /* Earlier messages to the peer may have been lost, so retry whenever it answers a heartbeat. */
     if (p->state == DLAB_RAFT_SNAPSHOTTING) {
         if (p->waits) send_snapshot(r, m->from);
         return;
@@ -334,8 +338,8 @@ void dlab_raft_take_stored(raft *r, const dlab_message *m)
 {
     dlab_raft_peer *p = &r->live->peers[m->from];
     p->active = true;
-    if (p->state != DLAB_RAFT_SNAPSHOTTING || m->b < p->sent_offset) return;
-    p->sent_offset = (uint32_t)m->b;
+    if (p->state != DLAB_RAFT_SNAPSHOTTING || dlab_raft_stored_bytes(m) < p->sent_offset) return;
+    p->sent_offset = (uint32_t)dlab_raft_stored_bytes(m);
     if (p->sent_offset < r->c->machine_bytes) {
         send_snapshot(r, m->from);
         return;

@@ -16,7 +16,8 @@ static uint64_t link_chain(uint64_t chain, const dlab_raft_entry *e)
     return hash | 1u;
 }
 
-/* Every entry is summed once at every server, so this is a sum over words rather than a CRC. */
+/* The checksum of an entry. Every server computes it for every entry, so it is a hash of words, which is
+ * faster than a CRC. */
 static uint32_t entry_sum(const dlab_raft_entry *e)
 {
     const uint64_t words[] = {
@@ -55,7 +56,7 @@ void dlab_raft_put(raft *r, const dlab_raft_entry *entry)
     mark_dirty(r, v->last);
 }
 
-void dlab_raft_cut(raft *r, uint32_t from)
+void dlab_raft_truncate(raft *r, uint32_t from)
 {
     dlab_raft_live *v = r->live;
     if (from > v->last) return;
@@ -75,7 +76,7 @@ static void unpack_members(const dlab_raft_entry *e, dlab_raft_members *m)
     m->leaves = (uint32_t)(e->value >> 48 & 1u);
 }
 
-/* Who counts once the log up to `index` does. */
+/* The configuration in effect at `index`. `found` receives the index of the entry or snapshot that set it. */
 dlab_raft_members dlab_raft_members_at(const raft *r, uint32_t index, uint32_t *found)
 {
     const dlab_raft_live *v = r->live;
@@ -112,7 +113,7 @@ void dlab_raft_set_hard(raft *r, uint32_t term, uint32_t vote)
     r->live->dirty_hard = !raft_has_bug(r, DLAB_RAFT_BUG_VOTE_NOT_PERSISTED);
 }
 
-/* A stretch of the ring is one write, or two where it wraps. */
+/* Write a range of entries: one write, or two if the range wraps around the ring. */
 static void persist_entries(raft *r, uint32_t from, uint32_t to)
 {
     const uint32_t mask = r->c->log_slots - 1, size = sizeof(dlab_raft_entry);
@@ -150,7 +151,7 @@ uint32_t dlab_raft_snapshot_crc(const raft *r, uint32_t slot)
     return dlab_crc32c(&head, sizeof head) | 1u;
 }
 
-/* Follow the ring from the snapshot on while entries are whole and of one log. */
+/* Recover the entries after the snapshot, up to the first one that is torn or left over from a truncation. */
 static void recover_log(raft *r)
 {
     dlab_raft_live *v = r->live;

@@ -4,7 +4,7 @@
 
 #include "components/raft/internal.h"
 
-/* A server that is down as it would start from its disk, in a copy. */
+/* The state that a crashed server would recover from its disk, built in `copy`. */
 static raft recovered(const raft *down, unsigned char *copy)
 {
     raft r = raft_open(down->c, down->me, memcpy(copy, down->state, down->c->state_bytes), NULL, NULL);
@@ -17,7 +17,7 @@ static uint64_t log_end(const raft *r)
     return (uint64_t)raft_term_at(r, r->live->last) << 32 | r->live->last;
 }
 
-static bool lost_holds(const raft *r, uint32_t client, uint32_t sequence)
+static bool holds_command(const raft *r, uint32_t client, uint32_t sequence)
 {
     if (dlab_raft_session_of(r->c, r->state, client)->sequence >= sequence) return true;
     for (uint32_t i = r->live->last; i > r->live->applied; i--)
@@ -42,6 +42,6 @@ int dlab_raft_count_lost(const dlab_raft *c, const dlab_world *w, const uint32_t
         best = r;
     }
     *lost = 0;
-    for (uint32_t k = 0; k < c->clients.clients; k++) *lost += !lost_holds(&best, k, acknowledged[k]);
+    for (uint32_t k = 0; k < c->clients.clients; k++) *lost += !holds_command(&best, k, acknowledged[k]);
     return DLAB_OK;
 }

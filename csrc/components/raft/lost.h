@@ -5,7 +5,8 @@
 
 #include "components/raft/raft.h"
 
-/* Count the clients whose last acknowledged write is gone. acknowledged: its sequence number, by client. */
+/* Count the clients whose last acknowledged write is lost. `acknowledged` holds the sequence number of that
+ * write for each client. */
 int dlab_raft_count_lost(const dlab_raft *c, const dlab_world *w, const uint32_t *acknowledged,
                          int64_t *lost);
 

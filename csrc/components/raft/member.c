@@ -5,7 +5,7 @@
 
 _Static_assert(DLAB_RAFT_SERVERS_MAX <= 16, "a set of servers has 16 bits");
 
-/* How many; in line, since many processors that this is compiled for have no instruction for it. */
+/* The population count, written out because many target processors have no instruction for it. */
 static uint32_t size_of(uint32_t set)
 {
     const uint32_t pairs = set - (set >> 1 & 0x5555u), fours = (pairs & 0x3333u) + (pairs >> 2 & 0x3333u);
@@ -31,10 +31,10 @@ static bool propose_members(raft *r, const dlab_raft_members *m)
                                 .client = DLAB_NO_NODE,
                                 .kind = DLAB_RAFT_OP_CONFIG,
                                 .wire = 64 };
-    const uint32_t before = raft_everybody(r);
+    const uint32_t before = raft_all_members(r);
     if (!dlab_raft_propose(r, &e)) return false;
     dlab_remark(r->out, DLAB_RAFT_NOTE_CHANGES, m->voters, v->last);
-    const uint32_t joined = raft_everybody(r) & ~before;
+    const uint32_t joined = raft_all_members(r) & ~before;
     for (uint32_t i = 0; i < r->c->servers; i++) {
         if ((joined & raft_bit(i)) == 0) continue;
         dlab_raft_reset_peer(r, i, v->last + 1);
@@ -56,7 +56,8 @@ static bool may_change(const raft *r)
     return latest <= v->commit && v->commit >= v->term_start && v->members.outgoing == 0;
 }
 
-static bool changed(const raft *r, unsigned ask, uint32_t what, dlab_raft_members *m)
+/* Apply a request to the configuration `m`. Returns true if the result differs and has a voter. */
+static bool apply_change(const raft *r, unsigned ask, uint32_t what, dlab_raft_members *m)
 {
     const uint32_t bit = what < r->c->servers ? raft_bit(what) : 0;
     switch (ask) {
@@ -89,13 +90,13 @@ static void begin_transfer(raft *r, uint32_t to)
     v->transfer = to + 1;
     dlab_set_timer(r->out, DLAB_RAFT_TIMER_TRANSFER_DUE, r->c->election_timeout_ns,
                    r->c->election_timeout_ns);
-    dlab_raft_go_on_transfer(r, to);
+    dlab_raft_continue_transfer(r, to);
     dlab_raft_send_append(r, to, true);
 }
 
 /* "The prior leader sends a TimeoutNow request to the target server" once the target's log is complete; it
  * takes no new requests meanwhile (thesis 3.10). */
-void dlab_raft_go_on_transfer(raft *r, uint32_t peer)
+void dlab_raft_continue_transfer(raft *r, uint32_t peer)
 {
     dlab_raft_live *v = r->live;
     if (v->transfer != peer + 1 || v->peers[peer].match != v->last) return;
@@ -107,10 +108,10 @@ void dlab_raft_go_on_transfer(raft *r, uint32_t peer)
  * transfer and resumes accepting client requests" (thesis 3.10). */
 void dlab_raft_transfer_due(raft *r) { r->live->transfer = 0; }
 
-/* Outside the protocol, for a cluster that has lost its quorum for good (force-new-cluster of etcd, the
- * peers.json of Consul): this server alone writes a configuration behind its log, in a term of its own.
- * Whatever its log holds will be committed. What it lacks is lost, and if the old quorum is alive after all,
- * there are two clusters. */
+/* Force a new cluster after a permanent loss of quorum (force-new-cluster of etcd, peers.json of Consul).
+ * This is outside the protocol: the server appends a configuration by itself, in a new term. All entries in
+ * its log will be committed, and those that it lacks are lost. If the old quorum is still alive, there are
+ * two clusters. */
 static void force_cluster(raft *r, uint32_t voters)
 {
     const uint32_t term = r->hard->term + 1;
@@ -130,8 +131,8 @@ void dlab_raft_take_request(raft *r, const dlab_message *m)
 {
     dlab_raft_members members = r->live->members;
     switch (m->kind) {
-    case DLAB_RAFT_ASK_TRANSFER: begin_transfer(r, m->a); return;
-    case DLAB_RAFT_ASK_FORCE: force_cluster(r, m->a); return;
+    case DLAB_RAFT_ASK_TRANSFER: begin_transfer(r, dlab_raft_request_operand(m)); return;
+    case DLAB_RAFT_ASK_FORCE: force_cluster(r, dlab_raft_request_operand(m)); return;
     case DLAB_RAFT_ASK_FORGET_LEADER:
         if (!raft_leads(r)) r->live->leader = 0;
         return;
@@ -147,7 +148,8 @@ void dlab_raft_take_request(raft *r, const dlab_message *m)
             (void)propose_members(r, &members);
         return;
     default:
-        if (raft_leads(r) && may_change(r) && changed(r, m->kind, m->a, &members))
+        if (raft_leads(r) && may_change(r) &&
+            apply_change(r, m->kind, dlab_raft_request_operand(m), &members))
             (void)propose_members(r, &members);
     }
 }

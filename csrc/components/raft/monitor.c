@@ -63,7 +63,7 @@ static void note_of_server(dlab_raft_monitor *x, uint32_t node, const dlab_messa
     if (x->over) return;
     x->m->back_offs += note->kind == DLAB_RAFT_NOTE_BACKS_OFF;
     if (note->kind == DLAB_RAFT_NOTE_TRUNCATES)
-        x->m->divergent_entries += x->last[node] + 1 - (uint32_t)note->b;
+        x->m->divergent_entries += x->last[node] + 1 - dlab_raft_truncated_from(note);
 }
 
 int dlab_raft_monitor_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
@@ -127,8 +127,8 @@ static void note_same_leader(dlab_raft_monitor *x, const dlab_world *w)
     note_commits(x, w, false);
 }
 
-/* Who leads the highest term. */
-static __attribute__((noinline)) void look_at_all(dlab_raft_monitor *x, const dlab_world *w)
+/* Scan all servers for the leader with the highest term, and record any change. */
+static __attribute__((noinline)) void scan_servers(dlab_raft_monitor *x, const dlab_world *w)
 {
     const dlab_raft *c = x->raft;
     uint32_t leader = 0, term = 0, leading = 0;
@@ -145,7 +145,7 @@ static __attribute__((noinline)) void look_at_all(dlab_raft_monitor *x, const dl
     }
     const int64_t now = dlab_world_now(w);
     note_rivals(x, now, leading);
-    dlab_raft_outage_look(&x->outage, w);
+    dlab_raft_outage_scan(&x->outage, w);
     x->settled = false;
     if (leader == x->leader && term == x->leader_term) {
         if (leader != 0) note_same_leader(x, w);
@@ -160,15 +160,15 @@ static __attribute__((noinline)) void look_at_all(dlab_raft_monitor *x, const dl
     if (leader != 0) note_commits(x, w, true);
 }
 
-/* An event changes one node, and seldom who leads. */
+/* Most events change one node and no leadership, so the full scan is usually skipped. */
 void dlab_raft_monitor_leader(dlab_raft_monitor *x, dlab_world *w)
 {
     const uint32_t i = w->actor;
     if (!x->settled || i == DLAB_NO_NODE) {
-        look_at_all(x, w);
+        scan_servers(x, w);
         return;
     }
-    dlab_raft_outage_glance(&x->outage, w, i);
+    dlab_raft_outage_update(&x->outage, w, i);
     if (i >= x->raft->servers) return;
     const void *state = dlab_world_state(w, i);
     const dlab_raft_live *v = dlab_raft_live_of(x->raft, state);
@@ -178,7 +178,7 @@ void dlab_raft_monitor_leader(dlab_raft_monitor *x, dlab_world *w)
     if (leads && led && w->nodes[i].status == DLAB_NODE_UP &&
         dlab_raft_hard_of(state)->term == x->leader_term)
         note_same_leader(x, w);
-    else look_at_all(x, w);
+    else scan_servers(x, w);
 }
 
 uint32_t dlab_raft_commit(const dlab_raft *c, const dlab_world *w)

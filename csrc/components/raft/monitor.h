@@ -1,5 +1,5 @@
-/* What a run of Raft is measured by, besides what its clients tell (distlab/client_watch.h): elections,
- * downtime, commits, logs that are mended, reads that are stale, writes that are lost. */
+/* The measurements of a Raft run beyond those of its clients (distlab/client_watch.h): elections, downtime,
+ * commits, log repair, stale reads and lost writes. */
 #ifndef DISTLAB_RAFT_MONITOR_H
 #define DISTLAB_RAFT_MONITOR_H
 #include <distlab/world.h>
@@ -20,19 +20,20 @@ typedef struct dlab_raft_monitor {
     const dlab_raft *raft;
     dlab_ctx *ctx;
     int64_t from;           /* measure from this time on: ns */
-    uint32_t *acknowledged; /* of each client: sequence of its last write or cas that was answered */
+    uint32_t *acknowledged; /* by client: sequence number of its last answered write or cas */
     dlab_raft_versions versions;
-    int64_t *put_at;                      /* ring: when the leader put each entry into its log */
-    uint32_t put, committed;              /* last entries of its that were looked at */
-    uint32_t last[DLAB_RAFT_SERVERS_MAX]; /* where each log ended after the event before */
+    int64_t *put_at;                      /* by slot of the log: when the leader appended the entry */
+    uint32_t put, committed;              /* the leader's last index and commit index, as last seen */
+    uint32_t last[DLAB_RAFT_SERVERS_MAX]; /* each server's last index after the previous event */
     dlab_raft_metrics *m;
     uint32_t leader, leader_term; /* node + 1 */
-    int64_t led_since, repaired;  /* ns; repaired: how long it took, -1: not yet */
-    int64_t rivals_since;         /* ns; -1: at most one server leads */
+    int64_t led_since, repaired;  /* ns; `repaired` is the duration of log repair, or -1 until it ends */
+    int64_t rivals_since;         /* since when several servers lead, in ns; -1: at most one does */
     dlab_raft_outage outage;
-    bool over;    /* measurement has ended */
-    bool ended;   /* `lost` is counted */
-    bool settled; /* the last look found no news and no rivals; whoever strikes between events clears it */
+    bool over;  /* measurement has ended */
+    bool ended; /* `lost` is counted */
+    /* The last full scan found one unchanged leader or none; clear it after a fault between events. */
+    bool settled;
 } dlab_raft_monitor;
 
 int dlab_raft_monitor_open(dlab_raft_monitor *monitor, const dlab_raft *raft, dlab_raft_metrics *m,
@@ -48,7 +49,7 @@ uint32_t dlab_raft_commit(const dlab_raft *raft, const dlab_world *w);
 /* Measurement ends; all metrics but `lost`, `downtime` and `repair_time` are complete. */
 void dlab_raft_monitor_stop(dlab_raft_monitor *monitor, const dlab_world *w, int64_t now);
 
-/* The run that the user has asked for is over: count what is lost. Later calls do nothing. */
+/* Count the lost writes at the end of the requested run. Later calls do nothing. */
 int dlab_raft_monitor_end(dlab_raft_monitor *monitor, const dlab_world *w);
 
 #endif

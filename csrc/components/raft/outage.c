@@ -3,7 +3,7 @@
 
 #include "engine/sim/reach.h"
 
-/* A first election that takes more of the longest timeouts than this is an outage. */
+/* A first election that takes longer than this many maximal election timeouts counts as an outage. */
 enum { START_UP_ROUNDS = 4 };
 
 static const dlab_raft_live *live_of(const dlab_raft_outage *x, const dlab_world *w, uint32_t server)
@@ -30,7 +30,8 @@ static int64_t measured(const dlab_raft_outage *x, int64_t since, int64_t now)
     return end > begin ? end - begin : 0;
 }
 
-/* A wait for a commit is an outage if it takes longer than any election timeout, or is in vain. */
+/* A wait for a commit counts as an outage if it exceeds the longest election timeout, or if the leader stops
+ * serving before it commits (`in_vain`). */
 static void end_wait(dlab_raft_outage *x, int64_t now, bool in_vain)
 {
     if (x->waits && (in_vain || now - x->waits_since > x->raft->election_timeout_max_ns))
@@ -60,20 +61,20 @@ static void end_outage(dlab_raft_outage *x, const dlab_world *w)
     x->started = true;
 }
 
-void dlab_raft_outage_look(dlab_raft_outage *x, const dlab_world *w)
+void dlab_raft_outage_scan(dlab_raft_outage *x, const dlab_world *w)
 {
     const int64_t now = dlab_world_now(w);
     uint32_t server = 0;
-    bool dark = true;
+    bool all_down = true;
     x->blocks = w->net.blocks;
     for (uint32_t i = 0; i < x->raft->servers; i++) {
         x->terms[i] = dlab_raft_hard_of(dlab_world_state(w, i))->term;
         x->status[i] = w->nodes[i].status;
-        dark = dark && x->status[i] != DLAB_NODE_UP;
+        all_down = all_down && x->status[i] != DLAB_NODE_UP;
     }
-    if (x->dark) x->all_stopped += measured(x, x->dark_since, now);
-    x->dark = dark;
-    x->dark_since = now;
+    if (x->all_down) x->all_stopped += measured(x, x->all_down_since, now);
+    x->all_down = all_down;
+    x->all_down_since = now;
 
     for (uint32_t i = 0; i < x->raft->servers; i++)
         if (serves(x, w, i) && (server == 0 || x->terms[i] > x->terms[server - 1])) server = i + 1;
@@ -88,7 +89,7 @@ void dlab_raft_outage_look(dlab_raft_outage *x, const dlab_world *w)
     follow_commits(x, live_of(x, w, server - 1), now);
 }
 
-void dlab_raft_outage_glance(dlab_raft_outage *x, const dlab_world *w, uint32_t node)
+void dlab_raft_outage_update(dlab_raft_outage *x, const dlab_world *w, uint32_t node)
 {
     const dlab_net *net = &w->net;
     bool changed = net->blocks != x->blocks || dlab_net_has_losses(net);
@@ -101,13 +102,13 @@ void dlab_raft_outage_glance(dlab_raft_outage *x, const dlab_world *w, uint32_t 
             if (!changed) follow_commits(x, v, dlab_world_now(w));
         }
     }
-    if (changed) dlab_raft_outage_look(x, w);
+    if (changed) dlab_raft_outage_scan(x, w);
 }
 
 void dlab_raft_outage_stop(dlab_raft_outage *x, int64_t now)
 {
     end_wait(x, now, false);
     if (x->server == 0) x->unserved += measured(x, x->since, now);
-    if (x->dark) x->all_stopped += measured(x, x->dark_since, now);
+    if (x->all_down) x->all_stopped += measured(x, x->all_down_since, now);
     x->until = now;
 }

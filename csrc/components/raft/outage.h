@@ -16,30 +16,31 @@ typedef struct dlab_raft_outage {
     dlab_histogram *downtime;
     int64_t from, until; /* the measured time */
 
-    uint32_t server;     /* the leader that serves + 1; 0: none */
-    bool started;        /* one has served */
-    int64_t since;       /* when the last one ceased to */
-    int64_t waits_since; /* since then that leader has had entries to commit and committed none */
-    bool waits;          /* it has such entries */
-    uint32_t commit;     /* its commit index */
-    bool dark;           /* no server runs */
-    int64_t dark_since;
-    int64_t unserved, stalled, all_stopped; /* totals: without a leader, waiting for one, without a server */
-    int64_t start_up;                       /* the part of `unserved` that an ordinary first election took */
+    uint32_t server;     /* node + 1 of the leader that serves; 0: none */
+    bool started;        /* some leader has served */
+    int64_t since;       /* when `server` last changed */
+    int64_t waits_since; /* since when the leader has had uncommitted entries without committing any */
+    bool waits;          /* the leader has uncommitted entries */
+    uint32_t commit;     /* the leader's commit index */
+    bool all_down;       /* no server runs */
+    int64_t all_down_since;
+    /* Total times without a leader, with stalled commits, with all servers down. */
+    int64_t unserved, stalled, all_stopped;
+    int64_t start_up; /* the part of `unserved` that an ordinary first election took */
 
-    /* What the last look saw. */
+    /* The state of the network and the servers at the last full scan. */
     uint64_t blocks;
     uint32_t terms[DLAB_RAFT_SERVERS_MAX], members_index;
     dlab_node_status status[DLAB_RAFT_SERVERS_MAX];
 } dlab_raft_outage;
 
-/* Look at all servers and links. */
-void dlab_raft_outage_look(dlab_raft_outage *x, const dlab_world *w);
+/* Scan all servers and links to find the leader that serves. */
+void dlab_raft_outage_scan(dlab_raft_outage *x, const dlab_world *w);
 
-/* The same after an event that has changed at most this node, and not who is in the role of leader. */
-void dlab_raft_outage_glance(dlab_raft_outage *x, const dlab_world *w, uint32_t node);
+/* Update after an event that changed at most this node and no leadership. It scans only if necessary. */
+void dlab_raft_outage_update(dlab_raft_outage *x, const dlab_world *w, uint32_t node);
 
-/* Measurement ends, and the totals are complete. `downtime` gets an open outage when that ends. */
+/* End the measurement and complete the totals. An outage in progress is added to `downtime` when it ends. */
 void dlab_raft_outage_stop(dlab_raft_outage *x, int64_t now);
 
 #endif

@@ -4,7 +4,7 @@
  *
  * Servers are nodes 0 .. servers - 1, clients the nodes behind them. A node's state is one block: durable
  * bytes first (term and vote; two snapshot slots; the log as a ring of entries with checksums), volatile
- * ones behind. A write that a crash tore is noticed by its checksum, a left-over of an older log by its
+ * ones after them. A torn write is detected by its checksum, and a leftover of a truncated log by its
  * version.
  *
  * Messages carry checksums of their own: one whose bits flipped on the way is ignored.
@@ -15,14 +15,15 @@
 #ifndef DISTLAB_RAFT_RAFT_H
 #define DISTLAB_RAFT_RAFT_H
 #include <distlab/clients.h>
+#include <distlab/cluster.h>
 
 #include "components/raft/bugs.h"
 #include "components/raft/fields.h"
 
 enum { DLAB_RAFT_SERVERS_MAX = 16 };
-enum { DLAB_RAFT_READS_MAX = 64 }; /* that wait at one server */
+enum { DLAB_RAFT_READS_MAX = 64 }; /* pending reads at one server */
 
-/* X(CODE, name, what a says, what b says) */
+/* X(CODE, name, meaning of payload a, meaning of payload b) */
 #define DLAB_RAFT_MESSAGES(X)                                         \
     X(DLAB_RAFT_PRE_VOTE_REQUEST, "pre-vote request", "term", "last") \
     X(DLAB_RAFT_PRE_VOTE, "pre-vote", "term", "granted")              \
@@ -40,6 +41,23 @@ enum { DLAB_RAFT_READS_MAX = 64 }; /* that wait at one server */
     X(DLAB_RAFT_READ_INDEX, "read index", "term", "index")            \
     X(DLAB_RAFT_COMMAND, "command", "sequence", "value")              \
     X(DLAB_RAFT_RESULT, "result", "sequence", "value")
+
+/* The payloads of messages between servers. Each carries a term. */
+static inline uint32_t dlab_raft_message_term(const dlab_message *m) { return m->a; }
+static inline uint32_t dlab_raft_candidate_last(const dlab_message *m) { return (uint32_t)m->b; }
+static inline bool dlab_raft_vote_granted(const dlab_message *m) { return m->b != 0; }
+static inline uint32_t dlab_raft_append_prev(const dlab_message *m) { return (uint32_t)m->b; }
+static inline uint32_t dlab_raft_appended_match(const dlab_message *m) { return (uint32_t)m->b; }
+static inline uint32_t dlab_raft_refused_hint(const dlab_message *m) { return (uint32_t)m->b; }
+static inline uint32_t dlab_raft_heartbeat_commit(const dlab_message *m) { return (uint32_t)m->b; }
+static inline uint32_t dlab_raft_alive_round(const dlab_message *m) { return (uint32_t)m->b; }
+static inline uint64_t dlab_raft_stored_bytes(const dlab_message *m) { return m->b; }
+static inline uint32_t dlab_raft_forwarded_sequence(const dlab_message *m) { return (uint32_t)m->b; }
+static inline uint32_t dlab_raft_granted_read_index(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* The payloads of a command and of its result. */
+static inline uint32_t dlab_raft_command_sequence(const dlab_message *m) { return m->a; }
+static inline uint64_t dlab_raft_command_value(const dlab_message *m) { return m->b; }
 #define DLAB_RAFT_TIMERS(X)                         \
     X(DLAB_RAFT_TIMER_ELECTION, "election")         \
     X(DLAB_RAFT_TIMER_HEARTBEAT_DUE, "heartbeat")   \
@@ -56,7 +74,7 @@ enum { DLAB_RAFT_READS_MAX = 64 }; /* that wait at one server */
     X(DLAB_RAFT_ROLE_OUTSIDER, "outsider", "term", "commit")           \
     X(DLAB_RAFT_ROLE_THINKING, "thinking", "term", "commit")           \
     X(DLAB_RAFT_ROLE_WAITING, "waiting", "term", "commit")
-/* What an operator asks of a server, and (read, write, cas) of a client: requests with these kinds. */
+/* The kinds of requests: those of an operator to a server, and read, write and cas for a client. */
 #define DLAB_RAFT_REQUESTS(X)                           \
     X(DLAB_RAFT_ASK_ADD_VOTER, "add voter", "node")     \
     X(DLAB_RAFT_ASK_ADD_LEARNER, "add learner", "node") \
@@ -70,6 +88,13 @@ enum { DLAB_RAFT_READS_MAX = 64 }; /* that wait at one server */
     X(DLAB_RAFT_ASK_APPEND_NOOP, "append no-op")        \
     DLAB_CLIENT_REQUESTS(X, DLAB_RAFT_ASK)              \
     X(DLAB_RAFT_ASK_FORCE, "force new cluster", "voters")
+
+/* The server that a request names, or the set of voters. */
+static inline uint32_t dlab_raft_request_operand(const dlab_message *m) { return m->a; }
+static inline dlab_request dlab_raft_request(uint32_t node, uint32_t kind, uint32_t operand)
+{
+    return (dlab_request){ .node = node, .kind = kind, .a = operand };
+}
 /* Operations of clients, and kinds of entries. */
 #define DLAB_RAFT_OPERATIONS(X)                        \
     X(DLAB_RAFT_OP_NOOP, "no-op", "index", "command")  \
@@ -77,7 +102,16 @@ enum { DLAB_RAFT_READS_MAX = 64 }; /* that wait at one server */
     X(DLAB_RAFT_OP_WRITE, "write", "index", "command") \
     X(DLAB_RAFT_OP_CAS, "cas", "index", "command")     \
     X(DLAB_RAFT_OP_CONFIG, "config", "index", "command")
-/* How a command ends: what RESULT says. */
+
+/* A DLAB_APPLY output carries the entry's index, and the client's node and sequence number as one word. */
+static inline uint64_t dlab_raft_command_id(uint32_t client, uint32_t sequence)
+{
+    return (uint64_t)client << 32 | sequence;
+}
+static inline uint32_t dlab_raft_applied_index(const dlab_message *m) { return m->a; }
+static inline uint32_t dlab_raft_applied_client(const dlab_message *m) { return (uint32_t)(m->b >> 32); }
+static inline uint32_t dlab_raft_applied_sequence(const dlab_message *m) { return (uint32_t)m->b; }
+/* The status in a result message. */
 #define DLAB_RAFT_RESULTS(X)                     \
     X(DLAB_RAFT_RESULT_OK, "ok")                 \
     X(DLAB_RAFT_RESULT_FAILED, "failed")         \
@@ -96,7 +130,7 @@ enum { DLAB_RAFT_READS_MAX = 64 }; /* that wait at one server */
     X(DLAB_RAFT_BROKEN_EXACTLY_ONCE, "a command is executed once")     \
     X(DLAB_RAFT_BROKEN_LINEARIZABLE, "linearizable")                   \
     X(DLAB_RAFT_BROKEN_PROGRESS, "progress")
-/* Remarks of the trace. */
+/* Notes in the trace. */
 #define DLAB_RAFT_NOTES(X)                                           \
     DLAB_CLIENT_NOTES(X, DLAB_RAFT_NOTE)                             \
     X(DLAB_RAFT_NOTE_COMMITS, "commits", "term", "index")            \
@@ -106,7 +140,9 @@ enum { DLAB_RAFT_READS_MAX = 64 }; /* that wait at one server */
     X(DLAB_RAFT_NOTE_INSTALLS, "installs snapshot", "term", "index") \
     X(DLAB_RAFT_NOTE_CHANGES, "changes members", "voters", "index")  \
     X(DLAB_RAFT_NOTE_BACKS_OFF, "backs off", "peer", "next")
-/* Behind them, of consensus.raft alone. */
+
+static inline uint32_t dlab_raft_truncated_from(const dlab_message *note) { return (uint32_t)note->b; }
+/* Notes that only consensus.raft uses. They are numbered after the others. */
 #define DLAB_RAFT_PROBE_NOTES(X) X(DLAB_RAFT_NOTE_PROBED, "progress test: the others must go on without it")
 enum { DLAB_RAFT_MESSAGES(DLAB_CODE) DLAB_RAFT_MESSAGE_KINDS };
 enum { DLAB_RAFT_TIMERS(DLAB_CODE) DLAB_RAFT_TIMER_COUNT };
@@ -122,31 +158,31 @@ enum {
 #undef X
 };
 
-/* Who counts. While `outgoing` is not empty the configuration is joint: "agreement ... requires separate
+/* A configuration. While `outgoing` is not empty the configuration is joint: "agreement ... requires separate
  * majorities from both the old and new configurations" (the paper, section 6). */
 typedef struct dlab_raft_members {
     uint32_t voters, outgoing, learners; /* bit i: server i */
     uint32_t leaves;                     /* 1: the leader ends the joint configuration by itself */
 } dlab_raft_members;
 
-/* A command on its way to the leader, its sequence and value in a and b of the message; and its result. */
+/* The body of a command or of its result. The sequence number and the value are the message's payloads. */
 typedef struct dlab_raft_command {
     uint16_t client, key, kind, status; /* status: of a result */
     uint32_t leader;                    /* of a result: node + 1, whom to ask instead */
 } dlab_raft_command;
 
-/* A service that keeps more than registers behind the log. Its state lies behind the sessions of clients
- * (dlab_raft_service_of), is replicated and part of every snapshot. `node` is the state of the server. */
+/* A replicated service with more state than registers. Its state follows the client sessions
+ * (dlab_raft_service_of) and is part of every snapshot. `node` is the state of the server. */
 struct dlab_raft;
 struct dlab_raft_entry;
 typedef struct dlab_raft_service {
     uint32_t bytes; /* of its state */
-    /* Execute a command, its kind above DLAB_RAFT_OP_CONFIG, in the order of the log at every server:
-     * DLAB_RAFT_RESULT_OK or _FAILED, and the value that the session remembers. */
+    /* Execute a command whose kind is above DLAB_RAFT_OP_CONFIG. Every server does so in log order. Returns
+     * DLAB_RAFT_RESULT_OK or _FAILED, and sets the value that the client's session remembers. */
     uint32_t (*execute)(const struct dlab_raft *raft, uint32_t server, void *node,
                         const struct dlab_raft_entry *entry, uint64_t *value, dlab_outputs *out);
-    /* Instead of a message to the client: a command is executed here, a read may be served from here, or
-     * this server cannot take it now (status). */
+    /* Called instead of sending a result to the client: when this server has executed a command, may serve a
+     * read, or refuses the command. The status tells which. */
     void (*answer)(const struct dlab_raft *raft, uint32_t server, void *node, const dlab_raft_command *result,
                    uint32_t sequence, uint64_t value, dlab_outputs *out);
 } dlab_raft_service;
@@ -159,10 +195,10 @@ typedef struct dlab_raft {
     dlab_raft_members members;        /* at the start */
     int32_t bug;                      /* DLAB_RAFT_BUG_* */
     const dlab_raft_service *service; /* NULL: registers */
-    /* Commands that have come while the leader waited for its disk share the next write (etcd). */
+    /* Group commit: commands that arrive while the leader waits for its disk share the next write (etcd). */
     bool shares_writes;
-    uint32_t
-        remembered; /* terms and indexes whose past the invariants know; 0: more than any run looks back */
+    /* How many recent terms and indexes the invariants remember; 0: enough for any simulation. */
+    uint32_t remembered;
     /* From dlab_raft_lay_out: timers, the size of the log's ring, and where things lie in a node's block. */
     int64_t election_timeout_ns, election_timeout_max_ns, heartbeat_interval_ns;
     uint32_t log_slots; /* log_capacity, rounded up to a power of two */
@@ -175,15 +211,15 @@ typedef struct dlab_raft_hard {
     uint32_t crc, unused;
 } dlab_raft_hard;
 
-/* One entry; `version` grows whenever the log is cut, so a left-over behind a cut is never taken for its
- * continuation after a restart. */
+/* A log entry. `version` grows whenever the log is truncated, so that recovery never takes a removed entry
+ * for the continuation of the log. */
 typedef struct dlab_raft_entry {
     uint64_t value; /* of a write; expected << 32 | new of a compare-and-set; members of a change */
     uint32_t term, index, version, sequence;
     uint16_t client, key; /* client: node, or DLAB_NO_NODE */
     uint16_t kind, unused;
-    uint32_t wire;
-    uint32_t sum; /* of all above */
+    uint32_t wire; /* bytes in a message */
+    uint32_t sum;  /* checksum of the members above */
 } dlab_raft_entry;
 
 /* A snapshot slot: this head, then the machine's bytes. */
@@ -215,24 +251,25 @@ typedef struct dlab_raft_live {
     uint32_t role, leader; /* leader: node + 1 */
     bool damaged;          /* its durable term and vote cannot be read: it takes no part */
     uint32_t first, last, commit, applied, stable, version;
-    uint32_t agreed, agreed_term; /* follower: so far its log is the log of that term's leader */
+    uint32_t agreed, agreed_term; /* follower: its log matches that term's leader up to this index */
     uint32_t snapshot, slot;      /* index of the latest snapshot, and the slot it lies in */
     uint32_t saving;              /* index of a snapshot on its way to disk, 0: none */
     dlab_raft_members members;
     uint32_t members_index;
     uint32_t votes, refusals;
-    int64_t heard_at;     /* own clock */
-    int64_t silent_until; /* it grants no vote before, so that no lease ends that it may have granted */
-    uint32_t term_start;  /* first index of the leader's term */
+    int64_t heard_at; /* own clock */
+    /* It grants no vote before this time, since a lease from before its restart may last. */
+    int64_t silent_until;
+    uint32_t term_start; /* first index of the leader's term */
     uint32_t uncommitted_bytes;
     uint32_t transfer; /* node + 1 */
-    bool offered;      /* leadership, in this term */
+    bool offered;      /* it has sent TimeoutNow in this term */
     uint32_t round;    /* of heartbeats */
     int64_t round_at[DLAB_RAFT_WINDOW_MAX];
     uint32_t read_count;
     uint32_t dirty_from, dirty_to; /* entries to be written, dirty_from > dirty_to: none */
     bool dirty_hard;
-    uint32_t incoming_index, incoming_bytes; /* a snapshot that arrives */
+    uint32_t incoming_index, incoming_bytes; /* of the snapshot that is being received */
     uint16_t incoming_from;
     dlab_raft_read reads[DLAB_RAFT_READS_MAX];
     dlab_raft_peer peers[DLAB_RAFT_SERVERS_MAX];
@@ -243,8 +280,9 @@ typedef struct dlab_raft_session {
     uint64_t value;
 } dlab_raft_session;
 
-/* Sizes and offsets; the most outputs and bytes of one step. */
+/* Derive the timers, sizes and offsets of a cluster from its parameters. */
 void dlab_raft_lay_out(dlab_raft *raft);
+/* The protocol as a core, with the limits on the outputs of one step. */
 dlab_core dlab_raft_core(const dlab_raft *raft);
 
 /* Views for models, tests and invariants. */

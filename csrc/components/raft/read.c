@@ -1,7 +1,7 @@
-/* Raft: commands of clients, and the four ways to read. Log: a read is an entry like any other. ReadIndex
- * (thesis 6.4): remember the commit index, make sure by a round of heartbeats that one still leads, wait
- * until it is applied. Lease (thesis 6.4.1): a round answered lately enough will do, given clocks of
- * bounded drift. Local: answer at once, which promises nothing. */
+/* Raft: client commands and the four read modes. Log: a read is an ordinary entry. ReadIndex (thesis 6.4):
+ * the leader records its commit index, confirms its leadership with a round of heartbeats, and waits until
+ * that index is applied. Lease (thesis 6.4.1): a recent round is enough, if clock drift is bounded. Local:
+ * any server answers at once, without any guarantee. */
 #include "components/raft/internal.h"
 
 enum { WAITS_FOR_ROUND = 1, WAITS_FOR_INDEX, WAITS_TO_APPLY }; /* states of a read */
@@ -20,8 +20,7 @@ void dlab_raft_answer(raft *r, uint32_t client, uint32_t sequence, uint32_t stat
 
 void dlab_raft_drop_reads(raft *r) { r->live->read_count = 0; /* their clients will ask again */ }
 
-/* The latest round that a majority has answered, and when on the leader's clock the quorum's oldest answer
- * was asked for. */
+/* Has a quorum answered heartbeats of `round` or later that were sent at or after `asked_after`? */
 static bool quorum_of_round(const raft *r, uint32_t round, int64_t asked_after)
 {
     const dlab_raft_live *v = r->live;
@@ -29,15 +28,14 @@ static bool quorum_of_round(const raft *r, uint32_t round, int64_t asked_after)
     uint32_t set = raft_bit(r->me);
     for (uint32_t i = 0; i < r->c->servers; i++) {
         const dlab_raft_peer *p = &v->peers[i];
-        set |= (uint32_t)((p->round >= least) & (p->acked_at >= asked_after)) << i; /* nothing to guess */
+        set |= (uint32_t)((p->round >= least) & (p->acked_at >= asked_after)) << i; /* without branches */
     }
     return dlab_raft_is_quorum(&v->members, set);
 }
 
 /* A round of heartbeats that a majority acknowledged extends the lease to its start plus the election
- * timeout, less what clocks may drift (after thesis 6.4.1). A server that is told to stand for election asks
- * for votes in spite of any lease, also when the message comes late: once leadership was offered, there is
- * no lease for the rest of the term. */
+ * timeout, less a margin for clock drift (after thesis 6.4.1). A server that receives TimeoutNow, however
+ * late, wins votes despite any lease. So a leader that has sent one has no lease for the rest of its term. */
 static bool holds_lease(const raft *r)
 {
     const double margin = raft_has_bug(r, DLAB_RAFT_BUG_LEASE_WITHOUT_MARGIN) ? 0 : r->p->lease_margin;
@@ -58,7 +56,8 @@ static void answer_read(raft *r, const dlab_raft_read *read)
                      dlab_raft_read_register(r, read->key));
 }
 
-/* A read whose index is known: for the server that asked, or to be answered here once applied. */
+/* Finish a read whose index is confirmed: send the index to the follower that asked, or answer here. Returns
+ * false if the read must wait until the index is applied. */
 static bool settle(raft *r, dlab_raft_read *read)
 {
     if (read->from != r->me) {
@@ -72,7 +71,8 @@ static bool settle(raft *r, dlab_raft_read *read)
     return true;
 }
 
-/* A round is not answered before an earlier one is: `silent` is the earliest that was found not to be. */
+/* Has a quorum answered this round? `silent` caches the earliest round found unanswered; later ones cannot
+ * have been answered either. */
 static inline bool is_answered(const raft *r, uint32_t round, uint32_t *silent)
 {
     if (round >= *silent) return false;
@@ -81,7 +81,7 @@ static inline bool is_answered(const raft *r, uint32_t round, uint32_t *silent)
     return false;
 }
 
-/* Reads that have become possible. */
+/* Answer the pending reads that are ready, and start a round of heartbeats if others need one. */
 void dlab_raft_serve_reads(raft *r)
 {
     dlab_raft_live *v = r->live;
@@ -129,11 +129,12 @@ static void send_elsewhere(raft *r, const dlab_message *m, const raft_command_bo
 {
     const uint32_t leader = r->live->leader;
     if (r->p->forward && leader != 0 && leader != r->me + 1) {
-        dlab_send(r->out, leader - 1, DLAB_RAFT_COMMAND, m->a, m->b, body, sizeof *body)->wire =
-            (uint32_t)r->p->command_bytes + 64;
+        dlab_send(r->out, leader - 1, DLAB_RAFT_COMMAND, dlab_raft_command_sequence(m),
+                  dlab_raft_command_value(m), body, sizeof *body)
+            ->wire = (uint32_t)r->p->command_bytes + 64;
         return;
     }
-    dlab_raft_answer(r, body->client, m->a, DLAB_RAFT_RESULT_NOT_LEADER, 0);
+    dlab_raft_answer(r, body->client, dlab_raft_command_sequence(m), DLAB_RAFT_RESULT_NOT_LEADER, 0);
 }
 
 static void read_at_follower(raft *r, const dlab_message *m, const raft_command_body *body)
@@ -144,33 +145,37 @@ static void read_at_follower(raft *r, const dlab_message *m, const raft_command_
         send_elsewhere(r, m, body);
         return;
     }
-    v->reads[v->read_count++] = (dlab_raft_read){ .sequence = m->a,
+    v->reads[v->read_count++] = (dlab_raft_read){ .sequence = dlab_raft_command_sequence(m),
                                                   .client = body->client,
                                                   .key = body->key,
                                                   .from = (uint16_t)r->me,
                                                   .state = WAITS_FOR_INDEX };
-    dlab_send(r->out, v->leader - 1, DLAB_RAFT_READ_FORWARD, r->hard->term, m->a, body, sizeof *body);
+    dlab_send(r->out, v->leader - 1, DLAB_RAFT_READ_FORWARD, r->hard->term, dlab_raft_command_sequence(m),
+              body, sizeof *body);
 }
 
 static void take_read(raft *r, const dlab_message *m, const raft_command_body *body)
 {
     if (r->p->read_mode == DLAB_RAFT_READ_LOCAL_MODE) {
-        dlab_raft_answer(r, body->client, m->a, DLAB_RAFT_RESULT_OK, dlab_raft_read_register(r, body->key));
+        dlab_raft_answer(r, body->client, dlab_raft_command_sequence(m), DLAB_RAFT_RESULT_OK,
+                         dlab_raft_read_register(r, body->key));
         return;
     }
     if (!raft_leads(r)) {
         read_at_follower(r, m, body);
         return;
     }
-    dlab_raft_read read = {
-        .sequence = m->a, .client = body->client, .key = body->key, .from = (uint16_t)r->me
-    };
-    if (!begin_read(r, &read)) dlab_raft_answer(r, body->client, m->a, DLAB_RAFT_RESULT_BUSY, 0);
+    dlab_raft_read read = { .sequence = dlab_raft_command_sequence(m),
+                            .client = body->client,
+                            .key = body->key,
+                            .from = (uint16_t)r->me };
+    if (!begin_read(r, &read))
+        dlab_raft_answer(r, body->client, dlab_raft_command_sequence(m), DLAB_RAFT_RESULT_BUSY, 0);
 }
 
 void dlab_raft_take_command(raft *r, const dlab_message *m)
 {
-    const raft_command_body *body = m->body;
+    const raft_command_body *body = dlab_raft_command_value(m) ody;
     if (body->kind == DLAB_RAFT_OP_READ && r->p->read_mode != DLAB_RAFT_READ_LOG_MODE) {
         take_read(r, m, body);
         return;
@@ -179,14 +184,14 @@ void dlab_raft_take_command(raft *r, const dlab_message *m)
         send_elsewhere(r, m, body);
         return;
     }
-    const dlab_raft_entry e = { .value = m->b,
-                                .sequence = m->a,
+    const dlab_raft_entry e = { .value = dlab_raft_command_value(m),
+                                .sequence = dlab_raft_command_sequence(m),
                                 .client = body->client,
                                 .key = body->key,
                                 .kind = body->kind,
                                 .wire = (uint32_t)r->p->command_bytes };
     if (r->live->transfer != 0 || !dlab_raft_propose(r, &e))
-        dlab_raft_answer(r, body->client, m->a, DLAB_RAFT_RESULT_BUSY, 0);
+        dlab_raft_answer(r, body->client, dlab_raft_command_sequence(m), DLAB_RAFT_RESULT_BUSY, 0);
 }
 
 /* A follower asks up to which index it must have applied before it may answer a read. */
@@ -194,7 +199,7 @@ void dlab_raft_take_read_forward(raft *r, const dlab_message *m)
 {
     const raft_command_body *body = m->body;
     dlab_raft_read read = {
-        .sequence = (uint32_t)m->b, .client = body->client, .key = body->key, .from = m->from
+        .sequence = dlab_raft_forwarded_sequence(m), .client = body->client, .key = body->key, .from = m->from
     };
     if (raft_leads(r)) (void)begin_read(r, &read);
 }
@@ -208,7 +213,7 @@ void dlab_raft_take_read_index(raft *r, const dlab_message *m)
         if (read->state != WAITS_FOR_INDEX || read->client != body->client ||
             read->sequence != body->sequence)
             continue;
-        read->index = (uint32_t)m->b;
+        read->index = dlab_raft_granted_read_index(m);
         read->state = WAITS_TO_APPLY;
     }
     dlab_raft_serve_reads(r);

@@ -1,11 +1,8 @@
-/* How a search of schedules finds each planted bug of Raft: settings of the search, its scope and the
- * model. The scope leaves room for the schedule that tests/components/raft/scripts/bugs tells and for little
- * else. Bugs that break `progress` are missing: they show only when all faults have ended, which a simulation
- * can wait for.
- *
- * For snapshot_keeps_conflicting_suffix 14 steps are the fewest, says breadth first with two timeouts and a
- * crash. The 11 of tests/components/raft/scripts/bugs begin with logs that leave almost no room, which the
- * model refuses. */
+/* Search settings that find each planted bug of Raft. Each scope allows the schedule in
+ * tests/components/raft/scripts/bugs and little else. Bugs that violate `progress` have no recipe: they show
+ * only after all faults have ended, which takes a simulation. For snapshot_keeps_conflicting_suffix, a
+ * breadth-first search with two timeouts and a crash needs 14 steps. Its script has 11, but starts with
+ * nearly full logs, which the model refuses. */
 #ifndef DISTLAB_RAFT_RECIPES_H
 #define DISTLAB_RAFT_RECIPES_H
 #include <distlab/model.h>

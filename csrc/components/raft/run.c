@@ -88,6 +88,9 @@ const dlab_table dlab_raft_tables[] = {
 enum { EVENT_SAMPLE = DLAB_EVENT_MODEL, EVENT_CHANGE, EVENT_CHURN, EVENT_LEADER_CRASH, EVENT_PROPOSE };
 enum { AWAIT_BEAT, BEAT, CRASH }; /* what a leader that is to crash does next */
 
+static inline size_t event_change_row(const dlab_event *e) { return (size_t)e->a; }
+static inline uint64_t event_crash_phase(const dlab_event *e) { return e->a; }
+
 uint32_t dlab_raft_leader(const dlab_raft_driver *x)
 {
     dlab_view view;
@@ -136,14 +139,15 @@ static int ask_leader(dlab_raft_driver *x, unsigned ask, uint32_t what)
     return dlab_world_request(x->world, leader, dlab_world_now(x->world), 0, ask, what, 0);
 }
 
-/* After heal_time a cluster can show its progress also if clients give up before they find the leader. */
+/* After heal_time, propose no-ops periodically. They show progress even if all clients give up before they
+ * find the leader. */
 static int propose(dlab_raft_driver *x, const dlab_event *e)
 {
     if (ask_leader(x, DLAB_RAFT_ASK_APPEND_NOOP, 0)) return x->ctx->err.code;
     return dlab_world_at(x->world, e->time + x->raft->election_timeout_max_ns, EVENT_PROPOSE, 0, 0, 0);
 }
 
-/* A random change that leaves a voter: somebody out comes in, a learner is promoted, a voter goes. */
+/* Make a random membership change: add an outsider, promote a learner or remove a voter. */
 static int churn(dlab_raft_driver *x, const dlab_event *e)
 {
     const uint32_t leader = dlab_raft_leader(x), node = (uint32_t)dlab_rng_below(&x->rng, x->raft->servers);
@@ -161,13 +165,14 @@ static int churn(dlab_raft_driver *x, const dlab_event *e)
     return ask_leader(x, kind == 0 ? DLAB_RAFT_ASK_ADD_LEARNER : DLAB_RAFT_ASK_ADD_VOTER, node);
 }
 
-/* Those that vote at the start; outsiders come after them. */
+/* The number of initial voters. Outsiders are numbered after them. */
 static uint32_t voters(const dlab_raft_driver *x)
 {
     return (uint32_t)__builtin_popcount(x->raft->members.voters);
 }
 
-/* Follower number k, from the last voter on, loses the appends of the leader, or none any more. */
+/* Start (by = 1) or stop (by = -1) dropping the leader's appends to follower k, counted from the last
+ * voter. */
 static int set_behind(dlab_raft_driver *x, uint32_t k, int by)
 {
     const uint32_t last = voters(x) - 1 - k, follower = last - (last <= x->doomed);
@@ -182,7 +187,7 @@ static int let_catch_up(dlab_raft_driver *x)
     return DLAB_OK;
 }
 
-/* Before anything else has happened, or when the leader has changed. */
+/* Start the crash experiment at `when`, or start it again after a change of leader. */
 static int begin_crash(dlab_raft_driver *x, int64_t when)
 {
     if (let_catch_up(x)) return x->ctx->err.code;
@@ -199,15 +204,15 @@ static int crash_leader(dlab_raft_driver *x, const dlab_event *e)
     const int64_t stale = x->p->stale_followers;
     const uint32_t behind = stale < voters(x) ? (uint32_t)stale : voters(x) - 1;
     if (x->calm) return DLAB_OK;
-    if (leader == DLAB_NO_NODE || (leader != x->doomed && (x->behind > 0 || e->a == CRASH)))
+    if (leader == DLAB_NO_NODE || (leader != x->doomed && (x->behind > 0 || event_crash_phase(e) == CRASH)))
         return begin_crash(x, e->time + x->raft->heartbeat_interval_ns);
     const dlab_node *node = &w->nodes[leader];
     const int64_t beat =
         node->timer_local[DLAB_RAFT_TIMER_HEARTBEAT_DUE] - dlab_clock_mono(&node->clock, e->time);
     x->doomed = leader;
-    if (e->a == AWAIT_BEAT && beat > 0)
+    if (event_crash_phase(e) == AWAIT_BEAT && beat > 0)
         return dlab_world_at(w, e->time + beat + 1, EVENT_LEADER_CRASH, 0, BEAT, 0);
-    if (e->a == CRASH) {
+    if (event_crash_phase(e) == CRASH) {
         x->leader_died = true;
         return dlab_world_crash(w, leader, DLAB_KEEP_SYNCED);
     }
@@ -230,7 +235,7 @@ int dlab_raft_driver_event(void *arg, dlab_world *w, const dlab_event *e)
     case EVENT_PROPOSE: return propose(x, e);
     case EVENT_LEADER_CRASH: return crash_leader(x, e);
     default:
-        change = &x->changes[e->a];
+        change = &x->changes[event_change_row(e)];
         if (change->ask == DLAB_RAFT_ASK_FORCE)
             return dlab_world_request(w, (uint32_t)change->node, e->time, 0, DLAB_RAFT_ASK_FORCE,
                                       change->voters < 0 ? 0 : (uint32_t)change->voters, 0);

@@ -1,10 +1,10 @@
-/* What goes on around a cluster of Raft servers in a run: samples of its state, requests of an operator,
- * random changes of membership, and the paper's experiment with a leader that crashes (section 9.3). */
+/* The driver of a Raft run. It samples the cluster's state, sends an operator's requests, changes the
+ * membership at random, and runs the paper's experiment with a crashing leader (section 9.3). */
 #ifndef DISTLAB_RAFT_RUN_H
 #define DISTLAB_RAFT_RUN_H
 #include "components/raft/monitor.h"
 
-/* One row of the table `changes`: what an operator asks of whoever leads then. */
+/* One row of the table `changes`: an operator's request to the server that leads at that time. */
 typedef struct dlab_raft_change {
     double time;
     int32_t ask;
@@ -23,11 +23,11 @@ typedef struct dlab_raft_server_sample {
     int64_t commit, applied, last, match, next;
 } dlab_raft_server_sample;
 
-/* Output tables: behind those of a trial, the cluster and its servers. */
+/* The output tables `cluster` and `servers` follow those of a trial. */
 enum { DLAB_RAFT_CLUSTER_TABLE = 2, DLAB_RAFT_SERVERS_TABLE };
 extern const dlab_table dlab_raft_tables[];
 
-/* Parameters, as a model holds them: DLAB_GROUP(params, drive, dlab_raft_driver_fields). */
+/* Parameters, as a model holds them: DLAB_GROUP(params, driver, dlab_raft_driver_fields). */
 typedef struct dlab_raft_driver_params {
     double change_rate, leader_crash, sample_interval;
     int64_t stale_followers;
@@ -36,7 +36,7 @@ typedef struct dlab_raft_driver_params {
 } dlab_raft_driver_params;
 extern const dlab_field dlab_raft_driver_fields[];
 
-/* Do the changes name servers that exist? For the check() of a model. */
+/* Check that each forced new cluster names a server that exists. */
 int dlab_raft_driver_check(const dlab_raft_driver_params *p, int64_t servers, const dlab_pool *pool,
                            dlab_error *err);
 
@@ -57,20 +57,23 @@ typedef struct dlab_raft_driver {
     dlab_rng rng;
 } dlab_raft_driver;
 
-/* Hooks of a trial (distlab/trial.h); arg is the drive. begin schedules the first of everything. heal ends
- * all that the driver does: members stay as they are, followers hear the leader again, and one that was
- * crashed as leader_crash says is started. deafen: from now on the leader hears no other server, if the
- * others are a quorum without it. Only check_quorum makes such a leader step down, so without it the others
- * do not hear the leader either. */
+/* The following functions are hooks of a trial (distlab/trial.h); `arg` is the driver. This one schedules the
+ * first event of each kind. */
 int dlab_raft_driver_begin(void *arg, dlab_world *w);
 int dlab_raft_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *output);
 int dlab_raft_driver_event(void *arg, dlab_world *w, const dlab_event *event);
 bool dlab_raft_driver_after(void *arg, dlab_world *w);
 void dlab_raft_driver_measured(void *arg, dlab_world *w, int64_t end);
+/* Stop disturbing the cluster: end membership changes, let stale followers catch up, and restart the server
+ * that leader_crash stopped. */
 int dlab_raft_driver_heal(void *arg, dlab_world *w);
+/* Cut the links from all servers to the leader, if the others are a quorum without it. Only check_quorum
+ * makes such a leader step down, so without it the links from the leader are cut too. */
 int dlab_raft_driver_deafen(void *arg, dlab_world *w);
+/* The highest commit index, as the measure of progress. */
 uint64_t dlab_raft_driver_done(void *arg, const dlab_world *w);
 
+/* The running leader with the highest term, or DLAB_NO_NODE. */
 uint32_t dlab_raft_leader(const dlab_raft_driver *driver);
 
 #endif

@@ -1,4 +1,4 @@
-/* Raft for an explorer (distlab/cluster.h): what may be asked of it, and how its times grow old. */
+/* Raft as a search target (distlab/cluster.h): its requests, its symmetry, and the ageing of stored times. */
 #include <stddef.h>
 #include <stdio.h>
 
@@ -16,7 +16,7 @@ void dlab_raft_age(const dlab_core *core, uint32_t node, void *state, int64_t ns
     for (uint32_t i = 0; i < c->servers; i++) v->peers[i].acked_at = dlab_older(v->peers[i].acked_at, ns);
 }
 
-/* Which server is which: a bit of a set, a number that is 0 for none, and what is kept of each peer. */
+/* Renumber the servers in a set, for symmetry reduction: server i becomes to[i]. */
 static uint32_t rename_set(uint32_t set, const uint16_t *to)
 {
     uint32_t out = 0;
@@ -48,7 +48,7 @@ static void rename_node(const dlab_core *core, uint32_t node, void *state, const
     if (v->incoming_bytes > 0) v->incoming_from = to[v->incoming_from];
 }
 
-/* Without clients no message speaks of a server. */
+/* Symmetry is used only without clients, and then no message body names a server. */
 static void rename_message(const dlab_core *core, dlab_message *message, void *body, const uint16_t *to)
 {
     (void)core;
@@ -57,7 +57,8 @@ static void rename_message(const dlab_core *core, dlab_message *message, void *b
     message->to = to[message->to];
 }
 
-/* Who leads, what the log holds and how much of it is committed; of a client, what it has been told. */
+/* A coarse hash of a node that guides the search: term, role, log and commit index of a server, or the last
+ * answer of a client. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
     const dlab_raft *c = core->config;
@@ -74,7 +75,7 @@ static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
     return dlab_fingerprint56(0, words, sizeof words);
 }
 
-/* An append may bring entries or only say what is committed. */
+/* Describe an append, to show whether it carries entries or only a commit index. */
 static void detail(const dlab_core *core, const dlab_message *message, const void *body, char *text,
                    size_t size)
 {
@@ -90,9 +91,8 @@ static void let_clients_ask(const dlab_raft *c, dlab_raft_search_target *s)
     for (uint32_t client = 0; client < c->clients.clients; client++)
         for (uint32_t server = 0; server < c->servers; server++)
             for (uint32_t kind = 0; kind < 2 && s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX; kind++)
-                s->requests[s->target.request_count++] = (dlab_request){ .node = c->servers + client,
-                                                                         .kind = DLAB_RAFT_ASK_READ + kind,
-                                                                         .a = server };
+                s->requests[s->target.request_count++] =
+                    dlab_raft_request(c->servers + client, DLAB_RAFT_ASK_READ + kind, server);
 }
 
 enum {
@@ -100,8 +100,8 @@ enum {
     OF_VOTERS = 1 << DLAB_RAFT_ASK_REMOVE | 1 << DLAB_RAFT_ASK_TRANSFER
 };
 
-/* An operator asks it of each server; where the request names a node, who begins outside is added and who
- * begins as a voter is removed. */
+/* Allow a request of this kind at every server. If it names a node, additions name the initial outsiders, and
+ * removals and transfers name the initial voters. */
 static void let_operator_ask(const dlab_raft *c, dlab_raft_search_target *s, uint32_t kind)
 {
     const uint32_t bit = UINT32_C(1) << kind, all = raft_bit(c->servers) - 1;
@@ -112,16 +112,16 @@ static void let_operator_ask(const dlab_raft *c, dlab_raft_search_target *s, uin
         for (uint32_t left = nodes; left != 0 && s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX;
              left &= left - 1)
             s->requests[s->target.request_count++] =
-                (dlab_request){ .node = server, .kind = kind, .a = (uint32_t)__builtin_ctz(left) };
+                dlab_raft_request(server, kind, (uint32_t)__builtin_ctz(left));
 }
 
-/* Does nothing tell one server from another? Clients take turns in the order of numbers, changes of members
- * name them, and so may the past. */
+/* Are the servers interchangeable? Not with clients, which try them in numerical order, nor with requests or
+ * initial logs that name a server. */
 static bool is_symmetric(const dlab_raft *c, uint32_t asks)
 {
     return c->clients.clients == 0 && c->members.voters == raft_bit(c->servers) - 1 &&
-           (asks & (OF_OUTSIDERS | OF_VOTERS)) == 0 && c->p.past.divergence == 0 &&
-           c->p.past.rival_entries <= 0 && c->p.storage == DLAB_RAFT_STORAGE_SYNC;
+           (asks & (OF_OUTSIDERS | OF_VOTERS)) == 0 && c->p.initial_logs.divergence == 0 &&
+           c->p.initial_logs.rival_entries <= 0 && c->p.storage == DLAB_RAFT_STORAGE_SYNC;
 }
 
 static const char *requests_text(const dlab_raft *c, uint32_t asks)

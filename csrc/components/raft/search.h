@@ -1,4 +1,4 @@
-/* Raft as the subject of an exploration. */
+/* Raft as the target of a schedule search. */
 #ifndef DISTLAB_RAFT_SEARCH_H
 #define DISTLAB_RAFT_SEARCH_H
 #include <distlab/cluster.h>
@@ -9,8 +9,8 @@
 enum { DLAB_RAFT_ASK_CHANGES = 1 << DLAB_RAFT_ASK_ADD_VOTER | 1 << DLAB_RAFT_ASK_REMOVE };
 
 typedef struct dlab_raft_search_target {
-    /* Set before it is opened: the DLAB_RAFT_ASK_* (as bits) that an operator may ask of each server besides
-     * adding and removing members where there are outsiders. Not: joint changes. */
+    /* Set before opening: a bit for each DLAB_RAFT_ASK_* that an operator may request of any server. Adding
+     * and removing voters is included if there are outsiders. Joint changes are not supported. */
     uint32_t asks;
     dlab_raft raft;
     dlab_core core;
@@ -21,7 +21,7 @@ typedef struct dlab_raft_search_target {
 /* Move the times that a server has stored into the past. */
 void dlab_raft_age(const dlab_core *core, uint32_t node, void *state, int64_t ns);
 
-/* It keeps pointers to itself, so it must not be moved. */
+/* Open a target for this cluster. The target points into itself, so it must not be moved. */
 void dlab_raft_search_target_open(dlab_raft_search_target *s, const dlab_raft *like);
 
 #endif

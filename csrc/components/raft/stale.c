@@ -1,5 +1,4 @@
 /* See stale.h. */
-#include <string.h>
 
 #include "components/raft/stale.h"
 
@@ -12,44 +11,42 @@ int dlab_raft_versions_open(dlab_raft_versions *v, const dlab_raft *config, dlab
     v->current = dlab_alloc(ctx, config->clients.keys, sizeof *v->current);
     v->known = dlab_alloc(ctx, config->clients.keys, sizeof *v->known);
     v->least = dlab_alloc(ctx, clients, sizeof *v->least);
-    v->of = dlab_alloc(ctx, clients, sizeof *v->of);
-    v->capacity = dlab_alloc(ctx, clients, sizeof *v->capacity);
+    v->written = dlab_alloc(ctx, clients, sizeof *v->written);
     return ctx->err.code;
 }
 
-/* Where the version of a value is kept; NULL: of the value registers begin with. */
-static uint32_t *place(dlab_raft_versions *v, uint32_t value, bool makes)
+/* Where the version of a written value is kept. NULL for the initial value, and for an unknown one unless
+ * `create` is set. */
+static uint32_t *version_slot(dlab_raft_versions *v, uint32_t value, bool create)
 {
     const uint32_t client = (value >> DLAB_CLIENT_NUMBER_BITS) - 1, number = value & DLAB_CLIENT_NUMBER_MASK;
     if (value == 0 || client >= v->raft->clients.clients) return NULL;
-    if (number < v->capacity[client]) return &v->of[client][number];
-    if (!makes) return NULL;
-    uint32_t capacity = v->capacity[client] > 0 ? v->capacity[client] : CAPACITY_FIRST;
-    while (capacity <= number) capacity *= 2;
-    uint32_t *wider = dlab_alloc(v->ctx, capacity, sizeof *wider);
-    if (wider == NULL) return NULL;
-    if (v->capacity[client] > 0) memcpy(wider, v->of[client], v->capacity[client] * sizeof *wider);
-    v->of[client] = wider;
-    v->capacity[client] = capacity;
-    return &wider[number];
+    dlab_raft_write_versions *written = &v->written[client];
+    if (number >= written->count && !create) return NULL;
+    while (number >= written->count) {
+        if (dlab_ring_reserve(written, CAPACITY_FIRST, &v->ctx->arena, &v->ctx->err)) return NULL;
+        *dlab_ring_push(written) = 0;
+    }
+    return dlab_ring_at(written, number);
 }
 
 static uint32_t version_of(dlab_raft_versions *v, uint64_t value)
 {
-    const uint32_t *at = place(v, (uint32_t)value, false);
+    const uint32_t *at = version_slot(v, (uint32_t)value, false);
     return at == NULL ? 0 : *at;
 }
 
 void dlab_raft_versions_apply(dlab_raft_versions *v, const void *server, const dlab_message *applied)
 {
-    const uint32_t index = (uint32_t)applied->a, client = (uint32_t)(applied->b >> 32);
+    const uint32_t index = dlab_raft_applied_index(applied), client = dlab_raft_applied_client(applied);
     if (index <= v->applied) return;
     v->applied = index;
     const dlab_raft_entry *e = dlab_raft_entry_at(v->raft, server, index);
     if (e == NULL || e->kind == DLAB_RAFT_OP_READ) return;
     const dlab_raft_session *s = dlab_raft_session_of(v->raft, server, client);
-    const bool refused = s->sequence == (uint32_t)applied->b && s->result != DLAB_RAFT_RESULT_OK;
-    uint32_t *at = refused ? NULL : place(v, (uint32_t)e->value, true);
+    const bool refused =
+        s->sequence == dlab_raft_applied_sequence(applied) && s->result != DLAB_RAFT_RESULT_OK;
+    uint32_t *at = refused ? NULL : version_slot(v, (uint32_t)e->value, true);
     if (at != NULL) *at = ++v->current[e->key];
 }
 

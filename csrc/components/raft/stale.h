@@ -1,28 +1,34 @@
-/* Reads that miss a write: every write to a register has a version, its place in the log. A read is stale if
- * its value is older than the newest write to that register that had been acknowledged, to whomever, when the
- * read was invoked. The checker says whether a history is right; this says how often a reader is misled. */
+/* Detection of stale reads. The writes to a register get increasing versions in log order. A read is stale if
+ * it returns a version older than the newest one that had been acknowledged to any client when the read was
+ * invoked. The linearizability checker gives one verdict; this counts the stale reads. */
 #ifndef DISTLAB_RAFT_STALE_H
 #define DISTLAB_RAFT_STALE_H
 #include <distlab/model.h>
 
 #include "components/raft/raft.h"
+#include "engine/containers/ring.h"
+
+/* The versions of a client's writes, by their number; 0: not applied. Nothing is popped: it is a ring so
+  * that it grows in the arena. */
+typedef DLAB_RING(uint32_t) dlab_raft_write_versions;
 
 typedef struct dlab_raft_versions {
     const dlab_raft *raft;
     dlab_ctx *ctx;
-    uint32_t applied;   /* highest index that any server has applied */
-    uint32_t *current;  /* by key: its version */
-    uint32_t *known;    /* by key: newest version that was acknowledged */
-    uint32_t *least;    /* by client: what its read has to see at least */
-    uint32_t **of;      /* by client: versions of the values it wrote, by their number; 0: not applied */
-    uint32_t *capacity; /* by client */
+    uint32_t applied;                  /* highest index that any server has applied */
+    uint32_t *current;                 /* by key: its version */
+    uint32_t *known;                   /* by key: newest version that was acknowledged */
+    uint32_t *least;                   /* by client: the oldest version that its pending read may return */
+    dlab_raft_write_versions *written; /* by client */
 } dlab_raft_versions;
 
 int dlab_raft_versions_open(dlab_raft_versions *v, const dlab_raft *raft, dlab_ctx *ctx);
 
-/* A server has applied a command; a client invokes an operation, or has an answer to it (true: stale). */
+/* Record that a server has applied a command. */
 void dlab_raft_versions_apply(dlab_raft_versions *v, const void *server, const dlab_message *applied);
+/* Record that a client invokes an operation. */
 void dlab_raft_versions_invoke(dlab_raft_versions *v, uint32_t client, const dlab_client *s);
+/* Record the answer to a client's operation. Returns true for a stale read. */
 bool dlab_raft_versions_answer(dlab_raft_versions *v, uint32_t client, const dlab_client *s);
 
 #endif

@@ -40,13 +40,13 @@ static void apply_command(raft *r, const dlab_raft_entry *e)
     if (e->sequence > s->sequence || raft_has_bug(r, DLAB_RAFT_BUG_NO_SESSION)) {
         s->result = execute(r, e, &s->value);
         s->sequence = e->sequence;
-        dlab_apply(r->out, e->kind, e->index, (uint64_t)e->client << 32 | e->sequence);
+        dlab_apply(r->out, e->kind, e->index, dlab_raft_command_id(e->client, e->sequence));
     }
     if ((raft_leads(r) || r->c->service != NULL) && e->sequence == s->sequence)
         dlab_raft_answer(r, e->client, e->sequence, s->result, s->value);
 }
 
-/* Without a look at checksums (a planted bug) a torn entry may name anything. */
+/* The bounds matter when a planted bug skips checksums: a torn entry may then name any client or key. */
 static bool is_command(const raft *r, const dlab_raft_entry *e)
 {
     return e->client - r->c->servers < r->c->clients.clients && e->key < r->c->clients.keys;
@@ -67,7 +67,7 @@ static void apply_one(raft *r, uint32_t index)
     else if (e->kind == DLAB_RAFT_OP_CONFIG && index == v->members_index) dlab_raft_members_committed(r);
 }
 
-/* Take a snapshot into the other slot; it counts when it is durable. */
+/* Write a snapshot into the unused slot. It takes effect when it is durable. */
 static void compact(raft *r)
 {
     dlab_raft_live *v = r->live;
@@ -105,8 +105,7 @@ void dlab_raft_apply(raft *r)
     const uint32_t until = raft_has_bug(r, DLAB_RAFT_BUG_APPLY_BEFORE_COMMIT) ? v->last : v->commit;
     for (int k = 0; k < RAFT_APPLY_MAX && v->applied < until; k++) apply_one(r, v->applied + 1);
     if (v->applied < until) dlab_set_timer(r->out, DLAB_RAFT_TIMER_APPLY_DUE, 0, 0);
-    /* A log that is full takes nothing more, and may wait for what comes to be committed: it is compacted at
-     * once. */
+    /* Compact a full log at once: it accepts no entries, and the next commit may depend on one. */
     const int64_t due = raft_is_full(r) ? 1 : r->p->snapshot_every;
     if (r->p->snapshot_every > 0 && v->saving == 0 && v->applied - v->snapshot >= due) compact(r);
 }

@@ -1,9 +1,8 @@
-/* See raft.h. One step: which rule answers which input.
+/* The step function of Raft, which dispatches each input to its rule. See raft.h.
  *
- * A message of benchmarks/raft.c is 1200 instructions, six bare events: 500 in this core, the others in the
- * world, the scheduler and the draws. No function of the core has a tenth of the time, and inlining across
- * its files gains nothing: which message comes next, and how many entries it has, the processor cannot
- * guess. */
+ * In benchmarks/raft.c a message costs 1200 instructions: 500 in this core, the rest in the world, the
+ * scheduler and random draws. No function of the core takes a tenth of the time. The limit is branch
+ * prediction, since the kind of the next message and its number of entries are unpredictable. */
 #include <stddef.h>
 
 #include "components/raft/internal.h"
@@ -11,22 +10,22 @@
 static void start(raft *r)
 {
     dlab_raft_recover(r);
-    if (!r->in->restarted) dlab_raft_bring(r);
+    if (!r->in->restarted) dlab_raft_write_initial_log(r);
     r->live->role = DLAB_RAFT_ROLE_OUTSIDER;
     if (r->in->restarted && r->p->read_mode == DLAB_RAFT_READ_LEASE_MODE)
         r->live->silent_until = r->in->now + r->c->election_timeout_ns;
     if (!r->live->damaged) dlab_raft_become_follower(r, r->hard->term, 0);
 }
 
-/* Messages that only a leader of this very term listens to. */
+/* Handle a reply or a forwarded read. Only the leader of the message's term acts on it. */
 static void take_answer(raft *r, const dlab_message *m)
 {
-    if (m->a > r->hard->term) {
-        dlab_raft_become_follower(r, m->a, 0);
+    if (dlab_raft_message_term(m) > r->hard->term) {
+        dlab_raft_become_follower(r, dlab_raft_message_term(m), 0);
         raft_persist(r);
         return;
     }
-    if (m->a != r->hard->term || !raft_leads(r)) return;
+    if (dlab_raft_message_term(m) != r->hard->term || !raft_leads(r)) return;
     switch (m->kind) {
     case DLAB_RAFT_APPENDED: dlab_raft_take_appended(r, m); return;
     case DLAB_RAFT_REFUSED: dlab_raft_take_refused(r, m); return;
@@ -49,7 +48,8 @@ static void take_message(raft *r, const dlab_message *m)
     case DLAB_RAFT_COMMAND: dlab_raft_take_command(r, m); return;
     case DLAB_RAFT_READ_INDEX: dlab_raft_take_read_index(r, m); return;
     case DLAB_RAFT_TIMEOUT_NOW:
-        if (m->a == r->hard->term && !raft_leads(r) && dlab_raft_may_campaign(r)) dlab_raft_campaign(r, true);
+        if (dlab_raft_message_term(m) == r->hard->term && !raft_leads(r) && dlab_raft_may_campaign(r))
+            dlab_raft_campaign(r, true);
         return;
     default: take_answer(r, m);
     }
@@ -79,8 +79,8 @@ static void take_timer(raft *r, uint32_t timer)
     dlab_raft_serve_reads(r);
 }
 
-/* A write has ended. A server whose disk fails dies rather than go on with a log in memory that its disk does
- * not have (Rebello et al., ATC 2020); a snapshot of its own that failed is only missing. */
+/* A write has ended. If it failed, the server crashes rather than continue with a log that its disk lacks
+ * (Rebello et al., ATC 2020). A failed snapshot is merely discarded. */
 static void take_persisted(raft *r)
 {
     const bool snapshot = r->in->ticket >> 63 != 0;
@@ -124,14 +124,15 @@ static uint32_t role_of(const dlab_core *core, uint32_t node)
     return node >= ((const dlab_raft *)core->config)->servers;
 }
 
-static uint32_t lane_of(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
+static uint32_t lane_of(const dlab_core *core, uint32_t node, const void *state, uint32_t *term,
+                        uint64_t *commit)
 {
     const dlab_raft *c = core->config;
     if (node >= c->servers)
         return ((const dlab_client *)state)->waiting ? DLAB_RAFT_ROLE_WAITING : DLAB_RAFT_ROLE_THINKING;
     const dlab_raft_live *v = dlab_raft_live_of(c, state);
-    *a = dlab_raft_hard_of(state)->term;
-    *b = v->commit;
+    *term = dlab_raft_hard_of(state)->term;
+    *commit = v->commit;
     return v->role;
 }
 

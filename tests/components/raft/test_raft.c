@@ -203,7 +203,8 @@ static void a_server_brings_its_past_once(void **state)
     for (uint32_t stray = 0; stray < 2; stray++) {
         server *s = open_server(false);
         s->raft.members.voters = stray ? 1 : 7; /* this one, server 0, is the last voter, or another one */
-        s->raft.p.past = (dlab_raft_past){ .divergence = 5, .divergent_terms = 2, .rival_entries = 3 };
+        s->raft.p.initial_logs =
+            (dlab_raft_initial_logs){ .divergence = 5, .divergent_terms = 2, .rival_entries = 3 };
         start(s);
         const dlab_raft_live *v = dlab_raft_live_of(&s->raft, s->state);
         const uint32_t terms[2][6] = { { 1, 3, 3, 5 }, { 1, 2, 2, 2, 4, 4 } }, last = stray ? 6 : 4;

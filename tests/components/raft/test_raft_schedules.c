@@ -100,7 +100,7 @@ static void open_scope(script *s, char *words)
     c->p.check_quorum = false;
     c->p.log_capacity = 16;
     c->p.snapshot_every = 0;
-    c->p.batch = c->p.pipeline = c->p.past.divergent_terms = 1;
+    c->p.batch = c->p.pipeline = c->p.initial_logs.divergent_terms = 1;
     s->scope =
         (dlab_scope){ .timeouts = 20, .operations = 8, .crashes = 20, .partitions = 20, .in_flight = 64 };
     for (char *word = strtok(words, " \n"); word != NULL; word = strtok(NULL, " \n")) {

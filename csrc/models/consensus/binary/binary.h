@@ -27,7 +27,7 @@
     X(DLAB_BINARY_LEADER, "leader")
 enum { DLAB_BINARY_PROTOCOLS(DLAB_CODE) };
 
-/* Planted mistakes, in the order of the model's bugs. */
+/* The planted bugs, in the order of the model's list. */
 enum {
     DLAB_BINARY_BUG_NONE,
     DLAB_BINARY_BUG_DECIDES_ON_MINORITY,
@@ -38,7 +38,7 @@ enum {
 };
 
 enum { DLAB_BINARY_MAX = 16 };   /* processes */
-enum { DLAB_BINARY_ROUNDS = 3 }; /* nobody is more than two rounds ahead of the slowest */
+enum { DLAB_BINARY_ROUNDS = 3 }; /* no process is more than two rounds ahead of the slowest */
 enum { DLAB_BINARY_ANY_INPUTS = -1 };
 enum { DLAB_REPORT, DLAB_PROPOSAL, DLAB_FINISHED };                /* phases */
 enum { DLAB_UNSAID, DLAB_SAID_0, DLAB_SAID_1, DLAB_SAID_NOTHING }; /* what a message says */
@@ -46,31 +46,31 @@ enum { DLAB_UNSAID, DLAB_SAID_0, DLAB_SAID_1, DLAB_SAID_NOTHING }; /* what a mes
 typedef struct dlab_binary {
     uint32_t processes, faults, crashed; /* the first `crashed` processes never take a step */
     int32_t protocol, bug;
-    bool timers;    /* a process waits for everybody until its timer fires, then for n - f */
+    bool timers;    /* a process waits for all messages until its timer fires, then for n - f */
     int32_t inputs; /* bit i: process i begins with 1; DLAB_BINARY_ANY_INPUTS: explored for all */
 } dlab_binary;
 
 typedef struct dlab_binary_process {
-    uint16_t heard; /* whose messages of its phase have arrived */
+    uint16_t heard; /* the set of senders whose message of this phase has arrived */
     uint8_t round, phase;
     uint8_t fallback, decided, coin; /* DLAB_SAID_0 or _1; 0: none */
     uint8_t unused;
 } dlab_binary_process;
 
-/* Rounds count from that of the slowest process, so a configuration that comes back has equal bytes. */
+/* A configuration. Rounds are counted from the slowest process, so a recurring one has the same bytes. */
 typedef struct dlab_binary_state {
     dlab_binary_process process[DLAB_BINARY_MAX];
     uint8_t said[DLAB_BINARY_ROUNDS][2][DLAB_BINARY_MAX];
     uint8_t coin[DLAB_BINARY_ROUNDS]; /* the common one */
-    uint8_t inputs;                   /* bit v: somebody began with v; 0: not yet begun */
+    uint8_t inputs;                   /* bit v: some process began with v; 0: inputs are not chosen yet */
 } dlab_binary_state;
 
-/* Who decides coins, and how the next one is called. */
+/* The source of coin flips: a search's chooser or a random stream. */
 typedef struct dlab_binary_chance {
     dlab_chooser *chooser;
     dlab_rng *rng;
-    uint64_t about;
-    uint32_t tossed; /* how many coins fell */
+    uint64_t about;  /* number that names the next flip for the chooser */
+    uint32_t tossed; /* number of flips so far */
 } dlab_binary_chance;
 
 static inline bool dlab_binary_runs(const dlab_binary *c, const dlab_binary_state *s, uint32_t i)
@@ -78,16 +78,18 @@ static inline bool dlab_binary_runs(const dlab_binary *c, const dlab_binary_stat
     return i >= c->crashed && s->process[i].phase != DLAB_FINISHED;
 }
 
-/* Whose messages count for a process in a phase, and how many of them it needs. */
+/* The set of senders whose messages count for process i in a phase. */
 uint32_t dlab_binary_listens(const dlab_binary *c, uint32_t i, unsigned phase);
+/* How many of these messages the process needs. */
 uint32_t dlab_binary_enough(const dlab_binary *c, uint32_t i, unsigned phase);
 uint32_t dlab_binary_majority(const dlab_binary *c);
 
 void dlab_binary_start(const dlab_binary *c, dlab_binary_state *s, uint32_t inputs,
                        dlab_binary_chance *chance);
-/* Process i receives what `from` has said in i's phase; its timer fires. */
+/* Process i receives the message that `from` sent in i's current phase. */
 void dlab_binary_hear(const dlab_binary *c, dlab_binary_state *s, uint32_t i, uint32_t from,
                       dlab_binary_chance *chance);
+/* The timer of process i fires, and it ends its phase. */
 void dlab_binary_timer(const dlab_binary *c, dlab_binary_state *s, uint32_t i, dlab_binary_chance *chance);
 
 #define DLAB_BINARY_INVARIANTS(X) \
@@ -97,7 +99,8 @@ enum {
     DLAB_BINARY_INVARIANTS(X)
 #undef X
 };
-/* The promise that a state breaks, -1: none. Termination is asked where nothing is possible any more. */
+/* The invariant that a state violates, or -1. Termination is checked separately, where no step is
+ * possible. */
 int dlab_binary_check(const dlab_binary *c, const dlab_binary_state *s);
 /* Have all processes that run decided? Then nothing more happens. */
 bool dlab_binary_ended(const dlab_binary *c, const dlab_binary_state *s);
@@ -124,7 +127,7 @@ typedef struct dlab_binary_run {
     int64_t rounds, coin_rounds, messages;
     int32_t decision; /* -1: none */
     double time;      /* of the first decision */
-    int32_t broken;   /* promise; -1: none */
+    int32_t broken;   /* the violated invariant; -1: none */
 } dlab_binary_run;
 int dlab_binary_simulate(dlab_binary_run *run, dlab_ctx *ctx);
 

@@ -1,19 +1,10 @@
-/* Agreement on one bit: can a scheduler prevent honest processes from ever deciding?
+/* Binary consensus: can a scheduler prevent correct processes from ever deciding?
  *
- * Two methods ask the same protocols (binary.h). `simulation` runs them under a scheduler, with coins,
+ * Two methods study the same protocols (binary.h). `simulation` runs them under a scheduler, with coins,
  * delays and timeouts. `exact` searches every configuration of a small system for its valence, as Fischer,
- * Lynch and Paterson define it: bivalent, if both decisions are still possible.
+ * Lynch and Paterson define it. Closed forms are in theory.c.
  *
- * The law of coins. An adversary that sees every coin stops Ben-Or's protocol while a minority can be shown
- * to everybody: while min(ones, zeros) exceeds s = n - f - floor(n / 2) - 1. At the largest f, s = 0, so
- * it fails only when all coins are equal: with probability 2^(1 - n), after 2^(n - 1) rounds of coins on
- * average. This is the law of an adversary that keeps all processes in the same round, as the one here
- * does. It is not the worst one: with three processes, one that lets some fall two rounds behind lasts
- * almost three times as long (test_consensus_binary.py). With a common coin, the adversary here has to
- * commit to a value before it sees the coin, and fails with probability 1/2; valence.c says what a
- * worse one does.
- *
- * Messages are delayed, never lost. A crashed process never takes a step at all. */
+ * Messages are delayed but never lost. A crashed process never takes a step. */
 #include <math.h>
 #include <stdio.h>
 
@@ -276,14 +267,14 @@ static int simulate(const params *p, metrics *m, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-typedef struct teller {
+typedef struct level_sink {
     metrics *m;
     dlab_ctx *ctx;
-} teller;
+} level_sink;
 
-static int tell_level(void *arg, const dlab_valence_level *l)
+static int emit_level(void *arg, const dlab_valence_level *l)
 {
-    const teller *t = arg;
+    const level_sink *t = arg;
     const valences_row row = { l->depth, l->bivalent, l->zero, l->one, l->bivalent_share };
     t->m->bivalent_share = l->bivalent_share;
     return dlab_wants(t->ctx, VALENCES_OUTPUT) ? dlab_emit(t->ctx, VALENCES_OUTPUT, &row) : DLAB_OK;
@@ -304,7 +295,7 @@ static void write_says(const dlab_binary *c, const dlab_binary_state *s, char *t
     }
 }
 
-static int tell_configurations(const dlab_valences *v, const dlab_binary *config, dlab_ctx *ctx)
+static int emit_configurations(const dlab_valences *v, const dlab_binary *config, dlab_ctx *ctx)
 {
     dlab_choice *actions = dlab_alloc(ctx, v->machine.actions_max, sizeof *actions);
     if (actions == NULL) return ctx->err.code;
@@ -333,7 +324,7 @@ static int tell_configurations(const dlab_valences *v, const dlab_binary *config
 static int search_all(const params *p, metrics *m, dlab_ctx *ctx)
 {
     const dlab_binary config = config_of(p);
-    teller t = { m, ctx };
+    level_sink t = { m, ctx };
     dlab_valences v;
     int code = dlab_valences_open(&v, &config, ctx);
     if (code == DLAB_OK) {
@@ -342,10 +333,10 @@ static int search_all(const params *p, metrics *m, dlab_ctx *ctx)
         m->dead_ends = v.dead_ends;
         m->endless = v.endless;
         m->bivalent_steps = fmin(v.bivalent_steps, (double)p->depth);
-        code = dlab_valences_levels(&v, p->depth, tell_level, &t, ctx);
+        code = dlab_valences_levels(&v, p->depth, emit_level, &t, ctx);
     }
     if (code == DLAB_OK && (dlab_wants(ctx, CONFIGURATIONS_OUTPUT) || dlab_wants(ctx, MOVES_OUTPUT)))
-        code = tell_configurations(&v, &config, ctx);
+        code = emit_configurations(&v, &config, ctx);
     dlab_valences_close(&v);
     return code;
 }
@@ -372,7 +363,7 @@ static double lopsided(int64_t n, int64_t s)
 
 static const char *const theory_columns[] = { "rounds_mean", "coin_rounds", NULL };
 
-/* The law of coins, for the adversary that it holds for. */
+/* The expected number of rounds against the bivalent adversary. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
@@ -386,9 +377,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         !dlab_assume(ctx, p->timeout == 0 && p->crashed == 0, NULL, "no timeout and no crashed process"))
         return DLAB_OK;
     if (p->protocol != DLAB_BINARY_LEADER && rarer > s) {
-        const bool herald = n - rarer >= majority;
+        const bool has_majority = n - rarer >= majority;
         if (p->protocol == DLAB_BINARY_BEN_OR) fails = lopsided(n, s);
-        if (p->protocol == DLAB_BINARY_COMMON && herald) fails = 0.5;
+        if (p->protocol == DLAB_BINARY_COMMON && has_majority) fails = 0.5;
         if (p->protocol == DLAB_BINARY_VOTING && ones >= majority) fails = 0;
         before = trials(fails, most - 1);
     }
@@ -436,7 +427,8 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
     return DLAB_OK;
 }
 
-/* How a search of schedules finds the planted bugs. A coin that is reused breaks no promise, only the law. */
+/* Search settings that find the planted bugs. A reused coin violates no invariant; it only changes the number
+ * of rounds. */
 static const dlab_recipe recipes[] = {
     { "decides_on_minority", "protocol=ben_or" },
     { "majority_of_heard", "protocol=ben_or processes=4" },

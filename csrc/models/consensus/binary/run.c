@@ -9,24 +9,33 @@
  *     random    any order
  *     bivalent  knows all values and coins, and keeps both decisions possible as long as it can
  *
- * How the last one does it. Ben-Or: it mixes the reports, so that nobody sees a majority and everybody tosses
- * a coin. That fails when the minority is too small to reach everybody: with f = (n - 1) / 2, only if all
- * coins are equal. Otherwise: one process, the herald, sees a majority for v and proposes it. A bare majority
- * hears the herald and adopts v; the others hear of no proposal and take the coin, or the smallest value. */
+ * Against Ben-Or, the bivalent scheduler mixes the reports so that no process sees a majority and all toss
+ * a coin. That fails when the minority is too small to reach every process: with f = (n - 1) / 2, only if
+ * all coins are equal. Against the other protocols, it lets one process (the proposer) see a majority for v
+ * and propose it. A bare majority receives that proposal and adopts v; the others receive none and take the
+ * coin or the smallest value. */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "engine/containers/rows.h"
+#include "engine/containers/sort.h"
 #include "models/consensus/binary/binary.h"
 
 #define MESSAGES(X)                  \
     X(REPORT, "report", "value")     \
     X(PROPOSAL, "proposal", "value") \
     X(NO_PROPOSAL, "no proposal")
-#define TIMERS(X) X(PATIENCE, "timeout")
+#define TIMERS(X) X(TIMEOUT, "timeout")
 #define DECISIONS(X) X(DECIDE, "decides", "value")
 #define LANES(X) X(LANE_0, "value 0") X(LANE_1, "value 1") X(LANE_DECIDED, "decided")
 enum { LANES(DLAB_CODE) };
+
+/* The record of a message or a decision carries the bit. */
+static inline dlab_record value_record(unsigned type, unsigned label, uint32_t value)
+{
+    return (dlab_record){ .type = (uint16_t)type, .label = (uint16_t)label, .a = value };
+}
 static const char *const roles[] = { "process", NULL };
 const dlab_trace_schema dlab_binary_schema = { .messages = DLAB_LABELS(MESSAGES),
                                                .timers = DLAB_LABELS(TIMERS),
@@ -37,55 +46,62 @@ const dlab_trace_schema dlab_binary_schema = { .messages = DLAB_LABELS(MESSAGES)
 enum { NOBODY = DLAB_BINARY_MAX, FOLLOWED = 50 /* rounds after the first decision */ };
 static const double TIME_MAX = 1e9; /* s */
 
-typedef struct entry {
+typedef struct trace_entry {
     dlab_record record;
     uint64_t number;
-} entry;
+} trace_entry;
 
-typedef struct stage {
+typedef struct simulation {
     dlab_binary_run *run;
     const dlab_binary *c;
     dlab_ctx *ctx;
     dlab_binary_state s;
     dlab_binary_chance chance;
     dlab_rng rng;
-    double said_at[2][DLAB_BINARY_MAX]; /* when a process said what it says in a phase */
+    double said_at[2][DLAB_BINARY_MAX]; /* when each process sent its message of each phase */
     uint32_t sent[2][DLAB_BINARY_MAX];  /* id of that message to process 0; others follow */
-    uint32_t herald, ids;
+    uint32_t proposer, ids;
     int64_t round;
-    dlab_buffer entries;
-} stage;
+    DLAB_TYPED_ROWS(trace_entry) entries; /* of the trace, not yet sorted by time */
+} simulation;
 
-/* What one process gets in a phase, in the order of arrival. */
-typedef struct inbox {
-    uint32_t from[DLAB_BINARY_MAX], count;
-    double at[DLAB_BINARY_MAX];
-} inbox;
+typedef struct delivery {
+    uint32_t from;
+    double at;
+} delivery;
 
-/* What a message is called: it may say that there is no proposal. */
-static dlab_record told(unsigned type, unsigned phase, uint8_t what)
+/* The messages that one process receives in a phase, in the order of arrival. */
+typedef struct arrivals {
+    delivery messages[DLAB_BINARY_MAX];
+    uint32_t count;
+} arrivals;
+
+static bool arrives_earlier(const delivery *a, const delivery *b) { return a->at < b->at; }
+
+DLAB_DEFINE_SORT(sort_deliveries, delivery, arrives_earlier);
+
+/* The trace record of a report, a proposal or the absence of a proposal. */
+static dlab_record message_record(unsigned type, unsigned phase, uint8_t what)
 {
     const bool nothing = what == DLAB_SAID_NOTHING;
-    return (dlab_record){ .type = (uint16_t)type,
-                          .label = (uint16_t)(phase + nothing),
-                          .a = nothing ? 0 : (uint32_t)what - DLAB_SAID_0 };
+    return value_record(type, phase + nothing, nothing ? 0 : (uint32_t)what - DLAB_SAID_0);
 }
 
-static int note(stage *g, dlab_record record, double at)
+static int note(simulation *g, dlab_record record, double at)
 {
     if (g->run->trace < 0 || !dlab_wants(g->ctx, g->run->trace) || !(at < TIME_MAX)) return DLAB_OK;
     record.time = dlab_ns(at);
-    const entry e = { record, g->entries.count };
-    return dlab_buffer_push(&g->entries, g->ctx->arena.memory, &e, 1, &g->ctx->err);
+    const trace_entry e = { record, g->entries.count };
+    return dlab_rows_push(&g->entries, g->ctx->arena.memory, &g->ctx->err, e);
 }
 
-static bool says_1(const stage *g, uint32_t i, unsigned phase)
+static bool says_1(const simulation *g, uint32_t i, unsigned phase)
 {
     return g->s.said[0][phase][i] == DLAB_SAID_1;
 }
 
-/* Process i has just said something to all who listen. */
-static int tell_said(stage *g, uint32_t i, unsigned phase, double at)
+/* Count and trace the broadcast that process i has just made. */
+static int trace_broadcast(simulation *g, uint32_t i, unsigned phase, double at)
 {
     const dlab_binary_process *p = &g->s.process[i];
     const uint8_t what = g->s.said[p->round][phase][i];
@@ -95,7 +111,7 @@ static int tell_said(stage *g, uint32_t i, unsigned phase, double at)
     for (uint32_t to = 0; to < g->c->processes; to++) {
         if (to == i || (dlab_binary_listens(g->c, to, phase) >> i & 1) == 0) continue;
         g->run->messages++;
-        dlab_record r = told(DLAB_TRACE_SEND, phase, what);
+        dlab_record r = message_record(DLAB_TRACE_SEND, phase, what);
         r.node = (uint16_t)i;
         r.peer = (uint16_t)to;
         r.id = g->sent[phase][i] + to + 1;
@@ -109,11 +125,15 @@ static int tell_said(stage *g, uint32_t i, unsigned phase, double at)
         at);
 }
 
-/* Who is to see a majority in this round; nobody, if there is none or everybody should toss a coin. */
-static uint32_t find_herald(const stage *g)
+/* The process that is to see a majority in this round, or NOBODY if there is no majority or all should toss a
+ * coin. */
+static uint32_t find_proposer(const simulation *g)
 {
     uint32_t ones = 0, zeros = 0;
-    for (uint32_t i = g->c->crashed; i < g->c->processes; i++) says_1(g, i, DLAB_REPORT) ? ones++ : zeros++;
+    for (uint32_t i = g->c->crashed; i < g->c->processes; i++) {
+        if (says_1(g, i, DLAB_REPORT)) ones++;
+        else zeros++;
+    }
     const uint32_t majority = dlab_binary_majority(g->c);
     if (g->c->protocol == DLAB_BINARY_BEN_OR || (ones < majority && zeros < majority)) return NOBODY;
     for (uint32_t i = g->c->crashed; i < g->c->processes; i++)
@@ -121,20 +141,21 @@ static uint32_t find_herald(const stage *g)
     return NOBODY;
 }
 
-/* How much the adversary wants process i to hear `from` next. */
-static int wish(const stage *g, uint32_t i, unsigned phase, uint32_t from, const uint32_t heard[4])
+/* 1 if the adversary wants process i to receive the message of `from` next, otherwise 0. */
+static int preference(const simulation *g, uint32_t i, unsigned phase, uint32_t from, const uint32_t heard[4])
 {
     const uint8_t what = g->s.said[0][phase][from];
     if (phase == DLAB_PROPOSAL) {
-        const uint32_t n = g->c->processes, place = (i + n - g->herald % n) % n;
-        const bool hears = g->herald != NOBODY && place < dlab_binary_majority(g->c);
+        const uint32_t n = g->c->processes, place = (i + n - g->proposer % n) % n;
+        const bool hears = g->proposer != NOBODY && place < dlab_binary_majority(g->c);
         return hears == (what != DLAB_SAID_NOTHING);
     }
-    if (i == g->herald) return what == g->s.said[0][phase][i];
+    if (i == g->proposer) return what == g->s.said[0][phase][i];
     return heard[what] < heard[DLAB_SAID_0 + DLAB_SAID_1 - what];
 }
 
-static uint32_t next_sender(stage *g, uint32_t i, unsigned phase, uint32_t among, const uint32_t heard[4])
+static uint32_t next_sender(simulation *g, uint32_t i, unsigned phase, uint32_t among,
+                            const uint32_t heard[4])
 {
     uint32_t best = (uint32_t)__builtin_ctz(among);
     if (g->run->adversary == DLAB_SCHEDULE_RANDOM) {
@@ -145,13 +166,13 @@ static uint32_t next_sender(stage *g, uint32_t i, unsigned phase, uint32_t among
     if (g->run->adversary == DLAB_SCHEDULE_FAIR) return best;
     for (; among != 0; among &= among - 1) {
         const uint32_t from = (uint32_t)__builtin_ctz(among);
-        if (wish(g, i, phase, from, heard) > wish(g, i, phase, best, heard)) best = from;
+        if (preference(g, i, phase, from, heard) > preference(g, i, phase, best, heard)) best = from;
     }
     return best;
 }
 
-/* When a message arrives that was said at `said`. */
-static double arrival(stage *g, double said, bool held)
+/* The arrival time of a message that was sent at `said`. */
+static double arrival(simulation *g, double said, bool held)
 {
     const dlab_binary_run *r = g->run;
     if (r->adversary == DLAB_SCHEDULE_FAIR) return said + r->delay;
@@ -161,7 +182,7 @@ static double arrival(stage *g, double said, bool held)
     return r->timeout == 0 ? said + 2 * r->delay : fmax(said, r->gst) + share * r->delay;
 }
 
-static void fill(stage *g, uint32_t i, unsigned phase, inbox *in)
+static void schedule_arrivals(simulation *g, uint32_t i, unsigned phase, arrivals *in)
 {
     const uint32_t all = dlab_binary_listens(g->c, i, phase), enough = dlab_binary_enough(g->c, i, phase);
     uint32_t heard[4] = { 0 }, left = 0;
@@ -169,56 +190,50 @@ static void fill(stage *g, uint32_t i, unsigned phase, inbox *in)
         if (g->s.said[0][phase][from] != DLAB_UNSAID) left |= all & 1u << from;
     in->count = 0;
     if ((left >> i & 1) != 0) {
-        in->from[in->count] = i;
-        in->at[in->count++] = g->said_at[phase][i];
+        in->messages[in->count++] = (delivery){ i, g->said_at[phase][i] };
         heard[g->s.said[0][phase][i]]++;
         left &= ~(1u << i);
     }
     while (left != 0) {
         const uint32_t from = next_sender(g, i, phase, left, heard);
         const double at = arrival(g, g->said_at[phase][from], in->count >= enough);
-        uint32_t k = in->count++;
-        for (; k > 0 && in->at[k - 1] > at; k--) {
-            in->from[k] = in->from[k - 1];
-            in->at[k] = in->at[k - 1];
-        }
-        in->from[k] = from;
-        in->at[k] = at;
+        in->messages[in->count++] = (delivery){ from, at };
         heard[g->s.said[0][phase][from]]++;
         left &= ~(1u << from);
     }
+    sort_deliveries_insert(in->messages, in->count);
 }
 
-/* When process i goes on, and how many messages it has by then. */
-static double leaves(const stage *g, uint32_t i, unsigned phase, const inbox *in, uint32_t *count)
+/* The time at which process i ends its phase. `count` receives the number of messages that it has by then. */
+static double phase_end(const simulation *g, uint32_t i, unsigned phase, const arrivals *in, uint32_t *count)
 {
     const uint32_t enough = dlab_binary_enough(g->c, i, phase);
-    const double began = g->said_at[phase][i], least = fmax(began, in->at[enough - 1]);
+    const double began = g->said_at[phase][i], least = fmax(began, in->messages[enough - 1].at);
     *count = enough;
     if (!g->c->timers) return least;
     const int doubled = !g->run->doubling ? 0 : g->round > 60 ? 60 : (int)g->round - 1;
-    const double patience = ldexp(g->run->timeout, doubled);
+    const double timeout = ldexp(g->run->timeout, doubled);
     const uint32_t all = (uint32_t)__builtin_popcount(dlab_binary_listens(g->c, i, phase));
-    const double last = in->count == all ? fmax(began, in->at[all - 1]) : INFINITY;
-    const double end = fmax(least, fmin(began + patience, last));
-    while (*count < in->count && in->at[*count] <= end) ++*count;
+    const double last = in->count == all ? fmax(began, in->messages[all - 1].at) : INFINITY;
+    const double end = fmax(least, fmin(began + timeout, last));
+    while (*count < in->count && in->messages[*count].at <= end) ++*count;
     return end;
 }
 
-static int tell_heard(stage *g, uint32_t i, unsigned phase, const inbox *in)
+static int trace_deliveries(simulation *g, uint32_t i, unsigned phase, const arrivals *in)
 {
     for (uint32_t k = 0; k < in->count; k++) {
-        const uint32_t from = in->from[k];
-        dlab_record r = told(DLAB_TRACE_DELIVER, phase, g->s.said[0][phase][from]);
+        const uint32_t from = in->messages[k].from;
+        dlab_record r = message_record(DLAB_TRACE_DELIVER, phase, g->s.said[0][phase][from]);
         r.node = (uint16_t)i;
         r.peer = (uint16_t)from;
         r.id = g->sent[phase][from] + i + 1;
-        if (from != i && note(g, r, in->at[k])) return g->ctx->err.code;
+        if (from != i && note(g, r, in->messages[k].at)) return g->ctx->err.code;
     }
     return DLAB_OK;
 }
 
-static int decides(stage *g, uint32_t i, double at)
+static int decides(simulation *g, uint32_t i, double at)
 {
     dlab_binary_run *r = g->run;
     const uint32_t value = (uint32_t)g->s.process[i].decided - DLAB_SAID_0;
@@ -228,72 +243,72 @@ static int decides(stage *g, uint32_t i, double at)
         r->time = at;
     }
     r->time = fmin(r->time, at);
-    const dlab_record says = {
-        .type = DLAB_TRACE_APPLY, .node = (uint16_t)i, .peer = DLAB_NO_NODE, .a = value
-    };
+    dlab_record says = value_record(DLAB_TRACE_APPLY, 0, value);
+    says.node = (uint16_t)i;
+    says.peer = DLAB_NO_NODE;
     const dlab_record lane = {
         .type = DLAB_TRACE_STATE, .label = LANE_DECIDED, .node = (uint16_t)i, .peer = DLAB_NO_NODE
     };
     return note(g, says, at) || note(g, lane, at) ? g->ctx->err.code : DLAB_OK;
 }
 
-/* One process goes through one phase; false: it waits for ever. */
-static bool pass(stage *g, uint32_t i, unsigned phase)
+/* Take one process through one phase. Returns false if it never gets enough messages, or after an error. */
+static bool run_phase(simulation *g, uint32_t i, unsigned phase)
 {
-    inbox in;
+    arrivals in;
     uint32_t count;
     const bool undecided = g->s.process[i].decided == 0;
-    fill(g, i, phase, &in);
+    schedule_arrivals(g, i, phase, &in);
     if (in.count < dlab_binary_enough(g->c, i, phase)) return false;
-    const double at = leaves(g, i, phase, &in, &count);
-    if (tell_heard(g, i, phase, &in)) return false;
+    const double at = phase_end(g, i, phase, &in, &count);
+    if (trace_deliveries(g, i, phase, &in)) return false;
     for (uint32_t k = 0; k < count; k++)
-        if (in.from[k] != i) dlab_binary_hear(g->c, &g->s, i, in.from[k], &g->chance);
+        if (in.messages[k].from != i) dlab_binary_hear(g->c, &g->s, i, in.messages[k].from, &g->chance);
     if (g->c->timers && count < (uint32_t)__builtin_popcount(dlab_binary_listens(g->c, i, phase))) {
         (void)note(g, (dlab_record){ .type = DLAB_TRACE_FIRE, .node = (uint16_t)i, .peer = DLAB_NO_NODE },
                    at);
         dlab_binary_timer(g->c, &g->s, i, &g->chance);
     }
     if (undecided && g->s.process[i].decided != 0 && decides(g, i, at)) return false;
-    if (dlab_binary_runs(g->c, &g->s, i)) (void)tell_said(g, i, g->s.process[i].phase, at);
+    if (dlab_binary_runs(g->c, &g->s, i)) (void)trace_broadcast(g, i, g->s.process[i].phase, at);
     return g->ctx->err.code == DLAB_OK;
 }
 
-/* Two phases; false: some process waits for ever. */
-static bool play_round(stage *g)
+/* Simulate both phases of a round. Returns false if some process is blocked. */
+static bool run_round(simulation *g)
 {
     const uint32_t before = g->chance.tossed;
     bool all = true;
-    g->herald = find_herald(g);
+    g->proposer = find_proposer(g);
     for (unsigned phase = DLAB_REPORT; phase <= DLAB_PROPOSAL; phase++) {
         uint32_t in_phase = 0;
         for (uint32_t i = g->c->crashed; i < g->c->processes; i++)
             in_phase |= (uint32_t)(g->s.process[i].phase == phase) << i;
         for (; in_phase != 0; in_phase &= in_phase - 1)
-            all = pass(g, (uint32_t)__builtin_ctz(in_phase), phase) && all;
+            all = run_phase(g, (uint32_t)__builtin_ctz(in_phase), phase) && all;
         if (!all) return false;
     }
     g->run->coin_rounds += g->chance.tossed > before;
     return true;
 }
 
-static int in_time(const void *a, const void *b)
+static int compare_times(const void *a, const void *b)
 {
-    const entry *x = a, *y = b;
+    const trace_entry *x = a, *y = b;
     if (x->record.time != y->record.time) return x->record.time < y->record.time ? -1 : 1;
     return x->number < y->number ? -1 : 1;
 }
 
-static int emit_trace(stage *g)
+static int emit_trace(simulation *g)
 {
-    entry *entries = (entry *)(void *)g->entries.rows;
-    if (g->entries.count > 0) qsort(entries, g->entries.count, sizeof *entries, in_time);
+    trace_entry *entries = g->entries.rows;
+    if (g->entries.count > 0) qsort(entries, g->entries.count, sizeof *entries, compare_times);
     for (size_t k = 0; k < g->entries.count && g->ctx->err.code == DLAB_OK; k++) {
         dlab_trace_row row;
         dlab_record_to_row(&entries[k].record, &row);
         (void)dlab_emit(g->ctx, g->run->trace, &row);
     }
-    dlab_buffer_free(&g->entries, g->ctx->arena.memory);
+    dlab_rows_free(&g->entries, g->ctx->arena.memory);
     return g->ctx->err.code;
 }
 
@@ -301,7 +316,7 @@ int dlab_binary_simulate(dlab_binary_run *r, dlab_ctx *ctx)
 {
     const dlab_binary *c = r->config;
     const uint32_t tolerated = c->protocol == DLAB_BINARY_LEADER ? 0 : c->faults;
-    stage g = { .run = r, .c = c, .ctx = ctx, .entries = { .row_size = sizeof(entry) } };
+    simulation g = { .run = r, .c = c, .ctx = ctx };
     dlab_rng coins;
     dlab_stream(ctx, &coins, dlab_purpose_of("consensus.binary.coins"), 0);
     dlab_stream(ctx, &g.rng, dlab_purpose_of("consensus.binary.schedule"), 0);
@@ -310,11 +325,12 @@ int dlab_binary_simulate(dlab_binary_run *r, dlab_ctx *ctx)
     r->rounds = r->rounds_max;
     dlab_binary_start(c, &g.s, (uint32_t)c->inputs, &g.chance);
     for (uint32_t i = c->crashed; i < c->processes; i++)
-        for (unsigned phase = 0; phase <= g.s.process[i].phase; phase++) (void)tell_said(&g, i, phase, 0);
+        for (unsigned phase = 0; phase <= g.s.process[i].phase; phase++)
+            (void)trace_broadcast(&g, i, phase, 0);
     for (g.round = 1; ctx->err.code == DLAB_OK && !dlab_binary_ended(c, &g.s); g.round++) {
         const bool late = g.round > r->rounds_max || g.said_at[0][c->processes - 1] > TIME_MAX;
         if (late && r->decision < 0) break;
-        if ((r->decision >= 0 && g.round > r->rounds + FOLLOWED) || !play_round(&g)) {
+        if ((r->decision >= 0 && g.round > r->rounds + FOLLOWED) || !run_round(&g)) {
             if (c->crashed <= tolerated && r->broken < 0) r->broken = DLAB_BINARY_TERMINATION;
             break;
         }

@@ -1,5 +1,5 @@
-/* The protocols of binary.h as a machine: any message that a process waits for may arrive next, and with
- * timers any that is armed may fire. The first step chooses the inputs. */
+/* The protocols of binary.h as a state machine for the search. Any message that a process waits for may
+ * arrive next, and any armed timer may fire. The first step chooses the inputs. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,8 +7,16 @@
 
 enum { INPUTS = DLAB_CHOICE_PRIVATE, HEAR, TIMER };
 
-static const dlab_binary *search_config_of(const dlab_machine *m) { return m->config; }
-static uint32_t part(dlab_choice action, unsigned from) { return (uint32_t)(action >> from & 255u); }
+static const dlab_binary *machine_config(const dlab_machine *m) { return m->config; }
+/* An action names a process. HEAR also names the sender, the phase and the message, one byte each. */
+static dlab_choice hear_action(uint32_t process, uint32_t sender, uint32_t phase, uint32_t said)
+{
+    return dlab_choice_of(HEAR, process | sender << 8 | phase << 16 | said << 24);
+}
+static uint32_t action_process(dlab_choice action) { return (uint32_t)(action & 255u); }
+static uint32_t action_sender(dlab_choice action) { return (uint32_t)(action >> 8 & 255u); }
+static uint32_t action_phase(dlab_choice action) { return (uint32_t)(action >> 16 & 1u); }
+static uint32_t action_said(dlab_choice action) { return (uint32_t)(action >> 24 & 3u); }
 
 static void init(const dlab_machine *m, void *s)
 {
@@ -26,7 +34,7 @@ static bool may_act(const dlab_binary *c, const dlab_binary_state *s, uint32_t i
 
 static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *out)
 {
-    const dlab_binary *c = search_config_of(m);
+    const dlab_binary *c = machine_config(m);
     const dlab_binary_state *s = state;
     uint32_t n = 0;
     if (s->inputs != 0 && dlab_binary_ended(c, s)) return 0;
@@ -44,8 +52,7 @@ static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *o
         for (uint32_t waits = all & ~(uint32_t)p->heard; waits != 0; waits &= waits - 1) {
             const uint32_t from = (uint32_t)__builtin_ctz(waits);
             if (said[from] == DLAB_UNSAID) continue;
-            out[n++] =
-                dlab_choice_of(HEAR, i | from << 8 | (uint32_t)p->phase << 16 | (uint32_t)said[from] << 24);
+            out[n++] = hear_action(i, from, p->phase, said[from]);
         }
         if (c->timers && (uint32_t)__builtin_popcount(p->heard) >= dlab_binary_enough(c, i, p->phase))
             out[n++] = dlab_choice_of(TIMER, i);
@@ -58,26 +65,28 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
     dlab_binary_chance chance = { .chooser = chooser };
     switch (dlab_choice_kind(action)) {
     case INPUTS:
-        dlab_binary_start(search_config_of(m), state, (uint32_t)dlab_choice_what(action), &chance);
+        dlab_binary_start(machine_config(m), state, (uint32_t)dlab_choice_what(action), &chance);
         break;
-    case HEAR: dlab_binary_hear(search_config_of(m), state, part(action, 0), part(action, 8), &chance); break;
-    default: dlab_binary_timer(search_config_of(m), state, part(action, 0), &chance);
+    case HEAR:
+        dlab_binary_hear(machine_config(m), state, action_process(action), action_sender(action), &chance);
+        break;
+    default: dlab_binary_timer(machine_config(m), state, action_process(action), &chance);
     }
     return DLAB_OK;
 }
 
-static int search_check(const dlab_machine *m, const void *state)
+static int check_state(const dlab_machine *m, const void *state)
 {
-    return dlab_binary_check(search_config_of(m), state);
+    return dlab_binary_check(machine_config(m), state);
 }
 static bool may_end(const dlab_machine *m, const void *state)
 {
-    return dlab_binary_ended(search_config_of(m), state);
+    return dlab_binary_ended(machine_config(m), state);
 }
 static bool goal(const dlab_machine *m, const void *state)
 {
     const dlab_binary_state *s = state;
-    for (uint32_t i = 0; i < search_config_of(m)->processes; i++)
+    for (uint32_t i = 0; i < machine_config(m)->processes; i++)
         if (s->process[i].decided != 0) return true;
     return false;
 }
@@ -89,7 +98,7 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
 {
     static const char *const messages[2][4] = { { "", "report 0", "report 1", "" },
                                                 { "", "proposal 0", "proposal 1", "no proposal" } };
-    const uint32_t n = search_config_of(m)->processes;
+    const uint32_t n = machine_config(m)->processes;
     char inputs[DLAB_BINARY_MAX + 1] = "";
     switch (dlab_choice_kind(action)) {
     case INPUTS:
@@ -97,10 +106,10 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
         (void)snprintf(text, size, "the processes begin with %s", inputs);
         break;
     case HEAR:
-        (void)snprintf(text, size, "process %u < %s from process %u", part(action, 0),
-                       messages[part(action, 16) & 1][part(action, 24) & 3], part(action, 8));
+        (void)snprintf(text, size, "process %u < %s from process %u", action_process(action),
+                       messages[action_phase(action)][action_said(action)], action_sender(action));
         break;
-    case TIMER: (void)snprintf(text, size, "process %u timer fires", part(action, 0)); break;
+    case TIMER: (void)snprintf(text, size, "process %u timer fires", action_process(action)); break;
     default: (void)snprintf(text, size, "a coin falls on %d", (int)(action & 1));
     }
 }
@@ -108,12 +117,12 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
 static uint32_t actor(const dlab_machine *m, dlab_choice action)
 {
     (void)m;
-    return dlab_choice_kind(action) == INPUTS ? 0 : part(action, 0);
+    return dlab_choice_kind(action) == INPUTS ? 0 : action_process(action);
 }
 
 static int valid(const dlab_machine *m, dlab_error *err)
 {
-    const dlab_binary *c = search_config_of(m);
+    const dlab_binary *c = machine_config(m);
     if (dlab_machine_within(m, "processes", c->processes, 2, DLAB_BINARY_MAX, err) ||
         dlab_machine_within(m, "faults", c->faults, 0, (c->processes - 1) / 2, err))
         return DLAB_ERANGE;
@@ -133,7 +142,7 @@ dlab_machine dlab_binary_machine(const dlab_binary *config)
         .init = init,
         .actions = actions,
         .step = step,
-        .check = search_check,
+        .check = check_state,
         .promises = invariants,
         .describe = describe,
         .actor = actor,

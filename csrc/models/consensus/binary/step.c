@@ -1,4 +1,4 @@
-/* The protocols of binary.h: what a process says, and what it makes of what it hears. */
+/* The step function of the protocols in binary.h. */
 #include <string.h>
 
 #include "models/consensus/binary/binary.h"
@@ -24,7 +24,7 @@ uint32_t dlab_binary_enough(const dlab_binary *c, uint32_t i, unsigned phase)
     return phase == DLAB_PROPOSAL || i == 0;
 }
 
-/* Enter a phase: the own message is there at once. */
+/* Enter a phase and broadcast `what`. The process receives its own message at once. */
 static void say(const dlab_binary *c, dlab_binary_state *s, uint32_t i, unsigned phase, uint8_t what)
 {
     dlab_binary_process *p = &s->process[i];
@@ -33,7 +33,7 @@ static void say(const dlab_binary *c, dlab_binary_state *s, uint32_t i, unsigned
     s->said[p->round][phase][i] = what;
 }
 
-/* How often each thing was said to a process in its phase. */
+/* Count the messages that process i has received in its phase, by their content. */
 static void tally(const dlab_binary_state *s, uint32_t i, uint32_t count[4])
 {
     const dlab_binary_process *p = &s->process[i];
@@ -119,8 +119,8 @@ static void forget(const dlab_binary *c, dlab_binary_state *s)
     if (reporting == 0) memset(s->said[0][DLAB_REPORT], 0, sizeof s->said[0][DLAB_REPORT]);
 }
 
-/* Has a process heard all it waits for, without a timer? */
-static bool is_content(const dlab_binary *c, const dlab_binary_state *s, uint32_t i)
+/* Can the process end its phase without waiting for its timer? */
+static bool has_enough(const dlab_binary *c, const dlab_binary_state *s, uint32_t i)
 {
     const dlab_binary_process *p = &s->process[i];
     if (p->phase == DLAB_FINISHED) return false;
@@ -133,7 +133,7 @@ static void end_phase(const dlab_binary *c, dlab_binary_state *s, uint32_t i, dl
     do {
         if (s->process[i].phase == DLAB_REPORT) end_reports(c, s, i);
         else end_proposals(c, s, i, chance);
-    } while (is_content(c, s, i));
+    } while (has_enough(c, s, i));
     forget(c, s);
 }
 
@@ -147,7 +147,7 @@ void dlab_binary_start(const dlab_binary *c, dlab_binary_state *s, uint32_t inpu
         if (i >= c->crashed) say(c, s, i, DLAB_REPORT, value != 0 ? DLAB_SAID_1 : DLAB_SAID_0);
     }
     for (uint32_t i = c->crashed; i < c->processes; i++)
-        if (is_content(c, s, i)) end_phase(c, s, i, chance);
+        if (has_enough(c, s, i)) end_phase(c, s, i, chance);
 }
 
 void dlab_binary_hear(const dlab_binary *c, dlab_binary_state *s, uint32_t i, uint32_t from,
@@ -155,7 +155,7 @@ void dlab_binary_hear(const dlab_binary *c, dlab_binary_state *s, uint32_t i, ui
 {
     dlab_binary_process *p = &s->process[i];
     p->heard = (uint16_t)(p->heard | 1u << from);
-    if (is_content(c, s, i)) end_phase(c, s, i, chance);
+    if (has_enough(c, s, i)) end_phase(c, s, i, chance);
 }
 
 void dlab_binary_timer(const dlab_binary *c, dlab_binary_state *s, uint32_t i, dlab_binary_chance *chance)

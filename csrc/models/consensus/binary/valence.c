@@ -1,13 +1,14 @@
-/* Valence by exhaustive search: the graph of all configurations, then backwards from the decisions.
+/* Valence by exhaustive search: build the graph of all configurations, then propagate the decisions
+ * backwards.
  *
- * Rounds are counted from the slowest process, so the graph is finite although runs need not be: a
- * scheduler prevents a decision without end if it can always choose a step that leaves both decisions
- * possible, whichever side a coin shows, and that leads to a configuration where it can do so again. In such
- * a run every process goes on and none has crashed, because none gets more than two rounds ahead of another.
+ * Rounds are counted from the slowest process, so the graph is finite although runs need not be. A scheduler
+ * can prevent a decision indefinitely if it always has a step that, for every coin outcome, leads to a
+ * bivalent configuration with the same property. In such a run every process keeps taking steps, because none
+ * gets more than two rounds ahead of another.
  *
- * No configuration of Ben-Or's protocol is like that. With a common coin some are, although no start is: once
- * a coin has fallen well, the scheduler lets one process toss the next coin early, and chooses the reports of
- * the slowest process afterwards. */
+ * Ben-Or's protocol has no such configuration. The common coin has some, though no initial one: after a
+ * favourable coin, the scheduler lets one process toss the next coin early and then chooses the reports of
+ * the slowest process. */
 #include "models/consensus/binary/valence.h"
 
 #include "engine/explorer/level.h"
@@ -15,7 +16,7 @@
 static bool poll(void *arg, size_t rows)
 {
     (void)rows;
-    return dlab_step(arg, 256) != DLAB_OK; /* the explorer asks after so many configurations */
+    return dlab_step(arg, 256) != DLAB_OK; /* the explorer polls every 256 configurations */
 }
 
 void dlab_valences_at(const dlab_valences *v, uint32_t number, dlab_binary_state *state)
@@ -34,9 +35,9 @@ static uint8_t decided(const dlab_binary_state *s)
     return (uint8_t)values;
 }
 
-/* What can be decided from a configuration is what can be decided after one of its steps. Configurations are
- * numbered by distance, so going backwards settles most of them at once. */
-static int spread(dlab_valences *v, dlab_ctx *ctx)
+/* Propagate valences to a fixed point: that of a configuration is the union over its successors.
+ * Configurations are numbered by distance, so a backward pass settles most of them. */
+static int propagate_valences(dlab_valences *v, dlab_ctx *ctx)
 {
     const uint32_t count = v->graph.expanded;
     for (bool changed = true; changed;) {
@@ -56,8 +57,8 @@ static int spread(dlab_valences *v, dlab_ctx *ctx)
 
 #define NEVER_ENDS UINT32_MAX
 
-/* The scheduler chooses the step, the coins choose its side. So a step is worth as much as its worst side:
- * how many bivalent configurations follow for certain, if the scheduler chooses best? */
+/* How many bivalent configurations are certain to follow if the scheduler chooses its best step? A step with
+ * several coin outcomes is as good as its worst outcome. */
 static uint32_t best_step(const dlab_valences *v, uint32_t from, const uint32_t *lasts)
 {
     uint32_t n, best = 0, worst = NEVER_ENDS;
@@ -71,7 +72,8 @@ static uint32_t best_step(const dlab_valences *v, uint32_t from, const uint32_t 
     return best;
 }
 
-/* Every bivalent configuration is taken for endless until all of its steps have a side that is not. */
+/* Compute how long each configuration can be kept bivalent. Start with "indefinitely" and lower the values to
+ * a fixed point. */
 static int find_endless(dlab_valences *v, dlab_ctx *ctx)
 {
     const uint32_t count = v->graph.expanded;
@@ -103,7 +105,7 @@ int dlab_valences_open(dlab_valences *v, const dlab_binary *config, dlab_ctx *ct
 {
     const dlab_host host = { .poll = poll, .arg = ctx };
     *v = (dlab_valences){ .machine = dlab_binary_machine(config) };
-    v->machine.check = NULL; /* a broken promise does not end this search */
+    v->machine.check = NULL; /* a violated invariant does not end this search */
     v->machine.may_end = NULL;
     dlab_exploration x = { .machine = &v->machine, .host = &host, .broken = -1 };
     dlab_graph_build(&v->graph, &x);
@@ -120,15 +122,15 @@ int dlab_valences_open(dlab_valences *v, const dlab_binary *config, dlab_ctx *ct
         dlab_valences_at(v, i, &state);
         v->valence[i] = decided(&state);
     }
-    if (spread(v, ctx)) return ctx->err.code;
+    if (propagate_valences(v, ctx)) return ctx->err.code;
     return find_endless(v, ctx);
 }
 
 void dlab_valences_close(dlab_valences *v) { dlab_graph_free(&v->graph); }
 
-/* From the probability of each configuration to that after one more step: each possible step is equally
- * likely, and so is each side of its coins. Where no step is possible, it stays. */
-static void go_on(const dlab_valences *v, const double *now, double *next)
+/* Advance the distribution over configurations by one step. All possible steps are equally likely, and so are
+ * the coin outcomes of a step. A configuration without steps keeps its probability. */
+static void advance_distribution(const dlab_valences *v, const double *now, double *next)
 {
     memset(next, 0, v->graph.expanded * sizeof *next);
     for (uint32_t i = 0; i < v->graph.expanded; i++) {
@@ -145,7 +147,7 @@ static void go_on(const dlab_valences *v, const double *now, double *next)
 }
 
 int dlab_valences_levels(const dlab_valences *v, int64_t depth,
-                         int (*tell)(void *arg, const dlab_valence_level *), void *arg, dlab_ctx *ctx)
+                         int (*visit)(void *arg, const dlab_valence_level *), void *arg, dlab_ctx *ctx)
 {
     double *now = dlab_alloc(ctx, v->graph.expanded, sizeof *now);
     double *next = dlab_alloc(ctx, v->graph.expanded, sizeof *next);
@@ -153,7 +155,7 @@ int dlab_valences_levels(const dlab_valences *v, int64_t depth,
     now[0] = 1;
     for (int64_t k = 0; k <= depth; k++) {
         dlab_valence_level level = { .depth = k };
-        go_on(v, now, next);
+        advance_distribution(v, now, next);
         for (uint32_t i = 0; i < v->graph.expanded; i++) {
             if (next[i] == 0) continue;
             level.bivalent += v->valence[i] == DLAB_BIVALENT;
@@ -164,7 +166,7 @@ int dlab_valences_levels(const dlab_valences *v, int64_t depth,
         double *const swap = now;
         now = next;
         next = swap;
-        if (tell(arg, &level) || dlab_step(ctx, 1 + v->graph.expanded / 400)) return ctx->err.code;
+        if (visit(arg, &level) || dlab_step(ctx, 1 + v->graph.expanded / 400)) return ctx->err.code;
     }
     return DLAB_OK;
 }

@@ -4,25 +4,25 @@
  * says so: until then a client that was paused believes what it believed before. */
 #include "models/consensus/coordination_service/internal.h"
 
-static coordination_client client_at(const dlab_coordination_service *k, uint32_t node, void *state,
-                                     const dlab_input *in, dlab_outputs *out)
+static client_context client_at(const dlab_coordination_service *k, uint32_t node, void *state,
+                                const dlab_input *in, dlab_outputs *out)
 {
-    return (coordination_client){ .k = k,
-                                  .me = node,
-                                  .op = state,
-                                  .s = (dlab_coordination_service_client *)(void *)((unsigned char *)state +
-                                                                                    k->client_offset),
-                                  .in = in,
-                                  .out = out };
+    return (client_context){ .k = k,
+                             .me = node,
+                             .op = state,
+                             .s = (dlab_coordination_service_client *)(void *)((unsigned char *)state +
+                                                                               k->client_offset),
+                             .in = in,
+                             .out = out };
 }
 
-/* The request under way is the one that sets the watch. */
+/* Is the pending request the one that sets the watch? */
 static bool sets_watch(const dlab_coordination_service_client *s)
 {
     return s->pending && s->sequence == s->watch;
 }
 
-static void send(coordination_client *x, uint32_t kind, uint32_t a, uint64_t b)
+static void send(client_context *x, uint32_t kind, uint32_t a, uint64_t b)
 {
     const dlab_coordination_service_client *s = x->s;
     const dlab_coordination_service_body body = { .connection = s->connection,
@@ -43,30 +43,29 @@ static void send(coordination_client *x, uint32_t kind, uint32_t a, uint64_t b)
     if (values > 0) m->wire = (uint32_t)fmin(64 + values * x->k->p.value_bytes, UINT32_MAX);
 }
 
-static void again(coordination_client *x)
+static void arm_retry(client_context *x)
 {
     dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_AGAIN, x->k->retry_ns, x->k->retry_ns);
 }
 
-static void connect(coordination_client *x, bool elsewhere)
+static void connect(client_context *x, bool elsewhere)
 {
     dlab_coordination_service_client *s = x->s;
     if (elsewhere) s->server = (s->server + 1) % x->k->raft.servers;
     s->connection++;
     s->connected = false;
     send(x, DLAB_COORDINATION_SERVICE_CONNECT, s->session, sets_watch(s) ? 0 : s->watch);
-    again(x);
+    arm_retry(x);
 }
 
-static void ping(coordination_client *x)
+static void ping(client_context *x)
 {
     const int64_t third = x->k->session_ns / 3;
     send(x, DLAB_COORDINATION_SERVICE_PING, x->s->session, 0);
     dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_PING_DUE, third, third);
 }
 
-void dlab_coordination_service_request(coordination_client *x, uint32_t kind, uint32_t directory,
-                                       uint64_t value)
+void dlab_coordination_service_request(client_context *x, uint32_t kind, uint32_t directory, uint64_t value)
 {
     dlab_coordination_service_client *s = x->s;
     s->sequence++;
@@ -76,11 +75,11 @@ void dlab_coordination_service_request(coordination_client *x, uint32_t kind, ui
     s->pending = true;
     if (!s->connected) return; /* it goes out when there is a connection */
     send(x, DLAB_COORDINATION_SERVICE_ASK, s->sequence, value);
-    again(x);
+    arm_retry(x);
 }
 
-/* What was bound to the session is gone. */
-static void lose_session(coordination_client *x)
+/* Handle the end of the session: tell the recipe and open a new session. */
+static void lose_session(client_context *x)
 {
     dlab_coordination_service_client *s = x->s;
     dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_LOST, s->session, 0);
@@ -89,7 +88,7 @@ static void lose_session(coordination_client *x)
     dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_OPEN, 0, 0);
 }
 
-static void connected(coordination_client *x, const dlab_coordination_service_body *body)
+static void connected(client_context *x, const dlab_coordination_service_body *body)
 {
     dlab_coordination_service_client *s = x->s;
     if (s->connected) return;
@@ -99,7 +98,7 @@ static void connected(coordination_client *x, const dlab_coordination_service_bo
         lose_session(x);
     } else if (s->pending) {
         send(x, DLAB_COORDINATION_SERVICE_ASK, s->sequence, s->value);
-        again(x);
+        arm_retry(x);
     } else if (s->session == 0) {
         dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_OPEN, 0, 0);
     } else {
@@ -108,20 +107,20 @@ static void connected(coordination_client *x, const dlab_coordination_service_bo
     if (s->session != 0) ping(x);
 }
 
-static void take_reply(coordination_client *x, const dlab_message *m)
+static void take_reply(client_context *x, const dlab_message *m)
 {
     dlab_coordination_service_client *s = x->s;
     const dlab_coordination_service_body *body = m->body;
-    if (!s->pending || m->a != s->sequence) return;
+    if (!s->pending || message_sequence(m) != s->sequence) return;
     if (s->kind == DLAB_COORDINATION_SERVICE_OPEN && body->status != DLAB_COORDINATION_SERVICE_OK) {
-        s->sequence++; /* ask anew, later: old sessions have to end first */
+        s->sequence++; /* retry later as a new request: an old session has to end first */
         return;
     }
     s->pending = false;
     if (body->revision > s->seen) s->seen = body->revision;
     dlab_cancel_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_AGAIN);
     if (s->kind == DLAB_COORDINATION_SERVICE_OPEN) {
-        s->session = (uint32_t)m->b;
+        s->session = (uint32_t)message_value(m);
         ping(x);
         dlab_coordination_service_recipe_begin(x);
     } else if (body->status == DLAB_COORDINATION_SERVICE_ENDED) {
@@ -133,29 +132,29 @@ static void take_reply(coordination_client *x, const dlab_message *m)
                                                                 : DLAB_COORDINATION_SERVICE_ACKNOWLEDGED,
                        body->term,
                        s->kind >= DLAB_COORDINATION_SERVICE_GET ? body->revision : body->modified);
-        dlab_coordination_service_recipe_reply(x, body->status, m->b, body->modified);
+        dlab_coordination_service_recipe_reply(x, body->status, message_value(m), body->modified);
     }
 }
 
-static void take_changed(coordination_client *x, const dlab_message *m)
+static void take_changed(client_context *x, const dlab_message *m)
 {
     dlab_coordination_service_client *s = x->s;
     const dlab_coordination_service_body *body = m->body;
-    if (s->watch == 0 || m->a != s->watch) return;
+    if (s->watch == 0 || changed_watch(m) != s->watch) return;
     if (body->revision > s->seen) s->seen = body->revision;
     s->early = sets_watch(s);
     if (s->early) return;
-    /* A stream says from which revision on it reports: none may be missing. */
+    /* An etcd event names the revision that it follows. Ignore a duplicate, and reconnect after a gap. */
     if (x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD &&
         s->watch_directory == DLAB_COORDINATION_SERVICE_DATA && body->modified != s->watch_modified &&
         body->status == DLAB_COORDINATION_SERVICE_OK) {
         if (body->modified > s->watch_modified) connect(x, false);
         return;
     }
-    dlab_coordination_service_recipe_woken(x, body->status, m->b);
+    dlab_coordination_service_recipe_woken(x, body->status, changed_event(m));
 }
 
-static void take_message(coordination_client *x, const dlab_message *m)
+static void take_message(client_context *x, const dlab_message *m)
 {
     const dlab_coordination_service_body *body = m->body;
     if (m->kind < DLAB_COORDINATION_SERVICE_CONNECT || body->connection != x->s->connection) return;
@@ -167,10 +166,11 @@ static void take_message(coordination_client *x, const dlab_message *m)
     default: break;
     }
     if (body->status == DLAB_COORDINATION_SERVICE_GONE) connect(x, true);
-    else if (body->status == DLAB_COORDINATION_SERVICE_ENDED && m->a == x->s->session) lose_session(x);
+    else if (body->status == DLAB_COORDINATION_SERVICE_ENDED && message_session(m) == x->s->session)
+        lose_session(x);
 }
 
-static void take_timer(coordination_client *x, uint32_t timer)
+static void take_timer(client_context *x, uint32_t timer)
 {
     dlab_coordination_service_client *s = x->s;
     if (timer == DLAB_COORDINATION_SERVICE_TIMER_ACT) {
@@ -183,16 +183,16 @@ static void take_timer(coordination_client *x, uint32_t timer)
         connect(x, true);
     } else if (s->pending) {
         send(x, DLAB_COORDINATION_SERVICE_ASK, s->sequence, s->value);
-        again(x);
+        arm_retry(x);
     }
 }
 
-/* Numbers of requests and connections go on after a crash: they begin at the time, in tenths of a
- * millisecond. */
+/* Request and connection numbers must keep increasing after a crash, so they start at the current time in
+ * tenths of a millisecond. */
 void dlab_coordination_service_client_step(const dlab_coordination_service *k, uint32_t node, void *state,
                                            const dlab_input *in, dlab_outputs *out)
 {
-    coordination_client x = client_at(k, node, state, in, out);
+    client_context x = client_at(k, node, state, in, out);
     if (in->kind == DLAB_ON_START) {
         x.s->server = node % k->raft.servers;
         x.s->sequence = x.s->connection = (uint32_t)(in->now / 100000);

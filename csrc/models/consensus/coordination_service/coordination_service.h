@@ -1,15 +1,15 @@
-/* A coordination service as ZooKeeper and etcd offer it, over the replicated log of Raft (consensus/raft).
+/* A coordination service like ZooKeeper and etcd, on the replicated log of Raft (components/raft).
  *
  * Servers keep a tree of small nodes and the sessions of clients. Every change has a revision. A client talks
- * to one server: its reads are answered there, its writes go through the log and are answered once that
- * server has executed them, so its own view never goes back. A session ends when the leader has not heard of
- * it for its timeout; nodes that belong to it end with it. A client that loses its server moves on to the
- * next one with its session and its watch, and says what it has seen.
+ * to one server, which answers its reads. Writes go through the log and are answered once that server has
+ * executed them, so a client's view never goes back. A session expires when the leader has had no ping for
+ * its timeout, and its ephemeral nodes are deleted. A client that loses its server connects to the next one
+ * with its session, its watch and the last revision that it has seen.
  *
- * Clients follow recipes (recipes.c). A client has one request in progress and one watch.
+ * Clients follow recipes (recipes.c). A client has at most one pending request and one watch.
  *
- * Simplified: a session remembers its client's latest request, so a repeated create finds the node that it
- * made (real recipes put an id into the name for that); names are numbers. Followers pass on each ping at
+ * Simplifications: a session remembers its client's latest request, so a repeated create finds the node that
+ * it made (real recipes put an id into the name instead). Names are numbers. Followers forward each ping at
  * once. Sources: ZooKeeper 3.9 (programmer's guide, recipes, ExpiryQueue.java), etcd 3.6 (lessor.go, API
  * guarantees). */
 #ifndef DISTLAB_CONSENSUS_COORDINATION_SERVICE_COORDINATION_SERVICE_H
@@ -19,7 +19,7 @@
 #include "models/consensus/coordination_service/fields.h"
 #include "components/raft/raft.h"
 
-/* Sessions of one client that may be open at once: it has crashed, and they have not ended yet. */
+/* Open sessions of one client. It can have two because a session outlives a crash until it expires. */
 enum { DLAB_COORDINATION_SERVICE_SESSIONS = 2 };
 
 #define DLAB_COORDINATION_SERVICE_OWN_MESSAGES(X)                            \
@@ -39,7 +39,8 @@ enum { DLAB_COORDINATION_SERVICE_SESSIONS = 2 };
     X(DLAB_COORDINATION_SERVICE_TIMER_AGAIN, "ask again")     \
     X(DLAB_COORDINATION_SERVICE_TIMER_PING_DUE, "ping")       \
     X(DLAB_COORDINATION_SERVICE_TIMER_NOTIFY, "next watcher")
-/* What a client asks for: the first ones go through the log, the others read. Then what it is told. */
+/* The operations: commands of the log up to MAINTAIN, then reads, then what a client reports to the
+ * invariants (from ACKNOWLEDGED on). */
 #define DLAB_COORDINATION_SERVICE_OWN_OPERATIONS(X)                                     \
     X(DLAB_COORDINATION_SERVICE_OPEN, "open session", "index", "command")               \
     X(DLAB_COORDINATION_SERVICE_CLOSE, "end session", "index", "command")               \
@@ -82,7 +83,7 @@ enum { DLAB_COORDINATION_SERVICE_SESSIONS = 2 };
     X(DLAB_COORDINATION_SERVICE_BROKEN_ORDER, "watches report changes in the order of revisions") \
     X(DLAB_COORDINATION_SERVICE_BROKEN_SYNC, "a read after sync sees every acknowledged write")   \
     X(DLAB_COORDINATION_SERVICE_BROKEN_TRANSACTION, "nobody sees half of a transaction")
-/* Codes go on where Raft's end. */
+/* The complete lists. The service's codes follow those of Raft. */
 #define DLAB_COORDINATION_SERVICE_MESSAGES(X) DLAB_RAFT_MESSAGES(X) DLAB_COORDINATION_SERVICE_OWN_MESSAGES(X)
 #define DLAB_COORDINATION_SERVICE_TIMERS(X) DLAB_RAFT_TIMERS(X) DLAB_COORDINATION_SERVICE_OWN_TIMERS(X)
 #define DLAB_COORDINATION_SERVICE_OPERATIONS(X) \
@@ -135,19 +136,21 @@ enum {
     DLAB_COORDINATION_SERVICE_DIRECTORIES
 };
 
-/* A node of the tree: `owner` is the session that it ends with, 0: none. */
+/* A node of the tree. `owner` is the session of an ephemeral node, or 0. */
 typedef struct dlab_coordination_service_node {
     uint32_t directory, name, owner, client, value, modified;
 } dlab_coordination_service_node;
 
-/* The replicated state; sessions (DLAB_COORDINATION_SERVICE_SESSIONS of each client; ids are log indexes) and
- * nodes, sorted by directory and name, lie behind it. */
+/* The replicated state. It is followed by the session ids (log indexes; DLAB_COORDINATION_SERVICE_SESSIONS
+ * for each client) and by the nodes, sorted by directory and name. */
 typedef struct dlab_coordination_service_tree {
-    uint32_t revision, compacted,
-        noted;      /* noted: revision at the last compaction, which the next one reaches */
+    uint32_t revision, compacted;
+    uint32_t noted; /* the revision at the last compaction; the next one removes history up to it */
     uint32_t index; /* of the last command */
-    uint32_t count, names, ended, alarm; /* ended: sessions so far; alarm: no space */
-    uint32_t versions, recent, kept; /* in etcd's file: all, those since the last compaction; nodes then */
+    /* Nodes, sequential names given out, sessions ended; 1: quota exceeded. */
+    uint32_t count, names, ended, alarm;
+    /* Etcd: stored versions; those since the last compaction; nodes at that time. */
+    uint32_t versions, recent, kept;
     uint32_t late, unused; /* planted bug: the second half of a transaction, executed with the next command */
     uint64_t allocated; /* bytes of the data; compaction frees pages in etcd's file but does not shrink it */
 } dlab_coordination_service_tree;
@@ -155,48 +158,48 @@ typedef struct dlab_coordination_service_tree {
 /* A client's connection, as its server knows it. */
 typedef struct dlab_coordination_service_link {
     uint32_t connection, session;  /* 0: none */
-    uint32_t request, index, term; /* what it waits for; of a read the index up to which a sync reaches */
+    uint32_t request, index, term; /* the pending request; the commit index and term that its sync returned */
     uint16_t kind, directory;
     uint64_t value;
-    uint32_t watch, fired;                      /* ids; 0: none */
+    uint32_t watch, fired; /* ids of the active watch and of the last one that fired; 0: none */
     uint32_t watch_directory, watch_name, told; /* told: revision up to which a stream has been sent */
     uint32_t due;                               /* revision + 1 of an event that waits to be sent; 0: none */
 } dlab_coordination_service_link;
 
-/* Behind Raft's block at a server: not durable. Behind it: links, and when each session was heard of. */
+/* A server's volatile state, after Raft's. It is followed by the time of each session's last ping and by the
+ * links. */
 typedef struct dlab_coordination_service_live {
-    uint32_t index;  /* last command executed here */
-    uint32_t term;   /* in which it leads and sessions are timed; 0: none */
-    uint32_t syncs;  /* reads that wait */
-    uint32_t stream; /* persistent watches have something to tell */
-    uint32_t turn;   /* client + 1 whose watchers are being notified; 0: none */
+    uint32_t index;     /* last command executed here */
+    uint32_t term;      /* the term in which this server, as leader, started timing sessions; 0: none */
+    uint32_t syncs;     /* number of reads that wait for a sync */
+    uint32_t stream;    /* 1: a persistent watch has unsent changes */
+    uint32_t notifying; /* client + 1 whose watchers are being notified; 0: none */
     int64_t compacted_at, alarm_at;
 } dlab_coordination_service_live;
 
-/* Phases of a client: between rounds; asking; the counter is read, compare-and-set follows; until its watch
- * fires; it has what it wanted; it is through. */
+/* The phases of a client. */
 enum {
-    DLAB_COORDINATION_SERVICE_REST,
-    DLAB_COORDINATION_SERVICE_BUSY,
-    DLAB_COORDINATION_SERVICE_HAS_READ,
-    DLAB_COORDINATION_SERVICE_WAIT,
-    DLAB_COORDINATION_SERVICE_HOLD,
-    DLAB_COORDINATION_SERVICE_DONE
+    DLAB_COORDINATION_SERVICE_REST,     /* between rounds */
+    DLAB_COORDINATION_SERVICE_BUSY,     /* a request is pending */
+    DLAB_COORDINATION_SERVICE_HAS_READ, /* it has read the counter; the compare-and-set follows */
+    DLAB_COORDINATION_SERVICE_WAIT,     /* for its watch to fire */
+    DLAB_COORDINATION_SERVICE_HOLD,     /* it has the lock or leadership, or has passed the barrier */
+    DLAB_COORDINATION_SERVICE_DONE      /* it has finished all rounds */
 };
 
-/* A client, behind its dlab_client, which tells operations on data to the history. */
+/* A client's state. It follows a dlab_client, which records data operations for the history. */
 typedef struct dlab_coordination_service_client {
     uint32_t session, connection, server, sequence;
     bool connected, pending;  /* pending: a request waits for its reply */
     bool early, wants;        /* early: its watch fired before the reply; wants: the round has begun */
     uint16_t kind, directory; /* of that request */
     uint64_t value;
-    uint32_t phase, round, node; /* node: name of its own one; 0: none */
-    uint32_t watch, watch_directory, watch_name,
-        watch_modified;           /* id 0: none; modified 0: there was no node */
-    uint32_t seen;                /* revision */
+    uint32_t phase, round, node;                 /* node: the name of the node that it created; 0: none */
+    uint32_t watch, watch_directory, watch_name; /* watch: its id; 0: none */
+    uint32_t watch_modified;      /* the watched node's last known revision; 0: it did not exist */
+    uint32_t seen;                /* the highest revision that it has seen */
     uint32_t writes;              /* values written so far */
-    uint32_t step, left, arrived; /* of a move between two keys, and what they held */
+    uint32_t step, left, arrived; /* transfer recipe: the current step, and the values read from both keys */
     int64_t heard_at;
 } dlab_coordination_service_client;
 
@@ -204,7 +207,8 @@ typedef struct dlab_coordination_service_client {
 typedef struct dlab_coordination_service_body {
     uint32_t connection, session, revision, term;
     uint16_t kind, directory, status, client;
-    uint32_t watch, watch_directory, watch_name, modified; /* modified: of the node that was read; from: */
+    /* Modified: a revision of the node that is read or watched. */
+    uint32_t watch, watch_directory, watch_name, modified;
 } dlab_coordination_service_body;
 enum {
     DLAB_COORDINATION_SERVICE_OK,
@@ -214,10 +218,11 @@ enum {
     DLAB_COORDINATION_SERVICE_GONE
 };
 
-/* Values of commands that failed for these reasons: the session has ended; the alarm for space is on. */
+/* Result values of failed commands: the session has ended, or the space quota is exceeded. */
 enum { DLAB_COORDINATION_SERVICE_NO_SESSION = 0x7fffffff, DLAB_COORDINATION_SERVICE_NO_SPACE = 0x7ffffffe };
 
-/* One service: read-only during a run. `raft` stands first: Raft's core takes this struct as its own. */
+/* One service, read-only during a run. `raft` is first, so that Raft's core can use this struct as its
+ * config. */
 typedef struct dlab_coordination_service {
     dlab_raft raft;
     dlab_raft_service service;
@@ -238,9 +243,9 @@ typedef struct dlab_coordination_service {
 void dlab_coordination_service_open(dlab_coordination_service *k, const dlab_coordination_service_params *p,
                                     uint32_t servers, uint32_t clients, double start, int32_t bug);
 dlab_core dlab_coordination_service_core(const dlab_coordination_service *k);
-/* For how many watchers this client stands. */
+/* The number of watchers that this client represents. */
 uint32_t dlab_coordination_service_watchers(const dlab_coordination_service *k, uint32_t client);
-/* Again, after a change of k->raft.p. */
+/* Recompute sizes and offsets after a change of k->raft.p. */
 void dlab_coordination_service_lay_out(dlab_coordination_service *k);
 
 static inline dlab_coordination_service_tree *

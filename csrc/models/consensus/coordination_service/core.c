@@ -1,4 +1,5 @@
-/* The coordination service as a core: its servers are Raft's, with connections behind their state. */
+/* The coordination service as a core. A server's state is that of a Raft server, followed by its
+ * connections. */
 #include <math.h>
 #include <stddef.h>
 
@@ -20,7 +21,7 @@ const dlab_trace_schema dlab_coordination_service_schema = {
 
 static uint32_t aligned(size_t bytes) { return (uint32_t)((bytes + 15u) & ~(size_t)15u); }
 
-/* What etcd and ZooKeeper run with, as far as nobody asks about it. */
+/* The Raft settings of etcd and ZooKeeper that are not parameters of the model. */
 static dlab_raft_params raft_params(const dlab_coordination_service_params *p, uint32_t clients)
 {
     return (dlab_raft_params){ .read_mode = DLAB_RAFT_READ_INDEX_MODE,
@@ -37,7 +38,7 @@ static dlab_raft_params raft_params(const dlab_coordination_service_params *p, u
                                .storage = DLAB_RAFT_STORAGE_SYNC,
                                .batch = 64,
                                .pipeline = 8,
-                               /* Room for a command of every client at once. */
+                               /* Space for one command from every client at once. */
                                .log_capacity = 2 * SNAPSHOT_EVERY + 2 * (int64_t)clients,
                                .snapshot_every = SNAPSHOT_EVERY,
                                .batch_bytes = 1 << 20,
@@ -89,7 +90,7 @@ void dlab_coordination_service_open(dlab_coordination_service *k, const dlab_coo
 {
     *k = (dlab_coordination_service){ .p = *p, .clients = clients, .bug = bug };
     k->p.read = dlab_coordination_service_read_mode(p);
-    /* One more client for Raft: the leader, which ends sessions. Keys are directories. */
+    /* Raft has one extra client for the leader's own commands. Its keys are the directories. */
     k->raft = (dlab_raft){ .p = raft_params(p, clients),
                            .servers = servers,
                            .clients = { .servers = servers,
@@ -111,12 +112,13 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
     else dlab_coordination_service_client_step(k, node, state, in, out);
 }
 
-static uint32_t lane_of(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
+static uint32_t lane_of(const dlab_core *core, uint32_t node, const void *state, uint32_t *number,
+                        uint64_t *commit)
 {
     const dlab_coordination_service *k = core->config;
-    if (node < k->raft.servers) return k->core.lane(core, node, state, a, b);
+    if (node < k->raft.servers) return k->core.lane(core, node, state, number, commit);
     const dlab_coordination_service_client *s = dlab_coordination_service_client_of(k, state);
-    *a = s->round + 1;
+    *number = s->round + 1;
     if (s->phase == DLAB_COORDINATION_SERVICE_HOLD) return DLAB_COORDINATION_SERVICE_LANE_HOLDS;
     if (!s->connected || s->session == 0) return DLAB_COORDINATION_SERVICE_LANE_AWAY;
     const bool waits =
@@ -138,7 +140,7 @@ dlab_core dlab_coordination_service_core(const dlab_coordination_service *k)
     core.state_bytes = aligned(server > client ? server : client);
     core.small_bytes = client;
     core.ghost_bytes = dlab_coordination_service_ghost_bytes(k);
-    /* Some commands of the leader's own, and for each client an answer and an event. */
+    /* Allow for a burst of the leader's own commands, and for a reply and an event to each client. */
     core.outputs_max = BURST * core.outputs_max + 3 * n;
     core.bytes_max = BURST * core.bytes_max + 3 * n * (uint32_t)sizeof(dlab_coordination_service_body);
     if (core.body_max < sizeof(dlab_coordination_service_body))

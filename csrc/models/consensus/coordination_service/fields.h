@@ -1,5 +1,5 @@
 /* The parameters of the coordination service and of its clients, as a model splices them:
- * DLAB_GROUP(params, keeper, dlab_coordination_service_fields). */
+ * DLAB_GROUP(params, service, dlab_coordination_service_fields). */
 #ifndef DISTLAB_CONSENSUS_COORDINATION_SERVICE_FIELDS_H
 #define DISTLAB_CONSENSUS_COORDINATION_SERVICE_FIELDS_H
 #include <distlab/model.h>
@@ -45,11 +45,12 @@ extern const dlab_field dlab_coordination_service_fields[];
 /* Refuses reads that the system does not offer. */
 int dlab_coordination_service_params_check(const dlab_coordination_service_params *p, dlab_error *err);
 
-/* How reads are served: never DLAB_KEEPER_READ_AUTO. */
+/* The read mode in effect, with `auto` resolved. */
 int32_t dlab_coordination_service_read_mode(const dlab_coordination_service_params *p);
 
-/* How long a silent session lives, as the server grants it, and how often the leader looks: s. */
+/* The session timeout that the servers grant, in seconds. */
 double dlab_coordination_service_granted(const dlab_coordination_service_params *p);
+/* The time between the leader's checks for expired sessions, in seconds. */
 double dlab_coordination_service_expiry_step(const dlab_coordination_service_params *p);
 
 #endif

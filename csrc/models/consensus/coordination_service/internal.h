@@ -3,19 +3,75 @@
 #define DISTLAB_CONSENSUS_COORDINATION_SERVICE_INTERNAL_H
 #include "models/consensus/coordination_service/coordination_service.h"
 
+/* Payloads of the messages (coordination_service.h lists them). Connect, ping, pong and touch name a
+  * session. */
+static inline uint32_t message_session(const dlab_message *m) { return m->a; }
+static inline uint32_t touch_client(const dlab_message *m) { return (uint32_t)m->b; }
+static inline uint32_t message_sequence(const dlab_message *m) { return m->a; }
+static inline uint64_t message_value(const dlab_message *m) { return m->b; }
+static inline uint32_t changed_watch(const dlab_message *m) { return m->a; }
+static inline uint64_t changed_event(const dlab_message *m) { return m->b; }
+static inline uint32_t sync_client(const dlab_message *m) { return m->a; }
+static inline uint32_t sync_sequence(const dlab_message *m) { return (uint32_t)m->b; }
+static inline uint32_t synced_index(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* Payloads of what clients and servers report. */
+static inline uint32_t observed_term(const dlab_message *m) { return m->a; }
+static inline uint32_t observed_revision(const dlab_message *m) { return (uint32_t)m->b; }
+static inline uint32_t learned_changes(const dlab_message *m) { return m->a; }
+static inline bool is_torn_read(const dlab_message *sees_both) { return sees_both->a != sees_both->b; }
+static inline uint32_t ended_client(const dlab_message *note) { return note->a; }
+static inline uint32_t ended_session(const dlab_message *note) { return (uint32_t)note->b; }
+
+/* A value often holds two numbers. The lower half is a node's name or value; the upper half depends on the
+ * operation. */
+static inline uint64_t owned_name(uint32_t session, uint32_t name) { return (uint64_t)session << 32 | name; }
+static inline uint32_t owner_of(uint64_t value) { return (uint32_t)(value >> 32); }
+static inline uint64_t watched_name(uint32_t watch, uint32_t name) { return (uint64_t)watch << 32 | name; }
+static inline uint32_t watch_of(uint64_t value) { return (uint32_t)(value >> 32); }
+static inline uint64_t cas_value(uint64_t expected, uint32_t next) { return expected << 32 | next; }
+static inline uint32_t expected_of(uint64_t value) { return (uint32_t)(value >> 32); }
+static inline uint64_t revised_value(uint32_t revision, uint64_t value)
+{
+    return (uint64_t)revision << 32 | value;
+}
+static inline uint32_t revision_of(uint64_t value) { return (uint32_t)(value >> 32); }
+static inline uint64_t both_keys(uint64_t left, uint64_t arrived) { return left << 32 | arrived; }
+static inline uint32_t left_of(uint64_t value) { return (uint32_t)(value >> 32); }
+
+/* The command that ends a session names the client and the session. */
+static inline uint64_t close_value(uint32_t client, uint32_t session)
+{
+    return (uint64_t)client << 32 | session;
+}
+static inline uint32_t closed_client(uint64_t value) { return (uint32_t)(value >> 32); }
+
+/* A message that hands a command to the server's own Raft core. */
+static inline dlab_message command_message(uint32_t server, const dlab_raft_command *body, uint32_t sequence,
+                                           uint64_t value)
+{
+    return (dlab_message){ .from = body->client,
+                           .to = (uint16_t)server,
+                           .kind = DLAB_RAFT_COMMAND,
+                           .length = sizeof *body,
+                           .a = sequence,
+                           .b = value,
+                           .body = body };
+}
+
 /* One step of one server. */
-typedef struct keeper {
+typedef struct server_context {
     const dlab_coordination_service *k;
-    const dlab_core *core; /* the service's: Raft's steps get it */
+    const dlab_core *core; /* the service's core, which is passed on to Raft's step function */
     uint32_t me;
     void *state;
     dlab_coordination_service_tree *tree;
     dlab_coordination_service_live *live;
     dlab_coordination_service_link *links; /* by client */
-    int64_t *heard;                        /* by client and place of the session; 0: since the next look */
+    int64_t *heard; /* time of the last ping, by client and session slot; 0: set at the next expiry check */
     const dlab_input *in;
     dlab_outputs *out;
-} keeper;
+} server_context;
 
 static inline uint32_t *coordination_sessions(const dlab_coordination_service_tree *tree)
 {
@@ -27,16 +83,18 @@ static inline dlab_coordination_service_node *coordination_nodes(const dlab_coor
     return (dlab_coordination_service_node *)(void *)(coordination_sessions(tree) +
                                                       k->clients * DLAB_COORDINATION_SERVICE_SESSIONS);
 }
-static inline keeper coordination_at(const dlab_coordination_service *k, uint32_t server, void *state)
+static inline server_context server_at(const dlab_coordination_service *k, uint32_t server, void *state)
 {
-    keeper x = { .k = k, .me = server, .state = state, .tree = dlab_coordination_service_tree_of(k, state) };
+    server_context x = {
+        .k = k, .me = server, .state = state, .tree = dlab_coordination_service_tree_of(k, state)
+    };
     x.live = (dlab_coordination_service_live *)(void *)((unsigned char *)state + k->live_offset);
     x.heard = (int64_t *)(void *)(x.live + 1);
     x.links =
         (dlab_coordination_service_link *)(void *)(x.heard + k->clients * DLAB_COORDINATION_SERVICE_SESSIONS);
     return x;
 }
-static inline bool coordination_leads(const keeper *x)
+static inline bool coordination_leads(const server_context *x)
 {
     return dlab_raft_live_of(&x->k->raft, x->state)->role == DLAB_RAFT_ROLE_LEADER;
 }
@@ -47,24 +105,24 @@ uint32_t dlab_coordination_service_execute(const dlab_raft *raft, uint32_t serve
 const dlab_coordination_service_node *
 dlab_coordination_service_find(const dlab_coordination_service *k, const dlab_coordination_service_tree *tree,
                                uint32_t directory, uint32_t name);
-/* The answer to a read: *modified is the revision of the node, 0: there is none. */
-uint64_t dlab_coordination_service_look(const dlab_coordination_service *k,
+/* Evaluate a read. `modified` receives the revision of the node, or 0 if it does not exist. */
+uint64_t dlab_coordination_service_read(const dlab_coordination_service *k,
                                         const dlab_coordination_service_tree *tree, uint32_t kind,
                                         uint32_t directory, uint32_t name, uint32_t *modified);
-/* The place of a session, DLAB_COORDINATION_SERVICE_SESSIONS: it has ended. */
-uint32_t dlab_coordination_service_session_place(const dlab_coordination_service_tree *tree, uint32_t client,
-                                                 uint32_t session);
+/* The slot of a client's session, or DLAB_COORDINATION_SERVICE_SESSIONS if it is not open. */
+uint32_t dlab_coordination_service_session_slot(const dlab_coordination_service_tree *tree, uint32_t client,
+                                                uint32_t session);
 
-/* watches.c: connections and watches, and what they are told. */
-void dlab_coordination_service_changed(keeper *x, const dlab_coordination_service_node *node,
+/* watches.c: connections, watches and their events. */
+void dlab_coordination_service_changed(server_context *x, const dlab_coordination_service_node *node,
                                        uint32_t revision);
-void dlab_coordination_service_take_connect(keeper *x, const dlab_message *m);
-void dlab_coordination_service_set_watch(keeper *x, uint32_t client, uint32_t id, uint32_t directory,
+void dlab_coordination_service_take_connect(server_context *x, const dlab_message *m);
+void dlab_coordination_service_set_watch(server_context *x, uint32_t client, uint32_t id, uint32_t directory,
                                          uint32_t name);
-void dlab_coordination_service_stream(keeper *x);
-void dlab_coordination_service_notify(keeper *x);
-void dlab_coordination_service_drop(keeper *x, uint32_t client, uint32_t session);
-void dlab_coordination_service_send(keeper *x, uint32_t client, uint32_t kind, uint32_t a, uint64_t b,
+void dlab_coordination_service_stream(server_context *x);
+void dlab_coordination_service_notify(server_context *x);
+void dlab_coordination_service_drop(server_context *x, uint32_t client, uint32_t session);
+void dlab_coordination_service_send(server_context *x, uint32_t client, uint32_t kind, uint32_t a, uint64_t b,
                                     dlab_coordination_service_body *body);
 
 /* server.c */
@@ -73,27 +131,26 @@ void dlab_coordination_service_server_step(const dlab_core *core, uint32_t node,
 void dlab_coordination_service_answer(const dlab_raft *raft, uint32_t server, void *state,
                                       const dlab_raft_command *result, uint32_t sequence, uint64_t value,
                                       dlab_outputs *out);
-void dlab_coordination_service_touch(keeper *x, uint32_t client, uint32_t session);
+void dlab_coordination_service_touch(server_context *x, uint32_t client, uint32_t session);
 
-/* client.c: sessions and requests; recipes.c: what they are used for. */
-typedef struct coordination_client {
+/* The context of one step of one client (client.c, recipes.c). */
+typedef struct client_context {
     const dlab_coordination_service *k;
     uint32_t me;
     dlab_client *op; /* the operation on data, for the history */
     dlab_coordination_service_client *s;
     const dlab_input *in;
     dlab_outputs *out;
-} coordination_client;
+} client_context;
 void dlab_coordination_service_client_step(const dlab_coordination_service *k, uint32_t node, void *state,
                                            const dlab_input *in, dlab_outputs *out);
-void dlab_coordination_service_request(coordination_client *x, uint32_t kind, uint32_t directory,
-                                       uint64_t value);
-void dlab_coordination_service_recipe_begin(coordination_client *x); /* the session is open */
-void dlab_coordination_service_recipe_act(coordination_client *x);   /* its timer fires */
-void dlab_coordination_service_recipe_reply(coordination_client *x, uint32_t status, uint64_t value,
+void dlab_coordination_service_request(client_context *x, uint32_t kind, uint32_t directory, uint64_t value);
+void dlab_coordination_service_recipe_begin(client_context *x); /* the session is open */
+void dlab_coordination_service_recipe_act(client_context *x);   /* its timer fires */
+void dlab_coordination_service_recipe_reply(client_context *x, uint32_t status, uint64_t value,
                                             uint32_t modified);
-void dlab_coordination_service_recipe_woken(coordination_client *x, uint32_t status, uint64_t value);
-void dlab_coordination_service_recipe_lost(coordination_client *x); /* the session has ended */
+void dlab_coordination_service_recipe_woken(client_context *x, uint32_t status, uint64_t value);
+void dlab_coordination_service_recipe_lost(client_context *x); /* the session has ended */
 
 /* transfer.c: the next step of a move between two keys, and what a reply means for it. */
 enum {
@@ -102,8 +159,8 @@ enum {
     DLAB_COORDINATION_SERVICE_FAILS,
     DLAB_COORDINATION_SERVICE_REFUSED
 };
-void dlab_coordination_service_transfer_begin(coordination_client *x);
-int dlab_coordination_service_transfer_reply(coordination_client *x, uint32_t status, uint64_t value);
+void dlab_coordination_service_transfer_begin(client_context *x);
+int dlab_coordination_service_transfer_reply(client_context *x, uint32_t status, uint64_t value);
 
 /* check.c */
 size_t dlab_coordination_service_ghost_bytes(const dlab_coordination_service *k);

@@ -3,12 +3,12 @@
  *
  * Servers keep the service's state behind the replicated log of Raft; sessions, watches, revisions,
  * compaction and the space quota follow the documentation of the two systems (coordination_service.h).
- * Clients start their recipe together when the warm-up ends. They reach every server that runs; faults of the
- * plan strike servers and the links between them, pauses strike clients. Every promise is checked after every
- * event, and at the end what clients read and wrote is checked for linearizability where reads promise it.
+ * Clients start their recipe together when the warm-up ends. They reach every running server. Faults of the
+ * plan affect servers and the links between them; pauses affect clients. The invariants are checked after
+ * every event. If reads are linearizable, the clients' history is checked at the end.
  *
- * Closed forms: n clients that wait for one node are woken n - 1 times by the first release, n - 2 by the
- * second: n (n - 1) / 2 in all. If each watches the node before its own, every release wakes one: n - 1. */
+ * Closed forms: if n clients watch one node, the first release wakes n - 1 of them, the second n - 2, and so
+ * on: n (n - 1) / 2 in all. If each watches its predecessor, every release wakes one: n - 1 in all. */
 #include <math.h>
 #include <stdio.h>
 
@@ -40,7 +40,7 @@ DLAB_DEFINE_VIOLATION_FIELDS(DLAB_COORDINATION_SERVICE_INVARIANTS);
 
 typedef struct params {
     int64_t nodes, clients;
-    dlab_coordination_service_params keeper;
+    dlab_coordination_service_params service;
     dlab_coordination_service_pauses pauses;
     dlab_distribution delay, fsync;
     dlab_clocks clocks;
@@ -51,7 +51,7 @@ typedef struct params {
 } params;
 
 typedef struct metrics {
-    dlab_coordination_service_metrics keeper;
+    dlab_coordination_service_metrics service;
     dlab_trial_metrics trial;
     dlab_staleness staleness;
     dlab_violations invariants;
@@ -60,7 +60,7 @@ typedef struct metrics {
 static const dlab_field param_fields[] = {
     DLAB_FIELD(params, clients, .dflt = 100, .min = 1, .max = DLAB_CLIENTS_MAX, .low = 1, .high = 200,
                .log_scale = true, .group = "Recipe", .doc = "Number of clients."),
-    DLAB_GROUP(params, keeper, dlab_coordination_service_fields),
+    DLAB_GROUP(params, service, dlab_coordination_service_fields),
     DLAB_GROUP(params, pauses, dlab_coordination_service_pause_fields),
     DLAB_FIELD(params, nodes, .dflt = 3, .min = 1, .max = DLAB_RAFT_SERVERS_MAX, .low = 1, .high = 7,
                .group = "Servers", .doc = "Number of servers."),
@@ -84,7 +84,7 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, keeper, dlab_coordination_service_metric_fields),
+    DLAB_GROUP(metrics, service, dlab_coordination_service_metric_fields),
     DLAB_GROUP(metrics, trial, dlab_trial_metric_fields),
     DLAB_GROUP(metrics, staleness, dlab_staleness_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
@@ -99,23 +99,23 @@ static double round_trip(const params *p, const dlab_pool *pool)
     return 20 * dlab_distribution_mean(&p->delay, pool) + 4 * dlab_distribution_mean(&p->fsync, pool);
 }
 
-/* When the last client is through, if nothing disturbs them and a request takes `trip`. */
+/* The time at which the last client finishes, if there are no faults and a request takes `trip`. */
 static double time_for_rounds(const params *p, double trip, const dlab_pool *pool)
 {
-    const dlab_coordination_service_params *k = &p->keeper;
+    const dlab_coordination_service_params *k = &p->service;
     const double rounds = k->rounds > 0 ? (double)k->rounds : INFINITY, n = (double)p->clients;
-    const double turn = dlab_distribution_mean(&k->hold, pool) + trip;
+    const double round_time = dlab_distribution_mean(&k->hold, pool) + trip;
     switch (k->recipe) {
     case DLAB_COORDINATION_SERVICE_RECIPE_LOCK:
-    case DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK: return p->warmup + rounds * n * turn;
-    case DLAB_COORDINATION_SERVICE_RECIPE_BARRIER: return p->warmup + rounds * turn;
+    case DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK: return p->warmup + rounds * n * round_time;
+    case DLAB_COORDINATION_SERVICE_RECIPE_BARRIER: return p->warmup + rounds * round_time;
     case DLAB_COORDINATION_SERVICE_RECIPE_CAS: return p->warmup + rounds * n * fmax(k->interval, trip);
     case DLAB_COORDINATION_SERVICE_RECIPE_TRANSFER: return p->warmup + rounds * (k->interval + n * trip);
     default: return INFINITY;
     }
 }
 
-/* How long a run may take: what was asked for, or ample time for all rounds. */
+/* The length of the run: `duration` if it is given, otherwise ample time for all rounds. */
 static double length_of(const params *p, const dlab_pool *pool)
 {
     const double rounds = time_for_rounds(p, round_trip(p, pool), pool);
@@ -128,29 +128,29 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const params *p = params_;
     metrics *m = metrics_;
     dlab_coordination_service k;
-    dlab_coordination_service_open(&k, &p->keeper, (uint32_t)p->nodes, (uint32_t)p->clients, p->warmup,
+    dlab_coordination_service_open(&k, &p->service, (uint32_t)p->nodes, (uint32_t)p->clients, p->warmup,
                                    p->bug);
     const dlab_core core = dlab_coordination_service_core(&k);
     /* Sessions are TCP connections: what is sent arrives, in order. */
-    const dlab_trial_params around = { .network = { .delay = p->delay,
-                                                    .bandwidth = INFINITY,
-                                                    .link_queue = INFINITY,
-                                                    .ordering = DLAB_ORDERING_FIFO },
-                                       .clocks = p->clocks,
-                                       .rates = p->rates,
-                                       .faults = p->faults,
-                                       .duration = length_of(p, ctx->pool),
-                                       .warmup = p->warmup,
-                                       .stop_on_violation = true,
-                                       .check_history = true };
+    const dlab_trial_params trial_params = { .network = { .delay = p->delay,
+                                                          .bandwidth = INFINITY,
+                                                          .link_queue = INFINITY,
+                                                          .ordering = DLAB_ORDERING_FIFO },
+                                             .clocks = p->clocks,
+                                             .rates = p->rates,
+                                             .faults = p->faults,
+                                             .duration = length_of(p, ctx->pool),
+                                             .warmup = p->warmup,
+                                             .stop_on_violation = true,
+                                             .check_history = true };
     const dlab_disks disks = {
         .fsync = p->fsync, .group_commit = true, .disk_capacity = INFINITY, .sector = 512
     };
     dlab_coordination_service_driver driver = {
-        .k = &k, .p = &p->pauses, .m = &m->keeper, .ctx = ctx, .from = dlab_ns(p->warmup)
+        .k = &k, .p = &p->pauses, .m = &m->service, .ctx = ctx, .from = dlab_ns(p->warmup)
     };
-    const bool promised = k.p.read == DLAB_COORDINATION_SERVICE_READ_LINEARIZABLE;
-    dlab_trial trial = { .params = &around,
+    const bool linearizable = k.p.read == DLAB_COORDINATION_SERVICE_READ_LINEARIZABLE;
+    dlab_trial trial = { .params = &trial_params,
                          .core = &core,
                          .servers = k.raft.servers,
                          .leases = { .peers = k.raft.servers,
@@ -159,7 +159,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .disks = &disks,
                          .clients = &k.rules,
                          .watch = { .gap = INT64_MAX, .staleness = &m->staleness },
-                         .linearizable = promised ? DLAB_RAFT_BROKEN_LINEARIZABLE : -1,
+                         .linearizable = linearizable ? DLAB_RAFT_BROKEN_LINEARIZABLE : -1,
                          .progress = -1,
                          .metrics = &m->trial,
                          .violations = &m->invariants,
@@ -170,7 +170,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .after = dlab_coordination_service_driver_after,
                          .parks_timers = true };
     dlab_sampler hold;
-    if (dlab_sampler_init_optional(&hold, &p->keeper.hold, ctx->pool, &ctx->arena, &ctx->err))
+    if (dlab_sampler_init_optional(&hold, &p->service.hold, ctx->pool, &ctx->arena, &ctx->err))
         return ctx->err.code;
     k.hold = &hold;
     int code = dlab_coordination_service_driver_open(&driver);
@@ -186,41 +186,41 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (p->warmup >= duration)
         return dlab_fail(err, DLAB_EINVAL, "warmup = %g s must be below duration = %g s", p->warmup,
                          duration);
-    if (p->keeper.watch_fanout > 0 && p->clients == 1)
+    if (p->service.watch_fanout > 0 && p->clients == 1)
         return dlab_fail(err, DLAB_EINVAL,
                          "watch_fanout = %lld needs clients = 2 or more: the first one writes",
-                         (long long)p->keeper.watch_fanout);
+                         (long long)p->service.watch_fanout);
     if (p->rates.partition_rate > 0 && p->nodes < 2)
         return dlab_fail(err, DLAB_EINVAL, "partition_rate = %g needs at least 2 servers, but nodes = %lld",
                          p->rates.partition_rate, (long long)p->nodes);
-    if (dlab_coordination_service_params_check(&p->keeper, err)) return err->code;
+    if (dlab_coordination_service_params_check(&p->service, err)) return err->code;
     return dlab_faults_check_plan(p->faults, (uint32_t)p->nodes, pool, err);
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const params *p = params_;
-    const double granted = dlab_coordination_service_granted(&p->keeper);
+    const double granted = dlab_coordination_service_granted(&p->service);
     const double needed = time_for_rounds(p, 0, pool);
-    const int64_t fanout = p->keeper.watch_fanout, watchers = fanout > 0 ? fanout : p->clients - 1;
-    const double notifying = (double)watchers * p->keeper.notify_time / (double)p->nodes;
-    if (granted != p->keeper.session_timeout)
+    const int64_t fanout = p->service.watch_fanout, watchers = fanout > 0 ? fanout : p->clients - 1;
+    const double notifying = (double)watchers * p->service.notify_time / (double)p->nodes;
+    if (granted != p->service.session_timeout)
         (void)snprintf(text, size, "the servers grant a session_timeout of %g s instead of %g s", granted,
-                       p->keeper.session_timeout);
-    else if (p->keeper.heartbeat_interval >= p->keeper.election_timeout)
+                       p->service.session_timeout);
+    else if (p->service.heartbeat_interval >= p->service.election_timeout)
         (void)snprintf(text, size,
                        "heartbeat_interval = %g s is not below election_timeout = %g s: no leader can stay "
                        "elected",
-                       p->keeper.heartbeat_interval, p->keeper.election_timeout);
-    else if (dlab_coordination_service_pauses_in_vain(&p->pauses))
+                       p->service.heartbeat_interval, p->service.election_timeout);
+    else if (dlab_coordination_service_pauses_have_no_effect(&p->pauses))
         (void)snprintf(text, size, "client_pause has no effect while client_pause_rate is 0");
-    else if (p->keeper.watch_fanout > 0 && p->keeper.recipe != DLAB_COORDINATION_SERVICE_RECIPE_CONFIG)
+    else if (p->service.watch_fanout > 0 && p->service.recipe != DLAB_COORDINATION_SERVICE_RECIPE_CONFIG)
         (void)snprintf(text, size, "watch_fanout has an effect with recipe = config only");
-    else if (p->keeper.recipe == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG && notifying > p->keeper.interval)
+    else if (p->service.recipe == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG && notifying > p->service.interval)
         (void)snprintf(
             text, size,
             "a server takes %g s to notify its watchers, longer than interval = %g s: they fall behind",
-            notifying, p->keeper.interval);
+            notifying, p->service.interval);
     else if (isfinite(needed) && needed > p->duration)
         (void)snprintf(
             text, size,
@@ -234,7 +234,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
-    const dlab_coordination_service_params *k = &p->keeper;
+    const dlab_coordination_service_params *k = &p->service;
     const double n = (double)p->clients, servers = (double)p->nodes;
     const double hold = dlab_distribution_mean(&k->hold, pool);
     const double time = fmin(length_of(p, pool), time_for_rounds(p, 0, pool)),
@@ -242,13 +242,13 @@ static double steps(const void *params_, const dlab_pool *pool)
     const bool crowd = k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK ||
                        k->recipe >= DLAB_COORDINATION_SERVICE_RECIPE_CAS ||
                        k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG;
-    const double turn = k->recipe <= DLAB_COORDINATION_SERVICE_RECIPE_LEADER ? hold : k->interval;
-    const double turns = active / fmax(turn, 1e-3);
+    const double round_time = k->recipe <= DLAB_COORDINATION_SERVICE_RECIPE_LEADER ? hold : k->interval;
+    const double rounds = active / fmax(round_time, 1e-3);
     return time * (servers * 3 / k->heartbeat_interval + 12 * n / dlab_coordination_service_granted(k)) +
-           turns * (12 + (crowd ? 3 * n : 0));
+           rounds * (12 + (crowd ? 3 * n : 0));
 }
 
-/* Schedules that show the bugs; each search is through in seconds. */
+/* Search settings that find each planted bug within seconds. */
 static const dlab_recipe recipes[] = {
     { "ephemeral_outlives_session", "strategy=breadth_first timeouts=4 tick=2s" },
     { "watch_lost_on_reconnect", "strategy=breadth_first timeouts=2 crashes=1 in_flight=2 clients=2" },
@@ -263,7 +263,7 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
     const params *p = params_;
     dlab_coordination_service_search_target *s = dlab_arena_alloc(arena, 1, sizeof *s, err);
     if (s == NULL) return DLAB_ENOMEM;
-    dlab_coordination_service_search_target_open(s, &p->keeper, (uint32_t)p->nodes, (uint32_t)p->clients,
+    dlab_coordination_service_search_target_open(s, &p->service, (uint32_t)p->nodes, (uint32_t)p->clients,
                                                  p->bug);
     out->subject = &s->target;
     return DLAB_OK;
@@ -275,7 +275,7 @@ static const char *const theory_columns[] = { "notifications", "attempts", "upda
  * reading the value again two more. Followers hear of a change one delay after the leader. */
 static void theory_of_watchers(const params *p, double *values, dlab_ctx *ctx)
 {
-    const dlab_coordination_service_params *k = &p->keeper;
+    const dlab_coordination_service_params *k = &p->service;
     const bool etcd = k->system == DLAB_COORDINATION_SERVICE_ETCD;
     const double servers = (double)p->nodes, clients = (double)(p->clients - 1);
     const double all = k->watch_fanout > 0 ? (double)k->watch_fanout : clients;
@@ -293,12 +293,12 @@ static void theory_of_watchers(const params *p, double *values, dlab_ctx *ctx)
                     (busy + k->notify_time * all / clients) / 2;
 }
 
-/* While nothing disturbs the clients, there is time for all rounds, and whoever is woken is back at its watch
- * before the next release (before the next try, of a counter). */
+/* The closed forms hold if there are no faults, all rounds finish in time, and a woken client sets its watch
+ * again before the next release (for a counter: reads again before the next attempt). */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
-    const dlab_coordination_service_params *k = &p->keeper;
+    const dlab_coordination_service_params *k = &p->service;
     const double n = (double)p->clients,
                  woken = k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK ? n : 1;
     const double trip = round_trip(p, ctx->pool) + woken * k->notify_time;

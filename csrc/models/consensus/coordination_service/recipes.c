@@ -1,30 +1,33 @@
 /* What clients do with the coordination service, after the recipes of ZooKeeper's documentation.
  *
- * lock, leader: create an ephemeral, sequential node; who has the lowest one has it, everybody else
- * watches the node right before its own. herd_lock: everybody tries to create the same node, and watches it.
- * barrier: create a node and count; the last one to arrive creates the node that the others watch. cas:
- * read the counter and replace it if nobody else has. transfer: see transfer.c. config: the first
- * client writes, the others read and watch. */
+ * lock, leader: create an ephemeral, sequential node. The client with the lowest node wins, and every other
+ *     client watches the node just before its own.
+ * herd_lock: every client tries to create the same node, and watches it after a failure.
+ * barrier: create a node and count the nodes. The last client to arrive creates the node that the others
+ * watch. cas: read the counter, then replace it by compare-and-set.
+ * transfer: see transfer.c.
+ * config: the first client writes; the others read and watch. */
 #include "models/consensus/coordination_service/internal.h"
 
-static int32_t recipe(const coordination_client *x) { return x->k->p.recipe; }
-static bool queues(const coordination_client *x)
+static int32_t recipe(const client_context *x) { return x->k->p.recipe; }
+static bool queues(const client_context *x)
 {
     return recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_LOCK ||
            recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_LEADER;
 }
-static bool writes(const coordination_client *x)
+static bool writes(const client_context *x)
 {
     return recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG && x->me == x->k->raft.servers;
 }
 
-static void act_after(coordination_client *x, int64_t ns)
+static void act_after(client_context *x, int64_t ns)
 {
     dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_ACT, ns, ns);
 }
 
-/* The next time at which everybody tries, on its own clock; moves between two keys begin at random times. */
-static void try_next(coordination_client *x)
+/* Schedule the next attempt: at the next multiple of the interval on the client's clock, or at a random time
+ * for transfers. */
+static void try_next(client_context *x)
 {
     const int64_t since = x->in->now - x->k->start_ns, wait = since < 0 ? -since : 0;
     if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_TRANSFER)
@@ -34,14 +37,14 @@ static void try_next(coordination_client *x)
 
 /* --- Requests */
 
-static void create(coordination_client *x, uint32_t directory, uint32_t session, uint32_t name)
+static void create(client_context *x, uint32_t directory, uint32_t session, uint32_t name)
 {
     dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_CREATE, directory,
-                                      (uint64_t)session << 32 | name);
+                                      owned_name(session, name));
 }
 
-/* Look at a node, and watch it from then on. */
-static void look(coordination_client *x, uint32_t kind, uint32_t directory, uint32_t name)
+/* Read a node and set a watch on it. */
+static void read_and_watch(client_context *x, uint32_t kind, uint32_t directory, uint32_t name)
 {
     dlab_coordination_service_client *s = x->s;
     s->watch = s->sequence + 1;
@@ -49,11 +52,11 @@ static void look(coordination_client *x, uint32_t kind, uint32_t directory, uint
     s->watch_name = name;
     s->watch_modified = 0;
     s->early = false;
-    dlab_coordination_service_request(x, kind, directory, (uint64_t)s->watch << 32 | name);
+    dlab_coordination_service_request(x, kind, directory, watched_name(s->watch, name));
 }
 
-/* An operation on the value begins, or has ended: the history wants to know. */
-static void begin_operation(coordination_client *x, uint32_t kind, uint64_t value)
+/* Record the start of a data operation in the history. */
+static void begin_operation(client_context *x, uint32_t kind, uint64_t value)
 {
     x->op->kind = kind;
     x->op->value = value;
@@ -62,7 +65,7 @@ static void begin_operation(coordination_client *x, uint32_t kind, uint64_t valu
     dlab_remark(x->out, DLAB_RAFT_NOTE_INVOKE, x->op->sequence, value);
 }
 
-static void end_operation(coordination_client *x, bool known, bool failed, uint64_t value, uint32_t version)
+static void end_operation(client_context *x, bool known, bool failed, uint64_t value, uint32_t version)
 {
     if (!x->op->waiting) return;
     x->op->waiting = 0;
@@ -73,19 +76,19 @@ static void end_operation(coordination_client *x, bool known, bool failed, uint6
     else dlab_remark(x->out, DLAB_RAFT_NOTE_GAVE_UP, x->op->sequence, 0);
 }
 
-static void read_value(coordination_client *x, bool watches)
+static void read_value(client_context *x, bool watches)
 {
     begin_operation(x, DLAB_CLIENT_READ, 0);
     if (x->k->p.read == DLAB_COORDINATION_SERVICE_READ_SYNC)
         dlab_apply(x->out, DLAB_COORDINATION_SERVICE_SYNCS, x->op->sequence, 0);
-    if (watches) look(x, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_DATA, 1);
+    if (watches) read_and_watch(x, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_DATA, 1);
     else
         dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_DATA,
                                           1);
 }
 
-/* No value is written twice. */
-static uint32_t new_value(coordination_client *x)
+/* A value that no client has written before. */
+static uint32_t new_value(client_context *x)
 {
     const uint32_t number = ++x->s->writes & DLAB_CLIENT_NUMBER_MASK;
     return (x->me - x->k->raft.servers + 1) << DLAB_CLIENT_NUMBER_BITS | number;
@@ -93,7 +96,7 @@ static uint32_t new_value(coordination_client *x)
 
 /* --- Rounds */
 
-static void hold(coordination_client *x)
+static void hold(client_context *x)
 {
     x->s->phase = DLAB_COORDINATION_SERVICE_HOLD;
     x->s->wants = false;
@@ -102,7 +105,7 @@ static void hold(coordination_client *x)
     act_after(x, x->k->hold != NULL ? dlab_sample_wait(x->k->hold, x->in->rng) : 0);
 }
 
-static void end_round(coordination_client *x)
+static void end_round(client_context *x)
 {
     dlab_coordination_service_client *s = x->s;
     s->round++;
@@ -114,12 +117,12 @@ static void end_round(coordination_client *x)
     else act_after(x, 0);
 }
 
-static uint32_t barrier_of(const coordination_client *x)
+static uint32_t barrier_of(const client_context *x)
 {
     return DLAB_COORDINATION_SERVICE_BARRIER + x->s->round % 2;
 }
 
-static void ask_again(coordination_client *x)
+static void ask_again(client_context *x)
 {
     dlab_coordination_service_client *s = x->s;
     s->phase = DLAB_COORDINATION_SERVICE_BUSY;
@@ -127,7 +130,7 @@ static void ask_again(coordination_client *x)
         dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_TRIES, s->round + 1, 0);
         create(x, DLAB_COORDINATION_SERVICE_LOCK, s->session, 1);
     } else if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_BARRIER &&
-               s->node != 0) { /* it is there already */
+               s->node != 0) { /* its node exists already */
         dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_COUNT, barrier_of(x), s->node);
     } else if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_BARRIER) {
         create(x, barrier_of(x), s->session, 0);
@@ -136,7 +139,7 @@ static void ask_again(coordination_client *x)
     }
 }
 
-static void begin_round(coordination_client *x)
+static void begin_round(client_context *x)
 {
     dlab_coordination_service_client *s = x->s;
     if (!writes(x) && dlab_coordination_service_watchers(x->k, x->me - x->k->raft.servers) == 0) {
@@ -163,10 +166,11 @@ static void begin_round(coordination_client *x)
     }
 }
 
-/* The counter is what was read plus one; as values tell who wrote them, each is a new number. */
-static void replace(coordination_client *x)
+/* Increment the counter by compare-and-set. The history needs unique values, so a new value stands for the
+ * old one plus one. */
+static void replace(client_context *x)
 {
-    const uint64_t value = x->op->answer << 32 | new_value(x);
+    const uint64_t value = cas_value(x->op->answer, new_value(x));
     x->s->phase = DLAB_COORDINATION_SERVICE_BUSY;
     dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_TRIES, x->s->round + 1, 0);
     begin_operation(x, DLAB_CLIENT_CAS, value);
@@ -174,8 +178,8 @@ static void replace(coordination_client *x)
                                       value);
 }
 
-/* A leader leads until it crashes; nobody else is asked to give anything back. */
-static void release(coordination_client *x)
+/* End the hold: a leader crashes, any other client deletes its node. */
+static void release(client_context *x)
 {
     dlab_coordination_service_client *s = x->s;
     dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_RELEASES, s->round + 1, s->node);
@@ -188,10 +192,10 @@ static void release(coordination_client *x)
                                    : DLAB_COORDINATION_SERVICE_LOCK;
     s->phase = DLAB_COORDINATION_SERVICE_BUSY;
     dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_DELETE, directory,
-                                      (uint64_t)s->session << 32 | s->node);
+                                      owned_name(s->session, s->node));
 }
 
-void dlab_coordination_service_recipe_begin(coordination_client *x)
+void dlab_coordination_service_recipe_begin(client_context *x)
 {
     const int64_t wait = x->k->start_ns - x->in->now;
     if (x->s->phase != DLAB_COORDINATION_SERVICE_REST) return;
@@ -199,7 +203,7 @@ void dlab_coordination_service_recipe_begin(coordination_client *x)
     else act_after(x, wait > 0 ? wait : 0);
 }
 
-void dlab_coordination_service_recipe_act(coordination_client *x)
+void dlab_coordination_service_recipe_act(client_context *x)
 {
     if (x->s->session == 0) return; /* it begins when there is a session again */
     switch (x->s->phase) {
@@ -215,8 +219,9 @@ void dlab_coordination_service_recipe_act(coordination_client *x)
     }
 }
 
-/* A holder stops when it learns of it; whoever waited starts again. A stream of etcd needs no session. */
-void dlab_coordination_service_recipe_lost(coordination_client *x)
+/* The session has ended. A holder stops holding, and a waiting client starts again. An etcd watch stream
+ * continues, because it needs no session. */
+void dlab_coordination_service_recipe_lost(client_context *x)
 {
     dlab_coordination_service_client *s = x->s;
     const bool streams = x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD &&
@@ -237,14 +242,14 @@ void dlab_coordination_service_recipe_lost(coordination_client *x)
 
 /* --- Replies */
 
-static void try_later(coordination_client *x)
+static void try_later(client_context *x)
 {
     dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_REFUSED, x->s->seen, 0);
     x->s->phase = DLAB_COORDINATION_SERVICE_REST;
     try_next(x);
 }
 
-static void created(coordination_client *x, uint32_t status, uint32_t name)
+static void created(client_context *x, uint32_t status, uint32_t name)
 {
     dlab_coordination_service_client *s = x->s;
     const bool made = status == DLAB_COORDINATION_SERVICE_OK;
@@ -255,7 +260,7 @@ static void created(coordination_client *x, uint32_t status, uint32_t name)
     } else if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK) {
         s->node = made ? 1 : 0;
         if (made) hold(x);
-        else look(x, DLAB_COORDINATION_SERVICE_EXISTS, DLAB_COORDINATION_SERVICE_LOCK, 1);
+        else read_and_watch(x, DLAB_COORDINATION_SERVICE_EXISTS, DLAB_COORDINATION_SERVICE_LOCK, 1);
     } else {
         s->node = name;
         dlab_coordination_service_request(
@@ -264,22 +269,23 @@ static void created(coordination_client *x, uint32_t status, uint32_t name)
     }
 }
 
-/* Whose turn is it, and is everybody here? */
-static void listed(coordination_client *x, uint32_t value)
+/* Handle the name of the predecessor in a lock's queue (0: none), or the number of arrivals at the
+ * barrier. */
+static void listed(client_context *x, uint32_t value)
 {
     dlab_coordination_service_client *s = x->s;
     if (s->kind == DLAB_COORDINATION_SERVICE_BEFORE) {
         if (value == 0) hold(x);
-        else look(x, DLAB_COORDINATION_SERVICE_EXISTS, DLAB_COORDINATION_SERVICE_LOCK, value);
+        else read_and_watch(x, DLAB_COORDINATION_SERVICE_EXISTS, DLAB_COORDINATION_SERVICE_LOCK, value);
     } else if (value >= x->k->clients) {
         create(x, DLAB_COORDINATION_SERVICE_READY, 0, s->round + 1);
     } else {
-        look(x, DLAB_COORDINATION_SERVICE_EXISTS, DLAB_COORDINATION_SERVICE_READY, s->round + 1);
+        read_and_watch(x, DLAB_COORDINATION_SERVICE_EXISTS, DLAB_COORDINATION_SERVICE_READY, s->round + 1);
     }
 }
 
-/* It has been looked for: wait for its watch, unless there is no reason to. */
-static void looked(coordination_client *x, bool exists, uint32_t modified)
+/* Handle the reply to `exists`: wait for the watch, unless the awaited change has already happened. */
+static void take_exists(client_context *x, bool exists, uint32_t modified)
 {
     dlab_coordination_service_client *s = x->s;
     const bool ready = s->directory == DLAB_COORDINATION_SERVICE_READY;
@@ -298,7 +304,7 @@ static void looked(coordination_client *x, bool exists, uint32_t modified)
     }
 }
 
-static void got_value(coordination_client *x, uint32_t value, uint32_t modified)
+static void got_value(client_context *x, uint32_t value, uint32_t modified)
 {
     dlab_coordination_service_client *s = x->s;
     end_operation(x, true, false, value, modified);
@@ -314,15 +320,15 @@ static void got_value(coordination_client *x, uint32_t value, uint32_t modified)
     else if (x->k->poll_ns > 0) act_after(x, x->k->poll_ns);
 }
 
-/* The round is over: there is nothing to give back. */
-static void succeed(coordination_client *x)
+/* Finish a round that has nothing to release. */
+static void succeed(client_context *x)
 {
     x->s->wants = false;
     dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_HOLDS, x->s->round + 1, 0);
     end_round(x);
 }
 
-static void wrote(coordination_client *x, uint32_t status, uint32_t value, uint32_t modified)
+static void wrote(client_context *x, uint32_t status, uint32_t value, uint32_t modified)
 {
     const bool refused =
                    status != DLAB_COORDINATION_SERVICE_OK && value == DLAB_COORDINATION_SERVICE_NO_SPACE,
@@ -338,7 +344,7 @@ static void wrote(coordination_client *x, uint32_t status, uint32_t value, uint3
     }
 }
 
-static void moved(coordination_client *x, int outcome)
+static void moved(client_context *x, int outcome)
 {
     if (outcome == DLAB_COORDINATION_SERVICE_MOVED) {
         succeed(x);
@@ -350,7 +356,7 @@ static void moved(coordination_client *x, int outcome)
     }
 }
 
-void dlab_coordination_service_recipe_reply(coordination_client *x, uint32_t status, uint64_t value,
+void dlab_coordination_service_recipe_reply(client_context *x, uint32_t status, uint64_t value,
                                             uint32_t modified)
 {
     if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_TRANSFER) {
@@ -361,7 +367,7 @@ void dlab_coordination_service_recipe_reply(coordination_client *x, uint32_t sta
     case DLAB_COORDINATION_SERVICE_CREATE: created(x, status, (uint32_t)value); return;
     case DLAB_COORDINATION_SERVICE_BEFORE:
     case DLAB_COORDINATION_SERVICE_COUNT: listed(x, (uint32_t)value); return;
-    case DLAB_COORDINATION_SERVICE_EXISTS: looked(x, value != 0, modified); return;
+    case DLAB_COORDINATION_SERVICE_EXISTS: take_exists(x, value != 0, modified); return;
     case DLAB_COORDINATION_SERVICE_GET: got_value(x, (uint32_t)value, modified); return;
     case DLAB_COORDINATION_SERVICE_DELETE: end_round(x); return;
     default: wrote(x, status, (uint32_t)value, modified);
@@ -370,14 +376,14 @@ void dlab_coordination_service_recipe_reply(coordination_client *x, uint32_t sta
 
 /* --- Watches */
 
-/* An event of etcd brings the value along, and the next one comes by itself; after a compaction, and in
- * ZooKeeper after every event, the client reads again. */
-static void value_changed(coordination_client *x, uint32_t status, uint64_t event)
+/* An etcd event carries the value, and the watch stays active. After a compaction, and after every ZooKeeper
+ * event, the client reads again. */
+static void value_changed(client_context *x, uint32_t status, uint64_t event)
 {
     dlab_coordination_service_client *s = x->s;
     const bool streams = x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD;
     if (streams && status == DLAB_COORDINATION_SERVICE_OK) {
-        const uint32_t modified = (uint32_t)(event >> 32);
+        const uint32_t modified = revision_of(event);
         dlab_apply(x->out, DLAB_COORDINATION_SERVICE_LEARNS, modified - s->watch_modified, modified);
         s->watch_modified = modified;
         return;
@@ -387,7 +393,7 @@ static void value_changed(coordination_client *x, uint32_t status, uint64_t even
     s->phase = DLAB_COORDINATION_SERVICE_BUSY;
 }
 
-void dlab_coordination_service_recipe_woken(coordination_client *x, uint32_t status, uint64_t event)
+void dlab_coordination_service_recipe_woken(client_context *x, uint32_t status, uint64_t event)
 {
     dlab_coordination_service_client *s = x->s;
     if (s->phase != DLAB_COORDINATION_SERVICE_WAIT) return;

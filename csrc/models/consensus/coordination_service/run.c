@@ -1,6 +1,8 @@
 /* See run.h. */
 #include "models/consensus/coordination_service/run.h"
 
+#include "models/consensus/coordination_service/internal.h"
+
 #include <distlab/vocabulary.h>
 
 const dlab_field dlab_coordination_service_pause_fields[] = {
@@ -12,7 +14,7 @@ const dlab_field dlab_coordination_service_pause_fields[] = {
     DLAB_END,
 };
 
-bool dlab_coordination_service_pauses_in_vain(const dlab_coordination_service_pauses *p)
+bool dlab_coordination_service_pauses_have_no_effect(const dlab_coordination_service_pauses *p)
 {
     dlab_coordination_service_pauses usual = { .client_pause_rate = 0 };
     const dlab_distribution *a = &p->client_pause, *b = &usual.client_pause;
@@ -130,7 +132,7 @@ static void holds(dlab_coordination_service_driver *d, int64_t now, uint32_t cli
 {
     d->m->acquired++;
     if (d->k->p.recipe >= DLAB_COORDINATION_SERVICE_RECIPE_CAS)
-        ends_round(d, client); /* nothing to give back */
+        ends_round(d, client); /* these recipes have no release */
     record(&d->m->acquire_latency, now - d->wanted_at[client]);
     if (!is_exclusive(d)) return;
     if (d->holders == 0 && d->released_at >= 0) record(&d->m->handoff, now - d->released_at);
@@ -148,7 +150,7 @@ static void releases(dlab_coordination_service_driver *d, int64_t now, uint32_t 
     d->two_since = -1;
 }
 
-/* Every server reports it: the first one counts. */
+/* Count an expired session. Every server reports it, so repeats are ignored. */
 static void session_ends(dlab_coordination_service_driver *d, const dlab_world *w, uint32_t node,
                          uint32_t session)
 {
@@ -168,8 +170,8 @@ static void changes(dlab_coordination_service_driver *d, int64_t now, uint32_t r
     d->written_at[revision % DLAB_COORDINATION_SERVICE_WRITES_KEPT] = now;
 }
 
-/* A client has the value of this revision, after so many changes. What it knew already is no news, nor is
- * what it finds when it reads for the first time. */
+/* A client has learned the value of `revision` from an event that covers `changes` changes. Its first read
+ * and revisions that it already knew add nothing to update_lag. */
 static void learns(dlab_coordination_service_driver *d, int64_t now, uint32_t client, uint32_t changes,
                    uint32_t revision)
 {
@@ -178,7 +180,7 @@ static void learns(dlab_coordination_service_driver *d, int64_t now, uint32_t cl
     d->m->notifications +=
         changes > 1 ? (changes - 1) * (int64_t)dlab_coordination_service_watchers(d->k, client) : 0;
     d->learned[client] = revision;
-    /* What it learns at last can be several changes, and each has its own age. */
+    /* Record the lag of every change that the client had missed. */
     for (uint32_t r = knew + 1; knew > 0 && r <= revision; r++)
         if (d->written - r < DLAB_COORDINATION_SERVICE_WRITES_KEPT)
             record(&d->m->update_lag, now - d->written_at[r % DLAB_COORDINATION_SERVICE_WRITES_KEPT]);
@@ -190,9 +192,9 @@ int dlab_coordination_service_driver_output(void *arg, dlab_world *w, uint32_t n
     const int64_t now = dlab_world_now(w);
     const uint32_t client = node - d->k->raft.servers;
     if (o->kind == DLAB_APPLY && o->message.kind == DLAB_COORDINATION_SERVICE_LEARNS)
-        learns(d, now, client, o->message.a, (uint32_t)o->message.b);
+        learns(d, now, client, learned_changes(&o->message), observed_revision(&o->message));
     if (o->kind == DLAB_APPLY && o->message.kind == DLAB_COORDINATION_SERVICE_SEES_BOTH) {
-        d->m->torn_reads.num += o->message.a != o->message.b;
+        d->m->torn_reads.num += is_torn_read(&o->message);
         d->m->torn_reads.den++;
     }
     if (o->kind != DLAB_NOTE) return DLAB_OK;
@@ -206,14 +208,16 @@ int dlab_coordination_service_driver_output(void *arg, dlab_world *w, uint32_t n
     case DLAB_COORDINATION_SERVICE_NOTE_TRIES: d->m->attempts++; break;
     case DLAB_COORDINATION_SERVICE_NOTE_LISTS: d->m->relists++; break;
     case DLAB_COORDINATION_SERVICE_NOTE_REFUSED: d->m->refused_writes++; break;
-    case DLAB_COORDINATION_SERVICE_NOTE_ENDS: session_ends(d, w, o->message.a, (uint32_t)o->message.b); break;
-    case DLAB_COORDINATION_SERVICE_NOTE_CHANGES: changes(d, now, (uint32_t)o->message.b); break;
+    case DLAB_COORDINATION_SERVICE_NOTE_ENDS:
+        session_ends(d, w, ended_client(&o->message), ended_session(&o->message));
+        break;
+    case DLAB_COORDINATION_SERVICE_NOTE_CHANGES: changes(d, now, observed_revision(&o->message)); break;
     default: break;
     }
     return DLAB_OK;
 }
 
-/* Each term has one leader at most. */
+/* Count elections: each new term that has a leader is one. */
 static void look_for_leader(dlab_coordination_service_driver *d, const dlab_world *w)
 {
     const dlab_raft *raft = &d->k->raft;
@@ -226,7 +230,7 @@ static void look_for_leader(dlab_coordination_service_driver *d, const dlab_worl
     }
 }
 
-/* Everybody has had their rounds. */
+/* Returns true, which ends the run, when all clients have finished their rounds. */
 bool dlab_coordination_service_driver_after(void *arg, dlab_world *w)
 {
     dlab_coordination_service_driver *d = arg;

@@ -6,15 +6,14 @@
 
 #include "models/consensus/coordination_service/coordination_service.h"
 
-/* As models hold them: DLAB_GROUP(params, pauses, dlab_coordination_service_pause_fields), and metrics
- * likewise. */
+/* A model holds these as DLAB_GROUP(params, pauses, dlab_coordination_service_pause_fields). */
 typedef struct dlab_coordination_service_pauses {
     dlab_distribution client_pause;
     double client_pause_rate;
 } dlab_coordination_service_pauses;
 extern const dlab_field dlab_coordination_service_pause_fields[];
-/* Has somebody chosen the length of pauses that never come? */
-bool dlab_coordination_service_pauses_in_vain(const dlab_coordination_service_pauses *p);
+/* Is client_pause set although client_pause_rate is 0? */
+bool dlab_coordination_service_pauses_have_no_effect(const dlab_coordination_service_pauses *p);
 
 typedef struct dlab_coordination_service_metrics {
     int64_t acquired, finished, notifications, attempts;
@@ -36,10 +35,10 @@ typedef struct dlab_coordination_service_driver {
     dlab_sampler pause;
     dlab_rng *rngs;      /* by client */
     int64_t *wanted_at;  /* by client */
-    int64_t *had;        /* by client: rounds that are over */
+    int64_t *had;        /* by client: number of finished rounds */
     uint32_t *ended;     /* by client: its latest session that has ended */
     uint32_t *learned;   /* by client: revision of the value it knows */
-    int64_t *written_at; /* ring, by revision */
+    int64_t *written_at; /* time of each recent write, by revision modulo WRITES_KEPT */
     uint32_t written;    /* latest revision of the value */
     uint32_t term;       /* of the latest leader */
     int64_t holders, released_at, two_since;

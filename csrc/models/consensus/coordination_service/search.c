@@ -13,7 +13,7 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
         s->heard_at = dlab_older(s->heard_at, ns);
         return;
     }
-    const keeper x = coordination_at(k, node, state);
+    const server_context x = server_at(k, node, state);
     dlab_raft_age(core, node, state, ns);
     x.live->compacted_at = dlab_older(x.live->compacted_at, ns);
     x.live->alarm_at = dlab_older(x.live->alarm_at, ns);
@@ -21,7 +21,8 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
         x.heard[i] = dlab_older(x.heard[i], ns);
 }
 
-/* Who leads, what is committed, what the tree holds; of a client how far it has come. */
+/* A coarse hash of a node that guides the search: role, log and tree of a server, or the progress of a
+ * client. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
     const dlab_coordination_service *k = core->config;
@@ -40,13 +41,13 @@ void dlab_coordination_service_search_target_open(dlab_coordination_service_sear
                                                   const dlab_coordination_service_params *p, uint32_t servers,
                                                   uint32_t clients, int32_t bug)
 {
-    dlab_coordination_service_open(&s->keeper, p, servers, clients, 0, bug);
-    s->keeper.raft.remembered = 64;
-    s->keeper.raft.p.log_capacity = 64;
-    s->keeper.raft.p.snapshot_every = 63;
-    s->keeper.raft.p.pre_vote = s->keeper.raft.p.check_quorum = false;
-    dlab_coordination_service_lay_out(&s->keeper);
-    s->core = dlab_coordination_service_core(&s->keeper);
+    dlab_coordination_service_open(&s->service, p, servers, clients, 0, bug);
+    s->service.raft.remembered = 64;
+    s->service.raft.p.log_capacity = 64;
+    s->service.raft.p.snapshot_every = 63;
+    s->service.raft.p.pre_vote = s->service.raft.p.check_quorum = false;
+    dlab_coordination_service_lay_out(&s->service);
+    s->core = dlab_coordination_service_core(&s->service);
     s->target = (dlab_subject){
         .core = &s->core,
         .servers = servers,

@@ -1,28 +1,25 @@
-/* A server of the coordination service: requests of the clients that are connected to it, pings, the end of
- * silent sessions, and what the leader does now and then. Everything else is Raft's. */
+/* A server of the coordination service: client requests, pings, session expiry and the leader's periodic
+ * maintenance. All other inputs go to Raft. */
 #include <math.h>
 
 #include "models/consensus/coordination_service/internal.h"
 
 enum { ENDED_MAX = 4 }; /* sessions ended in one step */
 
-static const dlab_raft_live *raft_of(const keeper *x) { return dlab_raft_live_of(&x->k->raft, x->state); }
-static uint32_t term_of(const keeper *x) { return dlab_raft_hard_of(x->state)->term; }
+static const dlab_raft_live *raft_of(const server_context *x)
+{
+    return dlab_raft_live_of(&x->k->raft, x->state);
+}
+static uint32_t term_of(const server_context *x) { return dlab_raft_hard_of(x->state)->term; }
 
 /* Hand a command to Raft here, as if the client had sent it to this server. */
-static void submit(keeper *x, uint32_t client, uint32_t kind, uint32_t directory, uint32_t sequence,
+static void submit(server_context *x, uint32_t client, uint32_t kind, uint32_t directory, uint32_t sequence,
                    uint64_t value)
 {
     const dlab_raft_command body = { .client = (uint16_t)(x->k->raft.servers + client),
                                      .key = (uint16_t)directory,
                                      .kind = (uint16_t)kind };
-    const dlab_message m = { .from = body.client,
-                             .to = (uint16_t)x->me,
-                             .kind = DLAB_RAFT_COMMAND,
-                             .length = sizeof body,
-                             .a = sequence,
-                             .b = value,
-                             .body = &body };
+    const dlab_message m = command_message(x->me, &body, sequence, value);
     dlab_input in = *x->in;
     in.kind = DLAB_ON_MESSAGE;
     in.message = &m;
@@ -31,35 +28,35 @@ static void submit(keeper *x, uint32_t client, uint32_t kind, uint32_t directory
 
 /* --- Answers */
 
-static void serve_read(keeper *x, uint32_t client)
+static void serve_read(server_context *x, uint32_t client)
 {
     dlab_coordination_service_link *l = &x->links[client];
     dlab_coordination_service_body body = { .term = l->term };
-    const uint32_t name = (uint32_t)l->value, watch = (uint32_t)(l->value >> 32);
+    const uint32_t name = (uint32_t)l->value, watch = watch_of(l->value);
     const uint64_t value =
-        dlab_coordination_service_look(x->k, x->tree, l->kind, l->directory, name, &body.modified);
+        dlab_coordination_service_read(x->k, x->tree, l->kind, l->directory, name, &body.modified);
     /* As in ZooKeeper, reading a node that is not there leaves no watch; the barrier asks whether its node
      * exists, which does. */
     const bool sets = watch != 0 && (body.modified != 0 || l->directory == DLAB_COORDINATION_SERVICE_READY ||
                                      l->directory == DLAB_COORDINATION_SERVICE_DATA);
-    /* A request that arrives behind a later one does not bring its watch back. */
+    /* A delayed request must not restore a watch that has been replaced or has fired. */
     const bool late = watch < l->watch || watch < l->fired;
     if (sets && !late) dlab_coordination_service_set_watch(x, client, watch, l->directory, name);
     dlab_coordination_service_send(x, client, DLAB_COORDINATION_SERVICE_REPLY, l->request, value, &body);
     l->request = 0;
 }
 
-/* Raft has executed a command of the client that waits here, or lets its read begin. */
+/* Raft has executed a command or allows a read. Reply if the client is waiting for it at this server. */
 void dlab_coordination_service_answer(const dlab_raft *raft, uint32_t server, void *state,
                                       const dlab_raft_command *result, uint32_t sequence, uint64_t value,
                                       dlab_outputs *out)
 {
-    keeper x = coordination_at((const dlab_coordination_service *)(const void *)raft, server, state);
+    server_context x = server_at((const dlab_coordination_service *)(const void *)raft, server, state);
     const uint32_t client = result->client - raft->servers;
     x.out = out;
     if (client >= x.k->clients || x.links[client].request != sequence ||
         result->status > DLAB_RAFT_RESULT_FAILED)
-        return; /* the client asks again when it cannot be taken now */
+        return; /* a refused request gets no reply: the client retries */
     dlab_coordination_service_link *l = &x.links[client];
     if (l->kind >= DLAB_COORDINATION_SERVICE_GET) {
         l->term = term_of(&x);
@@ -69,7 +66,7 @@ void dlab_coordination_service_answer(const dlab_raft *raft, uint32_t server, vo
     dlab_coordination_service_body body = { .status = result->status == DLAB_RAFT_RESULT_OK
                                                           ? DLAB_COORDINATION_SERVICE_OK
                                                           : DLAB_COORDINATION_SERVICE_FAILED,
-                                            .modified = (uint32_t)(value >> 32),
+                                            .modified = revision_of(value),
                                             .term = term_of(&x) };
     if (body.status == DLAB_COORDINATION_SERVICE_FAILED &&
         (uint32_t)value == DLAB_COORDINATION_SERVICE_NO_SESSION)
@@ -81,10 +78,10 @@ void dlab_coordination_service_answer(const dlab_raft *raft, uint32_t server, vo
                                    &body);
 }
 
-/* --- Sync: the server catches up with what the leader has committed. The leader asks nobody whether it still
- * leads, so one that was deposed and does not know it confirms old data (ZOOKEEPER-1675). */
+/* --- Sync: the server catches up with the leader's commit index. The leader does not confirm its leadership,
+ * so a deposed leader may return an old index (ZOOKEEPER-1675). */
 
-static void caught_up(keeper *x)
+static void caught_up(server_context *x)
 {
     for (uint32_t i = 0; i < x->k->clients; i++) {
         dlab_coordination_service_link *l = &x->links[i];
@@ -95,7 +92,7 @@ static void caught_up(keeper *x)
     }
 }
 
-static void synced(keeper *x, uint32_t client, uint32_t sequence, uint32_t index, uint32_t term)
+static void synced(server_context *x, uint32_t client, uint32_t sequence, uint32_t index, uint32_t term)
 {
     dlab_coordination_service_link *l = &x->links[client];
     if (l->request != sequence || l->index != 0 || l->kind < DLAB_COORDINATION_SERVICE_GET) return;
@@ -104,12 +101,12 @@ static void synced(keeper *x, uint32_t client, uint32_t sequence, uint32_t index
     x->live->syncs++;
 }
 
-static bool knows_commit(const keeper *x)
+static bool knows_commit(const server_context *x)
 {
     return coordination_leads(x) && raft_of(x)->commit >= raft_of(x)->term_start;
 }
 
-static void sync(keeper *x, uint32_t client, uint32_t sequence)
+static void sync(server_context *x, uint32_t client, uint32_t sequence)
 {
     const uint32_t leader = raft_of(x)->leader;
     if (knows_commit(x)) synced(x, client, sequence, raft_of(x)->commit, term_of(x));
@@ -117,17 +114,17 @@ static void sync(keeper *x, uint32_t client, uint32_t sequence)
         dlab_send(x->out, leader - 1, DLAB_COORDINATION_SERVICE_SYNC, client, sequence, NULL, 0);
 }
 
-static void take_sync(keeper *x, const dlab_message *m)
+static void take_sync(server_context *x, const dlab_message *m)
 {
-    const uint32_t body[] = { (uint32_t)m->b, term_of(x) };
+    const uint32_t body[] = { sync_sequence(m), term_of(x) };
     if (knows_commit(x))
-        dlab_send(x->out, m->from, DLAB_COORDINATION_SERVICE_SYNCED, m->a, raft_of(x)->commit, body,
+        dlab_send(x->out, m->from, DLAB_COORDINATION_SERVICE_SYNCED, sync_client(m), raft_of(x)->commit, body,
                   sizeof body);
 }
 
 /* --- Requests */
 
-static void take_read(keeper *x, uint32_t client)
+static void take_read(server_context *x, uint32_t client)
 {
     dlab_coordination_service_link *l = &x->links[client];
     const bool data =
@@ -144,8 +141,9 @@ static void take_read(keeper *x, uint32_t client)
     }
 }
 
-/* A server that has restarted knows no connections: the client hears so at once. */
-static bool is_connected(keeper *x, uint32_t client, const dlab_coordination_service_body *asked)
+/* Does the message belong to the client's current connection? If the server does not know the connection, as
+ * after a restart, it tells the client at once. */
+static bool is_connected(server_context *x, uint32_t client, const dlab_coordination_service_body *asked)
 {
     dlab_coordination_service_body body = { .status = DLAB_COORDINATION_SERVICE_GONE,
                                             .connection = asked->connection };
@@ -154,7 +152,7 @@ static bool is_connected(keeper *x, uint32_t client, const dlab_coordination_ser
     return asked->connection == x->links[client].connection;
 }
 
-static void take_ask(keeper *x, const dlab_message *m)
+static void take_ask(server_context *x, const dlab_message *m)
 {
     const uint32_t client = m->from - x->k->raft.servers;
     const dlab_coordination_service_body *body = m->body;
@@ -162,29 +160,30 @@ static void take_ask(keeper *x, const dlab_message *m)
     if (!is_connected(x, client, body)) return;
     if (l->index != 0) x->live->syncs--;
     l->index = 0;
-    l->request = m->a;
+    l->request = message_sequence(m);
     l->kind = body->kind;
     l->directory = body->directory;
-    l->value = m->b;
+    l->value = message_value(m);
     if (l->kind >= DLAB_COORDINATION_SERVICE_GET) {
         take_read(x, client);
         return;
     }
     const dlab_raft_session *s = dlab_raft_session_of(&x->k->raft, x->state, client);
-    if (s->sequence == m->a) { /* it was executed, and the reply is lost */
+    if (s->sequence == message_sequence(m)) { /* it was executed, and the reply is lost */
         const dlab_raft_command result = { .client = m->from, .status = (uint16_t)s->result };
-        dlab_coordination_service_answer(&x->k->raft, x->me, x->state, &result, m->a, s->value, x->out);
+        dlab_coordination_service_answer(&x->k->raft, x->me, x->state, &result, message_sequence(m), s->value,
+                                         x->out);
         return;
     }
-    submit(x, client, l->kind, l->directory, m->a, m->b);
+    submit(x, client, l->kind, l->directory, message_sequence(m), message_value(m));
 }
 
 /* --- Sessions */
 
-void dlab_coordination_service_touch(keeper *x, uint32_t client, uint32_t session)
+void dlab_coordination_service_touch(server_context *x, uint32_t client, uint32_t session)
 {
     const uint32_t leader = raft_of(x)->leader;
-    const uint32_t place = dlab_coordination_service_session_place(x->tree, client, session);
+    const uint32_t place = dlab_coordination_service_session_slot(x->tree, client, session);
     if (coordination_leads(x)) {
         if (place < DLAB_COORDINATION_SERVICE_SESSIONS)
             x->heard[client * DLAB_COORDINATION_SERVICE_SESSIONS + place] = x->in->now;
@@ -193,27 +192,26 @@ void dlab_coordination_service_touch(keeper *x, uint32_t client, uint32_t sessio
     }
 }
 
-static void take_ping(keeper *x, const dlab_message *m)
+static void take_ping(server_context *x, const dlab_message *m)
 {
-    const uint32_t client = m->from - x->k->raft.servers, session = m->a;
+    const uint32_t client = m->from - x->k->raft.servers, session = message_session(m);
     const dlab_coordination_service_body *asked = m->body;
     if (!is_connected(x, client, asked) || raft_of(x)->leader == 0) return;
     dlab_coordination_service_body body = { .status = DLAB_COORDINATION_SERVICE_OK };
-    if (dlab_coordination_service_session_place(x->tree, client, session) <
-        DLAB_COORDINATION_SERVICE_SESSIONS)
+    if (dlab_coordination_service_session_slot(x->tree, client, session) < DLAB_COORDINATION_SERVICE_SESSIONS)
         dlab_coordination_service_touch(x, client, session);
     else if (x->tree->index >= session) body.status = DLAB_COORDINATION_SERVICE_ENDED;
     dlab_coordination_service_send(x, client, DLAB_COORDINATION_SERVICE_PONG, session, 0, &body);
 }
 
-/* A command of the leader's own: nobody waits for it. */
-static void propose(keeper *x, uint32_t kind, uint64_t value)
+/* Submit a command of the leader's own, which gets no reply. */
+static void propose(server_context *x, uint32_t kind, uint64_t value)
 {
     submit(x, x->k->clients, kind, 0, raft_of(x)->last + 1, value);
 }
 
-/* "A new leader restarts every lease": what the old one had heard is not known here. */
-static void begin_term(keeper *x)
+/* "A new leader restarts every lease", because it does not know when the old one received pings. */
+static void begin_term(server_context *x)
 {
     const uint32_t n = x->k->clients * DLAB_COORDINATION_SERVICE_SESSIONS;
     x->live->term = term_of(x);
@@ -221,7 +219,7 @@ static void begin_term(keeper *x)
     for (uint32_t i = 0; i < n; i++) x->heard[i] = x->in->now;
 }
 
-static void end_silent_sessions(keeper *x)
+static void end_silent_sessions(server_context *x)
 {
     const uint32_t *open = coordination_sessions(x->tree);
     uint32_t ended = 0;
@@ -229,21 +227,21 @@ static void end_silent_sessions(keeper *x)
         if (open[i] == 0) continue;
         if (x->heard[i] == 0) x->heard[i] = x->in->now;
         if (x->in->now - x->heard[i] < x->k->session_ns) continue;
-        x->heard[i] += x->k->expiry_ns; /* try again then, if this one is lost */
+        x->heard[i] += x->k->expiry_ns; /* retry at the next check if this command is lost */
         propose(x, DLAB_COORDINATION_SERVICE_CLOSE,
-                (uint64_t)(i / DLAB_COORDINATION_SERVICE_SESSIONS) << 32 | open[i]);
+                close_value(i / DLAB_COORDINATION_SERVICE_SESSIONS, open[i]));
         ended++;
     }
     if (ended == ENDED_MAX)
-        dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_EXPIRY, 0, 0); /* the others */
+        dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_EXPIRY, 0, 0); /* more may be due */
 }
 
-static bool is_due(const keeper *x, int64_t since, double seconds)
+static bool is_due(const server_context *x, int64_t since, double seconds)
 {
     return isfinite(seconds) && x->in->now - since >= dlab_ns(seconds);
 }
 
-static void look_after_history(keeper *x)
+static void maintain_history(server_context *x)
 {
     const dlab_coordination_service_params *p = &x->k->p;
     if (p->system != DLAB_COORDINATION_SERVICE_ETCD) return;
@@ -255,18 +253,19 @@ static void look_after_history(keeper *x)
     else if (is_due(x, x->live->alarm_at, p->repair_time)) propose(x, DLAB_COORDINATION_SERVICE_MAINTAIN, 0);
 }
 
-static void expiry_due(keeper *x)
+static void expiry_due(server_context *x)
 {
     dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_EXPIRY, x->k->expiry_ns, x->k->expiry_ns);
     if (!coordination_leads(x)) return;
     if (x->live->term != term_of(x)) begin_term(x);
     end_silent_sessions(x);
-    look_after_history(x);
+    maintain_history(x);
 }
 
 /* --- Steps */
 
-static bool take_own(keeper *x)
+/* Handle the service's own timers and messages. Returns false if the input is for Raft. */
+static bool take_own(server_context *x)
 {
     const dlab_message *m = x->in->message;
     if (x->in->kind == DLAB_ON_TIMER && x->in->timer == DLAB_COORDINATION_SERVICE_TIMER_EXPIRY) {
@@ -283,12 +282,12 @@ static bool take_own(keeper *x)
     case DLAB_COORDINATION_SERVICE_PING: take_ping(x, m); break;
     case DLAB_COORDINATION_SERVICE_ASK: take_ask(x, m); break;
     case DLAB_COORDINATION_SERVICE_TOUCH:
-        if (coordination_leads(x)) dlab_coordination_service_touch(x, (uint32_t)m->b, m->a);
+        if (coordination_leads(x)) dlab_coordination_service_touch(x, touch_client(m), message_session(m));
         break;
     case DLAB_COORDINATION_SERVICE_SYNC: take_sync(x, m); break;
     default: {
         const uint32_t *body = m->body;
-        synced(x, m->a, body[0], (uint32_t)m->b, body[1]);
+        synced(x, sync_client(m), body[0], synced_index(m), body[1]);
     }
     }
     return true;
@@ -297,7 +296,7 @@ static bool take_own(keeper *x)
 void dlab_coordination_service_server_step(const dlab_core *core, uint32_t node, void *state,
                                            const dlab_input *in, dlab_outputs *out)
 {
-    keeper x = coordination_at(core->config, node, state);
+    server_context x = server_at(core->config, node, state);
     x.core = core;
     x.in = in;
     x.out = out;

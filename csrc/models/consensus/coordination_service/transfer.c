@@ -7,21 +7,21 @@
  * behind. Reading is one request for both keys, or one for each. */
 #include "models/consensus/coordination_service/internal.h"
 
-enum { LOOKS, LOOKS_AT_SECOND, MOVES, TAKES, ADDS, LOOKS_AGAIN };
+enum { READS, READS_SECOND, MOVES, TAKES, ADDS, READS_AGAIN };
 
-static void ask(coordination_client *x, uint32_t step, uint32_t kind, uint32_t directory, uint64_t value)
+static void ask(client_context *x, uint32_t step, uint32_t kind, uint32_t directory, uint64_t value)
 {
     x->s->step = step;
     dlab_coordination_service_request(x, kind, directory, value);
 }
 
-static void change(coordination_client *x, uint32_t step, uint32_t kind, uint32_t directory, uint32_t old)
+static void change(client_context *x, uint32_t step, uint32_t kind, uint32_t directory, uint32_t old)
 {
-    ask(x, step, kind, directory, (uint64_t)old << 32 | (old + 1));
+    ask(x, step, kind, directory, cas_value(old, old + 1));
 }
 
-/* It knows what the keys hold, or held a moment ago. */
-static void move(coordination_client *x)
+/* Attempt a move, based on the values that were last read. */
+static void move(client_context *x)
 {
     const dlab_coordination_service_client *s = x->s;
     dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_TRIES, s->round + 1, 0);
@@ -30,17 +30,17 @@ static void move(coordination_client *x)
     else change(x, MOVES, DLAB_COORDINATION_SERVICE_TRANSACT, DLAB_COORDINATION_SERVICE_LEFT, s->left);
 }
 
-void dlab_coordination_service_transfer_begin(coordination_client *x)
+void dlab_coordination_service_transfer_begin(client_context *x)
 {
     const bool once = x->k->p.transactions == DLAB_COORDINATION_SERVICE_TRANSACTIONS_ALL;
     if (x->s->step == ADDS)
-        ask(x, LOOKS_AGAIN, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_ARRIVED, 1);
+        ask(x, READS_AGAIN, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_ARRIVED, 1);
     else
-        ask(x, LOOKS, once ? DLAB_COORDINATION_SERVICE_GET_BOTH : DLAB_COORDINATION_SERVICE_GET,
+        ask(x, READS, once ? DLAB_COORDINATION_SERVICE_GET_BOTH : DLAB_COORDINATION_SERVICE_GET,
             DLAB_COORDINATION_SERVICE_LEFT, 1);
 }
 
-static void has_read(coordination_client *x, uint32_t left, uint32_t arrived)
+static void has_read(client_context *x, uint32_t left, uint32_t arrived)
 {
     x->s->left = left;
     x->s->arrived = arrived;
@@ -48,22 +48,22 @@ static void has_read(coordination_client *x, uint32_t left, uint32_t arrived)
     move(x);
 }
 
-int dlab_coordination_service_transfer_reply(coordination_client *x, uint32_t status, uint64_t value)
+int dlab_coordination_service_transfer_reply(client_context *x, uint32_t status, uint64_t value)
 {
     dlab_coordination_service_client *s = x->s;
     const bool ok = status == DLAB_COORDINATION_SERVICE_OK,
                no_space = !ok && (uint32_t)value == DLAB_COORDINATION_SERVICE_NO_SPACE;
     switch (s->step) {
-    case LOOKS:
+    case READS:
         if (s->kind == DLAB_COORDINATION_SERVICE_GET_BOTH) {
-            has_read(x, (uint32_t)(value >> 32), (uint32_t)value);
+            has_read(x, left_of(value), (uint32_t)value);
         } else {
             s->left = (uint32_t)value;
-            ask(x, LOOKS_AT_SECOND, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_ARRIVED, 1);
+            ask(x, READS_SECOND, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_ARRIVED, 1);
         }
         return DLAB_COORDINATION_SERVICE_GOES_ON;
-    case LOOKS_AT_SECOND: has_read(x, s->left, (uint32_t)value); return DLAB_COORDINATION_SERVICE_GOES_ON;
-    case LOOKS_AGAIN:
+    case READS_SECOND: has_read(x, s->left, (uint32_t)value); return DLAB_COORDINATION_SERVICE_GOES_ON;
+    case READS_AGAIN:
         s->arrived = (uint32_t)value;
         change(x, ADDS, DLAB_COORDINATION_SERVICE_CAS, DLAB_COORDINATION_SERVICE_ARRIVED, s->arrived);
         return DLAB_COORDINATION_SERVICE_GOES_ON;
@@ -71,18 +71,18 @@ int dlab_coordination_service_transfer_reply(coordination_client *x, uint32_t st
         if (!ok) break;
         change(x, ADDS, DLAB_COORDINATION_SERVICE_CAS, DLAB_COORDINATION_SERVICE_ARRIVED, s->arrived);
         return DLAB_COORDINATION_SERVICE_GOES_ON;
-    case ADDS: /* half of the move is done: this one has to follow */
+    case ADDS: /* the first key has changed, so retry until the second one does */
         if (no_space) return DLAB_COORDINATION_SERVICE_REFUSED;
-        if (!ok) ask(x, LOOKS_AGAIN, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_ARRIVED, 1);
-        else s->step = LOOKS;
+        if (!ok) ask(x, READS_AGAIN, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_ARRIVED, 1);
+        else s->step = READS;
         return ok ? DLAB_COORDINATION_SERVICE_MOVED : DLAB_COORDINATION_SERVICE_GOES_ON;
-    default: /* etcd's transaction has a list for this case, too: it reads the keys for the next try */
+    default: /* a failed etcd transaction runs its else branch, which reads the keys for a retry */
         if (ok || no_space || x->k->p.system != DLAB_COORDINATION_SERVICE_ETCD) break;
         s->left = (uint32_t)value;
         move(x);
         return DLAB_COORDINATION_SERVICE_GOES_ON;
     }
-    s->step = LOOKS;
+    s->step = READS;
     return ok         ? DLAB_COORDINATION_SERVICE_MOVED
            : no_space ? DLAB_COORDINATION_SERVICE_REFUSED
                       : DLAB_COORDINATION_SERVICE_FAILS;

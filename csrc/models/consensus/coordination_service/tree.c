@@ -2,19 +2,16 @@
  * order. A changed node is reported to the watches of the clients that are connected here. */
 #include "models/consensus/coordination_service/internal.h"
 
-/* Where the node is, or would be. */
+#include "engine/containers/bisect.h"
+
+/* The position of a node in the sorted array, or where it would be inserted. */
 static uint32_t place_of(const dlab_coordination_service *k, const dlab_coordination_service_tree *tree,
                          uint32_t directory, uint32_t name)
 {
     const dlab_coordination_service_node *nodes = coordination_nodes(k, tree);
-    uint32_t low = 0, high = tree->count;
-    while (low < high) {
-        const uint32_t middle = (low + high) / 2;
-        const dlab_coordination_service_node *n = &nodes[middle];
-        if (n->directory < directory || (n->directory == directory && n->name < name)) low = middle + 1;
-        else high = middle;
-    }
-    return low;
+    return DLAB_FIRST_WHERE(uint32_t, i, 0, tree->count,
+                            nodes[i].directory > directory ||
+                                (nodes[i].directory == directory && nodes[i].name >= name));
 }
 
 const dlab_coordination_service_node *
@@ -26,8 +23,8 @@ dlab_coordination_service_find(const dlab_coordination_service *k, const dlab_co
     return place < tree->count && n->directory == directory && n->name == name ? n : NULL;
 }
 
-uint32_t dlab_coordination_service_session_place(const dlab_coordination_service_tree *tree, uint32_t client,
-                                                 uint32_t session)
+uint32_t dlab_coordination_service_session_slot(const dlab_coordination_service_tree *tree, uint32_t client,
+                                                uint32_t session)
 {
     const uint32_t *open = coordination_sessions(tree) + client * DLAB_COORDINATION_SERVICE_SESSIONS;
     uint32_t place = 0;
@@ -35,7 +32,7 @@ uint32_t dlab_coordination_service_session_place(const dlab_coordination_service
     return place;
 }
 
-uint64_t dlab_coordination_service_look(const dlab_coordination_service *k,
+uint64_t dlab_coordination_service_read(const dlab_coordination_service *k,
                                         const dlab_coordination_service_tree *tree, uint32_t kind,
                                         uint32_t directory, uint32_t name, uint32_t *modified)
 {
@@ -46,8 +43,8 @@ uint64_t dlab_coordination_service_look(const dlab_coordination_service *k,
     if (kind == DLAB_COORDINATION_SERVICE_GET) return value;
     if (kind == DLAB_COORDINATION_SERVICE_GET_BOTH) {
         uint32_t other;
-        return value << 32 | dlab_coordination_service_look(k, tree, DLAB_COORDINATION_SERVICE_GET,
-                                                            directory + 1, name, &other);
+        return both_keys(value, dlab_coordination_service_read(k, tree, DLAB_COORDINATION_SERVICE_GET,
+                                                               directory + 1, name, &other));
     }
     if (kind == DLAB_COORDINATION_SERVICE_EXISTS) return n != NULL;
     const uint32_t first = place_of(k, tree, directory, 0);
@@ -66,9 +63,9 @@ static void measure(const dlab_coordination_service *k, dlab_coordination_servic
     if (!etcd || bytes > tree->allocated) tree->allocated = bytes;
 }
 
-/* etcd's servers refuse a write for which the quota has no room, and raise the alarm: from then on nothing is
- * written until somebody has repaired it (etcd, api/v3rpc/quota.go). */
-static bool has_capacity(keeper *x, uint32_t values)
+/* etcd refuses a write that would exceed the quota and raises an alarm. It then refuses all writes until an
+ * operator clears the alarm (etcd, api/v3rpc/quota.go). */
+static bool has_capacity(server_context *x, uint32_t values)
 {
     const dlab_coordination_service_params *p = &x->k->p;
     if (p->system == DLAB_COORDINATION_SERVICE_ETCD &&
@@ -77,12 +74,12 @@ static bool has_capacity(keeper *x, uint32_t values)
     return !x->tree->alarm;
 }
 
-static void report(keeper *x, const dlab_coordination_service_node *node)
+static void report(server_context *x, const dlab_coordination_service_node *node)
 {
     dlab_coordination_service_changed(x, node, x->tree->revision);
 }
 
-static void remove_node(keeper *x, uint32_t place)
+static void remove_node(server_context *x, uint32_t place)
 {
     dlab_coordination_service_node *nodes = coordination_nodes(x->k, x->tree);
     const dlab_coordination_service_node gone = nodes[place];
@@ -95,10 +92,10 @@ static void remove_node(keeper *x, uint32_t place)
 }
 
 /* "All of its ephemeral nodes will be deleted" when a session ends (ZooKeeper programmer's guide). */
-static uint32_t end_session(keeper *x, uint32_t client, uint32_t session)
+static uint32_t end_session(server_context *x, uint32_t client, uint32_t session)
 {
     dlab_coordination_service_tree *tree = x->tree;
-    const uint32_t place = dlab_coordination_service_session_place(tree, client, session);
+    const uint32_t place = dlab_coordination_service_session_slot(tree, client, session);
     if (place == DLAB_COORDINATION_SERVICE_SESSIONS || session == 0) return DLAB_RAFT_RESULT_FAILED;
     coordination_sessions(tree)[client * DLAB_COORDINATION_SERVICE_SESSIONS + place] = 0;
     x->heard[client * DLAB_COORDINATION_SERVICE_SESSIONS + place] = 0;
@@ -113,10 +110,10 @@ static uint32_t end_session(keeper *x, uint32_t client, uint32_t session)
     return DLAB_RAFT_RESULT_OK;
 }
 
-static uint32_t open_session(keeper *x, const dlab_raft_entry *e, uint32_t *value)
+static uint32_t open_session(server_context *x, const dlab_raft_entry *e, uint32_t *value)
 {
     const uint32_t client = e->client - x->k->raft.servers;
-    const uint32_t place = dlab_coordination_service_session_place(x->tree, client, 0);
+    const uint32_t place = dlab_coordination_service_session_slot(x->tree, client, 0);
     if (place == DLAB_COORDINATION_SERVICE_SESSIONS || x->tree->alarm)
         return DLAB_RAFT_RESULT_FAILED; /* until an old one has ended */
     coordination_sessions(x->tree)[client * DLAB_COORDINATION_SERVICE_SESSIONS + place] = *value = e->index;
@@ -124,8 +121,8 @@ static uint32_t open_session(keeper *x, const dlab_raft_entry *e, uint32_t *valu
     return DLAB_RAFT_RESULT_OK;
 }
 
-/* With the revision of the command. */
-static void write_node(keeper *x, const dlab_coordination_service_node *node)
+/* Insert or replace a node at the current revision. */
+static void write_node(server_context *x, const dlab_coordination_service_node *node)
 {
     dlab_coordination_service_node *nodes = coordination_nodes(x->k, x->tree);
     const uint32_t place = place_of(x->k, x->tree, node->directory, node->name);
@@ -142,15 +139,14 @@ static void write_node(keeper *x, const dlab_coordination_service_node *node)
     report(x, &nodes[place]);
 }
 
-static void put_node(keeper *x, const dlab_coordination_service_node *node)
+static void put_node(server_context *x, const dlab_coordination_service_node *node)
 {
     x->tree->revision++;
     write_node(x, node);
 }
 
-/* Who creates the node of a round deletes that of two rounds before in the same transaction: everybody has
- * left it. */
-static void forget_round(keeper *x, uint32_t round)
+/* Creating the barrier's ready node also deletes that of two rounds earlier, which every client has left. */
+static void forget_round(server_context *x, uint32_t round)
 {
     const dlab_coordination_service_node *old =
         round > 2 ? dlab_coordination_service_find(x->k, x->tree, DLAB_COORDINATION_SERVICE_READY, round - 2)
@@ -158,15 +154,15 @@ static void forget_round(keeper *x, uint32_t round)
     if (old != NULL) remove_node(x, (uint32_t)(old - coordination_nodes(x->k, x->tree)));
 }
 
-/* value: session << 32 | name; session 0: the node outlives its client; name 0: the next number. */
-static uint32_t tree_create(keeper *x, const dlab_raft_entry *e, uint32_t *value)
+/* Create a node (see owned_name). Session 0 makes it persistent; name 0 takes the next sequential name. */
+static uint32_t create_node(server_context *x, const dlab_raft_entry *e, uint32_t *value)
 {
     dlab_coordination_service_tree *tree = x->tree;
-    const uint32_t client = e->client - x->k->raft.servers, owner = (uint32_t)(e->value >> 32);
+    const uint32_t client = e->client - x->k->raft.servers, owner = owner_of(e->value);
     uint32_t name = (uint32_t)e->value;
     *value = DLAB_COORDINATION_SERVICE_NO_SESSION;
     if (owner != 0 &&
-        dlab_coordination_service_session_place(tree, client, owner) == DLAB_COORDINATION_SERVICE_SESSIONS)
+        dlab_coordination_service_session_slot(tree, client, owner) == DLAB_COORDINATION_SERVICE_SESSIONS)
         return DLAB_RAFT_RESULT_FAILED;
     *value = DLAB_COORDINATION_SERVICE_NO_SPACE;
     if (tree->count == x->k->nodes_max || !has_capacity(x, 1)) return DLAB_RAFT_RESULT_FAILED;
@@ -180,23 +176,24 @@ static uint32_t tree_create(keeper *x, const dlab_raft_entry *e, uint32_t *value
     return DLAB_RAFT_RESULT_OK;
 }
 
-/* value: session << 32 | name: the client's own node, not one that another has made since. */
-static uint32_t delete_own(keeper *x, const dlab_raft_entry *e)
+/* Delete a node if it still belongs to the given session; another client may have created it anew. */
+static uint32_t delete_own(server_context *x, const dlab_raft_entry *e)
 {
     const dlab_coordination_service_node *n =
         dlab_coordination_service_find(x->k, x->tree, e->key, (uint32_t)e->value);
-    if (n == NULL || n->owner != e->value >> 32) return DLAB_RAFT_RESULT_FAILED;
+    if (n == NULL || n->owner != owner_of(e->value)) return DLAB_RAFT_RESULT_FAILED;
     remove_node(x, (uint32_t)(n - coordination_nodes(x->k, x->tree)));
     return DLAB_RAFT_RESULT_OK;
 }
 
-/* A write of the value; of a compare-and-set expected << 32 | new. */
-static uint32_t set(keeper *x, const dlab_raft_entry *e, uint32_t *value)
+/* Execute a set or a compare-and-set. */
+static uint32_t set(server_context *x, const dlab_raft_entry *e, uint32_t *value)
 {
     uint32_t modified;
-    *value = (uint32_t)dlab_coordination_service_look(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET, e->key, 1,
+    *value = (uint32_t)dlab_coordination_service_read(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET, e->key, 1,
                                                       &modified);
-    if (e->kind == DLAB_COORDINATION_SERVICE_CAS && *value != e->value >> 32) return DLAB_RAFT_RESULT_FAILED;
+    if (e->kind == DLAB_COORDINATION_SERVICE_CAS && *value != expected_of(e->value))
+        return DLAB_RAFT_RESULT_FAILED;
     *value = DLAB_COORDINATION_SERVICE_NO_SPACE;
     if (!has_capacity(x, 1)) return DLAB_RAFT_RESULT_FAILED;
     put_node(
@@ -206,22 +203,21 @@ static uint32_t set(keeper *x, const dlab_raft_entry *e, uint32_t *value)
     return DLAB_RAFT_RESULT_OK;
 }
 
-static void write_half(keeper *x, uint32_t directory, uint32_t value)
+static void write_half(server_context *x, uint32_t directory, uint32_t value)
 {
     write_node(x, &(dlab_coordination_service_node){ .directory = directory, .name = 1, .value = value });
 }
 
-/* Compare both keys, then change both, with one revision. value: expected << 32 | new. If a comparison fails,
- * nothing changes. etcd then executes a second list of operations, which reads here; ZooKeeper's multi only
- * fails. */
-static uint32_t transact(keeper *x, const dlab_raft_entry *e, uint32_t *value)
+/* Compare both keys with the expected value, then change both in one revision. If a comparison fails, nothing
+ * changes and the result is the first key's value. Only etcd clients use it; ZooKeeper's multi just fails. */
+static uint32_t transact(server_context *x, const dlab_raft_entry *e, uint32_t *value)
 {
-    const uint32_t expected = (uint32_t)(e->value >> 32), new = (uint32_t)e->value;
+    const uint32_t expected = expected_of(e->value), new = (uint32_t)e->value;
     uint32_t modified;
-    const uint64_t both = dlab_coordination_service_look(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET_BOTH,
+    const uint64_t both = dlab_coordination_service_read(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET_BOTH,
                                                          DLAB_COORDINATION_SERVICE_LEFT, 1, &modified);
-    *value = (uint32_t)(both >> 32);
-    if (both != ((uint64_t)expected << 32 | expected)) return DLAB_RAFT_RESULT_FAILED;
+    *value = left_of(both);
+    if (both != both_keys(expected, expected)) return DLAB_RAFT_RESULT_FAILED;
     *value = DLAB_COORDINATION_SERVICE_NO_SPACE;
     if (!has_capacity(x, 2)) return DLAB_RAFT_RESULT_FAILED;
     x->tree->revision++;
@@ -233,7 +229,7 @@ static uint32_t transact(keeper *x, const dlab_raft_entry *e, uint32_t *value)
 }
 
 /* Compaction removes history; only defragmentation returns its space (etcd maintenance guide). */
-static uint32_t clean(keeper *x, bool everything)
+static uint32_t compact_history(server_context *x, bool everything)
 {
     dlab_coordination_service_tree *tree = x->tree;
     tree->compacted = everything ? tree->revision : tree->noted;
@@ -248,11 +244,11 @@ static uint32_t clean(keeper *x, bool everything)
     return DLAB_RAFT_RESULT_OK;
 }
 
-/* The result: revision << 32 | value. */
+/* Execute a command. `value` receives its result with the new revision (see revised_value). */
 uint32_t dlab_coordination_service_execute(const dlab_raft *raft, uint32_t server, void *state,
                                            const dlab_raft_entry *e, uint64_t *value, dlab_outputs *out)
 {
-    keeper x = coordination_at((const dlab_coordination_service *)(const void *)raft, server, state);
+    server_context x = server_at((const dlab_coordination_service *)(const void *)raft, server, state);
     uint32_t got = 0, result = DLAB_RAFT_RESULT_OK;
     x.out = out;
     x.tree->index = x.live->index = e->index;
@@ -261,15 +257,15 @@ uint32_t dlab_coordination_service_execute(const dlab_raft *raft, uint32_t serve
     switch (e->kind) {
     case DLAB_COORDINATION_SERVICE_OPEN: result = open_session(&x, e, &got); break;
     case DLAB_COORDINATION_SERVICE_CLOSE:
-        result = end_session(&x, (uint32_t)(e->value >> 32), (uint32_t)e->value);
+        result = end_session(&x, closed_client(e->value), (uint32_t)e->value);
         break;
-    case DLAB_COORDINATION_SERVICE_CREATE: result = tree_create(&x, e, &got); break;
+    case DLAB_COORDINATION_SERVICE_CREATE: result = create_node(&x, e, &got); break;
     case DLAB_COORDINATION_SERVICE_DELETE: result = delete_own(&x, e); break;
     case DLAB_COORDINATION_SERVICE_SET:
     case DLAB_COORDINATION_SERVICE_CAS: result = set(&x, e, &got); break;
     case DLAB_COORDINATION_SERVICE_TRANSACT: result = transact(&x, e, &got); break;
-    default: result = clean(&x, e->kind == DLAB_COORDINATION_SERVICE_MAINTAIN);
+    default: result = compact_history(&x, e->kind == DLAB_COORDINATION_SERVICE_MAINTAIN);
     }
-    *value = (uint64_t)x.tree->revision << 32 | got;
+    *value = revised_value(x.tree->revision, got);
     return result;
 }

@@ -3,7 +3,7 @@
  * it needs history that has been compacted. */
 #include "models/consensus/coordination_service/internal.h"
 
-void dlab_coordination_service_send(keeper *x, uint32_t client, uint32_t kind, uint32_t a, uint64_t b,
+void dlab_coordination_service_send(server_context *x, uint32_t client, uint32_t kind, uint32_t a, uint64_t b,
                                     dlab_coordination_service_body *body)
 {
     if (body->connection == 0) body->connection = x->links[client].connection;
@@ -13,40 +13,41 @@ void dlab_coordination_service_send(keeper *x, uint32_t client, uint32_t kind, u
         m->wire *= dlab_coordination_service_watchers(x->k, client);
 }
 
-static bool streams(const keeper *x, const dlab_coordination_service_link *l)
+static bool streams(const server_context *x, const dlab_coordination_service_link *l)
 {
     return x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD &&
            l->watch_directory == DLAB_COORDINATION_SERVICE_DATA;
 }
 
 /* The revision of the value that a stream has not reported yet, 0: none. */
-static uint32_t untold(const keeper *x, const dlab_coordination_service_link *l, uint64_t *value)
+static uint32_t unreported_revision(const server_context *x, const dlab_coordination_service_link *l,
+                                    uint64_t *value)
 {
     uint32_t modified;
     if (l->watch == 0 || !streams(x, l)) return 0;
-    *value = dlab_coordination_service_look(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET, l->watch_directory,
+    *value = dlab_coordination_service_read(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET, l->watch_directory,
                                             l->watch_name, &modified);
     return modified > l->told ? modified : 0;
 }
 
-/* Watchers are notified one after another, which takes time for each: it is the turn of the next client that
- * something waits for. */
-static void next_turn(keeper *x, uint32_t first)
+/* Start notifying the next client, from `first` on, that has a pending event. Clients are notified one after
+ * another, and each of their watchers takes notify_time. */
+static void notify_next(server_context *x, uint32_t first)
 {
     const uint32_t n = x->k->clients;
     uint64_t value;
-    x->live->turn = 0;
-    for (uint32_t i = 0; i < n && x->live->turn == 0; i++) {
+    x->live->notifying = 0;
+    for (uint32_t i = 0; i < n && x->live->notifying == 0; i++) {
         const uint32_t client = (first + i) % n;
         const dlab_coordination_service_link *l = &x->links[client];
-        if (l->due == 0 && untold(x, l, &value) == 0) continue;
+        if (l->due == 0 && unreported_revision(x, l, &value) == 0) continue;
         const int64_t time = dlab_coordination_service_watchers(x->k, client) * x->k->notify_ns;
-        x->live->turn = client + 1;
+        x->live->notifying = client + 1;
         dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_NOTIFY, time, time);
     }
 }
 
-static void send_event(keeper *x, uint32_t client)
+static void send_event(server_context *x, uint32_t client)
 {
     dlab_coordination_service_link *l = &x->links[client];
     const uint32_t revision = l->due - 1; /* 0: the node is gone */
@@ -55,18 +56,18 @@ static void send_event(keeper *x, uint32_t client)
     l->due = 0;
 }
 
-/* What fires once is gone. */
-static void fire(keeper *x, uint32_t client, uint32_t revision)
+/* Fire a one-time watch, which removes it. */
+static void fire(server_context *x, uint32_t client, uint32_t revision)
 {
     dlab_coordination_service_link *l = &x->links[client];
     l->fired = l->watch;
     l->watch = 0;
     l->due = revision + 1;
     if (x->k->notify_ns == 0) send_event(x, client);
-    else if (x->live->turn == 0) next_turn(x, client);
+    else if (x->live->notifying == 0) notify_next(x, client);
 }
 
-void dlab_coordination_service_changed(keeper *x, const dlab_coordination_service_node *node,
+void dlab_coordination_service_changed(server_context *x, const dlab_coordination_service_node *node,
                                        uint32_t revision)
 {
     for (uint32_t i = 0; i < x->k->clients; i++) {
@@ -77,13 +78,13 @@ void dlab_coordination_service_changed(keeper *x, const dlab_coordination_servic
     }
 }
 
-/* Everything that a stream has not been told, in one message: the value after its last change, and how many
- * changes there were. Each write of the value has a revision of its own. */
-static void tell(keeper *x, uint32_t client)
+/* Send a stream's unreported changes in one message: the latest value and the range of revisions. Each write
+ * has its own revision, so the range tells how many changes there were. */
+static void send_changes(server_context *x, uint32_t client)
 {
     dlab_coordination_service_link *l = &x->links[client];
     uint64_t value;
-    const uint32_t modified = untold(x, l, &value);
+    const uint32_t modified = unreported_revision(x, l, &value);
     if (modified == 0) return;
     dlab_coordination_service_body body = { .status = DLAB_COORDINATION_SERVICE_OK, .modified = l->told };
     if (l->told < x->tree->compacted) {
@@ -94,39 +95,39 @@ static void tell(keeper *x, uint32_t client)
     l->told = modified;
     dlab_coordination_service_send(x, client, DLAB_COORDINATION_SERVICE_CHANGED,
                                    body.status == DLAB_COORDINATION_SERVICE_OK ? l->watch : l->fired,
-                                   (uint64_t)modified << 32 | value, &body);
+                                   revised_value(modified, value), &body);
 }
 
-void dlab_coordination_service_stream(keeper *x)
+void dlab_coordination_service_stream(server_context *x)
 {
     x->live->stream = 0;
-    for (uint32_t i = 0; x->k->notify_ns == 0 && i < x->k->clients; i++) tell(x, i);
-    if (x->k->notify_ns > 0 && x->live->turn == 0) next_turn(x, 0);
+    for (uint32_t i = 0; x->k->notify_ns == 0 && i < x->k->clients; i++) send_changes(x, i);
+    if (x->k->notify_ns > 0 && x->live->notifying == 0) notify_next(x, 0);
 }
 
-/* The watchers of one client have been notified. */
-void dlab_coordination_service_notify(keeper *x)
+/* The notification timer fires: send the current client's event and go on to the next client. */
+void dlab_coordination_service_notify(server_context *x)
 {
-    const uint32_t client = x->live->turn - 1;
-    if (x->live->turn == 0) return;
+    const uint32_t client = x->live->notifying - 1;
+    if (x->live->notifying == 0) return;
     if (x->links[client].due != 0) send_event(x, client);
-    else tell(x, client);
-    next_turn(x, client + 1);
+    else send_changes(x, client);
+    notify_next(x, client + 1);
 }
 
-void dlab_coordination_service_set_watch(keeper *x, uint32_t client, uint32_t id, uint32_t directory,
+void dlab_coordination_service_set_watch(server_context *x, uint32_t client, uint32_t id, uint32_t directory,
                                          uint32_t name)
 {
     dlab_coordination_service_link *l = &x->links[client];
     l->watch = id;
     l->watch_directory = directory;
     l->watch_name = name;
-    (void)dlab_coordination_service_look(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET, directory, name,
+    (void)dlab_coordination_service_read(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET, directory, name,
                                          &l->told);
 }
 
-/* The session has ended: so does the connection that it uses here. */
-void dlab_coordination_service_drop(keeper *x, uint32_t client, uint32_t session)
+/* Close the client's connection if it belongs to this session, which has ended. */
+void dlab_coordination_service_drop(server_context *x, uint32_t client, uint32_t session)
 {
     dlab_coordination_service_link *l = &x->links[client];
     if (l->session != session) return;
@@ -136,12 +137,12 @@ void dlab_coordination_service_drop(keeper *x, uint32_t client, uint32_t session
 
 /* The client has moved here with a watch: "the client will register the watches with the new server"; what
  * has changed since is reported at once. */
-static void renew_watch(keeper *x, uint32_t client, const dlab_coordination_service_body *body)
+static void renew_watch(server_context *x, uint32_t client, const dlab_coordination_service_body *body)
 {
     uint32_t modified;
     if (body->watch == 0 || x->k->bug == DLAB_COORDINATION_SERVICE_BUG_WATCH) return;
     dlab_coordination_service_set_watch(x, client, body->watch, body->watch_directory, body->watch_name);
-    (void)dlab_coordination_service_look(x->k, x->tree, DLAB_COORDINATION_SERVICE_EXISTS,
+    (void)dlab_coordination_service_read(x->k, x->tree, DLAB_COORDINATION_SERVICE_EXISTS,
                                          body->watch_directory, body->watch_name, &modified);
     if (streams(x, &x->links[client])) {
         x->links[client].told = body->modified;
@@ -151,14 +152,15 @@ static void renew_watch(keeper *x, uint32_t client, const dlab_coordination_serv
     }
 }
 
-/* A server that knows no leader, or less than the client has seen, is no server for it: no answer. */
-void dlab_coordination_service_take_connect(keeper *x, const dlab_message *m)
+/* Accept a connection. A server that knows no leader, or is behind what the client has seen, does not
+ * answer. */
+void dlab_coordination_service_take_connect(server_context *x, const dlab_message *m)
 {
     const uint32_t client = m->from - x->k->raft.servers;
     const dlab_coordination_service_body *body = m->body;
     dlab_coordination_service_link *l = &x->links[client];
     const bool open =
-        body->session == 0 || dlab_coordination_service_session_place(x->tree, client, body->session) <
+        body->session == 0 || dlab_coordination_service_session_slot(x->tree, client, body->session) <
                                   DLAB_COORDINATION_SERVICE_SESSIONS;
     if (dlab_raft_live_of(&x->k->raft, x->state)->leader == 0 || body->connection <= l->connection ||
         x->tree->revision < body->revision || (!open && x->tree->index < body->session))

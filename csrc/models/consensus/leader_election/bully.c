@@ -1,9 +1,8 @@
-/* See leader_election.h. The bully: whoever is better takes over, and whoever hears nothing from anybody
- * better leads. */
+/* The bully algorithm (see leader_election.h): a node becomes leader if no higher id answers it. */
 #include "models/consensus/leader_election/leader_election.h"
 
-/* How many answers' time a node waits for the announcement of a better one, which may itself have to wait
- * for an answer first. */
+/* A node waits this many timeouts for the announcement, because the higher node may itself have to wait for
+ * answers. */
 enum { PATIENCE = 3 };
 
 static void win(const dlab_leader_election_step_context *t)
@@ -28,20 +27,21 @@ void dlab_leader_election_bully_begin(const dlab_leader_election_step_context *t
     dlab_set_timer(t->out, DLAB_LEADER_ELECTION_TIMER_OUTCOME, t->e->timeout_ns, t->e->timeout_ns);
 }
 
-/* Does it know a leader whom it does not suspect, and nobody better that it does not suspect either? */
-static bool is_content(const dlab_leader_election_step_context *t)
+/* Is the node's leader the highest id that it does not suspect? */
+static bool knows_best_leader(const dlab_leader_election_step_context *t)
 {
     uint32_t best = t->e->nodes;
     while (best > t->id && t->v->suspects[t->e->owners[best]]) best--;
     return t->v->leader == best && (best > t->id || t->v->leads);
 }
 
-/* Somebody worse asks. Who leads says so again, to the one that has missed it. */
+/* Answer an election message from a lower id. A leader also repeats its announcement, which that node has
+ * missed. */
 static void is_asked(const dlab_leader_election_step_context *t, uint32_t by)
 {
     (void)dlab_send(t->out, by, DLAB_LEADER_ELECTION_MESSAGE_ANSWER, t->id, 0, NULL, 0);
     if (t->v->electing) return;
-    if (!is_content(t)) dlab_leader_election_bully_begin(t);
+    if (!knows_best_leader(t)) dlab_leader_election_bully_begin(t);
     else if (t->v->leads)
         (void)dlab_send(t->out, by, DLAB_LEADER_ELECTION_MESSAGE_COORDINATOR, t->id, 0, NULL, 0);
 }
@@ -57,8 +57,8 @@ void dlab_leader_election_bully_hear(const dlab_leader_election_step_context *t,
                        PATIENCE * t->e->timeout_ns);
         break;
     case DLAB_LEADER_ELECTION_MESSAGE_COORDINATOR:
-        if (m->a > t->id) dlab_leader_election_follow(t, m->a);
-        else if (!t->v->electing) dlab_leader_election_bully_begin(t); /* a worse one leads: bully it */
+        if (election_message_id(m) > t->id) dlab_leader_election_follow(t, election_message_id(m));
+        else if (!t->v->electing) dlab_leader_election_bully_begin(t); /* the leader has a lower id */
         break;
     default: break;
     }
@@ -67,6 +67,6 @@ void dlab_leader_election_bully_hear(const dlab_leader_election_step_context *t,
 void dlab_leader_election_bully_timeout(const dlab_leader_election_step_context *t)
 {
     if (!t->v->electing) return;
-    if (t->v->answered) dlab_leader_election_bully_begin(t); /* the better one was lost: again */
+    if (t->v->answered) dlab_leader_election_bully_begin(t); /* no announcement came */
     else win(t);
 }

@@ -1,4 +1,5 @@
-/* See leader_election.h. The core: who steps, what the algorithms share, names, the invariant. */
+/* The core of an election: dispatch of inputs, shared state changes, trace names and the invariant. See
+ * leader_election.h. */
 #include "models/consensus/leader_election/leader_election.h"
 
 const dlab_trace_schema dlab_leader_election_schema = {
@@ -45,8 +46,8 @@ void dlab_leader_election_follow(const dlab_leader_election_step_context *t, uin
     dlab_leader_election_stop(t);
 }
 
-/* Without messages: the best id that is not suspected leads. */
-static void look_at_the_list(const dlab_leader_election_step_context *t)
+/* static_priority: follow the highest id that is not suspected, or lead if that is the node's own. */
+static void follow_priorities(const dlab_leader_election_step_context *t)
 {
     uint32_t best = t->e->nodes;
     while (best > t->id && t->v->suspects[t->e->owners[best]]) best--;
@@ -61,14 +62,14 @@ static void begin(const dlab_leader_election_step_context *t)
     case DLAB_LEADER_ELECTION_BULLY: dlab_leader_election_bully_begin(t); break;
     case DLAB_LEADER_ELECTION_RING:
     case DLAB_LEADER_ELECTION_HIRSCHBERG_SINCLAIR: dlab_leader_election_ring_begin(t); break;
-    default: break; /* the others elect nobody by themselves */
+    default: break; /* the other algorithms hold no elections */
     }
 }
 
 static void start(const dlab_leader_election_step_context *t, const dlab_input *in)
 {
     const bool first = !in->restarted && !t->e->cold;
-    if (t->e->p.algorithm == DLAB_LEADER_ELECTION_STATIC_PRIORITY) look_at_the_list(t);
+    if (t->e->p.algorithm == DLAB_LEADER_ELECTION_STATIC_PRIORITY) follow_priorities(t);
     else if (first && t->id == t->e->nodes && dlab_leader_election_has_store(t->e))
         dlab_leader_election_hold(t, in->now, in->now);
     else if (dlab_leader_election_has_store(t->e)) dlab_leader_election_ask(t, in->now);
@@ -77,17 +78,17 @@ static void start(const dlab_leader_election_step_context *t, const dlab_input *
     else if (in->restarted) begin(t);
 }
 
-/* The failure detector speaks. */
-static void listen(const dlab_leader_election_step_context *t, const dlab_message *m)
+/* Handle a report of the failure detector. */
+static void take_report(const dlab_leader_election_step_context *t, const dlab_message *m)
 {
     if (m->kind != DLAB_LEADER_ELECTION_REQUEST_BEGIN)
-        t->v->suspects[m->a] = m->kind == DLAB_LEADER_ELECTION_REQUEST_SUSPECT;
-    if (t->e->p.algorithm == DLAB_LEADER_ELECTION_STATIC_PRIORITY) look_at_the_list(t);
-    else if (m->b != 0) begin(t);
+        t->v->suspects[detector_request_node(m)] = m->kind == DLAB_LEADER_ELECTION_REQUEST_SUSPECT;
+    if (t->e->p.algorithm == DLAB_LEADER_ELECTION_STATIC_PRIORITY) follow_priorities(t);
+    else if (detector_request_starts_election(m)) begin(t);
 }
 
-/* Who sends is alive. */
-static void hear(const dlab_leader_election_step_context *t, const dlab_message *m, int64_t now)
+/* Handle a message. It also shows that its sender is alive. */
+static void take_message(const dlab_leader_election_step_context *t, const dlab_message *m, int64_t now)
 {
     if (dlab_leader_election_has_store(t->e)) {
         dlab_leader_election_hear_store(t, m, now);
@@ -98,14 +99,14 @@ static void hear(const dlab_leader_election_step_context *t, const dlab_message 
     else dlab_leader_election_ring_hear(t, m);
 }
 
-static void ring(const dlab_leader_election_step_context *t, const dlab_input *in)
+static void take_timer(const dlab_leader_election_step_context *t, const dlab_input *in)
 {
     if (in->timer != DLAB_LEADER_ELECTION_TIMER_OUTCOME) {
         dlab_leader_election_store_timer(t, in->timer, in->now);
     } else if (t->e->p.algorithm == DLAB_LEADER_ELECTION_BULLY) {
         dlab_leader_election_bully_timeout(t);
     } else {
-        t->v->electing = 0; /* nobody was announced: again */
+        t->v->electing = 0; /* no announcement came: start again */
         begin(t);
     }
 }
@@ -120,9 +121,9 @@ void dlab_leader_election_step(const dlab_leader_election *e, uint32_t node, voi
     const dlab_leader_election_step_context t = { e, state, node, e->ids[node], out };
     switch (in->kind) {
     case DLAB_ON_START: start(&t, in); break;
-    case DLAB_ON_MESSAGE: hear(&t, in->message, in->now); break;
-    case DLAB_ON_REQUEST: listen(&t, in->message); break;
-    case DLAB_ON_TIMER: ring(&t, in); break;
+    case DLAB_ON_MESSAGE: take_message(&t, in->message, in->now); break;
+    case DLAB_ON_REQUEST: take_report(&t, in->message); break;
+    case DLAB_ON_TIMER: take_timer(&t, in); break;
     default: break;
     }
 }
@@ -138,24 +139,24 @@ static uint32_t role(const dlab_core *core, uint32_t node)
     return node < e->nodes ? DLAB_LEADER_ELECTION_ROLE_NODE : DLAB_LEADER_ELECTION_ROLE_STORE;
 }
 
-static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
+static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *id, uint64_t *unused)
 {
     const dlab_leader_election *e = core->config;
-    (void)b;
+    (void)unused;
     if (node == e->nodes) {
         const dlab_leader_election_store *s = state;
-        *a = s->holder > 0 ? e->ids[s->holder - 1] : 0;
+        *id = s->holder > 0 ? e->ids[s->holder - 1] : 0;
         return s->holder > 0 ? DLAB_LEADER_ELECTION_STATE_HELD : DLAB_LEADER_ELECTION_STATE_FREE;
     }
     const dlab_leader_election_node *v = state;
-    *a = v->leads ? e->ids[node] : v->electing ? 0 : v->leader;
+    *id = v->leads ? e->ids[node] : v->electing ? 0 : v->leader;
     return v->leads      ? DLAB_LEADER_ELECTION_STATE_LEADS
            : v->electing ? DLAB_LEADER_ELECTION_STATE_ELECTING
            : v->leader   ? DLAB_LEADER_ELECTION_STATE_FOLLOWS
                          : DLAB_LEADER_ELECTION_STATE_IDLE;
 }
 
-/* The best of those who lead. */
+/* The running leader with the highest id. */
 static uint32_t leader(const dlab_core *core, const dlab_view *view)
 {
     const dlab_leader_election *e = core->config;
@@ -166,8 +167,9 @@ static uint32_t leader(const dlab_core *core, const dlab_view *view)
     return DLAB_NO_NODE;
 }
 
-/* Only a lease promises it; a paused holder counts, because it will wake believing that it leads. */
-static int core_check(const dlab_core *core, const dlab_view *view)
+/* At most one node leads; only a lease guarantees this. A paused holder counts, because it will resume
+ * believing that it leads. */
+static int check_one_leader(const dlab_core *core, const dlab_view *view)
 {
     const dlab_leader_election *e = core->config;
     uint32_t leaders = 0;
@@ -191,7 +193,7 @@ dlab_core dlab_leader_election_core(const dlab_leader_election *e)
                         .outputs_max = e->nodes + 8, /* one message to each, and what goes with it */
                         .schema = &dlab_leader_election_schema,
                         .step = step,
-                        .check = e->p.algorithm == DLAB_LEADER_ELECTION_LEASE ? core_check : NULL,
+                        .check = e->p.algorithm == DLAB_LEADER_ELECTION_LEASE ? check_one_leader : NULL,
                         .role = role,
                         .lane = lane,
                         .leader = leader };

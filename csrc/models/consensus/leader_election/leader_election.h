@@ -1,25 +1,25 @@
-/* Electing a leader without agreeing on a log: five textbook protocols and one rule of thumb, as one step
- * function. Each node has an id, 1 .. nodes; the higher the better.
+/* Leader election without a replicated log: five textbook protocols and one heuristic, as one step function.
+ * Each node has an id from 1 to `nodes`, and higher ids have priority.
  *
- * bully (Garcia-Molina, "Elections in a Distributed Computing System", IEEE ToC C-31(1), 1982): a node that
- *   starts asks all higher ids. An answer: somebody better takes over, and it waits for the announcement;
- *   no answer within `timeout`: it leads and tells all lower ids. A better node that is asked starts too,
- *   unless it knows a leader whom it does not suspect; a leader that is asked says that it leads.
- *   Announcements are believed in the order in which they arrive.
- * ring (Chang and Roberts, CACM 22(5), 1979): nodes stand on a ring and send one way. A node that starts
- *   sends its id; a node lets higher ids pass, swallows lower ones, and leads when its own comes back.
- * hirschberg_sinclair (CACM 23(11), 1980): both ways, in phases: a candidate asks 2^k nodes on each side
- *   whether anybody there is better, and goes on to k + 1 when both ends reply.
- * lease: a store grants leadership for `ttl`, counted on its own clock from when it grants or renews. The
- *   holder counts a shorter time, on its clock, from when it asked (Gray and Cheriton, SOSP 1989), and stops
- *   by itself. When the lease runs out the store tells everybody who waits, and they all ask.
- * lock: the same store keeps a queue and hands the lock to the first in it when a session of `ttl` runs out.
- *   One that never renewed may not have heard of it, and goes to the end of the queue.
- *   The holder holds until it is told otherwise: it has no clock of its own in this.
- * static_priority: no messages at all; the highest id a node does not suspect leads, in that node's view.
+ * bully (Garcia-Molina, "Elections in a Distributed Computing System", IEEE ToC C-31(1), 1982): a node starts
+ *     an election by asking all higher ids. If one answers, the node waits for an announcement. If none does
+ *     within `timeout`, it becomes leader and tells all lower ids. A node that is asked starts an election
+ *     too, unless it knows a leader that it does not suspect. A leader that is asked announces itself again.
+ *     The announcement that arrives last is believed.
+ * ring (Chang and Roberts, CACM 22(5), 1979): nodes form a one-way ring. A node starts by sending its id. It
+ *     forwards higher ids, drops lower ones, and becomes leader when its own id returns.
+ * hirschberg_sinclair (CACM 23(11), 1980): a two-way ring. In phase k a candidate probes 2^k nodes on each
+ *     side for a higher id, and starts phase k + 1 when both ends reply.
+ * lease: a store grants leadership for `ttl`, on its own clock, from each grant or renewal. The holder counts
+ *     a shorter time from its request (Gray and Cheriton, SOSP 1989) and then steps down. When the lease
+ *     expires, the store notifies all waiting nodes, and they all request it.
+ * lock: the store keeps a queue and grants the lock to its first node when a session of `ttl` expires. A
+ *     holder that never renewed may have missed its grant, and goes to the end of the queue. The holder has
+ *     no timer: it leads until the store refuses a renewal.
+ * static_priority: there are no messages. Each node regards the highest unsuspected id as the leader.
  *
- * A failure detector says whom a node suspects and trusts; nodes on a ring skip whom they suspect. On a ring
- * who announces is told last; a message that has gone round once is dropped. */
+ * A failure detector tells a node which nodes to suspect. On a ring, nodes skip those that they suspect, an
+ * announcement ends at its sender, and any message is dropped after one full round. */
 #ifndef DISTLAB_CONSENSUS_LEADER_ELECTION_LEADER_ELECTION_H
 #define DISTLAB_CONSENSUS_LEADER_ELECTION_LEADER_ELECTION_H
 #include <distlab/core.h>
@@ -36,7 +36,7 @@
     X(DLAB_LEADER_ELECTION_ROLE_NODE, "node") \
     X(DLAB_LEADER_ELECTION_ROLE_STORE, "store")
 
-/* X(CODE, name, what a says, what b says, what it is counted as). */
+/* X(CODE, name, meaning of payload a, meaning of payload b, category in the message counts). */
 #define DLAB_LEADER_ELECTION_MESSAGES(X)                                                  \
     X(DLAB_LEADER_ELECTION_MESSAGE_ELECTION, "election", "id", NULL, ELECTS)              \
     X(DLAB_LEADER_ELECTION_MESSAGE_ANSWER, "answer", "id", NULL, ELECTS)                  \
@@ -52,17 +52,35 @@
     X(DLAB_LEADER_ELECTION_MESSAGE_RENEW, "renew", "id", NULL, RENEWS)                    \
     X(DLAB_LEADER_ELECTION_MESSAGE_RENEWED, "renewed", "id", NULL, RENEWS)                \
     X(DLAB_LEADER_ELECTION_MESSAGE_REFUSED, "refused", "id", NULL, RENEWS)
+
+/* Every message names an id. Those on a ring count their hops; those of a store carry the requester's local
+ * time of the request. */
+static inline uint32_t election_message_id(const dlab_message *m) { return m->a; }
+static inline uint64_t election_message_hops(const dlab_message *m) { return m->b; }
+static inline uint64_t election_request_time(const dlab_message *m) { return m->b; }
+
+/* A probe or its reply carries its phase (it may go 2^phase hops), its direction and its hops so far. */
+static inline uint64_t probe_payload(uint64_t phase, bool right, uint64_t hops)
+{
+    return phase << 40 | (uint64_t)right << 32 | hops;
+}
+static inline uint64_t probe_phase(const dlab_message *m) { return m->b >> 40; }
+static inline bool probe_goes_right(const dlab_message *m) { return (m->b >> 32 & 1u) != 0; }
+static inline uint64_t probe_hops(const dlab_message *m) { return m->b & UINT32_MAX; }
 #define DLAB_LEADER_ELECTION_TIMERS(X)               \
     X(DLAB_LEADER_ELECTION_TIMER_OUTCOME, "outcome") \
     X(DLAB_LEADER_ELECTION_TIMER_RENEWAL, "renewal") \
     X(DLAB_LEADER_ELECTION_TIMER_LEASE, "lease end") \
     X(DLAB_LEADER_ELECTION_TIMER_RETRY, "retry")     \
     X(DLAB_LEADER_ELECTION_TIMER_EXPIRY, "expiry")
-/* What the failure detector tells a node; b: it starts an election. */
+/* What the failure detector tells a node. */
 #define DLAB_LEADER_ELECTION_REQUESTS(X)                          \
     X(DLAB_LEADER_ELECTION_REQUEST_SUSPECT, "to suspect", "node") \
     X(DLAB_LEADER_ELECTION_REQUEST_TRUST, "to trust", "node")     \
     X(DLAB_LEADER_ELECTION_REQUEST_BEGIN, "to begin")
+
+static inline uint32_t detector_request_node(const dlab_message *m) { return m->a; }
+static inline bool detector_request_starts_election(const dlab_message *m) { return m->b != 0; }
 #define DLAB_LEADER_ELECTION_APPLIES(X)                \
     X(DLAB_LEADER_ELECTION_APPLY_LEADS, "leads", "id") \
     X(DLAB_LEADER_ELECTION_APPLY_STOPS, "stops leading", "id")
@@ -84,7 +102,7 @@ enum { DLAB_LEADER_ELECTION_APPLIES(DLAB_CODE) };
 enum { DLAB_LEADER_ELECTION_STATES(DLAB_CODE) };
 enum { DLAB_LEADER_ELECTION_INVARIANTS(DLAB_CODE) };
 
-/* What a message is counted as. */
+/* The categories in which messages are counted. */
 enum {
     DLAB_LEADER_ELECTION_ELECTS,
     DLAB_LEADER_ELECTION_ANNOUNCES,
@@ -103,13 +121,13 @@ typedef struct dlab_leader_election_params {
 } dlab_leader_election_params;
 extern const dlab_field dlab_leader_election_fields[];
 
-/* Rules across them: for the check() of a model. */
+/* Check the rules that involve several parameters. */
 int dlab_leader_election_params_check(const dlab_leader_election_params *p, dlab_error *err);
 
 /* One election, read-only during a run. */
 typedef struct dlab_leader_election {
     dlab_leader_election_params p;
-    uint32_t nodes;                    /* without the store, which is the node behind them */
+    uint32_t nodes;                    /* not counting the store, which is the node after them */
     bool cold;                         /* nobody leads at the start; else the highest id does */
     bool drops_own_id, forgets_margin; /* planted bugs */
     const uint16_t *ids;               /* of each node */
@@ -123,8 +141,8 @@ void dlab_leader_election_set_times(dlab_leader_election *e);
 typedef struct dlab_leader_election_node {
     uint32_t leader; /* the id it follows, 0: it knows none */
     uint32_t leads, electing;
-    uint32_t candidate; /* its own id is in the race */
-    uint32_t answered;  /* bully: somebody better is there */
+    uint32_t candidate; /* it has sent its own id in this election */
+    uint32_t answered;  /* bully: a higher id has answered */
     uint32_t phase, replies;
     int64_t asked; /* local time at which it asked for the lease it holds */
     unsigned char suspects[];
@@ -133,7 +151,7 @@ typedef struct dlab_leader_election_node {
 /* State of the store. */
 typedef struct dlab_leader_election_store {
     uint32_t holder;  /* node + 1; 0: nobody */
-    uint32_t renewed; /* the holder has renewed, so it has heard that it holds */
+    uint32_t renewed; /* the holder has renewed, so it has received its grant */
     uint32_t waiting;
     int64_t until; /* local time */
     uint16_t queue[];
@@ -141,22 +159,22 @@ typedef struct dlab_leader_election_store {
 
 extern const dlab_trace_schema dlab_leader_election_schema;
 
-/* What a kind of message is counted as. */
+/* The category in which a kind of message is counted. */
 int dlab_leader_election_purpose(unsigned kind);
 
-/* Has it a store behind its nodes? */
+/* Does the algorithm use a store? */
 static inline bool dlab_leader_election_has_store(const dlab_leader_election *e)
 {
     return e->p.algorithm == DLAB_LEADER_ELECTION_LEASE || e->p.algorithm == DLAB_LEADER_ELECTION_LOCK;
 }
 
-/* The core of these numbers; both must outlive the run. A driver that watches what is sent may put its own
- * step and config in place, and call dlab_election_step. */
+/* The core of an election, which must outlive the run. A driver that observes messages may replace the core's
+ * step function and call dlab_leader_election_step from its own. */
 dlab_core dlab_leader_election_core(const dlab_leader_election *e);
 void dlab_leader_election_step(const dlab_leader_election *e, uint32_t node, void *state,
                                const dlab_input *in, dlab_outputs *out);
 
-/* Parts of it: by algorithm, and what they share. */
+/* The rest is shared by the files of the algorithms. */
 typedef struct dlab_leader_election_step_context { /* one step of one node */
     const dlab_leader_election *e;
     dlab_leader_election_node *v;

@@ -1,14 +1,13 @@
-/* Who leads when the leader is gone: elections with messages (bully, Chang and Roberts, Hirschberg and
- * Sinclair), a lease or a lock in a store outside, and a plain list of priorities. One run has at most one
- * failure of the leader and any number of wrong suspicions; it counts messages, the time in which nobody
- * led, and the time in which two did.
+/* Electing a new leader after a failure: by messages (bully, Chang and Roberts, Hirschberg and Sinclair), by
+ * a lease or a lock in an external store, or by static priorities. A run has at most one failure of the
+ * leader and any number of false suspicions. It counts messages, the time without a leader and the time with
+ * two.
  *
- * Assumptions: a failure detector tells each node, `detection` after the fact, that the leader is gone or
- * back; the ring is mended by skipping whom a node suspects; ids do not change. Without a cold start the
- * highest id leads from the beginning. The store never fails, and of the faults in the plan only links
- * between nodes are cut; cut_off cuts the leader off from the store too. A paused leader counts as one that
- * leads: it will wake believing it. Protocols and sources are in leader_election.h, closed forms in
- * theory.c. */
+ * Assumptions: a failure detector tells each node, after `detection`, that the leader has failed or returned.
+ * A ring skips suspected nodes, and ids do not change. Without a cold start, the highest id leads from the
+ * beginning. The store never fails. The fault plan cuts only links between nodes, while cut_off also cuts the
+ * leader off from the store. A paused leader still counts as a leader. Protocols and sources are in
+ * leader_election.h, closed forms in theory.c. */
 #include <math.h>
 #include <stdio.h>
 
@@ -74,16 +73,16 @@ static const dlab_field metric_fields[] = {
 
 static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, { .name = NULL } };
 
-/* What the core takes for its election, and who counts the messages. */
-typedef struct site {
+/* The core's config: the election, followed by the driver that counts its messages. */
+typedef struct core_config {
     dlab_leader_election election;
     dlab_leader_election_driver *driver;
-} site;
+} core_config;
 
 static void counted_step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
                          dlab_outputs *out)
 {
-    const site *x = core->config;
+    const core_config *x = core->config;
     const uint32_t before = out->count;
     dlab_leader_election_step(&x->election, node, state, in, out);
     dlab_leader_election_driver_tally(x->driver, out, before);
@@ -94,24 +93,24 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const params *p = params_;
     metrics *m = metrics_;
     dlab_leader_election_driver driver = { .p = &p->driver, .m = &m->election };
-    site x = { .election = { .p = p->election,
-                             .nodes = (uint32_t)p->nodes,
-                             .cold = p->driver.failure == DLAB_LEADER_ELECTION_FAILURE_COLD_START,
-                             .drops_own_id = p->bug == BUG_RING_DROPS_OWN_ID,
-                             .forgets_margin = p->bug == BUG_EXPIRY_WITHOUT_DRIFT_MARGIN },
-               .driver = &driver };
+    core_config x = { .election = { .p = p->election,
+                                    .nodes = (uint32_t)p->nodes,
+                                    .cold = p->driver.failure == DLAB_LEADER_ELECTION_FAILURE_COLD_START,
+                                    .drops_own_id = p->bug == BUG_RING_DROPS_OWN_ID,
+                                    .forgets_margin = p->bug == BUG_EXPIRY_WITHOUT_DRIFT_MARGIN },
+                      .driver = &driver };
     driver.election = &x.election;
     dlab_leader_election_set_times(&x.election);
     if (dlab_leader_election_driver_open(&driver, p->id_order, ctx)) return ctx->err.code;
     dlab_core core = dlab_leader_election_core(&x.election);
     core.step = counted_step;
-    const dlab_trial_params around = {
+    const dlab_trial_params trial_params = {
         .network = { .delay = p->delay, .loss = p->loss, .bandwidth = INFINITY, .link_queue = INFINITY },
         .clocks = p->clocks,
         .faults = p->faults,
         .duration = p->duration
     };
-    dlab_trial trial = { .params = &around,
+    dlab_trial trial = { .params = &trial_params,
                          .core = &core,
                          .servers = x.election.nodes,
                          .arg = &driver,
@@ -136,7 +135,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_faults_check_plan(p->faults, (uint32_t)p->nodes, pool, err);
 }
 
-/* How long an answer takes at least; 0: nobody waits for one. */
+/* The mean time that `timeout` must exceed; 0 if the algorithm does not use it. */
 static double least_wait(const params *p, const dlab_pool *pool)
 {
     const double delay = dlab_distribution_mean(&p->delay, pool);
@@ -178,7 +177,8 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     return true;
 }
 
-/* The failure and what detectors say, renewals, and wrong suspicions with a few messages each. */
+/* Estimate the steps: the failure and its detection, renewals, and a few messages for each false
+ * suspicion. */
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
@@ -206,7 +206,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                                           .constant_delay = p->delay.kind == DLAB_DIST_CONSTANT,
                                           .undisturbed =
                                               p->loss == 0 && p->faults.count == 0 && p->clocks.drift == 0 };
-    const dlab_leader_election_theory l = dlab_leader_election_theory_of(&c);
+    const dlab_leader_election_theory result = dlab_leader_election_theory_of(&c);
     dlab_assume(ctx, c.undisturbed, NULL, "no faults, loss or drift");
     dlab_explain_nan(
         ctx, "overlap",
@@ -226,10 +226,10 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                      "an election that ends within the run, with delays below its timers, by an algorithm "
                      "other than hirschberg_sinclair; for a lease or lock, a crash (for unavailability: at "
                      "any moment between two renewals)");
-    values[0] = l.messages;
-    values[1] = l.announcements;
-    values[2] = l.unavailability;
-    values[3] = l.overlap;
+    values[0] = result.messages;
+    values[1] = result.announcements;
+    values[2] = result.unavailability;
+    values[3] = result.overlap;
     return DLAB_OK;
 }
 

@@ -3,13 +3,8 @@
  * on their order around the ring and not on delays, when all begin at the same time. */
 #include "models/consensus/leader_election/leader_election.h"
 
-/* A probe says how far it may go (2^phase), how far it has come, and which way it goes. */
-#define PHASE_SHIFT 40
-#define RIGHT (UINT64_C(1) << 32)
-#define HOPS UINT64_C(0xffffffff)
-
-/* Whom a whole ring is waited for, in nodes: an id goes round once and its announcement too; phases go to
- * and fro over twice the ring each, and double. */
+/* The election timeout is this many times nodes * timeout. On a one-way ring the id and the announcement each
+ * go round once. The probes of all phases together travel further. */
 enum { ROUNDS = 2, PHASED_ROUNDS = 10 };
 
 /* The neighbour in a direction that is not suspected; the node itself when it suspects all others. */
@@ -22,9 +17,9 @@ static uint32_t neighbour(const dlab_leader_election_step_context *t, bool right
 }
 
 static void put(const dlab_leader_election_step_context *t, bool right, unsigned kind, uint32_t id,
-                uint64_t b)
+                uint64_t route)
 {
-    (void)dlab_send(t->out, neighbour(t, right), kind, id, b, NULL, 0);
+    (void)dlab_send(t->out, neighbour(t, right), kind, id, route, NULL, 0);
 }
 
 static void wait_for_outcome(const dlab_leader_election_step_context *t)
@@ -45,9 +40,8 @@ static void ring_win(const dlab_leader_election_step_context *t)
 
 static void probe(const dlab_leader_election_step_context *t)
 {
-    const uint64_t b = (uint64_t)t->v->phase << PHASE_SHIFT | 1;
-    put(t, true, DLAB_LEADER_ELECTION_MESSAGE_PROBE, t->id, b | RIGHT);
-    put(t, false, DLAB_LEADER_ELECTION_MESSAGE_PROBE, t->id, b);
+    put(t, true, DLAB_LEADER_ELECTION_MESSAGE_PROBE, t->id, probe_payload(t->v->phase, true, 1));
+    put(t, false, DLAB_LEADER_ELECTION_MESSAGE_PROBE, t->id, probe_payload(t->v->phase, false, 1));
 }
 
 void dlab_leader_election_ring_begin(const dlab_leader_election_step_context *t)
@@ -64,7 +58,7 @@ void dlab_leader_election_ring_begin(const dlab_leader_election_step_context *t)
     else probe(t);
 }
 
-/* A better id comes by: this node is out of the race, or never enters it. */
+/* A higher id passes through this node, which now waits for the outcome. */
 static void give_way(const dlab_leader_election_step_context *t)
 {
     if (!t->v->electing) wait_for_outcome(t);
@@ -73,37 +67,45 @@ static void give_way(const dlab_leader_election_step_context *t)
 
 static void hear_candidate(const dlab_leader_election_step_context *t, const dlab_message *m)
 {
-    if (m->a == t->id) {
+    const uint32_t id = election_message_id(m);
+    const uint64_t hops = election_message_hops(m);
+    if (id == t->id) {
         ring_win(t);
-    } else if (m->a > t->id) {
+    } else if (id > t->id) {
         give_way(t);
-        if (m->b < t->e->nodes) put(t, true, DLAB_LEADER_ELECTION_MESSAGE_CANDIDATE, m->a, m->b + 1);
+        if (hops < t->e->nodes) put(t, true, DLAB_LEADER_ELECTION_MESSAGE_CANDIDATE, id, hops + 1);
     } else if (!t->v->electing) {
-        dlab_leader_election_ring_begin(t); /* a worse one is swallowed; its own id goes instead */
+        dlab_leader_election_ring_begin(t); /* drop the lower id and send this node's own */
     }
 }
 
 static void hear_probe(const dlab_leader_election_step_context *t, const dlab_message *m)
 {
-    const uint64_t hops = m->b & HOPS, phase = m->b >> PHASE_SHIFT;
-    const bool right = (m->b & RIGHT) != 0;
-    if (m->a == t->id) {
+    const uint32_t id = election_message_id(m);
+    const uint64_t hops = probe_hops(m), phase = probe_phase(m);
+    const bool right = probe_goes_right(m);
+    if (id == t->id) {
         ring_win(t);
-    } else if (m->a < t->id) {
+    } else if (id < t->id) {
         if (!t->v->electing) dlab_leader_election_ring_begin(t);
     } else {
         give_way(t);
-        if (hops < UINT64_C(1) << phase) put(t, right, DLAB_LEADER_ELECTION_MESSAGE_PROBE, m->a, m->b + 1);
-        else put(t, !right, DLAB_LEADER_ELECTION_MESSAGE_PROBE_REPLY, m->a, ((m->b ^ RIGHT) & ~HOPS) | 1);
+        if (hops < UINT64_C(1) << phase)
+            put(t, right, DLAB_LEADER_ELECTION_MESSAGE_PROBE, id, probe_payload(phase, right, hops + 1));
+        else put(t, !right, DLAB_LEADER_ELECTION_MESSAGE_PROBE_REPLY, id, probe_payload(phase, !right, 1));
     }
 }
 
 static void hear_reply(const dlab_leader_election_step_context *t, const dlab_message *m)
 {
-    if (m->a != t->id) {
-        if ((m->b & HOPS) < t->e->nodes)
-            put(t, (m->b & RIGHT) != 0, DLAB_LEADER_ELECTION_MESSAGE_PROBE_REPLY, m->a, m->b + 1);
-    } else if (t->v->candidate && m->b >> PHASE_SHIFT == t->v->phase && ++t->v->replies == 2) {
+    const uint32_t id = election_message_id(m);
+    const uint64_t hops = probe_hops(m), phase = probe_phase(m);
+    const bool right = probe_goes_right(m);
+    if (id != t->id) {
+        if (hops < t->e->nodes)
+            put(t, right, DLAB_LEADER_ELECTION_MESSAGE_PROBE_REPLY, id,
+                probe_payload(phase, right, hops + 1));
+    } else if (t->v->candidate && phase == t->v->phase && ++t->v->replies == 2) {
         t->v->phase++;
         t->v->replies = 0;
         probe(t);
@@ -112,9 +114,11 @@ static void hear_reply(const dlab_leader_election_step_context *t, const dlab_me
 
 static void hear_announcement(const dlab_leader_election_step_context *t, const dlab_message *m)
 {
-    if (m->a == t->id) return;
-    dlab_leader_election_follow(t, m->a);
-    if (m->b < t->e->nodes) put(t, true, DLAB_LEADER_ELECTION_MESSAGE_ANNOUNCEMENT, m->a, m->b + 1);
+    const uint32_t id = election_message_id(m);
+    const uint64_t hops = election_message_hops(m);
+    if (id == t->id) return;
+    dlab_leader_election_follow(t, id);
+    if (hops < t->e->nodes) put(t, true, DLAB_LEADER_ELECTION_MESSAGE_ANNOUNCEMENT, id, hops + 1);
 }
 
 void dlab_leader_election_ring_hear(const dlab_leader_election_step_context *t, const dlab_message *m)

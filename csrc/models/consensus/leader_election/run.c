@@ -1,6 +1,6 @@
-/* See run.h. Detectors are abstract: a failure is noticed by each node after a draw of the
- * detection time, and so is its end. A wrong suspicion comes at a rate while the node suspects nobody, and
- * is taken back after a draw of the mistake's length, unless it has come true meanwhile. */
+/* See run.h. Failure detectors are abstract: each node notices a failure, and its end, after a random
+ * detection time. False suspicions arrive at a constant rate while a node has none. Each is withdrawn after a
+ * random time, unless the suspected leader has really failed meanwhile. */
 #include <math.h>
 
 #include <distlab/vocabulary.h>
@@ -8,27 +8,28 @@
 #include "models/consensus/leader_election/run.h"
 #include "engine/sim/reach.h"
 
-#define THEORY .unit = "s", .min = 0, .max = 1e6, .log_scale = true
+#define DURATION .unit = "s", .min = 0, .max = 1e6, .log_scale = true
 const dlab_field dlab_leader_election_driver_fields[] = {
     DLAB_FIELD(dlab_leader_election_driver_params, failure,
                .choices = DLAB_NAMES(DLAB_LEADER_ELECTION_FAILURES), .group = "Failure",
                .doc =
                    "What happens to the leader. crash: it crashes; cut_off: it keeps running, but no message "
                    "reaches it or leaves it; cold_start: there is no leader at the start; none: nothing."),
-    DLAB_FIELD(dlab_leader_election_driver_params, failure_time, THEORY, .text = "uniform(low=20s, high=23s)",
-               .low = 1, .high = 60, .doc = "Time at which the leader fails, if there is a leader then."),
-    DLAB_FIELD(dlab_leader_election_driver_params, outage, THEORY, .optional = true, .low = 1, .high = 600,
+    DLAB_FIELD(dlab_leader_election_driver_params, failure_time, DURATION,
+               .text = "uniform(low=20s, high=23s)", .low = 1, .high = 60,
+               .doc = "Time at which the leader fails, if there is a leader then."),
+    DLAB_FIELD(dlab_leader_election_driver_params, outage, DURATION, .optional = true, .low = 1, .high = 600,
                .doc = "Duration of the failure. None: until the end of the run."),
     DLAB_FIELD(
         dlab_leader_election_driver_params, starters, .choices = DLAB_NAMES(DLAB_LEADER_ELECTION_STARTERS),
         .doc = "Which of the remaining nodes start an election when they notice the failure, or in a cold "
                "start."),
-    DLAB_FIELD(dlab_leader_election_driver_params, detection, THEORY, .text = "1s", .low = 0.01, .high = 60,
+    DLAB_FIELD(dlab_leader_election_driver_params, detection, DURATION, .text = "1s", .low = 0.01, .high = 60,
                .group = "Detector",
                .doc = "Time until the failure detector of a node notices a failure, or its end."),
     DLAB_FIELD(dlab_leader_election_driver_params, false_suspicion, .unit = "1/s", .max = 1e3, .high = 0.1,
                .doc = "Rate at which the failure detector of a node suspects a healthy leader."),
-    DLAB_FIELD(dlab_leader_election_driver_params, mistake, THEORY, .text = "exponential(1s)", .low = 0.1,
+    DLAB_FIELD(dlab_leader_election_driver_params, mistake, DURATION, .text = "exponential(1s)", .low = 0.1,
                .high = 60, .doc = "Duration of such a mistake."),
     DLAB_END,
 };
@@ -57,13 +58,23 @@ const dlab_field dlab_leader_election_metric_fields[] = {
     DLAB_END,
 };
 
-enum { EVENT_FAIL = DLAB_EVENT_MODEL, EVENT_BACK, EVENT_TELL, EVENT_WRONG, EVENT_RIGHT };
+enum { EVENT_FAIL = DLAB_EVENT_MODEL, EVENT_BACK, EVENT_REPORT, EVENT_FALSE_SUSPICION, EVENT_TRUST_AGAIN };
 
-/* Entities of the streams of detectors: nodes, and two of the whole run. */
+/* EVENT_REPORT is a detector's report: a kind of request, the node that it is about, and whether the
+  * receiver starts an election. */
+static inline uint64_t report_payload(uint32_t about, bool starts) { return (uint64_t)about << 1 | starts; }
+static inline uint32_t report_about(const dlab_event *e) { return (uint32_t)(e->a >> 1); }
+static inline bool report_starts_election(const dlab_event *e) { return (e->a & 1u) != 0; }
+static inline unsigned report_kind(const dlab_event *e) { return (unsigned)e->b; }
+
+/* EVENT_TRUST_AGAIN withdraws the false suspicion of this node. */
+static inline uint32_t event_suspect(const dlab_event *e) { return (uint32_t)e->a; }
+
+/* Entity numbers of the two random streams that belong to no node. */
 #define STREAM_IDS (UINT64_C(1) << 32)
 #define STREAM_FAILURE (UINT64_C(2) << 32)
 
-static void deal_ids(dlab_leader_election_driver *d, int32_t order)
+static void assign_ids(dlab_leader_election_driver *d, int32_t order)
 {
     const uint32_t n = d->election->nodes;
     dlab_rng rng;
@@ -80,7 +91,7 @@ static void deal_ids(dlab_leader_election_driver *d, int32_t order)
     for (uint32_t i = 0; i < n; i++) d->owners[d->ids[i]] = (uint16_t)i;
 }
 
-/* The laws of the parameters. */
+/* Open a sampler for each distribution among the parameters. */
 static int open_samplers(dlab_leader_election_driver *d, dlab_ctx *ctx)
 {
     const dlab_leader_election_driver_params *p = d->p;
@@ -95,7 +106,7 @@ int dlab_leader_election_driver_open(dlab_leader_election_driver *d, int32_t ord
 {
     const uint32_t n = d->election->nodes;
     d->ctx = ctx;
-    d->struck = DLAB_NO_NODE;
+    d->failed = DLAB_NO_NODE;
     d->ids = dlab_alloc(ctx, n, sizeof *d->ids);
     d->owners = dlab_alloc(ctx, n + 1, sizeof *d->owners);
     d->rngs = dlab_alloc(ctx, n, sizeof *d->rngs);
@@ -103,19 +114,19 @@ int dlab_leader_election_driver_open(dlab_leader_election_driver *d, int32_t ord
     if (ctx->err.code || open_samplers(d, ctx)) return ctx->err.code;
     dlab_stream(ctx, &d->rng, DLAB_PURPOSE_DETECTOR, STREAM_FAILURE);
     for (uint32_t i = 0; i < n; i++) dlab_stream(ctx, &d->rngs[i], DLAB_PURPOSE_DETECTOR, i);
-    deal_ids(d, order);
+    assign_ids(d, order);
     d->election->ids = d->ids;
     d->election->owners = d->owners;
     return DLAB_OK;
 }
 
-/* --- The failure and what is said about it */
+/* --- The failure and its detection */
 
-/* The one that starts an election among those that have not failed; DLAB_NO_NODE: each does. */
+/* The working node that starts an election, or DLAB_NO_NODE if all do. */
 static uint32_t starter(dlab_leader_election_driver *d)
 {
     const uint32_t n = d->election->nodes;
-    const uint32_t out = d->struck == DLAB_NO_NODE ? 0 : d->ids[d->struck]; /* this id is not in it */
+    const uint32_t out = d->failed == DLAB_NO_NODE ? 0 : d->ids[d->failed]; /* the failed node's id */
     const uint32_t all = n - (out > 0);
     if (d->p->starters == DLAB_LEADER_ELECTION_STARTERS_ALL || all == 0) return DLAB_NO_NODE;
     uint32_t rank = d->p->starters == DLAB_LEADER_ELECTION_STARTERS_HIGHEST ? all
@@ -126,14 +137,14 @@ static uint32_t starter(dlab_leader_election_driver *d)
     return d->owners[rank];
 }
 
-/* The detectors of all others notice, each in its time, that the struck one is gone or back. */
-static int tell_all(dlab_leader_election_driver *d, dlab_world *w, unsigned kind)
+/* Schedule, for every other node, its detector's report that the failed node is gone or back. */
+static int schedule_reports(dlab_leader_election_driver *d, dlab_world *w, unsigned kind)
 {
     const uint32_t first = starter(d), n = d->election->nodes;
     for (uint32_t i = 0; i < n; i++) {
         const bool starts = first == DLAB_NO_NODE || i == first;
         const int64_t at = dlab_world_later(w, dlab_sample_wait(&d->detection, &d->rngs[i]));
-        if (i != d->struck && dlab_world_at(w, at, EVENT_TELL, i, (uint64_t)d->struck << 1 | starts, kind))
+        if (i != d->failed && dlab_world_at(w, at, EVENT_REPORT, i, report_payload(d->failed, starts), kind))
             return d->ctx->err.code;
     }
     return DLAB_OK;
@@ -144,7 +155,7 @@ static int tell(dlab_world *w, uint32_t node, unsigned kind, uint32_t about, boo
     return dlab_world_request(w, node, dlab_world_now(w), 0, kind, about, starts);
 }
 
-/* In the trace it is a row behind those of the fault plan. */
+/* Isolate a node (by = 1) or reconnect it (by = -1). The trace numbers this fault after those of the plan. */
 static void cut(dlab_world *w, uint32_t node, int by)
 {
     dlab_world_tell(w, by > 0 ? DLAB_TRACE_FAULT : DLAB_TRACE_HEAL, DLAB_FAULT_ISOLATE, node, DLAB_NO_NODE, 0,
@@ -156,7 +167,7 @@ static void cut(dlab_world *w, uint32_t node, int by)
     }
 }
 
-/* Who leads now, the best of them. */
+/* The current leader with the highest id. */
 static uint32_t who_leads(const dlab_leader_election_driver *d)
 {
     uint32_t best = DLAB_NO_NODE;
@@ -167,54 +178,56 @@ static uint32_t who_leads(const dlab_leader_election_driver *d)
 
 static int fail(dlab_leader_election_driver *d, dlab_world *w)
 {
-    d->struck = who_leads(d);
-    if (d->struck == DLAB_NO_NODE) return DLAB_OK;
-    if (d->p->failure == DLAB_LEADER_ELECTION_FAILURE_CUT_OFF) cut(w, d->struck, 1);
-    else if (dlab_world_crash(w, d->struck, DLAB_KEEP_NOTHING)) return d->ctx->err.code;
+    d->failed = who_leads(d);
+    if (d->failed == DLAB_NO_NODE) return DLAB_OK;
+    if (d->p->failure == DLAB_LEADER_ELECTION_FAILURE_CUT_OFF) cut(w, d->failed, 1);
+    else if (dlab_world_crash(w, d->failed, DLAB_KEEP_NOTHING)) return d->ctx->err.code;
     if (d->p->outage.kind >= 0 && dlab_world_at(w, dlab_world_later(w, dlab_sample_wait(&d->outage, &d->rng)),
-                                                EVENT_BACK, d->struck, 0, 0))
+                                                EVENT_BACK, d->failed, 0, 0))
         return d->ctx->err.code;
-    return tell_all(d, w, DLAB_LEADER_ELECTION_REQUEST_SUSPECT);
+    return schedule_reports(d, w, DLAB_LEADER_ELECTION_REQUEST_SUSPECT);
 }
 
 static int come_back(dlab_leader_election_driver *d, dlab_world *w)
 {
-    if (tell_all(d, w, DLAB_LEADER_ELECTION_REQUEST_TRUST)) return d->ctx->err.code;
-    const uint32_t node = d->struck;
-    d->struck = DLAB_NO_NODE;
+    if (schedule_reports(d, w, DLAB_LEADER_ELECTION_REQUEST_TRUST)) return d->ctx->err.code;
+    const uint32_t node = d->failed;
+    d->failed = DLAB_NO_NODE;
     const int64_t at =
         dlab_world_later(w, dlab_sample_wait(&d->detection, &d->rngs[node])); /* it sees the others again */
-    if (dlab_world_at(w, at, EVENT_TELL, node, (uint64_t)node << 1 | 1, DLAB_LEADER_ELECTION_REQUEST_BEGIN))
+    if (dlab_world_at(w, at, EVENT_REPORT, node, report_payload(node, true),
+                      DLAB_LEADER_ELECTION_REQUEST_BEGIN))
         return d->ctx->err.code;
     if (d->p->failure != DLAB_LEADER_ELECTION_FAILURE_CUT_OFF) return dlab_world_restart(w, node);
     cut(w, node, -1);
     return DLAB_OK;
 }
 
-/* --- What is said wrongly */
+/* --- False suspicions */
 
-static int plan_wrong(dlab_leader_election_driver *d, dlab_world *w, uint32_t node)
+static int plan_false_suspicion(dlab_leader_election_driver *d, dlab_world *w, uint32_t node)
 {
     const double ns = dlab_rng_exponential(&d->rngs[node]) / d->p->false_suspicion * 1e9;
-    return dlab_world_at(w, dlab_world_later(w, ns < 9e18 ? (int64_t)ns : INT64_MAX), EVENT_WRONG, node, 0,
-                         0);
+    return dlab_world_at(w, dlab_world_later(w, ns < 9e18 ? (int64_t)ns : INT64_MAX), EVENT_FALSE_SUSPICION,
+                         node, 0, 0);
 }
 
 static int suspect_wrongly(dlab_leader_election_driver *d, dlab_world *w, uint32_t node)
 {
     const uint32_t leader = who_leads(d);
-    if (leader == DLAB_NO_NODE || leader == node || leader == d->struck) return plan_wrong(d, w, node);
+    if (leader == DLAB_NO_NODE || leader == node || leader == d->failed)
+        return plan_false_suspicion(d, w, node);
     if (tell(w, node, DLAB_LEADER_ELECTION_REQUEST_SUSPECT, leader, true)) return d->ctx->err.code;
-    return dlab_world_at(w, dlab_world_later(w, dlab_sample_wait(&d->mistake, &d->rngs[node])), EVENT_RIGHT,
-                         node, leader, 0);
+    return dlab_world_at(w, dlab_world_later(w, dlab_sample_wait(&d->mistake, &d->rngs[node])),
+                         EVENT_TRUST_AGAIN, node, leader, 0);
 }
 
 static int trust_again(dlab_leader_election_driver *d, dlab_world *w, const dlab_event *event)
 {
-    const uint32_t about = (uint32_t)event->a;
-    if (about != d->struck && tell(w, event->node, DLAB_LEADER_ELECTION_REQUEST_TRUST, about, true))
+    const uint32_t about = event_suspect(event);
+    if (about != d->failed && tell(w, event->node, DLAB_LEADER_ELECTION_REQUEST_TRUST, about, true))
         return d->ctx->err.code;
-    return plan_wrong(d, w, event->node);
+    return plan_false_suspicion(d, w, event->node);
 }
 
 int dlab_leader_election_driver_begin(void *arg, dlab_world *w)
@@ -230,7 +243,7 @@ int dlab_leader_election_driver_begin(void *arg, dlab_world *w)
         if ((first == DLAB_NO_NODE || i == first) && tell(w, i, DLAB_LEADER_ELECTION_REQUEST_BEGIN, 0, true))
             return d->ctx->err.code;
     for (uint32_t i = 0; d->p->false_suspicion > 0 && i < n; i++)
-        if (plan_wrong(d, w, i)) return d->ctx->err.code;
+        if (plan_false_suspicion(d, w, i)) return d->ctx->err.code;
     return DLAB_OK;
 }
 
@@ -240,19 +253,19 @@ int dlab_leader_election_driver_event(void *arg, dlab_world *w, const dlab_event
     switch (event->kind) {
     case EVENT_FAIL: return fail(d, w);
     case EVENT_BACK: return come_back(d, w);
-    case EVENT_WRONG: return suspect_wrongly(d, w, event->node);
-    case EVENT_RIGHT: return trust_again(d, w, event);
+    case EVENT_FALSE_SUSPICION: return suspect_wrongly(d, w, event->node);
+    case EVENT_TRUST_AGAIN: return trust_again(d, w, event);
     default: break;
     }
-    const uint32_t about = (uint32_t)(event->a >> 1);
-    const bool gone = event->b == DLAB_LEADER_ELECTION_REQUEST_SUSPECT;
-    if (gone != (about == d->struck)) return DLAB_OK; /* no longer true */
-    return tell(w, event->node, (unsigned)event->b, about, (event->a & 1u) != 0);
+    const uint32_t about = report_about(event);
+    const bool gone = report_kind(event) == DLAB_LEADER_ELECTION_REQUEST_SUSPECT;
+    if (gone != (about == d->failed)) return DLAB_OK; /* the report is outdated */
+    return tell(w, event->node, report_kind(event), about, report_starts_election(event));
 }
 
-/* --- The books */
+/* --- Measurements */
 
-/* Until `now` the books are complete. */
+/* Add the time up to `now` to the totals without a leader and with several. */
 static void advance(dlab_leader_election_driver *d, int64_t now)
 {
     if (!d->served) d->unavailable += now - d->at;
@@ -297,18 +310,18 @@ static void note_service(dlab_leader_election_driver *d, const dlab_world *w)
     d->served = served;
 }
 
-static void end_reign(dlab_leader_election_driver *d, const dlab_world *w, uint32_t k)
+static void end_leadership(dlab_leader_election_driver *d, const dlab_world *w, uint32_t k)
 {
     advance(d, dlab_world_now(w));
     d->leading[k] = d->leading[--d->leading_count];
     note_service(d, w);
 }
 
-static void begin_reign(dlab_leader_election_driver *d, const dlab_world *w, uint32_t node)
+static void begin_leadership(dlab_leader_election_driver *d, const dlab_world *w, uint32_t node)
 {
     advance(d, dlab_world_now(w));
     d->leading[d->leading_count++] = node;
-    d->reigns++;
+    d->leaderships++;
     note_service(d, w);
 }
 
@@ -316,7 +329,7 @@ bool dlab_leader_election_driver_after(void *arg, dlab_world *w)
 {
     dlab_leader_election_driver *d = arg;
     for (uint32_t k = d->leading_count; k-- > 0;)
-        if (w->nodes[d->leading[k]].status == DLAB_NODE_DOWN) end_reign(d, w, k);
+        if (w->nodes[d->leading[k]].status == DLAB_NODE_DOWN) end_leadership(d, w, k);
     if (d->blocks != w->net.blocks || d->faults != w->faults.begun || d->awake != count_awake(d, w) ||
         (!d->served && dlab_net_has_losses(&w->net)))
         note_service(d, w);
@@ -327,14 +340,14 @@ int dlab_leader_election_driver_output(void *arg, dlab_world *w, uint32_t node, 
 {
     dlab_leader_election_driver *d = arg;
     if (o->kind != DLAB_APPLY) return DLAB_OK;
-    (void)dlab_leader_election_driver_after(d, w); /* a crash and a restart may lie behind one event */
+    (void)dlab_leader_election_driver_after(d, w); /* one event may have crashed and restarted a node */
     if (o->message.kind == DLAB_LEADER_ELECTION_APPLY_LEADS) {
-        begin_reign(d, w, node);
+        begin_leadership(d, w, node);
         return DLAB_OK;
     }
     for (uint32_t k = 0; k < d->leading_count; k++)
         if (d->leading[k] == node) {
-            end_reign(d, w, k);
+            end_leadership(d, w, k);
             break;
         }
     return DLAB_OK;
@@ -346,7 +359,7 @@ void dlab_leader_election_driver_tally(dlab_leader_election_driver *d, const dla
         if (out->at[k].kind == DLAB_SEND) d->sent[dlab_leader_election_purpose(out->at[k].message.kind)]++;
 }
 
-/* Who of those that run follows the best leader? */
+/* The fraction of running nodes that follow the leader with the highest id. */
 static dlab_ratio agreement(const dlab_leader_election *e, const dlab_world *w)
 {
     dlab_ratio agreed = { 0, 0 };
@@ -373,5 +386,5 @@ void dlab_leader_election_driver_end(dlab_leader_election_driver *d, const dlab_
     m->announcements = (int64_t)d->sent[DLAB_LEADER_ELECTION_ANNOUNCES];
     m->unavailability = (double)d->unavailable / 1e9;
     m->overlap = (double)d->double_led / 1e9;
-    m->churn = d->reigns > 0 ? (int64_t)d->reigns - 1 : 0;
+    m->churn = d->leaderships > 0 ? (int64_t)d->leaderships - 1 : 0;
 }

@@ -1,5 +1,5 @@
-/* What happens to the nodes of an election and what becomes of their leadership: the failure, what detectors
- * say about it and what they say wrongly, and the books. */
+/* The driver of an election: the leader's failure, the true and false reports of failure detectors, and the
+ * measurements. */
 #ifndef DISTLAB_CONSENSUS_LEADER_ELECTION_RUN_H
 #define DISTLAB_CONSENSUS_LEADER_ELECTION_RUN_H
 #include <distlab/world.h>
@@ -25,7 +25,7 @@ enum { DLAB_LEADER_ELECTION_FAILURES(DLAB_CODE) };
 enum { DLAB_LEADER_ELECTION_STARTERS(DLAB_CODE) };
 enum { DLAB_LEADER_ELECTION_ORDERS(DLAB_CODE) };
 
-/* Parameters, as a model holds them: DLAB_GROUP(params, drive, dlab_leader_election_driver_fields). */
+/* Parameters, as a model holds them: DLAB_GROUP(params, driver, dlab_leader_election_driver_fields). */
 typedef struct dlab_leader_election_driver_params {
     int32_t failure, starters;
     dlab_distribution failure_time, outage, detection, mistake; /* s */
@@ -33,7 +33,7 @@ typedef struct dlab_leader_election_driver_params {
 } dlab_leader_election_driver_params;
 extern const dlab_field dlab_leader_election_driver_fields[];
 
-/* Metrics, likewise. */
+/* The metrics, which a model holds as a group too. */
 typedef struct dlab_leader_election_metrics {
     int64_t messages, election_messages, announcements, churn;
     double unavailability, overlap;
@@ -51,23 +51,24 @@ typedef struct dlab_leader_election_driver {
     dlab_rng rng;           /* of the failure */
     dlab_rng *rngs;         /* of each node's detector */
     uint16_t *ids, *owners; /* of the election */
-    uint32_t struck;        /* who has failed; DLAB_NO_NODE: nobody */
+    uint32_t failed;        /* the node that has failed; DLAB_NO_NODE: none */
     int64_t at, unavailable, double_led;
     int64_t gap_since;       /* when the last leader ceased to serve */
     bool served;             /* most nodes can reach a leader that runs */
-    uint64_t blocks, faults; /* of the network and the plan, when that was worked out */
+    uint64_t blocks, faults; /* counters of the network and the plan when `served` was computed */
     uint32_t awake;          /* leaders that were not paused then */
     uint32_t *leading, leading_count;
-    uint64_t reigns;
+    uint64_t leaderships;
     uint64_t sent[DLAB_LEADER_ELECTION_PURPOSES];
 } dlab_leader_election_driver;
 
-/* Draw ids, open streams. Before the core is made. */
+/* Assign the ids and open the random streams. Call it before creating the core. */
 int dlab_leader_election_driver_open(dlab_leader_election_driver *d, int32_t order, dlab_ctx *ctx);
 
-/* Hooks of a trial (distlab/trial.h). begin plans the failure, the suspicions and, in a cold start, the
- * beginning. After each event leaders that are down lead no more. */
+/* The following functions are hooks of a trial (distlab/trial.h). This one schedules the failure, the false
+ * suspicions and the first elections of a cold start. */
 int dlab_leader_election_driver_begin(void *arg, dlab_world *w);
+/* After each event, remove the leaders that have crashed and update the availability. */
 bool dlab_leader_election_driver_after(void *arg, dlab_world *w);
 int dlab_leader_election_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_leader_election_driver_event(void *arg, dlab_world *w, const dlab_event *event);
@@ -76,7 +77,7 @@ int dlab_leader_election_driver_event(void *arg, dlab_world *w, const dlab_event
 void dlab_leader_election_driver_tally(dlab_leader_election_driver *d, const dlab_outputs *out,
                                        uint32_t from);
 
-/* The run is over at this time: complete the books. */
+/* Complete the metrics at the end of the run. */
 void dlab_leader_election_driver_end(dlab_leader_election_driver *d, const dlab_world *w, int64_t now);
 
 #endif

@@ -1,10 +1,10 @@
-/* See leader_election.h. A store outside that grants leadership for a time: as a lease, whose holder watches
- * its own clock, or as a lock, whose holder believes the store alone. The store itself never fails.
+/* An external store that grants leadership for a limited time (see leader_election.h). The holder of a lease
+ * times it on its own clock; the holder of a lock relies on the store alone. The store never fails.
  *
- * Two clocks count one lease. The store counts ttl from when it heard; the holder counts from when it asked,
- * which is earlier, and a share less: with both clocks within the drift d of true time the store's ttl lasts
- * at least ttl / (1 + d), the holder's share (1 - margin) ttl at most (1 - margin) ttl / (1 - d). So nobody
- * else leads before the holder has stopped if 1 - margin <= (1 - d) / (1 + d). */
+ * The store counts ttl from the arrival of a request. The holder counts (1 - margin) ttl from its sending,
+ * which is earlier. If both clocks drift by at most d, the store's period lasts at least ttl / (1 + d) and
+ * the holder's at most (1 - margin) ttl / (1 - d). So no other node leads before the holder has stopped if 1
+ * - margin <= (1 - d) / (1 + d). */
 #include "models/consensus/leader_election/leader_election.h"
 
 /* A request without an answer is repeated after the renewal interval. */
@@ -15,7 +15,7 @@ void dlab_leader_election_ask(const dlab_leader_election_step_context *t, int64_
     dlab_set_timer(t->out, DLAB_LEADER_ELECTION_TIMER_RETRY, t->e->renew_ns, t->e->renew_ns);
 }
 
-/* It may lead for a while from when it asked; if that has passed already it does not. */
+/* Set the timer for the end of the lease, which counts from the latest granted request. */
 static void extend(const dlab_leader_election_step_context *t, int64_t asked, int64_t now)
 {
     if (asked > t->v->asked) t->v->asked = asked;
@@ -52,18 +52,20 @@ void dlab_leader_election_hear_store(const dlab_leader_election_step_context *t,
                                      int64_t now)
 {
     switch (m->kind) {
-    case DLAB_LEADER_ELECTION_MESSAGE_GRANTED: dlab_leader_election_hold(t, (int64_t)m->b, now); break;
+    case DLAB_LEADER_ELECTION_MESSAGE_GRANTED:
+        dlab_leader_election_hold(t, (int64_t)election_request_time(m), now);
+        break;
     case DLAB_LEADER_ELECTION_MESSAGE_HELD:
         if (t->v->leads) break;
         dlab_cancel_timer(t->out, DLAB_LEADER_ELECTION_TIMER_RETRY);
         t->v->electing = 0;
-        t->v->leader = m->a;
+        t->v->leader = election_message_id(m);
         break;
     case DLAB_LEADER_ELECTION_MESSAGE_FREE:
         if (!t->v->leads) dlab_leader_election_ask(t, now);
         break;
     case DLAB_LEADER_ELECTION_MESSAGE_RENEWED:
-        if (t->v->leads) extend(t, (int64_t)m->b, now);
+        if (t->v->leads) extend(t, (int64_t)election_request_time(m), now);
         break;
     case DLAB_LEADER_ELECTION_MESSAGE_REFUSED:
         if (t->v->leads) let_go(t, now);
@@ -87,9 +89,10 @@ void dlab_leader_election_store_timer(const dlab_leader_election_step_context *t
 
 /* --- The store */
 
-static void answer(const dlab_leader_election *e, uint32_t node, unsigned kind, uint64_t b, dlab_outputs *out)
+static void answer(const dlab_leader_election *e, uint32_t node, unsigned kind, uint64_t request_time,
+                   dlab_outputs *out)
 {
-    (void)dlab_send(out, node, kind, e->ids[node], b, NULL, 0);
+    (void)dlab_send(out, node, kind, e->ids[node], request_time, NULL, 0);
 }
 
 static void count_down(const dlab_leader_election *e, dlab_leader_election_store *s, int64_t now,
@@ -109,7 +112,7 @@ static void take_out(dlab_leader_election_store *s, uint32_t node)
     }
 }
 
-/* At the end, once. */
+/* Put a node at the end of the queue, removing any earlier entry of it. */
 static void wait_in_line(dlab_leader_election_store *s, uint32_t node)
 {
     take_out(s, node);
@@ -133,7 +136,7 @@ static void asked(const dlab_leader_election *e, dlab_leader_election_store *s, 
     const dlab_message *m = in->message;
     const bool again = s->holder == m->from + 1u && e->p.algorithm == DLAB_LEADER_ELECTION_LEASE;
     if (s->holder == 0 || again || in->now >= s->until) {
-        grant(e, s, m->from, m->b, in->now, out);
+        grant(e, s, m->from, election_request_time(m), in->now, out);
         return;
     }
     wait_in_line(s, m->from);
@@ -146,7 +149,7 @@ static void expired(const dlab_leader_election *e, dlab_leader_election_store *s
     const uint32_t last = s->holder;
     s->holder = 0;
     if (e->p.algorithm == DLAB_LEADER_ELECTION_LOCK) {
-        if (last > 0 && !s->renewed) wait_in_line(s, last - 1); /* it may not have heard */
+        if (last > 0 && !s->renewed) wait_in_line(s, last - 1); /* it may have missed its grant */
         if (s->waiting > 0) grant(e, s, s->queue[0], (uint64_t)now, now, out);
         return;
     }
@@ -172,7 +175,7 @@ void dlab_leader_election_store_step(const dlab_leader_election *e, dlab_leader_
         s->renewed |= holds;
         if (holds) count_down(e, s, in->now, out);
         answer(e, m->from,
-               holds ? DLAB_LEADER_ELECTION_MESSAGE_RENEWED : DLAB_LEADER_ELECTION_MESSAGE_REFUSED, m->b,
-               out);
+               holds ? DLAB_LEADER_ELECTION_MESSAGE_RENEWED : DLAB_LEADER_ELECTION_MESSAGE_REFUSED,
+               election_request_time(m), out);
     }
 }

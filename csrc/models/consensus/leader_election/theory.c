@@ -1,25 +1,24 @@
-/* Closed forms of elections, with m = the nodes that are there: all in a cold start, all but one after a
- * crash. Delay and detection are constant and equal for all.
+/* Closed forms of elections. m is the number of working nodes: all in a cold start, all but one after a
+ * crash. Delay and detection time are constant and the same for all nodes.
  *
- * ring (Chang and Roberts 1979): all start. The i-th best id goes k hops if the k - 1 nodes behind it are
- *   worse and the k-th is better; over all orders the mean of the sum is m H_m. Ids that rise in the
- *   direction of travel go one hop each but for the best: 2m - 1. Ids that fall: 1 + 2 + ... + m. One
- *   starts: one id at a time is under way, to the best node and then once round. The announcement goes
- *   round once: m more.
- * bully (Garcia-Molina 1982): k nodes are in it, the starter and all better ones; they ask each other and
- *   the dead one, and answer: k (k + 1) / 2 + k (k - 1) / 2 = k^2; without a dead one k (k - 1). The best
- *   tells the m - 1 others. It leads when no answer comes from the dead one; in a cold start, at once, and
- *   so is asked by others when it leads already, and tells each of them again.
- * lease, lock: u, the time from the last renewal's sending to the crash, is uniform on (0, renew). The store
- *   hears a delay later and waits ttl; then one message (lock) or three (tell, ask, grant) follow. */
+ * ring (Chang and Roberts 1979): if all nodes start, an id travels until it meets a higher one. The mean of
+ *     the total over all orders is m H_m. If ids rise along the ring, all but the highest go one hop: 2m - 1.
+ *     If they fall, the total is 1 + 2 + ... + m. If one node starts, a single id is in transit at a time,
+ *     up to the highest node and then once round. The announcement adds m messages.
+ * bully (Garcia-Molina 1982): k nodes take part, the starter and all higher ones. They ask each other and the
+ *     crashed node, and answer: k (k + 1) / 2 + k (k - 1) / 2 = k^2 messages, or k (k - 1) without a crashed
+ *     node. The highest announces itself to the m - 1 others when the crashed node fails to answer. In a cold
+ *     start it leads at once, and repeats its announcement to each node that asks it afterwards.
+ * lease, lock: the time from the last renewal to the crash is uniform on (0, renew). The store receives that
+ *     renewal a delay later and waits ttl. Then follow one message (lock) or three (free, ask, granted). */
 #include "models/consensus/leader_election/theory.h"
 
 #include <math.h>
 
-/* One election: messages, and s from the failure, or the start, to a leader. */
-typedef struct own_theory {
+/* One election: its messages, and the seconds from the failure or the start until there is a leader. */
+typedef struct election_cost {
     double messages, announcements, downtime;
-} own_theory;
+} election_cost;
 
 static double harmonic(double m)
 {
@@ -28,8 +27,8 @@ static double harmonic(double m)
     return sum;
 }
 
-/* Hops from the one that starts to the best, on average. */
-static double way_to_the_best(const dlab_leader_election_case *c, double m)
+/* The mean number of hops from the starter to the highest id. */
+static double hops_to_highest(const dlab_leader_election_case *c, double m)
 {
     switch (c->driver->starters) {
     case DLAB_LEADER_ELECTION_STARTERS_HIGHEST: return 0;
@@ -41,49 +40,49 @@ static double way_to_the_best(const dlab_leader_election_case *c, double m)
     }
 }
 
-static own_theory theory_ring(const dlab_leader_election_case *c, double m)
+static election_cost ring_cost(const dlab_leader_election_case *c, double m)
 {
-    own_theory l = { .announcements = m, .downtime = c->detection + m * c->delay };
-    if (m < 2) return (own_theory){ 0, 0, c->detection };
-    if (c->delay >= c->election->timeout) return (own_theory){ NAN, NAN, NAN };
+    election_cost result = { .announcements = m, .downtime = c->detection + m * c->delay };
+    if (m < 2) return (election_cost){ 0, 0, c->detection };
+    if (c->delay >= c->election->timeout) return (election_cost){ NAN, NAN, NAN };
     if (c->driver->starters != DLAB_LEADER_ELECTION_STARTERS_ALL) {
-        l.messages = way_to_the_best(c, m) + m;
-        l.downtime = c->detection + l.messages * c->delay;
+        result.messages = hops_to_highest(c, m) + m;
+        result.downtime = c->detection + result.messages * c->delay;
     } else {
-        l.messages = c->order == DLAB_LEADER_ELECTION_ORDER_RANDOM      ? m * harmonic(m)
-                     : c->order == DLAB_LEADER_ELECTION_ORDER_ASCENDING ? 2 * m - 1
-                                                                        : m * (m + 1) / 2;
+        result.messages = c->order == DLAB_LEADER_ELECTION_ORDER_RANDOM      ? m * harmonic(m)
+                          : c->order == DLAB_LEADER_ELECTION_ORDER_ASCENDING ? 2 * m - 1
+                                                                             : m * (m + 1) / 2;
     }
-    return l;
+    return result;
 }
 
-static own_theory bully(const dlab_leader_election_case *c, double m)
+static election_cost bully(const dlab_leader_election_case *c, double m)
 {
     const bool dead = c->driver->failure == DLAB_LEADER_ELECTION_FAILURE_CRASH;
     const double wait = dead ? c->election->timeout : 0;
-    own_theory l = { .announcements = m - 1, .downtime = c->detection + wait };
-    if (2 * c->delay >= c->election->timeout) return (own_theory){ NAN, NAN, NAN };
+    election_cost result = { .announcements = m - 1, .downtime = c->detection + wait };
+    if (2 * c->delay >= c->election->timeout) return (election_cost){ NAN, NAN, NAN };
     switch (c->driver->starters) {
-    case DLAB_LEADER_ELECTION_STARTERS_HIGHEST: l.messages = dead; break;
+    case DLAB_LEADER_ELECTION_STARTERS_HIGHEST: result.messages = dead; break;
     case DLAB_LEADER_ELECTION_STARTERS_RANDOM: /* the means of k^2, k (k - 1) and max(k - 2, 0) for k = 1 .. m */
-        l.messages = dead ? (m + 1) * (2 * m + 1) / 6 : (m * m - 1) / 3;
-        l.announcements += dead ? 0 : (m - 1) * (m - 2) / (2 * m);
-        l.downtime += (m - 1) / m * c->delay;
+        result.messages = dead ? (m + 1) * (2 * m + 1) / 6 : (m * m - 1) / 3;
+        result.announcements += dead ? 0 : (m - 1) * (m - 2) / (2 * m);
+        result.downtime += (m - 1) / m * c->delay;
         break;
     case DLAB_LEADER_ELECTION_STARTERS_LOWEST:
-        l.messages = dead ? m * m : m * (m - 1);
-        l.announcements += dead ? 0 : m - 2;
-        if (m > 1) l.downtime += c->delay;
+        result.messages = dead ? m * m : m * (m - 1);
+        result.announcements += dead ? 0 : m - 2;
+        if (m > 1) result.downtime += c->delay;
         break;
     default:
-        l.messages = dead ? m * m : m * (m - 1);
-        l.announcements += dead ? 0 : m - 1;
+        result.messages = dead ? m * m : m * (m - 1);
+        result.announcements += dead ? 0 : m - 1;
         break;
     }
-    return l;
+    return result;
 }
 
-/* Does the failure come with equal chance at any moment between two renewals? */
+/* Is the failure time uniform over the interval between two renewals? */
 static bool is_any_moment(const dlab_leader_election_case *c)
 {
     const dlab_distribution *d = &c->driver->failure_time;
@@ -101,14 +100,15 @@ static double latest_failure(const dlab_leader_election_case *c)
                                           : INFINITY;
 }
 
-/* From the start everybody but the holder has asked and heard that it is held. A cold start is a race. */
-static own_theory store(const dlab_leader_election_case *c, double m)
+/* Lease and lock after a crash. The count includes each node's initial request and its refusal. A cold start
+ * is a race and has no closed form. */
+static election_cost store(const dlab_leader_election_case *c, double m)
 {
     const bool lock = c->election->algorithm == DLAB_LEADER_ELECTION_LOCK;
     if (c->driver->failure != DLAB_LEADER_ELECTION_FAILURE_CRASH || m < 1 ||
         2 * c->delay >= c->election->renew)
-        return (own_theory){ NAN, NAN, NAN };
-    return (own_theory){
+        return (election_cost){ NAN, NAN, NAN };
+    return (election_cost){
         .messages = lock ? 2 * m + 1 : 5 * m,
         .announcements = NAN,
         .downtime =
@@ -116,22 +116,23 @@ static own_theory store(const dlab_leader_election_case *c, double m)
     };
 }
 
-static own_theory of_one_election(const dlab_leader_election_case *c)
+static election_cost of_one_election(const dlab_leader_election_case *c)
 {
     const double m = (double)c->nodes - (c->driver->failure == DLAB_LEADER_ELECTION_FAILURE_CRASH);
     if (c->driver->failure != DLAB_LEADER_ELECTION_FAILURE_CRASH &&
         c->driver->failure != DLAB_LEADER_ELECTION_FAILURE_COLD_START)
-        return (own_theory){ NAN, NAN, NAN };
+        return (election_cost){ NAN, NAN, NAN };
     switch (c->election->algorithm) {
     case DLAB_LEADER_ELECTION_BULLY: return bully(c, m);
-    case DLAB_LEADER_ELECTION_RING: return theory_ring(c, m);
-    case DLAB_LEADER_ELECTION_HIRSCHBERG_SINCLAIR: return (own_theory){ NAN, m > 1 ? m : 0, NAN };
-    case DLAB_LEADER_ELECTION_STATIC_PRIORITY: return (own_theory){ 0, 0, c->detection };
+    case DLAB_LEADER_ELECTION_RING: return ring_cost(c, m);
+    case DLAB_LEADER_ELECTION_HIRSCHBERG_SINCLAIR: return (election_cost){ NAN, m > 1 ? m : 0, NAN };
+    case DLAB_LEADER_ELECTION_STATIC_PRIORITY: return (election_cost){ 0, 0, c->detection };
     default: return store(c, m);
     }
 }
 
-/* Two states with rates a and b, right at first: P(wrong at t) = a / (a + b) (1 - e^-(a + b) t). */
+/* A two-state Markov chain with rates a and b that starts without a suspicion: P(wrong at t) = a / (a + b) (1
+ * - e^-(a + b) t). */
 double dlab_leader_election_time_wrong(double rate, double mistake, double duration)
 {
     const double b = 1 / mistake, sum = rate + b;
@@ -142,20 +143,20 @@ dlab_leader_election_theory dlab_leader_election_theory_of(const dlab_leader_ele
 {
     dlab_leader_election_case c = *given;
     const dlab_leader_election_driver_params *d = c.driver;
-    dlab_leader_election_theory l = { NAN, NAN, NAN, NAN };
+    dlab_leader_election_theory result = { NAN, NAN, NAN, NAN };
     if (d->failure == DLAB_LEADER_ELECTION_FAILURE_COLD_START) c.detection = 0;
     if (c.election->algorithm == DLAB_LEADER_ELECTION_STATIC_PRIORITY &&
         d->failure == DLAB_LEADER_ELECTION_FAILURE_NONE && c.undisturbed && d->false_suspicion > 0 &&
         d->mistake.kind == DLAB_DIST_EXPONENTIAL && d->mistake.shift == 0)
-        l.overlap = dlab_leader_election_time_wrong(d->false_suspicion, c.mistake, c.duration);
-    const own_theory one = of_one_election(&c);
+        result.overlap = dlab_leader_election_time_wrong(d->false_suspicion, c.mistake, c.duration);
+    const election_cost one = of_one_election(&c);
     const bool certain = c.undisturbed && c.constant_delay && d->false_suspicion == 0 && d->outage.kind < 0 &&
                          d->detection.kind == DLAB_DIST_CONSTANT;
     const bool ends = latest_failure(&c) + 2 * one.downtime + c.election->renew < c.duration;
-    if (!certain || !(ends || isnan(one.downtime))) return l;
-    l.messages = one.messages;
-    l.announcements = one.announcements;
-    l.unavailability = one.downtime;
-    l.overlap = isnan(one.messages) ? NAN : 0;
-    return l;
+    if (!certain || !(ends || isnan(one.downtime))) return result;
+    result.messages = one.messages;
+    result.announcements = one.announcements;
+    result.unavailability = one.downtime;
+    result.overlap = isnan(one.messages) ? NAN : 0;
+    return result;
 }

@@ -3,7 +3,7 @@
 #define DISTLAB_CONSENSUS_LEADER_ELECTION_THEORY_H
 #include "models/consensus/leader_election/run.h"
 
-/* An election, with the means of its laws: s. */
+/* An election, with the means of its distributions in seconds. */
 typedef struct dlab_leader_election_case {
     const dlab_leader_election_params *election;
     const dlab_leader_election_driver_params *driver;
@@ -20,8 +20,8 @@ typedef struct dlab_leader_election_theory {
 
 dlab_leader_election_theory dlab_leader_election_theory_of(const dlab_leader_election_case *c);
 
-/* The time in [0, duration] in which a node is wrong, on average, that begins so at `rate` and stays so for
- * an exponential time of mean `mistake`. */
+/* The expected time in [0, duration] for which a node holds a false suspicion. Suspicions begin at `rate` and
+ * last an exponential time with mean `mistake`. */
 double dlab_leader_election_time_wrong(double rate, double mistake, double duration);
 
 #endif

@@ -10,9 +10,10 @@ typedef struct step_context { /* one step of one client */
 
 static uint32_t members(uint32_t set) { return (uint32_t)__builtin_popcount(set); }
 
-static void tell_stores(const step_context *t, unsigned kind, uint64_t b)
+static void tell_stores(const step_context *t, unsigned kind, uint64_t round)
 {
-    for (uint32_t i = 0; i < t->l->stores; i++) (void)dlab_send(t->out, i, kind, t->c->attempt, b, NULL, 0);
+    for (uint32_t i = 0; i < t->l->stores; i++)
+        (void)dlab_send(t->out, i, kind, t->c->attempt, round, NULL, 0);
 }
 
 static void ask_resource(const step_context *t, unsigned kind, uint32_t version)
@@ -26,13 +27,13 @@ static void retry_later(const step_context *t)
 {
     const int64_t ns = t->l->timeout_ns;
     dlab_set_timer(t->out, DLAB_LEASE_LOCK_TIMER_RETRY, ns / 2,
-                   ns + ns / 2); /* so that rivals do not keep pace */
+                   ns + ns / 2); /* jitter keeps rivals from retrying in lockstep */
 }
 
 static bool holds(const dlab_lease_lock_client *c) { return c->phase >= DLAB_LEASE_LOCK_PHASE_READS; }
 
-/* Does the lease still run, as far as this client can know? A session says nothing about that. */
-static bool relies(const step_context *t)
+/* Is the lease still valid by the client's clock? The holder of a session always assumes so. */
+static bool lease_is_valid(const step_context *t)
 {
     return t->l->p.algorithm == DLAB_LEASE_LOCK_SESSION || t->now - t->c->asked < t->l->held_ns;
 }
@@ -50,8 +51,8 @@ static void ask_for_lock(const step_context *t)
     retry_later(t);
 }
 
-/* Done, with or without a write. */
-static void let_go(const step_context *t)
+/* Release the lock and become idle, with or without having written. */
+static void release_lock(const step_context *t)
 {
     tell_stores(t, DLAB_LEASE_LOCK_MESSAGE_RELEASE, 0);
     for (uint32_t timer = 0; timer < DLAB_LEASE_LOCK_TIMER_EXPIRY; timer++) dlab_cancel_timer(t->out, timer);
@@ -62,7 +63,7 @@ static void let_go(const step_context *t)
 static void lose(const step_context *t)
 {
     say(t, DLAB_LEASE_LOCK_APPLY_LOSES);
-    let_go(t);
+    release_lock(t);
 }
 
 static void client_begin(const step_context *t)
@@ -75,10 +76,11 @@ static void client_begin(const step_context *t)
         dlab_set_timer(t->out, DLAB_LEASE_LOCK_TIMER_RENEWAL, t->l->renew_ns, t->l->renew_ns);
 }
 
-/* The last check is over; what happens between it and the write, the client cannot see. */
+/* Check the lease for the last time and schedule the write. The client cannot detect a pause between the
+ * two. */
 static void get_ready(const step_context *t)
 {
-    if (!relies(t)) {
+    if (!lease_is_valid(t)) {
         lose(t);
         return;
     }
@@ -99,26 +101,28 @@ static void ask_whether_still_mine(const step_context *t)
 static void granted(const step_context *t, const dlab_message *m)
 {
     dlab_lease_lock_client *c = t->c;
-    if (m->a != c->attempt || c->phase == DLAB_LEASE_LOCK_PHASE_IDLE) { /* too late: it goes back */
-        (void)dlab_send(t->out, m->from, DLAB_LEASE_LOCK_MESSAGE_RELEASE, m->a, 0, NULL, 0);
+    /* Too late: release it. */
+    if (lock_message_attempt(m) != c->attempt || c->phase == DLAB_LEASE_LOCK_PHASE_IDLE) {
+        (void)dlab_send(t->out, m->from, DLAB_LEASE_LOCK_MESSAGE_RELEASE, lock_message_attempt(m), 0, NULL,
+                        0);
         return;
     }
     if (c->phase != DLAB_LEASE_LOCK_PHASE_ASKS) return;
     c->granted |= UINT32_C(1) << m->from;
-    if (m->b > c->token) c->token = m->b;
-    if (members(c->granted) >= t->l->quorum && relies(t)) client_begin(t);
+    if (lock_message_token(m) > c->token) c->token = lock_message_token(m);
+    if (members(c->granted) >= t->l->quorum && lease_is_valid(t)) client_begin(t);
 }
 
-/* Renewals that a majority has answered count. */
+/* A renewal extends the lease once a majority of the stores has confirmed it. */
 static void renewed(const step_context *t, const dlab_message *m)
 {
     dlab_lease_lock_client *c = t->c;
-    if (!holds(c) || m->a != c->attempt || m->b != c->round) return;
+    if (!holds(c) || lock_message_attempt(m) != c->attempt || lock_renewal_round(m) != c->round) return;
     c->renewed |= UINT32_C(1) << m->from;
     if (members(c->renewed) >= t->l->quorum) c->asked = c->round_asked;
 }
 
-/* Without these stores there is no majority for the lock. */
+/* Record a store's refusal. Returns true if the other stores are no longer a majority. */
 static bool refuse(const step_context *t, uint32_t store)
 {
     t->c->refused |= UINT32_C(1) << store;
@@ -128,8 +132,8 @@ static bool refuse(const step_context *t, uint32_t store)
 static void confirmed(const step_context *t, const dlab_message *m)
 {
     dlab_lease_lock_client *c = t->c;
-    if (c->phase != DLAB_LEASE_LOCK_PHASE_CONFIRMS || m->a != c->attempt) return;
-    if (m->b == 0) {
+    if (c->phase != DLAB_LEASE_LOCK_PHASE_CONFIRMS || lock_message_attempt(m) != c->attempt) return;
+    if (!lock_is_confirmed(m)) {
         if (refuse(t, m->from)) lose(t);
         return;
     }
@@ -137,14 +141,14 @@ static void confirmed(const step_context *t, const dlab_message *m)
     if (members(c->granted) >= t->l->quorum) get_ready(t);
 }
 
-static void hear(const step_context *t, const dlab_message *m)
+static void take_message(const step_context *t, const dlab_message *m)
 {
     dlab_lease_lock_client *c = t->c;
-    const bool current = m->a == c->attempt, answers = m->b == c->token;
+    const bool current = lock_message_attempt(m) == c->attempt, answers = lock_message_token(m) == c->token;
     switch (m->kind) {
     case DLAB_LEASE_LOCK_MESSAGE_GRANTED: granted(t, m); break;
     case DLAB_LEASE_LOCK_MESSAGE_TAKEN:
-        /* Who has some stores but no majority gives them back, so that a rival may have them. */
+        /* A client that cannot reach a majority releases the stores that it has, so that a rival can. */
         if (c->phase != DLAB_LEASE_LOCK_PHASE_ASKS || !current || !refuse(t, m->from) || c->granted == 0)
             break;
         tell_stores(t, DLAB_LEASE_LOCK_MESSAGE_RELEASE, 0);
@@ -157,17 +161,17 @@ static void hear(const step_context *t, const dlab_message *m)
     case DLAB_LEASE_LOCK_MESSAGE_CONFIRMED: confirmed(t, m); break;
     case DLAB_LEASE_LOCK_MESSAGE_VALUE:
         if (c->phase != DLAB_LEASE_LOCK_PHASE_READS || !answers) break;
-        c->version = m->a;
+        c->version = lock_message_version(m);
         c->phase = DLAB_LEASE_LOCK_PHASE_WORKS;
         dlab_cancel_timer(t->out, DLAB_LEASE_LOCK_TIMER_RETRY);
         dlab_set_timer(t->out, DLAB_LEASE_LOCK_TIMER_WORK, 0, 0);
         break;
     case DLAB_LEASE_LOCK_MESSAGE_REJECTED:
         if (c->phase == DLAB_LEASE_LOCK_PHASE_READS && answers) lose(t);
-        else if (c->phase == DLAB_LEASE_LOCK_PHASE_SENT && answers) let_go(t);
+        else if (c->phase == DLAB_LEASE_LOCK_PHASE_SENT && answers) release_lock(t);
         break;
     case DLAB_LEASE_LOCK_MESSAGE_WRITTEN:
-        if (c->phase == DLAB_LEASE_LOCK_PHASE_SENT && answers) let_go(t);
+        if (c->phase == DLAB_LEASE_LOCK_PHASE_SENT && answers) release_lock(t);
         break;
     default: break;
     }
@@ -191,12 +195,12 @@ static void retry(const step_context *t)
         retry_later(t);
         break;
     case DLAB_LEASE_LOCK_PHASE_CONFIRMS: ask_whether_still_mine(t); break;
-    case DLAB_LEASE_LOCK_PHASE_SENT: let_go(t); break;
+    case DLAB_LEASE_LOCK_PHASE_SENT: release_lock(t); break;
     default: break;
     }
 }
 
-static void ring(const step_context *t, uint32_t timer)
+static void take_timer(const step_context *t, uint32_t timer)
 {
     dlab_lease_lock_client *c = t->c;
     switch (timer) {
@@ -231,8 +235,8 @@ void dlab_lease_lock_client_step(const dlab_lease_lock *l, dlab_lease_lock_clien
     case DLAB_ON_REQUEST:
         if (c->phase == DLAB_LEASE_LOCK_PHASE_IDLE) ask_for_lock(&t);
         break;
-    case DLAB_ON_MESSAGE: hear(&t, in->message); break;
-    case DLAB_ON_TIMER: ring(&t, in->timer); break;
+    case DLAB_ON_MESSAGE: take_message(&t, in->message); break;
+    case DLAB_ON_TIMER: take_timer(&t, in->timer); break;
     default: break;
     }
 }

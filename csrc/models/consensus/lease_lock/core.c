@@ -1,4 +1,5 @@
-/* See lease_lock.h. The core: parameters, the resource, names, the invariants. */
+/* The core of the lock: the resource, dispatch of inputs, trace names and the invariants. See
+ * lease_lock.h. */
 #include <math.h>
 
 #include <distlab/vocabulary.h>
@@ -76,35 +77,37 @@ const dlab_trace_schema dlab_lease_lock_schema = { .messages = DLAB_LABELS(DLAB_
 
 /* --- The resource: one value with a version */
 
-/* Reads count too: whoever reads with a new token shuts out all older ones before it writes. */
+/* Check the fencing token. Reads raise the highest token too, so a new holder shuts out older ones before it
+ * writes. */
 static bool admits(const dlab_lease_lock *l, dlab_lease_lock_value *v, const dlab_message *m,
                    dlab_outputs *out)
 {
     if (l->p.fencing != DLAB_LEASE_LOCK_FENCED_BY_RESOURCE) return true;
-    if (m->b < v->highest) {
-        dlab_apply(out, DLAB_LEASE_LOCK_APPLY_REJECTS, m->from, m->b);
-        (void)dlab_send(out, m->from, DLAB_LEASE_LOCK_MESSAGE_REJECTED, 0, m->b, NULL, 0);
+    if (lock_message_token(m) < v->highest) {
+        dlab_apply(out, DLAB_LEASE_LOCK_APPLY_REJECTS, m->from, lock_message_token(m));
+        (void)dlab_send(out, m->from, DLAB_LEASE_LOCK_MESSAGE_REJECTED, 0, lock_message_token(m), NULL, 0);
         return false;
     }
-    v->highest = m->b;
+    v->highest = lock_message_token(m);
     return true;
 }
 
 static void write_value(const dlab_lease_lock *l, dlab_lease_lock_value *v, const dlab_message *m,
                         dlab_outputs *out)
 {
-    /* A copy of a write that has been carried out. */
-    const bool again =
-        l->p.fencing == DLAB_LEASE_LOCK_FENCED_BY_RESOURCE && v->written == m->b && v->writer == m->from + 1u;
+    /* Detect a duplicate of the last write. */
+    const bool again = l->p.fencing == DLAB_LEASE_LOCK_FENCED_BY_RESOURCE &&
+                       v->written == lock_message_token(m) && v->writer == m->from + 1u;
     if (!again) {
-        const bool blind = m->a != v->version;
+        const bool blind = lock_message_version(m) != v->version;
         v->version++;
-        v->written = l->p.fencing == DLAB_LEASE_LOCK_FENCED_BY_RESOURCE ? m->b : 0;
+        v->written = l->p.fencing == DLAB_LEASE_LOCK_FENCED_BY_RESOURCE ? lock_message_token(m) : 0;
         v->writer = l->p.fencing == DLAB_LEASE_LOCK_FENCED_BY_RESOURCE ? m->from + 1u : 0;
         dlab_apply(out, blind ? DLAB_LEASE_LOCK_APPLY_OVERWRITES : DLAB_LEASE_LOCK_APPLY_ACCEPTS, v->version,
-                   m->b);
+                   lock_message_token(m));
     }
-    (void)dlab_send(out, m->from, DLAB_LEASE_LOCK_MESSAGE_WRITTEN, v->version, m->b, NULL, 0);
+    (void)dlab_send(out, m->from, DLAB_LEASE_LOCK_MESSAGE_WRITTEN, v->version, lock_message_token(m), NULL,
+                    0);
 }
 
 static void resource_step(const dlab_lease_lock *l, dlab_lease_lock_value *v, const dlab_input *in,
@@ -112,9 +115,11 @@ static void resource_step(const dlab_lease_lock *l, dlab_lease_lock_value *v, co
 {
     const dlab_message *m = in->message;
     if (in->kind != DLAB_ON_MESSAGE || !admits(l, v, m, out)) return;
-    dlab_persist(out, 0, sizeof *v, false, 0); /* first in the list: no answer before it is durable */
+    dlab_persist(out, 0, sizeof *v, false, 0); /* before the reply, which waits for it */
     if (m->kind == DLAB_LEASE_LOCK_MESSAGE_WRITE) write_value(l, v, m, out);
-    else (void)dlab_send(out, m->from, DLAB_LEASE_LOCK_MESSAGE_VALUE, v->version, m->b, NULL, 0);
+    else
+        (void)dlab_send(out, m->from, DLAB_LEASE_LOCK_MESSAGE_VALUE, v->version, lock_message_token(m), NULL,
+                        0);
 }
 
 /* --- The core */
@@ -133,11 +138,11 @@ static void core_step(const dlab_core *core, uint32_t node, void *state, const d
     dlab_lease_lock_step(core->config, node, state, in, out);
 }
 
-/* Who holds the lock of each store: a lease ends when its holder gives it back, or when its time is over. */
+/* Track the rightful owner at each store: a lease ends only when its holder releases it or it expires. */
 static void observe(const dlab_core *core, void *ghost, uint32_t node, const dlab_output *o)
 {
     dlab_lease_lock_ghost *g = ghost;
-    const uint32_t client = o->message.a + 1;
+    const uint32_t client = lock_applied_client(&o->message) + 1;
     (void)core;
     switch (o->message.kind) {
     case DLAB_LEASE_LOCK_APPLY_GRANTS:
@@ -155,7 +160,7 @@ static void observe(const dlab_core *core, void *ghost, uint32_t node, const dla
 }
 
 /* Each violation counts once. */
-static int core_check(const dlab_core *core, const dlab_view *view)
+static int take_violation(const dlab_core *core, const dlab_view *view)
 {
     dlab_lease_lock_ghost *g = view->ghost;
     const int broken = (int)g->broken - 1;
@@ -172,28 +177,29 @@ static uint32_t role(const dlab_core *core, uint32_t node)
                                                 : DLAB_LEASE_LOCK_ROLE_RESOURCE;
 }
 
-static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
+static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *number,
+                     uint64_t *unused)
 {
     const dlab_lease_lock *l = core->config;
-    (void)b;
+    (void)unused;
     if (node < l->stores) {
         const dlab_lease_lock_store *s = state;
-        *a = s->owner == 0 ? 0 : s->owner - 1;
+        *number = s->owner == 0 ? 0 : s->owner - 1;
         return s->owner == 0 ? DLAB_LEASE_LOCK_STATE_FREE : DLAB_LEASE_LOCK_STATE_TAKEN;
     }
     if (node == dlab_lease_lock_resource(l)) {
-        *a = ((const dlab_lease_lock_value *)state)->version;
+        *number = ((const dlab_lease_lock_value *)state)->version;
         return DLAB_LEASE_LOCK_STATE_VERSION;
     }
     const dlab_lease_lock_client *c = state;
     const bool holds = c->phase >= DLAB_LEASE_LOCK_PHASE_READS;
-    *a = holds ? (uint32_t)c->token : 0;
+    *number = holds ? (uint32_t)c->token : 0;
     return holds                                    ? DLAB_LEASE_LOCK_STATE_HOLDS
            : c->phase == DLAB_LEASE_LOCK_PHASE_ASKS ? DLAB_LEASE_LOCK_STATE_WAITS
                                                     : DLAB_LEASE_LOCK_STATE_IDLE;
 }
 
-/* A fault with the target `leader` strikes a client that holds the lock. */
+/* A fault with the target `leader` hits a client that holds the lock. */
 static uint32_t leader(const dlab_core *core, const dlab_view *view)
 {
     const dlab_lease_lock *l = core->config;
@@ -220,7 +226,7 @@ dlab_core dlab_lease_lock_core(const dlab_lease_lock *l)
                         .schema = &dlab_lease_lock_schema,
                         .step = core_step,
                         .observe = observe,
-                        .check = core_check,
+                        .check = take_violation,
                         .role = role,
                         .lane = lane,
                         .leader = leader };

@@ -4,23 +4,22 @@
  * A client asks for the lock, reads the resource, works, and writes a result that depends on what it has
  * read. An update is lost when a write replaces a value that its client has not read.
  *
- * store: one server keeps the lock until it is released or `lease` is over (SET with NX and PX in Redis).
- *   The client counts the lease on its own clock, from when it asked and a share `lease_margin` less, and
- *   does not write after that. Clients who find the lock taken ask again.
+ * store: one server keeps the lock until it is released or `lease` has passed (SET with NX and PX in Redis).
+ *     The client counts (1 - lease_margin) * lease on its own clock from its request, and does not write
+ *     after that. Clients that find the lock taken try again.
  * redlock: the same with several independent stores, of which a majority must grant the lock (distlock.md
- *   of the Redis documentation).
+ *     of the Redis documentation).
  * session: the store keeps a queue, and the lock belongs to a session that ends `lease` after the last
- *   renewal (ZooKeeper, etcd). The holder has no clock of its own in this: it hears of the end from the
- *   store alone.
+ *     renewal (ZooKeeper, etcd). The holder has no timer: only the store tells it that the lock is lost.
  *
- * Each grant has a number higher than all before, the fencing token (Kleppmann, "How to do distributed
- * locking", 2016). With fencing=resource every read and write carries it, and the resource refuses numbers
- * lower than the highest it has seen. With fencing=client the client asks the store, just before it writes,
- * whether it still holds the lock. Of several stores a client takes the highest number of those that granted
- * the lock; these have no common counter, so the next holder's may be lower.
+ * Each grant has a fencing token, a number higher than all earlier ones (Kleppmann, "How to do distributed
+ * locking", 2016). With fencing=resource every read and write carries it, and the resource rejects tokens
+ * below the highest that it has seen. With fencing=client the client asks the store, just before it writes,
+ * whether it still holds the lock. With several stores a client uses the highest token that it was granted.
+ * The stores have no common counter, so the next holder's token may be lower.
  *
- * Between the last check and the write the client may be paused for any time: in a simulation the driver
- * pauses it there, and an explorer lets everything else happen first. */
+ * The client may be paused for any time between its last check and its write. In a simulation the driver
+ * pauses it there; a search may schedule every other event first. */
 #ifndef DISTLAB_CONSENSUS_LEASE_LOCK_LEASE_LOCK_H
 #define DISTLAB_CONSENSUS_LEASE_LOCK_LEASE_LOCK_H
 #include <distlab/cluster.h>
@@ -59,6 +58,15 @@
     X(DLAB_LEASE_LOCK_MESSAGE_WRITE, "write", "based on version", "token") \
     X(DLAB_LEASE_LOCK_MESSAGE_WRITTEN, "written", "version", "token")      \
     X(DLAB_LEASE_LOCK_MESSAGE_REJECTED, "rejected", NULL, "token")
+
+/* Payloads between a client and a store. */
+static inline uint32_t lock_message_attempt(const dlab_message *m) { return m->a; }
+static inline uint64_t lock_renewal_round(const dlab_message *m) { return m->b; }
+static inline bool lock_is_confirmed(const dlab_message *m) { return m->b != 0; }
+
+/* Payloads between a client and the resource. A grant carries the token too. */
+static inline uint32_t lock_message_version(const dlab_message *m) { return m->a; }
+static inline uint64_t lock_message_token(const dlab_message *m) { return m->b; }
 #define DLAB_LEASE_LOCK_TIMERS(X)                \
     X(DLAB_LEASE_LOCK_TIMER_RETRY, "retry")      \
     X(DLAB_LEASE_LOCK_TIMER_RENEWAL, "renewal")  \
@@ -68,6 +76,12 @@
 #define DLAB_LEASE_LOCK_REQUESTS(X)                \
     X(DLAB_LEASE_LOCK_REQUEST_UPDATE, "to update") \
     X(DLAB_LEASE_LOCK_REQUEST_SET_CLOCK, "to set its wall clock forward", NULL, "by ns")
+
+static inline dlab_request lock_set_clock_request(uint32_t store, int64_t ns)
+{
+    return (dlab_request){ .node = store, .kind = DLAB_LEASE_LOCK_REQUEST_SET_CLOCK, .b = (uint64_t)ns };
+}
+static inline int64_t lock_clock_step_ns(const dlab_message *request) { return (int64_t)request->b; }
 #define DLAB_LEASE_LOCK_APPLIES(X)                                                        \
     X(DLAB_LEASE_LOCK_APPLY_GRANTS, "grant", "client", "token")                           \
     X(DLAB_LEASE_LOCK_APPLY_EXPIRES, "end of the lease", "client")                        \
@@ -80,6 +94,9 @@
     X(DLAB_LEASE_LOCK_APPLY_ACCEPTS, "write", "version", "token")                         \
     X(DLAB_LEASE_LOCK_APPLY_OVERWRITES, "write that loses an update", "version", "token") \
     X(DLAB_LEASE_LOCK_APPLY_REJECTS, "rejection of an old token", "client", "token")
+
+/* The client that a store's grant, expiry or release concerns. */
+static inline uint32_t lock_applied_client(const dlab_message *m) { return m->a; }
 #define DLAB_LEASE_LOCK_STATES(X)                               \
     X(DLAB_LEASE_LOCK_STATE_IDLE, "idle")                       \
     X(DLAB_LEASE_LOCK_STATE_WAITS, "waiting")                   \
@@ -112,7 +129,7 @@ typedef struct dlab_lease_lock_params {
 } dlab_lease_lock_params;
 extern const dlab_field dlab_lease_lock_fields[];
 
-/* Rules across them: for the check() of a model. */
+/* Check the rules that involve several parameters. */
 int dlab_lease_lock_params_check(const dlab_lease_lock_params *p, dlab_error *err);
 
 /* One lock, read-only during a run. Nodes: the stores, the clients, the resource. */
@@ -141,7 +158,7 @@ typedef struct dlab_lease_lock_client {
     uint32_t attempt; /* durable: no two requests for the lock have the same number */
     uint32_t phase;
     uint32_t granted, refused; /* sets of stores */
-    uint32_t renewed, round;   /* the last renewal: who has answered, its number */
+    uint32_t renewed, round;   /* the stores that have confirmed the last renewal, and its number */
     uint32_t version;          /* of the value that it has read */
     uint32_t unused;
     uint64_t token;
@@ -153,7 +170,7 @@ typedef struct dlab_lease_lock_waiting {
 } dlab_lease_lock_waiting;
 
 typedef struct dlab_lease_lock_store {
-    uint32_t owner, attempt;   /* node + 1, 0: free; its own number: it grants nothing for now */
+    uint32_t owner, attempt;   /* owner: node + 1; 0: free; the store itself: blocked after a restart */
     uint64_t counter;          /* of grants: the last token */
     int64_t until, wall_until; /* ns of its clocks */
     int64_t set;               /* how far its wall clock was set forward */
@@ -166,26 +183,27 @@ typedef struct dlab_lease_lock_value {
     uint32_t version, writer;
 } dlab_lease_lock_value;
 
-/* Which locks run, whatever the stores believe, and the invariant that the last event broke. */
+/* Ghost state: the rightful owner at each store, and the invariant + 1 that the last event violated. */
 typedef struct dlab_lease_lock_ghost {
     uint32_t owner[DLAB_LEASE_LOCK_STORES_MAX], broken;
 } dlab_lease_lock_ghost;
 
 extern const dlab_trace_schema dlab_lease_lock_schema;
 
-/* The core; the lock must outlive it. A driver may put its own step in place and call dlab_lock_step. */
+/* The core; the lock must outlive it. A driver may replace its step function and call
+ * dlab_lease_lock_step. */
 dlab_core dlab_lease_lock_core(const dlab_lease_lock *l);
 void dlab_lease_lock_step(const dlab_lease_lock *l, uint32_t node, void *state, const dlab_input *in,
                           dlab_outputs *out);
 
-/* Parts of it. */
+/* The steps of a client and of a store. */
 void dlab_lease_lock_client_step(const dlab_lease_lock *l, dlab_lease_lock_client *c, const dlab_input *in,
                                  dlab_outputs *out);
 void dlab_lease_lock_store_step(const dlab_lease_lock *l, uint32_t node, dlab_lease_lock_store *s,
                                 const dlab_input *in, dlab_outputs *out);
 
-/* For an explorer: each client may be asked for an update, and the wall clock of a store may be set. It keeps
- * pointers to itself, so it must not be moved. */
+/* The lock as a search target. Any client may be asked for an update, and the wall clock of a store may be
+ * set. The target points into itself, so it must not be moved. */
 typedef struct dlab_lease_lock_search_target {
     dlab_lease_lock lock;
     dlab_core core;

@@ -1,12 +1,11 @@
-/* A lock that is granted for a time, and what it protects. Clients take turns in updating a resource;
- * between the last look at the lease and the write each of them is paused, as garbage collection and
- * operating systems do. A pause longer than the rest of the lease gives the lock a second holder, and the
- * write of the first then ruins the work of the second, unless the resource compares fencing tokens.
+/* A lock with a lease, and the resource that it protects. Clients update the resource one at a time. Each is
+ * paused between its last check of the lease and its write, as by garbage collection. If the pause outlasts
+ * the lease, the lock has a second holder, and the first holder's write destroys that holder's update unless
+ * the resource checks fencing tokens.
  *
- * Assumptions: a client writes once for each lock; renewals stop during its pause; a client that is done
- * thinks for a while and wants the lock again. Faults of a plan strike stores, clients and the resource,
- * nodes in this order. The protocol and its sources are in lease_lock.h, the closed form is in
- * theory.c. */
+ * Assumptions: a client writes once for each lock, renewals stop during its pause, and after a think time it
+ * wants the lock again. The fault plan numbers the stores first, then the clients, then the resource. The
+ * protocol and its sources are in lease_lock.h, the closed form is in theory.c. */
 #include <math.h>
 #include <stdio.h>
 
@@ -81,15 +80,15 @@ static dlab_lease_lock lock_of(const params *p)
     return lock;
 }
 
-/* What the core takes for its lock, and who says how long work takes. */
-typedef struct site {
+/* The core's config: the lock, followed by the driver that samples work times. */
+typedef struct core_config {
     dlab_lease_lock lock;
     dlab_lease_lock_driver *driver;
-} site;
+} core_config;
 
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
-    dlab_lease_lock_driver_step(((const site *)core->config)->driver, node, state, in, out);
+    dlab_lease_lock_driver_step(((const core_config *)core->config)->driver, node, state, in, out);
 }
 
 /* The resource is further away than the stores. */
@@ -105,19 +104,19 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const params *p = params_;
     metrics *m = metrics_;
     dlab_lease_lock_driver driver = { .p = &p->driver, .m = &m->lock };
-    const site x = { .lock = lock_of(p), .driver = &driver };
+    const core_config x = { .lock = lock_of(p), .driver = &driver };
     driver.lock = &x.lock;
     if (dlab_lease_lock_driver_open(&driver, ctx)) return ctx->err.code;
     dlab_core core = dlab_lease_lock_core(&x.lock);
     core.step = step;
-    const dlab_trial_params around = {
+    const dlab_trial_params trial_params = {
         .network = { .delay = p->delay, .loss = p->loss, .bandwidth = INFINITY, .link_queue = INFINITY },
         .clocks = p->clocks,
         .faults = p->faults,
         .duration = p->duration
     };
     dlab_trial trial = {
-        .params = &around,
+        .params = &trial_params,
         .core = &core,
         .servers = core.nodes,
         .leases = { .first_holder = x.lock.stores, .holders = x.lock.clients, .grantors = x.lock.stores },
@@ -177,7 +176,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     return true;
 }
 
-/* Clients who wait ask again and again; the holder renews. */
+/* Estimate the steps: updates, retries of waiting clients, and renewals. */
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
@@ -230,7 +229,7 @@ static const dlab_recipe recipes[] = {
     { "release_without_owner_check",
       "strategy=breadth_first timeouts=1 operations=3 clients=3 fencing=resource" },
     { "expiry_on_wall_clock", "strategy=breadth_first timeouts=0 operations=3 fencing=resource" },
-    /* Each of two stores has to forget a lease before their tokens lead the resource astray. */
+    /* The resource accepts a wrong token only after leases have expired at two stores. */
     { "algorithm=redlock fencing=resource", "timeouts=2" },
     { NULL, NULL },
 };

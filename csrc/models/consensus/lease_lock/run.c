@@ -1,26 +1,26 @@
-/* See run.h. A client wants the lock again a think time after it was done with it. When it has
- * read the resource it works for a time, checks that it may still write, and is then paused before the
- * write leaves: garbage collection, a suspended machine, a page from a slow disk. It wakes believing the
- * time at which it stopped.
+/* See run.h. A client wants the lock again one think time after its last update. It reads the resource,
+ * works, checks that it may still write, and is then paused before the write is sent (garbage collection, a
+ * suspended machine, paging). It does not notice the pause.
  *
- * Few pauses outlast a long lease, so counting them says little. The probability that the pause outlasts
- * what is left of the lease is therefore averaged over all writes, too (conditional Monte Carlo):
- * everything up to the pause is simulated, the pause itself is integrated out. */
+ * Few pauses outlast a long lease, so their count is imprecise. The model therefore also averages, over all
+ * writes, the probability that the pause outlasts the remaining lease (conditional Monte Carlo): everything
+ * up to the pause is simulated, and the pause is integrated out. */
 #include <math.h>
 
 #include <distlab/vocabulary.h>
 
 #include "models/consensus/lease_lock/run.h"
 #include "engine/sim/think.h"
+#include "engine/containers/sort.h"
 
-#define THEORY .unit = "s", .min = 0, .max = 1e6, .log_scale = true
+#define DURATION .unit = "s", .min = 0, .max = 1e6, .log_scale = true
 const dlab_field dlab_lease_lock_driver_fields[] = {
-    DLAB_FIELD(dlab_lease_lock_driver_params, think_time, THEORY, .text = "exponential(10s)", .low = 0.1,
+    DLAB_FIELD(dlab_lease_lock_driver_params, think_time, DURATION, .text = "exponential(10s)", .low = 0.1,
                .high = 100, .group = "Clients",
                .doc = "Time from the end of an update until the client wants the next."),
-    DLAB_FIELD(dlab_lease_lock_driver_params, hold, THEORY, .text = "exponential(5s)", .low = 0.01,
+    DLAB_FIELD(dlab_lease_lock_driver_params, hold, DURATION, .text = "exponential(5s)", .low = 0.01,
                .high = 60, .doc = "Time a client works between reading the resource and writing it."),
-    DLAB_FIELD(dlab_lease_lock_driver_params, pause, THEORY, .text = "lognormal(median=100ms, sigma=1.5)",
+    DLAB_FIELD(dlab_lease_lock_driver_params, pause, DURATION, .text = "lognormal(median=100ms, sigma=1.5)",
                .optional = true, .low = 0.01, .high = 10,
                .doc = "Pause of the client between its last check of the lease and its write, as caused by "
                       "garbage collection. None: no pauses."),
@@ -77,10 +77,11 @@ int dlab_lease_lock_driver_open(dlab_lease_lock_driver *d, dlab_ctx *ctx)
 
 static dlab_rng *rng_of(dlab_lease_lock_driver *d, uint32_t node) { return &d->rngs[node - d->lock->stores]; }
 
-/* A store that has the lock itself has forgotten whose it was and waits for the end of that lease. */
-static void note_invariant(dlab_lease_lock_driver *d, uint32_t node, const dlab_lease_lock_store *s)
+/* Record the lease that a store has granted. A store that names itself as owner is waiting out a lease that
+ * it forgot in a crash, so the record stays. */
+static void note_grant(dlab_lease_lock_driver *d, uint32_t node, const dlab_lease_lock_store *s)
 {
-    if (s->owner != node + 1) d->invariants[node] = (dlab_lease_lock_invariant){ s->owner, s->until };
+    if (s->owner != node + 1) d->grants[node] = (dlab_lease_lock_grant){ s->owner, s->until };
 }
 
 static void note_renewal(dlab_lease_lock_driver *d, uint32_t store, const dlab_input *in)
@@ -89,12 +90,13 @@ static void note_renewal(dlab_lease_lock_driver *d, uint32_t store, const dlab_i
     if (in->kind != DLAB_ON_MESSAGE || m->kind != DLAB_LEASE_LOCK_MESSAGE_RENEW) return;
     dlab_lease_lock_write *x = &d->writes[m->from - d->lock->stores];
     const int64_t passed = in->now - x->at[store];
-    if (x->open && m->a == x->attempt && m->b <= x->round && passed < x->left[store])
+    if (x->open && lock_message_attempt(m) == x->attempt && lock_renewal_round(m) <= x->round &&
+        passed < x->left[store])
         x->left[store] = passed + d->lock->lease_ns;
 }
 
-/* A client that restarts begins a new think time. The request that was planned before its crash still comes,
- * but it is not the one that the client waits for. */
+/* Was this request scheduled before a crash of the client? A restart begins a new think time, so such a
+ * request is ignored. */
 static bool is_left_over(const dlab_lease_lock_driver *d, uint32_t node)
 {
     return dlab_world_now(d->world) < d->asked[node - d->lock->stores];
@@ -107,7 +109,7 @@ void dlab_lease_lock_driver_step(dlab_lease_lock_driver *d, uint32_t node, void 
     if (in->kind == DLAB_ON_REQUEST && is_left_over(d, node)) return;
     dlab_lease_lock_step(d->lock, node, state, in, out);
     if (node < d->lock->stores) {
-        note_invariant(d, node, state);
+        note_grant(d, node, state);
         note_renewal(d, node, in);
     }
     for (uint32_t k = before; k < out->count; k++) {
@@ -119,11 +121,12 @@ void dlab_lease_lock_driver_step(dlab_lease_lock_driver *d, uint32_t node, void 
 
 /* --- Pauses */
 
-/* The rest of a client's lease at one store, ns of the store's clock. A store that is down and still knows
- * the lease will count it from its beginning when it is back. */
-static int64_t promised(const dlab_lease_lock_driver *d, const dlab_world *w, uint32_t store, uint32_t node)
+/* The remaining lease of a client at one store, in ns of the store's clock. A crashed store that has the
+ * lease on disk will restart it in full. */
+static int64_t remaining_lease(const dlab_lease_lock_driver *d, const dlab_world *w, uint32_t store,
+                               uint32_t node)
 {
-    const dlab_lease_lock_invariant *p = &d->invariants[store];
+    const dlab_lease_lock_grant *p = &d->grants[store];
     const dlab_node *n = &w->nodes[store];
     if (p->owner != node + 1) return 0;
     if (n->status == DLAB_NODE_DOWN && d->lock->p.recovery == DLAB_LEASE_LOCK_RECOVERY_DURABLE &&
@@ -132,30 +135,32 @@ static int64_t promised(const dlab_lease_lock_driver *d, const dlab_world *w, ui
     return p->until - dlab_clock_mono(&n->clock, dlab_world_now(w));
 }
 
-/* True time until the stores that hold the lock for a client are no majority any more, from the rest of its
- * lease at each of them; 0: they are not. */
+static bool lasts_longer(const int64_t *a, const int64_t *b) { return *a > *b; }
+
+DLAB_DEFINE_SORT(sort_leases, int64_t, lasts_longer);
+
+/* The true time until a client's lease is valid at less than a majority of the stores, or 0 if it already
+  * is. `rest` holds the remaining lease on each store's clock. */
 static int64_t majority(const dlab_lease_lock_driver *d, const dlab_world *w, const int64_t *rest)
 {
     int64_t left[DLAB_LEASE_LOCK_STORES_MAX];
     const int64_t now = dlab_world_now(w);
-    for (uint32_t i = 0; i < d->lock->stores; i++) {
-        const int64_t ns = dlab_clock_after(&w->nodes[i].clock, now, rest[i]) - now;
-        uint32_t k = i;
-        for (; k > 0 && left[k - 1] < ns; k--) left[k] = left[k - 1]; /* longest first */
-        left[k] = ns;
-    }
+    for (uint32_t i = 0; i < d->lock->stores; i++)
+        left[i] = dlab_clock_after(&w->nodes[i].clock, now, rest[i]) - now;
+    sort_leases_insert(left, d->lock->stores);
     return left[d->lock->quorum - 1];
 }
 
 static bool lease_is_over(const dlab_lease_lock_driver *d, const dlab_world *w, uint32_t node)
 {
     int64_t rest[DLAB_LEASE_LOCK_STORES_MAX];
-    for (uint32_t i = 0; i < d->lock->stores; i++) rest[i] = promised(d, w, i, node);
+    for (uint32_t i = 0; i < d->lock->stores; i++) rest[i] = remaining_lease(d, w, i, node);
     return majority(d, w, rest) == 0;
 }
 
-/* No renewal from before the pause is on its way any more. */
-static void weigh(dlab_lease_lock_driver *d, const dlab_world *w, dlab_lease_lock_write *x)
+/* Add a write's probability of overrunning its lease to the metric. Call it when no renewal from before the
+ * pause is in transit. */
+static void add_overrun_risk(dlab_lease_lock_driver *d, const dlab_world *w, dlab_lease_lock_write *x)
 {
     if (!x->open) return;
     const int64_t left = majority(d, w, x->left);
@@ -170,11 +175,11 @@ static void open_write(dlab_lease_lock_driver *d, const dlab_world *w, uint32_t 
 {
     const dlab_lease_lock_client *c = dlab_world_state(w, node);
     dlab_lease_lock_write *x = &d->writes[node - d->lock->stores];
-    weigh(d, w, x);
+    add_overrun_risk(d, w, x);
     *x = (dlab_lease_lock_write){ .attempt = c->attempt, .round = c->round, .open = true };
     for (uint32_t i = 0; i < d->lock->stores; i++) {
         x->at[i] = dlab_clock_mono(&w->nodes[i].clock, dlab_world_now(w));
-        x->left[i] = promised(d, w, i, node);
+        x->left[i] = remaining_lease(d, w, i, node);
     }
 }
 
@@ -188,9 +193,9 @@ int dlab_lease_lock_driver_event(void *arg, dlab_world *w, const dlab_event *eve
                : DLAB_OK;
 }
 
-/* --- The books */
+/* --- Measurements */
 
-/* From one end of a belief to the next. */
+/* Add up the time until `now` in which two or more clients believe that they hold the lock. */
 static void advance(dlab_lease_lock_driver *d, int64_t now)
 {
     while (d->at < now) {
@@ -207,8 +212,8 @@ static void advance(dlab_lease_lock_driver *d, int64_t now)
     }
 }
 
-/* A client counts its lease on its own clock, which stands still for it during a pause. The holder of a
- * session has no such clock. */
+/* The true time until which a client believes that it holds the lock. A paused client and the holder of a
+ * session believe it indefinitely. */
 static int64_t believes_until(const dlab_lease_lock_driver *d, const dlab_world *w, uint32_t node)
 {
     const dlab_lease_lock_client *c = dlab_world_state(w, node);
@@ -293,7 +298,7 @@ void dlab_lease_lock_driver_end(dlab_lease_lock_driver *d, const dlab_world *w, 
     dlab_lease_lock_metrics *m = d->m;
     const double writes = (double)(d->accepted + d->overwritten);
     advance(d, now);
-    for (uint32_t i = 0; i < d->lock->clients; i++) weigh(d, w, &d->writes[i]);
+    for (uint32_t i = 0; i < d->lock->clients; i++) add_overrun_risk(d, w, &d->writes[i]);
     m->overlap = dlab_seconds(d->overlapped);
     m->throughput = writes / dlab_seconds(now);
     m->corrupted = (dlab_ratio){ (double)d->overwritten, writes };

@@ -1,4 +1,4 @@
-/* See lease_lock.h. The lock for an explorer (distlab/cluster.h). */
+/* The lock as a search target (distlab/cluster.h). See lease_lock.h. */
 #include "models/consensus/lease_lock/lease_lock.h"
 
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
@@ -44,8 +44,6 @@ void dlab_lease_lock_search_target_open(dlab_lease_lock_search_target *s, const 
     const uint32_t first = lock->expires_on_wall_clock ? 0 : stores;
     for (uint32_t node = first; node < all && s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX; node++)
         s->requests[s->target.request_count++] =
-            node < stores ? (dlab_request){ .node = node,
-                                            .kind = DLAB_LEASE_LOCK_REQUEST_SET_CLOCK,
-                                            .b = (uint64_t)lock->lease_ns }
+            node < stores ? lock_set_clock_request(node, lock->lease_ns)
                           : (dlab_request){ .node = node, .kind = DLAB_LEASE_LOCK_REQUEST_UPDATE };
 }

@@ -50,7 +50,7 @@ static void leave_queue(dlab_lease_lock_store *s, uint32_t node)
     s->waiting = kept;
 }
 
-/* The lock is free: the next in the queue of sessions has it. */
+/* Free the lock, and grant it to the first waiting session if there is one. */
 static void hand_on(const store_context *t)
 {
     dlab_lease_lock_store *s = t->s;
@@ -81,28 +81,28 @@ static void asked(const store_context *t, const dlab_message *m, bool owns)
     dlab_lease_lock_store *s = t->s;
     const bool over = t->l->expires_on_wall_clock && wall(t) >= s->wall_until;
     if (owns) {
-        answer(t, m->from, DLAB_LEASE_LOCK_MESSAGE_GRANTED, m->a, s->counter);
+        answer(t, m->from, DLAB_LEASE_LOCK_MESSAGE_GRANTED, lock_message_attempt(m), s->counter);
     } else if (s->owner == 0 || over) {
-        grant(t, m->from, m->a);
+        grant(t, m->from, lock_message_attempt(m));
     } else {
-        if (t->l->p.algorithm == DLAB_LEASE_LOCK_SESSION) wait_in_line(s, m->from, m->a);
-        answer(t, m->from, DLAB_LEASE_LOCK_MESSAGE_TAKEN, m->a, 0);
+        if (t->l->p.algorithm == DLAB_LEASE_LOCK_SESSION) wait_in_line(s, m->from, lock_message_attempt(m));
+        answer(t, m->from, DLAB_LEASE_LOCK_MESSAGE_TAKEN, lock_message_attempt(m), 0);
     }
 }
 
 static void store_hear(const store_context *t, const dlab_message *m)
 {
     dlab_lease_lock_store *s = t->s;
-    const bool owns = s->owner == m->from + 1u && s->attempt == m->a;
+    const bool owns = s->owner == m->from + 1u && s->attempt == lock_message_attempt(m);
     switch (m->kind) {
     case DLAB_LEASE_LOCK_MESSAGE_ACQUIRE: asked(t, m, owns); break;
     case DLAB_LEASE_LOCK_MESSAGE_RENEW:
         if (owns) count_down(t);
-        answer(t, m->from, owns ? DLAB_LEASE_LOCK_MESSAGE_RENEWED : DLAB_LEASE_LOCK_MESSAGE_ENDED, m->a,
-               m->b);
+        answer(t, m->from, owns ? DLAB_LEASE_LOCK_MESSAGE_RENEWED : DLAB_LEASE_LOCK_MESSAGE_ENDED,
+               lock_message_attempt(m), lock_renewal_round(m));
         break;
     case DLAB_LEASE_LOCK_MESSAGE_CONFIRM:
-        answer(t, m->from, DLAB_LEASE_LOCK_MESSAGE_CONFIRMED, m->a, owns);
+        answer(t, m->from, DLAB_LEASE_LOCK_MESSAGE_CONFIRMED, lock_message_attempt(m), owns);
         break;
     case DLAB_LEASE_LOCK_MESSAGE_RELEASE:
         leave_queue(s, m->from);
@@ -114,7 +114,7 @@ static void store_hear(const store_context *t, const dlab_message *m)
     }
 }
 
-/* It cannot know how long it was down, so a lease begins again. */
+/* A restarted store cannot know how long it was down, so it restarts any lease in full. */
 static void start(const store_context *t, uint32_t node)
 {
     if (t->in->restarted && t->l->p.recovery == DLAB_LEASE_LOCK_RECOVERY_DELAYED) t->s->owner = node + 1;
@@ -127,7 +127,7 @@ void dlab_lease_lock_store_step(const dlab_lease_lock *l, uint32_t node, dlab_le
     const store_context t = { l, s, in, out };
     switch (in->kind) {
     case DLAB_ON_START: start(&t, node); break;
-    case DLAB_ON_REQUEST: s->set += (int64_t)in->message->b; break;
+    case DLAB_ON_REQUEST: s->set += lock_clock_step_ns(in->message); break;
     case DLAB_ON_MESSAGE: store_hear(&t, in->message); break;
     case DLAB_ON_TIMER:
         dlab_apply(out, DLAB_LEASE_LOCK_APPLY_EXPIRES, s->owner - 1, 0);

@@ -5,7 +5,7 @@
 
 static void answer(const step_context *t, unsigned kind, uint64_t b)
 {
-    dlab_send(t->out, t->in->message->from, kind, t->in->message->a, b, NULL, 0);
+    dlab_send(t->out, t->in->message->from, kind, paxos_ballot(t->in->message), b, NULL, 0);
 }
 
 /* "If an acceptor receives a prepare request with number n greater than that of any prepare request to which
@@ -32,7 +32,7 @@ static void take_prepare(const step_context *t, paxos_acceptor *s, uint32_t ball
  * already responded to a prepare request having a number greater than n." */
 static void take_accept(const step_context *t, paxos_acceptor *s, uint32_t ballot, uint64_t value)
 {
-    const uint32_t least = t->c->mistake == DLAB_PAXOS_FORGETS_PROMISE ? s->voted : s->promised;
+    const uint32_t least = t->c->bug == DLAB_PAXOS_FORGETS_PROMISE ? s->voted : s->promised;
     if (ballot < least) {
         answer(t, DLAB_PAXOS_REFUSED, s->promised);
         return;
@@ -49,6 +49,6 @@ void dlab_paxos_acceptor_step(const step_context *t, paxos_acceptor *s)
 {
     const dlab_message *m = t->in->message;
     if (t->in->kind != DLAB_ON_MESSAGE) return;
-    if (m->kind == DLAB_PAXOS_PREPARE) take_prepare(t, s, m->a);
-    else if (m->kind == DLAB_PAXOS_ACCEPT) take_accept(t, s, m->a, m->b);
+    if (m->kind == DLAB_PAXOS_PREPARE) take_prepare(t, s, paxos_ballot(m));
+    else if (m->kind == DLAB_PAXOS_ACCEPT) take_accept(t, s, paxos_ballot(m), paxos_value(m));
 }

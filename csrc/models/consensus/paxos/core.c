@@ -1,4 +1,4 @@
-/* See paxos.h. Parameters, names, who steps, and what is promised. */
+/* The core of Paxos: dispatch of inputs, trace names and the invariant. See paxos.h. */
 #include <distlab/vocabulary.h>
 
 #include "models/consensus/paxos/log.h"
@@ -93,31 +93,33 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
     else dlab_paxos_acceptor_step(&t, state);
 }
 
-static uint32_t lane_of_log(const dlab_core *core, uint32_t node, const void *state, uint32_t *a)
+static uint32_t lane_of_log(const dlab_core *core, uint32_t node, const void *state, uint32_t *valueallot)
 {
     const dlab_paxos_group *c = core->config;
     const paxos_live *v = (const paxos_live *)(const void *)((const unsigned char *)state + c->durable);
-    if (role(core, node) == DLAB_PAXOS_CLIENT) return DLAB_PAXOS_STATE_THINKING + dlab_client_lane(state, a);
+    if (role(core, node) == DLAB_PAXOS_CLIENT)
+        return DLAB_PAXOS_STATE_THINKING + dlab_client_lane(state, ballot);
     if (c->p.protocol == DLAB_PAXOS_CAS) return DLAB_PAXOS_STATE_IDLE;
-    *a = ((const paxos_log *)state)->ballot;
+    *valueallot = ((const paxos_log *)state)->ballot;
     if (role(core, node) == DLAB_PAXOS_ACCEPTOR)
-        return *a != 0 ? DLAB_PAXOS_STATE_PROMISED : DLAB_PAXOS_STATE_IDLE;
+        return *valueallot != 0 ? DLAB_PAXOS_STATE_PROMISED : DLAB_PAXOS_STATE_IDLE;
     return v->phase == PAXOS_DONE ? DLAB_PAXOS_STATE_LEADS : DLAB_PAXOS_STATE_IDLE + v->phase;
 }
 
-static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
+static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *valueallot,
+                     uint64_t *value)
 {
     if (((const dlab_paxos_group *)core->config)->p.protocol != DLAB_PAXOS_SINGLE)
-        return lane_of_log(core, node, state, a);
+        return lane_of_log(core, node, state, ballot);
     if (role(core, node) == DLAB_PAXOS_PROPOSER) {
         const paxos_proposer *s = state;
-        *a = s->ballot;
-        *b = s->value;
+        *valueallot = s->ballot;
+        *value = s->value;
         return DLAB_PAXOS_STATE_IDLE + s->phase;
     }
     const paxos_acceptor *s = state;
-    *a = s->voted != 0 ? s->voted : s->promised;
-    *b = s->value;
+    *valueallot = s->voted != 0 ? s->voted : s->promised;
+    *value = s->value;
     return s->voted != 0      ? DLAB_PAXOS_STATE_VOTED
            : s->promised != 0 ? DLAB_PAXOS_STATE_PROMISED
                               : DLAB_PAXOS_STATE_IDLE;
@@ -138,15 +140,14 @@ static uint32_t leader(const dlab_core *core, const dlab_view *view)
     return best;
 }
 
-/* What was learnt first of each decree, and whether something else was learnt later. A log has many: the last
- * ones are remembered. */
+/* The first value learned for a decree. The ghost state remembers the most recent decrees of a log. */
 typedef struct decree {
     uint64_t index, value;
 } decree;
-typedef struct core_ghost {
-    uint64_t apart;
+typedef struct agreement_ghost {
+    uint64_t disagree; /* 1: two different values were learned for one decree */
     decree known[];
-} core_ghost;
+} agreement_ghost;
 
 static uint32_t remembered(const dlab_paxos_group *c)
 {
@@ -156,19 +157,19 @@ static uint32_t remembered(const dlab_paxos_group *c)
 static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dlab_output *o)
 {
     const dlab_paxos_group *c = core->config;
-    const uint64_t index = c->p.protocol == DLAB_PAXOS_SINGLE ? 1 : o->message.a;
-    core_ghost *g = ghost_;
+    const uint64_t index = c->p.protocol == DLAB_PAXOS_SINGLE ? 1 : paxos_applied_index(&o->message);
+    agreement_ghost *g = ghost_;
     decree *known = &g->known[index % remembered(c)];
     (void)node;
     if (o->kind != DLAB_APPLY) return;
-    if (known->index < index) *known = (decree){ index, o->message.b };
-    if (known->index == index && known->value != o->message.b) g->apart = 1;
+    if (known->index < index) *known = (decree){ index, paxos_value(&o->message) };
+    if (known->index == index && known->value != paxos_value(&o->message)) g->disagree = 1;
 }
 
-static int core_check(const dlab_core *core, const dlab_view *view)
+static int check_agreement(const dlab_core *core, const dlab_view *view)
 {
     (void)core;
-    return ((const core_ghost *)view->ghost)->apart != 0 ? DLAB_PAXOS_BROKEN_AGREEMENT : -1;
+    return ((const agreement_ghost *)view->ghost)->disagree != 0 ? DLAB_PAXOS_BROKEN_AGREEMENT : -1;
 }
 
 /* Most outputs of a step, and bytes of their bodies. A new leader sends every entry to each acceptor, and
@@ -197,7 +198,7 @@ dlab_core dlab_paxos_core(const dlab_paxos_group *c)
                                                                 : DLAB_PAXOS_TIMER_COUNT,
                         .state_bytes = c->state_bytes,
                         .durable = c->durable,
-                        .ghost_bytes = sizeof(core_ghost) + remembered(c) * sizeof(decree),
+                        .ghost_bytes = sizeof(agreement_ghost) + remembered(c) * sizeof(decree),
                         .outputs_max = outputs,
                         .bytes_max = bytes,
                         .body_max = protocol == DLAB_PAXOS_SINGLE  ? sizeof(uint32_t)
@@ -206,7 +207,7 @@ dlab_core dlab_paxos_core(const dlab_paxos_group *c)
                         .schema = &dlab_paxos_schema,
                         .step = step,
                         .observe = observe,
-                        .check = core_check,
+                        .check = check_agreement,
                         .role = role,
                         .lane = lane,
                         .leader = leader };

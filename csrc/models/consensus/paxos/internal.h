@@ -11,13 +11,13 @@ typedef struct paxos_acceptor {
 
 enum { PAXOS_IDLE, PAXOS_PREPARING, PAXOS_PROPOSING, PAXOS_WAITING, PAXOS_DONE }; /* phases */
 
-/* A proposer. Its disk holds what it wants and the last ballot it has used. */
+/* A proposer. Its own value and its last ballot are on disk. */
 typedef struct paxos_proposer {
-    uint64_t own; /* 0: nothing was asked of it */
+    uint64_t own; /* the value that it was asked to propose; 0: none */
     uint32_t ballot, unused;
     uint32_t phase, seen;  /* seen: the highest ballot it has heard of */
     uint32_t heard, voted; /* acceptors that have answered, as bits; the ballot behind `value`, 0: none */
-    uint64_t value;        /* that it must propose, or proposes, or knows to be chosen */
+    uint64_t value;        /* the value that it has adopted, is proposing, or knows to be chosen */
 } paxos_proposer;
 enum { PAXOS_DURABLE = offsetof(paxos_proposer, phase) };
 _Static_assert(sizeof(paxos_acceptor) <= PAXOS_DURABLE, "an acceptor fits into what disks keep");
@@ -29,7 +29,7 @@ typedef struct step_context {
     dlab_outputs *out;
 } step_context;
 
-/* An acceptor among bits. */
+/* An acceptor's bit in a set of acceptors. */
 static inline uint32_t paxos_bit(const dlab_paxos_group *c, uint32_t node)
 {
     return UINT32_C(1) << (node - (uint32_t)c->p.proposers);
@@ -38,7 +38,7 @@ static inline uint32_t paxos_bit(const dlab_paxos_group *c, uint32_t node)
 /* Votes after which a proposer takes its value as chosen. */
 static inline int64_t paxos_needed(const dlab_paxos_group *c)
 {
-    return c->p.phase2_quorum - (c->mistake == DLAB_PAXOS_QUORUM_TOO_SMALL);
+    return c->p.phase2_quorum - (c->bug == DLAB_PAXOS_QUORUM_TOO_SMALL);
 }
 
 /* How long a proposer backs off, ns. */
@@ -47,7 +47,7 @@ static inline int64_t paxos_wait(const dlab_paxos_group *c, dlab_rng *rng)
     return c->backoff != NULL ? dlab_sample_wait(c->backoff, rng) : 1;
 }
 
-/* The next ballot of a proposer: above `most`, and no other proposer's. */
+/* A proposer's next ballot: above `most`, and distinct from those of all other proposers. */
 uint32_t dlab_paxos_next_ballot(const dlab_paxos_group *c, uint32_t node, uint32_t most);
 
 void dlab_paxos_proposer_step(const step_context *t, paxos_proposer *s);

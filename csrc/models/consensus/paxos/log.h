@@ -1,6 +1,6 @@
-/* What the files of Multi-Paxos share. Acceptors and proposers keep a log alike: a snapshot of the
- * registers, and the entries behind it in a ring. What an acceptor keeps is on its disk; a proposer forgets
- * it in a crash and learns it again from the promises of a quorum. */
+/* What the files of Multi-Paxos share. Acceptors and proposers keep the same kind of log: a snapshot of the
+ * registers and a ring of the entries after it. An acceptor's log is on disk. A proposer loses its log in a
+ * crash and recovers it from the promises of a quorum. */
 #ifndef DISTLAB_CONSENSUS_PAXOS_LOG_H
 #define DISTLAB_CONSENSUS_PAXOS_LOG_H
 #include "models/consensus/paxos/internal.h"
@@ -9,7 +9,7 @@ typedef struct paxos_entry {
     uint64_t value;
     uint32_t index, ballot; /* the ballot in which it was voted for, or is proposed */
     uint32_t sequence, votes;
-    uint16_t client, key, kind, unused; /* kind 0: it does nothing */
+    uint16_t client, key, kind, unused; /* kind 0: a no-op */
 } paxos_entry;
 
 /* The last command of a client that was executed, and its result. */
@@ -24,10 +24,10 @@ typedef struct paxos_log {
 } paxos_log;
 
 typedef struct paxos_live {
-    uint32_t phase, seen, heard, leader; /* leader: proposer + 1; of an acceptor: who has its lease */
-    uint32_t next, start;                /* the next free index; the first one of its own */
-    uint32_t sent, saved;                /* next at the last heartbeat; the last snapshot it has sent */
-    uint32_t behind, granted;            /* acceptors, as bits: lack a snapshot; have renewed the lease */
+    uint32_t phase, seen, heard, leader; /* leader: proposer + 1; at an acceptor, the lease holder */
+    uint32_t next, start;     /* the next free index; the first index of this leader's own commands */
+    uint32_t sent, saved;     /* `next` at the last heartbeat; the index of the last snapshot sent */
+    uint32_t behind, granted; /* sets of acceptors that need a snapshot, and that have renewed the lease */
     uint32_t round, unused;
     int64_t asked, until; /* node's clock: when this round began; the end of the lease */
 } paxos_live;
@@ -44,7 +44,7 @@ typedef struct log_step_context {
     dlab_outputs *out;
 } log_step_context;
 
-/* Bodies: a promise has a snapshot and the entries behind it. */
+/* The body of a promise. A snapshot and `count` entries follow it. */
 typedef struct log_promise {
     uint32_t count, unused;
 } log_promise;
@@ -72,7 +72,7 @@ void dlab_paxos_register_step(const dlab_paxos_group *c, uint32_t node, void *st
                               dlab_outputs *out);
 void dlab_paxos_register_lay_out(dlab_paxos_group *c);
 
-/* The registers: execute the entry behind the last one, or answer from them. */
+/* Execute the next entry on the registers and answer its client. */
 void dlab_paxos_log_execute(const log_step_context *t, const paxos_entry *e);
 void dlab_paxos_log_answer(const log_step_context *t, uint32_t client, uint32_t sequence, unsigned status,
                            uint64_t value);

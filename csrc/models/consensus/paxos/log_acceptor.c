@@ -3,7 +3,7 @@
 
 static void acceptor_answer(const log_step_context *t, unsigned kind, uint64_t b)
 {
-    dlab_send(t->out, t->in->message->from, kind, t->in->message->a, b, NULL, 0);
+    dlab_send(t->out, t->in->message->from, kind, paxos_ballot(t->in->message), b, NULL, 0);
 }
 
 static void save_ballot(const log_step_context *t)
@@ -11,10 +11,10 @@ static void save_ballot(const log_step_context *t)
     dlab_persist(t->out, 0, sizeof t->log->ballot, false, 0);
 }
 
-/* The snapshot, and every vote behind it. */
+/* Send a promise with the snapshot and every vote after it. */
 static void promise(const log_step_context *t)
 {
-    unsigned char *body = t->out->bytes + t->out->bytes_max - t->c->durable; /* room at the end */
+    unsigned char *body = t->out->bytes + t->out->bytes_max - t->c->durable; /* scratch space at the end */
     log_promise *head = (log_promise *)(void *)body;
     uint32_t size = (uint32_t)sizeof *head + t->c->machine_bytes;
     *head = (log_promise){ .count = 0 };
@@ -30,25 +30,25 @@ static void promise(const log_step_context *t)
               size);
 }
 
-/* While a lease lasts, nobody but its holder is promised anything, and nobody is refused either: the others
- * would only ask again. */
+/* During a lease, only its holder gets a promise. Other proposers get no reply, since a refusal would only
+ * make them retry. */
 static void acceptor_take_prepare(const log_step_context *t, const dlab_message *m)
 {
     if (t->in->now < t->live->until && m->from + 1u != t->live->leader) return;
-    if (m->a < t->log->ballot) {
+    if (paxos_ballot(m) < t->log->ballot) {
         acceptor_answer(t, DLAB_PAXOS_REFUSED, t->log->ballot);
         return;
     }
-    t->log->ballot = m->a;
+    t->log->ballot = paxos_ballot(m);
     save_ballot(t);
     promise(t);
 }
 
 static void acceptor_take_accept(const log_step_context *t, const dlab_message *m)
 {
-    const bool forgets = t->c->mistake == DLAB_PAXOS_FORGETS_PROMISE;
-    const uint32_t index = (uint32_t)m->b;
-    if (m->a < t->log->ballot && !forgets) {
+    const bool forgets = t->c->bug == DLAB_PAXOS_FORGETS_PROMISE;
+    const uint32_t index = paxos_index(m);
+    if (paxos_ballot(m) < t->log->ballot && !forgets) {
         acceptor_answer(t, DLAB_PAXOS_REFUSED, t->log->ballot);
         return;
     }
@@ -56,36 +56,36 @@ static void acceptor_take_accept(const log_step_context *t, const dlab_message *
         acceptor_answer(t, DLAB_PAXOS_BEHIND, t->log->applied);
         return;
     }
-    if (m->a > t->log->ballot) {
-        t->log->ballot = m->a;
+    if (paxos_ballot(m) > t->log->ballot) {
+        t->log->ballot = paxos_ballot(m);
         save_ballot(t);
     }
-    if (index > t->log->applied) { /* else it is chosen, and this is the same entry */
+    if (index > t->log->applied) { /* otherwise this entry is already chosen */
         paxos_entry *e = log_at(t, index);
-        memcpy(e, m->body, sizeof *e);
+        memcpy(e, paxos_index(m) ody, sizeof *e);
         dlab_persist(t->out, (size_t)((unsigned char *)e - (unsigned char *)t->log), sizeof *e, false, 0);
     }
     acceptor_answer(t, DLAB_PAXOS_LOG_ACCEPTED, index);
 }
 
-/* What is in a snapshot is chosen, whoever sends it. */
+/* A snapshot holds only chosen entries, so it is accepted from any ballot. */
 static void take_snapshot(const log_step_context *t, const dlab_message *m)
 {
-    if (m->b <= t->log->applied) return;
-    t->log->applied = (uint32_t)m->b;
-    memcpy(t->machine, m->body, t->c->machine_bytes);
+    if (paxos_index(m) <= t->log->applied) return;
+    t->log->applied = paxos_index(m);
+    memcpy(t->machine, paxos_index(m) ody, t->c->machine_bytes);
     dlab_persist(t->out, 0, t->c->ring_offset, false, 0);
 }
 
 static void renew_lease(const log_step_context *t, const dlab_message *m)
 {
-    if (m->a < t->log->ballot) {
+    if (paxos_ballot(m) < t->log->ballot) {
         acceptor_answer(t, DLAB_PAXOS_REFUSED, t->log->ballot);
         return;
     }
     t->live->leader = m->from + 1u;
     t->live->until = t->in->now + dlab_ns(t->c->p.lease);
-    acceptor_answer(t, DLAB_PAXOS_LEASE, m->b);
+    acceptor_answer(t, DLAB_PAXOS_LEASE, paxos_round(m));
 }
 
 void dlab_paxos_log_acceptor_step(const log_step_context *t)

@@ -51,13 +51,13 @@ static void follow(const log_step_context *t, uint32_t ballot, uint32_t leader, 
     wait(t, ns);
 }
 
-/* The entry of the highest ballot counts, for each index. */
+/* For each index, keep the entry with the highest ballot. */
 static void adopt(const log_step_context *t, const paxos_entry *e)
 {
-    const dlab_paxos_mistake mistake = t->c->mistake;
+    const dlab_paxos_bug bug = t->c->bug;
     paxos_entry *known = log_at(t, e->index);
-    if (e->index <= t->log->applied || mistake == DLAB_PAXOS_ADOPTS_OWN) return;
-    const bool counts = mistake != DLAB_PAXOS_ADOPTS_FIRST && e->ballot > known->ballot;
+    if (e->index <= t->log->applied || bug == DLAB_PAXOS_ADOPTS_OWN) return;
+    const bool counts = bug != DLAB_PAXOS_ADOPTS_FIRST && e->ballot > known->ballot;
     if (known->index == e->index && !counts) return;
     *known = *e;
 }
@@ -72,8 +72,8 @@ static void propose(const log_step_context *t, uint32_t index)
     send_all(t, UINT32_MAX, DLAB_PAXOS_LOG_ACCEPT, index, e, sizeof *e);
 }
 
-/* A round of heartbeats: entries that were on their way at the last one are sent again where they are
- * missing, and so are snapshots. */
+/* Send a round of heartbeats. Also resend the entries that were already pending at the previous round, and
+ * snapshots to acceptors that are behind. */
 static void beat(const log_step_context *t)
 {
     paxos_live *v = t->live;
@@ -126,8 +126,8 @@ static void take_promise(const log_step_context *t, const dlab_message *m)
     const unsigned char *machine = (const unsigned char *)(head + 1);
     const paxos_entry *entries = (const paxos_entry *)(const void *)(machine + t->c->machine_bytes);
     if (t->live->phase != PAXOS_PREPARING) return;
-    if (m->b > t->log->applied) {
-        t->log->applied = (uint32_t)m->b;
+    if (paxos_index(m) > t->log->applied) {
+        t->log->applied = paxos_index(m);
         memcpy(t->machine, machine, t->c->machine_bytes);
     }
     for (uint32_t i = 0; i < head->count; i++) adopt(t, &entries[i]);
@@ -135,13 +135,13 @@ static void take_promise(const log_step_context *t, const dlab_message *m)
     if (__builtin_popcount(t->live->heard) >= t->c->p.phase1_quorum) lead(t);
 }
 
-/* Entries are executed in order, however they are chosen. */
+/* Count a vote, and execute the chosen entries in log order. */
 static void take_accepted(const log_step_context *t, const dlab_message *m)
 {
     const int64_t needed = paxos_needed(t->c);
     paxos_live *v = t->live;
-    if (m->b <= t->log->applied || log_at(t, (uint32_t)m->b)->index != m->b) return;
-    log_at(t, (uint32_t)m->b)->votes |= log_bit(t);
+    if (paxos_index(m) <= t->log->applied || log_at(t, paxos_index(m))->index != paxos_index(m)) return;
+    log_at(t, paxos_index(m))->votes |= log_bit(t);
     while (t->log->applied + 1 < v->next) {
         const paxos_entry *e = log_at(t, t->log->applied + 1);
         if (__builtin_popcount(e->votes) < needed) break;
@@ -157,8 +157,8 @@ static void take_accepted(const log_step_context *t, const dlab_message *m)
 
 /* --- Clients */
 
-/* A leader whose lease lasts has seen every entry that was ever confirmed, once those before its own are
- * executed. */
+/* May the leader answer a read by itself? It needs a valid lease, and must have executed all entries of
+ * earlier leaders. */
 static bool may_answer(const log_step_context *t)
 {
     return t->in->now < t->live->until && t->log->applied + 1 >= t->live->start;
@@ -169,13 +169,13 @@ static void take_command(const log_step_context *t, const dlab_message *m)
     const log_command *body = m->body;
     paxos_live *v = t->live;
     if (v->phase != PAXOS_DONE) {
-        dlab_paxos_log_answer(t, body->client, m->a, LOG_NOT_LEADER, 0);
+        dlab_paxos_log_answer(t, body->client, paxos_sequence(m), LOG_NOT_LEADER, 0);
     } else if (body->kind == DLAB_CLIENT_READ && may_answer(t)) {
-        dlab_paxos_log_answer(t, body->client, m->a, LOG_OK, dlab_paxos_log_read(t, body->key));
+        dlab_paxos_log_answer(t, body->client, paxos_sequence(m), LOG_OK, dlab_paxos_log_read(t, body->key));
     } else if (v->next <= v->saved + t->c->window) { /* else the log is full: the client will ask again */
-        *log_at(t, v->next) = (paxos_entry){ .value = m->b,
+        *log_at(t, v->next) = (paxos_entry){ .value = paxos_value(m),
                                              .index = v->next,
-                                             .sequence = m->a,
+                                             .sequence = paxos_sequence(m),
                                              .client = body->client,
                                              .key = body->key,
                                              .kind = body->kind };
@@ -183,15 +183,15 @@ static void take_command(const log_step_context *t, const dlab_message *m)
     }
 }
 
-/* --- */
+/* --- Leases and dispatch */
 
 static void take_lease(const log_step_context *t, const dlab_message *m)
 {
     const dlab_paxos_params *p = &t->c->p;
     paxos_live *v = t->live;
-    if (m->b != v->round) return;
+    if (paxos_round(m) != v->round) return;
     v->granted |= log_bit(t);
-    /* So many that no phase 1 quorum is left without them. */
+    /* The lease holds once every phase 1 quorum includes an acceptor that has granted it. */
     if (__builtin_popcount(v->granted) > p->acceptors - p->phase1_quorum)
         v->until = v->asked + dlab_ns(p->lease * (1 - p->lease_margin));
 }
@@ -201,18 +201,20 @@ static void take_message(const log_step_context *t, const dlab_message *m)
     paxos_live *v = t->live;
     const uint32_t own = t->log->ballot;
     const int64_t timeout = dlab_ns(t->c->p.timeout);
-    const bool leads = v->phase == PAXOS_DONE, current = m->a == own;
+    const bool leads = v->phase == PAXOS_DONE, current = paxos_ballot(m) == own;
     switch (m->kind) {
     case DLAB_PAXOS_COMMAND: take_command(t, m); return;
     case DLAB_PAXOS_HEARTBEAT:
-        if (m->a >= v->seen && m->a > own) follow(t, m->a, m->from + 1u, timeout + random_wait(t));
+        if (paxos_ballot(m) >= v->seen && paxos_ballot(m) > own)
+            follow(t, paxos_ballot(m), m->from + 1u, timeout + random_wait(t));
         return;
-    case DLAB_PAXOS_PREPARE: /* of another proposer, which hears of this one's next ballot */
-        if (m->a > own && v->phase == PAXOS_PREPARING) follow(t, m->a, 0, random_wait(t));
+    case DLAB_PAXOS_PREPARE: /* from a rival, with retry=eager */
+        if (paxos_ballot(m) > own && v->phase == PAXOS_PREPARING)
+            follow(t, paxos_ballot(m), 0, random_wait(t));
         return;
     case DLAB_PAXOS_REFUSED:
         if (current && (leads || v->phase == PAXOS_PREPARING))
-            follow(t, (uint32_t)m->b, 0, (leads ? timeout : 0) + random_wait(t));
+            follow(t, paxos_promised(m), 0, (leads ? timeout : 0) + random_wait(t));
         return;
     case DLAB_PAXOS_LOG_PROMISE:
         if (current) take_promise(t, m);

@@ -2,7 +2,7 @@
  *
  * The protocols and their sources are in paxos.h. With protocol=single, proposers with different values
  * get a group of acceptors to choose one of them, and the run ends when every proposer knows it, or with its
- * time. Paxos promises no progress: how often proposers keep each other from succeeding is a result, and
+ * time. Paxos guarantees no progress: how often proposers keep each other from succeeding is a result, and
  * theory.c has closed forms for it. With the other protocols clients read and write registers.
  * Agreement is checked after every event, and the same code can be searched for a schedule that breaks it. */
 #include <math.h>
@@ -71,7 +71,7 @@ static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, DLAB_HISTORY_TABLE
 
 static dlab_paxos_group group_of(const params *p)
 {
-    static const dlab_paxos_mistake mistakes[] = {
+    static const dlab_paxos_bug planted[] = {
         [BUG_NONE] = DLAB_PAXOS_FAULTLESS,
         [BUG_FORGET_PROMISE] = DLAB_PAXOS_FORGETS_PROMISE,
         [BUG_ADOPT_OWN_VALUE] = DLAB_PAXOS_ADOPTS_OWN,
@@ -82,7 +82,7 @@ static dlab_paxos_group group_of(const params *p)
     };
     const uint32_t servers = (uint32_t)(p->paxos.proposers + p->paxos.acceptors);
     dlab_paxos_group group = { .p = dlab_paxos_with_quorums(&p->paxos),
-                               .mistake = mistakes[p->bug],
+                               .bug = planted[p->bug],
                                .clients = dlab_retrying_client_rules_of(&p->clients, servers),
                                .window = 64 };
     dlab_paxos_lay_out(&group);
@@ -105,9 +105,9 @@ static bool heartbeats_are_late(const dlab_paxos_params *p)
     return p->protocol == DLAB_PAXOS_MULTI && p->proposers > 1 && p->heartbeat_interval >= p->timeout;
 }
 
-/* A single decree may duel for good. The others make progress if proposers wait for replies and leaders, and
- * clients try another proposer before they give up. */
-static bool promises_progress(const params *p, const dlab_pool *pool)
+/* Is progress expected? Single-decree proposers may duel indefinitely. The other protocols make progress if
+ * timeouts exceed round trips and heartbeat intervals, and clients try another proposer before giving up. */
+static bool expects_progress(const params *p, const dlab_pool *pool)
 {
     return p->paxos.protocol != DLAB_PAXOS_SINGLE && !heartbeats_are_late(&p->paxos) &&
            p->clients.retry_timeout < p->clients.basic.op_timeout &&
@@ -133,7 +133,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .servers = group.clients.servers,
                          .clients = single ? NULL : &group.clients,
                          .linearizable = single ? -1 : DLAB_PAXOS_BROKEN_LINEARIZABLE,
-                         .progress = promises_progress(p, ctx->pool) ? DLAB_PAXOS_BROKEN_PROGRESS : -1,
+                         .progress = expects_progress(p, ctx->pool) ? DLAB_PAXOS_BROKEN_PROGRESS : -1,
                          .metrics = &m->trial,
                          .violations = &m->invariants,
                          .arg = &driver,
@@ -220,8 +220,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const dlab_distribution *delay = &p->trial.network.delay;
     const bool even =
         delay->kind == DLAB_DIST_CONSTANT && dlab_trial_is_quiet(&p->trial) && p->trial.clocks.drift == 0;
-    const dlab_paxos_theory l = dlab_paxos_theory_of(&p->paxos, p->stagger, even ? delay->p[0] : NAN,
-                                                     dlab_trial_measured_until(&p->trial));
+    const dlab_paxos_theory result = dlab_paxos_theory_of(&p->paxos, p->stagger, even ? delay->p[0] : NAN,
+                                                          dlab_trial_measured_until(&p->trial));
     dlab_assume(ctx, even, NULL,
                 "a constant delay, no faults or drift, and a perfect network: no loss, duplicate, reorder, "
                 "corrupt, links or bandwidth");
@@ -234,9 +234,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                      "single-decree Paxos in a long run, with proposers that do not meet, or start within a "
                      "round trip and retry on a nack, or are two with a constant, uniform or exponential "
                      "backoff (for rounds: one that can exceed the delay)");
-    values[0] = l.rounds;
-    values[1] = l.livelock;
-    values[2] = l.latency;
+    values[0] = result.rounds;
+    values[1] = result.livelock;
+    values[2] = result.latency;
     return DLAB_OK;
 }
 

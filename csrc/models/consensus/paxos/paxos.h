@@ -13,18 +13,19 @@
  * hear each other's requests, and it tries again when it hears of a higher ballot.
  *
  * Multi-Paxos (section 3 of the same paper): a leader runs phase 1 once for all entries of a log, and then
- * needs phase 2 alone for each command. A new leader proposes again what it was told of, and fills the holes
- * between with entries that do nothing. Acceptors keep the log behind a snapshot of what it has led to. With
- * a lease they promise nothing to others for a while, so the leader may answer reads by itself (Gray and
- * Cheriton, SOSP 1989; Chandra, Griesemer and Redstone, "Paxos Made Live", PODC 2007).
+ * needs phase 2 alone for each command. A new leader proposes again the values in the promises, and fills the
+ * holes with no-ops. Acceptors keep a snapshot of the registers and the entries after it. With a lease they
+ * promise nothing to others for a while, so the leader may answer reads by itself (Gray and Cheriton, SOSP
+ * 1989; Chandra, Griesemer and Redstone, "Paxos Made Live", PODC 2007).
  *
  * CASPaxos is in register.c.
  *
- * Nodes 0 .. proposers - 1 propose and learn, the acceptors stand behind them. What an acceptor has promised
+ * Nodes 0 .. proposers - 1 propose and learn, the acceptors follow them. What an acceptor has promised
  * and voted for is on its disk before it answers; so is a proposer's ballot before it is used. */
 #ifndef DISTLAB_CONSENSUS_PAXOS_PAXOS_H
 #define DISTLAB_CONSENSUS_PAXOS_PAXOS_H
 #include <distlab/clients.h>
+#include <distlab/cluster.h>
 #include <distlab/core.h>
 #include <distlab/model.h>
 
@@ -57,22 +58,41 @@
     X(DLAB_PAXOS_CHANGE, "accept change", "ballot", "value")                \
     X(DLAB_PAXOS_COMMAND, "command", "sequence", "value")                   \
     X(DLAB_PAXOS_RESULT, "result", "sequence", "value")
+
+/* Every message between proposers and acceptors carries a ballot; the list above names the second
+  * payload. */
+static inline uint32_t paxos_ballot(const dlab_message *m) { return m->a; }
+static inline uint32_t paxos_promised(const dlab_message *refusal) { return (uint32_t)refusal->b; }
+static inline uint32_t paxos_index(const dlab_message *m) { return (uint32_t)m->b; }
+static inline uint64_t paxos_round(const dlab_message *m) { return m->b; }
+
+/* The value of a message, a request to propose or a decision; the sequence number of a command or result. */
+static inline uint64_t paxos_value(const dlab_message *m) { return m->b; }
+static inline uint32_t paxos_sequence(const dlab_message *m) { return m->a; }
+
+/* The value of a compare-and-set holds the expected value in its upper half. */
+static inline uint64_t paxos_expected(uint64_t value) { return value >> 32; }
+static inline uint64_t paxos_written(uint64_t value) { return value & UINT32_MAX; }
 #define DLAB_PAXOS_TIMERS(X)                   \
     X(DLAB_PAXOS_TIMER_BALLOT, "ballot")       \
     X(DLAB_PAXOS_TIMER_HEARTBEAT, "heartbeat") \
     DLAB_CLIENT_TIMERS(X, DLAB_PAXOS_TIMER)
-#define DLAB_PAXOS_REQUESTS(X)                         \
-    X(DLAB_PAXOS_PROPOSE, "to propose", NULL, "value") \
-    DLAB_CLIENT_REQUESTS(X, DLAB_PAXOS_ASK)
-#define DLAB_PAXOS_APPLIES(X)                         \
-    X(DLAB_PAXOS_CHOSEN, "chosen", "ballot", "value") \
-    X(DLAB_PAXOS_APPLIED, "applies", "index")
+#define DLAB_PAXOS_REQUESTS(X)                                                      \
+    X(DLAB_PAXOS_PROPOSE, "to propose", NULL, "value")                              \
+    DLAB_CLIENT_REQUESTS(X, DLAB_PAXOS_ASK)                                         \
+    #define DLAB_PAXOS_APPLIES(X) X(DLAB_PAXOS_CHOSEN, "chosen", "ballot", "value") \
+        X(DLAB_PAXOS_APPLIED, "applies", "index")
 #define DLAB_PAXOS_NOTES(X)                               \
     X(DLAB_PAXOS_NOTE_BALLOT, "starts", "ballot")         \
     X(DLAB_PAXOS_NOTE_VOTE, "accepts", "value", "ballot") \
     X(DLAB_PAXOS_NOTE_LEADS, "leads", "ballot", "from")   \
     X(DLAB_PAXOS_NOTE_HOLE, "fills a hole", "index")      \
     DLAB_CLIENT_NOTES(X, DLAB_PAXOS_NOTE)
+
+static inline uint32_t paxos_applied_index(const dlab_message *applied) { return applied->a; }
+static inline uint32_t paxos_started_ballot(const dlab_message *note) { return note->a; }
+static inline uint32_t paxos_vote_value(const dlab_message *note) { return note->a; }
+static inline uint32_t paxos_vote_ballot(const dlab_message *note) { return (uint32_t)note->b; }
 #define DLAB_PAXOS_STATES(X)                                      \
     X(DLAB_PAXOS_STATE_IDLE, "idle")                              \
     X(DLAB_PAXOS_STATE_PREPARING, "preparing", "ballot")          \
@@ -99,6 +119,16 @@ enum { DLAB_PAXOS_NOTES(DLAB_CODE) };
 enum { DLAB_PAXOS_STATES(DLAB_CODE) };
 enum { DLAB_PAXOS_INVARIANTS(DLAB_CODE) };
 
+/* Requests of a search: a proposer proposes a value, or a client sends an operation to a proposer. */
+static inline dlab_request paxos_propose_request(uint32_t proposer, uint64_t value)
+{
+    return (dlab_request){ .node = proposer, .kind = DLAB_PAXOS_PROPOSE, .b = value };
+}
+static inline dlab_request paxos_client_request(uint32_t client, uint32_t kind, uint32_t proposer)
+{
+    return (dlab_request){ .node = client, .kind = kind, .a = proposer };
+}
+
 enum { DLAB_PAXOS_PROPOSERS_MAX = 16, DLAB_PAXOS_ACCEPTORS_MAX = 32 };
 
 /* Parameters, as a model holds them: DLAB_GROUP(params, paxos, dlab_paxos_fields). */
@@ -112,14 +142,14 @@ typedef struct dlab_paxos_params {
 } dlab_paxos_params;
 extern const dlab_field dlab_paxos_fields[];
 
-/* Quorums that are not given are majorities. */
+/* The parameters with a majority for each quorum that is not given. */
 dlab_paxos_params dlab_paxos_with_quorums(const dlab_paxos_params *given);
 
-/* Rules across them: for the check() of a model. Quorums that are too small to be safe are allowed. */
+/* Check the rules that involve several parameters. Quorums that are too small to be safe are allowed. */
 int dlab_paxos_params_check(const dlab_paxos_params *p, dlab_error *err);
 
-/* Rules of the protocol that may be left out, one at a time. */
-typedef enum dlab_paxos_mistake {
+/* The planted bugs. Each leaves out one rule of the protocol. */
+typedef enum dlab_paxos_bug {
     DLAB_PAXOS_FAULTLESS,
     DLAB_PAXOS_FORGETS_PROMISE,
     DLAB_PAXOS_ADOPTS_OWN,
@@ -127,15 +157,15 @@ typedef enum dlab_paxos_mistake {
     DLAB_PAXOS_REUSES_BALLOT,
     DLAB_PAXOS_QUORUM_TOO_SMALL,
     DLAB_PAXOS_FORGETS_NEXT
-} dlab_paxos_mistake;
+} dlab_paxos_bug;
 
 /* The nodes of one run and their rules; read-only meanwhile. */
 typedef struct dlab_paxos_group {
     dlab_paxos_params p;
-    dlab_paxos_mistake mistake;
-    const dlab_sampler *backoff; /* NULL: explored, so any wait is as good as another */
+    dlab_paxos_bug bug;
+    const dlab_sampler *backoff; /* NULL in a search, where the length of a wait does not matter */
     dlab_client_rules clients;
-    uint32_t window; /* entries of a log behind its snapshot, at most */
+    uint32_t window; /* maximum number of entries after a log's snapshot */
     /* From dlab_paxos_lay_out: the registers of a log, and where things lie in a node's block. */
     uint32_t machine_bytes, ring_offset, durable, state_bytes;
 } dlab_paxos_group;

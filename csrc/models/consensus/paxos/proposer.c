@@ -21,7 +21,7 @@ static void ask_acceptors(const step_context *t, paxos_proposer *s, unsigned kin
 uint32_t dlab_paxos_next_ballot(const dlab_paxos_group *c, uint32_t node, uint32_t most)
 {
     const uint32_t n = (uint32_t)c->p.proposers, own = most - most % n + node + 1;
-    if (c->mistake == DLAB_PAXOS_REUSES_BALLOT) return most + 1;
+    if (c->bug == DLAB_PAXOS_REUSES_BALLOT) return most + 1;
     return own > most ? own : own + n;
 }
 
@@ -38,7 +38,8 @@ static void proposer_begin(const step_context *t, paxos_proposer *s)
         if (i != t->node) dlab_send(t->out, i, DLAB_PAXOS_PREPARE, s->ballot, 0, NULL, 0);
 }
 
-/* There is a higher ballot. This one may still succeed if acceptors were asked for their votes already. */
+/* Wait after learning of a higher ballot. If this ballot is in phase 2, its votes still count during the
+ * wait. */
 static void back_off(const step_context *t, paxos_proposer *s)
 {
     const int64_t wait = paxos_wait(t->c, t->in->rng);
@@ -62,8 +63,8 @@ static void hear_of(paxos_proposer *s, uint32_t ballot)
 static void proposer_take_promise(const step_context *t, paxos_proposer *s, uint32_t bit, uint32_t voted,
                                   uint64_t value)
 {
-    const dlab_paxos_mistake mistake = t->c->mistake;
-    const bool counts = mistake == DLAB_PAXOS_ADOPTS_FIRST ? s->voted == 0 : mistake != DLAB_PAXOS_ADOPTS_OWN;
+    const dlab_paxos_bug bug = t->c->bug;
+    const bool counts = bug == DLAB_PAXOS_ADOPTS_FIRST ? s->voted == 0 : bug != DLAB_PAXOS_ADOPTS_OWN;
     if (s->phase != PAXOS_PREPARING) return;
     if (voted > s->voted && counts) {
         s->voted = voted;
@@ -91,22 +92,22 @@ static void proposer_take_accepted(const step_context *t, paxos_proposer *s, uin
 static void proposer_take_message(const step_context *t, paxos_proposer *s, const dlab_message *m)
 {
     if (m->kind == DLAB_PAXOS_PREPARE) { /* of another proposer */
-        hear_of(s, m->a);
-        if (is_running(s) && m->a > s->ballot) back_off(t, s);
+        hear_of(s, paxos_ballot(m));
+        if (is_running(s) && paxos_ballot(m) > s->ballot) back_off(t, s);
         return;
     }
     const uint32_t bit = paxos_bit(t->c, m->from);
-    if (m->a != s->ballot) return;
+    if (paxos_ballot(m) != s->ballot) return;
     if (m->kind == DLAB_PAXOS_PROMISE) {
         proposer_take_promise(t, s, bit, 0, 0);
     } else if (m->kind == DLAB_PAXOS_REPORT) {
         uint32_t voted;
-        memcpy(&voted, m->body, sizeof voted);
-        proposer_take_promise(t, s, bit, voted, m->b);
+        memcpy(&voted, paxos_value(m) ody, sizeof voted);
+        proposer_take_promise(t, s, bit, voted, paxos_value(m));
     } else if (m->kind == DLAB_PAXOS_ACCEPTED) {
         proposer_take_accepted(t, s, bit);
     } else if (is_running(s)) {
-        hear_of(s, (uint32_t)m->b);
+        hear_of(s, paxos_promised(m));
         back_off(t, s);
     }
 }
@@ -119,7 +120,7 @@ void dlab_paxos_proposer_step(const step_context *t, paxos_proposer *s)
     } else if (in->kind == DLAB_ON_TIMER) {
         proposer_begin(t, s);
     } else if (in->kind == DLAB_ON_REQUEST && s->own == 0) {
-        s->own = in->message->b;
+        s->own = paxos_value(in->message);
         proposer_begin(t, s);
     } else if (in->kind == DLAB_ON_START && s->own != 0) { /* after a crash */
         back_off(t, s);

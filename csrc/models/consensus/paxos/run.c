@@ -30,11 +30,11 @@ int dlab_paxos_driver_begin(void *arg, dlab_world *w)
     return DLAB_OK;
 }
 
-/* A ballot has started, or an acceptor has voted in it. The first one with a quorum of votes counts. */
+/* Record the start of a ballot or a vote in it. The first ballot with a quorum of votes sets `rounds`. */
 static void count(dlab_paxos_driver *d, uint32_t node, const dlab_message *note)
 {
     const bool starts = note->kind == DLAB_PAXOS_NOTE_BALLOT;
-    const uint32_t ballot = starts ? note->a : (uint32_t)note->b;
+    const uint32_t ballot = starts ? paxos_started_ballot(note) : paxos_vote_ballot(note);
     dlab_paxos_tally *tally = &d->tallies[ballot % DLAB_PAXOS_TALLIES];
     if (starts) {
         *tally = (dlab_paxos_tally){ .ballot = ballot, .ordinal = ++d->m->ballots };
@@ -45,8 +45,9 @@ static void count(dlab_paxos_driver *d, uint32_t node, const dlab_message *note)
     }
 }
 
-/* A value is chosen once a quorum has voted for it in one ballot, whether anybody learns of it or not. */
-static void run_check(dlab_paxos_driver *d, dlab_world *w, uint32_t node, uint32_t ballot, uint32_t value)
+/* Check agreement from the votes: a value is chosen once a quorum votes for it in one ballot, even if no
+ * proposer learns it. */
+static void check_vote(dlab_paxos_driver *d, dlab_world *w, uint32_t node, uint32_t ballot, uint32_t value)
 {
     dlab_paxos_vote *v = &d->votes[ballot % DLAB_PAXOS_TALLIES][value];
     if (v->ballot != ballot) *v = (dlab_paxos_vote){ .ballot = ballot };
@@ -62,7 +63,7 @@ int dlab_paxos_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab
     const uint64_t bit = UINT64_C(1) << (node & 63u);
     if (o->kind == DLAB_NOTE) {
         if (o->message.kind == DLAB_PAXOS_NOTE_VOTE)
-            run_check(d, w, node, (uint32_t)o->message.b, o->message.a);
+            check_vote(d, w, node, paxos_vote_ballot(&o->message), paxos_vote_value(&o->message));
         if (d->over) return DLAB_OK;
         if (o->message.kind <= DLAB_PAXOS_NOTE_VOTE) count(d, node, &o->message);
         d->m->leaders += o->message.kind == DLAB_PAXOS_NOTE_LEADS;

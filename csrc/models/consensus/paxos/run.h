@@ -1,4 +1,4 @@
-/* What a simulation does with Paxos: it asks the proposers, and keeps the books. */
+/* The driver of a Paxos simulation: it starts the proposers and takes the measurements. */
 #ifndef DISTLAB_CONSENSUS_PAXOS_RUN_H
 #define DISTLAB_CONSENSUS_PAXOS_RUN_H
 #include <distlab/world.h>
@@ -13,7 +13,7 @@ typedef struct dlab_paxos_metrics {
 } dlab_paxos_metrics;
 extern const dlab_field dlab_paxos_metric_fields[];
 
-/* A ballot: how many had started by then, and the acceptors that have voted in it, as bits. */
+/* A ballot, the set of acceptors that have voted in it, and its position among all ballots started. */
 typedef struct dlab_paxos_tally {
     uint32_t ballot, votes;
     int64_t ordinal;
@@ -37,8 +37,8 @@ typedef struct dlab_paxos_driver {
     bool over;                                                               /* measurement has ended */
 } dlab_paxos_driver;
 
-/* Hooks of a trial (distlab/trial.h), with the drive as their argument. With a single decree it is over when
- * everybody knows. */
+/* Hooks of a trial (distlab/trial.h); `arg` is the driver. A single-decree run ends when every proposer has
+ * learned the value. */
 int dlab_paxos_driver_begin(void *arg, dlab_world *w);
 int dlab_paxos_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o);
 bool dlab_paxos_driver_after(void *arg, dlab_world *w);

@@ -4,7 +4,7 @@
 #include "models/consensus/paxos/log.h"
 #include "models/consensus/paxos/search.h"
 
-/* In which ballot an acceptor has voted for the value that it names. */
+/* Describe a promise with a value: add the ballot in which the acceptor voted for it. */
 static void detail(const dlab_core *core, const dlab_message *message, const void *body, char *text,
                    size_t size)
 {
@@ -15,7 +15,7 @@ static void detail(const dlab_core *core, const dlab_message *message, const voi
     (void)snprintf(text, size, ", of ballot %u", voted);
 }
 
-/* What is chosen, or nearly so. */
+/* A coarse hash of a node that guides the search: its value, with its phase or the ballot of its vote. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
     const dlab_paxos_group *c = core->config;
@@ -27,7 +27,8 @@ static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
     return (uint64_t)s->voted << 32 | (uint32_t)s->value;
 }
 
-/* Who leads and what is executed, or what a register holds; of a client, what it has been told. */
+/* The same for protocols with clients: ballot, phase and applied index, or the registers, or a client's last
+ * answer. */
 static uint64_t outline_of_clients(const dlab_core *core, uint32_t node, const void *state)
 {
     const dlab_paxos_group *c = core->config;
@@ -69,7 +70,7 @@ static void rename_ghost(const dlab_core *core, void *ghost, const uint16_t *to)
     (void)to;
 }
 
-/* Of a log only leases know times. */
+/* Move stored times into the past. Only the leases of Multi-Paxos store any. */
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 {
     const dlab_paxos_group *c = core->config;
@@ -82,8 +83,7 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 static void open_single(dlab_paxos_search_target *s)
 {
     const uint32_t proposers = (uint32_t)s->group.p.proposers;
-    for (uint32_t i = 0; i < proposers; i++)
-        s->requests[i] = (dlab_request){ .node = i, .kind = DLAB_PAXOS_PROPOSE, .b = i + 1 };
+    for (uint32_t i = 0; i < proposers; i++) s->requests[i] = paxos_propose_request(i, i + 1);
     s->target.request_count = proposers;
     s->target.requests_text = "Each operation asks any proposer to propose a value of its own.";
     s->target.detail = detail;
@@ -107,9 +107,8 @@ static void open_clients(dlab_paxos_search_target *s)
     for (uint32_t client = 0; client < c->clients.clients; client++)
         for (uint32_t proposer = 0; proposer < c->p.proposers; proposer++)
             for (uint32_t kind = 0; kind < 2 && s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX; kind++)
-                s->requests[s->target.request_count++] = (dlab_request){ .node = c->clients.servers + client,
-                                                                         .kind = DLAB_PAXOS_ASK_READ + kind,
-                                                                         .a = proposer };
+                s->requests[s->target.request_count++] =
+                    paxos_client_request(c->clients.servers + client, DLAB_PAXOS_ASK_READ + kind, proposer);
 }
 
 void dlab_paxos_search_target_open(dlab_paxos_search_target *s, const dlab_paxos_group *like)

@@ -5,7 +5,7 @@
 
 #include "models/consensus/paxos/paxos.h"
 
-/* It holds pointers to itself, so it must not be moved. */
+/* Paxos as a search target. It points into itself, so it must not be moved. */
 typedef struct dlab_paxos_search_target {
     dlab_paxos_group group;
     dlab_core core;
@@ -13,7 +13,7 @@ typedef struct dlab_paxos_search_target {
     dlab_request requests[DLAB_CLUSTER_REQUESTS_MAX];
 } dlab_paxos_search_target;
 
-/* Like this group, whose times do not matter. */
+/* Open a target for a copy of this group. Its times do not matter. */
 void dlab_paxos_search_target_open(dlab_paxos_search_target *s, const dlab_paxos_group *like);
 
 #endif

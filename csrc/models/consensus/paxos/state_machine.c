@@ -1,4 +1,4 @@
-/* Multi-Paxos: the registers that the log leads to, clients, and who steps. */
+/* Multi-Paxos: the replicated registers, the clients, and the layout of a node's state. */
 #include "models/consensus/paxos/log.h"
 
 /* --- Registers and sessions */
@@ -23,8 +23,8 @@ void dlab_paxos_log_execute(const log_step_context *t, const paxos_entry *e)
         (paxos_session *)(void *)(t->machine + rules->keys * sizeof(uint64_t)) + (e->client - rules->servers);
     uint64_t *value = &registers(t)[e->key];
     if (e->sequence > s->sequence) {
-        const bool fails = e->kind == DLAB_CLIENT_CAS && *value != e->value >> 32;
-        if (e->kind != DLAB_CLIENT_READ && !fails) *value = e->value & UINT32_MAX;
+        const bool fails = e->kind == DLAB_CLIENT_CAS && *value != paxos_expected(e->value);
+        if (e->kind != DLAB_CLIENT_READ && !fails) *value = paxos_written(e->value);
         *s = (paxos_session){ .value = *value, .sequence = e->sequence, .failed = fails };
     }
     if (e->sequence == s->sequence)
@@ -51,16 +51,17 @@ void dlab_paxos_log_client_step(const dlab_paxos_group *c, uint32_t node, void *
     }
     const log_command *body = m->body;
     if (body->status != LOG_NOT_LEADER) {
-        const dlab_client_result result = {
-            .sequence = m->a, .from = m->from, .failed = body->status == LOG_FAILED, .value = m->b
-        };
+        const dlab_client_result result = { .sequence = paxos_sequence(m),
+                                            .from = m->from,
+                                            .failed = body->status == LOG_FAILED,
+                                            .value = paxos_value(m) };
         dlab_client_reply(&c->clients, state, &result, out);
     } else if (body->key != 0) {
-        dlab_client_redirect(&c->clients, c, node, state, m->a, body->key - 1u, out);
+        dlab_client_redirect(&c->clients, c, node, state, paxos_sequence(m), body->key - 1u, out);
     } /* else the timer asks another proposer */
 }
 
-/* --- */
+/* --- Dispatch and layout */
 
 void dlab_paxos_log_step(const dlab_paxos_group *c, uint32_t node, void *state, const dlab_input *in,
                          dlab_outputs *out)

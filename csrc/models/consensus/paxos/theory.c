@@ -31,14 +31,14 @@ dlab_paxos_theory dlab_paxos_theory_of(const dlab_paxos_params *p, double stagge
     /* A client asks the leader, and the leader the acceptors. */
     if (p->protocol == DLAB_PAXOS_MULTI)
         return (dlab_paxos_theory){ NAN, NAN, p->lease > 0 ? NAN : 4 * delay };
-    if (p->protocol == DLAB_PAXOS_CAS) return unknown; /* who meets whom on a register? */
+    if (p->protocol == DLAB_PAXOS_CAS) return unknown; /* depends on the contention for each register */
     if (p->proposers == 1 || stagger > 2 * delay) return (dlab_paxos_theory){ 1, 0, 4 * delay };
     if (last >= 2 * delay) return unknown;
     if (p->retry == DLAB_PAXOS_RETRY_NACK) return (dlab_paxos_theory){ (double)p->proposers, 0, NAN };
     const double chance = chance_to_wait_longer(&p->backoff, delay);
     if (p->proposers > 2 || isnan(chance)) return unknown;
     if (chance == 0) return (dlab_paxos_theory){ NAN, 1, NAN };
-    /* So long that hardly any run ends before. */
+    /* The mean holds only if the run is so long that almost every duel ends within it. */
     const double round = 2 * delay + dlab_distribution_mean(&p->backoff, NULL);
     return duration * chance > 50 * round ? (dlab_paxos_theory){ 1 + 1 / chance, 0, NAN } : unknown;
 }

@@ -1,13 +1,13 @@
-/* A cluster that runs Raft, with clients, on the network, the disks and the clocks of a world that fails.
+/* A Raft cluster with clients, on a network, disks and clocks that fail.
  *
- * Servers keep registers; clients ask one operation after another (read, write, compare-and-set), again
- * under the same number until they are answered or give up. Faults strike servers and the links between
- * servers; clients reach every server that runs. The run is a trial (distlab/trial.h): every promise of
- * the protocol is looked at after every event (components/raft/check.c), at the end all faults are healed and
- * progress is demanded, and a checker judges what clients saw. After heal_time, unmeasured, the leader goes
- * deaf: the others, if they are a quorum, must go on without it. The protocol itself is
- * components/raft/step.c and the files beside it; the paper is Ongaro and Ousterhout (2014), the thesis
- * Ongaro (2014). */
+ * Servers keep registers. Each client issues one operation at a time (read, write, compare-and-set) and
+ * retries it under the same sequence number until it is answered or the client gives up. Faults affect
+ * servers and the links between them; clients reach every running server. The run is a trial
+ * (distlab/trial.h): the invariants are checked after every event (components/raft/check.c), the cluster must
+ * make progress after all faults are healed, and the clients' history is checked for linearizability. After
+ * heal_time the leader stops receiving messages, and the others, if they are a quorum, must continue without
+ * it. The protocol is in components/raft. The paper is Ongaro and Ousterhout (2014), the thesis Ongaro
+ * (2014). */
 #include <stdio.h>
 
 #include <distlab/trial.h>
@@ -80,7 +80,8 @@ static double mean_of(const dlab_distribution *d, const dlab_pool *pool)
     return dlab_takes_time(d) ? dlab_distribution_mean(d, pool) : 0;
 }
 
-/* From a candidate's timeout to a vote: both write to their disks. */
+/* The mean time from a candidate's timeout until it receives a vote. Candidate and voter both write to
+ * disk. */
 static double vote_time(const params *p, const dlab_pool *pool)
 {
     return 2 * (mean_of(&p->trial.network.delay, pool) + mean_of(&p->disks.fsync, pool) +

@@ -55,7 +55,7 @@ static void place_nodes(dlab_quorum *q)
 
 static int push(dlab_formula *f, int32_t node, int64_t votes, dlab_error *err)
 {
-    return dlab_formula_push(f, (dlab_input){ false, node, votes }, err);
+    return dlab_formula_push(f, (dlab_gate_input){ false, node, votes }, err);
 }
 
 static int form_votes(const dlab_quorum *q, dlab_formula *f, int operation, dlab_error *err)

@@ -1,41 +1,41 @@
-/* See past.h. How logs come to disagree, as in figure 7 of the paper: "f could occur if that server was
- * the leader for term 2, added several entries to its log, then crashed before committing any of them; it
+/* See initial_logs.h. How logs come to disagree, as in figure 7 of the paper: "f could occur if that server
+ * was the leader for term 2, added several entries to its log, then crashed before committing any of them; it
  * restarted quickly, became leader for term 3, and added a few more".
  *
- * Here the last voter and a rival took turns. All servers share one entry, of term 1. The stray server led
- * terms 2, 4 .. 2n, the rival terms 3, 5 .. 2n + 1, and each wrote entries that reached nobody: the others
- * had nothing that could have refused either of them. At the end of the last term the rival reached everybody
- * but the stray server, and then the cluster went down before it told anyone that anything was committed. So
- * no entry that was acknowledged is in conflict, and whoever of the others wins the first election finds a
- * follower whose log is wrong behind the first entry. Terms that alternate are the worst case of a search
- * that passes one term at a time. */
-#include "components/raft/past.h"
+ * Here the last voter (the stray server) and a rival were leaders alternately. All servers share one entry
+ * of term 1. The stray server led terms 2, 4 .. 2n and the rival led terms 3, 5 .. 2n + 1. Neither replicated
+ * its entries, so the others had no reason to refuse either a vote. At the end of the last term the rival
+ * replicated its log to all but the stray server, and the cluster went down before anything was committed.
+ * So no acknowledged entry is in conflict, and the first leader finds a follower whose log diverges after
+ * the first entry. Alternating terms are the worst case for backtracking by term. */
+#include "components/raft/initial_logs.h"
 #include "components/raft/internal.h"
 
-const dlab_field dlab_raft_past_fields[] = {
+const dlab_field dlab_raft_initial_logs_fields[] = {
     DLAB_FIELD(
-        dlab_raft_past, divergence, .dflt = 0, .min = 0, .max = 1 << 16, .low = 0, .high = 10000,
+        dlab_raft_initial_logs, divergence, .dflt = 0, .min = 0, .max = 1 << 16, .low = 0, .high = 10000,
         .doc = "Entries that the last voter alone has at the start: it led, wrote them and reached nobody."),
-    DLAB_FIELD(dlab_raft_past, divergent_terms, .dflt = 1, .min = 1, .max = 1 << 16, .low = 1, .high = 64,
-               .log_scale = true, .doc = "Terms in which it wrote them, as many in each."),
-    DLAB_FIELD(dlab_raft_past, rival_entries, .dflt = -1, DLAB_OFF(-1), .min = 0, .max = 1 << 16, .low = 0,
-               .high = 10000,
+    DLAB_FIELD(dlab_raft_initial_logs, divergent_terms, .dflt = 1, .min = 1, .max = 1 << 16, .low = 1,
+               .high = 64, .log_scale = true, .doc = "Terms in which it wrote them, as many in each."),
+    DLAB_FIELD(dlab_raft_initial_logs, rival_entries, .dflt = -1, DLAB_OFF(-1), .min = 0, .max = 1 << 16,
+               .low = 0, .high = 10000,
                .doc =
                    "Entries that all other voters have in their place, of terms in between. None: as many."),
     DLAB_END,
 };
 
-static int64_t rival_entries(const dlab_raft_past *p)
+static int64_t rival_entries(const dlab_raft_initial_logs *p)
 {
     return p->rival_entries < 0 ? p->divergence : p->rival_entries;
 }
 
-static int64_t longest(const dlab_raft_past *p)
+static int64_t longest(const dlab_raft_initial_logs *p)
 {
     return rival_entries(p) > p->divergence ? rival_entries(p) : p->divergence;
 }
 
-int dlab_raft_past_check(const dlab_raft_past *p, int64_t voters, int64_t log_capacity, dlab_error *err)
+int dlab_raft_initial_logs_check(const dlab_raft_initial_logs *p, int64_t voters, int64_t log_capacity,
+                                 dlab_error *err)
 {
     const int64_t most = longest(p);
     if (most == 0) return DLAB_OK;
@@ -56,7 +56,7 @@ int dlab_raft_past_check(const dlab_raft_past *p, int64_t voters, int64_t log_ca
     return DLAB_OK;
 }
 
-/* `count` entries in `terms` terms of one leader, two apart, the last of them `last`. */
+/* Append `count` entries, spread over `terms` terms that are two apart and end with term `last`. */
 static void write_terms(raft *r, uint32_t count, uint32_t terms, uint32_t last)
 {
     dlab_raft_entry e = { .kind = DLAB_RAFT_OP_NOOP,
@@ -69,20 +69,20 @@ static void write_terms(raft *r, uint32_t count, uint32_t terms, uint32_t last)
     }
 }
 
-void dlab_raft_bring(raft *r)
+void dlab_raft_write_initial_log(raft *r)
 {
     const dlab_raft *c = r->c;
-    const dlab_raft_past *past = &r->p->past;
-    const uint32_t terms = (uint32_t)past->divergent_terms, last = 2 * terms + 1;
+    const dlab_raft_initial_logs *initial_logs = &r->p->initial_logs;
+    const uint32_t terms = (uint32_t)initial_logs->divergent_terms, last = 2 * terms + 1;
     const uint32_t bit = raft_bit(r->me);
     const uint32_t stray = UINT32_C(1) << (31 - __builtin_clz(c->members.voters));
     const dlab_raft_entry first = {
         .kind = DLAB_RAFT_OP_NOOP, .client = DLAB_NO_NODE, .wire = (uint32_t)r->p->command_bytes, .term = 1
     };
-    if (longest(past) == 0) return;
+    if (longest(initial_logs) == 0) return;
     if ((c->members.voters & bit) == 0) return;
     dlab_raft_put(r, &first);
-    if (bit == stray) write_terms(r, (uint32_t)past->divergence, terms, last - 1);
-    else write_terms(r, (uint32_t)rival_entries(past), terms, last);
+    if (bit == stray) write_terms(r, (uint32_t)initial_logs->divergence, terms, last - 1);
+    else write_terms(r, (uint32_t)rival_entries(initial_logs), terms, last);
     dlab_raft_set_hard(r, last, 0);
 }
