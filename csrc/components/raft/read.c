@@ -175,7 +175,7 @@ static void take_read(raft *r, const dlab_message *m, const raft_command_body *b
 
 void dlab_raft_take_command(raft *r, const dlab_message *m)
 {
-    const raft_command_body *body = dlab_raft_command_value(m) ody;
+    const raft_command_body *body = m->body;
     if (body->kind == DLAB_RAFT_OP_READ && r->p->read_mode != DLAB_RAFT_READ_LOG_MODE) {
         take_read(r, m, body);
         return;

@@ -12,6 +12,7 @@
 #include <distlab/cluster.h>
 #include <distlab/vocabulary.h>
 
+#include "models/consensus/binary/internal.h"
 #include "models/consensus/binary/valence.h"
 
 enum { EXACT_MAX = 4, DEPTH_MAX = 1000, ROUNDS_MAX = 1000000 };
@@ -33,21 +34,7 @@ enum { EXACT_MAX = 4, DEPTH_MAX = 1000, ROUNDS_MAX = 1000000 };
 DLAB_DEFINE_BUGS(BUGS);
 DLAB_DEFINE_INVARIANTS(DLAB_BINARY_INVARIANTS);
 
-#define METHODS(X) X(SIMULATION, "simulation") X(EXACT, "exact")
-enum { METHODS(DLAB_CODE) };
-#define GROWTHS(X) X(FIXED, "fixed") X(DOUBLING, "doubling")
-enum { GROWTHS(DLAB_CODE) };
-
-typedef struct params {
-    int32_t method, protocol;
-    int64_t processes, crashes_tolerated, crashed, ones;
-    int32_t adversary;
-    int64_t rounds_max, depth;
-    double delay_max, timeout;
-    int32_t timeout_growth;
-    double gst;
-    int32_t bug;
-} params;
+typedef dlab_binary_params params;
 
 static const dlab_field param_fields[] = {
     DLAB_FIELD(params, protocol, .choices = DLAB_NAMES(DLAB_BINARY_PROTOCOLS), .group = "Protocol",
@@ -188,12 +175,6 @@ static const dlab_table output_tables[] = {
     DLAB_ROWS(moves, "All steps from one configuration to another."),
     { .name = NULL },
 };
-
-static int64_t tolerated(const params *p)
-{
-    if (p->protocol == DLAB_BINARY_LEADER) return 0;
-    return p->crashes_tolerated >= 0 ? p->crashes_tolerated : (p->processes - 1) / 2;
-}
 
 static dlab_binary config_of(const params *p)
 {
@@ -347,46 +328,11 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     return p->method == EXACT ? search_all(p, metrics_, ctx) : simulate(p, metrics_, ctx);
 }
 
-/* Mean number of trials up to the first success of probability p, if there are at most `most` trials. */
-static double trials(double p, double most) { return p == 0 ? most : -expm1(most * log1p(-p)) / p; }
-
-/* Probability that of n coins at most s are on the rarer side. */
-static double lopsided(int64_t n, int64_t s)
-{
-    double sum = 0, ways = 1;
-    for (int64_t i = 0; i <= s; i++) {
-        sum += ways;
-        ways = ways * (double)(n - i) / (double)(i + 1);
-    }
-    return ldexp(sum, 1 - (int)n);
-}
-
 static const char *const theory_columns[] = { "rounds_mean", "coin_rounds", NULL };
 
-/* The expected number of rounds against the bivalent adversary. */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    const int64_t n = p->processes, majority = n / 2 + 1, s = n - tolerated(p) - majority;
-    const int64_t ones = p->ones >= 0 ? p->ones : majority, rarer = ones < n - ones ? ones : n - ones;
-    const double most = (double)p->rounds_max;
-    double before = 0, fails = 1; /* rounds that begin undecided; how likely the adversary fails in each */
-    values[0] = values[1] = NAN;
-    if (!dlab_assume(ctx, p->method != EXACT && p->adversary == DLAB_SCHEDULE_BIVALENT, NULL,
-                     "a simulation with adversary = bivalent") ||
-        !dlab_assume(ctx, p->timeout == 0 && p->crashed == 0, NULL, "no timeout and no crashed process"))
-        return DLAB_OK;
-    if (p->protocol != DLAB_BINARY_LEADER && rarer > s) {
-        const bool has_majority = n - rarer >= majority;
-        if (p->protocol == DLAB_BINARY_BEN_OR) fails = lopsided(n, s);
-        if (p->protocol == DLAB_BINARY_COMMON && has_majority) fails = 0.5;
-        if (p->protocol == DLAB_BINARY_VOTING && ones >= majority) fails = 0;
-        before = trials(fails, most - 1);
-    }
-    values[0] = 1 + before;
-    values[1] = before == 0 && rarer <= s ? 0 : trials(fails, most);
-    if (p->protocol == DLAB_BINARY_VOTING || p->protocol == DLAB_BINARY_LEADER) values[1] = 0;
-    return DLAB_OK;
+    return dlab_binary_theory(params_, values, ctx);
 }
 
 /* For method=exact: about 1.5 steps for each configuration. Their numbers were measured. */

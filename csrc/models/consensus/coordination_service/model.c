@@ -5,10 +5,7 @@
  * compaction and the space quota follow the documentation of the two systems (coordination_service.h).
  * Clients start their recipe together when the warm-up ends. They reach every running server. Faults of the
  * plan affect servers and the links between them; pauses affect clients. The invariants are checked after
- * every event. If reads are linearizable, the clients' history is checked at the end.
- *
- * Closed forms: if n clients watch one node, the first release wakes n - 1 of them, the second n - 2, and so
- * on: n (n - 1) / 2 in all. If each watches its predecessor, every release wakes one: n - 1 in all. */
+ * every event. If reads are linearizable, the clients' history is checked at the end. */
 #include <math.h>
 #include <stdio.h>
 
@@ -16,6 +13,7 @@
 
 #include "models/consensus/coordination_service/run.h"
 #include "models/consensus/coordination_service/search.h"
+#include "models/consensus/coordination_service/theory.h"
 
 #define BUGS(X)                                                                                             \
     X(NONE, "none", "The service as it should be.", NULL, NULL)                                             \
@@ -32,23 +30,10 @@
       "Servers execute the second half of a transaction only with the next command.",                       \
       "nobody sees half of a transaction", "recipe=transfer clients=5 rounds=5 interval=0.01 reps=5")
 
-#define USUAL_DURATION 60.0
-#define DURATION_MAX 1e6
-
 DLAB_DEFINE_BUGS(BUGS);
 DLAB_DEFINE_VIOLATION_FIELDS(DLAB_COORDINATION_SERVICE_INVARIANTS);
 
-typedef struct params {
-    int64_t nodes, clients;
-    dlab_coordination_service_params service;
-    dlab_coordination_service_pauses pauses;
-    dlab_distribution delay, fsync;
-    dlab_clocks clocks;
-    dlab_fault_rates rates;
-    dlab_ref faults;
-    double duration, warmup;
-    int32_t bug;
-} params;
+typedef dlab_coordination_service_model_params params;
 
 typedef struct metrics {
     dlab_coordination_service_metrics service;
@@ -72,7 +57,8 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, rates, dlab_fault_rate_fields),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
     DLAB_FIELD(params, duration, .unit = "s", DLAB_OFF(INFINITY), .dflt = INFINITY, .min = 1e-3,
-               .max = DURATION_MAX, .low = 10, .high = 3600, .log_scale = true, .group = "Run",
+               .max = DLAB_COORDINATION_SERVICE_DURATION_MAX, .low = 10, .high = 3600, .log_scale = true,
+               .group = "Run",
                .doc =
                    "Simulated time. The run ends earlier when all clients have had their rounds. None: three "
                    "times what the rounds take undisturbed, and at least 60 s."),
@@ -93,36 +79,6 @@ static const dlab_field metric_fields[] = {
 
 static const dlab_table output_tables[] = { DLAB_TRACE_TABLE, DLAB_HISTORY_TABLE, { .name = NULL } };
 
-/* Time until a request of a client is committed and answered, roughly. */
-static double round_trip(const params *p, const dlab_pool *pool)
-{
-    return 20 * dlab_distribution_mean(&p->delay, pool) + 4 * dlab_distribution_mean(&p->fsync, pool);
-}
-
-/* The time at which the last client finishes, if there are no faults and a request takes `trip`. */
-static double time_for_rounds(const params *p, double trip, const dlab_pool *pool)
-{
-    const dlab_coordination_service_params *k = &p->service;
-    const double rounds = k->rounds > 0 ? (double)k->rounds : INFINITY, n = (double)p->clients;
-    const double round_time = dlab_distribution_mean(&k->hold, pool) + trip;
-    switch (k->recipe) {
-    case DLAB_COORDINATION_SERVICE_RECIPE_LOCK:
-    case DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK: return p->warmup + rounds * n * round_time;
-    case DLAB_COORDINATION_SERVICE_RECIPE_BARRIER: return p->warmup + rounds * round_time;
-    case DLAB_COORDINATION_SERVICE_RECIPE_CAS: return p->warmup + rounds * n * fmax(k->interval, trip);
-    case DLAB_COORDINATION_SERVICE_RECIPE_TRANSFER: return p->warmup + rounds * (k->interval + n * trip);
-    default: return INFINITY;
-    }
-}
-
-/* The length of the run: `duration` if it is given, otherwise ample time for all rounds. */
-static double length_of(const params *p, const dlab_pool *pool)
-{
-    const double rounds = time_for_rounds(p, round_trip(p, pool), pool);
-    const double ample = isfinite(rounds) ? 3 * rounds : 2 * p->warmup;
-    return isfinite(p->duration) ? p->duration : fmin(fmax(USUAL_DURATION, ample), DURATION_MAX);
-}
-
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
@@ -139,7 +95,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                                              .clocks = p->clocks,
                                              .rates = p->rates,
                                              .faults = p->faults,
-                                             .duration = length_of(p, ctx->pool),
+                                             .duration = dlab_coordination_service_duration(p, ctx->pool),
                                              .warmup = p->warmup,
                                              .stop_on_violation = true,
                                              .check_history = true };
@@ -182,7 +138,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    const double duration = length_of(p, pool);
+    const double duration = dlab_coordination_service_duration(p, pool);
     if (p->warmup >= duration)
         return dlab_fail(err, DLAB_EINVAL, "warmup = %g s must be below duration = %g s", p->warmup,
                          duration);
@@ -201,7 +157,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 {
     const params *p = params_;
     const double granted = dlab_coordination_service_granted(&p->service);
-    const double needed = time_for_rounds(p, 0, pool);
+    const double needed = dlab_coordination_service_rounds_time(p, 0, pool);
     const int64_t fanout = p->service.watch_fanout, watchers = fanout > 0 ? fanout : p->clients - 1;
     const double notifying = (double)watchers * p->service.notify_time / (double)p->nodes;
     if (granted != p->service.session_timeout)
@@ -237,7 +193,8 @@ static double steps(const void *params_, const dlab_pool *pool)
     const dlab_coordination_service_params *k = &p->service;
     const double n = (double)p->clients, servers = (double)p->nodes;
     const double hold = dlab_distribution_mean(&k->hold, pool);
-    const double time = fmin(length_of(p, pool), time_for_rounds(p, 0, pool)),
+    const double time = fmin(dlab_coordination_service_duration(p, pool),
+                             dlab_coordination_service_rounds_time(p, 0, pool)),
                  active = fmax(time - p->warmup, 0);
     const bool crowd = k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK ||
                        k->recipe >= DLAB_COORDINATION_SERVICE_RECIPE_CAS ||
@@ -271,72 +228,9 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
 
 static const char *const theory_columns[] = { "notifications", "attempts", "update_lag_mean", NULL };
 
-/* Every change notifies all watchers, those of one server one after another. An event takes one delay,
- * reading the value again two more. Followers hear of a change one delay after the leader. */
-static void theory_of_watchers(const params *p, double *values, dlab_ctx *ctx)
-{
-    const dlab_coordination_service_params *k = &p->service;
-    const bool etcd = k->system == DLAB_COORDINATION_SERVICE_ETCD;
-    const double servers = (double)p->nodes, clients = (double)(p->clients - 1);
-    const double all = k->watch_fanout > 0 ? (double)k->watch_fanout : clients;
-    const double delay = dlab_distribution_mean(&p->delay, ctx->pool), trip = round_trip(p, ctx->pool);
-    const double time = length_of(p, ctx->pool) - p->warmup, busy = k->notify_time * all / servers;
-    const double changes = ceil(time / k->interval - 1e-9);
-    /* First reads of etcd's followers can take longer than the first change. */
-    if (clients < 1 || isfinite(k->poll_interval) || busy + trip > k->interval ||
-        (changes - 1) * k->interval + busy + trip > time || (etcd && p->nodes > 1))
-        return;
-    values[0] = changes * all;
-    if (fmod(all, clients) == 0 && fmod(clients, servers) == 0 &&
-        k->read != DLAB_COORDINATION_SERVICE_READ_SYNC)
-        values[2] = (etcd ? 1 : 3) * delay + (servers - 1) / servers * delay +
-                    (busy + k->notify_time * all / clients) / 2;
-}
-
-/* The closed forms hold if there are no faults, all rounds finish in time, and a woken client sets its watch
- * again before the next release (for a counter: reads again before the next attempt). */
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    const dlab_coordination_service_params *k = &p->service;
-    const double n = (double)p->clients,
-                 woken = k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK ? n : 1;
-    const double trip = round_trip(p, ctx->pool) + woken * k->notify_time;
-    const double round = trip + (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_CAS
-                                     ? k->interval
-                                     : dlab_distribution_mean(&k->hold, ctx->pool));
-    const bool calm = p->pauses.client_pause_rate == 0 && p->faults.count == 0 &&
-                      p->rates.crash_rate + p->rates.partition_rate + p->rates.pause_rate == 0 &&
-                      p->clocks.drift == 0 && p->delay.kind == DLAB_DIST_CONSTANT &&
-                      p->fsync.kind == DLAB_DIST_CONSTANT && k->hold.kind == DLAB_DIST_CONSTANT &&
-                      p->warmup >= 5 * k->election_timeout && p->warmup >= 4 * k->retry_timeout + trip;
-    const bool fits = round > 2 * trip && trip < k->retry_timeout && k->rounds == 1 &&
-                      trip < k->election_timeout / 2 && p->warmup + (n + 1) * round < length_of(p, ctx->pool);
-    const double pairs = n * (n - 1) / 2;
-    values[0] = values[1] = values[2] = NAN;
-    dlab_assume(ctx, calm, NULL,
-                "no faults, pauses or drift, constant times, and a warmup of several timeouts");
-    dlab_explain_nan(
-        ctx, "update_lag",
-        "recipe = config with watchers that are spread evenly, do not poll or sync and finish before "
-        "the next change (with etcd: one node)");
-    dlab_explain_nan(ctx, "attempts",
-                     "the recipe herd_lock or cas (with etcd: on one node), and one round that is slow "
-                     "against a round trip and ends in time");
-    dlab_explain_nan(
-        ctx, "notifications",
-        "a lock with one round that is slow against a round trip and ends in time, or recipe = config with "
-        "watchers that do not poll and finish before the next change (with etcd: one node)");
-    if (calm && k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG) theory_of_watchers(p, values, ctx);
-    if (!calm || !fits) return DLAB_OK;
-    if (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_LOCK) values[0] = n - 1;
-    if (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK) values[0] = pairs;
-    /* Reads at etcd's followers take longer than at its leader: the tries of a counter fall out of step. */
-    const bool in_step = k->system != DLAB_COORDINATION_SERVICE_ETCD || p->nodes == 1;
-    if (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK ||
-        (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_CAS && in_step))
-        values[1] = pairs + n;
-    return DLAB_OK;
+    return dlab_coordination_service_theory(params_, values, ctx);
 }
 
 const dlab_model dlab_consensus_coordination_service = {

@@ -3,67 +3,6 @@
 
 #include "models/consensus/coordination_service/internal.h"
 
-#include <distlab/vocabulary.h>
-
-const dlab_field dlab_coordination_service_pause_fields[] = {
-    DLAB_FIELD(dlab_coordination_service_pauses, client_pause, .unit = "s", .min = 0, .max = 1e6,
-               .log_scale = true, .text = "lognormal(median=100ms, sigma=1.5)", .low = 0.1, .high = 60,
-               .group = "Clients", .doc = "Length of a client's pauses, such as garbage collection."),
-    DLAB_FIELD(dlab_coordination_service_pauses, client_pause_rate, .unit = "1/s", .max = 1e3, .high = 0.1,
-               .doc = "Pauses of each client per second of running time."),
-    DLAB_END,
-};
-
-bool dlab_coordination_service_pauses_have_no_effect(const dlab_coordination_service_pauses *p)
-{
-    dlab_coordination_service_pauses usual = { .client_pause_rate = 0 };
-    const dlab_distribution *a = &p->client_pause, *b = &usual.client_pause;
-    if (p->client_pause_rate > 0 ||
-        dlab_field_set_default(&dlab_coordination_service_pause_fields[0], &usual, NULL))
-        return false;
-    return a->kind != b->kind || a->shift != b->shift || memcmp(a->p, b->p, sizeof a->p) != 0;
-}
-
-#define LATENCY .unit = "s", .display = "ms", .max = INFINITY
-const dlab_field dlab_coordination_service_metric_fields[] = {
-    DLAB_FIELD(dlab_coordination_service_metrics, notifications, DLAB_COUNTED,
-               .doc = "Watch events that clients received."),
-    DLAB_FIELD(dlab_coordination_service_metrics, acquired, DLAB_COUNTED,
-               .doc = "Times that a client got the lock or leadership, passed the barrier, incremented the "
-                      "counter, or moved a unit."),
-    DLAB_FIELD(dlab_coordination_service_metrics, finished, DLAB_COUNTED,
-               .doc = "Clients that had all their rounds before the run ended. 0 if clients always go on."),
-    DLAB_FIELD(dlab_coordination_service_metrics, attempts, DLAB_COUNTED,
-               .doc = "Compare-and-sets with recipe=cas; attempted moves with recipe=transfer; attempts to "
-                      "create the node with recipe=herd_lock."),
-    DLAB_FIELD(dlab_coordination_service_metrics, acquire_latency, LATENCY,
-               .doc = "Time from the start of a client's round until it got what it wanted."),
-    DLAB_FIELD(dlab_coordination_service_metrics, handoff, LATENCY,
-               .doc = "Time from the release of the lock, or the crash of the leader, to the next holder."),
-    DLAB_FIELD(dlab_coordination_service_metrics, update_lag, LATENCY,
-               .doc = "Time from a change of the value to a watching client's knowledge of it, with "
-                      "recipe=config."),
-    DLAB_FIELD(dlab_coordination_service_metrics, torn_reads, DLAB_MEASURED_SHARE,
-               .doc =
-                   "Fraction of reads that saw one half of a move between two keys, with recipe=transfer."),
-    DLAB_FIELD(dlab_coordination_service_metrics, two_holders, .unit = "s", .max = INFINITY,
-               .doc = "Time in which two or more clients believed that they held the lock, or led."),
-    DLAB_FIELD(dlab_coordination_service_metrics, expired_sessions, DLAB_COUNTED,
-               .doc = "Sessions that expired."),
-    DLAB_FIELD(dlab_coordination_service_metrics, false_expiries, DLAB_COUNTED,
-               .doc = "Expired sessions of clients that had not crashed."),
-    DLAB_FIELD(dlab_coordination_service_metrics, elections, DLAB_COUNTED,
-               .doc = "Elections that a server won after warmup."),
-    DLAB_FIELD(dlab_coordination_service_metrics, relists, DLAB_COUNTED,
-               .doc = "Times that a watching client had to read everything again, because the history it "
-                      "missed had been compacted."),
-    DLAB_FIELD(dlab_coordination_service_metrics, refused_writes, DLAB_COUNTED,
-               .doc = "Writes that failed because of the space quota."),
-    DLAB_FIELD(dlab_coordination_service_metrics, memory, .unit = "byte", .max = INFINITY,
-               .doc = "Size of the database at the end, with its history."),
-    DLAB_END,
-};
-
 enum { EVENT_PAUSE = DLAB_EVENT_MODEL, EVENT_WAKE };
 
 int dlab_coordination_service_driver_open(dlab_coordination_service_driver *d)

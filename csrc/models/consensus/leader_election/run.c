@@ -3,60 +3,8 @@
  * random time, unless the suspected leader has really failed meanwhile. */
 #include <math.h>
 
-#include <distlab/vocabulary.h>
-
 #include "models/consensus/leader_election/run.h"
 #include "engine/sim/reach.h"
-
-#define DURATION .unit = "s", .min = 0, .max = 1e6, .log_scale = true
-const dlab_field dlab_leader_election_driver_fields[] = {
-    DLAB_FIELD(dlab_leader_election_driver_params, failure,
-               .choices = DLAB_NAMES(DLAB_LEADER_ELECTION_FAILURES), .group = "Failure",
-               .doc =
-                   "What happens to the leader. crash: it crashes; cut_off: it keeps running, but no message "
-                   "reaches it or leaves it; cold_start: there is no leader at the start; none: nothing."),
-    DLAB_FIELD(dlab_leader_election_driver_params, failure_time, DURATION,
-               .text = "uniform(low=20s, high=23s)", .low = 1, .high = 60,
-               .doc = "Time at which the leader fails, if there is a leader then."),
-    DLAB_FIELD(dlab_leader_election_driver_params, outage, DURATION, .optional = true, .low = 1, .high = 600,
-               .doc = "Duration of the failure. None: until the end of the run."),
-    DLAB_FIELD(
-        dlab_leader_election_driver_params, starters, .choices = DLAB_NAMES(DLAB_LEADER_ELECTION_STARTERS),
-        .doc = "Which of the remaining nodes start an election when they notice the failure, or in a cold "
-               "start."),
-    DLAB_FIELD(dlab_leader_election_driver_params, detection, DURATION, .text = "1s", .low = 0.01, .high = 60,
-               .group = "Detector",
-               .doc = "Time until the failure detector of a node notices a failure, or its end."),
-    DLAB_FIELD(dlab_leader_election_driver_params, false_suspicion, .unit = "1/s", .max = 1e3, .high = 0.1,
-               .doc = "Rate at which the failure detector of a node suspects a healthy leader."),
-    DLAB_FIELD(dlab_leader_election_driver_params, mistake, DURATION, .text = "exponential(1s)", .low = 0.1,
-               .high = 60, .doc = "Duration of such a mistake."),
-    DLAB_END,
-};
-
-const dlab_field dlab_leader_election_metric_fields[] = {
-    DLAB_FIELD(dlab_leader_election_metrics, messages, DLAB_COUNTED,
-               .doc = "Messages sent, including lost ones."),
-    DLAB_FIELD(dlab_leader_election_metrics, election_messages, DLAB_COUNTED,
-               .doc =
-                   "Messages of elections: candidacies and answers, requests to the store and its replies."),
-    DLAB_FIELD(dlab_leader_election_metrics, announcements, DLAB_COUNTED,
-               .doc = "Messages that announce the new leader. All other messages are renewals."),
-    DLAB_FIELD(
-        dlab_leader_election_metrics, unavailability, .unit = "s", .max = INFINITY,
-        .doc = "Time in which most nodes cannot reach a leader: there is none, or it is paused or cut off."),
-    DLAB_FIELD(dlab_leader_election_metrics, overlap, .unit = "s", .max = INFINITY,
-               .doc = "Time with two or more leaders."),
-    DLAB_FIELD(dlab_leader_election_metrics, downtime, .unit = "s", .display = "ms", .max = INFINITY,
-               .doc = "Length of each such period that ends before the run does."),
-    DLAB_FIELD(dlab_leader_election_metrics, churn, DLAB_COUNTED,
-               .doc = "Number of times a node became leader, not counting the first."),
-    DLAB_FIELD(dlab_leader_election_metrics, agreed, DLAB_MEASURED_SHARE,
-               .doc =
-                   "Fraction of the nodes running at the end that follow the highest leader there is then. A "
-                   "node that waits for a lock knows only the holder it was told of."),
-    DLAB_END,
-};
 
 enum { EVENT_FAIL = DLAB_EVENT_MODEL, EVENT_BACK, EVENT_REPORT, EVENT_FALSE_SUSPICION, EVENT_TRUST_AGAIN };
 

@@ -64,7 +64,8 @@ static election_cost bully(const dlab_leader_election_case *c, double m)
     if (2 * c->delay >= c->election->timeout) return (election_cost){ NAN, NAN, NAN };
     switch (c->driver->starters) {
     case DLAB_LEADER_ELECTION_STARTERS_HIGHEST: result.messages = dead; break;
-    case DLAB_LEADER_ELECTION_STARTERS_RANDOM: /* the means of k^2, k (k - 1) and max(k - 2, 0) for k = 1 .. m */
+    case DLAB_LEADER_ELECTION_STARTERS_RANDOM:
+        /* The means of k^2, k (k - 1) and max(k - 2, 0) for k = 1 .. m. */
         result.messages = dead ? (m + 1) * (2 * m + 1) / 6 : (m * m - 1) / 3;
         result.announcements += dead ? 0 : (m - 1) * (m - 2) / (2 * m);
         result.downtime += (m - 1) / m * c->delay;

@@ -2,57 +2,7 @@
  * lease_lock.h. */
 #include <math.h>
 
-#include <distlab/vocabulary.h>
-
 #include "models/consensus/lease_lock/lease_lock.h"
-
-const dlab_field dlab_lease_lock_fields[] = {
-    DLAB_FIELD(dlab_lease_lock_params, algorithm, .choices = DLAB_NAMES(DLAB_LEASE_LOCK_ALGORITHMS),
-               .group = "Lock",
-               .doc = "Who grants the lock. store: one server, for a limited time; redlock: a majority of "
-                      "independent servers; session: a server that keeps a queue and ends the lock with the "
-                      "session of its holder."),
-    DLAB_FIELD(dlab_lease_lock_params, clients, .dflt = 10, .min = 1, .max = DLAB_LEASE_LOCK_CLIENTS_MAX,
-               .low = 2, .high = 50, .log_scale = true, .doc = "Number of clients that want the lock."),
-    DLAB_FIELD(dlab_lease_lock_params, stores, .dflt = 5, .min = 1, .max = DLAB_LEASE_LOCK_STORES_MAX,
-               .low = 3, .high = 7, .doc = "redlock: number of independent servers."),
-    DLAB_FIELD(dlab_lease_lock_params, lease, .unit = "s", .min = 1e-6, .max = 1e6, .log_scale = true,
-               .dflt = 10, .low = 5, .high = 60,
-               .doc = "Time after which a lock that was neither released nor renewed is free again."),
-    DLAB_FIELD(dlab_lease_lock_params, renew, .unit = "s", .dflt = 3, DLAB_OFF(INFINITY), .min = 1e-6,
-               .max = 1e6, .low = 0.5, .high = 8, .log_scale = true,
-               .doc = "Time between renewals by the holder. None: the lease is not renewed."),
-    DLAB_FIELD(dlab_lease_lock_params, lease_margin, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.5,
-               .doc = "Fraction of the lease by which a client stops relying on it earlier, to allow for "
-                      "clocks that drift. Not used by session, whose holder has no clock."),
-    DLAB_FIELD(dlab_lease_lock_params, timeout, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 10,
-               .doc = "Average time after which a client asks again because the lock was taken, or no reply "
-                      "came."),
-    DLAB_FIELD(dlab_lease_lock_params, recovery, .choices = DLAB_NAMES(DLAB_LEASE_LOCK_RECOVERIES),
-               .doc =
-                   "What a store does after a crash. durable: it still knows the lock and the last token; "
-                   "empty: it has forgotten both; delayed: likewise, and it grants nothing for one lease."),
-    DLAB_FIELD(dlab_lease_lock_params, fencing, .choices = DLAB_NAMES(DLAB_LEASE_LOCK_FENCINGS),
-               .group = "Resource",
-               .doc = "Who checks the fencing token. client: the holder asks the store whether it still "
-                      "holds the lock before it writes; resource: the resource refuses tokens older than the "
-                      "newest it has seen; off: nobody."),
-    DLAB_END,
-};
-
-int dlab_lease_lock_params_check(const dlab_lease_lock_params *p, dlab_error *err)
-{
-    const double held = p->lease * (1 - p->lease_margin);
-    if (isinf(p->renew)) return DLAB_OK;
-    if (p->renew >= p->lease)
-        return dlab_fail(err, DLAB_EINVAL, "renew = %g s must be below lease = %g s", p->renew, p->lease);
-    if (p->algorithm != DLAB_LEASE_LOCK_SESSION && p->renew >= held)
-        return dlab_fail(err, DLAB_EINVAL,
-                         "lease_margin = %g leaves the client %g s of lease = %g s: renew = %g s must be "
-                         "below that",
-                         p->lease_margin, held, p->lease, p->renew);
-    return DLAB_OK;
-}
 
 dlab_lease_lock dlab_lease_lock_of(const dlab_lease_lock_params *p)
 {

@@ -7,52 +7,9 @@
  * up to the pause is simulated, and the pause is integrated out. */
 #include <math.h>
 
-#include <distlab/vocabulary.h>
-
 #include "models/consensus/lease_lock/run.h"
 #include "engine/sim/think.h"
 #include "engine/containers/sort.h"
-
-#define DURATION .unit = "s", .min = 0, .max = 1e6, .log_scale = true
-const dlab_field dlab_lease_lock_driver_fields[] = {
-    DLAB_FIELD(dlab_lease_lock_driver_params, think_time, DURATION, .text = "exponential(10s)", .low = 0.1,
-               .high = 100, .group = "Clients",
-               .doc = "Time from the end of an update until the client wants the next."),
-    DLAB_FIELD(dlab_lease_lock_driver_params, hold, DURATION, .text = "exponential(5s)", .low = 0.01,
-               .high = 60, .doc = "Time a client works between reading the resource and writing it."),
-    DLAB_FIELD(dlab_lease_lock_driver_params, pause, DURATION, .text = "lognormal(median=100ms, sigma=1.5)",
-               .optional = true, .low = 0.01, .high = 10,
-               .doc = "Pause of the client between its last check of the lease and its write, as caused by "
-                      "garbage collection. None: no pauses."),
-    DLAB_END,
-};
-
-const dlab_field dlab_lease_lock_metric_fields[] = {
-    DLAB_FIELD(
-        dlab_lease_lock_metrics, overruns, DLAB_MEASURED_SHARE,
-        .doc = "Fraction of writes that were sent after the lease had ended. A lease does not end because "
-               "its store is down, but it does when the store comes back and has forgotten it."),
-    DLAB_FIELD(dlab_lease_lock_metrics, overrun_risk, DLAB_MEASURED_SHARE,
-               .doc = "Probability that a pause outlasts the rest of the lease, averaged over all writes. It "
-                      "measures overruns too rare to count."),
-    DLAB_FIELD(dlab_lease_lock_metrics, overlaps, DLAB_COUNTED,
-               .doc = "Number of times a client got the lock while another believed it still held it."),
-    DLAB_FIELD(dlab_lease_lock_metrics, overlap, .unit = "s", .max = INFINITY,
-               .doc = "Time during which two or more clients believed they held the lock."),
-    DLAB_FIELD(dlab_lease_lock_metrics, corrupted, DLAB_MEASURED_SHARE,
-               .doc = "Fraction of accepted writes that replaced a value their client had not read."),
-    DLAB_FIELD(dlab_lease_lock_metrics, rejected, DLAB_MEASURED_SHARE,
-               .doc = "Fraction of writes that the resource rejected because of an old token."),
-    DLAB_FIELD(dlab_lease_lock_metrics, given_up, DLAB_MEASURED_SHARE,
-               .doc = "Fraction of holds that ended without a write because the client noticed that its "
-                      "lease was over."),
-    DLAB_FIELD(dlab_lease_lock_metrics, holds, DLAB_COUNTED, .doc = "Number of times a client got the lock."),
-    DLAB_FIELD(dlab_lease_lock_metrics, throughput, DLAB_MEASURED_RATE, .doc = "Accepted writes per second."),
-    DLAB_FIELD(dlab_lease_lock_metrics, wait, .unit = "s", .display = "ms", .max = INFINITY,
-               .doc = "Time from wanting the lock to getting it."),
-    DLAB_FIELD(dlab_lease_lock_metrics, messages, DLAB_COUNTED, .doc = "Messages sent, including lost ones."),
-    DLAB_END,
-};
 
 enum { EVENT_PAUSE = DLAB_EVENT_MODEL, EVENT_WAKE };
 

@@ -62,7 +62,7 @@ static void acceptor_take_accept(const log_step_context *t, const dlab_message *
     }
     if (index > t->log->applied) { /* otherwise this entry is already chosen */
         paxos_entry *e = log_at(t, index);
-        memcpy(e, paxos_index(m) ody, sizeof *e);
+        memcpy(e, m->body, sizeof *e);
         dlab_persist(t->out, (size_t)((unsigned char *)e - (unsigned char *)t->log), sizeof *e, false, 0);
     }
     acceptor_answer(t, DLAB_PAXOS_LOG_ACCEPTED, index);
@@ -73,7 +73,7 @@ static void take_snapshot(const log_step_context *t, const dlab_message *m)
 {
     if (paxos_index(m) <= t->log->applied) return;
     t->log->applied = paxos_index(m);
-    memcpy(t->machine, paxos_index(m) ody, t->c->machine_bytes);
+    memcpy(t->machine, m->body, t->c->machine_bytes);
     dlab_persist(t->out, 0, t->c->ring_offset, false, 0);
 }
 

@@ -80,7 +80,7 @@ static inline uint64_t paxos_written(uint64_t value) { return value & UINT32_MAX
 #define DLAB_PAXOS_REQUESTS(X)                                                      \
     X(DLAB_PAXOS_PROPOSE, "to propose", NULL, "value")                              \
     DLAB_CLIENT_REQUESTS(X, DLAB_PAXOS_ASK)                                         \
-    #define DLAB_PAXOS_APPLIES(X) X(DLAB_PAXOS_CHOSEN, "chosen", "ballot", "value") \
+#define DLAB_PAXOS_APPLIES(X) X(DLAB_PAXOS_CHOSEN, "chosen", "ballot", "value") \
         X(DLAB_PAXOS_APPLIED, "applies", "index")
 #define DLAB_PAXOS_NOTES(X)                               \
     X(DLAB_PAXOS_NOTE_BALLOT, "starts", "ballot")         \

@@ -102,7 +102,7 @@ static void proposer_take_message(const step_context *t, paxos_proposer *s, cons
         proposer_take_promise(t, s, bit, 0, 0);
     } else if (m->kind == DLAB_PAXOS_REPORT) {
         uint32_t voted;
-        memcpy(&voted, paxos_value(m) ody, sizeof voted);
+        memcpy(&voted, m->body, sizeof voted);
         proposer_take_promise(t, s, bit, voted, paxos_value(m));
     } else if (m->kind == DLAB_PAXOS_ACCEPTED) {
         proposer_take_accepted(t, s, bit);

@@ -286,7 +286,7 @@ static void take_next(const register_context *t, uint32_t key, const dlab_messag
 /* Another proposer has started a ballot on this register. */
 static void hear_rival(const register_context *t, const dlab_message *m)
 {
-    const register_body *said = paxos_promised(m) ody;
+    const register_body *said = m->body;
     if (paxos_ballot(m) > ballots(t)[1]) ballots(t)[1] = paxos_ballot(m);
     for (uint32_t i = 0; i < t->c->clients.clients; i++) {
         const attempt *s = attempt_of(t, i);
@@ -305,7 +305,7 @@ static void register_take_message(const register_context *t, const dlab_message 
         hear_rival(t, m);
         return;
     }
-    const register_body *said = paxos_promised(m) ody;
+    const register_body *said = m->body;
     const uint32_t client = said->client;
     const attempt *s = attempt_of(t, client);
     if (t->c->p.one_round_trip) take_next(t, said->key, m);

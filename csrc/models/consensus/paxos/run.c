@@ -1,23 +1,6 @@
 /* See run.h. */
 #include "models/consensus/paxos/run.h"
 
-#include <distlab/vocabulary.h>
-
-const dlab_field dlab_paxos_metric_fields[] = {
-    DLAB_FIELD(
-        dlab_paxos_metrics, rounds, .max = INFINITY, .may_be_nan = true,
-        .doc =
-            "single: number of ballots that were started, by anybody, up to the first one that succeeded."),
-    DLAB_FIELD(dlab_paxos_metrics, livelock, DLAB_MEASURED_SHARE,
-               .doc = "single: fraction of runs in which no value was chosen within duration."),
-    DLAB_FIELD(dlab_paxos_metrics, ballots, DLAB_COUNTED, .doc = "Number of ballots within duration."),
-    DLAB_FIELD(dlab_paxos_metrics, leaders, DLAB_COUNTED,
-               .doc = "multi: number of times that a proposer became the leader."),
-    DLAB_FIELD(dlab_paxos_metrics, holes, DLAB_COUNTED,
-               .doc = "multi: entries without a command with which new leaders filled holes in the log."),
-    DLAB_END,
-};
-
 static int64_t start_of(const dlab_paxos_driver *d, uint32_t node) { return dlab_ns(d->stagger * node); }
 
 int dlab_paxos_driver_begin(void *arg, dlab_world *w)

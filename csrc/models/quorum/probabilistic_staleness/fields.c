@@ -1,4 +1,4 @@
-/* What goes into a partial quorum, and what comes out. */
+/* The parameters, metrics and tables of partial quorums, and the delays fitted to production data. */
 #include <distlab/vocabulary.h>
 
 #include "models/quorum/probabilistic_staleness/probabilistic_staleness.h"
@@ -125,27 +125,27 @@ static const dlab_pool fit_pool = { &fit_rows, 1 };
 static const dlab_distribution ssd = FITTED(0), disk_write = FITTED(1), yammer_write = FITTED(2),
                                yammer = FITTED(3);
 
-dlab_probabilistic_staleness_ways
-dlab_probabilistic_staleness_ways_of(const dlab_probabilistic_staleness_params *p, const dlab_pool *pool)
+dlab_probabilistic_staleness_trips
+dlab_probabilistic_staleness_trips_of(const dlab_probabilistic_staleness_params *p, const dlab_pool *pool)
 {
-    const dlab_probabilistic_staleness_way fast = { &ssd, &ssd, 0 };
+    const dlab_probabilistic_staleness_trip fast = { &ssd, &ssd, 0 };
     switch (p->latencies) {
     case DLAB_PROBABILISTIC_STALENESS_SSD:
-        return (dlab_probabilistic_staleness_ways){ fast, fast, &fit_pool };
+        return (dlab_probabilistic_staleness_trips){ fast, fast, &fit_pool };
     case DLAB_PROBABILISTIC_STALENESS_DISK:
-        return (dlab_probabilistic_staleness_ways){ { &disk_write, &ssd, 0 }, fast, &fit_pool };
+        return (dlab_probabilistic_staleness_trips){ { &disk_write, &ssd, 0 }, fast, &fit_pool };
     case DLAB_PROBABILISTIC_STALENESS_YAMMER:
-        return (dlab_probabilistic_staleness_ways){ { &yammer_write, &yammer, 0 },
-                                                    { &yammer, &yammer, 0 },
-                                                    &fit_pool };
+        return (dlab_probabilistic_staleness_trips){ { &yammer_write, &yammer, 0 },
+                                                     { &yammer, &yammer, 0 },
+                                                     &fit_pool };
     default: break;
     }
-    dlab_probabilistic_staleness_ways ways = { { &p->write_delay, &p->ack_delay, 0 },
-                                               { &p->read_delay, &p->response_delay, 0 },
-                                               pool };
+    dlab_probabilistic_staleness_trips trips = { { &p->write_delay, &p->ack_delay, 0 },
+                                                 { &p->read_delay, &p->response_delay, 0 },
+                                                 pool };
     if (p->write_round_trip.kind >= 0)
-        ways.write = (dlab_probabilistic_staleness_way){ &p->write_round_trip, NULL, p->outbound_share };
+        trips.write = (dlab_probabilistic_staleness_trip){ &p->write_round_trip, NULL, p->outbound_share };
     if (p->read_round_trip.kind >= 0)
-        ways.read = (dlab_probabilistic_staleness_way){ &p->read_round_trip, NULL, p->outbound_share };
-    return ways;
+        trips.read = (dlab_probabilistic_staleness_trip){ &p->read_round_trip, NULL, p->outbound_share };
+    return trips;
 }

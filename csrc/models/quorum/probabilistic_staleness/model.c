@@ -5,7 +5,8 @@
  *
  * Assumptions: the delays of all messages are independent, and all replicas are alike (apart from
  * regions). No message is lost, no replica is down, and a single write is looked at: a read that finds a
- * newer one is fresh as well, so more writes only help. The algorithms are in partial/. */
+ * newer one is fresh as well, so more writes only help. The method is described in
+ * probabilistic_staleness.h. */
 #include <string.h>
 
 #include <distlab/vocabulary.h>

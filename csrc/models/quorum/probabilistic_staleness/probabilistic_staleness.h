@@ -56,19 +56,19 @@ typedef struct dlab_probabilistic_staleness_setting {
 enum { DLAB_PROBABILISTIC_STALENESS_SETTINGS };
 extern const dlab_table dlab_probabilistic_staleness_outputs[];
 
-/* The way to a replica and back: two delays, or a round trip of which `share` is the way there. */
-typedef struct dlab_probabilistic_staleness_way {
+/* The delays to a replica and back: two distributions, or one round trip of which `share` is outbound. */
+typedef struct dlab_probabilistic_staleness_trip {
     const dlab_distribution *there, *back; /* back NULL: `there` is the round trip */
     double share;
-} dlab_probabilistic_staleness_way;
+} dlab_probabilistic_staleness_trip;
 
-/* The ways of writes and reads, and the pool that their distributions refer to. */
-typedef struct dlab_probabilistic_staleness_ways {
-    dlab_probabilistic_staleness_way write, read;
+/* The round trips of writes and reads, and the pool that their distributions refer to. */
+typedef struct dlab_probabilistic_staleness_trips {
+    dlab_probabilistic_staleness_trip write, read;
     const dlab_pool *pool;
-} dlab_probabilistic_staleness_ways;
-dlab_probabilistic_staleness_ways
-dlab_probabilistic_staleness_ways_of(const dlab_probabilistic_staleness_params *p, const dlab_pool *pool);
+} dlab_probabilistic_staleness_trips;
+dlab_probabilistic_staleness_trips
+dlab_probabilistic_staleness_trips_of(const dlab_probabilistic_staleness_params *p, const dlab_pool *pool);
 
 /* Simulate `trials` writes, each followed by a read. with_replacement is a planted bug: the replicas of a
  * quorum are drawn one by one, and one can be drawn twice. */
@@ -76,7 +76,7 @@ int dlab_probabilistic_staleness_run(const dlab_probabilistic_staleness_params *
                                      dlab_probabilistic_staleness_metrics *m, bool with_replacement,
                                      dlab_ctx *ctx);
 
-/* About how many steps that takes. */
+/* An estimate of the steps that the simulation takes. */
 double dlab_probabilistic_staleness_steps(const dlab_probabilistic_staleness_params *p);
 
 /* Closed forms, NaN where none holds (theory.c). */

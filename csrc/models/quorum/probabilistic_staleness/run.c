@@ -10,15 +10,15 @@ static const int64_t longest = DLAB_TIME_MAX / 8; /* sums of some delays stay be
 
 typedef int64_t block[BLOCK];
 
-/* Draws of one way to each replica and back. */
-typedef struct way {
+/* The samplers of the delays to each replica and back. */
+typedef struct trip_sampler {
     dlab_sampler there, back;
     dlab_rng *there_rng, *back_rng; /* of each replica */
     bool whole;                     /* `there` draws the round trip */
     double share;
-} way;
+} trip_sampler;
 
-/* What is counted of one pair of r and w. */
+/* The measurements for one pair of r and w. */
 typedef struct tally {
     size_t r, w; /* from 0 */
     dlab_histogram *visible_after;
@@ -30,12 +30,13 @@ typedef struct simulation {
     dlab_ctx *ctx;
     size_t n;
     int64_t t, region_delay;
-    way write, read;
+    trip_sampler write, read;
     block *stored, *seen, *latest; /* W + A; R + S; W - R: each by replica */
     block scratch, home;
-    dlab_histogram **write_latency, **read_latency; /* by w and by r; NULL: nobody asks */
+    dlab_histogram **write_latency, **read_latency; /* by w and by r; NULL: not requested */
     tally *tallies;
-    size_t tally_count, asked, listed; /* asked: the one of the metrics; listed: r and w of the table */
+    /* Asked: index of the metrics' tally; listed: largest r and w in the table. */
+    size_t tally_count, asked, listed;
     dlab_rng homes, picks;
     bool with_replacement;
 } simulation;
@@ -46,8 +47,8 @@ static int64_t limited(int64_t delay) { return least(most(delay, 0), longest); }
 
 /* --- Delays ------------------------------------------------------------------------------------ */
 
-/* The delay to replica i, and that of the whole way, of `count` trials. */
-static void draw(way *v, size_t i, int64_t *restrict there, int64_t *restrict whole, size_t count)
+/* Draw the outbound delay to replica i and the whole round trip, for `count` trials. */
+static void draw(trip_sampler *v, size_t i, int64_t *restrict there, int64_t *restrict whole, size_t count)
 {
     dlab_sample_fill_ns(&v->there, &v->there_rng[i], there, count);
     if (v->whole) {
@@ -73,7 +74,9 @@ static void cross_regions(const simulation *s, size_t i, int64_t *written, int64
         const int64_t far = s->home[b] == (int64_t)i ? 0 : delay;
         written[b] += far;
         s->stored[i][b] += 2 * far;
-        if (i > 0) read[b] += delay, s->seen[i][b] += 2 * delay;
+        if (i == 0) continue;
+        read[b] += delay;
+        s->seen[i][b] += 2 * delay;
     }
 }
 
@@ -101,20 +104,25 @@ static void draw_again(simulation *s, size_t count)
             seen[i] = s->seen[any][b];
             latest[i] = s->latest[any][b];
         }
-        for (size_t i = 0; i < s->n; i++) s->seen[i][b] = seen[i], s->latest[i][b] = latest[i];
+        for (size_t i = 0; i < s->n; i++) {
+            s->seen[i][b] = seen[i];
+            s->latest[i][b] = latest[i];
+        }
     }
 }
 
 /* --- Order ------------------------------------------------------------------------------------- */
 
-/* Put the smaller key of each trial into a, and what goes with it into x. */
+/* In each trial, put the smaller key into a and the larger into b. The values in x and y move with them. */
 static void exchange(int64_t *restrict a, int64_t *restrict b, int64_t *restrict x, int64_t *restrict y)
 {
     for (size_t i = 0; i < BLOCK; i++) {
         const int64_t swap = -(int64_t)(b[i] < a[i]); /* all bits, or none */
         const int64_t keys = (a[i] ^ b[i]) & swap, values = (x[i] ^ y[i]) & swap;
-        a[i] ^= keys, b[i] ^= keys;
-        x[i] ^= values, y[i] ^= values;
+        a[i] ^= keys;
+        b[i] ^= keys;
+        x[i] ^= values;
+        y[i] ^= values;
     }
 }
 
@@ -127,8 +135,9 @@ static void exchange_keys(int64_t *restrict a, int64_t *restrict b)
     }
 }
 
-/* Batcher's merge exchange (Knuth, The Art of Computer Programming 3, section 5.2.2, algorithm M): sort the
- * replicas of each trial by key; values, if any, move with their keys. */
+/* Sort the replicas of each trial by key; values, if any, move with their keys. This is a sorting network
+ * instead of containers/sort.h, so that it sorts a whole block of trials with vector instructions: Batcher's
+ * merge exchange (Knuth, The Art of Computer Programming 3, section 5.2.2, algorithm M). */
 static void sort(block *keys, block *values, size_t n)
 {
     size_t top = 1;
@@ -149,8 +158,8 @@ static void sort(block *keys, block *values, size_t n)
     }
 }
 
-/* From replies one by one to those of a read that uses the first i + 1: the slowest, and the latest write
- * that all of them would miss. */
+/* Turn the values of single replies into those of a read that uses the first i + 1: the largest reply time
+ * and the smallest W - R. */
 static void accumulate(simulation *s, size_t count)
 {
     for (size_t i = 1; i < s->n; i++) {
@@ -182,8 +191,7 @@ static void count_block(simulation *s, size_t count)
     }
 }
 
-/* Does a read miss a version that w random replicas have? They are drawn one by one from those that are left,
- * among which are all r that are read. */
+/* Draw w replicas without replacement for a write. Does it miss all r replicas that are read? */
 static bool misses(simulation *s)
 {
     for (int64_t drawn = 0; drawn < s->p->w; drawn++) {
@@ -205,11 +213,11 @@ static void count_versions(simulation *s, size_t count, dlab_ratio *within_k)
 
 /* --- A run ------------------------------------------------------------------------------------- */
 
-static int open_way(simulation *s, way *v, const dlab_probabilistic_staleness_way *is, const dlab_pool *pool,
-                    dlab_purpose there, dlab_purpose back)
+static int open_trip(simulation *s, trip_sampler *v, const dlab_probabilistic_staleness_trip *is,
+                     const dlab_pool *pool, dlab_purpose there, dlab_purpose back)
 {
     dlab_ctx *const ctx = s->ctx;
-    *v = (way){ .whole = is->back == NULL, .share = is->share };
+    *v = (trip_sampler){ .whole = is->back == NULL, .share = is->share };
     v->there_rng = dlab_alloc(ctx, s->n, sizeof *v->there_rng);
     v->back_rng = dlab_alloc(ctx, s->n, sizeof *v->back_rng);
     if (ctx->err.code) return ctx->err.code;
@@ -227,8 +235,8 @@ static dlab_histogram *new_histogram(dlab_ctx *ctx)
     return h != NULL && dlab_histogram_open(h, &ctx->arena, &ctx->err) == DLAB_OK ? h : NULL;
 }
 
-/* All pairs if somebody wants their table, in any case the one that was asked for, which the metrics
- * count. */
+/* Open a tally for the pair of r and w that the metrics report, and for all pairs if their table is
+ * requested. */
 static int open_tallies(simulation *s, dlab_probabilistic_staleness_metrics *m)
 {
     dlab_ctx *const ctx = s->ctx;
@@ -257,7 +265,8 @@ static int open_tallies(simulation *s, dlab_probabilistic_staleness_metrics *m)
     return ctx->err.code;
 }
 
-/* A quantile, in seconds, of a histogram that is still recording: it reads as a packed one with all cells. */
+/* A quantile, in seconds, of a histogram that is still recording. It is read as a packed histogram that has
+ * all cells. */
 static double quantile(const dlab_histogram *h, double q)
 {
     dlab_histogram all = *h;
@@ -267,7 +276,7 @@ static double quantile(const dlab_histogram *h, double q)
     return 1e-9 * dlab_histogram_quantile(&all, h->cells.counts, q);
 }
 
-static int tell_settings(const simulation *s)
+static int emit_settings(const simulation *s)
 {
     for (size_t k = 0; k < s->listed * s->listed; k++) {
         const tally *const y = &s->tallies[k];
@@ -290,7 +299,7 @@ static int tell_settings(const simulation *s)
     return DLAB_OK;
 }
 
-/* A block of trials, in microseconds. */
+/* The estimated time of a block of trials, in microseconds. */
 static double cost(const dlab_probabilistic_staleness_params *p, size_t tallies)
 {
     const double n = (double)p->n, doublings = log2(n) + 1;
@@ -307,7 +316,7 @@ int dlab_probabilistic_staleness_run(const dlab_probabilistic_staleness_params *
                                      dlab_probabilistic_staleness_metrics *m, bool with_replacement,
                                      dlab_ctx *ctx)
 {
-    const dlab_probabilistic_staleness_ways ways = dlab_probabilistic_staleness_ways_of(p, ctx->pool);
+    const dlab_probabilistic_staleness_trips trips = dlab_probabilistic_staleness_trips_of(p, ctx->pool);
     simulation *const s = dlab_alloc(ctx, 1, sizeof *s);
     if (s == NULL) return ctx->err.code;
     *s = (simulation){ .p = p,
@@ -322,10 +331,10 @@ int dlab_probabilistic_staleness_run(const dlab_probabilistic_staleness_params *
     dlab_stream(ctx, &s->homes, dlab_purpose_of("quorum.partial.homes"), 0);
     dlab_stream(ctx, &s->picks, dlab_purpose_of("quorum.partial.picks"), 0);
     if (ctx->err.code || open_tallies(s, m) ||
-        open_way(s, &s->write, &ways.write, ways.pool, dlab_purpose_of("quorum.partial.write"),
-                 dlab_purpose_of("quorum.partial.ack")) ||
-        open_way(s, &s->read, &ways.read, ways.pool, dlab_purpose_of("quorum.partial.read"),
-                 dlab_purpose_of("quorum.partial.response")))
+        open_trip(s, &s->write, &trips.write, trips.pool, dlab_purpose_of("quorum.partial.write"),
+                  dlab_purpose_of("quorum.partial.ack")) ||
+        open_trip(s, &s->read, &trips.read, trips.pool, dlab_purpose_of("quorum.partial.read"),
+                  dlab_purpose_of("quorum.partial.response")))
         return ctx->err.code;
     const uint64_t units = (uint64_t)cost(p, s->tally_count);
     for (int64_t done = 0; done < p->trials; done += BLOCK) {
@@ -342,5 +351,5 @@ int dlab_probabilistic_staleness_run(const dlab_probabilistic_staleness_params *
     const double all = (double)p->trials, consistent = (double)s->tallies[s->asked].consistent;
     m->consistent = (dlab_ratio){ consistent, all };
     m->stale_fraction = (dlab_ratio){ all - consistent, all };
-    return tell_settings(s);
+    return emit_settings(s);
 }

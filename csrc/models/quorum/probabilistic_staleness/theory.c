@@ -1,12 +1,12 @@
-/* Closed forms for partial quorums, the second witness of run.c.
+/* Closed forms for partial quorums, an independent check of run.c.
  *
  * Latencies are order statistics (David and Nagaraja, Order Statistics, section 2.1).
  *
- * Staleness, if the way of a write to a replica takes an exponential time of rate a. A read misses the
+ * Staleness, if the delay of a write to a replica is exponential with rate a. A read misses the
  * write if none of its r replicas has it when the read comes. Then none of them is among the w that
  * confirmed the write, which was therefore acknowledged at C, the w-th smallest of the n - r other
- * confirmations. The exponential law forgets how long it has been waiting, so each of the r replicas is
- * still without the write with probability exp(-a (C + t + R)), where R is the way of the read to it:
+ * confirmations. The exponential distribution is memoryless, so each of the r replicas is
+ * still without the write with probability exp(-a (C + t + R)), where R is the delay of the read to it:
  *
  *     P(stale) = exp(-r a t) E[exp(-r a C)] E[exp(-a (R_1 + .. + R_r))].
  *
@@ -22,8 +22,8 @@
 
 static const double tolerance = 1e-11;
 
-/* A way to a replica and back, in the time unit `scale`: two exponential delays with these rates; or a round
- * trip with any law, whose rate is known if it is exponential. */
+/* A round trip in the time unit `scale`: either two exponential delays with these rates, or one distribution
+ * for the whole trip, whose rate is known if it is exponential. */
 typedef struct path {
     double there, back; /* rates; NAN: not exponential */
     const dlab_distribution *whole;
@@ -36,7 +36,7 @@ static double rate_of(const dlab_distribution *d, double scale)
     return d->kind == DLAB_DIST_EXPONENTIAL && d->shift == 0 ? scale / d->p[0] : NAN;
 }
 
-static path path_of(const dlab_probabilistic_staleness_way *v, const dlab_pool *pool)
+static path path_of(const dlab_probabilistic_staleness_trip *v, const dlab_pool *pool)
 {
     path out = { NAN, NAN, v->back == NULL ? v->there : NULL, pool, v->share, 1 };
     out.scale = dlab_distribution_mean(v->there, pool) +
@@ -56,7 +56,7 @@ static double sum_tail(double a, double b, double x)
     return exp(-slow * x) * (1 + slow * x * dlab_distribution_decay((fast - slow) * x));
 }
 
-/* P(the whole way takes longer than x). */
+/* P(the round trip takes longer than x). */
 static double tail(const path *v, double x)
 {
     if (v->whole != NULL) return dlab_distribution_tail(v->whole, v->pool, x * v->scale);
@@ -76,7 +76,7 @@ static double above_target(double x, void *data)
     return tail(y->v, x) - y->left;
 }
 
-/* The q-quantile, in seconds, of the k-th fastest of n ways. */
+/* The q-quantile, in seconds, of the k-th fastest of n round trips. */
 static double latency_quantile(const path *v, int64_t k, int64_t n, double q)
 {
     if (!is_known(v)) return NAN;
@@ -90,7 +90,7 @@ static double latency_quantile(const path *v, int64_t k, int64_t n, double q)
 
 /* --- Staleness --------------------------------------------------------------------------------- */
 
-/* E[exp(-rate C)], C the k-th fastest of n ways: the integral of P(C < x) over y = exp(-rate x). */
+/* E[exp(-rate C)], C the k-th fastest of n round trips: the integral of P(C < x) over y = exp(-rate x). */
 typedef struct confirmed {
     const path *v;
     int64_t k, n;
@@ -104,7 +104,8 @@ static double is_confirmed(double y, void *data)
     return dlab_binomial_tail(c->k - 1, c->n, 1 - tail(c->v, -log(y) / c->rate));
 }
 
-/* The fastest r of n replies: the density at x of a reply that takes x, times exp(-a R), and its integral. */
+/* The integrand of E[exp(-a (R_1 + .. + R_r))] for the fastest r of n replies, where the r-th reply takes
+ * x. */
 typedef struct replies {
     const path *v;
     int64_t r, n;
@@ -142,8 +143,7 @@ static double read_factor(const dlab_probabilistic_staleness_params *p, const pa
 static double stale_at_once(const dlab_probabilistic_staleness_params *p, const path *write, const path *read,
                             double *fall)
 {
-    /* A round trip contains the way there: a write takes longer than x to a replica if the trip takes longer
-     * than x / share. */
+    /* The outbound delay is a fixed share of a round trip: it exceeds x if the trip exceeds x / share. */
     const double a = write->whole != NULL ? write->there / write->share : write->there;
     const bool exponential = a < INFINITY && read->there > 0 && (read->whole != NULL || read->back > 0);
     if (p->r + p->w > p->n) return 0;
@@ -171,8 +171,8 @@ static double miss(const dlab_probabilistic_staleness_params *p)
 void dlab_probabilistic_staleness_expect(const dlab_probabilistic_staleness_params *p, const dlab_pool *pool,
                                          dlab_probabilistic_staleness_theory *theory)
 {
-    const dlab_probabilistic_staleness_ways ways = dlab_probabilistic_staleness_ways_of(p, pool);
-    const path write = path_of(&ways.write, ways.pool), read = path_of(&ways.read, ways.pool);
+    const dlab_probabilistic_staleness_trips trips = dlab_probabilistic_staleness_trips_of(p, pool);
+    const path write = path_of(&trips.write, trips.pool), read = path_of(&trips.read, trips.pool);
     const int64_t asked = p->read_from_all ? p->n : p->r;
     const bool alike = p->region_delay == 0;
     double fall = 1;

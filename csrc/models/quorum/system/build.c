@@ -36,7 +36,7 @@ int64_t dlab_quorum_needs(const dlab_quorum *q, int operation)
     return given > 0 ? given : dlab_quorum_votes(q) / 2 + 1;
 }
 
-/* Sort the nodes by zone, and note how likely each place is up. */
+/* Sort the nodes by zone, and record the probability that each is up. */
 static void place_nodes(dlab_quorum *q)
 {
     int32_t place = 0;
@@ -68,9 +68,9 @@ static int form_votes(const dlab_quorum *q, dlab_formula *f, int operation, dlab
     return dlab_formula_gate(f, 0, needs, err);
 }
 
-/* As square as possible: of the two divisors of n nearest to its root, the larger one, which gives the lower
- * load. A prime number of nodes is arranged like one more, so that the last column is short, but never a
- * single node, which every read would need. */
+/* By default the grid is as square as possible. Of the two divisors of n nearest to its square root, the
+ * larger gives the lower load. A prime n is arranged like n + 1, with a short last column. That column is
+ * never a single node, which every read would need. */
 int32_t dlab_quorum_rows(const dlab_quorum_params *p)
 {
     const int32_t nodes = (int32_t)p->nodes;
@@ -120,7 +120,8 @@ static int form_zones(const dlab_quorum *q, dlab_formula *f, dlab_error *err)
     return dlab_formula_gate(f, 0, 0, err);
 }
 
-static void add_own(dlab_quorum *q, const dlab_quorum_row *rows, size_t count, int operation, dlab_sets *out)
+static void add_custom_quorums(dlab_quorum *q, const dlab_quorum_row *rows, size_t count, int operation,
+                               dlab_sets *out)
 {
     for (size_t k = 0; k < count; k++) {
         uint32_t set = 0;
@@ -141,7 +142,7 @@ static int form(dlab_quorum *q, dlab_formula *f, int operation, dlab_sets *out, 
     if (err->code || dlab_sets_open(out, q->nodes, &ctx->arena, err)) return err->code;
     q->used = own == NULL ? (UINT32_C(1) << q->nodes) - 1 : q->used;
     if (own != NULL) {
-        add_own(q, own, count, operation, out);
+        add_custom_quorums(q, own, count, operation, out);
         return DLAB_OK;
     }
     switch (q->p->system) {
@@ -242,14 +243,18 @@ double dlab_quorum_latency(const dlab_quorum *q, const dlab_sets *sets, double q
     const double never = dlab_sets_missing(sets, &q->odds, q->scratch);
     const double left = never + (1 - quantile) * (1 - never);
     double low = 0, high = 1e-9;
-    if (!(never < 1 - 1e-10)) return NAN; /* rounding would be all that is left of the quorums that reply */
+    if (!(never < 1 - 1e-10)) return NAN; /* the probability of a quorum is below the rounding error */
     if (waiting(q, sets, 0, ctx) <= left) return 0;
     while (high < 1e300 && waiting(q, sets, high, ctx) > left) {
         low = high;
         high *= 4;
         if (dlab_step(ctx, 1 + q->both.words / 64)) return NAN;
     }
-    for (double middle; middle = low + (high - low) / 2, middle > low && middle < high;) {
+    /* Not DLAB_BISECT: this runs until the bounds are adjacent numbers, and can be cancelled in each
+     * round. */
+    for (;;) {
+        const double middle = low + (high - low) / 2;
+        if (!(middle > low && middle < high)) break;
         if (waiting(q, sets, middle, ctx) > left) low = middle;
         else high = middle;
         if (dlab_step(ctx, 1 + q->both.words / 64)) return NAN;

@@ -115,7 +115,7 @@ static const dlab_field quorums_columns[] = {
 static const dlab_table output_tables[] = { DLAB_ROWS(quorums, "Minimal quorums, and how often to use each."),
                                             { .name = NULL } };
 
-/* The share of each quorum, and its nodes by number instead of place. */
+/* Emit each minimal quorum with its share of the operations. Its members are given by node, not by place. */
 static int list_quorums(const dlab_quorum *q, const dlab_capacity *c, bool reads, dlab_ctx *ctx)
 {
     const uint32_t *sets = reads ? c->reads : c->writes;
@@ -137,7 +137,8 @@ static int solve(dlab_capacity *c, dlab_ctx *ctx)
     return dlab_step(ctx, 1 + c->looked_at / 500);
 }
 
-/* The load counts operations; the capacity counts the time that they take. */
+/* Solve two linear programs: for the load, in which every operation costs the same, and for the capacity,
+ * which uses each node's service times. */
 static int share_load(const dlab_quorum *q, metrics *m, dlab_ctx *ctx)
 {
     dlab_capacity c = { .places = q->nodes, .read_fraction = q->p->read_fraction };
@@ -206,7 +207,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     return true;
 }
 
-/* About a microsecond each: four latencies take some 300 passes over all sets. */
+/* A step is about a microsecond. The four latencies take some 300 passes over all sets. */
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const int64_t nodes = ((const params *)params_)->quorum.nodes;

@@ -37,7 +37,7 @@ typedef struct dlab_member_row {
     dlab_distribution reply_time;
 } dlab_member_row;
 
-/* One quorum of a system of the caller's own. */
+/* One row of the table `quorums`, which defines a custom system. */
 typedef struct dlab_quorum_row {
     uint32_t members;
     int32_t operation;
@@ -58,13 +58,13 @@ extern const dlab_field dlab_quorum_fields[];
 
 int dlab_quorum_check(const dlab_quorum_params *p, const dlab_pool *pool, dlab_error *err);
 
-/* The system, ready for questions. Nodes are sorted by zone: node i has the place place[i] in the sets. */
+/* A quorum system with its families of sets. Nodes are sorted by zone: node i is bit place[i] of a set. */
 typedef struct dlab_quorum {
     const dlab_quorum_params *p;
     bool half_is_enough, one_vote_each; /* planted bugs */
     int32_t nodes, place[DLAB_QUORUM_NODES_MAX];
-    uint32_t used; /* bit i: node i is in the system; of the caller's own quorums, it is in at least one */
-    dlab_member_row member[DLAB_QUORUM_NODES_MAX]; /* by node, nothing is blank */
+    uint32_t used; /* bit i: node i is part of the system; with custom quorums, of at least one */
+    dlab_member_row member[DLAB_QUORUM_NODES_MAX]; /* by node, with all defaults filled in */
     dlab_odds odds;
     dlab_sets reads, writes, both;
     double *scratch;
@@ -81,14 +81,16 @@ int dlab_quorum_current(const dlab_quorum *q, dlab_sets *out, dlab_ctx *ctx);
 /* Keep only sets that are enough without the nodes that are known to be down. */
 void dlab_quorum_leave_out_down(dlab_quorum *q);
 
-/* Votes of all nodes, and those that a read or write needs, by the rules and not by the bugs. */
+/* The total number of votes. */
 int64_t dlab_quorum_votes(const dlab_quorum *q);
+/* The votes that a read or a write needs, without any planted bug. */
 int64_t dlab_quorum_needs(const dlab_quorum *q, int operation);
 
-/* Time until the nodes that have replied contain a quorum, if one exists; NaN if there never is one. */
+/* A quantile of the time until the replies contain a quorum, given that they ever do; NaN if they never
+ * do. */
 double dlab_quorum_latency(const dlab_quorum *q, const dlab_sets *sets, double quantile, dlab_ctx *ctx);
 
-/* Number of zones that can fail, whichever they are, so that reads and writes go on. */
+/* The largest z such that reads and writes are possible after any z zones fail. */
 int32_t dlab_quorum_zone_resilience(const dlab_quorum *q);
 
 #define DLAB_YEAR (365 * 86400.0) /* seconds */

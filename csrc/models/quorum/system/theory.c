@@ -1,12 +1,12 @@
-/* Closed forms: votes are counted instead of sets, and symmetric systems share their load evenly. They know
- * nothing of the families of sets. See system.h. */
+/* Closed forms, computed without the families of sets: they count votes, and use the even load of symmetric
+ * systems. See system.h. */
 #include <math.h>
 
 #include <distlab/numerics.h>
 
 #include "models/quorum/system/internal.h"
 
-/* Probability that at least so many of n independent things are up. */
+/* The probability that at least `needs` of n independent parts are up. */
 static double at_least(const double *up, int32_t n, int32_t needs)
 {
     double chance[DLAB_QUORUM_NODES_MAX + 1] = { 1 }, sum = 0;
@@ -17,7 +17,7 @@ static double at_least(const double *up, int32_t n, int32_t needs)
     return sum;
 }
 
-/* Probability of each number of votes, zone by zone; then of enough votes for reads and writes. */
+/* Availability from the distribution of the number of votes that are up, which is built zone by zone. */
 static void count_votes(const dlab_quorum *q, dlab_quorum_theory *theory, dlab_ctx *ctx)
 {
     const int64_t total = dlab_quorum_votes(q), read = dlab_quorum_needs(q, DLAB_QUORUM_READ),
@@ -90,7 +90,7 @@ static void expect_zones(const dlab_quorum *q, dlab_quorum_theory *theory)
     theory->load = (double)(each / 2 + 1) * (zones / 2 + 1) / q->nodes;
 }
 
-/* The k-th fastest of n replies, if each node replies at all with probability `up`. */
+/* A quantile of the k-th fastest of n replies, where only the nodes that are up reply. */
 static double order_statistic(const dlab_quorum *q, double k, double quantile, dlab_ctx *ctx)
 {
     const double n = q->nodes, up = q->p->node_availability, some = dlab_beta_i(k, n - k + 1, up);

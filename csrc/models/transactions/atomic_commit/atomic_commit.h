@@ -10,13 +10,14 @@
  *     Bernstein, Hadzilacos and Goodman, 1987, chapter 7).
  *   Paxos Commit: a majority of the coordinators, which are its acceptors (Gray and Lamport, 2006).
  *
- * Node 0 is a coordinator, nodes 1 .. participants are the participants, and further coordinators stand
- * behind them. Every transaction involves all participants, and its work travels with the prepare message.
+ * Node 0 is a coordinator, nodes 1 .. participants are the participants, and further coordinators
+ * follow them. Every transaction involves all participants, and its work travels with the prepare message.
  * Participant 1 has a hot row, for which transactions wait in order of arrival; other rows never conflict.
  * A node waits for each forced write. Other records reach the disk with the next forced one. */
 #ifndef DISTLAB_TRANSACTIONS_ATOMIC_COMMIT_ATOMIC_COMMIT_H
 #define DISTLAB_TRANSACTIONS_ATOMIC_COMMIT_ATOMIC_COMMIT_H
 #include <distlab/core.h>
+#include <distlab/cluster.h>
 #include <distlab/vocabulary.h>
 
 #define COMMIT_PROTOCOLS(X)                      \
@@ -29,25 +30,26 @@
 #define COMMIT_TERMINATIONS(X) \
     X(ASKS_COORDINATOR, "coordinator") X(ASKS_EVERYBODY, "cooperative") X(ASKS_NOBODY, "none")
 
-#define COMMIT_MESSAGES(X)                               \
-    X(SAY_PREPARE, "prepare", "transaction")             \
-    X(SAY_YES, "yes", "transaction")                     \
-    X(SAY_NO, "no", "transaction")                       \
-    X(SAY_PRECOMMIT, "precommit", "transaction")         \
-    X(SAY_READY, "ready", "transaction")                 \
-    X(SAY_COMMIT, "commit", "transaction")               \
-    X(SAY_ABORT, "abort", "transaction")                 \
-    X(SAY_ACK, "ack", "transaction")                     \
-    X(SAY_INQUIRY, "inquiry", "transaction")             \
-    X(SAY_TAKEOVER, "takeover", "transaction")           \
-    X(SAY_STATE, "state", "transaction")                 \
-    X(SAY_BALLOT, "ballot", "transaction", "ballot")     \
-    X(SAY_PROMISE, "promise", "transaction", "ballot")   \
-    X(SAY_REFUSAL, "refusal", "transaction", "ballot")   \
-    X(SAY_PROPOSAL, "proposal", "transaction", "ballot") \
-    X(SAY_ACCEPTED, "accepted", "transaction", "ballot")
+#define COMMIT_MESSAGES(X)                                   \
+    X(MESSAGE_PREPARE, "prepare", "transaction")             \
+    X(MESSAGE_YES, "yes", "transaction")                     \
+    X(MESSAGE_NO, "no", "transaction")                       \
+    X(MESSAGE_PRECOMMIT, "precommit", "transaction")         \
+    X(MESSAGE_READY, "ready", "transaction")                 \
+    X(MESSAGE_COMMIT, "commit", "transaction")               \
+    X(MESSAGE_ABORT, "abort", "transaction")                 \
+    X(MESSAGE_ACK, "ack", "transaction")                     \
+    X(MESSAGE_INQUIRY, "inquiry", "transaction")             \
+    X(MESSAGE_TAKEOVER, "takeover", "transaction")           \
+    X(MESSAGE_STATE, "state", "transaction")                 \
+    X(MESSAGE_BALLOT, "ballot", "transaction", "ballot")     \
+    X(MESSAGE_PROMISE, "promise", "transaction", "ballot")   \
+    X(MESSAGE_REFUSAL, "refusal", "transaction", "ballot")   \
+    X(MESSAGE_PROPOSAL, "proposal", "transaction", "ballot") \
+    X(MESSAGE_ACCEPTED, "accepted", "transaction", "ballot")
 
-/* What the log of a node says of a transaction. These are also what is applied, and the lanes. */
+/* The state of a transaction in a node's log. The same codes label applied outputs and the lanes of a
+ * trace. */
 #define COMMIT_STATES(X)                                \
     X(IS_UNKNOWN, "idle")                               \
     X(IS_COLLECTING, "collecting votes", "transaction") \
@@ -63,7 +65,7 @@
     X(NOTE_LOST, "a lost message", "transaction", "to")  \
     X(NOTE_SPLIT, "a partition", "transaction", "members")
 
-#define COMMIT_TIMERS(X) X(TIMER_PATIENCE, "timeout") X(TIMER_RECOVERY, "recovery")
+#define COMMIT_TIMERS(X) X(TIMER_TIMEOUT, "timeout") X(TIMER_RECOVERY, "recovery")
 
 #define COMMIT_INVARIANTS(X) \
     X(BROKEN_AGREEMENT, "agreement") X(BROKEN_VOTES, "all_voted_yes") X(BROKEN_LOCK, "lock_kept")
@@ -71,18 +73,40 @@
 enum { COMMIT_PROTOCOLS(DLAB_CODE) };
 enum { COMMIT_TERMINATIONS(DLAB_CODE) };
 enum { COMMIT_MESSAGES(DLAB_CODE) };
-enum {
-    COMMIT_STATES(DLAB_CODE) LOG_PROMISE,
-    LOG_ACCEPTANCE
-}; /* the ticket of a forced write: what it logs */
+/* The ticket of a forced write says what it logs: a state, or a promise or an acceptance of Paxos. */
+enum { COMMIT_STATES(DLAB_CODE) LOG_PROMISE, LOG_ACCEPTANCE };
 enum { COMMIT_NOTES(DLAB_CODE) };
 enum { COMMIT_TIMERS(DLAB_CODE) };
 enum { COMMIT_INVARIANTS(DLAB_CODE) };
 
 enum { COMMIT_PARTICIPANTS_MAX = 32, COMMIT_COORDINATORS_MAX = 9, COMMIT_HOT_NODE = 1 };
 
-/* In a request: bit 0 says that the transaction needs the hot row, bit i that participant i votes no. */
+/* The flags of a request or prepare message. Bit 0: the transaction needs the hot row. Bit i: participant i
+ * votes no. */
 enum { COMMIT_HOT = 1 };
+
+/* Every message, request, applied state and note names a transaction. The second payload depends on the
+  * kind. */
+static inline uint32_t message_transaction(const dlab_message *m) { return m->a; }
+static inline uint64_t request_flags(const dlab_message *m) { return m->b; }
+static inline bool needs_hot_row(const dlab_message *m) { return (m->b & COMMIT_HOT) != 0; }
+static inline bool must_vote_no(const dlab_message *prepare, uint32_t node)
+{
+    return (prepare->b >> node & 1u) != 0;
+}
+static inline uint32_t vote_coordinator(const dlab_message *yes) { return (uint32_t)yes->b; }
+static inline uint64_t reported_state(const dlab_message *m) { return m->b; }
+static inline uint32_t message_ballot(const dlab_message *m) { return (uint32_t)m->b; }
+static inline uint64_t split_members(const dlab_message *note) { return note->b; }
+
+static inline dlab_request commit_request(uint64_t flags) { return (dlab_request){ .b = flags }; }
+
+/* The note of an injected fault: `nodes` is the receiver of a lost message, or one side of a partition. */
+static inline dlab_output fault_note(unsigned kind, uint32_t transaction, uint64_t nodes)
+{
+    return (dlab_output){ .kind = DLAB_NOTE,
+                          .message = { .kind = (uint16_t)kind, .a = transaction, .b = nodes } };
+}
 
 typedef struct dlab_atomic_commit_bugs {
     bool prepare_not_forced, aborts_after_yes, decision_not_logged;
@@ -94,7 +118,7 @@ typedef struct dlab_atomic_commit_rules {
     uint32_t participants, coordinators, transactions;
     int64_t timeout_ns;
     bool thrifty;
-    bool numbers_itself; /* for a search: the coordinator numbers the requests of its first life */
+    bool numbers_itself; /* for a search: the coordinator numbers requests, and ignores them after a crash */
     dlab_atomic_commit_bugs bugs;
 } dlab_atomic_commit_rules;
 
@@ -126,7 +150,7 @@ static inline bool dlab_atomic_commit_is_decided(unsigned state) { return state 
 
 extern const dlab_trace_schema dlab_atomic_commit_schema;
 
-/* The core for these rules, which must live as long. */
+/* The core for these rules, which must outlive it. */
 dlab_core dlab_atomic_commit_core(const dlab_atomic_commit_rules *rules);
 
 #endif

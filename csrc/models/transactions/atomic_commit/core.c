@@ -1,4 +1,4 @@
-/* The core: the log, recovery, which role takes which step, and the invariants. */
+/* The core of atomic commit: the log, recovery, dispatch of inputs to the roles, and the invariants. */
 #include "models/transactions/atomic_commit/internal.h"
 
 enum { DIRTY_MAX = 256, RECOVERED_MAX = 8 }; /* records in one write; transactions resumed in one step */
@@ -18,7 +18,7 @@ const dlab_trace_schema dlab_atomic_commit_schema = {
                                     "the network splits", "the node is cut off", NULL },
 };
 
-static void flush(const turn *t, bool async, unsigned what)
+static void flush(const step_context *t, bool async, unsigned what)
 {
     commit_head *h = t->head;
     dlab_persist(t->out, h->dirty_from * sizeof *t->record, (h->dirty_to - h->dirty_from) * sizeof *t->record,
@@ -26,7 +26,7 @@ static void flush(const turn *t, bool async, unsigned what)
     h->dirty_from = h->dirty_to = 0;
 }
 
-void dlab_atomic_commit_log(const turn *t, unsigned what, bool forced)
+void dlab_atomic_commit_log(const step_context *t, unsigned what, bool forced)
 {
     commit_head *h = t->head;
     if (h->dirty_to != 0 && (t->id >= h->dirty_from + DIRTY_MAX || t->id + DIRTY_MAX < h->dirty_to))
@@ -36,8 +36,8 @@ void dlab_atomic_commit_log(const turn *t, unsigned what, bool forced)
     if (forced) flush(t, false, what);
 }
 
-/* Locks are taken again before any message is read. */
-static void restart(const turn *t)
+/* After a restart, take the locks of all transactions in doubt before any message is handled. */
+static void restart(const step_context *t)
 {
     t->head->begun = t->rules->transactions;
     for (uint32_t id = 0; id < t->rules->transactions; id++) {
@@ -48,11 +48,11 @@ static void restart(const turn *t)
     }
 }
 
-static void recover(const turn *t, bool participant)
+static void recover(const step_context *t, bool participant)
 {
     commit_head *h = t->head;
     for (uint32_t resumed = 0; h->scanned < t->rules->transactions && resumed < RECOVERED_MAX;) {
-        const turn one = turn_for(t, h->scanned++);
+        const step_context one = context_for(t, h->scanned++);
         resumed += participant ? dlab_atomic_commit_participant_recovers(&one)
                                : dlab_atomic_commit_coordinator_recovers(&one);
     }
@@ -64,20 +64,20 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
     const dlab_atomic_commit_rules *r = core->config;
     const bool participant = dlab_atomic_commit_is_participant(r, node);
     commit_head *head = (commit_head *)(void *)((unsigned char *)state + core->durable);
-    turn t = {
+    step_context t = {
         .rules = r, .out = out, .head = head, .records = state, .works = (void *)(head + 1), .node = node
     };
     if (in->kind == DLAB_ON_MESSAGE && !in->message->corrupt) {
-        t = turn_for(&t, in->message->a);
-        if (participant) dlab_atomic_commit_participant_hears(&t, in->message);
-        else if (r->protocol == COMMIT_PAXOS) dlab_atomic_commit_acceptor_hears(&t, in->message);
-        else dlab_atomic_commit_coordinator_hears(&t, in->message);
+        t = context_for(&t, message_transaction(in->message));
+        if (participant) dlab_atomic_commit_participant_receives(&t, in->message);
+        else if (r->protocol == COMMIT_PAXOS) dlab_atomic_commit_acceptor_receives(&t, in->message);
+        else dlab_atomic_commit_coordinator_receives(&t, in->message);
     } else if (in->kind == DLAB_ON_REQUEST) {
         if (r->numbers_itself && head->begun == r->transactions) return;
-        t = turn_for(&t, r->numbers_itself ? head->begun++ : in->message->a);
-        dlab_atomic_commit_begin(&t, in->message->b);
-    } else if (in->kind == DLAB_ON_TIMER && in->timer == TIMER_PATIENCE) {
-        t = turn_for(&t, (uint32_t)in->ticket - 1);
+        t = context_for(&t, r->numbers_itself ? head->begun++ : message_transaction(in->message));
+        dlab_atomic_commit_begin(&t, request_flags(in->message));
+    } else if (in->kind == DLAB_ON_TIMER && in->timer == TIMER_TIMEOUT) {
+        t = context_for(&t, (uint32_t)in->ticket - 1);
         if (participant) dlab_atomic_commit_participant_times_out(&t);
         else dlab_atomic_commit_coordinator_times_out(&t);
     } else if (in->kind == DLAB_ON_TIMER || (in->kind == DLAB_ON_START && in->restarted)) {
@@ -91,9 +91,9 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
 /* --- Invariants */
 
 typedef struct ghost {
-    uint32_t broken;           /* from 1; 0: none since the last look */
+    uint32_t broken;           /* the invariant + 1 that was violated since the last check; 0: none */
     uint32_t holder, previous; /* of the hot row, from 1 */
-    struct promise {
+    struct outcome_votes {
         uint32_t voted, outcomes; /* a bit for each participant, and for each outcome */
     } of[];
 } ghost;
@@ -103,12 +103,13 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
     const dlab_atomic_commit_rules *r = core->config;
     ghost *g = ghost_;
     const unsigned what = o->message.kind, both = 1u << IS_COMMITTED | 1u << IS_ABORTED;
-    struct promise *p = &g->of[o->message.a];
+    const uint32_t id = message_transaction(&o->message);
+    struct outcome_votes *p = &g->of[id];
     if (what == IS_PREPARED) {
         p->voted |= UINT32_C(1) << (node - 1);
-        if (o->message.b == 0 || g->holder == o->message.a + 1) return;
+        if (!needs_hot_row(&o->message) || g->holder == id + 1) return;
         g->previous = g->holder;
-        g->holder = o->message.a + 1;
+        g->holder = id + 1;
     } else if ((p->outcomes >> what & 1u) == 0) {
         p->outcomes |= 1u << what;
         if (p->outcomes == both) g->broken = BROKEN_AGREEMENT + 1;
@@ -117,7 +118,7 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
     }
 }
 
-static int core_check(const dlab_core *core, const dlab_view *view)
+static int take_violation(const dlab_core *core, const dlab_view *view)
 {
     ghost *g = view->ghost;
     const dlab_atomic_commit_record *records = dlab_view_node(view, COMMIT_HOT_NODE);
@@ -134,11 +135,13 @@ static uint32_t role(const dlab_core *core, uint32_t node)
     return dlab_atomic_commit_is_participant(core->config, node);
 }
 
-static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *a, uint64_t *b)
+static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *transaction,
+                     uint64_t *unused)
 {
-    (void)core, (void)node;
-    *a = 0;
-    *b = 0;
+    (void)core;
+    (void)node;
+    *transaction = 0;
+    *unused = 0;
     return ((const dlab_atomic_commit_record *)state)->state;
 }
 
@@ -158,14 +161,14 @@ dlab_core dlab_atomic_commit_core(const dlab_atomic_commit_rules *r)
                         .timers = 2,
                         .state_bytes = durable + sizeof(commit_head) + r->transactions * sizeof(commit_work),
                         .durable = durable,
-                        .ghost_bytes = sizeof(ghost) + r->transactions * sizeof(struct promise),
+                        .ghost_bytes = sizeof(ghost) + r->transactions * sizeof(struct outcome_votes),
                         .outputs_max = RECOVERED_MAX * (nodes + 10),
                         .bytes_max = nodes * (uint32_t)sizeof(commit_vote),
                         .body_max = sizeof(commit_vote),
                         .schema = &dlab_atomic_commit_schema,
                         .step = step,
                         .observe = observe,
-                        .check = core_check,
+                        .check = take_violation,
                         .role = role,
                         .lane = r->transactions == 1 ? lane : NULL,
                         .leader = leader };

@@ -1,7 +1,7 @@
-/* Faults at the steps of the protocol. The steps know nothing of them: their outputs are cut short or
- * changed here. Every fault is a coin, so an enumeration tries them all. To keep that finite, no coins are
- * tossed for what only repeats itself: messages to a node that cannot get them, and the questions of a
- * transaction that is blocked, until something is repaired. */
+/* Faults at the steps of the protocol. The protocol does not know of them: this file truncates or changes the
+ * outputs of its steps. Every fault is a coin, so an enumeration tries them all. To keep that finite, no
+ * coins are tossed for messages that cannot arrive anyway, nor for the repeated inquiries of a blocked
+ * transaction until something is repaired. */
 #include "models/transactions/atomic_commit/run.h"
 
 static bool coin(commit_run *s, unsigned what, double probability)
@@ -28,12 +28,12 @@ static int32_t point_of(const dlab_output *o)
     return o->kind == DLAB_PERSIST && !o->async ? (int32_t)o->ticket : AT_NONE;
 }
 
-/* The transaction of output k: every write is followed by something that names it. */
+/* The transaction of output k. A write does not name it, but is always followed by an output that does. */
 static uint32_t transaction_of(const dlab_outputs *out, uint32_t k)
 {
     for (; k < out->count; k++) {
         const dlab_output *o = &out->at[k];
-        if (o->kind == DLAB_SEND || o->kind == DLAB_APPLY) return o->message.a;
+        if (o->kind == DLAB_SEND || o->kind == DLAB_APPLY) return message_transaction(&o->message);
         if (o->kind == DLAB_CANCEL_TIMER || o->kind == DLAB_SET_TIMER) return (uint32_t)o->ticket - 1;
     }
     return 0;
@@ -42,7 +42,7 @@ static uint32_t transaction_of(const dlab_outputs *out, uint32_t k)
 static bool repeats(const commit_run *s, uint32_t node, const dlab_output *o, uint32_t id)
 {
     const dlab_world *w = &s->world;
-    if (s->watches[id].stalled == s->repaired + 1) return true;
+    if (s->monitors[id].stalled == s->repaired + 1) return true;
     return o->kind == DLAB_SEND &&
            (!w->running[o->message.to] || dlab_net_link(&w->net, node, o->message.to)->cut != 0);
 }
@@ -51,12 +51,12 @@ static bool is_planned(commit_run *s, int32_t point, uint32_t id)
 {
     const dlab_atomic_commit_params *p = s->p;
     if (point != p->crash_step || s->planned_done || dlab_world_now(&s->world) < dlab_ns(p->crash_time) ||
-        (p->hot_fraction > 0 && !s->watches[id].hot))
+        (p->hot_fraction > 0 && !s->monitors[id].hot))
         return false;
     return s->planned_done = true;
 }
 
-/* One of the 2^(nodes - 1) - 1 ways to split the nodes, all equally likely: those apart from node 0. */
+/* Draw one of the 2^(nodes - 1) - 1 partitions with equal probability. Returns the side without node 0. */
 static uint64_t draw_side(commit_run *s)
 {
     const uint32_t nodes = s->protocol.nodes;
@@ -76,11 +76,6 @@ static void report(commit_run *s, uint32_t node, const dlab_output *o, uint64_t 
     m->fault_node = node;
     m->fault_peer = o->kind == DLAB_SEND ? o->message.to : -1;
     m->cut_off = (int64_t)side;
-}
-
-static dlab_output note(unsigned kind, uint32_t id, uint64_t b)
-{
-    return (dlab_output){ .kind = DLAB_NOTE, .message = { .kind = (uint16_t)kind, .a = id, .b = b } };
 }
 
 void dlab_atomic_commit_inject(commit_run *s, uint32_t node, dlab_outputs *out)
@@ -104,12 +99,12 @@ void dlab_atomic_commit_inject(commit_run *s, uint32_t node, dlab_outputs *out)
         if (!fresh || o->kind != DLAB_SEND) continue;
         if (toss(s, COIN_LOSS, p->step_loss)) {
             report(s, node, o, 0);
-            *o = note(NOTE_LOST, id, o->message.to);
+            *o = fault_note(NOTE_LOST, id, o->message.to);
         } else if (!sent && out->count < out->count_max && toss(s, COIN_SPLIT, p->step_partition)) {
             const uint64_t side = draw_side(s);
             report(s, node, o, side);
             memmove(o + 1, o, (out->count++ - k++) * sizeof *o);
-            *o = note(NOTE_SPLIT, id, side);
+            *o = fault_note(NOTE_SPLIT, id, side);
         }
         sent = true;
     }

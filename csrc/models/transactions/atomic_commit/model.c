@@ -76,33 +76,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_faults_check_plan(p->faults, nodes, pool, err);
 }
 
-/* What a commit costs when nothing fails. Times are counted in one-way delays and in forced writes. */
-typedef struct cost {
-    double messages, writes, participant_writes;
-    double latency_delays, latency_writes, doubt_delays, doubt_writes;
-} cost;
-
-static cost cost_of(const dlab_atomic_commit_params *p)
-{
-    const double n = (double)p->participants;
-    const double acceptors = (double)(p->thrifty ? p->coordinators / 2 + 1 : p->coordinators);
-    const double report = p->coordinators > 1;
-    switch (p->protocol) {
-    case COMMIT_PRESUMED_COMMIT: return (cost){ 3 * n, n + 2, 1, 2, 3, 2, 1 };
-    case COMMIT_THREE_PHASE: return (cost){ 6 * n, 3 * n + 2, 3, 4, 4, 4, 3 };
-    case COMMIT_PAXOS:
-        return (cost){ n * (acceptors + 2) + acceptors - 1, n + acceptors, 1, 2 + report, 2, 2 + report, 1 };
-    default: return (cost){ 4 * n, 2 * n + 1, 2, 2, 2, 2, 1 };
-    }
-}
-
-static double disk_load(const dlab_atomic_commit_params *p, const dlab_pool *pool)
-{
-    const double begins = p->protocol == COMMIT_PRESUMED_COMMIT ? 2.0 / (double)p->coordinators : 0;
-    return p->arrival_rate * fmax(cost_of(p).participant_writes, begins) *
-           dlab_distribution_mean(&p->fsync, pool);
-}
-
 /* Does the protocol have the step that crash_step names? */
 static bool has_step(const dlab_atomic_commit_params *p)
 {
@@ -130,7 +103,7 @@ static const char *doubtful_setting(const dlab_atomic_commit_params *p, const dl
         return "crash_role has no effect without crash_step, crash_rate or step_crash";
     if (p->timeout <= trip)
         return "timeout is not above a round trip with its two forced writes: nodes give up early";
-    if (p->transaction_count > 1 && disk_load(p, pool) >= 1)
+    if (p->transaction_count > 1 && dlab_atomic_commit_disk_load(p, pool) >= 1)
         return "transactions arrive faster than a node can force its writes: lower arrival_rate or fsync";
     return NULL;
 }
@@ -145,7 +118,7 @@ static double steps(const void *params_, const dlab_pool *pool)
 {
     const dlab_atomic_commit_params *p = &((const params *)params_)->commit;
     (void)pool;
-    return (double)p->transaction_count * (cost_of(p).messages + cost_of(p).writes + 2);
+    return dlab_atomic_commit_steps(p);
 }
 
 static const char *const theory_columns[] = {
@@ -153,67 +126,9 @@ static const char *const theory_columns[] = {
     "blocked_transactions", NULL
 };
 
-/* Nothing fails, and no timer fires. */
-static bool is_calm(const dlab_atomic_commit_params *p, const dlab_pool *pool)
-{
-    const dlab_network *n = &p->network;
-    const double chances = p->crash_rate + p->partition_rate + p->step_crash + p->step_loss +
-                           p->step_partition + n->loss + n->duplicate + n->reorder + n->corrupt +
-                           p->hot_fraction;
-    const double slow = dlab_distribution_quantile(&p->delay, pool, 1 - 1e-9) +
-                        dlab_distribution_quantile(&p->fsync, pool, 1 - 1e-9);
-    return chances == 0 && p->crash_step == AT_NONE && p->faults.count + n->links.count == 0 &&
-           isinf(n->bandwidth) && (p->transaction_count == 1 || disk_load(p, pool) <= 0.5) &&
-           fmin(p->timeout, p->drain_limit) > 20 * slow;
-}
-
-/* A single transaction blocks if its coordinator crashes between sending the prepare and the commit messages,
- * and stays down for several timeouts. NaN if anything else can go wrong. */
-static double blocking_probability(const dlab_atomic_commit_params *p, const dlab_pool *pool)
-{
-    dlab_atomic_commit_params spared = *p;
-    spared.crash_rate = 0;
-    const double down = p->restart.kind < 0 ? INFINITY : dlab_distribution_quantile(&p->restart, pool, 1e-9);
-    if (p->protocol > COMMIT_PRESUMED_ABORT || p->termination != ASKS_COORDINATOR || p->vote_no > 0 ||
-        p->transaction_count > 1 || p->crash_role != CRASH_COORDINATOR || !is_calm(&spared, pool) ||
-        fmin(down, p->drain_limit) < 3 * p->timeout ||
-        dlab_distribution_variance(&p->delay, pool) + dlab_distribution_variance(&p->fsync, pool) > 0)
-        return NAN;
-    const double window =
-        2 * (dlab_distribution_mean(&p->delay, pool) + dlab_distribution_mean(&p->fsync, pool));
-    return -expm1(-p->crash_rate * window);
-}
-
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_atomic_commit_params *p = &((const params *)params_)->commit;
-    const cost c = cost_of(p);
-    const double delay = dlab_distribution_mean(&p->delay, ctx->pool);
-    const double fsync = dlab_distribution_mean(&p->fsync, ctx->pool);
-    const bool calm = is_calm(p, ctx->pool), commits = calm && p->vote_no == 0;
-    const bool even = commits && (p->transaction_count == 1 || fsync == 0) &&
-                      dlab_distribution_variance(&p->fsync, ctx->pool) == 0 &&
-                      dlab_distribution_variance(&p->delay, ctx->pool) == 0;
-    /* An acceptor that knows the outcome ignores late votes. */
-    const bool counted = commits && (p->protocol != COMMIT_PAXOS || p->thrifty || even);
-    double all_yes = 1;
-    for (int64_t i = 0; i < p->participants; i++) all_yes *= 1 - p->vote_no;
-    dlab_explain_nan(ctx, "blocked_transactions",
-                     "one transaction of two-phase commit with constant times, whose only fault is a "
-                     "coordinator that crashes for several timeouts");
-    dlab_assume(ctx, calm, NULL,
-                "no faults, conflicts or limit on bandwidth, a disk load of at most 0.5, and a timeout far "
-                "above the delays");
-    dlab_assume(ctx, commits, NULL, "vote_no = 0");
-    dlab_explain_nan(ctx, NULL,
-                     "a constant delay and fsync, and no queue at the disks: one transaction, or fsync = 0");
-    values[0] = calm ? all_yes : NAN;
-    values[1] = counted ? c.messages * (double)p->transaction_count : NAN;
-    values[2] = counted ? c.writes * (double)p->transaction_count : NAN;
-    values[3] = even ? c.latency_delays * delay + c.latency_writes * fsync : NAN;
-    values[4] = even ? c.doubt_delays * delay + c.doubt_writes * fsync : NAN;
-    values[5] = blocking_probability(p, ctx->pool);
-    return DLAB_OK;
+    return dlab_atomic_commit_theory(&((const params *)params_)->commit, values, ctx);
 }
 
 static const dlab_recipe recipes[] = {
@@ -224,14 +139,15 @@ static const dlab_recipe recipes[] = {
     { NULL, NULL },
 };
 
-typedef struct searched {
+typedef struct search_target {
     dlab_atomic_commit_rules rules;
     dlab_core core;
     dlab_request requests[2];
     dlab_subject target;
-} searched;
+} search_target;
 
-/* Coordinator 0 may be asked to commit transactions on which all vote yes, or the last participant no. */
+/* The search asks coordinator 0 to commit transactions in which all participants vote yes, or the last one
+ * votes no. */
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
     enum { TRANSACTIONS_MAX = 4 };
@@ -240,14 +156,15 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
     if (p->transaction_count > TRANSACTIONS_MAX)
         return dlab_fail(err, DLAB_ERANGE, "transaction_count = %lld is too large to search; at most %d",
                          (long long)p->transaction_count, TRANSACTIONS_MAX);
-    searched *s = dlab_arena_alloc(arena, 1, sizeof *s, err);
+    search_target *s = dlab_arena_alloc(arena, 1, sizeof *s, err);
     if (s == NULL) return DLAB_ENOMEM;
     s->rules = dlab_atomic_commit_rules_of(p, planted(all));
     s->rules.numbers_itself = true;
     if (p->protocol != COMMIT_PAXOS) s->rules.coordinators = 1;
     s->core = dlab_atomic_commit_core(&s->rules);
-    s->requests[0].b = p->hot_fraction > 0 ? COMMIT_HOT : 0;
-    s->requests[1].b = s->requests[0].b | UINT64_C(1) << p->participants;
+    const uint64_t flags = p->hot_fraction > 0 ? COMMIT_HOT : 0;
+    s->requests[0] = commit_request(flags);
+    s->requests[1] = commit_request(flags | UINT64_C(1) << p->participants);
     s->target =
         (dlab_subject){ .core = &s->core,
                         .servers = s->core.nodes,

@@ -5,11 +5,11 @@
 
 enum { SECTOR = 256 * sizeof(dlab_atomic_commit_record) }; /* whole records, so that none is torn */
 
-/* The config of the core in a run: its other functions see the rules alone. */
-typedef struct watched_rules {
+/* The core's config in a simulation. The protocol's own functions read only the rules at its start. */
+typedef struct run_config {
     dlab_atomic_commit_rules rules;
     commit_run *run;
-} watched_rules;
+} run_config;
 
 dlab_atomic_commit_rules dlab_atomic_commit_rules_of(const dlab_atomic_commit_params *p,
                                                      dlab_atomic_commit_bugs bugs)
@@ -63,8 +63,8 @@ static void note_gap(commit_run *s, int64_t ns)
     if (ns > s->longest_gap) s->longest_gap = ns;
 }
 
-/* The hot row has its next commit. If those that waited before were aborted by the time this transaction
- * arrived, the row has been idle in between. */
+/* A transaction on the hot row commits, which ends a gap. If all earlier waiters were aborted before it
+ * arrived, the row was idle in between, and that time does not count. */
 static void end_gap(commit_run *s, int64_t arrived)
 {
     const bool idle = s->first_hot_wait < s->last_hot_abort && s->last_hot_abort < arrived;
@@ -87,7 +87,7 @@ static void count_commit(commit_run *s, commit_monitor *x)
 
 static void on_apply(commit_run *s, uint32_t node, unsigned what, uint32_t id)
 {
-    commit_monitor *x = &s->watches[id];
+    commit_monitor *x = &s->monitors[id];
     if (what == IS_COMMITTED && !x->committed) count_commit(s, x);
     if (what == IS_ABORTED && x->hot && !x->vetoed && !x->aborted) s->last_hot_abort = now(s);
     if (what == IS_ABORTED) x->aborted = true;
@@ -105,11 +105,11 @@ static void on_apply(commit_run *s, uint32_t node, unsigned what, uint32_t id)
 static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     commit_run *s = arg;
-    commit_monitor *x = &s->watches[o->message.a];
+    commit_monitor *x = &s->monitors[message_transaction(&o->message)];
     const unsigned kind = o->message.kind;
     (void)w;
-    if (o->kind == DLAB_APPLY) on_apply(s, node, kind, o->message.a);
-    else if (kind == NOTE_SPLIT) return dlab_atomic_commit_cut(s, o->message.b, 1);
+    if (o->kind == DLAB_APPLY) on_apply(s, node, kind, message_transaction(&o->message));
+    else if (kind == NOTE_SPLIT) return dlab_atomic_commit_cut(s, split_members(&o->message), 1);
     else if (kind == NOTE_BLOCKED) x->stalled = s->repaired + 1;
     else if (kind == NOTE_ENDED && !x->ended && x->committed) {
         x->ended = true;
@@ -118,7 +118,8 @@ static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output 
     return DLAB_OK;
 }
 
-/* A crash may have come between a write and its announcement. Reading the log is charged here. */
+/* Count the outcomes in a restarted participant's log, since it may have crashed before reporting them. The
+ * steps of reading the log are charged here. */
 static void on_restart(commit_run *s, uint32_t node, const dlab_atomic_commit_record *records)
 {
     s->repaired++;
@@ -128,10 +129,10 @@ static void on_restart(commit_run *s, uint32_t node, const dlab_atomic_commit_re
 }
 
 /* The step of the protocol, with faults and counters around it. */
-static void run_step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
-                     dlab_outputs *out)
+static void step_with_faults(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
+                             dlab_outputs *out)
 {
-    commit_run *s = ((const watched_rules *)core->config)->run;
+    commit_run *s = ((const run_config *)core->config)->run;
     const dlab_atomic_commit_params *p = s->p;
     if (in->kind == DLAB_ON_START && in->restarted) on_restart(s, node, state);
     s->protocol.step(&s->protocol, node, state, in, out);
@@ -140,7 +141,7 @@ static void run_step(const dlab_core *core, uint32_t node, void *state, const dl
     for (uint32_t k = 0; k + 1 < out->count; k++) {
         const dlab_output *o = &out->at[k];
         if (o->kind == DLAB_PERSIST && !o->async && o->ticket == IS_PREPARED && o[1].kind == DLAB_APPLY)
-            part_of(s, o[1].message.a, node)->locked = now(s) + 1;
+            part_of(s, message_transaction(&o[1].message), node)->locked = now(s) + 1;
     }
     for (uint32_t k = 0; k < out->count; k++)
         s->m->forced_writes += out->at[k].kind == DLAB_PERSIST && !out->at[k].async;
@@ -148,7 +149,7 @@ static void run_step(const dlab_core *core, uint32_t node, void *state, const dl
 
 /* --- Transactions */
 
-/* They go to the coordinators in turn, and pass over those that are down. */
+/* A transaction arrives. Coordinators are chosen round-robin, skipping those that are down. */
 static int arrive(commit_run *s)
 {
     const dlab_atomic_commit_rules *r = &s->rules;
@@ -158,9 +159,9 @@ static int arrive(commit_run *s)
     for (uint32_t i = 1; i <= r->participants; i++)
         if (dlab_coin(s->ctx->chooser, &s->votes, dlab_coin_name(COIN_VOTE, s->tosses++), s->p->vote_no))
             request |= UINT64_C(1) << i;
-    s->watches[id] =
+    s->monitors[id] =
         (commit_monitor){ .arrived = s->last_arrival = now(s), .hot = hot, .vetoed = request > COMMIT_HOT };
-    if (hot && !s->watches[id].vetoed) {
+    if (hot && !s->monitors[id].vetoed) {
         s->last_hot_arrival = now(s);
         if (s->first_hot_wait == 0) s->first_hot_wait = now(s);
     }
@@ -176,7 +177,7 @@ static int arrive(commit_run *s)
 static int on_event(void *arg, dlab_world *w, const dlab_event *event)
 {
     (void)w;
-    return event->kind == EVENT_ARRIVAL ? arrive(arg) : dlab_atomic_commit_cut(arg, event->a, -1);
+    return event->kind == EVENT_ARRIVAL ? arrive(arg) : dlab_atomic_commit_cut(arg, event_members(event), -1);
 }
 
 /* Has every coordinator ended this transaction, or never heard of it? Paxos Commit needs no end. */
@@ -196,7 +197,7 @@ static bool is_settled(commit_run *s)
     if (s->doubts > 0 || w->net.in_flight > 0 || now(s) == s->last_arrival) return false;
     for (uint32_t i = 0; i < s->protocol.nodes; i++)
         if (w->nodes[i].status != DLAB_NODE_UP || w->nodes[i].busy ||
-            w->nodes[i].timers[TIMER_RECOVERY].word != 0)
+            w->nodes[i].timers[TIMER_RECOVERY].kind != 0)
             return false;
     while (s->closed < s->arrived && is_closed(s, s->closed)) s->closed++;
     return s->closed == s->arrived;
@@ -218,7 +219,7 @@ static int measure(commit_run *s)
     dlab_atomic_commit_metrics *m = s->m;
     const double length = (double)now(s) * 1e-9;
     for (uint32_t id = 0; id < s->arrived; id++) {
-        const commit_monitor *x = &s->watches[id];
+        const commit_monitor *x = &s->monitors[id];
         const int64_t doubts = s->doubts;
         for (uint32_t node = 1; node <= s->rules.participants; node++) release(s, part_of(s, id, node));
         m->unresolved += s->doubts < doubts;
@@ -253,7 +254,7 @@ static int open_run(commit_run *s)
         dlab_stream(ctx, streams[k], dlab_purpose_of("transactions.commit.run"), k);
     s->m->fault_node = s->m->fault_peer = -1;
     s->interval = (double)s->p->transaction_count / s->p->arrival_rate / COMMIT_INTERVALS;
-    s->watches = dlab_alloc(ctx, s->rules.transactions, sizeof *s->watches);
+    s->monitors = dlab_alloc(ctx, s->rules.transactions, sizeof *s->monitors);
     s->parts = dlab_alloc(ctx, (size_t)s->rules.transactions * s->rules.participants, sizeof *s->parts);
     if (dlab_wants(ctx, COMMIT_TIMELINE))
         s->timeline = dlab_alloc(ctx, COMMIT_INTERVALS, sizeof *s->timeline);
@@ -270,10 +271,10 @@ int dlab_atomic_commit_run(const dlab_atomic_commit_params *p, dlab_atomic_commi
     dlab_fault_row rows[COMMIT_PARTICIPANTS_MAX + COMMIT_COORDINATORS_MAX + 1];
     s.protocol = dlab_atomic_commit_core(&s.rules);
     if (open_run(&s)) return ctx->err.code;
-    const watched_rules config = { s.rules, &s };
+    const run_config config = { s.rules, &s };
     dlab_core core = s.protocol;
     core.config = &config;
-    core.step = run_step;
+    core.step = step_with_faults;
     const dlab_disks disks = {
         .fsync = p->fsync, .group_commit = true, .disk_capacity = INFINITY, .sector = SECTOR
     };

@@ -1,11 +1,11 @@
-/* A run of atomic commit in the failing world: transactions arrive, faults strike, and it is measured. */
+/* A simulation of atomic commit: arrivals of transactions, faults and measurements. */
 #ifndef DISTLAB_TRANSACTIONS_ATOMIC_COMMIT_RUN_H
 #define DISTLAB_TRANSACTIONS_ATOMIC_COMMIT_RUN_H
 #include <distlab/world.h>
 
 #include "models/transactions/atomic_commit/atomic_commit.h"
 
-/* The steps before which a fault can strike: forced writes in the order of their tickets, then messages. */
+/* The steps before which a fault can happen: forced writes in the order of their tickets, then messages. */
 #define COMMIT_POINTS(X)                   \
     X(AT_NONE, "none")                     \
     X(AT_LOG_COLLECTING, "log_collecting") \
@@ -32,7 +32,7 @@
     X(AT_PROPOSAL, "send_proposal")        \
     X(AT_ACCEPTED, "send_accepted")
 enum { COMMIT_POINTS(DLAB_CODE) };
-_Static_assert((int)AT_LOG_ACCEPT == (int)LOG_ACCEPTANCE && AT_ACCEPTED - AT_PREPARE == SAY_ACCEPTED,
+_Static_assert((int)AT_LOG_ACCEPT == (int)LOG_ACCEPTANCE && AT_ACCEPTED - AT_PREPARE == MESSAGE_ACCEPTED,
                "a point for each record and each message");
 
 #define COMMIT_VICTIMS(X) \
@@ -42,6 +42,9 @@ enum { COMMIT_VICTIMS(DLAB_CODE) };
 enum { COIN_VOTE = DLAB_COIN_OWN, COIN_CRASH, COIN_LOSS, COIN_SPLIT, COIN_SIDE };
 enum { COMMIT_TRACE, COMMIT_TIMELINE, COMMIT_INTERVALS = 100 };
 enum { EVENT_ARRIVAL = DLAB_EVENT_MODEL, EVENT_MEND };
+
+/* EVENT_MEND ends the partition that cut off this set of nodes. */
+static inline uint64_t event_members(const dlab_event *e) { return e->a; }
 
 typedef struct dlab_atomic_commit_params {
     int32_t protocol, termination;
@@ -53,7 +56,7 @@ typedef struct dlab_atomic_commit_params {
     double arrival_rate, vote_no, hot_fraction, drain_limit;
     dlab_distribution delay;
     int32_t ordering;
-    dlab_network network; /* without these two */
+    dlab_network network; /* its own delay and ordering are replaced by the two above */
     int32_t crash_role, crash_step;
     double crash_time, crash_rate, partition_rate, step_crash, step_loss, step_partition;
     int64_t fault_limit;
@@ -78,14 +81,15 @@ typedef struct dlab_atomic_commit_interval {
 extern const dlab_field dlab_atomic_commit_fields[], dlab_atomic_commit_metric_fields[];
 extern const dlab_table dlab_atomic_commit_tables[];
 
-/* What the run knows of a transaction. */
+/* The measurements of one transaction. */
 typedef struct commit_monitor {
     int64_t arrived;
     uint32_t stalled; /* 1 + the number of repairs before it was last blocked; 0: never */
     bool hot, vetoed, committed, aborted, ended;
 } commit_monitor;
 
-/* And of its part at one participant, in ns + 1; 0: not now. */
+/* When one participant locked its rows for a transaction, and when it came into doubt: ns + 1; 0: it has
+ * not. */
 typedef struct commit_part {
     int64_t locked, doubted;
 } commit_part;
@@ -97,7 +101,7 @@ typedef struct commit_run {
     dlab_ctx *ctx;
     dlab_core protocol;
     dlab_world world;
-    commit_monitor *watches;
+    commit_monitor *monitors;
     commit_part *parts;
     dlab_rng arrivals, votes, rows, coins, repairs;
     dlab_sampler restart, partition;
@@ -106,11 +110,11 @@ typedef struct commit_run {
     uint32_t arrived, closed, repaired;
     bool planned_done;
     int64_t last_arrival, last_hot_commit, longest_gap; /* ns */
-    /* Of the transactions since then that need the hot row and get no vote against them, ns: when the first
-     * one arrived (0: none has), and the last abort or arrival. */
+    /* Times in ns, for the transactions that need the hot row and get no vote against them: the first arrival
+     * since the last hot commit (0: none), the last abort and the last arrival. */
     int64_t first_hot_wait, last_hot_abort, last_hot_arrival;
     double doubt_area, interval;           /* s */
-    dlab_atomic_commit_interval *timeline; /* NULL: nobody wants it */
+    dlab_atomic_commit_interval *timeline; /* NULL if the table is not requested */
 } commit_run;
 
 dlab_atomic_commit_rules dlab_atomic_commit_rules_of(const dlab_atomic_commit_params *p,
@@ -118,13 +122,23 @@ dlab_atomic_commit_rules dlab_atomic_commit_rules_of(const dlab_atomic_commit_pa
 int dlab_atomic_commit_run(const dlab_atomic_commit_params *p, dlab_atomic_commit_bugs bugs,
                            dlab_atomic_commit_metrics *m, dlab_violations *violations, dlab_ctx *ctx);
 
-/* Let faults strike between the outputs of a step. */
+/* Inject crashes, losses and partitions between the outputs of a step. */
 void dlab_atomic_commit_inject(commit_run *s, uint32_t node, dlab_outputs *out);
 
 /* Cut these nodes off from the others (by = 1), or mend that (-1). */
 int dlab_atomic_commit_cut(commit_run *s, uint64_t members, int by);
 
-/* Rows for crash_rate and partition_rate, one more than there are nodes at most: how many. */
+/* Write the fault rows for crash_rate and partition_rate, and return their number, which is at most nodes +
+ * 1. */
 size_t dlab_atomic_commit_fault_rows(const commit_run *s, dlab_fault_row *rows);
+
+/* The utilisation of the busiest disk by forced writes, if nothing fails. */
+double dlab_atomic_commit_disk_load(const dlab_atomic_commit_params *p, const dlab_pool *pool);
+
+/* An estimate of the steps that a run takes. */
+double dlab_atomic_commit_steps(const dlab_atomic_commit_params *p);
+
+/* The expected values of the model's theory_columns; NaN where no closed form holds. */
+int dlab_atomic_commit_theory(const dlab_atomic_commit_params *p, double *values, dlab_ctx *ctx);
 
 #endif

@@ -25,8 +25,8 @@ void dlab_engine_count(const dlab_db *db, dlab_engine_metrics *m)
     m->stale_fraction = db->stale_fraction;
 }
 
-/* The level of the checker that these settings must pass, as a set; 0: none. */
-static uint32_t promise_of(const dlab_db_params *p)
+/* The isolation level that these settings guarantee, as a set of the checker's levels; 0: none. */
+static uint32_t guaranteed_level(const dlab_db_params *p)
 {
     const bool clocks_differ = p->timestamps == DB_CLOCK && p->shards > 1;
     if (dlab_db_reads_snapshots(p) && (p->write_conflict == DB_OVERWRITE || clocks_differ))
@@ -48,9 +48,9 @@ static void add_verdict(dlab_ratio *ratio, const dlab_isolation_result *r, int l
     if ((r->passed | r->failed) >> level & 1u) dlab_ratio_add(ratio, r->passed >> level & 1u, 1);
 }
 
-/* Writes that replaced a version newer than the last one that their transaction had read (P4 of Berenson et
- * al.). The checker only reports two writers that read the same version. It finds none if two clients take
- * turns in overwriting each other, so these are counted from the versions themselves. */
+/* Count the writes that replaced a version newer than the one their transaction had last read (P4 of Berenson
+ * et al.). The checker reports only two writers that read the same version, which misses two clients that
+ * alternately overwrite each other. So they are counted from the versions. */
 static uint64_t lost_updates(const dlab_db *db)
 {
     dlab_ctx *ctx = db->ctx;
@@ -96,8 +96,8 @@ static uint32_t add_findings(dlab_engine_metrics *m, const dlab_isolation_result
 int dlab_engine_check(const dlab_db *db, dlab_engine_ranges ranges, dlab_engine_metrics *m, uint32_t *found)
 {
     dlab_ctx *ctx = db->ctx;
-    const uint32_t promise = promise_of(db->p);
-    const dlab_isolation_options options = { .levels = promise | 1u << DLAB_ISOLATION_SERIALIZABLE |
+    const uint32_t guaranteed = guaranteed_level(db->p);
+    const dlab_isolation_options options = { .levels = guaranteed | 1u << DLAB_ISOLATION_SERIALIZABLE |
                                                        1u << DLAB_ISOLATION_STRICT_SERIALIZABLE,
                                              .poll = charge,
                                              .poll_arg = ctx };
@@ -107,7 +107,7 @@ int dlab_engine_check(const dlab_db *db, dlab_engine_ranges ranges, dlab_engine_
         !dlab_engine_history(db, ranges, &history) &&
         !dlab_check_transactions(&history, &options, ctx->arena.memory, &result, &ctx->err)) {
         *found = add_findings(m, &result, lost_updates(db));
-        if (result.failed & promise) dlab_break(&m->invariants, INVARIANT_ISOLATION);
+        if (result.failed & guaranteed) dlab_break(&m->invariants, INVARIANT_ISOLATION);
         dlab_isolation_result_free(&result);
     }
     dlab_history_close(&history);
@@ -137,7 +137,7 @@ static void emit_history(const dlab_history *h, dlab_ctx *ctx)
     dlab_buffer events = { .row_size = sizeof(dlab_history_event) };
     (void)dlab_history_events(h, &events, &ctx->err);
     for (size_t k = 0; k < events.count && !ctx->err.code; k++) {
-        const dlab_history_event *e = (const dlab_history_event *)(void *)events.rows + k;
+        const dlab_history_event *e = &DLAB_ROWS_OF(const dlab_history_event, events)[k];
         dlab_step_row row = {
             .event = (int64_t)k, .time = dlab_seconds(e->time), .process = e->process, .type = e->type
         };

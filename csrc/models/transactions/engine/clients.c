@@ -243,7 +243,7 @@ int dlab_engine_run_clients(dlab_db *db, const dlab_engine_workload *p, dlab_eng
     dlab_scheduler_close(&s.scheduler);
     if (ctx->err.code || DLAB_CHECK(&ctx->err, m->success_ratio.den == (double)p->transaction_count))
         return ctx->err.code;
-    /* After the last start the clients run out of work, which says nothing about the database. */
+    /* Throughput is measured until the last start, because afterwards the clients run out of work. */
     m->throughput = s.committed_by_then > 0 ? (double)s.committed_by_then / dlab_seconds(s.last_start)
                                             : m->success_ratio.num / dlab_seconds(s.last_end);
     return DLAB_OK;

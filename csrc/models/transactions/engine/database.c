@@ -3,34 +3,33 @@
 
 #include "models/transactions/engine/database.h"
 
-/* Make room, so that rows neither move nor fail to be added while a statement is executed. */
-static int reserve(dlab_db *db, dlab_buffer *b, size_t more)
+static int too_many_rows(dlab_db *db)
 {
-    if (b->count + more <= b->capacity) return DLAB_OK;
-    if (b->count + more > UINT32_MAX / 2)
-        return dlab_fail(&db->ctx->err, DLAB_ELIMIT, "a run can make at most %u accesses to rows",
-                         UINT32_MAX / 2);
-    if (dlab_buffer_push(b, db->ctx->arena.memory, NULL, more, &db->ctx->err)) return db->ctx->err.code;
-    b->count -= more;
-    return DLAB_OK;
+    return dlab_fail(&db->ctx->err, DLAB_ELIMIT, "a run can make at most %u accesses to rows",
+                     UINT32_MAX / 2);
 }
+
+/* Make space in one of the database's arrays, so that its rows do not move and appending cannot fail while a
+ * statement is executed. The result is an error code. */
+#define RESERVE(db, array, more)                            \
+    ((array)->count + (more) <= (array)->capacity ? DLAB_OK \
+     : (array)->count + (more) > UINT32_MAX / 2             \
+         ? too_many_rows(db)                                \
+         : dlab_rows_reserve(array, more, (db)->ctx->arena.memory, &(db)->ctx->err))
 
 int dlab_db_open(dlab_db *db, uint32_t keys, uint32_t sessions)
 {
     dlab_ctx *ctx = db->ctx;
     db->keys = keys;
     db->session_count = sessions;
-    db->attempts.row_size = sizeof(dlab_db_attempt);
-    db->versions.row_size = sizeof(dlab_db_version);
-    db->accesses.row_size = sizeof(dlab_db_access);
-    db->locks.row_size = sizeof(dlab_db_lock);
     db->rows = dlab_alloc(ctx, keys, sizeof(dlab_db_row));
     db->sessions = dlab_alloc(ctx, sessions, sizeof(dlab_db_session));
     db->shards = dlab_alloc(ctx, (size_t)db->p->shards, sizeof(dlab_db_shard));
     db->stack = dlab_alloc(ctx, sessions, sizeof(uint32_t));
-    db->update = dlab_alloc(ctx, sessions, sizeof(uint32_t));
-    if (ctx->err.code || reserve(db, &db->attempts, 1) || reserve(db, &db->versions, 1) ||
-        reserve(db, &db->accesses, 1) || reserve(db, &db->locks, 1))
+    for (db->notified.capacity = 1; db->notified.capacity < sessions;) db->notified.capacity *= 2;
+    db->notified.items = dlab_alloc(ctx, db->notified.capacity, sizeof(uint32_t));
+    if (ctx->err.code || RESERVE(db, &db->attempts, 1) || RESERVE(db, &db->versions, 1) ||
+        RESERVE(db, &db->accesses, 1) || RESERVE(db, &db->locks, 1))
         return ctx->err.code;
     const dlab_clocks clocks = { .drift = db->p->drift,
                                  .skew = db->p->skew,
@@ -50,7 +49,10 @@ void dlab_db_reset(dlab_db *db)
     for (uint32_t k = 0; k < db->p->shards; k++) db->shards[k].stamp = DB_LONG_AGO;
     memset(db->sessions, 0, db->session_count * sizeof(dlab_db_session));
     db->attempts.count = db->versions.count = db->accesses.count = db->locks.count = 1;
-    db->free_lock = db->places = db->updates_count = 0;
+    db->locks.first_free = db->places = 0;
+    db->notified.count = 0;
+    db->accesses.rows[0] = (dlab_db_access){ 0 };
+    db->locks.rows[0] = (dlab_db_lock){ 0 };
     /* Version 0 is what every row holds before its first write. */
     *dlab_db_version_at(db, 0) = (dlab_db_version){ .installed = true };
     *dlab_db_attempt_at(db, 0) = (dlab_db_attempt){ .stamp = DB_LONG_AGO, .end = DB_COMMITTED };
@@ -58,8 +60,11 @@ void dlab_db_reset(dlab_db *db)
 
 void dlab_db_close(dlab_db *db)
 {
-    dlab_buffer *all[] = { &db->attempts, &db->versions, &db->accesses, &db->locks };
-    for (size_t k = 0; k < sizeof all / sizeof all[0]; k++) dlab_buffer_free(all[k], db->ctx->arena.memory);
+    dlab_memory *memory = db->ctx->arena.memory;
+    dlab_rows_free(&db->attempts, memory);
+    dlab_rows_free(&db->versions, memory);
+    dlab_rows_free(&db->accesses, memory);
+    dlab_rows_free(&db->locks, memory);
 }
 
 /* A new timestamp. The lowest digits hold the counter of a hybrid clock, and the shard to break ties. */
@@ -72,8 +77,8 @@ int64_t dlab_db_tick(dlab_db *db, uint32_t shard)
     return s->stamp = least + ((shard - least) % n + n) % n;
 }
 
-/* A request and its reply: each carries the hybrid clock of its sender. */
-void dlab_db_meet(dlab_db *db, uint32_t shard, uint32_t other)
+/* Merge the hybrid clocks of two shards, as a request and its reply do. */
+void dlab_db_merge_clocks(dlab_db *db, uint32_t shard, uint32_t other)
 {
     if (db->p->timestamps != DB_HYBRID) return;
     int64_t *a = &db->shards[shard].stamp, *b = &db->shards[other].stamp;
@@ -82,7 +87,7 @@ void dlab_db_meet(dlab_db *db, uint32_t shard, uint32_t other)
 
 int dlab_db_begin(dlab_db *db, uint32_t session, int64_t age, bool retry)
 {
-    if (reserve(db, &db->attempts, 1)) return db->ctx->err.code;
+    if (RESERVE(db, &db->attempts, 1)) return db->ctx->err.code;
     dlab_db_session *s = &db->sessions[session];
     const uint32_t home = dlab_db_home_of(db, session);
     const bool unsure = db->p->timestamps == DB_HYBRID && isfinite(db->p->uncertainty);
@@ -206,8 +211,8 @@ static void write_row(dlab_db *db, uint32_t session, uint32_t key)
     log_access(db, session, (dlab_db_access){ .key = key, .version = v, .write = true });
 }
 
-/* Has the read missed a version that was committed before its attempt began? An uncertainty window is kept by
- * retries, so that they end; what it promises holds from the first attempt. */
+/* Has the read missed a version that was committed before its attempt began? Retries keep their uncertainty
+ * window, so with one the comparison is with the start of the first attempt. */
 static bool is_stale(const dlab_db *db, const dlab_db_attempt *a, uint32_t key, uint32_t version)
 {
     if (!dlab_db_version_at(db, version)->installed) return false;
@@ -246,7 +251,7 @@ static dlab_db_result touch_row(dlab_db *db, uint32_t session, dlab_db_statement
     dlab_db_session *s = &db->sessions[session];
     const dlab_db_attempt *a = dlab_db_attempt_of(db, session);
     const bool exclusive = st.verb != DB_READ, locked = s->resumes || needs_lock(db, session, st, key);
-    dlab_db_meet(db, dlab_db_home_of(db, session), dlab_db_shard_of(db, key));
+    dlab_db_merge_clocks(db, dlab_db_home_of(db, session), dlab_db_shard_of(db, key));
     if (locked && !s->resumes) {
         if (db->p->isolation == DB_TIMESTAMP_ORDER && !comes_in_order(&db->rows[key], a->snapshot, exclusive))
             return refuse(db, session, DB_TOO_LATE);
@@ -271,8 +276,8 @@ dlab_db_result dlab_db_execute(dlab_db *db, uint32_t session, dlab_db_statement 
     const uint32_t rows = st.span > 0 ? st.span : 1;
     if (st.verb >= DB_COMMIT)
         return refuse(db, session, st.verb == DB_COMMIT ? DB_COMMITTED : DB_ROLLED_BACK);
-    if (dlab_step(db->ctx, rows - s->done) || reserve(db, &db->accesses, rows) ||
-        reserve(db, &db->locks, rows) || reserve(db, &db->versions, 1))
+    if (dlab_step(db->ctx, rows - s->done) || RESERVE(db, &db->accesses, rows) ||
+        RESERVE(db, &db->locks, rows) || RESERVE(db, &db->versions, 1))
         return DB_ENDED;
     if (db->bugs.snapshot_per_statement && dlab_db_reads_snapshots(db->p) && !s->resumes)
         dlab_db_attempt_of(db, session)->snapshot = dlab_db_tick(db, dlab_db_home_of(db, session));

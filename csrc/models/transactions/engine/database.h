@@ -14,6 +14,9 @@
 #include <distlab/clock.h>
 #include <distlab/vocabulary.h>
 
+#include "engine/containers/pool.h"
+#include "engine/containers/ring.h"
+
 #define DB_LEVELS(X)                             \
     X(DB_NO_CONTROL, "none")                     \
     X(DB_READ_UNCOMMITTED, "read_uncommitted")   \
@@ -27,8 +30,7 @@
 #define DB_WRITE_CONFLICTS(X)                \
     X(DB_FIRST_UPDATER, "first_updater")     \
     X(DB_FIRST_COMMITTER, "first_committer") \
-    X(DB_OVERWRITE, "overwrit"               \
-                    "e")
+    X(DB_OVERWRITE, "overwrite")
 #define DB_DEADLOCK_RULES(X)   \
     X(DB_DETECT, "detect")     \
     X(DB_TIMEOUT, "timeout")   \
@@ -86,12 +88,12 @@ typedef struct dlab_db_statement {
 
 /* Attempts, versions, accesses and locks are numbered from 1; 0 is none. */
 typedef struct dlab_db_attempt {
-    int64_t began, ended;       /* true time, ns */
-    int64_t snapshot, stamp;    /* timestamps: of its reads, of its commit */
-    int64_t overtaken;          /* SSI: first commit that overwrote what it had read; INT64_MAX: none */
-    uint32_t called, returned;  /* places of its start and its end among those of all attempts */
+    int64_t began, ended;      /* true time, ns */
+    int64_t snapshot, stamp;   /* timestamps: of its reads, of its commit */
+    int64_t overtaken;         /* SSI: the earliest commit that overwrote one of its reads; INT64_MAX: none */
+    uint32_t called, returned; /* positions of its start and end in the sequence of all starts and ends */
     uint32_t session, accesses; /* its first access */
-    uint32_t seen;              /* by the search with this number */
+    uint32_t seen;              /* the number of the last graph search that visited it */
     int32_t end;
     bool writes;
 } dlab_db_attempt;
@@ -123,14 +125,14 @@ typedef struct dlab_db_lock {
 typedef struct dlab_db_row {
     int64_t read_stamp, write_stamp; /* timestamp order: largest so far */
     int64_t horizon;                 /* SSI, in the first row of a page: see database_commit.c */
-    uint32_t marks, page_newest;     /* likewise: reads of running attempts; last committed version */
+    uint32_t marks, page_newest; /* SSI: reads of running attempts in the page; its last committed version */
     uint32_t newest, oldest, first_lock, last_lock;
 } dlab_db_row;
 
 typedef struct dlab_db_session {
     int64_t age;    /* of its transaction, kept by retries: smaller is older */
     int64_t limit;  /* end of the uncertainty window, kept by retries; DB_LONG_AGO: not set yet */
-    uint32_t since; /* writes that returned before this place must be seen, or a read is stale */
+    uint32_t since; /* a read is stale if it misses a write that ended before this position */
     uint32_t attempt, last_access, locks;
     uint32_t waits_for; /* its lock that is not granted yet */
     uint32_t done;      /* rows of the current statement */
@@ -154,25 +156,28 @@ typedef struct dlab_db {
     dlab_db_row *rows;
     dlab_db_session *sessions;
     dlab_db_shard *shards;
-    dlab_buffer attempts, versions, accesses, locks;
-    uint32_t free_lock, places, searches;
+    DLAB_TYPED_ROWS(dlab_db_attempt) attempts;
+    DLAB_TYPED_ROWS(dlab_db_version) versions;
+    DLAB_TYPED_ROWS(dlab_db_access) accesses;
+    DLAB_POOL(dlab_db_lock) locks;
+    uint32_t places, searches; /* numbers of starts and ends of attempts, and of graph searches */
     int64_t central;
-    uint32_t *stack;                               /* of a search among sessions */
-    uint32_t *update, first_update, updates_count; /* ring of sessions that the driver must look at */
+    uint32_t *stack;              /* of a search among sessions */
+    DLAB_RING(uint32_t) notified; /* sessions that were granted a lock or wounded; each at most once */
     dlab_ratio false_aborts, stale_fraction;
 } dlab_db;
 
 static inline dlab_db_attempt *dlab_db_attempt_at(const dlab_db *db, uint32_t k)
 {
-    return (dlab_db_attempt *)(void *)db->attempts.rows + k;
+    return &db->attempts.rows[k];
 }
 static inline dlab_db_version *dlab_db_version_at(const dlab_db *db, uint32_t k)
 {
-    return (dlab_db_version *)(void *)db->versions.rows + k;
+    return &db->versions.rows[k];
 }
 static inline dlab_db_access *dlab_db_access_at(const dlab_db *db, uint32_t k)
 {
-    return (dlab_db_access *)(void *)db->accesses.rows + k;
+    return &db->accesses.rows[k];
 }
 static inline dlab_db_attempt *dlab_db_attempt_of(const dlab_db *db, uint32_t session)
 {
@@ -183,7 +188,7 @@ static inline dlab_db_attempt *dlab_db_writer_of(const dlab_db *db, uint32_t ver
     return dlab_db_attempt_at(db, dlab_db_version_at(db, version)->writer);
 }
 
-/* Pages go to the shards in turn, and so do sessions: the shard of a session coordinates its transactions. */
+/* Pages and sessions are assigned to shards round-robin. A session's shard coordinates its transactions. */
 static inline uint32_t dlab_db_shard_of(const dlab_db *db, uint32_t key)
 {
     return key / (uint32_t)db->p->page_rows % (uint32_t)db->p->shards;
@@ -213,14 +218,14 @@ static inline bool dlab_db_defers_writes(const dlab_db_params *p)
 int dlab_db_open(dlab_db *db, uint32_t keys, uint32_t sessions);
 void dlab_db_close(dlab_db *db);
 
-/* Forget everything that has happened. */
+/* Empty the database. */
 void dlab_db_reset(dlab_db *db);
 
 /* Begin an attempt together with its first statement, which is when its snapshot is taken. */
 int dlab_db_begin(dlab_db *db, uint32_t session, int64_t age, bool retry);
 
-/* Execute a statement. DB_WAITS: execute it again when the session is in the news. DB_ENDED: the attempt is
- * over, or the context has an error. */
+/* Execute a statement. After DB_WAITS, execute it again when dlab_db_update returns the session. DB_ENDED
+ * means that the attempt is over or the context has an error. */
 typedef enum dlab_db_result { DB_DONE, DB_WAITS, DB_ENDED } dlab_db_result;
 dlab_db_result dlab_db_execute(dlab_db *db, uint32_t session, dlab_db_statement statement);
 
@@ -230,16 +235,17 @@ void dlab_db_end(dlab_db *db, uint32_t session, int32_t end);
 /* The next session that has got its lock or was wounded; false: there is none. */
 bool dlab_db_update(dlab_db *db, uint32_t *session);
 
-/* Does this session wait for itself, through others? */
+/* Is this session part of a cycle in the wait-for graph? */
 bool dlab_db_is_deadlocked(dlab_db *db, uint32_t session);
 
-/* Between the files of the database. Locks need room in `locks` for one more. */
+/* The rest is shared by the files of the database. dlab_db_acquire needs space for one more row in
+ * `locks`. */
 dlab_db_result dlab_db_acquire(dlab_db *db, uint32_t session, uint32_t key, bool exclusive);
 void dlab_db_release_read(dlab_db *db, uint32_t session, uint32_t key);
 void dlab_db_release_all(dlab_db *db, uint32_t session);
 void dlab_db_install(dlab_db *db, uint32_t version);
 int64_t dlab_db_tick(dlab_db *db, uint32_t shard);
-void dlab_db_meet(dlab_db *db, uint32_t shard, uint32_t other);
+void dlab_db_merge_clocks(dlab_db *db, uint32_t shard, uint32_t other);
 bool dlab_db_was_overwritten(const dlab_db *db, const dlab_db_attempt *a, uint32_t key);
 
 #endif

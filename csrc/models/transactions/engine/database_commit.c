@@ -65,7 +65,7 @@ static int32_t validate(dlab_db *db, dlab_db_attempt *a)
 typedef struct search {
     dlab_db *db;
     uint32_t start;
-    dlab_buffer open; /* attempts whose successors have not been looked at */
+    DLAB_TYPED_ROWS(uint32_t) open; /* attempts whose successors have not been visited */
     bool closed;
 } search;
 
@@ -77,15 +77,15 @@ static void reach(search *s, uint32_t from, uint32_t to)
     if (to == s->start) s->closed = true;
     if (a->end != DB_COMMITTED || a->seen == s->db->searches) return;
     a->seen = s->db->searches;
-    (void)dlab_buffer_push(&s->open, s->db->ctx->arena.memory, &to, 1, &s->db->ctx->err);
+    (void)dlab_rows_push(&s->open, s->db->ctx->arena.memory, &s->db->ctx->err, to);
 }
 
 /* Would the commit of this attempt close a cycle of dependencies with those that have committed? */
 static bool closes_cycle(dlab_db *db, uint32_t attempt)
 {
-    search s = { .db = db, .start = attempt, .open.row_size = sizeof(uint32_t) };
+    search s = { .db = db, .start = attempt };
     db->searches++;
-    for (uint32_t from = attempt;; from = ((const uint32_t *)(void *)s.open.rows)[--s.open.count]) {
+    for (uint32_t from = attempt;; from = s.open.rows[--s.open.count]) {
         EACH_ACCESS(x, db, dlab_db_attempt_at(db, from))
         {
             const dlab_db_version *v = dlab_db_version_at(db, x->version);
@@ -96,7 +96,7 @@ static bool closes_cycle(dlab_db *db, uint32_t attempt)
         }
         if (s.closed || s.open.count == 0 || dlab_step(db->ctx, 1)) break;
     }
-    dlab_buffer_free(&s.open, db->ctx->arena.memory);
+    dlab_rows_free(&s.open, db->ctx->arena.memory);
     return s.closed;
 }
 
@@ -105,13 +105,13 @@ static bool closes_cycle(dlab_db *db, uint32_t attempt)
 static void commit(dlab_db *db, dlab_db_attempt *a)
 {
     const uint32_t home = dlab_db_home_of(db, a->session);
-    EACH_ACCESS(x, db, a) dlab_db_meet(db, home, dlab_db_shard_of(db, x->key));
+    EACH_ACCESS(x, db, a) dlab_db_merge_clocks(db, home, dlab_db_shard_of(db, x->key));
     a->stamp = dlab_db_tick(db, home);
     const int64_t horizon = a->writes ? a->stamp : a->snapshot;
     EACH_ACCESS(x, db, a)
     {
         dlab_db_row *page = dlab_db_page_of(db, x->key);
-        dlab_db_meet(db, home, dlab_db_shard_of(db, x->key));
+        dlab_db_merge_clocks(db, home, dlab_db_shard_of(db, x->key));
         if (is_guarded_read(db, x) && horizon > page->horizon) page->horizon = horizon;
         if (!x->write) continue;
         dlab_db_version_at(db, x->version)->page_older = page->page_newest;

@@ -2,17 +2,14 @@
  * A session that upgrades its shared lock goes in front of all that wait. */
 #include "models/transactions/engine/database.h"
 
-static dlab_db_lock *lock_at(const dlab_db *db, uint32_t k)
-{
-    return (dlab_db_lock *)(void *)db->locks.rows + k;
-}
+static dlab_db_lock *lock_at(const dlab_db *db, uint32_t k) { return &db->locks.rows[k]; }
 
 static bool conflict(const dlab_db_lock *a, const dlab_db_lock *b)
 {
     return a->session != b->session && (a->exclusive || b->exclusive);
 }
 
-/* The nearest lock at or before `from` that is in the way of l. */
+/* The nearest lock at or before `from` in the queue that conflicts with l; 0: none. */
 static uint32_t obstacle(const dlab_db *db, const dlab_db_lock *l, uint32_t from)
 {
     for (; from != 0 && !conflict(l, lock_at(db, from)); from = lock_at(db, from)->before) db->ctx->steps++;
@@ -23,15 +20,13 @@ static void notify(dlab_db *db, uint32_t session)
 {
     if (db->sessions[session].notified) return;
     db->sessions[session].notified = true;
-    db->update[(db->first_update + db->updates_count++) % db->session_count] = session;
+    *dlab_ring_push(&db->notified) = session;
 }
 
 bool dlab_db_update(dlab_db *db, uint32_t *session)
 {
-    if (db->updates_count == 0) return false;
-    *session = db->update[db->first_update];
-    db->first_update = (db->first_update + 1) % db->session_count;
-    db->updates_count--;
+    if (db->notified.count == 0) return false;
+    *session = *dlab_ring_pop(&db->notified);
     db->sessions[*session].notified = false;
     return true;
 }
@@ -58,8 +53,7 @@ static void release_latest(dlab_db *db, dlab_db_session *s)
     *(l->before != 0 ? &lock_at(db, l->before)->behind : &row->first_lock) = l->behind;
     *(l->behind != 0 ? &lock_at(db, l->behind)->before : &row->last_lock) = l->before;
     s->locks = l->next;
-    l->next = db->free_lock;
-    db->free_lock = k;
+    dlab_pool_give(&db->locks, next, k);
     grant_waiting(db, row);
 }
 
@@ -127,9 +121,8 @@ static void wound(dlab_db *db, const dlab_db_lock *l)
 static uint32_t enqueue(dlab_db *db, dlab_db_lock request)
 {
     dlab_db_row *row = &db->rows[request.key];
-    uint32_t k = db->free_lock;
-    if (k != 0) db->free_lock = lock_at(db, k)->next;
-    else k = (uint32_t)db->locks.count++;
+    uint32_t k = dlab_free_list_pop(&db->locks.first_free, db->locks.rows, next);
+    if (k == DLAB_NO_ROW) k = (uint32_t)db->locks.count++;
     uint32_t *behind = request.before != 0 ? &lock_at(db, request.before)->behind : &row->first_lock;
     request.behind = *behind;
     request.next = db->sessions[request.session].locks;
@@ -160,7 +153,7 @@ dlab_db_result dlab_db_acquire(dlab_db *db, uint32_t session, uint32_t key, bool
     if (l->granted) return DB_DONE;
 
     db->sessions[session].waits_for = k;
-    /* In timestamp order the queue is sorted by timestamp, so nobody waits in a circle. */
+    /* In timestamp order the queue is sorted by timestamp, so there are no deadlocks. */
     if (db->p->isolation == DB_TIMESTAMP_ORDER) return DB_WAITS;
     if (db->p->deadlock == DB_WOUND_WAIT) wound(db, l);
     if (db->p->deadlock == DB_WAIT_DIE && must_die(db, l)) dlab_db_end(db, session, DB_DIED);

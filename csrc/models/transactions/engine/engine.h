@@ -1,5 +1,5 @@
-/* What drives the database of database.h and what judges it: clients with a random workload, scripts, and
- * the history of either. */
+/* The drivers of the database in database.h (clients with a random workload, and scripts), and the checking
+ * of their histories. */
 #ifndef DISTLAB_TRANSACTIONS_ENGINE_ENGINE_H
 #define DISTLAB_TRANSACTIONS_ENGINE_ENGINE_H
 #include <distlab/isolation.h>
@@ -106,13 +106,13 @@ typedef struct dlab_interleaving_row {
 extern const dlab_field dlab_db_fields[], dlab_engine_workload_fields[], dlab_engine_metric_fields[];
 extern const dlab_table dlab_engine_tables[];
 
-/* Open the database and run the workload, or the script, to the end. A script also judges its histories. */
+/* Open the database and run the workload, or the script, to the end. A script also checks its histories. */
 int dlab_engine_run_clients(dlab_db *db, const dlab_engine_workload *p, dlab_engine_metrics *m);
 int dlab_engine_run_script(dlab_db *db, const dlab_script *script, bool every_order, dlab_engine_metrics *m);
 
 int dlab_script_read(const char *text, dlab_script *script, dlab_error *err);
 
-/* The ranges that can be read: those of a script, or else all aligned blocks of so many rows; 0: none. */
+/* The ranges that can be read: those of a script, or else all aligned blocks of `block` rows (0: none). */
 typedef struct dlab_engine_ranges {
     const dlab_script *script;
     uint32_t block;
@@ -121,9 +121,11 @@ typedef struct dlab_engine_ranges {
 /* Fill an open, empty history with the attempts of a database in which all have ended. */
 int dlab_engine_history(const dlab_db *db, dlab_engine_ranges ranges, dlab_history *history);
 
-/* Add the outcomes of the attempts to the metrics; add what the checker finds; fill the output tables. */
+/* Add the outcomes of the attempts to the metrics. */
 void dlab_engine_count(const dlab_db *db, dlab_engine_metrics *m);
+/* Check the history and add its anomalies to the metrics. `found` receives their classes as bits. */
 int dlab_engine_check(const dlab_db *db, dlab_engine_ranges ranges, dlab_engine_metrics *m, uint32_t *found);
+/* Fill the output tables `history` and `attempts`. */
 int dlab_engine_emit(const dlab_db *db, dlab_engine_ranges ranges);
 
 #endif

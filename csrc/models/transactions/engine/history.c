@@ -12,12 +12,14 @@
 
 enum { SEGMENT = 16, FINAL_READS = 32 };
 
+typedef DLAB_TYPED_ROWS(dlab_value) value_rows;
+
 typedef struct writer {
     const dlab_db *db;
     dlab_engine_ranges ranges;
     dlab_history *history;
     dlab_error *err;
-    dlab_buffer steps, seen; /* of dlab_value */
+    value_rows steps, seen;
     uint32_t select, insert;
 } writer;
 
@@ -28,9 +30,9 @@ static dlab_value text_of(writer *w, const char *text)
     return dlab_text(id);
 }
 
-static void push(writer *w, dlab_buffer *values, dlab_value value)
+static void push(writer *w, value_rows *values, dlab_value value)
 {
-    (void)dlab_buffer_push(values, w->history->memory, &value, 1, w->err);
+    (void)dlab_rows_push(values, w->history->memory, w->err, value);
 }
 
 static dlab_value list_of(writer *w, const void *values, size_t count)
@@ -40,7 +42,7 @@ static dlab_value list_of(writer *w, const void *values, size_t count)
     return list;
 }
 
-static dlab_value take_list(writer *w, dlab_buffer *values)
+static dlab_value take_list(writer *w, value_rows *values)
 {
     const dlab_value list = list_of(w, values->rows, values->count);
     values->count = 0;
@@ -90,7 +92,7 @@ static void add_read(writer *w, uint32_t key, uint32_t segment, uint32_t version
 static void add_inserts(writer *w, uint32_t key, uint32_t version)
 {
     const dlab_script *script = w->ranges.script;
-    uint32_t spans[SCRIPT_ROWS] = { 0 }; /* by first row: the set of those that have been dealt with */
+    uint32_t spans[SCRIPT_ROWS] = { 0 }; /* by first row: a bit for each length of range already added */
     if (w->ranges.block > 0)
         add_step(w, w->insert, range_name(w, key - key % w->ranges.block, 0), dlab_int(version));
     for (uint32_t n = 0; script != NULL && n < script->count; n++) {
@@ -167,7 +169,6 @@ typedef struct place {
 int dlab_engine_history(const dlab_db *db, dlab_engine_ranges ranges, dlab_history *history)
 {
     writer w = { .db = db, .ranges = ranges, .history = history, .err = &db->ctx->err };
-    w.steps.row_size = w.seen.row_size = sizeof(dlab_value);
     w.select = (uint32_t)text_of(&w, "select").number;
     w.insert = (uint32_t)text_of(&w, "insert").number;
     place *places = dlab_memory_zeroed(history->memory, db->places * sizeof(place), w.err);
@@ -184,7 +185,7 @@ int dlab_engine_history(const dlab_db *db, dlab_engine_ranges ranges, dlab_histo
     }
     add_final_reads(&w);
     dlab_memory_free(history->memory, places, db->places * sizeof(place));
-    dlab_buffer_free(&w.steps, history->memory);
-    dlab_buffer_free(&w.seen, history->memory);
+    dlab_rows_free(&w.steps, history->memory);
+    dlab_rows_free(&w.seen, history->memory);
     return w.err->code ? w.err->code : dlab_history_complete(history, w.err);
 }

@@ -1,6 +1,6 @@
 /* What does an isolation level cost, and what does it let through? Clients run transactions on a database
  * with one of nine kinds of concurrency control, or a short script is run in every interleaving. The
- * isolation checker then judges the history.
+ * isolation checker then checks the history.
  *
  * The database is described in database.h, the times in clients.c, the scripts in script.c. The closed form
  * for waits follows Gray and Reuter, Transaction Processing (1993), section 7.11. */
@@ -148,8 +148,8 @@ static const char *unused_setting(const params *all)
     return NULL;
 }
 
-/* Has the user changed a setting of the workload that this run does not look at? */
-static bool is_idle(const params *p, const dlab_field *f)
+/* Has the user changed a setting of the workload that has no effect in this run? */
+static bool has_no_effect(const params *p, const dlab_field *f)
 {
     const dlab_engine_workload *w = &p->workload;
     if (f->type == DLAB_DISTRIBUTION || dlab_field_number(f, w) == f->dflt) return false;
@@ -166,7 +166,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const char *unused = unused_setting(p);
     (void)pool;
     for (const dlab_field *f = dlab_engine_workload_fields; f->name != NULL; f++)
-        if (is_idle(p, f))
+        if (has_no_effect(p, f))
             return snprintf(text, size, "%s has no effect %s", f->name,
                             p->script.count > 0 ? "on a script" : "while its share of the workload is 0") > 0;
     return unused != NULL && snprintf(text, size, "%s", unused) > 0;

@@ -11,7 +11,7 @@ enum { STEP_NS = 1000000 };
 
 static bool is_row(char c) { return c >= 'a' && c <= 'z'; }
 
-/* The text behind one step; NULL if it is none. */
+/* Parse one step. Returns the text after it, or NULL if it is malformed. */
 static const char *read_step(const char *at, dlab_script_step *step)
 {
     static const char verbs[] = "ruwca"; /* in the order of DB_VERBS */
@@ -63,10 +63,11 @@ typedef struct player {
     dlab_db_statement program[SCRIPT_SESSIONS][SCRIPT_STEPS];
     uint32_t length[SCRIPT_SESSIONS], issued[SCRIPT_SESSIONS], done[SCRIPT_SESSIONS];
     bool waited[SCRIPT_SESSIONS];
-    char order[SCRIPT_STEPS + 1]; /* whose turn it is: digits */
+    char order[SCRIPT_STEPS + 1]; /* the transaction that takes each step, as digits */
 } player;
 
-/* Execute what a session has been told to. Without c or a, it commits together with its last step. */
+/* Execute the steps that have been issued to session k, until one waits. Without c or a, the transaction
+ * commits with its last step. */
 static void advance(player *p, uint32_t k)
 {
     dlab_db *db = p->db;
@@ -80,7 +81,7 @@ static void advance(player *p, uint32_t k)
     }
 }
 
-static void spread_updates(player *p)
+static void resume_notified(player *p)
 {
     for (uint32_t k; !p->db->ctx->err.code && dlab_db_update(p->db, &k);) advance(p, k);
 }
@@ -96,13 +97,13 @@ static int play(player *p)
         db->now += STEP_NS;
         if (p->issued[k]++ == 0 && dlab_db_begin(db, k, n, false)) break;
         advance(p, k);
-        spread_updates(p);
+        resume_notified(p);
     }
     for (uint32_t k = 0; k < SCRIPT_SESSIONS && !db->ctx->err.code; k++) {
         if (!dlab_db_is_deadlocked(db, k)) continue;
         dlab_db_end(db, k, db->p->deadlock == DB_DETECT ? DB_DEADLOCK : DB_LOCK_TIMEOUT);
-        spread_updates(p);
-        k = UINT32_MAX; /* those that go on may run into another deadlock */
+        resume_notified(p);
+        k = UINT32_MAX; /* start again: the sessions that resume may run into another deadlock */
     }
     return db->ctx->err.code;
 }
@@ -113,13 +114,14 @@ static bool in_conflict(dlab_db_statement a, dlab_db_statement b)
            a.key < b.key + (b.span > 0 ? b.span : 1) && b.key < a.key + (a.span > 0 ? a.span : 1);
 }
 
-/* Is the order itself conflict-serializable, whatever the database makes of it? Rollbacks do not count. */
+/* Is the order conflict-serializable as written, regardless of the database? Transactions that roll back are
+ * left out. */
 static bool is_conflict_serializable(const player *p)
 {
     uint32_t next[SCRIPT_SESSIONS] = { 0 }, after[SCRIPT_SESSIONS] = { 0 }, count = 0;
     dlab_script_step steps[SCRIPT_STEPS];
-    for (const char *turn = p->order; *turn != '\0'; turn++) {
-        const uint32_t k = (uint32_t)(*turn - '1');
+    for (const char *digit = p->order; *digit != '\0'; digit++) {
+        const uint32_t k = (uint32_t)(*digit - '1');
         if (p->program[k][p->length[k] - 1].verb == DB_ROLLBACK) continue;
         steps[count] = (dlab_script_step){ .statement = p->program[k][next[k]++], .session = k };
         for (uint32_t n = 0; n < count; n++)

@@ -1,25 +1,26 @@
-/* The caller of an asynchronous workflow: it has got "202 Accepted" and wants the result. Polls and callbacks
- * take no time. A poll during an outage waits for the restart, and the next one is an interval later, so an
- * outage puts the callers in step. Callbacks that are due during an outage wait for the restart too. */
+/* The caller of an asynchronous workflow, which has received "202 Accepted" and wants the result. Polls and
+ * callbacks take no time. A poll during an outage waits for the restart, and the next one is an interval
+ * later, so an outage synchronises the callers. Callbacks that are due during an outage wait for the restart
+ * too. */
 #include "models/transactions/saga/internal.h"
 
-static void plan_poll(engine *e, uint32_t n)
+static void plan_poll(saga_run *e, uint32_t n)
 {
     const double factor = 1 + e->p->timer_jitter * (dlab_rng_unit(&e->callers) - 0.5);
     plan(e, bounded_ns(e->p->poll_interval * factor), EVENT_POLL, n, 0, 0);
 }
 
-void dlab_saga_caller_begin(engine *e, uint32_t n)
+void dlab_saga_caller_begin(saga_run *e, uint32_t n)
 {
     if (e->p->notify == SAGA_POLL || e->p->notify == SAGA_BOTH) plan_poll(e, n);
 }
 
-void dlab_saga_caller_notify(engine *e, uint32_t n)
+void dlab_saga_caller_notify(saga_run *e, uint32_t n)
 {
     if (e->p->notify >= SAGA_CALLBACK) plan(e, 0, EVENT_CALLBACK, n, 0, 0);
 }
 
-static void trace_call(engine *e, uint32_t n, unsigned kind, bool lost)
+static void trace_call(saga_run *e, uint32_t n, unsigned kind, bool lost)
 {
     const uint32_t caller = e->services + 1, from = kind == SAGA_ASK ? caller : CENTRE, to = caller - from;
     const uint32_t id = dlab_saga_trace(e, (dlab_trace_row){ 0, DLAB_TRACE_SEND, kind, from, to, 0, n, 0 });
@@ -27,7 +28,7 @@ static void trace_call(engine *e, uint32_t n, unsigned kind, bool lost)
                             : (dlab_trace_row){ 0, DLAB_TRACE_DELIVER, kind, to, from, id, n, 0 });
 }
 
-void dlab_saga_caller_event(engine *e, const dlab_event *event)
+void dlab_saga_caller_event(saga_run *e, const dlab_event *event)
 {
     const dlab_saga_params *p = e->p;
     const uint32_t n = event->node;
@@ -36,7 +37,7 @@ void dlab_saga_caller_event(engine *e, const dlab_event *event)
     if (j->known_ns >= 0 || now(e) - j->started_ns > dlab_ns(p->caller_timeout)) return;
     if (e->down) {
         const int64_t wait_ns = spread(e, polls ? p->poll_interval : p->retry_delay);
-        plan(e, dlab_later(e->up_ns - now(e), wait_ns), event->kind, n, event->a, 0);
+        postpone(e, dlab_later(e->up_ns - now(e), wait_ns), event);
         return;
     }
     if (polls) {
@@ -53,6 +54,6 @@ void dlab_saga_caller_event(engine *e, const dlab_event *event)
     if (!lost) {
         j->known_ns = now(e);
         dlab_histogram_record(&e->m->result_delay, now(e) - j->ended_ns);
-    } else if ((int64_t)event->a < p->callback_retries)
-        plan(e, dlab_ns(p->retry_delay), EVENT_CALLBACK, n, event->a + 1, 0);
+    } else if ((int64_t)event_retries(event) < p->callback_retries)
+        plan(e, dlab_ns(p->retry_delay), EVENT_CALLBACK, n, event_retries(event) + 1, 0);
 }

@@ -13,29 +13,29 @@ enum {
                KIND(FLAPPING) | KIND(SLOW_LINK) | KIND(DEGRADE) | KIND(GRAY)
 };
 
-bool dlab_saga_holds(engine *e, uint32_t node, const dlab_event *event)
+bool dlab_saga_holds(saga_run *e, uint32_t node, const dlab_event *event)
 {
     saga_node *at = &e->nodes[node];
     const bool kept = event->kind != EVENT_DELIVER || !saga_orchestrated(e->p) ||
                       (node == CENTRE && e->p->persistence == SAGA_FULL_LOG);
-    if (at->pauses == 0 && (at->crashes == 0 || !kept || event->kind == EVENT_FINISH)) return false;
+    if (at->faults.pauses == 0 && (at->faults.crashes == 0 || !kept || event->kind == EVENT_FINISH))
+        return false;
     if (event->kind == EVENT_TIMER) e->jobs[event->node].timer.word = 0;
-    (void)dlab_buffer_push(&at->held, e->ctx->arena.memory, event, 1, &e->ctx->err);
+    (void)dlab_rows_push(&at->held, e->ctx->arena.memory, &e->ctx->err, *event);
     e->held++;
     return true;
 }
 
-/* A timer may have been cancelled or set again since it was held. */
-static void release(engine *e, saga_node *at)
+/* Schedule the events that a node has held. A timer is skipped if it was cancelled or set again meanwhile. */
+static void release(saga_run *e, saga_node *at)
 {
-    const dlab_event *events = (const dlab_event *)(const void *)at->held.rows;
     for (size_t k = 0; k < at->held.count && !dlab_step(e->ctx, 1); k++) {
-        const dlab_event *event = &events[k];
+        const dlab_event *event = &at->held.rows[k];
         job *j = &e->jobs[event->node];
         const int64_t wait_ns = event->kind == EVENT_POLL       ? spread(e, e->p->poll_interval)
                                 : event->kind == EVENT_CALLBACK ? spread(e, e->p->retry_delay)
                                                                 : 0;
-        if (event->kind != EVENT_TIMER) plan(e, wait_ns, event->kind, event->node, event->a, event->b);
+        if (event->kind != EVENT_TIMER) postpone(e, wait_ns, event);
         else if (j->due_ns >= 0 && j->timer.word == 0 && !e->down)
             j->timer = plan(e, 0, EVENT_TIMER, event->node, 0, 0);
     }
@@ -43,22 +43,20 @@ static void release(engine *e, saga_node *at)
     at->held.count = 0;
 }
 
-static void tell(engine *e, int32_t type, int64_t label, uint32_t node)
+static void trace_node(saga_run *e, int32_t type, int64_t label, uint32_t node)
 {
     dlab_saga_trace(e, (dlab_trace_row){ .type = type, .label = label, .node = node, .peer = -1 });
 }
 
-static void stop_or_resume(engine *e, uint32_t node, int32_t kind, bool begins)
+static void stop_or_resume(saga_run *e, uint32_t node, int32_t kind, bool begins)
 {
     saga_node *at = &e->nodes[node];
     const bool pauses = kind == DLAB_FAULT_PAUSE || (node == CENTRE && !saga_orchestrated(e->p));
-    int32_t *count = pauses ? &at->pauses : &at->crashes;
-    *count += begins ? 1 : -1;
-    if (*count != begins) return;
-    if (pauses) tell(e, begins ? DLAB_TRACE_PAUSE : DLAB_TRACE_WAKE, DLAB_FAULT_PAUSE, node);
+    if (!dlab_node_faults_count(&at->faults, pauses ? DLAB_FAULT_PAUSE : DLAB_FAULT_CRASH, begins)) return;
+    if (pauses) trace_node(e, begins ? DLAB_TRACE_PAUSE : DLAB_TRACE_WAKE, DLAB_FAULT_PAUSE, node);
     else if (node != CENTRE) {
         at->incarnation++;
-        tell(e, begins ? DLAB_TRACE_CRASH : DLAB_TRACE_RESTART, begins ? 0 : ROLE_SERVICE, node);
+        trace_node(e, begins ? DLAB_TRACE_CRASH : DLAB_TRACE_RESTART, begins ? 0 : ROLE_SERVICE, node);
     } else if (begins) dlab_saga_crash(e, SAGA_WAITING, true);
     if (!begins) release(e, at);
 }
@@ -73,7 +71,7 @@ static void worsen(saga_link *link, const dlab_fault_row *row)
 }
 
 /* The links are computed anew from the faults under way, so that none leaves a rounding error behind. */
-static void set_links(engine *e)
+static void set_links(saga_run *e)
 {
     const uint32_t nodes = e->services + 1;
     for (uint32_t k = 0; k < nodes * nodes; k++) {
@@ -93,7 +91,7 @@ static void set_links(engine *e)
 
 static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
-    engine *e = self;
+    saga_run *e = self;
     const dlab_blow *b = &fault->blow;
     if (b->kind == DLAB_FAULT_CRASH || b->kind == DLAB_FAULT_PAUSE)
         stop_or_resume(e, b->victim, b->kind, begins);
@@ -103,24 +101,28 @@ static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool
                                              b->peer == DLAB_NO_NODE ? -1 : (int64_t)b->peer, 0, fault->row,
                                              0 });
         if (b->kind != DLAB_FAULT_SLOW) set_links(e);
-        else e->nodes[b->victim].slow = dlab_faults_factor(faults, DLAB_FAULT_SLOW, b->victim);
+        else (void)dlab_node_faults_apply(&e->nodes[b->victim].faults, faults, fault, begins);
     }
     return e->ctx->err.code ? e->ctx->err.code : dlab_step(e->ctx, faults->count / 32);
 }
 
 static int64_t time_now(void *self) { return now(self); }
-static uint32_t leader(void *self) { return (void)self, CENTRE; }
+static uint32_t leader(void *self)
+{
+    (void)self;
+    return CENTRE;
+}
 
 static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t process)
 {
-    engine *e = self;
+    saga_run *e = self;
     (void)node;
     plan(e, time - now(e), ends ? EVENT_HEAL : EVENT_FAULT, 0, process, 0);
     e->idle_events++;
     return e->ctx->err.code;
 }
 
-int dlab_saga_open_faults(engine *e)
+int dlab_saga_open_faults(saga_run *e)
 {
     const dlab_fault_host host = { .self = e,
                                    .ctx = e->ctx,
@@ -131,8 +133,7 @@ int dlab_saga_open_faults(engine *e)
                                    .at = at_time,
                                    .strike = inject,
                                    .leader = saga_orchestrated(e->p) ? leader : NULL };
-    for (uint32_t k = 0; k < host.nodes; k++)
-        e->nodes[k] = (saga_node){ .slow = 1, .held = { .row_size = sizeof(dlab_event) } };
+    for (uint32_t k = 0; k < host.nodes; k++) e->nodes[k] = (saga_node){ .faults = DLAB_NO_FAULTS };
     if (e->p->faults.count == 0) return DLAB_OK;
     e->links = dlab_alloc(e->ctx, host.nodes * host.nodes, sizeof(saga_link));
     if (e->links == NULL || dlab_faults_open(&e->outages, e->p->faults, NULL, 0, &host))

@@ -3,7 +3,7 @@
 
 #include "models/transactions/saga/internal.h"
 
-uint32_t dlab_saga_trace(engine *e, dlab_trace_row item)
+uint32_t dlab_saga_trace(saga_run *e, dlab_trace_row item)
 {
     if (!dlab_wants(e->ctx, SAGA_TRACE_TABLE)) return 0;
     item.time = dlab_seconds(now(e));
@@ -12,7 +12,7 @@ uint32_t dlab_saga_trace(engine *e, dlab_trace_row item)
     return (uint32_t)item.id;
 }
 
-static void observe_read(engine *e, uint32_t n, uint32_t step)
+static void observe_read(saga_run *e, uint32_t n, uint32_t step)
 {
     version *v = &e->versions[write_of(e, n, step)];
     if (parts_of(e, n)[step].effects > 1 || v->stands) return;
@@ -21,7 +21,7 @@ static void observe_read(engine *e, uint32_t n, uint32_t step)
 }
 
 /* versions[0] stands for the empty row; what is written to its links is never read. */
-static void observe_write(engine *e, uint32_t n, uint32_t step, bool stands)
+static void observe_write(saga_run *e, uint32_t n, uint32_t step, bool stands)
 {
     const uint32_t write = write_of(e, n, step);
     uint32_t *top = &e->tops[row_index(e, n, step)];
@@ -43,7 +43,7 @@ static void observe_write(engine *e, uint32_t n, uint32_t step, bool stands)
     else e->versions[v->above].below = v->below;
 }
 
-static void observe_stop(engine *e, uint32_t n)
+static void observe_stop(saga_run *e, uint32_t n)
 {
     job *j = &e->jobs[n];
     dlab_saga_trace(e, (dlab_trace_row){ 0, DLAB_TRACE_NOTE, j->saga.phase, CENTRE, -1, 0, n, 0 });
@@ -57,7 +57,7 @@ static void observe_stop(engine *e, uint32_t n)
     dlab_saga_caller_notify(e, n);
 }
 
-void dlab_saga_observe(engine *e, uint32_t n, saga_output out)
+void dlab_saga_observe(saga_run *e, uint32_t n, saga_output out)
 {
     dlab_saga_metrics *m = e->m;
     if (out.what >= OUT_APPLY && out.what <= OUT_CONFLICT) e->jobs[n].moved_ns = now(e);
@@ -71,14 +71,17 @@ void dlab_saga_observe(engine *e, uint32_t n, saga_output out)
     m->misordered += out.what == OUT_MISORDER;
 }
 
-/* One row stands for a whole stretch of intervals without events. */
-void dlab_saga_advance(engine *e, int64_t time_ns)
+/* A stretch of intervals without events gets a single row. */
+void dlab_saga_advance(saga_run *e, int64_t time_ns)
 {
     const int64_t length_ns = dlab_ns(e->p->progress_interval);
     const double length = dlab_seconds(length_ns);
-    dlab_saga_progress row = { dlab_seconds(e->window_ns - length_ns), e->open,
-                               (int64_t)(e->queue.count - e->head),    (double)e->window_messages / length,
-                               (double)e->window_polls / length,       (double)e->window_timers / length };
+    dlab_saga_progress row = { dlab_seconds(e->window_ns - length_ns),
+                               e->open,
+                               (int64_t)e->queue.count,
+                               (double)e->window_messages / length,
+                               (double)e->window_polls / length,
+                               (double)e->window_timers / length };
     e->m->peak_rate = fmax(e->m->peak_rate, row.poll_rate + row.timer_rate);
     e->window_messages = e->window_polls = e->window_timers = 0;
     if (dlab_wants(e->ctx, SAGA_PROGRESS_TABLE)) {
@@ -89,7 +92,7 @@ void dlab_saga_advance(engine *e, int64_t time_ns)
     e->window_ns = time_ns - time_ns % length_ns + length_ns;
 }
 
-static void broken(engine *e, int32_t invariant)
+static void broken(saga_run *e, int32_t invariant)
 {
     if (e->m->invariants.violations == 0)
         dlab_saga_trace(e, (dlab_trace_row){ 0, DLAB_TRACE_BROKEN, invariant - 1, CENTRE, -1, 0, 0, 0 });
@@ -98,7 +101,7 @@ static void broken(engine *e, int32_t invariant)
 
 static double seconds_or_nan(int64_t ns) { return ns < 0 ? NAN : dlab_seconds(ns); }
 
-static void emit_accesses(engine *e, uint32_t n, uint32_t step)
+static void emit_accesses(saga_run *e, uint32_t n, uint32_t step)
 {
     const job *j = &e->jobs[n];
     const uint32_t write = write_of(e, n, step);
@@ -114,14 +117,14 @@ static void emit_accesses(engine *e, uint32_t n, uint32_t step)
     (void)dlab_emit(e->ctx, SAGA_HISTORY_TABLE, &access);
 }
 
-static void check_saga(engine *e, uint32_t n)
+static void check_saga(saga_run *e, uint32_t n)
 {
     dlab_saga_metrics *m = e->m;
     const job *j = &e->jobs[n];
     const saga_part *parts = parts_of(e, n);
     const unsigned phase = j->saga.phase;
     const bool pending =
-        phase == SAGA_NEW || (saga_active(&j->saga) && (j->flying > 0 || j->due_ns >= 0 || e->down));
+        phase == SAGA_NEW || (saga_active(&j->saga) && (j->in_flight > 0 || j->due_ns >= 0 || e->down));
     const bool stuck = !saga_ended(&j->saga) && !pending;
     dlab_saga_fate fate = { n,
                             j->key,
@@ -151,15 +154,16 @@ static void check_saga(engine *e, uint32_t n)
         m->unnoticed++;
         broken(e, SAGA_ENDS);
     }
-    if (j->flying == 0 && dlab_saga_torn(&j->saga, parts, e->steps)) {
+    if (j->in_flight == 0 && dlab_saga_torn(&j->saga, parts, e->steps)) {
         m->torn++;
         broken(e, SAGA_ALL_OR_NONE);
     }
     if (dlab_wants(e->ctx, SAGA_FATES_TABLE)) (void)dlab_emit(e->ctx, SAGA_FATES_TABLE, &fate);
 }
 
-/* A reply belongs to its command, and the first event of a choreography comes from outside. */
-static void count_couplings(engine *e)
+/* Count the pairs that are coupled. Replies to the orchestrator and the first event of a choreography do not
+ * count. */
+static void count_couplings(saga_run *e)
 {
     const uint32_t nodes = e->services + 1;
     const bool central = saga_orchestrated(e->p);
@@ -172,13 +176,13 @@ static void count_couplings(engine *e)
     }
 }
 
-void dlab_saga_check_outcome(engine *e)
+void dlab_saga_check_outcome(saga_run *e)
 {
     dlab_saga_metrics *m = e->m;
     dlab_saga_advance(e, now(e));
     for (uint32_t n = 1; n <= e->arrived && !dlab_step(e->ctx, 1); n++) check_saga(e, n);
     for (size_t k = 0; k < (size_t)e->keys * e->services; k++)
-        m->imbalance += abs(e->rows[k].value - e->rows[k].accounts);
+        m->imbalance += abs(e->rows[k].value - e->rows[k].effects);
     if (m->imbalance > 0) broken(e, SAGA_RIGHT_BALANCE);
     m->messages_per_saga = (dlab_ratio){ (double)m->messages, e->arrived };
     m->polls_per_saga = (dlab_ratio){ (double)e->polls, e->arrived };

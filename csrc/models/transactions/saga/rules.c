@@ -54,7 +54,7 @@ static unsigned execute(saga_step_context *t, uint32_t step)
     if (part->refused) return SAGA_REFUSED;
     if (part->done) note(t, OUT_REPEAT, step);
 
-    /* A compensation that overtook its step has left a mark, and the step must not run after it. */
+    /* A compensation that overtook its step has set `undone`, and the step must not run after it. */
     if (p->idempotent && (part->done || part->undone)) return part->undone ? SAGA_UNDONE : SAGA_DONE;
 
     if (!part->done) {
@@ -75,7 +75,7 @@ static unsigned execute(saga_step_context *t, uint32_t step)
     }
     if (!part->has_read || part->done || p->isolation == SAGA_REREAD) read_row(t, step);
     row->value = (p->update == SAGA_OVERWRITE ? part->read : row->value) + 1;
-    row->accounts++;
+    row->effects++;
     part->effects++;
     part->done = true;
     note(t, OUT_APPLY, step);
@@ -102,7 +102,7 @@ static unsigned compensate(saga_step_context *t, uint32_t step)
     const bool restores = p->update == SAGA_OVERWRITE && p->isolation != SAGA_REREAD;
     const int32_t removed = !restores || part->effects > 0;
     row->value = restores ? part->read : row->value - 1;
-    row->accounts -= removed;
+    row->effects -= removed;
     part->effects -= removed;
     part->undone = true;
     if (step + 1 < dlab_saga_steps(p) && t->parts[step + 1].effects > 0) note(t, OUT_MISORDER, step);
@@ -110,7 +110,7 @@ static unsigned compensate(saga_step_context *t, uint32_t step)
     return SAGA_UNDONE;
 }
 
-/* The first step to compensate, if `top` is the last one that may have had an effect; and the next one. */
+/* Begin compensating. `top` is the last step that may have had an effect. Returns the first step to undo. */
 static int first_undo(saga_step_context *t, int top)
 {
     if (t->saga->phase == SAGA_FORWARD) t->saga->phase = SAGA_BACKWARD;
@@ -172,7 +172,8 @@ static void time_out(saga_step_context *t)
     else command(t);
 }
 
-/* A step log says which step is next, but not whether it was sent. A full log has that, and the timer. */
+/* Recover a saga after a crash of the orchestrator. A step log does not say whether the current command was
+ * sent, so it is sent again. A full log has the command and its timer, and needs nothing. */
 static void recover(saga_step_context *t)
 {
     if (t->p->persistence == SAGA_NO_LOG) stop(t, SAGA_FORGOTTEN);
@@ -218,7 +219,8 @@ static void react(saga_step_context *t, saga_message event)
     }
 }
 
-/* The first event of a choreography; the watchdog publishes it again, and in the end calls an operator. */
+/* Publish the first event of a choreography. The watchdog does so again, and parks the saga after
+ * `retries`. */
 static void announce(saga_step_context *t)
 {
     if (t->saga->round > t->p->retries) {

@@ -24,9 +24,10 @@ typedef struct saga_part {
     bool has_read, done, refused, undone;
 } saga_part;
 
-/* The ledger counts the effects that stand. The value differs from it after a lost update. */
+/* `effects` counts the steps that were applied and not compensated. `value` differs from it after a lost
+ * update. */
 typedef struct saga_row {
-    int32_t value, accounts;
+    int32_t value, effects;
 } saga_row;
 
 /* SEND goes to the network, RETRY to the same service after retry_delay. The rest is for the driver. */

@@ -4,27 +4,20 @@
  * which includes a durable inbox. A reply that it has taken but not logged when it crashes is always lost. */
 #include "models/transactions/saga/internal.h"
 
-/* An event carries a message and its sender in `a`, and the number of the message in the trace in `b`. */
-static uint64_t pack(saga_message m, uint32_t from)
-{
-    return (uint64_t)from << 32 | (uint32_t)m.round << 16 | (uint32_t)m.step << 8 | m.kind;
-}
-static saga_message unpack(uint64_t a)
-{
-    return (saga_message){ (uint8_t)a, (uint8_t)(a >> 8), (uint16_t)(a >> 16) };
-}
-static uint32_t receiver(const engine *e, saga_message m)
+enum { QUEUE_FIRST = 64 }; /* initial capacity of the workers' queue */
+
+static uint32_t receiver(const saga_run *e, saga_message m)
 {
     return m.kind <= SAGA_UNDO ? node_of(e, m.step) : CENTRE;
 }
 
-static bool flip(engine *e, unsigned coin, double probability)
+static bool flip(saga_run *e, unsigned coin, double probability)
 {
     return dlab_coin(e->ctx->chooser, &e->coins, dlab_coin_name(DLAB_COIN_OWN + coin, e->tosses++),
                      probability);
 }
 
-bool dlab_saga_fault(engine *e, unsigned coin, double probability)
+bool dlab_saga_fault(saga_run *e, unsigned coin, double probability)
 {
     if (probability <= 0 || e->faults == e->p->fault_limit || !flip(e, coin, probability)) return false;
     e->faults++;
@@ -33,14 +26,14 @@ bool dlab_saga_fault(engine *e, unsigned coin, double probability)
 
 static bool toss(void *arg, unsigned coin, uint32_t step)
 {
-    engine *e = arg;
+    saga_run *e = arg;
     if (coin == COIN_FAIL) return dlab_saga_fault(e, coin, e->plan[step].step_failure);
     if (coin == COIN_CYCLE) return flip(e, coin, e->p->cycle_probability);
     return flip(e, coin,
                 coin == COIN_REFUSE ? e->plan[step].step_failure : e->plan[step].compensation_failure);
 }
 
-static void mark(engine *e, int32_t type, int64_t label, uint32_t node)
+static void mark(saga_run *e, int32_t type, int64_t label, uint32_t node)
 {
     dlab_saga_trace(e, (dlab_trace_row){ .type = type, .label = label, .node = node, .peer = -1 });
 }
@@ -50,7 +43,7 @@ static int64_t slowed(int64_t wait_ns, double factor)
     return factor == 1 ? wait_ns : bounded_ns(dlab_seconds(wait_ns) * factor);
 }
 
-static void send(engine *e, uint32_t n, uint32_t from, saga_message m, int64_t wait_ns)
+static void send(saga_run *e, uint32_t n, uint32_t from, saga_message m, int64_t wait_ns)
 {
     job *j = &e->jobs[n];
     const uint32_t to = receiver(e, m);
@@ -68,8 +61,7 @@ static void send(engine *e, uint32_t n, uint32_t from, saga_message m, int64_t w
     const double passes = link != NULL ? link->passes[m.kind] : 1;
     if (passes == 0 || (passes < 1 && flip(e, COIN_LOSE, 1 - passes)) ||
         dlab_saga_fault(e, COIN_LOSE, e->p->loss)) {
-        row.type = DLAB_TRACE_DROP;
-        row.a = passes == 0 ? DLAB_DROP_CUT : DLAB_DROP_LOSS;
+        mark_dropped(&row, passes == 0 ? DLAB_DROP_CUT : DLAB_DROP_LOSS);
         dlab_saga_trace(e, row);
         return;
     }
@@ -77,21 +69,21 @@ static void send(engine *e, uint32_t n, uint32_t from, saga_message m, int64_t w
     row.type = DLAB_TRACE_DUPLICATE;
     if (twice) dlab_saga_trace(e, row);
     for (int copy = 0; copy <= twice; copy++) {
-        j->flying++;
+        j->in_flight++;
         const int64_t delay_ns =
             slowed(dlab_sample_wait(&e->delay, &e->times), link != NULL ? link->slow : 1);
-        plan(e, dlab_later(wait_ns, delay_ns), EVENT_DELIVER, n, pack(m, from), (uint64_t)row.id);
+        plan(e, dlab_later(wait_ns, delay_ns), EVENT_DELIVER, n, message_payload(m, from), (uint64_t)row.id);
     }
 }
 
-static void disarm(engine *e, job *j)
+static void disarm(saga_run *e, job *j)
 {
     if (j->timer.word != 0) (void)dlab_cancel(&e->scheduler, j->timer);
     j->timer.word = 0;
     j->due_ns = -1;
 }
 
-static void arm(engine *e, uint32_t n, int64_t wait_ns)
+static void arm(saga_run *e, uint32_t n, int64_t wait_ns)
 {
     job *j = &e->jobs[n];
     disarm(e, j);
@@ -100,7 +92,7 @@ static void arm(engine *e, uint32_t n, int64_t wait_ns)
 }
 
 /* A full log has an entry for the outcome of a step and one for the next command. Returns their time. */
-static int64_t write_log(engine *e, job *j)
+static int64_t write_log(saga_run *e, job *j)
 {
     int64_t wait_ns = 0;
     disarm(e, j);
@@ -109,10 +101,10 @@ static int64_t write_log(engine *e, job *j)
     e->m->log_writes += e->p->persistence;
     for (int32_t k = 0; k < e->p->persistence; k++)
         wait_ns = dlab_later(wait_ns, dlab_sample_wait(&e->fsync, &e->times));
-    return slowed(wait_ns, e->nodes[CENTRE].slow);
+    return slowed(wait_ns, e->nodes[CENTRE].faults.slow);
 }
 
-static void retire(engine *e, job *j)
+static void retire(saga_run *e, job *j)
 {
     disarm(e, j);
     if (j->place == 0) return;
@@ -122,7 +114,7 @@ static void retire(engine *e, job *j)
     j->place = 0;
 }
 
-static void plan_crash(engine *e)
+static void plan_crash(saga_run *e)
 {
     if (e->p->crash_rate <= 0 || !saga_orchestrated(e->p)) return;
     const int64_t wait_ns = bounded_ns(dlab_rng_exponential(&e->crashes) / e->p->crash_rate);
@@ -130,7 +122,7 @@ static void plan_crash(engine *e)
     e->idle_events++;
 }
 
-void dlab_saga_crash(engine *e, int32_t point, bool planned)
+void dlab_saga_crash(saga_run *e, int32_t point, bool planned)
 {
     if (e->down || dlab_step(e->ctx, e->active_count)) return;
     if (e->next_crash.word != 0 && dlab_cancel(&e->scheduler, e->next_crash)) e->idle_events--;
@@ -151,7 +143,7 @@ void dlab_saga_crash(engine *e, int32_t point, bool planned)
 }
 
 /* Apply the rules to an input and carry out what they say. */
-static void handle(engine *e, uint32_t n, saga_message input)
+static void handle(saga_run *e, uint32_t n, saga_message input)
 {
     const dlab_saga_params *p = e->p;
     job *j = &e->jobs[n];
@@ -170,8 +162,8 @@ static void handle(engine *e, uint32_t n, saga_message input)
             if (!dies) send(e, n, from, out->message, wait_ns);
             sent = !dies;
         } else if (out->what == OUT_RETRY) {
-            j->flying++;
-            plan(e, dlab_ns(p->retry_delay), EVENT_DELIVER, n, pack(out->message, from), 0);
+            j->in_flight++;
+            plan(e, dlab_ns(p->retry_delay), EVENT_DELIVER, n, message_payload(out->message, from), 0);
         } else if (out->what == OUT_TIMEOUT)
             arm(e, n, dlab_ns(saga_orchestrated(p) ? p->timeout : p->watchdog));
         else if (out->what == OUT_BACKOFF) arm(e, n, dlab_ns(p->retry_delay));
@@ -186,7 +178,7 @@ static void handle(engine *e, uint32_t n, saga_message input)
         dlab_saga_crash(e, SAGA_WAITING, false);
 }
 
-static void restart(engine *e)
+static void restart(saga_run *e)
 {
     e->down = false;
     mark(e, DLAB_TRACE_RESTART, ROLE_ORCHESTRATOR, CENTRE);
@@ -200,7 +192,7 @@ static void restart(engine *e)
     }
 }
 
-static void start(engine *e, uint32_t n)
+static void start(saga_run *e, uint32_t n)
 {
     if (!e->down && saga_orchestrated(e->p) && dlab_saga_fault(e, COIN_CRASH, e->p->step_crash))
         dlab_saga_crash(e, SAGA_BEFORE_LOG, false);
@@ -215,7 +207,7 @@ static void start(engine *e, uint32_t n)
     dlab_saga_caller_begin(e, n);
 }
 
-static void arrive(engine *e)
+static void arrive(saga_run *e)
 {
     const dlab_saga_params *p = e->p;
     const uint32_t n = ++e->arrived;
@@ -233,36 +225,35 @@ static void arrive(engine *e)
     if (!dlab_saga_holds(e, CENTRE, &(dlab_event){ .kind = EVENT_START, .node = n })) start(e, n);
 }
 
-static void work_on(engine *e, const dlab_event *request)
+static void work_on(saga_run *e, const dlab_event *request)
 {
-    const uint32_t step = unpack(request->a).step;
+    const uint32_t step = event_message(request).step;
     const saga_node *at = &e->nodes[node_of(e, step)];
     e->busy++;
-    plan(e, slowed(dlab_sample_wait(&e->step_time[step], &e->times), at->slow), EVENT_FINISH, request->node,
-         request->a, at->incarnation);
+    plan(e, slowed(dlab_sample_wait(&e->step_time[step], &e->times), at->faults.slow), EVENT_FINISH,
+         request->node, event_envelope(request), at->incarnation);
 }
 
-static void finish(engine *e, const dlab_event *event)
+static void finish(saga_run *e, const dlab_event *event)
 {
-    const saga_node *at = &e->nodes[node_of(e, unpack(event->a).step)];
-    const bool lost = at->crashes > 0 || at->incarnation != event->b,
+    const saga_node *at = &e->nodes[node_of(e, event_message(event).step)];
+    const bool lost = at->faults.crashes > 0 || at->incarnation != event_incarnation(event),
                again = lost && !saga_orchestrated(e->p);
     e->busy--;
-    e->jobs[event->node].flying -= !again;
-    if (e->head < e->queue.count) work_on(e, (const dlab_event *)(const void *)e->queue.rows + e->head++);
-    if (e->head == e->queue.count) e->head = e->queue.count = 0;
-    if (again) plan(e, 0, EVENT_DELIVER, event->node, event->a, 0);
-    if (!lost) handle(e, event->node, unpack(event->a));
+    e->jobs[event->node].in_flight -= !again;
+    if (e->queue.count > 0) work_on(e, dlab_ring_pop(&e->queue));
+    if (again) plan(e, 0, EVENT_DELIVER, event->node, event_envelope(event), 0);
+    if (!lost) handle(e, event->node, event_message(event));
 }
 
-static void deliver(engine *e, const dlab_event *event)
+static void deliver(saga_run *e, const dlab_event *event)
 {
-    const saga_message m = unpack(event->a);
-    const uint32_t n = event->node, from = (uint32_t)(event->a >> 32), to = receiver(e, m);
-    const int64_t id = (int64_t)event->b;
-    const bool lost = to == CENTRE ? e->down : e->nodes[to].crashes > 0;
+    const saga_message m = event_message(event);
+    const uint32_t n = event->node, from = event_sender(event), to = receiver(e, m);
+    const int64_t id = event_trace_id(event);
+    const bool lost = to == CENTRE ? e->down : e->nodes[to].faults.crashes > 0;
     if (lost && to == CENTRE && e->p->persistence == SAGA_FULL_LOG) {
-        plan(e, e->up_ns - now(e), EVENT_DELIVER, n, event->a, event->b);
+        postpone(e, e->up_ns - now(e), event);
         return;
     }
     if (lost)
@@ -272,39 +263,40 @@ static void deliver(engine *e, const dlab_event *event)
         dlab_saga_trace(e, (dlab_trace_row){ 0, DLAB_TRACE_DELIVER, m.kind, to, from, id, n, m.step + 1 });
 
     if (lost || to == CENTRE) {
-        e->jobs[n].flying--;
+        e->jobs[n].in_flight--;
         if (lost) return;
         if (dlab_saga_fault(e, COIN_CRASH, e->p->step_crash)) dlab_saga_crash(e, SAGA_BEFORE_LOG, false);
         else handle(e, n, m);
     } else if (e->p->workers == 0 || e->busy < e->p->workers) work_on(e, event);
-    else (void)dlab_buffer_push(&e->queue, e->ctx->arena.memory, event, 1, &e->ctx->err);
+    else if (!dlab_ring_reserve(&e->queue, QUEUE_FIRST, &e->ctx->arena, &e->ctx->err))
+        *dlab_ring_push(&e->queue) = *event;
 }
 
-static void fire(engine *e, uint32_t n)
+static void fire(saga_run *e, uint32_t n)
 {
     job *j = &e->jobs[n];
     j->timer.word = 0;
     j->due_ns = -1;
     e->window_timers++;
     mark(e, DLAB_TRACE_FIRE, j->saga.backs_off, CENTRE);
-    if (!j->saga.backs_off && j->flying > 0) e->m->false_alarms++;
+    if (!j->saga.backs_off && j->in_flight > 0) e->m->false_alarms++;
     else if (!j->saga.backs_off) dlab_histogram_record(&e->m->detection_time, now(e) - j->moved_ns);
     handle(e, n, (saga_message){ SAGA_TIMER, 0, 0 });
 }
 
 /* Does the event have to wait for its node? */
-static bool waits(engine *e, const dlab_event *event)
+static bool waits(saga_run *e, const dlab_event *event)
 {
     const uint32_t kind = event->kind;
     if (e->links == NULL || kind == EVENT_ARRIVAL || kind == EVENT_CRASH || kind == EVENT_OUTAGE ||
         kind >= EVENT_FAULT)
         return false;
     const bool message = kind == EVENT_DELIVER || kind == EVENT_FINISH;
-    return dlab_saga_holds(e, message ? receiver(e, unpack(event->a)) : CENTRE, event);
+    return dlab_saga_holds(e, message ? receiver(e, event_message(event)) : CENTRE, event);
 }
 
 /* The run ends when nothing but faults is pending, and nothing waits for the end of one. */
-static void simulate(engine *e)
+static void simulate(saga_run *e)
 {
     dlab_event event;
     while (!e->ctx->err.code && (e->scheduler.live > e->idle_events || e->held > 0) &&
@@ -327,8 +319,8 @@ static void simulate(engine *e)
         case EVENT_FAULT:
         case EVENT_HEAL:
             e->idle_events--;
-            (void)(event.kind == EVENT_FAULT ? dlab_faults_begin : dlab_faults_end)(&e->outages,
-                                                                                    (size_t)event.a);
+            (void)(event.kind == EVENT_FAULT ? dlab_faults_begin
+                                             : dlab_faults_end)(&e->outages, event_fault_process(&event));
             break;
         default: dlab_saga_caller_event(e, &event);
         }
@@ -340,7 +332,7 @@ static int open_sampler(dlab_sampler *sampler, const dlab_distribution *d, dlab_
     return dlab_sampler_init_optional(sampler, d, ctx->pool, &ctx->arena, &ctx->err);
 }
 
-static int open_engine(engine *e)
+static int open_run(saga_run *e)
 {
     const dlab_saga_params *p = e->p;
     dlab_ctx *ctx = e->ctx;
@@ -374,14 +366,13 @@ static int open_engine(engine *e)
 
 int dlab_saga_run(const dlab_saga_params *p, dlab_saga_bugs bugs, dlab_saga_metrics *m, dlab_ctx *ctx)
 {
-    engine e = { .p = p,
-                 .m = m,
-                 .bugs = bugs,
-                 .ctx = ctx,
-                 .deadline_ns = DLAB_TIME_MAX / 2,
-                 .window_ns = dlab_ns(p->progress_interval),
-                 .queue = { .row_size = sizeof(dlab_event) } };
-    if (open_engine(&e)) return ctx->err.code;
+    saga_run e = { .p = p,
+                   .m = m,
+                   .bugs = bugs,
+                   .ctx = ctx,
+                   .deadline_ns = DLAB_TIME_MAX / 2,
+                   .window_ns = dlab_ns(p->progress_interval) };
+    if (open_run(&e)) return ctx->err.code;
     if (dlab_scheduler_open(&e.scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK &&
         dlab_saga_open_faults(&e) == DLAB_OK) {
         const uint32_t centre = saga_orchestrated(p)    ? ROLE_ORCHESTRATOR
@@ -400,8 +391,7 @@ int dlab_saga_run(const dlab_saga_params *p, dlab_saga_bugs bugs, dlab_saga_metr
     }
     if (!ctx->err.code) dlab_saga_check_outcome(&e);
     ctx->fingerprint = e.scheduler.fingerprint;
-    dlab_buffer_free(&e.queue, ctx->arena.memory);
-    for (uint32_t k = 0; k <= e.services; k++) dlab_buffer_free(&e.nodes[k].held, ctx->arena.memory);
+    for (uint32_t k = 0; k <= e.services; k++) dlab_rows_free(&e.nodes[k].held, ctx->arena.memory);
     dlab_scheduler_close(&e.scheduler);
     return ctx->err.code;
 }

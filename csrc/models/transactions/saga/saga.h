@@ -39,7 +39,7 @@
     X(SAGA_COMPLETED, "completed", "saga")   \
     X(SAGA_COMPENSATED, "compensated", "saga")
 
-/* To a service, then to the orchestrator, then to and from the caller. */
+/* The messages: two to a service, six to the orchestrator, then one from and one to the caller. */
 #define SAGA_MESSAGES(X)                          \
     X(SAGA_DO, "do", "saga", "step")              \
     X(SAGA_UNDO, "undo", "saga", "step")          \
@@ -155,7 +155,7 @@ int dlab_saga_check(const dlab_saga_params *p, const dlab_pool *pool, dlab_error
 /* Start all sagas, wait until nothing is left to do, and audit the rows. */
 int dlab_saga_run(const dlab_saga_params *p, dlab_saga_bugs bugs, dlab_saga_metrics *m, dlab_ctx *ctx);
 
-/* The closed forms of SAGA_LAWS. */
+/* The closed forms of SAGA_THEORIES. */
 int dlab_saga_theory(const dlab_saga_params *p, double *values, dlab_ctx *ctx);
 
 /* The same rules as a machine for a search. */

@@ -8,6 +8,7 @@
 
 #include <distlab/cluster.h>
 
+#include "engine/containers/sort.h"
 #include "models/transactions/saga/rules.h"
 
 enum { SEARCH_SAGAS_MAX = 3, STEPS_MAX = 6, FLIGHT_MAX = 12 };
@@ -24,7 +25,7 @@ typedef struct instance {
     saga_state saga;
     saga_part parts[STEPS_MAX];
     saga_message flight[FLIGHT_MAX]; /* sorted; the rest is zero */
-    uint16_t flying, armed;
+    uint16_t in_flight, armed;
 } instance;
 
 typedef struct state {
@@ -34,7 +35,7 @@ typedef struct state {
     uint8_t timeouts, copies, crashes, failures;
 } state;
 
-/* How the one coin of an input falls, and whether it was tossed. */
+/* Whether the coin of an input is to fail, and whether it did. */
 typedef struct outcome {
     const config *c;
     state *s;
@@ -52,25 +53,28 @@ static saga_message message_of(dlab_choice action)
     return (saga_message){ (uint8_t)(action >> 8), (uint8_t)(action >> 16), (uint16_t)(action >> 24) };
 }
 
+static bool has_lower_code(const saga_message *a, const saga_message *b) { return code(*a) < code(*b); }
+
+DLAB_DEFINE_SORT(sort_messages, saga_message, has_lower_code);
+
 static bool insert(instance *i, saga_message m)
 {
-    if (i->flying == FLIGHT_MAX) return false;
-    uint32_t k = i->flying++;
-    for (; k > 0 && code(i->flight[k - 1]) > code(m); k--) i->flight[k] = i->flight[k - 1];
-    i->flight[k] = m;
+    if (i->in_flight == FLIGHT_MAX) return false;
+    i->flight[i->in_flight++] = m;
+    sort_messages_insert(i->flight, i->in_flight);
     return true;
 }
 
 static void take_out(instance *i, saga_message m)
 {
     uint32_t k = 0;
-    while (k < i->flying && code(i->flight[k]) != code(m)) k++;
-    if (k == i->flying) return;
-    for (i->flying--; k < i->flying; k++) i->flight[k] = i->flight[k + 1];
+    while (k < i->in_flight && code(i->flight[k]) != code(m)) k++;
+    if (k == i->in_flight) return;
+    for (i->in_flight--; k < i->in_flight; k++) i->flight[k] = i->flight[k + 1];
     i->flight[k] = (saga_message){ 0, 0, 0 };
 }
 
-static bool search_toss(void *arg, unsigned coin, uint32_t step)
+static bool choose_coin(void *arg, unsigned coin, uint32_t step)
 {
     outcome *o = arg;
     const dlab_saga_params *p = &o->c->p;
@@ -80,14 +84,14 @@ static bool search_toss(void *arg, unsigned coin, uint32_t step)
     return o->failed;
 }
 
-/* False: too many messages are on their way. */
-static bool search_handle(outcome *o, uint32_t k, saga_message input, bool sends)
+/* Apply the rules to an input of saga k. Returns false if too many messages are in flight. */
+static bool apply_input(outcome *o, uint32_t k, saga_message input, bool sends)
 {
     instance *i = &o->s->sagas[k];
     const uint32_t key = o->c->p.keys == 1 ? 0 : k;
     saga_step_context t = {
         &o->c->p, o->c->bugs,  &i->saga, i->parts, o->s->rows[key],       &o->s->locks[key],
-        k + 1,    search_toss, o,        0,        { { 0, { 0, 0, 0 } } }
+        k + 1,    choose_coin, o,        0,        { { 0, { 0, 0, 0 } } }
     };
     if (input.kind == SAGA_TIMER) i->armed = false;
     dlab_saga_handle(&t, input);
@@ -103,7 +107,7 @@ static bool can_fail(const config *c, const state *s, uint32_t k, saga_message m
 {
     state trial = *s;
     outcome o = { c, &trial, true, false };
-    (void)search_handle(&o, k, m, false);
+    (void)apply_input(&o, k, m, false);
     return o.failed;
 }
 
@@ -134,10 +138,10 @@ static uint32_t actions(const dlab_machine *m, const void *state_, dlab_choice *
             n += offer(c, s, k, start, out + n);
             break;
         }
-        for (uint32_t j = 0; j < i->flying; j++)
+        for (uint32_t j = 0; j < i->in_flight; j++)
             if (j == 0 || code(i->flight[j]) != code(i->flight[j - 1]))
                 n += offer(c, s, k, i->flight[j], out + n);
-        if (i->armed && i->flying == 0) n += offer(c, s, k, timer, out + n);
+        if (i->armed && i->in_flight == 0) n += offer(c, s, k, timer, out + n);
         else if (i->armed && s->timeouts < c->scope.timeouts) out[n++] = name(EARLY, k, timer);
         active |= saga_active(&i->saga);
     }
@@ -162,30 +166,30 @@ static int step(const dlab_machine *m, void *state_, dlab_choice action, dlab_ch
         return insert(&s->sagas[k], input) ? DLAB_OK : DLAB_ELIMIT;
     }
     take_out(&s->sagas[k], input);
-    if (kind <= EARLY || kind == CRASH_BEFORE_SEND) fits = search_handle(&o, k, input, kind <= EARLY);
+    if (kind <= EARLY || kind == CRASH_BEFORE_SEND) fits = apply_input(&o, k, input, kind <= EARLY);
     if (kind < CRASH_BEFORE_LOG) return fits ? DLAB_OK : DLAB_ELIMIT;
     s->crashes++;
     for (uint32_t j = 0; j < c->p.sagas; j++) {
         if (c->p.persistence != SAGA_FULL_LOG || c->bugs.forgets_timers) s->sagas[j].armed = false;
-        fits &= search_handle(&o, j, (saga_message){ SAGA_RECOVER, 0, 0 }, true);
+        fits &= apply_input(&o, j, (saga_message){ SAGA_RECOVER, 0, 0 }, true);
     }
     return fits ? DLAB_OK : DLAB_ELIMIT;
 }
 
 /* A saga is audited whenever it has no message or timer left, and the rows when no saga has. */
-static int search_check(const dlab_machine *m, const void *state_)
+static int check_state(const dlab_machine *m, const void *state_)
 {
     const config *c = m->config;
     const state *s = state_;
     bool busy = false;
     for (const instance *i = s->sagas; i < s->sagas + c->p.sagas; i++) {
-        if (i->flying > 0 || i->armed) busy = true;
+        if (i->in_flight > 0 || i->armed) busy = true;
         else if (dlab_saga_torn(&i->saga, i->parts, (uint32_t)c->p.steps)) return SAGA_ALL_OR_NONE - 1;
         else if (saga_active(&i->saga) || i->saga.phase == SAGA_FORGOTTEN) return SAGA_ENDS - 1;
     }
     for (uint32_t key = 0; key < SEARCH_SAGAS_MAX && !busy; key++)
         for (const saga_row *row = s->rows[key]; row < s->rows[key] + STEPS_MAX; row++)
-            if (row->value != row->accounts) return SAGA_RIGHT_BALANCE - 1;
+            if (row->value != row->effects) return SAGA_RIGHT_BALANCE - 1;
     return -1;
 }
 
@@ -211,11 +215,21 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
                        dlab_saga_schema.messages[input.kind].name, fates[kind - TAKE]);
 }
 
-static void init(const dlab_machine *m, void *state_) { (void)m, (void)state_; }
-static uint32_t actor(const dlab_machine *m, dlab_choice action) { return (void)m, saga_of(action); }
+static void init(const dlab_machine *m, void *state_)
+{
+    (void)m;
+    (void)state_;
+}
+
+static uint32_t actor(const dlab_machine *m, dlab_choice action)
+{
+    (void)m;
+    return saga_of(action);
+}
 static bool fault(const dlab_machine *m, dlab_choice action)
 {
-    return (void)m, dlab_choice_kind(action) > TAKE;
+    (void)m;
+    return dlab_choice_kind(action) > TAKE;
 }
 
 static int valid(const dlab_machine *m, dlab_error *err)
@@ -248,7 +262,7 @@ int dlab_saga_target(const dlab_saga_params *p, dlab_saga_bugs bugs, dlab_target
                         .init = init,
                         .actions = actions,
                         .step = step,
-                        .check = search_check,
+                        .check = check_state,
                         .promises = invariants,
                         .describe = describe,
                         .actor = actor,

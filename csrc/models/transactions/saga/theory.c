@@ -5,7 +5,7 @@
 
 #include "models/transactions/saga/rules.h"
 
-enum { SUCCESS, COMPENSATED, STUCK, COMPLETION, MESSAGES, POLLS, RESULT_DELAY, UNINFORMED, DISTRIBUTIONS };
+enum { SUCCESS, COMPENSATED, STUCK, COMPLETION, MESSAGES, POLLS, RESULT_DELAY, UNINFORMED, THEORY_COLUMNS };
 enum { TERMS_MAX = 100000 };
 static const double NEGLIGIBLE = 1e-12;
 
@@ -49,7 +49,8 @@ static void outcomes(const dlab_saga_params *p, const dlab_pool *pool, double *v
     const double arrives = 1 - p->loss, delay = mean(&p->delay, pool), fsync = mean(&p->fsync, pool);
     double reached = 1;
 
-    /* Of undoing all earlier steps: the probability that it works, that it does not, and its messages. */
+    /* For the compensation of all earlier steps: the probabilities that it succeeds and that it gets stuck,
+     * and its expected messages. */
     double undone = 1, jammed = 0, undoing = 0;
     v[COMPENSATED] = v[STUCK] = v[COMPLETION] = v[MESSAGES] = 0;
     for (uint32_t k = 0; k < dlab_saga_steps(p); k++) {
@@ -104,7 +105,7 @@ static void polling(const dlab_saga_params *p, const dlab_pool *pool, double *v)
 int dlab_saga_theory(const dlab_saga_params *p, double *values, dlab_ctx *ctx)
 {
     double duration;
-    for (int k = 0; k < DISTRIBUTIONS; k++) values[k] = NAN;
+    for (int k = 0; k < THEORY_COLUMNS; k++) values[k] = NAN;
     if (!dlab_assume(ctx, undisturbed(p, ctx->pool, &duration), NULL,
                      "sagas that do not meet and end within their timers and limits, without faults or "
                      "duplicates (with an orchestrator or watchdog: without loss)"))

@@ -1,0 +1,95 @@
+/* The parameters and metrics of a lock. */
+#include <math.h>
+
+#include <distlab/vocabulary.h>
+
+#include "models/consensus/lease_lock/run.h"
+
+const dlab_field dlab_lease_lock_fields[] = {
+    DLAB_FIELD(dlab_lease_lock_params, algorithm, .choices = DLAB_NAMES(DLAB_LEASE_LOCK_ALGORITHMS),
+               .group = "Lock",
+               .doc = "Who grants the lock. store: one server, for a limited time; redlock: a majority of "
+                      "independent servers; session: a server that keeps a queue and ends the lock with the "
+                      "session of its holder."),
+    DLAB_FIELD(dlab_lease_lock_params, clients, .dflt = 10, .min = 1, .max = DLAB_LEASE_LOCK_CLIENTS_MAX,
+               .low = 2, .high = 50, .log_scale = true, .doc = "Number of clients that want the lock."),
+    DLAB_FIELD(dlab_lease_lock_params, stores, .dflt = 5, .min = 1, .max = DLAB_LEASE_LOCK_STORES_MAX,
+               .low = 3, .high = 7, .doc = "redlock: number of independent servers."),
+    DLAB_FIELD(dlab_lease_lock_params, lease, .unit = "s", .min = 1e-6, .max = 1e6, .log_scale = true,
+               .dflt = 10, .low = 5, .high = 60,
+               .doc = "Time after which a lock that was neither released nor renewed is free again."),
+    DLAB_FIELD(dlab_lease_lock_params, renew, .unit = "s", .dflt = 3, DLAB_OFF(INFINITY), .min = 1e-6,
+               .max = 1e6, .low = 0.5, .high = 8, .log_scale = true,
+               .doc = "Time between renewals by the holder. None: the lease is not renewed."),
+    DLAB_FIELD(dlab_lease_lock_params, lease_margin, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.5,
+               .doc = "Fraction of the lease by which a client stops relying on it earlier, to allow for "
+                      "clocks that drift. Not used by session, whose holder has no clock."),
+    DLAB_FIELD(dlab_lease_lock_params, timeout, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 10,
+               .doc = "Average time after which a client asks again because the lock was taken, or no reply "
+                      "came."),
+    DLAB_FIELD(dlab_lease_lock_params, recovery, .choices = DLAB_NAMES(DLAB_LEASE_LOCK_RECOVERIES),
+               .doc =
+                   "What a store does after a crash. durable: it still knows the lock and the last token; "
+                   "empty: it has forgotten both; delayed: likewise, and it grants nothing for one lease."),
+    DLAB_FIELD(dlab_lease_lock_params, fencing, .choices = DLAB_NAMES(DLAB_LEASE_LOCK_FENCINGS),
+               .group = "Resource",
+               .doc = "Who checks the fencing token. client: the holder asks the store whether it still "
+                      "holds the lock before it writes; resource: the resource refuses tokens older than the "
+                      "newest it has seen; off: nobody."),
+    DLAB_END,
+};
+
+int dlab_lease_lock_params_check(const dlab_lease_lock_params *p, dlab_error *err)
+{
+    const double held = p->lease * (1 - p->lease_margin);
+    if (isinf(p->renew)) return DLAB_OK;
+    if (p->renew >= p->lease)
+        return dlab_fail(err, DLAB_EINVAL, "renew = %g s must be below lease = %g s", p->renew, p->lease);
+    if (p->algorithm != DLAB_LEASE_LOCK_SESSION && p->renew >= held)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "lease_margin = %g leaves the client %g s of lease = %g s: renew = %g s must be "
+                         "below that",
+                         p->lease_margin, held, p->lease, p->renew);
+    return DLAB_OK;
+}
+
+#define DURATION .unit = "s", .min = 0, .max = 1e6, .log_scale = true
+const dlab_field dlab_lease_lock_driver_fields[] = {
+    DLAB_FIELD(dlab_lease_lock_driver_params, think_time, DURATION, .text = "exponential(10s)", .low = 0.1,
+               .high = 100, .group = "Clients",
+               .doc = "Time from the end of an update until the client wants the next."),
+    DLAB_FIELD(dlab_lease_lock_driver_params, hold, DURATION, .text = "exponential(5s)", .low = 0.01,
+               .high = 60, .doc = "Time a client works between reading the resource and writing it."),
+    DLAB_FIELD(dlab_lease_lock_driver_params, pause, DURATION, .text = "lognormal(median=100ms, sigma=1.5)",
+               .optional = true, .low = 0.01, .high = 10,
+               .doc = "Pause of the client between its last check of the lease and its write, as caused by "
+                      "garbage collection. None: no pauses."),
+    DLAB_END,
+};
+
+const dlab_field dlab_lease_lock_metric_fields[] = {
+    DLAB_FIELD(
+        dlab_lease_lock_metrics, overruns, DLAB_MEASURED_SHARE,
+        .doc = "Fraction of writes that were sent after the lease had ended. A lease does not end because "
+               "its store is down, but it does when the store comes back and has forgotten it."),
+    DLAB_FIELD(dlab_lease_lock_metrics, overrun_risk, DLAB_MEASURED_SHARE,
+               .doc = "Probability that a pause outlasts the rest of the lease, averaged over all writes. It "
+                      "measures overruns too rare to count."),
+    DLAB_FIELD(dlab_lease_lock_metrics, overlaps, DLAB_COUNTED,
+               .doc = "Number of times a client got the lock while another believed it still held it."),
+    DLAB_FIELD(dlab_lease_lock_metrics, overlap, .unit = "s", .max = INFINITY,
+               .doc = "Time during which two or more clients believed they held the lock."),
+    DLAB_FIELD(dlab_lease_lock_metrics, corrupted, DLAB_MEASURED_SHARE,
+               .doc = "Fraction of accepted writes that replaced a value their client had not read."),
+    DLAB_FIELD(dlab_lease_lock_metrics, rejected, DLAB_MEASURED_SHARE,
+               .doc = "Fraction of writes that the resource rejected because of an old token."),
+    DLAB_FIELD(dlab_lease_lock_metrics, given_up, DLAB_MEASURED_SHARE,
+               .doc = "Fraction of holds that ended without a write because the client noticed that its "
+                      "lease was over."),
+    DLAB_FIELD(dlab_lease_lock_metrics, holds, DLAB_COUNTED, .doc = "Number of times a client got the lock."),
+    DLAB_FIELD(dlab_lease_lock_metrics, throughput, DLAB_MEASURED_RATE, .doc = "Accepted writes per second."),
+    DLAB_FIELD(dlab_lease_lock_metrics, wait, .unit = "s", .display = "ms", .max = INFINITY,
+               .doc = "Time from wanting the lock to getting it."),
+    DLAB_FIELD(dlab_lease_lock_metrics, messages, DLAB_COUNTED, .doc = "Messages sent, including lost ones."),
+    DLAB_END,
+};

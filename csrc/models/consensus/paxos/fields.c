@@ -1,0 +1,82 @@
+/* The parameters and metrics of Paxos. */
+#include <distlab/vocabulary.h>
+
+#include "models/consensus/paxos/run.h"
+
+#define ACCEPTORS .min = 1, .max = DLAB_PAXOS_ACCEPTORS_MAX, .low = 1
+const dlab_field dlab_paxos_fields[] = {
+    DLAB_FIELD(
+        dlab_paxos_params, protocol, .choices = DLAB_NAMES(DLAB_PAXOS_PROTOCOLS), .group = "Paxos",
+        .doc = "What is agreed on. single: one value, once; multi: a log of commands, under a leader; cas: "
+               "registers without a log or a leader (CASPaxos)."),
+    DLAB_FIELD(dlab_paxos_params, proposers, .dflt = 2, .min = 1, .max = DLAB_PAXOS_PROPOSERS_MAX, .low = 1,
+               .high = 5, .doc = "Number of proposers. With protocol=single each wants a value of its own."),
+    DLAB_FIELD(dlab_paxos_params, acceptors, ACCEPTORS, .dflt = 5, .high = 10, .doc = "Number of acceptors."),
+    DLAB_FIELD(dlab_paxos_params, phase1_quorum, ACCEPTORS, .dflt = 0, DLAB_OFF(0), .high = 10,
+               .doc = "Number of acceptors that must promise a ballot before its proposer proposes a value. "
+                      "None: a majority."),
+    DLAB_FIELD(dlab_paxos_params, phase2_quorum, ACCEPTORS, .dflt = 0, DLAB_OFF(0), .high = 10,
+               .doc = "Number of acceptors that must accept a value before it is chosen. None: a majority."),
+    DLAB_FIELD(dlab_paxos_params, retry, .choices = DLAB_NAMES(DLAB_PAXOS_RETRIES),
+               .doc =
+                   "When a proposer gives up its ballot for a higher one. nack: when an acceptor refuses it; "
+                   "eager: also when it hears that another proposer has started a higher one."),
+    DLAB_FIELD(dlab_paxos_params, backoff, DLAB_TIME, .optional = true, .low = 1e-4, .high = 0.1,
+               .doc = "Wait before the higher ballot starts. None: no wait."),
+    DLAB_FIELD(
+        dlab_paxos_params, timeout, DLAB_TIMER, .dflt = 0.1, .low = 0.01, .high = 1,
+        .doc = "Time without a quorum, or without a heartbeat of the leader, after which a proposer starts "
+               "a higher ballot."),
+    DLAB_FIELD(dlab_paxos_params, one_round_trip,
+               .doc = "cas: an accept also asks for the promise of the next ballot, so that a proposer whose "
+                      "register no other one has changed in between needs one round trip instead of two."),
+    DLAB_FIELD(dlab_paxos_params, heartbeat_interval, DLAB_TIMER, .dflt = 0.02, .low = 0.005, .high = 0.5,
+               .group = "Leader", .doc = "multi: time between heartbeats of the leader."),
+    DLAB_FIELD(dlab_paxos_params, lease, DLAB_TIMER, DLAB_OFF(0), .dflt = 0, .low = 0.05, .high = 10,
+               .doc =
+                   "multi: time for which acceptors promise nothing to others after a heartbeat, so that the "
+                   "leader can answer reads by itself. None: reads are entries of the log."),
+    DLAB_FIELD(
+        dlab_paxos_params, lease_margin, DLAB_SHARE, .dflt = 0.1, .low = 0, .high = 0.5,
+        .doc = "multi: fraction of lease by which the leader stops earlier, to allow for clocks that drift."),
+    DLAB_END,
+};
+
+dlab_paxos_params dlab_paxos_with_quorums(const dlab_paxos_params *given)
+{
+    dlab_paxos_params p = *given;
+    if (p.phase1_quorum == 0) p.phase1_quorum = p.acceptors / 2 + 1;
+    if (p.phase2_quorum == 0) p.phase2_quorum = p.acceptors / 2 + 1;
+    return p;
+}
+
+int dlab_paxos_params_check(const dlab_paxos_params *p, dlab_error *err)
+{
+    const int64_t most = p->phase1_quorum > p->phase2_quorum ? p->phase1_quorum : p->phase2_quorum;
+    const double held = p->lease * (1 - p->lease_margin);
+    if (most > p->acceptors)
+        return dlab_fail(err, DLAB_EINVAL, "%s = %lld must be at most acceptors = %lld",
+                         most == p->phase1_quorum ? "phase1_quorum" : "phase2_quorum", (long long)most,
+                         (long long)p->acceptors);
+    if (p->lease > 0 && p->heartbeat_interval >= held)
+        return dlab_fail(
+            err, DLAB_EINVAL,
+            "heartbeat_interval = %g s must be below the %g s for which the leader uses its lease",
+            p->heartbeat_interval, held);
+    return DLAB_OK;
+}
+
+const dlab_field dlab_paxos_metric_fields[] = {
+    DLAB_FIELD(
+        dlab_paxos_metrics, rounds, .max = INFINITY, .may_be_nan = true,
+        .doc =
+            "single: number of ballots that were started, by anybody, up to the first one that succeeded."),
+    DLAB_FIELD(dlab_paxos_metrics, livelock, DLAB_MEASURED_SHARE,
+               .doc = "single: fraction of runs in which no value was chosen within duration."),
+    DLAB_FIELD(dlab_paxos_metrics, ballots, DLAB_COUNTED, .doc = "Number of ballots within duration."),
+    DLAB_FIELD(dlab_paxos_metrics, leaders, DLAB_COUNTED,
+               .doc = "multi: number of times that a proposer became the leader."),
+    DLAB_FIELD(dlab_paxos_metrics, holes, DLAB_COUNTED,
+               .doc = "multi: entries without a command with which new leaders filled holes in the log."),
+    DLAB_END,
+};
