@@ -67,6 +67,7 @@ static inline void dlab_sets_add(dlab_sets *s, uint32_t set)
 {
     s->bits[set >> 6] |= UINT64_C(1) << (set & 63);
 }
+
 /* Add all supersets of the sets in the family. */
 void dlab_sets_close(dlab_sets *s);
 

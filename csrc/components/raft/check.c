@@ -39,6 +39,7 @@ typedef struct ghost {
 
 static uint32_t indexes(const dlab_raft *c) { return c->remembered != 0 ? c->remembered : INDEXES; }
 static uint32_t terms(const dlab_raft *c) { return c->remembered != 0 ? c->remembered : TERMS; }
+
 /* Slots in the arrays of indexes and terms. In a simulation their lengths are constants, which saves a
  * division. */
 static uint32_t index_slot(const dlab_raft *c, uint32_t index)

@@ -74,6 +74,7 @@ static inline dlab_raft_snapshot *raft_slot(const raft *r, uint32_t slot)
 {
     return (dlab_raft_snapshot *)(void *)(r->state + r->c->slot_offset[slot]);
 }
+
 /* The term of the entry at an index, or 0 if the log does not hold it. */
 static inline uint32_t raft_term_at(const raft *r, uint32_t index)
 {
@@ -81,6 +82,7 @@ static inline uint32_t raft_term_at(const raft *r, uint32_t index)
     if (index == v->snapshot) return v->snapshot == 0 ? 0 : raft_slot(r, v->slot)->term;
     return index < v->first || index > v->last ? 0 : raft_at(r, index)->term;
 }
+
 /* A hash of the log up to an index: logs with equal hashes have equal prefixes. Only the invariants and the
  * search read it. */
 static inline uint64_t raft_chain_at(const raft *r, uint32_t index)
@@ -89,6 +91,7 @@ static inline uint64_t raft_chain_at(const raft *r, uint32_t index)
     if (index == v->snapshot) return v->snapshot == 0 ? 0 : raft_slot(r, v->slot)->chain;
     return index < v->first || index > v->last ? 0 : r->chain[index & (r->c->log_slots - 1)];
 }
+
 /* The log is full when every slot holds an entry that no snapshot covers. */
 static inline bool raft_is_full(const raft *r)
 {

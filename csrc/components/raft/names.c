@@ -1,4 +1,4 @@
-/* Raft: the names behind a trace. */
+/* The names of Raft's messages, timers and states in a trace. */
 #include "components/raft/raft.h"
 
 #define NODES(X) X(SERVER, "server") X(CLIENT, "client")

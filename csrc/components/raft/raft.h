@@ -2,7 +2,7 @@
  * extended version 2014: "the paper"; Ongaro's dissertation 2014: "the thesis"). Sentences in quotes above
  * the code are theirs.
  *
- * Servers are nodes 0 .. servers - 1, clients the nodes behind them. A node's state is one block: durable
+ * Servers are nodes 0 .. servers - 1, and the clients follow them. A node's state is one block: durable
  * bytes first (term and vote; two snapshot slots; the log as a ring of entries with checksums), volatile
  * ones after them. A torn write is detected by its checksum, and a leftover of a truncated log by its
  * version.
@@ -58,6 +58,7 @@ static inline uint32_t dlab_raft_granted_read_index(const dlab_message *m) { ret
 /* The payloads of a command and of its result. */
 static inline uint32_t dlab_raft_command_sequence(const dlab_message *m) { return m->a; }
 static inline uint64_t dlab_raft_command_value(const dlab_message *m) { return m->b; }
+
 #define DLAB_RAFT_TIMERS(X)                         \
     X(DLAB_RAFT_TIMER_ELECTION, "election")         \
     X(DLAB_RAFT_TIMER_HEARTBEAT_DUE, "heartbeat")   \
@@ -95,6 +96,7 @@ static inline dlab_request dlab_raft_request(uint32_t node, uint32_t kind, uint3
 {
     return (dlab_request){ .node = node, .kind = kind, .a = operand };
 }
+
 /* Operations of clients, and kinds of entries. */
 #define DLAB_RAFT_OPERATIONS(X)                        \
     X(DLAB_RAFT_OP_NOOP, "no-op", "index", "command")  \
@@ -111,6 +113,7 @@ static inline uint64_t dlab_raft_command_id(uint32_t client, uint32_t sequence)
 static inline uint32_t dlab_raft_applied_index(const dlab_message *m) { return m->a; }
 static inline uint32_t dlab_raft_applied_client(const dlab_message *m) { return (uint32_t)(m->b >> 32); }
 static inline uint32_t dlab_raft_applied_sequence(const dlab_message *m) { return (uint32_t)m->b; }
+
 /* The status in a result message. */
 #define DLAB_RAFT_RESULTS(X)                     \
     X(DLAB_RAFT_RESULT_OK, "ok")                 \
@@ -142,6 +145,7 @@ static inline uint32_t dlab_raft_applied_sequence(const dlab_message *m) { retur
     X(DLAB_RAFT_NOTE_BACKS_OFF, "backs off", "peer", "next")
 
 static inline uint32_t dlab_raft_truncated_from(const dlab_message *note) { return (uint32_t)note->b; }
+
 /* Notes that only consensus.raft uses. They are numbered after the others. */
 #define DLAB_RAFT_PROBE_NOTES(X) X(DLAB_RAFT_NOTE_PROBED, "progress test: the others must go on without it")
 enum { DLAB_RAFT_MESSAGES(DLAB_CODE) DLAB_RAFT_MESSAGE_KINDS };

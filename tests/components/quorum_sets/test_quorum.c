@@ -1,5 +1,5 @@
-/* Families of sets against their definitions, set by set, for random families; the load against the prices
- * that prove it; expressions and what they say when they are wrong. */
+/* Random families of sets are compared with their definitions, set by set, and the load with the dual prices
+ * that prove it. Expressions are parsed, and malformed ones give the right message. */
 #include <math.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -265,7 +265,7 @@ static void a_search_tries_every_expression_once(void **state)
     }
 }
 
-/* What prices leave out is not among the best: the same systems are found if everything is solved. */
+/* Pruning by dual prices loses none of the best systems: solving every system finds the same ones. */
 static void a_search_leaves_out_nothing_better(void **state)
 {
     (void)state;

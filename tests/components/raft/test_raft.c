@@ -1,5 +1,5 @@
-/* Raft, one step at a time: situations in which a server must not say too much. Each was a fault of this
- * core once, found by random schedules (benchmarks/raft_schedules.py). */
+/* Raft, one step at a time: situations in which a server must not acknowledge too much. Random schedules
+ * (benchmarks/raft_schedules.py) can produce each of them. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -107,7 +107,8 @@ static void persisted(server *s, uint64_t ticket, int status)
     feed(s, (dlab_input){ .kind = DLAB_ON_PERSISTED, .ticket = ticket, .status = status, .now = 1000000 });
 }
 
-/* Entries of a deposed leader become durable when another one leads: it may have other entries there. */
+/* Entries of a deposed leader become durable after a change of leader. The new leader's log may differ
+ * there. */
 static void a_late_write_is_not_acknowledged_to_the_next_leader(void **state)
 {
     (void)state;
@@ -119,11 +120,11 @@ static void a_late_write_is_not_acknowledged_to_the_next_leader(void **state)
     heartbeat(s, 2, 2);
     persisted(s, ticket, DLAB_DISK_OK);
     assert_null(find(s, DLAB_SEND, DLAB_RAFT_APPENDED));
-    /* What both have in common may be told, and no more. */
+    /* Only the prefix that both logs share may be acknowledged. */
     append(s, 2, 2, 1, 1, 0);
     const dlab_output *told = find(s, DLAB_SEND, DLAB_RAFT_APPENDED);
     assert_non_null(told);
-    assert_int_equal(told->message.b, 1);
+    assert_int_equal(dlab_raft_appended_match(&told->message), 1);
     close_server(s);
 }
 
@@ -137,12 +138,12 @@ static void a_write_is_acknowledged_to_the_leader_it_came_from(void **state)
     const dlab_output *told = find(s, DLAB_SEND, DLAB_RAFT_APPENDED);
     assert_non_null(told);
     assert_int_equal(told->message.to, 1);
-    assert_int_equal(told->message.b, 3);
+    assert_int_equal(dlab_raft_appended_match(&told->message), 3);
     close_server(s);
 }
 
-/* A snapshot whose last entry the log has keeps what follows it, also through a restart: those entries have
- * been acknowledged. */
+/* If the log contains a snapshot's last entry, the entries after it are kept, also across a restart, because
+ * they have been acknowledged. */
 static void entries_kept_by_a_snapshot_are_there_after_a_restart(void **state)
 {
     (void)state;
@@ -195,9 +196,9 @@ static void a_message_with_flipped_bits_is_ignored(void **state)
     close_server(s);
 }
 
-/* Figure 7's follower: what it led and wrote alone is there when it starts for the first time, goes to disk
- * like any entry, and is found there, not written once more, after a restart. */
-static void a_server_brings_its_past_once(void **state)
+/* The follower of figure 7: its initial log is written to disk at its first start. After a restart it is
+ * recovered, not written again. */
+static void an_initial_log_is_written_once(void **state)
 {
     (void)state;
     for (uint32_t stray = 0; stray < 2; stray++) {
@@ -222,7 +223,8 @@ static void a_server_brings_its_past_once(void **state)
     }
 }
 
-/* After a million operations numbers begin again; they do not run into the bits that say whose they are. */
+/* After a million operations the numbers of values wrap around. They must not overflow into the bits that
+ * identify the client. */
 static void no_client_writes_the_value_of_another(void **state)
 {
     (void)state;
@@ -250,7 +252,7 @@ int main(void)
         cmocka_unit_test(entries_kept_by_a_snapshot_are_there_after_a_restart),
         cmocka_unit_test(a_server_whose_disk_fails_dies),
         cmocka_unit_test(a_message_with_flipped_bits_is_ignored),
-        cmocka_unit_test(a_server_brings_its_past_once),
+        cmocka_unit_test(an_initial_log_is_written_once),
         cmocka_unit_test(no_client_writes_the_value_of_another),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

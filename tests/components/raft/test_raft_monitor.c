@@ -1,5 +1,5 @@
-/* The watch of a Raft run, which looks only at the server that acted, against one that looks at all servers
- * after every event: both stand in the same world, whose servers crash, pause and are cut off. */
+/* The monitor of a Raft run, which checks only the server that acted, is compared with one that scans all
+ * servers after every event. Both observe the same world, whose servers crash, pause and are cut off. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,17 +12,21 @@
 #include "stage.h"
 
 enum { MS = 1000000 };
+enum { PAUSE, WAKE, CRASH, RESTART, CUT, MEND }; /* each fault is followed by its end */
+
+static uint64_t event_fault(const dlab_event *e) { return e->a; }
 
 static int inject(void *arg, dlab_world *w, const dlab_event *e)
 {
     (void)arg;
-    switch (e->a) {
-    case 0: return dlab_world_pause(w, e->node);
-    case 1: return dlab_world_wake(w, e->node);
-    case 2: return dlab_world_crash(w, e->node, DLAB_KEEP_SYNCED);
-    case 3: return dlab_world_restart(w, e->node);
+    switch (event_fault(e)) {
+    case PAUSE: return dlab_world_pause(w, e->node);
+    case WAKE: return dlab_world_wake(w, e->node);
+    case CRASH: return dlab_world_crash(w, e->node, DLAB_KEEP_SYNCED);
+    case RESTART: return dlab_world_restart(w, e->node);
     default:
-        for (uint32_t to = 0; to < 3; to++) dlab_net_cut(&w->net, e->node, to, e->a == 4 ? 1 : -1);
+        for (uint32_t to = 0; to < 3; to++)
+            dlab_net_cut(&w->net, e->node, to, event_fault(e) == CUT ? 1 : -1);
         return DLAB_OK;
     }
 }
@@ -59,7 +63,7 @@ static void assert_same(const dlab_raft_monitor *x, const dlab_raft_monitor *y)
     assert_int_equal(x->m->downtime.sum[0], y->m->downtime.sum[0]);
 }
 
-static void a_look_at_the_actor_sees_all(void **state)
+static void checking_the_actor_equals_a_full_scan(void **state)
 {
     int64_t leaders = 0, commits = 0;
     double rivals = 0;
@@ -97,6 +101,6 @@ static void a_look_at_the_actor_sees_all(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = { cmocka_unit_test(a_look_at_the_actor_sees_all) };
+    const struct CMUnitTest tests[] = { cmocka_unit_test(checking_the_actor_equals_a_full_scan) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

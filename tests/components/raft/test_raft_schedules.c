@@ -1,9 +1,9 @@
 /* Planted bugs of Raft, each shown by a schedule that a person wrote:
  * tests/components/raft/scripts/bugs/NAME.txt. The first line names the bug and sets the scope: servers,
  * voters, clients and parameters of the model as in test_raft_scripts.c, timeouts, crashes and so on of the
- * machine, and with asks=... what an operator may ask. The last line says which promise breaks. In between,
- * each line is one choice, in the words of the explorer: as much of its beginning as tells it from the
- * others. Text behind # is a comment.
+ * machine, and with asks=... what an operator may ask. The last line names the violated invariant. In
+ * between, each line is one choice, in the words of the explorer: as much of its beginning as tells it from
+ * the others. Text after # is a comment.
  *
  * No single choice breaks `progress`. There nothing else goes wrong after the last line: every message
  * arrives before clocks tick, timers fire at random, only a server that is cut off stays so. Still a client
@@ -151,7 +151,7 @@ static dlab_choice choice_of(const dlab_machine *m, const void *state, const cha
     return found;
 }
 
-/* Is it about time alone? */
+/* Does this choice only advance time or fire a timer? */
 static bool waits(dlab_choice choice)
 {
     return dlab_choice_kind(choice) == DLAB_CHOICE_TIMER || dlab_choice_kind(choice) == DLAB_CHOICE_TICK;
@@ -176,7 +176,7 @@ static bool goes_on(const dlab_machine *m, void *state, uint64_t key)
     return m->goal(m, state);
 }
 
-/* With the bug no future may go on, and without it all must. */
+/* With the bug every continuation must be stuck; without it, none. */
 static bool is_stuck(const dlab_machine *m, const void *state, int32_t bug)
 {
     unsigned char *future = malloc(m->size);
@@ -189,8 +189,8 @@ static bool is_stuck(const dlab_machine *m, const void *state, int32_t bug)
     return going < (bug != 0 ? 1 : FUTURES);
 }
 
-/* The promise that breaks with this bug; -1: none. Where the bug is not planted a line may fit nothing: then
- * the schedule ends. */
+/* The invariant that the schedule violates with this bug, or -1. Without the planted bug a line may match no
+ * choice, which ends the schedule. */
 static int run(script *s, int32_t bug)
 {
     dlab_error err = { .code = DLAB_OK };

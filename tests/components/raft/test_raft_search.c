@@ -1,6 +1,6 @@
-/* Raft as a machine. Second witnesses: a plain enumeration that remembers nothing and keeps whole states; the
- * number of classes under renaming, counted over all states; and the simulator, which breaks the same promise
- * when it takes the same choices. */
+/* Raft as a search target, compared with three independent results: a plain enumeration of whole states, the
+ * number of symmetry classes counted over all states, and the simulator, which must violate the same
+ * invariant when it makes the same choices. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -8,6 +8,7 @@
 enum { INPUTS = DLAB_CHOICE_PRIVATE, HEAR, TIMER };
 
 static const dlab_binary *machine_config(const dlab_machine *m) { return m->config; }
+
 /* An action names a process. HEAR also names the sender, the phase and the message, one byte each. */
 static dlab_choice hear_action(uint32_t process, uint32_t sender, uint32_t phase, uint32_t said)
 {

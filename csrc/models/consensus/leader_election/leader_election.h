@@ -67,6 +67,7 @@ static inline uint64_t probe_payload(uint64_t phase, bool right, uint64_t hops)
 static inline uint64_t probe_phase(const dlab_message *m) { return m->b >> 40; }
 static inline bool probe_goes_right(const dlab_message *m) { return (m->b >> 32 & 1u) != 0; }
 static inline uint64_t probe_hops(const dlab_message *m) { return m->b & UINT32_MAX; }
+
 #define DLAB_LEADER_ELECTION_TIMERS(X)               \
     X(DLAB_LEADER_ELECTION_TIMER_OUTCOME, "outcome") \
     X(DLAB_LEADER_ELECTION_TIMER_RENEWAL, "renewal") \
@@ -81,6 +82,7 @@ static inline uint64_t probe_hops(const dlab_message *m) { return m->b & UINT32_
 
 static inline uint32_t detector_request_node(const dlab_message *m) { return m->a; }
 static inline bool detector_request_starts_election(const dlab_message *m) { return m->b != 0; }
+
 #define DLAB_LEADER_ELECTION_APPLIES(X)                \
     X(DLAB_LEADER_ELECTION_APPLY_LEADS, "leads", "id") \
     X(DLAB_LEADER_ELECTION_APPLY_STOPS, "stops leading", "id")

@@ -67,6 +67,7 @@ static inline bool lock_is_confirmed(const dlab_message *m) { return m->b != 0; 
 /* Payloads between a client and the resource. A grant carries the token too. */
 static inline uint32_t lock_message_version(const dlab_message *m) { return m->a; }
 static inline uint64_t lock_message_token(const dlab_message *m) { return m->b; }
+
 #define DLAB_LEASE_LOCK_TIMERS(X)                \
     X(DLAB_LEASE_LOCK_TIMER_RETRY, "retry")      \
     X(DLAB_LEASE_LOCK_TIMER_RENEWAL, "renewal")  \
@@ -77,11 +78,6 @@ static inline uint64_t lock_message_token(const dlab_message *m) { return m->b; 
     X(DLAB_LEASE_LOCK_REQUEST_UPDATE, "to update") \
     X(DLAB_LEASE_LOCK_REQUEST_SET_CLOCK, "to set its wall clock forward", NULL, "by ns")
 
-static inline dlab_request lock_set_clock_request(uint32_t store, int64_t ns)
-{
-    return (dlab_request){ .node = store, .kind = DLAB_LEASE_LOCK_REQUEST_SET_CLOCK, .b = (uint64_t)ns };
-}
-static inline int64_t lock_clock_step_ns(const dlab_message *request) { return (int64_t)request->b; }
 #define DLAB_LEASE_LOCK_APPLIES(X)                                                        \
     X(DLAB_LEASE_LOCK_APPLY_GRANTS, "grant", "client", "token")                           \
     X(DLAB_LEASE_LOCK_APPLY_EXPIRES, "end of the lease", "client")                        \
@@ -97,6 +93,7 @@ static inline int64_t lock_clock_step_ns(const dlab_message *request) { return (
 
 /* The client that a store's grant, expiry or release concerns. */
 static inline uint32_t lock_applied_client(const dlab_message *m) { return m->a; }
+
 #define DLAB_LEASE_LOCK_STATES(X)                               \
     X(DLAB_LEASE_LOCK_STATE_IDLE, "idle")                       \
     X(DLAB_LEASE_LOCK_STATE_WAITS, "waiting")                   \
@@ -118,6 +115,13 @@ enum { DLAB_LEASE_LOCK_REQUESTS(DLAB_CODE) };
 enum { DLAB_LEASE_LOCK_APPLIES(DLAB_CODE) };
 enum { DLAB_LEASE_LOCK_STATES(DLAB_CODE) };
 enum { DLAB_LEASE_LOCK_INVARIANTS(DLAB_CODE) };
+
+/* A request to set the wall clock of a store forward. */
+static inline dlab_request lock_set_clock_request(uint32_t store, int64_t ns)
+{
+    return (dlab_request){ .node = store, .kind = DLAB_LEASE_LOCK_REQUEST_SET_CLOCK, .b = (uint64_t)ns };
+}
+static inline int64_t lock_clock_step_ns(const dlab_message *request) { return (int64_t)request->b; }
 
 enum { DLAB_LEASE_LOCK_STORES_MAX = 15, DLAB_LEASE_LOCK_CLIENTS_MAX = 200 };
 

@@ -29,32 +29,32 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
     else dlab_paxos_acceptor_step(&t, state);
 }
 
-static uint32_t lane_of_log(const dlab_core *core, uint32_t node, const void *state, uint32_t *valueallot)
+static uint32_t lane_of_log(const dlab_core *core, uint32_t node, const void *state, uint32_t *ballot)
 {
     const dlab_paxos_group *c = core->config;
     const paxos_live *v = (const paxos_live *)(const void *)((const unsigned char *)state + c->durable);
     if (role(core, node) == DLAB_PAXOS_CLIENT)
         return DLAB_PAXOS_STATE_THINKING + dlab_client_lane(state, ballot);
     if (c->p.protocol == DLAB_PAXOS_CAS) return DLAB_PAXOS_STATE_IDLE;
-    *valueallot = ((const paxos_log *)state)->ballot;
+    *ballot = ((const paxos_log *)state)->ballot;
     if (role(core, node) == DLAB_PAXOS_ACCEPTOR)
-        return *valueallot != 0 ? DLAB_PAXOS_STATE_PROMISED : DLAB_PAXOS_STATE_IDLE;
+        return *ballot != 0 ? DLAB_PAXOS_STATE_PROMISED : DLAB_PAXOS_STATE_IDLE;
     return v->phase == PAXOS_DONE ? DLAB_PAXOS_STATE_LEADS : DLAB_PAXOS_STATE_IDLE + v->phase;
 }
 
-static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *valueallot,
+static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *ballot,
                      uint64_t *value)
 {
     if (((const dlab_paxos_group *)core->config)->p.protocol != DLAB_PAXOS_SINGLE)
         return lane_of_log(core, node, state, ballot);
     if (role(core, node) == DLAB_PAXOS_PROPOSER) {
         const paxos_proposer *s = state;
-        *valueallot = s->ballot;
+        *ballot = s->ballot;
         *value = s->value;
         return DLAB_PAXOS_STATE_IDLE + s->phase;
     }
     const paxos_acceptor *s = state;
-    *valueallot = s->voted != 0 ? s->voted : s->promised;
+    *ballot = s->voted != 0 ? s->voted : s->promised;
     *value = s->value;
     return s->voted != 0      ? DLAB_PAXOS_STATE_VOTED
            : s->promised != 0 ? DLAB_PAXOS_STATE_PROMISED

@@ -16,7 +16,7 @@ typedef struct paxos_proposer {
     uint64_t own; /* the value that it was asked to propose; 0: none */
     uint32_t ballot, unused;
     uint32_t phase, seen;  /* seen: the highest ballot it has heard of */
-    uint32_t heard, voted; /* acceptors that have answered, as bits; the ballot behind `value`, 0: none */
+    uint32_t heard, voted; /* acceptors that have answered, as bits; the ballot of `value`, 0: none */
     uint64_t value;        /* the value that it has adopted, is proposing, or knows to be chosen */
 } paxos_proposer;
 enum { PAXOS_DURABLE = offsetof(paxos_proposer, phase) };

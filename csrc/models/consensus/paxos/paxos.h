@@ -73,15 +73,18 @@ static inline uint32_t paxos_sequence(const dlab_message *m) { return m->a; }
 /* The value of a compare-and-set holds the expected value in its upper half. */
 static inline uint64_t paxos_expected(uint64_t value) { return value >> 32; }
 static inline uint64_t paxos_written(uint64_t value) { return value & UINT32_MAX; }
+
 #define DLAB_PAXOS_TIMERS(X)                   \
     X(DLAB_PAXOS_TIMER_BALLOT, "ballot")       \
     X(DLAB_PAXOS_TIMER_HEARTBEAT, "heartbeat") \
     DLAB_CLIENT_TIMERS(X, DLAB_PAXOS_TIMER)
-#define DLAB_PAXOS_REQUESTS(X)                                                      \
-    X(DLAB_PAXOS_PROPOSE, "to propose", NULL, "value")                              \
-    DLAB_CLIENT_REQUESTS(X, DLAB_PAXOS_ASK)                                         \
-#define DLAB_PAXOS_APPLIES(X) X(DLAB_PAXOS_CHOSEN, "chosen", "ballot", "value") \
-        X(DLAB_PAXOS_APPLIED, "applies", "index")
+#define DLAB_PAXOS_REQUESTS(X)                         \
+    X(DLAB_PAXOS_PROPOSE, "to propose", NULL, "value") \
+    DLAB_CLIENT_REQUESTS(X, DLAB_PAXOS_ASK)
+
+#define DLAB_PAXOS_APPLIES(X)                         \
+    X(DLAB_PAXOS_CHOSEN, "chosen", "ballot", "value") \
+    X(DLAB_PAXOS_APPLIED, "applies", "index")
 #define DLAB_PAXOS_NOTES(X)                               \
     X(DLAB_PAXOS_NOTE_BALLOT, "starts", "ballot")         \
     X(DLAB_PAXOS_NOTE_VOTE, "accepts", "value", "ballot") \
@@ -93,6 +96,7 @@ static inline uint32_t paxos_applied_index(const dlab_message *applied) { return
 static inline uint32_t paxos_started_ballot(const dlab_message *note) { return note->a; }
 static inline uint32_t paxos_vote_value(const dlab_message *note) { return note->a; }
 static inline uint32_t paxos_vote_ballot(const dlab_message *note) { return (uint32_t)note->b; }
+
 #define DLAB_PAXOS_STATES(X)                                      \
     X(DLAB_PAXOS_STATE_IDLE, "idle")                              \
     X(DLAB_PAXOS_STATE_PREPARING, "preparing", "ballot")          \

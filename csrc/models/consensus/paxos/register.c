@@ -58,6 +58,7 @@ static uint32_t attempt_bytes(const dlab_paxos_group *c)
 {
     return (uint32_t)offsetof(attempt, value) + content_bytes(c);
 }
+
 /* A proposer's two ballots: the last one that it has used, which is on disk, and the highest that it
  * knows. */
 static uint32_t *ballots(const register_context *t) { return (uint32_t *)(void *)t->state; }

@@ -197,7 +197,7 @@ static bool is_settled(commit_run *s)
     if (s->doubts > 0 || w->net.in_flight > 0 || now(s) == s->last_arrival) return false;
     for (uint32_t i = 0; i < s->protocol.nodes; i++)
         if (w->nodes[i].status != DLAB_NODE_UP || w->nodes[i].busy ||
-            w->nodes[i].timers[TIMER_RECOVERY].kind != 0)
+            w->nodes[i].timers[TIMER_RECOVERY].word != 0)
             return false;
     while (s->closed < s->arrived && is_closed(s, s->closed)) s->closed++;
     return s->closed == s->arrived;

@@ -37,6 +37,7 @@ static inline void mark_dropped(dlab_trace_row *row, int64_t reason)
     row->type = DLAB_TRACE_DROP;
     row->a = reason;
 }
+
 enum { CENTRE = 0 }; /* the node of the orchestrator, or of a choreography's watchdog or caller */
 enum { ROLE_ORCHESTRATOR, ROLE_SERVICE, ROLE_CALLER, ROLE_WATCHDOG };
 enum { APPLY_DO, APPLY_UNDO };

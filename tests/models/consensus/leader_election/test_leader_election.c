@@ -178,8 +178,8 @@ static void each_order_both_ways(void **state)
     }
 }
 
-/* Whoever begins, in any combination: one leader, the best, and nobody waits for ever. Each node that is in
- * it, the lowest that begins and all above, asks all above it once; each that is asked answers. */
+/* For every set of starters, the highest id becomes the only leader and no node keeps waiting. Each node from
+ * the lowest starter up asks all higher nodes once, and each of these answers. */
 static void each_set_of_starters_of_the_bully(void **state)
 {
     (void)state;
@@ -239,7 +239,7 @@ static void a_bully_takes_over(void **state)
     close_stage(&x.s);
 }
 
-static void worse_ids_are_swallowed(void **state)
+static void lower_ids_are_dropped(void **state)
 {
     (void)state;
     const uint16_t ids[] = { 3, 1, 2 };
@@ -339,8 +339,8 @@ static void a_lock_holder_believes_the_store_alone(void **state)
 typedef dlab_consensus_leader_election_params params;
 typedef dlab_consensus_leader_election_metrics metrics;
 
-/* The largest overlap of some runs without delays whose holder is cut off, and how many events broke the
- * promise. Slow holders (odd nodes) against a fast store (node 10) are among them. */
+/* The largest overlap in several runs without delays whose holder is cut off, and the number of invariant
+ * violations. The runs include slow holders (odd nodes) with a fast store (node 10). */
 static double overlap(double drift, double margin, int64_t *violations)
 {
     params p;
@@ -387,7 +387,7 @@ int main(void)
         cmocka_unit_test(each_order_both_ways),
         cmocka_unit_test(each_set_of_starters_of_the_bully),
         cmocka_unit_test(a_bully_takes_over),
-        cmocka_unit_test(worse_ids_are_swallowed),
+        cmocka_unit_test(lower_ids_are_dropped),
         cmocka_unit_test(a_lock_holder_believes_the_store_alone),
         cmocka_unit_test(a_lease_is_safe_exactly_up_to_its_margin),
     };

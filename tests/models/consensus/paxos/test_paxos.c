@@ -1,6 +1,6 @@
-/* Paxos explored, next to a machine written by hand whose number of states is published: acceptors end up in
- * the same combinations of promises and votes in both. Neither what is left out of the cluster's states
- * changes that: messages that are stale for good, and which acceptor is which. */
+/* The search of Paxos is compared with a specification whose number of states is published: in both,
+ * acceptors reach the same combinations of promises and votes. Dropping permanently stale messages and using
+ * symmetry must not change them. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -109,7 +109,7 @@ static void acceptors_end_up_as_in_the_specification(void **state)
     assert_memory_equal(seen, known, sizeof seen);
 }
 
-static void fewer_states_say_the_same(void **state)
+static void reductions_keep_the_same_patterns(void **state)
 {
     bool known[PATTERNS];
     (void)state;
@@ -120,7 +120,7 @@ static void fewer_states_say_the_same(void **state)
     assert_true(fresh * 4 < all && classes * 4 < fresh && classes * 6 >= fresh);
 }
 
-/* Logs and registers under every fault: the sanitizers watch. */
+/* Logs and registers under every fault, for the sanitizers to check. */
 static void faults_break_nothing(void **state)
 {
     static const char *const settings[][2] = {
@@ -166,7 +166,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(acceptors_end_up_as_in_the_specification),
-        cmocka_unit_test(fewer_states_say_the_same),
+        cmocka_unit_test(reductions_keep_the_same_patterns),
         cmocka_unit_test(faults_break_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
