@@ -97,7 +97,7 @@ def noted_times() -> tuple[list[tuple[str, float]], Counter]:
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_terminal_summary(terminalreporter, config):
     yield
-    if "DISTLAB_TIMES" not in os.environ:
+    if not os.environ.get("DISTLAB_TIMES"):
         return
     stages, tests = noted_times()
     for reports in terminalreporter.stats.values():

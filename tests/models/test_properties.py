@@ -13,7 +13,7 @@ sys.path.insert(0, str(FOLDER))
 
 import checks
 
-SETTINGS = 20  # of each model
+SETTINGS = 8  # of each model: the first of those that `make properties` tries
 
 
 @pytest.mark.slow

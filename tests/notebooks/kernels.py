@@ -134,8 +134,9 @@ def warm_up() -> None:
     """What every lesson would do first. Frozen objects are not visited by a kernel's garbage collector."""
     for name in IMPORTS:
         importlib.import_module(name)
-    from distlab.lesson import _figure
+    from distlab.lesson import _figure, _sources
 
+    _sources.lessons()
     _figure.draw(lambda ax: ax.plot([0, 1])).png()
     gc.collect()
     gc.freeze()

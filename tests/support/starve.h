@@ -11,7 +11,7 @@
 
 #include "walk.h"
 
-enum { REQUESTS_MAX = 500, FORKS_A_SECOND = 16 };
+enum { REQUESTS_MAX = 500, FORKS_A_SECOND = 100 };
 #define FORKING UINT64_MAX /* as fail_at */
 
 static struct {
@@ -37,13 +37,29 @@ static bool refused_in_a_child(const dlab_memory *memory)
 #define MADE_TO_FAIL(memory) ((memory)->fail_at == (memory)->allocations || refused_in_a_child(memory))
 #include "engine/base/memory.c"
 
+#ifdef __SANITIZE_ADDRESS__
+size_t __sanitizer_get_current_allocated_bytes(void);
+static size_t bytes_in_use(void) { return __sanitizer_get_current_allocated_bytes(); }
+#else
+static size_t bytes_in_use(void) { return 0; } /* unknown */
+#endif
+
+/* The sanitizer's search for leaks at exit takes longer than most runs. It is skipped if every byte that the
+ * run has taken is free again. */
+static void end_child(int status, size_t bytes_before)
+{
+    if (bytes_before > 0 && bytes_in_use() == bytes_before) _exit(status);
+    exit(status);
+}
+
 /* The code of a run that is refused its request number `fail_at`. */
 static int refused_run(dlab_sweep like, const dlab_model *m, const void *params, uint64_t fail_at)
 {
+    const size_t bytes_before = bytes_in_use();
     like.fail_at = fail_at;
     outcome o = run_rows(&like, m, params, 1, 1);
     drop(&o);
-    if (starving.child) exit(o.err.code != DLAB_ENOMEM); /* and the sanitizer looks for leaks */
+    if (starving.child) end_child(o.err.code != DLAB_ENOMEM, bytes_before);
     return o.err.code;
 }
 

@@ -19,12 +19,13 @@ FUZZES = $(WALKED:%=fuzz-%)
 RUNS   = $(patsubst $(OUT)/%,run-%,$(filter-out $(OUT)/test_registry $(OUT)/test_fuzz,$(C_TESTS)))
 # Where the seconds of stages and C tests are noted.
 TIMES  = $(CURDIR)/build/times.txt
-# A file stays with one worker, so that what its tests share (a wheel, the book, a browser) is made once.
-PYTEST = $(BIN)/python -m pytest -n $(JOBS) --dist loadfile -q
+# A file stays with one worker, so that what its tests share (a wheel, the book, a browser) is made once. There
+# is a worker to spare, since tests of kernels, browsers and interrupts often wait.
+PYTEST = $(BIN)/python -m pytest -n $$(($(JOBS) + 1)) --dist loadfile -q
 SIDE_BY_SIDE = -k -j$$(($(JOBS) + 1)) --output-sync=target --no-print-directory
 
-.PHONY: test test-release check-c check-threads check-python check-model check-ports c-tests stage-python stage-c \
-        javascript-tools $(WALKS) $(FUZZES) $(RUNS)
+.PHONY: test test-release test-sanitizers check-c check-walks check-threads check-python check-model check-ports \
+        c-tests stage-python stage-c javascript-tools $(WALKS) $(FUZZES) $(RUNS)
 
 # Written first, because the builds that run side by side all read them.
 test test-release: $(UNITS:%=$(BUILD)/units/%.c)
@@ -32,7 +33,7 @@ test test-release: $(UNITS:%=$(BUILD)/units/%.c)
 ifdef MODEL_TESTS
 test:
 	@tools/prepare.sh $(PYTHON) tests
-	@$(MAKE) -s $(SIDE_BY_SIDE) check-model check-c
+	@$(MAKE) -s $(SIDE_BY_SIDE) check-model check-c check-walks
 else
 test: export DISTLAB_TIMES = $(TIMES)
 test:
@@ -50,7 +51,8 @@ test-release: $(VENV)/.test
 
 # Side by side, with a job to spare: pip and apt use one core at most, and often wait for the network.
 stage-python:
-	@tools/timed.sh 'stage: Python packages and build, beside the next two' $(MAKE) $(VENV)/.test
+	@tools/timed.sh 'stage: Python packages and build, beside the C tests' $(MAKE) $(VENV)/.test
+	@tools/timed.sh 'stage: walks without sanitizers' $(MAKE) -s check-walks
 
 stage-c:
 	@tools/timed.sh 'stage: system packages' tools/prepare.sh $(PYTHON) tests
@@ -59,7 +61,7 @@ stage-c:
 vpath test_%.c $(sort $(dir $(C_TEST_SOURCES)))
 $(OUT)/test_%: test_%.c $(LIBRARY)
 	@mkdir -p $(@D)
-	$(CC) $(FLAGS) -Itests/support $(CFLAGS) -MMD -MP $< $(LIBRARY) -lcmocka -lm -o $@
+	$(CC) $(FLAGS) $(LINK_$(VARIANT)) -Itests/support $(CFLAGS) -MMD -MP $< $(LIBRARY) -lcmocka -lm -o $@
 
 -include $(C_TESTS:=.d)
 
@@ -67,7 +69,7 @@ $(OUT)/test_%: test_%.c $(LIBRARY)
 c-tests: $(RUNS) $(WALKS) $(FUZZES)
 
 $(WALKS): walk-%: $(OUT)/test_registry
-	@tools/run_c_test.sh $(VARIANT) $< $*
+	@tools/run_c_test.sh $(VARIANT) $< $* $(WALK_PART)
 
 $(FUZZES): fuzz-%: $(OUT)/test_fuzz
 	@tools/run_c_test.sh $(VARIANT) $< $*
@@ -75,8 +77,17 @@ $(FUZZES): fuzz-%: $(OUT)/test_fuzz
 $(RUNS): run-%: $(OUT)/%
 	@tools/run_c_test.sh $(VARIANT) $<
 
+# The sanitizers make a run five times as long. So the statistical tests of the registry walk run in full
+# without them, and a tenth of their runs with them. `make test-sanitizers` runs all of it with them.
 check-c:
-	$(MAKE) VARIANT=asan c-tests
+	$(MAKE) VARIANT=asan WALK_PART=sample c-tests
+
+check-walks: lib
+	@$(MAKE) WALK_PART=statistics $(WALKS)
+
+test-sanitizers: $(UNITS:%=$(BUILD)/units/%.c)
+	@tools/prepare.sh $(PYTHON) tests
+	$(MAKE) -s $(SIDE_BY_SIDE) VARIANT=asan c-tests
 
 # These tests bring their own models: the registry lists only those of the folders, and no others are compiled.
 check-threads: $(BUILD)/threads/app/registry.h
@@ -93,7 +104,7 @@ check-python:
 # The extension is linked in place, which takes seconds. Installing it would rebuild the cores for pages as well.
 check-model: $(VENV)/.needs-test lib
 	$(BIN)/python setup.py -q build_ext --inplace
-	PYTHONPATH=$(CURDIR)/python $(PYTEST) --dist load --model $(MODEL) $(filter %.py,$(MODEL_TESTS)) tests/models/test_*.py
+	PYTHONPATH=$(CURDIR)/python $(PYTEST) -n $(JOBS) --dist load --model $(MODEL) $(filter %.py,$(MODEL_TESTS)) tests/models/test_*.py
 
 # The core compiles for other systems. `make ports` also runs it there, which needs emulators.
 PORT_TARGETS = x86_64-windows-gnu aarch64-macos.11.0

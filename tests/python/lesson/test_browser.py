@@ -300,6 +300,7 @@ def test_a_slider_moves_the_number_and_the_picture_and_the_page_keeps_it(lab, br
     assert "arrival_rate=72," in exported(browser, path, tmp_path)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("part", range(PARTS))
 def test_no_control_is_moved_by_being_shown(lab, browser, folder, part):
     """A front end rounds a value that does not fit its widget, and reports it like a reader's change."""
@@ -469,6 +470,7 @@ def guess(driver):
     commit.click()
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", lessons())
 def test_lesson(lab, browser, folder, name):
     """As somebody sits before it: every cell runs, a guess opens the rest, its first slider moves."""
@@ -489,6 +491,7 @@ def test_lesson(lab, browser, folder, name):
         assert not re.search(r"Traceback|\b\w+Error:", widget.text)
 
 
+@pytest.mark.release
 def test_the_extra_draws_its_diagrams(lab, browser, folder):
     name = "00_start_here/extra_your_own_protocol.ipynb"
     opened(browser, lab, name)
