@@ -3,7 +3,7 @@
 
 enum { OPS_MAX = 100000, CLIENTS_MAX = 10000, KEYS_MAX = 10000, VALUES_MAX = 1000000, IDLE_MAX = 1000 };
 
-/* Released names of parameters that the generator calls otherwise. */
+/* The public names of some parameters differ from the generator's members. */
 #define FIELD(public, m, ...)                                                                             \
     {                                                                                                     \
         .name = (public), .offset = offsetof(dlab_generator, m), .type = DLAB_TYPE_OF(dlab_generator, m), \
@@ -53,7 +53,7 @@ const dlab_field dlab_checked_columns[] = {
     DLAB_END,
 };
 
-/* A value as a number. */
+/* A value as a number: itself, the length of a list or text, or NaN for nil. */
 static double shown(const dlab_history *h, dlab_value v)
 {
     size_t length;

@@ -1,5 +1,5 @@
-/* What a model needs that tries a checker on generated histories: the parameters of the generator, and the
- * operations as an output table, each with what the verdict says about it. */
+/* Shared by the models that run a checker on generated histories: the parameters of the generator, and an
+ * output table of the operations with their role in the verdict. */
 #ifndef DISTLAB_GENERATED_HISTORIES_GENERATED_HISTORIES_H
 #define DISTLAB_GENERATED_HISTORIES_GENERATED_HISTORIES_H
 #include <distlab/check.h>
@@ -33,7 +33,7 @@ extern const dlab_field dlab_checked_columns[];
         .columns = dlab_checked_columns, .row_size = sizeof(dlab_checked_row)                        \
     }
 
-/* Emit a judged history to output table k. */
+/* Write a checked history to output table k. */
 int dlab_checked_emit(const dlab_history *history, const dlab_check_result *result, int k, dlab_ctx *ctx);
 
 #endif

@@ -1,4 +1,4 @@
-/* See explorer.h: which strategy, and what every one of them needs before and after it. */
+/* The entry point of the explorer: it validates the machine, runs a strategy and derives the verdict. */
 #include "engine/explorer/explorer.h"
 
 #include <math.h>

@@ -8,7 +8,7 @@
 enum { DLAB_MEMORY_DEFAULT = 1 << 30, DLAB_STEPS_DEFAULT = 1000, DLAB_RUNS_DEFAULT = 10000 };
 enum { DLAB_SCHEDULES_DEFAULT = 100000000 }; /* when depth first counts them */
 
-/* Has the caller had enough? For the calling thread alone. */
+/* Has the caller asked to stop? Only the calling thread may ask. */
 static inline bool dlab_explorer_stopped(const dlab_exploration *x)
 {
     if (x->token != NULL && atomic_load_explicit(&x->token->cancelled, memory_order_relaxed) != 0)
@@ -16,7 +16,7 @@ static inline bool dlab_explorer_stopped(const dlab_exploration *x)
     return x->host != NULL && x->host->poll(x->host->arg, 0);
 }
 
-/* What a state is remembered by; scratch has room for one. */
+/* The fingerprint that identifies a state. `scratch` has space for one state. */
 static inline uint64_t dlab_explorer_fingerprint(const dlab_exploration *x, const void *state, void *scratch)
 {
     const dlab_machine *m = x->machine;
@@ -24,18 +24,20 @@ static inline uint64_t dlab_explorer_fingerprint(const dlab_exploration *x, cons
     return dlab_fingerprint64(state, dlab_machine_length(m, state));
 }
 
-/* The promise that a state breaks, -1: none. */
+/* The invariant that a state violates, or -1. */
 static inline int32_t dlab_explorer_check(const dlab_machine *m, const void *state)
 {
     return m->check != NULL ? m->check(m, state) : -1;
 }
 
-/* Carry out one successor of a state, counted as the coins of its actions fall; its action and coins go
- * on the schedule. There is room for all actions, and in scratch for a state. */
+/* Advance `state` to its successor number `ordinal`, counting every outcome of the coins of every action, and
+ * append the action and its coins to the schedule. `actions` has space for all actions, and `scratch` for one
+ * state. */
 void dlab_explorer_follow(dlab_exploration *x, void *state, uint32_t ordinal, dlab_choice *actions,
                           void *scratch);
 
-/* Give an account what the machine itself has left of the memory limit; false: less than is in use. */
+/* Set a budget to what the machine's own memory leaves of the limit. Returns false if more than that is in
+ * use. */
 static inline bool dlab_explorer_share(const dlab_exploration *x, dlab_memory *memory)
 {
     const size_t all = x->memory_max != 0 ? x->memory_max : DLAB_MEMORY_DEFAULT;
@@ -44,20 +46,20 @@ static inline bool dlab_explorer_share(const dlab_exploration *x, dlab_memory *m
     return memory->used <= memory->budget;
 }
 
-/* Most bytes in use, those of the machine included. */
+/* Record the peak memory, including that of the machine. */
 static inline void dlab_explorer_note_bytes(dlab_exploration *x, const dlab_memory *memory)
 {
     const size_t bytes = memory->peak + (x->machine->memory != NULL ? x->machine->memory->used : 0);
     if (bytes > x->bytes) x->bytes = bytes;
 }
 
-/* Is this a state without actions in which the machine must not stop? */
+/* Is it a deadlock if this state has no actions? */
 static inline bool dlab_explorer_stuck(const dlab_machine *m, const void *state)
 {
     return m->may_end != NULL && !m->may_end(m, state);
 }
 
-/* Room to carry out schedules one step at a time: a state, what is possible in it, and a second state. */
+/* Buffers for running a schedule step by step: a state, its enabled actions, and a second state. */
 typedef struct dlab_runner {
     const dlab_machine *m;
     dlab_choice *actions;
@@ -67,11 +69,11 @@ typedef struct dlab_runner {
 int dlab_runner_open(dlab_runner *r, const dlab_machine *m, dlab_memory *memory, dlab_error *err);
 void dlab_runner_close(dlab_runner *r, dlab_memory *memory);
 
-/* Back to the first state. */
+/* Reset to the initial state. */
 void dlab_runner_start(dlab_runner *r);
 
-/* Run the list from the first state, as dlab_replay_schedule does, for at most `most` steps. The entries that
- * were possible go on `record`, which may be NULL. */
+/* Run the list from the initial state, as dlab_replay_schedule does, for at most `most` steps. The entries
+ * that were enabled are appended to `record`, which may be NULL. */
 void dlab_runner_replay(dlab_runner *r, const dlab_choice *list, size_t count, size_t most,
                         dlab_choices *record, dlab_replayed *out);
 
@@ -82,10 +84,10 @@ int dlab_explore_runs(dlab_exploration *x, dlab_error *err);
 int dlab_explore_guided(dlab_exploration *x, dlab_error *err);
 int dlab_explore_lineage(dlab_exploration *x, dlab_error *err);
 
-/* Make the schedule that was found shorter; it still breaks the same promise. */
+/* Shorten the schedule that was found, so that it still violates the same invariant. */
 void dlab_explorer_shrink(dlab_exploration *x);
 
-/* Breadth first, with the question whether the goal comes again and again. */
+/* Search the whole graph for a fair schedule that does not reach the goal infinitely often. */
 void dlab_explore_liveness(dlab_exploration *x);
 
 #endif

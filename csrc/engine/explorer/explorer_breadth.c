@@ -1,10 +1,11 @@
-/* Breadth first: every state that can be reached, the nearest first, so that a schedule that breaks a promise
- * is the shortest there is.
+/* Breadth-first search. It visits every reachable state, the nearest first, so a schedule that violates an
+ * invariant is as short as possible.
  *
- * The visited set holds fingerprints of canonical states. The frontier holds whole states as they are, so a
- * schedule needs no translation under symmetry: the ordinals on the way are carried out again from the first
- * state. Several threads keep no tree. If they find a broken promise, one thread searches once more: the
- * schedule then never depends on who was faster. */
+ * The visited set holds fingerprints of canonical states. The frontier holds the actual states, so a schedule
+ * needs no translation under symmetry: the ordinals on its path are replayed from the initial state. A search
+ * with several threads keeps no tree. If it finds a violation, one thread searches again, so that the
+ * schedule never depends on timing. */
+#include "engine/containers/rows.h"
 #include "engine/explorer/explorer.h"
 #include "engine/explorer/level.h"
 #include "engine/explorer/tree.h"
@@ -22,12 +23,16 @@ typedef struct worker {
     uint64_t fingerprints[BATCH], parents[BATCH];
     uint32_t ordinals[BATCH], count;
     uint64_t generated, found;
-    uint64_t inserted, quota, most; /* in this round: new states; begin no block beyond; stop beyond */
-    uint64_t block;                 /* that is being expanded, how far, and whether some of it is left */
+    /* In this round: the states inserted, the number after which no block is begun, and the number after
+     * which expansion stops at once. */
+    uint64_t inserted, quota, most;
+    /* the block being expanded; `state` and `offset` are the position in it */
+    uint64_t block;
     uint32_t state;
     size_t offset;
+    /* part of the block is left; `most` has been reached */
     bool open, crowded;
-    uint64_t broken_at; /* number of the state; only one thread has numbers */
+    uint64_t broken_at; /* number of the state; valid only with one thread */
     int32_t broken;
     bool beyond; /* the machine reached a limit of its own */
     char apart[APART];
@@ -46,11 +51,11 @@ typedef struct search {
     worker *workers;
     unsigned worker_count;
     char before[APART];
-    _Atomic uint64_t cursor; /* everybody takes blocks here */
+    _Atomic uint64_t cursor; /* the next block that a worker takes */
     char behind[APART];
 } search;
 
-/* Ready for the first way. */
+/* Reset the coins to their first outcome. */
 static void open_coins(dlab_enumerator *coins)
 {
     dlab_enumerator_open(coins);
@@ -76,7 +81,7 @@ static void keep(search *s, worker *w, uint32_t i)
     w->broken = dlab_explorer_check(s->m, child);
 }
 
-/* Look up a batch of states at once: their places in the table are on their way from memory meanwhile. */
+/* Insert a batch of states. Their slots were prefetched while the batch was filled. */
 static void flush(search *s, worker *w)
 {
     const bool counts_again = s->x->bug == DLAB_EXPLORER_BUG_REVISIT_COUNTED_AS_NEW;
@@ -88,7 +93,7 @@ static void flush(search *s, worker *w)
     if (w->broken != -1 || w->beyond || w->err.code != DLAB_OK) end_level_early(s);
 }
 
-/* Every way an action can go, as its coins fall. */
+/* Generate the successors of one action, one for each outcome of its coins. */
 static void take(search *s, worker *w, const unsigned char *parent, size_t size, uint64_t number,
                  dlab_choice action, uint32_t *ordinal)
 {
@@ -97,7 +102,7 @@ static void take(search *s, worker *w, const unsigned char *parent, size_t size,
         unsigned char *child = w->batch + w->count * m->size;
         copy(child, parent, size);
         if (m->step(m, child, action, &w->coins.base) != DLAB_OK) {
-            w->beyond = true; /* this is no state to be judged */
+            w->beyond = true; /* the step gave no valid state */
             (*ordinal)++;
             continue;
         }
@@ -113,7 +118,8 @@ static void take(search *s, worker *w, const unsigned char *parent, size_t size,
     w->coins.position = 0;
 }
 
-/* False: the table has no room for all successors, so the state is expanded again when there is more. */
+/* Generate all successors of a state. Returns false if the table is too full; the state is then expanded
+ * again after it has grown. */
 static bool expand(search *s, worker *w, const unsigned char *parent, uint64_t number)
 {
     const dlab_machine *m = s->m;
@@ -132,9 +138,9 @@ static bool expand(search *s, worker *w, const unsigned char *parent, uint64_t n
     return true;
 }
 
-static dlab_block **blocks_of(const dlab_buffer *b) { return (dlab_block **)(void *)b->rows; }
+static dlab_block **blocks_of(const dlab_buffer *b) { return DLAB_ROWS_OF(dlab_block *, *b); }
 
-/* What is left of a block; every block but the last of a level is full. */
+/* Expand the rest of the worker's block. Every block but the last of a level is full. */
 static void expand_block(search *s, worker *w)
 {
     const dlab_block *b = blocks_of(&s->blocks)[w->block];
@@ -182,8 +188,8 @@ static void refill(void *arg, unsigned k)
     dlab_visited_fill(&s->bigger, &s->visited, n * k / s->worker_count, n * (k + 1) / s->worker_count);
 }
 
-/* A small job is not worth waking anybody. */
-static void all(search *s, void (*job)(void *arg, unsigned k), bool small)
+/* Run a job once for each worker. A small job runs in the calling thread. */
+static void run_workers(search *s, void (*job)(void *arg, unsigned k), bool small)
 {
     if (s->worker_count > 1 && !small) s->x->parallel->run(s->worker_count, job, idle, s);
     else
@@ -202,16 +208,16 @@ static uint64_t bytes_max(const search *s)
     return s->x->memory_max != 0 ? s->x->memory_max : DLAB_MEMORY_DEFAULT;
 }
 
-/* Room in the table for a round of work, and a share of the memory for each worker. */
+/* Grow the table for a round of work, and give each worker a share of the table and of the memory. */
 static int prepare(search *s)
 {
     dlab_error err = { .code = DLAB_OK };
     const uint64_t slack = (uint64_t)SLACK * DLAB_BLOCK_STATES * s->worker_count;
-    while (s->distinct + slack > dlab_visited_capacity(&s->visited)) {
+    while (s->distinct + slack > dlab_visited_limit(&s->visited)) {
         if (bytes_used(s) + dlab_visited_next(&s->visited) * sizeof(uint64_t) > bytes_max(s) ||
             dlab_visited_open(&s->bigger, dlab_visited_next(&s->visited), &s->memory, &err))
             return DLAB_EXPLORER_LIMIT_MEMORY;
-        all(s, refill, s->visited.capacity < SMALL_TABLE);
+        run_workers(s, refill, s->visited.capacity < SMALL_TABLE);
         dlab_visited_close(&s->visited, &s->memory);
         s->visited = s->bigger;
     }
@@ -221,8 +227,8 @@ static int prepare(search *s)
         worker *w = &s->workers[k];
         w->found = w->inserted = 0;
         w->crowded = false;
-        w->quota = (dlab_visited_capacity(&s->visited) - s->distinct) / s->worker_count;
-        /* The table never gets full: whoever stops has at most two batches left to look up. */
+        w->quota = (dlab_visited_limit(&s->visited) - s->distinct) / s->worker_count;
+        /* The table never fills up, because a worker that stops has at most two batches left to insert. */
         w->most = (s->visited.capacity / 16 * 15 - s->distinct) / s->worker_count - 2 * (uint64_t)BATCH;
         w->memory.budget = w->memory.used + (bytes_max(s) - used) / s->worker_count;
     }
@@ -236,7 +242,7 @@ static bool is_open(const search *s, uint64_t block)
     return false;
 }
 
-/* Blocks that were expanded are given back as soon as a round is over. */
+/* Free the blocks before `end` that are fully expanded; UINT64_MAX frees all. */
 static void release(search *s, uint64_t end)
 {
     for (uint64_t i = 0; i < s->blocks.count && i < end; i++) {
@@ -266,7 +272,7 @@ static int round_of_work(search *s)
 {
     const int limit = prepare(s);
     if (limit != DLAB_EXPLORER_LIMIT_NONE) return limit;
-    all(s, work, s->blocks.count < SMALL_BLOCKS);
+    run_workers(s, work, s->blocks.count < SMALL_BLOCKS);
     note_bytes(s);
     release(s, s->cursor);
     bool beyond = false, no_memory = false;
@@ -332,8 +338,8 @@ static int open_worker(search *s, worker *w, dlab_error *err)
     w->batch = dlab_memory_zeroed(&w->memory, BATCH * m->size, err);
     w->scratch = dlab_memory_zeroed(&w->memory, m->size + 8, err);
     w->parent = dlab_memory_zeroed(&w->memory, m->size + APART, err); /* the last one */
-    const bool all = w->actions != NULL && w->batch != NULL && w->scratch != NULL && w->parent != NULL;
-    return all ? DLAB_OK : DLAB_ENOMEM;
+    const bool allocated = w->actions != NULL && w->batch != NULL && w->scratch != NULL && w->parent != NULL;
+    return allocated ? DLAB_OK : DLAB_ENOMEM;
 }
 
 static int begin(search *s, dlab_error *err)
@@ -373,7 +379,7 @@ static void end(search *s)
     if (s->visited.slots != NULL) dlab_visited_close(&s->visited, &s->memory);
 }
 
-/* Level after level, until nothing is new, a promise is broken or a limit is reached. */
+/* Expand level after level, until no state is new, an invariant is violated or a limit is reached. */
 static int run(search *s)
 {
     dlab_exploration *x = s->x;

@@ -1,59 +1,58 @@
-/* Depth first: every state that can be reached, each time as far as possible. The stack holds whole states,
- * the one way from the first state to the present one, so a schedule needs no search.
+/* Depth-first search of all reachable states. The stack holds the whole states on the path from the initial
+ * state, so it gives the schedule directly.
  *
- * Sleep sets leave out transitions whose other order was tried already (Godefroid, "Partial-Order Methods
- * for the Verification of Concurrent Systems", LNCS 1032, 1996). When an action has been tried in
- * a state, it sleeps in what follows its later siblings, until something happens that it is not independent
- * of. All states are still visited. Each is remembered with the actions that slept when it was expanded:
- * when it is met again, those are tried that slept then and do not sleep now. Only the first 64 actions of a
- * state can sleep; to try more than necessary does no harm.
+ * Sleep sets skip transitions whose other order has been tried (Godefroid, "Partial-Order Methods for the
+ * Verification of Concurrent Systems", LNCS 1032, 1996). Once an action has been tried in a state, it sleeps
+ * in the subtrees of its later siblings until a dependent action is taken. All states are still visited. Each
+ * is stored with the sleep set of its expansion; when it is reached again, the actions that slept then but
+ * are awake this time are tried. Only the first 64 actions of a state can sleep, which is safe.
  *
- * With steps_max each state is also remembered with its distance, and expanded again, all actions awake,
- * when it is met nearer to the first state. The verdict stays open if at the end some state has not been
- * expanded.
+ * With steps_max, each state is also stored with its depth, and is expanded again with all actions awake when
+ * it is reached by a shorter path. The verdict is unknown if some state remains unexpanded.
  *
- * To count schedules no state is remembered. Sleep sets then leave one schedule of each class of schedules
- * that differ only in the order of independent actions (Mazurkiewicz traces). A schedule that steps_max cuts
- * off counts as well. */
+ * When schedules are counted, no state is stored. Sleep sets then leave one schedule of each class that
+ * differs only in the order of independent actions (Mazurkiewicz traces). A schedule that steps_max cuts off
+ * counts too. */
 #include "engine/explorer/explorer.h"
 #include "engine/explorer/known.h"
 
-enum { PATIENCE = 256, TABLE_FIRST = 1 << 14, STACK_FIRST = 1 << 12, SLEEPERS = 64, COINS_MAX = 64 };
+enum { POLL_EVERY = 256, TABLE_FIRST = 1 << 14, STACK_FIRST = 1 << 12, SLEEPERS = 64, COINS_MAX = 64 };
 
-/* The coins of one step: every way they can fall, the last one changing first. */
+/* Enumerates all outcomes of the coins of one step. The last coin changes first. */
 typedef struct coins {
     dlab_chooser base;
-    uint64_t falls; /* one bit each */
+    uint64_t outcomes; /* one bit each */
     uint32_t depth, position;
     bool too_deep;
 } coins;
 
-/* A state on the way. The names of its actions follow, then its bytes. */
+/* A state on the stack. Its actions and then its bytes follow in memory. */
 typedef struct frame {
     size_t below, size;    /* offset of the frame it was reached from; bytes of this one */
     size_t length;         /* of the state */
     uint64_t todo, asleep; /* one bit for each of the first actions */
-    uint64_t falls, taken_falls;
-    uint32_t depth;              /* coins that `falls` decides */
+    uint64_t outcomes, taken_outcomes;
+    uint32_t depth;              /* coins that `outcomes` decides */
     uint32_t count, next, taken; /* actions; the one to try, and the one that led to the frame above */
-    bool rest;                   /* are the actions without a bit to be tried? */
+    bool rest;                   /* whether to try the actions beyond the first 64 */
 } frame;
 
 typedef struct search {
-    coins coins; /* first: asked as a chooser */
+    coins coins; /* first member, so that its callback can find the struct */
     dlab_exploration *x;
     const dlab_machine *m;
     dlab_memory memory;
     dlab_runner runner; /* its state is the one that was reached last */
     dlab_known known;
+    /* frames of varying size; its capacity is reported as frontier_bytes */
     unsigned char *stack;
     size_t used, capacity, top;
     uint32_t height, steps_max; /* frames; 0: no limit */
     uint64_t cut;               /* states at steps_max that were not expanded */
-    uint32_t patience;
+    uint32_t until_poll;
 } search;
 
-static int fall(dlab_chooser *c, const dlab_choice *options, const double *odds, uint32_t n)
+static int pick_coin(dlab_chooser *c, const dlab_choice *options, const double *odds, uint32_t n)
 {
     coins *k = (coins *)(void *)c;
     (void)odds;
@@ -63,15 +62,15 @@ static int fall(dlab_chooser *c, const dlab_choice *options, const double *odds,
         return 0;
     }
     if (k->position == k->depth) k->depth++;
-    return (int)(k->falls >> k->position++ & 1u);
+    return (int)(k->outcomes >> k->position++ & 1u);
 }
 
-static bool next_fall(coins *k)
+static bool next_outcome(coins *k)
 {
     for (; k->depth > 0; k->depth--) {
         const uint64_t last = UINT64_C(1) << (k->depth - 1);
-        k->falls ^= last;
-        if ((k->falls & last) != 0) return true;
+        k->outcomes ^= last;
+        if ((k->outcomes & last) != 0) return true;
     }
     return false;
 }
@@ -110,7 +109,8 @@ static void pop(search *s)
     s->height--;
 }
 
-/* What still sleeps after an action: what slept or was tried before it, and is independent of it. */
+/* The sleep set after an action: the actions that slept or were tried before it, and are independent of
+ * it. */
 static uint64_t asleep_after(const search *s, frame *from, dlab_choice action, uint32_t n)
 {
     uint64_t asleep = 0;
@@ -123,7 +123,7 @@ static uint64_t asleep_after(const search *s, frame *from, dlab_choice action, u
     return asleep;
 }
 
-/* What is to be tried in a state that has actions, by what is remembered of it; false: nothing. */
+/* Decide which actions of a state to try, given what is stored about it. Returns false if there are none. */
 static bool plan(search *s, uint64_t place, bool found, frame *f)
 {
     const dlab_known *k = &s->known;
@@ -144,8 +144,8 @@ static bool plan(search *s, uint64_t place, bool found, frame *f)
     return true;
 }
 
-/* A state that was not met before. */
-static int check(search *s)
+/* Count a new state and check its invariants. */
+static int visit_new_state(search *s)
 {
     dlab_exploration *x = s->x;
     if (!x->schedules) x->distinct++;
@@ -154,7 +154,7 @@ static int check(search *s)
     return x->broken == -1 && too_many ? DLAB_EXPLORER_LIMIT_STATES : DLAB_EXPLORER_LIMIT_NONE;
 }
 
-/* An action of `from` has led to the runner's state. */
+/* Visit the runner's state, which `action` has reached from the frame `from`. */
 static int enter(search *s, frame *from, dlab_choice action)
 {
     dlab_exploration *x = s->x;
@@ -169,7 +169,7 @@ static int enter(search *s, frame *from, dlab_choice action)
         place = dlab_known_place(&s->known, fingerprint, &found, &s->memory, NULL);
         if (place == UINT64_MAX) return DLAB_EXPLORER_LIMIT_MEMORY;
     }
-    const int limit = found ? DLAB_EXPLORER_LIMIT_NONE : check(s);
+    const int limit = found ? DLAB_EXPLORER_LIMIT_NONE : visit_new_state(s);
     if (found && x->bug == DLAB_EXPLORER_BUG_REVISIT_COUNTED_AS_NEW) x->distinct++;
     if (limit != DLAB_EXPLORER_LIMIT_NONE || x->broken != -1) return limit;
     if (found && s->known.asleep == NULL && s->known.depths == NULL) return limit;
@@ -189,24 +189,24 @@ static int enter(search *s, frame *from, dlab_choice action)
     return limit;
 }
 
-/* Try the next action of the state on top, one way its coins can fall. */
+/* Try the top frame's next action with the next outcome of its coins. */
 static int advance(search *s, frame *f)
 {
     coins *k = &s->coins;
     const dlab_choice action = names_of(f)[f->next];
     memcpy(s->runner.state, state_of(f), f->length);
-    k->falls = f->falls;
+    k->outcomes = f->outcomes;
     k->depth = f->depth;
     k->position = 0;
     if (s->m->step(s->m, s->runner.state, action, &k->base) != DLAB_OK || k->too_deep)
         return DLAB_EXPLORER_LIMIT_MACHINE;
     f->taken = f->next;
-    f->taken_falls = k->falls;
-    if (!next_fall(k)) {
+    f->taken_outcomes = k->outcomes;
+    if (!next_outcome(k)) {
         if (f->next < SLEEPERS) f->asleep |= UINT64_C(1) << f->next;
         f->next++;
     }
-    f->falls = k->falls;
+    f->outcomes = k->outcomes;
     f->depth = k->depth;
     return enter(s, f, action);
 }
@@ -230,8 +230,8 @@ static int explore(search *s)
             continue;
         }
         if (x->schedules && x->runs >= runs_max) return DLAB_EXPLORER_LIMIT_RUNS;
-        if (s->patience-- == 0) {
-            s->patience = PATIENCE;
+        if (s->until_poll-- == 0) {
+            s->until_poll = POLL_EVERY;
             if (dlab_explorer_stopped(x)) return DLAB_EXPLORER_LIMIT_STOPPED;
             if (!dlab_explorer_share(x, &s->memory)) return DLAB_EXPLORER_LIMIT_MEMORY;
         }
@@ -241,7 +241,7 @@ static int explore(search *s)
     return limit;
 }
 
-/* The stack is the way; its coins are tossed again to learn their names. */
+/* Write the path on the stack as the schedule. The steps are run again to record their coins. */
 static void write_schedule(search *s)
 {
     dlab_exploration *x = s->x;
@@ -251,7 +251,7 @@ static void write_schedule(search *s)
         const dlab_choice action = names_of(f)[f->taken];
         dlab_choices_note(&x->schedule, action);
         memcpy(s->runner.state, state_of(f), f->length);
-        s->coins.falls = f->taken_falls;
+        s->coins.outcomes = f->taken_outcomes;
         s->coins.depth = COINS_MAX;
         s->coins.position = 0;
         (void)s->m->step(s->m, s->runner.state, action, &s->coins.base);
@@ -278,7 +278,7 @@ static int check_options(const dlab_exploration *x, dlab_error *err)
 
 int dlab_explore_depth(dlab_exploration *x, dlab_error *err)
 {
-    search s = { .coins.base.pick = fall, .x = x, .m = x->machine, .memory.fail_at = x->fail_at };
+    search s = { .coins.base.pick = pick_coin, .x = x, .m = x->machine, .memory.fail_at = x->fail_at };
     if (check_options(x, err)) return err->code;
     (void)dlab_explorer_share(x, &s.memory);
     s.steps_max = x->steps_max != 0 || !x->schedules ? x->steps_max : DLAB_STEPS_DEFAULT;

@@ -1,4 +1,4 @@
-/* See explorer.h: the options of a search as fields. */
+/* The options of a search as parameter fields. */
 #include <distlab/explorer.h>
 
 #define NAME(code, name) name,

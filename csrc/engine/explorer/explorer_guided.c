@@ -1,29 +1,33 @@
-/* guided: a run begins where an earlier one has got to something new, and not at the first state again.
- * That reaches what lies behind a long row of rare events: for each of them it is enough to happen once
- * (Ecoffet et al., "First return, then explore", Nature 590, 2021).
+/* The strategy `guided`: a run starts at a state where an earlier run found something new, instead of at the
+ * initial state. This reaches states behind a long sequence of rare events, because each has to happen only
+ * once (Ecoffet et al., "First return, then explore", Nature 590, 2021).
  *
- * What is new is for the machine to say: its `outline` leaves out what does not matter, for example
- * messages on their way. Of each outline the first state with the shortest schedule is kept. The next run
- * begins at the one of a few that was chosen least so far, and goes on for some steps as `causal` does. */
+ * The machine defines what is new: its `outline` hashes a state without the details that do not matter, such
+ * as messages in flight. For each outline, the first state with the shortest schedule is kept. A run samples
+ * a few of these, starts at the one that has been chosen least often, and takes some steps as `causal`
+ * does. */
+#include "engine/containers/index.h"
+#include "engine/containers/rows.h"
 #include "engine/explorer/runs.h"
 
 enum { CANDIDATES = 4, STEPS_OF_A_RUN = 8, TABLE_FIRST = 1 << 12 };
-enum { PATIENCE = 64 }; /* runs between two questions whether to stop */
+enum { POLL_EVERY = 64 }; /* runs between two polls */
 
 typedef struct place {
     uint64_t outline;
-    size_t state, path; /* where they begin in their buffers; path: entries of the schedule up to here */
+    size_t state, path; /* offsets in `states` and `paths` */
     uint32_t entries, steps, chosen;
 } place;
 
 typedef struct guide {
     dlab_runs runs;
-    dlab_buffer places, states, paths;
-    uint32_t *table; /* number of a place + 1, by its outline */
+    DLAB_TYPED_ROWS(place) places;
+    dlab_buffer states, paths; /* of bytes and of dlab_choice, each appended in bulk */
+    uint32_t *table;           /* number of a place + 1, by its outline */
     uint64_t table_size;
 } guide;
 
-static place *place_at(const guide *g, size_t i) { return (place *)(void *)g->places.rows + i; }
+static place *place_at(const guide *g, size_t i) { return g->places.rows + i; }
 
 static uint64_t outline_of(const guide *g, const void *state)
 {
@@ -31,28 +35,33 @@ static uint64_t outline_of(const guide *g, const void *state)
     return dlab_fingerprint64(state, dlab_machine_length(g->runs.m, state));
 }
 
+static uint64_t outline_in(const guide *g, const uint32_t *slot) { return place_at(g, *slot - 1)->outline; }
+
+static bool holds(const guide *g, const uint32_t *slot, uint64_t outline)
+{
+    return outline_in(g, slot) == outline;
+}
+
+DLAB_DEFINE_INDEX(place_index, uint32_t, const guide *, uint64_t, DLAB_NONZERO, holds, outline_in);
+
 static uint32_t *slot_of(const guide *g, uint64_t outline)
 {
-    uint64_t i = outline & (g->table_size - 1);
-    while (g->table[i] != 0 && place_at(g, g->table[i] - 1)->outline != outline)
-        i = (i + 1) & (g->table_size - 1);
-    return &g->table[i];
+    return place_index_find(g, g->table, (size_t)g->table_size, outline, outline);
 }
 
 static int grow_table(guide *g)
 {
     const uint64_t size = g->table_size * 2;
-    uint32_t *table = dlab_memory_zeroed(&g->runs.memory, size * sizeof *table, NULL);
+    uint32_t *table =
+        place_index_resize(g, g->table, (size_t)g->table_size, (size_t)size, &g->runs.memory, NULL);
     if (table == NULL) return DLAB_ENOMEM;
-    dlab_memory_free(&g->runs.memory, g->table, g->table_size * sizeof *table);
     g->table = table;
     g->table_size = size;
-    for (size_t i = 0; i < g->places.count; i++) *slot_of(g, place_at(g, i)->outline) = (uint32_t)i + 1;
     return DLAB_OK;
 }
 
-/* Keep the state, with the schedule that leads to it, if nothing like it or only a longer way was known. What
- * finds no room is not kept: the search goes on from what it has. */
+/* Keep the current state and its schedule if its outline is new or the schedule is shorter. If memory runs
+ * out, the search continues without it. */
 static void keep(guide *g)
 {
     const uint64_t outline = outline_of(g, g->runs.runner.state);
@@ -71,12 +80,13 @@ static void keep(guide *g)
     if (*slot != 0) {
         p.chosen = place_at(g, *slot - 1)->chosen;
         *place_at(g, *slot - 1) = p;
-    } else if (dlab_buffer_push(&g->places, &g->runs.memory, &p, 1, NULL) == DLAB_OK) {
+    } else if (dlab_rows_push(&g->places, &g->runs.memory, NULL, p) == DLAB_OK) {
         *slot = (uint32_t)g->places.count;
     }
 }
 
-/* The least chosen of a few. Its length stands nowhere: the next state begins behind it. */
+/* Start a run at the least chosen of a few random places. The length of its state is not stored, so the copy
+ * may include bytes of the next one. */
 static void begin(guide *g)
 {
     place *from = NULL;
@@ -91,8 +101,7 @@ static void begin(guide *g)
     memcpy(g->runs.runner.state, g->states.rows + from->state, size);
     g->runs.record.list.count = 0;
     for (uint32_t i = 0; i < from->entries; i++)
-        dlab_choices_note(&g->runs.record,
-                          ((const dlab_choice *)(const void *)g->paths.rows)[from->path + i]);
+        dlab_choices_note(&g->runs.record, DLAB_ROWS_OF(const dlab_choice, g->paths)[from->path + i]);
     g->runs.steps = from->steps;
     dlab_causal_begin(&g->runs.causal, &g->runs.rng);
 }
@@ -111,7 +120,7 @@ static void run(guide *g)
         }
         const uint32_t i = dlab_causal_choose(&g->runs.causal, &g->runs.rng, r->actions, n);
         if (!dlab_runs_step(&g->runs, r->actions[i], &g->runs.coins)) return;
-        dlab_runs_meet(&g->runs);
+        dlab_runs_count_state(&g->runs);
         g->runs.broken = dlab_explorer_check(m, r->state);
         if (g->runs.broken == -1) keep(g);
     }
@@ -122,13 +131,13 @@ static int all_runs(guide *g)
     dlab_exploration *x = g->runs.x;
     const uint64_t runs_max = x->runs_max != 0 ? x->runs_max : DLAB_RUNS_DEFAULT;
     dlab_runner_start(&g->runs.runner);
-    dlab_runs_meet(&g->runs);
+    dlab_runs_count_state(&g->runs);
     x->broken = dlab_explorer_check(g->runs.m, g->runs.runner.state);
     keep(g);
     if (g->places.count == 0) return DLAB_EXPLORER_LIMIT_MEMORY;
     while (x->broken == -1 && x->runs < runs_max) {
-        if (x->runs % PATIENCE == 0 && dlab_explorer_stopped(x)) return DLAB_EXPLORER_LIMIT_STOPPED;
-        if (x->runs % PATIENCE == 0 && !dlab_explorer_share(x, &g->runs.memory))
+        if (x->runs % POLL_EVERY == 0 && dlab_explorer_stopped(x)) return DLAB_EXPLORER_LIMIT_STOPPED;
+        if (x->runs % POLL_EVERY == 0 && !dlab_explorer_share(x, &g->runs.memory))
             return DLAB_EXPLORER_LIMIT_MEMORY;
         begin(g);
         run(g);
@@ -141,16 +150,13 @@ static int all_runs(guide *g)
 
 int dlab_explore_guided(dlab_exploration *x, dlab_error *err)
 {
-    guide g = { .places.row_size = sizeof(place),
-                .states.row_size = 1,
-                .paths.row_size = sizeof(dlab_choice),
-                .table_size = TABLE_FIRST };
+    guide g = { .states.row_size = 1, .paths.row_size = sizeof(dlab_choice), .table_size = TABLE_FIRST };
     (void)err;
     int code = dlab_runs_open(&g.runs, x);
     dlab_memory *memory = &g.runs.memory;
     if (code == DLAB_OK) g.table = dlab_memory_zeroed(memory, g.table_size * sizeof *g.table, NULL);
     if (g.table != NULL) x->limit = all_runs(&g);
-    dlab_buffer_free(&g.places, memory);
+    dlab_rows_free(&g.places, memory);
     dlab_buffer_free(&g.states, memory);
     dlab_buffer_free(&g.paths, memory);
     dlab_memory_free(memory, g.table, g.table_size * sizeof *g.table);

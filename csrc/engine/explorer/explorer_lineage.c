@@ -1,39 +1,41 @@
-/* lineage: faults where they matter, the smallest sets first (after Alvaro, Rosen and Hellerstein,
- * "Lineage-driven Fault Injection", SIGMOD 2015).
+/* The strategy `lineage` injects faults where they matter, the smallest sets first (after Alvaro, Rosen and
+ * Hellerstein, "Lineage-driven Fault Injection", SIGMOD 2015).
  *
- * It begins with a run without faults that keeps every promise, and asks what could have changed its outcome.
- * Something that goes wrong just before a step matters if the order of the two does: then the step finds what
- * the fault destroys. If not, the fault is as good after the step, and the next one is asked. In the same way
- * a step could have come too late for the one behind it. Each of these faults is tried: the run is repeated
- * with it, and what happens now and did not happen then goes first. If the promises survive, the new run has
- * a lineage of its own, and so come the sets of two, three, ... faults.
+ * It starts with a run that has no faults and violates no invariant, and looks for what could have changed
+ * its outcome. A fault just before a step is a candidate if the two do not commute; otherwise it is
+ * equivalent to the same fault after the step. Likewise, delaying a step is a candidate if it does not
+ * commute with the next one. For each candidate the run is repeated with it, and actions that the original
+ * run did not have go first. If the invariants still hold, the new run has candidates of its own, which gives
+ * the sets of two, three and more faults.
  *
- * A fault after which the next step does something new is the best guess. The others, and the steps that come
- * late, get as many runs each, and no more. Which order the steps of a first run have is chance, so there are
- * many first runs. Every 2^SHARE-th is tried with one more fault than the others, every 4^SHARE-th with two
- * more, ...: all sizes get about the same work. */
+ * The best candidates are faults after which the next step does something new. The other faults and the
+ * delays each get at most as many runs. The order of the steps in a first run is random, so there are many
+ * first runs. Every 2^SHARE-th is tried with one more fault, every 4^SHARE-th with two more, and so on, so
+ * that all sizes get about the same work. */
+#include "engine/containers/rows.h"
 #include "engine/explorer/runs.h"
 
 enum { FAULTS_MAX = 4, SHARE = 5, TRIALS = 4 };
-enum { PATIENCE = 64 }; /* steps between two questions whether to stop */
+enum { POLL_EVERY = 64 }; /* steps between two polls */
 
-/* Guesses, the best first: the next step does something new; it does not; a step comes late. */
+/* Kinds of candidates, the best first: a fault after which the next step does something new, any other fault,
+ * and a delay. */
 enum { NEW, OTHER, LATE, GUESSES };
 
-/* What happens before a step, or instead of it. */
+/* A candidate: a fault before a step, or a delay of the step. */
 typedef struct fault {
     dlab_choice what; /* DLAB_CHOICE_NONE: the step itself comes late */
-    uint32_t entry;   /* of the step in the schedule; its end: it happens after the last one */
+    uint32_t entry;   /* the step's entry in the schedule, or the schedule's length for after the last step */
     int32_t guess;
 } fault;
 
-/* A run that kept its promises, and what can go wrong in it. */
+/* A run that violated no invariant, with its candidates. */
 typedef struct level {
     dlab_choices schedule;
-    dlab_buffer faults;
+    DLAB_TYPED_ROWS(fault) faults;
 } level;
 
-/* A state that is tried, and what is possible in it. */
+/* A scratch state with its enabled actions. */
 typedef struct trial {
     unsigned char *state;
     dlab_choice *actions;
@@ -45,11 +47,11 @@ typedef struct lineage {
     level levels[FAULTS_MAX];
     uint64_t tried[GUESSES]; /* runs */
     trial trials[TRIALS];
-    unsigned char *capacity;   /* for the trials */
+    unsigned char *storage;    /* the memory of the trials */
     dlab_replay old;           /* the run that is repeated */
-    fault fault;               /* with this */
+    fault fault;               /* the candidate that is injected into it */
     dlab_choice late, restart; /* DLAB_CHOICE_NONE: none */
-    bool struck;
+    bool injected;
 } lineage;
 
 static bool is_fault(const dlab_machine *m, dlab_choice action)
@@ -75,7 +77,7 @@ static dlab_choice restart_after(dlab_choice crash)
 
 /* --- Runs */
 
-/* The first run: no faults, and mostly what the step before has made possible. */
+/* Choose for a first run: no faults, and mostly actions that the previous step enabled. */
 static uint32_t choose_first(void *arg, uint32_t n)
 {
     lineage *l = arg;
@@ -86,7 +88,7 @@ static uint32_t choose_first(void *arg, uint32_t n)
     return ordinary > 0 ? dlab_causal_choose(&l->runs.causal, &l->runs.rng, actions, ordinary) : n;
 }
 
-/* Behind the end of the old run: no faults, and what was held back comes last. */
+/* Choose after the end of the old run: no faults, and the delayed step last. */
 static uint32_t choose_rest(const lineage *l, uint32_t n)
 {
     const dlab_choice *actions = l->runs.runner.actions;
@@ -95,7 +97,8 @@ static uint32_t choose_rest(const lineage *l, uint32_t n)
     return index_of(actions, n, l->late);
 }
 
-/* What the last step has made possible, and the old run does not do from here on; n: nothing. */
+/* An action that the last step enabled and that the rest of the old run does not take, or n if there is
+ * none. */
 static uint32_t something_new(lineage *l, uint32_t n)
 {
     dlab_causal *c = &l->runs.causal;
@@ -111,8 +114,9 @@ static uint32_t something_new(lineage *l, uint32_t n)
     return i;
 }
 
-/* The old run up to the fault, the fault, and then what is new and what is still possible of the rest. A
- * process that crashes restarts at once: that it is slow is a matter of order. */
+/* Choose for a repeated run: the old run up to the fault, the fault, and then new actions before those of the
+ * old run that are still enabled. A crashed process restarts at once, because a slow restart is only another
+ * order of the steps. */
 static uint32_t choose_again(void *arg, uint32_t n)
 {
     lineage *l = arg;
@@ -120,11 +124,11 @@ static uint32_t choose_again(void *arg, uint32_t n)
     const dlab_choice *actions = l->runs.runner.actions;
     const uint32_t new = something_new(l, n);
     uint32_t next = n;
-    if (!l->struck && old->next == l->fault.entry) {
-        l->struck = true;
+    if (!l->injected && old->next == l->fault.entry) {
+        l->injected = true;
         if (l->fault.what != DLAB_CHOICE_NONE) return index_of(actions, n, l->fault.what);
         l->late = old->list[old->next++];
-    } else if (l->struck) {
+    } else if (l->injected) {
         next = index_of(actions, n, l->restart);
         l->restart = DLAB_CHOICE_NONE;
         if (next == n) next = new;
@@ -137,7 +141,7 @@ static int run_first(lineage *l, uint64_t number)
 {
     dlab_rng_open(&l->runs.rng, l->runs.x->key, dlab_purpose_of("check.explorer.lineage"), number);
     dlab_causal_begin(&l->runs.causal, &l->runs.rng);
-    l->runs.causal.loyalty = dlab_rng_unit(&l->runs.rng);
+    l->runs.causal.bias = dlab_rng_unit(&l->runs.rng);
     return dlab_runs_run(&l->runs, choose_first, l, &l->runs.coins);
 }
 
@@ -148,15 +152,15 @@ static int run_again(lineage *l, const dlab_choices *schedule, fault f)
     l->fault = f;
     l->late = DLAB_CHOICE_NONE;
     l->restart = restart_after(f.what);
-    l->struck = false;
+    l->injected = false;
     l->runs.causal.count = 0;
     return dlab_runs_run(&l->runs, choose_again, l, &l->old.base);
 }
 
 /* --- What could have changed the outcome */
 
-/* Each coin falls on its quiet side. */
-static int quietly(dlab_chooser *c, const dlab_choice *options, const double *odds, uint32_t n)
+/* Every coin gives its first outcome, in which nothing goes wrong. */
+static int pick_first(dlab_chooser *c, const dlab_choice *options, const double *odds, uint32_t n)
 {
     (void)c;
     (void)options;
@@ -169,7 +173,7 @@ static int quietly(dlab_chooser *c, const dlab_choice *options, const double *od
 static bool take(const lineage *l, trial *t, dlab_choice action)
 {
     const dlab_machine *m = l->runs.m;
-    dlab_chooser quiet = { .pick = quietly };
+    dlab_chooser quiet = { .pick = pick_first };
     if (index_of(t->actions, t->n, action) == t->n) return false;
     const int code = m->step(m, t->state, action, &quiet);
     t->n = m->actions(m, t->state, t->actions);
@@ -191,7 +195,8 @@ static bool same(const dlab_machine *m, const trial *a, const trial *b)
     return size == dlab_machine_length(m, b->state) && memcmp(a->state, b->state, size) == 0;
 }
 
-/* Is something possible now that was not before, and that the run does not do from this entry on? */
+/* Does `now` violate an invariant, or enable an action that `before` did not and that the run does not take
+ * from this entry on? */
 static bool is_new(const lineage *l, const level *v, uint32_t entry, const trial *now, const trial *before)
 {
     const dlab_choice *rest = dlab_choices_list(&v->schedule) + entry;
@@ -203,13 +208,10 @@ static bool is_new(const lineage *l, const level *v, uint32_t entry, const trial
     return dlab_explorer_check(l->runs.m, now->state) != -1;
 }
 
-static int add(lineage *l, level *v, fault f)
-{
-    return dlab_buffer_push(&v->faults, &l->runs.memory, &f, 1, NULL);
-}
+static int add(lineage *l, level *v, fault f) { return dlab_rows_push(&v->faults, &l->runs.memory, NULL, f); }
 
-/* Does it matter that this goes wrong before the next step, and not after it? `after` is what the step leads
- * to. */
+/* Add a fault as a candidate if it does not commute with the next step. `here` and `after` are the states
+ * before and after that step. */
 static int add_fault(lineage *l, level *v, fault f, const trial *here, const trial *after)
 {
     const bool last = f.entry == v->schedule.list.count;
@@ -226,7 +228,7 @@ static int add_fault(lineage *l, level *v, fault f, const trial *here, const tri
     return add(l, v, f);
 }
 
-/* Does it matter for the step behind it that the next step comes first? */
+/* Add a delay of the step at `entry` as a candidate if it does not commute with the step after it. */
 static int add_late(lineage *l, level *v, uint32_t entry, const trial *here, const trial *after)
 {
     const dlab_choice *list = dlab_choices_list(&v->schedule);
@@ -238,8 +240,8 @@ static int add_late(lineage *l, level *v, uint32_t entry, const trial *here, con
     return add(l, v, (fault){ .entry = entry, .guess = LATE });
 }
 
-/* What could have changed the run at this entry. */
-static int look_at(lineage *l, level *v, uint32_t entry)
+/* Add the candidates at this entry of the schedule. */
+static int add_candidates_at(lineage *l, level *v, uint32_t entry)
 {
     const dlab_machine *m = l->runs.m;
     const dlab_runner *r = &l->runs.runner;
@@ -256,8 +258,8 @@ static int look_at(lineage *l, level *v, uint32_t entry)
     return last ? DLAB_OK : add_late(l, v, entry, &here, &after);
 }
 
-/* Repeat the run, and look at what could have changed it from this entry on. */
-static int look(lineage *l, level *v, uint32_t from)
+/* Replay the run of a level, and collect its candidates from entry `from` on. */
+static int find_candidates(lineage *l, level *v, uint32_t from)
 {
     const dlab_machine *m = l->runs.m;
     dlab_replay old;
@@ -266,8 +268,8 @@ static int look(lineage *l, level *v, uint32_t from)
     dlab_runner_start(&l->runs.runner);
     for (bool on = true; on;) {
         const uint32_t entry = (uint32_t)old.next;
-        if (entry % PATIENCE == 0 && dlab_explorer_stopped(l->runs.x)) return DLAB_EXPLORER_LIMIT_STOPPED;
-        if (entry >= from && look_at(l, v, entry)) return DLAB_EXPLORER_LIMIT_MEMORY;
+        if (entry % POLL_EVERY == 0 && dlab_explorer_stopped(l->runs.x)) return DLAB_EXPLORER_LIMIT_STOPPED;
+        if (entry >= from && add_candidates_at(l, v, entry)) return DLAB_EXPLORER_LIMIT_MEMORY;
         on = old.next < old.count &&
              m->step(m, l->runs.runner.state, old.list[old.next++], &old.base) == DLAB_OK;
     }
@@ -300,7 +302,7 @@ static int count_run(lineage *l)
 
 static int try_sets(lineage *l, uint32_t depth, uint32_t from, uint32_t size);
 
-/* The run of this level with one fault, and `more` others behind it. */
+/* Repeat the run of this level with one fault, and then with `more` further faults after it. */
 static int try_fault(lineage *l, uint32_t depth, fault f, uint32_t more)
 {
     const int limit = run_again(l, &l->levels[depth].schedule, f);
@@ -310,16 +312,16 @@ static int try_fault(lineage *l, uint32_t depth, fault f, uint32_t more)
     return try_sets(l, depth + 1, f.entry + (f.what != DLAB_CHOICE_NONE), more);
 }
 
-/* The run that was just made kept its promises: try it with all sets of so many faults, from this entry on.
- * Smaller sets were tried before: their runs are only repeated to find out what else can go wrong. */
+/* The last run violated no invariant. Try it with all sets of `size` faults from entry `from` on. Smaller
+ * sets have been tried; their runs are repeated only to find further candidates. */
 static int try_sets(lineage *l, uint32_t depth, uint32_t from, uint32_t size)
 {
     level *v = &l->levels[depth];
-    int limit = keep(l, v) ? DLAB_EXPLORER_LIMIT_MEMORY : look(l, v, from);
+    int limit = keep(l, v) ? DLAB_EXPLORER_LIMIT_MEMORY : find_candidates(l, v, from);
     for (int32_t guess = NEW; guess < GUESSES && limit == DLAB_EXPLORER_LIMIT_NONE; guess++) {
         if (l->tried[guess] > l->tried[NEW]) continue;
         for (size_t i = 0; i < v->faults.count && limit == DLAB_EXPLORER_LIMIT_NONE; i++) {
-            const fault f = ((const fault *)(const void *)v->faults.rows)[i];
+            const fault f = v->faults.rows[i];
             if (f.guess != guess) continue;
             if (!may_go_on(l->runs.x)) return limit;
             l->tried[guess]++;
@@ -329,7 +331,7 @@ static int try_sets(lineage *l, uint32_t depth, uint32_t from, uint32_t size)
     return limit;
 }
 
-/* A first run, and what comes of it. */
+/* Make a first run, and try it with sets of faults. */
 static int try_run(lineage *l, uint64_t number)
 {
     const uint32_t extra = (uint32_t)__builtin_ctzll(number) / SHARE;
@@ -353,14 +355,14 @@ static int all_runs(lineage *l)
     return limit != DLAB_EXPLORER_LIMIT_NONE ? limit : DLAB_EXPLORER_LIMIT_RUNS;
 }
 
-/* Room for the trials; its size, 0: there is no memory. */
+/* Allocate the trials. Returns the number of bytes, or 0 if memory runs out. */
 static size_t open_trials(lineage *l)
 {
     const size_t state = (l->runs.m->size + 15) / 8 * 8, names = l->runs.m->actions_max * sizeof(dlab_choice);
-    l->capacity = dlab_memory_zeroed(&l->runs.memory, TRIALS * (state + names), NULL);
-    if (l->capacity == NULL) return 0;
+    l->storage = dlab_memory_zeroed(&l->runs.memory, TRIALS * (state + names), NULL);
+    if (l->storage == NULL) return 0;
     for (int i = 0; i < TRIALS; i++) {
-        unsigned char *at = l->capacity + (size_t)i * (state + names);
+        unsigned char *at = l->storage + (size_t)i * (state + names);
         l->trials[i] = (trial){ .state = at, .actions = (dlab_choice *)(void *)(at + state) };
     }
     return TRIALS * (state + names);
@@ -368,21 +370,19 @@ static size_t open_trials(lineage *l)
 
 int dlab_explore_lineage(dlab_exploration *x, dlab_error *err)
 {
-    lineage l = { .capacity = NULL };
+    lineage l = { .storage = NULL };
     (void)err;
     const int code = dlab_runs_open(&l.runs, x);
     dlab_memory *memory = &l.runs.memory;
-    const size_t capacity = code == DLAB_OK ? open_trials(&l) : 0;
-    for (int i = 0; i < FAULTS_MAX; i++) {
+    const size_t bytes = code == DLAB_OK ? open_trials(&l) : 0;
+    for (int i = 0; i < FAULTS_MAX; i++)
         l.levels[i].schedule = (dlab_choices){ .memory = memory, .most = SIZE_MAX };
-        l.levels[i].faults.row_size = sizeof(fault);
-    }
-    if (capacity > 0) x->limit = all_runs(&l);
+    if (bytes > 0) x->limit = all_runs(&l);
     for (int i = 0; i < FAULTS_MAX; i++) {
         dlab_choices_free(&l.levels[i].schedule);
-        dlab_buffer_free(&l.levels[i].faults, memory);
+        dlab_rows_free(&l.levels[i].faults, memory);
     }
-    dlab_memory_free(memory, l.capacity, capacity);
+    dlab_memory_free(memory, l.storage, bytes);
     dlab_runs_close(&l.runs);
     return DLAB_OK;
 }

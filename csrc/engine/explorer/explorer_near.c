@@ -16,7 +16,7 @@ static unsigned char *whole(const map *a, size_t i)
     return (unsigned char *)a->whole.rows + i * a->m->size;
 }
 
-/* The number of a state, new or not; SIZE_MAX: there is no room for it. */
+/* The number of a state, which is added if it is new. Returns SIZE_MAX if it does not fit. */
 static size_t number_of(map *a, const void *state, dlab_near_state row)
 {
     const size_t size = dlab_machine_length(a->m, state);
@@ -37,7 +37,7 @@ static int connect(map *a, size_t from, size_t to, dlab_choice action)
     return dlab_buffer_push(a->edges, a->memory, &edge, 1, a->err);
 }
 
-/* What one step leads to; coins fall quietly. */
+/* Add the successors of a state, with every coin at its first outcome. */
 static int expand(map *a, size_t from, uint32_t distance)
 {
     dlab_runner *r = &a->runner;

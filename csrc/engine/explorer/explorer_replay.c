@@ -1,5 +1,5 @@
-/* Runs a schedule again. An entry that is not possible is passed over and never replaced, so a schedule with
- * entries deleted is still a schedule: shrinking (explorer_shrink.c) is deleting. */
+/* Replays a schedule. An entry that is not enabled is skipped and never replaced. So a schedule with some
+ * entries deleted is still a schedule, which shrinking (explorer_shrink.c) relies on. */
 #include "engine/explorer/explorer.h"
 
 enum { ALIGNMENT = 16 };

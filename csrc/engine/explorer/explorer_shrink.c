@@ -1,17 +1,17 @@
-/* Makes a schedule shorter that breaks a promise.
+/* Shortens a schedule that violates an invariant.
  *
- * First by deleting: runs of entries, each half as long as those before, until no single entry can go (after
- * Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", IEEE TSE 28(2), 2002). What a
- * replay passes over goes as well. Then the last 2, 4, 8, ... steps are replaced by the shortest that lead
- * from the same state to the same broken promise. The last of these searches begins at the first state: where
- * TAIL_STATES are enough for it, the schedule is the shortest there is.
+ * First it deletes runs of entries, halving their length until no single entry can go (after Zeller and
+ * Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", IEEE TSE 28(2), 2002). Entries that a
+ * replay skips are dropped too. Then the last 2, 4, 8, ... steps are replaced by the shortest path from the
+ * same state to the same violation. The last of these searches starts at the initial state, so if TAIL_STATES
+ * are enough for it, the schedule is as short as possible.
  *
- * In the middle, a few steps are replaced by fewer after which the rest still breaks the promise: by any
- * fewer, if those to be replaced stand together, and two that stand apart by one. Where entries are taken
- * out, similar steps may take the place of those behind them that are not possible any more.
+ * In the middle, steps are replaced by fewer steps after which the rest still violates the invariant: a few
+ * adjacent steps by any shorter sequence, and two separate steps by one. After a deletion, similar steps may
+ * replace later ones that the deletion disabled.
  *
- * Bounds: WORK entries are replayed to shorten the schedule and its end, MIDDLE_WORK for its middle, and each
- * search visits TAIL_STATES or MIDDLE_STATES states. */
+ * WORK limits the entries that are replayed for deletions and tails, and MIDDLE_WORK those for the middle.
+ * Each search visits at most TAIL_STATES or MIDDLE_STATES states. */
 #include "engine/explorer/explorer.h"
 
 enum { WORK = 1 << 24, TAIL_STATES = 1 << 17 };
@@ -23,21 +23,21 @@ typedef struct shrinker {
     dlab_memory memory;
     dlab_runner runner;
     dlab_choices trial, record; /* a shorter schedule; those of its entries that were possible */
-    dlab_choice *actions;       /* of the middle: what is possible before it, and the state there */
+    dlab_choice *actions;       /* for the middle: the enabled actions before it; `from` is the state there */
     unsigned char *from;
     size_t steps; /* of the schedule */
     uint64_t work, work_max;
 } shrinker;
 
-/* The same machine from a state on the way, with one promise. */
+/* The same machine, started from a state of the schedule and checking only one invariant. */
 typedef struct tail {
-    dlab_machine machine; /* first: its functions find the rest behind it */
+    dlab_machine machine; /* first member, so that its callbacks can find the struct */
     const dlab_machine *whole;
     const void *from;
     int32_t broken;
-    const dlab_choice *rest; /* of a middle: what comes behind it */
+    const dlab_choice *rest; /* when a middle is replaced: the entries after it */
     size_t count;
-    dlab_runner *runner; /* to try it */
+    dlab_runner *runner; /* for replaying `rest` */
     uint64_t *work;
 } tail;
 
@@ -60,8 +60,8 @@ static void add(dlab_choices *to, const dlab_choices *from, size_t first, size_t
     for (size_t i = first; i < end; i++) dlab_choices_note(to, dlab_choices_list(from)[i]);
 }
 
-/* The trial becomes the schedule, if it breaks the same promise and is shorter: it has fewer steps, or as
- * many and fewer coins. */
+/* Make the trial the schedule if it violates the same invariant and has fewer steps, or as many steps and
+ * fewer coins. */
 static bool accept(shrinker *s)
 {
     dlab_buffer *list = &s->x->schedule.list;
@@ -99,7 +99,7 @@ static void delete_entries(shrinker *s)
     }
 }
 
-/* Search a shorter way from the state `steps` steps before the end. */
+/* Search for a shorter path to the violation from the state `steps` steps before the end. */
 static void replace_tail(shrinker *s, size_t steps)
 {
     const dlab_exploration *x = s->x;
@@ -140,7 +140,7 @@ static void replace_tails(shrinker *s)
 
 /* --- The middle */
 
-/* Does the rest of the schedule break the promise from here on? */
+/* The check of a search for a middle: does the rest of the schedule violate the invariant from this state? */
 static int check_middle(const dlab_machine *m, const void *state)
 {
     const tail *t = (const tail *)(const void *)m;
@@ -164,7 +164,7 @@ static int check_middle(const dlab_machine *m, const void *state)
     return -1;
 }
 
-/* Entries of the schedule that its first steps take. */
+/* Replay the first `steps` steps of the schedule, and return the number of entries that they use. */
 static size_t entries_of(shrinker *s, size_t steps)
 {
     dlab_replayed out;
@@ -174,7 +174,7 @@ static size_t entries_of(shrinker *s, size_t steps)
     return s->record.list.count;
 }
 
-/* Search fewer steps in place of some that stand together. */
+/* Try to replace `steps` adjacent steps by fewer. */
 static bool replace_middle(shrinker *s, size_t first, size_t steps)
 {
     const dlab_exploration *x = s->x;
@@ -221,8 +221,8 @@ static bool replace_middles(shrinker *s)
     return shorter;
 }
 
-/* What takes the place of an entry that is not possible: the same kind of action by the same actor, which the
- * rest does not name; n: nothing. */
+/* A substitute for an entry that is not enabled: an action of the same kind and actor that the rest of the
+ * schedule does not take. Returns n if there is none. */
 static uint32_t similar(const shrinker *s, const dlab_replay *rest, uint32_t n, dlab_choice wanted)
 {
     const dlab_machine *m = s->x->machine;
@@ -238,8 +238,8 @@ static uint32_t similar(const shrinker *s, const dlab_replay *rest, uint32_t n, 
     return n;
 }
 
-/* The trial, with similar steps in place of those that are not possible. Where an election is taken out, the
- * messages behind it have other terms, and so other names. */
+/* Like accept, but with substitutes for the entries that are not enabled. For example, if an election is
+ * deleted, the later messages have other terms and so are other actions. */
 static bool accept_similar(shrinker *s)
 {
     const dlab_machine *m = s->x->machine;
@@ -268,7 +268,7 @@ static bool accept_similar(shrinker *s)
     return accept(s);
 }
 
-/* Take out any entries that stand together, the most first. */
+/* Try to delete every range of adjacent entries, the longest first. */
 static bool delete_stretches(shrinker *s)
 {
     const dlab_choices *schedule = &s->x->schedule;
@@ -286,7 +286,7 @@ static bool delete_stretches(shrinker *s)
     return shorter;
 }
 
-/* Take two entries out, and put one of n actions in place of the first of them, or none. */
+/* Try to delete two entries, with one of the n enabled actions or nothing in place of the first. */
 static bool replace_pair(shrinker *s, size_t first, size_t second, uint32_t n)
 {
     const dlab_choices *schedule = &s->x->schedule;
@@ -319,7 +319,7 @@ static bool replace_pairs(shrinker *s)
     return shorter;
 }
 
-/* Room for a state and for names of actions; its size, 0: there is no memory. */
+/* Allocate s->actions and s->from. Returns the number of bytes, or 0 if memory runs out. */
 static size_t open_middle(shrinker *s)
 {
     const size_t names = s->x->machine->actions_max * sizeof *s->actions, size = s->x->machine->size + 8;
@@ -343,11 +343,11 @@ void dlab_explorer_shrink(dlab_exploration *x)
         const size_t before = s.steps;
         replace_tails(&s);
         if (s.steps < before) delete_entries(&s);
-        const size_t capacity = x->broken >= 0 ? open_middle(&s) : 0;
+        const size_t middle_bytes = x->broken >= 0 ? open_middle(&s) : 0;
         s.work_max = s.work + MIDDLE_WORK;
-        for (bool again = capacity > 0; again;)
+        for (bool again = middle_bytes > 0; again;)
             again = delete_stretches(&s) || replace_middles(&s) || replace_pairs(&s);
-        dlab_memory_free(&s.memory, s.actions, capacity);
+        dlab_memory_free(&s.memory, s.actions, middle_bytes);
     }
     dlab_choices_free(&s.trial);
     dlab_choices_free(&s.record);

@@ -1,10 +1,10 @@
-/* See explorer.h. A shorter end for a schedule that was found: from each state on it, the last ones first,
- * runs that are shorter than what is left of it. Every end that is replaced brings the next ones nearer. */
+/* Looks for a shorter end of a failing schedule. From each of its states, the last ones first, it tries
+ * random runs that are shorter than the rest of the schedule. It starts again after each success. */
 #include "engine/explorer/explorer.h"
 
 /* A machine that begins in the middle. */
 typedef struct started {
-    dlab_machine machine; /* first: what init is given */
+    dlab_machine machine; /* first member, so that init can find the struct */
     const unsigned char *state;
 } started;
 

@@ -1,27 +1,27 @@
-/* Strategies that run one schedule after another: for systems with too many states to visit them all.
+/* The strategies that run one schedule after another, for systems with too many states to visit them all.
  *
- * random: each possible action alike.
+ * random: every enabled action is equally likely.
  *
  * pct: random priorities with few changes; see pct.h.
  *
- * delay_bounded: one actor goes on for as long as it can, then the next in the order of their numbers. A
- * delay passes over the action whose turn it is (Emmi, Qadeer, Rakamaric: "Delay-Bounded Scheduling", POPL
- * 2011); before a coin it passes over the quiet side. All placements of 0, 1, 2, ... delays are tried. With
- * enough of them every schedule is run, each one once.
+ * delay_bounded: one actor runs for as long as it can, then the next one by number. A delay skips the action
+ * whose turn it is (Emmi, Qadeer, Rakamaric: "Delay-Bounded Scheduling", POPL 2011), or the first outcome of
+ * a coin. All placements of 0, 1, 2, ... delays are tried. With enough delays, every schedule is run exactly
+ * once.
  *
- * causal: mostly what the step before has made possible, so that a protocol gets somewhere before
- * something else comes in between. How often differs from run to run. Of a message that arrives the reply
- * is fresh, of a vote the first append; what is left lying comes late or never.
+ * causal: prefers the actions that the previous step enabled, such as the reply to a message that has just
+ * arrived, with a probability that differs from run to run. So a protocol makes progress before something
+ * else interferes, and older actions come late or never.
  *
- * Run number r draws from a stream of its own, so it is the same run whatever the others did, but for pct
- * without steps_max. */
+ * Each run draws from its own random stream, so it does not depend on the other runs, except for pct without
+ * steps_max. */
 #include "engine/explorer/pct.h"
 #include "engine/explorer/runs.h"
 
 enum { DELAYS_MAX = 64 };
 
-/* Where the delays are: those before the decision `open_from` are decided, and the others come as early as
- * possible from there on. A decision is the choice of a step, or a coin. */
+/* The placement of the delays. A decision is the choice of a step or of a coin. The delays before decision
+ * `open_from` are fixed, and the others are placed as early as possible from there on. */
 typedef struct delays {
     struct {
         uint32_t decision, count;
@@ -31,12 +31,12 @@ typedef struct delays {
     uint32_t open_from, left;
     uint32_t total;    /* delays of each run now */
     uint32_t actor;    /* whose turn it is */
-    uint64_t complete; /* runs that had room for all of them */
+    uint64_t complete; /* runs that could place all `total` delays */
     bool began;
 } delays;
 
 typedef struct walk {
-    dlab_runs runs; /* first: a coin is asked of the walk */
+    dlab_runs runs; /* first member, so that toss_delayed can find the struct */
     dlab_pct pct;
     delays delays;
 } walk;
@@ -78,7 +78,8 @@ static uint32_t choose_pct(walk *w, uint32_t n)
     return dlab_pct_choose(&w->pct, &w->runs.rng, w->runs.runner.actions, n);
 }
 
-/* The next placement: the last delay moves to a later decision, and with it those that found no room. */
+/* Advance to the next placement: the last delay moves to a later decision, together with those that could not
+ * be placed. Returns false after the last placement. */
 static bool begin_delayed(walk *w)
 {
     delays *d = &w->delays;
@@ -94,7 +95,7 @@ static bool begin_delayed(walk *w)
         if (--d->placed[last].count == 0) d->placements--;
         return true;
     }
-    /* No run had room for so many: none has room for more. */
+    /* If no run could place this many delays, none can place more. */
     if (d->complete == 0 || d->total == w->runs.x->delays) return false;
     d->complete = 0;
     d->open_from = 0;
@@ -125,8 +126,8 @@ static int toss_delayed(dlab_chooser *c, const dlab_choice *options, const doubl
     return (int)delays_here((walk *)(void *)c, n - 1);
 }
 
-/* Actions in the order of their turns: by the distance of their actors from the one that acted last. Without
- * actors it is the machine's order, the quiet action first. */
+/* Actions take turns by the distance of their actor from the one that acted last, and each delay skips one.
+ * Without actors they keep the machine's order. */
 static uint32_t choose_delayed(walk *w, uint32_t n)
 {
     const dlab_machine *m = w->runs.m;
@@ -171,7 +172,7 @@ static int all_runs(walk *w)
     while (x->runs < runs_max && (x->failures == 0 || x->all_failures) && strategies[x->strategy].begin(w)) {
         const int limit = dlab_runs_run(&w->runs, choose, w, &w->runs.coins);
         if (limit != DLAB_EXPLORER_LIMIT_NONE) return limit;
-        if (w->delays.left > 0) continue; /* this is a run that had fewer delays, and was counted then */
+        if (w->delays.left > 0) continue; /* this run used fewer delays, so it has been counted before */
         w->delays.complete++;
         x->runs++;
         if (w->runs.broken != -1 && !dlab_runs_failed(&w->runs)) return DLAB_EXPLORER_LIMIT_MEMORY;

@@ -1,6 +1,7 @@
 /* See graph.h. */
 #include "engine/explorer/graph.h"
 
+#include "engine/containers/index.h"
 #include "engine/explorer/level.h"
 
 enum { TABLE_FIRST = 1 << 12, POLL_STATES = 256 };
@@ -15,18 +16,26 @@ static const char *bytes_of(const dlab_graph *g, uint32_t i)
     return g->bytes.rows + dlab_graph_nodes(g)[i].at;
 }
 
-/* Where a state is in the table, or would be. */
-static uint64_t *slot(const dlab_graph *g, uint64_t fingerprint, const void *packed, size_t size)
+typedef struct packed_state {
+    uint64_t fingerprint;
+    const void *bytes;
+    size_t size;
+} packed_state;
+
+static inline bool holds(const dlab_graph *g, const uint64_t *slot, const packed_state *key)
 {
-    for (size_t k = fingerprint & (g->capacity - 1);; k = (k + 1) & (g->capacity - 1)) {
-        const uint64_t there = g->table[k];
-        if (there == 0) return &g->table[k];
-        const uint32_t i = (uint32_t)there - 1;
-        if (there >> 32 == fingerprint >> 32 && size_of(g, i) == size &&
-            memcmp(bytes_of(g, i), packed, size) == 0)
-            return &g->table[k];
-    }
+    const uint32_t i = (uint32_t)*slot - 1;
+    return *slot >> 32 == key->fingerprint >> 32 && size_of(g, i) == key->size &&
+           memcmp(bytes_of(g, i), key->bytes, key->size) == 0;
 }
+
+static inline uint64_t fingerprint_of(const dlab_graph *g, const uint64_t *slot)
+{
+    return dlab_fingerprint64(bytes_of(g, (uint32_t)*slot - 1), size_of(g, (uint32_t)*slot - 1));
+}
+
+DLAB_DEFINE_INDEX(state_index, uint64_t, const dlab_graph *, const packed_state *, DLAB_NONZERO, holds,
+                  fingerprint_of);
 
 static int grow(dlab_graph *g)
 {
@@ -38,14 +47,12 @@ static int grow(dlab_graph *g)
     g->capacity = capacity;
     for (uint32_t i = 0; i < g->nodes.count; i++) {
         const uint64_t fingerprint = dlab_fingerprint64(bytes_of(g, i), size_of(g, i));
-        size_t k = fingerprint & (capacity - 1);
-        while (table[k] != 0) k = (k + 1) & (capacity - 1);
-        table[k] = fingerprint >> 32 << 32 | (i + 1);
+        *state_index_vacancy(table, capacity, fingerprint) = fingerprint >> 32 << 32 | (i + 1);
     }
     return DLAB_OK;
 }
 
-/* The number of a state, which may be new. */
+/* Store the number of a state in *number, after adding the state if it is new. */
 static int find(dlab_graph *g, const unsigned char *state, uint32_t parent, uint32_t *number)
 {
     const dlab_machine *m = g->machine;
@@ -53,12 +60,12 @@ static int find(dlab_graph *g, const unsigned char *state, uint32_t parent, uint
     const uint64_t fingerprint = dlab_fingerprint64(g->packed, size);
     const dlab_graph_node node = { g->bytes.count, parent, m->goal(m, state) };
     if (g->nodes.count >= g->capacity / 4 * 3 && grow(g)) return DLAB_ENOMEM;
-    uint64_t *place = slot(g, fingerprint, g->packed, size);
+    uint64_t *place = state_index_find(g, g->table, g->capacity, fingerprint,
+                                       &(packed_state){ fingerprint, g->packed, size });
     *number = (uint32_t)*place - 1;
     if (*place != 0) return DLAB_OK;
     *number = (uint32_t)g->nodes.count;
-    if (*number == UINT32_MAX - 1 || dlab_buffer_push(&g->nodes, &g->memory, &node, 1, NULL))
-        return DLAB_ENOMEM;
+    if (*number == UINT32_MAX - 1 || dlab_rows_push(&g->nodes, &g->memory, NULL, node)) return DLAB_ENOMEM;
     if (dlab_buffer_push(&g->bytes, &g->memory, g->packed, size, NULL)) {
         g->nodes.count--;
         return DLAB_ENOMEM;
@@ -70,7 +77,7 @@ static int find(dlab_graph *g, const unsigned char *state, uint32_t parent, uint
 static int arrive(dlab_graph *g, dlab_exploration *x, uint32_t from, dlab_graph_edge edge)
 {
     const size_t known = g->nodes.count;
-    if (find(g, g->child, from, &edge.to) || dlab_buffer_push(&g->edges, &g->memory, &edge, 1, NULL))
+    if (find(g, g->child, from, &edge.to) || dlab_rows_push(&g->edges, &g->memory, NULL, edge))
         return DLAB_EXPLORER_LIMIT_MEMORY;
     if (g->nodes.count == known) return DLAB_EXPLORER_LIMIT_NONE;
     x->broken = dlab_explorer_check(g->machine, g->child);
@@ -112,10 +119,7 @@ static int open_graph(dlab_graph *g, dlab_exploration *x)
     *g = (dlab_graph){ .machine = m,
                        .memory = { .budget = x->memory_max != 0 ? x->memory_max : (size_t)DLAB_MEMORY_DEFAULT,
                                    .fail_at = x->fail_at },
-                       .bytes = { .row_size = 1 },
-                       .nodes = { .row_size = sizeof(dlab_graph_node) },
-                       .edges = { .row_size = sizeof(dlab_graph_edge) },
-                       .first = { .row_size = sizeof(uint64_t) } };
+                       .bytes = { .row_size = 1 } };
     g->actions = dlab_memory_zeroed(&g->memory, m->actions_max * sizeof *g->actions, NULL);
     g->state = dlab_memory_zeroed(&g->memory, m->size + 8, NULL);
     g->child = dlab_memory_zeroed(&g->memory, m->size + 8, NULL);
@@ -129,7 +133,7 @@ static int open_graph(dlab_graph *g, dlab_exploration *x)
     return DLAB_EXPLORER_LIMIT_NONE;
 }
 
-/* What ends the search before the next state, if anything does. */
+/* The limit that ends the search before the next state, if any. Also counts the levels. */
 static int limit_before(const dlab_graph *g, dlab_exploration *x, size_t *level_end)
 {
     if (x->states_max != 0 && g->nodes.count > x->states_max) return DLAB_EXPLORER_LIMIT_STATES;
@@ -145,7 +149,7 @@ static int limit_before(const dlab_graph *g, dlab_exploration *x, size_t *level_
 static int open_edges(dlab_graph *g)
 {
     const uint64_t edges = g->edges.count;
-    return dlab_buffer_push(&g->first, &g->memory, &edges, 1, NULL);
+    return dlab_rows_push(&g->first, &g->memory, NULL, edges);
 }
 
 void dlab_graph_build(dlab_graph *g, dlab_exploration *x)
@@ -176,7 +180,7 @@ void dlab_graph_free(dlab_graph *g)
     dlab_memory_free(&g->memory, g->child, m->size + 8);
     dlab_memory_free(&g->memory, g->packed, dlab_packed_most(m->size));
     dlab_buffer_free(&g->bytes, &g->memory);
-    dlab_buffer_free(&g->nodes, &g->memory);
-    dlab_buffer_free(&g->edges, &g->memory);
-    dlab_buffer_free(&g->first, &g->memory);
+    dlab_rows_free(&g->nodes, &g->memory);
+    dlab_rows_free(&g->edges, &g->memory);
+    dlab_rows_free(&g->first, &g->memory);
 }

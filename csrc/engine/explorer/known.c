@@ -1,4 +1,5 @@
-/* See known.h. Open addressing as in visited.h, at most four fifths full. */
+/* See known.h. As in visited.h, the table is at most four fifths full and grows by two fifths to save memory.
+ * So it cannot use engine/containers/index.h, which needs a power of two. */
 #include "engine/explorer/known.h"
 
 #include <distlab/histogram.h>
@@ -26,7 +27,7 @@ void dlab_known_close(dlab_known *k, dlab_memory *memory)
     *k = (dlab_known){ .capacity = 0 };
 }
 
-/* Where it is, or the empty place where it belongs. */
+/* The slot of a fingerprint, or the empty slot where it belongs. */
 static uint64_t find(const dlab_known *k, uint64_t fingerprint)
 {
     uint64_t i = (uint64_t)(((dlab_u128)fingerprint * k->capacity) >> 64);

@@ -3,10 +3,12 @@
 
 #include <string.h>
 
+#include "engine/containers/rows.h"
+
 enum { PACK_FROM = 24 }; /* smaller states are kept as they are */
 
-/* The number of words, one bit for each that is not zero, then of each of those one bit for each byte that
- * is not zero, and these bytes. */
+/* The format is the number of words and a bit mask of the non-zero words, then for each of those a bit mask
+ * of its non-zero bytes and these bytes. */
 size_t dlab_pack(const unsigned char *state, size_t length, unsigned char *out)
 {
     const size_t words = (length + 7) / 8;
@@ -57,7 +59,7 @@ int dlab_level_open(dlab_level *f, size_t size, dlab_memory *memory, dlab_error 
 
 void dlab_level_close(dlab_level *f)
 {
-    dlab_block **blocks = (dlab_block **)(void *)f->blocks.rows;
+    dlab_block **blocks = DLAB_ROWS_OF(dlab_block *, f->blocks);
     for (size_t i = 0; i < f->blocks.count; i++) dlab_block_free(blocks[i], f->memory);
     if (f->memory == NULL) return;
     dlab_buffer_free(&f->blocks, f->memory);

@@ -26,8 +26,8 @@ static uint64_t priority(const dlab_pct *p, uint64_t thread)
     return p->depth + dlab_fingerprint56(p->salt, bytes, sizeof bytes);
 }
 
-/* An action that was possible in the last step, and was not taken, is still the same thread. Actions mostly
- * keep their order, so the search for one begins behind the last match. */
+/* Make each action a thread. One that was enabled in the last step and not taken keeps its number. Actions
+ * mostly keep their order, so each search starts at the previous match. */
 static void number_actions(dlab_pct *p, const dlab_choice *actions, uint32_t n)
 {
     uint32_t at = 0;
@@ -51,8 +51,8 @@ static uint64_t highest_thread(const dlab_pct *p, uint32_t n)
     return thread;
 }
 
-/* The thread is about to act. True: a change holds it back. Each step is one moment, however often it is
- * about to be next. */
+/* This thread is about to act. Returns true if a change of priority holds it back. A step counts as one
+ * moment, even if it comes up again after being held back. */
 static bool hold_back(dlab_pct *p, uint64_t thread)
 {
     for (uint32_t i = 0; i < p->changes; i++) {

@@ -1,4 +1,4 @@
-/* The choice of PCT: random priorities that change at d - 1 random moments. A bug that needs d ordering
+/* PCT scheduling: random priorities that change at d - 1 random moments. A bug that needs d ordering
  * constraints is found by each run with probability 1 / (n k^(d-1)) or more, for n threads and k steps
  * (Burckhardt, Kothari, Musuvathi, Nagarakatte: "A Randomized Scheduler with Probabilistic Guarantees of
  * Finding Bugs", ASPLOS 2010).
@@ -26,13 +26,13 @@ typedef struct dlab_pct_offer {
 
 typedef struct dlab_pct {
     const dlab_machine *m;
-    dlab_pct_offer *offers,
-        *before; /* of this step and the last; the caller gives each actions_max entries */
+    /* The actions of this step and of the previous one. The caller gives each actions_max entries. */
+    dlab_pct_offer *offers, *before;
     uint32_t before_count;
     uint64_t threads; /* actions that have become possible in this run */
     uint64_t salt;
     uint32_t depth, changes;
-    uint32_t moments, longest;       /* steps that were about to be next: in this run, and at most */
+    uint32_t moments, longest;       /* steps that came up as next: in this run, and in the longest run */
     uint64_t at[DLAB_PCT_DEPTH_MAX]; /* the moment of change i + 1, from 1; 0: never */
     struct {
         uint64_t thread;
@@ -41,8 +41,8 @@ typedef struct dlab_pct {
     } changed[DLAB_PCT_DEPTH_MAX];
 } dlab_pct;
 
-/* A run begins. k is steps_max; if that is not given, the first run changes no priority, and k is the length
- * of the longest run so far. */
+/* Start a run. k is steps_max. If that is not given, the first run changes no priority, and later k is the
+ * length of the longest run so far. */
 void dlab_pct_begin(dlab_pct *p, const dlab_exploration *x, dlab_rng *rng);
 
 /* Which of the n possible actions is next. */

@@ -2,7 +2,7 @@
 #include "engine/explorer/runs.h"
 
 enum { TABLE_FIRST = 1 << 10 };
-enum { PATIENCE = 256 }; /* steps between two questions whether to stop */
+enum { POLL_EVERY = 256 }; /* steps between two polls */
 
 static int toss(dlab_chooser *c, const dlab_choice *options, const double *odds, uint32_t n)
 {
@@ -41,7 +41,7 @@ void dlab_runs_close(dlab_runs *r)
     dlab_runner_close(&r->runner, &r->memory);
 }
 
-void dlab_runs_meet(dlab_runs *r)
+void dlab_runs_count_state(dlab_runs *r)
 {
     dlab_exploration *x = r->x;
     r->fresh = false;
@@ -62,11 +62,11 @@ bool dlab_runs_step(dlab_runs *r, dlab_choice action, dlab_chooser *coins)
     return true;
 }
 
-/* Has the caller had enough, or does the machine need all memory? Asked now and then. */
+/* Every PATIENCE steps, check whether the caller wants to stop or memory has run out. */
 static int limit_of(dlab_runs *r)
 {
-    if (r->patience-- > 0) return DLAB_EXPLORER_LIMIT_NONE;
-    r->patience = PATIENCE;
+    if (r->until_poll-- > 0) return DLAB_EXPLORER_LIMIT_NONE;
+    r->until_poll = POLL_EVERY;
     if (dlab_explorer_stopped(r->x)) return DLAB_EXPLORER_LIMIT_STOPPED;
     return dlab_explorer_share(r->x, &r->memory) ? DLAB_EXPLORER_LIMIT_NONE : DLAB_EXPLORER_LIMIT_MEMORY;
 }
@@ -78,7 +78,7 @@ int dlab_runs_run(dlab_runs *r, dlab_runs_choose *choose, void *arg, dlab_choose
     r->record.list.count = 0;
     r->steps = 0;
     for (;;) {
-        dlab_runs_meet(r);
+        dlab_runs_count_state(r);
         r->broken = dlab_explorer_check(m, r->runner.state);
         const int limit = limit_of(r);
         if (limit != DLAB_EXPLORER_LIMIT_NONE) return limit;

@@ -5,7 +5,7 @@
 #include "engine/explorer/explorer.h"
 
 typedef struct dlab_runs {
-    dlab_chooser coins; /* first: a coin is asked of the runs */
+    dlab_chooser coins; /* first member, so that its callback can find the struct */
     dlab_exploration *x;
     const dlab_machine *m;
     dlab_memory memory;
@@ -14,7 +14,7 @@ typedef struct dlab_runs {
     dlab_choices record; /* the schedule of this run */
     dlab_rng rng;
     dlab_causal causal;
-    uint32_t steps, steps_max, longest, patience;
+    uint32_t steps, steps_max, longest, until_poll;
     int32_t broken;
     bool fresh; /* the state was not met before */
 } dlab_runs;
@@ -23,20 +23,22 @@ typedef struct dlab_runs {
 int dlab_runs_open(dlab_runs *r, dlab_exploration *x);
 void dlab_runs_close(dlab_runs *r);
 
-/* Count the state if it is a new one, as long as there is memory for it. */
-void dlab_runs_meet(dlab_runs *r);
+/* Count the current state if it is new, as long as there is memory to remember it. */
+void dlab_runs_count_state(dlab_runs *r);
 
-/* Carry out an action and note it; the chooser throws its coins. False: that passed a limit of the machine,
- * and the run is over. */
+/* Take an action and record it; `coins` decides its coins. Returns false if the step exceeded a limit of the
+ * machine, which ends the run. */
 bool dlab_runs_step(dlab_runs *r, dlab_choice action, dlab_chooser *coins);
 
-/* One schedule from the first state, until nothing is possible, a promise is broken (see r->broken) or it is
- * too long. choose says which of n actions is next, n: the run is over. So it is after a step that passes a
- * limit of the machine. The result is a DLAB_EXPLORER_LIMIT_*: not NONE, the search has to end. */
+/* Returns which of the n enabled actions is next, or n to end the run. */
 typedef uint32_t dlab_runs_choose(void *arg, uint32_t n);
+/* Run one schedule from the initial state. It ends when no action is enabled, an invariant is violated (see
+ * r->broken), the schedule is too long, or a step exceeds a limit of the machine. Returns a
+ * DLAB_EXPLORER_LIMIT_*; anything but NONE ends the search. */
 int dlab_runs_run(dlab_runs *r, dlab_runs_choose *choose, void *arg, dlab_chooser *coins);
 
-/* The run broke a promise. False: there is no memory for its schedule. */
+/* Count a run that violated an invariant, and keep the first such schedule. Returns false if memory runs
+ * out. */
 bool dlab_runs_failed(dlab_runs *r);
 
 #endif

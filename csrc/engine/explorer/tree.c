@@ -1,6 +1,8 @@
 /* See tree.h. */
 #include "engine/explorer/tree.h"
 
+/* Append a byte. The string grows by a half, less than typed rows do, because it lasts for the whole
+ * search. */
 static int put(dlab_tree *t, unsigned byte, dlab_memory *memory, dlab_error *err)
 {
     if (t->size == t->capacity) {
@@ -23,14 +25,17 @@ int dlab_tree_add(dlab_tree *t, uint64_t parent, uint32_t ordinal, dlab_memory *
     return DLAB_OK;
 }
 
-/* Where a state hangs. Reading stops at `size`, and begins anew for each state: a path is short. */
+/* The parent of a state. This scans the string from the start each time, which is acceptable because paths
+ * are short. */
 static uint64_t parent_of(const dlab_tree *t, uint64_t state, uint32_t *ordinal)
 {
     uint64_t parent = 0, child = 1;
     for (size_t i = 0; i < t->size;) {
         uint32_t v = 0, shift = 0;
-        do v |= (t->bytes[i] & 127u) << shift, shift += 7;
-        while ((t->bytes[i++] & 128u) != 0);
+        do {
+            v |= (t->bytes[i] & 127u) << shift;
+            shift += 7;
+        } while ((t->bytes[i++] & 128u) != 0);
         if (v == 0) {
             parent++;
         } else if (child++ == state) {

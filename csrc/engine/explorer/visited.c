@@ -7,7 +7,7 @@
 
 enum { LARGE_PAGE = 1 << 21 };
 
-/* The table is read all over: large pages save most of the searches for an address. */
+/* Accesses to the table are random, so huge pages save most TLB misses. */
 static void use_large_pages(void *from, size_t size)
 {
 #if defined __linux__ && defined MADV_HUGEPAGE
@@ -46,7 +46,7 @@ void dlab_visited_fill(dlab_visited *to, const dlab_visited *from, uint64_t firs
 int dlab_visited_reserve(dlab_visited *v, uint64_t count, dlab_memory *memory, dlab_error *err)
 {
     dlab_visited bigger;
-    if (count < dlab_visited_capacity(v)) return DLAB_OK;
+    if (count < dlab_visited_limit(v)) return DLAB_OK;
     if (dlab_visited_open(&bigger, dlab_visited_next(v), memory, err)) return DLAB_ENOMEM;
     dlab_visited_fill(&bigger, v, 0, v->capacity);
     dlab_visited_close(v, memory);

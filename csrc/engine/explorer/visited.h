@@ -19,14 +19,14 @@ typedef struct dlab_visited {
 int dlab_visited_open(dlab_visited *v, uint64_t capacity, dlab_memory *memory, dlab_error *err);
 void dlab_visited_close(dlab_visited *v, dlab_memory *memory);
 
-/* To grow: open a set of the next capacity and fill it from this one, range by range. */
+/* Copy the slots first .. end - 1 into a larger set. Several threads can each copy a range. */
 void dlab_visited_fill(dlab_visited *to, const dlab_visited *from, uint64_t first, uint64_t end);
 
-/* The same by one thread, if another state would fill it too much. */
+/* Grow the set, in one thread, if it has no space for more than `count` states. */
 int dlab_visited_reserve(dlab_visited *v, uint64_t count, dlab_memory *memory, dlab_error *err);
 
-/* States that fit: the table is at most four fifths full. */
-static inline uint64_t dlab_visited_capacity(const dlab_visited *v) { return v->capacity / 5 * 4; }
+/* The number of states that fit. The table is at most four fifths full. */
+static inline uint64_t dlab_visited_limit(const dlab_visited *v) { return v->capacity / 5 * 4; }
 static inline uint64_t dlab_visited_next(const dlab_visited *v) { return v->capacity / 5 * 7; }
 
 static inline uint64_t dlab_visited_home(const dlab_visited *v, uint64_t fingerprint)
@@ -38,7 +38,7 @@ static inline void dlab_visited_prefetch(const dlab_visited *v, uint64_t fingerp
     __builtin_prefetch((const void *)&v->slots[dlab_visited_home(v, fingerprint)], 1);
 }
 
-/* True if it (not 0) was not there before. */
+/* Insert a fingerprint, which must not be 0. Returns true if it is new. */
 static inline bool dlab_visited_insert(dlab_visited *v, uint64_t fingerprint)
 {
     for (uint64_t i = dlab_visited_home(v, fingerprint);; i = i + 1 == v->capacity ? 0 : i + 1) {
@@ -60,7 +60,7 @@ static inline uint64_t dlab_fingerprint_mix(uint64_t x)
     return x ^ (x >> 29);
 }
 
-/* Of the bytes of a state; not 0. */
+/* The fingerprint of the bytes of a state, which is never 0. */
 static inline uint64_t dlab_fingerprint64(const void *bytes, size_t size)
 {
     const unsigned char *at = bytes;

@@ -1,4 +1,4 @@
-/* Components and short cycles under a rule. Nothing here recurses. */
+/* Strongly connected components and short cycles under a dlab_cycle_rule, all without recursion. */
 #include <string.h>
 
 #include "engine/checkers/isolation/graph.h"
@@ -31,7 +31,8 @@ static void enter(dlab_txn_graph *g, tarjan *t, dlab_cycle_rule rule, uint32_t s
 {
     t->number[state] = ++t->visits;
     g->via[t->depth] = true; /* so far it is the root of its component */
-    t->path[t->depth] = state, t->edge[t->depth++] = g->first[node_of(rule, state)];
+    t->path[t->depth] = state;
+    t->edge[t->depth++] = g->first[node_of(rule, state)];
 }
 
 static bool descend(dlab_txn_graph *g, tarjan *t, dlab_cycle_rule rule, uint32_t root)
@@ -45,17 +46,21 @@ static bool descend(dlab_txn_graph *g, tarjan *t, dlab_cycle_rule rule, uint32_t
             next = follow(g, rule, state, e, &kind);
             if (next == NONE) continue;
             if (t->number[next] == 0) break;
-            if (t->number[next] < t->number[state]) t->number[state] = t->number[next], g->via[top] = false;
+            if (t->number[next] < t->number[state]) {
+                t->number[state] = t->number[next];
+                g->via[top] = false;
+            }
         }
         t->edge[top] = e;
         if (e < g->first[node + 1]) {
             enter(g, t, rule, next);
             continue;
         }
-        if (dlab_isolation_index_halts(g->l, 1)) return false;
+        if (dlab_isolation_index_halts(g->index, 1)) return false;
         t->depth--;
         if (!g->via[top]) {
-            t->waiting[t->waiting_count++] = state, cyclic = true;
+            t->waiting[t->waiting_count++] = state;
+            cyclic = true;
             continue;
         }
         while (t->waiting_count > 0 && t->number[t->waiting[t->waiting_count - 1]] >= t->number[state])
@@ -68,57 +73,63 @@ static bool descend(dlab_txn_graph *g, tarjan *t, dlab_cycle_rule rule, uint32_t
 bool dlab_txn_components(dlab_txn_graph *g, dlab_cycle_rule rule, uint32_t *component)
 {
     tarjan t = { component, g->work[0], g->work[1], g->work[2], 0, 0, 0, 0 };
-    const uint32_t states = g->l->count << (rule.opening != 0);
+    const uint32_t states = g->index->count << (rule.opening != 0);
     bool cyclic = false;
     if (g->in_cycle != NULL && g->in_cycle_count == 0) return false;
     memset(component, 0, ((size_t)g->nodes << (rule.opening != 0)) * sizeof *component);
-    for (uint32_t s = states; s-- > 0 && g->l->err.code == DLAB_OK;)
+    for (uint32_t s = states; s-- > 0 && g->index->err.code == DLAB_OK;)
         if (component[s] == 0 && (g->in_cycle == NULL || g->in_cycle[node_of(rule, s)]))
             cyclic |= descend(g, &t, rule, s);
-    return cyclic && g->l->err.code == DLAB_OK;
+    return cyclic && g->index->err.code == DLAB_OK;
 }
 
-/* Breadth first from `from` to `to` through components numbered at least as that of `to`. Returns the number
- * of edges, or 0 if there is no way; work[1] and `via` lead back. */
+/* Breadth-first search from `from` to `to`, through components whose number is at least that of `to`. Returns
+ * the length of the path, or 0 if there is none. work[1] and `via` lead back along it. */
 static uint32_t search(dlab_txn_graph *g, dlab_cycle_rule rule, uint32_t from, uint32_t to)
 {
     const uint32_t *component = g->work[3];
     uint32_t *queue = g->work[0], *parent = g->work[1], *depth = g->work[2], count = 1;
-    queue[0] = from, depth[from] = 0, g->stamp++;
+    queue[0] = from;
+    depth[from] = 0;
+    g->stamp++;
     for (uint32_t head = 0; head < count; head++) {
         const uint32_t state = queue[head], node = node_of(rule, state);
-        if (dlab_isolation_index_halts(g->l, 1 + g->first[node + 1] - g->first[node])) return 0;
+        if (dlab_isolation_index_halts(g->index, 1 + g->first[node + 1] - g->first[node])) return 0;
         for (uint32_t e = g->first[node]; e < g->first[node + 1]; e++) {
             uint8_t kind;
             const uint32_t next = follow(g, rule, state, e, &kind);
             if (next == NONE || g->seen[next] == g->stamp || component[next] < component[to]) continue;
             if (next == from && from != to) continue;
-            g->seen[next] = g->stamp, parent[next] = state, g->via[next] = kind;
+            g->seen[next] = g->stamp;
+            parent[next] = state;
+            g->via[next] = kind;
             if (next == to) return depth[state] + 1;
-            depth[next] = depth[state] + 1, queue[count++] = next;
+            depth[next] = depth[state] + 1;
+            queue[count++] = next;
         }
     }
     return 0;
 }
 
-/* Keep the way just found, and an edge of `closing` if that is not 0, unless a shorter one is kept. */
+/* Copy the path just found to g->walk, followed by an edge of `closing` if that is not 0, unless g->walk is
+ * already as short. */
 static void keep(dlab_txn_graph *g, dlab_cycle_rule rule, uint32_t to, uint32_t length, uint8_t closing)
 {
     const size_t count = (size_t)length + (closing != 0);
     if (g->walk.count > 0 && g->walk.count <= count) return;
     g->walk.count = 0;
-    if (dlab_buffer_push(&g->walk, g->l->memory, NULL, count, &g->l->err)) return;
-    dlab_hop *hops = ROWS(g->walk, dlab_hop);
+    if (dlab_rows_extend(&g->walk, count, g->index->memory, &g->index->err)) return;
+    dlab_hop *hops = g->walk.rows;
     if (closing) hops[length] = (dlab_hop){ to, closing };
     for (uint32_t at = to; length-- > 0; at = g->work[1][at])
         hops[length] = (dlab_hop){ node_of(rule, g->work[1][at]), g->via[at] };
 }
 
-/* A cycle of states may pass a node twice. Of its two loops, the one that returns by an opening edge keeps
- * the rule. */
-static void untwist(dlab_txn_graph *g, dlab_cycle_rule rule)
+/* Reduce g->walk to a cycle that visits no node twice, which a cycle of states may do. Of two loops at a
+ * node, the one that returns by an opening edge satisfies the rule. */
+static void remove_loops(dlab_txn_graph *g, dlab_cycle_rule rule)
 {
-    dlab_hop *hops = ROWS(g->walk, dlab_hop);
+    dlab_hop *hops = g->walk.rows;
     uint32_t *at = g->work[0], kept = 0;
     g->stamp++;
     for (size_t k = 0; k < g->walk.count; k++) {
@@ -132,19 +143,22 @@ static void untwist(dlab_txn_graph *g, dlab_cycle_rule rule)
             }
             kept = first;
         }
-        g->seen[hop.node] = g->stamp, at[hop.node] = kept, hops[kept++] = hop;
+        g->seen[hop.node] = g->stamp;
+        at[hop.node] = kept;
+        hops[kept++] = hop;
     }
     g->walk.count = kept;
 }
 
-static uint64_t polishing(const dlab_txn_graph *g) { return 100000 + g->first[g->nodes] / 2; }
+/* The steps that may be spent on looking for a shorter cycle. */
+static uint64_t shortening_budget(const dlab_txn_graph *g) { return 100000 + g->first[g->nodes] / 2; }
 
 bool dlab_txn_cycle(dlab_txn_graph *g, dlab_cycle_rule rule)
 {
-    const uint32_t *component = g->work[3], states = g->l->count << (rule.opening != 0);
+    const uint32_t *component = g->work[3], states = g->index->count << (rule.opening != 0);
     g->walk.count = 0;
     if (!dlab_txn_components(g, rule, g->work[3])) return false;
-    const uint64_t until = g->l->steps + polishing(g);
+    const uint64_t until = g->index->steps + shortening_budget(g);
     for (uint32_t s = 0, starts = 0; s < states && starts < STARTS_MAX && g->walk.count != 2; s++) {
         const uint32_t node = node_of(rule, s);
         bool inside = false;
@@ -153,15 +167,15 @@ bool dlab_txn_cycle(dlab_txn_graph *g, dlab_cycle_rule rule)
             const uint32_t next = follow(g, rule, s, e, &kind);
             inside = next != NONE && component[next] == component[s] && g->to[e] < node;
         }
-        /* A cycle of real time and nothing else does not exist, so each has an edge that leads back. */
+        /* Edges of real time lead forward, so every cycle has an edge to an earlier transaction. */
         if (!inside) continue;
         const uint32_t length = search(g, rule, s, s);
         if (length > 0) keep(g, rule, s, length, 0);
-        if (dlab_isolation_index_halts(g->l, 1) || g->l->steps > until) break;
+        if (dlab_isolation_index_halts(g->index, 1) || g->index->steps > until) break;
         starts++;
     }
-    if (rule.opening && g->l->err.code == DLAB_OK) untwist(g, rule);
-    return g->walk.count > 0 && g->l->err.code == DLAB_OK;
+    if (rule.opening && g->index->err.code == DLAB_OK) remove_loops(g, rule);
+    return g->walk.count > 0 && g->index->err.code == DLAB_OK;
 }
 
 int dlab_txn_cycle_closed_by(dlab_txn_graph *g, uint8_t kinds, uint8_t closing)
@@ -171,18 +185,22 @@ int dlab_txn_cycle_closed_by(dlab_txn_graph *g, uint8_t kinds, uint8_t closing)
     g->walk.count = 0;
     if (g->in_cycle_count == 0) return 0;
     (void)dlab_txn_components(g, rule, g->work[3]);
-    const uint64_t began = g->l->steps;
-    for (uint32_t u = 0, found = 0; u < g->l->count; u++)
+    const uint64_t began = g->index->steps;
+    for (uint32_t u = 0, found = 0; u < g->index->count; u++)
         for (uint32_t e = g->first[u]; e < g->first[u + 1] && g->in_cycle[u]; e++) {
             const uint32_t v = g->to[e];
             const uint8_t kind = dlab_first_kind(g->kinds[e] & (kinds | closing));
             if (!(kind & closing) || g->scc[u] != g->scc[v] || component[v] < component[u]) continue;
             const uint32_t length = search(g, rule, v, u);
-            if (length > 0) keep(g, rule, u, length, kind), found++;
-            const uint64_t spent = g->l->steps - began;
-            if (g->l->err.code != DLAB_OK) return -1;
-            if (found > 0 && (g->walk.count == 2 || found == STARTS_MAX || spent > polishing(g))) return 1;
-            if (spent > g->l->options.steps_max) return found > 0 ? 1 : -1;
+            if (length > 0) {
+                keep(g, rule, u, length, kind);
+                found++;
+            }
+            const uint64_t spent = g->index->steps - began;
+            if (g->index->err.code != DLAB_OK) return -1;
+            if (found > 0 && (g->walk.count == 2 || found == STARTS_MAX || spent > shortening_budget(g)))
+                return 1;
+            if (spent > g->index->options.steps_max) return found > 0 ? 1 : -1;
         }
     return g->walk.count > 0;
 }

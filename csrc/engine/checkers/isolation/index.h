@@ -1,18 +1,21 @@
-/* A history of transactions taken apart: who wrote which value, which version each read returned, and what
- * the reads show of the order of the versions. Anomalies that need no cycle are found on the way.
+/* An index of a history of transactions: who wrote each value, which version each read returned, and what the
+ * reads show about the order of the versions. Anomalies that need no cycle are found while it is built.
  *
- * The first error sticks in `err`, and every loop that may run long ends at dlab_ledger_halts. */
+ * A committed version is loose if no read has shown its position among the versions of its key.
+ *
+ * The first error stays in `err`, and every loop that may run long checks dlab_isolation_index_halts. */
 #ifndef DISTLAB_CHECKERS_ISOLATION_INDEX_H
 #define DISTLAB_CHECKERS_ISOLATION_INDEX_H
 #include <distlab/isolation.h>
 
+#include "engine/containers/rows.h"
+
 #define NONE DLAB_NO_EVENT
-#define ROWS(buffer, type) ((type *)(void *)(buffer).rows)
 
 enum { KEY_UNUSED, KEY_LIST, KEY_REGISTER, KEY_PREDICATE };
-enum { FATE_COMMITTED, FATE_ABORTED, FATE_UNKNOWN };
+enum { TXN_COMMITTED, TXN_ABORTED, TXN_UNKNOWN };
 
-/* A step [f key value]. `kind` is KEY_UNUSED for a read that does not tell. */
+/* A step [f key value]. `kind` is KEY_UNUSED for a read that does not show the kind of its key. */
 typedef struct dlab_txn_step {
     const dlab_value *key, *value;
     uint8_t kind;
@@ -23,14 +26,16 @@ typedef struct dlab_txn_step {
 typedef struct dlab_txn_reader {
     const dlab_history *history;
     int64_t insert, select; /* ids of the two names; -1: the history does not have them */
-    int64_t r, w, append;   /* likewise of the keywords, in operations that are not called txn */
-    uint32_t untold;        /* the first event that begins a transaction whose steps are not known; or NONE */
+    int64_t r, w, append;   /* the ids of :r, :w and :append, or -1 */
+    /* the place of the first call of a transaction whose steps are unknown, or NONE */
+    uint32_t first_unreported;
 } dlab_txn_reader;
 
 dlab_txn_reader dlab_txn_reader_of(const dlab_history *history);
 
-/* The number of steps of transaction t, and one of them. Both refuse what is malformed. */
+/* The number of steps of transaction t. A malformed transaction is an error. */
 int dlab_txn_length(const dlab_txn_reader *reader, uint32_t t, uint32_t *length, dlab_error *err);
+/* Step k of transaction t. A malformed step is an error. */
 int dlab_txn_step_at(const dlab_txn_reader *reader, uint32_t t, uint32_t k, dlab_txn_step *step,
                      dlab_error *err);
 
@@ -38,12 +43,13 @@ int dlab_txn_step_at(const dlab_txn_reader *reader, uint32_t t, uint32_t k, dlab
 typedef struct dlab_isolation_index_item {
     dlab_value value;
     uint32_t key, txn;
-    uint32_t own_before, own_after; /* writes of the same transaction to the key */
+    uint32_t own_before, own_after; /* the previous and next write of the same transaction to the key */
     uint32_t before, after;         /* neighbours in a list */
-    /* In the order of the key's versions. Below the key's `length`: reads have shown it. From there on the
-     * item is loose, and the place is what is assumed now. NONE: this is no version. */
+    /* The position among the key's versions, or NONE if this is not a version. Reads have shown the positions
+     * below the key's `length`. From there on the item is loose, and its position is the current
+     * assumption. */
     uint32_t place;
-    uint32_t source; /* registers: the value of another transaction that its writer had read last */
+    uint32_t source; /* registers: the last value of another transaction that its writer had read */
     uint32_t stamp;
 } dlab_isolation_index_item;
 
@@ -52,8 +58,9 @@ typedef struct dlab_isolation_index_key {
     const dlab_value *longest; /* the read that showed the last element */
     uint32_t longest_txn;
     uint32_t first, last, length; /* the elements that reads have put in order */
-    uint32_t loose, loose_count;  /* in the ledger's `loose`: the committed versions that follow those */
-    uint32_t txn, own, read;      /* while a transaction is looked at: its last write and read here */
+    uint32_t loose, loose_count;  /* the start and length of its loose versions in index->loose */
+    /* the transaction being processed, and its last write and read of this key */
+    uint32_t txn, own, read;
     uint32_t source;
     uint8_t kind;
     bool incompatible;
@@ -63,20 +70,21 @@ typedef struct dlab_isolation_index_key {
 typedef struct dlab_isolation_index_read {
     const dlab_value *value;
     uint32_t txn, key;
-    uint32_t version;         /* an item; NONE: the initial state */
-    uint32_t rows, row_count; /* predicates: the items seen, ascending, in the ledger's `rows` */
-    uint32_t earlier;         /* read of the same key by the same transaction */
-    bool writes;              /* the transaction also writes the key */
+    uint32_t version; /* an item; NONE: the initial state */
+    /* predicates: the start and length of the items seen, ascending, in index->rows */
+    uint32_t rows, row_count;
+    uint32_t earlier; /* the previous read of this key by the same transaction */
+    bool writes;      /* the transaction also writes the key */
 } dlab_isolation_index_read;
 
 typedef struct dlab_isolation_index_txn {
-    uint32_t items, reads; /* its first ones; those of the next transaction end them */
+    uint32_t items, reads; /* its first item and read; they end where those of the next transaction start */
     uint32_t before;       /* the last acknowledged transaction of its session */
-    uint8_t fate;
+    uint8_t status;
     bool acknowledged;
 } dlab_isolation_index_txn;
 
-/* Open addressing from two words to a number. */
+/* A hash table from a pair of words to a number. */
 typedef struct dlab_isolation_index_table {
     struct dlab_isolation_index_slot *slots;
     size_t size, count;
@@ -91,81 +99,88 @@ typedef struct dlab_isolation_index {
     dlab_arena arena;
     dlab_error err;
     uint64_t steps, polled;
-    bool unknown_aborts; /* whatever was read of them */
+    bool unknown_aborts; /* treat unknown outcomes as aborts, even if their writes were read */
     bool unknown_seen, predicates, registers;
     uint32_t count, item_count, read_count, key_count;
     dlab_isolation_index_txn *txns;
     dlab_isolation_index_item *items;
     dlab_isolation_index_read *reads;
     dlab_isolation_index_key *keys;
-    dlab_buffer key_rows, rows;
+    DLAB_TYPED_ROWS(dlab_isolation_index_key) key_rows; /* the storage of `keys` */
+    DLAB_TYPED_ROWS(uint32_t) rows;
     dlab_isolation_index_table key_table, item_table;
     uint32_t *loose;
-    uint32_t *readers, *readers_of; /* reads by version: item, or item_count + key for the initial state */
+    /* The reads grouped by version, and where each group starts. See dlab_isolation_index_version for the
+     * numbers. */
+    uint32_t *readers, *readers_of;
 } dlab_isolation_index;
 
-/* Fill a ledger whose history, options, result and memory are set; release it in any case. */
-int dlab_isolation_index_open(dlab_isolation_index *l);
-void dlab_isolation_index_close(dlab_isolation_index *l);
+/* Build an index whose history, options, result and memory are set. Close it even after an error. */
+int dlab_isolation_index_open(dlab_isolation_index *index);
+void dlab_isolation_index_close(dlab_isolation_index *index);
 
-/* The two halves of dlab_isolation_index_open that follow the writes. */
-void dlab_isolation_index_take_reads(dlab_isolation_index *l);
-void dlab_isolation_index_order_versions(dlab_isolation_index *l);
+/* The last two stages of dlab_isolation_index_open (reads.c). */
+void dlab_isolation_index_take_reads(dlab_isolation_index *index);
+void dlab_isolation_index_order_versions(dlab_isolation_index *index);
 
 /* The number of a key, and the item of a value; NONE if there is none. */
-uint32_t dlab_isolation_index_key_of(dlab_isolation_index *l, dlab_value name);
-uint32_t dlab_isolation_index_item_of(dlab_isolation_index *l, uint32_t key, dlab_value value);
+uint32_t dlab_isolation_index_key_of(dlab_isolation_index *index, dlab_value name);
+uint32_t dlab_isolation_index_item_of(dlab_isolation_index *index, uint32_t key, dlab_value value);
 
-/* The number stored for two words, NONE at first, to be read or set; NULL without memory. */
-uint32_t *dlab_isolation_index_table_at(dlab_isolation_index *l, dlab_isolation_index_table *table,
+/* A pointer to the number stored for (a, b), which is NONE for a new pair. NULL if memory runs out. */
+uint32_t *dlab_isolation_index_table_at(dlab_isolation_index *index, dlab_isolation_index_table *table,
                                         uint64_t a, uint64_t b);
-void dlab_isolation_index_table_free(dlab_isolation_index *l, dlab_isolation_index_table *table);
+void dlab_isolation_index_table_free(dlab_isolation_index *index, dlab_isolation_index_table *table);
 
 /* Count one case of an anomaly; the first becomes its witness. */
-void dlab_isolation_index_report(dlab_isolation_index *l, dlab_isolation_witness witness);
+void dlab_isolation_index_report(dlab_isolation_index *index, dlab_isolation_witness witness);
 
-/* Does a read show an item of its key? Is the item a later version, by its place? */
-bool dlab_isolation_index_sees(const dlab_isolation_index *l, const dlab_isolation_index_read *read,
+/* Does the result of a read include this item of its key? */
+bool dlab_isolation_index_sees(const dlab_isolation_index *index, const dlab_isolation_index_read *read,
                                uint32_t item);
-bool dlab_isolation_index_misses(const dlab_isolation_index *l, const dlab_isolation_index_read *read,
+/* Is the item, by its place, a later version than the read saw? */
+bool dlab_isolation_index_misses(const dlab_isolation_index *index, const dlab_isolation_index_read *read,
                                  uint32_t item);
 
 /* Did the writer of an item read this version of its key? The item is then the later one in every order. */
-bool dlab_isolation_index_builds_on(const dlab_isolation_index *l, uint32_t item, uint32_t version);
+bool dlab_isolation_index_builds_on(const dlab_isolation_index *index, uint32_t item, uint32_t version);
 
-/* The version after one (NONE: the initial state), and the one before an item, by their places. */
-uint32_t dlab_isolation_index_next(const dlab_isolation_index *l, uint32_t key, uint32_t version);
-uint32_t dlab_isolation_index_previous(const dlab_isolation_index *l, uint32_t item);
+/* The version that follows `version` (NONE: the initial state) by their places, or NONE. */
+uint32_t dlab_isolation_index_next(const dlab_isolation_index *index, uint32_t key, uint32_t version);
+/* The version that precedes an item by their places, or NONE. */
+uint32_t dlab_isolation_index_previous(const dlab_isolation_index *index, uint32_t item);
 
-/* Point the keys that transaction t read at its last read of them. */
-void dlab_isolation_index_focus(dlab_isolation_index *l, uint32_t t);
+/* For each key that transaction t read, set key->txn to t and key->read to t's last read of it. */
+void dlab_isolation_index_focus(dlab_isolation_index *index, uint32_t t);
 
-void dlab_isolation_index_poll(dlab_isolation_index *l);
+void dlab_isolation_index_poll(dlab_isolation_index *index);
 
-/* Charge work; true after an error or a request to stop. */
-static inline bool dlab_isolation_index_halts(dlab_isolation_index *l, uint64_t steps)
+/* Count work. Returns true after an error or a request to stop. */
+static inline bool dlab_isolation_index_halts(dlab_isolation_index *index, uint64_t steps)
 {
-    l->steps += steps;
-    if (l->steps - l->polled >= 16384) dlab_isolation_index_poll(l);
-    return l->err.code != DLAB_OK;
+    index->steps += steps;
+    if (index->steps - index->polled >= 16384) dlab_isolation_index_poll(index);
+    return index->err.code != DLAB_OK;
 }
 
-static inline bool dlab_isolation_index_is_loose(const dlab_isolation_index *l, uint32_t item)
+static inline bool dlab_isolation_index_is_loose(const dlab_isolation_index *index, uint32_t item)
 {
-    return item != NONE && l->items[item].place != NONE &&
-           l->items[item].place >= l->keys[l->items[item].key].length;
+    return item != NONE && index->items[item].place != NONE &&
+           index->items[item].place >= index->keys[index->items[item].key].length;
 }
 
-static inline uint32_t dlab_isolation_index_version(const dlab_isolation_index *l, uint32_t key,
+/* The number of a version: its item, or item_count + key for the initial state. */
+static inline uint32_t dlab_isolation_index_version(const dlab_isolation_index *index, uint32_t key,
                                                     uint32_t item)
 {
-    return item == NONE ? l->item_count + key : item;
+    return item == NONE ? index->item_count + key : item;
 }
 
 /* Zeroed numbers from an arena. */
-static inline uint32_t *dlab_isolation_index_numbers(dlab_isolation_index *l, dlab_arena *arena, size_t count)
+static inline uint32_t *dlab_isolation_index_numbers(dlab_isolation_index *index, dlab_arena *arena,
+                                                     size_t count)
 {
-    return dlab_arena_alloc(arena, count + 2, sizeof(uint32_t), &l->err);
+    return dlab_arena_alloc(arena, count + 2, sizeof(uint32_t), &index->err);
 }
 
 #endif

@@ -1,6 +1,7 @@
-/* The levels by their definitions, for small histories. Nothing here knows a dependency or a cycle: every
- * order of the committed transactions is run, and each read is compared with the states that the run passes
- * through. Sets of transactions and of states are bits; state p is what the first p of the order leave. */
+/* Checks the levels by their definitions, for small histories. It uses no dependencies or cycles: it runs
+ * every order of the committed transactions, and compares each read with the states of that run. Sets of
+ * transactions and of states are bit masks. State p is the state after the first p transactions of the
+ * order. */
 #include <string.h>
 
 #include "engine/checkers/isolation/index.h"
@@ -11,7 +12,7 @@ enum { TXNS = DLAB_ISOLATION_ORACLE_MAX, STEPS = DLAB_ISOLATION_ORACLE_STEPS };
 typedef struct step {
     dlab_value value;
     uint32_t txn; /* TXNS: one that aborted */
-    uint32_t key; /* its first step */
+    uint32_t key; /* identified by the first step that uses it */
     uint8_t kind;
     bool writes;
 } step;
@@ -22,7 +23,7 @@ typedef struct oracle {
     step steps[STEPS];
     uint32_t step_count, count;
     uint32_t begin[TXNS], end[TXNS];
-    uint32_t acknowledged, session[TXNS], real_time[TXNS], rivals[TXNS];
+    uint32_t acknowledged, session[TXNS], real_time[TXNS], co_writers[TXNS];
     uint32_t order[TXNS], length, place[TXNS], before[TXNS + 1]; /* before[p]: the first p, as a set */
     uint32_t passed;
     uint64_t runs;
@@ -37,7 +38,8 @@ static bool is_initial(const oracle *o, dlab_value v)
     return v.kind == DLAB_VALUE_NIL || same(v, o->options->initial);
 }
 
-/* The writes that a read returned, as steps; NONE for one that nobody wrote. Returns their number. */
+/* Store the steps whose writes a read returned, with NONE for a value that nobody wrote. Returns their
+ * number. */
 static uint32_t returned(const oracle *o, const step *read, uint32_t *writes)
 {
     const bool single = read->value.kind != DLAB_VALUE_LIST;
@@ -52,7 +54,7 @@ static uint32_t returned(const oracle *o, const step *read, uint32_t *writes)
     return count <= STEPS ? count : STEPS + 1;
 }
 
-/* Append the writes to a key among some steps. */
+/* Append the steps in begin .. end - 1 that write this key to `writes`, and return the new count. */
 static uint32_t gather(const oracle *o, uint32_t key, uint32_t begin, uint32_t end, uint32_t *writes,
                        uint32_t count)
 {
@@ -68,20 +70,21 @@ static bool holds(const uint32_t *writes, uint32_t count, uint32_t write)
     return false;
 }
 
-/* What one read says in the order at hand. */
-typedef struct sight {
-    uint32_t states;       /* in which it returns what it did */
-    uint32_t seen, missed; /* transactions with a write to the key that it shows, and with a later one */
-    bool committed;        /* it is a read of committed data */
-} sight;
+/* What one read implies under the current order. */
+typedef struct read_result {
+    uint32_t states; /* the states in which it would return its result */
+    /* transactions whose write to the key it shows; those that wrote a later version */
+    uint32_t seen, missed;
+    bool committed; /* it is a read of committed data */
+} read_result;
 
-static sight look(const oracle *o, uint32_t s)
+static read_result evaluate_read(const oracle *o, uint32_t s)
 {
     const step *read = &o->steps[s];
     const uint32_t t = read->txn;
     uint32_t got[STEPS + 1], state[STEPS], own[STEPS], size = 0;
     const uint32_t count = returned(o, read, got), owned = gather(o, read->key, o->begin[t], s, own, 0);
-    sight v = { 0 };
+    read_result v = { 0 };
     for (uint32_t k = 0; k < count; k++) v.seen |= 1u << o->steps[got[k]].txn & ~(1u << t);
     for (uint32_t p = 0; p <= o->place[t]; p++) {
         memcpy(state + size, own, owned * sizeof *own);
@@ -107,7 +110,7 @@ static sight look(const oracle *o, uint32_t s)
     return v;
 }
 
-/* Is there a state among `states` that holds all of `needed`? */
+/* Does one of `states` include all transactions of `needed`? */
 static bool has_snapshot(const oracle *o, uint32_t states, uint32_t needed)
 {
     for (uint32_t p = 0; p <= o->length; p++)
@@ -115,7 +118,7 @@ static bool has_snapshot(const oracle *o, uint32_t states, uint32_t needed)
     return false;
 }
 
-/* The least that a transaction sees if it sees `direct` and all that those see. */
+/* The transactions in `direct`, and all that those see. */
 static uint32_t closure(uint32_t direct, const uint32_t *sees)
 {
     uint32_t all = direct;
@@ -124,24 +127,27 @@ static uint32_t closure(uint32_t direct, const uint32_t *sees)
     return all;
 }
 
-/* The levels whose axiom a transaction satisfies. `sees` is kept for the three transitive levels. */
+/* The levels whose axiom transaction t satisfies. Also updates `sees` for the three transitive levels. */
 static uint32_t satisfies(const oracle *o, uint32_t t, uint32_t sees[3][TXNS])
 {
-    const uint32_t earlier = o->before[o->place[t]], now = 1u << o->place[t], rivals = o->rivals[t] & earlier;
+    const uint32_t earlier = o->before[o->place[t]], now = 1u << o->place[t],
+                   co_writers = o->co_writers[t] & earlier;
     const uint32_t session = o->session[t], past = session | o->real_time[t];
     uint32_t states = 2 * now - 1, item_states = states, seen = 0, missed = 0;
     bool monotonic = true;
     for (uint32_t s = o->begin[t]; s < o->end[t]; s++) {
         if (o->steps[s].writes) continue;
-        const sight v = look(o, s);
+        const read_result v = evaluate_read(o, s);
         if (!v.committed) return 0;
-        states &= v.states, seen |= v.seen, missed |= v.missed;
+        states &= v.states;
+        seen |= v.seen;
+        missed |= v.missed;
         if (o->steps[s].kind != KEY_PREDICATE) item_states &= v.states;
         monotonic &= !(seen & v.missed);
     }
     sees[0][t] = closure(seen | session, sees[0]);
-    sees[1][t] = closure(seen | rivals, sees[1]);
-    sees[2][t] = closure(seen | rivals | session, sees[2]);
+    sees[1][t] = closure(seen | co_writers, sees[1]);
+    sees[2][t] = closure(seen | co_writers | session, sees[2]);
     const bool in_session = !(session & ~earlier), serial = states & now;
     return LEVEL(READ_COMMITTED) | monotonic * LEVEL(MONOTONIC_ATOMIC_VIEW) |
            !(seen & missed) * LEVEL(READ_ATOMIC) | (in_session && !(sees[0][t] & missed)) * LEVEL(CAUSAL) |
@@ -149,9 +155,9 @@ static uint32_t satisfies(const oracle *o, uint32_t t, uint32_t sees[3][TXNS])
            (in_session && !(sees[2][t] & missed)) * LEVEL(PARALLEL_SNAPSHOT_ISOLATION) |
            has_snapshot(o, states, session) * LEVEL(PREFIX) |
            ((item_states & now) != 0) * LEVEL(REPEATABLE_READ) |
-           has_snapshot(o, states, rivals) * LEVEL(SNAPSHOT_ISOLATION) |
-           has_snapshot(o, states, rivals | session) * LEVEL(STRONG_SESSION_SNAPSHOT_ISOLATION) |
-           has_snapshot(o, states, rivals | past) * LEVEL(STRONG_SNAPSHOT_ISOLATION) |
+           has_snapshot(o, states, co_writers) * LEVEL(SNAPSHOT_ISOLATION) |
+           has_snapshot(o, states, co_writers | session) * LEVEL(STRONG_SESSION_SNAPSHOT_ISOLATION) |
+           has_snapshot(o, states, co_writers | past) * LEVEL(STRONG_SNAPSHOT_ISOLATION) |
            serial * LEVEL(SERIALIZABLE) | (serial && in_session) * LEVEL(STRONG_SESSION_SERIALIZABLE) |
            (serial && !(past & ~earlier)) * LEVEL(STRICT_SERIALIZABLE);
 }
@@ -166,7 +172,7 @@ static uint32_t shown(const oracle *o, const step *read, uint32_t *writes)
     return kept;
 }
 
-/* Read uncommitted: each list that its readers agree on grows in the order at hand. */
+/* For read uncommitted: does the current order explain every list on which the readers agree? */
 static bool grows_in_order(const oracle *o)
 {
     for (const step *read = o->steps; read < o->steps + o->step_count; read++) {
@@ -179,7 +185,7 @@ static bool grows_in_order(const oracle *o)
     return true;
 }
 
-/* Try all ways to go on with the order so far, which satisfies `levels`. The depth is at most TXNS. */
+/* Try every continuation of the current order, which satisfies `levels` so far. The depth is at most TXNS. */
 static void extend(oracle *o, uint32_t levels, uint32_t sees[3][TXNS])
 {
     const uint32_t p = o->length, placed = o->before[p];
@@ -194,7 +200,10 @@ static void extend(oracle *o, uint32_t levels, uint32_t sees[3][TXNS])
     }
     for (uint32_t t = 0; t < o->count; t++) {
         if (placed >> t & 1) continue;
-        o->order[p] = t, o->place[t] = p, o->before[p + 1] = placed | 1u << t, o->length = p + 1;
+        o->order[p] = t;
+        o->place[t] = p;
+        o->before[p + 1] = placed | 1u << t;
+        o->length = p + 1;
         const uint32_t kept = levels > LEVEL(READ_UNCOMMITTED) ? satisfies(o, t, sees) : 0;
         extend(o, levels & (kept | LEVEL(READ_UNCOMMITTED)), sees);
     }
@@ -213,7 +222,7 @@ static uint32_t source(const oracle *o, uint32_t write)
     return NONE;
 }
 
-/* What every level asks: a value is read after it was written, and once. */
+/* The conditions of every level: each value that a step reads was written before, and occurs once. */
 static bool is_explicable(const oracle *o, uint32_t s)
 {
     const step *at = &o->steps[s];
@@ -238,8 +247,10 @@ static void compare_steps(oracle *o)
             if (x->key != y->key || x->txn == TXNS || y->txn == TXNS) continue;
             const uint32_t other = shown(o, y, b);
             if (memcmp(a, b, (count < other ? count : other) * sizeof *a) != 0) o->ordered[x->key] = false;
-            if (x->writes && y->writes && x->kind != KEY_PREDICATE)
-                o->rivals[x->txn] |= 1u << y->txn, o->rivals[y->txn] |= 1u << x->txn;
+            if (x->writes && y->writes && x->kind != KEY_PREDICATE) {
+                o->co_writers[x->txn] |= 1u << y->txn;
+                o->co_writers[y->txn] |= 1u << x->txn;
+            }
         }
     }
 }
@@ -276,7 +287,7 @@ static int take(oracle *o, dlab_error *err)
     const dlab_txn_reader reader = dlab_txn_reader_of(o->history);
     const dlab_operation *ops[TXNS];
     dlab_value keys[STEPS];
-    if (reader.untold != NONE)
+    if (reader.first_unreported != NONE)
         return dlab_fail(err, DLAB_EINVAL,
                          "the exhaustive definition needs the steps of all transactions, but one was invoked "
                          "without steps and never ended");
@@ -293,7 +304,9 @@ static int take(oracle *o, dlab_error *err)
         const int code = take_steps(o, &reader, k, t, keys, err);
         if (code != DLAB_OK) return code;
         if (aborted) continue;
-        ops[t] = op, o->begin[t] = begin, o->end[t] = o->step_count;
+        ops[t] = op;
+        o->begin[t] = begin;
+        o->end[t] = o->step_count;
         for (uint32_t u = 0; u < t; u++) {
             if (!(o->acknowledged >> u & 1)) continue;
             o->session[t] |= (uint32_t)(ops[u]->process == op->process) << u;

@@ -1,5 +1,5 @@
-/* A topological order under insertion of arcs. Removing one leaves the order as it is, so the solver keeps
- * what it has found when it takes a choice back. */
+/* A topological order that is maintained as arcs are added. Removing an arc leaves the order unchanged, so
+ * the solver keeps its progress when it undoes a choice. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,12 +15,15 @@ static int ascending(const void *a, const void *b)
 
 void dlab_solver_sort(uint64_t *words, size_t count)
 {
-    size_t moves = 0; /* most arrays are short or nearly sorted */
+    /* Most arrays are short or nearly sorted. The insertion sort is written out because it counts its moves,
+     * to switch to qsort. */
+    size_t moves = 0;
     for (size_t k = 1; k < count; k++) {
         const uint64_t word = words[k];
         size_t at = k;
         for (; at > 0 && words[at - 1] > word; at--) words[at] = words[at - 1];
-        words[at] = word, moves += k - at;
+        words[at] = word;
+        moves += k - at;
         if (moves > 16 * count) {
             qsort(words, count, sizeof *words, ascending);
             return;
@@ -28,67 +31,76 @@ void dlab_solver_sort(uint64_t *words, size_t count)
     }
 }
 
-int dlab_solver_order_open(dlab_solver_order *o, dlab_isolation_index *l, dlab_arena *arena, uint32_t nodes)
+int dlab_solver_order_open(dlab_solver_order *o, dlab_isolation_index *index, dlab_arena *arena,
+                           uint32_t nodes)
 {
     uint32_t **arrays[] = { &o->head[OUT], &o->head[IN], &o->position, &o->seen, &o->via, &o->places };
-    *o = (dlab_solver_order){ .l = l, .arcs.row_size = sizeof(dlab_solver_arc) };
+    *o = (dlab_solver_order){ .index = index };
     for (size_t k = 0; k < sizeof arrays / sizeof *arrays; k++)
-        *arrays[k] = dlab_isolation_index_numbers(l, arena, nodes);
-    o->moved = dlab_arena_alloc(arena, (size_t)nodes + 1, sizeof *o->moved, &l->err);
-    for (int k = 0; k < 3 && l->err.code == DLAB_OK; k++) memset(*arrays[k], 0xff, nodes * sizeof(uint32_t));
-    return l->err.code;
+        *arrays[k] = dlab_isolation_index_numbers(index, arena, nodes);
+    o->moved = dlab_arena_alloc(arena, (size_t)nodes + 1, sizeof *o->moved, &index->err);
+    for (int k = 0; k < 3 && index->err.code == DLAB_OK; k++)
+        memset(*arrays[k], 0xff, nodes * sizeof(uint32_t));
+    return index->err.code;
 }
 
 void dlab_solver_order_link(dlab_solver_order *o, uint32_t from, uint32_t to, uint32_t literal)
 {
     const dlab_solver_arc arc = { { from, to }, { o->head[OUT][from], o->head[IN][to] }, literal };
-    if (dlab_buffer_push(&o->arcs, o->l->memory, &arc, 1, &o->l->err)) return;
+    if (dlab_rows_push(&o->arcs, o->index->memory, &o->index->err, arc)) return;
     o->head[OUT][from] = o->head[IN][to] = (uint32_t)o->arcs.count - 1;
 }
 
 void dlab_solver_order_trim(dlab_solver_order *o, size_t count)
 {
     while (o->arcs.count > count) {
-        const dlab_solver_arc *arc = &ROWS(o->arcs, dlab_solver_arc)[--o->arcs.count];
-        o->head[OUT][arc->end[0]] = arc->next[OUT], o->head[IN][arc->end[1]] = arc->next[IN];
+        const dlab_solver_arc *arc = &o->arcs.rows[--o->arcs.count];
+        o->head[OUT][arc->end[0]] = arc->next[OUT];
+        o->head[IN][arc->end[1]] = arc->next[IN];
     }
 }
 
 bool dlab_solver_order_start(dlab_solver_order *o, const uint32_t *wanted, uint32_t count)
 {
-    const dlab_solver_arc *arcs = ROWS(o->arcs, dlab_solver_arc);
+    const dlab_solver_arc *arcs = o->arcs.rows;
     uint32_t *path = o->places, placed = 0;
     o->stamp++;
-    for (uint32_t k = 0; k < count && !dlab_isolation_index_halts(o->l, 1); k++) {
+    for (uint32_t k = 0; k < count && !dlab_isolation_index_halts(o->index, 1); k++) {
         uint32_t depth = 0;
         for (uint32_t next = wanted[k];;) {
             if (o->position[next] == NONE) {
                 if (o->seen[next] == o->stamp) return false;
-                o->seen[next] = o->stamp, o->via[next] = o->head[IN][next], path[depth++] = next;
+                o->seen[next] = o->stamp;
+                o->via[next] = o->head[IN][next];
+                path[depth++] = next;
             }
             while (depth > 0 && o->via[path[depth - 1]] == NONE) o->position[path[--depth]] = placed++;
             if (depth == 0) break;
             const dlab_solver_arc *arc = &arcs[o->via[path[depth - 1]]];
-            o->via[path[depth - 1]] = arc->next[IN], next = arc->end[0];
+            o->via[path[depth - 1]] = arc->next[IN];
+            next = arc->end[0];
         }
     }
     return true;
 }
 
-/* Gather in `found` what can be reached from a node along the arcs (OUT) or against them (IN) before the
- * position of `goal`, sorted by position. Returns their number, 0 if the goal is among them. */
+/* Collect in `found`, sorted by position, the nodes that can be reached from `node` along the arcs (OUT) or
+ * against them (IN) without passing the position of `goal`. Returns their number, or 0 if the goal is
+ * reached. */
 static uint32_t gather(dlab_solver_order *o, int way, uint32_t node, uint32_t goal, uint64_t *found)
 {
-    const dlab_solver_arc *arcs = ROWS(o->arcs, dlab_solver_arc);
+    const dlab_solver_arc *arcs = o->arcs.rows;
     const uint32_t bound = o->position[goal];
     uint32_t count = 1;
-    found[0] = (uint64_t)o->position[node] << 32 | node, o->seen[node] = ++o->stamp;
+    found[0] = (uint64_t)o->position[node] << 32 | node;
+    o->seen[node] = ++o->stamp;
     for (uint32_t k = 0; k < count; k++)
         for (uint32_t a = o->head[way][(uint32_t)found[k]]; a != NONE; a = arcs[a].next[way]) {
             const uint32_t next = arcs[a].end[1 - way], position = o->position[next];
-            o->l->steps++;
+            o->index->steps++;
             if ((way == OUT ? position > bound : position < bound) || o->seen[next] == o->stamp) continue;
-            o->seen[next] = o->stamp, o->via[next] = a;
+            o->seen[next] = o->stamp;
+            o->via[next] = a;
             if (next == goal) return 0;
             found[count++] = (uint64_t)position << 32 | next;
         }

@@ -63,17 +63,17 @@ int dlab_script_event(dlab_history *history, int64_t process, int32_t type, dlab
     return dlab_history_event_add(history, &event, err);
 }
 
-typedef struct player {
+typedef struct parser {
     dlab_history *history;
     const char *at;
     bool lists;
     char names[DLAB_SCRIPT_KEYS + 1];
     int64_t key;
     dlab_error *err;
-} player;
+} parser;
 
-/* The step at hand, as it is asked for and as it is answered. */
-static void read_step(player *p, dlab_value *asked, dlab_value *answered)
+/* Parse the next step into its form in the call and its form in the response. */
+static void read_step(parser *p, dlab_value *asked, dlab_value *answered)
 {
     const char letter = *p->at++, name = *p->at++;
     const bool writes = letter == 'W' || letter == 'I';
@@ -97,7 +97,7 @@ static void read_step(player *p, dlab_value *asked, dlab_value *answered)
 int dlab_script_play(dlab_history *history, const char *script, bool lists, int64_t key, int64_t process,
                      dlab_error *err)
 {
-    player p = { history, script, lists, "", key, err };
+    parser p = { history, script, lists, "", key, err };
     dlab_history_event open[DLAB_SCRIPT_MAX];
     size_t open_count = 0;
     while (*p.at != '\0' && err->code == DLAB_OK) {
@@ -107,15 +107,19 @@ int dlab_script_play(dlab_history *history, const char *script, bool lists, int6
         end->process = process;
         end->type = *p.at == '!' ? DLAB_HISTORY_FAIL : *p.at == '?' ? DLAB_HISTORY_INFO : DLAB_HISTORY_OK;
         p.at += end->type != DLAB_HISTORY_OK;
-        do read_step(&p, &asked[count], &answered[count]), count++;
-        while (*p.at == ',' && p.at++);
+        do {
+            read_step(&p, &asked[count], &answered[count]);
+            count++;
+        } while (*p.at == ',' && p.at++);
         if (err->code || dlab_history_list(history, asked, count, &call, err) ||
             dlab_history_list(history, end->type == DLAB_HISTORY_OK ? answered : asked, count, &end->value,
                               err) ||
             dlab_script_event(history, process, DLAB_HISTORY_INVOKE, call, err))
             break;
-        if (*p.at == ';' || *p.at == '.')
-            (void)dlab_script_event(history, process, end->type, end->value, err), open_count--;
+        if (*p.at == ';' || *p.at == '.') {
+            (void)dlab_script_event(history, process, end->type, end->value, err);
+            open_count--;
+        }
         process += *p.at != '.';
         p.at += strspn(p.at, ";. ");
     }

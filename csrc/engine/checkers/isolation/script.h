@@ -18,12 +18,12 @@ int dlab_script_play(dlab_history *history, const char *script, bool lists, int6
 /* The script of an anomaly; sets *lists if registers cannot show it. */
 const char *dlab_script_of(int anomaly, bool *lists);
 
-/* A step [f key value]; f is DLAB_F_*, or one of these two. */
+/* Make a step [f key value]. f is DLAB_F_* or one of these two. */
 enum { DLAB_SCRIPT_INSERT = DLAB_F_COUNT, DLAB_SCRIPT_SELECT };
 int dlab_script_step(dlab_history *history, uint32_t f, int64_t key, dlab_value value, dlab_value *step,
                      dlab_error *err);
 
-/* An event of a transaction, one tick after the last. */
+/* Add an event of a transaction, one tick after the previous event. */
 int dlab_script_event(dlab_history *history, int64_t process, int32_t type, dlab_value steps,
                       dlab_error *err);
 

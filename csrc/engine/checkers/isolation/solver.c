@@ -1,4 +1,5 @@
-/* A level as arcs between snapshots and commits, and the sweeps that look for what the order still breaks. */
+/* Expresses a level as arcs between snapshots and commits, and sweeps over the keys to find arcs that the
+ * current order violates. */
 #include "engine/checkers/isolation/solver.h"
 
 /* Where a rule has no opening edges, a transaction's snapshot and commit are one node. */
@@ -8,13 +9,13 @@ static uint32_t commit(const dlab_solver *s, uint32_t t) { return s->rule.cycles
 static bool arc(dlab_solver *s, uint32_t from, uint32_t to, uint32_t literal)
 {
     dlab_solver_order *o = &s->order;
-    s->l->steps++;
+    s->index->steps++;
     if (literal == NONE) return o->position[from] < o->position[to];
     if (dlab_solver_order_add(o, from, to, literal)) return true;
-    dlab_solver_push(s, &s->conflict, &literal);
+    dlab_solver_push(s, &s->conflict, literal);
     for (uint32_t at = from; at != to;) {
-        const dlab_solver_arc *back = &ROWS(o->arcs, dlab_solver_arc)[o->via[at]];
-        if (back->literal != NONE) dlab_solver_push(s, &s->conflict, &back->literal);
+        const dlab_solver_arc *back = &o->arcs.rows[o->via[at]];
+        if (back->literal != NONE) dlab_solver_push(s, &s->conflict, back->literal);
         at = back->end[0];
     }
     return false;
@@ -22,46 +23,49 @@ static bool arc(dlab_solver *s, uint32_t from, uint32_t to, uint32_t literal)
 
 bool dlab_solver_arcs(dlab_solver *s, uint32_t a, uint32_t b, uint32_t literal)
 {
-    const dlab_isolation_index *l = s->l;
-    const uint32_t later = l->items[b].txn;
+    const dlab_isolation_index *index = s->index;
+    const uint32_t later = index->items[b].txn;
     const uint32_t target = s->rule.cycles.opening & WW ? snapshot(s, later) : commit(s, later);
-    if (a < l->item_count && !arc(s, commit(s, l->items[a].txn), target, literal)) return false;
-    for (uint32_t r = l->readers_of[a]; r < l->readers_of[a + 1] && s->rule.cycles.kinds & RW; r++) {
-        const uint32_t reader = l->reads[l->readers[r]].txn;
+    if (a < index->item_count && !arc(s, commit(s, index->items[a].txn), target, literal)) return false;
+    for (uint32_t r = index->readers_of[a]; r < index->readers_of[a + 1] && s->rule.cycles.kinds & RW; r++) {
+        const uint32_t reader = index->reads[index->readers[r]].txn;
         if (reader != later && !arc(s, snapshot(s, reader), commit(s, later), literal)) return false;
     }
     return true;
 }
 
-/* Give some of the loose versions of a key the order of their commits. */
+/* Sort the loose versions from .. to - 1 of a key by the current order of their commits. */
 static void sort_versions(dlab_solver *s, const dlab_isolation_index_key *key, uint32_t from, uint32_t to)
 {
-    dlab_isolation_index *l = s->l;
-    uint32_t *loose = l->loose + key->loose + from;
+    dlab_isolation_index *index = s->index;
+    uint32_t *loose = index->loose + key->loose + from;
     const uint32_t count = to - from;
     uint64_t *words = s->order.moved;
     for (uint32_t k = 0; k < count; k++)
-        words[k] = (uint64_t)s->order.position[commit(s, l->items[loose[k]].txn)] << 32 | loose[k];
+        words[k] = (uint64_t)s->order.position[commit(s, index->items[loose[k]].txn)] << 32 | loose[k];
     dlab_solver_sort(words, count);
-    for (uint32_t k = 0; k < count; k++)
-        loose[k] = (uint32_t)words[k], l->items[loose[k]].place = key->length + from + k;
-    l->steps += count;
+    for (uint32_t k = 0; k < count; k++) {
+        loose[k] = (uint32_t)words[k];
+        index->items[loose[k]].place = key->length + from + k;
+    }
+    index->steps += count;
 }
 
-/* Choose an order for the neighbouring versions of a key whose arcs do not hold yet; true if all do. */
+/* Choose an order for each pair of adjacent versions of a key whose arcs do not hold yet. Returns true if all
+ * held. */
 static bool sweep_key(dlab_solver *s, uint32_t k, uint32_t from, uint32_t to)
 {
-    dlab_isolation_index *l = s->l;
-    const dlab_isolation_index_key *key = &l->keys[k];
-    const uint32_t *loose = l->loose + key->loose, *position = s->order.position;
-    const uint32_t known = dlab_isolation_index_version(l, k, key->last);
+    dlab_isolation_index *index = s->index;
+    const dlab_isolation_index_key *key = &index->keys[k];
+    const uint32_t *loose = index->loose + key->loose, *position = s->order.position;
+    const uint32_t known = dlab_isolation_index_version(index, k, key->last);
     if (from == to || key->kind == KEY_PREDICATE) return true;
     sort_versions(s, key, from, to);
     bool clean = from > 0 || dlab_solver_arcs(s, known, loose[0], NONE);
     if (!clean) dlab_solver_assert(s, dlab_solver_literal(s, known, loose[0]));
     for (uint32_t v = from + 1; v < to && !dlab_solver_is_over(s); v++) {
-        const bool kept =
-            position[commit(s, l->items[loose[v - 1]].txn)] < position[commit(s, l->items[loose[v]].txn)];
+        const bool kept = position[commit(s, index->items[loose[v - 1]].txn)] <
+                          position[commit(s, index->items[loose[v]].txn)];
         const uint32_t a = loose[v - kept], b = loose[v - !kept];
         if (dlab_solver_arcs(s, a, b, NONE)) continue;
         dlab_solver_choose(s, dlab_solver_literal(s, a, b));
@@ -73,56 +77,58 @@ static bool sweep_key(dlab_solver *s, uint32_t k, uint32_t from, uint32_t to)
 static bool sweep(dlab_solver *s)
 {
     bool clean = true;
-    for (uint32_t k = 0; k < s->l->key_count && !dlab_solver_is_over(s); k++)
-        clean &= sweep_key(s, k, 0, s->l->keys[k].loose_count);
-    return clean && (s->rule.sight == SIGHT_NONE || dlab_solver_check_sight(s));
+    for (uint32_t k = 0; k < s->index->key_count && !dlab_solver_is_over(s); k++)
+        clean &= sweep_key(s, k, 0, s->index->keys[k].loose_count);
+    return clean && (s->rule.visibility == VISIBLE_NONE || dlab_solver_check_visibility(s));
 }
 
-/* The number of a key's sorted loose versions that commit before a position, counted on from `at`. */
+/* The number of a key's sorted loose versions that commit before a position. The first `at` are known to. */
 static uint32_t advance(const dlab_solver *s, const dlab_isolation_index_key *key, uint32_t at,
                         uint64_t position)
 {
-    const dlab_isolation_index *l = s->l;
+    const dlab_isolation_index *index = s->index;
     while (at < key->loose_count &&
-           s->order.position[commit(s, l->items[l->loose[key->loose + at]].txn)] < position)
+           s->order.position[commit(s, index->items[index->loose[key->loose + at]].txn)] < position)
         at++;
     return at;
 }
 
-/* One choice disturbs its neighbours, so a stretch of the order takes many sweeps to settle. Settling a long
- * history window by window saves sweeping all of it as often as its worst stretch needs. */
+/* One choice disturbs its neighbours, so a stretch of the order takes many sweeps to settle. A long history
+ * is settled window by window, so that its worst stretch does not cause sweeps over all of it. */
 static void settle_windows(dlab_solver *s, uint32_t nodes)
 {
     enum { WINDOW_MIN = 512, SWEEPS_MAX = 1000 };
-    dlab_isolation_index *l = s->l;
-    const uint64_t window = WINDOW_MIN + (uint64_t)l->key_count;
+    dlab_isolation_index *index = s->index;
+    const uint64_t window = WINDOW_MIN + (uint64_t)index->key_count;
     if (nodes < 4 * window || !(s->rule.cycles.kinds & RW)) return;
-    uint32_t *from = dlab_isolation_index_numbers(l, &s->arena, l->key_count);
-    uint32_t *to = dlab_isolation_index_numbers(l, &s->arena, l->key_count);
-    for (uint32_t k = 0; k < l->key_count; k++) sort_versions(s, &l->keys[k], 0, l->keys[k].loose_count);
+    uint32_t *from = dlab_isolation_index_numbers(index, &s->arena, index->key_count);
+    uint32_t *to = dlab_isolation_index_numbers(index, &s->arena, index->key_count);
+    for (uint32_t k = 0; k < index->key_count; k++)
+        sort_versions(s, &index->keys[k], 0, index->keys[k].loose_count);
     for (uint64_t begin = 0; begin < nodes && !dlab_solver_is_over(s); begin += window) {
         bool clean = false;
         for (int sweeps = 0; sweeps < SWEEPS_MAX && !clean && !dlab_solver_is_over(s); sweeps++) {
             clean = true;
-            for (uint32_t k = 0; k < l->key_count && !dlab_solver_is_over(s); k++) {
-                if (sweeps == 0) from[k] = advance(s, &l->keys[k], from[k], begin);
-                to[k] = advance(s, &l->keys[k], to[k] > from[k] ? to[k] : from[k], begin + 2 * window);
+            for (uint32_t k = 0; k < index->key_count && !dlab_solver_is_over(s); k++) {
+                if (sweeps == 0) from[k] = advance(s, &index->keys[k], from[k], begin);
+                to[k] = advance(s, &index->keys[k], to[k] > from[k] ? to[k] : from[k], begin + 2 * window);
                 clean &= sweep_key(s, k, from[k] - (from[k] > 0), to[k]);
             }
         }
     }
 }
 
-/* The first order follows real time as far as the known arcs allow: snapshots at calls, commits at ends. */
+/* Compute the first order. It follows real time as far as the known arcs allow, with snapshots at calls and
+ * commits at responses. Returns false if the arcs have a cycle. */
 static bool start(dlab_solver *s, const dlab_txn_graph *g)
 {
-    dlab_isolation_index *l = s->l;
+    dlab_isolation_index *index = s->index;
     const dlab_cycle_rule rule = s->rule.cycles;
-    const uint32_t nodes = rule.kinds & REALTIME ? g->nodes : l->count, events = l->history->events;
-    uint32_t *wanted = dlab_isolation_index_numbers(l, &s->arena, (size_t)events + 2 * (size_t)nodes),
+    const uint32_t nodes = rule.kinds & REALTIME ? g->nodes : index->count, events = index->history->events;
+    uint32_t *wanted = dlab_isolation_index_numbers(index, &s->arena, (size_t)events + 2 * (size_t)nodes),
              count = 0;
-    if (dlab_solver_order_open(&s->order, l, &s->arena, snapshot(s, nodes))) return true;
-    for (uint32_t u = 0; u < nodes && !dlab_isolation_index_halts(l, 1); u++) {
+    if (dlab_solver_order_open(&s->order, index, &s->arena, snapshot(s, nodes))) return true;
+    for (uint32_t u = 0; u < nodes && !dlab_isolation_index_halts(index, 1); u++) {
         if (rule.opening) dlab_solver_order_link(&s->order, snapshot(s, u), commit(s, u), NONE);
         for (uint32_t e = g->first[u]; e < g->first[u + 1]; e++) {
             const uint32_t kinds = g->kinds[e] & rule.kinds, v = g->to[e];
@@ -131,44 +137,44 @@ static bool start(dlab_solver *s, const dlab_txn_graph *g)
                                    kinds & rule.opening ? snapshot(s, v) : commit(s, v), NONE);
         }
     }
-    for (uint32_t t = 0; t < l->count; t++) {
-        const dlab_operation *op = dlab_history_at(l->history, t);
+    for (uint32_t t = 0; t < index->count; t++) {
+        const dlab_operation *op = dlab_history_at(index->history, t);
         if (rule.opening) wanted[op->called] = snapshot(s, t) + 1;
-        wanted[l->txns[t].acknowledged ? op->returned : op->called] = commit(s, t) + 1;
+        wanted[index->txns[t].acknowledged ? op->returned : op->called] = commit(s, t) + 1;
     }
     for (uint32_t place = 0; place < events; place++)
         if (wanted[place] != 0) wanted[count++] = wanted[place] - 1;
-    for (uint32_t u = l->count; u < nodes; u++) wanted[count++] = commit(s, u);
+    for (uint32_t u = index->count; u < nodes; u++) wanted[count++] = commit(s, u);
     return dlab_solver_order_start(&s->order, wanted, count);
 }
 
 int32_t dlab_solver_decide(dlab_txn_graph *g, dlab_level_rule rule, dlab_isolation_witness *witness)
 {
-    dlab_isolation_index *l = g->l;
-    dlab_solver s = { .l = l, .rule = rule, .arena.memory = l->memory };
-    s.chain.row_size = sizeof(uint32_t), s.walk.row_size = sizeof(dlab_hop);
-    dlab_solver_clauses_open(&s);
-    if (rule.sight != SIGHT_NONE) {
-        s.queue = dlab_isolation_index_numbers(l, &s.arena, l->count),
-        s.seen = dlab_isolation_index_numbers(l, &s.arena, l->count);
-        s.parent = dlab_isolation_index_numbers(l, &s.arena, 3 * (size_t)l->count);
-        s.via = dlab_arena_alloc(&s.arena, (size_t)l->count + 1, 1, &l->err);
+    dlab_isolation_index *index = g->index;
+    dlab_solver s = { .index = index, .rule = rule, .arena.memory = index->memory };
+    if (rule.visibility != VISIBLE_NONE) {
+        s.queue = dlab_isolation_index_numbers(index, &s.arena, index->count);
+
+        s.seen = dlab_isolation_index_numbers(index, &s.arena, index->count);
+        s.parent = dlab_isolation_index_numbers(index, &s.arena, 3 * (size_t)index->count);
+        s.via = dlab_arena_alloc(&s.arena, (size_t)index->count + 1, 1, &index->err);
     }
     s.refuted = !start(&s, g);
-    s.until = l->steps + l->options.steps_max;
-    if (s.until < l->steps) s.until = UINT64_MAX;
-    if (l->registers && !dlab_solver_is_over(&s))
-        settle_windows(&s, snapshot(&s, rule.cycles.kinds & REALTIME ? g->nodes : l->count));
+    s.until = index->steps + index->options.steps_max;
+    if (s.until < index->steps) s.until = UINT64_MAX;
+    if (index->registers && !dlab_solver_is_over(&s))
+        settle_windows(&s, snapshot(&s, rule.cycles.kinds & REALTIME ? g->nodes : index->count));
     bool holds = false;
     while (!holds && !dlab_solver_is_over(&s)) holds = sweep(&s) && !dlab_solver_is_over(&s);
-    if (s.refuted && s.walk.count > 0 && l->err.code == DLAB_OK) {
-        *witness = dlab_txn_witness(l, ROWS(s.walk, dlab_hop), s.walk.count);
+    if (s.refuted && s.walk.count > 0 && index->err.code == DLAB_OK) {
+        *witness = dlab_txn_witness(index, s.walk.rows, s.walk.count);
         witness->assumed = s.assumed;
     }
-    dlab_buffer *buffers[] = { &s.variables, &s.trail,   &s.levels, &s.clauses, &s.uses,
-                               &s.conflict,  &s.learned, &s.chain,  &s.walk,    &s.order.arcs };
-    for (size_t k = 0; k < sizeof buffers / sizeof *buffers; k++) dlab_buffer_free(buffers[k], l->memory);
-    dlab_isolation_index_table_free(l, &s.pairs);
+    dlab_solver_clauses_close(&s);
+    dlab_rows_free(&s.chain, index->memory);
+    dlab_rows_free(&s.walk, index->memory);
+    dlab_rows_free(&s.order.arcs, index->memory);
+    dlab_isolation_index_table_free(index, &s.pairs);
     dlab_arena_free(&s.arena);
     return holds ? DLAB_VERDICT_YES : s.refuted ? DLAB_VERDICT_NO : DLAB_VERDICT_UNKNOWN;
 }

@@ -1,10 +1,10 @@
-/* The steps of a transaction, as histories spell them. */
+/* Reads the steps of a transaction from the forms in which histories record them. */
 #include <string.h>
 
 #include "engine/checkers/isolation/index.h"
 
-/* An interactive transaction that never ended has not told its steps, so it may have written anything. */
-static bool is_untold(const dlab_operation *op)
+/* An interactive transaction that never ended has not reported its steps, so it may have written anything. */
+static bool has_unknown_steps(const dlab_operation *op)
 {
     return op->f == DLAB_F_TXN && op->argument.count == 0 && op->returned == DLAB_NO_EVENT;
 }
@@ -21,8 +21,9 @@ dlab_txn_reader dlab_txn_reader_of(const dlab_history *history)
         if (length == 2 && memcmp(text, ":w", 2) == 0) reader.w = id;
         if (length == 7 && memcmp(text, ":append", 7) == 0) reader.append = id;
     }
-    for (size_t t = 0; t < dlab_history_count(history) && reader.untold == NONE; t++)
-        if (is_untold(dlab_history_at(history, t))) reader.untold = dlab_history_at(history, t)->called;
+    for (size_t t = 0; t < dlab_history_count(history) && reader.first_unreported == NONE; t++)
+        if (has_unknown_steps(dlab_history_at(history, t)))
+            reader.first_unreported = dlab_history_at(history, t)->called;
     return reader;
 }
 
@@ -35,14 +36,14 @@ static int refuse(const dlab_txn_reader *reader, uint32_t t, const char *expecte
                      (long long)dlab_history_at(reader->history, t)->process, expected, text);
 }
 
-/* An interactive transaction is called without steps, and tells them with its outcome. */
+/* An interactive transaction is called without steps, and reports them with its outcome. */
 static dlab_value steps_of(const dlab_operation *op)
 {
     const bool interactive = op->argument.count == 0 && op->result.kind == DLAB_VALUE_LIST;
     return op->outcome == DLAB_HISTORY_OK || interactive ? op->result : op->argument;
 }
 
-/* Some workloads of Jepsen call their transactions read or write. Like Elle, go by the value then. */
+/* Some Jepsen workloads name their transactions read or write. As in Elle, the value then decides. */
 static bool has_steps(const dlab_txn_reader *reader, const dlab_operation *op)
 {
     const dlab_value steps = steps_of(op);
@@ -88,11 +89,13 @@ int dlab_txn_step_at(const dlab_txn_reader *reader, uint32_t t, uint32_t k, dlab
         if (part == NULL || part[0].kind != DLAB_VALUE_TEXT || !take_function(reader, part[0].number, step))
             return refuse(reader, t, "a step [f key value] with f one of r, w, append, insert and select",
                           whole, err);
-        step->key = &part[1], step->value = &part[2];
+        step->key = &part[1];
+        step->value = &part[2];
     } else {
         if (!take_function(reader, op->f, step))
             return refuse(reader, t, "the function txn, read, write or append", dlab_text(op->f), err);
-        step->key = &op->key, step->value = step->writes ? &op->argument : &op->result;
+        step->key = &op->key;
+        step->value = step->writes ? &op->argument : &op->result;
     }
     const uint32_t kind = step->value->kind;
     if (step->key->kind == DLAB_VALUE_LIST)

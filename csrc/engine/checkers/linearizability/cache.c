@@ -1,10 +1,11 @@
 /* Dead configurations: open addressing with linear probing, 24 bytes an entry, three quarters full at
  * most.
  *
- * An unknown operation that was used up cannot be used again, so a configuration that failed fails also
- * with more of them used up. Entries are therefore found by prefix, window and state alone and compared by
- * "used no more than". Should one place collect many incomparable entries, later ones are found by all
- * their bits. */
+ * An optional act can be placed only once, so a configuration that failed also fails with more of them used.
+ * Entries are therefore hashed by prefix, window and state alone, and match if their used acts are a subset
+ * of the key's. Once ALIKE_MAX incomparable entries share a hash, later ones are hashed by all their bits.
+ *
+ * The probing is written out because engine/containers/index.h cannot switch to a second hash half-way. */
 #include <string.h>
 
 #include "engine/checkers/linearizability/search.h"
@@ -21,8 +22,8 @@ static bool same_place(const dlab_dead *a, const dlab_dead *b)
     return a->window == b->window && a->prefix == b->prefix && a->state == b->state;
 }
 
-/* Is everything used in a used in b? */
-static bool no_more(const dlab_cache *cache, uint64_t a, uint64_t b)
+/* Are the used acts of mask `a` a subset of those of mask `b`? */
+static bool is_subset(const dlab_cache *cache, uint64_t a, uint64_t b)
 {
     if (a == b) return true;
     if (!cache->fewer) return false;
@@ -44,7 +45,7 @@ bool dlab_cache_has(const dlab_cache *cache, const dlab_dead *key)
     for (size_t at = (size_t)place & mask; cache->entries[at].state != DLAB_NONE; at = (at + 1) & mask) {
         const dlab_dead *e = &cache->entries[at];
         if (!same_place(e, key)) continue;
-        if (no_more(cache, e->used, key->used)) return true;
+        if (is_subset(cache, e->used, key->used)) return true;
         if (++alike == ALIKE_MAX) break;
     }
     if (alike < ALIKE_MAX) return false;

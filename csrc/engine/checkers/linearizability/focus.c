@@ -1,7 +1,7 @@
-/* See focus.h. The act that does not fit is the first seed. Candidates stand in a list, the most promising
- * first. The shortest beginning of the list that makes the part fail is found by doubling and bisection; its
- * last entry is needed and becomes a seed, and the search goes on among those before it. So a witness of k
- * operations among n takes about k log n trials, most of them on few operations. */
+/* See focus.h. The act that cannot be linearized is the first seed. Candidates are listed with the most
+ * promising first. Doubling and bisection find the shortest prefix of the list that makes the part fail. Its
+ * last entry is needed and becomes a seed, and the search continues among the entries before it. So a witness
+ * of k operations among n takes about k log n trials, most of them on few operations. */
 #include <string.h>
 
 #include "engine/checkers/linearizability/focus.h"
@@ -27,7 +27,7 @@ typedef struct seed {
 } seed;
 
 typedef struct part {
-    unsigned char *shown; /* of each act */
+    unsigned char *shown; /* for each act: whether the witness shows it */
     uint32_t size;
 } part;
 
@@ -41,7 +41,7 @@ typedef struct finder {
     part closed, excerpt; /* the smallest that failed */
 } finder;
 
-static bool goes_on(const finder *x)
+static bool may_continue(const finder *x)
 {
     return x->f.work < x->f.limit && !x->f.w->stopped && x->f.w->check->err->code == DLAB_OK;
 }
@@ -87,7 +87,8 @@ static bool part_fails(finder *x)
     return fails;
 }
 
-/* Optional acts cannot help, which is the point of the part. They are shown while they are few. */
+/* Keep the current part if it is the smallest so far. Its optional acts do not make it legal, so the witness
+ * shows them only if the part is small. */
 static void remember(finder *x)
 {
     const dlab_focus *f = &x->f;
@@ -105,7 +106,7 @@ static void remember(finder *x)
         best->shown[i] = i == x->anchor || f->role[i] >= (few ? DLAB_ROLE_OPTIONAL : DLAB_ROLE_EFFECT);
 }
 
-static void plant(dlab_focus *f, const seed *seeds, uint32_t count)
+static void assign_roles(dlab_focus *f, const seed *seeds, uint32_t count)
 {
     for (uint32_t k = 0; k < count; k++)
         if (f->role[seeds[k].place] < seeds[k].role) f->role[seeds[k].place] = (unsigned char)seeds[k].role;
@@ -115,11 +116,11 @@ static void plant(dlab_focus *f, const seed *seeds, uint32_t count)
 static bool fails_with(finder *x, uint32_t count)
 {
     dlab_focus *f = &x->f;
-    if (!goes_on(x)) return false;
+    if (!may_continue(x)) return false;
     memset(f->role, DLAB_ROLE_NONE, f->count);
     if (x->stuck != DLAB_NONE) f->role[x->stuck] = DLAB_ROLE_WHOLE;
-    plant(f, x->seeds, x->seed_count);
-    plant(f, x->candidates, count);
+    assign_roles(f, x->seeds, x->seed_count);
+    assign_roles(f, x->candidates, count);
     const uint32_t closed_max = x->closed.size < SEEDS_MAX ? x->closed.size : SEEDS_MAX;
     switch (x->method) {
     case BY_ELEMENTS: dlab_focus_elements(f); break;
@@ -128,7 +129,7 @@ static bool fails_with(finder *x, uint32_t count)
         if (!dlab_focus_sources(f, x->method == BY_CLOSURE, x->method == BY_CLOSURE ? closed_max : f->count))
             return false;
     }
-    if (!goes_on(x) || !part_fails(x)) return false;
+    if (!may_continue(x) || !part_fails(x)) return false;
     remember(x);
     return true;
 }
@@ -144,12 +145,14 @@ static bool choose_seeds(finder *x)
             high = x->candidate_count;
             if (high == 0 || (x->seed_count == 0 && !fails_with(x, high))) return false;
         }
+        /* Not DLAB_FIRST_WHERE, which rounds the other way: trials use up work, so their order affects the
+         * witness. */
         while (high - low > 1) {
             const uint32_t middle = low + (high - low) / 2;
             if (fails_with(x, middle)) high = middle;
             else low = middle;
         }
-        if (!goes_on(x) || x->seed_count == SEEDS_MAX) return false;
+        if (!may_continue(x) || x->seed_count == SEEDS_MAX) return false;
         x->seeds[x->seed_count++] = x->candidates[high - 1];
         x->candidate_count = high - 1;
     }
@@ -182,7 +185,7 @@ static void among_registers(finder *x)
     }
 }
 
-/* Changes that the read which does not fit fails to show, however old they are. */
+/* Offer as candidates the changes, however old, that are missing from the result of the failing read. */
 static void offer_missed(finder *x)
 {
     dlab_focus *f = &x->f;
@@ -221,7 +224,8 @@ static bool fails_after(finder *x, uint32_t anchor)
     return choose_seeds(x);
 }
 
-/* Begin after an act that tells the whole state: the nearest ones, then ever more distant ones. */
+/* Start the part after an act that determines the whole state. Try the nearest such acts, then ever more
+ * distant ones. */
 static void after_anchors(finder *x)
 {
     dlab_focus *f = &x->f;
@@ -230,7 +234,7 @@ static void after_anchors(finder *x)
     bool found = false;
     x->method = BY_ANCHOR;
     f->plan->options = &options;
-    for (uint32_t i = x->stuck, tried = 0; i-- > 0 && !found && goes_on(x);) {
+    for (uint32_t i = x->stuck, tried = 0; i-- > 0 && !found && may_continue(x);) {
         if (f->acts[i].returned > f->acts[x->stuck].called) continue;
         if (!dlab_focus_is_anchor(f, &f->acts[i], &options.initial, &f->plan->user_initial)) continue;
         found = fails_after(x, i);

@@ -1,5 +1,5 @@
-/* See focus.h. Each function keeps one rule: a legal order of the window, with the rest taken out, is a legal
- * order of the part. So a part without one proves that the window has none. */
+/* See focus.h. Each function keeps one invariant: a legal order of the window, restricted to the part, is a
+ * legal order of the part. So if the part has no legal order, the window has none. */
 #include <string.h>
 
 #include "engine/checkers/linearizability/focus.h"
@@ -13,7 +13,7 @@ static bool has_real_time(const dlab_focus *f) { return !f->w->check->sequential
 
 static const dlab_part *parts_of(const dlab_focus *f, const dlab_act *a)
 {
-    return (const dlab_part *)(const void *)f->plan->parts.rows + a->a;
+    return f->plan->parts.rows + a->a;
 }
 
 /* The value that an act leaves in a register; DLAB_NONE: it does not write there. */
@@ -50,9 +50,10 @@ static void add_source(walk *x, uint32_t i)
     if (x->closed) x->f->stack[x->depth++] = i;
 }
 
-/* Writes that were answered before the call of a later write, itself answered before `user` was called, are
- * not what it saw: that later write stands for them. It must have the same value, so that a witness shows
- * where the value came from; the initial value and "anything but" need no such origin. */
+/* Add the writes from which `user` may have read this value. A write is left out if a later one replaced it
+ * before `user` was called; the later write is added instead. That write must have the same value, so that a
+ * witness shows where the value came from. The initial value and a failed compare-and-set need no such
+ * origin. */
 static void add_sources(walk *x, const dlab_act *user, uint32_t slot, uint32_t value)
 {
     dlab_focus *f = x->f;
@@ -106,8 +107,8 @@ static bool has_element(const dlab_act *a)
            a->kind == DLAB_ACT_APPEND || a->kind == DLAB_ACT_PUT_IN || a->kind == DLAB_ACT_TAKE;
 }
 
-/* Whether an element is in a set depends on the last change alone. So of the changes that were over before
- * the first seed looked, the latest replaces those before it. */
+/* Whether an element is in a set depends only on its last change. So among the changes that returned before
+ * the first reading seed was called, the latest replaces the earlier ones. Sets f->since accordingly. */
 static void find_replaced(dlab_focus *f)
 {
     uint32_t first = 0;
@@ -152,7 +153,8 @@ void dlab_focus_after(dlab_focus *f, uint32_t anchor)
     f->excerpt = true;
 }
 
-/* The search that failed has met every state that the object can have. Do all lead to the same one? */
+/* Does this act lead to the same state from every state in which it is legal? The failed search has recorded
+ * all states that the object can have. */
 static bool leads_to_one_state(dlab_focus *f, const dlab_act *a, uint32_t *state)
 {
     const uint32_t known = (uint32_t)f->plan->user_states.spans.count;

@@ -1,10 +1,10 @@
 /* The frontier of a search: which acts may be placed next, kept up to date as acts are placed and taken
  * back.
  *
- * In real time the next act must have been called before the first answer that is not yet placed (that of
- * act `prefix`); such acts are all open at that moment, so each gets a slot no other of them has, and what
- * is placed beyond the prefix is a mask over as many bits as clients were ever busy at once. In program
- * order the next act is the first one left of some process; what is placed is one position per process. */
+ * In real time, the next act must have been called before the earliest response that is not yet placed, which
+ * is that of act `prefix`. All such acts are pending at that moment, so each gets a slot of its own, and the
+ * acts placed beyond the prefix are a mask with one bit for each concurrent client. In program order, the
+ * next act is the first unplaced one of some process, and the placed acts are one position per process. */
 #include <string.h>
 
 #include "engine/checkers/linearizability/search.h"
@@ -14,7 +14,7 @@ enum { BITS = 64 };
 static void set_bit(uint64_t *mask, uint32_t k) { mask[k / BITS] |= UINT64_C(1) << (k % BITS); }
 static void clear_bit(uint64_t *mask, uint32_t k) { mask[k / BITS] &= ~(UINT64_C(1) << (k % BITS)); }
 
-/* An act takes its slot, placed or not. */
+/* Put an act into its slot, whether it is placed or not. */
 static void occupy(dlab_search *s, uint32_t act)
 {
     const uint32_t slot = s->slot_of[act];
@@ -31,7 +31,7 @@ static void vacate(dlab_search *s, uint32_t act)
     clear_bit(s->taken, slot);
 }
 
-/* Admit what is called before the answer of act `prefix`. */
+/* Add to the frontier the acts that are called before the response of act `prefix`. */
 static void admit(dlab_search *s)
 {
     const dlab_problem *p = s->problem;
@@ -50,7 +50,7 @@ static void advance(dlab_search *s)
     }
 }
 
-/* Slots by a sweep over the history: an act gives its slot back when the prefix passes it. */
+/* Assign slots in one sweep over the history. An act's slot is reused once the prefix has passed the act. */
 static int assign_slots(dlab_search *s)
 {
     const dlab_problem *p = s->problem;
@@ -64,7 +64,8 @@ static int assign_slots(dlab_search *s)
     return DLAB_OK;
 }
 
-/* Program order: chains of the mandatory acts of each process, and where optional ones hang. */
+/* For program order: link the mandatory acts of each process, and find the predecessor of each optional
+ * act. */
 static int chain(dlab_search *s)
 {
     const dlab_problem *p = s->problem;
@@ -95,7 +96,7 @@ static int chain(dlab_search *s)
     return DLAB_OK;
 }
 
-/* Equal optional acts, each pointing to the one before. */
+/* Link each optional act to the previous equal one. */
 static int pair_equals(dlab_search *s)
 {
     const dlab_problem *p = s->problem;
@@ -230,8 +231,9 @@ void dlab_frontier_settle(dlab_search *s, uint32_t state)
     }
 }
 
-/* Two acts that ask and answer the same are interchangeable where both may come next: the one that is
- * answered first goes first, one without an answer last. (In program order their successors differ.) */
+/* Two acts with the same operands and result are interchangeable if both may come next. So only one order is
+ * tried: the earlier response first, and an act without a response last. This does not hold in program order,
+ * where their successors differ. */
 bool dlab_frontier_equal_ahead(const dlab_search *s, uint32_t act)
 {
     const dlab_act *acts = s->problem->acts, *mine = &acts[act];
@@ -248,13 +250,13 @@ bool dlab_frontier_equal_ahead(const dlab_search *s, uint32_t act)
     return false;
 }
 
-/* Is an optional act on offer? */
+/* Should the search try optional act k here? */
 static bool offered(dlab_search *s, uint32_t k)
 {
     const uint32_t act = s->problem->mandatory + k;
     if (s->placed[act]) return false;
     if (s->problem->sequential && s->after[k] != DLAB_NONE && !s->placed[s->after[k]]) return false;
-    if (s->prunings & DLAB_PRUNE_EQUAL) { /* of equal ones the earliest on offer */
+    if (s->prunings & DLAB_PRUNE_EQUAL) { /* among equal acts, try only the earliest available one */
         const uint32_t first = s->problem->mandatory;
         for (uint32_t e = s->equal[k]; e != DLAB_NONE; e = s->equal[e]) {
             if (!s->problem->sequential) {
@@ -268,8 +270,8 @@ static bool offered(dlab_search *s, uint32_t k)
     return !(s->prunings & DLAB_PRUNE_OUTLOOK) || s->spec->useful == NULL || s->spec->useful(s, act);
 }
 
-/* In this round? */
-static bool of_round(dlab_search *s, const dlab_frame *f, uint32_t act)
+/* Does this act belong to the frame's current round? */
+static bool is_in_round(dlab_search *s, const dlab_frame *f, uint32_t act)
 {
     return s->spec->answers == NULL || s->spec->answers(s, f->state, act) == (f->round == 0);
 }
@@ -280,7 +282,7 @@ static uint32_t mandatory_after(dlab_search *s, const dlab_frame *f)
     for (uint32_t w = 0; w < s->words; w++)
         for (uint64_t left = s->open[w]; left != 0; left &= left - 1) {
             const uint32_t act = s->current[w * BITS + (uint32_t)__builtin_ctzll(left)];
-            if ((f->tried == DLAB_NONE || act > f->tried) && act < best && of_round(s, f, act)) best = act;
+            if ((f->tried == DLAB_NONE || act > f->tried) && act < best && is_in_round(s, f, act)) best = act;
         }
     return best;
 }
@@ -303,7 +305,7 @@ static uint32_t earliest_first(dlab_search *s, const dlab_frame *f, uint32_t cou
     const uint32_t act = at_optional ? DLAB_NONE : mandatory_after(s, f);
     if (act != DLAB_NONE) return act;
     for (uint32_t k = at_optional ? f->tried - first + 1 : 0; k < count; k++)
-        if (!s->placed[first + k] && of_round(s, f, first + k) && offered(s, k)) return first + k;
+        if (!s->placed[first + k] && is_in_round(s, f, first + k) && offered(s, k)) return first + k;
     return DLAB_NONE;
 }
 

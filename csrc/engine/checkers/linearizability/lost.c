@@ -1,30 +1,33 @@
-/* Values of a stack that pops of unknown outcome may have taken. Given a legal order of everything else,
- * each such value is pushed where, of the places its call and answer allow, the stack is shallowest: there
- * it may stay longest, until what lies below it must come off or somebody finds the stack empty. It goes
- * right before that, so the pop need only be called before the answers of all that come after; the earliest
- * pops go to the values that have to go first. What nothing lies below needs no pop at all. */
-#include "engine/checkers/linearizability/line.h"
+/* Handles the values of a stack that pops of unknown outcome may have taken.
+ *
+ * Given a legal order of everything else, each such value is pushed where the stack is shallowest among the
+ * positions that its call and response allow. There it can stay longest: until the value below it is popped
+ * or an operation finds the stack empty. It is popped right before that, so the pop only has to be called
+ * before the responses of all later acts. The earliest pops take the values that must go first. A value that
+ * never has to go needs no pop. */
+#include "engine/checkers/linearizability/queue.h"
+#include "engine/containers/bisect.h"
 
-/* Of each gap of the order: latest call before, earliest answer behind, and which act ends the stay of what
- * is pushed there (count: none does). */
+/* For each gap between two acts of the order: the latest call before it, the earliest response after it, and
+ * the act before which a value pushed there must be popped (`count` if there is none). */
 typedef struct gaps {
     uint32_t *before, *after, *closed;
     uint32_t count;
 } gaps;
 
-static uint32_t *numbers(dlab_line *l, size_t count)
+static uint32_t *new_words(dlab_queue_or_stack *l, size_t count)
 {
     return dlab_arena_alloc(l->arena, count + 1, sizeof(uint32_t), l->err);
 }
 
-static bool look_ahead(dlab_line *l, const uint32_t *order, gaps *g)
+static bool look_ahead(dlab_queue_or_stack *l, const uint32_t *order, gaps *g)
 {
     const uint32_t n = g->count;
     const dlab_act *acts = l->p->acts;
-    uint32_t *outer = numbers(l, n), depth = 0; /* what ends the stay below each level */
-    g->before = numbers(l, n + 1);
-    g->after = numbers(l, n + 1);
-    g->closed = numbers(l, n + 1);
+    uint32_t *outer = new_words(l, n), depth = 0; /* a stack of the values of `closed` at the outer levels */
+    g->before = new_words(l, n + 1);
+    g->after = new_words(l, n + 1);
+    g->closed = new_words(l, n + 1);
     if (outer == NULL || g->before == NULL || g->after == NULL || g->closed == NULL) return false;
     for (uint32_t k = 0; k < n; k++) {
         const uint32_t called = acts[order[k]].called;
@@ -44,27 +47,24 @@ static bool look_ahead(dlab_line *l, const uint32_t *order, gaps *g)
     return true;
 }
 
-/* The gap, among those its push allows, where it may stay longest; of equal ones the last. */
+/* Among the gaps at which the item can be pushed, the one where it can stay longest; the last one if several
+ * tie. */
 static uint32_t best_gap(const gaps *g, const dlab_item *item)
 {
-    uint32_t low = 0, high = g->count;
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (g->after[middle] > item->put_called) high = middle;
-        else low = middle + 1;
-    }
+    const uint32_t low = DLAB_FIRST_WHERE(uint32_t, gap, 0, g->count, g->after[gap] > item->put_called);
     uint32_t best = low;
     for (uint32_t k = low; k <= g->count && g->before[k] < item->put_returned; k++)
         if (g->closed[k] >= g->closed[best]) best = k;
     return best;
 }
 
-/* The order with the lost ones in it; at: the gap of each, by the answers to their pushes and so rising. */
-static uint32_t weave(dlab_line *l, const gaps *g, const uint32_t *order, const uint32_t *lost,
-                      const uint32_t *at, uint32_t lost_count, uint32_t *out)
+/* Write the order with the pushes and pops of the lost items inserted, and return its length. at[k] is the
+ * gap of lost[k], and does not decrease with k. */
+static uint32_t insert_lost(dlab_queue_or_stack *l, const gaps *g, const uint32_t *order,
+                            const uint32_t *lost, const uint32_t *at, uint32_t lost_count, uint32_t *out)
 {
     uint32_t written = 0, next = 0, on = 0;
-    uint32_t *open = numbers(l, lost_count);
+    uint32_t *open = new_words(l, lost_count);
     if (open == NULL) return 0;
     for (uint32_t k = 0; k <= g->count; k++) {
         for (; next < lost_count && at[next] == k; next++) {
@@ -78,7 +78,7 @@ static uint32_t weave(dlab_line *l, const gaps *g, const uint32_t *order, const 
     return written;
 }
 
-static bool keeps_real_time(const dlab_line *l, const uint32_t *order, uint32_t count)
+static bool keeps_real_time(const dlab_queue_or_stack *l, const uint32_t *order, uint32_t count)
 {
     uint32_t latest = 0;
     for (uint32_t k = 0; k < count; k++) {
@@ -89,17 +89,18 @@ static bool keeps_real_time(const dlab_line *l, const uint32_t *order, uint32_t 
     return true;
 }
 
-bool dlab_line_find_lost(dlab_line *line, uint32_t **order, uint32_t *count)
+bool dlab_stack_insert_lost(dlab_queue_or_stack *object, uint32_t **order, uint32_t *count)
 {
     gaps g = { .count = *count };
-    uint32_t *lost = numbers(line, line->count), *at = numbers(line, line->count), lost_count = 0, given = 0;
-    uint32_t *by_end = numbers(line, (size_t)*count + 2), *row = numbers(line, line->count);
-    uint32_t *out = numbers(line, (size_t)*count + 2 * (size_t)line->count);
+    uint32_t *lost = new_words(object, object->count), *at = new_words(object, object->count), lost_count = 0,
+             given = 0;
+    uint32_t *by_end = new_words(object, (size_t)*count + 2), *row = new_words(object, object->count);
+    uint32_t *out = new_words(object, (size_t)*count + 2 * (size_t)object->count);
     if (lost == NULL || at == NULL || by_end == NULL || row == NULL || out == NULL) return false;
-    if (!look_ahead(line, *order, &g)) return false;
-    for (uint32_t i = 0; i < line->count; i++) {
-        if (!line->items[i].lost) continue;
-        at[lost_count] = best_gap(&g, &line->items[i]);
+    if (!look_ahead(object, *order, &g)) return false;
+    for (uint32_t i = 0; i < object->count; i++) {
+        if (!object->items[i].lost) continue;
+        at[lost_count] = best_gap(&g, &object->items[i]);
         by_end[g.closed[at[lost_count]] + 1]++;
         lost[lost_count++] = i;
     }
@@ -109,12 +110,12 @@ bool dlab_line_find_lost(dlab_line *line, uint32_t **order, uint32_t *count)
         if (g.closed[at[k]] < g.count) row[by_end[g.closed[at[k]]]++] = k;
     const uint32_t needed = g.count == 0 ? 0 : by_end[g.count - 1];
     for (uint32_t k = 0; k < needed; k++, given++) {
-        if (given == line->spare_count) return false;
-        const uint32_t act = line->spares[given];
-        if (line->p->acts[act].called > g.after[g.closed[at[row[k]]]]) return false;
-        dlab_line_give(line, lost[row[k]], act);
+        if (given == object->spare_count) return false;
+        const uint32_t act = object->spares[given];
+        if (object->p->acts[act].called > g.after[g.closed[at[row[k]]]]) return false;
+        dlab_item_assign_take(object, lost[row[k]], act);
     }
-    *count = weave(line, &g, *order, lost, at, lost_count, out);
+    *count = insert_lost(object, &g, *order, lost, at, lost_count, out);
     *order = out;
-    return keeps_real_time(line, out, *count);
+    return keeps_real_time(object, out, *count);
 }

@@ -1,5 +1,5 @@
-/* The plan: every operation reduced, grouped by object, in the order of calls and in that of answers; and
- * the problems made from it. Everything here is linear in the history. */
+/* Builds the plan, which has every operation as an act, grouped by object in call order and in response
+ * order, and builds problems from it. Everything here takes time linear in the history. */
 #include <string.h>
 
 #include "engine/checkers/linearizability/plan.h"
@@ -21,7 +21,7 @@ static dlab_family family_of(const dlab_history *h, int32_t specification)
         if (!happens(h, DLAB_F_APPEND, DLAB_NONE)) return DLAB_FAMILY_REGISTER;
         return happens(h, DLAB_F_APPEND, DLAB_VALUE_TEXT) ? DLAB_FAMILY_TEXT : DLAB_FAMILY_LIST;
     case DLAB_SPECIFICATION_SET:
-        /* While nobody asks for the whole set, each member is an object of its own. */
+        /* If no operation reads the whole set, each member is an object of its own. */
         return happens(h, DLAB_F_READ, DLAB_NONE) || happens(h, DLAB_F_R, DLAB_NONE) ? DLAB_FAMILY_SET
                                                                                      : DLAB_FAMILY_REGISTER;
     case DLAB_SPECIFICATION_QUEUE: return DLAB_FAMILY_QUEUE;
@@ -51,7 +51,7 @@ static int check_options(const dlab_history *h, const dlab_check_options *o, dla
     return DLAB_OK;
 }
 
-/* The beginning of a sequence is one, that of a counter a number. */
+/* The initial value must be nil or have the object's type: text, a list or an integer. */
 static int check_initial(const dlab_plan *p, dlab_error *err)
 {
     const uint32_t kind = p->options->initial.kind;
@@ -73,7 +73,7 @@ static void *take(dlab_arena *arena, size_t count, size_t size, dlab_error *err)
     return dlab_arena_alloc(arena, count, size, err);
 }
 
-/* The register every object starts with. */
+/* The value that every object starts with. */
 static dlab_value initial_of(const dlab_plan *p)
 {
     const int32_t s = p->options->specification;
@@ -82,8 +82,8 @@ static dlab_value initial_of(const dlab_plan *p)
     return p->options->initial;
 }
 
-/* Is a process called before the place of its last answer? Processes that share a cell can cause a yes, which
- * only costs time. */
+/* Does any process make a call before the place of its previous response? Processes that share a cell can
+ * cause a false positive, which only costs time. */
 static bool has_ties(const dlab_history *h)
 {
     enum { CELLS = 1024 };
@@ -100,9 +100,7 @@ static bool has_ties(const dlab_history *h)
 static int reduce_all(dlab_plan *p, dlab_error *err)
 {
     const size_t n = dlab_history_count(p->history);
-    dlab_value_ids processes = { .history = p->history,
-                                 .memory = p->memory,
-                                 .values = { .row_size = sizeof(dlab_value) } };
+    dlab_value_ids processes = { .history = p->history, .memory = p->memory };
     dlab_error own = { 0 };
     p->ties = has_ties(p->history);
     const bool by_process = p->ties || p->options->criterion == DLAB_CRITERION_SEQUENTIAL ||
@@ -120,13 +118,11 @@ static int reduce_all(dlab_plan *p, dlab_error *err)
     p->objects = (uint32_t)p->object_ids.values.count;
     p->processes = (uint32_t)processes.values.count;
     p->registers = (uint32_t)p->keys.values.count;
-    dlab_buffer_free(&processes.values, p->memory);
-    dlab_memory_free(p->memory, processes.slots, processes.slot_count * sizeof *processes.slots);
-    dlab_memory_free(p->memory, processes.hashes, processes.hash_capacity * sizeof *processes.hashes);
+    dlab_value_ids_close(&processes);
     return own.code == DLAB_OK ? DLAB_OK : dlab_fail(err, own.code, "%s", own.text);
 }
 
-/* Counting sort by object, twice: in the order of calls, and of answers. */
+/* Group the acts by object, in call order and in response order. Both groupings share their passes. */
 static int group(dlab_plan *p, dlab_error *err)
 {
     const uint32_t n = p->act_count, events = p->history->events;
@@ -165,18 +161,14 @@ static int group(dlab_plan *p, dlab_error *err)
 int dlab_plan_open(dlab_plan *plan, const dlab_history *history, const dlab_check_options *options,
                    dlab_memory *memory, dlab_error *err)
 {
-    const dlab_value_ids ids = { .history = history,
-                                 .memory = memory,
-                                 .values = { .row_size = sizeof(dlab_value) } };
+    const dlab_value_ids ids = { .history = history, .memory = memory };
     *plan = (dlab_plan){ .history = history,
                          .options = options,
                          .memory = memory,
                          .arena = { .memory = memory },
                          .values = ids,
                          .keys = ids,
-                         .object_ids = ids,
-                         .parts = { .row_size = sizeof(dlab_part) },
-                         .class_sources = { .row_size = sizeof(uint32_t) } };
+                         .object_ids = ids };
     dlab_words_open(&plan->classes, memory);
     dlab_words_open(&plan->user_states, memory);
     dlab_error own = { 0 };
@@ -200,8 +192,8 @@ void dlab_plan_close(dlab_plan *plan)
     dlab_value_ids_close(&plan->object_ids);
     dlab_words_close(&plan->classes);
     dlab_words_close(&plan->user_states);
-    dlab_buffer_free(&plan->parts, plan->memory);
-    dlab_buffer_free(&plan->class_sources, plan->memory);
+    dlab_rows_free(&plan->parts, plan->memory);
+    dlab_rows_free(&plan->class_sources, plan->memory);
     dlab_arena_free(&plan->arena);
 }
 

@@ -1,8 +1,9 @@
-/* A compressed tree of prefixes: strings of bytes or of words, each leaving another one behind a shared
- * beginning. A point is one length of one string; equal prefixes are one point. */
+/* See prefixes.h. */
 #include <string.h>
 
 #include "engine/checkers/linearizability/prefixes.h"
+#include "engine/containers/bisect.h"
+#include "engine/containers/index.h"
 
 static uint64_t hash_element(const char *element, uint32_t width)
 {
@@ -11,17 +12,30 @@ static uint64_t hash_element(const char *element, uint32_t width)
     return h;
 }
 
-static dlab_branch *find_branch(const dlab_prefixes *q, uint32_t from, uint32_t at, const char *first)
+static bool is_used(const dlab_branch *b) { return b->child != 0; }
+
+static uint64_t hash_branch(const dlab_prefixes *q, const dlab_branch *b)
 {
-    uint64_t h = dlab_hash_mix(((uint64_t)from << 32 | at) ^ dlab_hash_mix(hash_element(first, q->width)));
-    for (;; h++) {
-        dlab_branch *b = &q->branches[h & (q->branch_capacity - 1)];
-        if (b->child == DLAB_NONE) return b;
-        if (b->string == from && b->at == at && memcmp(b->first, first, q->width) == 0) return b;
-    }
+    return dlab_hash_mix(((uint64_t)b->string << 32 | b->at) ^
+                         dlab_hash_mix(hash_element(b->first, q->width)));
 }
 
-/* How many elements agree. */
+static bool same_branch(const dlab_prefixes *q, const dlab_branch *b, const dlab_branch *key)
+{
+    return b->string == key->string && b->at == key->at && memcmp(b->first, key->first, q->width) == 0;
+}
+
+DLAB_DEFINE_INDEX(branch_index, dlab_branch, const dlab_prefixes *, const dlab_branch *, is_used, same_branch,
+                  hash_branch);
+
+static dlab_branch *find_branch(const dlab_prefixes *q, uint32_t from, uint32_t at, const char *first)
+{
+    const dlab_branch key = { .string = from, .at = at, .first = first };
+    return branch_index_find(q, q->branches, q->branch_capacity, hash_branch(q, &key), &key);
+}
+
+/* The length of the common prefix of x and y. The bisection is written out because each round compares only
+ * the elements from its lower bound on. */
 static uint32_t agree(const dlab_prefixes *q, const char *x, const char *y, uint32_t count)
 {
     const size_t width = q->width;
@@ -35,20 +49,11 @@ static uint32_t agree(const dlab_prefixes *q, const char *x, const char *y, uint
     return low;
 }
 
-/* The string a point belongs to: the last one whose base is not above it. */
 uint32_t dlab_prefixes_string(const dlab_prefixes *q, uint32_t point)
 {
-    uint32_t low = 0, high = q->string_count;
-    while (high - low > 1) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (q->strings[middle].base <= point) low = middle;
-        else high = middle;
-    }
-    return low;
+    return DLAB_FIRST_WHERE(uint32_t, k, 1, q->string_count, q->strings[k].base > point) - 1;
 }
 
-/* Walk from a place in the tree; *string and *at become the place reached, the elements that fitted come
- * back. A place is named by the string that first had it. */
 uint32_t dlab_prefixes_walk(const dlab_prefixes *q, uint32_t *on, uint32_t *at, const char *elements,
                             uint32_t count)
 {
@@ -62,15 +67,13 @@ uint32_t dlab_prefixes_walk(const dlab_prefixes *q, uint32_t *on, uint32_t *at, 
         *at += fit;
         if (done == count) break;
         const dlab_branch *b = find_branch(q, *on, *at, elements + (size_t)done * q->width);
-        if (b->child == DLAB_NONE) break;
-        *on = b->child; /* its element behind the branching fits, so the walk goes on there */
+        if (!is_used(b)) break;
+        *on = b->child; /* its first element after the branch matches */
     }
     return done;
 }
 
-/* Lay a string into the tree; its point comes back. Longer strings first, so most lie on one already
- * there. */
-uint32_t dlab_prefixes_lay(dlab_prefixes *q, const char *elements, uint32_t length)
+uint32_t dlab_prefixes_insert(dlab_prefixes *q, const char *elements, uint32_t length)
 {
     uint32_t on = 0, at = 0;
     const uint32_t done = dlab_prefixes_walk(q, &on, &at, elements, length);
@@ -88,8 +91,7 @@ uint32_t dlab_prefixes_lay(dlab_prefixes *q, const char *elements, uint32_t leng
     return new->base + length;
 }
 
-/* Is one point on the way to another? */
-bool dlab_prefixes_lead(const dlab_prefixes *q, uint32_t from, uint32_t to)
+bool dlab_prefixes_is_prefix(const dlab_prefixes *q, uint32_t from, uint32_t to)
 {
     const uint32_t on = dlab_prefixes_string(q, from), at = from - q->strings[on].base;
     uint32_t end = dlab_prefixes_string(q, to);

@@ -1,6 +1,5 @@
-/* What each operation means to its specification: a kind and operands, or nothing at all. A user's mistake
- * (a function the specification does not know, an argument of the wrong kind) is an error that shows the
- * operation. */
+/* Reduces each operation to an act, or to nothing, according to its specification. A user's mistake, such as
+ * an unknown function or an argument of the wrong kind, is an error that shows the operation. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -19,8 +18,8 @@ static const char *const name_of[] = {
 #undef X
 };
 
-/* Short names of logs, and those of other specifications for the same thing. */
-static uint32_t plain(uint32_t f)
+/* Map the synonyms of a function, such as r and get for read, to one name. */
+static uint32_t canonical(uint32_t f)
 {
     switch (f) {
     case DLAB_F_R:
@@ -57,7 +56,8 @@ static bool unknown_function(const dlab_plan *p, const dlab_operation *op, dlab_
 
 static uint32_t id(dlab_plan *p, dlab_value v, dlab_error *err) { return dlab_value_id(&p->values, v, err); }
 
-/* What a register holds. In a store of texts a key that was never written reads as the empty text. */
+/* The id of a register's value. In a key-value store the empty text equals nil, because a key that was never
+ * written reads as the empty text. */
 static uint32_t held(dlab_plan *p, dlab_value v, dlab_error *err)
 {
     if (p->options->specification == DLAB_SPECIFICATION_KEY_VALUE && v.kind == DLAB_VALUE_TEXT) {
@@ -68,10 +68,10 @@ static uint32_t held(dlab_plan *p, dlab_value v, dlab_error *err)
     return id(p, v, err);
 }
 
-/* What is known of the answer. */
-typedef enum knowledge { ANSWERED, REFUSED, OPEN, NOT_HAPPENED } knowledge;
+/* What is known about an operation's outcome. */
+typedef enum known_outcome { ANSWERED, REFUSED, OPEN, NOT_HAPPENED } known_outcome;
 
-static knowledge known(const dlab_plan *p, const dlab_operation *op)
+static known_outcome known(const dlab_plan *p, const dlab_operation *op)
 {
     if (op->outcome == DLAB_HISTORY_OK) return ANSWERED;
     if (op->outcome == DLAB_HISTORY_INFO)
@@ -80,8 +80,8 @@ static knowledge known(const dlab_plan *p, const dlab_operation *op)
     return p->options->fail_semantics == DLAB_FAIL_MISMATCH ? REFUSED : NOT_HAPPENED;
 }
 
-/* A compare-and-set of a to b: also what locks are made of. */
-static bool cas(knowledge k, uint32_t a, uint32_t b, dlab_act *act)
+/* Make the act a compare-and-set of a to b; locks use this too. Returns false if it constrains nothing. */
+static bool cas(known_outcome k, uint32_t a, uint32_t b, dlab_act *act)
 {
     act->a = a;
     act->b = b;
@@ -90,11 +90,11 @@ static bool cas(knowledge k, uint32_t a, uint32_t b, dlab_act *act)
     return k != OPEN || !act->reads;
 }
 
-static bool reduce_register(dlab_plan *p, const dlab_operation *op, knowledge k, dlab_act *act,
+static bool reduce_register(dlab_plan *p, const dlab_operation *op, known_outcome k, dlab_act *act,
                             dlab_error *err)
 {
     const int32_t s = p->options->specification;
-    switch (plain(op->f)) {
+    switch (canonical(op->f)) {
     case DLAB_F_READ:
         act->kind = DLAB_ACT_READ;
         act->reads = true;
@@ -117,16 +117,18 @@ static bool reduce_register(dlab_plan *p, const dlab_operation *op, knowledge k,
     }
 }
 
-static bool reduce_mutex(dlab_plan *p, const dlab_operation *op, knowledge k, dlab_act *act, dlab_error *err)
+static bool reduce_mutex(dlab_plan *p, const dlab_operation *op, known_outcome k, dlab_act *act,
+                         dlab_error *err)
 {
     const uint32_t unlocked = id(p, dlab_bool(false), err), locked = id(p, dlab_bool(true), err);
-    if (plain(op->f) == DLAB_F_ACQUIRE) return cas(k, unlocked, locked, act);
-    if (plain(op->f) == DLAB_F_RELEASE) return cas(k, locked, unlocked, act);
+    if (canonical(op->f) == DLAB_F_ACQUIRE) return cas(k, unlocked, locked, act);
+    if (canonical(op->f) == DLAB_F_RELEASE) return cas(k, locked, unlocked, act);
     return unknown_function(p, op, err);
 }
 
-/* Members one by one: each is a register that holds true or false. */
-static bool reduce_member(dlab_plan *p, const dlab_operation *op, knowledge k, dlab_act *act, dlab_error *err)
+/* For a set that is never read whole: each member is a register that holds true or false. */
+static bool reduce_member(dlab_plan *p, const dlab_operation *op, known_outcome k, dlab_act *act,
+                          dlab_error *err)
 {
     act->kind = DLAB_ACT_WRITE;
     if (op->f == DLAB_F_ADD || op->f == DLAB_F_REMOVE) {
@@ -143,11 +145,12 @@ static bool reduce_member(dlab_plan *p, const dlab_operation *op, knowledge k, d
     return true;
 }
 
-static bool reduce_set(dlab_plan *p, const dlab_operation *op, knowledge k, dlab_act *act, dlab_error *err)
+static bool reduce_set(dlab_plan *p, const dlab_operation *op, known_outcome k, dlab_act *act,
+                       dlab_error *err)
 {
-    act->reads = op->f == DLAB_F_CONTAINS || plain(op->f) == DLAB_F_READ;
+    act->reads = op->f == DLAB_F_CONTAINS || canonical(op->f) == DLAB_F_READ;
     act->kind = op->f == DLAB_F_ADD ? DLAB_ACT_ADD : DLAB_ACT_REMOVE;
-    if (plain(op->f) == DLAB_F_READ) {
+    if (canonical(op->f) == DLAB_F_READ) {
         act->kind = DLAB_ACT_READ;
         if (k != ANSWERED) return false;
         if (op->result.kind != DLAB_VALUE_LIST && op->result.kind != DLAB_VALUE_NIL)
@@ -176,10 +179,10 @@ static bool is_sequence(const dlab_plan *p, dlab_value v, bool whole)
     return whole ? v.kind == DLAB_VALUE_LIST : true;
 }
 
-static bool reduce_sequence(dlab_plan *p, const dlab_operation *op, knowledge k, dlab_act *act,
+static bool reduce_sequence(dlab_plan *p, const dlab_operation *op, known_outcome k, dlab_act *act,
                             dlab_error *err)
 {
-    const uint32_t f = plain(op->f);
+    const uint32_t f = canonical(op->f);
     const char *whole = p->family == DLAB_FAMILY_TEXT ? "text or nil" : "a list or nil";
     act->reads = f == DLAB_F_READ;
     act->kind = f == DLAB_F_READ ? DLAB_ACT_READ : f == DLAB_F_APPEND ? DLAB_ACT_APPEND : DLAB_ACT_WRITE;
@@ -202,10 +205,11 @@ static bool reduce_sequence(dlab_plan *p, const dlab_operation *op, knowledge k,
     return k != REFUSED;
 }
 
-static bool reduce_line(dlab_plan *p, const dlab_operation *op, knowledge k, dlab_act *act, dlab_error *err)
+static bool reduce_queue_or_stack(dlab_plan *p, const dlab_operation *op, known_outcome k, dlab_act *act,
+                                  dlab_error *err)
 {
     const bool queue = p->family == DLAB_FAMILY_QUEUE;
-    const uint32_t f = plain(op->f);
+    const uint32_t f = canonical(op->f);
     if (f == (queue ? DLAB_F_ENQUEUE : DLAB_F_PUSH)) {
         act->kind = DLAB_ACT_PUT_IN;
         act->a = id(p, op->argument, err);
@@ -225,10 +229,10 @@ static void put_number(dlab_act *act, uint64_t n)
     act->b = (uint32_t)(n >> 32);
 }
 
-static bool reduce_counter(dlab_plan *p, const dlab_operation *op, knowledge k, dlab_act *act,
+static bool reduce_counter(dlab_plan *p, const dlab_operation *op, known_outcome k, dlab_act *act,
                            dlab_error *err)
 {
-    if (plain(op->f) == DLAB_F_READ) {
+    if (canonical(op->f) == DLAB_F_READ) {
         act->kind = DLAB_ACT_READ;
         act->reads = true;
         if (k != ANSWERED) return false;
@@ -256,10 +260,11 @@ static bool add_part(dlab_plan *p, dlab_value key, dlab_value value, bool writes
                              .writes = writes };
     act->reads &= !writes;
     act->b++;
-    return !dlab_buffer_push(&p->parts, p->memory, &part, 1, err);
+    return !dlab_rows_push(&p->parts, p->memory, err, part);
 }
 
-static bool reduce_parts(dlab_plan *p, const dlab_operation *op, knowledge k, dlab_act *act, dlab_error *err)
+static bool reduce_parts(dlab_plan *p, const dlab_operation *op, known_outcome k, dlab_act *act,
+                         dlab_error *err)
 {
     const dlab_value list = k == ANSWERED && op->f == DLAB_F_TXN ? op->result : op->argument;
     const char *expected = "a list of [r key value] and [w key value]";
@@ -267,8 +272,8 @@ static bool reduce_parts(dlab_plan *p, const dlab_operation *op, knowledge k, dl
     act->reads = true;
     act->a = (uint32_t)p->parts.count;
     if (k == REFUSED) return false;
-    if (plain(op->f) == DLAB_F_READ || plain(op->f) == DLAB_F_WRITE) {
-        const bool writes = plain(op->f) == DLAB_F_WRITE;
+    if (canonical(op->f) == DLAB_F_READ || canonical(op->f) == DLAB_F_WRITE) {
+        const bool writes = canonical(op->f) == DLAB_F_WRITE;
         return add_part(p, op->key, writes ? op->argument : op->result, writes, act, err) &&
                (k == ANSWERED || !act->reads);
     }
@@ -279,14 +284,16 @@ static bool reduce_parts(dlab_plan *p, const dlab_operation *op, knowledge k, dl
         if (row.kind != DLAB_VALUE_LIST || row.count != 3)
             return refuse(p, op, "its value", list, expected, err);
         const dlab_value *part = dlab_history_elements(p->history, row);
-        const uint32_t f = part[0].kind == DLAB_VALUE_TEXT ? plain((uint32_t)part[0].number) : DLAB_F_COUNT;
+        const uint32_t f =
+            part[0].kind == DLAB_VALUE_TEXT ? canonical((uint32_t)part[0].number) : DLAB_F_COUNT;
         if (f != DLAB_F_READ && f != DLAB_F_WRITE) return refuse(p, op, "its value", list, expected, err);
         if (!add_part(p, part[1], part[2], f == DLAB_F_WRITE, act, err)) return false;
     }
     return k == ANSWERED || !act->reads;
 }
 
-/* Equal operations are of one class: the user's step is asked once for each. */
+/* Equal operations share a class, so that the user's step function is called once for each state and
+ * class. */
 static uint32_t class_of(dlab_plan *p, const dlab_operation *op, int32_t outcome, dlab_error *err)
 {
     const bool answered = outcome != DLAB_HISTORY_INFO;
@@ -295,11 +302,12 @@ static uint32_t class_of(dlab_plan *p, const dlab_operation *op, int32_t outcome
                                  answered ? id(p, op->result, err) : DLAB_NONE, (uint32_t)outcome };
     const uint32_t class = dlab_words_intern(&p->classes, content, sizeof content / sizeof content[0], err);
     if (class != UINT32_MAX && class == p->class_sources.count)
-        (void)dlab_buffer_push(&p->class_sources, p->memory, &source, 1, err);
+        (void)dlab_rows_push(&p->class_sources, p->memory, err, source);
     return class;
 }
 
-static bool reduce_user(dlab_plan *p, const dlab_operation *op, knowledge k, dlab_act *act, dlab_error *err)
+static bool reduce_user(dlab_plan *p, const dlab_operation *op, known_outcome k, dlab_act *act,
+                        dlab_error *err)
 {
     const dlab_user_specification *u = p->options->user;
     act->kind = DLAB_ACT_USER;
@@ -309,7 +317,7 @@ static bool reduce_user(dlab_plan *p, const dlab_operation *op, knowledge k, dla
     return k != OPEN || !act->reads;
 }
 
-/* A list of [r key value], [w key value] and the like, as transactions are. */
+/* Does this value look like a transaction, that is, a list of [r key value], [w key value] and the like? */
 static bool is_transaction(const dlab_plan *p, dlab_value v)
 {
     static const char *const parts[] = { "r", "w", "append", ":r", ":w", ":append" };
@@ -324,10 +332,11 @@ static bool is_transaction(const dlab_plan *p, dlab_value v)
     return false;
 }
 
-/* Transactions under the name of a read or a write would be compared as plain values. */
+/* Report an error for a read or write whose value is a transaction, which would otherwise be compared as a
+ * plain value. */
 static bool refuse_transaction(const dlab_plan *p, const dlab_operation *op, dlab_error *err)
 {
-    const uint32_t f = plain(op->f);
+    const uint32_t f = canonical(op->f);
     if ((f != DLAB_F_READ && f != DLAB_F_WRITE) || !is_transaction(p, op->argument)) return false;
     (void)refuse(p, op, "its value", op->argument,
                  "a value, not a transaction, whose function is txn (specification multi_register)", err);
@@ -337,11 +346,12 @@ static bool refuse_transaction(const dlab_plan *p, const dlab_operation *op, dla
 bool dlab_plan_reduce(dlab_plan *plan, const dlab_operation *op, dlab_act *act, dlab_value *object,
                       dlab_error *err)
 {
-    const knowledge k = known(plan, op);
+    const known_outcome k = known(plan, op);
     if (k == NOT_HAPPENED) return false;
     if (plan->family != DLAB_FAMILY_USER) {
         if (refuse_transaction(plan, op, err)) return false;
-        if (plan->options->nil_unknown && plain(op->f) == DLAB_F_READ && op->result.kind == DLAB_VALUE_NIL)
+        if (plan->options->nil_unknown && canonical(op->f) == DLAB_F_READ &&
+            op->result.kind == DLAB_VALUE_NIL)
             return false;
     }
     act->returned = k == OPEN ? DLAB_NONE : op->returned;
@@ -351,7 +361,7 @@ bool dlab_plan_reduce(dlab_plan *plan, const dlab_operation *op, dlab_act *act, 
     case DLAB_FAMILY_LIST: return reduce_sequence(plan, op, k, act, err);
     case DLAB_FAMILY_SET: return reduce_set(plan, op, k, act, err);
     case DLAB_FAMILY_QUEUE:
-    case DLAB_FAMILY_STACK: return reduce_line(plan, op, k, act, err);
+    case DLAB_FAMILY_STACK: return reduce_queue_or_stack(plan, op, k, act, err);
     case DLAB_FAMILY_COUNTER: return reduce_counter(plan, op, k, act, err);
     case DLAB_FAMILY_PARTS: *object = dlab_nil(); return reduce_parts(plan, op, k, act, err);
     case DLAB_FAMILY_USER:

@@ -1,6 +1,6 @@
-/* Depth first over configurations. What only reads is placed at once, so a configuration branches on acts
- * that change the state; one that has been left without success is remembered and never entered again.
- * Nothing is remembered on the way down: a history that is fine costs no cache, only its own length. */
+/* A depth-first search over configurations. Acts that only read are placed at once, so the search branches on
+ * acts that change the state. A configuration is cached when the search backtracks from it, and is never
+ * entered again. Nothing is cached on the way down, so a search that does not backtrack needs no cache. */
 #include <string.h>
 
 #include "engine/checkers/linearizability/search.h"
@@ -38,6 +38,7 @@ void dlab_search_close(dlab_search *s)
     s->frame_capacity = 0;
 }
 
+/* The stack starts larger than typed rows would. Its size is part of the reported peak memory. */
 static int push(dlab_search *s, uint32_t state)
 {
     if (s->frame_count == s->frame_capacity) {
@@ -53,7 +54,7 @@ static int push(dlab_search *s, uint32_t state)
     return DLAB_OK;
 }
 
-/* A configuration leads no further: is it the deepest so far? */
+/* Record a dead end for the explanation, if it is at least as deep as the earlier ones. */
 static void note_dead_end(dlab_search *s, uint32_t state)
 {
     const uint32_t depth = s->problem->sequential ? s->placed_mandatory : s->prefix;
@@ -85,8 +86,8 @@ static bool out_of_budget(dlab_search *s)
     return true;
 }
 
-/* Is there anything behind this configuration that was not tried before? */
-static bool leads_on(dlab_search *s, uint32_t state)
+/* Is this configuration worth exploring? It is not if the lookahead rules it out or the cache has it. */
+static bool is_worth_exploring(dlab_search *s, uint32_t state)
 {
     if ((s->prunings & DLAB_PRUNE_OUTLOOK) && s->spec->hopeless != NULL && s->spec->hopeless(s, state))
         return false;
@@ -95,15 +96,16 @@ static bool leads_on(dlab_search *s, uint32_t state)
     return dlab_frontier_key(s, state, &key) != DLAB_OK || !dlab_cache_has(&s->cache, &key);
 }
 
-/* An act of unknown outcome nobody saw, right before one that hides what it did: it may as well not have
- * happened, which is tried elsewhere. */
+/* Would this act overwrite an optional act that was just placed and that nobody has read? Then the optional
+ * act may as well not have happened, and another branch tries that. */
 static bool hides_unknown(dlab_search *s, const dlab_frame *top, uint32_t act)
 {
     if (!(s->prunings & DLAB_PRUNE_OUTLOOK) || s->spec->overwrites == NULL || top->placed == 0) return false;
     return s->order[top->placed - 1] >= s->problem->mandatory && s->spec->overwrites(s, act);
 }
 
-/* The next act of the configuration on top, placed; the state after it. DLAB_NONE: all were tried. */
+/* Place the next untried act of the top frame and return the state after it, or DLAB_NONE if all were
+ * tried. */
 static uint32_t branch(dlab_search *s)
 {
     dlab_frame *top = &s->frames[s->frame_count - 1];
@@ -115,7 +117,7 @@ static uint32_t branch(dlab_search *s)
         const uint32_t state = s->spec->step(s, top->state, act);
         if (s->err->code != DLAB_OK) return DLAB_NONE;
         if (state == DLAB_NONE) continue;
-        /* Of unknown outcome and without effect: it may as well not have happened. */
+        /* An optional act without effect may as well not have happened. */
         const bool idle = state == top->state && act >= s->problem->mandatory;
         if (idle && (s->prunings & DLAB_PRUNE_FEWER)) continue;
         dlab_frontier_hide(s, act);
@@ -131,7 +133,7 @@ int32_t dlab_search_run(dlab_search *s)
     while (s->err->code == DLAB_OK) {
         if (dlab_frontier_done(s)) return DLAB_VERDICT_YES;
         if (out_of_budget(s)) return DLAB_VERDICT_UNKNOWN;
-        if (leads_on(s, state)) {
+        if (is_worth_exploring(s, state)) {
             if (s->err->code != DLAB_OK || push(s, state)) break;
         } else {
             note_dead_end(s, state);

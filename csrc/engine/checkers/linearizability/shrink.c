@@ -1,19 +1,19 @@
-/* A small part of a window that still has no legal order.
+/* Finds a small part of a window that still has no legal order.
  *
- * A part must prove that the whole fails, so nothing may be missing that a remaining operation depends on:
- * every write that it may have seen, for a read of a set every operation on its elements, for a read of a
- * counter every step. Then a legal order of the whole, with the rest taken out, would be a legal order of
- * the part: while the object held what only the rest had written, none of the part looked at it.
+ * The part must prove that the whole window fails, so it contains everything that its operations depend on:
+ * every write that they may have seen, every operation on the elements that a read of a set saw, and every
+ * update of a counter that is read. Then a legal order of the window, restricted to the part, is a legal
+ * order of the part, because no operation of the part observed a state that only the other operations wrote.
  *
- * First the latest operations are kept, with all they depend on, more and more until the part fails. Then
- * operations are taken out again, with all that depend on them, larger pieces first, while it still does.
- * That is quick, but can end at a large part; focus.c then looks for a smaller one. */
+ * First the latest operations are kept with their dependencies, in growing numbers until the part fails. Then
+ * operations are removed with their dependents, larger pieces first, as long as the part still fails. That is
+ * quick, but can end with a large part; focus.c then looks for a smaller one. */
 #include <string.h>
 
 #include "engine/checkers/linearizability/check.h"
 
-/* Work counts a state explored as one, and an act looked at by a trial as a sixteenth. A history that was
- * judged quickly is explained quickly. */
+/* Work is counted as one unit for each explored state, and a sixteenth for each act that a trial looks at.
+ * The limit grows with the work of the check, so a history that was checked quickly is explained quickly. */
 enum {
     WORK_LEAST = 2000,
     WORK_AN_ACT = 8,
@@ -27,28 +27,31 @@ enum {
     ACTS_A_UNIT = 16
 };
 
-/* Operations depend on facts ("the register holds 3") that others bring about. */
+/* Operations depend on facts, such as "the register holds 3", that other operations produce. */
 enum { OF_VALUE, OF_ALL, OF_ANY_OTHER, OF_NOTHING, OF_SLOT };
 
 typedef struct link {
-    uint32_t act, fact, next; /* act: its place in the window; next: of the same fact */
-    uint32_t since;           /* of a user: see outdated() */
+    uint32_t act, fact, next; /* act is an index in the window; next is the next link of the same fact */
+    uint32_t since;           /* for a dependent act: the result of since() */
 } link;
+
+typedef DLAB_TYPED_ROWS(link) link_rows;
 
 typedef struct shrinker {
     dlab_window *w;
     dlab_plan *plan;
     dlab_error *err;
-    dlab_act *acts; /* as they stand at the end of the window */
+    dlab_act *acts; /* as known at the end of the window */
     dlab_words facts;
-    dlab_buffer makers, users;               /* link: who brings a fact about, who depends on it */
+    link_rows producers, users;              /* the acts that produce a fact, and those that depend on it */
     uint32_t *made_by, *used_by, facts_made; /* of each fact: the first link */
     uint32_t *start;                         /* of each act: its first link among the makers */
-    bool exact;                              /* few enough to look for outdated writes */
-    uint32_t user;                           /* whose needs are being listed; NONE: they are kept */
+    bool exact;                              /* there are few enough acts to look for outdated writes */
+    /* the act whose dependencies are being listed; DLAB_NONE: need() keeps them instead */
+    uint32_t user;
     unsigned char *kept, *before, *needed;
-    unsigned char *vital; /* the rest holds without this act: it stays, and all it depends on */
-    bool dropped, broken; /* an act was taken out; a vital one was */
+    unsigned char *vital; /* for each act: the part is legal without it, so it and its dependencies stay */
+    bool dropped, broken; /* an act was removed; a vital act was removed */
     uint32_t *stack, depth, kept_count;
     uint64_t work, limit, states;
 } shrinker;
@@ -61,34 +64,40 @@ static uint32_t fact(shrinker *k, const dlab_act *a, uint32_t what, uint32_t val
 
 static uint32_t value_id(shrinker *k, dlab_value v) { return dlab_value_id(&k->plan->values, v, k->err); }
 
-/* The facts an act brings about, one after another; false: no more. */
+/* Store the nth fact that an act produces in *out. Returns false if it produces no more. */
 static bool made(shrinker *k, const dlab_act *a, uint32_t nth, uint32_t *out)
 {
     const dlab_family family = k->plan->family;
     uint32_t what = OF_VALUE, value = a->a;
     if (family == DLAB_FAMILY_PARTS) {
-        const dlab_part *parts = (const dlab_part *)(const void *)k->plan->parts.rows + a->a;
+        const dlab_part *parts = k->plan->parts.rows + a->a;
         if (nth >= a->b) return false;
         *out = parts[nth].writes ? fact(k, a, OF_SLOT + parts[nth].slot, parts[nth].value) : DLAB_NONE;
         return true;
     }
     if (nth > (family == DLAB_FAMILY_REGISTER) || a->reads || a->kind == DLAB_ACT_TAKE_ANY) return false;
-    if (nth == 1) what = OF_ANY_OTHER, value = 0;
-    else if (a->kind == DLAB_ACT_CAS) value = a->b;
-    else if (a->kind == DLAB_ACT_COUNT || a->kind == DLAB_ACT_USER) what = OF_ALL, value = 0;
-    else if (a->kind == DLAB_ACT_WRITE && family == DLAB_FAMILY_LIST) {
+    if (nth == 1) {
+        what = OF_ANY_OTHER;
+        value = 0;
+    } else if (a->kind == DLAB_ACT_CAS) value = a->b;
+    else if (a->kind == DLAB_ACT_COUNT || a->kind == DLAB_ACT_USER) {
+        what = OF_ALL;
+        value = 0;
+    } else if (a->kind == DLAB_ACT_WRITE && family == DLAB_FAMILY_LIST) {
         const dlab_value list = dlab_value_of(&k->plan->values, a->a);
-        if (list.count == 0) what = OF_NOTHING, value = 0;
-        else value = value_id(k, dlab_history_elements(k->plan->history, list)[0]);
+        if (list.count == 0) {
+            what = OF_NOTHING;
+            value = 0;
+        } else value = value_id(k, dlab_history_elements(k->plan->history, list)[0]);
     }
     *out = fact(k, a, what, value);
     return true;
 }
 
-/* Links of the same fact in one list. */
-static void chain(const dlab_buffer *links, uint32_t *first, uint32_t facts)
+/* Chain the links of each fact into a list that starts at first[fact]. */
+static void chain(const link_rows *links, uint32_t *first, uint32_t facts)
 {
-    link *const l = (link *)(void *)links->rows;
+    link *const l = links->rows;
     memset(first, 0xff, facts * sizeof *first);
     for (uint32_t i = 0; i < links->count; i++) {
         l[i].next = first[l[i].fact];
@@ -96,7 +105,7 @@ static void chain(const dlab_buffer *links, uint32_t *first, uint32_t facts)
     }
 }
 
-static int list_makers(shrinker *k)
+static int list_producers(shrinker *k)
 {
     dlab_arena *arena = &k->plan->arena;
     k->start = dlab_arena_alloc(arena, (size_t)k->w->count + 1, sizeof *k->start, k->err);
@@ -104,14 +113,14 @@ static int list_makers(shrinker *k)
     for (uint32_t i = 0; i < k->w->count && k->err->code == DLAB_OK; i++) {
         link l = { .act = i };
         for (uint32_t nth = 0; made(k, &k->acts[i], nth, &l.fact) && k->err->code == DLAB_OK; nth++)
-            if (l.fact != DLAB_NONE) (void)dlab_buffer_push(&k->makers, k->plan->memory, &l, 1, k->err);
-        k->start[i + 1] = (uint32_t)k->makers.count;
+            if (l.fact != DLAB_NONE) (void)dlab_rows_push(&k->producers, k->plan->memory, k->err, l);
+        k->start[i + 1] = (uint32_t)k->producers.count;
     }
     k->facts_made = (uint32_t)k->facts.spans.count;
     k->made_by = dlab_arena_alloc(arena, 2 * (size_t)k->facts_made + 1, sizeof *k->made_by, k->err);
     if (k->made_by == NULL || k->err->code != DLAB_OK) return DLAB_ENOMEM;
     k->used_by = k->made_by + k->facts_made;
-    chain(&k->makers, k->made_by, k->facts_made);
+    chain(&k->producers, k->made_by, k->facts_made);
     return DLAB_OK;
 }
 
@@ -123,34 +132,35 @@ static void keep(shrinker *k, uint32_t i)
     k->stack[k->depth++] = i;
 }
 
-/* A register was written the same value again, all of that before a read was called: it did not see the
- * older write. The call of the latest such write; what was answered before it is outdated. 0: none. */
+/* The call of the latest write of this value that returned before `user` was called, or 0 if there is none.
+ * Writes that returned before that call are outdated: `user` cannot have seen them. */
 static uint32_t since(const shrinker *k, uint32_t f, const dlab_act *user)
 {
-    const link *makers = (const link *)(const void *)k->makers.rows;
+    const link *producers = k->producers.rows;
     const dlab_family family = k->plan->family;
     if (k->w->check->sequential || (family != DLAB_FAMILY_REGISTER && family != DLAB_FAMILY_PARTS)) return 0;
     if (user->kind == DLAB_ACT_NOT) return 0;
-    for (uint32_t i = k->made_by[f]; i != DLAB_NONE; i = makers[i].next) /* the latest call first */
-        if (k->acts[makers[i].act].returned < user->called) return k->acts[makers[i].act].called;
+    for (uint32_t i = k->made_by[f]; i != DLAB_NONE; i = producers[i].next) /* the latest call first */
+        if (k->acts[producers[i].act].returned < user->called) return k->acts[producers[i].act].called;
     return 0;
 }
 
-/* Whoever brings a fact about that an act depends on stays. */
+/* `user` depends on fact f. Keep the acts that produce it, or only record the dependency if k->user is
+ * set. */
 static void need(shrinker *k, const dlab_act *user, uint32_t f)
 {
-    if (f >= k->facts_made) return; /* nobody does */
+    if (f >= k->facts_made) return; /* no act produces it */
     if (k->user != DLAB_NONE) {
         const link l = { .act = k->user, .fact = f, .since = k->exact ? since(k, f, user) : 0 };
-        (void)dlab_buffer_push(&k->users, k->plan->memory, &l, 1, k->err);
+        (void)dlab_rows_push(&k->users, k->plan->memory, k->err, l);
         return;
     }
     if (k->needed[f]) return;
     k->needed[f] = !k->exact;
     const uint32_t from = k->exact ? since(k, f, user) : 0;
-    const link *makers = (const link *)(const void *)k->makers.rows;
-    for (uint32_t i = k->made_by[f]; i != DLAB_NONE; i = makers[i].next)
-        if (k->acts[makers[i].act].returned >= from) keep(k, makers[i].act);
+    const link *producers = k->producers.rows;
+    for (uint32_t i = k->made_by[f]; i != DLAB_NONE; i = producers[i].next)
+        if (k->acts[producers[i].act].returned >= from) keep(k, producers[i].act);
 }
 
 static bool is_in(const char *part, size_t part_length, const char *text, size_t length)
@@ -163,7 +173,7 @@ static bool is_in(const char *part, size_t part_length, const char *text, size_t
     return false;
 }
 
-/* Texts that occur in what a read saw. */
+/* A read of a text depends on every write or append whose text occurs in its result. */
 static void need_texts(shrinker *k, const dlab_act *read, dlab_value seen)
 {
     const dlab_history *h = k->plan->history;
@@ -182,11 +192,11 @@ static void need_texts(shrinker *k, const dlab_act *read, dlab_value seen)
     }
 }
 
-/* What an act depends on stays, too. */
+/* Call need() for every fact that this act depends on. */
 static void need_for(shrinker *k, const dlab_act *a)
 {
     const dlab_history *h = k->plan->history;
-    const dlab_part *parts = (const dlab_part *)(const void *)k->plan->parts.rows + a->a;
+    const dlab_part *parts = k->plan->parts.rows + a->a;
     switch (k->plan->family) {
     case DLAB_FAMILY_REGISTER:
         if (a->kind == DLAB_ACT_NOT) need(k, a, fact(k, a, OF_ANY_OTHER, 0));
@@ -218,8 +228,8 @@ static void need_for(shrinker *k, const dlab_act *a)
     }
 }
 
-/* Takes of unknown outcome: each may have taken one element, and those called first can do whatever later
- * ones can. */
+/* Keep one take of unknown outcome for each element that the part leaves behind. The earliest calls suffice,
+ * because they can do whatever later ones can. */
 static void keep_takes(shrinker *k)
 {
     int64_t left = 0;
@@ -244,7 +254,7 @@ static bool part_fails(shrinker *k)
     return fails;
 }
 
-/* The latest acts that fail, with all they depend on. */
+/* Keep more and more of the latest acts, with their dependencies, until the part fails. */
 static void choose_latest(shrinker *k)
 {
     const uint32_t count = k->w->count;
@@ -286,20 +296,21 @@ static void drop(shrinker *k, uint32_t i)
 /* Take out some acts and all that depend on them. */
 static void drop_all(shrinker *k, const uint32_t *places, uint32_t count)
 {
-    const link *makers = (const link *)(const void *)k->makers.rows;
-    const link *users = (const link *)(const void *)k->users.rows;
+    const link *producers = k->producers.rows;
+    const link *users = k->users.rows;
     for (uint32_t i = 0; i < count; i++) drop(k, places[i]);
     while (k->depth > 0) {
         const uint32_t act = k->stack[--k->depth];
         if (k->broken) continue;
         for (uint32_t m = k->start[act]; m < k->start[act + 1]; m++)
-            for (uint32_t u = k->used_by[makers[m].fact]; u != DLAB_NONE; u = users[u].next)
+            for (uint32_t u = k->used_by[producers[m].fact]; u != DLAB_NONE; u = users[u].next)
                 if (k->acts[act].returned >= users[u].since) drop(k, users[u].act);
     }
     keep_takes(k);
 }
 
-/* Take out pieces of what is left while the rest fails, the latest first: little depends on them. */
+/* Remove pieces of the part as long as the rest still fails. The latest go first, because little depends on
+ * them. */
 static void take_out(shrinker *k, uint32_t *places)
 {
     uint32_t count = 0, piece = 1;
@@ -325,7 +336,7 @@ static void take_out(shrinker *k, uint32_t *places)
         }
 }
 
-/* Acts as they stand at the end of the window; those that say nothing by then are left out. */
+/* Copy the acts as they are known at the end of the window, without those that constrain nothing by then. */
 static int take_acts(shrinker *k)
 {
     dlab_window *w = k->w;
@@ -344,23 +355,21 @@ static int take_acts(shrinker *k)
 
 int dlab_window_shrink(dlab_window *window)
 {
-    dlab_linearizability_checker *j = window->check;
+    dlab_linearizability_checker *checker = window->check;
     shrinker k = { .w = window,
-                   .plan = &j->plan,
-                   .err = j->err,
-                   .makers = { .row_size = sizeof(link) },
-                   .users = { .row_size = sizeof(link) },
+                   .plan = &checker->plan,
+                   .err = checker->err,
                    .user = DLAB_NONE,
                    .states = window->states,
                    .limit =
                        WORK_LEAST + WORK_AN_ACT * (uint64_t)window->count + WORK_A_STATE * window->states };
-    dlab_arena *arena = &j->plan.arena;
+    dlab_arena *arena = &checker->plan.arena;
     if (k.limit > WORK_MOST) k.limit = WORK_MOST;
-    dlab_words_open(&k.facts, j->memory);
-    if (take_acts(&k) == DLAB_OK && list_makers(&k) == DLAB_OK) {
+    dlab_words_open(&k.facts, checker->memory);
+    if (take_acts(&k) == DLAB_OK && list_producers(&k) == DLAB_OK) {
         const size_t n = (size_t)window->count + 1;
-        k.kept = dlab_arena_alloc(arena, 3 * n + k.facts_made, 1, j->err);
-        k.stack = dlab_arena_alloc(arena, 2 * n, sizeof *k.stack, j->err);
+        k.kept = dlab_arena_alloc(arena, 3 * n + k.facts_made, 1, checker->err);
+        k.stack = dlab_arena_alloc(arena, 2 * n, sizeof *k.stack, checker->err);
         if (k.kept != NULL && k.stack != NULL) {
             k.before = k.kept + n;
             k.vital = k.before + n;
@@ -368,12 +377,13 @@ int dlab_window_shrink(dlab_window *window)
             choose_latest(&k);
             if (list_users(&k) == DLAB_OK) take_out(&k, k.stack + n);
             for (uint32_t i = 0; i < window->count; i++) window->keep[window->acts[i]] = k.kept[i];
-            if (j->err->code == DLAB_OK && j->options->bug == DLAB_CHECK_BUG_NONE && k.kept_count > SMALLEST)
+            if (checker->err->code == DLAB_OK && checker->options->bug == DLAB_CHECK_BUG_NONE &&
+                k.kept_count > SMALLEST)
                 (void)dlab_window_focus(window, k.acts);
         }
     }
-    dlab_buffer_free(&k.makers, j->memory);
-    dlab_buffer_free(&k.users, j->memory);
+    dlab_rows_free(&k.producers, checker->memory);
+    dlab_rows_free(&k.users, checker->memory);
     dlab_words_close(&k.facts);
-    return j->err->code;
+    return checker->err->code;
 }

@@ -1,33 +1,33 @@
-/* Two specifications made of others: the user's own, asked once per state and different operation; and
- * several objects at once, each with its own specification, for criteria that cannot be checked object by
- * object. */
+/* Two specifications that wrap others. The first calls the user's step function, once for each state and
+ * class of operations. The second is the product of several objects, for criteria that cannot be checked
+ * object by object. */
 #include <stdio.h>
 #include <string.h>
 
 #include "engine/checkers/linearizability/search.h"
+#include "engine/containers/text.h"
 
-/* What the user's step said: pairs (state, class) interned, the answer of each. */
-typedef struct asked {
+/* A cache of the user's step function: interned pairs (state, class), and the next state for each. */
+typedef struct step_cache {
     dlab_words pairs;
-    dlab_buffer answers; /* uint32_t */
-} asked;
+    DLAB_TYPED_ROWS(uint32_t) answers;
+} step_cache;
 
 static int open_user(dlab_search *s)
 {
-    asked *u = s->self = dlab_arena_alloc(s->arena, 1, sizeof *u, s->err);
+    step_cache *u = s->self = dlab_arena_alloc(s->arena, 1, sizeof *u, s->err);
     if (u == NULL) return DLAB_ENOMEM;
     dlab_words_open(&u->pairs, s->memory);
-    u->answers.row_size = sizeof(uint32_t);
     s->initial = s->problem->plan->user_initial;
     return DLAB_OK;
 }
 
 static void close_user(dlab_search *s)
 {
-    asked *u = s->self;
+    step_cache *u = s->self;
     if (u == NULL) return;
     dlab_words_close(&u->pairs);
-    dlab_buffer_free(&u->answers, s->memory);
+    dlab_rows_free(&u->answers, s->memory);
 }
 
 uint32_t dlab_plan_user_step(dlab_plan *plan, uint32_t state, uint32_t class, dlab_error *err)
@@ -35,8 +35,7 @@ uint32_t dlab_plan_user_step(dlab_plan *plan, uint32_t state, uint32_t class, dl
     const dlab_user_specification *user = plan->options->user;
     uint32_t words, next = 0;
     const uint32_t *content = dlab_words_at(&plan->classes, class, &words);
-    dlab_operation op =
-        *dlab_history_at(plan->history, ((const uint32_t *)(const void *)plan->class_sources.rows)[class]);
+    dlab_operation op = *dlab_history_at(plan->history, plan->class_sources.rows[class]);
     op.outcome = (int32_t)content[words - 1];
     if (op.outcome == DLAB_HISTORY_INFO) op.result = dlab_nil();
     const int said = user->step(user->self, plan->history, &op, state, &next, err);
@@ -52,15 +51,15 @@ uint32_t dlab_plan_user_step(dlab_plan *plan, uint32_t state, uint32_t class, dl
 
 static uint32_t step_user(dlab_search *s, uint32_t state, uint32_t act)
 {
-    asked *u = s->self;
+    step_cache *u = s->self;
     const uint32_t pair[2] = { state, s->problem->acts[act].a };
     const uint32_t id = dlab_words_intern(&u->pairs, pair, 2, s->err);
     if (id == UINT32_MAX) return DLAB_NONE;
     if (id == u->answers.count) {
         const uint32_t answer = dlab_plan_user_step(s->problem->plan, pair[0], pair[1], s->err);
-        if (dlab_buffer_push(&u->answers, s->memory, &answer, 1, s->err)) return DLAB_NONE;
+        if (dlab_rows_push(&u->answers, s->memory, s->err, answer)) return DLAB_NONE;
     }
-    return ((const uint32_t *)(const void *)u->answers.rows)[id];
+    return u->answers.rows[id];
 }
 
 static int describe_user(dlab_search *s, uint32_t state, char *text, size_t size)
@@ -74,18 +73,18 @@ const dlab_spec dlab_spec_user = {
     .open = open_user, .close = close_user, .step = step_user, .describe = describe_user
 };
 
-/* Several objects: a state is the vector of theirs. */
-typedef struct together {
+/* The product of several objects. A state is the vector of their states. */
+typedef struct product {
     dlab_search *parts; /* opened for their states; never run */
     dlab_problem *problems;
     uint32_t objects;
     uint32_t *local; /* of each act: its number within its object */
     dlab_words states;
     uint32_t *spare;
-} together;
+} product;
 
-/* Deal the acts out to their objects; mandatory ones stay first within each. */
-static int deal(dlab_search *s, together *t)
+/* Split the acts into one problem for each object. In each, the mandatory acts stay first. */
+static int split_by_object(dlab_search *s, product *t)
 {
     const dlab_problem *p = s->problem;
     const uint32_t n = p->mandatory + p->optional;
@@ -108,10 +107,10 @@ static int deal(dlab_search *s, together *t)
     return DLAB_OK;
 }
 
-static int open_together(dlab_search *s)
+static int open_product(dlab_search *s)
 {
     const dlab_problem *p = s->problem;
-    together *t = s->self = dlab_arena_alloc(s->arena, 1, sizeof *t, s->err);
+    product *t = s->self = dlab_arena_alloc(s->arena, 1, sizeof *t, s->err);
     if (t == NULL) return DLAB_ENOMEM;
     dlab_words_open(&t->states, s->memory);
     t->parts = dlab_arena_alloc(s->arena, (size_t)p->objects + 1, sizeof *t->parts, s->err);
@@ -119,7 +118,7 @@ static int open_together(dlab_search *s)
     t->local = dlab_arena_alloc(s->arena, (size_t)p->mandatory + p->optional + 1, sizeof *t->local, s->err);
     t->spare = dlab_arena_alloc(s->arena, (size_t)p->objects + 1, sizeof *t->spare, s->err);
     if (t->parts == NULL || t->problems == NULL || t->local == NULL || t->spare == NULL) return DLAB_ENOMEM;
-    if (deal(s, t)) return s->err->code;
+    if (split_by_object(s, t)) return s->err->code;
     for (; t->objects < p->objects; t->objects++) {
         dlab_search *part = &t->parts[t->objects];
         part->problem = &t->problems[t->objects];
@@ -139,18 +138,18 @@ static int open_together(dlab_search *s)
     return s->err->code;
 }
 
-static void close_together(dlab_search *s)
+static void close_product(dlab_search *s)
 {
-    together *t = s->self;
+    product *t = s->self;
     if (t == NULL) return;
     for (uint32_t k = 0; k < t->objects; k++)
         if (t->parts[k].spec->close != NULL) t->parts[k].spec->close(&t->parts[k]);
     dlab_words_close(&t->states);
 }
 
-static uint32_t step_together(dlab_search *s, uint32_t state, uint32_t act)
+static uint32_t step_product(dlab_search *s, uint32_t state, uint32_t act)
 {
-    together *t = s->self;
+    product *t = s->self;
     const uint32_t o = s->problem->acts[act].object;
     uint32_t count;
     const uint32_t *words = dlab_words_at(&t->states, state, &count);
@@ -161,37 +160,39 @@ static uint32_t step_together(dlab_search *s, uint32_t state, uint32_t act)
     return dlab_words_intern(&t->states, t->spare, count, s->err);
 }
 
-static void count_together(dlab_search *s, uint32_t act, int32_t by)
+static void count_product(dlab_search *s, uint32_t act, int32_t by)
 {
-    together *t = s->self;
+    product *t = s->self;
     dlab_search *part = &t->parts[s->problem->acts[act].object];
     if (part->spec->count != NULL) part->spec->count(part, t->local[act], by);
 }
 
-static bool useful_together(dlab_search *s, uint32_t act)
+static bool useful_product(dlab_search *s, uint32_t act)
 {
-    together *t = s->self;
+    product *t = s->self;
     dlab_search *part = &t->parts[s->problem->acts[act].object];
     return part->spec->useful == NULL || part->spec->useful(part, t->local[act]);
 }
 
-static int describe_together(dlab_search *s, uint32_t state, char *text, size_t size)
+static int describe_product(dlab_search *s, uint32_t state, char *text, size_t size)
 {
-    together *t = s->self;
+    product *t = s->self;
     uint32_t count;
     const uint32_t *words = dlab_words_at(&t->states, state, &count);
-    int used = 0;
-    for (uint32_t k = 0; k < count && (size_t)used + 2 < size; k++) {
-        if (k > 0) used += snprintf(text + used, size - (size_t)used, ", ");
-        used += t->parts[k].spec->describe(&t->parts[k], words[k], text + used, size - (size_t)used);
-        if (used < 0) return used;
+    dlab_appender out = dlab_appender_of(text, size);
+    for (uint32_t k = 0; k < count && out.length + 2 < size; k++) {
+        if (k > 0) dlab_append(&out, ", ");
+        const int length =
+            t->parts[k].spec->describe(&t->parts[k], words[k], text + out.length, size - out.length);
+        if (length < 0) return length;
+        out.length += (size_t)length;
     }
-    return used;
+    return (int)out.length;
 }
 
-const dlab_spec dlab_spec_product = { .open = open_together,
-                                      .close = close_together,
-                                      .step = step_together,
-                                      .count = count_together,
-                                      .useful = useful_together,
-                                      .describe = describe_together };
+const dlab_spec dlab_spec_product = { .open = open_product,
+                                      .close = close_product,
+                                      .step = step_product,
+                                      .count = count_product,
+                                      .useful = useful_product,
+                                      .describe = describe_product };

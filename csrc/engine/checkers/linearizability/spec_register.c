@@ -1,11 +1,11 @@
 /* Registers: read, write, compare-and-set. A state is the value held. Locks and single members of sets are
  * registers too.
  *
- * The outlook counts, for every value, the reads still to come and the writes that may still bring it
- * about. A value that is still to be read is not given up when nothing can bring it back; a configuration
- * whose next answers need a value nothing can produce in time leads nowhere; a write nobody will read is
- * placed right before another write, where nobody can see it; a write of unknown outcome is tried only
- * while somebody may read it. */
+ * The lookahead (DLAB_PRUNE_OUTLOOK) counts, for every value, the remaining reads and the remaining writes.
+ * It gives four rules. A value that is still to be read is not overwritten if nothing can write it again. A
+ * configuration is a dead end if one of its next responses needs a value that nothing can produce in time. A
+ * write that nobody will read is placed right before another write. A write of unknown outcome is tried only
+ * while some act may still read it. */
 #include <string.h>
 
 #include "engine/checkers/linearizability/search.h"
@@ -14,14 +14,15 @@ enum { AHEAD = 8 };
 
 typedef struct registers {
     uint32_t *a, *b;     /* operands of each act as values of this problem */
-    uint32_t *need;      /* of each value: mandatory acts to come that see it */
-    uint32_t *watchers;  /* the same with optional ones */
-    uint32_t *producers; /* acts to come that bring it about */
-    uint32_t *produced;  /* such acts already placed */
-    /* of each mandatory act that sees a value: acts that produce it, called before its answer */
+    uint32_t *need;      /* for each value: unplaced mandatory acts that read it */
+    uint32_t *readers;   /* the same, including optional acts */
+    uint32_t *producers; /* for each value: unplaced acts that write it */
+    uint32_t *produced;  /* for each value: placed acts that write it */
+    /* For each mandatory act that reads a value: how many writes of that value are called before its
+     * response. */
     uint32_t *in_time;
     uint32_t *global;            /* of each value: its id in the plan */
-    uint32_t values, mismatches; /* mismatches: acts to come that see "anything but" */
+    uint32_t values, mismatches; /* mismatches: unplaced compare-and-sets that failed */
 } registers;
 
 static bool sees(const dlab_act *act) { return act->kind == DLAB_ACT_READ || act->kind == DLAB_ACT_CAS; }
@@ -36,13 +37,13 @@ static uint32_t local_value(registers *r, uint32_t *scratch, uint32_t global)
     return scratch[global];
 }
 
-/* What an act brings about. */
-static uint32_t product(const registers *r, const dlab_act *acts, uint32_t act)
+/* The value that a write or a compare-and-set stores. */
+static uint32_t written_value(const registers *r, const dlab_act *acts, uint32_t act)
 {
     return acts[act].kind == DLAB_ACT_WRITE ? r->a[act] : r->b[act];
 }
 
-/* How many acts that produce what an answer needs were called before it: one sweep. */
+/* Fill r->in_time in one sweep. */
 static void count_in_time(dlab_search *s, registers *r)
 {
     const dlab_problem *p = s->problem;
@@ -51,10 +52,10 @@ static void count_in_time(dlab_search *s, registers *r)
         const uint32_t until = p->acts[k].returned;
         for (; called < p->mandatory && p->acts[p->by_call[called]].called < until; called++)
             if (produces(&p->acts[p->by_call[called]]))
-                r->produced[product(r, p->acts, p->by_call[called])]++;
+                r->produced[written_value(r, p->acts, p->by_call[called])]++;
         for (; optional < p->optional && p->acts[p->mandatory + optional].called < until; optional++)
             if (produces(&p->acts[p->mandatory + optional]))
-                r->produced[product(r, p->acts, p->mandatory + optional)]++;
+                r->produced[written_value(r, p->acts, p->mandatory + optional)]++;
         if (sees(&p->acts[k])) r->in_time[k] = r->produced[r->a[k]];
     }
     memset(r->produced, 0, r->values * sizeof *r->produced);
@@ -67,11 +68,11 @@ static void count_act(dlab_search *s, uint32_t act, int32_t by)
     const uint32_t one = (uint32_t)by;
     if (what->kind == DLAB_ACT_NOT) r->mismatches -= one;
     if (sees(what)) {
-        r->watchers[r->a[act]] -= one;
+        r->readers[r->a[act]] -= one;
         if (act < s->problem->mandatory) r->need[r->a[act]] -= one;
     }
     if (produces(what)) {
-        const uint32_t value = product(r, s->problem->acts, act);
+        const uint32_t value = written_value(r, s->problem->acts, act);
         r->producers[value] -= one;
         r->produced[value] += one;
     }
@@ -87,7 +88,7 @@ static int open_registers(dlab_search *s)
     if (r == NULL || operands == NULL) return DLAB_ENOMEM;
     r->a = operands;
     r->b = operands + n;
-    r->global = operands + 2 * n; /* each act names two values at most, the beginning is one more */
+    r->global = operands + 2 * n; /* at most two values for each act, and the initial value */
     s->initial = local_value(r, scratch, p->plan->initial);
     for (size_t k = 0; k < n; k++) {
         r->a[k] = local_value(r, scratch, p->acts[k].a);
@@ -96,8 +97,8 @@ static int open_registers(dlab_search *s)
     for (uint32_t v = 0; v < r->values; v++) scratch[r->global[v]] = DLAB_NONE;
     r->need = dlab_arena_alloc(s->arena, 4 * (size_t)r->values + p->mandatory + 1, sizeof *r->need, s->err);
     if (r->need == NULL) return DLAB_ENOMEM;
-    r->watchers = r->need + r->values;
-    r->producers = r->watchers + r->values;
+    r->readers = r->need + r->values;
+    r->producers = r->readers + r->values;
     r->produced = r->producers + r->values;
     r->in_time = r->produced + r->values;
     for (uint32_t k = 0; k < n; k++) count_act(s, k, -1);
@@ -106,7 +107,7 @@ static int open_registers(dlab_search *s)
     return DLAB_OK;
 }
 
-/* May the value held be given up for another by this act? */
+/* May this act overwrite the value `held`? Not if a later act must read it and nothing can write it again. */
 static bool may_leave(const dlab_search *s, const registers *r, uint32_t held, uint32_t act)
 {
     if (!(s->prunings & DLAB_PRUNE_OUTLOOK) || r->producers[held] > 0) return true;
@@ -147,13 +148,13 @@ static bool answers(dlab_search *s, uint32_t state, uint32_t act)
     const registers *r = s->self;
     const dlab_problem *p = s->problem;
     if (p->sequential || !sees(&p->acts[s->prefix]) || r->a[s->prefix] == state) return act == s->prefix;
-    return produces(&p->acts[act]) && product(r, p->acts, act) == r->a[s->prefix];
+    return produces(&p->acts[act]) && written_value(r, p->acts, act) == r->a[s->prefix];
 }
 
 static bool useful(dlab_search *s, uint32_t act)
 {
     const registers *r = s->self;
-    return r->mismatches > 0 || r->watchers[product(r, s->problem->acts, act)] > 0;
+    return r->mismatches > 0 || r->readers[written_value(r, s->problem->acts, act)] > 0;
 }
 
 static bool overwrites(dlab_search *s, uint32_t act) { return s->problem->acts[act].kind == DLAB_ACT_WRITE; }
@@ -161,7 +162,7 @@ static bool overwrites(dlab_search *s, uint32_t act) { return s->problem->acts[a
 static bool hidden(dlab_search *s, uint32_t act)
 {
     const registers *r = s->self;
-    return overwrites(s, act) && r->mismatches == 0 && r->watchers[r->a[act]] == 0;
+    return overwrites(s, act) && r->mismatches == 0 && r->readers[r->a[act]] == 0;
 }
 
 static int describe(dlab_search *s, uint32_t state, char *text, size_t size)

@@ -1,38 +1,39 @@
 /* Sequences that grow: text or lists with put, append and get. A get sees the whole value, and values get
  * long, so no value is ever hashed or copied while searching.
  *
- * The values that gets have seen are laid into a compressed tree of prefixes before the search begins. A
- * state is a point of that tree: a length along one of its strings. An append walks on from the point;
- * where the tree ends the state becomes ELSEWHERE, one state for all sequences nobody has seen, which no
- * get fits and no append leaves. A get is legal where its point is the state: one comparison. Nil and the
- * empty sequence are the same.
+ * Before the search, the values that gets have seen are inserted into a prefix tree. A state is a point of
+ * that tree, and an append walks on from it. If the walk leaves the tree, the state becomes `elsewhere`,
+ * which stands for all sequences that nobody has seen: no get matches it and no append leaves it. A get is
+ * legal if its point equals the state, which is one comparison. Nil equals the empty sequence.
  *
- * The outlook: without a put in between a sequence only grows, so the next get to be answered must see an
- * extension of the state. */
+ * The lookahead (DLAB_PRUNE_OUTLOOK): without a put in between, a sequence only grows, so the next get to
+ * return must see an extension of the state. */
 #include <stdio.h>
 #include <string.h>
 
 #include "engine/checkers/linearizability/prefixes.h"
 #include "engine/checkers/linearizability/search.h"
+#include "engine/containers/sort.h"
+#include "engine/containers/text.h"
 
-/* Where every act writes something of its own and nothing that is written begins with another such text
- * ("x1 ", "x10 ", but not "x1" and "x10"), what a get saw says who wrote it. */
+/* `told_apart` holds if the written texts are distinct and none is a prefix of another ("x1 " and "x10 ", but
+ * not "x1" and "x10"). Then the result of a get identifies the acts that wrote it. */
 typedef struct sequences {
     dlab_prefixes tree;
     uint32_t *point;       /* of each act that reads */
     const char **elements; /* of each other act: what it puts or appends */
     uint32_t *length;
     uint32_t *puts_in_time;          /* of each mandatory act: puts called before its answer */
-    uint32_t *reads, *rank;          /* acts that read, by answer; the place of such an act among them */
-    uint32_t read_count, first_read; /* first_read: those before it are placed */
+    uint32_t *reads, *rank;          /* the reads in response order; for each read, its index among them */
+    uint32_t read_count, first_read; /* all reads before first_read are placed */
     uint32_t puts_placed, elsewhere;
     bool told_apart;
     unsigned char *seen; /* of each act that writes: some get saw it */
-    uint32_t *origin;    /* of each string: the put it begins with, else the beginning (0) */
-    uint32_t *waiting;   /* of each origin: gets to come that see it */
+    uint32_t *origin;    /* for each string: the put that it starts with, plus one; 0 for the initial value */
+    uint32_t *waiting;   /* for each origin: the unplaced gets that see it */
 } sequences;
 
-/* Are the elements of every list plain, so that their rows can be compared as they are? */
+/* Is no list nested in another? Then the rows of lists can be compared byte by byte. */
 static bool is_flat(const dlab_problem *p)
 {
     const dlab_history *h = p->plan->history;
@@ -87,33 +88,26 @@ static int elements_of(dlab_search *s, const sequences *q, const dlab_value *v, 
     return s->err->code;
 }
 
-/* Reads by length, longest first: counting would need as many cells as elements, so a merge sort of
- * indices. */
-static void sort_by_length(uint32_t *acts, uint32_t *spare, uint32_t n, const uint32_t *length)
+static bool is_longer(const sequences *q, const uint32_t *a, const uint32_t *b)
 {
-    if (n < 2) return;
-    const uint32_t half = n / 2;
-    sort_by_length(acts, spare, half, length);
-    sort_by_length(acts + half, spare, n - half, length);
-    memcpy(spare, acts, half * sizeof *acts);
-    for (uint32_t i = 0, k = half, out = 0; i < half; out++)
-        acts[out] = k < n && length[acts[k]] > length[spare[i]] ? acts[k++] : spare[i++];
+    return q->length[*a] > q->length[*b];
 }
 
-static int lay_reads(dlab_search *s, sequences *q, uint32_t n)
+DLAB_DEFINE_OWNED_SORT(sort_by_length, uint32_t, const sequences *, is_longer);
+
+static int insert_reads(dlab_search *s, sequences *q, uint32_t n)
 {
     uint32_t *reads = dlab_arena_alloc(s->arena, 2 * (size_t)n + 1, sizeof *reads, s->err), count = 0;
     if (reads == NULL) return DLAB_ENOMEM;
     for (uint32_t k = 0; k < n; k++)
         if (s->problem->acts[k].kind == DLAB_ACT_READ) reads[count++] = k;
-    sort_by_length(reads, reads + n, count, q->length);
+    sort_by_length(q, reads, count, reads + n);
     dlab_prefixes *t = &q->tree;
     t->branch_capacity = 16;
     while (t->branch_capacity < 2 * (count + 1)) t->branch_capacity *= 2;
     t->strings = dlab_arena_alloc(s->arena, (size_t)count + 2, sizeof *t->strings, s->err);
     t->branches = dlab_arena_alloc(s->arena, t->branch_capacity, sizeof *t->branches, s->err);
     if (t->strings == NULL || t->branches == NULL) return DLAB_ENOMEM;
-    for (uint32_t k = 0; k < t->branch_capacity; k++) t->branches[k].child = DLAB_NONE;
     t->strings[0] = (dlab_string){ .elements = "", .parent = DLAB_NONE };
     t->string_count = 1;
     if (count > 0) { /* the longest is the trunk */
@@ -121,7 +115,7 @@ static int lay_reads(dlab_search *s, sequences *q, uint32_t n)
         t->strings[0].length = q->length[reads[0]];
     }
     for (uint32_t k = 0; k < count; k++) {
-        q->point[reads[k]] = dlab_prefixes_lay(t, q->elements[reads[k]], q->length[reads[k]]);
+        q->point[reads[k]] = dlab_prefixes_insert(t, q->elements[reads[k]], q->length[reads[k]]);
         const dlab_string *last = &t->strings[t->string_count - 1];
         if ((uint64_t)last->base + last->length > UINT32_MAX / 2)
             return dlab_fail(s->err, DLAB_ELIMIT, "the values read have more than %u elements together",
@@ -154,15 +148,15 @@ static void count_puts(const dlab_problem *p, sequences *q)
     }
 }
 
-/* What is written, as a code: no text begins another one, so whatever stands in the tree can be taken apart
- * from its beginning in one way only, and each part says who wrote it. */
+/* The written texts as a prefix code. No text is a prefix of another, so a string of the tree can be split
+ * into them in only one way, and each piece identifies its writer. */
 typedef struct writers {
     dlab_prefixes code;
-    uint32_t *acts; /* of each string of the code */
+    uint32_t *acts; /* the writer of each string of the code */
 } writers;
 
-/* The code of all acts that write; false where one writes nothing, or what begins another's. Laid longest
- * first, each must branch off. */
+/* Build the code from all acts that write. Returns false if a text is empty or a prefix of another, which
+ * shows as an insertion that adds no branch. */
 static bool enter_writers(dlab_search *s, const sequences *q, writers *w)
 {
     const dlab_problem *p = s->problem;
@@ -180,19 +174,19 @@ static bool enter_writers(dlab_search *s, const sequences *q, writers *w)
     code->strings = dlab_arena_alloc(s->arena, (size_t)count + 1, sizeof *code->strings, s->err);
     code->branches = dlab_arena_alloc(s->arena, code->branch_capacity, sizeof *code->branches, s->err);
     if (code->strings == NULL || code->branches == NULL) return false;
-    for (uint32_t k = 0; k < code->branch_capacity; k++) code->branches[k].child = DLAB_NONE;
     code->strings[0] = (dlab_string){ .elements = "" };
     if (count == 0) return true;
-    sort_by_length(acts, acts + count, count, q->length);
+    sort_by_length(q, acts, count, acts + count);
     code->strings[0] = (dlab_string){ .elements = q->elements[acts[0]], .length = q->length[acts[0]] };
     for (uint32_t k = 1; k < count; k++) {
-        (void)dlab_prefixes_lay(code, q->elements[acts[k]], q->length[acts[k]]);
+        (void)dlab_prefixes_insert(code, q->elements[acts[k]], q->length[acts[k]]);
         if (code->string_count != k + 1) return false;
     }
     return true;
 }
 
-/* Does a written text end at this place of a string? ends: a bit for each element a string has of its own. */
+/* Does a written text end at this position of string `on`? ends[k] has a bit for each element that string k
+ * does not share with its parent. */
 static bool is_end(const sequences *q, unsigned char *const *ends, uint32_t on, uint32_t at)
 {
     while (on != 0 && at <= q->tree.strings[on].shared) on = q->tree.strings[on].parent;
@@ -200,7 +194,7 @@ static bool is_end(const sequences *q, unsigned char *const *ends, uint32_t on, 
     return ends[on][bit / 8] >> (bit % 8) & 1;
 }
 
-/* Who wrote what the strings of the tree consist of. */
+/* Split the strings of the tree into written texts, to fill in q->seen and q->origin. */
 static int find_writers(dlab_search *s, sequences *q, const writers *w)
 {
     const dlab_prefixes *t = &q->tree;
@@ -228,7 +222,7 @@ static int find_writers(dlab_search *s, sequences *q, const writers *w)
     return s->err->code;
 }
 
-/* What a state began with. */
+/* The put that a state starts with, plus one; 0 for the initial value. */
 static uint32_t origin_of(const sequences *q, uint32_t state)
 {
     const uint32_t on = dlab_prefixes_string(&q->tree, state);
@@ -274,7 +268,7 @@ static int open_sequences(dlab_search *s)
         q->rank[k] = q->read_count;
         q->reads[q->read_count++] = k;
     }
-    if (lay_reads(s, q, n)) return s->err->code;
+    if (insert_reads(s, q, n)) return s->err->code;
     const char *first;
     uint32_t length;
     if (elements_of(s, q, &p->plan->options->initial, false, &first, &length)) return s->err->code;
@@ -283,14 +277,15 @@ static int open_sequences(dlab_search *s)
     return tell_apart(s, q);
 }
 
-/* What is told apart is written once: a get to come must find it where it saw it. */
+/* May this act lead from `state` to `to`? If the writers can be told apart, each text is written once, so it
+ * must end up where the remaining gets saw it. */
 static bool may_become(const dlab_search *s, const sequences *q, uint32_t state, uint32_t act, uint32_t to)
 {
     if (!q->told_apart || !(s->prunings & DLAB_PRUNE_OUTLOOK)) return true;
     if (to == q->elsewhere && q->seen[act]) return false;
     const bool leaves = s->problem->acts[act].kind == DLAB_ACT_WRITE || to == q->elsewhere;
     if (leaves && state != q->elsewhere && q->waiting[origin_of(q, state)] > 0) return false;
-    /* What nobody saw waits until a put hides it, or its answer is due. */
+    /* A write that nobody saw is postponed until a put overwrites it or its response is the next. */
     const bool due = s->problem->sequential || act == s->prefix || q->first_read == q->read_count;
     return q->seen[act] || due || s->behind != NULL; /* the next act of a process may wait for it */
 }
@@ -321,7 +316,7 @@ static bool hopeless(dlab_search *s, uint32_t state)
     if (s->problem->sequential || q->first_read == q->read_count) return false;
     const uint32_t next = q->reads[q->first_read];
     if (q->puts_placed != q->puts_in_time[next]) return false;
-    return state == q->elsewhere || !dlab_prefixes_lead(&q->tree, state, q->point[next]);
+    return state == q->elsewhere || !dlab_prefixes_is_prefix(&q->tree, state, q->point[next]);
 }
 
 static bool useful(dlab_search *s, uint32_t act)
@@ -347,19 +342,20 @@ static int describe(dlab_search *s, uint32_t state, char *text, size_t size)
     if (q->tree.width == 1)
         return snprintf(text, size, "\"%.*s\"%s", length > 64 ? 61 : (int)length,
                         q->tree.strings[on].elements, length > 64 ? "..." : "");
-    int used = snprintf(text, size, "[");
-    for (uint32_t k = 0; k < length && (size_t)used + 1 < size; k++) {
+    dlab_appender out = dlab_appender_of(text, size);
+    dlab_append(&out, "[");
+    for (uint32_t k = 0; k < length && out.length + 1 < size; k++) {
         const char *at = q->tree.strings[on].elements + (size_t)k * q->tree.width;
         dlab_value v;
         uint32_t id;
         memcpy(&id, at, sizeof id);
         if (q->tree.width == sizeof v) memcpy(&v, at, sizeof v);
         else v = dlab_value_of(&plan->values, id);
-        if (k > 0) used += snprintf(text + used, size - (size_t)used, " ");
-        used += dlab_value_format(plan->history, v, text + used, size - (size_t)used);
-        if ((size_t)used >= size) return used;
+        if (k > 0) dlab_append(&out, " ");
+        out.length += (size_t)dlab_value_format(plan->history, v, text + out.length, size - out.length);
     }
-    return used + snprintf(text + used, size - (size_t)used, "]");
+    dlab_append(&out, "]");
+    return (int)out.length;
 }
 
 const dlab_spec dlab_spec_sequence = {

@@ -1,16 +1,18 @@
-/* Objects whose state is a vector of words: queues and stacks (ids of the values in them, the end to take
- * from last or first), sets (ids in rising order), counters (the two halves of a number), several
- * registers at once (the id of each one's value). Vectors are interned, so that a state is one number. */
+/* Objects whose state is a vector of words: queues and stacks (the ids of their values, oldest first), sets
+ * (ids in ascending order), counters (the two halves of a number) and groups of registers (the id of each
+ * one's value). Vectors are interned, so a state is one number. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "engine/checkers/linearizability/search.h"
+#include "engine/containers/bisect.h"
+#include "engine/containers/text.h"
 
 typedef struct store {
     dlab_words states;
     uint32_t *wanted; /* of each read of a set or a counter: the state it saw */
-    uint32_t *spare;  /* room for one vector */
+    uint32_t *spare;  /* space for one vector */
 } store;
 
 static uint32_t intern(dlab_search *s, const uint32_t *words, uint32_t count)
@@ -25,16 +27,10 @@ static const uint32_t *words_of(const dlab_search *s, uint32_t state, uint32_t *
     return dlab_words_at(&t->states, state, count);
 }
 
-/* Where a value is in a rising vector, or would be. */
+/* The index at which a value is, or would be inserted, in an ascending vector. */
 static uint32_t place_of(const uint32_t *words, uint32_t count, uint32_t value)
 {
-    uint32_t low = 0, high = count;
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (words[middle] < value) low = middle + 1;
-        else high = middle;
-    }
-    return low;
+    return DLAB_FIRST_WHERE(uint32_t, k, 0, count, words[k] >= value);
 }
 
 static uint32_t set_with(dlab_search *s, const uint32_t *words, uint32_t count, uint32_t value, bool with)
@@ -53,7 +49,7 @@ static uint32_t set_with(dlab_search *s, const uint32_t *words, uint32_t count, 
     return intern(s, t->spare, count - 1);
 }
 
-/* What a whole read of a set saw; an element listed twice counts once. */
+/* The state that a read of the whole set saw. An element that is listed twice counts once. */
 static uint32_t set_seen(dlab_search *s, dlab_value list)
 {
     store *t = s->self;
@@ -121,7 +117,7 @@ static void close_store(dlab_search *s)
     if (t != NULL) dlab_words_close(&t->states);
 }
 
-static uint32_t step_line(dlab_search *s, uint32_t state, const dlab_act *act)
+static uint32_t step_queue_or_stack(dlab_search *s, uint32_t state, const dlab_act *act)
 {
     store *t = s->self;
     uint32_t count;
@@ -144,7 +140,7 @@ static uint32_t step_parts(dlab_search *s, uint32_t state, const dlab_act *act)
     store *t = s->self;
     uint32_t count;
     const uint32_t *words = words_of(s, state, &count);
-    const dlab_part *parts = (const dlab_part *)(const void *)s->problem->plan->parts.rows + act->a;
+    const dlab_part *parts = s->problem->plan->parts.rows + act->a;
     memcpy(t->spare, words, count * sizeof *words);
     for (uint32_t k = 0; k < act->b; k++) {
         if (parts[k].writes) t->spare[parts[k].slot] = parts[k].value;
@@ -174,7 +170,7 @@ static uint32_t step(dlab_search *s, uint32_t state, uint32_t which)
     }
     case DLAB_ACT_PARTS:
     case DLAB_ACT_PARTS_BLIND: return step_parts(s, state, act);
-    default: return step_line(s, state, act);
+    default: return step_queue_or_stack(s, state, act);
     }
 }
 
@@ -185,13 +181,15 @@ static int describe(dlab_search *s, uint32_t state, char *text, size_t size)
     const uint32_t *words = words_of(s, state, &count);
     if (plan->family == DLAB_FAMILY_COUNTER)
         return snprintf(text, size, "%" PRId64, (int64_t)(words[0] | (uint64_t)words[1] << 32));
-    int used = snprintf(text, size, "[");
-    for (uint32_t k = 0; k < count && (size_t)used + 1 < size; k++) {
-        if (k > 0) used += snprintf(text + used, size - (size_t)used, " ");
-        used += dlab_value_format(plan->history, dlab_value_of(&plan->values, words[k]), text + used,
-                                  size - (size_t)used);
+    dlab_appender out = dlab_appender_of(text, size);
+    dlab_append(&out, "[");
+    for (uint32_t k = 0; k < count && out.length + 1 < size; k++) {
+        if (k > 0) dlab_append(&out, " ");
+        out.length += (size_t)dlab_value_format(plan->history, dlab_value_of(&plan->values, words[k]),
+                                                text + out.length, size - out.length);
     }
-    return (size_t)used < size ? used + snprintf(text + used, size - (size_t)used, "]") : used;
+    dlab_append(&out, "]");
+    return (int)out.length;
 }
 
 const dlab_spec dlab_spec_store = {

@@ -1,54 +1,56 @@
-/* A stack onto which every value is pushed once needs no search.
+/* A stack onto which every value is pushed once can be checked without a search.
  *
- * Operations on a value whose push and pop overlap fit at any instant they share: such values are set
- * aside. Of each other value a span is certain, from the answer of its push to the call of its pop. Spans
- * that lie together without a gap make a group: all through it something is on the stack, so all through
- * it the same value is at the bottom, and that value's push is called before the first answer in the group
- * and its pop answered after the last call. Where no value is so, the history has no order. Where one is,
- * its push and pop go around everything else, so it is taken out and the rest, which may fall into several
- * groups now, is judged alike. Between groups there is an instant without any span: each value can be
- * wholly before or wholly after it, so groups do not concern each other. Nothing is chosen, so nothing is
- * tried twice. (Compare the removal of an outermost push and pop in Bouajjani, Emmi, Enea and Hamza, ICALP
- * 2015.)
+ * If a value's push and pop overlap, both fit at any instant that they share, so such values are set aside.
+ * Every other value is certainly on the stack during a span, from the response to its push until the call of
+ * its pop. Spans that cover an interval without a gap form a group. The stack is never empty during a group,
+ * so the same value is at the bottom throughout: its push is called before the first response in the group,
+ * and its pop returns after the last call. If no value qualifies, the history has no legal order. If one
+ * does, its push and pop enclose everything else, so it is removed and the rest, which may split into several
+ * groups, is checked in the same way. Groups are independent, because between them lies an instant that each
+ * value can wholly precede or follow. The method makes no choices, so it never backtracks. (Compare the
+ * removal of an outermost push and pop in Bouajjani, Emmi, Enea and Hamza, ICALP 2015.)
  *
- * Spans are counted per gap between their ends in a tree that adds to a range and finds the first zero; it
- * also finds pushes called early enough: O(n log n) for a number of clients.
+ * A segment tree counts the spans over each gap between their ends. It adds to a range, finds the first zero,
+ * and finds pushes that are called early enough, in O(n log n) for a fixed number of clients.
  *
- * A pop of unknown outcome may have taken any value that is left. A group that lasts to the end and has no
- * bottom needs some popped: they are taken out and put back in the end (lost.c). An order found so is an
- * order. If none is, the history is refused when there is none even where each value left may be popped
- * from the first such pop on; otherwise it stays open. */
-#include "engine/checkers/linearizability/line.h"
+ * A pop of unknown outcome may have taken any remaining value. If a group lasts to the end and has no bottom,
+ * some of its values are assumed popped: they are removed, and put back at the end (lost.c). An order found
+ * in this way is legal. If none is found, the check is repeated with every remaining value allowed to be
+ * popped from the first such pop on. If that fails too, the verdict is no; otherwise it is unknown. */
+#include "engine/checkers/linearizability/queue.h"
 
 enum { ZERO_NEVER = INT32_MAX / 2 };
 
-/* A range of gaps still to be judged; when no group is left in it, items from .. to come off again. */
+/* A task on the stack of work: check the gaps left .. right - 1, or, if to > from, pop the items gone[from ..
+ * to - 1]. */
 typedef struct job {
     uint32_t left, right, from, to;
 } job;
 
 typedef struct node {
-    int32_t least, more; /* spans over any gap below, without what is above; added to all below */
-    uint32_t call;       /* earliest call of a push whose span begins below */
+    /* the fewest spans over a gap below, without the ancestors' `more`; an increment for all gaps below */
+    int32_t least, more;
+    uint32_t call; /* earliest call of a push whose span begins below */
 } node;
 
 typedef struct spans {
-    dlab_line *l;
-    uint32_t *place, *item; /* of each end: where; the item whose span begins there, else NONE */
+    dlab_queue_or_stack *l;
+    /* for each end of a span: its place; the item whose span begins there, or DLAB_NONE */
+    uint32_t *place, *item;
     uint32_t count, leaves;
-    uint32_t *begin, *end; /* of each item: its ends; count: it lasts */
+    uint32_t *begin, *end; /* for each item: the ends of its span; `count` if it lasts to the end */
     node *tree;
     job *jobs;
     uint32_t job_count;
     uint32_t *gone, gone_count;   /* items taken out, in order */
-    uint32_t *sequence, written;  /* acts */
+    uint32_t *sequence, written;  /* the legal order so far, and its length */
     uint32_t *aside, aside_count; /* items set aside, by the later of their calls */
-    uint32_t empty;               /* next of those who found nothing */
+    uint32_t empty;               /* the next of l->empties to be written */
     uint32_t lost_count;
     bool loosely; /* whatever is left may be popped from the first pop of unknown outcome on */
 } spans;
 
-static uint32_t *numbers(spans *s, size_t count)
+static uint32_t *new_words(spans *s, size_t count)
 {
     return dlab_arena_alloc(s->l->arena, count + 1, sizeof(uint32_t), s->l->err);
 }
@@ -57,7 +59,7 @@ static uint32_t later(uint32_t a, uint32_t b) { return a > b ? a : b; }
 static uint32_t both_called(const dlab_item *i) { return later(i->put_called, i->take_called); }
 static bool overlaps(const dlab_item *i) { return i->put_returned > i->take_called; }
 
-/* Has this item no span here? */
+/* Is this item without a span, because it is lost or its push and pop overlap? */
 static bool has_none(const spans *s, const dlab_item *i)
 {
     if (s->loosely && i->take == DLAB_NONE) return i->put_returned > s->l->p->acts[s->l->spares[0]].called;
@@ -67,7 +69,7 @@ static bool has_none(const spans *s, const dlab_item *i)
 /* The ends of all spans in their order. */
 static void find_ends(spans *s)
 {
-    dlab_line *l = s->l;
+    dlab_queue_or_stack *l = s->l;
     dlab_walk walk = { .p = l->p };
     uint32_t last = 0;
     while (dlab_walk_next(&walk)) {
@@ -87,19 +89,19 @@ static void find_ends(spans *s)
             s->end[i] = s->count++;
         }
     }
-    s->place[s->count] = DLAB_LINE_OPEN;
+    s->place[s->count] = DLAB_PLACE_OPEN;
     for (uint32_t i = 0; i < l->count; i++)
         if (l->items[i].take == DLAB_NONE) s->end[i] = s->loosely ? last : s->count;
 }
 
-static void gather_up(spans *s, uint32_t at)
+static void update_node(spans *s, uint32_t at)
 {
     const node *x = &s->tree[2 * at], *y = x + 1;
     s->tree[at].least = s->tree[at].more + (x->least < y->least ? x->least : y->least);
     s->tree[at].call = x->call < y->call ? x->call : y->call;
 }
 
-static bool plant(spans *s)
+static bool build_tree(spans *s)
 {
     for (s->leaves = 1; s->leaves < s->count; s->leaves *= 2) {}
     s->tree = dlab_arena_alloc(s->l->arena, 2 * (size_t)s->leaves, sizeof *s->tree, s->l->err);
@@ -117,11 +119,11 @@ static bool plant(spans *s)
         leaf[k].call =
             k < s->count && s->item[k] != DLAB_NONE ? s->l->items[s->item[k]].put_called : DLAB_NONE;
     }
-    for (uint32_t at = s->leaves; at-- > 1;) gather_up(s, at);
+    for (uint32_t at = s->leaves; at-- > 1;) update_node(s, at);
     return true;
 }
 
-/* A part of the tree: node `at` covers gaps low .. low + size - 1. */
+/* Add `by` to the gaps left .. right - 1. Node `at` covers the gaps low .. low + size - 1. */
 static void add(spans *s, uint32_t at, uint32_t low, uint32_t size, uint32_t left, uint32_t right, int32_t by)
 {
     if (right <= low || left >= low + size) return;
@@ -132,7 +134,7 @@ static void add(spans *s, uint32_t at, uint32_t low, uint32_t size, uint32_t lef
     }
     add(s, 2 * at, low, size / 2, left, right, by);
     add(s, 2 * at + 1, low + size / 2, size / 2, left, right, by);
-    gather_up(s, at);
+    update_node(s, at);
 }
 
 /* The first gap of left .. right - 1 without a span; right: there is none. */
@@ -146,7 +148,8 @@ static uint32_t first_zero(const spans *s, uint32_t at, uint32_t low, uint32_t s
     return found < right ? found : first_zero(s, 2 * at + 1, low + size / 2, size / 2, left, right, above);
 }
 
-/* The first of left .. right - 1 where a span begins whose push is called before a place; right: none. */
+/* The first gap of left .. right - 1 at which a span begins whose push is called before the place `before`.
+ * Returns `right` if there is none. */
 static uint32_t first_call(const spans *s, uint32_t at, uint32_t low, uint32_t size, uint32_t left,
                            uint32_t right, uint32_t before)
 {
@@ -160,7 +163,7 @@ static void take_out(spans *s, uint32_t item)
 {
     const uint32_t leaf = s->leaves + s->begin[item];
     s->tree[leaf].call = DLAB_NONE;
-    for (uint32_t at = leaf / 2; at > 0; at /= 2) gather_up(s, at);
+    for (uint32_t at = leaf / 2; at > 0; at /= 2) update_node(s, at);
     add(s, 1, 0, s->leaves, s->begin[item], s->end[item], -1);
 }
 
@@ -180,11 +183,12 @@ static void split(spans *s, uint32_t left, uint32_t right)
     }
 }
 
-/* A group that lasts has no bottom: what was pushed within it while its likely bottom had to stay must
- * have been popped by somebody; where there is no such thing, what was pushed next. */
+/* For a group that lasts to the end and has no bottom: mark as lost the unpopped values that were pushed
+ * while its likeliest bottom had to stay, or else the next unpopped value. Returns false if that is not
+ * possible. */
 static bool repair(spans *s, const job *j)
 {
-    dlab_line *l = s->l;
+    dlab_queue_or_stack *l = s->l;
     uint32_t bottom = DLAB_NONE;
     bool any = false;
     if (j->right < s->count || l->unknown_takes == 0 || s->loosely) return false;
@@ -207,12 +211,13 @@ static bool repair(spans *s, const job *j)
 
 static void write_empties(spans *s, uint32_t until)
 {
-    const dlab_line *l = s->l;
+    const dlab_queue_or_stack *l = s->l;
     while (s->empty < l->empty_count && l->moments[s->empty] < until)
         s->sequence[s->written++] = l->empties[s->empty++];
 }
 
-/* A group: everything that can be its bottom goes around the rest. */
+/* Remove every item that can be the bottom of this group, and schedule the rest. Returns false if the group
+ * has no bottom. */
 static bool check_group(spans *s, const job *j)
 {
     const uint32_t first = s->place[j->left], last = s->place[j->right], from = s->gone_count;
@@ -233,7 +238,7 @@ static bool check_group(spans *s, const job *j)
 
 static bool check_all(spans *s)
 {
-    uint32_t inside = 0; /* groups around the one at hand */
+    uint32_t inside = 0; /* number of groups that enclose the current one */
     split(s, 0, s->count);
     while (s->job_count > 0) {
         const job j = s->jobs[--s->job_count];
@@ -254,11 +259,11 @@ static bool check_all(spans *s)
     return true;
 }
 
-/* The sequence, each act as early as its call and those before it allow, with what was set aside at the
- * instant its two operations are both called. */
+/* Write the final order: the sequence, with each item that was set aside inserted at the first instant at
+ * which both its operations have been called. Returns its length. */
 static uint32_t merge(const spans *s, uint32_t *order)
 {
-    const dlab_line *l = s->l;
+    const dlab_queue_or_stack *l = s->l;
     uint32_t at = 0, written = 0, place = 0;
     for (uint32_t k = 0; k <= s->written; k++) {
         const uint32_t act = k < s->written ? s->sequence[k] : DLAB_NONE;
@@ -275,27 +280,27 @@ static uint32_t merge(const spans *s, uint32_t *order)
 static bool check(spans *s)
 {
     const size_t items = s->l->count, ends = 2 * items + 1;
-    s->place = numbers(s, ends);
-    s->item = numbers(s, ends);
-    s->begin = numbers(s, items);
-    s->end = numbers(s, items);
+    s->place = new_words(s, ends);
+    s->item = new_words(s, ends);
+    s->begin = new_words(s, items);
+    s->end = new_words(s, items);
     s->jobs = dlab_arena_alloc(s->l->arena, ends + items + 1, sizeof *s->jobs, s->l->err);
-    s->gone = numbers(s, items);
-    s->aside = numbers(s, items);
-    s->sequence = numbers(s, 2 * items + s->l->empty_count);
+    s->gone = new_words(s, items);
+    s->aside = new_words(s, items);
+    s->sequence = new_words(s, 2 * items + s->l->empty_count);
     if (s->l->err->code != DLAB_OK) return false;
     find_ends(s);
-    return plant(s) && check_all(s);
+    return build_tree(s) && check_all(s);
 }
 
-int32_t dlab_stack_decide(dlab_line *line, uint32_t *order, uint32_t *order_count)
+int32_t dlab_stack_decide(dlab_queue_or_stack *object, uint32_t *order, uint32_t *order_count)
 {
-    spans s = { .l = line };
-    if (check(&s) && dlab_line_find_lost(line, &s.sequence, &s.written)) {
+    spans s = { .l = object };
+    if (check(&s) && dlab_stack_insert_lost(object, &s.sequence, &s.written)) {
         if (order != NULL) *order_count = merge(&s, order);
         return DLAB_VERDICT_YES;
     }
-    if (line->unknown_takes == 0) return DLAB_VERDICT_NO;
-    s = (spans){ .l = line, .loosely = true };
+    if (object->unknown_takes == 0) return DLAB_VERDICT_NO;
+    s = (spans){ .l = object, .loosely = true };
     return check(&s) ? DLAB_VERDICT_UNKNOWN : DLAB_VERDICT_NO;
 }

@@ -1,6 +1,7 @@
-/* A process on a coarse clock calls its next operation at the very time of its last answer. Operations that
- * touch are concurrent, but these two are not. No order of events can say both once two processes do so at
- * the same time, so places leave all of them concurrent, and the search keeps each process's order too. */
+/* With a coarse clock, a process can call its next operation at the same time as its last response.
+ * Operations that touch count as concurrent, but these two are not. No order of events can express both once
+ * two processes do this at the same time. So the places leave all of them concurrent, and the search enforces
+ * the order of each process separately. */
 #include <string.h>
 
 #include "engine/checkers/linearizability/search.h"

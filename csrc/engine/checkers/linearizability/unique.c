@@ -10,11 +10,14 @@
 #include <string.h>
 
 #include "engine/checkers/linearizability/search.h"
+#include "engine/containers/bisect.h"
+#include "engine/containers/sort.h"
 
 typedef struct cluster {
-    uint32_t write;                 /* act; NONE: the beginning */
-    uint32_t first_end, last_start; /* places + 1; the beginning is written at 0 */
-    uint32_t size, at;              /* acts of the order; when it takes place, then where it goes */
+    uint32_t write;                 /* the act; DLAB_NONE for the initial value */
+    uint32_t first_end, last_start; /* places + 1; the initial value is written at 0 */
+    /* number of reads; the place at which it takes effect, later its index in the order */
+    uint32_t size, at;
     bool read;
 } cluster;
 
@@ -27,7 +30,8 @@ typedef struct clusters {
     uint32_t forwards;
 } clusters;
 
-/* Clusters by value; false when a value is written twice, or something else than reads and writes happens. */
+/* Make a cluster for each value. Returns false if a value is written twice or an act is neither a read nor a
+ * write. Sets *unread if a read saw a value that had not been written. */
 static bool gather(clusters *c, bool *unread)
 {
     const dlab_problem *p = c->p;
@@ -56,7 +60,7 @@ static bool gather(clusters *c, bool *unread)
         own->read = true;
         if (act->returned + 1 < own->first_end) own->first_end = act->returned + 1;
         if (act->called + 1 > own->last_start) own->last_start = act->called + 1;
-        /* answered before its value was asked to be written */
+        /* The read returned before the write of its value was called. */
         if (own->write != DLAB_NONE && act->returned < p->acts[own->write].called) *unread = true;
     }
     for (uint32_t k = 0; k < p->mandatory + p->optional; k++) scratch[p->acts[k].a] = DLAB_NONE;
@@ -72,21 +76,21 @@ static bool needed(const clusters *c, const cluster *k)
 /* The forward zone a place lies in, or the last one before it; NULL: none. */
 static const cluster *zone_before(const clusters *c, uint32_t place)
 {
-    uint32_t low = 0, high = c->forwards;
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (c->all[c->forward[middle]].first_end < place) low = middle + 1;
-        else high = middle;
-    }
+    const uint32_t low =
+        DLAB_FIRST_WHERE(uint32_t, k, 0, c->forwards, c->all[c->forward[k]].first_end >= place);
     return low == 0 ? NULL : &c->all[c->forward[low - 1]];
 }
 
-/* Zones one after another; when each cluster takes place comes out. */
+/* Check that the zones do not conflict, and set the place at which each cluster takes effect. */
 static bool fits(clusters *c)
 {
     uint32_t free_from = 0;
-    if (c->all[0].read) c->forward[c->forwards++] = 0, free_from = c->all[0].last_start;
-    for (uint32_t k = 0; k < c->p->mandatory; k++) { /* by answer: zones come by their beginning */
+    if (c->all[0].read) {
+        c->forward[c->forwards++] = 0;
+        free_from = c->all[0].last_start;
+    }
+    /* in response order, so the zones come sorted by their start */
+    for (uint32_t k = 0; k < c->p->mandatory; k++) {
         cluster *own = &c->all[c->of[k]];
         if (c->of[k] == 0 || own->first_end != c->p->acts[k].returned + 1 || own->first_end > own->last_start)
             continue;
@@ -106,25 +110,37 @@ static bool fits(clusters *c)
     return true;
 }
 
-/* Ids of clusters by `at`, stable: three passes of eleven bits. */
+enum { DIGIT_BITS = 11, DIGITS = 1 << DIGIT_BITS, FEW_CLUSTERS = 64 };
+
+typedef struct radix_pass {
+    const cluster *all;
+    unsigned shift;
+} radix_pass;
+
+static uint32_t digit_of(const radix_pass *pass, const uint32_t *id)
+{
+    return pass->all[*id].at >> pass->shift & (DIGITS - 1);
+}
+
+static bool is_earlier(const cluster *all, const uint32_t *a, const uint32_t *b)
+{
+    return all[*a].at < all[*b].at;
+}
+
+DLAB_DEFINE_COUNTING_SORT(sort_by_digit, uint32_t, const radix_pass *, digit_of);
+DLAB_DEFINE_OWNED_SORT(sort_by_place, uint32_t, const cluster *, is_earlier);
+
+/* Fill `ids` with the ids of the clusters, sorted stably by `at`. */
 static void sort_clusters(const clusters *c, uint32_t *ids, uint32_t *spare)
 {
-    enum { DIGIT = 11, DIGITS = 1 << DIGIT, FEW = 64 };
     for (uint32_t k = 0; k < c->count; k++) ids[k] = k;
-    if (c->count <= FEW) {
-        for (uint32_t k = 1; k < c->count; k++) {
-            uint32_t at = k;
-            for (; at > 0 && c->all[ids[at - 1]].at > c->all[k].at; at--) ids[at] = ids[at - 1];
-            ids[at] = k;
-        }
+    if (c->count <= FEW_CLUSTERS) {
+        sort_by_place_insert(c->all, ids, c->count);
         return;
     }
-    for (unsigned shift = 0; shift < 32; shift += DIGIT) {
-        uint32_t start[DIGITS + 1] = { 0 };
-        for (uint32_t k = 0; k < c->count; k++) start[(c->all[ids[k]].at >> shift & (DIGITS - 1)) + 1]++;
-        for (unsigned d = 1; d < DIGITS; d++) start[d] += start[d - 1];
-        for (uint32_t k = 0; k < c->count; k++)
-            spare[start[c->all[ids[k]].at >> shift & (DIGITS - 1)]++] = ids[k];
+    for (radix_pass pass = { c->all, 0 }; pass.shift < 32; pass.shift += DIGIT_BITS) {
+        uint32_t ends[DIGITS];
+        sort_by_digit(&pass, ids, spare, c->count, ends, DIGITS);
         memcpy(ids, spare, c->count * sizeof *ids);
     }
 }
@@ -140,7 +156,10 @@ static int write_order(clusters *c, dlab_arena *arena, uint32_t *order, uint32_t
         cluster *own = &c->all[ids[k]];
         if (!needed(c, own)) continue;
         own->at = next;
-        if (own->write != DLAB_NONE) order[own->at++] = own->write, next++;
+        if (own->write != DLAB_NONE) {
+            order[own->at++] = own->write;
+            next++;
+        }
         next += own->size;
     }
     for (uint32_t k = 0; k < c->p->mandatory; k++)

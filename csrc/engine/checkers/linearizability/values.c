@@ -1,7 +1,8 @@
-/* Values by content: an open-addressing table over kinds, numbers and, for lists, the elements' own
- * hashes. */
+/* Interns values in a hash index. The hash covers kind and number, and for a list the hashes of its
+ * elements. */
 #include <string.h>
 
+#include "engine/containers/index.h"
 #include "engine/containers/rows.h"
 #include "engine/checkers/linearizability/plan.h"
 
@@ -23,10 +24,24 @@ static uint64_t hash_list(const dlab_history *h, dlab_value list)
     return sum + 1;
 }
 
-static const dlab_value *row(const dlab_value_ids *ids)
+typedef struct hashed_value {
+    dlab_value value;
+    uint32_t hash;
+} hashed_value;
+
+static inline uint32_t hash_of(const dlab_value_ids *ids, const uint32_t *slot)
 {
-    return (const dlab_value *)(const void *)ids->values.rows;
+    return ids->hashes[*slot - 1];
 }
+
+static inline bool holds(const dlab_value_ids *ids, const uint32_t *slot, const hashed_value *key)
+{
+    return hash_of(ids, slot) == key->hash &&
+           dlab_value_same(ids->history, ids->values.rows[*slot - 1], key->value);
+}
+
+DLAB_DEFINE_INDEX(value_index, uint32_t, const dlab_value_ids *, const hashed_value *, DLAB_NONZERO, holds,
+                  hash_of);
 
 static __attribute__((noinline)) bool grow(dlab_value_ids *ids, dlab_error *err)
 {
@@ -42,11 +57,8 @@ static __attribute__((noinline)) bool grow(dlab_value_ids *ids, dlab_error *err)
     ids->hashes = hashes;
     ids->hash_capacity = count / 2;
     memset(slots, 0, count * sizeof *slots);
-    for (uint32_t id = 0; id < ids->values.count; id++) {
-        uint32_t at = hashes[id] & (count - 1);
-        while (slots[at] != 0) at = (at + 1) & (count - 1);
-        slots[at] = id + 1;
-    }
+    for (uint32_t id = 0; id < ids->values.count; id++)
+        *value_index_vacancy(slots, count, hashes[id]) = id + 1;
     dlab_memory_free(ids->memory, ids->slots, ids->slot_count * sizeof *slots);
     ids->slots = slots;
     ids->slot_count = count;
@@ -57,23 +69,18 @@ uint32_t dlab_value_id(dlab_value_ids *ids, dlab_value value, dlab_error *err)
 {
     if (2 * (ids->values.count + 1) > ids->slot_count && !grow(ids, err)) return DLAB_NONE;
     const uint32_t hash = (uint32_t)(hash_value(ids->history, value) >> 16);
-    uint32_t at = hash & (ids->slot_count - 1);
-    for (; ids->slots[at] != 0; at = (at + 1) & (ids->slot_count - 1)) {
-        const uint32_t id = ids->slots[at] - 1;
-        if (ids->hashes[id] == hash && dlab_value_same(ids->history, row(ids)[id], value)) return id;
-    }
+    uint32_t *slot = value_index_find(ids, ids->slots, ids->slot_count, hash, &(hashed_value){ value, hash });
+    if (*slot != 0) return *slot - 1;
     const uint32_t id = (uint32_t)ids->values.count;
-    dlab_value *added = dlab_buffer_append(&ids->values, ids->memory, err);
-    if (added == NULL) return DLAB_NONE;
-    *added = value;
+    if (dlab_rows_push(&ids->values, ids->memory, err, value)) return DLAB_NONE;
     ids->hashes[id] = hash;
-    ids->slots[at] = id + 1;
+    *slot = id + 1;
     return id;
 }
 
 void dlab_value_ids_close(dlab_value_ids *ids)
 {
-    dlab_buffer_free(&ids->values, ids->memory);
+    dlab_rows_free(&ids->values, ids->memory);
     dlab_memory_free(ids->memory, ids->slots, ids->slot_count * sizeof *ids->slots);
     dlab_memory_free(ids->memory, ids->hashes, ids->hash_capacity * sizeof *ids->hashes);
 }

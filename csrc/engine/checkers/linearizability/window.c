@@ -1,28 +1,29 @@
-/* What is made of a no. Linearizability is prefix-closed, so the shortest beginning of the history that
- * fails ends with some answer, found by bisection; what was called but not answered by then has an unknown
- * outcome. (Sequential consistency is not prefix-closed: there the window is everything.)
+/* Explains a failure. Linearizability is prefix-closed, so bisection finds the response with which the
+ * shortest failing prefix of the history ends. Operations that are pending at that point have an unknown
+ * outcome. (Sequential consistency is not prefix-closed, so its window is the whole history.)
  *
- * A trial that runs out of states says nothing. Then the operation found is the earliest that is known to
- * fail, and the result says that the history may fail before. */
+ * A trial that runs out of states is inconclusive. Then the operation found is the earliest that is known to
+ * fail, and the result says that the history may fail before it. */
 #include <string.h>
 
 #include "engine/checkers/linearizability/check.h"
 
-/* States of all trials of one explanation: enough for a second or two. */
+/* Budgets of states for one trial, and for all trials of an explanation, which then take a second or two. */
 enum { TRIAL_STATES = 1000000, ALL_TRIALS = 4000000, ACTS_A_UNIT = 16 };
 
 int32_t dlab_window_try(dlab_window *window, uint64_t *states)
 {
-    dlab_linearizability_checker *j = window->check;
-    const uint64_t limit = j->states_max, before = j->result->states;
+    dlab_linearizability_checker *checker = window->check;
+    const uint64_t limit = checker->states_max, before = checker->result->states;
     dlab_question q = { .object = window->object, .until = window->until, .keep = window->keep };
     if (window->stopped) return DLAB_VERDICT_UNKNOWN;
-    j->states_max = before + *states;
-    const int32_t verdict = dlab_linearizability_ask(j, &q);
-    *states = j->result->states - before;
-    j->states_max = limit;
-    window->stopped = j->options->poll != NULL &&
-                      j->options->poll(j->options->poll_arg, *states + window->count / ACTS_A_UNIT);
+    checker->states_max = before + *states;
+    const int32_t verdict = dlab_linearizability_ask(checker, &q);
+    *states = checker->result->states - before;
+    checker->states_max = limit;
+    window->stopped =
+        checker->options->poll != NULL &&
+        checker->options->poll(checker->options->poll_arg, *states + window->count / ACTS_A_UNIT);
     return verdict;
 }
 
@@ -59,7 +60,8 @@ static int collect(const dlab_window *w, uint32_t **out, size_t *count)
     return DLAB_OK;
 }
 
-/* The least number of answers of the object after which it fails, knowing that it fails after `until`. */
+/* Move w->until back to the earliest response after which the object fails. It is known to fail at w->until.
+ * The bisection is written out because each trial sets w->until and an error ends it. */
 static void bisect(trials *t)
 {
     dlab_window *w = t->w;
@@ -80,7 +82,7 @@ static void bisect(trials *t)
     w->check->result->doubtful = t->doubtful;
 }
 
-/* Objects behind the first that fails may fail earlier in time. */
+/* Find the earliest failure of any object: one that is checked later may fail earlier in time. */
 static void find_earliest(dlab_window *w)
 {
     const uint32_t objects = w->object == DLAB_NONE ? 0 : w->check->plan.objects;

@@ -1,6 +1,6 @@
-/* See replica_histories.h. Operations take no time, so they happen one after another; a copy that gets a
- * write early keeps it until what it has to follow is there. When a write is made, it is known at once when
- * each copy will show it. */
+/* See replica_histories.h. Operations take no time, so they happen one after another. A replica holds back a
+ * write until the writes that it must follow have arrived. The time at which each replica will show a write
+ * is computed when the write is made. */
 #include <string.h>
 
 #include <distlab/scheduler.h>
@@ -10,8 +10,8 @@
 
 enum { SITES_MAX = 20, CLIENTS_MAX = 1000, KEYS_MAX = 10000, OPS_MAX = 1000000 };
 
-#define FIELD(m, ...) DLAB_FIELD(dlab_copies, m, __VA_ARGS__)
-const dlab_field dlab_copies_fields[] = {
+#define FIELD(m, ...) DLAB_FIELD(dlab_replica_store, m, __VA_ARGS__)
+const dlab_field dlab_replica_store_fields[] = {
     FIELD(sites, .dflt = 3, .min = 1, .max = SITES_MAX, .low = 1, .high = 8,
           .doc = "Number of sites; each has a copy of all keys."),
     FIELD(clients, .dflt = 6, .min = 1, .max = CLIENTS_MAX, .low = 1, .high = 30,
@@ -39,28 +39,30 @@ const dlab_field dlab_copies_fields[] = {
 
 /* One write, and when each site shows it. */
 typedef struct written {
-    int64_t before, earlier; /* the last write to this key, of anybody and of its client; -1: none */
+    int64_t before, earlier; /* the previous write to this key by any client and by this client, or -1 */
     uint32_t client, rank;   /* rank: its number among those of its client, from 1 */
     int64_t shown[];
 } written;
 
 typedef struct store {
-    const dlab_copies *p;
+    const dlab_replica_store *p;
     dlab_ctx *ctx;
     dlab_history *history;
-    dlab_copies_truth *truth;
+    dlab_replica_store_truth *truth;
     dlab_rng rng;
     dlab_sampler think, delay;
     dlab_scheduler events;
-    char *writes; /* rows of `written` */
+    char *writes; /* rows of `written`, whose size depends on the number of sites */
     size_t size;
     int64_t made, called;
     int64_t *last, *own; /* of each key, and of each client and key: the last write, + 1 */
     int64_t *process;    /* of each client: its number */
-    int64_t *follows;    /* of each client and site: what it writes may not be shown before */
-    uint32_t *ranks;     /* of each client: its writes */
-    uint32_t *known,
-        *known_with; /* of each client, and with each write: how many writes of each client it knows */
+    /* for each client and site: the earliest time at which its next write may be shown */
+    int64_t *follows;
+    uint32_t *ranks; /* of each client: its writes */
+    /* Vector clocks: how many writes of each client are known to each client, and were known at each
+     * write. */
+    uint32_t *known, *known_with;
 } store;
 
 static written *at(const store *s, int64_t write)
@@ -69,7 +71,7 @@ static written *at(const store *s, int64_t write)
 }
 
 /* The newest value of a key that a site shows now; -1: none. */
-static int64_t look(const store *s, int64_t key, int64_t site)
+static int64_t read_at(const store *s, int64_t key, int64_t site)
 {
     int64_t w = s->last[key] - 1;
     while (w >= 0 && at(s, w)->shown[site] > s->events.now) w = at(s, w)->before;
@@ -88,7 +90,8 @@ static bool is_overtaken(const store *s, uint32_t client, int64_t key, int64_t g
     return false;
 }
 
-/* What a client reads is what it knows from now on, and what its next write follows. */
+/* A client has read this write: add the write's past to the client's, and delay the client's next write until
+ * this one is shown. */
 static void learn(store *s, uint32_t client, int64_t write)
 {
     const size_t clients = (size_t)s->p->clients, sites = (size_t)s->p->sites;
@@ -129,7 +132,7 @@ static void put(store *s, uint32_t client, int64_t key, int64_t site)
     memcpy(&s->known_with[(size_t)write * clients], &s->known[client * clients], clients * sizeof *s->known);
 }
 
-static int note(store *s, int64_t process, int64_t key, int64_t value, bool writes, int type)
+static int record_event(store *s, int64_t process, int64_t key, int64_t value, bool writes, int type)
 {
     const dlab_history_event e = { .time = s->events.now,
                                    .process = process,
@@ -140,7 +143,7 @@ static int note(store *s, int64_t process, int64_t key, int64_t value, bool writ
     return dlab_history_event_add(s->history, &e, &s->ctx->err);
 }
 
-/* A client that gave up goes on as somebody who knows nothing. */
+/* After an operation without a reply, the client continues as a new process with no dependencies. */
 static void give_up(store *s, uint32_t client)
 {
     const size_t sites = (size_t)s->p->sites;
@@ -150,7 +153,7 @@ static void give_up(store *s, uint32_t client)
 
 static int operate(store *s, uint32_t client)
 {
-    const dlab_copies *p = s->p;
+    const dlab_replica_store *p = s->p;
     const bool writes = dlab_rng_unit(&s->rng) >= p->read_fraction;
     const int64_t key = (int64_t)dlab_rng_below(&s->rng, (uint64_t)p->keys);
     const int64_t any = (int64_t)dlab_rng_below(&s->rng, (uint64_t)p->sites);
@@ -158,34 +161,34 @@ static int operate(store *s, uint32_t client)
     const double luck = dlab_rng_unit(&s->rng);
     const bool lost = luck < p->crash_fraction, idle = luck < p->crash_fraction / 2;
     const int64_t process = s->process[client], value = writes ? s->made + 1 : 0;
-    if (note(s, process, key, value, writes, DLAB_HISTORY_INVOKE)) return s->ctx->err.code;
+    if (record_event(s, process, key, value, writes, DLAB_HISTORY_INVOKE)) return s->ctx->err.code;
     s->called++;
     int64_t got = value;
     if (writes && idle) s->made++; /* its value is used up */
     else if (writes) put(s, client, key, site);
     else {
-        const int64_t w = look(s, key, site);
+        const int64_t w = read_at(s, key, site);
         if (s->truth != NULL) s->truth->overtaken[s->called - 1] = is_overtaken(s, client, key, w);
         if (w >= 0 && !lost) learn(s, client, w);
         got = w + 1;
     }
     if (lost) give_up(s, client);
-    else if (note(s, process, key, got, writes, DLAB_HISTORY_OK)) return s->ctx->err.code;
+    else if (record_event(s, process, key, got, writes, DLAB_HISTORY_OK)) return s->ctx->err.code;
     const dlab_event next = { .time = dlab_later(s->events.now, dlab_sample_wait(&s->think, &s->rng)),
                               .node = client };
     if (s->called < p->ops && !dlab_schedule(&s->events, &next, 0).word) return s->ctx->err.code;
     return dlab_step(s->ctx, 1);
 }
 
-/* A new user at each site reads everything, after a time without writes. */
-static int look_around(store *s, double quiet)
+/* After a time without writes, a new client at each site reads every key. */
+static int read_everything(store *s, double quiet)
 {
     const int64_t first = s->p->clients * (s->p->ops + 1);
     s->events.now = dlab_later(s->events.now, dlab_ns(quiet) + 1);
     for (int64_t site = 0; site < s->p->sites; site++)
         for (int64_t key = 0; key < s->p->keys; key++) {
-            if (note(s, first + site, key, 0, false, DLAB_HISTORY_INVOKE)) return s->ctx->err.code;
-            if (note(s, first + site, key, look(s, key, site) + 1, false, DLAB_HISTORY_OK))
+            if (record_event(s, first + site, key, 0, false, DLAB_HISTORY_INVOKE)) return s->ctx->err.code;
+            if (record_event(s, first + site, key, read_at(s, key, site) + 1, false, DLAB_HISTORY_OK))
                 return s->ctx->err.code;
             if (dlab_step(s->ctx, 1)) return s->ctx->err.code;
         }
@@ -194,7 +197,7 @@ static int look_around(store *s, double quiet)
 
 static int open(store *s)
 {
-    const dlab_copies *p = s->p;
+    const dlab_replica_store *p = s->p;
     const size_t clients = (size_t)p->clients, keys = (size_t)p->keys, sites = (size_t)p->sites,
                  ops = (size_t)p->ops;
     dlab_ctx *ctx = s->ctx;
@@ -218,8 +221,8 @@ static int open(store *s)
     return dlab_scheduler_open(&s->events, ctx->arena.memory, &ctx->err);
 }
 
-int dlab_copies_history(const dlab_copies *p, double quiet, dlab_history *history, dlab_copies_truth *truth,
-                        dlab_ctx *ctx)
+int dlab_replica_store_history(const dlab_replica_store *p, double quiet, dlab_history *history,
+                               dlab_replica_store_truth *truth, dlab_ctx *ctx)
 {
     store s = { .p = p, .ctx = ctx, .history = history, .truth = truth };
     dlab_event e;
@@ -231,7 +234,7 @@ int dlab_copies_history(const dlab_copies *p, double quiet, dlab_history *histor
     }
     while (ctx->err.code == DLAB_OK && s.called < p->ops && dlab_next(&s.events, INT64_MAX, &e))
         (void)operate(&s, e.node);
-    if (ctx->err.code == DLAB_OK) (void)look_around(&s, quiet);
+    if (ctx->err.code == DLAB_OK) (void)read_everything(&s, quiet);
     dlab_scheduler_close(&s.events);
     if (ctx->err.code == DLAB_OK) (void)dlab_history_complete(history, &ctx->err);
     return ctx->err.code;

@@ -1,7 +1,7 @@
 /* Causal consistency by its bad patterns (Bouajjani, Enea, Guerraoui and Hamza, POPL 2017, section 5).
  *
- *   ThinAirRead       a read returns what nobody wrote
- *   CyclicCO          a read returns what was written only because of it
+ *   ThinAirRead       a read returns a value that nobody wrote
+ *   CyclicCO          a read returns a write that depends on the read itself
  *   WriteCOInitRead   a read returns the initial value, although a write of its key is in its past
  *   WriteCORead       a read returns a value that a later write of its past had replaced
  *
@@ -9,44 +9,42 @@
  * CyclicHB (views.c) refute causal memory. Which write is later is known from causality, and from the
  * order of versions that the caller trusts. */
 #include "engine/checkers/session/past.h"
+#include "engine/containers/bisect.h"
 
 /* A write in the past of a read that replaced what it returned; DLAB_NONE: there is none. */
 static uint32_t replaced_by(const dlab_pasts *p, uint32_t read, uint32_t *unseen)
 {
-    const dlab_session_index *b = p->index;
-    const uint32_t w = b->at[read].writer;
+    const dlab_session_index *index = p->index;
+    const uint32_t w = index->at[read].writer;
     const dlab_past of_write = w == DLAB_INITIAL ? (dlab_past){ .session = DLAB_NONE } : dlab_past_of(p, w);
-    const uint32_t n = dlab_past_unseen(p, dlab_past_of(p, read), of_write, b->at[read].key, true, unseen);
+    const uint32_t n =
+        dlab_past_unseen(p, dlab_past_of(p, read), of_write, index->at[read].key, true, unseen);
     for (uint32_t k = 0; k < n; k++) {
         const uint32_t u = unseen[k];
         if (u == w) continue;
-        if (w == DLAB_INITIAL || dlab_session_index_older(b, w, u)) return u;
-        if (b->version_order == DLAB_VERSION_ORDER_SESSIONS && dlab_past_has(p, u, w)) return u;
+        if (w == DLAB_INITIAL || dlab_session_index_older(index, w, u)) return u;
+        if (index->version_order == DLAB_VERSION_ORDER_SESSIONS && dlab_past_has(p, u, w)) return u;
     }
     return DLAB_NONE;
 }
 
-/* How a read depends on a write: in each session, the first read that brought the news, and what it
- * returned. Fills `parts` from the write to the read; 0: that is not to be told in so few steps. */
+/* Find the chain by which a read depends on a write: in each session, the first read that had the write in
+ * its past, and the write that it returned. Fills `parts` from the write to the read, and returns their
+ * number, or 0 if the chain does not fit. */
 static uint32_t trace(const dlab_pasts *p, uint32_t read, uint32_t write, uint32_t *parts, uint32_t capacity)
 {
-    const dlab_session_index *b = p->index;
+    const dlab_session_index *index = p->index;
     uint32_t count = 0;
-    for (uint32_t at = read; b->at[at].session != b->at[write].session;) {
-        const dlab_session *own = &b->sessions[b->at[at].session];
-        uint32_t low = own->first, high = at;
-        while (low < high) {
-            const uint32_t middle = low + (high - low) / 2;
-            if (dlab_past_has(p, middle, write)) high = middle;
-            else low = middle + 1;
-        }
+    for (uint32_t at = read; index->at[at].session != index->at[write].session;) {
+        const dlab_session *own = &index->sessions[index->at[at].session];
+        const uint32_t low = DLAB_FIRST_WHERE(uint32_t, k, own->first, at, dlab_past_has(p, k, write));
         if (own->parent != DLAB_NONE && low == own->first && dlab_past_has(p, own->parent_end - 1, write)) {
-            at = own->parent_end - 1; /* its client knew */
+            at = own->parent_end - 1; /* the dependency comes from its client's session */
             continue;
         }
-        if (count + 2 > capacity || b->at[low].writes || b->at[low].writer >= DLAB_INITIAL) return 0;
+        if (count + 2 > capacity || index->at[low].writes || index->at[low].writer >= DLAB_INITIAL) return 0;
         parts[count++] = low;
-        parts[count++] = at = b->at[low].writer;
+        parts[count++] = at = index->at[low].writer;
     }
     for (uint32_t k = 0; k < count / 2; k++) {
         const uint32_t swap = parts[k];
@@ -58,58 +56,59 @@ static uint32_t trace(const dlab_pasts *p, uint32_t read, uint32_t write, uint32
 
 static int check_causal(const dlab_pasts *p, bool *skip, uint32_t *unseen, dlab_error *err)
 {
-    const dlab_session_index *b = p->index;
+    const dlab_session_index *index = p->index;
     const uint32_t levels = 1u << DLAB_GUARANTEE_CAUSAL | 1u << DLAB_GUARANTEE_CAUSAL_CONVERGENCE;
     uint32_t first = DLAB_NONE, over = DLAB_NONE;
     int code = DLAB_OK;
-    for (uint32_t s = 0; s < b->session_count && code == DLAB_OK; s++) {
-        for (uint32_t i = b->sessions[s].first; i < b->sessions[s].end; i++) {
-            if (b->at[i].writes || skip[i]) continue;
-            dlab_session_index_ask(b, i, levels);
+    for (uint32_t s = 0; s < index->session_count && code == DLAB_OK; s++) {
+        for (uint32_t i = index->sessions[s].first; i < index->sessions[s].end; i++) {
+            if (index->at[i].writes || skip[i]) continue;
+            dlab_session_mark_checked(index, i, levels);
             const uint32_t u = replaced_by(p, i, unseen);
             if (u == DLAB_NONE) continue;
             skip[i] = true;
-            dlab_session_index_break(b, i, levels);
-            if (first != DLAB_NONE && b->at[first].operation <= b->at[i].operation) continue;
+            dlab_session_mark_violated(index, i, levels);
+            if (first != DLAB_NONE && index->at[first].operation <= index->at[i].operation) continue;
             first = i;
             over = u;
         }
-        code = dlab_session_index_step(b, b->sessions[s].end - b->sessions[s].first, err);
+        code = dlab_session_index_step(index, index->sessions[s].end - index->sessions[s].first, err);
     }
     if (code != DLAB_OK || first == DLAB_NONE) return code;
-    uint32_t parts[DLAB_WITNESS_MAX] = { first, over, b->at[first].writer };
+    uint32_t parts[DLAB_WITNESS_MAX] = { first, over, index->at[first].writer };
     const uint32_t more = trace(p, first, over, parts + 3, DLAB_WITNESS_MAX - 3);
-    dlab_session_index_witness(b, &b->result->of[DLAB_GUARANTEE_CAUSAL], DLAB_WITNESS_OVERTAKEN, parts,
-                               3 + more);
+    dlab_session_index_witness(index, &index->result->of[DLAB_GUARANTEE_CAUSAL], DLAB_WITNESS_OVERTAKEN,
+                               parts, 3 + more);
     return DLAB_OK;
 }
 
-/* Leave out the reads that break a guarantee which a level contains: they count already, and what they
- * returned would put the blame on others. */
-static void leave_out(const dlab_session_index *b, const bool *skip, uint32_t guarantees, bool *out)
+/* Leave out the reads that violate a guarantee which the level implies. They are counted already, and their
+ * results would make other reads look wrong. */
+static void leave_out(const dlab_session_index *index, const bool *skip, uint32_t guarantees, bool *out)
 {
-    for (uint32_t i = 0; i < b->count; i++)
-        out[i] = skip[i] | (!b->at[i].writes & ((b->result->broken[b->at[i].operation] & guarantees) != 0));
+    for (uint32_t i = 0; i < index->count; i++)
+        out[i] = skip[i] |
+                 (!index->at[i].writes & ((index->result->broken[index->at[i].operation] & guarantees) != 0));
 }
 
 /* The levels that need the pasts of a traced history. */
 static int check_levels(dlab_pasts *pasts, uint32_t asked, bool *skip, bool *left, uint32_t *unseen,
                         dlab_error *err)
 {
-    const dlab_session_index *b = pasts->index;
-    dlab_guarantee_result *of = b->result->of;
+    const dlab_session_index *index = pasts->index;
+    dlab_guarantee_result *of = index->result->of;
     int code = DLAB_OK;
     if ((asked >> DLAB_GUARANTEE_PRAM & 1) != 0) {
-        leave_out(b, skip, DLAB_IN_PRAM, left);
+        leave_out(index, skip, DLAB_IN_PRAM, left);
         code = dlab_session_check_views(pasts, left, false, &of[DLAB_GUARANTEE_PRAM], err);
     }
     if (code == DLAB_OK) code = check_causal(pasts, skip, unseen, err);
     if (code == DLAB_OK && (asked >> DLAB_GUARANTEE_CAUSAL_MEMORY & 1) != 0) {
-        leave_out(b, skip, DLAB_IN_MEMORY, left);
+        leave_out(index, skip, DLAB_IN_MEMORY, left);
         code = dlab_session_check_views(pasts, left, true, &of[DLAB_GUARANTEE_CAUSAL_MEMORY], err);
     }
     if (code == DLAB_OK && (asked >> DLAB_GUARANTEE_CAUSAL_CONVERGENCE & 1) != 0) {
-        leave_out(b, skip, DLAB_IN_CONVERGENCE, left);
+        leave_out(index, skip, DLAB_IN_CONVERGENCE, left);
         code = dlab_session_check_agreement(pasts, left, &of[DLAB_GUARANTEE_CAUSAL_CONVERGENCE], err);
     }
     return code;

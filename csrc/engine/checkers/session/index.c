@@ -1,17 +1,19 @@
-/* From operations to accesses. What failed did not happen. A write of unknown outcome happened if a read
- * returned its value; then it stands in a session of its own behind what its client had done before. */
+/* Builds the index from the operations. A failed operation did not happen. A write of unknown outcome
+ * happened if a read returned its value; it then gets a session of its own, after what its client had done
+ * before. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/containers/index.h"
 #include "engine/containers/rows.h"
 #include "engine/checkers/session/index.h"
 
-/* One read or write as it is met in the history. */
+/* One read or write, in the order of the history. */
 typedef struct cell {
     dlab_value value;
     uint32_t operation, key_id;
-    uint32_t next;   /* write: another one of the same value, DLAB_NONE: none; then its place in the book */
+    uint32_t next;   /* for a write: another write of the same value or DLAB_NONE; later, its access */
     uint32_t writer; /* read: cell of the write it returned */
     int64_t version;
     bool writes, open, seen, left_out;
@@ -19,22 +21,20 @@ typedef struct cell {
 
 typedef struct reader {
     dlab_session_index *index;
-    dlab_buffer cells;
+    DLAB_TYPED_ROWS(cell) cells;
     dlab_value_ids keys, processes;
     uint32_t *slots; /* writes by key and value: cell + 1 */
     uint32_t mask;
     uint32_t *session, *parent; /* of each operation */
     bool lists;                 /* writes append to lists */
-    dlab_value *longest;        /* then: of each key, the longest list that was read */
+    dlab_value *longest;        /* if `lists`: for each key, the longest list that was read */
     dlab_error err;
 } reader;
-
-static cell *cells(const reader *r) { return (cell *)(void *)r->cells.rows; }
 
 static void add(reader *r, uint32_t operation, dlab_value key, dlab_value value, bool writes, bool open)
 {
     const uint32_t key_id = dlab_value_id(&r->keys, key, &r->err);
-    cell *c = dlab_buffer_append(&r->cells, r->index->memory, &r->err);
+    cell *c = dlab_rows_append(&r->cells, r->index->memory, &r->err);
     if (c == NULL) return;
     *c = (cell){ .value = value,
                  .operation = operation,
@@ -120,21 +120,33 @@ static void take(reader *r, uint32_t operation)
     }
 }
 
-/* Where the write of a value to a key is, or would be. */
-static uint32_t *slot_of(const reader *r, const cell *c)
+static inline uint64_t hash_cell(const cell *c)
 {
-    const dlab_history *h = r->index->history;
-    uint64_t hash = (uint64_t)c->key_id << 32 ^ (uint64_t)c->value.number ^ (uint64_t)c->value.kind << 61;
-    if (c->value.kind == DLAB_VALUE_LIST) hash = (uint64_t)c->key_id << 32 ^ c->value.count;
-    uint32_t at = (uint32_t)dlab_hash_mix(hash) & r->mask;
-    for (; r->slots[at] != 0; at = (at + 1) & r->mask) {
-        const cell *other = &cells(r)[r->slots[at] - 1];
-        if (other->key_id == c->key_id && dlab_value_same(h, other->value, c->value)) break;
-    }
-    return &r->slots[at];
+    if (c->value.kind == DLAB_VALUE_LIST) return dlab_hash_mix((uint64_t)c->key_id << 32 ^ c->value.count);
+    return dlab_hash_mix((uint64_t)c->key_id << 32 ^ (uint64_t)c->value.number ^
+                         (uint64_t)c->value.kind << 61);
 }
 
-/* Nobody can tell which of two writes of the same value a read returned. */
+static inline uint64_t hash_slot(const reader *r, const uint32_t *slot)
+{
+    return hash_cell(&r->cells.rows[*slot - 1]);
+}
+
+static inline bool holds(const reader *r, const uint32_t *slot, const cell *c)
+{
+    const cell *write = &r->cells.rows[*slot - 1];
+    return write->key_id == c->key_id && dlab_value_same(r->index->history, write->value, c->value);
+}
+
+DLAB_DEFINE_INDEX(write_index, uint32_t, const reader *, const cell *, DLAB_NONZERO, holds, hash_slot);
+
+/* The slot that holds the write of this cell's value to its key, or where that write belongs. */
+static uint32_t *slot_of(const reader *r, const cell *c)
+{
+    return write_index_find(r, r->slots, (size_t)r->mask + 1, hash_cell(c), c);
+}
+
+/* Report the error that a read may have returned either of two writes of the same value. */
 static void ambiguous(reader *r, const cell *read, const cell *first, const cell *second)
 {
     const dlab_history *h = r->index->history;
@@ -151,8 +163,8 @@ static void ambiguous(reader *r, const cell *read, const cell *first, const cell
                     read->operation, value, key, first->operation, other);
 }
 
-/* Lists that grow: a read returned the last element of its list. It must be the beginning of the longest
- * list that was read of its key, which tells the order of the elements. */
+/* For histories of appends: a read counts as returning the last element of its list. That list must be a
+ * prefix of the longest list read from its key, which gives the order of the elements. */
 static void read_lists(reader *r)
 {
     const dlab_history *h = r->index->history;
@@ -161,12 +173,12 @@ static void read_lists(reader *r)
     if (r->longest == NULL) return;
     r->index->version_order = DLAB_VERSION_ORDER_VALUES;
     for (uint32_t k = 0; k < n; k++) {
-        const cell *c = &cells(r)[k];
+        const cell *c = &r->cells.rows[k];
         if (!c->writes && c->value.kind == DLAB_VALUE_LIST && c->value.count > r->longest[c->key_id].count)
             r->longest[c->key_id] = c->value;
     }
     for (uint32_t k = 0; k < n && r->err.code == DLAB_OK; k++) {
-        cell *c = &cells(r)[k];
+        cell *c = &r->cells.rows[k];
         const dlab_value list = c->value, all = r->longest[c->key_id];
         if (c->writes) continue;
         if (list.kind != DLAB_VALUE_LIST && list.kind != DLAB_VALUE_NIL)
@@ -182,21 +194,21 @@ static void read_lists(reader *r)
     }
 }
 
-/* The place of an element in the longest list is its version. What is in no list is newer than all that
- * is. */
+/* The version of an element is its position in the longest list. Elements that no read saw are newer than all
+ * others. */
 static void number_versions(reader *r)
 {
     const uint32_t n = (uint32_t)r->cells.count;
     for (uint32_t k = 0; k < n; k++)
-        if (cells(r)[k].writes) cells(r)[k].version = INT64_MAX - n + k;
+        if (r->cells.rows[k].writes) r->cells.rows[k].version = INT64_MAX - n + k;
     for (uint32_t key = 0; key < r->keys.values.count; key++)
         for (uint32_t i = 0; i < r->longest[key].count; i++) {
             const cell element = { .key_id = key,
                                    .value = dlab_history_elements(r->index->history, r->longest[key])[i] };
             const uint32_t slot = *slot_of(r, &element);
             if (slot == 0) continue;
-            cells(r)[slot - 1].version = i + 1;
-            cells(r)[slot - 1].seen = true;
+            r->cells.rows[slot - 1].version = i + 1;
+            r->cells.rows[slot - 1].seen = true;
         }
 }
 
@@ -210,56 +222,58 @@ static void resolve(reader *r)
     r->slots = dlab_arena_alloc(&r->index->arena, (size_t)r->mask + 1, sizeof *r->slots, &r->err);
     if (r->slots == NULL) return;
     for (uint32_t k = 0; k < n; k++) {
-        if (!cells(r)[k].writes) continue;
-        uint32_t *slot = slot_of(r, &cells(r)[k]);
+        if (!r->cells.rows[k].writes) continue;
+        uint32_t *slot = slot_of(r, &r->cells.rows[k]);
         if (*slot == 0) {
             *slot = k + 1;
             continue;
         }
-        cells(r)[*slot - 1].next = k;
+        r->cells.rows[*slot - 1].next = k;
         r->index->tied = r->index->version_order == DLAB_VERSION_ORDER_VALUES;
     }
     if (r->lists) number_versions(r);
     for (uint32_t k = 0; k < n && r->err.code == DLAB_OK; k++) {
-        cell *read = &cells(r)[k];
+        cell *read = &r->cells.rows[k];
         if (read->writes || read->left_out) continue;
         const uint32_t slot = *slot_of(r, read);
         const bool initial = dlab_value_same(r->index->history, read->value, o->initial);
         read->writer = slot != 0 ? slot - 1 : initial ? DLAB_INITIAL : DLAB_NONE;
         if (slot == 0) continue;
-        cell *write = &cells(r)[slot - 1];
+        cell *write = &r->cells.rows[slot - 1];
         const bool unclear = initial || write->next != DLAB_NONE;
-        if (unclear && !o->skip_ambiguous) ambiguous(r, read, write, initial ? NULL : &cells(r)[write->next]);
+        if (unclear && !o->skip_ambiguous)
+            ambiguous(r, read, write, initial ? NULL : &r->cells.rows[write->next]);
         read->left_out = unclear;
         r->index->ambiguous += unclear;
         write->seen = !unclear || write->seen;
     }
 }
 
-/* A session for each process, and one for each operation of unknown outcome that had an effect. */
+/* Make a session for each process, and one for each operation of unknown outcome that had an effect. */
 static void find_sessions(reader *r)
 {
-    dlab_session_index *b = r->index;
-    const size_t n = dlab_history_count(b->history);
-    r->session = dlab_arena_alloc(&b->arena, n + 1, sizeof *r->session, &r->err);
-    r->parent = dlab_arena_alloc(&b->arena, n + 1, sizeof *r->parent, &r->err);
+    dlab_session_index *index = r->index;
+    const size_t n = dlab_history_count(index->history);
+    r->session = dlab_arena_alloc(&index->arena, n + 1, sizeof *r->session, &r->err);
+    r->parent = dlab_arena_alloc(&index->arena, n + 1, sizeof *r->parent, &r->err);
     if (r->session == NULL || r->parent == NULL) return;
-    const bool apart = b->options->bug == DLAB_SESSION_BUG_ORDER_WITHIN_KEY_ONLY;
+    const bool apart = index->options->bug == DLAB_SESSION_BUG_ORDER_WITHIN_KEY_ONLY;
     for (uint32_t k = 0; k < r->cells.count && apart; k++) /* a session for each key */
-        r->parent[cells(r)[k].operation] = cells(r)[k].key_id;
+        r->parent[r->cells.rows[k].operation] = r->cells.rows[k].key_id;
     for (size_t i = 0; i < n; i++) {
-        const int64_t process = dlab_history_at(b->history, i)->process, clients = b->options->clients;
+        const int64_t process = dlab_history_at(index->history, i)->process,
+                      clients = index->options->clients;
         const int64_t who = clients > 0 && (process < 0 || process >= clients) ? process % clients : process;
         r->session[i] = dlab_value_id(&r->processes, dlab_int(who + ((int64_t)r->parent[i] << 40)), &r->err);
         r->parent[i] = DLAB_NONE;
     }
-    b->session_count = (uint32_t)r->processes.values.count;
+    index->session_count = (uint32_t)r->processes.values.count;
     for (uint32_t k = 0; k < r->cells.count;
          k++) { /* an open transaction happened if any of its writes did */
-        cell *c = &cells(r)[k];
+        cell *c = &r->cells.rows[k];
         if (c->open && c->seen && r->parent[c->operation] == DLAB_NONE) {
             r->parent[c->operation] = r->session[c->operation];
-            r->session[c->operation] = b->session_count++;
+            r->session[c->operation] = index->session_count++;
         }
     }
 }
@@ -270,7 +284,7 @@ static int64_t time_of(const dlab_history *h, const cell *c)
     return c->open ? DLAB_NEVER : op->ret;
 }
 
-/* Did it happen, as far as anybody knows? */
+/* Is this access known to have happened, and not left out as ambiguous? */
 static bool counts(const reader *r, const cell *c)
 {
     return !c->left_out && (!c->open || r->parent[c->operation] != DLAB_NONE);
@@ -279,62 +293,65 @@ static bool counts(const reader *r, const cell *c)
 /* Sort the cells into sessions; in each they keep the order of their calls. */
 static void lay_out(reader *r)
 {
-    dlab_session_index *b = r->index;
+    dlab_session_index *index = r->index;
     const uint32_t n = (uint32_t)r->cells.count;
-    b->sessions = dlab_arena_alloc(&b->arena, (size_t)b->session_count + 1, sizeof *b->sessions, &r->err);
-    b->at = dlab_arena_alloc(&b->arena, (size_t)n + 1, sizeof *b->at, &r->err);
-    if (b->at == NULL || b->sessions == NULL) return;
+    index->sessions =
+        dlab_arena_alloc(&index->arena, (size_t)index->session_count + 1, sizeof *index->sessions, &r->err);
+    index->at = dlab_arena_alloc(&index->arena, (size_t)n + 1, sizeof *index->at, &r->err);
+    if (index->at == NULL || index->sessions == NULL) return;
     for (uint32_t k = 0; k < n; k++) {
-        const cell *c = &cells(r)[k];
-        if (counts(r, c)) b->sessions[r->session[c->operation]].end++;
+        const cell *c = &r->cells.rows[k];
+        if (counts(r, c)) index->sessions[r->session[c->operation]].end++;
     }
-    for (uint32_t s = 0; s < b->session_count; s++) {
-        b->sessions[s].first = b->count;
-        b->count += b->sessions[s].end;
-        b->sessions[s].end = b->sessions[s].first;
-        b->sessions[s].parent = DLAB_NONE;
+    for (uint32_t s = 0; s < index->session_count; s++) {
+        index->sessions[s].first = index->count;
+        index->count += index->sessions[s].end;
+        index->sessions[s].end = index->sessions[s].first;
+        index->sessions[s].parent = DLAB_NONE;
     }
     for (uint32_t k = 0; k < n; k++) {
-        cell *c = &cells(r)[k];
-        const dlab_operation *op = dlab_history_at(b->history, c->operation);
+        cell *c = &r->cells.rows[k];
+        const dlab_operation *op = dlab_history_at(index->history, c->operation);
         const uint32_t parent = r->parent[c->operation];
         if (!counts(r, c)) continue;
-        dlab_session *s = &b->sessions[r->session[c->operation]];
+        dlab_session *s = &index->sessions[r->session[c->operation]];
         if (c->open && s->parent == DLAB_NONE) {
             s->parent = parent;
-            s->parent_end = b->sessions[parent].end;
+            s->parent_end = index->sessions[parent].end;
         }
-        b->at[s->end] = (dlab_access){ .operation = c->operation,
-                                       .session = r->session[c->operation],
-                                       .key = c->key_id,
-                                       .writer = c->writer,
-                                       .called = op->called,
-                                       .ended = c->open ? DLAB_NO_EVENT : op->returned,
-                                       .writes = c->writes,
-                                       .end_time = time_of(b->history, c),
-                                       .version = c->version };
+        index->at[s->end] = (dlab_access){ .operation = c->operation,
+                                           .session = r->session[c->operation],
+                                           .key = c->key_id,
+                                           .writer = c->writer,
+                                           .called = op->called,
+                                           .ended = c->open ? DLAB_NO_EVENT : op->returned,
+                                           .writes = c->writes,
+                                           .end_time = time_of(index->history, c),
+                                           .version = c->version };
         if (c->writes) {
-            b->at[s->end].writer = s->end;
+            index->at[s->end].writer = s->end;
             c->next = s->end;
-            if (b->version_order == DLAB_VERSION_ORDER_VALUES && !r->lists && c->value.kind != DLAB_VALUE_INT)
+            if (index->version_order == DLAB_VERSION_ORDER_VALUES && !r->lists &&
+                c->value.kind != DLAB_VALUE_INT)
                 refuse(r, c->operation, "writes no integer, so values cannot be version numbers");
         }
         s->end++;
     }
 }
 
-/* Reads point to cells so far. And a value that somebody has seen was there. */
+/* Make each read refer to its write's access instead of its cell. A write had taken effect by the end of any
+ * read that returned it. */
 static void link_reads(reader *r)
 {
-    dlab_session_index *b = r->index;
-    b->timely = true;
-    for (uint32_t i = 0; i < b->count; i++) {
-        dlab_access *read = &b->at[i];
+    dlab_session_index *index = r->index;
+    index->timely = true;
+    for (uint32_t i = 0; i < index->count; i++) {
+        dlab_access *read = &index->at[i];
         if (read->writes || read->writer >= DLAB_INITIAL) continue;
-        read->writer = cells(r)[read->writer].next;
-        dlab_access *write = &b->at[read->writer];
-        b->timely = b->timely && read->ended > write->called;
-        if (!b->timely && b->version_order == DLAB_VERSION_ORDER_REAL_TIME)
+        read->writer = r->cells.rows[read->writer].next;
+        dlab_access *write = &index->at[read->writer];
+        index->timely = index->timely && read->ended > write->called;
+        if (!index->timely && index->version_order == DLAB_VERSION_ORDER_REAL_TIME)
             (void)dlab_fail(&r->err, DLAB_EINVAL,
                             "operation %" PRIu32 " returns the value of operation %" PRIu32
                             ", which was called later, "
@@ -346,58 +363,62 @@ static void link_reads(reader *r)
     }
 }
 
-/* Writes by key: in each key by session, and in the order of their calls. key_first counts writes here. */
+/* Fill `writes` and `by_call`. At this stage key_first counts writes instead of groups. */
 static void sort_writes(reader *r)
 {
-    dlab_session_index *b = r->index;
-    b->keys = (uint32_t)r->keys.values.count;
-    uint32_t *first = b->key_first = dlab_arena_alloc(&b->arena, (size_t)b->keys + 2, sizeof *first, &r->err);
-    uint32_t *next = dlab_arena_alloc(&b->arena, (size_t)b->keys + 1, sizeof *next, &r->err);
+    dlab_session_index *index = r->index;
+    index->keys = (uint32_t)r->keys.values.count;
+    uint32_t *first = index->key_first =
+        dlab_arena_alloc(&index->arena, (size_t)index->keys + 2, sizeof *first, &r->err);
+    uint32_t *next = dlab_arena_alloc(&index->arena, (size_t)index->keys + 1, sizeof *next, &r->err);
     if (first == NULL || next == NULL) return;
-    for (uint32_t i = 0; i < b->count; i++) first[b->at[i].key + 2] += b->at[i].writes;
-    for (uint32_t k = 2; k < b->keys + 2; k++) first[k] += first[k - 1];
-    b->write_count = first[b->keys + 1];
-    uint32_t **all[] = { &b->writes, &b->by_call, &b->newest, &b->group_first, &b->group_session, &b->found };
+    for (uint32_t i = 0; i < index->count; i++) first[index->at[i].key + 2] += index->at[i].writes;
+    for (uint32_t k = 2; k < index->keys + 2; k++) first[k] += first[k - 1];
+    index->write_count = first[index->keys + 1];
+    uint32_t **all[] = { &index->writes,      &index->by_call,       &index->newest,
+                         &index->group_first, &index->group_session, &index->found };
     for (size_t k = 0; k < sizeof all / sizeof *all; k++) {
-        *all[k] = dlab_arena_alloc(&b->arena, (size_t)b->write_count + DLAB_SESSION_INDEX_AHEAD,
+        *all[k] = dlab_arena_alloc(&index->arena, (size_t)index->write_count + DLAB_SESSION_INDEX_AHEAD,
                                    sizeof(uint32_t), &r->err);
         if (*all[k] == NULL) return;
     }
-    memcpy(next, first + 1, b->keys * sizeof *next);
-    for (uint32_t i = 0; i < b->count; i++)
-        if (b->at[i].writes) b->writes[first[b->at[i].key + 1]++] = i;
+    memcpy(next, first + 1, index->keys * sizeof *next);
+    for (uint32_t i = 0; i < index->count; i++)
+        if (index->at[i].writes) index->writes[first[index->at[i].key + 1]++] = i;
     for (size_t k = 0; k < r->cells.count; k++) {
-        const cell *c = &cells(r)[k];
-        if (c->writes && counts(r, c)) b->by_call[next[c->key_id]++] = c->next;
+        const cell *c = &r->cells.rows[k];
+        if (c->writes && counts(r, c)) index->by_call[next[c->key_id]++] = c->next;
     }
 }
 
 /* The writes of one session to one key are a group. */
-static void group(dlab_session_index *b)
+static void group(dlab_session_index *index)
 {
-    const bool values = b->version_order == DLAB_VERSION_ORDER_VALUES;
-    for (uint32_t k = 0, w = 0; k < b->keys; k++) {
-        const uint32_t end = b->key_first[k + 1];
-        b->key_first[k] = b->groups;
+    const bool values = index->version_order == DLAB_VERSION_ORDER_VALUES;
+    for (uint32_t k = 0, w = 0; k < index->keys; k++) {
+        const uint32_t end = index->key_first[k + 1];
+        index->key_first[k] = index->groups;
         for (; w < end; w++) {
-            dlab_access *write = &b->at[b->writes[w]];
-            b->newest[w] = b->writes[w];
-            if (b->key_first[k] == b->groups || b->group_session[b->groups - 1] != write->session) {
-                b->group_session[b->groups] = write->session;
-                b->group_first[b->groups] = b->found[b->groups] = w;
-                b->groups++;
+            dlab_access *write = &index->at[index->writes[w]];
+            index->newest[w] = index->writes[w];
+            if (index->key_first[k] == index->groups ||
+                index->group_session[index->groups - 1] != write->session) {
+                index->group_session[index->groups] = write->session;
+                index->group_first[index->groups] = index->found[index->groups] = w;
+                index->groups++;
             } else if (!values) {
-                b->tied = b->tied || b->at[b->writes[w - 1]].called == write->called;
-            } else if (b->at[b->newest[w - 1]].version > write->version) {
-                b->newest[w] = b->newest[w - 1];
+                index->tied = index->tied || index->at[index->writes[w - 1]].called == write->called;
+            } else if (index->at[index->newest[w - 1]].version > write->version) {
+                index->newest[w] = index->newest[w - 1];
             }
-            write->group = b->groups - 1;
+            write->group = index->groups - 1;
         }
     }
-    b->key_first[b->keys] = b->groups;
-    b->group_first[b->groups] = b->write_count;
+    index->key_first[index->keys] = index->groups;
+    index->group_first[index->groups] = index->write_count;
 }
 
+/* This bisection is written out because it must not branch. */
 uint32_t dlab_session_index_search(const dlab_session_index *index, uint32_t group, uint32_t end)
 {
     uint32_t at = index->group_first[group];
@@ -409,10 +430,8 @@ uint32_t dlab_session_index_search(const dlab_session_index *index, uint32_t gro
 int dlab_session_index_open(dlab_session_index *index, const dlab_history *history,
                             const dlab_session_options *options, dlab_memory *memory, dlab_error *err)
 {
-    const dlab_value_ids ids = { .history = history,
-                                 .memory = memory,
-                                 .values = { .row_size = sizeof(dlab_value) } };
-    reader r = { .index = index, .cells = { .row_size = sizeof(cell) }, .keys = ids, .processes = ids };
+    const dlab_value_ids ids = { .history = history, .memory = memory };
+    reader r = { .index = index, .keys = ids, .processes = ids };
     *index = (dlab_session_index){ .history = history,
                                    .options = options,
                                    .version_order = options->version_order,
@@ -428,7 +447,7 @@ int dlab_session_index_open(dlab_session_index *index, const dlab_history *histo
     if (r.err.code == DLAB_OK) link_reads(&r);
     if (r.err.code == DLAB_OK) sort_writes(&r);
     if (r.err.code == DLAB_OK) group(index);
-    dlab_buffer_free(&r.cells, memory);
+    dlab_rows_free(&r.cells, memory);
     dlab_value_ids_close(&r.keys);
     dlab_value_ids_close(&r.processes);
     return r.err.code == DLAB_OK ? DLAB_OK : dlab_fail(err, r.err.code, "%s", r.err.text);

@@ -1,26 +1,27 @@
-/* A history as its sessions: every read and write of a key by itself, in the order of its session, with the
- * write that each read returned. Reads and writes of one session stand side by side, so in a session the
- * smaller index is the earlier access. */
+/* An index of a history by session. An access is one read or write of one key, and each read is linked to the
+ * write that it returned. The accesses of a session are stored consecutively, so within a session a smaller
+ * index means an earlier access. */
 #ifndef DISTLAB_CHECKERS_SESSION_INDEX_H
 #define DISTLAB_CHECKERS_SESSION_INDEX_H
 #include <distlab/session.h>
 
 #include "engine/checkers/linearizability/plan.h"
 
-#define DLAB_INITIAL (UINT32_MAX - 1) /* what a read returns before any write; DLAB_NONE: nobody wrote it */
+/* The `writer` of a read that returned the initial value. It is DLAB_NONE if nobody wrote the value. */
+#define DLAB_INITIAL (UINT32_MAX - 1)
 
 typedef struct dlab_access {
     uint32_t operation, session, key;
-    uint32_t group;         /* writes: those of one session to one key have the same */
+    uint32_t group;         /* for writes: shared by all writes of one session to one key */
     uint32_t writer;        /* read: the write it returned; write: itself */
-    uint32_t called, ended; /* places of events; ended: a write had certainly taken effect */
+    uint32_t called, ended; /* places of events; by `ended`, a write had certainly taken effect */
     uint32_t writes;
     int64_t end_time; /* ns */
     int64_t version;  /* with DLAB_VERSION_ORDER_VALUES */
 } dlab_access;
 
-/* A session, and for an operation of unknown outcome, which is a session of its own, the part of another one
- * that came before. */
+/* A session is a range of accesses. An operation of unknown outcome is a session of its own: it follows the
+ * accesses before `parent_end` of its client's session `parent`. */
 typedef struct dlab_session {
     uint32_t first, end;
     uint32_t parent, parent_end; /* DLAB_NONE: none */
@@ -34,16 +35,16 @@ typedef struct dlab_session_index {
     dlab_arena arena;
     dlab_access *at;
     dlab_session *sessions;
-    int32_t version_order; /* as asked for; where lists grow, they tell it themselves */
+    int32_t version_order; /* from the options, or DLAB_VERSION_ORDER_VALUES for lists */
     uint32_t count, session_count, keys, groups;
     uint64_t ambiguous; /* reads left out */
-    /* Writes by key, in each key by session, in each session by time. Group g is group_first[g] up to
-     * group_first[g + 1], and key k has the groups key_first[k] up to key_first[k + 1]. */
+    /* The writes, sorted by key, then by session, then by time. Group g is group_first[g] up to group_first[g
+     * + 1], and key k has the groups key_first[k] up to key_first[k + 1]. */
     uint32_t *writes, *group_first, *key_first;
-    uint32_t *newest;  /* of each of these: the write with the newest version in its group so far */
-    uint32_t *by_call; /* the same writes by key, in each key in the order of their calls */
-    uint32_t *group_session,
-        *found; /* of each group: who wrote; what dlab_session_index_seek returned last */
+    uint32_t *newest;        /* for each entry of `writes`: the newest version in its group up to there */
+    uint32_t *by_call;       /* the same writes by key, in each key in the order of their calls */
+    uint32_t *group_session; /* for each group: the session that wrote it */
+    uint32_t *found;         /* for each group: the last result of dlab_session_index_seek */
     uint32_t write_count;
     bool timely; /* every read ends after the write that it returned was called */
     bool tied;   /* two writes to a key may have the same place in the order of versions */
@@ -53,11 +54,11 @@ int dlab_session_index_open(dlab_session_index *index, const dlab_history *histo
                             const dlab_session_options *options, dlab_memory *memory, dlab_error *err);
 void dlab_session_index_close(dlab_session_index *index);
 
-/* The place in `writes` behind the last write of a group that comes before access `end`. */
+/* The position in `writes` just after the group's last write that precedes access `end`. */
 uint32_t dlab_session_index_search(const dlab_session_index *index, uint32_t group, uint32_t end);
 
-/* The same. Sessions are judged from start to end, so it mostly lies a few places behind the last answer:
- * that guess takes no branch, and is checked. */
+/* Like dlab_session_index_search, but quicker. Sessions are checked from start to end, so the result usually
+ * lies a few positions after the previous one. That guess is computed without a branch, and then verified. */
 enum { DLAB_SESSION_INDEX_AHEAD = 4 };
 static inline uint32_t dlab_session_index_seek(const dlab_session_index *index, uint32_t group, uint32_t end)
 {
@@ -71,7 +72,7 @@ static inline uint32_t dlab_session_index_seek(const dlab_session_index *index, 
     return index->found[group] = at;
 }
 
-/* Has the group a write from access `from` on and before `end`? Then *write is the last one. */
+/* Does the group have a write among the accesses from .. end - 1? If so, *write is the last one. */
 static inline bool dlab_session_index_last(const dlab_session_index *index, uint32_t group, uint32_t from,
                                            uint32_t end, uint32_t *write)
 {
@@ -84,8 +85,7 @@ static inline bool dlab_session_index_last(const dlab_session_index *index, uint
     return (at > first) & (last >= from);
 }
 
-/* Did access a come before b in b's session, or before an operation of unknown outcome in that of its
- * client? */
+/* Does access a precede b in b's session? If b has an unknown outcome, its client's session counts too. */
 static inline bool dlab_session_index_before(const dlab_session_index *index, uint32_t a, uint32_t b)
 {
     const dlab_session *s = &index->sessions[index->at[b].session];
@@ -105,10 +105,10 @@ static inline bool dlab_session_index_older(const dlab_session_index *index, uin
     }
 }
 
-/* Loops over all accesses charge every so many. */
+/* Loops over all accesses charge their work in batches of this size. */
 enum { DLAB_SESSION_INDEX_STEPS = 4096 };
 
-/* Charge for work; nonzero: the caller wants to stop. */
+/* Charge for work. Returns DLAB_ESTOP if the caller wants to stop. */
 static inline int dlab_session_index_step(const dlab_session_index *index, uint64_t operations,
                                           dlab_error *err)
 {
@@ -117,24 +117,26 @@ static inline int dlab_session_index_step(const dlab_session_index *index, uint6
     return dlab_fail(err, DLAB_ESTOP, "the check was stopped");
 }
 
-/* A read is held against guarantees; it breaks them. Both are sets of bits. */
-static inline void dlab_session_index_ask(const dlab_session_index *index, uint32_t read, uint32_t guarantees)
+/* Record that a read was checked for these guarantees, which are a bit mask. */
+static inline void dlab_session_mark_checked(const dlab_session_index *index, uint32_t read,
+                                             uint32_t guarantees)
 {
     index->result->asked[index->at[read].operation] |= guarantees;
 }
-static inline void dlab_session_index_break(const dlab_session_index *index, uint32_t read,
-                                            uint32_t guarantees)
+/* Record that a read violates these guarantees. */
+static inline void dlab_session_mark_violated(const dlab_session_index *index, uint32_t read,
+                                              uint32_t guarantees)
 {
     index->result->broken[index->at[read].operation] |= guarantees;
-    dlab_session_index_ask(index, read, guarantees);
+    dlab_session_mark_checked(index, read, guarantees);
 }
 
-/* Keep what contradicts a guarantee; of several the earliest. `parts` are accesses, DLAB_INITIAL is the
- * initial value. */
+/* Record a witness against a guarantee, unless an earlier one is known. `parts` are accesses, or DLAB_INITIAL
+ * for the initial value. */
 void dlab_session_index_witness(const dlab_session_index *index, dlab_guarantee_result *result,
                                 int32_t witness, const uint32_t *parts, uint32_t count);
 
-/* What each level contains. */
+/* The guarantees that each level implies. */
 enum {
     DLAB_IN_PRAM = 1 << DLAB_GUARANTEE_READ_YOUR_WRITES | 1 << DLAB_GUARANTEE_MONOTONIC_READS |
                    1 << DLAB_GUARANTEE_MONOTONIC_WRITES,
@@ -142,7 +144,7 @@ enum {
     DLAB_IN_MEMORY = DLAB_IN_CONVERGENCE | 1 << DLAB_GUARANTEE_PRAM
 };
 
-/* The guarantees, each group in a file of its own. */
+/* The checks, in sessions.c, staleness.c and causal.c. */
 int dlab_session_check_sessions(const dlab_session_index *index, dlab_error *err);
 int dlab_session_check_staleness(const dlab_session_index *index, dlab_error *err);
 int dlab_session_check_convergence(const dlab_session_index *index, dlab_error *err);

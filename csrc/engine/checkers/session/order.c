@@ -4,15 +4,14 @@
 
 #include "engine/containers/rows.h"
 #include "engine/checkers/session/order.h"
+#include "engine/containers/sort.h"
 
 int dlab_order_open(dlab_order *order, const dlab_pasts *pasts, const bool *skip, bool causal,
                     dlab_arena *arena, dlab_error *err)
 {
-    const dlab_session_index *b = pasts->index;
-    const size_t n = (size_t)b->count + 2;
-    *order = (dlab_order){
-        .pasts = pasts, .causal = causal, .skip = skip, .links = { .row_size = sizeof(dlab_link) }
-    };
+    const dlab_session_index *index = pasts->index;
+    const size_t n = (size_t)index->count + 2;
+    *order = (dlab_order){ .pasts = pasts, .causal = causal, .skip = skip };
     uint32_t **all[] = { &order->rank,  &order->first_reader, &order->readers, &order->from,
                          &order->to,    &order->mark,         &order->found,   &order->moved,
                          &order->child, &order->sibling,      &order->linked };
@@ -22,30 +21,30 @@ int dlab_order_open(dlab_order *order, const dlab_pasts *pasts, const bool *skip
     }
     order->has_moved = dlab_arena_alloc(arena, n, sizeof(bool), err);
     if (order->has_moved == NULL) return DLAB_ENOMEM;
-    memcpy(order->rank, pasts->rank, b->count * sizeof *order->rank);
+    memcpy(order->rank, pasts->rank, index->count * sizeof *order->rank);
     uint32_t *first = order->first_reader;
     for (int round = 0; round < 2; round++) {
-        for (uint32_t i = 0; i < b->count; i++) {
-            const dlab_access *a = &b->at[i];
+        for (uint32_t i = 0; i < index->count; i++) {
+            const dlab_access *a = &index->at[i];
             if (a->writes || skip[i] || a->writer >= DLAB_INITIAL) continue;
             if (round == 0) first[a->writer + 1]++;
             else order->readers[first[a->writer]++] = i;
         }
         if (round == 0)
-            for (uint32_t i = 1; i <= b->count; i++) first[i] += first[i - 1];
+            for (uint32_t i = 1; i <= index->count; i++) first[i] += first[i - 1];
     }
-    memmove(first + 1, first, b->count * sizeof *first);
+    memmove(first + 1, first, index->count * sizeof *first);
     first[0] = 0;
-    for (uint32_t k = 0; k < b->session_count; k++) {
-        const dlab_session *s = &b->sessions[k];
-        if (s->parent == DLAB_NONE || s->parent_end == b->sessions[s->parent].first) continue;
+    for (uint32_t k = 0; k < index->session_count; k++) {
+        const dlab_session *s = &index->sessions[k];
+        if (s->parent == DLAB_NONE || s->parent_end == index->sessions[s->parent].first) continue;
         order->sibling[k] = order->child[s->parent_end - 1];
         order->child[s->parent_end - 1] = k + 1;
     }
     return DLAB_OK;
 }
 
-void dlab_order_close(dlab_order *order) { dlab_buffer_free(&order->links, order->pasts->index->memory); }
+void dlab_order_close(dlab_order *order) { dlab_rows_free(&order->links, order->pasts->index->memory); }
 
 void dlab_order_begin(dlab_order *order, uint32_t session)
 {
@@ -69,28 +68,28 @@ static void find(dlab_order *o, uint32_t access, uint32_t *count)
     o->found[(*count)++] = access;
 }
 
-/* What comes right after an access. */
+/* Add the direct successors of access i whose rank is at most `limit` to o->found. */
 static void step_forward(dlab_order *o, uint32_t i, uint32_t limit, uint32_t *count)
 {
-    const dlab_session_index *b = o->pasts->index;
-    if (i + 1 < b->sessions[b->at[i].session].end && o->rank[i + 1] <= limit) find(o, i + 1, count);
+    const dlab_session_index *index = o->pasts->index;
+    if (i + 1 < index->sessions[index->at[i].session].end && o->rank[i + 1] <= limit) find(o, i + 1, count);
     for (uint32_t s = o->child[i]; s != 0; s = o->sibling[s - 1])
-        if (o->rank[b->sessions[s - 1].first] <= limit) find(o, b->sessions[s - 1].first, count);
-    if (!b->at[i].writes) return;
+        if (o->rank[index->sessions[s - 1].first] <= limit) find(o, index->sessions[s - 1].first, count);
+    if (!index->at[i].writes) return;
     for (uint32_t k = o->first_reader[i]; k < o->first_reader[i + 1]; k++)
-        if (o->rank[o->readers[k]] <= limit && (o->causal || b->at[o->readers[k]].session == o->session))
+        if (o->rank[o->readers[k]] <= limit && (o->causal || index->at[o->readers[k]].session == o->session))
             find(o, o->readers[k], count);
     for (uint32_t k = o->from[i]; k != 0; k = dlab_order_link(o, k - 1)->next_from)
         if (o->rank[dlab_order_link(o, k - 1)->w] <= limit) find(o, dlab_order_link(o, k - 1)->w, count);
 }
 
-/* What comes right before it. */
+/* Add the direct predecessors of access i whose rank is at least `limit` to o->found. */
 static void step_back(dlab_order *o, uint32_t i, uint32_t limit, uint32_t *count)
 {
-    const dlab_session_index *b = o->pasts->index;
-    const dlab_access *a = &b->at[i];
-    const dlab_session *s = &b->sessions[a->session];
-    const bool follows = s->parent != DLAB_NONE && s->parent_end > b->sessions[s->parent].first;
+    const dlab_session_index *index = o->pasts->index;
+    const dlab_access *a = &index->at[i];
+    const dlab_session *s = &index->sessions[a->session];
+    const bool follows = s->parent != DLAB_NONE && s->parent_end > index->sessions[s->parent].first;
     const uint32_t before = i > s->first ? i - 1 : follows ? s->parent_end - 1 : DLAB_NONE;
     if (before != DLAB_NONE && o->rank[before] >= limit) find(o, before, count);
     if (!a->writes) {
@@ -103,17 +102,12 @@ static void step_back(dlab_order *o, uint32_t i, uint32_t limit, uint32_t *count
         if (o->rank[dlab_order_link(o, k - 1)->u] >= limit) find(o, dlab_order_link(o, k - 1)->u, count);
 }
 
-/* Accesses of the order between the two ends, sorted by rank: what w leads to goes behind what leads to u. */
-static void sort(const dlab_order *o, uint32_t *found, uint32_t count)
+static inline bool has_lower_rank(const dlab_order *o, const uint32_t *a, const uint32_t *b)
 {
-    for (uint32_t gap = count / 2; gap > 0; gap = gap == 2 ? 1 : gap * 5 / 11)
-        for (uint32_t k = gap; k < count; k++) {
-            const uint32_t i = found[k];
-            uint32_t at = k;
-            for (; at >= gap && o->rank[found[at - gap]] > o->rank[i]; at -= gap) found[at] = found[at - gap];
-            found[at] = i;
-        }
+    return o->rank[*a] < o->rank[*b];
 }
+
+DLAB_DEFINE_OWNED_SORT(sort_by_rank, uint32_t, const dlab_order *, has_lower_rank);
 
 static void give_rank(dlab_order *o, uint32_t access, uint32_t rank)
 {
@@ -129,8 +123,9 @@ static int by_number(const void *x, const void *y)
     return a < b ? -1 : a > b;
 }
 
-/* Make room: false if w already leads to u. */
-static bool make_way(dlab_order *o, uint32_t u, uint32_t w, dlab_error *err)
+/* Change the ranks so that u precedes w: the successors of w move after the predecessors of u. Returns false
+ * if w leads to u. */
+static bool reorder(dlab_order *o, uint32_t u, uint32_t w, dlab_error *err)
 {
     const uint32_t low = o->rank[w], high = o->rank[u];
     uint32_t ahead = 0, count;
@@ -146,8 +141,8 @@ static bool make_way(dlab_order *o, uint32_t u, uint32_t w, dlab_error *err)
     o->work += count;
     uint32_t *ranks = dlab_memory_realloc(o->pasts->index->memory, NULL, 0, count * sizeof *ranks, err);
     if (ranks == NULL) return true;
-    sort(o, o->found, ahead);
-    sort(o, o->found + ahead, count - ahead);
+    sort_by_rank(o, o->found, ahead, ranks);
+    sort_by_rank(o, o->found + ahead, count - ahead, ranks);
     for (uint32_t k = 0; k < count; k++) ranks[k] = o->rank[o->found[k]];
     qsort(ranks, count, sizeof *ranks, by_number);
     for (uint32_t k = ahead; k < count; k++) give_rank(o, o->found[k], ranks[k - ahead]);
@@ -165,8 +160,8 @@ void dlab_order_look(dlab_order *order, uint32_t w)
 
 bool dlab_order_add(dlab_order *order, uint32_t u, uint32_t w, dlab_error *err)
 {
-    if (order->rank[u] > order->rank[w] && !make_way(order, u, w, err)) return false;
-    dlab_link *l = dlab_buffer_append(&order->links, order->pasts->index->memory, err);
+    if (order->rank[u] > order->rank[w] && !reorder(order, u, w, err)) return false;
+    dlab_link *l = dlab_rows_append(&order->links, order->pasts->index->memory, err);
     if (l == NULL) return true;
     *l = (dlab_link){ u, w, order->from[u], order->to[w] };
     order->from[u] = order->to[w] = (uint32_t)order->links.count;

@@ -1,30 +1,31 @@
-/* An order of all accesses that grows: what comes before what is kept while links are added, and a link
- * that closes a circle is refused. Only the part of the order between the two ends of a link is looked at
- * (Pearce and Kelly, J. Exp. Algorithmics 11, 2006). */
+/* A topological order of all accesses that is maintained as links between writes are added. A link that would
+ * close a cycle is refused. Only the part of the order between the two ends of a link is visited (Pearce and
+ * Kelly, J. Exp. Algorithmics 11, 2006). */
 #ifndef DISTLAB_CHECKERS_SESSION_ORDER_H
 #define DISTLAB_CHECKERS_SESSION_ORDER_H
 #include "engine/checkers/session/past.h"
+#include "engine/containers/rows.h"
 
 /* Write u comes before write w. */
 typedef struct dlab_link {
     uint32_t u, w;
-    uint32_t next_from, next_to; /* other links from u, and to w; + 1 */
+    uint32_t next_from, next_to; /* the next link from u and the next link to w, plus one */
 } dlab_link;
 
 typedef struct dlab_order {
     const dlab_pasts *pasts;
     bool causal;                      /* all reads count, not only those of one session */
-    uint32_t session;                 /* that one */
+    uint32_t session;                 /* the session whose reads count if not `causal` */
     uint32_t *rank;                   /* of each access */
     const bool *skip;                 /* reads that do not count */
     uint32_t *first_reader, *readers; /* of each write */
-    uint32_t *child,
-        *sibling;        /* of each access: a session that begins behind it, + 1; of a session: another one */
+    uint32_t *child;                  /* for each access: a session that starts after it, plus one */
+    uint32_t *sibling;   /* for each session: another that starts after the same access, plus one */
     uint32_t *from, *to; /* of each write: its last link, + 1 */
-    dlab_buffer links;
-    uint32_t *linked, looks; /* of each write: the last look at a write that it is linked to */
+    DLAB_TYPED_ROWS(dlab_link) links;
+    uint32_t *linked, looks; /* for each write: the last dlab_order_look that found a link from it */
     uint32_t *mark, marks;   /* of each access: the last search that found it */
-    uint32_t *found;         /* room for accesses */
+    uint32_t *found;         /* scratch space for accesses */
     uint32_t *moved, moves;  /* accesses whose rank changed */
     bool *has_moved;
     uint64_t work;
@@ -34,24 +35,24 @@ int dlab_order_open(dlab_order *order, const dlab_pasts *pasts, const bool *skip
                     dlab_arena *arena, dlab_error *err);
 void dlab_order_close(dlab_order *order);
 
-/* Forget all links, and begin with the view of a session. */
+/* Remove all links, and start the view of a session. */
 void dlab_order_begin(dlab_order *order, uint32_t session);
 
-/* Look which links to w there are, before some are added. */
+/* Mark the writes that have a link to w, for dlab_order_has. */
 void dlab_order_look(dlab_order *order, uint32_t w);
 
-/* Is there a link from u to the write that was looked at last? */
+/* Is there a link from u to the write that was last passed to dlab_order_look? */
 static inline bool dlab_order_has(const dlab_order *order, uint32_t u)
 {
     return order->linked[u] == order->looks;
 }
 
-/* Add a link that is not there. false: w already comes before u. */
+/* Add a new link. Returns false if w already precedes u. */
 bool dlab_order_add(dlab_order *order, uint32_t u, uint32_t w, dlab_error *err);
 
 static inline const dlab_link *dlab_order_link(const dlab_order *order, uint32_t k)
 {
-    return (const dlab_link *)(const void *)order->links.rows + k;
+    return order->links.rows + k;
 }
 
 #endif

@@ -1,16 +1,15 @@
-/* Pasts as shared trees, and the walk through a history in an order in which causes come first: every
- * session goes on until it reads something that is not written yet, and waits for it. If all that is left
- * waits, the reads go in a circle. */
+/* Pasts as shared trees, and the traversal of a history in causal order. Every session advances until it
+ * reads a value whose write has not been reached, and then waits for it. If all remaining sessions wait,
+ * their reads form a cycle. */
 #include <string.h>
 
+#include "engine/containers/heap.h"
 #include "engine/containers/rows.h"
 #include "engine/checkers/session/past.h"
 
-static dlab_past_node *nodes(const dlab_pasts *p) { return (dlab_past_node *)(void *)p->nodes.rows; }
-
 static uint32_t keep(dlab_pasts *p, const dlab_past_node *node, dlab_error *err)
 {
-    dlab_past_node *kept = dlab_buffer_append(&p->nodes, p->index->memory, err);
+    dlab_past_node *kept = dlab_rows_append(&p->nodes, p->index->memory, err);
     if (kept == NULL) return 0;
     *kept = *node;
     return (uint32_t)p->nodes.count - 1;
@@ -19,22 +18,20 @@ static uint32_t keep(dlab_pasts *p, const dlab_past_node *node, dlab_error *err)
 int dlab_pasts_open(dlab_pasts *pasts, const dlab_session_index *index, bool timed, dlab_arena *arena,
                     dlab_error *err)
 {
-    *pasts = (dlab_pasts){
-        .index = index, .nodes = { .row_size = sizeof(dlab_past_node) }, .depth = 1, .timed = timed
-    };
+    *pasts = (dlab_pasts){ .index = index, .depth = 1, .timed = timed };
     while (index->session_count > 1u << (pasts->depth * DLAB_PAST_BITS) && pasts->depth < 8) pasts->depth++;
     pasts->of = dlab_arena_alloc(arena, (size_t)index->count + 1, sizeof *pasts->of, err);
     pasts->rank = dlab_arena_alloc(arena, (size_t)index->count + 1, sizeof *pasts->rank, err);
     if (pasts->of == NULL || pasts->rank == NULL) return DLAB_ENOMEM;
-    return dlab_buffer_push(&pasts->nodes, index->memory, NULL, 1, err);
+    return dlab_rows_extend(&pasts->nodes, 1, index->memory, err);
 }
 
-void dlab_pasts_close(dlab_pasts *pasts) { dlab_buffer_free(&pasts->nodes, pasts->index->memory); }
+void dlab_pasts_close(dlab_pasts *pasts) { dlab_rows_free(&pasts->nodes, pasts->index->memory); }
 
-/* Two different nodes that are not empty; where one of them holds all, it is that one. */
+/* The union of two different, non-empty subtrees. If one contains the other, it is returned itself. */
 static uint32_t join(dlab_pasts *p, uint32_t a, uint32_t b, uint32_t depth, dlab_error *err)
 {
-    const dlab_past_node x = nodes(p)[a], y = nodes(p)[b];
+    const dlab_past_node x = p->nodes.rows[a], y = p->nodes.rows[b];
     dlab_past_node both;
     uint32_t beyond_x = 0, beyond_y = 0;
     for (int k = 0; k < DLAB_PAST_WIDTH; k++) both.at[k] = x.at[k] > y.at[k] ? x.at[k] : y.at[k];
@@ -58,16 +55,16 @@ uint32_t dlab_past_join(dlab_pasts *pasts, uint32_t root, dlab_past more, dlab_e
     uint32_t above = 0, branch = 0, at = root;
     for (uint32_t d = pasts->depth; d-- > 0;) {
         if (at < shared) {
-            const dlab_past_node copy = nodes(pasts)[at];
+            const dlab_past_node copy = pasts->nodes.rows[at];
             at = keep(pasts, &copy, err);
             if (at == 0) return 0;
-            *(above != 0 ? &nodes(pasts)[above].at[branch] : &root) = at;
+            *(above != 0 ? &pasts->nodes.rows[above].at[branch] : &root) = at;
         }
         above = at;
         branch = more.session >> (d * DLAB_PAST_BITS) & (DLAB_PAST_WIDTH - 1);
-        at = nodes(pasts)[above].at[branch];
+        at = pasts->nodes.rows[above].at[branch];
     }
-    if (at < more.end) nodes(pasts)[above].at[branch] = more.end;
+    if (at < more.end) pasts->nodes.rows[above].at[branch] = more.end;
     return root;
 }
 
@@ -79,7 +76,8 @@ typedef struct search {
     uint32_t *out, count;
 } search;
 
-/* The first group left whose session is not below this one. */
+/* The first remaining group whose session is at least this one. The bisection is written out because it must
+ * not branch. */
 static uint32_t group_from(const search *s, uint32_t session)
 {
     const uint32_t *sessions = s->pasts->index->group_session;
@@ -102,11 +100,12 @@ static void look_in(search *s, uint32_t session)
     if (group < s->end && s->pasts->index->group_session[group] == session) look_at(s, group);
 }
 
-/* The groups of sessions that are further in node x than in node y. Both begin with session `first`. */
+/* Collect unseen writes from the sessions that have advanced further in node x than in node y. Both nodes
+ * cover the sessions from `first` on. */
 static void compare(search *s, uint32_t x, uint32_t y, uint32_t depth, uint32_t first)
 {
     const dlab_session_index *index = s->pasts->index;
-    const uint32_t *a = nodes(s->pasts)[x].at, *b = nodes(s->pasts)[y].at;
+    const uint32_t *a = s->pasts->nodes.rows[x].at, *b = s->pasts->nodes.rows[y].at;
     if (depth > 1) {
         for (uint32_t k = 0; k < DLAB_PAST_WIDTH; k++)
             if (a[k] != b[k] && a[k] != 0)
@@ -125,13 +124,13 @@ uint32_t dlab_past_unseen(const dlab_pasts *pasts, dlab_past read, dlab_past wri
                           bool versions, uint32_t *out)
 {
     enum { FEW = 16 };
-    const dlab_session_index *b = pasts->index;
-    search s = { pasts, read, write, b->key_first[key], b->key_first[key + 1], out, 0 };
-    if (versions && b->version_order == DLAB_VERSION_ORDER_VALUES) {
+    const dlab_session_index *index = pasts->index;
+    search s = { pasts, read, write, index->key_first[key], index->key_first[key + 1], out, 0 };
+    if (versions && index->version_order == DLAB_VERSION_ORDER_VALUES) {
         for (uint32_t g = s.group; g < s.end; g++) {
             const uint32_t at =
-                dlab_session_index_seek(b, g, dlab_past_reach(pasts, read, b->group_session[g]));
-            if (at > b->group_first[g]) out[s.count++] = b->newest[at - 1];
+                dlab_session_index_seek(index, g, dlab_past_reach(pasts, read, index->group_session[g]));
+            if (at > index->group_first[g]) out[s.count++] = index->newest[at - 1];
         }
     } else if (s.end - s.group <= FEW) {
         for (uint32_t g = s.group; g < s.end; g++) look_at(&s, g);
@@ -143,12 +142,16 @@ uint32_t dlab_past_unseen(const dlab_pasts *pasts, dlab_past read, dlab_past wri
     return s.count;
 }
 
-/* A session that can go on, and when its next access ends; 0 if time does not matter. */
-typedef struct turn {
+/* A session that can advance, and when its next access ends (0 if time does not matter). */
+typedef struct ready_session {
     uint32_t session, end;
-} turn;
+} ready_session;
 
-/* Sessions on their way. */
+static inline bool ends_earlier(const ready_session *a, const ready_session *b) { return a->end < b->end; }
+
+DLAB_DEFINE_HEAP(ready_heap, ready_session, ends_earlier);
+
+/* The state of the traversal. */
 typedef struct walk {
     dlab_pasts *pasts;
     const dlab_session_index *index;
@@ -157,7 +160,7 @@ typedef struct walk {
     uint32_t *waits;       /* of each session: the access it waits for */
     uint32_t *queue;       /* of each access: a session that waits for it, + 1 */
     uint32_t *behind;      /* of each session: another one that waits for the same, + 1 */
-    turn *ready;           /* a heap: the one that ends first is on top */
+    ready_session *ready;  /* a heap: the one that ends first is on top */
     uint32_t count, done;
     dlab_error *err;
 } walk;
@@ -165,27 +168,10 @@ typedef struct walk {
 static void get_ready(walk *w, uint32_t session)
 {
     const uint32_t end = w->pasts->timed ? w->index->at[w->next[session]].ended : 0;
-    uint32_t at = w->count++;
-    for (; at > 0 && w->ready[(at - 1) / 2].end > end; at = (at - 1) / 2)
-        w->ready[at] = w->ready[(at - 1) / 2];
-    w->ready[at] = (turn){ session, end };
+    ready_heap_push(w->ready, w->count++, (ready_session){ session, end });
 }
 
-static uint32_t take_ready(walk *w)
-{
-    turn *ready = w->ready;
-    const uint32_t count = --w->count;
-    const turn top = ready[0], last = ready[count];
-    uint32_t at = 0;
-    for (uint32_t child = 1; child < count; child = 2 * at + 1) {
-        child += (child + 1 < count) & (ready[child + 1].end < ready[child].end);
-        if (ready[child].end >= last.end) break;
-        ready[at] = ready[child];
-        at = child;
-    }
-    ready[at] = last;
-    return top.session;
-}
+static uint32_t take_ready(walk *w) { return ready_heap_pop(w->ready, w->count--).session; }
 
 static bool done(const walk *w, uint32_t access) { return access < w->next[w->index->at[access].session]; }
 
@@ -205,14 +191,14 @@ static void wake(walk *w, uint32_t access)
     w->queue[access] = 0;
 }
 
-/* The next access of a session, if what it needs is there. */
+/* Process the next access of a session, or make the session wait for an access that this one depends on. */
 static void advance(walk *w, uint32_t session)
 {
-    const dlab_session_index *b = w->index;
-    const dlab_session *s = &b->sessions[session];
-    const uint32_t i = w->next[session], writer = b->at[i].writer;
+    const dlab_session_index *index = w->index;
+    const dlab_session *s = &index->sessions[session];
+    const uint32_t i = w->next[session], writer = index->at[i].writer;
     uint32_t *past = &w->past[session];
-    if (i == s->first && s->parent != DLAB_NONE && s->parent_end > b->sessions[s->parent].first) {
+    if (i == s->first && s->parent != DLAB_NONE && s->parent_end > index->sessions[s->parent].first) {
         if (!done(w, s->parent_end - 1)) {
             wait_for(w, session, s->parent_end - 1);
             return;
@@ -220,19 +206,20 @@ static void advance(walk *w, uint32_t session)
         const dlab_past before = { w->pasts->of[s->parent_end - 1], s->parent, s->parent_end };
         *past = dlab_past_join(w->pasts, 0, before, w->err);
     }
-    if (!b->at[i].writes && writer < DLAB_INITIAL && !w->skip[i] && b->at[writer].session != session) {
+    if (!index->at[i].writes && writer < DLAB_INITIAL && !w->skip[i] &&
+        index->at[writer].session != session) {
         if (!done(w, writer)) {
             wait_for(w, session, writer);
             return;
         }
-        const dlab_past written = { w->pasts->of[writer], b->at[writer].session, writer + 1 };
+        const dlab_past written = { w->pasts->of[writer], index->at[writer].session, writer + 1 };
         *past = dlab_past_join(w->pasts, *past, written, w->err);
     }
     w->pasts->of[i] = *past;
     w->pasts->rank[i] = w->done++;
     w->next[session] = i + 1;
     if (w->done % DLAB_SESSION_INDEX_STEPS == 0)
-        (void)dlab_session_index_step(b, DLAB_SESSION_INDEX_STEPS, w->err);
+        (void)dlab_session_index_step(index, DLAB_SESSION_INDEX_STEPS, w->err);
     if (w->queue[i] != 0) wake(w, i);
     if (i + 1 < s->end) get_ready(w, session);
 }
@@ -256,52 +243,54 @@ static int walk_open(walk *w, dlab_arena *arena)
     return DLAB_OK;
 }
 
-/* Everybody waits: the sessions that wait for each other go in a circle. One of their reads is let go. */
-static void break_circle(walk *w, uint32_t stuck, dlab_guarantee_result *unborn)
+/* All remaining sessions wait, so some of them wait in a cycle. Report one read on the cycle, and let its
+ * session continue. */
+static void break_cycle(walk *w, uint32_t stuck, dlab_guarantee_result *unborn)
 {
-    const dlab_session_index *b = w->index;
+    const dlab_session_index *index = w->index;
     uint32_t s = stuck;
-    for (uint32_t k = 0; k < b->session_count; k++) s = b->at[w->waits[s]].session; /* now it is in one */
-    while (w->next[s] == b->sessions[s].end || b->at[w->next[s]].writes ||
-           b->at[w->next[s]].writer != w->waits[s])
-        s = b->at[w->waits[s]].session;
+    /* s is on the cycle after this */
+    for (uint32_t k = 0; k < index->session_count; k++) s = index->at[w->waits[s]].session;
+    while (w->next[s] == index->sessions[s].end || index->at[w->next[s]].writes ||
+           index->at[w->next[s]].writer != w->waits[s])
+        s = index->at[w->waits[s]].session;
     const uint32_t read = w->next[s];
     uint32_t *link = &w->queue[w->waits[s]];
     while (*link != s + 1) link = &w->behind[*link - 1];
     *link = w->behind[s];
     w->skip[read] = true;
-    dlab_session_index_break(b, read, DLAB_CAUSAL_GUARANTEES);
-    dlab_session_index_witness(b, unborn, DLAB_WITNESS_UNBORN, (const uint32_t[]){ read, b->at[read].writer },
-                               2);
+    dlab_session_mark_violated(index, read, DLAB_CAUSAL_GUARANTEES);
+    dlab_session_index_witness(index, unborn, DLAB_WITNESS_UNBORN,
+                               (const uint32_t[]){ read, index->at[read].writer }, 2);
     w->waits[s] = DLAB_NONE;
     get_ready(w, s);
 }
 
 int dlab_pasts_trace(dlab_pasts *pasts, bool *skip, dlab_guarantee_result *unborn, dlab_error *err)
 {
-    const dlab_session_index *b = pasts->index;
+    const dlab_session_index *index = pasts->index;
     dlab_error own = { 0 };
-    dlab_arena arena = { .memory = b->memory };
-    walk w = { .pasts = pasts, .index = b, .skip = skip, .err = &own };
-    for (uint32_t i = 0; i < b->count; i++) {
-        const dlab_access *a = &b->at[i];
+    dlab_arena arena = { .memory = index->memory };
+    walk w = { .pasts = pasts, .index = index, .skip = skip, .err = &own };
+    for (uint32_t i = 0; i < index->count; i++) {
+        const dlab_access *a = &index->at[i];
         if (a->writes) continue;
         const bool later =
-            a->writer < DLAB_INITIAL && b->at[a->writer].session == a->session && a->writer > i;
+            a->writer < DLAB_INITIAL && index->at[a->writer].session == a->session && a->writer > i;
         skip[i] = later || a->writer == DLAB_NONE;
         if (!skip[i]) continue;
-        dlab_session_index_break(b, i, DLAB_CAUSAL_GUARANTEES);
-        dlab_session_index_witness(b, unborn, later ? DLAB_WITNESS_UNBORN : DLAB_WITNESS_UNWRITTEN,
+        dlab_session_mark_violated(index, i, DLAB_CAUSAL_GUARANTEES);
+        dlab_session_index_witness(index, unborn, later ? DLAB_WITNESS_UNBORN : DLAB_WITNESS_UNWRITTEN,
                                    (const uint32_t[]){ i, a->writer }, later ? 2 : 1);
     }
     (void)walk_open(&w, &arena);
     for (uint32_t from = 0; own.code == DLAB_OK;) {
         while (w.count > 0 && own.code == DLAB_OK) advance(&w, take_ready(&w));
-        while (from < b->session_count && w.next[from] == b->sessions[from].end) from++;
-        if (from == b->session_count || own.code != DLAB_OK) break;
-        break_circle(&w, from, unborn);
+        while (from < index->session_count && w.next[from] == index->sessions[from].end) from++;
+        if (from == index->session_count || own.code != DLAB_OK) break;
+        break_cycle(&w, from, unborn);
     }
     dlab_arena_free(&arena);
-    if (own.code == DLAB_OK) return dlab_session_index_step(b, b->count, err);
+    if (own.code == DLAB_OK) return dlab_session_index_step(index, index->count, err);
     return dlab_fail(err, own.code, "%s", own.text);
 }

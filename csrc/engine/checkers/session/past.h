@@ -1,26 +1,28 @@
-/* Causal pasts: of each access, how much of every session came before it, through what sessions did and
- * what they read. A past is a tree of 16 branches a node; pasts share what they have in common, so a
- * history of many short sessions costs no more than one of a few long ones. */
+/* Causal pasts. The past of an access is a vector clock: for every session, how many of its accesses precede
+ * this one through session order and reads-from. It is stored as a tree with 16 branches a node. Pasts share
+ * their common subtrees, so a history of many short sessions costs no more than one of a few long ones. */
 #ifndef DISTLAB_CHECKERS_SESSION_PAST_H
 #define DISTLAB_CHECKERS_SESSION_PAST_H
 #include "engine/checkers/session/index.h"
+#include "engine/containers/rows.h"
 
 enum { DLAB_PAST_BITS = 4, DLAB_PAST_WIDTH = 1 << DLAB_PAST_BITS };
 
 typedef struct dlab_past_node {
-    uint32_t at[DLAB_PAST_WIDTH]; /* leaf: one behind the last access of a session; else: nodes, 0: nothing */
+    /* In a leaf: one past the last access of each session. In other nodes: the children, 0 if empty. */
+    uint32_t at[DLAB_PAST_WIDTH];
 } dlab_past_node;
 
 typedef struct dlab_pasts {
     const dlab_session_index *index;
-    dlab_buffer nodes;
+    DLAB_TYPED_ROWS(dlab_past_node) nodes;
     uint32_t depth;
     uint32_t *of;   /* of each access: its past without its own session */
-    uint32_t *rank; /* an order of all accesses that keeps causality; if `timed`, real time where it can */
+    uint32_t *rank; /* a causal order of all accesses; if `timed`, it follows real time where it can */
     bool timed;
 } dlab_pasts;
 
-/* What comes before a moment: a tree, and of one session what it did up to `end`. */
+/* A past: the tree at `root`, plus the accesses of `session` before `end`. */
 typedef struct dlab_past {
     uint32_t root, session, end;
 } dlab_past;
@@ -29,11 +31,11 @@ int dlab_pasts_open(dlab_pasts *pasts, const dlab_session_index *index, bool tim
                     dlab_error *err);
 void dlab_pasts_close(dlab_pasts *pasts);
 
-/* The root of a tree that holds this one and that past. Whoever has a part of a session has what came before
- * that part, so a tree that holds the end of the past stays as it is. */
+/* The root of the union of a tree and a past. A tree that contains an access also contains that access's
+ * past, so it is returned unchanged if it has the last access of `more`. */
 uint32_t dlab_past_join(dlab_pasts *pasts, uint32_t root, dlab_past more, dlab_error *err);
 
-/* How far a session is in a past: one behind its last access there. */
+/* One past the last access of this session in the tree. */
 static inline uint32_t dlab_past_end(const dlab_pasts *pasts, uint32_t root, uint32_t session)
 {
     const dlab_past_node *nodes = (const dlab_past_node *)(const void *)pasts->nodes.rows;
@@ -48,33 +50,34 @@ static inline uint32_t dlab_past_reach(const dlab_pasts *pasts, dlab_past past, 
     return end + (session == past.session) * (past.end - end); /* without a branch */
 }
 
-/* Did a come before b, or is it b? */
+/* Is a in the causal past of b, or equal to b? */
 static inline bool dlab_past_has(const dlab_pasts *pasts, uint32_t b, uint32_t a)
 {
     const dlab_access *at = pasts->index->at;
     return at[a].session == at[b].session ? a <= b : dlab_past_end(pasts, pasts->of[b], at[a].session) > a;
 }
 
-/* What came before an access. */
+/* The causal past of an access. */
 static inline dlab_past dlab_past_of(const dlab_pasts *pasts, uint32_t access)
 {
     return (dlab_past){ pasts->of[access], pasts->index->at[access].session, access };
 }
 
-/* Of the writes to a key, those that come before `read` and may be newer than the write that it returned:
- * of each session the last one that does not come before that write. With `versions` and values as
- * versions, of each session the one with the newest. Fills `out`, which has room for all sessions and one
- * more, and gives their number. */
+/* List the writes to a key that are in the past `read` and may be newer than the write that the read
+ * returned. For each session, that is its last write that is not in the past `write`. If `versions` is set
+ * and values are version numbers, it is the session's newest version instead. `out` has space for all
+ * sessions and one more. Returns the number of writes. */
 uint32_t dlab_past_unseen(const dlab_pasts *pasts, dlab_past read, dlab_past write, uint32_t key,
                           bool versions, uint32_t *out);
 
-/* The whole history: *unborn counts the reads that return what was written only because of them; they are
- * marked in `skip`, together with those of values that nobody wrote. */
+/* Compute the past of every access. Reads that return a value that nobody wrote, or whose write depends on
+ * the read itself, are marked in `skip`, and the first of them becomes the witness in *unborn. */
 int dlab_pasts_trace(dlab_pasts *pasts, bool *skip, dlab_guarantee_result *unborn, dlab_error *err);
 
-/* Causal convergence and the views of single processes, with the pasts of a traced history. */
+/* Check causal convergence, after dlab_pasts_trace. */
 int dlab_session_check_agreement(const dlab_pasts *pasts, const bool *skip, dlab_guarantee_result *out,
                                  dlab_error *err);
+/* Check causal memory, or PRAM if `causal` is false, after dlab_pasts_trace. */
 int dlab_session_check_views(dlab_pasts *pasts, const bool *skip, bool causal, dlab_guarantee_result *out,
                              dlab_error *err);
 

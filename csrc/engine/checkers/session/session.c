@@ -1,5 +1,4 @@
-/* The judgement on a history: the book is opened, and the guarantees that were asked for are held against
- * it. */
+/* The entry point of the session checker. It builds the index and checks the requested guarantees. */
 #include <string.h>
 
 #include "engine/checkers/session/index.h"
@@ -41,40 +40,41 @@ static int check_options(const dlab_history *h, const dlab_session_options *o, d
     return DLAB_OK;
 }
 
-static void *table(const dlab_session_index *b, size_t rows, size_t size, int fill, dlab_error *err)
+static void *table(const dlab_session_index *index, size_t rows, size_t size, int fill, dlab_error *err)
 {
-    void *made = dlab_memory_realloc(b->memory, NULL, 0, rows * size, err);
+    void *made = dlab_memory_realloc(index->memory, NULL, 0, rows * size, err);
     if (made != NULL) memset(made, fill, rows * size);
     return made;
 }
 
-/* What the history is made of, and the tables by operation. */
-static int describe(dlab_session_index *b, dlab_session_result *out, dlab_error *err)
+/* Fill in the counts of the result, and allocate its arrays with an entry for each operation. */
+static int describe(dlab_session_index *index, dlab_session_result *out, dlab_error *err)
 {
-    const size_t n = dlab_history_count(b->history);
-    b->result = out;
-    out->memory = b->memory;
-    out->sessions = b->session_count;
-    out->keys = b->keys;
-    out->ambiguous = b->ambiguous;
+    const size_t n = dlab_history_count(index->history);
+    index->result = out;
+    out->memory = index->memory;
+    out->sessions = index->session_count;
+    out->keys = index->keys;
+    out->ambiguous = index->ambiguous;
     out->first_unwritten = DLAB_NO_EVENT;
-    for (uint32_t i = 0; i < b->count; i++) {
-        const dlab_access *a = &b->at[i];
+    for (uint32_t i = 0; i < index->count; i++) {
+        const dlab_access *a = &index->at[i];
         out->reads += !a->writes;
         if (a->writes || a->writer != DLAB_NONE) continue;
         out->unwritten++;
         if (a->operation < out->first_unwritten) out->first_unwritten = a->operation;
     }
     out->count = n;
-    out->staleness = table(b, n + 1, sizeof *out->staleness, 0xff, err);
-    out->behind = table(b, n + 1, sizeof *out->behind, 0xff, err);
-    out->asked = table(b, n + 1, sizeof *out->asked, 0, err);
-    out->broken = table(b, n + 1, sizeof *out->broken, 0, err);
+    out->staleness = table(index, n + 1, sizeof *out->staleness, 0xff, err);
+    out->behind = table(index, n + 1, sizeof *out->behind, 0xff, err);
+    out->asked = table(index, n + 1, sizeof *out->asked, 0, err);
+    out->broken = table(index, n + 1, sizeof *out->broken, 0, err);
     return out->staleness && out->behind && out->asked && out->broken ? DLAB_OK : DLAB_ENOMEM;
 }
 
-/* A level is broken when a guarantee is that it contains; that is also the plainer witness. */
-static void contain(dlab_session_result *result, int level, uint32_t guarantees)
+/* A level is violated wherever one of the guarantees that it implies is. Their witness is preferred, because
+ * it is simpler. */
+static void add_implied_violations(dlab_session_result *result, int level, uint32_t guarantees)
 {
     for (size_t i = 0; i < result->count; i++) {
         const uint32_t bit = (result->broken[i] & guarantees) != 0 ? 1u << level : 0;
@@ -87,7 +87,7 @@ static void contain(dlab_session_result *result, int level, uint32_t guarantees)
 }
 
 /* How many of these sets have the guarantee. */
-static uint32_t having(const uint32_t *sets, size_t count, int guarantee)
+static uint32_t count_with(const uint32_t *sets, size_t count, int guarantee)
 {
     uint32_t sum = 0;
     for (size_t i = 0; i < count; i++) sum += sets[i] >> guarantee & 1;
@@ -101,8 +101,8 @@ static void count(dlab_session_result *result, uint32_t asked)
         if ((asked >> g & 1) == 0) {
             *r = (dlab_guarantee_result){ 0 };
         } else {
-            r->judged += having(result->asked, result->count, g);
-            r->violations += having(result->broken, result->count, g);
+            r->judged += count_with(result->asked, result->count, g);
+            r->violations += count_with(result->broken, result->count, g);
         }
         r->verdict = r->violations > 0 ? DLAB_VERDICT_NO
                      : r->judged > 0   ? DLAB_VERDICT_YES
@@ -142,9 +142,9 @@ int dlab_check_sessions(const dlab_history *history, const dlab_session_options 
         dlab_session_result_free(result);
         return code;
     }
-    contain(result, DLAB_GUARANTEE_PRAM, DLAB_IN_PRAM);
-    contain(result, DLAB_GUARANTEE_CAUSAL_CONVERGENCE, DLAB_IN_CONVERGENCE);
-    contain(result, DLAB_GUARANTEE_CAUSAL_MEMORY, DLAB_IN_MEMORY);
+    add_implied_violations(result, DLAB_GUARANTEE_PRAM, DLAB_IN_PRAM);
+    add_implied_violations(result, DLAB_GUARANTEE_CAUSAL_CONVERGENCE, DLAB_IN_CONVERGENCE);
+    add_implied_violations(result, DLAB_GUARANTEE_CAUSAL_MEMORY, DLAB_IN_MEMORY);
     count(result, asked);
     return DLAB_OK;
 }

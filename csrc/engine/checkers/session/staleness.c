@@ -1,8 +1,7 @@
-/* How old is what reads return, and do they agree in the end?
+/* Bounded staleness and convergence: how old are the values that reads return, and do reads agree in the end?
  *
- * A value is stale from the moment when a newer one was certainly in effect. Writes that overlap are given
- * the benefit of the doubt: of what users saw, this is the staleness that no order of the writes explains
- * away. */
+ * A value is stale from the moment at which a newer one had certainly taken effect. Overlapping writes get
+ * the benefit of the doubt, so this is the staleness that remains under every order of the writes. */
 #include <stdlib.h>
 
 #include "engine/checkers/session/index.h"
@@ -22,15 +21,16 @@ static int by_order(const void *x, const void *y)
     return a->order < b->order ? -1 : a->order > b->order;
 }
 
-/* The versions of a key from the oldest to the newest. */
-static uint32_t line_up(const dlab_session_index *b, uint32_t key, version *v)
+/* Fill `v` with the versions of a key from oldest to newest, and return their number. */
+static uint32_t sort_versions(const dlab_session_index *index, uint32_t key, version *v)
 {
-    const uint32_t first = b->group_first[b->key_first[key]], end = b->group_first[b->key_first[key + 1]];
-    const bool values = b->version_order == DLAB_VERSION_ORDER_VALUES;
+    const uint32_t first = index->group_first[index->key_first[key]],
+                   end = index->group_first[index->key_first[key + 1]];
+    const bool values = index->version_order == DLAB_VERSION_ORDER_VALUES;
     const uint32_t n = end - first;
     for (uint32_t k = 0; k < n; k++) {
-        const uint32_t w = (values ? b->writes : b->by_call)[first + k];
-        const dlab_access *a = &b->at[w];
+        const uint32_t w = (values ? index->writes : index->by_call)[first + k];
+        const dlab_access *a = &index->at[w];
         v[k] = (version){ .order = values ? a->version : a->called,
                           .end_time = a->end_time,
                           .called = a->called,
@@ -46,28 +46,30 @@ static uint32_t line_up(const dlab_session_index *b, uint32_t key, version *v)
     return n;
 }
 
-/* The first version that is certainly newer than what a read returned. */
-static uint32_t newer(const dlab_session_index *b, const version *v, uint32_t n, uint32_t writer)
+/* The first version that is certainly newer than `writer`. The bisection is written out because it must not
+ * branch. */
+static uint32_t newer(const dlab_session_index *index, const version *v, uint32_t n, uint32_t writer)
 {
-    const bool values = b->version_order == DLAB_VERSION_ORDER_VALUES;
+    const bool values = index->version_order == DLAB_VERSION_ORDER_VALUES;
     if (writer == DLAB_INITIAL || n == 0) return 0;
-    const int64_t least = values ? b->at[writer].version : b->at[writer].ended;
+    const int64_t least = values ? index->at[writer].version : index->at[writer].ended;
     uint32_t at = 0;
     for (; n > 1; n -= n / 2) at += (v[at + n / 2 - 1].order <= least) * (n / 2);
     return at + (v[at].order <= least);
 }
 
-static void check_read(const dlab_session_index *b, const version *v, uint32_t n, uint32_t i, uint64_t *work)
+static void check_read(const dlab_session_index *index, const version *v, uint32_t n, uint32_t i,
+                       uint64_t *work)
 {
-    const dlab_session_options *o = b->options;
-    const dlab_access *r = &b->at[i];
-    const int64_t call = dlab_history_at(b->history, r->operation)->call;
+    const dlab_session_options *o = index->options;
+    const dlab_access *r = &index->at[i];
+    const int64_t call = dlab_history_at(index->history, r->operation)->call;
     const uint32_t guarantee = 1u << DLAB_GUARANTEE_BOUNDED_STALENESS;
-    dlab_session_result *out = b->result;
-    uint32_t k = newer(b, v, n, r->writer);
+    dlab_session_result *out = index->result;
+    uint32_t k = newer(index, v, n, r->writer);
     int64_t *staleness = &out->staleness[r->operation], *behind = &out->behind[r->operation];
     if (*staleness < 0) *staleness = *behind = 0;
-    dlab_session_index_ask(b, i, guarantee);
+    dlab_session_mark_checked(index, i, guarantee);
     if (k == n || v[v[k].soonest].ended >= r->called) return;
     const version *first = &v[v[k].soonest];
     int64_t count = 0;
@@ -77,8 +79,8 @@ static void check_read(const dlab_session_index *b, const version *v, uint32_t n
     if (count > *behind) *behind = count;
     const bool old = o->staleness_bound == 0 || age > o->staleness_bound;
     if (!old && (o->versions_bound == 0 || count <= o->versions_bound)) return;
-    dlab_session_index_break(b, i, guarantee);
-    dlab_session_index_witness(b, &out->of[DLAB_GUARANTEE_BOUNDED_STALENESS], DLAB_WITNESS_STALE,
+    dlab_session_mark_violated(index, i, guarantee);
+    dlab_session_index_witness(index, &out->of[DLAB_GUARANTEE_BOUNDED_STALENESS], DLAB_WITNESS_STALE,
                                (const uint32_t[]){ first->write, i, r->writer }, 3);
 }
 
@@ -97,7 +99,7 @@ int dlab_session_check_staleness(const dlab_session_index *index, dlab_error *er
         if (!index->at[i].writes && index->at[i].writer != DLAB_NONE)
             reads[first[index->at[i].key + 1]++] = i;
     for (uint32_t k = 0; k < index->keys && code == DLAB_OK; k++) {
-        const uint32_t n = line_up(index, k, versions);
+        const uint32_t n = sort_versions(index, k, versions);
         uint64_t work = 0;
         for (uint32_t i = first[k]; i < first[k + 1]; i++) check_read(index, versions, n, reads[i], &work);
         code = dlab_session_index_step(index, work + n + first[k + 1] - first[k], err);
@@ -106,18 +108,18 @@ int dlab_session_check_staleness(const dlab_session_index *index, dlab_error *er
     return code;
 }
 
-/* The end of a key: when its last write was in effect, and the last read after that. */
+/* For one key: when its last write had taken effect, and the last read after that. */
 typedef struct ending {
     int64_t quiet; /* ns */
     uint32_t ended, read;
     bool written, any;
 } ending;
 
-static bool is_late(const dlab_session_index *b, const ending *e, uint32_t i)
+static bool is_late(const dlab_session_index *index, const ending *e, uint32_t i)
 {
-    const dlab_access *r = &b->at[i];
+    const dlab_access *r = &index->at[i];
     if (r->writes || r->writer == DLAB_NONE || !e->written || r->called < e->ended) return false;
-    return dlab_history_at(b->history, r->operation)->call - e->quiet >= b->options->staleness_bound;
+    return dlab_history_at(index->history, r->operation)->call - e->quiet >= index->options->staleness_bound;
 }
 
 int dlab_session_check_convergence(const dlab_session_index *index, dlab_error *err)
@@ -142,9 +144,9 @@ int dlab_session_check_convergence(const dlab_session_index *index, dlab_error *
     for (uint32_t i = 0; i < index->count; i++) {
         const ending *e = &keys[index->at[i].key];
         if (!is_late(index, e, i) || e->read == i) continue;
-        dlab_session_index_ask(index, i, guarantee);
+        dlab_session_mark_checked(index, i, guarantee);
         if (index->at[i].writer == index->at[e->read].writer) continue;
-        dlab_session_index_break(index, i, guarantee);
+        dlab_session_mark_violated(index, i, guarantee);
         dlab_session_index_witness(index, out, DLAB_WITNESS_DIVERGED, (const uint32_t[]){ i, e->read }, 2);
     }
     dlab_arena_free(&arena);

@@ -1,4 +1,5 @@
-/* See uses.h. All sorting is by counting. */
+/* See uses.h. The counting passes are written out because they filter the accesses and fill several arrays at
+ * once. */
 #include <string.h>
 
 #include "engine/checkers/session/uses.h"
@@ -11,72 +12,75 @@ static void add_up(uint32_t *counts, size_t n)
     for (size_t k = 0; k < n; k++) counts[k + 1] += counts[k];
 }
 
-int dlab_uses_count(dlab_uses *uses, const dlab_session_index *b, dlab_arena *arena, dlab_error *err)
+int dlab_uses_count(dlab_uses *uses, const dlab_session_index *index, dlab_arena *arena, dlab_error *err)
 {
-    const size_t lists = 2 * (size_t)b->keys;
+    const size_t lists = 2 * (size_t)index->keys;
     *uses = (dlab_uses){ .first = dlab_arena_alloc(arena, lists + 2, sizeof *uses->first, err) };
     if (uses->first == NULL) return DLAB_ENOMEM;
-    for (uint32_t i = 0; i < b->count; i++) uses->first[list_of(&b->at[i]) + 1] += is_use(&b->at[i]);
+    for (uint32_t i = 0; i < index->count; i++)
+        uses->first[list_of(&index->at[i]) + 1] += is_use(&index->at[i]);
     add_up(uses->first, lists);
     return DLAB_OK;
 }
 
 /* The accesses that are uses, in the order of their authors. */
-static uint32_t *by_author(const dlab_session_index *b, size_t count, dlab_arena *arena, dlab_error *err)
+static uint32_t *by_author(const dlab_session_index *index, size_t count, dlab_arena *arena, dlab_error *err)
 {
-    uint32_t *next = dlab_arena_alloc(arena, (size_t)b->session_count + 1, sizeof *next, err);
+    uint32_t *next = dlab_arena_alloc(arena, (size_t)index->session_count + 1, sizeof *next, err);
     uint32_t *sorted = dlab_arena_take(arena, count, sizeof *sorted, err);
     if (next == NULL || sorted == NULL) return NULL;
-    for (uint32_t i = 0; i < b->count; i++)
-        if (is_use(&b->at[i])) next[dlab_author_of(b, b->at[i].writer) + 1]++;
-    add_up(next, b->session_count);
-    for (uint32_t i = 0; i < b->count; i++)
-        if (is_use(&b->at[i])) sorted[next[dlab_author_of(b, b->at[i].writer)]++] = i;
+    for (uint32_t i = 0; i < index->count; i++)
+        if (is_use(&index->at[i])) next[dlab_author_of(index, index->at[i].writer) + 1]++;
+    add_up(next, index->session_count);
+    for (uint32_t i = 0; i < index->count; i++)
+        if (is_use(&index->at[i])) sorted[next[dlab_author_of(index, index->at[i].writer)]++] = i;
     return sorted;
 }
 
-static int find_debuts(dlab_uses *uses, const dlab_session_index *b, dlab_arena *arena, dlab_error *err)
+static int find_first_uses(dlab_uses *uses, const dlab_session_index *index, dlab_arena *arena,
+                           dlab_error *err)
 {
-    const size_t lists = 2 * (size_t)b->keys;
+    const size_t lists = 2 * (size_t)index->keys;
     uint32_t *last = dlab_arena_alloc(arena, lists, sizeof *last, err); /* session + 1 */
-    uint32_t *first = uses->first_debut = dlab_arena_alloc(arena, lists + 2, sizeof *first, err);
+    uint32_t *first = uses->first_use_start = dlab_arena_alloc(arena, lists + 2, sizeof *first, err);
     if (last == NULL || first == NULL) return DLAB_ENOMEM;
-    for (const dlab_access *a = b->at; a < b->at + b->count; a++) {
+    for (const dlab_access *a = index->at; a < index->at + index->count; a++) {
         if (!is_use(a)) continue;
         first[list_of(a) + 2] += last[list_of(a)] != a->session + 1;
         last[list_of(a)] = a->session + 1;
     }
     add_up(first, lists + 1);
-    uses->debuts = dlab_arena_take(arena, first[lists + 1], sizeof *uses->debuts, err);
-    if (uses->debuts == NULL) return DLAB_ENOMEM;
+    uses->first_uses = dlab_arena_take(arena, first[lists + 1], sizeof *uses->first_uses, err);
+    if (uses->first_uses == NULL) return DLAB_ENOMEM;
     memset(last, 0, lists * sizeof *last);
-    for (uint32_t i = 0; i < b->count; i++) {
-        const dlab_access *a = &b->at[i];
+    for (uint32_t i = 0; i < index->count; i++) {
+        const dlab_access *a = &index->at[i];
         if (!is_use(a) || last[list_of(a)] == a->session + 1) continue;
-        uses->debuts[first[list_of(a) + 1]++] = (dlab_debut){ a->session, i };
+        uses->first_uses[first[list_of(a) + 1]++] = (dlab_first_use){ a->session, i };
         last[list_of(a)] = a->session + 1;
     }
     return DLAB_OK;
 }
 
-int dlab_uses_sort(dlab_uses *uses, const dlab_session_index *b, dlab_arena *arena, dlab_error *err)
+int dlab_uses_sort(dlab_uses *uses, const dlab_session_index *index, dlab_arena *arena, dlab_error *err)
 {
-    const size_t lists = 2 * (size_t)b->keys, count = uses->first[lists];
-    const uint32_t *sorted = by_author(b, count, arena, err);
+    const size_t lists = 2 * (size_t)index->keys, count = uses->first[lists];
+    const uint32_t *sorted = by_author(index, count, arena, err);
     struct {
         uint32_t filled, author, begun; /* the last author so far, and where it begins in its list */
     } *ends = dlab_arena_alloc(arena, lists, sizeof *ends, err);
     uses->at = dlab_arena_take(arena, count, sizeof *uses->at, err);
-    uses->of_group = dlab_arena_take(arena, 2 * (size_t)b->groups, sizeof *uses->of_group, err);
+    uses->of_group = dlab_arena_take(arena, 2 * (size_t)index->groups, sizeof *uses->of_group, err);
     if (sorted == NULL || ends == NULL || uses->at == NULL || uses->of_group == NULL) return DLAB_ENOMEM;
     for (size_t k = 0; k < count; k++) {
-        const dlab_access *a = &b->at[sorted[k]], *w = &b->at[a->writer];
-        const uint32_t list = list_of(a), author = dlab_author_of(b, a->writer), place = ends[list].filled++;
+        const dlab_access *a = &index->at[sorted[k]], *w = &index->at[a->writer];
+        const uint32_t list = list_of(a), author = dlab_author_of(index, a->writer),
+                       place = ends[list].filled++;
         if (ends[list].author != author) ends[list].begun = place;
         ends[list].author = author;
         uses->of_group[2 * (size_t)w->group + list % 2] = uses->first[list] + ends[list].begun;
         uses->at[uses->first[list] + place] =
-            (dlab_use){ a->session, sorted[k], a->writer, author, dlab_order_of(b, w) };
+            (dlab_use){ a->session, sorted[k], a->writer, author, dlab_order_of(index, w) };
     }
-    return find_debuts(uses, b, arena, err);
+    return find_first_uses(uses, index, arena, err);
 }

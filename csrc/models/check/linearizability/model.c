@@ -1,22 +1,23 @@
 /* How well does a linearizability checker work? Histories are generated, with or without known defects, and
- * judged.
+ * checked.
  *
  * Clients use a few objects in a closed loop. Each operation takes effect at one instant between its call and
  * its reply, so the history is linearizable unless a defect is planted (a stale read, a lost update, an
  * element handed out twice, a lock given to two clients). The verdict comes with the number of states
  * explored and, if it is no, the size of the shortest failing window before and after shrinking.
  *
- * Two witnesses watch the checker. A history without a planted defect must not be rejected (false_alarms).
- * And a history must not be accepted (missed) if a read returns a value that had certainly been overwritten:
- * by a write that began after the first had ended and ended before the read began. Where each value is
- * written once, this proves the history wrong without any search.
+ * The checker itself is verified in two ways. A history without a planted defect must not be rejected
+ * (false_alarms). A history must not be accepted (missed) if a read returns a value that had certainly been
+ * overwritten, by a write that began after the first had ended and ended before the read began. If each value
+ * is written once, this proves the history wrong without any search.
  *
- * And a reader without a checker: whoever takes each operation to happen at its reply calls correct histories
- * wrong as soon as operations overlap (misread). */
+ * The metric misread shows why a checker is needed: if each operation is taken to happen at its reply,
+ * correct histories look wrong as soon as operations overlap. */
 #include <stdio.h>
 #include <string.h>
 
 #include "components/generated_histories/generated_histories.h"
+#include "engine/containers/rows.h"
 
 #define BUGS(X)                                                                                           \
     X(NONE, "none", "The checker as it should be.", NULL, NULL)                                           \
@@ -116,14 +117,15 @@ static int32_t specification_of(const params *p)
     return p->specification == 0 ? same[p->made.kind] : p->specification - 1;
 }
 
-/* A read of a value that was certainly gone, found by one sweep over calls and answers. */
-static bool proven_bad(const dlab_history *h, const params *p, dlab_ctx *ctx)
+/* Does a read return a value that had certainly been overwritten? One sweep over calls and replies
+ * decides. */
+static bool has_stale_read(const dlab_history *h, const params *p, dlab_ctx *ctx)
 {
     const size_t n = dlab_history_count(h);
-    /* latest call of a write answered before */
+    /* For each read: the latest call of a write to its key that returned before the read was called. */
     uint32_t *gone = dlab_alloc(ctx, n, sizeof *gone);
     uint32_t *last = dlab_alloc(ctx, (size_t)p->made.keys, sizeof *last); /* the same for each key, so far */
-    /* when the write of a value was answered */
+    /* For each value: the place at which its write returned. */
     uint32_t *written = dlab_alloc(ctx, n + 1, sizeof *written);
     uint32_t *at = dlab_alloc(ctx, h->events, sizeof *at);
     bool bad = false;
@@ -149,10 +151,10 @@ static bool proven_bad(const dlab_history *h, const params *p, dlab_ctx *ctx)
 }
 
 /* Put the operations one after another in the order of their replies; those without one are left out. */
-static bool line_up(dlab_history *h, dlab_ctx *ctx)
+static bool serialize_by_reply(dlab_history *h, dlab_ctx *ctx)
 {
     const size_t n = dlab_history_count(h);
-    dlab_operation *rows = (dlab_operation *)(void *)h->operations.rows;
+    dlab_operation *rows = DLAB_ROWS_OF(dlab_operation, h->operations);
     dlab_operation *lined = dlab_alloc(ctx, n, sizeof *lined);
     uint32_t *at = dlab_alloc(ctx, h->events, sizeof *at); /* the operation whose reply is here, from 1 */
     uint32_t count = 0;
@@ -174,9 +176,9 @@ static bool line_up(dlab_history *h, dlab_ctx *ctx)
 
 static bool poll(void *ctx, uint64_t states) { return dlab_step(ctx, states) != DLAB_OK; }
 
-/* Does a correct history look wrong to somebody who takes each operation to happen at its reply? It is
- * rewritten for that. The search may spend states_max beyond what one pass over the operations takes. */
-static int read_by_eye(const params *p, dlab_history *h, metrics *out, dlab_ctx *ctx)
+/* Does a correct history look wrong if each operation is taken to happen at its reply? This rewrites the
+ * history. The search may use states_max states more than one pass over the operations needs. */
+static int check_in_reply_order(const params *p, dlab_history *h, metrics *out, dlab_ctx *ctx)
 {
     const dlab_check_options options = { .specification = specification_of(p),
                                          .criterion = p->criterion,
@@ -185,7 +187,7 @@ static int read_by_eye(const params *p, dlab_history *h, metrics *out, dlab_ctx 
                                          .poll = poll,
                                          .poll_arg = ctx };
     dlab_check_result r;
-    if (!line_up(h, ctx)) return ctx->err.code;
+    if (!serialize_by_reply(h, ctx)) return ctx->err.code;
     if (dlab_check_history(h, &options, ctx->arena.memory, &r, &ctx->err)) return ctx->err.code;
     out->misread = (dlab_ratio){ r.verdict == DLAB_VERDICT_NO, r.verdict != DLAB_VERDICT_UNKNOWN };
     dlab_check_result_free(&r);
@@ -224,7 +226,7 @@ static int evaluate(const params *p, const dlab_history *h, uint64_t planted, me
     dlab_check_result r;
     if (dlab_check_history(h, &options, ctx->arena.memory, &r, &ctx->err)) return ctx->err.code;
     const bool registers = p->made.kind == DLAB_GENERATOR_REGISTER && p->made.values == 0;
-    const bool bad = registers && p->criterion == DLAB_CRITERION_LINEARIZABILITY && proven_bad(h, p, ctx);
+    const bool bad = registers && p->criterion == DLAB_CRITERION_LINEARIZABILITY && has_stale_read(h, p, ctx);
     write_metrics(&r, planted, bad, out);
     if (ctx->err.code == DLAB_OK && dlab_wants(ctx, HISTORY_TABLE))
         (void)dlab_checked_emit(h, &r, HISTORY_TABLE, ctx);
@@ -243,7 +245,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     dlab_stream(ctx, &rng, DLAB_PURPOSE_CLIENT, 0);
     if (dlab_generate_history(&p->made, &rng, &h, &planted, &ctx->err) == DLAB_OK)
         (void)evaluate(p, &h, planted, metrics_, ctx);
-    if (ctx->err.code == DLAB_OK && planted == 0) (void)read_by_eye(p, &h, metrics_, ctx);
+    if (ctx->err.code == DLAB_OK && planted == 0) (void)check_in_reply_order(p, &h, metrics_, ctx);
     dlab_history_close(&h);
     return ctx->err.code;
 }

@@ -114,7 +114,8 @@ static void each_store_keeps_its_level_and_not_much_more(void **state)
         for (uint64_t seed = 0; seed < 4; seed++) {
             trial t;
             dlab_transaction_generator g = busy(k & 1, k / 2, 200);
-            g.predicate_fraction = seed & 1 ? 0.3 : 0, g.abort_rate = g.crash_rate = seed & 2 ? 0.1 : 0;
+            g.predicate_fraction = seed & 1 ? 0.3 : 0;
+            g.abort_rate = g.crash_rate = seed & 2 ? 0.1 : 0;
             generate(&t, g, seed);
             check(&t, "generated");
             assert_int_equal(t.result.passed | t.result.failed, DLAB_ALL_ISOLATION_LEVELS);
@@ -199,7 +200,8 @@ static void a_budget_gives_unknown_and_a_stop_gives_an_error(void **state)
     assert_int_equal(t.result.strongest, LEVEL(READ_COMMITTED));
     dlab_isolation_result_free(&t.result);
     for (int polls = 0, left = -1; left < 0; polls++) {
-        left = polls, t.err = (dlab_error){ 0 };
+        left = polls;
+        t.err = (dlab_error){ 0 };
         t.options = (dlab_isolation_options){ .poll = stop_after, .poll_arg = &left };
         const int code = dlab_check_transactions(&t.history, &t.options, &t.memory, &t.result, &t.err);
         assert_int_equal(code, left < 0 ? DLAB_ESTOP : DLAB_OK);

@@ -78,7 +78,8 @@ static void answer(tale *t, int k)
     answer(t, k + 1);
     for (int v = 1; v <= t->written[t->deeds[k].key] && (t->lists || length == 0); v++) {
         if (strchr(got, '0' + v) != NULL) continue;
-        got[length] = (char)('0' + v), got[length + 1] = '\0';
+        got[length] = (char)('0' + v);
+        got[length + 1] = '\0';
         answer(t, k);
         got[length] = '\0';
     }
@@ -97,7 +98,9 @@ static void grow(tale *t, int steps)
         t->written[key] += writes;
         t->deeds[t->count++] = (deed){ txn + (next > 0), key, writes ? t->written[key] : 0, "" };
         grow(t, steps);
-        t->count--, t->written[key] -= writes, t->ending[txn] = '\0';
+        t->count--;
+        t->written[key] -= writes;
+        t->ending[txn] = '\0';
     }
 }
 
@@ -133,7 +136,9 @@ static void make_up(tale *t, dlab_rng *rng)
     t->txns = 2 + below(rng, effort > 1 ? 5 : 4);
     for (int u = 0; u < t->txns; u++) {
         const int other = below(rng, 2) ? u : below(rng, u + 1);
-        rank[u] = u, rank[u] = rank[other], rank[other] = u;
+        rank[u] = u;
+        rank[u] = rank[other];
+        rank[other] = u;
         t->fate[u] = "!?"[below(rng, 8) ? 2 : below(rng, 2)];
         t->ending[u] = t->fate[u] == '?' ? '\0' : ".;"[below(rng, 3)];
         for (int n = 1 + below(rng, 3); n > 0; n--) {

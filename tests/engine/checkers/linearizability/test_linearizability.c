@@ -116,7 +116,10 @@ static bool compare(dlab_rng *rng, int32_t specification, const dlab_user_specif
     assert_int_equal(dlab_history_open(&h, &memory, NULL), DLAB_OK);
     draw_history(&h, rng, specification, 3 + dlab_rng_below(rng, SMALL_OPS - 2));
     const bool expected = oracle(&h, &o, DLAB_NO_EVENT, NULL);
-    if (own != NULL) o.specification = DLAB_SPECIFICATION_USER, o.user = own;
+    if (own != NULL) {
+        o.specification = DLAB_SPECIFICATION_USER;
+        o.user = own;
+    }
     if (dlab_check_history(&h, &o, &memory, &r, &err)) fail_msg("%s", err.text);
     o.specification = specification;
     *differs = r.verdict != (expected ? DLAB_VERDICT_YES : DLAB_VERDICT_NO);

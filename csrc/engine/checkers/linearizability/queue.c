@@ -1,27 +1,26 @@
-/* A queue into which every value is put once needs no search; stacks share the first half (and go on in
- * stack.c).
+/* A queue into which every value is put once can be checked without a search. Stacks share the treatment of
+ * empty results, and continue in stack.c.
  *
- * Seen empty: a value lies in the queue for certain from the answer to its put to the call of its take.
- * Where an operation found nothing, some instant of it must be free of all such spans; any will do, for
- * each value can then be wholly before it or wholly after it (the condition of Henzinger, Sezgin and
- * Vafeiadis, CONCUR 2013, and Bouajjani, Emmi, Enea and Hamza, ICALP 2015, on covered empty dequeues).
+ * Empty results: a value is certainly in the queue from the response to its put until the call of its take.
+ * An operation that found the queue empty must contain an instant outside all such spans. Any such instant
+ * will do, because each value can then be wholly before it or wholly after it (the condition on covered empty
+ * dequeues of Henzinger, Sezgin and Vafeiadis, CONCUR 2013, and Bouajjani, Emmi, Enea and Hamza, ICALP 2015).
  *
- * First in, first out: x must come before y when x's put is answered before y's is called, x's take before
- * y's take is called, or x's take before y's put is called. Each is necessary. Where these do not go in a
- * circle, any order of values that keeps them is a queue: put and take each as early as the order and
- * their calls allow, and none comes after its answer. So values are laid in a row, one after another,
- * whichever has nothing before it; when none is left without, the history has no order.
+ * First in, first out: x must precede y if x's put returns before y's put is called, or x's take returns
+ * before y's take or y's put is called. If these constraints have no cycle, any order of the values that
+ * satisfies them is legal: put and take each value as early as the order and the calls allow, and none comes
+ * after its response. So the values are sorted topologically, and a cycle means that the history has no legal
+ * order.
  *
- * Unknown outcomes: a put that may not have happened, of a value nobody took, did not happen. Takes of
- * unknown outcome are never answered, so which value each took matters by its call alone: the values that
- * were left, in the order of the answers to their puts, are given to them in the order of their calls. A
- * value put in earlier is needed gone no later than the next, so an exchange turns any working choice into
- * this one. */
+ * Unknown outcomes: a put of unknown outcome whose value nobody took is assumed not to have happened. A take
+ * of unknown outcome has no response, so only its call matters. The remaining values, in the response order
+ * of their puts, are assigned to these takes in call order. A value that was put earlier must be gone no
+ * later than the next, so an exchange argument turns any working assignment into this one. */
 #include <string.h>
 
-#include "engine/checkers/linearizability/line.h"
+#include "engine/checkers/linearizability/queue.h"
 
-static uint32_t *numbers(dlab_line *l, size_t count)
+static uint32_t *new_words(dlab_queue_or_stack *l, size_t count)
 {
     return dlab_arena_alloc(l->arena, count + 1, sizeof(uint32_t), l->err);
 }
@@ -48,15 +47,15 @@ bool dlab_walk_next(dlab_walk *walk)
     return true;
 }
 
-void dlab_line_give(dlab_line *line, uint32_t item, uint32_t act)
+void dlab_item_assign_take(dlab_queue_or_stack *object, uint32_t item, uint32_t act)
 {
-    line->items[item].take = act;
-    line->items[item].take_called = line->p->acts[act].called;
-    line->items[item].take_returned = DLAB_LINE_OPEN;
-    line->of[act] = item;
+    object->items[item].take = act;
+    object->items[item].take_called = object->p->acts[act].called;
+    object->items[item].take_returned = DLAB_PLACE_OPEN;
+    object->of[act] = item;
 }
 
-static void put_in(dlab_line *l, uint32_t act)
+static void put_in(dlab_queue_or_stack *l, uint32_t act)
 {
     const dlab_act *a = &l->p->acts[act];
     l->of[act] = l->count;
@@ -64,14 +63,14 @@ static void put_in(dlab_line *l, uint32_t act)
         (dlab_item){ .put = act,
                      .take = DLAB_NONE,
                      .put_called = a->called,
-                     .put_returned = a->returned == DLAB_NONE ? DLAB_LINE_OPEN : a->returned,
-                     .take_called = DLAB_LINE_OPEN,
-                     .take_returned = DLAB_LINE_LEFT };
+                     .put_returned = a->returned == DLAB_NONE ? DLAB_PLACE_OPEN : a->returned,
+                     .take_called = DLAB_PLACE_OPEN,
+                     .take_returned = DLAB_PLACE_LEFT };
 }
 
-/* Items by value. False: a value is put in twice. Impossible: taken twice, never put in, or taken before
- * its put was called. */
-static bool gather(dlab_line *l, bool *impossible)
+/* Make an item for each value. Returns false if a value is put twice. Sets *impossible if a value is taken
+ * twice, is never put, or is taken before its put is called. */
+static bool gather(dlab_queue_or_stack *l, bool *impossible)
 {
     const dlab_problem *p = l->p;
     const uint32_t n = p->mandatory + p->optional;
@@ -91,7 +90,7 @@ static bool gather(dlab_line *l, bool *impossible)
         *impossible =
             item == DLAB_NONE || l->items[item].take != DLAB_NONE || a->returned < l->items[item].put_called;
         if (*impossible) break;
-        dlab_line_give(l, item, k);
+        dlab_item_assign_take(l, item, k);
         l->items[item].take_returned = a->returned;
     }
     for (uint32_t k = 0; k < n; k++)
@@ -99,8 +98,9 @@ static bool gather(dlab_line *l, bool *impossible)
     return once;
 }
 
-/* Puts that did not happen, and takes that are free. */
-static void settle_unknown(dlab_line *l)
+/* Drop the puts of unknown outcome whose value is never taken, and list the takes of unknown outcome. In a
+ * queue, assign the remaining values to those takes. */
+static void settle_unknown(dlab_queue_or_stack *l)
 {
     const dlab_problem *p = l->p;
     for (uint32_t k = p->mandatory; k < p->mandatory + p->optional; k++)
@@ -122,30 +122,31 @@ static void settle_unknown(dlab_line *l)
     if (!l->queue) return;
     uint32_t given = 0;
     for (uint32_t i = 0; i < l->count && given < l->spare_count; i++)
-        if (l->items[i].take == DLAB_NONE) dlab_line_give(l, i, l->spares[given++]);
+        if (l->items[i].take == DLAB_NONE) dlab_item_assign_take(l, i, l->spares[given++]);
     l->spare_count -= given;
     memmove(l->spares, l->spares + given, l->spare_count * sizeof *l->spares);
 }
 
-/* What a sweep for moments knows. */
+/* The state of the sweep that finds the moments at which the object is empty. */
 typedef struct sweep {
-    uint32_t inside;        /* items with a take that are in for certain */
-    uint32_t *left, lefts;  /* items without, put in for certain; they need a take of unknown outcome */
-    uint32_t spares, due;   /* such takes called; empties that have their moment */
-    uint32_t found, latest; /* empties called; where the latest moment is */
-    uint32_t parts;         /* different moments */
+    uint32_t inside;       /* items with a take that are certainly in the object */
+    uint32_t *left, lefts; /* items that have been put and have no take; each needs one of unknown outcome */
+    /* unused takes of unknown outcome called so far; empty results that have a moment */
+    uint32_t spares, due;
+    uint32_t found, latest; /* empty results called so far; the place of the latest moment */
+    uint32_t parts;         /* number of distinct moments */
 } sweep;
 
-/* Everything that is in is taken by somebody of whom nothing is known. */
-static void lose_all(dlab_line *l, sweep *w)
+/* Assume that takes of unknown outcome have removed all items that have no take. */
+static void lose_all(dlab_queue_or_stack *l, sweep *w)
 {
     for (uint32_t k = 0; k < w->lefts; k++) l->items[w->left[k]].lost = true;
     w->spares -= w->lefts;
     w->lefts = 0;
 }
 
-/* One event. */
-static void pass(dlab_line *l, sweep *w, const dlab_walk *walk)
+/* Update the sweep for one call or response. */
+static void sweep_event(dlab_queue_or_stack *l, sweep *w, const dlab_walk *walk)
 {
     const uint8_t kind = l->p->acts[walk->act].kind;
     const uint32_t i = l->of[walk->act];
@@ -165,12 +166,12 @@ static void pass(dlab_line *l, sweep *w, const dlab_walk *walk)
     else w->inside -= walk->calls;
 }
 
-/* A moment without any value for everyone who found nothing, as early as there is one. False: one has
- * none. Each needs only as many takes of unknown outcome called as values were left, so none is in the
- * way of another. */
-static bool find_moments(dlab_line *l)
+/* For each take that found the object empty, find the earliest moment at which it can have been empty.
+ * Returns false if one has no such moment. A moment needs only as many calls of takes of unknown outcome as
+ * there are values left, so the choices do not conflict. */
+static bool find_moments(dlab_queue_or_stack *l)
 {
-    sweep w = { .left = numbers(l, l->count) };
+    sweep w = { .left = new_words(l, l->count) };
     dlab_walk walk = { .p = l->p };
     if (w.left == NULL) return false;
     while (dlab_walk_next(&walk)) {
@@ -179,7 +180,7 @@ static bool find_moments(dlab_line *l)
             while (k < w.found && l->empties[k] != walk.act) k++;
             if (k < w.found) return false;
         }
-        pass(l, &w, &walk);
+        sweep_event(l, &w, &walk);
         if (w.due == w.found || w.inside > 0 || w.lefts > w.spares) continue;
         lose_all(l, &w);
         for (; w.due < w.found; w.due++) l->moments[w.due] = walk.place;
@@ -191,18 +192,18 @@ static bool find_moments(dlab_line *l)
     return true;
 }
 
-/* Items by each of their four places. */
+/* The items sorted by each of their places. l->items itself is sorted by the responses to the puts. */
 typedef struct lists {
-    uint32_t *put_calls, *take_calls, *take_returns; /* (by the answers to their puts: as they are) */
+    uint32_t *put_calls, *take_calls, *take_returns;
     uint32_t put_called, take_called, taken;
 } lists;
 
-static bool list_items(dlab_line *l, lists *x)
+static bool list_items(dlab_queue_or_stack *l, lists *x)
 {
     dlab_walk walk = { .p = l->p };
-    x->put_calls = numbers(l, l->count);
-    x->take_calls = numbers(l, l->count);
-    x->take_returns = numbers(l, l->count);
+    x->put_calls = new_words(l, l->count);
+    x->take_calls = new_words(l, l->count);
+    x->take_returns = new_words(l, l->count);
     if (x->put_calls == NULL || x->take_calls == NULL || x->take_returns == NULL) return false;
     while (dlab_walk_next(&walk)) {
         const uint32_t i = l->of[walk.act];
@@ -214,18 +215,19 @@ static bool list_items(dlab_line *l, lists *x)
     }
     for (int stays = 0; stays < 2; stays++)
         for (uint32_t i = 0; i < l->count; i++) {
-            if (l->items[i].take_returned != (stays ? DLAB_LINE_LEFT : DLAB_LINE_OPEN)) continue;
+            if (l->items[i].take_returned != (stays ? DLAB_PLACE_LEFT : DLAB_PLACE_OPEN)) continue;
             x->take_returns[x->taken++] = i;
             if (stays) x->take_calls[x->take_called++] = i;
         }
     return true;
 }
 
-/* Lay the items in a row; false: they go in a circle. */
-static bool lay(dlab_line *l, uint32_t *row)
+/* Sort the items topologically into `row`. Returns false if the constraints have a cycle. */
+static bool sort_items(dlab_queue_or_stack *l, uint32_t *row)
 {
     lists x = { 0 };
-    uint32_t *ready = numbers(l, l->count), *free_of = numbers(l, l->count), *laid = numbers(l, l->count);
+    uint32_t *ready = new_words(l, l->count), *free_of = new_words(l, l->count),
+             *laid = new_words(l, l->count);
     if (ready == NULL || free_of == NULL || laid == NULL || !list_items(l, &x)) return false;
     uint32_t puts = 0, takes = 0, put_left = 0, take_left = 0, count = 0;
     for (uint32_t n = 0; n < l->count; n++) {
@@ -247,8 +249,9 @@ static bool lay(dlab_line *l, uint32_t *row)
 
 static uint32_t later(uint32_t a, uint32_t b) { return a > b ? a : b; }
 
-/* Puts and takes of a part of the row, each as early as its call and those before it allow. */
-static uint32_t write_part(const dlab_line *l, const uint32_t *row, uint32_t count, uint32_t *spare,
+/* Write the puts and takes of consecutive items to `order`, each as early as its call and its predecessors
+ * allow. Returns the number of acts written. */
+static uint32_t write_part(const dlab_queue_or_stack *l, const uint32_t *row, uint32_t count, uint32_t *spare,
                            uint32_t *order)
 {
     uint32_t written = 0, at = 0, latest_put = 0, latest_take = 0;
@@ -267,11 +270,11 @@ static uint32_t write_part(const dlab_line *l, const uint32_t *row, uint32_t cou
     return written;
 }
 
-/* The row part by part, and who found nothing between the parts. */
-static uint32_t write_order(dlab_line *l, const uint32_t *row, uint32_t *order)
+/* Write the legal order: the items part by part, with the empty results between the parts. */
+static uint32_t write_order(dlab_queue_or_stack *l, const uint32_t *row, uint32_t *order)
 {
-    uint32_t *start = numbers(l, (size_t)l->empty_count + 2), *sorted = numbers(l, l->count);
-    uint32_t *spare = numbers(l, l->count), written = 0, empty = 0;
+    uint32_t *start = new_words(l, (size_t)l->empty_count + 2), *sorted = new_words(l, l->count);
+    uint32_t *spare = new_words(l, l->count), written = 0, empty = 0;
     if (start == NULL || sorted == NULL || spare == NULL) return 0;
     for (uint32_t i = 0; i < l->count; i++) start[l->items[i].part + 1]++;
     for (uint32_t k = 0; k <= l->empty_count; k++) start[k + 1] += start[k];
@@ -286,16 +289,16 @@ static uint32_t write_order(dlab_line *l, const uint32_t *row, uint32_t *order)
     return written;
 }
 
-static int32_t decide_queue(dlab_line *l, uint32_t *order, uint32_t *order_count)
+static int32_t decide_queue(dlab_queue_or_stack *l, uint32_t *order, uint32_t *order_count)
 {
-    uint32_t *row = numbers(l, l->count);
-    if (row == NULL || !lay(l, row)) return DLAB_VERDICT_NO;
+    uint32_t *row = new_words(l, l->count);
+    if (row == NULL || !sort_items(l, row)) return DLAB_VERDICT_NO;
     if (order != NULL) *order_count = write_order(l, row, order);
     return DLAB_VERDICT_YES;
 }
 
-bool dlab_line_decide(const dlab_problem *problem, dlab_arena *arena, int32_t *verdict, uint32_t *order,
-                      uint32_t *order_count, dlab_error *err)
+bool dlab_queue_or_stack_decide(const dlab_problem *problem, dlab_arena *arena, int32_t *verdict,
+                                uint32_t *order, uint32_t *order_count, dlab_error *err)
 {
     const dlab_family family = problem->plan->family;
     const size_t n = (size_t)problem->mandatory + problem->optional;
@@ -303,9 +306,11 @@ bool dlab_line_decide(const dlab_problem *problem, dlab_arena *arena, int32_t *v
     if ((family != DLAB_FAMILY_QUEUE && family != DLAB_FAMILY_STACK) || problem->sequential ||
         problem->objects != 1)
         return false;
-    dlab_line l = { .p = problem, .arena = arena, .err = err, .queue = family == DLAB_FAMILY_QUEUE };
+    dlab_queue_or_stack l = {
+        .p = problem, .arena = arena, .err = err, .queue = family == DLAB_FAMILY_QUEUE
+    };
     l.items = dlab_arena_alloc(arena, n + 1, sizeof *l.items, err);
-    l.of = numbers(&l, 4 * n);
+    l.of = new_words(&l, 4 * n);
     if (l.items == NULL || l.of == NULL) return false;
     l.spares = l.of + n;
     l.empties = l.spares + n;
