@@ -29,7 +29,7 @@ def test_each_model_has_a_walk_and_a_fuzzing_of_its_own() -> None:
 def test_what_the_sanitizers_sample_runs_whole_without_them() -> None:
     command = ["make", "--dry-run", "--silent", "test", "MODEL=clocks.logical"]
     said = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
-    assert sorted(re.findall(r"build/c/(\S+) clocks.logical (\w*)", said)) == [
+    assert sorted(re.findall(r"build/c/(\S+) clocks.logical ?(\w*)", said)) == [
         ("asan/test_fuzz", ""),
         ("asan/test_registry", "sample"),
         ("release/test_registry", "statistics"),
