@@ -1,9 +1,10 @@
-/* See cache_policy.h. The policies with queues link their entries in rings. The others keep their keys in
- * `slots`:
- * lfu and min as a heap with the next victim on top, random and sampled_lru in no order. */
+/* See cache_policy.h. The policies with queues link their entries in circular lists. The others keep their
+ * keys in `slots`: lfu and min as a heap with the next victim on top, random and sampled_lru in no order. */
 #include "components/cache_policy/cache_policy.h"
 
 #include <string.h>
+
+#include "engine/containers/heap.h"
 
 typedef struct dlab_cache_slot {
     uint64_t rank;
@@ -11,7 +12,7 @@ typedef struct dlab_cache_slot {
 } slot;
 
 enum { GHOST = DLAB_CACHE_GHOST, SMALL = DLAB_CACHE_SMALL, MAIN = DLAB_CACHE_MAIN };
-enum { TICK_BITS = 36 };                     /* a rank of lfu: hits above, the tick of the last one below */
+enum { TICK_BITS = 36 };                     /* lfu ranks by hits, then by the tick in these low bits */
 enum { CREDIT_MAX = 3, CREDIT_TO_MAIN = 2 }; /* s3_fifo */
 
 static bool has_heap(const dlab_cache *c)
@@ -63,25 +64,15 @@ static inline void requeue(dlab_cache *c, uint32_t key, int place)
     enqueue(c, key, place);
 }
 
-static void put(dlab_cache *c, uint32_t at, slot s)
-{
-    c->slots[at] = s;
-    c->entries[s.key].older = at;
-}
+#define RANKS_LOWER(c, a, b) ((a)->rank < (b)->rank)
+#define NOTE_POSITION(c, s, at) ((c)->entries[(s)->key].older = (uint32_t)(at))
+DLAB_DEFINE_OWNED_HEAP(victims, slot, dlab_cache *, RANKS_LOWER, NOTE_POSITION);
 
-/* Put a slot into the hole at `at`, or in a heap as far above or below it as its rank demands. */
-static void settle(dlab_cache *c, uint32_t at, slot s)
+/* Replace the slot at a position. In a heap, the new slot then moves to where its rank belongs. */
+static void replace_slot(dlab_cache *c, uint32_t at, slot s)
 {
-    if (has_heap(c)) {
-        for (; at > 0 && s.rank < c->slots[(at - 1) / 2].rank; at = (at - 1) / 2)
-            put(c, at, c->slots[(at - 1) / 2]);
-        for (uint32_t child; (child = 2 * at + 1) < c->count; at = child) {
-            child += child + 1 < c->count && c->slots[child + 1].rank < c->slots[child].rank;
-            if (c->slots[child].rank >= s.rank) break;
-            put(c, at, c->slots[child]);
-        }
-    }
-    put(c, at, s);
+    if (has_heap(c)) victims_replace(c, c->slots, c->count, at, s);
+    else victims_put(c, c->slots, at, s);
 }
 
 static slot ranked(const dlab_cache *c, uint32_t key, uint64_t hits)
@@ -97,7 +88,8 @@ void dlab_cache_touch(dlab_cache *c, uint32_t key)
     e->used = (uint32_t)++c->ticks;
     e->was_hit = true;
     if (c->policy == DLAB_EVICT_LRU) requeue(c, key, MAIN);
-    else if (has_heap(c)) settle(c, e->older, ranked(c, key, (c->slots[e->older].rank >> TICK_BITS) + 1));
+    else if (has_heap(c))
+        replace_slot(c, e->older, ranked(c, key, (c->slots[e->older].rank >> TICK_BITS) + 1));
     else if (c->policy != DLAB_EVICT_FIFO && e->credit < (c->policy == DLAB_EVICT_S3_FIFO ? CREDIT_MAX : 1))
         e->credit++;
 }
@@ -109,7 +101,7 @@ static inline void take_out(dlab_cache *c, uint32_t key)
         dequeue(c, key);
         return;
     }
-    if (c->entries[key].older < c->count) settle(c, c->entries[key].older, c->slots[c->count]);
+    if (c->entries[key].older < c->count) replace_slot(c, c->entries[key].older, c->slots[c->count]);
     c->entries[key].place = DLAB_CACHE_ABSENT;
     c->filled[MAIN] -= size_of(c, key);
 }
@@ -119,7 +111,7 @@ void dlab_cache_remove(dlab_cache *c, uint32_t key)
     if (dlab_cache_has(c, key)) take_out(c, key);
 }
 
-/* The oldest key of the main queue without credit; each key before it pays one and goes round again. */
+/* Find the oldest key of the main queue without credit. Each older key loses one credit and is requeued. */
 static uint32_t clock_victim(dlab_cache *c)
 {
     uint32_t key;
@@ -153,7 +145,7 @@ static uint32_t any_key(dlab_cache *c) { return c->slots[dlab_rng_below(&c->rng,
 static uint32_t idle(const dlab_cache *c, uint32_t key) { return (uint32_t)c->ticks - c->entries[key].used; }
 
 /* Add a key to the candidates, which are ordered with the longest idle first. */
-static void consider(dlab_cache *c, uint32_t key)
+static void add_candidate(dlab_cache *c, uint32_t key)
 {
     int at = c->candidate_count;
     for (int k = 0; k < c->candidate_count; k++)
@@ -164,7 +156,7 @@ static void consider(dlab_cache *c, uint32_t key)
     c->candidate_count += c->candidate_count < DLAB_CACHE_CANDIDATES;
 }
 
-/* Unlike in Redis, a candidate is judged by its idle time now, not by that when it was drawn. */
+/* Candidates are ranked by their current idle time. Redis uses the idle time at which they were sampled. */
 static uint32_t sampled_victim(dlab_cache *c)
 {
     uint32_t earlier[DLAB_CACHE_CANDIDATES];
@@ -172,8 +164,8 @@ static uint32_t sampled_victim(dlab_cache *c)
     memcpy(earlier, c->candidates, sizeof earlier);
     c->candidate_count = 0;
     for (int k = 0; k < count; k++)
-        if (dlab_cache_has(c, earlier[k])) consider(c, earlier[k]);
-    for (int k = 0; k < c->samples; k++) consider(c, any_key(c));
+        if (dlab_cache_has(c, earlier[k])) add_candidate(c, earlier[k]);
+    for (int k = 0; k < c->samples; k++) add_candidate(c, any_key(c));
     return c->candidates[0];
 }
 
@@ -191,8 +183,8 @@ static inline uint32_t victim(dlab_cache *c)
     }
 }
 
-/* Remember a key that left the small queue, among as many as would fill 90 % of the cache. */
-static void remember(dlab_cache *c, uint32_t key)
+/* Add a key that left the small queue to the ghost queue, whose keys would fill at most 90 % of the cache. */
+static void add_ghost(dlab_cache *c, uint32_t key)
 {
     const int64_t capacity = c->capacity * 9 / 10 - size_of(c, key);
     if (capacity < 0) return;
@@ -200,7 +192,7 @@ static void remember(dlab_cache *c, uint32_t key)
     enqueue(c, key, GHOST);
 }
 
-/* The most common insertion, into a full lru or fifo cache without sizes, changes no count. */
+/* The fast path for the most common insertion: into a full lru or fifo cache without sizes. */
 static void replace_oldest(dlab_cache *c, uint32_t key)
 {
     dlab_cache_entry *e = c->entries;
@@ -228,7 +220,7 @@ __attribute__((noinline)) static bool insert(dlab_cache *c, uint32_t key)
         const uint32_t gone = victim(c);
         const bool on_trial = c->entries[gone].place == SMALL;
         take_out(c, gone);
-        if (on_trial) remember(c, gone);
+        if (on_trial) add_ghost(c, gone);
         c->evictions++;
         if (c->evicted != NULL) c->evicted(c->user, gone);
     }
@@ -236,10 +228,10 @@ __attribute__((noinline)) static bool insert(dlab_cache *c, uint32_t key)
     c->count++;
     if (c->slots != NULL) {
         c->filled[MAIN] += size;
-        settle(c, c->count - 1, ranked(c, key, 0));
+        replace_slot(c, c->count - 1, ranked(c, key, 0));
         return true;
     }
-    /* Until the cache is full, keys that the small queue has no room for fill the main queue. */
+    /* Until the first eviction, keys that do not fit into the small queue go to the main queue. */
     const bool overflows = c->evictions == 0 && c->filled[SMALL] >= c->capacity / 10;
     enqueue(c, key, c->policy == DLAB_EVICT_S3_FIFO && !returns && !overflows ? SMALL : MAIN);
     return true;

@@ -1,4 +1,4 @@
-/* A bounded cache: which keys it holds, and which one leaves when a new one needs room. It has no values and
+/* A bounded cache: which keys it holds, and which one leaves when a new one needs space. It has no values and
  * no clock. Keys are the numbers 0 to keys - 1, and each takes 16 bytes whether it is cached or not.
  *
  *     dlab_cache cache = { .policy = DLAB_EVICT_LRU, .keys = 100000, .capacity = 1000 };

@@ -1,8 +1,10 @@
-/* The requests of a run: drawn from a Zipf law with scans in between, or supplied. See eviction.h. */
+/* The requests of a run: drawn from a Zipf distribution with scans in between, or supplied. See
+ * eviction.h. */
 #include <distlab/keys.h>
 #include <distlab/real.h>
 #include <distlab/vocabulary.h>
 
+#include "engine/containers/index.h"
 #include "models/caching/eviction/eviction.h"
 
 static const dlab_field request_columns[] = {
@@ -89,33 +91,35 @@ int dlab_demand_check(const dlab_demand_params *p, const dlab_pool *pool, dlab_e
     return DLAB_OK;
 }
 
-/* Numbers from 0 for any keys, in the order of their first request. */
+/* Numbers arbitrary keys from 0, in the order of their first request. */
 typedef struct numbering {
     uint32_t *slots; /* number + 1; 0: free */
     int64_t *names;
     uint32_t count;
-    int bits;
+    size_t capacity; /* of `slots` */
 } numbering;
+
+#define HAS_NAME(n, slot, name) ((n)->names[*(slot)-1] == (name))
+#define NAME_HASH(n, slot) dlab_hash_mix((uint64_t)(n)->names[*(slot)-1])
+DLAB_DEFINE_INDEX(numbers, uint32_t, const numbering *, int64_t, DLAB_NONZERO, HAS_NAME, NAME_HASH);
 
 static int open_numbering(numbering *n, uint32_t most, dlab_ctx *ctx)
 {
-    for (n->bits = 2; UINT64_C(1) << n->bits < 3 * (uint64_t)most / 2 + 1;) n->bits++;
-    n->slots = dlab_alloc(ctx, (size_t)1 << n->bits, sizeof *n->slots);
+    n->capacity = 4;
+    while (n->capacity < 3 * (uint64_t)most / 2 + 1) n->capacity *= 2;
+    n->slots = dlab_alloc(ctx, n->capacity, sizeof *n->slots);
     n->names = dlab_alloc(ctx, most, sizeof *n->names);
     return ctx->err.code;
 }
 
 static uint32_t number_of(numbering *n, int64_t name)
 {
-    const uint64_t golden = UINT64_C(0x9e3779b97f4a7c15), mixed = (uint64_t)name * golden;
-    uint64_t at = (mixed ^ mixed >> 32) * golden >> (64 - n->bits);
-    while (n->slots[at] > 0 && n->names[n->slots[at] - 1] != name)
-        at = (at + 1) & ((UINT64_C(1) << n->bits) - 1);
-    if (n->slots[at] == 0) {
+    uint32_t *slot = numbers_find(n, n->slots, n->capacity, dlab_hash_mix((uint64_t)name), name);
+    if (*slot == 0) {
         n->names[n->count] = name;
-        n->slots[at] = ++n->count;
+        *slot = ++n->count;
     }
-    return n->slots[at] - 1;
+    return *slot - 1;
 }
 
 /* Walker's alias table: a uniform cell keeps its own key with probability keep / 2^32, else gives `other`. */
@@ -128,26 +132,28 @@ static const cell *alias_table(uint32_t keys, double zipf, dlab_ctx *ctx)
     cell *cells = dlab_alloc(ctx, keys, sizeof *cells);
     double *weight = dlab_alloc(ctx, keys, sizeof *weight), sum = 0;
     if (cells == NULL || weight == NULL) return NULL;
-    for (uint32_t k = 0; dlab_goes_on(ctx, k, keys); k++) weight[k] = -zipf * dlab_log(k + 1.0);
+    for (uint32_t k = 0; dlab_eviction_continues(ctx, k, keys); k++) weight[k] = -zipf * dlab_log(k + 1.0);
     if (ctx->err.code) return NULL;
     dlab_exp_all(weight, keys);
     for (uint32_t k = 0; k < keys; k++) sum += weight[k];
-    for (uint32_t k = 0; dlab_goes_on(ctx, k, keys); k++) {
+    for (uint32_t k = 0; dlab_eviction_continues(ctx, k, keys); k++) {
         weight[k] *= keys / sum;
         cells[k].other = k;
     }
-    /* The weights fall, so the first keys give. A giver that has sunk below 1 takes from the next one. */
-    uint32_t giver = 0, taker = keys - 1;
-    for (uint32_t done = 0; dlab_goes_on(ctx, done, keys - 1); done++) {
-        const uint32_t poor = weight[giver] < 1 ? giver++ : taker--;
-        const double keep = weight[poor] * 0x1p32;
-        cells[poor] = (cell){ keep <= 0 ? 0 : keep >= UINT32_MAX ? UINT32_MAX : (uint32_t)keep, giver };
-        weight[giver] -= 1 - weight[poor];
+    /* The weights decrease, so the first keys fill the cells of the last ones. Once the weight of such a
+     * donor has fallen below 1, the next key fills its cell. */
+    uint32_t donor = 0, recipient = keys - 1;
+    for (uint32_t done = 0; dlab_eviction_continues(ctx, done, keys - 1); done++) {
+        const uint32_t underfull = weight[donor] < 1 ? donor++ : recipient--;
+        const double keep = weight[underfull] * 0x1p32;
+        cells[underfull] = (cell){ keep <= 0 ? 0 : keep >= UINT32_MAX ? UINT32_MAX : (uint32_t)keep, donor };
+        weight[donor] -= 1 - weight[underfull];
     }
     return ctx->err.code ? NULL : cells;
 }
 
-/* With no more keys than requests, a table draws them. Else only the keys that occur get a number. */
+/* Draw the key of each request. If there are no more keys than requests, use an alias table. Otherwise draw
+ * from the distribution, and number only the keys that occur. */
 static int draw_keys(dlab_demand *d, const dlab_demand_params *p, dlab_ctx *ctx)
 {
     const bool few = p->keys <= d->count;
@@ -162,7 +168,7 @@ static int draw_keys(dlab_demand *d, const dlab_demand_params *p, dlab_ctx *ctx)
         (!few && open_numbering(&n, d->count, ctx)))
         return ctx->err.code;
     dlab_stream(ctx, &rng, dlab_purpose_of("caching.eviction.keys"), 0);
-    for (uint32_t i = 0; dlab_goes_on(ctx, i, d->count); i++) {
+    for (uint32_t i = 0; dlab_eviction_continues(ctx, i, d->count); i++) {
         int64_t key;
         if (i >= scan_at) {
             key = p->keys + (p->scan_keys > 0 ? scanned % p->scan_keys : scanned);
@@ -188,7 +194,7 @@ static int draw_times(dlab_demand *d, dlab_ctx *ctx)
     dlab_rng rng;
     if ((d->time = dlab_alloc(ctx, d->count, sizeof *d->time)) == NULL) return ctx->err.code;
     dlab_stream(ctx, &rng, dlab_purpose_of("caching.eviction.times"), 0);
-    for (uint32_t i = 0; dlab_goes_on(ctx, i, d->count); i++)
+    for (uint32_t i = 0; dlab_eviction_continues(ctx, i, d->count); i++)
         d->time[i] = now += d->spacing * dlab_rng_exponential(&rng);
     return ctx->err.code;
 }
@@ -203,7 +209,7 @@ static int draw_sizes(dlab_demand *d, const dlab_demand_params *p, dlab_ctx *ctx
         dlab_sampler_init(&sampler, &p->object_size, ctx->pool, 0, &ctx->arena, &ctx->err))
         return ctx->err.code;
     dlab_stream(ctx, &rng, dlab_purpose_of("caching.eviction.sizes"), 0);
-    for (uint32_t k = 0; dlab_goes_on(ctx, k, d->keys); k++)
+    for (uint32_t k = 0; dlab_eviction_continues(ctx, k, d->keys); k++)
         d->size[k] = whole_bytes(dlab_sample(&sampler, &rng));
     return ctx->err.code;
 }
@@ -214,13 +220,15 @@ static int read_rows(dlab_demand *d, const dlab_demand_params *p, dlab_ctx *ctx)
     numbering n = { 0 };
     const dlab_request_row *rows = dlab_table_rows(ctx, &requests_table, p->requests, &count);
     if (rows == NULL || open_numbering(&n, d->count, ctx)) return ctx->err.code;
-    for (uint32_t i = 0; dlab_goes_on(ctx, i, d->count); i++) d->key[i] = number_of(&n, rows[i].key);
+    for (uint32_t i = 0; dlab_eviction_continues(ctx, i, d->count); i++)
+        d->key[i] = number_of(&n, rows[i].key);
     d->keys = n.count;
     if (rows->time >= 0 && (d->time = dlab_alloc(ctx, d->count, sizeof *d->time)) != NULL)
-        for (uint32_t i = 0; dlab_goes_on(ctx, i, d->count); i++) d->time[i] = rows[i].time - rows->time;
+        for (uint32_t i = 0; dlab_eviction_continues(ctx, i, d->count); i++)
+            d->time[i] = rows[i].time - rows->time;
     if (ctx->err.code || rows->size < 0 || (d->size = dlab_alloc(ctx, d->keys, sizeof *d->size)) == NULL)
         return ctx->err.code;
-    for (uint32_t i = 0; dlab_goes_on(ctx, i, d->count); i++) {
+    for (uint32_t i = 0; dlab_eviction_continues(ctx, i, d->count); i++) {
         const int64_t size = whole_bytes(rows[i].size);
         if (size > d->size[d->key[i]]) d->size[d->key[i]] = size;
     }
@@ -242,7 +250,7 @@ const uint32_t *dlab_demand_next_uses(const dlab_demand *d, dlab_ctx *ctx)
 {
     uint32_t *next = dlab_alloc(ctx, d->count, sizeof *next), *seen = dlab_alloc(ctx, d->keys, sizeof *seen);
     if (next == NULL || seen == NULL) return NULL;
-    for (uint32_t back = 0; dlab_goes_on(ctx, back, d->count); back++) {
+    for (uint32_t back = 0; dlab_eviction_continues(ctx, back, d->count); back++) {
         const uint32_t i = d->count - 1 - back;
         next[i] = seen[d->key[i]] > 0 ? seen[d->key[i]] : DLAB_NEVER_AGAIN;
         seen[d->key[i]] = i;

@@ -30,7 +30,7 @@ typedef struct dlab_demand {
     uint32_t *key;  /* of each request */
     double *time;   /* of each request; NULL: evenly spaced */
     int64_t *size;  /* of each key; NULL: no sizes */
-    int64_t *rank;  /* of each key in the Zipf law, from 0; NULL: the key is its own rank */
+    int64_t *rank;  /* popularity rank of each key, from 0; NULL: the key is its own rank */
     double spacing; /* seconds between evenly spaced requests */
 } dlab_demand;
 
@@ -40,7 +40,7 @@ static inline double dlab_demand_time(const dlab_demand *d, uint32_t i)
 }
 
 /* The condition of a loop over requests or keys: charges its work, and is false at the end or on an error. */
-static inline bool dlab_goes_on(dlab_ctx *ctx, uint32_t i, uint32_t count)
+static inline bool dlab_eviction_continues(dlab_ctx *ctx, uint32_t i, uint32_t count)
 {
     return i < count && (i % 1024 > 0 || (ctx->err.code == DLAB_OK && dlab_step(ctx, 128) == DLAB_OK));
 }
@@ -55,7 +55,7 @@ bool dlab_demand_has_sizes(const dlab_demand_params *p, const dlab_pool *pool);
 /* Are the requests supplied, and with times? */
 bool dlab_demand_has_times(const dlab_demand_params *p, const dlab_pool *pool);
 
-/* Supplied requests are in order, and either all or none of them have a time or a size. */
+/* Check that supplied requests are in order, and that either all or none of them have a time or a size. */
 int dlab_demand_check(const dlab_demand_params *p, const dlab_pool *pool, dlab_error *err);
 
 /* Draw the requests or read the supplied ones. With `timed`, drawn requests arrive as a Poisson process. */
@@ -70,24 +70,24 @@ typedef struct dlab_curve_row {
 } dlab_curve_row;
 
 /* Emit the miss ratios of LRU for all capacities, in keys or in bytes, to an output table. */
-int dlab_stack_curve(const dlab_demand *d, bool in_bytes, int table, dlab_ctx *ctx);
+int dlab_eviction_lru_curve(const dlab_demand *d, bool in_bytes, int table, dlab_ctx *ctx);
 
 /* Independent requests for keys with Zipf popularity, in the steady state. */
-typedef struct dlab_cache_theory {
+typedef struct dlab_eviction_theory {
     double hit_ratio;
     double lifetime; /* the characteristic time in requests; NaN where it was not needed */
-} dlab_cache_theory;
+} dlab_eviction_theory;
 
 /* LRU, or else FIFO and random eviction, for capacity < keys: exact for few keys, else approximated. */
-dlab_cache_theory dlab_cache_expect(int64_t keys, double zipf, int64_t capacity, bool lru);
+dlab_eviction_theory dlab_eviction_expect(int64_t keys, double zipf, int64_t capacity, bool lru);
 
 /* The hit ratio if every entry stays for `lifetime` requests after it was stored. */
-double dlab_cache_expect_expiry(int64_t keys, double zipf, double lifetime);
+double dlab_eviction_expect_expiry(int64_t keys, double zipf, double lifetime);
 
 /* The share of the requests that go to the `count` most popular keys. */
-double dlab_cache_expect_top(int64_t keys, double zipf, int64_t count);
+double dlab_eviction_expect_top(int64_t keys, double zipf, int64_t count);
 
-/* The mean number of different keys in so many requests. */
-double dlab_cache_expect_distinct(int64_t keys, double zipf, double requests);
+/* The mean number of distinct keys in this many requests. */
+double dlab_eviction_expect_distinct(int64_t keys, double zipf, double requests);
 
 #endif

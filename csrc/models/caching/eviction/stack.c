@@ -37,13 +37,13 @@ static int64_t sum_up_to(const int64_t *tree, uint32_t at)
     return sum;
 }
 
-int dlab_stack_curve(const dlab_demand *d, bool in_bytes, int table, dlab_ctx *ctx)
+int dlab_eviction_lru_curve(const dlab_demand *d, bool in_bytes, int table, dlab_ctx *ctx)
 {
     const uint32_t bin_count = in_bytes ? BYTE_BINS : d->keys;
     int64_t *tree = dlab_alloc(ctx, (size_t)d->count + 1, sizeof *tree), stacked = 0;
     uint32_t *latest = dlab_alloc(ctx, d->keys, sizeof *latest);
     bin *bins = dlab_alloc(ctx, bin_count, sizeof *bins), all = { 0, 0 };
-    for (uint32_t i = 0; dlab_goes_on(ctx, i, d->count); i++) {
+    for (uint32_t i = 0; dlab_eviction_continues(ctx, i, d->count); i++) {
         const uint32_t key = d->key[i], before = latest[key];
         const int64_t bytes = d->size != NULL ? d->size[key] : 1, size = in_bytes ? bytes : 1;
         if (i >= d->warmup) all = (bin){ all.requests + 1, all.bytes + bytes };
@@ -58,7 +58,7 @@ int dlab_stack_curve(const dlab_demand *d, bool in_bytes, int table, dlab_ctx *c
     }
     bin missed = all;
     if (ctx->err.code || dlab_emit(ctx, table, &(dlab_curve_row){ 0, 1, 1 })) return ctx->err.code;
-    for (uint32_t at = 0; dlab_goes_on(ctx, at, bin_count); at++) {
+    for (uint32_t at = 0; dlab_eviction_continues(ctx, at, bin_count); at++) {
         if (bins[at].requests == 0) continue;
         missed = (bin){ missed.requests - bins[at].requests, missed.bytes - bins[at].bytes };
         const dlab_curve_row row = { in_bytes ? top_of(at) : (int64_t)at + 1,

@@ -1,9 +1,10 @@
 /* Which cache has a key, its entries, and how long they live. See tier.h. */
 #include <distlab/real.h>
 
+#include "engine/containers/index.h"
 #include "models/caching/tier/internal.h"
 
-enum { SLOTS_AT_ONCE = 64, FIRST_BUCKETS = 64 };
+enum { SLOTS_AT_ONCE = 64, FIRST_CAPACITY = 128 };
 
 uint32_t dlab_tier_site_of(const tier *t, int level, uint32_t edge)
 {
@@ -15,7 +16,7 @@ uint32_t dlab_tier_copies(const tier *t, int level, uint32_t key)
     return level == t->inner && (t->p->hot_keys == 0 || key < t->p->hot_keys) ? (uint32_t)t->p->replicas : 1;
 }
 
-/* Further copies of a key are on the shards that follow its first one by number. */
+/* The further replicas of a key are on the shards whose numbers follow that of its first shard. */
 uint32_t dlab_tier_cache_of(tier *t, int level, uint32_t site, uint32_t key, uint32_t copy)
 {
     const uint32_t width = level == t->inner ? (uint32_t)dlab_tier_shards_max(t->p) : 1;
@@ -28,43 +29,48 @@ uint32_t dlab_tier_cache_of(tier *t, int level, uint32_t site, uint32_t key, uin
     return t->first[level] + site * width + (shard + copy) % t->placement->nodes;
 }
 
-static slot **bucket_of(const tier *t, uint32_t node, uint32_t item)
+static uint64_t slot_key(uint32_t node, uint32_t item) { return (uint64_t)item * DLAB_NODES_MAX + node; }
+
+/* Fibonacci hashing: the top bits of the product spread consecutive keys evenly over the index. */
+static uint64_t hash_of_key(const tier *t, uint64_t key)
 {
-    const uint64_t mixed = ((uint64_t)item * DLAB_NODES_MAX + node) * UINT64_C(0x9e3779b97f4a7c15);
-    return &t->buckets[(mixed >> 32) * t->bucket_count >> 32];
+    return (key * UINT64_C(0x9e3779b97f4a7c15) >> 32) * t->index_capacity >> 32;
 }
 
-static void link_slot(tier *t, slot *s)
+#define SLOT_HAS_KEY(t, s, key) (slot_key((*(s))->node, (*(s))->item) == (key))
+#define SLOT_HASH(t, s) hash_of_key(t, slot_key((*(s))->node, (*(s))->item))
+DLAB_DEFINE_INDEX(slot_index, slot *, const tier *, uint64_t, DLAB_NONZERO, SLOT_HAS_KEY, SLOT_HASH);
+
+static void index_slot(tier *t, slot *s)
 {
-    slot **bucket = bucket_of(t, s->node, s->item);
-    s->next = *bucket;
-    *bucket = s;
+    *slot_index_vacancy(t->index, t->index_capacity, SLOT_HASH(t, &s)) = s;
 }
 
-static bool grow(tier *t)
+static bool grow_index(tier *t)
 {
-    const size_t count = t->bucket_count > 0 ? 4 * t->bucket_count : FIRST_BUCKETS;
-    slot **buckets = dlab_alloc(t->ctx, count, sizeof(slot *));
-    if (buckets == NULL) return false;
-    t->buckets = buckets;
-    t->bucket_count = count;
+    const size_t capacity = t->index_capacity > 0 ? 4 * t->index_capacity : FIRST_CAPACITY;
+    slot **index = dlab_alloc(t->ctx, capacity, sizeof(slot *));
+    if (index == NULL) return false;
+    t->index = index;
+    t->index_capacity = capacity;
     for (uint32_t node = 1; node < t->nodes; node++)
         for (slot *s = t->servers[node].slots; s != NULL && !dlab_step(t->ctx, 1); s = s->sibling)
-            link_slot(t, s);
+            index_slot(t, s);
     return t->ctx->err.code == DLAB_OK;
 }
 
 slot *dlab_tier_slot(tier *t, uint32_t node, uint32_t item)
 {
-    for (slot *s = *bucket_of(t, node, item); s != NULL; s = s->next)
-        if (s->item == item && s->node == node) return s;
-    if (t->ctx->err.code || (t->slot_count == t->bucket_count && !grow(t))) return NULL;
+    const uint64_t key = slot_key(node, item);
+    slot *s = *slot_index_find(t, t->index, t->index_capacity, hash_of_key(t, key), key);
+    if (s != NULL) return s;
+    if (t->ctx->err.code || (2 * t->slot_count == t->index_capacity && !grow_index(t))) return NULL;
     if (t->slot_count % SLOTS_AT_ONCE == 0) t->spare_slots = dlab_alloc(t->ctx, SLOTS_AT_ONCE, sizeof(slot));
     if (t->spare_slots == NULL) return NULL;
-    slot *s = &t->spare_slots[t->slot_count++ % SLOTS_AT_ONCE];
+    s = &t->spare_slots[t->slot_count++ % SLOTS_AT_ONCE];
     *s = (slot){ .node = node, .item = item, .sibling = t->servers[node].slots };
     t->servers[node].slots = s;
-    link_slot(t, s);
+    index_slot(t, s);
     return s;
 }
 
@@ -74,8 +80,7 @@ static bool absent(const tier *t, uint32_t key)
            (double)(dlab_child_key(~t->salt, key) >> 11) * 0x1p-53 < t->p->absent_share;
 }
 
-/* 0: the value is not to be stored. */
-int64_t dlab_tier_lifetime(tier *t, uint32_t key, uint32_t version)
+int64_t dlab_tier_draw_ttl(tier *t, uint32_t key, uint32_t version)
 {
     const dlab_tier_params *p = t->p;
     const bool negative = version == 0 && absent(t, key);
@@ -110,7 +115,7 @@ void dlab_tier_stored(tier *t, slot *s, const job *j)
 {
     dlab_tier_used(t, s);
     if (now(t) - j->source_ns > t->transit_ns) t->transit_ns = now(t) - j->source_ns;
-    if (s->entry.version >= s->told) return;
+    if (s->entry.version >= s->notified) return;
     t->m->stale_sets += measured(t, j);
     dlab_tier_note(t, DLAB_TRACE_NOTE, NOTE_STALE, s->node, j->key, j->version);
     if (t->guarantees_order) dlab_break(&t->m->invariants, TIER_NO_STALE_SET);
@@ -121,16 +126,17 @@ void dlab_tier_empty(tier *t, uint32_t node)
     for (slot *s = t->servers[node].slots; s != NULL && !dlab_step(t->ctx, 1); s = s->sibling) {
         dlab_tier_deleted(t, s);
         dlab_tier_forget(&s->entry);
-        s->told = 0;
+        s->notified = 0;
     }
 }
 
-/* In the steady state a key is cached for a mean life and then absent until its next read. The age of an
- * entry has a density proportional to the probability that no write has deleted it. */
+/* Draw the time that an entry has left at the start of the run; 0 if it is absent. In the steady state a key
+ * is cached for a mean lifetime and then absent until its next read. The density of an entry's age is
+ * proportional to the probability that no write has deleted it. */
 static int64_t remaining_lifetime(tier *t, uint32_t key, double reads, double writes)
 {
     const dlab_tier_params *p = t->p;
-    const int64_t lifetime_ns = dlab_tier_lifetime(t, key, 0);
+    const int64_t lifetime_ns = dlab_tier_draw_ttl(t, key, 0);
     if (p->initial_cache == TIER_LOADED || lifetime_ns == 0) return lifetime_ns;
     dlab_tier_params drawn = *p;
     drawn.ttl = lifetime_ns == DLAB_TIME_MAX ? 0 : dlab_seconds(lifetime_ns);
@@ -143,7 +149,8 @@ static int64_t remaining_lifetime(tier *t, uint32_t key, double reads, double wr
     return lifetime_ns - dlab_ns(fmin(age, drawn.ttl));
 }
 
-/* A bounded level begins with the most popular keys that fit, the most popular stored last. */
+/* Fill the innermost level. With a capacity, take the most popular keys that fit, and store the most popular
+ * one last. */
 static void preload(tier *t)
 {
     const dlab_tier_params *p = t->p;
@@ -190,8 +197,8 @@ int dlab_tier_open_caches(tier *t)
 {
     const dlab_tier_params *p = t->p;
     t->servers = dlab_alloc(t->ctx, t->nodes, sizeof(server));
-    if (t->servers == NULL || !grow(t) || open_placements(t)) return t->ctx->err.code;
-    t->servers[ORIGIN].slow = 1;
+    if (t->servers == NULL || !grow_index(t) || open_placements(t)) return t->ctx->err.code;
+    t->servers[ORIGIN].faults = DLAB_NO_FAULTS;
     dlab_tier_note(t, DLAB_TRACE_START, ROLE_ORIGIN, ORIGIN, 0, 0);
     t->first[0] = 1;
     for (int level = 1; level <= t->inner; level++)
@@ -200,7 +207,7 @@ int dlab_tier_open_caches(tier *t)
     for (uint32_t node = 1; node < t->nodes; node++) {
         server *s = &t->servers[node];
         level += level < t->inner && node == t->first[level + 1];
-        *s = (server){ .slow = 1, .owner = t, .row = { .node = node, .level = level } };
+        *s = (server){ .faults = DLAB_NO_FAULTS, .owner = t, .row = { .node = node, .level = level } };
         dlab_tier_note(t, DLAB_TRACE_START, ROLE_CACHE, node, 0, 0);
         if (p->capacity == 0) continue;
         s->bound = (dlab_cache){ .policy = p->policy,

@@ -1,10 +1,10 @@
-/* What goes wrong. A cache that crashes restarts empty; the origin keeps its data. See tier.h. */
+/* Faults of the origin and the caches. A cache that crashes restarts empty; the origin keeps its data. */
 #include "models/caching/tier/internal.h"
 
 static void crash(tier *t, uint32_t node)
 {
     server *s = &t->servers[node];
-    s->lifetime++;
+    s->incarnation++;
     if (node == ORIGIN) return;
     dlab_tier_empty(t, node);
     if (s->unsaved > 0) dlab_tier_note(t, DLAB_TRACE_NOTE, NOTE_LOST, node, s->unsaved, 0);
@@ -24,19 +24,17 @@ static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool
     const int kind = fault->blow.kind, sign = begins ? 1 : -1;
     if (node >= t->nodes) return DLAB_OK;
     server *s = &t->servers[node];
+    const bool changes = dlab_node_faults_apply(&s->faults, faults, fault, begins);
     if (kind == DLAB_FAULT_CRASH) {
-        s->crashed += sign;
-        if (s->crashed == begins)
+        if (changes)
             dlab_tier_note(t, begins ? DLAB_TRACE_CRASH : DLAB_TRACE_RESTART,
                            node == ORIGIN ? ROLE_ORIGIN : ROLE_CACHE, node, 0, 0);
-        if (begins && s->crashed == 1) crash(t, node);
+        if (changes && begins) crash(t, node);
         return t->ctx->err.code;
     }
     dlab_tier_note(t, begins ? DLAB_TRACE_FAULT : DLAB_TRACE_HEAL, kind, node, fault->row, 0);
-    if (kind == DLAB_FAULT_ISOLATE) s->isolated += sign;
     if (kind == DLAB_FAULT_GRAY) s->errors += sign * faults->rows[fault->row].amount;
-    if (kind == DLAB_FAULT_SLOW) s->slow = dlab_faults_factor(faults, DLAB_FAULT_SLOW, node);
-    if (kind == DLAB_FAULT_PAUSE && (s->paused += sign) == 0) dlab_tier_wake(t, node);
+    if (kind == DLAB_FAULT_PAUSE && changes && !begins) dlab_tier_wake(t, node);
     return t->ctx->err.code ? t->ctx->err.code : dlab_step(t->ctx, faults->count / 32);
 }
 
@@ -46,7 +44,7 @@ static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t pr
 {
     tier *t = self;
     (void)node;
-    (void)dlab_tier_plan(t, time - now(t), ends ? EVENT_HEAL : EVENT_FAULT, process);
+    (void)dlab_tier_schedule(t, time - now(t), ends ? EVENT_HEAL : EVENT_FAULT, process);
     return t->ctx->err.code;
 }
 

@@ -12,7 +12,7 @@ typedef dlab_tier_cache_row cache_row;
 #define CACHES .dflt = 1, .min = 1, .max = TIER_CACHES_MAX, .low = 1, .log_scale = true
 #define TIMES .unit = "s", .display = "ms", .max = INFINITY
 
-/* Those of placement.h that need no count of the keys. */
+/* The algorithms of placement.h that need no count of the keys. */
 static const char *const algorithms[] = { "modulo", "ring", "jump", "rendezvous", "maglev", NULL };
 
 const dlab_field dlab_tier_fields[] = {

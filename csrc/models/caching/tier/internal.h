@@ -5,8 +5,10 @@
 #include <distlab/scheduler.h>
 
 #include "components/cache_policy/cache_policy.h"
-#include "models/caching/tier/tier.h"
 #include "components/placement/placement.h"
+#include "engine/containers/pool.h"
+#include "engine/sim/node_faults.h"
+#include "models/caching/tier/tier.h"
 
 #define TIER_MESSAGES(X)                          \
     X(MESSAGE_GET, "get", "key")                  \
@@ -30,6 +32,10 @@ enum { ORIGIN = 0 };
 enum { JOB_READ, JOB_REFRESH, JOB_WRITE, JOB_FLUSH, JOB_NOTICE };
 enum { EVENT_READ, EVENT_WRITE, EVENT_FLUSH, EVENT_CHANGE, EVENT_PURGE, EVENT_FAULT, EVENT_HEAL, EVENT_JOB };
 
+/* EVENT_JOB carries a pointer to its job. EVENT_FAULT and EVENT_HEAL carry a process of the fault plan. */
+static inline struct job *event_job(const dlab_event *e) { return (struct job *)(uintptr_t)e->a; }
+static inline size_t event_fault_process(const dlab_event *e) { return (size_t)e->a; }
+
 typedef struct tier tier;
 typedef struct job job;
 typedef void stage(tier *t, job *j);
@@ -37,14 +43,14 @@ typedef void stage(tier *t, job *j);
 /* An entry of one cache, with what the simulation knows about it. */
 typedef struct slot {
     dlab_tier_entry entry;
-    struct slot *next, *sibling; /* in its bucket; in its cache */
-    job *fetcher;                /* who began the latest fetch */
-    int64_t fetch_ns;            /* how long the last one took */
+    struct slot *sibling; /* the next entry of the same cache */
+    job *fetcher;         /* the job that began the latest fetch */
+    int64_t fetch_ns;     /* duration of the last successful fetch */
     uint32_t node, item;
-    uint32_t told, fetches; /* the ledger: newest write that it was told of, fetches under way */
+    uint32_t notified, fetches; /* for measurements: the newest write notified; fetches under way */
 } slot;
 
-/* What a read has left at a level that it passed. */
+/* What a read remembers about a level at which it missed, to fill that level on its way back. */
 typedef struct ticket {
     slot *slot; /* NULL: it will not fill this level */
     job *waiters;
@@ -52,43 +58,52 @@ typedef struct ticket {
     uint32_t generation;
 } ticket;
 
-/* A request on its way. `item` is what caches store: a variant of a key. */
+/* A request in progress. `item` is what caches store: one variant of a key. */
 struct job {
-    stage *stage, *then;
+    stage *stage;         /* what the job does next */
+    stage *then;          /* with `to` and `next_message`: how a client of cache_aside passes the job on */
     job *next, *previous; /* in a queue, or among waiters */
     job *parent;          /* of a notice: the write; of a waiter: the fetcher */
-    dlab_handle patience;
+    dlab_handle lock_timer;
     int64_t begun_ns, source_ns, expiry_ns, process;
     uint32_t key, item, client, edge, node, from, to, message_id;
-    uint32_t version, due, value, held; /* due: acknowledged when it began; held: 1 + version to revalidate */
-    uint32_t origin_lifetime, home, home_lifetime, count; /* count: notices under way, or writes in a flush */
+    uint32_t version, value;
+    uint32_t due;  /* the newest version that was acknowledged when the request began */
+    uint32_t held; /* 1 + the cached version that a fetch revalidates; 0: none */
+    uint32_t home; /* the cache that a write goes through, or ORIGIN if there is none */
+    uint32_t origin_incarnation, home_incarnation;
+    uint32_t count; /* of a write: notices under way; of a flush: writes that it combines */
     int level, kind, message, next_message;
     bool failed, counted, travels, committed;
     ticket tickets[TIER_LEVELS_MAX];
 };
 
-typedef struct line {
+typedef struct job_queue {
     job *first, *last;
     int64_t length;
-} line;
+} job_queue;
 
 typedef struct server {
-    int crashed, isolated, paused;
-    uint32_t lifetime; /* grows with each crash */
-    double slow, errors;
+    dlab_node_faults faults;
+    uint32_t incarnation; /* grows with each crash */
+    double errors;        /* probability that a gray failure refuses a request */
     int64_t free_ns, unsaved;
-    line parked;
+    job_queue parked; /* jobs that wait for a pause to end */
     dlab_tier_cache_row row;
     slot *slots;
     dlab_cache bound; /* used if there is a capacity */
     tier *owner;
 } server;
 
+/* The true state of a key. */
 typedef struct record {
-    int64_t replaced_ns; /* when the first value was */
-    uint32_t stored, latest, acknowledged;
-    uint32_t buffered, lifetime, batch; /* write_behind: newest version, in which life, writes to flush */
-    bool listed, stale;
+    int64_t replaced_ns;     /* when its first value was replaced */
+    uint32_t stored, latest; /* the newest version at the origin, and anywhere */
+    uint32_t acknowledged;   /* the newest version whose write has succeeded */
+    /* With write_behind: the newest buffered version, the incarnation of the cache that buffered it, and the
+     * number of writes since the last flush. */
+    uint32_t buffered, incarnation, batch;
+    bool listed, stale; /* it is in `dirty`; it has been counted in stale_keys */
 } record;
 
 typedef struct revision {
@@ -121,11 +136,12 @@ struct tier {
     server *servers;
     record *records;
     session *sessions;
-    slot **buckets, *spare_slots;
-    size_t bucket_count, slot_count;
+    slot **index, *spare_slots;
+    size_t index_capacity, slot_count;
     job *spare_jobs;
-    dlab_buffer revisions, dirty;
-    line waiting;
+    DLAB_TYPED_ROWS(revision) revisions; /* by version */
+    DLAB_TYPED_ROWS(uint32_t) dirty;     /* keys with buffered writes */
+    job_queue waiting;
     int64_t busy, recomputes, unsaved, processes, transit_ns, warmup_ns, end_ns, row_end_ns, rows;
     int64_t flush_ns; /* no flush before this time */
     double busy_time;
@@ -136,10 +152,7 @@ static inline int64_t now(const tier *t) { return t->scheduler.now; }
 static inline bool measuring(const tier *t) { return now(t) >= t->warmup_ns && !t->ended; }
 static inline bool measured(const tier *t, const job *j) { return j->begun_ns >= t->warmup_ns; }
 static inline uint32_t client_node(const tier *t, const job *j) { return t->nodes + j->client; }
-static inline revision *revision_of(const tier *t, uint32_t version)
-{
-    return (revision *)(void *)t->revisions.rows + version;
-}
+static inline revision *revision_of(const tier *t, uint32_t version) { return &t->revisions.rows[version]; }
 static inline bool late(const tier *t, const job *j)
 {
     return t->p->timeout > 0 && now(t) - j->begun_ns > dlab_ns(t->p->timeout);
@@ -149,39 +162,64 @@ static inline int64_t stretched(int64_t ns, double factor)
     return factor == 1 ? ns : (int64_t)fmin((double)ns * factor, (double)DLAB_TIME_MAX);
 }
 
-/* jobs.c: jobs, their messages, and the origin that serves them. */
-dlab_handle dlab_tier_plan(tier *t, int64_t wait_ns, uint32_t kind, uint64_t a);
+/* jobs.c */
+
+/* Schedule an event after a wait. */
+dlab_handle dlab_tier_schedule(tier *t, int64_t wait_ns, uint32_t kind, uint64_t a);
+/* Let a job continue with the stage `next` after a wait. */
 dlab_handle dlab_tier_after(tier *t, job *j, int64_t wait_ns, stage *next);
+/* Allocate a copy of a job; NULL with the error set. */
 job *dlab_tier_new_job(tier *t, job from);
 void dlab_tier_free_job(tier *t, job *j);
+/* Send a job to a node as a message. It continues there with the stage `next`. */
 void dlab_tier_send(tier *t, job *j, uint32_t to, int message, stage *next);
+/* Run the next stage of a job, or park the job if its node is paused. */
 void dlab_tier_resume(tier *t, job *j);
+/* Continue the jobs that were parked during a node's pause. */
 void dlab_tier_wake(tier *t, uint32_t node);
+/* Add a record to the trace. */
 void dlab_tier_note(tier *t, int32_t type, int label, uint32_t node, int64_t a, int64_t b);
+/* Does a fault make this node refuse a request? With a gray failure the result is random. */
 bool dlab_tier_refuses(tier *t, uint32_t node);
 stage dlab_tier_at_origin;
 
-/* caches.c: where keys are, and for how long. */
+/* caches.c */
+
 int dlab_tier_open_caches(tier *t);
+/* The number of replicas of a key within one cache of a level. */
 uint32_t dlab_tier_copies(const tier *t, int level, uint32_t key);
+/* The node that holds one replica of a key. A site is a cache with all its shards. */
 uint32_t dlab_tier_cache_of(tier *t, int level, uint32_t site, uint32_t key, uint32_t copy);
+/* The site of a level that requests from this edge use. */
 uint32_t dlab_tier_site_of(const tier *t, int level, uint32_t edge);
+/* Find or create the entry of an item at a node; NULL with the error set. */
 slot *dlab_tier_slot(tier *t, uint32_t node, uint32_t item);
-int64_t dlab_tier_lifetime(tier *t, uint32_t key, uint32_t version);
+/* Draw the time to live of a value in ns. 0 means that the value must not be cached. */
+int64_t dlab_tier_draw_ttl(tier *t, uint32_t key, uint32_t version);
+/* Account for a value that a job has stored, and check that it is not a stale set. */
 void dlab_tier_stored(tier *t, slot *s, const job *j);
+/* Tell the eviction policy that an entry was used or deleted. */
 void dlab_tier_used(tier *t, slot *s);
 void dlab_tier_deleted(tier *t, slot *s);
+/* Remove all entries of a cache. */
 void dlab_tier_empty(tier *t, uint32_t node);
 
-/* reads.c and writes.c: from the client, and back from the origin. */
-stage dlab_tier_read, dlab_tier_go_out, dlab_tier_write, dlab_tier_written;
+/* reads.c and writes.c */
+
+/* The first stage of a request, at its client. */
+stage dlab_tier_read, dlab_tier_write;
+/* Send the result of a read to the next level that it has to fill, or to its client. */
+stage dlab_tier_go_out;
+/* The origin has finished or refused a write. */
+stage dlab_tier_written;
 void dlab_tier_flush(tier *t);
+/* The version of a key in a node's write-behind buffer; 0 if there is none. */
 uint32_t dlab_tier_buffered(const tier *t, uint32_t key, uint32_t node);
 
-/* run.c: the client has its reply. */
+/* run.c: the last stage of a request, when the client has its reply. */
 stage dlab_tier_finish;
 
-/* faults.c */
+/* faults.c: start the fault plan and the random crashes of the caches. */
 int dlab_tier_open_faults(tier *t);
 
 #endif

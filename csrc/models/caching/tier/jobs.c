@@ -3,7 +3,7 @@
 
 enum { JOBS_AT_ONCE = 32 };
 
-dlab_handle dlab_tier_plan(tier *t, int64_t wait_ns, uint32_t kind, uint64_t a)
+dlab_handle dlab_tier_schedule(tier *t, int64_t wait_ns, uint32_t kind, uint64_t a)
 {
     const dlab_event e = { .time = dlab_later(wait_ns, now(t)), .kind = kind, .a = a };
     return dlab_schedule(&t->scheduler, &e, 0);
@@ -12,14 +12,10 @@ dlab_handle dlab_tier_plan(tier *t, int64_t wait_ns, uint32_t kind, uint64_t a)
 dlab_handle dlab_tier_after(tier *t, job *j, int64_t wait_ns, stage *next)
 {
     j->stage = next;
-    return dlab_tier_plan(t, wait_ns, EVENT_JOB, (uintptr_t)j);
+    return dlab_tier_schedule(t, wait_ns, EVENT_JOB, (uintptr_t)j);
 }
 
-void dlab_tier_free_job(tier *t, job *j)
-{
-    j->next = t->spare_jobs;
-    t->spare_jobs = j;
-}
+void dlab_tier_free_job(tier *t, job *j) { dlab_free_chain_push(&t->spare_jobs, next, j); }
 
 job *dlab_tier_new_job(tier *t, job from)
 {
@@ -28,20 +24,19 @@ job *dlab_tier_new_job(tier *t, job from)
         if (more == NULL) return NULL;
         for (int k = 0; k < JOBS_AT_ONCE; k++) dlab_tier_free_job(t, &more[k]);
     }
-    job *j = t->spare_jobs;
-    t->spare_jobs = j->next;
+    job *j = dlab_free_chain_pop(&t->spare_jobs, next);
     *j = from;
     return j;
 }
 
-static void push(line *l, job *j)
+static void push(job_queue *l, job *j)
 {
     j->next = NULL;
     *(l->length++ == 0 ? &l->first : &l->last->next) = j;
     l->last = j;
 }
 
-static job *pop(line *l)
+static job *pop(job_queue *l)
 {
     job *j = l->first;
     l->first = j->next;
@@ -66,7 +61,8 @@ static void trace_message(tier *t, const job *j, int32_t type, uint32_t node, ui
 
 static void relay(tier *t, job *j) { dlab_tier_send(t, j, j->to, j->next_message, j->then); }
 
-/* With cache_aside, servers do not talk to each other: the client stands between them. */
+/* With cache_aside, servers do not talk to each other, so the client relays each message between two of
+ * them. */
 void dlab_tier_send(tier *t, job *j, uint32_t to, int message, stage *next)
 {
     if (t->p->pattern == TIER_CACHE_ASIDE && j->node < t->nodes && to < t->nodes) {
@@ -84,12 +80,12 @@ void dlab_tier_send(tier *t, job *j, uint32_t to, int message, stage *next)
     j->travels = true;
     trace_message(t, j, DLAB_TRACE_SEND, j->from, to);
     const int64_t delay_ns = dlab_sample_wait(&t->delay, &t->delays);
-    (void)dlab_tier_after(t, j, stretched(delay_ns, to < t->nodes ? t->servers[to].slow : 1), next);
+    (void)dlab_tier_after(t, j, stretched(delay_ns, to < t->nodes ? t->servers[to].faults.slow : 1), next);
 }
 
 void dlab_tier_resume(tier *t, job *j)
 {
-    if (j->node < t->nodes && t->servers[j->node].paused > 0 && j->patience.word == 0) {
+    if (j->node < t->nodes && t->servers[j->node].faults.pauses > 0 && j->lock_timer.word == 0) {
         push(&t->servers[j->node].parked, j);
         return;
     }
@@ -100,7 +96,7 @@ void dlab_tier_resume(tier *t, job *j)
 
 void dlab_tier_wake(tier *t, uint32_t node)
 {
-    for (line *l = &t->servers[node].parked; l->length > 0 && !dlab_step(t->ctx, 1);) {
+    for (job_queue *l = &t->servers[node].parked; l->length > 0 && !dlab_step(t->ctx, 1);) {
         job *j = pop(l);
         (void)dlab_tier_after(t, j, 0, j->stage);
     }
@@ -109,7 +105,8 @@ void dlab_tier_wake(tier *t, uint32_t node)
 bool dlab_tier_refuses(tier *t, uint32_t node)
 {
     const server *s = &t->servers[node];
-    return s->crashed > 0 || s->isolated > 0 || (s->errors > 0 && dlab_rng_unit(&t->coins) < s->errors);
+    return s->faults.crashes > 0 || s->faults.isolations > 0 ||
+           (s->errors > 0 && dlab_rng_unit(&t->coins) < s->errors);
 }
 
 static bool is_fetch(const job *j) { return j->kind == JOB_READ || j->kind == JOB_REFRESH; }
@@ -132,22 +129,22 @@ static void serve(tier *t, job *j)
         if (measuring(t)) dlab_ratio_add(&t->m->not_modified, unchanged, 1);
         time = unchanged ? &t->revalidation : &t->recompute;
     }
-    const int64_t time_ns = stretched(dlab_sample_wait(time, &t->work), t->servers[ORIGIN].slow);
+    const int64_t time_ns = stretched(dlab_sample_wait(time, &t->work), t->servers[ORIGIN].faults.slow);
     const double from = fmax((double)now(t), (double)t->warmup_ns);
     t->busy_time += 1e-9 * fmax(0, fmin((double)now(t) + (double)time_ns, (double)t->end_ns) - from);
     t->busy++;
     (void)dlab_tier_after(t, j, time_ns, served);
 }
 
-/* A crash of the origin fails all that it had accepted. */
-static bool outlived(const tier *t, const job *j)
+/* Has the origin crashed since it accepted this job? Then the job fails. */
+static bool origin_crashed_since(const tier *t, const job *j)
 {
-    return j->origin_lifetime != t->servers[ORIGIN].lifetime;
+    return j->origin_incarnation != t->servers[ORIGIN].incarnation;
 }
 
 static void end_work(tier *t, job *j)
 {
-    j->failed = outlived(t, j);
+    j->failed = origin_crashed_since(t, j);
     t->recomputes -= is_fetch(j);
     leave_origin(t, j);
 }
@@ -158,7 +155,7 @@ static void served(tier *t, job *j)
     end_work(t, j);
     while (t->waiting.length > 0 && t->busy < t->p->workers && !dlab_step(t->ctx, 1)) {
         job *next = pop(&t->waiting);
-        if (outlived(t, next)) end_work(t, next);
+        if (origin_crashed_since(t, next)) end_work(t, next);
         else serve(t, next);
     }
 }
@@ -175,7 +172,7 @@ void dlab_tier_at_origin(tier *t, job *j)
         leave_origin(t, j);
         return;
     }
-    j->origin_lifetime = t->servers[ORIGIN].lifetime;
+    j->origin_incarnation = t->servers[ORIGIN].incarnation;
     t->recomputes += is_fetch(j);
     if (t->recomputes > t->row.peak_recomputes) t->row.peak_recomputes = t->recomputes;
     if (measuring(t) && t->recomputes > t->m->peak_recomputes) t->m->peak_recomputes = t->recomputes;

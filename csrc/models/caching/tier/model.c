@@ -79,7 +79,7 @@ static double steps(const void *params_, const dlab_pool *pool)
            (double)p->keys * (p->initial_cache == TIER_COLD ? 1 : 3 * copies);
 }
 
-static const char *const theory_columns[] = { DLAB_TIER_DISTRIBUTIONS, NULL };
+static const char *const theory_columns[] = { DLAB_TIER_THEORY_COLUMNS, NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {

@@ -1,9 +1,9 @@
-/* The way of a read: inwards until a level has the key, and back. See tier.h. */
+/* The path of a read: inwards until a level has the key, and back. See tier.h. */
 #include "models/caching/tier/internal.h"
 
-static stage reads_arrive, come_back;
+static stage arrive_at_cache, come_back;
 
-/* A reader asks one of the copies; if that one is down, the next. */
+/* A reader asks a random replica, or the next one if that is down. */
 static uint32_t choose_cache(tier *t, const job *j)
 {
     const uint32_t copies = dlab_tier_copies(t, j->level, j->key);
@@ -12,14 +12,14 @@ static uint32_t choose_cache(tier *t, const job *j)
     uint32_t node = 0;
     for (uint32_t k = 0; k < copies; k++) {
         node = dlab_tier_cache_of(t, j->level, site, j->key, (first + k) % copies);
-        if (t->servers[node].crashed == 0 && t->servers[node].isolated == 0) break;
+        if (t->servers[node].faults.crashes == 0 && t->servers[node].faults.isolations == 0) break;
     }
     return node;
 }
 
 static void go_in(tier *t, job *j)
 {
-    if (++j->level <= t->inner) dlab_tier_send(t, j, choose_cache(t, j), MESSAGE_GET, reads_arrive);
+    if (++j->level <= t->inner) dlab_tier_send(t, j, choose_cache(t, j), MESSAGE_GET, arrive_at_cache);
     else dlab_tier_send(t, j, ORIGIN, MESSAGE_FETCH, dlab_tier_at_origin);
 }
 
@@ -32,7 +32,7 @@ void dlab_tier_go_out(tier *t, job *j)
     else dlab_tier_free_job(t, j);
 }
 
-/* Each read is counted once, where its way inwards ends. */
+/* Count a read once, at the level where it stops going inwards. */
 static void count(tier *t, job *j, bool hit, bool waited)
 {
     if (j->kind != JOB_READ || j->counted) return;
@@ -70,7 +70,7 @@ static void give_up(tier *t, job *j)
 {
     *(j->previous != NULL ? &j->previous->next : &j->parent->tickets[j->level].waiters) = j->next;
     if (j->next != NULL) j->next->previous = j->previous;
-    j->patience.word = 0;
+    j->lock_timer.word = 0;
     if (j->level == t->inner && measured(t, j)) t->m->herd_size.num++;
     go_in(t, j);
 }
@@ -84,10 +84,11 @@ static void join(tier *t, job *j, job *fetcher)
     j->next = *first;
     if (*first != NULL) (*first)->previous = j;
     *first = j;
-    if (t->p->lock_timeout > 0) j->patience = dlab_tier_after(t, j, dlab_ns(t->p->lock_timeout), give_up);
+    if (t->p->lock_timeout > 0) j->lock_timer = dlab_tier_after(t, j, dlab_ns(t->p->lock_timeout), give_up);
 }
 
-/* No value is served for longer than its lifetime after the longest way that any value had to a cache. */
+/* Check the staleness bound: after a value was replaced, it is served for at most its time to live plus the
+ * longest time that any value has taken to reach a cache. */
 static void check_age(tier *t, const job *j)
 {
     const dlab_tier_params *p = t->p;
@@ -131,7 +132,7 @@ static void look_up(tier *t, job *j)
     const uint32_t buffered = j->level == t->inner ? dlab_tier_buffered(t, j->key, j->node) : 0;
     if (buffered != 0) {
         dlab_ratio_add(hits, 1, measured(t, j));
-        answer(t, j, buffered, dlab_later(dlab_tier_lifetime(t, j->key, buffered), now(t)));
+        answer(t, j, buffered, dlab_later(dlab_tier_draw_ttl(t, j->key, buffered), now(t)));
         return;
     }
     const double beta = t->p->xfetch_beta;
@@ -161,22 +162,22 @@ static void refused(tier *t, job *j)
     dlab_tier_go_out(t, j);
 }
 
-static void take_turn(tier *t, job *j)
+static void serve_read(tier *t, job *j)
 {
     if (dlab_tier_refuses(t, j->node)) refused(t, j);
     else look_up(t, j);
 }
 
-static void reads_arrive(tier *t, job *j)
+static void arrive_at_cache(tier *t, job *j)
 {
     server *s = &t->servers[j->node];
-    if (t->p->cache_service.kind < 0 || s->crashed > 0 || s->isolated > 0) {
-        take_turn(t, j);
+    if (t->p->cache_service.kind < 0 || s->faults.crashes > 0 || s->faults.isolations > 0) {
+        serve_read(t, j);
         return;
     }
-    const int64_t time_ns = stretched(dlab_sample_wait(&t->cache_service, &t->work), s->slow);
+    const int64_t time_ns = stretched(dlab_sample_wait(&t->cache_service, &t->work), s->faults.slow);
     s->free_ns = dlab_later(time_ns, s->free_ns > now(t) ? s->free_ns : now(t));
-    (void)dlab_tier_after(t, j, s->free_ns - now(t), take_turn);
+    (void)dlab_tier_after(t, j, s->free_ns - now(t), serve_read);
 }
 
 /* RFC 9111, section 4.2: the age of a reply includes its time in all caches on its way. A client of
@@ -185,9 +186,9 @@ static void fill(tier *t, job *j, const ticket *k)
 {
     slot *s = k->slot;
     const server *cache = &t->servers[s->node];
-    const int64_t lifetime_ns = dlab_tier_lifetime(t, j->key, j->version);
+    const int64_t lifetime_ns = dlab_tier_draw_ttl(t, j->key, j->version);
     if (j->expiry_ns == 0 || !t->p->age_counts) j->expiry_ns = dlab_later(lifetime_ns, now(t));
-    if (j->failed || lifetime_ns == 0 || cache->crashed > 0 || cache->isolated > 0 ||
+    if (j->failed || lifetime_ns == 0 || cache->faults.crashes > 0 || cache->faults.isolations > 0 ||
         (t->p->pattern == TIER_CACHE_ASIDE && late(t, j))) {
         dlab_tier_release(&s->entry, k->generation);
     } else if (dlab_tier_fill(&t->rules, &s->entry, k->generation, j->version, j->expiry_ns)) {
@@ -206,8 +207,8 @@ static void come_back(tier *t, job *j)
     fill(t, j, k);
     for (job *w = k->waiters, *next; w != NULL && !dlab_step(t->ctx, 1); w = next) {
         next = w->next;
-        (void)dlab_cancel(&t->scheduler, w->patience);
-        w->patience.word = 0;
+        (void)dlab_cancel(&t->scheduler, w->lock_timer);
+        w->lock_timer.word = 0;
         w->failed = j->failed;
         w->version = j->version;
         w->source_ns = j->source_ns;

@@ -1,7 +1,7 @@
 /* The decisions about one entry. See rules.h. */
 #include "models/caching/tier/rules.h"
 
-/* Nishtala et al., section 3.2.1: a key has one lease at a time, so a new one ends the one before. */
+/* Nishtala et al., section 3.2.1: a key has one lease at a time, so a new lease ends the previous one. */
 static int start_fetch(const dlab_tier_rules *r, dlab_tier_entry *entry, int64_t now, int verdict)
 {
     entry->fetching = true;
@@ -51,10 +51,11 @@ bool dlab_tier_fill(const dlab_tier_rules *r, dlab_tier_entry *entry, uint32_t g
     return store(entry, version, expiry);
 }
 
-bool dlab_tier_tell(const dlab_tier_rules *r, dlab_tier_entry *entry, uint32_t version, bool own,
-                    int64_t expiry)
+bool dlab_tier_notify(const dlab_tier_rules *r, dlab_tier_entry *entry, uint32_t version, bool own,
+                      int64_t expiry)
 {
-    /* Section 3.2.1: a delete invalidates the lease. Later readers do not wait for that fetch either. */
+    /* Nishtala et al., section 3.2.1: a delete invalidates the lease. Later readers do not wait for the
+     * cancelled fetch either. */
     if (r->guards_fills || r->versions) {
         entry->generation++;
         entry->fetching = false;

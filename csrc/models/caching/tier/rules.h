@@ -1,5 +1,5 @@
-/* What a cache does with one entry: on a lookup, on a fill, and when it is told of a write. The simulation
- * and the search of all schedules both call these functions, and decide nothing about an entry themselves.
+/* What a cache does with one entry on a lookup, on a fill, and when it is notified of a write. The simulation
+ * and the search of all schedules make every decision about an entry through these functions.
  *
  * Versions grow with each write of a key; 0 is its first value. Times are in the caller's unit. */
 #ifndef DISTLAB_CACHING_TIER_RULES_H
@@ -20,8 +20,8 @@ typedef struct dlab_tier_rules {
 
 typedef struct dlab_tier_entry {
     int64_t expiry, lease_end;
-    uint32_t version, newest; /* of the value; of all values and tombstones */
-    uint32_t generation;      /* a fetch remembers it: this is its lease */
+    uint32_t version, newest; /* newest: the highest version of any value or tombstone so far */
+    uint32_t generation;      /* a fetch remembers this number as its lease token */
     uint16_t present, fetching;
 } dlab_tier_entry;
 
@@ -32,23 +32,23 @@ enum {
     TIER_WAIT     /* the caller takes the result of the latest fetch */
 };
 
-/* Look the entry up. This reader treats it as expired `early` before its time. A caller that is to fetch
- * remembers entry->generation. */
+/* Look the entry up, and return one of the results above. The reader treats the entry as expired `early`
+ * before its expiry. A caller that has to fetch must remember entry->generation. */
 int dlab_tier_look_up(const dlab_tier_rules *r, dlab_tier_entry *entry, int64_t now, int64_t early);
 
 /* A fetch has ended without a value to store. */
 void dlab_tier_release(dlab_tier_entry *entry, uint32_t generation);
 
-/* A fetch has ended with this value. Was it stored? */
+/* A fetch has ended with this value. Returns whether the value was stored. */
 bool dlab_tier_fill(const dlab_tier_rules *r, dlab_tier_entry *entry, uint32_t generation, uint32_t version,
                     int64_t expiry);
 
-/* Tell the cache of a write. `own`: the write went through this cache, which keeps its own writes in order.
- * Was the value stored? */
-bool dlab_tier_tell(const dlab_tier_rules *r, dlab_tier_entry *entry, uint32_t version, bool own,
-                    int64_t expiry);
+/* Notify the cache of a write, and return whether the value was stored. `own` means that the write went
+ * through this cache, which keeps its own writes in order. */
+bool dlab_tier_notify(const dlab_tier_rules *r, dlab_tier_entry *entry, uint32_t version, bool own,
+                      int64_t expiry);
 
-/* The cache has lost its memory, with tombstones and leases. */
+/* Reset the entry after the cache has lost its memory, including tombstones and leases. */
 void dlab_tier_forget(dlab_tier_entry *entry);
 
 /* Would a reader get this value now? */

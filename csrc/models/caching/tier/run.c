@@ -49,15 +49,16 @@ void dlab_tier_finish(tier *t, job *j)
     dlab_tier_free_job(t, j);
 }
 
-static void plan_arrival(tier *t, uint32_t kind)
+static void schedule_arrival(tier *t, uint32_t kind)
 {
     const double rate = kind == EVENT_READ ? t->p->read_rate : t->p->write_rate;
     if (rate <= 0) return;
     const double wait = dlab_rng_exponential(kind == EVENT_READ ? &t->reads : &t->writes) / rate;
-    if (wait < t->p->duration) (void)dlab_tier_plan(t, dlab_ns(wait), kind, 0);
+    if (wait < t->p->duration) (void)dlab_tier_schedule(t, dlab_ns(wait), kind, 0);
 }
 
-/* Load is open: a request of a client that is still waiting is a session of its own in the history. */
+/* Start a request. The load is open, so a client may still be waiting for an earlier request; the new one
+ * then gets its own process number in the history. */
 static void arrive(tier *t, uint32_t kind)
 {
     const dlab_tier_params *p = t->p;
@@ -85,10 +86,10 @@ static void arrive(tier *t, uint32_t kind)
     t->row.offered += reads;
     note_history(t, j, DLAB_HISTORY_INVOKE, reads ? -1 : (int64_t)j->value);
     (reads ? dlab_tier_read : dlab_tier_write)(t, j);
-    plan_arrival(t, kind);
+    schedule_arrival(t, kind);
 }
 
-/* Close the intervals that end by this time. Empty ones matter only to the table. */
+/* Close the intervals that end by this time. Empty ones are skipped unless the table `load` is kept. */
 static void close_rows(tier *t, int64_t time_ns)
 {
     const int64_t length_ns = dlab_ns(t->p->interval);
@@ -118,18 +119,18 @@ static void close_rows(tier *t, int64_t time_ns)
 
 static void handle(tier *t, const dlab_event *e)
 {
-    if (e->kind == EVENT_JOB) dlab_tier_resume(t, (job *)(uintptr_t)e->a);
+    if (e->kind == EVENT_JOB) dlab_tier_resume(t, event_job(e));
     else if (t->ended) return;
     else if (e->kind <= EVENT_WRITE) arrive(t, e->kind);
     else if (e->kind == EVENT_CHANGE) t->placement = &t->placements[1];
-    else if (e->kind == EVENT_FAULT) (void)dlab_faults_begin(&t->faults, (size_t)e->a);
-    else if (e->kind == EVENT_HEAL) (void)dlab_faults_end(&t->faults, (size_t)e->a);
+    else if (e->kind == EVENT_FAULT) (void)dlab_faults_begin(&t->faults, event_fault_process(e));
+    else if (e->kind == EVENT_HEAL) (void)dlab_faults_end(&t->faults, event_fault_process(e));
     else if (e->kind == EVENT_PURGE)
         for (uint32_t node = 1; node < t->nodes; node++) dlab_tier_empty(t, node);
-    else if (now(t) < t->flush_ns) (void)dlab_tier_plan(t, t->flush_ns - now(t), EVENT_FLUSH, 0);
+    else if (now(t) < t->flush_ns) (void)dlab_tier_schedule(t, t->flush_ns - now(t), EVENT_FLUSH, 0);
     else {
         dlab_tier_flush(t);
-        (void)dlab_tier_plan(t, dlab_ns(t->p->flush_interval), EVENT_FLUSH, 0);
+        (void)dlab_tier_schedule(t, dlab_ns(t->p->flush_interval), EVENT_FLUSH, 0);
     }
 }
 
@@ -137,12 +138,12 @@ static void simulate(tier *t)
 {
     const dlab_tier_params *p = t->p;
     dlab_event e;
-    plan_arrival(t, EVENT_READ);
-    plan_arrival(t, EVENT_WRITE);
-    if (p->change != 0) (void)dlab_tier_plan(t, dlab_ns(p->change_at), EVENT_CHANGE, 0);
-    if (p->purge_at >= 0) (void)dlab_tier_plan(t, dlab_ns(p->purge_at), EVENT_PURGE, 0);
+    schedule_arrival(t, EVENT_READ);
+    schedule_arrival(t, EVENT_WRITE);
+    if (p->change != 0) (void)dlab_tier_schedule(t, dlab_ns(p->change_at), EVENT_CHANGE, 0);
+    if (p->purge_at >= 0) (void)dlab_tier_schedule(t, dlab_ns(p->purge_at), EVENT_PURGE, 0);
     if (p->pattern == TIER_WRITE_BEHIND)
-        (void)dlab_tier_plan(t, dlab_ns(p->flush_interval * dlab_rng_unit(&t->coins)), EVENT_FLUSH, 0);
+        (void)dlab_tier_schedule(t, dlab_ns(p->flush_interval * dlab_rng_unit(&t->coins)), EVENT_FLUSH, 0);
     while (!t->ctx->err.code && !dlab_step(t->ctx, 1) && dlab_next(&t->scheduler, t->end_ns - 1, &e)) {
         if (now(t) >= t->row_end_ns) close_rows(t, now(t));
         handle(t, &e);
@@ -152,7 +153,7 @@ static void simulate(tier *t)
     t->m->unsaved = t->unsaved;
 
     /* An event moves the clock to the end, so that no fault ends early. */
-    (void)dlab_tier_plan(t, t->end_ns - now(t), EVENT_HEAL, 0);
+    (void)dlab_tier_schedule(t, t->end_ns - now(t), EVENT_HEAL, 0);
     while (!t->ctx->err.code && !dlab_step(t->ctx, 1) && dlab_next(&t->scheduler, INT64_MAX, &e)) {
         const bool first = !t->ended;
         t->ended = true;
@@ -161,23 +162,25 @@ static void simulate(tier *t)
     }
 }
 
-/* Nothing is under way any more, so only its expiry or another write can end an old entry. */
+/* Count the key of an entry as stale if a reader would be sent to this entry and get an old value. */
+static void count_if_stale(tier *t, const slot *s)
+{
+    const uint32_t key = s->item / (uint32_t)t->p->variants;
+    record *r = &t->records[key];
+    if (r->stale || s->entry.version >= r->stored || !dlab_tier_usable(&t->rules, &s->entry, t->end_ns))
+        return;
+    const int level = (int)t->servers[s->node].row.level;
+    const uint32_t width = level == t->inner ? (uint32_t)dlab_tier_shards_max(t->p) : 1;
+    for (uint32_t copy = 0; copy < dlab_tier_copies(t, level, key); copy++)
+        r->stale |= s->node == dlab_tier_cache_of(t, level, (s->node - t->first[level]) / width, key, copy);
+    t->m->stale_keys += r->stale;
+}
+
+/* All requests have finished, so an old entry stays until it expires or its key is written again. */
 static void count_stale_keys(tier *t)
 {
-    for (size_t k = 0; k < t->bucket_count && !dlab_step(t->ctx, 1); k++)
-        for (slot *s = t->buckets[k]; s != NULL; s = s->next) {
-            const uint32_t key = s->item / (uint32_t)t->p->variants;
-            record *r = &t->records[key];
-            if (r->stale || s->entry.version >= r->stored ||
-                !dlab_tier_usable(&t->rules, &s->entry, t->end_ns))
-                continue;
-            const int level = (int)t->servers[s->node].row.level;
-            const uint32_t width = level == t->inner ? (uint32_t)dlab_tier_shards_max(t->p) : 1;
-            for (uint32_t copy = 0; copy < dlab_tier_copies(t, level, key); copy++)
-                r->stale |=
-                    s->node == dlab_tier_cache_of(t, level, (s->node - t->first[level]) / width, key, copy);
-            t->m->stale_keys += r->stale;
-        }
+    for (size_t k = 0; k < t->index_capacity && !dlab_step(t->ctx, k % 2); k++)
+        if (t->index[k] != NULL) count_if_stale(t, t->index[k]);
 }
 
 static void report(tier *t)
@@ -200,7 +203,7 @@ static void report(tier *t)
     count_stale_keys(t);
 }
 
-static int open_draws(tier *t)
+static int open_random_streams(tier *t)
 {
     const dlab_tier_params *p = t->p;
     dlab_ctx *ctx = t->ctx;
@@ -219,19 +222,19 @@ static int open_draws(tier *t)
     return dlab_zipf_init(&t->zipf, p->keys, p->zipf, &ctx->err);
 }
 
-/* Leases order the fills of one cache. They promise nothing about updates, or about a level further in that
- * has missed a write. */
-static void make_invariants(tier *t)
+/* Decide which invariants the design guarantees. Leases order the fills of one cache. They guarantee nothing
+ * about updates, or about a level further in that has missed a write. */
+static void choose_invariants(tier *t)
 {
     const dlab_tier_params *p = t->p;
-    const dlab_tier_rules meant = dlab_tier_rules_of(p, (dlab_tier_bugs){ 0 });
+    const dlab_tier_rules intended = dlab_tier_rules_of(p, (dlab_tier_bugs){ 0 });
     const bool faultless = p->faults.count == 0 && p->crash_rate == 0;
-    const bool all_told = p->invalidate_loss == 0 && faultless && p->change == 0;
+    const bool all_notified = p->invalidate_loss == 0 && faultless && p->change == 0;
     const bool one_home = !dlab_tier_writes_via_cache(p) || p->pattern == TIER_WRITE_BEHIND ||
                           dlab_tier_sites(p, t->inner) == 1;
-    t->guarantees_one_flight = meant.one_flight;
-    t->guarantees_order =
-        meant.versions || (meant.guards_fills && !meant.updates && one_home && (p->levels == 1 || all_told));
+    t->guarantees_one_flight = intended.one_flight;
+    t->guarantees_order = intended.versions || (intended.guards_fills && !intended.updates && one_home &&
+                                                (p->levels == 1 || all_notified));
 }
 
 int dlab_tier_run(const dlab_tier_params *p, dlab_tier_bugs bugs, dlab_tier_metrics *m, dlab_ctx *ctx)
@@ -246,22 +249,20 @@ int dlab_tier_run(const dlab_tier_params *p, dlab_tier_bugs bugs, dlab_tier_metr
                .processes = p->clients,
                .warmup_ns = dlab_ns(p->warmup),
                .end_ns = dlab_ns(p->duration),
-               .row_end_ns = dlab_ns(fmin(p->interval, p->duration)),
-               .revisions.row_size = sizeof(revision),
-               .dirty.row_size = sizeof(uint32_t) };
-    make_invariants(&t);
-    if (open_draws(&t) || dlab_step(ctx, (uint64_t)p->keys / 32)) return ctx->err.code;
+               .row_end_ns = dlab_ns(fmin(p->interval, p->duration)) };
+    choose_invariants(&t);
+    if (open_random_streams(&t) || dlab_step(ctx, (uint64_t)p->keys / 32)) return ctx->err.code;
     t.records = dlab_alloc(ctx, (size_t)p->keys, sizeof(record));
     t.sessions = dlab_alloc(ctx, (size_t)p->clients, sizeof(session));
     if (ctx->err.code) return ctx->err.code;
     if (!dlab_scheduler_open(&t.scheduler, ctx->arena.memory, &ctx->err) &&
-        !dlab_buffer_push(&t.revisions, ctx->arena.memory, NULL, 1, &ctx->err) &&
-        !dlab_tier_open_caches(&t) && !dlab_tier_open_faults(&t))
+        !dlab_rows_extend(&t.revisions, 1, ctx->arena.memory, &ctx->err) && !dlab_tier_open_caches(&t) &&
+        !dlab_tier_open_faults(&t))
         simulate(&t);
     if (!ctx->err.code) report(&t);
     ctx->fingerprint = t.scheduler.fingerprint;
-    dlab_buffer_free(&t.revisions, ctx->arena.memory);
-    dlab_buffer_free(&t.dirty, ctx->arena.memory);
+    dlab_rows_free(&t.revisions, ctx->arena.memory);
+    dlab_rows_free(&t.dirty, ctx->arena.memory);
     dlab_scheduler_close(&t.scheduler);
     return ctx->err.code;
 }

@@ -11,7 +11,7 @@
 
 enum { CLIENTS_MAX = 6, LIFETIME = 2 };
 enum { READ = DLAB_CHOICE_PRIVATE, WRITE, STEP, EARLY, FLUSH, TICK, LOSE, CRASH };
-enum { IDLE, FETCHING, FILLING, WAITING, TELLING };
+enum { IDLE, FETCHING, FILLING, WAITING, NOTIFYING };
 enum { FRESHNESS, SINGLE_FLIGHT, STALENESS_BOUND, NOTHING_LOST };
 static const char *const invariants[] = { "freshness", "single flight", "staleness bound", "nothing lost",
                                           NULL };
@@ -47,7 +47,7 @@ typedef struct client {
 typedef struct state {
     dlab_tier_entry entry;
     client clients[CLIENTS_MAX];
-    uint8_t started, latest, stored, ticks, crashes, fetcher, stored_at, broken; /* broken: 1 + promise */
+    uint8_t started, latest, stored, ticks, crashes, fetcher, stored_at, broken; /* broken: 1 + invariant */
 } state;
 
 typedef struct outcome {
@@ -59,7 +59,7 @@ static int64_t expiry(const config *c, const state *s)
     return c->p.ttl > 0 ? s->ticks + LIFETIME : INT32_MAX;
 }
 
-static outcome search_look_up(const config *c, state *s, uint32_t k, int64_t early)
+static outcome read_value(const config *c, state *s, uint32_t k, int64_t early)
 {
     if (s->latest > s->stored) return (outcome){ HITS, s->latest };
     const bool was_fetching = s->entry.fetching && (c->rules.lease == 0 || s->ticks < s->entry.lease_end);
@@ -80,11 +80,11 @@ static outcome search_look_up(const config *c, state *s, uint32_t k, int64_t ear
                       s->entry.version };
 }
 
-static outcome search_tell(const config *c, state *s, uint32_t version)
+static outcome notify_cache(const config *c, state *s, uint32_t version)
 {
     const bool own = dlab_tier_writes_via_cache(&c->p);
     if (!own && c->p.invalidate == TIER_SILENT) return (outcome){ IS_SILENT, 0 };
-    if (!dlab_tier_tell(&c->rules, &s->entry, version, own, expiry(c, s)))
+    if (!dlab_tier_notify(&c->rules, &s->entry, version, own, expiry(c, s)))
         return (outcome){ own || c->rules.updates ? IS_REFUSED : DELETES, version };
     s->stored_at = s->ticks;
     return (outcome){ UPDATES, version };
@@ -93,13 +93,13 @@ static outcome search_tell(const config *c, state *s, uint32_t version)
 static outcome write_value(const config *c, state *s, uint32_t k)
 {
     s->latest++;
-    if (c->p.pattern == TIER_WRITE_BEHIND) return (outcome){ BUFFERS, search_tell(c, s, s->latest).version };
+    if (c->p.pattern == TIER_WRITE_BEHIND) return (outcome){ BUFFERS, notify_cache(c, s, s->latest).version };
     s->stored = s->latest;
-    s->clients[k] = (client){ .position = TELLING, .version = s->latest };
+    s->clients[k] = (client){ .position = NOTIFYING, .version = s->latest };
     return (outcome){ COMMITS, s->latest };
 }
 
-static outcome go_on(const config *c, state *s, uint32_t k)
+static outcome continue_request(const config *c, state *s, uint32_t k)
 {
     const client was = s->clients[k];
     if (was.position == FETCHING) {
@@ -108,7 +108,7 @@ static outcome go_on(const config *c, state *s, uint32_t k)
         return (outcome){ FETCHES, s->stored };
     }
     s->clients[k] = (client){ 0 };
-    if (was.position == TELLING) return search_tell(c, s, was.version);
+    if (was.position == NOTIFYING) return notify_cache(c, s, was.version);
     for (client *w = s->clients; w < s->clients + CLIENTS_MAX; w++)
         if (w->position == WAITING && w->fetcher == k) *w = (client){ 0 };
     if (!dlab_tier_fill(&c->rules, &s->entry, was.generation, was.version, expiry(c, s)))
@@ -117,40 +117,43 @@ static outcome go_on(const config *c, state *s, uint32_t k)
     return (outcome){ FILLS, was.version };
 }
 
-/* A write that goes through the cache is not told to its next life. */
-static void search_crash(const config *c, state *s)
+/* Crash and restart the cache. A write that was going through it does not reach the new incarnation. */
+static void crash_cache(const config *c, state *s)
 {
     s->crashes++;
     dlab_tier_forget(&s->entry);
     if (s->latest > s->stored) s->broken = 1 + NOTHING_LOST;
     for (client *w = s->clients; w < s->clients + CLIENTS_MAX; w++)
-        if (w->position == TELLING && dlab_tier_writes_via_cache(&c->p)) *w = (client){ 0 };
+        if (w->position == NOTIFYING && dlab_tier_writes_via_cache(&c->p)) *w = (client){ 0 };
 }
 
 static outcome act(const config *c, state *s, unsigned kind, uint32_t k)
 {
     if (kind == READ || kind == EARLY || kind == WRITE) s->started++;
     switch (kind) {
-    case READ: return search_look_up(c, s, k, 0);
-    case EARLY: return search_look_up(c, s, k, LIFETIME);
+    case READ: return read_value(c, s, k, 0);
+    case EARLY: return read_value(c, s, k, LIFETIME);
     case WRITE: return write_value(c, s, k);
-    case STEP: return go_on(c, s, k);
+    case STEP: return continue_request(c, s, k);
     case LOSE: s->clients[k] = (client){ 0 }; break;
     case FLUSH: s->stored = s->latest; break;
     case TICK: s->ticks++; break;
-    default: search_crash(c, s);
+    default: crash_cache(c, s);
     }
     return (outcome){ IS_SILENT, 0 };
 }
 
-/* The name of an action includes its outcome, so that a schedule reads as a story. */
-static dlab_choice name(const config *c, const state *s, unsigned kind, uint32_t k)
+/* Encode an action together with its outcome, so that a schedule can be described without replaying it. */
+static dlab_choice action_of(const config *c, const state *s, unsigned kind, uint32_t k)
 {
     state trial = *s;
     const outcome o = act(c, &trial, kind, k);
     return dlab_choice_of(kind, k | o.result << 4 | o.version << 8);
 }
-static unsigned part(dlab_choice action, unsigned k) { return (unsigned)(action >> 4 * k & 15u); }
+
+static unsigned action_client(dlab_choice action) { return (unsigned)(action & 15u); }
+static unsigned action_result(dlab_choice action) { return (unsigned)(action >> 4 & 15u); }
+static unsigned action_version(dlab_choice action) { return (unsigned)(action >> 8 & 15u); }
 
 static uint32_t actions(const dlab_machine *m, const void *state_, dlab_choice *out)
 {
@@ -159,27 +162,27 @@ static uint32_t actions(const dlab_machine *m, const void *state_, dlab_choice *
     uint32_t n = 0;
     for (uint32_t k = 0; k < s->started; k++) {
         const int position = s->clients[k].position;
-        if (position != IDLE && position != WAITING) out[n++] = name(c, s, STEP, k);
-        if (position == TELLING && c->p.invalidate_loss > 0 && !dlab_tier_writes_via_cache(&c->p))
-            out[n++] = name(c, s, LOSE, k);
+        if (position != IDLE && position != WAITING) out[n++] = action_of(c, s, STEP, k);
+        if (position == NOTIFYING && c->p.invalidate_loss > 0 && !dlab_tier_writes_via_cache(&c->p))
+            out[n++] = action_of(c, s, LOSE, k);
     }
-    if (s->latest > s->stored) out[n++] = name(c, s, FLUSH, CLIENTS_MAX);
+    if (s->latest > s->stored) out[n++] = action_of(c, s, FLUSH, CLIENTS_MAX);
     if (s->started < c->scope.operations) {
-        if (c->p.read_rate > 0) out[n++] = name(c, s, READ, s->started);
-        if (c->p.write_rate > 0) out[n++] = name(c, s, WRITE, s->started);
+        if (c->p.read_rate > 0) out[n++] = action_of(c, s, READ, s->started);
+        if (c->p.write_rate > 0) out[n++] = action_of(c, s, WRITE, s->started);
         if (c->p.read_rate > 0 && c->p.xfetch_beta > 0 && s->entry.present)
-            out[n++] = name(c, s, EARLY, s->started);
+            out[n++] = action_of(c, s, EARLY, s->started);
     }
     if (n == 0) return 0;
-    if (s->ticks < c->scope.timeouts) out[n++] = name(c, s, TICK, CLIENTS_MAX);
-    if (s->crashes < c->scope.crashes) out[n++] = name(c, s, CRASH, CLIENTS_MAX);
+    if (s->ticks < c->scope.timeouts) out[n++] = action_of(c, s, TICK, CLIENTS_MAX);
+    if (s->crashes < c->scope.crashes) out[n++] = action_of(c, s, CRASH, CLIENTS_MAX);
     return n;
 }
 
 static int step(const dlab_machine *m, void *state_, dlab_choice action, dlab_chooser *chooser)
 {
     (void)chooser;
-    (void)act(m->config, state_, dlab_choice_kind(action), part(action, 0));
+    (void)act(m->config, state_, dlab_choice_kind(action), action_client(action));
     return DLAB_OK;
 }
 
@@ -199,7 +202,7 @@ static bool at_rest(const dlab_machine *m, const void *state_)
 }
 
 /* Freshness: when no request is under way, the cache has no old value to serve. */
-static int search_check(const dlab_machine *m, const void *state_)
+static int violated_invariant(const dlab_machine *m, const void *state_)
 {
     const config *c = m->config;
     const state *s = state_;
@@ -212,9 +215,9 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
 {
     const char *const *results = DLAB_NAMES(RESULTS);
     const unsigned kind = dlab_choice_kind(action);
-    const char *words = part(action, 1) <= IS_SILENT ? results[part(action, 1)] : "?";
+    const char *words = action_result(action) <= IS_SILENT ? results[action_result(action)] : "?";
     const char *mark = strchr(words, '#');
-    const int who = 'A' + (int)part(action, 0);
+    const int who = 'A' + (int)action_client(action);
     (void)m;
     if (kind == FLUSH || kind == TICK || kind == CRASH)
         (void)snprintf(text, size, "%s",
@@ -223,14 +226,14 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
                                       : "the cache crashes and restarts empty");
     else if (mark == NULL) (void)snprintf(text, size, "client %c %s", who, words);
     else
-        (void)snprintf(text, size, "client %c %.*s%u%s", who, (int)(mark - words), words, part(action, 2),
-                       mark + 1);
+        (void)snprintf(text, size, "client %c %.*s%u%s", who, (int)(mark - words), words,
+                       action_version(action), mark + 1);
 }
 
 static uint32_t actor(const dlab_machine *m, dlab_choice action)
 {
     (void)m;
-    return part(action, 0);
+    return action_client(action);
 }
 
 static bool fault(const dlab_machine *m, dlab_choice action)
@@ -271,7 +274,7 @@ int dlab_tier_target(const dlab_tier_params *p, dlab_tier_bugs bugs, dlab_target
         .init = init,
         .actions = actions,
         .step = step,
-        .check = search_check,
+        .check = violated_invariant,
         .promises = invariants,
         .describe = describe,
         .actor = actor,

@@ -5,16 +5,16 @@
 
 #include "models/caching/tier/internal.h"
 
-enum { HIT_RATIO, EDGE_HIT_RATIO, ORIGIN_RATE, HERD_SIZE, LOST_PER_CRASH, DISTRIBUTIONS };
+enum { HIT_RATIO, EDGE_HIT_RATIO, ORIGIN_RATE, HERD_SIZE, LOST_PER_CRASH, THEORY_COLUMNS };
 enum { MANY_CYCLES = 200 };
 
 /* (1 - e^-x) / x, which is 1 at 0. */
-static double fading(double x) { return x < 1e-5 ? 1 - x / 2 : (1 - dlab_exp(-x)) / x; }
+static double mean_decay(double x) { return x < 1e-5 ? 1 - x / 2 : (1 - dlab_exp(-x)) / x; }
 
 double dlab_tier_mean_lifetime(const dlab_tier_params *p, double write_rate)
 {
     if (p->ttl == 0) return write_rate > 0 ? 1 / write_rate : INFINITY;
-    return p->ttl * fading(write_rate * p->ttl);
+    return p->ttl * mean_decay(write_rate * p->ttl);
 }
 
 static double constant(const dlab_distribution *d, const dlab_pool *pool)
@@ -23,14 +23,15 @@ static double constant(const dlab_distribution *d, const dlab_pool *pool)
 }
 
 /* Time from a miss to its fill. */
-static double window(const dlab_tier_params *p, const dlab_pool *pool)
+static double fetch_time(const dlab_tier_params *p, const dlab_pool *pool)
 {
     return constant(&p->recompute, pool) +
            (p->pattern == TIER_CACHE_ASIDE ? 4 : 2) * constant(&p->delay, pool);
 }
 
-/* Reads arrive during the window and join the herd. Without coalescing, the last of their fills starts the
- * lifetime. Behind a shield whose age counts, all edges expire with it, and each misses once per cycle. */
+/* Sum the cycles of all keys. Reads that arrive during a fetch join the herd; without coalescing, the last of
+ * their fills starts the time to live. With age_counts, all edges expire together with their shield, and each
+ * misses once per cycle. */
 static void sum_cycles(const dlab_tier_params *p, double fetch, double *values, dlab_ctx *ctx)
 {
     const bool waits = p->coalesce || p->lease > 0;
@@ -41,7 +42,7 @@ static void sum_cycles(const dlab_tier_params *p, double fetch, double *values, 
         const double share = dlab_pow((double)k, -p->zipf) / total, rate = p->read_rate * share / caches;
         const double lifetime =
             dlab_tier_mean_lifetime(p, p->invalidate == TIER_DELETE ? p->write_rate * share : 0);
-        const double served = rate * (lifetime + (waits ? 0 : fetch * (1 - fading(rate * fetch))));
+        const double served = rate * (lifetime + (waits ? 0 : fetch * (1 - mean_decay(rate * fetch))));
         const double reads = 1 + rate * fetch + served, cycles = p->read_rate * share / reads;
         const double first_misses =
             p->levels == 2 ? (edges - 1) * (1 - dlab_exp(-rate * lifetime / edges)) : 0;
@@ -56,14 +57,15 @@ static void sum_cycles(const dlab_tier_params *p, double fetch, double *values, 
     values[HERD_SIZE] = fetches / herds;
 }
 
-/* A crash after an exponential uptime loses the writes since the last flush that has committed. A write that
- * came `age` ago is unsaved with probability 1 up to the flush's way, and then with one that falls evenly. */
+/* A crash after an exponential uptime loses the writes since the last committed flush. A write is certainly
+ * unsaved while it is younger than the latency of a flush. From there the probability falls linearly to 0
+ * over one flush interval. */
 static double lost_per_crash(const dlab_tier_params *p, const dlab_pool *pool)
 {
-    const double way = constant(&p->delay, pool) + constant(&p->write_time, pool), c = p->crash_rate;
-    const double x = c * p->flush_interval, falling = x < 1e-4 ? 0.5 - x / 6 : (1 - fading(x)) / x;
+    const double latency = constant(&p->delay, pool) + constant(&p->write_time, pool), c = p->crash_rate;
+    const double x = c * p->flush_interval, falling = x < 1e-4 ? 0.5 - x / 6 : (1 - mean_decay(x)) / x;
     return p->write_rate / (double)p->shards *
-           (way * fading(c * way) + dlab_exp(-c * way) * p->flush_interval * falling);
+           (latency * mean_decay(c * latency) + dlab_exp(-c * latency) * p->flush_interval * falling);
 }
 
 /* Does every entry go through the plain cycle of miss, fetch and expiry? */
@@ -92,7 +94,7 @@ static bool has_cycles(const dlab_tier_params *p, double fetch, dlab_ctx *ctx)
 
 int dlab_tier_theory(const dlab_tier_params *p, double *values, dlab_ctx *ctx)
 {
-    for (int k = 0; k < DISTRIBUTIONS; k++) values[k] = NAN;
+    for (int k = 0; k < THEORY_COLUMNS; k++) values[k] = NAN;
     if (!dlab_assume(ctx, p->workers == 0 && p->faults.count == 0, NULL,
                      "no faults, and no limit on workers"))
         return DLAB_OK;
@@ -103,7 +105,7 @@ int dlab_tier_theory(const dlab_tier_params *p, double *values, dlab_ctx *ctx)
         p->duration >= MANY_CYCLES / 2 * p->flush_interval)
         values[LOST_PER_CRASH] = lost_per_crash(p, ctx->pool);
 
-    const double fetch = window(p, ctx->pool);
+    const double fetch = fetch_time(p, ctx->pool);
     const bool is_long = p->duration - p->warmup >= MANY_CYCLES * (p->ttl + fetch);
     if (!has_cycles(p, fetch, ctx)) return DLAB_OK;
     if (p->xfetch_beta > 0) {

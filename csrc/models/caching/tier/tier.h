@@ -1,5 +1,5 @@
 /* Caches in front of an origin. A read passes the levels from the edge inwards until one has its key, and
- * fills the others on its way back. The patterns differ in who fetches, and in the way of a write:
+ * fills the others on its way back. The patterns differ in who fetches, and in the path of a write:
  *
  *   cache_aside    The client fetches and fills. It writes to the origin, and then tells the caches.
  *   read_through   The cache fetches. It knows its own fetches, so a write cancels them. Writes as above.
@@ -10,8 +10,8 @@
  * Caches are told of a write level by level, from the inside out, and then the write is acknowledged.
  * The origin reads its value at the start of a recomputation and commits at the end of a write.
  *
- * Node 0 is the origin. The caches follow from the edge inwards, each of the innermost level with all its
- * shards, and in a trace the clients come last. */
+ * Node 0 is the origin. The caches follow from the edge inwards; in the innermost level each shard is a
+ * node. In a trace the clients come last. */
 #ifndef DISTLAB_CACHING_TIER_TIER_H
 #define DISTLAB_CACHING_TIER_TIER_H
 #include <distlab/core.h>
@@ -85,9 +85,13 @@ extern const dlab_field dlab_tier_fields[], dlab_tier_metric_fields[];
 extern const dlab_table dlab_tier_outputs[];
 extern const dlab_trace_schema dlab_tier_schema;
 
-/* Caches of a level, without counting shards; the most shards that a run has; origin and all caches. */
+/* The number of caches in a level, without counting shards. */
 int64_t dlab_tier_sites(const dlab_tier_params *p, int64_t level);
+
+/* The largest number of shards that a cache has during the run. */
 int64_t dlab_tier_shards_max(const dlab_tier_params *p);
+
+/* The number of nodes: the origin and all caches and shards. */
 int64_t dlab_tier_nodes(const dlab_tier_params *p);
 
 static inline bool dlab_tier_writes_via_cache(const dlab_tier_params *p)
@@ -98,7 +102,7 @@ static inline bool dlab_tier_writes_via_cache(const dlab_tier_params *p)
 /* The rules of a design, with times in ns. */
 dlab_tier_rules dlab_tier_rules_of(const dlab_tier_params *p, dlab_tier_bugs bugs);
 
-/* For the descriptor. */
+/* The functions of the model's descriptor. */
 int dlab_tier_check(const dlab_tier_params *p, const dlab_pool *pool, dlab_error *err);
 bool dlab_tier_warn(const dlab_tier_params *p, char *text, size_t size);
 int dlab_tier_run(const dlab_tier_params *p, dlab_tier_bugs bugs, dlab_tier_metrics *m, dlab_ctx *ctx);
@@ -106,7 +110,7 @@ int dlab_tier_target(const dlab_tier_params *p, dlab_tier_bugs bugs, struct dlab
                      dlab_arena *arena, dlab_error *err);
 
 /* Closed forms for these columns; NaN where none holds. */
-#define DLAB_TIER_DISTRIBUTIONS "hit_ratio", "edge_hit_ratio", "origin_rate", "herd_size", "lost_per_crash"
+#define DLAB_TIER_THEORY_COLUMNS "hit_ratio", "edge_hit_ratio", "origin_rate", "herd_size", "lost_per_crash"
 int dlab_tier_theory(const dlab_tier_params *p, double *values, dlab_ctx *ctx);
 
 /* The mean time until an entry expires or is deleted, if its key is written at this rate. */

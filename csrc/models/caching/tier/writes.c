@@ -1,7 +1,7 @@
-/* The way of a write: to the origin or into a buffer, then to the caches from the inside out. See tier.h. */
+/* The path of a write: to the origin or into a buffer, then to the caches from the inside out. See tier.h. */
 #include "models/caching/tier/internal.h"
 
-static stage tell_level;
+static stage notify_level;
 
 static void reply(tier *t, job *j)
 {
@@ -9,12 +9,12 @@ static void reply(tier *t, job *j)
     else dlab_tier_send(t, j, client_node(t, j), j->failed ? MESSAGE_ERROR : MESSAGE_DONE, dlab_tier_finish);
 }
 
-/* The write gets its place in the order of its key. */
+/* Give the write the next version of its key. Returns false after an error. */
 static bool commit(tier *t, job *j)
 {
     record *r = &t->records[j->key];
     const revision fresh = { .value = j->value };
-    if (dlab_buffer_push(&t->revisions, t->ctx->arena.memory, &fresh, 1, &t->ctx->err)) return false;
+    if (dlab_rows_push(&t->revisions, t->ctx->arena.memory, &t->ctx->err, fresh)) return false;
     *(r->latest == 0 ? &r->replaced_ns : &revision_of(t, r->latest)->replaced_ns) = now(t);
     j->version = r->latest = (uint32_t)t->revisions.count - 1;
     j->source_ns = now(t);
@@ -22,16 +22,16 @@ static bool commit(tier *t, job *j)
     return true;
 }
 
-static void tell(tier *t, const job *j, uint32_t node, bool own)
+static void apply_write(tier *t, const job *j, uint32_t node, bool own)
 {
     const uint32_t variants = (uint32_t)t->p->variants;
-    const int64_t expiry_ns = dlab_later(dlab_tier_lifetime(t, j->key, j->version), now(t));
+    const int64_t expiry_ns = dlab_later(dlab_tier_draw_ttl(t, j->key, j->version), now(t));
     for (uint32_t k = 0; k < variants && !dlab_step(t->ctx, 1); k++) {
         slot *s = dlab_tier_slot(t, node, j->key * variants + k);
         if (s == NULL) return;
         const bool was_present = s->entry.present;
-        if (j->version > s->told) s->told = j->version;
-        if (dlab_tier_tell(&t->rules, &s->entry, j->version, own, expiry_ns)) dlab_tier_stored(t, s, j);
+        if (j->version > s->notified) s->notified = j->version;
+        if (dlab_tier_notify(&t->rules, &s->entry, j->version, own, expiry_ns)) dlab_tier_stored(t, s, j);
         else if (was_present && !s->entry.present) dlab_tier_deleted(t, s);
     }
 }
@@ -40,14 +40,14 @@ static void confirm(tier *t, job *notice)
 {
     job *j = notice->parent;
     dlab_tier_free_job(t, notice);
-    if (--j->count == 0) tell_level(t, j);
+    if (--j->count == 0) notify_level(t, j);
 }
 
 static void deliver(tier *t, job *notice)
 {
     const bool refused = dlab_tier_refuses(t, notice->node);
     if (refused) t->m->lost_invalidations += measured(t, notice);
-    else tell(t, notice, notice->node, false);
+    else apply_write(t, notice, notice->node, false);
     dlab_tier_send(t, notice, notice->from, refused ? MESSAGE_ERROR : MESSAGE_DONE, confirm);
 }
 
@@ -66,8 +66,8 @@ static void notify(tier *t, job *j, uint32_t node)
     dlab_tier_send(t, notice, node, t->rules.updates ? MESSAGE_UPDATE : MESSAGE_DELETE, deliver);
 }
 
-/* Tell the next level that has caches to tell, or acknowledge. */
-static void tell_level(tier *t, job *j)
+/* Notify the next level outwards that has a cache to notify. If none is left, acknowledge the write. */
+static void notify_level(tier *t, job *j)
 {
     while (j->count == 0 && --j->level >= 0 && t->p->invalidate != TIER_SILENT) {
         const uint32_t copies = dlab_tier_copies(t, j->level, j->key);
@@ -80,48 +80,48 @@ static void tell_level(tier *t, job *j)
     if (j->count == 0) reply(t, j);
 }
 
-static void tell_caches(tier *t, job *j)
+static void notify_caches(tier *t, job *j)
 {
     j->level = t->inner + 1;
     if (j->home != ORIGIN && !j->failed) {
-        j->failed = t->servers[j->home].lifetime != j->home_lifetime;
-        if (!j->failed) tell(t, j, j->home, true);
+        j->failed = t->servers[j->home].incarnation != j->home_incarnation;
+        if (!j->failed) apply_write(t, j, j->home, true);
     }
     if (j->failed) reply(t, j);
-    else tell_level(t, j);
+    else notify_level(t, j);
 }
 
 uint32_t dlab_tier_buffered(const tier *t, uint32_t key, uint32_t node)
 {
     const record *r = &t->records[key];
-    return r->buffered > r->stored && r->lifetime == t->servers[node].lifetime ? r->buffered : 0;
+    return r->buffered > r->stored && r->incarnation == t->servers[node].incarnation ? r->buffered : 0;
 }
 
-static void mark_dirty(tier *t, uint32_t key, uint32_t lifetime, uint32_t writes)
+static void mark_dirty(tier *t, uint32_t key, uint32_t incarnation, uint32_t writes)
 {
     record *r = &t->records[key];
-    r->batch = (r->lifetime == lifetime ? r->batch : 0) + writes;
-    r->lifetime = lifetime;
-    if (!r->listed) (void)dlab_buffer_push(&t->dirty, t->ctx->arena.memory, &key, 1, &t->ctx->err);
+    r->batch = (r->incarnation == incarnation ? r->batch : 0) + writes;
+    r->incarnation = incarnation;
+    if (!r->listed) (void)dlab_rows_push(&t->dirty, t->ctx->arena.memory, &t->ctx->err, key);
     r->listed = true;
 }
 
 static void at_home(tier *t, job *j)
 {
     server *home = &t->servers[j->home];
-    j->home_lifetime = home->lifetime;
+    j->home_incarnation = home->incarnation;
     j->failed = dlab_tier_refuses(t, j->home);
     if (j->failed) {
         reply(t, j);
     } else if (t->p->pattern == TIER_WRITE_THROUGH) {
         dlab_tier_send(t, j, ORIGIN, MESSAGE_WRITE, dlab_tier_at_origin);
     } else if (commit(t, j)) {
-        mark_dirty(t, j->key, home->lifetime, 1);
+        mark_dirty(t, j->key, home->incarnation, 1);
         t->records[j->key].buffered = j->version;
         home->unsaved++;
         t->unsaved++;
         if (t->resets_flush) t->flush_ns = dlab_later(dlab_ns(t->p->flush_interval), now(t));
-        tell_caches(t, j);
+        notify_caches(t, j);
     }
 }
 
@@ -135,14 +135,14 @@ void dlab_tier_write(tier *t, job *j)
     dlab_tier_send(t, j, j->home, MESSAGE_WRITE, at_home);
 }
 
-/* A flush is part of its cache until it commits: it is lost with it, and repeated if it fails. */
+/* End a flush. It is lost if its cache has crashed meanwhile, and repeated later if the origin failed it. */
 static void flushed(tier *t, job *j)
 {
     server *home = &t->servers[j->home];
     record *r = &t->records[j->key];
-    if (home->lifetime == j->home_lifetime && j->failed) {
-        mark_dirty(t, j->key, home->lifetime, j->count);
-    } else if (home->lifetime == j->home_lifetime) {
+    if (home->incarnation == j->home_incarnation && j->failed) {
+        mark_dirty(t, j->key, home->incarnation, j->count);
+    } else if (home->incarnation == j->home_incarnation) {
         if (j->version > r->stored) r->stored = j->version;
         home->unsaved -= j->count;
         t->unsaved -= j->count;
@@ -158,19 +158,19 @@ void dlab_tier_written(tier *t, job *j)
     }
     if (!j->failed && commit(t, j)) t->records[j->key].stored = j->version;
     dlab_tier_send(t, j, j->home != ORIGIN ? j->home : client_node(t, j),
-                   j->failed ? MESSAGE_ERROR : MESSAGE_DONE, tell_caches);
+                   j->failed ? MESSAGE_ERROR : MESSAGE_DONE, notify_caches);
 }
 
 /* All writes of a key since the last flush become one write at the origin. */
 void dlab_tier_flush(tier *t)
 {
-    uint32_t *keys = (uint32_t *)(void *)t->dirty.rows;
+    uint32_t *keys = t->dirty.rows;
     size_t kept = 0;
     for (size_t k = 0; k < t->dirty.count && !dlab_step(t->ctx, 1); k++) {
         record *r = &t->records[keys[k]];
         const uint32_t node = dlab_tier_cache_of(t, t->inner, 0, keys[k], 0);
         const server *home = &t->servers[node];
-        if (home->paused > 0 || home->isolated > 0) {
+        if (home->faults.pauses > 0 || home->faults.isolations > 0) {
             keys[kept++] = keys[k];
             continue;
         }
@@ -178,10 +178,10 @@ void dlab_tier_flush(tier *t)
                             .key = keys[k],
                             .node = node,
                             .home = node,
-                            .home_lifetime = r->lifetime,
+                            .home_incarnation = r->incarnation,
                             .version = r->buffered,
                             .count = r->batch };
-        job *j = r->lifetime == home->lifetime ? dlab_tier_new_job(t, flush) : NULL;
+        job *j = r->incarnation == home->incarnation ? dlab_tier_new_job(t, flush) : NULL;
         if (j != NULL) dlab_tier_send(t, j, ORIGIN, MESSAGE_WRITE, dlab_tier_at_origin);
         r->listed = false;
         r->batch = 0;

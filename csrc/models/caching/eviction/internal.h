@@ -1,0 +1,42 @@
+/* What the descriptor of caching.eviction and its simulation share. */
+#ifndef DISTLAB_CACHING_EVICTION_INTERNAL_H
+#define DISTLAB_CACHING_EVICTION_INTERNAL_H
+#include "components/cache_policy/cache_policy.h"
+#include "models/caching/eviction/eviction.h"
+
+enum { POPULAR = DLAB_EVICT_MIN + 1 }; /* a policy that only this model has */
+enum { CURVE_TABLE, WINDOWS_TABLE, STREAM_TABLE };
+
+typedef struct dlab_eviction_params {
+    int32_t policy;
+    int64_t capacity;
+    double memory, ttl;
+    int64_t lru_samples;
+    dlab_demand_params demand;
+    int32_t bug;
+} dlab_eviction_params;
+
+typedef struct dlab_eviction_metrics {
+    dlab_ratio hit_ratio, miss_ratio, byte_hit_ratio, origin_rate;
+    int64_t misses, cold_misses, expired, evictions;
+    dlab_ratio eviction_rate, eviction_age, evicted_unused;
+} dlab_eviction_metrics;
+
+typedef struct windows_row {
+    double time, hit_ratio;
+} windows_row;
+
+typedef struct stream_row {
+    int64_t request, key, size;
+    bool hit;
+} stream_row;
+
+typedef struct dlab_eviction_bugs {
+    bool hit_does_not_promote, ttl_from_last_read;
+} dlab_eviction_bugs;
+
+/* Pass all requests through one cache. */
+int dlab_eviction_run(const dlab_eviction_params *p, dlab_eviction_bugs bugs, dlab_eviction_metrics *m,
+                      dlab_ctx *ctx);
+
+#endif

@@ -1,0 +1,170 @@
+/* One run: a cache that starts empty serves all requests in order. */
+#include <stdlib.h>
+
+#include "models/caching/eviction/internal.h"
+
+enum { WINDOWS = 200 };
+enum { AHEAD = 12 }; /* the entry of the request this far ahead is prefetched */
+
+typedef struct replay {
+    dlab_eviction_bugs bugs;
+    dlab_demand demand;
+    dlab_cache cache;
+    const uint32_t *next_use; /* for the policy min */
+    const bool *admitted;     /* for the policy popular */
+    double *expires;          /* with a ttl */
+    struct tally {
+        int64_t hits, bytes, hit_bytes, cold, expired, evictions, ages, unused;
+    } tally;
+} replay;
+
+static void note_eviction(void *user, uint32_t key)
+{
+    replay *r = user;
+    r->tally.evictions++;
+    r->tally.ages += (uint32_t)r->cache.ticks - r->cache.entries[key].used;
+    r->tally.unused += !r->cache.entries[key].was_hit;
+}
+
+static int ascending(const void *a, const void *b)
+{
+    return (*(const uint64_t *)a > *(const uint64_t *)b) - (*(const uint64_t *)a < *(const uint64_t *)b);
+}
+
+/* Mark the most popular keys that fit. They are chosen by Zipf rank for drawn requests with a capacity in
+ * keys and no looping scans, and otherwise by their number of requests. */
+static const bool *most_popular(const dlab_eviction_params *p, const replay *r, dlab_ctx *ctx)
+{
+    const dlab_demand *d = &r->demand;
+    bool *admitted = dlab_alloc(ctx, d->keys, sizeof *admitted);
+    int64_t capacity = r->cache.capacity;
+    if (p->demand.requests.count == 0 && p->memory == 0 && p->demand.scan_keys == 0) {
+        for (uint32_t k = 0; dlab_eviction_continues(ctx, k, d->keys); k++)
+            admitted[k] = (d->rank != NULL ? d->rank[k] : k) < capacity;
+        return admitted;
+    }
+    /* High half: requests for all other keys; low half: the key. */
+    uint64_t *order = dlab_alloc(ctx, d->keys, sizeof *order);
+    for (uint32_t k = 0; dlab_eviction_continues(ctx, k, d->keys); k++)
+        order[k] = (uint64_t)d->count << 32 | k;
+    for (uint32_t i = 0; dlab_eviction_continues(ctx, i, d->count); i++)
+        order[d->key[i]] -= UINT64_C(1) << 32;
+    if (ctx->err.code == DLAB_OK) qsort(order, d->keys, sizeof *order, ascending);
+    for (uint32_t k = 0; dlab_eviction_continues(ctx, k, d->keys); k++) {
+        const uint32_t key = (uint32_t)order[k];
+        const int64_t size = p->memory > 0 ? d->size[key] : 1;
+        admitted[key] = size <= capacity;
+        if (admitted[key]) capacity -= size;
+    }
+    return admitted;
+}
+
+static int open_replay(const dlab_eviction_params *p, replay *r, dlab_ctx *ctx)
+{
+    const bool like_fifo =
+        p->policy == POPULAR || (p->policy == DLAB_EVICT_LRU && r->bugs.hit_does_not_promote);
+    if (dlab_demand_open(&r->demand, &p->demand, isfinite(p->ttl), ctx)) return ctx->err.code;
+    r->cache = (dlab_cache){ .policy = like_fifo ? DLAB_EVICT_FIFO : p->policy,
+                             .keys = r->demand.keys,
+                             .capacity = p->memory > 0 ? (int64_t)p->memory : p->capacity,
+                             .sizes = p->memory > 0 ? r->demand.size : NULL,
+                             .samples = (int)p->lru_samples,
+                             .evicted = note_eviction,
+                             .user = r };
+    if (p->policy == DLAB_EVICT_MIN) r->next_use = dlab_demand_next_uses(&r->demand, ctx);
+    if (p->policy == POPULAR) r->admitted = most_popular(p, r, ctx);
+    if (isfinite(p->ttl)) r->expires = dlab_alloc(ctx, r->demand.keys, sizeof *r->expires);
+    if (ctx->err.code || dlab_cache_open(&r->cache, 0, ctx)) return ctx->err.code;
+    /* With drawn requests and no ttl, the policy `popular` starts in its steady state. */
+    const bool preloaded = r->admitted != NULL && p->demand.requests.count == 0 && r->expires == NULL;
+    for (uint32_t k = 0; preloaded && dlab_eviction_continues(ctx, k, r->demand.keys); k++)
+        if (r->admitted[k]) dlab_cache_insert(&r->cache, k);
+    return ctx->err.code;
+}
+
+/* Serve request i; true for a hit. */
+static inline bool serve(const dlab_eviction_params *p, replay *r, uint32_t i)
+{
+    const uint32_t key = r->demand.key[i];
+    bool hit = dlab_cache_has(&r->cache, key);
+    if (r->next_use != NULL) r->cache.next_use = r->next_use[i];
+    if (r->expires != NULL) {
+        const double now = dlab_demand_time(&r->demand, i);
+        if (hit && now >= r->expires[key]) {
+            dlab_cache_remove(&r->cache, key);
+            r->tally.expired++;
+            hit = false;
+        }
+        if (!hit || r->bugs.ttl_from_last_read) r->expires[key] = now + p->ttl;
+    }
+    if (hit) dlab_cache_touch(&r->cache, key);
+    else if (r->admitted == NULL || r->admitted[key]) dlab_cache_insert(&r->cache, key);
+    return hit;
+}
+
+/* Count the cold misses: keys that are first requested after the warm-up and are not cached at the start. */
+static int64_t count_cold(const replay *r, dlab_ctx *ctx)
+{
+    const dlab_demand d = r->demand;
+    bool *seen = dlab_alloc(ctx, d.keys, sizeof *seen);
+    int64_t cold = 0;
+    for (uint32_t k = 0; r->cache.count > 0 && dlab_eviction_continues(ctx, k, d.keys); k++)
+        seen[k] = dlab_cache_has(&r->cache, k);
+    for (uint32_t i = 0; dlab_eviction_continues(ctx, i, d.count); i++) {
+        cold += !seen[d.key[i]] & (i >= d.warmup);
+        seen[d.key[i]] = true;
+    }
+    return cold;
+}
+
+static int serve_all(const dlab_eviction_params *p, replay *r, dlab_ctx *ctx)
+{
+    const dlab_demand *d = &r->demand;
+    const uint32_t window = (d->count + WINDOWS - 1) / WINDOWS;
+    uint32_t start = 0, hits = 0;
+    const int64_t cold = count_cold(r, ctx);
+    for (uint32_t i = 0; dlab_eviction_continues(ctx, i, d->count); i++) {
+        if (i == d->warmup) r->tally = (struct tally){ .cold = cold };
+        if (i + AHEAD < d->count) __builtin_prefetch(&r->cache.entries[d->key[i + AHEAD]]);
+        const uint32_t key = d->key[i];
+        const int64_t size = d->size != NULL ? d->size[key] : 1;
+        const bool hit = serve(p, r, i);
+        r->tally.hits += hit;
+        r->tally.bytes += size;
+        r->tally.hit_bytes += hit * size;
+        if (ctx->wanted == 0) continue;
+        if (dlab_emit(ctx, STREAM_TABLE, &(stream_row){ i, key, size, hit })) break;
+        hits += hit;
+        if (i + 1 - start < window && i + 1 < d->count) continue;
+        const windows_row row = { dlab_demand_time(d, start), (double)hits / (i + 1 - start) };
+        if (dlab_emit(ctx, WINDOWS_TABLE, &row)) break;
+        start = i + 1;
+        hits = 0;
+    }
+    return ctx->err.code;
+}
+
+int dlab_eviction_run(const dlab_eviction_params *p, dlab_eviction_bugs bugs, dlab_eviction_metrics *m,
+                      dlab_ctx *ctx)
+{
+    replay r = { .bugs = bugs };
+    if (open_replay(p, &r, ctx) || serve_all(p, &r, ctx)) return ctx->err.code;
+    const dlab_demand *d = &r.demand;
+    const struct tally *t = &r.tally;
+    const double count = d->count - d->warmup, hits = (double)t->hits, evictions = (double)t->evictions;
+    const double span = dlab_demand_time(d, d->count - 1) - dlab_demand_time(d, d->warmup);
+    const double per_span = span > 0 ? (count - 1) / count : 0; /* n requests have n - 1 gaps */
+    *m = (dlab_eviction_metrics){ .hit_ratio = { hits, count },
+                                  .miss_ratio = { count - hits, count },
+                                  .byte_hit_ratio = { (double)t->hit_bytes, (double)t->bytes },
+                                  .origin_rate = { (count - hits) * per_span, span },
+                                  .misses = d->count - d->warmup - t->hits,
+                                  .cold_misses = t->cold,
+                                  .expired = t->expired,
+                                  .evictions = t->evictions,
+                                  .eviction_rate = { evictions * per_span, span },
+                                  .eviction_age = { (double)t->ages, evictions },
+                                  .evicted_unused = { (double)t->unused, evictions } };
+    return dlab_wants(ctx, CURVE_TABLE) ? dlab_eviction_lru_curve(d, p->memory > 0, CURVE_TABLE, ctx)
+                                        : DLAB_OK;
+}
