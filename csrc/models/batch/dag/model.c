@@ -1,7 +1,9 @@
-/* When is a batch job done, and what does it cost? Tasks in stages share a pool of workers; some are large,
- * some unlucky, some on a slow host, and workers crash. Queues, leases, copies and checkpoints are the cures.
+/* When is a batch job done, and what does it cost? Tasks in stages share a pool of workers. Some tasks are
+ * large, some are unlucky or on a slow host, and workers crash. The remedies are queues, leases, speculative
+ * copies and checkpoints.
  *
- * The rules and the assumptions are described in job.h and shuffle.h, the closed forms in job/theory.c. */
+ * The rules and the assumptions are described in job/job.h and shuffle/shuffle.h, the closed forms in
+ * job/theory.c. */
 #include <stdio.h>
 
 #include "models/batch/dag/shuffle/job.h"

@@ -1,5 +1,5 @@
-/* The map-shuffle-reduce core: its keys against the Zipf law, its results against the sequential fold for
- * every way to combine, salt and merge, and its loads against counts by hand. */
+/* The map-shuffle-reduce code: its keys against the Zipf distribution, its results against the sequential
+ * fold for every way to combine, salt and merge, and its loads against counts by hand. */
 #include <math.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -51,7 +51,8 @@ static void the_alias_table_holds_the_zipf_distribution(void **state)
             dlab_shuffle_keys keys;
             dlab_zipf distribution;
             double share[300] = { 0 };
-            p.keys = n, p.zipf = s;
+            p.keys = n;
+            p.zipf = s;
             assert_int_equal(dlab_shuffle_keys_open(&keys, &p, &ctx), DLAB_OK);
             assert_int_equal(dlab_zipf_init(&distribution, n, s, &ctx.err), DLAB_OK);
             for (int64_t k = 0; k < n; k++) {
@@ -72,9 +73,11 @@ static void every_plan_equals_the_sequential_fold(void **state)
         dlab_shuffle_params p = small;
         dlab_shuffle_task tasks[64];
         p.aggregate = way % 4;
-        p.combiner = way / 4 % 3 > 0, p.combiner_keys = way / 4 % 3 == 2 ? 3 : 0;
+        p.combiner = way / 4 % 3 > 0;
+        p.combiner_keys = way / 4 % 3 == 2 ? 3 : 0;
         p.partitioner = way / 12 % 2;
-        p.salt = (int64_t[]){ 1, 3, 11 }[way / 24 % 3], p.hot_keys = way % 5 == 0 ? 99 : 4;
+        p.salt = (int64_t[]){ 1, 3, 11 }[way / 24 % 3];
+        p.hot_keys = way % 5 == 0 ? 99 : 4;
         p.arity = (int64_t[]){ 0, 2, 3 }[way / 72 % 3];
         p.reducers = way / 216 ? 1 : 5;
         const dlab_shuffle_metrics m = run(p, (dlab_shuffle_faults){ 0 }, tasks);
@@ -92,7 +95,9 @@ static void any_task_that_commits_twice_or_never_spoils_a_sum(void **state)
 {
     dlab_shuffle_params p = small;
     (void)state;
-    p.arity = 2, p.hot_keys = 2, p.salt = 3;
+    p.arity = 2;
+    p.hot_keys = 2;
+    p.salt = 3;
     const dlab_shuffle_plan plan = dlab_shuffle_plan_of(&p);
     assert_int_equal(plan.first[plan.stages], 7 + 5 + 3 + 2 + 1);
     for (int t = 0; t < 18; t++)
@@ -121,12 +126,16 @@ static void one_key_has_one_reducer_unless_it_is_salted(void **state)
     dlab_shuffle_params p = small;
     dlab_shuffle_task tasks[13];
     (void)state;
-    p.keys = 1, p.records = 1000, p.merge_time = 10;
+    p.keys = 1;
+    p.records = 1000;
+    p.merge_time = 10;
     assert_true(run(p, (dlab_shuffle_faults){ 0 }, tasks).busiest_records == 1000);
-    p.hot_keys = 1, p.salt = 4;
+    p.hot_keys = 1;
+    p.salt = 4;
     assert_true(run(p, (dlab_shuffle_faults){ 0 }, tasks).busiest_records == 250);
     assert_true(tasks[12].work == 5 * 10 + 5 + 4); /* five inputs, five totals, four pieces */
-    p.salt = 1, p.combiner = true;
+    p.salt = 1;
+    p.combiner = true;
     assert_true(run(p, (dlab_shuffle_faults){ 0 }, tasks).busiest_records == 7);
 }
 
@@ -135,7 +144,8 @@ static void each_allocation_can_fail(void **state)
     dlab_shuffle_params p = small;
     int code = DLAB_ENOMEM;
     (void)state;
-    p.combiner = true, p.partitioner = SHUFFLE_BALANCED;
+    p.combiner = true;
+    p.partitioner = SHUFFLE_BALANCED;
     for (uint64_t at = 1; code != DLAB_OK; at++) {
         dlab_memory memory = { .fail_at = at };
         dlab_ctx ctx = context(&memory);

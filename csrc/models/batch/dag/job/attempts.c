@@ -1,4 +1,5 @@
-/* The life of an attempt. Its duration and its fate are drawn when it starts, so it needs one event. */
+/* Attempts at tasks. The duration and the outcome of an attempt are drawn when it starts, so it needs only
+ * one event. */
 #include "models/batch/dag/job/internal.h"
 
 enum { CRASHES_MAX = 10000, RENEWALS_PER_LEASE = 3 };
@@ -18,26 +19,26 @@ static void save_progress(job *j, const job_worker *w)
     if (done > 0) t->saved = fmax(t->saved, w->base + done * j->p->checkpoint_interval / w->factor);
 }
 
-/* Draw how the attempt ends, and return after how many seconds. */
-static double draw_fate(job *j, job_worker *w, double error_probability, double duration)
+/* Draw the outcome of the attempt, and return its length in seconds. */
+static double draw_outcome(job *j, job_worker *w, double error_probability, double duration)
 {
-    w->fate = OUTCOME_COMMITTED;
+    w->outcome = OUTCOME_COMMITTED;
     if (error_probability > 0 && dlab_rng_unit(&j->faults) < error_probability) {
-        w->fate = OUTCOME_FAILED;
+        w->outcome = OUTCOME_FAILED;
         duration *= dlab_rng_unit(&j->faults);
     }
     const double lifetime =
         j->p->crash_rate > 0 ? dlab_rng_exponential(&j->faults) / j->p->crash_rate : INFINITY;
-    if (lifetime < duration) w->fate = OUTCOME_CRASHED;
+    if (lifetime < duration) w->outcome = OUTCOME_CRASHED;
     return fmin(lifetime, duration);
 }
 
-/* When the dispatcher stops believing in an attempt; INT64_MAX if the worker reports back in time. */
+/* The time at which the lease of an attempt expires; INT64_MAX if the worker reports back before that. */
 static int64_t expiry_of(job *j, const job_worker *w, double length)
 {
     const double lease = j->p->lease, beat = lease / RENEWALS_PER_LEASE;
     if (lease == 0) return INT64_MAX;
-    if (w->fate == OUTCOME_CRASHED)
+    if (w->outcome == OUTCOME_CRASHED)
         return dlab_dag_time(j, w->start, lease + (j->p->renew_lease ? floor(length / beat) * beat : 0));
     return !j->p->renew_lease && length > lease ? dlab_dag_time(j, w->start, lease) : INT64_MAX;
 }
@@ -74,7 +75,7 @@ void dlab_dag_launch(job *j, uint32_t worker, uint32_t task, bool copy)
     w->checkpoints =
         p->checkpoint_interval > 0 ? fmax(0, ceil(computing / p->checkpoint_interval - 1e-9) - 1) : 0;
     const double duration = computing + w->checkpoints * p->checkpoint_time;
-    const double length = draw_fate(j, w, s->is->row.own.error_probability, duration);
+    const double length = draw_outcome(j, w, s->spec->row.own.error_probability, duration);
     w->finish = dlab_dag_time(j, w->start, duration);
     w->end = dlab_dag_at(j, dlab_dag_time(j, w->start, length), EVENT_END, worker);
     w->expiry = expiry_of(j, w, length);
@@ -90,7 +91,7 @@ void dlab_dag_launch(job *j, uint32_t worker, uint32_t task, bool copy)
     j->m->extra_load.num += copy;
     j->m->copy_wins.den += copy;
     if (first) count_start(j, s, t, w->start);
-    if (!copy) dlab_dag_monitor(j, worker);
+    if (!copy) dlab_dag_track_attempt(j, worker);
 }
 
 static void record(job *j, uint32_t worker, int32_t outcome, double spent)
@@ -112,7 +113,7 @@ static void record(job *j, uint32_t worker, int32_t outcome, double spent)
     dlab_emit(j->ctx, TABLE_GANTT, &row);
 }
 
-/* Account for an attempt and part it from its task. Time that a checkpoint has saved is not wasted. */
+/* Account for an attempt and detach it from its task. Time that a checkpoint has saved is not wasted. */
 static void close_attempt(job *j, uint32_t worker, int32_t outcome)
 {
     job_worker *w = &j->workers[worker];
@@ -143,13 +144,13 @@ void dlab_dag_kill(job *j, uint32_t worker)
     close_attempt(j, worker, OUTCOME_KILLED);
 }
 
-/* The dispatcher has one attempt less to hope for. */
-static void write_off(job *j, uint32_t task)
+/* The dispatcher gives up on one attempt. If no other is running, retry the task or make it a dead letter. */
+static void abandon_attempt(job *j, uint32_t task)
 {
     job_task *t = task_of(j, task);
     if (t->settled) return;
     if (--t->holders > 0) {
-        if (t->running != NOBODY) dlab_dag_monitor(j, t->running);
+        if (t->running != NOBODY) dlab_dag_track_attempt(j, t->running);
     } else if (t->errors >= j->p->max_attempts) {
         t->settled = true;
         j->stages[t->stage].now.totals.dead_letters++;
@@ -163,7 +164,7 @@ void dlab_dag_expire(job *j, uint32_t task)
 {
     job_task *t = task_of(j, task);
     t->expired |= !t->settled;
-    write_off(j, task);
+    abandon_attempt(j, task);
 }
 
 static void succeed(job *j, uint32_t worker)
@@ -186,17 +187,17 @@ void dlab_dag_finish(job *j, uint32_t worker)
     const job_worker *w = &j->workers[worker];
     const uint32_t task = w->task;
     job_task *t = task_of(j, task);
-    if (w->fate == OUTCOME_COMMITTED) {
+    if (w->outcome == OUTCOME_COMMITTED) {
         succeed(j, worker);
         return;
     }
-    t->errors += w->fate == OUTCOME_FAILED;
-    j->m->crashes += w->fate == OUTCOME_CRASHED;
-    if (w->fate == OUTCOME_CRASHED && ++t->crashes > CRASHES_MAX)
+    t->errors += w->outcome == OUTCOME_FAILED;
+    j->m->crashes += w->outcome == OUTCOME_CRASHED;
+    if (w->outcome == OUTCOME_CRASHED && ++t->crashes > CRASHES_MAX)
         dlab_fail(&j->ctx->err, DLAB_ERANGE,
                   "the job never ends: a task of %.4g s was lost in %d crashes; lower crash_rate or "
                   "checkpoint_interval",
                   t->work, CRASHES_MAX);
-    close_attempt(j, worker, w->fate);
-    if (w->expiry == INT64_MAX) write_off(j, task);
+    close_attempt(j, worker, w->outcome);
+    if (w->expiry == INT64_MAX) abandon_attempt(j, task);
 }

@@ -16,13 +16,13 @@ void dlab_dag_release(job *j, uint32_t worker)
 
 static bool has_capacity(const job_stage *s)
 {
-    return s->is->row.concurrency == 0 || s->now.running < s->is->row.concurrency;
+    return s->spec->row.concurrency == 0 || s->now.running < s->spec->row.concurrency;
 }
 
 /* Take the next task that may start; NOBODY if there is none. */
 static uint32_t next_task(job *j)
 {
-    dlab_buffer *best = NULL;
+    job_heap *best = NULL;
     for (job_stage *s = j->stages; s < j->stages + j->plan->count; s++) {
         while (s->ready.count > 0 && task_of(j, top_of(&s->ready)->id)->settled) dlab_dag_pop(&s->ready);
         if (s->ready.count > 0 && has_capacity(s) &&
@@ -32,8 +32,8 @@ static uint32_t next_task(job *j)
     return best != NULL && !dlab_step(j->ctx, 1) ? dlab_dag_pop(best).id : NOBODY;
 }
 
-/* Tasks are dealt out in turn as soon as they are ready, and stay with their worker. */
-static void deal(job *j)
+/* Static assignment: ready tasks go to the workers in round-robin order, and stay with their worker. */
+static void assign_statically(job *j)
 {
     for (uint32_t task; (task = next_task(j)) != NOBODY;) {
         job_task *t = task_of(j, task);
@@ -52,7 +52,7 @@ static void deal(job *j)
     j->now.due = 0;
 }
 
-void dlab_dag_monitor(job *j, uint32_t worker)
+void dlab_dag_track_attempt(job *j, uint32_t worker)
 {
     const job_worker *w = &j->workers[worker];
     if (j->p->speculate_at < 0) return;
@@ -72,7 +72,7 @@ void dlab_dag_note_duration(job *j, job_stage *s, int64_t duration)
         dlab_dag_push(j, &s->shorter, (dlab_heap_entry){ .key = -dlab_dag_pop(&s->longer).key });
 }
 
-/* Is this entry still the only attempt of an open task? */
+/* Is the attempt of this heap entry still running, as the only attempt of an unsettled task? */
 static bool runs_alone(const job *j, const dlab_heap_entry *entry)
 {
     const job_worker *w = &j->workers[entry->id];
@@ -89,7 +89,8 @@ static uint32_t idle_elsewhere(const job *j, uint32_t worker)
     return other;
 }
 
-/* Copy the stragglers of a stage, the worst first. Returns when the next attempt will count as one. */
+/* Copy the stragglers of a stage, the worst first. Returns the time at which the next attempt becomes a
+ * straggler. */
 static int64_t speculate(job *j, job_stage *s)
 {
     const dlab_dag_params *p = j->p;
@@ -123,23 +124,24 @@ static int64_t speculate(job *j, job_stage *s)
     }
     while (passed > 0) {
         j->workers[j->due[--passed]].due = false;
-        dlab_dag_monitor(j, j->due[passed]);
+        dlab_dag_track_attempt(j, j->due[passed]);
     }
     return next;
 }
 
 void dlab_dag_dispatch(job *j)
 {
-    int64_t look = INT64_MAX;
-    if (j->p->assignment == JOB_STATIC) deal(j);
+    int64_t speculation = INT64_MAX;
+    if (j->p->assignment == JOB_STATIC) assign_statically(j);
     for (uint32_t task; j->now.idle.first != NOBODY && (task = next_task(j)) != NOBODY;)
         dlab_dag_launch(j, j->now.idle.first, task, false);
     for (job_stage *s = j->stages; s < j->stages + j->plan->count && !j->ctx->err.code; s++) {
         const int64_t next = j->p->speculate_at >= 0 && !s->now.ended ? speculate(j, s) : INT64_MAX;
-        if (next < look) look = next;
+        if (next < speculation) speculation = next;
         if (s->now.backlog > s->now.totals.peak_backlog) s->now.totals.peak_backlog = s->now.backlog;
     }
     if (j->ctx->err.code) return;
-    if (j->now.look.word != 0) dlab_cancel(&j->scheduler, j->now.look);
-    j->now.look = look < DLAB_TIME_MAX ? dlab_dag_at(j, look, EVENT_LOOK, 0) : (dlab_handle){ 0 };
+    if (j->now.speculation.word != 0) dlab_cancel(&j->scheduler, j->now.speculation);
+    j->now.speculation =
+        speculation < DLAB_TIME_MAX ? dlab_dag_at(j, speculation, EVENT_SPECULATE, 0) : (dlab_handle){ 0 };
 }

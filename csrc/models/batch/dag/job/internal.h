@@ -1,11 +1,12 @@
-/* The state of a running job, shared by the files of this core. Errors are kept in ctx->err: a function that
- * fails leaves the state consistent, and the event loop ends. */
+/* The state of a running job, shared by the files of this folder. Errors are kept in ctx->err: a function
+ * that fails leaves the state consistent, and the event loop ends. */
 #ifndef DISTLAB_BATCH_DAG_JOB_INTERNAL_H
 #define DISTLAB_BATCH_DAG_JOB_INTERNAL_H
 #include <distlab/scheduler.h>
 
 #include "engine/containers/heap.h"
-#include "engine/base/words.h"
+#include "engine/containers/index.h"
+#include "engine/containers/rows.h"
 #include "models/batch/dag/job/job.h"
 
 #define NOBODY UINT32_MAX
@@ -23,7 +24,7 @@
 
 enum { JOB_REASONS(DLAB_CODE) };
 enum { JOB_OUTCOMES(DLAB_CODE) };
-enum { EVENT_END, EVENT_EXPIRY, EVENT_RESTART, EVENT_ARRIVAL, EVENT_LOOK };
+enum { EVENT_END, EVENT_EXPIRY, EVENT_RESTART, EVENT_ARRIVAL, EVENT_SPECULATE };
 enum { TABLE_GANTT, TABLE_STAGES, TABLE_FLOWS };
 
 typedef struct gantt_row {
@@ -42,18 +43,21 @@ typedef struct flows_row {
     int64_t sender, receiver, items;
 } flows_row;
 
+typedef DLAB_TYPED_ROWS(dlab_heap_entry) job_heap;
+
 typedef struct job_item {
     uint32_t number;
-    int64_t born; /* when it entered the job */
-    double path;  /* work on the longest chain of tasks that led to it */
+    int64_t entered; /* when it entered the job */
+    double path;     /* work on the longest chain of tasks that led to it */
 } job_item;
 
 typedef struct job_task {
     job_item item;
     uint32_t stage;
-    uint32_t next, home; /* in the list of a worker or of an input; its worker under `static` */
-    uint32_t running;    /* first of the workers that run it */
-    uint32_t holders;    /* attempts that the dispatcher believes to be alive */
+    uint32_t next;    /* in the list of a worker or of an input */
+    uint32_t home;    /* its worker with assignment = static */
+    uint32_t running; /* first of the workers that run it */
+    uint32_t holders; /* attempts that the dispatcher believes to be alive */
     uint32_t attempts, errors, crashes;
     bool queued, settled, committed, copied, expired, inherent;
     int64_t ready;
@@ -65,30 +69,34 @@ typedef struct job_list {
 } job_list;
 
 typedef struct job_worker {
-    uint32_t task, sibling; /* NOBODY: it runs nothing; the next worker with the same task */
-    uint32_t before, after; /* among the idle workers */
-    uint32_t serial;        /* of its attempt */
-    int32_t reason, fate;   /* why the attempt runs, and how it ends unless it is killed */
+    uint32_t task, sibling;  /* task NOBODY: it runs nothing; sibling: the next worker with that task */
+    uint32_t before, after;  /* among the idle workers */
+    uint32_t serial;         /* of its attempt */
+    int32_t reason, outcome; /* why the attempt runs, and how it ends unless it is killed */
     bool idle, slow, due;
-    int64_t ready, start, finish, expiry; /* `finish`: its end if nothing goes wrong */
-    double base, factor, checkpoints;     /* work saved before; time per work; checkpoints on its way */
+    int64_t ready, start, finish, expiry; /* finish: when the attempt would end without a fault */
+    double base;                          /* work that checkpoints had saved when the attempt began */
+    double factor;                        /* time for one unit of work */
+    double checkpoints;                   /* number that the attempt writes if it runs to its end */
     dlab_handle end;
     job_list own;
 } job_worker;
 
 typedef struct job_stage {
-    const dlab_dag_stage *is;
+    const dlab_dag_stage *spec;
     uint64_t outputs;
     dlab_sampler task_time;
     dlab_rng works, slowdowns, routes;
-    dlab_buffer ready, suspects, shorter, longer; /* heaps; the last two meet at the median duration */
+    job_heap ready;
+    job_heap suspects;        /* running attempts that may get a copy, the worst straggler first */
+    job_heap shorter, longer; /* durations of finished tasks below the median, and from it on */
     struct job_progress {
         stage_totals_row totals;
         job_list held[JOB_STAGES_MAX]; /* tasks of an ordered merge, by input */
         int64_t sent[JOB_STAGES_MAX], running, backlog, started;
         uint32_t highest; /* item number so far */
         double path;
-        bool closed, ended; /* it gets no more tasks; all are settled */
+        bool closed, ended; /* closed: it gets no more tasks; ended: all its tasks are settled */
     } now;
 } job_stage;
 
@@ -102,54 +110,72 @@ typedef struct job {
     dlab_rng repeats, faults, arrivals, hosts;
     job_stage *stages;
     job_worker *workers;
-    uint32_t *due; /* workers whose own list is to be looked at */
-    dlab_buffer tasks, commits;
-    bool recording; /* tables */
+    uint32_t *due; /* workers that may be able to start a task of their own list */
+    DLAB_TYPED_ROWS(job_task) tasks;
+    DLAB_TYPED_ROWS(int64_t) commits; /* their times, in order */
+    bool recording;                   /* this job writes the output tables */
     struct job_tally {
         job_list idle;
         uint32_t due, dealt, serial, sequence, ended;
         int64_t copies, dispatcher_free, results;
         uint64_t output; /* fold of all commits */
         double busy, wasted;
-        dlab_handle look;
+        dlab_handle speculation;
     } now;
 } job;
 
-static inline job_task *task_of(const job *j, uint32_t id) { return (job_task *)j->tasks.rows + id; }
-static inline const dlab_heap_entry *top_of(const dlab_buffer *heap)
-{
-    return (const dlab_heap_entry *)heap->rows;
-}
+static inline job_task *task_of(const job *j, uint32_t id) { return &j->tasks.rows[id]; }
+static inline const dlab_heap_entry *top_of(const job_heap *heap) { return heap->rows; }
 
-/* What a task adds to the output: any two tasks differ. */
+/* What a task adds to the job's output. No two tasks add the same value. */
 static inline uint64_t value_of(uint32_t id) { return dlab_hash_mix(id + UINT64_C(1)); }
 
 /* queues.c */
-void dlab_dag_push(job *j, dlab_buffer *heap, dlab_heap_entry entry);
-dlab_heap_entry dlab_dag_pop(dlab_buffer *heap);
+
+/* Add an entry to a heap; remove and return the first entry. */
+void dlab_dag_push(job *j, job_heap *heap, dlab_heap_entry entry);
+dlab_heap_entry dlab_dag_pop(job_heap *heap);
+/* Add a task to the end of a list; remove and return the first task. */
 void dlab_dag_append(job *j, job_list *list, uint32_t task);
 uint32_t dlab_dag_take(job *j, job_list *list);
+/* Add a worker to the end of the list of idle workers, or remove it from that list. */
 void dlab_dag_set_idle(job *j, uint32_t worker, bool idle);
-/* The time `delay` seconds after `from`, and an event at such a time. */
+/* The time in ns that is `delay` seconds after `from`. It sets the error if the clock would overflow. */
 int64_t dlab_dag_time(job *j, int64_t from, double delay);
+/* Schedule an event. Its `node` is a worker, a task or a stage, depending on the kind. */
 dlab_handle dlab_dag_at(job *j, int64_t time, uint32_t kind, uint32_t node);
 
-/* stages.c: tasks become ready, commit or are given up; stages begin and end. */
+/* stages.c */
+
+/* Make a task ready for the dispatcher. */
 void dlab_dag_enqueue(job *j, uint32_t task);
+/* A task arrives at a stage without inputs; schedule the next arrival. */
 void dlab_dag_arrive(job *j, uint32_t stage);
+/* Commit the output of a task, and send its item to the following stages. */
 void dlab_dag_commit(job *j, uint32_t task);
+/* Begin the stages whose inputs are ready, and end those that are done. */
 void dlab_dag_advance(job *j);
 
-/* attempts.c: an attempt starts, ends as it was going to, or is killed; a lease expires. */
+/* attempts.c */
+
+/* Start an attempt at a task on an idle worker. `copy` marks a speculative copy. */
 void dlab_dag_launch(job *j, uint32_t worker, uint32_t task, bool copy);
+/* End a worker's attempt with the outcome that was drawn at its start. */
 void dlab_dag_finish(job *j, uint32_t worker);
+/* End a worker's attempt early. */
 void dlab_dag_kill(job *j, uint32_t worker);
+/* The lease of one attempt at this task has expired. */
 void dlab_dag_expire(job *j, uint32_t task);
 
-/* dispatch.c: a worker is free; give free workers tasks, then copies; what speculation has to know. */
+/* dispatch.c */
+
+/* A worker has become free. */
 void dlab_dag_release(job *j, uint32_t worker);
+/* Give ready tasks to idle workers, and then speculative copies to those that are left. */
 void dlab_dag_dispatch(job *j);
-void dlab_dag_monitor(job *j, uint32_t worker);
+/* Make a worker's attempt a candidate for a speculative copy. */
+void dlab_dag_track_attempt(job *j, uint32_t worker);
+/* Add the duration of a finished task to the running median of its stage. */
 void dlab_dag_note_duration(job *j, job_stage *s, int64_t duration);
 
 #endif

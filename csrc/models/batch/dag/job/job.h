@@ -51,7 +51,7 @@ enum { JOB_INPUTS(DLAB_CODE) };
 enum { JOB_ROUTES(DLAB_CODE) };
 enum { INVARIANT_NONE, JOB_INVARIANTS(DLAB_INVARIANT_CODE) };
 
-/* What a row of `graph` takes from the parameters unless it says otherwise. */
+/* The settings that a row of `graph` inherits from the parameters if it leaves them empty. */
 typedef struct dlab_dag_tasks {
     int64_t tasks;
     dlab_distribution task_time;
@@ -104,14 +104,14 @@ typedef struct dlab_dag_metrics {
 extern const dlab_field dlab_dag_fields[], dlab_dag_metric_fields[];
 extern const dlab_table dlab_dag_graph_table, dlab_dag_list_table, dlab_dag_tables[];
 
-/* One stage as the simulation takes it. */
+/* One stage of a plan. */
 typedef struct dlab_dag_stage {
     dlab_dag_row row;    /* `after` is not read */
     uint64_t inputs;     /* bit k: it follows stage k, which comes earlier */
-    const double *sizes; /* one for each of its own tasks, by which task_time is multiplied; NULL: all 1 */
+    const double *sizes; /* a factor on task_time for each of its own tasks; NULL: all 1 */
 } dlab_dag_stage;
 
-/* The stages of a job. Whoever computes real results follows the job through the two optional functions. */
+/* The stages of a job. The two optional callbacks let a caller that computes real results track the job. */
 typedef struct dlab_dag_plan {
     dlab_dag_stage stages[JOB_STAGES_MAX];
     uint32_t count;
@@ -124,19 +124,19 @@ typedef struct dlab_dag_plan {
 /* Do the parameters fit together? */
 int dlab_dag_check(const dlab_dag_params *p, const dlab_pool *pool, dlab_error *err);
 
-/* A sentence about a setting that has no effect; NULL if there is none. */
+/* A warning about a setting that has no effect; NULL if there is none. */
 const char *dlab_dag_unused(const dlab_dag_params *p, const dlab_pool *pool);
 
-/* About how many tasks one job has. */
+/* An estimate of the number of tasks in one job. */
 double dlab_dag_size(const dlab_dag_params *p, const dlab_pool *pool);
 
-/* A barrier stage behind `inputs`, with the tasks of the parameters. */
+/* A barrier stage that follows the stages in `inputs` and takes its tasks from the parameters. */
 dlab_dag_stage dlab_dag_plain_stage(const dlab_dag_params *p, uint64_t inputs);
 
 /* The plan that `graph` and `task_list` describe; NULL with the error set. */
 dlab_dag_plan *dlab_dag_plan_of(const dlab_dag_params *p, dlab_ctx *ctx);
 
-/* Run `jobs` jobs, each on idle workers. Tables describe the first. */
+/* Run `jobs` jobs, each starting with idle workers. The output tables describe the first job. */
 int dlab_dag_run(const dlab_dag_params *p, const dlab_dag_plan *plan, dlab_dag_metrics *m, dlab_ctx *ctx);
 
 /* Closed forms; NaN where none holds. */

@@ -1,4 +1,4 @@
-/* From the parameters to the stages of a job, and whether they fit together. */
+/* Builds the stages of a job from the parameters, and checks that these fit together. */
 #include "models/batch/dag/job/job.h"
 
 static const dlab_dag_row *rows_of(const dlab_dag_params *p, const dlab_pool *pool)

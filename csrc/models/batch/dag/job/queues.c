@@ -1,16 +1,13 @@
 /* The heaps and lists of a job, and its events. */
 #include "models/batch/dag/job/internal.h"
 
-void dlab_dag_push(job *j, dlab_buffer *heap, dlab_heap_entry entry)
+void dlab_dag_push(job *j, job_heap *heap, dlab_heap_entry entry)
 {
-    if (dlab_buffer_push(heap, j->ctx->arena.memory, &entry, 1, &j->ctx->err)) return;
-    dlab_heap_push((dlab_heap_entry *)heap->rows, heap->count - 1, entry);
+    if (dlab_rows_reserve(heap, 1, j->ctx->arena.memory, &j->ctx->err)) return;
+    dlab_heap_push(heap->rows, heap->count++, entry);
 }
 
-dlab_heap_entry dlab_dag_pop(dlab_buffer *heap)
-{
-    return dlab_heap_pop((dlab_heap_entry *)heap->rows, heap->count--);
-}
+dlab_heap_entry dlab_dag_pop(job_heap *heap) { return dlab_heap_pop(heap->rows, heap->count--); }
 
 void dlab_dag_append(job *j, job_list *list, uint32_t task)
 {

@@ -1,4 +1,4 @@
-/* One job after the other: set it up, handle its events, and count what happened. */
+/* Runs the jobs one after the other: set each up, handle its events, and count what happened. */
 #include "models/batch/dag/job/internal.h"
 
 static const double BULK = 0.95; /* the tasks that commit after this share are the stragglers */
@@ -10,22 +10,20 @@ static int open_job(job *j)
     j->workers = dlab_alloc(ctx, (size_t)j->p->workers, sizeof(job_worker));
     j->due = dlab_alloc(ctx, (size_t)j->p->workers, sizeof(uint32_t));
     if (ctx->err.code) return ctx->err.code;
-    j->tasks.row_size = sizeof(job_task);
-    j->commits.row_size = sizeof(int64_t);
     dlab_stream(ctx, &j->repeats, dlab_purpose_of("batch.job.repeats"), 0);
     dlab_stream(ctx, &j->faults, dlab_purpose_of("batch.job.faults"), 0);
     dlab_stream(ctx, &j->arrivals, dlab_purpose_of("batch.job.arrivals"), 0);
     dlab_stream(ctx, &j->hosts, dlab_purpose_of("batch.job.hosts"), 0);
     for (uint32_t k = 0; k < j->plan->count; k++) {
         job_stage *s = &j->stages[k];
-        s->is = &j->plan->stages[k];
-        s->ready.row_size = s->suspects.row_size = sizeof(dlab_heap_entry);
-        s->shorter.row_size = s->longer.row_size = sizeof(dlab_heap_entry);
-        for (uint32_t from = 0; from < k; from++) j->stages[from].outputs |= (s->is->inputs >> from & 1) << k;
+        s->spec = &j->plan->stages[k];
+        for (uint32_t from = 0; from < k; from++)
+            j->stages[from].outputs |= (s->spec->inputs >> from & 1) << k;
         dlab_stream(ctx, &s->works, dlab_purpose_of("batch.job.works"), k);
         dlab_stream(ctx, &s->slowdowns, dlab_purpose_of("batch.job.slowdowns"), k);
         dlab_stream(ctx, &s->routes, dlab_purpose_of("batch.job.routes"), k);
-        if (dlab_sampler_init(&s->task_time, &s->is->row.own.task_time, ctx->pool, 0, &ctx->arena, &ctx->err))
+        if (dlab_sampler_init(&s->task_time, &s->spec->row.own.task_time, ctx->pool, 0, &ctx->arena,
+                              &ctx->err))
             return ctx->err.code;
     }
     return dlab_sampler_init(&j->slowdown, &j->p->slowdown, ctx->pool, 0, &ctx->arena, &ctx->err);
@@ -57,7 +55,7 @@ static void reset(job *j)
     dlab_step(j->ctx, 1 + (uint64_t)p->workers / 16);
 }
 
-/* The dispatcher decides only after all events of an instant. */
+/* The dispatcher runs only after all events with the same time have been handled. */
 static void simulate(job *j)
 {
     dlab_event event;
@@ -82,7 +80,7 @@ static double count_stages(job *j)
         const job_stage *s = &j->stages[k];
         stage_totals_row row = s->now.totals;
         const int64_t out = row.filtered + row.lost + row.passed + row.dead_letters + row.cancelled;
-        if (out != (s->is->row.input == JOB_BARRIER ? row.tasks : row.received))
+        if (out != (s->spec->row.input == JOB_BARRIER ? row.tasks : row.received))
             dlab_break(&m->invariants, INVARIANT_ITEMS_CONSERVED);
         path = fmax(path, s->now.path);
         dead += row.dead_letters;
@@ -128,9 +126,9 @@ static void count_job(job *j)
         if (j->workers[k].task != NOBODY) dlab_dag_kill(j, k);
     const double work = fold_tasks(j), path = count_stages(j), workers = (double)j->p->workers;
     const double makespan = dlab_seconds(j->scheduler.now), offered = workers * makespan;
-    const double busy = fmin(j->now.busy, offered); /* against rounding */
+    const double busy = fmin(j->now.busy, offered); /* rounding must not take it above the offered time */
     const size_t bulk = (size_t)ceil(BULK * (double)j->commits.count);
-    const int64_t most = bulk > 0 ? ((const int64_t *)j->commits.rows)[bulk - 1] : 0;
+    const int64_t most = bulk > 0 ? j->commits.rows[bulk - 1] : 0;
     dlab_histogram_record(&m->makespan, j->scheduler.now);
     dlab_ratio_add(&m->work, work, 1);
     dlab_ratio_add(&m->critical_path, path, 1);
@@ -167,12 +165,12 @@ int dlab_dag_run(const dlab_dag_params *p, const dlab_dag_plan *plan, dlab_dag_m
         dlab_scheduler_close(&j.scheduler);
     }
     for (uint32_t k = 0; j.stages != NULL && k < plan->count; k++) {
-        dlab_buffer_free(&j.stages[k].ready, memory);
-        dlab_buffer_free(&j.stages[k].suspects, memory);
-        dlab_buffer_free(&j.stages[k].shorter, memory);
-        dlab_buffer_free(&j.stages[k].longer, memory);
+        dlab_rows_free(&j.stages[k].ready, memory);
+        dlab_rows_free(&j.stages[k].suspects, memory);
+        dlab_rows_free(&j.stages[k].shorter, memory);
+        dlab_rows_free(&j.stages[k].longer, memory);
     }
-    dlab_buffer_free(&j.tasks, memory);
-    dlab_buffer_free(&j.commits, memory);
+    dlab_rows_free(&j.tasks, memory);
+    dlab_rows_free(&j.commits, memory);
     return ctx->err.code;
 }

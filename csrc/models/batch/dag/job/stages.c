@@ -23,21 +23,21 @@ static uint32_t make_task(job *j, uint32_t stage, job_item item, double size)
     if (j->tasks.count >= JOB_TASKS_MAX)
         dlab_fail(&j->ctx->err, DLAB_ELIMIT, "the stages make more than %d tasks", JOB_TASKS_MAX);
     if (j->ctx->err.code || dlab_step(j->ctx, 1) ||
-        dlab_buffer_push(&j->tasks, j->ctx->arena.memory, &t, 1, &j->ctx->err))
+        dlab_rows_push(&j->tasks, j->ctx->arena.memory, &j->ctx->err, t))
         return NOBODY;
     s->now.totals.tasks++;
     s->now.backlog++;
     return (uint32_t)j->tasks.count - 1;
 }
 
-static void make_own_task(job *j, uint32_t stage, int64_t born, double path)
+static void make_own_task(job *j, uint32_t stage, int64_t entered, double path)
 {
     job_stage *s = &j->stages[stage];
     const uint32_t number = (uint32_t)s->now.totals.tasks;
-    const double size = s->is->sizes != NULL ? s->is->sizes[number] : 1;
-    const uint32_t task = make_task(j, stage, (job_item){ number, born, path }, size);
+    const double size = s->spec->sizes != NULL ? s->spec->sizes[number] : 1;
+    const uint32_t task = make_task(j, stage, (job_item){ number, entered, path }, size);
     if (task != NOBODY) dlab_dag_enqueue(j, task);
-    s->now.closed = s->now.totals.tasks == s->is->row.own.tasks;
+    s->now.closed = s->now.totals.tasks == s->spec->row.own.tasks;
 }
 
 void dlab_dag_arrive(job *j, uint32_t stage)
@@ -55,7 +55,7 @@ static void send(job *j, uint32_t from, uint32_t to, job_item item)
     job_stage *s = &j->stages[to];
     j->stages[from].now.sent[to]++;
     s->now.totals.received++;
-    if (s->is->row.input == JOB_BARRIER) return;
+    if (s->spec->row.input == JOB_BARRIER) return;
     if (s->now.ended) {
         s->now.totals.tasks++;
         s->now.totals.cancelled++;
@@ -63,14 +63,14 @@ static void send(job *j, uint32_t from, uint32_t to, job_item item)
     }
     const uint32_t task = make_task(j, to, item, 1);
     if (task == NOBODY) return;
-    if (s->is->row.input == JOB_EACH) dlab_dag_enqueue(j, task);
+    if (s->spec->row.input == JOB_EACH) dlab_dag_enqueue(j, task);
     else dlab_dag_append(j, &s->now.held[from], task);
 }
 
 static uint32_t receiver(job *j, job_stage *s, uint32_t number)
 {
     uint64_t left = s->outputs;
-    if (s->is->row.route == JOB_SHARD) {
+    if (s->spec->row.route == JOB_SHARD) {
         for (uint32_t k = number % (uint32_t)__builtin_popcountll(left); k > 0; k--) left &= left - 1;
         return lowest(left);
     }
@@ -85,7 +85,7 @@ static uint32_t receiver(job *j, job_stage *s, uint32_t number)
 static void pass_on(job *j, uint32_t stage, job_item item)
 {
     job_stage *s = &j->stages[stage];
-    const dlab_dag_row *row = &s->is->row;
+    const dlab_dag_row *row = &s->spec->row;
     if (row->pass_fraction < 1 && dlab_rng_unit(&s->routes) >= row->pass_fraction) {
         s->now.totals.filtered++;
         return;
@@ -97,7 +97,7 @@ static void pass_on(job *j, uint32_t stage, job_item item)
     s->now.totals.passed++;
     if (s->outputs == 0) {
         j->now.results++;
-        dlab_histogram_record(&j->m->latency, j->scheduler.now - item.born);
+        dlab_histogram_record(&j->m->latency, j->scheduler.now - item.entered);
         dlab_ratio_add(&j->m->out_of_order, item.number < s->now.highest, 1);
         if (item.number > s->now.highest) s->now.highest = item.number;
     } else if (row->route != JOB_COPY) {
@@ -111,26 +111,27 @@ void dlab_dag_commit(job *j, uint32_t task)
 {
     job_task *t = task_of(j, task);
     job_stage *s = &j->stages[t->stage];
-    const job_item item = { t->item.number, t->item.born, t->item.path + t->work };
+    const job_item item = { t->item.number, t->item.entered, t->item.path + t->work };
     if (t->settled) {
         j->m->duplicates++;
     } else {
         t->settled = t->committed = true;
         s->now.totals.committed++;
         s->now.path = fmax(s->now.path, item.path);
-        dlab_buffer_push(&j->commits, j->ctx->arena.memory, &j->scheduler.now, 1, &j->ctx->err);
+        (void)dlab_rows_push(&j->commits, j->ctx->arena.memory, &j->ctx->err, j->scheduler.now);
     }
     j->now.output += value_of(task);
     if (j->plan->committed != NULL && j->plan->committed(j->plan->data, t->stage, item.number)) return;
     pass_on(j, t->stage, item);
 }
 
-/* Release the lowest item while every input either offers one or has ended. */
+/* An ordered merge: release the item with the lowest number, as long as every input has an item waiting or
+ * has ended. */
 static void merge(job *j, job_stage *s)
 {
     for (;;) {
         job_list *next = NULL;
-        for (uint64_t left = s->is->inputs; left != 0; left &= left - 1) {
+        for (uint64_t left = s->spec->inputs; left != 0; left &= left - 1) {
             job_list *held = &s->now.held[lowest(left)];
             if (held->first == NOBODY && !j->stages[lowest(left)].now.ended) return;
             if (held->first == NOBODY) continue;
@@ -146,16 +147,16 @@ static void open_stage(job *j, uint32_t stage)
 {
     job_stage *s = &j->stages[stage];
     double path = 0;
-    if (s->is->inputs == 0 && j->p->arrival_rate > 0) {
+    if (s->spec->inputs == 0 && j->p->arrival_rate > 0) {
         if (s->now.totals.tasks == 0) dlab_dag_arrive(j, stage);
         return;
     }
-    if (s->is->row.input == JOB_ORDERED) merge(j, s);
-    for (uint64_t left = s->is->inputs; left != 0; left &= left - 1) {
+    if (s->spec->row.input == JOB_ORDERED) merge(j, s);
+    for (uint64_t left = s->spec->inputs; left != 0; left &= left - 1) {
         if (!j->stages[lowest(left)].now.ended) return;
         path = fmax(path, j->stages[lowest(left)].now.path);
     }
-    s->now.closed = s->is->row.input != JOB_BARRIER || s->is->row.own.tasks == 0;
+    s->now.closed = s->spec->row.input != JOB_BARRIER || s->spec->row.own.tasks == 0;
     while (!s->now.closed && !j->ctx->err.code) make_own_task(j, stage, 0, path);
 }
 
@@ -179,7 +180,7 @@ void dlab_dag_advance(job *j)
         stage_totals_row *totals = &s->now.totals;
         if (s->now.ended) continue;
         if (!s->now.closed) open_stage(j, k);
-        const bool enough = s->is->row.own.wait_for > 0 && totals->committed >= s->is->row.own.wait_for;
+        const bool enough = s->spec->row.own.wait_for > 0 && totals->committed >= s->spec->row.own.wait_for;
         if (!enough && !(s->now.closed && totals->committed + totals->dead_letters == totals->tasks))
             continue;
         if (enough) cancel_rest(j, k);

@@ -12,15 +12,15 @@
 
 #include "models/batch/dag/job/job.h"
 
-typedef struct theory {
+typedef struct task_durations {
     const dlab_distribution *d; /* a duration is `scale` times a draw */
     const dlab_pool *pool;
     double scale, n, k, inherent;
     bool copies;
     double t, above; /* arguments of the integrand and of the root */
-} theory;
+} task_durations;
 
-static double tail(const theory *l, double t) { return dlab_distribution_tail(l->d, l->pool, t); }
+static double tail(const task_durations *l, double t) { return dlab_distribution_tail(l->d, l->pool, t); }
 
 static double harmonic(double n)
 {
@@ -32,7 +32,7 @@ static double harmonic(double n)
 /* The density of s = S(T), times the probability that a task outlasts t. */
 static double copied_tail_at(double s, void *data)
 {
-    const theory *l = data;
+    const task_durations *l = data;
     const double start = dlab_distribution_quantile(l->d, l->pool, 1 - s), r = l->n - l->k;
     const double both = tail(l, l->t) / s * (l->inherent + (1 - l->inherent) * tail(l, l->t - start));
     const double density = l->n * dlab_binomial_pmf((int64_t)r, (int64_t)l->n - 1, s);
@@ -41,7 +41,7 @@ static double copied_tail_at(double s, void *data)
 
 static double makespan_tail(double t, void *data)
 {
-    theory *l = data;
+    task_durations *l = data;
     const double a = l->n - l->k + 1, s = tail(l, t), waiting = dlab_beta_i(a, l->k, s);
     if (!l->copies) return waiting;
     const double mean = a / (l->n + 1), width = 20 * sqrt(mean * (1 - mean) / (l->n + 2));
@@ -50,9 +50,12 @@ static double makespan_tail(double t, void *data)
     return waiting + (low < high ? dlab_integrate(copied_tail_at, l, low, high, 1e-7, NULL) : 0);
 }
 
-static double excess(double t, void *data) { return makespan_tail(t, data) - ((theory *)data)->above; }
+static double excess(double t, void *data)
+{
+    return makespan_tail(t, data) - ((task_durations *)data)->above;
+}
 
-static double quantile(theory *l, double q)
+static double quantile(task_durations *l, double q)
 {
     const double kth = dlab_beta_i_inverse(l->k, l->n - l->k + 1, q);
     const double low = dlab_distribution_quantile(l->d, l->pool, kth);
@@ -68,12 +71,12 @@ static bool is_smooth(const dlab_distribution *d)
            d->kind != DLAB_DIST_MIXTURE;
 }
 
-static bool is_exponential(const theory *l)
+static bool is_exponential(const task_durations *l)
 {
     return l->d->kind == DLAB_DIST_EXPONENTIAL && l->d->shift == 0;
 }
 
-static double mean_of(theory *l, double median)
+static double mean_of(task_durations *l, double median)
 {
     const double mean = dlab_distribution_mean(l->d, l->pool), rest = harmonic(l->n - l->k);
     if (is_exponential(l) && (!l->copies || l->inherent == 0))
@@ -92,7 +95,7 @@ static double with_crashes(const dlab_dag_params *p, double work)
     return (1 / rate + p->restart_time) * (saves * each + expm1(rate * (work - saves * piece)));
 }
 
-static void expect_makespan(const dlab_dag_params *p, theory *l, dlab_dag_theory *out)
+static void expect_makespan(const dlab_dag_params *p, task_durations *l, dlab_dag_theory *out)
 {
     const double m = (double)p->workers;
     if (p->speculate_at >= 0) {
@@ -122,12 +125,12 @@ dlab_dag_theory dlab_dag_expect(const dlab_dag_params *p, const dlab_pool *pool)
     if (p->graph.count > 0 || p->task_list.count > 0 || s->error_probability > 0) return out;
     if (s->wait_for == 0) out.work = (double)s->tasks * dlab_distribution_mean(&s->task_time, pool);
     if ((!steady && !equal) || p->slow_hosts > 0) return out;
-    theory l = { .d = steady ? &s->task_time : &p->slowdown,
-                 .pool = pool,
-                 .scale = dlab_distribution_mean(steady ? &p->slowdown : &s->task_time, pool),
-                 .n = (double)s->tasks,
-                 .k = (double)(s->wait_for > 0 ? s->wait_for : s->tasks),
-                 .inherent = steady ? 1 : p->inherent_share };
+    task_durations l = { .d = steady ? &s->task_time : &p->slowdown,
+                         .pool = pool,
+                         .scale = dlab_distribution_mean(steady ? &p->slowdown : &s->task_time, pool),
+                         .n = (double)s->tasks,
+                         .k = (double)(s->wait_for > 0 ? s->wait_for : s->tasks),
+                         .inherent = steady ? 1 : p->inherent_share };
     const bool undisturbed = p->crash_rate == 0 && p->checkpoint_interval == 0;
     const bool expires = p->lease > 0 && !p->renew_lease;
     if (l.scale <= 0) return out;

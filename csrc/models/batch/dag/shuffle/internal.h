@@ -1,11 +1,12 @@
-/* What the files of the shuffle core share. */
+/* What the files of the shuffle share. */
 #ifndef DISTLAB_BATCH_DAG_SHUFFLE_INTERNAL_H
 #define DISTLAB_BATCH_DAG_SHUFFLE_INTERNAL_H
 #include <distlab/real.h>
 
 #include "models/batch/dag/shuffle/shuffle.h"
 
-/* A column of Walker's alias table: its own key below the threshold, the other key from there on. */
+/* A column of Walker's alias table. A draw below the threshold gives the column's own key, and any other
+ * gives `other`. */
 typedef struct dlab_shuffle_column {
     uint32_t threshold, other;
 } dlab_shuffle_column;
@@ -24,7 +25,7 @@ int dlab_shuffle_keys_open(dlab_shuffle_keys *keys, const dlab_shuffle_params *p
 /* The probability of each key; NULL with the error set. */
 double *dlab_shuffle_shares(const dlab_shuffle_params *p, dlab_ctx *ctx);
 
-/* The probability that n records hold a key with this share. */
+/* The probability that a key with this share occurs in n records. */
 static inline double dlab_shuffle_seen(double share, int64_t n)
 {
     if (share >= 1) return n > 0;

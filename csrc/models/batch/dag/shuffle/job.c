@@ -1,8 +1,8 @@
-/* See job.h. The records are computed once to learn the work of the tasks, and again for a job in
+/* See job.h. The map-reduce computation runs once to find the work of each task. It runs again for any job in
  * which some task has not committed exactly once. */
 #include "models/batch/dag/shuffle/job.h"
 
-typedef struct follower {
+typedef struct result_checker {
     const dlab_shuffle_params *p;
     dlab_shuffle_plan plan;
     dlab_shuffle_task *tasks;
@@ -12,7 +12,7 @@ typedef struct follower {
     dlab_shuffle_metrics *m;
     dlab_violations *invariants;
     dlab_ctx *ctx;
-} follower;
+} result_checker;
 
 int dlab_shuffle_job_check(const dlab_shuffle_params *p, const dlab_dag_params *job, dlab_error *err)
 {
@@ -51,13 +51,14 @@ const char *dlab_shuffle_job_unused(const dlab_shuffle_params *p, const dlab_dag
 
 static int committed(void *data, uint32_t stage, uint32_t item)
 {
-    follower *f = data;
+    result_checker *f = data;
     f->commits[f->plan.first[stage] + item]++;
     return DLAB_OK;
 }
 
-/* In an arena of its own, so that memory does not grow with the jobs. */
-static int64_t compute_again(follower *f)
+/* Compute the results with the actual commits, and return the number of wrong ones. This uses a separate
+ * arena, so that memory does not grow with the number of jobs. */
+static int64_t compute_again(result_checker *f)
 {
     dlab_ctx *ctx = f->ctx;
     const dlab_arena kept = ctx->arena;
@@ -69,10 +70,11 @@ static int64_t compute_again(follower *f)
     return m.wrong_keys;
 }
 
-/* A job that has given up a task says so, and promises no result. */
+/* Check the results at the end of a job. A job that has given up a task reports its failure, so its wrong
+ * results violate no invariant. */
 static int ended(void *data)
 {
-    follower *f = data;
+    result_checker *f = data;
     const int64_t n = f->plan.first[f->plan.stages];
     bool once = true, failed = false;
     for (int64_t t = 0; t < n; t++) {
@@ -94,13 +96,13 @@ int dlab_shuffle_job_plan(const dlab_shuffle_params *p, const dlab_dag_params *j
     if (p->records == 0) return DLAB_OK;
     const dlab_shuffle_plan stages = dlab_shuffle_plan_of(p);
     const size_t n = (size_t)stages.first[stages.stages];
-    follower *f = dlab_alloc(ctx, 1, sizeof(follower));
+    result_checker *f = dlab_alloc(ctx, 1, sizeof(result_checker));
     dlab_shuffle_task *tasks = dlab_alloc(ctx, n, sizeof(dlab_shuffle_task));
     int32_t *commits = dlab_alloc(ctx, n, sizeof(int32_t));
     double *sizes = dlab_alloc(ctx, n, sizeof(double));
     if (ctx->err.code || dlab_shuffle_run(p, (dlab_shuffle_faults){ NULL, combiner_finishes }, tasks, m, ctx))
         return ctx->err.code;
-    *f = (follower){ p, stages, tasks, commits, combiner_finishes, m->wrong_keys, m, invariants, ctx };
+    *f = (result_checker){ p, stages, tasks, commits, combiner_finishes, m->wrong_keys, m, invariants, ctx };
     m->wrong_keys = 0;
     for (size_t t = 0; t < n; t++) sizes[t] = p->task_overhead + tasks[t].work;
     for (int k = 0; k < stages.stages; k++) {

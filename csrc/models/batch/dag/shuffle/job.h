@@ -5,14 +5,14 @@
 #include "models/batch/dag/job/job.h"
 #include "models/batch/dag/shuffle/shuffle.h"
 
-/* Refuse the settings that describe other tasks. */
+/* Refuse settings such as `graph` that would define other tasks than those of the map-reduce job. */
 int dlab_shuffle_job_check(const dlab_shuffle_params *p, const dlab_dag_params *job, dlab_error *err);
 
-/* A sentence about a setting that has no effect, or NULL. */
+/* A warning about a setting that has no effect, or NULL. */
 const char *dlab_shuffle_job_unused(const dlab_shuffle_params *p, const dlab_dag_params *job);
 
 /* Replace the stages of a plan by those of the map-reduce job. While the plan runs, the results of each job
- * are held against the sequential fold. Without records, the plan stays and the metrics are NaN. */
+ * are compared with the sequential fold. Without records, the plan stays and the metrics are NaN. */
 int dlab_shuffle_job_plan(const dlab_shuffle_params *p, const dlab_dag_params *job, bool combiner_finishes,
                           dlab_dag_plan *plan, dlab_shuffle_metrics *m, dlab_violations *invariants,
                           dlab_ctx *ctx);

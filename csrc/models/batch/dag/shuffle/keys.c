@@ -1,6 +1,7 @@
-/* Which keys occur, and where they go. A job draws many records for each key, so an alias table (Vose, IEEE
- * Trans. Software Eng. 17(9), 1991) pays: a draw is one look-up. */
-#include "engine/base/words.h"
+/* Which keys occur, and which reducer each goes to. A job draws many records for each key, so an alias table
+ * (Vose, IEEE Trans. Software Eng. 17(9), 1991) is worth building: each draw is then one lookup. */
+#include "engine/containers/heap.h"
+#include "engine/containers/index.h"
 #include "models/batch/dag/shuffle/internal.h"
 
 double *dlab_shuffle_shares(const dlab_shuffle_params *p, dlab_ctx *ctx)
@@ -15,27 +16,29 @@ double *dlab_shuffle_shares(const dlab_shuffle_params *p, dlab_ctx *ctx)
     return share;
 }
 
-/* Shares fall with the key, so no work lists are needed: columns are filled from the last one, each by the
- * last key that has too much. A key that has given too much is the next column to fill. */
+/* Build the alias table. Shares decrease with the key, so no work lists are needed. Columns are filled from
+ * the last one, each by the last key whose share is above 1 / n. Once that donor has fallen below 1 / n, its
+ * own column is filled next. */
 static void fill_columns(dlab_shuffle_column *columns, const double *share, int64_t n)
 {
     for (int64_t k = 0; k < n; k++) columns[k] = (dlab_shuffle_column){ UINT32_MAX, (uint32_t)k };
-    int64_t giver = 0;
-    while (giver + 1 < n && share[giver + 1] * (double)n >= 1) giver++;
-    double left = share[giver] * (double)n;
-    for (int64_t k = n - 1, last_large = giver; k > last_large; k--) {
+    int64_t donor = 0;
+    while (donor + 1 < n && share[donor + 1] * (double)n >= 1) donor++;
+    double left = share[donor] * (double)n;
+    for (int64_t k = n - 1, last_large = donor; k > last_large; k--) {
         const double own = fmin(share[k] * (double)n, 1);
-        columns[k] = (dlab_shuffle_column){ (uint32_t)(own * UINT32_MAX), (uint32_t)giver };
+        columns[k] = (dlab_shuffle_column){ (uint32_t)(own * UINT32_MAX), (uint32_t)donor };
         left -= 1 - own;
-        for (; left < 1 && giver > 0; giver--) {
-            columns[giver] =
-                (dlab_shuffle_column){ (uint32_t)(fmax(left, 0) * UINT32_MAX), (uint32_t)(giver - 1) };
-            left = share[giver - 1] * (double)n - (1 - left);
+        for (; left < 1 && donor > 0; donor--) {
+            columns[donor] =
+                (dlab_shuffle_column){ (uint32_t)(fmax(left, 0) * UINT32_MAX), (uint32_t)(donor - 1) };
+            left = share[donor - 1] * (double)n - (1 - left);
         }
     }
 }
 
-/* The pieces of a key go to neighbouring reducers, so that no two meet while there are enough reducers. */
+/* The pieces of a salted key go to consecutive reducers, so that no two share one while there are enough
+ * reducers. */
 static void place_by_hash(dlab_shuffle_keys *keys, const dlab_shuffle_params *p, dlab_ctx *ctx)
 {
     dlab_rng rng;
@@ -53,17 +56,14 @@ typedef struct bin {
     uint32_t reducer;
 } bin;
 
-/* Give a load to the reducer at the top of the heap, which has least. */
-static uint32_t give(bin *heap, int64_t n, double load)
+#define HAS_LESS_LOAD(a, b) ((a)->load < (b)->load)
+DLAB_DEFINE_HEAP(bin_heap, bin, HAS_LESS_LOAD);
+
+/* Add a load to the least loaded of n reducers, and return that reducer. */
+static uint32_t assign_load(bin *heap, int64_t n, double load)
 {
     const bin top = { heap[0].load + load, heap[0].reducer };
-    int64_t at = 0;
-    for (int64_t child = 1; child < n; at = child, child = 2 * at + 1) {
-        child += child + 1 < n && heap[child + 1].load < heap[child].load;
-        if (heap[child].load >= top.load) break;
-        heap[at] = heap[child];
-    }
-    heap[at] = top;
+    bin_heap_sink(heap, (size_t)n, 0, top);
     return top.reducer;
 }
 
@@ -76,9 +76,10 @@ static int place_by_load(dlab_shuffle_keys *keys, const dlab_shuffle_params *p, 
     const int64_t each = (p->records + p->mappers - 1) / p->mappers;
     for (int64_t k = 0; k < p->keys; k++) {
         const double load = p->combiner ? dlab_shuffle_seen(share[k], each) : share[k];
-        if (k >= keys->salted) keys->reducer[k] = give(heap, p->reducers, load);
+        if (k >= keys->salted) keys->reducer[k] = assign_load(heap, p->reducers, load);
         for (int64_t piece = 0; k < keys->salted && piece < p->salt; piece++)
-            keys->reducer[p->keys + k * p->salt + piece] = give(heap, p->reducers, load / (double)p->salt);
+            keys->reducer[p->keys + k * p->salt + piece] =
+                assign_load(heap, p->reducers, load / (double)p->salt);
         if (dlab_step(ctx, (uint64_t)(k < keys->salted ? p->salt : k % 4 == 0))) return ctx->err.code;
     }
     return DLAB_OK;

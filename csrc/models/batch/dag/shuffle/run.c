@@ -1,21 +1,21 @@
-/* The records on their way through mappers, reducers and the tree. Values are whole numbers below 1024, so
- * sums are exact in any order, and a right result equals the sequential fold to the last bit. */
+/* Passes the records through mappers, reducers and the merge tree. Values are integers below 1024, so sums
+ * are exact in any order, and a correct result equals the sequential fold to the last bit. */
 #include <stdlib.h>
 
 #include "models/batch/dag/shuffle/internal.h"
 
 enum { BLOCK = 256 }; /* records drawn at once, so that their cache misses overlap */
 
-/* What is known of some records: their number, and their sum or their maximum. */
+/* A partial aggregate of some records: their sum or maximum, and their number. */
 typedef struct partial {
     double value, count;
 } partial;
 
-/* One cache line for each slot. */
+/* The aggregates of one key, or of one piece of a salted key. It fills one cache line. */
 typedef struct slot {
-    partial folded, combined, reduced; /* by the sequential fold, the present mapper, and the reducer */
+    partial folded, combined, reduced; /* by the sequential fold, the current mapper, and the reducer */
     int64_t received;
-    uint32_t turn; /* the next piece of a salted key */
+    uint32_t next_piece; /* the next piece of a salted key */
 } slot;
 
 /* A partial result at a task of some level of the tree. */
@@ -55,8 +55,8 @@ static inline void send(job *j, uint32_t key, partial record, int32_t copies)
 {
     slot *to = &j->slots[key];
     if (key < j->keys.salted) {
-        const uint32_t piece = to->turn;
-        to->turn = piece + 1 < j->p->salt ? piece + 1 : 0;
+        const uint32_t piece = to->next_piece;
+        to->next_piece = piece + 1 < j->p->salt ? piece + 1 : 0;
         to = &j->slots[j->p->keys + key * j->p->salt + piece];
     }
     for (int32_t copy = 0; copy < copies; copy++) fold(j->p->aggregate, &to->reduced, record);
@@ -75,7 +75,8 @@ static void spill(job *j, int32_t copies)
     j->holding = 0;
 }
 
-/* The upper 53 bits choose a column and the place in it; the lower 10 are the value. */
+/* Draw n records, each from one random word. Its upper 53 bits choose a column of the alias table and a
+ * position in it; the lower 10 are the value. */
 static void draw(const job *j, dlab_rng *rng, int n, uint32_t *keys, uint32_t *values)
 {
     uint32_t places[BLOCK];
@@ -94,7 +95,7 @@ static void draw(const job *j, dlab_rng *rng, int n, uint32_t *keys, uint32_t *v
     }
 }
 
-/* The input is one stream that the mappers read in turn, so it does not depend on their number. */
+/* The mappers read consecutive parts of one random stream, so the input does not depend on their number. */
 static int map(job *j, int64_t mapper, dlab_rng *input, dlab_ctx *ctx)
 {
     const dlab_shuffle_params *p = j->p;
@@ -127,7 +128,7 @@ static int map(job *j, int64_t mapper, dlab_rng *input, dlab_ctx *ctx)
 }
 
 /* Merge partial results, sorted by their reducers, up to the root. */
-static partial climb(job *j, item *items, int64_t n)
+static partial merge_up(job *j, item *items, int64_t n)
 {
     for (int stage = 2; stage < j->plan.stages; stage++) {
         int64_t kept = 0;
@@ -171,7 +172,7 @@ static partial join_pieces(job *j, int64_t key, item *items)
             fold(j->p->aggregate, &items[kept - 1].partial, items[k].partial);
         else items[kept++] = items[k];
     }
-    return climb(j, items, kept);
+    return merge_up(j, items, kept);
 }
 
 static int reduce(job *j, dlab_shuffle_metrics *m, dlab_ctx *ctx)
@@ -190,7 +191,7 @@ static int reduce(job *j, dlab_shuffle_metrics *m, dlab_ctx *ctx)
         if (k < p->keys) m->wrong_keys += differs(j, s->reduced, p->mappers + reducer, s->folded);
         if (k == 0 || (k >= p->keys && k < p->keys + p->salt)) m->top_key_records += (double)s->received;
     }
-    m->wrong_keys += differs(j, climb(j, items, p->reducers), root, j->total);
+    m->wrong_keys += differs(j, merge_up(j, items, p->reducers), root, j->total);
     for (int64_t key = 0; key < j->keys.salted; key++) {
         if (dlab_step(ctx, (uint64_t)p->salt)) return ctx->err.code;
         m->wrong_keys += differs(j, join_pieces(j, key, items), root, j->slots[key].folded);

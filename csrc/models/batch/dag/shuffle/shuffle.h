@@ -1,11 +1,11 @@
-/* Map, shuffle, reduce (Dean and Ghemawat, OSDI 2004) on records with Zipf keys and whole values.
+/* Map, shuffle, reduce (Dean and Ghemawat, OSDI 2004) on records with Zipf keys and integer values.
  *
  * Each mapper reads an equal part of the records and sends each to the reducer of its key. With a combiner it
  * first folds the records of a key into one (section 4.3). A salted key is cut into pieces that go to
  * different reducers. A tree of merge tasks then joins these pieces, and the reducers' totals over all keys.
  * Every result is computed from the records that really arrive, and compared with a sequential fold.
  *
- * This core knows no clock and no workers. It says how much work each task has, and a scheduler runs them.
+ * This code has no clock and no workers. It computes the work of each task, and job.h schedules the tasks.
  * Assumptions: all mappers see the same distribution of keys, the hot keys are known in advance, and a
  * combined record is as large as a plain one. */
 #ifndef DISTLAB_BATCH_DAG_SHUFFLE_SHUFFLE_H
