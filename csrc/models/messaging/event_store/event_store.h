@@ -1,5 +1,5 @@
 /* Event sourcing. An aggregate is an account, and its stream of deposits and withdrawals is all that is
- * stored about it. A command loads the latest snapshot, replays the events behind it, decides, and appends
+ * stored about it. A command loads the latest snapshot, replays the events after it, decides, and appends
  * one event if the stream still has the version that it loaded. Projections apply the events later, in order.
  * After each command, its user reads the account.
  *
@@ -96,7 +96,7 @@ typedef struct dlab_event_store_bugs {
 extern const dlab_field dlab_event_store_fields[], dlab_event_store_metric_fields[];
 extern const dlab_table dlab_event_store_tables[];
 
-/* Simulate commands, projections and reads, and hold every version against the fold of its events. */
+/* Simulate commands, projections and reads, and check every version against the fold of its events. */
 int dlab_event_store_run(const dlab_event_store_params *p, dlab_event_store_bugs bugs,
                          dlab_event_store_metrics *m, dlab_ctx *ctx);
 
@@ -104,17 +104,17 @@ int dlab_event_store_run(const dlab_event_store_params *p, dlab_event_store_bugs
 int dlab_event_store_recover(const dlab_event_store_params *p, dlab_event_store_metrics *m, dlab_ctx *ctx);
 
 /* The closed forms of these columns, in this order; NaN where none holds. */
-#define EVENT_STORE_THEORIES \
+#define EVENT_STORE_THEORY_COLUMNS \
     "replayed_mean", "conflict_fraction", "read_your_writes", "wasted_fraction", "lost_work_mean"
 int dlab_event_store_theory(const dlab_event_store_params *p, double *values, dlab_ctx *ctx);
 
-/* Seconds to replay one of the events that exist before the run. */
+/* The seconds needed to replay one of the events that exist before the run. */
 static inline double dlab_event_store_old_cost(const dlab_event_store_params *p)
 {
     return 1 / p->replay_rate + (double)p->upcasters * p->upcast_time;
 }
 
-/* Nanoseconds, at most DLAB_TIME_MAX. */
+/* Convert seconds to nanoseconds, capped at DLAB_TIME_MAX. */
 static inline int64_t dlab_event_store_ns(double seconds)
 {
     return seconds < dlab_seconds(DLAB_TIME_MAX) - 1 ? dlab_ns(seconds) : DLAB_TIME_MAX;

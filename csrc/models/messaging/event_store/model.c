@@ -1,5 +1,5 @@
 /* What does it cost to keep events instead of state? Commands load an aggregate from a snapshot and the
- * events behind it, and append with an expected version. Projections follow late, and users read from them.
+ * events after it, and append with an expected version. Projections lag behind, and users read from them.
  * A process that holds its state in memory recovers from a checkpoint.
  *
  * The steps and the assumptions are described in event_store.h, the closed forms in theory.c. */
@@ -81,7 +81,7 @@ static double steps(const void *params_, const dlab_pool *pool)
     return (double)p->commands * (4 + 1 / (1 - p->reply_loss)) + (double)(p->aggregates / 8 + p->crashes);
 }
 
-static const char *const theory_columns[] = { EVENT_STORE_THEORIES, NULL };
+static const char *const theory_columns[] = { EVENT_STORE_THEORY_COLUMNS, NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {

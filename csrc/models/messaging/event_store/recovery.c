@@ -1,13 +1,14 @@
 /* Recovery by checkpoint and replay. A process works for checkpoint_interval, stops for a checkpoint, and
  * goes on. Crashes are a Poisson process and can hit a checkpoint or a restart as well. After a restart, the
  * work since the last complete checkpoint takes as long again. This is the model of Young (1974), in the form
- * of Daly (2006). The time from one crash to the next is one step, however many checkpoints it holds. */
+ * of Daly (2006). One step covers the time between two crashes, with any number of checkpoints. */
 #include <distlab/numerics.h>
 #include <distlab/real.h>
 
 #include "models/messaging/event_store/event_store.h"
 
-/* The waste is least where x + c = -log(1 - x), with interval x and cost c as multiples of crash_mttf. */
+/* The waste is least at the root of this function. The interval x and the cost are multiples of
+ * crash_mttf. */
 static double slope(double x, void *cost) { return x + *(const double *)cost + dlab_log1p(-x); }
 
 static double best_interval(const dlab_event_store_params *p)

@@ -5,7 +5,7 @@
 
 #include "models/messaging/event_store/event_store.h"
 
-enum { ARRIVE, LOAD, APPEND, ASK, LOOK, LOOK_AGAIN, ANSWER };
+enum { ARRIVE, LOAD, APPEND, BEGIN_READ, QUERY, QUERY_AGAIN, ANSWER };
 enum { SERVICE, STORE, LAG, THINK, LENGTH, DISTRIBUTIONS };
 enum { AMOUNT, LOSS, SKIP, CHOICE, AGGREGATE, COINS };
 enum { READ, WRITE }; /* as in the history */
@@ -21,21 +21,21 @@ typedef struct event {
 
 typedef struct aggregate {
     int64_t initial, version, snapshot_version;
-    int64_t balance; /* what a load gives: the snapshot, and the events behind it */
+    int64_t balance; /* what a load returns: the snapshot plus the events after it */
     uint32_t first, last;
 } aggregate;
 
-/* What one projection has of one aggregate. */
+/* The state of one aggregate in one projection. */
 typedef struct view {
-    int64_t balance; /* at rest */
+    int64_t balance; /* once all events have been applied */
     uint32_t shown;  /* last event that a read has found there */
 } view;
 
 typedef struct command {
-    int64_t began_ns; /* the command, then its read */
+    int64_t began_ns; /* start of the command, and later of its read */
     int64_t expected, amount, balance;
     uint32_t aggregate, attempts, projection;
-    uint32_t loaded, stored; /* the last event that it loaded; its own */
+    uint32_t loaded, stored; /* the last event that it loaded; the event that it stored */
     uint32_t latest, seen;   /* the last event when its read began; the one that the read returns */
 } command;
 
@@ -48,7 +48,7 @@ typedef struct simulation {
     dlab_sampler samplers[DISTRIBUTIONS];
     dlab_rng times[DISTRIBUTIONS], coins[COINS], arrivals;
     dlab_zipf zipf;
-    dlab_buffer log; /* of event */
+    dlab_buffer log; /* of event; the row size depends on the number of projections */
     aggregate *aggregates;
     view *views;
     command *commands;
@@ -66,9 +66,9 @@ static view *view_of(const simulation *s, uint32_t key, uint32_t projection)
     return &s->views[key * (size_t)s->p->projections + projection];
 }
 
-static int64_t draw(simulation *s, int theory)
+static int64_t draw(simulation *s, int distribution)
 {
-    return dlab_sample_wait(&s->samplers[theory], &s->times[theory]);
+    return dlab_sample_wait(&s->samplers[distribution], &s->times[distribution]);
 }
 
 static bool happens(simulation *s, int coin, double probability)
@@ -76,14 +76,15 @@ static bool happens(simulation *s, int coin, double probability)
     return probability > 0 && dlab_rng_unit(&s->coins[coin]) < probability;
 }
 
-static void post(simulation *s, uint32_t kind, uint32_t id, int64_t delay_ns)
+static void schedule(simulation *s, uint32_t kind, uint32_t id, int64_t delay_ns)
 {
     const dlab_event e = { .time = dlab_later(s->scheduler.now, delay_ns), .kind = kind, .node = id };
     (void)dlab_schedule(&s->scheduler, &e, 0);
 }
 
-/* Each command is a session of its own: it writes its number, and reads that of the last event it sees. */
-static void note(simulation *s, uint32_t id, int32_t type, int32_t f, int64_t value)
+/* Add an event to the history. Each command is a session of its own. It writes its number, and reads the
+ * command number of the last event that it sees. */
+static void record_history(simulation *s, uint32_t id, int32_t type, int32_t f, int64_t value)
 {
     if (!dlab_wants(s->ctx, EVENT_STORE_HISTORY_TABLE)) return;
     const dlab_client_event row = { .time = dlab_seconds(s->scheduler.now),
@@ -103,9 +104,9 @@ static int64_t replay_ns(const dlab_event_store_params *p, const aggregate *a)
     return dlab_event_store_ns((double)old * dlab_event_store_old_cost(p) + (double)recent / p->replay_rate);
 }
 
-static void post_arrival(simulation *s, uint32_t id)
+static void schedule_arrival(simulation *s, uint32_t id)
 {
-    post(s, ARRIVE, id, dlab_event_store_ns(dlab_rng_exponential(&s->arrivals) / s->p->command_rate));
+    schedule(s, ARRIVE, id, dlab_event_store_ns(dlab_rng_exponential(&s->arrivals) / s->p->command_rate));
 }
 
 static void arrive(simulation *s, uint32_t id)
@@ -113,9 +114,9 @@ static void arrive(simulation *s, uint32_t id)
     command *c = &s->commands[id];
     c->began_ns = s->scheduler.now;
     c->aggregate = (uint32_t)dlab_zipf_draw(&s->zipf, &s->coins[AGGREGATE]);
-    note(s, id, DLAB_HISTORY_INVOKE, WRITE, id);
-    post(s, LOAD, id, draw(s, STORE));
-    if (id < s->p->commands) post_arrival(s, id + 1);
+    record_history(s, id, DLAB_HISTORY_INVOKE, WRITE, id);
+    schedule(s, LOAD, id, draw(s, STORE));
+    if (id < s->p->commands) schedule_arrival(s, id + 1);
 }
 
 /* The business rule: withdraw an amount if the balance covers it, otherwise deposit it. */
@@ -134,10 +135,10 @@ static void load(simulation *s, uint32_t id)
     c->amount = a->balance >= amount ? -amount : amount;
     c->balance = a->balance + c->amount;
     const int64_t decided = dlab_later(replay, draw(s, SERVICE));
-    post(s, APPEND, id, dlab_later(decided, draw(s, STORE)));
+    schedule(s, APPEND, id, dlab_later(decided, draw(s, STORE)));
 }
 
-/* Decide when each projection shows a new event: not before the one that it has to follow. */
+/* Decide when each projection shows a new event. That is never earlier than it shows the event `before`. */
 static void project(simulation *s, uint32_t key, event *e, const event *before)
 {
     const int64_t now = s->scheduler.now;
@@ -176,7 +177,7 @@ static void store(simulation *s, uint32_t id)
     a->last = c->stored = number;
     a->version++;
 
-    /* A snapshot is the state that the command has in memory, right or wrong. */
+    /* A snapshot stores the balance that the command computed, even if that is wrong. */
     const bool snapshot = p->snapshot_every > 0 && a->version - a->snapshot_version >= p->snapshot_every;
     a->balance = snapshot ? c->balance : a->balance + c->amount;
     if (snapshot) a->snapshot_version = a->version;
@@ -194,42 +195,46 @@ static void append(simulation *s, uint32_t id)
     const bool fits = s->bugs.appends_unchecked || s->aggregates[c->aggregate].version == c->expected;
     if (fits && !known) store(s, id);
     if (happens(s, LOSS, s->p->reply_loss)) {
-        post(s, APPEND, id, dlab_later(dlab_ns(s->p->timeout), draw(s, STORE)));
+        schedule(s, APPEND, id, dlab_later(dlab_ns(s->p->timeout), draw(s, STORE)));
         return;
     }
     const bool accepted = known || fits;
     dlab_ratio_add(&s->m->conflict_fraction, !accepted, 1);
     s->m->conflicts += !accepted;
     if (!accepted && c->attempts <= s->p->retries) {
-        post(s, LOAD, id, draw(s, STORE));
+        schedule(s, LOAD, id, draw(s, STORE));
         return;
     }
     dlab_ratio_add(&s->m->success_ratio, accepted, 1);
-    note(s, id, accepted ? DLAB_HISTORY_OK : c->stored ? DLAB_HISTORY_INFO : DLAB_HISTORY_FAIL, WRITE, id);
+    record_history(s, id,
+                   accepted    ? DLAB_HISTORY_OK
+                   : c->stored ? DLAB_HISTORY_INFO
+                               : DLAB_HISTORY_FAIL,
+                   WRITE, id);
     if (!accepted) return;
     dlab_histogram_record(&s->m->latency, s->scheduler.now - c->began_ns);
-    post(s, ASK, id, draw(s, THINK));
+    schedule(s, BEGIN_READ, id, draw(s, THINK));
 }
 
-static void ask(simulation *s, uint32_t id)
+static void begin_read(simulation *s, uint32_t id)
 {
     command *c = &s->commands[id];
     c->began_ns = s->scheduler.now;
     c->latest = s->aggregates[c->aggregate].last;
     c->projection = (uint32_t)dlab_rng_below(&s->coins[CHOICE], (uint64_t)s->p->projections);
-    note(s, id, DLAB_HISTORY_INVOKE, READ, -1);
-    post(s, LOOK, id, draw(s, STORE));
+    record_history(s, id, DLAB_HISTORY_INVOKE, READ, -1);
+    schedule(s, QUERY, id, draw(s, STORE));
 }
 
 static void answer(simulation *s, uint32_t id)
 {
     const command *c = &s->commands[id];
-    const bool promised = s->p->read_source != EVENT_STORE_PROJECTION && s->p->wait_limit == 0;
+    const bool guaranteed = s->p->read_source != EVENT_STORE_PROJECTION && s->p->wait_limit == 0;
     dlab_histogram_record(&s->m->read_latency, s->scheduler.now - c->began_ns);
     dlab_ratio_add(&s->m->read_your_writes, c->seen < c->stored, 1);
     dlab_ratio_add(&s->m->stale_fraction, c->seen < c->latest, 1);
-    if (promised && c->seen < c->stored) dlab_break(&s->m->invariants, EVENT_STORE_READ_YOUR_WRITES);
-    note(s, id, DLAB_HISTORY_OK, READ, event_at(s, c->seen)->command);
+    if (guaranteed && c->seen < c->stored) dlab_break(&s->m->invariants, EVENT_STORE_READ_YOUR_WRITES);
+    record_history(s, id, DLAB_HISTORY_OK, READ, event_at(s, c->seen)->command);
 }
 
 static void read_projection(simulation *s, uint32_t id)
@@ -244,19 +249,19 @@ static void read_projection(simulation *s, uint32_t id)
     answer(s, id);
 }
 
-static void look(simulation *s, uint32_t id)
+static void query(simulation *s, uint32_t id)
 {
     command *c = &s->commands[id];
     if (s->p->read_source == EVENT_STORE_STREAM) {
         c->seen = s->aggregates[c->aggregate].last;
-        post(s, ANSWER, id, replay_ns(s->p, &s->aggregates[c->aggregate]));
+        schedule(s, ANSWER, id, replay_ns(s->p, &s->aggregates[c->aggregate]));
         return;
     }
     const uint32_t wanted = s->bugs.waits_for_loaded_version ? c->loaded : c->stored;
     const int64_t wait = event_at(s, wanted)->visible_ns[c->projection] - s->scheduler.now;
     const int64_t limit = s->p->wait_limit > 0 ? dlab_ns(s->p->wait_limit) : DLAB_TIME_MAX;
     if (s->p->read_source == EVENT_STORE_PROJECTION || wait <= 0) read_projection(s, id);
-    else post(s, LOOK_AGAIN, id, wait < limit ? wait : limit);
+    else schedule(s, QUERY_AGAIN, id, wait < limit ? wait : limit);
 }
 
 static int begin(simulation *s)
@@ -290,8 +295,8 @@ static int begin(simulation *s)
     return dlab_buffer_push(&s->log, ctx->arena.memory, NULL, 1, &ctx->err);
 }
 
-/* Fold a stream from its beginning, without snapshots. At every version the result must be the state that
- * the command had, and at the end what a load gives. */
+/* Fold a stream from its beginning, without snapshots. At every version the result must equal the balance
+ * that the command computed, and at the end the balance that a load returns. */
 static void audit_stream(const simulation *s, uint32_t key)
 {
     const aggregate *a = &s->aggregates[key];
@@ -312,7 +317,7 @@ static void audit_stream(const simulation *s, uint32_t key)
         (double)a->version * s->p->event_bytes + (a->snapshot_version > 0 ? s->p->snapshot_bytes : 0);
 }
 
-/* If the commands end first, the rebuild goes on against events that arrive as they did in the run. */
+/* If the commands end before the rebuild does, extrapolate with new events arriving at the same rate. */
 static double rebuild_time(const simulation *s)
 {
     const dlab_event_store_params *p = s->p;
@@ -325,13 +330,13 @@ int dlab_event_store_run(const dlab_event_store_params *p, dlab_event_store_bugs
                          dlab_event_store_metrics *m, dlab_ctx *ctx)
 {
     static void (*const handlers[])(simulation *, uint32_t) = {
-        [ARRIVE] = arrive, [LOAD] = load, [APPEND] = append,
-        [ASK] = ask,       [LOOK] = look, [LOOK_AGAIN] = read_projection,
+        [ARRIVE] = arrive,         [LOAD] = load,   [APPEND] = append,
+        [BEGIN_READ] = begin_read, [QUERY] = query, [QUERY_AGAIN] = read_projection,
         [ANSWER] = answer,
     };
     simulation s = { .p = p, .bugs = bugs, .m = m, .ctx = ctx };
     if (begin(&s)) return ctx->err.code;
-    if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err)) post_arrival(&s, 1);
+    if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err)) schedule_arrival(&s, 1);
     for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, DLAB_TIME_MAX, &e);)
         handlers[e.kind](&s, e.node);
     if (s.scheduler.now == DLAB_TIME_MAX)

@@ -23,7 +23,8 @@ static double lag_tail(double x, void *data)
 
 static bool is_constant(const dlab_distribution *d) { return d->kind == DLAB_DIST_CONSTANT; }
 
-/* About how long a stream must stay unchanged for an append to succeed; exact if nothing is replayed. */
+/* The approximate time for which a stream must stay unchanged for an append to succeed. It is exact if
+ * nothing is replayed. */
 static double window_of(const dlab_event_store_params *p, const dlab_pool *pool)
 {
     const double length = dlab_distribution_mean(&p->initial_events, pool) + (double)p->commands;
@@ -33,7 +34,8 @@ static double window_of(const dlab_event_store_params *p, const dlab_pool *pool)
            dlab_distribution_mean(&p->store_delay, pool);
 }
 
-/* Is every distance from the last snapshot equally likely? Then it stays so as the streams grow. */
+/* Is every distance from the last snapshot equally likely at the start? If so, it stays that way as the
+ * streams grow. */
 static bool evenly_aged(const dlab_event_store_params *p)
 {
     const dlab_distribution *d = &p->initial_events;
@@ -59,8 +61,9 @@ int dlab_event_store_theory(const dlab_event_store_params *p, double *values, dl
     for (int k = REPLAYED; k <= LOST_WORK; k++) values[k] = NAN;
     if (p->crashes > 0) expect_recovery(p, values);
 
-    /* An event is visible if it is ready itself and no earlier one is still on its way. The number of those
-     * is Poisson, with a mean of their rate times the integral of the tail of the lag beyond the read. */
+    /* An event is visible if it is ready and no earlier event is still delayed. The number of delayed ones
+     * has a Poisson distribution, whose mean is their rate times the integral of the lag's tail beyond the
+     * read. */
     lag l = { &p->projection_lag, ctx->pool };
     const double window = window_of(p, ctx->pool), mean_lag = dlab_distribution_mean(l.distribution, l.pool);
     const double gap = dlab_distribution_mean(&p->think_time, ctx->pool) +
@@ -72,7 +75,7 @@ int dlab_event_store_theory(const dlab_event_store_params *p, double *values, dl
     for (int64_t k = 1; k <= p->aggregates; k++) total += dlab_pow((double)k, -p->zipf);
     for (int64_t k = 1; k <= p->aggregates; k++) {
         const double share = dlab_pow((double)k, -p->zipf) / total, rate = share * p->command_rate;
-        /* After an append, the next one is that of the first command to load: 1 / rate + window later. */
+        /* After an append, the next one comes from the first command that loads: 1 / rate + window later. */
         conflicts += share * rate * window / (1 + rate * window);
         unhindered +=
             share * dlab_exp(-beyond * (p->projection_order == EVENT_STORE_GLOBAL ? p->command_rate : rate));

@@ -33,7 +33,7 @@
 #define DLAB_IDEMPOTENT_CONSUMER_INVARIANTS(X) \
     X(CONSUMER_AT_MOST_ONCE, "at_most_once") X(CONSUMER_NOTHING_LOST, "nothing_lost")
 
-/* What a step did: its name in a table, and in a schedule. */
+/* The result of a step, with its name in a table and its description in a schedule. */
 #define DLAB_IDEMPOTENT_CONSUMER_RESULTS(X)                                             \
     X(CONSUMER_FETCHED, "fetch", "reads the balance at the source")                     \
     X(CONSUMER_NOT_FOUND, "look_up", "does not find the key")                           \
@@ -53,14 +53,10 @@ enum { DLAB_IDEMPOTENT_CONSUMER_STORES(DLAB_CODE) };
 enum { DLAB_IDEMPOTENT_CONSUMER_GUARDS(DLAB_CODE) };
 enum { DLAB_IDEMPOTENT_CONSUMER_RESULTS(DLAB_CODE) };
 enum { CONSUMER_UNBROKEN, DLAB_IDEMPOTENT_CONSUMER_INVARIANTS(DLAB_CODE) };
-enum {
-    CONSUMER_READ = 1,
-    CONSUMER_CHECK = 2,
-    CONSUMER_CLAIM = 4,
-    CONSUMER_APPLY = 8,
-    CONSUMER_RECORD = 16
-};                                                    /* parts of a step */
-enum { CONSUMER_FREE, CONSUMER_HELD, CONSUMER_DONE }; /* states of a key */
+/* The parts of a step. */
+enum { CONSUMER_READ = 1, CONSUMER_CHECK = 2, CONSUMER_CLAIM = 4, CONSUMER_APPLY = 8, CONSUMER_RECORD = 16 };
+/* The states of a key. */
+enum { CONSUMER_FREE, CONSUMER_HELD, CONSUMER_DONE };
 enum { CONSUMER_DIGEST_BYTES = 16, CONSUMER_GENERATIONS_MAX = 16, CONSUMER_DEFAULT_WINDOW = 86400 };
 
 typedef struct dlab_idempotent_consumer_params {
@@ -99,13 +95,13 @@ typedef struct dlab_idempotent_consumer_account {
 } dlab_idempotent_consumer_account;
 typedef struct dlab_idempotent_consumer_command {
     uint32_t payload, version;
-    uint8_t deliveries, passes, effects, rejected; /* the ledger: no decision of the handler depends on it */
+    uint8_t deliveries, passes, effects, rejected; /* only for the audit; the handler never reads them */
 } dlab_idempotent_consumer_command;
 typedef struct dlab_idempotent_consumer_worker {
     uint32_t position, fetched; /* zero when a delivery begins */
 } dlab_idempotent_consumer_worker;
 
-/* All that one step can touch. */
+/* Everything that one step can read or change. */
 typedef struct dlab_idempotent_consumer_step_context {
     dlab_idempotent_consumer_worker *worker;
     dlab_idempotent_consumer_command *command;
@@ -121,12 +117,14 @@ unsigned dlab_idempotent_consumer_next(const dlab_idempotent_consumer_params *p,
 int dlab_idempotent_consumer_step(const dlab_idempotent_consumer_params *p,
                                   dlab_idempotent_consumer_step_context t, bool crashes);
 
-/* Has the command had no effect, without an error and without a later balance that includes it? */
+/* Is the command lost? It is if it had no effect, was not reported as an error, and no later balance includes
+ * it. */
 bool dlab_idempotent_consumer_lost(const dlab_idempotent_consumer_params *p,
                                    const dlab_idempotent_consumer_command *c,
                                    const dlab_idempotent_consumer_account *a);
 
-/* Simulate design p and hold it to the promises of `intended`. Output table 0 gets a row for each step. */
+/* Simulate the design `p`, and check the invariants that the design `intended` guarantees. Output table 0
+ * gets a row for each step. */
 int dlab_idempotent_consumer_run(const dlab_idempotent_consumer_params *p,
                                  const dlab_idempotent_consumer_params *intended,
                                  dlab_idempotent_consumer_metrics *m, dlab_ctx *ctx);
@@ -136,10 +134,10 @@ int dlab_idempotent_consumer_target(const dlab_idempotent_consumer_params *p, st
                                     dlab_arena *arena, dlab_error *err);
 
 /* Closed forms for these columns; NaN where none holds. */
-#define DLAB_IDEMPOTENT_CONSUMER_THEORIES "missed_duplicates", "false_drops", "balance", "newer_reads"
+#define DLAB_IDEMPOTENT_CONSUMER_THEORY_COLUMNS "missed_duplicates", "false_drops", "balance", "newer_reads"
 int dlab_idempotent_consumer_theory(const dlab_idempotent_consumer_params *p, double *values, dlab_ctx *ctx);
 
-static inline bool dlab_idempotent_consumer_filters(const dlab_idempotent_consumer_params *p)
+static inline bool dlab_idempotent_consumer_has_filters(const dlab_idempotent_consumer_params *p)
 {
     return p->store == CONSUMER_BLOOM || p->store == CONSUMER_CUCKOO;
 }

@@ -3,7 +3,7 @@
 
 #include <distlab/real.h>
 
-#include "engine/base/words.h"
+#include "engine/containers/index.h"
 
 enum { SLOTS = 4, KICKS_MAX = 500 };
 static const double OCCUPANCY = 0.95;
@@ -28,7 +28,7 @@ dlab_key_filter dlab_key_filter_shape(bool cuckoo, double keys, double error)
                               .words = buckets * SLOTS };
 }
 
-/* Subtraction leads from either bucket to the other, also if their number is not a power of two. */
+/* The other bucket of a fingerprint. Unlike the usual XOR, subtraction works for any number of buckets. */
 static uint64_t other(const dlab_key_filter *f, uint64_t bucket, uint64_t fingerprint)
 {
     return (hash(fingerprint, 0) % f->buckets + f->buckets - bucket) % f->buckets;

@@ -20,7 +20,7 @@ dlab_key_filter dlab_key_filter_shape(bool cuckoo, double keys, double error);
 /* Does the filter report the key as present? */
 bool dlab_key_filter_has(const dlab_key_filter *f, uint64_t key);
 
-/* Add a key; false if a fingerprint was lost for lack of room. */
+/* Add a key; false if a fingerprint was lost for lack of space. */
 bool dlab_key_filter_add(dlab_key_filter *f, uint64_t key);
 
 /* The false-positive probability of a large filter that holds `keys`; NaN if they do not fit. */

@@ -1,6 +1,6 @@
 /* A broker delivers at least once, and the consumer must make each command count exactly once. It can use
- * an operation that tolerates repetition, compare versions, or remember keys. A ledger shows what each
- * design doubles and loses.
+ * an operation that tolerates repetition, compare versions, or remember keys. An audit shows what each
+ * design duplicates and loses.
  *
  * Assumptions: there is a free worker for every delivery, and the store of keys survives crashes. Filters
  * take part in transactions as tables do. The designs are in idempotent_consumer.h. */
@@ -21,22 +21,22 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_idempotent_consumer_params inbox;
+    dlab_idempotent_consumer_params consumer;
     int32_t bug;
 } params;
 
 typedef struct metrics {
-    dlab_idempotent_consumer_metrics inbox;
+    dlab_idempotent_consumer_metrics consumer;
 } metrics;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, inbox, dlab_idempotent_consumer_fields),
+    DLAB_GROUP(params, consumer, dlab_idempotent_consumer_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, inbox, dlab_idempotent_consumer_metric_fields),
+    DLAB_GROUP(metrics, consumer, dlab_idempotent_consumer_metric_fields),
     DLAB_END,
 };
 
@@ -50,7 +50,7 @@ static const dlab_table outputs[] = {
 
 static dlab_idempotent_consumer_params with_bug(const params *p)
 {
-    dlab_idempotent_consumer_params design = p->inbox;
+    dlab_idempotent_consumer_params design = p->consumer;
     if (p->bug == BUG_CHECK_THEN_ACT) design.guard = CONSUMER_CHECK_THEN_ACT;
     if (p->bug == BUG_RECORD_BEFORE_EFFECT) design.guard = CONSUMER_RECORD_FIRST;
     if (p->bug == BUG_WINDOW_TOO_SHORT) design.dedup_window /= 10;
@@ -61,12 +61,12 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     const dlab_idempotent_consumer_params design = with_bug(p);
-    return dlab_idempotent_consumer_run(&design, &p->inbox, &((metrics *)metrics_)->inbox, ctx);
+    return dlab_idempotent_consumer_run(&design, &p->consumer, &((metrics *)metrics_)->consumer, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    const dlab_idempotent_consumer_params *p = &((const params *)params_)->inbox;
+    const dlab_idempotent_consumer_params *p = &((const params *)params_)->consumer;
     (void)pool;
     if (p->compare_payload && p->store != CONSUMER_TABLE && p->store != CONSUMER_WINDOW)
         return dlab_fail(err, DLAB_EINVAL,
@@ -84,16 +84,16 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_idempotent_consumer_params *p = &((const params *)params_)->inbox;
+    const dlab_idempotent_consumer_params *p = &((const params *)params_)->consumer;
     (void)pool;
     return 4 * (double)p->commands * (1 + p->duplicate + p->crash_probability * (double)p->crashes_max);
 }
 
-static const char *const theory_columns[] = { DLAB_IDEMPOTENT_CONSUMER_THEORIES, NULL };
+static const char *const theory_columns[] = { DLAB_IDEMPOTENT_CONSUMER_THEORY_COLUMNS, NULL };
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    return dlab_idempotent_consumer_theory(&((const params *)params_)->inbox, values, ctx);
+    return dlab_idempotent_consumer_theory(&((const params *)params_)->consumer, values, ctx);
 }
 
 static int target(const void *params_, struct dlab_target *out, dlab_arena *arena, dlab_error *err)

@@ -12,12 +12,12 @@ enum { SEND, STEP, LOOKUP, FORGET }; /* events, in their order at equal times */
 enum { COIN_CONCURRENT = DLAB_COIN_OWN, COIN_REUSE, COIN_CRASH };
 enum { EVICTION_STEPS = 20, WORDS_PER_STEP = 512 };
 
-typedef struct run_command {
-    dlab_idempotent_consumer_command ledger;
+typedef struct sent_command {
+    dlab_idempotent_consumer_command core;
     uint32_t key, account, crashes;
     bool looked_up;
     int64_t looked_up_at;
-} run_command;
+} sent_command;
 
 typedef struct entry {
     dlab_idempotent_consumer_key key;
@@ -30,34 +30,34 @@ typedef struct delivery {
     int64_t added_ns;
 } delivery;
 
-typedef struct run_timer {
+typedef struct random_time {
     dlab_sampler sampler;
     dlab_rng rng;
-} run_timer;
+} random_time;
 
 typedef struct simulation {
     const dlab_idempotent_consumer_params *p, *intended;
     dlab_idempotent_consumer_metrics *m;
     dlab_ctx *ctx;
     dlab_scheduler scheduler;
-    run_command *commands;
+    sent_command *commands;
     entry *entries;
     dlab_idempotent_consumer_account *accounts;
     dlab_key_filter filters[CONSUMER_GENERATIONS_MAX];
     int64_t generation, stored, stored_max;
-    run_timer delay, redelivery, reorder, service, store;
+    random_time delay, redelivery, reorder, service, store;
     dlab_rng account_rng, coins[COIN_CRASH + 1];
 } simulation;
 
-static int64_t draw(run_timer *t) { return dlab_sample_wait(&t->sampler, &t->rng); }
+static int64_t draw(random_time *t) { return dlab_sample_wait(&t->sampler, &t->rng); }
 
 static bool coin(simulation *s, unsigned decides, uint64_t about, double p)
 {
     return dlab_coin(s->ctx->chooser, &s->coins[decides], dlab_coin_name(decides, about), p);
 }
 
-/* A delivery travels in its event. */
-static void post(simulation *s, uint32_t kind, int64_t time, delivery d)
+/* Schedule an event that carries a whole delivery. delivery_of is the inverse. */
+static void schedule(simulation *s, uint32_t kind, int64_t time, delivery d)
 {
     const uint64_t packed = (uint64_t)d.worker.fetched << 32 | d.worker.position << 16 | d.number;
     dlab_schedule(&s->scheduler, &(dlab_event){ time, kind, d.command, packed, (uint64_t)d.added_ns }, kind);
@@ -77,22 +77,21 @@ static int64_t proceed(simulation *s, delivery d, int64_t from)
     const int64_t added = parts != 0 && parts != CONSUMER_APPLY ? draw(&s->store) : 0;
     const int64_t end = dlab_later(dlab_later(from, added), parts & CONSUMER_APPLY ? draw(&s->service) : 0);
     d.added_ns = dlab_later(d.added_ns, added);
-    post(s, parts & CONSUMER_CHECK ? LOOKUP : STEP, end, d);
+    schedule(s, parts & CONSUMER_CHECK ? LOOKUP : STEP, end, d);
     return end;
 }
 
 static void deliver(simulation *s, uint32_t i, int64_t time)
 {
-    proceed(s, (delivery){ .command = i, .number = s->commands[i].ledger.deliveries++ }, time);
+    proceed(s, (delivery){ .command = i, .number = s->commands[i].core.deliveries++ }, time);
 }
 
 static void send(simulation *s, uint32_t i, int64_t now)
 {
     const dlab_idempotent_consumer_params *p = s->p;
-    run_command *c = &s->commands[i];
+    sent_command *c = &s->commands[i];
     c->account = (uint32_t)dlab_rng_below(&s->account_rng, (uint64_t)p->accounts);
-    c->ledger =
-        (dlab_idempotent_consumer_command){ .payload = i, .version = ++s->accounts[c->account].source };
+    c->core = (dlab_idempotent_consumer_command){ .payload = i, .version = ++s->accounts[c->account].source };
     c->key = i > 0 && c[-1].key == i - 1 && coin(s, COIN_REUSE, i, p->key_reuse) ? i - 1 : i;
     int64_t time = dlab_later(now, draw(&s->delay));
     if (coin(s, DLAB_COIN_REORDER, i, p->reorder)) time = dlab_later(time, draw(&s->reorder));
@@ -102,7 +101,7 @@ static void send(simulation *s, uint32_t i, int64_t now)
                 coin(s, COIN_CONCURRENT, i, p->concurrent_share) ? time
                                                                  : dlab_later(time, draw(&s->redelivery)));
     if (i + 1 < p->commands)
-        post(s, SEND, now + dlab_ns(1 / p->arrival_rate), (delivery){ .command = i + 1 });
+        schedule(s, SEND, now + dlab_ns(1 / p->arrival_rate), (delivery){ .command = i + 1 });
 }
 
 /* In each new window, an empty filter replaces the oldest. */
@@ -123,7 +122,7 @@ static void refresh(simulation *s, uint32_t key, int64_t now)
     entry *e = &s->entries[key];
     if (e->key.state == CONSUMER_HELD && s->p->guard == CONSUMER_LEASE && now >= e->held_until)
         e->key.state = CONSUMER_FREE;
-    if (e->key.state == CONSUMER_HELD || !dlab_idempotent_consumer_filters(s->p)) return;
+    if (e->key.state == CONSUMER_HELD || !dlab_idempotent_consumer_has_filters(s->p)) return;
     rotate(s, now);
     e->key.state = CONSUMER_FREE;
     for (int64_t g = 0; g < s->p->generations; g++)
@@ -132,7 +131,7 @@ static void refresh(simulation *s, uint32_t key, int64_t now)
 
 static void remember(simulation *s, uint32_t key, int64_t now)
 {
-    if (dlab_idempotent_consumer_filters(s->p)) {
+    if (dlab_idempotent_consumer_has_filters(s->p)) {
         rotate(s, now);
         if (dlab_key_filter_add(&s->filters[s->generation % s->p->generations], s->ctx->key + key)) return;
         s->m->evicted_keys++;
@@ -141,7 +140,7 @@ static void remember(simulation *s, uint32_t key, int64_t now)
     }
     if (++s->stored > s->stored_max) s->stored_max = s->stored;
     if (s->p->store == CONSUMER_WINDOW)
-        post(s, FORGET, dlab_later(now, dlab_ns(s->p->dedup_window)), (delivery){ .command = key });
+        schedule(s, FORGET, dlab_later(now, dlab_ns(s->p->dedup_window)), (delivery){ .command = key });
 }
 
 /* Does the design rule out a second effect this long after the first lookup? */
@@ -156,15 +155,16 @@ static bool guarantees_once(const dlab_idempotent_consumer_params *p, int64_t ag
 static bool guarantees_no_loss(const dlab_idempotent_consumer_params *p)
 {
     if (p->operation == CONSUMER_CAS || p->operation == CONSUMER_ADD_IF_NEWER ||
-        dlab_idempotent_consumer_filters(p))
+        dlab_idempotent_consumer_has_filters(p))
         return false;
     return p->store == CONSUMER_NO_STORE ||
            (p->guard != CONSUMER_RECORD_FIRST && (p->key_reuse == 0 || p->compare_payload));
 }
 
+/* Record a step in the output table and the metrics, and check at_most_once. */
 static void observe(simulation *s, const delivery *d, unsigned parts, int result, int64_t now)
 {
-    run_command *c = &s->commands[d->command];
+    sent_command *c = &s->commands[d->command];
     const dlab_idempotent_consumer_row row = {
         dlab_seconds(now), d->command, d->number, c->account, result, s->accounts[c->account].balance
     };
@@ -175,18 +175,17 @@ static void observe(simulation *s, const delivery *d, unsigned parts, int result
         c->looked_up = true;
         c->looked_up_at = now;
     }
-    if ((parts & CONSUMER_APPLY) && c->ledger.passes > 1 &&
-        guarantees_once(s->intended, now - c->looked_up_at))
+    if ((parts & CONSUMER_APPLY) && c->core.passes > 1 && guarantees_once(s->intended, now - c->looked_up_at))
         dlab_break(&s->m->invariants, CONSUMER_AT_MOST_ONCE);
     if (result == CONSUMER_FETCHED)
-        dlab_ratio_add(&s->m->newer_reads, d->worker.fetched > c->ledger.version, 1);
+        dlab_ratio_add(&s->m->newer_reads, d->worker.fetched > c->core.version, 1);
     if (result == CONSUMER_ACKNOWLEDGED) dlab_histogram_record(&s->m->added_latency, d->added_ns);
 }
 
 static void step(simulation *s, delivery d, int64_t now)
 {
     const dlab_idempotent_consumer_params *p = s->p;
-    run_command *c = &s->commands[d.command];
+    sent_command *c = &s->commands[d.command];
     entry *e = &s->entries[c->key];
     const unsigned parts = dlab_idempotent_consumer_next(p, &d.worker);
     if (parts & CONSUMER_CHECK) refresh(s, c->key, now);
@@ -196,8 +195,7 @@ static void step(simulation *s, delivery d, int64_t now)
         !waits && c->crashes < p->crashes_max &&
         coin(s, COIN_CRASH, (uint64_t)d.command << 16 | d.number << 8 | parts, p->crash_probability);
     const int result = dlab_idempotent_consumer_step(
-        p,
-        (dlab_idempotent_consumer_step_context){ &d.worker, &c->ledger, &e->key, &s->accounts[c->account] },
+        p, (dlab_idempotent_consumer_step_context){ &d.worker, &c->core, &e->key, &s->accounts[c->account] },
         crashes);
     if (!known && e->key.state == CONSUMER_DONE) remember(s, c->key, now);
     observe(s, &d, parts, result, now);
@@ -206,7 +204,7 @@ static void step(simulation *s, delivery d, int64_t now)
         deliver(s, d.command, dlab_later(now, draw(&s->redelivery)));
     } else if (result == CONSUMER_BLOCKED) {
         d.added_ns = dlab_later(d.added_ns, e->held_until - now);
-        post(s, LOOKUP, e->held_until, d);
+        schedule(s, LOOKUP, e->held_until, d);
     } else if (result != CONSUMER_ACKNOWLEDGED) {
         const int64_t end = proceed(s, d, now);
         if (p->guard == CONSUMER_TRANSACTION) e->held_until = end;
@@ -218,12 +216,12 @@ static int begin(simulation *s)
 {
     const dlab_idempotent_consumer_params *p = s->p;
     dlab_ctx *ctx = s->ctx;
-    run_timer *timers[] = { &s->delay, &s->redelivery, &s->reorder, &s->service, &s->store };
+    random_time *times[] = { &s->delay, &s->redelivery, &s->reorder, &s->service, &s->store };
     const dlab_distribution *distributions[] = { &p->delay, &p->duplicate_delay, &p->reorder_delay,
                                                  &p->service, &p->store_delay };
-    for (size_t i = 0; i < sizeof timers / sizeof *timers; i++) {
-        dlab_stream(ctx, &timers[i]->rng, dlab_purpose_of("messaging.inbox.times"), i);
-        if (dlab_sampler_init(&timers[i]->sampler, distributions[i], ctx->pool, 0, &ctx->arena, &ctx->err))
+    for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
+        dlab_stream(ctx, &times[i]->rng, dlab_purpose_of("messaging.inbox.times"), i);
+        if (dlab_sampler_init(&times[i]->sampler, distributions[i], ctx->pool, 0, &ctx->arena, &ctx->err))
             return ctx->err.code;
     }
     for (unsigned i = 0; i <= COIN_CRASH; i++) dlab_stream(ctx, &s->coins[i], DLAB_PURPOSE_CHANCE, i);
@@ -231,7 +229,8 @@ static int begin(simulation *s)
     s->commands = dlab_alloc(ctx, (size_t)p->commands, sizeof *s->commands);
     s->entries = dlab_alloc(ctx, (size_t)p->commands, sizeof *s->entries);
     s->accounts = dlab_alloc(ctx, (size_t)p->accounts, sizeof *s->accounts);
-    for (int64_t g = 0; dlab_idempotent_consumer_filters(p) && g < p->generations && !ctx->err.code; g++) {
+    for (int64_t g = 0; dlab_idempotent_consumer_has_filters(p) && g < p->generations && !ctx->err.code;
+         g++) {
         dlab_key_filter *f = &s->filters[g];
         *f = dlab_key_filter_shape(p->store == CONSUMER_CUCKOO, (double)p->filter_keys, p->filter_error);
         if (dlab_step(ctx, f->words / WORDS_PER_STEP)) break;
@@ -245,8 +244,8 @@ static void audit(const simulation *s)
 {
     const dlab_idempotent_consumer_params *p = s->p;
     dlab_idempotent_consumer_metrics *m = s->m;
-    for (const run_command *c = s->commands; c < s->commands + p->commands; c++) {
-        const dlab_idempotent_consumer_command *l = &c->ledger;
+    for (const sent_command *c = s->commands; c < s->commands + p->commands; c++) {
+        const dlab_idempotent_consumer_command *l = &c->core;
         m->deliveries += l->deliveries;
         m->missed_duplicates.num += l->passes - (l->passes > 0);
         m->double_effects += l->effects - (l->effects > 0);

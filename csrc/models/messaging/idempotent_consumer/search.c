@@ -12,7 +12,7 @@
 #include "models/messaging/idempotent_consumer/idempotent_consumer.h"
 
 enum { COMMANDS_MAX = 4, COPIES_MAX = 3, WORKERS = COMMANDS_MAX + COPIES_MAX };
-enum { SEARCH_SEND = DLAB_CHOICE_PRIVATE, SEARCH_STEP, COPY, CRASH, EXPIRE, MISTAKE };
+enum { SEND_COMMAND = DLAB_CHOICE_PRIVATE, TAKE_STEP, COPY, CRASH, EXPIRE, FALSE_POSITIVE };
 enum { AT_MOST_ONCE, NOTHING_LOST, RIGHT_BALANCE };
 static const char *const invariants[] = { "at most once", "nothing lost", "right balance", NULL };
 
@@ -29,20 +29,25 @@ typedef struct state {
     dlab_idempotent_consumer_worker workers[WORKERS];
     uint8_t handles[WORKERS];     /* 1 + command; 0: idle */
     uint8_t holder[COMMANDS_MAX]; /* 1 + the running worker that holds the key; 0: none */
-    uint8_t copies, crashes, timeouts, mistakes;
+    uint8_t copies, crashes, timeouts, false_positives;
 } state;
 
-static dlab_choice name(unsigned kind, uint32_t worker, uint32_t command, int result)
+static dlab_choice action_of(unsigned kind, uint32_t worker, uint32_t command, int result)
 {
     return dlab_choice_of(kind, worker | command << 4 | (uint32_t)result << 8);
 }
-static unsigned part(dlab_choice action, unsigned k) { return (unsigned)(action >> 4 * k & 15u); }
+
+static unsigned action_worker(dlab_choice action) { return (unsigned)(action & 15u); }
+static unsigned action_command(dlab_choice action) { return (unsigned)(action >> 4 & 15u); }
+static unsigned action_result(dlab_choice action) { return (unsigned)(action >> 8 & 15u); }
+
 static uint32_t key_of(const config *c, uint32_t command)
 {
     return command == 1 && c->p.key_reuse > 0 ? 0 : command;
 }
 
-/* A worker that crashes begins again: this is the redelivery. */
+/* Let a worker take a step or crash. A worker that crashes starts its command again, which stands for the
+ * redelivery. */
 static int work(const config *c, state *s, uint32_t w, bool crashes)
 {
     const uint32_t i = s->handles[w] - 1u, k = key_of(c, i);
@@ -88,35 +93,38 @@ static uint32_t actions(const dlab_machine *m, const void *state_, dlab_choice *
         state trial = *s;
         const int result = work(c, &trial, w, false);
         if (result == CONSUMER_BLOCKED) continue;
-        out[n++] = name(SEARCH_STEP, w, s->handles[w] - 1u, result);
-        if (s->crashes < c->scope.crashes) out[n++] = name(CRASH, w, s->handles[w] - 1u, CONSUMER_CRASHED);
+        out[n++] = action_of(TAKE_STEP, w, s->handles[w] - 1u, result);
+        if (s->crashes < c->scope.crashes)
+            out[n++] = action_of(CRASH, w, s->handles[w] - 1u, CONSUMER_CRASHED);
     }
     if (sent < c->p.commands && (sent == 0 || c->p.reorder > 0 || s->handles[sent - 1] == 0))
-        out[n++] = name(SEARCH_SEND, sent, sent, 0);
+        out[n++] = action_of(SEND_COMMAND, sent, sent, 0);
     for (uint32_t i = 0; i < sent; i++) {
-        if (s->copies < c->scope.duplicates) out[n++] = name(COPY, (uint32_t)c->p.commands + s->copies, i, 0);
-        if (may_expire(c, s, i)) out[n++] = name(EXPIRE, i, i, s->keys[i].state == CONSUMER_HELD);
-        if (dlab_idempotent_consumer_filters(&c->p) && s->mistakes == 0 && s->keys[i].state == CONSUMER_FREE)
-            out[n++] = name(MISTAKE, i, i, 0);
+        if (s->copies < c->scope.duplicates)
+            out[n++] = action_of(COPY, (uint32_t)c->p.commands + s->copies, i, 0);
+        if (may_expire(c, s, i)) out[n++] = action_of(EXPIRE, i, i, s->keys[i].state == CONSUMER_HELD);
+        if (dlab_idempotent_consumer_has_filters(&c->p) && s->false_positives == 0 &&
+            s->keys[i].state == CONSUMER_FREE)
+            out[n++] = action_of(FALSE_POSITIVE, i, i, 0);
     }
     return n;
 }
 
-static int search_step(const dlab_machine *m, void *state_, dlab_choice action, dlab_chooser *chooser)
+static int take_action(const dlab_machine *m, void *state_, dlab_choice action, dlab_chooser *chooser)
 {
     state *s = state_;
-    const unsigned kind = dlab_choice_kind(action), w = part(action, 0), i = part(action, 1);
+    const unsigned kind = dlab_choice_kind(action), w = action_worker(action), i = action_command(action);
     (void)chooser;
-    if (kind == SEARCH_SEND || kind == COPY) {
-        if (kind == SEARCH_SEND) s->account.source++;
+    if (kind == SEND_COMMAND || kind == COPY) {
+        if (kind == SEND_COMMAND) s->account.source++;
         else s->copies++;
         s->handles[w] = (uint8_t)(i + 1);
     } else if (kind == EXPIRE) {
         if (!abandoned(s, i)) s->timeouts++;
         s->keys[i].state = CONSUMER_FREE;
         s->holder[i] = 0;
-    } else if (kind == MISTAKE) {
-        s->mistakes++;
+    } else if (kind == FALSE_POSITIVE) {
+        s->false_positives++;
         s->keys[i].state = CONSUMER_DONE;
     } else {
         if (kind == CRASH) s->crashes++;
@@ -135,7 +143,7 @@ static bool may_end(const dlab_machine *m, const void *state_)
 }
 
 /* The account is audited whenever no delivery is under way. */
-static int search_check(const dlab_machine *m, const void *state_)
+static int violated_invariant(const dlab_machine *m, const void *state_)
 {
     const config *c = m->config;
     const state *s = state_;
@@ -155,15 +163,16 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
 #define X(code, name, words) words,
     static const char *const results[] = { DLAB_IDEMPOTENT_CONSUMER_RESULTS(X) };
 #undef X
-    const unsigned kind = dlab_choice_kind(action), command = part(action, 1) + 1, result = part(action, 2);
-    const int worker = 'A' + (int)part(action, 0);
+    const unsigned kind = dlab_choice_kind(action), command = action_command(action) + 1,
+                   result = action_result(action);
+    const int worker = 'A' + (int)action_worker(action);
     (void)m;
-    if (kind == SEARCH_SEND || kind == COPY)
+    if (kind == SEND_COMMAND || kind == COPY)
         (void)snprintf(text, size, "worker %c receives %scommand %u", worker,
                        kind == COPY ? "a copy of " : "", command);
     else if (kind == EXPIRE)
         (void)snprintf(text, size, "the %s of command %u expires", result ? "lease" : "key", command);
-    else if (kind == MISTAKE)
+    else if (kind == FALSE_POSITIVE)
         (void)snprintf(text, size, "other keys in the filter match that of command %u", command);
     else
         (void)snprintf(text, size, "worker %c %s%s", worker,
@@ -174,7 +183,7 @@ static void describe(const dlab_machine *m, dlab_choice action, char *text, size
 static uint32_t actor(const dlab_machine *m, dlab_choice action)
 {
     (void)m;
-    return part(action, 0);
+    return action_worker(action);
 }
 
 static bool fault(const dlab_machine *m, dlab_choice action)
@@ -206,8 +215,8 @@ int dlab_idempotent_consumer_target(const dlab_idempotent_consumer_params *p, dl
                         .valid = valid,
                         .init = init,
                         .actions = actions,
-                        .step = search_step,
-                        .check = search_check,
+                        .step = take_action,
+                        .check = violated_invariant,
                         .promises = invariants,
                         .describe = describe,
                         .actor = actor,

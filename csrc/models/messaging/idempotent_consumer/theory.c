@@ -5,7 +5,7 @@
 #include "models/messaging/idempotent_consumer/key_filter.h"
 
 enum { MISSED, FALSE_DROPS, BALANCE, NEWER_READS };
-enum { LARGE = 500 }; /* keys for each key in progress, from which on a filter follows its mean */
+enum { LARGE = 500 }; /* a filter follows its mean from this many keys for each key in progress */
 
 static double constant(const dlab_distribution *d)
 {
@@ -19,12 +19,13 @@ static double exposure(const dlab_idempotent_consumer_params *p)
     return constant(&p->service) + (p->operation == CONSUMER_FETCH ? 2 : 1) * constant(&p->store_delay);
 }
 
-/* A duplicate passes after its key has expired or, if nothing locks the key, before it is recorded. */
+/* The share of duplicates that are missed. A duplicate passes after its key has expired or, if nothing locks
+ * the key, before the key is recorded. */
 static double missed(const dlab_idempotent_consumer_params *p, const dlab_pool *pool)
 {
     const double gap = exposure(p), later = 1 - p->concurrent_share, half_ns = 0.5e-9;
     if (p->store == CONSUMER_NO_STORE) return 1;
-    if (dlab_idempotent_consumer_filters(p) || p->guard == CONSUMER_LEASE ||
+    if (dlab_idempotent_consumer_has_filters(p) || p->guard == CONSUMER_LEASE ||
         isnan(gap + constant(&p->store_delay)))
         return NAN;
     double share = 0;
@@ -40,7 +41,7 @@ static double missed(const dlab_idempotent_consumer_params *p, const dlab_pool *
  * filter that itself reported the key, adding it would have changed nothing. */
 static double false_drops(const dlab_idempotent_consumer_params *p, dlab_ctx *ctx)
 {
-    if (!dlab_idempotent_consumer_filters(p)) return 0;
+    if (!dlab_idempotent_consumer_has_filters(p)) return 0;
     const double n = (double)p->commands, first = constant(&p->delay) + constant(&p->store_delay);
     const double keys = fmin(fmin(n, (double)p->filter_keys), p->arrival_rate * p->dedup_window);
     const bool rotates = first + (n - 1) / p->arrival_rate >= p->dedup_window;
@@ -65,14 +66,14 @@ static double false_drops(const dlab_idempotent_consumer_params *p, dlab_ctx *ct
     return sum / n;
 }
 
-/* A callback sees a newer balance if a command that was sent meanwhile has the same account. The last
- * commands of a run have fewer successors. */
+/* The share of fetches that see a newer balance, because a command sent meanwhile has the same account. The
+ * last commands of a run have fewer successors. */
 static double newer_reads(const dlab_idempotent_consumer_params *p)
 {
     const double lag =
         constant(&p->delay) + (p->store == CONSUMER_NO_STORE ? 1 : 2) * constant(&p->store_delay);
     if (p->operation != CONSUMER_FETCH || p->duplicate > 0 || p->reorder > 0 ||
-        dlab_idempotent_consumer_filters(p) || isnan(lag))
+        dlab_idempotent_consumer_has_filters(p) || isnan(lag))
         return NAN;
     const double n = (double)p->commands, accounts = (double)p->accounts;
     const double meanwhile = fmin(n, (double)(dlab_ns(lag) / dlab_ns(1 / p->arrival_rate)));
@@ -99,7 +100,7 @@ int dlab_idempotent_consumer_theory(const dlab_idempotent_consumer_params *p, do
     if (p->duplicate > 0) values[MISSED] = share;
     values[FALSE_DROPS] = false_drops(p, ctx);
     if (p->operation == CONSUMER_ADD) values[BALANCE] = (double)p->commands * (1 + p->duplicate * share);
-    if (p->operation == CONSUMER_UPSERT && !dlab_idempotent_consumer_filters(p))
+    if (p->operation == CONSUMER_UPSERT && !dlab_idempotent_consumer_has_filters(p))
         values[BALANCE] = (double)p->commands;
     values[NEWER_READS] = newer_reads(p);
     return ctx->err.code;

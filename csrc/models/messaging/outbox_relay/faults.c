@@ -1,5 +1,5 @@
-/* What goes wrong. Every fault at a step is a coin, and `fault_limit` ends the tossing: that keeps an
- * enumeration finite, although a process repeats its steps after each crash. */
+/* Faults. Every fault at a step is a coin of the chooser, and none is tossed once `fault_limit` is reached.
+ * That keeps an enumeration finite, although a process repeats its steps after each crash. */
 #include "models/messaging/outbox_relay/internal.h"
 
 static bool toss(pipeline *s, unsigned coin, double probability)

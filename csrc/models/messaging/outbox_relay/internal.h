@@ -4,6 +4,7 @@
 #define DISTLAB_MESSAGING_OUTBOX_RELAY_INTERNAL_H
 #include <distlab/scheduler.h>
 
+#include "engine/containers/rows.h"
 #include "models/messaging/outbox_relay/outbox_relay.h"
 
 /* The value of a row is the number of the change that wrote it, from 1, or one of these. */
@@ -12,15 +13,18 @@ enum { EVENT_ARRIVAL = STEP_COUNT, EVENT_BEGIN, EVENT_CRASH, EVENT_RESTART };
 enum { COIN_CRASH = DLAB_COIN_OWN, COIN_STALL, COIN_REFUSE, COIN_LOSE_REPLY };
 enum { DATABASE_NODE = 0 };
 
+/* The event of a step carries the id of its request in the trace; 0 if there is none. */
+static inline uint32_t event_message_id(const dlab_event *e) { return (uint32_t)e->a; }
+
 /* A change, and the writer that makes it. */
 typedef struct change {
     int64_t committed_ns, published_ns, dies_ns;
     uint32_t key, copies;
     uint32_t id;                  /* from a sequence, taken under the row lock */
     uint32_t position;            /* in the log of the database, from 1; 0: not committed */
-    int32_t previous, waiter;     /* the commit before it on its key; the next in line for the lock */
+    int32_t previous, waiter;     /* the previous commit on its key; the next waiter for the lock */
     uint16_t done, failures;      /* steps taken; failed attempts to publish */
-    bool deletes, applied, ahead; /* ahead: a relay or its writer would still send it */
+    bool deletes, applied, ahead; /* ahead: a relay or its writer has yet to send it */
 } change;
 
 /* A key in the database and in the sink. */
@@ -31,18 +35,19 @@ typedef struct row {
     bool touched, original_applied;
 } row;
 
-/* A record in the broker. The rows of a snapshot that no writer can change are only counted: one record
- * stands for `bulk` of them, and its key is the number of their chunk. */
+/* A record in the broker. Snapshot rows that no writer can change are only counted: one record stands for
+ * `bulk` of them, and its key is the number of their chunk. */
 typedef struct record {
     uint32_t key, version, bulk;
     int32_t change;
     bool first, garbled; /* first: no earlier copy of this event is in the broker */
 } record;
 
-/* A relay or a sink task. It reads a queue in order, and after a crash again from `stored`. */
+/* A relay or a sink task. It reads its input in order, and after a crash resumes at the offset `stored`. */
 typedef struct reader {
-    dlab_buffer queue;        /* of changes (int32_t) for a relay, of records for a task */
-    size_t stored, next, end; /* next .. end - 1 is the batch of a relay */
+    DLAB_TYPED_ROWS(int32_t) queue;  /* the input of a relay: numbers of changes */
+    DLAB_TYPED_ROWS(record) records; /* the input of a sink task: its partition of the broker */
+    size_t stored, next, end;        /* next .. end - 1 is the batch of a relay */
     uint32_t node, role, last_id, chunks_applied;
     int64_t poll_phase_ns, offset_phase_ns, idle_since_ns;
     dlab_handle work, flush;
@@ -79,8 +84,7 @@ typedef struct attempt {
 } attempt;
 
 static inline int64_t now(const pipeline *s) { return s->scheduler.now; }
-static inline int32_t *entries(const reader *relay) { return (int32_t *)(void *)relay->queue.rows; }
-static inline record *records(const reader *task) { return (record *)(void *)task->queue.rows; }
+static inline int32_t *entries(const reader *relay) { return relay->queue.rows; }
 static inline int64_t draw(pipeline *s, const dlab_sampler *time)
 {
     return dlab_sample_wait(time, &s->delays);
@@ -93,15 +97,16 @@ static inline int64_t next_tick(int64_t after, int64_t phase, int64_t period)
     return after < phase ? phase : after + period - (after - phase) % period;
 }
 
-/* Schedule an event for a change (who is its number) or a reader (its index). */
-static inline dlab_handle plan(pipeline *s, int64_t wait_ns, uint32_t kind, uint32_t who, uint32_t message)
+/* Schedule an event. `who` is the number of a change, or the index of a reader. */
+static inline dlab_handle schedule(pipeline *s, int64_t wait_ns, uint32_t kind, uint32_t who,
+                                   uint32_t message)
 {
     return dlab_schedule(&s->scheduler, &(dlab_event){ dlab_later(now(s), wait_ns), kind, who, message, 0 },
                          0);
 }
-static inline void plan_work(pipeline *s, reader *r, int64_t wait_ns, uint32_t step, uint32_t message)
+static inline void schedule_work(pipeline *s, reader *r, int64_t wait_ns, uint32_t step, uint32_t message)
 {
-    r->work = plan(s, wait_ns, step, (uint32_t)(r - s->readers), message);
+    r->work = schedule(s, wait_ns, step, (uint32_t)(r - s->readers), message);
 }
 
 /* Change the source or the sink of a row, and keep count of the rows in which they differ. */
@@ -112,39 +117,54 @@ static inline void set_value(pipeline *s, row *r, int32_t *side, int32_t value)
     s->m->divergent_keys += r->source != r->sink;
 }
 
-/* faults.c: does a process crash at this step, and how long does it live otherwise? */
+/* faults.c */
+
+/* Toss the coin that decides whether a process of this role crashes at its current step. */
 bool dlab_outbox_crashes(pipeline *s, uint32_t role);
+/* Draw the time in ns until a process crashes because of crash_rate. */
 int64_t dlab_outbox_lifetime(const pipeline *s, uint32_t role, dlab_rng *rng);
-/* Count a crash before a step. */
+/* Count and trace a crash before a step. */
 void dlab_outbox_crashed(pipeline *s, uint32_t node, uint32_t step);
-/* The time of a step, with a stall if there is one. */
+/* Draw the time of a step, including a stall if there is one. */
 int64_t dlab_outbox_delay(pipeline *s, const dlab_sampler *time);
-/* What the broker does with a request. */
+/* Decide whether the broker stores a request, and whether its reply arrives. */
 attempt dlab_outbox_attempt(pipeline *s);
 
-/* report.c: a record of the trace. A sending gets a new message number, which is returned. */
-uint32_t dlab_outbox_trace(pipeline *s, dlab_trace_row item);
-/* A message that takes no time. */
-void dlab_outbox_trace_read(pipeline *s, uint32_t step, uint32_t from, uint32_t to, int64_t a, int64_t b);
-/* Emit a row of the table `progress`; fill in the metrics at the end. */
-void dlab_outbox_report(pipeline *s);
-void dlab_outbox_check_delivery(pipeline *s, bool at_rest);
+/* report.c */
 
-/* writer.c: start a request; take its next step. */
+/* Add a record to the trace, and return its message id. A send gets a new id. */
+uint32_t dlab_outbox_trace(pipeline *s, dlab_trace_row item);
+/* Trace a message that takes no time. */
+void dlab_outbox_trace_instant(pipeline *s, uint32_t step, uint32_t from, uint32_t to, int64_t a, int64_t b);
+/* Write a row of the table `progress`. */
+void dlab_outbox_emit_progress(pipeline *s);
+/* Fill in the metrics and check the invariants at the end of the run. */
+void dlab_outbox_report(pipeline *s, bool at_rest);
+
+/* writer.c */
+
+/* Start or repeat the request for a change. */
 void dlab_outbox_writer_begin(pipeline *s, int32_t number);
+/* Take the next step of that request, unless its writer crashes. */
 void dlab_outbox_writer_step(pipeline *s, int32_t number, uint32_t step, uint32_t message);
 
-/* relay_steps.c: a commit becomes visible to its relay; the relay starts; it takes a step. */
+/* relay.c */
+
+/* Add a committed change to the queue of its relay. */
 void dlab_outbox_relay_offer(pipeline *s, int32_t number);
+/* Start or restart a relay. */
 void dlab_outbox_relay_start(pipeline *s, reader *r);
 void dlab_outbox_relay_step(pipeline *s, reader *r, uint32_t step, uint32_t message);
 /* End the idle time of a relay, and count the polls in it that found nothing. */
 void dlab_outbox_relay_wake(pipeline *s, reader *r);
 
-/* sink.c: the broker stores an event, or any record in the partition of a task. */
+/* sink.c */
+
+/* The broker stores the event of a change. `garbled`: it was read with the wrong schema. */
 void dlab_outbox_publish(pipeline *s, int32_t number, bool garbled);
+/* Append a record to the partition of a sink task. */
 void dlab_outbox_append(pipeline *s, int64_t task, record item);
-/* A task goes on with its next record; it takes a step. */
+/* Schedule a task's work on its next record, if it is free and has one. */
 void dlab_outbox_sink_continue(pipeline *s, reader *r);
 void dlab_outbox_sink_step(pipeline *s, reader *r, uint32_t step);
 /* Have a connector or a task store its offset when the current interval ends. */

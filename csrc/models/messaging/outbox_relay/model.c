@@ -82,7 +82,8 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
         return snprintf(text, size,
                         "the snapshot takes at least %.4g s, so the run ends before it: raise drain_limit",
                         length) > 0;
-    /* With restarts from zero the mean is (exp(rate * length) - 1) / rate. Five means should fit. */
+    /* If each crash restarts the snapshot, it takes (exp(rate * length) - 1) / rate on average. The run
+     * should be five times as long. */
     if (restarts && p->crash_rate * length > dlab_log(1 + p->crash_rate * end / 5))
         return snprintf(text, size,
                         "each crash restarts the snapshot, so runs may end before it is "

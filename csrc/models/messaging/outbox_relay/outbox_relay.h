@@ -112,10 +112,10 @@ static inline int64_t dlab_outbox_keys(const dlab_outbox_params *p)
     return p->keys > 0 ? p->keys : (p->events + p->writers - 1) / p->writers;
 }
 
-/* Do the parameters fit together? */
+/* Check that the parameters fit together. */
 int dlab_outbox_check(const dlab_outbox_params *p, dlab_error *err);
 
-/* Make all changes, wait until the pipeline is at rest, and compare the stores. */
+/* Make all changes, wait until the pipeline has drained, and compare the stores. */
 int dlab_outbox_run(const dlab_outbox_params *p, dlab_outbox_bugs bugs, dlab_outbox_metrics *m,
                     dlab_ctx *ctx);
 

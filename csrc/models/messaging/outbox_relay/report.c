@@ -1,5 +1,5 @@
-/* What a run reports: its trace, its progress, the fate of each change, and which promises were broken.
- * A dual write promises nothing, so its damage is measured but is no violation. */
+/* What a run reports: its trace, its progress, the fate of each change, and which invariants were violated. A
+ * dual write guarantees nothing, so its damage is measured but is not a violation. */
 #include "models/messaging/outbox_relay/internal.h"
 
 uint32_t dlab_outbox_trace(pipeline *s, dlab_trace_row item)
@@ -11,13 +11,13 @@ uint32_t dlab_outbox_trace(pipeline *s, dlab_trace_row item)
     return (uint32_t)item.id;
 }
 
-void dlab_outbox_trace_read(pipeline *s, uint32_t step, uint32_t from, uint32_t to, int64_t a, int64_t b)
+void dlab_outbox_trace_instant(pipeline *s, uint32_t step, uint32_t from, uint32_t to, int64_t a, int64_t b)
 {
     const uint32_t id = dlab_outbox_trace(s, (dlab_trace_row){ 0, DLAB_TRACE_SEND, step, from, to, 0, a, b });
     dlab_outbox_trace(s, (dlab_trace_row){ 0, DLAB_TRACE_DELIVER, step, to, from, id, a, b });
 }
 
-void dlab_outbox_report(pipeline *s)
+void dlab_outbox_emit_progress(pipeline *s)
 {
     const int64_t copied = s->snapshot.next * s->p->chunk_rows;
     dlab_outbox_progress progress = { .time = dlab_seconds(now(s)),
@@ -32,8 +32,8 @@ void dlab_outbox_report(pipeline *s)
 
 static void count_inversions(pipeline *s, const reader *task)
 {
-    for (size_t k = 0; k < task->queue.count && !dlab_step(s->ctx, 1); k++) {
-        const record *item = &records(task)[k];
+    for (size_t k = 0; k < task->records.count && !dlab_step(s->ctx, 1); k++) {
+        const record *item = &task->records.rows[k];
         const uint32_t position = s->changes[item->change].position;
         if (!item->first || position == 0) continue;
         row *r = &s->rows[item->key];
@@ -79,7 +79,7 @@ static void check_invariants(const pipeline *s, bool settled)
     if (m->lost_events > 0 && !skipped) dlab_break(&m->invariants, OUTBOX_NOTHING_LOST);
 }
 
-void dlab_outbox_check_delivery(pipeline *s, bool at_rest)
+void dlab_outbox_report(pipeline *s, bool at_rest)
 {
     dlab_outbox_metrics *m = s->m;
     bool settled = at_rest;
@@ -97,5 +97,5 @@ void dlab_outbox_check_delivery(pipeline *s, bool at_rest)
     dlab_ratio_add(&m->settled, settled, 1);
     if (s->snapshot.chunks == 0 || s->snapshot.stored < s->snapshot.chunks) m->snapshot_time = NAN;
     if (s->relays > 0) check_invariants(s, settled);
-    dlab_outbox_report(s);
+    dlab_outbox_emit_progress(s);
 }

@@ -12,13 +12,13 @@ static void measure_load(pipeline *s)
     s->m->query_rate = now(s) > 0 ? s->queries / dlab_seconds(now(s)) : NAN;
 }
 
-static void plan_arrival(pipeline *s)
+static void schedule_arrival(pipeline *s)
 {
     const double mean = (double)s->p->writers / s->p->event_rate;
-    plan(s, bounded_ns(mean * dlab_rng_exponential(&s->arrivals)), EVENT_ARRIVAL, 0, 0);
+    schedule(s, bounded_ns(mean * dlab_rng_exponential(&s->arrivals)), EVENT_ARRIVAL, 0, 0);
 }
 
-/* A group of writers sets out to change one key. */
+/* Start a group of writers that all change one key. */
 static void arrive(pipeline *s)
 {
     const dlab_outbox_params *p = s->p;
@@ -30,23 +30,23 @@ static void arrive(pipeline *s)
         s->changes[++s->arrived] =
             (change){ .key = key, .deletes = dlab_rng_unit(&s->arrivals) < p->delete_fraction };
         wait_ns = k * dlab_ns(p->writer_gap);
-        plan(s, wait_ns, EVENT_BEGIN, (uint32_t)s->arrived, 0);
+        schedule(s, wait_ns, EVENT_BEGIN, (uint32_t)s->arrived, 0);
     }
     if (s->arrived < p->events) {
-        plan_arrival(s);
+        schedule_arrival(s);
         return;
     }
     s->deadline_ns = now(s) + wait_ns + dlab_ns(p->drain_limit);
     measure_load(s);
 }
 
-static void plan_crash(pipeline *s, reader *r, int64_t from_ns)
+static void schedule_crash(pipeline *s, reader *r, int64_t from_ns)
 {
     const int64_t wait_ns = dlab_later(from_ns, dlab_outbox_lifetime(s, r->role, &r->crashes));
-    plan(s, wait_ns, EVENT_CRASH, (uint32_t)(r - s->readers), 0);
+    schedule(s, wait_ns, EVENT_CRASH, (uint32_t)(r - s->readers), 0);
 }
 
-/* Returns the time until the restart. */
+/* Crash a relay or a task, and return the time until its restart. */
 static int64_t crash(pipeline *s, reader *r, uint32_t step)
 {
     dlab_outbox_crashed(s, r->node, step);
@@ -58,18 +58,18 @@ static int64_t crash(pipeline *s, reader *r, uint32_t step)
     r->down = true;
     if (s->p->restart.kind < 0) return DLAB_TIME_MAX;
     const int64_t wait_ns = dlab_sample_wait(&s->restart, &r->crashes);
-    plan_work(s, r, wait_ns, EVENT_RESTART, 0);
+    schedule_work(s, r, wait_ns, EVENT_RESTART, 0);
     return wait_ns;
 }
 
-static void announce(pipeline *s, int32_t type, uint32_t role, uint32_t node)
+static void trace_node(pipeline *s, int32_t type, uint32_t role, uint32_t node)
 {
     dlab_outbox_trace(s, (dlab_trace_row){ .type = type, .label = role, .node = node, .peer = -1 });
 }
 
 static void start(pipeline *s, reader *r, int32_t type)
 {
-    announce(s, type, r->role, r->node);
+    trace_node(s, type, r->role, r->node);
     r->down = false;
     if (r->role == OUTBOX_RELAY) dlab_outbox_relay_start(s, r);
     else dlab_outbox_sink_continue(s, r);
@@ -78,7 +78,7 @@ static void start(pipeline *s, reader *r, int32_t type)
 static void reader_event(pipeline *s, reader *r, const dlab_event *e)
 {
     if (e->kind == EVENT_CRASH) {
-        plan_crash(s, r, r->down ? 0 : crash(s, r, STEP_NONE));
+        schedule_crash(s, r, r->down ? 0 : crash(s, r, STEP_NONE));
         return;
     }
     if (e->kind == STEP_RELAY_OFFSET || e->kind == STEP_SINK_OFFSET) r->flush.word = 0;
@@ -87,11 +87,11 @@ static void reader_event(pipeline *s, reader *r, const dlab_event *e)
     if (e->kind == EVENT_RESTART) start(s, r, DLAB_TRACE_RESTART);
     else if (r->down) return;
     else if (dlab_outbox_crashes(s, r->role)) (void)crash(s, r, e->kind);
-    else if (r->role == OUTBOX_RELAY) dlab_outbox_relay_step(s, r, e->kind, (uint32_t)e->a);
+    else if (r->role == OUTBOX_RELAY) dlab_outbox_relay_step(s, r, e->kind, event_message_id(e));
     else dlab_outbox_sink_step(s, r, e->kind);
 }
 
-/* Each reader always has its next crash pending; any other event is work. */
+/* Is all work done? Each reader always has its next crash scheduled, and any other event is work. */
 static bool at_rest(const pipeline *s) { return s->scheduler.live == s->reader_count; }
 
 static void simulate(pipeline *s)
@@ -100,13 +100,14 @@ static void simulate(pipeline *s)
     dlab_event e;
     while (!s->ctx->err.code && !at_rest(s) && !dlab_step(s->ctx, 1)) {
         if (now(s) >= report_ns && dlab_peek(&s->scheduler) > now(s)) {
-            dlab_outbox_report(s);
+            dlab_outbox_emit_progress(s);
             report_ns = next_tick(now(s), 0, dlab_ns(s->p->progress_interval));
         }
         if (!dlab_next(&s->scheduler, s->deadline_ns, &e)) return;
         if (e.kind == EVENT_ARRIVAL) arrive(s);
         else if (e.kind == EVENT_BEGIN) dlab_outbox_writer_begin(s, (int32_t)e.node);
-        else if (e.kind <= STEP_REPLY) dlab_outbox_writer_step(s, (int32_t)e.node, e.kind, (uint32_t)e.a);
+        else if (e.kind <= STEP_REPLY)
+            dlab_outbox_writer_step(s, (int32_t)e.node, e.kind, event_message_id(&e));
         else reader_event(s, &s->readers[e.node], &e);
     }
 }
@@ -117,19 +118,18 @@ static void start_nodes(pipeline *s)
     const dlab_outbox_params *p = s->p;
     const double poll = p->pattern == OUTBOX_POLLING ? p->poll_interval : p->cdc_poll;
     s->broker_node = 1 + (uint32_t)p->writers + s->relays;
-    announce(s, DLAB_TRACE_START, OUTBOX_DATABASE, DATABASE_NODE);
-    for (uint32_t k = 1; k <= p->writers; k++) announce(s, DLAB_TRACE_START, OUTBOX_WRITER, k);
-    announce(s, DLAB_TRACE_START, OUTBOX_BROKER, s->broker_node);
+    trace_node(s, DLAB_TRACE_START, OUTBOX_DATABASE, DATABASE_NODE);
+    for (uint32_t k = 1; k <= p->writers; k++) trace_node(s, DLAB_TRACE_START, OUTBOX_WRITER, k);
+    trace_node(s, DLAB_TRACE_START, OUTBOX_BROKER, s->broker_node);
     for (uint32_t k = 0; k < s->reader_count; k++) {
         reader *r = &s->readers[k];
         const bool relay = k < s->relays;
         r->role = relay ? OUTBOX_RELAY : OUTBOX_SINK;
         r->node = 1 + (uint32_t)p->writers + k + !relay;
-        r->queue.row_size = relay ? sizeof(int32_t) : sizeof(record);
         dlab_stream(s->ctx, &r->crashes, dlab_purpose_of("messaging.outbox.readers"), k);
         r->poll_phase_ns = dlab_ns(poll * dlab_rng_unit(&r->crashes));
         r->offset_phase_ns = dlab_ns(p->offset_interval * dlab_rng_unit(&r->crashes));
-        plan_crash(s, r, 0);
+        schedule_crash(s, r, 0);
         start(s, r, DLAB_TRACE_START);
     }
 }
@@ -173,12 +173,15 @@ int dlab_outbox_run(const dlab_outbox_params *p, dlab_outbox_bugs bugs, dlab_out
     dlab_stream(ctx, &s.coins, dlab_purpose_of("messaging.outbox.coins"), 0);
     if (dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK) {
         start_nodes(&s);
-        plan_arrival(&s);
+        schedule_arrival(&s);
         simulate(&s);
     }
-    if (!ctx->err.code) dlab_outbox_check_delivery(&s, at_rest(&s));
+    if (!ctx->err.code) dlab_outbox_report(&s, at_rest(&s));
     ctx->fingerprint = s.scheduler.fingerprint;
-    for (uint32_t k = 0; k < s.reader_count; k++) dlab_buffer_free(&s.readers[k].queue, ctx->arena.memory);
+    for (uint32_t k = 0; k < s.reader_count; k++) {
+        dlab_rows_free(&s.readers[k].queue, ctx->arena.memory);
+        dlab_rows_free(&s.readers[k].records, ctx->arena.memory);
+    }
     dlab_scheduler_close(&s.scheduler);
     return ctx->err.code;
 }

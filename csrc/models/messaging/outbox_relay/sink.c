@@ -7,21 +7,20 @@ void dlab_outbox_flush_later(pipeline *s, reader *r)
     if (r->flush.word != 0) return;
     const int64_t at = next_tick(now(s), r->offset_phase_ns, dlab_ns(s->p->offset_interval));
     const uint32_t step = r->role == OUTBOX_RELAY ? STEP_RELAY_OFFSET : STEP_SINK_OFFSET;
-    r->flush = plan(s, at - now(s), step, (uint32_t)(r - s->readers), 0);
+    r->flush = schedule(s, at - now(s), step, (uint32_t)(r - s->readers), 0);
 }
 
 void dlab_outbox_sink_continue(pipeline *s, reader *r)
 {
-    if (r->down || r->work.word != 0 || r->next == r->queue.count) return;
-    const uint32_t bulk = records(r)[r->next].bulk;
-    plan_work(s, r, bounded_ns(s->p->sink_time * (bulk > 0 ? bulk : 1)), STEP_APPLY, 0);
+    if (r->down || r->work.word != 0 || r->next == r->records.count) return;
+    const uint32_t bulk = r->records.rows[r->next].bulk;
+    schedule_work(s, r, bounded_ns(s->p->sink_time * (bulk > 0 ? bulk : 1)), STEP_APPLY, 0);
 }
 
 void dlab_outbox_append(pipeline *s, int64_t task, record item)
 {
     reader *r = &s->readers[s->relays + task];
-    if (dlab_step(s->ctx, 1) || dlab_buffer_push(&r->queue, s->ctx->arena.memory, &item, 1, &s->ctx->err))
-        return;
+    if (dlab_step(s->ctx, 1) || dlab_rows_push(&r->records, s->ctx->arena.memory, &s->ctx->err, item)) return;
     dlab_outbox_sink_continue(s, r);
 }
 
@@ -29,7 +28,8 @@ void dlab_outbox_publish(pipeline *s, int32_t number, bool garbled)
 {
     change *c = &s->changes[number];
     const bool first = c->copies++ == 0;
-    /* A writer that has not been to the database yet can only number its event by itself. */
+    /* A writer that publishes first has no id from the database yet, so it uses its own number as the
+     * version. */
     const uint32_t version = s->p->pattern == OUTBOX_BROKER_FIRST ? (uint32_t)number : c->id;
     if (first) c->published_ns = now(s);
     s->m->duplicates += !first;
@@ -54,7 +54,7 @@ static void apply(pipeline *s, const reader *task, const record *item)
     bool *applied = item->change == VALUE_ORIGINAL ? &r->original_applied : &c->applied;
     const bool again = *applied, older = item->version < r->sink_version;
     *applied = true;
-    dlab_outbox_trace_read(s, STEP_APPLY, s->broker_node, task->node, item->key, item->change);
+    dlab_outbox_trace_instant(s, STEP_APPLY, s->broker_node, task->node, item->key, item->change);
     if (!again && c->position != 0) dlab_histogram_record(&s->m->sink_latency, now(s) - c->committed_ns);
 
     if (c->deletes && !s->p->tombstones) return;
@@ -69,10 +69,10 @@ void dlab_outbox_sink_step(pipeline *s, reader *r, uint32_t step)
 {
     if (step == STEP_SINK_OFFSET) {
         r->stored = r->next;
-        dlab_outbox_trace_read(s, step, r->node, s->broker_node, (int64_t)r->stored, 0);
+        dlab_outbox_trace_instant(s, step, r->node, s->broker_node, (int64_t)r->stored, 0);
         return;
     }
-    const record *item = &records(r)[r->next++];
+    const record *item = &r->records.rows[r->next++];
     if (item->bulk > 0) apply_bulk(s, r, item);
     else apply(s, r, item);
     dlab_outbox_flush_later(s, r);

@@ -15,9 +15,10 @@ static bool crashes(const dlab_outbox_params *p, unsigned role)
     return (p->crashing >> role & 1u) != 0 && (p->crash_rate > 0 || p->step_crash > 0);
 }
 
-/* Two writers reach the first store D apart: their gap plus the difference of two exponential delays of mean
- * a. With delays of mean b, the later one overtakes on the way to the second store with probability
- * exp(-|D| / b) / 2. This is the mean of that over D. */
+/* The probability that two writers reach the two stores in different orders. They reach the first store D
+ * apart, where D is their gap plus the difference of two exponential delays of mean a. With delays of mean b
+ * to the second store, the later writer overtakes with probability exp(-|D| / b) / 2. The result is the mean
+ * of that over D. */
 static double race(const dlab_outbox_params *p, const dlab_pool *pool)
 {
     if (p->pattern > OUTBOX_BROKER_FIRST || p->writers != 2 || p->events % 2 != 0 || p->keys > 0 ||

@@ -1,6 +1,7 @@
 /* A writer and the database. The patterns differ only in the order of the writer's steps. An update locks its
- * row until the commit, and takes the id of its event then: ids follow the order of commits within a key, but
- * not between keys. Each request has a process of its own, whose crash rolls its transaction back. */
+ * row until the commit, and takes the id of its event when it gets the lock. So ids follow the order of
+ * commits within a key, but not between keys. Each request has its own process, whose crash rolls its
+ * transaction back. */
 #include "models/messaging/outbox_relay/internal.h"
 
 static const uint8_t programs[][4] = {
@@ -16,7 +17,7 @@ static uint32_t node_of(const pipeline *s, int32_t number)
     return 1 + (uint32_t)((number - 1) % s->p->writers);
 }
 
-/* Trace the sending of a step's request, or with its message number the arrival. */
+/* Trace the request of a step: its sending if `message` is 0, and otherwise its arrival. */
 static uint32_t writer_trace(pipeline *s, int32_t number, uint32_t step, uint32_t message)
 {
     const uint32_t writer = node_of(s, number), store = step == STEP_PUBLISH ? s->broker_node : DATABASE_NODE;
@@ -37,7 +38,7 @@ static void writer_request(pipeline *s, int32_t number, int64_t wait_ns)
         wait_ns = dlab_later(wait_ns, dlab_outbox_delay(s, time));
         message = writer_trace(s, number, step, 0);
     }
-    plan(s, wait_ns, step, (uint32_t)number, message);
+    schedule(s, wait_ns, step, (uint32_t)number, message);
 }
 
 static void advance(pipeline *s, int32_t number)
@@ -90,7 +91,7 @@ static void commit(pipeline *s, int32_t number)
 static void give_up(pipeline *s, int32_t number)
 {
     unlock(s, number);
-    if (s->p->client_retry) plan(s, dlab_ns(s->p->retry_delay), EVENT_BEGIN, (uint32_t)number, 0);
+    if (s->p->client_retry) schedule(s, dlab_ns(s->p->retry_delay), EVENT_BEGIN, (uint32_t)number, 0);
     else s->changes[number].ahead = false;
 }
 

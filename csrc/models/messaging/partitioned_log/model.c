@@ -1,6 +1,6 @@
 /* A partitioned, replicated log with the semantics of Apache Kafka 4.1 (KRaft). Producers send batches to the
  * leaders of partitions, followers copy them, and consumers read what lies below the high watermarks. At the
- * end a ledger compares what producers were told with what the log holds.
+ * end the accounting compares what producers were told with what the log holds.
  *
  * Assumptions: one topic; a controller that never fails, and whose decisions reach clients at once; producers
  * with unlimited buffers. The rules of replication and their sources are in log/rules.h, and log/log.h
@@ -85,7 +85,7 @@ static const dlab_table output_tables[] = {
     { .name = NULL },
 };
 
-/* The processor takes auto-commit as a commit after each batch. */
+/* Collect the parameters of the processor scenario. It treats auto-commit as a commit after each batch. */
 static dlab_processor processor_of(const params *p)
 {
     const dlab_consumers_params *g = &p->group;
@@ -161,7 +161,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     values[0] = dlab_log_throughput(&p->log);
     values[1] = dlab_log_batch_records(&p->log);
     dlab_consumers_theory(&p->group, &p->log, ctx->pool, values + 2);
-    /* The closed forms are those of a cluster that holds nothing back and removes nothing. */
+    /* The closed forms assume that the cluster holds no record back and removes none. */
     const bool plain = p->scenario != SCENARIO_PROCESSOR && p->group.group_plan.count == 0 &&
                        p->txn.transaction_interval == 0;
     const bool keeps = p->storage.cleanup == DLAB_RETENTION_DELETE &&

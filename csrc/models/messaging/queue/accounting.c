@@ -1,7 +1,7 @@
-/* Measurements, and the ledger that says at the end what became of every message. See queue.h. */
+/* Measurements, and the final audit of what became of every message. See queue.h. */
 #include "models/messaging/queue/internal.h"
 
-void dlab_queue_record(mq *q, int32_t type, uint32_t label, uint32_t node, int64_t peer, uint32_t id,
+void dlab_queue_record(queue_run *q, int32_t type, uint32_t label, uint32_t node, int64_t peer, uint32_t id,
                        uint32_t a)
 {
     if (!dlab_wants(q->ctx, TABLE_TRACE)) return;
@@ -10,13 +10,13 @@ void dlab_queue_record(mq *q, int32_t type, uint32_t label, uint32_t node, int64
 }
 
 /* Seconds of the measured time since an earlier moment. */
-static double measured(const mq *q, int64_t since)
+static double measured(const queue_run *q, int64_t since)
 {
     const int64_t ns = (now(q) < q->until ? now(q) : q->until) - (since > q->from ? since : q->from);
     return ns > 0 ? dlab_seconds(ns) : 0;
 }
 
-void dlab_queue_count_time(mq *q, int64_t since)
+void dlab_queue_count_time(queue_run *q, int64_t since)
 {
     dlab_queue_metrics *out = q->out;
     q->load.backlog = backlog(q);
@@ -33,7 +33,7 @@ void dlab_queue_count_time(mq *q, int64_t since)
         if (dlab_intervals_next(&q->intervals)) return;
 }
 
-static void count_first_effect(mq *q, const copy *c)
+static void count_first_effect(queue_run *q, const copy *c)
 {
     const message *m = c->message;
     const int64_t latency = now(q) - m->sent;
@@ -47,7 +47,7 @@ static void count_first_effect(mq *q, const copy *c)
     if (m->id > *newest) *newest = m->id;
 }
 
-void dlab_queue_count_attempt(mq *q, uint32_t node, int32_t outcome)
+void dlab_queue_count_attempt(queue_run *q, uint32_t node, int32_t outcome)
 {
     const consumer *by = &q->consumers[node];
     const copy *c = by->first->copy;
@@ -75,8 +75,8 @@ void dlab_queue_count_attempt(mq *q, uint32_t node, int32_t outcome)
     (void)dlab_emit(q->ctx, TABLE_ATTEMPTS, &row);
 }
 
-/* Count the waiting and locked copies where the broker would look for them. */
-static int64_t reachable(mq *q)
+/* Count the waiting and locked copies that the broker's own structures lead to. This empties the heaps. */
+static int64_t reachable(queue_run *q)
 {
     int64_t found = 0;
     for (uint32_t node = 0; node < q->broker; node++)
@@ -90,7 +90,7 @@ static int64_t reachable(mq *q)
     return found;
 }
 
-static void audit_copies(mq *q)
+static void audit_copies(queue_run *q)
 {
     dlab_queue_metrics *out = q->out;
     int64_t *const accounts[STATES] = {
@@ -109,7 +109,7 @@ static void audit_copies(mq *q)
     if (reachable(q) != out->waiting + out->in_flight) dlab_break(&out->invariants, QUEUE_CONSERVED);
 }
 
-static void audit_fate(mq *q, const message *m, const fate *f)
+static void audit_fate(queue_run *q, const message *m, const fate *f)
 {
     dlab_queue_metrics *out = q->out;
     const bool gone = f->effects == 0 && !f->kept && f->at_consumers == 0;
@@ -126,7 +126,7 @@ static void audit_fate(mq *q, const message *m, const fate *f)
     out->good_dead_letters += f->was_dead && !m->poison;
 }
 
-void dlab_queue_report(mq *q)
+void dlab_queue_report(queue_run *q)
 {
     dlab_queue_metrics *out = q->out;
     audit_copies(q);
@@ -143,7 +143,8 @@ void dlab_queue_report(mq *q)
         if (dlab_emit(q->ctx, TABLE_CONSUMERS, &q->totals[node])) return;
     }
     out->goodput.den = dlab_seconds(q->until - q->from);
-    out->utilisation = (dlab_ratio){ busy, fmax(busy, out->goodput.den * q->broker) }; /* rounding */
+    /* fmax: rounding must not take it above 1 */
+    out->utilisation = (dlab_ratio){ busy, fmax(busy, out->goodput.den * q->broker) };
     out->lost_per_crash =
         (dlab_ratio){ out->crash_count > 0 ? (double)out->lost : 0, (double)out->crash_count };
     out->duplicates_per_crash =

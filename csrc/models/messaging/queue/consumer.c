@@ -1,18 +1,19 @@
 /* The steps of a consumer: receive, work, take effect, answer. See queue.h. */
 #include "models/messaging/queue/internal.h"
 
-/* Renew the lock of the message in hand, and again after half its time. Buffered messages get no renewal. */
-static void renew(mq *q, uint32_t node)
+/* Renew the lock of the message being processed, and do so again after half the visibility timeout. The locks
+ * of buffered messages are not renewed. */
+static void renew(queue_run *q, uint32_t node)
 {
     consumer *c = &q->consumers[node];
     if (now(q) - c->began >= dlab_ns(q->p->lock_renewal)) return;
-    if (c->paused == 0) dlab_queue_extend_lock(q, c->first);
+    if (c->faults.pauses == 0) dlab_queue_extend_lock(q, c->first);
     c->renewal = after(q, q->p->visibility_timeout / 2, RENEW, node, NULL);
 }
 
-static int64_t work_time(mq *q, const consumer *c)
+static int64_t work_time(queue_run *q, const consumer *c)
 {
-    const double seconds = c->slow * dlab_sample(&q->service, &q->work_rng);
+    const double seconds = c->faults.slow * dlab_sample(&q->service, &q->work_rng);
     if (q->p->stuck_time > 0 && !q->was_stuck && now(q) >= dlab_ns(q->p->stuck_at)) {
         q->was_stuck = true;
         return dlab_ns(q->p->stuck_time);
@@ -20,10 +21,10 @@ static int64_t work_time(mq *q, const consumer *c)
     return dlab_ns(fmin(fmax(seconds, 1e-9), 1e9));
 }
 
-static void begin_work(mq *q, uint32_t node)
+static void begin_work(queue_run *q, uint32_t node)
 {
     consumer *c = &q->consumers[node];
-    if (c->working || c->first == NULL || c->paused > 0) return;
+    if (c->working || c->first == NULL || c->faults.pauses > 0) return;
     const message *m = c->first->copy->message;
     fate *f = fate_of(c->first->copy);
     if (!f->started && m->sent >= q->from) {
@@ -34,11 +35,11 @@ static void begin_work(mq *q, uint32_t node)
     c->began = now(q);
     c->due = now(q) + work_time(q, c);
     c->work = at(q, c->due, WORKED, node, NULL, 0);
-    if (q->flaws.lock_starts_with_work) dlab_queue_extend_lock(q, c->first);
+    if (q->bugs.lock_starts_with_work) dlab_queue_extend_lock(q, c->first);
     renew(q, node);
 }
 
-static void end_work(mq *q, uint32_t node, int32_t outcome)
+static void end_work(queue_run *q, uint32_t node, int32_t outcome)
 {
     consumer *c = &q->consumers[node];
     dlab_queue_count_attempt(q, node, outcome);
@@ -47,7 +48,7 @@ static void end_work(mq *q, uint32_t node, int32_t outcome)
     c->working = false;
 }
 
-static bool fails(mq *q, const message *m)
+static bool fails(queue_run *q, const message *m)
 {
     const dlab_queue_settings *p = q->p;
     const int64_t outage_age = now(q) - dlab_ns(p->dependency_fails_at);
@@ -56,7 +57,7 @@ static bool fails(mq *q, const message *m)
                      p->error_probability);
 }
 
-static void answer(mq *q, uint32_t node, bool failed)
+static void answer(queue_run *q, uint32_t node, bool failed)
 {
     static const uint32_t reactions[] = {
         [QUEUE_REJECTS] = REJECT, [QUEUE_NACKS] = NACK, [QUEUE_SILENT] = CREDIT
@@ -65,12 +66,12 @@ static void answer(mq *q, uint32_t node, bool failed)
     delivery *d = c->first;
     const uint32_t kind = q->deletes_on_delivery ? CREDIT : failed ? reactions[q->p->on_failure] : ACK;
     const bool lost = kind != CREDIT && dlab_queue_loses(q, q->p->ack_loss);
-    const uint64_t packet = kind == CREDIT ? 0 : leaves(q, kind, node, q->broker, d->copy->message, lost);
+    const uint32_t packet = kind == CREDIT ? 0 : trace_send(q, kind, node, q->broker, d->copy->message, lost);
     c->first = d->next;
-    (void)at(q, hop(q, &c->upstream), lost ? CREDIT : kind, node, d, packet);
+    (void)at(q, arrival_time(q, &c->upstream), lost ? CREDIT : kind, node, d, packet_payload(packet, 0));
 }
 
-static void on_worked(mq *q, uint32_t node)
+static void on_worked(queue_run *q, uint32_t node)
 {
     const copy *c = q->consumers[node].first->copy;
     if (dlab_queue_crashes(q, node, QUEUE_BEFORE_EFFECT)) return;
@@ -81,12 +82,12 @@ static void on_worked(mq *q, uint32_t node)
     if (!dlab_queue_crashes(q, node, QUEUE_AFTER_ACK)) begin_work(q, node);
 }
 
-static void on_delivery(mq *q, const dlab_event *e)
+static void on_delivery(queue_run *q, const dlab_event *e)
 {
     consumer *c = &q->consumers[e->node];
-    delivery *d = subject(e);
-    if (!arrives(q, e, q->broker, e->node, d->copy->message, d->incarnation == c->incarnation)) {
-        recycle(q, d);
+    delivery *d = event_delivery(e);
+    if (!trace_arrival(q, e, q->broker, e->node, d->copy->message, d->incarnation == c->incarnation)) {
+        free_delivery(q, d);
         return;
     }
     *(c->first == NULL ? &c->first : &c->last->next) = d;
@@ -94,31 +95,29 @@ static void on_delivery(mq *q, const dlab_event *e)
     begin_work(q, e->node);
 }
 
-void dlab_queue_consumer_step(mq *q, const dlab_event *e)
+void dlab_queue_consumer_step(queue_run *q, const dlab_event *e)
 {
     if (e->kind == DELIVER) on_delivery(q, e);
     else if (e->kind == WORKED) on_worked(q, e->node);
     else renew(q, e->node);
 }
 
-void dlab_queue_consumer_crash(mq *q, uint32_t node, bool begins)
+void dlab_queue_consumer_crash(queue_run *q, uint32_t node, bool begins)
 {
     consumer *c = &q->consumers[node];
-    if (!changes_incarnation(q, node, &c->down, begins)) return;
+    record_crash(q, node, begins);
     if (c->working) end_work(q, node, INTERRUPTED);
     while (c->first != NULL) {
         delivery *d = c->first;
         c->first = d->next;
-        recycle(q, d);
+        free_delivery(q, d);
     }
-    (void)at(q, hop(q, &c->upstream), begins ? DISCONNECT : CONNECT, node, NULL, ++c->incarnation);
+    (void)at(q, arrival_time(q, &c->upstream), begins ? DISCONNECT : CONNECT, node, NULL, ++c->incarnation);
 }
 
-void dlab_queue_consumer_pause(mq *q, uint32_t node, bool begins)
+void dlab_queue_consumer_pause(queue_run *q, uint32_t node, bool begins)
 {
     consumer *c = &q->consumers[node];
-    c->paused += begins ? 1 : -1;
-    if (c->paused != (begins ? 1 : 0)) return;
     dlab_queue_record(q, begins ? DLAB_TRACE_PAUSE : DLAB_TRACE_WAKE, DLAB_FAULT_PAUSE, node, -1, 0, 0);
     if (begins) {
         c->paused_at = now(q);

@@ -1,21 +1,23 @@
 /* Crash points, lost packets, crashes of the broker, and the fault plan of the consumers. See queue.h. */
 #include "models/messaging/queue/internal.h"
 
-static void set_crashed(mq *q, uint32_t node, bool begins)
+static void set_crashed(queue_run *q, uint32_t node, bool begins)
 {
+    dlab_node_faults *faults = node == q->broker ? &q->broker_faults : &q->consumers[node].faults;
+    if (!dlab_node_faults_count(faults, DLAB_FAULT_CRASH, begins)) return;
     if (node == q->broker) dlab_queue_broker_crash(q, begins);
     else dlab_queue_consumer_crash(q, node, begins);
 }
 
-/* `recurs`: the next crash is drawn at the restart. */
-static void crash(mq *q, uint32_t node, uint64_t recurs)
+/* Crash a node and schedule its restart. With `recurs`, the broker's next crash is drawn at that restart. */
+static void crash(queue_run *q, uint32_t node, bool recurs)
 {
     set_crashed(q, node, true);
     (void)at(q, dlab_later(now(q), dlab_sample_wait(&q->restart, &q->crash_rng)), RESTART, node, NULL,
              recurs);
 }
 
-bool dlab_queue_crashes(mq *q, uint32_t node, int32_t point)
+bool dlab_queue_crashes(queue_run *q, uint32_t node, int32_t point)
 {
     const dlab_queue_settings *p = q->p;
     if (p->crash_probability == 0 || q->point_crashes >= p->crashes || q->ended) return false;
@@ -27,38 +29,39 @@ bool dlab_queue_crashes(mq *q, uint32_t node, int32_t point)
     return true;
 }
 
-bool dlab_queue_loses(mq *q, double probability)
+bool dlab_queue_loses(queue_run *q, double probability)
 {
     return dlab_coin(q->ctx->chooser, &q->network_rng, dlab_coin_name(DLAB_COIN_LOSE, (uint64_t)q->coins++),
                      probability);
 }
 
-static void draw_broker_crash(mq *q)
+static void draw_broker_crash(queue_run *q)
 {
     if (q->p->broker_crash_rate == 0) return;
     const double wait = dlab_rng_exponential(&q->crash_rng) / q->p->broker_crash_rate;
     if (wait < q->p->duration) (void)at(q, now(q) + dlab_ns(wait), BROKER_CRASH, q->broker, NULL, true);
 }
 
-void dlab_queue_fault_step(mq *q, const dlab_event *e)
+void dlab_queue_fault_step(queue_run *q, const dlab_event *e)
 {
     if (e->kind == RESTART) {
         set_crashed(q, e->node, false);
-        if (e->b) draw_broker_crash(q);
+        if (event_recurs(e)) draw_broker_crash(q);
     }
     if (q->ended) return;
-    if (e->kind == BROKER_CRASH) crash(q, q->broker, e->b);
-    if (e->kind == FAULT) (void)dlab_faults_begin(&q->faults, (size_t)e->b);
-    if (e->kind == HEAL) (void)dlab_faults_end(&q->faults, (size_t)e->b);
+    if (e->kind == BROKER_CRASH) crash(q, q->broker, event_recurs(e));
+    if (e->kind == FAULT) (void)dlab_faults_begin(&q->faults, event_fault_process(e));
+    if (e->kind == HEAL) (void)dlab_faults_end(&q->faults, event_fault_process(e));
 }
 
 static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
-    mq *q = self;
+    queue_run *q = self;
     const uint32_t node = fault->blow.victim;
-    if (fault->blow.kind == DLAB_FAULT_CRASH) dlab_queue_consumer_crash(q, node, begins);
-    else if (fault->blow.kind == DLAB_FAULT_PAUSE) dlab_queue_consumer_pause(q, node, begins);
-    else q->consumers[node].slow = dlab_faults_factor(faults, DLAB_FAULT_SLOW, node);
+    if (dlab_node_faults_apply(&q->consumers[node].faults, faults, fault, begins)) {
+        if (fault->blow.kind == DLAB_FAULT_CRASH) dlab_queue_consumer_crash(q, node, begins);
+        else dlab_queue_consumer_pause(q, node, begins);
+    }
     return q->ctx->err.code ? q->ctx->err.code : dlab_step(q->ctx, faults->count / 32);
 }
 
@@ -66,12 +69,12 @@ static int64_t time_now(void *self) { return now(self); }
 
 static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t process)
 {
-    mq *q = self;
+    queue_run *q = self;
     (void)at(q, time, ends ? HEAL : FAULT, node, NULL, process);
     return q->ctx->err.code;
 }
 
-int dlab_queue_open_faults(mq *q)
+int dlab_queue_open_faults(queue_run *q)
 {
     const dlab_queue_settings *p = q->p;
     const dlab_fault_host host = { .self = q,

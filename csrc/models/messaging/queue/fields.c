@@ -165,7 +165,7 @@ dlab_workload dlab_queue_workload(const dlab_queue_settings *p)
     return dlab_open_workload(&p->workload, fmax(p->arrival_rate, 1e-9));
 }
 
-/* The name of a parameter that is set although only a broker could obey it. */
+/* The name of a parameter that is set and has no meaning without a broker, or NULL. */
 static const char *needs_broker(const dlab_queue_settings *p)
 {
     if (p->sessions > 0) return "sessions";

@@ -6,8 +6,10 @@
 #include <distlab/intervals.h>
 #include <distlab/keys.h>
 
-#include "models/messaging/queue/queue.h"
+#include "engine/containers/pool.h"
+#include "engine/sim/node_faults.h"
 #include "engine/sim/scheduler_inline.h"
+#include "models/messaging/queue/queue.h"
 
 #define PACKETS(X)                   \
     X(PUBLISH, "publish", "message") \
@@ -23,7 +25,8 @@
     X(NOTE_DEAD, "dead letter", "message")
 #define ROLES(X) X(CONSUMER, "consumer") X(BROKER, "broker") X(PRODUCER, "producer")
 
-/* Events: a packet that arrives, or one of these. CREDIT only frees a place of the prefetch. */
+/* An event is a packet that arrives, or one of the kinds from CREDIT on. CREDIT only frees a place of a
+ * consumer's prefetch. Payloads are read through the functions event_* below. */
 enum {
     PACKETS(DLAB_CODE) CREDIT,
     CONNECT,
@@ -50,7 +53,7 @@ enum { NOTES(DLAB_CODE) };
 enum { ROLES(DLAB_CODE) };
 enum { TABLE_LOAD, TABLE_CONSUMERS, TABLE_ATTEMPTS, TABLE_TRACE };
 
-/* Where a copy is. Those up to LOCKED are in the queue; a BLOCKED one waits for its session. */
+/* The states of a copy. Those up to LOCKED are in the queue; a BLOCKED copy waits for its session. */
 enum { DELAYED, BLOCKED, READY, LOCKED, DEAD, ACKED, REDRIVEN, EXPIRED, DROPPED, STATES };
 
 /* What became of a message in one subscription. Only measurements read the counts. */
@@ -64,16 +67,17 @@ typedef struct message {
     int64_t sent, stored_at; /* stored_at -1: never */
     dlab_handle timeout;
     uint32_t id, producer, session, attempt;
-    uint32_t stored_in; /* the broker's life */
+    uint32_t stored_in; /* the broker's incarnation at stored_at */
     bool poison, urgent, awaited, confirmed;
     fate fates[];
 } message;
 
+/* A message as the broker stores it for one subscription. */
 typedef struct copy {
     message *message;
     struct copy *older;
     struct copy *behind;       /* in its session */
-    struct copy *next, **link; /* among the locks of a consumer; next: also among the dead letters */
+    struct copy *next, **link; /* the list of a consumer's locks; `next` also links the dead letters */
     dlab_handle timer, expiry;
     int64_t since;
     uint32_t sequence, subscription;
@@ -81,7 +85,7 @@ typedef struct copy {
     uint32_t attempt, state;    /* attempt: of the producer */
 } copy;
 
-/* A copy on its way to a consumer, in its buffer or in its hands, and then the answer on its way back. */
+/* One delivery of a copy, from the moment it leaves the broker until the consumer's answer has arrived. */
 typedef struct delivery {
     struct delivery *next;
     copy *copy;
@@ -92,19 +96,18 @@ typedef struct consumer {
     delivery *first, *last; /* its buffer; it works on the first */
     dlab_handle work, renewal;
     int64_t began, due, paused_at, upstream; /* upstream: when the last packet sent arrives */
-    int32_t down, paused;
+    dlab_node_faults faults;
     uint32_t incarnation;
     bool working;
-    double slow;
 } consumer;
 
 /* What the broker knows of a consumer. */
 typedef struct connection {
-    struct connection *next; /* in the line of those that can take a message */
+    struct connection *next; /* in the queue of consumers that can take a message */
     copy *locks;
     int64_t credit, downstream;
     uint32_t incarnation;
-    bool open, in_line;
+    bool open, queued;
     dlab_handle poll;
 } connection;
 
@@ -113,13 +116,13 @@ typedef struct session {
     uint32_t locked;
 } session;
 
-typedef struct place {
+typedef struct ready_entry {
     uint64_t rank;
     copy *copy;
-} place;
+} ready_entry;
 
 typedef struct subscription {
-    dlab_buffer ready; /* a heap of places; copies that are no longer READY are skipped */
+    DLAB_TYPED_ROWS(ready_entry) ready; /* a heap; copies that are no longer READY are skipped */
     connection *first, *last;
     session *sessions;
     uint32_t *newest; /* for each session or producer: the highest id that has taken effect */
@@ -151,9 +154,9 @@ typedef struct attempts_row {
     int32_t outcome;
 } attempts_row;
 
-typedef struct mq {
+typedef struct queue_run {
     const dlab_queue_settings *p;
-    dlab_queue_flaws flaws;
+    dlab_queue_bugs bugs;
     dlab_queue_metrics *out;
     dlab_ctx *ctx;
     dlab_scheduler scheduler;
@@ -165,15 +168,15 @@ typedef struct mq {
     consumer *consumers;
     connection *connections;
     subscription *subscriptions;
-    message *messages;    /* the newest */
-    copy *copies, *wiped; /* the newest, now and when the broker last lost its memory */
+    message *messages;    /* the newest; the others follow through `older` */
+    copy *copies, *wiped; /* the newest copy, and the newest when the broker last lost its memory */
     copy *first_dead, *last_dead, *last_to_redrive;
     dlab_handle redrive;
     delivery *spare;
     char *block;
     size_t block_left;
     int64_t count[STATES], unanswered, under_way, connected, flushed_at;
-    int32_t broker_down;
+    dlab_node_faults broker_faults;
     uint32_t broker_incarnation, message_count, packets;
     int64_t coins, point_crashes;
 
@@ -189,20 +192,51 @@ typedef struct mq {
     load_row load;
     consumers_row *totals;
     int64_t peak_at;
-} mq;
+} queue_run;
 
-static inline int64_t now(const mq *q) { return q->scheduler.now; }
-static inline bool measuring(const mq *q) { return now(q) >= q->from && !q->ended; }
+static inline int64_t now(const queue_run *q) { return q->scheduler.now; }
+static inline bool measuring(const queue_run *q) { return now(q) >= q->from && !q->ended; }
 static inline fate *fate_of(const copy *c) { return &c->message->fates[c->subscription]; }
-static inline void *subject(const dlab_event *e) { return (void *)(uintptr_t)e->a; }
-static inline uint32_t producer_node(const mq *q, const message *m) { return q->broker + 1 + m->producer; }
-static inline int64_t backlog(const mq *q) { return q->count[READY] + q->count[BLOCKED]; }
+static inline uint32_t producer_node(const queue_run *q, const message *m)
+{
+    return q->broker + 1 + m->producer;
+}
+static inline int64_t backlog(const queue_run *q) { return q->count[READY] + q->count[BLOCKED]; }
+
+/* The first payload of an event points to its message, delivery or copy, if it has one. */
+static inline message *event_message(const dlab_event *e) { return (message *)(uintptr_t)e->a; }
+static inline delivery *event_delivery(const dlab_event *e) { return (delivery *)(uintptr_t)e->a; }
+static inline copy *event_copy(const dlab_event *e) { return (copy *)(uintptr_t)e->a; }
+
+/* The second payload of a packet is its number in the trace and, to or from a producer, the attempt. */
+static inline uint64_t packet_payload(uint32_t packet, uint32_t attempt)
+{
+    return (uint64_t)packet << 32 | attempt;
+}
+static inline uint32_t event_packet(const dlab_event *e) { return (uint32_t)(e->b >> 32); }
+static inline uint32_t event_attempt(const dlab_event *e) { return (uint32_t)e->b; }
+
+/* FLUSHED has the attempt too, and the incarnation of the broker that began the write. */
+static inline uint64_t flush_payload(uint32_t incarnation, uint32_t attempt)
+{
+    return (uint64_t)incarnation << 32 | attempt;
+}
+static inline uint32_t event_broker_incarnation(const dlab_event *e) { return (uint32_t)(e->b >> 32); }
+
+/* Of CONNECT and DISCONNECT. */
+static inline uint32_t event_consumer_incarnation(const dlab_event *e) { return (uint32_t)e->b; }
+
+/* Of BROKER_CRASH and RESTART: whether the broker's next crash is drawn at the restart. */
+static inline bool event_recurs(const dlab_event *e) { return e->b != 0; }
+
+/* Of FAULT and HEAL: the process of the fault plan. */
+static inline size_t event_fault_process(const dlab_event *e) { return (size_t)e->b; }
 
 enum { BLOCK_BYTES = 1 << 15 };
 _Static_assert(sizeof(message) + QUEUE_CONSUMERS_MAX * sizeof(fate) <= BLOCK_BYTES, "a message fits a block");
 
 /* Zeroed memory for a message, copy or delivery; NULL with the error set. */
-static inline void *carve(mq *q, size_t size)
+static inline void *allocate(queue_run *q, size_t size)
 {
     size = (size + 7) / 8 * 8;
     if (q->block_left < size) {
@@ -214,92 +248,119 @@ static inline void *carve(mq *q, size_t size)
     return q->block + q->block_left;
 }
 
-/* Schedule an event. Timers come last in their instant, so an answer just in time counts. */
-static inline dlab_handle at(mq *q, int64_t time, uint32_t kind, uint32_t node, void *about, uint64_t b)
+/* Schedule an event. Timeouts come last among events of the same time, so an answer at the deadline
+ * counts. */
+static inline dlab_handle at(queue_run *q, int64_t time, uint32_t kind, uint32_t node, void *about,
+                             uint64_t b)
 {
     return dlab_schedule_inline(&q->scheduler, time, kind, node, (uintptr_t)about, b,
                                 kind == UNLOCK || kind == TIMEOUT);
 }
 
-/* The same after a time in seconds, unless that is off. */
-static inline dlab_handle after(mq *q, double seconds, uint32_t kind, uint32_t node, void *about)
+/* Schedule an event after this many seconds, or do nothing if they are infinite. */
+static inline dlab_handle after(queue_run *q, double seconds, uint32_t kind, uint32_t node, void *about)
 {
     return isinf(seconds) ? (dlab_handle){ 0 } : at(q, now(q) + dlab_ns(seconds), kind, node, about, 0);
 }
 
-static inline void cancel(mq *q, dlab_handle *timer)
+static inline void cancel(queue_run *q, dlab_handle *timer)
 {
     if (timer->word != 0) (void)dlab_cancel_inline(&q->scheduler, *timer);
     timer->word = 0;
 }
 
-/* The end of a drawn wait, but not before that of the previous one. */
-static inline int64_t in_order(mq *q, const dlab_sampler *wait, int64_t *previous)
+/* Draw a wait and return when it ends. To keep the order, that is no earlier than *previous, which is
+ * updated. */
+static inline int64_t in_order(queue_run *q, const dlab_sampler *wait, int64_t *previous)
 {
     const int64_t time = dlab_later(now(q), dlab_sample_wait(wait, &q->network_rng));
     return *previous = time > *previous ? time : *previous;
 }
 
-/* When a packet between the broker and a consumer arrives. A server is next to its listen queue. */
-static inline int64_t hop(mq *q, int64_t *previous)
+/* The arrival time of a packet between the broker and a consumer. In mode rpc there is no delay, because the
+ * broker is the servers' own listen queue. */
+static inline int64_t arrival_time(queue_run *q, int64_t *previous)
 {
     return q->p->mode == QUEUE_RPC ? now(q) : in_order(q, &q->delay, previous);
 }
 
-/* producer.c: send a new message, answer an attempt, and take one step. */
-void dlab_queue_produce(mq *q);
-void dlab_queue_answer(mq *q, message *m, uint32_t attempt, uint32_t kind);
-void dlab_queue_producer_step(mq *q, const dlab_event *e);
+/* producer.c */
 
-/* store.c: add a copy, change its state, let it join the queue, or return it there. */
-void dlab_queue_store(mq *q, message *m, uint32_t k, uint32_t attempt);
-void dlab_queue_move(mq *q, copy *c, uint32_t state);
-void dlab_queue_admit(mq *q, copy *c);
-void dlab_queue_return(mq *q, copy *c, bool counts, bool waits);
-/* Take the next ready copy, or NULL; lose all copies; send one dead letter back. */
+/* Create a message and publish it. */
+void dlab_queue_produce(queue_run *q);
+/* Send CONFIRM or REFUSE for one attempt to the producer of a message. */
+void dlab_queue_answer(queue_run *q, message *m, uint32_t attempt, uint32_t kind);
+void dlab_queue_producer_step(queue_run *q, const dlab_event *e);
+
+/* store.c */
+
+/* Store a new copy of a message for subscription k. */
+void dlab_queue_store(queue_run *q, message *m, uint32_t k, uint32_t attempt);
+/* Change the state of a copy, and update its timers, lock and session. */
+void dlab_queue_move(queue_run *q, copy *c, uint32_t state);
+/* Let a new copy join the queue, behind the earlier copies of its session. */
+void dlab_queue_admit(queue_run *q, copy *c);
+/* Release a locked copy. `counts`: towards max_deliveries; `waits`: for the redelivery delay. */
+void dlab_queue_return(queue_run *q, copy *c, bool counts, bool waits);
+/* Take the next ready copy, or return NULL. */
 copy *dlab_queue_take(subscription *s);
-void dlab_queue_wipe(mq *q);
-void dlab_queue_redrive(mq *q);
+/* Drop all copies, including the dead letters. */
+void dlab_queue_wipe(queue_run *q);
+/* Return one dead letter to its queue, and schedule the next one. */
+void dlab_queue_redrive(queue_run *q);
 
-/* broker.c and consumer.c: one step, and a crash that begins or ends. */
-void dlab_queue_broker_step(mq *q, const dlab_event *e);
-void dlab_queue_broker_crash(mq *q, bool begins);
-void dlab_queue_consumer_step(mq *q, const dlab_event *e);
-void dlab_queue_consumer_crash(mq *q, uint32_t node, bool begins);
-void dlab_queue_consumer_pause(mq *q, uint32_t node, bool begins);
+/* broker.c and consumer.c */
+
+/* Handle one event. */
+void dlab_queue_broker_step(queue_run *q, const dlab_event *e);
+void dlab_queue_consumer_step(queue_run *q, const dlab_event *e);
+/* The node goes down or is paused (`begins`), or runs again. Overlapping faults cause no further calls. */
+void dlab_queue_broker_crash(queue_run *q, bool begins);
+void dlab_queue_consumer_crash(queue_run *q, uint32_t node, bool begins);
+void dlab_queue_consumer_pause(queue_run *q, uint32_t node, bool begins);
 /* Start the visibility timeout of a delivery again, if it still holds the lock. */
-void dlab_queue_extend_lock(mq *q, const delivery *d);
+void dlab_queue_extend_lock(queue_run *q, const delivery *d);
 
-/* faults.c: start the plan, take one step, ask whether a node crashes here or a packet is lost. */
-int dlab_queue_open_faults(mq *q);
-void dlab_queue_fault_step(mq *q, const dlab_event *e);
-bool dlab_queue_crashes(mq *q, uint32_t node, int32_t point);
-bool dlab_queue_loses(mq *q, double probability);
+/* faults.c */
 
-/* accounting.c: a trace record, the time since the last event, the end of an attempt, and of the run. */
-void dlab_queue_record(mq *q, int32_t type, uint32_t label, uint32_t node, int64_t peer, uint32_t id,
+int dlab_queue_open_faults(queue_run *q);
+void dlab_queue_fault_step(queue_run *q, const dlab_event *e);
+/* Toss the coin of a crash point. If the result is true, the node has crashed. */
+bool dlab_queue_crashes(queue_run *q, uint32_t node, int32_t point);
+/* Toss the coin that decides whether a packet is lost. */
+bool dlab_queue_loses(queue_run *q, double probability);
+
+/* accounting.c */
+
+/* Add a record to the trace. */
+void dlab_queue_record(queue_run *q, int32_t type, uint32_t label, uint32_t node, int64_t peer, uint32_t id,
                        uint32_t a);
-void dlab_queue_count_time(mq *q, int64_t since);
-void dlab_queue_count_attempt(mq *q, uint32_t node, int32_t outcome);
-void dlab_queue_report(mq *q);
+/* Measure the backlog for the time since the previous event. */
+void dlab_queue_count_time(queue_run *q, int64_t since);
+/* Account for a consumer's attempt that has just ended. */
+void dlab_queue_count_attempt(queue_run *q, uint32_t node, int32_t outcome);
+/* Check the invariants and compute the metrics at the end of the run. */
+void dlab_queue_report(queue_run *q);
 
-static inline void note(mq *q, uint32_t label, uint32_t node, const message *m)
+static inline void note(queue_run *q, uint32_t label, uint32_t node, const message *m)
 {
     dlab_queue_record(q, DLAB_TRACE_NOTE, label, node, -1, 0, m->id);
 }
 
-/* Trace a packet as it leaves. The result goes into the upper half of its event's b. */
-static inline uint64_t leaves(mq *q, uint32_t kind, uint32_t from, uint32_t to, const message *m, bool lost)
+/* Trace a packet as it leaves, and return its number. */
+static inline uint32_t trace_send(queue_run *q, uint32_t kind, uint32_t from, uint32_t to, const message *m,
+                                  bool lost)
 {
     dlab_queue_record(q, DLAB_TRACE_SEND, kind, from, to, ++q->packets, m->id);
     if (lost) dlab_queue_record(q, DLAB_TRACE_DROP, kind, from, to, q->packets, DLAB_DROP_LOSS);
-    return (uint64_t)q->packets << 32;
+    return q->packets;
 }
 
-/* Trace a packet as it reaches a node, and return whether that is up. */
-static inline bool arrives(mq *q, const dlab_event *e, uint32_t from, uint32_t to, const message *m, bool up)
+/* Trace a packet as delivered, or as dropped if its destination is not up. Returns `up`. */
+static inline bool trace_arrival(queue_run *q, const dlab_event *e, uint32_t from, uint32_t to,
+                                 const message *m, bool up)
 {
-    const uint32_t id = (uint32_t)(e->b >> 32);
+    const uint32_t id = event_packet(e);
     if (up) dlab_queue_record(q, DLAB_TRACE_DELIVER, e->kind, to, from, id, m->id);
     else dlab_queue_record(q, DLAB_TRACE_DROP, e->kind, from, to, id, DLAB_DROP_DOWN);
     return up;
@@ -310,24 +371,20 @@ static inline bool holds_lock(const delivery *d)
     return d->copy->state == LOCKED && d->copy->receipt == d->receipt;
 }
 
-/* Count a crash that begins or ends. Crashes can overlap: true if the node goes down or comes up now. */
-static inline bool changes_incarnation(mq *q, uint32_t node, int32_t *down, bool begins)
+/* Count and trace a node's crash (`begins`), or trace its restart. */
+static inline void record_crash(queue_run *q, uint32_t node, bool begins)
 {
-    *down += begins ? 1 : -1;
-    if (*down != (begins ? 1 : 0)) return false;
     q->out->crash_count += begins && measuring(q);
     dlab_queue_record(q, begins ? DLAB_TRACE_CRASH : DLAB_TRACE_RESTART,
                       node == q->broker ? BROKER : CONSUMER, node, -1, 0,
                       node == q->broker && !q->p->durable ? DLAB_KEEP_NOTHING : DLAB_KEEP_SYNCED);
-    return true;
 }
 
-static inline void recycle(mq *q, delivery *d)
+static inline void free_delivery(queue_run *q, delivery *d)
 {
     fate_of(d->copy)->at_consumers--;
     q->under_way--;
-    d->next = q->spare;
-    q->spare = d;
+    dlab_free_chain_push(&q->spare, next, d);
 }
 
 #endif

@@ -1,7 +1,7 @@
 /* The steps of a producer: publish, wait for the confirmation, and retry. See queue.h. */
 #include "models/messaging/queue/internal.h"
 
-static void publish(mq *q, message *m)
+static void publish(queue_run *q, message *m)
 {
     producer *from = &q->producers[m->producer];
     const uint32_t node = producer_node(q, m);
@@ -9,15 +9,16 @@ static void publish(mq *q, message *m)
     q->load.offered.num++;
     m->awaited = true;
     m->timeout = after(q, q->p->timeout, TIMEOUT, node, m);
-    const uint64_t packet = leaves(q, PUBLISH, node, q->broker, m, false);
-    (void)at(q, in_order(q, &q->delay, &from->upstream), PUBLISH, node, m, packet | m->attempt);
+    const uint32_t packet = trace_send(q, PUBLISH, node, q->broker, m, false);
+    (void)at(q, in_order(q, &q->delay, &from->upstream), PUBLISH, node, m,
+             packet_payload(packet, m->attempt));
 }
 
-void dlab_queue_produce(mq *q)
+void dlab_queue_produce(queue_run *q)
 {
     const dlab_queue_settings *p = q->p;
     dlab_rng *rng = &q->message_rng;
-    message *m = carve(q, sizeof *m + q->subscription_count * sizeof(fate));
+    message *m = allocate(q, sizeof *m + q->subscription_count * sizeof(fate));
     if (m == NULL) return;
     m->older = q->messages;
     q->messages = m;
@@ -34,15 +35,16 @@ void dlab_queue_produce(mq *q)
     publish(q, m);
 }
 
-void dlab_queue_answer(mq *q, message *m, uint32_t attempt, uint32_t kind)
+void dlab_queue_answer(queue_run *q, message *m, uint32_t attempt, uint32_t kind)
 {
     const bool lost = dlab_queue_loses(q, q->p->confirm_loss);
     const uint32_t node = producer_node(q, m);
-    const uint64_t packet = leaves(q, kind, q->broker, node, m, lost);
-    if (!lost) (void)at(q, in_order(q, &q->delay, &(int64_t){ 0 }), kind, node, m, packet | attempt);
+    const uint32_t packet = trace_send(q, kind, q->broker, node, m, lost);
+    if (!lost)
+        (void)at(q, in_order(q, &q->delay, &(int64_t){ 0 }), kind, node, m, packet_payload(packet, attempt));
 }
 
-static void end_attempt(mq *q, message *m, bool success)
+static void end_attempt(queue_run *q, message *m, bool success)
 {
     const int64_t wait =
         dlab_retrier_end(&q->producers[m->producer].retrier, m->attempt, success, now(q), &q->retry_rng);
@@ -58,11 +60,11 @@ static void end_attempt(mq *q, message *m, bool success)
     if (success && m->sent >= q->from) dlab_histogram_record(&q->out->response_time, now(q) - m->sent);
 }
 
-void dlab_queue_producer_step(mq *q, const dlab_event *e)
+void dlab_queue_producer_step(queue_run *q, const dlab_event *e)
 {
-    message *m = subject(e);
+    message *m = event_message(e);
     if (e->kind == RETRY) publish(q, m);
     else if (e->kind == TIMEOUT) end_attempt(q, m, false);
-    else if (arrives(q, e, q->broker, e->node, m, true) && m->awaited && (uint32_t)e->b == m->attempt)
+    else if (trace_arrival(q, e, q->broker, e->node, m, true) && m->awaited && event_attempt(e) == m->attempt)
         end_attempt(q, m, e->kind == CONFIRM);
 }

@@ -85,9 +85,9 @@ typedef struct dlab_queue_metrics {
 } dlab_queue_metrics;
 
 /* Planted bugs. */
-typedef struct dlab_queue_flaws {
+typedef struct dlab_queue_bugs {
     bool ack_on_receive, lock_starts_with_work, session_not_locked;
-} dlab_queue_flaws;
+} dlab_queue_bugs;
 
 extern const dlab_field dlab_queue_fields[], dlab_queue_metric_fields[];
 extern const dlab_table dlab_queue_outputs[];
@@ -101,11 +101,18 @@ static inline int64_t dlab_queue_subscriptions(const dlab_queue_settings *p)
 /* The arrivals as an open workload. */
 dlab_workload dlab_queue_workload(const dlab_queue_settings *p);
 
-/* Rules across the parameters. */
+/* Check that the parameters fit together. */
 int dlab_queue_check(const dlab_queue_settings *p, const dlab_pool *pool, dlab_error *err);
 
+/* Warn if the run is an M/M/c queue whose empty start biases the measured waits. */
+bool dlab_queue_warn_of_start(const dlab_queue_settings *p, const dlab_pool *pool, char *text, size_t size);
+
+/* Closed forms for these columns; NaN where none holds. */
+#define QUEUE_THEORY_COLUMNS "wait_mean", "latency_mean", "duplicated", "dead_letter_share"
+int dlab_queue_theory(const dlab_queue_settings *p, double *values, dlab_ctx *ctx);
+
 /* One run. */
-int dlab_queue_run(const dlab_queue_settings *p, dlab_queue_flaws flaws, dlab_queue_metrics *out,
+int dlab_queue_run(const dlab_queue_settings *p, dlab_queue_bugs bugs, dlab_queue_metrics *out,
                    dlab_ctx *ctx);
 
 #endif

@@ -2,14 +2,14 @@
  * nothing is left to do, for at most heal_time. */
 #include "models/messaging/queue/internal.h"
 
-static void draw_arrival(mq *q)
+static void draw_arrival(queue_run *q)
 {
     int64_t gap;
     if (q->p->arrival_rate == 0 || dlab_arrivals_fill(&q->arrivals, q->ctx, &gap, 1)) return;
     if (gap < q->until - now(q)) (void)at(q, now(q) + gap, ARRIVAL, q->broker, NULL, 0);
 }
 
-static void end_arrivals(mq *q)
+static void end_arrivals(queue_run *q)
 {
     q->ended = true;
     if (dlab_intervals_close(&q->intervals, now(q))) return;
@@ -17,7 +17,7 @@ static void end_arrivals(mq *q)
     if (q->p->heal_time > 0) (void)dlab_faults_heal(&q->faults);
 }
 
-static void step(mq *q, const dlab_event *e)
+static void step(queue_run *q, const dlab_event *e)
 {
     switch (e->kind) {
     case ARRIVAL:
@@ -40,13 +40,13 @@ static void step(mq *q, const dlab_event *e)
     }
 }
 
-static bool finished(const mq *q)
+static bool finished(const queue_run *q)
 {
     return q->ended && q->last_to_redrive == NULL &&
            q->unanswered + q->under_way + backlog(q) + q->count[DELAYED] + q->count[LOCKED] == 0;
 }
 
-static int simulate(mq *q)
+static int simulate(queue_run *q)
 {
     const int64_t limit = q->until + dlab_ns(q->p->heal_time);
     while (q->ctx->err.code == DLAB_OK && !dlab_step(q->ctx, 1) && !finished(q)) {
@@ -59,7 +59,7 @@ static int simulate(mq *q)
     return q->ctx->err.code;
 }
 
-static int open_draws(mq *q)
+static int open_random_streams(queue_run *q)
 {
     const dlab_queue_settings *p = q->p;
     dlab_ctx *ctx = q->ctx;
@@ -79,7 +79,7 @@ static int open_draws(mq *q)
     return dlab_arrivals_open(&q->arrivals, &q->workload, ctx);
 }
 
-static int open_nodes(mq *q)
+static int open_nodes(queue_run *q)
 {
     const dlab_queue_settings *p = q->p;
     dlab_ctx *ctx = q->ctx;
@@ -90,14 +90,13 @@ static int open_nodes(mq *q)
     q->subscriptions = dlab_alloc(ctx, q->subscription_count, sizeof *q->subscriptions);
     for (uint32_t k = 0; k < q->subscription_count && ctx->err.code == DLAB_OK; k++) {
         subscription *s = &q->subscriptions[k];
-        s->ready.row_size = sizeof(place);
         s->newest = dlab_alloc(ctx, (size_t)q->zipf.n, sizeof *s->newest);
         if (p->sessions > 0) s->sessions = dlab_alloc(ctx, (size_t)p->sessions, sizeof *s->sessions);
         (void)dlab_step(ctx, (uint64_t)q->zipf.n / 64);
     }
     if (ctx->err.code) return ctx->err.code;
     for (uint32_t node = 0; node < q->broker; node++) {
-        q->consumers[node].slow = 1;
+        q->consumers[node].faults = DLAB_NO_FAULTS;
         q->totals[node] = (consumers_row){ .consumer = node, .subscription = node / p->consumers };
         dlab_queue_record(q, DLAB_TRACE_START, CONSUMER, node, -1, 0, 0);
     }
@@ -109,14 +108,14 @@ static int open_nodes(mq *q)
     return dlab_intervals_open(&q->intervals, ctx, TABLE_LOAD, p->interval, &q->load, 1);
 }
 
-static void connect_all(mq *q)
+static void connect_all(queue_run *q)
 {
     for (uint32_t node = 0; node < q->broker; node++)
-        (void)at(q, hop(q, &q->consumers[node].upstream), CONNECT, node, NULL, 0);
+        (void)at(q, arrival_time(q, &q->consumers[node].upstream), CONNECT, node, NULL, 0);
 }
 
 /* Servers listen before the first call; consumers find the initial messages as a backlog. */
-static int start(mq *q)
+static int start(queue_run *q)
 {
     const dlab_queue_settings *p = q->p;
     if (p->mode == QUEUE_RPC) connect_all(q);
@@ -129,24 +128,23 @@ static int start(mq *q)
     return q->ctx->err.code ? q->ctx->err.code : dlab_queue_open_faults(q);
 }
 
-int dlab_queue_run(const dlab_queue_settings *p, dlab_queue_flaws flaws, dlab_queue_metrics *out,
-                   dlab_ctx *ctx)
+int dlab_queue_run(const dlab_queue_settings *p, dlab_queue_bugs bugs, dlab_queue_metrics *out, dlab_ctx *ctx)
 {
-    mq *q = dlab_alloc(ctx, 1, sizeof *q);
+    queue_run *q = dlab_alloc(ctx, 1, sizeof *q);
     if (q == NULL) return ctx->err.code;
-    *q = (mq){ .p = p, .flaws = flaws, .out = out, .ctx = ctx };
+    *q = (queue_run){ .p = p, .bugs = bugs, .out = out, .ctx = ctx };
     q->subscription_count = (uint32_t)dlab_queue_subscriptions(p);
     q->broker = q->subscription_count * (uint32_t)p->consumers;
     q->prefetch = p->mode == QUEUE_RPC ? 1 : p->prefetch > 0 ? p->prefetch : INT64_MAX;
-    q->deletes_on_delivery = p->mode != QUEUE_RPC && (p->ack == QUEUE_BEFORE || flaws.ack_on_receive);
+    q->deletes_on_delivery = p->mode != QUEUE_RPC && (p->ack == QUEUE_BEFORE || bugs.ack_on_receive);
     q->from = dlab_ns(p->warmup);
     q->until = dlab_ns(p->duration);
-    if (!dlab_scheduler_open(&q->scheduler, ctx->arena.memory, &ctx->err) && !open_draws(q) &&
+    if (!dlab_scheduler_open(&q->scheduler, ctx->arena.memory, &ctx->err) && !open_random_streams(q) &&
         !open_nodes(q) && !start(q) && !simulate(q))
         dlab_queue_report(q);
     ctx->fingerprint = q->scheduler.fingerprint;
     for (uint32_t k = 0; q->subscriptions != NULL && k < q->subscription_count; k++)
-        dlab_buffer_free(&q->subscriptions[k].ready, ctx->arena.memory);
+        dlab_rows_free(&q->subscriptions[k].ready, ctx->arena.memory);
     dlab_scheduler_close(&q->scheduler);
     return ctx->err.code;
 }

@@ -1,49 +1,42 @@
 /* What the broker keeps: copies in order of priority and age, sessions, and dead letters. See queue.h. */
 #include <distlab/real.h>
 
+#include "engine/containers/heap.h"
 #include "models/messaging/queue/internal.h"
 
-static void push(mq *q, subscription *s, copy *c)
+#define RANKS_LOWER(a, b) ((a)->rank < (b)->rank)
+DLAB_DEFINE_HEAP(ready_heap, ready_entry, RANKS_LOWER);
+
+/* Make a copy available for delivery: urgent ones first, then in the order in which they were stored. */
+static void push_ready(queue_run *q, subscription *s, copy *c)
 {
-    const place own = { (uint64_t)!c->message->urgent << 32 | c->sequence, c };
-    size_t i = s->ready.count;
-    if (dlab_buffer_push(&s->ready, q->ctx->arena.memory, &own, 1, &q->ctx->err)) return;
-    place *heap = (void *)s->ready.rows;
-    for (; i > 0 && heap[(i - 1) / 2].rank > own.rank; i = (i - 1) / 2) heap[i] = heap[(i - 1) / 2];
-    heap[i] = own;
+    const ready_entry own = { (uint64_t)!c->message->urgent << 32 | c->sequence, c };
+    if (dlab_rows_reserve(&s->ready, 1, q->ctx->arena.memory, &q->ctx->err)) return;
+    ready_heap_push(s->ready.rows, s->ready.count++, own);
 }
 
 copy *dlab_queue_take(subscription *s)
 {
-    place *heap = (void *)s->ready.rows;
     while (s->ready.count > 0) {
-        copy *c = heap[0].copy;
-        const size_t n = --s->ready.count;
-        size_t i = 0;
-        for (size_t child = 1; child < n; i = child, child = 2 * i + 1) {
-            child += child + 1 < n && heap[child + 1].rank < heap[child].rank;
-            if (heap[n].rank < heap[child].rank) break;
-            heap[i] = heap[child];
-        }
-        heap[i] = heap[n];
+        copy *c = ready_heap_pop(s->ready.rows, s->ready.count--).copy;
         if (c->state == READY) return c;
     }
     return NULL;
 }
 
-static session *session_of(const mq *q, const copy *c)
+static session *session_of(const queue_run *q, const copy *c)
 {
     return q->p->sessions > 0 ? &q->subscriptions[c->subscription].sessions[c->message->session] : NULL;
 }
 
 /* Let the oldest copy that is left in a session be delivered. */
-static void advance(mq *q, session *s)
+static void advance_session(queue_run *q, session *s)
 {
     while (s->first != NULL && s->first->state > LOCKED) s->first = s->first->behind;
     if (s->first != NULL && s->first->state == BLOCKED) dlab_queue_move(q, s->first, READY);
 }
 
-void dlab_queue_move(mq *q, copy *c, uint32_t state)
+void dlab_queue_move(queue_run *q, copy *c, uint32_t state)
 {
     subscription *s = &q->subscriptions[c->subscription];
     session *own = session_of(q, c);
@@ -60,17 +53,17 @@ void dlab_queue_move(mq *q, copy *c, uint32_t state)
     q->count[before]--;
     q->count[state]++;
     c->state = state;
-    if (state == READY) push(q, s, c);
+    if (state == READY) push_ready(q, s, c);
     if (state <= LOCKED) return;
 
     cancel(q, &c->expiry);
     s->length -= before <= LOCKED;
-    if (own != NULL) advance(q, own);
+    if (own != NULL) advance_session(q, own);
 }
 
-void dlab_queue_admit(mq *q, copy *c)
+void dlab_queue_admit(queue_run *q, copy *c)
 {
-    session *s = q->flaws.session_not_locked ? NULL : session_of(q, c);
+    session *s = q->bugs.session_not_locked ? NULL : session_of(q, c);
     if (s != NULL) {
         *(s->first == NULL ? &s->first : &s->last->behind) = c;
         s->last = c;
@@ -78,9 +71,9 @@ void dlab_queue_admit(mq *q, copy *c)
     dlab_queue_move(q, c, s == NULL || s->first == c ? READY : BLOCKED);
 }
 
-void dlab_queue_store(mq *q, message *m, uint32_t k, uint32_t attempt)
+void dlab_queue_store(queue_run *q, message *m, uint32_t k, uint32_t attempt)
 {
-    copy *c = carve(q, sizeof *c);
+    copy *c = allocate(q, sizeof *c);
     if (c == NULL) return;
     *c = (copy){ .message = m, .older = q->copies, .subscription = k, .attempt = attempt, .since = now(q) };
     c->sequence = (uint32_t)q->out->stored++;
@@ -92,8 +85,8 @@ void dlab_queue_store(mq *q, message *m, uint32_t k, uint32_t attempt)
     else dlab_queue_admit(q, c);
 }
 
-/* As in SQS, a dead letter keeps its age unless the queue has sessions. */
-static void bury(mq *q, copy *c)
+/* Make a copy a dead letter. As in SQS, it keeps its age unless the queue has sessions. */
+static void move_to_dead_letters(queue_run *q, copy *c)
 {
     const double age = q->p->sessions > 0 ? 0 : dlab_seconds(now(q) - c->since);
     dlab_queue_move(q, c, DEAD);
@@ -104,7 +97,7 @@ static void bury(mq *q, copy *c)
     c->expiry = after(q, fmax(q->p->dead_letter_retention - age, 0), EXPIRE, q->broker, c);
 }
 
-void dlab_queue_return(mq *q, copy *c, bool counts, bool waits)
+void dlab_queue_return(queue_run *q, copy *c, bool counts, bool waits)
 {
     const dlab_queue_settings *p = q->p;
     c->failures += counts;
@@ -112,7 +105,7 @@ void dlab_queue_return(mq *q, copy *c, bool counts, bool waits)
         dlab_queue_move(q, c, DROPPED);
         if (waits || p->crash_visible) dlab_queue_answer(q, c->message, c->attempt, REFUSE);
     } else if (p->max_deliveries > 0 && c->failures >= p->max_deliveries) {
-        if (p->dead_letter) bury(q, c);
+        if (p->dead_letter) move_to_dead_letters(q, c);
         else dlab_queue_move(q, c, DROPPED);
     } else if (waits && p->redelivery_delay > 0) {
         const double wait = p->redelivery_delay * dlab_pow(p->redelivery_growth, c->receipt - 1);
@@ -123,7 +116,7 @@ void dlab_queue_return(mq *q, copy *c, bool counts, bool waits)
     }
 }
 
-void dlab_queue_wipe(mq *q)
+void dlab_queue_wipe(queue_run *q)
 {
     for (copy *c = q->copies; c != q->wiped && !dlab_step(q->ctx, 1); c = c->older) {
         if (c->state > DEAD) continue;
@@ -134,11 +127,11 @@ void dlab_queue_wipe(mq *q)
 }
 
 /* A redrive takes only the dead letters that were there when it began. Each becomes a new copy. */
-void dlab_queue_redrive(mq *q)
+void dlab_queue_redrive(queue_run *q)
 {
     if (!q->redriving) q->last_to_redrive = q->last_dead;
     q->redriving = true;
-    while (q->last_to_redrive != NULL && q->broker_down == 0) {
+    while (q->last_to_redrive != NULL && q->broker_faults.crashes == 0) {
         copy *c = q->first_dead;
         q->first_dead = c->next;
         if (c == q->last_to_redrive) q->last_to_redrive = NULL;

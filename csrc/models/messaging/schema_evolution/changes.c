@@ -1,5 +1,5 @@
 /* See schema_evolution.h. Version 1 of the record, and the kinds of change. Each function changes a field and
- * says whether the change fits it; the caller works on a copy. */
+ * returns whether the change fits it. It may alter the field even if not, so the caller works on a copy. */
 #include "models/messaging/schema_evolution/schema_evolution.h"
 
 static dlab_schema_evolution_field field_of(int32_t type, int32_t default_value)
@@ -22,7 +22,7 @@ static bool has(const dlab_schema_evolution_field *f, int32_t type)
 
 static bool add_branch(dlab_schema_evolution_field *f, int32_t type)
 {
-    if (has(f, type) || f->branches == AVRO_BRANCHES_MAX) return false;
+    if (has(f, type) || f->branches == SCHEMA_BRANCHES_MAX) return false;
     int32_t k = f->branches++;
     for (; type == AVRO_T_NULL && k > 0; k--) f->types[k] = f->types[k - 1];
     f->types[k] = type;
@@ -51,16 +51,16 @@ void dlab_schema_evolution_begin(dlab_schema_evolution_schema *schema)
 {
     *schema = (dlab_schema_evolution_schema){ 0 };
     dlab_schema_evolution_field *f = schema->fields;
-    f[AVRO_F_QUANTITY] = f[AVRO_F_AMOUNT] = field_of(AVRO_T_INT, 0);
-    f[AVRO_F_ID] = field_of(AVRO_T_LONG, 0);
-    f[AVRO_F_CUSTOMER] = field_of(AVRO_T_STRING, 0);
-    f[AVRO_F_NOTE] = f[AVRO_F_COUPON] = f[AVRO_F_TAGS] = field_of(AVRO_T_STRING, 1);
-    f[AVRO_F_STATUS] = f[AVRO_F_CHANNEL] = field_of(AVRO_T_ENUM, 0);
-    f[AVRO_F_DIGEST] = field_of(AVRO_T_FIXED, 0);
-    f[AVRO_F_CHANNEL].enum_default = true;
-    f[AVRO_F_TAGS].shape = AVRO_ARRAY;
-    add_branch(&f[AVRO_F_COUPON], AVRO_T_NULL);
-    add_branch(&f[AVRO_F_AMOUNT], AVRO_T_STRING);
+    f[SCHEMA_F_QUANTITY] = f[SCHEMA_F_AMOUNT] = field_of(AVRO_T_INT, 0);
+    f[SCHEMA_F_ID] = field_of(AVRO_T_LONG, 0);
+    f[SCHEMA_F_CUSTOMER] = field_of(AVRO_T_STRING, 0);
+    f[SCHEMA_F_NOTE] = f[SCHEMA_F_COUPON] = f[SCHEMA_F_TAGS] = field_of(AVRO_T_STRING, 1);
+    f[SCHEMA_F_STATUS] = f[SCHEMA_F_CHANNEL] = field_of(AVRO_T_ENUM, 0);
+    f[SCHEMA_F_DIGEST] = field_of(AVRO_T_FIXED, 0);
+    f[SCHEMA_F_CHANNEL].enum_default = true;
+    f[SCHEMA_F_TAGS].shape = SCHEMA_ARRAY;
+    add_branch(&f[SCHEMA_F_COUPON], AVRO_T_NULL);
+    add_branch(&f[SCHEMA_F_AMOUNT], AVRO_T_STRING);
 }
 
 static void give_new_name(dlab_schema_evolution_name *name, bool alias)
@@ -73,9 +73,9 @@ static void give_new_name(dlab_schema_evolution_name *name, bool alias)
 static bool add_field(dlab_schema_evolution_field *f, int32_t kind, int32_t type)
 {
     const dlab_schema_evolution_field old = *f;
-    if (old.present || (old.identity > 0) != (kind == AVRO_REUSE_NAME)) return false;
+    if (old.present || (old.identity > 0) != (kind == SCHEMA_REUSE_NAME)) return false;
     if (type < 0) type = old.identity > 0 ? old.types[old.branches - 1] : AVRO_T_STRING;
-    *f = field_of(type, kind != AVRO_ADD_FIELD);
+    *f = field_of(type, kind != SCHEMA_ADD_FIELD);
     f->name.number = old.name.number;
     f->identity = old.identity + 1;
     f->meaning = old.meaning + 1;
@@ -84,15 +84,16 @@ static bool add_field(dlab_schema_evolution_field *f, int32_t kind, int32_t type
 
 static bool change_enum(dlab_schema_evolution_field *f, int32_t kind)
 {
-    const bool with_default = kind == AVRO_ADD_SYMBOL_WITH_DEFAULT || kind == AVRO_REMOVE_SYMBOL_WITH_DEFAULT;
+    const bool with_default =
+        kind == SCHEMA_ADD_SYMBOL_WITH_DEFAULT || kind == SCHEMA_REMOVE_SYMBOL_WITH_DEFAULT;
     const int last = 31 - __builtin_clz(f->symbols);
-    if (!has(f, AVRO_T_ENUM) || (kind != AVRO_REORDER_SYMBOLS && f->enum_default != with_default))
+    if (!has(f, AVRO_T_ENUM) || (kind != SCHEMA_REORDER_SYMBOLS && f->enum_default != with_default))
         return false;
     switch (kind) {
-    case AVRO_REORDER_SYMBOLS: f->symbols_reversed = !f->symbols_reversed; return last > 0;
-    case AVRO_ADD_ENUM_DEFAULT: f->enum_default = true; return true;
-    case AVRO_ADD_SYMBOL:
-    case AVRO_ADD_SYMBOL_WITH_DEFAULT: f->symbols |= 2u << last; return last + 1 < AVRO_SYMBOLS_MAX;
+    case SCHEMA_REORDER_SYMBOLS: f->symbols_reversed = !f->symbols_reversed; return last > 0;
+    case SCHEMA_ADD_ENUM_DEFAULT: f->enum_default = true; return true;
+    case SCHEMA_ADD_SYMBOL:
+    case SCHEMA_ADD_SYMBOL_WITH_DEFAULT: f->symbols |= 2u << last; return last + 1 < SCHEMA_SYMBOLS_MAX;
     default: f->symbols ^= 1u << last; return last > 0;
     }
 }
@@ -102,20 +103,21 @@ static bool change_types(dlab_schema_evolution_field *f, int32_t kind, int32_t t
     const int32_t last = f->types[f->branches - 1];
     const int32_t unlike = has(f, AVRO_T_STRING) || has(f, AVRO_T_BYTES) ? AVRO_T_INT : AVRO_T_STRING;
     switch (kind) {
-    case AVRO_PROMOTE: return replace(f, AVRO_T_INT, AVRO_T_LONG) || replace(f, AVRO_T_FLOAT, AVRO_T_DOUBLE);
-    case AVRO_PROMOTE_TO_FLOAT:
+    case SCHEMA_PROMOTE:
+        return replace(f, AVRO_T_INT, AVRO_T_LONG) || replace(f, AVRO_T_FLOAT, AVRO_T_DOUBLE);
+    case SCHEMA_PROMOTE_TO_FLOAT:
         return replace(f, AVRO_T_INT, AVRO_T_FLOAT) || replace(f, AVRO_T_LONG, AVRO_T_DOUBLE);
-    case AVRO_DEMOTE: return replace(f, AVRO_T_LONG, AVRO_T_INT) || replace(f, AVRO_T_DOUBLE, AVRO_T_FLOAT);
-    case AVRO_SWAP_STRING_BYTES:
+    case SCHEMA_DEMOTE: return replace(f, AVRO_T_LONG, AVRO_T_INT) || replace(f, AVRO_T_DOUBLE, AVRO_T_FLOAT);
+    case SCHEMA_SWAP_STRING_BYTES:
         return replace(f, AVRO_T_STRING, AVRO_T_BYTES) || replace(f, AVRO_T_BYTES, AVRO_T_STRING);
-    case AVRO_CHANGE_TYPE: return replace(f, last, type < 0 ? unlike : type);
-    case AVRO_CHANGE_SHAPE: f->shape = (f->shape + 1) % (AVRO_MAP + 1); return true;
-    case AVRO_RESIZE_FIXED: f->size += 4; return has(f, AVRO_T_FIXED);
-    case AVRO_MAKE_OPTIONAL: return add_branch(f, AVRO_T_NULL);
-    case AVRO_MAKE_REQUIRED: return remove_branch(f, AVRO_T_NULL);
-    case AVRO_ADD_BRANCH: return add_branch(f, type < 0 ? unlike : type);
-    case AVRO_REMOVE_BRANCH: return !has(f, AVRO_T_NULL) && remove_branch(f, last);
-    case AVRO_REORDER_BRANCHES:
+    case SCHEMA_CHANGE_TYPE: return replace(f, last, type < 0 ? unlike : type);
+    case SCHEMA_CHANGE_SHAPE: f->shape = (f->shape + 1) % (SCHEMA_MAP + 1); return true;
+    case SCHEMA_RESIZE_FIXED: f->size += 4; return has(f, AVRO_T_FIXED);
+    case SCHEMA_MAKE_OPTIONAL: return add_branch(f, AVRO_T_NULL);
+    case SCHEMA_MAKE_REQUIRED: return remove_branch(f, AVRO_T_NULL);
+    case SCHEMA_ADD_BRANCH: return add_branch(f, type < 0 ? unlike : type);
+    case SCHEMA_REMOVE_BRANCH: return !has(f, AVRO_T_NULL) && remove_branch(f, last);
+    case SCHEMA_REORDER_BRANCHES:
         f->types[f->branches - 1] = f->types[0];
         f->types[0] = last;
         return f->branches > 1;
@@ -126,25 +128,27 @@ static bool change_types(dlab_schema_evolution_field *f, int32_t kind, int32_t t
 static bool change_field(dlab_schema_evolution_field *f, int32_t kind, int32_t type)
 {
     const bool had_default = f->default_value != 0;
-    if (kind == AVRO_ADD_FIELD || kind == AVRO_ADD_FIELD_WITH_DEFAULT || kind == AVRO_REUSE_NAME)
+    if (kind == SCHEMA_ADD_FIELD || kind == SCHEMA_ADD_FIELD_WITH_DEFAULT || kind == SCHEMA_REUSE_NAME)
         return add_field(f, kind, type);
     if (!f->present) return false;
     switch (kind) {
-    case AVRO_REMOVE_FIELD: f->present = false; return !had_default;
-    case AVRO_REMOVE_FIELD_WITH_DEFAULT: f->present = false; return had_default;
-    case AVRO_ADD_DEFAULT: f->default_value = 1; return !had_default;
-    case AVRO_REMOVE_DEFAULT: f->default_value = 0; return had_default;
-    case AVRO_CHANGE_DEFAULT:
+    case SCHEMA_REMOVE_FIELD: f->present = false; return !had_default;
+    case SCHEMA_REMOVE_FIELD_WITH_DEFAULT: f->present = false; return had_default;
+    case SCHEMA_ADD_DEFAULT: f->default_value = 1; return !had_default;
+    case SCHEMA_REMOVE_DEFAULT: f->default_value = 0; return had_default;
+    case SCHEMA_CHANGE_DEFAULT:
         f->default_value++;
-        return had_default && f->shape == AVRO_SINGLE && f->types[0] >= AVRO_T_INT &&
+        return had_default && f->shape == SCHEMA_SINGLE && f->types[0] >= AVRO_T_INT &&
                f->types[0] <= AVRO_T_BYTES;
-    case AVRO_RENAME:
-    case AVRO_RENAME_WITH_ALIAS: give_new_name(&f->name, kind == AVRO_RENAME_WITH_ALIAS); return !had_default;
-    case AVRO_RENAME_WITH_DEFAULT:
-    case AVRO_RENAME_WITH_ALIAS_AND_DEFAULT:
-        give_new_name(&f->name, kind != AVRO_RENAME_WITH_DEFAULT);
+    case SCHEMA_RENAME:
+    case SCHEMA_RENAME_WITH_ALIAS:
+        give_new_name(&f->name, kind == SCHEMA_RENAME_WITH_ALIAS);
+        return !had_default;
+    case SCHEMA_RENAME_WITH_DEFAULT:
+    case SCHEMA_RENAME_WITH_ALIAS_AND_DEFAULT:
+        give_new_name(&f->name, kind != SCHEMA_RENAME_WITH_DEFAULT);
         return had_default;
-    case AVRO_CHANGE_MEANING: f->meaning++; return true;
+    case SCHEMA_CHANGE_MEANING: f->meaning++; return true;
     default: return change_types(f, kind, type);
     }
 }
@@ -160,17 +164,17 @@ static bool try_slot(dlab_schema_evolution_schema *schema, dlab_schema_evolution
 
 bool dlab_schema_evolution_apply(dlab_schema_evolution_schema *schema, dlab_schema_evolution_change change)
 {
-    if (change.schema_change == AVRO_REORDER_FIELDS) {
+    if (change.schema_change == SCHEMA_REORDER_FIELDS) {
         schema->reversed = !schema->reversed;
         return true;
     }
-    if (change.schema_change >= AVRO_RENAME_RECORD) {
-        give_new_name(&schema->name, change.schema_change == AVRO_RENAME_RECORD_WITH_ALIAS);
+    if (change.schema_change >= SCHEMA_RENAME_RECORD) {
+        give_new_name(&schema->name, change.schema_change == SCHEMA_RENAME_RECORD_WITH_ALIAS);
         return true;
     }
     if (change.field > 0) return try_slot(schema, change, change.field - 1);
     if (try_slot(schema, change, schema->edited)) return true;
-    for (int32_t slot = 0; slot < AVRO_SLOT_COUNT; slot++)
+    for (int32_t slot = 0; slot < SCHEMA_SLOT_COUNT; slot++)
         if (try_slot(schema, change, slot)) return true;
     return false;
 }
@@ -180,9 +184,9 @@ int32_t dlab_schema_evolution_mutate(dlab_schema_evolution_schema *schema, dlab_
 {
     for (;;) {
         dlab_schema_evolution_change change = { 0 };
-        change.schema_change = 1 + (int32_t)dlab_rng_below(rng, AVRO_CHANGE_COUNT - 1);
+        change.schema_change = 1 + (int32_t)dlab_rng_below(rng, SCHEMA_CHANGE_COUNT - 1);
         change.type = 1 + (int32_t)dlab_rng_below(rng, AVRO_TYPE_COUNT);
-        if (dlab_rng_below(rng, 2) == 0) schema->edited = (int32_t)dlab_rng_below(rng, AVRO_SLOT_COUNT);
+        if (dlab_rng_below(rng, 2) == 0) schema->edited = (int32_t)dlab_rng_below(rng, SCHEMA_SLOT_COUNT);
         if (dlab_schema_evolution_apply(schema, change)) return change.schema_change;
     }
 }

@@ -4,16 +4,16 @@
 #define PARAM(...) DLAB_FIELD(dlab_schema_evolution_params, __VA_ARGS__)
 #define METRIC(...) DLAB_FIELD(dlab_schema_evolution_metrics, __VA_ARGS__)
 #define SPAN .unit = "s", .max = 1e9
-#define FIRST .choices = DLAB_NAMES(AVRO_FIRSTS)
-#define KIND .choices = DLAB_NAMES(AVRO_CHANGES)
+#define FIRST .choices = DLAB_NAMES(SCHEMA_FIRSTS)
+#define KIND .choices = DLAB_NAMES(SCHEMA_CHANGES)
 enum { HOUR = 3600, DAY = 86400 };
 
-static const char *const chosen_slots[] = { "auto", AVRO_SLOTS(DLAB_NAME_) NULL };
-static const char *const found_slots[] = { "record", AVRO_SLOTS(DLAB_NAME_) NULL };
+static const char *const chosen_slots[] = { "auto", SCHEMA_SLOTS(DLAB_NAME_) NULL };
+static const char *const found_slots[] = { "record", SCHEMA_SLOTS(DLAB_NAME_) NULL };
 static const char *const chosen_types[] = { "auto", AVRO_TYPES(DLAB_NAME_) NULL };
 
 static const dlab_field change_columns[] = {
-    DLAB_FIELD(dlab_schema_evolution_change, schema_change, KIND, .dflt = AVRO_ADD_FIELD,
+    DLAB_FIELD(dlab_schema_evolution_change, schema_change, KIND, .dflt = SCHEMA_ADD_FIELD,
                .doc = "Kind of change."),
     DLAB_FIELD(dlab_schema_evolution_change, field, .choices = chosen_slots,
                .doc = "Field, by its first name; auto is the one changed last, or else the first that fits."),
@@ -29,26 +29,26 @@ static const dlab_table changes_table = { .name = "changes",
                                           .row_size = sizeof(dlab_schema_evolution_change) };
 
 const dlab_field dlab_schema_evolution_fields[] = {
-    PARAM(mode, .choices = DLAB_NAMES(AVRO_MODES), .dflt = AVRO_MODE_BACKWARD, .group = "Schemas",
+    PARAM(mode, .choices = DLAB_NAMES(SCHEMA_MODES), .dflt = SCHEMA_MODE_BACKWARD, .group = "Schemas",
           .doc = "What the registry demands: a new version reads the latest (backward), is read by it "
                  "(forward), or both (full). Transitive modes check all versions."),
-    PARAM(schema_change, KIND, .dflt = AVRO_REMOVE_FIELD,
+    PARAM(schema_change, KIND, .dflt = SCHEMA_REMOVE_FIELD,
           .doc = "The change from version 1 to version 2, or a series of random changes."),
     PARAM(changes, .table = &changes_table,
           .doc =
               "A series of changes, in place of schema_change. A rejected one stays in the later versions."),
-    PARAM(versions, .dflt = 6, .min = 2, .max = AVRO_VERSIONS_MAX, .low = 2, .high = 12,
+    PARAM(versions, .dflt = 6, .min = 2, .max = SCHEMA_VERSIONS_MAX, .low = 2, .high = 12,
           .doc = "Number of versions with schema_change = random. Each changes the latest accepted one."),
     PARAM(changes_per_version, .dflt = 1, .min = 1, .max = 12, .low = 1, .high = 4,
           .doc = "Number of random changes in each version."),
-    PARAM(decoder, .choices = DLAB_NAMES(AVRO_DECODERS),
+    PARAM(decoder, .choices = DLAB_NAMES(SCHEMA_DECODERS),
           .doc = "Rules of the consumers. Java prefers a union's branch of the same type to an earlier "
                  "promotion, and ignores the name of the record."),
-    PARAM(producers, .dflt = 5, .min = 1, .max = AVRO_INSTANCES_MAX, .low = 1, .high = 20, .group = "Rollout",
-          .doc = "Number of producers."),
-    PARAM(consumers, .dflt = 10, .min = 1, .max = AVRO_INSTANCES_MAX, .low = 1, .high = 20,
+    PARAM(producers, .dflt = 5, .min = 1, .max = SCHEMA_INSTANCES_MAX, .low = 1, .high = 20,
+          .group = "Rollout", .doc = "Number of producers."),
+    PARAM(consumers, .dflt = 10, .min = 1, .max = SCHEMA_INSTANCES_MAX, .low = 1, .high = 20,
           .doc = "Number of consumers; each reads every record."),
-    PARAM(upgrade_order, .choices = DLAB_NAMES(AVRO_ORDERS),
+    PARAM(upgrade_order, .choices = DLAB_NAMES(SCHEMA_ORDERS),
           .doc = "The group that begins, or a random time within the rollout for every instance."),
     PARAM(rollout, SPAN, .dflt = HOUR, .low = 600, .high = 6 * HOUR,
           .doc = "Time in which the instances of one group are upgraded, at even intervals."),
@@ -72,7 +72,7 @@ const dlab_field dlab_schema_evolution_fields[] = {
     DLAB_END,
 };
 
-DLAB_DEFINE_VIOLATION_FIELDS(AVRO_INVARIANTS);
+DLAB_DEFINE_VIOLATION_FIELDS(SCHEMA_INVARIANTS);
 
 const dlab_field dlab_schema_evolution_metric_fields[] = {
     METRIC(undecodable, DLAB_COUNTED, .group = "Rollout",
@@ -128,7 +128,8 @@ typedef dlab_schema_evolution_pair_row pairs_row;
 static const dlab_field pairs_columns[] = {
     DLAB_FIELD(pairs_row, writer, DLAB_COUNTED, .doc = "Version of the writer."),
     DLAB_FIELD(pairs_row, reader, DLAB_COUNTED, .doc = "Version of the reader."),
-    DLAB_FIELD(pairs_row, outcome, .choices = DLAB_NAMES(AVRO_OUTCOMES), .doc = "Worst outcome of a record."),
+    DLAB_FIELD(pairs_row, outcome, .choices = DLAB_NAMES(SCHEMA_OUTCOMES),
+               .doc = "Worst outcome of a record."),
     DLAB_FIELD(pairs_row, field, .choices = found_slots,
                .doc = "First field with that outcome, or the record as a whole."),
     DLAB_FIELD(pairs_row, undecodable_share, .max = 1, .doc = "Share of records that are undecodable."),
@@ -140,7 +141,7 @@ typedef dlab_schema_evolution_field_row schemas_row;
 static const dlab_field schemas_columns[] = {
     DLAB_FIELD(schemas_row, version, DLAB_COUNTED, .doc = "Number of the version."),
     DLAB_FIELD(schemas_row, field, .choices = found_slots, .doc = "First name of the field."),
-    DLAB_FIELD(schemas_row, shape, .choices = DLAB_NAMES(AVRO_SHAPES),
+    DLAB_FIELD(schemas_row, shape, .choices = DLAB_NAMES(SCHEMA_SHAPES),
                .doc = "One value, or an array or map of values."),
     DLAB_FIELD(schemas_row, types, .doc = "Its type, or the branches of its union."),
     DLAB_FIELD(schemas_row, symbols, .doc = "Symbols of its enum, one letter each."),

@@ -16,41 +16,41 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 typedef struct params {
-    dlab_schema_evolution_params avro;
+    dlab_schema_evolution_params evolution;
     int32_t bug;
 } params;
 
 static const dlab_field param_fields[] = {
-    DLAB_GROUP(params, avro, dlab_schema_evolution_fields),
+    DLAB_GROUP(params, evolution, dlab_schema_evolution_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 typedef struct metrics {
-    dlab_schema_evolution_metrics avro;
+    dlab_schema_evolution_metrics evolution;
 } metrics;
 
 static const dlab_field metric_fields[] = {
-    DLAB_GROUP(metrics, avro, dlab_schema_evolution_metric_fields),
+    DLAB_GROUP(metrics, evolution, dlab_schema_evolution_metric_fields),
     DLAB_END,
 };
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    dlab_schema_evolution_metrics *m = &((metrics *)metrics_)->avro;
+    dlab_schema_evolution_metrics *m = &((metrics *)metrics_)->evolution;
     const dlab_schema_evolution_history *h =
-        dlab_schema_evolution_register(&p->avro, p->bug == BUG_NON_TRANSITIVE_CHECK, ctx);
-    if (h == NULL || dlab_schema_evolution_survey(&p->avro, h, m, ctx)) return ctx->err.code;
-    return dlab_schema_evolution_roll_out(&p->avro, h, m, ctx);
+        dlab_schema_evolution_register(&p->evolution, p->bug == BUG_NON_TRANSITIVE_CHECK, ctx);
+    if (h == NULL || dlab_schema_evolution_survey(&p->evolution, h, m, ctx)) return ctx->err.code;
+    return dlab_schema_evolution_roll_out(&p->evolution, h, m, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_schema_evolution_check(&((const params *)params_)->avro, pool, err);
+    return dlab_schema_evolution_check(&((const params *)params_)->evolution, pool, err);
 }
 
-/* A value other than the default has been set on purpose. */
+/* Does the parameter at this offset differ from its default? */
 static bool is_set(size_t offset, double value)
 {
     const dlab_field *field = dlab_schema_evolution_fields;
@@ -65,7 +65,7 @@ static const char *unused_setting(const dlab_schema_evolution_params *p, const d
         return "schema_change has no effect when changes are listed";
     if (!dlab_schema_evolution_is_random(p) && (IS_SET(p, versions) || IS_SET(p, changes_per_version)))
         return "versions and changes_per_version have no effect unless schema_change = random";
-    if (p->upgrade_order == AVRO_ANY_ORDER && IS_SET(p, upgrade_lead))
+    if (p->upgrade_order == SCHEMA_ANY_ORDER && IS_SET(p, upgrade_lead))
         return "upgrade_lead has no effect with upgrade_order = random";
     if (p->registry_outage == 0 && IS_SET(p, registry_outage_at))
         return "registry_outage_at has no effect without registry_outage";
@@ -78,13 +78,13 @@ static const char *unused_setting(const dlab_schema_evolution_params *p, const d
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
-    const char *unused = unused_setting(&((const params *)params_)->avro, pool);
+    const char *unused = unused_setting(&((const params *)params_)->evolution, pool);
     return unused != NULL && snprintf(text, size, "%s", unused) > 0;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const dlab_schema_evolution_params *p = &((const params *)params_)->avro;
+    const dlab_schema_evolution_params *p = &((const params *)params_)->evolution;
     const double count = dlab_schema_evolution_count(p, pool);
     return count * (7 * count + (double)(p->producers * p->consumers / 100) +
                     p->release_interval * p->arrival_rate * (double)(1 + p->consumers / 16));
@@ -94,9 +94,9 @@ static const char *const theory_columns[] = { "undecodable", "wrong_values", "re
 
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
-    const dlab_schema_evolution_params *p = &((const params *)params_)->avro;
+    const dlab_schema_evolution_params *p = &((const params *)params_)->evolution;
     values[0] = values[1] = values[2] = NAN;
-    if (!dlab_assume(ctx, !dlab_schema_evolution_is_random(p) && p->upgrade_order != AVRO_ANY_ORDER, NULL,
+    if (!dlab_assume(ctx, !dlab_schema_evolution_is_random(p) && p->upgrade_order != SCHEMA_ANY_ORDER, NULL,
                      "that neither schema_change nor upgrade_order is random") ||
         !dlab_assume(ctx, p->registry_outage == 0, NULL, "registry_outage = 0"))
         return DLAB_OK;

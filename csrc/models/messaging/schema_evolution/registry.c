@@ -1,12 +1,11 @@
-/* See schema_evolution.h. The registry, and what follows from the schemas alone: all pairs of versions, all
- * orders. */
-#include <stdio.h>
-
+/* See schema_evolution.h. The registry, and what follows from the schemas alone: the outcome of each pair of
+ * versions, and the safe orders of upgrades. */
+#include "engine/containers/text.h"
 #include "models/messaging/schema_evolution/schema_evolution.h"
 
 enum { RESOLVE_STEPS = 2 };
 static const char *const type_names[] = { AVRO_TYPES(DLAB_NAME_) NULL };
-static const char *const change_names[] = { AVRO_CHANGES(DLAB_NAME_) NULL };
+static const char *const change_names[] = { SCHEMA_CHANGES(DLAB_NAME_) NULL };
 
 static const dlab_schema_evolution_change *rows_of(const dlab_schema_evolution_params *p,
                                                    const dlab_pool *pool)
@@ -26,11 +25,11 @@ static int check_row(dlab_schema_evolution_schema *schema, dlab_schema_evolution
                      dlab_error *err)
 {
     const int32_t kind = row.schema_change;
-    const bool typed = kind == AVRO_ADD_FIELD || kind == AVRO_ADD_FIELD_WITH_DEFAULT ||
-                       kind == AVRO_REUSE_NAME || kind == AVRO_CHANGE_TYPE || kind == AVRO_ADD_BRANCH;
-    if (kind == AVRO_RANDOM)
+    const bool typed = kind == SCHEMA_ADD_FIELD || kind == SCHEMA_ADD_FIELD_WITH_DEFAULT ||
+                       kind == SCHEMA_REUSE_NAME || kind == SCHEMA_CHANGE_TYPE || kind == SCHEMA_ADD_BRANCH;
+    if (kind == SCHEMA_RANDOM)
         return dlab_fail(err, DLAB_EINVAL, "changes: row %u needs a schema_change other than random", number);
-    if ((row.type > 0 && !typed) || (row.field > 0 && kind >= AVRO_REORDER_FIELDS))
+    if ((row.type > 0 && !typed) || (row.field > 0 && kind >= SCHEMA_REORDER_FIELDS))
         return dlab_fail(err, DLAB_EINVAL, "changes: row %u: %s takes no %s", number, change_names[kind],
                          row.type > 0 ? "type" : "field");
     if (!dlab_schema_evolution_apply(schema, row))
@@ -43,9 +42,9 @@ int dlab_schema_evolution_check(const dlab_schema_evolution_params *p, const dla
 {
     const int64_t changes =
         dlab_schema_evolution_is_random(p) ? (p->versions - 1) * p->changes_per_version : p->changes.count;
-    if (changes > AVRO_CHANGES_MAX || dlab_schema_evolution_count(p, pool) > AVRO_VERSIONS_MAX)
+    if (changes > SCHEMA_CHANGES_MAX || dlab_schema_evolution_count(p, pool) > SCHEMA_VERSIONS_MAX)
         return dlab_fail(err, DLAB_ERANGE, "expected at most %d changes in %d versions, got %d in %d",
-                         AVRO_CHANGES_MAX, AVRO_VERSIONS_MAX, (int)changes,
+                         SCHEMA_CHANGES_MAX, SCHEMA_VERSIONS_MAX, (int)changes,
                          (int)dlab_schema_evolution_count(p, pool));
     if (dlab_schema_evolution_lead(p) + p->rollout > p->release_interval)
         return dlab_fail(err, DLAB_ERANGE, "upgrade_lead and rollout take %g s, but release_interval is %g s",
@@ -53,7 +52,7 @@ int dlab_schema_evolution_check(const dlab_schema_evolution_params *p, const dla
     if (p->consumer_delay > p->retention)
         return dlab_fail(err, DLAB_ERANGE, "consumer_delay = %g s must not exceed retention = %g s",
                          p->consumer_delay, p->retention);
-    if (p->changes.count == 0 && p->schema_change == AVRO_REUSE_NAME)
+    if (p->changes.count == 0 && p->schema_change == SCHEMA_REUSE_NAME)
         return dlab_fail(err, DLAB_EINVAL, "reuse_name needs a removed field: list both steps in changes");
     dlab_schema_evolution_schema schema;
     dlab_schema_evolution_begin(&schema);
@@ -64,22 +63,23 @@ int dlab_schema_evolution_check(const dlab_schema_evolution_params *p, const dla
     return DLAB_OK;
 }
 
-static bool is_transitive(int32_t mode) { return mode >= AVRO_MODE_BACKWARD_TRANSITIVE; }
+static bool is_transitive(int32_t mode) { return mode >= SCHEMA_MODE_BACKWARD_TRANSITIVE; }
 
 static bool needs_backward(int32_t mode)
 {
-    return mode != AVRO_MODE_NONE && mode != AVRO_MODE_FORWARD && mode != AVRO_MODE_FORWARD_TRANSITIVE;
+    return mode != SCHEMA_MODE_NONE && mode != SCHEMA_MODE_FORWARD && mode != SCHEMA_MODE_FORWARD_TRANSITIVE;
 }
 
 static bool needs_forward(int32_t mode)
 {
-    return mode != AVRO_MODE_NONE && mode != AVRO_MODE_BACKWARD && mode != AVRO_MODE_BACKWARD_TRANSITIVE;
+    return mode != SCHEMA_MODE_NONE && mode != SCHEMA_MODE_BACKWARD &&
+           mode != SCHEMA_MODE_BACKWARD_TRANSITIVE;
 }
 
 /* The registry follows the specification, whatever decoder the consumers use. */
 static bool can_read(const dlab_schema_evolution_history *h, int32_t writer, int32_t reader)
 {
-    return dlab_schema_evolution_resolve(h, writer, reader, AVRO_SPECIFICATION).outcome != AVRO_UNDECODABLE;
+    return dlab_schema_evolution_resolve(h, writer, reader, AVRO_SPECIFICATION).outcome != SCHEMA_UNDECODABLE;
 }
 
 static bool accepts(const dlab_schema_evolution_history *h, int32_t version, int32_t mode, bool latest_only)
@@ -134,7 +134,7 @@ dlab_schema_evolution_history *dlab_schema_evolution_register(const dlab_schema_
  * its states every running consumer reads every running producer. This counts the safe paths. */
 static double count_orders(int64_t producers, int64_t consumers, bool new_reads_old, bool old_reads_new)
 {
-    double paths[AVRO_INSTANCES_MAX + 1] = { 1 };
+    double paths[SCHEMA_INSTANCES_MAX + 1] = { 1 };
     for (int64_t i = 0; i <= producers; i++)
         for (int64_t j = 0; j <= consumers; j++) {
             if (j > 0) paths[j] += paths[j - 1];
@@ -148,21 +148,22 @@ static int32_t who_first(const dlab_schema_evolution_history *h, int32_t old, in
 {
     const bool backward = h->verdicts[old][next].outcome <= tolerated;
     const bool forward = h->verdicts[next][old].outcome <= tolerated;
-    if (backward) return forward ? AVRO_FIRST_EITHER : AVRO_FIRST_CONSUMERS;
-    return forward ? AVRO_FIRST_PRODUCERS : AVRO_FIRST_NEITHER;
+    if (backward) return forward ? SCHEMA_FIRST_EITHER : SCHEMA_FIRST_CONSUMERS;
+    return forward ? SCHEMA_FIRST_PRODUCERS : SCHEMA_FIRST_NEITHER;
 }
 
+/* Combine who must upgrade first in two releases into one answer for both. */
 static int32_t for_both(int32_t a, int32_t b)
 {
-    if (a == AVRO_FIRST_NEITHER || b == AVRO_FIRST_NEITHER) return AVRO_FIRST_NEITHER;
-    if (a == AVRO_FIRST_EITHER) return b;
-    return b == AVRO_FIRST_EITHER || a == b ? a : AVRO_FIRST_VARIES;
+    if (a == SCHEMA_FIRST_NEITHER || b == SCHEMA_FIRST_NEITHER) return SCHEMA_FIRST_NEITHER;
+    if (a == SCHEMA_FIRST_EITHER) return b;
+    return b == SCHEMA_FIRST_EITHER || a == b ? a : SCHEMA_FIRST_VARIES;
 }
 
 static int emit_fields(const dlab_schema_evolution_schema *schema, int32_t version, dlab_ctx *ctx)
 {
-    for (int32_t k = 0; k < AVRO_SLOT_COUNT && dlab_wants(ctx, AVRO_FIELDS_TABLE); k++) {
-        const int32_t slot = schema->reversed ? AVRO_SLOT_COUNT - 1 - k : k;
+    for (int32_t k = 0; k < SCHEMA_SLOT_COUNT && dlab_wants(ctx, SCHEMA_FIELDS_TABLE); k++) {
+        const int32_t slot = schema->reversed ? SCHEMA_SLOT_COUNT - 1 - k : k;
         const dlab_schema_evolution_field *f = &schema->fields[slot];
         if (!f->present) continue;
         dlab_schema_evolution_field_row row = { .version = version + 1,
@@ -175,23 +176,23 @@ static int emit_fields(const dlab_schema_evolution_schema *schema, int32_t versi
                                                 .default_value = f->default_value,
                                                 .identity = f->identity,
                                                 .meaning = f->meaning };
-        size_t used = 0, letters = 0;
+        dlab_appender types = dlab_appender_of(row.types.text, sizeof row.types.text);
+        size_t letters = 0;
         for (int32_t b = 0; b < f->branches; b++) {
-            used += (size_t)snprintf(row.types.text + used, sizeof row.types.text - used, "%s%s",
-                                     b ? " " : "", type_names[f->types[b]]);
+            dlab_append(&types, "%s%s", b ? " " : "", type_names[f->types[b]]);
             if (f->types[b] == AVRO_T_FIXED) row.fixed_size = f->size;
-            for (int32_t s = 0; f->types[b] == AVRO_T_ENUM && s < AVRO_SYMBOLS_MAX; s++) {
-                const int32_t symbol = f->symbols_reversed ? AVRO_SYMBOLS_MAX - 1 - s : s;
+            for (int32_t s = 0; f->types[b] == AVRO_T_ENUM && s < SCHEMA_SYMBOLS_MAX; s++) {
+                const int32_t symbol = f->symbols_reversed ? SCHEMA_SYMBOLS_MAX - 1 - s : s;
                 if ((f->symbols >> symbol & 1u) != 0) row.symbols.text[letters++] = (char)('A' + symbol);
             }
         }
         row.enum_default = letters > 0 && f->enum_default;
-        if (dlab_emit(ctx, AVRO_FIELDS_TABLE, &row)) return ctx->err.code;
+        if (dlab_emit(ctx, SCHEMA_FIELDS_TABLE, &row)) return ctx->err.code;
     }
     return DLAB_OK;
 }
 
-/* Count the pairs that go wrong, and hold the mode to its promise. */
+/* Count and emit one pair of writer and reader, and check that it decodes if the mode guarantees that. */
 static int survey_pair(const dlab_schema_evolution_params *p, const dlab_schema_evolution_history *h,
                        int32_t w, int32_t r, dlab_schema_evolution_metrics *m, dlab_ctx *ctx)
 {
@@ -199,16 +200,16 @@ static int survey_pair(const dlab_schema_evolution_params *p, const dlab_schema_
     if (h->accepted[w] && h->accepted[r]) {
         bool neighbours = true;
         for (int32_t k = (w < r ? w : r) + 1; k < (w < r ? r : w); k++) neighbours &= !h->accepted[k];
-        const bool promised = (neighbours || is_transitive(p->mode)) &&
-                              (w < r ? needs_backward(p->mode) : needs_forward(p->mode));
-        m->unreadable_pairs += v->outcome == AVRO_UNDECODABLE;
+        const bool guaranteed = (neighbours || is_transitive(p->mode)) &&
+                                (w < r ? needs_backward(p->mode) : needs_forward(p->mode));
+        m->unreadable_pairs += v->outcome == SCHEMA_UNDECODABLE;
         m->wrong_pairs += v->wrong > 0;
-        if (promised && v->outcome == AVRO_UNDECODABLE) dlab_break(&m->invariants, AVRO_MODE_PROMISE);
+        if (guaranteed && v->outcome == SCHEMA_UNDECODABLE) dlab_break(&m->invariants, SCHEMA_MODE_GUARANTEE);
     }
     const dlab_schema_evolution_pair_row row = {
         w + 1, r + 1, v->outcome, v->field, v->undecodable, v->wrong
     };
-    return dlab_emit(ctx, AVRO_PAIRS_TABLE, &row);
+    return dlab_emit(ctx, SCHEMA_PAIRS_TABLE, &row);
 }
 
 int dlab_schema_evolution_survey(const dlab_schema_evolution_params *p,
@@ -221,13 +222,13 @@ int dlab_schema_evolution_survey(const dlab_schema_evolution_params *p,
         dlab_schema_evolution_version_row row = { v + 1,
                                                   h->kinds[v],
                                                   h->accepted[v],
-                                                  who_first(h, latest, v, AVRO_WRONG),
-                                                  who_first(h, latest, v, AVRO_RIGHT),
+                                                  who_first(h, latest, v, SCHEMA_WRONG),
+                                                  who_first(h, latest, v, SCHEMA_RIGHT),
                                                   0 };
         row.safe_orders =
-            count_orders(p->producers, p->consumers, h->verdicts[latest][v].outcome != AVRO_UNDECODABLE,
-                         h->verdicts[v][latest].outcome != AVRO_UNDECODABLE);
-        if (dlab_emit(ctx, AVRO_VERSIONS_TABLE, &row) || emit_fields(&h->schemas[v], v, ctx))
+            count_orders(p->producers, p->consumers, h->verdicts[latest][v].outcome != SCHEMA_UNDECODABLE,
+                         h->verdicts[v][latest].outcome != SCHEMA_UNDECODABLE);
+        if (dlab_emit(ctx, SCHEMA_VERSIONS_TABLE, &row) || emit_fields(&h->schemas[v], v, ctx))
             return ctx->err.code;
         for (int32_t r = 0; r < h->count; r++)
             if (r != v && survey_pair(p, h, v, r, m, ctx)) return ctx->err.code;

@@ -9,7 +9,7 @@
 enum { SAMPLES = 500 };
 
 typedef struct instance {
-    double starts[AVRO_VERSIONS_MAX + 1]; /* when it gets the k-th accepted version; then infinity */
+    double starts[SCHEMA_VERSIONS_MAX + 1]; /* when it gets the k-th accepted version; then infinity */
     double delay;
     int32_t stage;
     uint32_t cached; /* bit k: it has looked up version k */
@@ -19,7 +19,7 @@ typedef struct rollout {
     const dlab_schema_evolution_params *p;
     const dlab_schema_evolution_history *h;
     instance *producers, *consumers;
-    int32_t stages, versions[AVRO_VERSIONS_MAX]; /* the accepted ones */
+    int32_t stages, versions[SCHEMA_VERSIONS_MAX]; /* the accepted ones */
     double end;
 } rollout;
 
@@ -28,15 +28,15 @@ static instance *plan_group(const rollout *s, bool consumers, dlab_ctx *ctx)
     const dlab_schema_evolution_params *p = s->p;
     const int64_t count = consumers ? p->consumers : p->producers;
     const double wait =
-        consumers == (p->upgrade_order == AVRO_CONSUMERS_FIRST) ? 0 : dlab_schema_evolution_lead(p);
+        consumers == (p->upgrade_order == SCHEMA_CONSUMERS_FIRST) ? 0 : dlab_schema_evolution_lead(p);
     instance *group = dlab_alloc(ctx, (size_t)count, sizeof *group);
     dlab_rng rng;
     dlab_stream(ctx, &rng, dlab_purpose_of("messaging.avro.upgrades"), consumers);
     for (int64_t i = 0; group != NULL && i < count; i++) {
         for (int32_t k = 1; k < s->stages; k++) {
-            const double turn =
-                p->upgrade_order == AVRO_ANY_ORDER ? dlab_rng_unit(&rng) : ((double)i + 0.5) / (double)count;
-            group[i].starts[k] = s->versions[k] * p->release_interval + wait + turn * p->rollout;
+            const double progress = p->upgrade_order == SCHEMA_ANY_ORDER ? dlab_rng_unit(&rng)
+                                                                         : ((double)i + 0.5) / (double)count;
+            group[i].starts[k] = s->versions[k] * p->release_interval + wait + progress * p->rollout;
         }
         group[i].starts[s->stages] = INFINITY;
         group[i].delay = consumers ? p->consumer_delay * (double)(count - i) / (double)count : 0;
@@ -76,7 +76,7 @@ static bool look_up(const dlab_schema_evolution_params *p, instance *who, int32_
 
 static int32_t decode(const rollout *s, int32_t writer, int32_t reader, const uint32_t *values)
 {
-    if (s->h->verdicts[writer][reader].outcome == AVRO_RIGHT) return AVRO_RIGHT;
+    if (s->h->verdicts[writer][reader].outcome == SCHEMA_RIGHT) return SCHEMA_RIGHT;
     return dlab_schema_evolution_read(s->h, writer, reader, values);
 }
 
@@ -85,25 +85,25 @@ static void send_record(rollout *s, double now, dlab_rng *rng, dlab_schema_evolu
     const dlab_schema_evolution_params *p = s->p;
     instance *producer = &s->producers[dlab_rng_below(rng, (uint64_t)p->producers)];
     const int32_t writer = version_at(s, producer, now);
-    uint32_t values[AVRO_SLOT_COUNT];
-    for (int32_t slot = 0; slot < AVRO_SLOT_COUNT; slot++) values[slot] = (uint32_t)dlab_rng_u64(rng);
+    uint32_t values[SCHEMA_SLOT_COUNT];
+    for (int32_t slot = 0; slot < SCHEMA_SLOT_COUNT; slot++) values[slot] = (uint32_t)dlab_rng_u64(rng);
     if (!look_up(p, producer, writer, now, m)) return;
     m->messages++;
-    int32_t decoded_by = -1, outcome = AVRO_RIGHT;
+    int32_t decoded_by = -1, outcome = SCHEMA_RIGHT;
     for (instance *c = s->consumers; c < s->consumers + p->consumers; c++) {
         const int32_t reader = version_at(s, c, now + c->delay);
         if (!look_up(p, c, writer, now + c->delay, m)) continue;
         if (reader != decoded_by) outcome = decode(s, writer, reader, values);
         decoded_by = reader;
-        m->undecodable += outcome == AVRO_UNDECODABLE;
-        m->wrong_values += outcome == AVRO_WRONG;
-        dlab_ratio_add(&m->undecodable_fraction, outcome == AVRO_UNDECODABLE, 1);
+        m->undecodable += outcome == SCHEMA_UNDECODABLE;
+        m->wrong_values += outcome == SCHEMA_WRONG;
+        dlab_ratio_add(&m->undecodable_fraction, outcome == SCHEMA_UNDECODABLE, 1);
     }
     if (s->end - now > p->retention) return;
     outcome = decode(s, writer, s->versions[s->stages - 1], values);
     m->replayed++;
-    m->replay_undecodable += outcome == AVRO_UNDECODABLE;
-    m->replay_wrong_values += outcome == AVRO_WRONG;
+    m->replay_undecodable += outcome == SCHEMA_UNDECODABLE;
+    m->replay_wrong_values += outcome == SCHEMA_WRONG;
 }
 
 static int64_t upgraded(const rollout *s, const instance *group, int64_t count, double time)
@@ -130,16 +130,17 @@ int dlab_schema_evolution_roll_out(const dlab_schema_evolution_params *p,
             if (dlab_step(ctx, 1 + (uint64_t)p->consumers / 16)) return ctx->err.code;
             send_record(&s, now, &rng, m);
         }
-        if (!dlab_wants(ctx, AVRO_SERIES_TABLE)) continue;
+        if (!dlab_wants(ctx, SCHEMA_SERIES_TABLE)) continue;
         const dlab_schema_evolution_sample sample = { until, upgraded(&s, s.producers, p->producers, until),
                                                       upgraded(&s, s.consumers, p->consumers, until),
                                                       m->undecodable, m->wrong_values };
-        if (dlab_emit(ctx, AVRO_SERIES_TABLE, &sample)) return ctx->err.code;
+        if (dlab_emit(ctx, SCHEMA_SERIES_TABLE, &sample)) return ctx->err.code;
     }
     return DLAB_OK;
 }
 
-/* Add the time for which each version of a producer meets each version of a consumer, times its shares. */
+/* For each version of a producer and each version of a consumer, add the time for which they overlap,
+ * weighted by the undecodable and the wrong share of their records. */
 static void add_overlaps(const rollout *s, const instance *producer, const instance *consumer, double *sums)
 {
     int32_t w = 0, r = 0;

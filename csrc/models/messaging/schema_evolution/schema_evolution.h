@@ -2,7 +2,7 @@
  *
  * The record is flat. A field has a slot, which stays when the field is renamed, and holds one value, or an
  * array or map of one. Its type is a primitive, an enum, a fixed, or a union of these. Bytes hold text.
- * Beyond what a decoder sees, the model knows what a field means, so it can tell that a value is wrong.
+ * Unlike a decoder, the model also knows what a field means, so it can tell when a value is wrong.
  *
  * Sources: Avro 1.12 specification, Schema Resolution; Confluent Schema Registry 8, compatibility types. */
 #ifndef DISTLAB_MESSAGING_SCHEMA_EVOLUTION_SCHEMA_EVOLUTION_H
@@ -12,23 +12,23 @@
 #include "models/messaging/schema_evolution/names.h"
 
 enum {
-    AVRO_VERSIONS_MAX = 32,
-    AVRO_CHANGES_MAX = 62, /* names that a field has had are the bits of one word */
-    AVRO_BRANCHES_MAX = 4,
-    AVRO_SYMBOLS_MAX = 16,
-    AVRO_INSTANCES_MAX = 500 /* the number of orders of twice as many fits a double */
+    SCHEMA_VERSIONS_MAX = 32,
+    SCHEMA_CHANGES_MAX = 62, /* the names that a field has had must fit into the bits of one word */
+    SCHEMA_BRANCHES_MAX = 4,
+    SCHEMA_SYMBOLS_MAX = 16,
+    SCHEMA_INSTANCES_MAX = 500 /* the number of upgrade orders then fits into a double */
 };
 enum { AVRO_TYPES(DLAB_CODE) AVRO_TYPE_COUNT };
-enum { AVRO_SLOTS(DLAB_CODE) AVRO_SLOT_COUNT };
-enum { AVRO_SHAPES(DLAB_CODE) };
-enum { AVRO_CHANGES(DLAB_CODE) AVRO_CHANGE_COUNT };
-enum { AVRO_MODES(DLAB_CODE) };
-enum { AVRO_ORDERS(DLAB_CODE) };
-enum { AVRO_DECODERS(DLAB_CODE) };
-enum { AVRO_OUTCOMES(DLAB_CODE) };
-enum { AVRO_FIRSTS(DLAB_CODE) };
-enum { AVRO_VERSIONS_TABLE, AVRO_PAIRS_TABLE, AVRO_FIELDS_TABLE, AVRO_SERIES_TABLE };
-enum { AVRO_NO_INVARIANT, AVRO_INVARIANTS(DLAB_CODE) };
+enum { SCHEMA_SLOTS(DLAB_CODE) SCHEMA_SLOT_COUNT };
+enum { SCHEMA_SHAPES(DLAB_CODE) };
+enum { SCHEMA_CHANGES(DLAB_CODE) SCHEMA_CHANGE_COUNT };
+enum { SCHEMA_MODES(DLAB_CODE) };
+enum { SCHEMA_ORDERS(DLAB_CODE) };
+enum { SCHEMA_DECODERS(DLAB_CODE) };
+enum { SCHEMA_OUTCOMES(DLAB_CODE) };
+enum { SCHEMA_FIRSTS(DLAB_CODE) };
+enum { SCHEMA_VERSIONS_TABLE, SCHEMA_PAIRS_TABLE, SCHEMA_FIELDS_TABLE, SCHEMA_SERIES_TABLE };
+enum { SCHEMA_NO_INVARIANT, SCHEMA_INVARIANTS(DLAB_CODE) };
 
 typedef struct dlab_schema_evolution_name {
     int32_t number;   /* of renames so far */
@@ -41,15 +41,15 @@ typedef struct dlab_schema_evolution_field {
     int32_t identity;      /* 0: never used; rises when the name of a removed field is used again */
     int32_t meaning;       /* rises with the identity, and when the unit changes */
     int32_t default_value; /* 0: none */
-    int32_t shape, size, branches, types[AVRO_BRANCHES_MAX];
-    uint32_t symbols; /* bit k: symbol k. Symbol 0 always stays, and serves as default */
+    int32_t shape, size, branches, types[SCHEMA_BRANCHES_MAX];
+    uint32_t symbols; /* bit k: symbol k; symbol 0 is never removed, and is the default */
 } dlab_schema_evolution_field;
 
 typedef struct dlab_schema_evolution_schema {
     dlab_schema_evolution_name name;
     bool reversed;
     int32_t edited; /* the slot that was changed last */
-    dlab_schema_evolution_field fields[AVRO_SLOT_COUNT];
+    dlab_schema_evolution_field fields[SCHEMA_SLOT_COUNT];
 } dlab_schema_evolution_schema;
 
 typedef struct dlab_schema_evolution_change {
@@ -60,15 +60,16 @@ typedef struct dlab_schema_evolution_change {
 /* What becomes of one writer's records at one reader. */
 typedef struct dlab_schema_evolution_verdict {
     double undecodable, wrong; /* shares of the records */
-    int32_t outcome, field;    /* the worst case, and one more than its slot; 0: none, or the record's name */
+    int32_t outcome, field;    /* the worst outcome; 1 + its slot, or 0 for none or the record's name */
 } dlab_schema_evolution_verdict;
 
 typedef struct dlab_schema_evolution_history {
     int32_t count, decoder;
-    dlab_schema_evolution_schema schemas[AVRO_VERSIONS_MAX];
-    bool accepted[AVRO_VERSIONS_MAX];
-    int32_t kinds[AVRO_VERSIONS_MAX]; /* the last change of each version */
-    dlab_schema_evolution_verdict verdicts[AVRO_VERSIONS_MAX][AVRO_VERSIONS_MAX]; /* by writer and reader */
+    dlab_schema_evolution_schema schemas[SCHEMA_VERSIONS_MAX];
+    bool accepted[SCHEMA_VERSIONS_MAX];
+    int32_t kinds[SCHEMA_VERSIONS_MAX]; /* the last change of each version */
+    dlab_schema_evolution_verdict verdicts[SCHEMA_VERSIONS_MAX]
+                                          [SCHEMA_VERSIONS_MAX]; /* by writer and reader */
 } dlab_schema_evolution_history;
 
 typedef struct dlab_schema_evolution_params {
@@ -121,7 +122,7 @@ typedef struct dlab_schema_evolution_sample {
 extern const dlab_field dlab_schema_evolution_fields[], dlab_schema_evolution_metric_fields[];
 extern const dlab_table dlab_schema_evolution_tables[];
 
-/* The outcome of one record, whose value in each slot is chosen by a random number. */
+/* The outcome of reading one record. `values` has a random number for each slot, which selects its value. */
 int32_t dlab_schema_evolution_read(const dlab_schema_evolution_history *h, int32_t writer, int32_t reader,
                                    const uint32_t *values);
 
@@ -130,27 +131,30 @@ int32_t dlab_schema_evolution_read(const dlab_schema_evolution_history *h, int32
 dlab_schema_evolution_verdict dlab_schema_evolution_resolve(const dlab_schema_evolution_history *h,
                                                             int32_t writer, int32_t reader, int32_t decoder);
 
-/* Version 1. */
+/* Set a schema to version 1. */
 void dlab_schema_evolution_begin(dlab_schema_evolution_schema *schema);
 
-/* Make a change; false if it fits no field. */
+/* Apply a change. Returns false if it fits no field. */
 bool dlab_schema_evolution_apply(dlab_schema_evolution_schema *schema, dlab_schema_evolution_change change);
 
 /* Make a random change that fits, and return its kind. */
 int32_t dlab_schema_evolution_mutate(dlab_schema_evolution_schema *schema, dlab_rng *rng);
 
-/* Whether the parameters fit together, and whether the changes are drawn. */
+/* Check that the parameters fit together. */
 int dlab_schema_evolution_check(const dlab_schema_evolution_params *p, const dlab_pool *pool,
                                 dlab_error *err);
+
+/* Are the changes drawn at random? */
 static inline bool dlab_schema_evolution_is_random(const dlab_schema_evolution_params *p)
 {
-    return p->changes.count == 0 && p->schema_change == AVRO_RANDOM;
+    return p->changes.count == 0 && p->schema_change == SCHEMA_RANDOM;
 }
 
-/* The number of versions that are submitted, with version 1. */
+/* The number of versions that are submitted, including version 1. */
 int32_t dlab_schema_evolution_count(const dlab_schema_evolution_params *p, const dlab_pool *pool);
 
-/* Make the versions and submit them; NULL with the error set. latest_only: the planted bug. */
+/* Build the versions and submit them to the registry; NULL with the error set. `latest_only` is the planted
+ * bug. */
 dlab_schema_evolution_history *dlab_schema_evolution_register(const dlab_schema_evolution_params *p,
                                                               bool latest_only, dlab_ctx *ctx);
 
@@ -171,7 +175,7 @@ int dlab_schema_evolution_expect(const dlab_schema_evolution_params *p,
 /* The time from the start of the first group's rollout to that of the second. */
 static inline double dlab_schema_evolution_lead(const dlab_schema_evolution_params *p)
 {
-    return p->upgrade_order == AVRO_ANY_ORDER ? 0 : p->upgrade_lead < 0 ? p->rollout : p->upgrade_lead;
+    return p->upgrade_order == SCHEMA_ANY_ORDER ? 0 : p->upgrade_lead < 0 ? p->rollout : p->upgrade_lead;
 }
 
 #endif

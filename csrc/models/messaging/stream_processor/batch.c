@@ -1,5 +1,5 @@
-/* The second witness of the stream job: its results, computed at once from the sorted events of each key.
- * Nothing here uses keyed state, timers or retractions. */
+/* The batch recomputation against which the stream job is checked. It computes the results from the sorted
+ * events of each key, and uses no keyed state, timers or retractions. */
 #include "models/messaging/stream_processor/internal.h"
 
 typedef struct event {
@@ -16,7 +16,8 @@ typedef struct batch {
     size_t n;
 } batch;
 
-/* A result that `waits` for the watermark is withheld if the input ends before that gets there. */
+/* Count one result. One that `waits` for the watermark is withheld if the input ends before the watermark
+ * reaches it. */
 static void put(const batch *b, int64_t start, int64_t end, int64_t value, bool waits)
 {
     dlab_stream_job *j = b->j;
@@ -42,7 +43,7 @@ static void grid(const batch *b)
         size_t k = first;
         for (; k < b->n && b->e[k].time < start + j->size; k++)
             count += b->account == STREAM_IN_ALL || b->e[k].before < start + j->size + j->lateness;
-        dlab_stream_work(j, 1 + (k - first) / 16);
+        dlab_stream_charge(j, 1 + (k - first) / 16);
         if (count > 0) put(b, start, start + j->size, count, true);
     }
 }
@@ -73,7 +74,8 @@ static void pairs(const batch *b)
         if (b->e[k].step != 0) continue;
         while (b->e[first].time < time - j->before) first++;
         bool alone = true;
-        for (size_t i = first; i < b->n && b->e[i].time <= time + j->window && dlab_stream_work(j, 1); i++) {
+        for (size_t i = first; i < b->n && b->e[i].time <= time + j->window && dlab_stream_charge(j, 1);
+             i++) {
             if (b->e[i].step == 0) continue;
             put(b, time, b->e[i].time, 1, false);
             alone = false;
@@ -84,11 +86,11 @@ static void pairs(const batch *b)
 
 double dlab_stream_count_pairs(dlab_stream_job *j)
 {
-    const dlab_stream_event *log = j->log.at;
+    const dlab_stream_event *log = j->log.rows;
     const uint32_t *order = j->by_key;
     double pairs = 0;
-    size_t first = 0, last = 0, right = 0; /* right events from first up to, but without, last */
-    for (size_t k = 0; k < j->log.count && dlab_stream_work(j, k % 8 == 0); k++) {
+    size_t first = 0, last = 0, right = 0; /* right: the number of right events in first .. last - 1 */
+    for (size_t k = 0; k < j->log.count && dlab_stream_charge(j, k % 8 == 0); k++) {
         const dlab_stream_event *e = &log[order[k]];
         const uint32_t key = j->owners[e->group].key;
         for (; last < j->log.count; last++) {
@@ -115,13 +117,13 @@ static void lookups(const batch *b)
     }
 }
 
-/* Without versions, a lookup gets the newest update that stands before it in the log. */
+/* Without a versioned table, a lookup gets the newest update that precedes it in the log. */
 static void lookups_by_arrival(batch *b)
 {
     dlab_stream_job *j = b->j;
     int64_t *version = dlab_stream_alloc(j, j->groups, sizeof *version);
     for (size_t k = 0; k < j->log.count && j->status == DLAB_OK; k++) {
-        const dlab_stream_event *e = &j->log.at[k];
+        const dlab_stream_event *e = &j->log.rows[k];
         b->owner = j->owners[e->group];
         if (e->step == 0) put(b, e->time, e->time + 1, version[e->group], false);
         else if (e->time > version[e->group]) version[e->group] = e->time;
@@ -157,12 +159,12 @@ static void drop_refused(batch *b)
     b->n = n;
 }
 
-/* Fetch the events of each key once, for the books that are asked for. Those of the kept events go by
- * task. */
-static void go_through(batch *b, const uint32_t *order, bool all, bool kept)
+/* Gather the events of each key, and compute the results for all events, for the kept events, or both. The
+ * results for the kept events are computed separately for each task. */
+static void compute_by_key(batch *b, const uint32_t *order, bool all, bool kept)
 {
     dlab_stream_job *j = b->j;
-    const dlab_stream_event *log = j->log.at;
+    const dlab_stream_event *log = j->log.rows;
     const size_t count = j->log.count;
     for (size_t k = 0; k < count && j->status == DLAB_OK;) {
         const uint32_t group = log[order[k]].group;
@@ -174,7 +176,7 @@ static void go_through(batch *b, const uint32_t *order, bool all, bool kept)
                 __builtin_prefetch(&log[order[k + 4 * STREAM_AHEAD]].time);
                 __builtin_prefetch(&log[order[k + 4 * STREAM_AHEAD]].step);
             }
-            if (k % 8 == 0 && !dlab_stream_work(j, (uint64_t)all + kept)) return;
+            if (k % 8 == 0 && !dlab_stream_charge(j, (uint64_t)all + kept)) return;
             b->e[n++] = (event){ e->time, e->before, e->step };
         }
         b->n = n;
@@ -192,7 +194,7 @@ void dlab_stream_batch(dlab_stream_job *j)
     const bool by_arrival = j->p->operation == STREAM_TABLE_JOIN && !j->p->versioned_table;
     const bool together = !by_arrival && j->by_task == j->by_key;
     if (by_arrival) lookups_by_arrival(&b);
-    else if (!together) go_through(&b, j->by_task, false, true);
-    go_through(&b, j->by_key, true, together);
-    dlab_stream_settle(j);
+    else if (!together) compute_by_key(&b, j->by_task, false, true);
+    compute_by_key(&b, j->by_key, true, together);
+    dlab_stream_apply_updates(j);
 }

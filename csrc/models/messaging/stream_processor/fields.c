@@ -204,7 +204,10 @@ const dlab_table dlab_stream_tables[] = {
 double dlab_stream_volume(const dlab_stream_params *p)
 {
     double rate = p->operation == STREAM_TABLE_JOIN ? p->table_rate : 0, step = p->event_rate;
-    for (int64_t k = 0; k < dlab_stream_depth(p); k++, step *= p->conversion) rate += step;
+    for (int64_t k = 0; k < dlab_stream_depth(p); k++) {
+        rate += step;
+        step *= p->conversion;
+    }
     return rate * p->duration;
 }
 

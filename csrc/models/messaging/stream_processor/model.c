@@ -62,7 +62,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_stream_check(&((const params *)params_)->job, err);
 }
 
-/* Has the parameter another value than its default? */
+/* Does the parameter differ from its default? */
 static bool is_set(const dlab_stream_params *p, const char *name)
 {
     const dlab_field *f = dlab_stream_fields;

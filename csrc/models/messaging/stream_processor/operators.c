@@ -1,22 +1,20 @@
 /* The operators of the stream job. Each sees one event at a time and knows only its keyed state.
  *
- * An entry has a value and remembers the value that the sink has. `publish` is the one place that brings the
- * two together, by a retraction and an insertion. */
+ * An entry has a value and remembers the value that the sink has. When the two differ, `publish` updates the
+ * sink with a retraction and an insertion. */
 #include "models/messaging/stream_processor/internal.h"
 
 typedef dlab_stream_job job;
-typedef dlab_stream_event operators_event;
-typedef dlab_stream_entry operators_entry;
 
-static const operators_entry *get(const job *j, uint32_t id) { return &j->entries.at[id]; }
+static const dlab_stream_entry *get(const job *j, uint32_t id) { return &j->entries.rows[id]; }
 
 static dlab_stream_result result(const job *j, uint32_t group, int64_t start, int64_t end, int64_t value)
 {
     return (dlab_stream_result){ start, end, value, j->owners[group].key, j->owners[group].task };
 }
 
-/* The watermark from which no event that is still accepted can need this entry. */
-static int64_t expiry(const job *j, const operators_entry *x)
+/* The watermark at which an entry can be removed, because no event that is still accepted can need it. */
+static int64_t expiry(const job *j, const dlab_stream_entry *x)
 {
     const dlab_stream_params *p = j->p;
     int64_t longer = p->operation == STREAM_COUNT && p->window_kind == STREAM_SLIDING ? j->size : 0;
@@ -24,9 +22,9 @@ static int64_t expiry(const job *j, const operators_entry *x)
     return x->end + j->lateness + longer;
 }
 
-static void show(job *j, uint32_t id, int64_t value, int64_t since)
+static void update_sink(job *j, uint32_t id, int64_t value, int64_t since)
 {
-    const operators_entry *x = get(j, id);
+    const dlab_stream_entry *x = get(j, id);
     if (value == x->shown) return;
     if (x->shown != STREAM_HIDDEN) {
         dlab_stream_write(j, result(j, x->group, x->start, x->end, x->shown), -1, STREAM_NEVER);
@@ -36,49 +34,51 @@ static void show(job *j, uint32_t id, int64_t value, int64_t since)
     dlab_stream_edit(j, id)->shown = value;
 }
 
-/* The left side of a join has a result of its own only while it has no partner. */
+/* Bring the sink up to date with an entry. The left side of a join has a result of its own only while it has
+ * no partner. */
 static inline void publish(job *j, uint32_t id, int64_t since)
 {
-    const operators_entry *x = get(j, id);
+    const dlab_stream_entry *x = get(j, id);
     const bool has = x->step == 0 && (j->p->operation != STREAM_JOIN || (j->p->left_join && x->value == 0));
     const int64_t value = has && dlab_stream_ready(j, x->end, j->at.watermark) ? x->value : STREAM_HIDDEN;
-    if (value != x->shown) show(j, id, value, since);
+    if (value != x->shown) update_sink(j, id, value, since);
 }
 
-static inline void set(job *j, uint32_t id, int64_t value, const operators_event *e)
+static inline void set(job *j, uint32_t id, int64_t value, const dlab_stream_event *e)
 {
     dlab_stream_edit(j, id)->value = value;
     publish(j, id, e->time);
 }
 
-static uint32_t add(job *j, uint32_t older, const operators_event *e, int64_t start, int64_t end)
+static uint32_t add(job *j, uint32_t older, const dlab_stream_event *e, int64_t start, int64_t end)
 {
-    operators_entry x = {
+    dlab_stream_entry x = {
         .start = start, .end = end, .shown = STREAM_HIDDEN, .group = e->group, .step = (uint8_t)e->step
     };
     x.due = end + (j->p->trigger == STREAM_FINAL ? j->lateness : 0);
     return dlab_stream_insert(j, older, x);
 }
 
-/* From `id` towards older entries, the first that starts at or before `start`; otherwise the head. */
+/* Walk from `id` towards older entries, and return the first that starts at or before `start`, or else the
+ * head. */
 static uint32_t seek(job *j, uint32_t id, int64_t start)
 {
     uint64_t walked = 0;
     for (; id >= j->groups && get(j, id)->start > start; walked++) id = get(j, id)->older;
-    dlab_stream_work(j, walked / 8);
+    dlab_stream_charge(j, walked / 8);
     return id;
 }
 
-static uint32_t place(job *j, const operators_event *e, int64_t start)
+static uint32_t place(job *j, const dlab_stream_event *e, int64_t start)
 {
     return seek(j, get(j, e->group)->older, start);
 }
 
-static void count_on_grid(job *j, const operators_event *e)
+static void count_on_grid(job *j, const dlab_stream_event *e)
 {
     uint32_t id = get(j, e->group)->older;
     for (int64_t start = e->time - e->time % j->advance; start + j->size > e->time; start -= j->advance) {
-        if (start + j->size + j->lateness <= j->at.watermark || !dlab_stream_work(j, 1)) return;
+        if (start + j->size + j->lateness <= j->at.watermark || !dlab_stream_charge(j, 1)) return;
         id = seek(j, id, start);
         if (id < j->groups || get(j, id)->start != start) id = add(j, id, e, start, start + j->size);
         set(j, id, get(j, id)->value + 1, e);
@@ -86,37 +86,37 @@ static void count_on_grid(job *j, const operators_event *e)
 }
 
 /* Every event ends a window, as with RANGE ... PRECEDING in SQL. */
-static void count_sliding(job *j, const operators_event *e)
+static void count_sliding(job *j, const dlab_stream_event *e)
 {
     const int64_t end = e->time + 1;
     const uint32_t own = add(j, place(j, e, end - j->size), e, end - j->size, end);
     int64_t count = 0;
     for (uint32_t id = own; id >= j->groups && get(j, id)->end > end - j->size; id = get(j, id)->older)
         count++;
-    dlab_stream_work(j, (uint64_t)count / 8);
+    dlab_stream_charge(j, (uint64_t)count / 8);
     set(j, own, count, e);
     for (uint32_t id = get(j, own)->newer; id >= j->groups && get(j, id)->start < end; id = get(j, id)->newer)
         set(j, id, get(j, id)->value + 1, e);
 }
 
-/* An event is a session of its own, which swallows the sessions that it overlaps. */
-static void count_session(job *j, const operators_event *e)
+/* An event starts a new session, which is merged with the sessions that it overlaps. */
+static void count_session(job *j, const dlab_stream_event *e)
 {
     int64_t start = e->time, end = e->time + j->gap, count = 1;
     uint32_t id = place(j, e, end - 1);
     while (id >= j->groups && get(j, id)->end > e->time) {
-        const operators_entry x = *get(j, id);
+        const dlab_stream_entry x = *get(j, id);
         start = x.start < start ? x.start : start;
         end = x.end > end ? x.end : end;
         count += x.value;
-        show(j, id, STREAM_HIDDEN, STREAM_NEVER);
+        update_sink(j, id, STREAM_HIDDEN, STREAM_NEVER);
         dlab_stream_remove(j, id);
         id = x.older;
     }
     set(j, add(j, id, e, start, end), count, e);
 }
 
-static void join_streams(job *j, const operators_event *e)
+static void join_streams(job *j, const dlab_stream_event *e)
 {
     const bool left = e->step == 0;
     const int64_t low = e->time - (left ? j->before : j->window),
@@ -124,8 +124,8 @@ static void join_streams(job *j, const operators_event *e)
     int64_t partners = 0;
     for (uint32_t id = place(j, e, high); id >= j->groups && get(j, id)->start >= low;
          id = get(j, id)->older) {
-        const operators_entry *x = get(j, id);
-        if (!dlab_stream_work(j, 1)) return;
+        const dlab_stream_entry *x = get(j, id);
+        if (!dlab_stream_charge(j, 1)) return;
         if (x->step == e->step) continue;
         partners++;
         if (!left && x->value == 0) set(j, id, 1, e);
@@ -135,7 +135,8 @@ static void join_streams(job *j, const operators_event *e)
     set(j, add(j, place(j, e, e->time), e, e->time, high + 1), partners > 0, e);
 }
 
-/* The head of a list holds the newest version that has left the list. A version is the time of its update. */
+/* Keep the newest version that has expired from a list in the list's head. A version is the time of its
+ * update. */
 static void store_version(job *j, uint32_t group, int64_t version)
 {
     if (version <= get(j, group)->value) return;
@@ -143,14 +144,14 @@ static void store_version(job *j, uint32_t group, int64_t version)
     dlab_stream_edit(j, group)->value = version;
 }
 
-static void join_latest(job *j, const operators_event *e)
+static void join_latest(job *j, const dlab_stream_event *e)
 {
     if (e->step == 1) store_version(j, e->group, e->time);
     else dlab_stream_write(j, result(j, e->group, e->time, e->time + 1, get(j, e->group)->value), 1, e->time);
 }
 
 /* Every entry holds the version that is valid at its time. */
-static void join_versioned(job *j, const operators_event *e)
+static void join_versioned(job *j, const dlab_stream_event *e)
 {
     const uint32_t older = place(j, e, e->time), own = add(j, older, e, e->time, e->time + 1);
     set(j, own, e->step == 1 ? e->time : get(j, older)->value, e);
@@ -159,8 +160,9 @@ static void join_versioned(job *j, const operators_event *e)
         set(j, id, e->time, e);
 }
 
-/* The first step of a journey collects the others. A step that arrives before it waits in the list. */
-static void follow_funnel(job *j, const operators_event *e)
+/* The entry of a journey's first step records which other steps were seen. A step that arrives before the
+ * first waits in the list. */
+static void follow_funnel(job *j, const dlab_stream_event *e)
 {
     uint32_t first = get(j, e->group)->newer;
     unsigned seen = 1u << e->step;
@@ -179,21 +181,21 @@ static void follow_funnel(job *j, const operators_event *e)
     set(j, first, __builtin_ctz(~seen), e);
 }
 
-/* A full store gives up the entry whose timer is next, and shows what that entry has so far. */
+/* While the state is above its limit, evict the entry whose timer is next, and write its result so far. */
 static void evict(job *j)
 {
     while (j->p->state_limit > 0 && j->at.live > j->p->state_limit) {
         const uint32_t id = dlab_stream_next_timer(j, STREAM_NEVER);
         if (id == 0) return;
-        const operators_entry *x = get(j, id);
+        const dlab_stream_entry *x = get(j, id);
         if (x->step == 0 && (j->p->operation == STREAM_FUNNEL || (j->p->left_join && x->value == 0)))
-            show(j, id, x->value, STREAM_NEVER);
+            update_sink(j, id, x->value, STREAM_NEVER);
         dlab_stream_remove(j, id);
         j->at.evicted++;
     }
 }
 
-void dlab_stream_process(job *j, const operators_event *e)
+void dlab_stream_process(job *j, const dlab_stream_event *e)
 {
     const dlab_stream_params *p = j->p;
     if (!STREAM_CAPACITY(j, j->entries, j->at.used + j->copies)) return;
@@ -211,7 +213,7 @@ void dlab_stream_process(job *j, const operators_event *e)
 void dlab_stream_fire(job *j, int64_t watermark)
 {
     for (uint32_t id; (id = dlab_stream_next_timer(j, j->at.watermark)) != 0;) {
-        const operators_entry *x = get(j, id);
+        const dlab_stream_entry *x = get(j, id);
         publish(j, id, watermark == STREAM_NEVER ? STREAM_NEVER : x->end);
         if (expiry(j, x) > x->due) {
             dlab_stream_set_timer(j, id, expiry(j, x));

@@ -3,13 +3,14 @@
 
 #include "models/messaging/stream_processor/internal.h"
 
-/* What is counted for every event. */
+/* Totals over all events. */
 typedef struct counts {
-    int64_t behind, passed; /* of the events that the watermark has passed in the end */
+    int64_t behind, passed; /* both count only events that the final watermark has passed */
     int64_t dropped, expired, windows;
 } counts;
 
-/* A window counts if the input covers it and the watermark expired it: the last ones cannot lose events. */
+/* Count the windows of an event. For dropped_fraction, a window counts only if the input covers it and the
+ * watermark has expired it, because the last windows cannot lose events. */
 static void count_windows(dlab_stream_job *j, const dlab_stream_event *e, counts *c)
 {
     int64_t windows = 0;
@@ -22,7 +23,7 @@ static void count_windows(dlab_stream_job *j, const dlab_stream_event *e, counts
         windows++;
     }
     c->windows += windows;
-    if (windows >= 16) dlab_stream_work(j, (uint64_t)windows / 16);
+    if (windows >= 16) dlab_stream_charge(j, (uint64_t)windows / 16);
 }
 
 static void describe_events(dlab_stream_job *j, int64_t *actual)
@@ -31,8 +32,8 @@ static void describe_events(dlab_stream_job *j, int64_t *actual)
     const int64_t lag = dlab_ns(j->p->watermark_lag);
     const bool on_grid = dlab_stream_on_grid(j->p);
     counts c = { 0 };
-    for (size_t k = 0; k < j->log.count && (k % 8 != 0 || dlab_stream_work(j, 1)); k++) {
-        const dlab_stream_event *e = &j->log.at[k];
+    for (size_t k = 0; k < j->log.count && (k % 8 != 0 || dlab_stream_charge(j, 1)); k++) {
+        const dlab_stream_event *e = &j->log.rows[k];
         const bool behind = e->time < e->before, passed = e->time < j->last_watermark;
         actual[e->step]++;
         if (e->arrival - e->time <= (behind ? lag : -1)) dlab_break(j->invariants, STREAM_PUNCTUAL_KEPT);
@@ -60,12 +61,13 @@ static void describe_events(dlab_stream_job *j, int64_t *actual)
     if (on_grid) m->windows_per_event = (dlab_ratio){ (double)c.windows, (double)j->log.count };
 }
 
-/* Repeats at a plain sink and evictions are prices that were chosen, so they break no invariant. */
+/* Compare the sink with the batch runs. Duplicates at a plain sink and evictions follow from the settings, so
+ * they violate no invariant. */
 static void compare(dlab_stream_job *j)
 {
     dlab_stream_metrics *m = j->m;
-    for (size_t k = 0; k < j->tallies.capacity; k++) {
-        const int32_t *count = j->tallies.at[k].count;
+    for (size_t k = 0; k < j->tally_capacity; k++) {
+        const int32_t *count = j->tallies[k].count;
         m->mismatches += abs(count[STREAM_IN_SINK] - count[STREAM_IN_KEPT]);
         if (count[STREAM_IN_ONCE] != count[STREAM_IN_KEPT] && j->at.evicted == 0)
             dlab_break(j->invariants, STREAM_EQUALS_BATCH);

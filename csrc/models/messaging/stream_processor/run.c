@@ -9,7 +9,7 @@ typedef struct driver {
     dlab_sampler restart;
     int64_t interval, service, shuffle;
     int64_t next_checkpoint, next_crash, planned_crash, next_offset_commit;
-    size_t offset, furthest; /* the offset that is committed on its own, and the largest one read */
+    size_t offset, furthest; /* the separately committed offset (a planted bug); the largest offset read */
     int64_t samples, next_sample;
 } driver;
 
@@ -35,7 +35,7 @@ static inline void move_to(driver *d, int64_t time)
     if (time > d->j.now) d->j.now = time;
 }
 
-static void plan_crash(driver *d)
+static void draw_next_crash(driver *d)
 {
     const dlab_stream_job *j = &d->j;
     const double rate = j->p->crash_rate;
@@ -47,7 +47,8 @@ static void plan_crash(driver *d)
 
 static int64_t tick_after(const driver *d, int64_t time) { return (time / d->interval + 1) * d->interval; }
 
-/* State, offset and the sink's transaction become durable together. Until `busy`, nothing else changes. */
+/* Make state, offset and the sink's transaction durable together. Nothing changes until `busy`, so the
+ * checkpoints before that time are skipped. */
 static void checkpoint(driver *d, int64_t busy)
 {
     dlab_stream_job *j = &d->j;
@@ -76,25 +77,25 @@ static void crash(driver *d)
     move_to(d, j->now + dlab_ns(down));
     d->next_checkpoint = tick_after(d, j->now);
     d->next_offset_commit = STREAM_NEVER;
-    plan_crash(d);
+    draw_next_crash(d);
 }
 
-/* A large state is not in the cache: ask for the head of a later event, then for its newest entry. (Unless
- * it is inlined, gcc drops a function that only prefetches.) */
-static inline __attribute__((always_inline)) void look_ahead(const dlab_stream_job *j,
-                                                             const dlab_stream_event *e)
+/* A large state does not fit into the processor's cache, so prefetch the list head of a later event and the
+ * newest entry of a nearer one. gcc drops a function that only prefetches unless it is inlined. */
+static inline __attribute__((always_inline)) void prefetch_state(const dlab_stream_job *j,
+                                                                 const dlab_stream_event *e)
 {
     if (j->at.offset + 2 * STREAM_AHEAD >= j->log.count) return;
-    __builtin_prefetch(&j->entries.at[e[2 * STREAM_AHEAD].group]);
+    __builtin_prefetch(&j->entries.rows[e[2 * STREAM_AHEAD].group]);
     __builtin_prefetch(&j->owners[e[2 * STREAM_AHEAD].group]);
-    __builtin_prefetch(&j->entries.at[j->entries.at[e[STREAM_AHEAD].group].older]);
+    __builtin_prefetch(&j->entries.rows[j->entries.rows[e[STREAM_AHEAD].group].older]);
 }
 
 static void read_event(driver *d, int64_t done)
 {
     dlab_stream_job *j = &d->j;
-    const dlab_stream_event *e = &j->log.at[j->at.offset++];
-    look_ahead(j, e);
+    const dlab_stream_event *e = &j->log.rows[j->at.offset++];
+    prefetch_state(j, e);
     move_to(d, done);
     if (j->at.offset <= d->furthest) j->m->events_replayed++;
     else d->furthest = j->at.offset;
@@ -104,12 +105,12 @@ static void read_event(driver *d, int64_t done)
     dlab_stream_advance(j, e->after);
 }
 
-static void drive(driver *d)
+static void simulate(driver *d)
 {
     dlab_stream_job *j = &d->j;
-    while (dlab_stream_work(j, 1)) {
+    while (dlab_stream_charge(j, 1)) {
         const bool more = j->at.offset < j->log.count;
-        const int64_t there = more ? j->log.at[j->at.offset].arrival + d->shuffle : j->duration;
+        const int64_t there = more ? j->log.rows[j->at.offset].arrival + d->shuffle : j->duration;
         const int64_t done = (there > j->now ? there : j->now) + (more ? d->service : 0);
         const int64_t next = done < d->next_crash ? done : d->next_crash;
         if (d->next_offset_commit <= next) {
@@ -133,7 +134,7 @@ static void drive(driver *d)
     checkpoint(d, 0);
 }
 
-static void own_run(driver *d)
+static void run_job(driver *d)
 {
     dlab_stream_job *j = &d->j;
     dlab_ctx *ctx = j->ctx;
@@ -141,30 +142,32 @@ static void own_run(driver *d)
     if (j->status == DLAB_OK && j->p->operation == STREAM_JOIN && j->p->join_by_key)
         dlab_stream_admit_pairs(j, dlab_stream_count_pairs(j));
     j->entries.capacity = 2 * (size_t)j->groups + j->copies; /* a head and one entry for each group */
-    j->entries.at = dlab_stream_alloc(j, j->entries.capacity, sizeof *j->entries.at);
+    j->entries.rows = dlab_stream_alloc(j, j->entries.capacity, sizeof *j->entries.rows);
     if (j->status != DLAB_OK) return;
-    for (uint32_t g = 0; g < j->groups; g++) j->entries.at[g] = (dlab_stream_entry){ .older = g, .newer = g };
+    for (uint32_t g = 0; g < j->groups; g++)
+        j->entries.rows[g] = (dlab_stream_entry){ .older = g, .newer = g };
     j->at = (dlab_stream_position){ .watermark = -STREAM_NEVER, .used = j->groups };
     dlab_stream_save(j);
     j->status = dlab_sampler_init(&d->restart, &j->p->restart, ctx->pool, 0, &ctx->arena, &ctx->err);
     dlab_stream(ctx, &d->rng, dlab_purpose_of("messaging.stream.crashes"), 0);
     d->next_checkpoint = d->interval;
-    plan_crash(d);
-    drive(d);
+    draw_next_crash(d);
+    simulate(d);
     dlab_stream_report(j);
 }
 
-static void give_back(dlab_stream_job *j)
+static void free_arrays(dlab_stream_job *j)
 {
-    STREAM_FREE(j, j->aside);
-    STREAM_FREE(j, j->counters);
+    dlab_memory *memory = j->ctx->arena.memory;
+    STREAM_FREE(j, j->spare);
+    dlab_rows_free(&j->counters, memory);
     STREAM_FREE(j, j->entries);
-    STREAM_FREE(j, j->undo);
-    STREAM_FREE(j, j->timers.heap);
+    dlab_rows_free(&j->undo, memory);
+    dlab_rows_free(&j->timers.heap, memory);
     STREAM_FREE(j, j->timers.sorted);
     STREAM_FREE(j, j->timers.far);
-    STREAM_FREE(j, j->pending);
-    STREAM_FREE(j, j->tallies);
+    dlab_rows_free(&j->pending, memory);
+    dlab_memory_free(memory, j->tallies, j->tally_capacity * sizeof *j->tallies);
 }
 
 int dlab_stream_run(const dlab_stream_params *p, dlab_stream_bugs bugs, dlab_stream_metrics *m,
@@ -192,8 +195,8 @@ int dlab_stream_run(const dlab_stream_params *p, dlab_stream_bugs bugs, dlab_str
     j->advance =
         dlab_stream_on_grid(p) && p->window_kind == STREAM_HOPPING ? dlab_ns(p->window_advance) : j->size;
     j->copies = (size_t)(j->size / j->advance) + 1;
-    own_run(&d);
-    give_back(j);
+    run_job(&d);
+    free_arrays(j);
     m->recovery_time = m->crashes > 0 ? m->recovery_time / (double)m->crashes : NAN;
     m->restored_bytes = m->crashes > 0 ? m->restored_bytes / (double)m->crashes : NAN;
     return j->status;

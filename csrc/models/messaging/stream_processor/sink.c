@@ -1,38 +1,34 @@
-/* The sink of the stream job, and the books in which its content is compared with the batch runs. A result
- * stands in the books as a hash of 64 bits. */
-#include "engine/base/words.h"
+/* The sink of the stream job, and the tallies with which its contents are compared with the batch runs. A
+ * tally identifies its result by a 64-bit hash. */
+#include "engine/containers/index.h"
 #include "engine/frame/too_large.h"
 #include "models/messaging/stream_processor/internal.h"
 
 static uint64_t mix(uint64_t hash, uint64_t word) { return dlab_hash_mix(hash ^ word); }
 
-static size_t slot_of(uint64_t print, size_t capacity) { return (size_t)(print >> 1) & (capacity - 1); }
+/* The lowest bit of a fingerprint is always set, so that none is 0. */
+static uint64_t hash_of(uint64_t fingerprint) { return fingerprint >> 1; }
 
-static dlab_stream_tally *find(dlab_stream_tally *table, size_t capacity, uint64_t print)
-{
-    size_t k = slot_of(print, capacity);
-    while (table[k].print != 0 && table[k].print != print) k = (k + 1) & (capacity - 1);
-    return &table[k];
-}
+#define TALLY_IS_USED(tally) ((tally)->fingerprint != 0)
+#define TALLY_MATCHES(owner, tally, key) ((tally)->fingerprint == (key))
+#define TALLY_HASH(owner, tally) hash_of((tally)->fingerprint)
+DLAB_DEFINE_INDEX(tally_index, dlab_stream_tally, void *, uint64_t, TALLY_IS_USED, TALLY_MATCHES, TALLY_HASH);
 
+/* Make space for the buffered updates. Returns false after an error. */
 static bool reserve(dlab_stream_job *j)
 {
-    if (4 * (j->tallies.count + j->booked) <= 3 * j->tallies.capacity) return true;
-    size_t capacity = 0;
-    bool owned = false;
-    const size_t need = j->tallies.capacity > 0 ? 2 * j->tallies.capacity : 1024;
-    dlab_stream_tally *table = dlab_stream_grow(j, NULL, &capacity, &owned, need, sizeof *table);
-    if (table == NULL) return false;
-    for (size_t k = 0; k < j->tallies.capacity; k++)
-        if (j->tallies.at[k].print != 0) *find(table, capacity, j->tallies.at[k].print) = j->tallies.at[k];
-    STREAM_FREE(j, j->tallies);
-    j->tallies.at = table;
-    j->tallies.capacity = capacity;
-    j->tallies.owned = owned;
+    if (4 * (j->tally_count + j->update_count) <= 3 * j->tally_capacity) return true;
+    if (j->status != DLAB_OK) return false;
+    const size_t capacity = j->tally_capacity > 0 ? 2 * j->tally_capacity : 1024;
+    dlab_stream_tally *larger =
+        tally_index_resize(NULL, j->tallies, j->tally_capacity, capacity, j->ctx->arena.memory, &j->ctx->err);
+    if (larger == NULL) return dlab_stream_succeeds(j, j->ctx->err.code);
+    j->tallies = larger;
+    j->tally_capacity = capacity;
     return true;
 }
 
-/* A table is at most three quarters full, and exists beside the one of half its size while it is filled. */
+/* The index is at most three quarters full. While it grows, the old one of half the size exists as well. */
 void dlab_stream_admit_pairs(dlab_stream_job *j, double pairs)
 {
     double slots = 1024;
@@ -43,28 +39,32 @@ void dlab_stream_admit_pairs(dlab_stream_job *j, double pairs)
                                   "use more keys, or lower zipf, event_rate, duration or join_window");
 }
 
-void dlab_stream_settle(dlab_stream_job *j)
+void dlab_stream_apply_updates(dlab_stream_job *j)
 {
-    const size_t count = reserve(j) ? j->booked : 0;
-    for (const dlab_stream_booking *b = j->bookings; b < j->bookings + count; b++) {
-        dlab_stream_tally *tally = find(j->tallies.at, j->tallies.capacity, b->print);
-        j->tallies.count += tally->print == 0;
-        tally->print = b->print;
+    const size_t count = reserve(j) ? j->update_count : 0;
+    for (const dlab_stream_tally_update *b = j->updates; b < j->updates + count; b++) {
+        dlab_stream_tally *tally =
+            tally_index_find(NULL, j->tallies, j->tally_capacity, hash_of(b->fingerprint), b->fingerprint);
+        j->tally_count += tally->fingerprint == 0;
+        tally->fingerprint = b->fingerprint;
         for (int account = 0; account < STREAM_ACCOUNTS; account++)
             tally->count[account] += b->accounts >> account & 1 ? b->times : 0;
     }
-    j->booked = 0;
+    j->update_count = 0;
 }
 
-/* A large table is not in the cache, so bookings wait until their tallies have been fetched. */
+/* A large index does not fit into the processor's cache, so updates are buffered while their tallies are
+ * prefetched. */
 void dlab_stream_account(dlab_stream_job *j, unsigned accounts, dlab_stream_result r, int32_t times)
 {
     const uint64_t owner = mix(1, (uint64_t)r.key << 32 | r.task);
-    const uint64_t print = mix(mix(mix(owner, (uint64_t)r.start), (uint64_t)r.end), (uint64_t)r.value) | 1u;
-    if (j->tallies.capacity > 0) __builtin_prefetch(&j->tallies.at[slot_of(print, j->tallies.capacity)]);
-    j->bookings[j->booked++] = (dlab_stream_booking){ print, accounts, times };
-    if (j->booked == sizeof j->bookings / sizeof j->bookings[0]) dlab_stream_settle(j);
-    for (; accounts != 0 && dlab_stream_work(j, 1); accounts &= accounts - 1) {
+    const uint64_t fingerprint =
+        mix(mix(mix(owner, (uint64_t)r.start), (uint64_t)r.end), (uint64_t)r.value) | 1u;
+    if (j->tally_capacity > 0)
+        __builtin_prefetch(&j->tallies[hash_of(fingerprint) & (j->tally_capacity - 1)]);
+    j->updates[j->update_count++] = (dlab_stream_tally_update){ fingerprint, accounts, times };
+    if (j->update_count == sizeof j->updates / sizeof j->updates[0]) dlab_stream_apply_updates(j);
+    for (; accounts != 0 && dlab_stream_charge(j, 1); accounts &= accounts - 1) {
         const int account = __builtin_ctz(accounts);
         j->total[account] += times * (double)(j->p->operation == STREAM_TABLE_JOIN ? 1 : r.value);
         if (j->p->operation == STREAM_FUNNEL)
@@ -72,7 +72,8 @@ void dlab_stream_account(dlab_stream_job *j, unsigned accounts, dlab_stream_resu
     }
 }
 
-/* A replay numbers its changes as the first pass did. An idempotent sink skips numbers it has seen. */
+/* Apply a change at the sink. A replay gives its changes the same sequence numbers as the first pass, and an
+ * idempotent sink skips numbers that it has seen. */
 static void deliver(dlab_stream_job *j, const dlab_stream_change *c)
 {
     const dlab_stream_result r = c->result;
@@ -100,11 +101,11 @@ void dlab_stream_write(dlab_stream_job *j, dlab_stream_result result, int32_t si
 {
     const dlab_stream_change change = { result, since, ++j->at.sequence, sign };
     if (j->p->sink != STREAM_TRANSACTIONAL) deliver(j, &change);
-    else if (STREAM_CAPACITY(j, j->pending, j->pending.count + 1)) j->pending.at[j->pending.count++] = change;
+    else if (STREAM_RESERVE(j, j->pending, 1)) j->pending.rows[j->pending.count++] = change;
 }
 
 void dlab_stream_commit(dlab_stream_job *j)
 {
-    for (size_t k = 0; k < j->pending.count && j->status == DLAB_OK; k++) deliver(j, &j->pending.at[k]);
+    for (size_t k = 0; k < j->pending.count && j->status == DLAB_OK; k++) deliver(j, &j->pending.rows[k]);
     j->pending.count = 0;
 }

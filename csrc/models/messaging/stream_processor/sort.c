@@ -1,29 +1,43 @@
-/* The sort of the stream job, for its log and its timers. Ranks are times or keys, which are spread fairly
- * evenly: one pass deals them into about as many buckets as there are items, and insertion does the rest. A
- * crowded bucket is dealt again over its own range, which is at least 32 times smaller. */
+/* A bucket sort for the log and the timers. Ranks are times or keys, which are spread fairly evenly. One pass
+ * distributes them into about as many buckets as there are items, and an insertion sort does the rest. A
+ * crowded bucket is distributed again over its own range, which is at least 32 times smaller. */
 #include <string.h>
 
+#include "engine/containers/sort.h"
 #include "models/messaging/stream_processor/internal.h"
 
 typedef dlab_stream_item item;
-enum { FEW = 24, BITS_MAX = 18 }; /* items that insertion sorts; the counters stay in the cache */
+enum { FEW = 24 };      /* up to this many items, insertion sort is used */
+enum { BITS_MAX = 18 }; /* limits the buckets, so that their counters stay in the processor's cache */
 
 static int bits_of(uint64_t x) { return x == 0 ? 0 : 64 - __builtin_clzll(x); }
 
 static int digit_bits(size_t n) { return bits_of(n) < BITS_MAX ? bits_of(n) : BITS_MAX; }
 
-/* `from` may be `to`. */
-static void insert_all(item *to, const item *from, size_t n)
+typedef struct buckets {
+    int64_t low;
+    int shift;
+} buckets;
+
+#define BUCKET_OF(b, x) (((x)->rank - (b)->low) >> (b)->shift)
+#define RANKS_LOWER(a, b) ((a)->rank < (b)->rank)
+DLAB_DEFINE_COUNTING_SORT(distribute, item, const buckets *, BUCKET_OF);
+DLAB_DEFINE_SORT(by_rank, item, RANKS_LOWER);
+
+static bool has_crowded_bucket(const uint32_t *ends, size_t count)
 {
-    for (size_t i = 0; i < n; i++) {
-        const item next = from[i];
-        size_t k = i;
-        for (; k > 0 && to[k - 1].rank > next.rank; k--) to[k] = to[k - 1];
-        to[k] = next;
+    /* A crowded bucket makes its group of eight crowded too, and most groups are not. */
+    for (size_t first = 0; first < count; first += 8) {
+        const size_t end = first + 8 < count ? first + 8 : count;
+        uint32_t start = first > 0 ? ends[first - 1] : 0;
+        if (ends[end - 1] - start <= FEW) continue;
+        for (size_t b = first; b < end; start = ends[b++])
+            if (ends[b] - start > FEW) return true;
     }
+    return false;
 }
 
-static void deal(item *items, item *aside, size_t n, uint32_t *first)
+static void bucket_sort(item *items, item *spare, size_t n, uint32_t *ends)
 {
     int64_t low = items[0].rank, high = low;
     for (size_t i = 1; i < n; i++) {
@@ -32,30 +46,24 @@ static void deal(item *items, item *aside, size_t n, uint32_t *first)
     }
     if (low == high) return;
     const int excess = bits_of((uint64_t)(high - low)) - digit_bits(n), shift = excess > 0 ? excess : 0;
-    const size_t buckets = (size_t)((high - low) >> shift) + 1;
-    memset(first, 0, buckets * sizeof *first);
-    for (size_t i = 0; i < n; i++) first[(items[i].rank - low) >> shift]++;
-    uint32_t sum = 0, fullest = 0;
-    for (size_t b = 0; b < buckets; b++) {
-        const uint32_t count = first[b];
-        first[b] = sum;
-        sum += count;
-        fullest = count > fullest ? count : fullest;
-    }
-    for (size_t i = 0; i < n; i++) aside[first[(items[i].rank - low) >> shift]++] = items[i];
-    for (size_t i = 0, end; shift > 0 && fullest > FEW && i + FEW < n; i = end) {
-        const int64_t bucket = (aside[i].rank - low) >> shift;
+    const buckets b = { low, shift };
+    const size_t count = (size_t)((high - low) >> shift) + 1;
+    distribute(&b, items, spare, n, ends, count);
+    const bool crowded = shift > 0 && has_crowded_bucket(ends, count);
+    for (size_t i = 0, end; crowded && i + FEW < n; i = end) {
+        const int64_t bucket = BUCKET_OF(&b, &spare[i]);
         end = i + 1;
-        if ((aside[i + FEW].rank - low) >> shift != bucket) continue;
-        while (end < n && (aside[end].rank - low) >> shift == bucket) end++;
-        deal(aside + i, items + i, end - i, first);
+        if (BUCKET_OF(&b, &spare[i + FEW]) != bucket) continue;
+        while (end < n && BUCKET_OF(&b, &spare[end]) == bucket) end++;
+        bucket_sort(spare + i, items + i, end - i, ends);
     }
-    insert_all(items, aside, n);
+    memcpy(items, spare, n * sizeof *items);
+    if (shift > 0) by_rank_insert(items, n);
 }
 
 void dlab_stream_sort(dlab_stream_job *j, item *items, size_t n)
 {
-    if (n <= FEW) insert_all(items, items, n);
-    else if (STREAM_CAPACITY(j, j->aside, n) && STREAM_CAPACITY(j, j->counters, (size_t)1 << digit_bits(n)))
-        deal(items, j->aside.at, n, j->counters.at);
+    if (n <= FEW) by_rank_insert(items, n);
+    else if (STREAM_CAPACITY(j, j->spare, n) && STREAM_RESERVE(j, j->counters, (size_t)1 << digit_bits(n)))
+        bucket_sort(items, j->spare.rows, n, j->counters.rows);
 }

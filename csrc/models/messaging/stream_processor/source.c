@@ -1,18 +1,20 @@
-/* The input of the stream job: events, their order in the log, and the watermark that each one meets. */
+/* The input of the stream job: events, their order in the log, and the watermark at which each is read. */
 #include <distlab/keys.h>
 
 #include "models/messaging/stream_processor/internal.h"
 
 #define DRAW_MAX INT64_C(100000000000000000) /* three years; sums of draws stay below STREAM_NEVER */
 
-/* An event as it is made. It is kept short, because sorting is limited by the speed of memory. */
+/* An event before it is placed in the log. It is kept small, because sorting is limited by the speed of
+ * memory. */
 typedef struct draft {
     int64_t time;
-    uint32_t key; /* later its group */
+    uint32_t key; /* replaced by its group in make_groups */
     uint16_t partition, step;
 } draft;
 
-/* Ranks, which are not negative, as they are written down one after the other. */
+/* A summary of a sequence of non-negative ranks: the last, the OR of all, and whether any was out of
+ * order. */
 typedef struct ranks {
     int64_t last, bits;
     bool mixed;
@@ -50,8 +52,8 @@ static inline void append(dlab_stream_job *j, source *s, int64_t time, uint32_t 
     const int64_t arrival = time + draw(&s->delay, &s->delays) + (partition == last ? s->extra : 0);
     const size_t n = j->log.count;
     if (!STREAM_CAPACITY(j, s->drafts, n + 1) || !STREAM_CAPACITY(j, s->arrivals, n + 1)) return;
-    s->drafts.at[n] = (draft){ time, key, partition, step };
-    s->arrivals.at[n] = ranked(&s->arrival_ranks, arrival, (uint32_t)n);
+    s->drafts.rows[n] = (draft){ time, key, partition, step };
+    s->arrivals.rows[n] = ranked(&s->arrival_ranks, arrival, (uint32_t)n);
     j->log.count++;
 }
 
@@ -60,7 +62,8 @@ static bool has_own_keys(const dlab_stream_params *p)
     return p->operation == STREAM_FUNNEL || (p->operation == STREAM_JOIN && !p->join_by_key);
 }
 
-/* One Poisson stream. It holds the updates of the table too, so no two of its events have the same time. */
+/* Generate the events as one Poisson stream. The table's updates are part of it, so no two events have the
+ * same time. */
 static void generate(dlab_stream_job *j, source *s)
 {
     const dlab_stream_params *p = j->p;
@@ -70,7 +73,7 @@ static void generate(dlab_stream_job *j, source *s)
     const int64_t depth = dlab_stream_depth(p);
     double clock = 0;
     int64_t time = 0;
-    for (uint32_t journey = 0; rate > 0 && dlab_stream_work(j, 1); journey++) {
+    for (uint32_t journey = 0; rate > 0 && dlab_stream_charge(j, 1); journey++) {
         clock += dlab_rng_exponential(&s->times) / rate;
         if (clock >= p->duration) break;
         time = dlab_ns(clock) > time ? dlab_ns(clock) : time + 1;
@@ -84,10 +87,10 @@ static void generate(dlab_stream_job *j, source *s)
     }
 }
 
-/* The steps of a sort grow with the length of the ranks. */
+/* Charge the steps of a sort, which grow with the bits of the ranks. Returns whether the sort is needed. */
 static bool charge_sort(dlab_stream_job *j, ranks r)
 {
-    for (int64_t bits = r.bits; r.mixed && bits != 0; bits >>= 11) dlab_stream_work(j, j->log.count / 32);
+    for (int64_t bits = r.bits; r.mixed && bits != 0; bits >>= 11) dlab_stream_charge(j, j->log.count / 32);
     return r.mixed && j->status == DLAB_OK;
 }
 
@@ -96,7 +99,7 @@ static void sort(dlab_stream_job *j, dlab_stream_item *items, ranks r)
     if (charge_sort(j, r)) dlab_stream_sort(j, items, j->log.count);
 }
 
-/* Order the events by key and time. Journeys with their own keys are made in this order. */
+/* Order the events by key and time. Journeys with their own keys were generated in this order. */
 static void sort_by_key(dlab_stream_job *j, const draft *log, dlab_stream_item *items)
 {
     const size_t n = j->log.count;
@@ -141,14 +144,14 @@ static void make_groups(dlab_stream_job *j, draft *log, dlab_stream_item *items)
     j->groups = group;
 }
 
-/* Move event order[i] to place i, one cycle after the other. */
+/* Move event order[i] to position i, in place, by following the cycles of the permutation. */
 static void permute(dlab_stream_job *j, draft *log, uint32_t *order)
 {
     for (uint32_t first = 0; first < j->log.count && j->status == DLAB_OK; first++) {
         if (order[first] == first) continue;
         const draft held = log[first];
         uint32_t to = first;
-        for (uint32_t from; (from = order[to]) != first && dlab_stream_work(j, to % 8 == 0); to = from) {
+        for (uint32_t from; (from = order[to]) != first && dlab_stream_charge(j, to % 8 == 0); to = from) {
             log[to] = log[from];
             order[to] = to;
         }
@@ -157,47 +160,47 @@ static void permute(dlab_stream_job *j, draft *log, uint32_t *order)
     }
 }
 
-/* Index the events, and write them to the log in order of arrival. Until then the sorts work in its
- * memory. */
+/* Index the events, and write them to the log in order of arrival. Until then, the sorts use the log's memory
+ * as their spare array. */
 static void arrange(dlab_stream_job *j, source *s)
 {
     _Static_assert(sizeof(dlab_stream_event) >= 2 * sizeof(dlab_stream_item),
                    "two items in place of an event");
     const size_t n = j->log.count;
-    const dlab_stream_item *arrivals = s->arrivals.at;
-    void *memory = dlab_stream_alloc(j, n, sizeof *j->log.at);
+    const dlab_stream_item *arrivals = s->arrivals.rows;
+    void *memory = dlab_stream_alloc(j, n, sizeof *j->log.rows);
     uint32_t *order = dlab_stream_alloc(j, n, sizeof *order);
     j->by_key = dlab_stream_alloc(j, n, sizeof *j->by_key);
     j->by_task = j->p->repartition ? j->by_key : dlab_stream_alloc(j, n, sizeof *j->by_task);
     if (j->status != DLAB_OK) return;
-    j->aside.at = memory;
-    j->aside.capacity = n;
-    make_groups(j, s->drafts.at, j->aside.at + n);
-    sort(j, s->arrivals.at, s->arrival_ranks);
-    j->aside.capacity = 0;
+    j->spare.rows = memory;
+    j->spare.capacity = n;
+    make_groups(j, s->drafts.rows, j->spare.rows + n);
+    sort(j, s->arrivals.rows, s->arrival_ranks);
+    j->spare.capacity = 0;
     for (uint32_t i = 0; i < n; i++) order[arrivals[i].id] = i;
     for (size_t i = 0; i < n; i++) j->by_key[i] = order[j->by_key[i]];
     for (size_t i = 0; i < n && j->by_task != j->by_key; i++) j->by_task[i] = order[j->by_task[i]];
     for (size_t i = 0; i < n; i++) order[i] = arrivals[i].id;
-    permute(j, s->drafts.at, order);
-    j->log.at = memory;
+    permute(j, s->drafts.rows, order);
+    j->log.rows = memory;
     for (size_t i = 0; i < n; i++) {
-        const draft *e = &s->drafts.at[i];
-        j->log.at[i] = (dlab_stream_event){ .time = e->time,
-                                            .arrival = arrivals[i].rank,
-                                            .group = e->key,
-                                            .partition = e->partition,
-                                            .step = e->step };
+        const draft *e = &s->drafts.rows[i];
+        j->log.rows[i] = (dlab_stream_event){ .time = e->time,
+                                              .arrival = arrivals[i].rank,
+                                              .group = e->key,
+                                              .partition = e->partition,
+                                              .step = e->step };
     }
 }
 
 typedef struct clocks {
-    int64_t *newest, *heard; /* of each partition: its largest timestamp and its last arrival */
+    int64_t *newest, *last_arrival; /* of each partition: its largest timestamp and its last arrival */
     int64_t timeout;
     size_t count, slowest;
 } clocks;
 
-static bool idle(const clocks *c, size_t k, int64_t now) { return now - c->heard[k] > c->timeout; }
+static bool idle(const clocks *c, size_t k, int64_t now) { return now - c->last_arrival[k] > c->timeout; }
 
 /* Flink: the watermark of an operator is the minimum over its inputs that are not idle. */
 static inline void find_slowest(dlab_stream_job *j, clocks *c, int64_t now)
@@ -206,10 +209,11 @@ static inline void find_slowest(dlab_stream_job *j, clocks *c, int64_t now)
     for (size_t k = 0; k < c->count; k++)
         if (!idle(c, k, now) && (idle(c, c->slowest, now) || c->newest[k] < c->newest[c->slowest]))
             c->slowest = k;
-    dlab_stream_work(j, c->count / 64);
+    dlab_stream_charge(j, c->count / 64);
 }
 
-static void stamp(dlab_stream_job *j)
+/* Compute the watermark before and after each event of the log. */
+static void assign_watermarks(dlab_stream_job *j)
 {
     const dlab_stream_params *p = j->p;
     const int32_t rule = j->bugs.no_lag ? STREAM_NEWEST : p->watermark_rule;
@@ -217,18 +221,18 @@ static void stamp(dlab_stream_job *j)
     clocks c = { .count = rule == STREAM_SLOWEST ? (size_t)p->partitions : 1,
                  .timeout = dlab_stream_ns(p->idle_timeout) };
     c.newest = dlab_stream_alloc(j, c.count, sizeof *c.newest);
-    c.heard = dlab_stream_alloc(j, c.count, sizeof *c.heard);
+    c.last_arrival = dlab_stream_alloc(j, c.count, sizeof *c.last_arrival);
     if (j->status != DLAB_OK) return;
     for (size_t k = 0; k < c.count; k++) c.newest[k] = -STREAM_NEVER;
     int64_t front = -STREAM_NEVER; /* the watermark plus the lag; it never goes back */
     for (size_t i = 0; i < j->log.count && j->status == DLAB_OK; i++) {
-        dlab_stream_event *e = &j->log.at[i];
+        dlab_stream_event *e = &j->log.rows[i];
         const size_t k = c.count > 1 ? e->partition : 0;
         if (rule == STREAM_WALL_CLOCK) front = e->arrival;
         if (idle(&c, c.slowest, e->arrival)) find_slowest(j, &c, e->arrival);
         if (!idle(&c, c.slowest, e->arrival) && c.newest[c.slowest] > front) front = c.newest[c.slowest];
         e->before = front - lag;
-        c.heard[k] = e->arrival;
+        c.last_arrival[k] = e->arrival;
         if (e->time > c.newest[k]) c.newest[k] = e->time;
         if (k == c.slowest || c.newest[k] < c.newest[c.slowest] || idle(&c, c.slowest, e->arrival))
             find_slowest(j, &c, e->arrival);
@@ -254,21 +258,21 @@ void dlab_stream_source(dlab_stream_job *j)
     if (j->status == DLAB_OK) j->status = dlab_zipf_init(&s.zipf, p->keys, p->zipf, &ctx->err);
     const double volume = dlab_stream_volume(p);
     const size_t expected = (size_t)(volume + 12 * sqrt(volume)) + 16;
-    if (!dlab_stream_work(j, expected / 4)) return;
+    if (!dlab_stream_charge(j, expected / 4)) return;
     void *const first = dlab_stream_alloc(j, expected, sizeof(draft));
     dlab_stream_item *const second = dlab_stream_alloc(j, expected, sizeof *second);
     if (j->status != DLAB_OK) return;
-    s.drafts.at = first;
-    s.arrivals.at = second;
+    s.drafts.rows = first;
+    s.arrivals.rows = second;
     s.drafts.capacity = s.arrivals.capacity = expected;
     generate(j, &s);
     arrange(j, &s);
-    stamp(j);
+    assign_watermarks(j);
     STREAM_FREE(j, s.drafts);
     STREAM_FREE(j, s.arrivals);
-    /* Both blocks have served their purpose, and the timers can use them. */
-    j->aside.at = first;
-    j->aside.capacity = expected * sizeof(draft) / sizeof *second;
-    j->timers.far.at = second;
+    /* The two blocks are free again, so the timers and their sort reuse them. */
+    j->spare.rows = first;
+    j->spare.capacity = expected * sizeof(draft) / sizeof *second;
+    j->timers.far.rows = second;
     j->timers.far.capacity = expected;
 }

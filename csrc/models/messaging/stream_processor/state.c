@@ -1,9 +1,11 @@
 /* The keyed state of the stream job: ordered lists, timers, and checkpoints.
  *
- * The first change to an entry after a checkpoint keeps its old content, so a checkpoint costs as much as the
- * changes since the last one. Timers are not stored: a restore finds them in the entries. */
+ * The first change to an entry after a checkpoint saves its old contents in an undo list, so a checkpoint
+ * costs only as much as the changes since the previous one. Timers are not saved: a restore rebuilds them
+ * from the entries. */
 #include <string.h>
 
+#include "engine/containers/pool.h"
 #include "models/messaging/stream_processor/internal.h"
 
 void *dlab_stream_alloc(dlab_stream_job *j, size_t count, size_t size)
@@ -36,8 +38,8 @@ void *dlab_stream_grow(dlab_stream_job *j, void *rows, size_t *capacity, bool *o
 static void push_near(dlab_stream_job *j, uint32_t id, int64_t due)
 {
     dlab_stream_timers *t = &j->timers;
-    if (STREAM_CAPACITY(j, t->heap, t->heap.count + 1))
-        dlab_heap_push(t->heap.at, t->heap.count++, (dlab_heap_entry){ .key = due, .tie = id, .id = id });
+    if (STREAM_RESERVE(j, t->heap, 1))
+        dlab_heap_push(t->heap.rows, t->heap.count++, (dlab_heap_entry){ .key = due, .tie = id, .id = id });
 }
 
 static void push(dlab_stream_job *j, uint32_t id, int64_t due)
@@ -48,7 +50,7 @@ static void push(dlab_stream_job *j, uint32_t id, int64_t due)
         push_near(j, id, due);
     } else if (STREAM_CAPACITY(j, t->far, t->far.count + 1)) {
         if (t->far.count == 0 || due < t->first_far) t->first_far = due;
-        t->far.at[t->far.count++] = (dlab_stream_item){ due, id };
+        t->far.rows[t->far.count++] = (dlab_stream_item){ due, id };
     }
 }
 
@@ -58,7 +60,7 @@ void dlab_stream_set_timer(dlab_stream_job *j, uint32_t id, int64_t due)
     push(j, id, due);
 }
 
-/* All other timers are gone: the far ones become the sorted ones. */
+/* Sort the far timers. Call this only when the heap and the sorted timers are used up. */
 static void sort_far(dlab_stream_job *j)
 {
     dlab_stream_timers *t = &j->timers;
@@ -66,19 +68,19 @@ static void sort_far(dlab_stream_job *j)
     t->sorted = old.far;
     t->far = old.sorted;
     t->far.count = t->taken = 0;
-    dlab_stream_sort(j, t->sorted.at, t->sorted.count);
-    t->horizon = t->sorted.at[t->sorted.count - 1].rank;
+    dlab_stream_sort(j, t->sorted.rows, t->sorted.count);
+    t->horizon = t->sorted.rows[t->sorted.count - 1].rank;
 }
 
-/* Move the next sorted timer to the heap, and ask for what the later ones will need. */
+/* Move the next sorted timer to the heap, and prefetch what later ones will need. */
 static void take_sorted(dlab_stream_job *j)
 {
     dlab_stream_timers *t = &j->timers;
-    const dlab_stream_item *next = &t->sorted.at[t->taken++];
+    const dlab_stream_item *next = &t->sorted.rows[t->taken++];
     if (t->taken + 2 * STREAM_AHEAD < t->sorted.count) {
-        const uint32_t group = j->entries.at[next[STREAM_AHEAD].id].group;
-        __builtin_prefetch(&j->entries.at[next[2 * STREAM_AHEAD].id]);
-        __builtin_prefetch(&j->entries.at[group]);
+        const uint32_t group = j->entries.rows[next[STREAM_AHEAD].id].group;
+        __builtin_prefetch(&j->entries.rows[next[2 * STREAM_AHEAD].id]);
+        __builtin_prefetch(&j->entries.rows[group]);
         __builtin_prefetch(&j->owners[group]);
     }
     push_near(j, next->id, next->rank);
@@ -94,30 +96,30 @@ static int64_t earliest(dlab_stream_job *j, int64_t watermark)
         sort_far(j);
     }
     while (t->taken < t->sorted.count &&
-           (t->heap.count == 0 || t->sorted.at[t->taken].rank <= t->heap.at[0].key))
+           (t->heap.count == 0 || t->sorted.rows[t->taken].rank <= t->heap.rows[0].key))
         take_sorted(j);
-    return t->heap.count > 0 ? t->heap.at[0].key : INT64_MAX;
+    return t->heap.count > 0 ? t->heap.rows[0].key : INT64_MAX;
 }
 
 uint32_t dlab_stream_next_timer(dlab_stream_job *j, int64_t watermark)
 {
     dlab_stream_timers *t = &j->timers;
-    while ((t->soonest = earliest(j, watermark)) <= watermark && dlab_stream_work(j, 1)) {
-        const dlab_heap_entry timer = dlab_heap_pop(t->heap.at, t->heap.count--);
-        if (j->entries.at[timer.id].alive && j->entries.at[timer.id].due == timer.key) return timer.id;
+    while ((t->soonest = earliest(j, watermark)) <= watermark && dlab_stream_charge(j, 1)) {
+        const dlab_heap_entry timer = dlab_heap_pop(t->heap.rows, t->heap.count--);
+        if (j->entries.rows[timer.id].alive && j->entries.rows[timer.id].due == timer.key) return timer.id;
     }
     return 0;
 }
 
 uint32_t dlab_stream_insert(dlab_stream_job *j, uint32_t older, dlab_stream_entry entry)
 {
-    const uint32_t id = j->at.free != 0 ? j->at.free : j->at.used++;
+    uint32_t id = dlab_free_list_pop(&j->at.free, j->entries.rows, older);
+    if (id == DLAB_NO_ROW) id = j->at.used++;
     dlab_stream_entry *x = dlab_stream_edit(j, id);
-    if (id == j->at.free) j->at.free = x->older;
     entry.saved = entry.logged = j->epoch;
     entry.alive = true;
     entry.older = older;
-    entry.newer = j->entries.at[older].newer;
+    entry.newer = j->entries.rows[older].newer;
     *x = entry;
     dlab_stream_touch(j, entry.newer)->older = id;
     dlab_stream_touch(j, older)->newer = id;
@@ -132,9 +134,8 @@ void dlab_stream_remove(dlab_stream_job *j, uint32_t id)
     dlab_stream_touch(j, x->older)->newer = x->newer;
     dlab_stream_touch(j, x->newer)->older = x->older;
     x->alive = false;
-    x->logged = 0; /* whatever takes its place is another record of the changelog */
-    x->older = j->at.free;
-    j->at.free = id;
+    x->logged = 0; /* an entry that reuses this row is a new record of the changelog */
+    dlab_free_list_push(&j->at.free, j->entries.rows, older, id);
     j->at.live--;
 }
 
@@ -154,12 +155,12 @@ void dlab_stream_save(dlab_stream_job *j)
 
 void dlab_stream_restore(dlab_stream_job *j)
 {
-    for (size_t k = 0; k < j->undo.count; k++) j->entries.at[j->undo.at[k].id] = j->undo.at[k].entry;
+    for (size_t k = 0; k < j->undo.count; k++) j->entries.rows[j->undo.rows[k].id] = j->undo.rows[k].entry;
     j->at = j->checkpoint;
     begin_epoch(j);
     j->timers.heap.count = j->timers.sorted.count = j->timers.far.count = j->timers.taken = 0;
     j->timers.horizon = 0;
     for (uint32_t id = j->groups; id < j->at.used; id++)
-        if (j->entries.at[id].alive) push(j, id, j->entries.at[id].due);
-    dlab_stream_work(j, 1 + (j->at.used - j->groups) / 16);
+        if (j->entries.rows[id].alive) push(j, id, j->entries.rows[id].due);
+    dlab_stream_charge(j, 1 + (j->at.used - j->groups) / 16);
 }

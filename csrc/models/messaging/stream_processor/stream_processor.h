@@ -102,7 +102,7 @@ double dlab_stream_volume(const dlab_stream_params *p);
 int dlab_stream_run(const dlab_stream_params *p, dlab_stream_bugs bugs, dlab_stream_metrics *m,
                     dlab_violations *invariants, dlab_ctx *ctx);
 
-/* What theory says about these parameters. */
+/* The closed forms for these parameters. */
 dlab_stream_theory dlab_stream_expect(const dlab_stream_params *p, const dlab_pool *pool);
 
 /* Does the operator count in windows that lie on a fixed grid? */

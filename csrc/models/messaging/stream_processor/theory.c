@@ -15,19 +15,20 @@
 
 enum { SLICES = 2000, COARSE = 32 };
 
-typedef struct own_theory {
+typedef struct theory_input {
     const dlab_stream_params *p;
     const dlab_pool *pool;
-} own_theory;
+} theory_input;
 
 static double tail(double x, void *data)
 {
-    const own_theory *l = data;
+    const theory_input *l = data;
     return dlab_distribution_tail(&l->p->delay, l->pool, x);
 }
 
-/* P(D > x + U), with U uniform on 0 .. width. Doubling pieces find a narrow tail in a wide window. */
-static double beyond(own_theory *l, double x, double width)
+/* P(D > x + U), with U uniform on 0 .. width. The pieces of the integral double in length, so that a narrow
+ * tail in a wide window is not missed. */
+static double beyond(theory_input *l, double x, double width)
 {
     if (width == 0) return tail(x, l);
     double sum = 0, low = 0;
@@ -38,7 +39,7 @@ static double beyond(own_theory *l, double x, double width)
 }
 
 /* A lower bound of I(g). */
-static double arrived_within(own_theory *l, double g)
+static double arrived_within(theory_input *l, double g)
 {
     double sum = 0;
     for (int k = 0; k < COARSE; k++) sum += 1 - tail(g * k / COARSE, l);
@@ -46,7 +47,7 @@ static double arrived_within(own_theory *l, double g)
 }
 
 /* The mean of beyond(x + G) over G, integrated by parts so that all terms are positive. */
-static double late(own_theory *l, double x, double width)
+static double late(theory_input *l, double x, double width)
 {
     const dlab_stream_params *p = l->p;
     if (p->watermark_rule == STREAM_WALL_CLOCK) return beyond(l, x, width);
@@ -67,8 +68,9 @@ static double late(own_theory *l, double x, double width)
     return sum;
 }
 
-/* Where next to nothing is dropped, a journey is found if its gaps fit into the join window. */
-static double completeness(own_theory *l)
+/* The share of journeys that are found. If almost no event is dropped, these are the ones whose gaps fit into
+ * the join window. */
+static double completeness(theory_input *l)
 {
     const dlab_stream_params *p = l->p;
     const double gaps = (double)dlab_stream_depth(p) - 1;
@@ -84,7 +86,7 @@ static double completeness(own_theory *l)
 
 dlab_stream_theory dlab_stream_expect(const dlab_stream_params *p, const dlab_pool *pool)
 {
-    own_theory l = { p, pool };
+    theory_input l = { p, pool };
     dlab_stream_theory out = { NAN, NAN, NAN, NAN };
     if (dlab_stream_has_journeys(p)) out.join_completeness = completeness(&l);
     if (p->operation != STREAM_COUNT || p->event_rate == 0) return out;

@@ -55,7 +55,7 @@ static void all_are_balanced_and_sticky_moves_the_fewest(void **state)
             }
 }
 
-/* The promise that can be broken, or "none". */
+/* The invariant that can be violated, or "none". */
 static const char *explore(const dlab_consumers_params *p, int32_t bug, dlab_scope scope)
 {
     dlab_memory memory = { 0 };

@@ -11,7 +11,7 @@
 
 #include "models/messaging/stream_processor/internal.h"
 
-enum { ITEMS_MAX = 5000, ENTRIES = 200, TURNS = 3000 };
+enum { ITEMS_MAX = 5000, ENTRIES = 200, STEPS = 3000 };
 
 static int by_rank_and_id(const void *x, const void *y)
 {
@@ -19,18 +19,18 @@ static int by_rank_and_id(const void *x, const void *y)
     return a->rank != b->rank ? (a->rank > b->rank) - (a->rank < b->rank) : (a->id > b->id) - (a->id < b->id);
 }
 
-static void give_back(dlab_stream_job *j)
+static void free_arrays(dlab_stream_job *j)
 {
-    STREAM_FREE(j, j->aside);
-    STREAM_FREE(j, j->counters);
-    STREAM_FREE(j, j->timers.heap);
+    STREAM_FREE(j, j->spare);
+    dlab_rows_free(&j->counters, j->ctx->arena.memory);
+    dlab_rows_free(&j->timers.heap, j->ctx->arena.memory);
     STREAM_FREE(j, j->timers.sorted);
     STREAM_FREE(j, j->timers.far);
     assert_int_equal(j->status, DLAB_OK);
     assert_int_equal(j->ctx->arena.memory->used, 0);
 }
 
-/* Even ranks of any width, ranks of all magnitudes at once, and tight clusters far apart. */
+/* Depending on the round: evenly spread ranks, ranks of all magnitudes, or tight clusters far apart. */
 static int64_t rank_of(dlab_rng *rng, uint64_t round)
 {
     const uint64_t bits = dlab_rng_u64(rng) >> 3;
@@ -54,7 +54,7 @@ static void the_sort_is_stable_however_ranks_are_spread(void **state)
         dlab_stream_sort(&j, ours, n);
         qsort(theirs, n, sizeof *theirs, by_rank_and_id);
         for (size_t i = 0; i < n; i++) assert_true(by_rank_and_id(&ours[i], &theirs[i]) == 0);
-        give_back(&j);
+        free_arrays(&j);
     }
 }
 
@@ -72,7 +72,7 @@ static uint32_t next_of(dlab_heap_entry *heap, size_t *count, const dlab_stream_
 static void timers_fire_in_the_order_of_a_heap(void **state)
 {
     static dlab_stream_entry entries[ENTRIES];
-    static dlab_heap_entry heap[TURNS];
+    static dlab_heap_entry heap[STEPS];
     dlab_stream_owner owner = { 0 };
     dlab_memory memory = { 0 };
     dlab_ctx ctx = { .arena = { .memory = &memory }, .poll_at = UINT64_MAX };
@@ -81,14 +81,14 @@ static void timers_fire_in_the_order_of_a_heap(void **state)
     dlab_rng_open(&rng, 2, DLAB_PURPOSE_SAMPLE, 0);
     for (size_t id = 0; id < ENTRIES; id++) entries[id].alive = true;
     for (uint64_t round = 0; round < 100; round++) {
-        dlab_stream_job j = { .ctx = &ctx, .entries = { .at = entries }, .owners = &owner };
+        dlab_stream_job j = { .ctx = &ctx, .entries = { .rows = entries }, .owners = &owner };
         size_t count = 0;
-        for (int64_t now = 0; now < TURNS; now++) {
+        for (int64_t now = 0; now < STEPS; now++) {
             const uint32_t id = 1 + (uint32_t)dlab_rng_below(&rng, ENTRIES - 1);
             const int64_t due = now + (int64_t)dlab_rng_below(&rng, 1 + round * round / 4) - 3;
             dlab_stream_set_timer(&j, id, due);
             dlab_heap_push(heap, count++, (dlab_heap_entry){ due, id, id });
-            const bool last = now + 1 == TURNS, evicts = !last && dlab_rng_below(&rng, 20) == 0;
+            const bool last = now + 1 == STEPS, evicts = !last && dlab_rng_below(&rng, 20) == 0;
             const int64_t watermark = last || evicts ? STREAM_NEVER : now;
             uint32_t fired;
             do {
@@ -98,7 +98,7 @@ static void timers_fire_in_the_order_of_a_heap(void **state)
                 assert_true(fired == 0 || soonest <= entries[fired].due);
             } while (fired != 0 && !evicts);
         }
-        give_back(&j);
+        free_arrays(&j);
     }
 }
 

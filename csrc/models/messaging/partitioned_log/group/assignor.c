@@ -15,7 +15,8 @@ static void sticky(const uint16_t *members, uint32_t count, uint16_t *owners, ui
     for (uint32_t p = 0; p < partitions; p++) had[owners[p]]++;
     for (uint32_t i = 0; i < count; i++) capacity[members[i]] = share;
 
-    /* An extra partition saves a move only at a member that already has one, so these come first. */
+    /* Give the extra partitions first to members that had more than their share, because that saves a
+     * move. */
     for (int pass = 0; pass < 2; pass++)
         for (uint32_t i = 0; i < count && extra > 0; i++)
             if ((had[members[i]] > share) == (pass == 0)) {

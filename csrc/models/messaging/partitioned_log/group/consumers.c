@@ -1,13 +1,14 @@
-/* The lives of consumers: starts, crashes, heartbeats and sessions. Only heartbeats that bring news are
- * simulated, so a stable group costs nothing while it is idle. */
-#include "models/messaging/partitioned_log/group/consumers_internal.h"
+/* Starts, crashes, heartbeats and sessions of consumers. Only heartbeats that change something are simulated,
+ * so a stable group costs nothing while it is idle. */
+#include "models/messaging/partitioned_log/group/internal.h"
 
-static int64_t since_heartbeat(const crew *w, uint32_t c)
+static int64_t since_heartbeat(const group_run *w, uint32_t c)
 {
     return (dlab_log_now(w->log) + w->consumers[c].phase_ns) % w->heartbeat_ns;
 }
 
-static void watch_session(crew *w, uint32_t session)
+/* Start the timeout of a session that has lost its heartbeats, or cancel it if they are back. */
+static void update_session_timeout(group_run *w, uint32_t session)
 {
     const uint32_t c = session / DLAB_GROUP_SESSIONS;
     if (!dlab_group_abandoned(&w->group, session)) {
@@ -19,52 +20,54 @@ static void watch_session(crew *w, uint32_t session)
     }
 }
 
-static void spread_updates(crew *w)
+/* After the group has changed, let every consumer react, and schedule the heartbeats that now matter. */
+static void spread_updates(group_run *w)
 {
     while (w->changed) {
         w->changed = false;
         for (uint32_t c = 0; c < w->group.rules.consumers; c++) {
             if (w->log->ctx->err.code || dlab_step(w->log->ctx, 1 + w->log->partitions / 128)) return;
-            for (uint32_t i = 0; i < DLAB_GROUP_SESSIONS; i++) watch_session(w, DLAB_GROUP_SESSIONS * c + i);
+            for (uint32_t i = 0; i < DLAB_GROUP_SESSIONS; i++)
+                update_session_timeout(w, DLAB_GROUP_SESSIONS * c + i);
             dlab_consumers_loop(w, c);
-            if (w->consumers[c].beating || !dlab_group_has_update(&w->group, c)) continue;
-            w->consumers[c].beating = true;
+            if (w->consumers[c].heartbeat_scheduled || !dlab_group_has_update(&w->group, c)) continue;
+            w->consumers[c].heartbeat_scheduled = true;
             after(w, w->heartbeat_ns - since_heartbeat(w, c), HEARTBEAT, c, 0);
         }
     }
 }
 
-static void plan_crash(crew *w, uint32_t c)
+static void schedule_crash(group_run *w, uint32_t c)
 {
     if (w->p->consumer_crash_rate == 0) return;
     const double wait = dlab_rng_exponential(&w->consumers[c].crashes) / w->p->consumer_crash_rate;
     if (wait < dlab_seconds(w->log->stop_ns - dlab_log_now(w->log))) after(w, dlab_ns(wait), CRASH, c, 0);
 }
 
-static void start(crew *w, uint32_t c)
+static void start(group_run *w, uint32_t c)
 {
     consumer *me = &w->consumers[c];
     if (me->retired || w->group.members[c].running) return;
     if (me->incarnation > 0)
-        dlab_log_tell(w->log, DLAB_TRACE_RESTART, DLAB_LOG_CONSUMER, w->first_node + c, 0, 0);
+        dlab_log_trace(w->log, DLAB_TRACE_RESTART, DLAB_LOG_CONSUMER, w->first_node + c, 0, 0);
     w->group.members[c].running = true;
     me->commit_ns = dlab_log_now(w->log) + dlab_ns(w->p->commit_interval);
-    plan_crash(w, c);
+    schedule_crash(w, c);
 }
 
-void dlab_consumers_ended(crew *w, uint32_t c)
+void dlab_consumers_ended(group_run *w, uint32_t c)
 {
     consumer *me = &w->consumers[c];
     me->incarnation++;
-    me->busy = me->beating = me->watched = false;
+    me->busy = me->heartbeat_scheduled = me->deadline_scheduled = false;
     me->polled_ns = -1;
     me->retry.failures = 0;
-    me->lane = DLAB_LOG_NONE;
-    dlab_log_tell(w->log, DLAB_TRACE_CRASH, 0, w->first_node + c, 0, 0);
+    me->traced_state = DLAB_LOG_NONE;
+    dlab_log_trace(w->log, DLAB_TRACE_CRASH, 0, w->first_node + c, 0, 0);
     if (w->p->consumer_restart >= 0) after(w, dlab_ns(w->p->consumer_restart), START, c, 0);
 }
 
-static void crash(crew *w, uint32_t c)
+static void crash(group_run *w, uint32_t c)
 {
     if (!w->group.members[c].running) return;
     w->m->consumer_crashes++;
@@ -73,15 +76,16 @@ static void crash(crew *w, uint32_t c)
     dlab_consumers_ended(w, c);
 }
 
-/* One timer watches all batches of a consumer: it moves on if the batch that set it has ended. */
-static void deadline(crew *w, uint32_t c)
+/* Check the poll interval. One timer serves all batches of a consumer: if a later batch has begun, the timer
+ * is set again for that one. */
+static void deadline(group_run *w, uint32_t c)
 {
     consumer *me = &w->consumers[c];
-    me->watched = false;
+    me->deadline_scheduled = false;
     if (me->polled_ns < 0 || !dlab_group_in_batch(&w->group.members[c])) return;
     const int64_t left = me->polled_ns + dlab_ns(w->p->poll_interval) + 1 - dlab_log_now(w->log);
     if (left > 0) {
-        me->watched = true;
+        me->deadline_scheduled = true;
         after(w, left, DEADLINE, c, 0);
         return;
     }
@@ -92,7 +96,7 @@ static void deadline(crew *w, uint32_t c)
     dlab_group_overdue(&w->group, c);
 }
 
-static void change(crew *w)
+static void change(group_run *w)
 {
     const dlab_consumers_params *p = w->p;
     const uint32_t count = (uint32_t)p->consumers;
@@ -113,33 +117,33 @@ static void change(crew *w)
 
 static void on_event(void *self, const dlab_event *e)
 {
-    crew *w = self;
+    group_run *w = self;
     const uint32_t c = e->node;
     consumer *me = &w->consumers[c];
-    if (e->kind < EXPIRY && e->a != me->incarnation) return;
+    if (e->kind < EXPIRY && event_incarnation(e) != me->incarnation) return;
     dlab_consumers_count(w, e->time);
     if (e->kind <= REQUEST) me->busy = false;
     switch (e->kind) {
-    case ATTEMPT: dlab_consumers_attempted(w, c, (uint32_t)e->b); break;
-    case REQUEST: dlab_consumers_requested(w, c, (dlab_group_step)e->b); break;
+    case ATTEMPT: dlab_consumers_attempted(w, c, attempt_record(e)); break;
+    case REQUEST: dlab_consumers_requested(w, c, request_step(e)); break;
     case HEARTBEAT:
-        me->beating = false;
+        me->heartbeat_scheduled = false;
         dlab_group_heartbeat(&w->group, c);
         break;
     case DEADLINE: deadline(w, c); break;
     case CRASH: crash(w, c); break;
     case EXPIRY:
-        if (w->expiry_ns[e->b] != e->time) break;
-        dlab_log_tell(w->log, DLAB_TRACE_NOTE, DLAB_LOG_MEMBER_EXPIRED, dlab_log_coordinator_node(w->log),
-                      w->first_node + c, 0);
-        dlab_group_expire(&w->group, (uint32_t)e->b);
+        if (w->expiry_ns[expiry_session(e)] != e->time) break;
+        dlab_log_trace(w->log, DLAB_TRACE_NOTE, DLAB_LOG_MEMBER_EXPIRED, dlab_log_coordinator_node(w->log),
+                       w->first_node + c, 0);
+        dlab_group_expire(&w->group, expiry_session(e));
         break;
     case START: start(w, c); break;
     case STOP: w->group.members[c].closing = w->group.members[c].running; break;
     case CHANGE: change(w); break;
     case GATHERED: dlab_group_gathered(&w->group); break;
-    case REDRIVE: dlab_consumers_redrive(w, e->a, e->b); break;
-    case PLANNED: dlab_consumers_take(w, &w->steps[e->b]); break;
+    case REDRIVE: dlab_consumers_redrive(w, redrive_tried(e), redrive_total(e)); break;
+    case PLANNED: dlab_consumers_take(w, &w->steps[planned_row(e)]); break;
     default: break;
     }
     dlab_consumers_loop(w, c);
@@ -148,8 +152,8 @@ static void on_event(void *self, const dlab_event *e)
 
 static void on_readable(void *self, uint32_t partition)
 {
-    crew *w = self;
-    const reading *r = &w->readings[partition];
+    group_run *w = self;
+    const partition_progress *r = &w->progress[partition];
     if (!r->owned || w->consumers[r->owner].busy) return;
     w->consumers[r->owner].busy = true;
     after(w, 0, RESUME, r->owner, 0);
@@ -157,13 +161,13 @@ static void on_readable(void *self, uint32_t partition)
 
 static void on_close(void *self)
 {
-    crew *w = self;
-    dlab_buffer_free(&w->marks, w->log->ctx->arena.memory);
-    dlab_buffer_free(&w->poisons, w->log->ctx->arena.memory);
-    dlab_buffer_free(&w->letters, w->log->ctx->arena.memory);
+    group_run *w = self;
+    dlab_rows_free(&w->marks, w->log->ctx->arena.memory);
+    dlab_rows_free(&w->poisons, w->log->ctx->arena.memory);
+    dlab_rows_free(&w->dead_letters, w->log->ctx->arena.memory);
 }
 
-static void begin(crew *w)
+static void begin(group_run *w)
 {
     const dlab_ctx *ctx = w->log->ctx;
     dlab_stream(ctx, &w->rng, dlab_purpose_of("messaging.group.changes"), 0);
@@ -179,8 +183,8 @@ static void begin(crew *w)
         me->commit_ns = dlab_ns(dlab_rng_unit(&me->network) * w->p->commit_interval);
         me->polled_ns = -1;
         me->slowness = 1;
-        me->lane = DLAB_LOG_NONE;
-        if (w->group.members[c].running) plan_crash(w, c);
+        me->traced_state = DLAB_LOG_NONE;
+        if (w->group.members[c].running) schedule_crash(w, c);
         after(w, 0, WAKE, c, 0);
     }
     if (w->p->change_at >= 0) after(w, dlab_ns(w->p->change_at), CHANGE, 0, 0);
@@ -197,21 +201,18 @@ int dlab_consumers_open(dlab_topic *log, const dlab_consumers_params *p, dlab_co
     if (p->consumers == 0) return DLAB_OK;
     dlab_group_rules rules = dlab_consumers_rules(p, log->partitions, log->bug);
     rules.consumers = dlab_consumers_most(p, ctx->pool);
-    crew *w = dlab_alloc(ctx, 1, sizeof *w);
+    group_run *w = dlab_alloc(ctx, 1, sizeof *w);
     if (w == NULL) return ctx->err.code;
-    *w = (crew){ .log = log,
-                 .p = &w->settings,
-                 .settings = *p,
-                 .poisons = { .row_size = 1 },
-                 .m = m,
-                 .group = { .rules = rules, .tell = dlab_consumers_hear, .listener = w },
-                 .heartbeat_ns = dlab_ns(dlab_consumers_heartbeat(p)),
-                 .marks = { .row_size = 1 },
-                 .letters = { .row_size = sizeof(uint32_t) },
-                 .ownership = dlab_log_table(log, "ownership") };
+    *w = (group_run){ .log = log,
+                      .p = &w->settings,
+                      .settings = *p,
+                      .m = m,
+                      .group = { .rules = rules, .report = dlab_consumers_on_update, .listener = w },
+                      .heartbeat_ns = dlab_ns(dlab_consumers_heartbeat(p)),
+                      .ownership = dlab_log_table(log, "ownership") };
     void *state = dlab_alloc(ctx, 1, dlab_group_bytes(&rules));
     w->consumers = dlab_alloc(ctx, rules.consumers, sizeof *w->consumers);
-    w->readings = dlab_alloc(ctx, rules.partitions, sizeof *w->readings);
+    w->progress = dlab_alloc(ctx, rules.partitions, sizeof *w->progress);
     w->expiry_ns = dlab_alloc(ctx, DLAB_GROUP_SESSIONS * rules.consumers, sizeof *w->expiry_ns);
     if (ctx->err.code || dlab_sampler_init(&w->service, &p->service, ctx->pool, 0, &ctx->arena, &ctx->err) ||
         dlab_intervals_open(&w->intervals, ctx, dlab_log_table(log, "group_series"), log->p->interval,

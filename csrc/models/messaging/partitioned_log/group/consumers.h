@@ -1,8 +1,8 @@
-/* A consumer group that reads a partitioned log, in simulated time: the protocol of group.h with processing
- * times, retries, dead letters, crashes and deployments, and a ledger of what became of every record.
+/* A consumer group that reads a partitioned log, in simulated time. It runs the protocol of group.h with
+ * processing times, retries, dead letters, crashes and deployments, and accounts for every record.
  *
- * The group is stable at time 0. Each consumer has one thread for its records, and heartbeats with a phase of
- * their own. Clients fetch ahead, so only joins and synchronous commits wait for the network. */
+ * The group is stable at time 0. Each consumer has one thread for its records, and sends heartbeats at a
+ * phase of its own. Clients fetch ahead, so only joins and synchronous commits wait for the network. */
 #ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_GROUP_CONSUMERS_H
 #define DISTLAB_MESSAGING_PARTITIONED_LOG_GROUP_CONSUMERS_H
 #include <distlab/cluster.h>
@@ -88,13 +88,13 @@ typedef struct dlab_consumers_sample {
     dlab_ratio consumer_throughput;
 } dlab_consumers_sample;
 
-typedef struct dlab_consumers_tenure {
+typedef struct dlab_consumers_ownership {
     int64_t partition, consumer;
     double start, end;
-} dlab_consumers_tenure;
+} dlab_consumers_ownership;
 
 extern const dlab_field dlab_consumers_fields[], dlab_consumers_metric_fields[];
-extern const dlab_field dlab_consumers_sample_columns[], dlab_consumers_tenure_columns[];
+extern const dlab_field dlab_consumers_sample_columns[], dlab_consumers_ownership_columns[];
 #define DLAB_CONSUMERS_SERIES                                                                               \
     {                                                                                                       \
         .name = "group_series", .doc = "The consumer group in each interval; levels are those at its end.", \
@@ -103,15 +103,19 @@ extern const dlab_field dlab_consumers_sample_columns[], dlab_consumers_tenure_c
 #define DLAB_CONSUMERS_OWNERSHIP                                                                           \
     {                                                                                                      \
         .name = "ownership", .doc = "Which consumer read which partition, and when; the gaps are pauses.", \
-        .columns = dlab_consumers_tenure_columns, .row_size = sizeof(dlab_consumers_tenure)                \
+        .columns = dlab_consumers_ownership_columns, .row_size = sizeof(dlab_consumers_ownership)          \
     }
 
-/* Rules across the parameters; the time between heartbeats, s; the protocol's rules with a planted bug. */
+/* Check that the parameters fit together. */
 int dlab_consumers_check(const dlab_consumers_params *p, dlab_error *err);
+
+/* The time between heartbeats in seconds, with its default filled in. */
 double dlab_consumers_heartbeat(const dlab_consumers_params *p);
+
+/* The rules of the protocol for these parameters and this planted bug. */
 dlab_group_rules dlab_consumers_rules(const dlab_consumers_params *p, uint32_t partitions, int32_t bug);
 
-/* Does the plan fit the group and the log? */
+/* Check that each step of group_plan fits the group and the log. */
 int dlab_consumers_check_plan(const dlab_consumers_params *p, const dlab_log_params *log,
                               const dlab_pool *pool, dlab_error *err);
 

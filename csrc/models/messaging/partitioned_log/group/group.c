@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "engine/containers/bisect.h"
+
 size_t dlab_group_bytes(const dlab_group_rules *r)
 {
     const size_t per_consumer = r->partitions * sizeof(dlab_group_cursor) + sizeof(dlab_group_member) +
@@ -25,23 +27,18 @@ void dlab_group_bind(dlab_group *g, void *state)
 
 static bool classic(const dlab_group *g) { return g->rules.protocol == DLAB_GROUP_CLASSIC; }
 static uint32_t sessions(const dlab_group *g) { return DLAB_GROUP_SESSIONS * g->rules.consumers; }
-static void changed(const dlab_group *g) { g->tell(g->listener, DLAB_GROUP_CHANGED, 0, 0, 0); }
+static void changed(const dlab_group *g) { g->report(g->listener, DLAB_GROUP_CHANGED, 0, 0, 0); }
 
 static bool has_session(const dlab_group *g, uint32_t c)
 {
     return g->members[c].enrolled && g->sessions[g->members[c].session].open;
 }
 
-/* Cursors are sorted by partition: the place where this one is or belongs. */
+/* The index at which a consumer's cursor for this partition is or belongs. Cursors are sorted by
+ * partition. */
 static uint32_t place_of(const dlab_group *g, uint32_t c, uint32_t p)
 {
-    uint32_t low = 0, high = g->members[c].owned;
-    while (low < high) {
-        const uint32_t middle = (low + high) / 2;
-        if (dlab_group_cursors(g, c)[middle].partition < p) low = middle + 1;
-        else high = middle;
-    }
-    return low;
+    return DLAB_FIRST_WHERE(uint32_t, k, 0, g->members[c].owned, dlab_group_cursors(g, c)[k].partition >= p);
 }
 
 static bool owns(const dlab_group *g, uint32_t c, uint32_t p)
@@ -68,7 +65,7 @@ static bool must_release(const dlab_group *g, uint32_t session)
     return false;
 }
 
-/* A member reports what it owns, which releases the rest. */
+/* A member reports the partitions that it owns. The coordinator releases the others that it held. */
 static void release(dlab_group *g, uint32_t c)
 {
     for (uint32_t p = 0; p < g->rules.partitions; p++)
@@ -98,7 +95,7 @@ static void rebalance(dlab_group *g)
     g->barrier->rebalancing = classic(g) && !all_joined(g);
     if (g->barrier->rebalancing) return;
     const uint32_t members = compute_target(g);
-    if (members > 0) g->tell(g->listener, DLAB_GROUP_ASSIGNED, 0, 0, members);
+    if (members > 0) g->report(g->listener, DLAB_GROUP_ASSIGNED, 0, 0, members);
     if (!classic(g)) return;
     for (uint32_t p = 0; p < g->rules.partitions; p++)
         if (available(g, p)) g->holder[p] = g->target[p];
@@ -166,12 +163,12 @@ bool dlab_group_commit(dlab_group *g, uint32_t c)
     dlab_group_member *m = &g->members[c];
     m->enrolled = has_session(g, c);
     const bool accepted = m->enrolled && !(classic(g) && g->sessions[m->session].answered);
-    g->tell(g->listener, DLAB_GROUP_COMMITTED, c, 0, accepted);
+    g->report(g->listener, DLAB_GROUP_COMMITTED, c, 0, accepted);
     for (uint32_t i = 0; accepted && i < m->owned; i++) {
         dlab_group_cursor *k = &dlab_group_cursors(g, c)[i];
         const int64_t change = k->fetched - g->committed[k->partition];
         k->saved = g->committed[k->partition] = k->fetched;
-        if (change != 0) g->tell(g->listener, DLAB_GROUP_ADVANCED, c, k->partition, change);
+        if (change != 0) g->report(g->listener, DLAB_GROUP_ADVANCED, c, k->partition, change);
     }
     return accepted;
 }
@@ -183,7 +180,7 @@ static void drop(dlab_group *g, uint32_t c, dlab_group_update how, bool all)
     uint16_t kept = 0;
     for (uint32_t i = 0; i < m->owned; i++) {
         if (!all && granted(g, m->session, k[i].partition)) k[kept++] = k[i];
-        else g->tell(g->listener, how, c, k[i].partition, k[i].position);
+        else g->report(g->listener, how, c, k[i].partition, k[i].position);
     }
     memset(k + kept, 0, (size_t)(m->owned - kept) * sizeof *k);
     m->owned = kept;
@@ -205,12 +202,12 @@ static void adopt(dlab_group *g, uint32_t c)
         if (!granted(g, m->session, p) || owns(g, c, p)) continue;
         for (uint32_t other = 0; other < g->rules.consumers; other++)
             if (has_session(g, other) && owns(g, other, p))
-                g->tell(g->listener, DLAB_GROUP_SHARED, c, p, other);
+                g->report(g->listener, DLAB_GROUP_SHARED, c, p, other);
         const uint32_t at = place_of(g, c, p);
         const int64_t offset = g->committed[p];
         memmove(k + at + 1, k + at, (m->owned++ - at) * sizeof *k);
         k[at] = (dlab_group_cursor){ offset, offset, offset, offset, p, 0 };
-        g->tell(g->listener, DLAB_GROUP_TAKEN, c, p, offset);
+        g->report(g->listener, DLAB_GROUP_TAKEN, c, p, offset);
     }
 }
 
@@ -266,7 +263,7 @@ static void join(dlab_group *g, uint32_t c)
     }
     if (classic(g) && !g->barrier->gathering && empty(g)) {
         g->barrier->gathering = true;
-        g->tell(g->listener, DLAB_GROUP_GATHERING, c, 0, 0);
+        g->report(g->listener, DLAB_GROUP_GATHERING, c, 0, 0);
     }
     *s = (dlab_group_session){ .open = true, .joined = classic(g), .answered = !classic(g) };
     release(g, c);
@@ -320,7 +317,7 @@ static void process(dlab_group *g, uint32_t c)
 {
     dlab_group_cursor *k = &dlab_group_cursors(g, c)[g->members[c].at];
     if (g->rules.commit != DLAB_COMMIT_TXN)
-        g->tell(g->listener, DLAB_GROUP_EFFECT, c, k->partition, k->position);
+        g->report(g->listener, DLAB_GROUP_EFFECT, c, k->partition, k->position);
     k->position++;
     next_record(g, c);
 }
@@ -332,7 +329,8 @@ void dlab_group_put_back(dlab_group *g, uint32_t c)
     next_record(g, c);
 }
 
-/* After a refused commit the application seeks back, unless the batch has already taken effect. */
+/* Commit the batch. If that is refused, the application seeks back to its start, unless it has already taken
+ * effect. */
 static void commit_batch(dlab_group *g, uint32_t c)
 {
     const bool accepted = dlab_group_commit(g, c);
@@ -340,7 +338,7 @@ static void commit_batch(dlab_group *g, uint32_t c)
     if (accepted && g->rules.commit == DLAB_COMMIT_TXN)
         for (uint32_t i = 0; i < g->members[c].owned; i++)
             for (int64_t offset = k[i].begin; offset < k[i].position; offset++)
-                g->tell(g->listener, DLAB_GROUP_EFFECT, c, k[i].partition, offset);
+                g->report(g->listener, DLAB_GROUP_EFFECT, c, k[i].partition, offset);
     if (accepted && g->rules.commit == DLAB_COMMIT_BEFORE) next_record(g, c);
     else end_batch(g, c, !accepted && g->rules.commit != DLAB_COMMIT_AFTER);
 }
@@ -352,7 +350,7 @@ void dlab_group_crash(dlab_group *g, uint32_t c)
     changed(g);
 }
 
-/* The application does not notice: it finishes its batch. */
+/* The application does not notice that it is overdue, and finishes its batch. */
 void dlab_group_overdue(dlab_group *g, uint32_t c)
 {
     dlab_group_member *m = &g->members[c];

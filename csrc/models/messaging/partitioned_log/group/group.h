@@ -3,7 +3,7 @@
  * In the classic protocol a rebalance is a barrier: it ends when every member has joined again. Eager members
  * give up all partitions before they join. Cooperative members (KIP-429) keep working, give up only what has
  * to move, and then start a second round. The server-side protocol (KIP-848) has no barrier: the coordinator
- * computes a target and brings each member there by its heartbeats. A static member (KIP-345) does not leave
+ * computes a target and moves each member to it through heartbeats. A static member (KIP-345) does not leave
  * when it stops, and gets its partitions back if it returns within its session.
  *
  * These are steps without a clock, on one block of bytes. The simulation (consumers.h) decides when they
@@ -50,7 +50,7 @@ typedef enum dlab_group_update {
     DLAB_GROUP_COMMITTED, /* a commit is accepted (`value` 1) or refused (0) */
     DLAB_GROUP_ASSIGNED,  /* there is a new target for `value` members */
     DLAB_GROUP_GATHERING, /* an empty group has its first member: call dlab_group_gathered later */
-    DLAB_GROUP_CHANGED    /* heartbeats may bring news */
+    DLAB_GROUP_CHANGED    /* the next heartbeats may change something */
 } dlab_group_update;
 
 typedef struct dlab_group_rules {
@@ -59,7 +59,8 @@ typedef struct dlab_group_rules {
     bool static_members, no_revoke; /* no_revoke is a planted bug */
 } dlab_group_rules;
 
-/* A partition at its consumer. The batch is begin .. fetched - 1, and is processed up to `position`. */
+/* A consumer's place in one partition. Its batch is begin .. fetched - 1, and is processed up to
+ * `position`. */
 typedef struct dlab_group_cursor {
     int64_t begin, position, fetched, saved; /* saved: what the consumer knows to be committed */
     uint32_t partition, unused;
@@ -69,7 +70,7 @@ typedef struct dlab_group_member {
     uint16_t session, owned, at; /* owned: number of cursors; at: the one that is being processed */
     uint8_t step;                /* inside a batch or a join; otherwise DLAB_GROUP_FETCH */
     bool running, closing;
-    bool enrolled, rejoin; /* it believes that it has a session; that it must join again */
+    bool enrolled, rejoin; /* it believes that it has a session; it knows that it must join again */
     bool silent;           /* a static member that is late with its poll sends no heartbeats */
 } dlab_group_member;
 
@@ -81,11 +82,11 @@ typedef struct dlab_group_barrier {
     bool rebalancing, gathering;
 } dlab_group_barrier;
 
-/* The parts of a state, and who listens to its steps. */
+/* Pointers to the parts of a state, and the listener to which steps report. */
 typedef struct dlab_group {
     dlab_group_rules rules;
-    void (*tell)(void *listener, dlab_group_update update, uint32_t consumer, uint32_t partition,
-                 int64_t value);
+    void (*report)(void *listener, dlab_group_update update, uint32_t consumer, uint32_t partition,
+                   int64_t value);
     void *listener;
     int64_t *committed;
     dlab_group_cursor *cursors;
@@ -95,30 +96,46 @@ typedef struct dlab_group {
     dlab_group_barrier *barrier;
 } dlab_group;
 
-/* The size of a state; point the parts at one; turn zeros into a stable group of the first consumers. */
+/* The size of a state. */
 size_t dlab_group_bytes(const dlab_group_rules *rules);
+
+/* Point the members of `g` at the parts of a state. */
 void dlab_group_bind(dlab_group *g, void *state);
+
+/* Turn a zeroed state into a stable group of this many consumers. */
 void dlab_group_begin(dlab_group *g, uint32_t consumers);
 
-/* The next step of a consumer, and taking it. Before FETCH, the caller raises `fetched` of some cursors. */
+/* The step that a consumer takes next. */
 dlab_group_step dlab_group_next(const dlab_group *g, uint32_t c);
+
+/* Take that step. Before FETCH, the caller must raise `fetched` of the cursors that the poll reads. */
 void dlab_group_take(dlab_group *g, uint32_t c, dlab_group_step step);
 
-/* In place of PROCESS: leave this record and the rest of its partition to a later poll. */
+/* Instead of PROCESS, leave the current record and the rest of its partition to a later poll. */
 void dlab_group_put_back(dlab_group *g, uint32_t c);
 
-/* Is there something to commit? Commit it, as auto-commit does before a FETCH; false if it is refused. */
+/* Has the consumer fetched records whose offsets it has not committed? */
 bool dlab_group_uncommitted(const dlab_group *g, uint32_t c);
+
+/* Commit the fetched offsets, as auto-commit does before a FETCH. Returns false if the commit is refused. */
 bool dlab_group_commit(dlab_group *g, uint32_t c);
 
-/* Would a heartbeat change anything? Send one. */
+/* Would a heartbeat of this consumer change anything? */
 bool dlab_group_has_update(const dlab_group *g, uint32_t c);
+
+/* The consumer sends a heartbeat and gets the reply. */
 void dlab_group_heartbeat(dlab_group *g, uint32_t c);
 
-/* A process dies; it exceeds its poll interval; a session ends; the wait for further members ends. */
+/* The consumer's process dies. Its session stays open. */
 void dlab_group_crash(dlab_group *g, uint32_t c);
+
+/* The consumer exceeds its poll interval. */
 void dlab_group_overdue(dlab_group *g, uint32_t c);
+
+/* The coordinator ends a session and rebalances. */
 void dlab_group_expire(dlab_group *g, uint32_t session);
+
+/* The coordinator stops waiting for further members of a group that was empty. */
 void dlab_group_gathered(dlab_group *g);
 
 /* Is this an open session for which nobody sends heartbeats? */

@@ -9,21 +9,21 @@
 enum { CONSUMERS_MAX = 4, PARTITIONS_MAX = 6, RECORDS_MAX = 8 };
 
 /* The steps of the loop come first, in the order of dlab_group_step. Faults come last. */
-#define ACTIONS(X)                                                          \
-    X(FETCH, "polls")                                                       \
-    X(PROCESS, "processes a record")                                        \
-    X(COMMIT, "commits its batch")                                          \
-    X(PREPARE, "prepares to join")                                          \
-    X(JOIN, "joins the group")                                              \
-    X(SYNC, "takes its assignment")                                         \
-    X(CLOSE, "shuts down")                                                  \
-    X(AUTO_COMMIT, "commits automatically")                                 \
-    X(SEARCH_HEARTBEAT, "sends a heartbeat")                                \
-    X(SEARCH_START, "starts")                                               \
-    X(EXPIRE, "is removed after its session timeout")                       \
-    X(SEARCH_GATHERED, "the coordinator stops waiting for further members") \
-    X(SEARCH_STOP, "is asked to restart")                                   \
-    X(SEARCH_CRASH, "crashes")                                              \
+#define ACTIONS(X)                                                        \
+    X(FETCH, "polls")                                                     \
+    X(PROCESS, "processes a record")                                      \
+    X(COMMIT, "commits its batch")                                        \
+    X(PREPARE, "prepares to join")                                        \
+    X(JOIN, "joins the group")                                            \
+    X(SYNC, "takes its assignment")                                       \
+    X(CLOSE, "shuts down")                                                \
+    X(AUTO_COMMIT, "commits automatically")                               \
+    X(SEND_HEARTBEAT, "sends a heartbeat")                                \
+    X(START_CONSUMER, "starts")                                           \
+    X(EXPIRE, "is removed after its session timeout")                     \
+    X(END_GATHERING, "the coordinator stops waiting for further members") \
+    X(STOP_CONSUMER, "is asked to restart")                               \
+    X(CRASH_CONSUMER, "crashes")                                          \
     X(OVERDUE, "exceeds its poll interval") X(CUT_OFF, "loses its session without noticing")
 #define INVARIANTS(X) DLAB_LOG_GROUP_INVARIANTS(X) X(SETTLES, "group_settles")
 enum { ACTIONS(DLAB_CODE) ACTION_KINDS };
@@ -32,41 +32,43 @@ _Static_assert((int)CLOSE == (int)DLAB_GROUP_CLOSE, "the steps of the loop keep 
 
 typedef struct scope {
     dlab_group_rules rules;
-    int32_t promised; /* the commit mode without the planted bug */
+    int32_t intended_commit; /* the commit mode without the planted bug */
     int64_t records, poll_records;
     dlab_scope faults;
 } scope;
 
-/* The state of the protocol follows it. */
+/* What the invariants need to know. In a state of the search, the state of the protocol follows this
+ * struct. */
 typedef struct accounts {
     _Alignas(int64_t) uint8_t done[PARTITIONS_MAX]; /* a bit for each record */
     uint8_t crashes, timeouts, cuts;
     bool disturbed, shared, repeated;
 } accounts;
 
-static void hear(void *listener, dlab_group_update update, uint32_t c, uint32_t p, int64_t value)
+static void on_update(void *listener, dlab_group_update update, uint32_t c, uint32_t p, int64_t value)
 {
-    accounts *l = listener;
+    accounts *seen = listener;
     (void)c;
-    l->shared |= update == DLAB_GROUP_SHARED;
+    seen->shared |= update == DLAB_GROUP_SHARED;
     if (update != DLAB_GROUP_EFFECT) return;
-    l->repeated |= l->done[p] >> value & 1;
-    l->done[p] |= (uint8_t)(1u << value);
+    seen->repeated |= seen->done[p] >> value & 1;
+    seen->done[p] |= (uint8_t)(1u << value);
 }
 
 static dlab_group group_of(const dlab_machine *m, const void *state)
 {
     const scope *s = m->config;
-    dlab_group g = { .rules = s->rules, .tell = hear, .listener = (void *)state };
+    dlab_group g = { .rules = s->rules, .report = on_update, .listener = (void *)state };
     dlab_group_bind(&g, (accounts *)g.listener + 1);
     return g;
 }
 
-static dlab_choice name(unsigned kind, uint32_t c, uint32_t which)
+static dlab_choice action_of(unsigned kind, uint32_t c, uint32_t session)
 {
-    return dlab_choice_of(DLAB_CHOICE_PRIVATE + kind, c | which << 8);
+    return dlab_choice_of(DLAB_CHOICE_PRIVATE + kind, c | session << 8);
 }
 static unsigned kind_of(dlab_choice action) { return dlab_choice_kind(action) - DLAB_CHOICE_PRIVATE; }
+static uint32_t session_of(dlab_choice action) { return (uint32_t)(action >> 8 & 255); }
 
 static uint32_t actor(const dlab_machine *m, dlab_choice action)
 {
@@ -77,7 +79,7 @@ static uint32_t actor(const dlab_machine *m, dlab_choice action)
 static bool fault(const dlab_machine *m, dlab_choice action)
 {
     (void)m;
-    return kind_of(action) >= SEARCH_STOP;
+    return kind_of(action) >= STOP_CONSUMER;
 }
 
 static void init(const dlab_machine *m, void *state)
@@ -94,38 +96,39 @@ static uint32_t ordinary_actions(const scope *s, const dlab_group *g, dlab_choic
         bool unread = false;
         for (uint32_t i = 0; i < g->members[c].owned; i++)
             unread |= dlab_group_cursors(g, c)[i].fetched < s->records;
-        if (next == DLAB_GROUP_FETCH ? unread : next != DLAB_GROUP_WAIT) out[n++] = name(next, c, 0);
+        if (next == DLAB_GROUP_FETCH ? unread : next != DLAB_GROUP_WAIT) out[n++] = action_of(next, c, 0);
         if (next == DLAB_GROUP_FETCH && g->rules.commit == DLAB_COMMIT_AUTO && dlab_group_uncommitted(g, c))
-            out[n++] = name(AUTO_COMMIT, c, 0);
-        if (dlab_group_has_update(g, c)) out[n++] = name(SEARCH_HEARTBEAT, c, 0);
-        if (!g->members[c].running) out[n++] = name(SEARCH_START, c, 0);
+            out[n++] = action_of(AUTO_COMMIT, c, 0);
+        if (dlab_group_has_update(g, c)) out[n++] = action_of(SEND_HEARTBEAT, c, 0);
+        if (!g->members[c].running) out[n++] = action_of(START_CONSUMER, c, 0);
         for (uint32_t session = DLAB_GROUP_SESSIONS * c; session < DLAB_GROUP_SESSIONS * (c + 1); session++)
-            if (dlab_group_abandoned(g, session)) out[n++] = name(EXPIRE, c, session);
+            if (dlab_group_abandoned(g, session)) out[n++] = action_of(EXPIRE, c, session);
     }
-    if (g->barrier->gathering) out[n++] = name(SEARCH_GATHERED, g->rules.consumers, 0);
+    if (g->barrier->gathering) out[n++] = action_of(END_GATHERING, g->rules.consumers, 0);
     return n;
 }
 
 static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *out)
 {
     const scope *s = m->config;
-    const accounts *l = state;
+    const accounts *seen = state;
     const dlab_group g = group_of(m, state);
     uint32_t n = ordinary_actions(s, &g, out);
     for (uint32_t c = 0; c < g.rules.consumers; c++) {
         const dlab_group_member *member = &g.members[c];
-        const bool may_end = member->running && l->crashes < s->faults.crashes;
-        if (may_end) out[n++] = name(SEARCH_CRASH, c, 0);
-        if (may_end && !member->closing) out[n++] = name(SEARCH_STOP, c, 0);
+        const bool may_end = member->running && seen->crashes < s->faults.crashes;
+        if (may_end) out[n++] = action_of(CRASH_CONSUMER, c, 0);
+        if (may_end && !member->closing) out[n++] = action_of(STOP_CONSUMER, c, 0);
         if (!member->enrolled || member->silent) continue;
-        if (dlab_group_in_batch(member) && l->timeouts < s->faults.timeouts) out[n++] = name(OVERDUE, c, 0);
-        if (g.sessions[member->session].open && l->cuts < s->faults.partitions)
-            out[n++] = name(CUT_OFF, c, member->session);
+        if (dlab_group_in_batch(member) && seen->timeouts < s->faults.timeouts)
+            out[n++] = action_of(OVERDUE, c, 0);
+        if (g.sessions[member->session].open && seen->cuts < s->faults.partitions)
+            out[n++] = action_of(CUT_OFF, c, member->session);
     }
     return n;
 }
 
-static void search_fetch(const scope *s, dlab_group *g, uint32_t c)
+static void poll_records(const scope *s, dlab_group *g, uint32_t c)
 {
     int64_t capacity = s->poll_records;
     dlab_group_cursor *k = dlab_group_cursors(g, c);
@@ -136,32 +139,32 @@ static void search_fetch(const scope *s, dlab_group *g, uint32_t c)
 
 static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_chooser *chooser)
 {
-    accounts *l = state;
+    accounts *seen = state;
     dlab_group g = group_of(m, state);
     const uint32_t c = actor(m, action);
     (void)chooser;
-    if (kind_of(action) == OVERDUE) l->timeouts++;
-    else if (kind_of(action) == CUT_OFF) l->cuts++;
-    else if (fault(m, action)) l->crashes++;
-    l->disturbed |= kind_of(action) > SEARCH_STOP;
+    if (kind_of(action) == OVERDUE) seen->timeouts++;
+    else if (kind_of(action) == CUT_OFF) seen->cuts++;
+    else if (fault(m, action)) seen->crashes++;
+    seen->disturbed |= kind_of(action) > STOP_CONSUMER;
     switch (kind_of(action)) {
-    case FETCH: search_fetch(m->config, &g, c); break;
+    case FETCH: poll_records(m->config, &g, c); break;
     case AUTO_COMMIT: dlab_group_commit(&g, c); break;
-    case SEARCH_HEARTBEAT: dlab_group_heartbeat(&g, c); break;
-    case SEARCH_START: g.members[c].running = true; break;
+    case SEND_HEARTBEAT: dlab_group_heartbeat(&g, c); break;
+    case START_CONSUMER: g.members[c].running = true; break;
     case EXPIRE:
-    case CUT_OFF: dlab_group_expire(&g, (uint32_t)(action >> 8 & 255)); break;
-    case SEARCH_GATHERED: dlab_group_gathered(&g); break;
-    case SEARCH_STOP: g.members[c].closing = true; break;
-    case SEARCH_CRASH: dlab_group_crash(&g, c); break;
+    case CUT_OFF: dlab_group_expire(&g, session_of(action)); break;
+    case END_GATHERING: dlab_group_gathered(&g); break;
+    case STOP_CONSUMER: g.members[c].closing = true; break;
+    case CRASH_CONSUMER: dlab_group_crash(&g, c); break;
     case OVERDUE: dlab_group_overdue(&g, c); break;
     default: dlab_group_take(&g, c, (dlab_group_step)kind_of(action));
     }
     return DLAB_OK;
 }
 
-/* Is there a record that is not processed, not ahead of the committed offset, and in nobody's batch? */
-static bool skipped(const dlab_group *g, const accounts *l)
+/* Is there a record below the committed offset that is neither processed nor in a consumer's batch? */
+static bool skipped(const dlab_group *g, const accounts *seen)
 {
     unsigned held[PARTITIONS_MAX] = { 0 };
     for (uint32_t c = 0; c < g->rules.consumers; c++)
@@ -170,7 +173,7 @@ static bool skipped(const dlab_group *g, const accounts *l)
             held[k->partition] |= (1u << k->fetched) - (1u << k->position);
         }
     for (uint32_t p = 0; p < g->rules.partitions; p++)
-        if (((1u << g->committed[p]) - 1) & ~(held[p] | l->done[p])) return true;
+        if (((1u << g->committed[p]) - 1) & ~(held[p] | seen->done[p])) return true;
     return false;
 }
 
@@ -185,18 +188,18 @@ static bool balanced(const dlab_group *g)
     return owned == g->rules.partitions;
 }
 
-static int check(const dlab_machine *m, const void *state)
+static int violated_invariant(const dlab_machine *m, const void *state)
 {
     const scope *s = m->config;
-    const accounts *l = state;
+    const accounts *seen = state;
     const dlab_group g = group_of(m, state);
-    const bool may_skip = l->disturbed && s->promised == DLAB_COMMIT_BEFORE;
-    const bool may_repeat =
-        l->disturbed && (s->promised == DLAB_COMMIT_AUTO || s->promised == DLAB_COMMIT_AFTER);
+    const bool may_skip = seen->disturbed && s->intended_commit == DLAB_COMMIT_BEFORE;
+    const bool may_repeat = seen->disturbed && (s->intended_commit == DLAB_COMMIT_AUTO ||
+                                                s->intended_commit == DLAB_COMMIT_AFTER);
     dlab_choice possible[CONSUMERS_MAX * ACTION_KINDS];
-    if (l->shared) return ONE_OWNER;
-    if (!may_skip && skipped(&g, l)) return NOTHING_SKIPPED;
-    if (!may_repeat && l->repeated) return NOTHING_REPEATED;
+    if (seen->shared) return ONE_OWNER;
+    if (!may_skip && skipped(&g, seen)) return NOTHING_SKIPPED;
+    if (!may_repeat && seen->repeated) return NOTHING_REPEATED;
     return balanced(&g) || ordinary_actions(s, &g, possible) > 0 ? -1 : SETTLES;
 }
 
@@ -206,7 +209,7 @@ static const char *const *const invariants = DLAB_NAMES(INVARIANTS);
 static void describe(const dlab_machine *m, dlab_choice action, char *text, size_t size)
 {
     const unsigned kind = kind_of(action);
-    if (kind == SEARCH_GATHERED) (void)snprintf(text, size, "%s", words[kind]);
+    if (kind == END_GATHERING) (void)snprintf(text, size, "%s", words[kind]);
     else
         (void)snprintf(text, size, "consumer %u %s", actor(m, action),
                        kind < ACTION_KINDS ? words[kind] : "?");
@@ -232,7 +235,7 @@ int dlab_group_machine(const dlab_consumers_params *p, int32_t bug, dlab_target 
                         .init = init,
                         .actions = actions,
                         .step = step,
-                        .check = check,
+                        .check = violated_invariant,
                         .promises = invariants,
                         .describe = describe,
                         .actor = actor,

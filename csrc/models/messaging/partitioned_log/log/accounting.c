@@ -1,6 +1,6 @@
-/* The balance at the end of a run: what producers were told, against what the leaders' logs hold. A partition
- * without a leader is judged by its longest log, and a record counts as lost only if no replica has it.
- * Retention and compaction are no losses, so the ledger sees all that was ever kept. */
+/* The accounting at the end of a run compares what producers were told with what the leaders' logs hold. For
+ * a partition without a leader it uses the longest log, and counts a record as lost only if no replica has
+ * it. Records that retention or compaction has removed count as stored. */
 #include <math.h>
 
 #include "models/messaging/partitioned_log/log/internal.h"
@@ -11,7 +11,7 @@ static const replica *best_replica(cluster *c, const partition *p)
     const replica *best = p->replicas;
     for (const replica *r = p->replicas; r < p->replicas + c->rules.replicas; r++) {
         if (end_of(r) > end_of(best)) best = r;
-        for (uint32_t i = 0; i < r->is.length; i++) batch_at(c, entries(r)[i].batch)->survives = true;
+        for (uint32_t i = 0; i < r->state.length; i++) batch_at(c, entries(r)[i].batch)->survives = true;
     }
     return best;
 }
@@ -19,16 +19,15 @@ static const replica *best_replica(cluster *c, const partition *p)
 static void read_partition(cluster *c, const partition *p)
 {
     const replica *r = best_replica(c, p);
-    uint32_t highest[DLAB_LOG_PRODUCERS_MAX] = {
-        0
-    }; /* batches are numbered in the order of their creation */
-    for (uint32_t i = 0; i < r->is.length && !dlab_step(c->log.ctx, 1); i++) {
+    /* The newest batch of each producer so far. Batches are numbered in the order of their creation. */
+    uint32_t highest[DLAB_LOG_PRODUCERS_MAX] = { 0 };
+    for (uint32_t i = 0; i < r->state.length && !dlab_step(c->log.ctx, 1); i++) {
         const dlab_log_entry *e = &entries(r)[i];
         batch *b = batch_at(c, e->batch);
         if (is_coordinator(c, b->producer)) continue;
         const bool again = b->copies++ > 0, overtaken = e->batch < highest[b->producer];
         if (!overtaken) highest[b->producer] = e->batch;
-        if ((again || overtaken) && e->identity != 0 && !b->resent && p->promised_from == 0)
+        if ((again || overtaken) && e->identity != 0 && !b->resent && p->guaranteed_from == 0)
             dlab_log_break(&c->log, DLAB_LOG_IN_SEQUENCE);
         *(again ? &c->m->records_duplicated : &c->m->records_stored) += b->count;
         if (again) continue;
@@ -56,7 +55,7 @@ static void check_batch(cluster *c, const batch *b)
         return;
     }
     c->m->records_lost += b->count;
-    if (c->p.acks == DLAB_LOG_ACKS_ALL && !offline && b->acknowledged_epoch >= p->promised_from)
+    if (c->p.acks == DLAB_LOG_ACKS_ALL && !offline && b->acknowledged_epoch >= p->guaranteed_from)
         dlab_log_break(&c->log, DLAB_LOG_ACKNOWLEDGED_KEPT);
 }
 
@@ -80,15 +79,16 @@ static void emit_records(cluster *c, int table, uint32_t id)
     }
 }
 
-/* With acks = none, a record counts as acknowledged while it is still on its way. */
-static void spare_travellers(cluster *c)
+/* With acks = none, a batch is acknowledged while it is still in flight. Do not count such batches as
+ * lost. */
+static void excuse_in_flight(cluster *c)
 {
     for (const connection *k = c->connections; k < c->connections + c->producer_count * c->broker_count; k++)
-        for (uint32_t i = k->served; !k->broken && i < k->parcels.count; i++)
-            batch_at(c, parcel_at(k, i)->entry.batch)->survives = true;
+        for (uint32_t i = k->served; !k->broken && i < k->request_parts.count; i++)
+            batch_at(c, request_part_at(k, i)->entry.batch)->survives = true;
 }
 
-/* Records that a part still holds, such as those that wait for a transaction, are in no batch. */
+/* Count as pending the records that a part still holds back, such as those that wait for a transaction. */
 static void count_held(cluster *c)
 {
     int64_t created = 0;
@@ -97,11 +97,11 @@ static void count_held(cluster *c)
     c->m->records_sent = created;
 }
 
-void dlab_log_balance(cluster *c)
+void dlab_log_account(cluster *c)
 {
     dlab_log_metrics *m = c->m;
     const int table = dlab_log_table(&c->log, "records");
-    if (c->p.acks == DLAB_LOG_ACKS_NONE) spare_travellers(c);
+    if (c->p.acks == DLAB_LOG_ACKS_NONE) excuse_in_flight(c);
     for (partition *p = c->partitions; p < c->partitions + c->log.partitions && !failed(c); p++) {
         dlab_log_monitor_control(c, p);
         read_partition(c, p);

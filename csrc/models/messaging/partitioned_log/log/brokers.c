@@ -1,6 +1,6 @@
-/* The lives of brokers, and the controller that watches them. A broker that falls silent is fenced when its
- * session ends. One that restarts cannot register before that, unless it was shut down in order. The
- * controller never fails, and every broker that can hear it learns its decisions at once. */
+/* Crashes and restarts of brokers, and the controller that tracks their sessions. A silent broker is fenced
+ * when its session ends. A restarted broker cannot register before that, unless it was shut down cleanly. The
+ * controller never fails, and every broker that can reach it learns its decisions at once. */
 #include <math.h>
 
 #include <distlab/disk.h>
@@ -11,34 +11,35 @@ static const double SLOWEST = 1e12; /* overlapping faults multiply */
 
 static void learn(cluster *c, partition *p, replica *r)
 {
-    const bool update = r->is.epoch != p->control.epoch;
+    const bool update = r->state.epoch != p->control.epoch;
     const uint32_t before = end_of(r);
-    dlab_log_learn(&c->rules, &r->is, &p->control);
+    dlab_log_learn(&c->rules, &r->state, &p->control);
     if (end_of(r) < before) {
         c->m->records_truncated += before - end_of(r);
         note(c, DLAB_LOG_TRUNCATED, r->broker, p->number, end_of(r));
     }
     if (update) r->fetch = FETCH_IDLE;
     if (update && p->number == 0)
-        dlab_log_tell(&c->log, DLAB_TRACE_STATE, dlab_log_leads(&r->is) ? DLAB_LOG_LEADS : DLAB_LOG_FOLLOWS,
-                      r->broker, r->is.epoch, 0);
-    if (update && dlab_log_leads(&r->is)) {
+        dlab_log_trace(&c->log, DLAB_TRACE_STATE,
+                       dlab_log_leads(&r->state) ? DLAB_LOG_LEADS : DLAB_LOG_FOLLOWS, r->broker,
+                       r->state.epoch, 0);
+    if (update && dlab_log_leads(&r->state)) {
         for (replica *f = p->replicas; f < p->replicas + c->rules.replicas; f++) {
             f->caught_up_at = f->fetched_at = now(c);
-            f->leader_length = r->is.length;
+            f->leader_length = r->state.length;
         }
         dlab_log_monitor_leader(c, p, r);
     }
     dlab_log_monitor_replica(c, p, r);
 }
 
-/* After any change, everybody goes on with what is possible now. */
-static void spread(cluster *c)
+/* After any change of a broker, update all replicas, and let fetches, requests and producers continue. */
+static void propagate(cluster *c)
 {
     charge(c, c->log.partitions + c->producer_count);
     for (partition *p = c->partitions; p < c->partitions + c->log.partitions; p++) {
         for (replica *r = p->replicas; r < p->replicas + c->rules.replicas; r++)
-            if (in_touch(&c->brokers[r->broker])) learn(c, p, r);
+            if (is_reachable(&c->brokers[r->broker])) learn(c, p, r);
         dlab_log_refetch(c, p);
         dlab_log_monitor_control(c, p);
     }
@@ -57,8 +58,8 @@ static void set_fenced(cluster *c, uint32_t number, bool fenced)
         const replica *r = replica_on(c, p, number);
         const uint32_t epoch = p->control.epoch;
         if (r == NULL) continue;
-        if (fenced) dlab_log_fence(&c->rules, &p->control, r->is.self);
-        else dlab_log_unfence(&c->rules, &p->control, r->is.self, b->crashed);
+        if (fenced) dlab_log_fence(&c->rules, &p->control, r->state.self);
+        else dlab_log_unfence(&c->rules, &p->control, r->state.self, b->crashed);
         if (p->control.epoch == epoch || p->control.leader == NOBODY) continue;
         c->m->leader_changes++;
         c->m->unclean_elections += p->control.unclean;
@@ -68,46 +69,52 @@ static void set_fenced(cluster *c, uint32_t number, bool fenced)
     if (!fenced) b->restarting = b->crashed = false;
 }
 
-/* The session of a broker whose condition has changed. */
-static void review(cluster *c, uint32_t number)
+/* After a broker's state has changed, register it again if possible, and start or cancel its session
+ * timeout. */
+static void update_session(cluster *c, uint32_t number)
 {
     broker *b = &c->brokers[number];
-    if (b->fenced && !b->down && !b->paused && !b->isolated) set_fenced(c, number, false);
-    const bool silent = !b->fenced && !in_touch(b);
+    if (b->fenced && !b->faults.crashes && !b->faults.pauses && !b->faults.isolations)
+        set_fenced(c, number, false);
+    const bool silent = !b->fenced && !is_reachable(b);
     if (silent && b->session.word == 0) {
-        b->session = dlab_log_plan(c, after(c, c->p.broker_session), ON_SESSION_END, number, 0, 0);
+        b->session = dlab_log_schedule(c, after(c, c->p.broker_session), ON_SESSION_END, number, 0, 0);
     } else if (!silent && b->session.word != 0) {
         dlab_cancel(&c->log.scheduler, b->session);
         b->session.word = 0;
     }
-    spread(c);
+    propagate(c);
 }
 
 void dlab_log_on_session_end(cluster *c, const dlab_event *e)
 {
     c->brokers[e->node].session.word = 0;
     set_fenced(c, e->node, true);
-    spread(c);
-    review(c, e->node);
+    propagate(c);
+    update_session(c, e->node);
 }
 
 static void lose_memory(cluster *c, replica *r, int32_t keep)
 {
     dlab_log_write_back(r, now(c));
-    uint32_t kept = keep == DLAB_KEEP_WRITTEN ? r->is.length : keep == DLAB_KEEP_NOTHING ? 0 : r->is.flushed;
-    if (keep == DLAB_KEEP_TORN) kept += (uint32_t)dlab_rng_below(&c->crash_rng, r->is.length - kept + 1);
-    r->damaged |= kept < r->is.length;
-    dlab_log_forget(&r->is, kept);
+    uint32_t kept = keep == DLAB_KEEP_WRITTEN   ? r->state.length
+                    : keep == DLAB_KEEP_NOTHING ? 0
+                                                : r->state.flushed;
+    if (keep == DLAB_KEEP_TORN) kept += (uint32_t)dlab_rng_below(&c->crash_rng, r->state.length - kept + 1);
+    r->damaged |= kept < r->state.length;
+    dlab_log_forget(&r->state, kept);
     if (r->checked > kept) r->checked = kept;
     if (keep != DLAB_KEEP_WRITTEN) dlab_log_write_back(r, NEVER);
 }
 
-/* The machine of a process that dies closes its connections. One without power says nothing. */
+/* Stop a broker. If only its process dies, the machine closes the connections; after a power loss they just
+ * go silent. */
 static void stop(cluster *c, uint32_t number, int32_t keep, bool planned)
 {
     broker *b = &c->brokers[number];
-    if (b->down++ == 0) dlab_log_tell(&c->log, DLAB_TRACE_CRASH, 0, number, (uint32_t)keep, 0);
-    if (planned && in_touch(b)) set_fenced(c, number, true);
+    if (dlab_node_faults_count(&b->faults, DLAB_FAULT_CRASH, true))
+        dlab_log_trace(&c->log, DLAB_TRACE_CRASH, 0, number, (uint32_t)keep, 0);
+    if (planned && is_reachable(b)) set_fenced(c, number, true);
     for (partition *p = c->partitions; p < c->partitions + c->log.partitions; p++) {
         replica *r = replica_on(c, p, number);
         if (r != NULL && planned) dlab_log_write_back(r, NEVER);
@@ -125,8 +132,9 @@ static void stop(cluster *c, uint32_t number, int32_t keep, bool planned)
 
 static void start(cluster *c, uint32_t number)
 {
-    if (--c->brokers[number].down > 0) return;
-    dlab_log_tell(&c->log, DLAB_TRACE_RESTART, DLAB_LOG_BROKER, number, (uint32_t)c->brokers[number].keep, 0);
+    if (!dlab_node_faults_count(&c->brokers[number].faults, DLAB_FAULT_CRASH, false)) return;
+    dlab_log_trace(&c->log, DLAB_TRACE_RESTART, DLAB_LOG_BROKER, number, (uint32_t)c->brokers[number].keep,
+                   0);
     for (uint32_t i = 0; i < c->producer_count; i++)
         if (connection_at(c, i, number)->broken) dlab_log_hang_up(c, connection_at(c, i, number));
 }
@@ -141,42 +149,42 @@ static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool
 {
     cluster *c = self;
     const uint32_t number = fault->blow.victim;
-    const int32_t kind = fault->blow.kind, by = begins ? 1 : -1;
+    const int32_t kind = fault->blow.kind;
     broker *b = &c->brokers[number];
     if (kind != DLAB_FAULT_CRASH)
-        dlab_log_tell(&c->log, begins ? DLAB_TRACE_FAULT : DLAB_TRACE_HEAL, (unsigned)kind, number,
-                      fault->row, 0);
-    switch (kind) {
-    case DLAB_FAULT_CRASH:
-        if (begins) crash(c, number, faults->rows[fault->row].disk);
-        else start(c, number);
-        break;
-    case DLAB_FAULT_PAUSE: b->paused += by; break;
-    case DLAB_FAULT_CLOG: b->clogged += by; break;
-    case DLAB_FAULT_SLOW: b->slow = fmin(dlab_faults_factor(faults, kind, number), SLOWEST); break;
-    case DLAB_FAULT_DISK_SLOW: b->disk_slow = fmin(dlab_faults_factor(faults, kind, number), SLOWEST); break;
-    default: b->isolated += by;
+        dlab_log_trace(&c->log, begins ? DLAB_TRACE_FAULT : DLAB_TRACE_HEAL, (unsigned)kind, number,
+                       fault->row, 0);
+    if (kind == DLAB_FAULT_FLAPPING) {
+        (void)dlab_node_faults_count(&b->faults, DLAB_FAULT_ISOLATE, begins);
+    } else if (kind != DLAB_FAULT_CRASH) {
+        (void)dlab_node_faults_apply(&b->faults, faults, fault, begins);
+        b->faults.slow = fmin(b->faults.slow, SLOWEST);
+        b->faults.disk_slow = fmin(b->faults.disk_slow, SLOWEST);
+    } else if (begins) {
+        crash(c, number, faults->rows[fault->row].disk);
+    } else {
+        start(c, number);
     }
-    review(c, number);
+    update_session(c, number);
     return c->log.ctx->err.code;
 }
 
 void dlab_log_on_power(cluster *c, const dlab_event *e)
 {
-    if (e->a != 0) {
+    if (power_returns(e)) {
         start(c, e->node);
     } else {
         const int64_t back = dlab_later(dlab_sample_wait(&c->restart, &c->crash_rng), now(c));
         stop(c, e->node, DLAB_KEEP_SYNCED, false);
-        dlab_log_plan(c, c->p.heal_time > 0 && back > c->log.stop_ns ? c->log.stop_ns : back, ON_POWER,
-                      e->node, 1, 0);
+        dlab_log_schedule(c, c->p.heal_time > 0 && back > c->log.stop_ns ? c->log.stop_ns : back, ON_POWER,
+                          e->node, 1, 0);
     }
-    review(c, e->node);
+    update_session(c, e->node);
 }
 
 void dlab_log_on_fault(cluster *c, const dlab_event *e)
 {
-    (void)(e->b != 0 ? dlab_faults_end : dlab_faults_begin)(&c->faults, (size_t)e->a);
+    (void)(fault_ends(e) ? dlab_faults_end : dlab_faults_begin)(&c->faults, fault_process(e));
 }
 
 void dlab_log_on_stop(cluster *c, const dlab_event *e)
@@ -190,7 +198,7 @@ static int64_t host_now(void *self) { return now(self); }
 static int host_at(void *self, int64_t time, bool ends, uint32_t node, size_t process)
 {
     cluster *c = self;
-    dlab_log_plan(c, time, ON_FAULT, node, process, ends);
+    dlab_log_schedule(c, time, ON_FAULT, node, process, ends);
     return c->log.ctx->err.code;
 }
 
@@ -217,12 +225,12 @@ int dlab_log_brokers_open(cluster *c)
     const dlab_fault_rates rates = { .crash_rate = c->p.crash_rate, .restart = c->p.restart };
     dlab_fault_row rows[DLAB_FAULT_RATES];
     for (uint32_t n = 0; n < c->broker_count; n++) {
-        c->brokers[n].slow = c->brokers[n].disk_slow = 1;
+        c->brokers[n].faults = DLAB_NO_FAULTS;
         if (c->p.power_loss_at < c->p.duration && dlab_rng_unit(&c->crash_rng) < c->p.power_loss_share)
-            dlab_log_plan(c, dlab_ns(c->p.power_loss_at), ON_POWER, n, 0, 0);
+            dlab_log_schedule(c, dlab_ns(c->p.power_loss_at), ON_POWER, n, 0, 0);
     }
-    spread(c);
-    if (c->p.heal_time > 0) dlab_log_plan(c, c->log.stop_ns, ON_STOP, 0, 0, 0);
+    propagate(c);
+    if (c->p.heal_time > 0) dlab_log_schedule(c, c->log.stop_ns, ON_STOP, 0, 0, 0);
     if (failed(c)) return c->log.ctx->err.code;
     if (dlab_faults_open(&c->faults, c->p.faults, rows, dlab_fault_rate_rows(&rates, rows), &host))
         return host.ctx->err.code;

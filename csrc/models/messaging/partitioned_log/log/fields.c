@@ -4,8 +4,8 @@
 
 #include <distlab/faults.h>
 
-#include "models/messaging/partitioned_log/log/rules.h"
 #include "engine/sim/open_workload.h"
+#include "models/messaging/partitioned_log/log/rules.h"
 
 #define FIELD(...) DLAB_FIELD(dlab_log_params, __VA_ARGS__)
 #define SECONDS .unit = "s", .min = 1e-3, .max = 1e7, .log_scale = true

@@ -64,11 +64,13 @@ typedef struct dlab_log_metrics {
 
 extern const dlab_field dlab_log_fields[], dlab_log_metric_fields[];
 
-/* Rules across the parameters. */
+/* Check that the parameters fit together. */
 int dlab_log_check(const dlab_log_params *p, const dlab_pool *pool, dlab_error *err);
 
-/* What a user should know about these settings; about how many steps a run takes. */
+/* Write a warning about settings that have no effect, and return whether there is one. */
 bool dlab_log_warn(const dlab_log_params *p, char *text, size_t size);
+
+/* An estimate of the number of steps in a run. */
 double dlab_log_steps(const dlab_log_params *p);
 
 /* Closed forms of the metrics with these names; NaN where none holds. */
@@ -81,7 +83,7 @@ static inline uint32_t dlab_log_batch_size(const dlab_log_params *p)
     return p->batch_bytes > p->record_size ? (uint32_t)(p->batch_bytes / p->record_size) : 1;
 }
 
-/* Kafka's producer does without idempotence where other settings rule it out. */
+/* Is the producer idempotent? As in Kafka, it is not if acks or retries rule that out. */
 static inline bool dlab_log_idempotent(const dlab_log_params *p)
 {
     return p->idempotence && p->acks == DLAB_LOG_ACKS_ALL && p->producer_retries > 0;

@@ -6,6 +6,8 @@
 #include <distlab/intervals.h>
 #include <distlab/keys.h>
 
+#include "engine/containers/rows.h"
+#include "engine/sim/node_faults.h"
 #include "models/messaging/partitioned_log/log/log.h"
 #include "models/messaging/partitioned_log/log/rules.h"
 
@@ -31,11 +33,47 @@ enum { NOBODY = DLAB_LOG_NOBODY, RECORDS_MAX = 1 << 30, GAPS = 64 };
     X(ON_FAULT, fault) X(ON_POWER, power) X(ON_STOP, stop) X(ON_ARRIVAL, arrival)
 enum { EVENTS(DLAB_CODE) ON_ARROW };
 
-enum { BATCH_FRESH, BATCH_FLYING, BATCH_RETRYING, BATCH_SETTLED };
+/* Events of a connection carry its generation, so that those of a closed connection can be ignored. */
+static inline uint32_t connection_generation(const dlab_event *e) { return (uint32_t)e->a; }
+
+/* ON_EXPIRY carries the partition whose oldest batch may have timed out. */
+static inline uint32_t expiry_partition(const dlab_event *e) { return (uint32_t)e->a; }
+
+/* ON_FETCH and ON_COPY carry the follower, the generation of its fetch, and the message's id in the trace. */
+static inline uint64_t fetch_payload(uint32_t follower, uint32_t generation)
+{
+    return (uint64_t)generation << 32 | follower;
+}
+static inline uint32_t fetch_follower(const dlab_event *e) { return (uint32_t)e->a; }
+static inline uint32_t fetch_generation(const dlab_event *e) { return (uint32_t)(e->a >> 32); }
+static inline uint32_t fetch_message_id(const dlab_event *e) { return (uint32_t)e->b; }
+
+/* ON_FETCH_WAIT carries the follower and the generation of its parked fetch. */
+static inline uint32_t wait_follower(const dlab_event *e) { return (uint32_t)e->a; }
+static inline uint32_t wait_generation(const dlab_event *e) { return (uint32_t)e->b; }
+
+/* ON_POWER says whether the power returns or fails. */
+static inline bool power_returns(const dlab_event *e) { return e->a != 0; }
+
+/* ON_FAULT carries a process of the fault plan, and whether its fault ends or begins. */
+static inline size_t fault_process(const dlab_event *e) { return (size_t)e->a; }
+static inline bool fault_ends(const dlab_event *e) { return e->b != 0; }
+
+/* The kind ON_ARROW + label delivers a message that exists only in the trace. The event's node holds both
+ * ends, and its payloads hold the message's id and two arguments. */
+static inline uint32_t arrow_nodes(uint32_t from, uint32_t to) { return from << 16 | to; }
+static inline uint64_t arrow_payload(uint32_t id, uint32_t first) { return (uint64_t)id << 32 | first; }
+static inline uint32_t arrow_from(const dlab_event *e) { return e->node >> 16; }
+static inline uint32_t arrow_to(const dlab_event *e) { return e->node & 0xffff; }
+static inline uint32_t arrow_id(const dlab_event *e) { return (uint32_t)(e->a >> 32); }
+static inline uint32_t arrow_first(const dlab_event *e) { return (uint32_t)e->a; }
+static inline uint64_t arrow_second(const dlab_event *e) { return e->b; }
+
+enum { BATCH_FRESH, BATCH_IN_FLIGHT, BATCH_RETRYING, BATCH_SETTLED };
 typedef struct batch {
     int64_t created, due;        /* due: end of the linger or the backoff; later, when it was settled */
     uint32_t first, last, count; /* records */
-    uint32_t later, below;       /* the next batch of its lane, and of the lane's stack of retries */
+    uint32_t later, below;       /* the next batch in its queue, and in the queue's stack of retries */
     uint32_t sequence, attempts, acknowledged_epoch;
     uint32_t copies, offset; /* in the log at the end of the run */
     uint16_t producer, partition;
@@ -44,39 +82,40 @@ typedef struct batch {
 } batch;
 
 /* The batches of one producer for one partition, oldest first. */
-typedef struct lane {
+typedef struct batch_queue {
     uint32_t oldest, fresh, newest, retry; /* first unsettled, first unsent, last, top of the stack */
-    uint32_t flying, retrying, identity, sequence;
+    uint32_t in_flight, retrying, identity, sequence;
     bool timed;
-} lane;
+} batch_queue;
 
-/* One attempt of one batch. A request is a run of parcels, and its first one speaks for it. */
-typedef struct parcel {
+/* One attempt to send one batch. A request is a series of consecutive parts; `request_end` is set in the
+ * first. */
+typedef struct request_part {
     int64_t sent;
     dlab_log_entry entry;
     uint32_t request_end, attempt, epoch, position, message;
     dlab_log_answer answer;
     bool was_oldest;
-} parcel;
+} request_part;
 
-/* From a producer to a broker. It keeps order, and the broker works on one of its requests at a time. */
+/* A connection from a producer to a broker. It keeps order, and the broker works on one request at a time. */
 enum { SERVING_NOTHING, SERVING_WORK, SERVING_WAIT };
 typedef struct connection {
-    dlab_buffer parcels;
-    uint32_t answered, served, decided, arrived; /* positions among the parcels, in rising order */
+    DLAB_TYPED_ROWS(request_part) request_parts;
+    uint32_t answered, served, decided, arrived; /* indexes into `request_parts`, in ascending order */
     uint32_t producer, broker, in_flight, generation, serving;
     int64_t ready_at, wire_free_at, request_at, reply_at;
-    bool broken, timed; /* broken: and the producer does not know yet */
+    bool broken, timed; /* broken: it has failed, but the producer does not know yet */
 } connection;
 
-enum { FETCH_IDLE, FETCH_MOVING, FETCH_PARKED };
+enum { FETCH_IDLE, FETCH_IN_FLIGHT, FETCH_PARKED };
 typedef struct replica {
-    dlab_log_replica is;
-    dlab_buffer entries;
-    uint32_t broker, checked; /* checked: entries that were compared with what consumers see */
+    dlab_log_replica state;
+    DLAB_TYPED_ROWS(dlab_log_entry) entries; /* `count` stays 0: the length is state.length */
+    uint32_t broker, checked;                /* checked: entries that were compared with what consumers see */
     int64_t flush_at;
     bool damaged; /* it may lack committed entries through no fault of the protocol */
-    /* Its fetch, and what its leader remembers of the last one. */
+    /* The state of its current fetch, and what its leader remembers of the previous one. */
     uint32_t fetch, generation, leader_length;
     int64_t fetched_at, caught_up_at;
     dlab_log_copy copy;
@@ -86,41 +125,44 @@ typedef struct replica {
 typedef struct partition {
     dlab_log_control control;
     replica *replicas;
-    dlab_buffer shown, slots;       /* what consumers see: entries, and their records */
-    uint32_t number, promised_from; /* the epoch of the last damaged leader */
+    DLAB_TYPED_ROWS(dlab_log_entry) shown; /* the entries that consumers see */
+    DLAB_TYPED_ROWS(dlab_log_slot) slots;  /* their records */
+    uint32_t number;
+    uint32_t guaranteed_from; /* the invariants hold from this epoch on: that of the last damaged leader */
     int64_t measured_at;
     uint32_t isr_size;
     bool writable, timed;
 } partition;
 
 typedef struct broker {
-    int32_t down, paused, isolated, clogged; /* faults under way */
-    bool fenced, restarting, crashed;        /* restarting: from its stop until it has registered again */
-    int32_t keep;                            /* what its last crash left */
-    double slow, disk_slow;
+    dlab_node_faults faults;
+    bool fenced, restarting, crashed; /* restarting: from its stop until it has registered again */
+    int32_t keep;                     /* DLAB_KEEP_*: what its last crash left of its data */
     int64_t free_at;
     dlab_handle session;
 } broker;
 
 typedef struct cluster {
-    dlab_topic log; /* first: the parts hold its address */
+    dlab_topic log; /* must be first: cluster_of casts its address */
     dlab_log_params p;
     dlab_log_rules rules;
     dlab_log_metrics *m;
     dlab_log_part parts[DLAB_LOG_PARTS_MAX];
-    uint32_t part_count, broker_count, producer_count; /* producers with the coordinator */
+    uint32_t part_count, broker_count, producer_count; /* producer_count includes the coordinator */
     uint32_t batch_size, last_message;
     broker brokers[DLAB_LOG_BROKERS_MAX];
     partition *partitions;
-    lane *lanes;
+    batch_queue *queues;
     connection *connections;
-    dlab_buffer records, batches, roles;
+    DLAB_TYPED_ROWS(dlab_log_record) records; /* `count` stays 0: the number is log.record_count */
+    DLAB_TYPED_ROWS(batch) batches;
+    DLAB_TYPED_ROWS(uint8_t) roles; /* of the nodes in the trace */
     dlab_arrivals arrivals;
     int64_t gaps[GAPS];
     uint32_t gaps_used, turns[DLAB_LOG_PRODUCERS_MAX], stuck_to[DLAB_LOG_PRODUCERS_MAX];
     dlab_zipf keys;
     dlab_sampler delay, replica_delay, restart, fsync;
-    dlab_rng key_rng, client_rng, replica_rng, trouble_rng, crash_rng, disk_rng;
+    dlab_rng key_rng, client_rng, replica_rng, error_rng, crash_rng, disk_rng;
     dlab_faults faults;
     dlab_intervals series;
     dlab_log_series_row row;
@@ -131,44 +173,68 @@ typedef struct cluster {
 EVENTS(X)
 #undef X
 
-/* run.c: an event of the log's own; room for so many rows; the delay of a message of a broker; a message
- * in the trace, which gets a new id if it has none. */
-dlab_handle dlab_log_plan(cluster *c, int64_t time, uint32_t kind, uint32_t node, uint64_t a, uint64_t b);
-bool dlab_log_grow(cluster *c, dlab_buffer *buffer, size_t rows);
-int64_t dlab_log_travel(cluster *c, const dlab_sampler *delay, dlab_rng *rng, double slow);
+/* run.c */
+
+/* Schedule one of EVENTS. */
+dlab_handle dlab_log_schedule(cluster *c, int64_t time, uint32_t kind, uint32_t node, uint64_t a, uint64_t b);
+/* May an array have this many rows? If not, the error is set. */
+bool dlab_log_within_limit(cluster *c, size_t rows);
+/* Draw the delay in ns of a message to or from a broker that is `slow` times slower than usual. */
+int64_t dlab_log_draw_delay(cluster *c, const dlab_sampler *delay, dlab_rng *rng, double slow);
+/* Trace a message and return its id. A message that is being sent gets a new id. */
 uint32_t dlab_log_message(cluster *c, unsigned type, unsigned label, uint32_t node, uint32_t peer,
                           uint32_t id, uint32_t a, uint64_t b);
 
-/* source.c: plan the first record and the first crashes of producers. */
+/* source.c: schedule the first record and the first crashes of producers. */
 int dlab_log_source_open(cluster *c);
 
-/* producer.c: look at this time for batches to send; start again without any state. */
+/* producer.c */
+
+/* Make sure that the producer looks for batches to send on this connection by this time. */
 void dlab_log_ready_at(cluster *c, connection *k, int64_t time);
+/* Give a producer a new identity and new connections; it sends all unsettled batches again. */
 void dlab_log_restart_producer(cluster *c, uint32_t producer);
 
-/* requests.c: the broker goes on with its requests; it closes a connection. */
+/* requests.c */
+
+/* Let a broker continue with the requests of all its connections. */
 void dlab_log_serve(cluster *c, uint32_t number);
+/* The broker closes a connection. The producer notices after a delay. */
 void dlab_log_hang_up(cluster *c, connection *k);
 
-/* replicas.c: the leader appends; fetches stop or start as faults allow; how long a replica waits for its
- * disk before its log can end at this offset; flushes that are due take place. */
+/* replicas.c */
+
+/* Append a batch at the leader, and answer the fetches that wait for it. */
 void dlab_log_write(cluster *c, partition *p, replica *leader, const dlab_log_entry *entry);
+/* Start or stop the followers' fetches after a fault or an election. */
 void dlab_log_refetch(cluster *c, partition *p);
+/* Draw the time in ns that a replica waits for a flush when its log grows to the offset `end`. */
 int64_t dlab_log_disk_time(cluster *c, const replica *r, uint32_t end);
+/* Flush a replica's log if a flush is due by this time. NEVER flushes it in any case. */
 void dlab_log_write_back(replica *r, int64_t time);
 
 /* brokers.c: start brokers and faults. */
 int dlab_log_brokers_open(cluster *c);
 
-/* monitor.c: a replica begins to lead; its watermark may have moved; leader or ISR may have changed; tables
- * are written up to this time. */
+/* monitor.c */
+
+/* Call when a replica begins to lead. */
 void dlab_log_monitor_leader(cluster *c, partition *p, replica *r);
+/* Call when a replica's high watermark may have moved. */
 void dlab_log_monitor_replica(cluster *c, partition *p, replica *r);
+/* Call when the leader or the ISR may have changed. */
 void dlab_log_monitor_control(cluster *c, partition *p);
+/* Write the rows of the series up to this time. */
 void dlab_log_sample(cluster *c, int64_t time);
 
 /* accounting.c: compare what producers were told with what the logs hold. */
-void dlab_log_balance(cluster *c);
+void dlab_log_account(cluster *c);
+
+/* Make space for `total` rows in all in a typed array. The result is false after an error. */
+#define RESERVE(c, array, total)             \
+    ((size_t)(total) <= (array)->capacity || \
+     (dlab_log_within_limit(c, total) &&     \
+      !dlab_rows_reserve(array, (total) - (array)->count, (c)->log.ctx->arena.memory, &(c)->log.ctx->err)))
 
 static inline cluster *cluster_of(dlab_topic *log) { return (cluster *)log; }
 static inline int64_t now(const cluster *c) { return c->log.scheduler.now; }
@@ -178,43 +244,39 @@ static inline int64_t after(const cluster *c, double seconds) { return now(c) + 
 static inline bool failed(const cluster *c) { return c->log.ctx->err.code != DLAB_OK; }
 static inline bool tracing(const cluster *c) { return dlab_tracing(&c->log.trace); }
 static inline void charge(cluster *c, uint64_t steps) { c->log.ctx->steps += steps; }
-static inline bool capacity(cluster *c, dlab_buffer *b, size_t rows)
+static inline dlab_log_entry *entries(const replica *r) { return r->entries.rows; }
+static inline uint32_t end_of(const replica *r) { return dlab_log_offset(entries(r), r->state.length); }
+static inline batch *batch_at(const cluster *c, uint32_t i) { return &c->batches.rows[i]; }
+static inline request_part *request_part_at(const connection *k, uint32_t i)
 {
-    return rows <= b->capacity || dlab_log_grow(c, b, rows);
+    return &k->request_parts.rows[i];
 }
-static inline void *rows_of(const dlab_buffer *b) { return b->rows; }
-static inline dlab_log_entry *entries(const replica *r) { return rows_of(&r->entries); }
-static inline uint32_t end_of(const replica *r) { return dlab_log_offset(entries(r), r->is.length); }
-static inline batch *batch_at(const cluster *c, uint32_t i) { return (batch *)rows_of(&c->batches) + i; }
-static inline parcel *parcel_at(const connection *k, uint32_t i)
+static inline batch_queue *queue_at(const cluster *c, uint32_t producer, uint32_t number)
 {
-    return (parcel *)rows_of(&k->parcels) + i;
-}
-static inline lane *lane_at(const cluster *c, uint32_t producer, uint32_t number)
-{
-    return &c->lanes[producer * c->log.partitions + number];
+    return &c->queues[producer * c->log.partitions + number];
 }
 static inline connection *connection_at(const cluster *c, uint32_t producer, uint32_t number)
 {
     return &c->connections[producer * c->broker_count + number];
 }
-static inline void plan_for(cluster *c, const connection *k, int64_t time, uint32_t kind)
+static inline void schedule_for(cluster *c, const connection *k, int64_t time, uint32_t kind)
 {
-    dlab_log_plan(c, time, kind, (uint32_t)(k - c->connections), k->generation, 0);
+    dlab_log_schedule(c, time, kind, (uint32_t)(k - c->connections), k->generation, 0);
 }
 static inline bool is_coordinator(const cluster *c, uint32_t producer) { return producer == c->p.producers; }
 static inline int32_t acks_of(const cluster *c, uint32_t producer)
 {
     return is_coordinator(c, producer) ? DLAB_LOG_ACKS_ALL : c->p.acks;
 }
-static inline bool works(const broker *b) { return !b->restarting && !b->paused; }
-static inline bool in_touch(const broker *b) { return works(b) && !b->isolated; }
+static inline bool is_running(const broker *b) { return !b->restarting && !b->faults.pauses; }
+static inline bool is_reachable(const broker *b) { return is_running(b) && !b->faults.isolations; }
 static inline void note(cluster *c, unsigned label, uint32_t node, uint32_t a, uint64_t b)
 {
-    if (tracing(c)) dlab_log_tell(&c->log, DLAB_TRACE_NOTE, label, node, a, b);
+    if (tracing(c)) dlab_log_trace(&c->log, DLAB_TRACE_NOTE, label, node, a, b);
 }
 
-/* Partition n lives on brokers n, n + 1, ...; NULL if this one is not among them. */
+/* The replica of a partition on a broker, or NULL if it has none. Partition n is on brokers n, n + 1, and so
+ * on. */
 static inline replica *replica_on(const cluster *c, const partition *p, uint32_t number)
 {
     const uint32_t first = p->replicas[0].broker,
@@ -227,11 +289,11 @@ static inline replica *leader_of(const partition *p)
 {
     if (p->control.leader == NOBODY) return NULL;
     replica *r = &p->replicas[p->control.leader];
-    return r->is.epoch == p->control.epoch ? r : NULL;
+    return r->state.epoch == p->control.epoch ? r : NULL;
 }
 
 /* Call a hook of every part that has it. */
-#define TELL_PARTS(c, hook, ...)                                                              \
+#define CALL_HOOKS(c, hook, ...)                                                              \
     for (const dlab_log_part *part = (c)->parts; part < (c)->parts + (c)->part_count; part++) \
         if (part->hook != NULL && !failed(c)) part->hook(part->self, __VA_ARGS__)
 

@@ -1,9 +1,10 @@
 /* What consumers can see of each partition, and whether the replicas agree with it. Below its high watermark
- * every replica must hold a prefix of that log, and every new leader all of it. The promise begins anew with
- * a leader that was elected uncleanly or has lost data in a crash: the settings allow such losses. */
+ * every replica must hold a prefix of that log, and every new leader must hold all of it. The check starts
+ * again with a leader that was elected uncleanly or has lost data in a crash, because the settings allow such
+ * losses. */
 #include "models/messaging/partitioned_log/log/internal.h"
 
-void dlab_log_wake(dlab_topic *log, uint32_t number) { TELL_PARTS(cluster_of(log), readable, number); }
+void dlab_log_wake(dlab_topic *log, uint32_t number) { CALL_HOOKS(cluster_of(log), readable, number); }
 
 static void move_view(cluster *c, const partition *p)
 {
@@ -12,17 +13,16 @@ static void move_view(cluster *c, const partition *p)
     if (before == (int64_t)p->slots.count) return;
     v->end = (int64_t)p->slots.count;
     if (v->start > v->end) v->start = v->end;
-    TELL_PARTS(c, moved, p->number, before);
+    CALL_HOOKS(c, moved, p->number, before);
     dlab_log_wake(&c->log, p->number);
 }
 
 static bool show(cluster *c, partition *p, const dlab_log_entry *entry)
 {
-    if (!capacity(c, &p->shown, p->shown.count + 1) ||
-        !capacity(c, &p->slots, p->slots.count + entry->records))
+    if (!RESERVE(c, &p->shown, p->shown.count + 1) || !RESERVE(c, &p->slots, p->slots.count + entry->records))
         return false;
-    dlab_log_entry *shown = rows_of(&p->shown);
-    dlab_log_slot *slots = c->log.views[p->number].slots = rows_of(&p->slots);
+    dlab_log_entry *shown = p->shown.rows;
+    dlab_log_slot *slots = c->log.views[p->number].slots = p->slots.rows;
     shown[p->shown.count++] = *entry;
     for (uint32_t i = batch_at(c, entry->batch)->first; i != NONE; i = c->log.records[i].next) {
         dlab_log_record *record = &c->log.records[i];
@@ -36,13 +36,13 @@ static bool show(cluster *c, partition *p, const dlab_log_entry *entry)
 
 void dlab_log_monitor_replica(cluster *c, partition *p, replica *r)
 {
-    const bool leads = dlab_log_leads(&r->is);
-    const uint32_t end = leads ? dlab_log_readable(&c->rules, &r->is) : r->is.watermark;
+    const bool leads = dlab_log_leads(&r->state);
+    const uint32_t end = leads ? dlab_log_readable(&c->rules, &r->state) : r->state.watermark;
     if (r->checked > end) r->checked = end;
-    if (r->checked == end || r->is.epoch < p->promised_from) return;
-    if (end > r->is.watermark) dlab_log_break(&c->log, DLAB_LOG_READS_COMMITTED);
+    if (r->checked == end || r->state.epoch < p->guaranteed_from) return;
+    if (end > r->state.watermark) dlab_log_break(&c->log, DLAB_LOG_READS_COMMITTED);
     for (; r->checked < end; r->checked++) {
-        const dlab_log_entry *own = &entries(r)[r->checked], *shown = rows_of(&p->shown);
+        const dlab_log_entry *own = &entries(r)[r->checked], *shown = p->shown.rows;
         if (leads && r->checked == p->shown.count) {
             if (!show(c, p, own)) return;
         } else if (r->checked >= p->shown.count || !dlab_log_same(own, &shown[r->checked])) {
@@ -50,20 +50,20 @@ void dlab_log_monitor_replica(cluster *c, partition *p, replica *r)
         }
     }
     if (!leads) return;
-    note(c, DLAB_LOG_WATERMARK, r->broker, p->number, dlab_log_offset(entries(r), r->is.watermark));
+    note(c, DLAB_LOG_WATERMARK, r->broker, p->number, dlab_log_offset(entries(r), r->state.watermark));
     move_view(c, p);
 }
 
 void dlab_log_monitor_leader(cluster *c, partition *p, replica *r)
 {
-    const dlab_log_entry *shown = rows_of(&p->shown);
+    const dlab_log_entry *shown = p->shown.rows;
     const size_t before = p->slots.count;
     while (
-        p->shown.count > r->is.length ||
+        p->shown.count > r->state.length ||
         (p->shown.count > 0 && !dlab_log_same(&shown[p->shown.count - 1], &entries(r)[p->shown.count - 1])))
         p->slots.count -= shown[--p->shown.count].records;
     c->m->records_retracted += (int64_t)(before - p->slots.count);
-    if (r->damaged) p->promised_from = r->is.epoch;
+    if (r->damaged) p->guaranteed_from = r->state.epoch;
     else if (p->slots.count < before) dlab_log_break(&c->log, DLAB_LOG_PREFIX);
     r->damaged = false;
     if (r->checked > p->shown.count) r->checked = (uint32_t)p->shown.count;
@@ -75,9 +75,10 @@ static bool is_writable(const cluster *c, const partition *p, const replica *lea
 {
     if (c->p.acks != DLAB_LOG_ACKS_ALL) return true;
     for (uint32_t i = 0; i < c->rules.replicas; i++)
-        if (i != leader->is.self && dlab_log_set_has(leader->is.isr, i) && p->replicas[i].fetch == FETCH_IDLE)
+        if (i != leader->state.self && dlab_log_set_has(leader->state.isr, i) &&
+            p->replicas[i].fetch == FETCH_IDLE)
             return false;
-    return dlab_log_set_size(leader->is.isr) >= c->rules.min_insync;
+    return dlab_log_set_size(leader->state.isr) >= c->rules.min_insync;
 }
 
 void dlab_log_monitor_control(cluster *c, partition *p)
@@ -93,7 +94,7 @@ void dlab_log_monitor_control(cluster *c, partition *p)
     p->isr_size = size;
 
     const replica *leader = leader_of(p);
-    const bool serves = leader != NULL && works(&c->brokers[leader->broker]);
+    const bool serves = leader != NULL && is_running(&c->brokers[leader->broker]);
     dlab_log_view *v = &c->log.views[p->number];
     const uint32_t before = v->leader;
     p->writable = serves && is_writable(c, p, leader);
@@ -106,11 +107,11 @@ static dlab_log_replicas_row row_of(const partition *p, const replica *r, int64_
     return (dlab_log_replicas_row){ .time = dlab_seconds(time),
                                     .broker = r->broker,
                                     .log_end = end_of(r),
-                                    .watermark = dlab_log_offset(entries(r), r->is.watermark),
-                                    .flushed = dlab_log_offset(entries(r), time < r->flush_at ? r->is.flushed
-                                                                                              : r->is.length),
-                                    .in_sync = dlab_log_set_has(p->control.isr, r->is.self),
-                                    .leads = dlab_log_leads(&r->is) };
+                                    .watermark = dlab_log_offset(entries(r), r->state.watermark),
+                                    .flushed = dlab_log_offset(
+                                        entries(r), time < r->flush_at ? r->state.flushed : r->state.length),
+                                    .in_sync = dlab_log_set_has(p->control.isr, r->state.self),
+                                    .leads = dlab_log_leads(&r->state) };
 }
 
 static void read_levels(cluster *c)

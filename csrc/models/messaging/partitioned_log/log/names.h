@@ -1,5 +1,5 @@
-/* The names of the partitioned log: what its trace shows, what it promises, and the bugs that can be planted.
- * Brokers with producers, consumer groups, and the keeping of records have lists of their own. */
+/* The names in the partitioned log's trace, its invariants, and the bugs that can be planted. There are
+ * separate lists for brokers and producers, for consumer groups, and for transactions and retention. */
 #ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_LOG_NAMES_H
 #define DISTLAB_MESSAGING_PARTITIONED_LOG_LOG_NAMES_H
 #include <distlab/vocabulary.h>

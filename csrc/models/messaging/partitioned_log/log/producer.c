@@ -1,5 +1,5 @@
-/* Producers, after Kafka's Java client. Records collect in batches. As soon as one batch for a broker is full
- * or has lingered, a request takes the first batch of every partition that this broker leads.
+/* Producers, modelled on Kafka's Java client. Records collect in batches. As soon as one batch for a broker
+ * is full or has lingered, a request takes the first batch of every partition that this broker leads.
  *
  * A batch that fails goes back to the front of its queue, so several of them return in reverse order. An
  * idempotent producer repeats them one by one, oldest first. Producers learn of a new leader at once, but a
@@ -10,7 +10,10 @@
 
 static const double JITTER = 0.2; /* KIP-580 */
 
-static lane *lane_of(const cluster *c, const batch *b) { return lane_at(c, b->producer, b->partition); }
+static batch_queue *queue_of(const cluster *c, const batch *b)
+{
+    return queue_at(c, b->producer, b->partition);
+}
 
 static uint32_t destination(const cluster *c, uint32_t number)
 {
@@ -23,19 +26,19 @@ void dlab_log_ready_at(cluster *c, connection *k, int64_t time)
     time = latest(time, now(c));
     if (time >= k->ready_at || k->in_flight >= c->p.max_in_flight) return;
     k->ready_at = time;
-    plan_for(c, k, time, ON_READY);
+    schedule_for(c, k, time, ON_READY);
 }
 
-/* The batch that a lane may send next, once it is due. */
-static uint32_t next_batch(const cluster *c, lane *l)
+/* The batch that a queue may send next, once it is due; NONE if there is none. */
+static uint32_t next_batch(const cluster *c, batch_queue *l)
 {
-    if (l->flying > 0 && c->p.max_in_flight == 1) return NONE; /* also across a change of leader */
+    if (l->in_flight > 0 && c->p.max_in_flight == 1) return NONE; /* also across a change of leader */
     if (l->retrying > 0) {
         if (l->identity != 0) return batch_at(c, l->oldest)->state == BATCH_RETRYING ? l->oldest : NONE;
         while (batch_at(c, l->retry)->state != BATCH_RETRYING) l->retry = batch_at(c, l->retry)->below;
         return l->retry;
     }
-    if (l->identity != 0 && l->flying > 0 &&
+    if (l->identity != 0 && l->in_flight > 0 &&
         l->sequence - batch_at(c, l->oldest)->sequence >= DLAB_LOG_REMEMBERED)
         return NONE;
     while (l->fresh != NONE && batch_at(c, l->fresh)->state != BATCH_FRESH)
@@ -43,27 +46,28 @@ static uint32_t next_batch(const cluster *c, lane *l)
     return l->fresh;
 }
 
-static void wake_lane(cluster *c, uint32_t producer, uint32_t number)
+static void wake_queue(cluster *c, uint32_t producer, uint32_t number)
 {
-    const uint32_t to = destination(c, number), next = next_batch(c, lane_at(c, producer, number));
+    const uint32_t to = destination(c, number), next = next_batch(c, queue_at(c, producer, number));
     if (to != NONE && next != NONE)
         dlab_log_ready_at(c, connection_at(c, producer, to), batch_at(c, next)->due);
 }
 
-static void plan_expiry(cluster *c, lane *l)
+static void schedule_expiry(cluster *c, batch_queue *l)
 {
     if (l->timed || l->oldest == NONE) return;
     const batch *b = batch_at(c, l->oldest);
     if (is_coordinator(c, b->producer)) return;
     l->timed = true;
-    dlab_log_plan(c, b->created + dlab_ns(c->p.delivery_timeout), ON_EXPIRY, b->producer, b->partition, 0);
+    dlab_log_schedule(c, b->created + dlab_ns(c->p.delivery_timeout), ON_EXPIRY, b->producer, b->partition,
+                      0);
 }
 
 static bool is_open(const batch *b) { return b->state == BATCH_FRESH && b->attempts == 0; }
 
-static void begin_batch(cluster *c, lane *l, uint32_t record)
+static void begin_batch(cluster *c, batch_queue *l, uint32_t record)
 {
-    if (!capacity(c, &c->batches, c->batches.count + 1)) return;
+    if (!RESERVE(c, &c->batches, c->batches.count + 1)) return;
     const dlab_log_record *r = &c->log.records[record];
     const uint32_t id = (uint32_t)c->batches.count++;
     *batch_at(c, id) = (batch){ .created = now(c),
@@ -82,7 +86,7 @@ static void begin_batch(cluster *c, lane *l, uint32_t record)
     l->newest = id;
     if (l->oldest == NONE) l->oldest = id;
     if (l->fresh == NONE) l->fresh = id;
-    plan_expiry(c, l);
+    schedule_expiry(c, l);
 }
 
 void dlab_log_send(dlab_topic *log, uint32_t record)
@@ -90,7 +94,7 @@ void dlab_log_send(dlab_topic *log, uint32_t record)
     cluster *c = cluster_of(log);
     if (record == NONE) return;
     const dlab_log_record *r = &log->records[record];
-    lane *l = lane_at(c, r->producer, r->partition);
+    batch_queue *l = queue_at(c, r->producer, r->partition);
     batch *b = l->newest == NONE ? NULL : batch_at(c, l->newest);
     c->m->records_sent += !r->control;
     if (b != NULL && is_open(b) && b->count < c->batch_size && log->records[b->last].tag == r->tag) {
@@ -101,27 +105,27 @@ void dlab_log_send(dlab_topic *log, uint32_t record)
     } else {
         begin_batch(c, l, record);
     }
-    wake_lane(c, r->producer, r->partition);
+    wake_queue(c, r->producer, r->partition);
 }
 
-void dlab_log_hurry(dlab_topic *log, uint32_t producer)
+void dlab_log_end_linger(dlab_topic *log, uint32_t producer)
 {
     cluster *c = cluster_of(log);
     charge(c, log->partitions / 16);
     for (uint32_t n = 0; n < log->partitions; n++) {
-        const uint32_t newest = lane_at(c, producer, n)->newest;
+        const uint32_t newest = queue_at(c, producer, n)->newest;
         if (newest == NONE || !is_open(batch_at(c, newest))) continue;
         batch_at(c, newest)->due = now(c);
-        wake_lane(c, producer, n);
+        wake_queue(c, producer, n);
     }
 }
 
-static void set_state(lane *l, batch *b, uint8_t state)
+static void set_state(batch_queue *l, batch *b, uint8_t state)
 {
-    l->flying -= b->state == BATCH_FLYING;
+    l->in_flight -= b->state == BATCH_IN_FLIGHT;
     l->retrying -= b->state == BATCH_RETRYING;
     b->state = state;
-    l->flying += state == BATCH_FLYING;
+    l->in_flight += state == BATCH_IN_FLIGHT;
     l->retrying += state == BATCH_RETRYING;
 }
 
@@ -142,11 +146,12 @@ static void count_outcome(cluster *c, const batch *b, uint8_t outcome)
     }
 }
 
-/* Parts may send records from here, which moves batches and records in memory. */
+/* Record the final outcome of a batch. The parts' hooks may send records, which invalidates pointers to
+ * batches and records. */
 static void settle(cluster *c, uint32_t id, bool written)
 {
     batch *b = batch_at(c, id);
-    lane *l = lane_of(c, b);
+    batch_queue *l = queue_of(c, b);
     const uint8_t outcome = written       ? DLAB_LOG_ACKNOWLEDGED
                             : b->in_doubt ? DLAB_LOG_UNKNOWN
                                           : DLAB_LOG_REFUSED;
@@ -158,69 +163,71 @@ static void settle(cluster *c, uint32_t id, bool written)
     if (!written) note(c, DLAB_LOG_GAVE_UP, dlab_log_producer_node(&c->log, b->producer), b->partition, id);
     for (uint32_t i = b->first; i != NONE; i = c->log.records[i].next) {
         c->log.records[i].outcome = outcome;
-        TELL_PARTS(c, settled, i);
+        CALL_HOOKS(c, settled, i);
     }
 }
 
 void dlab_log_on_expiry(cluster *c, const dlab_event *e)
 {
-    lane *l = lane_at(c, e->node, (uint32_t)e->a);
+    batch_queue *l = queue_at(c, e->node, expiry_partition(e));
     while (l->oldest != NONE) {
         batch *b = batch_at(c, l->oldest);
         if (b->created + dlab_ns(c->p.delivery_timeout) > now(c)) break;
-        b->in_doubt |= b->state == BATCH_FLYING;
+        b->in_doubt |= b->state == BATCH_IN_FLIGHT;
         settle(c, l->oldest, false);
     }
     l->timed = false;
-    plan_expiry(c, l);
-    wake_lane(c, e->node, (uint32_t)e->a);
+    schedule_expiry(c, l);
+    wake_queue(c, e->node, expiry_partition(e));
 }
 
-static void pack(cluster *c, connection *k, lane *l, uint32_t id)
+static void pack(cluster *c, connection *k, batch_queue *l, uint32_t id)
 {
     batch *b = batch_at(c, id);
     if (b->state == BATCH_FRESH) b->sequence = l->sequence++;
     else if (l->identity == 0) l->retry = b->below;
-    set_state(l, b, BATCH_FLYING);
-    *parcel_at(k, (uint32_t)k->parcels.count++) =
-        (parcel){ .sent = now(c),
-                  .entry = { .batch = id,
-                             .records = b->count,
-                             .producer = b->producer,
-                             .identity = l->identity,
-                             .sequence = b->sequence },
-                  .attempt = ++b->attempts,
-                  .message = dlab_log_message(c, DLAB_TRACE_SEND, DLAB_LOG_PRODUCE,
-                                              dlab_log_producer_node(&c->log, k->producer), k->broker, 0,
-                                              b->partition, id),
-                  .was_oldest = id == l->oldest };
+    set_state(l, b, BATCH_IN_FLIGHT);
+    *request_part_at(k, (uint32_t)k->request_parts.count++) =
+        (request_part){ .sent = now(c),
+                        .entry = { .batch = id,
+                                   .records = b->count,
+                                   .producer = b->producer,
+                                   .identity = l->identity,
+                                   .sequence = b->sequence },
+                        .attempt = ++b->attempts,
+                        .message = dlab_log_message(c, DLAB_TRACE_SEND, DLAB_LOG_PRODUCE,
+                                                    dlab_log_producer_node(&c->log, k->producer), k->broker,
+                                                    0, b->partition, id),
+                        .was_oldest = id == l->oldest };
 }
 
-static void plan_timeout(cluster *c, connection *k)
+static void schedule_timeout(cluster *c, connection *k)
 {
-    if (k->timed || k->answered == k->parcels.count) return;
+    if (k->timed || k->answered == k->request_parts.count) return;
     k->timed = true;
-    plan_for(c, k, parcel_at(k, k->answered)->sent + dlab_ns(c->p.request_timeout), ON_REQUEST_TIMEOUT);
+    schedule_for(c, k, request_part_at(k, k->answered)->sent + dlab_ns(c->p.request_timeout),
+                 ON_REQUEST_TIMEOUT);
 }
 
 static void send_request(cluster *c, connection *k, const uint32_t *ids, uint32_t count)
 {
-    /* Parcels that are done with make room. */
-    if (k->answered == k->parcels.count)
-        k->parcels.count = k->answered = k->served = k->decided = k->arrived = 0;
-    const uint32_t first = (uint32_t)k->parcels.count;
-    if (!capacity(c, &k->parcels, first + count)) return;
+    /* If all earlier requests are answered, use the array from its start again. */
+    if (k->answered == k->request_parts.count)
+        k->request_parts.count = k->answered = k->served = k->decided = k->arrived = 0;
+    const uint32_t first = (uint32_t)k->request_parts.count;
+    if (!RESERVE(c, &k->request_parts, first + count)) return;
     double bytes = 0;
     for (uint32_t i = 0; i < count; i++) {
-        pack(c, k, lane_of(c, batch_at(c, ids[i])), ids[i]);
+        pack(c, k, queue_of(c, batch_at(c, ids[i])), ids[i]);
         bytes += batch_at(c, ids[i])->count * c->p.record_size;
     }
-    parcel_at(k, first)->request_end = first + count;
+    request_part_at(k, first)->request_end = first + count;
     k->wire_free_at = after(c, bytes / c->p.bandwidth);
-    k->request_at = latest(k->request_at, k->wire_free_at + dlab_log_travel(c, &c->delay, &c->client_rng,
-                                                                            c->brokers[k->broker].slow));
-    plan_for(c, k, k->request_at, ON_REQUEST);
-    plan_timeout(c, k);
+    k->request_at =
+        latest(k->request_at, k->wire_free_at + dlab_log_draw_delay(c, &c->delay, &c->client_rng,
+                                                                    c->brokers[k->broker].faults.slow));
+    schedule_for(c, k, k->request_at, ON_REQUEST);
+    schedule_timeout(c, k);
     if (acks_of(c, k->producer) != DLAB_LOG_ACKS_NONE) k->in_flight++;
     else
         for (uint32_t i = 0; i < count; i++) settle(c, ids[i], true);
@@ -228,13 +235,13 @@ static void send_request(cluster *c, connection *k, const uint32_t *ids, uint32_
 
 static void send_what_is_due(cluster *c, connection *k)
 {
-    if (c->brokers[k->broker].restarting && !k->broken) return; /* nobody accepts a new connection */
+    if (c->brokers[k->broker].restarting && !k->broken) return; /* the broker accepts no new connection */
     while (k->in_flight < c->p.max_in_flight && !failed(c) &&
            !dlab_step(c->log.ctx, c->log.partitions / 32)) {
         uint32_t ids[DLAB_LOG_PARTITIONS_MAX], count = 0;
         int64_t due = NEVER;
         for (uint32_t n = 0; n < c->log.partitions; n++) {
-            lane *l = lane_at(c, k->producer, n);
+            batch_queue *l = queue_at(c, k->producer, n);
             const uint32_t id = l->oldest != NONE && destination(c, n) == k->broker ? next_batch(c, l) : NONE;
             if (id == NONE) continue;
             const batch *b = batch_at(c, id);
@@ -258,15 +265,15 @@ void dlab_log_on_ready(cluster *c, const dlab_event *e)
     send_what_is_due(c, k);
 }
 
-/* All unsettled batches are sent again, numbered from 0 under a new identity. */
-static void renumber(cluster *c, lane *l, bool restarted)
+/* Prepare all unsettled batches to be sent again, numbered from 0 under a new producer identity. */
+static void renumber(cluster *c, batch_queue *l, bool restarted)
 {
     for (uint32_t id = l->oldest; id != NONE; id = batch_at(c, id)->later) {
         batch *b = batch_at(c, id);
         if (is_open(b)) break;
         charge(c, 1);
         if (b->state == BATCH_SETTLED) continue;
-        b->in_doubt |= b->state == BATCH_FLYING;
+        b->in_doubt |= b->state == BATCH_IN_FLIGHT;
         b->resent |= restarted;
         set_state(l, b, BATCH_FRESH);
     }
@@ -279,9 +286,9 @@ static void renumber(cluster *c, lane *l, bool restarted)
 static void retry(cluster *c, uint32_t id)
 {
     batch *b = batch_at(c, id);
-    lane *l = lane_of(c, b);
+    batch_queue *l = queue_of(c, b);
     const double growth = (double)(1u << (b->attempts < 31 ? b->attempts - 1 : 30));
-    const double jitter = 1 + JITTER * (2 * dlab_rng_unit(&c->trouble_rng) - 1);
+    const double jitter = 1 + JITTER * (2 * dlab_rng_unit(&c->error_rng) - 1);
     const double most = c->p.producer_backoff_max, first = c->p.producer_backoff;
     b->due = after(c, first >= most ? most : fmin(fmin(first * growth, most) * jitter, most));
     b->below = l->retry;
@@ -289,11 +296,11 @@ static void retry(cluster *c, uint32_t id)
     set_state(l, b, BATCH_RETRYING);
 }
 
-static void take_answer(cluster *c, const parcel *x, dlab_log_answer answer)
+static void take_answer(cluster *c, const request_part *x, dlab_log_answer answer)
 {
     const uint32_t id = x->entry.batch;
     batch *b = batch_at(c, id);
-    if (b->state != BATCH_FLYING || b->attempts != x->attempt) return;
+    if (b->state != BATCH_IN_FLIGHT || b->attempts != x->attempt) return;
     const uint32_t producer = b->producer, number = b->partition;
     const bool exhausted = b->attempts > c->p.producer_retries && !is_coordinator(c, producer);
     b->in_doubt |= answer == DLAB_LOG_IS_IN_DOUBT;
@@ -303,17 +310,18 @@ static void take_answer(cluster *c, const parcel *x, dlab_log_answer answer)
     } else {
         retry(c, id);
         /* KIP-360: the missing predecessor was given up or lost, so nothing will close the gap. */
-        if (answer == DLAB_LOG_OUT_OF_SEQUENCE && x->was_oldest) renumber(c, lane_of(c, b), false);
+        if (answer == DLAB_LOG_OUT_OF_SEQUENCE && x->was_oldest) renumber(c, queue_of(c, b), false);
     }
-    wake_lane(c, producer, number);
+    wake_queue(c, producer, number);
 }
 
 void dlab_log_on_reply(cluster *c, const dlab_event *e)
 {
     connection *k = &c->connections[e->node];
-    if (e->a != k->generation) return;
-    for (const uint32_t end = parcel_at(k, k->answered)->request_end; k->answered < end; k->answered++) {
-        const parcel *x = parcel_at(k, k->answered);
+    if (connection_generation(e) != k->generation) return;
+    for (const uint32_t end = request_part_at(k, k->answered)->request_end; k->answered < end;
+         k->answered++) {
+        const request_part *x = request_part_at(k, k->answered);
         dlab_log_message(c, DLAB_TRACE_DELIVER,
                          x->answer == DLAB_LOG_IS_WRITTEN ? DLAB_LOG_ACK : DLAB_LOG_REFUSAL,
                          dlab_log_producer_node(&c->log, k->producer), k->broker, x->message,
@@ -327,12 +335,12 @@ void dlab_log_on_reply(cluster *c, const dlab_event *e)
 /* Requests that the broker has not begun are lost with the connection, but the producer cannot tell which. */
 static void reconnect(cluster *c, connection *k)
 {
-    if (k->answered < k->parcels.count)
+    if (k->answered < k->request_parts.count)
         note(c, DLAB_LOG_DISCONNECTED, dlab_log_producer_node(&c->log, k->producer), k->broker, 0);
-    for (uint32_t i = k->answered; i < k->parcels.count; i++)
-        take_answer(c, parcel_at(k, i), DLAB_LOG_IS_IN_DOUBT);
-    k->parcels.count = 0;
-    *k = (connection){ .parcels = k->parcels,
+    for (uint32_t i = k->answered; i < k->request_parts.count; i++)
+        take_answer(c, request_part_at(k, i), DLAB_LOG_IS_IN_DOUBT);
+    k->request_parts.count = 0;
+    *k = (connection){ .request_parts = k->request_parts,
                        .producer = k->producer,
                        .broker = k->broker,
                        .generation = k->generation + 1,
@@ -342,23 +350,24 @@ static void reconnect(cluster *c, connection *k)
 
 void dlab_log_on_reset(cluster *c, const dlab_event *e)
 {
-    if (e->a == c->connections[e->node].generation) reconnect(c, &c->connections[e->node]);
+    if (connection_generation(e) == c->connections[e->node].generation)
+        reconnect(c, &c->connections[e->node]);
 }
 
 void dlab_log_on_request_timeout(cluster *c, const dlab_event *e)
 {
     connection *k = &c->connections[e->node];
-    if (e->a != k->generation) return;
+    if (connection_generation(e) != k->generation) return;
     k->timed = false;
-    if (k->answered < k->parcels.count &&
-        parcel_at(k, k->answered)->sent + dlab_ns(c->p.request_timeout) <= now(c))
+    if (k->answered < k->request_parts.count &&
+        request_part_at(k, k->answered)->sent + dlab_ns(c->p.request_timeout) <= now(c))
         reconnect(c, k);
-    else plan_timeout(c, k);
+    else schedule_timeout(c, k);
 }
 
 void dlab_log_restart_producer(cluster *c, uint32_t producer)
 {
     charge(c, c->log.partitions / 16);
-    for (uint32_t n = 0; n < c->log.partitions; n++) renumber(c, lane_at(c, producer, n), true);
+    for (uint32_t n = 0; n < c->log.partitions; n++) renumber(c, queue_at(c, producer, n), true);
     for (uint32_t n = 0; n < c->broker_count; n++) reconnect(c, connection_at(c, producer, n));
 }

@@ -1,22 +1,23 @@
 /* How a broker serves produce requests. Like Kafka, it reads the next request of a connection only when it
- * has answered the one before. So requests in flight hide the way to the broker, but not the replication. */
+ * has answered the previous one. So several requests in flight hide the network delay, but not the time of
+ * replication. */
 #include "models/messaging/partitioned_log/log/internal.h"
 
-static partition *partition_of(const cluster *c, const parcel *x)
+static partition *partition_of(const cluster *c, const request_part *x)
 {
     return &c->partitions[batch_at(c, x->entry.batch)->partition];
 }
 
 static bool happens(cluster *c, double probability)
 {
-    return probability > 0 && now(c) < c->log.stop_ns && dlab_rng_unit(&c->trouble_rng) < probability;
+    return probability > 0 && now(c) < c->log.stop_ns && dlab_rng_unit(&c->error_rng) < probability;
 }
 
 static void send_back(cluster *c, connection *k, uint32_t kind)
 {
-    k->reply_at = latest(k->reply_at,
-                         now(c) + dlab_log_travel(c, &c->delay, &c->client_rng, c->brokers[k->broker].slow));
-    plan_for(c, k, k->reply_at, kind);
+    k->reply_at = latest(k->reply_at, now(c) + dlab_log_draw_delay(c, &c->delay, &c->client_rng,
+                                                                   c->brokers[k->broker].faults.slow));
+    schedule_for(c, k, k->reply_at, kind);
 }
 
 void dlab_log_hang_up(cluster *c, connection *k)
@@ -32,17 +33,18 @@ static bool admitted(cluster *c, uint32_t record)
     return true;
 }
 
-static dlab_log_answer store(cluster *c, const connection *k, parcel *x)
+static dlab_log_answer store(cluster *c, const connection *k, request_part *x)
 {
     partition *p = partition_of(c, x);
     replica *r = replica_on(c, p, k->broker);
     if (happens(c, c->p.produce_errors)) return DLAB_LOG_TRY_AGAIN;
-    const dlab_log_answer answer =
-        dlab_log_examine(&c->rules, &r->is, entries(r), &x->entry, acks_of(c, k->producer), &x->position);
-    x->epoch = r->is.epoch;
+    const dlab_log_answer answer = dlab_log_check_batch(&c->rules, &r->state, entries(r), &x->entry,
+                                                        acks_of(c, k->producer), &x->position);
+    x->epoch = r->state.epoch;
     c->m->isr_refusals += answer == DLAB_LOG_TOO_FEW_REPLICAS;
     if (answer != DLAB_LOG_IS_NEW && answer != DLAB_LOG_OUT_OF_SEQUENCE) return answer;
-    /* An old epoch counts before a gap: it is no use to send such a batch again. */
+    /* Check the producer's epoch before reporting a sequence gap, because retrying a fenced batch cannot
+     * succeed. */
     if (!admitted(c, batch_at(c, x->entry.batch)->first)) return DLAB_LOG_NOT_ADMITTED;
     if (answer != DLAB_LOG_IS_NEW) return answer;
     dlab_log_write(c, p, r, &x->entry);
@@ -52,42 +54,43 @@ static dlab_log_answer store(cluster *c, const connection *k, parcel *x)
 static void store_request(cluster *c, connection *k)
 {
     const bool breaks = happens(c, c->p.disconnects), before = breaks && happens(c, 0.5);
-    for (uint32_t i = k->served; !before && i < parcel_at(k, k->served)->request_end; i++)
-        parcel_at(k, i)->answer = store(c, k, parcel_at(k, i));
+    for (uint32_t i = k->served; !before && i < request_part_at(k, k->served)->request_end; i++)
+        request_part_at(k, i)->answer = store(c, k, request_part_at(k, i));
     k->serving = SERVING_WAIT;
     if (breaks) dlab_log_hang_up(c, k);
 }
 
-/* Requests share the broker's processor. The time of a flush passes before the batch counts as appended. */
+/* Requests share the broker's processor. A batch counts as appended only after the time of its flush. */
 static void begin_request(cluster *c, connection *k)
 {
     broker *b = &c->brokers[k->broker];
-    int64_t done = b->free_at = dlab_later(span(c->p.request_cost * b->slow), latest(b->free_at, now(c)));
+    int64_t done = b->free_at =
+        dlab_later(span(c->p.request_cost * b->faults.slow), latest(b->free_at, now(c)));
     for (uint32_t i = k->served;
-         c->p.flush == DLAB_LOG_FLUSH_MESSAGES && i < parcel_at(k, k->served)->request_end; i++) {
-        const parcel *x = parcel_at(k, i);
+         c->p.flush == DLAB_LOG_FLUSH_MESSAGES && i < request_part_at(k, k->served)->request_end; i++) {
+        const request_part *x = request_part_at(k, i);
         const replica *r = replica_on(c, partition_of(c, x), k->broker);
         done = dlab_later(dlab_log_disk_time(c, r, end_of(r) + x->entry.records), done);
     }
     k->serving = SERVING_WORK;
-    if (done > now(c)) plan_for(c, k, done, ON_WORKED);
+    if (done > now(c)) schedule_for(c, k, done, ON_WORKED);
     else store_request(c, k);
 }
 
-/* The reply waits for the slowest partition of the request. */
+/* Reply to the current request if all its partitions have an answer, and return whether they have. */
 static bool answer_request(cluster *c, connection *k)
 {
-    const uint32_t end = parcel_at(k, k->served)->request_end;
+    const uint32_t end = request_part_at(k, k->served)->request_end;
     const int32_t acks = acks_of(c, k->producer);
     for (; k->decided < end; k->decided++) {
-        parcel *x = parcel_at(k, k->decided);
+        request_part *x = request_part_at(k, k->decided);
         if (x->answer != DLAB_LOG_IS_WAITING) continue;
-        x->answer = dlab_log_verdict(&c->rules, &replica_on(c, partition_of(c, x), k->broker)->is, acks,
+        x->answer = dlab_log_verdict(&c->rules, &replica_on(c, partition_of(c, x), k->broker)->state, acks,
                                      x->epoch, x->position);
         if (x->answer == DLAB_LOG_IS_WAITING) return false;
     }
     for (uint32_t i = k->served; tracing(c) && acks != DLAB_LOG_ACKS_NONE && i < end; i++) {
-        parcel *x = parcel_at(k, i);
+        request_part *x = request_part_at(k, i);
         x->message = dlab_log_message(
             c, DLAB_TRACE_SEND, x->answer == DLAB_LOG_IS_WRITTEN ? DLAB_LOG_ACK : DLAB_LOG_REFUSAL, k->broker,
             dlab_log_producer_node(&c->log, k->producer), 0, partition_of(c, x)->number, x->entry.batch);
@@ -101,7 +104,7 @@ static bool answer_request(cluster *c, connection *k)
 
 static void serve(cluster *c, connection *k)
 {
-    while (k->served < k->arrived && !k->broken && works(&c->brokers[k->broker]) && !failed(c)) {
+    while (k->served < k->arrived && !k->broken && is_running(&c->brokers[k->broker]) && !failed(c)) {
         if (k->serving == SERVING_NOTHING) begin_request(c, k);
         else if (k->serving == SERVING_WORK || !answer_request(c, k)) return;
     }
@@ -115,14 +118,15 @@ void dlab_log_serve(cluster *c, uint32_t number)
 void dlab_log_on_request(cluster *c, const dlab_event *e)
 {
     connection *k = &c->connections[e->node];
-    if (e->a != k->generation) return;
-    const uint32_t end = parcel_at(k, k->arrived)->request_end,
+    if (connection_generation(e) != k->generation) return;
+    const uint32_t end = request_part_at(k, k->arrived)->request_end,
                    from = dlab_log_producer_node(&c->log, k->producer);
     for (uint32_t i = k->arrived; tracing(c) && i < end; i++) {
-        const parcel *x = parcel_at(k, i);
+        const request_part *x = request_part_at(k, i);
         if (k->broken)
             dlab_log_message(c, DLAB_TRACE_DROP, DLAB_LOG_PRODUCE, from, k->broker, x->message,
-                             c->brokers[k->broker].down ? DLAB_DROP_DOWN : DLAB_DROP_REFUSED, x->entry.batch);
+                             c->brokers[k->broker].faults.crashes ? DLAB_DROP_DOWN : DLAB_DROP_REFUSED,
+                             x->entry.batch);
         else
             dlab_log_message(c, DLAB_TRACE_DELIVER, DLAB_LOG_PRODUCE, k->broker, from, x->message,
                              partition_of(c, x)->number, x->entry.batch);
@@ -134,8 +138,8 @@ void dlab_log_on_request(cluster *c, const dlab_event *e)
 void dlab_log_on_worked(cluster *c, const dlab_event *e)
 {
     connection *k = &c->connections[e->node];
-    if (e->a != k->generation || k->broken) return;
-    if (works(&c->brokers[k->broker])) store_request(c, k);
-    else k->serving = SERVING_NOTHING; /* it begins again after the pause */
+    if (connection_generation(e) != k->generation || k->broken) return;
+    if (is_running(&c->brokers[k->broker])) store_request(c, k);
+    else k->serving = SERVING_NOTHING; /* the request starts again after the pause */
     serve(c, k);
 }

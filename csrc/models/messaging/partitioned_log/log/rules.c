@@ -1,6 +1,8 @@
 /* See rules.h. */
 #include "models/messaging/partitioned_log/log/rules.h"
 
+#include "engine/containers/bisect.h"
+
 static uint32_t least(uint32_t a, uint32_t b) { return a < b ? a : b; }
 static uint32_t everybody(const dlab_log_rules *rules) { return (1u << rules->replicas) - 1; }
 static uint32_t first_of(uint32_t set) { return set != 0 ? (uint32_t)__builtin_ctz(set) : DLAB_LOG_NOBODY; }
@@ -23,14 +25,16 @@ dlab_log_control dlab_log_control_of(const dlab_log_rules *rules)
     return (dlab_log_control){ .epoch = 1, .isr = everybody(rules) };
 }
 
-/* KIP-966: the watermark stands still while the ISR is too small, so whoever leaves then misses nothing. */
+/* KIP-966: the high watermark does not move while the ISR is too small. So a replica that leaves it then has
+ * all committed entries, and remains eligible as leader. */
 static void set_isr(const dlab_log_rules *rules, dlab_log_control *c, uint32_t isr)
 {
     c->elr = rules->elr && !enough(rules, isr) ? (c->elr | c->isr) & ~isr : 0;
     c->isr = isr;
 }
 
-/* In this order: the ISR, the ELR, the last leader if both are empty, and anybody if that is allowed. */
+/* Elect a leader if the current one is fenced. The candidates are, in this order: the ISR, the ELR, the last
+ * leader if both are empty, and any live replica if unclean elections are allowed. */
 static void elect(const dlab_log_rules *rules, dlab_log_control *c)
 {
     const uint32_t alive = everybody(rules) & ~c->fenced;
@@ -52,7 +56,7 @@ void dlab_log_fence(const dlab_log_rules *rules, dlab_log_control *c, uint32_t w
 {
     const uint32_t rest = c->isr & ~(1u << which);
     c->fenced |= 1u << which;
-    /* Without ELR the last member stays in the ISR, whatever becomes of its disk. */
+    /* Without ELR, the last member stays in the ISR even if it loses data. */
     if (rest != 0 || rules->elr) set_isr(rules, c, rest);
     elect(rules, c);
 }
@@ -64,7 +68,8 @@ void dlab_log_unfence(const dlab_log_rules *rules, dlab_log_control *c, uint32_t
     elect(rules, c);
 }
 
-/* The leader also waits for followers that are about to join: under load they would never get there. */
+/* Advance the high watermark. It also waits for followers that are about to join the ISR, because under load
+ * they would otherwise never reach it. */
 static void advance(const dlab_log_rules *rules, dlab_log_replica *r)
 {
     if (!enough(rules, r->isr)) return;
@@ -115,7 +120,8 @@ bool dlab_log_alter(const dlab_log_rules *rules, dlab_log_replica *r, dlab_log_c
     return true;
 }
 
-/* What a leader knows of a producer follows from its log, so it survives elections and truncations. */
+/* Check a batch's sequence number against its producer's last batches. These are read from the log, so the
+ * check works across elections and truncations. */
 static dlab_log_answer in_sequence(const dlab_log_rules *rules, const dlab_log_entry *log, uint32_t length,
                                    const dlab_log_entry *offered, uint32_t *position)
 {
@@ -135,9 +141,9 @@ static dlab_log_answer in_sequence(const dlab_log_rules *rules, const dlab_log_e
     return seen == 0 && offered->sequence == 0 ? DLAB_LOG_IS_NEW : DLAB_LOG_OUT_OF_SEQUENCE;
 }
 
-dlab_log_answer dlab_log_examine(const dlab_log_rules *rules, const dlab_log_replica *r,
-                                 const dlab_log_entry *log, const dlab_log_entry *offered, int32_t acks,
-                                 uint32_t *position)
+dlab_log_answer dlab_log_check_batch(const dlab_log_rules *rules, const dlab_log_replica *r,
+                                     const dlab_log_entry *log, const dlab_log_entry *offered, int32_t acks,
+                                     uint32_t *position)
 {
     *position = r->length + 1;
     if (!dlab_log_leads(r)) return DLAB_LOG_NOT_LEADER;
@@ -177,13 +183,7 @@ uint32_t dlab_log_readable(const dlab_log_rules *rules, const dlab_log_replica *
 static uint32_t end_of_epoch(const dlab_log_entry *log, uint32_t length, uint32_t epoch)
 {
     if (dlab_log_epoch(log, length) <= epoch) return length;
-    uint32_t low = 0;
-    while (low < length) {
-        const uint32_t middle = low + (length - low) / 2;
-        if (log[middle].epoch <= epoch) low = middle + 1;
-        else length = middle;
-    }
-    return low;
+    return DLAB_FIRST_WHERE(uint32_t, k, 0, length, log[k].epoch > epoch);
 }
 
 dlab_log_copy dlab_log_serve_fetch(const dlab_log_rules *rules, dlab_log_replica *r,
@@ -201,7 +201,8 @@ dlab_log_copy dlab_log_serve_fetch(const dlab_log_rules *rules, dlab_log_replica
     return (dlab_log_copy){ .length = r->length, .watermark = r->watermark };
 }
 
-/* A new leader's watermark may be behind its predecessor's, so the start of the epoch counts as well. */
+/* A new leader's high watermark may be behind its predecessor's, so the follower must also reach the start of
+ * the epoch. */
 bool dlab_log_may_join(const dlab_log_replica *r, uint32_t follower)
 {
     return !dlab_log_set_has(r->isr, follower) && r->fetched[follower] >= r->watermark &&

@@ -12,7 +12,7 @@ const dlab_trace_schema dlab_log_schema = { .messages = DLAB_LABELS(DLAB_LOG_MES
                                             .roles = DLAB_NAMES(DLAB_LOG_ROLES),
                                             .invariants = DLAB_NAMES(DLAB_LOG_INVARIANTS) };
 
-dlab_handle dlab_log_plan(cluster *c, int64_t time, uint32_t kind, uint32_t node, uint64_t a, uint64_t b)
+dlab_handle dlab_log_schedule(cluster *c, int64_t time, uint32_t kind, uint32_t node, uint64_t a, uint64_t b)
 {
     const dlab_event e = {
         .time = time <= c->log.end_ns ? time : c->log.end_ns + 1, .kind = kind, .node = node, .a = a, .b = b
@@ -23,7 +23,7 @@ dlab_handle dlab_log_plan(cluster *c, int64_t time, uint32_t kind, uint32_t node
 dlab_handle dlab_log_at(dlab_topic *log, uint32_t part, int64_t time, uint32_t kind, uint32_t node,
                         uint64_t a, uint64_t b)
 {
-    return dlab_log_plan(cluster_of(log), time, (part + 1) << PART_SHIFT | kind, node, a, b);
+    return dlab_log_schedule(cluster_of(log), time, (part + 1) << PART_SHIFT | kind, node, a, b);
 }
 
 uint32_t dlab_log_attach(dlab_topic *log, const dlab_log_part *part)
@@ -34,21 +34,12 @@ uint32_t dlab_log_attach(dlab_topic *log, const dlab_log_part *part)
     return c->part_count++;
 }
 
-bool dlab_log_grow(cluster *c, dlab_buffer *b, size_t rows)
+bool dlab_log_within_limit(cluster *c, size_t rows)
 {
-    dlab_ctx *ctx = c->log.ctx;
-    const size_t capacity = 2 * rows + 256;
-    if (rows > RECORDS_MAX || capacity > SIZE_MAX / b->row_size) {
-        dlab_fail(&ctx->err, DLAB_ELIMIT,
-                  "%zu records are too many for one run: lower arrival_rate or duration", rows);
-        return false;
-    }
-    char *grown = dlab_memory_realloc(ctx->arena.memory, b->rows, b->capacity * b->row_size,
-                                      capacity * b->row_size, &ctx->err);
-    if (grown == NULL) return false;
-    b->rows = grown;
-    b->capacity = capacity;
-    return true;
+    if (rows <= RECORDS_MAX) return true;
+    dlab_fail(&c->log.ctx->err, DLAB_ELIMIT,
+              "%zu records are too many for one run: lower arrival_rate or duration", rows);
+    return false;
 }
 
 int64_t dlab_log_delay(const dlab_topic *log, dlab_rng *rng)
@@ -56,12 +47,11 @@ int64_t dlab_log_delay(const dlab_topic *log, dlab_rng *rng)
     return dlab_sample_wait(&((const cluster *)log)->delay, rng);
 }
 
-/* TCP hides a lost packet: it sends it again, and waits twice as long each time. */
-int64_t dlab_log_travel(cluster *c, const dlab_sampler *delay, dlab_rng *rng, double slow)
+/* TCP sends a lost packet again, and waits twice as long after each loss. */
+int64_t dlab_log_draw_delay(cluster *c, const dlab_sampler *delay, dlab_rng *rng, double slow)
 {
     double time = dlab_seconds(dlab_sample_wait(delay, rng)) * slow;
-    for (int i = 0; c->p.loss > 0 && i < RETRANSMISSIONS_MAX && dlab_rng_unit(&c->trouble_rng) < c->p.loss;
-         i++)
+    for (int i = 0; c->p.loss > 0 && i < RETRANSMISSIONS_MAX && dlab_rng_unit(&c->error_rng) < c->p.loss; i++)
         time += RETRANSMISSION * (1 << i);
     return span(time);
 }
@@ -87,25 +77,26 @@ uint32_t dlab_log_message(cluster *c, unsigned type, unsigned label, uint32_t no
     return id;
 }
 
-void dlab_log_tell(dlab_topic *log, unsigned type, unsigned label, uint32_t node, uint32_t a, uint64_t b)
+void dlab_log_trace(dlab_topic *log, unsigned type, unsigned label, uint32_t node, uint32_t a, uint64_t b)
 {
     dlab_log_message(cluster_of(log), type, label, node, DLAB_NO_NODE, 0, a, b);
 }
 
-void dlab_log_arrow(dlab_topic *log, unsigned message, uint32_t from, uint32_t to, int64_t delay, uint32_t a,
-                    uint64_t b)
+void dlab_log_trace_message(dlab_topic *log, unsigned message, uint32_t from, uint32_t to, int64_t delay,
+                            uint32_t a, uint64_t b)
 {
     cluster *c = cluster_of(log);
     if (!tracing(c)) return;
-    const uint64_t id = dlab_log_message(c, DLAB_TRACE_SEND, message, from, to, 0, a, b);
-    dlab_log_plan(c, dlab_later(delay, now(c)), ON_ARROW + message, from << 16 | to, id << 32 | a, b);
+    const uint32_t id = dlab_log_message(c, DLAB_TRACE_SEND, message, from, to, 0, a, b);
+    dlab_log_schedule(c, dlab_later(delay, now(c)), ON_ARROW + message, arrow_nodes(from, to),
+                      arrow_payload(id, a), b);
 }
 
 uint32_t dlab_log_add_nodes(dlab_topic *log, unsigned role, uint32_t count)
 {
     cluster *c = cluster_of(log);
     const size_t first = c->roles.count;
-    if (count > 0 && capacity(c, &c->roles, first + count)) {
+    if (count > 0 && RESERVE(c, &c->roles, first + count)) {
         memset(c->roles.rows + first, (int)role, count);
         c->roles.count += count;
     }
@@ -115,7 +106,7 @@ uint32_t dlab_log_add_nodes(dlab_topic *log, unsigned role, uint32_t count)
 void dlab_log_break(dlab_topic *log, unsigned invariant)
 {
     if (log->violations->violations == 0)
-        dlab_log_tell(log, DLAB_TRACE_BROKEN, invariant, DLAB_NO_NODE, 0, 0);
+        dlab_log_trace(log, DLAB_TRACE_BROKEN, invariant, DLAB_NO_NODE, 0, 0);
     dlab_break(log->violations, (int32_t)invariant + 1);
 }
 
@@ -130,13 +121,10 @@ static int open_partitions(cluster *c, dlab_ctx *ctx)
         c->log.views[i].stable = INT64_MAX;
         c->partitions[i] = (partition){ .control = dlab_log_control_of(&c->rules),
                                         .replicas = replicas,
-                                        .shown.row_size = sizeof(dlab_log_entry),
-                                        .slots.row_size = sizeof(dlab_log_slot),
                                         .number = i,
                                         .isr_size = c->rules.replicas };
         for (uint32_t r = 0; r < c->rules.replicas; r++)
-            *replicas++ = (replica){ .is = { .self = r, .leader = NOBODY },
-                                     .entries.row_size = sizeof(dlab_log_entry),
+            *replicas++ = (replica){ .state = { .self = r, .leader = NOBODY },
                                      .broker = (i + r) % c->broker_count,
                                      .flush_at = NEVER };
     }
@@ -145,28 +133,27 @@ static int open_partitions(cluster *c, dlab_ctx *ctx)
 
 static int open_producers(cluster *c, dlab_ctx *ctx)
 {
-    c->lanes = dlab_alloc(ctx, c->producer_count * c->log.partitions, sizeof *c->lanes);
+    c->queues = dlab_alloc(ctx, c->producer_count * c->log.partitions, sizeof *c->queues);
     c->connections = dlab_alloc(ctx, c->producer_count * c->broker_count, sizeof *c->connections);
     if (failed(c)) return ctx->err.code;
     for (uint32_t i = 0; i < c->producer_count; i++) {
         for (uint32_t n = 0; n < c->log.partitions; n++)
-            *lane_at(c, i, n) = (lane){ .oldest = NONE,
-                                        .fresh = NONE,
-                                        .newest = NONE,
-                                        .retry = NONE,
-                                        .identity = is_coordinator(c, i) || dlab_log_idempotent(&c->p) };
+            *queue_at(c, i, n) =
+                (batch_queue){ .oldest = NONE,
+                               .fresh = NONE,
+                               .newest = NONE,
+                               .retry = NONE,
+                               .identity = is_coordinator(c, i) || dlab_log_idempotent(&c->p) };
         for (uint32_t n = 0; n < c->broker_count; n++)
-            *connection_at(c, i, n) = (connection){
-                .parcels.row_size = sizeof(parcel), .producer = i, .broker = n, .ready_at = NEVER
-            };
+            *connection_at(c, i, n) = (connection){ .producer = i, .broker = n, .ready_at = NEVER };
     }
     return DLAB_OK;
 }
 
-static int open_draws(cluster *c, dlab_ctx *ctx)
+static int open_random_streams(cluster *c, dlab_ctx *ctx)
 {
-    dlab_rng *const streams[] = { &c->key_rng,     &c->client_rng, &c->replica_rng,
-                                  &c->trouble_rng, &c->crash_rng,  &c->disk_rng };
+    dlab_rng *const streams[] = { &c->key_rng,   &c->client_rng, &c->replica_rng,
+                                  &c->error_rng, &c->crash_rng,  &c->disk_rng };
     for (size_t i = 0; i < sizeof streams / sizeof streams[0]; i++)
         dlab_stream(ctx, streams[i], dlab_purpose_of("messaging.log.cluster"), i);
     if (dlab_sampler_init(&c->delay, &c->p.delay, ctx->pool, 0, &ctx->arena, &ctx->err) ||
@@ -201,7 +188,8 @@ int dlab_log_open(dlab_topic **log, const dlab_log_params *p, int32_t bug, dlab_
     *log = (dlab_topic *)c;
     if (c == NULL) return ctx->err.code;
     c->p = *p;
-    c->p.partitions += p->partitions_added; /* they are there from the start, and empty until they are used */
+    /* Added partitions exist from the start, and are empty until they are used. */
+    c->p.partitions += p->partitions_added;
     c->log = (dlab_topic){ .ctx = ctx,
                            .p = &c->p,
                            .bug = bug,
@@ -215,11 +203,9 @@ int dlab_log_open(dlab_topic **log, const dlab_log_params *p, int32_t bug, dlab_
     c->broker_count = (uint32_t)p->brokers;
     c->producer_count = (uint32_t)p->producers + 1;
     c->batch_size = dlab_log_batch_size(p);
-    c->records.row_size = sizeof(dlab_log_record);
-    c->batches.row_size = sizeof(batch);
-    c->roles.row_size = 1;
     if (dlab_scheduler_open(&c->log.scheduler, ctx->arena.memory, &ctx->err) || open_partitions(c, ctx) ||
-        open_producers(c, ctx) || open_draws(c, ctx) || open_outputs(c, ctx) || dlab_log_brokers_open(c))
+        open_producers(c, ctx) || open_random_streams(c, ctx) || open_outputs(c, ctx) ||
+        dlab_log_brokers_open(c))
         return ctx->err.code;
     return dlab_log_source_open(c);
 }
@@ -261,9 +247,9 @@ int dlab_log_run(dlab_topic *log)
     uint64_t fingerprint = log->scheduler.fingerprint;
     for (dlab_event e; !failed(c) && dlab_next(&log->scheduler, log->end_ns, &e);) {
         if (e.kind >= ON_ARROW && e.kind >> PART_SHIFT == 0) {
-            dlab_log_message(c, DLAB_TRACE_DELIVER, e.kind - ON_ARROW, e.node & 0xffff, e.node >> 16,
-                             (uint32_t)(e.a >> 32), (uint32_t)e.a, e.b);
-            log->scheduler.fingerprint = fingerprint; /* a run is the same with a trace and without */
+            dlab_log_message(c, DLAB_TRACE_DELIVER, e.kind - ON_ARROW, arrow_to(&e), arrow_from(&e),
+                             arrow_id(&e), arrow_first(&e), arrow_second(&e));
+            log->scheduler.fingerprint = fingerprint; /* tracing must not change the fingerprint */
             continue;
         }
         fingerprint = log->scheduler.fingerprint;
@@ -275,7 +261,7 @@ int dlab_log_run(dlab_topic *log)
     log->scheduler.now = log->end_ns;
     dlab_log_sample(c, log->end_ns);
     if (failed(c) || dlab_intervals_close(&c->series, log->end_ns)) return ctx->err.code;
-    dlab_log_balance(c);
+    dlab_log_account(c);
     for (uint32_t i = 0; i < c->part_count && !failed(c); i++)
         if (c->parts[i].finish != NULL) c->parts[i].finish(c->parts[i].self);
     if (tracing(c) && !failed(c)) emit_trace(c);
@@ -291,14 +277,14 @@ void dlab_log_close(dlab_topic *log)
         if (c->parts[i].close != NULL) c->parts[i].close(c->parts[i].self);
     for (uint32_t i = 0; c->partitions != NULL && i < log->partitions; i++) {
         partition *p = &c->partitions[i];
-        for (uint32_t r = 0; r < c->rules.replicas; r++) dlab_buffer_free(&p->replicas[r].entries, memory);
-        dlab_buffer_free(&p->shown, memory);
-        dlab_buffer_free(&p->slots, memory);
+        for (uint32_t r = 0; r < c->rules.replicas; r++) dlab_rows_free(&p->replicas[r].entries, memory);
+        dlab_rows_free(&p->shown, memory);
+        dlab_rows_free(&p->slots, memory);
     }
     for (uint32_t i = 0; c->connections != NULL && i < c->producer_count * c->broker_count; i++)
-        dlab_buffer_free(&c->connections[i].parcels, memory);
-    dlab_buffer_free(&c->records, memory);
-    dlab_buffer_free(&c->batches, memory);
-    dlab_buffer_free(&c->roles, memory);
+        dlab_rows_free(&c->connections[i].request_parts, memory);
+    dlab_rows_free(&c->records, memory);
+    dlab_rows_free(&c->batches, memory);
+    dlab_rows_free(&c->roles, memory);
     dlab_scheduler_close(&log->scheduler);
 }

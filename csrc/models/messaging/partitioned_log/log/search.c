@@ -1,9 +1,10 @@
-/* One partition for an explorer, on the steps of rules.h. Any batch that is not acknowledged may reach
- * any replica that believes it leads, again and again. Replicas learn of the controller's decisions late, and
- * answers to fetches arrive late or never. Of the scope, `operations` is the number of batches. One of its
- * `timeouts` ends the session of a living broker, or removes a follower from the ISR.
+/* One partition for the explorer, built from the steps of rules.h. Any unacknowledged batch may reach any
+ * replica that believes it leads, any number of times. Replicas learn of the controller's decisions late, and
+ * replies to fetches arrive late or never. In the scope, `operations` is the number of batches. Each of the
+ * `timeouts` ends the session of a running broker, or removes a follower from the ISR.
  *
- * Unlike the simulation, the search excuses nothing: settings that can lose a record break a promise. */
+ * Unlike the simulation, the search reports a lost record as a violation even if the settings allow the
+ * loss. */
 #include <stdio.h>
 #include <string.h>
 
@@ -31,23 +32,23 @@ typedef struct config {
     bool idempotent;
 } config;
 
-typedef struct search_node {
-    dlab_log_replica is;
+typedef struct node_state {
+    dlab_log_replica state;
     dlab_log_entry log[ENTRIES];
     dlab_log_copy copy;
     uint32_t answered, down, waiting[BATCHES]; /* waiting: the position for which a produce request waits */
-} search_node;
+} node_state;
 
 /* Every member is a uint32_t below 256, and is stored as one byte. */
 typedef struct world {
     dlab_log_control control;
-    search_node nodes[REPLICAS];
+    node_state nodes[REPLICAS];
     dlab_log_entry committed[ENTRIES];
     uint32_t committed_count, acknowledged, crashes, timeouts;
 } world;
 enum { WORDS = sizeof(world) / sizeof(uint32_t) };
 
-static world unpack(const unsigned char *state)
+static world unpack_state(const unsigned char *state)
 {
     uint32_t words[WORDS];
     world w;
@@ -56,7 +57,7 @@ static world unpack(const unsigned char *state)
     return w;
 }
 
-static void search_pack(const world *w, unsigned char *state)
+static void pack_state(const world *w, unsigned char *state)
 {
     uint32_t words[WORDS];
     memcpy(words, w, sizeof words);
@@ -68,54 +69,57 @@ static void init(const dlab_machine *m, void *state)
     const config *c = m->config;
     world w = { .control = dlab_log_control_of(&c->rules) };
     for (uint32_t i = 0; i < c->rules.replicas; i++) {
-        w.nodes[i].is.self = i;
-        dlab_log_learn(&c->rules, &w.nodes[i].is, &w.control);
+        w.nodes[i].state.self = i;
+        dlab_log_learn(&c->rules, &w.nodes[i].state, &w.control);
     }
-    search_pack(&w, state);
+    pack_state(&w, state);
 }
 
-static search_node *search_source_of(world *w, const search_node *n)
+static node_state *fetch_source(world *w, const node_state *n)
 {
-    if (n->is.leader == DLAB_LOG_NOBODY || dlab_log_leads(&n->is)) return NULL;
-    return w->nodes[n->is.leader].is.epoch == n->is.epoch ? &w->nodes[n->is.leader] : NULL;
+    if (n->state.leader == DLAB_LOG_NOBODY || dlab_log_leads(&n->state)) return NULL;
+    return w->nodes[n->state.leader].state.epoch == n->state.epoch ? &w->nodes[n->state.leader] : NULL;
 }
 
-/* The log has room for one duplicate. */
-static bool produce(const config *c, const world *w, search_node *n, uint32_t offered)
+/* Offer a batch to a node, and return whether it is accepted. The log has space for one duplicate. */
+static bool produce(const config *c, const world *w, node_state *n, uint32_t offered)
 {
     const dlab_log_entry entry = {
         .batch = offered, .records = 1, .identity = c->idempotent, .sequence = offered
     };
     uint32_t position;
-    const dlab_log_answer answer = dlab_log_examine(&c->rules, &n->is, n->log, &entry, c->acks, &position);
+    const dlab_log_answer answer =
+        dlab_log_check_batch(&c->rules, &n->state, n->log, &entry, c->acks, &position);
     if (dlab_log_set_has(w->acknowledged, offered) || answer > DLAB_LOG_IS_WAITING ||
         position > c->scope.operations + 1)
         return false;
-    if (answer == DLAB_LOG_IS_NEW) dlab_log_append(&c->rules, &n->is, n->log, &entry);
+    if (answer == DLAB_LOG_IS_NEW) dlab_log_append(&c->rules, &n->state, n->log, &entry);
     n->waiting[offered] = position;
     return true;
 }
 
-static bool search_fetch(const config *c, world *w, search_node *n)
+static bool fetch_from_leader(const config *c, world *w, node_state *n)
 {
-    search_node *leader = search_source_of(w, n);
+    node_state *leader = fetch_source(w, n);
     if (leader == NULL || n->answered) return false;
-    n->copy = dlab_log_serve_fetch(&c->rules, &leader->is, leader->log, n->is.self, n->is.length,
-                                   dlab_log_epoch(n->log, n->is.length));
-    n->answered = n->copy.diverged || n->copy.length > n->is.length || n->copy.watermark != n->is.watermark;
-    if (!n->copy.diverged && dlab_log_may_join(&leader->is, n->is.self))
-        dlab_log_alter(&c->rules, &leader->is, &w->control, leader->is.isr | 1u << n->is.self);
+    n->copy = dlab_log_serve_fetch(&c->rules, &leader->state, leader->log, n->state.self, n->state.length,
+                                   dlab_log_epoch(n->log, n->state.length));
+    n->answered =
+        n->copy.diverged || n->copy.length > n->state.length || n->copy.watermark != n->state.watermark;
+    if (!n->copy.diverged && dlab_log_may_join(&leader->state, n->state.self))
+        dlab_log_alter(&c->rules, &leader->state, &w->control, leader->state.isr | 1u << n->state.self);
     return true;
 }
 
-static bool go_wrong(const config *c, world *w, unsigned kind, search_node *n)
+static bool inject_fault(const config *c, world *w, unsigned kind, node_state *n)
 {
-    const uint32_t self = n->is.self;
+    const uint32_t self = n->state.self;
     const bool spent = kind == CRASH ? w->crashes++ == c->scope.crashes : w->timeouts++ == c->scope.timeouts;
     if (spent || n->down) return false;
     if (kind == CRASH) {
         n->down = true;
-        dlab_log_forget(&n->is, c->crash_kind == DLAB_LOG_CRASH_POWER ? n->is.flushed : n->is.length);
+        dlab_log_forget(&n->state,
+                        c->crash_kind == DLAB_LOG_CRASH_POWER ? n->state.flushed : n->state.length);
         return true;
     }
     if (kind == SILENCE) {
@@ -124,60 +128,62 @@ static bool go_wrong(const config *c, world *w, unsigned kind, search_node *n)
         return true;
     }
     if (w->control.leader == DLAB_LOG_NOBODY || w->control.leader == self) return false;
-    dlab_log_replica *leader = &w->nodes[w->control.leader].is;
+    dlab_log_replica *leader = &w->nodes[w->control.leader].state;
     return dlab_log_set_has(leader->isr, self) && leader->fetched[self] < leader->length &&
            dlab_log_alter(&c->rules, leader, &w->control, leader->isr & ~(1u << self));
 }
 
-static bool act(const config *c, world *w, unsigned kind, search_node *n, uint32_t offered)
+static bool act(const config *c, world *w, unsigned kind, node_state *n, uint32_t offered)
 {
-    const bool fenced = dlab_log_set_has(w->control.fenced, n->is.self);
+    const bool fenced = dlab_log_set_has(w->control.fenced, n->state.self);
     switch (kind) {
     case PRODUCE: return produce(c, w, n, offered);
-    case FETCH: return search_fetch(c, w, n);
+    case FETCH: return fetch_from_leader(c, w, n);
     case LEARN:
         if (n->down) return false;
-        dlab_log_learn(&c->rules, &n->is, &w->control);
+        dlab_log_learn(&c->rules, &n->state, &w->control);
         return true;
     case RECEIVE:
         if (!n->answered) return false;
-        dlab_log_take_copy(&n->is, n->log, &n->copy, w->nodes[n->is.leader].log);
+        dlab_log_take_copy(&n->state, n->log, &n->copy, w->nodes[n->state.leader].log);
         n->answered = false;
         return true;
     case FLUSH:
-        if (n->is.flushed == n->is.length) return false;
-        n->is.flushed = n->is.length;
+        if (n->state.flushed == n->state.length) return false;
+        n->state.flushed = n->state.length;
         return true;
     case NOTICE:
         if (!n->down || fenced) return false;
-        dlab_log_fence(&c->rules, &w->control, n->is.self);
+        dlab_log_fence(&c->rules, &w->control, n->state.self);
         return true;
     case RETURN:
         if (!fenced) return false;
-        dlab_log_unfence(&c->rules, &w->control, n->is.self,
+        dlab_log_unfence(&c->rules, &w->control, n->state.self,
                          n->down && c->crash_kind != DLAB_LOG_CRASH_CLEAN);
         n->down = false;
         return true;
-    default: return go_wrong(c, w, kind, n);
+    default: return inject_fault(c, w, kind, n);
     }
 }
 
-/* What follows by itself. What no longer matters is cleared, so that equal states have equal bytes. */
-static void conclude(const config *c, world *w, search_node *n, uint32_t epoch_before)
+/* Apply what follows from an action without a further choice: flushes, acknowledgements and commits. Clear
+ * what no longer matters, so that equal states have equal bytes. */
+static void conclude(const config *c, world *w, node_state *n, uint32_t epoch_before)
 {
     const bool power_may_fail = c->crash_kind == DLAB_LOG_CRASH_POWER && w->crashes < c->scope.crashes;
-    if (!power_may_fail || n->is.length - n->is.flushed >= c->flush_after) n->is.flushed = n->is.length;
-    if (n->is.epoch != epoch_before || search_source_of(w, n) == NULL) n->answered = false;
+    if (!power_may_fail || n->state.length - n->state.flushed >= c->flush_after)
+        n->state.flushed = n->state.length;
+    if (n->state.epoch != epoch_before || fetch_source(w, n) == NULL) n->answered = false;
     if (!n->answered) n->copy = (dlab_log_copy){ 0 };
-    for (uint32_t i = n->is.length; i < ENTRIES; i++) n->log[i] = (dlab_log_entry){ 0 };
+    for (uint32_t i = n->state.length; i < ENTRIES; i++) n->log[i] = (dlab_log_entry){ 0 };
     for (uint32_t b = 0; b < c->scope.operations; b++) {
         if (n->waiting[b] == 0) continue;
         const dlab_log_answer answer =
-            dlab_log_verdict(&c->rules, &n->is, c->acks, epoch_before, n->waiting[b]);
+            dlab_log_verdict(&c->rules, &n->state, c->acks, epoch_before, n->waiting[b]);
         if (answer == DLAB_LOG_IS_WRITTEN) w->acknowledged |= 1u << b;
         if (answer != DLAB_LOG_IS_WAITING) n->waiting[b] = 0;
     }
-    for (; w->committed_count < n->is.watermark; w->committed_count++)
+    for (; w->committed_count < n->state.watermark; w->committed_count++)
         w->committed[w->committed_count] = n->log[w->committed_count];
 }
 
@@ -189,20 +195,21 @@ static uint32_t actor(const dlab_machine *m, dlab_choice action)
     return (uint32_t)(action & 0xffff);
 }
 
-/* False if the action is impossible or changes nothing. */
+/* Compute the state after an action. Returns false if the action is impossible or changes nothing. */
 static bool successor(const dlab_machine *m, const world *before, dlab_choice action, world *w)
 {
     const config *c = m->config;
     *w = *before;
     if (!act(c, w, kind_of(action), &w->nodes[actor(m, action)], batch_of(action))) return false;
-    for (uint32_t i = 0; i < c->rules.replicas; i++) conclude(c, w, &w->nodes[i], before->nodes[i].is.epoch);
+    for (uint32_t i = 0; i < c->rules.replicas; i++)
+        conclude(c, w, &w->nodes[i], before->nodes[i].state.epoch);
     return memcmp(w, before, sizeof *w) != 0;
 }
 
 static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *out)
 {
     const config *c = m->config;
-    const world before = unpack(state);
+    const world before = unpack_state(state);
     world next;
     uint32_t count = 0;
     for (unsigned kind = 0; kind < KINDS; kind++)
@@ -216,31 +223,32 @@ static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *o
 
 static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_chooser *chooser)
 {
-    const world before = unpack(state);
+    const world before = unpack_state(state);
     world next;
     (void)chooser;
-    if (successor(m, &before, action, &next)) search_pack(&next, state);
+    if (successor(m, &before, action, &next)) pack_state(&next, state);
     return DLAB_OK;
 }
 
-static int check_node(const config *c, const world *w, const search_node *n)
+static int check_node(const config *c, const world *w, const node_state *n)
 {
-    const bool leads = dlab_log_leads(&n->is) && n->is.epoch == w->control.epoch;
+    const bool leads = dlab_log_leads(&n->state) && n->state.epoch == w->control.epoch;
     uint32_t held = 0;
-    for (uint32_t i = 0; i < n->is.length; i++) {
+    for (uint32_t i = 0; i < n->state.length; i++) {
         if (c->idempotent && n->log[i].batch != i) return DLAB_LOG_IN_SEQUENCE;
         held |= 1u << n->log[i].batch;
     }
-    for (uint32_t i = 0; i < (leads ? w->committed_count : n->is.watermark); i++)
-        if (i >= n->is.length || !dlab_log_same(&n->log[i], &w->committed[i])) return DLAB_LOG_PREFIX;
+    for (uint32_t i = 0; i < (leads ? w->committed_count : n->state.watermark); i++)
+        if (i >= n->state.length || !dlab_log_same(&n->log[i], &w->committed[i])) return DLAB_LOG_PREFIX;
     if (leads && (w->acknowledged & ~held) != 0) return DLAB_LOG_ACKNOWLEDGED_KEPT;
-    return leads && dlab_log_readable(&c->rules, &n->is) > w->committed_count ? DLAB_LOG_READS_COMMITTED : -1;
+    return leads && dlab_log_readable(&c->rules, &n->state) > w->committed_count ? DLAB_LOG_READS_COMMITTED
+                                                                                 : -1;
 }
 
-static int check(const dlab_machine *m, const void *state)
+static int violated_invariant(const dlab_machine *m, const void *state)
 {
     const config *c = m->config;
-    const world w = unpack(state);
+    const world w = unpack_state(state);
     int broken = -1;
     for (uint32_t i = 0; i < c->rules.replicas && broken < 0; i++) broken = check_node(c, &w, &w.nodes[i]);
     return broken;
@@ -277,7 +285,6 @@ int dlab_log_machine(const dlab_log_params *p, int32_t bug, dlab_target *out, dl
     config *c = dlab_arena_alloc(arena, 1, sizeof *c, err);
     if (c == NULL) return err->code;
     *c = (config){ .rules = dlab_log_rules_of(p, bug),
-
                    .flush_after =
                        p->flush == DLAB_LOG_FLUSH_MESSAGES ? (uint32_t)p->flush_messages : UINT32_MAX,
                    .acks = p->acks,
@@ -294,7 +301,7 @@ int dlab_log_machine(const dlab_log_params *p, int32_t bug, dlab_target *out, dl
         .init = init,
         .actions = actions,
         .step = step,
-        .check = check,
+        .check = violated_invariant,
         .promises = invariants,
         .describe = describe,
         .actor = actor,

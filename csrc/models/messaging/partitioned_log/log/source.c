@@ -5,8 +5,8 @@
 uint32_t dlab_log_create(dlab_topic *log, uint32_t producer, uint32_t number, uint32_t key)
 {
     cluster *c = cluster_of(log);
-    if (!capacity(c, &c->records, (size_t)log->record_count + 1)) return NONE;
-    log->records = rows_of(&c->records);
+    if (!RESERVE(c, &c->records, (size_t)log->record_count + 1)) return NONE;
+    log->records = c->records.rows;
     log->records[log->record_count] = (dlab_log_record){ .created = now(c),
                                                          .key = key,
                                                          .next = NONE,
@@ -16,7 +16,7 @@ uint32_t dlab_log_create(dlab_topic *log, uint32_t producer, uint32_t number, ui
     return log->record_count++;
 }
 
-/* It stands for Kafka's murmur2: the same in every run, and without a pattern. */
+/* A fixed hash of a key, in place of Kafka's murmur2. */
 static uint32_t hash(uint32_t key)
 {
     const uint64_t golden = UINT64_C(0x9e3779b97f4a7c15);
@@ -45,13 +45,13 @@ static uint32_t choose_partition(cluster *c, uint32_t producer, uint32_t key)
     }
 }
 
-static void plan_arrival(cluster *c)
+static void schedule_arrival(cluster *c)
 {
     if (c->gaps_used % GAPS == 0 && dlab_arrivals_fill(&c->arrivals, c->log.ctx, c->gaps, GAPS)) return;
     const int64_t gap = latest(c->gaps[c->gaps_used++ % GAPS], 0);
     const int64_t time =
         c->log.pace == 1 ? dlab_later(gap, now(c)) : after(c, dlab_seconds(gap) / c->log.pace);
-    if (time < c->log.stop_ns) dlab_log_plan(c, time, ON_ARRIVAL, 0, 0, 0);
+    if (time < c->log.stop_ns) dlab_log_schedule(c, time, ON_ARRIVAL, 0, 0, 0);
 }
 
 void dlab_log_on_arrival(cluster *c, const dlab_event *e)
@@ -66,23 +66,23 @@ void dlab_log_on_arrival(cluster *c, const dlab_event *e)
     for (uint32_t i = 0; i < c->part_count && !taken; i++)
         taken = c->parts[i].offer != NULL && c->parts[i].offer(c->parts[i].self, record);
     if (!taken) dlab_log_send(&c->log, record);
-    plan_arrival(c);
+    schedule_arrival(c);
 }
 
-static void plan_crash(cluster *c, uint32_t producer)
+static void schedule_crash(cluster *c, uint32_t producer)
 {
     const int64_t time = after(c, dlab_rng_exponential(&c->crash_rng) / c->p.producer_crash_rate);
-    if (time < c->log.stop_ns) dlab_log_plan(c, time, ON_PRODUCER_CRASH, producer, 0, 0);
+    if (time < c->log.stop_ns) dlab_log_schedule(c, time, ON_PRODUCER_CRASH, producer, 0, 0);
 }
 
 void dlab_log_on_producer_crash(cluster *c, const dlab_event *e)
 {
     const uint32_t node = dlab_log_producer_node(&c->log, e->node);
-    dlab_log_tell(&c->log, DLAB_TRACE_CRASH, 0, node, 0, 0);
-    dlab_log_tell(&c->log, DLAB_TRACE_RESTART, DLAB_LOG_PRODUCER, node, 0, 0);
+    dlab_log_trace(&c->log, DLAB_TRACE_CRASH, 0, node, 0, 0);
+    dlab_log_trace(&c->log, DLAB_TRACE_RESTART, DLAB_LOG_PRODUCER, node, 0, 0);
     dlab_log_restart_producer(c, e->node);
-    TELL_PARTS(c, restarted, e->node);
-    plan_crash(c, e->node);
+    CALL_HOOKS(c, restarted, e->node);
+    schedule_crash(c, e->node);
 }
 
 int dlab_log_source_open(cluster *c)
@@ -91,7 +91,7 @@ int dlab_log_source_open(cluster *c)
     if (dlab_zipf_init(&c->keys, c->p.keys, c->p.zipf, &ctx->err) ||
         dlab_arrivals_open(&c->arrivals, &c->p.workload, ctx))
         return ctx->err.code;
-    plan_arrival(c);
-    for (uint32_t i = 0; c->p.producer_crash_rate > 0 && i < c->p.producers; i++) plan_crash(c, i);
+    schedule_arrival(c);
+    for (uint32_t i = 0; c->p.producer_crash_rate > 0 && i < c->p.producers; i++) schedule_crash(c, i);
     return ctx->err.code;
 }

@@ -10,7 +10,7 @@ static double constant(const dlab_distribution *d)
     return d->kind == DLAB_DIST_CONSTANT ? d->p[0] + d->shift : NAN;
 }
 
-/* Time from sending a request to its reply; NaN if anything but the delays has a say in it. */
+/* Time from sending a request to its reply; NaN if it depends on anything but the constant delays. */
 static double round_trip(const dlab_log_params *p)
 {
     const dlab_workload *w = &p->workload;
@@ -27,7 +27,8 @@ static double round_trip(const dlab_log_params *p)
     return poisson && calm && instant && patient && long_run ? trip : NAN;
 }
 
-/* Everything gets through, even if it all goes to one partition with one request in flight. */
+/* The throughput equals the arrival rate if one partition with one request in flight could carry the whole
+ * load. */
 double dlab_log_throughput(const dlab_log_params *p)
 {
     return 2 * p->workload.arrival_rate * round_trip(p) < dlab_log_batch_size(p) ? p->workload.arrival_rate

@@ -1,22 +1,24 @@
-/* See processor.h. The steps of the processor. Every request leaves through `ask` and every reply comes in
- * through `on_reply`, so the crash points in these two are all that other nodes can tell apart. */
+/* See processor.h. The steps of the processor. Every request leaves through `ask` and every reply arrives
+ * through `on_reply`, so crash points in these two functions cover every crash that other nodes can
+ * distinguish. */
 #include "models/messaging/partitioned_log/processor/internal.h"
 
-typedef struct turn {
+typedef struct step_context {
     const dlab_processor_rules *r;
     dlab_processor_instance *s;
     const dlab_input *in;
     dlab_outputs *out;
     uint32_t node;
-} turn;
+} step_context;
 
-static void save(const turn *t)
+static void save(const step_context *t)
 {
     dlab_persist(t->out, 0, offsetof(dlab_processor_instance, ticket.request), false, 0);
 }
 
-/* Crash or hang if this is the chosen point. To hang during a request is to hang before using its reply. */
-static bool interrupt(const turn *t, bool answered)
+/* Crash or hang if this is the chosen crash point, and return whether it is. A hang during a request takes
+ * place when the reply arrives, before it is used. */
+static bool interrupt(const step_context *t, bool answered)
 {
     const dlab_processor *x = &t->r->x;
     dlab_processor_instance *s = t->s;
@@ -38,7 +40,7 @@ static bool interrupt(const turn *t, bool answered)
     return true;
 }
 
-static void ask(const turn *t, uint32_t kind, uint32_t offset)
+static void ask(const step_context *t, uint32_t kind, uint32_t offset)
 {
     dlab_processor_instance *s = t->s;
     s->asked = kind;
@@ -49,29 +51,30 @@ static void ask(const turn *t, uint32_t kind, uint32_t offset)
     interrupt(t, false);
 }
 
-/* An instance that has an epoch gets a new one only if no other instance has taken over. */
-static void join(const turn *t)
+/* Start a new session and ask for an epoch. An instance that already had one is refused if another has taken
+ * over. */
+static void join(const step_context *t)
 {
     t->s->ticket = (dlab_processor_ticket){ .session = t->s->ticket.session + 1 };
     save(t);
     ask(t, DLAB_LOG_ASK_INIT, 0);
 }
 
-static void read_batch(const turn *t)
+static void read_batch(const step_context *t)
 {
     t->s->end = t->s->position + t->r->x.batch;
     ask(t, DLAB_LOG_ASK_READ, t->s->position);
 }
 
-static void work(const turn *t)
+static void work(const step_context *t)
 {
     const int64_t work_ns = t->r->timed ? dlab_sample_ns(&t->r->service, t->in->rng) : 0;
     if (work_ns > 0) dlab_set_timer(t->out, DLAB_LOG_TIMER_WORK, work_ns, work_ns);
     else ask(t, DLAB_LOG_ASK_WRITE, t->s->position);
 }
 
-/* The program: what follows the request that has just succeeded. */
-static void proceed(const turn *t)
+/* Take the step that follows the request that has just succeeded. */
+static void proceed(const step_context *t)
 {
     const dlab_processor *x = &t->r->x;
     dlab_processor_instance *s = t->s;
@@ -96,25 +99,25 @@ static void proceed(const turn *t)
     }
 }
 
-static void on_reply(const turn *t, const dlab_message *m)
+static void on_reply(const step_context *t, const dlab_message *m)
 {
     dlab_processor_instance *s = t->s;
     if (!s->waits || memcmp(m->body, &s->ticket, sizeof s->ticket) != 0) return;
     s->waits = false;
     if (m->kind == DLAB_LOG_TXN_FENCED) {
-        if (s->asked != DLAB_LOG_ASK_INIT) join(t); /* which also seeks back: an abort does not */
+        if (s->asked != DLAB_LOG_ASK_INIT) join(t); /* joining also seeks back to the committed offset */
         return;
     }
-    s->epoch = (uint32_t)m->b;
-    if (s->asked == DLAB_LOG_ASK_INIT) s->position = m->a;
-    if (s->asked == DLAB_LOG_ASK_READ) s->end = m->a;
+    s->epoch = message_epoch(m);
+    if (s->asked == DLAB_LOG_ASK_INIT) s->position = message_offset(m);
+    if (s->asked == DLAB_LOG_ASK_READ) s->end = message_offset(m);
     if (!interrupt(t, true)) proceed(t);
 }
 
 void dlab_processor_instance_step(const dlab_processor_rules *r, uint32_t node, dlab_processor_instance *s,
                                   const dlab_input *in, dlab_outputs *out)
 {
-    const turn t = { r, s, in, out, node };
+    const step_context t = { r, s, in, out, node };
     const bool active = node == 0 || s->ticket.session > 0;
     if (in->kind == (active ? DLAB_ON_START : DLAB_ON_REQUEST)) join(&t);
     else if (in->kind == DLAB_ON_MESSAGE) on_reply(&t, in->message);

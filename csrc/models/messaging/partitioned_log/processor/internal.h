@@ -1,11 +1,15 @@
-/* The nodes of a processor's protocol: one or two instances, then the broker, then the sink. A message has
- * an offset in `a` and an epoch in `b`; a reply repeats the ticket of its request in its body. */
+/* The nodes of a processor's protocol: one or two instances, then the broker, then the sink. */
 #ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_PROCESSOR_INTERNAL_H
 #define DISTLAB_MESSAGING_PARTITIONED_LOG_PROCESSOR_INTERNAL_H
 #include "models/messaging/partitioned_log/processor/processor.h"
 #include "models/messaging/partitioned_log/transaction/rules.h"
 
 enum { DLAB_PROCESSOR_INSTANCES_MAX = 2 };
+
+/* Every message carries an offset and an epoch. A reply also repeats the ticket of its request in its
+ * body. */
+static inline uint32_t message_offset(const dlab_message *m) { return m->a; }
+static inline uint32_t message_epoch(const dlab_message *m) { return (uint32_t)m->b; }
 
 typedef struct dlab_processor_rules {
     dlab_processor x;
@@ -14,7 +18,7 @@ typedef struct dlab_processor_rules {
     dlab_sampler service;
 } dlab_processor_rules;
 
-/* Stands for a connection and the number of a request on it. */
+/* Identifies a request: the number of a connection, and of the request on it. */
 typedef struct dlab_processor_ticket {
     uint32_t session, request;
 } dlab_processor_ticket;
@@ -26,7 +30,7 @@ typedef struct dlab_processor_instance {
     uint32_t epoch, position, end;
 } dlab_processor_instance;
 
-/* All of it is durable. */
+/* The broker's state, all of which is durable. */
 typedef struct dlab_processor_broker {
     dlab_txn txn;
     uint32_t offset, pending; /* the committed offset, and that of the open transaction */
@@ -38,7 +42,7 @@ typedef struct dlab_processor_broker {
 
 typedef struct dlab_processor_sink {
     dlab_txn txn;             /* with the epoch of the last marker */
-    uint32_t low, high;       /* all pending records lie in low .. high - 1 */
+    uint32_t low, high;       /* all pending records are in low .. high - 1 */
     uint32_t prefix, repeats; /* the first record without an effect; effects beyond the first of a record */
     dlab_processor_ticket last[DLAB_PROCESSOR_INSTANCES_MAX];
     struct {

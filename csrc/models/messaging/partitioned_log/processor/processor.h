@@ -43,14 +43,16 @@ typedef struct dlab_processor {
     double crash_rate, restart, duration;
 } dlab_processor;
 
-/* Rules across the parameters; `used` says whether the scenario has a processor. */
+/* Check that the parameters fit together. `used` says whether the scenario has a processor. */
 int dlab_processor_check(const dlab_processor_params *p, bool used, dlab_error *err);
 
-/* Simulate it. A lost or repeated effect is a violation only where the design promises that there is none. */
+/* Simulate it. A lost or repeated effect is a violation only where the design guarantees that there is
+ * none. */
 int dlab_processor_run(const dlab_processor *x, dlab_processor_metrics *m, dlab_violations *violations,
                        dlab_ctx *ctx);
 
-/* The same steps for an explorer, which demands exactly one effect of every design. */
+/* The same steps as a target for the explorer. It demands exactly one effect for each record, whatever the
+ * design. */
 int dlab_processor_target(const dlab_processor *x, dlab_target *out, dlab_arena *arena, dlab_error *err);
 
 #endif

@@ -19,7 +19,7 @@ static uint32_t role(const dlab_core *core, uint32_t node)
     return node == r->sink ? DLAB_LOG_SINK : node == r->broker ? DLAB_LOG_BROKER : DLAB_LOG_PROCESSOR;
 }
 
-static int check(const dlab_core *core, const dlab_view *view)
+static int violated_invariant(const dlab_core *core, const dlab_view *view)
 {
     const dlab_processor_rules *r = core->config;
     const dlab_processor_broker *broker = dlab_view_node(view, r->broker);
@@ -43,14 +43,14 @@ static dlab_core core_of(const dlab_processor_rules *r)
                         .body_max = sizeof(dlab_processor_ticket),
                         .schema = &dlab_log_schema,
                         .step = step,
-                        .check = check,
+                        .check = violated_invariant,
                         .role = role };
 }
 
 typedef struct driver {
     dlab_processor_rules rules;
     dlab_processor_metrics *m;
-    int64_t done_ns; /* when the input was first used up; -1: not yet */
+    int64_t done_ns; /* when the input was first exhausted; -1: not yet */
 } driver;
 
 static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)

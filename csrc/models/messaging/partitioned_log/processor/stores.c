@@ -3,11 +3,11 @@
 
 static void reply(dlab_outputs *out, const dlab_message *m, bool accepted, uint32_t offset)
 {
-    dlab_send(out, m->from, accepted ? DLAB_LOG_TXN_OK : DLAB_LOG_TXN_FENCED, offset, m->b, m->body,
-              m->length);
+    dlab_send(out, m->from, accepted ? DLAB_LOG_TXN_OK : DLAB_LOG_TXN_FENCED, offset, message_epoch(m),
+              m->body, m->length);
 }
 
-/* Is a request later than all others of its sender? It is then remembered. */
+/* Is this request newer than all earlier ones of its sender? If so, remember it. */
 static bool is_new(dlab_processor_ticket *all, const dlab_message *m)
 {
     dlab_processor_ticket ticket, *last = &all[m->from];
@@ -19,22 +19,25 @@ static bool is_new(dlab_processor_ticket *all, const dlab_message *m)
     return true;
 }
 
-static void stores_save(dlab_outputs *out) { dlab_persist(out, 0, sizeof(dlab_processor_broker), false, 0); }
+static void persist_broker(dlab_outputs *out)
+{
+    dlab_persist(out, 0, sizeof(dlab_processor_broker), false, 0);
+}
 
-/* No marker is outstanding any more: the offset of a committed transaction counts from now on. */
+/* Complete a transaction once no marker is outstanding. If it was committed, its offset takes effect. */
 static void complete(dlab_processor_broker *s, dlab_outputs *out)
 {
     const uint32_t waiter = s->waiter;
     if (dlab_txn_complete(&s->txn)) s->offset = s->pending;
     s->pending = s->offset;
     s->waiter = 0;
-    stores_save(out);
+    persist_broker(out);
     if (waiter > 0)
         dlab_send(out, waiter - 1, DLAB_LOG_TXN_OK, s->offset, s->txn.epoch, &s->last[waiter - 1],
                   sizeof(dlab_processor_ticket));
 }
 
-/* Carry out the decision, if there is one. Only a topic understands markers. */
+/* Carry out the coordinator's decision, if there is one. Only a sink that is a topic gets a marker. */
 static void conclude(const dlab_processor_rules *r, dlab_processor_broker *s, dlab_outputs *out)
 {
     dlab_cancel_timer(out, DLAB_LOG_TIMER_TRANSACTION);
@@ -43,13 +46,13 @@ static void conclude(const dlab_processor_rules *r, dlab_processor_broker *s, dl
         return;
     }
     s->marker_epoch = s->txn.epoch;
-    stores_save(out);
+    persist_broker(out);
     const bool commits = s->txn.phase == DLAB_TXN_COMMITTING;
     dlab_send(out, r->sink, commits ? DLAB_LOG_COMMIT_MARKER : DLAB_LOG_ABORT_MARKER, 0, s->marker_epoch,
               NULL, 0);
 }
 
-static void arm(const dlab_processor_rules *r, dlab_outputs *out)
+static void set_transaction_timer(const dlab_processor_rules *r, dlab_outputs *out)
 {
     const int64_t timeout_ns = dlab_ns(r->x.txn.transaction_timeout);
     dlab_set_timer(out, DLAB_LOG_TIMER_TRANSACTION, timeout_ns,
@@ -59,8 +62,8 @@ static void arm(const dlab_processor_rules *r, dlab_outputs *out)
 static void serve(const dlab_processor_rules *r, dlab_processor_broker *s, const dlab_message *m,
                   dlab_outputs *out)
 {
-    const uint32_t epoch = (uint32_t)m->b, records = (uint32_t)r->x.p.input_records;
-    uint32_t offset = m->a;
+    const uint32_t epoch = message_epoch(m), records = (uint32_t)r->x.p.input_records;
+    uint32_t offset = message_offset(m);
     bool accepted = false, concludes = false;
     if (m->kind == DLAB_LOG_ASK_INIT) {
         concludes = epoch == 0 || s->owner == m->from;
@@ -74,7 +77,7 @@ static void serve(const dlab_processor_rules *r, dlab_processor_broker *s, const
         offset = records - offset < r->x.batch ? records : offset + r->x.batch;
     } else if (m->kind != DLAB_LOG_ASK_COMMIT) {
         accepted = dlab_txn_add(&s->txn, epoch);
-        if (accepted && m->kind == DLAB_LOG_ASK_BEGIN) arm(r, out);
+        if (accepted && m->kind == DLAB_LOG_ASK_BEGIN) set_transaction_timer(r, out);
         if (accepted && m->kind == DLAB_LOG_ASK_OFFSETS) s->pending = offset;
     } else if (r->x.transactional) {
         concludes = dlab_txn_end(&s->txn, epoch, true);
@@ -86,7 +89,7 @@ static void serve(const dlab_processor_rules *r, dlab_processor_broker *s, const
         s->waiter = m->from + 1u;
         conclude(r, s, out);
     } else {
-        stores_save(out);
+        persist_broker(out);
         reply(out, m, accepted, offset);
     }
 }
@@ -97,12 +100,12 @@ void dlab_processor_broker_step(const dlab_processor_rules *r, dlab_processor_br
     const dlab_message *m = in->message;
     if (in->kind == DLAB_ON_START) {
         s->txn.unfenced = r->x.unfenced;
-        if (s->txn.phase == DLAB_TXN_ONGOING) arm(r, out);
+        if (s->txn.phase == DLAB_TXN_ONGOING) set_transaction_timer(r, out);
         if (dlab_txn_is_ending(&s->txn)) conclude(r, s, out);
     } else if (in->kind == DLAB_ON_TIMER) {
         if (dlab_txn_fence(&s->txn)) conclude(r, s, out);
     } else if (in->kind == DLAB_ON_MESSAGE && m->from == r->sink) {
-        if (dlab_txn_is_ending(&s->txn) && m->b == s->marker_epoch) complete(s, out);
+        if (dlab_txn_is_ending(&s->txn) && message_epoch(m) == s->marker_epoch) complete(s, out);
     } else if (in->kind == DLAB_ON_MESSAGE && is_new(s->last, m)) {
         serve(r, s, m, out);
     }
@@ -115,10 +118,10 @@ static void take_effect(const dlab_processor_rules *r, dlab_processor_sink *s, u
     while (s->prefix < r->x.p.input_records && s->records[s->prefix].done) s->prefix++;
 }
 
-static void mark(const dlab_processor_rules *r, dlab_processor_sink *s, const dlab_message *m)
+static void apply_marker(const dlab_processor_rules *r, dlab_processor_sink *s, const dlab_message *m)
 {
-    if (m->b <= s->txn.epoch) return;
-    s->txn.epoch = (uint32_t)m->b;
+    if (message_epoch(m) <= s->txn.epoch) return;
+    s->txn.epoch = message_epoch(m);
     for (uint32_t k = s->low; k < s->high; k++)
         for (; s->records[k].pending > 0; s->records[k].pending--)
             if (m->kind == DLAB_LOG_COMMIT_MARKER) take_effect(r, s, k);
@@ -129,16 +132,16 @@ static void write_result(const dlab_processor_rules *r, dlab_processor_sink *s, 
                          dlab_outputs *out)
 {
     const bool topic = r->x.p.sink == DLAB_PROCESSOR_TOPIC;
-    if (topic && !is_new(s->last, m)) return; /* the idempotent producer */
-    const bool accepted = !dlab_txn_is_fenced(&s->txn, (uint32_t)m->b);
-    reply(out, m, accepted, m->a);
+    if (topic && !is_new(s->last, m)) return; /* a topic drops repeats, as for an idempotent producer */
+    const bool accepted = !dlab_txn_is_fenced(&s->txn, message_epoch(m));
+    reply(out, m, accepted, message_offset(m));
     if (!accepted) return;
     if (topic && r->x.transactional && r->x.txn.isolation == DLAB_TXN_READ_COMMITTED) {
-        s->records[m->a].pending++;
-        if (s->high == 0 || m->a < s->low) s->low = m->a;
-        if (m->a >= s->high) s->high = m->a + 1;
+        s->records[message_offset(m)].pending++;
+        if (s->high == 0 || message_offset(m) < s->low) s->low = message_offset(m);
+        if (message_offset(m) >= s->high) s->high = message_offset(m) + 1;
     } else {
-        take_effect(r, s, m->a);
+        take_effect(r, s, message_offset(m));
     }
 }
 
@@ -150,7 +153,7 @@ void dlab_processor_sink_step(const dlab_processor_rules *r, dlab_processor_sink
     } else if (in->message->kind == DLAB_LOG_ASK_WRITE) {
         write_result(r, s, in->message, out);
     } else {
-        mark(r, s, in->message);
+        apply_marker(r, s, in->message);
         reply(out, in->message, true, 0);
     }
 }

@@ -1,4 +1,5 @@
-/* See retention.h. The cleaner. A pass takes time for the records that are left, not for all offsets. */
+/* See retention.h. The cleaner. The cost of a pass depends on the records that are left, not on all
+ * offsets. */
 #include <string.h>
 
 #include "models/messaging/partitioned_log/retention/internal.h"
@@ -11,12 +12,12 @@ static bool has_open_transaction(const dlab_topic *log, const dlab_log_view *v, 
 }
 
 /* Add the closed segments below the last stable offset to the survivors. */
-static int gather(dlab_retention *r, dlab_shelf *s, const dlab_log_view *v)
+static int gather(dlab_retention *r, dlab_log_storage *s, const dlab_log_view *v)
 {
     dlab_ctx *ctx = r->log->ctx;
     const int64_t expires_ns = dlab_log_now(r->log) + dlab_ns(r->p->tombstone_retention);
     for (; s->dirty + 1 < s->segments.count; s->dirty++) {
-        const dlab_log_segment *g = dlab_shelf_segment(s, s->dirty);
+        const dlab_log_segment *g = dlab_log_segment_at(s, s->dirty);
         if (dlab_step(ctx, 1 + (uint64_t)(g->end - g->base) / 16)) return ctx->err.code;
         if (has_open_transaction(r->log, v, g)) break;
         for (int64_t k = g->base; k < g->end; k++) {
@@ -25,17 +26,17 @@ static int gather(dlab_retention *r, dlab_shelf *s, const dlab_log_view *v)
             const dlab_survivor one = { k,
                                         dlab_retention_is_tombstone(r, slot.record) ? expires_ns : INT64_MAX,
                                         s->dirty };
-            if (dlab_buffer_push(&s->survivors, ctx->arena.memory, &one, 1, &ctx->err)) return ctx->err.code;
+            if (dlab_rows_push(&s->survivors, ctx->arena.memory, &ctx->err, one)) return ctx->err.code;
         }
         s->dirty_records -= g->records;
     }
     return dlab_step(ctx, s->survivors.count / 16);
 }
 
-static bool is_due(const dlab_retention *r, const dlab_shelf *s)
+static bool is_due(const dlab_retention *r, const dlab_log_storage *s)
 {
     if (s->first == s->segments.count) return false;
-    const int64_t active = dlab_shelf_segment(s, s->segments.count - 1)->records;
+    const int64_t active = dlab_log_segment_at(s, s->segments.count - 1)->records;
     return (double)(s->dirty_records - active) / (double)(s->records - active) > r->p->dirty_ratio ||
            s->expires_ns < dlab_log_now(r->log);
 }
@@ -43,11 +44,11 @@ static bool is_due(const dlab_retention *r, const dlab_shelf *s)
 void dlab_retention_compact(dlab_retention *r, uint32_t partition)
 {
     dlab_topic *log = r->log;
-    dlab_shelf *s = &r->shelves[partition];
+    dlab_log_storage *s = &r->storage[partition];
     dlab_log_view *v = &log->views[partition];
     if (!is_due(r, s) || gather(r, s, v) || s->survivors.count == 0) return;
-    dlab_survivor *all = (void *)s->survivors.rows;
-    size_t kept = s->survivors.count; /* those that stay collect at the end */
+    dlab_survivor *all = s->survivors.rows;
+    size_t kept = s->survivors.count; /* the records that stay are moved to the end */
     r->pass++;
     s->expires_ns = INT64_MAX;
     for (size_t k = kept; k-- > 0 && all[k].offset >= v->start;) {
@@ -55,9 +56,9 @@ void dlab_retention_compact(dlab_retention *r, uint32_t partition)
         const dlab_log_record *record = &log->records[v->slots[one.offset].record];
         const bool ignored = (record->flags & DLAB_TXN_ABORTED) ||
                              (log->bug == DLAB_LOG_BUG_TOMBSTONE_DROPPED && one.expires_ns != INT64_MAX);
-        if (ignored || dlab_retention_meet(r, record->key) || one.expires_ns < dlab_log_now(log)) {
+        if (ignored || dlab_retention_mark_seen(r, record->key) || one.expires_ns < dlab_log_now(log)) {
             v->slots[one.offset].hidden |= DLAB_RETENTION_HIDDEN;
-            dlab_shelf_segment(s, one.segment)->records--;
+            dlab_log_segment_at(s, one.segment)->records--;
             s->records--;
             r->m->records_compacted++;
         } else {
@@ -68,5 +69,5 @@ void dlab_retention_compact(dlab_retention *r, uint32_t partition)
     s->survivors.count -= kept;
     memmove(all, all + kept, s->survivors.count * sizeof(dlab_survivor));
     if (v->leader != DLAB_LOG_NONE)
-        dlab_log_tell(log, DLAB_TRACE_NOTE, DLAB_LOG_COMPACTED, v->leader, partition, (uint64_t)s->records);
+        dlab_log_trace(log, DLAB_TRACE_NOTE, DLAB_LOG_COMPACTED, v->leader, partition, (uint64_t)s->records);
 }

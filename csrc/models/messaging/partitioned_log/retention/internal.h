@@ -1,6 +1,7 @@
 /* What segments, the cleaner and the replay share. */
 #ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_RETENTION_INTERNAL_H
 #define DISTLAB_MESSAGING_PARTITIONED_LOG_RETENTION_INTERNAL_H
+#include "engine/containers/rows.h"
 #include "models/messaging/partitioned_log/retention/retention.h"
 #include "models/messaging/partitioned_log/transaction/transaction.h"
 
@@ -11,39 +12,41 @@ typedef struct dlab_log_segment {
     int64_t first_ns, newest_ns; /* timestamps */
 } dlab_log_segment;
 
-/* A record that the cleaner has met and kept. */
+/* A record that the cleaner has seen and kept. */
 typedef struct dlab_survivor {
     int64_t offset;
     int64_t expires_ns; /* INT64_MAX unless it is a tombstone */
     size_t segment;
 } dlab_survivor;
 
-typedef struct dlab_shelf {
-    dlab_buffer segments, survivors;
+/* The segments of one partition, and how far the cleaner and the replay have come. */
+typedef struct dlab_log_storage {
+    DLAB_TYPED_ROWS(dlab_log_segment) segments;
+    DLAB_TYPED_ROWS(dlab_survivor) survivors;
     size_t first, dirty; /* the first segment that is retained, and the first that was never cleaned */
     int64_t end;         /* offsets below this are in segments */
     int64_t records, dirty_records;
     int64_t oldest;     /* no record is retained below this offset */
     int64_t expires_ns; /* of the next tombstone */
     int64_t position;   /* of the replay */
-} dlab_shelf;
+} dlab_log_storage;
 
 typedef struct dlab_retention {
     dlab_topic *log;
     const dlab_retention_params *p;
     dlab_retention_metrics *m;
-    dlab_shelf *shelves; /* one for each partition */
-    uint32_t number, turn;
+    dlab_log_storage *storage; /* one for each partition */
+    uint32_t number, next_partition;
     uint64_t tombstone_key, pass;
-    uint64_t *met;   /* for each key, the last pass over the log that met it */
+    uint64_t *seen;  /* for each key, the last pass over the log that saw it */
     uint32_t *table; /* for each key, 1 + the record that the replay has for it; 0: none */
     bool damaged;    /* records below a watermark were lost */
 } dlab_retention;
 
 /* Segment k of a partition. */
-static inline dlab_log_segment *dlab_shelf_segment(const dlab_shelf *s, size_t k)
+static inline dlab_log_segment *dlab_log_segment_at(const dlab_log_storage *s, size_t k)
 {
-    return (dlab_log_segment *)(void *)s->segments.rows + k;
+    return &s->segments.rows[k];
 }
 
 /* Does this record delete its key? */
@@ -53,11 +56,11 @@ static inline bool dlab_retention_is_tombstone(const dlab_retention *r, uint32_t
            (double)(dlab_child_key(r->tombstone_key, record) >> 11) * 0x1p-53 < r->p->tombstone_share;
 }
 
-/* Has the present pass met this key before? From now on it has. */
-static inline bool dlab_retention_meet(dlab_retention *r, uint32_t key)
+/* Mark a key as seen in the current pass, and return whether it already was. */
+static inline bool dlab_retention_mark_seen(dlab_retention *r, uint32_t key)
 {
-    const bool before = r->met[key] == r->pass;
-    r->met[key] = r->pass;
+    const bool before = r->seen[key] == r->pass;
+    r->seen[key] = r->pass;
     return before;
 }
 

@@ -21,7 +21,7 @@ static void compare(dlab_retention *r, const dlab_log_view *v, int64_t first, in
     r->pass++;
     for (int64_t k = end; k-- > first;) {
         const dlab_log_record *record = &r->log->records[v->slots[k].record];
-        if (!counts(record) || dlab_retention_meet(r, record->key)) continue;
+        if (!counts(record) || dlab_retention_mark_seen(r, record->key)) continue;
         const uint32_t value = value_of(r, v->slots[k].record);
         if (r->table[record->key] != value) ++*(value != 0 ? missing : undeleted);
     }
@@ -35,11 +35,11 @@ static void count_keys(dlab_retention *r)
             const dlab_log_record *record = &r->log->records[v->slots[k].record];
             if (v->slots[k].hidden || !counts(record)) continue;
             r->m->records_per_key.num++;
-            r->m->records_per_key.den += !dlab_retention_meet(r, record->key);
+            r->m->records_per_key.den += !dlab_retention_mark_seen(r, record->key);
         }
 }
 
-/* Each partition is judged alone: after the topic has grown, a key can be in two. */
+/* Each partition is checked separately, because after the topic has grown a key can be in two. */
 void dlab_retention_audit(dlab_retention *r)
 {
     int64_t wrong = 0;
@@ -58,7 +58,7 @@ void dlab_retention_audit(dlab_retention *r)
 }
 
 /* Read the next record of a partition; false: there is none before the last stable offset. */
-static bool read_one(dlab_retention *r, dlab_shelf *s, const dlab_log_view *v)
+static bool read_one(dlab_retention *r, dlab_log_storage *s, const dlab_log_view *v)
 {
     if (s->position < v->start) s->position = v->start;
     for (; s->position < v->end; s->position++) {
@@ -81,14 +81,14 @@ int64_t dlab_retention_replay(dlab_retention *r)
     bool offline = false;
     (void)dlab_step(log->ctx, log->partitions / 128);
     for (uint32_t tried = 0; tried < log->partitions; tried++) {
-        const uint32_t k = r->turn;
-        r->turn = (k + 1) % log->partitions;
+        const uint32_t k = r->next_partition;
+        r->next_partition = (k + 1) % log->partitions;
         if (log->views[k].leader == DLAB_LOG_NONE) offline = true;
-        else if (read_one(r, &r->shelves[k], &log->views[k])) return dlab_ns(1 / r->p->replay_rate);
+        else if (read_one(r, &r->storage[k], &log->views[k])) return dlab_ns(1 / r->p->replay_rate);
     }
     if (offline) return dlab_ns(leader_wait);
     r->m->replay_time = dlab_seconds(dlab_log_now(log) - dlab_ns(r->p->replay_at));
     for (uint32_t k = 0; k < log->partitions; k++)
-        compare(r, &log->views[k], 0, r->shelves[k].position, &r->m->replay_missing, &r->m->replay_undeleted);
+        compare(r, &log->views[k], 0, r->storage[k].position, &r->m->replay_missing, &r->m->replay_undeleted);
     return -1;
 }

@@ -1,13 +1,14 @@
-/* What a partitioned log forgets, after the sections on the log and its compaction in Kafka's documentation.
+/* Retention and compaction of a partitioned log, from the sections on the log and its compaction in Kafka's
+ * documentation.
  *
- * A partition is a row of segments. The last one is active; a record that finds it full or too old begins a
- * new one. Retention deletes whole segments from the front. Compaction removes a record from a closed segment
- * if a later record in a closed segment has the same key; offsets never change. A tombstone deletes its key,
- * and is itself removed some time after the cleaner first meets it. A replay builds a table of the keys from
- * what is left, and is compared with the table of everything that was ever written.
+ * A partition is a sequence of segments. The last one is active; a record that finds it full or too old
+ * begins a new one. Retention deletes whole segments from the front. Compaction removes a record from a
+ * closed segment if a later record in a closed segment has the same key; offsets never change. A tombstone
+ * deletes its key, and is itself removed some time after the cleaner first sees it. A replay builds a table
+ * of the keys from what is left, and is compared with the table of everything that was ever written.
  *
  * Assumptions: all replicas clean at the same moment and at no cost, and do not merge segments. A tombstone
- * is as large as any record, and markers take no room. */
+ * is as large as any record, and markers take no space. */
 #ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_RETENTION_RETENTION_H
 #define DISTLAB_MESSAGING_PARTITIONED_LOG_RETENTION_RETENTION_H
 #include "models/messaging/partitioned_log/log/log.h"
@@ -44,7 +45,7 @@ extern const dlab_field dlab_retention_fields[], dlab_retention_metric_fields[],
         .columns = dlab_retention_columns, .row_size = sizeof(dlab_retention_row), .series = true \
     }
 
-/* Rules across the parameters. */
+/* Check that the parameters fit together. */
 int dlab_retention_check(const dlab_retention_params *p, const dlab_log_params *log, dlab_error *err);
 
 /* Attach the cleaner and the replay to a log. */

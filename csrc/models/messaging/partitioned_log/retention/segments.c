@@ -1,5 +1,5 @@
-/* See retention.h. Segments and their deletion. Records are sorted into segments only when somebody looks,
- * so that writing them costs nothing here. */
+/* See retention.h. Segments and their deletion. Records are assigned to segments only when those are needed,
+ * so that writing a record costs nothing here. */
 #include "models/messaging/partitioned_log/retention/internal.h"
 
 enum { EVENT_CLEAN, EVENT_REPLAY, EVENT_SAMPLE };
@@ -10,13 +10,14 @@ static void after(dlab_retention *r, int64_t ns, uint32_t kind)
         dlab_log_at(r->log, r->number, dlab_log_now(r->log) + ns, kind, 0, 0, 0);
 }
 
-static int shelve(dlab_retention *r, dlab_shelf *s, const dlab_log_view *v)
+/* Assign the records that have become visible since the last call to segments. */
+static int assign_segments(dlab_retention *r, dlab_log_storage *s, const dlab_log_view *v)
 {
     dlab_ctx *ctx = r->log->ctx;
     const double most = r->p->segment_bytes / r->log->p->record_size;
     const int64_t roll_ns = dlab_ns(r->p->segment_time);
     dlab_log_segment *active =
-        s->first < s->segments.count ? dlab_shelf_segment(s, s->segments.count - 1) : NULL;
+        s->first < s->segments.count ? dlab_log_segment_at(s, s->segments.count - 1) : NULL;
     if (dlab_step(ctx, 1 + (uint64_t)(v->end - s->end) / 64)) return ctx->err.code;
     for (; s->end < v->end; s->end++) {
         const dlab_log_record *record = &r->log->records[v->slots[s->end].record];
@@ -24,8 +25,8 @@ static int shelve(dlab_retention *r, dlab_shelf *s, const dlab_log_view *v)
         if (active == NULL || (double)(active->records + 1) > most ||
             record->created - active->first_ns > roll_ns) {
             const dlab_log_segment next = { .base = s->end, .first_ns = record->created };
-            if (dlab_buffer_push(&s->segments, ctx->arena.memory, &next, 1, &ctx->err)) return ctx->err.code;
-            active = dlab_shelf_segment(s, s->segments.count - 1);
+            if (dlab_rows_push(&s->segments, ctx->arena.memory, &ctx->err, next)) return ctx->err.code;
+            active = dlab_log_segment_at(s, s->segments.count - 1);
         }
         if (record->created > active->newest_ns) active->newest_ns = record->created;
         active->end = s->end + 1;
@@ -37,14 +38,14 @@ static int shelve(dlab_retention *r, dlab_shelf *s, const dlab_log_view *v)
 }
 
 /* Bring all segments up to date, and measure them. */
-static int survey(dlab_retention *r, int64_t now, dlab_retention_row *row)
+static int measure_segments(dlab_retention *r, int64_t now, dlab_retention_row *row)
 {
     const dlab_topic *log = r->log;
     *row = (dlab_retention_row){ .time = dlab_seconds(now), .log_start = log->views[0].start };
     for (uint32_t k = 0; k < log->partitions; k++) {
-        dlab_shelf *s = &r->shelves[k];
+        dlab_log_storage *s = &r->storage[k];
         const dlab_log_view *v = &log->views[k];
-        if (shelve(r, s, v)) return log->ctx->err.code;
+        if (assign_segments(r, s, v)) return log->ctx->err.code;
         row->records_retained += s->records;
         while (s->oldest < v->end && (s->oldest < v->start || v->slots[s->oldest].hidden)) s->oldest++;
         if (s->oldest < v->end)
@@ -56,15 +57,16 @@ static int survey(dlab_retention *r, int64_t now, dlab_retention_row *row)
     return DLAB_OK;
 }
 
-/* A segment goes when its newest record is too old, or when the others alone reach the size limit. */
+/* Delete the oldest segment while its newest record is too old, or the other segments alone reach the size
+ * limit. */
 static void expire(dlab_retention *r, uint32_t partition)
 {
     dlab_topic *log = r->log;
-    dlab_shelf *s = &r->shelves[partition];
+    dlab_log_storage *s = &r->storage[partition];
     dlab_log_view *v = &log->views[partition];
     const int64_t now = dlab_log_now(log), start = v->start;
     for (; s->first < s->segments.count; s->first++) {
-        const dlab_log_segment *g = dlab_shelf_segment(s, s->first);
+        const dlab_log_segment *g = dlab_log_segment_at(s, s->first);
         if ((double)(s->records - g->records) * log->p->record_size < r->p->retention_bytes) {
             const int64_t stamp = log->bug == DLAB_LOG_BUG_EXPIRES_BY_OLDEST ? g->first_ns : g->newest_ns;
             if (dlab_seconds(now - stamp) <= r->p->retention) break;
@@ -80,8 +82,8 @@ static void expire(dlab_retention *r, uint32_t partition)
     }
     if (v->start == start) return;
     if (v->leader != DLAB_LOG_NONE)
-        dlab_log_tell(log, DLAB_TRACE_NOTE, DLAB_LOG_SEGMENTS_DELETED, v->leader, partition,
-                      (uint64_t)v->start);
+        dlab_log_trace(log, DLAB_TRACE_NOTE, DLAB_LOG_SEGMENTS_DELETED, v->leader, partition,
+                       (uint64_t)v->start);
     dlab_log_wake(log, partition);
 }
 
@@ -93,7 +95,7 @@ static void on_event(void *self, const dlab_event *e)
         after(r, dlab_retention_replay(r), EVENT_REPLAY);
         return;
     }
-    if (survey(r, e->time, &row)) return;
+    if (measure_segments(r, e->time, &row)) return;
     if (e->kind == EVENT_SAMPLE) {
         (void)dlab_emit(r->log->ctx, dlab_log_table(r->log, "storage"), &row);
         after(r, dlab_ns(r->log->p->interval), EVENT_SAMPLE);
@@ -106,11 +108,11 @@ static void on_event(void *self, const dlab_event *e)
     after(r, dlab_ns(r->p->cleanup_interval), EVENT_CLEAN);
 }
 
-/* A partition that has lost its end forms its segments anew. */
+/* If a partition was truncated, discard its segments; they are built again when they are next needed. */
 static void moved(void *self, uint32_t partition, int64_t before)
 {
     dlab_retention *r = self;
-    dlab_shelf *s = &r->shelves[partition];
+    dlab_log_storage *s = &r->storage[partition];
     dlab_log_view *v = &r->log->views[partition];
     if (v->end >= before) return;
     r->damaged = true;
@@ -125,7 +127,7 @@ static void finish(void *self)
 {
     dlab_retention *r = self;
     dlab_retention_row row;
-    if (survey(r, r->log->end_ns, &row)) return;
+    if (measure_segments(r, r->log->end_ns, &row)) return;
     r->m->disk_bytes = row.disk_bytes;
     r->m->oldest_age = row.oldest_age;
     r->m->records_retained = row.records_retained;
@@ -136,8 +138,8 @@ static void release(void *self)
 {
     dlab_retention *r = self;
     for (uint32_t k = 0; k < r->log->partitions; k++) {
-        dlab_buffer_free(&r->shelves[k].segments, r->log->ctx->arena.memory);
-        dlab_buffer_free(&r->shelves[k].survivors, r->log->ctx->arena.memory);
+        dlab_rows_free(&r->storage[k].segments, r->log->ctx->arena.memory);
+        dlab_rows_free(&r->storage[k].survivors, r->log->ctx->arena.memory);
     }
 }
 
@@ -147,16 +149,13 @@ int dlab_retention_open(dlab_topic *log, const dlab_retention_params *p, dlab_re
     dlab_retention *r = dlab_alloc(ctx, 1, sizeof(dlab_retention));
     if (r == NULL) return ctx->err.code;
     *r = (dlab_retention){ .log = log, .p = p, .m = m };
-    r->shelves = dlab_alloc(ctx, log->partitions, sizeof(dlab_shelf));
+    r->storage = dlab_alloc(ctx, log->partitions, sizeof(dlab_log_storage));
     if (p->cleanup != DLAB_RETENTION_DELETE || isfinite(p->replay_at)) {
-        r->met = dlab_alloc(ctx, (size_t)log->p->keys, sizeof(uint64_t));
+        r->seen = dlab_alloc(ctx, (size_t)log->p->keys, sizeof(uint64_t));
         r->table = dlab_alloc(ctx, (size_t)log->p->keys, sizeof(uint32_t));
     }
     if (ctx->err.code) return ctx->err.code;
-    for (uint32_t k = 0; k < log->partitions; k++)
-        r->shelves[k] = (dlab_shelf){ .segments.row_size = sizeof(dlab_log_segment),
-                                      .survivors.row_size = sizeof(dlab_survivor),
-                                      .expires_ns = INT64_MAX };
+    for (uint32_t k = 0; k < log->partitions; k++) r->storage[k].expires_ns = INT64_MAX;
     dlab_rng rng;
     dlab_stream(ctx, &rng, dlab_purpose_of("messaging.retention.tombstones"), 0);
     r->tombstone_key = dlab_rng_u64(&rng);

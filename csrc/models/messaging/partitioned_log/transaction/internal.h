@@ -1,8 +1,9 @@
 /* What the two sides of transactions share: producers with their coordinator, and partitions. */
 #ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_TRANSACTION_INTERNAL_H
 #define DISTLAB_MESSAGING_PARTITIONED_LOG_TRANSACTION_INTERNAL_H
-#include "models/messaging/partitioned_log/transaction/transaction.h"
+#include "engine/containers/rows.h"
 #include "models/messaging/partitioned_log/transaction/rules.h"
+#include "models/messaging/partitioned_log/transaction/transaction.h"
 
 /* One transaction; the tag of its records and markers is its number, from 1. */
 typedef struct dlab_txn_entry {
@@ -25,7 +26,7 @@ typedef struct dlab_txn_part {
     uint32_t number, producer_count;
     struct dlab_txn_producer *producers;
     dlab_txn_partition *partitions;
-    dlab_buffer entries;
+    DLAB_TYPED_ROWS(dlab_txn_entry) entries;
     dlab_sampler replica_delay;
     int64_t scan_phase_ns;
     uint32_t hung_tag, hung_record; /* the transaction in which producer 0 hung, and its last record */
@@ -34,13 +35,17 @@ typedef struct dlab_txn_part {
 /* The transaction with this tag. */
 static inline dlab_txn_entry *dlab_txn_entry_of(const dlab_txn_part *t, uint32_t tag)
 {
-    return (dlab_txn_entry *)(void *)t->entries.rows + (tag - 1);
+    return &t->entries.rows[tag - 1];
 }
 
-/* The partitions' side: its memory, two hooks of the log, and a row of the table. */
+/* Allocate the state of the partitions. */
 int dlab_txn_open_partitions(dlab_txn_part *t);
+
+/* The hooks `moved` and `finish` of the log. */
 void dlab_txn_moved(void *self, uint32_t partition, int64_t before);
 void dlab_txn_finish(void *self);
+
+/* Write one row of the table `stability`. */
 void dlab_txn_sample(const dlab_txn_part *t);
 
 #endif

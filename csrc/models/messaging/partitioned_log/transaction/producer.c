@@ -2,6 +2,10 @@
 #include "models/messaging/partitioned_log/transaction/internal.h"
 
 enum { EVENT_DUE, EVENT_END, EVENT_MARK, EVENT_READY, EVENT_EXPIRE, EVENT_REPLACE, EVENT_WAKE, EVENT_SAMPLE };
+
+/* Every event carries the tag of its producer's transaction at the time when it was scheduled. */
+static inline uint32_t event_tag(const dlab_event *e) { return (uint32_t)e->a; }
+
 enum { IDLE, WRITING, FLUSHING, WAITING };
 
 typedef struct dlab_txn_producer {
@@ -9,8 +13,8 @@ typedef struct dlab_txn_producer {
     uint32_t id, state, tag, last_record;
     int64_t records, unsettled, markers; /* of this transaction */
     bool failed, hangs;
-    bool *touched;    /* for each partition */
-    dlab_buffer held; /* numbers of records; those from `next` on wait for a transaction */
+    bool *touched;                  /* for each partition */
+    DLAB_TYPED_ROWS(uint32_t) held; /* numbers of records; those from `next` on wait for a transaction */
     size_t next;
     int64_t phase_ns;
     dlab_handle due, expiry;
@@ -32,7 +36,7 @@ static int begin(dlab_txn_part *t, producer *x)
 {
     dlab_ctx *ctx = t->log->ctx;
     const dlab_txn_entry entry = { x->id, x->coordinator.epoch, DLAB_TXN_ONGOING };
-    if (dlab_buffer_push(&t->entries, ctx->arena.memory, &entry, 1, &ctx->err)) return ctx->err.code;
+    if (dlab_rows_push(&t->entries, ctx->arena.memory, &ctx->err, entry)) return ctx->err.code;
     x->failed = !dlab_txn_add(&x->coordinator, entry.epoch);
     x->tag = (uint32_t)t->entries.count;
     x->state = WRITING;
@@ -50,8 +54,8 @@ static void ask_to_end(dlab_txn_part *t, producer *x)
     x->state = WAITING;
     if (dlab_rng_unit(&x->rng) < t->p->transaction_aborts) x->failed = true;
     const int64_t delay_ns = dlab_log_delay(t->log, &x->rng);
-    dlab_log_arrow(t->log, DLAB_LOG_TXN_END, dlab_log_producer_node(t->log, x->id),
-                   dlab_log_coordinator_node(t->log), delay_ns, !x->failed, x->coordinator.epoch);
+    dlab_log_trace_message(t->log, DLAB_LOG_TXN_END, dlab_log_producer_node(t->log, x->id),
+                           dlab_log_coordinator_node(t->log), delay_ns, !x->failed, x->coordinator.epoch);
     after(t, x, delay_ns, EVENT_END);
 }
 
@@ -59,12 +63,12 @@ static void flush(dlab_txn_part *t, producer *x)
 {
     const dlab_txn_params *p = t->p;
     x->state = FLUSHING;
-    dlab_log_hurry(t->log, x->id);
+    dlab_log_end_linger(t->log, x->id);
     if (x->id == 0 && t->hung_tag == 0 && dlab_seconds(dlab_log_now(t->log)) >= p->hang_at) {
         x->hangs = true;
         t->hung_tag = x->tag;
         t->hung_record = x->last_record;
-        dlab_log_tell(t->log, DLAB_TRACE_NOTE, DLAB_LOG_TXN_HANGS, dlab_log_producer_node(t->log, 0), 0, 0);
+        dlab_log_trace(t->log, DLAB_TRACE_NOTE, DLAB_LOG_TXN_HANGS, dlab_log_producer_node(t->log, 0), 0, 0);
         if (isfinite(p->hang_for)) after(t, x, dlab_ns(p->hang_for), EVENT_WAKE);
         if (p->replace_after < p->hang_for) after(t, x, dlab_ns(p->replace_after), EVENT_REPLACE);
     }
@@ -83,7 +87,7 @@ static void send_held(dlab_txn_part *t, producer *x)
 {
     while (x->next < x->held.count && x->state <= WRITING && !x->hangs) {
         if (dlab_step(t->log->ctx, 1) || (x->state == IDLE && begin(t, x))) return;
-        x->last_record = ((const uint32_t *)(void *)x->held.rows)[x->next++];
+        x->last_record = x->held.rows[x->next++];
         x->touched[t->log->records[x->last_record].partition] = true;
         x->unsettled++;
         t->m->markers_per_record.den++;
@@ -93,7 +97,7 @@ static void send_held(dlab_txn_part *t, producer *x)
     if (x->next == x->held.count) x->next = x->held.count = 0;
 }
 
-/* The coordinator has decided. It tells the partitions once its own followers have the decision. */
+/* The coordinator has decided. It writes the markers once its own followers have the decision. */
 static void decided(dlab_txn_part *t, producer *x)
 {
     const bool commits = x->coordinator.phase == DLAB_TXN_COMMITTING;
@@ -103,8 +107,8 @@ static void decided(dlab_txn_part *t, producer *x)
     t->m->transactions_aborted += !commits;
     dlab_cancel(&t->log->scheduler, x->due);
     dlab_cancel(&t->log->scheduler, x->expiry);
-    dlab_log_tell(t->log, DLAB_TRACE_NOTE, commits ? DLAB_LOG_TXN_COMMITS : DLAB_LOG_TXN_ABORTS,
-                  dlab_log_coordinator_node(t->log), x->id, x->coordinator.epoch);
+    dlab_log_trace(t->log, DLAB_TRACE_NOTE, commits ? DLAB_LOG_TXN_COMMITS : DLAB_LOG_TXN_ABORTS,
+                   dlab_log_coordinator_node(t->log), x->id, x->coordinator.epoch);
     const int64_t there_ns = dlab_sample_ns(&t->replica_delay, &x->rng);
     const int64_t trip_ns = dlab_later(there_ns, dlab_sample_ns(&t->replica_delay, &x->rng));
     after(t, x, t->log->p->replication_factor > 1 ? trip_ns : 0, EVENT_MARK);
@@ -121,7 +125,8 @@ static void write_markers(dlab_txn_part *t, producer *x)
     }
 }
 
-/* An instance whose transaction was aborted does not know that: it writes one more record. */
+/* End the hang of a producer. If its transaction was aborted meanwhile, it does not know and writes one more
+ * record. */
 static void wake(dlab_txn_part *t, producer *x)
 {
     x->hangs = false;
@@ -144,6 +149,12 @@ static void replace(void *self, uint32_t id)
     send_held(t, x);
 }
 
+static void sample(dlab_txn_part *t, const producer *x)
+{
+    dlab_txn_sample(t);
+    after(t, x, dlab_ns(t->log->p->interval), EVENT_SAMPLE);
+}
+
 static void on_event(void *self, const dlab_event *e)
 {
     dlab_txn_part *t = self;
@@ -153,7 +164,7 @@ static void on_event(void *self, const dlab_event *e)
         if (x->state == WRITING) flush(t, x);
         break;
     case EVENT_END:
-        if (dlab_txn_end(&x->coordinator, dlab_txn_entry_of(t, (uint32_t)e->a)->epoch, !x->failed))
+        if (dlab_txn_end(&x->coordinator, dlab_txn_entry_of(t, event_tag(e))->epoch, !x->failed))
             decided(t, x);
         break;
     case EVENT_MARK: write_markers(t, x); break;
@@ -167,7 +178,7 @@ static void on_event(void *self, const dlab_event *e)
         break;
     case EVENT_REPLACE: replace(t, x->id); break;
     case EVENT_WAKE: wake(t, x); break;
-    default: dlab_txn_sample(t); after(t, x, dlab_ns(t->log->p->interval), EVENT_SAMPLE);
+    default: sample(t, x);
     }
 }
 
@@ -177,7 +188,7 @@ static bool offer(void *self, uint32_t record)
     dlab_ctx *ctx = t->log->ctx;
     if (t->log->records[record].producer >= t->producer_count) return false;
     producer *x = &t->producers[t->log->records[record].producer];
-    if (dlab_buffer_push(&x->held, ctx->arena.memory, &record, 1, &ctx->err) == DLAB_OK) send_held(t, x);
+    if (dlab_rows_push(&x->held, ctx->arena.memory, &ctx->err, record) == DLAB_OK) send_held(t, x);
     return true;
 }
 
@@ -213,8 +224,8 @@ static void release(void *self)
 {
     dlab_txn_part *t = self;
     dlab_memory *memory = t->log->ctx->arena.memory;
-    for (uint32_t i = 0; i < t->producer_count; i++) dlab_buffer_free(&t->producers[i].held, memory);
-    dlab_buffer_free(&t->entries, memory);
+    for (uint32_t i = 0; i < t->producer_count; i++) dlab_rows_free(&t->producers[i].held, memory);
+    dlab_rows_free(&t->entries, memory);
 }
 
 int dlab_txn_open(dlab_topic *log, const dlab_txn_params *p, dlab_txn_metrics *m)
@@ -227,12 +238,7 @@ int dlab_txn_open(dlab_topic *log, const dlab_txn_params *p, dlab_txn_metrics *m
     producer *producers = dlab_alloc(ctx, count, sizeof(producer));
     bool *touched = dlab_alloc(ctx, count, log->partitions * sizeof(bool));
     if (t == NULL || producers == NULL || touched == NULL) return ctx->err.code;
-    *t = (dlab_txn_part){ .log = log,
-                          .p = p,
-                          .m = m,
-                          .producer_count = count,
-                          .producers = producers,
-                          .entries.row_size = sizeof(dlab_txn_entry) };
+    *t = (dlab_txn_part){ .log = log, .p = p, .m = m, .producer_count = count, .producers = producers };
     if (dlab_txn_open_partitions(t) ||
         dlab_sampler_init(&t->replica_delay, &log->p->replica_delay, ctx->pool, 0, &ctx->arena, &ctx->err))
         return ctx->err.code;
@@ -240,8 +246,7 @@ int dlab_txn_open(dlab_topic *log, const dlab_txn_params *p, dlab_txn_metrics *m
         producer *x = &producers[i];
         *x = (producer){ .coordinator.unfenced = log->bug == DLAB_LOG_BUG_ZOMBIE_UNFENCED,
                          .id = i,
-                         .touched = touched + (size_t)i * log->partitions,
-                         .held.row_size = sizeof(uint32_t) };
+                         .touched = touched + (size_t)i * log->partitions };
         dlab_stream(ctx, &x->rng, dlab_purpose_of("messaging.transaction.producers"), i);
         x->phase_ns = dlab_ns(p->transaction_interval * dlab_rng_unit(&x->rng));
     }

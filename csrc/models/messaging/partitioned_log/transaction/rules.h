@@ -25,7 +25,7 @@ static inline bool dlab_txn_is_fenced(const dlab_txn *t, uint32_t epoch)
 /* Are markers being written? */
 static inline bool dlab_txn_is_ending(const dlab_txn *t) { return t->phase >= DLAB_TXN_COMMITTING; }
 
-/* Open a transaction, or add to the open one. False: refused. */
+/* Open a transaction, or add to the open one. Returns false if that is refused. */
 static inline bool dlab_txn_add(dlab_txn *t, uint32_t epoch)
 {
     if (dlab_txn_is_fenced(t, epoch) || dlab_txn_is_ending(t)) return false;
@@ -33,7 +33,7 @@ static inline bool dlab_txn_add(dlab_txn *t, uint32_t epoch)
     return true;
 }
 
-/* The producer commits or aborts. True: decided, and markers are due. */
+/* The producer asks to commit or abort. Returns true if that is decided; markers must then be written. */
 static inline bool dlab_txn_end(dlab_txn *t, uint32_t epoch, bool commit)
 {
     if (dlab_txn_is_fenced(t, epoch) || t->phase != DLAB_TXN_ONGOING) return false;
@@ -42,7 +42,8 @@ static inline bool dlab_txn_end(dlab_txn *t, uint32_t epoch, bool commit)
     return true;
 }
 
-/* A new instance starts, or the timeout has passed. True: a transaction is aborted, and markers are due. */
+/* Raise the epoch because a new instance starts or the timeout has passed. Returns true if this aborts a
+ * transaction; markers must then be written. */
 static inline bool dlab_txn_fence(dlab_txn *t)
 {
     if (dlab_txn_end(t, t->epoch, false)) return true;
@@ -50,7 +51,7 @@ static inline bool dlab_txn_fence(dlab_txn *t)
     return false;
 }
 
-/* All markers are written. True: the transaction was committed. */
+/* End the transaction after all markers are written, and return whether it was committed. */
 static inline bool dlab_txn_complete(dlab_txn *t)
 {
     const bool committed = t->phase == DLAB_TXN_COMMITTING;

@@ -1,6 +1,6 @@
 /* See transaction.h. The last stable offset of each partition, derived from its records and markers alone. A
- * marker decides all that its producer has written since the last one. What readers then get is compared
- * with the decisions of the coordinator. */
+ * marker applies to all records that its producer has written since the previous marker. What readers then
+ * get is compared with the decisions of the coordinator. */
 #include "models/messaging/partitioned_log/transaction/internal.h"
 
 static void forget_open(const dlab_txn_part *t, dlab_txn_partition *x)
@@ -44,7 +44,7 @@ static void take_in(dlab_txn_part *t, dlab_txn_partition *x, dlab_log_view *v, i
     int64_t *first = &x->first[e->producer];
     if (*first == INT64_MAX) {
         if (!r->control) *first = offset;
-    } else if (r->control && r->tag >= records[v->slots[*first].record].tag) { /* else a late copy */
+    } else if (r->control && r->tag >= records[v->slots[*first].record].tag) { /* else a late duplicate */
         resolve(t, v, e, *first, offset);
         *first = INT64_MAX;
     }
@@ -74,7 +74,7 @@ void dlab_txn_moved(void *self, uint32_t partition, int64_t before)
     dlab_txn_part *t = self;
     dlab_txn_partition *x = &t->partitions[partition];
     dlab_log_view *v = &t->log->views[partition];
-    if (v->end < before) { /* like a broker that recovers, read the log again */
+    if (v->end < before) { /* truncated: read the whole log again, as a recovering broker does */
         x->damaged = true;
         if (x->shown > v->end) x->shown = v->end;
         forget_open(t, x);

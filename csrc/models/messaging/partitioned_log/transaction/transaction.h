@@ -15,7 +15,8 @@
     X(DLAB_TXN_READ_UNCOMMITTED, "read_uncommitted") X(DLAB_TXN_READ_COMMITTED, "read_committed")
 enum { DLAB_TXN_ISOLATIONS(DLAB_CODE) };
 
-/* Flags of a record: no marker follows it yet, an abort marker does, it has been readable. */
+/* Flags of a record. UNDECIDED: no marker follows it yet. ABORTED: an abort marker does. SEEN: it has been
+ * readable. */
 enum { DLAB_TXN_UNDECIDED = 1, DLAB_TXN_ABORTED = 2, DLAB_TXN_SEEN = 4 };
 enum { DLAB_TXN_HIDDEN = 2 }; /* of a slot */
 
@@ -47,7 +48,7 @@ extern const dlab_field dlab_txn_fields[], dlab_txn_metric_fields[], dlab_txn_co
         .columns = dlab_txn_columns, .row_size = sizeof(dlab_txn_row), .series = true      \
     }
 
-/* Rules across the parameters. */
+/* Check that the parameters fit together. */
 int dlab_txn_check(const dlab_txn_params *p, const dlab_log_params *log, dlab_error *err);
 
 /* Attach the producers to a log, if they use transactions. */

@@ -1,6 +1,6 @@
 /* What happens to a consumer group at given times: the faults of an incident, and what operators do about
  * them. A step changes nothing before its time, so a run can be repeated with one more step. */
-#include "models/messaging/partitioned_log/group/consumers_internal.h"
+#include "models/messaging/partitioned_log/group/internal.h"
 
 static const dlab_field columns[] = {
     DLAB_FIELD(dlab_consumers_step, time, .unit = "s", .max = 1e7, .doc = "When the step is taken."),
@@ -38,8 +38,8 @@ uint32_t dlab_consumers_most(const dlab_consumers_params *p, const dlab_pool *po
     return (uint32_t)most;
 }
 
-/* What is wrong with a step; NULL: nothing. */
-static const char *mistake(const dlab_consumers_step *s, int64_t consumers, int64_t partitions)
+/* What is wrong with a step, or NULL if it is valid. */
+static const char *step_error(const dlab_consumers_step *s, int64_t consumers, int64_t partitions)
 {
     const bool whole = s->value == floor(s->value);
     switch (s->change) {
@@ -77,7 +77,7 @@ int dlab_consumers_check_plan(const dlab_consumers_params *p, const dlab_log_par
     if (count > 0 && p->consumers == 0) return dlab_fail(err, DLAB_EINVAL, "group_plan needs consumers > 0");
     const int64_t most = dlab_consumers_most(p, pool);
     for (size_t i = 0; i < count; i++) {
-        const char *why = mistake(&steps[i], most, log->partitions + log->partitions_added);
+        const char *why = step_error(&steps[i], most, log->partitions + log->partitions_added);
         if (why != NULL)
             return dlab_fail(err, DLAB_EINVAL, "group_plan, row %d (%s): %s", (int)i,
                              columns[1].choices[steps[i].change], why);
@@ -85,7 +85,7 @@ int dlab_consumers_check_plan(const dlab_consumers_params *p, const dlab_log_par
     return DLAB_OK;
 }
 
-static void scale(crew *w, uint32_t count)
+static void scale(group_run *w, uint32_t count)
 {
     for (uint32_t c = 0; c < w->group.rules.consumers; c++) {
         w->consumers[c].retired = c >= count;
@@ -93,9 +93,9 @@ static void scale(crew *w, uint32_t count)
     }
 }
 
-static void change_partition(crew *w, int32_t change, uint32_t p)
+static void change_partition(group_run *w, int32_t change, uint32_t p)
 {
-    reading *r = &w->readings[p];
+    partition_progress *r = &w->progress[p];
     if (change == DLAB_PLAN_POISON) {
         r->poisoned = true;
         return;
@@ -104,13 +104,13 @@ static void change_partition(crew *w, int32_t change, uint32_t p)
     if (r->owned) after(w, 0, WAKE, r->owner, 0);
 }
 
-void dlab_consumers_take(crew *w, const dlab_consumers_step *s)
+void dlab_consumers_take(group_run *w, const dlab_consumers_step *s)
 {
     const bool by_partition = s->change == DLAB_PLAN_POISON || s->change == DLAB_PLAN_SKIP;
     const uint32_t all = by_partition ? w->log->partitions : w->group.rules.consumers;
     const uint32_t first = s->target < 0 ? 0 : (uint32_t)s->target, end = s->target < 0 ? all : first + 1;
-    dlab_log_tell(w->log, DLAB_TRACE_NOTE, DLAB_LOG_PLAN_STEP, dlab_log_coordinator_node(w->log),
-                  (uint32_t)s->change, (uint64_t)(s->target + 1));
+    dlab_log_trace(w->log, DLAB_TRACE_NOTE, DLAB_LOG_PLAN_STEP, dlab_log_coordinator_node(w->log),
+                   (uint32_t)s->change, (uint64_t)(s->target + 1));
     if (dlab_step(w->log->ctx, 1 + all / 16)) return;
     switch (s->change) {
     case DLAB_PLAN_CONSUMERS: scale(w, (uint32_t)s->value); break;

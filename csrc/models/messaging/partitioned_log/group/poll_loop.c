@@ -1,34 +1,36 @@
-/* The poll loop of a consumer in time: how long each step takes, and what happens when a record fails. */
-#include "models/messaging/partitioned_log/group/consumers_internal.h"
+/* The poll loop of a consumer in simulated time: how long each step takes, and what happens when a record
+ * fails. */
+#include "models/messaging/partitioned_log/group/internal.h"
 
-static void work(crew *w, int64_t delay_ns, uint32_t kind, uint32_t c, uint64_t b)
+static void work(group_run *w, int64_t delay_ns, uint32_t kind, uint32_t c, uint64_t argument)
 {
     w->consumers[c].busy = true;
-    after(w, delay_ns, kind, c, b);
+    after(w, delay_ns, kind, c, argument);
 }
 
-static void reset_offset(crew *w, uint32_t c, dlab_group_cursor *k, int64_t to)
+static void reset_offset(group_run *w, uint32_t c, dlab_group_cursor *k, int64_t to)
 {
     const dlab_log_view *v = &w->log->views[k->partition];
     for (int64_t offset = k->position; offset < to; offset++)
         if (!v->slots[offset].hidden) *mark_of(w, v->slots[offset].record) |= RESET;
     k->begin = k->position = k->fetched = to;
-    if (w->readings[k->partition].reached < to) w->readings[k->partition].reached = to;
+    if (w->progress[k->partition].reached < to) w->progress[k->partition].reached = to;
     note(w, DLAB_LOG_OFFSET_RESET, c, k->partition, to);
 }
 
-/* A poll empties one partition before it turns to the next, and the following poll begins behind it. */
-static bool fetch(crew *w, uint32_t c)
+/* Fetch a batch, and return whether it has any offset. A poll empties one partition before it reads the next,
+ * and the following poll starts after the last partition that was read. */
+static bool fetch(group_run *w, uint32_t c)
 {
     consumer *me = &w->consumers[c];
-    const uint32_t owned = w->group.members[c].owned, first = me->turn;
+    const uint32_t owned = w->group.members[c].owned, first = me->next_cursor;
     int64_t capacity = w->p->poll_records, offsets = 0;
     for (uint32_t i = 0; i < owned && capacity > 0; i++) {
         const uint32_t at = (first + i) % owned;
         dlab_group_cursor *k = &dlab_group_cursors(&w->group, c)[at];
         const dlab_log_view *v = &w->log->views[k->partition];
-        if (v->leader == DLAB_LOG_NONE || w->readings[k->partition].ready_ns > dlab_log_now(w->log)) continue;
-        const int64_t limit = dlab_log_limit(v), wanted = w->readings[k->partition].skip_to;
+        if (v->leader == DLAB_LOG_NONE || w->progress[k->partition].ready_ns > dlab_log_now(w->log)) continue;
+        const int64_t limit = dlab_log_limit(v), wanted = w->progress[k->partition].skip_to;
         const int64_t skip_to = wanted < limit ? wanted : limit;
         const bool latest = w->p->offset_reset == DLAB_RESET_LATEST && limit > v->start;
         if (k->position < skip_to) reset_offset(w, c, k, skip_to);
@@ -36,7 +38,7 @@ static bool fetch(crew *w, uint32_t c)
         if (k->position < v->start) reset_offset(w, c, k, latest ? limit : v->start);
         while (k->fetched < dlab_log_limit(v) && capacity > 0) capacity -= !v->slots[k->fetched++].hidden;
         offsets += k->fetched - k->position;
-        me->turn = at + 1;
+        me->next_cursor = at + 1;
     }
     dlab_step(w->log->ctx, (uint64_t)(owned + offsets) / 64);
     if (offsets > 0) note(w, DLAB_LOG_POLLED, c, (uint32_t)(w->p->poll_records - capacity), 0);
@@ -44,7 +46,7 @@ static bool fetch(crew *w, uint32_t c)
 }
 
 /* Auto-commit runs inside the poll. An idle consumer polls all the time, so its timer keeps its phase. */
-static void auto_commit(crew *w, uint32_t c)
+static void auto_commit(group_run *w, uint32_t c)
 {
     consumer *me = &w->consumers[c];
     const int64_t now = dlab_log_now(w->log), interval = dlab_ns(w->p->commit_interval);
@@ -56,7 +58,9 @@ static void auto_commit(crew *w, uint32_t c)
     me->commit_ns += ((now - me->commit_ns) / interval + 1) * interval;
 }
 
-static void rest(crew *w, uint32_t c)
+/* The consumer has nothing to read. Wake it for its next auto-commit, and note the partitions that have
+ * caught up. */
+static void rest(group_run *w, uint32_t c)
 {
     consumer *me = &w->consumers[c];
     const int64_t now = dlab_log_now(w->log);
@@ -67,15 +71,15 @@ static void rest(crew *w, uint32_t c)
     }
     for (uint32_t i = 0; w->behind > 0 && i < w->group.members[c].owned; i++) {
         const dlab_group_cursor *k = &dlab_group_cursors(&w->group, c)[i];
-        reading *r = &w->readings[k->partition];
+        partition_progress *r = &w->progress[k->partition];
         if (!r->behind || k->position < dlab_log_limit(&w->log->views[k->partition])) continue;
         r->behind = false;
         if (--w->behind == 0) w->m->drain_time = dlab_seconds(now - w->drain_ns);
     }
 }
 
-/* False: there is nothing to do. */
-static bool poll_once(crew *w, uint32_t c)
+/* Poll once. Returns false if there is nothing to do. */
+static bool poll_once(group_run *w, uint32_t c)
 {
     consumer *me = &w->consumers[c];
     auto_commit(w, c);
@@ -86,29 +90,29 @@ static bool poll_once(crew *w, uint32_t c)
     }
     dlab_group_take(&w->group, c, DLAB_GROUP_FETCH);
     me->polled_ns = dlab_log_now(w->log);
-    if (!me->watched) after(w, dlab_ns(w->p->poll_interval) + 1, DEADLINE, c, 0);
-    me->watched = true;
+    if (!me->deadline_scheduled) after(w, dlab_ns(w->p->poll_interval) + 1, DEADLINE, c, 0);
+    me->deadline_scheduled = true;
     if (w->p->poll_cost > 0) work(w, dlab_ns(w->p->poll_cost), RESUME, c, 0);
     return true;
 }
 
-static const dlab_group_cursor *current(const crew *w, uint32_t c)
+static const dlab_group_cursor *current(const group_run *w, uint32_t c)
 {
     return &dlab_group_cursors(&w->group, c)[w->group.members[c].at];
 }
 
-static void poison(crew *w, uint32_t record)
+static void poison(group_run *w, uint32_t record)
 {
     dlab_ctx *ctx = w->log->ctx;
     const size_t missing = record < w->poisons.count ? 0 : (size_t)record + 1 - w->poisons.count;
-    if (missing > 0 && dlab_buffer_push(&w->poisons, ctx->arena.memory, NULL, missing, &ctx->err)) return;
+    if (missing > 0 && dlab_rows_extend(&w->poisons, missing, ctx->arena.memory, &ctx->err)) return;
     w->poisons.rows[record] = 1;
 }
 
-static void attempt(crew *w, uint32_t c)
+static void attempt(group_run *w, uint32_t c)
 {
     const dlab_group_cursor *k = current(w, c);
-    if (k->position == k->fetched) { /* the log was cut */
+    if (k->position == k->fetched) { /* the log was truncated */
         w->consumers[c].retry.failures = 0;
         dlab_group_put_back(&w->group, c);
         return;
@@ -122,14 +126,14 @@ static void attempt(crew *w, uint32_t c)
         dlab_histogram_record(&w->m->consumer_wait,
                               dlab_log_now(w->log) - w->log->records[slot.record].created);
     *mark_of(w, slot.record) |= TRIED;
-    if (w->readings[k->partition].poisoned) poison(w, slot.record);
-    w->readings[k->partition].poisoned = false;
+    if (w->progress[k->partition].poisoned) poison(w, slot.record);
+    w->progress[k->partition].poisoned = false;
     consumer *me = &w->consumers[c];
     const int64_t time = dlab_sample_wait(&w->service, &me->work);
     work(w, me->slowness == 1 ? time : dlab_ns(dlab_seconds(time) * me->slowness), ATTEMPT, c, slot.record);
 }
 
-static bool fails(crew *w, uint32_t record, dlab_rng *rng)
+static bool fails(group_run *w, uint32_t record, dlab_rng *rng)
 {
     const dlab_consumers_params *p = w->p;
     const double down = dlab_seconds(dlab_log_now(w->log)) - p->dependency_fails_at;
@@ -139,14 +143,15 @@ static bool fails(crew *w, uint32_t record, dlab_rng *rng)
     return failed;
 }
 
-void dlab_consumers_attempted(crew *w, uint32_t c, uint32_t record)
+void dlab_consumers_attempted(group_run *w, uint32_t c, uint32_t record)
 {
     const dlab_group_cursor *k = current(w, c);
     if (k->position == k->fetched) return;
-    reading *partition = &w->readings[k->partition];
+    partition_progress *partition = &w->progress[k->partition];
     const bool sleeps = w->p->retry_blocks == DLAB_BLOCKS_CONSUMER;
     retry *r = sleeps ? &w->consumers[c].retry : &partition->retry;
-    if (r->record != record) *r = (retry){ .record = record }; /* the log may have removed the last one */
+    /* The log may have removed the previous record. */
+    if (r->record != record) *r = (retry){ .record = record };
     const bool failed = fails(w, record, &w->consumers[c].work);
     if (failed) note(w, DLAB_LOG_ATTEMPT_FAILED, c, k->partition, k->position);
     if (!failed || (++r->failures >= w->p->max_deliveries && w->p->max_deliveries > 0)) {
@@ -166,45 +171,49 @@ void dlab_consumers_attempted(crew *w, uint32_t c, uint32_t record)
     dlab_group_put_back(&w->group, c);
 }
 
-void dlab_consumers_redrive(crew *w, uint64_t tried, uint64_t letters)
+void dlab_consumers_redrive(group_run *w, uint64_t tried, uint64_t total)
 {
     if (tried == 0) {
-        letters = w->letters.count;
+        total = w->dead_letters.count;
     } else {
-        const uint32_t record = ((const uint32_t *)(void *)w->letters.rows)[tried - 1];
+        const uint32_t record = w->dead_letters.rows[tried - 1];
         if (!fails(w, record, &w->rng)) dlab_consumers_done(w, record);
     }
-    if (tried == letters) return;
+    if (tried == total) return;
     const int64_t next = dlab_later(dlab_log_now(w->log), dlab_sample_wait(&w->service, &w->rng));
-    dlab_log_at(w->log, w->part, next, REDRIVE, 0, tried + 1, letters);
+    dlab_log_at(w->log, w->part, next, REDRIVE, 0, tried + 1, total);
 }
 
-static int64_t travel(crew *w, uint32_t c, unsigned message, bool outward)
+/* Draw the delay of a message to or from the coordinator, and trace the message. */
+static int64_t travel(group_run *w, uint32_t c, unsigned message, bool outward)
 {
     const int64_t delay = dlab_log_delay(w->log, &w->consumers[c].network);
     const uint32_t me = w->first_node + c, coordinator = dlab_log_coordinator_node(w->log);
-    dlab_log_arrow(w->log, message, outward ? me : coordinator, outward ? coordinator : me, delay, 0, 0);
+    dlab_log_trace_message(w->log, message, outward ? me : coordinator, outward ? coordinator : me, delay, 0,
+                           0);
     return delay;
 }
 
-void dlab_consumers_requested(crew *w, uint32_t c, dlab_group_step step)
+void dlab_consumers_requested(group_run *w, uint32_t c, dlab_group_step step)
 {
     dlab_group_take(&w->group, c, step);
     if (step == DLAB_GROUP_COMMIT) work(w, travel(w, c, DLAB_LOG_OFFSETS_REPLY, false), RESUME, c, 0);
     else w->changed = true;
 }
 
-static void show_lane(crew *w, uint32_t c)
+static void trace_state(group_run *w, uint32_t c)
 {
     const dlab_group_member *m = &w->group.members[c];
     const bool member = m->enrolled && w->group.sessions[m->session].open;
-    const uint32_t lane = m->owned == 0 ? DLAB_LOG_UNASSIGNED : member ? DLAB_LOG_READS : DLAB_LOG_EXPELLED;
-    if (!m->running || lane == w->consumers[c].lane) return;
-    w->consumers[c].lane = lane;
-    dlab_log_tell(w->log, DLAB_TRACE_STATE, lane, w->first_node + c, 0, 0);
+    const uint32_t traced_state = m->owned == 0 ? DLAB_LOG_UNASSIGNED
+                                  : member      ? DLAB_LOG_READS
+                                                : DLAB_LOG_EXPELLED;
+    if (!m->running || traced_state == w->consumers[c].traced_state) return;
+    w->consumers[c].traced_state = traced_state;
+    dlab_log_trace(w->log, DLAB_TRACE_STATE, traced_state, w->first_node + c, 0, 0);
 }
 
-void dlab_consumers_loop(crew *w, uint32_t c)
+void dlab_consumers_loop(group_run *w, uint32_t c)
 {
     consumer *me = &w->consumers[c];
     for (bool more = true; more && !me->busy && !w->log->ctx->err.code && !dlab_step(w->log->ctx, 1);) {
@@ -228,5 +237,5 @@ void dlab_consumers_loop(crew *w, uint32_t c)
         case DLAB_GROUP_WAIT: more = false; break;
         }
     }
-    if (dlab_tracing(&w->log->trace)) show_lane(w, c);
+    if (dlab_tracing(&w->log->trace)) trace_state(w, c);
 }

@@ -147,12 +147,12 @@ const dlab_field dlab_consumers_sample_columns[] = {
     DLAB_END,
 };
 
-const dlab_field dlab_consumers_tenure_columns[] = {
-    DLAB_FIELD(dlab_consumers_tenure, partition, DLAB_COUNTED, .doc = "The partition."),
-    DLAB_FIELD(dlab_consumers_tenure, consumer, DLAB_COUNTED, .doc = "Its consumer."),
-    DLAB_FIELD(dlab_consumers_tenure, start, .unit = "s", .max = INFINITY,
+const dlab_field dlab_consumers_ownership_columns[] = {
+    DLAB_FIELD(dlab_consumers_ownership, partition, DLAB_COUNTED, .doc = "The partition."),
+    DLAB_FIELD(dlab_consumers_ownership, consumer, DLAB_COUNTED, .doc = "Its consumer."),
+    DLAB_FIELD(dlab_consumers_ownership, start, .unit = "s", .max = INFINITY,
                .doc = "When it could begin to read."),
-    DLAB_FIELD(dlab_consumers_tenure, end, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(dlab_consumers_ownership, end, .unit = "s", .max = INFINITY,
                .doc = "When it lost the partition, or the run ended."),
     DLAB_END,
 };

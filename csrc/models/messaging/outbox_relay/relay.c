@@ -14,7 +14,7 @@ static int64_t visible_at(const pipeline *s, const reader *r, size_t k)
     return entry(s, r, k)->committed_ns + (polls(s) ? 0 : dlab_ns(s->p->cdc_lag));
 }
 
-/* Plan the first poll that will find something. A connector does not wait once a batch is full. */
+/* Schedule the first poll that will find something. A connector does not wait once a batch is full. */
 static void await_poll(pipeline *s, reader *r)
 {
     if (r->next == r->queue.count) return;
@@ -24,7 +24,7 @@ static void await_poll(pipeline *s, reader *r)
     int64_t at = next_tick(first > now(s) ? first : now(s), r->poll_phase_ns, period);
     if (!polls(s) && last < r->queue.count && visible_at(s, r, last) < at) at = visible_at(s, r, last);
     (void)dlab_cancel(&s->scheduler, r->work);
-    plan_work(s, r, at > now(s) ? at - now(s) : 0, STEP_FETCH, 0);
+    schedule_work(s, r, at > now(s) ? at - now(s) : 0, STEP_FETCH, 0);
 }
 
 void dlab_outbox_relay_wake(pipeline *s, reader *r)
@@ -41,7 +41,8 @@ void dlab_outbox_relay_offer(pipeline *s, int32_t number)
 {
     const change *c = &s->changes[number];
     reader *r = &s->readers[(s->bugs.splits_by_id ? c->id : c->key) % s->relays];
-    if (dlab_buffer_push(&r->queue, s->ctx->arena.memory, &number, 1, &s->ctx->err)) return;
+    if (dlab_rows_push(&r->queue, s->ctx->arena.memory, &s->ctx->err, number)) return;
+    /* A poller reads in the order of ids, so the change goes before unfetched ones with a higher id. */
     size_t k = r->queue.count - 1;
     for (; polls(s) && k > r->end && entry(s, r, k - 1)->id > c->id; k--) entries(r)[k] = entries(r)[k - 1];
     entries(r)[k] = number;
@@ -63,12 +64,12 @@ static uint32_t first_key(const pipeline *s, uint32_t chunk)
 }
 
 /* Copy the next chunk if there is one, or wait for changes. */
-static void carry_on(pipeline *s, reader *r)
+static void copy_or_wait(pipeline *s, reader *r)
 {
     const uint32_t chunk = s->snapshot.next;
     if (chunk < s->snapshot.chunks) {
         const double rows = (double)(first_row(s, chunk + 1) - first_row(s, chunk));
-        plan_work(s, r, bounded_ns(rows / s->p->snapshot_rate), STEP_COPY, 0);
+        schedule_work(s, r, bounded_ns(rows / s->p->snapshot_rate), STEP_COPY, 0);
         return;
     }
     r->idle = true;
@@ -84,7 +85,7 @@ static void begin_snapshot(pipeline *s)
 }
 
 /* An initial snapshot reads every row as it was at the snapshot's position. An incremental one reads the
- * current row, and leaves it out if the stream has yet to bring a change of it. */
+ * current row, and skips it if a change of that row is still to be streamed. */
 static void copy_row(pipeline *s, const reader *r, uint32_t key)
 {
     int32_t number = s->rows[key].latest;
@@ -102,7 +103,7 @@ static void copy_chunk(pipeline *s, const reader *r)
 {
     const uint32_t chunk = s->snapshot.next, from = first_key(s, chunk), to = first_key(s, chunk + 1);
     const int64_t others = first_row(s, chunk + 1) - first_row(s, chunk) - (to - from);
-    dlab_outbox_trace_read(s, STEP_COPY, r->node, s->broker_node, chunk, 0);
+    dlab_outbox_trace_instant(s, STEP_COPY, r->node, s->broker_node, chunk, 0);
     for (uint32_t key = from; key < to && !s->ctx->err.code; key++) copy_row(s, r, key);
     for (int64_t k = 0; k < s->p->tasks; k++) {
         const uint32_t share = (uint32_t)((others + k) / s->p->tasks);
@@ -116,17 +117,17 @@ static void copy(pipeline *s, reader *r)
     const attempt a = dlab_outbox_attempt(s);
     if (a.stored) copy_chunk(s, r);
     if (!a.acknowledged) {
-        plan_work(s, r, dlab_ns(s->p->retry_delay), STEP_COPY, 0);
+        schedule_work(s, r, dlab_ns(s->p->retry_delay), STEP_COPY, 0);
         return;
     }
     s->queries++;
     if (++s->snapshot.next == s->snapshot.chunks) {
-        plan_work(s, r, 0, STEP_END_SNAPSHOT, 0);
+        schedule_work(s, r, 0, STEP_END_SNAPSHOT, 0);
     } else if (s->p->snapshot_mode == OUTBOX_INCREMENTAL) {
         dlab_outbox_flush_later(s, r);
-        plan_work(s, r, 0, STEP_FETCH, 0);
+        schedule_work(s, r, 0, STEP_FETCH, 0);
     } else {
-        carry_on(s, r);
+        copy_or_wait(s, r);
     }
 }
 
@@ -137,7 +138,7 @@ static void end_snapshot(pipeline *s, reader *r)
     if (s->p->snapshot_mode == OUTBOX_INITIAL)
         r->stored = r->next = r->end =
             s->bugs.position_after_snapshot ? r->queue.count : s->snapshot.position;
-    plan_work(s, r, 0, STEP_FETCH, 0);
+    schedule_work(s, r, 0, STEP_FETCH, 0);
 }
 
 static double age_of_next(const pipeline *s, const reader *r)
@@ -145,7 +146,8 @@ static double age_of_next(const pipeline *s, const reader *r)
     return r->next < r->queue.count ? dlab_seconds(now(s) - entry(s, r, r->next)->committed_ns) : 0;
 }
 
-/* Can the connector go on reading the log? If not, it has stopped or begun a new snapshot. */
+/* Can the connector continue reading the log? If its position was purged and it may not skip, it stops or
+ * begins a new snapshot. */
 static bool find_position(pipeline *s, reader *r)
 {
     s->m->retention_needed = fmax(s->m->retention_needed, age_of_next(s, r));
@@ -160,12 +162,12 @@ static bool find_position(pipeline *s, reader *r)
         r->down = true;
     } else {
         begin_snapshot(s);
-        carry_on(s, r);
+        copy_or_wait(s, r);
     }
     return false;
 }
 
-/* Trace the sending of a request about the batch, or with its message number the arrival. */
+/* Trace a request about the current batch: its sending if `message` is 0, and otherwise its arrival. */
 static uint32_t trace(pipeline *s, const reader *r, uint32_t step, uint32_t message)
 {
     const uint32_t store = step == STEP_FORWARD ? s->broker_node : DATABASE_NODE;
@@ -178,7 +180,7 @@ static uint32_t trace(pipeline *s, const reader *r, uint32_t step, uint32_t mess
 static void request(pipeline *s, reader *r, uint32_t step, int64_t wait_ns)
 {
     const int64_t delay = dlab_outbox_delay(s, step == STEP_FORWARD ? &s->broker_delay : &s->database_delay);
-    plan_work(s, r, dlab_later(wait_ns, delay), step, trace(s, r, step, 0));
+    schedule_work(s, r, dlab_later(wait_ns, delay), step, trace(s, r, step, 0));
 }
 
 static void fetch(pipeline *s, reader *r)
@@ -193,11 +195,11 @@ static void fetch(pipeline *s, reader *r)
     while (r->end < limit && r->end < r->queue.count && visible_at(s, r, r->end) <= now(s)) r->end++;
     if (dlab_step(s->ctx, (r->end - r->next) / 64)) return;
     if (r->end == r->next) {
-        carry_on(s, r);
+        copy_or_wait(s, r);
         return;
     }
-    dlab_outbox_trace_read(s, STEP_FETCH, DATABASE_NODE, r->node, (int64_t)(r->end - r->next),
-                           entries(r)[r->end - 1]);
+    dlab_outbox_trace_instant(s, STEP_FETCH, DATABASE_NODE, r->node, (int64_t)(r->end - r->next),
+                              entries(r)[r->end - 1]);
     request(s, r, STEP_FORWARD, 0);
 }
 
@@ -205,8 +207,8 @@ static void finish_batch(pipeline *s, reader *r)
 {
     const bool full = r->end - r->next == (size_t)s->p->batch;
     r->next = r->end;
-    if (full) plan_work(s, r, 0, STEP_FETCH, 0);
-    else carry_on(s, r);
+    if (full) schedule_work(s, r, 0, STEP_FETCH, 0);
+    else copy_or_wait(s, r);
 }
 
 static void forward(pipeline *s, reader *r)
@@ -235,12 +237,12 @@ static void mark(pipeline *s, reader *r)
 void dlab_outbox_relay_start(pipeline *s, reader *r)
 {
     const dlab_outbox_params *p = s->p;
-    /* Without a history, a connector knows only the schema that the table has now, and later ones. */
+    /* Without a schema history, a connector knows only the table's current schema and later ones. */
     if (!polls(s) && !p->schema_history && p->schema_every > 0)
         s->readable_from = (uint32_t)(s->m->committed - s->m->committed % p->schema_every);
     s->snapshot.next = s->snapshot.stored;
     if (s->snapshot.chunks > 0 && s->snapshot.stored == 0) begin_snapshot(s);
-    carry_on(s, r);
+    copy_or_wait(s, r);
 }
 
 void dlab_outbox_relay_step(pipeline *s, reader *r, uint32_t step, uint32_t message)
@@ -256,6 +258,6 @@ void dlab_outbox_relay_step(pipeline *s, reader *r, uint32_t step, uint32_t mess
         r->stored = r->next;
         if (s->p->snapshot_mode == OUTBOX_INCREMENTAL && s->snapshot.next < s->snapshot.chunks)
             s->snapshot.stored = s->snapshot.next;
-        dlab_outbox_trace_read(s, step, r->node, s->broker_node, (int64_t)r->stored, 0);
+        dlab_outbox_trace_instant(s, step, r->node, s->broker_node, (int64_t)r->stored, 0);
     }
 }

@@ -1,7 +1,7 @@
 /* Closed forms for one change of a group that is otherwise undisturbed and has time to recover. */
 #include "models/messaging/partitioned_log/group/consumers.h"
 
-/* The place of a partition's owner among n members. */
+/* The index of a partition's owner among n members, for the range and round-robin assignors. */
 static int64_t place(int32_t assignor, int64_t partition, int64_t partitions, int64_t n)
 {
     if (assignor == DLAB_ASSIGN_ROUND_ROBIN) return partition % n;
@@ -19,7 +19,7 @@ static double moves(const dlab_consumers_params *p, int64_t partitions)
         const int64_t share = joins ? partitions / (n + 1) : partitions / n + (gone < partitions % n);
         return (double)share;
     }
-    /* Members behind the one that leaves move up by one place. */
+    /* The index of each member after the one that leaves falls by one. */
     double stay = 0;
     for (int64_t k = 0; k < partitions; k++) {
         const int64_t from = place(p->assignor, k, partitions, n);
@@ -66,7 +66,7 @@ void dlab_consumers_theory(const dlab_consumers_params *p, const dlab_log_params
         left > away + load * (away + p->commit_interval) / (1 - load))
         values[1] = rate / (double)p->consumers * p->commit_interval / 2;
 
-    /* One consumer works a backlog off at the difference of the rates. */
+    /* The only consumer drains its backlog at its service rate minus the arrival rate. */
     const bool gathers = p->group_protocol == DLAB_GROUP_CLASSIC;
     const double stopped = p->consumer_restart + trip + (gathers ? p->initial_rebalance_delay : 0);
     const double drain = stopped * load / (1 - load);

@@ -1,19 +1,19 @@
-/* The ledger of a consumer group: what became of each record, who read each partition, and the lag. */
-#include "models/messaging/partitioned_log/group/consumers_internal.h"
+/* The accounting of a consumer group: what became of each record, who read each partition, and the lag. */
+#include "models/messaging/partitioned_log/group/internal.h"
 
 static int64_t least(int64_t a, int64_t b) { return a < b ? a : b; }
 
-static void take_sample(crew *w, int64_t now)
+static void take_sample(group_run *w, int64_t now)
 {
     w->sample.consumer_lag = w->lag;
     w->sample.unprocessed = w->sample.paused_partitions = 0;
     for (uint32_t p = 0; p < w->log->partitions; p++) {
-        w->sample.unprocessed += w->readings[p].end - w->readings[p].reached;
-        w->sample.paused_partitions += !w->readings[p].owned || w->readings[p].since_ns > now;
+        w->sample.unprocessed += w->progress[p].end - w->progress[p].reached;
+        w->sample.paused_partitions += !w->progress[p].owned || w->progress[p].since_ns > now;
     }
 }
 
-void dlab_consumers_count(crew *w, int64_t now)
+void dlab_consumers_count(group_run *w, int64_t now)
 {
     while (now >= w->intervals.end) {
         take_sample(w, w->intervals.end);
@@ -24,13 +24,14 @@ void dlab_consumers_count(crew *w, int64_t now)
     w->counted_ns = until;
 }
 
-/* KIP-320: a consumer detects by the leader epoch that the log was cut, and continues at the cut. */
-static void cut_back(crew *w, uint32_t p, int64_t end)
+/* KIP-320: a consumer detects from the leader epoch that the log was truncated, and continues at its new
+ * end. */
+static void follow_truncation(group_run *w, uint32_t p, int64_t end)
 {
     dlab_group *g = &w->group;
     w->lag += g->committed[p] - least(g->committed[p], end);
     g->committed[p] = least(g->committed[p], end);
-    w->readings[p].reached = least(w->readings[p].reached, end);
+    w->progress[p].reached = least(w->progress[p].reached, end);
     for (uint32_t c = 0; c < g->rules.consumers; c++)
         for (uint32_t i = 0; i < g->members[c].owned; i++) {
             dlab_group_cursor *k = &dlab_group_cursors(g, c)[i];
@@ -46,23 +47,23 @@ static void cut_back(crew *w, uint32_t p, int64_t end)
 
 void dlab_consumers_moved(void *self, uint32_t p, int64_t before)
 {
-    crew *w = self;
+    group_run *w = self;
     dlab_ctx *ctx = w->log->ctx;
     const int64_t end = w->log->views[p].end;
     const size_t unmarked = w->log->record_count - w->marks.count;
-    if (unmarked > 0 && dlab_buffer_push(&w->marks, ctx->arena.memory, NULL, unmarked, &ctx->err)) return;
+    if (unmarked > 0 && dlab_rows_extend(&w->marks, unmarked, ctx->arena.memory, &ctx->err)) return;
     dlab_consumers_count(w, dlab_log_now(w->log));
     for (int64_t offset = before; offset < end; offset++) {
         uint8_t *mark = mark_of(w, w->log->views[p].slots[offset].record);
         *mark |= *mark & STORED ? COPIED : STORED;
     }
-    w->readings[p].end = end;
+    w->progress[p].end = end;
     w->lag += end - before;
-    if (end < before) cut_back(w, p, end);
+    if (end < before) follow_truncation(w, p, end);
     if (w->lag > w->m->peak_lag) w->m->peak_lag = w->lag;
 }
 
-void dlab_consumers_done(crew *w, uint32_t record)
+void dlab_consumers_done(group_run *w, uint32_t record)
 {
     const int64_t now = dlab_log_now(w->log);
     if (*mark_of(w, record) & DONE) {
@@ -76,16 +77,16 @@ void dlab_consumers_done(crew *w, uint32_t record)
     dlab_histogram_record(&w->m->end_to_end, now - w->log->records[record].created);
 }
 
-static void effect(crew *w, uint32_t c, uint32_t p, int64_t offset)
+static void effect(group_run *w, uint32_t c, uint32_t p, int64_t offset)
 {
     const dlab_log_slot slot = w->log->views[p].slots[offset];
     const bool at_most_once = w->p->commit == DLAB_COMMIT_BEFORE || w->p->commit == DLAB_COMMIT_TXN;
-    const bool behind = offset < w->readings[p].reached;
-    if (!behind) w->readings[p].reached = offset + 1;
+    const bool behind = offset < w->progress[p].reached;
+    if (!behind) w->progress[p].reached = offset + 1;
     if (slot.hidden) return;
     uint8_t *mark = mark_of(w, slot.record);
     if (!(*mark & FAILED)) {
-        /* A copy that a producer wrote is not the group's fault. */
+        /* A duplicate that a producer wrote is not the group's fault. */
         const bool repeated = behind && (*mark & DONE) && !(*mark & COPIED);
         if (repeated && (at_most_once || !w->disturbed)) dlab_log_break(w->log, DLAB_LOG_NOTHING_REPEATED);
         note(w, DLAB_LOG_PROCESSED, c, p, offset);
@@ -94,23 +95,25 @@ static void effect(crew *w, uint32_t c, uint32_t p, int64_t offset)
         dlab_ctx *ctx = w->log->ctx;
         *mark |= GIVEN_UP;
         note(w, DLAB_LOG_SET_ASIDE, c, p, offset);
-        if (w->p->dead_letter) dlab_buffer_push(&w->letters, ctx->arena.memory, &slot.record, 1, &ctx->err);
+        if (w->p->dead_letter)
+            (void)dlab_rows_push(&w->dead_letters, ctx->arena.memory, &ctx->err, slot.record);
     }
 }
 
-static void count_pause(crew *w, const reading *r, int64_t until)
+static void count_pause(group_run *w, const partition_progress *r, int64_t until)
 {
     const double pause = dlab_seconds(until - r->paused_ns);
     w->m->pause_time += pause / w->log->partitions;
     w->m->longest_pause = fmax(w->m->longest_pause, pause);
 }
 
-/* If the consumer was not ready yet, the pause before its tenure goes on. */
-static void end_tenure(crew *w, uint32_t p, int64_t now)
+/* End the ownership of a partition. If its consumer was not ready to read yet, the earlier pause
+ * continues. */
+static void end_ownership(group_run *w, uint32_t p, int64_t now)
 {
-    reading *r = &w->readings[p];
+    partition_progress *r = &w->progress[p];
     if (r->owned && r->since_ns <= now) {
-        const dlab_consumers_tenure row = { p, r->owner, dlab_seconds(r->since_ns), dlab_seconds(now) };
+        const dlab_consumers_ownership row = { p, r->owner, dlab_seconds(r->since_ns), dlab_seconds(now) };
         dlab_emit(w->log->ctx, w->ownership, &row);
         count_pause(w, r, r->since_ns);
         r->paused_ns = now;
@@ -118,11 +121,11 @@ static void end_tenure(crew *w, uint32_t p, int64_t now)
     r->owned = false;
 }
 
-static void begin_tenure(crew *w, uint32_t c, uint32_t p, int64_t now)
+static void begin_ownership(group_run *w, uint32_t c, uint32_t p, int64_t now)
 {
-    reading *r = &w->readings[p];
+    partition_progress *r = &w->progress[p];
     const int64_t cost = w->begun ? dlab_ns(w->p->assign_cost) : 0;
-    end_tenure(w, p, now);
+    end_ownership(w, p, now);
     w->m->partitions_moved += w->begun && r->owner != c;
     r->owner = c;
     r->owned = true;
@@ -133,24 +136,24 @@ static void begin_tenure(crew *w, uint32_t c, uint32_t p, int64_t now)
     w->outage = false;
     w->drain_ns = now;
     w->behind = w->log->partitions;
-    for (uint32_t q = 0; q < w->log->partitions; q++) w->readings[q].behind = true;
+    for (uint32_t q = 0; q < w->log->partitions; q++) w->progress[q].behind = true;
 }
 
-void dlab_consumers_hear(void *self, dlab_group_update update, uint32_t c, uint32_t p, int64_t value)
+void dlab_consumers_on_update(void *self, dlab_group_update update, uint32_t c, uint32_t p, int64_t value)
 {
-    crew *w = self;
+    group_run *w = self;
     const int64_t now = dlab_log_now(w->log);
     switch (update) {
     case DLAB_GROUP_EFFECT: effect(w, c, p, value); break;
     case DLAB_GROUP_TAKEN:
         note(w, DLAB_LOG_TAKEN, c, p, value);
-        begin_tenure(w, c, p, now);
+        begin_ownership(w, c, p, now);
         break;
     case DLAB_GROUP_REVOKED:
     case DLAB_GROUP_LOST:
         if (update == DLAB_GROUP_REVOKED) note(w, DLAB_LOG_REVOKED, c, p, value);
         w->m->partitions_revoked += update == DLAB_GROUP_REVOKED;
-        if (w->readings[p].owner == c) end_tenure(w, p, now);
+        if (w->progress[p].owner == c) end_ownership(w, p, now);
         break;
     case DLAB_GROUP_SHARED: dlab_log_break(w->log, DLAB_LOG_ONE_OWNER); break;
     case DLAB_GROUP_ADVANCED:
@@ -165,16 +168,17 @@ void dlab_consumers_hear(void *self, dlab_group_update update, uint32_t c, uint3
         break;
     case DLAB_GROUP_ASSIGNED:
         w->m->rebalances++;
-        dlab_log_tell(w->log, DLAB_TRACE_NOTE, DLAB_LOG_REBALANCED, dlab_log_coordinator_node(w->log),
-                      (uint32_t)value, 0);
+        dlab_log_trace(w->log, DLAB_TRACE_NOTE, DLAB_LOG_REBALANCED, dlab_log_coordinator_node(w->log),
+                       (uint32_t)value, 0);
         break;
     case DLAB_GROUP_GATHERING: after(w, dlab_ns(w->p->initial_rebalance_delay), GATHERED, 0, 0); break;
     case DLAB_GROUP_CHANGED: w->changed = true; break;
     }
 }
 
-/* Records at these offsets that have no fate yet; each is counted once. */
-static int64_t count_open(crew *w, uint32_t p, int64_t from, int64_t to)
+/* Count the records at these offsets that were not processed, given up or skipped by a reset. Each is counted
+ * only once in a run. */
+static int64_t count_unhandled(group_run *w, uint32_t p, int64_t from, int64_t to)
 {
     int64_t count = 0;
     for (int64_t offset = from; offset < to; offset++) {
@@ -186,18 +190,18 @@ static int64_t count_open(crew *w, uint32_t p, int64_t from, int64_t to)
     return count;
 }
 
-static void count_fates(crew *w)
+static void count_fates(group_run *w)
 {
     const dlab_group *g = &w->group;
     dlab_consumers_metrics *m = w->m;
     for (uint32_t c = 0; c < g->rules.consumers; c++)
         for (uint32_t i = 0; i < g->members[c].owned; i++) {
             const dlab_group_cursor *k = &dlab_group_cursors(g, c)[i];
-            m->unconsumed += count_open(w, k->partition, k->position, k->saved);
+            m->unconsumed += count_unhandled(w, k->partition, k->position, k->saved);
         }
     for (uint32_t p = 0; p < w->log->partitions; p++) {
-        m->unconsumed += count_open(w, p, g->committed[p], w->log->views[p].end);
-        m->records_skipped += count_open(w, p, 0, g->committed[p]);
+        m->unconsumed += count_unhandled(w, p, g->committed[p], w->log->views[p].end);
+        m->records_skipped += count_unhandled(w, p, 0, g->committed[p]);
     }
     for (uint32_t record = 0; record < w->marks.count; record++) {
         const uint8_t mark = *mark_of(w, record);
@@ -215,15 +219,15 @@ static void count_fates(crew *w)
 
 void dlab_consumers_finish(void *self)
 {
-    crew *w = self;
+    group_run *w = self;
     dlab_consumers_metrics *m = w->m;
     const int64_t end = w->log->end_ns;
     dlab_consumers_count(w, end);
     take_sample(w, end);
     if (w->log->ctx->err.code || dlab_intervals_close(&w->intervals, end)) return;
     for (uint32_t p = 0; p < w->log->partitions; p++) {
-        end_tenure(w, p, end);
-        count_pause(w, &w->readings[p], end);
+        end_ownership(w, p, end);
+        count_pause(w, &w->progress[p], end);
     }
     count_fates(w);
     if (m->records_skipped > 0 && w->p->commit != DLAB_COMMIT_BEFORE)

@@ -1,0 +1,156 @@
+/* The state of a simulated consumer group, shared by the files of this folder. */
+#ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_GROUP_INTERNAL_H
+#define DISTLAB_MESSAGING_PARTITIONED_LOG_GROUP_INTERNAL_H
+#include <distlab/intervals.h>
+
+#include "engine/containers/rows.h"
+#include "models/messaging/partitioned_log/group/consumers.h"
+
+/* Events. Those before EXPIRY are ignored if their consumer has restarted since they were scheduled. */
+enum {
+    RESUME,
+    ATTEMPT,
+    REQUEST,
+    HEARTBEAT,
+    DEADLINE,
+    CRASH,
+    EXPIRY,
+    WAKE,
+    START,
+    STOP,
+    CHANGE,
+    GATHERED,
+    REDRIVE,
+    PLANNED
+};
+
+/* Every event but REDRIVE carries the incarnation of its consumer. Some kinds have one more argument. */
+static inline uint64_t event_incarnation(const dlab_event *e) { return e->a; }
+static inline uint32_t attempt_record(const dlab_event *e) { return (uint32_t)e->b; }
+static inline dlab_group_step request_step(const dlab_event *e) { return (dlab_group_step)e->b; }
+static inline uint32_t expiry_session(const dlab_event *e) { return (uint32_t)e->b; }
+static inline size_t planned_row(const dlab_event *e) { return (size_t)e->b; }
+
+/* REDRIVE carries the number of dead letters tried, including this one, and the number to try. */
+static inline uint64_t redrive_tried(const dlab_event *e) { return e->a; }
+static inline uint64_t redrive_total(const dlab_event *e) { return e->b; }
+
+/* The flags of a record. FAILED: its latest attempt failed and was the last one allowed. RESET: an offset
+ * reset skipped it. STORED: it has been below the high watermark. COPIED: it has been there twice. */
+enum { TRIED = 1, FAILED = 2, DONE = 4, GIVEN_UP = 8, RESET = 16, COUNTED = 32, STORED = 64, COPIED = 128 };
+
+typedef struct retry {
+    int64_t failures;
+    double wait; /* s, after the latest failure */
+    uint32_t record;
+} retry;
+
+typedef struct consumer {
+    dlab_rng work, network, crashes;
+    uint64_t incarnation;
+    int64_t phase_ns;      /* of its heartbeats */
+    int64_t commit_ns;     /* time of the next auto-commit */
+    int64_t wake_ns;       /* the auto-commit for which a WAKE is scheduled */
+    int64_t polled_ns;     /* start of its batch; -1: it has none, or is already late */
+    uint32_t next_cursor;  /* the cursor that the next poll begins with */
+    uint32_t traced_state; /* the state that the trace last showed */
+    retry retry;
+    bool busy; /* an event of its poll loop is scheduled */
+    bool heartbeat_scheduled, deadline_scheduled;
+    bool retired;
+    double slowness; /* factor on its service times */
+} consumer;
+
+/* How one partition is being consumed. */
+typedef struct partition_progress {
+    uint32_t owner; /* the current or most recent consumer */
+    bool owned;
+    bool behind;                 /* it has not caught up since the outage */
+    bool poisoned;               /* the next record that is tried becomes poison */
+    int64_t skip_to;             /* its consumer jumps to this offset */
+    int64_t since_ns, paused_ns; /* start of the ownership, and of the pause before it */
+    int64_t ready_ns;            /* no poll reads it before this time */
+    int64_t reached;             /* the offset after the last record that took effect */
+    int64_t end;                 /* the high watermark */
+    retry retry;
+} partition_progress;
+
+typedef struct group_run {
+    dlab_topic *log;
+    const dlab_consumers_params *p;
+    dlab_consumers_params settings; /* what p points to; the plan changes it */
+    const dlab_consumers_step *steps;
+    dlab_consumers_metrics *m;
+    dlab_group group;
+    consumer *consumers;
+    partition_progress *progress; /* by partition */
+    int64_t *expiry_ns;           /* by session; 0: its heartbeats are arriving */
+    uint32_t part, first_node, behind;
+    bool begun, changed, outage;
+    bool disturbed; /* something has happened that may repeat records */
+    int64_t heartbeat_ns, counted_ns, drain_ns, lag;
+    dlab_sampler service;
+    dlab_rng rng;
+    uint64_t poison_key;
+    DLAB_TYPED_ROWS(uint8_t) marks;         /* the flags of each record */
+    DLAB_TYPED_ROWS(uint32_t) dead_letters; /* numbers of records */
+    DLAB_TYPED_ROWS(uint8_t) poisons; /* 1 for each record that the plan has poisoned; ends at the last one */
+    dlab_intervals intervals;
+    dlab_consumers_sample sample;
+    int ownership;
+} group_run;
+
+/* Bring the averages and the series up to a time. */
+void dlab_consumers_count(group_run *w, int64_t now);
+
+/* The listener of the protocol: account for what a step reports. */
+void dlab_consumers_on_update(void *self, dlab_group_update update, uint32_t c, uint32_t p, int64_t value);
+
+/* The hooks `moved` and `finish` of the log. */
+void dlab_consumers_moved(void *self, uint32_t p, int64_t before);
+void dlab_consumers_finish(void *self);
+
+/* Account for a record whose processing takes effect. */
+void dlab_consumers_done(group_run *w, uint32_t record);
+
+/* Run the poll loop of a consumer until it has to wait. */
+void dlab_consumers_loop(group_run *w, uint32_t c);
+
+/* Handle the events ATTEMPT, REQUEST and REDRIVE. */
+void dlab_consumers_attempted(group_run *w, uint32_t c, uint32_t record);
+void dlab_consumers_requested(group_run *w, uint32_t c, dlab_group_step step);
+void dlab_consumers_redrive(group_run *w, uint64_t tried, uint64_t total);
+
+/* The rows of group_plan. */
+const dlab_consumers_step *dlab_consumers_steps(const dlab_consumers_params *p, const dlab_pool *pool,
+                                                size_t *count);
+
+/* The largest number of consumers that the run has at any time. */
+uint32_t dlab_consumers_most(const dlab_consumers_params *p, const dlab_pool *pool);
+
+/* Carry out one row of group_plan. */
+void dlab_consumers_take(group_run *w, const dlab_consumers_step *step);
+
+/* The process of a consumer has crashed or shut down: cancel its events, and schedule its restart. */
+void dlab_consumers_ended(group_run *w, uint32_t c);
+
+static inline uint8_t *mark_of(const group_run *w, uint32_t record) { return &w->marks.rows[record]; }
+
+static inline bool is_poison(const group_run *w, uint32_t record)
+{
+    if (record < w->poisons.count && w->poisons.rows[record]) return true;
+    return w->p->poison > 0 && (double)(dlab_child_key(w->poison_key, record) >> 11) * 0x1p-53 < w->p->poison;
+}
+
+static inline void after(group_run *w, int64_t delay_ns, uint32_t kind, uint32_t c, uint64_t argument)
+{
+    dlab_log_at(w->log, w->part, dlab_later(dlab_log_now(w->log), delay_ns), kind, c,
+                w->consumers[c].incarnation, argument);
+}
+
+static inline void note(group_run *w, unsigned label, uint32_t c, uint32_t a, int64_t b)
+{
+    dlab_log_trace(w->log, DLAB_TRACE_NOTE, label, w->first_node + c, a, (uint64_t)b);
+}
+
+#endif
