@@ -1,4 +1,4 @@
-/* The detectors, and the quality of service of the one whose law is known.
+/* The detectors, and the quality of service of the one that has a closed form.
  *
  * With timeout T and interval h, the deadline of heartbeat i is i h + T. A time x after it (0 <= x < h) the
  * sender is suspected if none of the heartbeats i, i + 1, ... sent so far has arrived; of heartbeat i + j
@@ -14,7 +14,7 @@
 
 enum { TERMS_MAX = 10000, WINDOW_MAX = 1000 };
 
-/* Offsets and intervals above a hundred days count as that: the sum of a window must fit. */
+/* Offsets and intervals are capped at about a hundred days, so that the sum of a window cannot overflow. */
 #define SAMPLE_MAX (INT64_C(1) << 53)
 
 const dlab_field dlab_detector_fields[] = {
@@ -71,32 +71,32 @@ int dlab_detector_open(dlab_detector *d, const dlab_detector_params *params, int
                           .deviation_min = dlab_ns(params->deviation_min),
                           .deadline = INT64_MIN };
     d->z = -dlab_normal_quantile(dlab_pow(10, -params->phi));
-    d->samples = dlab_alloc(ctx, (size_t)params->window, sizeof *d->samples);
+    d->samples.capacity = 1;
+    while (d->samples.capacity < (size_t)params->window) d->samples.capacity *= 2;
+    d->samples.items = dlab_alloc(ctx, d->samples.capacity, sizeof *d->samples.items);
     return ctx->err.code;
 }
 
 static void remember(dlab_detector *d, int64_t sample)
 {
     if (sample > SAMPLE_MAX) sample = SAMPLE_MAX;
-    if (d->count == (uint32_t)d->p.window) {
-        const int64_t old = d->samples[d->next];
+    if (d->samples.count == (size_t)d->p.window) {
+        const int64_t old = *dlab_ring_pop(&d->samples);
         d->sum -= old;
         d->squares -= (dlab_u128)old * (dlab_u128)old;
-    } else {
-        d->count++;
     }
-    d->samples[d->next] = sample;
-    d->next = (d->next + 1) % (uint32_t)d->p.window;
+    *dlab_ring_push(&d->samples) = sample;
     d->sum += sample;
     d->squares += (dlab_u128)sample * (dlab_u128)sample;
 }
 
-/* Mean and deviation of the intervals seen; before the first one the interval itself and a quarter of it. */
+/* The silence, in ns, at which phi reaches its threshold. Without samples, the mean is taken to be the
+ * heartbeat interval and the deviation a quarter of it. */
 static double phi_limit(const dlab_detector *d)
 {
     double mean = (double)d->interval, deviation = mean / 4;
-    if (d->count > 0) {
-        const double n = d->count;
+    if (d->samples.count > 0) {
+        const double n = (double)d->samples.count;
         mean = (double)d->sum / n;
         deviation = sqrt(fmax((double)d->squares / n - mean * mean, 0));
     }
@@ -121,7 +121,7 @@ void dlab_detector_heard(dlab_detector *d, int64_t number, int64_t at)
         hear_fixed(d, number, at);
     } else if (d->p.detector == DLAB_DETECTOR_CHEN && fresh) {
         remember(d, at - number * d->interval);
-        d->deadline = (number + 1) * d->interval + d->sum / d->count + d->margin;
+        d->deadline = (number + 1) * d->interval + d->sum / (int64_t)d->samples.count + d->margin;
     } else if (d->p.detector == DLAB_DETECTOR_PHI) {
         if (!first) remember(d, at - d->arrival);
         d->deadline = limited((double)at + phi_limit(d));
@@ -152,14 +152,14 @@ static double suspected(double x, void *data)
 int dlab_detector_theory(const dlab_detector_params *params, double interval, double loss,
                          const dlab_distribution *delay, dlab_detector_qos *qos, dlab_ctx *ctx)
 {
-    /* Whole nanoseconds, as the simulation has them. */
+    /* Round to whole nanoseconds, as the simulation does. */
     chances c = { 1e-9 * (double)dlab_ns(params->timeout), 1e-9 * (double)dlab_ns(interval), loss, delay,
                   ctx->pool };
     *qos = (dlab_detector_qos){ NAN, NAN, NAN, NAN };
     if (params->detector != DLAB_DETECTOR_FIXED || params->timer_from != DLAB_TIMER_FROM_SEND) return DLAB_OK;
     if (c.timeout / c.interval > TERMS_MAX) return DLAB_OK;
     if (dlab_step(ctx, 1000)) return ctx->err.code;
-    /* A term more comes in where x passes the next multiple of the interval. */
+    /* The integrand has a kink where one more heartbeat enters the product, so integrate in two parts. */
     const double kink = c.interval * ceil(c.timeout / c.interval) - c.timeout;
     const double late = dlab_integrate(suspected, &c, 0, kink, 1e-10, NULL) +
                         dlab_integrate(suspected, &c, kink, c.interval, 1e-10, NULL);

@@ -1,6 +1,6 @@
-/* Trouble that comes and goes: pauses, cut links, gray failures. An alternating renewal process: exponential
- * times without trouble, then a length drawn from its distribution. Everybody who opens the same stream sees
- * the same trouble. */
+/* Intermittent faults, such as pauses, cut links and gray failures. They are an alternating renewal process:
+ * an exponential time without trouble, then trouble for a time drawn from a distribution. Two instances that
+ * use the same random stream produce the same intervals. */
 #ifndef DISTLAB_DETECTOR_TROUBLE_H
 #define DISTLAB_DETECTOR_TROUBLE_H
 #include <distlab/vocabulary.h>
@@ -8,11 +8,11 @@
 /* Parameters of one kind of trouble. A model has a member for each kind: `pause` is then the length of a
  * pause and `pause_rate` how often one begins. */
 typedef struct dlab_trouble_params {
-    double rate; /* 1/s, in the time without */
+    double rate; /* 1/s, counted over the time without trouble */
     dlab_distribution length;
 } dlab_trouble_params;
 
-/* Their fields for member m of S, under a heading, with the defaults and descriptions of this kind. */
+/* The two fields for member m of struct S, with their group, defaults and descriptions. */
 #define DLAB_TROUBLE(S, m, heading, usual_rate, usual_length, rate_doc, length_doc)                      \
     { .name = #m "_rate",                                                                                \
       .offset = offsetof(S, m.rate),                                                                     \
@@ -32,17 +32,17 @@ typedef struct dlab_trouble {
     double rate;
     dlab_sampler length;
     dlab_rng rng;
-    int64_t from, to; /* ns: the trouble under way, or the next one */
+    int64_t from, to; /* ns: the current interval of trouble, or the next one */
 } dlab_trouble;
 
-/* Rate 0: there is never any. */
+/* Open the process on the stream of this purpose and entity. With rate 0 there is never any trouble. */
 int dlab_trouble_open(dlab_trouble *trouble, const dlab_trouble_params *params, dlab_purpose purpose,
                       uint64_t entity, dlab_ctx *ctx);
 
-/* Is there trouble at this time? Calls come in the order of time. */
+/* Is there trouble at this time? The times of successive calls must not decrease. */
 bool dlab_trouble_at(dlab_trouble *trouble, int64_t at);
 
-/* When the last answer of dlab_trouble_at changes. */
+/* The time at which the answer of dlab_trouble_at changes next. Call that first, with the same `at`. */
 int64_t dlab_trouble_change(const dlab_trouble *trouble, int64_t at);
 
 #endif

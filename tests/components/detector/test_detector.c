@@ -1,5 +1,5 @@
-/* Failure detectors: arrivals written by hand and the deadlines that follow, and the law of the fixed timeout
- * against the formula for one heartbeat, against a plain sum, and against its own identity. */
+/* Failure detectors: arrivals written by hand and the deadlines that follow, and the theory of the fixed
+ * timeout against the formula for one heartbeat, against a plain sum, and against its own identity. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -105,7 +105,7 @@ static double tail(const dlab_distribution *delay, double loss, double x)
 }
 
 /* The theorem by a plain sum over the interval. */
-static void the_law_is_that_of_chen_toueg_and_aguilera(void **state)
+static void the_theory_is_that_of_chen_toueg_and_aguilera(void **state)
 {
     static const double timeouts[] = { 0.04, 0.2, 1, 2.5 }, losses[] = { 0, 0.01, 0.3 };
     const dlab_distribution distributions[] = { { .kind = DLAB_DIST_LOGNORMAL, .p = { 0.02, 1 } },
@@ -182,7 +182,7 @@ int main(void)
         cmocka_unit_test(a_fixed_timeout_follows_the_clock_or_the_last_arrival),
         cmocka_unit_test(chen_expects_the_next_heartbeat_after_the_mean_offset),
         cmocka_unit_test(phi_waits_for_its_share_of_a_normal_distribution),
-        cmocka_unit_test(the_law_is_that_of_chen_toueg_and_aguilera),
+        cmocka_unit_test(the_theory_is_that_of_chen_toueg_and_aguilera),
         cmocka_unit_test(trouble_takes_its_share_of_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -39,7 +39,7 @@ static inline dlab_claim dlab_claim_of(uint32_t incarnation, dlab_opinion opinio
 static inline dlab_opinion dlab_claim_opinion(dlab_claim c) { return (dlab_opinion)(c & 3u); }
 static inline uint32_t dlab_claim_incarnation(dlab_claim c) { return c >> 2; }
 
-/* Does somebody who holds one claim about a member adopt another one? */
+/* Does the claim `update` replace the claim `held` about the same member? */
 static inline bool dlab_claim_wins(dlab_claim update, dlab_claim held, int32_t bug)
 {
     if (bug == DLAB_CLAIM_BUG_DEAD_OVERRIDES_NEWER_ALIVE && dlab_claim_opinion(update) == DLAB_MEMBER_DEAD)
@@ -47,14 +47,14 @@ static inline bool dlab_claim_wins(dlab_claim update, dlab_claim held, int32_t b
     return update > held;
 }
 
-/* Must a live member answer this claim about itself? */
-static inline bool dlab_claim_hurts(dlab_claim heard, uint32_t own_incarnation)
+/* Must a live member refute this claim about itself? */
+static inline bool dlab_claim_needs_refutation(dlab_claim heard, uint32_t own_incarnation)
 {
     return heard > dlab_claim_of(own_incarnation, DLAB_MEMBER_ALIVE);
 }
 
-/* The incarnation in which it answers. */
-static inline uint32_t dlab_claim_answer(dlab_claim heard, uint32_t own_incarnation, int32_t bug)
+/* The incarnation with which a member refutes this claim. */
+static inline uint32_t dlab_claim_refutation(dlab_claim heard, uint32_t own_incarnation, int32_t bug)
 {
     if (bug == DLAB_CLAIM_BUG_REFUTATION_KEEPS_INCARNATION) return own_incarnation;
     return dlab_claim_incarnation(heard) + 1;

@@ -1,9 +1,9 @@
-/* Gossip: each node regularly talks to a few others, chosen at random. So news reaches everybody although
- * nobody keeps a list of who has it.
+/* Gossip: each node regularly talks to a few others, chosen at random. So an update reaches every node,
+ * although no node tracks who has it.
  *
- * rumour.c spreads one piece of news in rounds that all nodes begin together, as the theory does (Demers et
- * al., PODC 1987). rumour_theory.c knows the exact distribution of a round. swim.h runs a membership service
- * whose news travels by gossip. */
+ * rumour.c spreads one rumour in synchronous rounds, as the theory assumes (Demers et al., PODC 1987).
+ * theory.c has the exact distribution of a round. swim.h describes a membership service that spreads its
+ * updates by gossip. */
 #ifndef DISTLAB_LINKS_GOSSIP_MEMBERSHIP_GOSSIP_MEMBERSHIP_H
 #define DISTLAB_LINKS_GOSSIP_MEMBERSHIP_GOSSIP_MEMBERSHIP_H
 #include <distlab/vocabulary.h>
@@ -64,7 +64,7 @@ typedef struct dlab_gossip_params {
     bool lifeguard;
     int64_t retransmit_mult;
     double sync_interval, rejoin_interval;
-    /* what goes wrong */
+    /* faults */
     int64_t crashes;
     double churn;
     dlab_distribution restart;
@@ -78,17 +78,19 @@ extern const dlab_field dlab_gossip_fields[]; /* all but `bug` */
 
 int dlab_gossip_check(const dlab_gossip_params *p, dlab_error *err);
 
-/* The first node of the other side of a partition: nodes with smaller numbers are on the smaller side. */
+/* The number of nodes on the smaller side of a partition. They have the lowest numbers. */
 static inline uint32_t dlab_gossip_border(const dlab_gossip_params *p)
 {
     return (uint32_t)(p->partition_share * (double)p->nodes + 0.5);
 }
 
-/* Is there a partition, and how many ns does it last in this run? 0: there is none. */
+/* Is there a partition? */
 static inline bool dlab_gossip_is_cut(const dlab_gossip_params *p)
 {
     return p->partition.kind >= 0 && dlab_gossip_border(p) > 0;
 }
+
+/* Draw the length of this run's partition, in ns; 0 if there is none. */
 int dlab_gossip_cut(const dlab_gossip_params *p, int64_t *length, dlab_ctx *ctx);
 
 typedef struct dlab_rumour_metrics {
@@ -107,22 +109,23 @@ extern const dlab_field dlab_informed_columns[];
 /* Spread a rumour that one node knows. table: the output table that gets a row for each round. */
 int dlab_rumour_spread(const dlab_gossip_params *p, dlab_rumour_metrics *m, int table, dlab_ctx *ctx);
 
-/* Expected number of nodes that know the rumour after a round, if `informed` know it before: for a large
- * number of nodes. NaN where it is not known. */
+/* The expected number of nodes that know the rumour after a round, if `informed` know it before, in the limit
+ * of many nodes. NaN for settings without this formula. */
 double dlab_rumour_mean_field(const dlab_gossip_params *p, double informed);
 
 /* Expected number of rounds until all know it, from the exact distribution of each round. NaN where it is not
  * known, or takes too long to compute. */
 int dlab_rumour_theory(const dlab_gossip_params *p, double *rounds, dlab_ctx *ctx);
 
-/* Share of many nodes that never learn a rumour; NaN where it is not known. */
+/* The share of nodes that never learn a rumour, in the limit of many nodes. NaN for settings without a
+ * formula. */
 double dlab_rumour_residue(const dlab_gossip_params *p);
 
 /* Expected number of probe intervals from a crash to the first probe of the crashed node, counting the one
  * that this probe falls into. */
 double dlab_probe_theory(int64_t nodes, int32_t order);
 
-/* Probability that a probe of a running node fails although others are asked to help. */
+/* The probability that a probe of a running node fails, indirect probes included. */
 double dlab_probe_failure(const dlab_gossip_params *p);
 
 #endif

@@ -1,8 +1,8 @@
 /* Gossip: does it slow down when the cluster grows?
  *
  * Two simulations share their parameters. A rumour spreads in rounds, as in the theory of epidemics
- * (rumour.c); its exact distribution is known for small clusters (rumour_theory.c). And a
- * membership service after SWIM notices crashes and spreads the news by gossip (swim.h). A search of
+ * (rumour.c); its exact distribution is known for small clusters (theory.c). And a
+ * membership service after SWIM notices crashes and spreads its updates by gossip (swim.h). A search of
  * schedules runs the same service with a few nodes (search.c). */
 #include <math.h>
 #include <stdio.h>
@@ -91,7 +91,7 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
 {
     const params *p = params_;
     const double apart = (double)p->nodes * (double)p->nodes * p->partition_share;
-    const double patience = p->suspicion_mult * fmax(1, log10((double)p->nodes)) * p->probe_interval;
+    const double suspicion_time = p->suspicion_mult * fmax(1, log10((double)p->nodes)) * p->probe_interval;
     (void)pool;
     if (p->simulate == DLAB_GOSSIP_PART_RUMOUR) return false;
     if (dlab_gossip_is_cut(p) && apart > PAIRS_MANY) {
@@ -101,10 +101,11 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
             (long long)p->nodes, apart);
         return true;
     }
-    if (p->crashes == 0 || (p->duration - p->warmup) / 2 > patience + 3 * p->probe_interval) return false;
+    if (p->crashes == 0 || (p->duration - p->warmup) / 2 > suspicion_time + 3 * p->probe_interval)
+        return false;
     (void)snprintf(text, size,
                    "a crash is noticed after about %.3g s: with duration = %g s some runs end before that",
-                   patience + 2 * p->probe_interval, p->duration);
+                   suspicion_time + 2 * p->probe_interval, p->duration);
     return true;
 }
 

@@ -18,7 +18,7 @@ int dlab_opinions_open(dlab_opinions *o, uint32_t nodes, dlab_ctx *ctx)
     return ctx->err.code;
 }
 
-/* More blocks: as many as there are already, so that allocations are few. */
+/* Double the number of blocks, so that allocations are few. */
 static int make_blocks(dlab_opinions *o)
 {
     const size_t more = o->made < 32 ? 32 : o->made;
@@ -62,7 +62,7 @@ int dlab_opinions_set(dlab_opinions *o, uint32_t observer, uint32_t member, dlab
     return DLAB_OK;
 }
 
-/* Do all who run hold the same claim about this member? What it holds of itself does not matter. */
+/* Do all running observers hold the same claim about this member? Its own claim does not count. */
 static bool agreed(const dlab_opinions *o, uint32_t member, const bool *running, dlab_claim *claim)
 {
     bool any = false;

@@ -1,6 +1,8 @@
-/* Who holds which claim about whom, without a table of all pairs. Most of the time everybody agrees about a
- * member: then one common claim says it. Only where some observers differ are there cells, for a block of
- * neighbouring observers at a time. When all who run agree again, that claim becomes the common one. */
+/* The claim that each observer holds about each member, stored without a table of all pairs.
+ *
+ * Most of the time all observers agree about a member, and one common claim is stored. Where some differ,
+ * cells are allocated for blocks of neighbouring observers. When all running observers agree again, their
+ * claim becomes the common one. */
 #ifndef DISTLAB_LINKS_GOSSIP_MEMBERSHIP_OPINIONS_H
 #define DISTLAB_LINKS_GOSSIP_MEMBERSHIP_OPINIONS_H
 #include <distlab/model.h>
@@ -14,18 +16,19 @@ typedef struct dlab_opinion_block {
 } dlab_opinion_block;
 
 typedef struct dlab_opinions {
-    uint32_t nodes, blocks; /* blocks of a member */
+    uint32_t nodes, blocks; /* blocks: number of blocks for one member */
     dlab_claim *common;
-    dlab_opinion_block ***differ; /* of each member: NULL, or its blocks, each of which may be NULL */
-    uint32_t *disputed;           /* members about whom there are blocks */
+    dlab_opinion_block ***differ; /* by member: NULL, or a row of blocks, each of which may be NULL */
+    uint32_t *disputed;           /* the members that have a row */
     uint32_t disputed_count;
+    /* Stacks instead of the free lists of pool.h: neither a block nor a row has a member for a link. */
     dlab_opinion_block **free_blocks;
     dlab_opinion_block ***free_rows;
     size_t free_block_count, free_row_count, used, made, settle_at;
     dlab_ctx *ctx;
 } dlab_opinions;
 
-/* Everybody holds everybody alive, in incarnation 0. */
+/* At the start, every observer holds every member alive, in incarnation 0. */
 int dlab_opinions_open(dlab_opinions *o, uint32_t nodes, dlab_ctx *ctx);
 
 /* What an observer holds about a member. */
@@ -38,11 +41,11 @@ static inline dlab_claim dlab_opinions_get(const dlab_opinions *o, uint32_t obse
     return cell != 0 ? cell - 1 : o->common[member];
 }
 
-/* Change it. */
+/* Set the claim that an observer holds about a member. */
 int dlab_opinions_set(dlab_opinions *o, uint32_t observer, uint32_t member, dlab_claim claim);
 
-/* Give back what is no longer needed, if enough has come together; running[i]: observer i counts. Members
- * may leave `disputed`. */
+/* If enough blocks are in use, release those of members about whom all running observers agree. Such members
+ * leave `disputed`. */
 int dlab_opinions_settle(dlab_opinions *o, const bool *running);
 
 #endif

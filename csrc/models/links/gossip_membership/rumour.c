@@ -2,12 +2,13 @@
  * so it may choose one twice. What a node learns it passes on from the next round on.
  *
  * Demers et al. stop spreading when a contact was useless, because the other node knew the rumour already. A
- * counter begins again after a useful contact: only then their table 1 comes out. With pull several nodes may
- * ask the same one in a round. Its counter then changes once, at the end of the round, and begins again if
- * any of them needed the rumour (their table 3).
+ * counter begins again after a useful contact: only this reproduces their table 1. With pull several nodes
+ * may ask the same one in a round. Its counter then changes once, at the end of the round, and begins again
+ * if any of them needed the rumour (their table 3).
  *
  * Lightweight probabilistic broadcast (lpbcast) also limits how many others a node knows. That is left out:
- * as long as these are random, news spreads as if each node knew everybody (Eugster et al., TOCS 2003). */
+ * as long as these are random, a rumour spreads as if each node knew everybody (Eugster et al., TOCS
+ * 2003). */
 #include "models/links/gossip_membership/gossip_membership.h"
 
 #include <math.h>
@@ -15,10 +16,10 @@
 
 enum { ROUNDS_MAX = 1000000 };
 
-/* What a node knows. FRESH: since this round. */
+/* The state of a node. FRESH: it has learnt the rumour in this round. */
 enum { UNAWARE, FRESH, SPREADING, STOPPED };
 
-/* Who asked a node in this round. */
+/* Whether a node was asked in this round, and whether any asker needed the rumour. */
 enum { NOBODY, IN_VAIN, IN_NEED };
 
 typedef struct spread {
@@ -26,9 +27,9 @@ typedef struct spread {
     dlab_ctx *ctx;
     dlab_rng choices, chances, coins;
     uint8_t *knows, *useless;
-    uint8_t *asked; /* NULL: each contact counts by itself */
+    uint8_t *asked; /* NULL unless counters change once in a round */
     uint32_t *list; /* nodes that know it, in the order in which they learnt it */
-    uint32_t nodes, border, count, spreading, begun; /* begun: of the list, when the round began */
+    uint32_t nodes, border, count, spreading, begun; /* begun: `count` when the round began */
     int64_t copies, round;
     bool cut; /* the network is partitioned in this round */
 } spread;
@@ -76,9 +77,9 @@ static void learn(spread *s, uint32_t node)
     s->list[s->count++] = node;
 }
 
-/* A copy arrived, and the sender learns whether it was news. All contacts of a round happen at the same time:
- * whoever told the node in this round has told it news. */
-static void tell(spread *s, uint32_t from, uint32_t to)
+/* Deliver the rumour, and apply the sender's stop rule. The contacts of a round are simultaneous, so each one
+ * with a node that did not know the rumour before the round is useful. */
+static void deliver(spread *s, uint32_t from, uint32_t to)
 {
     const bool useful = s->knows[to] == UNAWARE || s->knows[to] == FRESH;
     if (s->knows[to] == UNAWARE) learn(s, to);
@@ -99,17 +100,17 @@ static void tell(spread *s, uint32_t from, uint32_t to)
     s->spreading--;
 }
 
-/* A node that knows it sends it. */
+/* A node that spreads the rumour sends it to `fanout` others. */
 static void push(spread *s, uint32_t node)
 {
     for (int64_t f = 0; f < s->p->fanout && spreads(s, node); f++) {
         const uint32_t to = other(s, node);
         s->copies++;
-        if (arrives(s) && !apart(s, node, to)) tell(s, node, to);
+        if (arrives(s) && !apart(s, node, to)) deliver(s, node, to);
     }
 }
 
-/* A node asks for it; with push_pull it sends it with the question, if it knows it. */
+/* A node asks `fanout` others for the rumour. With push_pull it sends the rumour along, if it spreads it. */
 static void pull(spread *s, uint32_t node)
 {
     const bool both = s->p->mode == DLAB_GOSSIP_PUSH_PULL;
@@ -119,14 +120,14 @@ static void pull(spread *s, uint32_t node)
         s->copies += sends;
         if (!arrives(s) || apart(s, node, to)) continue;
         const bool answers = spreads(s, to);
-        if (sends) tell(s, node, to);
+        if (sends) deliver(s, node, to);
         if (!answers) continue;
         s->copies++;
-        if (arrives(s)) tell(s, to, node);
+        if (arrives(s)) deliver(s, to, node);
     }
 }
 
-/* With pull: what the contacts of the round do to the counters. */
+/* With pull, update the stop counters at the end of a round. */
 static void count_asked(spread *s)
 {
     for (uint32_t k = 0; k < s->begun && s->asked != NULL; k++) {
@@ -140,9 +141,9 @@ static void count_asked(spread *s)
     }
 }
 
-/* Every node has its turn. With push only those count who know the rumour. With timing = random so many turns
- * fall to random nodes, one after another: each node talks once in a period on average. */
-static int take_turns(spread *s)
+/* One round, in which each node talks once; with push, only those that know the rumour. With timing = random,
+ * as many nodes as there are get drawn one after another, so each talks once on average. */
+static int run_round(spread *s)
 {
     const bool pushes = s->p->mode == DLAB_GOSSIP_PUSH, random = s->p->timing == DLAB_GOSSIP_TIMING_RANDOM;
     const uint32_t turns = pushes && !random ? s->begun : s->nodes;
@@ -156,7 +157,8 @@ static int take_turns(spread *s)
     return DLAB_OK;
 }
 
-/* Who learnt it in the last round sends it once; all others send its name, and who misses it asks. */
+/* One round of lpbcast. Nodes that learnt the rumour in the last round, from index `fresh` of the list on,
+ * send it. The other informed nodes send only its id, and a receiver that lacks it asks for it. */
 static int broadcast(spread *s, uint32_t fresh)
 {
     for (uint32_t k = 0; k < s->begun; k++) {
@@ -166,10 +168,10 @@ static int broadcast(spread *s, uint32_t fresh)
             const uint32_t to = other(s, node);
             s->copies += k >= fresh;
             if (!arrives(s) || apart(s, node, to)) continue;
-            if (k >= fresh) tell(s, node, to);
+            if (k >= fresh) deliver(s, node, to);
             else if (s->knows[to] == UNAWARE && arrives(s)) {
                 s->copies++;
-                if (arrives(s)) tell(s, node, to);
+                if (arrives(s)) deliver(s, node, to);
             }
         }
     }
@@ -204,7 +206,8 @@ int dlab_rumour_spread(const dlab_gossip_params *p, dlab_rumour_metrics *m, int 
     spread s = { .p = p, .ctx = ctx, .nodes = (uint32_t)p->nodes, .border = dlab_gossip_border(p) };
     int64_t cut;
     if (dlab_gossip_cut(p, &cut, ctx)) return ctx->err.code;
-    const int64_t healed = (int64_t)ceil((double)cut * 1e-9 / p->period); /* in this round */
+    /* The partition ends after this round. */
+    const int64_t healed = (int64_t)ceil((double)cut * 1e-9 / p->period);
     double expected = 1;
     int64_t last = 0;
     uint32_t fresh = 0;
@@ -218,7 +221,7 @@ int dlab_rumour_spread(const dlab_gossip_params *p, dlab_rumour_metrics *m, int 
         s.begun = s.count;
         s.cut = s.round < healed;
         s.round++;
-        if (p->mode == DLAB_GOSSIP_LPBCAST ? broadcast(&s, fresh) : take_turns(&s)) return ctx->err.code;
+        if (p->mode == DLAB_GOSSIP_LPBCAST ? broadcast(&s, fresh) : run_round(&s)) return ctx->err.code;
         count_asked(&s);
         if (s.count > s.begun) last = s.round;
         expected = healed > 0 ? NAN : dlab_rumour_mean_field(p, expected);
@@ -229,7 +232,8 @@ int dlab_rumour_spread(const dlab_gossip_params *p, dlab_rumour_metrics *m, int 
     } while ((s.count < s.nodes || p->stop != DLAB_GOSSIP_STOP_NEVER) &&
              (s.spreading > 0 || (s.count > s.begun && p->timing == DLAB_GOSSIP_TIMING_ROUNDS)));
     dlab_histogram_record(&m->rounds, last);
-    /* A weight of 1 would make a residue of 0 the outcome of a single trial. 2 changes no digit. */
+    /* With weight 1, a residue of 0 would look like the outcome of a single trial. Weight 2 leaves the mean
+     * exact. */
     dlab_ratio_add(&m->residue, 1 - (double)s.count / s.nodes, 2);
     dlab_ratio_add(&m->copies, (double)s.copies / s.nodes, 1);
     return DLAB_OK;

@@ -1,6 +1,6 @@
-/* The membership service for an explorer. Every step is a call of the handler that the simulation calls for
- * the same event (swim_bench.h). Any message may arrive next, late or never; any planned timer may fire; and
- * where a node chooses another at random, every choice is an action of its own.
+/* The membership service as a search target. Every step is a call of the handler that the simulation calls
+ * for the same event (swim_bench.h). Any message may arrive next, late or never; any scheduled timer may
+ * fire; and where a node chooses another at random, every choice is an action of its own.
  *
  * Of the scope, `operations` limits the rounds that nodes begin: probes, gossip and exchanges of whole lists.
  * `timeouts` limits the waits that run out: for an answer, for a helper's answer, and of a suspicion. A probe
@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/containers/text.h"
 #include "models/links/gossip_membership/swim_bench.h"
 
 /* With at most three contacts in a round, a round has at most 27 results; a first probe has 18. */
@@ -24,12 +25,12 @@ typedef struct config {
 
 static config *config_of(const dlab_machine *m) { return (config *)(uintptr_t)m->config; }
 
-/* --- Names of actions. They say what happens, so that a schedule reads as a story. */
+/* --- Names of actions, which encode everything needed to describe them */
 
-/* What is not the arrival of a message: a timer of a node, its crash or its restart. */
+/* An action other than the arrival of a message: a node's timer, crash or restart. */
 typedef struct local {
     uint32_t node, event; /* event: DLAB_SWIM_* */
-    uint32_t other;       /* whom it is about, or NOBODY */
+    uint32_t other;       /* the node that it is about, or SEARCH_NOBODY */
     uint32_t receivers;   /* of a round, a bit for each */
     uint32_t draws;       /* two bits for each */
 } local;
@@ -54,8 +55,9 @@ static local local_of(dlab_choice action)
                     .draws = bits(action, 13, 2 * SWIM_DRAWS) };
 }
 
-/* Receiver, sender, kind, the node that it is about, a part of the ticket, and the first pieces of news. */
-static uint64_t message_words(const swim_message *m)
+/* Encode a message's receiver, sender, kind, the node that it is about, part of its ticket, and its first
+ * updates. */
+static uint64_t encode_message(const swim_message *m)
 {
     const uint32_t other = m->kind == DLAB_SWIM_MESSAGE_ASK ? m->about : m->origin;
     uint64_t name = m->to | (uint32_t)m->from << 2 | (uint32_t)m->kind << 4 | other << 7 |
@@ -65,12 +67,12 @@ static uint64_t message_words(const swim_message *m)
     return name;
 }
 
-/* Different messages with the same words are numbered. */
+/* The name of message i. Messages with the same encoding are told apart by a number. */
 static uint64_t message_name(const swim_state *s, uint32_t i)
 {
-    const uint64_t words = message_words(&s->flight[i]);
+    const uint64_t words = encode_message(&s->flight[i]);
     uint64_t earlier = 0;
-    for (uint32_t k = 0; k < i; k++) earlier += message_words(&s->flight[k]) == words;
+    for (uint32_t k = 0; k < i; k++) earlier += encode_message(&s->flight[k]) == words;
     return words | earlier << 48;
 }
 
@@ -83,11 +85,12 @@ static void open_bench(const dlab_machine *m, dlab_swim_bench *b)
     dlab_swim_bench_open(b, &c->service, in_flight < SWIM_FLIGHT ? (uint32_t)in_flight : SWIM_FLIGHT);
 }
 
-/* A node starts with any order of probes. To choose it at the first probe leaves fewer states. */
+/* Start or restart a node. Its order of probes is chosen at its first probe instead, which leaves fewer
+ * states. */
 static int start(dlab_swim_bench *b, uint32_t node, uint32_t seed, bool again)
 {
     b->fixed_draws = true;
-    const int code = again ? dlab_swim_come_back(&b->swim, node, seed == SEARCH_NOBODY ? UINT32_MAX : seed)
+    const int code = again ? dlab_swim_recover(&b->swim, node, seed == SEARCH_NOBODY ? UINT32_MAX : seed)
                            : dlab_swim_start(&b->swim, node);
     b->nodes[node].stride = 0;
     return code;
@@ -103,21 +106,19 @@ static void init(const dlab_machine *m, void *state)
     memcpy(state, &b.state, swim_state_length(&b.state));
 }
 
-/* The timer fires, with the draws that stand in b->draws. */
+/* Fire a node's timer, with the choices in b->draws. */
 static int fire(dlab_swim_bench *b, local l)
 {
     dlab_swim *s = &b->swim;
     swim_member *member = &b->state.members[l.node];
     dlab_event event = { .kind = l.event, .node = l.node };
-    if (l.event == DLAB_SWIM_SUSPECTED) {
-        event.a = l.other;
-        event.b = member->watched[l.other];
-    }
-    if (l.event == DLAB_SWIM_TIMEOUT) event.a = member->ticket;
+    if (l.event == DLAB_SWIM_SUSPECTED)
+        event = suspicion_event(0, l.node, 0, l.other, member->suspected[l.other]);
+    if (l.event == DLAB_SWIM_TIMEOUT) event = timeout_event(l.node, member->ticket, 0);
     member->timers &= (uint8_t) ~(1u << l.event);
     if (l.event == DLAB_SWIM_PROBE && member->stride == 0 && s->p->probe_order == DLAB_PROBE_ROUND_ROBIN)
         dlab_swim_enter_order(s, l.node);
-    return dlab_swim_take(s, &event);
+    return dlab_swim_dispatch(s, &event);
 }
 
 static bool is_round(uint32_t event) { return event != DLAB_SWIM_TIMEOUT && event != DLAB_SWIM_SUSPECTED; }
@@ -142,11 +143,11 @@ static int step_message(dlab_swim_bench *b, uint64_t name, bool copy)
     if (i == b->state.flying) return DLAB_EBROKEN;
     if (copy) b->state.duplicates++;
     if (b->state.flight[i].kind == SWIM_NACK_TIMER) b->state.timeouts++;
-    const dlab_event event = dlab_swim_bench_land(b, i, copy);
-    return dlab_swim_take(&b->swim, &event);
+    const dlab_event event = dlab_swim_bench_deliver(b, i, copy);
+    return dlab_swim_dispatch(&b->swim, &event);
 }
 
-/* States that differ only in what the rest of the scope cannot use are the same. */
+/* Clear what the remaining scope cannot use, so that states which differ only in that become equal. */
 static void forget_what_is_spent(const config *c, swim_state *s)
 {
     const bool rounds = s->operations < c->scope.operations, timeouts = s->timeouts < c->scope.timeouts;
@@ -180,7 +181,7 @@ static int step(const dlab_machine *m, void *state, dlab_choice action, dlab_cho
     return DLAB_OK;
 }
 
-/* --- What is possible */
+/* --- Enabled actions */
 
 static bool next_draws(swim_draws *d)
 {
@@ -234,7 +235,7 @@ static uint32_t offer_timers(const config *c, dlab_swim_bench *b, const swim_sta
         n += offer_timer(b, s, l, out + n);
     }
     for (uint32_t other = 0; other < c->service.count && may_time_out; other++)
-        if (member->watched[other] != 0)
+        if (member->suspected[other] != 0)
             out[n++] =
                 local_name(TIMER, (local){ .node = node, .event = DLAB_SWIM_SUSPECTED, .other = other });
     return n;
@@ -252,8 +253,8 @@ static uint32_t offer_messages(const config *c, const swim_state *s, unsigned ki
     return n;
 }
 
-/* As in the simulation, one node always runs. */
-static uint32_t offer_lives(const config *c, const swim_state *s, dlab_choice *out)
+/* The crashes and restarts that are possible. As in the simulation, at least one node keeps running. */
+static uint32_t offer_crashes(const config *c, const swim_state *s, dlab_choice *out)
 {
     const uint32_t nodes = c->service.count;
     uint32_t n = 0, up = 0;
@@ -281,77 +282,73 @@ static uint32_t actions(const dlab_machine *m, const void *state, dlab_choice *o
         for (uint32_t i = 0; i < c->service.count; i++) n += offer_timers(c, &b, s, i, out + n);
     }
     if (s->duplicates < c->scope.duplicates) n += offer_messages(c, s, COPY, out + n);
-    return n + offer_lives(c, s, out + n);
+    return n + offer_crashes(c, s, out + n);
 }
 
-/* --- Words */
+/* --- Descriptions of actions */
 
-static size_t add_nodes(char *text, size_t size, size_t at, uint32_t nodes)
+static void append_nodes(dlab_appender *text, uint32_t nodes)
 {
     const char *before = " ";
-    for (uint32_t i = 0; i < SWIM_NODES && at < size; i++) {
+    for (uint32_t i = 0; i < SWIM_NODES; i++) {
         if ((nodes >> i & 1) == 0) continue;
-        at += (size_t)snprintf(text + at, size - at, "%snode %u", before, i);
+        dlab_append(text, "%snode %u", before, i);
         before = " and ";
     }
-    if (nodes == 0 && at < size) at += (size_t)snprintf(text + at, size - at, " nobody");
-    return at;
+    if (nodes == 0) dlab_append(text, " nobody");
 }
 
-static void describe_timer(local l, char *text, size_t size)
+static void describe_timer(local l, dlab_appender *text)
 {
-    static const char *const deeds[] = { [DLAB_SWIM_PROBE] = "probes",
+    static const char *const verbs[] = { [DLAB_SWIM_PROBE] = "probes",
                                          [DLAB_SWIM_TIMEOUT] = "asks for help from",
                                          [DLAB_SWIM_GOSSIP] = "gossips with",
                                          [DLAB_SWIM_SYNC] = "exchanges its list with",
                                          [DLAB_SWIM_REJOIN] = "tries to reach the dead" };
-    int at;
     if (l.event == DLAB_SWIM_SUSPECTED) {
-        (void)snprintf(text, size, "node %u has suspected node %u for too long: dead", l.node, l.other);
+        dlab_append(text, "node %u has suspected node %u for too long: dead", l.node, l.other);
         return;
     }
-    if (l.other == SEARCH_NOBODY) at = snprintf(text, size, "node %u %s", l.node, deeds[l.event]);
+    if (l.other == SEARCH_NOBODY) dlab_append(text, "node %u %s", l.node, verbs[l.event]);
     else
-        at = snprintf(text, size, "node %u gets no answer from node %u%s and %s", l.node, l.other,
-                      l.event == DLAB_SWIM_PROBE ? ", suspects it" : "", deeds[l.event]);
-    (void)add_nodes(text, size, (size_t)at, l.receivers);
+        dlab_append(text, "node %u gets no answer from node %u%s and %s", l.node, l.other,
+                    l.event == DLAB_SWIM_PROBE ? ", suspects it" : "", verbs[l.event]);
+    append_nodes(text, l.receivers);
 }
 
-static void describe_message(dlab_choice action, char *text, size_t size)
+static void describe_message(dlab_choice action, dlab_appender *text)
 {
     static const char *const kinds[] = { "ping", "ack",    "ping request",
                                          "nack", "gossip", "request for updates" };
     static const char *const opinions[] = { "alive", "suspect", "dead", "?" };
     const uint32_t to = bits(action, 0, 2), kind = bits(action, 4, 3), other = bits(action, 7, 2);
     if (kind >= SWIM_NACK_TIMER) {
-        (void)snprintf(text, size, "node %u gets no answer on behalf of node %u and sends a nack", to, other);
+        dlab_append(text, "node %u gets no answer on behalf of node %u and sends a nack", to, other);
         return;
     }
-    size_t at = (size_t)snprintf(text, size, "node %u < %s%s from %u", to,
-                                 dlab_choice_kind(action) == COPY ? "a copy of " : "", kinds[kind],
-                                 bits(action, 2, 2));
-    if (kind == DLAB_SWIM_MESSAGE_ASK && at < size)
-        at += (size_t)snprintf(text + at, size - at, " for %u", other);
-    for (uint32_t k = 0; k < bits(action, 13, 3) && k < UPDATE_NAMED && at < size; k++) {
+    dlab_append(text, "node %u < %s%s from %u", to, dlab_choice_kind(action) == COPY ? "a copy of " : "",
+                kinds[kind], bits(action, 2, 2));
+    if (kind == DLAB_SWIM_MESSAGE_ASK) dlab_append(text, " for %u", other);
+    for (uint32_t k = 0; k < bits(action, 13, 3) && k < UPDATE_NAMED; k++) {
         const dlab_claim claim = bits(action, 16 + 8 * k, SWIM_CLAIM_BITS);
         if (k > 0 && bits(action, 16 + 8 * k, 8) == bits(action, 16, 8)) continue;
-        at += (size_t)snprintf(text + at, size - at, "%s node %u is %s (incarnation %u)", k == 0 ? ":" : ",",
-                               bits(action, 16 + 8 * k + SWIM_CLAIM_BITS, 2),
-                               opinions[dlab_claim_opinion(claim)], dlab_claim_incarnation(claim));
+        dlab_append(text, "%s node %u is %s (incarnation %u)", k == 0 ? ":" : ",",
+                    bits(action, 16 + 8 * k + SWIM_CLAIM_BITS, 2), opinions[dlab_claim_opinion(claim)],
+                    dlab_claim_incarnation(claim));
     }
 }
 
-static void describe(const dlab_machine *m, dlab_choice action, char *text, size_t size)
+static void describe(const dlab_machine *m, dlab_choice action, char *buffer, size_t size)
 {
+    dlab_appender appender = dlab_appender_of(buffer, size), *text = &appender;
     const unsigned kind = dlab_choice_kind(action);
     const local l = local_of(action);
     (void)m;
-    if (kind == TIMER) describe_timer(l, text, size);
-    else if (kind == CRASH) (void)snprintf(text, size, "node %u crashes", l.node);
-    else if (kind != RESTART) describe_message(action, text, size);
-    else if (l.other == SEARCH_NOBODY)
-        (void)snprintf(text, size, "node %u restarts and reaches nobody", l.node);
-    else (void)snprintf(text, size, "node %u restarts with the list of node %u", l.node, l.other);
+    if (kind == TIMER) describe_timer(l, text);
+    else if (kind == CRASH) dlab_append(text, "node %u crashes", l.node);
+    else if (kind != RESTART) describe_message(action, text);
+    else if (l.other == SEARCH_NOBODY) dlab_append(text, "node %u restarts and reaches nobody", l.node);
+    else dlab_append(text, "node %u restarts with the list of node %u", l.node, l.other);
 }
 
 /* --- The machine */
@@ -374,7 +371,7 @@ static size_t length(const dlab_machine *m, const void *state)
     return swim_state_length(state);
 }
 
-static int search_check(const dlab_machine *m, const void *state)
+static int check_invariants(const dlab_machine *m, const void *state)
 {
     (void)m;
     return ((const swim_state *)state)->broken - 1;
@@ -417,7 +414,7 @@ int dlab_swim_target(const dlab_gossip_params *p, dlab_target *out, dlab_arena *
         .init = init,
         .actions = actions,
         .step = step,
-        .check = search_check,
+        .check = check_invariants,
         .promises = invariants,
         .describe = describe,
         .length = length,

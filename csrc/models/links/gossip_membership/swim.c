@@ -1,4 +1,4 @@
-/* See swim.h. This file opens the service, plans what goes wrong, and takes events one by one. */
+/* See swim.h. This file opens the service, schedules the faults, and dispatches events. */
 #include "models/links/gossip_membership/swim.h"
 
 #include <math.h>
@@ -8,41 +8,42 @@
 
 static int64_t ns_of(double seconds) { return (int64_t)(seconds * 1e9); }
 
-/* A moment within the next interval. */
+/* A random time from 0 up to `interval`. */
 static int64_t within(dlab_swim_node *n, int64_t interval)
 {
     return (int64_t)(dlab_rng_unit(&n->choices) * (double)interval);
 }
 
-/* A node begins to probe, and to exchange lists, at a moment of its own. */
+/* Each timer starts at a random offset, so that nodes are not synchronised. */
 int dlab_swim_start(dlab_swim *s, uint32_t node)
 {
     dlab_swim_node *n = &s->nodes[node];
     const int64_t now = s->scheduler.now;
     dlab_swim_enter_order(s, node);
-    if (dlab_swim_plan(s, now + within(n, s->interval), DLAB_SWIM_PROBE, node, n->restarts, 0))
+    if (dlab_swim_schedule(s, now + within(n, s->interval), DLAB_SWIM_PROBE, node, n->restarts, 0))
         return s->ctx->err.code;
-    if (isfinite(s->p->sync_interval) &&
-        dlab_swim_plan(s, now + within(n, ns_of(s->p->sync_interval)), DLAB_SWIM_SYNC, node, n->restarts, 0))
+    if (isfinite(s->p->sync_interval) && dlab_swim_schedule(s, now + within(n, ns_of(s->p->sync_interval)),
+                                                            DLAB_SWIM_SYNC, node, n->restarts, 0))
         return s->ctx->err.code;
-    if (isfinite(s->p->rejoin_interval) && dlab_swim_plan(s, now + within(n, ns_of(s->p->rejoin_interval)),
-                                                          DLAB_SWIM_REJOIN, node, n->restarts, 0))
+    if (isfinite(s->p->rejoin_interval) &&
+        dlab_swim_schedule(s, now + within(n, ns_of(s->p->rejoin_interval)), DLAB_SWIM_REJOIN, node,
+                           n->restarts, 0))
         return s->ctx->err.code;
     return s->carriers > 0 ? dlab_swim_wake_gossip(s, node) : DLAB_OK;
 }
 
-/* Slow nodes are spread evenly over the numbers, so that a partition does not part them from the others. */
+/* Slow nodes are spread evenly over the node numbers, so that both sides of a partition have some. */
 static int open_slow(dlab_swim *s)
 {
     const uint64_t slow = (uint64_t)s->p->slow_nodes, n = s->count;
-    const dlab_trouble_params distribution = { .rate = s->p->slow_rate, .length = s->p->slow };
+    const dlab_trouble_params slowness = { .rate = s->p->slow_rate, .length = s->p->slow };
     s->troubles = dlab_alloc(s->ctx, slow + 1, sizeof *s->troubles);
     if (s->troubles == NULL) return s->ctx->err.code;
     for (uint64_t i = 0, k = 0; i < n; i++) {
         s->nodes[i].slow = -1;
         if ((i + 1) * slow / n == i * slow / n) continue;
         s->nodes[i].slow = (int32_t)k;
-        if (dlab_trouble_open(&s->troubles[k++], &distribution, DLAB_PURPOSE_PAUSE, i, s->ctx))
+        if (dlab_trouble_open(&s->troubles[k++], &slowness, DLAB_PURPOSE_PAUSE, i, s->ctx))
             return s->ctx->err.code;
     }
     return DLAB_OK;
@@ -72,33 +73,33 @@ static int open_nodes(dlab_swim *s)
 
 /* Crashes come one after another in the first half of the measured time, so that the rest is long enough to
  * notice them. */
-static int plan_faults(dlab_swim *s)
+static int schedule_faults(dlab_swim *s)
 {
     const dlab_gossip_params *p = s->p;
     const double slice = (double)(s->end - s->begin) / 2 / (double)(p->crashes + !p->crashes);
-    dlab_stream(s->ctx, &s->fate, DLAB_PURPOSE_FAULT, 0);
+    dlab_stream(s->ctx, &s->fault_rng, DLAB_PURPOSE_FAULT, 0);
     if (dlab_sampler_init(&s->restart, &p->restart, s->ctx->pool, 0, &s->ctx->arena, &s->ctx->err))
         return s->ctx->err.code;
     for (int64_t k = 0; k < p->crashes; k++) {
-        const int64_t at = s->begin + (int64_t)(((double)k + dlab_rng_unit(&s->fate)) * slice);
-        if (dlab_swim_plan(s, at, DLAB_SWIM_CRASH, 0, 0, 0)) return s->ctx->err.code;
+        const int64_t at = s->begin + (int64_t)(((double)k + dlab_rng_unit(&s->fault_rng)) * slice);
+        if (dlab_swim_schedule(s, at, DLAB_SWIM_CRASH, 0, 0, 0)) return s->ctx->err.code;
     }
-    if (p->churn > 0 && dlab_swim_plan(s, s->begin, DLAB_SWIM_CHURN, 0, 0, 0)) return s->ctx->err.code;
+    if (p->churn > 0 && dlab_swim_schedule(s, s->begin, DLAB_SWIM_CHURN, 0, 0, 0)) return s->ctx->err.code;
     int64_t cut;
     if (dlab_gossip_cut(p, &cut, s->ctx)) return s->ctx->err.code;
-    if (cut > 0 && (dlab_swim_plan(s, s->begin, DLAB_SWIM_CUT, 0, 0, 0) ||
-                    dlab_swim_plan(s, s->begin + cut, DLAB_SWIM_HEAL, 0, 0, 0)))
+    if (cut > 0 && (dlab_swim_schedule(s, s->begin, DLAB_SWIM_CUT, 0, 0, 0) ||
+                    dlab_swim_schedule(s, s->begin + cut, DLAB_SWIM_HEAL, 0, 0, 0)))
         return s->ctx->err.code;
-    return dlab_wants(s->ctx, s->table) ? dlab_swim_plan(s, 0, DLAB_SWIM_SERIES, 0, 0, 0) : DLAB_OK;
+    return dlab_wants(s->ctx, s->table) ? dlab_swim_schedule(s, 0, DLAB_SWIM_SERIES, 0, 0, 0) : DLAB_OK;
 }
 
-int dlab_swim_take(dlab_swim *s, const dlab_event *event)
+int dlab_swim_dispatch(dlab_swim *s, const dlab_event *event)
 {
     switch (event->kind) {
     case DLAB_SWIM_PROBE: return dlab_swim_probe(s, event);
     case DLAB_SWIM_TIMEOUT: return dlab_swim_timeout(s, event);
     case DLAB_SWIM_NACK: return dlab_swim_nack(s, event);
-    case DLAB_SWIM_MESSAGE: return dlab_swim_message(s, event);
+    case DLAB_SWIM_MESSAGE: return dlab_swim_receive(s, event);
     case DLAB_SWIM_GOSSIP: return dlab_swim_gossip(s, event);
     case DLAB_SWIM_SUSPECTED: return dlab_swim_suspected(s, event);
     case DLAB_SWIM_SYNC: return dlab_swim_sync(s, event);
@@ -140,7 +141,8 @@ int dlab_swim_open(dlab_swim *s, const dlab_gossip_params *p, dlab_swim_metrics 
     s->m = m;
     s->ctx = ctx;
     s->table = table;
-    if (dlab_scheduler_open(&s->scheduler, ctx->arena.memory, &ctx->err) || open_nodes(s) || plan_faults(s))
+    if (dlab_scheduler_open(&s->scheduler, ctx->arena.memory, &ctx->err) || open_nodes(s) ||
+        schedule_faults(s))
         return ctx->err.code;
     return DLAB_OK;
 }
@@ -152,7 +154,7 @@ bool dlab_swim_next(dlab_swim *s)
     const bool more = dlab_next(&s->scheduler, s->end, &event);
     s->node_seconds += (double)s->up * (double)((more ? event.time : s->end) - before) * 1e-9;
     if (!more || (s->scheduler.fired % 8 == 0 && dlab_step(s->ctx, 1))) return false;
-    return dlab_swim_take(s, &event) == DLAB_OK && dlab_opinions_settle(&s->views, s->running) == DLAB_OK;
+    return dlab_swim_dispatch(s, &event) == DLAB_OK && dlab_opinions_settle(&s->views, s->running) == DLAB_OK;
 }
 
 void dlab_swim_close(dlab_swim *s)
@@ -175,7 +177,7 @@ int dlab_swim_run(const dlab_gossip_params *p, dlab_swim_metrics *m, int table, 
         ctx->fingerprint = s.scheduler.fingerprint | 1u;
     }
     dlab_swim_close(&s);
-    /* Views, news and suspicion timers all grow with the square of the nodes that disagree. */
+    /* Views, updates and suspicion timers all grow with the square of the number of nodes that disagree. */
     dlab_refuse_if_exhausted(ctx, (double)p->nodes, "nodes that disagree about each other",
                              "use fewer nodes, a shorter partition or less churn");
     return ctx->err.code;

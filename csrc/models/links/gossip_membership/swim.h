@@ -3,16 +3,16 @@
  * Each node probes one other node in each interval. If no answer comes in time, it asks a few others to probe
  * as well; if they hear nothing either, it suspects the node and tells others. Whoever suspects a node for
  * too long declares it dead. A member that hears that it is suspected says that it is alive, in a new
- * incarnation (claims.h). News travels with probes and their answers, and by gossip.
+ * incarnation (claims.h). Updates are piggybacked on probes and their answers, and sent by gossip.
  *
  * Sources: Das, Gupta and Motivala, SWIM (DSN 2002); Dadgar, Phillips and Currey, Lifeguard (2017,
- * arXiv:1707.00788). Numbers and details that these leave open follow HashiCorp's memberlist: how often news
- * is sent, when a suspicion ends, what an exchange of whole lists does. Attempts to reach dead nodes follow
- * Serf, which is built on it.
+ * arXiv:1707.00788). Numbers and details that these leave open follow HashiCorp's memberlist: how often an
+ * update is sent, when a suspicion ends, what an exchange of whole lists does. Attempts to reach dead nodes
+ * follow Serf, which is built on it.
  *
  * Simplifications: messages take half a round trip, always; exchanges of whole lists are complete, at once
- * and never lost; nodes know all names from the start, and dead nodes are never forgotten. While nobody has
- * any news, gossip that only asks for it is counted, not simulated. */
+ * and never lost; nodes know all names from the start, and dead nodes are never forgotten. While no node has
+ * any update, gossip that only asks for updates is counted, not simulated. */
 #ifndef DISTLAB_LINKS_GOSSIP_MEMBERSHIP_SWIM_H
 #define DISTLAB_LINKS_GOSSIP_MEMBERSHIP_SWIM_H
 #include <distlab/cluster.h>
@@ -24,7 +24,7 @@ typedef struct dlab_swim_metrics {
     dlab_histogram detection_time, agreement_time;
     int64_t false_suspicions, false_positives, healthy_accused;
     dlab_ratio failed_probes, divergence, wrong_views, message_rate;
-    dlab_violations invariants; /* broken: 1 + a promise of claims.h */
+    dlab_violations invariants; /* broken: 1 + an invariant of claims.h */
 } dlab_swim_metrics;
 extern const dlab_field dlab_swim_metric_fields[];
 
@@ -38,7 +38,7 @@ extern const dlab_field dlab_views_columns[];
 /* Run the service. table: the output table that gets a row for each probe interval. */
 int dlab_swim_run(const dlab_gossip_params *p, dlab_swim_metrics *m, int table, dlab_ctx *ctx);
 
-/* The same service for an explorer, with at most DLAB_SWIM_SEARCHED_MAX nodes; see search.c. */
+/* The service as a search target, with at most DLAB_SWIM_SEARCHED_MAX nodes; see search.c. */
 enum { DLAB_SWIM_SEARCHED_MAX = 4 };
 int dlab_swim_target(const dlab_gossip_params *p, dlab_target *out, dlab_arena *arena, dlab_error *err);
 

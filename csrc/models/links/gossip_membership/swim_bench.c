@@ -1,5 +1,7 @@
 /* See swim_bench.h. No rule of the protocol is in this file: it only translates between the two forms of a
  * state, and drops timers and messages that the handlers would ignore. */
+#include "engine/containers/bisect.h"
+#include "engine/containers/pool.h"
 #include "models/links/gossip_membership/swim_bench.h"
 
 #include <string.h>
@@ -35,11 +37,11 @@ void dlab_swim_bench_open(dlab_swim_bench *b, const dlab_swim *service, uint32_t
 static void load_suspicions(dlab_swim *s, uint32_t node, const swim_member *m)
 {
     for (uint32_t member = 0; member < s->count; member++) {
-        if (m->watched[member] == 0) continue;
+        if (m->suspected[member] == 0) continue;
         uint64_t key;
         dlab_suspicion_record *record = dlab_swim_record(s, node, member, &key);
         uint32_t count = 0;
-        *record = (dlab_suspicion_record){ .key = key, .claim = m->watched[member] };
+        *record = (dlab_suspicion_record){ .key = key, .claim = m->suspected[member] };
         for (uint32_t k = 0; k < s->count; k++)
             if (m->witnesses[member] >> k & 1) record->witnesses[count++] = k;
         record->confirmations = count - 1;
@@ -77,7 +79,7 @@ static void load_member(dlab_swim_bench *b, uint32_t i, const swim_member *m)
         n->dead += dlab_claim_opinion(m->view[member]) == DLAB_MEMBER_DEAD;
     }
     b->running[i] = !m->down;
-    b->dead_to[i] = SWIM_NODES; /* it is only counted up and down */
+    b->dead_to[i] = SWIM_NODES; /* only its changes matter here */
     s->up += !m->down;
     s->carriers += m->updates_count > 0;
     if (s->p->lifeguard) load_suspicions(s, i, m);
@@ -100,10 +102,10 @@ void dlab_swim_bench_load(dlab_swim_bench *b, const swim_state *state)
     for (uint32_t i = 0; i < s->count; i++) load_member(b, i, &state->members[i]);
 }
 
-/* --- Instead of time and chance */
+/* --- Replacements for the scheduler and for random draws */
 
-/* An acknowledgement without news counts only at the node whose probe waits for it. Tickets only grow, so
- * what does not count at some moment never will. */
+/* Would the handlers ignore this message? An ack or nack without updates matters only while its probe waits.
+ * Tickets only grow, so a message that is void stays so. */
 static bool is_void(const dlab_swim_bench *b, const swim_message *m)
 {
     const dlab_swim_node *origin = &b->nodes[m->origin];
@@ -123,20 +125,21 @@ static void launch(dlab_swim_bench *b, const swim_message *m)
         b->crowded = true;
         return;
     }
-    uint32_t i = state->flying++;
-    for (; i > 0 && memcmp(&state->flight[i - 1], m, sizeof *m) > 0; i--)
-        state->flight[i] = state->flight[i - 1];
+    const uint32_t i =
+        DLAB_FIRST_WHERE(uint32_t, k, 0, state->flying, memcmp(&state->flight[k], m, sizeof *m) > 0);
+    memmove(&state->flight[i + 1], &state->flight[i], (state->flying++ - i) * sizeof *m);
     state->flight[i] = *m;
 }
 
-/* Who has made a claim matters only to Lifeguard, and only for a suspicion. */
+/* The node that made a claim, or 0 where that does not matter: only Lifeguard uses it, and only for
+ * suspicions. */
 static uint8_t claimant(const dlab_swim *s, const dlab_swim_update *update)
 {
     return s->p->lifeguard && dlab_claim_opinion(update->claim) == DLAB_MEMBER_SUSPECT ? (uint8_t)update->from
                                                                                        : 0;
 }
 
-static void send(dlab_swim_bench *b, dlab_swim_message_kind *message, uint32_t to)
+static void send(dlab_swim_bench *b, dlab_swim_message *message, uint32_t to)
 {
     const bool of_probe = message->kind <= DLAB_SWIM_MESSAGE_NACK;
     swim_message m = { .kind = (uint8_t)message->kind,
@@ -153,50 +156,50 @@ static void send(dlab_swim_bench *b, dlab_swim_message_kind *message, uint32_t t
         m.update[k].from = claimant(&b->swim, update);
     }
     launch(b, &m);
-    message->next = b->swim.free_messages;
-    b->swim.free_messages = message;
+    dlab_free_chain_push(&b->swim.free_messages, next, message);
 }
 
-void dlab_swim_bench_plan(dlab_swim *s, const dlab_event *event)
+void dlab_swim_bench_schedule(dlab_swim *s, const dlab_event *event)
 {
     dlab_swim_bench *b = s->bench;
     swim_member *m = &b->state.members[event->node];
     switch (event->kind) {
-    case DLAB_SWIM_MESSAGE: send(b, (dlab_swim_message_kind *)(uintptr_t)event->a, event->node); break;
-    case DLAB_SWIM_SUSPECTED: m->watched[event->a] = (uint8_t)event->b; break;
+    case DLAB_SWIM_MESSAGE: send(b, event_message(event), event->node); break;
+    case DLAB_SWIM_SUSPECTED: m->suspected[suspicion_member(event)] = (uint8_t)suspicion_claim(event); break;
     case DLAB_SWIM_NACK:
         launch(b, &(swim_message){ .kind = SWIM_NACK_TIMER,
                                    .to = (uint8_t)event->node,
-                                   .origin = (uint8_t)event->a,
-                                   .ticket = (uint8_t)event->b });
+                                   .origin = (uint8_t)nack_origin(event),
+                                   .ticket = (uint8_t)nack_ticket(event) });
         break;
     default: m->timers |= (uint8_t)(1u << event->kind);
     }
 }
 
-uint32_t dlab_swim_bench_draw(dlab_swim *s, uint32_t node, uint32_t n, dlab_swim_suits *suits, uint32_t arg)
+uint32_t dlab_swim_bench_draw(dlab_swim *s, uint32_t node, uint32_t n, dlab_swim_accepts *accepts,
+                              uint32_t arg)
 {
     swim_draws *d = &s->bench->draws;
     uint32_t results[SWIM_NODES] = { 0 }, count = 0;
     for (uint32_t drawn = 0; drawn < n; drawn++)
-        if (suits == NULL || suits(s, node, drawn, arg)) results[count++] = drawn;
+        if (accepts == NULL || accepts(s, node, drawn, arg)) results[count++] = drawn;
     uint32_t drawn = results[0];
     if (count > 1 && !s->bench->fixed_draws) {
         d->limit[d->count] = (uint8_t)count;
         drawn = results[d->digit[d->count++]];
     }
-    s->bench->contacted |= 1u << (drawn + (n < s->count && drawn >= node)); /* among the others, or all */
+    /* A draw among the other nodes skips this one. */
+    s->bench->contacted |= 1u << (drawn + (n < s->count && drawn >= node));
     return drawn;
 }
 
-dlab_event dlab_swim_bench_land(dlab_swim_bench *b, uint32_t i, bool copy_stays)
+dlab_event dlab_swim_bench_deliver(dlab_swim_bench *b, uint32_t i, bool copy_stays)
 {
     swim_state *state = &b->state;
     const swim_message m = state->flight[i];
     if (!copy_stays) memmove(&state->flight[i], &state->flight[i + 1], (--state->flying - i) * sizeof m);
-    if (m.kind == SWIM_NACK_TIMER)
-        return (dlab_event){ .kind = DLAB_SWIM_NACK, .node = m.to, .a = m.origin, .b = m.ticket };
-    dlab_swim_message_kind *message = dlab_swim_write(&b->swim, m.from, m.kind);
+    if (m.kind == SWIM_NACK_TIMER) return nack_event(m.to, m.origin, m.ticket);
+    dlab_swim_message *message = dlab_swim_new_message(&b->swim, m.from, m.kind);
     message->about = m.about;
     message->origin = m.origin;
     message->ticket = m.ticket;
@@ -206,10 +209,10 @@ dlab_event dlab_swim_bench_land(dlab_swim_bench *b, uint32_t i, bool copy_stays)
                                                               .claim = both & CLAIM_MASK,
                                                               .from = m.update[message->count].from };
     }
-    return (dlab_event){ .kind = DLAB_SWIM_MESSAGE, .node = m.to, .a = (uintptr_t)message };
+    return message_event(m.to, message);
 }
 
-/* --- Back into a state */
+/* --- Saving a state */
 
 static uint8_t witnesses_of(const dlab_swim *s, uint32_t node, uint32_t member)
 {
@@ -257,8 +260,8 @@ static void save_member(dlab_swim_bench *b, uint32_t i)
     }
     for (uint32_t member = 0; member < s->count && member < SWIM_NODES; member++) {
         m->view[member] = (uint8_t)(b->blocks[member].cells[i] - 1);
-        if (m->down || before.watched[member] == 0 || before.watched[member] != m->view[member]) continue;
-        m->watched[member] = before.watched[member];
+        if (m->down || before.suspected[member] == 0 || before.suspected[member] != m->view[member]) continue;
+        m->suspected[member] = before.suspected[member];
         if (s->p->lifeguard) m->witnesses[member] = witnesses_of(s, i, member);
     }
 }

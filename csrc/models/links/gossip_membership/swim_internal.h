@@ -9,12 +9,12 @@
 
 enum {
     DLAB_SWIM_UPDATES_IN_MESSAGE = 16, /* about what fits into a packet of 1400 bytes */
-    DLAB_SWIM_UPDATE_QUEUE_MAX = 512,  /* a node forgets what it has sent most often if it has more */
-    DLAB_WITNESSES_MAX = 3,            /* that make a suspicion end soonest: K of the Lifeguard paper */
-    DLAB_AWARENESS_MAX = 7             /* a node that doubts itself probes up to eight times less often */
+    DLAB_SWIM_UPDATE_QUEUE_MAX = 512,  /* a full queue drops the update that was sent most often */
+    DLAB_WITNESSES_MAX = 3, /* confirmations for the shortest suspicion: K of the Lifeguard paper */
+    DLAB_AWARENESS_MAX = 7  /* an unhealthy node probes up to eight times less often */
 };
 
-/* A piece of news: a claim about a member, and who claims it. */
+/* An update: a claim about a member, the node that made it, and how often this node has sent it. */
 typedef struct dlab_swim_update {
     uint32_t member;
     dlab_claim claim;
@@ -22,7 +22,7 @@ typedef struct dlab_swim_update {
 } dlab_swim_update;
 
 /* X(CODE, what it says) */
-#define SWIM_MESSAGE_SWIM_MESSAGES(X)                      \
+#define DLAB_SWIM_MESSAGES(X)                              \
     X(PING, "are you there?")                              \
     X(ACK, "I am")                                         \
     X(ASK, "please ping somebody for me")                  \
@@ -31,36 +31,36 @@ typedef struct dlab_swim_update {
     X(QUESTION, "my updates, if this is push_pull, and a request for yours")
 enum {
 #define X(code, text) DLAB_SWIM_MESSAGE_##code,
-    SWIM_MESSAGE_SWIM_MESSAGES(X)
+    DLAB_SWIM_MESSAGES(X)
 #undef X
 };
 
-typedef struct dlab_swim_message_kind {
-    struct dlab_swim_message_kind *next;
+typedef struct dlab_swim_message {
+    struct dlab_swim_message *next;
     uint32_t kind, from, about; /* about: whom to ping */
-    uint32_t origin, ticket;    /* the probe that it belongs to, and whose it is */
+    uint32_t origin, ticket;    /* the prober, and its number for the probe */
     uint32_t count;
     dlab_swim_update update[DLAB_SWIM_UPDATES_IN_MESSAGE];
-} dlab_swim_message_kind;
+} dlab_swim_message;
 
 typedef struct dlab_swim_node {
-    uint32_t incarnation, restarts; /* life: events of an earlier one are void */
-    uint32_t awareness;             /* Lifeguard: how much it doubts itself */
+    uint32_t incarnation, restarts; /* events from before the last crash or restart are ignored */
+    uint32_t awareness;             /* Lifeguard's local health multiplier; 0: healthy */
     uint32_t dead;                  /* members that it holds dead */
     uint32_t target, ticket, asked, nacks;
     bool waiting;                  /* for an answer of the target */
-    bool gossips;                  /* its next round of gossip is planned */
+    bool gossips;                  /* its next round of gossip is scheduled */
     bool detected;                 /* after a crash: somebody has declared it dead */
-    bool agreed;                   /* ... and all have heard it */
-    bool probed;                   /* ... and somebody has probed it */
+    bool agreed;                   /* after a crash: every running node holds it dead */
+    bool probed;                   /* after a crash: some node has probed it */
     uint32_t start, stride, place; /* its order of probes */
     uint32_t updates_count, updates_capacity;
-    int32_t slow; /* index of its trouble; -1: it is never slow */
+    int32_t slow; /* its index in `troubles`; -1: it is never slow */
     dlab_swim_update *update;
-    int64_t since;      /* it runs, or does not, since then */
-    int64_t phase;      /* of its gossip */
-    int64_t last_tick;  /* of its gossip */
-    dlab_claim accused; /* the last claim by which a live member was declared dead */
+    int64_t since;      /* the time of its last crash or restart */
+    int64_t phase;      /* offset of its gossip rounds within the period */
+    int64_t last_tick;  /* its gossip rounds are counted up to this time */
+    dlab_claim accused; /* the last claim that was counted as a false positive */
     dlab_rng choices, chances;
 } dlab_swim_node;
 
@@ -80,7 +80,7 @@ typedef struct dlab_view_sums {
 } dlab_view_sums;
 
 typedef struct dlab_swim {
-    struct dlab_swim_bench *bench; /* of a search, which takes the place of time and chance; else NULL */
+    struct dlab_swim_bench *bench; /* in a search, replaces the scheduler and random draws; else NULL */
     const dlab_gossip_params *p;
     dlab_swim_metrics *m;
     dlab_ctx *ctx;
@@ -90,17 +90,17 @@ typedef struct dlab_swim {
     bool *running;
     uint32_t *dead_to; /* how many running nodes hold this member dead */
     uint32_t count, up, border, send_limit, witnesses;
-    uint32_t carriers; /* nodes with news */
+    uint32_t carriers; /* nodes that have updates to send */
     bool cut;
     int64_t begin, end, interval, timeout, hop, period, suspicion;
-    dlab_swim_message_kind *free_messages;
+    dlab_swim_message *free_messages;
     dlab_trouble *troubles;
     dlab_sampler restart;
-    dlab_rng fate;
+    dlab_rng fault_rng;
     dlab_suspicion_record *records;
     size_t record_count, record_capacity;
     dlab_view_sums sums;
-    int64_t summed; /* metrics of views are complete up to then */
+    int64_t summed; /* metrics of views are accumulated up to this time */
     double messages, node_seconds;
     int table;
 } dlab_swim;
@@ -126,96 +126,192 @@ enum {
 #undef X
 };
 
-/* Is this result of a draw among those that the node can use? */
-typedef bool dlab_swim_suits(dlab_swim *s, uint32_t node, uint32_t drawn, uint32_t arg);
+/* The node's `restarts` when a PROBE, GOSSIP, SYNC or REJOIN was scheduled. */
+static inline uint32_t event_restarts(const dlab_event *e) { return (uint32_t)e->a; }
 
-/* swim_bench.c: what a search does instead of planning an event, and instead of drawing a number */
-void dlab_swim_bench_plan(dlab_swim *s, const dlab_event *event);
-uint32_t dlab_swim_bench_draw(dlab_swim *s, uint32_t node, uint32_t n, dlab_swim_suits *suits, uint32_t arg);
+/* The ticket of the probe that a TIMEOUT belongs to, and the node's `restarts` at that probe. */
+static inline uint32_t timeout_ticket(const dlab_event *e) { return (uint32_t)e->a; }
+static inline uint32_t timeout_restarts(const dlab_event *e) { return (uint32_t)e->b; }
+static inline dlab_event timeout_event(uint32_t node, uint32_t ticket, uint32_t restarts)
+{
+    return (dlab_event){ .kind = DLAB_SWIM_TIMEOUT, .node = node, .a = ticket, .b = restarts };
+}
 
-/* Plan an event; a and b are its own. */
-static inline int dlab_swim_plan(dlab_swim *s, int64_t at, uint32_t kind, uint32_t node, uint64_t a,
-                                 uint64_t b)
+/* The prober and the ticket of the probe that a helper's NACK timer belongs to. */
+static inline uint32_t nack_origin(const dlab_event *e) { return (uint32_t)e->a; }
+static inline uint32_t nack_ticket(const dlab_event *e) { return (uint32_t)e->b; }
+static inline dlab_event nack_event(uint32_t helper, uint32_t origin, uint32_t ticket)
+{
+    return (dlab_event){ .kind = DLAB_SWIM_NACK, .node = helper, .a = origin, .b = ticket };
+}
+
+/* The message that arrives at a MESSAGE event. */
+static inline uint64_t message_payload(const dlab_swim_message *message) { return (uintptr_t)message; }
+static inline dlab_swim_message *event_message(const dlab_event *e)
+{
+    return (dlab_swim_message *)(uintptr_t)e->a;
+}
+static inline dlab_event message_event(uint32_t to, const dlab_swim_message *message)
+{
+    return (dlab_event){ .kind = DLAB_SWIM_MESSAGE, .node = to, .a = message_payload(message) };
+}
+
+/* A SUSPECTED event has the member, the claim that began the suspicion, and the node's `restarts` then. */
+static inline uint32_t suspicion_member(const dlab_event *e) { return (uint32_t)e->a; }
+static inline dlab_claim suspicion_claim(const dlab_event *e) { return (dlab_claim)e->b; }
+static inline uint32_t suspicion_restarts(const dlab_event *e) { return (uint32_t)(e->b >> 32); }
+static inline dlab_event suspicion_event(int64_t at, uint32_t node, uint32_t restarts, uint32_t member,
+                                         dlab_claim claim)
+{
+    return (dlab_event){ .time = at,
+                         .kind = DLAB_SWIM_SUSPECTED,
+                         .node = node,
+                         .a = member,
+                         .b = (uint64_t)restarts << 32 | claim };
+}
+
+/* Can the node use this result of a draw? */
+typedef bool dlab_swim_accepts(dlab_swim *s, uint32_t node, uint32_t drawn, uint32_t arg);
+
+/* In a search, these two replace scheduling an event and drawing a number (swim_bench.c). */
+void dlab_swim_bench_schedule(dlab_swim *s, const dlab_event *event);
+uint32_t dlab_swim_bench_draw(dlab_swim *s, uint32_t node, uint32_t n, dlab_swim_accepts *accepts,
+                              uint32_t arg);
+
+/* Schedule an event with the payloads a and b. */
+static inline int dlab_swim_schedule(dlab_swim *s, int64_t at, uint32_t kind, uint32_t node, uint64_t a,
+                                     uint64_t b)
 {
     const dlab_event event = { .time = at, .kind = kind, .node = node, .a = a, .b = b };
     if (__builtin_expect(s->bench == NULL, 1))
         return dlab_schedule(&s->scheduler, &event, 1).word != 0 ? DLAB_OK : s->ctx->err.code;
-    dlab_swim_bench_plan(s, &event);
+    dlab_swim_bench_schedule(s, &event);
     return DLAB_OK;
 }
 
-/* A node draws numbers below n until one suits it; suits may be NULL. A search tries each that does. */
-static inline uint32_t dlab_swim_draw(dlab_swim *s, uint32_t node, uint32_t n, dlab_swim_suits *suits,
+/* Draw numbers below n until `accepts`, which may be NULL, accepts one. A search tries each acceptable
+ * number. */
+static inline uint32_t dlab_swim_draw(dlab_swim *s, uint32_t node, uint32_t n, dlab_swim_accepts *accepts,
                                       uint32_t arg)
 {
-    if (__builtin_expect(s->bench != NULL, 0)) return dlab_swim_bench_draw(s, node, n, suits, arg);
+    if (__builtin_expect(s->bench != NULL, 0)) return dlab_swim_bench_draw(s, node, n, accepts, arg);
     for (;;) {
         const uint32_t drawn = (uint32_t)dlab_rng_below(&s->nodes[node].choices, n);
-        if (suits == NULL || suits(s, node, drawn, arg)) return drawn;
+        if (accepts == NULL || accepts(s, node, drawn, arg)) return drawn;
     }
 }
 
-/* May a packet of one get to the other? */
+/* Are the two nodes on the same side of any partition? */
 static inline bool dlab_swim_connected(const dlab_swim *s, uint32_t a, uint32_t b)
 {
     return !s->cut || (a < s->border) == (b < s->border);
 }
 
-/* swim.c: open the service, take the next event (false: the run ends, maybe with an error) */
+/* --- The service (swim.c) */
+
+/* Open the service and schedule its first events. */
 int dlab_swim_open(dlab_swim *s, const dlab_gossip_params *p, dlab_swim_metrics *m, int table, dlab_ctx *ctx);
+
+/* Handle the next event. Returns false at the end of the run or after an error. */
 bool dlab_swim_next(dlab_swim *s);
 void dlab_swim_close(dlab_swim *s);
 
-/* Hand an event to its handler. */
-int dlab_swim_take(dlab_swim *s, const dlab_event *event);
+/* Pass an event to its handler. */
+int dlab_swim_dispatch(dlab_swim *s, const dlab_event *event);
 
 /* The constants of the service, without nodes and events. */
 dlab_swim dlab_swim_of(const dlab_gossip_params *p);
 
-/* A node begins to probe. */
+/* Schedule a node's first probe and its first exchanges of lists. */
 int dlab_swim_start(dlab_swim *s, uint32_t node);
 
-/* swim_updates.c: what a node makes of what it hears */
-int dlab_swim_hear(dlab_swim *s, uint32_t node, const dlab_swim_update *update);
-int dlab_swim_suspected(dlab_swim *s, const dlab_event *event); /* for too long */
-void dlab_swim_take_updates(dlab_swim *s, uint32_t node, dlab_swim_message_kind *message);
+/* --- Updates and suspicions (swim_updates.c) */
+
+/* Let a node apply an update that it has received or made itself. */
+int dlab_swim_apply_update(dlab_swim *s, uint32_t node, const dlab_swim_update *update);
+
+/* A suspicion timer has fired: declare the member dead if it is still suspected. */
+int dlab_swim_suspected(dlab_swim *s, const dlab_event *event);
+
+/* Add the node's least often sent updates to a message. */
+void dlab_swim_piggyback(dlab_swim *s, uint32_t node, dlab_swim_message *message);
+
+/* Queue an update for the node to pass on. */
 int dlab_swim_queue_updates(dlab_swim *s, uint32_t node, const dlab_swim_update *update);
+
+/* Empty the node's queue of updates. */
 void dlab_swim_drop_updates(dlab_swim *s, uint32_t node);
+
+/* Free the records of suspicions. */
 void dlab_swim_close_records(dlab_swim *s);
-int dlab_swim_monitor_suspect(dlab_swim *s, uint32_t node, const dlab_swim_update *update);
-/* The record of a suspicion, or the free place where it belongs; *key is its key. */
+
+/* Start the node's suspicion timer for the member of this update. */
+int dlab_swim_start_suspicion(dlab_swim *s, uint32_t node, const dlab_swim_update *update);
+/* The record of a node's suspicion of a member, or the free slot where it belongs. Sets *key to its key. */
 dlab_suspicion_record *dlab_swim_record(const dlab_swim *s, uint32_t node, uint32_t member, uint64_t *key);
 
-/* swim_messages.c: probes and gossip */
-dlab_swim_message_kind *dlab_swim_write(dlab_swim *s, uint32_t from,
-                                        uint32_t kind); /* NULL with the error set */
-int dlab_swim_send(dlab_swim *s, dlab_swim_message_kind *message, uint32_t to);
+/* --- Probes and gossip (swim_messages.c) */
+
+/* A new message without updates; NULL with the error set. */
+dlab_swim_message *dlab_swim_new_message(dlab_swim *s, uint32_t from, uint32_t kind);
+
+/* Piggyback updates on a message and send it. The caller gives up the message. */
+int dlab_swim_send(dlab_swim *s, dlab_swim_message *message, uint32_t to);
+
+/* The handlers of the events PROBE, TIMEOUT, NACK, MESSAGE and GOSSIP. */
 int dlab_swim_probe(dlab_swim *s, const dlab_event *event);
 int dlab_swim_timeout(dlab_swim *s, const dlab_event *event);
 int dlab_swim_nack(dlab_swim *s, const dlab_event *event);
-int dlab_swim_message(dlab_swim *s, const dlab_event *event);
+int dlab_swim_receive(dlab_swim *s, const dlab_event *event);
 int dlab_swim_gossip(dlab_swim *s, const dlab_event *event);
-int dlab_swim_wake_gossip(dlab_swim *s, uint32_t node); /* this node has news now */
-int dlab_swim_plan_gossip(dlab_swim *s, uint32_t node);
-void dlab_swim_count_questions(dlab_swim *s, uint32_t node); /* those not simulated up to now */
-uint32_t dlab_swim_other(dlab_swim *s, uint32_t node,
-                         uint32_t but);                  /* one it does not hold dead; UINT32_MAX: none */
-void dlab_swim_enter_order(dlab_swim *s, uint32_t node); /* at any place of any order of probes */
 
-/* swim_membership.c: crashes, restarts and exchanges of whole lists */
+/* The node has its first update: schedule its gossip, or with pull that of every node. */
+int dlab_swim_wake_gossip(dlab_swim *s, uint32_t node);
+
+/* Schedule the node's next round of gossip, unless that has been done. */
+int dlab_swim_schedule_gossip(dlab_swim *s, uint32_t node);
+
+/* Count the messages of the node's pull rounds that were not simulated. */
+void dlab_swim_count_questions(dlab_swim *s, uint32_t node);
+
+/* A random other node that this one does not hold dead, except `but`; UINT32_MAX if there is none. */
+uint32_t dlab_swim_random_peer(dlab_swim *s, uint32_t node, uint32_t but);
+
+/* Put the node at a random position of a random order of probes. */
+void dlab_swim_enter_order(dlab_swim *s, uint32_t node);
+
+/* --- Crashes, restarts and exchanges of whole lists (swim_membership.c) */
+
+/* The handlers of the events SYNC, REJOIN, CRASH or CHURN, and RESTART. */
 int dlab_swim_sync(dlab_swim *s, const dlab_event *event);
 int dlab_swim_rejoin(dlab_swim *s, const dlab_event *event);
 int dlab_swim_crash(dlab_swim *s, const dlab_event *event);
 int dlab_swim_restart(dlab_swim *s, const dlab_event *event);
-int dlab_swim_stop(dlab_swim *s, uint32_t node);
-int dlab_swim_come_back(dlab_swim *s, uint32_t node, uint32_t seed); /* UINT32_MAX: it reaches nobody */
 
-/* swim_monitor.c: what is measured */
-void dlab_swim_sum_views(dlab_swim *s);                           /* call it before any view changes */
-void dlab_swim_count_dead(dlab_swim *s, uint32_t member, int by); /* so many more nodes hold it dead */
-void dlab_swim_note_agreement(dlab_swim *s, uint32_t member);     /* if all hold a crashed member dead */
+/* Crash a node. */
+int dlab_swim_stop(dlab_swim *s, uint32_t node);
+
+/* Restart a node with the list of node `seed`; UINT32_MAX if it reaches no node. */
+int dlab_swim_recover(dlab_swim *s, uint32_t node, uint32_t seed);
+
+/* --- Measurements (swim_monitor.c) */
+
+/* Accumulate the metrics of views up to now. Call it before any view changes. */
+void dlab_swim_sum_views(dlab_swim *s);
+
+/* Change the number of running nodes that hold a member dead. */
+void dlab_swim_count_dead(dlab_swim *s, uint32_t member, int by);
+
+/* Record the agreement time if every running node holds this crashed member dead. */
+void dlab_swim_note_agreement(dlab_swim *s, uint32_t member);
+
+/* Count a member as running, or as crashed, from now on. */
 void dlab_swim_move_member(dlab_swim *s, uint32_t member, bool running);
+
+/* A node has declared a member dead: record a detection or a false positive. */
 void dlab_swim_declared(dlab_swim *s, uint32_t node, uint32_t member, dlab_claim claim);
+
+/* Emit a row of the table of views, and schedule the next. */
 int dlab_swim_series(dlab_swim *s, const dlab_event *event);
 
 #endif

@@ -1,7 +1,7 @@
 /* Crashes, restarts and exchanges of whole lists. */
 #include "models/links/gossip_membership/swim_internal.h"
 
-/* Both have a connection, run, and are not too slow to answer. */
+/* Can node a exchange lists with b? That needs b to be running, reachable and not slow at this moment. */
 static bool can_talk(dlab_swim *s, uint32_t a, uint32_t b)
 {
     const int32_t slow = s->nodes[b].slow;
@@ -9,14 +9,14 @@ static bool can_talk(dlab_swim *s, uint32_t a, uint32_t b)
            (slow < 0 || !dlab_trouble_at(&s->troubles[slow], s->scheduler.now));
 }
 
-static dlab_claim says(const dlab_swim *s, uint32_t node, uint32_t member)
+static dlab_claim claim_held_by(const dlab_swim *s, uint32_t node, uint32_t member)
 {
     return node == member ? dlab_claim_of(s->nodes[node].incarnation, DLAB_MEMBER_ALIVE)
                           : dlab_opinions_get(&s->views, node, member);
 }
 
-/* A node reads an entry of another one's list. That a member is dead only makes it suspicious, so that the
- * member can still answer. As in memberlist, it then passes the suspicion on as its own. */
+/* A node reads an entry of another node's list. A claim that a member is dead is weakened to a suspicion, so
+ * that the member can still refute it. As in memberlist, the reader passes the suspicion on as its own. */
 static int read_entry(dlab_swim *s, uint32_t reader, uint32_t member, dlab_claim claim)
 {
     const dlab_swim_update update = {
@@ -26,17 +26,17 @@ static int read_entry(dlab_swim *s, uint32_t reader, uint32_t member, dlab_claim
                      : claim,
         .from = reader,
     };
-    return claim == says(s, reader, member) ? DLAB_OK : dlab_swim_hear(s, reader, &update);
+    return claim == claim_held_by(s, reader, member) ? DLAB_OK : dlab_swim_apply_update(s, reader, &update);
 }
 
 static int exchange_entry(dlab_swim *s, uint32_t a, uint32_t b, uint32_t member)
 {
-    const dlab_claim by_a = says(s, a, member), by_b = says(s, b, member);
+    const dlab_claim by_a = claim_held_by(s, a, member), by_b = claim_held_by(s, b, member);
     if (by_a == by_b) return DLAB_OK;
     return read_entry(s, b, member, by_a) || read_entry(s, a, member, by_b) ? s->ctx->err.code : DLAB_OK;
 }
 
-/* Where all agree there is nothing to tell. */
+/* Two nodes exchange their lists. Only their own entries and those of disputed members can differ. */
 static int exchange(dlab_swim *s, uint32_t a, uint32_t b)
 {
     s->messages += 2;
@@ -48,22 +48,19 @@ static int exchange(dlab_swim *s, uint32_t a, uint32_t b)
     return DLAB_OK;
 }
 
-static int64_t membership_ns_of(double seconds)
-{
-    return seconds < 9e9 ? (int64_t)(seconds * 1e9) : INT64_MAX / 2;
-}
+static int64_t bounded_ns(double seconds) { return seconds < 9e9 ? (int64_t)(seconds * 1e9) : INT64_MAX / 2; }
 
 int dlab_swim_sync(dlab_swim *s, const dlab_event *event)
 {
     const uint32_t node = event->node;
-    if (!s->running[node] || event->a != s->nodes[node].restarts) return DLAB_OK;
-    const uint32_t other = dlab_swim_other(s, node, UINT32_MAX);
+    if (!s->running[node] || event_restarts(event) != s->nodes[node].restarts) return DLAB_OK;
+    const uint32_t other = dlab_swim_random_peer(s, node, UINT32_MAX);
     if (other != UINT32_MAX && can_talk(s, node, other) && exchange(s, node, other)) return s->ctx->err.code;
-    return dlab_swim_plan(s, event->time + membership_ns_of(s->p->sync_interval), DLAB_SWIM_SYNC, node,
-                          event->a, 0);
+    return dlab_swim_schedule(s, event->time + bounded_ns(s->p->sync_interval), DLAB_SWIM_SYNC, node,
+                              event_restarts(event), 0);
 }
 
-/* An error ends the draws too. */
+/* Does the node hold `other` dead? Also true when the budget is exhausted, so that the draws end. */
 static bool is_dead(dlab_swim *s, uint32_t node, uint32_t other, uint32_t unused)
 {
     (void)unused;
@@ -71,24 +68,24 @@ static bool is_dead(dlab_swim *s, uint32_t node, uint32_t other, uint32_t unused
     return other != node && dlab_claim_opinion(dlab_opinions_get(&s->views, node, other)) == DLAB_MEMBER_DEAD;
 }
 
-/* With d dead nodes among n, each running node tries with probability d / (n - d): one of them, at random.
- * A search need not try the case that it does not, which changes nothing. */
+/* With d dead members among n, a node contacts a random one of them with probability d / (n - d). In a search
+ * it always does, because not contacting any changes nothing. */
 int dlab_swim_rejoin(dlab_swim *s, const dlab_event *event)
 {
     const uint32_t node = event->node;
     dlab_swim_node *n = &s->nodes[node];
-    if (!s->running[node] || event->a != n->restarts) return DLAB_OK;
+    if (!s->running[node] || event_restarts(event) != n->restarts) return DLAB_OK;
     const double chance = (double)n->dead / (double)(s->count - n->dead);
     if (n->dead > 0 && (s->bench != NULL || dlab_rng_unit(&n->choices) < chance)) {
         const uint32_t other = dlab_swim_draw(s, node, s->count, is_dead, 0);
         if (s->ctx->err.code != DLAB_OK) return s->ctx->err.code;
         if (can_talk(s, node, other) && exchange(s, node, other)) return s->ctx->err.code;
     }
-    return dlab_swim_plan(s, event->time + membership_ns_of(s->p->rejoin_interval), DLAB_SWIM_REJOIN, node,
-                          event->a, 0);
+    return dlab_swim_schedule(s, event->time + bounded_ns(s->p->rejoin_interval), DLAB_SWIM_REJOIN, node,
+                              event_restarts(event), 0);
 }
 
-/* The opinions of a node count no longer (by = -1), or again (by = 1). */
+/* Subtract a node's views from the counts of dead members (by = -1), or add them (by = 1). */
 static int count_views_of(dlab_swim *s, uint32_t node, int by)
 {
     if (dlab_step(s->ctx, 1 + s->count / 200)) return s->ctx->err.code;
@@ -123,31 +120,31 @@ int dlab_swim_crash(dlab_swim *s, const dlab_event *event)
 {
     const bool returns = event->kind == DLAB_SWIM_CHURN;
     if (returns) {
-        const double wait = dlab_rng_exponential(&s->fate) / s->p->churn;
-        if (dlab_swim_plan(s, event->time + membership_ns_of(wait), DLAB_SWIM_CHURN, 0, 0, 0))
+        const double wait = dlab_rng_exponential(&s->fault_rng) / s->p->churn;
+        if (dlab_swim_schedule(s, event->time + bounded_ns(wait), DLAB_SWIM_CHURN, 0, 0, 0))
             return s->ctx->err.code;
     }
     if (s->up <= 1) return DLAB_OK;
     uint32_t node;
-    do node = (uint32_t)dlab_rng_below(&s->fate, s->count);
+    do node = (uint32_t)dlab_rng_below(&s->fault_rng, s->count);
     while (!s->running[node]);
     if (dlab_swim_stop(s, node) || !returns) return s->ctx->err.code;
-    const int64_t down = dlab_sample_ns(&s->restart, &s->fate);
-    return dlab_swim_plan(s, event->time + down, DLAB_SWIM_RESTART, node, s->nodes[node].restarts, 0);
+    const int64_t down = dlab_sample_ns(&s->restart, &s->fault_rng);
+    return dlab_swim_schedule(s, event->time + down, DLAB_SWIM_RESTART, node, s->nodes[node].restarts, 0);
 }
 
 int dlab_swim_restart(dlab_swim *s, const dlab_event *event)
 {
     uint32_t seed = UINT32_MAX;
     for (uint32_t tries = 0; tries < 4 * s->count && seed == UINT32_MAX; tries++) {
-        const uint32_t k = (uint32_t)dlab_rng_below(&s->fate, s->count);
+        const uint32_t k = (uint32_t)dlab_rng_below(&s->fault_rng, s->count);
         if (k != event->node && can_talk(s, event->node, k)) seed = k;
     }
-    return dlab_swim_come_back(s, event->node, seed);
+    return dlab_swim_recover(s, event->node, seed);
 }
 
-/* It has forgotten everything, asks the seed for its list, and is told how it was spoken of. */
-int dlab_swim_come_back(dlab_swim *s, uint32_t node, uint32_t seed)
+/* The node has lost its state. It copies the seed's list, and then learns what the seed claims about it. */
+int dlab_swim_recover(dlab_swim *s, uint32_t node, uint32_t seed)
 {
     dlab_swim_node *n = &s->nodes[node];
     dlab_swim_sum_views(s);
@@ -157,7 +154,8 @@ int dlab_swim_come_back(dlab_swim *s, uint32_t node, uint32_t seed)
     for (uint32_t k = 0; k < s->views.disputed_count && seed != UINT32_MAX; k++) {
         const uint32_t member = s->views.disputed[k];
         if (member == node) continue;
-        if (dlab_opinions_set(&s->views, node, member, says(s, seed, member))) return s->ctx->err.code;
+        if (dlab_opinions_set(&s->views, node, member, claim_held_by(s, seed, member)))
+            return s->ctx->err.code;
     }
     dlab_swim_move_member(s, node, true);
     if (count_views_of(s, node, 1) || dlab_swim_start(s, node)) return s->ctx->err.code;
@@ -166,7 +164,7 @@ int dlab_swim_come_back(dlab_swim *s, uint32_t node, uint32_t seed)
                                           .claim = dlab_opinions_get(&s->views, node, s->views.disputed[k]),
                                           .from = node };
         if (update.member != node && dlab_claim_opinion(update.claim) == DLAB_MEMBER_SUSPECT &&
-            dlab_swim_monitor_suspect(s, node, &update))
+            dlab_swim_start_suspicion(s, node, &update))
             return s->ctx->err.code;
     }
     return seed == UINT32_MAX ? DLAB_OK : exchange_entry(s, node, seed, node);

@@ -46,8 +46,8 @@ const dlab_field dlab_views_columns[] = {
     DLAB_END,
 };
 
-/* A member of which d of o observers say that it is dead: two of them disagree with probability
- * 2 d (o - d) / (o (o - 1)). A running member does not observe itself. */
+/* The current divergence and share of wrong views. If d of o observers hold a member dead, two of them
+ * disagree with probability 2 d (o - d) / (o (o - 1)). A running member does not observe itself. */
 static void views_now(const dlab_swim *s, double *divergence, double *wrong)
 {
     const double n = s->count, up = s->up;
@@ -114,7 +114,8 @@ void dlab_swim_declared(dlab_swim *s, uint32_t node, uint32_t member, dlab_claim
         n->detected = true;
         return;
     }
-    /* A node that has just come back was dead when it was suspected. */
+    /* A member that has just restarted was really down when it was suspected, so this is no false
+     * positive. */
     if (!dlab_swim_connected(s, node, member) || now - n->since < least || n->accused == claim) return;
     n->accused = claim;
     if (now < s->begin) return;
@@ -138,7 +139,7 @@ int dlab_swim_series(dlab_swim *s, const dlab_event *event)
         row.suspected += suspected;
     }
     return dlab_emit(s->ctx, s->table, &row) ||
-                   dlab_swim_plan(s, event->time + s->interval, DLAB_SWIM_SERIES, 0, 0, 0)
+                   dlab_swim_schedule(s, event->time + s->interval, DLAB_SWIM_SERIES, 0, 0, 0)
                ? s->ctx->err.code
                : DLAB_OK;
 }

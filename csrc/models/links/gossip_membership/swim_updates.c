@@ -1,24 +1,26 @@
-/* What a node makes of news: it adopts a claim or not, answers one about itself, passes news on, and gives up
- * on members that it has suspected for too long. */
+/* How a node handles updates: it adopts newer claims, refutes those about itself, passes updates on, and
+ * declares members dead that it has suspected for too long. */
 #include <math.h>
 
+#include "engine/containers/index.h"
 #include "models/links/gossip_membership/swim_internal.h"
 
 enum { FIRST_RECORDS = 64, FIRST_UPDATES = 8 };
 
 static uint64_t key_of(uint32_t node, uint32_t member) { return (uint64_t)(node + 1) << 32 | member; }
 
-static size_t place_of(const dlab_swim *s, uint64_t key)
-{
-    return (size_t)((key * UINT64_C(0x9e3779b97f4a7c15)) >> 20) & (s->record_capacity - 1);
-}
+static uint64_t hash_key(uint64_t key) { return key * UINT64_C(0x9e3779b97f4a7c15) >> 20; }
 
-/* The record of a suspicion, or the free place where it belongs. */
+#define RECORD_IS_USED(record) ((record)->key != 0)
+#define RECORD_MATCHES(owner, record, wanted) ((record)->key == (wanted))
+#define RECORD_HASH(owner, record) hash_key((record)->key)
+DLAB_DEFINE_INDEX(record_index, dlab_suspicion_record, void *, uint64_t, RECORD_IS_USED, RECORD_MATCHES,
+                  RECORD_HASH);
+
+/* The record with this key, or the free slot where it belongs. */
 static dlab_suspicion_record *find(const dlab_swim *s, uint64_t key)
 {
-    size_t i = place_of(s, key);
-    while (s->records[i].key != 0 && s->records[i].key != key) i = (i + 1) & (s->record_capacity - 1);
-    return &s->records[i];
+    return record_index_find(NULL, s->records, s->record_capacity, hash_key(key), key);
 }
 
 dlab_suspicion_record *dlab_swim_record(const dlab_swim *s, uint32_t node, uint32_t member, uint64_t *key)
@@ -35,37 +37,24 @@ void dlab_swim_close_records(dlab_swim *s)
 static int grow(dlab_swim *s)
 {
     const size_t before = s->record_capacity, after = before > 0 ? 2 * before : FIRST_RECORDS;
-    dlab_suspicion_record *old = s->records;
     if (2 * s->record_count < before) return DLAB_OK;
     dlab_suspicion_record *more =
-        dlab_memory_zeroed(s->ctx->arena.memory, after * sizeof *more, &s->ctx->err);
+        record_index_resize(NULL, s->records, before, after, s->ctx->arena.memory, &s->ctx->err);
     if (more == NULL) return s->ctx->err.code;
     s->records = more;
     s->record_capacity = after;
-    for (size_t i = 0; i < before; i++)
-        if (old[i].key != 0) *find(s, old[i].key) = old[i];
-    dlab_memory_free(s->ctx->arena.memory, old, before * sizeof *old);
     return DLAB_OK;
 }
 
-/* Take a record out, and move those behind it that would no longer be found. */
 static void forget(dlab_swim *s, dlab_suspicion_record *record)
 {
-    const size_t mask = s->record_capacity - 1;
-    size_t hole = (size_t)(record - s->records);
     s->record_count--;
-    for (size_t i = (hole + 1) & mask; s->records[i].key != 0; i = (i + 1) & mask) {
-        const size_t home = place_of(s, s->records[i].key);
-        if (((i - home) & mask) < ((i - hole) & mask)) continue;
-        s->records[hole] = s->records[i];
-        hole = i;
-    }
-    s->records[hole].key = 0;
+    record_index_remove(NULL, s->records, s->record_capacity, record);
 }
 
 /* Time until a suspicion ends. With Lifeguard it is six times the usual one at first, and falls to the usual
  * one with the logarithm of the number of confirmations. */
-static int64_t patience(const dlab_swim *s, uint32_t confirmations)
+static int64_t suspicion_timeout(const dlab_swim *s, uint32_t confirmations)
 {
     const double least = (double)s->suspicion, most = 6 * least;
     if (s->witnesses == 0) return s->suspicion;
@@ -73,15 +62,13 @@ static int64_t patience(const dlab_swim *s, uint32_t confirmations)
     return (int64_t)(most - part * (most - least));
 }
 
-int dlab_swim_monitor_suspect(dlab_swim *s, uint32_t node, const dlab_swim_update *update)
+int dlab_swim_start_suspicion(dlab_swim *s, uint32_t node, const dlab_swim_update *update)
 {
-    const dlab_event event = { .time = s->scheduler.now + (s->p->lifeguard ? patience(s, 0) : s->suspicion),
-                               .kind = DLAB_SWIM_SUSPECTED,
-                               .node = node,
-                               .a = update->member,
-                               .b = (uint64_t)s->nodes[node].restarts << 32 | update->claim };
+    const int64_t at = s->scheduler.now + (s->p->lifeguard ? suspicion_timeout(s, 0) : s->suspicion);
+    const dlab_event event =
+        suspicion_event(at, node, s->nodes[node].restarts, update->member, update->claim);
     dlab_handle timer = { 0 }; /* in a search it matches no event: time does not matter there */
-    if (s->bench != NULL) dlab_swim_bench_plan(s, &event);
+    if (s->bench != NULL) dlab_swim_bench_schedule(s, &event);
     else timer = dlab_schedule(&s->scheduler, &event, 1);
     if (s->bench == NULL && timer.word == 0) return s->ctx->err.code;
     if (!s->p->lifeguard) return DLAB_OK;
@@ -97,8 +84,9 @@ int dlab_swim_monitor_suspect(dlab_swim *s, uint32_t node, const dlab_swim_updat
     return DLAB_OK;
 }
 
-/* The node no longer suspects the member. Without Lifeguard its timer runs out and finds that out. */
-static void stop_watching(dlab_swim *s, uint32_t node, uint32_t member)
+/* The node has stopped suspecting the member. Without Lifeguard the timer is left to fire, and does nothing
+ * then. */
+static void cancel_suspicion(dlab_swim *s, uint32_t node, uint32_t member)
 {
     dlab_suspicion_record *record = s->p->lifeguard ? find(s, key_of(node, member)) : NULL;
     if (record == NULL || record->key == 0) return;
@@ -106,7 +94,7 @@ static void stop_watching(dlab_swim *s, uint32_t node, uint32_t member)
     forget(s, record);
 }
 
-/* Somebody else suspects the member too. */
+/* Another node suspects the member too. With Lifeguard, each new witness shortens the suspicion. */
 static int confirm(dlab_swim *s, uint32_t node, const dlab_swim_update *update)
 {
     if (!s->p->lifeguard) return DLAB_OK;
@@ -116,12 +104,13 @@ static int confirm(dlab_swim *s, uint32_t node, const dlab_swim_update *update)
     for (uint32_t k = 0; k <= record->confirmations; k++)
         if (record->witnesses[k] == update->from) return DLAB_OK;
     record->witnesses[++record->confirmations] = update->from;
-    const int64_t at = record->begun + patience(s, record->confirmations);
+    const int64_t at = record->begun + suspicion_timeout(s, record->confirmations);
     record->timer = dlab_rearm(&s->scheduler, record->timer, at > s->scheduler.now ? at : s->scheduler.now);
     return s->ctx->err.code != DLAB_OK ? s->ctx->err.code : dlab_swim_queue_updates(s, node, update);
 }
 
-/* Put news in front of what has been sent before. News about the same member takes the place of older. */
+/* The update goes to the front of the queue, and replaces any about the same member. The queue is no
+ * DLAB_TYPED_ROWS because a search lends it fixed storage, and a run takes it from the arena. */
 int dlab_swim_queue_updates(dlab_swim *s, uint32_t node, const dlab_swim_update *update)
 {
     dlab_swim_node *n = &s->nodes[node];
@@ -151,8 +140,8 @@ void dlab_swim_drop_updates(dlab_swim *s, uint32_t node)
     s->nodes[node].updates_count = 0;
 }
 
-/* The news that has been sent least often goes into the letter. The list is in that order. */
-void dlab_swim_take_updates(dlab_swim *s, uint32_t node, dlab_swim_message_kind *message)
+/* The queue is sorted by how often each update has been sent. Those that reach the limit are dropped. */
+void dlab_swim_piggyback(dlab_swim *s, uint32_t node, dlab_swim_message *message)
 {
     dlab_swim_node *n = &s->nodes[node];
     const uint32_t capacity = DLAB_SWIM_UPDATES_IN_MESSAGE - message->count;
@@ -172,12 +161,12 @@ void dlab_swim_take_updates(dlab_swim *s, uint32_t node, dlab_swim_message_kind 
     s->carriers -= n->updates_count == 0;
 }
 
-/* A claim about the node itself: it refutes what hurts it. */
-static int updates_answer(dlab_swim *s, uint32_t node, dlab_claim heard)
+/* A node has heard a claim about itself, and refutes it if necessary. */
+static int refute(dlab_swim *s, uint32_t node, dlab_claim heard)
 {
     dlab_swim_node *n = &s->nodes[node];
-    if (!dlab_claim_hurts(heard, n->incarnation)) return DLAB_OK;
-    n->incarnation = dlab_claim_answer(heard, n->incarnation, s->p->bug);
+    if (!dlab_claim_needs_refutation(heard, n->incarnation)) return DLAB_OK;
+    n->incarnation = dlab_claim_refutation(heard, n->incarnation, s->p->bug);
     if (n->incarnation > DLAB_INCARNATION_MAX)
         return dlab_fail(&s->ctx->err, DLAB_ELIMIT, "a node has refuted more than %d claims",
                          DLAB_INCARNATION_MAX);
@@ -190,9 +179,9 @@ static int updates_answer(dlab_swim *s, uint32_t node, dlab_claim heard)
     return dlab_swim_queue_updates(s, node, &update);
 }
 
-int dlab_swim_hear(dlab_swim *s, uint32_t node, const dlab_swim_update *update)
+int dlab_swim_apply_update(dlab_swim *s, uint32_t node, const dlab_swim_update *update)
 {
-    if (update->member == node) return updates_answer(s, node, update->claim);
+    if (update->member == node) return refute(s, node, update->claim);
     const dlab_claim held = dlab_opinions_get(&s->views, node, update->member);
     const dlab_opinion opinion = dlab_claim_opinion(update->claim);
     if (!dlab_claim_wins(update->claim, held, s->p->bug))
@@ -205,23 +194,23 @@ int dlab_swim_hear(dlab_swim *s, uint32_t node, const dlab_swim_update *update)
         s->nodes[node].dead += (uint32_t)dead;
         dlab_swim_count_dead(s, update->member, dead);
     }
-    if (opinion == DLAB_MEMBER_SUSPECT && dlab_swim_monitor_suspect(s, node, update)) return s->ctx->err.code;
+    if (opinion == DLAB_MEMBER_SUSPECT && dlab_swim_start_suspicion(s, node, update)) return s->ctx->err.code;
     if (opinion != DLAB_MEMBER_SUSPECT && dlab_claim_opinion(held) == DLAB_MEMBER_SUSPECT)
-        stop_watching(s, node, update->member);
+        cancel_suspicion(s, node, update->member);
     return dlab_swim_queue_updates(s, node, update);
 }
 
 int dlab_swim_suspected(dlab_swim *s, const dlab_event *event)
 {
-    const uint32_t node = event->node, member = (uint32_t)event->a;
-    const dlab_claim claim = (dlab_claim)event->b;
+    const uint32_t node = event->node, member = suspicion_member(event);
+    const dlab_claim claim = suspicion_claim(event);
     if (s->p->lifeguard) forget(s, find(s, key_of(node, member)));
-    if (!s->running[node] || s->nodes[node].restarts != event->b >> 32 ||
+    if (!s->running[node] || s->nodes[node].restarts != suspicion_restarts(event) ||
         dlab_opinions_get(&s->views, node, member) != claim)
         return DLAB_OK;
     const dlab_swim_update update = { .member = member,
                                       .claim = dlab_claim_of(dlab_claim_incarnation(claim), DLAB_MEMBER_DEAD),
                                       .from = node };
     dlab_swim_declared(s, node, member, update.claim);
-    return dlab_swim_hear(s, node, &update);
+    return dlab_swim_apply_update(s, node, &update);
 }

@@ -1,6 +1,6 @@
 /* What nodes can do over the links they still have, and how likely that is when links fail by themselves.
  *
- * The law of G(n, p) follows the spread from one node: with `a` nodes newly reached and u not yet, each of
+ * The theory of G(n, p) follows the spread from one node: with `a` nodes newly reached and u not yet, each of
  * the u is reached next with probability 1 - q^a. Every term is positive, so small probabilities keep their
  * digits, which Gilbert's recursion over the complement (Annals of Mathematical Statistics 30, 1959) loses.
  * At most one component can hold a majority, so its sizes are disjoint events and add up. */
@@ -25,7 +25,7 @@ bool dlab_reach_same(const dlab_reach *x, const dlab_reach *y)
     return x->nodes == y->nodes;
 }
 
-/* Everybody a node reaches reaches the very same nodes: groups, and no link between groups. */
+/* Do the nodes form fully connected groups, with no link between groups? */
 static bool grouped(const dlab_reach *reach)
 {
     for (uint32_t a = 0; a < reach->nodes; a++)
@@ -56,7 +56,7 @@ int32_t dlab_reach_shape(const dlab_reach *reach)
     return grouped(reach) ? DLAB_CUT_SHAPE_COMPLETE : DLAB_CUT_SHAPE_PARTIAL;
 }
 
-/* Everybody that can be reached from a node over others. */
+/* The set of nodes that can be reached from a node over any number of hops. */
 static uint64_t component(const dlab_reach *both, uint32_t from)
 {
     uint64_t found = UINT64_C(1) << from, fresh = found;
@@ -79,7 +79,10 @@ dlab_survival dlab_reach_survival(const dlab_reach *reach)
     for (uint32_t a = 0; a < reach->nodes; a++) {
         const uint32_t links = bits(both.to[a]);
         s.quorum_nodes += links >= majority;
-        if (links >= majority && links > s.served) s.leader = (int32_t)a, s.served = links;
+        if (links >= majority && links > s.served) {
+            s.leader = (int32_t)a;
+            s.served = links;
+        }
         if (placed >> a & 1u) continue;
         const uint64_t group = component(&both, a);
         placed |= group;
@@ -93,7 +96,8 @@ int dlab_cut_theory_of(uint32_t nodes, double q, dlab_cut_theory *theory, dlab_c
 {
     enum { N = DLAB_CUT_NODES_MAX };
     const uint32_t majority = nodes / 2 + 1;
-    /* all[u * N + a]: the u nodes not yet reached are all reached in the end, after `a` new ones. */
+    /* all[u * N + a]: the probability that all u remaining nodes are reached in the end, if `a` were just
+     * reached. */
     double *all = dlab_alloc(ctx, (size_t)N * N, sizeof *all);
     if (all == NULL) return ctx->err.code;
     for (uint32_t a = 1; a < nodes; a++) all[a] = 1;

@@ -17,8 +17,9 @@ enum { DLAB_CUT_NODES_MAX = 64, DLAB_CUT_SETS_MAX = 1 << 20 };
     X(DLAB_CUT_MTU, "mtu")
 enum { DLAB_CUT_KINDS(DLAB_CODE) };
 
-/* What a matrix looks like: nothing is missing; groups without any link between them, whole inside; some pair
- * reaches each other over a third node only; some pair where one hears the other but is not heard. */
+/* The shape of a matrix. whole: no link is cut. complete: fully connected groups with no link between them.
+ * partial: some pair is connected only through other nodes. one_way: some link works in one direction
+ * only. */
 #define DLAB_CUT_SHAPES(X)                 \
     X(DLAB_CUT_SHAPE_WHOLE, "whole")       \
     X(DLAB_CUT_SHAPE_COMPLETE, "complete") \
@@ -26,7 +27,7 @@ enum { DLAB_CUT_KINDS(DLAB_CODE) };
     X(DLAB_CUT_SHAPE_ONE_WAY, "one_way")
 enum { DLAB_CUT_SHAPES(DLAB_CODE) };
 
-/* Parameters, for a model to splice. */
+/* Parameters, which a model includes with DLAB_GROUP. */
 typedef struct dlab_cut_params {
     int64_t nodes, zones;
     int32_t kind;
@@ -52,8 +53,9 @@ void dlab_reach_whole(dlab_reach *reach, uint32_t nodes);
 bool dlab_reach_same(const dlab_reach *x, const dlab_reach *y);
 int32_t dlab_reach_shape(const dlab_reach *reach);
 
-/* What is left to a protocol. A client sits at each node and talks only to the leader: of the nodes with
- * two-way links to a majority (themselves counted) the one with most links, the first among equals. */
+/* What a protocol can still do after a cut. Each node has a client, which talks only to the leader. The
+ * leader is the node with the most two-way links, if these reach a majority with itself; ties go to the
+ * lowest number. */
 typedef struct dlab_survival {
     uint32_t components, largest; /* connected by two-way links, over any number of hops */
     uint32_t quorum_nodes;        /* nodes that reach a majority directly */
@@ -70,23 +72,30 @@ typedef struct dlab_cuts {
     uint32_t nodes, zones;
     bool directed;      /* a link is one direction of a pair */
     uint32_t count;     /* links that may be cut */
-    uint8_t (*ends)[2]; /* of each of them */
-    uint32_t *order;    /* of the links; the first ones are cut when their number is given */
-    uint64_t mask;      /* sides of the zones, or links cut, while all sets are walked through */
+    uint8_t (*ends)[2]; /* the two nodes of each link */
+    uint32_t *order;    /* a permutation of the links; the first cut_links are cut */
+    uint64_t mask;      /* during enumeration: the side of each zone, or the set of cut links */
 } dlab_cuts;
 
-/* What can be said without memory, and the number of sets (a double: there may be very many). */
+/* Describe the cuts of these parameters, without allocating. */
 dlab_cuts dlab_cuts_of(const dlab_cut_params *params);
+
+/* The number of sets of links; a double, because it can be huge. */
 double dlab_cuts_sets(const dlab_cuts *cuts);
 
-/* Get ready to take sets. */
+/* Allocate the list of links, which the functions below need. */
 int dlab_cuts_open(dlab_cuts *cuts, dlab_ctx *ctx);
 
-/* Take a set away from a whole mesh; its weight is returned. first, then next until it says false, walk
- * through all sets; draw takes one at random (each of the same number of links alike), its weight is 1. */
+/* Start the enumeration of all sets at the first one. */
 void dlab_cuts_first(dlab_cuts *cuts);
+
+/* Advance to the next set. Returns false if there is none. */
 bool dlab_cuts_next(dlab_cuts *cuts);
+
+/* Set *reach to a full mesh without the current set, and return the set's weight. */
 double dlab_cuts_take(const dlab_cuts *cuts, dlab_reach *reach);
+
+/* Set *reach to a full mesh without a random set. Sets of the same size are equally likely. */
 void dlab_cuts_draw(dlab_cuts *cuts, dlab_rng *rng, dlab_reach *reach);
 
 /* n nodes, each link down with probability q, independently: probabilities that all are connected, that some

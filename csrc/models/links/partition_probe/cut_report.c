@@ -35,7 +35,7 @@ const dlab_field dlab_cut_columns[] = {
     DLAB_END,
 };
 
-void dlab_cut_check(const dlab_reach *left, double weight, dlab_cut_metrics *m, dlab_cut_row *row)
+void dlab_cut_measure(const dlab_reach *left, double weight, dlab_cut_metrics *m, dlab_cut_row *row)
 {
     const dlab_survival s = dlab_reach_survival(left);
     const double n = left->nodes;

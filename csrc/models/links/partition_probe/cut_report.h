@@ -3,7 +3,7 @@
 #define DISTLAB_LINKS_PARTITION_PROBE_CUT_REPORT_H
 #include "models/links/partition_probe/cut.h"
 
-/* Metrics, for a model to splice. */
+/* Metrics, which a model includes with DLAB_GROUP. */
 typedef struct dlab_cut_metrics {
     dlab_ratio components, connected, transitive, majority, leader, quorum_nodes, clients_served;
 } dlab_cut_metrics;
@@ -22,8 +22,8 @@ extern const dlab_field dlab_cut_columns[];
         .row_size = sizeof(dlab_cut_row)                                                           \
     }
 
-/* Judge what a cut has left: count it with its weight, and fill the row but for `cut`, shape and
- * diagnosis. */
-void dlab_cut_check(const dlab_reach *left, double weight, dlab_cut_metrics *metrics, dlab_cut_row *row);
+/* Add the links that a cut has left to the metrics, with this weight. Fill in the row, except for its `cut`,
+ * `shape` and `diagnosis`. */
+void dlab_cut_measure(const dlab_reach *left, double weight, dlab_cut_metrics *metrics, dlab_cut_row *row);
 
 #endif

@@ -1,4 +1,4 @@
-/* Sets of links: walked through one by one, each exactly once, or drawn. */
+/* Sets of cut links: enumerating them, or drawing one at random. */
 #include <math.h>
 
 #include "models/links/partition_probe/cut.h"
@@ -75,8 +75,8 @@ int dlab_cuts_open(dlab_cuts *cuts, dlab_ctx *ctx)
 
 void dlab_cuts_first(dlab_cuts *cuts)
 {
-    cuts->mask =
-        cuts->p.kind == DLAB_CUT_COMPLETE; /* zone 0 stays on the side of the zeros: each split comes once */
+    /* Zone 0 always stays on side 0, so that each split comes once. */
+    cuts->mask = cuts->p.kind == DLAB_CUT_COMPLETE;
     for (uint32_t k = 0; k < cuts->count; k++) cuts->order[k] = k;
 }
 
@@ -86,8 +86,8 @@ bool dlab_cuts_next(dlab_cuts *cuts)
     if (cuts->p.cut_links < 0) return ++cuts->mask < UINT64_C(1) << cuts->count;
     /* The next combination in dictionary order: move the last link that can move. */
     uint32_t k = (uint32_t)cuts->p.cut_links;
-    const uint32_t capacity = cuts->count - k;
-    while (k > 0 && cuts->order[k - 1] == k - 1 + capacity) k--;
+    const uint32_t slack = cuts->count - k;
+    while (k > 0 && cuts->order[k - 1] == k - 1 + slack) k--;
     if (k == 0) return false;
     uint32_t link = ++cuts->order[k - 1];
     for (; k < (uint32_t)cuts->p.cut_links; k++) cuts->order[k] = ++link;

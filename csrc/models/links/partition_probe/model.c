@@ -7,8 +7,8 @@
  * Assumptions: a probe goes one way and is counted where it arrives, so both directions are told apart (an
  * echo could not do that); reports travel on another network; probes are lost independently; agents never
  * fail. Verdicts are read when the last probe sent within `duration` has timed out, and compared with the
- * truth at `duration`. What a link is worth to a protocol is judged by both directions, and for a flapping
- * link while it is down.
+ * truth at `duration`. A protocol can use a link only if both directions work, and a flapping
+ * link counts as down.
  *
  * The kinds of cuts follow Alquraan et al., An Analysis of Network-Partitioning Failures in Cloud Systems
  * (OSDI 2018) and Alfatafta et al., Toward a Generic Fault Tolerance Technique for Partial Network
@@ -16,8 +16,7 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "models/links/partition_probe/cut_report.h"
-#include "models/links/partition_probe/probes.h"
+#include "models/links/partition_probe/internal.h"
 
 #define BUGS(X)                                                                                 \
     X(NONE, "none", "Verdicts as they should be.", NULL, NULL)                                  \
@@ -29,21 +28,7 @@
 
 DLAB_DEFINE_BUGS(BUGS);
 
-#define METHODS(X) X(METHOD_SAMPLE, "sample") X(METHOD_EXHAUSTIVE, "exhaustive")
-#define VERDICTS(X) X(VERDICT_UP, "up") X(VERDICT_CUT, "cut") X(VERDICT_UNSEEN, "unseen")
-enum { METHODS(DLAB_CODE) };
-enum { VERDICTS(DLAB_CODE) };
 enum { TRIALS_MAX = 1000000, PROBES_MAX = 1000000 };
-
-typedef struct params {
-    dlab_cut_params cut;
-    dlab_probe_params probe;
-    int64_t vantage_points;
-    double duration;
-    int32_t method;
-    int64_t trials;
-    int32_t bug;
-} params;
 
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, cut, dlab_cut_fields),
@@ -61,13 +46,6 @@ static const dlab_field param_fields[] = {
     DLAB_BUG_FIELD,
     DLAB_END,
 };
-
-typedef struct metrics {
-    dlab_ratio verdict_accuracy, false_cut, missed_cut, cuts_found, coverage, recovered, diagnosed;
-    dlab_histogram time_to_verdict;
-    dlab_cut_metrics left;
-    int64_t link_sets;
-} metrics;
 
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, verdict_accuracy, DLAB_MEASURED_SHARE,
@@ -92,12 +70,6 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-typedef struct matrix_row {
-    int64_t cut, from, to;
-    bool reachable;
-    int32_t verdict;
-} matrix_row;
-
 static const dlab_field matrix_columns[] = {
     DLAB_FIELD(matrix_row, cut, .max = INFINITY, .doc = "Number of the cut."),
     DLAB_FIELD(matrix_row, from, .max = INFINITY, .doc = "Sending node."),
@@ -107,24 +79,11 @@ static const dlab_field matrix_columns[] = {
     DLAB_END,
 };
 
-enum { MATRIX_TABLE, CUTS_TABLE };
 static const dlab_table output_tables[] = {
     DLAB_ROWS(matrix, "Every direction of every cut: the truth and the verdict."),
     DLAB_CUTS_TABLE,
     { .name = NULL },
 };
-
-static uint32_t agents_of(const params *p)
-{
-    return (uint32_t)(p->vantage_points > 0 ? p->vantage_points : p->cut.nodes);
-}
-
-static dlab_probes probes_of(const params *p)
-{
-    return (dlab_probes){ .p = p->probe,
-                          .duration = p->duration,
-                          .period = p->cut.kind == DLAB_CUT_FLAPPING ? p->cut.flap_period : 0 };
-}
 
 static double sets_of(const params *p)
 {
@@ -132,134 +91,15 @@ static double sets_of(const params *p)
     return p->method == METHOD_EXHAUSTIVE ? dlab_cuts_sets(&cuts) : (double)p->trials;
 }
 
-/* Units of work: the probes of all directions from one node. */
-static uint64_t work_of_node(const params *p)
-{
-    const double probes = p->duration / p->probe.probe_interval + (double)p->probe.probes_per_verdict;
-    return (uint64_t)((double)(p->cut.nodes - 1) * (50 + probes) / 200);
-}
-
-/* The same of one cut, with what is left. */
+/* Units of work for one cut. */
 static uint64_t work_of(const params *p) { return 2 + (uint64_t)p->cut.nodes * work_of_node(p); }
-
-/* One cut under trial: the links that are left, as the protocol sees them and as they are at `duration`, and
- * what the agents report (unwatched directions count as up). */
-typedef struct trial {
-    const params *p;
-    metrics *m;
-    dlab_ctx *ctx;
-    int64_t number;
-    double weight;
-    dlab_reach left, truth, said;
-    uint64_t watched[DLAB_CUT_NODES_MAX];
-} trial;
-
-/* Where in its period a flapping link is when the trouble begins; the same for both directions. */
-static double shift_of(const trial *t, uint32_t a, uint32_t b)
-{
-    dlab_rng rng;
-    if (t->p->cut.kind != DLAB_CUT_FLAPPING) return 0;
-    const uint32_t low = a < b ? a : b, high = a < b ? b : a;
-    dlab_stream(t->ctx, &rng, DLAB_PURPOSE_TIMER, (uint64_t)t->number << 12 | low << 6 | high);
-    return dlab_rng_unit(&rng) * t->p->cut.flap_period;
-}
-
-static int probe_all(trial *t)
-{
-    const params *p = t->p;
-    const uint32_t n = (uint32_t)p->cut.nodes, agents = agents_of(p);
-    const uint64_t work = work_of_node(p);
-    dlab_probes probes = probes_of(p);
-    if (p->bug == BUG_ONE_LOSS_IS_A_CUT) probes.p.probes_per_verdict = 1;
-    dlab_reach_whole(&t->truth, n);
-    dlab_reach_whole(&t->said, n);
-    for (uint32_t a = 0; a < n; a++) {
-        t->watched[a] = 0;
-        if (dlab_step(t->ctx, work)) return t->ctx->err.code;
-        for (uint32_t b = 0; b < n; b++) {
-            if (a == b) continue;
-            const bool cut = !(t->left.to[a] >> b & 1u);
-            const bool blocked = cut && dlab_cut_stops(&p->cut, p->probe.probe_size);
-            const double shift = cut ? shift_of(t, a, b) : 0;
-            const bool down = cut && dlab_probes_down(&probes, p->duration + shift);
-            if (down && dlab_cut_stops(&p->cut, p->cut.message_size)) t->truth.to[a] &= ~(UINT64_C(1) << b);
-            if (a >= agents && b >= agents) continue;
-            double first;
-            dlab_rng rng;
-            dlab_stream(t->ctx, &rng, DLAB_PURPOSE_CHANCE, (uint64_t)t->number << 12 | a << 6 | b);
-            t->watched[a] |= UINT64_C(1) << b;
-            if (dlab_probes_watch(&probes, blocked, shift, &rng, &first))
-                t->said.to[a] &= ~(UINT64_C(1) << b);
-            if (cut && !isnan(first) && t->weight > 0)
-                dlab_histogram_record(&t->m->time_to_verdict, dlab_ns(first));
-        }
-    }
-    for (uint32_t a = 0; a < n && p->bug == BUG_CUT_ASSUMED_SYMMETRIC; a++)
-        for (uint32_t b = 0; b < n; b++)
-            if (!(t->said.to[b] >> a & 1u)) t->said.to[a] &= ~(UINT64_C(1) << b);
-    return DLAB_OK;
-}
-
-static int check_verdicts(trial *t)
-{
-    metrics *m = t->m;
-    const int64_t n = t->p->cut.nodes;
-    for (int64_t a = 0; a < n; a++)
-        for (int64_t b = 0; b < n; b++) {
-            if (a == b) continue;
-            const bool up = t->truth.to[a] >> b & 1u, said_up = t->said.to[a] >> b & 1u;
-            const bool watched = t->watched[a] >> b & 1u;
-            dlab_ratio_add(&m->coverage, watched, t->weight);
-            if (!up) dlab_ratio_add(&m->cuts_found, !said_up, t->weight);
-            if (watched) dlab_ratio_add(&m->verdict_accuracy, up == said_up, t->weight);
-            if (watched) dlab_ratio_add(up ? &m->false_cut : &m->missed_cut, up != said_up, t->weight);
-            if (!dlab_wants(t->ctx, MATRIX_TABLE)) continue;
-            const int32_t verdict = watched ? (said_up ? VERDICT_UP : VERDICT_CUT) : VERDICT_UNSEEN;
-            const matrix_row row = { t->number, a, b, up, verdict };
-            if (dlab_emit(t->ctx, MATRIX_TABLE, &row)) return t->ctx->err.code;
-        }
-    return DLAB_OK;
-}
-
-static int check_survival(trial *t)
-{
-    const dlab_cut_params *cut = &t->p->cut;
-    metrics *m = t->m;
-    dlab_cut_row row;
-    dlab_reach left = t->left;
-    if (!dlab_cut_stops(cut, cut->message_size)) dlab_reach_whole(&left, left.nodes);
-    dlab_cut_check(&left, t->weight, &m->left, &row);
-    row.cut = t->number;
-    row.shape = dlab_reach_shape(&t->truth);
-    row.diagnosis = dlab_reach_shape(&t->said);
-    dlab_ratio_add(&m->recovered, dlab_reach_same(&t->truth, &t->said), t->weight);
-    dlab_ratio_add(&m->diagnosed, row.shape == row.diagnosis, t->weight);
-    return dlab_emit(t->ctx, CUTS_TABLE, &row);
-}
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
-    metrics *m = metrics_;
-    trial t = { .p = p, .m = m, .ctx = ctx };
-    dlab_cuts cuts = dlab_cuts_of(&p->cut);
-    const bool all = p->method == METHOD_EXHAUSTIVE;
-    if (dlab_cuts_open(&cuts, ctx)) return ctx->err.code;
-    do {
-        dlab_rng rng;
-        if (dlab_step(ctx, 2)) return ctx->err.code;
-        t.weight = 1;
-        if (all) {
-            t.weight = dlab_cuts_take(&cuts, &t.left);
-        } else {
-            dlab_stream(ctx, &rng, DLAB_PURPOSE_FAULT, (uint64_t)t.number);
-            dlab_cuts_draw(&cuts, &rng, &t.left);
-        }
-        if (probe_all(&t) || check_verdicts(&t) || check_survival(&t)) return ctx->err.code;
-        t.number++;
-    } while (all ? dlab_cuts_next(&cuts) : t.number < p->trials);
-    m->link_sets = t.number;
-    return DLAB_OK;
+    const dlab_partition_probe_bugs planted = { .assumes_symmetry = p->bug == BUG_CUT_ASSUMED_SYMMETRIC,
+                                                .one_loss_is_a_cut = p->bug == BUG_ONE_LOSS_IS_A_CUT };
+    return dlab_partition_probe_run(p, planted, metrics_, ctx);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
@@ -322,7 +162,8 @@ static const char *const theory_columns[] = { "false_cut",    "missed_cut",
                                               "connected",    "majority",
                                               "quorum_nodes", NULL };
 
-/* Only a share that a run of this size is expected to show: a simulated zero would prove nothing. */
+/* The share, or NaN if a run with this many cases is not expected to show it: a simulated zero would prove
+ * nothing. */
 static double seen_share(double share, double cases)
 {
     return cases > 0 && (share == 0 || share * cases >= 1) ? share : NAN;
@@ -373,7 +214,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     if (!all_alike || !dlab_cut_stops(&p->cut, p->cut.message_size)) return DLAB_OK;
     const double one = p->cut.cut_probability, down = cuts.directed ? 1 - (1 - one) * (1 - one) : one;
     if (dlab_cut_theory_of(cuts.nodes, down, &exact, ctx)) return ctx->err.code;
-    values[4] = exact.connected, values[5] = exact.majority, values[6] = exact.quorum;
+    values[4] = exact.connected;
+    values[5] = exact.majority;
+    values[6] = exact.quorum;
     return DLAB_OK;
 }
 

@@ -1,6 +1,7 @@
-/* A run of lost probes is a geometric wait cut short: what is lost by chance just before a cut counts, too.
- * With loss p a window of k probes is lost on a healthy link with probability p^k, whatever came before, and
- * j losses in a row stand before the cut with probability p^j (1 - p), j < k; then k - j more are needed. */
+/* See probes.h. Probes that are lost by chance just before a cut count towards its verdict.
+ *
+ * With loss p, k probes in a row are lost on a working link with probability p^k. Exactly j < k losses
+ * precede the cut with probability p^j (1 - p), and then k - j more are needed. */
 #include "models/links/partition_probe/probes.h"
 
 #include <math.h>
@@ -26,7 +27,7 @@ bool dlab_probes_down(const dlab_probes *probes, double since)
     return probes->period == 0 || fmod(since, probes->period) < probes->period / 2;
 }
 
-bool dlab_probes_watch(const dlab_probes *probes, bool blocked, double shift, dlab_rng *rng, double *first)
+bool dlab_probes_run(const dlab_probes *probes, bool blocked, double shift, dlab_rng *rng, double *first)
 {
     const double phase = dlab_rng_unit(rng);
     const int64_t last = (int64_t)floor(probes->duration / probes->p.probe_interval - phase);

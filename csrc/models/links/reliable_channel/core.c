@@ -1,10 +1,13 @@
 /* The protocols of a transfer as step functions. See reliable_channel.h. */
 #include <math.h>
 
+#include "engine/containers/ring.h"
 #include "models/links/reliable_channel/reliable_channel.h"
 
-enum { UNDER_WAY, ACKED, LOST };
-enum { FIRST_WINDOW = 10, LATER = 3 }; /* packets: RFC 6928; that arrive before an older one counts as lost */
+enum { IN_FLIGHT, ACKED, LOST };
+/* The initial window in packets (RFC 6928), and how many later transmissions must arrive for a packet to
+ * count as lost. */
+enum { FIRST_WINDOW = 10, REORDER_THRESHOLD = 3 };
 
 const dlab_trace_schema dlab_reliable_channel_schema = {
     .messages = DLAB_LABELS(DLAB_RELIABLE_CHANNEL_MESSAGES),
@@ -25,22 +28,28 @@ typedef struct receiver {
     } cells[];
 } receiver;
 
-/* Stands for the bytes of a packet: no two packets near each other have the same. */
+/* A stand-in for the bytes of a packet, which differs between nearby packets. */
 static uint32_t content_of(uint64_t packet) { return (uint32_t)packet * 2654435761u + 1; }
 
-/* --- The sender ----------------------------------------------------------------------------------------- */
+/* The cell of a packet or of a transmission. Both sides keep their cells in a ring. */
+static size_t slot_of(const dlab_reliable_channel *c, uint64_t number)
+{
+    return dlab_ring_slot(0, (size_t)number, c->capacity);
+}
+
+/* --- The sender */
 
 static void transmit(const dlab_reliable_channel *c, sender *s, uint64_t packet, dlab_outputs *out)
 {
-    struct dlab_reliable_channel_cell *cell = &s->cells[packet & (c->capacity - 1)];
+    struct dlab_reliable_channel_cell *cell = &s->cells[slot_of(c, packet)];
     const uint64_t order = s->sent++;
-    dlab_message *m = dlab_send(out, DLAB_RELIABLE_CHANNEL_RECEIVER, DLAB_RELIABLE_CHANNEL_DATA,
-                                (uint32_t)(packet % c->numbers),
-                                (uint64_t)content_of(packet) << 32 | (uint32_t)order, NULL, 0);
+    dlab_message *m =
+        dlab_send(out, DLAB_RELIABLE_CHANNEL_RECEIVER, DLAB_RELIABLE_CHANNEL_DATA,
+                  (uint32_t)(packet % c->numbers), data_payload(content_of(packet), order), NULL, 0);
     m->wire = (packet + 1 == c->packets ? c->last : c->mss) + DLAB_RELIABLE_CHANNEL_HEADER;
     cell->order = order;
-    cell->status = UNDER_WAY;
-    s->cells[order & (c->capacity - 1)].packet = packet;
+    cell->status = IN_FLIGHT;
+    s->cells[slot_of(c, order)].packet = packet;
     if (c->protocol == DLAB_RELIABLE_CHANNEL_SELECTIVE_REPEAT)
         dlab_set_timer_for(out, DLAB_RELIABLE_CHANNEL_TIMEOUT, packet + 1, c->timeout, c->timeout);
 }
@@ -56,51 +65,51 @@ static void arm(const dlab_reliable_channel *c, const sender *s, dlab_outputs *o
 /* Send what the window allows: lost packets first, then new ones. */
 static void fill_window(const dlab_reliable_channel *c, sender *s, dlab_outputs *out)
 {
-    const bool seeks = c->protocol == DLAB_RELIABLE_CHANNEL_AIMD;
-    while (!seeks || s->in_flight < (uint64_t)s->size) {
-        while (seeks && s->lost_from < s->next && s->cells[s->lost_from & (c->capacity - 1)].status != LOST)
+    const bool is_aimd = c->protocol == DLAB_RELIABLE_CHANNEL_AIMD;
+    while (!is_aimd || s->in_flight < (uint64_t)s->size) {
+        while (is_aimd && s->lost_from < s->next && s->cells[slot_of(c, s->lost_from)].status != LOST)
             s->lost_from++;
-        if (seeks && s->lost_from < s->next) {
+        if (is_aimd && s->lost_from < s->next) {
             transmit(c, s, s->lost_from++, out);
         } else {
             if (s->next == c->packets || s->next - s->base >= c->window) return;
             transmit(c, s, s->next++, out);
-            if (seeks) s->lost_from = s->next;
+            if (is_aimd) s->lost_from = s->next;
         }
         s->in_flight++;
     }
 }
 
-/* Take acknowledged packets out of the window's start; all of them: the transfer is done. */
+/* Slide the window past the acknowledged packets, and reply if the transfer is complete. */
 static void advance(const dlab_reliable_channel *c, sender *s, dlab_outputs *out)
 {
-    while (s->base < s->next && s->cells[s->base & (c->capacity - 1)].status == ACKED) s->base++;
+    while (s->base < s->next && s->cells[slot_of(c, s->base)].status == ACKED) s->base++;
     if (s->lost_from < s->base) s->lost_from = s->base;
     if (s->base < c->packets || s->done) return;
     s->done = true;
     dlab_reply(out, s->ticket, DLAB_RELIABLE_CHANNEL_TRANSFER, c->packets, 0);
 }
 
-/* True: it was not known yet. */
+/* Mark a packet as acknowledged, and grow the congestion window. Returns false if it already was. */
 static bool acknowledge(const dlab_reliable_channel *c, sender *s, uint64_t packet, dlab_outputs *out)
 {
-    struct dlab_reliable_channel_cell *cell = &s->cells[packet & (c->capacity - 1)];
+    struct dlab_reliable_channel_cell *cell = &s->cells[slot_of(c, packet)];
     if (cell->status == ACKED) return false;
     if (c->protocol == DLAB_RELIABLE_CHANNEL_SELECTIVE_REPEAT)
         dlab_cancel_timer_for(out, DLAB_RELIABLE_CHANNEL_TIMEOUT, packet + 1);
-    if (cell->status == UNDER_WAY && s->in_flight > 0) s->in_flight--;
+    if (cell->status == IN_FLIGHT && s->in_flight > 0) s->in_flight--;
+    /* Slow start below the threshold, additive increase above it. */
     if (c->protocol == DLAB_RELIABLE_CHANNEL_AIMD && cell->order >= s->reduced)
-        s->size =
-            fmin(c->window, s->size + (s->size < s->threshold ? 1 : 1 / s->size)); /* slow start first */
+        s->size = fmin(c->window, s->size + (s->size < s->threshold ? 1 : 1 / s->size));
     cell->status = ACKED;
     s->timeouts = 0;
     return true;
 }
 
-/* Halve the window, once for all losses of one window. */
+/* Mark a packet as lost. The congestion window is halved only once for the losses of one window. */
 static void lose(const dlab_reliable_channel *c, sender *s, uint64_t packet)
 {
-    struct dlab_reliable_channel_cell *cell = &s->cells[packet & (c->capacity - 1)];
+    struct dlab_reliable_channel_cell *cell = &s->cells[slot_of(c, packet)];
     cell->status = LOST;
     if (s->in_flight > 0) s->in_flight--;
     if (packet < s->lost_from) s->lost_from = packet;
@@ -109,46 +118,48 @@ static void lose(const dlab_reliable_channel *c, sender *s, uint64_t packet)
     s->reduced = s->sent;
 }
 
-/* What was sent LATER transmissions before one that has arrived, and has not arrived itself, is lost. */
-static void evaluate(const dlab_reliable_channel *c, sender *s)
+/* A packet in flight counts as lost once a transmission has arrived that was sent at least REORDER_THRESHOLD
+ * later. */
+static void detect_losses(const dlab_reliable_channel *c, sender *s)
 {
-    if (s->sent > c->capacity && s->judged < s->sent - c->capacity)
-        s->judged = s->sent - c->capacity; /* overwritten */
-    for (; s->judged + LATER <= s->latest; s->judged++) {
-        const uint64_t packet = s->cells[s->judged & (c->capacity - 1)].packet;
+    /* Skip the transmissions whose cells have been reused. */
+    if (s->sent > c->capacity && s->examined < s->sent - c->capacity) s->examined = s->sent - c->capacity;
+    for (; s->examined + REORDER_THRESHOLD <= s->latest; s->examined++) {
+        const uint64_t packet = s->cells[slot_of(c, s->examined)].packet;
         if (packet < s->base || packet >= s->next) continue;
-        const struct dlab_reliable_channel_cell *cell = &s->cells[packet & (c->capacity - 1)];
-        if (cell->order == s->judged && cell->status == UNDER_WAY) lose(c, s, packet);
+        const struct dlab_reliable_channel_cell *cell = &s->cells[slot_of(c, packet)];
+        if (cell->order == s->examined && cell->status == IN_FLIGHT) lose(c, s, packet);
     }
 }
 
-/* Acknowledgements name the next packet that the receiver expects (cumulative), or the one that has come. */
-static void hear(const dlab_reliable_channel *c, sender *s, const dlab_message *m, dlab_outputs *out)
+/* An acknowledgement names the next packet that the receiver expects; with selective_repeat, the packet that
+ * arrived. */
+static void handle_ack(const dlab_reliable_channel *c, sender *s, const dlab_message *m, dlab_outputs *out)
 {
-    const uint64_t under_way = s->next - s->base;
-    const uint64_t ahead = (m->a + c->numbers - s->base % c->numbers) % c->numbers;
-    bool update = false;
+    const uint64_t outstanding = s->next - s->base;
+    const uint64_t ahead = (message_number(m) + c->numbers - s->base % c->numbers) % c->numbers;
+    bool acks_new = false;
     if (s->done) return;
     if (c->protocol == DLAB_RELIABLE_CHANNEL_SELECTIVE_REPEAT) {
-        update = ahead < under_way;
-        if (update) (void)acknowledge(c, s, s->base + ahead, out);
+        acks_new = ahead < outstanding;
+        if (acks_new) (void)acknowledge(c, s, s->base + ahead, out);
     } else {
-        const uint64_t covered = ahead <= under_way ? ahead : 0;
+        const uint64_t covered = ahead <= outstanding ? ahead : 0;
         for (uint64_t i = 0; i < covered; i++) (void)acknowledge(c, s, s->base + i, out);
-        update = covered > 0;
+        acks_new = covered > 0;
     }
     if (c->protocol == DLAB_RELIABLE_CHANNEL_AIMD) {
-        const uint64_t order = s->sent - (uint32_t)((uint32_t)s->sent - (uint32_t)m->b);
-        const uint64_t packet = s->cells[order & (c->capacity - 1)].packet;
-        if (packet >= s->base && packet < s->next && s->cells[packet & (c->capacity - 1)].order == order)
-            update = acknowledge(c, s, packet, out) || update;
+        const uint64_t order = s->sent - (uint32_t)((uint32_t)s->sent - message_transmission(m));
+        const uint64_t packet = s->cells[slot_of(c, order)].packet;
+        if (packet >= s->base && packet < s->next && s->cells[slot_of(c, packet)].order == order)
+            acks_new = acknowledge(c, s, packet, out) || acks_new;
         if (order > s->latest) s->latest = order;
-        evaluate(c, s);
+        detect_losses(c, s);
     }
-    if (!update && c->repeated_ack_counts && under_way > 0) (void)acknowledge(c, s, s->base, out);
+    if (!acks_new && c->repeated_ack_counts && outstanding > 0) (void)acknowledge(c, s, s->base, out);
     advance(c, s, out);
     if (!s->done) fill_window(c, s, out);
-    if (update || s->done) arm(c, s, out);
+    if (acks_new || s->done) arm(c, s, out);
 }
 
 static void time_out(const dlab_reliable_channel *c, sender *s, uint64_t ticket, dlab_outputs *out)
@@ -159,11 +170,10 @@ static void time_out(const dlab_reliable_channel *c, sender *s, uint64_t ticket,
     }
     if (c->protocol == DLAB_RELIABLE_CHANNEL_AIMD) {
         for (uint64_t packet = s->base; packet < s->next; packet++)
-            if (s->cells[packet & (c->capacity - 1)].status == UNDER_WAY)
-                s->cells[packet & (c->capacity - 1)].status = LOST;
+            if (s->cells[slot_of(c, packet)].status == IN_FLIGHT) s->cells[slot_of(c, packet)].status = LOST;
         s->threshold = fmax(2, s->size / 2);
         s->size = 1;
-        s->reduced = s->judged = s->sent;
+        s->reduced = s->examined = s->sent;
         s->in_flight = 0;
         s->lost_from = s->base;
         s->timeouts++;
@@ -184,7 +194,7 @@ static void step_sender(const dlab_reliable_channel *c, sender *s, const dlab_in
         s->threshold = INFINITY;
         dlab_set_timer(out, DLAB_RELIABLE_CHANNEL_CONNECTED, c->handshake, c->handshake);
     } else if (in->kind == DLAB_ON_MESSAGE) {
-        hear(c, s, in->message, out);
+        handle_ack(c, s, in->message, out);
     } else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_RELIABLE_CHANNEL_CONNECTED) {
         fill_window(c, s, out);
         arm(c, s, out);
@@ -193,29 +203,30 @@ static void step_sender(const dlab_reliable_channel *c, sender *s, const dlab_in
     }
 }
 
-/* --- The receiver --------------------------------------------------------------------------------------- */
+/* --- The receiver */
 
 static void step_receiver(const dlab_reliable_channel *c, receiver *r, const dlab_input *in,
                           dlab_outputs *out)
 {
     if (in->kind != DLAB_ON_MESSAGE) return;
     const dlab_message *m = in->message;
-    const uint64_t ahead = (m->a + c->numbers - r->expected % c->numbers) % c->numbers;
+    const uint64_t ahead = (message_number(m) + c->numbers - r->expected % c->numbers) % c->numbers;
     const bool keeps =
         c->protocol == DLAB_RELIABLE_CHANNEL_SELECTIVE_REPEAT || c->protocol == DLAB_RELIABLE_CHANNEL_AIMD;
     if (ahead < (keeps ? c->window : 1)) {
-        struct early *cell = &r->cells[(r->expected + ahead) & (c->capacity - 1)];
-        if (!cell->here) *cell = (struct early){ .content = (uint32_t)(m->b >> 32), .here = true };
+        struct early *cell = &r->cells[slot_of(c, r->expected + ahead)];
+        if (!cell->here) *cell = (struct early){ .content = data_content(m), .here = true };
     }
-    for (struct early *e; (e = &r->cells[r->expected & (c->capacity - 1)])->here; e->here = false)
+    for (struct early *e; (e = &r->cells[slot_of(c, r->expected)])->here; e->here = false)
         dlab_apply(out, DLAB_RELIABLE_CHANNEL_DELIVER, (uint32_t)r->expected++, e->content);
-    const bool names_it = c->protocol == DLAB_RELIABLE_CHANNEL_SELECTIVE_REPEAT;
-    const uint32_t number = names_it ? m->a : (uint32_t)(r->expected % c->numbers);
-    dlab_send(out, DLAB_RELIABLE_CHANNEL_SENDER, DLAB_RELIABLE_CHANNEL_ACK, number, (uint32_t)m->b, NULL, 0)
+    const bool is_selective = c->protocol == DLAB_RELIABLE_CHANNEL_SELECTIVE_REPEAT;
+    const uint32_t number = is_selective ? message_number(m) : (uint32_t)(r->expected % c->numbers);
+    dlab_send(out, DLAB_RELIABLE_CHANNEL_SENDER, DLAB_RELIABLE_CHANNEL_ACK, number, message_transmission(m),
+              NULL, 0)
         ->wire = DLAB_RELIABLE_CHANNEL_HEADER;
 }
 
-/* --- The core ------------------------------------------------------------------------------------------- */
+/* --- The core */
 
 typedef struct ghost {
     uint64_t delivered;
@@ -229,11 +240,11 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
     (void)node;
     if (o->kind == DLAB_REPLY) g->done = true;
     if (o->kind != DLAB_APPLY) return;
-    g->damaged |= g->delivered >= c->packets || o->message.b != content_of(g->delivered);
+    g->damaged |= g->delivered >= c->packets || delivered_content(&o->message) != content_of(g->delivered);
     g->delivered++;
 }
 
-static int core_check(const dlab_core *core, const dlab_view *view)
+static int check_invariants(const dlab_core *core, const dlab_view *view)
 {
     const dlab_reliable_channel *c = core->config;
     const ghost *g = view->ghost;
@@ -267,7 +278,7 @@ dlab_core dlab_reliable_channel_core(dlab_reliable_channel *c)
         .schema = &dlab_reliable_channel_schema,
         .step = step,
         .observe = observe,
-        .check = core_check,
+        .check = check_invariants,
         .role = role,
     };
 }

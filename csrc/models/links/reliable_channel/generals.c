@@ -20,11 +20,13 @@ dlab_generals dlab_generals_try(int messages, double loss)
         while (n < messages && (lost >> n & 1u) == 0) n++;
         arrived[n] += p;
     }
-    /* Of n messages the second general has received those with an odd number, the first the others. */
+    /* Of n messages that arrive, the second general receives the odd ones, and the first general the even
+     * ones. */
     const int most_first = messages / 2, most_second = (messages + 1) / 2;
     for (unsigned first = 0; first < 2u << most_first; first++)
         for (unsigned second = 0; second < 2u << most_second;
-             second++, g.rules++) { /* bit n: attack after n */
+             /* A rule has bit n set if the general attacks after receiving n messages. */
+             second++, g.rules++) {
             double alone = 0, both = 0;
             bool safe = true;
             for (int n = 0; n <= messages; n++) {

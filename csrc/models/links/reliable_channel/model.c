@@ -29,7 +29,7 @@
 DLAB_DEFINE_BUGS(BUGS);
 
 enum { WINDOW_MAX = 1 << 16 };
-/* Some minutes; and some seconds where most of them only repeat packets. */
+/* Limits that keep a run to some minutes, or to some seconds if most transmissions are repetitions. */
 static const double TRANSMISSIONS_MAX = 1e9, REPETITIONS_MAX = 1e8;
 
 typedef struct params {
@@ -141,7 +141,7 @@ static int64_t window_of(const params *p)
 
 static double loss_of_acks(const params *p) { return p->ack_loss >= 0 ? p->ack_loss : p->loss; }
 
-/* From a full packet to its acknowledgement, when nothing waits. */
+/* The time from sending a full packet to its acknowledgement, on an idle link. */
 static double round_trip(const params *p) { return wire(p, (double)p->mss) + p->rtt + wire(p, 0); }
 
 static double timeout_of(const params *p)
@@ -150,7 +150,7 @@ static double timeout_of(const params *p)
     return isinf(p->timeout) ? round_trip(p) + queued + 1e-6 : p->timeout;
 }
 
-static void tell_limits(const params *p, metrics *m)
+static void compute_limits(const params *p, metrics *m)
 {
     const double mss = (double)p->mss, window = (double)window_of(p);
     double rate = fmin(1 / wire(p, mss), window / round_trip(p));
@@ -159,7 +159,7 @@ static void tell_limits(const params *p, metrics *m)
     m->transfer_rate_limit = rate * mss;
 }
 
-static void agree(const params *p, metrics *m)
+static void run_generals(const params *p, metrics *m)
 {
     const dlab_generals g = dlab_generals_try((int)p->exchange, p->loss);
     m->lone_attack = g.disagreement;
@@ -175,14 +175,15 @@ static int note_end(void *arg, dlab_world *w, uint32_t node, const dlab_output *
     return DLAB_OK;
 }
 
-/* The time that the link takes to send what a timeout repeats at once; aimd backs off instead. */
+/* The time that the link needs to retransmit a whole window after a timeout; 0 for aimd, which backs off. */
 static double repetition_time(const params *p)
 {
     const double packets = fmin((double)window_of(p), ceil(p->payload / (double)p->mss));
     return p->protocol == DLAB_RELIABLE_CHANNEL_AIMD ? 0 : packets * wire(p, (double)p->mss);
 }
 
-/* Copies that are made faster than the link sends them delay the next packet, which is copied even more. */
+/* Report congestion collapse. Retransmissions that are made faster than the link sends them delay later
+ * packets, which are then retransmitted even more. */
 static int refuse_collapse(const params *p, dlab_error *err)
 {
     *err = (dlab_error){ .code = DLAB_OK };
@@ -215,7 +216,7 @@ static int transfer(const params *p, dlab_reliable_channel *channel, metrics *m,
         code = dlab_world_request(&w, 0, 0, 1, DLAB_RELIABLE_CHANNEL_TRANSFER, channel->packets, 0);
     while (code == DLAB_OK && end < 0) {
         const int taken = dlab_world_step(&w, INT64_MAX);
-        if (taken == 0) break; /* whoever decides in place of chance lets nothing more happen */
+        if (taken == 0) break; /* a chooser has left no event to take */
         if (taken < 0) code = ctx->err.code;
     }
     if (code == DLAB_ELIMIT && w.flight_count == DLAB_FLIGHTS_MAX) code = refuse_collapse(p, &ctx->err);
@@ -243,7 +244,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     metrics *m = metrics_;
     m->lone_attack = m->joint_attack = m->safe_rules = NAN;
     if (p->protocol == DLAB_RELIABLE_CHANNEL_TWO_GENERALS) {
-        agree(p, m);
+        run_generals(p, m);
         return dlab_step(ctx, 10);
     }
     const double packets = packets_of(p);
@@ -260,12 +261,13 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     };
     if (p->bug == BUG_WINDOW_OVER_HALF && p->protocol == DLAB_RELIABLE_CHANNEL_SELECTIVE_REPEAT)
         channel.numbers = channel.window + 1;
-    tell_limits(p, m);
+    compute_limits(p, m);
     return transfer(p, &channel, m, ctx);
 }
 
-/* About how often a packet is sent. Go-back-N repeats the window for each loss, and there an acknowledgement
- * stands for all before it. A timeout that is too short repeats packets that are still under way. */
+/* The approximate number of transmissions of a packet. Go-back-N repeats the whole window for each loss, but
+ * its acknowledgements are cumulative. A timeout that is too short repeats packets that are still in
+ * flight. */
 static double transmissions_each(const params *p)
 {
     const double window = fmin((double)window_of(p), packets_of(p));

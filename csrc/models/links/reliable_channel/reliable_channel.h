@@ -10,8 +10,8 @@
  * arrived, a repeated one too (RFC 9002, section 6.1.1), or after a timeout, which doubles each time (RFC
  * 6298).
  *
- * Packets carry a sequence number, their index modulo the number of numbers. That the payload arrives
- * intact is checked packet by packet. */
+ * Packets carry a sequence number, their index modulo the size of the sequence space. That the payload
+ * arrives intact is checked packet by packet. */
 #ifndef DISTLAB_LINKS_RELIABLE_CHANNEL_RELIABLE_CHANNEL_H
 #define DISTLAB_LINKS_RELIABLE_CHANNEL_RELIABLE_CHANNEL_H
 #include <distlab/core.h>
@@ -43,44 +43,58 @@ enum { DLAB_RELIABLE_CHANNEL_REQUESTS(DLAB_CODE) };
 enum { DLAB_RELIABLE_CHANNEL_APPLIES(DLAB_CODE) };
 enum { DLAB_RELIABLE_CHANNEL_INVARIANTS(DLAB_CODE) };
 
-enum {
-    DLAB_RELIABLE_CHANNEL_HEADER = 40
-}; /* bytes of a packet besides its payload, and of an acknowledgement: IP, TCP */
+/* The sequence number of a DATA or an ACK. */
+static inline uint32_t message_number(const dlab_message *m) { return m->a; }
+
+/* A DATA has its content, and the low 32 bits of the number of its transmission, which its ACK repeats. */
+static inline uint64_t data_payload(uint32_t content, uint64_t transmission)
+{
+    return (uint64_t)content << 32 | (uint32_t)transmission;
+}
+static inline uint32_t data_content(const dlab_message *m) { return (uint32_t)(m->b >> 32); }
+static inline uint32_t message_transmission(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* The content of the packet of an output DELIVER. */
+static inline uint32_t delivered_content(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* Bytes of the IP and TCP headers: all of an acknowledgement, and added to the payload of a packet. */
+enum { DLAB_RELIABLE_CHANNEL_HEADER = 40 };
 
 /* One transfer, read-only. */
 typedef struct dlab_reliable_channel {
     int32_t protocol;
-    uint32_t packets, window;   /* to be sent; at most under way */
+    uint32_t packets, window;   /* packets to send; most packets in flight */
     uint32_t mss, last;         /* payload of a packet, and of the last one, bytes */
-    uint64_t numbers;           /* sequence numbers */
+    uint64_t numbers;           /* size of the sequence space */
     int64_t handshake, timeout; /* ns */
     bool repeated_ack_counts;   /* planted bug */
     uint32_t capacity;          /* cells for packets: a power of two, at least `window` */
 } dlab_reliable_channel;
 
-/* What the sender knows; packets base .. next - 1 are under way. */
+/* The sender's state. Packets base .. next - 1 have been sent and are in the window. */
 typedef struct dlab_reliable_channel_sender {
     uint64_t base, next, ticket;
-    uint64_t sent;                 /* transmissions, repeated ones included */
-    uint64_t in_flight, lost_from; /* aimd: not known to be lost; no lost packet is before */
-    uint64_t judged, latest,
-        reduced;            /* aimd, in transmissions: judged so far; latest one that arrived; number
-                                         of the first one after the last loss of window */
+    uint64_t sent; /* transmissions, repeated ones included */
+    /* aimd: packets neither acknowledged nor lost; no earlier packet is lost */
+    uint64_t in_flight, lost_from;
+    /* aimd, as numbers of transmissions: the next to examine for loss, the latest known to have arrived, and
+     * the first after the window was last reduced. */
+    uint64_t examined, latest, reduced;
     double size, threshold; /* aimd: congestion window */
-    double size_time;       /* its sum over time, packets times s ... */
-    int64_t since;          /* ... up to this moment */
+    double size_time;       /* the window's integral over time, in packets times s */
+    int64_t since;          /* the time up to which that is summed */
     uint32_t timeouts;      /* in a row */
     bool done;
     struct dlab_reliable_channel_cell {
-        uint64_t order;  /* transmission in which it was sent last */
-        uint64_t packet; /* sent in transmission number i, at [i mod room] */
+        uint64_t order;  /* by packet: the number of its last transmission */
+        uint64_t packet; /* by transmission: the packet that was sent */
         uint32_t status;
     } cells[];
 } dlab_reliable_channel_sender;
 
 extern const dlab_trace_schema dlab_reliable_channel_schema;
 
-/* Fill in `room`; then the core of this transfer. */
+/* Fill in the channel's `capacity`, and return the core of the transfer. */
 dlab_core dlab_reliable_channel_core(dlab_reliable_channel *channel);
 
 /* The Two Generals: each message of a chain is sent only when the one before has arrived, so that `arrived`

@@ -1,5 +1,5 @@
-/* See rpc_ambiguity.h. The broker: what it has confirmed is on its disk, and it goes on delivering it until
- * somebody says that it is done, or it has been delivered too often. */
+/* See rpc_ambiguity.h. The broker persists each message before it confirms it, and redelivers it until it is
+ * acknowledged or has been delivered max_deliveries times. */
 #include "models/links/rpc_ambiguity/rpc_ambiguity.h"
 
 static size_t occupied(const dlab_rpc_broker *b) { return sizeof *b + b->count * sizeof *b->held; }
@@ -13,15 +13,15 @@ static void deliver(const dlab_rpc *rpc, dlab_rpc_held *h, int64_t now, dlab_out
                     h->position, NULL, 0);
 }
 
-static void take_out(dlab_rpc_broker *b, uint32_t k)
+static void remove_held(dlab_rpc_broker *b, uint32_t k)
 {
     b->count--;
     memmove(&b->held[k], &b->held[k + 1], (b->count - k) * sizeof *b->held);
 }
 
-/* Deliver what is to be delivered now: of a log only the first record, once it is due again. What has been
- * delivered too often is set aside. Then wait for the next that will be due. */
-static void go_on(const dlab_rpc *rpc, dlab_rpc_broker *b, int64_t now, dlab_outputs *out)
+/* Deliver the messages that are new or due again; of a log, only the first. One that has been delivered too
+ * often becomes a dead letter. Then set the timer for the next redelivery. */
+static void deliver_due(const dlab_rpc *rpc, dlab_rpc_broker *b, int64_t now, dlab_outputs *out)
 {
     uint32_t sent = 0;
     int64_t next = INT64_MAX;
@@ -35,7 +35,7 @@ static void go_on(const dlab_rpc *rpc, dlab_rpc_broker *b, int64_t now, dlab_out
             sent++;
             if (h->deliveries == rpc->p.max_deliveries) {
                 const uint32_t call = h->call;
-                take_out(b, k);
+                remove_held(b, k);
                 dlab_persist(out, 0, occupied(b), false, 0);
                 dlab_apply(out, DLAB_RPC_APPLY_SET_ASIDE, call, 0);
                 continue;
@@ -52,24 +52,25 @@ static void go_on(const dlab_rpc *rpc, dlab_rpc_broker *b, int64_t now, dlab_out
 static void accept(const dlab_rpc *rpc, dlab_rpc_broker *b, const dlab_message *m, dlab_outputs *out)
 {
     if (b->count == rpc->capacity) {
-        dlab_remark(out, DLAB_RPC_NOTE_FULL, m->a, 0);
-        (void)dlab_send(out, 0, DLAB_RPC_MESSAGE_REFUSED, m->a, m->b, NULL, 0);
+        dlab_remark(out, DLAB_RPC_NOTE_FULL, message_call(m), 0);
+        (void)dlab_send(out, 0, DLAB_RPC_MESSAGE_REFUSED, message_call(m), message_attempt(m), NULL, 0);
         return;
     }
-    b->held[b->count++] = (dlab_rpc_held){ .call = m->a,
+    b->held[b->count++] = (dlab_rpc_held){ .call = message_call(m),
                                            .position = b->next++,
-                                           .attempt = (uint16_t)m->b,
+                                           .attempt = (uint16_t)message_attempt(m),
                                            .keyed = m->kind == DLAB_RPC_MESSAGE_KEYED_REQUEST };
     dlab_persist(out, 0, occupied(b), false, 0);
-    (void)dlab_send(out, 0, DLAB_RPC_MESSAGE_ACCEPTED, m->a, m->b, NULL, 0);
+    (void)dlab_send(out, 0, DLAB_RPC_MESSAGE_ACCEPTED, message_call(m), message_attempt(m), NULL, 0);
 }
 
-/* A message is done. One that is not held has been acknowledged, or set aside, before. */
+/* Remove an acknowledged message. It may be gone already, after an earlier acknowledgement or as a dead
+ * letter. */
 static void acknowledge(dlab_rpc_broker *b, uint64_t position, dlab_outputs *out)
 {
     for (uint32_t k = 0; k < b->count; k++) {
         if (b->held[k].position != position) continue;
-        take_out(b, k);
+        remove_held(b, k);
         dlab_persist(out, 0, occupied(b), false, 0);
         return;
     }
@@ -80,7 +81,7 @@ void dlab_rpc_broker_step(const dlab_rpc *rpc, void *state, const dlab_input *in
     dlab_rpc_broker *b = state;
     if (in->kind == DLAB_ON_MESSAGE) {
         const dlab_message *m = in->message;
-        if (m->kind == DLAB_RPC_MESSAGE_ACK) acknowledge(b, m->b, out);
+        if (m->kind == DLAB_RPC_MESSAGE_ACK) acknowledge(b, message_position(m), out);
         else if (m->kind != DLAB_RPC_MESSAGE_RESET) accept(rpc, b, m, out);
         else
             for (uint32_t k = 0; k < b->count; k++) b->held[k].delivered = 0;
@@ -88,5 +89,5 @@ void dlab_rpc_broker_step(const dlab_rpc *rpc, void *state, const dlab_input *in
         for (uint32_t k = 0; k < b->count; k++) b->held[k].delivered = 0; /* connections are gone */
         if (b->count == 0) return;
     }
-    go_on(rpc, b, in->now, out);
+    deliver_due(rpc, b, in->now, out);
 }

@@ -1,5 +1,5 @@
-/* See rpc_ambiguity.h. The client: one call at a time, attempts with timeouts, backoff between them. It
- * cannot know what became of an attempt it heard nothing of; that is the whole subject. */
+/* See rpc_ambiguity.h. The client makes one call at a time, with a timeout for each attempt and a backoff
+ * between attempts. It cannot know the outcome of an attempt that got no answer. */
 #include "models/links/rpc_ambiguity/rpc_ambiguity.h"
 
 static void send_request(const dlab_rpc *rpc, const dlab_rpc_client *c, dlab_outputs *out)
@@ -37,21 +37,21 @@ static void fail(const dlab_rpc *rpc, dlab_rpc_client *c, unsigned outcome, dlab
     dlab_set_timer(out, DLAB_RPC_TIMER_BACKOFF, wait, wait);
 }
 
-static void hear(const dlab_rpc *rpc, dlab_rpc_client *c, const dlab_input *in, dlab_outputs *out)
+static void handle_answer(const dlab_rpc *rpc, dlab_rpc_client *c, const dlab_input *in, dlab_outputs *out)
 {
     const dlab_message *m = in->message;
     const bool waiting = c->lane == DLAB_RPC_STATE_WAITING;
     switch (m->kind) {
     case DLAB_RPC_MESSAGE_REPLY:
-    case DLAB_RPC_MESSAGE_ACCEPTED: /* also of an earlier attempt that was given up: it is good news */
-        if (c->lane == DLAB_RPC_STATE_IDLE || m->a != c->call) return;
+    case DLAB_RPC_MESSAGE_ACCEPTED: /* even one to an earlier attempt ends the call */
+        if (c->lane == DLAB_RPC_STATE_IDLE || message_call(m) != c->call) return;
         dlab_cancel_timer(out, waiting ? DLAB_RPC_TIMER_TIMEOUT : DLAB_RPC_TIMER_BACKOFF);
         end(c, DLAB_RPC_ASK_OK, out);
         return;
     case DLAB_RPC_MESSAGE_REFUSED:
-        if (m->a != c->call || m->b != c->attempt) return;
+        if (message_call(m) != c->call || message_attempt(m) != c->attempt) return;
         break;
-    case DLAB_RPC_MESSAGE_RESET: break; /* the one connection there is: whatever attempt is under way ends */
+    case DLAB_RPC_MESSAGE_RESET: break; /* there is one connection, so the current attempt fails */
     default: return;
     }
     if (!waiting) return;
@@ -63,10 +63,10 @@ void dlab_rpc_client_step(const dlab_rpc *rpc, void *state, const dlab_input *in
 {
     dlab_rpc_client *c = dlab_rpc_volatile(rpc, state);
     if (in->kind == DLAB_ON_REQUEST) {
-        *c = (dlab_rpc_client){ .ticket = in->ticket, .call = in->message->a };
+        *c = (dlab_rpc_client){ .ticket = in->ticket, .call = message_call(in->message) };
         attempt(rpc, c, out);
     } else if (in->kind == DLAB_ON_MESSAGE) {
-        hear(rpc, c, in, out);
+        handle_answer(rpc, c, in, out);
     } else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_RPC_TIMER_TIMEOUT) {
         fail(rpc, c, DLAB_RPC_ASK_TIMEOUT, in->rng, out);
     } else if (in->kind == DLAB_ON_TIMER && in->timer == DLAB_RPC_TIMER_BACKOFF) {

@@ -1,4 +1,5 @@
-/* See rpc_ambiguity.h. The core: who steps, what lies where in a state, names, and the invariants. */
+/* See rpc_ambiguity.h. Trace labels, the layout of states, the dispatch of steps, and the invariants. */
+#include "engine/containers/ring.h"
 #include "models/links/rpc_ambiguity/rpc_ambiguity.h"
 
 static const char *const coins[] = { "the process crashes before it carries the operation out",
@@ -52,14 +53,14 @@ static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, ui
         return broker->count > 0 ? DLAB_RPC_STATE_HOLDING : DLAB_RPC_STATE_IDLE;
     }
     const dlab_rpc_executor *e = volatile_of(rpc, state);
-    *a = e->executing ? e->jobs[e->first % rpc->capacity].call : 0;
+    *a = e->executing ? e->jobs[dlab_ring_slot(e->first, 0, rpc->ring_size)].call : 0;
     return e->executing ? DLAB_RPC_STATE_EXECUTING : DLAB_RPC_STATE_IDLE;
 }
 
 static void observe(const dlab_core *core, void *ghost, uint32_t node, const dlab_output *o)
 {
     dlab_rpc_ghost *g = ghost;
-    unsigned char *call = &g->calls[o->message.a];
+    unsigned char *call = &g->calls[message_call(&o->message)];
     const unsigned times = *call & DLAB_RPC_GHOST_TIMES;
     const bool was_open = *call == DLAB_RPC_GHOST_OK;
     (void)core;
@@ -75,16 +76,16 @@ static void observe(const dlab_core *core, void *ghost, uint32_t node, const dla
     g->open += (uint32_t)(*call == DLAB_RPC_GHOST_OK) - (uint32_t)was_open;
 }
 
-bool dlab_rpc_invariants(const dlab_rpc *rpc, int invariant)
+bool dlab_rpc_guarantees(const dlab_rpc *rpc, int invariant)
 {
     if (invariant == DLAB_RPC_INVARIANT_KEY_MEANS_ONCE)
         return rpc->p.dedup == DLAB_RPC_DEDUP_KEY && rpc->p.dedup_durable;
     return rpc->p.medium == DLAB_RPC_MEDIUM_CALL || rpc->p.ack == DLAB_RPC_ACK_AFTER;
 }
 
-/* Each call that was told ok is executed, or somebody still holds it: so there are never more open ones than
- * jobs and messages held. */
-static int core_check(const dlab_core *core, const dlab_view *view)
+/* A call that ended ok and has not been executed must still be held as a job or a message. So there can never
+ * be more such calls than jobs and messages. */
+static int check_invariants(const dlab_core *core, const dlab_view *view)
 {
     const dlab_rpc *rpc = core->config;
     const dlab_rpc_ghost *g = view->ghost;
@@ -92,9 +93,9 @@ static int core_check(const dlab_core *core, const dlab_view *view)
     uint32_t held = e->count;
     if (rpc->p.medium != DLAB_RPC_MEDIUM_CALL)
         held += ((const dlab_rpc_broker *)dlab_view_node(view, 1))->count;
-    if (g->open > held && dlab_rpc_invariants(rpc, DLAB_RPC_INVARIANT_OK_MEANS_EXECUTED))
+    if (g->open > held && dlab_rpc_guarantees(rpc, DLAB_RPC_INVARIANT_OK_MEANS_EXECUTED))
         return DLAB_RPC_INVARIANT_OK_MEANS_EXECUTED;
-    if (g->twice && dlab_rpc_invariants(rpc, DLAB_RPC_INVARIANT_KEY_MEANS_ONCE))
+    if (g->twice && dlab_rpc_guarantees(rpc, DLAB_RPC_INVARIANT_KEY_MEANS_ONCE))
         return DLAB_RPC_INVARIANT_KEY_MEANS_ONCE;
     return -1;
 }
@@ -115,8 +116,10 @@ int dlab_rpc_open(dlab_rpc *rpc, const dlab_rpc_params *params, int64_t calls, d
         return ctx->err.code;
     const uint64_t most = (uint64_t)rpc->calls * rpc->attempts;
     rpc->capacity = most < DLAB_RPC_CAPACITY_MAX ? (uint32_t)most : DLAB_RPC_CAPACITY_MAX;
+    for (rpc->ring_size = 1; rpc->ring_size < rpc->capacity;) rpc->ring_size *= 2;
     const size_t keys = rpc->p.dedup != DLAB_RPC_DEDUP_NONE ? rpc->calls * sizeof(int64_t) : 0;
-    const size_t jobs = (sizeof(dlab_rpc_executor) + rpc->capacity * sizeof(dlab_rpc_job) + 7u) & ~(size_t)7u;
+    const size_t jobs =
+        (sizeof(dlab_rpc_executor) + rpc->ring_size * sizeof(dlab_rpc_job) + 7u) & ~(size_t)7u;
     const size_t held = sizeof(dlab_rpc_broker) + rpc->capacity * sizeof(dlab_rpc_held);
     rpc->durable = larger(rpc->p.dedup_durable ? keys : 0, rpc->p.medium != DLAB_RPC_MEDIUM_CALL ? held : 0);
     rpc->volatile_keys = rpc->durable + jobs;
@@ -128,12 +131,12 @@ int dlab_rpc_open(dlab_rpc *rpc, const dlab_rpc_params *params, int64_t calls, d
                          .state_bytes = larger(executor, rpc->durable + sizeof(dlab_rpc_client)),
                          .durable = rpc->durable,
                          .ghost_bytes = sizeof(dlab_rpc_ghost) + rpc->calls,
-                         /* in the worst step: two outputs for each of a batch, and four around them */
+                         /* The largest step has two outputs for each item of a batch, and a few more. */
                          .outputs_max = 2 * DLAB_RPC_BATCH + 8,
                          .schema = &dlab_rpc_schema,
                          .step = step,
                          .observe = observe,
-                         .check = core_check,
+                         .check = check_invariants,
                          .role = role,
                          .lane = lane };
     return DLAB_OK;

@@ -1,11 +1,12 @@
 /* See rpc_ambiguity.h. The executor: a server that answers its client, or a worker that acknowledges to its
  * broker. Jobs wait in a ring in memory and are done one after another; what is not durable dies with the
  * process. */
+#include "engine/containers/ring.h"
 #include "models/links/rpc_ambiguity/rpc_ambiguity.h"
 
 static dlab_rpc_job *front(const dlab_rpc *rpc, dlab_rpc_executor *e)
 {
-    return &e->jobs[e->first % rpc->capacity];
+    return &e->jobs[dlab_ring_slot(e->first, 0, rpc->ring_size)];
 }
 
 static int64_t *key_of(const dlab_rpc *rpc, void *state, uint32_t call)
@@ -14,7 +15,7 @@ static int64_t *key_of(const dlab_rpc *rpc, void *state, uint32_t call)
     return (int64_t *)(void *)keys + call;
 }
 
-/* Has the operation of this key been carried out, as far as memory goes? */
+/* Does the executor remember having executed a job with this key? */
 static bool known(const dlab_rpc *rpc, void *state, const dlab_rpc_job *job, int64_t wall)
 {
     if (rpc->p.dedup == DLAB_RPC_DEDUP_NONE || !job->keyed) return false;
@@ -35,7 +36,8 @@ static bool answers_first(const dlab_rpc *rpc)
     return rpc->replies_first || (rpc->p.ack == DLAB_RPC_ACK_BEFORE && rpc->p.medium != DLAB_RPC_MEDIUM_CALL);
 }
 
-/* The process may die here. A draw is made whatever the probability, so that later draws stay alike. */
+/* Crash with probability p, and return whether it did. A number is drawn even if p is 0 or 1, so that later
+ * draws do not depend on that. */
 static bool dies(const dlab_rpc *rpc, const dlab_rpc_job *job, unsigned coin, double p, const dlab_input *in,
                  dlab_outputs *out)
 {
@@ -55,8 +57,8 @@ static void drop_front(dlab_rpc_executor *e)
     e->count--;
 }
 
-/* Take up jobs until one keeps the executor busy. Those that memory answers cost nothing. */
-static void take_up(const dlab_rpc *rpc, void *state, const dlab_input *in, dlab_outputs *out)
+/* Start the next job that needs executing. Duplicates before it are answered at once. */
+static void start_next_job(const dlab_rpc *rpc, void *state, const dlab_input *in, dlab_outputs *out)
 {
     dlab_rpc_executor *e = dlab_rpc_volatile(rpc, state);
     const bool log = rpc->p.medium == DLAB_RPC_MEDIUM_LOG;
@@ -85,8 +87,8 @@ static void take_up(const dlab_rpc *rpc, void *state, const dlab_input *in, dlab
     dlab_set_timer(out, DLAB_RPC_TIMER_SERVICE, service, service);
 }
 
-/* The service time is over: the effect happens, its key with it. */
-static void carry_out(const dlab_rpc *rpc, void *state, const dlab_input *in, dlab_outputs *out)
+/* The service time has ended: apply the job's effect, and store its key atomically with it. */
+static void finish_job(const dlab_rpc *rpc, void *state, const dlab_input *in, dlab_outputs *out)
 {
     dlab_rpc_executor *e = dlab_rpc_volatile(rpc, state);
     const dlab_rpc_job *job = front(rpc, e);
@@ -104,7 +106,7 @@ static void carry_out(const dlab_rpc *rpc, void *state, const dlab_input *in, dl
         e->passed = job->position + 1;
     }
     drop_front(e);
-    take_up(rpc, state, in, out);
+    start_next_job(rpc, state, in, out);
 }
 
 static void receive(const dlab_rpc *rpc, void *state, const dlab_input *in, dlab_outputs *out)
@@ -115,25 +117,27 @@ static void receive(const dlab_rpc *rpc, void *state, const dlab_input *in, dlab
         m->kind == DLAB_RPC_MESSAGE_KEYED_REQUEST || m->kind == DLAB_RPC_MESSAGE_KEYED_DELIVERY;
     const bool call = rpc->p.medium == DLAB_RPC_MEDIUM_CALL;
     if (e->count == rpc->capacity) {
-        dlab_remark(out, DLAB_RPC_NOTE_FULL, m->a, 0);
-        if (call) (void)dlab_send(out, 0, DLAB_RPC_MESSAGE_REFUSED, m->a, m->b, NULL, 0);
+        dlab_remark(out, DLAB_RPC_NOTE_FULL, message_call(m), 0);
+        if (call)
+            (void)dlab_send(out, 0, DLAB_RPC_MESSAGE_REFUSED, message_call(m), message_attempt(m), NULL, 0);
         return;
     }
-    e->jobs[(e->first + e->count++) % rpc->capacity] = (dlab_rpc_job){ .call = m->a,
-                                                                       .position = call ? 0 : (uint32_t)m->b,
-                                                                       .attempt = call ? (uint16_t)m->b : 0,
-                                                                       .keyed = keyed };
-    if (!e->executing && e->count == 1) take_up(rpc, state, in, out);
+    e->jobs[dlab_ring_slot(e->first, e->count++, rpc->ring_size)] =
+        (dlab_rpc_job){ .call = message_call(m),
+                        .position = call ? 0 : message_position(m),
+                        .attempt = call ? (uint16_t)message_attempt(m) : 0,
+                        .keyed = keyed };
+    if (!e->executing && e->count == 1) start_next_job(rpc, state, in, out);
 }
 
 void dlab_rpc_executor_step(const dlab_rpc *rpc, void *state, const dlab_input *in, dlab_outputs *out)
 {
     const dlab_rpc_executor *e = dlab_rpc_volatile(rpc, state);
     const bool worker = rpc->p.medium != DLAB_RPC_MEDIUM_CALL;
+    /* The new connection tells the broker that the old one is gone. */
     if (in->kind == DLAB_ON_START && in->restarted && worker && rpc->p.crash_visible)
-        (void)dlab_send(out, 1, DLAB_RPC_MESSAGE_RESET, 0, 0, NULL,
-                        0); /* a new connection: the old one is gone */
+        (void)dlab_send(out, 1, DLAB_RPC_MESSAGE_RESET, 0, 0, NULL, 0);
     else if (in->kind == DLAB_ON_MESSAGE) receive(rpc, state, in, out);
-    else if (in->kind == DLAB_ON_TIMER && e->executing) carry_out(rpc, state, in, out);
-    else if (in->kind == DLAB_ON_TIMER) take_up(rpc, state, in, out);
+    else if (in->kind == DLAB_ON_TIMER && e->executing) finish_job(rpc, state, in, out);
+    else if (in->kind == DLAB_ON_TIMER) start_next_job(rpc, state, in, out);
 }

@@ -27,7 +27,7 @@ enum { DLAB_RPC_DEDUPS(DLAB_CODE) };
 enum { DLAB_RPC_ACKS(DLAB_CODE) };
 enum { DLAB_RPC_OUTCOMES(DLAB_CODE) };
 
-/* Parameters, for a model to splice. */
+/* Parameters, which a model includes with DLAB_GROUP. */
 typedef struct dlab_rpc_params {
     int32_t medium;
     dlab_distribution delay;

@@ -50,7 +50,8 @@
     X(DLAB_RPC_TIMER_BACKOFF, "backoff") \
     X(DLAB_RPC_TIMER_SERVICE, "service") \
     X(DLAB_RPC_TIMER_VISIBILITY, "visibility")
-/* What is asked of the client, and what it answers: the outcomes, in their order. */
+/* The outcomes with which the client replies, in the order of DLAB_RPC_OUTCOMES, and the request to make a
+ * call. */
 #define DLAB_RPC_REQUESTS(X)                               \
     X(DLAB_RPC_ASK_OK, "ok", "call", "attempts")           \
     X(DLAB_RPC_ASK_ERROR, "error", "call", "attempts")     \
@@ -82,12 +83,21 @@ enum { DLAB_RPC_NOTES(DLAB_CODE) };
 enum { DLAB_RPC_STATES(DLAB_CODE) };
 enum { DLAB_RPC_INVARIANTS(DLAB_CODE) };
 
+/* The call that a message, request, reply or output is about. */
+static inline uint32_t message_call(const dlab_message *m) { return m->a; }
+
+/* The attempt of a request or its answer; in the client's reply, the number of attempts. */
+static inline uint32_t message_attempt(const dlab_message *m) { return (uint32_t)m->b; }
+
+/* The broker's position of a delivery or its acknowledgement. */
+static inline uint32_t message_position(const dlab_message *m) { return (uint32_t)m->b; }
+
 /* Coins of the executor. */
 enum { DLAB_RPC_COIN_BEFORE = DLAB_COIN_OWN, DLAB_RPC_COIN_AFTER };
 
 enum {
-    DLAB_RPC_CAPACITY_MAX = 1024, /* jobs an executor, messages a broker holds; one more is refused */
-    DLAB_RPC_BATCH = 16           /* messages sent again, or jobs answered from memory, in one step */
+    DLAB_RPC_CAPACITY_MAX = 1024, /* most jobs of an executor or messages of a broker; more are refused */
+    DLAB_RPC_BATCH = 16           /* most redeliveries, or deduplicated jobs, in one step */
 };
 
 /* The protocol with its parameters, read-only during a run. */
@@ -97,8 +107,9 @@ typedef struct dlab_rpc {
     int64_t timeout, visibility, dedup_ttl; /* ns */
     dlab_sampler service, restart, backoff;
     bool replies_first, retries_unkeyed; /* planted bugs */
-    uint32_t capacity;                   /* jobs an executor, messages a broker holds in this run */
-    size_t durable, volatile_keys;       /* where they lie in a state */
+    uint32_t ring_size;            /* slots for an executor's jobs: `capacity` rounded up to a power of two */
+    uint32_t capacity;             /* most jobs of an executor or messages of a broker in this run */
+    size_t durable, volatile_keys; /* size of the durable part of a state; offset of volatile keys */
 } dlab_rpc;
 
 /* What an executor has to do: the request of a client, or a delivery of the broker. */
@@ -108,7 +119,7 @@ typedef struct dlab_rpc_job {
     uint16_t keyed;
 } dlab_rpc_job;
 
-/* Volatile states, behind the durable bytes. */
+/* The volatile states of the client and of the executor, which follow the durable part. */
 typedef struct dlab_rpc_client {
     uint64_t ticket;
     uint32_t call, attempt;
@@ -116,16 +127,18 @@ typedef struct dlab_rpc_client {
 } dlab_rpc_client;
 
 typedef struct dlab_rpc_executor {
-    uint32_t first, count; /* ring of jobs, the one under way in front */
-    uint32_t passed;       /* log: positions below it have been passed in this life */
+    uint32_t first, count; /* a ring of jobs; the first is being executed */
+    uint32_t passed;       /* log: positions below this one are done since the last restart */
     uint32_t executing;
     dlab_rpc_job jobs[];
 } dlab_rpc_executor;
 
-/* Durable: keys (dedup_durable) of a server or worker, int64_t for each call: 1 + wall time at which its
- * operation was carried out, 0: it was not; and all that a broker has. */
+/* A message that the broker holds. The broker's whole state is durable.
+ *
+ * The durable part of an executor's state has its keys, if dedup_durable is set. For each call this is an
+ * int64_t: the wall time at which it was executed plus one, or 0. */
 typedef struct dlab_rpc_held {
-    int64_t due; /* delivered: when it is delivered again */
+    int64_t due; /* once delivered: the time of its redelivery */
     uint32_t call, position;
     uint16_t deliveries, attempt;
     uint16_t keyed, delivered;
@@ -136,7 +149,8 @@ typedef struct dlab_rpc_broker {
     dlab_rpc_held held[];
 } dlab_rpc_broker;
 
-/* What invariants remember: per call, how often it was executed, what the client was told. */
+/* What the invariants remember of each call: its number of executions (up to 3), whether the client was told
+ * ok, and whether it became a dead letter. */
 enum { DLAB_RPC_GHOST_TIMES = 3, DLAB_RPC_GHOST_OK = 4, DLAB_RPC_GHOST_ASIDE = 8 };
 typedef struct dlab_rpc_ghost {
     uint32_t open;  /* calls told ok, neither executed nor set aside */
@@ -146,15 +160,15 @@ typedef struct dlab_rpc_ghost {
 
 extern const dlab_trace_schema dlab_rpc_schema;
 
-/* Make the protocol and its core for so many calls; rpc must outlive the run. */
+/* Set up the protocol and its core for this number of calls. `rpc` must outlive the run. */
 int dlab_rpc_open(dlab_rpc *rpc, const dlab_rpc_params *params, int64_t calls, dlab_core *core,
                   dlab_ctx *ctx);
 
-/* Is the invariant promised? ok_means_executed: unless acknowledged before execution; key_means_once: with
- * durable keys that never expire. */
-bool dlab_rpc_invariants(const dlab_rpc *rpc, int invariant);
+/* Do the settings guarantee this invariant? ok_means_executed holds unless a worker acknowledges before it
+ * executes. key_means_once needs durable keys that never expire. */
+bool dlab_rpc_guarantees(const dlab_rpc *rpc, int invariant);
 
-/* Node of the server or worker, and the node it answers. */
+/* The node of the server or worker. */
 static inline uint32_t dlab_rpc_executor_node(const dlab_rpc *rpc)
 {
     return rpc->p.medium == DLAB_RPC_MEDIUM_CALL ? 1 : 2;
@@ -170,8 +184,11 @@ static inline void *dlab_rpc_volatile(const dlab_rpc *rpc, void *state)
     return (unsigned char *)state + rpc->durable;
 }
 
-/* A draw in ns, not negative and small enough to be added up; without a generator (time is chosen) 0. */
-#define DLAB_RPC_TIME_MAX (INT64_C(1) << 52) /* 52 days */
+/* Drawn times are at most this many ns, about 52 days, so that their sums cannot overflow. */
+#define DLAB_RPC_TIME_MAX (INT64_C(1) << 52)
+
+/* A time drawn from a sampler and multiplied by `factor`, in ns. Without a generator, as when a chooser
+ * decides, it is 0. */
 static inline int64_t dlab_rpc_draw(const dlab_sampler *sampler, dlab_rng *rng, double factor)
 {
     const double ns = rng != NULL ? (double)dlab_sample_ns(sampler, rng) * factor : 0;
@@ -185,8 +202,9 @@ typedef struct dlab_rpc_theory {
     double lost, duplicated, executions, attempts;
 } dlab_rpc_theory;
 
-/* The exact law of one of `calls` calls; false where none is known: theory.c says when and why. */
+/* The exact probabilities for one of `calls` calls. Returns false for settings without a closed form; see
+ * theory.c. */
 bool dlab_rpc_exact(const dlab_rpc_params *params, int64_t calls, const dlab_distribution *think_time,
-                    const dlab_pool *pool, dlab_rpc_theory *call_theory);
+                    const dlab_pool *pool, dlab_rpc_theory *result);
 
 #endif

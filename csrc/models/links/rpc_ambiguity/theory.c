@@ -1,8 +1,8 @@
-/* See rpc_ambiguity.h. The exact law of a call.
+/* See rpc_ambiguity.h. The exact distribution of a call's outcome and executions.
  *
  * Let p be the loss of a request, q that of a reply, b and a the probabilities to die before and after
- * execution. When each attempt is settled before the next one begins and the executor is up whenever
- * somebody reaches for it, attempts are independent but for what the executor remembers. One attempt then
+ * execution. When each attempt is settled before the next one begins and the executor is up whenever a
+ * request arrives, attempts are independent but for what the executor remembers. One attempt then
  * ends
  *   not executed, in silence    p + (1 - p) b s         s = 1 where crashes are silent, else q
  *   not executed, by an error   (1 - p) b (1 - s)
@@ -10,18 +10,18 @@
  *   executed, in silence        (1 - p)(1 - b)(a s + (1 - a) q)
  *   executed, by an error       (1 - p)(1 - b) a (1 - s)
  * and, where the executor knows the key, with an answer by (1 - p)(1 - q), else in silence. A recursion
- * over the attempts, with how often the call was executed (0, 1, more) and whether the key is known, is the
- * law of the call. Without crashes and retries it says
+ * over the attempts, with how often the call was executed (0, 1, more) and whether the key is known, gives
+ * the distribution. Without crashes and retries it says
  *   P(executed | timeout) = (1 - p) q / (1 - (1 - p)(1 - q)),
  * with f = 1 - P(answer) and n attempts, E[attempts] = (1 - f^n) / (1 - f) and P(ok) = 1 - f^n.
  *
  * Behind a broker the attempts of the client are hand-overs: lost p, accepted and the confirmation lost (1
  * - p) q, else ok. Each accepted message goes through at most `deliveries` rounds, and a round is lost with
- * p, acknowledged with 1 - q; the recursion over the rounds gives the law of how often one message is
- * executed. Without keys the messages of a call are executed independently of each other; with a durable
+ * p, acknowledged with 1 - q; the recursion over the rounds gives the distribution of how often one message
+ * is executed. Without keys the messages of a call are executed independently of each other; with a durable
  * key the call is executed once unless every message of it fails to be.
  *
- * "Before the next one begins" is asked of all but one draw in 1e12 (EDGE). */
+ * "Before the next one begins" must hold for all but one draw in 1e12 (EDGE). */
 #include <math.h>
 
 #include "models/links/rpc_ambiguity/rpc_ambiguity.h"
@@ -32,12 +32,12 @@ enum { TIMES = 3 }; /* executed never, once, more often */
 
 static int more(int times) { return times + 1 < TIMES ? times + 1 : times; }
 
-/* Where calls end: [outcome][times]. */
+/* The distribution of a call, at[outcome][times executed], and two means. */
 typedef struct ends {
     double at[3][TIMES], executions, attempts;
 } ends;
 
-static void conclude(const ends *e, dlab_rpc_theory *call_theory)
+static void conclude(const ends *e, dlab_rpc_theory *result)
 {
     double by[3], lost = 0, duplicated = 0;
     for (int o = 0; o < 3; o++) {
@@ -46,7 +46,7 @@ static void conclude(const ends *e, dlab_rpc_theory *call_theory)
         duplicated += e->at[o][2];
     }
     const double *timeout = e->at[DLAB_RPC_OUTCOME_TIMEOUT], *error = e->at[DLAB_RPC_OUTCOME_ERROR];
-    *call_theory = (dlab_rpc_theory){
+    *result = (dlab_rpc_theory){
         .ok = by[DLAB_RPC_OUTCOME_OK],
         .error = by[DLAB_RPC_OUTCOME_ERROR],
         .timeout = by[DLAB_RPC_OUTCOME_TIMEOUT],
@@ -59,7 +59,7 @@ static void conclude(const ends *e, dlab_rpc_theory *call_theory)
     };
 }
 
-/* A server answers the client itself. */
+/* The distribution of a direct call to a server. */
 static void calls(const dlab_rpc_params *rpc, double p, double q, bool keyed, ends *e)
 {
     const int64_t attempts = rpc->retries + 1;
@@ -94,7 +94,7 @@ static void calls(const dlab_rpc_params *rpc, double p, double q, bool keyed, en
     }
 }
 
-/* How often one accepted message is executed; the mean comes back. */
+/* Fill in the distribution of how often one accepted message is executed, and return its mean. */
 static double message(const dlab_rpc_params *rpc, double p, double q, bool keyed, double by_times[TIMES])
 {
     const double b = rpc->crash_before, a = rpc->crash_after;
@@ -127,7 +127,8 @@ static double message(const dlab_rpc_params *rpc, double p, double q, bool keyed
     return mean;
 }
 
-/* A call with `messages` accepted messages ends so with this probability. */
+/* Add the case, of this probability, that a call has this outcome and the broker has accepted `messages`
+ * copies of it. */
 static void hand_over(ends *e, int outcome, uint32_t messages, double probability, bool keyed,
                       const double by_times[TIMES], double mean)
 {
@@ -146,8 +147,9 @@ static void publications(const dlab_rpc_params *rpc, double p, double q, bool ke
     const uint32_t attempts = (uint32_t)rpc->retries + 1;
     double now[DLAB_RPC_RETRIES_MAX + 2] = { 1 }, by_times[TIMES]; /* by messages accepted */
     const double mean = message(rpc, p, q, keyed, by_times);
+    /* The inner loop runs downwards, so that now[m + 1] is read before it is updated. */
     for (uint32_t k = 1; k <= attempts; k++)
-        for (uint32_t m = k; m-- > 0;) { /* from the top: m + 1 has been dealt with */
+        for (uint32_t m = k; m-- > 0;) {
             const double w = now[m];
             e->attempts += w;
             hand_over(e, DLAB_RPC_OUTCOME_OK, m + 1, w * (1 - p) * (1 - q), keyed, by_times, mean);
@@ -178,8 +180,8 @@ static bool calls_are_apart(const dlab_rpc_params *rpc, span delay, span service
     return restart.most < timeout - delay.most - service.most + gap + delay.least;
 }
 
-/* The same behind a broker. A delivery that meets a dead worker is wasted: with crashes there must be
- * deliveries in plenty, unless only one message ever comes. */
+/* Is each delivery by a broker settled before the next? A delivery to a crashed worker is wasted, so with
+ * crashes max_deliveries must be ample, unless there is only one message. */
 static bool messages_are_apart(const dlab_rpc_params *rpc, int64_t calls_made, span delay, span service,
                                span restart, span think)
 {
@@ -196,8 +198,8 @@ static bool messages_are_apart(const dlab_rpc_params *rpc, int64_t calls_made, s
     return messages <= 1 || pow(1 - settled, (double)rpc->max_deliveries) < 1e-9;
 }
 
-/* Does a key that expires outlive its call (1), or expire before it is asked for (0)? -1: in between. */
-static int key_lives(const dlab_rpc_params *rpc, span delay, span service, span backoff)
+/* Does a key with a TTL outlive its call (1), or expire before any retry (0)? -1 if neither is certain. */
+static int key_outlives(const dlab_rpc_params *rpc, span delay, span service, span backoff)
 {
     const double ttl = rpc->dedup_ttl, timeout = rpc->timeout;
     double call = 0, factor = 1;
@@ -209,7 +211,7 @@ static int key_lives(const dlab_rpc_params *rpc, span delay, span service, span 
 }
 
 bool dlab_rpc_exact(const dlab_rpc_params *rpc, int64_t calls_made, const dlab_distribution *think_time,
-                    const dlab_pool *pool, dlab_rpc_theory *call_theory)
+                    const dlab_pool *pool, dlab_rpc_theory *result)
 {
     const span delay = span_of(&rpc->delay, pool), service = span_of(&rpc->service, pool);
     const span restart = span_of(&rpc->restart, pool), backoff = span_of(&rpc->backoff, pool);
@@ -219,14 +221,14 @@ bool dlab_rpc_exact(const dlab_rpc_params *rpc, int64_t calls_made, const dlab_d
     bool keyed = rpc->dedup != DLAB_RPC_DEDUP_NONE;
     ends e = { .executions = 0 };
     if (rpc->dedup == DLAB_RPC_DEDUP_KEY_TTL) {
-        const int lives = call ? key_lives(rpc, delay, service, backoff) : -1;
-        if (lives < 0) return false;
-        keyed = lives == 1;
+        const int outlives = call ? key_outlives(rpc, delay, service, backoff) : -1;
+        if (outlives < 0) return false;
+        keyed = outlives == 1;
     }
     if (call ? !calls_are_apart(rpc, delay, service, restart, gap)
              : !messages_are_apart(rpc, calls_made, delay, service, restart, think))
         return false;
     (call ? calls : publications)(rpc, rpc->request_loss, rpc->reply_loss, keyed, &e);
-    conclude(&e, call_theory);
+    conclude(&e, result);
     return true;
 }

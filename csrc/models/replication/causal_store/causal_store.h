@@ -170,6 +170,14 @@ static inline dlab_causal_store_request request_of(const dlab_message *m)
     return (dlab_causal_store_request){ (uint32_t)(b >> 60), b >> 46 & 16383, b >> 32 & 16383, (uint32_t)b };
 }
 
+/* The request of a search that a user read or write. `node` is the users' node. */
+static inline dlab_request user_request(uint32_t node, uint32_t kind, uint32_t user,
+                                        dlab_causal_store_request what)
+{
+    return (
+        dlab_request){ .node = node, .kind = kind, .a = user, .b = dlab_causal_store_request_payload(what) };
+}
+
 /* Does the site store the key? */
 static inline bool dlab_causal_store_stores(const dlab_causal_store *c, uint32_t key, uint32_t site)
 {

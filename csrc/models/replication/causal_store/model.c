@@ -239,7 +239,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     const double first = plain ? decay(&p->conversation.think_time, mean, ctx->pool) *
                                      (p->conversation.next_writer == DLAB_CAUSAL_STORE_BY_READER ? 0.25 : 0.5)
                                : NAN;
-    /* a reply depends only on the message that it answers */
+    /* With explicit dependencies, a reply waits only for the message that it answers. */
     const bool waits = !eventual && p->store.dependency == DLAB_CAUSAL_STORE_EXPLICIT;
     values[0] = eventual                                                              ? first
                 : keeps_order(p) && p->store.sites > 2 && p->conversation.replies > 0 ? 0

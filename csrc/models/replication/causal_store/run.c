@@ -155,7 +155,7 @@ static int plan_reply(dlab_causal_store_driver *d, dlab_world *w, uint32_t numbe
     if (conversation->count > d->p->replies) return DLAB_OK;
     if (d->p->next_writer != DLAB_CAUSAL_STORE_BY_AUTHOR)
         conversation->site = (before + 1 + (uint32_t)dlab_rng_below(&conversation->rng, sites - 1)) % sites;
-    /* notify() goes on when it arrives there */
+    /* A reader replies only when the message arrives at that site: see notify(). */
     if (d->p->next_writer == DLAB_CAUSAL_STORE_BY_READER) return DLAB_OK;
     const int64_t think = dlab_sample_wait(&d->think_time, &conversation->rng);
     return dlab_world_at(w, dlab_world_later(w, think), EVENT_WRITE, 0, number, 0);

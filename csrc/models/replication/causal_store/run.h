@@ -39,7 +39,7 @@ typedef struct dlab_causal_store_message { /* A posted message, indexed by its v
     int64_t at;                            /* when the site that accepted it showed it */
     uint64_t version;                      /* 0 until then */
     uint32_t conversation, place;
-    /* sets of sites: those that held it back; those where it or an earlier one was written */
+    /* Sets of sites: those that held it back; those where it or an earlier one was written. */
     uint16_t held, wrote;
     uint32_t first; /* position of the earliest message of its conversation that it depends on */
 } dlab_causal_store_message;

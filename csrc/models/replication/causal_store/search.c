@@ -46,9 +46,7 @@ void dlab_causal_store_search_target_open(dlab_causal_store_search_target *s, co
                 const dlab_causal_store_request o = { .site = site, .key = (user ^ reads) % s->store.keys };
                 if (s->target.request_count == DLAB_CLUSTER_REQUESTS_MAX) return;
                 s->requests[s->target.request_count++] =
-                    (dlab_request){ .node = s->store.sites,
-                                    .kind = reads ? DLAB_CAUSAL_STORE_ASK_READ : DLAB_CAUSAL_STORE_ASK_WRITE,
-                                    .a = user,
-                                    .b = dlab_causal_store_request_payload(o) };
+                    user_request(s->store.sites,
+                                 reads ? DLAB_CAUSAL_STORE_ASK_READ : DLAB_CAUSAL_STORE_ASK_WRITE, user, o);
             }
 }

@@ -92,6 +92,10 @@ static inline uint32_t message_element(const dlab_message *m) { return m->a; }
 
 /* A random number in a request that selects the entry to remove, or to insert after. */
 static inline uint64_t request_position(const dlab_message *m) { return m->b; }
+static inline dlab_request update_request(uint32_t node, uint32_t kind, uint32_t element, uint64_t position)
+{
+    return (dlab_request){ .node = node, .kind = kind, .a = element, .b = position };
+}
 
 /* The operation that an output ADDED or REMOVED reports. */
 static inline dlab_dot output_dot(const dlab_message *m) { return (dlab_dot)m->b; }
@@ -124,9 +128,9 @@ typedef struct dlab_crdt {
     uint64_t stamp; /* the highest Lamport time */
     uint32_t count, changes, armed, unused;
     uint32_t seen[DLAB_CRDT_REPLICAS_MAX]; /* version vector */
-    /* this replica's change number that each other one has confirmed */
+    /* This replica's change number that each other one has confirmed. */
     uint32_t confirmed[DLAB_CRDT_REPLICAS_MAX];
-    /* the last known version vector of each replica */
+    /* The last known version vector of each replica. */
     uint32_t known[DLAB_CRDT_REPLICAS_MAX][DLAB_CRDT_REPLICAS_MAX];
 } dlab_crdt;
 

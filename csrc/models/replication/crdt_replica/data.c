@@ -60,7 +60,7 @@ static void remove_entry(const dlab_crdt_system *c, dlab_crdt *s, dlab_crdt_entr
     if (c->forgets) {
         e->id = 0;
     } else if (e->removed == 0 || by < e->removed) {
-        /* of concurrent removals, every replica keeps the lowest dot */
+        /* Of concurrent removals, every replica keeps the lowest dot. */
         e->removed = by;
         e->changed = s->changes;
     }
@@ -125,7 +125,7 @@ void dlab_crdt_apply(const dlab_crdt_system *c, dlab_crdt *s, const dlab_crdt_op
         if (removes) remove_entry(c, s, e, op->dot);
         break;
     case DLAB_CRDT_OR_SET:
-        /* a new addition supersedes the earlier ones */
+        /* A new addition supersedes the earlier ones. */
         if (removes || c->p.gc) remove_seen(c, s, op, false);
         if (!removes) touch(s, op->dot)->value = op->value;
         break;

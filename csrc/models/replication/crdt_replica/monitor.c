@@ -244,7 +244,7 @@ static void count_lost_writes(dlab_crdt_monitor *x, const dlab_crdt *s)
 static void count_lost(dlab_crdt_monitor *x, const dlab_crdt *s, const dlab_crdt_intent *first,
                        uint32_t count)
 {
-    /* what the additions, and the removals, have seen */
+    /* The version vectors of what the additions, and the removals, have seen. */
     uint32_t seen[2][DLAB_CRDT_REPLICAS_MAX] = { { 0 } };
     const int32_t type = x->system->p.type;
     const bool is_register = type == DLAB_CRDT_MV;

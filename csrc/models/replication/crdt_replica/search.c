@@ -20,9 +20,9 @@ void dlab_crdt_search_target_open(dlab_crdt_search_target *s, const dlab_crdt_sy
     for (uint32_t node = 0; node < s->core.nodes; node++)
         for (uint32_t kind = DLAB_CRDT_ADD; kind <= DLAB_CRDT_REMOVE; kind++) {
             if (s->target.request_count == DLAB_CLUSTER_REQUESTS_MAX) return;
-            const bool register_ = like->p.type == DLAB_CRDT_LWW || like->p.type == DLAB_CRDT_MV;
-            if (register_ && kind == DLAB_CRDT_REMOVE) continue;
+            const bool is_register = like->p.type == DLAB_CRDT_LWW || like->p.type == DLAB_CRDT_MV;
+            if (is_register && kind == DLAB_CRDT_REMOVE) continue;
             s->requests[s->target.request_count++] =
-                (dlab_request){ .node = node, .kind = kind, .a = register_ ? node + 1 : 1, .b = 1 };
+                update_request(node, kind, is_register ? node + 1 : 1, 1);
         }
 }

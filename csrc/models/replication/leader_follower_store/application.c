@@ -9,7 +9,7 @@
 
 typedef struct application_context { /* one step of one application */
     const dlab_leader_follower_store *c;
-    leader_follower_application *a;
+    leader_follower_application *app;
     const dlab_input *in;
     dlab_outputs *out;
 } application_context;
@@ -23,7 +23,7 @@ static uint32_t draw_server(const application_context *t, uint32_t servers)
 
 static uint32_t choose_reader(const application_context *t, const leader_follower_session *s)
 {
-    const uint32_t copies = t->c->copies, leader = t->a->leader;
+    const uint32_t copies = t->c->copies, leader = t->app->leader;
     switch (t->c->p.read_routing) {
     case DLAB_LEADER_FOLLOWER_STORE_READ_LEADER: return leader;
     case DLAB_LEADER_FOLLOWER_STORE_READ_STICKY: return s->home;
@@ -50,14 +50,14 @@ static uint64_t token_of(const dlab_leader_follower_store *c, const leader_follo
 
 static void send_request(const application_context *t, uint32_t slot)
 {
-    const leader_follower_session *s = &t->a->sessions[slot];
+    const leader_follower_session *s = &t->app->sessions[slot];
     const dlab_leader_follower_store_params *p = &t->c->p;
     leader_follower_header header = { .session = slot,
                                       .sequence = s->sequence,
                                       .epoch = (p->fencing & DLAB_LEADER_FOLLOWER_STORE_BY_TOKEN) != 0
-                                                   ? t->a->epoch
+                                                   ? t->app->epoch
                                                    : 0,
-                                      .leader = t->a->leader + 1 };
+                                      .leader = t->app->leader + 1 };
     if (s->kind == DLAB_CLIENT_WRITE) {
         dlab_send(t->out, s->server, DLAB_LEADER_FOLLOWER_STORE_WRITE, s->key, s->value, &header,
                   sizeof header);
@@ -77,7 +77,7 @@ static void send_request(const application_context *t, uint32_t slot)
 
 static void begin_operation(const application_context *t, uint32_t slot, uint32_t kind, uint32_t server)
 {
-    leader_follower_session *s = &t->a->sessions[slot];
+    leader_follower_session *s = &t->app->sessions[slot];
     s->kind = kind;
     s->waiting = 1;
     s->sequence++;
@@ -93,15 +93,15 @@ static void begin_operation(const application_context *t, uint32_t slot, uint32_
 
 static void end_session(const application_context *t, uint32_t slot)
 {
-    leader_follower_session *s = &t->a->sessions[slot];
+    leader_follower_session *s = &t->app->sessions[slot];
     s->waiting = 0;
-    dlab_free_list_push(&t->a->free, t->a->sessions, next, slot);
+    dlab_free_list_push(&t->app->free, t->app->sessions, next, slot);
 }
 
 /* Schedule the session's next read after a pause, or end the session if it has no reads left. */
 static void continue_session(const application_context *t, uint32_t slot, const dlab_sampler *pause)
 {
-    const leader_follower_session *s = &t->a->sessions[slot];
+    const leader_follower_session *s = &t->app->sessions[slot];
     if (t->c->by_hand) return;
     if (s->left == 0) {
         end_session(t, slot);
@@ -114,14 +114,14 @@ static void continue_session(const application_context *t, uint32_t slot, const 
 /* Start a session. It begins with a write unless `value` is 0. */
 static void open_session(const application_context *t, uint32_t key, uint32_t value)
 {
-    leader_follower_application *a = t->a;
+    leader_follower_application *app = t->app;
     const bool writes = value != 0;
-    if (a->free == 0 && a->used == t->c->slots) {
-        a->full++;
+    if (app->free == 0 && app->used == t->c->slots) {
+        app->full++;
         return;
     }
-    const uint32_t slot = a->free != 0 ? dlab_free_list_pop(&a->free, a->sessions, next) : a->used++;
-    leader_follower_session *s = &a->sessions[slot];
+    const uint32_t slot = app->free != 0 ? dlab_free_list_pop(&app->free, app->sessions, next) : app->used++;
+    leader_follower_session *s = &app->sessions[slot];
     const uint32_t sequence = s->sequence;
     *s = (leader_follower_session){
         .sequence = sequence, .key = key, .value = value, .left = (uint32_t)t->c->p.reads
@@ -131,19 +131,19 @@ static void open_session(const application_context *t, uint32_t key, uint32_t va
         s->home = draw_server(t, t->c->copies);
     if (!writes && s->left == 0) s->left = 1;
     begin_operation(t, slot, writes ? DLAB_CLIENT_WRITE : DLAB_CLIENT_READ,
-                    writes ? a->leader : choose_reader(t, s));
+                    writes ? app->leader : choose_reader(t, s));
     s->left -= !writes;
 }
 
 /* In a search, the only session carries out each request. */
 static void handle_search_request(const application_context *t, const dlab_message *m)
 {
-    leader_follower_application *a = t->a;
-    leader_follower_session *s = &a->sessions[0];
+    leader_follower_application *app = t->app;
+    leader_follower_session *s = &app->sessions[0];
     if (s->waiting) return; /* it waits for a reply */
     if (m->kind == DLAB_LEADER_FOLLOWER_STORE_BEGIN_WRITE) {
-        s->value = ++a->values;
-        begin_operation(t, 0, DLAB_CLIENT_WRITE, a->leader);
+        s->value = ++app->values;
+        begin_operation(t, 0, DLAB_CLIENT_WRITE, app->leader);
     } else {
         begin_operation(t, 0, DLAB_CLIENT_READ, request_server(m));
     }
@@ -154,11 +154,11 @@ static void handle_search_request(const application_context *t, const dlab_messa
 /* With fencing tokens, switch to the newest leader that a reply names. */
 static void learn_leader(const application_context *t, const leader_follower_header *header)
 {
-    if ((t->c->p.fencing & DLAB_LEADER_FOLLOWER_STORE_BY_TOKEN) == 0 || header->epoch <= t->a->epoch ||
+    if ((t->c->p.fencing & DLAB_LEADER_FOLLOWER_STORE_BY_TOKEN) == 0 || header->epoch <= t->app->epoch ||
         header->leader == 0)
         return;
-    t->a->epoch = header->epoch;
-    t->a->leader = header->leader - 1;
+    t->app->epoch = header->epoch;
+    t->app->leader = header->leader - 1;
 }
 
 static void take_reply(const application_context *t, const dlab_message *m, leader_follower_session *s,
@@ -192,12 +192,12 @@ static void take_refusal(const application_context *t, const dlab_message *m, le
                          uint32_t slot)
 {
     const leader_follower_header *header = m->body;
-    leader_follower_application *a = t->a;
-    if (a->leader == m->from)
-        a->leader = header->leader != 0 && header->leader - 1 != m->from ? header->leader - 1
-                                                                         : (m->from + 1u) % t->c->copies;
+    leader_follower_application *app = t->app;
+    if (app->leader == m->from)
+        app->leader = header->leader != 0 && header->leader - 1 != m->from ? header->leader - 1
+                                                                           : (m->from + 1u) % t->c->copies;
     if (s->kind == DLAB_CLIENT_READ) s->asks_leader = 1;
-    s->server = a->leader;
+    s->server = app->leader;
     if (s->tries++ == 0) send_request(t, slot);
     else
         dlab_set_timer_for(t->out, DLAB_LEADER_FOLLOWER_STORE_RETRY, slot + 1, t->c->retry_ns,
@@ -208,7 +208,7 @@ static void handle_reply(const application_context *t, const dlab_message *m)
 {
     const leader_follower_header *header = m->body;
     if (header->session >= t->c->slots) return;
-    leader_follower_session *s = &t->a->sessions[header->session];
+    leader_follower_session *s = &t->app->sessions[header->session];
     learn_leader(t, header);
     if (!s->waiting || header->sequence != s->sequence) return; /* the operation has already ended */
     if (m->kind == DLAB_LEADER_FOLLOWER_STORE_REFUSED) take_refusal(t, m, s, header->session);
@@ -219,11 +219,11 @@ static void handle_reply(const application_context *t, const dlab_message *m)
 
 static void give_up(const application_context *t, uint32_t slot)
 {
-    leader_follower_application *a = t->a;
-    leader_follower_session *s = &a->sessions[slot];
+    leader_follower_application *app = t->app;
+    leader_follower_session *s = &app->sessions[slot];
     dlab_cancel_timer_for(t->out, DLAB_LEADER_FOLLOWER_STORE_RETRY, slot + 1);
     dlab_remark(t->out, DLAB_LEADER_FOLLOWER_STORE_GAVE_UP, slot, 0);
-    if (a->leader == s->server) a->leader = (s->server + 1) % t->c->copies;
+    if (app->leader == s->server) app->leader = (s->server + 1) % t->c->copies;
     if (s->home == s->server) s->home = (s->server + 1) % t->c->copies;
     if (s->kind == DLAB_CLIENT_WRITE) s->left = 0; /* its user leaves */
     s->waiting = 0;
@@ -233,14 +233,14 @@ static void give_up(const application_context *t, uint32_t slot)
 static void handle_session_timer(const application_context *t)
 {
     const uint32_t slot = (uint32_t)t->in->ticket - 1;
-    leader_follower_session *s = &t->a->sessions[slot];
+    leader_follower_session *s = &t->app->sessions[slot];
     switch (t->in->timer) {
     case DLAB_LEADER_FOLLOWER_STORE_THINK:
         s->left--;
         begin_operation(t, slot, DLAB_CLIENT_READ, choose_reader(t, s));
         break;
     case DLAB_LEADER_FOLLOWER_STORE_RETRY:
-        s->server = t->a->leader;
+        s->server = t->app->leader;
         if (s->waiting) send_request(t, slot);
         break;
     default: give_up(t, slot);
@@ -248,14 +248,14 @@ static void handle_session_timer(const application_context *t)
 }
 
 void dlab_leader_follower_store_application_step(const dlab_leader_follower_store *c, uint32_t node,
-                                                 leader_follower_application *a, const dlab_input *in,
+                                                 leader_follower_application *app, const dlab_input *in,
                                                  dlab_outputs *out)
 {
-    const application_context t = { c, a, in, out };
+    const application_context t = { c, app, in, out };
     (void)node;
     switch (in->kind) {
     case DLAB_ON_START:
-        if (a->epoch == 0) a->epoch = c->servers; /* server 0 leads */
+        if (app->epoch == 0) app->epoch = c->servers; /* server 0 leads */
         break;
     case DLAB_ON_MESSAGE: handle_reply(&t, in->message); break;
     case DLAB_ON_TIMER: handle_session_timer(&t); break;
@@ -265,5 +265,5 @@ void dlab_leader_follower_store_application_step(const dlab_leader_follower_stor
         break;
     default: break;
     }
-    if (c->by_hand) dlab_persist(out, 0, sizeof *a + sizeof *a->sessions, false, 0);
+    if (c->by_hand) dlab_persist(out, 0, sizeof *app + sizeof *app->sessions, false, 0);
 }

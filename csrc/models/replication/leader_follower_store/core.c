@@ -220,7 +220,7 @@ dlab_core dlab_leader_follower_store_core(const dlab_leader_follower_store *c)
     const uint32_t messages = c->servers * 2 * (LEADER_FOLLOWER_MESSAGES_AT_ONCE + 2);
     const uint32_t outputs = 8 * acks + 2 * c->waits + 64;
     const uint32_t body = (uint32_t)(sizeof(leader_follower_ship) + c->batch * sizeof(leader_follower_entry));
-    /* in a search they persist their state */
+    /* Applications need only a small state, except in a search, where they persist it. */
     return (dlab_core){ .name = "leader_follower",
                         .config = c,
                         .nodes = c->servers + c->applications,

@@ -128,7 +128,7 @@ void dlab_leader_follower_store_election_timeout(const step_context *t)
         dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, left, left + t->c->failover_ns / 10);
         return;
     }
-    /* no server has denied its vote */
+    /* With failover=alone, a candidate wins if no server has denied its vote by now. */
     if (v->role == DLAB_LEADER_FOLLOWER_STORE_STANDING &&
         t->c->p.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE) {
         begin_epoch(t, v->stands_for);
@@ -155,7 +155,7 @@ void dlab_leader_follower_store_handle_vote_request(const step_context *t)
         v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING || v->role == DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP;
     const uint64_t last = *(const uint64_t *)m->body;
     if (election_epoch(m) < t->hard->epoch || (election_epoch(m) == t->hard->epoch && v->leader != 0)) return;
-    /* of two candidates, the higher epoch wins */
+    /* Of two candidates, the higher epoch wins. */
     if (v->role == DLAB_LEADER_FOLLOWER_STORE_STANDING && election_epoch(m) < v->stands_for) return;
     /* A server with a live leader ignores the request. In a search, where clocks may stand still, this rule
      * applies only if the lease depends on it. */
@@ -179,7 +179,7 @@ void dlab_leader_follower_store_handle_vote(const step_context *t)
     const dlab_message *m = t->in->message;
     leader_follower_live *v = t->v;
     if (v->role != DLAB_LEADER_FOLLOWER_STORE_STANDING || election_epoch(m) != v->stands_for) return;
-    /* the vote was for a log that has changed since */
+    /* Ignore the vote if the log has changed since it was requested. */
     if (*(const uint64_t *)m->body != leader_follower_last(t)) return;
     if (vote_is_granted(m)) {
         v->votes |= UINT64_C(1) << m->from;

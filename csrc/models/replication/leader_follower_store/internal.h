@@ -5,7 +5,7 @@
 
 /* The body of every message between an application and a server. */
 typedef struct leader_follower_header {
-    /* the newest epoch that the sender knows, and its leader + 1 */
+    /* `epoch` is the newest that the sender knows, and `leader` is that epoch's leader plus one. */
     uint32_t session, sequence, epoch, leader;
     uint32_t of, unused;     /* the epoch of the entry at the message's position */
     uint32_t fresh, applied; /* in a read: how old the data may be; in its reply: the position replayed */

@@ -150,7 +150,7 @@ void dlab_leader_follower_store_handle_confirm(const step_context *t)
         if (p->sent < p->received) p->sent = p->received;
         dlab_leader_follower_store_advance(t);
     } else if (b->attempt == p->attempt || b->attempt == 0) {
-        /* restart once, not for every message in flight */
+        /* Restart once, not for every message in flight. */
         p->sent = last_match(t, b->hint, b->hint_epoch);
         p->received = least(p->received, p->sent);
         p->attempt++;
@@ -167,7 +167,7 @@ static uint32_t confirmed(const dlab_leader_follower_store *c, const leader_foll
                                                                   : p->received;
 }
 
-/* The k-th highest of n positions. */
+/* The k-th highest of n positions; 0 if k > n. Selecting the first k is quicker than sorting them all. */
 static uint32_t highest(uint32_t *at, uint32_t n, uint32_t k)
 {
     if (k > n) return 0;

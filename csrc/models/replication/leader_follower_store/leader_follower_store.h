@@ -145,6 +145,10 @@ static inline bool vote_is_granted(const dlab_message *m) { return m->b != 0; }
 
 /* The server that a request READ_AT reads from. */
 static inline uint32_t request_server(const dlab_message *m) { return m->a; }
+static inline dlab_request read_at_request(uint32_t node, uint32_t server)
+{
+    return (dlab_request){ .node = node, .kind = DLAB_LEADER_FOLLOWER_STORE_READ_AT, .a = server };
+}
 
 /* The log position of the outputs LEADS, ACCEPTS, ACKNOWLEDGES and APPLIES_TO. */
 static inline uint32_t output_position(const dlab_message *m) { return m->a; }

@@ -171,7 +171,7 @@ static bool defers_confirm(const step_context *t, const leader_follower_ship *s)
 {
     const dlab_leader_follower_store *c = t->c;
     if (s->beat) return false;
-    /* no write waits for this confirmation */
+    /* If no write waits for confirmations, they are sent only every 8 batches. */
     if (c->p.ack == DLAB_LEADER_FOLLOWER_STORE_ASYNC || c->p.ack_level < DLAB_LEADER_FOLLOWER_STORE_RECEIVED)
         return t->v->matched - t->v->told < 8 * c->batch;
     return c->p.ack_level == DLAB_LEADER_FOLLOWER_STORE_FLUSHED && t->v->flushed < t->v->matched;

@@ -54,7 +54,7 @@ typedef struct dlab_leader_follower_store_driver {
     uint32_t *true_log, end, epoch, leader;
     int64_t *accepted;
     uint32_t applied[DLAB_LEADER_FOLLOWER_STORE_SERVERS_MAX];
-    /* each server's work in ns when measurement began */
+    /* Each server's work in ns when measurement began. */
     int64_t busy[DLAB_LEADER_FOLLOWER_STORE_SERVERS_MAX];
     dlab_leader_follower_store_outage outage;
     int64_t at, two_leaders_ns, lapsed_at, lapsed, leaderless;

@@ -59,6 +59,5 @@ void dlab_leader_follower_store_search_target_open(dlab_leader_follower_store_se
     s->requests[s->target.request_count++] =
         (dlab_request){ .node = application, .kind = DLAB_LEADER_FOLLOWER_STORE_BEGIN_WRITE };
     for (uint32_t i = 0; i < s->store.copies && s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX; i++)
-        s->requests[s->target.request_count++] =
-            (dlab_request){ .node = application, .kind = DLAB_LEADER_FOLLOWER_STORE_READ_AT, .a = i };
+        s->requests[s->target.request_count++] = read_at_request(application, i);
 }

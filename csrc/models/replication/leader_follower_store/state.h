@@ -93,7 +93,7 @@ static inline const leader_follower_peer *leader_follower_peers_of(const dlab_le
 
 typedef struct leader_follower_session {
     uint32_t next; /* in the free list: slot + 1 */
-    /* operations in this slot, and of this session; the current one's DLAB_CLIENT_* */
+    /* Operations in this slot, and of this session; the current one's DLAB_CLIENT_*. */
     uint32_t sequence, count, kind;
     uint32_t key, value, left;   /* left: reads to come */
     uint32_t server, home;       /* the server that it asks now; its server with sticky routing */

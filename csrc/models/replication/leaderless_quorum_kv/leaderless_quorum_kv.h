@@ -21,6 +21,7 @@
  * then brings the value back. */
 #ifndef DISTLAB_REPLICATION_LEADERLESS_QUORUM_KV_LEADERLESS_QUORUM_KV_H
 #define DISTLAB_REPLICATION_LEADERLESS_QUORUM_KV_LEADERLESS_QUORUM_KV_H
+#include <distlab/cluster.h>
 #include <distlab/clients.h>
 #include <distlab/disk.h>
 
@@ -100,6 +101,12 @@ static inline uint64_t message_version(const dlab_message *m) { return m->b; }
 
 /* The number of digests in a COMPARE, or of differing keys in a COMPARED. */
 static inline uint32_t message_key_count(const dlab_message *m) { return m->a; }
+
+/* The request of a search that the client at `node` send an operation to this server. */
+static inline dlab_request client_request(uint32_t node, uint32_t kind, uint32_t server)
+{
+    return (dlab_request){ .node = node, .kind = kind, .a = server };
+}
 
 /* With siblings, the version of a write is its dot: a writer, and the number of the write at that writer. */
 static inline uint64_t dot_version(uint32_t writer, uint32_t number)

@@ -134,7 +134,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     metrics *m = metrics_;
     dlab_leaderless_quorum_kv kv = store_of(p);
     const dlab_core core = dlab_leaderless_quorum_kv_core(&kv);
-    /* a read then returns several values */
+    /* With siblings a read returns several values, so session guarantees are not checked. */
     const bool has_siblings = p->store.conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS;
     dlab_disks disks;
     dlab_leaderless_quorum_kv_monitor monitor = {

@@ -54,7 +54,7 @@ typedef struct dlab_leaderless_quorum_kv_monitor {
     int64_t from; /* measure from this time on: ns */
     bool over;    /* measurement has ended; only lost writes and undone deletes still count */
     dlab_ctx *ctx;
-    /* by key: a ring of its last DLAB_LEADERLESS_QUORUM_KV_RECENT acknowledged writes */
+    /* By key: a ring of its last DLAB_LEADERLESS_QUORUM_KV_RECENT acknowledged writes. */
     dlab_leaderless_quorum_kv_write *recent;
     dlab_leaderless_quorum_kv_write *newest; /* by key: the write with the highest version */
     dlab_leaderless_quorum_kv_write *least;  /* by client: `newest` of its key when its operation began */

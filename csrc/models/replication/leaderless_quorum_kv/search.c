@@ -52,7 +52,6 @@ void dlab_leaderless_quorum_kv_search_target_open(dlab_leaderless_quorum_kv_sear
                 const bool asks = kind != DLAB_LEADERLESS_QUORUM_KV_ASK_CAS &&
                                   (kind != DLAB_LEADERLESS_QUORUM_KV_ASK_DELETE || c->p.delete_fraction > 0);
                 if (!asks || s->target.request_count == DLAB_CLUSTER_REQUESTS_MAX) continue;
-                s->requests[s->target.request_count++] =
-                    (dlab_request){ .node = c->servers + client, .kind = kind, .a = server };
+                s->requests[s->target.request_count++] = client_request(c->servers + client, kind, server);
             }
 }

@@ -321,7 +321,7 @@ void dlab_leaderless_quorum_kv_server_step(const dlab_leaderless_quorum_kv *c, u
     if (in->kind == DLAB_ON_START) start(&t);
     else if (in->kind == DLAB_ON_MESSAGE) handle_message(&t, in->message);
     else if (in->kind == DLAB_ON_TIMER) handle_timer(&t);
-    /* the write failed: restart from what the disk has */
+    /* After a failed write, restart from what the disk has. */
     else if (in->kind == DLAB_ON_PERSISTED && in->status != DLAB_DISK_OK)
         dlab_die(out, 1000000000, 1000000000);
 }

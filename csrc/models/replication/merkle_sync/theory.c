@@ -156,7 +156,7 @@ int dlab_merkle_sync_theory(const dlab_merkle_sync_params *p, dlab_merkle_sync_c
     }
     case DLAB_MERKLE_SYNC_IBLT: /* the keys sent are known, the number of tables is not */
         out->round_trips = out->bytes = NAN;
-        /* a table may outgrow the data, which is then copied in full */
+        /* With little data, a table may outgrow it, and then everything is copied. */
         if ((double)p->keys * p->value_bytes < 64.0 * DLAB_MERKLE_SYNC_CELL * fmax((double)p->cells, 2 * d))
             out->keys_sent = NAN;
         return DLAB_OK;

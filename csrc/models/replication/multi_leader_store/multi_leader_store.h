@@ -103,6 +103,12 @@ static inline void set_changes_payload(dlab_message *m, uint32_t keys, uint32_t 
 /* In a CONFIRM: the sender has received all changes up to this number. */
 static inline uint32_t confirmed_change(const dlab_message *m) { return m->a; }
 
+/* The request of a search that the client at `node` send an operation to this site. */
+static inline dlab_request client_request(uint32_t node, uint32_t kind, uint32_t site)
+{
+    return (dlab_request){ .node = node, .kind = kind, .a = site };
+}
+
 /* The set of sites whose writes are concurrent, in an output CONFLICTS. */
 static inline uint64_t conflicting_sites(const dlab_message *m) { return m->b; }
 
@@ -132,7 +138,7 @@ typedef struct dlab_multi_leader_store {
     dlab_multi_leader_store_bugs bugs;
     /* Derived from the members above by dlab_multi_leader_store_core. */
     uint32_t sites;
-    /* bytes of a cell; offsets and sizes of the parts of a state */
+    /* Bytes of a cell; offsets and sizes of the parts of a state. */
     size_t cell, cells, durable, links, peers, site_bytes;
     uint32_t batch; /* keys in a message */
     int64_t step_ns, timeout_ns;

@@ -48,5 +48,5 @@ void dlab_multi_leader_store_search_target_open(dlab_multi_leader_store_search_t
              kind++)
             if (s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX)
                 s->requests[s->target.request_count++] =
-                    (dlab_request){ .node = c->sites + client, .kind = kind, .a = client % c->sites };
+                    client_request(c->sites + client, kind, client % c->sites);
 }

@@ -248,7 +248,7 @@ static void forward(const step_context *t, const dlab_message *m, const multi_le
         peer->tried = t->in->now;
     }
     if (peer->asks == 0) peer->asks = peer->tried = t->in->now;
-    /* so that a duplicate after a crash is not refused: the home may have applied it */
+    /* Persist the sequence number. A duplicate must not be refused, because the home may apply the write. */
     if (m->kind == DLAB_MULTI_LEADER_STORE_WRITE) persist_head(t);
     dlab_send(t->out, home, m->kind, message_key(m), written_value(m), header, sizeof *header);
 }

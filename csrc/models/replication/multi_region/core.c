@@ -137,7 +137,7 @@ static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, ui
 /* What the invariants remember, by home and by key. Writes are counted as in `updates` of a cell. */
 typedef struct ghost {
     uint32_t epoch[DLAB_MULTI_REGION_REGIONS_MAX]; /* by home; 0 until it first moves */
-    /* the set of homes just taken over; by which region; those from a running one */
+    /* The set of homes just taken over, their new region, and those whose old region was up. */
     uint32_t taken, taker, from_other;
     uint32_t broken, lost; /* broken: invariant + 1 */
     uint32_t proven;       /* the key + 1 whose `version` a quorum has just acknowledged */
@@ -241,7 +241,7 @@ dlab_core dlab_multi_region_core(dlab_multi_region *c)
     const size_t user = c->user + sizeof(multi_region_user), copies = c->chunk * sizeof(multi_region_cell);
     const size_t body = copies > sizeof(multi_region_map) ? copies : sizeof(multi_region_map);
     const uint32_t chunks = c->clients.keys / c->chunk + 1;
-    /* a released write makes an output and a reply */
+    /* A released write makes an output and a reply. */
     const uint32_t per_client = c->p.sync_copies > 0 ? 2 : 1;
     return (dlab_core){
         .name = "store in regions",

@@ -144,6 +144,12 @@ static inline uint32_t regions_up(const dlab_message *m) { return m->a; }
 /* The region of a request FAIL_OVER or FAIL_BACK. */
 static inline uint32_t request_region(const dlab_message *m) { return m->a; }
 
+/* The request of a search that the user at `node` send an operation to this region. */
+static inline dlab_request client_request(uint32_t node, uint32_t kind, uint32_t region)
+{
+    return (dlab_request){ .node = node, .kind = kind, .a = region };
+}
+
 /* An output TAKES has a home, its new epoch, and whether the previous home was up and has sent its copies. */
 static inline uint64_t takeover_payload(uint32_t epoch, bool from_other)
 {
@@ -194,7 +200,7 @@ typedef struct dlab_multi_region {
     /* Derived from the members above by dlab_multi_region_open and dlab_multi_region_core. */
     uint32_t regions, control, first_client; /* nodes: regions, the controller, clients */
     double rtt[DLAB_MULTI_REGION_REGIONS_MAX][DLAB_MULTI_REGION_REGIONS_MAX]; /* s */
-    /* by region: all regions in order of round trip, itself first */
+    /* By region: all regions in order of round trip, itself first. */
     uint8_t nearest[DLAB_MULTI_REGION_REGIONS_MAX][DLAB_MULTI_REGION_REGIONS_MAX];
     uint32_t users[DLAB_MULTI_REGION_REGIONS_MAX];  /* clients in each region */
     double capacity[DLAB_MULTI_REGION_REGIONS_MAX]; /* requests per second */

@@ -136,7 +136,7 @@ static void ask_all(const step_context *t, uint32_t kind, const multi_region_pen
 static void end_pending(const step_context *t, multi_region_pending *p)
 {
     const uint32_t phase = p->phase;
-    /* write the value back to a majority before returning it */
+    /* Write the value back to a majority before returning it. */
     if (phase == MULTI_REGION_GETS && p->differ) {
         dlab_multi_region_take_change(t, &p->best);
         p->phase = MULTI_REGION_PUTS_BACK;
@@ -262,7 +262,7 @@ static void execute(const step_context *t, const dlab_message *m, const multi_re
     } else if (acting != t->node && operation->hops == 0) {
         multi_region_operation further = *operation;
         further.hops = 1;
-        /* so that a duplicate is not refused here */
+        /* Record the operation, so that this region does not refuse a duplicate of it. */
         if (t->c->clients.retry_ns == 0) (void)is_repeated(t, operation);
         dlab_send(t->out, acting, m->kind, message_key(m), written_value(m), &further, sizeof further);
     } else if (acting != t->node || !leads(t, home)) {

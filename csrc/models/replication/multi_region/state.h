@@ -18,10 +18,10 @@ typedef struct multi_region_cell {
  * newer. */
 typedef struct multi_region_map {
     uint32_t version, up;
-    /* by home: the version in which it last moved, which is the epoch of its writes */
+    /* By home: the version in which it last moved, which is the epoch of its writes. */
     uint32_t since[DLAB_MULTI_REGION_REGIONS_MAX];
     uint8_t acting[DLAB_MULTI_REGION_REGIONS_MAX];
-    /* by home: the region that acted before, if it was up at the move; else MULTI_REGION_NOBODY */
+    /* By home: the region that acted before, if it was up at the move; else MULTI_REGION_NOBODY. */
     uint8_t before[DLAB_MULTI_REGION_REGIONS_MAX];
 } multi_region_map;
 enum { MULTI_REGION_NOBODY = 0xff };
@@ -45,7 +45,7 @@ typedef struct multi_region_operation {
 enum { MULTI_REGION_IDLE, MULTI_REGION_PUTS, MULTI_REGION_GETS, MULTI_REGION_PUTS_BACK };
 typedef struct multi_region_pending {
     multi_region_operation operation;
-    /* replies needed; the set of regions that replied; their versions differ */
+    /* need: replies needed. got: the set of regions that replied. differ: their versions differ. */
     uint32_t phase, need, got, differ;
     multi_region_change best;
 } multi_region_pending;
@@ -66,7 +66,7 @@ typedef struct multi_region_region {
 
 typedef struct multi_region_control {
     multi_region_map map;
-    /* by region: the version in which it was last declared down */
+    /* By region: the version in which it was last declared down. */
     uint32_t downed[DLAB_MULTI_REGION_REGIONS_MAX];
     int64_t heard[DLAB_MULTI_REGION_REGIONS_MAX];
     uint32_t stuck;    /* regions (bits) that are down and whose keys only operators can move */

@@ -1,6 +1,6 @@
 /* Gossip against witnesses that know nothing of it: views against a table of all pairs, everything that is
- * counted along the way against counting anew, the law of a round against all contacts that nodes can choose,
- * and the rules of claims against every order in which they can arrive. */
+ * counted along the way against counting anew, the distribution of a round against all contacts that nodes
+ * can choose, and the rules of claims against every order in which they can arrive. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -188,8 +188,8 @@ static void the_order_of_claims_does_not_matter(void **state)
     assert_true(order_matters(DLAB_CLAIM_BUG_DEAD_OVERRIDES_NEWER_ALIVE));
     for (dlab_claim heard = 0; heard < 40; heard++)
         for (uint32_t own = 0; own < 10; own++) {
-            if (!dlab_claim_hurts(heard, own)) continue;
-            const uint32_t answer = dlab_claim_answer(heard, own, DLAB_CLAIM_BUG_NONE);
+            if (!dlab_claim_needs_refutation(heard, own)) continue;
+            const uint32_t answer = dlab_claim_refutation(heard, own, DLAB_CLAIM_BUG_NONE);
             assert_true(answer > own && dlab_claim_of(answer, DLAB_MEMBER_ALIVE) > heard);
         }
 }

@@ -19,7 +19,8 @@ typedef struct candidates {
     uint32_t count;
 } candidates;
 
-/* The order of news depends on the order in which the simulation has met disputes, so sums are compared. */
+/* The order of updates depends on the order in which the simulation has met disputes, so sums are
+ * compared. */
 static uint64_t weight(uint32_t member, dlab_claim claim, uint32_t sent)
 {
     const uint32_t words[] = { member, claim, sent };
@@ -49,7 +50,7 @@ static bool same_node(const dlab_swim *s, uint32_t i, const swim_member *m)
            (!n->waiting || m->target == n->target);
 }
 
-static bool same_message(const dlab_swim_message_kind *message, uint32_t to, const swim_message *m)
+static bool same_message(const dlab_swim_message *message, uint32_t to, const swim_message *m)
 {
     uint64_t difference = 0;
     for (uint32_t k = 0; k < message->count; k++)
@@ -65,13 +66,13 @@ static bool same_message(const dlab_swim_message_kind *message, uint32_t to, con
 static bool is_event(const dlab_slot *slot, const swim_message *m)
 {
     if (slot->kind == DLAB_SWIM_MESSAGE)
-        return same_message((dlab_swim_message_kind *)(uintptr_t)slot->a, slot->node, m);
+        return same_message((dlab_swim_message *)(uintptr_t)slot->a, slot->node, m);
     return slot->kind == DLAB_SWIM_NACK && m->kind == SWIM_NACK_TIMER && m->to == slot->node &&
            m->origin == slot->a && m->ticket == slot->b;
 }
 
 /* Keep the messages that are on their way in the simulation; it has lost the others. False: the state lacks
- * one that has news or asks for something. */
+ * one that has updates or asks for something. */
 static bool lose_alike(const dlab_swim *s, swim_state *state)
 {
     uint64_t kept = 0;
@@ -83,7 +84,7 @@ static bool lose_alike(const dlab_swim *s, swim_state *state)
         while (i < state->flying && ((kept >> i & 1) != 0 || !is_event(slot, &state->flight[i]))) i++;
         if (i < state->flying) kept |= UINT64_C(1) << i;
         if (i < state->flying || slot->kind != DLAB_SWIM_MESSAGE) continue;
-        const dlab_swim_message_kind *message = (dlab_swim_message_kind *)(uintptr_t)slot->a;
+        const dlab_swim_message *message = (dlab_swim_message *)(uintptr_t)slot->a;
         if (message->count > 0 || message->kind == DLAB_SWIM_MESSAGE_PING ||
             message->kind == DLAB_SWIM_MESSAGE_ASK || message->kind == DLAB_SWIM_MESSAGE_QUESTION)
             return false;

@@ -1,5 +1,5 @@
 /* Cuts against witnesses that know nothing of them: every set of links of up to six nodes by plain search,
- * the law of G(n, p) by Gilbert's recursion and by summing over sets, walks that meet each set once, draws
+ * the theory of G(n, p) by Gilbert's recursion and by summing over sets, walks that meet each set once, draws
  * that meet each alike, and windows of probes counted out. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -48,7 +48,10 @@ static dlab_survival by_hand(const dlab_reach *reach)
         s.components += first == a;
         if (group > s.largest) s.largest = group;
         s.quorum_nodes += 2 * links > n;
-        if (2 * links > n && links > s.served) s.leader = (int32_t)a, s.served = links;
+        if (2 * links > n && links > s.served) {
+            s.leader = (int32_t)a;
+            s.served = links;
+        }
     }
     return s;
 }
@@ -79,7 +82,10 @@ static counts over_all_sets(uint32_t n, double q, dlab_cut_theory *theory)
         uint32_t k = 0;
         for (uint32_t a = 0; a < n; a++)
             for (uint32_t b = 0; b < a; b++, k++)
-                if (mask >> k & 1u) reach.to[a] &= ~(UINT64_C(1) << b), reach.to[b] &= ~(UINT64_C(1) << a);
+                if (mask >> k & 1u) {
+                    reach.to[a] &= ~(UINT64_C(1) << b);
+                    reach.to[b] &= ~(UINT64_C(1) << a);
+                }
         const dlab_survival seen = dlab_reach_survival(&reach), known = by_hand(&reach);
         same_survival(&seen, &known);
         const int down = __builtin_popcountll(mask);
@@ -281,8 +287,8 @@ static void verdicts_follow_their_theory(void **state)
         dlab_rng rng;
         dlab_rng_open(&rng, 5, DLAB_PURPOSE_SAMPLE, (uint64_t)k);
         for (int i = 0; i < RUNS; i++) {
-            alarms += dlab_probes_watch(&p, false, 0, &rng, &first);
-            assert_true(dlab_probes_watch(&p, true, 0, &rng, &first));
+            alarms += dlab_probes_run(&p, false, 0, &rng, &first);
+            assert_true(dlab_probes_run(&p, true, 0, &rng, &first));
             sum += first;
             squares += first * first;
         }
@@ -295,15 +301,15 @@ static void verdicts_follow_their_theory(void **state)
     dlab_rng rng;
     double first;
     dlab_rng_open(&rng, 5, DLAB_PURPOSE_SAMPLE, 9);
-    assert_true(dlab_probes_watch(&quiet, true, 0, &rng, &first));
+    assert_true(dlab_probes_run(&quiet, true, 0, &rng, &first));
     assert_true(first >= 2.5 && first < 3.5);
-    assert_false(dlab_probes_watch(&quiet, false, 0, &rng, &first));
+    assert_false(dlab_probes_run(&quiet, false, 0, &rng, &first));
     assert_true(isnan(first));
     assert_true(dlab_probes_wait(&quiet) == 3);
     /* Down for 2 s at a time: three probes in a row never fall into one gap; up to 3 s they may. */
     const dlab_probes flapping = { .p = three, .duration = 30, .period = 4 };
     for (int i = 0; i < 100; i++) {
-        assert_false(dlab_probes_watch(&flapping, true, 4 * dlab_rng_unit(&rng), &rng, &first));
+        assert_false(dlab_probes_run(&flapping, true, 4 * dlab_rng_unit(&rng), &rng, &first));
         assert_true(isnan(first));
     }
     assert_true(dlab_probes_down(&flapping, 1.9) && !dlab_probes_down(&flapping, 2.1));

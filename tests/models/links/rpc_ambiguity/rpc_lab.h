@@ -1,5 +1,5 @@
-/* Helpers of the tests of links.rpc_ambiguity: quiet parameters, every way the coins can fall, and the law of
- * a call by brute force. */
+/* Helpers of the tests of links.rpc_ambiguity: quiet parameters, every way the coins can fall, and the theory
+ * of a call by brute force. */
 #ifndef DISTLAB_TEST_RPC_LAB_H
 #define DISTLAB_TEST_RPC_LAB_H
 #include <math.h>
@@ -29,14 +29,14 @@ static inline params quiet_call(void)
 }
 
 /* What a call can come to: probabilities and means, sums of up to a million products. */
-typedef struct call_theory {
+typedef struct result {
     long double ok, error, timeout, executed_and_timeout, executed_and_error, lost, duplicated, executions,
         attempts, violations, weight;
-} call_theory;
+} result;
 
-enum { THEORY_NUMBERS = sizeof(call_theory) / sizeof(long double) };
+enum { THEORY_NUMBERS = sizeof(result) / sizeof(long double) };
 
-static inline void count_call(call_theory *l, double weight, int outcome, double executions, double attempts,
+static inline void count_call(result *l, double weight, int outcome, double executions, double attempts,
                               double violations)
 {
     l->weight += weight;
@@ -52,8 +52,8 @@ static inline void count_call(call_theory *l, double weight, int outcome, double
     l->violations += weight * violations;
 }
 
-/* The law of the one call of a run, over every way its coins can fall. */
-static inline int enumerate_call(const params *p, call_theory *l, size_t *ways, dlab_error *err)
+/* The distribution of the one call of a run, over every way its coins can fall. */
+static inline int enumerate_call(const params *p, result *l, size_t *ways, dlab_error *err)
 {
     dlab_enumeration e = { .model = &dlab_links_rpc_ambiguity, .params = p, .key = 5 };
     memset(l, 0, sizeof *l);
@@ -70,8 +70,8 @@ static inline int enumerate_call(const params *p, call_theory *l, size_t *ways, 
     return DLAB_OK;
 }
 
-/* The other way to the same law: every pattern of bits, each bit "this goes wrong", played naively. Bits that
- * nobody looks at add up to weight 1. */
+/* The other way to the same distribution: every pattern of bits, each bit "this goes wrong", played naively.
+ * Bits that nobody looks at add up to weight 1. */
 typedef struct pattern {
     uint32_t bits, at;
     const params *p;
@@ -153,15 +153,17 @@ static inline int play_brokered(pattern *t, int attempts, int deliveries, int *m
 
 /* Bits: direct: four for each attempt (request, before, after, reply); brokered: two for each hand-over
  * (request, confirmation), then four for each delivery. */
-static inline void brute_force(const params *p, call_theory *l)
+static inline void brute_force(const params *p, result *l)
 {
     const int attempts = (int)p->retries + 1, deliveries = (int)p->max_deliveries;
     const bool direct = p->medium == DLAB_LINKS_RPC_AMBIGUITY_MEDIUM_CALL;
     const double four[] = { p->request_loss, p->crash_before, p->crash_after, p->reply_loss };
     double odds[32];
     int bits = 0;
-    for (int a = 0; a < attempts && !direct; a++)
-        odds[bits++] = p->request_loss, odds[bits++] = p->reply_loss;
+    for (int a = 0; a < attempts && !direct; a++) {
+        odds[bits++] = p->request_loss;
+        odds[bits++] = p->reply_loss;
+    }
     for (int k = 0; k < (direct ? attempts : attempts * deliveries); k++)
         for (int j = 0; j < 4; j++) odds[bits++] = four[j];
     memset(l, 0, sizeof *l);
@@ -176,8 +178,8 @@ static inline void brute_force(const params *p, call_theory *l)
     }
 }
 
-/* theory() of the model as a law; false where it knows none. */
-static inline bool theory_of(const params *p, call_theory *l)
+/* theory() of the model as a struct; false where it has no values. */
+static inline bool theory_of(const params *p, result *l)
 {
     double v[16];
     dlab_memory memory = { 0 };
@@ -190,16 +192,16 @@ static inline bool theory_of(const params *p, call_theory *l)
     (void)dlab_links_rpc_ambiguity.theory(p, v, &ctx);
     dlab_arena_free(&ctx.arena);
     if (isnan(v[5])) return false;
-    *l = (call_theory){ .ok = v[5],
-                        .error = v[6],
-                        .timeout = v[7],
-                        .executed_and_timeout = v[7] > 0 ? v[0] * v[7] : 0,
-                        .executed_and_error = v[6] > 0 ? v[1] * v[6] : 0,
-                        .lost = v[3],
-                        .duplicated = v[4],
-                        .executions = v[2],
-                        .attempts = v[8],
-                        .weight = 1 };
+    *l = (result){ .ok = v[5],
+                   .error = v[6],
+                   .timeout = v[7],
+                   .executed_and_timeout = v[7] > 0 ? v[0] * v[7] : 0,
+                   .executed_and_error = v[6] > 0 ? v[1] * v[6] : 0,
+                   .lost = v[3],
+                   .duplicated = v[4],
+                   .executions = v[2],
+                   .attempts = v[8],
+                   .weight = 1 };
     return true;
 }
 

@@ -207,7 +207,7 @@ static void a_log_remembers_a_position(void **state)
 }
 
 /* The planted bug: the client has been told ok when the server dies with the work undone. */
-static void a_invariant_is_broken(void **state)
+static void a_reply_before_execution_violates_the_invariant(void **state)
 {
     (void)state;
     params p = quiet_call();
@@ -321,7 +321,7 @@ static void a_broker_keeps_what_it_has_confirmed(void **state)
     close_stage(&s);
 }
 
-/* A broker whose disk was lost has broken its promise, and the invariant says so. */
+/* A broker whose disk was lost has lost a confirmed message, and the invariant says so. */
 static void a_broker_without_its_disk_is_found_out(void **state)
 {
     dlab_rpc rpc;
@@ -351,7 +351,7 @@ int main(void)
         cmocka_unit_test(a_key_answers_a_retry_from_memory),
         cmocka_unit_test(a_queue_moves_the_question),
         cmocka_unit_test(a_log_remembers_a_position),
-        cmocka_unit_test(a_invariant_is_broken),
+        cmocka_unit_test(a_reply_before_execution_violates_the_invariant),
         cmocka_unit_test(a_key_is_forgotten),
         cmocka_unit_test(a_broker_keeps_what_it_has_confirmed),
         cmocka_unit_test(a_broker_without_its_disk_is_found_out),

@@ -1,5 +1,5 @@
-/* Remote calls: planted bugs break promises with the probability they must, runs replay, and the books of a
- * run add up, also where calls are late or refused. */
+/* Remote calls: planted bugs violate invariants with the expected probability, runs replay, and the table of
+ * calls agrees with the metrics, also where calls are late or refused. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,11 +12,11 @@
 
 enum { CALLS = 1 };
 
-/* Both are caught in every way that matters, with the probability they must have; without them no pattern
- * breaks a promise. */
+/* Each planted bug is caught with the expected probability. Without them, no pattern of failures violates an
+ * invariant. */
 static void planted_bugs_break_invariants(void **state)
 {
-    call_theory l;
+    result l;
     size_t ways;
     (void)state;
     for (int medium = 0; medium < 3; medium++) {
@@ -159,7 +159,7 @@ static void late_executions_count(void **state)
     }
 }
 
-/* A server whose room is full refuses: an error that means what it says. */
+/* A server whose queue is full refuses a call, and that error does mean that it was not executed. */
 static void a_full_server_refuses(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
-/* The law of a call, four ways: every way the coins of the model can fall, every pattern of bits played
- * naively (rpc_lab.h), the closed forms, and simulation. Scopes and counts are printed. */
+/* The distribution of a call, four ways: every way the coins of the model can fall, every pattern of bits
+ * played naively (rpc_lab.h), the closed forms, and simulation. Scopes and counts are printed. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +11,7 @@
 
 static const char *const media[] = { "call", "queue", "log" };
 
-static void same_theory(const call_theory *a, const call_theory *b, const char *what, const params *p)
+static void same_theory(const result *a, const result *b, const char *what, const params *p)
 {
     const long double *x = (const long double *)(const void *)a, *y = (const long double *)(const void *)b;
     for (int k = 0; k < THEORY_NUMBERS; k++)
@@ -42,7 +42,7 @@ typedef struct tally {
 /* Enumeration against brute force, and against theory where there is one. */
 static void try_scope(const params *p, tally *t)
 {
-    call_theory walked, played, known;
+    result walked, played, known;
     size_t ways = 0;
     dlab_error err = { 0 };
     if (enumerate_call(p, &walked, &ways, &err)) fail_msg("%s", err.text);
@@ -81,7 +81,7 @@ static void a_key_that_expires_is_a_key_or_none(void **state)
     (void)state;
     for (int retries = 0; retries <= 3; retries++)
         for (int k = 0; k < 2; k++) {
-            call_theory expiring, other, known;
+            result expiring, other, known;
             size_t ways;
             dlab_error err = { 0 };
             params p = troubled(DLAB_LINKS_RPC_AMBIGUITY_MEDIUM_CALL, retries);
@@ -148,7 +148,7 @@ static void textbook_formulas_come_out(void **state)
     for (int medium = 0; medium < 3; medium++)
         for (size_t k = 0; k < sizeof losses / sizeof losses[0]; k++) {
             const double loss = losses[k];
-            call_theory known;
+            result known;
             params p = quiet_call();
             p.medium = medium;
             p.request_loss = p.reply_loss = loss;
@@ -173,7 +173,7 @@ static void the_ambiguity_moves_to_the_acknowledgement(void **state)
 {
     (void)state;
     for (int medium = 1; medium < 3; medium++) {
-        call_theory known;
+        result known;
         params p = troubled(medium, 0);
         p.max_deliveries = 1000;
         p.calls = 100;
@@ -197,12 +197,16 @@ static void near(const dlab_ratio *r, long double is, const char *what)
         fail_msg("%s: %g of %g calls, theory says %g", what, r->num, r->den, p);
 }
 
-static void add(dlab_ratio *to, const dlab_ratio *r) { to->num += r->num, to->den += r->den; }
+static void add(dlab_ratio *to, const dlab_ratio *r)
+{
+    to->num += r->num;
+    to->den += r->den;
+}
 
 static void simulate(const params *p)
 {
     enum { REPS = 20 };
-    call_theory known;
+    result known;
     metrics all;
     outcome o = run_rows(&(dlab_sweep){ .threads = 1 }, &dlab_links_rpc_ambiguity, p, 1, REPS);
     if (o.err.code) fail_msg("%s", o.err.text);
@@ -249,7 +253,7 @@ static void simulation_agrees_with_theory(void **state)
 /* Where attempts may overlap there is no theory, and it says so. */
 static void theory_is_silent_where_it_does_not_hold(void **state)
 {
-    call_theory known;
+    result known;
     (void)state;
     params p = troubled(DLAB_LINKS_RPC_AMBIGUITY_MEDIUM_CALL, 2);
     assert_true(theory_of(&p, &known));

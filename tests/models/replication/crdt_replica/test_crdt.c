@@ -73,7 +73,7 @@ static bool equal(const replica *a, const replica *b)
  * Only states of the same run may be merged: in another one, the same dot means something else. */
 static uint32_t worlds_checked;
 
-static void laws_hold(const dlab_crdt_system *c, const replica r[3])
+static void merge_axioms_hold(const dlab_crdt_system *c, const replica r[3])
 {
     for (int i = 0; i < 27; i++) {
         const replica *x = &r[i % 3], *y = &r[i / 3 % 3], *z = &r[i / 9];
@@ -89,7 +89,7 @@ static void laws_hold(const dlab_crdt_system *c, const replica r[3])
 
 static void try_all(const dlab_crdt_system *c, const replica before[3], int steps)
 {
-    laws_hold(c, before);
+    merge_axioms_hold(c, before);
     if (steps == 0) return;
     for (uint32_t self = 0; self < 3; self++) {
         for (uint32_t kind = 0; kind < 3; kind++) {

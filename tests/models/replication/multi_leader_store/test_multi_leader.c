@@ -15,7 +15,7 @@
 
 enum { SITES = 3, HISTORIES = 20000, STEPS = 12 };
 
-typedef struct place { /* a cell with room for its vectors */
+typedef struct place { /* a cell with space for its vectors */
     multi_leader_cell cell;
     uint32_t vectors[2 * SITES];
 } place;

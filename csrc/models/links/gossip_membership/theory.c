@@ -37,7 +37,7 @@ static bool has_chain(const dlab_gossip_params *p)
            p->timing == DLAB_GOSSIP_TIMING_ROUNDS && !dlab_gossip_is_cut(p);
 }
 
-/* Probability that one question, to all its `fanout` nodes, brings the rumour. */
+/* The probability that a node gets the rumour from any of the `fanout` nodes that it asks. */
 static double asked(const chain *c, double informed)
 {
     return 1 - pow(1 - c->pull * informed / (c->nodes - 1), (double)c->fanout);
@@ -51,7 +51,8 @@ double dlab_rumour_mean_field(const dlab_gossip_params *p, double informed)
     return c.nodes - (c.nodes - informed) * missed * (1 - asked(&c, informed));
 }
 
-/* One more throw at the nodes that do not know it: hits[j] is the probability that j have been hit. */
+/* Update the distribution for one more pushed message. hits[j] is the probability that j unaware nodes have
+ * been reached, and is negligible outside *low .. *high. */
 static void throw_one(double *hits, uint32_t *low, uint32_t *high, double one, double unaware)
 {
     for (uint32_t j = *high + 1; j > *low; j--) {
@@ -64,8 +65,9 @@ static void throw_one(double *hits, uint32_t *low, uint32_t *high, double one, d
     while (*low < *high && hits[*low] < NEGLIGIBLE) hits[(*low)++] = 0;
 }
 
-/* Adds weight * P(Binomial(n, p) = i) * left[i] over i, where left[i] are the rounds left after i more nodes;
- * what stays where it is counts into *stay. */
+/* Returns the sum of weight * P(Binomial(n, p) = i) * left[i] over i, where left[i] is the expected number of
+ * rounds after i more nodes have learnt the rumour. Unless `moved`, the term i = 0 is no progress, and its
+ * probability is added to *stay instead. */
 static double ask_all(double weight, uint32_t n, double p, const double *left, bool moved, double *stay)
 {
     double sum = 0;
@@ -160,7 +162,8 @@ double dlab_probe_theory(int64_t nodes, int32_t order)
     return mean;
 }
 
-/* Ping and answer must arrive, or the four messages by way of a helper (SWIM, section 3.1). */
+/* A probe succeeds if its ping and ack arrive, or the four messages through any helper (SWIM, section
+ * 3.1). */
 double dlab_probe_failure(const dlab_gossip_params *p)
 {
     return dlab_distribution_any(p->loss, 2) *

@@ -1,0 +1,64 @@
+/* The parameters, metrics and tables that model.c describes and run.c uses. */
+#ifndef DISTLAB_LINKS_PARTITION_PROBE_INTERNAL_H
+#define DISTLAB_LINKS_PARTITION_PROBE_INTERNAL_H
+#include "models/links/partition_probe/cut_report.h"
+#include "models/links/partition_probe/probes.h"
+
+#define METHODS(X) X(METHOD_SAMPLE, "sample") X(METHOD_EXHAUSTIVE, "exhaustive")
+#define VERDICTS(X) X(VERDICT_UP, "up") X(VERDICT_CUT, "cut") X(VERDICT_UNSEEN, "unseen")
+enum { METHODS(DLAB_CODE) };
+enum { VERDICTS(DLAB_CODE) };
+
+typedef struct params {
+    dlab_cut_params cut;
+    dlab_probe_params probe;
+    int64_t vantage_points;
+    double duration;
+    int32_t method;
+    int64_t trials;
+    int32_t bug;
+} params;
+
+typedef struct metrics {
+    dlab_ratio verdict_accuracy, false_cut, missed_cut, cuts_found, coverage, recovered, diagnosed;
+    dlab_histogram time_to_verdict;
+    dlab_cut_metrics left;
+    int64_t link_sets;
+} metrics;
+
+typedef struct matrix_row {
+    int64_t cut, from, to;
+    bool reachable;
+    int32_t verdict;
+} matrix_row;
+
+enum { MATRIX_TABLE, CUTS_TABLE };
+
+static inline uint32_t agents_of(const params *p)
+{
+    return (uint32_t)(p->vantage_points > 0 ? p->vantage_points : p->cut.nodes);
+}
+
+static inline dlab_probes probes_of(const params *p)
+{
+    return (dlab_probes){ .p = p->probe,
+                          .duration = p->duration,
+                          .period = p->cut.kind == DLAB_CUT_FLAPPING ? p->cut.flap_period : 0 };
+}
+
+/* Units of work: the probes of all directions from one node. */
+static inline uint64_t work_of_node(const params *p)
+{
+    const double probes = p->duration / p->probe.probe_interval + (double)p->probe.probes_per_verdict;
+    return (uint64_t)((double)(p->cut.nodes - 1) * (50 + probes) / 200);
+}
+
+/* Planted bugs; model.c describes them. */
+typedef struct dlab_partition_probe_bugs {
+    bool assumes_symmetry, one_loss_is_a_cut;
+} dlab_partition_probe_bugs;
+
+/* Simulate one run (run.c). */
+int dlab_partition_probe_run(const params *p, dlab_partition_probe_bugs planted, metrics *m, dlab_ctx *ctx);
+
+#endif

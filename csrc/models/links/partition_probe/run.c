@@ -1,0 +1,124 @@
+/* See model.c. For each cut, the agents probe every monitored direction, and their verdicts are compared
+ * with the truth. */
+#include <math.h>
+
+#include "models/links/partition_probe/internal.h"
+
+/* One cut. `left` has the links that are not cut, `truth` those that work at `duration`, and `reported` the
+ * agents' verdicts, in which unmonitored directions count as up. */
+typedef struct trial {
+    const params *p;
+    dlab_partition_probe_bugs planted;
+    metrics *m;
+    dlab_ctx *ctx;
+    int64_t number;
+    double weight;
+    dlab_reach left, truth, reported;
+    uint64_t monitored[DLAB_CUT_NODES_MAX];
+} trial;
+
+/* The phase of a flapping link at time 0, in s. It is the same for both directions. */
+static double shift_of(const trial *t, uint32_t a, uint32_t b)
+{
+    dlab_rng rng;
+    if (t->p->cut.kind != DLAB_CUT_FLAPPING) return 0;
+    const uint32_t low = a < b ? a : b, high = a < b ? b : a;
+    dlab_stream(t->ctx, &rng, DLAB_PURPOSE_TIMER, (uint64_t)t->number << 12 | low << 6 | high);
+    return dlab_rng_unit(&rng) * t->p->cut.flap_period;
+}
+
+static int probe_all(trial *t)
+{
+    const params *p = t->p;
+    const uint32_t n = (uint32_t)p->cut.nodes, agents = agents_of(p);
+    const uint64_t work = work_of_node(p);
+    dlab_probes probes = probes_of(p);
+    if (t->planted.one_loss_is_a_cut) probes.p.probes_per_verdict = 1;
+    dlab_reach_whole(&t->truth, n);
+    dlab_reach_whole(&t->reported, n);
+    for (uint32_t a = 0; a < n; a++) {
+        t->monitored[a] = 0;
+        if (dlab_step(t->ctx, work)) return t->ctx->err.code;
+        for (uint32_t b = 0; b < n; b++) {
+            if (a == b) continue;
+            const bool cut = !(t->left.to[a] >> b & 1u);
+            const bool blocked = cut && dlab_cut_stops(&p->cut, p->probe.probe_size);
+            const double shift = cut ? shift_of(t, a, b) : 0;
+            const bool down = cut && dlab_probes_down(&probes, p->duration + shift);
+            if (down && dlab_cut_stops(&p->cut, p->cut.message_size)) t->truth.to[a] &= ~(UINT64_C(1) << b);
+            if (a >= agents && b >= agents) continue;
+            double first;
+            dlab_rng rng;
+            dlab_stream(t->ctx, &rng, DLAB_PURPOSE_CHANCE, (uint64_t)t->number << 12 | a << 6 | b);
+            t->monitored[a] |= UINT64_C(1) << b;
+            if (dlab_probes_run(&probes, blocked, shift, &rng, &first))
+                t->reported.to[a] &= ~(UINT64_C(1) << b);
+            if (cut && !isnan(first) && t->weight > 0)
+                dlab_histogram_record(&t->m->time_to_verdict, dlab_ns(first));
+        }
+    }
+    for (uint32_t a = 0; a < n && t->planted.assumes_symmetry; a++)
+        for (uint32_t b = 0; b < n; b++)
+            if (!(t->reported.to[b] >> a & 1u)) t->reported.to[a] &= ~(UINT64_C(1) << b);
+    return DLAB_OK;
+}
+
+static int measure_verdicts(trial *t)
+{
+    metrics *m = t->m;
+    const int64_t n = t->p->cut.nodes;
+    for (int64_t a = 0; a < n; a++)
+        for (int64_t b = 0; b < n; b++) {
+            if (a == b) continue;
+            const bool up = t->truth.to[a] >> b & 1u, reported_up = t->reported.to[a] >> b & 1u;
+            const bool monitored = t->monitored[a] >> b & 1u;
+            dlab_ratio_add(&m->coverage, monitored, t->weight);
+            if (!up) dlab_ratio_add(&m->cuts_found, !reported_up, t->weight);
+            if (monitored) dlab_ratio_add(&m->verdict_accuracy, up == reported_up, t->weight);
+            if (monitored) dlab_ratio_add(up ? &m->false_cut : &m->missed_cut, up != reported_up, t->weight);
+            if (!dlab_wants(t->ctx, MATRIX_TABLE)) continue;
+            const int32_t verdict = monitored ? (reported_up ? VERDICT_UP : VERDICT_CUT) : VERDICT_UNSEEN;
+            const matrix_row row = { t->number, a, b, up, verdict };
+            if (dlab_emit(t->ctx, MATRIX_TABLE, &row)) return t->ctx->err.code;
+        }
+    return DLAB_OK;
+}
+
+static int measure_survival(trial *t)
+{
+    const dlab_cut_params *cut = &t->p->cut;
+    metrics *m = t->m;
+    dlab_cut_row row;
+    dlab_reach left = t->left;
+    if (!dlab_cut_stops(cut, cut->message_size)) dlab_reach_whole(&left, left.nodes);
+    dlab_cut_measure(&left, t->weight, &m->left, &row);
+    row.cut = t->number;
+    row.shape = dlab_reach_shape(&t->truth);
+    row.diagnosis = dlab_reach_shape(&t->reported);
+    dlab_ratio_add(&m->recovered, dlab_reach_same(&t->truth, &t->reported), t->weight);
+    dlab_ratio_add(&m->diagnosed, row.shape == row.diagnosis, t->weight);
+    return dlab_emit(t->ctx, CUTS_TABLE, &row);
+}
+
+int dlab_partition_probe_run(const params *p, dlab_partition_probe_bugs planted, metrics *m, dlab_ctx *ctx)
+{
+    trial t = { .p = p, .planted = planted, .m = m, .ctx = ctx };
+    dlab_cuts cuts = dlab_cuts_of(&p->cut);
+    const bool all = p->method == METHOD_EXHAUSTIVE;
+    if (dlab_cuts_open(&cuts, ctx)) return ctx->err.code;
+    do {
+        dlab_rng rng;
+        if (dlab_step(ctx, 2)) return ctx->err.code;
+        t.weight = 1;
+        if (all) {
+            t.weight = dlab_cuts_take(&cuts, &t.left);
+        } else {
+            dlab_stream(ctx, &rng, DLAB_PURPOSE_FAULT, (uint64_t)t.number);
+            dlab_cuts_draw(&cuts, &rng, &t.left);
+        }
+        if (probe_all(&t) || measure_verdicts(&t) || measure_survival(&t)) return ctx->err.code;
+        t.number++;
+    } while (all ? dlab_cuts_next(&cuts) : t.number < p->trials);
+    m->link_sets = t.number;
+    return DLAB_OK;
+}

@@ -1,0 +1,152 @@
+/* See model.c. Starts the client's calls in a world, and records the outcome and executions of each. */
+#include <math.h>
+
+#include <distlab/world.h>
+
+#include "models/links/rpc_ambiguity/internal.h"
+
+/* What happened to one call. */
+typedef struct call_record {
+    int64_t start, end; /* ns */
+    uint32_t executions, attempts;
+    int32_t outcome;
+    bool aside;
+} call_record;
+
+/* The state of a run: it starts each call, and records what happens to it. */
+typedef struct run_state {
+    dlab_ctx *ctx;
+    call_record *calls;
+    uint32_t count, current; /* calls to make; the current call, or the next one */
+    bool open;               /* the current call is in progress */
+    uint32_t incarnation;    /* of the client when the call began */
+    uint64_t set_aside;
+    dlab_sampler think;
+    dlab_rng rng;
+} run_state;
+
+enum { EVENT_CALL = DLAB_EVENT_MODEL };
+
+static void close_call(run_state *state, dlab_world *w, int32_t outcome, uint32_t attempts)
+{
+    call_record *call = &state->calls[state->current++];
+    call->end = dlab_world_now(w);
+    call->outcome = outcome;
+    call->attempts = attempts;
+    state->open = false;
+    if (state->current == state->count) return;
+    const int64_t at = call->end + dlab_rpc_draw(&state->think, &state->rng, 1);
+    (void)dlab_world_at(w, at < DLAB_TIME_MAX ? at : DLAB_TIME_MAX, EVENT_CALL, 0, state->current, 0);
+}
+
+static int begin_call(void *arg, dlab_world *w, const dlab_event *event)
+{
+    run_state *state = arg;
+    state->calls[state->current].start = event->time;
+    if (w->nodes[0].status == DLAB_NODE_DOWN) {
+        close_call(state, w, DLAB_RPC_OUTCOME_ABANDONED, 0);
+        return state->ctx->err.code;
+    }
+    state->open = true;
+    state->incarnation = (uint32_t)w->nodes[0].lives;
+    return dlab_world_request(w, 0, event->time, state->current + 1, DLAB_RPC_ASK_CALL, state->current, 0);
+}
+
+static int record_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+{
+    run_state *state = arg;
+    const uint32_t call = message_call(&o->message);
+    (void)node;
+    if (o->kind == DLAB_APPLY && o->message.kind == DLAB_RPC_APPLY_EXECUTE) {
+        state->calls[call].executions++;
+    } else if (o->kind == DLAB_APPLY) {
+        state->calls[call].aside = true;
+        state->set_aside++;
+    } else if (o->kind == DLAB_REPLY && state->open && call == state->current) {
+        close_call(state, w, o->message.kind, message_attempt(&o->message));
+    }
+    return DLAB_OK;
+}
+
+/* Make all calls, end the faults, and run until no message is in flight. */
+static int run_world(dlab_world *w, run_state *state)
+{
+    if (dlab_world_at(w, 0, EVENT_CALL, 0, 0, 0)) return state->ctx->err.code;
+    while (state->current < state->count) {
+        const int taken = dlab_world_step(w, INT64_MAX);
+        if (taken <= 0) return taken == 0 ? DLAB_OK : state->ctx->err.code;
+        if (state->open && (w->nodes[0].status == DLAB_NODE_DOWN || w->nodes[0].lives != state->incarnation))
+            close_call(state, w, DLAB_RPC_OUTCOME_ABANDONED, 0);
+    }
+    if (state->ctx->err.code || dlab_faults_heal(&w->faults)) return state->ctx->err.code;
+    return dlab_world_run(w, INT64_MAX, false);
+}
+
+static int set_losses(dlab_world *w, const params *p, const dlab_core *core)
+{
+    for (uint32_t node = 0; node + 1 < core->nodes; node++)
+        if (dlab_net_set_loss(&w->net, node, node + 1, p->rpc.request_loss) ||
+            dlab_net_set_loss(&w->net, node + 1, node, p->rpc.reply_loss))
+            return w->ctx->err.code;
+    return DLAB_OK;
+}
+
+static int measure(const dlab_rpc *rpc, const dlab_world *w, const run_state *state, metrics *m)
+{
+    const bool ok_means_executed = dlab_rpc_guarantees(rpc, DLAB_RPC_INVARIANT_OK_MEANS_EXECUTED);
+    const bool key_means_once = dlab_rpc_guarantees(rpc, DLAB_RPC_INVARIANT_KEY_MEANS_ONCE);
+    for (uint32_t k = 0; k < state->current; k++) {
+        const call_record *c = &state->calls[k];
+        const bool executed = c->executions > 0, ok = c->outcome == DLAB_RPC_OUTCOME_OK;
+        const dlab_rpc_call row = { k,           (double)c->start / 1e9, (double)c->end / 1e9, c->outcome,
+                                    c->attempts, c->executions };
+        if (dlab_step(state->ctx, 1) || dlab_emit(state->ctx, CALLS_TABLE, &row)) return state->ctx->err.code;
+        if (c->outcome == DLAB_RPC_OUTCOME_TIMEOUT) dlab_ratio_add(&m->executed_given_timeout, executed, 1);
+        if (c->outcome == DLAB_RPC_OUTCOME_ERROR) dlab_ratio_add(&m->executed_given_error, executed, 1);
+        dlab_ratio_add(&m->lost, !executed, 1);
+        dlab_ratio_add(&m->duplicated, c->executions > 1, 1);
+        dlab_ratio_add(&m->success_ratio, ok, 1);
+        dlab_ratio_add(&m->error_ratio, c->outcome == DLAB_RPC_OUTCOME_ERROR, 1);
+        dlab_ratio_add(&m->timeout_ratio, c->outcome == DLAB_RPC_OUTCOME_TIMEOUT, 1);
+        dlab_histogram_record(&m->executions, c->executions);
+        dlab_histogram_record(&m->attempts, c->attempts);
+        if (ok) dlab_histogram_record(&m->latency, c->end - c->start);
+        m->violations += ok_means_executed && ok && !executed && !c->aside;
+        m->violations += key_means_once && c->executions > 1;
+    }
+    m->messages = (int64_t)w->net.sent;
+    m->set_aside = (int64_t)state->set_aside;
+    return DLAB_OK;
+}
+
+int dlab_rpc_ambiguity_run(const params *p, dlab_rpc_ambiguity_bugs planted, metrics *m, dlab_ctx *ctx)
+{
+    dlab_rpc rpc;
+    run_state state = { .ctx = ctx, .count = (uint32_t)p->calls };
+    dlab_core core;
+    dlab_world w;
+    const dlab_network network = { .delay = p->rpc.delay, .bandwidth = INFINITY, .link_queue = INFINITY };
+    const dlab_world_setup setup = { .core = &core,
+                                     .network = &network,
+                                     .faults = p->faults,
+                                     .check = dlab_wants(ctx, TRACE_TABLE) || ctx->chooser != NULL,
+                                     .trace_table = TRACE_TABLE,
+                                     .arg = &state,
+                                     .on_output = record_output,
+                                     .on_event = begin_call,
+                                     .parks_timers = true };
+    state.calls = dlab_alloc(ctx, state.count, sizeof *state.calls);
+    if (state.calls == NULL || dlab_rpc_open(&rpc, &p->rpc, p->calls, &core, ctx) ||
+        dlab_sampler_init_optional(&state.think, &p->think_time, ctx->pool, &ctx->arena, &ctx->err))
+        return ctx->err.code;
+    rpc.replies_first = planted.replies_first;
+    rpc.retries_unkeyed = planted.retries_unkeyed;
+    dlab_stream(ctx, &state.rng, DLAB_PURPOSE_CLIENT, 0);
+    int code = dlab_world_open(&w, &setup, ctx);
+    if (code == DLAB_OK) code = set_losses(&w, p, &core);
+    if (code == DLAB_OK) code = run_world(&w, &state);
+    if (code == DLAB_OK) code = measure(&rpc, &w, &state, m);
+    if (code == DLAB_OK) code = dlab_world_finish(&w);
+    dlab_world_close(&w);
+    return code;
+}
