@@ -1,9 +1,9 @@
-/* One long run instead of many short ones: batch means, and how much of its beginning to forget.
+/* Estimates from one long run: batch means, and the length of the warm-up to discard.
  *
- * Values of one run depend on each other, so their variance says too little. Means of long batches are
- * nearly independent (Law, Simulation Modeling and Analysis, section 9.5.3). The length of a run is not
- * known in advance, so batches are merged in pairs whenever all are full: 32 to 64 remain at any length,
- * in which Schmeiser (Operations Research 30, 1982) sees little to gain from more. */
+ * The values of one run are correlated, so their variance understates the error. Means of long batches are
+ * nearly independent (Law, Simulation Modeling and Analysis, section 9.5.3). The length of a run is not known
+ * in advance, so batches are merged in pairs whenever all are full. That leaves 32 to 64 batches; more would
+ * gain little (Schmeiser, Operations Research 30, 1982). */
 #include <distlab/statistics.h>
 
 #include <math.h>
@@ -13,7 +13,7 @@ enum { MSER_BATCH = 5 };
 void dlab_batch_means_add(dlab_batch_means *b, double x)
 {
     if (b->size == 0) b->size = 1;
-    if (b->filled == DLAB_BATCHES) { /* only now: a run that ends here keeps all its batches */
+    if (b->filled == DLAB_BATCHES) { /* merge late, so a run that ends here keeps all batches */
         for (int i = 0; i < DLAB_BATCHES / 2; i++) b->sums[i] = b->sums[2 * i] + b->sums[2 * i + 1];
         b->filled = DLAB_BATCHES / 2;
         b->size *= 2;
@@ -41,9 +41,9 @@ dlab_interval dlab_batch_means_interval(const dlab_batch_means *b, double confid
     return out;
 }
 
-/* White (Simulation 69(6), 1997): cut where the standard error of the mean of what remains, here its
- * square times one constant, is least. Walking backwards makes each candidate one update (Welford).
- * Candidates in the second half rest on too few values, so the least at the half means: too short. */
+/* MSER-5 (White, Simulation 69(6), 1997): cut where the standard error of the mean of the remaining values is
+ * smallest. Walking backwards makes each candidate one Welford update. Cuts in the second half leave too few
+ * values, so a minimum at the middle means that the run is too short. */
 size_t dlab_warmup_cut(const double *x, size_t n)
 {
     const size_t batches = n / MSER_BATCH, half = batches / 2;

@@ -1,9 +1,9 @@
 /* Bootstrap-t interval of a mean (Efron and Tibshirani, An Introduction to the Bootstrap, chapter 12).
  *
- * Each resample draws n of the n values with replacement and is studentised by its own standard error:
- * t* = (mean* - mean) / se*. The interval is mean - t*_high se .. mean - t*_low se: the tails of t* change
- * places, which is what lets the interval lean the way skewed values do. A resample of one value only has
- * se* = 0 and t* = -inf or inf; it counts as such, and an interval that would end there ends in NaN. */
+ * Each resample draws n of the n values with replacement and is studentised by its own standard error: t* =
+ * (mean* - mean) / se*. The interval is mean - t*_high se .. mean - t*_low se: the tails of t* are swapped,
+ * so the interval follows the skew of the values. A resample whose values are all equal has se* = 0 and t* =
+ * -inf or inf; it counts as such, and an interval that would end there ends in NaN. */
 #include <distlab/statistics.h>
 
 #include <math.h>
@@ -17,7 +17,7 @@ static int ascending(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
-/* t* of one resample, from sums of differences to the mean: no cancellation. */
+/* t* of one resample. It sums differences from the mean, which avoids cancellation. */
 static double studentised(const double *x, size_t n, double mean, dlab_rng *rng)
 {
     double sum = 0, squares = 0;
@@ -28,19 +28,19 @@ static double studentised(const double *x, size_t n, double mean, dlab_rng *rng)
     }
     const double count = (double)n;
     const double variance = (squares - sum * sum / count) / (count - 1);
-    /* n equal values leave a rounding error of n * 2^-52 of the squares, not a spread. */
+    /* A variance this small is the rounding error of n equal values. */
     if (variance * count <= squares * 0x1p-50) return sum > 0 ? INFINITY : -INFINITY;
     return sum / count / sqrt(variance / count);
 }
 
-static int check(double confidence, size_t resamples, size_t *rank, dlab_error *err)
+static int check_resamples(double confidence, size_t resamples, size_t *rank, dlab_error *err)
 {
     if (!(confidence > 0 && confidence < 1))
         return dlab_fail(err, DLAB_ERANGE, "confidence = %g is outside (0, 1)", confidence);
     if (resamples < DLAB_RESAMPLES_MIN || resamples > DLAB_RESAMPLES_MAX)
         return dlab_fail(err, DLAB_ERANGE, "resamples = %zu is outside [%d, %d]", resamples,
                          DLAB_RESAMPLES_MIN, DLAB_RESAMPLES_MAX);
-    /* 12.5: with B resamples the ends are t* of rank (B + 1) alpha/2 from either side. */
+    /* Section 12.5: with B resamples, the ends are the t* of rank (B + 1) alpha/2 from either side. */
     *rank = (size_t)((double)(resamples + 1) * 0.5 * (1 - confidence) + 1e-9);
     if (*rank > 0) return DLAB_OK;
     return dlab_fail(err, DLAB_EINVAL, "confidence = %g needs at least %.0f resamples, not %zu", confidence,
@@ -51,10 +51,10 @@ int dlab_bootstrap_interval(const double *x, size_t n, double confidence, size_t
                             dlab_memory *memory, dlab_interval *out, dlab_error *err)
 {
     size_t rank;
-    const int wrong = check(confidence, resamples, &rank, err);
+    const int wrong = check_resamples(confidence, resamples, &rank, err);
     if (wrong != DLAB_OK) return wrong;
     *out = dlab_mean_interval(x, n, confidence);
-    /* Equal values: the t interval is the point already. Infinite values: se is NaN. */
+    /* If all values are equal, the t interval is a point already. If some are infinite, se is NaN. */
     if (n >= DLAB_BOOTSTRAP_VALUES && !(out->se > 0)) return DLAB_OK;
     out->low = out->high = NAN;
     if (n < DLAB_BOOTSTRAP_VALUES) return DLAB_OK;

@@ -4,7 +4,8 @@
  * ("slicing": Kounavis and Berry, ISCC 2005). */
 #include <distlab/checksum.h>
 
-/* A step is linear: the entry of a byte is the xor of the entries of its bits, which are the arguments. */
+/* The CRC is linear, so the entry of a byte is the xor of the entries of its bits. These macros build a table
+ * from the eight entries of single bits. */
 #define BY_1(x, a) x, (x) ^ (a)
 #define BY_2(x, a, b) BY_1(x, a), BY_1((x) ^ (b), a)
 #define BY_4(x, a, b, c, d) \
@@ -18,8 +19,8 @@
             BY_6((g) ^ (h), e, f, a, b, c, d)                                            \
     }
 
-/* Entry [k][n]: the register after 8 (k + 1) steps from n, each x -> x / 2, xor 0x82f63b78 where the lost
- * bit was 1. */
+/* Entry [k][n] is the register after 8 (k + 1) steps from n. A step shifts right by one bit, and xors
+ * 0x82f63b78 if the bit shifted out was 1. */
 static const uint32_t tables[4][256] = {
     TABLE(0xf26b8303, 0xe13b70f7, 0xc79a971f, 0x8ad958cf, 0x105ec76f, 0x20bd8ede, 0x417b1dbc, 0x82f63b78),
     TABLE(0x13a29877, 0x274530ee, 0x4e8a61dc, 0x9d14c3b8, 0x3fc5f181, 0x7f8be302, 0xff17c604, 0xfbc3faf9),

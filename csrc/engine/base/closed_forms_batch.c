@@ -23,7 +23,7 @@ static bool is_batching(const dlab_batching *b)
            b->batch <= BATCH_MAX && b->overhead >= 0 && b->overhead < INFINITY;
 }
 
-/* The law of the time one batch takes. */
+/* The distribution of the service time of a whole batch. */
 static dlab_law batch_service(const dlab_batching *b)
 {
     const double n = (double)b->batch, mean = b->overhead + n * b->service.mean;

@@ -5,15 +5,15 @@
  * - State probabilities follow from balancing the flow across a level (Tijms 2.5): sums of positive terms.
  *   They are kept relative to their geometric decay exp(-eta n), eta the root of eta = rho (exp(eta) - 1),
  *   which they reach within a few dozen states; so LEVELS numbers describe all of them, at any load (eta is
- *   negative above 1, where the same numbers serve the finite room).
+ *   negative above 1, where the same numbers serve the finite queue).
  * - P(wait <= t) is a short Poisson mixture of state probabilities (Franx 2001); likewise P(wait > t), so the
- *   far tail keeps its digits too.
+ *   far tail is accurate too.
  * M/D/c: jobs assigned to servers in turn wait as long, so its wait is that of the random walk with steps
  * D - Erlang-c. Spitzer's identity gives mean and P(0) as positive series, quick at low load; near saturation
  * Crommelin's roots of z^c = exp(lambda D (z - 1)) give the same numbers without slow convergence.
  *
  * Sources: Erlang (1909); Crommelin, P.O. Elec. Eng. J. 25 (1932); Franx, Oper. Res. Lett. 29 (2001), theorem
- * 1 with c = 1; Tijms (2003), 2.5, 9.5.2 (finite room), 9.6.1; Spitzer, Trans. AMS 82 (1956). */
+ * 1 with c = 1; Tijms (2003), 2.5, 9.5.2 (finite queue), 9.6.1; Spitzer, Trans. AMS 82 (1956). */
 #include <distlab/closed_forms.h>
 
 #include <complex.h>
@@ -26,14 +26,15 @@
 enum { LEVELS = 64, CAPACITY_MAX = 1000000, SERVERS_MAX = 100000, SPITZER_TERMS_MAX = 4000 };
 static const dlab_queue undefined = { NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN };
 
-/* P(N = n) = (1 - rho) level[n] exp(-eta n), P(N > n) = (1 - rho) above[n] exp(-eta n); beyond LEVELS both
- * stay what they are there. below[n]: P(N <= n). above and below only for rho < 1. */
+/* P(N = n) = (1 - rho) level[n] exp(-eta n) and P(N > n) = (1 - rho) above[n] exp(-eta n). For n > LEVELS,
+ * both arrays keep their last value. below[n] is P(N <= n). `above` and `below` are set only for rho < 1. */
 typedef struct md1 {
     double rho, eta;
     double level[LEVELS + 1], above[LEVELS + 1], below[LEVELS + 1];
 } md1;
 
-/* log of rho (exp(eta) - 1) / eta, near 0 by its series so that eta keeps its digits near saturation. */
+/* log(rho (exp(eta) - 1) / eta), whose root is the decay rate. Near 0 it uses a series, so that eta is
+ * accurate near saturation. */
 static double decay_miss(double eta, void *data)
 {
     const double y = eta * eta;
@@ -77,14 +78,14 @@ static void md1_init(md1 *q, double rho)
     }
 }
 
-/* A number of the table scaled by its decay, any n >= 0. */
+/* table[n] exp(-eta n), for any n >= 0. */
 static double table_at(const md1 *q, const double *table, double n)
 {
     return table[n < LEVELS ? (int)n : LEVELS] * exp(-q->eta * n);
 }
 
-/* Franx: between service k - 1 and k of the wait, of the j arrivals of the last part y all but those that fit
- * under level k - j. Everything in units of one service: x = t / D. */
+/* P(wait > t) by Franx's formula, for x = t / D. With k = floor(x) + 1, it is the sum over j of P(N > k - j)
+ * times the Poisson probability of j arrivals in k - x service times. */
 static double wait_tail(const md1 *q, double x)
 {
     const double k = floor(x) + 1, y = q->rho * (k - x);
@@ -171,13 +172,13 @@ double dlab_md1_state(double arrival_rate, double service, int64_t n)
     return (1 - q.rho) * table_at(&q, q.level, (double)n);
 }
 
-/* What the states 0 .. K - 1 weigh in sum and in number waiting, scaled so that the largest weighs about 1;
- * `empty` is state 0 on that scale. */
+/* Sums over the states 0 .. K - 1: their weights, and their weights times the number waiting. The scale makes
+ * the largest weight about 1; `empty` is the weight of state 0. */
 typedef struct finite_sums {
     double sum, waiting, empty;
 } finite_sums;
 
-static finite_sums finite_capacity(const md1 *q, int64_t capacity)
+static finite_sums sum_finite_states(const md1 *q, int64_t capacity)
 {
     const int k = (int)capacity;
     const bool falling = q->eta > 0;
@@ -203,11 +204,12 @@ dlab_queue dlab_md1k(double arrival_rate, double service, int64_t capacity)
     dlab_queue q = { .loss = rho / (1 + rho), .latency = service };
     double accepted = 1 / (1 + rho);
     if (capacity > 1) {
-        /* Above 30 an empty system is rarer than 1e-13: the server never rests, excess is lost. */
+        /* Above a load of 30 the system is empty with a probability below 1e-13, so the server is always
+         * busy. */
         md1_init(&table, fmin(rho, 30));
-        const finite_sums f = finite_capacity(&table, capacity);
+        const finite_sums f = sum_finite_states(&table, capacity);
         const double all = f.empty + rho * f.sum;
-        /* 1 - 1 / (p0 + rho) directly, unless it cancels: then by the tail of the endless room (Tijms). */
+        /* The loss is 1 - 1 / (p0 + rho). Where that cancels, use the tail of the unbounded queue (Tijms). */
         const double flow = f.empty + (rho - 1) * f.sum;
         q.loss = flow / all;
         if (flow < 0.01 * f.empty && rho < 1) {
@@ -235,7 +237,7 @@ double dlab_md1k_state(double arrival_rate, double service, int64_t capacity, in
     if (n == 0 || n > capacity) return n == 0 ? 1 - q.utilisation : 0;
     if (n == capacity) return q.loss;
     md1_init(&table, fmin(rho, 30));
-    const finite_sums f = finite_capacity(&table, capacity);
+    const finite_sums f = sum_finite_states(&table, capacity);
     const double top = table.eta > 0 ? 0 : (double)(capacity - 1);
     const double weight = table.level[n < LEVELS ? n : LEVELS] * exp(table.eta * (top - (double)n));
     return weight / (f.empty + rho * f.sum);
@@ -243,8 +245,8 @@ double dlab_md1k_state(double arrival_rate, double service, int64_t capacity, in
 
 double dlab_token_bucket_loss(double arrival_rate, double fill_rate, int64_t depth)
 {
-    /* The missing tokens are the unfinished work of M/D/1 with one service a token; an arrival is refused
-     * exactly when depth jobs would still be there. */
+    /* The missing tokens are the unfinished work of an M/D/1 queue in which one service makes one token. An
+     * arrival is refused exactly when `depth` jobs would still be in that queue. */
     return dlab_md1k(arrival_rate, 1 / fill_rate, depth).loss;
 }
 
@@ -311,7 +313,7 @@ static void mdc_by_roots(double c, double rho, double *queue_length, double *log
     double inverse = 0, log_product = 0;
     for (double j = 1; j <= c / 2; j++) {
         const double complex s = crommelin_root(6.28318530717958647693 * j / c, rho);
-        const double pair = 2 * j < c ? 2 : 1; /* roots come with their conjugates, but for z < 0 */
+        const double pair = 2 * j < c ? 2 : 1; /* a root and its conjugate, unless z is real */
         inverse += pair * creal(1 / s);
         log_product += pair * log(modulus(s));
     }
@@ -330,7 +332,7 @@ dlab_queue dlab_mdc(double arrival_rate, double service, int64_t servers)
         q.queue_length = rho < 1 ? rho * rho / (2 * (1 - rho)) : INFINITY;
     } else {
         double log_no_wait;
-        /* How fast Spitzer's terms fall: Chernoff's exponent of a step of the walk. */
+        /* Spitzer's terms fall at this rate, the Chernoff exponent of one step of the walk. */
         const double rate = c * (rho - 1 - log(rho));
         if (rate > 0.3) mdc_by_spitzer(c, rho, &q.queue_length, &log_no_wait);
         else mdc_by_roots(c, rho, &q.queue_length, &log_no_wait);

@@ -1,6 +1,6 @@
-/* A law chosen from two numbers, mean and squared coefficient of variation (scv), as engineers know them:
- * constant at 0, gamma below 1, exponential at 1, hyperexponential with balanced means above 1 (both kinds of
- * job contribute half of the work). Formulas that need more than two moments (SRPT, GI/M/1) use it.
+/* Distributions that are fitted to a mean and a squared coefficient of variation (scv): constant at 0, gamma
+ * below 1, exponential at 1, hyperexponential with balanced means above 1 (both kinds of job contribute half
+ * of the work). Formulas that need more than two moments (SRPT, GI/M/1) use it.
  *
  * Sources: Tijms, A First Course in Stochastic Models (2003), appendix B (two-moment fits). */
 #include <distlab/closed_forms.h>
@@ -10,7 +10,7 @@
 
 #include <distlab/numerics.h>
 
-static const double scv_min = 1e-9; /* below it a gamma law is a constant as far as doubles tell */
+static const double scv_min = 1e-9; /* below this, a gamma distribution is treated as constant */
 
 typedef struct mixed {
     double p[2], rate[2];
@@ -79,7 +79,7 @@ double dlab_law_quantile(dlab_law distribution, double p)
     return dlab_root(tail_miss, &t, -t.log_tail / h.rate[0] * 0.999, -t.log_tail / h.rate[1] * 1.001, 0);
 }
 
-/* E[X^k; X <= x] of an exponential law with the given rate. */
+/* E[X^k; X <= x] of an exponential distribution with the given rate. */
 static double exponential_partial(int k, double rate, double x)
 {
     const double factor = k == 2 ? 2 / (rate * rate) : k == 1 ? 1 / rate : 1;

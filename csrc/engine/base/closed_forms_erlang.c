@@ -54,8 +54,9 @@ typedef struct load_target {
     double log_probability;
 } load_target;
 
-/* Logarithm of about the load at which a job has to wait with probability p: c = a + beta sqrt(a), where beta
- * is near Halfin and Whitt's for this p and somewhat larger for few servers. The constants are fitted. */
+/* A first guess of log a, the load at which a job waits with probability p. It solves c = a + beta sqrt(a),
+ * where beta is near Halfin and Whitt's for this p and somewhat larger for few servers. The constants are
+ * fitted. */
 static double guess_log_load(double servers, double log_p)
 {
     const double limit = -0.798 * log_p / sqrt(1 - 0.28 * log_p);
@@ -63,7 +64,8 @@ static double guess_log_load(double servers, double log_p)
     return 2 * log(0.5 * (sqrt(beta * beta + 4 * servers) - beta));
 }
 
-/* d log B / d log a = c - a (1 - B), of which rounding leaves nothing far above c; it is at least c B / a. */
+/* log B - log p, for Newton's method. The slope d log B / d log a = c - a (1 - B) cancels for a load far
+ * above c, so its lower bound c B / a is used as well. */
 static double log_loss_miss(double log_load, double *slope, void *data)
 {
     const load_target *t = data;
@@ -108,7 +110,7 @@ double dlab_erlang_c(int64_t servers, double load)
     return erlang_c_from((double)servers, load, erlang_b_reciprocal(servers, load));
 }
 
-/* The slope follows from that of B. */
+/* log C - log p, for Newton's method. The slope follows from that of B. */
 static double log_wait_miss(double log_load, double *slope, void *data)
 {
     const load_target *t = data;
@@ -132,7 +134,7 @@ int64_t dlab_erlang_c_servers(double load, double wait_probability)
     if (!(load >= 0) || !(wait_probability > 0) || isinf(load)) return -1;
     if (load == 0) return 1;
     if (!(load < SERVERS_MAX)) return -1;
-    const int64_t busy = (int64_t)load; /* so many are too few */
+    const int64_t busy = (int64_t)load; /* this many servers are too few */
     double reciprocal = erlang_b_reciprocal(busy, load);
     for (int64_t c = busy + 1; c <= SERVERS_MAX; c++) {
         reciprocal = 1 + ((double)c / load) * reciprocal;
@@ -162,9 +164,10 @@ double dlab_halfin_whitt_beta(double wait_probability)
     return dlab_root(halfin_whitt_miss, &log_p, 0, 38, 0);
 }
 
-/* With x = lambda / theta and y = c mu / theta the states c, c + 1, ... weigh 1, x/(y+1), x^2/((y+1)(y+2)):
- * their sum s and, where the load is below c, their sum weighted by the number waiting, are series of
- * falling positive terms; above it the first is an incomplete gamma over its leading term. */
+/* With x = lambda / theta and y = c mu / theta, the states c, c + 1, ... have the weights 1, x/(y+1),
+ * x^2/((y+1)(y+2)), ... This returns 1 / s for their sum s, and the mean number waiting under these weights.
+ * For a load below c both are series of falling positive terms; otherwise s is an incomplete gamma function
+ * divided by its leading term. */
 static void impatient_sums(double x, double y, double *reciprocal_s, double *weighted_over_s)
 {
     if (x < y * (1 - 1e-5)) {
@@ -193,8 +196,8 @@ dlab_queue dlab_erlang_a(double arrival_rate, double service_rate, int64_t serve
     double reciprocal_s, waiting;
     impatient_sums(x, y, &reciprocal_s, &waiting);
     reciprocal_s = fmin(reciprocal_s, 1);
-    /* States below c weigh 1/B_c - 1 = (c / a) / B_(c-1) against 1 for state c; the jobs in service there,
-     * c (1/B_(c-1) - 1). */
+    /* Relative to state c, the states below c have the weight 1/B_c - 1 = (c / a) / B_(c-1). Weighted by
+     * their jobs in service, they sum to c (1/B_(c-1) - 1). */
     double serving = 0, below = 0;
     for (int k = 1; k <= (int)servers; k++) {
         serving = below;

@@ -1,10 +1,10 @@
-/* One server or many, laws beyond the exponential: what is exact (Pollaczek-Khinchine, GI/M/1, loss systems),
- * what is a bound (Kingman) and what is an approximation (VUT, Allen-Cunneen). Each function says which.
+/* Queues with general distributions: exact results (Pollaczek-Khinchine, GI/M/1, loss systems), Kingman's
+ * bound, and approximations (VUT, Allen-Cunneen).
  *
- * Sources: Kleinrock 1 (1975), 5.6 (M/G/1), 6.4 (GI/M/1); Kleinrock 2 (1976), 2.1 (Kingman's bound);
- * Kingman, Proc. Camb. Phil. Soc. 57 (1961) (heavy traffic); Allen, Probability, Statistics and Queueing
- * Theory, 2nd ed., 5.3 (Allen-Cunneen); Takacs (1962) for E[W^2]; Cooper, 2nd ed., 5.10 (batch arrivals);
- * Little, Oper. Res. 9 (1961). */
+ * Sources: Kleinrock 1 (1975), 5.6 (M/G/1), 6.4 (GI/M/1); Kleinrock 2 (1976), 2.1 (Kingman's bound); Kingman,
+ * Proc. Camb. Phil. Soc. 57 (1961) (heavy traffic); Allen, Probability, Statistics and Queueing Theory, 2nd
+ * ed., 5.3 (Allen-Cunneen); Takacs (1962) for E[W^2]; Cooper, 2nd ed., 5.10 (batch arrivals); Little, Oper.
+ * Res. 9 (1961). */
 #include <distlab/closed_forms.h>
 
 #include <math.h>
@@ -21,13 +21,13 @@ static bool is_distribution(dlab_law distribution)
     return is_rate(distribution.mean) && distribution.scv >= 0 && distribution.scv < INFINITY;
 }
 
-/* One server whose mean wait is known: the rest is Little's law. */
+/* The measures of a single-server queue, from its mean wait and Little's law. */
 static dlab_queue single_server(double arrival_rate, double service_mean, double wait)
 {
     const double load = arrival_rate * service_mean;
     const bool stable = load < 1;
     dlab_queue q = { .utilisation = fmin(load, 1), .throughput = fmin(arrival_rate, 1 / service_mean) };
-    q.wait_probability = q.utilisation; /* Poisson arrivals see time averages; others overwrite it */
+    q.wait_probability = q.utilisation; /* true for Poisson arrivals; other callers overwrite it */
     q.wait = stable ? wait : INFINITY;
     q.latency = q.wait + service_mean;
     q.queue_length = arrival_rate * q.wait;
@@ -57,8 +57,7 @@ dlab_queue dlab_mg1_batch_arrivals(double arrival_rate, dlab_law service, int64_
 {
     if (!is_rate(arrival_rate) || !is_distribution(service) || batch < 1) return undefined;
     const double load = arrival_rate * service.mean, others = (double)(batch - 1);
-    /* To the wait of M/G/1 the jobs of its own batch before it add (b - 1) E[S] / 2, amplified as all work
-     * is: (b - 1) E[S] / (2 (1 - rho)). */
+    /* The earlier jobs of a job's own batch add (b - 1) E[S] / (2 (1 - rho)) to the wait of M/G/1. */
     const double wait = service.mean * (load * (1 + service.scv) + others) / (2 * (1 - load));
     dlab_queue q = single_server(arrival_rate, service.mean, wait);
     q.wait_probability = 1 - (1 - q.utilisation) / (double)batch; /* only the first of a batch can start */
@@ -68,7 +67,7 @@ dlab_queue dlab_mg1_batch_arrivals(double arrival_rate, dlab_law service, int64_
 dlab_queue dlab_mgcc(double arrival_rate, double service_mean, int64_t servers)
 {
     if (!is_rate(arrival_rate) || !is_rate(service_mean) || servers < 1) return undefined;
-    /* The states know the service by its mean only: those of M/M/c/c. */
+    /* The state probabilities depend only on the mean service time, so they are those of M/M/c/c. */
     dlab_queue q = dlab_mmck(arrival_rate, 1 / service_mean, servers, servers);
     if (!isnan(q.loss)) q.latency = service_mean;
     return q;
@@ -95,7 +94,7 @@ static double sigma_miss(double delta, void *data)
     return log1p(-delta) - dlab_law_log_laplace(a->distribution, a->service_rate * delta);
 }
 
-/* 1 - sigma, with all its digits near saturation too; 0 without a steady state. */
+/* 1 - sigma, accurate also near saturation; 0 if there is no steady state. */
 static double gim1_delta(dlab_law interarrival, double service_rate)
 {
     arrivals a = { interarrival, service_rate };
@@ -111,7 +110,7 @@ double dlab_gim1_sigma(dlab_law interarrival, double service_rate)
 {
     const double delta = gim1_delta(interarrival, service_rate);
     if (!(delta > 0)) return NAN;
-    /* Where hardly anybody waits, the transform itself keeps the digits of sigma. */
+    /* If few jobs wait, the transform gives sigma more accurately than 1 - delta. */
     return delta < 0.9 ? 1 - delta : exp(dlab_law_log_laplace(interarrival, service_rate * delta));
 }
 
@@ -156,7 +155,7 @@ dlab_queue dlab_ggc(double arrival_rate, double service_rate, int64_t servers, d
     q.latency = q.wait + 1 / service_rate;
     q.queue_length = arrival_rate * q.wait;
     q.in_system = q.queue_length + arrival_rate / service_rate;
-    q.wait_probability = NAN; /* the approximation is one of the mean only */
+    q.wait_probability = NAN; /* only the mean is approximated */
     return q;
 }
 

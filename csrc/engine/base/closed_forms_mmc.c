@@ -1,4 +1,4 @@
-/* M/M/c: Poisson arrivals, c exponential servers, one line without end.
+/* M/M/c: Poisson arrivals, c exponential servers, and an unbounded queue.
  *
  * State probabilities are Poisson terms over their sum, the latter by the incomplete gamma, so nothing
  * overflows for any c. The wait is 0 or, with Erlang's C, exponential with rate c mu - lambda; the latency
@@ -6,7 +6,7 @@
  * expm1.
  *
  * Sources: Kleinrock, Queueing Systems 1 (1975), 3.5; Gross and Harris, Fundamentals of Queueing Theory, 3rd
- * ed., 2.3 (waiting-time laws). */
+ * ed., 2.3 (waiting-time distributions). */
 #include <distlab/closed_forms.h>
 
 #include <math.h>
@@ -92,8 +92,8 @@ typedef struct latency_distribution {
     double slow, gap, extra, log_tail;
 } latency_distribution;
 
-/* Logarithm of the tail over the wanted one. It is convex everywhere or concave everywhere, so Newton's steps
- * approach the root from one side. */
+/* log(tail(t) / wanted tail). It is convex everywhere or concave everywhere, so Newton's method approaches
+ * the root from one side. */
 static double latency_miss(double t, double *slope, void *data)
 {
     const latency_distribution *l = data;
@@ -103,13 +103,14 @@ static double latency_miss(double t, double *slope, void *data)
         *slope = l->extra * (1 - faded) / (1 + more) - l->slow;
         return log1p(more) - l->slow * t - l->log_tail;
     }
-    /* Little is left of 1: add up what is. */
+    /* 1 + more would cancel, so sum its positive parts instead. */
     const double share = -l->extra / l->gap, left = exp(-l->gap * t), factor = (1 - share) + share * left;
     *slope = l->extra * left / factor - l->slow;
     return log(factor) - l->slow * t - l->log_tail;
 }
 
-/* `ends` is -log(1 - p): when a single exponential of rate 1 ends. */
+/* The latency's quantile p, given ends = -log(1 - p), which is that quantile of an exponential with rate
+ * 1. */
 static double latency_quantile(const dlab_queue *q, double service_rate, double spare, double ends)
 {
     const double gap = fabs(spare - service_rate), waits = q->wait_probability * service_rate;

@@ -1,4 +1,4 @@
-/* M/M/c/K: a station with room for K jobs, at any load.
+/* M/M/c/K: a station with a capacity of K jobs, at any load.
  *
  * Everything is written relative to the state with all servers busy and nobody waiting. The states below it
  * weigh r = 1/B - 1 (Erlang's recursion), the m = K - c states above it are a truncated geometric series
@@ -6,8 +6,8 @@
  * So no state probability is ever added up one by one: K = 1e6 costs as much as K = 10, and near load = c,
  * where the textbook formula divides zero by zero, expm1 keeps all digits.
  *
- * An accepted job finds the system as it is with room K - 1. It still waits at time t when fewer jobs have
- * left by then than would let it in, so P(wait > t) is a sum over the Poisson number i of departures of
+ * An accepted job finds the system as it is with capacity K - 1. It still waits at time t when fewer jobs
+ * have left by then than would let it in, so P(wait > t) is a sum over the Poisson number i of departures of
  * P(N >= c + i): positive terms, summed outward from the largest.
  *
  * Sources: Kleinrock, Queueing Systems 1 (1975), 3.6; Gross and Harris, 3rd ed., 2.4 (waiting times of the
@@ -22,28 +22,28 @@
 enum { SERVERS_MAX = 10000000 };
 static const double capacity_max = 1e10, negligible = 1e-18;
 
-typedef struct space {
+typedef struct station {
     double arrival_rate, service_rate, c, m; /* m places to wait */
     double load, d;                          /* d = log(load / c), the step of the geometric series */
     double below;                            /* weight of the states below c, where state c weighs 1 */
     int64_t servers;
-} space;
+} station;
 
 static const dlab_queue undefined = { NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN };
 
-static bool capacity_init(space *s, double arrival_rate, double service_rate, int64_t servers,
-                          int64_t capacity)
+static bool station_init(station *s, double arrival_rate, double service_rate, int64_t servers,
+                         int64_t capacity)
 {
     if (!(arrival_rate > 0) || !(service_rate > 0) || servers < 1 || servers > SERVERS_MAX) return false;
     if (capacity < servers || !((double)capacity <= capacity_max)) return false;
-    *s = (space){ .arrival_rate = arrival_rate, .service_rate = service_rate, .servers = servers };
+    *s = (station){ .arrival_rate = arrival_rate, .service_rate = service_rate, .servers = servers };
     s->c = (double)servers;
     s->m = (double)(capacity - servers);
     s->load = arrival_rate / service_rate;
     if (!(s->load < INFINITY) || !(s->load > 0)) return false;
     const double excess = (s->load - s->c) / s->c;
     s->d = fabs(excess) < 0.5 ? log1p(excess) : log(s->load / s->c);
-    /* Not 1 / B - 1, which has lost its digits where B is near 1. */
+    /* A recursion, because 1 / B - 1 cancels when B is near 1. */
     for (int k = 1; k <= (int)servers; k++) s->below = k / s->load * (1 + s->below);
     return true;
 }
@@ -78,31 +78,31 @@ static double series_mean(double d, double n)
     return (n - 1) / 2 + x * hx - n * nx * hnx;
 }
 
-/* Weight of all states with n places filled or free to fill (n terms from c on), scaled so that the largest
- * term of the series is 1. */
-static double scaled_total(const space *s, double n)
+/* The total weight of the states below c and of the n states from c on, scaled so that the largest of those n
+ * is 1. */
+static double scaled_total(const station *s, double n)
 {
     const double scale = s->d > 0 ? exp(-(n - 1) * s->d) : 1;
     return (scale > 0 ? s->below * scale : 0) + series(s->d, n);
 }
 
-static double queue_state(const space *s, double j)
+static double queue_state(const station *s, double j)
 {
     return exp((s->d > 0 ? j - s->m : j) * s->d) / scaled_total(s, s->m + 1);
 }
 
 dlab_queue dlab_mmck(double arrival_rate, double service_rate, int64_t servers, int64_t capacity)
 {
-    space s;
-    if (!capacity_init(&s, arrival_rate, service_rate, servers, capacity)) return undefined;
+    station s;
+    if (!station_init(&s, arrival_rate, service_rate, servers, capacity)) return undefined;
     const double n = s.m + 1, all = scaled_total(&s, n);
     dlab_queue q = { .loss = queue_state(&s, s.m) };
-    /* Accepted share: the total without its last state over the total; both on the scale of the total. */
+    /* The accepted share is the total weight without the last state, divided by the total weight. */
     double accepted = 1;
     if (s.m > 0 && isfinite(s.below)) accepted = scaled_total(&s, s.m) * (s.d > 0 ? exp(-s.d) : 1) / all;
     else if (s.m == 0) accepted = s.below / all;
     if (!isfinite(s.below)) accepted = 1;
-    /* Overloaded with room to wait, load / c and exp(-d) cancel. */
+    /* In an overloaded station with a queue, the factors load / c and exp(-d) cancel. */
     q.utilisation = fmin(s.m > 0 && s.d > 0 ? scaled_total(&s, s.m) / all : s.load / s.c * accepted, 1);
     q.throughput = fmin(arrival_rate, q.utilisation * s.c * service_rate);
     q.queue_length = series(s.d, n) / all * series_mean(s.d, n);
@@ -116,8 +116,8 @@ dlab_queue dlab_mmck(double arrival_rate, double service_rate, int64_t servers, 
 
 double dlab_mmck_state(double arrival_rate, double service_rate, int64_t servers, int64_t capacity, int64_t n)
 {
-    space s;
-    if (!capacity_init(&s, arrival_rate, service_rate, servers, capacity) || n < 0) return NAN;
+    station s;
+    if (!station_init(&s, arrival_rate, service_rate, servers, capacity) || n < 0) return NAN;
     if (n > capacity) return 0;
     if (n >= servers) return queue_state(&s, (double)(n - servers));
     if (s.load <= s.c) {
@@ -128,8 +128,9 @@ double dlab_mmck_state(double arrival_rate, double service_rate, int64_t servers
     return exp(ratio - s.m * s.d) / scaled_total(&s, s.m + 1);
 }
 
-/* Sum over i of Poisson(mean) weights times exp(tilt min(i, bend)) times factor(i), 0 <= i <= last, outward
- * from `start`; all log-concave in i, so a side ends where its terms are negligible. */
+/* The sum over 0 <= i <= last of the Poisson(mean) probability of i times exp(tilt min(i, bend)) times
+ * factor(i). It is summed outward from `start`. The terms are log-concave in i, so each direction stops at
+ * the first negligible term. */
 typedef struct departures {
     double mean, tilt, bend, last, start;
     double (*factor)(const struct departures *sum, double i);
@@ -163,7 +164,7 @@ static double places_left(const departures *s, double i) { return series(s->step
 static double places_passed(const departures *s, double i) { return series(s->step, fmin(i, s->places)); }
 
 /* P(wait > t) of an accepted job; m > 0. */
-static double wait_tail(const space *s, double t)
+static double wait_tail(const station *s, double t)
 {
     const double x = s->c * s->service_rate * t;
     if (x == 0) return series(s->d, s->m) / scaled_total(s, s->m);
@@ -178,14 +179,15 @@ static double wait_tail(const space *s, double t)
     return departures_sum(&sum, -log(scaled_total(s, s->m)));
 }
 
-/* What the own service adds to P(latency > t) of those who waited and have started: with k - 1 ahead in line,
- * a factor (c / (c - 1))^k times the chance of k departures at rate (c - 1) mu. */
-static double started_tail(const space *s, double t)
+/* The part of P(latency > t) from jobs that waited and are in service at time t. With k - 1 jobs ahead in the
+ * queue, it is (c / (c - 1))^k times the probability of k departures at rate (c - 1) mu. */
+static double started_tail(const station *s, double t)
 {
     const double y = (s->c - 1) * s->service_rate * t;
     if (y == 0) return 0;
     const double r = log(s->load / (s->c - 1)), up = fmax(r, 0);
-    /* series() counts a rising series from its top: r^(k-1), k <= i, is r^(i-1) times the scaled sum. */
+    /* series() scales a rising series by its largest term, so the sum of r^(k-1) over k <= i is r^(i-1) times
+     * its result. */
     departures sum = { .mean = y,
                        .tilt = up,
                        .bend = s->m,
@@ -196,17 +198,17 @@ static double started_tail(const space *s, double t)
     sum.start = fmax(fmin(y * exp(up), s->m), fmax(y, 1));
     double scale = -(s->d > 0 ? (s->m - 1) * s->d : 0) - log(scaled_total(s, s->m));
     scale += log(s->c / (s->c - 1)) - up - s->service_rate * t;
-    /* Long after the last of m could have left, every chance is 1. */
+    /* Long after all m waiting jobs would have left, every probability of departure is 1. */
     if (y > 4 * (s->m + 300)) return exp(scale + up * s->m) * places_passed(&sum, s->m);
     return departures_sum(&sum, scale);
 }
 
-static double latency_tail(const space *s, double t)
+static double latency_tail(const station *s, double t)
 {
     const double own = exp(-s->service_rate * t);
     if (s->m == 0) return own;
     if (s->servers == 1) {
-        /* N ahead in an M/M/1/K - 1: one more departure than N is needed. */
+        /* A job that finds N jobs, as in M/M/1/K-1, leaves with departure N + 1. */
         const double x = s->service_rate * t;
         if (x == 0) return 1;
         const departures sum = { .mean = x,
@@ -224,9 +226,9 @@ static double latency_tail(const space *s, double t)
     return wait_tail(s, t) + at_once * own + started_tail(s, t);
 }
 
-/* P(latency <= t) with one server: more departures than jobs ahead. Positive terms, so that the few in time
- * behind a long line are counted exactly. */
-static double single_latency_cdf(const space *s, double t)
+/* P(latency <= t) with one server: the probability of more departures than jobs ahead. All terms are
+ * positive, so a small probability behind a long queue is accurate. */
+static double single_latency_cdf(const station *s, double t)
 {
     const double x = s->service_rate * t, up = fmax(s->d, 0), places = s->m + 1;
     if (x == 0) return 0;
@@ -245,8 +247,8 @@ static double single_latency_cdf(const space *s, double t)
 double dlab_mmck_latency_cdf(double arrival_rate, double service_rate, int64_t servers, int64_t capacity,
                              double t)
 {
-    space s;
-    if (!capacity_init(&s, arrival_rate, service_rate, servers, capacity) || isnan(t)) return NAN;
+    station s;
+    if (!station_init(&s, arrival_rate, service_rate, servers, capacity) || isnan(t)) return NAN;
     if (t < 0) return 0;
     if (isinf(t)) return 1;
     if (s.m == 0 || !isfinite(s.below)) return -expm1(-service_rate * t);
@@ -256,8 +258,8 @@ double dlab_mmck_latency_cdf(double arrival_rate, double service_rate, int64_t s
 double dlab_mmck_wait_tail(double arrival_rate, double service_rate, int64_t servers, int64_t capacity,
                            double t)
 {
-    space s;
-    if (!capacity_init(&s, arrival_rate, service_rate, servers, capacity) || isnan(t)) return NAN;
+    station s;
+    if (!station_init(&s, arrival_rate, service_rate, servers, capacity) || isnan(t)) return NAN;
     if (t < 0) return 1;
     return s.m == 0 || isinf(t) || !isfinite(s.below) ? 0 : fmin(1, wait_tail(&s, t));
 }
@@ -265,16 +267,16 @@ double dlab_mmck_wait_tail(double arrival_rate, double service_rate, int64_t ser
 double dlab_mmck_latency_tail(double arrival_rate, double service_rate, int64_t servers, int64_t capacity,
                               double t)
 {
-    space s;
-    if (!capacity_init(&s, arrival_rate, service_rate, servers, capacity) || isnan(t)) return NAN;
+    station s;
+    if (!station_init(&s, arrival_rate, service_rate, servers, capacity) || isnan(t)) return NAN;
     if (t < 0) return 1;
     if (isinf(t)) return 0;
     return isfinite(s.below) ? fmin(1, latency_tail(&s, t)) : exp(-service_rate * t);
 }
 
 typedef struct target {
-    space s;
-    double (*tail)(const space *s, double t);
+    station s;
+    double (*tail)(const station *s, double t);
     double log_tail;
 } target;
 
@@ -298,7 +300,7 @@ double dlab_mmck_wait_quantile(double arrival_rate, double service_rate, int64_t
                                double p)
 {
     target a = { .tail = wait_tail, .log_tail = log1p(-p) };
-    if (!capacity_init(&a.s, arrival_rate, service_rate, servers, capacity) || !(p >= 0) || !(p <= 1))
+    if (!station_init(&a.s, arrival_rate, service_rate, servers, capacity) || !(p >= 0) || !(p <= 1))
         return NAN;
     if (a.s.m == 0 || !isfinite(a.s.below) || 1 - p >= wait_tail(&a.s, 0)) return 0;
     return p == 1 ? INFINITY : tail_inverse(&a, 0);
@@ -308,9 +310,9 @@ double dlab_mmck_latency_quantile(double arrival_rate, double service_rate, int6
                                   double p)
 {
     target a = { .tail = latency_tail, .log_tail = log1p(-p) };
-    if (!capacity_init(&a.s, arrival_rate, service_rate, servers, capacity) || !(p >= 0) || !(p <= 1))
+    if (!station_init(&a.s, arrival_rate, service_rate, servers, capacity) || !(p >= 0) || !(p <= 1))
         return NAN;
     if (p == 0 || p == 1) return p == 0 ? 0 : INFINITY;
     if (a.s.m == 0 || !isfinite(a.s.below)) return -log1p(-p) / service_rate;
-    return tail_inverse(&a, -log1p(-p) / service_rate * (1 - 1e-9)); /* at least the service itself */
+    return tail_inverse(&a, -log1p(-p) / service_rate * (1 - 1e-9)); /* no less than the service time */
 }

@@ -1,10 +1,11 @@
-/* The order of service: sharing, shortest first, priorities. Same work, other waits.
+/* Service disciplines of M/G/1: processor sharing, shortest remaining time first, and priorities.
  *
- * Processor sharing depends on the mean of the service only and treats a job of size x in proportion,
- * x / (1 - rho). Shortest remaining processing time first has the least mean latency of all orders; its
- * formula needs the partial moments of the service law, and the mean over all sizes is one integral once the
+ * Processor sharing depends on the mean of the service only and treats a job of size x in proportion, x / (1
+ * - rho). Shortest remaining processing time first has the least mean latency of all orders; its formula
+ * needs the partial moments of the service distribution, and the mean over all sizes is one integral once the
  * order of integration is exchanged. With priorities, the first overloaded class takes all the time the
- * classes above leave: those above still have finite waits, which only see it as one job in service.
+ * classes above leave: those above still have finite waits, because it delays them by at most one job in
+ * service.
  *
  * Sources: Kleinrock 2 (1976), 4.4 (processor sharing), 3.2-3.4 (priorities; Cobham 1954); Schrage and
  * Miller, Oper. Res. 14 (1966), equation (5), and Harchol-Balter (2013), chapter 33 (SRPT). */
@@ -32,7 +33,7 @@ dlab_queue dlab_mg1_ps(double arrival_rate, double service_mean)
     q.loss = 0;
     q.latency = dlab_mg1_ps_latency(arrival_rate, service_mean, service_mean);
     q.in_system = arrival_rate * q.latency;
-    return q; /* everybody is served at once and slowly: there is no wait to speak of */
+    return q; /* processor sharing has no waiting time */
 }
 
 double dlab_mg1_ps_latency(double arrival_rate, double service_mean, double size)
@@ -47,14 +48,14 @@ typedef struct srpt {
     dlab_law service;
 } srpt;
 
-/* 1 - rho(x), what jobs of at most size x leave free. */
+/* 1 - rho(x), the share of time that jobs up to size x leave free. */
 static double free_above(const srpt *s, double x)
 {
     return 1 - s->arrival_rate * dlab_law_partial(s->service, 1, x);
 }
 
-/* Until a job of size x first gets the server: lambda (E[X^2; X <= x] + x^2 P(X > x)) over
- * 2 (1 - rho(x))^2. */
+/* The mean time until a job of size x is first served: lambda (E[X^2; X <= x] + x^2 P(X > x)) / (2 (1 -
+ * rho(x))^2). */
 static double srpt_wait(const srpt *s, double x)
 {
     const double left = free_above(s, x);
@@ -64,7 +65,8 @@ static double srpt_wait(const srpt *s, double x)
 
 static double slowness(double x, void *data) { return 1 / free_above(data, x); }
 
-/* Until the first service, and what smaller jobs take out of the stay after that: positive terms. */
+/* The integrand of the mean wait: the time until the first service, plus the interruptions by smaller jobs
+ * after it. Both terms are positive. */
 static double wait_density(double x, void *data)
 {
     const srpt *s = data;
@@ -73,7 +75,8 @@ static double wait_density(double x, void *data)
     return (density > 0 ? density * srpt_wait(s, x) : 0) + dlab_law_tail(s->service, x) * taken / (1 - taken);
 }
 
-/* The integral in pieces between quantiles, so that no law is too narrow for the rule to find it. */
+/* Integrate over job sizes in pieces between quantiles, so that the quadrature cannot miss a narrow
+ * distribution. */
 static double over_sizes(dlab_function *f, srpt *s, double end)
 {
     static const double cuts[] = { 0, 1e-9, 0.01, 0.25, 0.75, 0.99, 1 - 1e-6 };
@@ -92,7 +95,7 @@ double dlab_mg1_srpt(double arrival_rate, dlab_law service)
     if (!(arrival_rate * service.mean < 1)) return INFINITY;
     if (isnan(dlab_law_pdf(service, service.mean))) return dlab_mg1(arrival_rate, service).latency;
     srpt s = { arrival_rate, service };
-    /* The sum of both, not one integral: latency less mean is then never below 0. */
+    /* Only the wait is integrated, so the latency is never below the mean service time. */
     return service.mean + over_sizes(wait_density, &s, INFINITY);
 }
 
@@ -104,7 +107,7 @@ double dlab_mg1_srpt_latency(double arrival_rate, dlab_law service, double size)
     return srpt_wait(&s, size) + over_sizes(slowness, &s, size);
 }
 
-/* Checks the classes; false leaves NaN everywhere. */
+/* Set all results to NaN, and return whether the classes are valid. */
 static bool are_classes(size_t n, const double *arrival_rate, const dlab_law *service, double *out)
 {
     bool good = true;
@@ -127,7 +130,7 @@ int dlab_priority_wait(size_t n, const double *arrival_rate, const dlab_law *ser
     double residual = 0, left = 1;
     for (size_t i = 0; i < n && left > 0; i++) {
         const double load = arrival_rate[i] * service[i].mean;
-        /* The first class that finds too little is in service whenever those above leave time. */
+        /* The first overloaded class is in service for all the time that higher classes leave. */
         residual += load < left ? half_square(arrival_rate[i], service[i])
                                 : left * service[i].mean * (1 + service[i].scv) / 2;
         left -= load;

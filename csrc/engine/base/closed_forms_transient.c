@@ -1,4 +1,5 @@
-/* M/M/1 in time: busy periods, the way from an empty start, and how long to watch.
+/* Transient behaviour of M/M/1: busy periods, the approach to steady state from an empty start, and run
+ * lengths.
  *
  * The textbook forms are sums of modified Bessel functions. Writing the Bessel function as its integral over
  * an angle turns all of them into one family,
@@ -47,8 +48,9 @@ static double at_angle(double a, void *data)
     return sine * sine * s->h(s->gap + 4 * s->cross * half * half, s->t);
 }
 
-/* The integrand may change where g leaves its least value, and it ends where g t is above about 40: pieces
- * grow from the first of these angles to the second, so that neither is stepped over. */
+/* The integrand can change quickly where g rises from its minimum, and vanishes where g t exceeds about 40.
+ * The pieces grow geometrically from the first of these angles to the second, so that the quadrature misses
+ * neither. */
 static double integral(spectrum *s, double (*h)(double g, double t))
 {
     s->h = h;
@@ -89,7 +91,7 @@ double dlab_mm1_busy_cdf(double arrival_rate, double service_rate, double t)
     return fmin(1, service_rate * integral(&s, decayed));
 }
 
-/* P(busy period > t), with what never ends. */
+/* P(busy period > t), including busy periods that never end. */
 static double busy_tail(double arrival_rate, double service_rate, double t)
 {
     spectrum s;
@@ -116,7 +118,8 @@ double dlab_mm1_busy_quantile(double arrival_rate, double service_rate, double p
     if (isnan(ends) || !(p >= 0) || !(p <= 1)) return NAN;
     if (p == 0) return 0;
     if (p >= ends) return INFINITY;
-    /* A busy period is at least one service; a little less, lest rounding puts the root outside. */
+    /* A busy period lasts at least one service. The bound is a little lower, so that rounding cannot exclude
+     * the root. */
     double low = -log1p(-p) / service_rate * (1 - 1e-9), high = 2 * low;
     while (busy_miss(high, &b) < 0 && high < 1e300) {
         low = high;

@@ -1,8 +1,9 @@
 /* Distributions as records: names, accepted parameters, support, and the canonical text.
  *
  * Limits are generous but finite, so that no sum or power of accepted values overflows: a value is at most
- * 1e18 in size (10^18 s are 30 billion years), shapes stay where their moments can be computed. A truncated
- * normal may keep only what lies beyond 30 standard deviations at most: 10^-197 of its mass. */
+ * 1e18 in size (10^18 s are 30 billion years), shapes stay where their moments can be computed. The interval
+ * of a truncated normal must come within 30 standard deviations of the mean, which leaves at least 10^-197 of
+ * the mass. */
 #include "engine/base/distribution_internal.h"
 
 #include <inttypes.h>
@@ -13,6 +14,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "engine/containers/text.h"
 
 #define VALUE_MAX 1e18
 #define NORMAL_REACH 30 /* standard deviations */
@@ -127,8 +130,8 @@ static int missing(const dlab_distribution *d, const char *what, dlab_error *err
                      dlab_distribution_names[d->kind], d->count, what, d->first, d->table);
 }
 
-/* Whoever fills the pool sorts the samples; looking at all of them in every row would cost more than
- * many a run, so only the ends are looked at here. */
+/* Only the first and the last sample are checked. Whoever fills the pool sorts them, and checking all for
+ * every row would cost more than a short run. */
 static int check_samples(const dlab_distribution *d, const dlab_pool *pool, dlab_error *err)
 {
     const double *const samples = dlab_distribution_samples(d, pool);
@@ -159,7 +162,7 @@ static int check_references(const dlab_distribution *d, const dlab_pool *pool, d
     if (d->count > DLAB_PARTS_MAX)
         return dlab_fail(err, DLAB_ELIMIT, "mixture: %" PRIu32 " parts are more than %d", d->count,
                          DLAB_PARTS_MAX);
-    const dlab_part *const parts = rows(d, pool, sizeof(dlab_part)); /* nested ones too, to say so */
+    const dlab_part *const parts = rows(d, pool, sizeof(dlab_part)); /* nesting is checked below */
     if (parts == NULL) return missing(d, "parts", err);
     for (uint32_t i = 0; i < d->count; i++) {
         const int code = check_part(&parts[i], pool, err);
@@ -171,8 +174,8 @@ static int check_references(const dlab_distribution *d, const dlab_pool *pool, d
 int dlab_distribution_check(const dlab_distribution *d, const dlab_pool *pool, const char *name, double low,
                             double min, double max, dlab_error *err)
 {
-    if (d->kind == -1) return DLAB_OK; /* off; whether a field may be off is its own affair */
-    dlab_error why;                    /* its text is long to zero, and hardly ever needed */
+    if (d->kind == -1) return DLAB_OK; /* off; the caller checks whether that is allowed */
+    dlab_error why;                    /* not zeroed: its text is long and rarely needed */
     why.code = DLAB_OK;
     int code = dlab_distribution_check_parameters(d, &why);
     if (code == DLAB_OK) code = check_references(d, pool, &why);
@@ -189,25 +192,9 @@ int dlab_distribution_check(const dlab_distribution *d, const dlab_pool *pool, c
     return DLAB_OK;
 }
 
-/* The text being written: counts what does not fit, as snprintf does. */
-typedef struct writer {
-    char *text;
-    size_t size, length;
-} writer;
-
-__attribute__((format(printf, 2, 3))) static void put(writer *w, const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    const bool capacity = w->length < w->size;
-    char *const at = capacity ? w->text + w->length : NULL;
-    const int n = vsnprintf(at, capacity ? w->size - w->length : 0, format, arguments);
-    va_end(arguments);
-    if (n > 0) w->length += (size_t)n;
-}
-
-/* The shortest of 15, 16 or 17 digits that reads back to the same number, with a point in any locale. */
-static void put_number(writer *w, double x)
+/* Append the shortest form with 15, 16 or 17 digits that reads back as the same number, with a decimal point
+ * in any locale. */
+static void put_number(dlab_appender *w, double x)
 {
     char text[40];
     for (int digits = 15; digits <= 17; digits++) {
@@ -216,45 +203,44 @@ static void put_number(writer *w, double x)
     }
     char *const point = strchr(text, localeconv()->decimal_point[0]);
     if (point != NULL) *point = '.';
-    put(w, "%s", text);
+    dlab_append(w, "%s", text);
 }
 
-static void put_shape(writer *w, const dlab_distribution *d)
+static void put_shape(dlab_appender *w, const dlab_distribution *d)
 {
     const dlab_distribution_bound *const bounds = dlab_distribution_bounds[d->kind];
     for (int i = 0; i < DLAB_DISTRIBUTION_PARAMETERS && bounds[i].name != NULL; i++) {
-        put(w, i == 0 ? "%s=" : ", %s=", bounds[i].name);
+        dlab_append(w, i == 0 ? "%s=" : ", %s=", bounds[i].name);
         put_number(w, d->p[i]);
     }
     if (d->kind == DLAB_DIST_EMPIRICAL)
-        put(w, "table=%" PRIu32 ", first=%" PRIu32 ", count=%" PRIu32, d->table, d->first, d->count);
+        dlab_append(w, "table=%" PRIu32 ", first=%" PRIu32 ", count=%" PRIu32, d->table, d->first, d->count);
 }
 
-static void put_distribution(writer *w, const dlab_distribution *d, const dlab_pool *pool)
+static void put_distribution(dlab_appender *w, const dlab_distribution *d, const dlab_pool *pool)
 {
     if (d->kind < 0 || d->kind >= DLAB_DIST_KINDS) {
-        put(w, "None");
+        dlab_append(w, "None");
         return;
     }
-    put(w, "%s(", dlab_distribution_names[d->kind]);
+    dlab_append(w, "%s(", dlab_distribution_names[d->kind]);
     put_shape(w, d);
     const dlab_part *const parts = d->kind == DLAB_DIST_MIXTURE ? dlab_distribution_parts(d, pool) : NULL;
     for (uint32_t i = 0; parts != NULL && i < d->count; i++) {
-        if (i > 0) put(w, ", ");
+        if (i > 0) dlab_append(w, ", ");
         put_number(w, parts[i].weight);
-        put(w, ": ");
+        dlab_append(w, ": ");
         put_distribution(w, &parts[i].distribution, pool);
     }
-    put(w, ")");
+    dlab_append(w, ")");
     if (d->shift == 0) return;
-    put(w, d->shift < 0 ? " - " : " + ");
+    dlab_append(w, d->shift < 0 ? " - " : " + ");
     put_number(w, fabs(d->shift));
 }
 
 int dlab_distribution_format(const dlab_distribution *d, const dlab_pool *pool, char *text, size_t size)
 {
-    writer w = { text, size, 0 };
-    if (size > 0) text[0] = '\0';
+    dlab_appender w = dlab_appender_of(text, size);
     put_distribution(&w, d, pool);
     return (int)w.length;
 }

@@ -1,6 +1,6 @@
 /* Distribution functions and quantiles. They serve plots, closed forms and tests, never a draw, so the C
- * library's functions are good enough here. A quantile is the least x with F(x) >= p; where no formula
- * gives it, bisection between two values that enclose it does. */
+ * library's functions are good enough here. A quantile is the least x with F(x) >= p; it is found by
+ * bisection if there is no formula. */
 #include "engine/base/distribution_internal.h"
 
 #include <distlab/numerics.h>
@@ -9,7 +9,9 @@
 #include <math.h>
 #include <stdbool.h>
 
-/* P(Z <= z) and P(Z > z) of the standard normal, both without cancellation. */
+#include "engine/containers/bisect.h"
+
+/* P(Z <= z) of the standard normal. below(-z) is P(Z > z), also without cancellation. */
 static double below(double z) { return 0.5 * erfc(-z * M_SQRT1_2); }
 
 /* P(start < Z <= z) / P(start < Z <= start + width), as differences of upper tails when start >= 0. */
@@ -50,13 +52,7 @@ static double pareto_cdf(const double *p, double x)
 static double empirical_cdf(const double *x, uint32_t n, double shift, double value)
 {
     if (x == NULL) return NAN;
-    uint32_t low = 0, high = n; /* x[i] + shift <= value for i < low, > value from high on */
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (x[middle] + shift <= value) low = middle + 1;
-        else high = middle;
-    }
-    return (double)low / n;
+    return (double)DLAB_FIRST_WHERE(uint32_t, k, 0, n, !(x[k] + shift <= value)) / n;
 }
 
 static double mixture_cdf(const dlab_distribution *d, const dlab_pool *pool, double x)
@@ -74,7 +70,7 @@ double dlab_distribution_cdf(const dlab_distribution *d, const dlab_pool *pool, 
 {
     const double *const p = d->p, x = value - d->shift;
     if (isnan(x)) return NAN;
-    switch (d->kind) { /* atoms are compared as they are drawn, shift added */
+    switch (d->kind) { /* compare atoms with the shift added, as they are drawn */
     case DLAB_DIST_CONSTANT: return value >= p[0] + d->shift;
     case DLAB_DIST_UNIFORM: return x >= p[1] ? 1 : x < p[0] ? 0 : (x - p[0]) / (p[1] - p[0]);
     case DLAB_DIST_EXPONENTIAL: return exponential_cdf(p[0], x);
@@ -128,14 +124,15 @@ double dlab_distribution_tail(const dlab_distribution *d, const dlab_pool *pool,
     case DLAB_DIST_WEIBULL: return x < 0 ? 1 : p[1] == 0 ? 0 : exp(-pow(x / p[1], p[0]));
     case DLAB_DIST_PARETO: return isinf(p[2]) && x > p[1] ? exp(p[0] * log(p[1] / x)) : 1 - pareto_cdf(p, x);
     case DLAB_DIST_MIXTURE: return mixture_tail(d, pool, x);
-    default: return 1 - dlab_distribution_cdf(d, pool, value); /* bounded, or with samples of weight 1/n */
+    default: return 1 - dlab_distribution_cdf(d, pool, value); /* these have no far tail */
     }
 }
 
-/* The least x in (low, high] with F(x) >= p, given F(low) < p <= F(high). */
+/* The least x in (low, high] with F(x) >= p, given F(low) < p <= F(high). Unlike DLAB_BISECT, it continues
+ * until the ends are adjacent doubles, and its midpoint cannot overflow. */
 static double bisect(const dlab_distribution *d, const dlab_pool *pool, double p, double low, double high)
 {
-    enum { HALVINGS = 2200 }; /* more than there are exponents and digits of a double */
+    enum { HALVINGS = 2200 }; /* enough to exhaust any range of doubles */
     for (int i = 0; i < HALVINGS; i++) {
         const double middle = low + 0.5 * (high - low);
         if (!(middle > low && middle < high)) break;
@@ -198,7 +195,7 @@ double dlab_distribution_quantile(const dlab_distribution *d, const dlab_pool *p
     plain.shift = 0;
     if (d->kind == DLAB_DIST_MIXTURE) return mixture_quantile(&plain, pool, p) + d->shift;
     double left = fmin(d->p[1], d->p[2]) * -log1p(-p), right = fmax(d->p[1], d->p[2]) * -log1p(-p);
-    if (d->kind == DLAB_DIST_NORMAL) { /* beyond 45 standard deviations there is nothing left to find */
+    if (d->kind == DLAB_DIST_NORMAL) { /* no mass lies beyond 45 standard deviations */
         left = fmax(d->p[2], d->p[0] - 45 * d->p[1]);
         right = fmin(d->p[3], d->p[0] + 45 * d->p[1]);
     }

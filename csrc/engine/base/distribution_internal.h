@@ -1,5 +1,5 @@
-/* What the files about distributions share and nobody else needs: which values a parameter may have,
- * how to reach what lies in the pool, and the interval of a truncated normal. */
+/* Private helpers of the distribution files: the valid ranges of parameters, access to rows in the pool, and
+ * the interval of a truncated normal. */
 #ifndef DISTLAB_BASE_DISTRIBUTION_INTERNAL_H
 #define DISTLAB_BASE_DISTRIBUTION_INTERNAL_H
 #include <math.h>
@@ -19,8 +19,8 @@ extern const dlab_distribution_bound dlab_distribution_bounds[DLAB_DIST_KINDS][D
 /* Check kind and parameters alone; references into the pool are not followed. */
 int dlab_distribution_check_parameters(const dlab_distribution *d, dlab_error *err);
 
-/* The rows a mixture or an empirical distribution refers to; NULL where they are not there, or where a
- * part is a mixture itself: nothing here goes round in circles, whatever a record says. */
+/* The parts of a mixture, or the samples of an empirical distribution. NULL if the pool lacks them or if a
+ * part is a mixture itself, so a corrupt record cannot cause endless recursion. */
 const dlab_part *dlab_distribution_parts(const dlab_distribution *d, const dlab_pool *pool);
 const double *dlab_distribution_samples(const dlab_distribution *d, const dlab_pool *pool);
 
@@ -34,16 +34,17 @@ double dlab_distribution_decay(double y);
 /* Gamma(x) for 1 <= x <= 110, built from dlab_pow and dlab_exp. */
 double dlab_distribution_gamma(double x);
 
-/* A truncated normal in standard units, turned round so that more of it lies to the right of 0 than to
- * the left: z runs from start over width (either may be infinite), the value is edge + scale * (z - start)
- * where start is finite, and mean + scale * z in any case. */
+/* A truncated normal in standard units, mirrored if needed so that most of it lies to the right of 0. z runs
+ * from `start` to start + width; either may be infinite. The value at z is mean + scale * z, which for a
+ * finite start equals edge + scale * (z - start). */
 typedef struct dlab_truncation {
     double start, width, edge, scale;
 } dlab_truncation;
 
 dlab_truncation dlab_distribution_truncation(const dlab_distribution *d);
 
-/* 1 - (1 - p)^n: at least one of n independent chances comes true. It keeps its digits however small p is. */
+/* 1 - (1 - p)^n, the probability that at least one of n independent events occurs. It is accurate even for
+ * tiny p. */
 static inline double dlab_distribution_any(double p, double n) { return n == 0 ? 0 : -expm1(n * log1p(-p)); }
 
 #endif

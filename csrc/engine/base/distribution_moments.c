@@ -1,7 +1,7 @@
 /* Mean, variance and support of the distributions.
  *
- * A sampler may be rescaled to a given mean, so means (and what they need: the Gamma function, integrals of
- * a truncated normal) use the arithmetic of real.h alone: the same record is the same sampler everywhere.
+ * A sampler may be rescaled to a given mean, so means (and what they need: the Gamma function, integrals of a
+ * truncated normal) use the arithmetic of real.h alone: a record then gives the same draws on every platform.
  * Forms are chosen so that nothing cancels: those of the bounded Pareto go through (1 - exp(-y)) / y, which
  * has no special case at alpha = 1 or 2, those of the truncated normal are integrals of positive terms. */
 #include "engine/base/distribution_internal.h"
@@ -41,9 +41,9 @@ dlab_truncation dlab_distribution_truncation(const dlab_distribution *d)
     return (dlab_truncation){ a, b - a, d->p[2], sd };
 }
 
-/* Moments about the point `from` of a standard normal cut to z = start .. start + width, as integrals over
- * t = z - from of exp(-z^2 / 2) by the 8-point Gauss-Legendre rule on 64 panels. Where start >= 0 the
- * density is taken relative to that at start. What is 10^-20 of the peak is left out. */
+/* The mean and variance of a standard normal truncated to z = start .. start + width. They are integrals of
+ * exp(-z^2 / 2) over t = z - from, by the 8-point Gauss-Legendre rule on 64 panels. If start >= 0, the
+ * density is taken relative to its value at start. Densities below 10^-20 of the peak are left out. */
 static void normal_moments(const dlab_truncation *n, double *mean, double *variance)
 {
     enum { PANELS = 64, HALF = 4 };
@@ -75,7 +75,7 @@ static void normal_moments(const dlab_truncation *n, double *mean, double *varia
     *variance = m2 / m0 - (m1 / m0) * (m1 / m0);
 }
 
-/* E[X^m] of a Pareto law, bounded or not. */
+/* E[X^m] of a Pareto distribution, bounded or not. */
 static double pareto_moment(const double *p, int m)
 {
     const double alpha = p[0], power = m == 1 ? p[1] : p[1] * p[1];
@@ -99,7 +99,7 @@ static double sample_variance(const double *x, uint32_t n)
     return x != NULL ? sum / n : NAN;
 }
 
-/* Mean or, where spread is set, variance; shift left out. A mixture asks for those of its parts. */
+/* The mean without the shift, or the variance if `spread` is set. It recurses into the parts of a mixture. */
 static double moment(const dlab_distribution *d, const dlab_pool *pool, bool spread);
 
 static double mixture_moment(const dlab_distribution *d, const dlab_pool *pool, bool spread)
@@ -195,9 +195,18 @@ static void support(const dlab_distribution *d, const dlab_pool *pool, double en
     ends[1] = INFINITY;
     switch (d->kind) {
     case DLAB_DIST_CONSTANT: ends[0] = ends[1] = p[0]; break;
-    case DLAB_DIST_UNIFORM: ends[0] = p[0], ends[1] = p[1]; break;
-    case DLAB_DIST_NORMAL: ends[0] = p[2], ends[1] = p[3]; break;
-    case DLAB_DIST_PARETO: ends[0] = p[1], ends[1] = p[2]; break;
+    case DLAB_DIST_UNIFORM:
+        ends[0] = p[0];
+        ends[1] = p[1];
+        break;
+    case DLAB_DIST_NORMAL:
+        ends[0] = p[2];
+        ends[1] = p[3];
+        break;
+    case DLAB_DIST_PARETO:
+        ends[0] = p[1];
+        ends[1] = p[2];
+        break;
     case DLAB_DIST_BIMODAL:
         ends[0] = p[2] == 0 ? p[0] : p[2] == 1 ? p[1] : fmin(p[0], p[1]);
         ends[1] = p[2] == 0 ? p[0] : p[2] == 1 ? p[1] : fmax(p[0], p[1]);

@@ -1,11 +1,11 @@
 /* The text form of distributions, read into records.
  *
- *   distribution := law [("+" | "-") quantity]
- *   law          := quantity | name "(" [argument {"," argument}] ")" | "mixture(" part {"," part} ")"
+ *   distribution := shape [("+" | "-") quantity]
+ *   shape        := quantity | name "(" [argument {"," argument}] ")" | "mixture(" part {"," part} ")"
  *   argument     := [name "="] quantity
  *   part         := quantity ":" distribution       (not a mixture itself)
  *
- * A law may be written in several forms ("lognormal(median=, p99=)"); each turns into the canonical
+ * A shape may be written in several forms ("lognormal(median=, p99=)"); each turns into the canonical
  * parameters with the arithmetic of real.h alone, so that the same text is the same record everywhere. */
 #include "engine/base/distribution_internal.h"
 
@@ -16,13 +16,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/containers/text.h"
+
 enum { TEXT_MAX = 16384, TOKEN_MAX = 80, ARGUMENTS_MAX = 8 };
 
 #define NORMAL_P99 2.3263478740408408 /* the 99th percentile of the standard normal */
 
 typedef int conversion(double p[DLAB_DISTRIBUTION_PARAMETERS], dlab_error *err);
 
-/* A way to write a law: names in positional order; units: u that of the field, n none. */
+/* One way to write a distribution. `names` are in positional order. `units` has a letter for each: u for the
+ * field's unit, n for none. */
 typedef struct form {
     int kind, required, total;
     const char *names[DLAB_DISTRIBUTION_PARAMETERS];
@@ -82,7 +85,7 @@ static int weibull_mean(double p[DLAB_DISTRIBUTION_PARAMETERS], dlab_error *err)
     return DLAB_OK;
 }
 
-/* Forms of a law stand together, the one for positional arguments first. */
+/* The forms of each distribution are adjacent; positional arguments use the first that fits. */
 static const form forms[] = {
     { DLAB_DIST_CONSTANT, 1, 1, { "value" }, "u", NULL, { 0 } },
     { DLAB_DIST_UNIFORM, 2, 2, { "low", "high" }, "uu", NULL, { 0 } },
@@ -160,7 +163,7 @@ static bool ends_token(const char *text, size_t i)
     return !exponent;
 }
 
-/* The text of a quantity, to be read once its unit is known. */
+/* Copy the text of a quantity, which is parsed once its unit is known. */
 static int take_token(reader *r, char token[TOKEN_MAX], const char *what)
 {
     skip_space(r);
@@ -210,7 +213,7 @@ static int position(const form *f, const char *name)
     return -1;
 }
 
-/* Which argument is which parameter of a form; false where they do not fit. */
+/* Match the arguments to the parameters of a form; false if they do not fit. */
 static bool assign(const form *f, const argument *arguments, int count, const argument *slots[])
 {
     for (int i = 0; i < DLAB_DISTRIBUTION_PARAMETERS; i++) slots[i] = NULL;
@@ -226,19 +229,18 @@ static bool assign(const form *f, const argument *arguments, int count, const ar
     return true;
 }
 
-/* Every way to write a law, for people, and all its parameter names. */
+/* Describe all forms of a distribution for an error message, and collect their parameter names. Returns the
+ * number of names. */
 static int list_forms(int kind, char *ways, size_t size, const char *names[])
 {
-    size_t used = 0;
+    dlab_appender to = dlab_appender_of(ways, size);
     int n = 0;
-    ways[0] = '\0';
     for (const form *f = forms; f < forms + FORMS; f++) {
         if (f->kind != kind) continue;
-        for (int k = 0; k < f->total && used < size; k++) {
+        for (int k = 0; k < f->total; k++) {
             const char *const before = k > 0 ? ", " : n > 0 ? " or (" : "(";
-            const char *const format = k < f->required ? "%s%s%s" : "%s[%s]%s";
             const char *const after = k == f->total - 1 ? ")" : "";
-            used += (size_t)snprintf(ways + used, size - used, format, before, f->names[k], after);
+            dlab_append(&to, k < f->required ? "%s%s%s" : "%s[%s]%s", before, f->names[k], after);
         }
         for (int k = 0; k < f->total; k++) names[n++] = f->names[k];
     }
@@ -252,7 +254,7 @@ static bool is_among(const char *name, const char *const names[], int n)
     return false;
 }
 
-/* Say why no form of the law fits. */
+/* Fail with the reason why no form of the distribution fits the arguments. */
 static int misfit(const reader *r, int kind, const argument *arguments, int count)
 {
     const char *const distribution = dlab_distribution_names[kind], *names[DLAB_DISTRIBUTION_PARAMETERS * 3];
@@ -403,7 +405,7 @@ int dlab_distribution_parse(const char *text, const char *unit, dlab_buffer *par
     dlab_error why = { .code = DLAB_OK };
     reader r = { text, unit, parts, memory, &why };
     dlab_distribution d;
-    memset(&d, 0, sizeof d); /* the padding too: records are compared and hashed as bytes by the host */
+    memset(&d, 0, sizeof d); /* including padding, as records are compared and hashed as bytes */
     const size_t before = parts != NULL ? parts->count : 0;
     int code = DLAB_OK;
     if (strnlen(text, TEXT_MAX + 1) > TEXT_MAX)

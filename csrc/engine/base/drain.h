@@ -1,4 +1,4 @@
-/* Squeezing for callers that record again into the same cells. */
+/* Packing of a histogram for callers that reuse its cells for the next recording. */
 #ifndef DISTLAB_BASE_DRAIN_H
 #define DISTLAB_BASE_DRAIN_H
 #include <distlab/histogram.h>

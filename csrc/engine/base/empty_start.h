@@ -12,8 +12,8 @@
 
 typedef struct dlab_empty_start {
     double utilisation;
-    double variability;      /* squared coefficients of variation of arrivals and of service, added */
-    double warmup, measured; /* jobs of this queue */
+    double variability;      /* the sum of the squared coefficients of variation of arrivals and service */
+    double warmup, measured; /* numbers of jobs */
 } dlab_empty_start;
 
 /* The share by which the measured mean wait is expected to fall short of that in the steady state. */
@@ -31,7 +31,8 @@ static inline double dlab_empty_start_bias(dlab_empty_start q)
     return sum / POINTS;
 }
 
-/* The warning, if that share is above a tenth. `remedy` names the parameter that makes the run longer. */
+/* Write a warning and return true if that bias is above 10 %. `remedy` names the parameter that makes the run
+ * longer. */
 static inline bool dlab_empty_start_warn(dlab_empty_start q, const char *remedy, char *text, size_t size)
 {
     const double bias = dlab_empty_start_bias(q);

@@ -14,8 +14,8 @@
 
 enum {
     NAME_MAX_LENGTH = 96, /* longer texts are compared by their beginning */
-    COST_PREFIX = 1000,   /* any near spelling is better than a common beginning ... */
-    COST_INSIDE = 2000,   /* ... and that is better than a common inside */
+    COST_PREFIX = 1000,   /* a near spelling is better than a common prefix ... */
+    COST_INSIDE = 2000,   /* ... and that is better than a common substring */
     COST_NONE = 3000
 };
 

@@ -1,8 +1,9 @@
-/* The nonzero cells of a packed histogram in ascending order, from a pool of whole or of squeezed cells.
+/* An iterator over the nonzero cells of a packed histogram in ascending order. The pool holds either 64-bit
+ * counts or squeezed cells.
  *
- * A squeezed cell is one byte, and more where they are needed. Its upper half is the number of empty buckets
- * since the last cell, its lower half the count; 15 means that the rest follows, seven bits a byte, low ones
- * first. A count of 0 ends the cells. */
+ * A squeezed cell usually takes one byte. The high four bits are the number of empty buckets since the
+ * previous cell, and the low four bits are the count. A value of 15 means that the remainder follows as a
+ * varint (seven bits per byte, low bits first). A count of 0 ends the cells. */
 #ifndef DISTLAB_BASE_FILLED_H
 #define DISTLAB_BASE_FILLED_H
 #include <stdbool.h>
@@ -10,11 +11,11 @@
 
 #include <distlab/histogram.h>
 
-enum { DLAB_HALF = 15 }; /* the largest half of a byte */
+enum { DLAB_HALF = 15 }; /* the largest value of four bits */
 
 typedef struct dlab_filled {
-    const uint64_t *cells;            /* whole: the next one */
-    const unsigned char *bytes, *end; /* squeezed: those left; else NULL */
+    const uint64_t *cells;            /* the next 64-bit count */
+    const unsigned char *bytes, *end; /* the remaining squeezed bytes; NULL if not squeezed */
     uint32_t left, next;
     uint32_t index; /* bucket of the current cell */
     uint64_t count; /* values in it */
@@ -31,7 +32,7 @@ static inline dlab_filled dlab_filled_of(const dlab_histogram *h, const uint64_t
                           .next = h->first & ~DLAB_HISTOGRAM_SQUEEZED };
 }
 
-/* The rest of a number; bytes that are cut off or too many count as zero. */
+/* Read a varint. Bits that are missing at the end of the pool, or lie beyond 64, count as zero. */
 static inline uint64_t dlab_filled_rest(dlab_filled *f)
 {
     uint64_t rest = 0;
@@ -64,8 +65,8 @@ static inline bool dlab_filled_next(dlab_filled *f)
     return true;
 }
 
-/* Pass over up to eight of the next cells at once, as far as they take one byte each, unless they hold more
- * than `most` values. Returns the values passed; the last cell becomes the current one, without its count. */
+/* Skip up to eight one-byte cells at once, unless together they hold more than `most` values. Returns the
+ * number of values skipped. The last cell skipped becomes the current one, but f->count is not updated. */
 static inline uint64_t dlab_filled_skip(dlab_filled *f, uint64_t most)
 {
     const uint64_t ones = UINT64_C(0x0101010101010101), halves = DLAB_HALF * ones;
@@ -77,8 +78,8 @@ static inline uint64_t dlab_filled_skip(dlab_filled *f, uint64_t most)
 #endif
     const uint64_t gaps = eight >> 4 & halves, counts = eight & halves;
     const uint64_t others = ((gaps + ones) | (counts + ones) | ~(counts + halves)) >> 4 & ones;
-    const uint64_t simple = (others - 1) & ~others;         /* the bytes before the first other one */
-    const uint64_t values = (counts & simple) * ones >> 56; /* the product sums them in its highest byte */
+    const uint64_t simple = (others - 1) & ~others;         /* masks the leading one-byte cells */
+    const uint64_t values = (counts & simple) * ones >> 56; /* the product sums the bytes */
     if (values == 0 || values > most) return 0;
     f->bytes += others == 0 ? 8 : __builtin_ctzll(others) / 8;
     f->next += (uint32_t)(((gaps + ones) & simple) * ones >> 56);

@@ -1,10 +1,10 @@
 /* Recording, merging and reading histograms with a guaranteed relative error.
  *
- * After HdrHistogram (Tene, 2012): the leading bit of a value picks an octave, the next seven bits one of
- * its 128 linear sub-buckets. Two things differ. The sums are exact integers of 128 and 192 bits, so the
- * variance has no cancellation and neither the order of recording nor that of merging can change a bit.
- * And blocks are recorded through the double format, which already is a leading bit and the bits behind
- * it: below 2^53 the conversion is exact, so exponent and seven bits of mantissa are the bucket. */
+ * After HdrHistogram (Tene, 2012): the leading bit of a value picks an octave, the next seven bits one of its
+ * 128 linear sub-buckets. Two things differ. The sums are exact integers of 128 and 192 bits, so the variance
+ * has no cancellation and neither the order of recording nor that of merging can change a bit. And blocks are
+ * recorded through the double format, which already stores the leading bit's position and the bits after it:
+ * below 2^53 the conversion is exact, so exponent and seven bits of mantissa are the bucket. */
 #include <distlab/histogram.h>
 
 #include <math.h>
@@ -22,7 +22,8 @@ enum {
     BIAS = 1023
 };
 
-/* What exponent and leading mantissa bits of 128.0 exceed its bucket by. */
+/* The exponent and leading mantissa bits of a value from 128 on, read as an integer, exceed its bucket by
+ * this. */
 #define BUCKET_OFFSET ((uint64_t)(BIAS + DLAB_HISTOGRAM_BITS - 1) << DLAB_HISTOGRAM_BITS)
 
 int64_t dlab_histogram_edge(uint32_t index)
@@ -53,9 +54,9 @@ void dlab_histogram_clear(dlab_histogram *h)
     *h = (dlab_histogram){ .min = INT64_MAX, .max = INT64_MIN, .cells = { .counts = counts } };
 }
 
-/* The bucket of 0 <= value < 2^52, by steps that every vector unit has. Below 2^52 the value is the mantissa
- * of 2^52 + value. Small values are moved up into the octave from 128 on, which has a bucket for each whole
- * number, and doubling moves all others to the octaves above it. */
+/* The bucket of 0 <= value < 2^52, using only operations that every vector unit has. The value is converted
+ * to a double as the mantissa of 2^52 + value. Adding 128 moves small values into the octave that has a
+ * bucket for each integer, and doubling moves all others to the octaves above it. */
 DLAB_LOOP uint64_t bucket(uint64_t value)
 {
     uint64_t bits = value | (uint64_t)(BIAS + MANTISSA) << MANTISSA;
@@ -69,8 +70,8 @@ DLAB_LOOP uint64_t bucket(uint64_t value)
 }
 
 #if DLAB_LANES
-/* A multiple of eight values, with all but the counting in lanes. False, with nothing recorded, unless they
- * are in 0 .. 2^52 - 1. */
+/* Record a multiple of eight values, doing everything except the counting in vector lanes. If a value is
+ * outside 0 .. 2^52 - 1, it records nothing and returns false. */
 DLAB_LANE_CODE static bool record_in_lanes(dlab_histogram *h, const int64_t *values, size_t n)
 {
     _Alignas(64) uint64_t buckets[BLOCK_MAX];
@@ -98,12 +99,13 @@ DLAB_LANE_CODE static bool record_in_lanes(dlab_histogram *h, const int64_t *val
 }
 #endif
 
-/* WebAssembly calls a function for a wide product, and its vectors are good at 32 bits: for values below
- * 2^32 ns, four seconds. The counts come last, so that no load waits to learn where a count is stored. */
+/* Record values below 2^32 (four seconds in ns) on a 32-bit platform: WebAssembly calls a function for a
+ * 128-bit product, but has good 32-bit vectors. The counts are updated last, so that no load waits for the
+ * address of an earlier store. */
 static void record_narrow(dlab_histogram *h, const int64_t *values, size_t n, uint64_t sum)
 {
     uint32_t buckets[BLOCK_MAX], min = UINT32_MAX, max = 0;
-    uint64_t all = 0, high = 0; /* the squares, wrapping; their upper halves */
+    uint64_t all = 0, high = 0; /* the sums of the squares modulo 2^64, and of their upper halves */
     if (n == 0) return;
     for (size_t i = 0; i < n; i++) {
         const uint32_t v = (uint32_t)values[i];
@@ -127,7 +129,8 @@ static void record_narrow(dlab_histogram *h, const int64_t *values, size_t n, ui
     dlab_histogram_add(h, sum, ((dlab_u128)high << 32) + (all - (high << 32)));
 }
 
-/* All that needs no place in the histogram comes first, as vector code. Few blocks have a new extreme. */
+/* The portable way to record a block. The first loop, which does not touch the counts, is vectorised. The
+ * minimum and maximum are recomputed only if a value lies beyond them, which is rare. */
 DLAB_LOOP void record_plainly_loop(dlab_histogram *h, const int64_t *values, size_t n)
 {
     uint64_t buckets[BLOCK_MAX], any = 0, sum = 0, beyond = 0;
@@ -195,7 +198,7 @@ void dlab_histogram_record_all(dlab_histogram *h, const int64_t *values, size_t 
     record_block(h, values, n);
 }
 
-/* Four words, low first, as the nearest double but for the last bit. */
+/* Convert a 256-bit number, low word first, to a double that is correct except for the last bit. */
 static double wide_double(const uint64_t w[4])
 {
     double out = 0;
@@ -203,7 +206,7 @@ static double wide_double(const uint64_t w[4])
     return out;
 }
 
-/* out += a * b * 2^(64 at); what does not fit in four words is zero by the bounds in variance. */
+/* out += a * b * 2^(64 at). The bounds given at dlab_histogram_variance rule out an overflow. */
 static void wide_add_product(uint64_t out[4], int at, uint64_t a, uint64_t b)
 {
     dlab_u128 carry = (dlab_u128)a * b;
@@ -214,7 +217,7 @@ static void wide_add_product(uint64_t out[4], int at, uint64_t a, uint64_t b)
     }
 }
 
-/* The magnitude of the sum; returns whether it is negative. */
+/* Store the magnitude of the sum in `size`, and return whether the sum is negative. */
 static bool sum_size(const dlab_histogram *h, uint64_t size[2])
 {
     const bool negative = h->sum[1] >> 63 != 0;
@@ -279,7 +282,7 @@ static void bucket_range(const dlab_histogram *h, uint32_t index, double *low, d
 {
     const int64_t edge = dlab_histogram_edge(index);
     const int64_t last = index + 1 < DLAB_HISTOGRAM_BUCKETS ? dlab_histogram_edge(index + 1) - 1 : INT64_MAX;
-    *low = (double)(h->min > edge || index == 0 ? h->min : edge); /* bucket 0 holds what is negative */
+    *low = (double)(h->min > edge || index == 0 ? h->min : edge); /* bucket 0 holds negative values */
     *high = (double)(h->max < last ? h->max : last);
 }
 

@@ -1,8 +1,8 @@
-/* The cells of a finished histogram move to a pool: the whole range between the smallest and the largest
- * value, or only the cells that hold values.
+/* Moves the cells of a finished histogram to a pool. Packing copies the whole range between the smallest and
+ * the largest value; squeezing encodes only the nonzero cells (see filled.h).
  *
- * A short run leaves a hundred values in a thousand cells, and a branch on each cell would be mispredicted
- * for longer than the run took. So squeezing first finds the filled cells, without a branch. */
+ * A short run leaves a hundred values in a thousand cells, and a mispredicted branch for each cell would take
+ * longer than the run. So squeezing first finds the nonzero cells without branches. */
 #include <distlab/histogram.h>
 
 #include <string.h>
@@ -13,8 +13,8 @@
 
 enum {
     GROUP = 64,      /* cells that are searched at once */
-    PIECE = 512,     /* cells between two looks at the room for bytes */
-    CELL_MAX = 13,   /* bytes of one cell */
+    PIECE = 512,     /* cells between two checks of the buffer's space */
+    CELL_MAX = 13,   /* the most bytes that one cell takes */
     FLUSH_AT = 1024, /* bytes */
     VECTOR = 64      /* bytes that may be written beyond the last cell */
 };
@@ -36,7 +36,7 @@ int dlab_histogram_pack(dlab_histogram *h, dlab_buffer *pool, dlab_memory *memor
     return DLAB_OK;
 }
 
-/* Cells in bytes on their way to the pool. */
+/* A buffer of squeezed cells that have not been moved to the pool yet. */
 typedef struct squeezer {
     uint32_t next; /* the bucket behind the last cell */
     size_t size;
@@ -45,7 +45,7 @@ typedef struct squeezer {
 
 static unsigned char *bytes_of(squeezer *s) { return (unsigned char *)s->rows; }
 
-/* Move all whole rows to the pool. */
+/* Move all complete 64-bit words to the pool. */
 static int flush(squeezer *s, dlab_buffer *pool, dlab_memory *memory, dlab_error *err)
 {
     const size_t count = s->size / sizeof(uint64_t);
@@ -70,8 +70,8 @@ static inline unsigned char *put_cell(unsigned char *out, uint64_t gap, uint64_t
     return count >= DLAB_HALF ? put_rest(out, count - DLAB_HALF) : out;
 }
 
-/* Bit i: cell i of the group is filled. Compilers make vector code of the first loop; the product gathers
- * the lowest bits of eight bytes in its highest byte. */
+/* A mask whose bit i says that cell i of the group is nonzero. Compilers vectorise the first loop; the
+ * product gathers the lowest bits of eight bytes in its highest byte. */
 static inline uint64_t filled_in(const uint64_t *group)
 {
     unsigned char flags[GROUP];
@@ -88,7 +88,7 @@ static inline uint64_t filled_in(const uint64_t *group)
     return filled;
 }
 
-/* The cells from .. to - 1, which are whole groups and at most a piece. */
+/* Encode the cells from .. to - 1, which are whole groups and at most PIECE cells. */
 static void put_piece(squeezer *s, uint64_t *counts, uint32_t from, uint32_t to, bool clear)
 {
     unsigned char *out = bytes_of(s) + s->size;
@@ -107,7 +107,7 @@ static void put_piece(squeezer *s, uint64_t *counts, uint32_t from, uint32_t to,
 }
 
 #if DLAB_LANES
-/* A filled cell in a lane: its count above its bucket. */
+/* A lane holds a nonzero cell as count << INDEX_BITS | bucket. */
 enum { INDEX_BITS = 13, INDEX_MASK = (1 << INDEX_BITS) - 1, LANE_COUNTS = 1 << (32 - INDEX_BITS) };
 _Static_assert((int)DLAB_HISTOGRAM_BUCKETS <= (int)INDEX_MASK, "a bucket fits below its count");
 
@@ -126,9 +126,9 @@ DLAB_LANE_STEP uint32_t take_cells(uint64_t *counts, uint32_t from, uint32_t to,
     return n;
 }
 
-/* put_cell for as many cells as there are lanes, or fewer; cells[-1] is the one before them. A lane holds the
- * four bytes that a cell with a count below 143 can need: the halves, two for the rest of the gap, and one
- * for the rest of the count. */
+/* The vector form of put_cell, for n cells, at most one per lane; cells[-1] is the cell before them. A lane
+ * holds the four bytes that a cell with a count below 143 can need: the first byte, two for the rest of the
+ * gap, and one for the rest of the count. */
 DLAB_LANE_STEP unsigned char *put_cells(unsigned char *out, const uint32_t *cells, uint32_t n)
 {
     const dlab_narrow cell = dlab_narrow_load_first(cells, n), count = cell >> INDEX_BITS;
@@ -146,7 +146,7 @@ DLAB_LANE_STEP unsigned char *put_cells(unsigned char *out, const uint32_t *cell
     return out + dlab_narrow_store_bytes(out, bytes, needed & (dlab_narrow)(count != 0));
 }
 
-/* put_piece that clears, for counts below LANE_COUNTS. */
+/* The vector form of put_piece with `clear`, for counts below LANE_COUNTS. */
 DLAB_LANE_CODE static void drain_in_lanes(squeezer *s, uint64_t *counts, uint32_t from, uint32_t to)
 {
     uint32_t found[1 + PIECE];
@@ -160,7 +160,7 @@ DLAB_LANE_CODE static void drain_in_lanes(squeezer *s, uint64_t *counts, uint32_
 }
 #endif
 
-/* A piece of h by the fastest way that this processor has. */
+/* Encode a piece of the histogram, with vector code if the processor allows it. */
 static void put_fastest(squeezer *s, const dlab_histogram *h, uint32_t from, uint32_t to, bool clear)
 {
 #if DLAB_LANES

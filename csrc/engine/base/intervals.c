@@ -1,14 +1,16 @@
-/* Intervals from independent pieces: repetitions of a run, trials, sorted values.
+/* Confidence intervals from independent observations: repetitions of a run, trials, or sorted values.
  *
- * Law, Simulation Modeling and Analysis (4th ed.), sections 4.5 and 9.5, for means, ratios and paired
- * differences; Wilson (JASA 22, 1927) for proportions; order statistics for quantiles (David and Nagaraja,
- * Order Statistics, section 7.1). What cannot be known from the values given is NaN, never a guess. */
+ * Sources: Law, Simulation Modeling and Analysis (4th ed.), sections 4.5 and 9.5, for means, ratios and
+ * paired differences; Wilson (JASA 22, 1927) for proportions; David and Nagaraja, Order Statistics, section
+ * 7.1, for quantiles. A bound that the values do not determine is NaN. */
 #include <distlab/statistics.h>
 
 #include <math.h>
 #include <stdbool.h>
 
 #include <distlab/numerics.h>
+
+#include "engine/containers/bisect.h"
 
 static bool sensible(double confidence) { return confidence > 0 && confidence < 1; }
 
@@ -76,7 +78,7 @@ dlab_interval dlab_proportion_interval(double successes, double trials, double c
     const double z = -dlab_normal_quantile(0.5 * (1 - confidence)), zz = z * z;
     const double middle = (successes + 0.5 * zz) / (trials + zz);
     const double half = z / (trials + zz) * sqrt(successes * (1 - out.mean) + 0.25 * zz);
-    /* At the ends the two terms are equal; rounding must not leave 1e-17 of a possible success. */
+    /* With no successes or no failures the bound is exactly 0 or 1, which rounding would miss. */
     out.low = successes > 0 ? middle - half : 0;
     out.high = successes < trials ? middle + half : 1;
     return out;
@@ -90,16 +92,10 @@ int64_t dlab_quantile_rank(int64_t n, double q)
     return rank < (double)n ? (int64_t)rank : n;
 }
 
-/* The least k in 0 .. n with P(X <= k) >= level, by halving. */
+/* The least k in 0 .. n with P(X <= k) >= level. */
 static int64_t binomial_quantile(int64_t n, double q, double level)
 {
-    int64_t low = 0, high = n;
-    while (low < high) {
-        const int64_t k = low + (high - low) / 2;
-        if (dlab_binomial_cdf(k, n, q) >= level) high = k;
-        else low = k + 1;
-    }
-    return low;
+    return DLAB_FIRST_WHERE(int64_t, k, 0, n, dlab_binomial_cdf(k, n, q) >= level);
 }
 
 /* With X the number of values below the quantile, value i (from 0) is at or below it when X > i, and value

@@ -4,10 +4,11 @@
  * The library is built for every x86-64 processor. Functions marked DLAB_LANE_CODE may use AVX-512, stand
  * inside `#if DLAB_LANES`, and are called only if dlab_has_lanes(). Each has a portable loop beside it that
  * gives the same bits, and DLAB_LOOP_FOR_AVX2 compiles such a loop once more for processors with four lanes.
- * test_lanes.c holds all ways that a machine has against each other. -DDLAB_LANES=0 builds without lanes.
+ * test_lanes.c compares all versions that the machine can run. -DDLAB_LANES=0 builds without lanes.
  *
- * VBMI2 and IFMA are asked for, which leaves out the older processors that lower their clock for wide
- * instructions. Only on Linux does every compiler bring the check and align the stack for such vectors. */
+ * Requiring VBMI2 and IFMA excludes the older processors that lower their clock for wide instructions. Lanes
+ * are used only on Linux, where every compiler has the run-time check and aligns the stack for such
+ * vectors. */
 #ifndef DISTLAB_BASE_LANES_H
 #define DISTLAB_BASE_LANES_H
 #include <stdbool.h>
@@ -22,10 +23,11 @@
 #endif
 #endif
 
-/* A plain loop that is compiled into each of its callers, with their instructions. */
+/* A portable loop that is inlined into each caller, and so compiled with that caller's instruction set. */
 #define DLAB_LOOP static inline __attribute__((always_inline))
 
-/* 8 with AVX-512, 4 with AVX2, else 0. The check also asks whether the system saves such registers. */
+/* 8 with AVX-512, 4 with AVX2, otherwise 0. The check includes whether the operating system supports these
+ * registers. */
 static inline int dlab_lanes_of_processor(void)
 {
 #if DLAB_LANES
@@ -38,7 +40,7 @@ static inline int dlab_lanes_of_processor(void)
 #endif
 }
 
-/* The same, as the library was built. */
+/* The same as a function of the library, which tests can replace. */
 int dlab_lane_count(void);
 
 #if DLAB_LANES
@@ -59,7 +61,7 @@ DLAB_LANE_STEP dlab_words dlab_lanes_of(uint64_t word) { return (dlab_words){ 0 
 DLAB_LANE_STEP dlab_words dlab_lanes_load(const void *from) { return (dlab_words)_mm512_loadu_si512(from); }
 DLAB_LANE_STEP void dlab_lanes_store(void *to, dlab_words v) { _mm512_storeu_si512(to, (__m512i)v); }
 
-/* The same for some lanes. The memory of the others is not touched, and they are loaded as 0. */
+/* Load or store only some lanes. The memory of the others is not touched, and they are loaded as 0. */
 DLAB_LANE_STEP dlab_words dlab_lanes_load_some(const void *from, dlab_lane_set some)
 {
     return (dlab_words)_mm512_maskz_loadu_epi64(some, from);
@@ -70,7 +72,7 @@ DLAB_LANE_STEP void dlab_lanes_store_some(void *to, dlab_words v, dlab_lane_set 
     _mm512_mask_storeu_epi64(to, some, (__m512i)v);
 }
 
-/* These read words as signed numbers. */
+/* The conversion, minimum, maximum and comparison below treat words as signed. */
 DLAB_LANE_STEP dlab_reals dlab_lanes_real(dlab_words v) { return _mm512_cvtepi64_pd((__m512i)v); }
 
 DLAB_LANE_STEP dlab_words dlab_lanes_min(dlab_words a, dlab_words b)
@@ -107,17 +109,17 @@ DLAB_LANE_STEP dlab_words dlab_lanes_choose(dlab_lane_set set, dlab_words a, dla
     return (dlab_words)_mm512_mask_blend_epi64(set, (__m512i)b, (__m512i)a);
 }
 
-/* The lanes of the set, moved together from lane 0 on. What follows them is of no use. */
+/* Compress the lanes of the set to the low end. The remaining lanes are unspecified. */
 DLAB_LANE_STEP dlab_words dlab_lanes_keep(dlab_words v, dlab_lane_set set)
 {
     return (dlab_words)_mm512_mask_compress_epi64((__m512i)v, set, (__m512i)v);
 }
 
-/* v moved up by a constant number of lanes; the highest lanes of `below` move in. */
+/* Shift v up by a constant number of lanes, filling in the highest lanes of `below`. */
 #define DLAB_LANES_UP(v, below, by) \
     ((dlab_words)_mm512_alignr_epi64((__m512i)(v), (__m512i)(below), 8 - (by)))
 
-/* One lane of v in all lanes. */
+/* Broadcast one lane of v to all lanes. */
 DLAB_LANE_STEP dlab_words dlab_lanes_spread(dlab_words v, unsigned lane)
 {
     return (dlab_words)_mm512_permutexvar_epi64((__m512i)dlab_lanes_of(lane), (__m512i)v);
@@ -141,7 +143,8 @@ DLAB_LANE_STEP __m512d dlab_lanes_pairs(const double *table, const uint64_t *wor
     return _mm512_insertf64x2(pairs, _mm_loadu_pd(table + bytes[48]), 3);
 }
 
-/* table[i] and table[i + 1] for the low bytes i of eight words: a third of the time of two gathers. */
+/* Load table[i] and table[i + 1] for the low byte i of each of eight words. This takes a third of the time of
+ * two gathers. */
 DLAB_LANE_STEP void dlab_lanes_look_up(const double *table, const uint64_t *words, dlab_reals *at,
                                        dlab_reals *next)
 {
@@ -150,7 +153,8 @@ DLAB_LANE_STEP void dlab_lanes_look_up(const double *table, const uint64_t *word
     *next = _mm512_unpackhi_pd(even, odd);
 }
 
-/* Write first + i for each bit i that is set, and return how many there are. `places` has room for 32. */
+/* Write first + i for each bit i that is set, and return how many there are. `places` must have space for
+ * 32. */
 DLAB_LANE_STEP unsigned dlab_lanes_places(uint16_t *places, uint32_t bits, unsigned first)
 {
     static const uint16_t numbers[32] = { 0,  1,  2,  3,  4,  5,  6,  7,  8,  9,  10, 11, 12, 13, 14, 15,
@@ -160,7 +164,8 @@ DLAB_LANE_STEP unsigned dlab_lanes_places(uint16_t *places, uint32_t bits, unsig
     return (unsigned)__builtin_popcount(bits);
 }
 
-/* Define the function `name`, which runs the DLAB_LOOP name_loop over n values: with AVX2 where it can. */
+/* Define the function `name`, which runs the DLAB_LOOP name_loop over n values, with AVX2 if the processor
+ * has it. */
 #define DLAB_LOOP_FOR_AVX2(name, parameters, arguments)                          \
     DLAB_AVX2_CODE static void name##_avx2 parameters { name##_loop arguments; } \
     static void name parameters                                                  \
@@ -169,7 +174,7 @@ DLAB_LANE_STEP unsigned dlab_lanes_places(uint16_t *places, uint32_t bits, unsig
         else name##_loop arguments;                                              \
     }
 
-/* The same, and in eight lanes where it can. */
+/* The same, with a third version for AVX-512. */
 #define DLAB_LOOP_IN_LANES(name, parameters, arguments)                           \
     DLAB_LANE_CODE static void name##_lanes parameters { name##_loop arguments; } \
     DLAB_AVX2_CODE static void name##_avx2 parameters { name##_loop arguments; }  \

@@ -22,7 +22,7 @@ DLAB_LANE_STEP dlab_narrow dlab_narrow_of_words(const uint64_t *from)
                                                   _mm512_loadu_si512(from + DLAB_LANES));
 }
 
-/* The first n lanes; the memory of the others is not touched, and they are 0. */
+/* Load the first n lanes. The memory of the others is not touched, and they are 0. */
 DLAB_LANE_STEP dlab_narrow dlab_narrow_load_first(const uint32_t *from, uint32_t n)
 {
     return (dlab_narrow)_mm512_maskz_loadu_epi32((__mmask16)((1u << n) - 1), from);
@@ -38,8 +38,8 @@ DLAB_LANE_STEP bool dlab_narrow_any_above(dlab_narrow v, uint32_t most)
     return _mm512_cmpgt_epu32_mask((__m512i)v, _mm512_set1_epi32((int)most)) != 0;
 }
 
-/* Store those lanes, or bytes, of v in which `wanted` is not 0, without gaps; returns their number. The
- * place must have room for a whole vector. */
+/* Store the lanes (or, below, the bytes) of v in which `wanted` is not 0, without gaps, and return their
+ * number. `to` must have space for a whole vector. */
 DLAB_LANE_STEP uint32_t dlab_narrow_store_wanted(uint32_t *to, dlab_narrow v, dlab_narrow wanted)
 {
     const __mmask16 some = _mm512_test_epi32_mask((__m512i)wanted, (__m512i)wanted);

@@ -1,4 +1,4 @@
-/* Memory of a run: what may be taken is written in one record, and every taker asks it first.
+/* The memory of a run. One dlab_memory holds the budget, and every allocation is checked against it.
  *
  * The budget is charged with what is handed out, not with what lies in chunks: a worker that kept large
  * chunks from an earlier row must accept and refuse exactly what a fresh worker does, or the number of
@@ -19,21 +19,22 @@ enum {
     ROWS_FIRST = 16
 };
 
-/* A chunk holds its bytes behind itself, from the next cache line on. */
+/* A chunk's bytes follow its header, from the next cache line on. */
 typedef struct dlab_chunk {
     struct dlab_chunk *next;
     char *bytes;
     size_t size, used;
-    size_t dirty;          /* bytes ever handed out: those must be zeroed again, the rest still is */
-    size_t clean, cleared; /* but for so many at the start; the same for after the next reset */
+    size_t dirty;          /* bytes ever handed out, which must be zeroed before reuse */
+    size_t clean, cleared; /* leading bytes known to be zero: now, and after the next reset */
 } chunk;
 
-/* The registry walk compiles this file with a rule of its own: tests/support/starve.h. */
+/* The registry walk compiles this file with its own rule for failing allocations: see
+ * tests/support/starve.h. */
 #ifndef MADE_TO_FAIL
 #define MADE_TO_FAIL(memory) ((memory)->fail_at == (memory)->allocations)
 #endif
 
-/* Count a request and see whether it may be granted; nothing is charged yet. */
+/* Count a request and return whether it may be granted. Nothing is charged yet. */
 static bool allowed(dlab_memory *memory, size_t more, dlab_error *err)
 {
     memory->allocations++;
@@ -81,8 +82,9 @@ static chunk *make_chunk(dlab_arena *arena, size_t size, dlab_error *err)
     return c;
 }
 
-/* The chunk to take size bytes from. Chunks before current are full, those behind it are empty; the
- * first of these that is large enough (or a new one) becomes the one right behind current. */
+/* Find a chunk with `size` free bytes. Chunks before the current one are full, and those after it are empty.
+ * The first empty one that is large enough, or else a new one, is moved behind the current one and becomes
+ * current. */
 static chunk *find_chunk(dlab_arena *arena, size_t size, dlab_error *err)
 {
     chunk *const current = arena->current;
@@ -157,9 +159,10 @@ void dlab_arena_reset(dlab_arena *arena)
 
 #ifdef __GLIBC__
 /* A checker frees its arenas after each run of a sweep. glibc would give their pages back to the system, and
- * the next run would fault them in again, for a seventh of its time. But it keeps up to twice the size of the
- * largest block that it has seen freed (mallopt(3), M_MMAP_THRESHOLD), so it is shown one, which is never
- * touched. Only once: a second block would come from the heap, and make it shrink when it is freed. */
+ * the next run would fault them in again, which takes a seventh of its time. But glibc keeps up to twice the
+ * size of the largest block that has been freed (mallopt(3), M_MMAP_THRESHOLD), so this frees one large
+ * untouched block. It does so only once: a second block would come from the heap, and make it shrink when it
+ * is freed. */
 __attribute__((constructor)) static void keep_pages(void)
 {
     void *volatile block = malloc(CHUNK_MAX);

@@ -1,13 +1,13 @@
-/* Special functions in the form that keeps its digits.
+/* Special functions, in forms that avoid cancellation.
  *
- * One idea serves gamma, beta, binomial and Poisson alike: a probability near its mode is a square root
- * times the exponential of a small number, and Loader computes that small number (Stirling's rest and the
+ * One idea serves gamma, beta, binomial and Poisson alike: a probability near its mode is a square root times
+ * the exponential of a small number, and Loader computes that small number (Stirling's remainder and the
  * deviance) without ever forming the large logarithms whose difference it is. The tails are then a power
- * series or a continued fraction times such a term, so their relative precision survives down to the
- * smallest double.
+ * series or a continued fraction times such a term, so their relative precision survives down to the smallest
+ * double.
  *
- * Sources: C. Loader, Fast and Accurate Computation of Binomial Probabilities (2000), sections 2-3; NIST
- * DLMF 8.7.1 (series), 8.9.2 (fraction), 8.12.4 (large a), 8.17.22 (fraction of the incomplete beta), 5.11.1
+ * Sources: C. Loader, Fast and Accurate Computation of Binomial Probabilities (2000), sections 2-3; NIST DLMF
+ * 8.7.1 (series), 8.9.2 (fraction), 8.12.4 (large a), 8.17.22 (fraction of the incomplete beta), 5.11.1
  * (Stirling), 5.7.3 (log Gamma near 1); Lentz's evaluation of fractions as in Thompson and Barnett (1986, J.
  * Comput. Phys. 64); M. Maechler, Accurately computing log(1 - exp(-|a|)) (2012). */
 #include <distlab/numerics.h>
@@ -18,7 +18,8 @@
 
 static const double half_log_2pi = 0.91893853320467274178;
 static const double two_pi = 6.28318530717958647693;
-/* Series and fractions need about sqrt(a) terms near the mean; beyond, gamma has another form. */
+/* Series and continued fractions need about sqrt(a) terms near the mean. Above fraction_max, the gamma
+ * function uses Temme's expansion instead. */
 static const double fraction_max = 1e10, gamma_max = 1e14;
 enum { TERMS_MAX = 4000000, INVERSE_STEPS_MAX = 200 };
 
@@ -44,7 +45,7 @@ double dlab_log_add_exp(double a, double b)
 double dlab_log1mexp(double x)
 {
     if (!(x >= 0)) return NAN;
-    /* Maechler: below log 2 expm1 keeps the digits, above it log1p does. */
+    /* Maechler: expm1 is accurate below log 2, and log1p above it. */
     return x < 0.69314718055994530942 ? log(-expm1(-x)) : log1p(-exp(-x));
 }
 
@@ -112,7 +113,7 @@ static double binomial_term(double a, double b, double x, double y)
     return exp(rest - dlab_deviance(a, n * x, d) - dlab_deviance(b, n * y, -d)) * sqrt(n / (two_pi * a * b));
 }
 
-/* log Gamma(1 + a) for |a| <= 0.1 by DLMF 5.7.3, where 1 + a would round the digits of a away. */
+/* log Gamma(1 + a) for |a| <= 0.1 by DLMF 5.7.3, because forming 1 + a would lose digits of a. */
 static double log_gamma_1p(double a)
 {
     static const double zeta[] = {
@@ -157,7 +158,7 @@ static double gamma_q_fraction(double a, double x)
     return NAN;
 }
 
-/* Q for small a and x: 1 - P would leave nothing of a result of the size of a. */
+/* Q(a, x) for small a and x, where 1 - P would cancel: the result is about as small as a. */
 static double gamma_q_small(double a, double x)
 {
     double sum = 0, term = 1;
@@ -230,7 +231,8 @@ static double beta_tail(double a, double b, double x, double y, bool upper)
 {
     if (!is_parameter(a) || !is_parameter(b) || !(x >= 0) || !(y >= 0)) return NAN;
     if (x == 0 || y == 0) return (x == 0) == upper ? 1 : 0;
-    /* The fraction converges fast below (a + 1) / (a + b + 2); written so that both sides cannot hold. */
+    /* The fraction converges fast below (a + 1) / (a + b + 2). In this form the test cannot hold for both
+     * orders, so the recursion ends. */
     if (x * (b + 1) > y * (a + 1)) return beta_tail(b, a, y, x, !upper);
     /* x^a y^b / (a B(a, b)) is the binomial term times b / (a + b). */
     const double below = beta_fraction(a, b, x) * binomial_term(a, b, x, y) * (b / (a + b));
@@ -239,8 +241,8 @@ static double beta_tail(double a, double b, double x, double y, bool upper)
 
 double dlab_beta_i(double a, double b, double x) { return beta_tail(a, b, x, 1 - x, false); }
 
-/* What an inverse solves: log F(u) = log p over a variable u that runs over the whole line; F is the
- * smaller tail. */
+/* The equation of an inverse function: log F(u) = log p, where F is the smaller tail and u ranges over all
+ * reals. */
 typedef struct target {
     double a, b; /* b = 0: gamma over log x, else beta over the logit */
     double log_p;
@@ -263,7 +265,8 @@ static double target_miss(const target *t, double u, double *slope)
     return log(tail) - t->log_p;
 }
 
-/* Newton on the logarithm of a tail, which is concave, kept inside what is known to enclose the root. */
+/* Newton's method on the logarithm of the tail, which is concave. Steps are kept inside the known bracket of
+ * the root. */
 static double target_solve(const target *t, double u)
 {
     double low = -INFINITY, high = INFINITY;
@@ -367,7 +370,7 @@ double dlab_birthday(double n, double values)
         for (double i = 1; i < n; i++) log_apart += log1p(-i / values);
         return -expm1(log_apart);
     }
-    /* log of values! / ((values - n)! values^n) by Stirling with its rest; the large parts are one
+    /* log of values! / ((values - n)! values^n) by Stirling with its remainder; the large parts are one
      * deviance. */
     const double left = values - n;
     if (left < 1) return -expm1(dlab_stirling_rest(values) + 0.5 * log(two_pi * values) - values);

@@ -1,14 +1,14 @@
 /* Integrals and roots of a function given by a pointer.
  *
- * Integration bisects, again and again, the interval with the largest estimated error; each piece is
- * measured by the 21-point Kronrod rule and judged by its 10-point Gauss rule. Infinite ends are mapped to
- * finite ones. The list of intervals is a fixed array: where it runs full, the best value so far is returned
- * with the error it still has. Roots are bracketed first and never lost: Brent's mixture of bisection and
- * inverse interpolation, or Newton's steps where the slope is known.
+ * Integration bisects, again and again, the interval with the largest estimated error; each piece is measured
+ * by the 21-point Kronrod rule and its error estimated with the embedded 10-point Gauss rule. Infinite ends
+ * are mapped to finite ones. The list of intervals is a fixed array: if it fills up, the best value so far is
+ * returned with the error it still has. Root finding always keeps a bracket. It uses Brent's mixture of
+ * bisection and inverse interpolation, or Newton's steps where the slope is known.
  *
  * Sources: Piessens et al., QUADPACK (1983), sections 2.2 and 3.2 (rule 21, global strategy, error
- * heuristic); Laurie, Math. Comp. 66 (1997) for Kronrod nodes (these were recomputed with 60 digits);
- * R. P. Brent, Algorithms for Minimization without Derivatives (1973), section 4.2. */
+ * heuristic); Laurie, Math. Comp. 66 (1997) for Kronrod nodes (these were recomputed with 60 digits); R. P.
+ * Brent, Algorithms for Minimization without Derivatives (1973), section 4.2. */
 #include <distlab/numerics.h>
 
 #include <float.h>
@@ -17,7 +17,8 @@
 
 enum { INTERVALS_MAX = 400, ROOT_STEPS_MAX = 300 };
 
-/* Kronrod nodes of the right half with both weights; a Gauss weight of 0: not a Gauss node. */
+/* The Kronrod nodes of the right half with their Kronrod and Gauss weights. The Gauss weight is 0 at nodes of
+ * the Kronrod rule only. */
 static const struct {
     double node, kronrod, gauss;
 } rule[11] = {
@@ -34,7 +35,8 @@ static const struct {
     { 0.99565716302580808074, 0.011694638867371874278, 0 },
 };
 
-/* The function with its infinite ends folded: x = origin + scale * t / (1 - t), or t / (1 - t^2) for both. */
+/* The function with an infinite range mapped to a finite one: x = origin + scale * t / (1 - t) for one
+ * infinite end, and x = t / (1 - t^2) for two. */
 typedef struct integrand {
     dlab_function *f;
     void *data;
@@ -94,9 +96,13 @@ static double bisect_worst(const integrand *g, double low, double high, double t
         a->high = middle;
         piece_measure(g, a);
         piece_measure(g, b);
-        /* Sums afresh: running differences would keep the rounding of the first, worst estimates. */
-        total = 0, left = 0;
-        for (int i = 0; i <= n; i++) total += pieces[i].value, left += pieces[i].error;
+        /* Sum again from scratch: running updates would keep the rounding errors of the first, largest
+         * estimates. */
+        total = left = 0;
+        for (int i = 0; i <= n; i++) {
+            total += pieces[i].value;
+            left += pieces[i].error;
+        }
         if (isnan(total)) break;
     }
     if (error) *error = left;
@@ -153,12 +159,17 @@ double dlab_root(dlab_function *f, void *data, double low, double high, double t
     double step = high - low, last = step;
     for (int i = 0; i < ROOT_STEPS_MAX; i++) {
         if ((y[1] > 0) == (y[2] > 0)) {
-            x[2] = x[0], y[2] = y[0];
+            x[2] = x[0];
+            y[2] = y[0];
             step = last = x[1] - x[0];
         }
         if (fabs(y[2]) < fabs(y[1])) {
-            x[0] = x[1], x[1] = x[2], x[2] = x[0];
-            y[0] = y[1], y[1] = y[2], y[2] = y[0];
+            x[0] = x[1];
+            x[1] = x[2];
+            x[2] = x[0];
+            y[0] = y[1];
+            y[1] = y[2];
+            y[2] = y[0];
         }
         const double near = 2 * DBL_EPSILON * fabs(x[1]) + 0.5 * tolerance, half = 0.5 * (x[2] - x[1]);
         if (fabs(half) <= near || y[1] == 0) return x[1];
@@ -167,7 +178,8 @@ double dlab_root(dlab_function *f, void *data, double low, double high, double t
         const bool taken = hopeful && interpolate(x, y, near, last, &trial);
         last = taken ? step : half;
         step = trial;
-        x[0] = x[1], y[0] = y[1];
+        x[0] = x[1];
+        y[0] = y[1];
         x[1] += fabs(step) > near ? step : copysign(near, half);
         y[1] = f(x[1], data);
         if (isnan(y[1])) return NAN;

@@ -1,8 +1,8 @@
 /* Numbers with units: "10ms", "2k/s", "64KiB", "5%", "inf".
  *
- * A suffix belongs to a dimension; a bare number is in the unit of the field. A suffix of another
- * dimension is an error and never a guess: "5m" for a time could mean minutes or milli, so it means
- * nothing. The number itself is decimal (no hexadecimal, no NaN) and read the same in every locale. */
+ * A suffix belongs to a dimension; a bare number is in the unit of the field. A suffix of another dimension
+ * is an error. An ambiguous one is too: "5m" for a time could mean minutes or milli, so it is rejected. The
+ * number itself is decimal (no hexadecimal, no NaN) and read the same in every locale. */
 #include <distlab/distribution.h>
 
 #include <locale.h>
@@ -16,7 +16,7 @@ enum { NUMBER_MAX = 64, SUFFIX_MAX = 16 };
 
 typedef enum dimension { TIME, RATE, SIZE, SPEED, PARTS_PER_MILLION, PLAIN, DIMENSIONS } dimension;
 
-/* unit of the field, what a value of it is called, what may be written */
+/* For each dimension: the unit of its fields, its name in messages, and the suffixes that messages list. */
 static const struct {
     const char *unit, *name, *suffixes;
 } dimensions[DIMENSIONS] = {

@@ -1,6 +1,7 @@
 /* Keys, streams, and the rare paths of the generators; the frequent paths are inlined in random.h.
  *
- * Three kinds of values come from Philox4x32-10, a keyed bijection of 128-bit counters, and may never meet:
+ * Three kinds of values come from Philox4x32-10, a keyed bijection of 128-bit counters, and must never
+ * coincide:
  *   row key    key = root seed xor ROW_DOMAIN,  counter = (point, rep)            first 64 bits
  *   seed       key = row key,                   counter = (purpose, entity, block 0 and 1)   192 bits
  *   child key  key = row key,                   counter = (CHILD, entity, block 2)           first 64 bits
@@ -106,7 +107,7 @@ static bool below_exponential(dlab_rng *rng, unsigned layer, double x)
 
 double dlab_rng_exponential_slow(dlab_rng *rng, uint64_t bits)
 {
-    double beyond = 0; /* the tail beyond r is r plus the same law again */
+    double beyond = 0; /* the tail beyond r is r plus another exponential */
     for (;;) {
         const unsigned layer = (unsigned)(bits & 255u);
         const double x = (double)(bits >> 11) * 0x1p-53 * dlab_zig_exp_x[layer];

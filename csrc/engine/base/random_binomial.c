@@ -10,7 +10,7 @@ static const double REJECTION_FROM = 30; /* the mean; BTRS is valid from 10 */
 static int64_t by_inversion(dlab_rng *rng, int64_t n, double p)
 {
     double u = dlab_rng_unit(rng);
-    if (u < 1 - (double)n * p) return 0; /* Bernoulli's inequality spares the logarithm */
+    if (u < 1 - (double)n * p) return 0; /* by Bernoulli's inequality, without a logarithm */
     const double odds = p / (1 - p);
     double mass = dlab_exp((double)n * dlab_log1p(-p));
     int64_t k = 0;

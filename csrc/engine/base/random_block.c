@@ -1,14 +1,14 @@
 /* Exponential and normal variates in blocks, with the bits of single draws.
  *
  * One word in 45 falls outside the rectangle of its layer and needs further words. Drawn one by one, each of
- * them is a branch that the processor cannot predict, and these take a third of the time. In lanes, a round
- * first makes a candidate of every word, eight at once. Then it settles those that are outside, marks the
- * words that this used up, and closes the gaps. A draw takes at least one word, so a round that takes no more
- * words than draws are missing never runs ahead of the stream.
+ * them is a branch that the processor cannot predict, and these take a third of the time. With vector lanes,
+ * a round first turns every word into a candidate, eight at once. Then it resolves the candidates outside
+ * their rectangles, marks the words that this consumed, and closes the gaps. A draw takes at least one word,
+ * so a round with no more words than missing draws never runs ahead of the stream.
  *
- * What is left is mostly the generator: sfc64 cannot jump ahead, so one stream cannot be spread over lanes.
- * Two streams in two lanes are no quicker on Zen 4 than one after the other, because the vector units then
- * lack the time for the candidates. */
+ * Most of the remaining time is the generator's: sfc64 cannot jump ahead, so one stream cannot be spread over
+ * lanes. Two streams in two lanes are no quicker on Zen 4 than one after the other, because the vector units
+ * then lack the time for the candidates. */
 #include "engine/base/ziggurat.h"
 
 #include "engine/base/lanes.h"
@@ -19,13 +19,13 @@ enum {
     ROUND = 512, /* and at most this many */
 };
 
-#define USED_UP UINT64_C(0x7ff8000000000000) /* in place of a candidate: above the bits of every number */
+#define USED_UP UINT64_C(0x7ff8000000000000) /* marks a consumed word; greater than any number's bits */
 
 typedef struct zig_round {
     _Alignas(64) uint64_t words[ROUND];
     dlab_rng before[ROUND / GROUP]; /* the stream before each group */
     dlab_lane_set inside[ROUND / DLAB_LANES];
-    uint16_t outside[ROUND + GROUP]; /* places of the words that need further ones */
+    uint16_t outside[ROUND + GROUP]; /* positions of the candidates outside their rectangles */
     unsigned size, outside_count;
 } zig_round;
 
@@ -34,12 +34,12 @@ DLAB_LANE_STEP void take_words(zig_round *r, dlab_rng *rng, size_t at)
 #pragma GCC unroll 8
     for (size_t i = 0; i < DLAB_LANES; i++) {
         r->words[at + i] = dlab_rng_u64(rng);
-        __asm__("" : "+r"(rng->s[3])); /* or clang keeps a counter in memory for each word of a group */
+        __asm__("" : "+r"(rng->s[3])); /* stops clang from keeping a counter per word */
     }
 }
 
-/* The first lines of dlab_rng_exponential and dlab_rng_normal. Bits of positive doubles are ordered as the
- * doubles are. */
+/* The fast path of dlab_rng_exponential and dlab_rng_normal, for eight words. Positive doubles are compared
+ * by their bits, which have the same order. */
 DLAB_LANE_STEP void propose(zig_round *r, double *x, size_t at, bool normal)
 {
     const dlab_words bits = dlab_lanes_load(r->words + at);
@@ -52,7 +52,8 @@ DLAB_LANE_STEP void propose(zig_round *r, double *x, size_t at, bool normal)
     r->inside[at / DLAB_LANES] = dlab_lanes_less(size, (dlab_words)next);
 }
 
-/* The generator keeps the integer units busy while the vector units work a group behind it. */
+/* Make the candidates of a round. The generator runs on the integer units while the vector units work on the
+ * previous group. */
 DLAB_LANE_STEP void propose_all(zig_round *r, dlab_rng *rng, double *x, bool normal)
 {
     const size_t size = r->size;
@@ -80,8 +81,9 @@ DLAB_LANE_STEP void propose_all(zig_round *r, dlab_rng *rng, double *x, bool nor
 
 static inline void mark(double *x, uint64_t bits) { memcpy(x, &bits, sizeof bits); }
 
-/* Nearly every exponential candidate is settled by the next word and the two lines of its wedge. One that is
- * refused is simply dropped: the draw begins again with the word after. */
+/* Resolve an exponential candidate with the next word and the two lines of its wedge; false in the rare cases
+ * where that is not enough. A rejected candidate is dropped, and the draw starts again with the following
+ * word. */
 static inline bool settle_quickly(const zig_round *r, double *x, unsigned at)
 {
     const unsigned layer = (unsigned)(r->words[at] & 255u);
@@ -89,11 +91,12 @@ static inline bool settle_quickly(const zig_round *r, double *x, unsigned at)
     const dlab_wedge w = dlab_wedge_of(layer, x[at], (double)(int64_t)(r->words[at + 1] >> 11) * 0x1p-53);
     if (w.below_tangent == w.above_chord) return false;
     mark(x + at + 1, USED_UP);
-    mark(x + at + w.below_tangent, USED_UP); /* without a branch, which would be wrong half of the time */
+    mark(x + at + w.below_tangent, USED_UP); /* a branch would be unpredictable */
     return true;
 }
 
-/* Finish the draw as a single one. Returns the place of the next word, which may lie beyond the round. */
+/* Finish the draw with the scalar code. Returns the position of the next unused word, which may lie beyond
+ * the round. */
 static unsigned settle_slowly(const zig_round *r, dlab_rng *rng, double *x, unsigned at, bool normal)
 {
     dlab_rng replay = r->before[at / GROUP];
@@ -118,7 +121,7 @@ DLAB_LANE_STEP size_t close_gaps(double *x, size_t n)
     return count;
 }
 
-/* All but the last few of n draws; returns how many. */
+/* Make all but the last few of n draws, and return how many were made. */
 DLAB_LANE_STEP size_t draw_rounds(dlab_rng *rng, double *x, size_t n, bool normal)
 {
     zig_round r;
@@ -143,14 +146,15 @@ DLAB_LANE_CODE static size_t draw_in_lanes(dlab_rng *rng, double *x, size_t n, b
 }
 #endif
 
-enum { RUN = 4 }; /* words between two looks at the end of the block */
+enum { RUN = 4 }; /* words between two checks for the end of the block */
 
 static inline double candidate(uint64_t bits)
 {
     return (double)(int64_t)(bits >> 11) * dlab_zig_exp_step[bits & 255u];
 }
 
-/* Write the candidate of a word that is outside; returns 1 if it is a draw, and 0 if it is refused. */
+/* Resolve a word whose candidate is outside its rectangle. Returns 1 if *x is a draw, and 0 if it was
+ * rejected. */
 DLAB_LOOP size_t settle(dlab_rng *rng, uint64_t bits, double *x)
 {
     const unsigned layer = (unsigned)(bits & 255u);
@@ -164,19 +168,22 @@ DLAB_LOOP size_t settle(dlab_rng *rng, uint64_t bits, double *x)
     return 1;
 }
 
-/* How many of n draws were made in lanes. */
+/* Make as many of n draws as possible with vector code, and return their number. */
 static inline size_t begin_in_lanes(dlab_rng *rng, double *x, size_t n, bool normal)
 {
 #if DLAB_LANES
     if (n >= 2 * GROUP && dlab_has_lanes()) return draw_in_lanes(rng, x, n, normal);
 #endif
-    (void)rng, (void)x, (void)n, (void)normal;
+    (void)rng;
+    (void)x;
+    (void)n;
+    (void)normal;
     return 0;
 }
 
-/* The word itself says whether it is outside, so a wrong guess of the processor shows early, and the verdict
- * of the wedge is added, not guessed. The generator keeps the integer units busy: two streams in one loop are
- * no quicker, and rounds without lanes are slower. */
+/* The scalar loop tests the word itself, so a mispredicted branch is detected early, and it adds the result
+ * of the wedge test instead of branching on it. The generator saturates the integer units: two streams in one
+ * loop are no faster, and rounds without vector lanes are slower. */
 void dlab_rng_exponentials(dlab_rng *rng, double *x, size_t n)
 {
     const double *const end = x + n;

@@ -1,8 +1,8 @@
-/* The value of a rank among values that are not sorted.
+/* Selects the value of a given rank among unsorted values.
  *
- * Many values: it is found digit by digit, from the highest down. Count how many values have each digit, go
- * on in the digit that holds the rank. That takes a few passes, whatever the values are. Few values: clearing
- * the counts would take longer than Hoare's selection on a copy. */
+ * Many values use radix selection: count the values with each highest digit, then continue within the digit
+ * that holds the rank. That takes a few passes for any input. For few values, clearing the counts would take
+ * longer than Hoare's selection on a copy. */
 #include <distlab/statistics.h>
 
 #include <string.h>
@@ -10,7 +10,7 @@
 enum { FEW = 128, DIGIT_FEW = 5, DIGITS_FEW = 512, DIGIT_MAX = 11 };
 
 /* Hoare's selection; k counts from 0. */
-static int64_t by_parts(int64_t *a, int64_t n, int64_t k)
+static int64_t quickselect(int64_t *a, int64_t n, int64_t k)
 {
     int64_t low = 0, high = n - 1;
     while (low < high) {
@@ -32,7 +32,7 @@ static int64_t by_parts(int64_t *a, int64_t n, int64_t k)
     return a[k];
 }
 
-static int64_t by_digits(const int64_t *values, size_t n, size_t rank)
+static int64_t radix_select(const int64_t *values, size_t n, size_t rank)
 {
     uint32_t counts[1 << DIGIT_MAX];
     int64_t min = values[0], max = values[0];
@@ -63,7 +63,7 @@ static int64_t by_digits(const int64_t *values, size_t n, size_t rank)
 int64_t dlab_value_of_rank(const int64_t *values, size_t n, size_t rank)
 {
     int64_t copy[FEW];
-    if (n > FEW) return by_digits(values, n, rank);
+    if (n > FEW) return radix_select(values, n, rank);
     memcpy(copy, values, n * sizeof *values);
-    return by_parts(copy, (int64_t)n, (int64_t)rank - 1);
+    return quickselect(copy, (int64_t)n, (int64_t)rank - 1);
 }

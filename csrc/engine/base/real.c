@@ -2,15 +2,16 @@
  *
  * IEEE 754 fixes the bits of + - * / and of conversions, and nothing else: the C library's log differs
  * between platforms in the last bit, one bit decides which of two events comes first, and a whole run
- * diverges. So sampling uses these. They must be compiled without contraction into fused multiply-adds
- * (-ffp-contract=off); tests/engine/base/test_real.c pins a fingerprint of 1e5 results that would notice.
+ * diverges. So sampling uses these functions. They must be compiled without contraction into fused
+ * multiply-adds (-ffp-contract=off); tests/engine/base/test_real.c pins a fingerprint of 1e5 results that
+ * would notice.
  *
  * exp(x) = 2^k exp(r) with |r| <= ln(2) / 2 and the Taylor series of exp(r), the first sum kept exactly.
- * log(x) = k log(2) + log(1 + f) with sqrt(1/2) <= 1 + f < sqrt(2). With s = f / (2 + f), z = s^2,
- * log(1 + f) = 2 atanh(s) = 2 s (1 + z/3 + z^2/5 + ...), which equals f - f^2/2 + s (f^2/2 + R) for
- * R = 2 z/3 + 2 z^2/5 + ...; in this form the large terms are exact and s is needed only roughly.
- * pow carries log and the product in two doubles each (about 100 bits; Dekker, Numer. Math. 18, 1971).
- * Coefficients are the fractions of the series, no fitted numbers: |z| <= 0.0295 leaves 10 terms. */
+ * log(x) = k log(2) + log(1 + f) with sqrt(1/2) <= 1 + f < sqrt(2). With s = f / (2 + f), z = s^2, log(1 + f)
+ * = 2 atanh(s) = 2 s (1 + z/3 + z^2/5 + ...), which equals f - f^2/2 + s (f^2/2 + R) for R = 2 z/3 + 2 z^2/5
+ * + ...; in this form the large terms are exact and s is needed only roughly. pow carries log and the product
+ * in two doubles each (about 100 bits; Dekker, Numer. Math. 18, 1971). Coefficients are the fractions of the
+ * series, no fitted numbers: |z| <= 0.0295 leaves 10 terms. */
 #include <distlab/real.h>
 
 #include <stdint.h>
@@ -54,13 +55,13 @@ static double double_of(uint64_t bits)
     return x;
 }
 
-/* exp(x + low) for -746 <= x <= 710 and a low far below x; no branch, so that a loop over it becomes
- * vector code. */
+/* exp(x + low) for -746 <= x <= 710, where `low` is a small correction. It has no branch, so that a loop over
+ * it is vectorised. */
 DLAB_LOOP double exp_kernel(double x, double low)
 {
     const double shifted = x * PER_LN2 + ROUNDER, k = shifted - ROUNDER;
     const double high = x - k * LN2_HIGH, r = high - k * LN2_LOW;
-    const double rest = ((high - r) - k * LN2_LOW) + low; /* what r lost */
+    const double rest = ((high - r) - k * LN2_LOW) + low; /* the rounding error of r */
 
     /* (exp(r) - 1 - r) / r^2 to r^11, in Estrin's order */
     const double r2 = r * r, r4 = r2 * r2;
@@ -78,7 +79,7 @@ DLAB_LOOP double exp_kernel(double x, double low)
     return y * double_of((half - 1) << 52) * double_of((other - 1) << 52);
 }
 
-/* Where it is infinite or zero already, it may as well be so at the ends of the kernel's range. */
+/* Clamp x to the kernel's range, at whose ends the result is already infinite or zero. */
 static double exp_clamped(double x, double low)
 {
     if (x > 710) x = 710;
@@ -88,8 +89,8 @@ static double exp_clamped(double x, double low)
 
 double dlab_exp(double x) { return exp_clamped(x, 0); }
 
-/* Bits of positive doubles are ordered as the doubles are: one subtraction a value finds those above 700,
- * and only where there are any is each looked at alone. */
+/* One integer subtraction per value detects magnitudes above 700, as positive doubles are ordered like their
+ * bits. Only a block with such a value takes the scalar path. */
 DLAB_LOOP void exp_all_loop(double *x, size_t n)
 {
     const uint64_t limit = bits_of(700.0), sign = UINT64_C(1) << 63;
@@ -132,7 +133,7 @@ DLAB_LOOP double log_kernel(double k, double f, double extra)
     const double c = 2.0 / 19 + z * (2.0 / 21);
     const double series = z * (a + z4 * (b + z4 * c));
     const double base = k * LN2_HIGH, sum = base + f;
-    const double lost = (base - sum) + f; /* 0 if k is */
+    const double lost = (base - sum) + f; /* 0 if k = 0 */
     return sum + (lost + (s * (half_square + series) + (k * LN2_LOW + extra) - half_square));
 }
 
@@ -145,7 +146,7 @@ double dlab_log(double x)
     return log_kernel(k, f, 0);
 }
 
-/* Only where some value is not a positive normal number is each looked at alone. */
+/* Only a block with a value that is not a positive normal number takes the scalar path. */
 DLAB_LOOP void log_all_loop(double *x, size_t n)
 {
     const uint64_t least = bits_of(0x1p-1022), span = bits_of(INFINITE) - least;
@@ -234,7 +235,7 @@ static pair log_pair(double x)
 
 double dlab_pow(double x, double y)
 {
-    if (y == 0 || x == 1) return 1; /* also where the other one is NaN, as C has it */
+    if (y == 0 || x == 1) return 1; /* even if the other is NaN, as in C */
     if (!(x >= 0) || y != y) return NOT_A_NUMBER;
     if (x == 0 || x == INFINITE) return (x == 0) == (y > 0) ? 0 : INFINITE;
     const double size = y < 0 ? -y : y;

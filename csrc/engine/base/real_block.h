@@ -1,4 +1,4 @@
-/* What the samplers need of real.c beside dlab_exp_all. */
+/* The vectorised logarithm of real.c, for the samplers. */
 #ifndef DISTLAB_BASE_REAL_BLOCK_H
 #define DISTLAB_BASE_REAL_BLOCK_H
 #include <stddef.h>

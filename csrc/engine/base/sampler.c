@@ -1,8 +1,8 @@
 /* Samplers: a distribution with its constants worked out, and the draws.
  *
  * Every draw uses random.h, real.h and the four basic operations (sqrt, which IEEE 754 fixes too, only while
- * compiling), so it has the same bits on every platform. How many words a draw takes from the stream depends
- * on the kind alone or on the words themselves, never on the parameters of another stream.
+ * a sampler is set up), so it has the same bits on every platform. How many words a draw takes from the
+ * stream depends on the kind alone or on the words themselves, never on the parameters of another stream.
  *
  * Sources: gamma by Marsaglia and Tsang, ACM TOMS 26(3), 2000, with their power of a uniform below shape 1;
  * truncated normal by Robert, Statistics and Computing 5, 1995; the rest by inversion of the distribution
@@ -21,7 +21,7 @@
 
 enum { BLOCK = 512 }; /* draws worked on at once: 4 KiB */
 
-/* Kinds of samplers beside the kinds of distributions: cases that are drawn in another way. */
+/* Further kinds of samplers, for cases of a distribution that use another algorithm. */
 enum { NORMAL_TAIL = DLAB_DIST_KINDS, NORMAL_BAND, NORMAL_WHOLE, GAMMA_BOOSTED, PARETO_BOUNDED };
 
 static inline double draw_constant(const dlab_sampler *s, dlab_rng *rng)
@@ -183,8 +183,8 @@ int64_t dlab_sample_ns(const dlab_sampler *s, dlab_rng *rng)
     return dlab_to_ns(dlab_sample(s, rng) * s->ns);
 }
 
-/* The same for a block of draws factor x + shift, without branches: one look at all exponents, and again if
- * one was too large. */
+/* Convert a block of draws factor * x + shift to nanoseconds without branches. If any value was too large for
+ * that, the block is converted again one by one. */
 DLAB_LOOP void block_to_ns_loop(const double *x, double factor, double shift, double ns, int64_t *out,
                                 size_t n)
 {
@@ -214,14 +214,15 @@ DLAB_LOOP_IN_LANES(block_to_ns,
 DRAWS(X)
 #undef X
 
-/* exp(factor x) for all at once, as vector code. */
+/* Replace each x by exp(factor * x), as vector code. */
 static void powers_block(double *x, double factor, size_t n)
 {
     for (size_t i = 0; i < n; i++) x[i] *= factor;
     dlab_exp_all(x, n);
 }
 
-/* The same for the lognormal and Pareto parts of a mixture; all others multiply their value by exp(0) = 1. */
+/* A block of draws from a mixture, with one vectorised exp for its lognormal and Pareto parts. Other parts
+ * multiply their value by exp(0) = 1. */
 static void exponents_block(const dlab_sampler *sampler, dlab_rng *rng, double *x, size_t n)
 {
     const dlab_sampler s = *sampler;
@@ -252,7 +253,7 @@ static void exponents_block(const dlab_sampler *sampler, dlab_rng *rng, double *
     for (size_t i = 0; i < n; i++) x[i] = factor[i] * x[i] + shift[i];
 }
 
-/* The next n draws are x times the result, plus the shift. */
+/* Fill x with n values and return a factor: the draws are factor * x + shift. */
 static double draw_block(const dlab_sampler *s, dlab_rng *rng, double *x, size_t n)
 {
     switch (s->kind) {
@@ -315,8 +316,9 @@ static void set_gamma(dlab_sampler *s, double shape, double scale)
     set(s, shape < 1 ? GAMMA_BOOSTED : DLAB_DIST_GAMMA, d, 1 / sqrt(9 * d), scale, 1 / shape);
 }
 
-/* Half of the candidates or more are kept in every case: the bell itself where the cut leaves its middle
- * (more than 2.5 wide), a uniform where little is left or the density hardly falls, else the tail. */
+/* Choose a rejection method that accepts at least half of its candidates. That is the normal itself if the
+ * interval contains the mean and is wider than 2.5 standard deviations, a uniform if the interval is narrow,
+ * and otherwise an exponential for the tail. */
 static void set_normal(dlab_sampler *s, const dlab_distribution *d, double scale)
 {
     const dlab_truncation n = dlab_distribution_truncation(d);
@@ -344,7 +346,7 @@ static void set_pareto(dlab_sampler *s, const double *p, double scale)
     set(s, PARETO_BOUNDED, step, scale * p[1], span * dlab_distribution_decay(span), scale * p[2]);
 }
 
-/* Everything but mixtures; the values are multiplied by scale. */
+/* Set up a sampler of any kind except a mixture, with its values multiplied by `scale`. */
 static void set_distribution(dlab_sampler *s, const dlab_distribution *d, const dlab_pool *pool, double scale)
 {
     const double *const p = d->p;

@@ -1,13 +1,13 @@
 /* Fitting the universal scalability law.
  *
  * With a = 1 / node_throughput, b = contention a and c = coherency a, the throughput of n nodes is n / D(n).
- * D(n) = a + b (n - 1) + c n (n - 1) is linear in a, b and c. That makes the fit easy: the linear fit of
- * n / throughput is a start from which Gauss and Newton's method needs a few steps.
+ * D(n) = a + b (n - 1) + c n (n - 1) is linear in a, b and c. That makes the fit easy: the linear fit of n /
+ * throughput is a start from which the Gauss-Newton method needs a few steps.
  *
  * Every question about the curve is a linear condition on (a, b, c) as well: its contention, its coherency,
  * its peak, its throughput at n nodes. So the profile likelihood (Bates and Watts, Nonlinear Regression
- * Analysis, 1988, section 6.1) is one more fit, in the plane where the condition holds. So are the bounds
- * 0 <= b <= a and c >= 0: where the free optimum violates one of them, the best point lies on a bound. */
+ * Analysis, 1988, section 6.1) is one more fit, in the plane where the condition holds. So are the bounds 0
+ * <= b <= a and c >= 0: where the free optimum violates one of them, the best point lies on a bound. */
 #include <distlab/scalability.h>
 
 #include <math.h>
@@ -36,7 +36,7 @@ typedef struct group {
 typedef struct groups {
     group *rows;
     size_t count;
-    double within; /* squared errors that no curve removes: those inside of the groups */
+    double within; /* the sum of squares within the groups, which no curve can reduce */
     bool proportional;
 } groups;
 
@@ -103,7 +103,7 @@ static double squares_of(const groups *data, const double *terms)
     return sum;
 }
 
-/* One step of Gauss and Newton from terms; without terms, the linear fit of nodes / throughput. */
+/* One Gauss-Newton step from `terms`. If terms is NULL, it is the linear fit of nodes / throughput. */
 static bool step_from(const groups *data, const plane *p, const double *terms, double *step)
 {
     double m[TERMS][TERMS] = { { 0 } }, f[TERMS], slopes[TERMS] = { 0 };
@@ -112,7 +112,7 @@ static bool step_from(const groups *data, const plane *p, const double *terms, d
         const group *g = &data->rows[k];
         features_of(g->nodes, f);
         const double d = terms != NULL ? dot(terms, f) : g->nodes / g->throughput, fitted = g->nodes / d;
-        /* The curve moves by -slope where D moves by one. */
+        /* The fitted value falls by `slope` when D rises by one. */
         const double slope = data->proportional ? 1 / d : fitted / d;
         double miss = data->proportional ? log(g->throughput / fitted) : g->throughput - fitted;
         if (terms == NULL) miss = (dot(p->origin, f) - d) * slope;
@@ -170,14 +170,17 @@ static bool within_bounds(const groups *data, const double *terms)
            terms[0] - terms[1] >= -tiny;
 }
 
-/* The part of a plane in which a bound is reached; false: it is parallel to the bound. */
+/* Intersect a plane with the boundary of a bound; false if they are parallel. */
 static bool cut(const plane *p, const double *bound, plane *out)
 {
     int pivot = -1;
     double slopes[TERMS], steepest = 0;
     for (int i = 0; i < p->size; i++) {
         slopes[i] = dot(bound, p->basis[i]);
-        if (fabs(slopes[i]) > steepest) steepest = fabs(slopes[i]), pivot = i;
+        if (fabs(slopes[i]) > steepest) {
+            steepest = fabs(slopes[i]);
+            pivot = i;
+        }
     }
     if (pivot < 0) return false;
     *out = (plane){ .size = 0 };
@@ -192,7 +195,7 @@ static bool cut(const plane *p, const double *bound, plane *out)
     return true;
 }
 
-/* The best point of a plane within the bounds. Each cut lowers the size of the plane by one. */
+/* The best point of a plane within the bounds. Each recursion lowers the dimension of the plane by one. */
 static optimum best_within(const groups *data, const plane *p)
 {
     optimum best = best_in_plane(data, p);
@@ -207,35 +210,48 @@ static optimum best_within(const groups *data, const plane *p)
     return best;
 }
 
-/* What may be asked of the curve. The value of PEAK is coherency / (1 - contention), which is 0 without a
- * peak; that of FORECAST is the logarithm of the throughput at `at` nodes. */
-typedef enum question { CONTENTION, COHERENCY, PEAK, FORECAST } question;
+/* The quantities that get intervals. PEAK stands for coherency / (1 - contention), which is 0 without a peak.
+ * FORECAST is the logarithm of the throughput at `at` nodes. */
+typedef enum quantity { CONTENTION, COHERENCY, PEAK, FORECAST } quantity;
 
 typedef struct profile {
     const groups *data;
-    question ask;
-    double at, target; /* squares up to which a curve counts as compatible with the measurements */
+    quantity wanted;
+    double at, target; /* target: the largest sum of squares of a curve inside the interval */
 } profile;
 
-/* The curves for which the answer is `value`. */
+/* The plane of all curves for which the profiled quantity equals `value`. */
 static plane curves_with(const profile *p, double value)
 {
     plane out = { .size = 2 };
     double f[TERMS];
     features_of(p->at, f);
-    if (p->ask == FORECAST) out.origin[0] = p->at / exp(value);
+    if (p->wanted == FORECAST) out.origin[0] = p->at / exp(value);
     else out.basis[0][0] = 1;
-    switch (p->ask) {
-    case CONTENTION: out.basis[0][1] = value, out.basis[1][2] = 1; break;
-    case COHERENCY: out.basis[0][2] = value, out.basis[1][1] = 1; break;
-    case PEAK: out.basis[0][2] = value, out.basis[1][1] = 1, out.basis[1][2] = -value; break;
+    switch (p->wanted) {
+    case CONTENTION:
+        out.basis[0][1] = value;
+        out.basis[1][2] = 1;
+        break;
+    case COHERENCY:
+        out.basis[0][2] = value;
+        out.basis[1][1] = 1;
+        break;
+    case PEAK:
+        out.basis[0][2] = value;
+        out.basis[1][1] = 1;
+        out.basis[1][2] = -value;
+        break;
     case FORECAST:
-        for (int i = 0; i < 2; i++) out.basis[i][0] = -f[i + 1], out.basis[i][i + 1] = 1;
+        for (int i = 0; i < 2; i++) {
+            out.basis[i][0] = -f[i + 1];
+            out.basis[i][i + 1] = 1;
+        }
     }
     return out;
 }
 
-static double answer(const profile *p, const double *terms, double *gradient)
+static double quantity_of(const profile *p, const double *terms, double *gradient)
 {
     const double a = terms[0], b = terms[1], c = terms[2], rest = fmax(a - b, 1e-12 * a);
     double f[TERMS];
@@ -246,8 +262,8 @@ static double answer(const profile *p, const double *terms, double *gradient)
                                         { -c / (rest * rest), c / (rest * rest), 1 / rest },
                                         { -f[0] / d, -f[1] / d, -f[2] / d } };
     const double values[] = { b / a, c / a, c / rest, log(p->at / d) };
-    for (int k = 0; k < TERMS; k++) gradient[k] = gradients[p->ask][k];
-    return values[p->ask];
+    for (int k = 0; k < TERMS; k++) gradient[k] = gradients[p->wanted][k];
+    return values[p->wanted];
 }
 
 static double excess(double value, void *data)
@@ -257,7 +273,7 @@ static double excess(double value, void *data)
     return fmin(best_within(p->data, &curves).squares, 100 * p->target) - p->target;
 }
 
-/* The last compatible value between `from` and the limit, looked for in steps that double. */
+/* Find one end of the profile-likelihood interval between `from` and `limit`, with steps that double. */
 static double end_of(profile *p, double from, double step, double limit)
 {
     double near = from;
@@ -293,31 +309,31 @@ typedef struct fitted {
     double variance, t;
 } fitted;
 
-/* An answer with its interval, as `ask` has it (see question). */
-static dlab_interval ask_for(const fitted *fit, question ask, double at)
+/* Estimate a quantity with its profile-likelihood interval. */
+static dlab_interval estimate(const fitted *fit, quantity wanted, double at)
 {
     const double lows[] = { 0, 0, 0, -INFINITY }, highs[] = { 1, INFINITY, 1, INFINITY };
     double gradient[TERMS];
-    profile p = { .data = &fit->data, .ask = ask, .at = at };
+    profile p = { .data = &fit->data, .wanted = wanted, .at = at };
     dlab_interval out = { .low = NAN, .high = NAN, .se = NAN, .n = fit->count };
-    out.mean = answer(&p, fit->best.terms, gradient);
+    out.mean = quantity_of(&p, fit->best.terms, gradient);
     if (fit->count <= TERMS) return out;
     out.se = sqrt(fit->variance * variance_of(&fit->data, fit->best.terms, gradient));
     p.target = fit->best.squares + fit->variance * fit->t * fit->t;
     const double step = fit->t * out.se;
-    /* Without errors the curve is known to the last digits. */
+    /* If the measurements fit exactly, the interval is a point. */
     if (!(step > 1e-10 * fabs(out.mean))) {
         out.low = out.high = out.mean;
         return out;
     }
-    out.low = end_of(&p, fmin(out.mean, highs[ask]), -step, lows[ask]);
-    out.high = end_of(&p, fmin(out.mean, highs[ask]), step, highs[ask]);
+    out.low = end_of(&p, fmin(out.mean, highs[wanted]), -step, lows[wanted]);
+    out.high = end_of(&p, fmin(out.mean, highs[wanted]), step, highs[wanted]);
     return out;
 }
 
 static dlab_interval throughput_at(const fitted *fit, double at)
 {
-    dlab_interval out = ask_for(fit, FORECAST, at);
+    dlab_interval out = estimate(fit, FORECAST, at);
     out.mean = exp(out.mean);
     out.low = exp(out.low);
     out.high = exp(out.high);
@@ -327,7 +343,7 @@ static dlab_interval throughput_at(const fitted *fit, double at)
 
 static dlab_interval peak_of(const fitted *fit)
 {
-    const dlab_interval q = ask_for(fit, PEAK, 1);
+    const dlab_interval q = estimate(fit, PEAK, 1);
     dlab_interval out = q;
     out.mean = q.mean > 0 ? fmax(1, 1 / sqrt(q.mean)) : INFINITY;
     out.low = q.high > 0 ? fmax(1, 1 / sqrt(q.high)) : INFINITY;
@@ -365,7 +381,7 @@ static void gather(const dlab_load_test *test, groups *data)
     for (size_t i = 0; i < data->count && logs; i++) data->rows[i].throughput = exp(data->rows[i].throughput);
 }
 
-static int check(const dlab_load_test *test, double confidence, dlab_error *err)
+static int check_load_test(const dlab_load_test *test, double confidence, dlab_error *err)
 {
     if (!(confidence > 0 && confidence < 1))
         return dlab_fail(err, DLAB_ERANGE, "confidence = %g is outside (0, 1)", confidence);
@@ -385,7 +401,7 @@ int dlab_scalability_fit_to(const dlab_load_test *test, double confidence, const
                             dlab_memory *memory, dlab_error *err)
 {
     static const plane all = { .basis = { { 1, 0, 0 }, { 0, 1, 0 }, { 0, 0, 1 } }, .size = TERMS };
-    if (check(test, confidence, err)) return err->code;
+    if (check_load_test(test, confidence, err)) return err->code;
     const size_t bytes = (test->count + 1) * sizeof(group);
     fitted fit = { .count = (int64_t)test->count };
     fit.data.rows = dlab_memory_realloc(memory, NULL, 0, bytes, err);
@@ -402,8 +418,8 @@ int dlab_scalability_fit_to(const dlab_load_test *test, double confidence, const
     fit.best = best_within(&fit.data, &all);
     fit.variance = freedom > 0 ? (fit.best.squares + fit.data.within) / freedom : NAN;
     fit.t = freedom > 0 ? dlab_t_quantile(0.5 + 0.5 * confidence, freedom) : NAN;
-    out->contention = ask_for(&fit, CONTENTION, 1);
-    out->coherency = ask_for(&fit, COHERENCY, 1);
+    out->contention = estimate(&fit, CONTENTION, 1);
+    out->coherency = estimate(&fit, COHERENCY, 1);
     out->node_throughput = throughput_at(&fit, 1);
     out->peak = peak_of(&fit);
     out->peak_throughput = (dlab_interval){ .mean = out->node_throughput.mean / out->contention.mean,
@@ -431,13 +447,13 @@ void dlab_scalability_precision(double contention, double coherency, int64_t mea
             for (int j = 0; j < TERMS; j++) m[i][j] += f[i] * f[j] / (d * d);
     }
     double *const out[] = { peak, forecast };
-    const question asked[] = { PEAK, FORECAST };
+    const quantity quantities[] = { PEAK, FORECAST };
     for (int k = 0; k < 2; k++) {
-        const profile p = { .ask = asked[k], .at = at };
+        const profile p = { .wanted = quantities[k], .at = at };
         double copy[TERMS][TERMS];
         for (int i = 0; i < TERMS; i++)
             for (int j = 0; j < TERMS; j++) copy[i][j] = m[i][j];
-        const double value = answer(&p, terms, gradient);
+        const double value = quantity_of(&p, terms, gradient);
         for (int i = 0; i < TERMS; i++) x[i] = gradient[i];
         *out[k] = measured >= TERMS && solve(copy, x, TERMS) ? error * sqrt(dot(gradient, x)) : NAN;
         /* The peak is the reciprocal square root of the value. */

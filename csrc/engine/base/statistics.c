@@ -1,9 +1,9 @@
-/* The laws behind intervals and tests: normal, Student's t, Kolmogorov's.
+/* The distributions behind intervals and tests: normal, Student's t, Kolmogorov's.
  *
  * An interval at 99.9999 % asks for a tail of 5e-7, so every function works from the smaller tail, or near
- * the median from the distance to it, and never subtracts from one. Up to 3000 degrees of freedom t is a
- * regularised incomplete beta function; above, the argument 1 / (1 + t^2/df) would round away the answer
- * and the normal approximation of Hill (CACM 13(10), 1970, algorithm 395) is exact to a double. */
+ * the median from the distance to it, and never subtracts from 1. Up to 3000 degrees of freedom t is a
+ * regularised incomplete beta function; above, the argument 1 / (1 + t^2/df) would round away the answer and
+ * the normal approximation of Hill (CACM 13(10), 1970, algorithm 395) is exact to a double. */
 #include <distlab/statistics.h>
 
 #include <math.h>
@@ -18,7 +18,7 @@ enum {
 
 static const double PI = 3.141592653589793, SQRT_HALF = 0.7071067811865476, SQRT_2PI = 2.5066282746310002;
 
-/* Beyond this tail a quantile is found from its distance to the median. */
+/* For tails above this, a quantile is computed from the distance to the median. */
 static const double TAIL_WIDE = 0.25;
 
 double dlab_normal_cdf(double z) { return 0.5 * erfc(-z * SQRT_HALF); }
@@ -84,7 +84,7 @@ static double t_near_normal(double tail, double df)
 
 static double t_few_degrees(double tail, double df)
 {
-    /* Cauchy's quantiles outrun the range of x below. */
+    /* With df = 1 (Cauchy), x below would underflow in the far tail. */
     if (df == 1) return tail < TAIL_WIDE ? 1 / tan(PI * tail) : tan(PI * (0.5 - tail));
     if (tail < TAIL_WIDE) {
         const double x = dlab_beta_i_inverse(0.5 * df, 0.5, 2 * tail);
@@ -119,8 +119,8 @@ double dlab_ks_distance(const double *cdf_at_sorted, size_t n)
     return distance;
 }
 
-/* Kolmogorov's law in the two forms of its theta function: each converges in a few terms where the other
- * does not. Stephens (JRSS B 32, 1970): sqrt(n) + 0.12 + 0.11 / sqrt(n) for sqrt(n). */
+/* Kolmogorov's distribution in the two forms of its theta function: each converges in a few terms where the
+ * other does not. Stephens (JRSS B 32, 1970): sqrt(n) + 0.12 + 0.11 / sqrt(n) for sqrt(n). */
 double dlab_ks_tail(double distance, size_t n)
 {
     if (n == 0 || isnan(distance)) return NAN;

@@ -15,8 +15,9 @@ void dlab_rng_normals(dlab_rng *rng, double *x, size_t n);
 extern const double dlab_zig_exp_step[256];
 extern const uint64_t dlab_zig_exp_limit[256];
 
-/* The point at x and at the share u of a layer's height. exp(-x) is convex: it lies below its chord and above
- * its tangent at the layer's right end. These two lines decide nearly every point without computing it. */
+/* The wedge test of the exponential ziggurat, for the point at x and at the share u of a layer's height.
+ * exp(-x) is convex, so it lies below its chord and above its tangent at the layer's right end. These two
+ * lines decide nearly every point without a call of exp. */
 typedef struct dlab_wedge {
     bool below_tangent, above_chord;
     double height;

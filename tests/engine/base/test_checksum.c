@@ -1,4 +1,4 @@
-/* CRC-32C against published values, against long division one bit at a time, and against what it promises. */
+/* CRC-32C against published values, against long division one bit at a time, and against its guarantees. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

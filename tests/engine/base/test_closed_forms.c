@@ -1,5 +1,5 @@
-/* Closed forms of exponential stations against second routes: birth-death sums, direct convolutions, chains
- * stepped by hand, and other formulas for the same number. */
+/* Closed forms of exponential stations against independent methods: birth-death sums, direct convolutions,
+ * chains stepped by hand, and other formulas for the same number. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -69,7 +69,7 @@ static void erlang_inverses(void **state)
     near(dlab_erlang_b(4, dlab_erlang_b_load(4, 1e-290)), 1e-290, 1e-11);
     near(dlab_erlang_c(4, dlab_erlang_c_load(4, 1e-290)), 1e-290, 1e-11);
     near(dlab_erlang_b_load(10, 0.01), 4.461176857577692, 1e-12); /* 4.46 in the printed tables */
-    /* CURRICULUM, capacity planning: P(wait) < 20 %. */
+    /* Capacity planning: P(wait) < 20 %. */
     assert_int_equal(dlab_erlang_c_servers(10, 0.2), 14);
     assert_int_equal(dlab_erlang_c_servers(100, 0.2), 111);
     assert_int_equal(dlab_erlang_c_servers(1000, 0.2), 1034);
@@ -110,7 +110,10 @@ static void erlang_a_against_its_chain(void **state)
         long double p = 1, sum = 0, queue = 0, busy = 0;
         for (int n = 0; n < 3000; n++) {
             sum += p;
-            if (n >= c) busy += p, queue += (n - (long double)c) * p;
+            if (n >= c) {
+                busy += p;
+                queue += (n - (long double)c) * p;
+            }
             p *= lambda / (fmin(n + 1, c) * mu + fmax(0, n + 1 - c) * theta);
         }
         const dlab_queue q = dlab_erlang_a(lambda, mu, (int64_t)c, cases[i][3]);
@@ -282,7 +285,7 @@ static void mmck_latency_with_several_servers(void **state)
             if (w > 0) near(dlab_mmck_wait_tail(s.lambda, 1, 5, 40, w), 1 - p, 1e-10);
         }
     }
-    /* Room without end: M/M/c. A room of servers only: Erlang B. */
+    /* With unlimited capacity it is M/M/c; without a queue it is Erlang B. */
     near(dlab_mmck_latency_tail(40, 1, 50, 4000, 1.7), dlab_mmc_latency_tail(40, 1, 50, 1.7), 1e-11);
     near(dlab_mmck_wait_quantile(0.8, 1, 1, 4000, 0.99), dlab_mmc_wait_quantile(0.8, 1, 1, 0.99), 1e-11);
     near(dlab_mmck(30, 1, 25, 25).loss, dlab_erlang_b(25, 30), 1e-13);
@@ -293,7 +296,7 @@ static void mmck_latency_with_several_servers(void **state)
     near(dlab_mmck(2, 1, 1, 1000000).in_system, 999999, 1e-12);
 }
 
-/* F10: the three numbers of the lesson on overload, deadline ten services. */
+/* The three numbers of the lesson on overload, deadline ten services. */
 static void goodput_of_fifo_and_lifo_under_overload(void **state)
 {
     (void)state;
@@ -306,7 +309,7 @@ static void goodput_of_fifo_and_lifo_under_overload(void **state)
 
 /* --- M/M/1 in time --- */
 
-/* P(busy period <= t): the k-th return needs 2k + 1 events, Catalan(k) ways, P(so many events by t). */
+/* P(busy period <= t): the k-th return needs 2k + 1 events, Catalan(k) ways, P(that many events by t). */
 static double busy_by_events(double lambda, double mu, double t)
 {
     const double p = lambda / (lambda + mu), q = mu / (lambda + mu);
@@ -367,7 +370,7 @@ static void busy_periods(void **state)
     near(dlab_mm1_busy_variance(0.5, 1), 12, 1e-14); /* (1 + rho) / (mu^2 (1 - rho)^3) */
 }
 
-/* F9: how long to run for 1 % at 95 %. */
+/* How long to run for 1 % at 95 %. */
 static void run_length(void **state)
 {
     (void)state;

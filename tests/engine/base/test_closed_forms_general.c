@@ -1,5 +1,5 @@
-/* Closed forms beyond the exponential server, against second routes: fixed points, walks iterated step by
- * step, other formulas for the same number, and 200-digit values where doubles used to fail. */
+/* Closed forms beyond the exponential server, against independent methods: fixed points, walks iterated step
+ * by step, other formulas for the same number, and 200-digit values where doubles lose their precision. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,7 +18,7 @@ static void near(double got, double want, double tolerance)
     fail_msg("%.17g instead of %.17g: off by %.2g", got, want, fabs(got - want) / fabs(want));
 }
 
-/* --- General laws --- */
+/* --- General distributions --- */
 
 static double density_times_power(double x, void *data)
 {
@@ -26,7 +26,7 @@ static double density_times_power(double x, void *data)
     return pow(x, k[2]) * dlab_law_pdf((dlab_law){ k[0], k[1] }, x);
 }
 
-static void distributions_have_the_moments_they_promise(void **state)
+static void distributions_have_their_stated_moments(void **state)
 {
     (void)state;
     const double scvs[] = { 0.04, 0.3, 1, 2.5, 40 };
@@ -121,7 +121,7 @@ static const struct {
     { 0.3, 50.5, 1.0, 2.6931311164821583403e-46 },
 };
 
-/* F7: Erlang's alternating sum returns +80 at rho = .8, t = 40 and 1.6e12 at t = 60. */
+/* Erlang's alternating sum returns +80 at rho = .8, t = 40 and 1.6e12 at t = 60. */
 static void md1_wait_where_the_alternating_sum_explodes(void **state)
 {
     (void)state;
@@ -142,7 +142,7 @@ static void md1_wait_integrates_to_pollaczek_khinchine(void **state)
     (void)state;
     for (double rho = 0.1; rho < 0.9; rho += 0.26) {
         double mean = 0;
-        /* The law has a corner at every whole t. */
+        /* The distribution function has a corner at every whole t. */
         for (int k = 0; k < 120; k++) mean += dlab_integrate(md1_tail, &rho, k, k + 1, 1e-10, NULL);
         near(mean, dlab_mg1(rho, (dlab_law){ 1, 0 }).wait, 1e-9);
         for (double p = 1 - rho + 0.01; p < 1; p += 0.09)
@@ -191,7 +191,7 @@ static const struct {
     { 20, 3, 9.5000000000000000001e-1, 1.9499999998969423146 },
 };
 
-/* F8: the same numbers refuse requests at a token bucket. */
+/* The same numbers refuse requests at a token bucket. */
 static void md1_with_a_finite_capacity_is_the_token_bucket(void **state)
 {
     (void)state;
@@ -242,12 +242,16 @@ static const struct {
     { 2, 0.9, 3.8644617864884891862, 8.4710764270230241432e-1 },
 };
 
-/* Jobs left waiting when one service time has passed: Y' = (Y + arrivals - c)^+, iterated until still. */
+/* Jobs left waiting when one service time has passed: Y' = (Y + arrivals - c)^+, iterated until it
+ * converges. */
 static double mdc_queue_by_iteration(int64_t c, double load)
 {
     enum { STATES = 400 };
     static double y[STATES], next[STATES], arrivals[STATES];
-    for (int i = 0; i < STATES; i++) y[i] = i == 0, arrivals[i] = dlab_poisson_pmf(i, load);
+    for (int i = 0; i < STATES; i++) {
+        y[i] = i == 0;
+        arrivals[i] = dlab_poisson_pmf(i, load);
+    }
     for (int round = 0; round < 1500; round++) {
         for (int i = 0; i < STATES; i++) next[i] = 0;
         for (int i = 0; i < STATES; i++)
@@ -292,13 +296,13 @@ static void batches(void **state)
 {
     (void)state;
     const dlab_law item = { 1e-4, 0 };
-    /* CURRICULUM L01.02: 1 ms + 0.1 ms an item, 909 /s alone and 7619 /s in batches of 32. */
+    /* A batch takes 1 ms + 0.1 ms an item, 909 /s alone and 7619 /s in batches of 32. */
     near(dlab_batch_capacity(item, 1, 1e-3), 909.0909, 1e-6);
     near(dlab_batch_capacity(item, 32, 1e-3), 7619.0476, 1e-6);
     const dlab_batching alone = { 500, { 1e-3, 1 }, 1, 0 };
     near(dlab_batch_queue(&alone).latency, dlab_mmc(500, 1000, 1).latency, 1e-13);
     const dlab_batching idle = { 10, item, 32, 1e-3 };
-    near(dlab_batch_queue(&idle).latency, 31 / 20.0 + 4.2e-3, 1e-9); /* waiting for company is all */
+    near(dlab_batch_queue(&idle).latency, 31 / 20.0 + 4.2e-3, 1e-9); /* it only waits for a full batch */
     for (double scv = 0; scv < 3; scv += 0.25) {
         const dlab_batching b = { 5000, { 1e-4, scv }, 16, 1e-3 };
         const double gather = dlab_batch_gather_time(5000, 16);
@@ -352,8 +356,12 @@ static void priorities(void **state)
     double wait[3], latency[3];
     assert_int_equal(dlab_priority_wait(3, rates, same, wait), 0);
     assert_int_equal(dlab_priority_latency(3, rates, same, latency), 0);
-    near(wait[0], 1.125, 1e-14), near(wait[1], 2.25, 1e-14), near(wait[2], 18, 1e-13);
-    near(latency[0], 1.25, 1e-14), near(latency[1], 2.5, 1e-14), near(latency[2], 20, 1e-13);
+    near(wait[0], 1.125, 1e-14);
+    near(wait[1], 2.25, 1e-14);
+    near(wait[2], 18, 1e-13);
+    near(latency[0], 1.25, 1e-14);
+    near(latency[1], 2.5, 1e-14);
+    near(latency[2], 20, 1e-13);
     /* Kleinrock's conservation law: the sum of rho W does not depend on the order. */
     assert_int_equal(dlab_priority_wait(3, rates, mixed, wait), 0);
     double work = 0, load = 0, rate = 0, square = 0;
@@ -365,7 +373,7 @@ static void priorities(void **state)
     }
     near(work, load * square / 2 / (1 - load), 1e-13);
     (void)rate;
-    /* The first class of many with priority to interrupt does not know the others. */
+    /* With preemptive priority, the first class is not affected by the others. */
     assert_int_equal(dlab_priority_latency(3, rates, mixed, latency), 0);
     near(latency[0], dlab_mg1(0.2, mixed[0]).latency, 1e-14);
     /* An overloaded last class holds the server whenever the first leaves it. */
@@ -419,7 +427,7 @@ static void nothing_cancels_far_from_a_balanced_load(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(distributions_have_the_moments_they_promise),
+        cmocka_unit_test(distributions_have_their_stated_moments),
         cmocka_unit_test(pollaczek_khinchine_and_its_limits),
         cmocka_unit_test(gim1_solves_its_equation),
         cmocka_unit_test(fluid_spike),

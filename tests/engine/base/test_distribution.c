@@ -1,5 +1,5 @@
-/* Distributions as text and as records: what may be written, what it means, and what each mistake is told.
- * What is drawn from them: test_sampler.c. */
+/* Distributions as text and as records: what may be written, what it means, and the error for each mistake.
+ * Draws are tested in test_sampler.c. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -237,7 +237,8 @@ static void texts_have_limits(void **state)
     err.code = DLAB_OK;
     assert_int_equal(dlab_distribution_parse(text, "s", &parts, &memory, &d, &err), DLAB_ENAME);
     memcpy(text, "gamma(", 6);
-    text[198] = '=', text[199] = '1';
+    text[198] = '=';
+    text[199] = '1';
     err.code = DLAB_OK;
     assert_int_equal(dlab_distribution_parse(text, "s", &parts, &memory, &d, &err), DLAB_ETYPE);
     memset(text, '1', 200);
@@ -358,14 +359,14 @@ static void checks_name_the_field_and_its_range(void **state)
     dlab_error err = { .code = DLAB_OK };
     assert_int_equal(dlab_distribution_check(&nested, &all, "x", 0, 0, 9, &err), DLAB_EINVAL);
     char text[200];
-    dlab_distribution_format(&nested, &all, text, sizeof text); /* nothing goes round in circles */
+    dlab_distribution_format(&nested, &all, text, sizeof text); /* no endless recursion */
     assert_string_equal(text, "mixture()");
     assert_true(isnan(dlab_distribution_cdf(&nested, &all, 1)) &&
                 isnan(dlab_distribution_mean(&nested, &all)));
     assert_true(isnan(dlab_distribution_quantile(&nested, &all, 0.5)));
 }
 
-/* 1 - cdf(x) is the same where it can be told from 0, and a formula knows the rest. */
+/* The tail equals 1 - cdf(x) where that is not rounded to 0, and a formula beyond. */
 static void tails_keep_their_precision(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
-/* Errors and memory: the first error stands, suggestions are the ones a person would make, the budget is
- * the same for a fresh and a used arena, and every request can be made to fail. */
+/* Errors and memory: the first error is kept, suggestions are the ones a person would make, the budget is the
+ * same for a fresh and a used arena, and every request can be made to fail. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -99,7 +99,7 @@ static void names_of_any_length_are_compared(void **state)
     assert_ptr_equal(dlab_nearest_name(text, names, 1), text);
 }
 
-/* What was cleared by hand is believed to be zero, and everything else is zeroed. */
+/* Memory that the caller declares cleared is not zeroed again; all other memory is. */
 static void cleared_blocks_are_not_zeroed_again(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* Squeezed cells tell the same as whole ones, in less memory. */
+/* Squeezed cells give the same results as whole ones, in less memory. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,6 @@
-/* Every way that this processor has (portable, four lanes, eight) against single values, and against each
- * other in whole runs. Blocks lie on the heap at their exact size, so that the sanitizer sees their ends. */
+/* Every vector width that this processor has (portable, four lanes, eight) against single values, and against
+ * each other in whole runs. Blocks lie on the heap at their exact size, so that the sanitizer sees their
+ * ends. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

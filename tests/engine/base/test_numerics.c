@@ -84,7 +84,7 @@ static void incomplete_beta(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof beta_values / sizeof beta_values[0]; i++)
         near(dlab_beta_i(beta_values[i].a, beta_values[i].b, beta_values[i].x), beta_values[i].i, 2e-12);
-    /* At the very mean both sides ask for each other's fraction; rounding must not send them in circles. */
+    /* At the very mean each side could delegate to the other; rounding must not cause endless recursion. */
     for (double a = 1; a < 1e4; a *= 1.37) near(dlab_beta_i(a, a, 0.5), 0.5, 1e-13);
     for (double a = 1; a < 1e4; a *= 1.37) assert_true(dlab_beta_i(a, 20, (a + 1) / (a + 22)) < 1);
 }

@@ -1,4 +1,4 @@
-/* Numbers with units: what each suffix is worth, and what a wrong one is told. */
+/* Numbers with units: the value of each suffix, and the error for a wrong one. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
-/* Streams: the published vectors of Philox and sfc64, keys that never meet, and variates that follow their
- * laws up to the tail. All keys are fixed, so a test passes always or never. */
+/* Streams: the published vectors of Philox and sfc64, keys that never coincide, and variates that follow
+ * their distributions up to the tail. All keys are fixed, so a test passes always or never. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -206,7 +206,8 @@ static void below_n_is_uniform(void **state)
     for (int i = 0; i < 100; i++) assert_int_equal(dlab_rng_below(&rng, 1), 0);
 }
 
-/* Both methods, each also mirrored. The largest gap to the law is bounded as in Kolmogorov's test. */
+/* Both methods, each also mirrored. The largest gap to the distribution function is bounded as in
+ * Kolmogorov's test. */
 static void binomial_variates_follow_their_distribution(void **state)
 {
     (void)state;
@@ -288,7 +289,7 @@ static void variates_follow_their_distributions(void **state)
 }
 
 /* The inlined paths never return what the ziggurat's wedges and tails must add: hit counts in slices beyond
- * the base layer (7.697 and 3.654) and inside single layers agree with the law. */
+ * the base layer (7.697 and 3.654) and inside single layers agree with the distribution. */
 static void tails_and_wedges_hold_their_share(void **state)
 {
     (void)state;
@@ -311,7 +312,7 @@ static void tails_and_wedges_hold_their_share(void **state)
                          p = distribution == 0 ? exp(-cut) : dlab_normal_cdf(-cut);
             const double expected = N * p, sd = sqrt(N * p * (1 - p));
             if (fabs(hits[distribution][k] - expected) > 4 * sd + 1)
-                fail_msg("law %d beyond %g: %g hits, expected %g +- %g", distribution, cut,
+                fail_msg("distribution %d beyond %g: %g hits, expected %g +- %g", distribution, cut,
                          hits[distribution][k], expected, sd);
         }
 }

@@ -201,7 +201,13 @@ static void exp_of_an_array_has_the_bits_of_single_calls(void **state)
         double x[257], single[257];
         for (int i = 0; i < 257; i++)
             x[i] = wild ? scattered(&rng, -1074, 1022) : 690 * (2 * dlab_rng_unit(&rng) - 1);
-        if (wild) x[3] = NAN, x[4] = INFINITY, x[5] = -INFINITY, x[6] = 709.9, x[7] = -745.0;
+        if (wild) {
+            x[3] = NAN;
+            x[4] = INFINITY;
+            x[5] = -INFINITY;
+            x[6] = 709.9;
+            x[7] = -745.0;
+        }
         for (int i = 0; i < 257; i++) single[i] = dlab_exp(x[i]);
         dlab_exp_all(x, 257);
         for (int i = 0; i < 257; i++) assert_int_equal(steps(x[i], single[i]), 0);

@@ -1,5 +1,6 @@
-/* Draws: every way to draw follows its law (Kolmogorov-Smirnov, moments), blocks equal single draws bit for
- * bit, and the first draws of each are pinned as nanoseconds. Fixed keys: a test passes always or never. */
+/* Draws: every way to draw follows its distribution (Kolmogorov-Smirnov, moments), blocks equal single draws
+ * bit for bit, and the first draws of each are pinned as nanoseconds. Fixed keys: a test passes always or
+ * never. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,8 +19,8 @@
 
 enum { SAMPLES = 50000, FIRST = 4 };
 
-/* A law, whether its sample variance may be judged by its sample fourth moment, and its first draws in ns
- * from key 1. One or more for every branch of the sampler. */
+/* A distribution, whether its sample variance may be tested with its sample fourth moment, and its first
+ * draws in ns from key 1. One or more for every branch of the sampler. */
 static const struct distribution {
     const char *text;
     bool continuous, light;
@@ -271,7 +272,7 @@ static void moments_that_are_infinite_are_infinite(void **state)
     assert_true(fabs(dlab_distribution_mean(&b.d, &b.pool) - 2) < 1e-15);
     assert_true(isinf(dlab_distribution_variance(&b.d, &b.pool)));
     teardown(&b);
-    /* the bounded law has them at alpha = 1 and 2 as well: E X = log(h) / (1 - 1/h), E X^2 = h */
+    /* the bounded Pareto has moments at alpha = 1 and 2 as well: E X = log(h) / (1 - 1/h), E X^2 = h */
     setup(&b, "pareto(1, 1, 100)", 0);
     const double mean = log(100) / 0.99;
     assert_true(fabs(dlab_distribution_mean(&b.d, &b.pool) - mean) < 1e-14);
@@ -364,7 +365,10 @@ static void truncated_normals_reject_less_than_half_wherever_they_are_cut(void *
                 bench b;
                 setup(&b, "1", 0);
                 b.d = (dlab_distribution){ .kind = DLAB_DIST_NORMAL, .p = { 0, 1, low, low + width } };
-                if (mirrored) b.d.p[2] = -(low + width), b.d.p[3] = -low;
+                if (mirrored) {
+                    b.d.p[2] = -(low + width);
+                    b.d.p[3] = -low;
+                }
                 assert_int_equal(dlab_sampler_init(&b.sampler, &b.d, &b.pool, 0, &b.arena, NULL),
                                  low + width < -30 ? DLAB_EINVAL : DLAB_OK);
                 const uint64_t before = b.rng.s[3];

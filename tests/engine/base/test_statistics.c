@@ -73,7 +73,7 @@ static void t_quantile_and_cdf_invert_each_other_at_any_degree(void **state)
         }
     }
     assert_near(dlab_t_cdf(-3.183098861837907e199, 1), 1e-200, 1e-14);
-    /* The two methods meet at 3000 degrees: the difference over one degree is that of the law. */
+    /* The two methods meet at 3000 degrees: the difference over one degree is that of the distribution. */
     const double step = dlab_t_quantile(0.975, 3001) - dlab_t_quantile(0.975, 3000);
     const double next = dlab_t_quantile(0.975, 3002) - dlab_t_quantile(0.975, 3001);
     assert_near(step, next, 2e-3);
@@ -89,7 +89,7 @@ static void normal_quantiles_agree_with_the_table(void **state)
         { 1e-10, -6.3613409024040557 }, { 0.3, -0.52440051270804089 }, { 5e-324, -38.467405617144344 },
     };
     for (size_t i = 0; i < 5; i++) assert_near(dlab_normal_quantile(rows[i].p), rows[i].z, 1e-14);
-    /* The least double has no digits to speak of, but its quantile has. */
+    /* The smallest double has almost no precision, but its quantile is accurate. */
     assert_near(dlab_normal_quantile(rows[5].p), rows[5].z, 1e-4);
     assert_true(dlab_normal_quantile(0.5) == 0);
     for (double p = 1e-300; p < 1e-3; p *= 1e3)
