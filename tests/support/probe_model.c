@@ -312,7 +312,10 @@ static int trace(const params *p, dlab_ctx *ctx)
         if (code == DLAB_OK) code = tell(ctx, answer);
         answer.type = i == 1 ? DLAB_TRACE_DROP : DLAB_TRACE_DELIVER;
         if (i == 1) answer.a = DLAB_DROP_LOSS;
-        else answer.node = 0, answer.peer = 1;
+        else {
+            answer.node = 0;
+            answer.peer = 1;
+        }
         if (code == DLAB_OK) code = tell(ctx, answer);
     }
     return code;

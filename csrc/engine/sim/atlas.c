@@ -1,9 +1,9 @@
 /* The fault atlas: which copies of a sector may be damaged at all. See disk.h.
  *
- * For each sector the nodes draw lots, and the holders of the `most` lowest may be damaged: every set of
- * that size is equally likely, and nothing is stored. The lots are words of Philox under a key of stream
- * (DISK, 2 << 32). With n replicas at most floor((n - 1) / 2) copies may go, so a majority holds an
- * intact one and any majority that answers holds at least one (Alagappan et al., FAST 2018, section 2.3;
+ * For each sector the nodes draw lots, and the holders of the `most` lowest may be damaged: every set of that
+ * size is equally likely, and nothing is stored. The lots are words of Philox under a key of stream (DISK, 2
+ * << 32). With n replicas at most floor((n - 1) / 2) copies may be damaged, so a majority of the copies is
+ * intact and every majority includes an intact copy (Alagappan et al., FAST 2018, section 2.3;
  * tigerbeetle/tigerbeetle src/testing/storage.zig). */
 #include <distlab/disk.h>
 

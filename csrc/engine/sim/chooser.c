@@ -1,8 +1,9 @@
-/* See chooser.h. Drawing, replaying and enumerating; a person is a pick function of the binding.
+/* Choosers that draw, replay and enumerate (see chooser.h). Interactive choosing is a pick function in the
+ * binding.
  *
- * Two rules make one list good for every driver. What is quiet is never written down, so a list names only
- * what is worth reading, and an entry that is missing means "nothing unusual". And an entry is only looked
- * for, never forced: a list from elsewhere, or one with entries deleted, still is a run. */
+ * Two rules let every driver use the same list of choices. Default ("quiet") outcomes are not recorded, so a
+ * missing entry means that nothing unusual happened. And replay follows an entry only if it is among the
+ * options, so a list from another run, or one with entries deleted, still gives a valid run. */
 #include <distlab/chooser.h>
 
 #include <string.h>
@@ -12,7 +13,7 @@ void dlab_choices_note(dlab_choices *choices, dlab_choice choice)
     const size_t most = choices->most != 0 ? choices->most : DLAB_CHOICES_DEFAULT;
     if (choices->incomplete) return;
     choices->list.row_size = sizeof(dlab_choice);
-    /* A list without room is a result the run can live with: no error, but whoever reads it is told. */
+    /* A full list is not an error: the run continues, and the list is marked as incomplete. */
     if (choices->list.count >= most ||
         dlab_buffer_push(&choices->list, choices->memory, &choice, 1, NULL) != DLAB_OK)
         choices->incomplete = true;
@@ -82,7 +83,7 @@ void dlab_replay_open(dlab_replay *r, const dlab_choice *list, size_t count)
     *r = (dlab_replay){ .base = { .pick = replay, .names_events = true }, .list = list, .count = count };
 }
 
-/* The digits up to `depth` are decided; what is asked beyond them begins at 0. */
+/* Pick the option that the current digit names. Choices beyond `depth` get a new digit, which starts at 0. */
 static int enumerate(dlab_chooser *c, const dlab_choice *options, const double *odds, uint32_t n)
 {
     dlab_enumerator *e = (dlab_enumerator *)(void *)c;
@@ -128,7 +129,7 @@ bool dlab_enumerator_next(dlab_enumerator *e)
     return true;
 }
 
-/* Eight bytes, the lowest first on every machine. */
+/* Read up to eight bytes as a little-endian word. */
 static uint64_t word_at(const unsigned char *at, size_t size)
 {
     uint64_t word = 0;
@@ -136,8 +137,8 @@ static uint64_t word_at(const unsigned char *at, size_t size)
     return word;
 }
 
-/* The finalizer of splitmix64 (Steele, Lea, Flood, OOPSLA 2014): a bijection, so bytes that differ in one
- * word never meet before the end. */
+/* The finalizer of splitmix64 (Steele, Lea, Flood, OOPSLA 2014): a bijection, so inputs that differ in one
+ * word cannot collide before the final truncation. */
 static uint64_t mix(uint64_t z)
 {
     z = (z ^ (z >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);

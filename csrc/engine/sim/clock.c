@@ -1,9 +1,9 @@
 /* See clock.h. Readings are whole nanoseconds worked out in 128 bits: time in ns times a rate in 1e-9 needs
- * about 93 bits. Nothing is rounded twice, so the time at which a timer is due can be inverted exactly, and
- * a run has the same bits everywhere.
+ * about 93 bits. Nothing is rounded twice, so the time at which a timer is due can be inverted exactly, and a
+ * run has the same bits everywhere.
  *
- * Both clocks of a node tick alike and differ by a constant between jumps and synchronisations, so neither of
- * these needs a new starting point: they change the constant. */
+ * A node's monotonic clock and wall clock tick at the same rate and differ by an offset. Jumps and
+ * synchronisations change only that offset. */
 #include <distlab/clock.h>
 
 #include "engine/base/wide.h"
@@ -45,20 +45,20 @@ const dlab_field dlab_clock_fields[] = {
     DLAB_END,
 };
 
-/* Clocks far off the end of time stand still there. */
+/* Saturate a time to the range of int64_t. */
 static int64_t fit(dlab_i128 t) { return t > INT64_MAX ? INT64_MAX : t < INT64_MIN ? INT64_MIN : (int64_t)t; }
 
 static int64_t rounded(double x) { return (int64_t)(x < 0 ? x - 0.5 : x + 0.5); }
 
-/* ppm to 1e-9; NaN is taken as the slowest clock rather than as undefined behaviour. */
+/* Convert a drift from ppm to ppb. NaN becomes the slowest rate, which avoids undefined behaviour. */
 static int64_t parts(double ppm)
 {
     if (!(ppm > -DLAB_DRIFT_MAX)) ppm = -DLAB_DRIFT_MAX;
     return rounded((ppm < DLAB_DRIFT_MAX ? ppm : DLAB_DRIFT_MAX) * 1e3);
 }
 
-/* A point within +-bound: drawn, or this node's end. Draws scale with the bound, so a sweep over it keeps
- * each node's place (common random numbers). */
+/* A value within +-bound: uniform, or with clock_spread=worst the extreme for this node. The draw is scaled
+ * by the bound, so a sweep over the bound uses common random numbers. */
 static double within(const dlab_clocks *p, double bound, uint32_t node, dlab_rng *rng)
 {
     const double place = 2 * dlab_rng_unit(rng) - 1;
@@ -84,15 +84,15 @@ static dlab_i128 fine(const dlab_clock *c, int64_t now)
     return ((dlab_i128)now - c->since) * (BILLION + c->ppb) + c->fraction;
 }
 
-/* Rounded down, before the last change too. */
+/* Convert from 1e-9 ns to ns, rounding down also for negative times. */
 static dlab_i128 whole(dlab_i128 fine_time)
 {
     const dlab_i128 q = fine_time / BILLION;
     return q - (fine_time % BILLION < 0);
 }
 
-/* Whole local time since the last change of rate. What the clock gained or lost needs 128 bits only after
- * hours; dividing these takes as long as all the rest. */
+/* Local time in ns since the last change of rate. It uses 64-bit arithmetic until that overflows, which takes
+ * hours of simulated time, because a 128-bit division is slow. */
 static dlab_i128 passed(const dlab_clock *c, int64_t now)
 {
     int64_t elapsed, gained;
@@ -105,7 +105,7 @@ static dlab_i128 passed(const dlab_clock *c, int64_t now)
 int64_t dlab_clock_mono_drifting(const dlab_clock *c, int64_t now) { return fit(passed(c, now) + c->mono); }
 int64_t dlab_clock_wall_drifting(const dlab_clock *c, int64_t now) { return fit(passed(c, now) + c->wall); }
 
-/* Rounded up: a bound that were rounded down would be broken by the clock at the end of its range. */
+/* The error bound is rounded up; otherwise a clock with the largest drift would exceed it. */
 int64_t dlab_clock_error_grown(const dlab_clock *c, int64_t now)
 {
     int64_t since, narrow;
@@ -116,13 +116,13 @@ int64_t dlab_clock_error_grown(const dlab_clock *c, int64_t now)
     return fit(c->error - whole(-growth));
 }
 
-/* The reading is r from the first t on at which fine(t) >= (r - mono) * 1e9. */
+/* The clock first reads r at the smallest t for which fine(t) >= (r - mono) * 1e9. */
 int64_t dlab_clock_after_drifting(const dlab_clock *c, int64_t now, int64_t local)
 {
     if (local <= 0) return now;
     const dlab_i128 elapsed = whole(fine(c, now)) + local;
     const dlab_i128 short_of = elapsed * BILLION - c->fraction, rate = BILLION + c->ppb;
-    const dlab_i128 due = c->since + (short_of + rate - 1) / rate; /* short_of > 0: it lies ahead */
+    const dlab_i128 due = c->since + (short_of + rate - 1) / rate; /* rounds up, as short_of > 0 */
     return due > DLAB_TIME_MAX ? DLAB_TIME_MAX : (int64_t)due;
 }
 
@@ -138,7 +138,7 @@ void dlab_clock_set_drift(dlab_clock *c, int64_t now, double ppm)
 
 void dlab_clock_jump(dlab_clock *c, int64_t now, int64_t by)
 {
-    (void)now; /* both readings before and after it have the same starting point */
+    (void)now; /* a jump changes only the offset */
     c->wall = fit((dlab_i128)c->wall + by);
 }
 

@@ -1,6 +1,6 @@
-/* See disk.h. Writes wait in a ring, their bytes in another. What an honest fsync completes is always a
- * prefix of the ring, so what is volatile is always a suffix; a write leaves the ring when it is both
- * durable (or failed) and reported. Crashes and damage are in disk_faults.c. */
+/* See disk.h. Pending writes are kept in one ring buffer and their bytes in another. What an honest fsync
+ * completes is always a prefix of the ring, so what is volatile is always a suffix; a write leaves the ring
+ * when it is both durable (or failed) and reported. Crashes and damage are in disk_faults.c. */
 #include <string.h>
 
 #include "engine/sim/disk_inline.h"
@@ -57,7 +57,7 @@ int dlab_disk_open(dlab_disk *d, const dlab_disks *p, const dlab_atlas *atlas, s
     return d->touched == NULL ? ctx->err.code : DLAB_OK;
 }
 
-/* Bytes go into the ring in at most two pieces, and come out of it so. */
+/* Copy bytes into the ring buffer at position `begin`, in two pieces if they wrap around. */
 static void into_ring(unsigned char *ring, size_t capacity, uint64_t begin, const unsigned char *from,
                       size_t length)
 {
@@ -70,55 +70,54 @@ static void into_ring(unsigned char *ring, size_t capacity, uint64_t begin, cons
 void dlab_disk_store(dlab_disk *d, const dlab_disk_write *w, uint32_t length)
 {
     if (length == 0) return;
-    const size_t at = (size_t)w->begin & (d->bytes_capacity - 1), left = d->bytes_capacity - at;
-    const size_t piece = length < left ? length : left;
-    memcpy(d->image + w->offset, d->bytes + at, piece);
-    if (length > piece) memcpy(d->image + w->offset + piece, d->bytes, length - piece);
+    dlab_ring_unwrap(d->image + w->offset, d->bytes, dlab_ring_slot((size_t)w->begin, 0, d->bytes_capacity),
+                     length, d->bytes_capacity, 1);
 }
 
-/* The oldest write leaves the ring. */
-static void leave(dlab_disk *d)
+/* Remove the oldest write from the ring buffer. */
+static void remove_oldest(dlab_disk *d)
 {
     d->bytes_used -= dlab_disk_at(d, 0)->length;
-    d->first = (d->first + 1) & (d->capacity - 1);
+    d->first = (uint32_t)dlab_ring_slot(d->first, 1, d->capacity);
     d->count--;
     if (d->durable > 0) d->durable--;
     d->reported--;
 }
 
-/* The oldest write, of which an fsync lied, reaches the image because its room is needed. */
-static bool push_out(dlab_disk *d)
+/* Free space by storing the oldest write, which a lying fsync left volatile. False if no write has been
+ * reported yet. */
+static bool evict_oldest(dlab_disk *d)
 {
     if (d->reported == 0) return false;
     dlab_disk_store(d, dlab_disk_at(d, 0), dlab_disk_at(d, 0)->length);
-    leave(d);
+    remove_oldest(d);
     return true;
 }
 
-static int capacity_for_write(dlab_disk *d, dlab_ctx *ctx)
+static int reserve_write(dlab_disk *d, dlab_ctx *ctx)
 {
     if (d->count < d->capacity) return DLAB_OK;
     if (d->capacity == DLAB_DISK_WRITES_MAX) {
-        if (push_out(d)) return DLAB_OK;
+        if (evict_oldest(d)) return DLAB_OK;
         return dlab_fail(&ctx->err, DLAB_ELIMIT, "%u writes wait for the disk of node %u; that is the most",
                          d->count, d->node);
     }
     const uint32_t capacity = d->capacity == 0 ? WRITES_FIRST : 2 * d->capacity;
     dlab_disk_write *writes = dlab_alloc(ctx, capacity, sizeof(dlab_disk_write));
     if (writes == NULL) return ctx->err.code;
-    for (uint32_t k = 0; k < d->count; k++) writes[k] = *dlab_disk_at(d, k);
+    dlab_ring_unwrap(writes, d->writes, d->first, d->count, d->capacity, sizeof *writes);
     d->writes = writes;
     d->first = 0;
     d->capacity = capacity;
     return DLAB_OK;
 }
 
-static int capacity_for_bytes(dlab_disk *d, uint32_t length, dlab_ctx *ctx)
+static int reserve_bytes(dlab_disk *d, uint32_t length, dlab_ctx *ctx)
 {
     size_t capacity = d->bytes_capacity == 0 ? BYTES_FIRST : d->bytes_capacity;
     while (capacity < DLAB_DISK_BYTES_MAX && capacity - d->bytes_used < length) capacity *= 2;
     while (capacity - d->bytes_used < length)
-        if (!push_out(d))
+        if (!evict_oldest(d))
             return dlab_fail(&ctx->err, DLAB_ELIMIT,
                              "%zu bytes wait for the disk of node %u and %u more come; %d are the most",
                              d->bytes_used, d->node, length, DLAB_DISK_BYTES_MAX);
@@ -136,7 +135,7 @@ static int capacity_for_bytes(dlab_disk *d, uint32_t length, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-/* The end of an fsync that begins then. */
+/* Begin an fsync at `start` and return the time at which it ends. */
 static int64_t fsync_from(dlab_disk *d, int64_t start)
 {
     const double latency = (double)dlab_sample_ns(&d->fsync, &d->rng) * d->slow;
@@ -148,7 +147,7 @@ static int64_t fsync_from(dlab_disk *d, int64_t start)
 }
 
 /* The end of the fsync that a write issued now waits for. */
-static int64_t join(dlab_disk *d, int64_t now)
+static int64_t join_fsync(dlab_disk *d, int64_t now)
 {
     if (d->batch_until != 0 && now >= d->busy_until) {
         d->busy_until = d->batch_until;
@@ -160,7 +159,7 @@ static int64_t join(dlab_disk *d, int64_t now)
     return d->batch_until;
 }
 
-/* The write's status; where it lands may change. */
+/* Decide the status of a write. A misdirected write changes *offset. */
 static uint8_t attempt(dlab_disk *d, uint32_t *offset, uint32_t length)
 {
     const dlab_disks *p = d->p;
@@ -181,20 +180,20 @@ int dlab_disk_put(dlab_disk *d, int64_t now, uint32_t offset, const void *bytes,
         return dlab_fail(&ctx->err, DLAB_EINVAL,
                          "node %u writes %u bytes at %u, outside its disk of %zu bytes", d->node, length,
                          offset, d->size);
-    if (capacity_for_write(d, ctx)) return ctx->err.code;
+    if (reserve_write(d, ctx)) return ctx->err.code;
     const uint8_t status = attempt(d, &offset, length);
     if (status != DLAB_DISK_OK) length = 0;
-    if (capacity_for_bytes(d, length, ctx)) return ctx->err.code;
-    /* A full disk says so at once; that a write failed comes to light when it is synced. */
-    *done = status == DLAB_DISK_FULL ? now : join(d, now);
-    d->writes[(d->first + d->count) & (d->capacity - 1)] = (dlab_disk_write){ .ticket = ticket,
-                                                                              .done = *done,
-                                                                              .fsync = d->fsyncs,
-                                                                              .begin = d->bytes_end,
-                                                                              .offset = offset,
-                                                                              .length = length,
-                                                                              .status = status,
-                                                                              .lie = d->lie };
+    if (reserve_bytes(d, length, ctx)) return ctx->err.code;
+    /* A full disk is reported at once; a write error is reported when the fsync ends. */
+    *done = status == DLAB_DISK_FULL ? now : join_fsync(d, now);
+    *dlab_disk_at(d, d->count) = (dlab_disk_write){ .ticket = ticket,
+                                                    .done = *done,
+                                                    .fsync = d->fsyncs,
+                                                    .begin = d->bytes_end,
+                                                    .offset = offset,
+                                                    .length = length,
+                                                    .status = status,
+                                                    .lie = d->lie };
     d->count++;
     if (length == 0) return DLAB_OK;
     into_ring(d->bytes, d->bytes_capacity, d->bytes_end, bytes, length);
@@ -222,7 +221,8 @@ int dlab_disk_done(dlab_disk *d, int64_t now, uint64_t ticket)
         w->reported = true;
         if (status == DLAB_DISK_OK && !w->lie) make_durable(d, w->fsync);
         while (d->reported < d->count && dlab_disk_at(d, d->reported)->reported) d->reported++;
-        while (d->reported > 0 && (d->durable > 0 || dlab_disk_at(d, 0)->status != DLAB_DISK_OK)) leave(d);
+        while (d->reported > 0 && (d->durable > 0 || dlab_disk_at(d, 0)->status != DLAB_DISK_OK))
+            remove_oldest(d);
         return status;
     }
     return -1;

@@ -1,8 +1,9 @@
 /* Crashes and damage of a disk. See disk.h.
  *
- * What a power failure tears is decided by coins, so that a chooser can replay, enumerate or click them: the
- * power lasts for one more write, for one more sector, or ends there. The odds are such that every number of
- * whole writes is equally likely, and then every number of sectors of the next. All quiet: all is kept. */
+ * A chooser can replay or enumerate how a power failure tears writes, because it is a sequence of coin flips:
+ * does the power last for one more write, and then for one more sector? The probabilities make every number
+ * of complete writes equally likely, and then every number of sectors of the next write. If every coin has
+ * its default outcome, all writes survive. */
 #include <string.h>
 
 #include "engine/sim/disk_inline.h"
@@ -15,8 +16,8 @@ static bool allowed(const dlab_disk *d, size_t offset, size_t length)
     return true;
 }
 
-/* Both places are damaged: the one that is overwritten and the one that keeps its old bytes. The nearest
- * place that the atlas allows, from a random one on and round. */
+/* A misdirected write damages both its intended place and the place that it overwrites, so the atlas must
+ * allow both. The search starts at a random place and wraps around. */
 uint32_t dlab_disk_stray(dlab_disk *d, uint32_t offset, uint32_t length)
 {
     const size_t sector = (size_t)d->p->sector, below = offset / sector;
@@ -45,8 +46,8 @@ static bool may_damage(const dlab_disk *d, size_t sector, bool touched)
     return dlab_atlas_allows(d->atlas, d->node, sector);
 }
 
-/* Damage `most` sectors, or all there are, each set of them equally likely: a sector is taken with odds
- * needed / left (Knuth, TAOCP 2, section 3.4.2, algorithm S). */
+/* Corrupt `most` random sectors, or all eligible ones if there are fewer. Each sector is selected with
+ * probability needed / left (Knuth, TAOCP 2, section 3.4.2, algorithm S). */
 static uint32_t damage(dlab_disk *d, uint32_t most, bool touched)
 {
     size_t left = 0;
@@ -73,7 +74,7 @@ static bool power_ends(dlab_disk *d, uint64_t what, uint64_t ways)
 static void tear(dlab_disk *d, const dlab_disk_write *w)
 {
     const dlab_sectors s = dlab_disk_sectors(d, w->offset, w->length);
-    size_t end = s.first; /* p = 1 in the last one: nobody is asked */
+    size_t end = s.first; /* in the last sector the probability is 1, so the chooser is not asked */
     while (!power_ends(d, (uint64_t)end << 1 | 1, s.last - end + 1)) end++;
     const size_t until = end * (size_t)d->p->sector;
     if (until > w->offset) dlab_disk_store(d, w, (uint32_t)(until - w->offset));

@@ -1,15 +1,17 @@
-/* What the files of the disk share: its ring of writes, and which sectors some bytes lie in. */
+/* Helpers that disk.c and disk_faults.c share. */
 #ifndef DISTLAB_SIM_DISK_INLINE_H
 #define DISTLAB_SIM_DISK_INLINE_H
 #include <distlab/disk.h>
 
-/* The k-th oldest write. Capacities are powers of two. */
+#include "engine/containers/ring.h"
+
+/* The k-th oldest write in the disk's ring buffer. */
 static inline dlab_disk_write *dlab_disk_at(const dlab_disk *d, uint32_t k)
 {
-    return &d->writes[(d->first + k) & (d->capacity - 1)];
+    return &d->writes[dlab_ring_slot(d->first, k, d->capacity)];
 }
 
-/* The sectors of `length` > 0 bytes at an offset: first .. last. */
+/* The first and the last sector that `length` > 0 bytes at `offset` touch. */
 typedef struct dlab_sectors {
     size_t first, last;
 } dlab_sectors;
@@ -19,14 +21,14 @@ static inline dlab_sectors dlab_disk_sectors(const dlab_disk *d, size_t offset, 
     return (dlab_sectors){ offset / sector, (offset + length - 1) / sector };
 }
 
-/* The first `length` bytes of a write reach the image. */
+/* Copy the first `length` bytes of a write to the disk image. */
 void dlab_disk_store(dlab_disk *d, const dlab_disk_write *w, uint32_t length);
 
-/* Where a write that goes astray lands; the offset itself when the atlas allows nothing else. */
+/* The offset at which a misdirected write lands; `offset` itself if the fault atlas allows no other. */
 uint32_t dlab_disk_stray(dlab_disk *d, uint32_t offset, uint32_t length);
 
-/* The name of a coin about this disk; `what` tells those of one event apart: for a write, how many waited
- * when it came. */
+/* The name of a random decision about this disk. `what` distinguishes the decisions of one event: for a
+ * write, it is the number of writes that were pending when it was issued. */
 static inline dlab_choice dlab_disk_coin(const dlab_disk *d, unsigned decides, uint64_t what)
 {
     return dlab_coin_name(decides, what << 16 | (d->node & 0xffffu));

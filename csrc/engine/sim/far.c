@@ -10,12 +10,15 @@
 #include "engine/sim/far.h"
 
 enum { REST_FIRST = 256, FEW = 16, PER_CHUNK = 7 };
-enum { BUCKETS_MIN = 128, TURNS = 4 }; /* an epoch has buckets for about TURNS times what is pending */
+enum {
+    BUCKETS_MIN = 128,
+    HEADROOM = 4
+}; /* an epoch has buckets for about HEADROOM times the pending entries */
 enum { PART_BITS = 7, PARTS = 1 << PART_BITS, SORTED_MAX = 160 };
 enum { SAMPLES = 64, SAMPLES_FEW = 16, SAMPLES_FROM = 1024 };
 #define NONE UINT32_MAX
 
-/* Make room for `needed` of `size` bytes in *array; *capacity counts them. */
+/* Grow *array to hold `needed` items of `size` bytes, and update *capacity. */
 static bool grow(dlab_scheduler *s, void *array, size_t *capacity, size_t needed, size_t size)
 {
     void *old;
@@ -89,12 +92,13 @@ bool dlab_far_insert(dlab_scheduler *s, dlab_entry entry)
     return dlab_time_of(entry) >= s->far.end ? push_rest(s, entry) : push_bucket(s, entry);
 }
 
-/* How many events a bucket should get at most; half as many at least. More of them share the cost of taking
- * it, but with few pending more of the new events fall into the bucket that is already sorted. */
+/* The target number of events in a bucket; a bucket gets between half of this and all of it. Larger buckets
+ * amortise the cost of taking one, but with few events pending, more new events fall into the bucket that is
+ * already sorted. */
 static inline uint64_t per_bucket(size_t pending) { return pending < 512 ? 24 : 48; }
 
-/* The upper quartile of the unsorted times. A sample decides: extremes do not. It is small below
- * SAMPLES_FROM entries, which pay for sorting it. */
+/* Estimate the upper quartile of the unsorted times from a sample, so that outliers do not matter. Below
+ * SAMPLES_FROM entries the sample is smaller, to keep the cost of sorting it low. */
 static int64_t upper_quartile(const dlab_far *f)
 {
     int64_t sample[SAMPLES];
@@ -108,10 +112,12 @@ static int64_t upper_quartile(const dlab_far *f)
     return sample[samples * 3 / 4];
 }
 
-/* Choose what the buckets cover. Their width follows from how dense the unsorted entries are, and then they
- * reach beyond most of those. But a few short waits among many long ones make most of the events: if these
- * came faster in the last epoch, their rate decides. Such an epoch may reach few entries, so the last one
- * must have had enough events to pay for looking at all of them. */
+/* Choose the start, width and number of the buckets. The width follows from the density of the unsorted
+ * entries, and the buckets reach beyond most of them.
+ *
+ * A few short waits among many long ones can cause most of the events, so if the event rate of the last epoch
+ * gives a smaller width, that is used. Such an epoch may cover few entries; it is chosen only if the last
+ * epoch had enough events to amortise a scan of all entries. */
 static void choose_epoch(dlab_scheduler *s)
 {
     dlab_far *f = &s->far;
@@ -128,13 +134,14 @@ static void choose_epoch(dlab_scheduler *s)
     f->start = f->near_end = least;
     f->fired = (uint32_t)s->fired;
     f->current = 0;
-    f->buckets = (uint32_t)(TURNS * n / each) + BUCKETS_MIN;
+    f->buckets = (uint32_t)(HEADROOM * n / each) + BUCKETS_MIN;
     const uint64_t fit = (uint64_t)(INT64_MAX - least) >> f->shift;
     if (f->buckets > fit) f->buckets = (uint32_t)fit + 1;
     f->end = f->buckets > fit ? INT64_MAX : least + (int64_t)((uint64_t)f->buckets << f->shift);
 }
 
-/* What is in buckets goes to the unsorted entries from `to` on, where there is room for it. */
+/* Move all entries from the buckets to the unsorted array, starting at index `to`. The array must be large
+ * enough. */
 static __attribute__((noinline)) void empty_buckets(dlab_far *f, size_t to)
 {
     for (uint32_t b = f->current; f->in_buckets > 0; b++)
@@ -146,14 +153,15 @@ static __attribute__((noinline)) void empty_buckets(dlab_far *f, size_t to)
     f->end = f->near_end;
 }
 
-/* Memory for an epoch was refused: its entries go back into the gap that they left. */
+/* After a failed allocation, move the entries that are already in buckets back to index `gap` of the unsorted
+ * array. Returns false. */
 static bool undo_epoch(dlab_far *f, size_t gap)
 {
     empty_buckets(f, gap);
     return false;
 }
 
-/* The buckets no longer suit what is pending. Leaves room for `more` unsorted entries. */
+/* Dissolve the buckets into the unsorted array, and reserve space there for `more` entries. */
 static bool end_epoch(dlab_scheduler *s, size_t more)
 {
     dlab_far *f = &s->far;
@@ -192,8 +200,8 @@ static bool new_epoch(dlab_scheduler *s)
     return true;
 }
 
-/* Once, before they are moved twice more; not for the sake of a few, since the slots of many are not in
- * the cache. */
+/* Remove dead entries from the unsorted array before an epoch moves them twice more. This only pays if many
+ * are dead, because testing an entry often misses the cache. */
 static void drop_dead_of_rest(dlab_scheduler *s)
 {
     dlab_far *f = &s->far;
@@ -230,8 +238,8 @@ static inline size_t part_of(dlab_entry entry, int64_t start, unsigned shift)
     return (size_t)((uint64_t)(dlab_time_of(entry) - start) >> shift) % PARTS;
 }
 
-/* Empty the current bucket, the newest entry first, and count the entries of each part; how many they are.
- * Filling each part from its end then leaves events of one instant in the order of their sequence. */
+/* Empty the current bucket into `to`, newest entry first, count the entries of each part, and return the
+ * total. If the caller then fills each part from its end, simultaneous events stay in sequence order. */
 static inline __attribute__((always_inline)) size_t gather(dlab_scheduler *s, dlab_entry *to, uint8_t *counts,
                                                            unsigned shift, bool some_dead)
 {
@@ -249,7 +257,7 @@ static inline __attribute__((always_inline)) size_t gather(dlab_scheduler *s, dl
             const dlab_entry entry = chunk->entries[i];
             const dlab_slot *slot = &slots[(uint64_t)entry & DLAB_SLOT_MASK];
             const bool live = !some_dead || slot->word == (uint64_t)entry;
-            if (!some_dead) __builtin_prefetch(slot); /* it is wanted a little later */
+            if (!some_dead) __builtin_prefetch(slot); /* it is read soon */
             to[n] = entry;
             n += live;
             counts[part_of(entry, start, shift)] += live;
@@ -263,8 +271,8 @@ static inline __attribute__((always_inline)) size_t gather(dlab_scheduler *s, dl
     return n;
 }
 
-/* Counts become sums up to and including each, eight at a time: no sum exceeds a byte. (With the other order
- * of bytes the parts would come in another order, which the sort that follows would mend.) */
+/* Replace the counts by their inclusive prefix sums, eight at a time; no sum exceeds a byte. On a big-endian
+ * machine the parts would be out of order, which the following sort corrects. */
 static inline void add_up(uint8_t *counts)
 {
     const uint64_t ones = UINT64_C(0x0101010101010101);
@@ -279,7 +287,8 @@ static inline void add_up(uint8_t *counts)
     }
 }
 
-/* A bucket that is too full to be counted mostly holds one instant. Oldest first, its events are in order. */
+/* Reverse n entries. A bucket that is too full for the counting sort usually holds simultaneous events, which
+ * are sorted when the oldest comes first. */
 static void reverse(dlab_entry *e, size_t n)
 {
     for (size_t i = 0; i < n / 2; i++) {
@@ -292,7 +301,7 @@ static void reverse(dlab_entry *e, size_t n)
 size_t dlab_far_take(dlab_scheduler *s, dlab_entry *to, size_t count)
 {
     dlab_far *f = &s->far;
-    if (f->in_buckets == 0) { /* few are left: no buckets for them */
+    if (f->in_buckets == 0) { /* the few remaining entries were not put in buckets */
         size_t kept = 0;
         for (size_t i = 0; i < count; i++) {
             if (dlab_time_of(f->rest[i]) == INT64_MAX) f->rest[kept++] = f->rest[i];
@@ -320,7 +329,7 @@ size_t dlab_far_take(dlab_scheduler *s, dlab_entry *to, size_t count)
 void dlab_far_compact(dlab_scheduler *s)
 {
     dlab_far *f = &s->far;
-    if (f->in_buckets > 0 && f->buckets > BUCKETS_MIN + 4 * s->live) (void)end_epoch(s, 0); /* too many */
+    if (f->in_buckets > 0 && f->buckets > BUCKETS_MIN + 4 * s->live) (void)end_epoch(s, 0);
     f->rest_count = dlab_copy_live(s, f->rest, f->rest, f->rest_count);
     size_t left = f->in_buckets;
     for (uint32_t b = f->current; left > 0; b++) {

@@ -13,8 +13,8 @@ static inline bool dlab_entry_is_live(const dlab_scheduler *s, dlab_entry entry)
     return s->slots[word & DLAB_SLOT_MASK].word == word;
 }
 
-/* Copy the live ones of n entries; how many they are. No branch depends on which: after many re-arms that
- * is a coin toss. `to` may be `from` or before it. */
+/* Copy those of n entries that are live (not cancelled or re-armed) and return their number. The loop has no
+ * branch on liveness, which is unpredictable after many re-arms. `to` may equal `from` or lie before it. */
 static inline size_t dlab_copy_live(const dlab_scheduler *s, dlab_entry *to, const dlab_entry *from, size_t n)
 {
     size_t kept = 0;
@@ -26,26 +26,30 @@ static inline size_t dlab_copy_live(const dlab_scheduler *s, dlab_entry *to, con
     return kept;
 }
 
-/* Events since the buckets were laid out. It may wrap around: it decides nothing but their width. */
+/* The number of events since the buckets were laid out. It may wrap around, as it only affects their
+ * width. */
 static inline uint32_t dlab_fired_in_epoch(const dlab_scheduler *s)
 {
     return (uint32_t)s->fired - s->far.fired;
 }
 
-/* An entry at or after near_end. */
+/* Insert an entry whose time is at or after near_end. */
 bool dlab_far_insert(dlab_scheduler *s, dlab_entry entry);
 
-/* Let the layer begin earlier, at near_end, with room for this many entries; they are then inserted. */
+/* Move the start of the far layer back to near_end and reserve space for the `count` entries that the caller
+ * then inserts. */
 bool dlab_far_open(dlab_scheduler *s, int64_t near_end, size_t count);
 
-/* Find the next entries to hand over: how many, 0 when none are left (the layer is then not in use). */
+/* Find the next batch of entries for the near layer and return its size. 0 means that the far layer is empty
+ * and goes out of use. */
 size_t dlab_far_advance(dlab_scheduler *s);
 
-/* Hand these `count` over, without those found dead; how many they are. Moves near_end. Those of an ordinary
- * bucket, or of one instant and priority, mostly come nearly sorted. */
+/* Move the batch of `count` entries to `to`, dropping dead ones, and return how many were moved. This
+ * advances near_end. The entries of an ordinary bucket, or of one instant and priority, are usually nearly
+ * sorted. */
 size_t dlab_far_take(dlab_scheduler *s, dlab_entry *to, size_t count);
 
-/* Drop the dead. */
+/* Remove the entries of cancelled and re-armed events. */
 void dlab_far_compact(dlab_scheduler *s);
 
 int dlab_far_copy(dlab_scheduler *to, const dlab_scheduler *from);

@@ -1,4 +1,4 @@
-/* See faults.h. Faults that strike at a rate, as rows of a plan. */
+/* Faults that occur at a rate, as rows of a fault plan (see faults.h). */
 #include <distlab/faults.h>
 
 #include <distlab/disk.h>

@@ -1,11 +1,12 @@
-/* See faults.h. The processes that begin and end faults: when, whom and for how long. What a fault does is up
- * to its host; world_faults.c does it in a world of nodes. */
+/* The processes that begin and end faults (see faults.h). They decide a fault's time, victim and duration.
+ * The host carries out its effect; world_faults.c does so for a world of nodes. */
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/containers/text.h"
 #include "engine/sim/faults_plan.h"
 
-/* Streams seeded by the words of a fault. */
+/* Purposes of the random streams that are seeded from a fault's `words`. */
 enum { WHEN = 1, WHOM, HOW_LONG };
 
 static dlab_rng stream_of(const dlab_fault *p, uint64_t purpose)
@@ -17,8 +18,8 @@ static dlab_rng stream_of(const dlab_fault *p, uint64_t purpose)
 
 static bool is_instant(int32_t kind) { return kind == DLAB_FAULT_CLOCK_JUMP || kind == DLAB_FAULT_DISK_ROT; }
 
-/* Process k is due so many seconds from now, unless that is beyond all time. */
-static int after(const dlab_faults *f, double seconds, bool ends, size_t k)
+/* Schedule the beginning or end of process k `seconds` from now, unless that is beyond DLAB_TIME_MAX. */
+static int schedule_after(const dlab_faults *f, double seconds, bool ends, size_t k)
 {
     const dlab_fault_host *host = &f->host;
     const int64_t now = host->now(host->self);
@@ -27,7 +28,7 @@ static int after(const dlab_faults *f, double seconds, bool ends, size_t k)
     return host->at(host->self, now + dlab_ns(seconds), ends, node == DLAB_NO_NODE ? 0 : node, k);
 }
 
-/* The next fault of a process, if there is one. */
+/* Schedule the next fault of process k, if it has one. */
 static int plan_next(dlab_faults *f, size_t k)
 {
     dlab_fault *p = &f->processes[k];
@@ -37,11 +38,12 @@ static int plan_next(dlab_faults *f, size_t k)
     p->words[0] = dlab_rng_u64(&p->rng);
     p->words[1] = dlab_rng_u64(&p->rng);
     dlab_rng rng = stream_of(p, WHEN);
-    return after(f, first ? row->time : dlab_rng_exponential(&rng) / row->rate, false, k);
+    return schedule_after(f, first ? row->time : dlab_rng_exponential(&rng) / row->rate, false, k);
 }
 
-/* Can this happen here? */
-static int fits_host(const dlab_fault_row *row, size_t number, const dlab_fault_host *host, dlab_error *err)
+/* Fail if the host does not support the row's kind of fault or its target. */
+static int check_host_supports(const dlab_fault_row *row, size_t number, const dlab_fault_host *host,
+                               dlab_error *err)
 {
     const uint32_t kind = 1u << row->kind;
     const char *name = dlab_fault_names[row->kind];
@@ -49,11 +51,11 @@ static int fits_host(const dlab_fault_row *row, size_t number, const dlab_fault_
         return dlab_fail(err, DLAB_EINVAL, "row %zu of table 'faults': %s needs disks, which %s has not",
                          number, name, host->name);
     if ((host->kinds & kind) == 0) {
-        char known[200] = "";
-        for (int k = 0, used = 0; dlab_fault_names[k] != NULL && used < (int)sizeof known; k++)
+        char known[200];
+        dlab_appender list = dlab_appender_of(known, sizeof known);
+        for (int k = 0; dlab_fault_names[k] != NULL; k++)
             if ((host->kinds >> k & 1u) != 0)
-                used += snprintf(known + used, sizeof known - (size_t)used, "%s%s", used > 0 ? ", " : "",
-                                 dlab_fault_names[k]);
+                dlab_append(&list, "%s%s", list.length > 0 ? ", " : "", dlab_fault_names[k]);
         return dlab_fail(err, DLAB_EINVAL, "row %zu of table 'faults': %s knows no %s, only %s", number,
                          host->name, name, known);
     }
@@ -73,7 +75,7 @@ static int add_process(dlab_faults *f, size_t row, uint32_t node)
     return plan_next(f, f->made - 1);
 }
 
-/* The rows of the plan, then those of the model. */
+/* Set f->rows to the rows of the plan followed by the rows that the model adds. */
 static int all_rows(dlab_faults *f, dlab_ref plan, const dlab_fault_row *more, size_t more_count)
 {
     dlab_ctx *ctx = f->host.ctx;
@@ -88,7 +90,7 @@ static int all_rows(dlab_faults *f, dlab_ref plan, const dlab_fault_row *more, s
     return DLAB_OK;
 }
 
-/* Rows that fit the host, their durations made ready; counts the processes they make. */
+/* Validate the rows, prepare the samplers of their durations, and count the processes that they need. */
 static int read_rows(dlab_faults *f)
 {
     const dlab_fault_host *host = &f->host;
@@ -98,7 +100,7 @@ static int read_rows(dlab_faults *f)
     if (f->durations == NULL) return ctx->err.code;
     for (size_t i = 0; i < f->row_count; i++) {
         const dlab_fault_row *row = &f->rows[i];
-        if (fits_host(row, i, host, &ctx->err) ||
+        if (check_host_supports(row, i, host, &ctx->err) ||
             (row->duration.kind >= 0 &&
              dlab_sampler_init(&f->durations[i], &row->duration, ctx->pool, 0, &ctx->arena, &ctx->err)))
             return ctx->err.code;
@@ -129,11 +131,11 @@ int dlab_faults_open(dlab_faults *f, dlab_ref plan, const dlab_fault_row *more, 
     return DLAB_OK;
 }
 
-/* Whom a fault that begins now strikes; false: nobody. */
+/* Choose the victim of a fault that begins now; false if no node is eligible. */
 static bool find_victim(const dlab_faults *f, const dlab_fault *p, dlab_rng *rng, uint32_t *victim)
 {
     const dlab_fault_row *row = &f->rows[p->row];
-    const bool spared = row->peer >= 0; /* the other end is not drawn */
+    const bool spared = row->peer >= 0; /* the row's peer cannot be the victim */
     *victim = p->node;
     if (row->target == DLAB_TARGET_RANDOM) {
         *victim = (uint32_t)dlab_rng_below(rng, f->host.nodes - (spared ? 1 : 0));
@@ -145,7 +147,7 @@ static bool find_victim(const dlab_faults *f, const dlab_fault *p, dlab_rng *rng
     return true;
 }
 
-/* Tell the host, once for each change. */
+/* Tell the host that a fault begins or ends, unless it is in that state already. */
 static int inject(dlab_faults *f, dlab_fault *p, bool begins)
 {
     if (p->striking == begins) return DLAB_OK;
@@ -158,10 +160,11 @@ static int plan_toggle(dlab_faults *f, size_t k)
     dlab_fault *p = &f->processes[k];
     const double half = f->rows[p->row].amount;
     p->toggle_at = f->host.now(f->host.self) + dlab_ns(half);
-    return after(f, half, false, f->count + k);
+    return schedule_after(f, half, false, f->count + k);
 }
 
-/* A flapping node is cut off or comes back; an event left over from an earlier fault is none of its own. */
+/* Disconnect or reconnect a flapping node. Events left over from an earlier fault of the process are
+ * ignored. */
 static int toggle(dlab_faults *f, size_t k)
 {
     dlab_fault *p = &f->processes[k];
@@ -191,7 +194,7 @@ int dlab_faults_begin(dlab_faults *f, size_t k)
     }
     if (row->kind == DLAB_FAULT_FLAPPING && plan_toggle(f, k)) return err->code;
     if (row->duration.kind < 0) return DLAB_OK;
-    return after(f, dlab_sample(&f->durations[p->row], &how_long), true, k);
+    return schedule_after(f, dlab_sample(&f->durations[p->row], &how_long), true, k);
 }
 
 int dlab_faults_end(dlab_faults *f, size_t k)

@@ -1,7 +1,7 @@
-/* The plan of faults without the world: the table, the rules of its rows, and which links a fault strikes.
+/* The plan of faults without the world: the table, the rules of its rows, and which links a fault affects.
  *
- * Shapes of partitions as in Alquraan et al., "An Analysis of Network-Partitioning Failures in Cloud
- * Systems" (OSDI 2018): complete, partial, simplex; bridge and ring of majorities as Jepsen's nemeses. */
+ * Shapes of partitions as in Alquraan et al., "An Analysis of Network-Partitioning Failures in Cloud Systems"
+ * (OSDI 2018): complete, partial, simplex; bridge and ring of majorities as Jepsen's nemeses. */
 #include <math.h>
 
 #include <distlab/disk.h>
@@ -66,12 +66,12 @@ const dlab_table dlab_faults_table = {
     .row_size = sizeof(dlab_fault_row),
 };
 
-/* What a kind of fault needs and takes. */
+/* The columns that a kind of fault uses, and its limits. */
 typedef struct rule {
     bool victim, peer, members;
-    uint32_t nodes; /* at least */
+    uint32_t nodes; /* the smallest number of nodes */
     double least, most;
-    const char *amount; /* what it is; NULL: it takes none */
+    const char *amount; /* what the amount means; NULL if the kind has none */
 } rule;
 
 #define FACTOR .least = 1e-6, .most = 1e6, .amount = "a factor"
@@ -143,8 +143,8 @@ static int check_amount(const dlab_fault_row *r, dlab_error *err)
                      k->most, k->amount);
 }
 
-/* Whom the row strikes. */
-static int check_whom(const dlab_fault_row *r, uint32_t nodes, dlab_error *err)
+/* Validate the columns that say which nodes the fault affects. */
+static int check_target(const dlab_fault_row *r, uint32_t nodes, dlab_error *err)
 {
     const rule *k = &rules[r->kind];
     const char *kind = dlab_fault_names[r->kind];
@@ -171,7 +171,7 @@ int dlab_fault_check(const dlab_fault_row *r, uint32_t nodes, dlab_error *err)
     if (r->message >= 0 && r->kind != DLAB_FAULT_GRAY)
         return wrong(kind, "takes no message: only gray does", err);
     if (r->disk > 0 && r->kind != DLAB_FAULT_CRASH) return wrong(kind, "takes no disk: only crash does", err);
-    const int code = check_whom(r, nodes, err);
+    const int code = check_target(r, nodes, err);
     return code ? code : check_amount(r, err);
 }
 
@@ -213,15 +213,15 @@ bool dlab_faults_lose_disks(dlab_ref plan, const dlab_pool *pool)
     return false;
 }
 
-/* --- Aim */
+/* Which nodes and links a fault affects. */
 
-static void join(dlab_blow *b, uint32_t node) { b->side[node / 64] |= UINT64_C(1) << node % 64; }
+static void add_member(dlab_blow *b, uint32_t node) { b->side[node / 64] |= UINT64_C(1) << node % 64; }
 static bool is_member(const dlab_blow *b, uint32_t node)
 {
     return (b->side[node / 64] >> node % 64 & 1) != 0;
 }
 
-/* A minority of 1 .. (n - 1) / 2 nodes, every size alike, with the victim in it. */
+/* Draw a minority of 1 .. (n - 1) / 2 nodes that includes the victim. Every size is equally likely. */
 static void draw_minority(dlab_blow *b, dlab_rng *rng)
 {
     uint16_t ids[DLAB_NODES_MAX];
@@ -234,7 +234,7 @@ static void draw_minority(dlab_blow *b, dlab_rng *rng)
         const uint16_t id = ids[pick];
         ids[pick] = ids[i];
         ids[i] = id;
-        join(b, id);
+        add_member(b, id);
     }
 }
 
@@ -246,7 +246,10 @@ void dlab_fault_aim(dlab_blow *b, const dlab_fault_row *row, uint32_t nodes, uin
     else if (row->kind == DLAB_FAULT_PARTITION) draw_minority(b, rng);
     else if (row->kind == DLAB_FAULT_BRIDGE)
         for (uint32_t i = 0, joined = 0; joined < nodes / 2; i++)
-            if (i != victim) join(b, i), joined++;
+            if (i != victim) {
+                add_member(b, i);
+                joined++;
+            }
     if (row->kind == DLAB_FAULT_PARTIAL && b->peer == DLAB_NO_NODE) {
         b->peer = (uint32_t)dlab_rng_below(rng, nodes - 1);
         b->peer += b->peer >= victim;

@@ -1,4 +1,4 @@
-/* See intervals.h. */
+/* Output tables with a row for each interval of time (see intervals.h). */
 #include <string.h>
 
 #include <distlab/intervals.h>
@@ -20,7 +20,7 @@ int dlab_intervals_open(dlab_intervals *s, dlab_ctx *ctx, int table, double leng
     return DLAB_OK;
 }
 
-/* What a row says of an interval of this length, made ready to be emitted. */
+/* Complete a row before it is emitted: set its start time, and divide its rates by the interval's length. */
 static void finish(const dlab_intervals *s, char *row, double seconds)
 {
     const double begin = (double)s->begin * 1e-9;
@@ -30,7 +30,7 @@ static void finish(const dlab_intervals *s, char *row, double seconds)
             ((dlab_ratio *)(void *)(row + c->offset))->den = seconds;
 }
 
-/* Levels stay; everything else begins anew. */
+/* Clear a row's ratios, estimates and histograms for the next interval. Other columns keep their values. */
 static void begin_anew(const dlab_table *table, char *row)
 {
     for (const dlab_field *c = table->columns; c->name != NULL; c++) {

@@ -1,4 +1,5 @@
-/* See network.h. The settings of the network, and the laws that its links get from them. */
+/* The network's parameters, and the link kinds (delay, loss, bandwidth and so on) that follow from them. See
+ * network.h. */
 #include <math.h>
 #include <string.h>
 
@@ -108,7 +109,7 @@ int dlab_network_check(const dlab_network *p, uint32_t nodes, const dlab_pool *p
     return check_rows(rows + p->links.first, p->links.count, nodes, err);
 }
 
-/* What can a message of these links skip? */
+/* Precompute the flags and thresholds that let messages on these links take the fast path. */
 static void classify(dlab_link_law *link_kind)
 {
     const double odds[] = { link_kind->loss, link_kind->duplicate, link_kind->reorder, link_kind->corrupt };
@@ -139,15 +140,14 @@ static int link_kind_of(dlab_link_law *link_kind, const dlab_link_row *row, dlab
     link_kind->corrupt = row->corrupt;
     link_kind->ns_per_byte = isinf(row->bandwidth) ? 0 : 1e9 / row->bandwidth;
     const double queue = row->link_queue * link_kind->ns_per_byte;
-    link_kind->queue_ns =
-        queue < (double)DLAB_TIME_MAX ? (int64_t)queue : INT64_MAX; /* NaN: no limit of either */
+    link_kind->queue_ns = queue < (double)DLAB_TIME_MAX ? (int64_t)queue : INT64_MAX; /* also NaN */
     link_kind->fifo = row->ordering == DLAB_ORDERING_FIFO;
     classify(link_kind);
     return DLAB_OK;
 }
 
-/* The links that row k fits take its law. */
-static int lay(dlab_net *net, const dlab_link_row *row, uint32_t k)
+/* Give the links that match row k the link kind of that row. */
+static int assign_link_kind(dlab_net *net, const dlab_link_row *row, uint32_t k)
 {
     const uint32_t n = net->nodes;
     const uint32_t from = row->from < 0 ? 0 : (uint32_t)row->from, to = row->to < 0 ? 0 : (uint32_t)row->to;
@@ -184,12 +184,12 @@ int dlab_net_open(dlab_net *net, const dlab_network *p, uint32_t nodes, dlab_ctx
     if (net->links == NULL || net->laws == NULL || link_kind_of(&net->laws[0], &all, ctx))
         return ctx->err.code;
     for (size_t k = 0; k < count; k++)
-        if (link_kind_of(&net->laws[k + 1], &rows[k], ctx) || lay(net, &rows[k], (uint32_t)k))
+        if (link_kind_of(&net->laws[k + 1], &rows[k], ctx) || assign_link_kind(net, &rows[k], (uint32_t)k))
             return ctx->err.code;
     return DLAB_OK;
 }
 
-/* One more law, at first that of a link. */
+/* Append a link kind that is a copy of the kind of `like`; NULL with the error set. */
 static dlab_link_law *add_link_kind(dlab_net *net, const dlab_link *like)
 {
     const uint32_t n = net->law_count;

@@ -1,5 +1,8 @@
-/* See network.h. What nearly every message takes, a delay that is drawn already, is inlined there; here are
- * the draws ahead, everything that can go wrong with a message, and the faults. */
+/* The slow paths of sending: drawing delays ahead, everything that can go wrong with a message, and link
+ * faults. The fast path, which uses a delay that was drawn ahead, is inlined in network.h.
+ *
+ * "Chances" are a link's probabilities of loss, duplication, reordering and corruption. A message is "spared"
+ * if none of these happens to it. */
 #include <string.h>
 
 #include <distlab/network.h>
@@ -24,18 +27,18 @@ static const dlab_link_trouble *trouble_of(const dlab_net *net, uint32_t from, u
     return net->troubles == NULL ? &none : &net->troubles[(size_t)from * net->nodes + to];
 }
 
-/* Is the link open, and does no fault touch what is sent over it? */
-static bool is_calm(const dlab_net *net, uint32_t from, uint32_t to)
+/* Has the link's random stream been started, and is the link free of faults? */
+static bool is_fault_free(const dlab_net *net, uint32_t from, uint32_t to)
 {
     const dlab_link *link = dlab_net_link(net, from, to);
     const dlab_link_trouble *t = trouble_of(net, from, to);
     return link->rng.s[3] != 0 && link->cut == 0 && t->slow == 0 && t->loss == 0 && !is_gray(net, from);
 }
 
-/* --- Draws ahead. A loop keeps a stream in registers and has its exponentials made by vector code, and the
- * scheduler need not wait for a delay that is there already. */
+/* Drawing ahead. Drawing many delays in one loop keeps the stream in registers and lets exponentials be
+ * vectorised, and the scheduler does not wait for a delay that is ready. */
 
-/* Room for one more busy link; false when there is none. */
+/* Give a link a buffer for delays that are drawn ahead; false if none is available. */
 static bool make_busy(dlab_net *net, dlab_link *link)
 {
     if (net->ahead_count == net->ahead_capacity) {
@@ -52,8 +55,8 @@ static bool make_busy(dlab_net *net, dlab_link *link)
     return true;
 }
 
-/* Move the stream past the next messages that the chances spare, `most` at most; how many they are. Loss is
- * mostly the only chance, and takes fewer registers to look for. */
+/* Advance the stream past the next messages that are not lost, duplicated, reordered or corrupted, and return
+ * their number, at most `most`. The common case `only_loss` needs fewer registers. */
 static inline uint32_t pass_spared(dlab_link_chances *c, const dlab_link_law *link_kind, bool only_loss,
                                    uint32_t most)
 {
@@ -74,8 +77,8 @@ static inline uint32_t pass_spared(dlab_link_chances *c, const dlab_link_law *li
     return count;
 }
 
-/* Does it pay, and will nothing but the draws decide? A full queue would lose a message that they spare, and
- * among frequent chances there are no long runs of spared messages. */
+/* Is drawing ahead valid and worthwhile for this link? It is not valid if a full queue or a fault could lose
+ * a message, and not worthwhile if disturbances are too frequent for long undisturbed runs. */
 static bool may_draw_ahead(const dlab_net *net, const dlab_message *m, const dlab_link *link)
 {
     const dlab_link_law *link_kind = &net->laws[link->law];
@@ -85,10 +88,11 @@ static bool may_draw_ahead(const dlab_net *net, const dlab_message *m, const dla
          net->chances[link - net->links].drawn != link->sent ||
          link_kind->loss + link_kind->duplicate + link_kind->reorder + link_kind->corrupt > 0.15))
         return false;
-    return link->plain || (link_kind->queue_ns == INT64_MAX && is_calm(net, m->from, m->to));
+    return link->plain || (link_kind->queue_ns == INT64_MAX && is_fault_free(net, m->from, m->to));
 }
 
-/* Up to the next message that is not spared, and for at most half as many as the link has carried. */
+/* Draw the delays up to the link's next disturbed message, but at most half as many as the link has carried
+ * so far. */
 static __attribute__((noinline)) void draw_ahead(dlab_net *net, dlab_link *link)
 {
     const dlab_link_law *link_kind = &net->laws[link->law];
@@ -109,8 +113,8 @@ static __attribute__((noinline)) void draw_ahead(dlab_net *net, dlab_link *link)
     link->left = (uint8_t)count;
 }
 
-/* Put the streams of a link where they would be had it not drawn ahead. */
-static void take_back(dlab_net *net, dlab_link *link)
+/* Discard the unused delays, and rewind the link's streams to where they would be without drawing ahead. */
+static void rewind_streams(dlab_net *net, dlab_link *link)
 {
     if (link->left == 0) return;
     dlab_link_ahead *ahead = &net->ahead[link->ahead - 1u];
@@ -126,17 +130,18 @@ static void take_back(dlab_net *net, dlab_link *link)
     link->left = 0;
 }
 
-/* A fault has begun or ended. May messages of this link go the short way? */
+/* Recompute whether the link may use the fast path, after a fault has begun or ended. */
 static void refresh(dlab_net *net, uint32_t from, uint32_t to)
 {
     dlab_link *link = dlab_net_link(net, from, to);
-    take_back(net, link);
-    link->plain = net->laws[link->law].plain && is_calm(net, from, to);
+    rewind_streams(net, link);
+    link->plain = net->laws[link->law].plain && is_fault_free(net, from, to);
 }
 
-/* --- One message */
+/* The fate of one message. */
 
-/* The two words of chances of the message counted last: the stream is moved past those that did not ask. */
+/* Draw the two random words that decide the fate of the link's latest message. Each message has two words in
+ * the stream, so those of earlier messages that drew none are skipped first. */
 static int draw_chances(dlab_net *net, const dlab_message *m, uint64_t words[2])
 {
     const size_t at = (size_t)m->from * net->nodes + m->to;
@@ -159,14 +164,15 @@ static int draw_chances(dlab_net *net, const dlab_message *m, uint64_t words[2])
     return DLAB_OK;
 }
 
-/* Streams seeded by the words of chances. */
+/* Purposes of the random streams that are seeded from these two words. */
 enum { OF_REORDER = 1, OF_COPY, OF_GRAY };
 
 enum { LOSE, AGAIN, REORDER, CORRUPT, NO_QUARTER };
 
-/* Does a coin fall on its loud side? By its quarter of the words, unless the chooser decides. */
-static bool falls(dlab_net *net, const uint64_t words[2], int quarter, unsigned decides, uint64_t name,
-                  double p)
+/* Does an event of probability p happen? One 32-bit quarter of the two words decides, unless a chooser
+ * does. */
+static bool happens(dlab_net *net, const uint64_t words[2], int quarter, unsigned decides, uint64_t name,
+                    double p)
 {
     dlab_chooser *chooser = net->chooser;
     const dlab_choice coin = dlab_coin_name(decides, name);
@@ -201,7 +207,7 @@ static int64_t one_delay(const dlab_link_law *link_kind, const dlab_link_trouble
     return slowed < (double)DLAB_TIME_MAX ? (int64_t)(slowed + 0.5) : DLAB_TIME_MAX;
 }
 
-/* A delay beside the link's own stream. */
+/* Draw a further delay without advancing the link's own stream. */
 static int64_t extra_delay(const dlab_link_law *link_kind, const dlab_link_trouble *t,
                            const uint64_t words[2], uint64_t purpose)
 {
@@ -211,7 +217,7 @@ static int64_t extra_delay(const dlab_link_law *link_kind, const dlab_link_troub
 }
 
 /* When the last byte of a message sent now has left the wire; -1: the queue is full. */
-static int64_t leave(dlab_link *link, const dlab_link_law *link_kind, int64_t now, uint32_t bytes)
+static int64_t serialize(dlab_link *link, const dlab_link_law *link_kind, int64_t now, uint32_t bytes)
 {
     if (link_kind->ns_per_byte == 0) return now;
     const int64_t start = now > link->free_at ? now : link->free_at;
@@ -220,8 +226,9 @@ static int64_t leave(dlab_link *link, const dlab_link_law *link_kind, int64_t no
     return link->free_at;
 }
 
-/* An arrival is promised; on a fifo link not before an earlier one. */
-static int64_t promise(dlab_link *link, const dlab_link_law *link_kind, int64_t arrive)
+/* The arrival time that the link's ordering permits: on a FIFO link, not before that of an earlier
+ * message. */
+static int64_t ordered_arrival(dlab_link *link, const dlab_link_law *link_kind, int64_t arrive)
 {
     if (!link_kind->fifo) return arrive;
     if (link->last_at < arrive) link->last_at = arrive;
@@ -232,13 +239,13 @@ bool dlab_net_send_spared(dlab_net *net, int64_t now, const dlab_message *m, int
 {
     dlab_link *link = dlab_net_link(net, m->from, m->to);
     const dlab_link_law *link_kind = &net->laws[link->law];
-    if (link->left > 0 && net->ahead[link->ahead - 1u].law != link->law) take_back(net, link);
+    if (link->left > 0 && net->ahead[link->ahead - 1u].law != link->law) rewind_streams(net, link);
     if (link->left == 0 && may_draw_ahead(net, m, link)) draw_ahead(net, link);
     if (link->left > 0) {
         const int64_t delay = net->ahead[link->ahead - 1u].delays[DLAB_AHEAD_MAX - link->left--];
-        *arrive = link->plain
-                      ? now + delay
-                      : promise(link, link_kind, dlab_later(leave(link, link_kind, now, m->wire), delay));
+        *arrive = link->plain ? now + delay
+                              : ordered_arrival(link, link_kind,
+                                                dlab_later(serialize(link, link_kind, now, m->wire), delay));
     } else {
         if (!link->plain || (link_kind->chances && !dlab_net_is_spared(net, link, link_kind))) return false;
         *arrive = now + dlab_link_delay(link_kind, &link->rng);
@@ -258,22 +265,23 @@ static int fate_of(dlab_net *net, int64_t now, const dlab_message *m, uint64_t n
     if ((link_kind->chances || loss > 0 || gray > 0) && draw_chances(net, m, words))
         return net->ctx->err.code;
 
-    const bool sends = !falls(net, words, NO_QUARTER, DLAB_COIN_GRAY, name, gray);
-    const int64_t left = sends ? leave(link, link_kind, now, m->wire) : 0;
+    const bool sends = !happens(net, words, NO_QUARTER, DLAB_COIN_GRAY, name, gray);
+    const int64_t left = sends ? serialize(link, link_kind, now, m->wire) : 0;
     if (!sends) fate->lost = DLAB_DROP_GRAY;
     else if (left < 0) fate->lost = DLAB_DROP_QUEUE;
     else if (link->cut != 0) fate->lost = DLAB_DROP_CUT;
-    else if (falls(net, words, LOSE, DLAB_COIN_LOSE, name, loss)) fate->lost = DLAB_DROP_LOSS;
-    else fate->corrupt = falls(net, words, CORRUPT, DLAB_COIN_CORRUPT, name, link_kind->corrupt);
+    else if (happens(net, words, LOSE, DLAB_COIN_LOSE, name, loss)) fate->lost = DLAB_DROP_LOSS;
+    else fate->corrupt = happens(net, words, CORRUPT, DLAB_COIN_CORRUPT, name, link_kind->corrupt);
     if (fate->corrupt && net->p->checksum) fate->lost = DLAB_DROP_CORRUPT;
     if (fate->lost >= 0) return DLAB_OK;
 
     fate->arrive = dlab_later(left, delay);
-    if (falls(net, words, REORDER, DLAB_COIN_REORDER, name, link_kind->reorder))
+    if (happens(net, words, REORDER, DLAB_COIN_REORDER, name, link_kind->reorder))
         fate->arrive = dlab_later(fate->arrive, extra_delay(link_kind, t, words, OF_REORDER));
-    fate->arrive = promise(link, link_kind, fate->arrive);
-    if (falls(net, words, AGAIN, DLAB_COIN_AGAIN, name, link_kind->duplicate)) {
-        fate->copy = promise(link, link_kind, dlab_later(left, extra_delay(link_kind, t, words, OF_COPY)));
+    fate->arrive = ordered_arrival(link, link_kind, fate->arrive);
+    if (happens(net, words, AGAIN, DLAB_COIN_AGAIN, name, link_kind->duplicate)) {
+        fate->copy =
+            ordered_arrival(link, link_kind, dlab_later(left, extra_delay(link_kind, t, words, OF_COPY)));
         if (fate->copy == 0) fate->copy = 1;
     }
     return DLAB_OK;
@@ -286,7 +294,7 @@ int dlab_net_send_slow(dlab_net *net, int64_t now, const dlab_message *m, uint64
         dlab_stream(net->ctx, &link->rng, DLAB_PURPOSE_LINK, (uint64_t)m->from << 32 | m->to);
         refresh(net, m->from, m->to);
     }
-    take_back(net, link);
+    rewind_streams(net, link);
     *fate = (dlab_fate){ .lost = -1 };
     link->sent++;
     if (fate_of(net, now, m, name, fate)) return net->ctx->err.code;
@@ -304,7 +312,7 @@ int dlab_net_send_slow(dlab_net *net, int64_t now, const dlab_message *m, uint64
     return DLAB_OK;
 }
 
-/* --- Faults */
+/* Faults of links. */
 
 static void count_fault(dlab_net *net, uint16_t *count, int by)
 {

@@ -1,9 +1,10 @@
-/* Who can talk to whom now, for models that measure outages by the truth and not by what nodes believe. */
+/* Which nodes can reach each other now. Models use this to measure actual outages, whatever the nodes
+ * believe. */
 #ifndef DISTLAB_SIM_REACH_H
 #define DISTLAB_SIM_REACH_H
 #include <distlab/network.h>
 
-/* Have there been faults that lose a share of the messages? `blocks` does not count them. */
+/* Has any fault that loses a share of the messages occurred? net->blocks does not count such faults. */
 static inline bool dlab_net_has_losses(const dlab_net *net)
 {
     return net->troubles != NULL || net->grays != NULL;
@@ -15,7 +16,7 @@ static inline bool dlab_net_is_whole(const dlab_net *net)
     return net->blocks == 0 && !dlab_net_has_losses(net);
 }
 
-/* Does a fault take every message on this link, or hold it back? */
+/* Does a fault drop or hold back every message on this link? */
 static inline bool dlab_net_blocks(const dlab_net *net, uint32_t from, uint32_t to)
 {
     const dlab_link *link = dlab_net_link(net, from, to);
@@ -38,7 +39,8 @@ static inline bool dlab_net_connects(const dlab_net *net, uint32_t a, uint32_t b
 /* Do all links have the usual delay, and no loss, corruption or limit of bandwidth? Faults do not count. */
 bool dlab_net_is_ideal(const dlab_net *net);
 
-/* Make it so. Messages on their way keep their times, and later ones may overtake them. */
+/* Make the network ideal in that sense. Messages in flight keep their arrival times, so later ones may
+ * overtake them. */
 int dlab_net_make_ideal(dlab_net *net);
 
 #endif

@@ -38,7 +38,8 @@ static void shift_segments(dlab_scheduler *s, size_t by)
     for (int i = 0; i < s->levels; i++) s->segments[i].start -= by;
 }
 
-/* Room at the tail: slide everything to the front when half the array is behind the head, else grow. */
+/* Make space at the tail: move all entries to the front of the array, which doubles if it is more than half
+ * full. */
 static __attribute__((noinline)) bool reserve(dlab_scheduler *s)
 {
     const size_t count = s->tail - s->head;
@@ -72,14 +73,15 @@ static __attribute__((noinline)) void cut_run(dlab_scheduler *s)
     s->segments[s->levels++] = front;
 }
 
-/* Is x passed on the way from the hole to the place of the entry? The way goes in steps of -1 or 1. */
+/* Does x lie between the hole and the entry's sorted position? `step` is the direction of the search, -1 or
+ * 1. */
 static inline bool passes(dlab_entry entry, dlab_entry x, ptrdiff_t step)
 {
     return step < 0 ? entry < x : x < entry;
 }
 
-/* Put the entry in its place among the n sorted ones beside the hole. By groups, so that the place, which
- * nobody can foresee, costs one branch to guess in a group; in the last one it is found without a branch. */
+/* Insert the entry among the n sorted entries next to the hole. The search advances by groups, with one
+ * unpredictable branch for each group; within the last group it has no branch. */
 static inline __attribute__((always_inline)) void insert_sorted(dlab_entry *hole, size_t n, ptrdiff_t step,
                                                                 dlab_entry entry)
 {
@@ -101,8 +103,9 @@ static inline __attribute__((always_inline)) void insert_sorted(dlab_entry *hole
     *hole = entry;
 }
 
-/* The near layer is crowded: all but its first entries go to the far one. What shares their last instant
- * stays, for within an instant priority and sequence decide, and near comes before far. */
+/* Move all but the first entries of a crowded near layer to the far layer. Entries with the same time as the
+ * last one kept also stay, because priority and sequence must order them and the near layer is always taken
+ * first. */
 static __attribute__((noinline)) bool spill(dlab_scheduler *s)
 {
     const size_t run_end = dlab_run_end(s), cut = run_end - s->head > KEPT ? s->head + KEPT : run_end;
@@ -125,8 +128,8 @@ static __attribute__((noinline)) bool spill(dlab_scheduler *s)
     return true;
 }
 
-/* With a far layer, the near one is crowded if many short waits fall into a bucket that was laid out for long
- * ones. Enough events must have passed to pay for replacing the buckets. */
+/* Should the near layer spill? With a far layer, it gets crowded when many short waits fall into a bucket
+ * that was sized for long ones. It spills only after enough events to amortise rebuilding the buckets. */
 static inline bool is_crowded(const dlab_scheduler *s)
 {
     const size_t count = s->tail - s->head;
@@ -135,8 +138,8 @@ static inline bool is_crowded(const dlab_scheduler *s)
     return count > CROWDED && (s->far.buckets == 0 || dlab_fired_in_epoch(s) > 2 * (s->live + CROWDED));
 }
 
-/* Events that come soon, such as messages among timers, go into the run from its front, where those that
- * were taken have left room. */
+/* Insert an event that is due soon, such as a message among timers, from the front of the run, where the
+ * events already taken have left space. False if that is not possible or not shorter. */
 static inline __attribute__((always_inline)) bool insert_at_front(dlab_scheduler *s, size_t run,
                                                                   dlab_entry entry)
 {
@@ -145,7 +148,8 @@ static inline __attribute__((always_inline)) bool insert_at_front(dlab_scheduler
     return true;
 }
 
-/* Each segment that is later than the entry gives its first place to the one before it. */
+/* Insert from the tail. Each segment that is later than the entry moves its first entry to its end, which
+ * shifts the hole forward. */
 static inline void insert_at_back(dlab_scheduler *s, size_t run, dlab_entry entry)
 {
     dlab_entry *const e = s->entries;
@@ -193,7 +197,7 @@ static dlab_entry choose_pivot(const dlab_entry *e, size_t n)
                    median3(e[6 * step], e[7 * step], e[8 * step]));
 }
 
-/* Entries below the pivot first; how many they are. No branch depends on an entry. */
+/* Move the entries below the pivot to the front and return their number. No branch depends on an entry. */
 static size_t partition(dlab_entry *e, size_t n, dlab_entry pivot)
 {
     size_t m = 0;
@@ -206,7 +210,7 @@ static size_t partition(dlab_entry *e, size_t n, dlab_entry pivot)
     return m;
 }
 
-/* By counting for each how many are below: no branch depends on an entry. */
+/* Sort at most FEW entries by counting the smaller entries for each. No branch depends on an entry. */
 static void sort_few(dlab_entry *e, size_t n)
 {
     dlab_entry x[FEW];
@@ -224,7 +228,7 @@ static void sort_few(dlab_entry *e, size_t n)
     for (size_t i = 0; i < n; i++) e[rank[i]] = x[i];
 }
 
-/* By insertion, unless that takes more than `moves`: the entries are then left in some order. */
+/* Insertion sort that gives up after `moves` moves. It then returns false and leaves the entries unsorted. */
 static inline bool sort_within(dlab_entry *e, size_t n, size_t moves)
 {
     for (size_t i = 1; i < n; i++) {
@@ -286,7 +290,7 @@ static __attribute__((noinline)) bool refill_from_far(dlab_scheduler *s)
         dlab_entry *bigger =
             dlab_memory_realloc(s->memory, s->entries, bytes, 2 * more * sizeof *bigger, s->err);
         if (bigger == NULL) {
-            s->far.current = 0; /* the empty buckets that were skipped may still get entries */
+            s->far.current = 0; /* skipped buckets may still get entries */
             return false;
         }
         s->entries = bigger;
@@ -301,7 +305,7 @@ static __attribute__((noinline)) bool refill_from_far(dlab_scheduler *s)
     return true;
 }
 
-/* Drop the dead: each segment and the run keep their order and their bounds. */
+/* The run and each segment keep their order and their pivots. */
 void dlab_scheduler_compact(dlab_scheduler *s)
 {
     size_t to = 0, from = s->head;
@@ -376,7 +380,8 @@ static __attribute__((noinline)) bool tidy_and_next(dlab_scheduler *s, int64_t u
     return dlab_next_inline(s, until, event);
 }
 
-/* Mostly there is nothing to refill, skip or bury. That path calls nothing, so it saves no registers. */
+/* Usually there is nothing to refill, skip or compact. That path calls no function, so it saves no
+ * registers. */
 bool dlab_next(dlab_scheduler *s, int64_t until, dlab_event *event)
 {
     const bool ready = s->head != dlab_run_end(s) && dlab_entry_is_live(s, s->entries[s->head]) &&

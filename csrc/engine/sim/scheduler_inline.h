@@ -1,4 +1,4 @@
-/* The paths of the scheduler that every event takes, for cores to inline; scheduler.c offers the same as
+/* The scheduler's hot paths, for simulations to inline. scheduler.c exports the same as ordinary
  * functions. */
 #ifndef DISTLAB_SIM_SCHEDULER_INLINE_H
 #define DISTLAB_SIM_SCHEDULER_INLINE_H
@@ -8,13 +8,14 @@ enum { DLAB_FEW_PENDING = 4, DLAB_DEAD_MIN = 16 };
 #define DLAB_SEQUENCE_MAX ((UINT64_C(1) << DLAB_SEQUENCE_BITS) - 1)
 #define DLAB_NO_SLOT UINT32_MAX
 
-/* An entry before near_end, however many there are. */
+/* Insert an entry whose time is before near_end. This is the general case, for any number of pending
+ * entries. */
 bool dlab_scheduler_insert_near(dlab_scheduler *s, dlab_entry entry);
 
-/* The run is used up: make another one; false when nothing is pending. */
+/* Build the next sorted run when the current one is exhausted; false if no event is pending. */
 bool dlab_scheduler_refill(dlab_scheduler *s);
 
-/* Drop the dead. */
+/* Remove the entries of cancelled and re-armed events. */
 void dlab_scheduler_compact(dlab_scheduler *s);
 
 __attribute__((cold)) uint32_t dlab_scheduler_new_slot(dlab_scheduler *s);
@@ -30,7 +31,8 @@ static inline dlab_entry dlab_entry_of(int64_t time, uint64_t word)
     return (dlab_entry)(uint64_t)time << 64 | word;
 }
 
-/* Among a few, the place is found without a branch that depends on the times. */
+/* Insert an entry. With few entries pending, its position is found without a branch that depends on the
+ * times. */
 static inline bool dlab_insert(dlab_scheduler *s, dlab_entry entry)
 {
     if (dlab_time_of(entry) >= s->far.near_end) return dlab_far_insert(s, entry);
@@ -115,7 +117,8 @@ static inline bool dlab_cancel_inline(dlab_scheduler *s, dlab_handle handle)
     return true;
 }
 
-/* Count an event that did not come from the scheduler and is not later than what it holds. */
+/* Advance the time and the fingerprint for an event that was kept outside the scheduler. It must not be later
+ * than any pending event. */
 static inline void dlab_advance(dlab_scheduler *s, int64_t time, uint32_t kind, uint32_t node)
 {
     s->now = time;

@@ -1,4 +1,4 @@
-/* Memory that only makes a run faster must not be what it fails for. */
+/* Optional memory, which only makes a run faster, must not make the run exceed its budget. */
 #ifndef DISTLAB_SIM_SPARE_H
 #define DISTLAB_SIM_SPARE_H
 #include <stdbool.h>

@@ -1,5 +1,5 @@
-/* See think.h. Clients that all began a think time at once would send in waves, for as long as nothing mixes
- * them. A random moment falls into a think time with a probability in proportion to its length, and leaves a
+/* See think.h. Clients that all began a think time at once would send in waves, until randomness spreads them
+ * out. A random moment falls into a think time with a probability in proportion to its length, and leaves a
  * uniform share of it: the residual life of a renewal process. */
 #include "engine/sim/think.h"
 

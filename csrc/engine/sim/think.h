@@ -3,12 +3,12 @@
 #define DISTLAB_SIM_THINK_H
 #include <distlab/distribution.h>
 
-/* Nanoseconds until the first request of a client that has been going on for long: what is left of a think
- * time that is under way. `sampler` is that of `think_time`. */
+/* Nanoseconds until a client's first request in steady state: the remainder of a think time that is in
+ * progress. `sampler` must be the sampler of `think_time`. */
 int64_t dlab_think_first(const dlab_distribution *think_time, const dlab_sampler *sampler, dlab_rng *rng);
 
-/* Clients that overload a station fill its queue only gradually. Whether more than a little of that falls
- * into the measurement: `filling` is its time constant, in the unit of `warmup` and `measured`. */
+/* Does the initial transient noticeably bias the measurement? Clients that overload a station fill its queue
+ * only gradually. `filling` is the time constant of that process, in the unit of `warmup` and `measured`. */
 bool dlab_think_is_unsettled(double filling, double warmup, double measured);
 
 #endif

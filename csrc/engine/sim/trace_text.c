@@ -14,29 +14,16 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-typedef struct line {
-    char *text;
-    size_t size, length; /* length goes on counting when the text is cut */
-} line;
+#include "engine/containers/text.h"
 
-__attribute__((format(printf, 2, 3))) static void say(line *l, const char *format, ...)
-{
-    va_list args;
-    const size_t capacity = l->length < l->size ? l->size - l->length : 0;
-    va_start(args, format);
-    const int more = vsnprintf(capacity > 0 ? l->text + l->length : NULL, capacity, format, args);
-    va_end(args);
-    if (more > 0) l->length += (size_t)more;
-}
-
-/* "  110.000 ms": whole microseconds, rounded towards zero. */
-static void say_time(line *l, const char *format, int64_t ns)
+/* Append a time in milliseconds, such as "110.000", rounded towards zero. `format` contains one %s for it. */
+static void append_time(dlab_appender *to, const char *format, int64_t ns)
 {
     const uint64_t us = (ns < 0 ? -(uint64_t)ns : (uint64_t)ns) / 1000;
     char text[32];
     (void)snprintf(text, sizeof text, "%s%" PRIu64 ".%03u", ns < 0 && us > 0 ? "-" : "", us / 1000,
                    (unsigned)(us % 1000));
-    say(l, format, text);
+    dlab_append(to, format, text);
 }
 
 static const char *name_of(const char *const *names, uint64_t k)
@@ -46,122 +33,126 @@ static const char *name_of(const char *const *names, uint64_t k)
     return NULL;
 }
 
-static void say_name(line *l, const char *const *names, uint64_t k)
+static void append_name(dlab_appender *to, const char *const *names, uint64_t k)
 {
     const char *name = name_of(names, k);
-    if (name != NULL) say(l, "%s", name);
-    else say(l, "#%" PRIu64, k);
+    if (name != NULL) dlab_append(to, "%s", name);
+    else dlab_append(to, "#%" PRIu64, k);
 }
 
-/* The label, and in *found how its payload is named. */
-static void say_label(line *l, const dlab_label *labels, uint16_t k, dlab_label *found)
+/* Append the name of label k, and store the names of its payload in *found. */
+static void append_label(dlab_appender *to, const dlab_label *labels, uint16_t k, dlab_label *found)
 {
     *found = (dlab_label){ NULL, "a", "b" };
     for (uint16_t i = 0; labels != NULL && labels[i].name != NULL; i++) {
         if (i != k) continue;
         *found = labels[i];
-        say(l, "%s", found->name);
+        dlab_append(to, "%s", found->name);
         return;
     }
-    say(l, "#%u", k);
+    dlab_append(to, "#%u", k);
 }
 
-static void say_part(line *l, bool *open, const char *name, uint64_t value)
+static void append_part(dlab_appender *to, bool *open, const char *name, uint64_t value)
 {
-    say(l, "%s%s %" PRIu64, *open ? ", " : " (", name, value);
+    dlab_append(to, "%s%s %" PRIu64, *open ? ", " : " (", name, value);
     *open = true;
 }
 
 /* " (term 2, index 5, ticket 7)", or nothing. */
-static void say_payload(line *l, const dlab_label *label, const dlab_record *r, bool ticket)
+static void append_payload(dlab_appender *to, const dlab_label *label, const dlab_record *r, bool ticket)
 {
     bool open = false;
-    if (label->a != NULL) say_part(l, &open, label->a, r->a);
-    if (label->b != NULL) say_part(l, &open, label->b, r->b);
-    if (ticket && r->id != 0) say_part(l, &open, "ticket", r->id);
-    if (open) say(l, ")");
+    if (label->a != NULL) append_part(to, &open, label->a, r->a);
+    if (label->b != NULL) append_part(to, &open, label->b, r->b);
+    if (ticket && r->id != 0) append_part(to, &open, "ticket", r->id);
+    if (open) dlab_append(to, ")");
 }
 
-static void say_peer(line *l, const char *word, const dlab_record *r)
+static void append_peer(dlab_appender *to, const char *word, const dlab_record *r)
 {
-    if (r->peer != DLAB_NO_NODE) say(l, " %s %u", word, r->peer);
+    if (r->peer != DLAB_NO_NODE) dlab_append(to, " %s %u", word, r->peer);
 }
 
-static void say_message(line *l, const dlab_trace_schema *s, const dlab_record *r, const char *sign,
-                        const char *word)
+static void append_message(dlab_appender *to, const dlab_trace_schema *s, const dlab_record *r,
+                           const char *sign, const char *word)
 {
     dlab_label label;
-    say(l, "%s ", sign);
-    say_label(l, s->messages, r->label, &label);
-    say_peer(l, word, r);
+    dlab_append(to, "%s ", sign);
+    append_label(to, s->messages, r->label, &label);
+    append_peer(to, word, r);
     if (r->type == DLAB_TRACE_DROP) label.a = NULL; /* a is the reason */
-    say_payload(l, &label, r, false);
+    append_payload(to, &label, r, false);
     if (r->type != DLAB_TRACE_DROP) return;
-    say(l, ": ");
-    say_name(l, dlab_trace_drops, r->a);
+    dlab_append(to, ": ");
+    append_name(to, dlab_trace_drops, r->a);
 }
 
-static void say_timer(line *l, const dlab_trace_schema *s, const dlab_record *r)
+static void append_timer(dlab_appender *to, const dlab_trace_schema *s, const dlab_record *r)
 {
     dlab_label label;
-    say(l, "%s", r->type == DLAB_TRACE_SET ? "sets " : r->type == DLAB_TRACE_CANCEL ? "cancels " : "");
-    say_label(l, s->timers, r->label, &label);
-    say(l, " timer");
-    if (r->id != 0) say(l, " #%" PRIu32, r->id);
-    if (r->type == DLAB_TRACE_FIRE) say(l, " fires");
-    if (r->type == DLAB_TRACE_SET) say_time(l, ", due at %s ms", (int64_t)r->b);
+    dlab_append(to, "%s",
+                r->type == DLAB_TRACE_SET      ? "sets "
+                : r->type == DLAB_TRACE_CANCEL ? "cancels "
+                                               : "");
+    append_label(to, s->timers, r->label, &label);
+    dlab_append(to, " timer");
+    if (r->id != 0) dlab_append(to, " #%" PRIu32, r->id);
+    if (r->type == DLAB_TRACE_FIRE) dlab_append(to, " fires");
+    if (r->type == DLAB_TRACE_SET) append_time(to, ", due at %s ms", (int64_t)r->b);
 }
 
-static void say_incarnation(line *l, const char *verb, const dlab_record *r)
+static void append_crash_or_restart(dlab_appender *to, const char *verb, const dlab_record *r)
 {
-    say(l, "%s (disk ", verb);
-    say_name(l, dlab_trace_keeps, r->a);
-    say(l, ")");
+    dlab_append(to, "%s (disk ", verb);
+    append_name(to, dlab_trace_keeps, r->a);
+    dlab_append(to, ")");
 }
 
-static void say_disk(line *l, const dlab_record *r)
+static void append_disk(dlab_appender *to, const dlab_record *r)
 {
     if (r->type == DLAB_TRACE_PERSIST) {
-        say(l, "writes %" PRIu32 " bytes", r->a);
+        dlab_append(to, "writes %" PRIu32 " bytes", r->a);
     } else {
-        say(l, "disk ");
-        say_name(l, dlab_trace_statuses, r->b);
-        if (r->a > 0) say(l, ", %" PRIu32 " bytes", r->a);
+        dlab_append(to, "disk ");
+        append_name(to, dlab_trace_statuses, r->b);
+        if (r->a > 0) dlab_append(to, ", %" PRIu32 " bytes", r->a);
     }
-    if (r->id != 0) say(l, " (ticket %" PRIu32 ")", r->id);
+    if (r->id != 0) dlab_append(to, " (ticket %" PRIu32 ")", r->id);
 }
 
-static void say_own(line *l, const char *verb, const dlab_label *labels, const dlab_record *r)
+static void append_labelled(dlab_appender *to, const char *verb, const dlab_label *labels,
+                            const dlab_record *r)
 {
     dlab_label label;
-    say(l, "%s ", verb);
-    say_label(l, labels, r->label, &label);
-    say_payload(l, &label, r, true);
+    dlab_append(to, "%s ", verb);
+    append_label(to, labels, r->label, &label);
+    append_payload(to, &label, r, true);
 }
 
-static void say_fault(line *l, const dlab_record *r)
+static void append_fault(dlab_appender *to, const dlab_record *r)
 {
-    say(l, "%s ", r->type == DLAB_TRACE_FAULT ? "fault" : "heal");
-    say_name(l, dlab_trace_faults, r->label);
-    say_peer(l, "to", r);
-    say(l, " (row %" PRIu32 ")", r->a);
+    dlab_append(to, "%s ", r->type == DLAB_TRACE_FAULT ? "fault" : "heal");
+    append_name(to, dlab_trace_faults, r->label);
+    append_peer(to, "to", r);
+    dlab_append(to, " (row %" PRIu32 ")", r->a);
 }
 
-static void say_broken(line *l, const dlab_trace_schema *s, const dlab_record *r)
+static void append_violation(dlab_appender *to, const dlab_trace_schema *s, const dlab_record *r)
 {
-    say(l, "BROKEN: ");
-    say_name(l, s->invariants, r->label);
+    dlab_append(to, "BROKEN: ");
+    append_name(to, s->invariants, r->label);
 }
 
-static void say_node(line *l, const dlab_trace_schema *s, const uint16_t *roles, uint32_t nodes,
-                     uint16_t node)
+static void append_node(dlab_appender *to, const dlab_trace_schema *s, const uint16_t *roles, uint32_t nodes,
+                        uint16_t node)
 {
     const bool one = s->roles != NULL && s->roles[0] != NULL && s->roles[1] == NULL;
     const char *role = NULL;
     if (node == DLAB_NO_NODE) return;
     if (roles != NULL && node < nodes && roles[node] != DLAB_NO_ROLE) role = name_of(s->roles, roles[node]);
     if (role == NULL && one) role = s->roles[0];
-    say(l, "%s %u ", role != NULL ? role : "node", node);
+    dlab_append(to, "%s %u ", role != NULL ? role : "node", node);
 }
 
 int dlab_record_format(const dlab_trace_schema *schema, const uint16_t *roles, uint32_t nodes,
@@ -169,34 +160,33 @@ int dlab_record_format(const dlab_trace_schema *schema, const uint16_t *roles, u
 {
     static const dlab_trace_schema nameless = { .messages = NULL };
     const dlab_trace_schema *s = schema != NULL ? schema : &nameless;
-    line l = { .text = text, .size = size };
-    if (size > 0) text[0] = '\0';
-    say_time(&l, "[%9s ms] ", r->time);
-    say_node(&l, s, roles, nodes, r->node);
+    dlab_appender to = dlab_appender_of(text, size);
+    append_time(&to, "[%9s ms] ", r->time);
+    append_node(&to, s, roles, nodes, r->node);
     switch (r->type) {
-    case DLAB_TRACE_SEND: say_message(&l, s, r, ">", "to"); break;
-    case DLAB_TRACE_DELIVER: say_message(&l, s, r, "<", "from"); break;
-    case DLAB_TRACE_DROP: say_message(&l, s, r, "x", "to"); break;
-    case DLAB_TRACE_DUPLICATE: say_message(&l, s, r, "+", "to"); break;
+    case DLAB_TRACE_SEND: append_message(&to, s, r, ">", "to"); break;
+    case DLAB_TRACE_DELIVER: append_message(&to, s, r, "<", "from"); break;
+    case DLAB_TRACE_DROP: append_message(&to, s, r, "x", "to"); break;
+    case DLAB_TRACE_DUPLICATE: append_message(&to, s, r, "+", "to"); break;
     case DLAB_TRACE_SET:
     case DLAB_TRACE_CANCEL:
-    case DLAB_TRACE_FIRE: say_timer(&l, s, r); break;
-    case DLAB_TRACE_START: say(&l, "starts"); break;
-    case DLAB_TRACE_CRASH: say_incarnation(&l, "crashes", r); break;
-    case DLAB_TRACE_RESTART: say_incarnation(&l, "restarts", r); break;
-    case DLAB_TRACE_PAUSE: say(&l, "pauses"); break;
-    case DLAB_TRACE_WAKE: say(&l, "wakes"); break;
+    case DLAB_TRACE_FIRE: append_timer(&to, s, r); break;
+    case DLAB_TRACE_START: dlab_append(&to, "starts"); break;
+    case DLAB_TRACE_CRASH: append_crash_or_restart(&to, "crashes", r); break;
+    case DLAB_TRACE_RESTART: append_crash_or_restart(&to, "restarts", r); break;
+    case DLAB_TRACE_PAUSE: dlab_append(&to, "pauses"); break;
+    case DLAB_TRACE_WAKE: dlab_append(&to, "wakes"); break;
     case DLAB_TRACE_PERSIST:
-    case DLAB_TRACE_PERSISTED: say_disk(&l, r); break;
-    case DLAB_TRACE_APPLY: say_own(&l, "applies", s->applies, r); break;
-    case DLAB_TRACE_REQUEST: say_own(&l, "is asked", s->requests, r); break;
-    case DLAB_TRACE_REPLY: say_own(&l, "answers", s->requests, r); break;
-    case DLAB_TRACE_NOTE: say_own(&l, "notes", s->notes, r); break;
-    case DLAB_TRACE_STATE: say_own(&l, "is", s->states, r); break;
+    case DLAB_TRACE_PERSISTED: append_disk(&to, r); break;
+    case DLAB_TRACE_APPLY: append_labelled(&to, "applies", s->applies, r); break;
+    case DLAB_TRACE_REQUEST: append_labelled(&to, "is asked", s->requests, r); break;
+    case DLAB_TRACE_REPLY: append_labelled(&to, "answers", s->requests, r); break;
+    case DLAB_TRACE_NOTE: append_labelled(&to, "notes", s->notes, r); break;
+    case DLAB_TRACE_STATE: append_labelled(&to, "is", s->states, r); break;
     case DLAB_TRACE_FAULT:
-    case DLAB_TRACE_HEAL: say_fault(&l, r); break;
-    case DLAB_TRACE_BROKEN: say_broken(&l, s, r); break;
-    default: say(&l, "#%u", r->type); break;
+    case DLAB_TRACE_HEAL: append_fault(&to, r); break;
+    case DLAB_TRACE_BROKEN: append_violation(&to, s, r); break;
+    default: dlab_append(&to, "#%u", r->type); break;
     }
-    return (int)l.length;
+    return (int)to.length;
 }

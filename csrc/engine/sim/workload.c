@@ -79,7 +79,7 @@ const dlab_field dlab_workload_fields[] = {
 
 enum { DAY_PIECES = 24 };
 
-/* sin(2 pi k / 24): knots of a day whose rate is linear in between, so its mean is exact. */
+/* sin(2 pi k / 24). The diurnal rate is linear between these knots, so its mean is exact. */
 static double day_knot(int k)
 {
     static const double quarter[] = {
@@ -90,7 +90,7 @@ static double day_knot(int k)
     return k < 12 ? quarter[mirrored] : -quarter[mirrored];
 }
 
-/* Two arrivals at least, in order, and not all at once. */
+/* Recorded arrivals need an open workload, ascending times and at least two different times. */
 static int check_recorded(const dlab_workload *w, const dlab_pool *pool, dlab_error *err)
 {
     const dlab_ref ref = w->arrival_times;
@@ -110,7 +110,7 @@ static int check_recorded(const dlab_workload *w, const dlab_pool *pool, dlab_er
     return DLAB_OK;
 }
 
-/* No profile may need a negative rate to keep its mean. */
+/* Reject a peak so high that the profile would need a negative rate to keep its mean. */
 static int check_peak(const dlab_workload *w, dlab_error *err)
 {
     if (w->profile == DLAB_PROFILE_DIURNAL && w->peak_factor > 2)
@@ -192,7 +192,7 @@ static void next_piece(dlab_arrivals *a)
     }
 }
 
-/* Recorded gaps, whose mean becomes that of a draw, from a random arrival on. */
+/* Prepare recorded arrivals: scale their gaps to the mean of drawn gaps, and start at a random one. */
 static int open_recorded(dlab_arrivals *a, dlab_ctx *ctx)
 {
     if (a->w->arrival_times.count == 0) return DLAB_OK;
@@ -204,7 +204,7 @@ static int open_recorded(dlab_arrivals *a, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-/* The operational time until the next arrival; the first follows the last without a gap of its own. */
+/* The operational time until the next arrival. Recorded gaps repeat in a cycle. */
 static double next_gap(dlab_arrivals *a)
 {
     if (a->recorded == NULL) return dlab_sample(&a->gaps, &a->rng);
@@ -231,7 +231,7 @@ int dlab_arrivals_open(dlab_arrivals *a, const dlab_workload *w, dlab_ctx *ctx)
         return ctx->err.code;
     if (a->steady) return DLAB_OK;
     a->bursting = w->profile == DLAB_PROFILE_BURSTS && dlab_rng_unit(&a->phase_rng) >= w->burst_share;
-    next_piece(a); /* bursts: into the phase that a random moment would find, the other one having ended */
+    next_piece(a); /* this switches the phase, so `bursting` was set to the opposite of the first phase */
     return DLAB_OK;
 }
 
@@ -248,7 +248,7 @@ static double skip_days(dlab_arrivals *a, double x)
     return x > 0 ? x : 0;
 }
 
-/* Move on to the arrival whose operational gap is x. */
+/* Advance to the next arrival, which is x later in operational time (the integral of the rate). */
 static int stretch(dlab_arrivals *a, dlab_ctx *ctx, double x)
 {
     for (;;) {

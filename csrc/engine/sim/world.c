@@ -1,4 +1,4 @@
-/* See world.h. This file opens the world, takes events one by one and looks at the invariants. */
+/* Opening, running and closing a world, and checking its invariants. See world.h. */
 #include <math.h>
 #include <string.h>
 
@@ -26,9 +26,10 @@ int dlab_world_open_outputs(dlab_world *w, dlab_outputs *out)
     return out->at == NULL || out->bytes == NULL ? w->ctx->err.code : DLAB_OK;
 }
 
-/* The place that decides at which end a clock is when the spread is worst: even places have the sign of the
- * bound. Among an even number of servers the last one joins the even ones: half of the nodes cannot elect a
- * leader while another holds its lease. */
+/* The number that stands for a node when its clock is set up. With clock_spread=worst, an even number gives
+ * the clock the sign of the bound and an odd number the opposite sign. Lease holders run slow and grantors
+ * fast. Among an even number of servers, the last joins the even side to make it a majority, because half of
+ * the nodes cannot elect a leader while another holds its lease. */
 static uint32_t clock_place(const dlab_world *w, uint32_t node)
 {
     const dlab_clocks *p = w->setup->clocks;
@@ -44,7 +45,7 @@ static uint32_t clock_place(const dlab_world *w, uint32_t node)
 
 static size_t padded(size_t bytes) { return (bytes + 15u) & ~(size_t)15u; }
 
-/* All states lie in one block, the small ones behind the others. */
+/* Allocate the states of all nodes in one block, with the small states at its end. */
 static int open_states(dlab_world *w)
 {
     const dlab_core *core = w->core;
@@ -206,14 +207,15 @@ void dlab_world_check(dlab_world *w)
     if (broken >= 0) dlab_world_break(w, (unsigned)broken);
 }
 
-/* The clock service sets the wall clock of a node for the event->a-th time. */
+/* Synchronise a node's wall clock and schedule its next synchronisation. */
 static int sync_clock(dlab_world *w, const dlab_event *event)
 {
     const dlab_clocks *p = w->setup->clocks;
-    const int64_t left = dlab_clock_leftover(p, w->ctx, clock_place(w, event->node), event->a);
+    const int64_t left =
+        dlab_clock_leftover(p, w->ctx, clock_place(w, event->node), dlab_event_sync_number(event));
     dlab_clock_sync(&w->nodes[event->node].clock, event->time, left, (int64_t)(p->clock_error * 1e9));
     return dlab_world_at(w, event->time + (int64_t)(p->sync_interval * 1e9), DLAB_EVENT_SYNC, event->node,
-                         event->a + 1, 0);
+                         dlab_event_sync_number(event) + 1, 0);
 }
 
 int dlab_world_dispatch(dlab_world *w, const dlab_event *event)
@@ -222,14 +224,16 @@ int dlab_world_dispatch(dlab_world *w, const dlab_event *event)
     if (event->kind == DLAB_EVENT_FAULT || event->kind == DLAB_EVENT_HEAL || event->kind >= DLAB_EVENT_MODEL)
         w->actor = DLAB_NO_NODE;
     switch (event->kind) {
-    case DLAB_EVENT_TIMER: w->nodes[event->node].timers[event->a].word = 0; return dlab_world_input(w, event);
+    case DLAB_EVENT_TIMER:
+        w->nodes[event->node].timers[dlab_event_timer(event)].word = 0;
+        return dlab_world_input(w, event);
     case DLAB_EVENT_ALARM: dlab_world_alarm_due(w, event); return dlab_world_input(w, event);
     case DLAB_EVENT_PERSISTED: return dlab_world_persisted(w, event);
     case DLAB_EVENT_READY: return dlab_world_ready(w, event);
     case DLAB_EVENT_REQUEST: return dlab_world_input(w, event);
     case DLAB_EVENT_RESTART: return dlab_world_restart(w, event->node);
-    case DLAB_EVENT_FAULT: return dlab_faults_begin(&w->faults, event->a);
-    case DLAB_EVENT_HEAL: return dlab_faults_end(&w->faults, event->a);
+    case DLAB_EVENT_FAULT: return dlab_faults_begin(&w->faults, dlab_event_fault_process(event));
+    case DLAB_EVENT_HEAL: return dlab_faults_end(&w->faults, dlab_event_fault_process(event));
     case DLAB_EVENT_SYNC: return sync_clock(w, event);
     case UINT32_MAX: return DLAB_OK;
     default:
@@ -262,8 +266,9 @@ int dlab_world_request(dlab_world *w, uint32_t node, int64_t at, uint64_t ticket
     return dlab_world_at(w, at, DLAB_EVENT_REQUEST, node, slot, ticket);
 }
 
-/* The ring has lost its beginning: at least say who the nodes are, which their starts told. */
-static int tell_starts(dlab_world *w)
+/* Emit a START row for each node. When the trace has overflowed, the original rows, which give the nodes'
+ * roles, are lost. */
+static int emit_starts(dlab_world *w)
 {
     for (uint32_t i = 0; i < w->core->nodes; i++) {
         const dlab_record start = { .type = DLAB_TRACE_START,
@@ -282,7 +287,7 @@ int dlab_world_finish(dlab_world *w)
 {
     w->ctx->fingerprint = w->scheduler.fingerprint | 1u;
     const size_t n = dlab_trace_count(&w->trace);
-    if (dlab_tracing(&w->trace) && w->trace.written > w->trace.capacity && tell_starts(w))
+    if (dlab_tracing(&w->trace) && w->trace.written > w->trace.capacity && emit_starts(w))
         return w->ctx->err.code;
     for (size_t k = 0; k < n; k++) {
         dlab_trace_row row;

@@ -1,8 +1,9 @@
 /* See world.h. Timers with tickets ("alarms"): as many under one timer id as there are operations under way.
  *
- * They lie in one slab for all nodes, which is also a hash table: slot k holds the head of chain k. An alarm
- * keeps its slot from the moment it is set until its node has taken it as an input, or it is cancelled. A
- * slot counts its uses: an event of an earlier use, which may still wait in the node's inbox, is void. */
+ * The alarms of all nodes are in one array, which is also a chained hash table: slot k holds the head of
+ * chain k. It is not a DLAB_DEFINE_INDEX, because dlab_world, a public struct, has no member for a second
+ * array. An alarm keeps its slot until its node has handled it or it is cancelled. A slot counts its uses, so
+ * that an event of an earlier use, which may still be in the node's inbox, is ignored. */
 #include "engine/sim/world_internal.h"
 
 enum { ALARMS_MAX = 1 << 20 };
@@ -12,8 +13,8 @@ typedef struct dlab_alarm {
     int64_t local;      /* when it fires, on the node's clock */
     dlab_handle handle; /* 0: it has fired, and waits in the inbox */
     uint32_t node, timer;
-    uint32_t uses, next; /* next: in its chain, or of the free slots */
-    uint32_t head;       /* of the chain with this slot's number */
+    uint32_t uses, next; /* next: the next slot in its chain or in the free list */
+    uint32_t head;       /* the first slot of the chain that has this slot's number */
     bool used;
 } dlab_alarm;
 
@@ -42,7 +43,7 @@ static void put_into_chain(dlab_world *w, uint32_t slot)
     *chain = slot;
 }
 
-/* Twice as many slots and chains. All slots are in use: else nothing would grow. */
+/* Double the number of slots and chains. It is called only when all slots are in use. */
 static int grow(dlab_world *w)
 {
     const uint32_t before = w->alarm_capacity;
@@ -106,15 +107,18 @@ void dlab_world_cancel_alarm(dlab_world *w, uint32_t node, uint32_t timer, uint6
 
 dlab_handle *dlab_world_alarm_handle(dlab_world *w, const dlab_event *event)
 {
-    return &w->alarms[event->a].handle;
+    return &w->alarms[dlab_event_timer(event)].handle;
 }
 
-void dlab_world_alarm_due(dlab_world *w, const dlab_event *event) { w->alarms[event->a].handle.word = 0; }
+void dlab_world_alarm_due(dlab_world *w, const dlab_event *event)
+{
+    w->alarms[dlab_event_timer(event)].handle.word = 0;
+}
 
 bool dlab_world_take_alarm(dlab_world *w, const dlab_event *event, uint32_t *timer, uint64_t *ticket)
 {
-    dlab_alarm *a = &w->alarms[event->a];
-    if (!a->used || a->uses != event->b) return false;
+    dlab_alarm *a = &w->alarms[dlab_event_timer(event)];
+    if (!a->used || a->uses != dlab_event_generation(event)) return false;
     *timer = a->timer;
     *ticket = a->ticket;
     release(w, a);
@@ -123,7 +127,7 @@ bool dlab_world_take_alarm(dlab_world *w, const dlab_event *event, uint32_t *tim
 
 uint64_t dlab_world_alarm_name(const dlab_world *w, const dlab_event *event)
 {
-    const dlab_alarm *a = &w->alarms[event->a];
+    const dlab_alarm *a = &w->alarms[dlab_event_timer(event)];
     return a->ticket << 8 | a->timer;
 }
 

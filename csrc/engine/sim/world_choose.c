@@ -1,6 +1,6 @@
-/* See world.h. A chooser that names events is offered everything that could happen next: each pending event
- * by its name (the earliest first: it is the quiet option), the loss of each message on its way, the crash
- * and the restart of each node. Time jumps to what it picks and never goes back. */
+/* Runs in which a chooser picks the next event (see world.h). The options are each pending event, with the
+ * earliest first as the default, the loss of each message in flight, and the crash or restart of each node.
+ * Time jumps to the picked event and never goes back. */
 #include <stdio.h>
 #include <string.h>
 
@@ -36,22 +36,22 @@ bool dlab_world_unplan_listed(dlab_world *w, dlab_handle handle)
     return false;
 }
 
-/* A message whose node is down can only be lost. */
+/* The delivery of a message to a node that is down is named as its loss. */
 dlab_choice dlab_world_name(const dlab_world *w, const dlab_event *e)
 {
     switch (e->kind) {
     case DLAB_EVENT_DELIVER:
         return dlab_choice_of(w->nodes[e->node].status == DLAB_NODE_DOWN ? DLAB_CHOICE_DROP
                                                                          : DLAB_CHOICE_DELIVER,
-                              dlab_world_flight(w, (uint32_t)e->a)->name);
-    case DLAB_EVENT_TIMER: return dlab_choice_at(DLAB_CHOICE_TIMER, e->node, e->a);
+                              dlab_world_flight(w, dlab_event_flight(e))->name);
+    case DLAB_EVENT_TIMER: return dlab_choice_at(DLAB_CHOICE_TIMER, e->node, dlab_event_timer(e));
     case DLAB_EVENT_ALARM: return dlab_choice_at(DLAB_CHOICE_TIMER, e->node, dlab_world_alarm_name(w, e));
-    case DLAB_EVENT_PERSISTED: return dlab_choice_at(DLAB_CHOICE_PERSISTED, e->node, e->b);
+    case DLAB_EVENT_PERSISTED: return dlab_choice_at(DLAB_CHOICE_PERSISTED, e->node, dlab_event_ticket(e));
     case DLAB_EVENT_READY: return dlab_choice_at(DLAB_CHOICE_READY, e->node, 0);
-    case DLAB_EVENT_REQUEST: return dlab_choice_at(DLAB_CHOICE_REQUEST, e->node, e->b);
+    case DLAB_EVENT_REQUEST: return dlab_choice_at(DLAB_CHOICE_REQUEST, e->node, dlab_event_ticket(e));
     case DLAB_EVENT_RESTART: return dlab_choice_at(DLAB_CHOICE_RESTART, e->node, 0);
-    case DLAB_EVENT_FAULT: return dlab_choice_of(DLAB_CHOICE_FAULT, e->a);
-    case DLAB_EVENT_HEAL: return dlab_choice_of(DLAB_CHOICE_HEAL, e->a);
+    case DLAB_EVENT_FAULT: return dlab_choice_of(DLAB_CHOICE_FAULT, dlab_event_fault_process(e));
+    case DLAB_EVENT_HEAL: return dlab_choice_of(DLAB_CHOICE_HEAL, dlab_event_fault_process(e));
     case DLAB_EVENT_SYNC: return dlab_choice_at(DLAB_CHOICE_TICK, e->node, 0);
     default: return dlab_choice_at(DLAB_CHOICE_PRIVATE + (e->kind - DLAB_EVENT_MODEL) % 128, e->node, e->a);
     }
@@ -70,7 +70,7 @@ static bool offer(dlab_world *w, uint32_t *n, dlab_choice choice)
     return true;
 }
 
-/* The pending event that comes first, of those not later than `until`; DLAB_NONE: none. */
+/* The index of the earliest pending event that is not later than `until`, or DLAB_NONE. */
 static uint32_t earliest(const dlab_world *w, int64_t until)
 {
     uint32_t best = DLAB_NONE;
@@ -93,7 +93,7 @@ static bool offer_all(dlab_world *w, int64_t until, uint32_t first, uint32_t *n)
     for (uint32_t k = 0; k < w->planned_count; k++) {
         const dlab_event *e = &w->planned[k].event;
         if (e->kind == DLAB_EVENT_DELIVER && w->nodes[e->node].status != DLAB_NODE_DOWN &&
-            !offer(w, n, dlab_choice_of(DLAB_CHOICE_DROP, dlab_world_flight(w, (uint32_t)e->a)->name)))
+            !offer(w, n, dlab_choice_of(DLAB_CHOICE_DROP, dlab_world_flight(w, dlab_event_flight(e))->name)))
             return false;
     }
     for (uint32_t i = 0; i < w->fault_nodes; i++)
@@ -104,7 +104,8 @@ static bool offer_all(dlab_world *w, int64_t until, uint32_t first, uint32_t *n)
     return true;
 }
 
-/* The pending event of a name: the earliest sent of equal ones, which stands first. */
+/* The index of the pending event with this name, or DLAB_NONE. Among equal names it is the one scheduled
+ * first. */
 static uint32_t find(const dlab_world *w, dlab_choice choice, int64_t until)
 {
     for (uint32_t k = 0; k < w->planned_count; k++)
@@ -112,7 +113,7 @@ static uint32_t find(const dlab_world *w, dlab_choice choice, int64_t until)
     return DLAB_NONE;
 }
 
-/* A crash, restart or loss that no event stands for. */
+/* Carry out a chosen crash, restart or loss that has no pending event of its own. */
 static int carry_out(dlab_world *w, dlab_choice choice)
 {
     const uint32_t node = (uint32_t)(dlab_choice_what(choice) & 0xffffu);
@@ -121,7 +122,7 @@ static int carry_out(dlab_world *w, dlab_choice choice)
     const dlab_choice arrival = dlab_choice_of(DLAB_CHOICE_DELIVER, dlab_choice_what(choice));
     const uint32_t at = find(w, arrival, INT64_MAX);
     if (DLAB_CHECK(&w->ctx->err, at != DLAB_NONE)) return w->ctx->err.code;
-    const uint32_t slot = (uint32_t)w->planned[at].event.a;
+    const uint32_t slot = dlab_event_flight(&w->planned[at].event);
     remove_planned(w, at);
     dlab_world_drop(w, slot, DLAB_DROP_CHOSEN);
     return DLAB_OK;
@@ -167,7 +168,7 @@ static void describe_message(const dlab_world *w, uint64_t name, char *text, siz
     (void)snprintf(text, size, "a message");
 }
 
-/* A coin in words: what it decides, and whether this side of it says so. */
+/* Describe a coin flip: what it decides, followed by "yes" or "no". */
 static void describe_coin(const dlab_world *w, uint64_t what, char *text, size_t size)
 {
     static const char *const words[] = { "",

@@ -1,14 +1,14 @@
 /* See faults.h and world.h. What each kind of fault does in a world of nodes.
  *
- * What can be counted (cuts, clogs, crashes, pauses) is. Factors, shares and refusals are worked out anew
- * from the faults under way whenever one begins or ends, in the order of the plan, so that nothing is left
- * of a fault that has ended, not even a rounding. */
+ * Cuts, clogs, crashes and pauses are counted. Factors, shares and disk errors are recomputed from the active
+ * faults, in the order of the plan, whenever one begins or ends. So a fault that has ended leaves nothing
+ * behind, not even a rounding error. */
 #include <math.h>
 
 #include "engine/sim/faults_plan.h"
 #include "engine/sim/world_internal.h"
 
-/* Do something to each directed link a fault strikes. */
+/* Call `act` for each directed link that a fault affects. */
 static int each_link(dlab_faults *f, dlab_world *w, const dlab_fault *p, int by,
                      int (*act)(dlab_faults *, dlab_world *, const dlab_fault *, uint32_t, uint32_t, int))
 {
@@ -25,13 +25,15 @@ static int each_link(dlab_faults *f, dlab_world *w, const dlab_fault *p, int by,
 
 static int cut_link(dlab_faults *f, dlab_world *w, const dlab_fault *p, uint32_t from, uint32_t to, int by)
 {
-    (void)f, (void)p;
+    (void)f;
+    (void)p;
     dlab_net_cut(&w->net, from, to, by);
     return w->ctx->err.code;
 }
 
-/* Nodes that stand beside one of those lose what it loses. */
-static int cut_guests(dlab_world *w, const dlab_fault *p, int by)
+/* Cut or restore the links of nodes that are co-located with a server (setup->beside), in the same way as the
+ * links of that server. */
+static int cut_colocated(dlab_world *w, const dlab_fault *p, int by)
 {
     const uint16_t *beside = w->setup->beside;
     const uint32_t n = w->fault_nodes;
@@ -48,13 +50,14 @@ static int cut_guests(dlab_world *w, const dlab_fault *p, int by)
 
 static int clog_link(dlab_faults *f, dlab_world *w, const dlab_fault *p, uint32_t from, uint32_t to, int by)
 {
-    (void)f, (void)p;
+    (void)f;
+    (void)p;
     dlab_net_clog(&w->net, from, to, by);
     return by < 0 ? dlab_world_unclog(w, from, to) : w->ctx->err.code;
 }
 
-/* All faults of this kind under way on the link together. */
-static int settle_link(dlab_faults *f, dlab_world *w, const dlab_fault *p, uint32_t from, uint32_t to, int by)
+/* Recompute a link's slowdown or loss from all active faults of p's kind. */
+static int update_link(dlab_faults *f, dlab_world *w, const dlab_fault *p, uint32_t from, uint32_t to, int by)
 {
     const bool slow = p->blow.kind == DLAB_FAULT_SLOW_LINK;
     double product = 1;
@@ -69,8 +72,8 @@ static int settle_link(dlab_faults *f, dlab_world *w, const dlab_fault *p, uint3
                 : dlab_net_degrade(&w->net, from, to, 1 - product);
 }
 
-/* Everything about a node that is worked out from the faults under way there. */
-static int settle_node(dlab_faults *f, dlab_world *w, uint32_t node)
+/* Recompute a node's slowdown and the state of its disk from its active faults. */
+static int update_node(dlab_faults *f, dlab_world *w, uint32_t node)
 {
     double slow = 1, disk = 1;
     bool full = false, failing = false;
@@ -92,8 +95,8 @@ static int settle_node(dlab_faults *f, dlab_world *w, uint32_t node)
     return DLAB_OK;
 }
 
-/* The latest drift under way counts; after the last one the clock has the rate it had before. */
-static int settle_drift(dlab_faults *f, dlab_world *w, uint32_t node, int by)
+/* Set a clock's drift to that of its most recent active fault, or to its original drift if none is left. */
+static int update_drift(dlab_faults *f, dlab_world *w, uint32_t node, int by)
 {
     const dlab_fault *latest = NULL;
     size_t under_way = 0;
@@ -125,10 +128,10 @@ static int inject(dlab_faults *f, dlab_world *w, const dlab_fault *p, int by)
     case DLAB_FAULT_BRIDGE:
     case DLAB_FAULT_MAJORITY_RING:
     case DLAB_FAULT_FLAPPING:
-        return each_link(f, w, p, by, cut_link) || cut_guests(w, p, by) ? w->ctx->err.code : DLAB_OK;
+        return each_link(f, w, p, by, cut_link) || cut_colocated(w, p, by) ? w->ctx->err.code : DLAB_OK;
     case DLAB_FAULT_CLOG: return each_link(f, w, p, by, clog_link);
     case DLAB_FAULT_SLOW_LINK:
-    case DLAB_FAULT_DEGRADE: return each_link(f, w, p, by, settle_link);
+    case DLAB_FAULT_DEGRADE: return each_link(f, w, p, by, update_link);
     case DLAB_FAULT_GRAY:
         return dlab_net_gray(&w->net, node,
                              (dlab_gray){ .kind = (int32_t)row->message,
@@ -138,19 +141,18 @@ static int inject(dlab_faults *f, dlab_world *w, const dlab_fault *p, int by)
     case DLAB_FAULT_CLOCK_JUMP:
         dlab_clock_jump(&w->nodes[node].clock, dlab_world_now(w), (int64_t)nearbyint(row->amount * 1e9));
         return DLAB_OK;
-    case DLAB_FAULT_CLOCK_DRIFT: return settle_drift(f, w, node, by);
+    case DLAB_FAULT_CLOCK_DRIFT: return update_drift(f, w, node, by);
     case DLAB_FAULT_DISK_ROT: (void)dlab_disk_rot(&w->disks[node], (uint32_t)row->amount); return DLAB_OK;
-    default: return settle_node(f, w, node);
+    default: return update_node(f, w, node);
     }
 }
 
-static int inject_and_tell(void *self, dlab_faults *f, const dlab_fault *p, bool begins)
+static int inject_and_trace(void *self, dlab_faults *f, const dlab_fault *p, bool begins)
 {
     dlab_world *w = self;
     const int32_t kind = p->blow.kind;
-    const bool told =
-        kind == DLAB_FAULT_CRASH || kind == DLAB_FAULT_PAUSE; /* by the world, with what is kept */
-    if (!told)
+    const bool traced = kind == DLAB_FAULT_CRASH || kind == DLAB_FAULT_PAUSE; /* these record themselves */
+    if (!traced)
         dlab_world_tell(w, begins ? DLAB_TRACE_FAULT : DLAB_TRACE_HEAL, (unsigned)kind, p->blow.victim,
                         p->blow.peer, 0, p->row, 0);
     return inject(f, w, p, begins ? 1 : -1);
@@ -181,7 +183,7 @@ int dlab_world_open_faults(dlab_world *w)
                                    .kinds = w->disks != NULL ? UINT32_MAX : ~DLAB_FAULTS_OF_DISKS,
                                    .now = now,
                                    .at = at,
-                                   .strike = inject_and_tell,
+                                   .strike = inject_and_trace,
                                    .leader = w->core->leader != NULL ? leader : NULL };
     return dlab_faults_open(&w->faults, setup->faults, setup->more_faults, setup->more_fault_count, &host);
 }

@@ -1,4 +1,4 @@
-/* See world.h. Messages on their way: a slab of slots, each with its body behind it. */
+/* Messages in flight (see world.h). Each has a slot in one array, with its body at the end of the slot. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -39,7 +39,7 @@ static int by_id(const void *x, const void *y)
     return a < b ? -1 : a > b;
 }
 
-/* Held messages go on in the order in which they were sent. */
+/* The messages that the clog held back are delivered in the order in which they were sent. */
 int dlab_world_unclog(dlab_world *w, uint32_t from, uint32_t to)
 {
     if (dlab_net_link(&w->net, from, to)->clogged != 0) return DLAB_OK;

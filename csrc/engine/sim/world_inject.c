@@ -3,7 +3,7 @@
 
 #include "engine/sim/world_internal.h"
 
-/* What a process finds when it starts: its durable bytes, and nothing else. */
+/* Set a node's state to what it finds when it starts: its durable bytes, followed by zeros. */
 static int load_durable(dlab_world *w, uint32_t i)
 {
     unsigned char *state = dlab_world_state(w, i);

@@ -1,7 +1,7 @@
 /* What the files of the world share: world.c (open, run), world_node.c (the step, inputs), world_outputs.h
- * and .c (what a step puts out), world_timers.c (timers that are not due soon), world_alarms.c (timers with
- * tickets), world_flight.c (slots of messages), world_inject.c (crashes, pauses), world_choose.c (a chooser
- * names the next event). */
+ * and .c (the outputs of a step), world_timers.c (timers that are not due soon), world_alarms.c (timers with
+ * tickets), world_flight.c (messages in flight), world_inject.c (crashes, pauses), world_choose.c (a chooser
+ * picks the next event). */
 #ifndef DISTLAB_SIM_WORLD_INTERNAL_H
 #define DISTLAB_SIM_WORLD_INTERNAL_H
 #include <distlab/world.h>
@@ -12,18 +12,18 @@ enum { DLAB_FLIGHTS_MAX = 1 << 20, DLAB_INBOX_MAX = 1 << 20, DLAB_PLANNED_MAX = 
 #define DLAB_NONE UINT32_MAX
 #define DLAB_ALWAYS_INLINE static inline __attribute__((always_inline))
 
-/* Does anybody trace, record or choose? What nearly every event takes is compiled twice, with a constant
- * `watched`; false leaves out all that only they need. */
-static inline bool dlab_world_is_watched(const dlab_world *w)
+/* Does the run have a trace or a chooser? The hot path is compiled twice, with a constant argument
+ * `instrumented`; when it is false, the code for tracing and choosing is left out. */
+static inline bool dlab_world_is_instrumented(const dlab_world *w)
 {
     return w->chooser != NULL || dlab_tracing(&w->trace);
 }
 
-/* dlab_world_tell without a call. */
-DLAB_ALWAYS_INLINE void dlab_world_record(dlab_world *w, bool watched, unsigned type, unsigned label,
+/* Add a record to the trace. This is the inlined form of dlab_world_tell. */
+DLAB_ALWAYS_INLINE void dlab_world_record(dlab_world *w, bool instrumented, unsigned type, unsigned label,
                                           uint32_t node, uint32_t peer, uint32_t id, uint32_t a, uint64_t b)
 {
-    if (!watched || !dlab_tracing(&w->trace)) return;
+    if (!instrumented || !dlab_tracing(&w->trace)) return;
     dlab_trace_put(&w->trace, &(dlab_record){ .time = w->scheduler.now,
                                               .type = (uint16_t)type,
                                               .label = (uint16_t)label,
@@ -34,7 +34,7 @@ DLAB_ALWAYS_INLINE void dlab_world_record(dlab_world *w, bool watched, unsigned 
                                               .b = b });
 }
 
-/* Bytes of a node's state, and those of them that its disk holds. */
+/* The size of a node's state, and how much of it is durable. */
 static inline size_t dlab_world_state_bytes(const dlab_world *w, uint32_t node)
 {
     return node < w->first_small ? w->stride : w->stride - w->spared;
@@ -44,19 +44,56 @@ static inline size_t dlab_world_durable(const dlab_world *w, uint32_t node)
     return node < w->first_small ? w->core->durable : 0;
 }
 
-/* A write that waits for its disk, or processing, is an event of one life of its node. */
+/* READY and PERSISTED events carry their node's incarnation in the upper bits of `a`, so that they are
+ * ignored after a crash. */
 enum { DLAB_INCARNATION_SHIFT = 40 };
 static inline uint64_t dlab_incarnation_word(const dlab_node *node, uint64_t what)
 {
     return (uint64_t)node->lives << DLAB_INCARNATION_SHIFT | what;
 }
+static inline uint64_t dlab_event_incarnation(const dlab_event *e) { return e->a >> DLAB_INCARNATION_SHIFT; }
 
+/* A scheduled PERSISTED event also carries the number of the write, and whether it is asynchronous. */
+static inline uint64_t dlab_persisted_payload(const dlab_node *node, uint64_t write, bool async)
+{
+    return dlab_incarnation_word(node, write << 1 | async);
+}
+static inline uint64_t dlab_persisted_write(const dlab_event *e)
+{
+    return (e->a & ((UINT64_C(1) << DLAB_INCARNATION_SHIFT) - 1)) >> 1;
+}
+static inline bool dlab_persisted_is_async(const dlab_event *e) { return (e->a & 1u) != 0; }
+
+/* Once the disk has answered, the PERSISTED event that goes to the node carries the disk's status instead. */
+static inline int dlab_persisted_status(const dlab_event *e) { return (int)e->a; }
+
+/* The payloads of the world's events. DELIVER and REQUEST: the slot of the message. */
+static inline uint32_t dlab_event_flight(const dlab_event *e) { return (uint32_t)e->a; }
+
+/* REQUEST and PERSISTED: the ticket of the request or the write. */
+static inline uint64_t dlab_event_ticket(const dlab_event *e) { return e->b; }
+
+/* TIMER: the timer's id. ALARM: the alarm's slot. */
+static inline uint64_t dlab_event_timer(const dlab_event *e) { return e->a; }
+
+/* TIMER and ALARM: the generation of the timer or slot when it was set. An outdated event is ignored. */
+static inline uint64_t dlab_event_generation(const dlab_event *e) { return e->b; }
+static inline void dlab_event_set_generation(dlab_event *e, uint64_t generation) { e->b = generation; }
+
+/* FAULT and HEAL: the process of the fault plan. */
+static inline uint64_t dlab_event_fault_process(const dlab_event *e) { return e->a; }
+
+/* SYNC: the number of this synchronisation, counted from 1. */
+static inline uint64_t dlab_event_sync_number(const dlab_event *e) { return e->a; }
+
+/* Does a chooser pick the next event? Pending events are then kept in a list instead of the scheduler. */
 static inline bool dlab_world_picks(const dlab_world *w)
 {
     return w->chooser != NULL && w->chooser->names_events;
 }
 
-/* An event at `time`; handle 0 with the error set when a limit is reached. */
+/* Schedule an event in the list from which a chooser picks. At a limit it returns handle 0 and sets the
+ * error. */
 dlab_handle dlab_world_plan_listed(dlab_world *w, int64_t time, uint32_t kind, uint32_t node, uint64_t a,
                                    uint64_t b);
 bool dlab_world_unplan_listed(dlab_world *w, dlab_handle handle);
@@ -68,11 +105,12 @@ static inline dlab_handle dlab_world_plan(dlab_world *w, int64_t time, uint32_t 
     return dlab_schedule_inline(&w->scheduler, time, kind, node, a, b, 0);
 }
 
-/* A timer that is not due soon; see world_timers.c. Its handle is DLAB_PARKED plus its index. */
+/* A timer that is not due soon and waits outside the scheduler (see world_timers.c). Its handle is
+ * DLAB_PARKED plus its index. */
 #define DLAB_PARKED (UINT64_C(1) << 63)
 typedef struct dlab_parked {
     dlab_event event;  /* time INT64_MAX: the slot is free and `a` is the next free slot */
-    uint64_t sequence; /* its place among the events of the same time */
+    uint64_t sequence; /* orders it among events of the same time */
 } dlab_parked;
 
 /* The same as dlab_world_plan for the event of a timer or an alarm. */
@@ -80,7 +118,7 @@ dlab_handle dlab_world_plan_timer(dlab_world *w, int64_t time, uint32_t kind, ui
                                   uint64_t b);
 void dlab_world_unplan_soon(dlab_world *w, dlab_handle handle);
 
-/* The event of a timer or an alarm, which is pending, does not happen. */
+/* Cancel the pending event of a timer or an alarm. */
 static inline void dlab_world_unplan(dlab_world *w, dlab_handle handle)
 {
     if ((handle.word & DLAB_PARKED) == 0) {
@@ -93,47 +131,50 @@ static inline void dlab_world_unplan(dlab_world *w, dlab_handle handle)
     w->free_parked = (uint32_t)handle.word;
 }
 
-/* The scheduler has nothing up to `unparked_until`: give it the timers that come next. */
+/* Move the next parked timers to the scheduler. Call it when the scheduler has no event up to
+ * `unparked_until`. */
 int dlab_world_unpark(dlab_world *w);
 void dlab_world_open_timers(dlab_world *w);
 void dlab_world_close_timers(dlab_world *w);
 
-/* What ends a run of events before its time. */
+/* Conditions that stop dlab_world_steps early. */
 typedef struct dlab_world_stop {
-    bool broken;                             /* an invariant is broken */
-    bool (*after)(void *arg, dlab_world *w); /* asked after every event, says true; optional */
+    bool broken;                             /* stop when an invariant is violated */
+    bool (*after)(void *arg, dlab_world *w); /* optional; called after each event, true stops */
     void *arg;
 } dlab_world_stop;
 
-/* Take events up to `until`: 1 when stopped, 0 when none is left, < 0: an error. */
+/* Handle events up to `until`. Returns 1 if `stop` ended the run, 0 if no event is left, < 0 after an
+ * error. */
 int dlab_world_steps(dlab_world *w, int64_t until, dlab_world_stop stop);
 
-/* Offer what could happen next and take what is picked: 1, or 0 when nothing is left, or < 0. A crash the
- * plan knows nothing of is carried out at once and gives an event of kind UINT32_MAX. */
+/* Offer the possible next events to the chooser and store its pick in *event. Returns 1, or 0 if no event is
+ * left, or < 0 after an error. A picked crash, restart or loss that has no pending event is carried out at
+ * once, and *event gets the kind UINT32_MAX. */
 int dlab_world_pick(dlab_world *w, int64_t until, dlab_event *event);
 
 /* The name under which an event is recorded; 0: it is not recorded. */
 dlab_choice dlab_world_name(const dlab_world *w, const dlab_event *event);
 
-/* Text of an option, for a person. */
+/* Describe a choice in words. */
 void dlab_world_describe(const void *arg, dlab_choice choice, char *text, size_t size);
 
-/* Grow an array to hold one more; NULL with the error set at the limit. */
+/* Double an array's capacity. If it is `most` already, return NULL with an error that names `what`. */
 void *dlab_world_grow(dlab_world *w, void *old, uint32_t *capacity, size_t size, uint32_t most,
                       const char *what);
 
-/* Room for what one step puts out. */
+/* Allocate the buffers for the outputs of one step. */
 int dlab_world_open_outputs(dlab_world *w, dlab_outputs *out);
 
-/* Messages. */
+/* The message in flight in this slot. */
 static inline dlab_flight *dlab_world_flight(const dlab_world *w, uint32_t slot)
 {
     return (dlab_flight *)(void *)(w->flights + slot * w->flight_size);
 }
-/* A slot that was never used; DLAB_NONE with the error set. */
+/* Append a slot for a message in flight and return its number; DLAB_NONE with the error set. */
 uint32_t dlab_world_more_flights(dlab_world *w);
 
-/* A slot that holds a copy of the message; DLAB_NONE with the error set. */
+/* Copy a message to a free slot and return the slot's number; DLAB_NONE with the error set. */
 static inline uint32_t dlab_world_new_flight(dlab_world *w, const dlab_message *message, uint64_t name)
 {
     uint32_t slot = w->free_flight;
@@ -158,33 +199,40 @@ void dlab_world_drop(dlab_world *w, uint32_t slot, int reason);
 void dlab_world_check(dlab_world *w);
 int dlab_world_dispatch(dlab_world *w, const dlab_event *event);
 
-/* Timers with tickets. An event of one that holds no more is no input; `local`: ns on the node's clock. The
- * name tells them apart in a list of choices. */
+/* Set an alarm, which is a timer with a ticket. `local` is its delay in ns on the node's clock. */
 int dlab_world_set_alarm(dlab_world *w, uint32_t node, uint32_t timer, uint64_t ticket, int64_t local);
 void dlab_world_cancel_alarm(dlab_world *w, uint32_t node, uint32_t timer, uint64_t ticket);
 dlab_handle *dlab_world_alarm_handle(dlab_world *w, const dlab_event *event);
 void dlab_world_alarm_due(dlab_world *w, const dlab_event *event);
+
+/* Release the alarm of an event and give its timer and ticket; false if it was cancelled or set again. */
 bool dlab_world_take_alarm(dlab_world *w, const dlab_event *event, uint32_t *timer, uint64_t *ticket);
+
+/* The number that identifies an alarm in a list of choices. */
 uint64_t dlab_world_alarm_name(const dlab_world *w, const dlab_event *event);
-void dlab_world_drop_alarms(dlab_world *w, uint32_t node); /* it crashes */
-int dlab_world_drift_alarms(dlab_world *w, uint32_t node); /* its clock has another rate */
+void dlab_world_drop_alarms(dlab_world *w, uint32_t node); /* when the node crashes */
+int dlab_world_drift_alarms(dlab_world *w, uint32_t node); /* when its clock changes its rate */
 void dlab_world_close_alarms(dlab_world *w);
 
-/* The inbox: take the first input; forget one that its node, which is down, will never take; go on. */
+/* Remove and return the first input in a node's inbox. */
 dlab_event dlab_world_dequeue(dlab_world *w, dlab_node *node);
+
+/* Discard an input for a node that is down. */
 void dlab_world_discard(dlab_world *w, const dlab_event *event);
+
+/* Let a node work through its inbox until the inbox is empty or the node is busy. */
 int dlab_world_go_on(dlab_world *w, uint32_t node);
 
-/* Processing has ended, or the disk has answered: the process goes on where it stood. */
+/* Resume a node that waited for its processing time or for its disk. */
 int dlab_world_resume(dlab_world *w, uint32_t node);
 
-/* Nodes. An input for a node: it takes it now, or it waits in the inbox. */
+/* Give an input to a node, or put it in the node's inbox if the node is busy or paused. */
 int dlab_world_input(dlab_world *w, const dlab_event *event);
 int dlab_world_start(dlab_world *w, uint32_t node, int32_t keep);
 int dlab_world_ready(dlab_world *w, const dlab_event *event);
 int dlab_world_persisted(dlab_world *w, const dlab_event *event);
 
-/* The plan of faults of the setup. */
+/* Start the fault plan of the world's setup. */
 int dlab_world_open_faults(dlab_world *w);
 
 #endif

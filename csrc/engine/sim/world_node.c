@@ -1,20 +1,20 @@
 /* See world.h. The step of the world: an event is taken, and its node takes the input or keeps it in its
- * inbox. What nearly every message takes is inlined into its delivery, whatever the compiler thinks of the
- * size: arguments and registers handed from call to call were a tenth of a message.
+ * inbox. The path of an ordinary message is always inlined, because passing arguments from call to call costs
+ * a tenth of a message's time.
  *
- * A message of benchmarks/message.c is 455 instructions and a bare event 200, both at about three a cycle.
- * The scheduler has 165 of the 455, the three random words of delay and chances 60, and the node's step with
- * its caller 40: 1.3 events before the world has done anything. Its own 190 (the slot of the message, the
- * link, three clocks, input and outputs, counters and limits) are spread evenly. All tests for faults, odd
- * clocks and changed links together take a twentieth of the time, so one flag for them would gain less. */
+ * In benchmarks/message.c a message takes 455 instructions and a bare event 200, both at about three per
+ * cycle. Of the 455, the scheduler takes 165, the three random words 60, and the node's step with its caller
+ * 40. The world's own 190 are spread evenly over the message's slot, the link, three clocks, input, outputs,
+ * counters and limits. All tests for faults, drifting clocks and changed links take a twentieth of the time,
+ * so a single flag for them would gain less than that. */
 #include "engine/sim/world_outputs.h"
 
-static bool of_this_incarnation(const dlab_node *node, uint64_t word)
+static bool of_this_incarnation(const dlab_node *node, const dlab_event *event)
 {
-    return node->status != DLAB_NODE_DOWN && word >> DLAB_INCARNATION_SHIFT == node->lives;
+    return node->status != DLAB_NODE_DOWN && dlab_event_incarnation(event) == node->lives;
 }
 
-static void tell_lane(dlab_world *w, uint32_t i)
+static void trace_lane(dlab_world *w, uint32_t i)
 {
     dlab_node *node = &w->nodes[i];
     uint32_t a = 0;
@@ -27,8 +27,10 @@ static void tell_lane(dlab_world *w, uint32_t i)
     dlab_world_tell(w, DLAB_TRACE_STATE, lane, i, DLAB_NO_NODE, 0, a, b);
 }
 
-/* What the clocks of a node show if they drift, or if it has just woken. */
-static __attribute__((noinline)) void read_odd_clocks(const dlab_world *w, dlab_node *node, dlab_input *in)
+/* Read the clocks of a node that drifts, or that has just woken and still sees the time at which it was
+ * paused. */
+static __attribute__((noinline)) void read_drifting_clocks(const dlab_world *w, dlab_node *node,
+                                                           dlab_input *in)
 {
     const int64_t now = node->believes ? node->believed : w->scheduler.now;
     node->believes = false;
@@ -37,8 +39,8 @@ static __attribute__((noinline)) void read_odd_clocks(const dlab_world *w, dlab_
     in->error = dlab_clock_error(&node->clock, now);
 }
 
-/* One step of a node. */
-DLAB_ALWAYS_INLINE int feed(dlab_world *w, bool watched, uint32_t i, dlab_input *in)
+/* Call a node's step function with an input. The outputs are left in w->outputs. */
+DLAB_ALWAYS_INLINE int step_node(dlab_world *w, bool instrumented, uint32_t i, dlab_input *in)
 {
     dlab_node *node = &w->nodes[i];
     const dlab_clock *clock = &node->clock;
@@ -48,50 +50,50 @@ DLAB_ALWAYS_INLINE int feed(dlab_world *w, bool watched, uint32_t i, dlab_input 
         in->wall = passed + clock->wall;
         in->error = clock->error;
     } else {
-        read_odd_clocks(w, node, in);
+        read_drifting_clocks(w, node, in);
     }
-    in->chooser = watched ? w->chooser : NULL;
+    in->chooser = instrumented ? w->chooser : NULL;
     in->rng = &node->rng;
     w->outputs.count = w->outputs.bytes_used = 0;
     w->core->step(w->core, i, dlab_world_state(w, i), in, &w->outputs);
     if (__builtin_expect(w->outputs.overflow, 0))
         return dlab_fail(&w->ctx->err, DLAB_EBROKEN, "a step of %s puts out more than %u outputs or %u bytes",
                          w->core->name, w->core->outputs_max, w->core->bytes_max);
-    if (watched && dlab_tracing(&w->trace) && w->core->lane != NULL) tell_lane(w, i);
+    if (instrumented && dlab_tracing(&w->trace) && w->core->lane != NULL) trace_lane(w, i);
     return DLAB_OK;
 }
 
-/* --- Inputs */
+/* Inputs. */
 
-/* A step for a message, or an operation; its slot is free again before the outputs go out. */
-DLAB_ALWAYS_INLINE int feed_message(dlab_world *w, bool watched, const dlab_event *event)
+/* Step a node with a message or a client's request. Its slot is freed before the outputs are carried out. */
+DLAB_ALWAYS_INLINE int step_with_message(dlab_world *w, bool instrumented, const dlab_event *event)
 {
-    const uint32_t i = event->node, slot = (uint32_t)event->a;
+    const uint32_t i = event->node, slot = dlab_event_flight(event);
     dlab_flight *f = dlab_world_flight(w, slot);
     dlab_message *m = &f->message;
     dlab_input in = { .kind = DLAB_ON_MESSAGE, .message = m };
     m->body = f + 1;
     if (event->kind == DLAB_EVENT_REQUEST) {
         in.kind = DLAB_ON_REQUEST;
-        in.ticket = event->b;
-        dlab_world_record(w, watched, DLAB_TRACE_REQUEST, m->kind, i, DLAB_NO_NODE, (uint32_t)event->b, m->a,
-                          m->b);
+        in.ticket = dlab_event_ticket(event);
+        dlab_world_record(w, instrumented, DLAB_TRACE_REQUEST, m->kind, i, DLAB_NO_NODE,
+                          (uint32_t)dlab_event_ticket(event), m->a, m->b);
     } else {
-        dlab_world_record(w, watched, DLAB_TRACE_DELIVER, m->kind, i, m->from, m->id, m->a, m->b);
+        dlab_world_record(w, instrumented, DLAB_TRACE_DELIVER, m->kind, i, m->from, m->id, m->a, m->b);
         dlab_net_delivered(&w->net);
     }
-    const int code = feed(w, watched, i, &in);
+    const int code = step_node(w, instrumented, i, &in);
     dlab_world_free_flight(w, slot);
     return code;
 }
 
-/* A step for a timer, or for what the disk says. */
-static int feed_event(dlab_world *w, const dlab_event *event)
+/* Step a node with a timer or a disk's reply. */
+static int step_with_event(dlab_world *w, const dlab_event *event)
 {
     const uint32_t i = event->node;
     dlab_input in = { .kind = DLAB_ON_TIMER };
     if (event->kind != DLAB_EVENT_PERSISTED) {
-        in.timer = (uint32_t)event->a;
+        in.timer = (uint32_t)dlab_event_timer(event);
         if (event->kind == DLAB_EVENT_ALARM && !dlab_world_take_alarm(w, event, &in.timer, &in.ticket)) {
             w->outputs.count = 0;
             return DLAB_OK;
@@ -100,28 +102,30 @@ static int feed_event(dlab_world *w, const dlab_event *event)
                         (uint64_t)w->scheduler.now);
     } else {
         in.kind = DLAB_ON_PERSISTED;
-        in.status = (int)event->a;
-        in.ticket = event->b;
+        in.status = dlab_persisted_status(event);
+        in.ticket = dlab_event_ticket(event);
     }
-    return feed(w, true, i, &in);
+    return step_node(w, true, i, &in);
 }
 
 /* The node takes an input: a step, then its outputs. */
-static int take(dlab_world *w, const dlab_event *event)
+static int handle_input(dlab_world *w, const dlab_event *event)
 {
     const uint32_t i = event->node;
     const bool message = event->kind == DLAB_EVENT_DELIVER || event->kind == DLAB_EVENT_REQUEST;
     /* A timer that was due may have been set anew or cancelled since. */
-    if (event->kind == DLAB_EVENT_TIMER && event->b != w->nodes[i].generation[event->a]) return DLAB_OK;
-    const int code = message ? feed_message(w, true, event) : feed_event(w, event);
+    if (event->kind == DLAB_EVENT_TIMER &&
+        dlab_event_generation(event) != w->nodes[i].generation[dlab_event_timer(event)])
+        return DLAB_OK;
+    const int code = message ? step_with_message(w, true, event) : step_with_event(w, event);
     return code ? code : dlab_world_carry(w, i, &w->outputs, 0);
 }
 
-/* An input for a node that is down. */
+/* Requests and timers vanish; a message counts as dropped. */
 void dlab_world_discard(dlab_world *w, const dlab_event *event)
 {
-    if (event->kind == DLAB_EVENT_DELIVER) dlab_world_drop(w, (uint32_t)event->a, DLAB_DROP_DOWN);
-    else if (event->kind == DLAB_EVENT_REQUEST) dlab_world_free_flight(w, (uint32_t)event->a);
+    if (event->kind == DLAB_EVENT_DELIVER) dlab_world_drop(w, dlab_event_flight(event), DLAB_DROP_DOWN);
+    else if (event->kind == DLAB_EVENT_REQUEST) dlab_world_free_flight(w, dlab_event_flight(event));
 }
 
 static int enqueue(dlab_world *w, const dlab_event *event, bool in_front)
@@ -160,14 +164,14 @@ dlab_event dlab_world_dequeue(dlab_world *w, dlab_node *node)
     return event;
 }
 
-/* Go on with the inbox: at once, or after the time the next input takes. */
+/* Each input is handled at once, or after its processing time if the world has one. */
 int dlab_world_go_on(dlab_world *w, uint32_t i)
 {
     dlab_node *node = &w->nodes[i];
     while (node->status == DLAB_NODE_UP && !node->busy && node->inbox_first != DLAB_NONE) {
         if (!w->processes) {
             const dlab_event event = dlab_world_dequeue(w, node);
-            if (dlab_step(w->ctx, 1) || take(w, &event)) return w->ctx->err.code;
+            if (dlab_step(w->ctx, 1) || handle_input(w, &event)) return w->ctx->err.code;
             continue;
         }
         const double ns = (double)dlab_sample_ns(&w->processing, &node->rng) * node->slow;
@@ -179,7 +183,7 @@ int dlab_world_go_on(dlab_world *w, uint32_t i)
     return DLAB_OK;
 }
 
-/* Does the node take an input as it comes? */
+/* Can the node handle an input at once? */
 static inline bool is_free(const dlab_world *w, const dlab_node *node)
 {
     return !w->processes && node->status == DLAB_NODE_UP && !node->busy && node->inbox_first == DLAB_NONE;
@@ -192,11 +196,12 @@ int dlab_world_input(dlab_world *w, const dlab_event *event)
         dlab_world_discard(w, event);
         return DLAB_OK;
     }
-    if (is_free(w, node)) return take(w, event);
+    if (is_free(w, node)) return handle_input(w, event);
     return enqueue(w, event, false) ? w->ctx->err.code : dlab_world_go_on(w, event->node);
 }
 
-/* Processing has ended, or the disk has answered: the process goes on where it stood. */
+/* First carry out the outputs that waited for the disk, or handle the input whose processing time has
+ * passed. */
 int dlab_world_resume(dlab_world *w, uint32_t i)
 {
     dlab_node *node = &w->nodes[i];
@@ -206,7 +211,7 @@ int dlab_world_resume(dlab_world *w, uint32_t i)
         if (dlab_world_carry(w, i, &node->held, node->held_next)) return w->ctx->err.code;
     } else if (node->inbox_first != DLAB_NONE) {
         const dlab_event event = dlab_world_dequeue(w, node);
-        if (take(w, &event)) return w->ctx->err.code;
+        if (handle_input(w, &event)) return w->ctx->err.code;
     }
     return dlab_world_go_on(w, i);
 }
@@ -214,7 +219,7 @@ int dlab_world_resume(dlab_world *w, uint32_t i)
 int dlab_world_ready(dlab_world *w, const dlab_event *event)
 {
     dlab_node *node = &w->nodes[event->node];
-    if (!of_this_incarnation(node, event->a)) return DLAB_OK;
+    if (!of_this_incarnation(node, event)) return DLAB_OK;
     node->ready = node->status == DLAB_NODE_PAUSED;
     return node->ready ? DLAB_OK : dlab_world_resume(w, event->node);
 }
@@ -223,14 +228,17 @@ int dlab_world_persisted(dlab_world *w, const dlab_event *event)
 {
     const uint32_t i = event->node;
     dlab_node *node = &w->nodes[i];
-    const uint64_t word = event->a & ((UINT64_C(1) << DLAB_INCARNATION_SHIFT) - 1);
-    if (!of_this_incarnation(node, event->a)) return DLAB_OK;
-    const int status =
-        w->disks == NULL ? DLAB_DISK_OK : dlab_disk_done(&w->disks[i], w->scheduler.now, word >> 1);
-    if (status < 0) return DLAB_OK; /* a crash took the write */
-    const dlab_event answer = { event->time, DLAB_EVENT_PERSISTED, i, (uint64_t)status, event->b };
-    dlab_world_tell(w, DLAB_TRACE_PERSISTED, 0, i, DLAB_NO_NODE, (uint32_t)event->b, 0, (uint64_t)status);
-    if ((word & 1u) != 0) return dlab_world_input(w, &answer);
+
+    if (!of_this_incarnation(node, event)) return DLAB_OK;
+    const int status = w->disks == NULL
+                           ? DLAB_DISK_OK
+                           : dlab_disk_done(&w->disks[i], w->scheduler.now, dlab_persisted_write(event));
+    if (status < 0) return DLAB_OK; /* the write was lost in a crash */
+    const dlab_event answer = { event->time, DLAB_EVENT_PERSISTED, i, (uint64_t)status,
+                                dlab_event_ticket(event) };
+    dlab_world_tell(w, DLAB_TRACE_PERSISTED, 0, i, DLAB_NO_NODE, (uint32_t)dlab_event_ticket(event), 0,
+                    (uint64_t)status);
+    if (dlab_persisted_is_async(event)) return dlab_world_input(w, &answer);
     if (status != DLAB_DISK_OK) {
         node->held_next = node->held.count;
         if (enqueue(w, &answer, true)) return w->ctx->err.code;
@@ -248,13 +256,13 @@ int dlab_world_start(dlab_world *w, uint32_t i, int32_t keep)
     node->lane = 0;
     dlab_world_tell(w, in.restarted ? DLAB_TRACE_RESTART : DLAB_TRACE_START, role, i, DLAB_NO_NODE, 0,
                     (uint32_t)keep, 0);
-    return feed(w, true, i, &in) ? w->ctx->err.code : dlab_world_carry(w, i, &w->outputs, 0);
+    return step_node(w, true, i, &in) ? w->ctx->err.code : dlab_world_carry(w, i, &w->outputs, 0);
 }
 
-/* Arrival at the machine. What a node is too busy for, or asleep for, waits in its inbox. */
+/* A message reaches its destination. It is held by a clog, dropped, or passed to the node. */
 static int arrive(dlab_world *w, const dlab_event *event)
 {
-    const uint32_t slot = (uint32_t)event->a;
+    const uint32_t slot = dlab_event_flight(event);
     dlab_flight *f = dlab_world_flight(w, slot);
     const dlab_message *m = &f->message;
     if (dlab_net_link(&w->net, m->from, m->to)->clogged != 0) {
@@ -269,11 +277,11 @@ static int arrive(dlab_world *w, const dlab_event *event)
     return DLAB_OK;
 }
 
-/* Is the event a message that nothing keeps from its node? */
-DLAB_ALWAYS_INLINE bool comes_through(const dlab_world *w, const dlab_event *event)
+/* Is the event an undisturbed message for a node that can handle it at once? */
+DLAB_ALWAYS_INLINE bool is_plain_delivery(const dlab_world *w, const dlab_event *event)
 {
     if (event->kind != DLAB_EVENT_DELIVER) return false;
-    const dlab_message *m = &dlab_world_flight(w, (uint32_t)event->a)->message;
+    const dlab_message *m = &dlab_world_flight(w, dlab_event_flight(event))->message;
     if (__builtin_expect((w->net.blocks | m->corrupt) != 0, 0)) {
         const dlab_link *link = dlab_net_link(&w->net, m->from, m->to);
         if ((link->clogged | link->cut | m->corrupt) != 0) return false;
@@ -281,7 +289,8 @@ DLAB_ALWAYS_INLINE bool comes_through(const dlab_world *w, const dlab_event *eve
     return is_free(w, &w->nodes[event->node]);
 }
 
-/* Word by word, so that the event of a message that comes through can stay in registers. */
+/* Handle any event that is not on the fast path. The event is passed member by member, so that it can stay in
+ * registers on the fast path. */
 static __attribute__((noinline)) int handle_other(dlab_world *w, int64_t time, uint32_t kind, uint32_t node,
                                                   uint64_t a, uint64_t b)
 {
@@ -289,11 +298,11 @@ static __attribute__((noinline)) int handle_other(dlab_world *w, int64_t time, u
     return kind == DLAB_EVENT_DELIVER ? arrive(w, &event) : dlab_world_dispatch(w, &event);
 }
 
-/* Take the next event: 1, or 0 when none is left, or < 0. */
-DLAB_ALWAYS_INLINE int next_event(dlab_world *w, bool watched, int64_t until, dlab_event *event)
+/* Get the next event. Returns 1, or 0 if none is left, or < 0 after an error. */
+DLAB_ALWAYS_INLINE int next_event(dlab_world *w, bool instrumented, int64_t until, dlab_event *event)
 {
     dlab_event copy;
-    if (watched && dlab_world_picks(w)) {
+    if (instrumented && dlab_world_picks(w)) {
         const int picked = dlab_world_pick(w, until, &copy);
         if (picked > 0) *event = copy;
         return picked;
@@ -304,24 +313,24 @@ DLAB_ALWAYS_INLINE int next_event(dlab_world *w, bool watched, int64_t until, dl
         if (until <= w->unparked_until) return 0;
         if (dlab_world_unpark(w)) return -1;
     }
-    if (watched && w->names) {
+    if (instrumented && w->names) {
         copy = *event;
         dlab_note(w->chooser, dlab_world_name(w, &copy));
     }
     return 1;
 }
 
-DLAB_ALWAYS_INLINE int step(dlab_world *w, bool watched, int64_t until)
+DLAB_ALWAYS_INLINE int step(dlab_world *w, bool instrumented, int64_t until)
 {
     dlab_event event;
-    const int taken = next_event(w, watched, until, &event);
+    const int taken = next_event(w, instrumented, until, &event);
     if (taken <= 0) return taken;
     w->events++;
     w->actor = event.node;
     if (dlab_step(w->ctx, 1)) return -1;
-    if (__builtin_expect(comes_through(w, &event), 1)) {
-        if (feed_message(w, watched, &event) ||
-            dlab_world_carry_inline(w, watched, event.node, &w->outputs, 0))
+    if (__builtin_expect(is_plain_delivery(w, &event), 1)) {
+        if (step_with_message(w, instrumented, &event) ||
+            dlab_world_carry_inline(w, instrumented, event.node, &w->outputs, 0))
             return -1;
     } else if (handle_other(w, event.time, event.kind, event.node, event.a, event.b)) {
         return -1;
@@ -331,35 +340,36 @@ DLAB_ALWAYS_INLINE int step(dlab_world *w, bool watched, int64_t until)
     return 1;
 }
 
-static __attribute__((noinline)) int step_watched(dlab_world *w, int64_t until)
+static __attribute__((noinline)) int step_instrumented(dlab_world *w, int64_t until)
 {
     return step(w, true, until);
 }
-static __attribute__((noinline)) int step_alone(dlab_world *w, int64_t until)
+static __attribute__((noinline)) int step_plain(dlab_world *w, int64_t until)
 {
     return step(w, false, until);
 }
 
 int dlab_world_step(dlab_world *w, int64_t until)
 {
-    return dlab_world_is_watched(w) ? step_watched(w, until) : step_alone(w, until);
+    return dlab_world_is_instrumented(w) ? step_instrumented(w, until) : step_plain(w, until);
 }
 
 enum { GO_ON = 2 };
 
-DLAB_ALWAYS_INLINE int step_and_ask(dlab_world *w, bool watched, int64_t until, const dlab_world_stop *stop)
+DLAB_ALWAYS_INLINE int step_and_test_stop(dlab_world *w, bool instrumented, int64_t until,
+                                          const dlab_world_stop *stop)
 {
-    const int taken = step(w, watched, until);
+    const int taken = step(w, instrumented, until);
     if (taken <= 0) return taken;
     return (stop->after != NULL && stop->after(stop->arg, w)) || (stop->broken && w->broken >= 0) ? 1 : GO_ON;
 }
 
-/* The step is inlined, for a call at every event is a twentieth of a message. The first loop also ends when a
- * hook has begun to trace. */
+/* The step is inlined, because a call for each event would cost a twentieth of a message's time. The first
+ * loop also ends if a hook turns tracing on. */
 int dlab_world_steps(dlab_world *w, int64_t until, dlab_world_stop stop)
 {
     int end = GO_ON;
-    while (end == GO_ON && !dlab_world_is_watched(w)) end = step_and_ask(w, false, until, &stop);
-    while (end == GO_ON) end = step_and_ask(w, true, until, &stop);
+    while (end == GO_ON && !dlab_world_is_instrumented(w)) end = step_and_test_stop(w, false, until, &stop);
+    while (end == GO_ON) end = step_and_test_stop(w, true, until, &stop);
     return end;
 }

@@ -1,9 +1,9 @@
-/* See world_outputs.h. Messages to which something may happen, writes, and a process that dies. */
+/* The rarer outputs of a step: messages that may be disturbed, writes, and crashes. See world_outputs.h. */
 #include <string.h>
 
 #include "engine/sim/world_outputs.h"
 
-/* Bits flip: one of the body, or one of the payload where there is no body. */
+/* Corrupt a message: flip one bit of its body, or of its payload if it has no body. */
 static void flip_bit(dlab_world *w, dlab_flight *f)
 {
     dlab_message *m = &f->message;
@@ -44,7 +44,7 @@ int dlab_world_transmit_slow(dlab_world *w, const dlab_message *m, uint64_t name
     return DLAB_OK;
 }
 
-/* Keep what follows output `next` until the disk has answered. */
+/* Hold the outputs from `next` on until the disk has answered. */
 static int hold(dlab_world *w, uint32_t i, const dlab_outputs *out, uint32_t next)
 {
     dlab_node *node = &w->nodes[i];
@@ -67,8 +67,8 @@ static int hold(dlab_world *w, uint32_t i, const dlab_outputs *out, uint32_t nex
     return DLAB_OK;
 }
 
-/* Without disks a write is durable at once. Else, or if it is asynchronous, a PERSISTED event will tell: of
- * which life and write, and whether the node waits. */
+/* Without disks a write is durable at once. With disks, or if the write is asynchronous, a PERSISTED event
+ * reports its completion. */
 int dlab_world_persist(dlab_world *w, uint32_t i, const dlab_outputs *out, uint32_t k, bool *waits)
 {
     const dlab_output *o = &out->at[k];
@@ -87,7 +87,7 @@ int dlab_world_persist(dlab_world *w, uint32_t i, const dlab_outputs *out, uint3
                              &at, w->ctx)) {
         return w->ctx->err.code;
     }
-    if (dlab_world_at(w, at, DLAB_EVENT_PERSISTED, i, dlab_incarnation_word(node, write << 1 | o->async),
+    if (dlab_world_at(w, at, DLAB_EVENT_PERSISTED, i, dlab_persisted_payload(node, write, o->async),
                       o->ticket))
         return w->ctx->err.code;
     return *waits ? hold(w, i, out, k + 1) : DLAB_OK;
@@ -99,8 +99,8 @@ int dlab_world_die(dlab_world *w, uint32_t i, const dlab_output *o)
     if (dlab_world_crash(w, i, DLAB_KEEP_SYNCED)) return w->ctx->err.code;
     if (o->most < 0) return DLAB_OK;
     const int64_t down = o->least + (int64_t)(u * (double)(o->most - o->least));
-    const int64_t now = w->scheduler.now, capacity = DLAB_TIME_MAX - now;
-    return dlab_world_at(w, now + (down < capacity ? down : capacity), DLAB_EVENT_RESTART, i, 0, 0);
+    const int64_t now = w->scheduler.now, time_left = DLAB_TIME_MAX - now;
+    return dlab_world_at(w, now + (down < time_left ? down : time_left), DLAB_EVENT_RESTART, i, 0, 0);
 }
 
 int dlab_world_carry(dlab_world *w, uint32_t i, const dlab_outputs *out, uint32_t next)

@@ -1,36 +1,37 @@
-/* What a step puts out, carried out in order. The loop, and a message to which nothing happens, are here to
+/* Carry out the outputs of a step in order. The loop and the sending of an undisturbed message are here, to
  * be inlined; the rest is in world_outputs.c and world_timers.c. */
 #ifndef DISTLAB_SIM_WORLD_OUTPUTS_H
 #define DISTLAB_SIM_WORLD_OUTPUTS_H
 #include "engine/sim/world_internal.h"
 
-/* A message that may be lost, late, doubled or damaged. */
+/* Send a message that may be lost, delayed, duplicated or corrupted. */
 int dlab_world_transmit_slow(dlab_world *w, const dlab_message *m, uint64_t name);
 
 int dlab_world_set_timer(dlab_world *w, uint32_t node, const dlab_output *o);
 void dlab_world_cancel_timer(dlab_world *w, uint32_t node, const dlab_output *o);
 
-/* Output k is a write. *waits: the node keeps what follows until the disk has answered. */
+/* Carry out output k, which is a write. *waits is set if the later outputs are held until the disk has
+ * answered. */
 int dlab_world_persist(dlab_world *w, uint32_t node, const dlab_outputs *out, uint32_t k, bool *waits);
 int dlab_world_die(dlab_world *w, uint32_t node, const dlab_output *o);
 
 /* Carry out outputs from `next` on. */
 int dlab_world_carry(dlab_world *w, uint32_t node, const dlab_outputs *out, uint32_t next);
 
-/* Put a message on its way: its slot, or DLAB_NONE with the error set at a limit. */
-DLAB_ALWAYS_INLINE uint32_t dlab_world_launch(dlab_world *w, bool watched, const dlab_message *m,
+/* Schedule the delivery of a message and return its slot; DLAB_NONE with the error set at a limit. */
+DLAB_ALWAYS_INLINE uint32_t dlab_world_launch(dlab_world *w, bool instrumented, const dlab_message *m,
                                               uint64_t name, int64_t arrive)
 {
     const uint32_t slot = dlab_world_new_flight(w, m, name);
     if (slot == DLAB_NONE) return DLAB_NONE;
     const dlab_handle handle =
-        watched && dlab_world_picks(w)
+        instrumented && dlab_world_picks(w)
             ? dlab_world_plan_listed(w, arrive, DLAB_EVENT_DELIVER, m->to, slot, 0)
             : dlab_schedule_inline(&w->scheduler, arrive, DLAB_EVENT_DELIVER, m->to, slot, 0, 0);
     return handle.word != 0 ? slot : DLAB_NONE;
 }
 
-DLAB_ALWAYS_INLINE int dlab_world_transmit(dlab_world *w, bool watched, uint32_t node, dlab_message *m)
+DLAB_ALWAYS_INLINE int dlab_world_transmit(dlab_world *w, bool instrumented, uint32_t node, dlab_message *m)
 {
     int64_t arrive;
     if (DLAB_CHECK(&w->ctx->err, m->to < w->core->nodes && m->length <= w->core->body_max))
@@ -39,38 +40,40 @@ DLAB_ALWAYS_INLINE int dlab_world_transmit(dlab_world *w, bool watched, uint32_t
         return dlab_fail(&w->ctx->err, DLAB_ELIMIT, "more than %u messages in one run", UINT32_MAX - 1);
     m->id = w->last_id;
     m->from = (uint16_t)node;
-    const uint64_t name = watched && w->names ? dlab_message_name(m) : 0;
+    const uint64_t name = instrumented && w->names ? dlab_message_name(m) : 0;
     if (__builtin_expect(!dlab_net_send_plain(&w->net, w->scheduler.now, m, &arrive), 0))
         return dlab_world_transmit_slow(w, m, name);
-    dlab_world_record(w, watched, DLAB_TRACE_SEND, m->kind, node, m->to, m->id, m->a, m->b);
-    return dlab_world_launch(w, watched, m, name, arrive) != DLAB_NONE ? DLAB_OK : w->ctx->err.code;
+    dlab_world_record(w, instrumented, DLAB_TRACE_SEND, m->kind, node, m->to, m->id, m->a, m->b);
+    return dlab_world_launch(w, instrumented, m, name, arrive) != DLAB_NONE ? DLAB_OK : w->ctx->err.code;
 }
 
-/* Something happened that people and invariants may want to know. */
-DLAB_ALWAYS_INLINE int dlab_world_announce(dlab_world *w, bool watched, uint32_t node, const dlab_output *o)
+/* Pass an APPLY, REPLY or NOTE output to the trace, the invariants' observer and the model's hook. */
+DLAB_ALWAYS_INLINE int dlab_world_announce(dlab_world *w, bool instrumented, uint32_t node,
+                                           const dlab_output *o)
 {
     const unsigned type = o->kind == DLAB_APPLY   ? DLAB_TRACE_APPLY
                           : o->kind == DLAB_REPLY ? DLAB_TRACE_REPLY
                                                   : DLAB_TRACE_NOTE;
     const uint32_t ticket = o->kind == DLAB_REPLY ? (uint32_t)o->ticket : 0;
-    if (watched)
+    if (instrumented)
         dlab_world_tell(w, type, o->message.kind, node, DLAB_NO_NODE, ticket, o->message.a, o->message.b);
     if (o->kind != DLAB_NOTE && w->core->observe != NULL) w->core->observe(w->core, w->ghost, node, o);
     return w->setup->on_output != NULL ? w->setup->on_output(w->setup->arg, w, node, o) : DLAB_OK;
 }
 
-/* Tests in a row rather than a switch: the processor guesses them better than a jump through a table. */
-DLAB_ALWAYS_INLINE int dlab_world_carry_inline(dlab_world *w, bool watched, uint32_t node,
+/* The inlined form of dlab_world_carry. The processor predicts a chain of tests better than a switch's jump
+ * table. */
+DLAB_ALWAYS_INLINE int dlab_world_carry_inline(dlab_world *w, bool instrumented, uint32_t node,
                                                const dlab_outputs *out, uint32_t next)
 {
     dlab_output *o = out->at + next;
     for (uint32_t k = next; k < out->count; k++, o++) {
         if (__builtin_expect(o->kind == DLAB_SEND, 1)) {
-            if (dlab_world_transmit(w, watched, node, &o->message)) return w->ctx->err.code;
+            if (dlab_world_transmit(w, instrumented, node, &o->message)) return w->ctx->err.code;
         } else if (o->kind == DLAB_SET_TIMER) {
             if (dlab_world_set_timer(w, node, o)) return w->ctx->err.code;
         } else if (o->kind >= DLAB_APPLY && o->kind <= DLAB_NOTE) {
-            if (dlab_world_announce(w, watched, node, o)) return w->ctx->err.code;
+            if (dlab_world_announce(w, instrumented, node, o)) return w->ctx->err.code;
         } else if (o->kind == DLAB_PERSIST) {
             bool waits;
             if (dlab_world_persist(w, node, out, k, &waits)) return w->ctx->err.code;

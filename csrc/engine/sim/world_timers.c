@@ -4,15 +4,15 @@
  * few stores. It keeps the sequence number it would have had, and moves to the scheduler before anything of
  * its time is taken: events happen in the same order as without parking.
  *
- * What is soon follows the run. It doubles when a look through the slab comes after fewer events than the
- * slab is long, and halves when as many timers were cancelled in the scheduler; so looks cost a constant an
- * event. */
+ * The threshold `soon` adapts to the run. It doubles if the slab is scanned again after fewer events than it
+ * has slots, and halves after that many timers were cancelled in the scheduler. So scanning costs constant
+ * time per event. */
 #include "engine/sim/spare.h"
 #include "engine/sim/world_outputs.h"
 
 enum { PARKED_MAX = 1 << 21 }; /* more than all timers and alarms */
 enum { SOON_FIRST = 1 << 23 }; /* ns */
-enum { LOOK = 32 };            /* a look costs as much as this many slots more */
+enum { SCAN_COST = 32 };       /* the fixed cost of a scan, in slots */
 
 void dlab_world_open_timers(dlab_world *w)
 {
@@ -27,8 +27,8 @@ void dlab_world_close_timers(dlab_world *w)
     dlab_memory_free(w->ctx->arena.memory, w->parked, w->parked_capacity * sizeof *w->parked);
 }
 
-/* One more free slot; false if no memory can be spared, or with the error set. */
-static __attribute__((noinline)) bool lengthen(dlab_world *w)
+/* Add a free slot for a parked timer. False if no memory can be spared, or with the error set. */
+static __attribute__((noinline)) bool add_parked_slot(dlab_world *w)
 {
     if (w->parked_count == w->parked_capacity) {
         if (!dlab_can_spare(w->ctx->arena.memory, 2 * ((size_t)w->parked_capacity + 32) * sizeof *w->parked))
@@ -61,7 +61,7 @@ dlab_handle dlab_world_plan_timer(dlab_world *w, int64_t time, uint32_t kind, ui
     dlab_scheduler *s = &w->scheduler;
     if (time - s->now < w->soon || dlab_world_picks(w)) return plan_soon(w, time, kind, node, a, b);
     if (!dlab_may_schedule(s, time)) return (dlab_handle){ 0 };
-    if (w->free_parked == DLAB_NONE && !lengthen(w))
+    if (w->free_parked == DLAB_NONE && !add_parked_slot(w))
         return w->ctx->err.code == DLAB_OK ? plan_soon(w, time, kind, node, a, b) : (dlab_handle){ 0 };
     const uint32_t slot = w->free_parked;
     w->free_parked = (uint32_t)w->parked[slot].event.a;
@@ -77,19 +77,19 @@ void dlab_world_unplan_soon(dlab_world *w, dlab_handle handle)
         return;
     }
     (void)dlab_cancel_inline(&w->scheduler, handle);
-    if (w->soon == INT64_MAX || ++w->wasted < w->parked_count + LOOK) return;
+    if (w->soon == INT64_MAX || ++w->wasted < w->parked_count + SCAN_COST) return;
     w->wasted = 0;
     w->soon -= w->soon / 2;
 }
 
-/* The scheduler takes a parked timer under the sequence number that was kept for it. */
+/* Move a parked timer to the scheduler, with the sequence number that was reserved for it. */
 static int schedule_parked(dlab_world *w, uint32_t slot)
 {
     dlab_scheduler *s = &w->scheduler;
     const dlab_event *e = &w->parked[slot].event;
     const uint64_t last = s->sequence;
-    dlab_handle *handle =
-        e->kind == DLAB_EVENT_TIMER ? &w->nodes[e->node].timers[e->a] : dlab_world_alarm_handle(w, e);
+    dlab_handle *handle = e->kind == DLAB_EVENT_TIMER ? &w->nodes[e->node].timers[dlab_event_timer(e)]
+                                                      : dlab_world_alarm_handle(w, e);
     s->sequence = w->parked[slot].sequence - 1;
     *handle = dlab_schedule(s, e, 0);
     s->sequence = last;
@@ -99,7 +99,7 @@ static int schedule_parked(dlab_world *w, uint32_t slot)
 
 int dlab_world_unpark(dlab_world *w)
 {
-    if (w->events - w->unparked_at < w->parked_count + LOOK && w->soon < DLAB_TIME_MAX / 4) {
+    if (w->events - w->unparked_at < w->parked_count + SCAN_COST && w->soon < DLAB_TIME_MAX / 4) {
         w->soon *= 2;
         w->wasted = 0;
     }
@@ -130,10 +130,10 @@ int dlab_world_set_timer(dlab_world *w, uint32_t i, const dlab_output *o)
     dlab_world_tell(w, DLAB_TRACE_SET, timer, i, DLAB_NO_NODE, 0, 0, (uint64_t)at);
     const uint32_t generation = ++node->generation[timer];
     dlab_handle *handle = &node->timers[timer];
-    if ((handle->word & DLAB_PARKED) != 0 && at - now >= w->soon) { /* it stays where it is */
+    if ((handle->word & DLAB_PARKED) != 0 && at - now >= w->soon) { /* it stays parked */
         if (!dlab_may_schedule(&w->scheduler, at)) return w->ctx->err.code;
         dlab_parked *parked = &w->parked[(uint32_t)handle->word];
-        parked->event.b = generation;
+        dlab_event_set_generation(&parked->event, generation);
         park(w, parked, at);
         return DLAB_OK;
     }
@@ -150,7 +150,7 @@ void dlab_world_cancel_timer(dlab_world *w, uint32_t i, const dlab_output *o)
         dlab_world_cancel_alarm(w, i, timer, o->ticket);
         return;
     }
-    node->generation[timer]++; /* one that is due already may lie in the inbox */
+    node->generation[timer]++; /* invalidates an event that is already in the inbox */
     if (node->timers[timer].word == 0) return;
     dlab_world_unplan(w, node->timers[timer]);
     node->timers[timer].word = 0;

@@ -1,4 +1,5 @@
-/* What the tests of disks share: a run's context, a disk in it, and a chooser whose coins the test throws. */
+/* What the tests of disks share: a run's context, a disk in it, and a chooser whose coin flips the test
+ * decides. */
 #ifndef DISTLAB_TEST_DISK_H
 #define DISTLAB_TEST_DISK_H
 #include <stdlib.h>

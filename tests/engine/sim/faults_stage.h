@@ -16,8 +16,8 @@
 
 enum { NODES = 5, ROWS_MAX = 64 };
 
-/* Node 0 sends a beat to node 1 every 100 ms of its clock; everybody counts what arrives. The node that
- * leads is one more than the least that runs. */
+/* Node 0 sends a beat to node 1 every 100 ms of its clock; everybody counts what arrives. The leader is the
+ * node after the lowest one that is running. */
 typedef struct beat_state {
     uint64_t durable, beats;
 } beat_state;

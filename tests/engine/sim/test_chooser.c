@@ -1,4 +1,4 @@
-/* The chooser: drawn coins by their frequency, enumeration against recursion, lists that find no room,
+/* The chooser: drawn coins by their frequency, enumeration against recursion, lists that are full,
  * fingerprints. Replay has a file of its own. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -40,7 +40,9 @@ static void coins_fall_as_often_as_they_should(void **state)
 
 static int never_asked(dlab_chooser *c, const dlab_choice *options, const double *odds, uint32_t n)
 {
-    (void)c, (void)options, (void)odds;
+    (void)c;
+    (void)options;
+    (void)odds;
     fail_msg("asked about %u options", n);
     return 0;
 }
@@ -74,7 +76,7 @@ static void names_are_taken_apart_again(void **state)
     assert_int_equal(dlab_choice_what(coin), DLAB_CHOICE_WHAT_MASK - 1); /* all but how it fell */
 }
 
-/* --- an end said by whoever picks --- */
+/* --- a chooser that ends the run --- */
 
 typedef struct stubborn {
     dlab_chooser base;
@@ -83,7 +85,9 @@ typedef struct stubborn {
 
 static int answer(dlab_chooser *c, const dlab_choice *options, const double *odds, uint32_t n)
 {
-    (void)options, (void)odds, (void)n;
+    (void)options;
+    (void)odds;
+    (void)n;
     ((stubborn *)(void *)c)->asked++;
     return ((stubborn *)(void *)c)->answer;
 }
@@ -254,7 +258,7 @@ static void a_run_that_is_no_function_is_told(void **state)
     }
 }
 
-/* --- lists without room --- */
+/* --- full lists --- */
 
 static void notes_are_bounded(void **state)
 {
@@ -297,7 +301,7 @@ static void notes_survive_a_lack_of_memory(void **state)
         if (whole) break;
     }
     assert_int_equal(kept, 1000);
-    dlab_note(NULL, 1); /* nobody listens */
+    dlab_note(NULL, 1); /* nothing is recorded */
 }
 
 /* --- fingerprints --- */

@@ -1,5 +1,5 @@
-/* Clocks against a clock that ticks: a witness that adds one nanosecond's worth of ticks at a time, in whole
- * 1e-9 ns. Timers against their definition (not a nanosecond early, not one late), promised bounds against
+/* Clocks against a clock that ticks: a reference that adds one nanosecond's worth of ticks at a time, in
+ * whole 1e-9 ns. Timers against their definition (not a nanosecond early, not one late), error bounds against
  * what the wall clock shows. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -36,7 +36,7 @@ static dlab_clocks parameters(double drift, double skew, int spread)
     };
 }
 
-/* The witness: ticks are 1e-9 ns of local time. */
+/* The reference clock: ticks are 1e-9 ns of local time. */
 typedef struct ticking {
     int64_t ticks, rate, ahead; /* wall reads `ahead` more */
 } ticking;
@@ -145,8 +145,8 @@ static void the_end_of_time_is_a_wall(void **state)
 
 static int64_t off(const dlab_clock *c, int64_t now) { return llabs(dlab_clock_wall(c, now) - now); }
 
-/* Section 3: "between synchronizations ... a slowly increasing time uncertainty"; the promise always holds,
- * and the worst clock comes within 2 ns of it (its reading is rounded down, its bound up). */
+/* Section 3: "between synchronizations ... a slowly increasing time uncertainty"; the bound always holds, and
+ * the worst clock comes within 2 ns of it (its reading is rounded down, its bound up). */
 static void the_promised_bound_holds_and_is_tight(void **state)
 {
     static const double drifts[] = { 0, 1e-3, 3.3, 200, 1e4, 1e5 };
@@ -215,7 +215,10 @@ static void clocks_spread_as_told(void **state)
         assert_true(c.error == INT64_MAX && dlab_clock_error(&c, DAY) == INT64_MAX);
         assert_true(llabs(2 * c.ppb - d.ppb) <= 1 && llabs(2 * c.wall - d.wall) <= 1); /* same places */
         const double x[2] = { (double)c.ppb / 1e6, (double)c.wall / 5e8 };
-        for (int i = 0; i < 2; i++) sum[i] += x[i], squares[i] += x[i] * x[i];
+        for (int i = 0; i < 2; i++) {
+            sum[i] += x[i];
+            squares[i] += x[i] * x[i];
+        }
         both += x[0] * x[1];
     }
     /* uniform on [-1, 1]: mean 0, variance 1/3, fourth moment 1/5; and the two are independent */

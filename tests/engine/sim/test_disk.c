@@ -280,7 +280,7 @@ static void full_and_failing_disks_say_so(void **state)
     assert_int_equal(dlab_disk_done(&r->disk, 20 * MS, 3), DLAB_DISK_OK);
     assert_int_equal(r->disk.image[0], 3);
     assert_int_equal(r->disk.image[4], 1);
-    dlab_disk_crash(&r->disk, DLAB_KEEP_NOTHING); /* a new disk has room again */
+    dlab_disk_crash(&r->disk, DLAB_KEEP_NOTHING); /* a new disk is empty again */
     put(r, 0, 0, 7, 20, 9);
     assert_int_equal(dlab_disk_done(&r->disk, 10 * MS, 9), DLAB_DISK_OK);
     r->disk.full = true;
@@ -337,7 +337,7 @@ static void limits_are_named(void **state)
     close_rig(r);
 }
 
-/* A disk that always lies has a cache that ends some time: the oldest bytes reach the image after all. */
+/* A disk whose fsync always lies has a finite cache, so its oldest bytes eventually reach the image. */
 static void old_lies_are_pushed_out(void **state)
 {
     enum { WRITES = DLAB_DISK_WRITES_MAX + 1000 };

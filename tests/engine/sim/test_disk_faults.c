@@ -1,5 +1,5 @@
-/* Damage of disks: torn writes with every way they can fall and its odds, bits that flip and writes that go
- * astray where the atlas allows and nowhere else, and the atlas by counting. */
+/* Damage of disks: torn writes with every outcome and its probability, bits that flip and writes that are
+ * misdirected where the atlas allows and nowhere else, and the atlas by counting. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -231,7 +231,7 @@ static void a_stray_write_lands_whole_sectors_off(void **state)
     close_rig(r);
 }
 
-static void rot_strikes_so_many_sectors_alike(void **state)
+static void rot_damages_the_given_number_of_sectors_uniformly(void **state)
 {
     enum { DRAWN = 4000 };
     (void)state;
@@ -338,7 +338,7 @@ int main(void)
         cmocka_unit_test(a_recorded_run_replays),
         cmocka_unit_test(a_crash_flips_one_bit_in_a_sector_just_written),
         cmocka_unit_test(a_stray_write_lands_whole_sectors_off),
-        cmocka_unit_test(rot_strikes_so_many_sectors_alike),
+        cmocka_unit_test(rot_damages_the_given_number_of_sectors_uniformly),
         cmocka_unit_test(the_atlas_spares_a_majority_and_nobody_in_particular),
         cmocka_unit_test(a_majority_keeps_every_sector_intact),
     };

@@ -1,6 +1,6 @@
-/* Faults in a world: availability against the law of alternating renewal, cuts against what each row means,
- * who is struck how often, and that a change of how long faults last moves neither when the next comes nor
- * whom it strikes. */
+/* Faults in a world: availability against the formula for alternating renewal, cuts against what each row
+ * means, how often each node is the victim, and that a change of how long faults last moves neither when the
+ * next comes nor its victim. */
 #include "faults_stage.h"
 
 /* --- renewal --- */
@@ -45,7 +45,7 @@ static void availability_is_mtbf_over_mtbf_plus_mttr(void **state)
     }
 }
 
-/* When each fault began and ended, and whom it struck. */
+/* The start, the end and the victim of each fault. */
 typedef struct episode {
     int64_t begin, end;
     uint32_t node;

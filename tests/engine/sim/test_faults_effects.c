@@ -115,7 +115,7 @@ static void the_leader_is_struck_or_nobody(void **state)
 
 /* --- the trace --- */
 
-/* A fault and its end are told once each, crashes and pauses as what they are. */
+/* A fault and its end are each traced once; crashes and pauses have their own types of record. */
 static void faults_are_told(void **state)
 {
     static const struct {
@@ -248,7 +248,7 @@ static void healing_restores_everything(void **state)
         assert_true(begun > 30 && beats(s) > had + 900);
         close_stage(s);
     }
-    /* ... and everything had been struck in one run or another. */
+    /* Every kind of state was affected in at least one run. */
     for (uint32_t i = 0; i < NODES; i++) {
         assert_true(seen.gray[i] && seen.full[i] && seen.failing[i] && seen.ppb[i] != 0);
         assert_true(seen.status[i] != 0 && seen.pauses[i] != 0 && seen.crashes[i] != 0);

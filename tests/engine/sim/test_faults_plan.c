@@ -1,4 +1,4 @@
-/* The plan of faults without a world: which links each kind strikes against a definition by sets, minorities
+/* The plan of faults without a world: which links each kind affects against a definition by sets, minorities
  * that are drawn, and what the rules of the table refuse. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -166,7 +166,7 @@ static void a_ring_has_a_majority_for_each(void **state)
     }
 }
 
-static void local_faults_strike_no_other_links(void **state)
+static void local_faults_affect_no_other_links(void **state)
 {
     (void)state;
     for (int32_t kind = DLAB_FAULT_CRASH; kind <= DLAB_FAULT_DISK_ROT; kind++) {
@@ -306,7 +306,7 @@ int main(void)
         cmocka_unit_test(a_blank_peer_of_a_partial_partition_is_drawn),
         cmocka_unit_test(a_bridge_is_heard_by_two_halves),
         cmocka_unit_test(a_ring_has_a_majority_for_each),
-        cmocka_unit_test(local_faults_strike_no_other_links),
+        cmocka_unit_test(local_faults_affect_no_other_links),
         cmocka_unit_test(rows_are_checked),
         cmocka_unit_test(sides_and_amounts_are_checked),
         cmocka_unit_test(shapes_need_enough_nodes),

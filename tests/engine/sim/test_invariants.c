@@ -1,5 +1,5 @@
-/* Invariants without a world: a cloakroom that gives out tickets. It promises that no two coats have the same
- * ticket and that none goes astray. The model counts what it breaks; this test counts again, by hand. */
+/* Invariants without a world: a cloakroom that gives out tickets. Its invariants are that no two coats have
+ * the same ticket and that none is lost. The model counts its violations; this test counts again, by hand. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -89,7 +89,7 @@ static void the_first_violation_gives_its_name(void **state)
     drop(&o);
 }
 
-/* Second witness: n coats draw k different tickets, so n - k share one. */
+/* An independent count: n coats draw k different tickets, so n - k share one. */
 static void every_violation_is_counted(void **state)
 {
     const params evening = { .coats = 50, .loss = 0.1 };

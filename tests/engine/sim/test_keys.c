@@ -1,5 +1,5 @@
-/* Keys and operations: every share of the finite Zipf law by chi-square, the hottest key of a million,
- * uniform at s = 0, smooth through s = 1, mixes with their weights, errors that name the range. */
+/* Keys and operations: every share of the finite Zipf distribution by chi-square, the hottest key of a
+ * million, uniform at s = 0, smooth through s = 1, mixes with their weights, errors that name the range. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
-/* The network against second witnesses: counters against a list of what is on its way, delays against the
- * sampler and the moments of their law, shares against their probabilities, the wire against a schedule by
- * hand and a clockwork that moves one byte at a time, common random numbers bit by bit, coins against every
- * way they can fall. */
+/* The network against independent references: counters against a list of what is on its way, delays against
+ * the sampler and the moments of their distribution, shares against their probabilities, the wire against a
+ * schedule by hand and a clockwork that moves one byte at a time, common random numbers bit by bit, coins
+ * against all their outcomes. */
 #include "network_lab.h"
 
 enum { MANY = 40000 };
@@ -220,7 +220,7 @@ static void the_wire_follows_a_schedule_by_hand(void **state)
     close_lab(&l);
 }
 
-/* One byte leaves in each microsecond; who finds more than `room` bytes there is sent away. */
+/* One byte leaves in each microsecond; a message that finds the queue over its capacity is dropped. */
 static void the_wire_meets_a_clockwork_of_bytes(void **state)
 {
     enum { N = 3000, CAPACITY = 2000 };
@@ -293,7 +293,10 @@ static void the_last_row_that_fits_counts(void **state)
     dlab_link_row rows[] = { blank_row(-1, -1), blank_row(1, DLAB_INT_BLANK), blank_row(DLAB_INT_BLANK, 2),
                              blank_row(1, 2), blank_row(3, 0) };
     (void)state;
-    for (int i = 0; i < 5; i++) rows[i].delay = distribution_from("1ms"), rows[i].delay.p[0] *= i + 1;
+    for (int i = 0; i < 5; i++) {
+        rows[i].delay = distribution_from("1ms");
+        rows[i].delay.p[0] *= i + 1;
+    }
     rows[0].from = rows[0].to = DLAB_INT_BLANK;
     rows[4].delay.kind = -1;
     open_lab(&l, settings("9ms"), rows, 5);

@@ -25,7 +25,7 @@ static dlab_network some_network(dlab_rng *rng)
     return p;
 }
 
-/* A fault of the link begins, or ends if it is under way; or the link changes between two laws. */
+/* A fault of the link begins, or ends if it is under way; or the link changes between two link kinds. */
 static void toggle(lab *l, uint32_t from, uint32_t to, uint64_t what, bool on)
 {
     int code = DLAB_OK;

@@ -53,8 +53,13 @@ static void count_arrival(lab *l, accounts *b, dlab_rng *rng)
 {
     if (b->count == 0) return;
     const uint64_t k = dlab_rng_below(rng, b->count);
-    if (dlab_net_arrive(&l->net, &b->flights[k]) < 0) dlab_net_delivered(&l->net), b->delivered++;
-    else dlab_net_lost(&l->net), b->lost++;
+    if (dlab_net_arrive(&l->net, &b->flights[k]) < 0) {
+        dlab_net_delivered(&l->net);
+        b->delivered++;
+    } else {
+        dlab_net_lost(&l->net);
+        b->lost++;
+    }
     b->flights[k] = b->flights[--b->count];
 }
 
@@ -83,9 +88,18 @@ static void nothing_is_lost_from_the_accounts(void **state)
     for (int run = 0; run < 60; run++) {
         lab l;
         dlab_network p = settings(run % 2 ? "exponential(1ms)" : "1ms");
-        if (run % 3 > 0) p.loss = dlab_rng_unit(&rng), p.duplicate = dlab_rng_unit(&rng);
-        if (run % 5 > 2) p.corrupt = dlab_rng_unit(&rng), p.reorder = dlab_rng_unit(&rng);
-        if (run % 7 > 3) p.bandwidth = 1e6, p.link_queue = 1e4;
+        if (run % 3 > 0) {
+            p.loss = dlab_rng_unit(&rng);
+            p.duplicate = dlab_rng_unit(&rng);
+        }
+        if (run % 5 > 2) {
+            p.corrupt = dlab_rng_unit(&rng);
+            p.reorder = dlab_rng_unit(&rng);
+        }
+        if (run % 7 > 3) {
+            p.bandwidth = 1e6;
+            p.link_queue = 1e4;
+        }
         p.checksum = run % 4 < 2;
         p.ordering = run % 8 < 4 ? DLAB_ORDERING_NONE : DLAB_ORDERING_FIFO;
         open_lab(&l, p, NULL, 0);
@@ -163,7 +177,7 @@ static void a_gray_node_loses_one_kind_of_message(void **state)
     close_lab(&l);
 }
 
-/* Loss and a gray node strike independently: neither hides behind the other. */
+/* Loss and a gray node act independently: neither hides behind the other. */
 static void gray_and_loss_are_independent(void **state)
 {
     lab l;

@@ -254,7 +254,7 @@ static void a_crowd_of_one_instant_comes_in_order(void **state)
     drain(f);
 }
 
-/* Dropping the dead looks at every bucket, so those of a crowd must not outlast it. */
+/* Compaction scans every bucket, so the buckets must shrink when few events are left. */
 static void buckets_go_when_most_events_are_cancelled(void **state)
 {
     (void)state;

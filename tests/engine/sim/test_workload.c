@@ -1,6 +1,6 @@
-/* Workloads against second routes: blocks against single draws, the inversion of the rate against numeric
- * integration of dlab_workload_rate, the knots of a day against their sum, bursts against a walk through the
- * same phases one small step at a time. */
+/* Workloads against independent methods: blocks against single draws, the inversion of the rate against
+ * numeric integration of dlab_workload_rate, the knots of a day against their sum, bursts against a walk
+ * through the same phases one small step at a time. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

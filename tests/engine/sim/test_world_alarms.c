@@ -24,7 +24,9 @@ static const dlab_trace_schema schema = { .requests = DLAB_LABELS(REQUESTS),
 /* An order's ticket is its number; message.a: how long it waits for the money. */
 static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
 {
-    (void)core, (void)node, (void)state;
+    (void)core;
+    (void)node;
+    (void)state;
     if (in->kind == DLAB_ON_REQUEST && in->message->kind == ORDER)
         dlab_set_timer_for(out, UNPAID, in->ticket, in->message->a * MS, in->message->a * MS);
     else if (in->kind == DLAB_ON_REQUEST) dlab_cancel_timer_for(out, UNPAID, in->ticket);
@@ -77,7 +79,7 @@ static void each_ticket_has_its_own_timer(void **state)
     close_stage(&s);
 }
 
-/* What is due while a node sleeps waits for it; what is paid before it looks is void. */
+/* A timer that is due during a pause waits in the inbox, and is ignored if the order is paid first. */
 static void a_sleeping_node_finds_its_timers_when_it_wakes(void **state)
 {
     stage s;

@@ -1,5 +1,5 @@
-/* The world against second witnesses: a busy node is a queue; a crowd of nodes that send to whom they like,
- * struck by faults at random, loses nothing from the books; a recorded run replays to the same events. */
+/* The world against independent references: a busy node is a queue; a crowd of nodes that send to random
+ * peers under random faults accounts for every message; a recorded run replays to the same events. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -78,8 +78,8 @@ static void a_busy_node_is_a_queue(void **state)
     free(seen);
 }
 
-/* --- A crowd: every node sends to whom it likes, faults strike at random; nothing is lost from the books,
- * and a recorded run replays to the same events. */
+/* --- Many nodes send to random peers under random faults. Every message is accounted for, and a recorded run
+ * replays to the same events. */
 
 enum { CROWD = 6 };
 
@@ -211,7 +211,7 @@ static void a_recorded_run_replays(void **state)
     }
 }
 
-/* Shrinking is deleting: with any entries gone the list still is a run. */
+/* Shrinking deletes entries, so a list with any entries removed must still be a valid run. */
 static void a_list_with_holes_still_runs(void **state)
 {
     dlab_memory memory = { 0 };

@@ -1,4 +1,4 @@
-/* A world that parks timers and that nobody watches, against a traced one whose timers all lie in the
+/* A world that parks timers and that has no trace, against a traced one whose timers all lie in the
  * scheduler: the same inputs in the same order. Times are whole milliseconds, so that most events tie. */
 #include <setjmp.h>
 #include <stdarg.h>
