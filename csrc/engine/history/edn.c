@@ -1,6 +1,6 @@
 /* EDN, the notation of Clojure's data (github.com/edn-format/edn), as it occurs in histories: nil, booleans,
  * integers, fractions, strings, characters, keywords, symbols, lists, vectors, maps, sets, tagged values,
- * comments, `#_` and, beyond the standard, what Clojure prints all the same: ##NaN, ratios 1/3, namespaced
+ * comments, `#_` and, beyond the standard, other things that Clojure prints: ##NaN, ratios 1/3, namespaced
  * maps, hexadecimal numbers inside #object. */
 #include "engine/history/notation.h"
 
@@ -14,7 +14,7 @@ static bool is_space(char c)
     return c == ' ' || c == ',' || c == '\n' || c == '\t' || c == '\r' || c == '\f' || c == '\v';
 }
 
-/* What ends a token: space and brackets, quotes, comments. */
+/* Does this character end a token? */
 static bool is_end(char c)
 {
     static const bool ends[256] = {
@@ -61,7 +61,7 @@ static size_t token_length(const dlab_reader *r, const char *from)
     return (size_t)(at - from);
 }
 
-/* Digits from here on; how many. */
+/* The number of digits at `at`. */
 static size_t digits(const char *at, const char *end)
 {
     const char *from = at;
@@ -108,7 +108,7 @@ static int number(dlab_reader *r, const char *text, size_t length, bool *form)
         if (digits(power, end) == 0) return bad_number(r, &node, text, length);
         at = power + digits(power, end);
     }
-    if (at + 1 == end && *at == 'M') { /* a decimal is exact: kept as it is written */
+    if (at + 1 == end && *at == 'M') { /* an exact decimal is kept as text */
         node.kind = DLAB_NODE_BIG;
         code = dlab_reader_keep(r, &node, text + (*text == '+'), length - (*text == '+'));
     } else if (at == end || (at + 1 == end && *at == 'N' && is_whole)) {
@@ -204,7 +204,7 @@ static int open_container(dlab_reader *r, uint32_t kind, size_t skipped, char cl
     return dlab_reader_push_frame(r, &node, DLAB_FRAME_CONTAINER, closer);
 }
 
-/* What begins with '#'. */
+/* Read a form that begins with '#'. */
 static int dispatch(dlab_reader *r, bool *form)
 {
     const char next = r->end - r->at > 1 ? r->at[1] : '\0';
@@ -280,7 +280,7 @@ static int token(dlab_reader *r, bool *form)
     return word(r, form);
 }
 
-/* The bracket around the whole text closes here: nothing may follow. */
+/* Skip the bracket that closes the whole text, and fail if anything follows it. */
 static int finish(dlab_reader *r)
 {
     r->at++;

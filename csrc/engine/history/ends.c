@@ -1,11 +1,13 @@
 /* Histories that list only how transactions ended, as the examples of Elle do.
  *
- * Nothing says when a transaction began, so it begins as early as it can: when the previous one of its
+ * The start of a transaction is unknown, so it gets the earliest possible one: when the previous one of its
  * process ended, or at the start. Any later guess could order two transactions that really overlapped. */
 #include "engine/history/ends.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+#include "engine/containers/rows.h"
 
 static int by_time(const void *x, const void *y)
 {
@@ -19,8 +21,8 @@ void dlab_waiting_sort(dlab_waiting_event *events, size_t count)
     if (count > 1) qsort(events, count, sizeof *events, by_time);
 }
 
-/* An event that its process cannot have yet changes places with the one that is due, if that has the same
- * time: a coarse clock does not tell a reply from the next call. */
+/* events[0] is out of order for its process. Move the event that the process expects to the front, if it has
+ * the same time: a coarse clock cannot order a reply and the next call. */
 static bool bring_forward(dlab_waiting_event *events, size_t count)
 {
     const dlab_waiting_event early = events[0];
@@ -50,63 +52,67 @@ int dlab_waiting_add(dlab_history *history, dlab_waiting_event *events, size_t c
     return DLAB_OK;
 }
 
-typedef struct turn {
+typedef struct process_end {
     int64_t process;
     size_t end;
-} turn;
+} process_end;
 
 typedef struct neighbours {
-    bool before, after; /* whether the same process has such a transaction */
+    bool before, after; /* whether its process has an earlier or later transaction */
 } neighbours;
 
 static int by_process(const void *x, const void *y)
 {
-    const turn *a = x, *b = y;
+    const process_end *a = x, *b = y;
     if (a->process != b->process) return a->process < b->process ? -1 : 1;
     return a->end < b->end ? -1 : a->end > b->end;
 }
 
-/* Find the neighbours of each end, and give those without a process the lowest free numbers. */
-static void relate(dlab_waiting_event *ends, size_t count, turn *turns, neighbours *has)
+/* Find which ends have an earlier or later end of the same process. Ends without a process get the lowest
+ * unused process numbers. */
+static void find_neighbours(dlab_waiting_event *ends, size_t count, process_end *sorted, neighbours *has)
 {
     size_t named = 0, taken = 0;
     for (size_t k = 0; k < count; k++)
-        if (!ends[k].alone) turns[named++] = (turn){ ends[k].event.process, k };
-    qsort(turns, named, sizeof *turns, by_process);
+        if (!ends[k].alone) sorted[named++] = (process_end){ ends[k].event.process, k };
+    qsort(sorted, named, sizeof *sorted, by_process);
     for (size_t k = 1; k < named; k++)
-        if (turns[k - 1].process == turns[k].process)
-            has[turns[k - 1].end].after = has[turns[k].end].before = true;
+        if (sorted[k - 1].process == sorted[k].process)
+            has[sorted[k - 1].end].after = has[sorted[k].end].before = true;
     int64_t unused = 0;
     for (size_t k = 0; k < count; k++) {
         if (!ends[k].alone) continue;
-        for (; taken < named && turns[taken].process <= unused; taken++)
-            unused += turns[taken].process == unused;
+        for (; taken < named && sorted[taken].process <= unused; taken++)
+            unused += sorted[taken].process == unused;
         ends[k].event.process = unused++;
     }
 }
 
-/* The invoke has no steps, like that of an interactive transaction. */
+/* Add the invoke event of a transaction. It has no steps, like that of an interactive transaction. */
 static int begin(dlab_history *history, dlab_history_event event, int64_t time, dlab_error *err)
 {
-    event.type = DLAB_HISTORY_INVOKE, event.time = time;
+    event.type = DLAB_HISTORY_INVOKE;
+    event.time = time;
     const int code = dlab_history_list(history, NULL, 0, &event.value, err);
     return code != DLAB_OK ? code : dlab_history_event_add(history, &event, err);
 }
 
 int dlab_history_ends_add(dlab_history *history, dlab_waiting_event *ends, size_t count, dlab_error *err)
 {
-    dlab_buffer turns = { .row_size = sizeof(turn) }, related = { .row_size = sizeof(neighbours) };
-    int code = dlab_buffer_push(&turns, history->memory, NULL, count, err);
-    if (code == DLAB_OK) code = dlab_buffer_push(&related, history->memory, NULL, count, err);
-    neighbours *const has = (neighbours *)(void *)related.rows;
-    if (code == DLAB_OK && count > 0) relate(ends, count, (turn *)(void *)turns.rows, has);
+    DLAB_TYPED_ROWS(process_end) sorted = { 0 };
+    DLAB_TYPED_ROWS(neighbours) related = { 0 };
+    int code = dlab_rows_extend(&sorted, count, history->memory, err);
+    if (code == DLAB_OK) code = dlab_rows_extend(&related, count, history->memory, err);
+    neighbours *const has = related.rows;
+
+    if (code == DLAB_OK && count > 0) find_neighbours(ends, count, sorted.rows, has);
     for (size_t k = 0; k < count && code == DLAB_OK; k++)
         if (!has[k].before) code = begin(history, ends[k].event, ends[0].event.time, err);
     for (size_t k = 0; k < count && code == DLAB_OK; k++) {
         code = dlab_history_event_add(history, &ends[k].event, err);
         if (code == DLAB_OK && has[k].after) code = begin(history, ends[k].event, ends[k].event.time, err);
     }
-    dlab_buffer_free(&turns, history->memory);
-    dlab_buffer_free(&related, history->memory);
+    dlab_rows_free(&sorted, history->memory);
+    dlab_rows_free(&related, history->memory);
     return code;
 }

@@ -1,58 +1,66 @@
-/* Histories made up: a closed loop of clients. Each calls, its operation takes effect at one instant drawn
- * uniformly between call and answer, it answers, and the client goes on. So the history is linearizable,
- * by the order of those instants, unless a defect is planted.
+/* Generated histories of a closed loop of clients. Each operation takes effect at an instant drawn uniformly
+ * between its call and its reply. The history is therefore linearizable in the order of those instants,
+ * unless a defect is planted.
  *
- * Some operations never answer. Half of them take effect, up to some ten durations later; their client
- * goes on under a new process number. Durations and pauses are exponential; the mean duration is 1 ms. */
+ * Some operations get no reply. Half of these take effect, up to ten durations later, and their client
+ * continues under a new process number. Durations and pauses are exponential; the mean duration is 1 ms. */
 #include <stdio.h>
 #include <string.h>
 
 #include <distlab/scheduler.h>
 
+#include "engine/containers/rows.h"
 #include "engine/history/objects.h"
 
+/* Kinds of events. EFFECT and ANSWER carry the number of their operation, and EFFECT whether its reply is
+ * lost. */
 enum { CALL, EFFECT, ANSWER };
+static inline uint64_t event_operation(const dlab_event *e) { return e->a; }
+static inline bool event_is_lost(const dlab_event *e) { return e->b != 0; }
 enum { CLIENTS_MAX = 10000, OPS_MAX = 100000000, KEYS_MAX = 10000000, SET_DOMAIN = 16 };
 static const double mean_duration = 1e6; /* ns */
 
-typedef struct maker {
+typedef struct generation {
     const dlab_generator *g;
     dlab_rng *rng;
     dlab_history *history;
     dlab_objects objects;
     dlab_scheduler events;
-    int64_t *process, *holds; /* of each client: its number, the lock it holds or -1 */
-    int64_t made, written;    /* operations called; values used up */
+    int64_t *process, *holds; /* per client: its process number, and the lock it holds or -1 */
+    int64_t made, written;    /* operations called, and unique values used */
     uint64_t planted;
     dlab_error *err;
-} maker;
+} generation;
 
-static bool chance(maker *m, double p) { return dlab_rng_unit(m->rng) < p; }
+static bool chance(generation *m, double p) { return dlab_rng_unit(m->rng) < p; }
 
-static int64_t below(maker *m, int64_t n) { return (int64_t)dlab_rng_below(m->rng, (uint64_t)n); }
+static int64_t below(generation *m, int64_t n) { return (int64_t)dlab_rng_below(m->rng, (uint64_t)n); }
 
-static int64_t new_value(maker *m) { return m->g->values > 0 ? 1 + below(m, m->g->values) : ++m->written; }
+static int64_t new_value(generation *m)
+{
+    return m->g->values > 0 ? 1 + below(m, m->g->values) : ++m->written;
+}
 
-/* A value that may well be there now, for the first half of a compare-and-set. */
-static int64_t guess(maker *m, const dlab_object *o)
+/* The expected value of a compare-and-set: the current value, or sometimes a random one. */
+static int64_t guess(generation *m, const dlab_object *o)
 {
     if (m->g->values > 0 && chance(m, 0.5)) return 1 + below(m, m->g->values);
     return o->value;
 }
 
-static dlab_operation *at(maker *m, uint64_t k)
+static dlab_operation *operation_at(generation *m, uint64_t k)
 {
-    return (dlab_operation *)(void *)m->history->operations.rows + k;
+    return DLAB_ROWS_OF(dlab_operation, m->history->operations) + k;
 }
 
-static int ask_cas(maker *m, dlab_operation *op, const dlab_object *o)
+static int choose_cas(generation *m, dlab_operation *op, const dlab_object *o)
 {
     const dlab_value pair[2] = { dlab_int(guess(m, o)), dlab_int(new_value(m)) };
     op->f = DLAB_F_CAS;
     return dlab_history_list(m->history, pair, 2, &op->argument, m->err);
 }
 
-static int ask_text(maker *m, dlab_operation *op)
+static int choose_text_write(generation *m, dlab_operation *op)
 {
     char text[40];
     uint32_t id = 0;
@@ -64,8 +72,8 @@ static int ask_text(maker *m, dlab_operation *op)
     return code;
 }
 
-/* A transaction of two parts, on two registers where there are two. */
-static int ask_transaction(maker *m, dlab_operation *op)
+/* Make the operation a transaction of two steps, on different registers if there are at least two. */
+static int choose_transaction(generation *m, dlab_operation *op)
 {
     dlab_value parts[2];
     int64_t key = below(m, m->g->keys);
@@ -82,15 +90,15 @@ static int ask_transaction(maker *m, dlab_operation *op)
     return dlab_history_list(m->history, parts, 2, &op->argument, m->err);
 }
 
-/* What a client asks next, of an object picked uniformly. */
-static int ask(maker *m, uint32_t client, dlab_operation *op)
+/* Choose a client's next operation, on an object that is drawn uniformly. */
+static int choose_operation(generation *m, uint32_t client, dlab_operation *op)
 {
     const bool reads = chance(m, m->g->read_fraction);
     const int64_t key = below(m, m->g->keys);
     op->key = dlab_int(key);
     switch (m->g->kind) {
-    case DLAB_GENERATOR_MULTI_REGISTER: return ask_transaction(m, op);
-    case DLAB_GENERATOR_KEY_VALUE: op->f = DLAB_F_GET; return reads ? DLAB_OK : ask_text(m, op);
+    case DLAB_GENERATOR_MULTI_REGISTER: return choose_transaction(m, op);
+    case DLAB_GENERATOR_KEY_VALUE: op->f = DLAB_F_GET; return reads ? DLAB_OK : choose_text_write(m, op);
     case DLAB_GENERATOR_SET:
         op->f = !reads ? (chance(m, 0.6) ? DLAB_F_ADD : DLAB_F_REMOVE)
                        : (chance(m, 0.5) ? DLAB_F_READ : DLAB_F_CONTAINS);
@@ -114,13 +122,13 @@ static int ask(maker *m, uint32_t client, dlab_operation *op)
     default:
         op->f = reads ? DLAB_F_READ : DLAB_F_WRITE;
         if (m->g->kind == DLAB_GENERATOR_CAS_REGISTER && !reads && chance(m, 0.5))
-            return ask_cas(m, op, &m->objects.at[key]);
+            return choose_cas(m, op, &m->objects.at[key]);
     }
     if (!reads) op->argument = dlab_int(new_value(m));
     return DLAB_OK;
 }
 
-static bool schedule(maker *m, uint32_t kind, uint32_t client, double after, uint64_t k, uint64_t lost)
+static bool schedule(generation *m, uint32_t kind, uint32_t client, double after, uint64_t k, uint64_t lost)
 {
     const dlab_event e = {
         .time = m->events.now + (int64_t)after, .kind = kind, .node = client, .a = k, .b = lost
@@ -128,9 +136,9 @@ static bool schedule(maker *m, uint32_t kind, uint32_t client, double after, uin
     return dlab_schedule(&m->events, &e, 0).word != 0;
 }
 
-static double pause(maker *m) { return dlab_rng_exponential(m->rng) * mean_duration; }
+static double pause(generation *m) { return dlab_rng_exponential(m->rng) * mean_duration; }
 
-static int call(maker *m, uint32_t client)
+static int call(generation *m, uint32_t client)
 {
     const uint64_t k = m->history->operations.count;
     if (m->made >= m->g->ops) return DLAB_OK;
@@ -141,7 +149,7 @@ static int call(maker *m, uint32_t client)
                           .outcome = DLAB_HISTORY_INFO,
                           .called = m->history->events++,
                           .returned = DLAB_NO_EVENT };
-    int code = ask(m, client, &op);
+    int code = choose_operation(m, client, &op);
     if (code == DLAB_OK) code = dlab_buffer_push(&m->history->operations, m->history->memory, &op, 1, m->err);
     if (code != DLAB_OK) return code;
     const bool lost = chance(m, m->g->crash_rate);
@@ -156,21 +164,22 @@ static int call(maker *m, uint32_t client)
     return schedule(m, ANSWER, client, duration, k, 0) ? DLAB_OK : m->err->code;
 }
 
-static int effect(maker *m, const dlab_event *e)
+static int effect(generation *m, const dlab_event *e)
 {
     bool planted;
-    const int code = dlab_objects_apply(&m->objects, at(m, e->a), chance(m, m->g->bug_rate), &planted);
-    if (e->b) {
-        at(m, e->a)->outcome = DLAB_HISTORY_INFO;
-        at(m, e->a)->result = dlab_nil();
+    const int code = dlab_objects_apply(&m->objects, operation_at(m, event_operation(e)),
+                                        chance(m, m->g->bug_rate), &planted);
+    if (event_is_lost(e)) {
+        operation_at(m, event_operation(e))->outcome = DLAB_HISTORY_INFO;
+        operation_at(m, event_operation(e))->result = dlab_nil();
     }
     m->planted += planted;
     return code;
 }
 
-static int answer(maker *m, const dlab_event *e)
+static int answer(generation *m, const dlab_event *e)
 {
-    dlab_operation *op = at(m, e->a);
+    dlab_operation *op = operation_at(m, event_operation(e));
     op->ret = m->events.now;
     op->returned = m->history->events++;
     if (op->f == DLAB_F_ACQUIRE && op->outcome == DLAB_HISTORY_OK) m->holds[e->node] = op->key.number;
@@ -179,7 +188,7 @@ static int answer(maker *m, const dlab_event *e)
     return schedule(m, CALL, e->node, think, 0, 0) ? DLAB_OK : m->err->code;
 }
 
-static int make(maker *m)
+static int generate(generation *m)
 {
     dlab_event e;
     int code = DLAB_OK;
@@ -199,7 +208,7 @@ static int check_number(dlab_error *err, const char *name, double value, double 
     return dlab_fail(err, DLAB_ERANGE, "%s = %g is outside [%g, %g]", name, value, least, most);
 }
 
-static int check(const dlab_generator *g, const dlab_history *h, dlab_error *err)
+static int check_generator(const dlab_generator *g, const dlab_history *h, dlab_error *err)
 {
     if (h->operations.count != 0)
         return dlab_fail(err, DLAB_EINVAL, "a made-up history needs an empty one to fill");
@@ -221,8 +230,8 @@ int dlab_generate_history(const dlab_generator *generator, dlab_rng *rng, dlab_h
                           uint64_t *planted, dlab_error *err)
 {
     dlab_error own = { 0 };
-    maker m = { .g = generator, .rng = rng, .history = history, .err = err != NULL ? err : &own };
-    int code = check(generator, history, m.err);
+    generation m = { .g = generator, .rng = rng, .history = history, .err = err != NULL ? err : &own };
+    int code = check_generator(generator, history, m.err);
     if (code != DLAB_OK) return code;
     const size_t bytes = 2 * (size_t)generator->clients * sizeof *m.process;
     m.process = dlab_memory_realloc(history->memory, NULL, 0, bytes, m.err);
@@ -230,7 +239,7 @@ int dlab_generate_history(const dlab_generator *generator, dlab_rng *rng, dlab_h
     m.holds = m.process + generator->clients;
     code = dlab_scheduler_open(&m.events, history->memory, m.err);
     if (code == DLAB_OK) code = dlab_objects_open(&m.objects, generator, history, m.err);
-    if (code == DLAB_OK) code = make(&m);
+    if (code == DLAB_OK) code = generate(&m);
     dlab_objects_close(&m.objects);
     dlab_scheduler_close(&m.events);
     dlab_memory_free(history->memory, m.process, bytes);

@@ -1,9 +1,8 @@
-/* Building a history: events are paired by process into operations, or completed operations get their
- * places from their times. Every way an input can be malformed is an error that names the line and what
- * was expected.
+/* Building a history. Events are paired into operations by process, or complete operations are ordered by
+ * their times. Malformed input gives an error that names the line and what was expected.
  *
- * A process asks one thing at a time. After an `info` it may go on (a client that gave up and tries the
- * next thing): what it left behind stays open, as an operation of nobody. */
+ * A process has one operation in progress at a time. After an `info` it may continue, like a client that
+ * timed out. The abandoned operation stays pending and belongs to no process. */
 #include <distlab/history.h>
 
 #include <inttypes.h>
@@ -11,12 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "engine/containers/index.h"
 #include "engine/containers/rows.h"
-#include "engine/base/words.h"
 
 enum { TABLE_FIRST = 32, VALUE_TEXT = 60 };
 
-/* One process seen: the operation it has open, NONE between operations. */
+/* The entry of a process in the hash index. `open` is its operation in progress, or NONE. */
 #define NONE UINT32_MAX
 typedef struct process_slot {
     int64_t process, line;
@@ -30,7 +29,7 @@ static const char *const type_names[] = {
 #undef X
 };
 
-static dlab_operation *operations_of(dlab_history *h) { return (dlab_operation *)(void *)h->operations.rows; }
+static dlab_operation *operations_of(dlab_history *h) { return DLAB_ROWS_OF(dlab_operation, h->operations); }
 
 int dlab_history_open(dlab_history *history, dlab_memory *memory, dlab_error *err)
 {
@@ -68,28 +67,27 @@ void dlab_history_close(dlab_history *history)
     history->texts.slot_count = 0;
 }
 
-static process_slot *find_slot(process_slot *slots, size_t count, int64_t process)
-{
-    size_t at = (size_t)dlab_hash_mix((uint64_t)process) & (count - 1);
-    while (slots[at].used && slots[at].process != process) at = (at + 1) & (count - 1);
-    return &slots[at];
-}
+static uint64_t hash_process(int64_t process) { return dlab_hash_mix((uint64_t)process); }
 
-/* The slot of a process, made when it is new; NULL with the error set. */
+#define SLOT_IS_USED(slot) ((slot)->used)
+#define SLOT_MATCHES(owner, slot, key) ((slot)->process == (key))
+#define SLOT_HASH(owner, slot) hash_process((slot)->process)
+DLAB_DEFINE_INDEX(process_index, process_slot, void *, int64_t, SLOT_IS_USED, SLOT_MATCHES, SLOT_HASH);
+
+/* Find or add the slot of a process; NULL with the error set. */
 static process_slot *slot_of(dlab_history *h, int64_t process, dlab_error *err)
 {
     if (2 * ((size_t)h->process_count + 1) > h->processes.count) {
         const size_t count = h->processes.count == 0 ? TABLE_FIRST : 2 * h->processes.count;
         dlab_buffer bigger = { .row_size = sizeof(process_slot) };
         if (dlab_buffer_push(&bigger, h->memory, NULL, count, err)) return NULL;
-        process_slot *to = (process_slot *)(void *)bigger.rows;
-        const process_slot *from = (const process_slot *)(const void *)h->processes.rows;
-        for (size_t i = 0; i < h->processes.count; i++)
-            if (from[i].used) *find_slot(to, count, from[i].process) = from[i];
+        process_index_rehash(NULL, DLAB_ROWS_OF(process_slot, h->processes), h->processes.count,
+                             DLAB_ROWS_OF(process_slot, bigger), count);
         dlab_buffer_free(&h->processes, h->memory);
         h->processes = bigger;
     }
-    process_slot *slot = find_slot((process_slot *)(void *)h->processes.rows, h->processes.count, process);
+    process_slot *slot = process_index_find(NULL, DLAB_ROWS_OF(process_slot, h->processes),
+                                            h->processes.count, hash_process(process), process);
     if (!slot->used) {
         *slot = (process_slot){ .process = process, .open = NONE, .used = true };
         h->process_count++;
@@ -212,7 +210,8 @@ int dlab_history_operation_add(dlab_history *history, const dlab_operation *oper
     return dlab_buffer_push(&history->operations, history->memory, &op, 1, err);
 }
 
-/* An end of an operation; at equal times calls come first, so operations that touch are concurrent. */
+/* The call or the return of an operation. At equal times calls sort first, so operations that touch are
+ * concurrent. */
 typedef struct end {
     int64_t time;
     uint32_t operation;
@@ -233,15 +232,15 @@ static int by_call(const void *x, const void *y)
     return a->called < b->called ? -1 : a->called > b->called;
 }
 
-/* Places from times, then operations in the order of their calls. */
-static int place(dlab_history *h, dlab_error *err)
+/* Number all calls and returns in the order of their times, then sort the operations by call. */
+static int order_by_time(dlab_history *h, dlab_error *err)
 {
     const size_t n = h->operations.count;
     dlab_operation *ops = operations_of(h);
-    dlab_buffer ends = { .row_size = sizeof(end) };
-    const int code = dlab_buffer_push(&ends, h->memory, NULL, 2 * n, err);
+    DLAB_TYPED_ROWS(end) ends = { 0 };
+    const int code = dlab_rows_extend(&ends, 2 * n, h->memory, err);
     if (code != DLAB_OK) return code;
-    end *const all = (end *)(void *)ends.rows;
+    end *const all = ends.rows;
     size_t count = 0;
     for (size_t i = 0; i < n; i++) {
         all[count++] = (end){ ops[i].call, (uint32_t)i, 0 };
@@ -254,7 +253,7 @@ static int place(dlab_history *h, dlab_error *err)
         else ops[all[k].operation].called = (uint32_t)k;
     }
     h->events = (uint32_t)count;
-    dlab_buffer_free(&ends, h->memory);
+    dlab_rows_free(&ends, h->memory);
     if (n > 0) qsort(ops, n, sizeof *ops, by_call);
     h->ordered = true;
     return DLAB_OK;
@@ -264,7 +263,7 @@ int dlab_history_complete(dlab_history *history, dlab_error *err)
 {
     dlab_buffer_free(&history->processes, history->memory);
     history->process_count = 0;
-    return history->ordered ? DLAB_OK : place(history, err);
+    return history->ordered ? DLAB_OK : order_by_time(history, err);
 }
 
 int dlab_history_events(const dlab_history *history, dlab_buffer *events, dlab_error *err)
@@ -274,7 +273,7 @@ int dlab_history_events(const dlab_history *history, dlab_buffer *events, dlab_e
     if (history->events == 0) return DLAB_OK;
     int code = dlab_buffer_push(events, history->memory, NULL, history->events, err);
     if (code != DLAB_OK) return code;
-    dlab_history_event *out = (dlab_history_event *)(void *)events->rows + first;
+    dlab_history_event *out = DLAB_ROWS_OF(dlab_history_event, *events) + first;
     for (size_t i = 0; i < history->operations.count; i++) {
         const dlab_operation *op = dlab_history_at(history, i);
         const dlab_history_event e = {

@@ -96,7 +96,8 @@ static int value(dlab_reader *r, bool *form)
     return code != DLAB_OK ? code : dlab_reader_leaf(r, &node, form);
 }
 
-/* Between the parts of an array or object: its end, a comma, a colon, and a name where one is due. */
+/* Read what comes between the parts of an array or object: its closing bracket, a comma or a colon. In an
+ * object, check that a name follows where one is required. */
 static int inside(dlab_reader *r, bool *form, bool *closed)
 {
     const dlab_frame *top = &r->stack[r->depth - 1];
@@ -120,7 +121,7 @@ static int inside(dlab_reader *r, bool *form, bool *closed)
     return DLAB_OK;
 }
 
-/* The array around the whole text: its end, or the comma before its next element. */
+/* If the whole text is one array, read its closing bracket or the comma before its next element. */
 static int between(dlab_reader *r, bool *finished)
 {
     *finished = false;

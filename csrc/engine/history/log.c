@@ -1,10 +1,10 @@
-/* What a Jepsen test prints while it runs: history.txt, jepsen.log and the console. A line that tells of an
- * operation has its process, type, function and value, apart from what the logger puts in front:
+/* What a Jepsen test prints while it runs: history.txt, jepsen.log and the console. The line of an operation
+ * has its process, type, function and value after the logger's prefix:
  *
  *     INFO [2026-01-31 10:00:00,000] jepsen worker 3 - jepsen.util 3  :invoke  :write  [7 1]
  *
- * Such lines become events in EDN, all others become empty ones, so that errors name the right line. What an
- * unknown outcome says besides (:timed-out, an exception) is left out. */
+ * Such lines become events in EDN, all others become empty ones, so that errors name the right line. The
+ * detail of an unknown outcome (:timed-out, an exception) is left out. */
 #include <string.h>
 
 #include <distlab/history_text.h>
@@ -44,7 +44,7 @@ static bool is_type(span word)
     return is(word, ":invoke") || is(word, ":ok") || is(word, ":fail") || is(word, ":info");
 }
 
-/* The first form of a line: to the space outside all brackets and strings. */
+/* The first form in a line. It ends at the first space outside brackets and strings. */
 static span form(const char *at, const char *end)
 {
     int depth = 0;
@@ -61,7 +61,7 @@ static span form(const char *at, const char *end)
     return out;
 }
 
-/* The four parts of an operation in a line; false where it tells of none. */
+/* Find the process, type, function and value of an operation in a line; false if the line has none. */
 static bool find_operation(const char *at, const char *end, span parts[4])
 {
     span before = next_word(at, end);

@@ -1,6 +1,6 @@
 /* Values as text in EDN, one text for each value: entries of maps and elements of sets are sorted, fractions
- * have the fewest digits that read back to them. So what a history has no kind for (keywords, fractions,
- * maps) is interned as text and still compares by content. */
+ * have the fewest digits that read back to them. So a value without a kind of its own in a history (keywords,
+ * fractions, maps) is interned as text and still compares by content. */
 #include "engine/history/notation.h"
 
 #include <locale.h>
@@ -11,11 +11,14 @@
 
 #include <distlab/history_text.h>
 
-/* Where an entry of a map or set stands; the key is its beginning. */
+#include "engine/containers/rows.h"
+
+/* The position of a map's or set's entry in a text. Its first `key` bytes are the sort key. */
 typedef struct entry {
     const char *text;
     size_t start, key, length;
 } entry;
+typedef DLAB_TYPED_ROWS(entry) entry_rows;
 
 static int put(dlab_buffer *out, dlab_memory *m, const char *text, dlab_error *err)
 {
@@ -70,11 +73,11 @@ static int by_text(const void *x, const void *y)
     return order != 0 ? order : a->key < b->key ? -1 : a->key > b->key;
 }
 
-/* Entries that stand in `text` go to `out` in order; equal keys are an error. */
+/* Append the entries, which are printed in `text`, to `out` in sorted order. Equal keys are an error. */
 static int put_sorted(const dlab_reader *r, const dlab_form *node, const dlab_buffer *text,
-                      dlab_buffer *entries, dlab_buffer *out, dlab_error *err)
+                      entry_rows *entries, dlab_buffer *out, dlab_error *err)
 {
-    entry *const e = (entry *)(void *)entries->rows;
+    entry *const e = entries->rows;
     int code = DLAB_OK;
     for (size_t i = 0; i < entries->count; i++) e[i].text = text->rows;
     if (entries->count > 1) qsort(e, entries->count, sizeof *e, by_text);
@@ -94,7 +97,8 @@ static int put_sorted(const dlab_reader *r, const dlab_form *node, const dlab_bu
 static int put_entries(const dlab_reader *r, uint32_t at, dlab_buffer *out, dlab_error *err)
 {
     const dlab_form *const nodes = dlab_reader_nodes(r), *const node = &nodes[at];
-    dlab_buffer text = { .row_size = 1 }, entries = { .row_size = sizeof(entry) };
+    dlab_buffer text = { .row_size = 1 };
+    entry_rows entries = { 0 };
     const uint32_t parts = node->kind == DLAB_NODE_MAP ? 2 : 1;
     uint32_t child = at + 1;
     int code = DLAB_OK;
@@ -109,13 +113,13 @@ static int put_entries(const dlab_reader *r, uint32_t at, dlab_buffer *out, dlab
             child = nodes[child].next;
         }
         e.length = text.count - e.start;
-        if (code == DLAB_OK) code = dlab_buffer_push(&entries, r->memory, &e, 1, err);
+        if (code == DLAB_OK) code = dlab_rows_push(&entries, r->memory, err, e);
     }
     if (code == DLAB_OK) code = put(out, r->memory, node->kind == DLAB_NODE_MAP ? "{" : "#{", err);
     if (code == DLAB_OK) code = put_sorted(r, node, &text, &entries, out, err);
     if (code == DLAB_OK) code = put(out, r->memory, "}", err);
     dlab_buffer_free(&text, r->memory);
-    dlab_buffer_free(&entries, r->memory);
+    dlab_rows_free(&entries, r->memory);
     return code;
 }
 
@@ -180,8 +184,8 @@ int dlab_node_print(const dlab_reader *reader, uint32_t node, bool bare, dlab_bu
     return code == DLAB_OK ? dlab_node_print(reader, node + 1, true, out, err) : code;
 }
 
-/* Is `form` one value of EDN whose interned text is `whole`? Its kind, or -1; the error only where there is
- * no memory. A string's own text goes to `inner`. */
+/* The node kind of `form` if it is exactly one EDN value whose interned text is `whole`, otherwise -1. The
+ * contents of a string are appended to `inner`. The error is set only if memory runs out. */
 static int kind_of(const char *form, size_t form_length, const char *whole, size_t length,
                    dlab_memory *memory, dlab_buffer *inner, dlab_error *err)
 {
@@ -217,7 +221,7 @@ int dlab_text_class(const char *text, size_t length, dlab_memory *memory, dlab_e
     const char *const form = text + skipped;
     dlab_buffer inner = { .row_size = 1 };
     int class = DLAB_TEXT_PLAIN;
-    if (*form == '(' || *form == '[') return class; /* a list would be taken for the whole text */
+    if (*form == '(' || *form == '[') return class; /* the reader would unwrap a top-level list */
     switch (kind_of(form, length - skipped, text, length, memory, &inner, err)) {
     case DLAB_NODE_REAL:
     case DLAB_NODE_BIG: class = DLAB_TEXT_NUMBER; break;

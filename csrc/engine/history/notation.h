@@ -10,6 +10,8 @@
 #include <distlab/history.h>
 #include <distlab/memory.h>
 
+#include "engine/containers/rows.h"
+
 #define DLAB_NODE_KINDS(X)         \
     X(NIL, "nil")                  \
     X(BOOL, "a boolean")           \
@@ -33,19 +35,19 @@ enum {
 
 enum { DLAB_DEPTH_MAX = 64 };
 
-/* Children follow their parent; a map's are key, value, key, value. */
+/* A node of a form. Children follow their parent; those of a map alternate between key and value. */
 typedef struct dlab_form {
     int64_t line, number; /* number: of an integer or boolean */
     double real;
-    size_t start; /* of a string, keyword, symbol, tag, character or large number: its text in the reader */
+    size_t start; /* where a string, keyword, symbol, tag, character or big number has its text */
     uint32_t length, column, kind, children;
-    uint32_t next; /* the node behind this one and all it holds */
+    uint32_t next; /* the first node after this one and its descendants */
 } dlab_form;
 
 /* A form that is not complete: a container, or a tag or `#_` that waits for its form. */
 typedef struct dlab_frame {
     uint32_t node, what;
-    size_t nodes, text; /* where to cut when the form is dropped */
+    size_t nodes, text; /* the counts to restore if the form is dropped */
     char closer;
 } dlab_frame;
 
@@ -55,7 +57,7 @@ typedef struct dlab_reader {
     const char *at, *end, *line_start;
     int64_t line;
     int32_t notation; /* DLAB_NOTATION_* */
-    /* A text that is one list: its elements are read as if they stood alone. */
+    /* If the whole text is one list, its elements are read as separate forms. */
     bool started, inside, finished;
     char closer;
     int64_t opened_line;
@@ -63,7 +65,8 @@ typedef struct dlab_reader {
     uint64_t forms;
     dlab_frame stack[DLAB_DEPTH_MAX];
     int depth;
-    dlab_buffer nodes, text; /* of the form read last */
+    dlab_buffer nodes; /* dlab_form: the nodes of the last form */
+    dlab_buffer text;  /* the texts of these nodes */
     dlab_memory *memory;
     dlab_error *err;
 } dlab_reader;
@@ -78,7 +81,7 @@ int dlab_reader_next(dlab_reader *reader, bool *found);
 
 static inline dlab_form *dlab_reader_nodes(const dlab_reader *reader)
 {
-    return (dlab_form *)(void *)reader->nodes.rows;
+    return DLAB_ROWS_OF(dlab_form, reader->nodes);
 }
 
 static inline const char *dlab_node_text(const dlab_reader *reader, const dlab_form *node)
@@ -86,38 +89,41 @@ static inline const char *dlab_node_text(const dlab_reader *reader, const dlab_f
     return reader->text.rows != NULL ? reader->text.rows + node->start : "";
 }
 
-/* What the notations share. */
+/* Helpers of edn.c and json.c. These two fail with the current position, or with the position of a node. */
 __attribute__((format(printf, 2, 3))) int dlab_reader_fail(dlab_reader *reader, const char *format, ...);
 __attribute__((format(printf, 3, 4))) int dlab_reader_fail_at(dlab_reader *reader, const dlab_form *node,
                                                               const char *format, ...);
-dlab_form dlab_reader_node(const dlab_reader *reader, uint32_t kind); /* a node that begins here */
+dlab_form dlab_reader_node(const dlab_reader *reader, uint32_t kind); /* at the current position */
 int dlab_reader_leaf(dlab_reader *reader, const dlab_form *node, bool *form);
 int dlab_reader_push_frame(dlab_reader *reader, const dlab_form *node, uint32_t what, char closer);
 int dlab_reader_pop_container(dlab_reader *reader, bool *form);
 int dlab_reader_keep(dlab_reader *reader, dlab_form *node, const char *text, size_t length);
 int dlab_reader_string(dlab_reader *reader, dlab_form *node); /* at the opening quote */
-int dlab_reader_end_inside(dlab_reader *reader);              /* the error of a text that ends too early */
-void dlab_reader_new_line(dlab_reader *reader);               /* `at` is behind a line's end */
+int dlab_reader_end_inside(dlab_reader *reader);              /* fails: the text ends too early */
+void dlab_reader_new_line(dlab_reader *reader);               /* `at` is just after a newline */
 int dlab_reader_hex(dlab_reader *reader, const char *at, uint32_t *code);
 
-/* A number's text, whose shape was checked: an integer, a fraction, or too large for either. */
+/* Convert a number whose syntax has been checked. It becomes an integer, a fraction, or text if it is too
+ * large. */
 int dlab_reader_number(dlab_reader *reader, dlab_form *node, const char *text, size_t length, bool whole);
 
-/* edn.c, json.c: one form from the first character on; at the end of the list around them *found is false. */
+/* Read the next form of EDN or JSON. *found stays false at the end of the text or of its enclosing list. */
 int dlab_edn_form(dlab_reader *reader, bool *found);
 int dlab_json_form(dlab_reader *reader, bool *found);
 
-/* log.c: the operations of a log as EDN, each in its own line. */
+/* Convert the operations of a Jepsen log to EDN, keeping their line numbers. */
 int dlab_log_to_edn(const char *text, size_t length, dlab_memory *memory, dlab_buffer *out, dlab_error *err);
 
-/* pairs.c: values [key value] taken apart, if all of them are such pairs and some read says so. */
+/* Split values of the form [key value] into key and value, if all values are such pairs and some read has the
+ * argument [key nil]. Returns whether it did. */
 bool dlab_history_pair_up(dlab_history *history);
 
-/* notation.c: a node in EDN, maps and sets sorted, so that equal values give equal text. With `bare`
- * (inside another value) as EDN has it; else as it is interned: a fraction 1.5 as ##1.5, a symbol x as 'x. */
+/* Print a node as EDN, with maps and sets sorted so that equal values give equal text. `bare` gives plain
+ * EDN, as inside another value. Otherwise it gives the interned form: ##1.5 for the fraction 1.5, 'x for the
+ * symbol x. */
 int dlab_node_print(const dlab_reader *reader, uint32_t node, bool bare, dlab_buffer *out, dlab_error *err);
 
-/* Text with quotes around it and escapes both notations know. */
+/* Print a string in quotes, with escapes that are valid in both EDN and JSON. */
 int dlab_print_string(dlab_buffer *out, dlab_memory *memory, const char *text, size_t length,
                       dlab_error *err);
 int dlab_print_real(dlab_buffer *out, dlab_memory *memory, double value, dlab_error *err);
@@ -125,20 +131,20 @@ int dlab_print_real(dlab_buffer *out, dlab_memory *memory, double value, dlab_er
 /* What an interned text stands for. A string that could be taken for something else is kept with quotes
  * around it, so texts and values correspond one to one. */
 enum {
-    DLAB_TEXT_PLAIN,  /* itself */
+    DLAB_TEXT_PLAIN,  /* a string, as it is */
     DLAB_TEXT_QUOTED, /* a string with quotes around it */
-    DLAB_TEXT_NUMBER, /* ##1.5: the number behind the signs */
-    DLAB_TEXT_SYMBOL, /* 'x: the symbol behind the sign */
+    DLAB_TEXT_NUMBER, /* a number with a prefix: ##1.5 */
+    DLAB_TEXT_SYMBOL, /* a symbol with a prefix: 'x */
     DLAB_TEXT_RAW     /* a keyword, character, map or tagged value as EDN writes it */
 };
 int dlab_text_class(const char *text, size_t length, dlab_memory *memory, dlab_error *err);
 
-/* Is a text of class NUMBER one that JSON can write too (or NaN, Inf, -Inf)? In JSON only such numbers are
- * told from strings: a string of these looks is kept with quotes. */
+/* Can JSON write this text of class NUMBER as a number (or as NaN or an infinity)? JSON distinguishes only
+ * these numbers from strings, so a string that looks like one is interned with quotes. */
 bool dlab_text_is_json_number(const char *text, size_t length);
 bool dlab_text_needs_json_quotes(const char *text, size_t length);
 
-/* May this stand behind the colon of a keyword? */
+/* Is this a valid name of a keyword? */
 bool dlab_text_is_name(const char *text, size_t length);
 
 #endif

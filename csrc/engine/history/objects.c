@@ -1,9 +1,11 @@
-/* The objects behind made-up histories: registers, sequences, sets, queues, stacks, counters and locks,
- * and the textbook way each goes wrong: a read of what was there before, an update that is acknowledged
- * and lost, an element handed out twice, a lock granted while somebody holds it. */
+/* The objects of generated histories: registers, sequences, sets, queues, stacks, counters and locks. Each
+ * has a textbook defect: a stale read, a lost update, an element that is returned twice, or a lock that is
+ * granted while it is held. */
 #include "engine/history/objects.h"
 
 #include <string.h>
+
+#include "engine/containers/rows.h"
 
 int dlab_objects_open(dlab_objects *objects, const dlab_generator *generator, dlab_history *history,
                       dlab_error *err)
@@ -30,7 +32,7 @@ void dlab_objects_close(dlab_objects *objects)
     dlab_memory_free(objects->memory, objects->at, objects->count * sizeof *objects->at);
 }
 
-static int64_t *items_of(const dlab_object *o) { return (int64_t *)(void *)o->items.rows; }
+static int64_t *items_of(const dlab_object *o) { return DLAB_ROWS_OF(int64_t, o->items); }
 
 static void set_value(dlab_object *o, int64_t value)
 {
@@ -60,7 +62,7 @@ static int register_apply(dlab_object *o, const dlab_history *h, dlab_operation 
     return DLAB_OK;
 }
 
-/* A transaction over several registers: its parts in order. */
+/* Apply the steps of a transaction over several registers in order. */
 static int transaction_apply(dlab_objects *s, dlab_operation *op, bool defect, bool *planted)
 {
     dlab_value after = op->argument;
@@ -87,7 +89,7 @@ static int transaction_apply(dlab_objects *s, dlab_operation *op, bool defect, b
     return code;
 }
 
-/* Text that grows, or is replaced by a put. */
+/* Apply a get, put or append to a text value. */
 static int text_apply(dlab_objects *s, dlab_object *o, dlab_operation *op, bool defect, bool *planted)
 {
     if (op->f == DLAB_F_GET) {
@@ -109,14 +111,14 @@ static int text_apply(dlab_objects *s, dlab_object *o, dlab_operation *op, bool 
     return dlab_buffer_push(&o->items, s->memory, text, length, s->err);
 }
 
-/* A list of everything from `head` on, less the last `without`. */
+/* Make a list value of all the object's items except the last `without`. */
 static int list_result(dlab_objects *s, const dlab_object *o, size_t without, dlab_value *out)
 {
     dlab_buffer *elements = &s->history->elements;
     const size_t first = elements->count, count = o->items.count - without;
     const int code = dlab_buffer_push(elements, s->memory, NULL, count, s->err);
     if (code != DLAB_OK) return code;
-    dlab_value *to = (dlab_value *)(void *)elements->rows + first;
+    dlab_value *to = DLAB_ROWS_OF(dlab_value, *elements) + first;
     for (size_t i = 0; i < count; i++) to[i] = dlab_int(items_of(o)[i]);
     *out = (dlab_value){ .number = (int64_t)first, .count = (uint32_t)count, .kind = DLAB_VALUE_LIST };
     return DLAB_OK;
@@ -152,7 +154,8 @@ static int set_apply(dlab_objects *s, dlab_object *o, dlab_operation *op, bool d
     return DLAB_OK;
 }
 
-static int line_apply(dlab_objects *s, dlab_object *o, dlab_operation *op, bool defect, bool *planted)
+static int queue_or_stack_apply(dlab_objects *s, dlab_object *o, dlab_operation *op, bool defect,
+                                bool *planted)
 {
     *planted = defect;
     if (op->f == DLAB_F_ENQUEUE || op->f == DLAB_F_PUSH)
@@ -205,7 +208,7 @@ int dlab_objects_apply(dlab_objects *objects, dlab_operation *operation, bool de
     case DLAB_GENERATOR_LIST_APPEND: return list_apply(objects, o, operation, defect, planted);
     case DLAB_GENERATOR_SET: return set_apply(objects, o, operation, defect, planted);
     case DLAB_GENERATOR_QUEUE:
-    case DLAB_GENERATOR_STACK: return line_apply(objects, o, operation, defect, planted);
+    case DLAB_GENERATOR_STACK: return queue_or_stack_apply(objects, o, operation, defect, planted);
     case DLAB_GENERATOR_COUNTER: return counter_apply(o, operation, defect, planted);
     case DLAB_GENERATOR_MUTEX: return mutex_apply(o, operation, defect, planted);
     default: return register_apply(o, objects->history, operation, defect, planted);

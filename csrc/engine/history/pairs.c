@@ -1,5 +1,6 @@
-/* Jepsen's independent keys: every value is a pair [key value], and nothing in the file says so. But nobody
- * asks a read for something unless it is a key: [3 nil] gives them away. */
+/* Detection of Jepsen's independent keys, where every value is a pair [key value]. The file does not say so,
+ * but a read has no argument other than a key, so a read of [3 nil] shows the convention. */
+#include "engine/containers/rows.h"
 #include "engine/history/notation.h"
 
 static const dlab_value *pair_of(const dlab_history *h, dlab_value v)
@@ -12,7 +13,8 @@ static bool only_reads(uint32_t f)
     return f == DLAB_F_READ || f == DLAB_F_R || f == DLAB_F_GET || f == DLAB_F_DEQUEUE || f == DLAB_F_POP;
 }
 
-/* Is everything that was asked and answered about a key? What has no value at all says nothing. */
+/* Are all arguments and results pairs [key value], with at least one read of [key nil]? Nil values are
+ * ignored. */
 static bool all_pairs(const dlab_history *h)
 {
     bool told = false;
@@ -34,7 +36,7 @@ bool dlab_history_pair_up(dlab_history *history)
 {
     if (!all_pairs(history)) return false;
     for (size_t i = 0; i < dlab_history_count(history); i++) {
-        dlab_operation *op = (dlab_operation *)(void *)history->operations.rows + i;
+        dlab_operation *op = DLAB_ROWS_OF(dlab_operation, history->operations) + i;
         const dlab_value *asked = pair_of(history, op->argument), *got = pair_of(history, op->result);
         if (asked == NULL) continue;
         if (got != NULL && dlab_value_equal(history, asked[0], got[0])) op->result = got[1];

@@ -1,9 +1,9 @@
-/* Forms become events of a history. What a log may say and what it may not is decided here and in
- * history.c, and every complaint names a line.
+/* Converts forms to the events of a history. This file and history.c validate the input, and every error
+ * names a line.
  *
- * Jepsen's conventions: processes are integers; `:nemesis` is the one that breaks things and asks nothing;
- * with independent keys a value is the pair [key value]; transactions are lists of [f key value] whose f is
- * a keyword. */
+ * Jepsen's conventions apply: processes are integers; `:nemesis` is the process that injects faults; with
+ * independent keys a value is the pair [key value]; a transaction is a list of [f key value] whose f is a
+ * keyword. */
 #include <distlab/history_text.h>
 
 #include <inttypes.h>
@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "engine/containers/rows.h"
 #include "engine/history/ends.h"
 #include "engine/history/notation.h"
 
@@ -48,23 +49,23 @@ typedef struct loader {
     const dlab_history_source *source;
     dlab_reader reader;
     dlab_buffer *nemesis;
-    dlab_buffer waiting;
-    dlab_buffer text; /* one value in print */
+    DLAB_TYPED_ROWS(dlab_waiting_event) waiting;
+    dlab_buffer text; /* scratch space for printing one value */
     bool ends_only;   /* all events so far are ends of transactions */
-    int timed;        /* -1: no event yet */
-    uint64_t events;  /* of clients */
+    int timed;        /* whether events have times; -1 before the first event */
+    uint64_t events;  /* the number of events of clients */
     int64_t last;
-    int64_t process; /* of the event in front */
-    uint64_t turns;  /* how often another process came */
+    int64_t process;       /* of the previous event */
+    uint64_t process_runs; /* runs of consecutive events of one process */
     uint64_t pairs;
-    dlab_error no_pair; /* the first value that was none */
+    dlab_error no_pair; /* the error for the first value that was not a pair */
     dlab_history_found *found;
     dlab_error *err;
 } loader;
 
 static const dlab_form *at(const loader *l, uint32_t k) { return &dlab_reader_nodes(&l->reader)[k]; }
 
-/* A node as people would write it, cut; for error texts. */
+/* Print a node for an error message, shortened to fit. */
 static const char *shown(loader *l, uint32_t k, char text[SHOWN])
 {
     l->text.count = 0;
@@ -94,7 +95,7 @@ static int intern_string(loader *l, const char *text, size_t length, uint32_t *i
 
 static int value_of(loader *l, uint32_t k, int micro, dlab_value *out);
 
-/* Order of a set's elements: integers by size, then the rest by text. */
+/* An element of a set with its sort key: integers sort by value, and the rest by text. */
 typedef struct element {
     dlab_value value;
     const char *texts;
@@ -112,13 +113,14 @@ static int by_value(const void *x, const void *y)
     return order != 0 ? order : a->length < b->length ? -1 : a->length > b->length;
 }
 
-/* The values of a set's elements, in the order of the text, are put in order. */
+/* Sort `values`, the elements of the set at node k. A duplicate is an error. */
 static int sort_set(loader *l, uint32_t k, dlab_value *values)
 {
     const uint32_t count = at(l, k)->children;
-    dlab_buffer buffer = { .row_size = sizeof(element) }, texts = { .row_size = 1 };
-    int code = dlab_buffer_push(&buffer, l->history->memory, NULL, count, l->err);
-    element *const e = (element *)(void *)buffer.rows;
+    DLAB_TYPED_ROWS(element) elements = { 0 };
+    dlab_buffer texts = { .row_size = 1 };
+    int code = dlab_rows_extend(&elements, count, l->history->memory, l->err);
+    element *const e = elements.rows;
     uint32_t child = k + 1;
     for (uint32_t i = 0; i < count && code == DLAB_OK; i++) {
         e[i].value = values[i];
@@ -136,7 +138,7 @@ static int sort_set(loader *l, uint32_t k, dlab_value *values)
             code =
                 dlab_reader_fail_at(&l->reader, at(l, k), "the set has an element twice; expected it once");
     }
-    dlab_buffer_free(&buffer, l->history->memory);
+    dlab_rows_free(&elements, l->history->memory);
     dlab_buffer_free(&texts, l->history->memory);
     return code;
 }
@@ -145,9 +147,9 @@ static int sort_set(loader *l, uint32_t k, dlab_value *values)
 static int list_of(loader *l, uint32_t k, int micro, dlab_value *out)
 {
     const uint32_t count = at(l, k)->children;
-    dlab_buffer values = { .row_size = sizeof(dlab_value) };
-    int code = dlab_buffer_push(&values, l->history->memory, NULL, count, l->err);
-    dlab_value *const v = (dlab_value *)(void *)values.rows;
+    DLAB_TYPED_ROWS(dlab_value) values = { 0 };
+    int code = dlab_rows_extend(&values, count, l->history->memory, l->err);
+    dlab_value *const v = values.rows;
     uint32_t child = k + 1;
     for (uint32_t i = 0; i < count && code == DLAB_OK; i++) {
         code = value_of(l, child, micro == 2 ? 1 : micro == 1 && i == 0 ? 0 : -1, &v[i]);
@@ -155,12 +157,12 @@ static int list_of(loader *l, uint32_t k, int micro, dlab_value *out)
     }
     if (code == DLAB_OK && at(l, k)->kind == DLAB_NODE_SET) code = sort_set(l, k, v);
     if (code == DLAB_OK) code = dlab_history_list(l->history, v, count, out, l->err);
-    dlab_buffer_free(&values, l->history->memory);
+    dlab_rows_free(&values, l->history->memory);
     return code;
 }
 
-/* A value of the history. micro: 2 for the list of a transaction, 1 for a part [f key value] of it, 0 for
- * that f, which is a name; -1 elsewhere. */
+/* Convert node k to a value of the history. `micro` is the level in a transaction: 2 for its list of
+ * micro-operations, 1 for one [f key value], 0 for that f, which is a name, and -1 elsewhere. */
 static int value_of(loader *l, uint32_t k, int micro, dlab_value *out)
 {
     const dlab_form *node = at(l, k);
@@ -200,7 +202,7 @@ static bool is_text(const loader *l, const dlab_form *node, const char *text)
            memcmp(dlab_node_text(&l->reader, node), text, node->length) == 0;
 }
 
-/* The entries of an event by name; 0 where there is none. */
+/* Find the value node of each field of an event; 0 for a field that is absent. */
 static int find_fields(loader *l, uint32_t map, uint32_t fields[FIELD_COUNT])
 {
     uint32_t child = map + 1;
@@ -220,7 +222,7 @@ static int find_fields(loader *l, uint32_t map, uint32_t fields[FIELD_COUNT])
     return DLAB_OK;
 }
 
-/* An entry that must be there is not: say so, and which name may have been meant. */
+/* Fail because a required field is absent, and suggest a key that may be a misspelling of it. */
 static int missing(loader *l, uint32_t map, int field, const char *expected)
 {
     uint32_t child = map + 1;
@@ -265,7 +267,8 @@ static int function_of(loader *l, uint32_t map, uint32_t k, uint32_t *out)
     return dlab_history_intern(l->history, dlab_node_text(&l->reader, node), node->length, out, l->err);
 }
 
-/* Either every event of a client has a time or none has; without, events are one nanosecond apart. */
+/* Read an event's time. Either all events of clients have a time or none has; without times, they are one
+ * nanosecond apart. */
 static int time_of(loader *l, uint32_t map, uint32_t k, int64_t *out)
 {
     char text[SHOWN];
@@ -296,7 +299,7 @@ static int key_and_value(loader *l, const uint32_t fields[FIELD_COUNT], dlab_his
                                        "the event has a key; with independent keys expected it in the value, "
                                        "as [key value]");
         if (pair == NULL || pair->kind != DLAB_NODE_LIST || pair->children != 2) {
-            /* What crashed often has none; its key is that of its call. */
+            /* The end of a crashed operation often has no pair; it keeps the key of its call. */
             if (l->pairs == 0 && l->no_pair.code == DLAB_OK)
                 (void)dlab_fail(&l->no_pair, DLAB_EINVAL,
                                 "line %" PRId64 ": value is %s; with independent keys expected [key value]",
@@ -312,7 +315,7 @@ static int key_and_value(loader *l, const uint32_t fields[FIELD_COUNT], dlab_his
     return code;
 }
 
-/* Times that step back are raised; the lines decide. */
+/* If the order of the lines is trusted, raise a time that steps back to that of the previous event. */
 static void raise_time(loader *l, dlab_history_event *e)
 {
     const int32_t order = l->source->order;
@@ -331,27 +334,27 @@ static int add(loader *l, dlab_history_event *e, bool alone)
 {
     const bool is_end = e->f == DLAB_F_TXN && e->type != DLAB_HISTORY_INVOKE;
     const bool sorted = l->source->order == DLAB_TEXT_ORDER_TIMES && l->timed == 1;
-    if (l->ends_only && !is_end && !sorted) /* the first end lacks its invoke after all: this says so */
-        return dlab_history_event_add(l->history, (const void *)l->waiting.rows, l->err);
+    if (l->ends_only && !is_end && !sorted) /* fails, as the first end has no invoke */
+        return dlab_history_event_add(l->history, &l->waiting.rows[0].event, l->err);
     l->ends_only = is_end && (l->ends_only || l->events == 0);
     l->events++;
     if (!sorted) {
         raise_time(l, e);
-        l->turns += l->events == 1 || e->process != l->process;
+        l->process_runs += l->events == 1 || e->process != l->process;
         l->process = e->process;
         l->last = e->time;
     }
     if (!sorted && !l->ends_only) return dlab_history_event_add(l->history, e, l->err);
-    const dlab_waiting_event waiting = { *e, l->events, alone };
-    return dlab_buffer_push(&l->waiting, l->history->memory, &waiting, 1, l->err);
+    return dlab_rows_push(&l->waiting, l->history->memory, l->err,
+                          (dlab_waiting_event){ *e, l->events, alone });
 }
 
-/* Nobody's file lists one client after the other by chance: where times step back, too, several logs were
- * put together. */
+/* Reject a file that looks like several logs concatenated: its times step back, and the events of each
+ * process are consecutive. */
 static int check_order(loader *l)
 {
-    if (l->source->order != DLAB_TEXT_ORDER_AUTO || l->found->steps_back == 0 || l->turns < 2 ||
-        l->turns > l->history->process_count)
+    if (l->source->order != DLAB_TEXT_ORDER_AUTO || l->found->steps_back == 0 || l->process_runs < 2 ||
+        l->process_runs > l->history->process_count)
         return DLAB_OK;
     return dlab_fail(l->err, DLAB_EINVAL,
                      "line %" PRId64
@@ -360,7 +363,7 @@ static int check_order(loader *l)
                      l->found->step_line);
 }
 
-/* Elle needs no f: a value that begins like [[r key value] ...] is a transaction. */
+/* Elle's histories may omit f: a value that begins like [[r key value] ...] is a transaction. */
 static bool is_transaction(const loader *l, uint32_t k)
 {
     if (k == 0 || at(l, k)->kind != DLAB_NODE_LIST || at(l, k)->children == 0) return false;
@@ -406,7 +409,7 @@ static int event(loader *l, uint32_t map)
 
 static int add_waiting(loader *l)
 {
-    dlab_waiting_event *const w = (dlab_waiting_event *)(void *)l->waiting.rows;
+    dlab_waiting_event *const w = l->waiting.rows;
     if (l->source->order == DLAB_TEXT_ORDER_TIMES) dlab_waiting_sort(w, l->waiting.count);
     if (l->ends_only) return dlab_history_ends_add(l->history, w, l->waiting.count, l->err);
     return dlab_waiting_add(l->history, w, l->waiting.count, l->err);
@@ -441,7 +444,7 @@ int dlab_history_load(dlab_history *history, const dlab_history_source *source, 
     loader l = { .history = history,
                  .source = &own,
                  .nemesis = nemesis,
-                 .waiting = { .row_size = sizeof(dlab_waiting_event) },
+
                  .text = { .row_size = 1 },
                  .timed = -1,
                  .last = INT64_MIN,
@@ -462,7 +465,7 @@ int dlab_history_load(dlab_history *history, const dlab_history_source *source, 
     if (code == DLAB_OK && source->independent == DLAB_PAIRS_AUTO)
         found->independent = dlab_history_pair_up(history);
     dlab_reader_close(&l.reader);
-    dlab_buffer_free(&l.waiting, history->memory);
+    dlab_rows_free(&l.waiting, history->memory);
     dlab_buffer_free(&l.text, history->memory);
     dlab_buffer_free(&edn, history->memory);
     return code;

@@ -1,7 +1,8 @@
-/* What both notations share: place in the text, the stack of unfinished forms, strings, numbers, errors.
+/* The parts of the reader that EDN and JSON share: the position in the text, the stack of unfinished forms,
+ * strings, numbers and errors.
  *
- * A history is often one long vector of a million maps. It is never held as a tree: when a text begins with
- * a bracket, its elements are handed out one by one. */
+ * A history is often one vector of a million maps. It is never held as one tree: if the text begins with a
+ * bracket, its elements are returned one by one. */
 #include "engine/history/notation.h"
 
 #include <errno.h>
@@ -57,8 +58,8 @@ void dlab_reader_new_line(dlab_reader *reader)
     reader->line_start = reader->at;
 }
 
-/* Bytes of the UTF-8 character here, 0 where there is none (RFC 3629: no surrogates, nothing longer than
- * needed). */
+/* The length in bytes of the UTF-8 character at `at`, or 0 if it is invalid (RFC 3629: no surrogates, no
+ * overlong encodings). */
 static int character_bytes(const unsigned char *at, const unsigned char *end)
 {
     const unsigned char c = *at;
@@ -102,13 +103,14 @@ int dlab_reader_open(dlab_reader *reader, const char *text, size_t length, int32
                              .line = 1,
                              .notation = notation,
                              .nodes = { .row_size = sizeof(dlab_form) },
+
                              .text = { .row_size = 1 },
                              .memory = memory,
                              .err = err };
     if (length == 0) return DLAB_OK;
     const int code = check_utf8(reader);
     if (code == DLAB_OK && length >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0)
-        reader->at += 3; /* the mark some editors put in front */
+        reader->at += 3; /* skip the byte order mark */
     return code;
 }
 
@@ -138,7 +140,8 @@ dlab_form dlab_reader_node(const dlab_reader *reader, uint32_t kind)
     };
 }
 
-/* A node and all it holds is there: it counts as a child, ends the tag in front, or is dropped. */
+/* A node is complete: count it as a child of its container, complete the tags before it, or drop it after #_.
+ * Returns true if this completes a top-level form. */
 static bool completed(dlab_reader *r)
 {
     dlab_form *const nodes = dlab_reader_nodes(r);
@@ -187,7 +190,7 @@ int dlab_reader_push_frame(dlab_reader *reader, const dlab_form *node, uint32_t 
                                .nodes = reader->nodes.count,
                                .text = node->start,
                                .closer = closer };
-    const int code = push(reader, node); /* what drops has a node too: it knows where it began */
+    const int code = push(reader, node); /* also for #_, to record where it began */
     if (code == DLAB_OK) reader->stack[reader->depth++] = frame;
     return code;
 }
@@ -262,7 +265,7 @@ static int push_code(dlab_reader *r, uint32_t c)
     return dlab_buffer_push(&r->text, r->memory, b, n, r->err);
 }
 
-/* `at` stands behind the backslash. */
+/* Read an escape sequence; `at` is just after the backslash. */
 static int escape(dlab_reader *r)
 {
     static const char names[] = "\"\\/nrtbf", means[] = "\"\\/\n\r\t\b\f";

@@ -1,13 +1,14 @@
-/* The texts and values of a history. A text is interned: kept once, named by its place, found by its
- * content through an open-addressing table, so that equal texts have equal ids and values compare as
- * numbers. */
+/* The texts and values of a history. Texts are interned: each is stored once and found by its content in a
+ * hash index, so equal texts have equal ids and values compare as numbers. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include <distlab/history.h>
 
-#include "engine/base/words.h"
+#include "engine/containers/index.h"
+#include "engine/containers/rows.h"
+#include "engine/containers/text.h"
 
 enum { TABLE_FIRST = 64, NESTING_MAX = 8 };
 
@@ -28,22 +29,38 @@ static uint32_t hash_text(const char *text, size_t length)
     return (uint32_t)(dlab_hash_mix(h ^ word) >> 32);
 }
 
-static const span *spans_of(const dlab_texts *t) { return (const span *)(const void *)t->spans.rows; }
+static const span *spans_of(const dlab_texts *t) { return DLAB_ROWS_OF(const span, t->spans); }
+
+/* The key of the index. Its slots hold a text's id plus one. */
+typedef struct wanted_text {
+    const char *text;
+    size_t length;
+    uint32_t hash;
+} wanted_text;
+
+static inline bool slot_matches(const dlab_texts *t, const uint32_t *slot, wanted_text wanted)
+{
+    const span *s = &spans_of(t)[*slot - 1];
+    if (s->hash != wanted.hash || s->length != wanted.length) return false;
+    return wanted.length == 0 || memcmp(t->bytes.rows + s->start, wanted.text, wanted.length) == 0;
+}
+
+static inline uint64_t slot_hash(const dlab_texts *t, const uint32_t *slot)
+{
+    return spans_of(t)[*slot - 1].hash;
+}
+
+DLAB_DEFINE_INDEX(text_index, uint32_t, const dlab_texts *, wanted_text, DLAB_NONZERO, slot_matches,
+                  slot_hash);
 
 static int grow_table(dlab_history *history, dlab_error *err)
 {
     dlab_texts *t = &history->texts;
     const uint32_t count = t->slot_count == 0 ? TABLE_FIRST : 2 * t->slot_count;
     dlab_error why = { 0 };
-    uint32_t *slots = dlab_memory_realloc(history->memory, NULL, 0, count * sizeof *slots, &why);
+    uint32_t *slots = text_index_resize(t, t->slots, t->slot_count, count, history->memory, &why);
+
     if (slots == NULL) return dlab_fail(err, why.code, "%s", why.text);
-    memset(slots, 0, count * sizeof *slots);
-    for (uint32_t id = 0; id < t->spans.count; id++) {
-        uint32_t at = spans_of(t)[id].hash & (count - 1);
-        while (slots[at] != 0) at = (at + 1) & (count - 1);
-        slots[at] = id + 1;
-    }
-    dlab_memory_free(history->memory, t->slots, t->slot_count * sizeof *slots);
     t->slots = slots;
     t->slot_count = count;
     return DLAB_OK;
@@ -59,12 +76,9 @@ int dlab_history_intern(dlab_history *history, const char *text, size_t length, 
     if (2 * (t->spans.count + 1) > t->slot_count && grow_table(history, err))
         return err ? err->code : DLAB_ENOMEM;
     const uint32_t hash = hash_text(text, length);
-    uint32_t at = hash & (t->slot_count - 1);
-    for (; t->slots[at] != 0; at = (at + 1) & (t->slot_count - 1)) {
-        const span *s = &spans_of(t)[t->slots[at] - 1];
-        if (s->hash != hash || s->length != length) continue;
-        if (length > 0 && memcmp(t->bytes.rows + s->start, text, length) != 0) continue;
-        *id = t->slots[at] - 1;
+    uint32_t *slot = text_index_find(t, t->slots, t->slot_count, hash, (wanted_text){ text, length, hash });
+    if (*slot != 0) {
+        *id = *slot - 1;
         return DLAB_OK;
     }
     const span new = { .start = t->bytes.count, .length = (uint32_t)length, .hash = hash };
@@ -76,7 +90,7 @@ int dlab_history_intern(dlab_history *history, const char *text, size_t length, 
         return code;
     }
     *id = (uint32_t)t->spans.count - 1;
-    t->slots[at] = *id + 1;
+    *slot = *id + 1;
     return DLAB_OK;
 }
 
@@ -111,7 +125,7 @@ int dlab_history_list(dlab_history *history, const dlab_value *values, size_t co
 
 const dlab_value *dlab_history_elements(const dlab_history *history, dlab_value list)
 {
-    return (const dlab_value *)(const void *)history->elements.rows + list.number;
+    return DLAB_ROWS_OF(const dlab_value, history->elements) + list.number;
 }
 
 bool dlab_value_equal(const dlab_history *history, dlab_value a, dlab_value b)
@@ -124,29 +138,30 @@ bool dlab_value_equal(const dlab_history *history, dlab_value a, dlab_value b)
     return true;
 }
 
-static int format(const dlab_history *h, dlab_value v, char *text, size_t size, int depth)
+static void append_value(dlab_appender *to, const dlab_history *h, dlab_value v, int depth)
 {
     switch (v.kind) {
-    case DLAB_VALUE_INT: return snprintf(text, size, "%" PRId64, v.number);
-    case DLAB_VALUE_BOOL: return snprintf(text, size, "%s", v.number ? "true" : "false");
-    case DLAB_VALUE_TEXT:
-        return snprintf(text, size, "\"%s\"", dlab_history_text(h, (uint32_t)v.number, NULL));
+    case DLAB_VALUE_INT: dlab_append(to, "%" PRId64, v.number); return;
+    case DLAB_VALUE_BOOL: dlab_append(to, "%s", v.number ? "true" : "false"); return;
+    case DLAB_VALUE_TEXT: dlab_append(to, "\"%s\"", dlab_history_text(h, (uint32_t)v.number, NULL)); return;
     case DLAB_VALUE_LIST: break;
-    default: return snprintf(text, size, "nil");
+    default: dlab_append(to, "nil"); return;
     }
-    if (depth == NESTING_MAX) return snprintf(text, size, "[...]");
-    int used = snprintf(text, size, "[");
+    if (depth == NESTING_MAX) {
+        dlab_append(to, "[...]");
+        return;
+    }
+    dlab_append(to, "[");
     for (uint32_t i = 0; i < v.count; i++) {
-        const size_t at = (size_t)used < size ? (size_t)used : size;
-        if (i > 0) used += snprintf(text + at, size - at, " ");
-        const size_t next = (size_t)used < size ? (size_t)used : size;
-        used += format(h, dlab_history_elements(h, v)[i], text + next, size - next, depth + 1);
+        if (i > 0) dlab_append(to, " ");
+        append_value(to, h, dlab_history_elements(h, v)[i], depth + 1);
     }
-    const size_t at = (size_t)used < size ? (size_t)used : size;
-    return used + snprintf(text + at, size - at, "]");
+    dlab_append(to, "]");
 }
 
 int dlab_value_format(const dlab_history *history, dlab_value value, char *text, size_t size)
 {
-    return format(history, value, text, size, 0);
+    dlab_appender to = dlab_appender_of(text, size);
+    append_value(&to, history, value, 0);
+    return (int)to.length;
 }

@@ -1,10 +1,11 @@
-/* Histories as text: one event a line, in EDN as Jepsen writes it or in JSON. What is read back is the same
- * history: places, values, texts. */
+/* Writes a history as text, one event per line, in Jepsen's EDN or in JSON. Reading it back gives the same
+ * order of events, values and texts. */
 #include <distlab/history_text.h>
 
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/containers/rows.h"
 #include "engine/history/notation.h"
 
 typedef struct writer {
@@ -12,7 +13,7 @@ typedef struct writer {
     const dlab_history_style *style;
     dlab_memory *memory;
     dlab_buffer *out;
-    dlab_buffer classes; /* of each text: DLAB_TEXT_* and 1, 0 while nobody asked; uint8_t */
+    DLAB_TYPED_ROWS(uint8_t) classes; /* for each text: its DLAB_TEXT_* plus 1, or 0 if not yet known */
     dlab_error *err;
 } writer;
 
@@ -43,7 +44,7 @@ static bool is_edn(const writer *w) { return w->style->notation == DLAB_NOTATION
 
 static int class_of(writer *w, uint32_t id, const char *text, size_t length, int *class)
 {
-    uint8_t *known = (uint8_t *)w->classes.rows + id;
+    uint8_t *known = &w->classes.rows[id];
     if (*known == 0) {
         dlab_error why = { .code = DLAB_OK };
         *known = (uint8_t)(dlab_text_class(text, length, w->memory, &why) + 1);
@@ -76,7 +77,7 @@ static int put_interned(writer *w, uint32_t id)
     return dlab_print_string(w->out, w->memory, text, length, w->err);
 }
 
-/* A name: keyword in EDN where it can be one, else a string. */
+/* Write a name as a keyword if EDN allows that, otherwise as a string. */
 static int put_name(writer *w, uint32_t id)
 {
     size_t length;
@@ -87,7 +88,7 @@ static int put_name(writer *w, uint32_t id)
     return code == DLAB_OK ? put(w, text, length) : code;
 }
 
-/* micro as in read.c. */
+/* Write a value. `micro` is its level in a transaction, as for value_of in read.c. */
 static int put_value(writer *w, dlab_value v, int micro)
 {
     switch (v.kind) {
@@ -107,7 +108,7 @@ static int put_value(writer *w, dlab_value v, int micro)
     return code == DLAB_OK ? put(w, "]", 1) : code;
 }
 
-/* The name of an entry, behind a comma where one is due. */
+/* Write the name of a field, after a comma unless it is the first. */
 static int put_field(writer *w, const char *name, bool first)
 {
     int code = first ? DLAB_OK : put(w, ", ", 2);
@@ -157,10 +158,9 @@ static int put_event(writer *w, const dlab_history_event *e, bool nemesis, int64
 
 static int put_all(writer *w, const dlab_buffer *events, const dlab_buffer *nemesis)
 {
-    const dlab_history_event *const e = (const dlab_history_event *)(const void *)events->rows;
+    const dlab_history_event *const e = DLAB_ROWS_OF(const dlab_history_event, *events);
     const size_t others = nemesis != NULL ? nemesis->count : 0;
-    const dlab_history_event *const n =
-        others > 0 ? (const dlab_history_event *)(const void *)nemesis->rows : NULL;
+    const dlab_history_event *const n = others > 0 ? DLAB_ROWS_OF(const dlab_history_event, *nemesis) : NULL;
     int64_t index = 0;
     int code = DLAB_OK;
     for (size_t k = 0, next = 0; k <= events->count && code == DLAB_OK; k++) {
@@ -180,12 +180,12 @@ int dlab_history_write(const dlab_history *history, const dlab_buffer *nemesis,
                  .style = style,
                  .memory = history->memory,
                  .out = text,
-                 .classes = { .row_size = 1 },
+
                  .err = err };
     int code = dlab_history_events(history, &events, err);
-    if (code == DLAB_OK) code = dlab_buffer_push(&w.classes, w.memory, NULL, history->texts.spans.count, err);
+    if (code == DLAB_OK) code = dlab_rows_extend(&w.classes, history->texts.spans.count, w.memory, err);
     if (code == DLAB_OK) code = put_all(&w, &events, nemesis);
     dlab_buffer_free(&events, w.memory);
-    dlab_buffer_free(&w.classes, w.memory);
+    dlab_rows_free(&w.classes, w.memory);
     return code;
 }

@@ -288,7 +288,7 @@ static void transactions_and_independent_keys(void **state)
     leave(&r);
 }
 
-/* Made-up histories of every kind, and one with every kind of value, survive both notations. */
+/* Generated histories of every kind, and one with every kind of value, survive both notations. */
 static void same(const dlab_history *a, const dlab_history *b)
 {
     char x[400], y[400];

@@ -1,6 +1,5 @@
-/* Histories: events become operations, every malformed line is an error that names it and what was
- * expected, times become places, what goes in comes out again, and made-up histories are what they claim
- * to be. */
+/* Histories: events become operations, every malformed line is an error that names it and what was expected,
+ * times become places, what goes in comes out again, and generated histories are what they claim to be. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -106,9 +105,13 @@ static void operations_get_places_from_times(void **state)
     (void)state;
     assert_int_equal(dlab_history_open(&h, &memory, &err), DLAB_OK);
     assert_int_equal(dlab_history_operation_add(&h, &op, &err), DLAB_OK);
-    op.call = 1, op.ret = 5, op.process = 2; /* touches the one above: concurrent */
+    op.call = 1;
+    op.ret = 5;
+    op.process = 2; /* touches the one above: concurrent */
     assert_int_equal(dlab_history_operation_add(&h, &op, &err), DLAB_OK);
-    op.call = 10, op.ret = DLAB_NEVER, op.outcome = DLAB_HISTORY_INFO;
+    op.call = 10;
+    op.ret = DLAB_NEVER;
+    op.outcome = DLAB_HISTORY_INFO;
     assert_int_equal(dlab_history_operation_add(&h, &op, &err), DLAB_OK);
     op.outcome = DLAB_HISTORY_OK;
     assert_int_equal(dlab_history_operation_add(&h, &op, &err), DLAB_EINVAL);
@@ -197,7 +200,7 @@ static void same_operations(const dlab_history *x, const dlab_history *y)
     }
 }
 
-/* Made up, taken apart into events, put together again: nothing is lost. A copy of the texts and elements
+/* Generated, taken apart into events, put together again: nothing is lost. A copy of the texts and elements
  * makes the ids of the two the same. */
 static void what_goes_in_comes_out(void **state)
 {
