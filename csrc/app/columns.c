@@ -1,12 +1,13 @@
-/* Columns of metrics merged over repetitions. The type of a metric alone decides:
- * numbers average, ratios and estimates merge by parts, histograms by buckets; a quantile is read
- * from the merged histogram and is never an average of quantiles. Its interval is the t interval of
- * the repetitions' own quantiles, moved onto the merged point; with one repetition only an estimate
- * knows its own error. Outcomes, 0 or 1 in each repetition, get Wilson's interval. Every other interval
- * is cut at the ends of the metric's range: the true value lies within it, so no coverage is lost. */
+/* Columns of metrics merged over repetitions. The type of a metric alone decides: numbers average, ratios and
+ * estimates merge by parts, histograms by buckets; a quantile is read from the merged histogram and is never
+ * an average of quantiles. Its interval is the t interval of the repetitions' own quantiles, shifted to the
+ * merged quantile. With one repetition, only an estimate has an interval. Outcomes, 0 or 1 in each
+ * repetition, get Wilson's interval. Every other interval is cut at the ends of the metric's range: the true
+ * value lies within it, so no coverage is lost. */
 #include <string.h>
 
 #include "app/app.h"
+#include "engine/containers/rows.h"
 
 /* The quantile of all repetitions' values together. */
 static double merged_quantile(const dlab_layout *metrics, const dlab_column *c, const void *const *rows,
@@ -28,18 +29,18 @@ static double merged_quantile(const dlab_layout *metrics, const dlab_column *c, 
         if (dlab_histogram_pack(&m->all, &m->pool, &m->memory, err)) return NAN;
         m->field = c->field + 1;
     }
-    return f->scale * dlab_histogram_quantile(&m->all, (const uint64_t *)(const void *)m->pool.rows, c->q);
+    return f->scale * dlab_histogram_quantile(&m->all, DLAB_ROWS_OF(const uint64_t, m->pool), c->q);
 }
 
 void dlab_merged_free(dlab_merged *merged)
 {
     dlab_buffer_free(&merged->pool, &merged->memory);
-    dlab_buffer_free(&merged->values, &merged->memory);
+    dlab_rows_free(&merged->values, &merged->memory);
     dlab_arena_free(&merged->arena);
     *merged = (dlab_merged){ 0 };
 }
 
-/* Numerator and denominator of everything that merges by parts. */
+/* The numerator and denominator of a ratio, an estimate or a histogram's mean. */
 static void parts_of(const dlab_field *f, const void *row, double *num, double *den)
 {
     const char *at = (const char *)row + f->offset;
@@ -84,7 +85,8 @@ static dlab_interval single(const dlab_layout *metrics, const dlab_column *c, co
     return out;
 }
 
-/* The bounds of an interval that has its mean and standard error. A quantile of t takes microseconds. */
+/* Set an interval's bounds from its mean and standard error. The t quantile takes microseconds, so it is
+ * cached. */
 static void put_bounds(dlab_interval *v, double confidence, dlab_known_t *known)
 {
     if (known->n != v->n) *known = (dlab_known_t){ v->n, dlab_t_interval(0, 1, v->n, confidence).high };
@@ -105,8 +107,9 @@ static void cut_to_range(const dlab_field *f, const dlab_column *c, dlab_interva
     if (v->high > most) v->high = fmax(most, v->mean);
 }
 
-/* Is each repetition one trial that succeeds or fails, or none (a denominator of 0)? A real number that is
- * the same in all repetitions does not show that. den is NULL unless the values merge by parts. */
+/* If each repetition is one trial that succeeds or fails (or no trial, with a denominator of 0), sum them and
+ * return true. A real-valued metric qualifies only if both 0 and 1 occur. `den` is NULL unless the values are
+ * ratios. */
 static bool count_outcomes(const dlab_field *f, const dlab_column *c, const double *num, const double *den,
                            size_t n, dlab_ratio *sum)
 {
@@ -135,10 +138,9 @@ int dlab_column_merge_next(const dlab_layout *metrics, const dlab_column *c, con
         cut_to_range(f, c, out);
         return DLAB_OK;
     }
-    merged->values.row_size = 2 * sizeof(double);
     merged->values.count = 0;
-    if (dlab_buffer_push(&merged->values, &merged->memory, NULL, n, err)) return err->code;
-    double *a = (double *)(void *)merged->values.rows, *b = a + n;
+    if (dlab_rows_extend(&merged->values, 2 * n, &merged->memory, err)) return err->code;
+    double *a = merged->values.rows, *b = a + n;
     const bool by_parts = f->type == DLAB_RATIO || (f->type == DLAB_ESTIMATE && c->part == DLAB_WHOLE) ||
                           (f->type == DLAB_HISTOGRAM && c->part == DLAB_MEAN);
     for (size_t i = 0; i < n; i++) {

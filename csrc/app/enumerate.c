@@ -1,7 +1,9 @@
-/* Every way the coins can fall. One worker of a sweep runs its one row over and over, while the enumerator of
- * chooser.h turns the coins like an odometer. The product of the odds is the weight of a run; since every run
- * is some way of falling and no two are the same, the weights add up to 1, and whether they do is checked: a
- * model that asks coins depending on anything but parameters, key and earlier coins would be found out. */
+/* Enumerates all outcomes of a model's coin flips. One worker of a sweep runs the same row repeatedly, while
+ * the enumerator of chooser.h advances the coins like an odometer.
+ *
+ * A run's weight is the product of the probabilities of its outcomes. The weights must add up to 1. That is
+ * checked, which exposes a model whose coins depend on anything but its parameters, its key and earlier
+ * coins. */
 #include <distlab/enumerate.h>
 
 #include <math.h>
@@ -11,7 +13,7 @@
 
 static const double WEIGHT_ERROR = 1e-9;
 
-/* Sums of up to a million products of odds, so with the rounding errors carried along (Kahan 1965). */
+/* A compensated sum (Kahan 1965), for up to a million small weights. */
 typedef struct total {
     double sum, carried;
 } total;
@@ -42,7 +44,7 @@ static int push(walk *w, dlab_buffer *buffer, const void *row, dlab_error *err)
     return dlab_buffer_push(buffer, &w->e->memory, row, 1, err);
 }
 
-/* What would make the walk say nothing, or too much. */
+/* Fail if a run has too many coins, runs are inconsistent, or the results take too much memory. */
 static int check_walk(const walk *w, dlab_error *err)
 {
     const dlab_enumeration *e = w->e;
@@ -68,7 +70,7 @@ static int check_count(const walk *w, dlab_error *err)
                      w->e->model->name, (unsigned long long)most, w->weight.sum);
 }
 
-/* The coins lie as they are to fall: run, and keep what the run leaves behind. */
+/* Run the model with the enumerator's current outcomes, and keep the results. */
 static int one_way(walk *w, dlab_error *err)
 {
     dlab_enumeration *e = w->e;
@@ -90,7 +92,7 @@ static int one_way(walk *w, dlab_error *err)
     own->since_poll += own->ctx.steps + 64;
     if (own->since_poll < DLAB_POLL_STEPS) return DLAB_OK;
     own->since_poll = 0;
-    if (dlab_watch_poll(&own->watch) == 0) return DLAB_OK;
+    if (dlab_must_stop(&own->watch) == 0) return DLAB_OK;
     return dlab_fail(err, DLAB_ESTOP, "%s: stopped after %llu runs", e->model->name,
                      (unsigned long long)number + 1);
 }
@@ -144,7 +146,7 @@ int dlab_enumerate(dlab_enumeration *e, dlab_error *err)
     if (w == NULL) return err->code;
     open_walk(w, e);
     if (dlab_job_open(&w->j, &w->sweep, err) == DLAB_OK && every_way(w, err) == DLAB_OK) {
-        e->buckets = w->j.workers[0].buckets; /* moved, with what accounts for it */
+        e->buckets = w->j.workers[0].buckets; /* take over the buffer and its share of memory */
         e->memory.used += e->buckets.capacity * e->buckets.row_size;
         w->j.workers[0].buckets = (dlab_buffer){ .row_size = sizeof(uint64_t) };
     }

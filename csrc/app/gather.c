@@ -1,5 +1,5 @@
-/* What the rows of a sweep leave behind, put in row order, so that nothing in a result tells which thread
- * made it. */
+/* Gathers the histogram cells, output rows and failures of a sweep in row order, so that results do not
+ * depend on which thread ran a row. */
 #include <stdlib.h>
 #include <string.h>
 #ifdef __linux__
@@ -9,15 +9,15 @@
 #include "app/job.h"
 
 enum {
-    PARALLEL_BYTES = 1 << 21, /* less is copied faster than threads start */
+    PARALLEL_BYTES = 1 << 21, /* below this, copying is faster than starting threads */
     LARGE_BYTES = 1 << 22,
     ROWS_AT_ONCE = 256,
-    SMALL_PAGE = 1 << 12, /* where they are larger, the system declines the advice */
+    SMALL_PAGE = 1 << 12, /* with larger pages, the system rejects the advice */
     PAGE = 1 << 21        /* a large page, and a multiple of every small one */
 };
 
-/* A fault for every 4 KiB takes several times as long as filling the page. The advice covers every page that
- * the buffer touches: a mapping that it split could no longer grow without a copy. */
+/* A page fault for every 4 KiB takes several times as long as filling the page. The advice covers every page
+ * that the buffer touches, because a mapping that is split by it cannot grow without a copy. */
 void dlab_large_pages(const dlab_buffer *buffer)
 {
 #if defined __linux__ && defined MADV_HUGEPAGE
@@ -59,7 +59,7 @@ int dlab_job_failures(job *j, dlab_error *err)
     return DLAB_OK;
 }
 
-/* Room for exactly count rows. */
+/* Allocate exactly `count` rows for an empty buffer. */
 static int reserve(dlab_buffer *b, dlab_memory *memory, size_t count, dlab_error *err)
 {
     if (count == 0) return DLAB_OK;
@@ -69,9 +69,9 @@ static int reserve(dlab_buffer *b, dlab_memory *memory, size_t count, dlab_error
     return b->rows == NULL ? err->code : DLAB_OK;
 }
 
-/* Give the whole pages between two places back to the system; returns where to go on. The memory stays
- * allocated, but its contents are lost. */
-static char *let_go(char *from, char *to)
+/* Return the whole pages between `from` and `to` to the system. The memory stays allocated, but its contents
+ * are lost. The result is the `from` of the next call. */
+static char *release_pages(char *from, char *to)
 {
 #ifdef __linux__
     char *const first = (char *)(((uintptr_t)from + PAGE - 1) & ~(uintptr_t)(PAGE - 1));
@@ -85,7 +85,7 @@ static char *let_go(char *from, char *to)
 #endif
 }
 
-/* The cells of these rows moved by `shift`, modulo 2^64. */
+/* Add `shift`, modulo 2^64, to the cell positions of the histograms in these rows. */
 static void move_positions(const job *j, size_t first, size_t end, uint64_t shift)
 {
     for (size_t row = first; row < end; row++)
@@ -95,9 +95,9 @@ static void move_positions(const job *j, size_t first, size_t end, uint64_t shif
         }
 }
 
-/* Copy the cells of the rows that worker `index` ran to where they belong; each worker its own. They lie in
- * the order of the rows, and what is copied is let go, so that no sweep needs twice the memory of its cells.
- * */
+/* Copy the histogram cells of worker `index` to their places in the result. A worker's cells are in row
+ * order, so their pages are released as they are copied, and a sweep never needs twice the memory of its
+ * cells. */
 static void copy_cells(void *arg, unsigned index)
 {
     const job *j = arg;
@@ -114,13 +114,14 @@ static void copy_cells(void *arg, unsigned index)
                (size_t)count * sizeof(uint64_t));
         move_positions(j, first, end, to - from);
         from += count;
-        kept = let_go(kept, cells + from * sizeof(uint64_t));
+        kept = release_pages(kept, cells + from * sizeof(uint64_t));
     }
 }
 
 static void nothing(void *arg) { (void)arg; }
 
-/* The cells of the only worker are in row order already: they move with what accounts for them. */
+/* With a single worker the histogram cells are in row order already, so the sweep takes over the buffer and
+ * counts its memory. */
 static void take_cells(dlab_sweep *s, worker *w)
 {
     const size_t bytes = w->buckets.capacity * w->buckets.row_size;
@@ -151,7 +152,7 @@ static int gather_cells(job *j, dlab_error *err)
     return DLAB_OK;
 }
 
-/* Bring the cells of the histograms in these rows behind those already there. */
+/* Append the histogram cells of these output rows to out->cells, and update their positions. */
 static void copy_packed(const struct dlab_packer *from, dlab_kept *out, char *rows, uint64_t count)
 {
     for (uint64_t i = 0; i < count; i++)

@@ -4,7 +4,8 @@
 #define DISTLAB_JOB_H
 #include "app/app.h"
 
-/* Bytes between what different threads write, so that they share no cache line nor a pair of lines. */
+/* The padding between data that different threads write, so that they share neither a cache line nor an
+ * adjacent pair. */
 enum { DLAB_APART = 128 };
 
 /* Where one row's output rows lie in its worker's buffer, and the cells of their histograms. */
@@ -13,16 +14,16 @@ typedef struct dlab_span {
 } dlab_span;
 
 typedef struct worker {
-    dlab_memory memory;        /* of the run: its arena */
-    dlab_memory kept;          /* of histogram cells and failures */
-    dlab_memory output_memory; /* of output rows */
+    dlab_memory memory;        /* counts the run's arena */
+    dlab_memory kept;          /* counts histogram cells and failures */
+    dlab_memory output_memory; /* counts output rows */
     dlab_ctx ctx;
     dlab_buffer buckets, failures, outputs[DLAB_TABLES_MAX];
     struct dlab_packer packers[DLAB_TABLES_MAX];
-    size_t kept_before; /* bytes of output rows, before the row that runs */
+    size_t kept_before; /* bytes of output rows before the current row */
     dlab_failure fatal; /* the failure that ends the sweep; code 0: none */
     struct dlab_watch watch;
-    dlab_memory ready_memory; /* of what a row of parameters is made into: */
+    dlab_memory ready_memory; /* counts the memory of `ready` */
     dlab_ready ready;
     uint64_t since_poll;
     char apart[DLAB_APART]; /* from the next worker */
@@ -39,21 +40,21 @@ typedef struct job {
     worker *workers;
     uint16_t *owner;                /* which worker ran a row */
     dlab_span *spans;               /* n_tables for each row */
-    dlab_chooser *chooser, drawing; /* of the one row that has one; drawing: nobody decides, all is noted */
-    uint64_t *cells_at; /* of several workers: how many cells each row has, and later where they begin */
+    dlab_chooser *chooser, drawing; /* for a sweep of one row; `drawing` only records the choices */
+    uint64_t *cells_at;             /* with several workers: each row's number of cells, later their start */
     size_t keep_max;
     atomic_size_t fatal_row; /* lowest row whose failure ends the sweep */
     atomic_int stop;
-    char apart[DLAB_APART]; /* what every row reads from what all workers write: */
+    char apart[DLAB_APART]; /* separates the members that workers read from those they write */
     atomic_size_t next, done, kept_bytes;
 } job;
 
-/* Make a zeroed job ready to run rows; close it in any case. */
+/* Prepare a zeroed job for running rows. Call dlab_job_close even if this fails. */
 int dlab_job_open(job *j, dlab_sweep *sweep, dlab_error *err);
 void dlab_job_close(job *j);
 
-/* Run one row on a worker: metrics and output rows are written, histogram cells kept by the worker. The error
- * stays in the worker's context. */
+/* Run one row on a worker. It writes the metrics, and keeps output rows and histogram cells in the worker. An
+ * error is left in the worker's context. */
 int dlab_job_row(job *j, worker *w, size_t row);
 
 /* Histogram metric k of a row. */
@@ -69,7 +70,7 @@ void dlab_large_pages(const dlab_buffer *buffer);
 /* Collect failures in row order; nonzero when the sweep as a whole failed or was stopped. */
 int dlab_job_failures(job *j, dlab_error *err);
 
-/* Collect output rows and histogram cells in row order, whoever made them. */
+/* Collect the output rows and histogram cells of all workers in row order. */
 int dlab_job_gather(job *j, dlab_error *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* The one file that knows threads: those of Windows there, POSIX threads everywhere else. */
+/* The only file that uses threads: Windows threads on Windows, and POSIX threads elsewhere. */
 #define _GNU_SOURCE
 #ifdef _WIN32
 #define WIN32_LEAN_AND_MEAN
@@ -15,30 +15,30 @@
 
 #include "app/app.h"
 
-enum { WORKERS_MAX = 256 }; /* threads; the work of more workers is done one after the other */
+enum { WORKERS_MAX = 256 }; /* threads; further workers run on the calling thread */
 enum { PAUSE_FIRST_NS = 5000, PAUSE_MAX_NS = 500000 };
 enum { STACK_BYTES = 8 << 20 }; /* the usual size on Linux; macOS would give a thread only 512 KiB */
 
-typedef struct crew {
+typedef struct thread_group {
     void (*work)(void *arg, unsigned worker);
     void *arg;
     atomic_uint live;
-} crew;
+} thread_group;
 
-typedef struct member {
-    crew *crew;
+typedef struct worker_thread {
+    thread_group *thread_group;
     unsigned worker;
 #ifdef _WIN32
     HANDLE thread;
 #else
     pthread_t thread;
 #endif
-} member;
+} worker_thread;
 
-static void serve(member *m)
+static void serve(worker_thread *m)
 {
-    m->crew->work(m->crew->arg, m->worker);
-    atomic_fetch_sub(&m->crew->live, 1);
+    m->thread_group->work(m->thread_group->arg, m->worker);
+    atomic_fetch_sub(&m->thread_group->live, 1);
 }
 
 #ifdef _WIN32
@@ -48,20 +48,20 @@ static unsigned __stdcall start(void *arg)
     return 0;
 }
 
-static bool launch(member *m)
+static bool launch(worker_thread *m)
 {
     m->thread = (HANDLE)_beginthreadex(NULL, STACK_BYTES, start, m, STACK_SIZE_PARAM_IS_A_RESERVATION, NULL);
     return m->thread != NULL;
 }
 
 /* The shortest sleep of Windows can take 16 ms, but a wait for a thread ends as soon as the thread does. */
-static void pause_for(const member *members, unsigned count, int pause_ns)
+static void pause_for(const worker_thread *threads, unsigned count, int pause_ns)
 {
     for (unsigned t = 0; t < count; t++)
-        if (WaitForSingleObject(members[t].thread, (DWORD)(1 + pause_ns / 1000000)) != WAIT_OBJECT_0) return;
+        if (WaitForSingleObject(threads[t].thread, (DWORD)(1 + pause_ns / 1000000)) != WAIT_OBJECT_0) return;
 }
 
-static void join(const member *m)
+static void join(const worker_thread *m)
 {
     (void)WaitForSingleObject(m->thread, INFINITE);
     (void)CloseHandle(m->thread);
@@ -73,7 +73,7 @@ static void *start(void *arg)
     return NULL;
 }
 
-static bool launch(member *m)
+static bool launch(worker_thread *m)
 {
     pthread_attr_t attributes;
     size_t size = 0;
@@ -85,24 +85,25 @@ static bool launch(member *m)
     return started;
 }
 
-static void pause_for(const member *members, unsigned count, int pause_ns)
+static void pause_for(const worker_thread *threads, unsigned count, int pause_ns)
 {
-    (void)members, (void)count;
+    (void)threads;
+    (void)count;
     (void)nanosleep(&(struct timespec){ .tv_nsec = pause_ns }, NULL);
 }
 
-static void join(const member *m) { (void)pthread_join(m->thread, NULL); }
+static void join(const worker_thread *m) { (void)pthread_join(m->thread, NULL); }
 #endif
 
 void dlab_parallel_run(unsigned n, void (*work)(void *arg, unsigned worker), void (*idle)(void *arg),
                        void *arg)
 {
-    crew c = { .work = work, .arg = arg };
-    member members[WORKERS_MAX];
+    thread_group c = { .work = work, .arg = arg };
+    worker_thread threads[WORKERS_MAX];
     unsigned started = 0;
     for (unsigned w = 1; w < n && w < WORKERS_MAX; w++) {
-        member *m = &members[started];
-        *m = (member){ .crew = &c, .worker = w };
+        worker_thread *m = &threads[started];
+        *m = (worker_thread){ .thread_group = &c, .worker = w };
         atomic_fetch_add(&c.live, 1);
         if (!launch(m)) {
             atomic_fetch_sub(&c.live, 1);
@@ -115,16 +116,16 @@ void dlab_parallel_run(unsigned n, void (*work)(void *arg, unsigned worker), voi
     /* The others usually end within microseconds, and a search waits for them after every level. */
     int pause_ns = PAUSE_FIRST_NS;
     while (atomic_load(&c.live) != 0) {
-        pause_for(members, started, pause_ns);
+        pause_for(threads, started, pause_ns);
         if (pause_ns < PAUSE_MAX_NS) pause_ns += pause_ns / 4;
         idle(arg);
     }
-    for (unsigned t = 0; t < started; t++) join(&members[t]);
+    for (unsigned t = 0; t < started; t++) join(&threads[t]);
 }
 
 #ifdef __linux__
-/* A quota of the control group as whole cores, or `cores` where there is none. Version 2 of the interface
- * first (one file "quota period"), then version 1 (two files). */
+/* The CPU quota of the control group in whole cores, but at most `cores`. It tries cgroup version 2 (one
+ * file, "quota period") and then version 1 (two files). */
 static unsigned cgroup_cores(unsigned cores)
 {
     long long quota = -1, period = 0;

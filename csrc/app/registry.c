@@ -1,4 +1,5 @@
-/* The models of this build, by name; registry.h lists them. A row is checked here, as it can name one. */
+/* The models of this build, which registry.h lists. dlab_params_check is here because a parameter can name a
+ * model. */
 #include <string.h>
 
 #include <distlab/sweep.h>

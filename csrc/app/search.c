@@ -1,4 +1,5 @@
-/* See search.h. */
+/* Searches the schedules of a model for a violated invariant, and shortens the counterexample. See
+ * search.h. */
 #include <distlab/search.h>
 
 #include <stdio.h>
@@ -6,7 +7,7 @@
 #include "app/app.h"
 #include "engine/explorer/explorer.h"
 
-enum { ROUND_RUNS = 10000, IDLE_ROUNDS = 4, TAIL_RUNS = 1000 }; /* of the search for a shorter schedule */
+enum { ROUND_RUNS = 10000, IDLE_ROUNDS = 4, TAIL_RUNS = 1000 }; /* limits for shortening a schedule */
 
 bool dlab_model_can_be_explored(const dlab_model *model) { return model->abi >= 3 && model->target != NULL; }
 
@@ -19,7 +20,7 @@ static int set_defaults(const dlab_field *fields, void *to, dlab_error *err)
     return code;
 }
 
-/* DLAB_ENAME without an error: the table has no such field. */
+/* Set a field by name. If there is no such field, it returns DLAB_ENAME without setting the error. */
 static int set_one(const dlab_field *fields, void *to, const char *name, const char *text, dlab_error *err)
 {
     dlab_layout layout;
@@ -37,7 +38,7 @@ int dlab_schedule_search_set(dlab_schedule_search *s, const char *name, const ch
     return code == DLAB_ENAME ? dlab_fail(err, DLAB_ENAME, "a search has no setting '%s'", name) : code;
 }
 
-/* Settings such as "nodes=3 clients=0". */
+/* Apply settings such as "nodes=3 clients=0". */
 static int set_words(dlab_schedule_search *s, const char *words, dlab_error *err)
 {
     char name[DLAB_NAME_MAX], value[DLAB_NAME_MAX];
@@ -77,8 +78,8 @@ static int open_target(dlab_schedule_search *s, dlab_target *target, dlab_error 
     return DLAB_OK;
 }
 
-/* A schedule that is given takes the place of one that is found; steps that are not possible are left out. */
-static int run_again(dlab_schedule_search *s, dlab_error *err)
+/* Replay the given schedule instead of searching. Steps that are not possible are skipped. */
+static int replay_schedule(dlab_schedule_search *s, dlab_error *err)
 {
     dlab_exploration *x = &s->found;
     dlab_memory memory = { .budget = 0 };
@@ -98,14 +99,14 @@ static int run_again(dlab_schedule_search *s, dlab_error *err)
     return code;
 }
 
-/* The schedule of `next` takes the place of the one that was found, and its cluster that of the search:
- * names of messages mean something only where they were sent. */
+/* Replace the schedule found so far by that of `next`. The cluster is replaced too, because names of messages
+ * are valid only in the cluster that sent them. */
 static void take_over(dlab_schedule_search *s, dlab_exploration *next, dlab_cluster *cluster)
 {
     dlab_exploration *best = &s->found;
     dlab_choices_free(&best->schedule);
     best->broken = next->broken;
-    best->memory = next->memory; /* the schedule accounts for its memory where it is held */
+    best->memory = next->memory; /* it counts the schedule's memory */
     best->schedule = next->schedule;
     best->schedule.memory = &best->memory;
     if (cluster == NULL) return;
@@ -114,8 +115,8 @@ static void take_over(dlab_schedule_search *s, dlab_exploration *next, dlab_clus
     s->machine = best->machine = dlab_cluster_machine(cluster);
 }
 
-/* One more search, which is given no more than the last schedule needed. *shorter: it has found a shorter
- * one. */
+/* Search again, with the scope limited to what the best schedule uses. *shorter is set if this finds a
+ * shorter schedule. */
 static int search_again(dlab_schedule_search *s, const dlab_subject *target, uint32_t round, bool *shorter,
                         dlab_error *err)
 {
@@ -147,15 +148,15 @@ static int search_again(dlab_schedule_search *s, const dlab_subject *target, uin
     return code == DLAB_OK && next.limit == DLAB_EXPLORER_LIMIT_STOPPED ? DLAB_ESTOP : code;
 }
 
-/* Each schedule that is found leaves less to the next. The shortest may break another promise than the
- * first. */
+/* Repeat the search in ever smaller scopes until it stops finding shorter schedules. The shortest may violate
+ * another invariant than the first. */
 static int shorten(dlab_schedule_search *s, const dlab_subject *target, dlab_error *err)
 {
     bool shorter = true;
     for (uint32_t round = 1, idle = 0; idle < IDLE_ROUNDS; round++, idle++) {
         if (shorter && dlab_explorer_tails(&s->found, TAIL_RUNS, err)) return err->code;
         const int code = search_again(s, target, round, &shorter, err);
-        if (code != DLAB_OK) return code == DLAB_ESTOP ? DLAB_OK : code; /* stopped: this one will do */
+        if (code != DLAB_OK) return code == DLAB_ESTOP ? DLAB_OK : code; /* keep the best so far */
         if (shorter) idle = 0;
     }
     return DLAB_OK;
@@ -176,7 +177,7 @@ int dlab_search_schedules(dlab_schedule_search *s, dlab_error *err)
                                    .host = s->host,
                                    .token = s->token };
     dlab_exploration_set(&s->found, &s->options);
-    const int done = s->replay != NULL ? run_again(s, err) : dlab_explore(&s->found, err);
+    const int done = s->replay != NULL ? replay_schedule(s, err) : dlab_explore(&s->found, err);
     s->found.parallel = NULL;
     if (done != DLAB_OK || s->replay != NULL || !s->options.shrink || s->found.verdict != DLAB_VERDICT_NO ||
         s->options.strategy == DLAB_STRATEGY_BREADTH_FIRST || s->found.schedule.list.count == 0)

@@ -1,13 +1,15 @@
-/* Series of a sweep on one grid of times: each row's step function read at each time. */
+/* Resamples the series of a sweep on one grid of times, treating each as a step function. */
 #include <string.h>
 
 #include <distlab/sweep.h>
+
+#include "engine/containers/rows.h"
 
 int dlab_series_column(const dlab_layout *columns, const dlab_column *column, const dlab_kept *output,
                        size_t row_count, const double *times, size_t n_times, double *values, dlab_error *err)
 {
     const dlab_field *time = &columns->fields[0];
-    const uint64_t *cells = (const uint64_t *)(const void *)output->cells.rows;
+    const uint64_t *cells = DLAB_ROWS_OF(const uint64_t, output->cells);
     const size_t size = output->rows.row_size;
     for (size_t k = 1; k < n_times; k++)
         if (!(times[k] > times[k - 1]))

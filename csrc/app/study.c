@@ -6,6 +6,7 @@
 #include <distlab/real.h>
 
 #include "app/study.h"
+#include "engine/containers/rows.h"
 
 dlab_study_plan *dlab_study_open(dlab_study *s)
 {
@@ -28,8 +29,8 @@ dlab_study_plan *dlab_study_open(dlab_study *s)
     return p;
 }
 
-/* The plan of a study that may still be changed. */
-static dlab_study_plan *open_before(dlab_study *s)
+/* The plan of a study that has not run yet; otherwise NULL with the error set. */
+static dlab_study_plan *plan_before_run(dlab_study *s)
 {
     dlab_study_plan *p = dlab_study_open(s);
     if (p == NULL || !p->ran) return p;
@@ -39,7 +40,7 @@ static dlab_study_plan *open_before(dlab_study *s)
 
 int dlab_study_points(dlab_study *s, const void *rows, size_t count)
 {
-    dlab_study_plan *p = open_before(s);
+    dlab_study_plan *p = plan_before_run(s);
     if (p == NULL) return s->err.code;
     if (count < 1 || count > DLAB_STUDY_ROWS_MAX)
         return dlab_fail(&s->err, DLAB_ERANGE, "%s: %zu points are outside [1, %d]", s->model->name, count,
@@ -55,7 +56,7 @@ static dlab_axis *find_axis(dlab_study_plan *p, const dlab_field *f)
     return NULL;
 }
 
-/* A parameter that is not an axis yet. */
+/* Find a parameter that is not an axis yet; otherwise NULL with the error set. */
 static const dlab_field *free_field(dlab_study *s, dlab_study_plan *p, const char *name)
 {
     const dlab_field *f = p != NULL ? dlab_layout_find(&p->params, name, s->model->name, &s->err) : NULL;
@@ -64,8 +65,8 @@ static const dlab_field *free_field(dlab_study *s, dlab_study_plan *p, const cha
     return NULL;
 }
 
-/* The first base row has the new value: so have the others. */
-static void spread(dlab_study_plan *p, const dlab_field *f)
+/* Copy a field from the first base row to all others. */
+static void copy_to_base_rows(dlab_study_plan *p, const dlab_field *f)
 {
     for (size_t i = 1; i < p->base.count; i++)
         dlab_field_copy(f, p->base.rows + i * p->base.row_size, f, p->base.rows);
@@ -73,9 +74,10 @@ static void spread(dlab_study_plan *p, const dlab_field *f)
 
 int dlab_study_set(dlab_study *s, const char *name, const char *text)
 {
-    dlab_study_plan *p = open_before(s);
+    dlab_study_plan *p = plan_before_run(s);
     const dlab_field *f = free_field(s, p, name);
-    if (f != NULL && dlab_set_field(f, p->base.rows, text, &s->tables, &s->err) == DLAB_OK) spread(p, f);
+    if (f != NULL && dlab_set_field(f, p->base.rows, text, &s->tables, &s->err) == DLAB_OK)
+        copy_to_base_rows(p, f);
     return s->err.code;
 }
 
@@ -84,7 +86,7 @@ int dlab_study_set_all(dlab_study *s, const char *text)
     dlab_memory memory = { 0 };
     size_t size = 0;
     char *piece, *name, *value;
-    if (open_before(s) == NULL) return s->err.code;
+    if (plan_before_run(s) == NULL) return s->err.code;
     char *const copy = dlab_copy_text(text, &memory, &size, &s->err);
     char *at = copy != NULL && *dlab_trim(copy) != '\0' ? copy : NULL;
     while (s->err.code == DLAB_OK && (piece = dlab_next_piece(&at, ',')) != NULL)
@@ -95,14 +97,14 @@ int dlab_study_set_all(dlab_study *s, const char *text)
 
 int dlab_study_set_rows(dlab_study *s, const char *name, dlab_rows rows)
 {
-    dlab_study_plan *p = open_before(s);
+    dlab_study_plan *p = plan_before_run(s);
     const dlab_field *f = free_field(s, p, name);
     if (f != NULL && dlab_set_rows(s->model, p->base.rows, name, rows, &s->tables, &s->err) == DLAB_OK)
-        spread(p, f);
+        copy_to_base_rows(p, f);
     return s->err.code;
 }
 
-/* The axis of a parameter, made where there is none; NULL with the error set. */
+/* Find or add the axis of a parameter; NULL with the error set. */
 static dlab_axis *open_axis(dlab_study *s, dlab_study_plan *p, const char *name)
 {
     const dlab_field *f = dlab_layout_find(&p->params, name, s->model->name, &s->err);
@@ -118,7 +120,7 @@ static dlab_axis *open_axis(dlab_study *s, dlab_study_plan *p, const char *name)
     return axis;
 }
 
-/* The value lies in the first base row for as long as it takes to read it. */
+/* Append a value to an axis. It is parsed and checked in the first base row, which is then restored. */
 static int add_value(dlab_study *s, dlab_axis *axis, const char *text, double number)
 {
     dlab_study_plan *p = s->plan;
@@ -137,7 +139,7 @@ static int add_value(dlab_study *s, dlab_axis *axis, const char *text, double nu
 
 int dlab_study_add(dlab_study *s, const char *name, const char *text)
 {
-    dlab_study_plan *p = open_before(s);
+    dlab_study_plan *p = plan_before_run(s);
     dlab_axis *axis = p != NULL ? open_axis(s, p, name) : NULL;
     return axis == NULL ? s->err.code : add_value(s, axis, text, 0);
 }
@@ -155,7 +157,7 @@ static double geometric(double low, double high, int i, int count)
     return low * dlab_exp((double)i / (double)(count - 1) * dlab_log(high / low));
 }
 
-/* "low:high:count" or "log:low:high:count". */
+/* Append the values of a range, "low:high:count" or "log:low:high:count". */
 static int add_range(dlab_study *s, dlab_axis *axis, char *text)
 {
     const dlab_field *f = axis->field;
@@ -176,7 +178,7 @@ static int add_range(dlab_study *s, dlab_axis *axis, char *text)
     if (!isfinite(low) || !isfinite(high) || (log_scale && !(low > 0 && high > 0)))
         return dlab_fail(&s->err, DLAB_ERANGE, "%s: the ends of a %srange must be finite%s", f->name,
                          log_scale ? "log " : "", log_scale ? " and positive" : "");
-    if (f->type == DLAB_INT && low > high) { /* whole numbers grow: each is taken once */
+    if (f->type == DLAB_INT && low > high) { /* integers ascend, without duplicates */
         const double other = low;
         low = high;
         high = other;
@@ -193,7 +195,7 @@ static int add_range(dlab_study *s, dlab_axis *axis, char *text)
 
 int dlab_study_axis(dlab_study *s, const char *name, const char *values)
 {
-    dlab_study_plan *p = open_before(s);
+    dlab_study_plan *p = plan_before_run(s);
     const dlab_field *f = free_field(s, p, name);
     if (f == NULL) return s->err.code;
     if (f->type == DLAB_TABLE)
@@ -218,7 +220,7 @@ int dlab_study_keep(dlab_study *s, const char *name)
 {
     const char *names[DLAB_TABLES_MAX];
     int n = 0;
-    if (open_before(s) == NULL) return s->err.code;
+    if (plan_before_run(s) == NULL) return s->err.code;
     for (; s->model->outputs != NULL && s->model->outputs[n].name != NULL && n < DLAB_TABLES_MAX; n++) {
         names[n] = s->model->outputs[n].name;
         if (name != NULL && strcmp(name, names[n]) != 0) continue;
@@ -231,7 +233,7 @@ int dlab_study_keep(dlab_study *s, const char *name)
                      near ? "; did you mean '" : "", near ? near : "", near ? "'?" : "");
 }
 
-/* Every base row with every combination of values, the last axis fastest. */
+/* Write every base row with every combination of axis values. The last axis varies fastest. */
 static int write_points(dlab_study *s, dlab_study_plan *p, size_t count)
 {
     if (dlab_buffer_push(&p->points, &p->memory, NULL, count, &s->err)) return s->err.code;
@@ -254,7 +256,7 @@ static int write_points(dlab_study *s, dlab_study_plan *p, size_t count)
 static int write_keys(dlab_study *s, dlab_study_plan *p, size_t points)
 {
     if (dlab_buffer_push(&p->keys, &p->memory, NULL, points * s->reps, &s->err)) return s->err.code;
-    uint64_t *keys = (uint64_t *)(void *)p->keys.rows;
+    uint64_t *keys = DLAB_ROWS_OF(uint64_t, p->keys);
     for (size_t i = 0; i < points; i++)
         for (size_t r = 0; r < s->reps; r++)
             *keys++ = dlab_row_key(s->seed, s->own_keys ? i : DLAB_POINT_SHARED, s->first_rep + r);
@@ -263,7 +265,7 @@ static int write_keys(dlab_study *s, dlab_study_plan *p, size_t points)
 
 int dlab_study_run(dlab_study *s)
 {
-    dlab_study_plan *p = open_before(s);
+    dlab_study_plan *p = plan_before_run(s);
     if (p == NULL) return s->err.code;
     if (s->reps == 0) s->reps = 1;
     if (s->confidence == 0) s->confidence = 0.95;
@@ -284,7 +286,7 @@ int dlab_study_run(dlab_study *s)
     p->ran = true;
     s->sweep.model = s->model;
     s->sweep.params = p->points.rows;
-    s->sweep.keys = (const uint64_t *)(const void *)p->keys.rows;
+    s->sweep.keys = DLAB_ROWS_OF(const uint64_t, p->keys);
     s->sweep.row_count = points * s->reps;
     s->sweep.reps = s->reps;
     s->sweep.pool = dlab_tables_pool(&s->tables);

@@ -7,7 +7,7 @@
 
 typedef struct dlab_axis {
     const dlab_field *field;
-    dlab_buffer values; /* of the bytes of the field */
+    dlab_buffer values; /* each row holds the bytes of one value */
 } dlab_axis;
 
 struct dlab_study_plan {
@@ -17,14 +17,14 @@ struct dlab_study_plan {
     dlab_axis axes[DLAB_AXES_MAX];
     int axis_count;
     bool ran;
-    dlab_buffer points, keys, metrics_rows; /* of the run */
+    dlab_buffer points, keys, metrics_rows; /* filled by the run */
 };
 typedef struct dlab_study_plan dlab_study_plan;
 
-/* The plan, made on first use; NULL once something has gone wrong. */
+/* The study's plan, which is allocated on first use; NULL after any error. */
 dlab_study_plan *dlab_study_open(dlab_study *study);
 
-/* The plan of a study that has run; NULL with the error set, also where there is no such point or rep. */
+/* The plan of a study that has run and has this point and repetition; otherwise NULL with the error set. */
 dlab_study_plan *dlab_study_ran(dlab_study *study, size_t point, size_t rep);
 
 /* One column of a point over its repetitions. */

@@ -10,11 +10,11 @@ typedef struct page {
     dlab_column columns[COLUMNS_MAX];
     double scale[COLUMNS_MAX]; /* display units per SI unit */
     int count;
-    bool numbered; /* base rows were given: the number of the point stands in front */
+    bool numbered; /* there are several base rows, so lines begin with the point's number */
     dlab_buffer cells;
 } page;
 
-/* Characters, not bytes: the second and later bytes of one begin with 10. */
+/* The number of characters in a UTF-8 text. Continuation bytes begin with the bits 10. */
 static int width(const char *text)
 {
     int n = 0;
@@ -66,8 +66,8 @@ static void put_axis(dlab_study *s, page *g, const dlab_field *f, const void *ro
     else if (dlab_get_field(f, row, &s->tables, text, sizeof text, &s->err) >= 0) put(s, g, "%s", text);
 }
 
-/* As many decimals as two digits of half the interval have; a value that is written better as a power of ten,
- * or has no interval, gets five digits. */
+/* Print "mean +- half" with enough decimals for two significant digits of `half`. A value that needs an
+ * exponent, or has no interval, gets five significant digits. */
 static void put_interval(dlab_study *s, page *g, double mean, double half)
 {
     const double decimals = half > 0 ? 1 - floor(log10(half)) : NAN;

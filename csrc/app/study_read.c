@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "app/study.h"
+#include "engine/containers/bisect.h"
+#include "engine/containers/rows.h"
 
 dlab_study_plan *dlab_study_ran(dlab_study *s, size_t point, size_t rep)
 {
@@ -28,10 +30,7 @@ static const void *metrics_row(const dlab_study *s, size_t row)
     return s->plan->metrics_rows.rows + row * s->plan->metrics_rows.row_size;
 }
 
-static const uint64_t *buckets(const dlab_study *s)
-{
-    return (const uint64_t *)(const void *)s->sweep.buckets.rows;
-}
+static const uint64_t *buckets(const dlab_study *s) { return DLAB_ROWS_OF(const uint64_t, s->sweep.buckets); }
 
 const void *dlab_study_params(dlab_study *s, size_t point)
 {
@@ -52,16 +51,11 @@ double dlab_study_value(dlab_study *s, size_t point, size_t rep, const char *col
     return dlab_column_value(&p->metrics, &c, metrics_row(s, point * s->reps + rep), buckets(s));
 }
 
-/* Failures lie in row order. */
+/* Did this row fail? The failures are sorted by row. */
 static bool has_failed(const dlab_study *s, size_t row)
 {
-    const dlab_failure *all = (const dlab_failure *)(const void *)s->sweep.failures.rows;
-    size_t low = 0, high = s->sweep.failures.count;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (all[middle].row < row) low = middle + 1;
-        else high = middle;
-    }
+    const dlab_failure *all = DLAB_ROWS_OF(const dlab_failure, s->sweep.failures);
+    const size_t low = DLAB_FIRST_WHERE(size_t, k, 0, s->sweep.failures.count, all[k].row >= row);
     return low < s->sweep.failures.count && all[low].row == row;
 }
 
@@ -104,7 +98,7 @@ dlab_interval dlab_study_quantile(dlab_study *s, size_t point, const char *metri
     return dlab_study_merge(s, point, &c);
 }
 
-/* theory() in a context of its own, with memory but without randomness. */
+/* Call the model's theory() in a context with memory but no randomness, and return one column. */
 static double theory(dlab_study *s, const dlab_ready *ready, int column, int count, const char **why)
 {
     double values[DLAB_COLUMNS_MAX];
@@ -139,10 +133,10 @@ static double theory_at(dlab_study *s, size_t point, const char *column, const c
     for (; s->model->theory_columns != NULL && s->model->theory_columns[n] != NULL; n++)
         if (strcmp(s->model->theory_columns[n], column) == 0) at = n;
     const void *params = dlab_study_params(s, point);
-    if (at < 0 || n > DLAB_COLUMNS_MAX) return NAN; /* none is known */
+    if (at < 0 || n > DLAB_COLUMNS_MAX) return NAN; /* no closed form */
     dlab_memory memory = { .budget = (size_t)1 << 30 };
     dlab_ready ready;
-    double value = NAN; /* also where the point has failed */
+    double value = NAN; /* stays NaN if the point is invalid */
     if (dlab_ready_open(&ready, s->model, &p->params, &s->sweep.pool, dlab_catalogue_with(s->sweep.models),
                         &memory, NULL) == DLAB_OK &&
         dlab_ready_row(&ready, params, NULL, NULL) == DLAB_OK)
@@ -178,7 +172,7 @@ bool dlab_study_warning(dlab_study *s, size_t point, char *text, size_t size)
     return warned;
 }
 
-/* A kept output table by name: its number, or -1 with the error set. */
+/* The number of a kept output table, or -1 with the error set. */
 static int find_table(dlab_study *s, const char *name)
 {
     const char *names[DLAB_TABLES_MAX];
@@ -209,7 +203,7 @@ const void *dlab_study_rows(dlab_study *s, const char *table, size_t point, size
     return *count > 0 ? out->rows.rows + at[0] * out->rows.row_size : NULL;
 }
 
-/* What is read from an output table: a column by its expanded name. */
+/* Reads one column, named as in results (latency_p99), from the output rows of one run. */
 typedef struct reader {
     dlab_memory memory;
     dlab_layout *layout;
@@ -232,7 +226,7 @@ static int reader_open(reader *r, dlab_study *s, const char *table, const char *
     const dlab_table *about = &s->model->outputs[t];
     (void)snprintf(owner, sizeof owner, "'%s'", table);
     r->size = about->row_size;
-    r->cells = (const uint64_t *)(const void *)s->sweep.outputs[t].cells.rows;
+    r->cells = DLAB_ROWS_OF(const uint64_t, s->sweep.outputs[t].cells);
     r->layout = dlab_memory_realloc(&r->memory, NULL, 0, sizeof *r->layout, &s->err);
     if (r->layout != NULL && dlab_layout_init(r->layout, about->columns, &s->err) == DLAB_OK)
         (void)dlab_column_find(r->layout, column, owner, &r->column, &s->err);

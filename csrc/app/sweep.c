@@ -1,12 +1,12 @@
-/* The sweep: workers claim rows from one counter, each row runs in a fresh context on its own key,
- * and what the rows leave behind (histogram cells, output rows, failures) is gathered in row order
- * at the end. So no result can know which thread ran it.
+/* The sweep: workers claim rows from one counter, each row runs in a fresh context on its own key, and what
+ * the rows leave behind (histogram cells, output rows, failures) is gathered in row order at the end. So
+ * results do not depend on the threads.
  *
  * A row costs 0.3 us besides its run if it has no histogram, and 0.6 to 1.7 us with one: see
  * benchmarks/sweeps.py. About half of that is the search of the 1500 to 2000 cells between the least and the
- * greatest value, and most of the rest is the system's, which zeroes fresh pages for the results. So a sweep
- * is within 10 % of the pure run time from about 17 us a row on. Less would need a recording that lists the
- * cells it touches, which every long run would pay for. */
+ * greatest value, and most of the rest is spent in the kernel, which zeroes fresh pages for the results. So a
+ * sweep is within 10 % of the pure run time from about 17 us a row on. Going lower would need histograms that
+ * list the cells they touch, which would slow every long run. */
 #include <string.h>
 
 #include "app/job.h"
@@ -21,17 +21,22 @@ static int count_tables(const dlab_model *m)
     return n;
 }
 
-/* Note where each table stands before a row, or how far the row has brought it. */
+/* Record where a row's output begins in each table (`before`), or how many output rows it has added. */
 static void mark_tables(job *j, worker *w, size_t row, bool before)
 {
     for (int t = 0; t < j->n_tables; t++) {
         dlab_span *s = &j->spans[row * (size_t)j->n_tables + (size_t)t];
-        if (before) s->first = w->outputs[t].count, s->cells = w->packers[t].cells.count;
-        else s->count = w->outputs[t].count - s->first;
+        if (before) {
+            s->first = w->outputs[t].count;
+            s->cells = w->packers[t].cells.count;
+        } else {
+            s->count = w->outputs[t].count - s->first;
+        }
     }
 }
 
-/* Rows kept by all workers together must fit: whether they do depends on the sweep alone, not on threads. */
+/* Count a row's output against the limit for the whole sweep. Whether the total fits does not depend on the
+ * threads. */
 static int count_kept(job *j, worker *w, size_t row)
 {
     size_t bytes = 0;
@@ -55,13 +60,13 @@ static int move_cells(const job *j, worker *w, dlab_histogram *h)
                           : dlab_histogram_pack(h, &w->buckets, &w->kept, &w->ctx.err))
         return w->ctx.err.code;
     if (!j->sweep->squeeze) dlab_histogram_clear(&recorded);
-    if (h->used == 0) h->cells.at = 0; /* else it would tell how far this worker had come */
+    if (h->used == 0) h->cells.at = 0; /* so that it does not depend on the worker */
     dlab_arena_cleared(&w->ctx.arena, recorded.cells.counts, DLAB_HISTOGRAM_BUCKETS * sizeof(uint64_t));
     return DLAB_OK;
 }
 
-/* glibc may serve up to 32 MiB from its heap, where a pool that grows leaves its old pages behind. So a large
- * pool skips these sizes, if it can: pages that are never touched cost nothing. */
+/* glibc may serve up to 32 MiB from its heap, where growing a pool leaves its old pages resident. So a large
+ * pool jumps to that size if it can; untouched pages cost nothing. */
 static void pool_grew(worker *w)
 {
 #ifdef __GLIBC__
@@ -70,13 +75,17 @@ static void pool_grew(worker *w)
     const size_t bytes = pool->capacity * pool->row_size;
     if (bytes >= LARGE && bytes < MAPPED) {
         char *const rows = dlab_memory_realloc(&w->kept, pool->rows, bytes, MAPPED, NULL);
-        if (rows != NULL) pool->rows = rows, pool->capacity = MAPPED / pool->row_size;
+        if (rows != NULL) {
+            pool->rows = rows;
+            pool->capacity = MAPPED / pool->row_size;
+        }
     }
 #endif
     dlab_large_pages(&w->buckets);
 }
 
-/* The pool gets the cells of all histograms of the row, or none. */
+/* Move the cells of all the row's histograms to the worker's pool. After an error the pool has none of
+ * them. */
 static int pack_histograms(job *j, worker *w, size_t row)
 {
     const size_t count = w->buckets.count, capacity = w->buckets.capacity;
@@ -91,7 +100,7 @@ static int pack_histograms(job *j, worker *w, size_t row)
     return DLAB_OK;
 }
 
-/* Whatever part of the core complained, the text says which model was running. */
+/* Make sure that the error's text begins with the model's name. */
 static int name_model(dlab_ctx *ctx, int code)
 {
     const char *name = ctx->model->name;
@@ -104,7 +113,7 @@ static int name_model(dlab_ctx *ctx, int code)
     return ctx->err.code;
 }
 
-/* Histograms of the metrics record from the first line of run() on. */
+/* Open the histograms among the metrics, so that run() can record into them at once. */
 static int open_histograms(job *j, dlab_ctx *ctx, char *metrics)
 {
     for (int i = 0; i < j->n_histograms; i++) {
@@ -157,9 +166,8 @@ static void end_sweep(job *j, worker *w, const dlab_failure *failure)
     while (row < lowest && !atomic_compare_exchange_weak(&j->fatal_row, &lowest, row)) {}
 }
 
-/* A failed row is zeroed. Under a mask it is recorded; without one no row behind the lowest failing row
- * matters any more, but every row before it still runs, so that the error reported does not depend on
- * timing. */
+/* Zero a failed row and discard its output. With mask_errors the failure is recorded. Otherwise it ends the
+ * sweep, but all earlier rows still run, so that the reported error does not depend on timing. */
 static void fail_row(job *j, worker *w, size_t row)
 {
     dlab_failure failure = { .row = row, .error = w->ctx.err };
@@ -183,7 +191,7 @@ static void fail_row(job *j, worker *w, size_t row)
     }
 }
 
-/* Rows to claim at once: many when they are plenty, one near the end. */
+/* Claim the next rows and return their number: many while plenty are left, one near the end. */
 static size_t claim(job *j, size_t *first)
 {
     const size_t total = j->sweep->row_count, seen = atomic_load(&j->next);
@@ -194,7 +202,8 @@ static size_t claim(job *j, size_t *first)
     return *first + n > total ? total - *first : n;
 }
 
-/* Tell the others of finished rows. That takes a cache line from them, so it is not done after each row. */
+/* Add finished rows to the shared counter. This takes a cache line from other workers, so it is not done
+ * after each row. */
 static void report_rows(job *j, size_t *finished)
 {
     atomic_fetch_add_explicit(&j->done, *finished, memory_order_relaxed);
@@ -214,18 +223,18 @@ static void work(void *arg, unsigned index)
             if (dlab_job_row(j, w, row) != DLAB_OK) fail_row(j, w, row);
             if (j->cells_at != NULL) j->cells_at[row] = w->buckets.count - cells;
             finished++;
-            w->since_poll += w->ctx.steps + 64; /* short rows never reach a poll of their own */
+            w->since_poll += w->ctx.steps + 64; /* short rows never poll by themselves */
             if (w->since_poll >= DLAB_POLL_STEPS) {
                 w->since_poll = 0;
                 report_rows(j, &finished);
-                (void)dlab_watch_poll(&w->watch);
+                (void)dlab_must_stop(&w->watch);
             }
         }
         report_rows(j, &finished);
     }
 }
 
-static void idle(void *arg) { (void)dlab_watch_poll(&((job *)arg)->workers[0].watch); }
+static void idle(void *arg) { (void)dlab_must_stop(&((job *)arg)->workers[0].watch); }
 
 static int open_workers(job *j, dlab_error *err)
 {
@@ -290,7 +299,7 @@ void dlab_job_close(job *j)
         dlab_memory_free(memory, j->spans, j->sweep->row_count * (size_t)j->n_tables * sizeof *j->spans);
 }
 
-/* A list of choices is one run's: whoever decides, or writes them down, sees one row. */
+/* Set up the chooser and the recording of choices, which are possible only in a sweep of one row. */
 static int open_chooser(job *j, dlab_error *err)
 {
     const dlab_sweep *s = j->sweep;

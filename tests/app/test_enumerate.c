@@ -1,7 +1,7 @@
-/* Every way the coins can fall, on a toy that tosses coins and counts. Witnesses: the binomial and the
- * geometric law, sampling, and the replay of each run from the choices it left. Then the walks that must be
- * refused: too many ways, too deep, coins that depend on what they may not. Choosers and records of sweeps,
- * and the fingerprints of rows, are tried on the same toy. */
+/* Enumeration of all outcomes, on a toy that tosses coins and counts. References: the binomial and the
+ * geometric distribution, sampling, and the replay of each run from the choices it left. Then the walks that
+ * must be refused: too many ways, too deep, coins that depend on what they may not. Choosers and records of
+ * sweeps, and the fingerprints of rows, are tried on the same toy. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

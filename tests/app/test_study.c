@@ -1,4 +1,4 @@
-/* A study is a sweep written shortly: the same rows, keys and numbers as one filled by hand; ranges,
+/* A study is a sweep in a shorter form: the same rows, keys and numbers as one filled by hand; ranges,
  * outputs and closed forms by name; a model outside the tree; the first mistake wins and the rest does
  * nothing. */
 #include <setjmp.h>

@@ -227,7 +227,7 @@ static void a_token_stops_endless_runs(void **state)
     outcome o = run_rows(&(dlab_sweep){ .threads = 3, .token = &token }, &toy, &p, 1, 20);
     assert_int_equal(o.err.code, DLAB_ESTOP);
     assert_non_null(strstr(o.err.text, "stopped after"));
-    assert_true(now_s() - start < 60); /* it ended; how fast is not a test's business */
+    assert_true(now_s() - start < 60); /* it ended; the test does not time it */
     (void)pthread_join(other, NULL);
     drop(&o);
 }

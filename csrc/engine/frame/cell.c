@@ -1,5 +1,6 @@
-/* What stands in a field that nobody has set: its default, off, or blank. Off is a value ("no deadline").
- * A blank cell of a table says nothing; each type marks it by something that is none of its values. */
+/* The values of a field that has not been set: default, off or blank. "Off" is a value, such as "no
+ * deadline". A blank table cell has no value; each type marks it with a bit pattern that is not a valid
+ * value. */
 #include <math.h>
 #include <string.h>
 

@@ -1,9 +1,10 @@
-/* What a run may ask of its context: work charged, rows emitted; and the defaults of a row of parameters. */
+/* The services of a run's context: charging work, polling for a stop and emitting rows. Also the default
+ * parameters of a model. */
 #include <string.h>
 
 #include "engine/frame/frame.h"
 
-int dlab_watch_poll(struct dlab_watch *watch)
+int dlab_must_stop(struct dlab_watch *watch)
 {
     if (atomic_load_explicit(watch->stop, memory_order_relaxed) != 0) return 1;
     const bool cancelled =
@@ -23,7 +24,7 @@ int dlab_step_slow(dlab_ctx *ctx)
     if (ctx->steps >= ctx->steps_max)
         return dlab_fail(&ctx->err, DLAB_ELIMIT, "%s: the budget of %llu steps is spent", ctx->model->name,
                          (unsigned long long)ctx->steps_max);
-    if (ctx->watch != NULL && dlab_watch_poll(ctx->watch) != 0)
+    if (ctx->watch != NULL && dlab_must_stop(ctx->watch) != 0)
         return dlab_fail(&ctx->err, DLAB_ESTOP, "%s: stopped", ctx->model->name);
     ctx->poll_at = ctx->steps + DLAB_POLL_STEPS;
     if (ctx->poll_at > ctx->steps_max) ctx->poll_at = ctx->steps_max;
@@ -43,7 +44,8 @@ int dlab_packer_open(struct dlab_packer *packer, const dlab_table *table, dlab_e
     return dlab_padding_open(&packer->padding, table->columns, table->row_size, err);
 }
 
-/* Bytes that are kept; a row that passes the limit ends, and all of its own are given back. */
+/* Count bytes of output table k against the limit. Beyond the limit the run fails, and the sweep discards its
+ * output. */
 static int charge(dlab_ctx *ctx, int k, size_t bytes)
 {
     ctx->output_bytes += bytes;
@@ -53,7 +55,8 @@ static int charge(dlab_ctx *ctx, int k, size_t bytes)
                      ctx->model->outputs[k].name, ctx->output_max);
 }
 
-/* Finish the last row: clear its padding, and copy the cells of its histograms, which go on recording. */
+/* Finish the row just emitted: clear its padding, and pack a copy of its histograms' cells, because the model
+ * goes on recording into them. */
 static int pack(dlab_ctx *ctx, int k)
 {
     struct dlab_packer *p = &ctx->packers[k];
@@ -84,7 +87,7 @@ int dlab_open_rows(dlab_ctx *ctx, int k, void *rows, size_t count)
 {
     const dlab_table *table = &ctx->model->outputs[k];
     const dlab_field *key = table->keys == 1 ? &table->columns[table->series] : NULL;
-    dlab_histogram shared = { .cells = { .counts = NULL } }; /* nobody will read it */
+    dlab_histogram shared = { .cells = { .counts = NULL } }; /* shared by all rows if the table is not kept */
     memset(rows, 0, count * table->row_size);
     for (size_t i = 0; i < count; i++) {
         char *row = (char *)rows + i * table->row_size;

@@ -1,17 +1,18 @@
-/* A negative duration is a mistake of the model, never a result. The frame looks for one when a run has
- * ended, so recording costs nothing: a histogram knows its minimum anyway. A quantity with a sign, such as
- * the offset of a clock, declares a range that starts below 0. */
+/* A negative duration is a bug in the model, never a result. The frame looks for one when a run has ended, so
+ * recording costs nothing: a histogram knows its minimum anyway. A quantity with a sign, such as the offset
+ * of a clock, declares a range that starts below 0. */
 #include <string.h>
 
 #include "engine/frame/frame.h"
 
-/* Sums and differences of seconds are rounded, by less than this; simulated times differ by 1 ns at least. */
+/* Rounding errors of times in seconds are smaller than this, and distinct simulated times differ by at least
+ * 1 ns. */
 #define ROUNDING 0.5e-9
 
 bool dlab_field_is_duration(const dlab_field *f)
 {
     if (f->unit == NULL || strcmp(f->unit, "s") != 0 || f->min < 0) return false;
-    return f->type == DLAB_HISTOGRAM || f->max > 0; /* a number without a declared range may have any sign */
+    return f->type == DLAB_HISTOGRAM || f->max > 0; /* without a declared range, any sign is valid */
 }
 
 /* The least value in the field, in seconds; NaN if there is none. */

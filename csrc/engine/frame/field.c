@@ -105,7 +105,7 @@ static int outside(const dlab_field *f, double value, dlab_error *err)
                      f->optional ? " (or None for off)" : "");
 }
 
-/* May this number stand in the field? */
+/* Fail unless the number is a valid value of the field. */
 static int check_number(const dlab_field *f, double value, dlab_error *err)
 {
     switch (f->type) {
@@ -142,7 +142,7 @@ int dlab_field_set_number(const dlab_field *f, void *row, double value, dlab_err
     return DLAB_OK;
 }
 
-/* Rows of a table, or the names in a list, lie inside the pool and are as large as they must be. */
+/* Fail unless the rows of a table, or the names of a list, lie inside the pool and have the right size. */
 static int check_ref(const dlab_field *f, const void *row, const dlab_pool *pool, dlab_error *err)
 {
     dlab_ref ref; /* a dlab_list has the same members */
@@ -190,7 +190,7 @@ int dlab_field_check(const dlab_field *f, const void *row, const dlab_pool *pool
     if (f->type == DLAB_TABLE || f->type == DLAB_LIST) return check_ref(f, row, pool, err);
     if (dlab_field_is_phrase(f)) return check_phrase(f, row, pool, err);
     if (f->type == DLAB_NAME) return dlab_name_check(f, (const dlab_name *)at, err);
-    if (f->type == DLAB_BOOL) { /* any other byte in a C bool is undefined behaviour: look at it first */
+    if (f->type == DLAB_BOOL) { /* reading another byte as a bool is undefined behaviour */
         const unsigned char byte = *(const unsigned char *)at;
         return byte <= 1 ? DLAB_OK : dlab_fail(err, DLAB_ETYPE, "%s holds %u, not a bool", f->name, byte);
     }

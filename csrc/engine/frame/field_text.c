@@ -1,28 +1,29 @@
-/* Fields as text, both ways: what the command line, a configuration file, plain C (dlab_set) and
- * Python strings all go through, so that "10ms", "fifo", "a|b", "none" mean the same everywhere. */
+/* Parsing and formatting of fields. The command line, configuration files, dlab_set and Python strings all
+ * use this, so "10ms", "fifo", "a|b" and "none" mean the same everywhere. */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/containers/text.h"
 #include "engine/frame/frame.h"
 
 static bool same_word(const char *text, const char *word)
 {
-    while (*text != '\0' && *word != '\0' && tolower((unsigned char)*text) == *word) text++, word++;
+    for (; *text != '\0' && *word != '\0'; text++, word++)
+        if (tolower((unsigned char)*text) != *word) return false;
     return *text == '\0' && *word == '\0';
 }
 
 static int unknown_choice(const dlab_field *f, const char *text, dlab_error *err)
 {
-    char all[160] = "";
-    size_t used = 0;
+    char all[160];
+    dlab_appender list = dlab_appender_of(all, sizeof all);
     const int n = dlab_choices_count(f);
-    for (int i = 0; i < n && used < sizeof all; i++)
-        used += (size_t)snprintf(all + used, sizeof all - used, "%s%s", i ? ", " : "", f->choices[i]);
+    for (int i = 0; i < n; i++) dlab_append(&list, "%s%s", i ? ", " : "", f->choices[i]);
     const char *near = dlab_nearest_name(text, f->choices, n);
     return dlab_fail(err, DLAB_ERANGE, "%s = '%s' is not one of %s%s%s%s%s", f->name, text, all,
-                     used >= sizeof all ? " ..." : "", near ? "; did you mean '" : "", near ? near : "",
-                     near ? "'?" : "");
+                     dlab_appender_is_cut(&list) ? " ..." : "", near ? "; did you mean '" : "",
+                     near ? near : "", near ? "'?" : "");
 }
 
 static int find_choice(const dlab_field *f, const char *text)
@@ -105,27 +106,24 @@ int dlab_field_set_text(const dlab_field *f, void *row, const char *text, dlab_b
 
 static int format_flags(const dlab_field *f, uint32_t set, char *text, size_t size)
 {
-    size_t used = 0;
+    dlab_appender to = dlab_appender_of(text, size);
     if (set == 0) return snprintf(text, size, "none");
     for (int i = 0; i < dlab_choices_count(f); i++)
-        if ((set >> i & 1u) != 0) /* counts on where there is no room, as snprintf does */
-            used += (size_t)snprintf(used < size ? text + used : NULL, used < size ? size - used : 0, "%s%s",
-                                     used ? "|" : "", f->choices[i]);
-    return (int)used;
+        if ((set >> i & 1u) != 0) dlab_append(&to, "%s%s", to.length > 0 ? "|" : "", f->choices[i]);
+    return (int)to.length;
 }
 
-/* Names as dlab_set reads them: "cart|db". */
+/* Format a list of names in the form that dlab_set reads: "cart|db". */
 static int format_list(const dlab_field *f, const void *row, const dlab_pool *pool, char *text, size_t size)
 {
     dlab_list list;
-    size_t used = 0;
+    dlab_appender to = dlab_appender_of(text, size);
     memcpy(&list, (const char *)row + f->offset, sizeof list);
     if (list.count == 0) return snprintf(text, size, "none");
     const dlab_name *names = (const dlab_name *)pool->tables[list.table].rows + list.first;
     for (uint32_t i = 0; i < list.count; i++)
-        used += (size_t)snprintf(used < size ? text + used : NULL, used < size ? size - used : 0, "%s%.*s",
-                                 i > 0 ? "|" : "", DLAB_NAME_BYTES - 1, names[i].text);
-    return (int)used;
+        dlab_append(&to, "%s%.*s", i > 0 ? "|" : "", DLAB_NAME_BYTES - 1, names[i].text);
+    return (int)to.length;
 }
 
 int dlab_field_format(const dlab_field *f, const void *row, const dlab_pool *pool, char *text, size_t size)

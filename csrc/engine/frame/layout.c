@@ -1,6 +1,6 @@
-/* Layout of a field table: components spliced in with absolute offsets, prefixed names and filled
- * groups, so that everything behind (checks, texts, columns, binding) sees one flat list and knows
- * nothing of components. */
+/* Layout of a field table: components spliced in with absolute offsets, prefixed names and filled groups, so
+ * that all later code (checks, texts, columns, binding) sees one flat list and knows nothing of
+ * components. */
 #include <stdio.h>
 #include <string.h>
 
@@ -28,7 +28,11 @@ static int splice(dlab_layout *layout, const dlab_field *fields, size_t offset, 
         flat->name = name;
         flat->group = group;
         flat->offset = offset + f->offset;
-        if (blank) flat->blank = true, flat->dflt = NAN, flat->text = NULL;
+        if (blank) {
+            flat->blank = true;
+            flat->dflt = NAN;
+            flat->text = NULL;
+        }
         if (flat->low >= flat->high) { /* no typical range given */
             flat->low = flat->min;
             flat->high = flat->max;

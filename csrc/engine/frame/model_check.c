@@ -1,10 +1,10 @@
-/* A descriptor from outside of this build: what could go wrong before it runs, said before it runs. Python
- * registers models through this check, a study in C makes it on first use. */
+/* Validation of a model descriptor that was compiled outside this build. Python calls it when a model is
+ * registered, and a study in C on first use. */
 #include <string.h>
 
 #include "engine/frame/frame.h"
 
-/* family.name in lower case, digits and underscores. */
+/* Is the name of the form family.name, in lower-case letters, digits and underscores? */
 static bool name_is_good(const char *name)
 {
     const char *dot = name != NULL ? strchr(name, '.') : NULL;
@@ -20,7 +20,7 @@ static bool name_is_good(const char *name)
     return dot[1] != '\0';
 }
 
-/* Every field lies inside of its struct. */
+/* Fail unless every field lies inside its struct. */
 static int check_fields(const dlab_model *model, const dlab_field *fields, size_t size, dlab_error *err)
 {
     dlab_layout layout;

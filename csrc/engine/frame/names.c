@@ -1,8 +1,9 @@
-/* Rows called by name: "db" in a cell of type list means the row whose name is db, "2" the third row. Names
- * are looked up when the rows of a run are made ready, so a row may name one that stands below it. */
+/* Names of table rows. In a cell of type list, "db" means the row named db and "2" the third row. Names are
+ * resolved when a run's parameters are prepared, so a row may refer to a later one. */
 #include <stdlib.h>
 #include <string.h>
 
+#include "engine/containers/bisect.h"
 #include "engine/frame/frame.h"
 
 typedef struct dlab_named {
@@ -10,9 +11,9 @@ typedef struct dlab_named {
     uint32_t row;
 } named;
 
-enum { NEAR_MAX = 1000 }; /* names that are compared with a wrong one */
+enum { NEAR_MAX = 1000 }; /* names considered for "did you mean" */
 
-/* Is it a number, and which? */
+/* Parse a row number; false if the text is not a number. */
 static bool number_of(const char *text, uint64_t *out)
 {
     *out = 0;
@@ -91,12 +92,8 @@ int dlab_names_find(const dlab_names *names, const dlab_name *wanted, uint32_t *
         return DLAB_OK;
     }
     const named key = { wanted->text, 0 };
-    uint32_t low = 0, high = names->count;
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (by_name(&names->sorted[middle], &key) < 0) low = middle + 1;
-        else high = middle;
-    }
+    const uint32_t low =
+        DLAB_FIRST_WHERE(uint32_t, k, 0, names->count, by_name(&names->sorted[k], &key) >= 0);
     if (low == names->count || strcmp(names->sorted[low].name, wanted->text) != 0)
         return unknown(names, wanted->text, err);
     *row = names->sorted[low].row;

@@ -1,4 +1,4 @@
-/* Lists written as text, "a=1, b=f(2, 3)": cut at a separator that stands outside of parentheses. */
+/* Splitting of lists such as "a=1, b=f(2, 3)" at separators outside parentheses. */
 #include <string.h>
 
 #include "engine/frame/frame.h"

@@ -1,20 +1,20 @@
-/* Rows of parameters made ready for the functions of their model. See frame.h.
+/* Preparing rows of parameters for the functions of their model (see dlab_ready in frame.h).
  *
- * check(), warn(), steps(), theory() and run() all see the same row, so none of them has to know what a
- * blank cell would become. */
+ * check(), warn(), steps(), theory() and run() all see the same prepared row, so none of them has to handle
+ * blank cells. */
 #include <string.h>
 
 #include "engine/frame/setup_internal.h"
 
 enum { POLL_ROWS = 4096, PER_TABLE = 2 }; /* each table parameter may add its rows, and the lists in them */
 
-/* What is known about one table parameter, whatever rows it has. A model counts as a table of one setup. */
+/* The state for filling one table parameter. A parameter of type model counts as a table of one setup. */
 typedef struct dlab_filler {
     const dlab_field *param;
-    dlab_layout *columns;                    /* NULL: no row had this table yet */
-    const dlab_field *same[DLAB_FIELDS_MAX]; /* the parameter that stands in for blank cells of a column */
+    dlab_layout *columns;                    /* NULL until a row has this table */
+    const dlab_field *same[DLAB_FIELDS_MAX]; /* for each column, the parameter that fills its blank cells */
     bool lists;
-    dlab_names names; /* of the rows it has now */
+    dlab_names names; /* of the current rows */
     char *rows;
     uint32_t count;
     dlab_setup *setup;
@@ -54,7 +54,7 @@ void dlab_ready_close(dlab_ready *r)
     *r = (dlab_ready){ .memory = NULL };
 }
 
-/* The first row with a table: make room behind the tables of the call. */
+/* On the first row that has a table, extend the pool by slots for the filled tables. */
 static int open_fillers(dlab_ready *r, dlab_error *err)
 {
     const size_t given = r->given.count, own = PER_TABLE * r->filler_count;
@@ -75,7 +75,7 @@ static int open_fillers(dlab_ready *r, dlab_error *err)
     return DLAB_OK;
 }
 
-/* Which parameters stand in for blank cells? */
+/* For each column, find the parameter of the same name and type, which fills its blank cells. */
 static int open_columns(filler *f, const dlab_table *table, const dlab_layout *params, dlab_error *err)
 {
     if (dlab_layout_init(f->columns, table->columns, err)) return err->code;
@@ -110,7 +110,7 @@ static int fill_row(const filler *f, const dlab_table *table, uint32_t number, v
 
 static int stopped(dlab_error *err) { return dlab_fail(err, DLAB_ESTOP, "stopped"); }
 
-/* Where in the pool the filled rows of a table lie, and the numbers in its lists. */
+/* The indexes in the pool of a table's filled rows, and of the row numbers in its lists. */
 static uint32_t row_slot(const dlab_ready *r, const filler *f)
 {
     return (uint32_t)(r->given.count + PER_TABLE * (size_t)(f - r->fillers));
@@ -148,7 +148,7 @@ static int fill_table(dlab_ready *r, filler *f, struct dlab_watch *watch, dlab_e
            ref.count * table->row_size);
     for (uint32_t i = 0; i < ref.count; i++) {
         if (fill_row(f, table, i, f->rows + i * table->row_size, r->filled, &r->given, err)) return err->code;
-        if (i % POLL_ROWS == POLL_ROWS - 1 && watch != NULL && dlab_watch_poll(watch)) return stopped(err);
+        if (i % POLL_ROWS == POLL_ROWS - 1 && watch != NULL && dlab_must_stop(watch)) return stopped(err);
     }
     return dlab_names_open(&f->names, table, f->columns, f->rows, f->count, &r->arena, err);
 }
@@ -164,7 +164,7 @@ static const dlab_names *names_of(const dlab_ready *r, const filler *f, const dl
     return &none;
 }
 
-/* Turn one list of names into numbers, from *used on. */
+/* Resolve one list of names to row numbers, and append them at numbers[*used]. */
 static int read_list(const dlab_ready *r, const filler *f, const dlab_field *column, char *row,
                      uint32_t *numbers, uint32_t *used, dlab_error *err)
 {
@@ -213,14 +213,14 @@ static int read_lists(dlab_ready *r, const filler *f, struct dlab_watch *watch, 
                 return dlab_fail(err, cell.code, "row %u of table '%s': %s", i, f->param->table->name,
                                  cell.text);
         }
-        if (i % POLL_ROWS == POLL_ROWS - 1 && watch != NULL && dlab_watch_poll(watch)) return stopped(err);
+        if (i % POLL_ROWS == POLL_ROWS - 1 && watch != NULL && dlab_must_stop(watch)) return stopped(err);
     }
     r->tables[list_slot(r, f)] = (dlab_rows){ numbers, items, sizeof *numbers };
     return DLAB_OK;
 }
 
-/* Does this row have the tables of the last one, with the same parameters in their blank cells? */
-static bool tables_hold(const dlab_ready *r, const char *params)
+/* Can the filled tables be reused? They can if no parameter on which they depend has changed. */
+static bool can_reuse_tables(const dlab_ready *r, const char *params)
 {
     for (int i = 0; r->kept && i < r->layout->count; i++) {
         const dlab_field *f = &r->layout->fields[i];
@@ -230,7 +230,7 @@ static bool tables_hold(const dlab_ready *r, const char *params)
     return r->kept;
 }
 
-/* The parameters refer to the filled tables. */
+/* Point the table parameters of the prepared row to the filled tables. */
 static void refer_to_tables(dlab_ready *r)
 {
     for (size_t k = 0; k < r->filler_count; k++) {
@@ -240,7 +240,8 @@ static void refer_to_tables(dlab_ready *r)
     }
 }
 
-/* All tables of the row, then the lists in them, which may name rows of any table. */
+/* Fill all tables of the row. Their lists are resolved afterwards, because a list may name rows of any
+ * table. */
 static int fill_tables(dlab_ready *r, struct dlab_watch *watch, dlab_error *err)
 {
     if (open_fillers(r, err)) return err->code;
@@ -266,8 +267,8 @@ static bool has_tables(const dlab_ready *r)
     return false;
 }
 
-/* Check the fields one by one; after a good row, only those that can differ from it. Those are noted, unless
- * tables are filled with them. */
+/* Check the fields; after a valid row, only those that may differ from it. These are remembered in r->varied,
+ * unless the filled tables depend on them. */
 static int check_fields(dlab_ready *r, bool after_good, dlab_error *err)
 {
     r->varied_count = 0;
@@ -283,10 +284,10 @@ static int check_fields(dlab_ready *r, bool after_good, dlab_error *err)
     return DLAB_OK;
 }
 
-/* Any row: check it, and fill its tables unless they are those of the last one. */
-static int make_anew(dlab_ready *r, bool after_good, struct dlab_watch *watch, dlab_error *err)
+/* The general path: check the row, and fill its tables unless those of the previous row can be reused. */
+static int prepare_fully(dlab_ready *r, bool after_good, struct dlab_watch *watch, dlab_error *err)
 {
-    r->kept = tables_hold(r, r->filled);
+    r->kept = can_reuse_tables(r, r->filled);
     if (!r->kept) dlab_arena_reset(&r->arena);
     const int wrong = check_fields(r, after_good, err);
     memcpy(r->seen, r->filled, r->model->params_size);
@@ -295,8 +296,8 @@ static int make_anew(dlab_ready *r, bool after_good, struct dlab_watch *watch, d
     return fill_tables(r, watch, err);
 }
 
-/* The points of a sweep differ in a few fields, and mostly in the same ones. Take those that were noted into
- * the last row; is it then this row? */
+/* Does the row differ from the previous one only in the fields r->varied? That is usual for the points of a
+ * sweep. Those fields are copied to r->seen for the comparison. */
 static bool only_varied_differ(dlab_ready *r)
 {
     for (int k = 0; k < r->varied_count; k++) {
@@ -319,10 +320,11 @@ int dlab_ready_row(dlab_ready *r, const void *params, struct dlab_watch *watch, 
     const bool after_good = r->good;
     if (after_good && memcmp(r->seen, params, model->params_size) == 0) return DLAB_OK;
     r->good = false;
-    memcpy(r->filled, params, model->params_size); /* the caller's may change: look at the copy only */
-    dlab_error rule; /* without its text, which would take longer to zero than most checks take */
+    memcpy(r->filled, params, model->params_size); /* the caller's row may change meanwhile */
+    dlab_error rule; /* not zeroed: clearing its text would take longer than most checks */
     rule.code = DLAB_OK;
-    if (after_good && only_varied_differ(r) ? check_varied(r, &rule) : make_anew(r, after_good, watch, &rule))
+    if (after_good && only_varied_differ(r) ? check_varied(r, &rule)
+                                            : prepare_fully(r, after_good, watch, &rule))
         return dlab_fail(err, rule.code, "%s: %s", model->name, rule.text);
     if (r->kept) refer_to_tables(r);
     if (model->check != NULL && model->check(r->filled, &r->pool, &rule))
@@ -331,7 +333,7 @@ int dlab_ready_row(dlab_ready *r, const void *params, struct dlab_watch *watch, 
     return DLAB_OK;
 }
 
-/* A context that somebody made by hand has tables as they were written: fill a copy. */
+/* Return a filled copy of a table. This serves hand-made contexts, whose tables were not prepared. */
 static const void *fill_copy(dlab_ctx *ctx, const dlab_table *table, dlab_ref ref)
 {
     filler *f = dlab_alloc(ctx, 1, sizeof *f);

@@ -1,19 +1,20 @@
-/* Rows by name and text. Everything is read into a copy of the field, checked together with what it
- * refers to, and only then put into the row: a mistake changes nothing. */
+/* Setting parameters by name from text. A value is checked together with the tables that it refers to, and
+ * after an error the row is unchanged. */
 #include <distlab/row.h>
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "engine/containers/rows.h"
 #include "engine/frame/frame.h"
 
 static dlab_rows *table_at(const dlab_tables *tables, size_t i)
 {
-    return (dlab_rows *)(void *)tables->list.rows + i;
+    return DLAB_ROWS_OF(dlab_rows, tables->list) + i;
 }
 
-/* Table 0 holds the parts of mixtures wherever the buffer has moved them. */
+/* Point table 0 at the parts of mixtures, whose buffer may have moved. */
 static int update_parts(dlab_tables *tables, dlab_error *err)
 {
     const dlab_rows parts = { tables->parts.rows, tables->parts.count, sizeof(dlab_part) };
@@ -62,7 +63,8 @@ void *dlab_tables_add(dlab_tables *tables, size_t count, size_t row_size, const 
     return rows;
 }
 
-/* Names of rows, "cart|db": they are kept as written, and looked up when a run is made ready. */
+/* Set a list of row names such as "cart|db". The names are stored as text and resolved when a run is
+ * prepared. */
 static int set_list(const dlab_field *f, void *row, const char *text, dlab_tables *tables, dlab_error *err)
 {
     dlab_list list = { .count = 0 };
@@ -92,7 +94,7 @@ static bool says_none(const char *text)
     return *text == '\0' || strcmp(text, "none") == 0 || strcmp(text, "None") == 0;
 }
 
-/* A phrase or a setup is kept as written, and read when a run is made ready. */
+/* Set a phrase or a setup. It is stored as text and parsed when a run is prepared. */
 static int set_phrase(const dlab_field *f, void *row, const char *text, dlab_tables *tables, dlab_error *err)
 {
     dlab_ref ref;
@@ -117,7 +119,7 @@ static int by_size(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Values separated by spaces become a sorted table. */
+/* Parse values separated by spaces into a new sorted table. */
 static int read_samples(const dlab_field *f, char *text, dlab_tables *tables, dlab_ref *ref, dlab_error *err)
 {
     size_t count = 0;
@@ -141,7 +143,8 @@ static int read_samples(const dlab_field *f, char *text, dlab_tables *tables, dl
 static const char SAMPLES[] = "samples(";
 static int set_value(const dlab_field *f, void *row, const char *text, dlab_tables *tables, dlab_error *err);
 
-/* A distribution in which each "samples(1ms 2ms 5ms)" stands for an empirical one with a new table. */
+/* Set a distribution whose text contains "samples(1ms 2ms 5ms)". Each such part becomes an empirical
+ * distribution with a new table. */
 static int set_with_samples(const dlab_field *f, void *row, const char *text, dlab_tables *tables,
                             dlab_error *err)
 {
@@ -171,7 +174,7 @@ static int set_with_samples(const dlab_field *f, void *row, const char *text, dl
     return err->code;
 }
 
-/* One field that is no table: the text is read, the value checked. */
+/* Parse and check the value of a field that is not a table. */
 static int set_value(const dlab_field *f, void *row, const char *text, dlab_tables *tables, dlab_error *err)
 {
     if (f->type == DLAB_LIST) return set_list(f, row, text, tables, err);
@@ -198,7 +201,7 @@ static int set_value(const dlab_field *f, void *row, const char *text, dlab_tabl
     return dlab_fail(err, code, "%s", why.text);
 }
 
-/* One row of a table: "share=0.9, service=2ms". */
+/* Parse one row of a table: "share=0.9, service=2ms". */
 static int read_cells(const dlab_layout *columns, const dlab_table *table, void *row, char *text,
                       dlab_tables *tables, dlab_error *err)
 {
@@ -221,7 +224,7 @@ static int read_table(const dlab_field *f, char *text, dlab_buffer *rows, dlab_t
     if (dlab_layout_init(&columns, f->table->columns, err)) return err->code;
     while ((piece = dlab_next_piece(&text, ';')) != NULL) {
         dlab_error why = { .code = DLAB_OK };
-        if (*piece == '\0' && text == NULL && rows->count > 0) break; /* a semicolon behind the last row */
+        if (*piece == '\0' && text == NULL && rows->count > 0) break; /* a trailing semicolon */
         if (dlab_buffer_push(rows, &tables->memory, NULL, 1, err)) return err->code;
         char *row = rows->rows + (rows->count - 1) * rows->row_size;
         for (int i = 0; i < columns.count; i++)
@@ -255,7 +258,8 @@ static int set_table(const dlab_field *f, void *row, const char *text, dlab_tabl
     return err->code;
 }
 
-/* A layout is too big for a small stack, so callers that set many fields keep one and come in here. */
+/* dlab_set builds a layout, which is large, on every call. Callers that set many fields keep one layout and
+ * call this function. */
 int dlab_set_field(const dlab_field *f, void *row, const char *text, dlab_tables *tables, dlab_error *err)
 {
     dlab_error own = { .code = DLAB_OK };
@@ -290,7 +294,7 @@ int dlab_set_all(const dlab_model *model, void *row, const char *text, dlab_tabl
     return own.code == DLAB_OK ? DLAB_OK : dlab_fail(err, own.code, "%s", own.text);
 }
 
-/* Samples become the table of an empirical distribution, sorted. */
+/* Set an empirical distribution from samples, which are copied to a new table and sorted. */
 static int set_samples(const dlab_field *f, void *row, dlab_rows rows, dlab_tables *tables, dlab_error *err)
 {
     dlab_ref ref;

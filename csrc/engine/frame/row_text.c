@@ -1,25 +1,13 @@
-/* Rows as text: the other way of row.c, and what it writes that reads back. */
+/* Formatting parameters as text that row.c can read back. */
 #include <distlab/row.h>
 
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/containers/text.h"
 #include "engine/frame/frame.h"
 
-/* Text that may be longer than where it goes, as snprintf counts it. */
-typedef struct writer {
-    char *text;
-    size_t size, length;
-} writer;
-
-static void put(writer *w, const char *text)
-{
-    for (; *text != '\0'; text++, w->length++)
-        if (w->length + 1 < w->size) w->text[w->length] = *text;
-    if (w->size > 0) w->text[w->length < w->size ? w->length : w->size - 1] = '\0';
-}
-
-static void put_field(writer *w, const dlab_field *f, const void *row, const dlab_pool *pool)
+static void put_field(dlab_appender *w, const dlab_field *f, const void *row, const dlab_pool *pool)
 {
     const size_t at = w->length < w->size ? w->length : w->size;
     char nowhere;
@@ -27,8 +15,9 @@ static void put_field(writer *w, const dlab_field *f, const void *row, const dla
     w->length += (size_t)dlab_field_format(f, row, pool, to, w->size - at);
 }
 
-/* Cells that hold their column's default are left out; a row never comes out empty. */
-static void put_row(writer *w, const dlab_layout *columns, const char *row, const dlab_pool *pool,
+/* Append one table row. Cells with their column's default are left out, unless the row would then be
+ * empty. */
+static void put_row(dlab_appender *w, const dlab_layout *columns, const char *row, const dlab_pool *pool,
                     const char *defaults)
 {
     bool some = false;
@@ -36,15 +25,13 @@ static void put_row(writer *w, const dlab_layout *columns, const char *row, cons
         const dlab_field *f = &columns->fields[i];
         const bool same = memcmp(row + f->offset, defaults + f->offset, dlab_type_size(f->type)) == 0;
         if (same && (some || i + 1 < columns->count)) continue;
-        put(w, some ? ", " : "");
-        put(w, f->name);
-        put(w, "=");
+        dlab_append(w, "%s%s=", some ? ", " : "", f->name);
         if (!dlab_field_is_blank(f, row)) put_field(w, f, row, pool);
         some = true;
     }
 }
 
-static int get_table(const dlab_field *f, const void *row, const dlab_tables *tables, writer *w,
+static int get_table(const dlab_field *f, const void *row, const dlab_tables *tables, dlab_appender *w,
                      dlab_error *err)
 {
     dlab_layout columns;
@@ -53,7 +40,7 @@ static int get_table(const dlab_field *f, const void *row, const dlab_tables *ta
     const dlab_pool pool = dlab_tables_pool(tables);
     memcpy(&ref, (const char *)row + f->offset, sizeof ref);
     if (ref.count == 0) {
-        put(w, "none");
+        dlab_append(w, "none");
         return DLAB_OK;
     }
     if (dlab_field_check(f, row, &pool, err) || dlab_layout_init(&columns, f->table->columns, err))
@@ -64,7 +51,7 @@ static int get_table(const dlab_field *f, const void *row, const dlab_tables *ta
     memset(defaults, 0, size);
     for (int i = 0; i < columns.count; i++) (void)dlab_field_set_default(&columns.fields[i], defaults, err);
     for (uint32_t i = 0; i < ref.count; i++) {
-        put(w, i > 0 ? "; " : "");
+        if (i > 0) dlab_append(w, "; ");
         put_row(w, &columns, (const char *)pool.tables[ref.table].rows + (ref.first + i) * size, &pool,
                 defaults);
     }
@@ -76,8 +63,7 @@ int dlab_get_field(const dlab_field *f, const void *row, const dlab_tables *tabl
                    dlab_error *err)
 {
     dlab_error own = { .code = DLAB_OK };
-    writer w = { text, size, 0 };
-    if (size > 0) text[0] = '\0';
+    dlab_appender w = dlab_appender_of(text, size);
     if (f->type == DLAB_TABLE) {
         (void)get_table(f, row, tables, &w, &own);
     } else {

@@ -4,7 +4,7 @@
 
 #include "engine/frame/setup_internal.h"
 
-enum { NEAR_MAX = 256, RUN_STEPS = 20 }; /* names compared with a wrong one; the cost of starting a run */
+enum { NEAR_MAX = 256, RUN_STEPS = 20 }; /* names for "did you mean"; the steps that a start costs */
 
 static const dlab_model *find_model(const dlab_catalogue *catalogue, const char *name, dlab_error *err)
 {
@@ -23,7 +23,8 @@ static const dlab_model *find_model(const dlab_catalogue *catalogue, const char 
     return NULL;
 }
 
-/* A setup with zeroed rows. If only a part of it could be made, the error is set and it must be closed. */
+/* Allocate a setup with zeroed rows. If that fails part-way, the error is set and the caller must close the
+ * setup. */
 static dlab_setup *make(const dlab_model *model, const dlab_memory *limits, dlab_error *err)
 {
     dlab_memory memory = { .budget = limits->budget, .fail_at = limits->fail_at };
@@ -44,10 +45,11 @@ static dlab_setup *make(const dlab_model *model, const dlab_memory *limits, dlab
     return s;
 }
 
-/* Apply the changes and check the row. After an error, now or before, the setup is closed. */
+/* Apply the changes and prepare the row. If that fails, or *err was set already, close the setup and return
+ * NULL. */
 static dlab_setup *finish(dlab_setup *s, const char *changes, dlab_error *err)
 {
-    if (s->watch != NULL && dlab_watch_poll(s->watch)) (void)dlab_fail(err, DLAB_ESTOP, "stopped");
+    if (s->watch != NULL && dlab_must_stop(s->watch)) (void)dlab_fail(err, DLAB_ESTOP, "stopped");
     if (err->code == DLAB_OK && dlab_setup_change(s, changes, err) == DLAB_OK) {
         const dlab_pool pool = dlab_tables_pool(&s->tables);
         if (!dlab_ready_open(&s->ready, s->model, &s->params, &pool, s->catalogue, &s->tables.memory, err) &&
@@ -89,7 +91,8 @@ dlab_setup *dlab_setup_open(const char *text, const dlab_catalogue *catalogue, d
     return s;
 }
 
-/* The tables of base keep their numbers. Only table 0, the parts of mixtures, can grow and is copied. */
+/* Share the tables of `base`, under the same numbers. Only table 0, the parts of mixtures, can grow, so it is
+ * copied. */
 static void borrow_tables(dlab_setup *s, const dlab_tables *base, dlab_error *err)
 {
     dlab_tables *t = &s->tables;

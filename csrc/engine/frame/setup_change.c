@@ -12,7 +12,8 @@ static dlab_rows rows_of(const dlab_setup *s, const dlab_field *f)
     return ref.count > 0 ? dlab_tables_pool(&s->tables).tables[ref.table] : none;
 }
 
-/* Give a table parameter a copy of some rows, with room for more behind them; NULL with the error set. */
+/* Set a table parameter to a copy of `rows`, with space for `more` rows at its end; NULL with the error
+ * set. */
 static char *copy_rows(dlab_setup *s, const dlab_field *f, dlab_rows rows, size_t more, dlab_error *err)
 {
     dlab_ref ref;
@@ -23,7 +24,7 @@ static char *copy_rows(dlab_setup *s, const dlab_field *f, dlab_rows rows, size_
     return copy;
 }
 
-/* The rows of a table that has some, for writing. Only borrowed rows are copied. */
+/* The rows of a non-empty table, for writing. They are copied first if they belong to another setup. */
 static char *own_rows(dlab_setup *s, const dlab_field *f, dlab_error *err)
 {
     dlab_ref ref;
@@ -59,14 +60,14 @@ static int multiply(const dlab_field *f, void *row, const char *value, dlab_erro
     return dlab_field_set_number(&always_on, row, f->type == DLAB_INT ? round(product) : product, err);
 }
 
-/* how is the character in front of the equals sign, or 0. */
+/* Apply "=", "+=" or "*=". `how` is the character before the equals sign, or 0. */
 static int assign(dlab_setup *s, const dlab_field *f, void *row, char how, const char *value, dlab_error *err)
 {
     if (how == '+') return append(s, f, value, err);
     return how == '*' ? multiply(f, row, value, err) : dlab_set_field(f, row, value, &s->tables, err);
 }
 
-/* place is "row.column"; the name of a row may contain dots. */
+/* Change one cell of a table. `place` is "row.column", and the name of the row may contain dots. */
 static int change_cell(dlab_setup *s, const dlab_field *f, char *place, char how, const char *value,
                        dlab_error *err)
 {
@@ -120,7 +121,7 @@ int dlab_setup_change(dlab_setup *s, const char *changes, dlab_error *err)
     char *piece, *const copy = dlab_copy_text(changes, &s->tables.memory, &size, err);
     char *at = copy != NULL ? dlab_unwrap(copy) : NULL;
     while (err->code == DLAB_OK && (piece = dlab_next_piece(&at, ',')) != NULL) {
-        if (s->watch != NULL && dlab_watch_poll(s->watch)) (void)dlab_fail(err, DLAB_ESTOP, "stopped");
+        if (s->watch != NULL && dlab_must_stop(s->watch)) (void)dlab_fail(err, DLAB_ESTOP, "stopped");
         else if (*piece != '\0') (void)change(s, piece, err);
     }
     dlab_memory_free(&s->tables.memory, copy, size);

@@ -9,16 +9,17 @@ struct dlab_setup {
     struct dlab_watch *watch; /* may be NULL */
     dlab_layout params, metrics;
     char *row, *measured; /* parameters as written; metrics of the last run */
-    dlab_tables tables;   /* its account also holds the two rows and `ready` */
-    size_t borrowed;      /* the first so many tables belong to the setup that this one varies */
+    dlab_tables tables;   /* its dlab_memory also counts the two rows and `ready` */
+    size_t borrowed;      /* how many of the first tables belong to the setup that this one varies */
     dlab_ready ready;
-    dlab_memory run_memory; /* of everything below */
+    dlab_memory run_memory; /* counts the memory of the members below */
     dlab_arena arena;
     dlab_buffer buckets, outputs[DLAB_TABLES_MAX];
     struct dlab_packer packers[DLAB_TABLES_MAX];
 };
 
-/* dlab_setup_open for a row that is made ready: the limits of its memory apply, and watch can stop it. */
+/* The same as dlab_setup_open, for use while a row is prepared. The setup has the memory limits of `limits`,
+ * and `watch` can stop the work. */
 dlab_setup *dlab_setup_read(const char *text, const dlab_catalogue *catalogue, const dlab_memory *limits,
                             struct dlab_watch *watch, dlab_error *err);
 

@@ -3,7 +3,8 @@
 
 #include "engine/frame/frame.h"
 
-/* Whether the first `length` letters of `word` are the column, or its metric: latency for latency_p99. */
+/* Do the first `length` characters of `word` name the column or its metric, such as latency for
+ * latency_p99? */
 static bool stands_for(const char *word, size_t length, const char *column)
 {
     if (strncmp(word, column, length) != 0) return false;

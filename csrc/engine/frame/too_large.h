@@ -1,4 +1,5 @@
-/* For a model whose memory is a product of parameters, so that typical values can be too much together. */
+/* Errors for models whose memory is a product of parameters, so that typical values can be too large
+ * together. */
 #ifndef DISTLAB_FRAME_TOO_LARGE_H
 #define DISTLAB_FRAME_TOO_LARGE_H
 #include <string.h>

@@ -188,9 +188,9 @@ static void text_reads_and_writes_every_type(void **state)
         assert_string_equal(text, cases[i][2]);
         assert_int_equal(set(f, cases[i][0], text), DLAB_OK); /* and back */
     }
-    assert_int_equal(set(f, "law", "lognormal(median=5ms, sigma=1)"), DLAB_OK);
+    assert_int_equal(set(f, "distribution", "lognormal(median=5ms, sigma=1)"), DLAB_OK);
     assert_int_equal(f->p.distribution.kind, DLAB_DIST_LOGNORMAL);
-    assert_int_equal(set(f, "law", "3ms"), DLAB_OK);
+    assert_int_equal(set(f, "distribution", "3ms"), DLAB_OK);
     assert_int_equal(f->p.distribution.kind, DLAB_DIST_CONSTANT);
     assert_true(f->p.distribution.p[0] == 0.003);
     close_fixture(f);
@@ -213,8 +213,8 @@ static void wrong_text_has_one_clear_error(void **state)
         { "eager", "perhaps", DLAB_ETYPE, "neither true nor false" },
         { "colour", "blu", DLAB_ERANGE, "did you mean 'blue'?" },
         { "paints", "red|grene", DLAB_ERANGE, "did you mean 'green'?" },
-        { "law", "exponental(5ms)", DLAB_ENAME, "law" },
-        { "law", "none", DLAB_ENAME, "law" },
+        { "distribution", "exponental(5ms)", DLAB_ENAME, "distribution" },
+        { "distribution", "none", DLAB_ENAME, "distribution" },
         { "edges", "x", DLAB_ETYPE, "edges cannot be written as text" },
         { "sevrers", "1", DLAB_ENAME, "lab.toy has no 'sevrers'; did you mean 'servers'?" },
     };

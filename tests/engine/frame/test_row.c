@@ -1,5 +1,5 @@
-/* Rows by name and text: what dlab_set reads dlab_get writes, a mistake changes nothing and names what is
- * near, and no text, however hostile, does worse than that. */
+/* Rows by name and text: what dlab_set reads dlab_get writes, an error changes nothing and suggests the
+ * nearest name, and no text crashes the parser. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -60,7 +60,7 @@ static void text_and_back(void **state)
         assert_int_equal(dlab_set(model, &p, cases[i][0], text, &tables, &err), DLAB_OK);
         (void)dlab_get(model, &p, cases[i][0], &tables, again, sizeof again, &err);
         assert_string_equal(text, again);
-        char little[5]; /* what does not fit is left out, its length is not */
+        char little[5]; /* the text is cut, but its full length is returned */
         assert_int_equal(dlab_get(model, &p, cases[i][0], &tables, little, sizeof little, &err), n);
         assert_memory_equal(little, text, n < 4 ? (size_t)n + 1 : 4);
     }
@@ -200,7 +200,10 @@ static size_t hostile(dlab_rng *rng, char *text)
     for (uint64_t changes = dlab_rng_below(rng, 5); changes > 0; changes--)
         text[dlab_rng_below(rng, n)] = bytes[dlab_rng_below(rng, sizeof bytes - 1)];
     if (dlab_rng_below(rng, 64) == 0) { /* very long */
-        while (n * 2 < 65536) memcpy(text + n, text, n), n *= 2;
+        while (n * 2 < 65536) {
+            memcpy(text + n, text, n);
+            n *= 2;
+        }
     }
     text[n] = '\0';
     return n;

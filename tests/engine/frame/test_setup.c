@@ -60,7 +60,7 @@ static dlab_study campaign(const char *subject, const char *fault)
     return study;
 }
 
-static void a_study_sweeps_over_subjects_with_a_model_of_its_own(void **state)
+static void a_study_sweeps_over_setups_with_a_model_of_its_own(void **state)
 {
     (void)state;
     dlab_model mine = *dlab_model_find("services.graph", NULL);
@@ -178,7 +178,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_run_inside_is_the_run_of_a_sweep),
-        cmocka_unit_test(a_study_sweeps_over_subjects_with_a_model_of_its_own),
+        cmocka_unit_test(a_study_sweeps_over_setups_with_a_model_of_its_own),
         cmocka_unit_test(texts_read_back),
         cmocka_unit_test(each_allocation_fails_once),
         cmocka_unit_test(damaged_text_gives_a_setup_or_a_message),

@@ -183,7 +183,7 @@ static void refused(const char *services, const char *watchers, const char *more
 static void blank_cells_of_a_component_take_the_parameters(void **state)
 {
     (void)state;
-    /* Row 0 says nothing, row 1 everything, row 2 leaves cells empty in so many words. */
+    /* Row 0 says nothing, row 1 everything, row 2 leaves cells empty explicitly. */
     const metrics m = sums("weight=1; timeout=1, attempts=5, jitter=false, policy=polite, habits=late, "
                            "backoff=2; timeout=, attempts=, jitter=, policy=, habits=, backoff=",
                            "none", "timeout=4, attempts=2, backoff=3s");
